@@ -1,285 +1,65 @@
-// Package testenv finds the programs that tests need on this machine.
-//
-// If a program is missing, the test is skipped and names it. If ROBOCONF_REQUIRE lists the program ("docker,rabbitmq"),
-// the test fails instead, so that continuous integration cannot pass by skipping tests.
+// Package testenv connects tests to the folder of the repository.
 package testenv
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"net"
-	"net/http"
-	"net/url"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 )
 
-// Env is the variable with the needs that must not be skipped, separated by commas.
+// Env is the variable with the needs whose tests must not be skipped, separated by commas.
 const Env = "ROBOCONF_REQUIRE"
-
-// Needs returns the valid words for Env, in the order in which they are reported.
-func Needs() []string {
-	return []string{"docker", "podman", "rabbitmq", "puppet", "neovim", "sarif", "corpus", "debian", "patch", "ssh", "ec2fake"}
-}
-
-// Docker returns the address of a Docker engine that answers.
-func Docker(t testing.TB) string {
-	t.Helper()
-	return need(t, "docker")
-}
-
-// Podman returns the path of the program podman.
-func Podman(t testing.TB) string {
-	t.Helper()
-	return need(t, "podman")
-}
-
-// RabbitMQ returns the path of the program that starts a RabbitMQ server.
-func RabbitMQ(t testing.TB) string {
-	t.Helper()
-	return need(t, "rabbitmq")
-}
-
-// Puppet returns the path of the program puppet.
-func Puppet(t testing.TB) string {
-	t.Helper()
-	return need(t, "puppet")
-}
-
-// Neovim returns the path of the program nvim.
-func Neovim(t testing.TB) string {
-	t.Helper()
-	return need(t, "neovim")
-}
-
-// Corpus returns the folder of the shared corpus of models with their expected findings.
-func Corpus(t testing.TB) string {
-	t.Helper()
-	return need(t, "corpus")
-}
-
-// Debian returns the path of the list of installed packages. The host must be Debian or a derivative.
-func Debian(t testing.TB) string {
-	t.Helper()
-	return need(t, "debian")
-}
-
-// Patch returns the path of the program patch.
-func Patch(t testing.TB) string {
-	t.Helper()
-	return need(t, "patch")
-}
-
-// SSH returns the path of the program sshd. It needs root to log users in.
-func SSH(t testing.TB) string {
-	t.Helper()
-	return need(t, "ssh")
-}
-
-// EC2 returns the path of a program that serves a small Amazon EC2, see tools/ec2fake.
-func EC2(t testing.TB) string {
-	t.Helper()
-	return need(t, "ec2fake")
-}
-
-// Find returns the path or address of a need, or an error that says why it is missing.
-func Find(need string) (string, error) {
-	switch need {
-	case "docker":
-		return engine()
-	case "podman":
-		return podman()
-	case "rabbitmq":
-		return rabbitmq()
-	case "puppet":
-		return puppet()
-	case "neovim":
-		return neovim()
-	case "sarif":
-		return sarif()
-	case "corpus":
-		return corpus()
-	case "debian":
-		return debian()
-	case "patch":
-		return patch()
-	case "ssh":
-		return sshd()
-	case "ec2fake":
-		return ec2fake()
-	}
-	return "", fmt.Errorf("nobody knows the need %q", need)
-}
 
 // Demanded reports whether a list such as "docker,rabbitmq" names a need.
 func Demanded(list, need string) bool {
 	return slices.ContainsFunc(strings.Split(list, ","), func(word string) bool { return strings.TrimSpace(word) == need })
 }
 
-// slow are needs whose programs take seconds to start. Short runs, such as those under the race detector, skip them;
-// other tests cover the same code.
-var slow = []string{"docker", "podman", "rabbitmq", "neovim", "puppet"}
-
-func need(t testing.TB, word string) string {
+// Missing skips a test because this machine lacks something. If ROBOCONF_REQUIRE lists the need, the test fails
+// instead, so that continuous integration cannot pass by skipping tests.
+func Missing(t testing.TB, need string, reason error) {
 	t.Helper()
-	found, err := Find(word)
-	demanded := Demanded(os.Getenv(Env), word)
-	switch {
-	case err == nil && testing.Short() && slices.Contains(slow, word) && !demanded:
-		t.Skipf("needs %s, which takes its time: not in short runs", word)
-	case err == nil:
-	case demanded:
-		t.Fatalf("needs %s, and %s asks for it: %v", word, Env, err)
-	default:
-		t.Skipf("needs %s: %v", word, err)
+	if Demanded(os.Getenv(Env), need) {
+		t.Fatalf("needs %s, and %s asks for it: %v", need, Env, reason)
 	}
-	return found
+	t.Skipf("needs %s: %v", need, reason)
 }
 
-func engine() (string, error) {
-	address := os.Getenv("DOCKER_HOST")
-	if address == "" {
-		address = "unix:///var/run/docker.sock"
+// Corpus returns the folder of the corpus of models with their expected findings. It is beside the repository.
+func Corpus(t testing.TB) string {
+	t.Helper()
+	path := Path(t, "..", "shared", "corpus")
+	if _, err := os.Stat(path); err != nil {
+		Missing(t, "corpus", errors.New("there is no folder ../shared/corpus beside the repository"))
 	}
-	u, err := url.Parse(address)
-	if err != nil {
-		return "", fmt.Errorf("read DOCKER_HOST: %w", err)
-	}
-	network, where := "tcp", u.Host
-	if u.Scheme == "unix" {
-		network, where = "unix", u.Path
-	}
-	return address, ping(network, where)
+	return path
 }
 
-// ping sends the shortest request to the engine.
-func ping(network, where string) error {
-	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
-		return (&net.Dialer{}).DialContext(ctx, network, where)
+// Path returns the absolute path of a file of the repository.
+func Path(t testing.TB, elements ...string) string {
+	t.Helper()
+	if errRoot != nil {
+		t.Fatal(errRoot)
 	}
-	client := &http.Client{Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}, Timeout: 5 * time.Second}
-	answer, err := client.Get("http://engine/_ping")
-	if err != nil {
-		return fmt.Errorf("no engine answers: %w", err)
-	}
-	defer answer.Body.Close()
-	if answer.StatusCode != http.StatusOK {
-		return fmt.Errorf("the engine at %s answers %s", where, answer.Status)
-	}
-	return nil
+	return filepath.Join(append([]string{root}, elements...)...)
 }
 
-func podman() (string, error) {
-	path, err := exec.LookPath("podman")
-	if err != nil {
-		return "", errors.New("podman is not installed (Debian: podman)")
-	}
-	return path, nil
-}
+// root is the folder of go.mod. It is found at the start because tests change the working folder.
+var root, errRoot = findRoot()
 
-func rabbitmq() (string, error) {
-	installed, _ := filepath.Glob("/usr/lib/rabbitmq/lib/rabbitmq_server-*/sbin/rabbitmq-server") // the pattern is valid
-	if len(installed) > 0 {
-		return installed[len(installed)-1], nil
-	}
-	path, err := exec.LookPath("rabbitmq-server")
-	if err != nil {
-		return "", errors.New("rabbitmq-server is not installed")
-	}
-	return path, nil
-}
-
-func puppet() (string, error) {
-	for _, name := range [...]string{"puppet", "/opt/puppetlabs/bin/puppet"} {
-		if path, err := exec.LookPath(name); err == nil {
-			return path, nil
-		}
-	}
-	return "", errors.New("puppet is not installed (Debian: puppet-agent)")
-}
-
-func neovim() (string, error) {
-	path, err := exec.LookPath("nvim")
-	if err != nil {
-		return "", errors.New("nvim is not installed (Debian: neovim)")
-	}
-	return path, nil
-}
-
-func sshd() (string, error) {
-	const program = "/usr/sbin/sshd"
-	if _, err := os.Stat(program); err != nil {
-		return "", errors.New("sshd is not installed (Debian: openssh-server)")
-	}
-	if os.Getuid() != 0 {
-		return "", errors.New("only root can start an SSH server for the tests")
-	}
-	return program, nil
-}
-
-func debian() (string, error) {
-	const list = "/var/lib/dpkg/status"
-	if _, err := os.Stat(list); err != nil {
-		return "", errors.New("this host has no Debian packages")
-	}
-	return list, nil
-}
-
-func patch() (string, error) {
-	path, err := exec.LookPath("patch")
-	if err != nil {
-		return "", errors.New("patch is not installed (Debian: patch)")
-	}
-	return path, nil
-}
-
-// ec2fake builds the program. The go command leaves it as it is if it is up to date.
-func ec2fake() (string, error) {
-	dir, err := root()
-	if err != nil {
-		return "", err
-	}
-	program := filepath.Join(dir, "bin", "ec2fake")
-	build := exec.Command("go", "build", "-o", program, ".")
-	build.Dir = filepath.Join(dir, "tools", "ec2fake")
-	if said, err := build.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("build tools/ec2fake: %w: %s", err, said)
-	}
-	return program, nil
-}
-
-// root returns the folder of go.mod.
-func root() (string, error) {
+func findRoot() (string, error) {
 	dir, err := os.Getwd()
 	if err != nil {
 		return "", fmt.Errorf("find go.mod: %w", err)
 	}
-	for {
+	for ; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
 		if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
 			return dir, nil
 		}
-		if dir == filepath.Dir(dir) {
-			return "", errors.New("no go.mod above the working folder")
-		}
-		dir = filepath.Dir(dir)
 	}
-}
-
-// corpus returns the folder ../shared/corpus, relative to the folder of go.mod.
-func corpus() (string, error) {
-	dir, err := root()
-	if err != nil {
-		return "", err
-	}
-	path := filepath.Join(dir, "..", "shared", "corpus")
-	if _, err := os.Stat(path); err != nil {
-		return "", fmt.Errorf("no corpus beside the project: %w", err)
-	}
-	return path, nil
+	return "", errors.New("no go.mod above the working folder")
 }

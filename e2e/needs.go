@@ -1,0 +1,143 @@
+// Package e2e finds what end-to-end tests need on this machine.
+//
+// The tests are in the folders below it, behind the build tag e2e. make e2e prepares programs and images, then runs
+// them. A test whose need is missing is skipped and names it, unless ROBOCONF_REQUIRE lists the need.
+package e2e
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/roboconf/workbench/internal/testenv"
+)
+
+// Need is something outside of this repository that tests use.
+type Need struct {
+	Name string // its word in ROBOCONF_REQUIRE
+	// Find returns its path or address, or an error that says why it is missing.
+	Find func() (string, error)
+}
+
+// The needs of tests.
+var (
+	Docker   = Need{"docker", engine} // the address of an engine that answers
+	Podman   = Need{"podman", program("podman", "podman")}
+	RabbitMQ = Need{"rabbitmq", rabbitmq} // the program that starts a server
+	Puppet   = Need{"puppet", program("puppet-agent", "puppet", "/opt/puppetlabs/bin/puppet")}
+	Neovim   = Need{"neovim", program("neovim", "nvim")}
+	Patch    = Need{"patch", program("patch", "patch")}
+	SSH      = Need{"ssh", sshd}      // the server, which needs root to log users in
+	Debian   = Need{"debian", debian} // the list of installed packages
+	SARIF    = Need{"sarif", sarif}   // the JSON schema of SARIF 2.1.0
+)
+
+// Needs returns all needs.
+func Needs() []Need {
+	return []Need{Docker, Podman, RabbitMQ, Puppet, Neovim, Patch, SSH, Debian, SARIF}
+}
+
+// Require returns the path or address of the need. Without it, the test is skipped or fails; see [testenv.Missing].
+func (n Need) Require(t testing.TB) string {
+	t.Helper()
+	found, err := n.Find()
+	if err != nil {
+		testenv.Missing(t, n.Name, err)
+	}
+	return found
+}
+
+// Program returns the path of a program that make e2e has built: roboconf, roboconf-agent or ec2fake. All tests share
+// it, so a test that changes the file makes a copy.
+func Program(t testing.TB, name string) string {
+	t.Helper()
+	path := testenv.Path(t, "bin", name)
+	if _, err := os.Stat(path); err != nil {
+		t.Fatalf("run this test with make e2e, which builds %s: %v", name, err)
+	}
+	return path
+}
+
+// program finds a program by one of its names.
+func program(debianPackage string, names ...string) func() (string, error) {
+	return func() (string, error) {
+		for _, name := range names {
+			if path, err := exec.LookPath(name); err == nil {
+				return path, nil
+			}
+		}
+		return "", fmt.Errorf("%s is not installed (Debian: %s)", names[0], debianPackage)
+	}
+}
+
+func engine() (string, error) {
+	address := os.Getenv("DOCKER_HOST")
+	if address == "" {
+		address = "unix:///var/run/docker.sock"
+	}
+	u, err := url.Parse(address)
+	if err != nil {
+		return "", fmt.Errorf("read DOCKER_HOST: %w", err)
+	}
+	network, where := "tcp", u.Host
+	if u.Scheme == "unix" {
+		network, where = "unix", u.Path
+	}
+	return address, ping(network, where)
+}
+
+// ping sends the shortest request to the engine.
+func ping(network, where string) error {
+	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
+		return (&net.Dialer{}).DialContext(ctx, network, where)
+	}
+	client := &http.Client{Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}, Timeout: 5 * time.Second}
+	answer, err := client.Get("http://engine/_ping")
+	if err != nil {
+		return fmt.Errorf("no engine answers: %w", err)
+	}
+	defer answer.Body.Close()
+	if answer.StatusCode != http.StatusOK {
+		return fmt.Errorf("the engine at %s answers %s", where, answer.Status)
+	}
+	return nil
+}
+
+func rabbitmq() (string, error) {
+	installed, _ := filepath.Glob("/usr/lib/rabbitmq/lib/rabbitmq_server-*/sbin/rabbitmq-server") // the pattern is valid
+	if len(installed) > 0 {
+		return installed[len(installed)-1], nil
+	}
+	path, err := exec.LookPath("rabbitmq-server")
+	if err != nil {
+		return "", errors.New("rabbitmq-server is not installed")
+	}
+	return path, nil
+}
+
+func sshd() (string, error) {
+	const program = "/usr/sbin/sshd"
+	if _, err := os.Stat(program); err != nil {
+		return "", errors.New("sshd is not installed (Debian: openssh-server)")
+	}
+	if os.Getuid() != 0 {
+		return "", errors.New("only root can start an SSH server for the tests")
+	}
+	return program, nil
+}
+
+func debian() (string, error) {
+	const list = "/var/lib/dpkg/status"
+	if _, err := os.Stat(list); err != nil {
+		return "", errors.New("this host has no Debian packages")
+	}
+	return list, nil
+}

@@ -1,0 +1,181 @@
+// Package wait is how tests wait for what another goroutine or process does.
+//
+// A test records events in a [Log] and waits from a revision on, so it cannot miss a state that lasts for a moment only.
+// A wait ends at the first failure that the test does not expect. [Until] is the same wait for what sends no events,
+// such as a file or a process.
+package wait
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+)
+
+// Limit is how long a wait lasts at most. Only a test that fails reaches it.
+const Limit = 2 * time.Minute
+
+const (
+	interval = 10 * time.Millisecond // between the first checks of a state
+	slowest  = 200 * time.Millisecond
+	shown    = 30 // how many events a failed wait prints
+)
+
+// Revision is the number of events that a log had at some moment. 0 is its beginning.
+type Revision int
+
+// Log is a list of events that only grows. The zero value is an empty log. Any goroutine may use it.
+type Log[E any] struct {
+	// Unexpected returns an error for an event that ends every wait. It is set before the first wait, or nil.
+	Unexpected func(E) error
+
+	mu      sync.Mutex
+	events  []E
+	ended   error
+	changed chan struct{} // closed at the next change
+}
+
+// Add appends an event.
+func (l *Log[E]) Add(e E) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.events = append(l.events, e)
+	l.notify()
+}
+
+// End records that no more events come, for example because a process has exited. Waits fail with that reason, after
+// they have looked at all events.
+func (l *Log[E]) End(reason error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.ended = reason
+	l.notify()
+}
+
+func (l *Log[E]) notify() {
+	if l.changed != nil {
+		close(l.changed)
+		l.changed = nil
+	}
+}
+
+// Revision returns the revision of the last event.
+func (l *Log[E]) Revision() Revision {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return Revision(len(l.events))
+}
+
+// Since returns the events after a revision.
+func (l *Log[E]) Since(from Revision) []E {
+	events, _, _ := l.read(from)
+	return slices.Clone(events)
+}
+
+func (l *Log[E]) read(from Revision) (events []E, changed <-chan struct{}, ended error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.changed == nil {
+		l.changed = make(chan struct{})
+	}
+	return l.events[from:], l.changed, l.ended
+}
+
+// For returns the first event after a revision that matches, with its revision. An event that matches is expected,
+// even if it is a failure. what completes the sentence "waiting for …".
+func (l *Log[E]) For(t testing.TB, from Revision, what string, matches func(E) bool) (E, Revision) {
+	t.Helper()
+	return l.wait(t, from, what, matches, nil)
+}
+
+// Until waits until check returns nil. It calls check at once, after new events, and at short intervals. The error of
+// check says what it saw instead; the last one is printed if the wait fails.
+func (l *Log[E]) Until(t testing.TB, from Revision, what string, check func() error) {
+	t.Helper()
+	l.wait(t, from, what, func(E) bool { return false }, check)
+}
+
+// Until is [Log.Until] without events. It suits states that last.
+func Until(t testing.TB, what string, check func() error) {
+	t.Helper()
+	new(Log[struct{}]).Until(t, 0, what, check)
+}
+
+// True is [Until] for a condition that has nothing to report.
+func True(t testing.TB, what string, holds func() bool) {
+	t.Helper()
+	Until(t, what, func() error {
+		if !holds() {
+			return errors.New("not yet")
+		}
+		return nil
+	})
+}
+
+// Stop marks an error of a check as final: the wait fails at once.
+func Stop(err error) error { return final{err} }
+
+type final struct{ error }
+
+func (l *Log[E]) wait(t testing.TB, from Revision, what string, matches func(E) bool, check func() error) (found E, at Revision) {
+	t.Helper()
+	limit := time.NewTimer(Limit)
+	defer limit.Stop()
+	var seen error
+	fail := func(reason error) {
+		t.Helper()
+		t.Fatalf("waiting for %s: %v%s", what, reason, report(seen, l.Since(from)))
+	}
+	at = from
+	for pause := interval; ; pause = min(pause+pause/8, slowest) {
+		events, changed, ended := l.read(at)
+		for _, e := range events {
+			if at++; matches(e) {
+				return e, at
+			}
+			if l.Unexpected != nil {
+				if err := l.Unexpected(e); err != nil {
+					fail(err)
+				}
+			}
+		}
+		var again <-chan time.Time
+		if check != nil {
+			if seen = check(); seen == nil {
+				return found, at
+			}
+			if stop, is := errors.AsType[final](seen); is {
+				seen = nil
+				fail(stop)
+			}
+			again = time.After(pause)
+		}
+		if ended != nil {
+			fail(ended)
+		}
+		select {
+		case <-changed:
+		case <-again:
+		case <-limit.C:
+			fail(fmt.Errorf("gave up after %s", Limit))
+		}
+	}
+}
+
+// report describes what a failed wait saw.
+func report[E any](seen error, events []E) string {
+	var text strings.Builder
+	if seen != nil {
+		fmt.Fprintf(&text, "\nlast check: %v", seen)
+	}
+	if len(events) > 0 {
+		fmt.Fprintf(&text, "\nlast events, of %d:", len(events))
+	}
+	for _, e := range events[max(0, len(events)-shown):] {
+		fmt.Fprintf(&text, "\n  %.300s", fmt.Sprint(e))
+	}
+	return text.String()
+}
