@@ -119,7 +119,6 @@ var mayReach = map[string]struct{ reach, why string }{
 	"docker":                   {values + "runtime/bus runtime/target docker/hostimage docker/aptconfig model/diag internal/i18n internal/targetkeys " + engine, "it creates containers; the caller decides what runs in them"},
 	"docker/aptconfig":         {"", leaf},
 	"docker/hostimage":         {"", leaf},
-	"docker/hosttest":          {values + "runtime/bus runtime/target docker docker/hostimage docker/aptconfig model/diag internal/i18n internal/targetkeys golang.org/x/crypto golang.org/x/sys " + engine, "it starts hosts for tests; the tests decide what runs on them"},
 	"simulator":                {world, pretend},
 	"simulator/property":       {world, pretend},
 	"simulator/calibrate":      {world, "it measures events that the caller passes in"},

@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
-	"github.com/roboconf/workbench/docker/hosttest"
+	"github.com/roboconf/workbench/e2e/hosttest"
 )
 
 // A manager on another host gets access to the hosts, and knows them; then that is taken back.

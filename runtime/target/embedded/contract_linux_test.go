@@ -15,7 +15,7 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
-	"github.com/roboconf/workbench/docker/hosttest"
+	"github.com/roboconf/workbench/e2e/hosttest"
 	"github.com/roboconf/workbench/internal/freeport"
 	"github.com/roboconf/workbench/internal/testenv"
 	"github.com/roboconf/workbench/runtime/target"

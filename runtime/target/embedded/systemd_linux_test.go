@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/roboconf/workbench/docker/hosttest"
+	"github.com/roboconf/workbench/e2e/hosttest"
 	"github.com/roboconf/workbench/internal/testenv"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/targettest"

@@ -10,7 +10,7 @@ import (
 
 	amqp "github.com/rabbitmq/amqp091-go"
 
-	"github.com/roboconf/workbench/runtime/broker/rabbit/rabbittest"
+	"github.com/roboconf/workbench/e2e/rabbittest"
 )
 
 func TestMain(m *testing.M) { os.Exit(rabbittest.Main(m)) }
