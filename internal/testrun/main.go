@@ -1,0 +1,64 @@
+// Command testrun runs go test for the Makefile.
+//
+// It compiles everything before the first test starts. It prints what failed tests said, names skipped tests, and
+// counts. When ROBOCONF_REQUIRE is set, a test may only be skipped for a need that the variable does not list.
+//
+//	testrun [-race] [-tags LIST] [-retry N] PACKAGE... -- [FLAG OF GO TEST]...
+package main
+
+import (
+	"flag"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"slices"
+
+	"github.com/roboconf/workbench/internal/testenv"
+)
+
+func main() {
+	race := flag.Bool("race", false, "use the race detector")
+	tags := flag.String("tags", "", "build tags")
+	retry := flag.Int("retry", 0, "if at most this many tests fail, run each once more, alone")
+	flag.Parse()
+	packages, flags := flag.Args(), []string(nil)
+	if i := slices.Index(packages, "--"); i >= 0 {
+		packages, flags = packages[:i], packages[i+1:]
+	}
+	tool := goTool{race: *race, tags: *tags}
+	r := runner{
+		out: os.Stdout, logs: testenv.Failed, retry: *retry, verbose: slices.Contains(flags, "-v"),
+		strict: os.Getenv(testenv.Env) != "",
+		test: func(events io.Writer, packages []string, more ...string) error {
+			return tool.run(events, "test", slices.Concat([]string{"-json", "-vet=off"}, packages, flags, more)...)
+		},
+	}
+	// A compiler beside the tests would slow down those with time limits.
+	if err := tool.run(io.Discard, "list", slices.Concat([]string{"-export", "-test"}, packages)...); err != nil {
+		fmt.Fprintln(os.Stderr, "testrun: compile the tests:", err)
+		os.Exit(1)
+	}
+	if !r.run(packages) {
+		os.Exit(1)
+	}
+}
+
+// goTool is the go command with the flags of one build.
+type goTool struct {
+	race bool
+	tags string
+}
+
+func (g goTool) run(out io.Writer, verb string, args ...string) error {
+	cmd := exec.Command("go", verb, "-tags="+g.tags)
+	if g.race {
+		// The detector needs cgo. Without GORACE, each process waits for a second before it exits (Data Race Detector,
+		// "Requirements" and "Options").
+		cmd.Args = append(cmd.Args, "-race")
+		cmd.Env = append(os.Environ(), "CGO_ENABLED=1", "GORACE=atexit_sleep_ms=0")
+	}
+	cmd.Args = append(cmd.Args, args...)
+	cmd.Stdout, cmd.Stderr = out, os.Stderr
+	return cmd.Run()
+}

@@ -1,0 +1,118 @@
+package main
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// action is the kind of an event of go test -json (go doc cmd/test2json, go help buildjson).
+type action string
+
+const (
+	started     action = "run"
+	printed     action = "output"
+	buildOutput action = "build-output"
+	passed      action = "pass"
+	failed      action = "fail"
+	skipped     action = "skip"
+)
+
+type event struct {
+	Action        action
+	Package, Test string
+	Output        string
+	Elapsed       float64 // seconds
+}
+
+// result is that of a test, or of a package if test is empty.
+type result struct {
+	pkg, test string
+	outcome   action // empty while it runs
+	seconds   float64
+	output    []byte
+}
+
+func (r *result) String() string {
+	return strings.TrimSpace(strings.TrimPrefix(r.pkg, "github.com/roboconf/workbench/") + " " + r.test)
+}
+
+// logged matches the beginning of a message of a test.
+var logged = regexp.MustCompile(`(?m)^\s+\S+\.go:\d+: (.*)$`)
+
+// skipReason returns the first line of the last message of a test.
+func (r *result) skipReason() string {
+	all := logged.FindAllSubmatch(r.output, -1)
+	for _, message := range slices.Backward(all) {
+		if len(message[1]) > 0 {
+			return string(message[1])
+		}
+	}
+	return "no reason given"
+}
+
+// results are those of one call of go test.
+type results struct {
+	list   []*result
+	byName map[[2]string]*result
+}
+
+// add records an event. It returns the result that the event completes, or nil.
+func (rs *results) add(e event) *result {
+	key := [2]string{e.Package, e.Test}
+	r := rs.byName[key]
+	if r == nil || e.Action == started { // with -count, a test runs several times
+		r = &result{pkg: e.Package, test: e.Test}
+		if rs.byName == nil {
+			rs.byName = map[[2]string]*result{}
+		}
+		rs.byName[key], rs.list = r, append(rs.list, r)
+	}
+	switch e.Action {
+	case printed:
+		if !strings.HasPrefix(e.Output, "=== ") {
+			r.output = append(r.output, e.Output...)
+		}
+	case passed, failed, skipped:
+		r.outcome, r.seconds = e.Action, e.Elapsed
+		return r
+	}
+	return nil
+}
+
+// tests returns the tests and subtests with an outcome.
+func (rs *results) tests(outcome action) []*result {
+	return slices.DeleteFunc(slices.Clone(rs.list), func(r *result) bool { return r.test == "" || r.outcome != outcome })
+}
+
+// count returns how many tests had an outcome, without subtests.
+func (rs *results) count(outcome action) int {
+	return len(slices.DeleteFunc(rs.tests(outcome), func(r *result) bool { return strings.Contains(r.test, "/") }))
+}
+
+// failures returns the failed tests, except those with a failed subtest.
+func (rs *results) failures() []*result {
+	all := rs.tests(failed)
+	return slices.DeleteFunc(slices.Clone(all), func(r *result) bool {
+		return slices.ContainsFunc(all, func(sub *result) bool { return sub.pkg == r.pkg && strings.HasPrefix(sub.test, r.test+"/") })
+	})
+}
+
+// broken returns the packages that failed otherwise than by failed checks: by a build error, a panic, a timeout or a
+// data race. Running their failed tests again would hide that, or the tests that never ran.
+func (rs *results) broken() (list []*result) {
+	for _, p := range rs.list {
+		if p.test != "" || p.outcome != failed {
+			continue
+		}
+		finished := slices.Contains(strings.Split(string(p.output), "\n"), "FAIL") // the last line of testing.M.Run
+		blamed := slices.ContainsFunc(rs.tests(failed), func(r *result) bool { return r.pkg == p.pkg })
+		raced := slices.ContainsFunc(rs.list, func(r *result) bool {
+			return r.pkg == p.pkg && strings.Contains(string(r.output), "WARNING: DATA RACE")
+		})
+		if !finished || !blamed || raced {
+			list = append(list, p)
+		}
+	}
+	return list
+}

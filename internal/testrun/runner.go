@@ -1,0 +1,188 @@
+package main
+
+import (
+	"bufio"
+	"encoding/json"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/internal/testenv"
+)
+
+const (
+	shownLines  = 80 // of the output of a failed test
+	slowSeconds = 10 // a test that takes longer is named
+)
+
+type runner struct {
+	out     io.Writer
+	logs    string // the folder for the output of failed tests
+	retry   int
+	verbose bool
+	strict  bool // a skip must name a need
+	// test runs go test -json.
+	test func(events io.Writer, packages []string, flags ...string) error
+}
+
+// run runs the tests of packages and prints a summary. It reports whether the run counts as passed.
+func (r *runner) run(packages []string) bool {
+	rs, err := r.once(packages)
+	failures, broken := rs.failures(), rs.broken()
+	ok := err == nil
+	if len(broken) == 0 && len(failures) > 0 && len(failures) <= r.retry {
+		failures = r.again(failures)
+		ok = len(failures) == 0
+	}
+	ok = r.printSkips(rs.tests(skipped)) && ok
+	for _, f := range slices.Concat(failures, broken) {
+		fmt.Fprintf(r.out, "FAILED %s, see %s\n", f, r.folder(f))
+	}
+	if len(rs.tests(passed))+len(rs.tests(failed))+len(rs.tests(skipped))+len(broken) == 0 {
+		fmt.Fprintln(r.out, "FAILED because no test ran")
+		ok = false
+	}
+	fmt.Fprintf(r.out, "%d passed, %d failed, %d skipped\n", rs.count(passed), rs.count(failed), rs.count(skipped))
+	return ok
+}
+
+// once calls go test and prints its progress.
+func (r *runner) once(packages []string, flags ...string) (*results, error) {
+	in, out := io.Pipe()
+	ended := make(chan error, 1)
+	go func() {
+		ended <- r.test(out, packages, flags...)
+		_ = out.Close()
+	}()
+	rs, lines := &results{}, bufio.NewReader(in)
+	for {
+		line, err := lines.ReadBytes('\n')
+		var e event
+		if json.Unmarshal(line, &e) != nil {
+			e = event{Action: buildOutput, Output: string(line)}
+		}
+		if e.Action == buildOutput || r.verbose {
+			fmt.Fprint(r.out, e.Output)
+		}
+		if e.Package != "" {
+			r.print(rs, rs.add(e))
+		}
+		if err != nil {
+			return rs, <-ended
+		}
+	}
+}
+
+// print prints a result that is complete.
+func (r *runner) print(rs *results, done *result) {
+	switch {
+	case done == nil:
+	case done.outcome == failed:
+		if done.test == "" { // after a timeout, the tests that did not end have the reason
+			for _, open := range rs.tests("") {
+				if open.pkg == done.pkg && len(open.output) > 0 {
+					done.output = fmt.Appendf(done.output, "%s did not end:\n%s", open.test, open.output)
+				}
+			}
+		}
+		r.printFailure(done, done.test != "" || slices.Contains(rs.broken(), done))
+	case done.outcome != passed || r.verbose:
+	case done.test == "":
+		fmt.Fprintf(r.out, "ok    %s %.1fs\n", done, done.seconds)
+	case done.seconds > slowSeconds && !strings.Contains(done.test, "/"):
+		fmt.Fprintf(r.out, "slow  %s %.1fs\n", done, done.seconds)
+	}
+}
+
+func (r *runner) printFailure(f *result, withOutput bool) {
+	fmt.Fprintf(r.out, "FAIL  %s %.1fs\n", f, f.seconds)
+	if !withOutput {
+		return
+	}
+	file, err := r.keep(f)
+	if err != nil {
+		fmt.Fprintln(r.out, "keep the output:", err)
+	}
+	if r.verbose {
+		return
+	}
+	lines := slices.Collect(strings.Lines(string(f.output)))
+	if cut := len(lines) - shownLines; cut > 0 && err == nil {
+		lines = slices.Replace(lines, shownLines/4, shownLines/4+cut, fmt.Sprintf("    [%d more lines in %s]\n", cut, file))
+	}
+	fmt.Fprint(r.out, strings.Join(lines, ""))
+}
+
+// folder returns where a failed test keeps its output, beside the logs of testenv.KeepLogs.
+func (r *runner) folder(f *result) string {
+	if f.test == "" {
+		return filepath.Join(r.logs, testenv.FileName(f.String()))
+	}
+	return filepath.Join(r.logs, testenv.FileName(f.test))
+}
+
+func (r *runner) keep(f *result) (file string, err error) {
+	if err := os.MkdirAll(r.folder(f), 0o755); err != nil {
+		return "", err
+	}
+	out, err := os.CreateTemp(r.folder(f), "output-*.txt") // a second failure does not replace the first
+	if err != nil {
+		return "", err
+	}
+	defer out.Close()
+	_, err = out.Write(f.output)
+	return out.Name(), err
+}
+
+// again runs each failed test once more, alone, and prints both results. It returns those that did not pass.
+func (r *runner) again(failures []*result) (still []*result) {
+	var summary strings.Builder
+	for _, f := range failures {
+		fmt.Fprintf(r.out, "again %s\n", f)
+		levels := strings.Split(f.test, "/")
+		for i, name := range levels {
+			levels[i] = "^" + regexp.QuoteMeta(name) + "$"
+		}
+		rs, err := r.once([]string{f.pkg}, "-count=1", "-run="+strings.Join(levels, "/"))
+		second := "did not pass"
+		if got := rs.byName[[2]string{f.pkg, f.test}]; err == nil && got != nil && got.outcome == passed {
+			second = fmt.Sprintf("passed in %.1fs", got.seconds)
+		} else {
+			still = append(still, f)
+		}
+		fmt.Fprintf(&summary, "  %s: failed after %.1fs, then %s alone; see %s\n", f, f.seconds, second, r.folder(f))
+	}
+	fmt.Fprintf(r.out, "FLAKY\n%s", summary.String())
+	return still
+}
+
+// missingNeed matches the message of testenv.Missing.
+var missingNeed = regexp.MustCompile(`^needs [a-z0-9-]+: `)
+
+// printSkips names the skipped tests by reason. It reports whether all skips are allowed.
+func (r *runner) printSkips(skips []*result) (allowed bool) {
+	allowed = true
+	byReason := map[string][]*result{}
+	for _, s := range skips {
+		byReason[s.skipReason()] = append(byReason[s.skipReason()], s)
+	}
+	for _, reason := range slices.Sorted(maps.Keys(byReason)) {
+		list := byReason[reason]
+		names := list[0].String()
+		if len(list) > 1 {
+			names += fmt.Sprintf(" and %d more", len(list)-1)
+		}
+		if r.strict && !missingNeed.MatchString(reason) {
+			allowed = false
+			fmt.Fprintf(r.out, "FAILED %s: skipped, which %s allows only for a missing need: %s\n", names, testenv.Env, reason)
+			continue
+		}
+		fmt.Fprintf(r.out, "skip  %s: %s\n", names, reason)
+	}
+	return allowed
+}

@@ -1,0 +1,116 @@
+package main
+
+import (
+	"encoding/json"
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// ran returns the events of a test that says something and ends.
+func ran(test string, outcome action, said string) []event {
+	return []event{
+		{Action: started, Test: test},
+		{Action: printed, Test: test, Output: "=== RUN   " + test + "\n"},
+		{Action: printed, Test: test, Output: "    a_test.go:7: " + said + "\n"},
+		{Action: outcome, Test: test},
+	}
+}
+
+// whole returns the events of a package whose tests all end.
+func whole(tests ...[]event) []event {
+	events := slices.Concat(tests...)
+	if slices.ContainsFunc(events, func(e event) bool { return e.Action == failed }) {
+		return append(events, event{Action: printed, Output: "FAIL\n"}, event{Action: failed})
+	}
+	return append(events, event{Action: printed, Output: "PASS\n"}, event{Action: passed})
+}
+
+// play gives a runner the events of one call of go test after the other. It returns the -run flags of the calls.
+func play(t *testing.T, r runner, calls ...[]event) (ok bool, output string, selected []string) {
+	t.Helper()
+	var out strings.Builder
+	r.out = &out
+	if r.logs == "" {
+		r.logs = t.TempDir()
+	}
+	r.test = func(w io.Writer, _ []string, flags ...string) (err error) {
+		if len(calls) == 0 {
+			t.Errorf("one call too many: %q", flags)
+			return nil
+		}
+		for _, e := range calls[0] {
+			if e.Package = "p"; e.Action == failed {
+				err = errors.New("exit status 1")
+			}
+			_ = json.NewEncoder(w).Encode(e) // the runner reads everything
+		}
+		calls, selected = calls[1:], append(selected, flags[min(1, len(flags)):]...)
+		return err
+	}
+	ok = r.run([]string{"p"})
+	if len(calls) > 0 {
+		t.Errorf("%d calls are missing", len(calls))
+	}
+	return ok, out.String(), selected
+}
+
+func TestVerdict(t *testing.T) {
+	good, bad := ran("TestA", passed, "noise"), ran("TestB", failed, "got 1, want 2")
+	crashed := event{Action: failed}
+	for name, c := range map[string]struct {
+		runner runner
+		calls  [][]event
+		ok     bool
+		want   string
+	}{
+		"passed":     {runner{}, [][]event{whole(good)}, true, "ok    p 0.0s\n1 passed, 0 failed, 0 skipped\n"},
+		"no retry":   {runner{}, [][]event{whole(good, bad)}, false, "got 1, want 2\nFAIL  p 0.0s\nFAILED p TestB"},
+		"no test":    {runner{}, [][]event{whole()}, false, "no test ran"},
+		"flaky":      {runner{retry: 2}, [][]event{whole(bad), whole(ran("TestB", passed, ""))}, true, "FLAKY\n  p TestB: failed after 0.0s, then passed"},
+		"twice":      {runner{retry: 2}, [][]event{whole(bad), whole(bad)}, false, "then did not pass"},
+		"not found":  {runner{retry: 2}, [][]event{whole(bad), whole()}, false, "then did not pass"},
+		"too many":   {runner{retry: 2}, [][]event{whole(bad, ran("TestC", failed, ""), ran("TestD", failed, ""))}, false, "3 failed"},
+		"panic":      {runner{retry: 2}, [][]event{append(ran("TestB", failed, "panic"), crashed)}, false, "FAILED p, see"},
+		"data race":  {runner{retry: 2}, [][]event{whole(ran("TestB", failed, "WARNING: DATA RACE"))}, false, "DATA RACE"},
+		"timeout":    {runner{retry: 2}, [][]event{append(ran("TestB", "", "timed out"), crashed)}, false, "TestB did not end:\n    a_test.go:7: timed out"},
+		"no build":   {runner{retry: 2}, [][]event{{{Action: buildOutput, Output: "a.go:1: undefined\n"}, crashed}}, false, "a.go:1: undefined"},
+		"skip":       {runner{}, [][]event{whole(ran("TestS", skipped, "not today"))}, true, "skip  p TestS: not today\n0 passed, 0 failed, 1 skipped"},
+		"need":       {runner{strict: true}, [][]event{whole(ran("TestS", skipped, "needs podman: none"))}, true, "skip  p TestS: needs podman"},
+		"other skip": {runner{strict: true}, [][]event{whole(ran("TestA/b", skipped, "not today"), good)}, false, "FAILED p TestA/b: skipped"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			ok, output, _ := play(t, c.runner, c.calls...)
+			if ok != c.ok || !strings.Contains(output, c.want) || strings.Contains(output, "noise") {
+				t.Errorf("passed: %v, want %v and %q in:\n%s", ok, c.ok, c.want, output)
+			}
+		})
+	}
+}
+
+func TestOnlyTheFailedSubtestRunsAgain(t *testing.T) {
+	first := whole(ran("TestA/up", passed, ""), ran("TestA/a+b", failed, ""), ran("TestA", failed, ""))
+	ok, output, selected := play(t, runner{retry: 1}, first, whole(ran("TestA/a+b", passed, ""), ran("TestA", passed, "")))
+	if want := []string{`-run=^TestA$/^a\+b$`}; !ok || !slices.Equal(selected, want) {
+		t.Errorf("passed: %v, ran %q, want %q\n%s", ok, selected, want, output)
+	}
+}
+
+func TestLongOutputIsCutAndKept(t *testing.T) {
+	logs, said := t.TempDir(), "first\n"+strings.Repeat("between\n", 500)+"last"
+	_, output, _ := play(t, runner{logs: logs}, whole(ran("TestB", failed, said)))
+	if strings.Count(output, "\n") > shownLines+10 || !strings.Contains(output, "first\n") || !strings.Contains(output, "last\n") {
+		t.Errorf("it prints:\n%s", output)
+	}
+	files, _ := filepath.Glob(filepath.Join(logs, "TestB", "*"))
+	if len(files) != 1 {
+		t.Fatalf("kept: %q", files)
+	}
+	if kept, err := os.ReadFile(files[0]); !strings.Contains(string(kept), said) || !strings.Contains(output, files[0]) {
+		t.Errorf("%s has %d bytes, %v", files[0], len(kept), err)
+	}
+}
