@@ -2,8 +2,6 @@
 
 TOOL    := go tool -modfile=tools/go.mod
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo unversioned)
-# PATCHED holds the libraries that are changed for a quick start (docs/adr/0024-start-up.md).
-PATCHED := bin/patched
 # TESTFLAGS reaches go test: make test TESTFLAGS='-run Format -v'
 TESTFLAGS ?=
 # PATIENCE is how long the tests of one package may take: those with containers take minutes, more on a busy machine.
@@ -22,14 +20,13 @@ DOCUMENTED := ./cmd/roboconf ./editor/compose ./internal/archtest ./internal/tar
 CATALOGUE := ./model/diag
 
 .DEFAULT_GOAL := help
-.PHONY: help build run test test-openstack test-kills check fmt fmt-check vet staticcheck patched race shell fresh screenshots bench bench-compare contest fuzz golden generate audit dist try-package clean
+.PHONY: help build run test test-openstack test-kills check fmt fmt-check vet staticcheck race shell fresh screenshots bench bench-compare contest fuzz golden generate audit dist try-package clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  make %-15s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 build: ## make bin/roboconf; needs only Go
-	go run ./internal/lazyinit $(PATCHED)
-	CGO_ENABLED=0 go build -modfile=$(PATCHED)/go.mod -trimpath -ldflags '-s -w -X main.version=$(VERSION)' -o bin/ ./cmd/...
+	CGO_ENABLED=0 go build -trimpath -ldflags '-s -w -X main.version=$(VERSION)' -o bin/ ./cmd/...
 
 run: build ## open the workbench on samples/lamp
 	bin/roboconf samples/lamp
@@ -44,7 +41,7 @@ test-openstack: ## hold the real services of OpenStack against the contract of t
 test-kills: ## kill client, manager, agents and connections at every step of a push to hosts; needs a container engine
 	ROBOCONF_EVERY_STEP=1 tools/leave-no-images.sh go test -count=1 -timeout $(PATIENCE) -run KilledAtEveryStep -v $(TESTFLAGS) ./cmd/roboconf
 
-check: fmt-check vet staticcheck shell fresh patched race ## everything that must be green before a change goes in
+check: fmt-check vet staticcheck shell fresh race ## everything that must be green before a change goes in
 
 fmt: ## lay the Go files out
 	$(TOOL) gofumpt -w $$(git ls-files '*.go')
@@ -62,10 +59,6 @@ staticcheck: ## staticcheck
 shell: ## shellcheck on the scripts, where it is installed; data of earlier versions stay as they were
 	@if command -v shellcheck >/dev/null; then git ls-files '*.sh' .ci/run ':!testdata' | xargs shellcheck; \
 	else echo "shellcheck is not installed: the scripts are not checked"; fi
-
-patched: ## the tests of what uses the libraries that a build changes, with those changes
-	go run ./internal/lazyinit $(PATCHED)
-	go test -modfile=$(PATCHED)/go.mod ./editor/compose
 
 # Without GORACE, each program that a test starts waits for a second before it exits (Data Race Detector, Options).
 race: ## the tests under the race detector, without what other programs take long for

@@ -36,10 +36,8 @@ git clone -q --no-checkout "$(git rev-parse --path-format=absolute --git-common-
 git -C "$work/source" checkout -q --detach "$(git rev-parse HEAD)"
 cd "$work/source"
 
-go run ./internal/lazyinit bin/patched # docs/adr/0024-start-up.md
-
 # programs DIR builds both programs for GOOS and GOARCH.
-programs() { go build -modfile=bin/patched/go.mod -buildvcs=true -ldflags '-s -w' -o "$1/" ./cmd/roboconf ./cmd/roboconf-agent; }
+programs() { go build -buildvcs=true -ldflags '-s -w' -o "$1/" ./cmd/roboconf ./cmd/roboconf-agent; }
 
 # agent_manual prints the manual page of the agent: its own help.
 agent_manual() {
