@@ -10,6 +10,7 @@ import (
 
 // Machines with a processor for which there is no agent are not created. The plan says how to get it; then new machines find it.
 func TestAgentForAnotherProcessor(t *testing.T) {
+	t.Parallel()
 	c, o := inCloud(t)
 	c.processor = "arm64"
 	if runtime.GOARCH == c.processor {

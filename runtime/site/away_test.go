@@ -6,14 +6,18 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd/feed/feedtest"
 )
 
 // A person who presses Ctrl-C when the broker is gone waits for what can still be done, not for the broker.
 func TestDownWithoutABroker(t *testing.T) {
+	t.Parallel()
 	for _, recipes := range []string{Pretend, Run} {
 		t.Run(recipes, func(t *testing.T) {
+			t.Parallel()
 			o := ground(t, "lamp")
 			defer clean(t, o)
 			o.Recipes = recipes
@@ -22,44 +26,48 @@ func TestDownWithoutABroker(t *testing.T) {
 			if err := s.currentBroker().close(t.Context()); err != nil {
 				t.Fatal(err)
 			}
-			<-s.BrokerGone()
-			begun := time.Now()
-			if err := s.Down(soon(t), time.Minute, func(text string) { t.Log(text) }); err != nil {
+			wait.True(t, "the broker to be given up", s.brokerIsGone)
+			// No recipe can run, so Down must not use its patience, nor wait for a grace period.
+			ctx := soon(t)
+			s.opt.Grace = time.Hour
+			if err := errors.Join(s.Down(ctx, time.Hour, func(text string) { t.Log(text) }), ctx.Err()); err != nil {
 				t.Error(err)
-			}
-			if took := time.Since(begun); took > 45*time.Second {
-				t.Errorf("it takes %s", took)
 			}
 		})
 	}
 }
 
 func TestBrokerThatEndsIsStartedAgain(t *testing.T) {
+	t.Parallel()
 	o := ground(t, "hello")
 	defer clean(t, o)
 	s, _ := up(t, o)
-	said := s.Feed().Subscribe(0, 0)
-	defer said.Close()
+	events := s.observe(t)
 	if err := s.currentBroker().current().stop(t.Context()); err != nil { // as if it had crashed
 		t.Fatal(err)
 	}
-	for e := range said.Events {
-		if e.Text == "the broker ended by itself; starting it again" {
-			break
-		}
-	}
+	events.For(t, 0, "the restart of the broker", func(e feedtest.Event) bool {
+		return e.Text == "the broker ended by itself; starting it again"
+	})
 	for _, state := range []lifecycle.State{lifecycle.DeployedStopped, lifecycle.DeployedStarted} { // agents hear again
 		if err := s.Do(soon(t), manager.Request{Path: "/vm/server", State: state}); err != nil {
 			t.Fatal(err)
 		}
-		s.until(t, "/vm/server", state)
+		events.Reach(t, state, "/vm/server")
 	}
-	select {
-	case <-s.BrokerGone():
+	if s.brokerIsGone() {
 		t.Error("the broker counts as gone")
-	default:
 	}
 	if err := s.Down(soon(t), time.Minute, func(text string) { t.Log(text) }); err != nil {
 		t.Error(err)
+	}
+}
+
+func (s *Site) brokerIsGone() bool {
+	select {
+	case <-s.BrokerGone():
+		return true
+	default:
+		return false
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 // A machine that gets its files is not at rest, however long that takes.
 func TestTransferIsProgress(t *testing.T) {
+	t.Parallel()
 	begun := time.Now()
 	r := stillness{since: begun}
 	waits := []manager.Status{{Path: "/vm", Machine: true, State: lifecycle.DeployedStarted}, {Path: "/vm/server", State: lifecycle.NotDeployed}}
@@ -28,6 +29,7 @@ func TestTransferIsProgress(t *testing.T) {
 
 // An import that a started instance exports is on its way. Any other one may never come.
 func TestImportsOnTheirWay(t *testing.T) {
+	t.Parallel()
 	g := fsmtest.Graph("VM target", "App < VM imports Db.x", "Db < VM exports x=1")
 	list := []manager.Status{
 		{Path: "/vm", Component: "VM", Machine: true, State: lifecycle.DeployedStarted},

@@ -7,10 +7,11 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
-	"github.com/roboconf/workbench/internal/freeport"
+	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
@@ -26,8 +27,8 @@ import (
 // cloudOfTest is a cloud whose account has the password "known". It has the name of a real one, for its keys.
 type cloudOfTest struct {
 	target.Handler
-	made   chan target.Spec // receives each machine after it was made
-	answer chan struct{}    // Create returns when it is closed
+	made   wait.Log[target.Spec] // each machine after it was made
+	answer chan struct{}         // Create returns when it is closed
 
 	account   string        // whose quota it has
 	processor string        // of its machines
@@ -36,7 +37,20 @@ type cloudOfTest struct {
 	different []target.Difference
 }
 
-func (c *cloudOfTest) Describe() target.Description {
+// testClouds is the handler of all tests. It passes each request to the cloud of the test that its access key names.
+type testClouds struct{ target.Handler }
+
+// cloudsOfTests has the cloud of each test, by the name of the test.
+var cloudsOfTests sync.Map
+
+func cloudOf(properties map[string]string) *cloudOfTest {
+	c, _ := cloudsOfTests.Load(properties["ec2.access.key"])
+	return c.(*cloudOfTest)
+}
+
+func newFakeHandler() target.Handler { return fake.New(fake.Script{Now: time.Now}).Handler() }
+
+func (c testClouds) Describe() target.Description {
 	d := c.Handler.Describe()
 	d.UserData = 16384
 	return d
@@ -54,15 +68,13 @@ func fakeProperties(s target.Spec) target.Spec {
 	return s
 }
 
-func (c *cloudOfTest) Create(ctx context.Context, s target.Spec) (target.Machine, error) {
+func (testClouds) Create(ctx context.Context, s target.Spec) (target.Machine, error) {
+	c := cloudOf(s.Properties)
 	if err := c.allow(s.Properties); err != nil {
 		return target.Machine{}, err
 	}
 	m, err := c.Handler.Create(ctx, fakeProperties(s))
-	select {
-	case c.made <- s:
-	default:
-	}
+	c.made.Add(s)
 	select {
 	case <-c.answer:
 	case <-ctx.Done():
@@ -71,69 +83,64 @@ func (c *cloudOfTest) Create(ctx context.Context, s target.Spec) (target.Machine
 	return m, err
 }
 
-func (c *cloudOfTest) Observe(ctx context.Context, s target.Spec) (target.Machine, error) {
+func (testClouds) Observe(ctx context.Context, s target.Spec) (target.Machine, error) {
+	c := cloudOf(s.Properties)
 	if err := c.allow(s.Properties); err != nil {
 		return target.Machine{}, err
 	}
 	return c.Handler.Observe(ctx, fakeProperties(s))
 }
 
-func (c *cloudOfTest) Advance(ctx context.Context, s target.Spec, seen target.Machine) (bool, time.Duration, error) {
-	return c.Handler.Advance(ctx, fakeProperties(s), seen)
+func (testClouds) Advance(ctx context.Context, s target.Spec, seen target.Machine) (bool, time.Duration, error) {
+	return cloudOf(s.Properties).Handler.Advance(ctx, fakeProperties(s), seen)
 }
 
-func (c *cloudOfTest) Destroy(ctx context.Context, s target.Spec) error {
-	return c.Handler.Destroy(ctx, fakeProperties(s))
+func (testClouds) Destroy(ctx context.Context, s target.Spec) error {
+	return cloudOf(s.Properties).Handler.Destroy(ctx, fakeProperties(s))
 }
 
-func (c *cloudOfTest) List(ctx context.Context, properties map[string]string, domain string) ([]target.Machine, error) {
+func (testClouds) List(ctx context.Context, properties map[string]string, domain string) ([]target.Machine, error) {
+	c := cloudOf(properties)
 	if err := c.allow(properties); err != nil {
 		return nil, err
 	}
 	return c.Handler.List(ctx, fakeProperties(target.Spec{}).Properties, domain)
 }
 
-func (c *cloudOfTest) Compare(_ context.Context, s target.Spec) ([]target.Difference, error) {
+func (testClouds) Compare(_ context.Context, s target.Spec) ([]target.Difference, error) {
+	c := cloudOf(s.Properties)
 	c.looks = append(c.looks, s)
 	return c.different, nil
 }
 
-func (c *cloudOfTest) Leftovers(context.Context, map[string]string, string) ([]target.Leftover, error) {
-	return c.left, nil
+func (testClouds) Leftovers(_ context.Context, properties map[string]string, _ string) ([]target.Leftover, error) {
+	return cloudOf(properties).left, nil
 }
 
-func (c *cloudOfTest) Remove(context.Context, map[string]string, target.Leftover) error { return nil }
+func (testClouds) Remove(context.Context, map[string]string, target.Leftover) error { return nil }
 
-func (c *cloudOfTest) Relabel(ctx context.Context, s target.Spec) error {
-	return c.Handler.(target.Relabeler).Relabel(ctx, fakeProperties(s))
+func (testClouds) Relabel(ctx context.Context, s target.Spec) error {
+	return cloudOf(s.Properties).Handler.(target.Relabeler).Relabel(ctx, fakeProperties(s))
 }
 
-func (c *cloudOfTest) Processor(context.Context, map[string]string) (string, error) {
-	return c.processor, nil
+func (testClouds) Processor(_ context.Context, properties map[string]string) (string, error) {
+	return cloudOf(properties).processor, nil
 }
 
-func (c *cloudOfTest) Parts(properties map[string]string) []target.Part {
+func (testClouds) Parts(properties map[string]string) []target.Part {
 	return []target.Part{{Kind: target.PartMachine, Name: properties["ec2.instance.type"]}}
 }
 
-func (c *cloudOfTest) Usages(_ context.Context, properties map[string]string) ([]target.Usage, error) {
+func (testClouds) Usages(_ context.Context, properties map[string]string) ([]target.Usage, error) {
+	c := cloudOf(properties)
 	return []target.Usage{{Account: c.account, Name: "machines", Limit: 10, Each: 1}}, c.allow(properties)
 }
 
 // inCloud prepares the deployment of a sample in a cloud. Its machines never get an agent.
 func inCloud(t *testing.T) (*cloudOfTest, Options) {
 	t.Helper()
-	c := &cloudOfTest{Handler: fake.New(fake.Script{Now: time.Now}).Handler(), made: make(chan target.Spec, 10), answer: make(chan struct{})}
-	Clouds[ec2.Name] = func() target.Handler { return c }
-	before := ownSecret
-	ownSecret = func(string) (string, error) { return "known", nil }
-	t.Cleanup(func() { delete(Clouds, ec2.Name); ownSecret = before })
-	free, err := freeport.Listen("127.0.0.1")
-	if err != nil {
-		t.Fatal(err)
-	}
-	address := free.Addr().String()
-	_ = free.Close()
+	c := &cloudOfTest{Handler: newFakeHandler(), answer: make(chan struct{})}
+	cloudsOfTests.Store(t.Name(), c)
 	o := ground(t, "hello")
 	t.Cleanup(func() { clean(t, o) })
 	o.Agent = []string{filepath.Join(t.TempDir(), "roboconf")}
@@ -142,8 +149,9 @@ func inCloud(t *testing.T) (*cloudOfTest, Options) {
 	}
 	o.Machines, o.Recipes, o.Environment, o.Secret = Cloud, Run, "amazon", ownSecret
 	o.Target = map[string]string{
-		"handler": ec2.Name, target.ManagerAddress: address, "ec2.secret.key": "${secret:cloud}", "ec2.instance.type": "t3.small", "ec2.ami": "general",
+		"handler": ec2.Name, target.ManagerAddress: "127.0.0.1:0", "ec2.secret.key": "${secret:cloud}", "ec2.instance.type": "t3.small", "ec2.ami": "general",
 		"/vm handler": ec2.Name, "/vm ec2.secret.key": "${secret:cloud}", "/vm ec2.instance.type": "t3.large", "/vm ec2.ami": "own",
+		"ec2.access.key": t.Name(), "/vm ec2.access.key": t.Name(),
 	}
 	return c, o
 }
@@ -162,24 +170,27 @@ func (c *cloudOfTest) begin(t *testing.T, o Options) (*Site, target.Spec) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	select {
-	case spec := <-c.made:
-		return s, spec
-	case <-soon(t).Done():
-		t.Fatalf("no machine: %+v", s.Status())
-		return nil, target.Spec{}
-	}
+	return s, c.machine(t, s, 0)
+}
+
+// machine waits until the cloud has made its machine number n, from 0.
+func (c *cloudOfTest) machine(t *testing.T, s *Site, n int) target.Spec {
+	t.Helper()
+	s.observe(t).Await(t, "a new machine", func(managerd.App) bool { return len(c.made.Since(0)) > n })
+	return c.made.Since(0)[n]
 }
 
 func (s *Site) hasMachine(t *testing.T) {
 	t.Helper()
-	if err := s.Manager().Wait(soon(t), s.Name, func(a managerd.App) bool { st, _ := a.Status("/vm"); return st.MachineID != "" }); err != nil {
-		t.Fatal(err)
-	}
+	s.observe(t).Await(t, "the id of the machine", func(a managerd.App) bool {
+		st, _ := a.Status("/vm")
+		return st.MachineID != ""
+	})
 }
 
 // A machine has the properties of its own target, not those of the others. Secrets are known to every request.
 func TestTargetOfOneMachine(t *testing.T) {
+	t.Parallel()
 	c, o := inCloud(t)
 	close(c.answer)
 	edit(t, filepath.Join(o.Source, "instances", "model.instances"), "name: vm;", "name: vm;\n\tdata.ec2.instance.type: t3.huge;")
@@ -198,6 +209,7 @@ func TestTargetOfOneMachine(t *testing.T) {
 
 // What is being created is no orphan, nor is anything of another application.
 func TestOrphansWhileCreating(t *testing.T) {
+	t.Parallel()
 	c, o := inCloud(t)
 	s, spec := c.begin(t, o)
 	other := spec.Key
@@ -221,6 +233,7 @@ func TestOrphansWhileCreating(t *testing.T) {
 
 // A manager continues the creations of the one before at once, also while it opens.
 func TestCreationContinues(t *testing.T) {
+	t.Parallel()
 	c, o := inCloud(t)
 	s, _ := c.begin(t, o)
 	if err := s.Leave(soon(t)); err != nil {
@@ -233,7 +246,7 @@ func TestCreationContinues(t *testing.T) {
 	}
 	s.hasMachine(t)
 	if st := s.Status().Instances[0]; st.State != lifecycle.Deploying {
-		t.Errorf("%+v", st)
+		t.Errorf("%s is %s", st.Path, st.State)
 	}
 	if err := s.Leave(soon(t)); err != nil {
 		t.Fatal(err)
@@ -242,6 +255,7 @@ func TestCreationContinues(t *testing.T) {
 
 // No machine is forgotten in a cloud that its environment does not name any more.
 func TestMovedTarget(t *testing.T) {
+	t.Parallel()
 	c, o := inCloud(t)
 	close(c.answer)
 	s, _ := c.begin(t, o)
@@ -249,8 +263,6 @@ func TestMovedTarget(t *testing.T) {
 	if err := s.Leave(soon(t)); err != nil {
 		t.Fatal(err)
 	}
-	Clouds[azure.Name] = func() target.Handler { return fake.New(fake.Script{Now: time.Now}).Handler() }
-	t.Cleanup(func() { delete(Clouds, azure.Name) })
 	changed := o
 	changed.Target = map[string]string{"handler": azure.Name, "fake.image": "any", target.ManagerAddress: o.Target[target.ManagerAddress]}
 	if _, err := Open(soon(t), changed); err == nil || !strings.Contains(err.Error(), "change the target back") {
@@ -271,7 +283,8 @@ func TestMovedTarget(t *testing.T) {
 }
 
 func TestBudget(t *testing.T) {
-	c, o := inCloud(t)
+	t.Parallel()
+	_, o := inCloud(t)
 	write := func(text string) {
 		t.Helper()
 		file := filepath.Join(o.Source, ".roboconf", "prices", ec2.Name+".properties")
@@ -288,7 +301,7 @@ func TestBudget(t *testing.T) {
 	}
 	f := &Folder{Application: Application{Source: o.Source}, Record: Record{Machines: Cloud, Target: o.Target}}
 	f.Target[target.Budget] = "100"
-	where := &cloud{target: o.Target, machines: target.Several{ec2.Name: c}}
+	where := &cloud{target: o.Target, machines: target.Several{ec2.Name: Clouds[ec2.Name]()}}
 	for _, tt := range []struct {
 		prices           string
 		exists           bool
@@ -319,6 +332,7 @@ func TestBudget(t *testing.T) {
 
 // A manager and the commands that need none read the secrets of a target.
 func TestSecretsOfCloud(t *testing.T) {
+	t.Parallel()
 	c, o := inCloud(t)
 	close(c.answer)
 	s, _ := c.begin(t, o)
@@ -330,6 +344,7 @@ func TestSecretsOfCloud(t *testing.T) {
 
 // A plan says what rules may add, and what that costs at most.
 func TestElasticCosts(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	f := &Folder{Application: Application{Source: dir}}
 	one := price.Bill{Month: 14.6, Currency: "EUR", Lines: []price.Line{{}}}

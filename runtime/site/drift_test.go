@@ -14,6 +14,7 @@ import (
 
 // What others changed at a machine is accepted, repaired, or ends with a new machine.
 func TestResolveDrift(t *testing.T) {
+	t.Parallel()
 	c, o := inCloud(t)
 	close(c.answer)
 	s, first := c.begin(t, o)
@@ -61,13 +62,8 @@ func TestResolveDrift(t *testing.T) {
 		t.Fatalf("a machine that is gone: %+v", list)
 	}
 	resolve(list[0], DriftReplace)
-	select {
-	case next := <-c.made:
-		if next.Key.Gen <= first.Key.Gen {
-			t.Errorf("the next machine is %s", next.Key)
-		}
-	case <-soon(t).Done():
-		t.Error("there is no new machine")
+	if next := c.machine(t, s, 1); next.Key.Gen <= first.Key.Gen {
+		t.Errorf("the next machine is %s", next.Key)
 	}
 	s.hasMachine(t)
 	if list := look(); !slices.Equal(list, []Drift{resized}) {
@@ -80,6 +76,7 @@ func TestResolveDrift(t *testing.T) {
 
 // A machine that the manager has given up is still reported, unlike one that a user undeployed.
 func TestDriftOfADeadMachine(t *testing.T) {
+	t.Parallel()
 	list, err := Folder{}.drifts(t.Context(), nil, managerd.App{Statuses: []manager.Status{
 		{Path: "/dead", Machine: true, State: lifecycle.NotDeployed, Failure: &lifecycle.Failure{Operation: "heartbeat"}},
 		{Path: "/undeployed", Machine: true, State: lifecycle.NotDeployed},

@@ -10,11 +10,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/roboconf/workbench/docker/hosttest"
+	"github.com/roboconf/workbench/e2e/hosttest"
 )
 
 // A plan warns of a host that does not answer, and refuses one that cannot be asked.
 func TestPlanInspectsHosts(t *testing.T) {
+	t.Parallel()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -49,6 +50,7 @@ func TestPlanInspectsHosts(t *testing.T) {
 
 // TG-165, TG-166: a plan refuses user data that a machine cannot get. A machine gets the file of the user.
 func TestUserDataOfATarget(t *testing.T) {
+	t.Parallel()
 	c, o := inCloud(t)
 	close(c.answer)
 	long := "#!/bin/sh\n"

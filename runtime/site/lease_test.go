@@ -14,6 +14,7 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/ec2"
 	"github.com/roboconf/workbench/runtime/target/fake"
 )
 
@@ -25,6 +26,7 @@ func labelledAs(domain, environment string, began time.Time) target.Machine {
 
 // Of two deployments of an environment, the same one may create machines, whoever asks.
 func TestRivals(t *testing.T) {
+	t.Parallel()
 	early, late := labelledAs("early", "staging", morning), labelledAs("late", "staging", morning.Add(time.Hour))
 	elsewhere, unmarked := labelledAs("other", "production", morning), labelledAs("old", "", time.Time{})
 	ends := early
@@ -57,6 +59,7 @@ func TestRivals(t *testing.T) {
 
 // Of two managers that look at the same moment, the one that is second gives its machine back.
 func TestSecondCreationIsGivenBack(t *testing.T) {
+	t.Parallel()
 	infra := fake.New(fake.Script{})
 	other := labelledAs("early", "staging", morning)
 	own := labelledAs("late", "staging", morning.Add(time.Hour))
@@ -85,6 +88,7 @@ func TestSecondCreationIsGivenBack(t *testing.T) {
 // Another host, or this one after the loss of its state, gets a refusal with the name of the first manager. It finds what that one made, and removes it only if
 // it is told to.
 func TestSecondManager(t *testing.T) {
+	t.Parallel()
 	c, o := inCloud(t)
 	close(c.answer)
 	o.Target[target.Expires] = "8h"
@@ -124,12 +128,13 @@ func TestSecondManager(t *testing.T) {
 
 // A machine that has expired can be removed, whoever made it.
 func TestExpiredMachine(t *testing.T) {
+	t.Parallel()
 	c, o := inCloud(t)
 	f, err := Planned(soon(t), o, "hello")
 	if err != nil {
 		t.Fatal(err)
 	}
-	for i, ends := range []time.Time{morning, time.Now().Add(time.Hour)} {
+	for i, ends := range []time.Time{time.Now().Add(-time.Hour), time.Now().Add(time.Hour)} {
 		spec := fakeProperties(target.Spec{Key: target.Key{Domain: "lost", App: "hello", Scope: "/vm", Gen: i}, Origin: target.Origin{Environment: "amazon", Expires: ends}})
 		if _, err := c.Handler.Create(soon(t), spec); err != nil {
 			t.Fatal(err)
@@ -143,6 +148,7 @@ func TestExpiredMachine(t *testing.T) {
 
 // Who looks at the machines of a longer environment must not take them for expired.
 func TestLongerEnvironment(t *testing.T) {
+	t.Parallel()
 	c, o := inCloud(t)
 	close(c.answer)
 	o.Target["/vm expires"] = "1h"
@@ -171,6 +177,7 @@ func TestLongerEnvironment(t *testing.T) {
 }
 
 func TestExpiry(t *testing.T) {
+	t.Parallel()
 	f := Folder{Record: Record{Environment: "staging", Created: morning, Target: map[string]string{"handler": "fake", "expires": "8h", "/db handler": "fake"}}}
 	end := morning.Add(8 * time.Hour)
 	n := expiryNotices{}
@@ -209,8 +216,9 @@ func TestExpiry(t *testing.T) {
 
 // Two targets of one account share its quota.
 func TestQuotaOfSeveralTargets(t *testing.T) {
+	t.Parallel()
 	c, o := inCloud(t)
-	where := &cloud{target: o.Target, machines: target.Several{"iaas-ec2": c}}
+	where := &cloud{target: o.Target, machines: target.Several{ec2.Name: Clouds[ec2.Name]()}}
 	for _, tt := range []struct {
 		account string
 		refused int

@@ -10,6 +10,7 @@ import (
 
 // While a broker starts, attempts to connect fail in turn for the same reasons, each from another port.
 func TestUpTellsOutagesBriefly(t *testing.T) {
+	t.Parallel()
 	const reset = "log in at the broker: read tcp 10.0.0.1:%d->10.0.0.1:5672: connection reset by peer"
 	outage := brokerOutage{}
 	var told []string

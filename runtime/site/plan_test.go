@@ -12,6 +12,7 @@ import (
 // ReadPlan returns the plan that the next up applies: for a new deployment, for one that an up looks after, and for one
 // that was left.
 func TestReadPlan(t *testing.T) {
+	t.Parallel()
 	o := ground(t, "hello")
 	defer clean(t, o)
 	foreseen := func() Summary {
@@ -54,6 +55,7 @@ func TestReadPlan(t *testing.T) {
 
 // Of two users who confirm the same plan at the same time, one applies it. The other one is told that it is no longer the plan.
 func TestTwoUsersApplyOnePlan(t *testing.T) {
+	t.Parallel()
 	o := ground(t, "hello")
 	defer clean(t, o)
 	s, _ := up(t, o)
@@ -79,6 +81,7 @@ func TestTwoUsersApplyOnePlan(t *testing.T) {
 
 // When files change while a user reads the plan, the user gets the new one.
 func TestPlanChangesWhileTheUserReads(t *testing.T) {
+	t.Parallel()
 	o := ground(t, "hello")
 	defer clean(t, o)
 	s, _ := up(t, o)

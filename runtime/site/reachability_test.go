@@ -12,9 +12,7 @@ import (
 
 // A database in another cloud is out of reach unless it has a public address, or the user connects both networks.
 func TestReachabilityOfTwoClouds(t *testing.T) {
-	Clouds[ec2.Name] = func() target.Handler { return ec2.New(nil) }
-	Clouds[azure.Name] = func() target.Handler { return azure.New(nil) }
-	t.Cleanup(func() { delete(Clouds, ec2.Name); delete(Clouds, azure.Name) })
+	t.Parallel()
 	read, err := template.Read(ground(t, "lamp").Source)
 	if err != nil {
 		t.Fatal(err)
@@ -41,7 +39,7 @@ func TestReachabilityOfTwoClouds(t *testing.T) {
 				f.Target["/front network"] = value
 			}
 		}
-		where := f.infrastructure(nil)
+		where := &cloud{target: f.Target, machines: target.Several{ec2.Name: ec2.New(nil), azure.Name: azure.New(nil)}}
 		a := f.reachability(where, read.App)
 		where.close()
 		if got := strings.Join(a.Barriers, "\n"); !strings.Contains(got, tt.barrier) || (got == "") != (tt.barrier == "") {
@@ -54,6 +52,7 @@ func TestReachabilityOfTwoClouds(t *testing.T) {
 }
 
 func TestPublicAddress(t *testing.T) {
+	t.Parallel()
 	for _, tt := range []struct{ address, id, want string }{
 		{"203.0.113.7", "i-1", "203.0.113.7"}, {"10.0.0.7", "i-1", ""}, {"10.0.0.7", "203.0.113.8:2222", "203.0.113.8"}, {"", "db.example.org", ""},
 	} {

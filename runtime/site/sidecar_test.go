@@ -3,6 +3,7 @@ package site
 import "testing"
 
 func TestWhichBrokerServesTheMachines(t *testing.T) {
+	t.Parallel()
 	const far = "the engine is elsewhere"
 	for _, c := range []struct{ want, machines, apart, got string }{ // "" for an error
 		{Embedded, Containers, "", Embedded},

@@ -3,18 +3,23 @@ package site
 import (
 	"os"
 	"reflect"
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/plugin/mock"
+	"github.com/roboconf/workbench/runtime/site/sitetest"
 	"github.com/roboconf/workbench/samples"
 	"github.com/roboconf/workbench/simulator/profile"
+	"github.com/roboconf/workbench/simulator/trace"
 )
 
 // Pretended recipes last as long as the profile says: a path before a component, that before what it extends, that before "*". What it does not name takes
 // no time.
 func TestPretendedRecipesFollowTheProfile(t *testing.T) {
+	t.Parallel()
 	sample, err := samples.Find("lamp")
 	if err != nil {
 		t.Fatal(err)
@@ -39,5 +44,18 @@ func TestPretendedRecipesFollowTheProfile(t *testing.T) {
 	}
 	if _, err := os.Stat((Folder{Dir: t.TempDir()}).simulation()); err == nil {
 		t.Error("agents of containers are told of a file that they do not see")
+	}
+}
+
+// A machine that boots for long is no rest: of some hundred simulated worlds none may settle before everything is started.
+func TestEveryForetoldStartEnds(t *testing.T) {
+	t.Parallel()
+	for _, run := range sitetest.Simulate(t, "hello", sitetest.Start).Runs(t) {
+		started := slices.ContainsFunc(run, func(m trace.Move) bool {
+			return m.Path == "/vm/server" && m.To == lifecycle.DeployedStarted.String()
+		})
+		if !started {
+			t.Fatalf("a world rests after %v", run)
+		}
 	}
 }

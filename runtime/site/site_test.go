@@ -11,77 +11,65 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/testenv"
-	"github.com/roboconf/workbench/runtime/lifecycle"
-	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/runtime/site/sitetest"
 	"github.com/roboconf/workbench/runtime/store"
 	"github.com/roboconf/workbench/runtime/target/local"
-	"github.com/roboconf/workbench/samples"
 )
 
 func ground(t *testing.T, name string) Options {
 	t.Helper()
-	s, err := samples.Find(name)
-	if err != nil {
-		t.Fatal(err)
-	}
-	dir := filepath.Join(t.TempDir(), name)
-	if err := os.CopyFS(dir, s.FS); err != nil {
-		t.Fatal(err)
-	}
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
 	return Options{
-		Root: filepath.Join(t.TempDir(), "sites"), Source: dir, Machines: Processes, Agent: []string{self, "pretending-agent"}, Beat: 200 * time.Millisecond,
-		Log: slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelInfo})),
+		Root: filepath.Join(t.TempDir(), "sites"), Source: sitetest.Sample(t, name), Machines: Processes,
+		Agent: []string{self, "pretending-agent"},
+		Log:   slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelInfo})),
 	}
 }
 
-func soon(t *testing.T) context.Context {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute) // a busy machine needs minutes to start RabbitMQ
-	t.Cleanup(cancel)
-	return ctx
-}
+var (
+	soon = sitetest.Context
+	edit = sitetest.Edit
+)
 
 // up opens a deployment and brings it to what its files say.
 func up(t *testing.T, o Options) (*Site, Changes) {
 	t.Helper()
-	s, err := Open(soon(t), o)
-	if err != nil {
-		t.Fatal(err)
-	}
+	s := o.opened(t)
 	c, err := s.Changes(soon(t))
 	if err == nil {
 		err = s.Apply(soon(t), c)
 	}
-	if err == nil {
-		err = s.Started(soon(t))
-	}
 	if err != nil {
-		t.Error(err, s.Status())
-		clean(t, o)
-		t.FailNow()
+		t.Fatal(err)
 	}
+	s.observe(t).Call(t, "everything to start", s.Started)
 	return s, c
 }
 
 // clean sees that nothing is left, whatever the test did.
 func clean(t *testing.T, o Options) {
 	t.Helper()
+	testenv.KeepLogs(t, o.Root)
 	list, _ := List(o.Root)
 	for _, f := range list {
 		_ = removeAll(context.Background(), f, func(string) {})
 	}
 }
 
-// until waits until the manager sees an instance in a state.
-func (s *Site) until(t *testing.T, path string, state lifecycle.State) {
-	t.Helper()
-	err := s.Manager().Wait(soon(t), s.Name, func(a managerd.App) bool { st, _ := a.Status(path); return st.State == state })
-	if err != nil {
-		t.Fatalf("%s does not become %s: %v\n%+v", path, state, err, s.Status())
+func (s *Site) observe(t *testing.T) *sitetest.Observer {
+	return sitetest.Observe(t, s.manager, s.Name)
+}
+
+// downWhenAsked does what an up does when another program requests the end of the deployment.
+func (s *Site) downWhenAsked(ctx context.Context) error {
+	select {
+	case <-s.Asked():
+		return s.Down(ctx, time.Minute, func(string) {})
+	case <-ctx.Done():
+		return errors.New("no program asks for the end of the deployment")
 	}
 }
 
@@ -94,18 +82,8 @@ func machines(t *testing.T, f Folder) int {
 	return len(list)
 }
 
-func edit(t *testing.T, file, old, text string) {
-	t.Helper()
-	was, err := os.ReadFile(file)
-	if err == nil {
-		err = os.WriteFile(file, []byte(strings.Replace(string(was), old, text, 1)), 0o600)
-	}
-	if err != nil || !strings.Contains(string(was), old) {
-		t.Fatal(err, string(was))
-	}
-}
-
 func TestUpAgainDown(t *testing.T) {
+	t.Parallel()
 	o := ground(t, "lamp")
 	defer clean(t, o)
 	s, first := up(t, o)
@@ -121,21 +99,22 @@ func TestUpAgainDown(t *testing.T) {
 	if err != nil || c.Empty() || c.Plan.Destroys() != 0 {
 		t.Fatalf("an instance more: %v, %v", c.Lines(), err)
 	}
-	if err := errors.Join(s.Apply(soon(t), c), s.Started(soon(t))); err != nil {
+	if err := s.Apply(soon(t), c); err != nil {
 		t.Fatal(err)
 	}
+	s.observe(t).Call(t, "the new instances to start", s.Started)
 	if n := machines(t, s.Folder); n != made+1 {
 		t.Errorf("%d machines, want %d", n, made+1)
 	}
 	if st, err := ReadStatus(soon(t), s.Folder); err != nil || !st.Running || st.Pid != os.Getpid() {
-		t.Errorf("another terminal sees %+v, %v", st, err)
+		t.Errorf("another terminal sees the process %d, running: %t, %v", st.Pid, st.Running, err)
 	}
 	if err := s.Leave(soon(t)); err != nil {
 		t.Fatal(err)
 	}
 	st, err := ReadStatus(soon(t), s.Folder)
 	if started, all := st.Started(); err != nil || st.Running || started != all || all == 0 {
-		t.Errorf("after leaving: %+v, %v", st, err)
+		t.Errorf("after leaving: %d of %d started, running: %t, %v", started, all, st.Running, err)
 	}
 
 	s, c = up(t, o) // the same machines, the same address
@@ -151,6 +130,7 @@ func TestUpAgainDown(t *testing.T) {
 }
 
 func TestAnotherVersion(t *testing.T) { // MG-16
+	t.Parallel()
 	o := ground(t, "hello")
 	defer clean(t, o)
 	s, _ := up(t, o)
@@ -174,14 +154,12 @@ func TestAnotherVersion(t *testing.T) { // MG-16
 }
 
 func TestDownFromElsewhere(t *testing.T) { // after a crash, from another folder, twice
+	t.Parallel()
 	o := ground(t, "hello")
 	defer clean(t, o)
 	s, _ := up(t, o)
 	done := make(chan error, 1)
-	go func() {
-		<-s.Asked()
-		done <- s.Down(context.Background(), 10*time.Second, func(string) {})
-	}()
+	go func() { done <- s.downWhenAsked(soon(t)) }()
 	if _, err := Down(soon(t), o.Root, "Hello", o.Log, func(text string) { t.Log(text) }); err != nil {
 		t.Fatal(err)
 	}
@@ -209,6 +187,7 @@ func TestDownFromElsewhere(t *testing.T) { // after a crash, from another folder
 
 // MG-53: what the manager kept was cut. Whoever wants to read it is told what to do, and down does it.
 func TestDamagedMemory(t *testing.T) {
+	t.Parallel()
 	o := ground(t, "hello")
 	defer clean(t, o)
 	s, _ := up(t, o)
@@ -239,6 +218,7 @@ func TestDamagedMemory(t *testing.T) {
 
 // A down that was killed while it removed the folder leaves no deployment, and the next one sweeps what is left.
 func TestAKilledRemovalIsSwept(t *testing.T) {
+	t.Parallel()
 	o := ground(t, "hello")
 	defer clean(t, o)
 	left := filepath.Join(o.Root, "hello-1"+removed)
@@ -258,6 +238,7 @@ func TestAKilledRemovalIsSwept(t *testing.T) {
 
 // A command that reads a deployment which nothing looks after holds its lock for a moment.
 func TestUpWaitsForReaders(t *testing.T) {
+	t.Parallel()
 	o := ground(t, "hello")
 	defer clean(t, o)
 	s, _ := up(t, o)
@@ -283,6 +264,7 @@ func TestUpWaitsForReaders(t *testing.T) {
 }
 
 func TestOneAtATime(t *testing.T) { // MG-3
+	t.Parallel()
 	o := ground(t, "hello")
 	defer clean(t, o)
 	s, _ := up(t, o)
@@ -303,17 +285,6 @@ func TestOneAtATime(t *testing.T) { // MG-3
 	known, err := readSecrets(s.Folder)
 	if f, bad := Find(o.Root, o.Source); err != nil || bad != nil || f.Broker != Embedded || f.Next != nil || len(known.Brokers) != 0 {
 		t.Errorf("it left %+v, %v, %v", f, err, bad)
-	}
-}
-
-func TestWithRabbitMQ(t *testing.T) {
-	testenv.RabbitMQ(t)
-	o := ground(t, "hello")
-	defer clean(t, o)
-	o.Broker = RabbitMQ
-	s, _ := up(t, o)
-	if err := s.Down(soon(t), 10*time.Second, func(text string) { t.Log(text) }); err != nil {
-		t.Fatal(err)
 	}
 }
 

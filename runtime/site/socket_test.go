@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/roboconf/workbench/runtime/api"
 )
@@ -40,12 +39,9 @@ func TestStateFoldersAreApart(t *testing.T) { // one application, two users or X
 	t.Setenv("TMPDIR", t.TempDir()) // another terminal
 	for _, s := range []*Site{first, second} {
 		down := make(chan error, 1)
-		go func() {
-			<-s.Asked()
-			down <- s.Down(soon(t), time.Minute, func(string) {})
-		}()
+		go func() { down <- s.downWhenAsked(soon(t)) }()
 		if st, err := ReadStatus(soon(t), s.Current()); err != nil || !st.Running || st.Domain != s.Domain {
-			t.Errorf("%+v, %v", st, err)
+			t.Errorf("the status is of %q, running: %t, %v", st.Domain, st.Running, err)
 		}
 		at, err := s.socket()
 		if _, there := os.Stat(at); err != nil || there != nil {
@@ -64,6 +60,7 @@ func TestStateFoldersAreApart(t *testing.T) { // one application, two users or X
 }
 
 func TestUpOfEarlierVersionIsFound(t *testing.T) { // it listens at a socket that several state folders share
+	t.Parallel()
 	o := deep(t, ground(t, "hello"))
 	s := o.opened(t)
 	defer func() { _ = s.Leave(soon(t)) }()
@@ -73,7 +70,7 @@ func TestUpOfEarlierVersionIsFound(t *testing.T) { // it listens at a socket tha
 		t.Fatal(err)
 	}
 	if st, err := ReadStatus(soon(t), s.Current()); err != nil || !st.Running {
-		t.Errorf("%+v, %v", st, err)
+		t.Errorf("the status is of %q, running: %t, %v", st.Domain, st.Running, err)
 	}
 	other := s.Current()
 	other.Dir = t.TempDir() + strings.Repeat("/deep", 30)
@@ -89,6 +86,7 @@ func TestUpOfEarlierVersionIsFound(t *testing.T) { // it listens at a socket tha
 }
 
 func TestRoutesAreInTheReference(t *testing.T) {
+	t.Parallel()
 	page, err := os.ReadFile(filepath.Join("..", "..", "docs", "reference", "api.md"))
 	if err != nil {
 		t.Fatal(err)

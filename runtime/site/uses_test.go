@@ -28,6 +28,7 @@ func greedy(t *testing.T) Options {
 }
 
 func TestUsesOfThisHost(t *testing.T) { // TG-160
+	t.Parallel()
 	o := greedy(t)
 	folder, uses, err := HostUses(o.Source)
 	if err != nil || folder == "" {
@@ -50,6 +51,7 @@ func TestUsesOfThisHost(t *testing.T) { // TG-160
 
 // An image that a model names is no reason for a question; to run its programs with this host's network is one.
 func TestImageUses(t *testing.T) {
+	t.Parallel()
 	for _, tt := range []struct{ image, packages, uses string }{
 		{"nginx:1.25", "", ""},
 		{"", "jq", ""},
@@ -65,6 +67,7 @@ func TestImageUses(t *testing.T) {
 
 // What no container can have is told with its place, before any machine is made; what is known only then is not judged.
 func TestWrongPropertiesAreToldFirst(t *testing.T) {
+	t.Parallel()
 	o := ground(t, "hello")
 	target := filepath.Join(o.Source, "graph", "VM", "target.properties")
 	edit(t, target, "docker.packages", "docker.ports = ${env:PORT}:80\ndocker.option.run.tmpfs = /run\ndocker.packages")
@@ -86,6 +89,7 @@ func TestWrongPropertiesAreToldFirst(t *testing.T) {
 
 // Images that a model names are of no use to recipes that run on this very host.
 func TestUnusedImages(t *testing.T) {
+	t.Parallel()
 	o := ground(t, "hello")
 	edit(t, filepath.Join(o.Source, "graph", "VM", "target.properties"), "docker.packages", "docker.image = redis:7\ndocker.packages")
 	read, err := template.Read(o.Source)
@@ -110,6 +114,7 @@ func madeUp(source string, r Record, where infrastructure) *Site {
 
 // Messages are sent only if the user allowed that, and the password is resolved then.
 func TestMailNeedsTrust(t *testing.T) {
+	t.Parallel()
 	o := ground(t, "hello")
 	file := filepath.Join(o.Source, filepath.FromSlash(preferences.File))
 	if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o755),
@@ -144,6 +149,7 @@ func TestMailNeedsTrust(t *testing.T) {
 
 // Samples need no trust.
 func TestSamplesUseNothing(t *testing.T) {
+	t.Parallel()
 	for _, s := range samples.All() {
 		dir := t.TempDir()
 		if err := os.CopyFS(dir, s.FS); err != nil {
@@ -157,6 +163,7 @@ func TestSamplesUseNothing(t *testing.T) {
 
 // The last look before a machine is made: what is not trusted is neither looked up nor given to the engine, whatever way the machine came to be wanted.
 func TestPermit(t *testing.T) {
+	t.Parallel()
 	s := madeUp("/app", Record{Machines: Containers, Recipes: Run}, &containerHost{machines: docker.NewHandler(docker.HostDiscovery(), nil), network: "ours"})
 	s.opt = Options{Agent: []string{"roboconf", "agent"}, Trust: trust.Store{Dir: t.TempDir()}}
 	m := manager.Machine{Path: "/vm", Properties: map[string]string{
@@ -186,6 +193,7 @@ func TestPermit(t *testing.T) {
 
 // The user is asked before a machine has an address. The line stays the trusted one when the manager has put the address in, and nothing else.
 func TestTrustedLineWithAddress(t *testing.T) {
+	t.Parallel()
 	o := ground(t, "hello")
 	edit(t, filepath.Join(o.Source, "graph", "VM", "target.properties"), "docker.packages", "docker.option.env.A = ${exec:token {{ ip }}}\ndocker.packages")
 	edit(t, filepath.Join(o.Source, "instances", "model.instances"), "name: vm;", "name: vm;\n\tdata.docker.option.env.B: ${exec:id} {{ ip }};")
@@ -220,6 +228,7 @@ func TestTrustedLineWithAddress(t *testing.T) {
 
 // A model says nothing of processes of this host: neither which program is the agent of a machine, nor scripts for them.
 func TestModelRunsNothingHere(t *testing.T) {
+	t.Parallel()
 	o := ground(t, "hello")
 	defer clean(t, o)
 	proof := filepath.Join(t.TempDir(), "proof")

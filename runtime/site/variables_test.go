@@ -9,6 +9,7 @@ import (
 // A machine is given the variables that its target names, whatever it is. Where recipes are pretended, no secret is asked for; then a process of this
 // host gets no variable at all, since some of them make programs run others.
 func TestMachinesAreGivenVariables(t *testing.T) {
+	t.Parallel()
 	own := map[string]string{"docker.option.env.PLAIN": "x", "docker.option.env.PASSWORD": "${secret:p}", "docker.image": "i"}
 	for _, c := range []struct {
 		place          infrastructure

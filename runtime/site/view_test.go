@@ -14,21 +14,20 @@ import (
 	"testing"
 	"time"
 
-	"github.com/roboconf/workbench/runtime/managerd/feed"
-
+	"github.com/roboconf/workbench/internal/seed"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/runtime/managerd/feed"
 	"github.com/roboconf/workbench/runtime/message"
 	"github.com/roboconf/workbench/runtime/site/faults"
 )
 
 // For any sequence of views, applying the differences gives the last one.
 func TestViewParts(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	chance := rand.New(rand.NewPCG(seed, 0))
+	t.Parallel()
+	chance := seed.Rand(t)
 	graphs := []*model.Graph{nil, model.NewGraph([]*model.Component{{Name: "VM"}}, nil), model.NewGraph([]*model.Component{{Name: "VM"}, {Name: "Web"}}, nil)}
 	var last, copied View
 	for version := range uint64(300) {
@@ -103,6 +102,7 @@ func equal(a, b View) bool {
 
 // Another program sees what the manager knows: model, imports, values, faults.
 func TestWatch(t *testing.T) {
+	t.Parallel()
 	o := ground(t, "lamp")
 	defer clean(t, o)
 	s, _ := up(t, o)
@@ -120,8 +120,7 @@ func TestWatch(t *testing.T) {
 			return nil
 		})
 	}()
-	same := func() bool {
-		app, _ := s.Manager().App(s.Name)
+	same := func(app managerd.App) bool {
 		mu.Lock()
 		defer mu.Unlock()
 		text, err := encodeApp(app)
@@ -130,9 +129,8 @@ func TestWatch(t *testing.T) {
 			Descriptor: model.Descriptor{Name: app.Name, Description: app.Description, ExportsPrefix: app.ExportsPrefix, Exports: app.Exports}, Graph: app.Graph, Instances: app.Instances, Scripts: app.Automation.Scripts,
 		})
 	}
-	if !eventually(t, 10*time.Second, same) {
-		t.Errorf("the copy differs: %+v", seen)
-	}
+	events := s.observe(t)
+	events.Await(t, "an equal copy", same)
 	for _, op := range []manager.Op{
 		manager.Request{Path: "/back/mysql", State: lifecycle.DeployedStopped},
 		manager.Add{Instance: &model.Instance{Name: "more", Component: "VM", Data: map[string]string{"size": "large"}}}, // it has no words
@@ -146,9 +144,7 @@ func TestWatch(t *testing.T) {
 	if st, there := app.Status("/more"); !there || st.Component != "VM" || app.Description != "another text" {
 		t.Errorf("the operations were not executed: %+v %q", st, app.Description)
 	}
-	if !eventually(t, 10*time.Second, same) {
-		t.Errorf("after the operations the copy differs: %+v", seen)
-	}
+	events.Await(t, "an equal copy after the operations", same)
 	cancel()
 	<-ended
 	if err := s.Down(soon(t), 10*time.Second, func(text string) { t.Log(text) }); err != nil {
@@ -158,6 +154,7 @@ func TestWatch(t *testing.T) {
 
 // Of twenty clients one is stopped: the others get all events in order, and nobody waits.
 func TestAStoppedClient(t *testing.T) {
+	t.Parallel()
 	o := ground(t, "hello")
 	defer clean(t, o)
 	s, _ := up(t, o)

@@ -1,4 +1,6 @@
-package site
+//go:build e2e
+
+package site_test
 
 import (
 	"bufio"
@@ -8,40 +10,32 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
-	"github.com/roboconf/workbench/internal/testenv"
+	"github.com/roboconf/workbench/e2e"
+	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/runtime/site"
+	"github.com/roboconf/workbench/runtime/site/sitetest"
 )
 
-// long is for stories with a RabbitMQ that take some ten seconds.
-func long(t *testing.T) {
-	t.Helper()
-	if testing.Short() {
-		t.Skip("it takes its time: not in short runs")
-	}
-	testenv.RabbitMQ(t)
-}
-
 // begins starts the lamp with real agents, whose recipes only tell, and waits until nothing more runs.
-func begins(t *testing.T, o *Options) *story {
+func begins(t *testing.T) *story {
 	t.Helper()
-	s := &story{told: filepath.Join(t.TempDir(), "told")}
-	recount(t, o.Source, s.told)
-	o.Recipes, o.Agent = Run, realAgent(t)
-	s.open(t, *o)
+	s := recounted(t, "lamp", "")
+	s.open(t)
 	s.reach(t, lifecycle.DeployedStarted)
 	s.begun(t)
-	s.forget(t)
 	return s
 }
 
 // agentsOf gives the processes of the machines, by the names of their folders.
-func agentsOf(t *testing.T, f Folder) map[string]string {
+func agentsOf(t *testing.T, f site.Folder) map[string]string {
 	t.Helper()
 	all := map[string]string{}
 	files, _ := filepath.Glob(filepath.Join(f.Machines(), "*", "run.json"))
@@ -59,7 +53,7 @@ func agentsOf(t *testing.T, f Folder) map[string]string {
 }
 
 // pidOf is the process of the agent in the folder of a machine.
-func pidOf(t *testing.T, f Folder, name string) int {
+func pidOf(t *testing.T, f site.Folder, name string) int {
 	t.Helper()
 	var run struct{ Pid int }
 	text := agentsOf(t, f)[name]
@@ -80,9 +74,16 @@ func (s *story) same(t *testing.T, agents map[string]string, ran int) {
 	if list := s.runs(t); len(list) != ran {
 		t.Errorf("recipes ran: %v", list[ran:])
 	}
-	if st := s.Status(); slices.ContainsFunc(st.Instances, func(i Instance) bool { return i.State != lifecycle.DeployedStarted }) {
-		t.Errorf("not everything is started: %+v", st.Instances)
+	if st := s.Status(); slices.ContainsFunc(st.Instances, func(i site.Instance) bool { return i.State != lifecycle.DeployedStarted }) {
+		t.Errorf("not everything is started; %s", sitetest.States(s.Statuses()))
 	}
+}
+
+// switched waits for the end of a switch of brokers. Open may return before it, because agents that have lost their
+// broker pause for up to half a minute between their attempts.
+func (s *story) switched(t *testing.T) {
+	t.Helper()
+	s.events.Await(t, "the end of the switch", func(managerd.App) bool { return s.Current().Next == nil })
 }
 
 // works holds that messages go round: the database stops and starts, those who need it follow.
@@ -96,114 +97,109 @@ func (s *story) works(t *testing.T) {
 
 // MS-90, by a person: from another terminal, then by the next up, a deployment goes to RabbitMQ and back while it works.
 func TestStoryOfAnotherBroker(t *testing.T) {
-	long(t)
-	o := ground(t, "lamp")
-	defer clean(t, o)
-	s := begins(t, &o)
-	defer s.evidence(t)
+	t.Parallel()
+	e2e.RabbitMQ.Require(t)
+	s := begins(t)
 	agents, ran := agentsOf(t, s.Folder), len(s.runs(t))
 	var words []string
-	if err := UseBroker(soon(t), o.Root, o.Source, RabbitMQ, func(text string) { words = append(words, text) }); err != nil {
+	if err := site.UseBroker(soon(t), s.options.Root, s.Source, site.RabbitMQ, func(text string) { words = append(words, text) }); err != nil {
 		t.Fatal(err)
 	}
 	s.same(t, agents, ran)
 	if text := strings.Join(words, "\n"); !strings.Contains(text, "4 of 4 agents") || !strings.Contains(text, "all agents use the broker rabbitmq") {
 		t.Errorf("a person hears: %s", text)
 	}
-	if _, err := os.Stat(s.path("broker")); !errors.Is(err, os.ErrNotExist) {
+	if _, err := os.Stat(filepath.Join(s.Dir, "broker")); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("the embedded broker left its data: %v", err)
 	}
 	s.works(t)
 	ran = len(s.runs(t))
-	if err := s.Leave(soon(t)); err != nil {
-		t.Fatal(err)
-	}
-	o.Broker = Embedded
-	s.open(t, o)
+	s.leave(t)
+	s.options.Broker = site.Embedded
+	s.open(t)
+	s.switched(t)
 	s.same(t, agents, ran)
-	if f := s.Current(); f.Broker != Embedded || f.Next != nil {
+	if f := s.Current(); f.Broker != site.Embedded || f.Next != nil {
 		t.Errorf("it uses %s, then %v", f.Broker, f.Next)
 	}
 	s.works(t)
-	if err := s.Down(soon(t), 10*time.Second, func(string) {}); err != nil {
-		t.Error(err)
-	}
+	s.down(t)
 }
 
 // killed runs an up that goes to RabbitMQ in a process of its own, and kills that when it says something.
-func killed(t *testing.T, o Options, when string) {
+func killed(t *testing.T, o site.Options, when string) {
 	t.Helper()
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
-	o.Broker, o.Log = RabbitMQ, nil
 	options, err := json.Marshal(struct {
 		Root, Source, Broker string
 		Agent                []string
-		Beat                 time.Duration
-	}{o.Root, o.Source, o.Broker, o.Agent, o.Beat})
+	}{o.Root, o.Source, site.RabbitMQ, o.Agent})
 	if err != nil {
 		t.Fatal(err)
 	}
 	up := exec.CommandContext(soon(t), self, switcher, string(options))
 	out, err := up.StdoutPipe()
+	up.Stderr = up.Stdout
+	if err == nil {
+		_, err = up.StdinPipe() // Wait closes it
+	}
 	if err == nil {
 		err = up.Start()
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	said := false
-	for lines := bufio.NewScanner(out); !said && lines.Scan(); {
-		t.Log("it says:", lines.Text())
-		said = strings.Contains(lines.Text(), when)
-	}
-	if err := up.Process.Kill(); err != nil || !said {
-		t.Errorf("%q was never said, %v", when, err)
-	}
-	_ = up.Wait() // it says that it was killed
+	var lines wait.Log[string]
+	go func() {
+		for scanner := bufio.NewScanner(out); scanner.Scan(); {
+			lines.Add(scanner.Text())
+		}
+		lines.End(errors.New("the up has exited"))
+	}()
+	defer func() {
+		if err := up.Process.Kill(); err != nil {
+			t.Errorf("kill the up: %v", err)
+		}
+		_ = up.Wait() // it reports the kill
+	}()
+	lines.For(t, 0, strconv.Quote(when), func(line string) bool { return strings.Contains(line, when) })
 }
 
 // MS-90: an up that is killed while it goes to another broker. Before an agent knows of it, nothing has happened; after that the next up ends it.
 func TestStoryOfASwitchThatIsKilled(t *testing.T) {
-	long(t)
-	o := ground(t, "lamp")
-	defer clean(t, o)
-	s := begins(t, &o)
-	defer s.evidence(t)
+	t.Parallel()
+	e2e.RabbitMQ.Require(t)
+	s := begins(t)
 	agents, ran := agentsOf(t, s.Folder), len(s.runs(t))
-	if err := s.Leave(soon(t)); err != nil {
-		t.Fatal(err)
-	}
-	killed(t, o, "starting RabbitMQ")
-	s.open(t, o)
+	s.leave(t)
+	killed(t, s.options, "starting RabbitMQ")
+	s.open(t)
 	s.reach(t, lifecycle.DeployedStarted)
 	s.same(t, agents, ran)
-	if f := s.Current(); f.Broker != Embedded || f.Next != nil {
+	if f := s.Current(); f.Broker != site.Embedded || f.Next != nil {
 		t.Errorf("it uses %s, then %v", f.Broker, f.Next)
 	}
-	if err := s.Leave(soon(t)); err != nil {
-		t.Fatal(err)
-	}
+	s.leave(t)
 
 	thaw := freeze(t, s.Folder, "app1") // it cannot follow: the others have gone when the up dies
-	killed(t, o, "agents are connected to the new broker")
+	killed(t, s.options, "agents are connected to the new broker")
 	thaw()
-	s.open(t, o)
+	s.open(t)
+	s.switched(t)
 	s.reach(t, lifecycle.DeployedStarted)
 	s.same(t, agents, ran)
-	if f := s.Current(); f.Broker != RabbitMQ || f.Next != nil {
+	if f := s.Current(); f.Broker != site.RabbitMQ || f.Next != nil {
 		t.Errorf("it uses %s, then %v", f.Broker, f.Next)
 	}
 	s.works(t)
-	if err := s.Down(soon(t), 10*time.Second, func(string) {}); err != nil {
-		t.Error(err)
-	}
+	s.down(t)
 }
 
 // freeze stops the agent of a machine without ending it.
-func freeze(t *testing.T, f Folder, machine string) (thaw func()) {
+func freeze(t *testing.T, f site.Folder, machine string) (thaw func()) {
 	t.Helper()
 	for name := range agentsOf(t, f) {
 		if !strings.Contains(name, machine) {

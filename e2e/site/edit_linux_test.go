@@ -1,25 +1,27 @@
-package site
+//go:build e2e
+
+package site_test
 
 import (
-	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
 	"testing"
-	"time"
 
-	"github.com/roboconf/workbench/internal/testenv"
+	"github.com/roboconf/workbench/e2e"
+	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/runtime/site/logbook"
+	"github.com/roboconf/workbench/runtime/site"
 )
 
 // author edits the recipe of a server that runs.
 type author struct {
-	*Site
+	*story
 	script string
-	said   <-chan logbook.Line
+	said   wait.Log[string]
 }
 
 // play writes an application with a server on a machine, and more files.
@@ -50,48 +52,27 @@ func write(t testing.TB, machines string) *author {
 	a := &author{}
 	dir := play(t, map[string]string{"graph/Server/scripts/start.sh": "#!/bin/bash\necho first\n"})
 	a.script = filepath.Join(dir, "graph", "Server", "scripts", "start.sh")
-	var err error
-	if a.Site, err = Open(t.Context(), Options{Root: filepath.Join(t.TempDir(), "sites"), Source: dir, Machines: machines, Recipes: Run, Agent: realAgent(t)}); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := a.Down(context.Background(), time.Minute, func(string) {}); err != nil {
-			t.Error(err)
+	a.story = newStory(t, dir)
+	a.options.Machines, a.options.Recipes = machines, site.Run
+	a.start(t)
+	lines, stop := a.Output()
+	t.Cleanup(stop)
+	go func() {
+		for l := range lines {
+			a.said.Add(l.Text)
 		}
-	})
-	said, leave := a.output.Follow()
-	t.Cleanup(leave)
-	a.said = said
+		a.said.End(errors.New("the output of recipes has ended"))
+	}()
 	a.apply(t)
+	a.started(t)
 	a.says(t, "first")
 	return a
 }
 
-func (a *author) apply(t testing.TB) {
-	t.Helper()
-	c, err := a.Changes(t.Context())
-	if err == nil {
-		err = a.Apply(t.Context(), c)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
+// says waits until a recipe has printed a line. It does not poll, because a benchmark measures it.
 func (a *author) says(t testing.TB, word string) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	for {
-		select {
-		case l := <-a.said:
-			if l.Text == word {
-				return
-			}
-		case <-ctx.Done():
-			t.Fatalf("no recipe says %q", word)
-		}
-	}
+	a.said.For(t, 0, "a recipe to print "+word, func(line string) bool { return line == word })
 }
 
 // edits saves another recipe, and has the server stopped and started again.
@@ -111,14 +92,18 @@ func (a *author) edits(t testing.TB, word string) {
 
 // A recipe that was edited is the next one to run, without a new deployment.
 func TestEditedRecipeRunsNext(t *testing.T) {
-	write(t, Processes).edits(t, "second")
+	t.Parallel()
+	a := write(t, site.Processes)
+	a.edits(t, "second")
+	a.down(t)
 }
 
 // BenchmarkEditedRecipe is the time from a recipe that is saved until it has run in the container of its instance.
 func BenchmarkEditedRecipe(b *testing.B) {
-	testenv.Docker(b)
-	a := write(b, Containers)
+	e2e.Docker.Require(b)
+	a := write(b, site.Containers)
 	for n := 0; b.Loop(); n++ {
 		a.edits(b, fmt.Sprint("edition ", n))
 	}
+	a.down(b)
 }

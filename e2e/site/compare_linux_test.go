@@ -1,19 +1,18 @@
-package site
+//go:build e2e
+
+package site_test
 
 import (
-	"context"
-	"flag"
 	"fmt"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
-	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/internal/seed"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -23,11 +22,6 @@ import (
 	"github.com/roboconf/workbench/simulator/profile"
 	"github.com/roboconf/workbench/simulator/scenario"
 	"github.com/roboconf/workbench/simulator/trace"
-)
-
-var (
-	compareSeed    = flag.Uint64("seed", 0, "compare the simulation with what really runs by the story of this seed; 0 draws some")
-	compareStories = flag.Int("stories", 3, "how many random stories are played by both")
 )
 
 const comparedGraph = `VM {
@@ -56,18 +50,11 @@ Job {
 // TestAsSimulated plays random stories twice: in the simulation, with agents and a broker that really run. After each step the manager knows the same
 // of every instance in both: its state, what it imports. What runs on a machine starts in the same order.
 func TestAsSimulated(t *testing.T) {
-	seeds := []uint64{*compareSeed}
-	if *compareSeed == 0 {
-		seeds = nil
-		for range *compareStories {
-			seeds = append(seeds, uint64(rand.Uint32())+1)
-		}
-	}
-	agent := realAgent(t)
-	for _, seed := range seeds {
+	t.Parallel()
+	for _, seed := range seed.List(t, 3) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			t.Parallel()
-			compare(t, seed, agent)
+			compare(t, seed)
 		})
 	}
 }
@@ -75,19 +62,17 @@ func TestAsSimulated(t *testing.T) {
 // comparison is one story, simulated and real.
 type comparison struct {
 	simulated *simulator.World
-	real      *Site
+	real      *story
 	machines  []string
 	paths     []string // of what runs on them
-
-	mu      sync.Mutex
-	seen    uint64   // revision of the last event
-	started []string // paths, as the manager hears of them
 }
 
-func compare(t *testing.T, seed uint64, agent []string) {
+func compare(t *testing.T, seed uint64) {
 	chance := rand.New(rand.NewPCG(seed, 0))
 	c := &comparison{}
-	o := Options{Root: filepath.Join(t.TempDir(), "sites"), Source: c.write(t, chance), Machines: Processes, Agent: agent, Beat: 200 * time.Millisecond}
+	c.real = newStory(t, c.write(t, chance))
+	o := &c.real.options
+	o.Beat = 200 * time.Millisecond // the stories lose machines
 	result := load.Dir(os.DirFS(o.Source), load.Options{}, nil)
 	text, err := os.ReadFile(filepath.Join(o.Source, ".roboconf", "profile"))
 	if err != nil {
@@ -98,18 +83,9 @@ func compare(t *testing.T, seed uint64, agent []string) {
 		t.Fatal(err)
 	}
 	c.simulated = simulator.New(result.App, simulator.Options{Seed: seed, Profile: lasts})
-	defer clean(t, o)
-	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
-	defer cancel()
-	if c.real, err = Open(ctx, o); err != nil {
-		t.Fatal(err)
-	}
-	defer func() {
-		if err := c.real.Down(context.WithoutCancel(ctx), 10*time.Second, func(string) {}); err != nil {
-			t.Error(err)
-		}
-	}()
-	go func() { _ = c.real.Feed().Follow(ctx, c.real.Feed().First(), 0, c.take) }() // it ends with the site
+	c.real.start(t)
+	c.real.expect("/") // failures are compared, by the states that they cause
+	ctx := soon(t)
 	changes, err := c.real.Changes(ctx)
 	if err == nil {
 		err = c.real.Create(ctx, changes)
@@ -121,14 +97,18 @@ func compare(t *testing.T, seed uint64, agent []string) {
 	for range 3 {
 		steps = append(steps, c.step(chance))
 	}
-	for i, step := range steps {
-		if !c.play(ctx, t, step) {
-			t.Fatalf("replay with -run TestAsSimulated -seed=%d\n%s\nthe story so far:\n%s", seed, application(o.Source), strings.Join(steps[:i+1], "\nsettle\n"))
+	defer func() {
+		if t.Failed() {
+			t.Logf("the instances:\n%s\nthe story:\n%s", application(o.Source), strings.Join(steps, "\nsettle\n"))
 		}
+	}()
+	for i, step := range steps {
+		c.play(t, step)
 		if i == 0 {
-			c.sameOrder(t, result.App.Graph)
+			c.sameOrder(t)
 		}
 	}
+	c.real.down(t)
 }
 
 // write makes an application of two or three machines by chance.
@@ -184,7 +164,7 @@ func (c *comparison) step(chance *rand.Rand) string {
 }
 
 // play plays a step in both, then holds what their managers know against each other.
-func (c *comparison) play(ctx context.Context, t *testing.T, line string) bool {
+func (c *comparison) play(t *testing.T, line string) {
 	t.Helper()
 	if strings.HasPrefix(line, "slow ") {
 		line += " x2"
@@ -194,31 +174,21 @@ func (c *comparison) play(ctx context.Context, t *testing.T, line string) bool {
 		t.Fatal(err)
 	}
 	foretold := c.simulated.Tell(story).Failed
-	failed, err := player.Play(ctx, story, c.real, player.Options{Quiet: 1500 * time.Millisecond, Tell: func(string) {}})
+	failed, err := player.Play(soon(t), story, c.real.Site, player.Options{Quiet: 1500 * time.Millisecond, Tell: func(string) {}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	if len(failed) != len(foretold) {
-		t.Errorf("%s: in vain is %q, simulated %q", line, failed, foretold)
-		return false
+		t.Fatalf("%s: in vain is %q, simulated %q", line, failed, foretold)
 	}
 	want := known(c.simulated.Statuses())
-	within, cancel := context.WithTimeout(ctx, time.Minute)
-	defer cancel()
-	tick := time.NewTicker(50 * time.Millisecond) // a busy machine may need longer to notice than it was silent
-	defer tick.Stop()
-	for {
-		got := known(c.real.Statuses())
-		if slices.Equal(got, want) {
-			return true
+	// A busy machine may need longer to notice a fault than the player waits.
+	c.real.events.Until(t, 0, "the simulated states after "+line, func() error {
+		if got := known(c.real.Statuses()); !slices.Equal(got, want) {
+			return fmt.Errorf("the manager knows\n%s\nsimulated\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 		}
-		select {
-		case <-tick.C:
-		case <-within.Done():
-			t.Errorf("%s: the manager knows\n%s\nsimulated\n%s", line, strings.Join(got, "\n"), strings.Join(want, "\n"))
-			return false
-		}
-	}
+		return nil
+	})
 }
 
 // known says what a manager knows of each instance, a line each.
@@ -234,19 +204,8 @@ func known(all []manager.Status) (lines []string) {
 	return lines
 }
 
-// take keeps the order in which instances started.
-func (c *comparison) take(e feed.Event) error {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.seen = e.Rev
-	if e.What == feed.Changed && e.From != e.To && e.To == lifecycle.DeployedStarted {
-		c.started = append(c.started, e.Path)
-	}
-	return nil
-}
-
 // sameOrder holds the order in which instances of a machine started. Where one imports something it depends on the other machines too.
-func (c *comparison) sameOrder(t *testing.T, g *model.Graph) {
+func (c *comparison) sameOrder(t *testing.T) {
 	t.Helper()
 	var foretold []string
 	for e := range c.simulated.Trace().Since(0) {
@@ -254,16 +213,13 @@ func (c *comparison) sameOrder(t *testing.T, g *model.Graph) {
 			foretold = append(foretold, e.Path)
 		}
 	}
-	last := c.real.Feed().Revision()
-	if !eventually(t, 10*time.Second, func() bool {
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		return c.seen >= last
-	}) {
-		t.Fatal("not all events arrive")
+	c.real.events.Sync(t)
+	var started []string
+	for _, e := range c.real.events.Since(0) {
+		if e.What == feed.Changed && e.From != e.To && e.To == lifecycle.DeployedStarted {
+			started = append(started, e.Path)
+		}
 	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
 	for _, machine := range c.machines {
 		on := func(list []string) []string {
 			return slices.DeleteFunc(slices.Clone(list), func(path string) bool { return !strings.HasPrefix(path, machine+"/") })
@@ -271,7 +227,7 @@ func (c *comparison) sameOrder(t *testing.T, g *model.Graph) {
 		if slices.ContainsFunc(on(c.paths), func(path string) bool { return strings.Contains(path, "logic") || strings.Contains(path, "page") }) {
 			continue
 		}
-		if got, want := on(c.started), on(foretold); !slices.Equal(got, want) {
+		if got, want := on(started), on(foretold); !slices.Equal(got, want) {
 			t.Errorf("on %s start %v, simulated %v", machine, got, want)
 		}
 	}

@@ -1,4 +1,6 @@
-package site
+//go:build e2e
+
+package site_test
 
 import (
 	"errors"
@@ -8,37 +10,25 @@ import (
 	"slices"
 	"syscall"
 	"testing"
-	"time"
 
-	"github.com/roboconf/workbench/internal/testenv"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/runtime/site"
 )
 
 // messaging.md 19.4: an agent is killed when it has taken a request from the broker, and has done nothing of it yet. The next process does it, once.
 // The recipe that ran is told as interrupted, and runs again when somebody asks.
 func TestStoryOfAKilledAgent(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it takes its time: not in short runs")
-	}
-	for _, broker := range []string{Embedded, RabbitMQ} {
-		t.Run(broker, func(t *testing.T) {
-			if broker == RabbitMQ {
-				testenv.RabbitMQ(t)
-			}
-			killedAgent(t, broker)
-		})
-	}
+	t.Parallel()
+	eachBroker(t, killedAgent)
 }
 
 func killedAgent(t *testing.T, broker string) {
-	o := ground(t, "hello")
-	defer clean(t, o)
-	edit(t, filepath.Join(o.Source, "instances", "model.instances"), "\tinstance of Server", "\tinstance of Server {\n\t\tname: other;\n\t}\n\n\tinstance of Server")
+	s := recounted(t, "hello", broker)
+	edit(t, filepath.Join(s.options.Source, "instances", "model.instances"), "\tinstance of Server", "\tinstance of Server {\n\t\tname: other;\n\t}\n\n\tinstance of Server")
 	dir := t.TempDir()
-	s := &story{told: filepath.Join(dir, "told")}
-	recount(t, o.Source, s.told)
-	slow := filepath.Join(o.Source, "graph", "Server", "scripts", "deploy.sh")
+	slow := filepath.Join(s.options.Source, "graph", "Server", "scripts", "deploy.sh")
 	text, err := os.ReadFile(slow)
 	if err == nil {
 		text = append(text, "[ $ROBOCONF_INSTANCE_PATH = /vm/other ] || until [ -e '"+dir+"/go' ]; do sleep 0.05; done\n"...)
@@ -47,19 +37,18 @@ func killedAgent(t *testing.T, broker string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	o.Broker, o.Recipes, o.Agent = broker, Run, realAgent(t)
-	s.open(t, o)
-	defer s.evidence(t)
+	s.open(t)
 	s.reach(t, lifecycle.DeployedStarted, "/vm", "/vm/other")
 	s.do(t, manager.Request{Path: "/vm/other", State: lifecycle.DeployedStopped}) // it waits behind the recipe that hangs
 	s.journalled(t, regexp.MustCompile(`instance\.request.{0,300}/vm/other.{0,100}DEPLOYED_STOPPED`))
+	s.expect("/vm")
 	kill(t, s.Folder)
 
 	s.reach(t, lifecycle.DeployedStopped, "/vm/other")
 	s.reach(t, lifecycle.NotDeployed, "/vm/server")
 	app, _ := s.Manager().App(s.Name)
 	if st, _ := app.Status("/vm/server"); st.Failure == nil {
-		t.Errorf("nobody hears that its recipe was interrupted: %+v", st)
+		t.Errorf("nobody hears that its recipe was interrupted: it is %s", st.State)
 	}
 	if err := os.WriteFile(filepath.Join(dir, "go"), nil, 0o600); err != nil {
 		t.Fatal(err)
@@ -75,31 +64,20 @@ func killedAgent(t *testing.T, broker string) {
 	if n := len(find(list, "deploy", "/vm/server")); n != 2 {
 		t.Errorf("deploy of /vm/server ran %d times, want that which was interrupted and one more", n)
 	}
-	if err := s.Down(soon(t), 10*time.Second, func(string) {}); err != nil {
-		t.Error(err)
-	}
+	s.down(t)
 }
 
 // journalled waits until the journal of an agent has something.
 func (s *story) journalled(t *testing.T, what *regexp.Regexp) {
 	t.Helper()
-	ctx, tick := soon(t), time.NewTicker(20*time.Millisecond)
-	defer tick.Stop()
-	for {
+	s.events.Await(t, "a journal with "+what.String(), func(managerd.App) bool {
 		files, _ := filepath.Glob(filepath.Join(s.Machines(), "*", "data", "journal", "*"))
-		if slices.ContainsFunc(files, func(file string) bool { text, _ := os.ReadFile(file); return what.Match(text) }) {
-			return
-		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			t.Fatalf("no journal has %s", what)
-		}
-	}
+		return slices.ContainsFunc(files, func(file string) bool { text, _ := os.ReadFile(file); return what.Match(text) })
+	})
 }
 
 // kill ends the agents of all machines without a word.
-func kill(t *testing.T, f Folder) {
+func kill(t *testing.T, f site.Folder) {
 	t.Helper()
 	for name := range agentsOf(t, f) {
 		if err := syscall.Kill(pidOf(t, f, name), syscall.SIGKILL); err != nil && !errors.Is(err, syscall.ESRCH) {

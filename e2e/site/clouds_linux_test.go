@@ -1,4 +1,6 @@
-package site
+//go:build e2e
+
+package site_test
 
 import (
 	"bufio"
@@ -9,18 +11,18 @@ import (
 	"net"
 	"os"
 	"os/exec"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/roboconf/workbench/docker"
-	"github.com/roboconf/workbench/docker/hosttest"
+	"github.com/roboconf/workbench/e2e"
+	"github.com/roboconf/workbench/e2e/hosttest"
 	"github.com/roboconf/workbench/internal/freeport"
-	"github.com/roboconf/workbench/internal/testenv"
+	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/ec2"
-	"github.com/roboconf/workbench/runtime/target/fake"
 	"github.com/roboconf/workbench/runtime/target/openstack"
 	"github.com/roboconf/workbench/runtime/target/openstack/openstacktest"
 )
@@ -28,7 +30,7 @@ import (
 // fakeEC2 starts the service of tools/ec2fake with machines that are containers. It returns its address.
 func fakeEC2(t *testing.T, c hosttest.Cloud) string {
 	t.Helper()
-	program := testenv.EC2(t)
+	program := e2e.Program(t, "ec2fake")
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
@@ -89,9 +91,10 @@ func dialHere(ctx context.Context, network, address string) (net.Conn, error) {
 
 // The lamp runs on machines of EC2 that get nothing but their user data: they fetch their agent and their settings.
 func TestCloudOfLamp(t *testing.T) {
-	testenv.Docker(t)
-	containers, here := hosttest.NewCloud(t, packagesOf(t, "lamp", "VM")...)
-	lampIn(t, here, func() target.Handler { return ec2.New(dialHere) }, map[string]string{
+	t.Parallel()
+	e2e.Docker.Require(t)
+	containers, here := hosttest.NewCloud(t, packagesOf(t, "lamp")...)
+	lampIn(t, here, map[string]string{
 		"handler": ec2.Name, "ec2.endpoint": fakeEC2(t, containers), "ec2.region": "eu-west-1",
 		"ec2.access.key": "AKIALAMP", "ec2.secret.key": "secret-of-AKIALAMP", "ec2.ami": "ami-00000000000000001", "ec2.instance.type": "t3.small",
 	})
@@ -99,10 +102,11 @@ func TestCloudOfLamp(t *testing.T) {
 
 // The same is true for OpenStack.
 func TestOpenStackOfLamp(t *testing.T) {
-	testenv.Docker(t)
-	containers, here := hosttest.NewCloud(t, packagesOf(t, "lamp", "VM")...)
+	t.Parallel()
+	e2e.Docker.Require(t)
+	containers, here := hosttest.NewCloud(t, packagesOf(t, "lamp")...)
 	service := fakeOpenStack(t, containers)
-	lampIn(t, here, func() target.Handler { return openstack.New(dialHere) }, map[string]string{
+	lampIn(t, here, map[string]string{
 		"handler": openstack.Name, "openstack.keystone-url": service.URL, "openstack.tenant-name": openstacktest.Project,
 		"openstack.user": openstacktest.User, "openstack.password": openstacktest.Password, "openstack.image-name": openstacktest.Image,
 		"openstack.flavor-name": openstacktest.Flavor, "openstack.security-group": "default", "openstack.key-pair": openstacktest.KeyPair,
@@ -113,54 +117,52 @@ func TestOpenStackOfLamp(t *testing.T) {
 }
 
 // lampIn runs the lamp in a cloud until its page is served, then removes it. here is the address by which machines reach this host.
-func lampIn(t *testing.T, here string, open func() target.Handler, properties map[string]string) {
-	Clouds[properties["handler"]] = open
-	t.Cleanup(func() { delete(Clouds, properties["handler"]) })
-	free, err := freeport.Listen("")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, port, _ := net.SplitHostPort(free.Addr().String())
-	_ = free.Close()
-	properties[target.ManagerAddress] = net.JoinHostPort(here, port)
-	began := time.Now()
-	s, o := startLab(t, "lamp", realAgent(t), func(o *Options) { o.Machines, o.Environment, o.Target = Cloud, "cloud", properties })
-	t.Logf("started after %s", time.Since(began).Round(time.Millisecond))
-	s.asForetold(t)
+func lampIn(t *testing.T, here string, properties map[string]string) {
+	properties[target.ManagerAddress] = managerAddress(t, here)
+	s := startLab(t, "lamp", func(o *site.Options) { o.Machines, o.Environment, o.Target = site.Cloud, "cloud", properties })
+	s.asForetold(t, "lamp")
 	s.checked(t, "/front")
-	if list, err := Drifts(t.Context(), s.Folder); err != nil || len(list) > 0 {
+	if list, err := site.Drifts(t.Context(), s.Folder); err != nil || len(list) > 0 {
 		t.Errorf("others changed %+v, %v", list, err)
 	}
 	folder := s.Folder
-	s.gone(t, o)
-	if left, err := Orphans(t.Context(), folder); err != nil || len(left) > 0 {
+	s.gone(t)
+	if left, err := site.Orphans(t.Context(), folder); err != nil || len(left) > 0 {
 		t.Errorf("left in the cloud: %+v, %v", left, err)
 	}
 }
 
-// A container of this host joins its manager like a machine of a cloud, and has the image of its component.
-func TestContainerBesideCloud(t *testing.T) {
-	testenv.Docker(t)
-	c := &cloudOfTest{Handler: fake.New(fake.Script{Now: time.Now}).Handler()}
-	Clouds[ec2.Name] = func() target.Handler { return c }
-	t.Cleanup(func() { delete(Clouds, ec2.Name) })
+// managerAddress returns an address with a free port. The port is in the user data of machines, so it is chosen before
+// the manager listens.
+func managerAddress(t *testing.T, host string) string {
+	t.Helper()
 	free, err := freeport.Listen("")
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, port, _ := net.SplitHostPort(free.Addr().String())
-	_ = free.Close()
-	s, o := startLab(t, "hello", realAgent(t), func(o *Options) {
-		o.Machines, o.Environment = Cloud, "mixed"
+	defer free.Close()
+	return net.JoinHostPort(host, strconv.Itoa(free.Addr().(*net.TCPAddr).Port))
+}
+
+// emptyCloud is the handler of a cloud in memory, in which no test creates machines.
+const emptyCloud = "iaas-azure"
+
+// A container of this host joins its manager like a machine of a cloud, and has the image of its component.
+func TestContainerBesideCloud(t *testing.T) {
+	t.Parallel()
+	e2e.Docker.Require(t)
+	s := startLab(t, "hello", func(o *site.Options) {
+		o.Machines, o.Environment = site.Cloud, "mixed"
 		o.Target = map[string]string{
-			"handler": ec2.Name, "ec2.secret.key": "known", target.ManagerAddress: net.JoinHostPort(ownAddress(t), port), "/vm handler": "docker",
+			"handler": emptyCloud, "fake.image": "any", "/vm handler": "docker",
+			target.ManagerAddress: managerAddress(t, ownAddress(t)),
 		}
 	})
 	var said strings.Builder
-	if exit, err := Shell(t.Context(), s.Folder, "/vm", docker.Terminal{In: strings.NewReader(""), Out: &said, Err: io.Discard}, "hostname"); exit != 0 || err != nil || !strings.HasPrefix(said.String(), "hello-vm-") {
+	if exit, err := site.Shell(t.Context(), s.Folder, "/vm", docker.Terminal{In: strings.NewReader(""), Out: &said, Err: io.Discard}, "hostname"); exit != 0 || err != nil || !strings.HasPrefix(said.String(), "hello-vm-") {
 		t.Errorf("the shell says %q: %d, %v", said.String(), exit, err)
 	}
-	s.gone(t, o)
+	s.gone(t)
 }
 
 // ownAddress returns an address of this host that its containers reach.
@@ -175,6 +177,6 @@ func ownAddress(t *testing.T) string {
 			return n.IP.String()
 		}
 	}
-	t.Skip("this host has no network")
+	t.Fatal("this host has no IPv4 address, not even that of the bridge of its engine")
 	return ""
 }

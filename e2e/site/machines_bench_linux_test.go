@@ -1,4 +1,6 @@
-package site
+//go:build e2e
+
+package site_test
 
 import (
 	"context"
@@ -15,14 +17,15 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/roboconf/workbench/docker"
-	"github.com/roboconf/workbench/internal/testenv"
+	"github.com/roboconf/workbench/e2e"
+	"github.com/roboconf/workbench/runtime/site"
 )
 
 // BenchmarkMachines makes machines that are containers, until the manager hears each agent, against the same containers from the bare engine:
 // created, started, nothing else. It also tells the memory of a machine, how long the end of all takes.
 func BenchmarkMachines(b *testing.B) {
-	testenv.Docker(b)
-	agent := realAgent(b)[0]
+	e2e.Docker.Require(b)
+	agent := e2e.Program(b, "roboconf-agent")
 	for _, n := range []int{1, 10, 50, 100} {
 		b.Run(fmt.Sprintf("n=%d", n), func(b *testing.B) {
 			var ours, bare, down time.Duration
@@ -58,7 +61,7 @@ func ourMachines(b *testing.B, agent string, n int) (up time.Duration, mib int, 
 	}
 	ctx, cancel := context.WithTimeout(b.Context(), 5*time.Minute)
 	defer cancel()
-	s, err := Open(ctx, Options{Root: filepath.Join(b.TempDir(), "sites"), Source: dir, Machines: Containers, Agent: []string{agent}})
+	s, err := site.Open(ctx, site.Options{Root: filepath.Join(b.TempDir(), "sites"), Source: dir, Machines: site.Containers, Agent: []string{agent}})
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -134,6 +137,7 @@ func bareMachines(b *testing.B, agent string, n int) time.Duration {
 	ids := make([]string, n)
 	began := time.Now()
 	var work sync.WaitGroup
+	const workers = 8 // as many as a deployment has
 	slots := make(chan struct{}, workers)
 	for i := range n {
 		slots <- struct{}{}

@@ -1,45 +1,48 @@
-package site
+//go:build e2e
+
+package site_test
 
 import (
 	"testing"
-	"time"
 
 	"github.com/roboconf/workbench/docker"
-	"github.com/roboconf/workbench/internal/testenv"
+	"github.com/roboconf/workbench/e2e"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/site"
+	"github.com/roboconf/workbench/runtime/site/sitetest"
 	"github.com/roboconf/workbench/simulator/fault"
 )
 
+func TestWithRabbitMQ(t *testing.T) {
+	t.Parallel()
+	e2e.RabbitMQ.Require(t)
+	s := newStory(t, sitetest.Sample(t, "hello"))
+	s.options.Broker = site.RabbitMQ
+	s.up(t)
+	s.down(t)
+}
+
 // The broker may be a RabbitMQ in a container: machines find it at the same address after a restart, nothing of it is left at the end.
 func TestWithRabbitMQInAContainer(t *testing.T) {
-	testenv.Docker(t)
-	testenv.RabbitMQ(t)
-	if testing.Short() {
-		t.Skip("a container of RabbitMQ takes its time: not in short runs")
-	}
-	o := ground(t, "hello")
-	defer clean(t, o)
-	o.Broker = Container
-	s, _ := up(t, o)
+	t.Parallel()
+	e2e.Docker.Require(t)
+	e2e.RabbitMQ.Require(t)
+	s := newStory(t, sitetest.Sample(t, "hello"))
+	s.options.Broker = site.Container
+	s.up(t)
 	at := s.Address
-	if err := Break(soon(t), s.Folder, fault.RestartBroker{}); err != nil {
+	if err := site.Break(soon(t), s.Folder, fault.RestartBroker{}); err != nil {
 		t.Fatal(err)
 	}
-	if err := s.Do(soon(t), manager.Request{Path: "/vm/server", State: lifecycle.DeployedStopped}); err != nil {
-		t.Fatal(err)
-	}
-	s.until(t, "/vm/server", lifecycle.DeployedStopped)
-	if err := s.Leave(soon(t)); err != nil {
-		t.Fatal(err)
-	}
-	s, _ = up(t, o)
+	s.do(t, manager.Request{Path: "/vm/server", State: lifecycle.DeployedStopped})
+	s.reach(t, lifecycle.DeployedStopped, "/vm/server")
+	s.leave(t)
+	s.up(t)
 	if s.Address != at {
 		t.Errorf("the broker moved from %s to %s", at, s.Address)
 	}
-	if err := s.Down(soon(t), 10*time.Second, func(text string) { t.Log(text) }); err != nil {
-		t.Fatal(err)
-	}
+	s.down(t)
 	engine, err := docker.Connect(t.Context(), docker.HostDiscovery(), "")
 	if err != nil {
 		t.Fatal(err)

@@ -1,60 +1,49 @@
-package site
+//go:build e2e
+
+package site_test
 
 import (
 	"os"
 	"path/filepath"
 	"slices"
 	"testing"
-	"time"
 
-	"github.com/roboconf/workbench/internal/testenv"
 	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/managerd"
 )
 
 // Manager and broker are away while a recipe ends. What its agent says then is applied when they are back, in
 // order (MS-72); what waited for it goes on; no recipe runs twice.
 func TestStoryOfAnAbsence(t *testing.T) {
-	for _, broker := range []string{Embedded, RabbitMQ} {
-		t.Run(broker, func(t *testing.T) {
-			if broker == RabbitMQ {
-				testenv.RabbitMQ(t)
-			}
-			absence(t, broker)
-		})
-	}
+	t.Parallel()
+	eachBroker(t, absence)
 }
 
 func absence(t *testing.T, broker string) {
-	o := ground(t, "lamp")
-	defer clean(t, o)
+	s := recounted(t, "lamp", broker)
 	dir := t.TempDir()
-	s := &story{told: filepath.Join(dir, "told")}
-	recount(t, o.Source, s.told)
-	slow := filepath.Join(o.Source, "graph", "MySQL", "scripts", "start.sh")
+	slow := filepath.Join(s.options.Source, "graph", "MySQL", "scripts", "start.sh")
 	text, err := os.ReadFile(slow)
 	if err == nil {
-		text = append(text, "until [ -e '"+dir+"/go' ]; do sleep 0.05; done\nprintf 'ended %s\\n' \"$ROBOCONF_INSTANCE_PATH\" >>'"+s.told+"'\n"...)
+		text = append(text, "until [ -e '"+dir+"/go' ]; do sleep 0.05; done\nprintf 'ended %s\\n' \"$ROBOCONF_INSTANCE_PATH\" >>'"+s.told()+"'\n"...)
 		err = os.WriteFile(slow, text, 0o755)
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	o.Broker, o.Recipes, o.Agent = broker, Run, realAgent(t)
-	s.open(t, o)
-	defer s.evidence(t)
+	s.open(t)
 	s.reach(t, lifecycle.DeployedStarted, "/front/haproxy", "/app1/tomcat", "/app2/tomcat")
 	s.reach(t, lifecycle.Unresolved, "/app1/tomcat/guestbook", "/app2/tomcat/guestbook")
 	s.reach(t, lifecycle.Starting, "/back/mysql")
-	if err := s.Leave(soon(t)); err != nil {
-		t.Fatal(err)
-	}
+	s.leave(t)
 	if err := os.WriteFile(filepath.Join(dir, "go"), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	s.eventually(t, "the database starts while nobody looks", func(list []run) bool { return len(find(list, "ended", "/back/mysql")) == 1 })
+	s.awaitRuns(t, "the database to start without a manager", func(list []run) bool {
+		return len(find(list, "ended", "/back/mysql")) == 1
+	})
 
-	s.forget(t)
-	s.open(t, o)
+	s.open(t)
 	s.reach(t, lifecycle.DeployedStarted)
 	ran := map[string]int{}
 	for _, r := range s.runs(t) {
@@ -71,11 +60,9 @@ func absence(t *testing.T, broker string) {
 		t.Errorf("%d recipes ran: %v", len(ran), ran)
 	}
 	var back []string
-	eventually(t, time.Minute, func() bool { // what is seen is told a moment later
-		s.mu.Lock()
-		defer s.mu.Unlock()
+	s.events.Await(t, "the events of three starts", func(managerd.App) bool {
 		back = nil
-		for _, m := range s.moves {
+		for _, m := range s.moves() {
 			if m.To == lifecycle.DeployedStarted.String() {
 				back = append(back, m.Path)
 			}
@@ -86,7 +73,5 @@ func absence(t *testing.T, broker string) {
 	if len(back) < 3 || first < 0 || first > slices.Index(back, "/app1/tomcat/guestbook") || first > slices.Index(back, "/app2/tomcat/guestbook") {
 		t.Errorf("told on return: %v", back)
 	}
-	if err := s.Down(soon(t), 10*time.Second, func(string) {}); err != nil {
-		t.Error(err)
-	}
+	s.down(t)
 }

@@ -1,4 +1,6 @@
-package site
+//go:build e2e
+
+package site_test
 
 import (
 	"slices"
@@ -8,21 +10,24 @@ import (
 
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/runtime/site/faults"
+	"github.com/roboconf/workbench/runtime/site/sitetest"
 	"github.com/roboconf/workbench/simulator/fault"
 )
 
 // Each fault is felt, is listed while it holds, ends by the line that the list gives.
 func TestFaultsOfWhatRuns(t *testing.T) {
-	o := ground(t, "hello")
-	o.Agent = realAgent(t)
-	defer clean(t, o)
-	s, _ := up(t, o)
+	t.Parallel()
+	s := newStory(t, sitetest.Sample(t, "hello"))
+	s.options.Beat = 200 * time.Millisecond // each fault loses the machine
+	s.up(t)
+	s.expect("/vm")
 	ask := func(line string) {
 		t.Helper()
 		f, err := fault.Read(line)
 		if err == nil {
-			err = Break(soon(t), s.Folder, f)
+			err = site.Break(soon(t), s.Folder, f)
 		}
 		if err != nil {
 			t.Fatal(err)
@@ -35,9 +40,9 @@ func TestFaultsOfWhatRuns(t *testing.T) {
 		if len(held) != 1 || held[0].Fault != line && held[0].Fault != "delay /vm 1h0m0s" {
 			t.Fatalf("%s is listed as %+v", line, held)
 		}
-		s.until(t, "/vm", lifecycle.Problem)
+		s.reach(t, lifecycle.Problem, "/vm")
 		ask(held[0].Ends)
-		s.until(t, "/vm", lifecycle.DeployedStarted)
+		s.reach(t, lifecycle.DeployedStarted, "/vm")
 		if held := s.Faults(); len(held) != 0 {
 			t.Errorf("after %s: %+v", line, held)
 		}
@@ -49,10 +54,8 @@ func TestFaultsOfWhatRuns(t *testing.T) {
 		t.Errorf("the status does not say what is wrong: %+v", st.Faults)
 	}
 	ask("heal")
-	if err := s.Do(soon(t), manager.Request{Path: "/vm/server", State: lifecycle.DeployedStopped}); err != nil {
-		t.Fatal(err)
-	}
-	s.until(t, "/vm/server", lifecycle.DeployedStopped) // its agent hears again
+	s.do(t, manager.Request{Path: "/vm/server", State: lifecycle.DeployedStopped})
+	s.reach(t, lifecycle.DeployedStopped, "/vm/server") // its agent hears again
 	for line, want := range map[string]string{
 		"kill /nobody":            "no machine at /nobody",
 		"slow /vm/server x2":      "whole machine",
@@ -61,22 +64,18 @@ func TestFaultsOfWhatRuns(t *testing.T) {
 	} {
 		f, err := fault.Read(line)
 		if err == nil {
-			err = Break(soon(t), s.Folder, f)
+			err = site.Break(soon(t), s.Folder, f)
 		}
 		if err == nil || !strings.HasPrefix(err.Error(), line+": ") || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", line, err)
 		}
 	}
-	s.until(t, "/vm", lifecycle.DeployedStarted) // of a machine that is a problem already, nobody asks its target again
+	s.reach(t, lifecycle.DeployedStarted, "/vm") // of a machine that is a problem already, nobody asks its target again
 	ask("destroy /vm")
-	s.until(t, "/vm", lifecycle.NotDeployed)
-	if err := s.Do(soon(t), manager.DeployAndStart{}); err != nil {
-		t.Fatal(err)
-	}
-	s.until(t, "/vm/server", lifecycle.DeployedStarted)
+	s.reach(t, lifecycle.NotDeployed, "/vm")
+	s.do(t, manager.DeployAndStart{})
+	s.reach(t, lifecycle.DeployedStarted, "/vm/server")
 	ask("pause /vm")
 	ask("partition /vm")
-	if err := s.Down(soon(t), 10*time.Second, func(text string) { t.Log(text) }); err != nil {
-		t.Error(err)
-	}
+	s.down(t)
 }

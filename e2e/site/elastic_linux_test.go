@@ -1,4 +1,6 @@
-package site
+//go:build e2e
+
+package site_test
 
 import (
 	"bytes"
@@ -14,39 +16,53 @@ import (
 
 	"github.com/moby/moby/client"
 
-	"github.com/roboconf/workbench/internal/testenv"
+	"github.com/roboconf/workbench/e2e"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/runtime/site"
+	"github.com/roboconf/workbench/runtime/site/sitetest"
 )
 
 // crowd runs the load of a sample until the returned function is called.
 func (s *story) crowd(t *testing.T, args ...string) (leave func()) {
 	t.Helper()
+	out, err := os.Create(filepath.Join(s.dir, "load.out"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer out.Close()
 	ctx, cancel := context.WithCancel(t.Context())
 	load := exec.CommandContext(ctx, "bash", append([]string{filepath.Join(s.Source, "load.sh")}, args...)...)
-	var said bytes.Buffer
-	load.Stdout, load.Stderr, load.WaitDelay = &said, &said, time.Minute
+	load.Stdout, load.Stderr = out, out
+	stop := sync.OnceFunc(func() {
+		cancel()
+		_ = load.Wait() // it was killed
+	})
+	t.Cleanup(stop)
 	if err := load.Start(); err != nil {
 		t.Fatal(err)
 	}
-	leave = sync.OnceFunc(func() {
-		ended := ctx.Err()
-		cancel()
-		_ = load.Wait() // it was killed
-		if t.Logf("load.sh says:\n%s", said.String()); ended == nil && !strings.Contains(said.String(), " failed: 0\n") {
-			t.Error("load.sh counts no pages without failures")
+	return func() {
+		t.Helper()
+		var said []byte
+		s.events.Await(t, "a report of load.sh", func(managerd.App) bool {
+			said, _ = os.ReadFile(out.Name()) // an error leaves it empty
+			return bytes.Contains(said, []byte(" failed: "))
+		})
+		stop()
+		if !bytes.Contains(said, []byte(" failed: 0\n")) {
+			t.Errorf("load.sh counts no pages without failures:\n%s", said)
 		}
-	})
-	t.Cleanup(leave)
-	return leave
+	}
 }
 
 // Under load, the rules of the lamp add a Tomcat, which serves. After the load it is removed. No request fails. Then the machine of the
 // database is lost, and a rule replaces it.
 func TestLabOfElasticLamp(t *testing.T) {
-	testenv.Docker(t)
-	s, o := startLab(t, "lamp", realAgent(t), func(o *Options) {
+	t.Parallel()
+	e2e.Docker.Require(t)
+	s := startLab(t, "lamp", func(o *site.Options) {
 		in := func(name string) string { return filepath.Join(o.Source, name) }
 		edit(t, in("probes/HAProxy.measures"), "rest busy", "rest busy every 1s")
 		edit(t, in("probes/HAProxy.measures"), "rest idle", "rest idle every 1s")
@@ -62,34 +78,24 @@ func TestLabOfElasticLamp(t *testing.T) {
 	url := s.url(t, "/front")
 	s.checked(t, "/front")
 
-	v := visit(t, url)
+	v := s.visit(t, patient)
 	v.meets(t, "/app1")
 	began := time.Now()
 	leave := s.crowd(t, url, "80")
 	v.meets(t, "/app3")
 	t.Logf("the third Tomcat serves after %s", time.Since(began).Round(time.Millisecond))
-	for i := 0; i < 100 && !t.Failed(); i++ { // longer than the sleep period of the rule that removes it
+	// The Tomcat stays for longer than the sleep period of the rule that removes it: each page takes at least pace.
+	for range 100 {
 		v.meets(t, "/app3")
 	}
-	if t.Failed() {
-		s.evidence(t)
-		t.FailNow()
-	}
-
-	if !eventually(t, time.Minute, func() bool { return !s.busy() }) {
-		t.Error("three Tomcats are as busy as two")
-	}
+	s.events.Await(t, "three Tomcats to be less busy than two", func(managerd.App) bool { return !s.busy() })
 
 	began = time.Now()
 	leave()
-	s.wait(t, chapter{gone: "/app3"})
+	s.finish(t, sitetest.Chapter{Gone: "/app3"})
 	t.Logf("it is removed after %s", time.Since(began).Round(time.Millisecond))
 	v.misses(t, "/app3")
-	v.leave()
-	t.Logf("served: %v", v.served)
-	if len(v.wrong) > 0 {
-		t.Errorf("%d requests failed:\n%s", len(v.wrong), strings.Join(v.wrong, "\n"))
-	}
+	v.leave(t)
 	for _, st := range s.Statuses() {
 		if st.Failure != nil {
 			t.Errorf("%s failed: %v", st.Path, st.Failure)
@@ -98,12 +104,11 @@ func TestLabOfElasticLamp(t *testing.T) {
 
 	s.replaced(t, "/back")
 	s.checked(t, "/front")
-	s.gone(t, o)
+	s.gone(t)
 }
 
 // busy reports whether the newest result of the probe of the balancer raises its event.
 func (s *story) busy() bool {
-	s.output.Sync()
 	for _, line := range slices.Backward(s.LastOutput("/front/haproxy", "probe")) {
 		if strings.HasPrefix(line, "rest busy:") {
 			return !strings.Contains(line, "no event")
@@ -117,7 +122,8 @@ func (s *story) replaced(t *testing.T, machine string) {
 	t.Helper()
 	app, _ := s.Manager().App(s.Name)
 	was, _ := app.Status(machine)
-	engine, err := client.New(client.FromEnv)
+	s.expect(machine)
+	engine, err := client.New(client.WithHost(s.Engine))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -126,11 +132,9 @@ func (s *story) replaced(t *testing.T, machine string) {
 		t.Fatalf("remove the container of %s: %v", machine, err)
 	}
 	began := time.Now()
-	if err := s.Manager().Wait(soon(t), s.Name, func(a managerd.App) bool {
+	s.events.Await(t, "the replacement of "+machine, func(a managerd.App) bool {
 		now, _ := a.Status(machine)
 		return now.MachineID != was.MachineID && a.All(lifecycle.DeployedStarted)
-	}); err != nil {
-		t.Fatalf("%s is not replaced: %v\n%+v", machine, err, s.Status())
-	}
+	})
 	t.Logf("%s is replaced after %s", machine, time.Since(began).Round(time.Millisecond))
 }

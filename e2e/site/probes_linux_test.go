@@ -1,24 +1,25 @@
-package site
+//go:build e2e
+
+package site_test
 
 import (
-	"context"
-	"errors"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/runtime/managerd/feed"
+	"github.com/roboconf/workbench/runtime/managerd/feed/feedtest"
+	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/runtime/store"
 )
 
 // A probe reads a file, a rule waits for its event, and the command of the rule adds a machine. When the file is gone,
 // nothing more happens. What the rule added is not in the files, but an update keeps it.
 func TestProbeAddsMachine(t *testing.T) {
+	t.Parallel()
 	flag := filepath.Join(t.TempDir(), "flag")
 	dir := play(t, map[string]string{
 		"graph/Server/scripts/start.sh":     "#!/bin/bash\n",
@@ -27,47 +28,30 @@ func TestProbeAddsMachine(t *testing.T) {
 		"rules.autonomic/grow.drl":          "rule \"grow\"\nsleep period is 3600s\nwhen\n\tbusy\nthen\n\tgrow\nend\n",
 		"commands/grow.commands":            "create VM as more\ncreate Server as server under /more\ndeploy and start all /more\n",
 	})
-	s, _ := up(t, Options{Root: filepath.Join(t.TempDir(), "sites"), Source: dir, Machines: Processes, Recipes: Run, Agent: realAgent(t)})
-	t.Cleanup(func() {
-		if err := s.Down(context.Background(), time.Minute, func(string) {}); err != nil {
-			t.Error(err)
-		}
-	})
-	update := func(see func(Changes)) {
+	s := newStory(t, dir)
+	s.options.Recipes = site.Run
+	s.up(t)
+	update := func(see func(site.Changes)) {
 		t.Helper()
-		if err := s.Update(soon(t), false, false, func(c Changes) error { see(c); return nil }, func(string) {}); err != nil {
+		if err := s.Update(soon(t), false, false, func(c site.Changes) error { see(c); return nil }, func(string) {}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	update(func(Changes) {})
-	if err := s.Do(soon(t), manager.SetRule{Do: manager.Accept}); err != nil {
-		t.Fatal(err)
-	}
-	events := s.Feed().Subscribe(s.Feed().Revision(), 0)
-	until := func(what string, is func(feed.Event) bool) {
-		t.Helper()
-		found := errors.New("found")
-		if err := events.Follow(soon(t), func(e feed.Event) error {
-			if is(e) {
-				return found
-			}
-			return nil
-		}); !errors.Is(err, found) {
-			t.Fatalf("%s: %v", what, err)
-		}
-		events = s.Feed().Subscribe(s.Feed().Revision(), 0)
-	}
+	update(func(site.Changes) {})
+	s.do(t, manager.SetRule{Do: manager.Accept})
 	if err := os.WriteFile(flag, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	until("the new server is started", func(e feed.Event) bool { return e.Path == "/more/server" && e.To == lifecycle.DeployedStarted })
+	_, grown := s.events.For(t, 0, "the start of the new server", func(e feedtest.Event) bool {
+		return e.Path == "/more/server" && e.To == lifecycle.DeployedStarted
+	})
 	edit(t, filepath.Join(dir, "graph", "Server", "scripts", "start.sh"), "#!/bin/bash\n", "#!/bin/bash\n# changed\n")
-	update(func(c Changes) {
+	update(func(c site.Changes) {
 		if c.Empty() || c.Plan.Destroys() > 0 || !slices.Equal(c.Plan.Kept, []string{"/more", "/more/server"}) {
 			t.Errorf("another up does not keep what the rule added:\n%s", strings.Join(c.Lines(), "\n"))
 		}
 	})
-	history, err := ReadHistory(soon(t), s.Current())
+	history, err := site.ReadHistory(soon(t), s.Current())
 	history = slices.DeleteFunc(history, func(r store.Record) bool { return r.Text != "hold rules" && r.Text != "release rules" })
 	if err != nil || len(history) != 2 || history[0].Text != "hold rules" {
 		t.Errorf("the update does not hold the rules: %v, %v", history, err)
@@ -75,8 +59,9 @@ func TestProbeAddsMachine(t *testing.T) {
 	if err := os.Remove(flag); err != nil {
 		t.Fatal(err)
 	}
-	until("the probe ends the event", func(e feed.Event) bool { return e.Machine == "/vm" && strings.HasPrefix(e.Text, "busy-cleared: ") })
-	s.output.Sync()
+	s.events.For(t, grown, "the probe to end the event", func(e feedtest.Event) bool {
+		return e.Machine == "/vm" && strings.HasPrefix(e.Text, "busy-cleared: ")
+	})
 	if said := s.LastOutput("/vm/server", "probe"); !slices.Contains(said, "file busy: exists is 0, no event") {
 		t.Errorf("the log says %q", said)
 	}
@@ -88,4 +73,5 @@ func TestProbeAddsMachine(t *testing.T) {
 	if want := []string{"/vm", "/vm/server", "/more", "/more/server"}; !slices.Equal(paths, want) || len(app.Automation.Runs) > 0 {
 		t.Errorf("%q, %+v", paths, app.Automation.Runs)
 	}
+	s.down(t)
 }

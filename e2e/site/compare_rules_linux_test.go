@@ -1,18 +1,22 @@
-package site
+//go:build e2e
+
+package site_test
 
 import (
-	"context"
-	"errors"
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/feed"
+	"github.com/roboconf/workbench/runtime/managerd/feed/feedtest"
+	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/simulator/scenario"
 	"github.com/roboconf/workbench/simulator/trace"
@@ -21,6 +25,7 @@ import (
 // A probe lets rules add a machine and remove it, twice. Rules, commands and states come in the same order in the simulation and with
 // processes. No time matters: the probe reports changes only, and the load changes when the last reaction is over.
 func TestElasticAsSimulated(t *testing.T) {
+	t.Parallel()
 	flag := filepath.Join(t.TempDir(), "flag")
 	dir := play(t, map[string]string{
 		"graph/Server/scripts/start.sh": "#!/bin/bash\n",
@@ -36,18 +41,13 @@ func TestElasticAsSimulated(t *testing.T) {
 	w.Do(manager.DeployAndStart{})
 	w.Settle(time.Hour)
 	w.Do(manager.SetRule{Do: manager.Accept})
-	s, _ := up(t, Options{Root: filepath.Join(t.TempDir(), "sites"), Source: dir, Machines: Processes, Recipes: Run, Agent: realAgent(t)})
-	t.Cleanup(func() {
-		if err := s.Down(context.Background(), time.Minute, func(string) {}); err != nil {
-			t.Error(err)
-		}
-	})
-	if err := s.Do(soon(t), manager.SetRule{Do: manager.Accept}); err != nil {
-		t.Fatal(err)
-	}
+	s := newStory(t, dir)
+	s.options.Recipes = site.Run
+	s.up(t)
+	s.do(t, manager.SetRule{Do: manager.Accept})
 	for _, exists := range []float64{1, 0, 1, 0} {
 		want := simulatedReaction(t, w, scenario.Load{Of: "/vm/server", Name: "exists", Value: exists})
-		events := s.Feed().Subscribe(s.Feed().Revision(), 0)
+		from := s.events.Sync(t)
 		change := os.Remove
 		if exists > 0 {
 			change = func(name string) error { return os.WriteFile(name, nil, 0o600) }
@@ -55,10 +55,11 @@ func TestElasticAsSimulated(t *testing.T) {
 		if err := change(flag); err != nil {
 			t.Fatal(err)
 		}
-		if got, err := realReaction(soon(t), events, want[len(want)-1]); !slices.Equal(got, want) {
-			t.Fatalf("%v\n%s\nsimulated\n%s", err, strings.Join(got, "\n"), strings.Join(want, "\n"))
+		if got := s.reaction(t, from, want[len(want)-1]); !slices.Equal(got, want) {
+			t.Fatalf("got\n%s\nsimulated\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 		}
 	}
+	s.down(t)
 }
 
 // simulatedReaction returns the runs of rules and commands and the changes of states that follow a load.
@@ -83,9 +84,10 @@ func simulatedReaction(t *testing.T, w *simulator.World, l scenario.Load) (lines
 	return lines
 }
 
-// realReaction returns the same of a deployment, up to a last line.
-func realReaction(ctx context.Context, events *feed.Subscription, last string) (lines []string, err error) {
-	err = events.Follow(ctx, func(e feed.Event) error {
+// reaction returns the same of a deployment, from a revision up to a last line.
+func (s *story) reaction(t *testing.T, from wait.Revision, last string) (lines []string) {
+	t.Helper()
+	s.events.For(t, from, strconv.Quote(last), func(e feedtest.Event) bool {
 		switch {
 		case e.What == feed.Ruled, e.What == feed.Executed:
 			lines = append(lines, e.Text)
@@ -95,10 +97,7 @@ func realReaction(ctx context.Context, events *feed.Subscription, last string) (
 		case e.What == feed.Created, e.What == feed.Changed && e.From != e.To:
 			lines = append(lines, e.Path+" "+e.To.String())
 		}
-		if slices.Contains(lines, last) {
-			return errors.New("the reaction is over")
-		}
-		return nil
+		return slices.Contains(lines, last)
 	})
-	return lines, err
+	return lines
 }

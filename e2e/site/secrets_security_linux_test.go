@@ -1,41 +1,38 @@
-package site
+//go:build e2e
+
+package site_test
 
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
+	"fmt"
 	"io/fs"
 	"log/slog"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
-	"github.com/roboconf/workbench/internal/testenv"
+	"github.com/roboconf/workbench/runtime/site"
+	"github.com/roboconf/workbench/runtime/site/sitetest"
 	"github.com/roboconf/workbench/runtime/userdata"
 )
 
 // MS-43, PL-35, PL-72: with real agents, real recipes: no password of the broker is in what people read, in a log, in what
 // recipes inherit or print, in the list of processes; files that hold one are their owner's alone.
 func TestSecretsStaySecret(t *testing.T) {
-	for _, broker := range []string{Embedded, RabbitMQ} {
-		t.Run(broker, func(t *testing.T) {
-			if broker == RabbitMQ {
-				testenv.RabbitMQ(t)
-			}
-			secretsOn(t, broker)
-		})
-	}
+	t.Parallel()
+	eachBroker(t, secretsOn)
 }
 
 func secretsOn(t *testing.T, broker string) {
-	o := ground(t, "hello")
-	defer clean(t, o)
+	s := newStory(t, sitetest.Sample(t, "hello"))
+	o := &s.options
 	var log bytes.Buffer
-	o.Broker, o.Recipes, o.Agent = broker, Run, realAgent(t)
+	o.Broker, o.Recipes = broker, site.Run
 	o.Log = slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	scripts := filepath.Join(o.Source, "graph", "Server", "scripts")
 	told := filepath.Join(t.TempDir(), "told")
@@ -49,18 +46,7 @@ func secretsOn(t *testing.T, broker string) {
 			t.Fatal(err)
 		}
 	}
-	ctx := soon(t)
-	s, err := Open(ctx, o)
-	if err != nil {
-		t.Fatal(err)
-	}
-	c, err := s.Changes(ctx)
-	if err == nil {
-		err = errors.Join(s.Apply(ctx, c), s.Started(ctx))
-	}
-	if err != nil {
-		t.Fatal(err, s.Status())
-	}
+	s.up(t)
 	passwords := passwordsOf(t, s)
 	status, err := json.Marshal(s.Status())
 	if err != nil {
@@ -70,7 +56,7 @@ func secretsOn(t *testing.T, broker string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	read, err := ReadStatus(soon(t), s.Folder)
+	read, err := site.ReadStatus(soon(t), s.Folder)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -81,20 +67,18 @@ func secretsOn(t *testing.T, broker string) {
 	silent(t, "the status", passwords, status)
 	silent(t, "the status for another terminal", passwords, asked)
 	silent(t, "what a recipe is told", passwords, recipe)
-	silent(t, "the list of processes", passwords, processes())
+	silent(t, "the list of processes", passwords, processes(s.dir))
 	if masked := private(t, o.Root, passwords); masked == 0 {
 		t.Error("no log shows what the recipe printed of the user data: nothing was looked at")
 	}
-	if err := s.Down(soon(t), 10*time.Second, func(string) {}); err != nil {
-		t.Fatal(err)
-	}
+	s.down(t)
 	silent(t, "the log", passwords, log.Bytes())
 }
 
 // passwordsOf are all passwords of the broker: the manager's, each agent's.
-func passwordsOf(t *testing.T, s *Site) (list []string) {
+func passwordsOf(t *testing.T, s *story) (list []string) {
 	t.Helper()
-	list = append(list, s.broker.settings.Password)
+	list = append(list, managerPassword(t, s))
 	err := filepath.WalkDir(s.Machines(), func(path string, e fs.DirEntry, err error) error {
 		if err != nil || e.IsDir() || e.Name() != "user-data" {
 			return err
@@ -113,6 +97,24 @@ func passwordsOf(t *testing.T, s *Site) (list []string) {
 	return slices.Compact(list)
 }
 
+// managerPassword returns the password of the manager's user, from the file that stores it.
+func managerPassword(t *testing.T, s *story) string {
+	t.Helper()
+	file := filepath.Join(s.Dir, "secrets.json")
+	if s.Broker == site.RabbitMQ {
+		file = filepath.Join(s.Dir, "rabbitmq", "server.json")
+	}
+	var stored struct{ Manager, Password string } // each file has one of them
+	text, err := os.ReadFile(file)
+	if err == nil {
+		err = json.Unmarshal(text, &stored)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return stored.Manager + stored.Password
+}
+
 func silent(t *testing.T, what string, passwords []string, text []byte) {
 	t.Helper()
 	if len(text) == 0 {
@@ -125,23 +127,40 @@ func silent(t *testing.T, what string, passwords []string, text []byte) {
 	}
 }
 
-// processes are the words and the environments of all processes that this user may see, but of this test itself.
-func processes() (all []byte) {
+// processes returns the arguments and the environments of the processes of a deployment: the descendants of this test,
+// and those that have left it but work in a folder or name it.
+func processes(dir string) (all []byte) {
 	entries, _ := os.ReadDir("/proc")
 	for _, e := range entries {
-		if pid, err := strconv.Atoi(e.Name()); err != nil || pid == os.Getpid() {
+		pid, err := strconv.Atoi(e.Name())
+		if err != nil || pid == os.Getpid() {
 			continue
 		}
-		for _, name := range []string{"cmdline", "environ"} {
-			text, _ := os.ReadFile(filepath.Join("/proc", e.Name(), name)) // of one that is gone: nothing
-			all = append(append(all, text...), '\n')
+		// Of a process that is gone, all these are empty.
+		arguments, _ := os.ReadFile(filepath.Join("/proc", e.Name(), "cmdline"))
+		folder, _ := os.Readlink(filepath.Join("/proc", e.Name(), "cwd"))
+		if isDescendant(pid) || strings.HasPrefix(folder, dir) || bytes.Contains(arguments, []byte(dir)) {
+			environment, _ := os.ReadFile(filepath.Join("/proc", e.Name(), "environ"))
+			all = fmt.Appendf(all, "%s\n%s\n", arguments, environment)
 		}
 	}
 	return all
 }
 
+var parentLine = regexp.MustCompile(`(?m)^PPid:\s*(\d+)`)
+
+func isDescendant(pid int) bool {
+	status, _ := os.ReadFile(filepath.Join("/proc", strconv.Itoa(pid), "status"))
+	found := parentLine.FindSubmatch(status)
+	if found == nil {
+		return false
+	}
+	parent, _ := strconv.Atoi(string(found[1])) // it has digits only
+	return parent == os.Getpid() || isDescendant(parent)
+}
+
 // keepers are the files that hold passwords because somebody needs them there.
-var keepers = []string{"user-data", secretsFile}
+var keepers = []string{"user-data", "secrets.json"}
 
 // private holds that files with a password are known to have one, and belong to their owner alone. It counts the others that speak of it.
 func private(t *testing.T, root string, passwords []string) (masked int) {

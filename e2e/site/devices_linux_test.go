@@ -1,24 +1,29 @@
-package site
+//go:build e2e
+
+package site_test
 
 import (
+	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/roboconf/workbench/docker/hosttest"
-	"github.com/roboconf/workbench/internal/testenv"
+	"github.com/roboconf/workbench/e2e"
+	"github.com/roboconf/workbench/e2e/hosttest"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/runtime/site"
 )
 
 // Two of three boards lose their network for a while. The rest goes on, and so do their devices. When they are back, nobody has to do anything,
 // and no recipe runs again.
 func TestDevicesAreAway(t *testing.T) {
-	testenv.Docker(t)
-	hosts := hosttest.Start(t, 4, packagesOf(t, "iot", "Machine")...)
-	s, o := startLab(t, "iot", realAgent(t), func(o *Options) {
-		o.Machines, o.Environment, o.Target = Hosts, "staging", hosts.Target(4)
+	t.Parallel()
+	e2e.Docker.Require(t)
+	hosts := hosttest.Start(t, 4, packagesOf(t, "iot")...)
+	s := startLab(t, "iot", func(o *site.Options) {
+		o.Machines, o.Environment, o.Target = site.Hosts, "staging", hosts.Target(4)
 		recordOnHosts(t, o.Source)
 	})
 	address := map[string]string{}
@@ -29,6 +34,7 @@ func TestDevicesAreAway(t *testing.T) {
 	s.check(t, page)
 
 	for _, board := range away {
+		s.expect("/" + board)
 		hosts.Unplug(t, address["/"+board])
 	}
 	s.unreachable(t, "/board1", "/board1/load", "/board1/memory", "/board2", "/board2/load", "/board2/memory")
@@ -54,7 +60,7 @@ func TestDevicesAreAway(t *testing.T) {
 			t.Errorf("on %s, these recipes ran: %q, want %q", machine, ran, want)
 		}
 	}
-	s.gone(t, o)
+	s.gone(t)
 	hosts.Clean(t)
 }
 
@@ -75,7 +81,7 @@ func recordOnHosts(t *testing.T, source string) {
 // unreachable waits until exactly these instances are shown as unreachable.
 func (s *story) unreachable(t *testing.T, paths ...string) {
 	t.Helper()
-	err := s.Manager().Wait(soon(t), s.Name, func(a managerd.App) bool {
+	s.events.Await(t, fmt.Sprintf("exactly %q to be unreachable", paths), func(a managerd.App) bool {
 		var now []string
 		for _, st := range a.Statuses {
 			if st.Unreachable != nil {
@@ -85,7 +91,4 @@ func (s *story) unreachable(t *testing.T, paths ...string) {
 		slices.Sort(now)
 		return slices.Equal(now, paths)
 	})
-	if err != nil {
-		t.Fatalf("not exactly %q are unreachable: %v\n%+v", paths, err, s.Status())
-	}
 }
