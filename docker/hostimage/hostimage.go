@@ -6,6 +6,7 @@
 package hostimage
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -28,9 +29,10 @@ type Host struct {
 	mergedUsr map[string]string // top-level folders that are links: "bin" to "usr/bin"
 }
 
-// pkg is an installed package.
+// pkg is a package that is installed, or half installed.
 type pkg struct {
 	name      string
+	state     string     // see stateOf
 	essential bool       // or with priority required
 	depends   [][]string // each list contains alternatives
 	paragraph string     // its paragraph in the status file
@@ -43,14 +45,11 @@ type diversion struct{ to, by string }
 // Open reads the installed packages below a root folder; "/" for this host.
 func Open(root string) (*Host, error) {
 	h := &Host{root: root, packages: map[string]*pkg{}, provides: map[string][]string{}, diverted: map[string]diversion{}, mergedUsr: merged(root)}
-	text, err := os.ReadFile(filepath.Join(root, "var/lib/dpkg/status"))
-	switch {
-	case errors.Is(err, fs.ErrNotExist):
-		return nil, ErrNoDebian
-	case err != nil:
-		return nil, fmt.Errorf("read the list of packages: %w", err)
+	paragraphs, err := readStatus(root)
+	if err != nil {
+		return nil, err
 	}
-	for paragraph := range strings.SplitSeq(string(text), "\n\n") {
+	for _, paragraph := range paragraphs {
 		h.learn(paragraph)
 	}
 	for _, name := range h.provides {
@@ -66,10 +65,11 @@ func Open(root string) (*Host, error) {
 func (h *Host) learn(paragraph string) {
 	f := fieldsOf(paragraph)
 	name := f["Package"]
-	if name == "" || !strings.HasSuffix(f["Status"], " installed") {
+	state, present := stateOf(f["Status"])
+	if name == "" || !present {
 		return
 	}
-	p := &pkg{name: name, paragraph: strings.Trim(paragraph, "\n"), multi: name}
+	p := &pkg{name: name, state: state, paragraph: withoutTriggers(paragraph), multi: name}
 	p.essential = f["Essential"] == "yes" || f["Priority"] == "required"
 	p.depends = append(choices(f["Pre-Depends"]), choices(f["Depends"])...)
 	if f["Multi-Arch"] == "same" {
@@ -128,18 +128,22 @@ func (h *Host) learnDiversions() error {
 
 // Installed reports whether a package, or one that provides it, is installed.
 func (h *Host) Installed(name string) bool {
-	_, ok := h.find(name)
-	return ok
+	p, ok := h.find(name)
+	return ok && p.state == installed
 }
 
-func (h *Host) find(name string) (*pkg, bool) {
-	if p, ok := h.packages[name]; ok {
-		return p, true
+// find returns the first package that has or provides one of the names. It prefers those that are fully installed.
+func (h *Host) find(names ...string) (found *pkg, ok bool) {
+	for _, name := range names {
+		for _, candidate := range append([]string{name}, h.provides[name]...) {
+			p := h.packages[candidate]
+			if p != nil && p.state == installed {
+				return p, true
+			}
+			found = cmp.Or(found, p)
+		}
 	}
-	if by := h.provides[name]; len(by) > 0 {
-		return h.packages[by[0]], true
-	}
-	return nil, false
+	return found, found != nil
 }
 
 // Minimal lists additional packages for machines: programs that recipes expect on any Debian server.
@@ -148,7 +152,7 @@ var Minimal = []string{
 }
 
 // Closure returns the essential and the named packages with all dependencies, sorted. missing lists named packages
-// that are not installed.
+// that are not installed. Half installed packages are not left out, so that Write refuses them.
 func (h *Host) Closure(names ...string) (packages, missing []string) {
 	in := map[string]bool{}
 	var visit func(p *pkg)
@@ -158,11 +162,8 @@ func (h *Host) Closure(names ...string) (packages, missing []string) {
 		}
 		in[p.name] = true
 		for _, choice := range p.depends {
-			for _, name := range choice {
-				if d, ok := h.find(name); ok {
-					visit(d)
-					break
-				}
+			if d, ok := h.find(choice...); ok {
+				visit(d)
 			}
 		}
 	}

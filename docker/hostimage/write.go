@@ -36,6 +36,9 @@ type Summary struct {
 // Write writes the named packages as a tar archive of a complete file system. Cancelling the context stops it. The
 // same packages produce the same archive.
 func (h *Host) Write(ctx context.Context, w io.Writer, packages []string, o Options) (Summary, error) {
+	if err := h.Finished(packages); err != nil {
+		return Summary{}, err
+	}
 	buffer := bufio.NewWriterSize(w, 1<<20)
 	a := &archive{host: h, tar: tar.NewWriter(buffer), done: map[string]bool{}, options: o}
 	if err := a.fill(ctx, packages); err != nil {

@@ -1,0 +1,91 @@
+package hostimage
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// ErrUnfinished means that dpkg has begun to install or remove a needed package, and has not finished.
+var ErrUnfinished = errors.New("dpkg has not finished with packages of this host")
+
+// stateOf returns the state in a field Status, such as "install ok unpacked", and whether the package has files.
+//
+// The states are those of dpkg(1), section "Package states". A package that waits for triggers is unpacked and
+// configured (dpkg's doc/spec/triggers.txt), so it counts as installed. While apt runs, libc-bin is in such a state.
+func stateOf(status string) (state string, present bool) {
+	switch state = status[strings.LastIndex(status, " ")+1:]; state {
+	case installed, "triggers-pending", "triggers-awaited":
+		return installed, true
+	case "half-installed", "unpacked", "half-configured":
+		return state, true
+	}
+	return state, false // not-installed, config-files
+}
+
+const installed = "installed"
+
+// readStatus returns the paragraph of each package. A running dpkg writes changes to numbered files in the folder
+// updates, and merges them into the status file later.
+func readStatus(root string) ([]string, error) {
+	dir := filepath.Join(root, "var/lib/dpkg")
+	text, err := os.ReadFile(filepath.Join(dir, "status"))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, ErrNoDebian
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read the list of packages: %w", err)
+	}
+	updates, _ := os.ReadDir(filepath.Join(dir, "updates")) // the folder is optional
+	for _, u := range updates {
+		if strings.Trim(u.Name(), "0123456789") == "" {
+			more, _ := os.ReadFile(filepath.Join(dir, "updates", u.Name())) // dpkg may have removed it meanwhile
+			text = append(append(text, "\n\n"...), more...)
+		}
+	}
+	latest := map[string]string{}
+	for paragraph := range strings.SplitSeq(string(text), "\n\n") {
+		f := fieldsOf(paragraph)
+		latest[f["Package"]+":"+f["Architecture"]] = paragraph
+	}
+	var list []string
+	for _, name := range slices.Sorted(maps.Keys(latest)) {
+		list = append(list, latest[name])
+	}
+	return list, nil
+}
+
+// withoutTriggers returns the paragraph of a package as it is after its triggers have run. The packages that it
+// waits for may be missing in an image.
+func withoutTriggers(paragraph string) string {
+	var lines []string
+	for line := range strings.SplitSeq(strings.Trim(paragraph, "\n"), "\n") {
+		switch key, _, _ := strings.Cut(line, ":"); key {
+		case "Triggers-Pending", "Triggers-Awaited", "Config-Version":
+		case "Status":
+			lines = append(lines, line[:strings.LastIndex(line, " ")+1]+installed)
+		default:
+			lines = append(lines, line)
+		}
+	}
+	return strings.Join(lines, "\n")
+}
+
+// Finished returns an error if one of the packages is half installed.
+func (h *Host) Finished(packages []string) error {
+	var list []string
+	for _, name := range packages {
+		if p := h.packages[name]; p != nil && p.state != installed {
+			list = append(list, name+" is "+p.state)
+		}
+	}
+	if list == nil {
+		return nil
+	}
+	return fmt.Errorf("%w: %s; wait until apt has ended, or run dpkg --configure -a", ErrUnfinished, strings.Join(list, ", "))
+}
