@@ -40,6 +40,7 @@ type story struct {
 	events   *sitetest.Observer // since the last open
 	dir      string             // has the folder of the deployment and the logs
 	isOpen   bool
+	logsKept bool
 	expected []string // paths whose failures the test causes
 }
 
@@ -64,14 +65,21 @@ func newStory(t testing.TB, source string) *story {
 
 func (s *story) logFile() string { return filepath.Join(s.dir, "manager.log") }
 
+// keepLogs keeps the logs of a failed test, once.
+func (s *story) keepLogs(t testing.TB) {
+	t.Helper()
+	if t.Failed() && !s.logsKept {
+		s.logsKept = true
+		testenv.KeepLogs(t, s.dir)
+	}
+}
+
 // remove removes what a test has left, without recipes.
 func (s *story) remove(t testing.TB) {
 	ctx, cancel := context.WithTimeout(context.Background(), wait.Limit)
 	defer cancel()
 	left, _ := site.List(s.options.Root) // a folder that cannot be read cannot be removed
-	if len(left) > 0 {
-		testenv.KeepLogs(t, s.dir)
-	}
+	s.keepLogs(t)
 	if s.isOpen {
 		_ = s.Leave(ctx) // its context has ended
 	}
@@ -152,7 +160,7 @@ func (s *story) leave(t testing.TB) {
 // down undeploys everything and removes the deployment.
 func (s *story) down(t testing.TB) {
 	t.Helper()
-	testenv.KeepLogs(t, s.dir)
+	s.keepLogs(t)
 	s.isOpen = false
 	if err := s.Down(soon(t), time.Minute, func(text string) { s.options.Log.Info(text) }); err != nil {
 		t.Error(err)

@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -16,6 +17,8 @@ import (
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/e2e"
 	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/runtime/site/sitetest"
 )
@@ -46,7 +49,14 @@ func startLab(t *testing.T, name string, more ...func(*site.Options)) *story {
 	for _, change := range more {
 		change(o)
 	}
-	s.up(t)
+	s.open(t)
+	// Machines boot, then recipes run. Each part may take a minute on a busy host, so each has its own limit.
+	s.events.Await(t, "all machines to start", func(a managerd.App) bool {
+		return !slices.ContainsFunc(a.Statuses, func(st manager.Status) bool {
+			return st.Machine && st.State != lifecycle.DeployedStarted
+		})
+	})
+	s.started(t)
 	if o.Machines == site.Containers && s.Engine == "" {
 		t.Error("the record does not say which engine has the machines")
 	}

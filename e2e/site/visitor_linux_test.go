@@ -82,8 +82,10 @@ func (s *story) visit(t *testing.T, timeout time.Duration) *visitor {
 	var work sync.WaitGroup
 	for range connections {
 		work.Go(func() {
-			for next := time.Tick(pace); visiting.Err() == nil; <-next {
+			for visiting.Err() == nil {
+				next := time.After(pace)
 				v.request(t.Context(), url, timeout)
+				<-next
 			}
 		})
 	}

@@ -1,7 +1,10 @@
 package site
 
 import (
+	"crypto/ed25519"
 	"crypto/rand"
+	"crypto/x509"
+	"encoding/pem"
 	"maps"
 	"net"
 	"os"
@@ -9,8 +12,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/roboconf/workbench/e2e/hosttest"
 )
 
 // A plan warns of a host that does not answer, and refuses one that cannot be asked.
@@ -27,7 +28,13 @@ func TestPlanInspectsHosts(t *testing.T) {
 		}
 	}()
 	host, key := l.Addr().String(), filepath.Join(t.TempDir(), "key")
-	hosttest.WriteKey(t, key)
+	encoded, err := x509.MarshalPKCS8PrivateKey(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)))
+	if err == nil {
+		err = os.WriteFile(key, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: encoded}), 0o600)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
 	o := ground(t, "hello")
 	o.Machines, o.Environment = Hosts, "staging"
 	for _, tt := range []struct {

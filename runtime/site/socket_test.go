@@ -18,7 +18,7 @@ func deep(t *testing.T, o Options) Options {
 	return o
 }
 
-// open is the deployment of an application of which nothing runs but its broker, its manager.
+// opened opens a deployment, of which only the broker and the manager run.
 func (o Options) opened(t *testing.T) *Site {
 	t.Helper()
 	s, err := Open(soon(t), o)
