@@ -13,8 +13,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/e2e"
 	"github.com/roboconf/workbench/internal/testenv"
 	"github.com/roboconf/workbench/runtime/broker/rabbit"
+	"github.com/roboconf/workbench/runtime/bus"
 )
 
 // shared is the server of this test program.
@@ -48,11 +50,11 @@ func Main(m *testing.M) int {
 	return code
 }
 
-// Shared returns the shared server, which the first call starts. Tests must use unique names; Domain and User help
-// with that. Without RabbitMQ the test is skipped (internal/testenv). TestMain must call Main.
+// Shared returns the shared server, which it starts if it does not run. Tests must use unique names; Domain and User
+// help with that. Without RabbitMQ the test is skipped (package e2e). TestMain must call Main.
 func Shared(t testing.TB) *rabbit.Server {
 	t.Helper()
-	program := testenv.RabbitMQ(t)
+	program := e2e.RabbitMQ.Require(t)
 	shared.mu.Lock()
 	defer shared.mu.Unlock()
 	if !shared.inMain {
@@ -64,21 +66,72 @@ func Shared(t testing.TB) *rabbit.Server {
 	if shared.err != nil {
 		t.Fatal(shared.err)
 	}
+	dir := shared.dir
+	t.Cleanup(func() { testenv.KeepLogs(t, dir) })
 	return shared.server
+}
+
+// Kill kills the shared server. The next call of Shared starts it again, with the same address, credentials and data.
+// The test must not be parallel.
+func Kill() {
+	shared.mu.Lock()
+	defer shared.mu.Unlock()
+	if shared.server != nil {
+		shared.server.Kill()
+		shared.server = nil
+	}
+}
+
+// Restart stops the shared server in an orderly way and starts it again. The test must not be parallel.
+func Restart(t testing.TB) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), Patience)
+	defer cancel()
+	err := Shared(t).Stop(ctx)
+	Kill()
+	if err != nil {
+		t.Fatal(err)
+	}
+	Shared(t)
+}
+
+// Start starts a server for one test, which kills it at its end. A start costs many seconds: prefer Shared.
+func Start(t testing.TB, opt rabbit.Options) *rabbit.Server {
+	t.Helper()
+	opt.Program = e2e.RabbitMQ.Require(t)
+	ctx, cancel := context.WithTimeout(t.Context(), Patience)
+	defer cancel()
+	s, err := rabbit.Start(ctx, opt)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		s.Kill()
+		testenv.KeepLogs(t, opt.Dir)
+	})
+	return s
+}
+
+// Settings returns the settings of a bus for the administrator of a server.
+func Settings(s *rabbit.Server) bus.Settings {
+	e := s.Endpoint()
+	return bus.Settings{Addresses: []string{e.Address}, User: e.User, Password: e.Password, TLS: e.CA != "", CA: e.CA}
 }
 
 // Patience is how long tests wait for RabbitMQ to start: it takes 4 s, and minutes on a busy machine.
 const Patience = 3 * time.Minute
 
 func start(program string) (*rabbit.Server, error) {
-	dir, err := os.MkdirTemp("", "rabbittest")
-	if err != nil {
-		return nil, err
+	if shared.dir == "" {
+		dir, err := os.MkdirTemp("", "rabbittest")
+		if err != nil {
+			return nil, err
+		}
+		shared.dir = dir
 	}
-	shared.dir = dir
 	ctx, cancel := context.WithTimeout(context.Background(), Patience)
 	defer cancel()
-	return rabbit.Start(ctx, rabbit.Options{Dir: dir, Program: program})
+	return rabbit.Start(ctx, rabbit.Options{Dir: shared.dir, Program: program})
 }
 
 // Domain returns a unique name for a domain or a queue.

@@ -10,8 +10,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/agentd"
+	"github.com/roboconf/workbench/runtime/agentd/agentdtest"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/bus/local"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -34,26 +36,26 @@ func TestLifeOfAnInstance(t *testing.T) {
 	started(t, b, c)
 	marks := filepath.Join(t.TempDir(), "marks")
 	recipe := []message.File{
-		b.file("scripts/deploy.sh", sh(`echo "deploy $ROBOCONF_INSTANCE_PATH $(pwd | grep -c scripts)" >> %s; echo s3cret; echo oops >&2`, marks)),
-		b.file("scripts/start.sh", sh(`echo "start $ip $port $ROBOCONF_REQUEST_ID" >> %s`, marks)),
-		b.file("scripts/stop.sh", sh(`echo stop >> %s`, marks)),
-		b.file("files/big.bin", strings.Repeat("x", 5000)),
+		b.File("scripts/deploy.sh", sh(`echo "deploy $ROBOCONF_INSTANCE_PATH $(pwd | grep -c scripts)" >> %s; echo s3cret; echo oops >&2`, marks)),
+		b.File("scripts/start.sh", sh(`echo "start $ip $port $ROBOCONF_REQUEST_ID" >> %s`, marks)),
+		b.File("scripts/stop.sh", sh(`echo stop >> %s`, marks)),
+		b.File("files/big.bin", strings.Repeat("x", 5000)),
 	}
-	start := b.send("/vm", &message.InstanceRequest{Path: "/vm/server", Status: lifecycle.DeployedStarted, Files: recipe})
-	if r := b.result(start); r.Outcome != message.Done {
+	start := b.Send("/vm", &message.InstanceRequest{Path: "/vm/server", Status: lifecycle.DeployedStarted, Files: recipe})
+	if r := b.Result(start); r.Outcome != message.Done {
 		t.Fatalf("the request ended %+v", r)
 	}
-	out := wait(b, "output", func(_ *message.Envelope, o *message.RecipeOutput) bool { return o.Stream == "out" })
+	out := agentdtest.Message(b, "output", func(_ *message.Envelope, o *message.RecipeOutput) bool { return o.Stream == "out" })
 	if strings.Contains(out.Text, "s3cret") || out.Request != start || out.Operation != lifecycle.Deploy || out.Offset != 0 {
 		t.Errorf("PL-72: sent %+v", out)
 	}
-	if e := wait(b, "errors", func(_ *message.Envelope, o *message.RecipeOutput) bool { return o.Stream == "err" }); e.Text != "oops\n" {
+	if e := agentdtest.Message(b, "errors", func(_ *message.Envelope, o *message.RecipeOutput) bool { return o.Stream == "err" }); e.Text != "oops\n" {
 		t.Errorf("PL-72: sent %+v", e)
 	}
 	if !exists(c, "instances/script/vm+server/files/big.bin") || !exists(c, "logs/vm+server") {
 		t.Error("PL-20, PL-72: its directory or its logs are missing")
 	}
-	if r := b.result(b.send("/vm", &message.InstanceRequest{Path: "/vm/server", Status: lifecycle.NotDeployed})); r.Outcome != message.Done {
+	if r := b.Result(b.Send("/vm", &message.InstanceRequest{Path: "/vm/server", Status: lifecycle.NotDeployed})); r.Outcome != message.Done {
 		t.Fatalf("the request ended %+v", r)
 	}
 	if exists(c, "instances/script/vm+server") {
@@ -70,8 +72,8 @@ func TestFailures(t *testing.T) {
 	b, c := site(t)
 	c.Timeout = 50 * time.Millisecond
 	started(t, b, c)
-	hangs := b.file("scripts/deploy.sh", sh("sleep 60"))
-	own := b.file("recipe.properties", "timeout.deploy = 100ms")
+	hangs := b.File("scripts/deploy.sh", sh("sleep 60"))
+	own := b.File("recipe.properties", "timeout.deploy = 100ms")
 	tests := []struct {
 		name    string
 		files   []message.File
@@ -79,22 +81,22 @@ func TestFailures(t *testing.T) {
 		reason  string
 		exit    int
 	}{
-		{"exit code", []message.File{b.file("scripts/deploy.sh", sh("exit 3"))}, time.Minute, "exit code 3", 3},
+		{"exit code", []message.File{b.File("scripts/deploy.sh", sh("exit 3"))}, time.Minute, "exit code 3", 3},
 		{"time of the agent", []message.File{hangs}, 0, "timeout after 50ms", 0},
 		{"time of the recipe", []message.File{hangs, own}, 0, "timeout after 100ms", 0},
 		{"time of the request", []message.File{hangs, own}, 70 * time.Millisecond, "timeout after 70ms", 0},
 		{"lost content", []message.File{{Name: "x", SHA256: strings.Repeat("ab", 32), Size: 3, Mode: "0644"}}, 0, "no longer has the file", 0},
-		{"a file in another's way", []message.File{b.file("a", "1"), b.file("a/b", "2")}, 0, "is a file and a folder", 0},
+		{"a file in another's way", []message.File{b.File("a", "1"), b.File("a/b", "2")}, 0, "is a file and a folder", 0},
 	}
 	for _, test := range tests {
-		r := b.result(b.send("/vm", &message.InstanceRequest{
+		r := b.Result(b.Send("/vm", &message.InstanceRequest{
 			Path: "/vm/server", Status: lifecycle.DeployedStopped, Files: test.files, Timeout: test.timeout,
 		}))
 		if r.Outcome != message.Failed || !strings.Contains(r.Reason, test.reason) || r.ExitCode != test.exit {
 			t.Errorf("%s: %+v", test.name, r)
 		}
 	}
-	r := b.result(b.send("/vm", &message.InstanceRequest{Path: "/vm/server", Status: lifecycle.DeployedStopped}))
+	r := b.Result(b.Send("/vm", &message.InstanceRequest{Path: "/vm/server", Status: lifecycle.DeployedStopped}))
 	if r.Outcome != message.Done {
 		t.Errorf("after all that: %+v", r)
 	}
@@ -104,12 +106,12 @@ func TestFailures(t *testing.T) {
 func TestCancel(t *testing.T) {
 	b, c := site(t)
 	started(t, b, c)
-	id := b.send("/vm", &message.InstanceRequest{
-		Path: "/vm/server", Status: lifecycle.DeployedStopped, Files: []message.File{b.file("scripts/deploy.sh", sh("echo begun; sleep 60"))},
+	id := b.Send("/vm", &message.InstanceRequest{
+		Path: "/vm/server", Status: lifecycle.DeployedStopped, Files: []message.File{b.File("scripts/deploy.sh", sh("echo begun; sleep 60"))},
 	})
-	wait(b, "its output", func(_ *message.Envelope, o *message.RecipeOutput) bool { return o.Request == id })
-	b.send("/vm", &message.OperationCancel{Request: id})
-	if r := b.result(id); r.Outcome != message.Cancelled {
+	agentdtest.Message(b, "its output", func(_ *message.Envelope, o *message.RecipeOutput) bool { return o.Request == id })
+	b.Send("/vm", &message.OperationCancel{Request: id})
+	if r := b.Result(id); r.Outcome != message.Cancelled {
 		t.Errorf("%+v", r)
 	}
 }
@@ -120,31 +122,31 @@ func TestDrain(t *testing.T) {
 	b, c := site(t)
 	r := started(t, b, c)
 	gate := filepath.Join(t.TempDir(), "gate")
-	slow := b.send("/vm", &message.InstanceRequest{Path: "/vm/server", Status: lifecycle.DeployedStarted, Files: []message.File{
-		b.file("scripts/deploy.sh", sh("echo begun; while [ ! -e %s ]; do sleep 0.02; done", gate)),
+	slow := b.Send("/vm", &message.InstanceRequest{Path: "/vm/server", Status: lifecycle.DeployedStarted, Files: []message.File{
+		b.File("scripts/deploy.sh", sh("echo begun; while [ ! -e %s ]; do sleep 0.02; done", gate)),
 	}})
-	wait(b, "its output", func(_ *message.Envelope, o *message.RecipeOutput) bool { return o.Request == slow })
-	waits := b.send("/vm", &message.InstanceRequest{Path: "/vm/page", Status: lifecycle.DeployedStopped})
-	b.send("/vm", &message.Ping{Nonce: "behind"})
-	wait(b, "a pong", func(_ *message.Envelope, p *message.Pong) bool { return p.Busy != nil }) // so that the request waits in the queue
-	r.stop()
+	agentdtest.Message(b, "its output", func(_ *message.Envelope, o *message.RecipeOutput) bool { return o.Request == slow })
+	waits := b.Send("/vm", &message.InstanceRequest{Path: "/vm/page", Status: lifecycle.DeployedStopped})
+	b.Send("/vm", &message.Ping{Nonce: "behind"})
+	agentdtest.Message(b, "a pong", func(_ *message.Envelope, p *message.Pong) bool { return p.Busy != nil }) // so that the request waits in the queue
+	r.Stop()
 	if err := os.WriteFile(gate, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	r.await()
-	wait(b, "the goodbye", func(_ *message.Envelope, g *message.AgentGoodbye) bool { return g.Reason == message.Shutdown })
-	if got := b.result(slow); got.Outcome != message.Done {
+	r.Wait()
+	agentdtest.Message(b, "the goodbye", func(_ *message.Envelope, g *message.AgentGoodbye) bool { return g.Reason == message.Shutdown })
+	if got := b.Result(slow); got.Outcome != message.Done {
 		t.Errorf("the current recipe ended %+v", got)
 	}
-	b.forget()
-	run(t, c)
-	wait(b, "a heartbeat", func(_ *message.Envelope, h *message.AgentHeartbeat) bool {
+	b.Forget()
+	agentdtest.Run(t, c)
+	agentdtest.Message(b, "a heartbeat", func(_ *message.Envelope, h *message.AgentHeartbeat) bool {
 		return !h.ModelRequired && h.ModelDigest != ""
 	})
-	if got := b.result(waits); got.Outcome != message.Done {
+	if got := b.Result(waits); got.Outcome != message.Done {
 		t.Errorf("what waited ended %+v", got)
 	}
-	b.state("/vm/server", lifecycle.DeployedStarted)
+	b.State("/vm/server", lifecycle.DeployedStarted)
 }
 
 // PL-70, LC-105: a recipe that takes too long is cancelled when the agent shuts down.
@@ -152,12 +154,12 @@ func TestDrainTakesTooLong(t *testing.T) {
 	b, c := site(t)
 	c.Drain = 50 * time.Millisecond
 	r := started(t, b, c)
-	id := b.send("/vm", &message.InstanceRequest{
-		Path: "/vm/server", Status: lifecycle.DeployedStopped, Files: []message.File{b.file("scripts/deploy.sh", sh("echo begun; sleep 60"))},
+	id := b.Send("/vm", &message.InstanceRequest{
+		Path: "/vm/server", Status: lifecycle.DeployedStopped, Files: []message.File{b.File("scripts/deploy.sh", sh("echo begun; sleep 60"))},
 	})
-	wait(b, "its output", func(_ *message.Envelope, o *message.RecipeOutput) bool { return o.Request == id })
-	r.end()
-	if got := b.result(id); got.Outcome != message.Failed || !strings.Contains(got.Reason, "the agent is shutting down") {
+	agentdtest.Message(b, "its output", func(_ *message.Envelope, o *message.RecipeOutput) bool { return o.Request == id })
+	r.End()
+	if got := b.Result(id); got.Outcome != message.Failed || !strings.Contains(got.Reason, "the agent is shutting down") {
 		t.Errorf("%+v", got)
 	}
 }
@@ -166,16 +168,16 @@ func TestDrainTakesTooLong(t *testing.T) {
 func TestReset(t *testing.T) {
 	b, c := site(t)
 	r := started(t, b, c)
-	b.result(b.send("/vm", &message.InstanceRequest{Path: "/vm/server", Status: lifecycle.DeployedStarted}))
-	b.send("/vm", &message.AgentReset{Reason: "recycled"})
-	r.await()
-	wait(b, "the goodbye", func(_ *message.Envelope, g *message.AgentGoodbye) bool { return g.Reason == message.Released })
+	b.Result(b.Send("/vm", &message.InstanceRequest{Path: "/vm/server", Status: lifecycle.DeployedStarted}))
+	b.Send("/vm", &message.AgentReset{Reason: "recycled"})
+	r.Wait()
+	agentdtest.Message(b, "the goodbye", func(_ *message.Envelope, g *message.AgentGoodbye) bool { return g.Reason == message.Released })
 	if entries, err := os.ReadDir(c.Dir); err != nil || len(entries) != 0 {
 		t.Errorf("it leaves %v, %v", entries, err)
 	}
-	b.forget()
-	run(t, c)
-	wait(b, "a heartbeat without model", func(_ *message.Envelope, h *message.AgentHeartbeat) bool { return h.ModelRequired })
+	b.Forget()
+	agentdtest.Run(t, c)
+	agentdtest.Message(b, "a heartbeat without model", func(_ *message.Envelope, h *message.AgentHeartbeat) bool { return h.ModelRequired })
 }
 
 // LC-25, LC-58: exports of other machines start and update their importers, which get the values in their
@@ -184,21 +186,21 @@ func TestImports(t *testing.T) {
 	b, c := site(t)
 	started(t, b, c)
 	marks := filepath.Join(t.TempDir(), "marks")
-	b.result(b.send("/vm", &message.InstanceRequest{Path: "/vm/page", Status: lifecycle.DeployedStarted, Files: []message.File{
-		b.file("scripts/start.sh", sh(`echo "start $Db_0_ip" >> %s`, marks)),
-		b.file("scripts/update.sh", sh(`echo "$ROBOCONF_UPDATE_STATUS $Db_size $ROBOCONF_IMPORT_CHANGED_ip" >> %s`, marks)),
-		b.file("scripts/stop.sh", sh(`echo "stop" >> %s`, marks)),
+	b.Result(b.Send("/vm", &message.InstanceRequest{Path: "/vm/page", Status: lifecycle.DeployedStarted, Files: []message.File{
+		b.File("scripts/start.sh", sh(`echo "start $Db_0_ip" >> %s`, marks)),
+		b.File("scripts/update.sh", sh(`echo "$ROBOCONF_UPDATE_STATUS $Db_size $ROBOCONF_IMPORT_CHANGED_ip" >> %s`, marks)),
+		b.File("scripts/stop.sh", sh(`echo "stop" >> %s`, marks)),
 	}}))
-	b.state("/vm/page", lifecycle.Unresolved)
+	b.State("/vm/page", lifecycle.Unresolved)
 	db := func(name, ip string, seq uint64) *message.ImportAdd {
 		return &message.ImportAdd{App: "app", Prefix: "Db", Path: "/" + name, Gen: 1, Seq: seq, Vars: []model.Variable{{Name: "Db.ip", Value: model.Text(ip)}}}
 	}
-	b.send("/vm", db("a", "1.1.1.1", 1))
-	b.state("/vm/page", lifecycle.DeployedStarted)
-	b.send("/vm", db("b", "2.2.2.2", 1))
-	b.send("/vm", &message.ImportRemove{App: "app", Prefix: "Db", Path: "/a", Gen: 1, Seq: 2, Origin: message.FromAgent})
-	b.send("/vm", &message.ImportRemove{App: "app", Prefix: "Db", Path: "/b", Gen: 1, Seq: 2, Origin: message.FromAgent})
-	wait(b, "the stop", func(_ *message.Envelope, c *message.InstanceChanged) bool {
+	b.Send("/vm", db("a", "1.1.1.1", 1))
+	b.State("/vm/page", lifecycle.DeployedStarted)
+	b.Send("/vm", db("b", "2.2.2.2", 1))
+	b.Send("/vm", &message.ImportRemove{App: "app", Prefix: "Db", Path: "/a", Gen: 1, Seq: 2, Origin: message.FromAgent})
+	b.Send("/vm", &message.ImportRemove{App: "app", Prefix: "Db", Path: "/b", Gen: 1, Seq: 2, Origin: message.FromAgent})
+	agentdtest.Message(b, "the stop", func(_ *message.Envelope, c *message.InstanceChanged) bool {
 		return c.Path == "/vm/page" && c.Status == lifecycle.Unresolved && c.Why.Kind == message.WhyImportLost
 	})
 	text, err := os.ReadFile(marks)
@@ -211,23 +213,23 @@ func TestImports(t *testing.T) {
 // LC-101.2: the directory of the machine contains the scripts of the target and probe files; a failure is reported.
 func TestTargetFiles(t *testing.T) {
 	b, c := site(t)
-	run(t, c)
-	b.beat("/vm")
-	set := world("/vm")
+	agentdtest.Run(t, c)
+	b.Beat("/vm")
+	set := agentdtest.Model("/vm")
 	set.Scripts = []message.File{
-		b.file("b.agent.script.sh", sh("exit 4")), b.file("a.agent.script.sh", sh("pwd > here")), b.file("plain.sh", sh("touch no")),
+		b.File("b.agent.script.sh", sh("exit 4")), b.File("a.agent.script.sh", sh("pwd > here")), b.File("plain.sh", sh("touch no")),
 	}
-	id := b.send("/vm", set)
-	if r := b.result(id); r.Outcome != message.Failed || r.ExitCode != 4 || !strings.Contains(r.Reason, "b.agent.script.sh") {
+	id := b.Send("/vm", set)
+	if r := b.Result(id); r.Outcome != message.Failed || r.ExitCode != 4 || !strings.Contains(r.Reason, "b.agent.script.sh") {
 		t.Errorf("%+v", r)
 	}
-	b.state("/vm", lifecycle.DeployedStarted)
+	b.State("/vm", lifecycle.DeployedStarted)
 	here, err := os.ReadFile(filepath.Join(c.Dir, "instances/target/vm/here"))
 	if err != nil || !strings.HasSuffix(string(here), "instances/target/vm\n") || exists(c, "instances/target/vm/no") {
 		t.Errorf("scripts of the target: %q, %v", here, err)
 	}
-	b.send("/vm", &message.ProbesSet{Path: "/vm", Files: []message.File{b.file("VM.measures", "[EVENT file up]\n/x\n")}})
-	b.result(b.send("/vm", &message.InstanceRequest{Path: "/vm/server", Status: lifecycle.DeployedStopped}))
+	b.Send("/vm", &message.ProbesSet{Path: "/vm", Files: []message.File{b.File("VM.measures", "[EVENT file up]\n/x\n")}})
+	b.Result(b.Send("/vm", &message.InstanceRequest{Path: "/vm/server", Status: lifecycle.DeployedStopped}))
 	if !exists(c, "instances/target/vm/VM.measures") {
 		t.Error("the probe file is missing")
 	}
@@ -240,12 +242,12 @@ func TestGatherLogs(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(c.Dir, "agent.log"), []byte(strings.Repeat("l", 300<<10)), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	b.result(b.send("/vm", &message.InstanceRequest{
-		Path: "/vm/server", Status: lifecycle.DeployedStopped, Files: []message.File{b.file("scripts/deploy.sh", sh("echo hello"))},
+	b.Result(b.Send("/vm", &message.InstanceRequest{
+		Path: "/vm/server", Status: lifecycle.DeployedStopped, Files: []message.File{b.File("scripts/deploy.sh", sh("echo hello"))},
 	}))
-	id := b.send("/vm", &message.LogsGather{})
-	second := wait(b, "the second piece", func(_ *message.Envelope, l *message.LogsChunk) bool { return l.File == "agent.log" && l.Offset > 0 })
-	recipe := wait(b, "the log of the recipe", func(_ *message.Envelope, l *message.LogsChunk) bool {
+	id := b.Send("/vm", &message.LogsGather{})
+	second := agentdtest.Message(b, "the second piece", func(_ *message.Envelope, l *message.LogsChunk) bool { return l.File == "agent.log" && l.Offset > 0 })
+	recipe := agentdtest.Message(b, "the log of the recipe", func(_ *message.Envelope, l *message.LogsChunk) bool {
 		return strings.HasPrefix(l.File, "logs/vm+server/")
 	})
 	if second.Request != id || second.Offset+int64(len(second.Data)) != 300<<10 || !strings.Contains(string(recipe.Data), "hello") {
@@ -264,27 +266,22 @@ func TestSwitch(t *testing.T) {
 		}
 		return broken, nil
 	}
-	left := make(chan string, 1)
-	c.Switched = func(kind string, _ map[string]string) { left <- kind }
+	var left wait.Log[string]
+	c.Switched = func(kind string, _ map[string]string) { left.Add(kind) }
 	started(t, b, c)
-	id := b.send("/vm", &message.MessagingSwitch{Kind: "rabbitmq", Settings: map[string]string{"to": "nowhere"}, Deadline: time.Now().Add(time.Minute)})
-	if r := b.result(id); r.Outcome != message.Failed || !strings.Contains(r.Reason, "no such broker") {
+	id := b.Send("/vm", &message.MessagingSwitch{Kind: "rabbitmq", Settings: map[string]string{"to": "nowhere"}, Deadline: time.Now().Add(time.Minute)})
+	if r := b.Result(id); r.Outcome != message.Failed || !strings.Contains(r.Reason, "no such broker") {
 		t.Errorf("%+v", r)
 	}
-	there := newBoss(t, other.Opener(local.Config{}))
-	id = b.send("/vm", &message.MessagingSwitch{Kind: "rabbitmq", Settings: map[string]string{"to": "other"}, Deadline: time.Now().Add(time.Second)})
-	if r := there.result(id); r.Outcome != message.Done {
+	there := agentdtest.NewManager(t, other.Opener(local.Config{}))
+	id = b.Send("/vm", &message.MessagingSwitch{Kind: "rabbitmq", Settings: map[string]string{"to": "other"}, Deadline: time.Now().Add(time.Minute)})
+	if r := there.Result(id); r.Outcome != message.Done {
 		t.Errorf("%+v", r)
 	}
-	there.send("/vm", &message.Ping{Nonce: "n"})
-	wait(there, "a pong", func(_ *message.Envelope, p *message.Pong) bool { return p.Nonce == "n" })
-	select {
-	case kind := <-left:
-		if kind != "rabbitmq" {
-			t.Error(kind)
-		}
-	case <-late(t):
-		t.Error("it never leaves the old broker")
+	there.Send("/vm", &message.Ping{Nonce: "n"})
+	agentdtest.Message(there, "a pong", func(_ *message.Envelope, p *message.Pong) bool { return p.Nonce == "n" })
+	if kind, _ := left.For(t, 0, "the agent to leave the old broker", func(string) bool { return true }); kind != "rabbitmq" {
+		t.Error(kind)
 	}
 }
 
@@ -308,21 +305,21 @@ func TestManyAgents(t *testing.T) {
 	for k := range n {
 		one := c
 		one.Scope, one.Dir, one.Log = fmt.Sprintf("/vm%d", k), filepath.Join(root, fmt.Sprint(k)), nil
-		run(t, one)
+		agentdtest.Run(t, one)
 	}
 	for k := range n {
 		scope := fmt.Sprintf("/vm%d", k)
-		b.beat(scope)
-		b.send(scope, world(scope))
+		b.Beat(scope)
+		b.Send(scope, agentdtest.Model(scope))
 	}
 	var requests []string
 	for k := range n {
 		scope := fmt.Sprintf("/vm%d", k)
-		b.state(scope, lifecycle.DeployedStarted)
-		requests = append(requests, b.send(scope, &message.InstanceRequest{Path: scope + "/server", Status: lifecycle.DeployedStarted}))
+		b.State(scope, lifecycle.DeployedStarted)
+		requests = append(requests, b.Send(scope, &message.InstanceRequest{Path: scope + "/server", Status: lifecycle.DeployedStarted}))
 	}
 	for _, id := range requests {
-		if r := b.result(id); r.Outcome != message.Done {
+		if r := b.Result(id); r.Outcome != message.Done {
 			t.Errorf("%+v", r)
 		}
 	}
@@ -353,7 +350,7 @@ func TestRefusesToStart(t *testing.T) {
 
 func TestFolderOfAnother(t *testing.T) {
 	b, c := site(t)
-	started(t, b, c).end()
+	started(t, b, c).End()
 	c.Scope = "/other"
 	if err := agentd.Run(t.Context(), c); err == nil || !strings.Contains(err.Error(), "belongs to the agent of /vm in app") {
 		t.Error(err)

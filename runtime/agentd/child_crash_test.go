@@ -9,11 +9,13 @@ import (
 	"io"
 	"log/slog"
 	"os"
+	"runtime/debug"
 	"sync"
 	"syscall"
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/agentd/journal"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/bus/amqp"
@@ -64,17 +66,26 @@ func (r *reaper) at(kind string) (count int) {
 	return r.count[kind]
 }
 
-// TestProcessOfAnAgent is not a test: it is the process that the other tests kill.
-func TestProcessOfAnAgent(t *testing.T) {
+func TestMain(m *testing.M) {
 	text := os.Getenv(childEnv)
 	if text == "" {
-		t.Skip("it is run by others")
+		os.Exit(m.Run())
 	}
+	if err := runChild(text); err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
+	}
+}
+
+// runChild is the process that the tests kill.
+func runChild(text string) error {
+	time.AfterFunc(wait.Limit, func() { panic("the agent does not end") })
+	debug.SetTraceback("all")
 	r := &reaper{count: map[string]int{}}
 	if err := json.Unmarshal([]byte(text), &r.orders); err != nil {
-		t.Fatal(err)
+		return err
 	}
-	ctx, stop := context.WithCancel(t.Context())
+	ctx, stop := context.WithCancel(context.Background())
 	go func() { // the parent process closes stdin to end it, or has ended itself
 		_, _ = io.Copy(io.Discard, os.Stdin)
 		stop()
@@ -83,22 +94,20 @@ func TestProcessOfAnAgent(t *testing.T) {
 	c := Config{
 		App: "app", Scope: "/vm", Address: "10.0.0.7", Dir: r.Dir, BootID: "b", Heartbeat: time.Hour, Environ: []string{},
 		Plugins: plugin.NewRegistry(mock.New("script", mock.Options{Ran: r.ran})),
-		Log:     slog.New(slog.NewTextHandler(t.Output(), nil)),
+		Log:     slog.New(slog.NewTextHandler(os.Stderr, nil)),
 		Bus: func(id bus.Identity, l bus.Listener) (bus.Bus, error) {
 			return opener(id, ears{l, r})
 		},
 	}
 	if err := c.complete(); err != nil {
-		t.Fatal(err)
+		return err
 	}
 	h, left, err := open(c)
 	if err != nil {
-		t.Fatal(err)
+		return err
 	}
 	h.loop = eventloop.New(h.watched, mortal{h, r}, eventloop.Options{Start: h.watched.a.Start})
-	if err := h.serve(ctx, left); err != nil {
-		t.Fatal(err)
-	}
+	return h.serve(ctx, left)
 }
 
 // ran writes a line at the beginning of each recipe.

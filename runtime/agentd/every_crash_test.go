@@ -9,20 +9,22 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"errors"
-	"flag"
 	"fmt"
 	"math/rand/v2"
 	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/seed"
+	"github.com/roboconf/workbench/internal/testenv"
+	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/broker"
 	"github.com/roboconf/workbench/runtime/bus"
@@ -42,10 +44,15 @@ type chief struct {
 	ids    message.IDs
 	seq    uint64
 	models int
-	got    []*message.Envelope
-	news   chan struct{} // closed at the next message, replaced then
-	broken string        // why the story cannot continue
+
+	got  wait.Log[received] // it ends when the story cannot continue
+	from wait.Revision      // earlier messages are forgotten
 }
+
+// received is the body of a message that prints as one line.
+type received struct{ message.Body }
+
+func (r received) String() string { return fmt.Sprintf("%s %+v", r.Type(), r.Body) }
 
 func (c *chief) Connected()                                 {}
 func (c *chief) Lost(error)                                 {}
@@ -72,15 +79,7 @@ func (c *chief) Delivered(d bus.Delivery) {
 			}
 		}
 	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.got = append(c.got, d.Msg)
-	c.wake()
-}
-
-func (c *chief) wake() {
-	close(c.news)
-	c.news = make(chan struct{})
+	c.got.Add(received{d.Msg.Body})
 }
 
 func machine() *message.ModelSet {
@@ -108,35 +107,6 @@ func (c *chief) send(body message.Body) (id string) {
 	return e.ID
 }
 
-// await waits until a condition holds. It returns false if the story cannot continue.
-func (c *chief) await(what string, is func(body message.Body) bool) bool {
-	late := time.NewTimer(time.Minute)
-	defer late.Stop()
-	for from := 0; ; {
-		c.mu.Lock()
-		got, news, broken := c.got, c.news, c.broken
-		c.mu.Unlock()
-		for ; from < len(got); from++ {
-			if is(got[from].Body) {
-				return true
-			}
-		}
-		select {
-		case <-news:
-			if broken == "" {
-				continue
-			}
-		case <-late.C:
-		}
-		var b strings.Builder
-		for _, m := range got {
-			fmt.Fprintf(&b, "%s %+v\n", m.Type, m.Body)
-		}
-		c.t.Errorf("%s: %s does not come %s\n%s", c.about, what, broken, b.String())
-		return false
-	}
-}
-
 func (c *chief) file(name string, size int) message.File {
 	data := bytes.Repeat([]byte(name), size/len(name))
 	sum := sha256.Sum256(data)
@@ -147,74 +117,58 @@ func (c *chief) file(name string, size int) message.File {
 
 // want requests a state until it is reached. It repeats the request after a crash interrupted the recipe, as users
 // would.
-func (c *chief) want(path string, s lifecycle.State, files ...message.File) bool {
+func (c *chief) want(path string, s lifecycle.State, files ...message.File) {
 	for range 10 {
 		id := c.send(&message.InstanceRequest{Path: path, Status: s, Files: files})
 		var r *message.RequestResult
-		ok := c.await("the result for "+path+" "+s.String(), func(body message.Body) bool {
-			found, ok := body.(*message.RequestResult)
-			if ok = ok && found.Request == id; ok {
-				r = found
-			}
-			return ok
+		c.got.For(c.t, c.from, fmt.Sprintf("the result for %s %s, %s", path, s, c.about), func(m received) (ok bool) {
+			r, ok = m.Body.(*message.RequestResult)
+			return ok && r.Request == id
 		})
 		switch {
-		case !ok:
-			return false
 		case r.Outcome == message.Done, r.Outcome == message.Noop: // an interrupted stop counts as stopped
-			return true
+			return
 		case r.Outcome != message.Failed || !strings.HasPrefix(r.Reason, "interrupted"):
-			c.t.Errorf("%s: %s %s: %+v", c.about, path, s, r)
-			return false
+			c.t.Fatalf("%s: %s %s: %+v", c.about, path, s, r)
 		}
 	}
-	c.t.Errorf("%s: %s never becomes %s", c.about, path, s)
-	return false
+	c.t.Fatalf("%s: %s never becomes %s", c.about, path, s)
 }
 
-func (c *chief) reached(path string, states ...lifecycle.State) (s lifecycle.State, ok bool) {
-	ok = c.await(path+" "+fmt.Sprint(states), func(body message.Body) bool {
-		if i, isChange := body.(*message.InstanceChanged); isChange && i.Path == path {
-			for _, s = range states {
-				if i.Status == s {
-					return true
-				}
-			}
-		}
-		return false
+// reached waits until an instance reports one of the states, and returns it.
+func (c *chief) reached(path string, states ...lifecycle.State) lifecycle.State {
+	var i *message.InstanceChanged
+	c.got.For(c.t, c.from, fmt.Sprintf("%s %v, %s", path, states, c.about), func(m received) (ok bool) {
+		i, ok = m.Body.(*message.InstanceChanged)
+		return ok && i.Path == path && slices.Contains(states, i.Status)
 	})
-	return s, ok
-}
-
-func (c *chief) forget() {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.got = nil
+	return i.Status
 }
 
 // story runs two instances through all operations: deploy, start, update, stop, undeploy.
-func (c *chief) story() bool {
+func (c *chief) story() {
 	add := func(path, ip string) {
 		c.send(&message.ImportAdd{App: "app", Prefix: "Db", Path: path, Gen: 1, Seq: 1, Vars: []model.Variable{{Name: "Db.ip", Value: model.Text(ip)}}})
 	}
-	if _, ok := c.reached("/vm", lifecycle.DeployedStarted); !ok {
-		return false
-	}
+	c.reached("/vm", lifecycle.DeployedStarted)
 	recipe := []message.File{c.file("start.sh", 2500), c.file("update.sh", 300)}
-	if !c.want("/vm/server", lifecycle.DeployedStopped, recipe...) || !c.want("/vm/server", lifecycle.DeployedStarted) ||
-		!c.want("/vm/page", lifecycle.DeployedStopped, recipe...) || !c.want("/vm/page", lifecycle.DeployedStarted) {
-		return false
+	for _, path := range []string{"/vm/server", "/vm/page"} {
+		c.want(path, lifecycle.DeployedStopped, recipe...)
+		c.want(path, lifecycle.DeployedStarted)
 	}
-	c.forget()
+	c.from = c.got.Revision()
 	add("/a", "1.1.1.1")
-	if s, ok := c.reached("/vm/page", lifecycle.DeployedStarted, lifecycle.DeployedStopped); !ok {
-		return false
-	} else if s == lifecycle.DeployedStopped && !c.want("/vm/page", lifecycle.DeployedStarted) { // its start was interrupted
-		return false
+	if c.reached("/vm/page", lifecycle.DeployedStarted, lifecycle.DeployedStopped) == lifecycle.DeployedStopped {
+		c.want("/vm/page", lifecycle.DeployedStarted) // its start was interrupted
 	}
 	add("/b", "2.2.2.2")
-	return c.want("/vm/page", lifecycle.DeployedStopped) && c.want("/vm/page", lifecycle.NotDeployed) && c.want("/vm/server", lifecycle.NotDeployed)
+	c.want("/vm/page", lifecycle.DeployedStopped)
+	c.want("/vm/page", lifecycle.NotDeployed)
+	c.want("/vm/server", lifecycle.NotDeployed)
 }
+
+// sampledMoments are the moments of each kind at which go test -short kills a process.
+var sampledMoments = []int{3, 9}
 
 // death is a moment: the n-th event of a kind in a process.
 type death struct {
@@ -248,7 +202,7 @@ func onePass(o orders, life <-chan struct{}) (out string, err error) {
 	if err != nil {
 		return "", err
 	}
-	cmd := exec.Command(os.Args[0], "-test.run=^TestProcessOfAnAgent$", "-test.v", "-test.timeout=60s")
+	cmd := exec.Command(os.Args[0])
 	cmd.Env = append(os.Environ(), childEnv+"="+string(text))
 	var all bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &all, &all
@@ -298,7 +252,7 @@ func live(t *testing.T, plan []death) (deaths int) {
 		}
 		serving.Wait()
 	}()
-	c := &chief{t: t, about: fmt.Sprint(plan), blobs: map[string][]byte{}, ids: message.NewIDs("chief", 0), news: make(chan struct{})}
+	c := &chief{t: t, about: fmt.Sprint(plan), blobs: map[string][]byte{}, ids: message.NewIDs("chief", 0)}
 	line, err := amqp.Open(wired(listener.Addr().String()), bus.Identity{}, c)
 	if err != nil {
 		t.Fatal(err)
@@ -313,25 +267,22 @@ func live(t *testing.T, plan []death) (deaths int) {
 	c.mu.Unlock()
 	line.Bind(message.Manager("app"))
 	o := orders{Dir: filepath.Join(t.TempDir(), "agent"), Broker: listener.Addr().String(), Marks: filepath.Join(t.TempDir(), "marks")}
-	life, kept := make(chan struct{}), make(chan error, 1)
-	go func() {
-		var err error
-		deaths, err = keep(o, plan, life)
-		if err != nil {
-			c.mu.Lock()
-			c.broken = err.Error()
-			c.wake()
-			c.mu.Unlock()
+	defer testenv.KeepLogs(t, o.Dir)
+	life := make(chan struct{})
+	var running sync.WaitGroup
+	var failure error
+	running.Go(func() {
+		if deaths, failure = keep(o, plan, life); failure != nil {
+			c.got.End(failure)
 		}
-		kept <- err
-	}()
-	told := c.story()
-	close(life)
-	if err := <-kept; err != nil {
-		t.Errorf("%s: %v", c.about, err)
-	} else if told {
-		c.judge(o.Marks, plan, deaths)
+	})
+	end := sync.OnceFunc(func() { close(life); running.Wait() })
+	defer end()
+	c.story()
+	if end(); failure != nil {
+		t.Fatalf("%s: %v", c.about, failure)
 	}
+	c.judge(o.Marks, plan, deaths)
 	return deaths
 }
 
@@ -393,46 +344,38 @@ func TestTheAgentIsKilledAtEveryMoment(t *testing.T) {
 	for _, kind := range []string{beforeRecord, afterRecord, beforeEffect, afterEffect, beforeAck, afterAck, beforeRecipe, inRecipe} {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
-			stride := int64(1)
+			stride := 1
 			if kind == beforeEffect || kind == afterEffect { // there are many, most of them executed together
 				stride = 5
 			}
-			var next, cuts atomic.Int64
-			var over atomic.Bool
-			var work sync.WaitGroup
-			for range 2 {
-				work.Go(func() {
-					for !over.Load() && !t.Failed() {
-						n := int(next.Add(stride)) - int(stride) + 1
-						if n > 500 {
-							t.Error("a small life takes more than 500 moments")
-							return
-						}
-						if live(t, []death{{kind, n}}) == 0 {
-							over.Store(true)
-						} else {
-							cuts.Add(1)
-						}
+			if testing.Short() {
+				for _, n := range sampledMoments {
+					if live(t, []death{{kind, n}}) == 0 {
+						t.Errorf("no process was killed at moment %d", n)
 					}
-				})
+				}
+				return
 			}
-			work.Wait()
-			t.Logf("%d cut points %s", cuts.Load(), kind)
+			cuts := 0
+			for n := 1; !t.Failed() && live(t, []death{{kind, n}}) > 0; n += stride {
+				if cuts++; n > 500 {
+					t.Fatal("a small story takes more than 500 moments")
+				}
+			}
+			t.Logf("%d cut points %s", cuts, kind)
 		})
 	}
 }
 
-var seed = flag.Uint64("seed", 0, "replay a random test with this seed; 0 draws one")
-
 // TestTheAgentIsKilledAgainAndAgain also kills the processes that recover (LC-104).
 func TestTheAgentIsKilledAgainAndAgain(t *testing.T) {
-	from := *seed
-	if from == 0 {
-		from = rand.Uint64()
-	}
-	t.Logf("replay with -seed=%d", from)
+	from := seed.First(t)
 	kinds := []string{beforeRecord, afterRecord, beforeEffect, afterEffect, beforeAck, afterAck, beforeRecipe, inRecipe}
-	for n := range 12 {
+	stories := 12
+	if testing.Short() {
+		stories = 3
+	}
+	for n := range stories {
 		t.Run(fmt.Sprint(n), func(t *testing.T) {
 			t.Parallel()
 			chance := rand.New(rand.NewPCG(from, uint64(n)))

@@ -58,7 +58,7 @@ func TestFindAddress(t *testing.T) {
 	}
 	all, err := net.Interfaces()
 	if err != nil {
-		t.Skip(err)
+		t.Fatal(err)
 	}
 	for k := range all {
 		if want := addressOf(&all[k]); want != "" {

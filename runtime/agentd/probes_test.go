@@ -9,26 +9,27 @@ import (
 
 	"github.com/roboconf/workbench/model/probe"
 	"github.com/roboconf/workbench/runtime/agentd"
+	"github.com/roboconf/workbench/runtime/agentd/agentdtest"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
 )
 
 // probes returns the file that the manager makes of a probe file.
-func (b *boss) probes(component, text string) message.File {
-	b.t.Helper()
+func probeFile(t *testing.T, b *agentdtest.Manager, component, text string) message.File {
+	t.Helper()
 	form, err := json.Marshal(probe.Parse(component, text, nil).Checks())
 	if err != nil {
-		b.t.Fatal(err)
+		t.Fatal(err)
 	}
-	return b.file(component+message.ParsedProbes, string(form))
+	return b.File(component+message.ParsedProbes, string(form))
 }
 
-func (b *boss) raised(event string) *message.ProbeEvent {
-	b.t.Helper()
-	return wait(b, "the event "+event, func(_ *message.Envelope, e *message.ProbeEvent) bool { return e.Event == event })
+func raised(t *testing.T, b *agentdtest.Manager, event string) *message.ProbeEvent {
+	t.Helper()
+	return agentdtest.Message(b, "the event "+event, func(_ *message.Envelope, e *message.ProbeEvent) bool { return e.Event == event })
 }
 
-func probing(t *testing.T) (*boss, agentd.Config, string) {
+func probing(t *testing.T) (*agentdtest.Manager, agentd.Config, string) {
 	b, c := site(t)
 	c.Probes, c.ProbeEvery = true, 5*time.Millisecond
 	flag := filepath.Join(t.TempDir(), "flag")
@@ -43,28 +44,26 @@ func probing(t *testing.T) (*boss, agentd.Config, string) {
 func TestProbes(t *testing.T) {
 	b, c, flag := probing(t)
 	r := started(t, b, c)
-	b.send("/vm", &message.ProbesSet{Path: "/vm", Files: []message.File{b.probes("VM", "[EVENT file machine]\n"+flag)}})
-	if e := b.raised("machine"); *e != (message.ProbeEvent{Path: "/vm", Event: "machine", Handler: "file", Info: flag + " exists", Value: "1"}) {
+	b.Send("/vm", &message.ProbesSet{Path: "/vm", Files: []message.File{probeFile(t, b, "VM", "[EVENT file machine]\n"+flag)}})
+	if e := raised(t, b, "machine"); *e != (message.ProbeEvent{Path: "/vm", Event: "machine", Handler: "file", Info: flag + " exists", Value: "1"}) {
 		t.Errorf("%+v", e)
 	}
-	b.result(b.send("/vm", &message.InstanceRequest{Path: "/vm/server", Status: lifecycle.DeployedStarted, Files: []message.File{
-		b.probes("Server", "[EVENT file first]\n"+flag), b.probes("Page", "[EVENT file other]\n"+flag),
+	b.Result(b.Send("/vm", &message.InstanceRequest{Path: "/vm/server", Status: lifecycle.DeployedStarted, Files: []message.File{
+		probeFile(t, b, "Server", "[EVENT file first]\n"+flag), probeFile(t, b, "Page", "[EVENT file other]\n"+flag),
 	}}))
-	if e := b.raised("first"); e.Path != "/vm/server" {
+	if e := raised(t, b, "first"); e.Path != "/vm/server" {
 		t.Errorf("%+v", e)
 	}
-	b.send("/vm", &message.ProbesSet{Path: "/vm/server", Files: []message.File{b.probes("Server", "[EVENT file second]\n"+flag)}})
-	b.raised("second")
+	b.Send("/vm", &message.ProbesSet{Path: "/vm/server", Files: []message.File{probeFile(t, b, "Server", "[EVENT file second]\n"+flag)}})
+	raised(t, b, "second")
 	if exists(c, "instances/script/vm+server/Page.measures.json") {
 		t.Error("the checks of a deleted probe file are still there")
 	}
-	r.end()
-	b.forget()
-	run(t, c)
-	b.raised("second")
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	for _, m := range b.got {
+	r.End()
+	b.Forget()
+	agentdtest.Run(t, c)
+	raised(t, b, "second")
+	for _, m := range b.Received() {
 		if e, ok := m.Body.(*message.ProbeEvent); ok && (e.Event == "first" || e.Event == "other") {
 			t.Errorf("%+v after its section was deleted", e)
 		}
@@ -76,8 +75,8 @@ func TestHangingProbe(t *testing.T) {
 	b, c, flag := probing(t)
 	started(t, b, c)
 	pipe := filepath.Join(t.TempDir(), "pipe")
-	b.send("/vm", &message.ProbesSet{Path: "/vm", Files: []message.File{b.probes("VM",
+	b.Send("/vm", &message.ProbesSet{Path: "/vm", Files: []message.File{probeFile(t, b, "VM",
 		"[EVENT exec hangs timeout 20ms]\nCheck : > "+pipe+" && sleep 3600 THAT exit = 0\n[EVENT file e on change]\n"+flag+"\n[EVENT file reached]\n"+pipe)}})
-	b.raised("reached")
-	b.raised("e")
+	raised(t, b, "reached")
+	raised(t, b, "e")
 }

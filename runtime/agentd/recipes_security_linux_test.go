@@ -2,13 +2,11 @@ package agentd_test
 
 import (
 	"bytes"
-	"context"
 	"crypto/rand"
 	"fmt"
 	"log/slog"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -18,6 +16,7 @@ import (
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/agentd"
+	"github.com/roboconf/workbench/runtime/agentd/agentdtest"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
 	"github.com/roboconf/workbench/runtime/plugin/plugintest"
@@ -31,7 +30,7 @@ type patient struct {
 
 	scope, mark, request string
 	config               agentd.Config
-	agent                *running
+	agent                *agentdtest.Agent
 	result               *message.RequestResult
 	warned               *loud
 	left                 int
@@ -79,7 +78,7 @@ func more() (list []*patient) {
 func TestBadRecipes(t *testing.T) {
 	b, site := site(t)
 	list := more()
-	for _, r := range plugintest.Recipes() {
+	for _, r := range plugintest.Recipes(testing.Short()) {
 		if r.Values == nil {
 			list = append(list, &patient{Recipe: r})
 		}
@@ -89,60 +88,36 @@ func TestBadRecipes(t *testing.T) {
 	}
 	for _, p := range list {
 		if p.outer != "" {
-			wait(b, p.Name+": its output", func(_ *message.Envelope, o *message.RecipeOutput) bool { return o.Request == p.request })
+			agentdtest.Message(b, p.Name+": its output", func(_ *message.Envelope, o *message.RecipeOutput) bool { return o.Request == p.request })
 		}
 		switch p.outer {
 		case "cancel":
-			b.send(p.scope, &message.OperationCancel{Request: p.request})
+			b.Send(p.scope, &message.OperationCancel{Request: p.request})
 		case "stop":
-			p.agent.stop()
+			p.agent.Stop()
 		}
 	}
 	table := []string{"", "| recipe | limit | ends with | reported | left running |", "| --- | --- | --- | --- | --- |"}
 	for _, p := range list {
-		b.endOf(p.request, p.Name)
-		p.result = b.result(p.request)
+		p.result = b.Result(p.request)
 		p.judge(t, b)
 		table = append(table, p.row())
 	}
 	t.Log(strings.Join(table, "\n"))
 	for _, p := range list {
 		if p.outer == "stop" {
-			p.agent.await()
+			p.agent.Wait()
 			continue
 		}
-		next := b.send(p.scope, &message.InstanceRequest{Path: p.scope + "/page", Status: lifecycle.DeployedStopped})
-		if r := b.result(next); r.Outcome != message.Done {
+		next := b.Send(p.scope, &message.InstanceRequest{Path: p.scope + "/page", Status: lifecycle.DeployedStopped})
+		if r := b.Result(next); r.Outcome != message.Done {
 			t.Errorf("%s: the next request ended %+v", p.Name, r)
 		}
 	}
 }
 
-// endOf waits longer than other tests, because a gigabyte of output takes time on a busy host with the race detector.
-func (b *boss) endOf(request, name string) {
-	b.t.Helper()
-	ctx, cancel := context.WithTimeout(b.t.Context(), 3*time.Minute)
-	defer cancel()
-	for {
-		b.mu.Lock()
-		got, news := b.got, b.news
-		b.mu.Unlock()
-		if slices.ContainsFunc(got, func(m *message.Envelope) bool {
-			r, ok := m.Body.(*message.RequestResult)
-			return ok && r.Request == request
-		}) {
-			return
-		}
-		select {
-		case <-news:
-		case <-ctx.Done():
-			b.t.Fatalf("%s does not end", name)
-		}
-	}
-}
-
 // begin runs an agent for the recipe and requests a start.
-func (p *patient) begin(t *testing.T, b *boss, c agentd.Config, number int) {
+func (p *patient) begin(t *testing.T, b *agentdtest.Manager, c agentd.Config, number int) {
 	p.scope, p.mark, p.warned = fmt.Sprintf("/vm%d", number), rand.Text(), &loud{}
 	c.Scope, c.Dir = p.scope, filepath.Join(t.TempDir(), "agent")
 	c.Environ = append([]string{"BAD_RECIPE=" + p.mark}, c.Environ...)
@@ -154,16 +129,16 @@ func (p *patient) begin(t *testing.T, b *boss, c agentd.Config, number int) {
 			_ = syscall.Kill(pid, syscall.SIGKILL)
 		}
 	})
-	p.agent = run(t, c)
-	b.beat(p.scope)
-	set := world(p.scope)
+	p.agent = agentdtest.Run(t, c)
+	b.Beat(p.scope)
+	set := agentdtest.Model(p.scope)
 	set.Graph = set.Graph.WithPolicies(map[string]model.Policy{"Server": {}}) // no retries
 	for name, value := range p.Values {
 		set.Root.Children[0].Overrides = append(set.Root.Children[0].Overrides, model.Override{Name: name, Value: value})
 	}
-	b.send(p.scope, set)
-	b.state(p.scope, lifecycle.DeployedStarted)
-	file := b.file("scripts/start.sh", p.Script)
+	b.Send(p.scope, set)
+	b.State(p.scope, lifecycle.DeployedStarted)
+	file := b.File("scripts/start.sh", p.Script)
 	if p.mode != "" {
 		file.Mode = p.mode
 	}
@@ -172,14 +147,14 @@ func (p *patient) begin(t *testing.T, b *boss, c agentd.Config, number int) {
 	if limit == 0 {
 		limit = 150 * time.Second // a gigabyte takes its time on a busy host
 	}
-	p.request = b.send(p.scope, &message.InstanceRequest{
+	p.request = b.Send(p.scope, &message.InstanceRequest{
 		Path: p.scope + "/server", Status: lifecycle.DeployedStarted, Timeout: limit,
-		Files: []message.File{file, b.file("files/expected", p.Values["port"])},
+		Files: []message.File{file, b.File("files/expected", p.Values["port"])},
 	})
 }
 
 // judge compares the result of a recipe with the expected one.
-func (p *patient) judge(t *testing.T, b *boss) {
+func (p *patient) judge(t *testing.T, b *agentdtest.Manager) {
 	t.Helper()
 	r := p.result
 	want := message.Done
@@ -196,15 +171,13 @@ func (p *patient) judge(t *testing.T, b *boss) {
 	if want == message.Done {
 		state = lifecycle.DeployedStarted
 	}
-	b.state(p.scope+"/server", state)
+	b.State(p.scope+"/server", state)
 	text := ""
-	b.mu.Lock()
-	for _, m := range b.got {
+	for _, m := range b.Received() {
 		if o, ok := m.Body.(*message.RecipeOutput); ok && o.Request == p.request {
 			text += o.Text
 		}
 	}
-	b.mu.Unlock()
 	if !strings.Contains(text, p.Prints) || len(text) > 1<<20+64<<10 {
 		t.Errorf("%s: sent %d bytes, %.100q, want %q", p.Name, len(text), text, p.Prints)
 	}

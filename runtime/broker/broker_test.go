@@ -10,6 +10,7 @@ import (
 
 	amqp "github.com/rabbitmq/amqp091-go"
 
+	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/broker"
 )
 
@@ -91,22 +92,6 @@ func must[T any](v T, err error) func(testing.TB) T {
 	}
 }
 
-// eventually waits until a condition holds.
-func eventually(t testing.TB, what string, so func() bool) {
-	t.Helper()
-	ctx, stop := context.WithTimeout(t.Context(), patience)
-	defer stop()
-	tick := time.NewTicker(2 * time.Millisecond)
-	defer tick.Stop()
-	for !so() {
-		select {
-		case <-ctx.Done():
-			t.Fatalf("it never came: %s", what)
-		case <-tick.C:
-		}
-	}
-}
-
 func next[T any](t testing.TB, from <-chan T) T {
 	t.Helper()
 	ctx, stop := context.WithTimeout(t.Context(), patience)
@@ -144,5 +129,5 @@ func TestMessageGoesThrough(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	eventually(t, "an empty queue", func() bool { st := s.Status(); return st.Messages == 0 && st.Bytes == 0 })
+	wait.True(t, "an empty queue", func() bool { st := s.Status(); return st.Messages == 0 && st.Bytes == 0 })
 }

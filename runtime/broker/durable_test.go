@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"math/rand/v2"
 	"net"
 	"os"
 	"os/exec"
@@ -16,10 +15,11 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	amqp "github.com/rabbitmq/amqp091-go"
 
+	"github.com/roboconf/workbench/internal/seed"
+	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/broker"
 )
 
@@ -90,9 +90,7 @@ func (c child) kill() {
 // After kill -9, every confirmed message is there, in order, once. No message is there whose acknowledgement the
 // broker has processed (MS-70).
 func TestKilledBrokerLosesNothingThatItConfirmed(t *testing.T) {
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
-	chance := rand.New(rand.NewPCG(seed, 0))
+	chance := seed.Rand(t)
 	dir := t.TempDir()
 	sent, confirmed := 0, map[int]bool{} // numbers of messages
 	for round := range 4 {
@@ -201,7 +199,7 @@ func TestRestartKeepsEverythingDurable(t *testing.T) {
 	if err := second.Nack(false, true); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "three messages", func() bool { return s.Status().Messages == 3 })
+	wait.True(t, "three messages", func() bool { return s.Status().Messages == 3 })
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -257,7 +255,7 @@ func TestDiskHoldsWhatIsThereNotWhatWas(t *testing.T) {
 		next(t, got)
 		next(t, confirms)
 	}
-	eventually(t, "a small journal", func() bool { return sizeOf(t, dir) < 60<<20 })
+	wait.True(t, "a small journal", func() bool { return sizeOf(t, dir) < 60<<20 })
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -269,7 +267,7 @@ func TestDiskHoldsWhatIsThereNotWhatWas(t *testing.T) {
 			t.Errorf("%q %v %v, want %q", d.Body, ok, err, want)
 		}
 	}
-	eventually(t, "nothing left", func() bool { return s.Status().Messages == 0 })
+	wait.True(t, "nothing left", func() bool { return s.Status().Messages == 0 })
 }
 
 func sizeOf(t *testing.T, dir string) (total int64) {

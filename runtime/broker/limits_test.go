@@ -7,6 +7,7 @@ import (
 
 	amqp "github.com/rabbitmq/amqp091-go"
 
+	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/broker"
 )
 
@@ -106,7 +107,7 @@ func TestLimitsOfSizeAndNumber(t *testing.T) {
 	if err := other.Close(); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "a free place", func() bool { return s.Status().Connections == 1 })
+	wait.True(t, "a free place", func() bool { return s.Status().Connections == 1 })
 	if _, err := as(t, s, owner); err != nil {
 		t.Errorf("there is room again: %v", err)
 	}

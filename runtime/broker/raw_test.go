@@ -13,6 +13,7 @@ import (
 
 	amqp "github.com/rabbitmq/amqp091-go"
 
+	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/broker"
 	"github.com/roboconf/workbench/runtime/broker/wire"
 )
@@ -296,7 +297,7 @@ func FuzzConnection(f *testing.F) {
 		if _, err := io.Copy(io.Discard, tcp); errors.Is(err, os.ErrDeadlineExceeded) {
 			t.Fatal("the connection is stuck")
 		}
-		eventually(t, "no connection", func() bool { return s.Status().Connections == 0 })
+		wait.True(t, "no connection", func() bool { return s.Status().Connections == 0 })
 	})
 }
 
@@ -325,5 +326,5 @@ func TestNoiseDoesNotDisturbOthers(t *testing.T) {
 		}
 		_ = tcp.Close()
 	}
-	eventually(t, "one connection", func() bool { return s.Status().Connections == 1 })
+	wait.True(t, "one connection", func() bool { return s.Status().Connections == 1 })
 }

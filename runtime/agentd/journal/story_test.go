@@ -2,7 +2,6 @@ package journal
 
 import (
 	"bytes"
-	"flag"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -12,14 +11,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/seed"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
 )
-
-var seedFlag = flag.Uint64("seed", 0, "replay one random story")
 
 // world is a machine with three servers and a page that needs a database on another machine.
 func world() *message.ModelSet {
@@ -276,11 +274,7 @@ func (s *story) event() fsm.Event {
 // MS-74, LC-104, MS-72: wherever the log is cut, no acknowledged message is lost, no started recipe is started again,
 // the agent has its state after the last complete record, and the unconfirmed publications are sent first, in order.
 func TestCutAnywhere(t *testing.T) {
-	seeds := []uint64{1, 2, 3}
-	if *seedFlag != 0 {
-		seeds = []uint64{*seedFlag}
-	}
-	for _, seed := range seeds {
+	for _, seed := range seed.List(t, 3) {
 		o := Options{Compact: []int64{1 << 20, 4 << 10}[seed%2]}
 		s := newStory(t, seed, o)
 		s.tell(40)
@@ -292,7 +286,7 @@ func TestCutAnywhere(t *testing.T) {
 			for _, cut := range cuts {
 				s.revive(w, cut)
 				if t.Failed() {
-					t.Fatalf("replay with -seed=%d", seed)
+					t.Fatalf("replay with ROBOCONF_SEED=%d", seed)
 				}
 			}
 		}

@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -204,9 +203,6 @@ func TestSources(t *testing.T) {
 
 // TG-41: each cloud has a second place for the user data.
 func TestOtherSources(t *testing.T) {
-	if _, err := exec.LookPath("sh"); err != nil {
-		t.Skip("the programs of a machine are shell scripts here")
-	}
 	text := userdata.Format(machine)
 	encoded := base64.StdEncoding.EncodeToString([]byte(text))
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

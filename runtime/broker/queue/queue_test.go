@@ -1,10 +1,10 @@
 package queue
 
 import (
-	"math/rand/v2"
 	"slices"
 	"testing"
-	"time"
+
+	"github.com/roboconf/workbench/internal/seed"
 )
 
 // taker consumes as many messages as it has room for.
@@ -23,9 +23,7 @@ func list(q *Queue[int, *taker]) (out []int) {
 // Messages are delivered in the order of publication, also after messages were returned to the queue in any order
 // (MS-74).
 func TestOrderStaysWhateverComesBack(t *testing.T) {
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
-	chance := rand.New(rand.NewPCG(seed, 0))
+	chance := seed.Rand(t)
 	q := New[int, *taker](Unlimited())
 	var waiting []int
 	var out []*Entry[int]

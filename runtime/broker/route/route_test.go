@@ -2,12 +2,11 @@ package route
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
+	"github.com/roboconf/workbench/internal/seed"
 	"github.com/roboconf/workbench/runtime/broker/wire"
 )
 
@@ -43,9 +42,7 @@ func queues(r *Router, x *Exchange, key string) []string {
 
 // * and # in all positions, while bindings are added and removed.
 func TestTopicsAreWhatTheSpecificationSays(t *testing.T) {
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
-	chance := rand.New(rand.NewPCG(seed, 0))
+	chance := seed.Rand(t)
 	some := func(of ...string) string {
 		var list []string
 		for range chance.IntN(6) {

@@ -3,6 +3,8 @@ package amqp
 import (
 	"math/rand/v2"
 	"testing"
+
+	"github.com/roboconf/workbench/internal/seed"
 )
 
 // tags is a channel that checks the acknowledgements that it gets.
@@ -28,8 +30,7 @@ func (c *tags) Ack(tag uint64, multiple bool) error {
 
 // Deliveries may be finished in any order: each is acknowledged once, and none before it is finished (MS-74).
 func TestAcknowledgementsInAnyOrderMS74(t *testing.T) {
-	for range 200 {
-		seed := rand.Uint64()
+	for _, seed := range seed.List(t, 200) {
 		r := rand.New(rand.NewPCG(seed, 0))
 		ch := &tags{t: t, out: map[uint64]bool{}}
 		a := newAcker(ch)

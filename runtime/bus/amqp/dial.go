@@ -203,6 +203,15 @@ func (d *dialer) classified(what string, err error) error {
 	return fmt.Errorf("%s: %w", what, err)
 }
 
+// Classify returns the error that a client reports when the broker refuses something, and the user name that it learns
+// from the refusal, if any. Package amqptest holds it against the texts of real brokers.
+func Classify(what string, refusal error) (user string, err error) {
+	d := &dialer{}
+	d.user.Store(new(string))
+	err = d.classified(what, refusal)
+	return d.as(), err
+}
+
 // learn stores the user name that the broker uses for the client, if that differs from the settings. With OAuth 2 the
 // token defines the name, and the client learns it only when the broker refuses a message. learn reports whether the
 // text was such a refusal.

@@ -1,68 +1,26 @@
-package amqp
+package amqp_test
 
 import (
-	"net"
 	"sync"
 	"testing"
 
-	amqp "github.com/rabbitmq/amqp091-go"
+	amqp091 "github.com/rabbitmq/amqp091-go"
 
 	"github.com/roboconf/workbench/runtime/broker"
+	"github.com/roboconf/workbench/runtime/broker/brokertest"
 	"github.com/roboconf/workbench/runtime/bus"
+	"github.com/roboconf/workbench/runtime/bus/amqp/amqptest"
 	"github.com/roboconf/workbench/runtime/bus/bustest"
 )
 
-// ownBroker is the embedded broker with its data on disk, for one test.
-type ownBroker struct {
-	cfg     broker.Config
-	address string
-	broker  *broker.Broker
-	serving sync.WaitGroup
-}
-
-func startBroker(t testing.TB, cfg broker.Config) *ownBroker {
-	t.Helper()
-	b := &ownBroker{cfg: cfg, address: "127.0.0.1:0"}
-	b.start(t)
-	t.Cleanup(func() { b.stop(t) })
-	return b
-}
-
-func (b *ownBroker) start(t testing.TB) {
-	t.Helper()
-	var err error
-	if b.broker, err = broker.Open(b.cfg); err != nil {
-		t.Fatal(err)
-	}
-	l, err := net.Listen("tcp", b.address)
-	if err != nil {
-		t.Fatal(err)
-	}
-	b.address = l.Addr().String()
-	b.serving.Go(func() { _ = b.broker.Serve(l) }) // ends with Close
-}
-
-func (b *ownBroker) stop(t testing.TB) {
-	t.Helper()
-	if err := b.broker.Close(); err != nil {
-		t.Error(err)
-	}
-	b.serving.Wait()
-}
-
-func ownSettings(b *ownBroker) bus.Settings {
-	u := b.cfg.Users[0]
-	return bus.Settings{Addresses: []string{b.address}, User: u.Name, Password: u.Password}
-}
-
-var everything = broker.User{Name: "all", Password: "secret", Configure: ".*", Write: ".*", Read: ".*"}
+const memoryLimit = 32 << 20
 
 // full publishes to a queue without a consumer until the broker accepts nothing more; release deletes the messages.
-func (b *ownBroker) full(t *testing.T) (release func()) {
+func full(t *testing.T, s bus.Settings) (release func()) {
 	t.Helper()
 	const queue = "full"
-	channel := func() *amqp.Channel {
-		ch, err := raw(t, ownSettings(b)).Channel()
+	channel := func() *amqp091.Channel {
+		ch, err := amqptest.Dial(t, s).Channel()
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -74,8 +32,8 @@ func (b *ownBroker) full(t *testing.T) (release func()) {
 	}
 	var publishing sync.WaitGroup
 	publishing.Go(func() { // it waits when the broker stops reading
-		for range 2 * b.cfg.MemoryLimit >> 20 {
-			if ch.Publish("", queue, false, false, amqp.Publishing{Body: make([]byte, 1<<20)}) != nil {
+		for range 2 * memoryLimit >> 20 {
+			if ch.Publish("", queue, false, false, amqp091.Publishing{Body: make([]byte, 1<<20)}) != nil {
 				return
 			}
 		}
@@ -91,12 +49,74 @@ func (b *ownBroker) full(t *testing.T) (release func()) {
 // TestContractOnOurBroker runs the contract of the bus on the embedded broker.
 func TestContractOnOurBroker(t *testing.T) {
 	t.Parallel()
-	b := startBroker(t, broker.Config{Dir: t.TempDir(), MemoryLimit: 32 << 20, Users: []broker.User{everything}})
-	f := newFixture(t, ownSettings(b)).fixture()
-	f.Full = b.full
-	f.Restart = func(t *testing.T) {
-		b.stop(t)
-		b.start(t)
-	}
+	b := brokertest.StartEmbedded(t, broker.Config{Dir: t.TempDir(), MemoryLimit: memoryLimit})
+	settings := amqptest.Embedded(b).Settings
+	f := amqptest.Fixture(settings)
+	f.Full = func(t *testing.T) func() { return full(t, settings) }
+	f.Restart = func(t *testing.T) { b.Restart(t) }
 	bustest.Run(t, f)
 }
+
+func TestTooLargeForTheBroker(t *testing.T) {
+	t.Parallel()
+	amqptest.TooLargeForTheBroker(t, amqptest.Embedded(brokertest.StartEmbedded(t, broker.Config{MaxBody: 200_000})))
+}
+
+// onEmbedded runs a test on an embedded broker of its own. Package e2e/broker runs the same tests on RabbitMQ.
+func onEmbedded(t *testing.T, test func(*testing.T, *amqptest.Server)) {
+	t.Parallel()
+	t.Run("embedded", func(t *testing.T) {
+		test(t, amqptest.Embedded(brokertest.StartEmbedded(t, broker.Config{Dir: t.TempDir()})))
+	})
+}
+
+func onEmbeddedTLS(t *testing.T, test func(*testing.T, amqptest.StartTLS)) {
+	t.Parallel()
+	t.Run("embedded", func(t *testing.T) {
+		test(t, func(t *testing.T, c brokertest.Certificates) *amqptest.Server {
+			return amqptest.Embedded(brokertest.StartEmbedded(t, broker.Config{Dir: t.TempDir(), TLS: c.Server(t)}))
+		})
+	})
+}
+
+func TestBadMessagesOfEverySort(t *testing.T) { onEmbedded(t, amqptest.BadMessagesOfEverySort) }
+
+func TestForgedLettersStayInTheirDomain(t *testing.T) {
+	onEmbedded(t, amqptest.ForgedLettersStayInTheirDomain)
+}
+
+func TestDeadLetters(t *testing.T) { onEmbedded(t, amqptest.DeadLetters) }
+
+func TestReplayOfLettersWhoseQueueIsGone(t *testing.T) {
+	onEmbedded(t, amqptest.ReplayOfLettersWhoseQueueIsGone)
+}
+
+func TestExpiredMessagesAreDeadLetters(t *testing.T) {
+	onEmbedded(t, amqptest.ExpiredMessagesAreDeadLetters)
+}
+
+func TestExpiredHeartbeatsAreNoLetters(t *testing.T) {
+	onEmbedded(t, amqptest.ExpiredHeartbeatsAreNoLetters)
+}
+
+func TestRefusedLogins(t *testing.T) { onEmbedded(t, amqptest.RefusedLogins) }
+
+func TestRefusedObjects(t *testing.T) { onEmbedded(t, amqptest.RefusedObjects) }
+
+func TestWordsOfRefusedMessages(t *testing.T) { onEmbedded(t, amqptest.WordsOfRefusedMessages) }
+
+func TestNameOfTheTokenIsLearned(t *testing.T) { onEmbedded(t, amqptest.NameOfTheTokenIsLearned) }
+
+func TestAgentsCannotTouchTheQueuesOfOthers(t *testing.T) {
+	onEmbedded(t, amqptest.AgentsCannotTouchTheQueuesOfOthers)
+}
+
+func TestContractWithTheRightsOfAgents(t *testing.T) {
+	onEmbedded(t, amqptest.ContractWithTheRightsOfAgents)
+}
+
+func TestNobodySpeaksForOthers(t *testing.T) { onEmbedded(t, amqptest.NobodySpeaksForOthers) }
+
+func TestTLS(t *testing.T) { onEmbeddedTLS(t, amqptest.TLS) }
+
+func TestTLSOfAnExpiredBroker(t *testing.T) { onEmbeddedTLS(t, amqptest.TLSOfAnExpiredBroker) }

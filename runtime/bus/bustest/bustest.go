@@ -42,12 +42,13 @@ type Fixture struct {
 	Dead func(t *testing.T, domain string) []string
 }
 
-// Run runs all tests of the contract.
+// Run runs all tests of the contract that the fixture supports.
 func Run(t *testing.T, f Fixture) {
-	for _, c := range []struct {
+	type check struct {
 		name string
 		test func(*testing.T, *world)
-	}{
+	}
+	checks := []check{
 		{"direct messages (19.1)", direct},
 		{"broadcasts reach those that bound (19.1)", broadcast},
 		{"external prefixes cross applications (19.1)", external},
@@ -62,8 +63,6 @@ func Run(t *testing.T, f Fixture) {
 		{"acknowledged in any order (MS-74)", anyOrder},
 		{"clients first, broker later (19.6)", brokerLater},
 		{"lost connections lose nothing (19.2)", cutInTheMiddle},
-		{"a restarted broker loses nothing (19.2)", restartInTheMiddle},
-		{"a broker without memory hands out what it has (15.5)", short},
 		{"what was sent while the manager was down waits (19.3)", managerDown},
 		{"three times is three deliveries of one id (19.5)", threeTimes},
 		{"what cannot be read becomes a dead letter (19.8)", badMessages},
@@ -78,7 +77,14 @@ func Run(t *testing.T, f Fixture) {
 		{"two clients with one identity (19.9)", conflict},
 		{"removed queues, exchanges (15.2)", removals},
 		{"what cannot be sent is refused at once (MS-50)", refused},
-	} {
+	}
+	if f.Restart != nil {
+		checks = append(checks, check{"a restarted broker loses nothing (19.2)", restartInTheMiddle})
+	}
+	if f.Full != nil {
+		checks = append(checks, check{"a broker without memory hands out what it has (15.5)", short})
+	}
+	for _, c := range checks {
 		t.Run(c.name, func(t *testing.T) { c.test(t, &world{t: t, f: f, domain: domain()}) })
 	}
 }

@@ -2,11 +2,13 @@ package bustest
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"sync"
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/message"
 )
@@ -16,11 +18,11 @@ type Ears struct {
 	// Keep, if set, is called for each delivery. If it returns true, the delivery is not acknowledged.
 	Keep func(bus.Delivery) bool
 
-	t       testing.TB
-	mu      sync.Mutex
-	heard   Heard
-	changed chan struct{} // closed and replaced at each change
-	inside  bool
+	t      testing.TB
+	mu     sync.Mutex
+	heard  Heard
+	events wait.Log[string]
+	inside bool
 }
 
 // Heard contains the recorded events.
@@ -36,7 +38,7 @@ type Heard struct {
 var _ bus.Listener = (*Ears)(nil)
 
 // NewEars returns a recording listener for a test.
-func NewEars(t testing.TB) *Ears { return &Ears{t: t, changed: make(chan struct{})} }
+func NewEars(t testing.TB) *Ears { return &Ears{t: t} }
 
 // Texts returns the texts of the delivered pings. Repeated deliveries of a message are left out.
 func (h *Heard) Texts() []string {
@@ -64,32 +66,24 @@ func (e *Ears) Heard() *Heard {
 // Wait waits until a condition holds. It checks the condition after each event; after the time limit the test fails.
 func (e *Ears) Wait(what string, holds func(*Heard) bool) {
 	e.t.Helper()
-	timer := time.NewTimer(limit)
-	defer timer.Stop()
-	for {
+	e.events.Until(e.t, 0, what, func() error {
 		e.mu.Lock()
-		ok, changed := holds(&e.heard), e.changed
-		e.mu.Unlock()
-		if ok {
-			return
+		defer e.mu.Unlock()
+		h := &e.heard
+		if holds(h) {
+			return nil
 		}
-		select {
-		case <-changed:
-		case <-timer.C:
-			h := e.Heard()
-			e.t.Fatalf("waited in vain for %s: connected %d times, lost %d times, %d delivered, %d confirmed, %d returned, failed %v",
-				what, h.Connected, h.Lost, len(h.Delivered), len(h.Confirmed), len(h.Returned), h.Failed)
-		}
-	}
+		return fmt.Errorf("connected %d times, lost %d times, %d delivered, %d confirmed, %d returned, failed %v",
+			h.Connected, h.Lost, len(h.Delivered), len(h.Confirmed), len(h.Returned), h.Failed)
+	})
 }
 
 // hear records an event.
-func (e *Ears) hear(note func(*Heard)) {
+func (e *Ears) hear(what string, note func(*Heard)) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	note(&e.heard)
-	close(e.changed)
-	e.changed = make(chan struct{})
+	e.events.Add(what)
 }
 
 func (e *Ears) enter() {
@@ -108,17 +102,17 @@ func (e *Ears) leave() {
 }
 
 // Connected implements bus.Listener.
-func (e *Ears) Connected() { e.hear(func(h *Heard) { h.Connected++ }) }
+func (e *Ears) Connected() { e.hear("connected", func(h *Heard) { h.Connected++ }) }
 
 // Lost implements bus.Listener.
-func (e *Ears) Lost(error) { e.hear(func(h *Heard) { h.Lost++ }) }
+func (e *Ears) Lost(error) { e.hear("lost", func(h *Heard) { h.Lost++ }) }
 
 // Delivered implements bus.Listener.
 func (e *Ears) Delivered(d bus.Delivery) {
 	e.enter()
 	defer e.leave()
 	kept := e.Keep != nil && e.Keep(d)
-	e.hear(func(h *Heard) { h.Delivered = append(h.Delivered, d) })
+	e.hear("delivered", func(h *Heard) { h.Delivered = append(h.Delivered, d) })
 	if !kept {
 		d.Ack()
 	}
@@ -128,36 +122,26 @@ func (e *Ears) Delivered(d bus.Delivery) {
 func (e *Ears) Confirmed(m *message.Envelope) {
 	e.enter()
 	defer e.leave()
-	e.hear(func(h *Heard) { h.Confirmed = append(h.Confirmed, m.ID) })
+	e.hear("confirmed", func(h *Heard) { h.Confirmed = append(h.Confirmed, m.ID) })
 }
 
 // Returned implements bus.Listener.
 func (e *Ears) Returned(_ message.Target, m *message.Envelope) {
 	e.enter()
 	defer e.leave()
-	e.hear(func(h *Heard) { h.Returned = append(h.Returned, m.ID) })
+	e.hear("returned", func(h *Heard) { h.Returned = append(h.Returned, m.ID) })
 }
 
 // Blocked implements bus.Listener.
 func (e *Ears) Blocked(reason string) {
-	e.hear(func(h *Heard) { h.Blocked = append(h.Blocked, reason) })
+	e.hear("blocked", func(h *Heard) { h.Blocked = append(h.Blocked, reason) })
 }
 
 // Failed implements bus.Listener.
-func (e *Ears) Failed(err error) { e.hear(func(h *Heard) { h.Failed = append(h.Failed, err) }) }
+func (e *Ears) Failed(err error) {
+	e.hear("failed", func(h *Heard) { h.Failed = append(h.Failed, err) })
+}
 
 func timeout(d time.Duration) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.Background(), d)
-}
-
-// eventually checks a condition repeatedly until it holds.
-func eventually(t testing.TB, what string, holds func() bool) {
-	t.Helper()
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	for end := time.Now().Add(limit); !holds(); <-tick.C {
-		if time.Now().After(end) {
-			t.Fatalf("waited in vain for %s", what)
-		}
-	}
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/message"
 )
@@ -39,7 +40,7 @@ func badMessages(t *testing.T, w *world) {
 	}
 	m.say(a.id.Own(), "end")
 	a.hears("end")
-	eventually(t, "the dead letters", func() bool { return len(w.f.Dead(t, w.domain)) >= len(want) })
+	wait.True(t, "the dead letters", func() bool { return len(w.f.Dead(t, w.domain)) >= len(want) })
 	if got := w.f.Dead(t, w.domain); !slices.Equal(got, want) {
 		t.Errorf("the dead letters have the reasons %v, want %v", got, want)
 	}
@@ -70,7 +71,7 @@ func ignored(t *testing.T, w *world) {
 	if err := m.Publish(a.id.Own(), short); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the end of its time", func() bool { return short.Expired(time.Now()) })
+	wait.True(t, "the end of its time", func() bool { return short.Expired(time.Now()) })
 	m.say(a.id.Own(), "end")
 	m.Wait("the confirms", func(h *Heard) bool { return len(h.Confirmed) == 2 })
 	b := w.agent("shop", "/a")

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
@@ -86,7 +87,7 @@ func brokerLater(_ *testing.T, w *world) {
 	m.Bind(message.Manager("shop"))
 	a.say(message.Importers("shop", "P", false), "to all")
 	a.say(message.Manager("shop"), "to the manager")
-	eventually(w.t, "an attempt that did not succeed", func() bool { return a.State().Reason != "" })
+	wait.True(w.t, "an attempt that did not succeed", func() bool { return a.State().Reason != "" })
 	if s := a.State(); s.Status == bus.Ready || s.Outbox != 2 || s.Bytes == 0 {
 		w.t.Errorf("without a broker the state is %+v", s)
 	}
@@ -135,18 +136,12 @@ func cutInTheMiddle(t *testing.T, w *world) {
 }
 
 func restartInTheMiddle(t *testing.T, w *world) {
-	if w.f.Restart == nil {
-		t.Skip("this broker cannot be restarted")
-	}
 	thousand(t, w, func(*client, []*client) { w.f.Restart(t) })
 }
 
 // short tests that a broker that accepts no messages can recover: a publisher can still acknowledge its deliveries
 // and receive the rest.
 func short(t *testing.T, w *world) {
-	if w.f.Full == nil {
-		t.Skip("this broker holds what it is given")
-	}
 	var out atomic.Pointer[[]bus.Delivery] // nil: acknowledge immediately
 	out.Store(&[]bus.Delivery{})
 	m := w.manager()
@@ -172,7 +167,7 @@ func short(t *testing.T, w *world) {
 	for ; !told(); said++ {
 		a.say(message.Importers("shop", "P", false), strings.Repeat("x", 1000))
 		if said%100 == 0 {
-			eventually(t, "room in the outbox", func() bool { return told() || a.State().Outbox < 1000 })
+			wait.True(t, "room in the outbox", func() bool { return told() || a.State().Outbox < 1000 })
 		}
 	}
 	kept := out.Swap(nil)
@@ -226,7 +221,7 @@ func returnedToManager(t *testing.T, w *world) {
 	if !slices.Equal(h.Returned, []string{lost.ID}) || slices.Contains(h.Confirmed, lost.ID) {
 		t.Errorf("returned %v, confirmed %v, want %s returned", h.Returned, h.Confirmed, lost.ID)
 	}
-	eventually(t, "an empty outbox", func() bool { return m.State().Outbox == 0 })
+	wait.True(t, "an empty outbox", func() bool { return m.State().Outbox == 0 })
 }
 
 func keptByAgent(t *testing.T, w *world) {

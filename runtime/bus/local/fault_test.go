@@ -3,13 +3,13 @@ package local
 import (
 	"context"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"strconv"
 	"sync"
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/seed"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/bus/bustest"
 	"github.com/roboconf/workbench/runtime/message"
@@ -121,9 +121,7 @@ func TestPartitionMS80(t *testing.T) {
 
 // Lost confirms, refusals, repetitions and disconnections at random: no message is lost.
 func TestRandomFaultsLoseNothingMS72(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	r := rand.New(rand.NewPCG(seed, 0))
+	r := seed.Rand(t)
 	p := newPair(t)
 	var mu sync.Mutex
 	p.b.SetFaults(Faults{Of: func(bus.Identity, message.Target, string) Fault {

@@ -1,17 +1,15 @@
 package reconnect
 
 import (
-	"flag"
 	"fmt"
 	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/seed"
 	"github.com/roboconf/workbench/runtime/message"
 )
-
-var seed = flag.Uint64("seed", 0, "seed of the random stories; 0 draws one")
 
 // story runs an outbox against a simulated broker, which may lose connections, refuse messages, and return messages.
 type story struct {
@@ -108,11 +106,7 @@ func (s *story) lose() {
 // Whatever happens to connections and targets, every message arrives, in order for each target. The bindings are at
 // the end as the client asked for (MS-72, MS-24).
 func TestOutboxLosesNothingMS72(t *testing.T) {
-	first := *seed
-	if first == 0 {
-		first = rand.Uint64()
-	}
-	t.Logf("replay with -seed=%d", first)
+	first := seed.First(t)
 	for n := range uint64(300) {
 		s := &story{
 			o: newOutbox(50, 1<<20), now: time.Unix(0, 0), rand: rand.New(rand.NewPCG(first, n)),

@@ -3,12 +3,12 @@ package environ
 import (
 	"encoding/json"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/internal/seed"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/recipe"
 	"github.com/roboconf/workbench/runtime/agent"
@@ -191,9 +191,7 @@ func TestLimits(t *testing.T) {
 
 // The editor knows every variable that a recipe gets, with the right meaning.
 func TestEditorKnowsEveryName(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("replay with seed %d", seed)
-	chance := rand.New(rand.NewPCG(seed, 3))
+	chance := seed.Rand(t)
 	words := []string{"ip", "port", "my-port", "a.b", "Z9", "db name"}
 	pick := func() (list []string) {
 		for _, w := range words {

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"io"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"strings"
@@ -12,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/seed"
 	"github.com/roboconf/workbench/runtime/message"
 )
 
@@ -35,9 +35,7 @@ func store(t testing.TB, limit int64) *Blobs {
 // MS-65: pieces may be repeated, start again or get lost, and the store may be closed between any two. In the end the
 // content is complete and correct, and never available before.
 func TestPiecesComeInAnyWay(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("replay with seed %d", seed)
-	chance := rand.New(rand.NewPCG(seed, 2))
+	chance := seed.Rand(t)
 	for range 30 {
 		b := store(t, 0)
 		data := make([]byte, chance.IntN(5000))

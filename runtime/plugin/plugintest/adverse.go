@@ -6,12 +6,14 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -37,9 +39,14 @@ type Recipe struct {
 	Check func(t *testing.T, c *Record)
 }
 
-// Recipes returns recipes with all kinds of problems.
-func Recipes() []Recipe {
-	return append(append(endless(), failing()...), strange()...)
+// Recipes returns recipes with all kinds of problems. A sample lacks the one that takes many seconds of processor time.
+func Recipes(sample bool) []Recipe {
+	all := slices.Concat(endless(), failing(), strange())
+	if !sample {
+		script := "#!/bin/bash\nhead -c 1000000000 /dev/zero | tr '\\0' '\\n'\necho end\n"
+		all = append(all, Recipe{Name: "prints 1 GB", Script: script, Prints: "end", Check: bounded})
+	}
+	return all
 }
 
 // endless returns recipes with processes that do not end by themselves.
@@ -92,7 +99,6 @@ func strange() []Recipe {
 		{Name: "asks the terminal", Script: "#!/bin/bash\nread x </dev/tty || echo no terminal\n", Prints: "no terminal"},
 		{Name: "prints binary", Script: "#!/bin/bash\nhead -c 100000 /dev/urandom\nprintf '\\nA\\xff\\xfeB\\n'\n", Prints: "A\uFFFDB"},
 		{Name: "prints no line end", Script: "#!/bin/bash\nprintf last\n", Prints: "last"},
-		{Name: "prints 1 GB", Script: "#!/bin/bash\nhead -c 1000000000 /dev/zero | tr '\\0' '\\n'\necho end\n", Prints: "end", Check: bounded},
 		{
 			Name: "gets a value with commands", Values: map[string]string{"X.evil": "$(touch pwned) `touch pwned`; touch pwned #'\""},
 			Script: "#!/bin/bash\necho \"$evil\" $evil\n", Prints: "$(touch pwned) `touch pwned`; touch pwned #'\"",
@@ -105,7 +111,7 @@ func strange() []Recipe {
 		{Name: "gets a value of several lines", Values: map[string]string{"X.v": "one\ntwo 'x' \"y\" é"}, Script: "#!/bin/bash\necho \"$v\"\n", Prints: "one\ntwo 'x' \"y\" é"},
 		{Name: "removes its folder", Script: "#!/bin/bash\nrm -rf ../../instance\necho gone\n", Prints: "gone"},
 		{Name: "rewrites itself", Script: "#!/bin/bash\nrm -- \"$0\"\necho changed >\"$0\"\nexit 0\n"},
-		{Name: "removes its context file", Script: "#!/bin/bash\nrm \"$ROBOCONF_CONTEXT_FILE\"\nln -s /etc/passwd \"$ROBOCONF_CONTEXT_FILE\"\n"},
+		{Name: "removes its context file", Script: "#!/bin/bash\nrm \"$ROBOCONF_CONTEXT_FILE\"\nln -s \"$0\" \"$ROBOCONF_CONTEXT_FILE\"\n"},
 		{Name: "takes away its own bit", Script: "#!/bin/bash\nchmod 000 \"$0\"\n"},
 	}
 }
@@ -121,10 +127,10 @@ func bounded(t *testing.T, c *Record) {
 	}
 }
 
-// Adverse runs each of Recipes with a plugin for scripts. It checks the result, the time and the memory of this
+// Adverse runs each recipe with a plugin for scripts. It checks the result, the time and the memory of this
 // process, and that no process remains.
-func Adverse(t *testing.T, p plugin.Plugin) {
-	for _, r := range Recipes() {
+func Adverse(t *testing.T, p plugin.Plugin, recipes []Recipe) {
+	for _, r := range recipes {
 		t.Run(r.Name, func(t *testing.T) { r.run(t, p) })
 	}
 }
@@ -191,7 +197,7 @@ func (r *Recipe) alone(t *testing.T, c *Record) {
 		return
 	}
 	seen := false // a process that executes another program has no environment for a moment
-	eventually(t, "its daemon was seen, then ended", func() bool {
+	wait.True(t, "its daemon was seen, then ended", func() bool {
 		left := running(c.Who.Request)
 		for _, pid := range left {
 			seen = true

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/plugin"
@@ -178,21 +179,5 @@ func leavesNothing(t *testing.T, p plugin.Plugin, files map[string]string) {
 	if after, err := os.Getwd(); err != nil || after != before {
 		t.Errorf("the working folder is %s, was %s", after, before)
 	}
-	eventually(t, "its goroutines end", func() bool { return runtime.NumGoroutine() <= goroutines })
-}
-
-// eventually waits up to ten seconds for a condition.
-func eventually(t testing.TB, what string, holds func() bool) {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
-	defer cancel()
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	for !holds() {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			t.Fatalf("not within ten seconds: %s", what)
-		}
-	}
+	wait.True(t, "its goroutines end", func() bool { return runtime.NumGoroutine() <= goroutines })
 }

@@ -2,13 +2,14 @@ package process
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"strconv"
 	"strings"
 	"testing"
 	"unicode/utf8"
 
+	"github.com/roboconf/workbench/internal/seed"
+	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/plugin"
 )
 
@@ -125,7 +126,7 @@ func TestSlowReaderDoesNotBlockTheProgram(t *testing.T) {
 		c.Output = func(plugin.Line) {
 			if first { // block on the first line until the program has ended
 				first = false
-				eventually(t, "the program goes on", func() bool { _, err := os.Stat(done); return err == nil })
+				wait.True(t, "the program goes on", func() bool { _, err := os.Stat(done); return err == nil })
 			}
 		}
 	})
@@ -136,9 +137,7 @@ func TestSlowReaderDoesNotBlockTheProgram(t *testing.T) {
 
 // The memory of a store is limited, whatever the sizes of the writes. It keeps the beginning and the end.
 func TestStoreIsBounded(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("replay with seed %d", seed)
-	chance := rand.New(rand.NewPCG(seed, 1))
+	chance := seed.Rand(t)
 	for _, largest := range []int{1, 100, 5000, maxChunk} {
 		s := store{half: maxLog / 2}
 		var total int64

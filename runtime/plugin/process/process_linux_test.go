@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/plugin"
 )
 
@@ -208,22 +209,7 @@ func TestDaemonKeepsThePipes(t *testing.T) {
 		t.Fatal("the daemon was killed")
 	}
 	kill(m.session)
-	eventually(t, "the daemon ends", func() bool { return !alive(m.session) })
-}
-
-// eventually waits for a condition.
-func eventually(t testing.TB, what string, holds func() bool) {
-	t.Helper()
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	ctx := within(t, 10*time.Second)
-	for !holds() {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			t.Fatalf("not within ten seconds: %s", what)
-		}
-	}
+	wait.True(t, "the daemon ends", func() bool { return !alive(m.session) })
 }
 
 // LC-104: the next agent process ends the recipe of a crashed one. It does not touch another process with the same

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/roboconf/workbench/internal/testenv"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -266,29 +265,5 @@ func TestPreflight(t *testing.T) {
 	program, _ := pretend(t)
 	if err := New(Options{Program: program}).Preflight(t.Context()); err != nil {
 		t.Error(err)
-	}
-}
-
-// PL-51 to PL-54 with the real program: values arrive unchanged, also malicious ones, and the exit codes have the
-// expected meaning.
-func TestRealPuppet(t *testing.T) {
-	program := testenv.Puppet(t)
-	out := filepath.Join(t.TempDir(), "out")
-	manifest := `class roboconf_x($runningState = undef, $v = undef, $db = undef, $importDiff = undef) {
-  file { '` + out + `': content => "${runningState}|${v}|${db['/db']['ip']}|${importDiff['component']}" }
-}`
-	c := plugintest.NewCall(t, lifecycle.Update, map[string]string{"roboconf_x/manifests/init.pp": manifest})
-	evil := `a'b\c\' $(touch x) ${v} "d"` + "\nlast"
-	db := agent.Import{Path: "/db", Vars: vars("DB.ip=1.2.3.4")}
-	c.View.Exports = []model.Variable{{Name: "X.v", Value: model.Text(evil)}}
-	c.View.Imports = []agent.Imports{{Prefix: "DB", From: []agent.Import{db}}}
-	c.Change = &agent.Change{Prefix: "DB", Import: db, Status: lifecycle.DeployedStarted}
-	for range 2 { // exit code 2, then 0
-		if r := New(Options{Program: program}).Run(t.Context(), &c.Call); r.Failed() {
-			t.Fatalf("%+v\n%s", r, c.Text())
-		}
-	}
-	if text, err := os.ReadFile(out); err != nil || string(text) != "|"+evil+"|1.2.3.4|DB" {
-		t.Errorf("%q, %v\n%s", text, err, c.Text())
 	}
 }

@@ -23,7 +23,7 @@ func TestContract(t *testing.T) {
 }
 
 // Recipes with all kinds of problems.
-func TestAdverse(t *testing.T) { plugintest.Adverse(t, New()) }
+func TestAdverse(t *testing.T) { plugintest.Adverse(t, New(), plugintest.Recipes(testing.Short())) }
 
 // PL-30: the agent runs the same file that the editor shows.
 func TestChoose(t *testing.T) {

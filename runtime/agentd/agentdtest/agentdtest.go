@@ -1,0 +1,208 @@
+// Package agentdtest plays the manager of agents that run in a test.
+package agentdtest
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/agentd"
+	"github.com/roboconf/workbench/runtime/bus"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/message"
+)
+
+// Manager plays the manager: it sends the messages of a test, answers requests for files, and records the messages that
+// it receives.
+type Manager struct {
+	t     testing.TB
+	bus   bus.Bus
+	blobs map[string][]byte // by digest
+
+	got  wait.Log[received]
+	from wait.Revision // earlier messages are forgotten
+
+	mu  sync.Mutex
+	ids message.IDs
+	seq uint64
+}
+
+// received is a message that prints as one line.
+type received struct{ *message.Envelope }
+
+func (r received) String() string { return fmt.Sprintf("%s %s %+v", r.From.Scope, r.Type, r.Body) }
+
+// NewManager connects a manager of the application "app" until the test ends.
+func NewManager(t testing.TB, open bus.Opener) *Manager {
+	t.Helper()
+	b := &Manager{t: t, blobs: map[string][]byte{}, ids: message.NewIDs(t.Name(), 0)}
+	var err error
+	if b.bus, err = open(bus.Identity{Domain: "default"}, b); err != nil {
+		t.Fatal(err)
+	}
+	b.bus.Bind(message.Manager("app"))
+	t.Cleanup(func() {
+		if err := b.bus.Close(context.Background()); err != nil {
+			t.Error(err)
+		}
+	})
+	return b
+}
+
+// Connected implements bus.Listener.
+func (b *Manager) Connected() {}
+
+// Lost implements bus.Listener.
+func (b *Manager) Lost(error) {}
+
+// Confirmed implements bus.Listener.
+func (b *Manager) Confirmed(*message.Envelope) {}
+
+// Returned implements bus.Listener.
+func (b *Manager) Returned(message.Target, *message.Envelope) {}
+
+// Blocked implements bus.Listener.
+func (b *Manager) Blocked(string) {}
+
+// Failed implements bus.Listener.
+func (b *Manager) Failed(error) {}
+
+// Delivered records a message and answers requests for files.
+func (b *Manager) Delivered(d bus.Delivery) {
+	b.got.Add(received{d.Msg})
+	d.Ack()
+	if want, ok := d.Msg.Body.(*message.BlobWant); ok {
+		for _, digest := range want.Items {
+			b.supply(d.Msg.From.Scope, digest)
+		}
+	}
+}
+
+func (b *Manager) supply(scope, digest string) {
+	data, have := b.blobs[digest]
+	if !have {
+		b.Send(scope, &message.BlobChunk{SHA256: digest, Missing: true})
+	}
+	for at := 0; at < len(data); at += 1000 {
+		b.Send(scope, &message.BlobChunk{SHA256: digest, Offset: int64(at), Total: int64(len(data)), Data: data[at:min(at+1000, len(data))]})
+	}
+}
+
+// Send sends a message to an agent and returns its id.
+func (b *Manager) Send(scope string, body message.Body) string {
+	b.t.Helper()
+	return b.Publish(message.Agent("app", scope), body)
+}
+
+// Publish publishes a message and returns its id.
+func (b *Manager) Publish(to message.Target, body message.Body) string {
+	b.t.Helper()
+	b.mu.Lock()
+	b.seq++
+	e := &message.Envelope{
+		ID: b.ids.Next(), Type: body.Type(), Time: time.Now(), Domain: "default", Body: body,
+		From: message.From{Kind: message.FromManager, Epoch: "test", Seq: b.seq},
+	}
+	b.mu.Unlock()
+	if err := b.bus.Publish(to, e); err != nil {
+		b.t.Error(err)
+	}
+	return e.ID
+}
+
+// Message returns the body of the first received message that matches, from the past or the future.
+func Message[T message.Body](b *Manager, what string, is func(m *message.Envelope, body T) bool) T {
+	b.t.Helper()
+	var body T
+	b.got.For(b.t, b.from, what, func(r received) (ok bool) {
+		body, ok = r.Body.(T)
+		return ok && is(r.Envelope, body)
+	})
+	return body
+}
+
+// Received returns the messages since the last call of Forget.
+func (b *Manager) Received() (list []*message.Envelope) {
+	for _, r := range b.got.Since(b.from) {
+		list = append(list, r.Envelope)
+	}
+	return list
+}
+
+// Forget makes later waits ignore the messages received so far.
+func (b *Manager) Forget() { b.from = b.got.Revision() }
+
+// Result waits for the result of a request.
+func (b *Manager) Result(request string) *message.RequestResult {
+	b.t.Helper()
+	return Message(b, "the result of "+request, func(_ *message.Envelope, r *message.RequestResult) bool { return r.Request == request })
+}
+
+// State waits until an instance reports a state.
+func (b *Manager) State(path string, s lifecycle.State) {
+	b.t.Helper()
+	Message(b, path+" "+s.String(), func(_ *message.Envelope, c *message.InstanceChanged) bool { return c.Path == path && c.Status == s })
+}
+
+// Beat waits for a heartbeat of an agent, because its queue exists then.
+func (b *Manager) Beat(scope string) {
+	b.t.Helper()
+	Message(b, "a heartbeat of "+scope, func(m *message.Envelope, _ *message.AgentHeartbeat) bool { return m.From.Scope == scope })
+}
+
+// File registers the content of a file and returns its description.
+func (b *Manager) File(name, content string) message.File {
+	sum := sha256.Sum256([]byte(content))
+	digest := hex.EncodeToString(sum[:])
+	b.blobs[digest] = []byte(content)
+	return message.File{Name: name, SHA256: digest, Size: int64(len(content)), Mode: "0755"}
+}
+
+// Model returns a machine with a server and a page that needs a database on another machine.
+func Model(scope string) *message.ModelSet {
+	g := model.NewGraph([]*model.Component{
+		{Name: "VM", Installer: model.Ref{Name: "target"}, Children: []model.Ref{{Name: "Server"}, {Name: "Page"}}},
+		{Name: "Server", Installer: model.Ref{Name: "script"}, Exports: []model.Variable{{Name: "ip"}, {Name: "port", Value: model.Text("80")}}},
+		{Name: "Page", Installer: model.Ref{Name: "script"}, Imports: []model.Import{{Prefix: "Db", Name: "*"}}},
+	}, nil)
+	return &message.ModelSet{Revision: 1, Gen: 1, Graph: g, Root: &model.Instance{
+		Name: scope[1:], Component: "VM", Children: []*model.Instance{{Name: "server", Component: "Server"}, {Name: "page", Component: "Page"}},
+	}}
+}
+
+// Agent is an agent that runs in the process of the test.
+type Agent struct {
+	t    testing.TB
+	Stop context.CancelFunc // asks the agent to end
+	done wait.Log[error]
+}
+
+// Run runs an agent until the test ends.
+func Run(t testing.TB, c agentd.Config) *Agent {
+	ctx, cancel := context.WithCancel(context.Background())
+	r := &Agent{t: t, Stop: cancel}
+	go func() { r.done.Add(agentd.Run(ctx, c)) }()
+	t.Cleanup(r.End)
+	return r
+}
+
+// End asks the agent to end, and waits for it.
+func (r *Agent) End() {
+	r.t.Helper()
+	r.Stop()
+	r.Wait()
+}
+
+// Wait waits for an agent that ends by itself.
+func (r *Agent) Wait() {
+	r.t.Helper()
+	if err, _ := r.done.For(r.t, 0, "the end of the agent", func(error) bool { return true }); err != nil {
+		r.t.Error(err)
+	}
+}

@@ -1,8 +1,0 @@
-//go:build unix && !linux
-
-package rabbit_test
-
-import "testing"
-
-// nothingRuns needs the environment of processes, which this system does not show.
-func nothingRuns(*testing.T, string) {}

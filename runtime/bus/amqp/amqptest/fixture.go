@@ -1,0 +1,145 @@
+package amqptest
+
+import (
+	"context"
+	"errors"
+	"net"
+	"sync"
+	"testing"
+	"time"
+
+	amqp091 "github.com/rabbitmq/amqp091-go"
+
+	"github.com/roboconf/workbench/runtime/bus"
+	"github.com/roboconf/workbench/runtime/bus/amqp"
+	"github.com/roboconf/workbench/runtime/bus/bustest"
+	"github.com/roboconf/workbench/runtime/bus/reconnect"
+	"github.com/roboconf/workbench/runtime/message"
+)
+
+// quick shortens the pauses between attempts to connect, so that tests are fast.
+var quick = reconnect.Backoff{First: 20 * time.Millisecond, Longest: 100 * time.Millisecond, Failing: 100 * time.Millisecond}
+
+// Fixture returns the fixture for the contract of the bus on a broker.
+func Fixture(s bus.Settings) bustest.Fixture { return newFixture(s).fixture() }
+
+// brokerFixture opens clients of a broker whose connections the test can cut.
+type brokerFixture struct {
+	settings bus.Settings
+	gate     *gate
+}
+
+func newFixture(s bus.Settings) *brokerFixture {
+	return &brokerFixture{settings: s, gate: &gate{open: map[bus.Identity]map[net.Conn]bool{}}}
+}
+
+func (f *brokerFixture) fixture() bustest.Fixture {
+	return bustest.Fixture{
+		Open: f.openClient, Cut: func(_ *testing.T, id bus.Identity) { f.gate.cut(id) },
+		Away:    func(*testing.T) func() { f.gate.close(true); return func() { f.gate.close(false) } },
+		Publish: f.publish, Dead: f.dead,
+	}
+}
+
+func (f *brokerFixture) config() amqp.Config {
+	return amqp.Config{Settings: f.settings, Pace: quick, DialTimeout: 10 * time.Second}
+}
+
+func (f *brokerFixture) openClient(t *testing.T, id bus.Identity, l bus.Listener, o bustest.Options) bus.Bus {
+	t.Helper()
+	cfg := f.config()
+	cfg.Outbox, cfg.Retry, cfg.Conflict = o.Outbox, o.Retry, o.Conflict
+	cfg.Connect = f.gate.dialer(id)
+	c, err := amqp.Open(cfg, id, l)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return c
+}
+
+func (f *brokerFixture) publish(t *testing.T, domain string, to message.Target, body []byte) {
+	t.Helper()
+	conn := Dial(t, f.settings)
+	defer conn.Close()
+	ch, err := conn.Channel()
+	if err == nil {
+		err = ch.Confirm(false)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	confirm, err := ch.PublishWithDeferredConfirm(to.Exchange(domain), to.Key(), true, false, amqp091.Publishing{Body: body})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if taken, err := confirm.WaitContext(t.Context()); !taken || err != nil {
+		t.Fatalf("the broker did not take the message: %v", err)
+	}
+}
+
+func (f *brokerFixture) dead(t *testing.T, domain string) []string {
+	t.Helper()
+	letters, err := amqp.OpenDeadLetters(f.config(), domain)
+	if err != nil {
+		t.Fatal(err)
+	}
+	list, err := letters.List(t.Context(), 1000)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var reasons []string
+	for _, l := range list {
+		reasons = append(reasons, l.Reason)
+	}
+	return reasons
+}
+
+// gate is the network between clients and a broker.
+type gate struct {
+	mu     sync.Mutex
+	closed bool
+	open   map[bus.Identity]map[net.Conn]bool
+}
+
+func (g *gate) dialer(id bus.Identity) func(context.Context, string, string) (net.Conn, error) {
+	return func(ctx context.Context, network, address string) (net.Conn, error) {
+		g.mu.Lock()
+		defer g.mu.Unlock()
+		if g.closed {
+			return nil, errors.New("the network is away")
+		}
+		conn, err := (&net.Dialer{}).DialContext(ctx, network, address)
+		if err != nil {
+			return nil, err
+		}
+		if g.open[id] == nil {
+			g.open[id] = map[net.Conn]bool{}
+		}
+		g.open[id][conn] = true
+		return conn, nil
+	}
+}
+
+func (g *gate) cut(id bus.Identity) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	for conn := range g.open[id] {
+		conn.Close()
+	}
+	delete(g.open, id)
+}
+
+func (g *gate) close(closed bool) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.closed = closed
+	if !closed {
+		return
+	}
+	for _, conns := range g.open {
+		for conn := range conns {
+			conn.Close()
+		}
+	}
+	clear(g.open)
+}

@@ -1,0 +1,129 @@
+package amqptest
+
+import (
+	"crypto/rand"
+	"strings"
+	"testing"
+	"time"
+
+	amqp091 "github.com/rabbitmq/amqp091-go"
+
+	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/runtime/bus"
+	"github.com/roboconf/workbench/runtime/bus/amqp"
+	"github.com/roboconf/workbench/runtime/bus/bustest"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/message"
+)
+
+// NobodySpeaksForOthers tests this rule: an agent may publish to the exchange of its application, and so to the routing
+// key of another agent. If it names the manager, another agent, or no sender as the sender, the message is not handled,
+// on any broker, by agents or the manager.
+func NobodySpeaksForOthers(t *testing.T, s *Server) {
+	domain := "sender-" + strings.ToLower(rand.Text()[:8])
+	managers := s.account(t, bus.ManagerAccount(domain))
+	mEars, ears := bustest.NewEars(t), bustest.NewEars(t)
+	manager, err := amqp.Open(amqp.Config{Settings: managers, Pace: quick, VerifySender: true}, bus.Identity{Domain: domain}, mEars)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { closeSoon(t, manager) })
+	manager.Bind(message.Manager("shop"))
+	id := bus.Identity{Domain: domain, App: "shop", Scope: "/victim"}
+	victim, err := amqp.Open(amqp.Config{Settings: s.account(t, bus.AgentAccount(domain, "shop", "/victim")), Pace: quick}, id, ears)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { closeSoon(t, victim) })
+	write := encoder(t, domain)
+	boss := message.From{Kind: message.FromManager}
+	ears.Wait("the connection", func(h *bustest.Heard) bool { return h.Connected > 0 })
+	// The manager publishes after its binding (MS-24): when this message arrives, the manager receives messages,
+	// too.
+	if err := manager.Publish(id.Own(), decoded(t, write(boss, &message.Ping{Text: "begin", Nonce: "n"}))); err != nil {
+		t.Fatal(err)
+	}
+	ears.Wait("the beginning", func(h *bustest.Heard) bool { return len(h.Texts()) == 1 })
+	other := message.From{Kind: message.FromAgent, App: "shop", Scope: "/victim"}
+	forged := sendAsOthers(t, s, id, boss, other)
+	for e, before := range map[*bustest.Ears]int{mEars: 0, ears: 1} {
+		e.Wait("what is true", func(h *bustest.Heard) bool { return len(h.Texts()) > before })
+		if h := e.Heard(); len(h.Delivered) != before+1 || h.Texts()[before] != "its own" {
+			t.Errorf("%d messages were handed over, %q", len(h.Delivered), h.Texts())
+		}
+	}
+	wrongSenders(t, managers, domain, forged+1)
+	if err := victim.Publish(message.Manager("shop"), decoded(t, write(other, &message.Ping{Text: "from the victim", Nonce: "n"}))); err != nil {
+		t.Fatal(err)
+	}
+	mEars.Wait("what the victim itself says", func(h *bustest.Heard) bool { return len(h.Texts()) == 2 })
+	if err := manager.Publish(id.Own(), decoded(t, write(boss, &message.Ping{Text: "from the manager", Nonce: "n"}))); err != nil {
+		t.Fatal(err)
+	}
+	ears.Wait("what the manager itself says", func(h *bustest.Heard) bool { return len(h.Texts()) == 3 })
+}
+
+func decoded(t *testing.T, text []byte) *message.Envelope {
+	t.Helper()
+	m, err := message.Decode(text)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return m
+}
+
+// encoder returns a function that encodes messages of a domain with new ids.
+func encoder(t *testing.T, domain string) func(message.From, message.Body) []byte {
+	ids := message.NewIDs(rand.Text(), 1)
+	return func(from message.From, body message.Body) []byte {
+		from.Epoch, from.Seq = "e", 1
+		text, err := message.Encode(&message.Envelope{ID: ids.Next(), Type: body.Type(), Time: time.Now(), Domain: domain, From: from, Body: body})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return text
+	}
+}
+
+// sendAsOthers lets an agent send messages in the name of others, one without a user, and true ones. It returns the
+// number of the first kind.
+func sendAsOthers(t *testing.T, s *Server, id bus.Identity, others ...message.From) (forged int) {
+	domain, write := id.Domain, encoder(t, id.Domain)
+	attacker := s.account(t, bus.AgentAccount(domain, "shop", "/attacker"))
+	ch, err := Dial(t, attacker).Channel()
+	if err != nil {
+		t.Fatal(err)
+	}
+	self := message.From{Kind: message.FromAgent, App: "shop", Scope: "/attacker"}
+	put := func(to message.Target, from message.From, user string, body message.Body) {
+		if err := ch.Publish(to.Exchange(domain), to.Key(), false, false, amqp091.Publishing{Body: write(from, body), UserId: user}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, user := range []string{"", attacker.User} { // the broker itself refuses any other user
+		for _, from := range others {
+			put(id.Own(), from, user, &message.InstanceRequest{Path: "/victim/db", Status: lifecycle.NotDeployed})
+			put(message.Manager("shop"), from, user, &message.AgentGoodbye{Reason: message.Shutdown})
+			forged += 2
+		}
+	}
+	put(id.Own(), self, "", &message.Ping{Text: "of nobody", Nonce: "n"})
+	put(id.Own(), self, attacker.User, &message.Ping{Text: "its own", Nonce: "n"})
+	put(message.Manager("shop"), self, attacker.User, &message.Ping{Text: "its own", Nonce: "n"})
+	return forged
+}
+
+// wrongSenders checks that n messages are dead letters because of their senders.
+func wrongSenders(t *testing.T, managers bus.Settings, domain string, n int) {
+	letters, err := amqp.OpenDeadLetters(amqp.Config{Settings: managers, DialTimeout: 10 * time.Second}, domain)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var list []amqp.Letter
+	wait.True(t, "the letters", func() bool { list, err = letters.List(t.Context(), 20); return err == nil && len(list) == n })
+	for _, l := range list {
+		if l.Reason != "sender" || !strings.Contains(l.Detail, "published") {
+			t.Errorf("a letter says %q, %q", l.Reason, l.Detail)
+		}
+	}
+}
