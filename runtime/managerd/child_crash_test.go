@@ -5,11 +5,13 @@ package managerd
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
 	"net/rpc"
 	"os"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"sync"
@@ -17,6 +19,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/bus/amqp"
@@ -67,15 +70,24 @@ func (r *reaper) at(kind string) (count int) {
 	return r.count[kind]
 }
 
-// TestProcessOfAManager is not a test: it is the process that other tests start and kill.
-func TestProcessOfAManager(t *testing.T) {
+func TestMain(m *testing.M) {
 	text := os.Getenv(childEnv)
 	if text == "" {
-		t.Skip("it is run by others")
+		os.Exit(m.Run())
 	}
+	if err := runChild(text); err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
+	}
+}
+
+// runChild is the process that the tests start and kill.
+func runChild(text string) error {
+	time.AfterFunc(2*wait.Limit, func() { panic("the manager does not end") })
+	debug.SetTraceback("all")
 	r := &reaper{count: map[string]int{}}
 	if err := json.Unmarshal([]byte(text), &r.orders); err != nil {
-		t.Fatal(err)
+		return err
 	}
 	go func() { // the process that started this one has ended
 		_, _ = io.Copy(io.Discard, os.Stdin)
@@ -83,49 +95,54 @@ func TestProcessOfAManager(t *testing.T) {
 	}()
 	client, err := rpc.Dial("tcp", r.Outside)
 	if err != nil {
-		t.Fatal(err)
+		return err
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 40*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), wait.Limit)
 	defer cancel()
-	m := r.open(t, client)
+	m, err := r.open(client)
+	if err != nil {
+		return err
+	}
 	s := &story{Manager: m, source: r.Source}
 	if err := s.tell(ctx); err != nil {
-		t.Fatalf("%v\n%s", err, s.now())
+		return fmt.Errorf("%w\n%s", err, s.now())
 	}
 	s.check()
 	if err := m.Close(ctx); err != nil {
-		t.Error(err)
+		s.wrong = append(s.wrong, err.Error())
 	}
-	for _, w := range s.wrong {
-		t.Error(w)
+	if len(s.wrong) > 0 {
+		return errors.New(strings.Join(s.wrong, "\n"))
 	}
+	return nil
 }
 
 // open calls Open with a bus, a target and a journal that may kill the process. Snapshots are frequent, so that a
 // restart has a snapshot and steps after it.
-func (r *reaper) open(t *testing.T, client *rpc.Client) *Manager {
+func (r *reaper) open(client *rpc.Client) (*Manager, error) {
 	targets, err := target.NewRegistry(&remote{r, client})
 	if err != nil {
-		t.Fatal(err)
+		return nil, err
 	}
 	settings := bus.Settings{Addresses: []string{r.Broker}}
 	agents := settings
 	settings.User, settings.Password = managerName, managerPass
 	open := amqp.Opener(wired(settings))
 	c := Config{
-		Dir: r.Dir, Targets: targets, Broker: agents, Accounts: &remote{r, client}, CheckEvery: 200 * time.Millisecond, Tolerated: 20,
-		Log: slog.New(slog.NewTextHandler(t.Output(), nil)),
+		Dir: r.Dir, Targets: targets, Broker: agents, Accounts: &remote{r, client},
+		CheckEvery: 200 * time.Millisecond, Tolerated: 1000, // checks come between the other steps, but lose no machine
+		Log: slog.New(slog.NewTextHandler(os.Stderr, nil)),
 		Bus: func(id bus.Identity, l bus.Listener) (bus.Bus, error) {
 			b, err := open(id, ears{l, r})
 			return mouth{b, r}, err
 		},
 	}.filled()
 	if err := os.MkdirAll(c.Dir, 0o700); err != nil {
-		t.Fatal(err)
+		return nil, err
 	}
 	j, restored, err := openJournal(c)
 	if err != nil {
-		t.Fatal(err)
+		return nil, err
 	}
 	j.die = func(after bool) error {
 		if !after {
@@ -137,11 +154,7 @@ func (r *reaper) open(t *testing.T, client *rpc.Client) *Manager {
 		}
 		return nil
 	}
-	m, err := start(t.Context(), c, j, restored)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return m
+	return start(context.Background(), c, j, restored)
 }
 
 // mouth and ears are the two sides of a bus that may kill the process at each call.

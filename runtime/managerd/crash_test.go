@@ -7,8 +7,8 @@ import (
 	"os"
 	"strings"
 	"testing"
-	"time"
 
+	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/store"
@@ -18,6 +18,7 @@ import (
 // on disk, while machines are created, software is started, and everything is undeployed. The next manager finishes
 // the work: no machine is forgotten or created twice, and no recipe runs twice (LC-113).
 func TestTheManagerDiesAtEveryStep(t *testing.T) {
+	t.Parallel()
 	for _, after := range []bool{false, true} {
 		for n := 0; ; n++ {
 			if n > 200 {
@@ -86,7 +87,7 @@ func (w *world) story(t *testing.T) {
 // tell deploys, starts, undeploys and deletes the application. Operations that an earlier process ran are not
 // repeated.
 func (w *world) tell(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, 15*time.Second)
+	ctx, cancel := context.WithTimeout(ctx, wait.Limit)
 	defer cancel()
 	for {
 		var err error

@@ -6,7 +6,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
-	"flag"
 	"fmt"
 	"io/fs"
 	"maps"
@@ -14,11 +13,12 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"sync"
 	"sync/atomic"
 	"syscall"
 	"testing"
 
+	"github.com/roboconf/workbench/internal/seed"
+	"github.com/roboconf/workbench/internal/testenv"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/bus/amqp"
 	"github.com/roboconf/workbench/runtime/message"
@@ -94,34 +94,31 @@ func TestTheProcessIsKilledAtEveryMoment(t *testing.T) {
 	for _, kind := range []string{beforeRecord, afterRecord, beforeCall, afterCall, beforePublish, afterPublish, beforeAck, afterAck} {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
-			stride := int64(1)
+			stride := 1
 			if kind == beforeAck || kind == afterAck { // most acknowledgements are for heartbeats
 				stride = 5
 			}
-			var next, cuts atomic.Int64
-			var over atomic.Bool
-			var work sync.WaitGroup
-			for range 2 {
-				work.Go(func() {
-					for !over.Load() && !t.Failed() {
-						n := int(next.Add(stride)) - int(stride) + 1
-						if n > 500 {
-							t.Error("a small application takes more than 500 moments")
-							return
-						}
-						if deaths := live(t, source, []death{{kind, n}}); deaths == 0 {
-							over.Store(true)
-						} else {
-							cuts.Add(1)
-						}
+			if testing.Short() {
+				for _, n := range sampledMoments {
+					if live(t, source, []death{{kind, n}}) == 0 {
+						t.Errorf("no process was killed at moment %d", n)
 					}
-				})
+				}
+				return
 			}
-			work.Wait()
-			t.Logf("%d cut points %s", cuts.Load(), kind)
+			cuts := 0
+			for n := 1; !t.Failed() && live(t, source, []death{{kind, n}}) > 0; n += stride {
+				if cuts++; n > 500 {
+					t.Fatal("a small story takes more than 500 moments")
+				}
+			}
+			t.Logf("%d cut points %s", cuts, kind)
 		})
 	}
 }
+
+// sampledMoments are the moments of each kind at which go test -short kills a process.
+var sampledMoments = []int{3, 9}
 
 // death is the moment at which a process is killed: the n-th event of a kind.
 type death struct {
@@ -135,6 +132,7 @@ func live(t *testing.T, source string, plan []death) (deaths int) {
 	o := newOutside(t)
 	defer o.close(t)
 	dir := filepath.Join(t.TempDir(), "manager")
+	defer testenv.KeepLogs(t, dir)
 	words := fmt.Sprint(plan)
 	for turn := 0; ; turn++ {
 		orders := orders{Dir: dir, Source: source, Broker: o.address, Outside: o.calls.Addr().String()}
@@ -166,7 +164,7 @@ func process(t *testing.T, o orders) (out string, err error) {
 	if err != nil {
 		return "", err
 	}
-	c := exec.Command(os.Args[0], "-test.run=^TestProcessOfAManager$", "-test.v", "-test.timeout=60s")
+	c := exec.Command(os.Args[0])
 	c.Env = append(os.Environ(), childEnv+"="+string(text))
 	var all bytes.Buffer
 	c.Stdout, c.Stderr = &all, &all
@@ -277,21 +275,19 @@ func TestAProcessThatLives(t *testing.T) {
 	live(t, writeShop(t), nil)
 }
 
-var seed = flag.Uint64("seed", 0, "replay a random test with this seed; 0 draws one")
-
 // TestTheProcessIsKilledAgainAndAgain also kills the processes that recover from an earlier kill (LC-113).
 func TestTheProcessIsKilledAgainAndAgain(t *testing.T) {
-	from := *seed
-	if from == 0 {
-		from = rand.Uint64()
-	}
-	t.Logf("replay with -seed=%d", from)
+	from := seed.First(t)
 	source := writeShop(t)
 	kinds := []string{beforeRecord, afterRecord, beforeCall, afterCall, beforePublish, afterPublish, beforeAck, afterAck}
 	most := map[string]int{beforeRecord: 12, afterRecord: 12, beforeCall: 6, afterCall: 6, beforePublish: 6, afterPublish: 6, beforeAck: 15, afterAck: 15}
+	stories := 8
+	if testing.Short() {
+		stories = 2
+	}
 	var deaths atomic.Int64
 	t.Run("stories", func(t *testing.T) {
-		for n := range 8 {
+		for n := range stories {
 			t.Run(fmt.Sprint(n), func(t *testing.T) {
 				t.Parallel()
 				chance := rand.New(rand.NewPCG(from, uint64(n)))
@@ -304,5 +300,5 @@ func TestTheProcessIsKilledAgainAndAgain(t *testing.T) {
 			})
 		}
 	})
-	t.Logf("%d deaths in 8 stories", deaths.Load())
+	t.Logf("%d deaths in %d stories", deaths.Load(), stories)
 }

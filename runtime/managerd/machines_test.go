@@ -14,6 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -381,28 +382,24 @@ func TestAScriptThatHangsIsEnded(t *testing.T) { // PL-71
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	ended := make(chan error, 1)
 	go func() {
-		for ctx.Err() == nil {
-			if text, err := os.ReadFile(filepath.Join(dir, "pid")); err == nil && len(text) > 0 {
-				cancel()
-			}
-		}
+		_, err := runScript(ctx, file, []string{"PATH=" + os.Getenv("PATH")})
+		ended <- err
 	}()
-	if _, err := runScript(ctx, file, []string{"PATH=" + os.Getenv("PATH")}); !errors.Is(err, context.Canceled) {
+	var text []byte
+	wait.True(t, "the start of its child", func() bool {
+		text, _ = os.ReadFile(filepath.Join(dir, "pid"))
+		return len(text) > 0
+	})
+	cancel()
+	if err := <-ended; !errors.Is(err, context.Canceled) {
 		t.Errorf("ended with %v", err)
 	}
-	text, err := os.ReadFile(filepath.Join(dir, "pid"))
-	if err != nil {
-		t.Fatal(err)
-	}
 	proc := "/proc/" + strings.TrimSpace(string(text)) + "/stat"
-	for end := time.Now().Add(5 * time.Second); ; { // a killed process ends after a short time
+	wait.True(t, "the end of its child", func() bool {
 		stat, err := os.ReadFile(proc)
-		if err != nil || strings.Contains(string(stat), ") Z ") {
-			return
-		}
-		if time.Now().After(end) {
-			t.Fatalf("its child lives: %s", stat)
-		}
-	}
+		return err != nil || strings.Contains(string(stat), ") Z ")
+	})
 }

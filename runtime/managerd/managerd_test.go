@@ -110,6 +110,7 @@ func TestTemplatesAreRefusedWhole(t *testing.T) { // MG-11, MG-13, MG-15
 func TestAFailureIsSeen(t *testing.T) { // LC-140, LC-142
 	w := newWorld(t, nil)
 	w.machines.fail["start /vm/server"] = true
+	w.events.Expect("/vm/server")
 	w.sample(t, "hello")
 	w.do(t, "hello", manager.DeployAndStart{})
 	w.reach(t, "hello", "the failure", func(a App) bool {
@@ -228,6 +229,7 @@ func (u unheard) Close(ctx context.Context) error {
 }
 
 func TestWhoLeavesBeforeTheBrokerIsReached(t *testing.T) { // LC-110
+	t.Parallel()
 	w := newWorld(t, func(c *Config) {
 		open := c.Bus
 		c.Bus = func(id bus.Identity, l bus.Listener) (bus.Bus, error) {

@@ -20,6 +20,7 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/feed"
+	"github.com/roboconf/workbench/runtime/managerd/feed/feedtest"
 	"github.com/roboconf/workbench/runtime/message"
 	"github.com/roboconf/workbench/runtime/target"
 )
@@ -65,7 +66,7 @@ func (w *world) reopen(t *testing.T, handlers ...target.Handler) {
 }
 
 // template loads an application that the test defines.
-func (w *world) template(t *testing.T, descriptor, graph, instances string) *model.Application {
+func (w *world) template(t testing.TB, descriptor, graph, instances string) *model.Application {
 	t.Helper()
 	dir := t.TempDir()
 	files := map[string]string{
@@ -94,7 +95,7 @@ func (w *world) template(t *testing.T, descriptor, graph, instances string) *mod
 	return loaded.App
 }
 
-func (w *world) create(t *testing.T, app string) {
+func (w *world) create(t testing.TB, app string) {
 	t.Helper()
 	for _, tpl := range w.Templates() {
 		if strings.HasPrefix(app, strings.ToLower(tpl.ID.Name)) {
@@ -166,6 +167,7 @@ func (s spy) Publish(to message.Target, m *message.Envelope) error {
 func TestAGhostIsNotResurrected(t *testing.T) { // LC-92, D-22
 	resets := make(chan string, 100)
 	w := newWorld(t, nil)
+	w.machines.heartbeat = 100 * time.Millisecond // the manager answers each one
 	open := w.config.Bus
 	w.config.Bus = func(id bus.Identity, l bus.Listener) (bus.Bus, error) {
 		b, err := open(id, l)
@@ -290,6 +292,7 @@ func TestAHandlerComesLater(t *testing.T) { // MG-54, LC-112
 	w.reach(t, "hello", "everything started", allStarted)
 	w.reopen(t)
 	w.reach(t, "hello", "what was started still is", allStarted)
+	w.events.Expect("/vm")
 	w.do(t, "hello", manager.UndeployAll{})
 	w.reach(t, "hello", "the end fails, everything is as before", func(a App) bool {
 		s, _ := a.Status("/vm")
@@ -413,21 +416,36 @@ func TestARestartIsNoNews(t *testing.T) { // MG-70, MG-73
 		t.Errorf("MG-73: who knows revision %d of the process before is not told to look again: from %d, missed %v", last, back.From, back.Missed)
 	}
 	w.do(t, "hello", manager.Add{Instance: &model.Instance{Name: "more", Component: "VM"}})
-	all := w.Feed().Subscribe(w.Feed().First(), 0)
-	defer all.Close()
-	for e := range all.Events {
+	w.events.For(t, 0, "the new machine", func(e feedtest.Event) bool {
 		if e.What == feed.Changed && e.From != e.To {
 			t.Errorf("MG-70: the restore is told as news: %+v", e)
 		}
-		if e.Path == "/more" {
-			break
-		}
+		return e.Path == "/more"
+	})
+}
+
+func TestAThousandInstancesUnderLoad(t *testing.T) { readUnderLoad(t) }
+
+// BenchmarkReadsUnderLoad measures how long a client waits for the view of a busy manager.
+func BenchmarkReadsUnderLoad(b *testing.B) {
+	var took []time.Duration
+	for b.Loop() {
+		took = append(took, readUnderLoad(b)...)
+	}
+	slices.Sort(took)
+	slow := took[len(took)*9/10] // the slowest reads may be due to other load on the machine
+	b.ReportMetric(float64(slow.Microseconds()), "p90-µs")
+	if slow > 50*time.Millisecond {
+		b.Errorf("a read takes %v", slow)
 	}
 }
 
-func TestAThousandInstancesUnderLoad(t *testing.T) {
+// readUnderLoad lets 50 clients change and read an application of 1,000 instances. It returns the time of each read.
+func readUnderLoad(t testing.TB) (took []time.Duration) {
 	const hosts, each = 100, 9
 	w := newWorld(t, nil)
+	defer w.end(t)
+	w.machines.heartbeat = 100 * time.Millisecond // they are the load; the manager checks them at the usual interval
 	var text strings.Builder
 	for h := range hosts {
 		fmt.Fprintf(&text, "instance of VM {\n\tname: vm%d;\n", h)
@@ -440,7 +458,6 @@ func TestAThousandInstancesUnderLoad(t *testing.T) {
 	w.create(t, "large")
 	w.do(t, "large", manager.DeployAndStart{})
 	w.reach(t, "large", "1,000 instances started, a heartbeat of 100 agents each 100 ms", allStarted)
-	var took []time.Duration
 	var mu sync.Mutex
 	var all sync.WaitGroup
 	for c := range 50 {
@@ -467,9 +484,5 @@ func TestAThousandInstancesUnderLoad(t *testing.T) {
 		count, _ := a.Info()
 		return count[lifecycle.DeployedStopped] == 200 && count[lifecycle.DeployedStarted] == hosts*(each+1)-200
 	})
-	slices.Sort(took)
-	t.Logf("%d reads: median %v, 99 of 100 within %v", len(took), took[len(took)/2], took[len(took)*99/100])
-	if slow := took[len(took)*9/10]; slow > 50*time.Millisecond { // the slowest reads may be due to other load on the machine
-		t.Errorf("a read takes %v", slow)
-	}
+	return took
 }

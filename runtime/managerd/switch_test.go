@@ -10,12 +10,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/agentd"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/bus/local"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/runtime/managerd/feed"
 	"github.com/roboconf/workbench/runtime/plugin"
 	"github.com/roboconf/workbench/runtime/plugin/mock"
 	"github.com/roboconf/workbench/runtime/target"
@@ -58,7 +58,7 @@ func (h *host) Create(_ context.Context, s target.Spec) (target.Machine, error) 
 	h.work.Go(func() {
 		_ = agentd.Run(ctx, agentd.Config{
 			Domain: d.Domain, App: d.App, Scope: d.Scope, Address: "127.0.0.1", Dir: filepath.Join(h.dir, s.Key.Name(40)), Bus: open,
-			NoSync: true, Environ: []string{}, Heartbeat: 100 * time.Millisecond,
+			NoSync: true, Environ: []string{},
 			Any: mock.New("any", mock.Options{Ran: func(c *plugin.Call) {
 				h.mu.Lock()
 				defer h.mu.Unlock()
@@ -147,18 +147,18 @@ func moving(t *testing.T) (*world, *host) {
 
 func (h *host) other(u *users) Other {
 	return Other{
-		Bus: h.brokers["new:1"].Opener(local.Config{}), Broker: bus.Settings{Addresses: []string{"new:1"}}, Accounts: u, Within: 5 * time.Second,
+		Bus: h.brokers["new:1"].Opener(local.Config{}), Broker: bus.Settings{Addresses: []string{"new:1"}}, Accounts: u, Within: wait.Limit,
 	}
 }
 
 // MS-90, MG-63: agents switch to the new broker while pings are sent. No instance changes its state, no recipe runs,
 // and the old broker can be stopped.
 func TestSwitchUnderLoad(t *testing.T) {
+	t.Parallel()
 	w, h := moving(t)
 	w.quiet(t, h)
 	runs := len(h.ran())
-	sub := w.Feed().Subscribe(0, 0)
-	defer sub.Close()
+	from := w.events.Revision()
 	load, stop := context.WithCancel(t.Context())
 	var work sync.WaitGroup
 	pings := 0
@@ -202,25 +202,24 @@ func TestSwitchUnderLoad(t *testing.T) {
 	if again, err := w.Switch(t.Context(), h.other(u)); err != nil || again != nil || len(u.made) != hosts {
 		t.Errorf("MS-41: the same settings: %v, %v", again, err)
 	}
-	for e := range sub.Events {
-		if e.What == feed.Said && strings.HasPrefix(e.Text, fmt.Sprintf("%d of %d agents", hosts, hosts)) {
-			break
-		}
-	}
+	w.said(t, from, fmt.Sprintf("%d of %d agents", hosts, hosts))
 }
 
 // quiet waits until no update recipe follows from the start any more.
 func (w *world) quiet(t *testing.T, h *host) {
 	t.Helper()
-	for last := -1; last != len(h.ran()); {
-		last = len(h.ran())
-		timer := time.NewTimer(500 * time.Millisecond)
-		<-timer.C
-	}
+	last, since := -1, time.Now()
+	wait.True(t, "half a second without a recipe", func() bool {
+		if n := len(h.ran()); n != last {
+			last, since = n, time.Now()
+		}
+		return time.Since(since) > 500*time.Millisecond
+	})
 }
 
 // MS-90, step 1: if the new broker does not answer, nothing changes.
 func TestSwitchToNowhere(t *testing.T) {
+	t.Parallel()
 	w, h := moving(t)
 	h.brokers["new:1"].SetAway(true)
 	to := h.other(&users{})
@@ -235,8 +234,10 @@ func TestSwitchToNowhere(t *testing.T) {
 // MS-90, step 3: the machine of an agent that cannot reach the new broker is in the state PROBLEM because of
 // messaging. Other agents switch.
 func TestSwitchLosesAnAgent(t *testing.T) {
+	t.Parallel()
 	w, h := moving(t)
 	h.deaf["/app1"] = true
+	w.events.Expect("/app1")
 	lost, err := w.Switch(t.Context(), h.other(&users{}))
 	if err != nil || len(lost) != 1 || lost[0] != "lamp /app1" {
 		t.Fatalf("lost %v, %v", lost, err)
@@ -250,10 +251,10 @@ func TestSwitchLosesAnAgent(t *testing.T) {
 
 // MS-90, with waiting: the old broker stays until the last agent has switched, and no agent is lost.
 func TestPatientSwitch(t *testing.T) {
+	t.Parallel()
 	w, h := moving(t)
 	h.deaf["/app1"] = true
-	sub := w.Feed().Subscribe(0, 0)
-	defer sub.Close()
+	from := w.events.Revision()
 	to := h.other(&users{})
 	to.Patient = true
 	over := make(chan error, 1)
@@ -264,11 +265,7 @@ func TestPatientSwitch(t *testing.T) {
 		}
 		over <- err
 	}()
-	for e := range sub.Events {
-		if e.What == feed.Said && strings.HasSuffix(e.Text, "until these agents use the new one: lamp /app1") {
-			break
-		}
-	}
+	w.said(t, from, "until these agents use the new one: lamp /app1")
 	select {
 	case err := <-over:
 		t.Fatalf("it does not wait: %v", err)

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/bus"
@@ -20,6 +21,8 @@ import (
 	"github.com/roboconf/workbench/runtime/eventloop"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd/feed"
+	"github.com/roboconf/workbench/runtime/managerd/feed/feedtest"
 	"github.com/roboconf/workbench/runtime/message"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/samples"
@@ -139,6 +142,8 @@ type machines struct {
 	runs  []string // recipes, as "op path"
 	fail  map[string]bool
 	born  int
+
+	heartbeat time.Duration // of new agents; the usual one when zero
 }
 
 // hosted is an agent.
@@ -171,7 +176,7 @@ func (m *machines) Create(_ context.Context, s target.Spec) (target.Machine, err
 		h.stop = stop
 		core := agent.New(agent.Config{
 			Domain: s.Key.Domain, App: s.Key.App, Scope: s.Key.Scope, Address: "127.0.0.1", Epoch: fmt.Sprint("agent ", m.born), BootID: "b",
-			Heartbeat: 100 * time.Millisecond, AnswerEvery: -1,
+			Heartbeat: m.heartbeat, AnswerEvery: -1,
 		}, nil)
 		h.loop = eventloop.New(core, h, eventloop.Options{Start: core.Start})
 		var err error
@@ -268,9 +273,10 @@ type world struct {
 	machines *machines
 	dir      string
 	config   Config
+	events   *feedtest.Log // since the last call of open
 }
 
-func newWorld(t *testing.T, change func(*Config)) *world {
+func newWorld(t testing.TB, change func(*Config)) *world {
 	t.Helper()
 	w := &world{wires: newWires(), dir: t.TempDir()}
 	w.machines = &machines{wires: w.wires, up: map[target.Key]*hosted{}, fail: map[string]bool{}}
@@ -279,35 +285,41 @@ func newWorld(t *testing.T, change func(*Config)) *world {
 		t.Fatal(err)
 	}
 	w.config = Config{
-		Dir: filepath.Join(w.dir, "manager"), Bus: w.wires.open, Targets: targets, CheckEvery: 200 * time.Millisecond,
+		Dir: filepath.Join(w.dir, "manager"), Bus: w.wires.open, Targets: targets,
 		Log: slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelInfo})),
 	}
 	if change != nil {
 		change(&w.config)
 	}
 	w.open(t)
-	t.Cleanup(func() {
-		w.close(t)
-		list, _ := w.machines.List(context.Background(), nil, "")
-		for _, m := range list {
-			_ = w.machines.Destroy(context.Background(), target.Spec{Key: m.Key})
-		}
-	})
+	t.Cleanup(func() { w.end(t) })
 	return w
 }
 
-func (w *world) open(t *testing.T) {
+// end closes the manager and ends all agents. A second call does nothing.
+func (w *world) end(t testing.TB) {
+	w.close(t)
+	list, _ := w.machines.List(context.Background(), nil, "")
+	for _, m := range list {
+		_ = w.machines.Destroy(context.Background(), target.Spec{Key: m.Key})
+	}
+}
+
+func (w *world) open(t testing.TB) {
 	t.Helper()
 	m, err := Open(t.Context(), w.config)
 	if err != nil {
 		t.Fatal(err)
 	}
 	w.Manager = m
+	w.events = feedtest.Record(t, func(ctx context.Context, take func(feed.Event) error) error {
+		return m.Feed().Follow(ctx, m.Feed().First(), 0, take)
+	})
 }
 
 // dying opens a manager that ends at the n-th step that it saves, before or after the step is on disk. It is not
 // closed in order.
-func (w *world) dying(t *testing.T, n int, after bool) {
+func (w *world) dying(t testing.TB, n int, after bool) {
 	t.Helper()
 	j, restored, err := openJournal(w.config.filled())
 	if err != nil {
@@ -331,7 +343,7 @@ func (w *world) dying(t *testing.T, n int, after bool) {
 
 var errDead = errors.New("dead")
 
-func (w *world) close(t *testing.T) {
+func (w *world) close(t testing.TB) {
 	t.Helper()
 	if err := w.Close(context.Background()); err != nil {
 		t.Error(err)
@@ -339,7 +351,7 @@ func (w *world) close(t *testing.T) {
 }
 
 // sample loads a sample as a template. Every machine comes from the target of the test.
-func (w *world) sample(t *testing.T, name string) *model.Application {
+func (w *world) sample(t testing.TB, name string) *model.Application {
 	t.Helper()
 	s, err := samples.Find(name)
 	if err != nil {
@@ -367,7 +379,7 @@ func (w *world) sample(t *testing.T, name string) *model.Application {
 }
 
 // do runs an operation that must be accepted.
-func (w *world) do(t *testing.T, app string, op manager.Op) string {
+func (w *world) do(t testing.TB, app string, op manager.Op) string {
 	t.Helper()
 	id, err := w.Do(t.Context(), app, op)
 	if err != nil {
@@ -376,16 +388,21 @@ func (w *world) do(t *testing.T, app string, op manager.Op) string {
 	return id
 }
 
-// reach waits a few seconds for a condition.
-func (w *world) reach(t *testing.T, app, what string, holds func(App) bool) {
+// reach waits for a state of an application that lasts.
+func (w *world) reach(t testing.TB, app, what string, holds func(App) bool) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 15*time.Second)
-	defer cancel()
-	if err := w.Wait(ctx, app, holds); err != nil {
+	w.events.Until(t, 0, what, func() error {
 		a, _ := w.App(app)
-		for _, s := range a.Statuses {
-			t.Logf("%s %s %v", s.Path, s.State, s.Failure)
+		if holds(a) {
+			return nil
 		}
-		t.Fatalf("never reached: %s: %v", what, err)
-	}
+		count, _ := a.Info()
+		return fmt.Errorf("instances by state: %v", count)
+	})
+}
+
+// said waits for a notice of the manager.
+func (w *world) said(t testing.TB, from wait.Revision, text string) {
+	t.Helper()
+	w.events.For(t, from, text, func(e feedtest.Event) bool { return e.What == feed.Said && strings.Contains(e.Text, text) })
 }

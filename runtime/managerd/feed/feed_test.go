@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/roboconf/workbench/internal/seed"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 
@@ -154,15 +155,14 @@ func TestFollow(t *testing.T) {
 }
 
 func TestOrderOfManyWriters(t *testing.T) { // order per instance
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	first := seed.First(t)
 	f := New(0, Ring)
 	s := f.Subscribe(0, time.Millisecond)
 	states := []lifecycle.State{lifecycle.NotDeployed, lifecycle.Deploying, lifecycle.DeployedStopped, lifecycle.Starting, lifecycle.DeployedStarted}
 	var writers sync.WaitGroup
 	for w := range 8 {
 		writers.Go(func() {
-			r := rand.New(rand.NewPCG(seed, uint64(w)))
+			r := rand.New(rand.NewPCG(first, uint64(w)))
 			at := states[0]
 			for range 100 {
 				to := states[r.IntN(len(states))]
