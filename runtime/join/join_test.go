@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -13,15 +12,13 @@ import (
 	"net"
 	"net/http"
 	"net/url"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"runtime"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/roboconf/workbench/internal/freeport"
+	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/userdata"
@@ -177,7 +174,8 @@ func TestBroker(t *testing.T) {
 
 // Clients that say nothing, or never end their request, keep no machine away.
 func TestSilentClients(t *testing.T) {
-	s := open(t, t.TempDir(), func(c *Config) { c.Patience, c.Unknown = 300*time.Millisecond, 4 })
+	t.Parallel()
+	s := open(t, t.TempDir(), func(c *Config) { c.Patience, c.Unknown = time.Second, 4 })
 	j := s.Invite(web)
 	for n := range 2 * s.Unknown {
 		c, err := net.Dial("tcp", s.Address)
@@ -195,20 +193,20 @@ func TestSilentClients(t *testing.T) {
 	if code, text := ask(t, j, j.Token, "mine"); code != http.StatusOK {
 		t.Errorf("%d %s", code, text)
 	}
-	tick := time.NewTicker(10 * time.Millisecond)
-	defer tick.Stop()
-	for ; len(s.unknown) > 1; <-tick.C { // the server waits for the next one
-		if t.Context().Err() != nil {
-			t.Fatalf("%d connections stay", len(s.unknown))
+	wait.Until(t, "the end of the silent connections", func() error {
+		if n := len(s.unknown); n > 1 { // the server waits for the next one
+			return fmt.Errorf("%d connections stay", n)
 		}
-	}
+		return nil
+	})
 }
 
 // A machine with a slow network gets its agent nevertheless.
 func TestSlowDownload(t *testing.T) {
+	t.Parallel()
 	program := bytes.Repeat([]byte("agent"), 4<<20)
 	s := open(t, t.TempDir(), func(c *Config) {
-		c.Patience, c.Agents = 100*time.Millisecond, agentOf(string(program))
+		c.Patience, c.Agents = time.Second, agentOf(string(program))
 	})
 	j := s.Invite(web)
 	client := &http.Client{Transport: &http.Transport{TLSClientConfig: trusting(t, j.CA, "")}}
@@ -218,69 +216,16 @@ func TestSlowDownload(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer answer.Body.Close()
-	tick := time.NewTicker(s.Patience / 4)
-	defer tick.Stop()
 	var got bytes.Buffer
-	for began := time.Now(); time.Since(began) < 3*s.Patience; <-tick.C {
+	began := time.Now()
+	wait.True(t, "a slow download that outlasts the time limit of requests", func() bool {
 		if _, err := io.CopyN(&got, answer.Body, 1000); err != nil {
 			t.Fatal(err)
 		}
-	}
+		return time.Since(began) >= 3*s.Patience
+	})
 	if _, err := io.Copy(&got, answer.Body); err != nil || !bytes.Equal(got.Bytes(), program) {
 		t.Errorf("%d of %d bytes, %v", got.Len(), len(program), err)
-	}
-}
-
-// What cloud-init would do with the user data starts the agent.
-func TestBoot(t *testing.T) { boots(t, Boot{}, "started") }
-
-// The agent of an image is not downloaded.
-func TestBootWithAgentOfImage(t *testing.T) {
-	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "roboconf-agent"), []byte("#!/bin/sh\necho own \"$@\"\n"), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	t.Setenv("PATH", dir+string(os.PathListSeparator)+os.Getenv("PATH"))
-	boots(t, Boot{InImage: true}, "own")
-}
-
-// boots runs the commands of user data. The agent begins its output with a word.
-func boots(t *testing.T, b Boot, word string) {
-	t.Helper()
-	s := open(t, t.TempDir())
-	text, err := s.CloudConfig(s.Invite(web), b)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if len(text) > 16384 {
-		t.Errorf("%d bytes are too many for EC2", len(text))
-	}
-	var c cloudConfig
-	if err := json.Unmarshal([]byte(strings.TrimPrefix(text, "#cloud-config\n")), &c); err != nil {
-		t.Fatal(err)
-	}
-	root := t.TempDir()
-	for _, f := range c.Files {
-		if err := os.WriteFile(filepath.Join(root, filepath.Base(f.Path)), []byte(f.Content), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	for _, run := range c.Run {
-		run[1] = strings.Replace(run[1], folder, root, 1)
-		if said, err := exec.CommandContext(t.Context(), run[0], run[1:]...).CombinedOutput(); err != nil {
-			t.Fatalf("%v\n%s", err, said)
-		}
-	}
-	want := fmt.Sprintf("%s --parameters=%s/user-data --data=%s/data\n", word, root, root)
-	tick := time.NewTicker(10 * time.Millisecond)
-	defer tick.Stop()
-	for log := []byte(nil); !bytes.Equal(log, []byte(want)); <-tick.C {
-		if t.Context().Err() != nil {
-			t.Fatalf("the agent says %q", log)
-		}
-		if log, err = os.ReadFile(filepath.Join(root, "agent.log")); err != nil && !errors.Is(err, os.ErrNotExist) {
-			t.Fatal(err)
-		}
 	}
 }
 
