@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/seed"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
@@ -62,18 +63,10 @@ func describeAll(t testing.TB, effects []fsm.Effect) string {
 // LC-104: an agent that is restored from its encoded image at any event, also during a recipe, behaves like one that
 // was never restored. So does one that replays the events that are not volatile, from any image on.
 func TestImageAndReplay(t *testing.T) {
-	seeds := uint64(40)
-	if *seedFlag != 0 {
-		seeds = 1
-	}
-	for n := range seeds {
-		seed := n + 1
-		if *seedFlag != 0 {
-			seed = *seedFlag
-		}
+	for _, seed := range seed.List(t, 40) {
 		tellTwice(t, seed)
 		if t.Failed() {
-			t.Fatalf("replay with -seed=%d", seed)
+			t.Fatalf("replay with ROBOCONF_SEED=%d", seed)
 		}
 	}
 }

@@ -1,7 +1,6 @@
 package agent
 
 import (
-	"flag"
 	"fmt"
 	"math/rand/v2"
 	"reflect"
@@ -10,15 +9,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/seed"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
-)
-
-var (
-	seedFlag = flag.Uint64("seed", 0, "replay one random story")
-	stories  = flag.Int("stories", 400, "random stories to tell")
 )
 
 const prefixes = 4
@@ -48,11 +43,7 @@ type teller struct {
 // LC-43: the invariants hold after every message of random stories. LC-5: no instance remains in a transitive state.
 // LC-50: no instance starts while a mandatory import is missing. States change only along the allowed transitions.
 func TestRandomStories(t *testing.T) {
-	if *seedFlag != 0 {
-		newTeller(t, *seedFlag).tell(200)
-		return
-	}
-	for seed := uint64(1); seed <= uint64(*stories); seed++ {
+	for _, seed := range seed.List(t, 400) {
 		newTeller(t, seed).tell(120)
 		if t.Failed() {
 			return
@@ -123,7 +114,7 @@ func (p *teller) tell(moves int) {
 	for range moves {
 		p.move()
 		if p.t.Failed() {
-			p.t.Logf("replay with -seed=%d\n%s", p.seed, strings.Join(p.log, "\n"))
+			p.t.Logf("replay with ROBOCONF_SEED=%d\n%s", p.seed, strings.Join(p.log, "\n"))
 			return
 		}
 	}

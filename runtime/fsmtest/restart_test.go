@@ -2,21 +2,18 @@ package fsmtest
 
 import (
 	"bytes"
-	"flag"
 	"fmt"
 	"math/rand/v2"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/seed"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 )
-
-// replay is the seed of a failure to run again: -replay=SEED.
-var replay = flag.Uint64("replay", 0, "seed of the random stories")
 
 // disk simulates a store: a snapshot and the events saved since, encoded.
 type disk struct {
@@ -178,18 +175,14 @@ func pendings(b *Harness) int { return len(b.Manager.Pendings(App)) }
 
 // A replay of the saved steps from any snapshot leads to the state of the running manager.
 func TestReplayIsTheLivingMind(t *testing.T) {
-	seed := *replay
-	if seed == 0 {
-		seed = rand.Uint64()
-	}
-	chance := rand.New(rand.NewPCG(seed, 0))
+	chance := seed.Rand(t)
 	for story := range 60 {
 		b := New([]func() *model.Application{Lamp, levels}[story%2]())
 		b.Next = chance.IntN
 		d := newDisk(t, b)
 		d.watch = func() {
 			if chance.IntN(10) == 0 && !bytes.Equal(encoded(t, d.replay()), encoded(t, b.Manager)) {
-				t.Fatalf("-replay=%d, story %d: the replay of %d events differs from the running manager", seed, story, len(d.log))
+				t.Fatalf("story %d: the replay of %d events differs from the running manager", story, len(d.log))
 			}
 			if chance.IntN(25) == 0 {
 				d.snapshot()
@@ -197,10 +190,10 @@ func TestReplayIsTheLivingMind(t *testing.T) {
 		}
 		rough(b, chance, d)
 		if !bytes.Equal(encoded(t, d.replay()), encoded(t, b.Manager)) {
-			t.Fatalf("-replay=%d, story %d: the replay differs from the running manager at the end", seed, story)
+			t.Fatalf("story %d: the replay differs from the running manager at the end", story)
 		}
 		if b.Wrong != nil {
-			t.Fatalf("LC-135: -replay=%d, story %d: %v\n%s", seed, story, b.Wrong, strings.Join(b.Effects, ", "))
+			t.Fatalf("LC-135: story %d: %v\n%s", story, b.Wrong, strings.Join(b.Effects, ", "))
 		}
 	}
 }

@@ -275,7 +275,7 @@ func TestFolder(t *testing.T) {
 		t.Error("a message without recipient was written")
 	}
 	if err := os.Symlink(t.TempDir(), filepath.Join(dir, "link")); err != nil {
-		t.Skip(err)
+		t.Fatal(err)
 	}
 	if err := (Folder{Dir: dir, Name: "link"}).Send(t.Context(), message); err == nil {
 		t.Error("a link leads out of the folder")

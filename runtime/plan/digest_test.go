@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/roboconf/workbench/internal/seed"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/fsmtest"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -15,25 +16,21 @@ import (
 
 // For any change, planning again gives the same digest, and each single change of a step gives another one.
 func TestDigest(t *testing.T) {
-	first := *seed
-	if first == 0 {
-		first = rand.Uint64()
-	}
-	t.Logf("replay with -seed=%d", first)
+	first := seed.First(t)
 	for n := range uint64(100) {
 		p := randomPlan(first + n)
 		digest := p.Digest()
 		if again := randomPlan(first + n).Digest(); again != digest {
-			t.Fatalf("replay with -seed=%d: planned again, %s became %s:\n%s", first+n, digest, again, p)
+			t.Fatalf("replay with ROBOCONF_SEED=%d: planned again, %s became %s:\n%s", first+n, digest, again, p)
 		}
 		for k := range p.Steps {
 			worded := edited(p, k, func(s *plan.Step) { s.Reason, s.Detail, s.Destroy = "another reason", "more", !s.Destroy })
 			if worded.Digest() != digest {
-				t.Fatalf("replay with -seed=%d: the words of step %d count:\n%s", first+n, k+1, p)
+				t.Fatalf("replay with ROBOCONF_SEED=%d: the words of step %d count:\n%s", first+n, k+1, p)
 			}
 			for what, other := range changes(p, k) {
 				if other.Digest() == digest {
-					t.Fatalf("replay with -seed=%d: step %d with another %s has the same digest:\n%s", first+n, k+1, what, p)
+					t.Fatalf("replay with ROBOCONF_SEED=%d: step %d with another %s has the same digest:\n%s", first+n, k+1, what, p)
 				}
 			}
 		}

@@ -1,7 +1,6 @@
 package plan_test
 
 import (
-	"flag"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -10,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/seed"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/fsmtest"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -17,8 +17,6 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 	"github.com/roboconf/workbench/runtime/plan"
 )
-
-var seed = flag.Uint64("seed", 0, "replay a random test with this seed; 0 draws one")
 
 // have returns the application as known to the manager of a harness.
 func have(b *fsmtest.Harness, files []*model.Instance) plan.Have {
@@ -291,15 +289,11 @@ func TestRename(t *testing.T) {
 // For any running instances and any changes, the steps lead to the new model. Instances that ran before run again, no
 // others are stopped, and then no steps remain.
 func TestRandomChanges(t *testing.T) {
-	first := *seed
-	if first == 0 {
-		first = rand.Uint64()
-	}
-	t.Logf("replay with -seed=%d", first)
+	first := seed.First(t)
 	for n := range uint64(400) {
 		change(t, first+n)
 		if t.Failed() {
-			t.Fatalf("replay with -seed=%d", first+n)
+			t.Fatalf("replay with ROBOCONF_SEED=%d", first+n)
 		}
 	}
 }

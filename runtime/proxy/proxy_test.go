@@ -12,6 +12,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/roboconf/workbench/internal/seed"
 )
 
 // wire is a listener for connections in memory.
@@ -165,19 +167,19 @@ func TestHealedAtOnce(t *testing.T) {
 
 // With any faults, the data arrives complete and in order.
 func TestNothingIsLostWhateverChanges(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	first := seed.First(t)
 	for n := range uint64(50) {
 		synctest.Test(t, func(t *testing.T) {
-			luck := rand.New(rand.NewPCG(seed, n))
+			luck := rand.New(rand.NewPCG(first, n))
 			k, client, server := join(t)
 			sent := make([]byte, 100_000)
 			for i := range sent {
 				sent[i] = byte(luck.Uint32())
 			}
+			sizes := rand.New(rand.NewPCG(luck.Uint64(), n))
 			go func() {
 				for rest := sent; len(rest) > 0; {
-					size := min(len(rest), 1+rand.IntN(20_000))
+					size := min(len(rest), 1+sizes.IntN(20_000))
 					_, _ = client.Write(rest[:size])
 					rest = rest[size:]
 				}
@@ -200,7 +202,7 @@ func TestNothingIsLostWhateverChanges(t *testing.T) {
 				k.Set(Trouble{})
 			})
 			if got, err := io.ReadAll(server); err != nil || !bytes.Equal(got, sent) {
-				t.Fatalf("seed %d, run %d: %d bytes of %d arrive: %v", seed, n, len(got), len(sent), err)
+				t.Fatalf("seed %d, run %d: %d bytes of %d arrive: %v", first, n, len(got), len(sent), err)
 			}
 		})
 	}

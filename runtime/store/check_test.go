@@ -9,6 +9,7 @@ import (
 	"reflect"
 	"testing"
 
+	"github.com/roboconf/workbench/internal/seed"
 	"github.com/roboconf/workbench/runtime/fsmtest"
 	"github.com/roboconf/workbench/runtime/manager"
 )
@@ -119,8 +120,8 @@ func TestCutFreePages(t *testing.T) {
 // MG-53: a file with any damage causes an error at worst.
 func TestChangedAnywhere(t *testing.T) {
 	data := kept(t)
-	seed := rand.Uint64()
-	chance := rand.New(rand.NewPCG(seed, 0))
+	first := seed.First(t)
+	chance := rand.New(rand.NewPCG(first, 0))
 	told := 0
 	for n := range 150 {
 		at := chance.IntN(len(data))
@@ -134,10 +135,10 @@ func TestChangedAnywhere(t *testing.T) {
 			told++
 		}
 		if err != nil && !errors.Is(err, ErrDamaged) && !errors.Is(err, ErrNewer) {
-			t.Errorf("seed %d, byte %d: %v", seed, at, err)
+			t.Errorf("seed %d, byte %d: %v", first, at, err)
 		}
 	}
 	if told == 0 {
-		t.Errorf("seed %d: nothing was noticed", seed)
+		t.Errorf("seed %d: nothing was noticed", first)
 	}
 }

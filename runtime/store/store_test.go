@@ -16,6 +16,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
+	"github.com/roboconf/workbench/internal/seed"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/fsm"
@@ -399,8 +400,8 @@ func appendForEver(dir string) {
 // The process is killed at a random moment. No appended step is lost, and batches are complete and in order.
 func TestKilledWhileAppending(t *testing.T) {
 	dir := t.TempDir()
-	seed := rand.Uint64()
-	chance := rand.New(rand.NewPCG(seed, 0))
+	first := seed.First(t)
+	chance := rand.New(rand.NewPCG(first, 0))
 	for round := range 6 {
 		cmd := exec.Command(os.Args[0])
 		cmd.Env = append(os.Environ(), child+"="+dir)
@@ -427,7 +428,7 @@ func TestKilledWhileAppending(t *testing.T) {
 		said.Write(rest[:n])
 		_ = cmd.Wait() // it was killed
 		if strings.Contains(said.String(), "error") {
-			t.Fatalf("seed %d: %s", seed, said.String())
+			t.Fatalf("seed %d: %s", first, said.String())
 		}
 		lines := strings.Fields(said.String()[:strings.LastIndexByte(said.String(), '\n')+1])
 		var last uint64
@@ -436,17 +437,17 @@ func TestKilledWhileAppending(t *testing.T) {
 		}
 		s := opened(t, dir)
 		if s.Mark() < last {
-			t.Fatalf("seed %d, round %d: %d was acknowledged, %d is there", seed, round, last, s.Mark())
+			t.Fatalf("seed %d, round %d: %d was acknowledged, %d is there", first, round, last, s.Mark())
 		}
 		l := loaded(t, s)
 		for i, step := range l.Steps {
 			want := int(s.Mark()) - len(l.Steps) + i + 1
 			if got := step.Event.(manager.MachineCreated).Gen; got != want {
-				t.Fatalf("seed %d, round %d: step %d is %d", seed, round, want, got)
+				t.Fatalf("seed %d, round %d: step %d is %d", first, round, want, got)
 			}
 		}
 		if l.Damaged != nil || len(l.Steps) == 0 {
-			t.Fatalf("seed %d: %d steps, damaged: %q", seed, len(l.Steps), l.Damaged)
+			t.Fatalf("seed %d: %d steps, damaged: %q", first, len(l.Steps), l.Damaged)
 		}
 		if err := s.Close(); err != nil {
 			t.Fatal(err)

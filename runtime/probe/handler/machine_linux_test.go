@@ -7,7 +7,8 @@ import (
 	"path/filepath"
 	"syscall"
 	"testing"
-	"time"
+
+	"github.com/roboconf/workbench/internal/wait"
 )
 
 // refusing returns an address of this machine that refuses connections: its socket does not listen.
@@ -106,11 +107,7 @@ func TestProcess(t *testing.T) {
 	check(t, on, "[EVENT process e]\nCheck busyprogram THAT memory > 100000").wants("no event")
 	cpu := check(t, on, "[EVENT process e]\nCheck busyprogram THAT cpu > 1")
 	cpu.wants("nothing")
-	for until := time.Now().Add(time.Minute); cpu.run() == "no event"; {
-		if time.Now().After(until) {
-			t.Fatal("a busy program uses no processor time")
-		}
-	}
+	wait.True(t, "a busy program to use processor time", func() bool { return cpu.run() != "no event" })
 }
 
 func TestSystem(t *testing.T) {
