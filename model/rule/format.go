@@ -2,6 +2,7 @@ package rule
 
 import (
 	"strings"
+	"unicode/utf8"
 
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/source"
@@ -9,11 +10,11 @@ import (
 )
 
 // Format formats a rule file: keywords in lower case; attributes, when, then and end on their own lines; events and
-// commands below them, indented by a tab, one command on each line. Comments keep their position. A text that is not a
-// valid rule does not change, nor does text after the rule. All lines end like the first line that is not blank. A
-// byte-order mark is removed.
+// commands below them, indented by a tab, one command on each line. Comments keep their position and their text. A text
+// that is not a valid rule does not change, nor does text after the rule. All lines end like the first line that is not
+// blank. A byte-order mark is removed.
 func Format(text string) string {
-	text = textfile.Straighten(textfile.EndLines(text))
+	text = straighten(textfile.EndLines(text))
 	f := Parse("", text)
 	end, whole := f.Find(KeywordEnd)
 	for _, p := range f.Problems {
@@ -42,6 +43,33 @@ func Format(text string) string {
 	return p.out.String()
 }
 
+// straighten replaces the odd characters outside of comments. [textfile.Straighten] does not suit, because it knows
+// only the first line of a comment, and only if a blank comes before it.
+func straighten(text string) string {
+	odds := textfile.Odds(text)
+	if len(odds) == 0 {
+		return text
+	}
+	p := parser{text: textfile.Script(text)}
+	p.uncomment(0)
+	var edits []source.Edit
+	comments := p.comments
+	for _, o := range odds {
+		for len(comments) > 0 && comments[0].End <= o.Start {
+			comments = comments[1:]
+		}
+		if len(comments) == 0 || o.Start < comments[0].Start {
+			at := source.Place{Span: source.Span{Start: o.Start, End: o.End}}
+			edits = append(edits, source.Edit{Place: at, With: o.With})
+		}
+	}
+	straight := source.Apply(text, edits)
+	if len(edits) > 0 && !utf8.ValidString(text) { // the bytes around a removed character can form another one
+		return straighten(straight)
+	}
+	return straight
+}
+
 // printer writes a rule.
 type printer struct {
 	source string
@@ -60,7 +88,10 @@ func (p *printer) part(x Part) {
 	}
 	p.gap(&x)
 	text := x.Span.Of(p.source)
-	if x.text != "" {
+	switch {
+	case x.Kind == Comment:
+		text = trimmed(text)
+	case x.text != "":
 		text = x.text
 	}
 	p.out.WriteString(text)

@@ -65,7 +65,7 @@ func meaning(text string) (out []string) {
 	}
 	for _, p := range f.Parts() {
 		if p.Kind == Comment {
-			out = append(out, strings.TrimSpace(textfile.Plain(p.Span.Of(textfile.EndLines(text)))))
+			out = append(out, strings.TrimSpace(p.Span.Of(textfile.EndLines(text))))
 		}
 	}
 	return out
@@ -92,6 +92,8 @@ func FuzzFormat(f *testing.F) {
 		"\uFEFFrule \"r\" when \xff or\n@x(1) then c;;d // e\nend /*", "rule \"r\" on-sleep:\ndrop until settled foo when for each /**/ instance a then end ;\n rule end\n",
 		"\xc2\u00ad\xad", "rule \"r\" at most 3 A /* x */ b\nat least\n1 C when a then b end",
 		"rule \"r\" occurrences is /* x */ 3 when\n\n\na/*\n*/b then c end # d\r\n",
+		"/*\n\u00a0a\u200b*/ rule \"r\" when e then c end", "rule\u00a0\"r\" when e/*a\u00a0b*/ then c//d\u202fe\nend",
+		"/*\n*\u200b/ x: “a”\n*/\nrule \"r\" when e then c end", "/*\n\u00a0a",
 	} {
 		f.Add(s)
 	}

@@ -119,7 +119,7 @@ func (p *parser) between(all []Part, c source.Span, end int) []Part {
 	if c.Start < end {
 		return all
 	}
-	return append(all, Part{Kind: Comment, Span: c, text: trimmed(c.Of(p.text))})
+	return append(all, Part{Kind: Comment, Span: c})
 }
 
 // trimmed returns a comment without blanks at the end of its line.
