@@ -22,12 +22,12 @@ type Overlay interface {
 
 // centred returns a rectangle near the middle of the screen, which never covers the last line.
 func centred(w, h, wantW, wantH int) cell.Rect {
-	wantW, wantH = min(wantW, w-2), min(wantH, h-2)
-	return cell.Rect{X: (w - wantW) / 2, Y: max(1, (h-wantH)/3), W: wantW, H: wantH}
+	wantW, wantH = max(0, min(wantW, w-2)), max(0, min(wantH, h-2))
+	return cell.Rect{X: (w - wantW) / 2, Y: min(h, max(1, (h-wantH)/3)), W: wantW, H: wantH}
 }
 
 // below returns a rectangle of full width above the status bar.
 func below(w, h, wantH int) cell.Rect {
-	wantH = min(wantH, h-2)
-	return cell.Rect{X: 0, Y: h - 1 - wantH, W: w, H: wantH}
+	wantH = max(0, min(wantH, h-2))
+	return cell.Rect{X: 0, Y: max(0, h-1-wantH), W: w, H: wantH}
 }

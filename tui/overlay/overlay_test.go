@@ -7,6 +7,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
+	"github.com/roboconf/workbench/editor/text"
 	"github.com/roboconf/workbench/internal/golden"
 	"github.com/roboconf/workbench/tui/cell"
 	"github.com/roboconf/workbench/tui/pane"
@@ -384,16 +385,42 @@ func TestLayersFitEverywhere(t *testing.T) {
 			for _, o := range []Overlay{
 				NewPalette(sources(), ">"), NewConfirm(pane.Confirm{Title: "Sure?", Lines: []string{"a", "b"}, Then: says("")}), NewPrompt(pane.Ask{Title: "Name"}),
 				NewConfirm(pane.Confirm{Title: "Sure?", Lines: []string{"a", "b"}, Name: "staging"}), Help(contexts()), leader(),
+				NewPreview(pane.Preview{Title: "Changes", Sights: []pane.Sight{{Title: "a", Rows: func() []text.Row { return nil }}}}),
 			} {
 				for _, key := range []string{"", "down", "pgdown", "j", "up"} {
 					if key != "" {
 						o.Update(tuitest.Press(key))
 					}
-					screen(o, w, h)
+					if err := fits(o, w, h); err != nil {
+						t.Fatalf("%T on %dx%d after the key %q: %v", o, w, h, key, err)
+					}
 				}
 			}
 		}
 	}
+}
+
+// fits checks that an overlay lies on a screen of this size, is visible if there is room for it, and changes no cell
+// outside of its rectangle.
+func fits(o Overlay, w, h int) error {
+	g, area := cell.New(w, h), o.Place(w, h)
+	if area.X < 0 || area.Y < 0 || area.W < 0 || area.H < 0 || area.X+area.W > w || area.Y+area.H > h {
+		return fmt.Errorf("its rectangle %v is not on the screen", area)
+	}
+	if w >= 7 && h >= 6 && (area.W == 0 || area.H == 0) {
+		return fmt.Errorf("its rectangle %v is empty", area)
+	}
+	g.Fill(g.Bounds(), "~", cell.Style{})
+	at := pane.Point{}
+	o.Draw(g.Sub(area), pane.Frame{Theme: theme.Plain(), Focused: true, Cursor: &at})
+	for y := range h {
+		for x := range w {
+			if drawn, _ := g.At(x, y); drawn != "~" && !area.Contains(x, y) {
+				return fmt.Errorf("it draws %q at %d, %d, outside of %v", drawn, x, y, area)
+			}
+		}
+	}
+	return nil
 }
 
 func TestActionsOfLayersHaveNames(t *testing.T) {

@@ -179,7 +179,7 @@ func nothing() []pane.Intent { return nil }
 // Place returns a rectangle in the upper middle.
 func (p *Palette) Place(w, h int) cell.Rect {
 	r := centred(w, h, 84, max(1, min(len(p.found), 14))+4)
-	r.Y = 1
+	r.Y = min(1, h)
 	return r
 }
 
