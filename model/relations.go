@@ -273,12 +273,16 @@ type arena struct {
 	start int
 }
 
-const arenaBlock = 8192
+// Blocks double in size between these limits, so that a small graph allocates little.
+const (
+	firstBlock   = 64
+	largestBlock = 8192
+)
 
 func (a *arena) push(i int32) {
 	if len(a.block) == cap(a.block) {
 		row := a.block[a.start:]
-		a.block = append(make([]int32, 0, max(arenaBlock, 2*len(row))), row...)
+		a.block = append(make([]int32, 0, max(firstBlock, min(largestBlock, 2*cap(a.block)), 2*len(row))), row...)
 		a.start = 0
 	}
 	a.block = append(a.block, i)

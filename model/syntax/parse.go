@@ -296,14 +296,15 @@ func (p *parser) finish(item int, bom bool) *Chunk {
 		*own = c
 		return own
 	}
+	rest := len(p.text) - p.base // a short text gets small slabs
 	if len(p.nodeRoom) < len(p.nodes) {
-		p.nodeRoom = make([]node, max(nodeSlab, len(p.nodes)))
+		p.nodeRoom = make([]node, max(min(nodeSlab, rest/4), len(p.nodes)))
 	}
 	n := len(p.nodes)
 	c.nodes, p.nodeRoom = p.nodeRoom[:n:n], p.nodeRoom[n:]
 	copy(c.nodes, p.nodes)
 	if len(p.chunkRoom) == 0 {
-		p.chunkRoom = make([]Chunk, chunkSlab)
+		p.chunkRoom = make([]Chunk, min(chunkSlab, 1+rest/16))
 	}
 	kept := &p.chunkRoom[0]
 	p.chunkRoom = p.chunkRoom[1:]
