@@ -20,8 +20,6 @@ import (
 	"github.com/roboconf/workbench/model/properties"
 )
 
-const corpus = "../../../shared/corpus"
-
 // believedWrong maps entries that the implementation does not follow to the reason.
 var believedWrong = map[string]string{}
 
@@ -110,7 +108,7 @@ func TestCorpus(t *testing.T) {
 }
 
 func corpusGraph(t *testing.T, e corpusEntry) {
-	fsys := os.DirFS(filepath.Join(corpus, path.Dir(e.Path)))
+	fsys := os.DirFS(filepath.Join(testenv.Corpus(t), path.Dir(e.Path)))
 	r := load.Graph(fsys, path.Base(e.Path), load.Options{})
 	compareFindings(t, check.All(r, nil), e.Expected.Diagnostics, e.Expected.Also, path.Base(e.Path))
 	compareModel(t, r, e.Expected.Model)
@@ -122,7 +120,7 @@ func corpusInstances(t *testing.T, e corpusEntry) {
 		setup := load.Graph(fstest.MapFS{"setup.graph": {Data: []byte(e.Setup.Graph)}}, "setup.graph", load.Options{})
 		g = setup.App.Graph
 	}
-	fsys := os.DirFS(filepath.Join(corpus, path.Dir(e.Path)))
+	fsys := os.DirFS(filepath.Join(testenv.Corpus(t), path.Dir(e.Path)))
 	r := load.Instances(fsys, path.Base(e.Path), g, load.Options{})
 	found := check.All(r, nil)
 	if e.Expected.Stage == "syntax" {
@@ -136,7 +134,7 @@ func corpusInstances(t *testing.T, e corpusEntry) {
 }
 
 func corpusApplication(t *testing.T, e corpusEntry) {
-	fsys := os.DirFS(filepath.Join(corpus, e.Path))
+	fsys := os.DirFS(filepath.Join(testenv.Corpus(t), e.Path))
 	r, found := check.Dir(fsys, load.Options{})
 	if r.Recipe != (e.Kind == "recipe") {
 		t.Errorf("read as a recipe: %v", r.Recipe)
@@ -187,7 +185,7 @@ func edited(t *testing.T, fsys fs.FS, edits []corpusEdit) fs.FS {
 }
 
 func corpusDescriptor(t *testing.T, e corpusEntry) {
-	text, err := os.ReadFile(filepath.Join(corpus, e.Path))
+	text, err := os.ReadFile(filepath.Join(testenv.Corpus(t), e.Path))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -230,7 +228,7 @@ func corpusProperties(t *testing.T, e corpusEntry) {
 
 func readCorpus(t *testing.T, name string) string {
 	t.Helper()
-	b, err := os.ReadFile(filepath.Join(corpus, filepath.FromSlash(name)))
+	b, err := os.ReadFile(filepath.Join(testenv.Corpus(t), filepath.FromSlash(name)))
 	if err != nil {
 		t.Fatal(err)
 	}

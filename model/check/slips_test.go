@@ -90,18 +90,28 @@ func step(p diag.Problem) int {
 // One mistake causes one problem: an unreadable text or an unknown name is reported without the problems that follow
 // from it.
 func TestSlipsAreToldOnce(t *testing.T) {
-	dirs, _ := filepath.Glob("../../samples/*/")
-	if !testing.Short() {
-		more, _ := filepath.Glob(filepath.Join(testenv.Corpus(t), "core/applications/*/"))
-		dirs = append(dirs, more...)
+	dirs, _ := filepath.Glob("../../samples/*/descriptor") // the pattern is valid
+	for i := range dirs {
+		dirs[i] = filepath.Dir(dirs[i])
 	}
+	slipsAreToldOnce(t, dirs)
+	t.Run("corpus", func(t *testing.T) {
+		dirs, _ := filepath.Glob(filepath.Join(testenv.Corpus(t), "core", "applications", "*"))
+		slipsAreToldOnce(t, dirs)
+	})
+}
+
+// slipsAreToldOnce tries all slips in those applications that have no severe problems of their own.
+func slipsAreToldOnce(t *testing.T, dirs []string) {
+	tried := 0
 	for _, dir := range dirs {
+		files := folderAt(t, dir)
+		_, sound := check.Dir(files, load.Options{})
+		if diag.Has(sound, diag.Severe) {
+			continue
+		}
+		tried++
 		t.Run(filepath.Base(dir), func(t *testing.T) {
-			files := folderAt(t, dir)
-			_, sound := check.Dir(files, load.Options{})
-			if diag.Has(sound, diag.Severe) {
-				t.Skip("it has mistakes of its own")
-			}
 			for name, file := range files {
 				if ext := filepath.Ext(name); ext != ".graph" && ext != ".instances" {
 					continue
@@ -116,6 +126,9 @@ func TestSlipsAreToldOnce(t *testing.T) {
 				files[name] = file
 			}
 		})
+	}
+	if tried == 0 {
+		t.Errorf("none of %d applications is valid", len(dirs))
 	}
 }
 

@@ -2,10 +2,11 @@ package command
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/roboconf/workbench/internal/seed"
 )
 
 func TestFormat(t *testing.T) {
@@ -116,12 +117,7 @@ func BenchmarkFormat(b *testing.B) {
 
 // Scripts of random words keep their meaning too. Bytes that a fuzzer changes rarely form an instruction.
 func TestFormatWords(t *testing.T) {
-	seed := *seedFlag
-	if seed == 0 {
-		seed = rand.Uint64()
-	}
-	t.Logf("replay with -seed=%d", seed)
-	r := rand.New(rand.NewPCG(seed, 7))
+	r := seed.Rand(t)
 	words := strings.Split("$(v)|$(w)|/$(v)|if exists|exists|stop all|delete|/b|/h 1|/h 1/srv|repeat|times|execute|other|with|a=1|b = $(v)|,|wait|until|is|not deployed|"+
 		"for at most|5m|for|write|into|rename|as|x|under|create|Host|instances of|email|a@b|=|\\\n|# c", "|")
 	forms := strings.Split("define v =  ?|define v =  ? ?|define  w  = ?|if  exists ?  ?  /b|if exists  ? stop  all ?|repeat  ?  times  ? ?|execute other  with  a=?  ,  b = ?|"+

@@ -1,24 +1,17 @@
 package command
 
 import (
-	"flag"
 	"fmt"
 	"maps"
-	"math/rand/v2"
 	"slices"
 	"testing"
-)
 
-var seedFlag = flag.Uint64("seed", 0, "do what this seed draws; 0 draws one")
+	"github.com/roboconf/workbench/internal/seed"
+)
 
 // After random instructions, the sorted lists of paths contain exactly the instances.
 func TestPathsAreThoseOfTheInstances(t *testing.T) {
-	seed := *seedFlag
-	if seed == 0 {
-		seed = rand.Uint64()
-	}
-	t.Logf("replay with -seed=%d", seed)
-	r := rand.New(rand.NewPCG(seed, 7))
+	r := seed.Rand(t)
 	root := func() string { return fmt.Sprintf("/h %d", r.IntN(6)) }
 	s := &simulated{of: Instances{"/h 1": "Host", "/h 1/a": "Server", "/h 1/a/b": "App", "/h 2": "Host", "/h 20": "Host"}}
 	for n := range 3000 {

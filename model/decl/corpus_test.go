@@ -15,8 +15,6 @@ import (
 	"github.com/roboconf/workbench/model/syntax"
 )
 
-const corpus = "../../../shared/corpus"
-
 type corpusEntry struct {
 	Path     string
 	Kind     string
@@ -50,7 +48,7 @@ func corpusEntries(t *testing.T) []corpusEntry {
 func TestCorpusText(t *testing.T) {
 	for _, e := range corpusEntries(t) {
 		t.Run(e.Path, func(t *testing.T) {
-			b, err := os.ReadFile(filepath.Join(corpus, e.Path))
+			b, err := os.ReadFile(filepath.Join(testenv.Corpus(t), e.Path))
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -2,13 +2,14 @@ package decl_test
 
 import (
 	"fmt"
+	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/roboconf/workbench/internal/gen"
+	"github.com/roboconf/workbench/internal/testenv"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/decl"
 	"github.com/roboconf/workbench/model/diag"
@@ -39,19 +40,28 @@ func TestFormatKeepsTheMeaningOfMesses(t *testing.T) {
 }
 
 func TestFormatKeepsTheMeaningOfSamplesAndCorpus(t *testing.T) {
-	for _, dir := range []string{"../../samples", corpus} {
-		filepath.WalkDir(dir, func(path string, d os.DirEntry, err error) error {
-			if err == nil && (strings.HasSuffix(path, ".graph") || strings.HasSuffix(path, ".instances")) {
-				t.Run(path, func(t *testing.T) {
-					b, err := os.ReadFile(path)
-					if err != nil {
-						t.Fatal(err)
-					}
-					sameMeaning(t, string(b))
-				})
-			}
-			return nil
-		})
+	t.Run("samples", func(t *testing.T) { sameMeaningBelow(t, testenv.Path(t, "samples")) })
+	t.Run("corpus", func(t *testing.T) { sameMeaningBelow(t, testenv.Corpus(t)) })
+}
+
+// sameMeaningBelow checks all graph and instances files below a folder.
+func sameMeaningBelow(t *testing.T, dir string) {
+	files, checked := os.DirFS(dir), 0
+	err := fs.WalkDir(files, ".", func(path string, _ fs.DirEntry, err error) error {
+		if err == nil && (strings.HasSuffix(path, ".graph") || strings.HasSuffix(path, ".instances")) {
+			checked++
+			t.Run(path, func(t *testing.T) {
+				b, err := fs.ReadFile(files, path)
+				if err != nil {
+					t.Fatal(err)
+				}
+				sameMeaning(t, string(b))
+			})
+		}
+		return err
+	})
+	if err != nil || checked == 0 {
+		t.Errorf("checked %d files below %s: %v", checked, dir, err)
 	}
 }
 

@@ -61,7 +61,7 @@ func FuzzIncremental(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, graph, instances string, at uint16, cut uint8, with string) {
 		if len(graph) > 20_000 || len(instances) > 20_000 {
-			t.Skip("too long to be worth it")
+			return // too long to be worth it
 		}
 		edit := func(text string) string {
 			start := min(int(at), len(text))

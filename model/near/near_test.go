@@ -54,7 +54,7 @@ func FuzzFar(f *testing.F) {
 	f.Add("\x00pp", "é~")
 	f.Fuzz(func(t *testing.T, a, b string) {
 		if len(a)+len(b) > 200 {
-			t.Skip("names are short")
+			return // names are short
 		}
 		if least, d := far(letters(a), letters(b)), Distance(a, b, 200); least > d {
 			t.Errorf("%q, %q: at least %d, is %d", a, b, least, d)

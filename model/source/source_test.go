@@ -66,7 +66,7 @@ func FuzzPositions(f *testing.F) {
 	f.Add("é1\r\n\n\tx€y\nend")
 	f.Fuzz(func(t *testing.T, text string) {
 		if !utf8.ValidString(text) {
-			t.Skip("columns count characters")
+			return // columns count characters
 		}
 		lines := NewLines(text)
 		for offset := range text {

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/internal/gen"
+	"github.com/roboconf/workbench/internal/testenv"
 	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/model/textfile"
 )
@@ -103,12 +104,18 @@ func modelFiles(dir string) []string {
 }
 
 func TestLawsHoldForSamplesAndCorpus(t *testing.T) {
-	files := append(modelFiles("../../samples"), modelFiles("../../../shared/corpus")...)
+	t.Run("samples", func(t *testing.T) { lawsBelow(t, testenv.Path(t, "samples")) })
+	t.Run("corpus", func(t *testing.T) { lawsBelow(t, testenv.Corpus(t)) })
+}
+
+// lawsBelow checks the laws for all graph and instances files below a folder.
+func lawsBelow(t *testing.T, dir string) {
+	files := modelFiles(dir)
 	if len(files) == 0 {
-		t.Skip("neither samples nor the conformance corpus are here")
+		t.Fatalf("%s has no model files", dir)
 	}
 	for _, name := range files {
-		t.Run(name, func(t *testing.T) {
+		t.Run(strings.TrimPrefix(name, dir+string(filepath.Separator)), func(t *testing.T) {
 			b, err := os.ReadFile(name)
 			if err != nil {
 				t.Fatal(err)
