@@ -2,7 +2,6 @@ package assist_test
 
 import (
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -20,6 +19,7 @@ import (
 	"github.com/roboconf/workbench/editor/names"
 	"github.com/roboconf/workbench/internal/gen"
 	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/samples"
 )
 
 // cursor marks the place that a test asks about.
@@ -390,8 +390,11 @@ func TestOf(t *testing.T) {
 
 // Samples: every place of every file answers, and what it answers stands in a file.
 func TestEveryPlaceAnswers(t *testing.T) {
-	fsys := os.DirFS("../../samples/lamp")
-	g := langquery.Snapshot{Result: load.Dir(fsys, load.Options{}, nil), FS: fsys}
+	lamp, err := samples.Find("lamp")
+	if err != nil {
+		t.Fatal(err)
+	}
+	g := langquery.Snapshot{Result: load.Dir(lamp.FS, load.Options{}, nil), FS: lamp.FS}
 	for _, file := range g.Result.All {
 		text, _ := g.Text(file)
 		for at := -1; at <= len(text)+1; at += 3 {

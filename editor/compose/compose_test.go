@@ -154,7 +154,7 @@ func FuzzRead(f *testing.F) {
 	f.Add("services:\n  '0': {image: x, ports: ['1-3:1-3/udp']}\n")
 	f.Fuzz(func(t *testing.T, text string) {
 		if strings.Contains(text, "include") || strings.Contains(text, "extends") || strings.Contains(text, "_file") {
-			t.Skip("they would read other files of this machine")
+			return // they would read other files of this machine
 		}
 		app, err := read(t, text)
 		if err != nil {

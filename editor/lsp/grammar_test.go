@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -13,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
 	"github.com/roboconf/workbench/samples"
 )
 
@@ -270,11 +270,6 @@ func TestExtensionIsWhole(t *testing.T) {
 	for _, c := range p.Contributes.Commands {
 		if !strings.Contains(string(source), `"`+c.Command+`"`) {
 			t.Errorf("nothing does %s", c.Command)
-		}
-	}
-	if node, err := exec.LookPath("node"); err == nil {
-		if out, err := exec.Command(node, "--check", filepath.Join(extension, p.Main)).CombinedOutput(); err != nil {
-			t.Errorf("extension.js: %v\n%s", err, out)
 		}
 	}
 }

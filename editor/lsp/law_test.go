@@ -3,7 +3,6 @@ package lsp
 import (
 	"bytes"
 	"encoding/json"
-	"flag"
 	"fmt"
 	"io"
 	"maps"
@@ -20,20 +19,9 @@ import (
 	"github.com/roboconf/workbench/editor/lsp/protocol"
 	"github.com/roboconf/workbench/editor/lsp/rpc"
 	"github.com/roboconf/workbench/internal/gen"
+	"github.com/roboconf/workbench/internal/seed"
 	"github.com/roboconf/workbench/samples"
 )
-
-var seed = flag.Uint64("seed", 0, "replay a random test with this seed")
-
-// chance returns a random source, and logs its seed.
-func chance(t *testing.T) *rand.Rand {
-	n := *seed
-	if n == 0 {
-		n = rand.Uint64()
-	}
-	t.Logf("replay with -seed=%d", n)
-	return rand.New(rand.NewPCG(n, 0))
-}
 
 // torn returns a random change: it deletes a part of a text and inserts another one.
 func torn(r *rand.Rand, t *protocol.Text) protocol.ContentChange {
@@ -51,7 +39,7 @@ func torn(r *rand.Rand, t *protocol.Text) protocol.ContentChange {
 // After any sequence of changes, the diagnostics are the same as for the whole text in a new server.
 func TestIncrementalEqualsWhole(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		r := chance(t)
+		r := seed.Rand(t)
 		dir, fresh := lamp(t), lamp(t)
 		name := filepath.Join("graph", "main.graph")
 		typed, whole := connect(t, Options{}), connect(t, Options{})
@@ -91,7 +79,7 @@ func TestIncrementalEqualsWhole(t *testing.T) {
 // While the text changes and requests are cancelled, each request gets exactly one answer.
 func TestEveryRequestIsAnsweredOnce(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		r := chance(t)
+		r := seed.Rand(t)
 		dir := lamp(t)
 		files := []string{filepath.Join(dir, "graph/main.graph"), filepath.Join(dir, "instances/main.instances")}
 		p := connect(t, Options{})

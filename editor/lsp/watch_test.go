@@ -11,6 +11,7 @@ import (
 
 	"github.com/roboconf/workbench/editor/lsp/protocol"
 	"github.com/roboconf/workbench/editor/lsp/rpc"
+	"github.com/roboconf/workbench/internal/wait"
 )
 
 // If the client does not watch files, the server does, and publishes changes of other programs. The test uses real
@@ -33,30 +34,34 @@ func TestServerWatchesForWhoCannot(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	incoming := rpc.NewReader(fromServer)
-	until := func(word string) {
-		for {
+	var messages wait.Log[string]
+	go func() {
+		for incoming := rpc.NewReader(fromServer); ; {
 			content, err := incoming.Read()
 			if err != nil {
-				t.Fatalf("nothing says %s: %v", word, err)
-			}
-			if strings.Contains(string(content), word) {
+				messages.End(err)
 				return
 			}
+			messages.Add(string(content))
 		}
+	}()
+	var seen wait.Revision
+	receive := func(word string) {
+		t.Helper()
+		_, seen = messages.For(t, seen, "a message with "+word, func(m string) bool { return strings.Contains(m, word) })
 	}
 	say(fmt.Sprintf(`{"jsonrpc":"2.0","id":1,"method":"initialize","params":{"capabilities":{},"rootUri":%q}}`, protocol.FileURI(dir)))
-	until(`"id":1`)
+	receive(`"id":1`)
 	say(`{"jsonrpc":"2.0","method":"initialized","params":{}}`)
 	graph := filepath.Join(dir, "graph", "main.graph")
 	say(fmt.Sprintf(`{"jsonrpc":"2.0","id":2,"method":"textDocument/hover","params":{"textDocument":{"uri":%q},"position":{"line":0,"character":0}}}`, protocol.FileURI(graph)))
-	until(`"id":2`)
+	receive(`"id":2`)
 	if err := os.WriteFile(graph, []byte("?\n"), 0o666); err != nil {
 		t.Fatal(err)
 	}
-	until("P_UNRECOGNIZED_BLOCK")
+	receive("P_UNRECOGNIZED_BLOCK")
 	say(`{"jsonrpc":"2.0","id":3,"method":"shutdown"}`)
-	until(`"id":3`)
+	receive(`"id":3`)
 	say(`{"jsonrpc":"2.0","method":"exit"}`)
 	if code := <-ended; code != 0 {
 		t.Errorf("ends with %d", code)

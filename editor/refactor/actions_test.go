@@ -3,7 +3,6 @@ package refactor_test
 import (
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -70,6 +69,7 @@ func excerpt(text string) string { return text[:min(len(text), 1500)] }
 
 // DIA-52: what is offered in sound applications keeps them sound.
 func TestActionsKeepSoundApplicationsSound(t *testing.T) {
+	t.Parallel()
 	ids := map[string]int{}
 	add := func(more map[string]int) {
 		for id, n := range more {
@@ -77,9 +77,7 @@ func TestActionsKeepSoundApplicationsSound(t *testing.T) {
 		}
 	}
 	for _, sample := range []string{"hello", "lamp"} {
-		if _, err := os.Stat("../../samples/" + sample); err == nil {
-			add(offered(t, sample, readFolder(t, "../../samples/"+sample), 7))
-		}
+		add(offered(t, sample, readFolder(t, "../../samples/"+sample), 7))
 	}
 	add(offered(t, "generated", folder(gen.Application(21, 24)), 61))
 	n := 0

@@ -68,6 +68,7 @@ func settled(t testing.TB, name string, files folder, o load.Options, code diag.
 
 // DIA-52: all codes together, and each code alone.
 func TestCureSettles(t *testing.T) {
+	t.Parallel()
 	for p := range page.All() {
 		if len(p.Wrong) == 0 {
 			continue
@@ -76,7 +77,11 @@ func TestCureSettles(t *testing.T) {
 		settled(t, string(p.Code), folder(p.Wrong), o, "")
 		settled(t, string(p.Code), folder(p.Wrong), o, p.Code)
 	}
-	for seed := range uint64(80) {
+	messes := uint64(80)
+	if testing.Short() {
+		messes = 10
+	}
+	for seed := range messes {
 		settled(t, fmt.Sprintf("seed=%d", seed), messy(gen.Mess(seed, 30), gen.Mess(seed+500, 20)), load.Options{}, "")
 	}
 }

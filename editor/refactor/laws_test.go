@@ -16,6 +16,7 @@ import (
 	"github.com/roboconf/workbench/editor/langquery"
 	"github.com/roboconf/workbench/editor/refactor"
 	"github.com/roboconf/workbench/internal/gen"
+	"github.com/roboconf/workbench/internal/testenv"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/decl"
 	"github.com/roboconf/workbench/model/diag"
@@ -295,6 +296,7 @@ var expected = []diag.Code{
 
 // DIA-52: the same in texts without any care.
 func TestFixesCureMesses(t *testing.T) {
+	t.Parallel()
 	messes := 90
 	if testing.Short() {
 		messes = 30
@@ -315,21 +317,24 @@ func messy(graph, instances string) folder {
 	}
 }
 
-const corpus = "../../../shared/corpus"
+// sampled returns a list, or each nth element of it with -short.
+func sampled[E any](list []E, n int) (some []E) {
+	for i, e := range list {
+		if i%n == 0 || !testing.Short() {
+			some = append(some, e)
+		}
+	}
+	return some
+}
 
 // DIA-52: the same in the shared corpus, read in place.
 func TestFixesCureTheCorpus(t *testing.T) {
-	if testing.Short() {
-		t.Skip("the corpus takes a while")
-	}
-	found := projects(t, corpus)
-	if len(found) == 0 {
-		t.Skip("the shared corpus is not here")
-	}
-	for _, dir := range found {
+	t.Parallel()
+	corpus := testenv.Corpus(t)
+	for _, dir := range sampled(projects(t, corpus), 8) {
 		t.Run(strings.TrimPrefix(dir, corpus), func(t *testing.T) { cured(t, dir, readFolder(t, dir), load.Options{}, 6) })
 	}
-	for _, file := range single(corpus) {
+	for _, file := range sampled(single(corpus), 8) {
 		data, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
@@ -365,6 +370,9 @@ func projects(t *testing.T, root string) (found []string) {
 		}
 		return nil
 	})
+	if len(found) == 0 {
+		t.Fatalf("%s has no project", root)
+	}
 	return found
 }
 

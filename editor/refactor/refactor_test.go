@@ -302,7 +302,7 @@ func FuzzCopyThenDelete(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		if len(text) > 4_000 || strings.Contains(text, "import") || manyDigits.MatchString(text) {
-			t.Skip("too long, too many instances, or several files")
+			return // too long, too many instances, or several files
 		}
 		if r := read(text); len(codes(r)) == 0 && len(paths(r)) < 100 {
 			copyThenDelete(t, read, text)

@@ -12,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/editor/names"
 	"github.com/roboconf/workbench/editor/refactor"
 	"github.com/roboconf/workbench/internal/gen"
+	"github.com/roboconf/workbench/internal/testenv"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/page"
@@ -135,6 +136,7 @@ var followers = []diag.Code{
 }
 
 func TestRenamingIsLawful(t *testing.T) {
+	t.Parallel()
 	for name, files := range map[string]folder{
 		"shop": filesOf(busyShop), "lamp": readFolder(t, "../../samples/lamp"),
 		"hello": readFolder(t, "../../samples/hello"), "generated": gen.Application(60, 40),
@@ -157,6 +159,7 @@ func TestRenamingIsLawful(t *testing.T) {
 
 // The examples of what is wrong are applications with every mistake that there is.
 func TestRenamingIsLawfulInExamples(t *testing.T) {
+	t.Parallel()
 	did := 0
 	for p := range page.All() {
 		if len(p.Wrong) == 0 {
@@ -179,14 +182,9 @@ func TestRenamingIsLawfulInExamples(t *testing.T) {
 
 // The same in the shared corpus, read in place.
 func TestRenamingIsLawfulInTheCorpus(t *testing.T) {
-	if testing.Short() {
-		t.Skip("the corpus takes a while")
-	}
-	found := projects(t, corpus)
-	if len(found) == 0 {
-		t.Skip("the shared corpus is not here")
-	}
-	for _, dir := range found {
+	t.Parallel()
+	corpus := testenv.Corpus(t)
+	for _, dir := range sampled(projects(t, corpus), 8) {
 		t.Run(strings.TrimPrefix(dir, corpus), func(t *testing.T) {
 			files := readFolder(t, dir)
 			for _, n := range allNames(ground(files, load.Options{}), files) {

@@ -35,7 +35,7 @@ func FuzzCompare(f *testing.F) {
 	f.Add("a\nb\nc\n", "c\nb\na", 0)
 	f.Fuzz(func(t *testing.T, old, now string, around int) {
 		if len(old)+len(now) > 1<<12 || around < 0 || around > 9 || old == now {
-			t.Skip()
+			return
 		}
 		lines, at := linesOf(now), 0
 		for _, r := range Compare(old, now, around) {

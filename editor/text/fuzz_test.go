@@ -92,7 +92,7 @@ func FuzzBuffer(f *testing.F) {
 	f.Add("", []byte{0, 0, 0, 0, 0, 4, 4, 4})
 	f.Fuzz(func(t *testing.T, start string, ops []byte) {
 		if len(start) > 1<<14 || len(ops) > 400 {
-			t.Skip()
+			return
 		}
 		b := NewBuffer(start)
 		states := map[int]string{0: start}
@@ -217,7 +217,7 @@ func FuzzMerge(f *testing.F) {
 	f.Add("x\nx\nx\n", "x\nx\n", "x\nx\nx\nx")
 	f.Fuzz(func(t *testing.T, base, mine, theirs string) {
 		if len(base)+len(mine)+len(theirs) > 1<<14 {
-			t.Skip()
+			return
 		}
 		if m := Merge(base, base, theirs); m.Text != theirs || m.Conflicts != 0 {
 			t.Fatalf("nothing mine: %+v, want %q", m, theirs)
@@ -260,7 +260,7 @@ func FuzzDifference(f *testing.F) {
 	f.Add("é\n", "è\n")
 	f.Fuzz(func(t *testing.T, a, b string) {
 		if len(a)+len(b) > 1<<14 {
-			t.Skip()
+			return
 		}
 		if got := change(Difference(a, b)).apply(New(a)).String(); got != b {
 			t.Fatalf("the edits between %q and %q give %q", a, b, got)

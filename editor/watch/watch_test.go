@@ -15,6 +15,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/roboconf/workbench/internal/wait"
 )
 
 // fake is a system that reports the events of a test.
@@ -208,29 +210,28 @@ func TestReasons(t *testing.T) {
 }
 
 // folder is a real folder that is being watched. At each look it is read, as the workspace does. Tests wait until a
-// reading shows their changes, and never for a fixed time. If the watch reports nothing, the test fails at the time
-// limit of the run.
+// reading shows their changes, and never for a fixed time.
 type folder struct {
 	t     *testing.T
 	dir   string
-	looks chan map[string]string
-	seen  int
+	looks wait.Log[reading]
+	seen  wait.Revision // of the last reading that a test waited for
+}
+
+// reading is the content of a folder at a look.
+type reading struct {
+	Look
+	texts map[string]string
 }
 
 func watched(t *testing.T) *folder {
 	t.Helper()
-	f := &folder{t: t, dir: t.TempDir(), looks: make(chan map[string]string, 10_000)}
-	polling := make(chan string, 1)
+	f := &folder{t: t, dir: t.TempDir()}
 	ctx, stop := context.WithCancel(t.Context())
 	done := make(chan error, 1)
 	go func() {
-		done <- Dir(ctx, f.dir, func(l Look) {
-			select {
-			case polling <- l.Polling:
-			default:
-			}
-			f.looks <- f.read()
-		})
+		done <- Dir(ctx, f.dir, func(l Look) { f.looks.Add(reading{l, f.read()}) })
+		f.looks.End(errors.New("the watch has ended"))
 	}()
 	t.Cleanup(func() {
 		stop()
@@ -238,10 +239,11 @@ func watched(t *testing.T) *folder {
 			t.Error(err)
 		}
 	})
-	if why := <-polling; why != "" {
-		t.Skip("this folder is polled:", why)
+	var first reading
+	first, f.seen = f.looks.For(t, 0, "the first look", func(reading) bool { return true })
+	if first.Polling != "" {
+		t.Fatalf("the temporary folder is polled, not watched: %s", first.Polling)
 	}
-	<-f.looks
 	return f
 }
 
@@ -260,16 +262,16 @@ func (f *folder) read() map[string]string {
 	return texts
 }
 
-// until waits for a look at which the folder contains exactly these files with these texts.
-func (f *folder) until(files ...string) {
+// shows waits for a look at which the folder contains exactly these files with these texts.
+func (f *folder) shows(files ...string) {
 	f.t.Helper()
 	want := map[string]string{}
 	for i := 0; i < len(files); i += 2 {
 		want[files[i]] = files[i+1]
 	}
-	for !maps.Equal(<-f.looks, want) {
-		f.seen++
-	}
+	_, f.seen = f.looks.For(f.t, f.seen, fmt.Sprint("the files ", want), func(r reading) bool {
+		return maps.Equal(r.texts, want)
+	})
 }
 
 func (f *folder) path(name string) string { return filepath.Join(f.dir, name) }
@@ -289,29 +291,29 @@ func (f *folder) write(name, text string) {
 func TestRealFiles(t *testing.T) {
 	f := watched(t)
 	f.write("a.graph", "one")
-	f.until("a.graph", "one")
+	f.shows("a.graph", "one")
 	f.write("a.graph", "two")
-	f.until("a.graph", "two")
+	f.shows("a.graph", "two")
 	f.write(".a.swp", "three") // like an editor that saves by renaming
 	f.must(os.Rename(f.path(".a.swp"), f.path("a.graph")))
-	f.until("a.graph", "three")
+	f.shows("a.graph", "three")
 	f.write("a.graph", "four") // the name is still watched, although it is a different file
-	f.until("a.graph", "four")
+	f.shows("a.graph", "four")
 	f.must(os.Remove(f.path("a.graph")))
-	f.until()
+	f.shows()
 }
 
 func TestNewFoldersAreWatched(t *testing.T) {
 	f := watched(t)
 	f.must(os.MkdirAll(f.path("a/b"), 0o755))
 	f.write("a/b/deep.graph", "one")
-	f.until("a/b/deep.graph", "one")
+	f.shows("a/b/deep.graph", "one")
 	f.write("a/b/deep.graph", "two")
-	f.until("a/b/deep.graph", "two")
+	f.shows("a/b/deep.graph", "two")
 	f.must(os.Rename(f.path("a"), f.path("c")))
-	f.until("c/b/deep.graph", "two")
+	f.shows("c/b/deep.graph", "two")
 	f.write("c/b/deep.graph", "three")
-	f.until("c/b/deep.graph", "three")
+	f.shows("c/b/deep.graph", "three")
 }
 
 func TestAFolderRemovedAndMadeAgainIsWatched(t *testing.T) {
@@ -319,32 +321,42 @@ func TestAFolderRemovedAndMadeAgainIsWatched(t *testing.T) {
 	for i := range 3 {
 		f.must(os.MkdirAll(f.path("a/b"), 0o755))
 		f.write("a/b/x.graph", fmt.Sprint("first ", i))
-		f.until("a/b/x.graph", fmt.Sprint("first ", i))
+		f.shows("a/b/x.graph", fmt.Sprint("first ", i))
 		f.must(os.RemoveAll(f.path("a")))
 		f.must(os.MkdirAll(f.path("a/b"), 0o755))
 		f.write("a/b/x.graph", fmt.Sprint("second ", i))
-		f.until("a/b/x.graph", fmt.Sprint("second ", i))
+		f.shows("a/b/x.graph", fmt.Sprint("second ", i))
 		f.write("a/b/x.graph", fmt.Sprint("third ", i))
-		f.until("a/b/x.graph", fmt.Sprint("third ", i))
+		f.shows("a/b/x.graph", fmt.Sprint("third ", i))
 		f.must(os.RemoveAll(f.path("a")))
-		f.until()
+		f.shows()
 	}
 }
 
 func TestStart(t *testing.T) {
 	dir := t.TempDir()
 	ctx, stop := context.WithCancel(t.Context())
-	looks := Start(ctx, dir)
-	<-looks
+	var looks wait.Log[string]
+	go func() {
+		for range Start(ctx, dir) {
+			looks.Add("look")
+		}
+		looks.Add("closed")
+	}()
+	next := func(from wait.Revision, want string) {
+		t.Helper()
+		looks.For(t, from, want, func(got string) bool { return got == want })
+	}
+	next(0, "look")
 	for _, name := range []string{"a", "b"} {
+		before := looks.Revision()
 		if err := os.WriteFile(filepath.Join(dir, name), nil, 0o644); err != nil {
 			t.Fatal(err)
 		}
-		<-looks
+		next(before, "look")
 	}
 	stop()
-	for range looks { // until it is closed
-	}
+	next(0, "closed")
 }
 
 func TestABurstOfAThousandWrites(t *testing.T) {
@@ -357,8 +369,8 @@ func TestABurstOfAThousandWrites(t *testing.T) {
 			want = append(want, name, fmt.Sprint(i))
 		}
 	}
-	f.until(want...)
-	if f.seen > 100 {
-		t.Errorf("%d looks for 1000 writes", f.seen)
+	f.shows(want...)
+	if between := f.seen - 2; between > 100 { // without the first look and the last one
+		t.Errorf("%d looks for 1000 writes", between)
 	}
 }

@@ -13,7 +13,7 @@ func TestReplaceFileKeepsLinksAndModes(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := os.Symlink(script, link); err != nil {
-		t.Skipf("needs links: %v", err)
+		t.Fatal(err)
 	}
 	if err := ReplaceFile(link, "new"); err != nil {
 		t.Fatal(err)

@@ -149,7 +149,7 @@ func TestSaveFollowsLinks(t *testing.T) {
 	w := project(t, "shared/real.graph", "old\n", "graph/x", "")
 	link := w.path("graph/link.graph")
 	if err := os.Symlink("../shared/real.graph", link); err != nil {
-		t.Skip("no links here:", err)
+		t.Fatal(err)
 	}
 	rescan(t, w)
 	w.Edit("graph/link.graph", "new\n")
@@ -352,7 +352,7 @@ func TestOpenRefusesWithAReason(t *testing.T) {
 func TestLinksInCircles(t *testing.T) {
 	w := project(t, graph, "one\n")
 	if err := os.Symlink(".", w.path("circle")); err != nil {
-		t.Skip("no links here:", err)
+		t.Fatal(err)
 	}
 	rescan(t, w)
 	if s := w.Snapshot(); !slices.Equal(s.All, []string{graph}) || len(s.Result.Files) != 1 {

@@ -31,7 +31,7 @@ func TestFileIsReplaced(t *testing.T) {
 	dir := t.TempDir()
 	file := filepath.Join(dir, "state")
 	if err := os.Symlink("elsewhere", file); err != nil {
-		t.Skip(err)
+		t.Fatal(err)
 	}
 	for _, text := range []string{"old", "new", ""} {
 		if err := Write(file, []byte(text), 0o600); err != nil {

@@ -1,11 +1,9 @@
 package graph_test
 
 import (
-	"flag"
 	"fmt"
 	"io/fs"
 	"maps"
-	"math/rand/v2"
 	"path"
 	"slices"
 	"strings"
@@ -13,13 +11,12 @@ import (
 
 	"github.com/roboconf/workbench/editor/langquery"
 	"github.com/roboconf/workbench/internal/gen"
+	"github.com/roboconf/workbench/internal/seed"
 	"github.com/roboconf/workbench/model/decl"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/syntax"
 	"github.com/roboconf/workbench/samples"
 )
-
-var seedFlag = flag.Uint64("seed", 0, "ask at the places of this seed; 0 draws one")
 
 // faults counts the P_ and PM_ findings of a text, by code.
 func faults(text string) map[diag.Code]int {
@@ -76,13 +73,11 @@ func isOurs(name string) bool { return path.Ext(name) == ".graph" || path.Ext(na
 // Whatever is accepted, wherever it was asked for, brings no finding of the text: at any place of a whole text, and
 // where a line is being typed.
 func TestAcceptedItemsAreSound(t *testing.T) {
-	seed := *seedFlag
-	if seed == 0 {
-		seed = rand.Uint64()
+	r := seed.Rand(t)
+	asked, places := 0, 150
+	if testing.Short() {
+		places = 30
 	}
-	t.Logf("replay with -seed=%d", seed)
-	r := rand.New(rand.NewPCG(seed, 3))
-	asked := 0
 	all := applications(t)
 	for _, app := range slices.Sorted(maps.Keys(all)) {
 		files := all[app]
@@ -92,7 +87,7 @@ func TestAcceptedItemsAreSound(t *testing.T) {
 			if !isOurs(name) {
 				continue
 			}
-			for range 150 {
+			for range places {
 				at := r.IntN(len(text) + 1)
 				asked += sound(t, app, g, name, at)
 				line := strings.IndexByte(text[at:]+"\n", '\n')
@@ -100,7 +95,7 @@ func TestAcceptedItemsAreSound(t *testing.T) {
 			}
 		}
 	}
-	if asked < 3000 {
+	if asked < 20*places {
 		t.Errorf("only %d items were looked at", asked)
 	}
 }

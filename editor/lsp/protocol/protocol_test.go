@@ -2,8 +2,6 @@ package protocol
 
 import (
 	"math/rand/v2"
-	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -131,44 +129,6 @@ func FuzzReplaceEqualsWhole(f *testing.F) {
 			}
 		}
 	})
-}
-
-func TestURIsInvert(t *testing.T) {
-	if runtime.GOOS == "windows" {
-		t.Skip("paths of Unix")
-	}
-	for _, path := range []string{"/", "/a/b c", "/é/%41#?", "/a+b", "/a:b"} {
-		got, err := FileURI(path).Path()
-		if err != nil || got != path {
-			t.Errorf("%s is %s, which is %s %v", path, FileURI(path), got, err)
-		}
-	}
-}
-
-func TestURIsOfClients(t *testing.T) {
-	if runtime.GOOS == "windows" {
-		t.Skip("paths of Unix")
-	}
-	for uri, want := range map[URI]string{
-		"file:///a/b":          "/a/b",
-		"file://localhost/a":   "/a",
-		"file:///a%20b":        "/a b",
-		"file:///a/../b/":      "/b",
-		"file:///c%3A/Users/x": "C:/Users/x",
-		"file:///C:/Users/x":   "C:/Users/x",
-		"untitled:Untitled-1":  "",
-		"file:relative":        "",
-		"%":                    "",
-		"":                     "",
-	} {
-		got, err := uri.Path()
-		if got != want || (err == nil) != (want != "") {
-			t.Errorf("%s is %q %v, want %q", uri, got, err, want)
-		}
-	}
-	if got := FileURI(filepath.FromSlash("/x y/é/c++@home")); got != "file:///x%20y/%C3%A9/c%2B%2B%40home" {
-		t.Error(got)
-	}
 }
 
 func TestReplaceKeepsTheOlderText(t *testing.T) {

@@ -1,4 +1,7 @@
-package lsp
+//go:build e2e
+
+// Package editors tests the language server and its extensions with real editors.
+package editors
 
 import (
 	"context"
@@ -8,34 +11,36 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
+	"github.com/roboconf/workbench/e2e"
 	"github.com/roboconf/workbench/internal/testenv"
+	"github.com/roboconf/workbench/internal/wait"
 )
 
-// build builds the program and returns its path.
-func build(t *testing.T) string {
+// lamp returns a copy of the sample.
+func lamp(t *testing.T) string {
 	t.Helper()
-	program := filepath.Join(t.TempDir(), "roboconf")
-	out, err := exec.Command("go", "build", "-o", program, "github.com/roboconf/workbench/cmd/roboconf").CombinedOutput()
-	if err != nil {
-		t.Fatalf("go build: %v\n%s", err, out)
+	dir := filepath.Join(t.TempDir(), "lamp")
+	if err := os.CopyFS(dir, os.DirFS(testenv.Path(t, "samples", "lamp"))); err != nil {
+		t.Fatal(err)
 	}
-	return program
+	return dir
 }
 
 // Neovim works with the built program: findings, a code action, completion, renaming across files and folders, and
 // the layout of the text.
 func TestNeovim(t *testing.T) {
-	nvim := testenv.Neovim(t)
-	program, app := build(t), lamp(t)
+	t.Parallel()
+	nvim := e2e.Neovim.Require(t)
+	program, app := e2e.Program(t, "roboconf"), lamp(t)
 	story, err := filepath.Abs("testdata/story.lua")
 	if err != nil {
 		t.Fatal(err)
 	}
 	home := t.TempDir()
+	defer testenv.KeepLogs(t, home)
 	said := filepath.Join(home, "said")
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), wait.Limit)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, nvim, "--headless", "--clean", "-n", "-c", "luafile "+story)
 	cmd.Env = append(os.Environ(), "HOME="+home, "XDG_STATE_HOME="+home, "XDG_CACHE_HOME="+home, "LC_ALL=C.UTF-8",
@@ -57,9 +62,11 @@ var luaBlock = regexp.MustCompile("(?s)```lua\n(.*?)```")
 
 // The configuration in docs/editors/neovim.md attaches the server to a file that is opened.
 func TestNeovimSetUpOfTheDocuments(t *testing.T) {
-	nvim := testenv.Neovim(t)
-	program, app, home := build(t), lamp(t), t.TempDir()
-	page, err := os.ReadFile("../../docs/editors/neovim.md")
+	t.Parallel()
+	nvim := e2e.Neovim.Require(t)
+	program, app, home := e2e.Program(t, "roboconf"), lamp(t), t.TempDir()
+	defer testenv.KeepLogs(t, home)
+	page, err := os.ReadFile(testenv.Path(t, "docs", "editors", "neovim.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -71,7 +78,7 @@ func TestNeovimSetUpOfTheDocuments(t *testing.T) {
 	if err := os.WriteFile(graph, []byte("VM {\n\tinstaller: target\n}\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), wait.Limit)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, nvim, "--headless", "--clean", "-n", "-c", "luafile "+setUp, "-c", "edit "+graph,
 		"-c", "lua if not vim.wait(20000, function() return #vim.diagnostic.get(0) > 0 end, 10) then vim.cmd('cquit 1') end",
