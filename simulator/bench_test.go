@@ -50,10 +50,10 @@ func fleet(t testing.TB, machines int) *model.Application {
 // roboconf sim prepares. The largest fleet needs 8 GiB.
 func BenchmarkFleet(b *testing.B) {
 	for _, machines := range []int{100, 1_000, 10_000, 100_000} {
+		if machines > 10_000 && testing.Short() {
+			break // it takes a minute
+		}
 		b.Run(fmt.Sprintf("%dx10", machines), func(b *testing.B) {
-			if machines > 10_000 && testing.Short() {
-				b.Skip("it takes a minute")
-			}
 			app := fleet(b, machines)
 			b.ReportAllocs()
 			events, seconds, used := 0, 0.0, uint64(0)

@@ -2,8 +2,6 @@ package simulator
 
 import (
 	"encoding/json"
-	"errors"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -11,6 +9,7 @@ import (
 	"testing/fstest"
 	"time"
 
+	"github.com/roboconf/workbench/internal/testenv"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/manager"
 )
@@ -33,11 +32,8 @@ func (m *ended) Step(now time.Time, ev fsm.Event) []fsm.Effect {
 
 // The valid commands of the shared corpus run unchanged, to their last instruction.
 func TestCorpusCommands(t *testing.T) {
-	const corpus = "../../shared/corpus"
-	data, err := os.ReadFile(corpus + "/expected.json")
-	if errors.Is(err, fs.ErrNotExist) {
-		t.Skip("the shared corpus is not here")
-	}
+	corpus := testenv.Corpus(t)
+	data, err := os.ReadFile(filepath.Join(corpus, "expected.json"))
 	var all struct {
 		Entries []struct {
 			Path, Kind string
@@ -103,10 +99,7 @@ func TestCorpusRules(t *testing.T) {
 		"rule-with-comments-2.drl":       "cmd1 cmd2 cmd3 cmd4 cmd1 cmd2 cmd3 cmd4 cmd1 cmd2 cmd3 cmd4",
 		"rule-with-time-constraints.drl": "cmd1 cmd1",
 	} {
-		text, err := os.ReadFile("../../shared/corpus/core/rules.autonomic/" + name)
-		if errors.Is(err, fs.ErrNotExist) {
-			t.Skip("the shared corpus is not here")
-		}
+		text, err := os.ReadFile(filepath.Join(testenv.Corpus(t), "core", "rules.autonomic", name))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -67,6 +67,7 @@ func TestSameSeedSameTrace(t *testing.T) {
 
 // MS-80: encoding and decoding each message does not change the trace.
 func TestWireChangesNothing(t *testing.T) {
+	t.Parallel()
 	app := sampleApp(t, "lamp")
 	for seed := range uint64(10) {
 		o := Options{Seed: seed, Scenario: rough(t), Messages: true}
@@ -76,14 +77,14 @@ func TestWireChangesNothing(t *testing.T) {
 			t.Errorf("seed %d: handed over %s, by wire %s %v", seed, handed.Summary(), wired.Summary(), wired.Broken)
 		}
 	}
-	for seed := range uint64(200) {
-		tr := newTrial(t, seed+1, true, judgeChaos)
+	for _, seed := range fewSeeds(t) {
+		tr := newTrial(t, seed, true, judgeChaos)
 		tr.messages = true
 		plain, _ := tr.tell(tr.steps)
 		tr.wire = true
 		wired, broken := tr.tell(tr.steps)
 		if plain.Trace().Hash() != wired.Trace().Hash() || len(broken) > 0 {
-			t.Fatalf("seed %d: the wire shows in the trace %v", seed+1, broken)
+			t.Fatalf("seed %d: the wire shows in the trace %v", seed, broken)
 		}
 	}
 }
@@ -91,7 +92,8 @@ func TestWireChangesNothing(t *testing.T) {
 // If the world settles after each step, the final state does not depend on timing, nor on duplicates and reordering
 // between senders.
 func TestTimingChangesNothing(t *testing.T) {
-	for _, seed := range seeds(t)[:max(1, len(seeds(t))/10)] {
+	t.Parallel()
+	for _, seed := range fewSeeds(t) {
 		tr := newTrial(t, seed, true, nil)
 		var ends []string
 		for run := range uint64(4) {

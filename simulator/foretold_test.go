@@ -14,6 +14,7 @@ import (
 // is reported about imports, everything starts, except instances that wait for one inside themselves: the check
 // compares components, of which another instance might be elsewhere.
 func TestWaitingIsForetold(t *testing.T) {
+	t.Parallel()
 	waits, sound := 0, 0
 	for _, seed := range seeds(t) {
 		c := luck(seed, "story", "")

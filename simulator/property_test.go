@@ -13,6 +13,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/txtar"
 
+	"github.com/roboconf/workbench/internal/seed"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -23,25 +24,23 @@ import (
 )
 
 var (
-	replay  = flag.Uint64("seed", 0, "tell the random story of this seed only, and show its trace")
 	saved   = flag.String("story", "", "tell a story that was saved, and show its messages")
-	stories = flag.Int("stories", 2000, "how many random stories each property test tells")
+	stories = flag.Int("stories", 2000, "how many random stories each property test tells; 1 shows the trace")
 )
 
-// seeds returns the seeds of the random scenarios, or the one of -seed.
+// seeds returns the seeds of the random scenarios: one for each of -stories, or for a tenth of them with -short.
 func seeds(t *testing.T) []uint64 {
-	if *replay != 0 {
-		return []uint64{*replay}
-	}
 	n := *stories
 	if testing.Short() {
 		n /= 10
 	}
-	list := make([]uint64, max(n, 1))
-	for i := range list {
-		list[i] = uint64(i) + 1
-	}
-	return list
+	return seed.List(t, max(n, 1))
+}
+
+// fewSeeds returns a tenth of the seeds, for tests that run each scenario several times.
+func fewSeeds(t *testing.T) []uint64 {
+	all := seeds(t)
+	return all[:max(1, len(all)/10)]
 }
 
 // trial is one random scenario, with its seed.
@@ -98,7 +97,7 @@ func (tr *trial) tell(steps []scenario.Step) (w *World, broken []property.Broken
 // run executes the scenario. If it fails, the scenario is reduced, saved and logged.
 func (tr *trial) run(t *testing.T) bool {
 	w, broken := tr.tell(tr.steps)
-	if *replay != 0 {
+	if *stories == 1 {
 		t.Logf("%s%s\n%s", tr.sketch.graph, tr.sketch.instances, linesSince(w, 0))
 	}
 	if len(broken) == 0 {
@@ -110,7 +109,8 @@ func (tr *trial) run(t *testing.T) bool {
 		return slices.ContainsFunc(b, func(b property.Broken) bool { return b.Property == kind })
 	})
 	w, broken = tr.tell(steps)
-	t.Errorf("seed %d breaks a property (replay with -seed=%d), reduced to %d steps, saved as %s", tr.seed, tr.seed, len(steps), tr.save(t, steps))
+	t.Errorf("seed %d breaks a property (replay with %s=%d and -stories=1), reduced to %d steps, saved as %s",
+		tr.seed, seed.Env, tr.seed, len(steps), tr.save(t, steps))
 	for _, b := range broken {
 		t.Error(b)
 	}
@@ -199,6 +199,7 @@ func rest(w *World) []property.Broken {
 // everything that can start is started (computed from the model alone), and the rest waits for the right import. If
 // everything is undeployed, nothing is left.
 func TestChaos(t *testing.T) {
+	t.Parallel()
 	failures := 0
 	for _, seed := range seeds(t) {
 		if !newTrial(t, seed, true, judgeChaos).run(t) {
@@ -256,6 +257,7 @@ func nothingLeft(w *World) []property.Broken {
 // Links that lose, delay, duplicate and block messages only delay an application. After the faults end, it reaches
 // the requested state without another request.
 func TestBadLinksOnlyDelay(t *testing.T) {
+	t.Parallel()
 	failures := 0
 	for _, seed := range seeds(t) {
 		tr := newTrial(t, seed, false, func(w *World) []property.Broken {

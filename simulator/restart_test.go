@@ -115,9 +115,10 @@ func (u *undying) rise(now time.Time, lost []fsm.Effect) []fsm.Effect {
 // The manager crashes repeatedly in scenarios with other faults. The properties hold at the end, and each replay, from
 // any snapshot, has the same state as the crashed manager.
 func TestManagerDiesInChaos(t *testing.T) {
+	t.Parallel()
 	failures := 0
 	for n, seed := range seeds(t) {
-		if *replay == 0 && n%4 != 0 {
+		if n%4 != 0 {
 			continue
 		}
 		tr := newTrial(t, seed, true, func(w *World) []property.Broken {
