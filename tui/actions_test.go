@@ -37,7 +37,7 @@ func opened(t testing.TB) *desk {
 	d := &desk{}
 	d.Driver = tuitest.New(t, 120, 40, func(driver *tuitest.Driver) tuitest.Terminal {
 		d.m = New(Config{Workspace: ws, Now: driver.Now, After: driver.After, WaitForUpdate: func(live.Lab) tea.Cmd { return nil }})
-		return d.m
+		return Cells{d.m}
 	})
 	return d
 }
@@ -75,12 +75,15 @@ var situations = map[string]func(d *desk){
 	},
 }
 
-// each calls do for each situation and each focused pane.
+// each calls do for each situation and each focused pane. With -short, the panes of a situation share a desk.
 func each(t *testing.T, do func(name string, d *desk)) {
 	for name, happens := range situations {
+		var d *desk
 		for _, id := range paneOrder {
-			d := opened(t)
-			happens(d)
+			if d == nil || !testing.Short() {
+				d = opened(t)
+				happens(d)
+			}
 			d.m.focus(id)
 			d.Send(nil)
 			do(name+", "+id, d)
@@ -168,6 +171,7 @@ func TestSheetNamesActions(t *testing.T) {
 
 // Each enabled action can be run in each situation, one after the other, without a panic.
 func TestEveryActionWorks(t *testing.T) {
+	t.Parallel()
 	for name, happens := range situations {
 		fresh := func() *desk {
 			d := opened(t)

@@ -11,6 +11,7 @@ import (
 // The explanation of an instance that does not start contains the smallest remedy. One key applies it, another one
 // undoes it.
 func TestCureStory(t *testing.T) {
+	t.Parallel()
 	for _, size := range sizes {
 		t.Run(fmt.Sprintf("%dx%d", size[0], size[1]), func(t *testing.T) {
 			p := sit(t, "lamp", size[0], size[1])

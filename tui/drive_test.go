@@ -95,7 +95,10 @@ func drive(t testing.TB, w, h int, cfg tui.Config, m **tui.Model) *tuitest.Drive
 		cfg.Now, cfg.After = d.Now, d.After
 		cfg.Watch = func(*workspace.Workspace) tea.Cmd { return nil } // write sends the notices about changes
 		*m = tui.New(cfg)
-		return *m
+		if _, measured := t.(*testing.B); measured {
+			return *m
+		}
+		return tui.Cells{Model: *m}
 	})
 }
 

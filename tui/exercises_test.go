@@ -13,8 +13,9 @@ import (
 // Each exercise can be solved by following its own text, in both languages. The test types the files of the solution,
 // then presses the keys that the last hint names, or the task if the hint names none.
 func TestExercisesByTheKeysOfTheirTexts(t *testing.T) {
+	t.Parallel()
 	for i, e := range course.Own().Exercises {
-		for _, lang := range []diag.Language{diag.English, diag.French} {
+		for _, lang := range languagesOf(i, e.Name) {
 			t.Run(e.Name+"/"+map[diag.Language]string{diag.English: "en", diag.French: "fr"}[lang], func(t *testing.T) {
 				solved := map[string]bool{}
 				desk := course.Desk{Root: t.TempDir()}
@@ -46,6 +47,21 @@ func TestExercisesByTheKeysOfTheirTexts(t *testing.T) {
 			})
 		}
 	}
+}
+
+// languagesOf returns the languages in which an exercise is solved. With -short, the exercises take turns, and the one
+// that draws minutes of changing load is left out.
+func languagesOf(i int, exercise string) []diag.Language {
+	both := []diag.Language{diag.English, diag.French}
+	switch {
+	case !testing.Short():
+		return both
+	case exercise == "13-elastic":
+		return nil
+	case i%2 == 0:
+		return both[1:]
+	}
+	return both[:1]
 }
 
 // namedKey matches what an instruction names: a key, text to type (`#mysql`, `150 shared by Server`), or the word "wait".

@@ -1,7 +1,6 @@
 package tui_test
 
 import (
-	"flag"
 	"fmt"
 	"math/rand/v2"
 	"strings"
@@ -10,6 +9,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
+	"github.com/roboconf/workbench/internal/seed"
 	"github.com/roboconf/workbench/tui/tuitest"
 )
 
@@ -54,15 +54,10 @@ func FuzzKeys(f *testing.F) {
 	f.Fuzz(func(t *testing.T, deeds []byte) { play(t, deeds[:min(len(deeds), 60)]) })
 }
 
-// firstSeed is the first seed of the random tests. To replay one: -run RandomPeople -args -seed N -people 1.
-var (
-	firstSeed = flag.Uint64("seed", 1, "seed of the first random person")
-	people    = flag.Int("people", 12, "how many random people sit down")
-)
-
 // FuzzKeys with longer random sequences.
 func TestRandomPeople(t *testing.T) {
-	for seed := *firstSeed; seed < *firstSeed+uint64(*people); seed++ {
+	t.Parallel()
+	for _, seed := range seed.List(t, 12) {
 		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
 			chance := rand.New(rand.NewPCG(seed, 0))
 			deeds := make([]byte, 120)

@@ -15,6 +15,7 @@ import (
 // the machine of the database, reads the explanation, heals the machine and undoes the rename. Then the user repeats
 // the second half.
 func TestStoryOfANewUser(t *testing.T) {
+	t.Parallel()
 	for _, size := range [][2]int{{80, 24}, {160, 50}} {
 		t.Run(fmt.Sprintf("%dx%d", size[0], size[1]), func(t *testing.T) {
 			p := sit(t, "hello", size[0], size[1])

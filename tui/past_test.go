@@ -10,6 +10,7 @@ import (
 
 // A user looks at a past state of a run: all panes show it and the run is paused. One key returns to the present.
 func TestPastStory(t *testing.T) {
+	t.Parallel()
 	for _, size := range sizes {
 		t.Run(fmt.Sprintf("%dx%d", size[0], size[1]), func(t *testing.T) {
 			p := sit(t, "lamp", size[0], size[1])

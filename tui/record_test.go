@@ -14,6 +14,7 @@ import (
 
 // The trace of a run can be saved and opened in all panes. A simulation can continue from one of its entries.
 func TestRecordStory(t *testing.T) {
+	t.Parallel()
 	for _, size := range sizes {
 		t.Run(fmt.Sprintf("%dx%d", size[0], size[1]), func(t *testing.T) {
 			p := sit(t, "lamp", size[0], size[1])

@@ -4,6 +4,7 @@ import "testing"
 
 // A user accepts a rule, sets a load, and sees another machine come; then all rules are frozen.
 func TestRulesByKeys(t *testing.T) {
+	t.Parallel()
 	p := sit(t, "lamp", 120, 36)
 	p.Keys("f5")
 	p.WaitRest()

@@ -161,6 +161,7 @@ func TestNothingMovesAtRest(t *testing.T) {
 
 // For each size and state, the frame has the size of the terminal, and nothing panics.
 func TestEverySize(t *testing.T) {
+	t.Parallel()
 	for _, state := range []string{"open", "started", "help", "palette", "leader", "picture"} {
 		p := sit(t, "lamp", 80, 24)
 		for _, s := range scenes {

@@ -19,6 +19,7 @@ func newcomer(t *testing.T, w, h int, tour *tui.Tour) (*person, *tui.Model) {
 
 // The tour gives one task at a time, waits until the user continues, and is offered only to new users.
 func TestTour(t *testing.T) {
+	t.Parallel()
 	for _, size := range append([][2]int{{60, 15}}, sizes...) {
 		t.Run(fmt.Sprintf("%dx%d", size[0], size[1]), func(t *testing.T) {
 			taken := 0

@@ -409,7 +409,7 @@ func FuzzKeys(f *testing.F) {
 	f.Add([]byte{20, 31, 32, 0, 1, 2, 21, 3, 0, 21}, lamp)
 	f.Fuzz(func(t *testing.T, keys []byte, start string) {
 		if len(keys) > 200 || len(start) > 5000 {
-			t.Skip()
+			return
 		}
 		d := drive(t, 40, 10)
 		d.open(graph, start)

@@ -42,7 +42,7 @@ func FuzzWrapped(f *testing.F) {
 	f.Add("\ta\t\tb 日本 "+strings.Repeat("x", 40), 8)
 	f.Fuzz(func(t *testing.T, line string, width int) {
 		if width < 8 || width > 99 || len(line) > 999 || strings.ContainsAny(line, "\n\r") {
-			t.Skip()
+			return
 		}
 		folds := wrapped(line, width)
 		for i, from := range folds {
