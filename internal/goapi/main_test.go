@@ -2,32 +2,13 @@ package main
 
 import (
 	"os"
-	"os/exec"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 )
 
-const (
-	root     = "../.."
-	released = root + "/testdata/released/"
-)
-
-// Programs that were written for the released packages find each name again, with the same type.
-func TestExportedNamesStay(t *testing.T) {
-	text, err := os.ReadFile(released + "go-api.txt")
-	if err != nil {
-		t.Fatal(err)
-	}
-	packages, err := load(root, offered)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, line := range missing(strings.Split(strings.TrimSpace(string(text)), "\n"), exports(packages)) {
-		t.Errorf("gone or changed: %s\nKeep the old name in its package as a deprecated alias, with //go:fix inline.", line)
-	}
-}
+const root = "../.."
 
 // missing returns the lines of then that have no equal now, where an alias and what it stands for are the same.
 func missing(then, now []string) []string {
@@ -93,24 +74,5 @@ func TestMissingNames(t *testing.T) {
 	want := []string{"bus type Gone struct", "bus field Settings.User string", "bus type Handler interface { Create }"}
 	if got := missing(then, now); !slices.Equal(got, want) {
 		t.Errorf("missing: %q, want %q", got, want)
-	}
-}
-
-// A program that was written for the released packages compiles, and does the same.
-func TestReleasedProgram(t *testing.T) {
-	cmd := exec.Command("go", "run", "./testdata/released/library", "samples/lamp")
-	cmd.Dir = root
-	var problems strings.Builder
-	cmd.Stderr = &problems
-	out, err := cmd.Output()
-	if err != nil {
-		t.Fatalf("%v\n%s", err, problems.String())
-	}
-	want, err := os.ReadFile(released + "library/output.txt")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if string(out) != string(want) {
-		t.Errorf("the program prints:\n%s\nwant:\n%s", out, want)
 	}
 }

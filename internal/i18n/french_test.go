@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/roboconf/workbench/model/diag"
 )
 
 // unsaid are texts with several words that are for nobody to read, or the same in every language.
@@ -154,4 +156,16 @@ func BenchmarkSay(b *testing.B) {
 			French().Say(texts[0])
 		}
 	})
+}
+
+func TestIn(t *testing.T) {
+	if got := Text("%d importers").In(diag.French, 3) + Count(diag.French, 0, "%d importer", "%d importers"); got != "3 importateurs0 importateur" {
+		t.Errorf("got %s", got)
+	}
+	if got := Count(diag.English, 0, "recipe of %[2]s: %[1]d instance", "recipe of %[2]s: %[1]d instances", "App"); got != "recipe of App: 0 instances" {
+		t.Errorf("got %s", got)
+	}
+	if got := Text("100%").In(diag.French); got != "100%" {
+		t.Errorf("got %s", got)
+	}
 }

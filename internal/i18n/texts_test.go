@@ -1,3 +1,8 @@
+//go:build !race
+
+// This test asks the go command for compiled packages. Under the race detector, it would compile them once more with
+// other flags, and it has no goroutines to check.
+
 package i18n
 
 import (
@@ -19,8 +24,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/roboconf/workbench/model/diag"
 )
 
 const thisPackage = "github.com/roboconf/workbench/internal/i18n"
@@ -49,8 +52,10 @@ func constantTexts(t *testing.T) map[string]string {
 	t.Helper()
 	packages, exports := importers(t)
 	found := map[string]string{}
+	files := token.NewFileSet()
+	load := func(path string) (io.ReadCloser, error) { return os.Open(exports[path]) }
+	checker := types.Config{Importer: importer.ForCompiler(files, "gc", load)}
 	for _, p := range packages {
-		files := token.NewFileSet()
 		var parsed []*ast.File
 		for _, name := range p.GoFiles {
 			f, err := parser.ParseFile(files, filepath.Join(p.Dir, name), nil, parser.SkipObjectResolution)
@@ -60,8 +65,7 @@ func constantTexts(t *testing.T) map[string]string {
 			parsed = append(parsed, f)
 		}
 		info := &types.Info{Types: map[ast.Expr]types.TypeAndValue{}}
-		load := func(path string) (io.ReadCloser, error) { return os.Open(exports[path]) }
-		if _, err := (&types.Config{Importer: importer.ForCompiler(files, "gc", load)}).Check(p.ImportPath, files, parsed, info); err != nil {
+		if _, err := checker.Check(p.ImportPath, files, parsed, info); err != nil {
 			t.Fatal(err)
 		}
 		for _, f := range parsed {
@@ -105,17 +109,5 @@ func importers(t *testing.T) ([]listed, map[string]string) {
 		if slices.Contains(p.Deps, thisPackage) {
 			packages = append(packages, p)
 		}
-	}
-}
-
-func TestIn(t *testing.T) {
-	if got := Text("%d importers").In(diag.French, 3) + Count(diag.French, 0, "%d importer", "%d importers"); got != "3 importateurs0 importateur" {
-		t.Errorf("got %s", got)
-	}
-	if got := Count(diag.English, 0, "recipe of %[2]s: %[1]d instance", "recipe of %[2]s: %[1]d instances", "App"); got != "recipe of App: 0 instances" {
-		t.Errorf("got %s", got)
-	}
-	if got := Text("100%").In(diag.French); got != "100%" {
-		t.Errorf("got %s", got)
 	}
 }
