@@ -11,11 +11,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/roboconf/workbench/cmd/roboconf/history"
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/model/textfile"
-	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/site"
-	"github.com/roboconf/workbench/runtime/store"
 	"github.com/roboconf/workbench/simulator/calibrate"
 	"github.com/roboconf/workbench/simulator/profile"
 )
@@ -79,7 +78,7 @@ func learnFrom(ctx context.Context, s streams, f site.Folder) error {
 	if f.Recipes != site.Run {
 		return fmt.Errorf("calibrate from %s: its recipes are only simulated; run roboconf down, then roboconf up --recipes run", f.Name)
 	}
-	events, err := happened(ctx, f)
+	events, err := history.Events(ctx, f)
 	if err != nil {
 		return err
 	}
@@ -129,46 +128,3 @@ func learnFrom(ctx context.Context, s streams, f site.Folder) error {
 }
 
 func short(d time.Duration) time.Duration { return d.Round(100 * time.Millisecond) }
-
-// happened returns the history of the instances that still exist.
-func happened(ctx context.Context, f site.Folder) ([]calibrate.Event, error) {
-	history, err := site.ReadHistory(ctx, f)
-	if err != nil {
-		return nil, err
-	}
-	st, err := site.ReadStatus(ctx, f)
-	if err != nil {
-		return nil, err
-	}
-	return eventsOf(history, st.Instances), nil
-}
-
-func eventsOf(history []store.Record, instances []site.Instance) []calibrate.Event {
-	known := map[string]site.Instance{}
-	for _, i := range instances {
-		known[i.Path] = i
-	}
-	var events []calibrate.Event
-	for _, r := range history {
-		i, there := known[r.Instance]
-		e := calibrate.Event{At: r.At, Path: r.Instance, Component: i.Component, Machine: i.Machine, Operation: r.Operation}
-		var wrong error
-		switch r.Kind {
-		case "created":
-			e.What = calibrate.Created
-		case "configured":
-			e.What = calibrate.Configured
-		case "change":
-			var from, to error
-			e.From, from = lifecycle.ParseState(r.From)
-			e.To, to = lifecycle.ParseState(r.To)
-			wrong = errors.Join(from, to)
-		default:
-			continue
-		}
-		if there && wrong == nil {
-			events = append(events, e)
-		}
-	}
-	return events
-}

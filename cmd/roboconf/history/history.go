@@ -1,0 +1,55 @@
+// Package history reads what happened in a deployment, in the form that calibrates a simulation.
+package history
+
+import (
+	"context"
+	"errors"
+
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/site"
+	"github.com/roboconf/workbench/runtime/store"
+	"github.com/roboconf/workbench/simulator/calibrate"
+)
+
+// Events returns the history of the instances that still exist.
+func Events(ctx context.Context, f site.Folder) ([]calibrate.Event, error) {
+	history, err := site.ReadHistory(ctx, f)
+	if err != nil {
+		return nil, err
+	}
+	st, err := site.ReadStatus(ctx, f)
+	if err != nil {
+		return nil, err
+	}
+	return eventsOf(history, st.Instances), nil
+}
+
+func eventsOf(history []store.Record, instances []site.Instance) []calibrate.Event {
+	known := map[string]site.Instance{}
+	for _, i := range instances {
+		known[i.Path] = i
+	}
+	var events []calibrate.Event
+	for _, r := range history {
+		i, there := known[r.Instance]
+		e := calibrate.Event{At: r.At, Path: r.Instance, Component: i.Component, Machine: i.Machine, Operation: r.Operation}
+		var wrong error
+		switch r.Kind {
+		case "created":
+			e.What = calibrate.Created
+		case "configured":
+			e.What = calibrate.Configured
+		case "change":
+			var from, to error
+			e.From, from = lifecycle.ParseState(r.From)
+			e.To, to = lifecycle.ParseState(r.To)
+			wrong = errors.Join(from, to)
+		default:
+			continue
+		}
+		if there && wrong == nil {
+			events = append(events, e)
+		}
+	}
+	return events
+}
