@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/roboconf/workbench/internal/clitest"
 	"github.com/roboconf/workbench/internal/gen"
 	"github.com/roboconf/workbench/model/diag"
 )
@@ -82,7 +83,7 @@ func TestFolding(t *testing.T) {
 func BenchmarkCheck(b *testing.B) {
 	for _, n := range []int{100, 1000, 10000} {
 		b.Run(fmt.Sprintf("%d+%d", n, n*9/10), func(b *testing.B) {
-			dir := writeFolder(b, gen.WithRecipes(gen.Application(n, n*9/10)))
+			dir := clitest.Folder(b, gen.WithRecipes(gen.Application(n, n*9/10)))
 			b.ReportAllocs()
 			for b.Loop() {
 				if code := run([]string{"check", dir}, streams{out: io.Discard, err: io.Discard}); code != exitFine {

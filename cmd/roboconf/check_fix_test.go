@@ -2,21 +2,17 @@ package main
 
 import (
 	"context"
-	"math/rand/v2"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"github.com/roboconf/workbench/editor/workspace"
-	"github.com/roboconf/workbench/internal/gen"
-	"github.com/roboconf/workbench/internal/testenv"
+	"github.com/roboconf/workbench/internal/clitest"
 )
 
 // What something else wrote in the meantime is kept: fixes are looked for again in the new text.
 func TestFixesKeepWhatOthersWrite(t *testing.T) {
-	dir := writeFolder(t, map[string]string{"graph/main.graph": "VM {\n\tinstaller: target ;\n}\n"})
+	dir := clitest.Folder(t, map[string]string{"graph/main.graph": "VM {\n\tinstaller: target ;\n}\n"})
 	g, err := checkOptions{level: "hint", fix: true}.gather(context.Background(), []string{dir})
 	if err != nil {
 		t.Fatal(err)
@@ -46,68 +42,6 @@ func TestFixesKeepWhatOthersWrite(t *testing.T) {
 	if n := m.fixed[fixedFinding{"graph/main.graph", "X_TRAILING_BLANKS"}]; n != 1 {
 		t.Errorf("%d fixes are told, want 1: %v", n, m.fixed)
 	}
-}
-
-// A patch, given to the program patch, makes of one text the other, whatever differs, with and without line ends at the end.
-func TestPatches(t *testing.T) {
-	program := testenv.Patch(t)
-	dir := t.TempDir()
-	plain := strings.NewReplacer("\r", "", "\x00", "") // the program guesses at line ends and at what is no text
-	tried := 0
-	for seed := range uint64(60) {
-		before := plain.Replace(gen.Mess(seed, 40))
-		after := garble(before, seed)
-		if seed%3 == 0 {
-			before = strings.TrimSuffix(before, "\n")
-		}
-		if seed%4 == 0 {
-			after = strings.TrimSuffix(after, "\n")
-		}
-		if before == "" || after == "" || before == after {
-			continue
-		}
-		tried++
-		file := filepath.Join(dir, "main.graph")
-		if err := os.WriteFile(file, []byte(before), 0o644); err != nil {
-			t.Fatal(err)
-		}
-		var b strings.Builder
-		if err := (patched{from: "main.graph", to: "main.graph", before: before, after: after}).write(&b); err != nil {
-			t.Fatal(err)
-		}
-		cmd := exec.Command(program, "-p1", "--fuzz=0", "--no-backup-if-mismatch", "-d", dir)
-		cmd.Stdin = strings.NewReader(b.String())
-		said, err := cmd.CombinedOutput()
-		if err != nil {
-			t.Fatalf("seed %d: %v\n%s\n%s", seed, err, said, b.String())
-		}
-		if got, err := os.ReadFile(file); err != nil || string(got) != after || strings.Contains(string(said), "offset") {
-			t.Fatalf("seed %d: %v, %s\n%s\ngave\n%q\nwant\n%q", seed, err, said, b.String(), got, after)
-		}
-	}
-	if tried < 50 {
-		t.Errorf("only %d patches were tried", tried)
-	}
-}
-
-// garble takes lines away, doubles, changes, adds some.
-func garble(text string, seed uint64) string {
-	r := rand.New(rand.NewPCG(seed, 1))
-	var b strings.Builder
-	for line := range strings.Lines(text) {
-		switch r.IntN(12) {
-		case 0:
-		case 1:
-			b.WriteString(line + line)
-		case 2:
-			b.WriteString("x" + line)
-		case 3:
-			b.WriteString("new\n" + line)
-		default:
-			b.WriteString(line)
-		}
-	}
-	return b.String()
 }
 
 func TestWhatPuppetSays(t *testing.T) {

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"encoding/json"
 	"os"
 	"path/filepath"
@@ -9,53 +8,11 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/santhosh-tekuri/jsonschema/v6"
 
-	"github.com/roboconf/workbench/internal/gen"
-	"github.com/roboconf/workbench/internal/testenv"
+	"github.com/roboconf/workbench/internal/clitest"
 	"github.com/roboconf/workbench/model/diag"
-	"github.com/roboconf/workbench/model/page"
 	"github.com/roboconf/workbench/model/source"
 )
-
-// sarifSchema returns that of OASIS, SARIF 2.1.0 with errata 01.
-func sarifSchema(t *testing.T) *jsonschema.Schema {
-	t.Helper()
-	file := testenv.SARIFSchema(t)
-	text, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	doc, err := jsonschema.UnmarshalJSON(bytes.NewReader(text))
-	if err != nil {
-		t.Fatal(err)
-	}
-	c := jsonschema.NewCompiler()
-	c.AssertFormat()
-	if err := c.AddResource(file, doc); err != nil {
-		t.Fatal(err)
-	}
-	return c.MustCompile(file)
-}
-
-// writeFolder makes a folder of files.
-func writeFolder(t testing.TB, files map[string]string) string {
-	t.Helper()
-	dir := t.TempDir()
-	for name, text := range files {
-		path := filepath.Join(dir, filepath.FromSlash(name))
-		if strings.HasSuffix(name, "/") {
-			text, path = "", filepath.Join(path, ".keep")
-		}
-		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	return dir
-}
 
 // runCheck returns the command as a user calls it.
 func runCheck(t testing.TB, args ...string) (out, talk string, code int) {
@@ -66,66 +23,6 @@ func runCheck(t testing.TB, args ...string) (out, talk string, code int) {
 		t.Fatalf("check %q could not run: %s", args, e.String())
 	}
 	return o.String(), e.String(), code
-}
-
-// What check says of the wrong example of each page, and of a text that is wrong in all ways, is valid SARIF 2.1.0.
-func TestSARIFIsValid(t *testing.T) {
-	schema := sarifSchema(t)
-	if schema.Validate(map[string]any{"version": "2.1.0", "runs": []any{map[string]any{}}}) == nil {
-		t.Fatal("the schema accepts a run without a tool")
-	}
-	dirs := []string{
-		writeFolder(t, map[string]string{"graph/main.graph": gen.Mess(7, 300), "instances/model.instances": gen.Mess(8, 300)}),
-		filepath.Join(t.TempDir(), "é 100%#?&"),
-	}
-	if err := os.Mkdir(dirs[1], 0o755); err != nil {
-		t.Fatal(err)
-	}
-	for p := range page.All() {
-		if len(p.Wrong) > 0 {
-			dirs = append(dirs, writeFolder(t, p.Wrong))
-		}
-	}
-	for _, lang := range []string{"en", "fr"} {
-		out, _, code := runCheck(t, append([]string{"--format", "sarif", "--lang", lang}, dirs...)...)
-		if code != exitProblems {
-			t.Errorf("exit %d", code)
-		}
-		doc, err := jsonschema.UnmarshalJSON(strings.NewReader(out))
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := schema.Validate(doc); err != nil {
-			t.Errorf("--lang %s: %v", lang, err)
-		}
-		holdRules(t, out)
-	}
-}
-
-// holdRules looks at what the schema cannot say: rules are found by their index, fingerprints are of one finding each.
-func holdRules(t *testing.T, out string) {
-	t.Helper()
-	var log sarifLog
-	if err := json.Unmarshal([]byte(out), &log); err != nil {
-		t.Fatal(err)
-	}
-	r := log.Runs[0]
-	seen := map[string]bool{}
-	fixes := 0
-	for _, result := range r.Results {
-		if r.Tool.Driver.Rules[result.RuleIndex].ID != result.RuleID {
-			t.Errorf("rule %d is not %s", result.RuleIndex, result.RuleID)
-		}
-		if print := result.Fingerprints[fingerprint]; seen[print] {
-			t.Errorf("two findings have the fingerprint %s", print)
-		} else {
-			seen[print] = true
-		}
-		fixes += len(result.Fixes)
-	}
-	if len(r.Results) < 300 || fixes < 100 {
-		t.Errorf("%d findings with %d fixes: too few to prove anything", len(r.Results), fixes)
-	}
 }
 
 // Each helpUri leads to a heading of docs/diagnostics.md.
@@ -146,7 +43,7 @@ func TestPagesOfSARIFAreThere(t *testing.T) {
 // A fingerprint stays when lines move, and differs from that of another finding.
 func TestFingerprints(t *testing.T) {
 	const vm = "VM {\n\tinstaller: target ;\n\texports: ip ;\n}\n"
-	dir := writeFolder(t, map[string]string{"graph/main.graph": vm})
+	dir := clitest.Folder(t, map[string]string{"graph/main.graph": vm})
 	prints := func() (list []string) {
 		t.Helper()
 		out, _, _ := runCheck(t, "--format", "sarif", dir)

@@ -1,15 +1,16 @@
 package main
 
 import (
-	"bufio"
 	"context"
-	"os"
+	"errors"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/roboconf/workbench/editor/watch"
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/clitest"
+	"github.com/roboconf/workbench/internal/wait"
 )
 
 const (
@@ -21,7 +22,8 @@ const (
 type watched struct {
 	t    *testing.T
 	dir  string
-	said *bufio.Reader
+	said clitest.Lines
+	read wait.Revision // of the last line that until has returned
 	done chan error
 	quit context.CancelFunc
 }
@@ -30,21 +32,15 @@ type watched struct {
 func startWatching(t *testing.T, graph string, looks <-chan watch.Look) *watched {
 	t.Helper()
 	w := &watched{t: t, done: make(chan error, 1)}
-	w.dir = writeFolder(t, map[string]string{
+	w.dir = clitest.Folder(t, map[string]string{
 		"descriptor/application.properties": "name = shop\nversion = 1.0\ndsl-id = roboconf-1.0\ngraph-entry-point = main.graph\n",
 		"graph/main.graph":                  graph,
 		"graph/VM/target.properties":        "id = shop\nname = shop\nhandler = docker\n",
 	})
-	r, out, err := os.Pipe() // it holds what nobody has read yet
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { r.Close() })
-	w.said = bufio.NewReader(r)
 	ctx, quit := context.WithCancel(context.Background())
 	w.quit = quit
 	t.Cleanup(quit)
-	s := streams{out: out, err: out}
+	s := streams{out: &w.said, err: &w.said}
 	o := checkOptions{format: "text", level: "hint", watch: true}
 	g, err := o.gather(ctx, []string{w.dir})
 	if err != nil {
@@ -56,7 +52,7 @@ func startWatching(t *testing.T, graph string, looks <-chan watch.Look) *watched
 		} else {
 			w.done <- g.followed(ctx, s, reportText, looks)
 		}
-		out.Close()
+		w.said.End(errors.New("the check has ended"))
 	}()
 	return w
 }
@@ -64,17 +60,9 @@ func startWatching(t *testing.T, graph string, looks <-chan watch.Look) *watched
 // until reads what is printed up to a line with a text, and gives all of it.
 func (w *watched) until(text string) string {
 	w.t.Helper()
-	var all strings.Builder
-	for {
-		line, err := w.said.ReadString('\n')
-		all.WriteString(line)
-		if strings.Contains(line, text) {
-			return all.String()
-		}
-		if err != nil {
-			w.t.Fatalf("%v before %q; it printed:\n%s", err, text, all.String())
-		}
-	}
+	from := w.read
+	w.read = w.said.Containing(w.t, from, text)
+	return strings.Join(w.said.Since(from)[:w.read-from], "\n")
 }
 
 // write replaces the graph at once: a look that is under way sees the old text or the new one, no half of it.

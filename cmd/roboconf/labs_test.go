@@ -19,7 +19,7 @@ func TestTheManagerThatWaits(t *testing.T) {
 			t.Fatal(err)
 		}
 		if err := p.cmd.Start(); err != nil {
-			t.Skip(err)
+			t.Fatal(err)
 		}
 		t.Cleanup(p.release)
 		return p

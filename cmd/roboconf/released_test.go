@@ -4,9 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"io/fs"
-	"net"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -15,7 +13,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/roboconf/workbench/internal/freeport"
+	"github.com/roboconf/workbench/internal/clitest"
 	"github.com/roboconf/workbench/runtime/secret"
 )
 
@@ -27,9 +25,10 @@ const (
 
 // TestReleased runs the program on data of commit 8edc737. $RELEASED is the folder of the files that have no place of their own.
 func TestReleased(t *testing.T) {
-	testscript.Run(t, scriptsIn(t, "testdata/released", func(e *testscript.Env) error {
+	testscript.Run(t, clitest.Scripts(t, "testdata/released", func(e *testscript.Env) error {
 		files, err := filepath.Abs(released)
 		e.Setenv("RELEASED", files)
+		e.Setenv("DOCKER_HOST", noEngine)
 		e.Setenv("XDG_CONFIG_HOME", filepath.Join(e.WorkDir, "config"))
 		e.Setenv("XDG_DATA_HOME", filepath.Join(e.WorkDir, "data"))
 		return errors.Join(err, moveIn(e.WorkDir))
@@ -106,20 +105,11 @@ func moved(name string, data []byte, home string, ports map[string]string) ([]by
 	text := address.ReplaceAllStringFunc(string(data), func(found string) string {
 		part := address.FindStringSubmatch(found)
 		if ports[part[2]] == "" {
-			port, err := freePort()
+			port, err := clitest.FreePort()
 			wrong = errors.Join(wrong, err)
 			ports[part[2]] = port
 		}
 		return part[1] + ports[part[2]]
 	})
 	return []byte(strings.ReplaceAll(text, releasedHome, home)), wrong
-}
-
-// freePort returns a port that the system gives to no outgoing connection.
-func freePort() (string, error) {
-	l, err := freeport.Listen("127.0.0.1")
-	if err != nil {
-		return "", err
-	}
-	return fmt.Sprint(l.Addr().(*net.TCPAddr).Port), l.Close()
 }

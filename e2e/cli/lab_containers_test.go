@@ -1,46 +1,27 @@
-package lab_test
+//go:build e2e
+
+package cli
 
 import (
 	"flag"
-	"os"
-	"os/exec"
 	"path/filepath"
-	"strings"
 	"testing"
 	"time"
 
-	"github.com/roboconf/workbench/docker"
-	"github.com/roboconf/workbench/internal/testenv"
+	"github.com/roboconf/workbench/e2e"
+	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/tui/tuitest"
 )
 
-// pictures is where the pictures of the documents go: go test ./cmd/roboconf/lab -run Containers -args -png ../../../docs
+// pictures is where the pictures of the documents go: go test -tags e2e ./e2e/cli -run ContainersByKeys -args -png ../../docs
 var pictures = flag.String("png", "", "a folder for pictures of the lab in containers")
 
 // sitAtContainers sits at a lab whose servers are really installed and started.
 func sitAtContainers(t *testing.T) *person {
 	t.Helper()
-	agent := filepath.Join(t.TempDir(), "roboconf-agent")
-	build := exec.CommandContext(t.Context(), "go", "build", "-o", agent, "github.com/roboconf/workbench/cmd/roboconf-agent")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0") // it runs on whatever the image is made of
-	if text, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("build the agent: %v\n%s", err, text)
-	}
+	agent := e2e.Program(t, "roboconf-agent")
 	return sitOn(t, site.Options{Machines: site.Containers, Recipes: site.Run, Agent: []string{agent}, Beat: time.Second})
-}
-
-// anyPort lets the engine choose the port of this host: another program may have the one of the sample.
-func anyPort(t *testing.T, dir string) {
-	t.Helper()
-	file := filepath.Join(dir, "instances", "main.instances")
-	text, err := os.ReadFile(file)
-	if err == nil {
-		err = os.WriteFile(file, []byte(strings.Replace(string(text), "8080:80", "0:80", 1)), 0o600)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 // frame keeps a picture of the screen, when pictures are wanted.
@@ -56,16 +37,15 @@ func (p *person) frame(name string) {
 
 // One person, the keyboard, real servers in containers: from nothing to nothing.
 func TestContainersByKeys(t *testing.T) {
-	testenv.Docker(t)
-	if testing.Short() {
-		t.Skip("it starts a database, a balancer, three application servers")
-	}
+	t.Parallel()
+	e2e.Docker.Require(t)
 	p := sitAtContainers(t)
 	p.Keys("f5")
 	p.See("Run Lamp", "Simulation", "Lab")
 	p.Keys("l")
-	p.See("Do this in the lab?", "create machine /front (VM)") // the image may have to be made first
+	p.See("Do this in the lab?", "create machine /front (VM)")
 	p.Keys("enter")
+	p.events.For(t, 0, "the first application server", reaches("/app1/tomcat", lifecycle.DeployedStarted))
 	p.until("●10/10", "● mysql         started", "mysql ●")
 	domain := p.domain()
 
@@ -79,7 +59,7 @@ func TestContainersByKeys(t *testing.T) {
 	p.See("Undeploy everything in the lab?", "/app3")
 	p.Keys("y")
 	p.See("the lab is undeployed", "[1 Design]")
-	p.leftNothing(domain)
+	p.nothingLeft(t, domain)
 }
 
 func (p *person) readsLogs() {
@@ -109,19 +89,20 @@ func (p *person) addsMachine() {
 
 func (p *person) killsAndHeals() {
 	p.choose("/app1")
-	p.Keys("!", "k")
+	p.events.Expect("/app1")
+	p.causes("/app1", lifecycle.Problem, "!", "k")
 	p.until("1 fault", "its agent missed")
 	p.frame("lab-killed")
-	p.Keys("!", "h")
+	p.causes("/app1", lifecycle.DeployedStarted, "!", "h")
 	p.until("●13/13")
 	p.Miss("1 fault")
 }
 
 func (p *person) stopsAndStarts() {
 	p.choose("/back/mysql")
-	p.Keys("t")
+	p.causes("/back/mysql", lifecycle.DeployedStopped, "t")
 	p.until("■ mysql         stopped", "◇3")
-	p.Keys("s")
+	p.causes("/back/mysql", lifecycle.DeployedStarted, "s")
 	p.until("●13/13")
 }
 
@@ -133,19 +114,4 @@ func (p *person) domain() string {
 		p.t.Fatalf("%d labs, %v", len(all), err)
 	}
 	return all[0].Domain
-}
-
-func (p *person) leftNothing(domain string) {
-	p.t.Helper()
-	engine, err := docker.Connect(p.t.Context(), docker.HostDiscovery(), "")
-	if err != nil {
-		p.t.Fatal(err)
-	}
-	defer engine.Close()
-	if left, err := engine.Left(p.t.Context(), domain); err != nil || len(left) > 0 {
-		p.t.Errorf("the engine still has %q, %v", left, err)
-	}
-	if left, err := os.ReadDir(p.root); err != nil || len(left) > 0 {
-		p.t.Errorf("left: %v, %v", left, err)
-	}
 }

@@ -1,79 +1,58 @@
-package lab_test
+//go:build e2e
+
+package cli
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"os"
-	"os/signal"
-	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
 	tea "charm.land/bubbletea/v2"
 
 	"github.com/roboconf/workbench/cmd/roboconf/lab"
+	"github.com/roboconf/workbench/e2e"
 	"github.com/roboconf/workbench/editor/workspace"
-	"github.com/roboconf/workbench/runtime/agentd/launch"
+	"github.com/roboconf/workbench/internal/clitest"
+	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/managerd/feed/feedtest"
 	"github.com/roboconf/workbench/runtime/site"
-	"github.com/roboconf/workbench/samples"
 	"github.com/roboconf/workbench/tui"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/tuitest"
 )
 
-// TestMain runs tests, or, as the program of a machine, the agent itself.
-func TestMain(m *testing.M) {
-	if len(os.Args) < 2 || os.Args[1] != "agent" {
-		os.Exit(m.Run())
-	}
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
-	p := &launch.Program{Args: append([]string{"--drain=2s"}, os.Args[2:]...), Environ: os.Environ(), Out: os.Stdout, Err: os.Stderr, Version: "test"}
-	code := p.Run(ctx)
-	stop()
-	os.Exit(int(code))
-}
-
 // person sits at a terminal whose lab is real.
 type person struct {
 	*tuitest.Driver
-	t    *testing.T
-	on   site.Options // where the machines come from
-	root string
-	run  *lab.Run
+	*user
+	t      *testing.T
+	on     site.Options // where the machines come from
+	run    *lab.Run
+	events *feedtest.Log // of the manager of run
 }
 
 // sit opens the sample lamp at a terminal whose machines are processes.
 func sit(t *testing.T) *person {
 	t.Helper()
-	self, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return sitOn(t, site.Options{Machines: site.Processes, Agent: []string{self, "agent"}, Beat: 200 * time.Millisecond})
+	agent := []string{e2e.Program(t, "roboconf-agent"), "--drain=2s"}
+	return sitOn(t, site.Options{Machines: site.Processes, Agent: agent, Beat: time.Second})
 }
 
 func sitOn(t *testing.T, on site.Options) *person {
 	t.Helper()
-	s, err := samples.Find("lamp")
-	if err != nil {
-		t.Fatal(err)
-	}
-	dir := filepath.Join(t.TempDir(), "lamp")
-	if err := os.CopyFS(dir, s.FS); err != nil {
-		t.Fatal(err)
-	}
-	if on.Machines == site.Containers {
-		anyPort(t, dir)
-	}
+	dir := lampOnAnyPort(t)
 	group := &workspace.Group{}
 	ws, err := group.Add(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := &person{t: t, on: on, root: filepath.Join(t.TempDir(), "sites")}
-	t.Cleanup(p.sweep)
+	p := &person{t: t, on: on, user: newUser(t)}
+	t.Cleanup(p.leave)
 	p.Driver = tuitest.New(t, 120, 40, func(d *tuitest.Driver) tuitest.Terminal {
 		return tui.New(tui.Config{
 			Workspace: ws, Group: group, Now: d.Now, After: d.After,
@@ -89,7 +68,13 @@ func (p *person) open(ctx context.Context, dir string, tell func(string)) (live.
 	o.Root, o.Source = p.root, dir
 	manage := func(ctx context.Context, tell func(string)) (site.Folder, func() error, error) {
 		o.Tell = tell
-		return site.Serve(ctx, o)
+		f, leave, err := site.Serve(ctx, o)
+		if err != nil {
+			return f, leave, err
+		}
+		st, err := site.ReadStatus(ctx, f)
+		p.events = follow(p.t, f, st.Revision)
+		return f, leave, err
 	}
 	var err error
 	if p.run, err = lab.Open(ctx, manage, tell, "roboconf", "shell"); err != nil {
@@ -98,46 +83,47 @@ func (p *person) open(ctx context.Context, dir string, tell func(string)) (live.
 	return p.run, nil
 }
 
-// sweep takes down what a test that failed left running.
-func (p *person) sweep() {
+// leave ends the manager of a test that failed.
+func (p *person) leave() {
 	if p.run != nil {
 		_ = p.run.Leave()(context.Background(), func(string) {}) // it is over already when all went well
 		p.run.Wait()
 	}
-	left, _ := site.List(p.root)
-	for _, f := range left {
-		if _, err := site.Down(context.Background(), p.root, f.Reference(), slog.New(slog.DiscardHandler), func(string) {}); err != nil {
-			p.t.Error(err)
-		}
-	}
 }
 
-// until hears the news of the lab until texts stand on the screen. Where recipes are really run, servers start.
+// until waits until texts are on the screen. A failure in the lab ends the wait, unless the test expects it.
 func (p *person) until(texts ...string) {
 	p.t.Helper()
-	most := time.Minute
-	if p.on.Recipes == site.Run {
-		most = 5 * time.Minute
+	if p.run == nil {
+		p.t.Fatalf("no lab is open\n%s", p.Screen())
 	}
-	patience, cancel := context.WithTimeout(p.t.Context(), most)
-	defer cancel()
-	for {
-		screen, missing := p.Screen(), ""
-		for _, text := range texts {
-			if !strings.Contains(screen, text) {
-				missing = text
-			}
-		}
-		if missing == "" {
-			return
-		}
+	p.events.Until(p.t, 0, fmt.Sprintf("%q", texts), p.shows(texts...))
+}
+
+// shows returns a check that passes the news of the lab to the terminal, then looks for texts on the screen.
+func (p *person) shows(texts ...string) func() error {
+	return func() error {
 		select {
 		case _, open := <-p.run.News():
 			p.Send(tui.News{Lab: p.run, Over: !open})
-		case <-patience.Done():
-			p.t.Fatalf("%q never came\n%s", missing, screen)
+		default:
 		}
+		screen := p.Screen()
+		for _, text := range texts {
+			if !strings.Contains(screen, text) {
+				return fmt.Errorf("%q is not on the screen\n%s", text, screen)
+			}
+		}
+		return nil
 	}
+}
+
+// causes presses keys on an instance, and waits for the event in which it gets a state.
+func (p *person) causes(path string, state lifecycle.State, keys ...string) {
+	p.t.Helper()
+	from := p.events.Revision()
+	p.Keys(keys...)
+	p.events.For(p.t, from, path+" "+state.String(), reaches(path, state))
 }
 
 func (p *person) choose(path string) {
@@ -148,9 +134,7 @@ func (p *person) choose(path string) {
 
 // One person, the keyboard, real agents: what is seen is what happens on this host.
 func TestRealLabByKeys(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it starts a broker and four agents")
-	}
+	t.Parallel()
 	p := sit(t)
 	p.Keys("f5", "l")
 	p.See("Do this in the lab? 10 steps", "create machine /front (VM)")
@@ -158,15 +142,16 @@ func TestRealLabByKeys(t *testing.T) {
 	p.until("LAB pretended  ●10/10")
 
 	p.choose("/back/mysql")
-	p.Keys("t")
+	p.causes("/back/mysql", lifecycle.DeployedStopped, "t")
 	p.until("◇2", "MySQL disappeared, from /back/mysql", "■ mysql") // the agents of its importers may report first
-	p.Keys("s")
+	p.causes("/back/mysql", lifecycle.DeployedStarted, "s")
 	p.until("●10/10")
 
 	p.choose("/app1")
-	p.Keys("!", "k")
+	p.events.Expect("/app1")
+	p.causes("/app1", lifecycle.Problem, "!", "k")
 	p.until("its agent missed", "1 fault", "crash /app1 (injected fault)")
-	p.Keys("!", "h")
+	p.causes("/app1", lifecycle.DeployedStarted, "!", "h")
 	p.until("●10/10")
 
 	p.Keys("ctrl+p")
@@ -176,9 +161,9 @@ func TestRealLabByKeys(t *testing.T) {
 	p.Keys("!", "b", "r")
 	p.until("broker restart", "the broker runs again")
 	p.choose("/back/mysql")
-	p.Keys("t")
+	p.causes("/back/mysql", lifecycle.DeployedStopped, "t")
 	p.until("■ mysql") // its agent hears again
-	p.Keys("s")
+	p.causes("/back/mysql", lifecycle.DeployedStarted, "s")
 	p.until("●10/10")
 
 	p.choose("/front/haproxy")
@@ -209,9 +194,7 @@ func TestRealLabByKeys(t *testing.T) {
 
 // Who leaves finds everything again; who takes it down from elsewhere is heard.
 func TestLeftAndTakenDownFromElsewhere(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it starts a broker and four agents")
-	}
+	t.Parallel()
 	p := sit(t)
 	p.Keys("f5", "l", "enter")
 	p.until("●10/10")
@@ -225,12 +208,13 @@ func TestLeftAndTakenDownFromElsewhere(t *testing.T) {
 
 	p.Keys("f5", "l")
 	p.until("●10/10", "everything is as the text says")
-	done := make(chan error, 1)
+	ctx, done := clitest.Context(t), make(chan error, 1)
 	go func() {
-		_, err := site.Down(context.Background(), p.root, "Lamp", slog.New(slog.DiscardHandler), func(string) {})
+		_, err := site.Down(ctx, p.root, "Lamp", slog.New(slog.DiscardHandler), func(string) {})
 		done <- err
 	}()
-	p.until("the lab is over: it was taken down from another terminal")
+	// The events of the manager end before the screen changes.
+	wait.Until(t, "the end of the lab", p.shows("the lab is over: it was taken down from another terminal"))
 	if err := <-done; err != nil {
 		t.Error(err)
 	}

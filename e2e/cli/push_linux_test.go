@@ -1,66 +1,50 @@
-package main
+//go:build e2e
+
+package cli
 
 import (
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
-	"github.com/roboconf/workbench/cmd/roboconf/lab"
-	"github.com/roboconf/workbench/docker/hosttest"
-	"github.com/roboconf/workbench/internal/testenv"
+	"github.com/roboconf/workbench/e2e"
+	"github.com/roboconf/workbench/e2e/hosttest"
+	"github.com/roboconf/workbench/internal/clitest"
 	"github.com/roboconf/workbench/runtime/lifecycle"
-	"github.com/roboconf/workbench/runtime/operation"
 	"github.com/roboconf/workbench/runtime/site"
 )
 
 // staging is an application with an environment of hosts that only have Debian and an SSH server.
 type staging struct {
-	program, dir, root string
-	manager            string // address of its host; "" for this one
+	*user
+	dir     string
+	manager string // address of its host; "" for this one
 	*hosttest.Hosts
 }
 
 // newStaging starts the hosts, and more for other uses. The application runs on the first three.
 func newStaging(t *testing.T, more int) *staging {
 	t.Helper()
-	testenv.Docker(t)
-	bin := t.TempDir()
-	p := &staging{program: filepath.Join(bin, "roboconf"), dir: filepath.Join(t.TempDir(), "shop")}
-	build := exec.CommandContext(t.Context(), "go", "build", "-o", bin, ".", "../roboconf-agent")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0") // hosts have other libraries
-	if said, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, said)
-	}
-	t.Setenv("XDG_STATE_HOME", t.TempDir())
-	var err error
-	if p.root, err = site.Root(os.Getenv); err != nil {
-		t.Fatal(err)
-	}
+	e2e.Docker.Require(t)
+	p := &staging{dir: filepath.Join(t.TempDir(), "shop"), Hosts: hosttest.Start(t, 3+more)}
+	p.user = newUser(t) // after the hosts, because its cleanup needs them
 	writeShop(t, p.dir)
-	p.Hosts = hosttest.Start(t, 3+more)
-	t.Cleanup(func() { sweep(t, p.root) }) // as long as there are hosts
 	t.Cleanup(func() { p.explain(t) })
 	p.serveOn(t, 3)
-	write(t, filepath.Join(p.dir, ".roboconf", "environments", "staging.properties"), "target = three\n")
+	clitest.Write(t, filepath.Join(p.dir, ".roboconf", "environments", "staging.properties"), "target = three\n")
 	return p
 }
 
-// explain prints the last lines of the logs of manager and agents, if the test has failed.
+// explain prints the last lines of the logs of the agents, if the test has failed.
 func (p *staging) explain(t *testing.T) {
 	if !t.Failed() {
 		return
-	}
-	logs, _ := filepath.Glob(filepath.Join(p.root, "*", "manager.log"))
-	for _, file := range logs {
-		said, _ := exec.Command("tail", "-n", "8", file).CombinedOutput()
-		t.Logf("the manager:\n%s", said)
 	}
 	for _, address := range p.Addresses { // the context of the test has ended
 		said, _ := exec.Command("ssh", append(p.SSHOptions(), "-o", "ConnectTimeout=5", "root@"+address, "tail -n 3 .roboconf/machine/agent.log")...).CombinedOutput()
@@ -68,22 +52,10 @@ func (p *staging) explain(t *testing.T) {
 	}
 }
 
-// roboconf runs a command, which must succeed and print something.
-func (p *staging) roboconf(t *testing.T, want string, args ...string) string {
-	t.Helper()
-	began := time.Now()
-	said, err := exec.CommandContext(t.Context(), p.program, args...).CombinedOutput()
-	t.Logf("roboconf %s: %s", args[0], time.Since(began).Round(time.Millisecond))
-	if err != nil || !strings.Contains(string(said), want) {
-		t.Fatalf("roboconf %s: %v, want %q:\n%s", strings.Join(args, " "), err, want, said)
-	}
-	return string(said)
-}
-
 // serveOn makes the first n hosts the target of the environment.
 func (p *staging) serveOn(t *testing.T, n int) {
 	t.Helper()
-	write(t, filepath.Join(p.dir, ".roboconf", "targets", "three.properties"), p.targetText(n))
+	clitest.Write(t, filepath.Join(p.dir, ".roboconf", "targets", "three.properties"), p.targetText(n))
 }
 
 func (p *staging) targetText(n int) (text string) {
@@ -101,11 +73,12 @@ func (p *staging) push(t *testing.T) {
 
 // An application runs on three hosts with SSH. Manager and hosts end and return, and nothing is left at the end.
 func TestPush(t *testing.T) {
+	t.Parallel()
 	p := newStaging(t, 0)
 	on := site.In(p.dir, "staging")
-	write(t, filepath.Join(p.dir, ".roboconf", "environments", "staging.properties"), "target = three\ntarget./db = data\n")
+	clitest.Write(t, filepath.Join(p.dir, ".roboconf", "environments", "staging.properties"), "target = three\ntarget./db = data\n")
 	last := strings.ReplaceAll(p.targetText(3), strings.Join(p.Addresses[:2], ", ")+", ", "")
-	write(t, filepath.Join(p.dir, ".roboconf", "targets", "data.properties"), last)
+	clitest.Write(t, filepath.Join(p.dir, ".roboconf", "targets", "data.properties"), last)
 	p.roboconf(t, "create machine /db", "push", "--plan", "--to", "staging", p.dir)
 	p.push(t)
 	database := regexp.MustCompile(`/db +VM .* ([0-9.]+)\n`).FindStringSubmatch(p.roboconf(t, "6 of 6 started", "status", on))
@@ -116,27 +89,38 @@ func TestPush(t *testing.T) {
 	p.roboconf(t, "root", "shell", "--site", p.dir, "--at", "staging", "/db", "whoami")
 
 	p.fails(t)
-	_, st, managed := site.Managed(t.Context(), p.root, "", on)
-	if !managed {
-		t.Fatal("it has no manager")
-	}
-	if err := syscall.Kill(st.Pid, syscall.SIGKILL); err != nil {
-		t.Fatal(err)
-	}
+	p.killManagerOf(t, on)
 	p.roboconf(t, "nothing to do", "push", "--yes", "--to", "staging", p.dir)
 	p.roboconf(t, "6 of 6 started", "status", "--wait", "60s", on)
-	agentLog := func() string { return p.Run(t, p.Addresses[1], "cat .roboconf/machine/agent.log") }
-	starts := strings.Count(agentLog(), "agent started")
-	p.Restart(t, 1)
-	until(t, func() (string, bool) { // its problem may be too short for a status to show it
-		said := agentLog()
-		runs := strings.Split(said, "agent started")[1:]
-		return said, len(runs) > starts && strings.Contains(runs[len(runs)-1], "connected to the broker")
-	})
+	p.restarts(t, 1)
 	p.roboconf(t, "6 of 6 started", "status", "--wait", "120s", on)
 
 	p.roboconf(t, "its machines are removed", "down", on)
 	p.Clean(t)
+}
+
+// restarts restarts a host. The manager reports that its machine has a problem, and starts a new agent there.
+func (p *staging) restarts(t *testing.T, host int) {
+	t.Helper()
+	f, st := p.managed(t, site.In(p.dir, "staging"))
+	n := slices.IndexFunc(st.Instances, func(i site.Instance) bool { return i.Machine && i.Address == p.Addresses[host] })
+	if n < 0 {
+		t.Fatalf("no machine is on %s", p.Addresses[host])
+	}
+	machine := st.Instances[n].Path
+	agentLog := func() string { return p.Run(t, p.Addresses[host], "cat .roboconf/machine/agent.log") }
+	starts := strings.Count(agentLog(), "agent started")
+	events := follow(t, f, st.Revision)
+	events.Expect(machine)
+	p.Restart(t, host)
+	lost, at := events.For(t, 0, "the problem of "+machine, reaches(machine, lifecycle.Problem))
+	t.Log(lost)
+	events.For(t, at, "the return of "+machine, reaches(machine, lifecycle.DeployedStarted))
+	said := agentLog()
+	runs := strings.Split(said, "agent started")[1:]
+	if len(runs) <= starts || !strings.Contains(runs[len(runs)-1], "connected to the broker") {
+		t.Errorf("no new agent has connected:\n%s", said)
+	}
 }
 
 // fails pushes something that does not start. The application returns to what it was.
@@ -147,18 +131,19 @@ func (p *staging) fails(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	write(t, file, strings.Replace(string(good), "name: data;\n\t}", "name: data;\n\t}\n\tinstance of Client {\n\t\tname: client;\n\t}", 1))
-	said, err := exec.CommandContext(t.Context(), p.program, "push", "--yes", "--or-back", "--to", "staging", p.dir).CombinedOutput()
-	if code := (*exec.ExitError)(nil); !errors.As(err, &code) || code.ExitCode() != exitProblems || !strings.Contains(string(said), "6 of 7 started") {
-		t.Errorf("%v\n%s", err, said)
-	}
+	clitest.Write(t, file, strings.Replace(string(good), "name: data;\n\t}", "name: data;\n\t}\n\tinstance of Client {\n\t\tname: client;\n\t}", 1))
+	p.finds(t, "6 of 7 started", "push", "--yes", "--or-back", "--to", "staging", p.dir)
 	p.roboconf(t, "6 of 6 started", "status", site.In(p.dir, "staging"))
-	write(t, file, string(good))
+	clitest.Write(t, file, string(good))
 }
 
 // The manager runs on a host of its own. The folder of the application can be on any host.
 func TestPushToAManager(t *testing.T) {
+	t.Parallel()
 	p := newStaging(t, 1)
+	own := t.TempDir() // upgrades changes the time of the program
+	copyPrograms(t, own, "roboconf", "roboconf-agent")
+	p.program = filepath.Join(own, "roboconf")
 	p.manageOn(t, p.Addresses[3])
 	p.roboconf(t, "there are none", "orphans", "--at", "staging", p.dir) // also on a host that has no roboconf yet
 	p.roboconf(t, "everything answers", "doctor", "--at", "staging", p.dir)
@@ -181,24 +166,25 @@ func TestPushToAManager(t *testing.T) {
 	if err := os.CopyFS(elsewhere, os.DirFS(p.dir)); err != nil {
 		t.Fatal(err)
 	}
-	t.Chdir(elsewhere)
-	p.roboconf(t, "6 of 6 started", "status", "--at", "staging")
-	p.roboconf(t, "the database is ", "logs", "--at", "staging", "/web1")
-	p.roboconf(t, "root", "shell", "--at", "staging", "/db", "--", "whoami")
+	p.roboconfIn(t, elsewhere, "6 of 6 started", "status", "--at", "staging")
+	p.roboconfIn(t, elsewhere, "the database is ", "logs", "--at", "staging", "/web1")
+	p.roboconfIn(t, elsewhere, "root", "shell", "--at", "staging", "/db", "--", "whoami")
 	instances := filepath.Join(elsewhere, "instances", "model.instances")
 	text, err := os.ReadFile(instances)
 	if err != nil {
 		t.Fatal(err)
 	}
-	write(t, instances, strings.Replace(string(text), "count: 2", "count: 1", 1))
-	said, err := exec.CommandContext(t.Context(), p.program, "push", "--yes", "--to", "staging").CombinedOutput()
+	clitest.Write(t, instances, strings.Replace(string(text), "count: 2", "count: 1", 1))
+	push := p.command(t, "push", "--yes", "--to", "staging")
+	push.Dir = elsewhere
+	said, err := push.CombinedOutput()
 	digest := regexp.MustCompile(`--apply ([0-9a-f]+) instead of --yes`).FindStringSubmatch(string(said))
 	if err == nil || digest == nil {
 		t.Fatalf("a machine is removed without a question: %v\n%s", err, said)
 	}
-	p.roboconf(t, "4 of 4 started", "push", "--apply", digest[1], "--to", "staging")
-	p.roboconf(t, "6 of 6 started", "back", "--yes", "--at", "staging")
-	inTheTerminal(t, elsewhere)
+	p.roboconfIn(t, elsewhere, "4 of 4 started", "push", "--apply", digest[1], "--to", "staging")
+	p.roboconfIn(t, elsewhere, "6 of 6 started", "back", "--yes", "--at", "staging")
+	p.inTheTerminal(t, elsewhere)
 	p.Clean(t)
 }
 
@@ -207,11 +193,11 @@ func (p *staging) needsPermission(t *testing.T) {
 	t.Helper()
 	const user = "scp.user = ${exec:touch /var/tmp/ran; echo root}"
 	ran := func() bool { return p.Run(t, p.manager, "rm /var/tmp/ran && echo yes") == "yes\n" }
-	write(t, filepath.Join(p.dir, ".roboconf", "targets", "three.properties"), strings.Replace(p.targetText(3), "scp.user = root", user, 1))
+	clitest.Write(t, filepath.Join(p.dir, ".roboconf", "targets", "three.properties"), strings.Replace(p.targetText(3), "scp.user = root", user, 1))
 	refused := func() {
 		t.Helper()
-		said, err := exec.CommandContext(t.Context(), p.program, "plan", "--to", "staging", p.dir).CombinedOutput()
-		if err == nil || !strings.Contains(string(said), "run roboconf trust add --at staging") || ran() {
+		said, err := p.try(t, "plan", "--to", "staging", p.dir)
+		if err == nil || !strings.Contains(said, "run roboconf trust add --at staging") || ran() {
 			t.Errorf("without a permission: %v\n%s", err, said)
 		}
 	}
@@ -229,9 +215,9 @@ func (p *staging) needsPermission(t *testing.T) {
 // usesItsEngine asks for volumes. The manager's host has no container engine, unlike this one.
 func (p *staging) usesItsEngine(t *testing.T) {
 	t.Helper()
-	write(t, filepath.Join(p.dir, ".roboconf", "targets", "three.properties"), "handler = docker\n")
-	said, err := exec.CommandContext(t.Context(), p.program, "volume", "remove", "--at", "staging", "--site", p.dir, "data").CombinedOutput()
-	if err == nil || !strings.Contains(string(said), "container engine") || strings.Contains(string(said), "remove the volume") {
+	clitest.Write(t, filepath.Join(p.dir, ".roboconf", "targets", "three.properties"), "handler = docker\n")
+	said, err := p.try(t, "volume", "remove", "--at", "staging", "--site", p.dir, "data")
+	if err == nil || !strings.Contains(said, "container engine") || strings.Contains(said, "remove the volume") {
 		t.Errorf("%v\n%s", err, said)
 	}
 	p.serveOn(t, 3)
@@ -260,54 +246,36 @@ func (p *staging) manageOn(t *testing.T, address string) {
 	}
 	// The home folder of the account decides what ssh uses, so its configuration comes from a program of that name.
 	tools := t.TempDir()
-	write(t, filepath.Join(tools, "ssh"), fmt.Sprintf("#!/bin/sh\nexec %s %s \"$@\"\n", ssh, strings.Join(p.SSHOptions(), " ")))
+	clitest.Write(t, filepath.Join(tools, "ssh"), fmt.Sprintf("#!/bin/sh\nexec %s %s \"$@\"\n", ssh, strings.Join(p.SSHOptions(), " ")))
 	if err := os.Chmod(filepath.Join(tools, "ssh"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	t.Setenv("PATH", tools+string(os.PathListSeparator)+os.Getenv("PATH"))
+	p.env = append(p.env, "PATH="+tools+string(os.PathListSeparator)+os.Getenv("PATH"))
 	p.manager = address
-	write(t, filepath.Join(p.dir, ".roboconf", "environments", "staging.properties"),
+	clitest.Write(t, filepath.Join(p.dir, ".roboconf", "environments", "staging.properties"),
 		"target = three\nmanager = ssh://root@"+address+"\nmanager.programs = "+filepath.Dir(p.program)+"\n")
 }
 
-// inTheTerminal opens the deployment as the terminal does, changes it, and removes it.
-func inTheTerminal(t *testing.T, dir string) {
+// inTheTerminal opens the deployment in the terminal, changes it, and removes it.
+func (p *staging) inTheTerminal(t *testing.T, dir string) {
 	t.Helper()
-	run, err := (&labs{}).environment("staging").Open(t.Context(), dir, func(text string) { t.Log(text) })
-	if err != nil {
-		t.Fatal(err)
-	}
-	started := func(want int) {
-		t.Helper()
-		until(t, func() (string, bool) {
-			n := 0
-			for _, st := range run.View().Statuses {
-				if st.State == lifecycle.DeployedStarted {
-					n++
-				}
-			}
-			return fmt.Sprint(n, " started"), n == want
-		})
-	}
-	started(6)
-	stop, err := operation.Read("stop /web1/site")
-	if err != nil {
-		t.Fatal(err)
-	}
-	run.Do(stop)
-	started(5)
-	plan, err := run.Propose(nil)(t.Context())
-	if err == nil {
-		err = run.Accept(plan)(t.Context(), func(string) {})
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	started(4) // there is one web server less in the files
-	if err := run.End()(t.Context(), func(string) {}); err != nil {
-		t.Error(err)
-	}
-	run.(*lab.Run).Wait()
+	term := p.workbench(t, dir)
+	term.Shows("Already deployed: 6 of 6 instances started")
+	term.Press("\r")
+	term.Shows("●6/6")
+	term.Press("\x10") // ^P
+	term.Press("#/web1/site\r")
+	term.Press("t")
+	term.Shows("●5/6")
+	term.Press("\x1b[15~") // F5
+	term.Shows("Do this in")
+	term.Press("staging\r")
+	term.Shows("applied ", "●4/4") // there is one web server less in the files
+	term.Press("\x1b[15;2~")       // Shift+F5
+	term.Shows("2 machines will be removed")
+	term.Press("y")
+	term.Shows("is undeployed")
+	term.Quit()
 }
 
 // writeShop writes a database and two sites that use it.
@@ -322,7 +290,7 @@ func writeShop(t *testing.T, dir string) {
 		"graph/Web/scripts/start.sh": recipe(`echo "the database is $Db_0_ip"`),
 		"instances/model.instances":  shopWith(2),
 	} {
-		write(t, filepath.Join(dir, name), text)
+		clitest.Write(t, filepath.Join(dir, name), text)
 	}
 }
 
@@ -330,14 +298,4 @@ func writeShop(t *testing.T, dir string) {
 func shopWith(webs int) string {
 	return "instance of VM {\n\tname: db;\n\tinstance of Db {\n\t\tname: data;\n\t}\n}\n\n" +
 		fmt.Sprintf("instance of VM {\n\tname: web;\n\tcount: %d;\n\tinstance of Web {\n\t\tname: site;\n\t}\n}\n", webs)
-}
-
-func write(t *testing.T, file, text string) {
-	t.Helper()
-	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
 }

@@ -1,76 +1,83 @@
-package main
+//go:build e2e
+
+package cli
 
 import (
 	"bytes"
-	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"testing"
 	"time"
 
-	"github.com/roboconf/workbench/internal/testenv"
-	"github.com/roboconf/workbench/runtime/site"
-	"github.com/roboconf/workbench/samples"
+	"github.com/roboconf/workbench/cmd/roboconf/history"
+	"github.com/roboconf/workbench/e2e"
+	"github.com/roboconf/workbench/internal/clitest"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/simulator/calibrate"
+	"github.com/roboconf/workbench/simulator/profile"
+	"github.com/roboconf/workbench/simulator/trace"
 )
 
 // trial is a copy of a sample that runs in containers.
 type trial struct {
-	program, dir string
+	*user
+	dir string
 }
 
 func newTrial(t testing.TB, name string) trial {
 	t.Helper()
-	testenv.Docker(t)
-	s, err := samples.Find(name)
-	if err != nil {
-		t.Fatal(err)
-	}
-	at := trial{program: filepath.Join(t.TempDir(), "roboconf"), dir: filepath.Join(t.TempDir(), name)}
-	build := exec.CommandContext(t.Context(), "go", "build", "-o", at.program, ".")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0") // it is the agent of containers, too
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	if err := os.CopyFS(at.dir, s.FS); err != nil {
-		t.Fatal(err)
-	}
-	t.Setenv("XDG_STATE_HOME", t.TempDir())
-	t.Cleanup(func() { _ = exec.Command(at.program, "down", at.dir).Run() }) // twice does no harm
-	return at
+	e2e.Docker.Require(t)
+	dir := clitest.Sample(t, name)
+	return trial{newUser(t), dir}
 }
 
-func (at trial) run(t testing.TB, args ...string) {
+func (at trial) run(t testing.TB, args ...string) string {
 	t.Helper()
-	if out, err := exec.CommandContext(t.Context(), at.program, append(args, at.dir)...).CombinedOutput(); err != nil {
-		t.Fatalf("%s: %v\n%s", args[0], err, out)
-	}
-}
-
-func (at trial) folder(t testing.TB) site.Folder {
-	t.Helper()
-	root, err := site.Root(os.Getenv)
-	if err != nil {
-		t.Fatal(err)
-	}
-	f, err := site.Find(root, at.dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return f
+	return at.roboconf(t, "", append(args, at.dir)...)
 }
 
 // events returns what happened since the last up.
 func (at trial) events(t testing.TB) []calibrate.Event {
 	t.Helper()
-	events, err := happened(t.Context(), at.folder(t))
+	f, _ := at.managed(t, at.dir)
+	events, err := history.Events(t.Context(), f)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return events
+}
+
+// calibrated returns the application and the profile that calibrate has written.
+func (at trial) calibrated(t testing.TB) (*model.Application, *profile.Profile) {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(at.dir, ".roboconf", "profile"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	p, err := profile.Parse("profile", string(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return load.Dir(os.DirFS(at.dir), load.Options{}, nil).App, p
+}
+
+// simulated returns what happens in roboconf sim.
+func (at trial) simulated(t testing.TB) []calibrate.Event {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "sim.trace")
+	at.run(t, "sim", "--seed", "1", "--trace", file)
+	text, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	read, err := trace.Read(bytes.NewReader(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return calibrate.Simulated(read)
 }
 
 // moves returns the states that instances go through, in order.
@@ -85,27 +92,24 @@ func moves(events []calibrate.Event) (list []string) {
 
 // What ran in containers makes a profile; the simulation that uses it goes through the same states in the same order.
 func TestCalibrateWithContainers(t *testing.T) {
-	if testing.Short() {
-		t.Skip("containers take their time: not in short runs")
-	}
+	t.Parallel()
 	at := newTrial(t, "hello")
 	at.run(t, "up", "--until", "started")
-	var out bytes.Buffer
-	if err := learnFrom(t.Context(), streams{out: &out, err: t.Output()}, at.folder(t)); err != nil {
-		t.Fatal(err)
-	}
-	t.Log(out.String())
-	app, o, err := runnable(streams{err: io.Discard}, at.dir)
-	if err != nil || o.Profile == nil {
-		t.Fatalf("the simulation has no profile: %v", err)
-	}
+	t.Log(at.run(t, "calibrate"))
+	app, measured := at.calibrated(t)
 	events := at.events(t)
 	for _, l := range calibrate.Learn(events) {
-		if r, ok := o.Profile.Line(l.Subject, l.What); !ok || r.Min != l.Min || r.Max != l.Max {
+		if r, ok := measured.Line(l.Subject, l.What); !ok || r.Min != l.Min || r.Max != l.Max {
 			t.Errorf("%s %s: measured %s..%s, the simulation uses %s", l.Subject, l.What, l.Min, l.Max, r.Span())
 		}
 	}
-	real, pretended := moves(events), moves(calibrate.Simulated(simulator.Run(app, o).Trace))
+	simulated := at.simulated(t)
+	got, _ := calibrate.Started(simulated)
+	want, _ := calibrate.Started(calibrate.Simulated(simulator.Run(app, simulator.Options{Profile: measured, Seed: 1}).Trace))
+	if (got - want).Abs() > time.Millisecond { // a trace has milliseconds
+		t.Errorf("the simulation takes %s, but %s with the profile", got, want)
+	}
+	real, pretended := moves(events), moves(simulated)
 	if len(real) == 0 || !slices.Equal(real, pretended) {
 		t.Errorf("really\n%q\nsimulated\n%q", real, pretended)
 	}
@@ -116,7 +120,7 @@ func BenchmarkPrediction(b *testing.B) {
 	for _, name := range []string{"hello", "iot", "lamp"} {
 		b.Run(name, func(b *testing.B) {
 			at := newTrial(b, name)
-			at.run(b, "up", "--until", "started") // makes the image, if there is none
+			at.run(b, "up", "--until", "started") // the first run fills caches
 			at.run(b, "down")
 			var ratios []float64
 			var last time.Duration
@@ -124,11 +128,7 @@ func BenchmarkPrediction(b *testing.B) {
 				at.run(b, "up", "--until", "started")
 				at.run(b, "calibrate")
 				at.run(b, "down")
-				app, o, err := runnable(streams{err: io.Discard}, at.dir)
-				if err != nil {
-					b.Fatal(err)
-				}
-				said, starts := calibrate.Predict(app, o.Profile)
+				said, starts := calibrate.Predict(at.calibrated(b))
 				at.run(b, "up", "--until", "started")
 				took, started := calibrate.Started(at.events(b))
 				at.run(b, "down")

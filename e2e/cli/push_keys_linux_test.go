@@ -1,0 +1,101 @@
+//go:build e2e
+
+package cli
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/roboconf/workbench/internal/clitest"
+	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/runtime/site"
+)
+
+// A user pushes to hosts by keys alone, in the smallest usual terminal: pushes, leaves, returns, changes a file, removes everything.
+func TestPushByKeys(t *testing.T) {
+	t.Parallel()
+	p := newStaging(t, 1)
+	p.serveOn(t, 4)
+	p.record(t)
+	start := filepath.Join(p.dir, "graph", "Db", "scripts", "start.sh")
+	text, err := os.ReadFile(start)
+	if err != nil {
+		t.Fatal(err)
+	}
+	clitest.Write(t, start, string(text)+"until [ -e /tmp/go ]; do sleep 0.1; done\n")
+
+	term := p.workbench(t, p.dir)
+	term.Press("\r")
+	term.Shows("In progress", " 3/6", "● + create machine /web2", "◐ + add instance /db/data")
+	for _, address := range p.Addresses {
+		p.Run(t, address, "touch /tmp/go")
+	}
+	term.Shows("Done: everything is started", "● + add instance /web2/site")
+	p.onceOnly(t, "/db/data", "/web1/site", "/web2/site")
+	term.Press("\x11") // ^Q
+	term.Shows("Keep the machines running")
+	term.Press("k")
+	term.Ends()
+	p.roboconf(t, "6 of 6 started", "status", site.In(p.dir, "staging"))
+
+	term = p.workbench(t, p.dir)
+	term.Shows("Already deployed: 6 of 6 instances started")
+	term.Press("\r")
+	term.Shows("●6/6")
+	term.Press("\x0f") // ^O
+	term.Press("model.instances\r")
+	term.Shows("count: 2;")
+	term.Press("\x07") // ^G
+	term.Press("10\r")
+	term.Shows("Ln 10 ")
+	term.Press("\x1b[F\x1b[D\x7f3") // End, Left, Backspace
+	term.Shows("count: 3;")
+	applies(t, term, "add instance /web3", "y", "●8/8")
+	p.onceOnly(t, "/db/data", "/web1/site", "/web2/site", "/web3/site")
+	term.Press("\x1a\x1a") // ^Z: what was typed, then what was deleted
+	term.Shows("count: 2;")
+	applies(t, term, "undeploy /web3", "staging\r", "●6/6")
+
+	term.Press("\x1b[15;2~") // Shift+F5
+	term.Shows("3 machines will be removed")
+	term.Press("y")
+	term.Shows("is undeployed")
+	term.Quit()
+	p.Clean(t)
+}
+
+// workbench opens the application in a folder, and selects its environment among the destinations.
+func (p *staging) workbench(t *testing.T, dir string) (term clitest.Terminal) {
+	t.Helper()
+	wait.Until(t, "an environment that is ready", func() error {
+		term = clitest.Open(t, p.program, dir, 80, 24, p.env...)
+		term.Press("\x0b3") // ^K 3
+		term.Shows("staging: " + p.Addresses[0])
+		term.Press("\x1b[F") // End
+		ready := false
+		if err := term.Wait(clitest.Context(t), func(screen string) bool {
+			ready = strings.Contains(screen, "● staging") || strings.Contains(screen, "Already deployed")
+			return ready || strings.Contains(screen, "Requirements")
+		}); err != nil {
+			return wait.Stop(err)
+		}
+		if ready {
+			return nil
+		}
+		defer term.Quit() // its hosts did not answer in time, because this one is busy
+		return errors.New(term.Text())
+	})
+	return term
+}
+
+// applies applies the text of the editor, after the plan was shown and confirmed: a step on an instance, and one that follows from it.
+func applies(t *testing.T, term clitest.Terminal, step, confirm, then string) {
+	t.Helper()
+	term.Press("\x1b[15~") // F5
+	term.Shows(step, "Do this in")
+	term.Press(confirm)
+	term.Shows("applied 2 steps", then)
+}

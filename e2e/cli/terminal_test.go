@@ -1,0 +1,34 @@
+//go:build e2e
+
+package cli
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/roboconf/workbench/e2e"
+	"github.com/roboconf/workbench/internal/clitest"
+)
+
+// The program itself, in a terminal: text is typed and saved, the application runs, the screen is given back.
+func TestTerminalStory(t *testing.T) {
+	t.Parallel()
+	dir := clitest.Sample(t, "hello")
+	term := clitest.Open(t, e2e.Program(t, "roboconf"), dir, 120, 36)
+	term.Press("# typed\r")
+	term.Shows("# typed")
+	term.Press("\x13") // ^S
+	term.Shows("saved graph/main.graph")
+	text, err := os.ReadFile(filepath.Join(dir, "graph", "main.graph"))
+	if err != nil || !strings.HasPrefix(string(text), "# typed\n") {
+		t.Fatalf("%v, the file says:\n%s", err, text)
+	}
+	term.Press("\x1b[15~") // F5
+	term.Shows("Simulation")
+	term.Press("s")
+	term.Shows("at rest", "started")
+	term.Quit()
+	term.IsRestored()
+}

@@ -1,0 +1,119 @@
+// Package clitest runs the program roboconf in tests, with scripts or in a pseudo terminal.
+//
+// The tests of cmd/roboconf and those of e2e/cli share it.
+package clitest
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"log/slog"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/roboconf/workbench/internal/freeport"
+	"github.com/roboconf/workbench/internal/testenv"
+	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/runtime/site"
+	"github.com/roboconf/workbench/samples"
+)
+
+// Sample returns the folder of a new copy of a sample.
+func Sample(t testing.TB, name string) string {
+	t.Helper()
+	s, err := samples.Find(name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := filepath.Join(t.TempDir(), name)
+	if err := os.CopyFS(dir, s.FS); err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
+// Write writes a file, and creates its folder.
+func Write(t testing.TB, file, text string) {
+	t.Helper()
+	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// Folder returns a new folder with these files. A name that ends with a slash is a folder.
+func Folder(t testing.TB, files map[string]string) string {
+	t.Helper()
+	dir := t.TempDir()
+	for name, text := range files {
+		path := filepath.Join(dir, filepath.FromSlash(name))
+		if strings.HasSuffix(name, "/") {
+			text, path = "", filepath.Join(path, ".keep")
+		}
+		Write(t, path, text)
+	}
+	return dir
+}
+
+// FreePort returns a port that the system gives to no outgoing connection, for files that must name one in advance.
+func FreePort() (string, error) {
+	l, err := freeport.Listen("127.0.0.1")
+	if err != nil {
+		return "", err
+	}
+	return fmt.Sprint(l.Addr().(*net.TCPAddr).Port), l.Close()
+}
+
+// Context returns a context that ends with the test, or after the limit of a wait.
+func Context(t testing.TB) context.Context {
+	ctx, cancel := context.WithTimeout(t.Context(), wait.Limit)
+	t.Cleanup(cancel)
+	return ctx
+}
+
+// Sweep removes the deployments that a test has left below root. If the test has failed, it first keeps the logs below
+// the folder logs.
+func Sweep(t testing.TB, root, logs string) {
+	t.Helper()
+	testenv.KeepLogs(t, logs)
+	ctx, cancel := context.WithTimeout(context.Background(), wait.Limit) // that of the test has ended
+	defer cancel()
+	left, _ := site.List(root) // what cannot be read was not made by the test
+	for _, f := range left {
+		if _, err := site.Down(ctx, root, f.Reference(), slog.New(slog.DiscardHandler), func(string) {}); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
+// Lines is a writer that records each complete line as an event. Only one goroutine may write.
+type Lines struct {
+	wait.Log[string]
+	rest []byte
+}
+
+func (l *Lines) Write(p []byte) (int, error) {
+	l.rest = append(l.rest, p...)
+	for {
+		line, rest, complete := bytes.Cut(l.rest, []byte("\n"))
+		if !complete {
+			return len(p), nil
+		}
+		l.Add(string(line))
+		l.rest = rest
+	}
+}
+
+// Containing waits for a line after a revision that contains a text, and returns its revision.
+func (l *Lines) Containing(t testing.TB, from wait.Revision, text string) wait.Revision {
+	t.Helper()
+	_, at := l.For(t, from, fmt.Sprintf("a line with %q", text), func(line string) bool {
+		return strings.Contains(line, text)
+	})
+	return at
+}

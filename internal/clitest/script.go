@@ -1,0 +1,129 @@
+package clitest
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"syscall"
+	"testing"
+
+	"github.com/rogpeppe/go-internal/testscript"
+
+	"github.com/roboconf/workbench/internal/golden"
+	"github.com/roboconf/workbench/internal/testenv"
+	"github.com/roboconf/workbench/internal/wait"
+)
+
+// Scripts returns the parameters for the scripts of a folder. Each script is a session in an empty folder, and $SAMPLES
+// is the folder of the samples. prepare is called for each of them, once its own folder is there.
+func Scripts(t *testing.T, dir string, prepare func(*testscript.Env) error) testscript.Params {
+	samples := testenv.Path(t, "samples")
+	return testscript.Params{
+		Dir:                 dir,
+		RequireExplicitExec: true,
+		RequireUniqueNames:  true,
+		UpdateScripts:       golden.Updating(),
+		Cmds: map[string]func(*testscript.TestScript, bool, []string){
+			"capture": capture, "eventually": eventually, "hasFields": hasFields, "printed": printed, "saveas": saveAs,
+		},
+		Setup: func(e *testscript.Env) error {
+			own, state := e.T().(testing.TB), filepath.Join(e.WorkDir, "state")
+			e.Values[testKey{}] = own
+			e.Setenv("SAMPLES", samples)
+			e.Setenv("NO_COLOR", "1")
+			e.Setenv("XDG_STATE_HOME", state)
+			e.Defer(func() { Sweep(own, filepath.Join(state, "roboconf", "sites"), e.WorkDir) })
+			return prepare(e)
+		},
+	}
+}
+
+type testKey struct{}
+
+// Test returns the test of a script, for a command of it. Its Fatalf names the line of the script.
+func Test(ts *testscript.TestScript) testing.TB {
+	return scriptTest{ts.Value(testKey{}).(testing.TB), ts}
+}
+
+type scriptTest struct {
+	testing.TB
+	script *testscript.TestScript
+}
+
+func (t scriptTest) Fatalf(format string, args ...any) { t.script.Fatalf(format, args...) }
+
+// printed waits until a program in the background has written something to a file: printed PATTERN FILE. The file keeps
+// all lines, so this also finds a state that lasted for a moment only.
+func printed(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) != 2 {
+		ts.Fatalf("usage: printed PATTERN FILE")
+	}
+	awaitMatch(ts, args[0], func() (string, error) {
+		text, _ := os.ReadFile(ts.MkAbs(args[1])) // it may not exist yet
+		return string(text), nil
+	})
+}
+
+// exitUse is the exit code of roboconf when it cannot run, for example because there is no such deployment.
+const exitUse = 2
+
+// eventually repeats a program until what it prints matches: eventually PATTERN PROGRAM ARGUMENTS. It suits states that
+// last.
+func eventually(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) < 2 {
+		ts.Fatalf("usage: eventually PATTERN PROGRAM ARGUMENTS")
+	}
+	// The output goes to files, so that the log of the script does not have that of every try.
+	quietly := append([]string{"-c", `"$@" >"$TMPDIR/last.out" 2>"$TMPDIR/last.err"`, "sh"}, args[1:]...)
+	last := filepath.Join(ts.Getenv("TMPDIR"), "last")
+	awaitMatch(ts, args[0], func() (string, error) {
+		exit, failed := errors.AsType[*exec.ExitError](ts.Exec("sh", quietly...))
+		if failed && exit.ExitCode() >= exitUse && len(ts.BackgroundCmds()) == 0 {
+			return "", fmt.Errorf("%s cannot run: %s", args[1], ts.ReadFile(last+".err"))
+		}
+		return ts.ReadFile(last + ".out"), nil
+	})
+}
+
+// awaitMatch waits until a text matches. It fails at once if read does, or if the script has programs in the background
+// and all of them have exited.
+func awaitMatch(ts *testscript.TestScript, pattern string, read func() (string, error)) {
+	wanted, err := regexp.Compile(pattern)
+	ts.Check(err)
+	wait.Until(Test(ts), pattern, func() error {
+		background := ts.BackgroundCmds()
+		exited := len(background) > 0 && !slices.ContainsFunc(background, isRunning) // first, so read sees all they did
+		text, err := read()
+		switch {
+		case err != nil:
+			return wait.Stop(err)
+		case wanted.MatchString(text):
+			return nil
+		case exited:
+			return wait.Stop(fmt.Errorf("all programs in the background have exited; the text is:\n%s", text))
+		}
+		return fmt.Errorf("the text is:\n%s", text)
+	})
+}
+
+func isRunning(cmd *exec.Cmd) bool {
+	return !errors.Is(cmd.Process.Signal(syscall.Signal(0)), os.ErrProcessDone)
+}
+
+// capture sets a variable to the group of a pattern in what the last program printed: capture NAME PATTERN.
+func capture(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) != 2 {
+		ts.Fatalf("usage: capture NAME PATTERN")
+	}
+	wanted, err := regexp.Compile(args[1])
+	ts.Check(err)
+	found := wanted.FindStringSubmatch(ts.ReadFile("stdout") + ts.ReadFile("stderr"))
+	if len(found) != 2 {
+		ts.Fatalf("nothing matches %s", args[1])
+	}
+	ts.Setenv(args[0], found[1])
+}

@@ -1,0 +1,94 @@
+//go:build unix
+
+package clitest
+
+import (
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/roboconf/workbench/tui/tuitest/terminal"
+)
+
+// Terminal is the workbench in a pseudo terminal. Its own methods fail the test.
+type Terminal struct {
+	*terminal.Terminal
+	t testing.TB
+}
+
+// Open opens a folder in a pseudo terminal. The settings are the defaults, unless env names other folders.
+func Open(t testing.TB, program, dir string, columns, lines int, env ...string) Terminal {
+	t.Helper()
+	home := t.TempDir()
+	cmd := exec.Command(program, dir)
+	cmd.Env = slices.Concat(os.Environ(), []string{
+		"TERM=xterm-256color", "COLORTERM=truecolor", "HOME=" + home, "XDG_STATE_HOME=" + home, "XDG_CONFIG_HOME=" + home,
+		"LANG=C.UTF-8", "LC_ALL=", "LC_MESSAGES=", "NO_COLOR=",
+	}, env)
+	started, err := terminal.Start(cmd, columns, lines)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = cmd.Process.Kill() }) // it has ended long ago, unless the test failed
+	term := Terminal{started, t}
+	term.Shows("main.graph")
+	return term
+}
+
+// Shows waits until all texts are on the screen.
+func (term Terminal) Shows(texts ...string) {
+	term.t.Helper()
+	err := term.Wait(Context(term.t), func(screen string) bool {
+		return !slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(screen, text) })
+	})
+	if err != nil {
+		term.t.Fatalf("waiting for %q: %v", texts, err)
+	}
+}
+
+// Press types keys.
+func (term Terminal) Press(keys string) {
+	term.t.Helper()
+	if err := term.Type(keys); err != nil {
+		term.t.Fatal(err)
+	}
+}
+
+// Ends waits until the program has ended without an error.
+func (term Terminal) Ends() {
+	term.t.Helper()
+	if err := term.End(Context(term.t)); err != nil {
+		term.t.Error(err)
+	}
+}
+
+// Quit presses ^Q, and waits until the program has ended.
+func (term Terminal) Quit() {
+	term.t.Helper()
+	term.Press("\x11")
+	term.Ends()
+}
+
+// restored are the codes that undo the other screen, the hidden cursor, the mouse and the marks of pasted text.
+var restored = []string{"\x1b[?1049l", "\x1b[?25h", "\x1b[?1002l", "\x1b[?2004l"}
+
+// IsRestored checks that a program that has ended left the terminal as it was before.
+func (term Terminal) IsRestored() {
+	t := term.t
+	t.Helper()
+	raw := term.Raw()
+	if last := strings.LastIndex(raw, " q"); last < 0 || !strings.HasSuffix(raw[:last], "\x1b[0") {
+		t.Errorf("the cursor keeps another look, last bytes %q", raw[max(0, len(raw)-200):])
+	}
+	for _, code := range restored {
+		on := strings.Replace(code, "l", "h", 1)
+		if code == "\x1b[?25h" {
+			on = "\x1b[?25l"
+		}
+		if strings.LastIndex(raw, on) > strings.LastIndex(raw, code) {
+			t.Errorf("the terminal is left with %q, last bytes %q", on, raw[max(0, len(raw)-200):])
+		}
+	}
+}
