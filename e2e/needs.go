@@ -34,15 +34,28 @@ var (
 	RabbitMQ = Need{"rabbitmq", rabbitmq} // the program that starts a server
 	Puppet   = Need{"puppet", program("puppet-agent", "puppet", "/opt/puppetlabs/bin/puppet")}
 	Neovim   = Need{"neovim", program("neovim", "nvim")}
+	Node     = Need{"node", program("nodejs", "node")}
 	Patch    = Need{"patch", program("patch", "patch")}
+	Curl     = Need{"curl", program("curl", "curl")}
+	Prlimit  = Need{"prlimit", program("util-linux", "prlimit")}
 	SSH      = Need{"ssh", sshd}      // the server, which needs root to log users in
 	Debian   = Need{"debian", debian} // the list of installed packages
 	SARIF    = Need{"sarif", sarif}   // the JSON schema of SARIF 2.1.0
 )
 
+// More needs of tests.
+var (
+	Cgroups = Need{"cgroups", cgroups} // the hierarchy of control groups in which systemd can run
+	Root    = Need{"root", root}       // the right to mount file systems
+	Keygen  = Need{"ssh-keygen", program("openssh-client", "ssh-keygen")}
+)
+
+// Mirror is the word in ROBOCONF_REQUIRE for a mirror of Debian. Only a download shows that it is missing.
+const Mirror = "mirror"
+
 // Needs returns all needs.
 func Needs() []Need {
-	return []Need{Docker, Podman, RabbitMQ, Puppet, Neovim, Patch, SSH, Debian, SARIF}
+	return []Need{Docker, Podman, RabbitMQ, Puppet, Neovim, Node, Patch, Curl, Prlimit, SSH, Debian, SARIF, Cgroups, Root, Keygen}
 }
 
 // Require returns the path or address of the need. Without it, the test is skipped or fails; see [testenv.Missing].
@@ -140,4 +153,27 @@ func debian() (string, error) {
 		return "", errors.New("this host has no Debian packages")
 	}
 	return list, nil
+}
+
+// The hierarchies of control groups that [Cgroups] finds.
+const (
+	CgroupsV1 = "/sys/fs/cgroup/systemd"
+	CgroupsV2 = "/sys/fs/cgroup"
+)
+
+func cgroups() (string, error) {
+	if _, err := os.Stat(CgroupsV2 + "/cgroup.controllers"); err == nil {
+		return CgroupsV2, nil
+	}
+	if _, err := os.Stat(CgroupsV1); err != nil {
+		return "", errors.New("this host has neither cgroups of version 2 nor the hierarchy systemd of version 1")
+	}
+	return CgroupsV1, nil
+}
+
+func root() (string, error) {
+	if os.Getuid() != 0 {
+		return "", errors.New("the tests do not run as root")
+	}
+	return "root", nil
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/e2e"
 )
 
 // Cloud has what the machines of a cloud need that are containers: they boot from their user data, as cloud-init of Debian does it.
@@ -34,13 +35,14 @@ exec sleep infinity`
 // NewCloud prepares machines that also have some Debian packages. It returns the address by which they reach this host.
 func NewCloud(t testing.TB, packages ...string) (c Cloud, here string) {
 	t.Helper()
+	e2e.Docker.Require(t)
 	engine, err := docker.Connect(t.Context(), docker.HostDiscovery(), "")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer engine.Close()
 	c.Engine = engine.Host()
-	if c.Image, err = engine.Prepare(t.Context(), docker.MachineImage("", packages).With([]string{"cloud-init"}), nil); err != nil {
+	if c.Image, err = engine.Prepare(t.Context(), CloudImage(packages...), nil); err != nil {
 		t.Fatal(err)
 	}
 	own, err := engine.Network(t.Context(), fmt.Sprintf("cloudtest-%d-%s", os.Getpid(), t.Name()))

@@ -25,6 +25,8 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/e2e"
+	"github.com/roboconf/workbench/internal/wait"
 )
 
 // Hosts are running containers. They are removed at the end of the test.
@@ -40,23 +42,21 @@ type Hosts struct {
 // serve starts the SSH server. It accepts the key that is its argument.
 const serve = `mkdir -p /run/sshd /root/.ssh; echo "$0" >/root/.ssh/authorized_keys; ssh-keygen -A; exec `
 
-// cgroups is the hierarchy in which systemd creates a group for each service. It needs no other right.
-const cgroups = "/sys/fs/cgroup/systemd"
-
 // Start starts n hosts that also have some Debian packages. With the package systemd, the hosts run it as their first
 // process. Start returns when their SSH servers answer.
 func Start(t testing.TB, n int, packages ...string) *Hosts {
 	t.Helper()
-	boots := slices.Contains(packages, "systemd")
-	if _, err := os.Stat(cgroups); boots && err != nil {
-		t.Skipf("needs a host with cgroups of version 1 for systemd: %v", err)
+	e2e.Docker.Require(t)
+	cgroups := ""
+	if slices.Contains(packages, "systemd") {
+		cgroups = e2e.Cgroups.Require(t)
 	}
 	engine, err := docker.Connect(t.Context(), docker.HostDiscovery(), "")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer engine.Close()
-	image, err := engine.Prepare(t.Context(), docker.MachineImage("", packages).With([]string{"openssh-server"}), nil)
+	image, err := engine.Prepare(t.Context(), HostImage(packages...), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -79,25 +79,23 @@ func Start(t testing.TB, n int, packages ...string) *Hosts {
 		_, _ = h.api.NetworkRemove(context.WithoutCancel(t.Context()), h.network, client.NetworkRemoveOptions{})
 	})
 	for range n {
-		h.add(t, image, public, boots)
+		h.add(t, image, public, cgroups)
 	}
 	for _, address := range h.Addresses {
-		await(t, net.JoinHostPort(address, "22"))
+		WaitForSSH(t, net.JoinHostPort(address, "22"))
 	}
 	return h
 }
 
-// add starts one more host.
-func (h *Hosts) add(t testing.TB, image, public string, boots bool) {
+// add starts one more host. With a hierarchy of control groups, it runs systemd.
+func (h *Hosts) add(t testing.TB, image, public, cgroups string) {
 	t.Helper()
 	o := client.ContainerCreateOptions{
 		Config:     &container.Config{Image: image, Cmd: []string{"sh", "-c", serve + "/usr/sbin/sshd -D", public}},
 		HostConfig: &container.HostConfig{Init: new(true), NetworkMode: container.NetworkMode(h.network)},
 	}
-	if boots { // see https://systemd.io/CONTAINER_INTERFACE
-		o.Config.Cmd[2], o.Config.Env, o.Config.StopSignal = serve+"/lib/systemd/systemd", []string{"container=docker"}, "SIGRTMIN+3"
-		o.HostConfig.Init, o.HostConfig.Binds = nil, []string{cgroups + ":" + cgroups}
-		o.HostConfig.Tmpfs = map[string]string{"/run": "", "/run/lock": ""}
+	if cgroups != "" {
+		bootSystemd(o, cgroups)
 	}
 	made, err := h.api.ContainerCreate(t.Context(), o)
 	if err != nil {
@@ -117,25 +115,32 @@ func (h *Hosts) add(t testing.TB, image, public string, boots bool) {
 	h.ids = append(h.ids, made.ID)
 }
 
-// await waits until a server answers: it makes its keys first.
-func await(t testing.TB, address string) {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	tick := time.NewTicker(50 * time.Millisecond)
-	defer tick.Stop()
-	for {
-		c, err := (&net.Dialer{}).DialContext(ctx, "tcp", address)
-		if err == nil {
-			_ = c.Close()
-			return
-		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			t.Fatalf("no SSH server at %s: %v", address, err)
-		}
+// bootSystemd makes systemd the first process of a container. It creates a control group for each service, so it must
+// be able to write to their hierarchy. See https://systemd.io/CONTAINER_INTERFACE.
+func bootSystemd(o client.ContainerCreateOptions, cgroups string) {
+	o.Config.Cmd[2] = serve + "/lib/systemd/systemd"
+	o.Config.Env, o.Config.StopSignal = []string{"container=docker"}, "SIGRTMIN+3"
+	o.HostConfig.Init, o.HostConfig.Tmpfs = nil, map[string]string{"/run": "", "/run/lock": ""}
+	if cgroups == e2e.CgroupsV1 {
+		o.HostConfig.Binds = []string{cgroups + ":" + cgroups}
+		return
 	}
+	// With version 2 the container sees only its own group, which Docker mounts read-only (moby/moby#46763).
+	o.Config.Cmd[2] = "mount -o remount,rw " + cgroups + "; " + o.Config.Cmd[2]
+	o.HostConfig.CgroupnsMode = container.CgroupnsModePrivate
+	o.HostConfig.CapAdd, o.HostConfig.SecurityOpt = []string{"SYS_ADMIN"}, []string{"apparmor=unconfined"}
+}
+
+// WaitForSSH waits until a server accepts connections. It makes its keys first.
+func WaitForSSH(t testing.TB, address string) {
+	t.Helper()
+	wait.Until(t, "an SSH server at "+address, func() error {
+		c, err := (&net.Dialer{Timeout: 5 * time.Second}).DialContext(t.Context(), "tcp", address)
+		if err != nil {
+			return err
+		}
+		return c.Close()
+	})
 }
 
 // WriteKey writes a new private SSH key to a file.

@@ -2,17 +2,14 @@ package target_test
 
 import (
 	"errors"
-	"flag"
 	"fmt"
-	"math/rand/v2"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/seed"
 	"github.com/roboconf/workbench/runtime/target"
 )
-
-var seed = flag.Uint64("seed", 0, "replay a random test with this seed; 0 draws one")
 
 var start = time.Date(2026, 5, 4, 12, 0, 0, 0, time.UTC)
 
@@ -142,12 +139,7 @@ func TestFailuresCountAcrossLooks(t *testing.T) {
 // it is absent, a destruction ends only when the machine is certainly absent, and every sequence ends (TG-112,
 // TG-113).
 func TestDecideProperties(t *testing.T) {
-	s := *seed
-	if s == 0 {
-		s = rand.Uint64()
-	}
-	t.Logf("replay with -seed=%d", s)
-	chance := rand.New(rand.NewPCG(s, 0))
+	chance := seed.Rand(t)
 	l := target.Limits{
 		Creating: time.Minute, Stopped: time.Minute, Deleting: time.Minute, Missing: time.Minute, Unknown: time.Minute, Finish: time.Minute,
 		First: time.Second, Longest: 10 * time.Second,

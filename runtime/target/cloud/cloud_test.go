@@ -4,10 +4,10 @@ import (
 	"bytes"
 	"compress/gzip"
 	"io"
-	"math/rand/v2"
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/internal/seed"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -36,8 +36,9 @@ func TestUserData(t *testing.T) {
 		t.Errorf("%d bytes, %v", len(text), err)
 	}
 	noise := make([]byte, 3*most)
+	chance := seed.Rand(t)
 	for i := range noise {
-		noise[i] = byte(rand.IntN(256))
+		noise[i] = byte(chance.IntN(256))
 	}
 	if _, err := UserData(string(noise), most); err == nil {
 		t.Error("too much data is accepted")

@@ -74,6 +74,15 @@ func New(dial cloud.Dial) *Handler {
 	return &Handler{http: cloud.Client(dial), settle: 5 * time.Second, accounts: map[string]aws.Config{}}
 }
 
+// WithSettle sets how long a new instance may be invisible. It is shorter for a fake of the service.
+func (h *Handler) WithSettle(settle time.Duration) *Handler {
+	h.settle = settle
+	return h
+}
+
+// Client returns the HTTP client of the handler. Tests interrupt its requests.
+func (h *Handler) Client() *http.Client { return h.http }
+
 // Describe implements target.Handler (TG-110).
 func (h *Handler) Describe() target.Description { return cloud.Describe(Name, userDataLimit) }
 

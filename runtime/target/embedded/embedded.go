@@ -57,6 +57,12 @@ func New() *Handler {
 	return &Handler{pool: &pool{conns: map[string]*connection{}, scans: map[string]*scan{}, turns: map[string]*sync.Mutex{}, silent: map[string]bool{}}, step: func(string) {}}
 }
 
+// WithStep returns a handler with the same connections that calls step before each command on a host. Tests end an
+// operation there.
+func (h *Handler) WithStep(step func(what string)) *Handler {
+	return &Handler{pool: h.pool, step: step}
+}
+
 // Describe implements target.Handler (TG-110).
 func (h *Handler) Describe() target.Description {
 	about, _ := targetkeys.Find(Name)

@@ -3,29 +3,17 @@ package fake_test
 import (
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/seed"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/fake"
 	"github.com/roboconf/workbench/runtime/target/targettest"
 )
-
-var seed = flag.Uint64("seed", 0, "replay a random test with this seed; 0 draws one")
-
-func drawn(t testing.TB) uint64 {
-	t.Helper()
-	s := *seed
-	if s == 0 {
-		s = rand.Uint64()
-	}
-	t.Logf("replay with -seed=%d", s)
-	return s
-}
 
 var account = map[string]string{"fake.image": "debian", "fake.user": "me", "fake.password": "mine"}
 
@@ -93,7 +81,7 @@ func TestContract(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			script.User, script.Password, script.Images, script.Quota = "me", "mine", []string{"debian"}, 100
 			targettest.Run(t, func(t *testing.T) targettest.Fixture {
-				script.Seed = drawn(t)
+				script.Seed = seed.First(t)
 				return fixture(fake.New(script))
 			})
 		})
@@ -177,7 +165,7 @@ func TestLostAnswers(t *testing.T) {
 // Random failures for a limited time: every sequence ends with the wanted state, and nothing is left behind. The same
 // seed gives the same trace.
 func TestRandomStories(t *testing.T) {
-	first := drawn(t)
+	first := seed.First(t)
 	for n := range uint64(150) {
 		var traces [2]string
 		for run := range traces {
@@ -187,7 +175,7 @@ func TestRandomStories(t *testing.T) {
 			t.Fatalf("seed %d: two runs differ:\n%s\n---\n%s", first+n, traces[0], traces[1])
 		}
 		if t.Failed() {
-			t.Fatalf("replay with -seed=%d", first+n)
+			t.Fatalf("replay with %s=%d", seed.Env, first+n)
 		}
 	}
 }

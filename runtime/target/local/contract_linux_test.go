@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/targettest"
 )
@@ -27,7 +28,7 @@ func TestContract(t *testing.T) {
 			Options:    target.Options{Limits: fastLimits()},
 			Properties: l.properties("serve"), Sources: ".",
 			UserData: func(t *testing.T, m target.Machine) string {
-				eventually(t, "the agent reads its user data", func() bool { return l.has(m.Key, "data/seen") })
+				wait.True(t, "the moment when the agent reads its user data", func() bool { return l.has(m.Key, "data/seen") })
 				return l.read(m.Key, "data/seen")
 			},
 			Left: func(t *testing.T) []string { return left(t, l.root) },

@@ -10,13 +10,13 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/roboconf/workbench/internal/boot"
+	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -157,9 +157,15 @@ func TestStubbornAgent(t *testing.T) {
 	s.Properties[keyGrace] = "0.3"
 	l.up(s)
 	began := time.Now()
-	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
+	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	err := l.Destroy(ctx, s) // the context ends during the call, as when the manager is stopped
+	stopped := fast()
+	stopped.step = func(what string) {
+		if what == "ask the agent to end" {
+			cancel() // the context ends during the call, as when the manager is stopped
+		}
+	}
+	err := stopped.Destroy(ctx, s)
 	if target.ClassOf(err) != target.Timeout {
 		t.Errorf("want a timeout, got %v", err)
 	}
@@ -169,12 +175,12 @@ func TestStubbornAgent(t *testing.T) {
 	if _, err := l.Create(t.Context(), s); target.ClassOf(err) != target.Conflict || !target.MayRetry(err) {
 		t.Errorf("create what is being destroyed: %v", err)
 	}
-	asked := l.has(s.Key, "data/asked")
+	wait.True(t, "the agent to be asked to end", func() bool { return l.has(s.Key, "data/asked") })
 	if err := l.Destroy(t.Context(), s); err != nil {
 		t.Error(err)
 	}
-	if took := time.Since(began); took < 300*time.Millisecond || !asked {
-		t.Errorf("it was killed after %s, asked: %v", took, asked)
+	if took := time.Since(began); took < 300*time.Millisecond { // load cannot make it shorter
+		t.Errorf("it was killed after %s", took)
 	}
 	if rest := left(t, l.root); rest != nil {
 		t.Errorf("left: %v", rest)
@@ -187,7 +193,9 @@ func TestCrashingAgent(t *testing.T) {
 	l := newLab(t)
 	s := l.spec("/vm", "crash")
 	s.Properties[keyRestarts] = "2"
-	s.Properties[keySettle] = "0.2"
+	s.Properties[keySettle] = "0.05"
+	now := time.Now()
+	l.now, l.gap = func() time.Time { return now }, 0 // so an agent that is slow to crash never counts as settled
 	_, err := target.Converge(t.Context(), l, s, target.Up, target.Options{Limits: fastLimits()})
 	for _, words := range []string{"ended 3 times", "exit status 3", "no broker answers  [31mat all [0m", "agent.log"} {
 		if err == nil || !strings.Contains(err.Error(), words) {
@@ -239,7 +247,7 @@ func TestCrashKeepsData(t *testing.T) {
 		if err != nil || m.Phase != target.Stopped {
 			t.Errorf("fault %d: %+v, %v", n, m, err)
 		}
-		eventually(t, "how it ended is told", func() bool { // its threads end one after another
+		wait.True(t, "the moment when how it ended is told", func() bool { // its threads end one after another
 			m, err := l.Observe(t.Context(), s)
 			return err == nil && strings.Contains(m.Reason, "signal: killed")
 		})
@@ -247,7 +255,7 @@ func TestCrashKeepsData(t *testing.T) {
 		if again.ID != first.ID || again.Address != first.Address {
 			t.Errorf("fault %d: another machine: %+v, %+v", n, first, again)
 		}
-		eventually(t, "the agent is started again", func() bool { return l.read(s.Key, "data/starts") == strings.Repeat(".", n+2) })
+		wait.True(t, "the moment when the agent is started again", func() bool { return l.read(s.Key, "data/starts") == strings.Repeat(".", n+2) })
 	}
 }
 
@@ -266,7 +274,7 @@ func TestSuspend(t *testing.T) {
 		if err := l.Suspend(t.Context(), s); err != nil {
 			t.Fatal(err)
 		}
-		eventually(t, "the recipe stops", inState(true))
+		wait.True(t, "the moment when the recipe stops", inState(true))
 		if m, err := l.Observe(t.Context(), s); err != nil || m.Phase != target.Running || m.Reason != "suspended" {
 			t.Errorf("suspended, it is %+v, %v", m, err)
 		}
@@ -276,7 +284,7 @@ func TestSuspend(t *testing.T) {
 		if err := l.Resume(t.Context(), s); err != nil {
 			t.Fatal(err)
 		}
-		eventually(t, "the recipe goes on", inState(false))
+		wait.True(t, "the moment when the recipe goes on", inState(false))
 	}
 	if err := l.Suspend(t.Context(), s); err != nil {
 		t.Fatal(err)
@@ -444,44 +452,6 @@ func TestErrorsSayWhatToDo(t *testing.T) {
 		if err := failure("write", l.spec("/vm", ""), &fs.PathError{Op: "write", Path: "x", Err: code}); !errors.As(err, &e) || e.Class != class || e.Code == "" {
 			t.Errorf("%v: %+v", code, err)
 		}
-	}
-}
-
-// If the disk is full, the error says so, and no incomplete machine is visible. A machine can still be destroyed.
-func TestDiskFull(t *testing.T) {
-	l := newLab(t)
-	if err := os.MkdirAll(l.root, 0o700); err != nil {
-		t.Fatal(err)
-	}
-	if err := syscall.Mount("tmpfs", l.root, "tmpfs", 0, "size=64k"); err != nil {
-		t.Skipf("needs the right to mount a small disk: %v", err)
-	}
-	t.Cleanup(func() {
-		if err := syscall.Unmount(l.root, syscall.MNT_DETACH); err != nil {
-			t.Error(err)
-		}
-	})
-	s := l.spec("/vm", "serve")
-	l.up(s)
-	big := l.spec("/big", "serve")
-	big.UserData = strings.Repeat("x", 100<<10)
-	_, err := l.Create(t.Context(), big)
-	if target.ClassOf(err) != target.Quota || !strings.Contains(err.Error(), "free some disk space") {
-		t.Errorf("a full disk: %v", err)
-	}
-	if m, err := l.Observe(t.Context(), big); err != nil || m.Phase != target.Absent {
-		t.Errorf("what had no room is %+v, %v", m, err)
-	}
-	fill := make([]byte, 1)
-	for n := 64 << 10; n > 0; n /= 2 {
-		fill = append(fill, make([]byte, n)...)
-		_ = os.WriteFile(filepath.Join(string(l.folder(s.Key)), "data", strconv.Itoa(n)), fill, 0o600) // until the disk is full
-	}
-	if err := l.Destroy(t.Context(), s); err != nil {
-		t.Errorf("destroy on a full disk: %v", err)
-	}
-	if all := l.machines(); len(all) != 0 {
-		t.Errorf("left: %v", all)
 	}
 }
 

@@ -15,6 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/testenv"
+	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/targettest"
 )
@@ -147,18 +149,6 @@ func myself(t testing.TB) string {
 	return path
 }
 
-// eventually waits for a condition that depends on other processes.
-func eventually(t testing.TB, what string, is func() bool) {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
-	defer cancel()
-	for !is() {
-		if err := target.Pause(ctx, 2*time.Millisecond); err != nil {
-			t.Fatalf("waited in vain: %s", what)
-		}
-	}
-}
-
 // fast returns a handler with short pauses between the starts of an agent.
 func fast() *Handler {
 	h := New(Options{})
@@ -187,6 +177,7 @@ func newLab(t testing.TB) *lab {
 	t.Helper()
 	l := &lab{t, filepath.Join(t.TempDir(), "machines"), myself(t), fast()}
 	t.Cleanup(func() {
+		testenv.KeepLogs(t, l.root)
 		for _, m := range l.machines() {
 			s := l.spec(m.Key.Scope, "serve")
 			s.Key = m.Key
@@ -227,7 +218,7 @@ func (l *lab) up(s target.Spec) target.Machine {
 	if err != nil {
 		l.Fatal(err)
 	}
-	eventually(l, "the agent reads its user data", func() bool { return l.has(s.Key, "data/seen") })
+	wait.True(l, "the moment when the agent reads its user data", func() bool { return l.has(s.Key, "data/seen") })
 	return m
 }
 

@@ -5,6 +5,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/roboconf/workbench/internal/wait"
 )
 
 // Another version of the agent may be installed in another place, and the old one removed: the machine continues with
@@ -25,5 +27,5 @@ func TestAgentThatMoved(t *testing.T) {
 	if again := l.up(s); again.ID != first.ID {
 		t.Errorf("another machine: %+v, %+v", first, again)
 	}
-	eventually(t, "the agent is started again", func() bool { return l.read(s.Key, "data/starts") == ".." })
+	wait.True(t, "the moment when the agent is started again", func() bool { return l.read(s.Key, "data/starts") == ".." })
 }

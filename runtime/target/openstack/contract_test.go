@@ -1,13 +1,8 @@
 package openstack
 
 import (
-	"context"
-	"errors"
 	"maps"
-	"net"
 	"net/http"
-	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -16,20 +11,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target/targettest"
 )
 
-// loopback opens connections to this host only. Anything else fails the test before a socket is opened.
-func loopback(t testing.TB) func(ctx context.Context, network, address string) (net.Conn, error) {
-	return func(ctx context.Context, network, address string) (net.Conn, error) {
-		host, _, err := net.SplitHostPort(address)
-		if ip := net.ParseIP(host); err != nil || ip == nil || !ip.IsLoopback() {
-			t.Errorf("a connection to %s was refused", address)
-			return nil, errors.New("tests reach this host only")
-		}
-		return (&net.Dialer{}).DialContext(ctx, network, address)
-	}
-}
-
 func newHandler(t testing.TB) *Handler {
-	h := New(loopback(t))
+	h := New(targettest.Loopback(t))
 	t.Cleanup(h.client.CloseIdleConnections)
 	return h
 }
@@ -86,7 +69,7 @@ func TestContract(t *testing.T) {
 					return nil, func() { c.SetQuota(50) }
 				},
 			},
-			Dying: func(t *testing.T, n int, op targettest.Op, s target.Spec) bool { return dies(t, n, false, op, s) },
+			Dying: dies,
 			Stop: func(t *testing.T, s target.Spec) {
 				m, err := newHandler(t).Observe(t.Context(), s)
 				if err != nil {
@@ -98,40 +81,9 @@ func TestContract(t *testing.T) {
 	})
 }
 
-var errDied = errors.New("the process died")
-
-// mortal is a connection whose process dies before a request, or before the answer to one.
-type mortal struct {
-	http.RoundTripper
-	left    atomic.Int32 // half requests
-	changes bool         // only requests that change something are steps
-}
-
-func (m *mortal) RoundTrip(r *http.Request) (*http.Response, error) {
-	if m.changes && m.left.Load() >= 0 && (r.Method == http.MethodGet || strings.HasSuffix(r.URL.Path, "/auth/tokens")) {
-		return m.RoundTripper.RoundTrip(r)
-	}
-	if m.left.Add(-1) < 0 {
-		return nil, errDied
-	}
-	answer, err := m.RoundTripper.RoundTrip(r)
-	if m.left.Add(-1) < 0 && err == nil {
-		_ = answer.Body.Close()
-		return nil, errDied
-	}
-	return answer, err
-}
-
-// dies ends an operation at its n-th step, as a killed process would: nothing is undone.
-func dies(t *testing.T, n int, changes bool, op targettest.Op, s target.Spec) (died bool) {
+// dies ends an operation at its n-th step, as a killed process would.
+func dies(t *testing.T, n int, op targettest.Op, s target.Spec) (died bool) {
 	t.Helper()
 	h := newHandler(t)
-	m := &mortal{RoundTripper: h.client.Transport, changes: changes}
-	m.left.Store(int32(n))
-	h.client.Transport = m
-	err := targettest.Do(t.Context(), h, op, s)
-	if died = m.left.Load() < 0; !died && err != nil {
-		t.Errorf("%s: %v", op, err)
-	}
-	return died
+	return targettest.DoUntilRequest(t, h, h.client, nil, n, op, s)
 }

@@ -65,6 +65,9 @@ func New(dial cloud.Dial) *Handler {
 	return &Handler{client: cloud.Client(dial), projects: map[string]*project{}}
 }
 
+// Client returns the HTTP client of the handler. Tests interrupt its requests.
+func (h *Handler) Client() *http.Client { return h.client }
+
 // Describe implements target.Handler (TG-110).
 func (h *Handler) Describe() target.Description { return cloud.Describe(Name, mostUserData) }
 

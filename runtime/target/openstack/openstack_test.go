@@ -1,7 +1,6 @@
 package openstack
 
 import (
-	"crypto/rand"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -12,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/internal/seed"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/openstack/openstacktest"
 	"github.com/roboconf/workbench/runtime/target/targettest"
@@ -78,7 +78,7 @@ func TestTwoServersBecomeOne(t *testing.T) {
 	// The process died before it saw one of them.
 	c.Repeat()
 	for n := 1; len(c.Left()) == 0; n += 2 { // an answer is lost
-		dies(t, n, false, targettest.OpCreate, spec)
+		dies(t, n, targettest.OpCreate, spec)
 	}
 	if len(c.Left()) != 2 {
 		t.Fatalf("there are %v", c.Left())
@@ -342,7 +342,10 @@ func TestCheck(t *testing.T) {
 	}
 	long := specOf(c, nil)
 	random := make([]byte, 60_000)
-	_, _ = rand.Read(random) // it never fails
+	chance := seed.Rand(t)
+	for i := range random {
+		random[i] = byte(chance.Uint32())
+	}
 	long.UserData = hex.EncodeToString(random)
 	var e *target.Error
 	if _, err := h.Create(t.Context(), long); !errors.As(err, &e) || e.Class != target.Invalid {

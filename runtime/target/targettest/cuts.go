@@ -25,9 +25,6 @@ func restarts(b *bench) {
 // cuts kills a process before each step of each operation. Another process must then create or destroy the machine
 // completely.
 func cuts(b *bench) {
-	if b.Dying == nil {
-		b.Skip("only whole calls are cut here")
-	}
 	const tooMany = 60
 	for _, c := range []struct {
 		op   Op

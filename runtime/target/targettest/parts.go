@@ -203,10 +203,7 @@ func lists(b *bench) {
 }
 
 func relabels(b *bench) {
-	relabeler, is := b.New(b.T).(target.Relabeler)
-	if !is {
-		b.Skip("its machines keep their labels")
-	}
+	relabeler := b.New(b.T).(target.Relabeler)
 	s := b.spec("/vm", 1)
 	s.Origin = target.Origin{Manager: "laptop", Environment: "staging", Expires: time.Date(2026, 12, 1, 8, 0, 0, 0, time.UTC)}
 	b.up(s)
@@ -222,9 +219,6 @@ func relabels(b *bench) {
 }
 
 func userData(b *bench) {
-	if b.UserData == nil {
-		b.Skip("this infrastructure has no user data")
-	}
 	s := b.spec("/vm", 1)
 	s.UserData += "quotes = ' \" ` $(rm -rf /tmp/x) ${HOME} \\: \\\\\r\ntab\there = é ☃ \U0001F600\n# " + strings.Repeat("0123456789abcdef", 512) + "\nno end of line"
 	m := b.up(s)
@@ -236,9 +230,6 @@ func userData(b *bench) {
 }
 
 func blind(b *bench) {
-	if b.Blind == nil {
-		b.Skip("the connection to this infrastructure cannot be cut")
-	}
 	s := b.spec("/vm", 1)
 	s.ID = b.up(s).ID
 	properties, see := b.Fixture.Blind(b.T)
@@ -310,9 +301,6 @@ func classes(b *bench) {
 }
 
 func stops(b *bench) {
-	if b.Stop == nil {
-		b.Skip("machines of this infrastructure cannot be stopped")
-	}
 	s := b.spec("/vm", 1)
 	s.ID = b.up(s).ID
 	b.Stop(b.T, s)

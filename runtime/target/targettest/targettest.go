@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -69,8 +70,16 @@ func Do(ctx context.Context, h target.Handler, op Op, s target.Spec) error {
 	return err
 }
 
-// Run tests a handler. It calls fresh for a new infrastructure for each part.
+// Run tests a handler. It calls fresh for a new infrastructure for each part, and once to see which parts apply.
 func Run(t *testing.T, fresh func(t *testing.T) Fixture) {
+	f := fresh(t)
+	_, canRelabel := f.New(t).(target.Relabeler)
+	only := func(possible bool, test func(*bench)) func(*bench) {
+		if !possible {
+			return nil
+		}
+		return test
+	}
 	for _, part := range []struct {
 		name string
 		test func(*bench)
@@ -87,16 +96,20 @@ func Run(t *testing.T, fresh func(t *testing.T) Fixture) {
 		{"MG-48 a new generation is another machine", generations},
 		{"TG-35 nested machines", nested},
 		{"TG-140 labels are complete, lists are by domain", lists},
-		{"TG-140 labels can be written again", relabels},
-		{"TG-40 the agent reads its user data byte for byte", userData},
+		{"TG-140 labels can be written again", only(canRelabel, relabels)},
+		{"TG-40 the agent reads its user data byte for byte", only(f.UserData != nil, userData)},
 		{"TG-111 any handler goes on", restarts},
-		{"TG-120 cut between any two steps", cuts},
-		{"TG-112 unknown is not absent", blind},
+		{"TG-120 cut between any two steps", only(f.Dying != nil, cuts)},
+		{"TG-112 unknown is not absent", only(f.Blind != nil, blind)},
 		{"TG-112 a call that was cancelled tells nothing", cancelled},
 		{"TG-114 errors have their class", classes},
-		{"TG-111 a machine that stopped runs again", stops},
+		{"TG-111 a machine that stopped runs again", only(f.Stop != nil, stops)},
 		{"TG-143 list, clean, nothing is left", cleans},
 	} {
+		if part.test == nil {
+			t.Logf("does not apply: %s", part.name)
+			continue
+		}
 		t.Run(part.name, func(t *testing.T) {
 			b := &bench{T: t, Fixture: fresh(t)}
 			part.test(b)
@@ -163,43 +176,46 @@ func (b *bench) list(want int) []target.Machine {
 	b.Helper()
 	h, ctx := b.New(b.T), b.ctx()
 	var all []target.Machine
-	for range 200 {
-		var err error
+	b.until(fmt.Sprintf("a list of %d machines", want), func() (err error) {
 		if all, err = h.List(ctx, b.Properties, domain); err != nil {
 			b.Fatalf("list: %v", err)
 		}
-		if len(all) == want {
-			return all
+		if len(all) != want {
+			return fmt.Errorf("there are %+v", all)
 		}
-		b.wait()
-	}
-	b.Fatalf("want %d machines, there are %+v", want, all)
-	return nil
+		return nil
+	})
+	return all
 }
 
-// wait waits for a short time on the real clock, or for a second on the clock of a fixture.
-func (b *bench) wait() {
+// until waits until check returns nil. If the fixture has a clock of its own, each check takes a second of it.
+func (b *bench) until(what string, check func() error) {
 	b.Helper()
-	pause, moment := b.Options.Pause, time.Second
-	if pause == nil {
-		pause, moment = target.Pause, 10*time.Millisecond
+	if b.Options.Pause == nil {
+		wait.Until(b, what, check)
+		return
 	}
-	if err := pause(b.ctx(), moment); err != nil {
-		b.Fatal(err)
+	const seconds = 200
+	err := check()
+	for n := 0; err != nil; n, err = n+1, check() {
+		if n == seconds {
+			b.Fatalf("waiting for %s: %v", what, err)
+		}
+		if err := b.Options.Pause(b.Context(), time.Second); err != nil {
+			b.Fatal(err)
+		}
 	}
 }
 
 func (b *bench) nothingLeft() {
 	b.Helper()
 	b.list(0)
-	var left []string
-	for range 200 { // deleted resources may take a moment to disappear
-		if left = b.Left(b.T); len(left) == 0 {
-			return
+	b.until("deleted resources to disappear", func() error {
+		if left := b.Left(b.T); len(left) > 0 {
+			return fmt.Errorf("left behind: %s", strings.Join(left, ", "))
 		}
-		b.wait()
-	}
-	b.Errorf("left behind: %s", strings.Join(left, ", "))
+		return nil
+	})
 }
 
 // wantClass checks an error against the requirements of TG-114.

@@ -1,8 +1,10 @@
-package embedded
+//go:build e2e
+
+package embedded_test
 
 import (
+	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net"
@@ -15,10 +17,13 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
+	"github.com/roboconf/workbench/e2e"
 	"github.com/roboconf/workbench/e2e/hosttest"
 	"github.com/roboconf/workbench/internal/freeport"
 	"github.com/roboconf/workbench/internal/testenv"
+	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/embedded"
 	"github.com/roboconf/workbench/runtime/target/targettest"
 )
 
@@ -34,7 +39,7 @@ type farm struct {
 
 func newFarm(t testing.TB, hosts int) *farm {
 	t.Helper()
-	program := testenv.SSH(t)
+	program := e2e.SSH.Require(t)
 	f := &farm{dir: t.TempDir(), size: hosts}
 	hosttest.WriteKey(t, f.path("host_key"))
 	signer := hosttest.WriteKey(t, f.path("client_key"))
@@ -70,7 +75,10 @@ func newFarm(t testing.TB, hosts int) *farm {
 		t.Fatal(err)
 	}
 	f.start(t, program)
-	t.Cleanup(f.stop)
+	t.Cleanup(func() {
+		f.stop()
+		testenv.KeepLogs(t, f.dir)
+	})
 	return f
 }
 
@@ -82,17 +90,12 @@ func (f *farm) start(t testing.TB, program string) {
 	if err := os.MkdirAll("/run/sshd", 0o755); err != nil { // its privilege separation needs the folder
 		t.Fatal(err)
 	}
-	f.server = exec.Command(program, "-D", "-e", "-f", f.path("sshd_config"))
+	f.server = exec.Command(program, "-D", "-E", f.path("sshd.log"), "-f", f.path("sshd_config"))
 	if err := f.server.Start(); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the SSH server answers", func() bool {
-		c, err := net.Dial("tcp", "127.0.1.1:"+f.port)
-		if err == nil {
-			_ = c.Close()
-		}
-		return err == nil
-	})
+	hosttest.WaitForSSH(t, fmt.Sprintf("127.0.1.%d:%s", f.size, f.port))
+	hosttest.WaitForSSH(t, "127.0.1.1:"+f.port)
 }
 
 func (f *farm) stop() {
@@ -100,14 +103,19 @@ func (f *farm) stop() {
 	_ = f.server.Wait()
 }
 
-func eventually(t testing.TB, what string, so func() bool) {
+// intercept lets the hosts run a script in place of one command of the handler. The original is in
+// SSH_ORIGINAL_COMMAND.
+func (f *farm) intercept(t *testing.T, command, script string) {
 	t.Helper()
-	tick := time.NewTicker(10 * time.Millisecond)
-	defer tick.Stop()
-	for end := time.Now().Add(time.Minute); !so(); <-tick.C {
-		if time.Now().After(end) {
-			t.Fatalf("not within a minute: %s", what)
-		}
+	text := fmt.Sprintf(`case $SSH_ORIGINAL_COMMAND in
+*"' '%s' '"*) %s ;;
+*) exec sh -c "$SSH_ORIGINAL_COMMAND" ;;
+esac`, command, script)
+	key, err := os.ReadFile(f.path("authorized"))
+	forced := fmt.Appendf(nil, `command="sh %s" %s`, f.path("intercept"), key[max(0, bytes.Index(key, []byte("ssh-ed25519 "))):])
+	err = errors.Join(err, os.WriteFile(f.path("intercept"), []byte(text), 0o600), os.WriteFile(f.path("authorized"), forced, 0o600))
+	if err != nil {
+		t.Fatal(err)
 	}
 }
 
@@ -134,15 +142,16 @@ func (f *farm) homeOf(m target.Machine) string {
 
 // The contract of target handlers, held on hosts that are reached over SSH.
 func TestContract(t *testing.T) {
+	t.Parallel()
 	agent := targettest.AgentScript(t)
 	targettest.Run(t, func(t *testing.T) targettest.Fixture {
 		f := newFarm(t, hosts)
 		if !strings.Contains(t.Name(), "TG-14") { // the others have two machines at most
 			f.size = 2
 		}
-		first := New()
+		first := embedded.New()
 		t.Cleanup(first.Close)
-		open := func(*testing.T) *Handler { return &Handler{pool: first.pool, step: func(string) {}} } // connections are no state, but cost time
+		open := func(*testing.T) *embedded.Handler { return first.WithStep(func(string) {}) } // connections are no state, but cost time
 		changed := func(key, value string) func(*testing.T) (map[string]string, func()) {
 			return func(*testing.T) (map[string]string, func()) {
 				p := f.properties(agent)
@@ -151,14 +160,15 @@ func TestContract(t *testing.T) {
 			}
 		}
 		return targettest.Fixture{
-			New: func(t *testing.T) target.Handler { return open(t) }, Properties: f.properties(agent), Sources: ".",
+			New: func(t *testing.T) target.Handler { return open(t) }, Properties: f.properties(agent),
+			Sources: testenv.Path(t, "runtime", "target", "embedded"),
 			Options: target.Options{Limits: target.Limits{
 				Creating: time.Minute, Stopped: time.Minute, Deleting: time.Minute, Missing: time.Second, Unknown: 2 * time.Second, Finish: time.Minute,
 				First: 5 * time.Millisecond, Longest: 100 * time.Millisecond,
 			}},
 			UserData: func(t *testing.T, m target.Machine) string {
 				seen := filepath.Join(f.homeOf(m), "machine", "data", "seen")
-				eventually(t, "the agent reads its user data", func() bool { _, err := os.Stat(seen); return err == nil })
+				wait.True(t, "the moment when the agent reads its user data", func() bool { _, err := os.Stat(seen); return err == nil })
 				text, err := os.ReadFile(seen)
 				if err != nil {
 					t.Fatal(err)
@@ -200,7 +210,7 @@ func TestContract(t *testing.T) {
 				if text, err := exec.Command("kill", "-9", strings.TrimSpace(string(pid))).CombinedOutput(); err != nil {
 					t.Fatal(err, string(text))
 				}
-				eventually(t, "the agent ends", func() bool {
+				wait.True(t, "the moment when the agent ends", func() bool {
 					left, err := os.ReadFile(filepath.Join("/proc", strings.TrimSpace(string(pid)), "environ"))
 					return err != nil || len(left) == 0
 				})
@@ -211,8 +221,9 @@ func TestContract(t *testing.T) {
 
 // A machine stays where it is when its host leaves the pool.
 func TestAHostThatLeftThePool(t *testing.T) {
+	t.Parallel()
 	f := newFarm(t, 2)
-	h := New()
+	h := embedded.New()
 	defer h.Close()
 	spec := target.Spec{Key: target.Key{Domain: "d", App: "a", Scope: "/vm", Gen: 1}, Properties: f.properties(targettest.AgentScript(t)), UserData: "x"}
 	m, err := target.Converge(t.Context(), h, spec, target.Up, target.Options{})
@@ -234,21 +245,19 @@ func TestAHostThatLeftThePool(t *testing.T) {
 
 // A manager that dies while it sends user data leaves no lease. Otherwise the next one would start an agent with half of its settings.
 func TestUserDataThatAreCutShort(t *testing.T) {
+	t.Parallel()
 	f := newFarm(t, 1)
-	h := New()
+	h := embedded.New()
 	defer h.Close()
 	spec := target.Spec{Key: target.Key{Domain: "d", App: "a", Scope: "/vm", Gen: 1}, Properties: f.properties(targettest.AgentScript(t)), UserData: "a = 1\nb = 2\n"}
-	s, _ := h.read(spec.Properties)
-	key, err := json.Marshal(lease{Key: spec.Key})
-	if err != nil {
-		t.Fatal(err)
-	}
 	for _, part := range []string{"", "a = 1\n"} {
-		_, err := h.ask(t.Context(), s, s.hosts[0], strings.NewReader(part), "take", spec.Key.Token(), string(key), digestOf([]byte(spec.UserData)))
+		f.intercept(t, "take", fmt.Sprintf(`head -c %d | sh -c "$SSH_ORIGINAL_COMMAND"`, len(part)))
+		_, err := h.Create(t.Context(), spec)
 		if left, _ := os.ReadDir(f.home(1)); err == nil || len(left) > 0 {
 			t.Errorf("after %q: %v, left: %v", part, err, left)
 		}
 	}
+	f.intercept(t, "take", `sh -c "$SSH_ORIGINAL_COMMAND"`)
 	m, err := h.Create(t.Context(), spec)
 	if err != nil {
 		t.Fatal(err)
@@ -261,18 +270,18 @@ func TestUserDataThatAreCutShort(t *testing.T) {
 var errDied = errors.New("the process died")
 
 // dies ends an operation before its n-th command on a host, as a killed process would: nothing is undone.
-func dies(t *testing.T, h *Handler, n int, op targettest.Op, s target.Spec) (died bool) {
+func dies(t *testing.T, h *embedded.Handler, n int, op targettest.Op, s target.Spec) (died bool) {
 	t.Helper()
 	ctx, cancel := context.WithCancelCause(t.Context())
 	defer cancel(nil)
 	steps := make(chan struct{}, n) // hosts are asked at the same time
-	h.step = func(string) {
+	h = h.WithStep(func(string) {
 		select {
 		case steps <- struct{}{}:
 		default:
 			cancel(errDied)
 		}
-	}
+	})
 	err := targettest.Do(ctx, h, op, s)
 	if died = context.Cause(ctx) == errDied; !died && err != nil {
 		t.Errorf("%s: %v", op, err)

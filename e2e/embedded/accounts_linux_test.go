@@ -1,4 +1,6 @@
-package embedded
+//go:build e2e
+
+package embedded_test
 
 import (
 	"errors"
@@ -8,11 +10,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/embedded"
 )
 
 // Recipes run programs as other accounts, such as databases. These can read the files of recipes and write temporary ones.
 func TestOtherAccountsOfAHost(t *testing.T) {
+	t.Parallel()
 	agent := filepath.Join(t.TempDir(), "agent")
 	text := `#!/bin/sh
 { umask; stat -c %a "$TMPDIR" "${TMPDIR%/*}"; echo "$TMPDIR"; } >"$ROBOCONF_AGENT_DATA/new"
@@ -22,7 +27,7 @@ exec sleep 1000
 	if err := os.WriteFile(agent, []byte(text), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	f, h := newFarm(t, 1), New()
+	f, h := newFarm(t, 1), embedded.New()
 	defer h.Close()
 	spec := target.Spec{Key: target.Key{Domain: "d", App: "a", Scope: "/vm", Gen: 1}, Properties: f.properties(agent), UserData: "x"}
 	m, err := target.Converge(t.Context(), h, spec, target.Up, target.Options{})
@@ -30,7 +35,7 @@ exec sleep 1000
 		t.Fatal(err)
 	}
 	var seen []byte
-	eventually(t, "the agent runs", func() bool {
+	wait.True(t, "the moment when the agent runs", func() bool {
 		seen, err = os.ReadFile(filepath.Join(f.homeOf(m), "machine", "data", "seen"))
 		return err == nil
 	})

@@ -1,9 +1,10 @@
-package embedded
+//go:build e2e
+
+package embedded_test
 
 import (
 	"context"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -11,7 +12,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/seed"
 	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/embedded"
 )
 
 // BenchmarkHosts measures how long it takes until agents run on n hosts, compared with the programs ssh and scp that
@@ -29,7 +32,7 @@ func BenchmarkHosts(b *testing.B) {
 			var ours, bare time.Duration
 			for b.Loop() {
 				bare += eachHost(b, n, func(i int) error { return farms[i/most].bare(b.Context(), i%most+1, key, agent) })
-				h := New()
+				h := embedded.New()
 				specs := make([]target.Spec, n)
 				ours += eachHost(b, n, func(i int) error {
 					specs[i] = target.Spec{Key: target.Key{Domain: "bench", App: "many", Scope: fmt.Sprintf("/vm%d", i), Gen: 1}, Properties: properties, UserData: "x"}
@@ -53,8 +56,9 @@ func BenchmarkHosts(b *testing.B) {
 func bigAgent(b *testing.B) string {
 	path := filepath.Join(b.TempDir(), "agent")
 	text := append([]byte("#!/bin/sh\nexec sleep 300\n"), make([]byte, 9<<20)...)
+	chance := seed.Rand(b)
 	for i := 26; i < len(text); i++ {
-		text[i] = byte(rand.Uint32()) // ssh does not compress, but networks may
+		text[i] = byte(chance.Uint32()) // ssh does not compress, but networks may
 	}
 	if err := os.WriteFile(path, text, 0o700); err != nil {
 		b.Fatal(err)

@@ -1,4 +1,6 @@
-package embedded
+//go:build e2e
+
+package embedded_test
 
 import (
 	"os"
@@ -9,6 +11,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/embedded"
 	"github.com/roboconf/workbench/runtime/target/targettest"
 )
 
@@ -34,9 +37,10 @@ func on(f *farm) string { return "127.0.1.1:" + f.port }
 
 // New machines use other hosts while one does not answer, and that one as soon as it answers.
 func TestSilentHost(t *testing.T) {
+	t.Parallel()
 	first, second := newFarm(t, 1), newFarm(t, 1)
 	properties := joined(t, targettest.AgentScript(t), first, second)
-	h := New()
+	h := embedded.New()
 	defer h.Close()
 	one := target.Spec{Key: target.Key{Domain: "d", App: "a", Scope: "/one", Gen: 1}, Properties: properties, UserData: "x"}
 	two := one
@@ -58,6 +62,7 @@ func TestSilentHost(t *testing.T) {
 	if err := first.server.Process.Signal(syscall.SIGSTOP); err != nil { // connections are accepted, but nothing answers
 		t.Fatal(err)
 	}
+	const dialTimeout = 10 * time.Second // a handler that waits for the host takes at least that long
 	began := time.Now()
 	if _, err = h.Create(t.Context(), two); err == nil || time.Since(began) >= dialTimeout {
 		t.Errorf("a host that was silent before takes %s: %v", time.Since(began), err)
@@ -87,7 +92,8 @@ func TestSilentHost(t *testing.T) {
 
 // The lease of a machine that was created elsewhere meanwhile ends, unless its agent was started.
 func TestLeaseWithoutAgentExpires(t *testing.T) {
-	f, h := newFarm(t, 1), New()
+	t.Parallel()
+	f, h := newFarm(t, 1), embedded.New()
 	defer h.Close()
 	one := target.Spec{Key: target.Key{Domain: "d", App: "a", Scope: "/one", Gen: 1}, Properties: f.properties(targettest.AgentScript(t)), UserData: "x"}
 	two := one

@@ -1,11 +1,12 @@
-package ec2
+//go:build e2e
+
+package ec2_test
 
 import (
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/roboconf/workbench/runtime/target"
@@ -47,7 +48,7 @@ func TestHalfOfTheQuota(t *testing.T) {
 	wants(t, errs[2], target.Quota, "ask Amazon for a higher quota")
 	wants(t, errs[3], target.Quota, "limit of 4")
 	up(t, spec("/vm1", a.properties())) // both are visible then
-	want := []target.Usage{{Account: "arn:aws:servicequotas:eu-west-1:000000000001:ec2/" + standardQuota, Name: "virtual processors", Limit: 4, Used: 4, Each: 2}}
+	want := []target.Usage{{Account: "arn:aws:servicequotas:eu-west-1:000000000001:ec2/L-1216C47A", Name: "virtual processors", Limit: 4, Used: 4, Each: 2}}
 	if got, err := h.Usages(t.Context(), a.properties()); err != nil || !slices.Equal(got, want) {
 		t.Errorf("%+v, %v; want %+v", got, err, want)
 	}
@@ -108,62 +109,12 @@ func TestProfile(t *testing.T) {
 	wants(t, err, target.Credentials, "none")
 }
 
-func TestCheck(t *testing.T) {
-	t.Parallel()
-	valid := map[string]string{
-		"ec2.endpoint": "ec2.eu-west-1.amazonaws.com", "ec2.profile": "default", "ec2.ami": "ami-1", "ec2.instance.type": "t3.small",
-		"ec2.use-block-storage": "data, logs", "ec2.ebs-mount-point.logs": "/dev/sdg", "ec2.ebs-snapshot-id.logs": "logs", "ec2.elastic.ip": "198.51.100.1",
-	}
-	h := New(nil)
-	if found := h.Check(valid); len(found) > 0 {
-		t.Errorf("valid properties: %+v", found)
-	}
-	want := []target.Part{
-		{Kind: target.PartMachine, Name: "t3.small", Place: "eu-west-1"},
-		{Kind: target.PartVolume, Name: "standard", Place: "eu-west-1", GB: 2},
-		{Kind: target.PartVolume, Name: "standard", Place: "eu-west-1", GB: 2},
-		{Kind: target.PartAddress, Name: "elastic", Place: "eu-west-1"},
-	}
-	if got := h.Parts(valid); !slices.Equal(got, want) {
-		t.Errorf("%+v", got)
-	}
-	for _, c := range []struct{ key, value, wrong, words string }{
-		{"ec2.endpoint", "http://127.0.0.1:1", "ec2.region", "does not name the region"},
-		{"ec2.profile", "", "ec2.access.key", "unless ec2.profile"},
-		{"ec2.ebs-mount-point.logs", "", "ec2.ebs-mount-point.logs", "which the volume data has"},
-		{"ec2.ebs-snapshot-id.logs", "", "ec2.ebs-snapshot-id.logs", "must differ"},
-		{"ec2.ebs-size.data", "-1", "ec2.ebs-size.data", "GB"},
-		{"ec2.use-block-storage", "a b", "ec2.use-block-storage", "letters"},
-		{"ec2.spot", "maybe", "ec2.spot", "one of"},
-	} {
-		before := valid[c.key]
-		valid[c.key] = c.value
-		found := h.Check(valid)
-		if !slices.ContainsFunc(found, func(f target.Finding) bool { return f.Key == c.wrong && f.Severe && strings.Contains(f.Text, c.words) }) {
-			t.Errorf("%s = %q: %+v", c.key, c.value, found)
-		}
-		valid[c.key] = before
-	}
-}
-
-func TestQuotaOfASize(t *testing.T) {
-	t.Parallel()
-	for size, want := range map[string]string{
-		"t3.small": standardQuota, "m7i-flex.large": standardQuota, "g5.xlarge": "L-DB2E81BA", "p4d.24xlarge": "L-417A185B", "u-6tb1.metal": "L-43DA4232",
-		"x2idn.16xlarge": "L-7295265B", "inf2.xlarge": "L-1945791B", "vt1.3xlarge": "L-DB2E81BA", "f1.2xlarge": "L-74FC7D96", "": standardQuota,
-	} {
-		if got := quotaOf(size); got != want {
-			t.Errorf("%s counts for %s, want %s", size, got, want)
-		}
-	}
-}
-
 func TestProcessorOfASize(t *testing.T) {
 	t.Parallel()
 	a := newAccount(t, set{})
 	for size, want := range map[string]string{"t3.small": "amd64", "t4g.small": "arm64"} {
 		p := a.properties()
-		p[keySize] = size
+		p["ec2.instance.type"] = size
 		if got, err := newHandler(t).Processor(t.Context(), p); err != nil || got != want {
 			t.Errorf("%s: %q, %v", size, got, err)
 		}

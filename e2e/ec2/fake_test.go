@@ -1,77 +1,54 @@
-package ec2
+//go:build e2e
+
+package ec2_test
 
 import (
 	"bufio"
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/url"
 	"os"
 	"os/exec"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
-	"github.com/roboconf/workbench/internal/testenv"
+	"github.com/roboconf/workbench/e2e"
 	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/ec2"
+	"github.com/roboconf/workbench/runtime/target/targettest"
 )
-
-// fake is the service of tools/ec2fake for all tests.
-var fake = sync.OnceValues(func() (*service, error) { return start() })
-
-// program builds the fake once.
-var program = sync.OnceValues(func() (string, error) { return testenv.Find("ec2fake") })
-
-var (
-	started []*service
-	mu      sync.Mutex
-)
-
-type service struct {
-	address string
-	cmd     *exec.Cmd
-	stdin   io.Closer
-}
-
-func start(arguments ...string) (*service, error) {
-	path, err := program()
-	if err != nil {
-		return nil, err
-	}
-	s := &service{cmd: exec.Command(path, arguments...)}
-	s.cmd.Stderr = os.Stderr
-	out, err := s.cmd.StdoutPipe()
-	if err == nil {
-		s.stdin, err = s.cmd.StdinPipe()
-	}
-	if err == nil {
-		err = s.cmd.Start()
-	}
-	if err != nil {
-		return nil, err
-	}
-	mu.Lock()
-	started = append(started, s)
-	mu.Unlock()
-	s.address, err = bufio.NewReader(out).ReadString('\n')
-	s.address = strings.TrimSpace(s.address)
-	return s, err
-}
 
 func TestMain(m *testing.M) {
 	_ = os.Setenv("AWS_EC2_METADATA_DISABLED", "true") // no test may ask for the role of this host
-	code := m.Run()
-	for _, s := range started {
-		_ = s.stdin.Close() // it ends then
-		_ = s.cmd.Wait()
+	os.Exit(m.Run())
+}
+
+// startFake starts the service of tools/ec2fake for one test, and returns its address.
+func startFake(t *testing.T, arguments ...string) string {
+	t.Helper()
+	cmd := exec.Command(e2e.Program(t, "ec2fake"), arguments...)
+	cmd.Stderr = os.Stderr
+	out, errOut := cmd.StdoutPipe()
+	in, errIn := cmd.StdinPipe()
+	if err := errors.Join(errOut, errIn, cmd.Start()); err != nil {
+		t.Fatal(err)
 	}
-	os.Exit(code)
+	t.Cleanup(func() {
+		_ = in.Close() // it ends then
+		_ = cmd.Wait()
+	})
+	address, err := bufio.NewReader(out).ReadString('\n')
+	if err != nil {
+		t.Fatalf("read the address of ec2fake: %v", err)
+	}
+	return strings.TrimSpace(address)
 }
 
 // account is an account of the fake that only one test uses.
@@ -86,19 +63,12 @@ type set map[string]any
 
 func newAccount(t *testing.T, s set) *account {
 	t.Helper()
-	return accountOf(t, s, fake)
+	return accountOf(t, s, startFake(t))
 }
 
-func accountOf(t *testing.T, s set, start func() (*service, error)) *account {
+func accountOf(t *testing.T, s set, address string) *account {
 	t.Helper()
-	service, err := start()
-	if err != nil {
-		if testenv.Demanded(os.Getenv(testenv.Env), "ec2fake") {
-			t.Fatalf("needs ec2fake, and %s asks for it: %v", testenv.Env, err)
-		}
-		t.Skipf("needs ec2fake: %v", err)
-	}
-	a := &account{service.address, fmt.Sprintf("AKIA%d", accounts.Add(1))}
+	a := &account{address, fmt.Sprintf("AKIA%d", accounts.Add(1))}
 	a.set(t, set{"Boot": 10, "Shutdown": 10, "Lag": 20})
 	a.set(t, s)
 	return a
@@ -214,25 +184,17 @@ func (a *account) with(pairs ...string) map[string]string {
 }
 
 // newHandler returns a handler that reaches nothing but this host.
-func newHandler(t *testing.T) *Handler {
-	h := New(func(ctx context.Context, network, address string) (net.Conn, error) {
-		host, _, _ := net.SplitHostPort(address)
-		if ip := net.ParseIP(host); ip == nil || !ip.IsLoopback() {
-			t.Errorf("a test asks for %s", address)
-			return nil, fmt.Errorf("%s is not on this host", address)
-		}
-		return (&net.Dialer{}).DialContext(ctx, network, address)
-	})
-	h.settle = 60 * time.Millisecond // longer than the lag of the fake
-	t.Cleanup(h.http.CloseIdleConnections)
+func newHandler(t *testing.T) *ec2.Handler {
+	h := ec2.New(targettest.Loopback(t)).WithSettle(60 * time.Millisecond) // longer than the lag of the fake
+	t.Cleanup(h.Client().CloseIdleConnections)
 	return h
 }
 
 // options wait as long as the fake needs.
 func options() target.Options {
 	return target.Options{Limits: target.Limits{
-		Creating: 10 * time.Second, Stopped: 10 * time.Second, Deleting: 10 * time.Second, Missing: 2 * time.Second, Unknown: 2 * time.Second,
-		Finish: 10 * time.Second, First: 5 * time.Millisecond, Longest: 20 * time.Millisecond,
+		Creating: time.Minute, Stopped: time.Minute, Deleting: time.Minute, Missing: 2 * time.Second, Unknown: 2 * time.Second,
+		Finish: time.Minute, First: 5 * time.Millisecond, Longest: 20 * time.Millisecond,
 	}}
 }
 

@@ -1,4 +1,6 @@
-package embedded
+//go:build e2e
+
+package embedded_test
 
 import (
 	"context"
@@ -7,15 +9,18 @@ import (
 	"net"
 	"testing"
 
+	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/embedded"
 	"github.com/roboconf/workbench/runtime/target/targettest"
 )
 
 // When the network was cut, the server of a host keeps the old connection, with the port of the broker. The new one gets it.
+// It does not run in parallel, because there is one such port.
 func TestTheNewestConnectionCarries(t *testing.T) {
 	f := newFarm(t, 1)
 	spec := target.Spec{Key: target.Key{Domain: "d", App: "a", Scope: "/vm", Gen: 1}, Properties: f.properties(targettest.AgentScript(t)), UserData: "x"}
-	first := New()
+	first := embedded.New()
 	defer first.Close()
 	m, err := target.Converge(t.Context(), first, spec, target.Up, target.Options{})
 	if err != nil {
@@ -23,7 +28,7 @@ func TestTheNewestConnectionCarries(t *testing.T) {
 	}
 	spec.ID = m.ID
 	for _, name := range []string{"old", "new"} {
-		h := New()
+		h := embedded.New()
 		defer h.Close()
 		ctx, cancel := context.WithCancel(t.Context())
 		ended := make(chan error, 1)
@@ -36,12 +41,12 @@ func TestTheNewestConnectionCarries(t *testing.T) {
 		}()
 		defer func() {
 			cancel()
-			if err := <-ended; errors.Is(err, ErrNoMachine) {
+			if err := <-ended; errors.Is(err, embedded.ErrNoMachine) {
 				t.Error(err)
 			}
 		}()
-		eventually(t, "an agent reaches the broker of the "+name+" connection", func() bool {
-			c, err := net.Dial("tcp", "127.0.0.1:"+BrokerPort)
+		wait.True(t, "the moment when an agent reaches the broker of the "+name+" connection", func() bool {
+			c, err := net.Dial("tcp", "127.0.0.1:"+embedded.BrokerPort)
 			if err != nil {
 				return false
 			}

@@ -1,19 +1,22 @@
-package embedded
+//go:build e2e
+
+package embedded_test
 
 import (
 	"strings"
 	"testing"
 
 	"github.com/roboconf/workbench/e2e/hosttest"
-	"github.com/roboconf/workbench/internal/testenv"
+	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/embedded"
 	"github.com/roboconf/workbench/runtime/target/targettest"
 )
 
 // With systemd, an agent that ended and one whose host restarted are started again without a manager. What recipes started
 // goes on when the agent ends.
 func TestAgentIsAService(t *testing.T) {
-	testenv.Docker(t)
+	t.Parallel()
 	hosts := hosttest.Start(t, 1, "systemd", "sudo")
 	run := func(command string) string { return strings.TrimSpace(hosts.Run(t, hosts.Addresses[0], command)) }
 	run("useradd -m admin && cp -r .ssh /home/admin && chown -R admin /home/admin/.ssh && echo 'admin ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/admin")
@@ -21,7 +24,7 @@ func TestAgentIsAService(t *testing.T) {
 	properties["scp.user"] = "admin"
 	properties["embedded.agent"] = targettest.AgentScript(t)
 	spec := target.Spec{Key: target.Key{Domain: "d", App: "a", Scope: "/vm", Gen: 1}, Properties: properties, UserData: "x"}
-	h := New()
+	h := embedded.New()
 	defer h.Close()
 	m, err := target.Converge(t.Context(), h, spec, target.Up, target.Options{})
 	if err != nil {
@@ -37,12 +40,12 @@ func TestAgentIsAService(t *testing.T) {
 		m, err := h.Observe(t.Context(), spec)
 		return err == nil && m.Phase == target.Running
 	}
-	eventually(t, "another agent runs", func() bool { return runs() && run(pid) != first })
+	wait.True(t, "the moment when another agent runs", func() bool { return runs() && run(pid) != first })
 	if left := run("ps -o pid= -p " + child); left != child {
 		t.Errorf("the process %s ended with its agent: %q", child, left)
 	}
 	hosts.Restart(t, 0)
-	eventually(t, "an agent runs after the restart of its host", runs)
+	wait.True(t, "the moment when an agent runs after the restart of its host", runs)
 
 	run("systemctl disable --now roboconf-agent") // as if a command had ended before its last step
 	if _, err := target.Converge(t.Context(), h, spec, target.Up, target.Options{}); err != nil || run("systemctl is-enabled roboconf-agent") != "enabled" {

@@ -1,4 +1,6 @@
-package embedded
+//go:build e2e
+
+package embedded_test
 
 import (
 	"net"
@@ -8,6 +10,8 @@ import (
 
 	"golang.org/x/crypto/ssh"
 	"golang.org/x/crypto/ssh/agent"
+
+	"github.com/roboconf/workbench/runtime/target/embedded"
 )
 
 // The key may be in the SSH agent only.
@@ -44,7 +48,7 @@ func TestKeyOfTheAgent(t *testing.T) {
 	t.Setenv("HOME", t.TempDir())
 	p := f.properties("")
 	delete(p, "scp.keyfile")
-	h := New()
+	h := embedded.New()
 	defer h.Close()
 	if err := h.Probe(t.Context(), p); err != nil {
 		t.Error(err)

@@ -1,4 +1,6 @@
-package ec2
+//go:build e2e
+
+package ec2_test
 
 import (
 	"context"
@@ -7,7 +9,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/testenv"
 	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/ec2"
 	"github.com/roboconf/workbench/runtime/target/targettest"
 )
 
@@ -27,7 +31,8 @@ func TestContract(t *testing.T) {
 			return func(*testing.T) (map[string]string, func()) { return a.with(key, value), func() {} }
 		}
 		return targettest.Fixture{
-			New: func(t *testing.T) target.Handler { return newHandler(t) }, Properties: properties, Options: options(), Sources: ".",
+			New: func(t *testing.T) target.Handler { return newHandler(t) }, Properties: properties, Options: options(),
+			Sources:  testenv.Path(t, "runtime", "target", "ec2"),
 			UserData: func(t *testing.T, m target.Machine) string { return a.userData(t, m.ID) },
 			Left:     a.left,
 			Blind:    during(set{"Cut": true}, set{"Cut": false}),
@@ -63,12 +68,12 @@ func TestContract(t *testing.T) {
 var errDied = errors.New("the process died")
 
 // mortal returns a handler whose process dies after some steps: each request is one, and so is its answer.
-func mortal(t *testing.T, steps int) (context.Context, *Handler, func() bool) {
+func mortal(t *testing.T, steps int) (context.Context, *ec2.Handler, func() bool) {
 	ctx, die := context.WithCancelCause(t.Context())
 	t.Cleanup(func() { die(nil) })
 	h := newHandler(t)
-	next := h.http.Transport
-	h.http.Transport = roundTripper(func(r *http.Request) (*http.Response, error) {
+	next := h.Client().Transport
+	h.Client().Transport = roundTripper(func(r *http.Request) (*http.Response, error) {
 		if steps--; steps < 0 {
 			die(errDied)
 			return nil, errDied

@@ -2,9 +2,6 @@ package embedded
 
 import (
 	"fmt"
-	"net"
-	"os"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -31,25 +28,6 @@ func TestProblemsOfAHost(t *testing.T) {
 		}
 		if !strings.HasPrefix(got, want) || strings.Count(got, "\n") != min(len(want), 1) {
 			t.Errorf("%q: %q, want %q", said, got, want)
-		}
-	}
-}
-
-// A host says what its account, clock, disk and ports are like.
-func TestFactsOfAHost(t *testing.T) {
-	h := New()
-	defer h.Close()
-	s, _ := h.read(newFarm(t, 1).properties(""))
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	for port, used := range map[int]bool{l.Addr().(*net.TCPAddr).Port: true, 0: false} {
-		asked := time.Now()
-		st, err := h.ask(t.Context(), s, s.hosts[0], nil, "probe", strconv.Itoa(port))
-		if err != nil || st.portUsed != used || !st.hasFree || st.unprivileged != (os.Getuid() != 0) || st.clock.IsZero() || skew(st.clock, asked, time.Now()) > time.Second {
-			t.Errorf("port %d: %+v, %v", port, st, err)
 		}
 	}
 }

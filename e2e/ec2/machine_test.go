@@ -1,4 +1,6 @@
-package ec2
+//go:build e2e
+
+package ec2_test
 
 import (
 	"os"
@@ -168,9 +170,7 @@ func TestInterrupted(t *testing.T) {
 func TestRealMachine(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	a := accountOf(t, nil, func() (*service, error) {
-		return start("-machine", `cat > "`+dir+`/$EC2_INSTANCE"; echo "$EC2_METADATA" > "`+dir+`/metadata"; echo 127.0.0.7; exec sleep 1000`)
-	})
+	a := accountOf(t, nil, startFake(t, "-machine", `cat > "`+dir+`/$EC2_INSTANCE"; echo "$EC2_METADATA" > "`+dir+`/metadata"; echo 127.0.0.7; exec sleep 1000`))
 	s := spec("/vm", a.properties())
 	m := up(t, s)
 	told, err := os.ReadFile(filepath.Join(dir, m.ID))

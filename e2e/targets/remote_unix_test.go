@@ -1,0 +1,131 @@
+//go:build e2e && unix
+
+package targets_test
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/roboconf/workbench/e2e"
+	"github.com/roboconf/workbench/runtime/remote"
+)
+
+// hostHere lets ssh run everything on this host, in another home folder. The input passes through a filter.
+func hostHere(t *testing.T, filter string) (c *remote.Connection, home string) {
+	t.Helper()
+	e2e.Keygen.Require(t)
+	tools, home := t.TempDir(), t.TempDir()
+	text := "#!/bin/sh\ncase \"$*\" in *'-O exit'*) exit;; esac\nfor last; do :; done\n" +
+		filter + "HOME='" + home + "' exec sh -c \"$last\"\n"
+	if err := os.WriteFile(filepath.Join(tools, "ssh"), []byte(text), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("PATH", tools+string(os.PathListSeparator)+os.Getenv("PATH"))
+	h, err := remote.Parse("ssh://me@there")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if c, err = remote.Connect(h); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(c.Close)
+	return c, home
+}
+
+func write(t *testing.T, file, text string) {
+	t.Helper()
+	if err := os.WriteFile(file, []byte(text), 0o700); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// A host gets a program and applications. With the last one, nothing is left.
+func TestHost(t *testing.T) {
+	c, home := hostHere(t, "")
+	if said, err := c.Run(t.Context(), remote.Stream, "version").CombinedOutput(); err == nil || !strings.Contains(string(said), "run roboconf push") {
+		t.Errorf("without a program: %v, %s", err, said)
+	}
+	first, err := c.Look(t.Context(), "staging/shop")
+	if err != nil || first.Program != "" || !strings.HasPrefix(first.Key, "ssh-ed25519 ") || first.System == "" {
+		t.Fatalf("%+v, %v", first, err)
+	}
+
+	if err := os.Mkdir(filepath.Join(home, ".local", "share", "roboconf", "exercises"), 0o700); err != nil { // of the user
+		t.Fatal(err)
+	}
+	dir := t.TempDir()
+	program := filepath.Join(dir, "roboconf")
+	for _, name := range []string{"program-1", "program-2"} {
+		write(t, program, "#!/bin/sh\necho "+name+"; printf '%s|' \"$@\"; exit 3\n")
+		if err := c.Install(t.Context(), name, program); err != nil {
+			t.Fatal(err)
+		}
+	}
+	st, err := c.Look(t.Context(), "staging/shop")
+	if err != nil || st.Program != "program-2" || st.Key != first.Key {
+		t.Errorf("%+v, %v", st, err)
+	}
+	cmd := c.Run(t.Context(), remote.Nothing, "status", "it's $HOME", "")
+	if said, _ := cmd.CombinedOutput(); string(said) != "program-2\nstatus|it's $HOME||" || cmd.ProcessState.ExitCode() != 3 {
+		t.Errorf("exit code %d: %s", cmd.ProcessState.ExitCode(), said)
+	}
+
+	for _, text := range []string{"one", "two"} {
+		write(t, filepath.Join(dir, "file"), text)
+		if err := c.Files(t.Context(), "staging/shop", dir); err != nil {
+			t.Fatal(err)
+		}
+	}
+	text, err := os.ReadFile(filepath.Join(st.Root, "applications", "staging", "shop", "file"))
+	if string(text) != "two" {
+		t.Errorf("%q, %v", text, err)
+	}
+	for _, hosts := range []string{"one ssh-rsa A\n[two]:22 ssh-rsa B\n", "one ssh-rsa C\n"} {
+		if err := c.Know(t.Context(), "staging/shop", hosts); err != nil {
+			t.Fatal(err)
+		}
+	}
+	known, err := os.ReadFile(filepath.Join(st.Root, "keys", "staging", "shop", "known_hosts"))
+	if want := "one ssh-rsa C\n[two]:22 ssh-rsa B\n"; string(known) != want {
+		t.Errorf("known are %q, %v", known, err)
+	}
+	if st, err = c.Look(t.Context(), "staging/shop"); err != nil || st.Hosts != "one,two:22" {
+		t.Errorf("%+v, %v", st, err)
+	}
+	if err := c.Files(t.Context(), "staging/shop", filepath.Join(dir, "none")); err == nil {
+		t.Error("a folder that does not exist is copied")
+	}
+	if err := c.Files(t.Context(), "live/shop", dir); err != nil {
+		t.Fatal(err)
+	}
+	for _, application := range []string{"staging/shop", "live/shop"} {
+		if _, err := os.Stat(st.Root); err != nil {
+			t.Errorf("before %s is forgotten: %v", application, err)
+		}
+		if err := c.Forget(t.Context(), application); err != nil {
+			t.Error(err)
+		}
+	}
+	if left, err := os.ReadDir(filepath.Join(home, ".local", "share", "roboconf")); err != nil || len(left) != 1 || left[0].Name() != "exercises" {
+		t.Errorf("left are %v, %v", left, err)
+	}
+}
+
+// A client that dies between two files replaces nothing on the host.
+func TestArchiveThatIsCutShort(t *testing.T) {
+	c, _ := hostHere(t, "head -c 512 | ") // the header of the first file
+	dir := t.TempDir()
+	write(t, filepath.Join(dir, "roboconf"), "")
+	if err := c.Install(t.Context(), "program-1", filepath.Join(dir, "roboconf")); err == nil {
+		t.Error("install takes half of an archive")
+	}
+	if err := c.Files(t.Context(), "staging/shop", dir); err == nil {
+		t.Error("files takes half of an archive")
+	}
+	st, err := c.Look(t.Context(), "staging/shop")
+	if left, _ := os.ReadDir(st.Root); err != nil || len(left) != 1 || left[0].Name() != "keys" {
+		t.Errorf("left are %v, %v", left, err)
+	}
+}

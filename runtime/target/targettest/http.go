@@ -1,0 +1,64 @@
+package targettest
+
+import (
+	"context"
+	"errors"
+	"net"
+	"net/http"
+	"sync/atomic"
+	"testing"
+
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// Loopback opens connections to this host only. Anything else fails the test before a socket is opened.
+func Loopback(t testing.TB) func(ctx context.Context, network, address string) (net.Conn, error) {
+	return func(ctx context.Context, network, address string) (net.Conn, error) {
+		host, _, err := net.SplitHostPort(address)
+		if ip := net.ParseIP(host); err != nil || ip == nil || !ip.IsLoopback() {
+			t.Errorf("a connection to %s was refused", address)
+			return nil, errors.New("tests reach this host only")
+		}
+		return (&net.Dialer{}).DialContext(ctx, network, address)
+	}
+}
+
+var errDied = errors.New("the process died")
+
+// mortal is a connection whose process dies before a request, or before the answer to one.
+type mortal struct {
+	http.RoundTripper
+	left   atomic.Int32 // half requests
+	isStep func(*http.Request) bool
+}
+
+func (m *mortal) RoundTrip(r *http.Request) (*http.Response, error) {
+	if m.isStep != nil && m.left.Load() >= 0 && !m.isStep(r) {
+		return m.RoundTripper.RoundTrip(r)
+	}
+	if m.left.Add(-1) < 0 {
+		return nil, errDied
+	}
+	answer, err := m.RoundTripper.RoundTrip(r)
+	if m.left.Add(-1) < 0 && err == nil {
+		_ = answer.Body.Close()
+		return nil, errDied
+	}
+	return answer, err
+}
+
+// DoUntilRequest is [Do] for a handler that uses client. It ends the operation at its n-th step, as a killed process
+// would: nothing is undone. Each request is a step, and so is its answer. isStep selects requests; nil means all.
+func DoUntilRequest(
+	t *testing.T, h target.Handler, client *http.Client, isStep func(*http.Request) bool, n int, op Op, s target.Spec,
+) (died bool) {
+	t.Helper()
+	m := &mortal{RoundTripper: client.Transport, isStep: isStep}
+	m.left.Store(int32(n))
+	client.Transport = m
+	err := Do(t.Context(), h, op, s)
+	if died = m.left.Load() < 0; !died && err != nil {
+		t.Errorf("%s: %v", op, err)
+	}
+	return died
+}
