@@ -20,12 +20,12 @@ const borrower = "borrower"
 // errBorrowed describes an image without programs.
 var errBorrowed = errors.New("it uses the programs of this host")
 
-// errElsewhere is returned when the engine runs on another host, so that it cannot mount folders of this host.
-var errElsewhere = errors.New("the programs of this host can be used only by an engine on this host, not by the one at")
+// ErrElsewhere is returned when the engine runs on another host, so that it cannot mount folders of this host.
+var ErrElsewhere = errors.New("the programs of this host can be used only by an engine on this host, not by the one at")
 
-// importFrame creates an image that uses the programs of this host. It is the last option, for hosts without Debian
+// ImportFrame creates an image that uses the programs of this host. It is the last option, for hosts without Debian
 // packages and without network.
-func (e *Engine) importFrame(ctx context.Context, i Image, tell Progress) error {
+func (e *Engine) ImportFrame(ctx context.Context, i Image, tell Progress) error {
 	if err := e.sharesFiles(ctx); err != nil {
 		return err
 	}
@@ -42,7 +42,7 @@ func (e *Engine) importFrame(ctx context.Context, i Image, tell Progress) error 
 // sharesFiles returns an error if the engine cannot mount folders of this host.
 func (e *Engine) sharesFiles(ctx context.Context) error {
 	if !e.shows(ctx) {
-		return fmt.Errorf("%w %s", errElsewhere, e.host)
+		return fmt.Errorf("%w %s", ErrElsewhere, e.host)
 	}
 	return nil
 }

@@ -2,6 +2,7 @@ package docker
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -41,6 +42,11 @@ func (e *Engine) openBuildContainer(ctx context.Context, name, image string) (*b
 	for _, dir := range busy {
 		mounts = append(mounts, mount.Mount{Type: mount.TypeVolume, Target: dir}) // the engine copies the files of the image into it
 	}
+	return e.openContainer(ctx, name, image, mounts)
+}
+
+// openContainer starts a container that ends with this process. Without a name, the engine chooses one.
+func (e *Engine) openContainer(ctx context.Context, name, image string, mounts []mount.Mount) (*buildContainer, error) {
 	made, err := e.createContainer(ctx, client.ContainerCreateOptions{
 		Name: name,
 		Config: &container.Config{
@@ -53,7 +59,7 @@ func (e *Engine) openBuildContainer(ctx context.Context, name, image string) (*b
 		return nil, errBusy
 	}
 	if err != nil {
-		return nil, fmt.Errorf("create the container %s: %w", name, err)
+		return nil, fmt.Errorf("create the container %s: %w", cmp.Or(name, "of "+image), err)
 	}
 	w := &buildContainer{engine: e, id: made.ID}
 	attached, err := e.api.ContainerAttach(ctx, w.id, client.ContainerAttachOptions{Stream: true, Stdin: true})
@@ -62,7 +68,8 @@ func (e *Engine) openBuildContainer(ctx context.Context, name, image string) (*b
 		_, err = e.api.ContainerStart(ctx, w.id, client.ContainerStartOptions{})
 	}
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("start the container %s: %w", name, err), w.close(ctx))
+		err = fmt.Errorf("start the container %s: %w", cmp.Or(name, "of "+image), err)
+		return nil, errors.Join(err, w.close(ctx))
 	}
 	return w, nil
 }

@@ -27,7 +27,7 @@ func (e *Engine) CleanBase(ctx context.Context, tell Progress) error {
 	_, suite, _ := strings.Cut(slim, ":")
 	suite, _, _ = strings.Cut(suite, "-")
 	tell.say("building %s from the mirrors of Debian %s", base.Tag, suite)
-	return e.importImage(ctx, base, imageChanges("base", base.Packages), func(to io.Writer) error {
+	return e.importImage(ctx, base, imageChanges("base", base.Packages), checked(func(to io.Writer) error {
 		var complaints bytes.Buffer
 		make := exec.CommandContext(ctx, tool, "--quiet", "--variant=minbase", "--include="+strings.Join(hostimage.Minimal, ","),
 			"--dpkgopt=path-exclude=/usr/share/man/*", "--dpkgopt=path-exclude=/usr/share/locale/*", "--dpkgopt=path-exclude=/usr/share/doc/*",
@@ -38,5 +38,5 @@ func (e *Engine) CleanBase(ctx context.Context, tell Progress) error {
 			return fmt.Errorf("run mmdebstrap: %w: %s", err, strings.TrimSpace(complaints.String()))
 		}
 		return nil
-	})
+	}))
 }

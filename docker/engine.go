@@ -34,6 +34,10 @@ const (
 
 // Engine is a connection to an engine. Its methods may be called from any goroutine.
 type Engine struct {
+	// StartLimit is how long the build container of another program may exist without running. Then it is removed.
+	// Zero means a minute.
+	StartLimit time.Duration
+
 	api     *client.Client
 	host    string
 	leaving sync.Mutex // see remove

@@ -73,6 +73,12 @@ func (h *Handler) WithSharedDir(dir string) *Handler {
 	return h
 }
 
+// WithStep sets a function that is called before each change on the engine. Tests end an operation there.
+func (h *Handler) WithStep(step func(what string)) *Handler {
+	h.step = step
+	return h
+}
+
 // Close closes the connections. The machines keep running.
 func (h *Handler) Close() error {
 	h.mu.Lock()

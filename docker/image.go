@@ -1,6 +1,7 @@
 package docker
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -106,7 +107,7 @@ func (e *Engine) prepare(ctx context.Context, i Image, tell Progress, again bool
 			if !waited {
 				tell.say("waiting for %s, which another program is building", i.Tag)
 			}
-			if err = e.awaitTurn(ctx, buildContainerName(i.Tag), unborn); err == nil {
+			if err = e.awaitTurn(ctx, buildContainerName(i.Tag), cmp.Or(e.StartLimit, unborn)); err == nil {
 				continue
 			}
 		}
@@ -157,7 +158,7 @@ func (e *Engine) make(ctx context.Context, i Image, tell Progress) error {
 	}
 	err := e.importHost(ctx, i, tell)
 	if errors.Is(err, hostimage.ErrNoDebian) {
-		err = e.importFrame(ctx, i, tell)
+		err = e.ImportFrame(ctx, i, tell)
 	}
 	if err != nil {
 		return fmt.Errorf("%w; %w", first, err) // one line: it is the reason of a failure
@@ -177,6 +178,9 @@ func (e *Engine) fetch(ctx context.Context, i Image, tell Progress) error {
 	from, err := e.Prepare(ctx, *i.On, tell)
 	if err == nil {
 		err = e.grounded(ctx, *i.On, old, tell)
+	}
+	if err == nil && old {
+		err = e.repair(ctx, *i.On, tell)
 	}
 	if err != nil {
 		return err
@@ -200,6 +204,14 @@ func (i Image) ofHost() bool {
 		ground = *ground.On
 	}
 	return len(i.Packages) > 0 && (i.On == nil || ground.Tag == slim)
+}
+
+// allPackages returns the packages of the image and of those on which it is built.
+func (i Image) allPackages() []string {
+	if i.On == nil {
+		return i.Packages
+	}
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(i.Packages, i.On.allPackages()))))
 }
 
 // pull pulls an image and adds our tag.
@@ -264,9 +276,12 @@ func (e *Engine) importHost(ctx context.Context, i Image, tell Progress) error {
 	if err != nil {
 		return err
 	}
-	packages, missing := host.Closure(i.Packages...)
+	packages, missing := host.Closure(i.allPackages()...)
 	if slices.ContainsFunc(missing, func(p string) bool { return !slices.Contains(hostimage.Minimal, p) }) {
 		return fmt.Errorf("build an image from this host's packages: %q are missing; install them, or connect this host to a network", missing)
+	}
+	if err := host.Finished(packages); err != nil {
+		return fmt.Errorf("build an image from this host's packages: %w", err)
 	}
 	tell.say("building %s from %d packages of this host", i.Tag, len(packages))
 	if len(missing) > 0 {
@@ -277,7 +292,7 @@ func (e *Engine) importHost(ctx context.Context, i Image, tell Progress) error {
 		role = "machine"
 		tell.say("files that are created only during an installation, such as an empty database, are missing in it")
 	}
-	err = e.importImage(ctx, i, imageChanges(role, i.Packages), func(to io.Writer) error {
+	err = e.importImage(ctx, i, imageChanges(role, i.Packages), checked(func(to io.Writer) error {
 		percent := 0
 		_, err := host.Write(ctx, to, packages, hostimage.Options{Progress: func(s hostimage.Summary) {
 			if now := 100 * s.Packages / len(packages); now/10 != percent/10 {
@@ -286,7 +301,7 @@ func (e *Engine) importHost(ctx context.Context, i Image, tell Progress) error {
 			}
 		}})
 		return err
-	})
+	}))
 	if err != nil {
 		return fmt.Errorf("import the packages of this host: %w", err)
 	}
@@ -310,7 +325,11 @@ func (e *Engine) importImage(ctx context.Context, i Image, changes []string, fil
 		_ = got.Close() // it was read to the end
 	}
 	read.CloseWithError(context.Canceled) // ends the writer in any case
-	if err := errors.Join(err, <-filled); err != nil {
+	fillErr := <-filled
+	if errors.Is(fillErr, hostimage.ErrIncomplete) {
+		return fillErr // the error of the request only repeats it
+	}
+	if err := errors.Join(err, fillErr); err != nil {
 		return err
 	}
 	if now, err := e.api.ImageInspect(ctx, i.Tag); err == nil && old.ID != "" && old.ID != now.ID {

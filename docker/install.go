@@ -55,9 +55,13 @@ func (w *buildContainer) install(ctx context.Context, i Image, tell Progress) er
 		return fmt.Errorf("create the folders of %s: %w", strings.Join(i.Packages, ", "), err)
 	}
 	tell.say("saving %s", i.Tag)
-	return w.engine.importImage(ctx, i, imageChanges("machine", i.Packages), func(to io.Writer) error {
+	fill := func(to io.Writer) error {
 		return w.export(ctx, &counter{to: to, tell: func(mb int64) { tell.say("saving %s: %d MB", i.Tag, mb) }})
-	})
+	}
+	if i.ofHost() { // an image of the user may lack programs on purpose
+		fill = checked(fill)
+	}
+	return w.engine.importImage(ctx, i, imageChanges("machine", i.Packages), fill)
 }
 
 // boot creates the folders that a system creates when it boots, because containers do not boot.
@@ -155,7 +159,7 @@ func (a *aptReader) trouble(err error) error {
 	var unknown []string
 	for _, line := range a.wrong {
 		if strings.Contains(line, "Failed to fetch") {
-			return fmt.Errorf("%w: %s; check the network, or copy the image from another host (roboconf image save, load)", errUnreachable, line)
+			return fmt.Errorf("%w: %s; check the network, or copy the image from another host (roboconf image save, load)", ErrUnreachable, line)
 		}
 		if found := missing.FindStringSubmatch(line); found != nil {
 			unknown = append(unknown, found[1]+found[2])
@@ -170,5 +174,5 @@ func (a *aptReader) trouble(err error) error {
 	return err
 }
 
-// errUnreachable means that no mirror answered.
-var errUnreachable = errors.New("packages cannot be downloaded")
+// ErrUnreachable means that no mirror answered.
+var ErrUnreachable = errors.New("packages cannot be downloaded")

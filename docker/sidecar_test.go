@@ -1,11 +1,12 @@
 package docker
 
 import (
+	"bytes"
 	"debug/elf"
+	"encoding/binary"
 	"errors"
 	"net/netip"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -48,10 +49,18 @@ func TestWhatRunsWhereNothingElseIs(t *testing.T) {
 	if _, err := standalone(text); err == nil || !strings.Contains(err.Error(), "not a Linux program") {
 		t.Errorf("a script: %v", err)
 	}
-	if shell, err := exec.LookPath("bash"); err == nil {
-		if _, err := standalone(shell); err == nil || !strings.Contains(err.Error(), "CGO_ENABLED=0") {
-			t.Errorf("a program with libraries: %v", err)
-		}
+	var dynamic bytes.Buffer // the smallest program that names a loader
+	header := elf.Header64{Version: 1, Phoff: 64, Ehsize: 64, Phentsize: 56, Phnum: 1}
+	copy(header.Ident[:], elf.ELFMAG+"\x02\x01\x01") // 64 bits, little-endian, version 1
+	err := errors.Join(
+		binary.Write(&dynamic, binary.LittleEndian, header),
+		binary.Write(&dynamic, binary.LittleEndian, elf.Prog64{Type: uint32(elf.PT_INTERP)}),
+	)
+	if err := errors.Join(err, os.WriteFile(text, dynamic.Bytes(), 0o755)); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := standalone(text); err == nil || !strings.Contains(err.Error(), "CGO_ENABLED=0") {
+		t.Errorf("a program with libraries: %v", err)
 	}
 }
 

@@ -12,8 +12,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/roboconf/workbench/internal/testenv"
 )
 
 // tiny makes a host with three packages: base depends on one of tool and other; doc has no dependencies.
@@ -203,42 +201,5 @@ func TestAWriteCanBeCancelled(t *testing.T) {
 func TestAHostWithoutDebian(t *testing.T) {
 	if _, err := Open(t.TempDir()); !errors.Is(err, ErrNoDebian) {
 		t.Errorf("%v", err)
-	}
-}
-
-// The host itself, if it is a Debian: all essential packages are copied.
-func TestThisHost(t *testing.T) {
-	testenv.Debian(t)
-	h, err := Open("/")
-	if err != nil {
-		t.Fatal(err)
-	}
-	packages, _ := h.Closure("bash")
-	var b bytes.Buffer
-	sum, err := h.Write(t.Context(), &b, packages, Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	names, _ := unpack(t, &b)
-	for _, name := range []string{"usr/bin/bash", "usr/bin/dash", "usr/bin/sed", "usr/bin/awk", "etc/passwd"} {
-		if !slices.Contains(names, name) {
-			t.Errorf("%s is not in it", name)
-		}
-	}
-	t.Logf("%d packages, %d files, %d MB, %d skipped", sum.Packages, sum.Files, sum.Bytes>>20, len(sum.Skipped))
-}
-
-func BenchmarkWrite(b *testing.B) {
-	h, err := Open("/")
-	if err != nil {
-		b.Skip("needs a host with Debian's packages")
-	}
-	packages, _ := h.Closure(Minimal...)
-	for b.Loop() {
-		sum, err := h.Write(b.Context(), io.Discard, packages, Options{})
-		if err != nil {
-			b.Fatal(err)
-		}
-		b.SetBytes(sum.Bytes)
 	}
 }

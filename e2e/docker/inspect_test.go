@@ -1,4 +1,6 @@
-package docker
+//go:build e2e
+
+package docker_test
 
 import (
 	"context"
@@ -9,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -18,6 +22,7 @@ const talking = "#!/bin/sh\ntrap 'kill $!; exit 0' TERM\necho first\necho second
 // The state of a machine is visible from outside. Each line of the agent's log is delivered once, also to a client
 // that connects again.
 func TestLookAndListen(t *testing.T) {
+	t.Parallel()
 	e := connect(t)
 	agent := filepath.Join(t.TempDir(), "agent")
 	if err := os.WriteFile(agent, []byte(talking), 0o755); err != nil {
@@ -28,10 +33,10 @@ func TestLookAndListen(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	h := NewHandler(HostDiscovery(), nil)
+	h := docker.NewHandler(docker.HostDiscovery(), nil)
 	s := target.Spec{
 		Key:        target.Key{Domain: domain, App: "look", Scope: "/vm", Gen: 1},
-		Properties: map[string]string{keyAgent: agent, keyNetwork: made.Name, keyPorts: "127.0.0.1:0:80"},
+		Properties: map[string]string{"docker.agent": agent, "docker.network": made.Name, "docker.ports": "127.0.0.1:0:80"},
 	}
 	t.Cleanup(func() {
 		ctx := context.WithoutCancel(t.Context())
@@ -47,10 +52,10 @@ func TestLookAndListen(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	heard := func(since time.Time, n int) (all []LogLine) {
-		ctx, stop := context.WithTimeout(t.Context(), 30*time.Second)
+	heard := func(since time.Time, n int) (all []docker.LogLine) {
+		ctx, stop := context.WithTimeout(t.Context(), wait.Limit)
 		defer stop()
-		_ = h.FollowLog(ctx, s, since, func(said LogLine) { // it ends because the test cancels it
+		_ = h.FollowLog(ctx, s, since, func(said docker.LogLine) { // it ends because the test cancels it
 			if all = append(all, said); len(all) == n {
 				stop()
 			}

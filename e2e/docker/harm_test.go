@@ -1,4 +1,6 @@
-package docker
+//go:build e2e
+
+package docker_test
 
 import (
 	"context"
@@ -8,12 +10,14 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
 // Each fault is in effect when the call returns. Injecting it twice has the effect of once. Its end brings the
 // machine back to its former state.
 func TestHarm(t *testing.T) {
+	t.Parallel()
 	e := connect(t)
 	agent := filepath.Join(t.TempDir(), "agent")
 	if err := os.WriteFile(agent, []byte(agentScript), 0o755); err != nil {
@@ -24,10 +28,10 @@ func TestHarm(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	h := NewHandler(HostDiscovery(), nil)
+	h := docker.NewHandler(docker.HostDiscovery(), nil)
 	s := target.Spec{
 		Key:        target.Key{Domain: lab, App: "shop", Scope: "/vm", Gen: 1},
-		Properties: map[string]string{keyAgent: agent, keyNetwork: made.Name}, UserData: "a = b\n",
+		Properties: map[string]string{"docker.agent": agent, "docker.network": made.Name}, UserData: "a = b\n",
 	}
 	t.Cleanup(func() {
 		ctx := context.WithoutCancel(t.Context())

@@ -1,4 +1,6 @@
-package docker
+//go:build e2e
+
+package docker_test
 
 import (
 	"context"
@@ -13,6 +15,8 @@ import (
 
 	"github.com/moby/moby/client"
 
+	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/internal/testenv"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/targettest"
 )
@@ -31,7 +35,9 @@ type died struct{}
 
 // The contract of target handlers, held by the Docker handler.
 func TestContract(t *testing.T) {
+	t.Parallel()
 	e := connect(t)
+	api := apiOf(t, e)
 	agent := filepath.Join(t.TempDir(), "agent")
 	if err := os.WriteFile(agent, []byte(agentScript), 0o755); err != nil {
 		t.Fatal(err)
@@ -47,7 +53,7 @@ func TestContract(t *testing.T) {
 		}
 	})
 	sharedDir := t.TempDir()
-	properties := map[string]string{keyAgent: agent, keyNetwork: made.Name}
+	properties := map[string]string{"docker.agent": agent, "docker.network": made.Name}
 	changed := func(key, value string) func(*testing.T) (map[string]string, func()) {
 		return func(*testing.T) (map[string]string, func()) {
 			p := maps.Clone(properties)
@@ -55,8 +61,8 @@ func TestContract(t *testing.T) {
 			return p, func() {}
 		}
 	}
-	fresh := func(t *testing.T) *Handler {
-		h := NewHandler(HostDiscovery(), nil).WithSharedDir(sharedDir)
+	fresh := func(t *testing.T) *docker.Handler {
+		h := docker.NewHandler(docker.HostDiscovery(), nil).WithSharedDir(sharedDir)
 		t.Cleanup(func() { _ = h.Close() })
 		return h
 	}
@@ -64,17 +70,10 @@ func TestContract(t *testing.T) {
 		return targettest.Fixture{
 			New:        func(t *testing.T) target.Handler { return fresh(t) },
 			Options:    target.Options{Limits: fastLimits()},
-			Properties: properties, Sources: ".",
-			UserData: func(t *testing.T, m target.Machine) string {
-				for t.Context().Err() == nil {
-					if text, err := e.exec(t.Context(), m.ID, "", "cat", "/seen"); err == nil {
-						return text
-					}
-				}
-				return ""
-			},
+			Properties: properties, Sources: testenv.Path(t, "docker"),
+			UserData: func(t *testing.T, m target.Machine) string { return userData(t, fresh(t), m) },
 			Left: func(t *testing.T) []string {
-				found, err := e.api.ContainerList(t.Context(), client.ContainerListOptions{All: true, Filters: client.Filters{}.Add("network", made.Name)})
+				found, err := api.ContainerList(t.Context(), client.ContainerListOptions{All: true, Filters: client.Filters{}.Add("network", made.Name)})
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -92,20 +91,19 @@ func TestContract(t *testing.T) {
 				return names
 			},
 			Blind: func(t *testing.T) (map[string]string, func()) {
-				p, see := changed(keyEndpoint, "unix://"+filepath.Join(t.TempDir(), "nobody.sock"))(t)
+				p, see := changed("docker.endpoint", "unix://"+filepath.Join(t.TempDir(), "nobody.sock"))(t)
 				return p, see
 			},
 			Failures: map[target.Class]func(*testing.T) (map[string]string, func()){
-				target.NotFound: changed(keyAgent, "/nobody/agent"), target.Invalid: changed(keyPorts, "eighty"),
+				target.NotFound: changed("docker.agent", "/nobody/agent"), target.Invalid: changed("docker.ports", "eighty"),
 				target.Conflict: taken(t, changed),
 			},
 			Dying: func(t *testing.T, n int, op targettest.Op, s target.Spec) (cut bool) {
-				h := fresh(t)
-				h.step = func(string) {
+				h := fresh(t).WithStep(func(string) {
 					if n--; n < 0 {
 						panic(died{})
 					}
-				}
+				})
 				defer func() {
 					if why := recover(); why != nil {
 						cut = why == any(died{})
@@ -117,7 +115,11 @@ func TestContract(t *testing.T) {
 				return false
 			},
 			Stop: func(t *testing.T, s target.Spec) {
-				if _, err := e.api.ContainerKill(t.Context(), s.Key.Name(nameLimit), client.ContainerKillOptions{}); err != nil {
+				m, err := fresh(t).Observe(t.Context(), s)
+				if err == nil {
+					_, err = api.ContainerKill(t.Context(), m.ID, client.ContainerKillOptions{})
+				}
+				if err != nil {
 					t.Error(err)
 				}
 			},
@@ -132,7 +134,7 @@ func taken(t *testing.T, changed func(key, value string) func(*testing.T) (map[s
 		if err != nil {
 			t.Fatal(err)
 		}
-		p, _ := changed(keyPorts, fmt.Sprintf("%d:80", l.Port()))(t)
+		p, _ := changed("docker.ports", fmt.Sprintf("%d:80", l.Port()))(t)
 		return p, func() {}
 	}
 }

@@ -1,0 +1,67 @@
+package docker
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/roboconf/workbench/docker/hostimage"
+)
+
+// checked returns a function that writes the archive of fill, and fails before its end if it lacks essential programs.
+// The engine then keeps no image.
+func checked(fill func(to io.Writer) error) func(to io.Writer) error {
+	return func(to io.Writer) error {
+		read, write := io.Pipe()
+		filled := make(chan struct{})
+		go func() {
+			defer close(filled)
+			write.CloseWithError(fill(write))
+		}()
+		buffer := bufio.NewWriterSize(to, 1<<20)
+		err := hostimage.CopyChecked(buffer, read)
+		read.CloseWithError(context.Canceled) // ends the writer in any case
+		<-filled
+		if err != nil {
+			return err
+		}
+		return buffer.Flush()
+	}
+}
+
+// Check runs a container of a Debian image, and returns [hostimage.ErrIncomplete] if it lacks essential programs.
+// Earlier releases kept such images.
+func (e *Engine) Check(ctx context.Context, tag string) error {
+	var missing strings.Builder
+	c, err := e.openContainer(ctx, "", tag, nil)
+	if err == nil {
+		script := "for p in " + strings.Join(hostimage.Essential, " ") + "; do command -v $p >/dev/null || echo $p; done"
+		err = errors.Join(c.run(ctx, nil, script, &missing), c.close(ctx))
+	}
+	if err == nil && missing.Len() > 0 {
+		err = fmt.Errorf("%w: %s", hostimage.ErrIncomplete, strings.Join(strings.Fields(missing.String()), ", "))
+	}
+	if err != nil {
+		return fmt.Errorf("check the image %s: %w; after roboconf image remove %[1]s, it is built again", tag, err)
+	}
+	return nil
+}
+
+// repair builds an image of Roboconf again if it lacks essential programs.
+func (e *Engine) repair(ctx context.Context, i Image, tell Progress) error {
+	if !i.ofHost() || !strings.HasPrefix(i.Tag, "roboconf/") { // other images belong to the user
+		return nil
+	}
+	broken := e.Check(ctx, i.Tag)
+	if !errors.Is(broken, hostimage.ErrIncomplete) {
+		return broken
+	}
+	tell.say("building %s again, because it lacks essential programs", i.Tag)
+	if _, err := e.Renew(ctx, i, tell); err != nil {
+		return fmt.Errorf("%w; %w", broken, err)
+	}
+	return nil
+}
