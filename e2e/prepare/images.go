@@ -1,0 +1,94 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/docker/hostimage"
+	"github.com/roboconf/workbench/e2e"
+	"github.com/roboconf/workbench/e2e/hosttest"
+	"github.com/roboconf/workbench/samples"
+)
+
+// images returns the images of the tests that are not skipped for a missing need. Tests whose subject is to build an
+// image make their own, and so does each deployment for its broker sidecar.
+func images(missing []string) ([]docker.Image, error) {
+	list := []docker.Image{docker.Base(), hosttest.HostImage()}
+	packages := map[string][]string{}
+	for _, s := range samples.All() {
+		var err error
+		if packages[s.Name], err = hosttest.SamplePackages(s.Name); err != nil {
+			return nil, err
+		}
+		list = append(list, docker.MachineImage("", packages[s.Name]))
+	}
+	list = append(list, hosttest.HostImage(packages["lamp"]...), hosttest.HostImage(packages["iot"]...))
+	list = append(list, hosttest.CloudImage(packages["lamp"]...))
+	if !slices.Contains(missing, e2e.Cgroups.Name) {
+		list = append(list, hosttest.HostImage("systemd", "sudo"))
+	}
+	if !slices.Contains(missing, e2e.Debian.Name) {
+		list = append(list, hosttest.LocalImage())
+	}
+	if !slices.Contains(missing, e2e.RabbitMQ.Name) {
+		list = append(list, docker.RabbitImage())
+	}
+	return list, nil
+}
+
+// atOnce is how many images are built or checked at the same time.
+const atOnce = 3
+
+// prepareImages builds the images that the engine lacks, and checks all.
+func prepareImages(ctx context.Context, out io.Writer, missing []string) error {
+	list, err := images(missing)
+	if err != nil {
+		return err
+	}
+	engine, err := docker.Connect(ctx, docker.HostDiscovery(), "")
+	if err != nil {
+		return err
+	}
+	defer engine.Close()
+	began, slots, errs := time.Now(), make(chan struct{}, atOnce), make([]error, len(list))
+	var all sync.WaitGroup
+	for n, i := range list {
+		slots <- struct{}{}
+		all.Go(func() {
+			errs[n] = prepareImage(ctx, out, engine, i)
+			<-slots
+		})
+	}
+	all.Wait()
+	if err := errors.Join(errs...); err != nil {
+		return err
+	}
+	fmt.Fprintf(out, "%d images are ready after %s\n", len(list), time.Since(began).Round(time.Second))
+	return nil
+}
+
+// prepareImage builds an image unless the engine has a complete one.
+func prepareImage(ctx context.Context, out io.Writer, engine *docker.Engine, i docker.Image) error {
+	there, err := engine.Has(ctx, i.Tag)
+	if err != nil {
+		return err
+	}
+	build := engine.Prepare
+	if there {
+		if err := engine.Check(ctx, i.Tag); !errors.Is(err, hostimage.ErrIncomplete) {
+			return err
+		}
+		build = engine.Renew
+	}
+	fmt.Fprintln(out, "building", i.Tag)
+	if _, err := build(ctx, i, nil); err != nil {
+		return err
+	}
+	return engine.Check(ctx, i.Tag)
+}

@@ -1,0 +1,63 @@
+// Command prepare names what end-to-end tests lack on this machine, and builds and checks their images.
+//
+// make e2e runs it first, so that no image is built within the time limit of a test. The images stay.
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"slices"
+	"strings"
+	"syscall"
+
+	"github.com/roboconf/workbench/e2e"
+	"github.com/roboconf/workbench/internal/testenv"
+)
+
+func main() {
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	missing, err := checkNeeds(os.Stdout, e2e.Needs(), os.Getenv(testenv.Env))
+	if err == nil && !slices.Contains(missing, e2e.Docker.Name) {
+		err = prepareImages(ctx, os.Stdout, missing)
+	}
+	stop()
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "prepare:", err)
+		os.Exit(1)
+	}
+}
+
+// otherNeeds are the words for what the tests find out themselves.
+var otherNeeds = []string{"corpus", e2e.Mirror, "openstack"}
+
+// checkNeeds prints the needs that are missing and returns their names. It returns an error if the list required has
+// one of them, or an unknown word.
+func checkNeeds(out io.Writer, needs []e2e.Need, required string) (missing []string, err error) {
+	known := slices.Clone(otherNeeds)
+	for _, need := range needs {
+		known = append(known, need.Name)
+	}
+	slices.Sort(known)
+	for word := range strings.SplitSeq(required, ",") {
+		if word = strings.TrimSpace(word); word != "" && !slices.Contains(known, word) {
+			return nil, fmt.Errorf("%s lists the unknown need %q: use %s", testenv.Env, word, strings.Join(known, ", "))
+		}
+	}
+	for _, need := range needs {
+		_, reason := need.Find()
+		if reason == nil {
+			continue
+		}
+		missing = append(missing, need.Name)
+		if testenv.Demanded(required, need.Name) {
+			err = errors.Join(err, fmt.Errorf("%s lists %s, which is missing: %w", testenv.Env, need.Name, reason))
+		} else {
+			fmt.Fprintf(out, "tests that need %s are skipped: %v\n", need.Name, reason)
+		}
+	}
+	return missing, err
+}
