@@ -9,7 +9,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -17,8 +16,6 @@ import (
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/e2e"
 	"github.com/roboconf/workbench/runtime/lifecycle"
-	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/runtime/site/sitetest"
 )
@@ -50,12 +47,10 @@ func startLab(t *testing.T, name string, more ...func(*site.Options)) *story {
 		change(o)
 	}
 	s.open(t)
-	// Machines boot, then recipes run. Each part may take a minute on a busy host, so each has its own limit.
-	s.events.Await(t, "all machines to start", func(a managerd.App) bool {
-		return !slices.ContainsFunc(a.Statuses, func(st manager.Status) bool {
-			return st.Machine && st.State != lifecycle.DeployedStarted
-		})
-	})
+	// A whole sample takes minutes on a busy host, so each instance has its own limit.
+	for _, st := range s.Statuses() {
+		s.reach(t, lifecycle.DeployedStarted, st.Path)
+	}
 	s.started(t)
 	if o.Machines == site.Containers && s.Engine == "" {
 		t.Error("the record does not say which engine has the machines")
