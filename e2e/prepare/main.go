@@ -1,6 +1,7 @@
-// Command prepare names what end-to-end tests lack on this machine, and builds and checks their images.
+// Command prepare gets this machine ready for end-to-end tests.
 //
-// make e2e runs it first, so that no image is built within the time limit of a test. The images stay.
+// It names the needs that are missing, then builds and checks the images. make e2e runs it first, so that no image is
+// built within the time limit of a test. The images stay.
 package main
 
 import (
