@@ -6,7 +6,6 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"github.com/roboconf/workbench/internal/clitest"
@@ -27,8 +26,6 @@ func TestReleasedSession(t *testing.T) {
 	term.Press("\r")
 	term.Shows("wrap = on")
 	term.Press("\x1b")
-	if err := term.Wait(clitest.Context(t), func(screen string) bool { return !strings.Contains(screen, "wrap = on") }); err != nil {
-		t.Fatal(err)
-	}
+	term.Hides("wrap = on")
 	term.Quit()
 }

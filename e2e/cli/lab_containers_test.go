@@ -45,7 +45,7 @@ func TestContainersByKeys(t *testing.T) {
 	p.Keys("l")
 	p.See("Do this in the lab?", "create machine /front (VM)")
 	p.Keys("enter")
-	p.events.For(t, 0, "the first application server", reaches("/app1/tomcat", lifecycle.DeployedStarted))
+	p.events.For(t, 0, "an application server", reaches("/app1/tomcat", lifecycle.DeployedStarted))
 	p.until("●10/10", "● mysql         started", "mysql ●")
 	domain := p.domain()
 
@@ -83,7 +83,7 @@ func (p *person) addsMachine() {
 	p.choose("/app2")
 	p.Keys("a", "enter")
 	p.See("Do this in the lab? 2 steps", "add instance /app3", "start /app3")
-	p.Keys("enter")
+	p.causes("/app3/tomcat", lifecycle.DeployedStarted, "enter")
 	p.until("●13/13")
 }
 
@@ -93,7 +93,7 @@ func (p *person) killsAndHeals() {
 	p.causes("/app1", lifecycle.Problem, "!", "k")
 	p.until("1 fault", "its agent missed")
 	p.frame("lab-killed")
-	p.causes("/app1", lifecycle.DeployedStarted, "!", "h")
+	p.causes("/app1/tomcat", lifecycle.DeployedStarted, "!", "h")
 	p.until("●13/13")
 	p.Miss("1 fault")
 }

@@ -27,7 +27,7 @@ func TestPushByKeys(t *testing.T) {
 	}
 	clitest.Write(t, start, string(text)+"until [ -e /tmp/go ]; do sleep 0.1; done\n")
 
-	term := p.workbench(t, p.dir)
+	term := p.workbench(t, p.dir, "● staging")
 	term.Press("\r")
 	term.Shows("In progress", " 3/6", "● + create machine /web2", "◐ + add instance /db/data")
 	for _, address := range p.Addresses {
@@ -41,8 +41,7 @@ func TestPushByKeys(t *testing.T) {
 	term.Ends()
 	p.roboconf(t, "6 of 6 started", "status", site.In(p.dir, "staging"))
 
-	term = p.workbench(t, p.dir)
-	term.Shows("Already deployed: 6 of 6 instances started")
+	term = p.workbench(t, p.dir, "Already deployed: 6 of 6 instances started")
 	term.Press("\r")
 	term.Shows("●6/6")
 	term.Press("\x0f") // ^O
@@ -67,25 +66,26 @@ func TestPushByKeys(t *testing.T) {
 	p.Clean(t)
 }
 
-// workbench opens the application in a folder, and selects its environment among the destinations.
-func (p *staging) workbench(t *testing.T, dir string) (term clitest.Terminal) {
+// workbench opens the application in a folder, and selects its environment among the destinations, which must show a
+// text. The program gives hosts only three seconds to answer, so a busy machine may need another try.
+func (p *staging) workbench(t *testing.T, dir, want string) (term clitest.Terminal) {
 	t.Helper()
 	wait.Until(t, "an environment that is ready", func() error {
 		term = clitest.Open(t, p.program, dir, 80, 24, p.env...)
 		term.Press("\x0b3") // ^K 3
 		term.Shows("staging: " + p.Addresses[0])
 		term.Press("\x1b[F") // End
-		ready := false
-		if err := term.Wait(clitest.Context(t), func(screen string) bool {
-			ready = strings.Contains(screen, "● staging") || strings.Contains(screen, "Already deployed")
-			return ready || strings.Contains(screen, "Requirements")
-		}); err != nil {
+		answered := func(screen string) bool {
+			return strings.Contains(screen, want) || strings.Contains(screen, "Requirements") ||
+				strings.Contains(screen, "● staging") && strings.Contains(screen, "create machine /db")
+		}
+		if err := term.Wait(clitest.Context(t), answered); err != nil {
 			return wait.Stop(err)
 		}
-		if ready {
+		if strings.Contains(term.Text(), want) {
 			return nil
 		}
-		defer term.Quit() // its hosts did not answer in time, because this one is busy
+		defer term.Quit()
 		return errors.New(term.Text())
 	})
 	return term

@@ -259,14 +259,18 @@ func (p *staging) manageOn(t *testing.T, address string) {
 // inTheTerminal opens the deployment in the terminal, changes it, and removes it.
 func (p *staging) inTheTerminal(t *testing.T, dir string) {
 	t.Helper()
-	term := p.workbench(t, dir)
-	term.Shows("Already deployed: 6 of 6 instances started")
+	term := p.workbench(t, dir, "Already deployed: 6 of 6 instances started")
 	term.Press("\r")
-	term.Shows("●6/6")
-	term.Press("\x10") // ^P
-	term.Press("#/web1/site\r")
+	term.Shows("●6/6", "Do this in staging?")
+	term.Press("\x1b") // not yet
+	term.Hides("Do this in staging?")
+	term.Press("\x0b2\x10#/db/data") // ^K 2, ^P
+	term.Shows("/db/data  Db")
+	term.Press("\r")
+	term.Hides("/db/data  Db")
+	term.Press("\x1b[B\x1b[B") // Down to /web1/site
 	term.Press("t")
-	term.Shows("●5/6")
+	term.Shows("●5/6", "■ site")
 	term.Press("\x1b[15~") // F5
 	term.Shows("Do this in")
 	term.Press("staging\r")

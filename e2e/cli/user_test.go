@@ -48,9 +48,14 @@ func newUser(t testing.TB) *user {
 	return u
 }
 
-// command returns a command that is killed if it takes longer than a wait may.
+// commandLimit is how long a command may take. A push has several waits in a row.
+const commandLimit = 3 * wait.Limit
+
+// command returns a command that is killed after its limit.
 func (u *user) command(t testing.TB, args ...string) *exec.Cmd {
-	return u.commandIn(clitest.Context(t), args...)
+	ctx, cancel := context.WithTimeout(t.Context(), commandLimit)
+	t.Cleanup(cancel)
+	return u.commandIn(ctx, args...)
 }
 
 func (u *user) commandIn(ctx context.Context, args ...string) *exec.Cmd {

@@ -48,6 +48,14 @@ func (term Terminal) Shows(texts ...string) {
 	}
 }
 
+// Hides waits until a text is not on the screen.
+func (term Terminal) Hides(text string) {
+	term.t.Helper()
+	if err := term.Wait(Context(term.t), func(screen string) bool { return !strings.Contains(screen, text) }); err != nil {
+		term.t.Fatalf("waiting for %q to disappear: %v", text, err)
+	}
+}
+
 // Press types keys.
 func (term Terminal) Press(keys string) {
 	term.t.Helper()
