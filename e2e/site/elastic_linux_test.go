@@ -84,7 +84,7 @@ func TestLabOfElasticLamp(t *testing.T) {
 	leave := s.crowd(t, url, "80")
 	v.meets(t, "/app3")
 	t.Logf("the third Tomcat serves after %s", time.Since(began).Round(time.Millisecond))
-	// The Tomcat stays for longer than the sleep period of the rule that removes it: each page takes at least pace.
+	// The Tomcat stays for longer than the sleep period of the rule that removes it, because each wait takes 10 ms.
 	for range 100 {
 		v.meets(t, "/app3")
 	}

@@ -22,8 +22,6 @@ import (
 const (
 	// connections is how many requests a visitor has open at a time.
 	connections = 2
-	// pace is the least time between two requests of a connection. It leaves processor time to the machines.
-	pace = 10 * time.Millisecond
 
 	// The balancer of the lamp gives up a connection attempt after 2 s, and a silent Tomcat after 30 s. Then it asks
 	// another Tomcat. A request may meet a silent Tomcat once, but only if it began before that Tomcat died.
@@ -83,9 +81,7 @@ func (s *story) visit(t *testing.T, timeout time.Duration) *visitor {
 	for range connections {
 		work.Go(func() {
 			for visiting.Err() == nil {
-				next := time.After(pace)
 				v.request(t.Context(), url, timeout)
-				<-next
 			}
 		})
 	}
