@@ -32,8 +32,8 @@ func main() {
 	}
 }
 
-// otherNeeds are the words for what the tests find out themselves.
-var otherNeeds = []string{"corpus", e2e.Mirror, "openstack"}
+// otherNeeds are the words for every need, and for what the tests find out themselves.
+var otherNeeds = []string{"all", "corpus", e2e.Mirror, "openstack"}
 
 // checkNeeds prints the needs that are missing and returns their names. It returns an error if the list required has
 // one of them, or an unknown word.

@@ -26,7 +26,7 @@ func TestRequiredNeeds(t *testing.T) {
 	}
 	for required, want := range map[string]string{
 		"here,gone": "ROBOCONF_REQUIRE lists gone, which is missing: not installed",
-		"hear":      `ROBOCONF_REQUIRE lists the unknown need "hear": use corpus, gone, here, mirror, openstack`,
+		"hear":      `ROBOCONF_REQUIRE lists the unknown need "hear": use all, corpus, gone, here, mirror, openstack`,
 	} {
 		if _, err := checkNeeds(new(strings.Builder), needs, required); fmt.Sprint(err) != want {
 			t.Errorf("%q: got %v, want %s", required, err, want)

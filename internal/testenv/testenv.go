@@ -14,9 +14,12 @@ import (
 // Env is the variable with the needs whose tests must not be skipped, separated by commas.
 const Env = "ROBOCONF_REQUIRE"
 
-// Demanded reports whether a list such as "docker,rabbitmq" names a need.
+// Demanded reports whether a list such as "docker,rabbitmq" names a need. The word "all" names every need.
 func Demanded(list, need string) bool {
-	return slices.ContainsFunc(strings.Split(list, ","), func(word string) bool { return strings.TrimSpace(word) == need })
+	return slices.ContainsFunc(strings.Split(list, ","), func(word string) bool {
+		word = strings.TrimSpace(word)
+		return word == need || word == "all"
+	})
 }
 
 // Missing skips a test because this machine lacks something. If ROBOCONF_REQUIRE lists the need, the test fails

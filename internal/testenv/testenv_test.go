@@ -10,6 +10,7 @@ func TestDemandedReadsAList(t *testing.T) {
 		{"", "docker", false},
 		{"docker,rabbitmq", "rabbitmq", true},
 		{"docker, rabbitmq", "rabbitmq", true},
+		{"all", "docker", true},
 		{"dockers", "docker", false},
 	} {
 		if got := Demanded(c.list, c.need); got != c.want {
