@@ -2,46 +2,58 @@
 
 TOOL    := go tool -modfile=tools/go.mod
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo unversioned)
-# TESTFLAGS reaches go test: make test TESTFLAGS='-run Format -v'
+# One set of flags for programs, tests and checks, so that they share the build cache, also between clones.
+export CGO_ENABLED := 0
+export GOFLAGS := $(filter-out -trimpath,$(shell go env GOFLAGS)) -trimpath
+BUILD   := go build -ldflags '-s -w -X main.version=$(VERSION)'
+TESTRUN := go run ./internal/testrun
+# PACKAGES and TESTFLAGS select tests: make test PACKAGES=./model/... TESTFLAGS='-run Format -v'
+PACKAGES ?=
 TESTFLAGS ?=
-# PATIENCE is how long the tests of one package may take: those with containers take minutes, more on a busy machine.
-PATIENCE ?= 45m
-# Most tests wait for containers, brokers and agents. So more of them run at a time than there are cores, and the packages
-# that take longest come first.
-CORES   := $(shell getconf _NPROCESSORS_ONLN)
-ATONCE  := -p $(shell expr 2 \* $(CORES)) -parallel $(shell expr 4 \* $(CORES))
-LONGEST := ./runtime/site ./cmd/roboconf ./docker ./runtime/managerd/trouble ./cmd/roboconf/lab
+# RACE=1 runs the tests of make e2e under the race detector. RETRY is how many failed ones may run once more.
+RACE ?=
+RETRY ?= 0
 # FUZZTIME is how long each fuzz target runs.
 FUZZTIME ?= 20s
 
+# SAMPLED are the packages in which -short selects a fixed sample of the cases.
+SAMPLED = $(addprefix ./,$(sort $(dir $(shell git grep -l 'testing\.Short()' -- '*_test.go' ':!e2e' ':!internal/archtest'))))
 # DOCUMENTED are the packages whose tests named Fresh hold a generated document.
 DOCUMENTED := ./cmd/roboconf ./editor/compose ./internal/archtest ./internal/targetkeys ./simulator/scenario ./tui
 # CATALOGUE has the table of findings, which the documents are made from.
 CATALOGUE := ./model/diag
 
 .DEFAULT_GOAL := help
-.PHONY: help build run test test-openstack test-kills check fmt fmt-check vet staticcheck race shell fresh screenshots bench bench-compare contest fuzz golden generate audit dist try-package clean
+.PHONY: help build run test e2e e2e-setup soak test-openstack check fmt fmt-check vet staticcheck race stories shell fresh
+.PHONY: screenshots bench bench-compare contest fuzz golden generate audit dist try-package clean
 
 help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  make %-15s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / {printf "  make %-15s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 build: ## make bin/roboconf; needs only Go
-	CGO_ENABLED=0 go build -trimpath -ldflags '-s -w -X main.version=$(VERSION)' -o bin/ ./cmd/...
+	$(BUILD) -o bin/ ./cmd/...
 
 run: build ## open the workbench on samples/lamp
 	bin/roboconf samples/lamp
 
-test: ## run the tests; what this machine lacks is named, then skipped
-	@go run ./internal/testenv/what
-	tools/leave-no-images.sh go test -timeout $(PATIENCE) $(ATONCE) $(TESTFLAGS) $(LONGEST) ./...
+test: ## run the tests that need only Go
+	$(TESTRUN) $(or $(PACKAGES),./...) -- -short $(TESTFLAGS)
+
+e2e: e2e-setup ## run the tests with containers, hosts, brokers and editors; what this machine lacks is named and skipped
+	$(TESTRUN) -tags e2e $(if $(RACE),-race) -retry $(RETRY) $(or $(PACKAGES),./e2e/...) -- -count=1 -timeout 30m -p 2 -parallel 2 $(TESTFLAGS)
+
+e2e-setup: build ## build and check the programs and images of make e2e
+	go -C tools/ec2fake build -ldflags '-s -w' -o ../../bin/ec2fake .
+	$(BUILD) -o bin/library ./testdata/released/library
+	go run ./e2e/prepare
+
+soak: e2e-setup ## run all tests with new seeds and with kills at every step, ROUNDS times
+	tools/soak.sh $(TESTFLAGS)
 
 test-openstack: ## hold the real services of OpenStack against the contract of targets; needs root, 2 GB of memory, Debian's packages
-	tools/openstack/run.sh go test -count=1 -timeout $(PATIENCE) -run RealServices -v $(TESTFLAGS) ./runtime/target/openstack
+	tools/openstack/run.sh go test -tags e2e,soak -count=1 -timeout 45m -run RealServices -v $(TESTFLAGS) ./e2e/openstack
 
-test-kills: ## kill client, manager, agents and connections at every step of a push to hosts; needs a container engine
-	ROBOCONF_EVERY_STEP=1 tools/leave-no-images.sh go test -count=1 -timeout $(PATIENCE) -run KilledAtEveryStep -v $(TESTFLAGS) ./cmd/roboconf
-
-check: fmt-check vet staticcheck shell fresh race ## everything that must be green before a change goes in
+check: fmt-check vet staticcheck shell race stories ## everything that must be green before a change goes in, besides test and e2e
 
 fmt: ## lay the Go files out
 	$(TOOL) gofumpt -w $$(git ls-files '*.go')
@@ -51,18 +63,20 @@ fmt-check: ## name the Go files that are not laid out
 	test -z "$$files" || { echo "run make fmt:"; echo "$$files"; exit 1; }
 
 vet: ## go vet
-	go vet ./...
+	go vet -tags e2e,soak ./...
 
 staticcheck: ## staticcheck
-	$(TOOL) staticcheck ./...
+	$(TOOL) staticcheck -tags e2e,soak ./...
 
 shell: ## shellcheck on the scripts, where it is installed; data of earlier versions stay as they were
 	@if command -v shellcheck >/dev/null; then git ls-files '*.sh' .ci/run ':!testdata' | xargs shellcheck; \
 	else echo "shellcheck is not installed: the scripts are not checked"; fi
 
-# Without GORACE, each program that a test starts waits for a second before it exits (Data Race Detector, Options).
-race: ## the tests under the race detector, without what other programs take long for
-	GORACE=atexit_sleep_ms=0 go test -race -short -timeout $(PATIENCE) $(TESTFLAGS) ./...
+race: ## the tests of make test under the race detector
+	$(TESTRUN) -race $(or $(PACKAGES),./...) -- -short $(TESTFLAGS)
+
+stories: ## all random stories and kill points, of which make test runs a sample
+	$(TESTRUN) $(or $(PACKAGES),$(SAMPLED)) -- $(TESTFLAGS)
 
 fresh: ## see that the generated files are those of today
 	go test -run Fresh $(CATALOGUE) $(DOCUMENTED)
@@ -74,8 +88,8 @@ generate: ## write the generated files again
 screenshots: ## paint the pictures of docs/pictures.md again
 	go test -run FreshScreenshots ./tui -update
 
-bench: ## run the benchmarks; compare two runs with: go tool -modfile=tools/go.mod benchstat OLD NEW
-	go test -run '^$$' -bench . -benchmem ./...
+bench: e2e-setup ## run the benchmarks; compare two runs with: go tool -modfile=tools/go.mod benchstat OLD NEW
+	go test -tags e2e -run '^$$' -bench . -benchmem ./...
 
 bench-compare: ## run benchmarks of the commit BASE and of this tree in turn, print ratios; PACKAGES, BENCH select others
 	tools/bench-compare.sh $(BASE)
@@ -103,7 +117,7 @@ dist: ## build the archives and packages of a release into dist/; PLATFORMS=linu
 	tools/dist.sh $(PLATFORMS)
 
 try-package: ## build the Debian package, install, use and remove it in a container
-	tools/leave-no-images.sh tools/try-package.sh
+	tools/try-package.sh
 
 clean: ## remove what was built
 	rm -rf bin dist
