@@ -1,6 +1,7 @@
 package testenv
 
 import (
+	"bytes"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -43,7 +44,7 @@ func KeepLogs(t testing.TB, dir string) {
 		}
 		if err != nil {
 			t.Logf("keep a log: %v", err)
-		} else if len(text) > 0 {
+		} else if len(text) > 0 && bytes.IndexByte(text, 0) < 0 { // the journal of a broker is no text
 			t.Logf("%s ends with:\n%s", to, lastLines(string(text), 5))
 		}
 		return nil

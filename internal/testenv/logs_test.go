@@ -22,6 +22,7 @@ func TestOnlyFailedTestsKeepLogs(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "site")
 	if err := os.CopyFS(dir, fstest.MapFS{
 		"vm/agent.log": {Data: []byte("old\n1\n2\n3\n4\nno \x1b[2Jbroker\n")},
+		"broker/1.log": {Data: []byte("\x00\x01")},
 		"secrets.json": {Data: []byte("{}")},
 	}); err != nil {
 		t.Fatal(err)
