@@ -24,7 +24,7 @@ DOCUMENTED := ./cmd/roboconf ./editor/compose ./internal/archtest ./internal/tar
 CATALOGUE := ./model/diag
 
 .DEFAULT_GOAL := help
-.PHONY: help build run test e2e e2e-setup soak test-openstack check fmt fmt-check vet staticcheck race stories shell fresh
+.PHONY: help build run test e2e e2e-setup soak test-kills test-openstack check fmt fmt-check vet staticcheck race stories shell fresh
 .PHONY: screenshots bench bench-compare contest fuzz golden generate audit dist try-package clean
 
 help: ## list the targets
@@ -43,12 +43,16 @@ e2e: e2e-setup ## run the tests with containers, hosts, brokers and editors; wha
 	$(TESTRUN) -tags e2e $(if $(RACE),-race) -retry $(RETRY) $(or $(PACKAGES),./e2e/...) -- -count=1 -timeout 30m -p 2 -parallel 2 $(TESTFLAGS)
 
 e2e-setup: build ## build and check the programs and images of make e2e
+	$(if $(RACE),CGO_ENABLED=1 $(BUILD) -race -o bin/race/ ./cmd/roboconf)
 	go -C tools/ec2fake build -ldflags '-s -w' -o ../../bin/ec2fake .
 	$(BUILD) -o bin/library ./testdata/released/library
 	go run ./e2e/prepare
 
 soak: e2e-setup ## run all tests with new seeds and with kills at every step, ROUNDS times
 	tools/soak.sh $(TESTFLAGS)
+
+test-kills: e2e-setup ## the part of make soak that kills client, manager, agents and connections at every step of a push
+	$(TESTRUN) -tags e2e,soak ./e2e/cli -- -count=1 -timeout 1h -run KilledAtEveryStep $(TESTFLAGS)
 
 test-openstack: ## hold the real services of OpenStack against the contract of targets; needs root, 2 GB of memory, Debian's packages
 	tools/openstack/run.sh go test -tags e2e,soak -count=1 -timeout 45m -run RealServices -v $(TESTFLAGS) ./e2e/openstack

@@ -68,7 +68,7 @@ func (n Need) Require(t testing.TB) string {
 	return found
 }
 
-// Program returns the path of a program that make e2e has built: roboconf, roboconf-agent or ec2fake. All tests share
+// Program returns the path of a program that make e2e has built into bin, such as roboconf. All tests share
 // it, so a test that changes the file makes a copy.
 func Program(t testing.TB, name string) string {
 	t.Helper()
