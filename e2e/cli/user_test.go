@@ -24,6 +24,7 @@ import (
 	"github.com/roboconf/workbench/runtime/managerd/feed"
 	"github.com/roboconf/workbench/runtime/managerd/feed/feedtest"
 	"github.com/roboconf/workbench/runtime/site"
+	"github.com/roboconf/workbench/runtime/site/sitetest"
 )
 
 // exitProblems is the exit code of a command that ran and found problems.
@@ -222,7 +223,7 @@ func copyPrograms(t testing.TB, dir string, names ...string) {
 // have that of the sample.
 func lampOnAnyPort(t testing.TB) string {
 	t.Helper()
-	dir := clitest.Sample(t, "lamp")
+	dir := sitetest.Sample(t, "lamp")
 	file := filepath.Join(dir, "instances", "main.instances")
 	text, err := os.ReadFile(file)
 	if err != nil {

@@ -18,22 +18,7 @@ import (
 	"github.com/roboconf/workbench/internal/testenv"
 	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/site"
-	"github.com/roboconf/workbench/samples"
 )
-
-// Sample returns the folder of a new copy of a sample.
-func Sample(t testing.TB, name string) string {
-	t.Helper()
-	s, err := samples.Find(name)
-	if err != nil {
-		t.Fatal(err)
-	}
-	dir := filepath.Join(t.TempDir(), name)
-	if err := os.CopyFS(dir, s.FS); err != nil {
-		t.Fatal(err)
-	}
-	return dir
-}
 
 // Write writes a file, and creates its folder.
 func Write(t testing.TB, file, text string) {
