@@ -6,10 +6,15 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/roboconf/workbench/internal/testenv"
 )
 
 func TestEveryNeedIsKnown(t *testing.T) {
 	for _, need := range Needs() {
+		if err := testenv.CheckNeeds(need.Name); err != nil {
+			t.Error(err)
+		}
 		if path, err := need.Find(); err == nil && path == "" {
 			t.Errorf("%s is found nowhere", need.Name)
 		}

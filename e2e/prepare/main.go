@@ -12,7 +12,6 @@ import (
 	"os"
 	"os/signal"
 	"slices"
-	"strings"
 	"syscall"
 
 	"github.com/roboconf/workbench/e2e"
@@ -32,21 +31,11 @@ func main() {
 	}
 }
 
-// otherNeeds are the words for every need, and for what the tests find out themselves.
-var otherNeeds = []string{"all", "corpus", e2e.Mirror, "openstack"}
-
 // checkNeeds prints the needs that are missing and returns their names. It returns an error if the list required has
 // one of them, or an unknown word.
 func checkNeeds(out io.Writer, needs []e2e.Need, required string) (missing []string, err error) {
-	known := slices.Clone(otherNeeds)
-	for _, need := range needs {
-		known = append(known, need.Name)
-	}
-	slices.Sort(known)
-	for word := range strings.SplitSeq(required, ",") {
-		if word = strings.TrimSpace(word); word != "" && !slices.Contains(known, word) {
-			return nil, fmt.Errorf("%s lists the unknown need %q: use %s", testenv.Env, word, strings.Join(known, ", "))
-		}
+	if err := testenv.CheckNeeds(required); err != nil {
+		return nil, err
 	}
 	for _, need := range needs {
 		_, reason := need.Find()

@@ -22,6 +22,22 @@ func Demanded(list, need string) bool {
 	})
 }
 
+// words are the valid words of Env. docs/testing.md explains them.
+var words = []string{
+	"all", "cgroups", "corpus", "curl", "debian", "docker", "mirror", "neovim", "node", "openstack", "patch", "podman",
+	"prlimit", "puppet", "rabbitmq", "root", "sarif", "ssh", "ssh-keygen",
+}
+
+// CheckNeeds returns an error if a list such as "docker,rabbitmq" has an unknown word.
+func CheckNeeds(list string) error {
+	for word := range strings.SplitSeq(list, ",") {
+		if word = strings.TrimSpace(word); word != "" && !slices.Contains(words, word) {
+			return fmt.Errorf("%s does not know the need %q: use %s", Env, word, strings.Join(words, ", "))
+		}
+	}
+	return nil
+}
+
 // Missing skips a test because this machine lacks something. If ROBOCONF_REQUIRE lists the need, the test fails
 // instead, so that continuous integration cannot pass by skipping tests.
 func Missing(t testing.TB, need string, reason error) {

@@ -1,6 +1,19 @@
 package testenv
 
-import "testing"
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func TestUnknownNeedsAreRefused(t *testing.T) {
+	if err := CheckNeeds("docker, corpus,"); err != nil {
+		t.Error(err)
+	}
+	if err := CheckNeeds("docker,corpsu"); !strings.Contains(fmt.Sprint(err), `the need "corpsu": use all, cgroups, corpus`) {
+		t.Errorf("got %v", err)
+	}
+}
 
 func TestDemandedReadsAList(t *testing.T) {
 	for _, c := range []struct {

@@ -7,12 +7,15 @@
 package main
 
 import (
+	"errors"
 	"flag"
 	"fmt"
 	"io"
 	"os"
 	"os/exec"
+	"os/signal"
 	"slices"
+	"strings"
 
 	"github.com/roboconf/workbench/internal/testenv"
 )
@@ -31,14 +34,18 @@ func main() {
 		out: os.Stdout, logs: testenv.Failed, retry: *retry, verbose: slices.Contains(flags, "-v"),
 		strict: os.Getenv(testenv.Env) != "",
 		test: func(events io.Writer, packages []string, more ...string) error {
-			return tool.run(events, "test", slices.Concat([]string{"-json", "-vet=off"}, packages, flags, more)...)
+			return tool.run(events, os.Stderr, "test", slices.Concat([]string{"-json", "-vet=off"}, packages, flags, more)...)
 		},
 	}
-	// A compiler beside the tests would slow down those with time limits.
-	if err := tool.run(io.Discard, "list", slices.Concat([]string{"-export", "-test"}, packages)...); err != nil {
-		fmt.Fprintln(os.Stderr, "testrun: compile the tests:", err)
+	err := testenv.CheckNeeds(os.Getenv(testenv.Env))
+	if err == nil {
+		err = tool.compile(packages)
+	}
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "testrun:", err)
 		os.Exit(1)
 	}
+	signal.Notify(make(chan os.Signal, 1), os.Interrupt) // Ctrl-C ends go test; the summary names what it interrupted
 	if !r.run(packages) {
 		os.Exit(1)
 	}
@@ -50,7 +57,22 @@ type goTool struct {
 	tags string
 }
 
-func (g goTool) run(out io.Writer, verb string, args ...string) error {
+// compile compiles the tests, because a compiler beside them would slow down those with time limits.
+func (g goTool) compile(packages []string) error {
+	var messages strings.Builder
+	err := g.run(io.Discard, io.MultiWriter(os.Stderr, &messages), "list", slices.Concat([]string{"-export", "-test"}, packages)...)
+	for _, text := range []string{"matched no packages", "is not in std", "build constraints exclude all"} {
+		if strings.Contains(messages.String(), text) {
+			return errors.New("each word of PACKAGES begins with ./, and those below ./e2e are for make e2e")
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("compile the tests: %w", err)
+	}
+	return nil
+}
+
+func (g goTool) run(out, messages io.Writer, verb string, args ...string) error {
 	cmd := exec.Command("go", verb, "-tags="+g.tags)
 	if g.race {
 		// The detector needs cgo. Without GORACE, each process waits for a second before it exits (Data Race Detector,
@@ -59,6 +81,6 @@ func (g goTool) run(out io.Writer, verb string, args ...string) error {
 		cmd.Env = append(os.Environ(), "CGO_ENABLED=1", "GORACE=atexit_sleep_ms=0")
 	}
 	cmd.Args = append(cmd.Args, args...)
-	cmd.Stdout, cmd.Stderr = out, os.Stderr
+	cmd.Stdout, cmd.Stderr = out, messages
 	return cmd.Run()
 }

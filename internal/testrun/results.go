@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"regexp"
 	"slices"
 	"strings"
@@ -85,9 +86,13 @@ func (rs *results) tests(outcome action) []*result {
 	return slices.DeleteFunc(slices.Clone(rs.list), func(r *result) bool { return r.test == "" || r.outcome != outcome })
 }
 
-// count returns how many tests had an outcome, without subtests.
-func (rs *results) count(outcome action) int {
-	return len(slices.DeleteFunc(rs.tests(outcome), func(r *result) bool { return strings.Contains(r.test, "/") }))
+// countPassed returns how many tests passed, without subtests. A test does not count if -run matched none of its
+// subtests, which package testing reports with a warning.
+func (rs *results) countPassed() int {
+	return len(slices.DeleteFunc(rs.tests(passed), func(r *result) bool {
+		pkg := rs.byName[[2]string{r.pkg, ""}]
+		return strings.Contains(r.test, "/") || pkg != nil && bytes.Contains(pkg.output, []byte("warning: no tests to run"))
+	}))
 }
 
 // failures returns the failed tests, except those with a failed subtest.

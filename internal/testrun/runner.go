@@ -33,22 +33,37 @@ type runner struct {
 // run runs the tests of packages and prints a summary. It reports whether the run counts as passed.
 func (r *runner) run(packages []string) bool {
 	rs, err := r.once(packages)
-	failures, broken := rs.failures(), rs.broken()
-	ok := err == nil
-	if len(broken) == 0 && len(failures) > 0 && len(failures) <= r.retry {
-		failures = r.again(failures)
-		ok = len(failures) == 0
+	failures, broken, skips := rs.failures(), rs.broken(), rs.tests(skipped)
+	ok, good := err == nil, rs.countPassed()
+	if len(broken) == 0 && len(rs.tests("")) == 0 && len(failures) > 0 && len(failures) <= r.retry {
+		still := r.again(failures)
+		ok, good, failures = len(still) == 0, good+len(failures)-len(still), still
 	}
-	ok = r.printSkips(rs.tests(skipped)) && ok
-	for _, f := range slices.Concat(failures, broken) {
+	ok = r.printSkips(skips) && ok
+	for _, f := range failures {
 		fmt.Fprintf(r.out, "FAILED %s, see %s\n", f, r.folder(f))
 	}
-	if len(rs.tests(passed))+len(rs.tests(failed))+len(rs.tests(skipped))+len(broken) == 0 {
+	for _, p := range broken {
+		fmt.Fprintf(r.out, "FAILED %s as a whole, so some of its tests may not have run; see %s\n", p, r.folder(p))
+	}
+	if open := rs.tests(""); !ok && len(open) > 0 {
+		fmt.Fprintf(r.out, "FAILED because %s did not end, and did not clean up (docs/testing.md)\n", names(open))
+	}
+	bad := len(failures) + len(broken)
+	if ok && good+bad+len(skips) == 0 {
 		fmt.Fprintln(r.out, "FAILED because no test ran")
 		ok = false
 	}
-	fmt.Fprintf(r.out, "%d passed, %d failed, %d skipped\n", rs.count(passed), rs.count(failed), rs.count(skipped))
+	fmt.Fprintf(r.out, "%d passed, %d failed, %d skipped\n", good, bad, len(skips))
 	return ok
+}
+
+// names returns the name of the first test, and the number of the others.
+func names(list []*result) string {
+	if len(list) == 1 {
+		return list[0].String()
+	}
+	return fmt.Sprintf("%s and %d more", list[0], len(list)-1)
 }
 
 // once calls go test and prints its progress.
@@ -172,17 +187,13 @@ func (r *runner) printSkips(skips []*result) (allowed bool) {
 		byReason[s.skipReason()] = append(byReason[s.skipReason()], s)
 	}
 	for _, reason := range slices.Sorted(maps.Keys(byReason)) {
-		list := byReason[reason]
-		names := list[0].String()
-		if len(list) > 1 {
-			names += fmt.Sprintf(" and %d more", len(list)-1)
-		}
+		tests := names(byReason[reason])
 		if r.strict && !missingNeed.MatchString(reason) {
 			allowed = false
-			fmt.Fprintf(r.out, "FAILED %s: skipped, which %s allows only for a missing need: %s\n", names, testenv.Env, reason)
+			fmt.Fprintf(r.out, "FAILED %s: skipped, which %s allows only for a missing need: %s\n", tests, testenv.Env, reason)
 			continue
 		}
-		fmt.Fprintf(r.out, "skip  %s: %s\n", names, reason)
+		fmt.Fprintf(r.out, "skip  %s: %s\n", tests, reason)
 	}
 	return allowed
 }

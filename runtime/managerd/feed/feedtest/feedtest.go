@@ -24,7 +24,7 @@ func (e Event) String() string {
 	}
 	words = append(words, e.Cause, e.Text)
 	if e.Failure != nil {
-		words = append(words, fmt.Sprintf("%+v", *e.Failure))
+		words = append(words, "("+e.Failure.String()+")")
 	}
 	return strings.Join(slices.DeleteFunc(words, func(w string) bool { return w == "" }), " ")
 }
