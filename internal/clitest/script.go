@@ -34,6 +34,7 @@ func Scripts(t *testing.T, dir string, prepare func(*testscript.Env) error) test
 			own, state := e.T().(testing.TB), filepath.Join(e.WorkDir, "state")
 			e.Values[testKey{}] = own
 			e.Setenv("SAMPLES", samples)
+			e.Setenv("HOME", own.TempDir()) // testscript sets /no-home, which root can create and all runs would share
 			e.Setenv("NO_COLOR", "1")
 			e.Setenv("XDG_STATE_HOME", state)
 			e.Defer(func() { Sweep(own, filepath.Join(state, "roboconf", "sites"), e.WorkDir) })
