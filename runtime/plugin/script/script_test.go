@@ -185,9 +185,12 @@ func TestRunAs(t *testing.T) {
 	files := map[string]string{"scripts/start.sh": "#!/bin/sh\nid -un\ntest -r \"$ROBOCONF_CONTEXT_FILE\" && echo reads\necho x >../state && echo writes\n"}
 	c := plugintest.NewCall(t, lifecycle.Start, files)
 	c.RunAs = "nobody"
+	if os.Getuid() != 0 {
+		c.RunAs = "root" // the test itself may run as nobody
+	}
 	err := New().Initialize(t.Context(), &c.Call)
 	if os.Getuid() != 0 {
-		if r := New().Run(t.Context(), &c.Call); err == nil || !strings.Contains(r.Error, "only root may") {
+		if r := New().Run(t.Context(), &c.Call); err == nil || !strings.Contains(r.Error, "only root can change the user") {
 			t.Errorf("%v, %+v", err, r)
 		}
 		return
