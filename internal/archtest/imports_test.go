@@ -36,7 +36,7 @@ const (
 
 // mayReach says what a package may import, directly or through others: packages of ours, then other modules.
 // The standard library is always in reach; a path that ends with ... stands for all below it. The packages of system are
-// in reach of all that may use files.
+// in reach of all that may use files, and model/scalar is in reach of all.
 var mayReach = map[string]struct{ reach, why string }{
 	"model/source":              {"", ground},
 	"model/textfile":            {"", ground},
@@ -45,6 +45,7 @@ var mayReach = map[string]struct{ reach, why string }{
 	"model/syntax":              {"model/textfile model/source model/diag", ground},
 	"model/decl":                {"model model/near model/source model/diag model/textfile model/syntax", ground},
 	"model/bind":                {"model model/source", "it resolves values; check reports problems"},
+	"model/scalar":              {"", ground},
 	"model/near":                {"", ground},
 	"model/properties":          {"model/source model/diag model/textfile model/syntax model/tint", ground},
 	"model/load":                {"model model/textfile model/near model/source model/diag model/syntax model/tint model/properties model/decl model/bind", ground},
@@ -189,7 +190,7 @@ func TestImportsGoDown(t *testing.T) {
 			t.Errorf("%s stands nowhere: give it a line in mayReach, with the reason (ARCHITECTURE.md has the arrows)", p.Name)
 			continue
 		}
-		reach := rule.reach
+		reach := rule.reach + " model/scalar"
 		if !slices.Contains(deterministic, p.Name) {
 			reach += " " + system
 		}

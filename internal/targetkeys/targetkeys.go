@@ -120,6 +120,7 @@ var Environment = []Key{
 	{Name: "budget", Example: "100", Does: "The most that the machines may cost in a month, in the currency of their prices. A plan above it is refused."},
 	{Name: "expires", Example: "8h", Does: "How long the machines are needed, from the first push on: `90m`, `8h` or `14d`. A target can have its own. It becomes a label of the machines."},
 	{Name: "expired", Default: "keep", Values: []string{"keep", "remove"}, Does: "What the manager does when the machines have expired: with `remove` it undeploys them, otherwise it only warns."},
+	{Name: "protected", Default: "false", Example: "true", Values: yesNo, Does: "`true`: `destroy` and `down` refuse to remove the environment unless its name is given as a confirmation."},
 	{Name: "manager.programs", Type: Path, Example: "FOLDER", Does: "A folder with `roboconf` and `roboconf-agent` for the host of the manager, if that has another system or processor than this one."},
 }
 

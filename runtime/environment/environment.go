@@ -5,6 +5,7 @@
 package environment
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -17,6 +18,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/javaprops"
 	"github.com/roboconf/workbench/internal/targetkeys"
+	"github.com/roboconf/workbench/model/scalar"
 	"github.com/roboconf/workbench/model/textfile"
 	"github.com/roboconf/workbench/runtime/remote"
 	"github.com/roboconf/workbench/runtime/target"
@@ -29,8 +31,10 @@ type Environment struct {
 	Manager remote.Host       // where its manager runs; the zero value for this host
 	// Programs is a folder with the programs for the host of the manager; "" for those of this host.
 	Programs string
-	files    map[string]string // names of the targets, by element
-	exports  map[string]string // see Exports
+	// Protected means that a command must not destroy the environment without a confirmation by its name.
+	Protected bool
+	files     map[string]string // names of the targets, by element
+	exports   map[string]string // see Exports
 }
 
 const (
@@ -68,6 +72,9 @@ func Read(dir, name string) (Environment, error) {
 	}
 	if keys["target"] == "" {
 		return e, fmt.Errorf("%s: target is missing: name a file of .roboconf/targets, without .properties", file)
+	}
+	if e.Protected, err = scalar.Bool(cmp.Or(keys["protected"], "false")); err != nil {
+		return e, fmt.Errorf("%s: protected: %w", file, err)
 	}
 	e.exports = exportsIn(keys)
 	e.files[""], e.Programs = keys["target"], keys["manager.programs"]
@@ -142,6 +149,9 @@ func (e Environment) Hand(dir string, change func(name string, properties map[st
 		if value := e.Target[key]; value != "" {
 			keys[key] = value
 		}
+	}
+	if e.Protected {
+		keys["protected"] = "true"
 	}
 	for name, value := range e.exports {
 		keys[ExportPrefix+name] = value

@@ -124,6 +124,21 @@ func TestExportsAreHanded(t *testing.T) {
 	}
 }
 
+func TestProtected(t *testing.T) {
+	for line, want := range map[string]bool{"": false, "protected = False": false, "protected = TRUE": true} {
+		dir := files(t, map[string]string{"environments/live": "target = paris\n" + line, "targets/paris": "handler = local"})
+		for range 2 { // a manager on another host gets the same
+			e, err := Read(dir, "live")
+			if err == nil {
+				err = e.Hand(dir, func(string, map[string]string) error { return nil })
+			}
+			if err != nil || e.Protected != want {
+				t.Errorf("%q: protected is %v, %v", line, e.Protected, err)
+			}
+		}
+	}
+}
+
 func TestWrongEnvironments(t *testing.T) {
 	dir := files(t, map[string]string{
 		"environments/a": "target = none", "environments/b": "target = paris\nmanager = me@host", "environments/c": "targte = paris", "environments/d": "", "targets/paris": "handler = embedded",

@@ -1,0 +1,112 @@
+package scalar
+
+import (
+	"errors"
+	"math"
+	"strings"
+	"testing"
+	"time"
+)
+
+const day = 24 * time.Hour
+
+var durations = map[string]time.Duration{
+	"0": 0, "0s": 0, "300ms": 300 * time.Millisecond, "2m0s": 2 * time.Minute, "+5s": 5 * time.Second,
+	"8h": 8 * time.Hour, "8 h": 8 * time.Hour, "8H": 8 * time.Hour, " 8\u00a0Hours ": 8 * time.Hour,
+	"10 min": 10 * time.Minute, "1d12h": 36 * time.Hour, "1 day 12 hours": 36 * time.Hour, "1.5d": 36 * time.Hour,
+	"2w": 14 * day, "8760h": 365 * day, ".5s": 500 * time.Millisecond, "1µs": time.Microsecond,
+}
+
+func TestDuration(t *testing.T) {
+	for text, want := range durations {
+		if got, err := Duration(text); got != want || err != nil {
+			t.Errorf("Duration(%q) = %v, %v; want %v", text, got, err, want)
+		}
+	}
+}
+
+func TestSecondsNeedNoUnit(t *testing.T) {
+	for text, want := range map[string]time.Duration{"90": 90 * time.Second, "1.5": 1500 * time.Millisecond, "1 D": day} {
+		if got, err := Seconds(text); got != want || err != nil {
+			t.Errorf("Seconds(%q) = %v, %v; want %v", text, got, err, want)
+		}
+	}
+}
+
+func TestLeading(t *testing.T) {
+	for text, want := range map[string]int{"1 h 30min every 5s": 3, "5s 3 times": 1, "5 apples": 0, "": 0} {
+		if _, n := Leading(strings.Fields(text)); n != want {
+			t.Errorf("Leading(%q) takes %d words, want %d", text, n, want)
+		}
+	}
+}
+
+func TestBool(t *testing.T) {
+	for text, want := range map[string]bool{"true": true, " TRUE": true, "tRue": true, "1": true, "False": false, "0": false} {
+		if got, err := Bool(text); got != want || err != nil {
+			t.Errorf("Bool(%q) = %v, %v; want %v", text, got, err, want)
+		}
+	}
+}
+
+func TestNumber(t *testing.T) {
+	for text, want := range map[string]float64{"20": 20, " 0.0228 ": 0.0228, "-1": -1, "1e3": 1000} {
+		if got, err := Number(text); got != want || err != nil {
+			t.Errorf("Number(%q) = %v, %v; want %v", text, got, err, want)
+		}
+	}
+}
+
+func errorOf[T any](parse func(string) (T, error)) func(string) error {
+	return func(text string) error {
+		_, err := parse(text)
+		return err
+	}
+}
+
+func TestErrorsNameTheCause(t *testing.T) {
+	for _, c := range []struct {
+		parse  func(string) error
+		causes map[string]Cause
+	}{
+		{errorOf(Duration), map[string]Cause{
+			"": NotDuration, "soon": NotDuration, "1.2.3s": NotDuration, "5": NoUnit, "1h30": NoUnit, "1 000s": NoUnit,
+			"1 month": UnknownUnit, "1y": UnknownUnit, "1,5h": Comma, "-1s": Negative, `"8h"`: Quoted, "“8h”": Quoted,
+			"8h # night": Comment, "99999w": TooLong, "200000000000000000000s": TooLong, "15000w15000w": TooLong,
+		}},
+		{errorOf(Seconds), map[string]Cause{"-1": Negative, "1e300": TooLong, "NaN": NotDuration, "Inf": NotDuration}},
+		{errorOf(Bool), map[string]Cause{"": NotBool, "no": NotBool, `"false"`: Quoted, "false # holidays": Comment}},
+		{errorOf(Number), map[string]Cause{
+			"": NotNumber, "NaN": NotNumber, "-Inf": NotNumber, "infinity": NotNumber, "0,0228": Comma, "1 000": Comma,
+			"200 EUR": TrailingText, "80%": TrailingText, "3 # cost": Comment, "'3'": Quoted,
+		}},
+	} {
+		for text, want := range c.causes {
+			var e *Error
+			if err := c.parse(text); !errors.As(err, &e) || e.Cause != want || want.String() == "" {
+				t.Errorf("%q: got %v, want the cause %q", text, err, want)
+			}
+		}
+	}
+}
+
+func FuzzScalar(f *testing.F) {
+	for text := range durations {
+		f.Add(text)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		d, err := Duration(text)
+		if std, stdErr := time.ParseDuration(text); stdErr == nil && std >= 0 && (err != nil || d != std) {
+			t.Errorf("Duration(%q) = %v, %v; time.ParseDuration gives %v", text, d, err, std)
+		}
+		if again, err := Duration(d.String()); d < 0 || again != d {
+			t.Errorf("Duration(%q) = %v, which is read as %v, %v", text, d, again, err)
+		}
+		if s, _ := Seconds(text); s < 0 {
+			t.Errorf("Seconds(%q) = %v", text, s)
+		}
+		if n, _ := Number(text); math.IsNaN(n) || math.IsInf(n, 0) {
+			t.Errorf("Number(%q) = %v", text, n)
+		}
+	})
+}
