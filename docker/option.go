@@ -12,6 +12,7 @@ import (
 	"github.com/moby/moby/api/types/network"
 
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/scalar"
 )
 
 // setOption sets an option of a container by its name in the engine's API, without regard to dashes and case: cap-add
@@ -32,7 +33,7 @@ func setOption(options *container.HostConfig, name, value string) error {
 	case reflect.String:
 		field.SetString(value)
 	case reflect.Bool:
-		b, err := strconv.ParseBool(value)
+		b, err := scalar.Bool(value)
 		if err != nil {
 			return fmt.Errorf("must be true or false, not %q", value)
 		}

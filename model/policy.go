@@ -2,9 +2,9 @@ package model
 
 import (
 	"maps"
-	"strconv"
-	"strings"
 	"time"
+
+	"github.com/roboconf/workbench/model/scalar"
 )
 
 // Policy defines how the instances of a component are started, and what happens to their exports when their machine
@@ -63,10 +63,6 @@ func (g *Graph) WithPolicies(policies map[string]Policy) *Graph {
 // ParseDuration parses a duration of recipe.properties, such as 90s or 15m. A number without unit is in seconds. The
 // maximum is a day.
 func ParseDuration(text string) (d time.Duration, ok bool) {
-	text = strings.TrimSpace(text)
-	d, err := time.ParseDuration(text)
-	if n, bad := strconv.Atoi(text); bad == nil {
-		d, err = time.Duration(min(n, 1e6))*time.Second, nil
-	}
+	d, err := scalar.Seconds(text)
 	return d, err == nil && d > 0 && d <= 24*time.Hour
 }

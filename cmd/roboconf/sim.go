@@ -49,7 +49,7 @@ func simCommand(s streams) *cobra.Command {
 	}
 	cmd.Flags().Uint64Var(&o.seed, "seed", 1, "seed of the random numbers")
 	cmd.Flags().StringVar(&o.scenario, "scenario", "", "scenario file to play, instead of deploying and starting everything")
-	cmd.Flags().DurationVar(&o.until, "until", 0, "stop at this virtual time, such as 90s or 2h")
+	durationFlag(cmd, &o.until, "until", 0, "stop at this virtual time, such as 90s or 2h")
 	cmd.Flags().StringVar(&o.trace, "trace", "", "also save the trace to this file, one JSON object per line")
 	cmd.Flags().BoolVar(&o.flapping, "flapping", false, "search for a load under which rules undo each other's work, and for what ends it")
 	cmd.Flags().StringVar(&o.save, "save", "", "with --flapping: save what is found as this scenario")

@@ -40,7 +40,7 @@ func statusCommand(s streams) *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&o.format, "format", "text", "text or json (one object per deployment)")
-	cmd.Flags().DurationVar(&o.wait, "wait", 0, "wait at most this long until everything is started")
+	durationFlag(cmd, &o.wait, "wait", 0, "wait at most this long until everything is started")
 	completeWords(cmd, "format", "text", "json")
 	return cmd
 }

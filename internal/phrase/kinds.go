@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/roboconf/workbench/model/scalar"
 )
 
 // Kind says how an argument is read and written.
@@ -15,6 +17,7 @@ type Kind struct {
 	Expected    string // the message when the text is wrong
 	Start       string // of every text, so that a wrong one is noticed early; "" for any
 	Blanks      bool   // the text may contain blanks
+	Compound    bool   // the text may have several words, such as "1 h 30 min", and Read recognises where it ends
 	Read        func(v reflect.Value, text string) bool
 	Write       func(v reflect.Value) string // "" when there is no text for v
 }
@@ -30,7 +33,9 @@ func (k Kinds) With(more Kinds) Kinds {
 }
 
 // Longest is the maximum duration.
-const Longest = 1000 * time.Hour
+const Longest = 366 * 24 * time.Hour
+
+const needDuration = "a duration is needed here, like 300ms, 40s or 5m, from 1ms to 366d"
 
 // Standard has the kinds of path, text, word, duration, and int.
 var Standard = Kinds{
@@ -50,15 +55,15 @@ var Standard = Kinds{
 		Expected: "a word is needed here",
 		Read:     readString, Write: reflect.Value.String,
 	},
-	"duration": placeholder("DURATION", Of("a duration is needed here, like 300ms, 40s or 5m", func(text string) (time.Duration, bool) {
-		d, err := time.ParseDuration(text)
+	"duration": Compound(placeholder("DURATION", Of(needDuration, func(text string) (time.Duration, bool) {
+		d, err := scalar.Duration(text)
 		return max(d.Round(time.Millisecond), time.Millisecond), err == nil && d > 0 && d <= Longest
 	}, func(d time.Duration) string {
 		if d == 0 {
 			return ""
 		}
 		return d.String()
-	})),
+	}))),
 	"int": Number(0, 1_000_000),
 }
 
@@ -77,6 +82,12 @@ func Number(least, most int) Kind {
 
 func placeholder(text string, k Kind) Kind {
 	k.Placeholder = text
+	return k
+}
+
+// Compound returns a kind whose text may have several words.
+func Compound(k Kind) Kind {
+	k.Compound = true
 	return k
 }
 

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"reflect"
 	"strings"
+
+	"github.com/roboconf/workbench/model/scalar"
 )
 
 // phrase is a form without optional parts.
@@ -126,7 +128,7 @@ func (p *phrase) read(text string) (any, *failure) {
 	s.trim()
 	parts := p.parts
 	for len(parts) > 0 && parts[0].single() {
-		if wrong := parts[0].take(value, s, s.first); wrong != nil {
+		if wrong := parts[0].take(value, s, parts[0].fromStart(value, s)); wrong != nil {
 			return nil, wrong
 		}
 		parts = parts[1:]
@@ -135,7 +137,7 @@ func (p *phrase) read(text string) (any, *failure) {
 		return nil, &failure{s.from, parts[0].kind.Expected, true}
 	}
 	for len(parts) > 0 && parts[len(parts)-1].single() {
-		if wrong := parts[len(parts)-1].take(value, s, s.last); wrong != nil {
+		if wrong := parts[len(parts)-1].take(value, s, fromEnd(parts, value, s)); wrong != nil {
 			return nil, wrong
 		}
 		parts = parts[:len(parts)-1]
@@ -147,6 +149,33 @@ func (p *phrase) read(text string) (any, *failure) {
 		return nil, &failure{at: s.from, message: "nothing more is expected here"}
 	}
 	return value.Interface(), nil
+}
+
+// fromStart returns the function that takes the text of a part from the start: a word, or the longest valid text of a
+// compound kind.
+func (a part) fromStart(value reflect.Value, s *span) func() (string, int) {
+	next := s.first
+	for rest, n := *s, 0; a.kind.Compound && rest.from < rest.to && n < scalar.MaxWords; n++ {
+		word, at := rest.first()
+		if text, start, after := s.text[s.from:at+len(word)], s.from, rest; a.kind.Read(a.of(value), text) {
+			next = func() (string, int) { *s = after; return text, start }
+		}
+	}
+	return next
+}
+
+// fromEnd is fromStart for the last of some parts. A compound text reaches back to the word before it in the form.
+// Without such a word it is the shortest valid one, because the end of a path can look like a duration.
+func fromEnd(parts []part, value reflect.Value, s *span) func() (string, int) {
+	a, before := parts[len(parts)-1], parts[max(len(parts)-2, 0)]
+	for rest, n := *s, 0; a.kind.Compound && rest.from < rest.to && n < scalar.MaxWords; n++ {
+		_, at := rest.last()
+		text, ahead := s.text[at:s.to], rest
+		if word, _ := ahead.last(); (before.field != fixed || word == before.word) && a.kind.Read(a.of(value), text) {
+			return func() (string, int) { *s = rest; return text, at }
+		}
+	}
+	return s.last
 }
 
 // long reads arguments that may contain blanks, separated by words. The last occurrence of a word separates them.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/scalar"
 	"github.com/roboconf/workbench/model/source"
 )
 
@@ -39,7 +40,7 @@ func (in *Instruction) readWait(rest text) bool {
 
 // wait checks how long to wait, and for what.
 func (r *runner) wait(in *Instruction) {
-	d, err := time.ParseDuration(strings.ReplaceAll(in.length.Text, " ", ""))
+	d, err := scalar.Duration(strings.ReplaceAll(in.length.Text, " ", ""))
 	if err != nil || d <= 0 || d > longestWait {
 		r.report(diag.XCmdInvalidAmount, in.length, detail(diag.KindValue, in.length.Text))
 	}

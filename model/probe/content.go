@@ -11,6 +11,7 @@ import (
 
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/measure"
+	"github.com/roboconf/workbench/model/scalar"
 	"github.com/roboconf/workbench/model/syntax"
 )
 
@@ -264,7 +265,7 @@ func (f *File) words(s *Section) {
 		l := line{text: c.Text, span: c.Span}
 		fields := l.fields()
 		for i, w := range fields {
-			if isWord(s.Handler.Text, c.Text, i, strings.ToLower(w.Text)) || i > 0 && isOption(fields[i:]) {
+			if isWord(s.Handler.Text, c.Text, i, strings.ToLower(w.Text)) || i > 0 && isOption(fields[i:min(len(fields), i+1+scalar.MaxWords)]) {
 				f.canvas.Paint(w.Span, syntax.ClassKeyword)
 			}
 		}
@@ -295,8 +296,8 @@ func isOption(words []Word) bool {
 	}
 	switch strings.ToLower(words[0].Text) {
 	case "for", "every", "within":
-		d, err := time.ParseDuration(words[1].Text)
-		return err == nil && d > 0
+		d, _ := scalar.Leading(textsOf(words[1:]))
+		return d > 0
 	case "clear":
 		return slices.Contains(operators, words[1].Text)
 	}

@@ -35,13 +35,13 @@ func (f *File) header(l line) *reading {
 		}
 		words = inner.fields()
 	}
-	if len(words) < 3 || !strings.EqualFold(words[0].Text, "event") || !areAttributes(words[3:]) {
+	if len(words) < 3 || !strings.EqualFold(words[0].Text, "event") || !areAttributes(joinDurations(words[3:])) {
 		f.canvas.Paint(l.span, syntax.ClassBad)
 		f.report(diag.XProbeMalformedHeader, l.whole())
 		r.lost = true
 		return r
 	}
-	r.section.Handler, r.section.Event, r.section.Attributes = words[1], words[2], words[3:]
+	r.section.Handler, r.section.Event, r.section.Attributes = words[1], words[2], joinDurations(words[3:])
 	r.section.Handler.Text = strings.ToLower(words[1].Text)
 	f.canvas.Paint(l.span, syntax.ClassPunct)
 	f.canvas.Paint(words[0].Span, syntax.ClassKeyword)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/model/measure"
+	"github.com/roboconf/workbench/model/scalar"
 )
 
 // The parts of what a section asks for.
@@ -46,13 +47,13 @@ func Quantities(handler string) []string { return slices.Clone(quantities[handle
 // and a value. It returns the value of every separately.
 func condition(text string) (c Condition, every time.Duration, ok bool) {
 	for options := map[string]*time.Duration{"for": &c.For, "every": &every, "within": &c.Within}; ; {
-		rest, last := cutLast(text)
-		rest, word := cutLast(rest)
-		d, _ := time.ParseDuration(last) // 0 is refused below
+		rest, word, d := cutDuration(text)
 		if into := options[strings.ToLower(word)]; into != nil && *into == 0 && d > 0 {
 			*into, text = d, rest
 			continue
 		}
+		rest, last := cutLast(text)
+		rest, word = cutLast(rest)
 		rest, clear := cutLast(rest)
 		if !strings.EqualFold(clear, "clear") || !slices.Contains(operators, word) || c.Clear.Operator != "" {
 			break
@@ -137,7 +138,7 @@ func attribute(name, value string) bool { return setAttribute(new(Measure), name
 
 // setAttribute applies an attribute of a header.
 func setAttribute(m *Measure, name, value string) bool {
-	d, err := time.ParseDuration(value)
+	d, err := scalar.Duration(value)
 	switch name {
 	case "on":
 		m.OnChange = true

@@ -70,13 +70,13 @@ func (r *Row) header(l line) RowKind {
 	}
 	inner := line{text: l.text[1:end], span: source.Span{Start: l.span.Start + 1, End: l.span.Start + end}}
 	words := inner.opaque()
-	if len(words) < 3 || !strings.EqualFold(words[0].Text, "event") || !areAttributes(words[3:]) {
+	if len(words) < 3 || !strings.EqualFold(words[0].Text, "event") || !areAttributes(joinDurations(words[3:])) {
 		if strings.Contains(l.text, "{{") { // the value of the parameter is unknown
 			return Content
 		}
 		return Stray
 	}
-	r.Kind, r.Event, r.Handler, r.Name, r.Attributes = Header, words[0], words[1], words[2], words[3:]
+	r.Kind, r.Event, r.Handler, r.Name, r.Attributes = Header, words[0], words[1], words[2], joinDurations(words[3:])
 	r.Rest = l.from(end + 1).trim().span
 	return Content
 }

@@ -1,10 +1,13 @@
 package rule
 
 import (
+	"math"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/scalar"
 	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/model/syntax"
 )
@@ -74,7 +77,7 @@ func (p *parser) given(a *attribute, n int, span source.Span, given map[string]s
 	if a.limit != nil {
 		a.limit(&p.Rule).Component = p.component(a, span)
 	}
-	if a.ours {
+	if a.ours || p.otherUnits(a, span) != "" {
 		p.report(diag.XRuleExtension, span, diag.Detail{Kind: diag.KindValue, Text: p.plain(span)})
 	}
 	p.Rule.spans(key, span)
@@ -101,6 +104,9 @@ func (p *parser) attribute(at, to int) (a *attribute, n, end int) {
 		if !a.number {
 			return a, 0, end
 		}
+		if seconds, stop := p.period(a, end, to); stop >= 0 {
+			return a, seconds, stop
+		}
 		number := p.word(end)
 		text := p.said(number)
 		if a.unit != "" && len(text) > 1 {
@@ -122,6 +128,36 @@ func (p *parser) attribute(at, to int) (a *attribute, n, end int) {
 		return a, int(value), number.End
 	}
 	return nil, 0, -1
+}
+
+// period parses the duration of an attribute, such as 2m or 1 h 30 min; end is -1 if there is none of whole seconds.
+func (p *parser) period(a *attribute, at, to int) (seconds, end int) {
+	var words []string
+	var ends []int
+	for s := p.word(at); a.unit != "" && s.Len() > 0 && s.End <= to && len(words) < scalar.MaxWords; s = p.word(s.End) {
+		words, ends = append(words, p.said(s)), append(ends, s.End)
+	}
+	d, n := scalar.Leading(words)
+	if n == 0 || d%time.Second != 0 || d/time.Second > math.MaxInt32 || words[0][0] == '+' {
+		return 0, -1
+	}
+	return int(d / time.Second), ends[n-1]
+}
+
+// otherUnits returns the duration of an attribute as it is written, unless that is a whole number of seconds. The
+// historical platform reads only those.
+func (p *parser) otherUnits(a *attribute, s source.Span) string {
+	if a.unit == "" {
+		return ""
+	}
+	var words []string
+	for w := p.word(p.words(s.Start, s.End, a.name)); w.Len() > 0 && w.End <= s.End; w = p.word(w.End) {
+		words = append(words, p.said(w))
+	}
+	if _, err := strconv.Atoi(strings.TrimSuffix(strings.ToLower(strings.Join(words, "")), a.unit)); err == nil {
+		return ""
+	}
+	return strings.Join(words, " ")
 }
 
 // component returns what follows the number of a limit.

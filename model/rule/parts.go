@@ -1,6 +1,7 @@
 package rule
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -80,7 +81,7 @@ func (a *attribute) canonical() string {
 func (p *parser) attributePart(a *attribute, n int, s source.Span) {
 	text := a.canonical()
 	if a.number {
-		text += " " + strconv.Itoa(n) + a.unit
+		text += " " + cmp.Or(p.otherUnits(a, s), strconv.Itoa(n)+a.unit)
 	}
 	if a.limit != nil {
 		text += " " + p.component(a, s).Span.Of(p.text)

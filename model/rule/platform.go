@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/roboconf/workbench/model/scalar"
 )
 
 // Repair is a command without a file: it starts the instance of the event again, and replaces it if that does not help.
@@ -31,8 +33,8 @@ func IsPlatform(event string) bool { return strings.HasPrefix(event, "@") }
 func Waited(event string) (time.Duration, bool) {
 	text, ok := strings.CutPrefix(event, unresolvedFor)
 	text, closed := strings.CutSuffix(text, ")")
-	d, err := time.ParseDuration(text)
-	return d, ok && closed && err == nil && d >= 0
+	d, err := scalar.Duration(text)
+	return d, ok && closed && err == nil
 }
 
 // Raised reports whether the platform raises an event.

@@ -99,13 +99,13 @@ func cutTerm(text string) (d time.Duration, rest string, cause Cause) {
 	return d * u.times, strings.TrimLeftFunc(rest, unicode.IsSpace), 0
 }
 
-// maxWords is the number of words of a duration that has all units from weeks to milliseconds.
-const maxWords = 12
+// MaxWords is the number of words of a duration that has all units from weeks to milliseconds.
+const MaxWords = 12
 
 // Leading parses the longest duration at the start of a list of words, such as "1", "h", "30min". n is the number of
 // its words; it is 0 if the list does not start with a duration.
 func Leading(words []string) (d time.Duration, n int) {
-	for n = min(len(words), maxWords); n > 0; n-- {
+	for n = min(len(words), MaxWords); n > 0; n-- {
 		if d, cause := duration(strings.Join(words[:n], " ")); cause == 0 {
 			return d, n
 		}

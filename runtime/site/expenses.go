@@ -7,10 +7,10 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/scalar"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/plan"
@@ -161,7 +161,7 @@ func (e *Expenses) budget(text string, machines int) error {
 	if text == "" {
 		return nil
 	}
-	most, err := strconv.ParseFloat(text, 64)
+	most, err := scalar.Number(text)
 	if err != nil || most < 0 {
 		return fmt.Errorf("the environment has %s = %q; write a number, in the currency of its prices", target.Budget, text)
 	}

@@ -5,9 +5,10 @@ import (
 	"iter"
 	"net/netip"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
+
+	"github.com/roboconf/workbench/model/scalar"
 )
 
 // The properties of an environment are those of its target, and its own. Some elements may have another target: "@VM" for the machines of
@@ -74,12 +75,7 @@ func NetworkOf(h Handler, properties map[string]string) Network {
 
 // Lifetime reads the value of Expires: a duration such as 90m, 8h or 14d.
 func Lifetime(text string) (time.Duration, error) {
-	d, err := time.ParseDuration(text)
-	if days, is := strings.CutSuffix(text, "d"); is {
-		var n int
-		n, err = strconv.Atoi(days)
-		d = time.Duration(min(n, 3660)) * 24 * time.Hour
-	}
+	d, err := scalar.Duration(text)
 	if err != nil || d < time.Minute {
 		return 0, fmt.Errorf("%q is no time of at least a minute, such as 90m, 8h or 14d", text)
 	}

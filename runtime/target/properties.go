@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/roboconf/workbench/model/scalar"
 )
 
 // The types of properties that a Reader understands (Property.Type).
@@ -15,7 +17,7 @@ const (
 	TypeText    = "text"
 	TypeBool    = "boolean"
 	TypeInt     = "integer"
-	TypeSeconds = "seconds" // a number such as 1.5, or a Go duration such as 2m
+	TypeSeconds = "seconds" // a number such as 1.5, or a duration such as 2m
 	TypeList    = "list"    // separated by commas
 	TypePath    = "path"
 )
@@ -74,14 +76,11 @@ func (r *Reader) Text(key string) string {
 // Bool returns a boolean value.
 func (r *Reader) Bool(key string) bool {
 	text := r.Text(key)
-	switch strings.ToLower(text) {
-	case "true":
-		return true
-	case "false", "":
-	default:
+	on, err := scalar.Bool(text)
+	if err != nil && text != "" {
 		r.wrong(key, fmt.Sprintf("must be true or false, not %q", text))
 	}
-	return false
+	return on
 }
 
 // Int returns an integer that is not below least.
@@ -111,14 +110,8 @@ func (r *Reader) Seconds(key string) time.Duration {
 const longest = 366 * 24 * time.Hour
 
 func seconds(text string) (time.Duration, error) {
-	d, err := time.ParseDuration(text)
-	if n, asNumber := strconv.ParseFloat(text, 64); asNumber == nil {
-		d, err = time.Duration(min(n, longest.Seconds())*float64(time.Second)), nil
-		if n != n {
-			err = errors.New("not a number")
-		}
-	}
-	if err != nil || d < 0 {
+	d, err := scalar.Seconds(text)
+	if err != nil {
 		return 0, fmt.Errorf("must be a number of seconds, or a duration such as 2m or 500ms, not %q", text)
 	}
 	return min(d, longest), nil

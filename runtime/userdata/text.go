@@ -9,6 +9,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/roboconf/workbench/model/scalar"
 	"github.com/roboconf/workbench/runtime/bus"
 )
 
@@ -199,7 +200,13 @@ func (p *parsed) stores(s *bus.Settings) {
 
 func (p *parsed) wrong(key, why string) { p.errs = append(p.errs, fmt.Errorf("%s %s", key, why)) }
 
-func (p *parsed) flag(key string) bool { return p.choice(key, "false", "true") == "true" }
+func (p *parsed) flag(key string) bool {
+	on, err := scalar.Bool(p.keys[key])
+	if err != nil {
+		p.choice(key, "false", "true") // it reports the value
+	}
+	return on
+}
 
 func (p *parsed) choice(key string, choices ...string) string {
 	value := strings.ToLower(p.keys[key])

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/phrase"
+	"github.com/roboconf/workbench/model/scalar"
 	"github.com/roboconf/workbench/runtime/operation"
 )
 
@@ -65,7 +66,9 @@ func kinds() phrase.Kinds {
 			return factor, marked && err == nil && factor >= 1 && factor <= 1000
 		}, func(factor float64) string { return "x" + strconv.FormatFloat(factor, 'g', -1, 64) }),
 		"bytes": phrase.Of("a rate is needed here, like 500B/s or 64kB/s", readBytes, writeBytes),
-		"delay": phrase.Several("DURATION", "a duration is needed here, like 2s, or a range, like 50ms..200ms", false, readDelay, writeDelay),
+		"delay": phrase.Compound(phrase.Several(
+			"DURATION", "a duration is needed here, like 2s, or a range, like 50ms..200ms", false, readDelay, writeDelay,
+		)),
 	})
 }
 
@@ -94,9 +97,9 @@ func readDelay(f *Delay, text string) bool {
 	if !ranged {
 		most = least
 	}
-	by, err := time.ParseDuration(least)
-	to, wrong := time.ParseDuration(most)
-	if err != nil || wrong != nil || by < 0 || to < by || to > phrase.Longest {
+	by, err := scalar.Duration(least)
+	to, wrong := scalar.Duration(most)
+	if err != nil || wrong != nil || to < by || to > phrase.Longest {
 		return false
 	}
 	f.By, f.Most = by.Round(time.Millisecond), to.Round(time.Millisecond)

@@ -9,6 +9,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/roboconf/workbench/model/scalar"
 	"github.com/roboconf/workbench/model/textfile"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
@@ -106,10 +107,11 @@ func (l *liner) store(p *Profile, r Rule) error {
 func (l *liner) rule(words []word) (Rule, error) {
 	var r Rule
 	var err error
-	if r.Min, r.Max, err = l.span(words[0]); err != nil {
+	times, words := l.cutTimes(words)
+	if r.Min, r.Max, err = l.span(times); err != nil {
 		return r, err
 	}
-	for words = words[1:]; len(words) > 0; {
+	for len(words) > 0 {
 		rest, err := l.clause(words, &r)
 		if err != nil {
 			return r, err
@@ -117,6 +119,22 @@ func (l *liner) rule(words []word) (Rule, error) {
 		words = rest
 	}
 	return r, nil
+}
+
+// cutTimes makes one word of the longest duration or range at the start, such as "1 min .. 2 min". If there is none,
+// it takes the first word.
+func (l *liner) cutTimes(words []word) (times word, rest []word) {
+	for n := min(len(words), 2*scalar.MaxWords+1); n > 1; n-- {
+		first, last := words[0], words[n-1]
+		if first.quoted || last.quoted {
+			continue
+		}
+		times = word{text: l.text[first.at : last.at+len(last.text)], at: first.at}
+		if _, _, err := l.span(times); err == nil {
+			return times, words[n:]
+		}
+	}
+	return words[0], words[1:]
 }
 
 // clause reads one option: fails RATE%, fails first N, exit CODE, or "the message of the failure".
@@ -157,8 +175,8 @@ func (l *liner) span(w word) (low, high time.Duration, err error) {
 }
 
 func (l *liner) duration(text string, at int) (time.Duration, error) {
-	d, err := time.ParseDuration(text)
-	if err != nil || d < 0 || d > Longest {
+	d, err := scalar.Duration(text)
+	if err != nil || d > Longest {
 		return 0, l.wrong(at, fmt.Sprintf("%q is not a duration: write 300ms, 2s, 1m30s or a range like 1s..4s, up to 24h", text))
 	}
 	return d.Round(time.Millisecond), nil

@@ -31,6 +31,6 @@ func TestFreshOperations(t *testing.T) {
 	for _, s := range lifecycle.States() {
 		states = append(states, "`"+operation.StateWord(s)+"`")
 	}
-	b.WriteString("\nA duration is written like `300ms`, `40s` or `5m`. States are " + strings.Join(states, ", ") + ", or their formal names.\n")
+	b.WriteString("\nA [duration](values.md) is written like `300ms`, `40s` or `5m`. States are " + strings.Join(states, ", ") + ", or their formal names.\n")
 	golden.Equal(t, "../../../docs/reference/operations.md", []byte(b.String()))
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/model/near"
+	"github.com/roboconf/workbench/model/scalar"
 	"github.com/roboconf/workbench/model/textfile"
 )
 
@@ -195,10 +196,14 @@ func (s *Settings) take(line int, name, value string) string {
 	if !ok {
 		return fmt.Sprintf("unknown setting %q%s", name, meant(name, names()))
 	}
-	if !slices.Contains(known.words(), value) {
+	word := strings.ToLower(value)
+	if on, err := scalar.Bool(value); err == nil && slices.Contains(known.words(), "off") {
+		word = map[bool]string{true: "on", false: "off"}[on]
+	}
+	if !slices.Contains(known.words(), word) {
 		return fmt.Sprintf("%s cannot be %q: use one of %s", name, value, strings.Join(known.words(), ", "))
 	}
-	s.Values[name] = value
+	s.Values[name] = word
 	return ""
 }
 

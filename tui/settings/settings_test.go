@@ -162,3 +162,10 @@ func TestNewerSettings(t *testing.T) {
 		}
 	}
 }
+
+func TestValuesInAnyLetterCase(t *testing.T) {
+	s, problems := Read("theme = Light\nmouse = False\nwrap = TRUE\n")
+	if len(problems) > 0 || s.Value("theme") != "light" || s.Value("mouse") != "off" || s.Value("wrap") != "on" {
+		t.Errorf("got %v, %v", s.Values, problems)
+	}
+}

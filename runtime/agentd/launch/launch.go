@@ -18,6 +18,7 @@ import (
 	"sync/atomic"
 
 	"github.com/roboconf/workbench/internal/atomicfile"
+	"github.com/roboconf/workbench/model/scalar"
 	"github.com/roboconf/workbench/runtime/agentd"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/bus/amqp"
@@ -338,7 +339,7 @@ func (p *Program) agent(r *resolved) (c agentd.Config, end func(), err error) {
 	}
 	c.Probes = true
 	c.Plugins = plugin.NewRegistry(script.New(), puppet.New(puppet.Options{}), file.New(file.Options{}), logger.New(c.Log))
-	if r.values["simulate-plugins"] == "true" {
+	if on, _ := scalar.Bool(r.values["simulate-plugins"]); on { // config reports an invalid value
 		c.Probes = false // they would look at what no recipe has started
 		c.Plugins, c.Any = nil, mock.New("any", mock.Options{File: r.values["simulation"], Log: c.Log})
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/model/scalar"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/agentd"
 	"github.com/roboconf/workbench/runtime/userdata"
@@ -153,7 +154,7 @@ func (v values) identity() map[string]string {
 // join merges the settings with user data. override-properties-with-user-data decides which of them wins.
 func (v values) join(told map[string]string) map[string]string {
 	own := v.identity()
-	if v["override-properties-with-user-data"] == "false" {
+	if on, err := scalar.Bool(v["override-properties-with-user-data"]); err == nil && !on {
 		return values(told).over(own)
 	}
 	return values(own).over(told)
@@ -211,10 +212,7 @@ func (r *reader) duration(name string) time.Duration {
 	if text == "" {
 		return 0
 	}
-	d, err := time.ParseDuration(text)
-	if n, bad := strconv.Atoi(text); bad == nil {
-		d, err = time.Duration(min(n, 1e9))*time.Second, nil
-	}
+	d, err := scalar.Seconds(text)
 	if err != nil || d <= 0 {
 		r.wrong(name, "is not a duration such as 60s or 15m")
 	}
@@ -241,4 +239,10 @@ func (r *reader) choice(name string, words ...string) string {
 	return text
 }
 
-func (r *reader) flag(name string) bool { return r.choice(name, "false", "true") == "true" }
+func (r *reader) flag(name string) bool {
+	on, err := scalar.Bool(r.v[name])
+	if err != nil && r.v[name] != "" {
+		r.wrong(name, "is not one of false, true")
+	}
+	return on
+}

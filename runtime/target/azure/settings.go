@@ -11,6 +11,7 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/to"
 	"github.com/Azure/azure-sdk-for-go/sdk/resourcemanager/compute/armcompute/v7"
 
+	"github.com/roboconf/workbench/model/scalar"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cloud"
 )
@@ -149,7 +150,7 @@ func volumesOf(r *target.Reader) []volume {
 	}
 	ends := map[string]bool{}
 	for _, v := range slices.Sorted(maps.Keys(deleted)) {
-		yes, err := strconv.ParseBool(strings.TrimSpace(deleted[v]))
+		yes, err := scalar.Bool(deleted[v])
 		if err != nil {
 			r.Wrong(strings.TrimSuffix(keyVolumeDelete, "<volume>")+v, fmt.Sprintf("must be true or false, not %q", deleted[v]))
 		}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 
+	"github.com/roboconf/workbench/model/scalar"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cloud"
 )
@@ -158,7 +159,7 @@ func readVolumes(r *target.Reader) []volume {
 		return r.Text(key) // the default
 	}
 	for name, text := range ends {
-		if text = strings.TrimSpace(text); text != "" && text != "true" && text != "false" {
+		if _, err := scalar.Bool(text); err != nil && strings.TrimSpace(text) != "" {
 			r.Wrong(about(keyEnds, name), "must be true or false")
 		}
 	}
@@ -173,7 +174,7 @@ func readVolumes(r *target.Reader) []volume {
 		if v.size, err = strconv.Atoi(given(sizes, keyVolumeSize, name)); err != nil || v.size <= 0 {
 			r.Wrong(about(keyVolumeSize, name), "must be a number of GB")
 		}
-		v.ends = given(ends, keyEnds, name) == "true"
+		v.ends, _ = scalar.Bool(given(ends, keyEnds, name)) // an invalid value is reported above
 		for _, other := range all {
 			if other.device == v.device {
 				r.Wrong(about(keyDevice, name), "is "+v.device+", which the volume "+other.name+" has")

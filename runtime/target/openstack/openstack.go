@@ -14,6 +14,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/roboconf/workbench/model/scalar"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cloud"
 )
@@ -123,7 +124,7 @@ func readVolumes(r *target.Reader) []volume {
 			wrong(keyVolumeSize, fmt.Sprintf("must be an integer of at least 1, not %q", given(sizes, keyVolumeSize)))
 		}
 		if text := strings.TrimSpace(deleted[id]); text != "" {
-			if v.deleted = strings.EqualFold(text, "true"); !v.deleted && !strings.EqualFold(text, "false") {
+			if v.deleted, err = scalar.Bool(text); err != nil {
 				wrong(keyVolumeDelete, fmt.Sprintf("must be true or false, not %q", text))
 			}
 		}
