@@ -9,6 +9,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
+	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/simulator/fault"
@@ -313,7 +314,7 @@ func (rs *runs) noteScenario(last string) {
 	for _, step := range rs.sim.Story() {
 		lines = append(lines, step.String())
 	}
-	rs.note("simulated: "+last, "printf '%s\\n' "+quoted(lines)+" | roboconf sim --seed "+fmt.Sprint(rs.cfg.Seed)+" --scenario - "+quoted([]string{rs.ws.Dir()}))
+	rs.note("simulated: "+last, "printf '%s\\n' "+shellword.Join(lines...)+" | roboconf sim --seed "+fmt.Sprint(rs.cfg.Seed)+" --scenario - "+shellword.File(rs.ws.Dir()))
 }
 
 // readLog shows the output of an instance.
