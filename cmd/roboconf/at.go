@@ -3,10 +3,12 @@ package main
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -19,7 +21,7 @@ import (
 
 // input returns what a command on the host of the manager reads.
 func input(s streams, command string) remote.Input {
-	reads := command == "shell" || command == "push" || command == "back"
+	reads := command == "shell" || command == "push" || command == "back" || command == "secret"
 	switch {
 	case terminalOf(s.in) != nil && (reads || terminalOf(s.out) != nil):
 		return remote.Terminal
@@ -65,7 +67,7 @@ func inEnvironments(s streams, commands ...*cobra.Command) {
 		cmd.Flags().StringVar(&at, "at", "", "the environment of the application, see roboconf push")
 		completeEnvironments(cmd, "at")
 		cmd.RunE = func(cmd *cobra.Command, args []string) error {
-			named := cmd.Flags().Lookup("site")
+			named := siteFlag(cmd)
 			what := folderOf(args)
 			if named != nil {
 				what = cmp.Or(named.Value.String(), ".")
@@ -77,7 +79,7 @@ func inEnvironments(s streams, commands ...*cobra.Command) {
 			if environment == "" {
 				return run(cmd, args)
 			}
-			if _, err := os.Stat(dir); err == nil {
+			if _, err := os.Stat(dir); err == nil && !managedHere(what) {
 				switch r, err := remoteIn(dir, environment); {
 				case err != nil && at != "":
 					return err
@@ -94,8 +96,20 @@ func inEnvironments(s streams, commands ...*cobra.Command) {
 	}
 }
 
+// managedHere reports whether this host has a deployment. Commands reach it whatever its files say by now.
+func managedHere(reference string) bool {
+	root, err := site.Root(os.Getenv)
+	if err == nil {
+		_, err = site.Find(root, reference)
+	}
+	return err == nil
+}
+
 // forward runs the same command on the host of the manager. first says that the first argument names the application.
 func (r *remoteApplication) forward(cmd *cobra.Command, s streams, first bool, args []string) error {
+	if err := r.confirm(cmd, s, args); err != nil {
+		return err
+	}
 	command := words(cmd)
 	if command[0] == "destroy" { // the program there may be older than that name
 		command[0] = "down"
@@ -139,7 +153,7 @@ func (r *remoteApplication) withFiles(cmd *cobra.Command, s streams, admit bool,
 	if err != nil {
 		return fmt.Errorf("check %s from %s: %w", r.env.Name, r.env.Manager, err)
 	}
-	if cmd.Flags().Lookup("site") != nil {
+	if siteFlag(cmd) != nil {
 		command = append(command, "--site="+dir)
 	} else {
 		args = []string{dir}
@@ -157,9 +171,21 @@ func (r *remoteApplication) withFiles(cmd *cobra.Command, s streams, admit bool,
 func words(cmd *cobra.Command) []string {
 	list := strings.Fields(cmd.CommandPath())[1:]
 	cmd.Flags().Visit(func(f *pflag.Flag) {
-		if f.Name != "at" && f.Name != "site" && f.Name != "lang" {
+		if !slices.Contains([]string{"at", "site", "lang", "confirm"}, f.Name) {
 			list = append(list, "--"+f.Name+"="+f.Value.String())
 		}
 	})
 	return list
+}
+
+// status asks the host of the manager for the state of the application. It returns site.ErrNone if that is not deployed.
+func (r *remoteApplication) status(ctx context.Context) (st site.Status, err error) {
+	text, err := r.Run(ctx, remote.Nothing, "status", "--format=json", r.reference()).Output()
+	switch {
+	case json.Unmarshal(text, &st) == nil: // the exit code says whether everything is started
+		return st, nil
+	case r.absent(ctx):
+		return st, site.ErrNone
+	}
+	return st, fmt.Errorf("ask %s: %w", r.env.Manager, cmp.Or(err, errors.New("it sent no status")))
 }

@@ -41,7 +41,7 @@ func backCommand(s streams) *cobra.Command {
 			ctx, s, detach := attached(cmd.Context(), s)
 			defer detach()
 			m := managing{Root: root, Source: f.Source, Environment: f.Environment, Known: true, Beat: o.beat, Grace: o.grace}
-			return (&upRun{upOptions: o, manage: m, out: newUpWriter(s, o.format)}).run(ctx)
+			return (&upRun{upOptions: o, manage: m, out: newUpWriter(s, o.selector(f.Source), o.format)}).run(ctx)
 		},
 	}
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask, unless the plan stops something that runs in an environment")

@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/model/decl"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/load"
@@ -61,14 +62,14 @@ Exit code: 0 no severe finding, 1 severe findings (with --strict: or warnings), 
 func checkCommand(s streams) *cobra.Command {
 	var o checkOptions
 	cmd := &cobra.Command{
-		Use:   "check [--format text|json|sarif|github] [--strict] [--fix] [--watch] DIR...",
+		Use:   "check [--format text|json|sarif|github] [--strict] [--fix] [--watch] [DIR...]",
 		Short: "Check applications for problems",
 		Long:  checkLong,
 		Example: "  roboconf check samples/lamp\n  roboconf check --format sarif . > findings.sarif\n" +
 			"  roboconf check --fix --code X_TRAILING_BLANKS --dry-run . | patch -p1\n  roboconf check --watch .",
-		Args: cobra.MinimumNArgs(1),
+		Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return o.run(cmd.Context(), s, args)
+			return o.run(cmd.Context(), s, orCurrentFolder(args))
 		},
 	}
 	o.flags(cmd, s)
@@ -188,7 +189,7 @@ func isFolder(dir string) error {
 	if !info.IsDir() {
 		advice := "use the folder that contains descriptor/ and graph/"
 		if ext := filepath.Ext(dir); ext == ".yaml" || ext == ".yml" {
-			advice = "if it is a Compose file, convert it: roboconf new NAME --from-compose " + dir
+			advice = "if it is a Compose file, convert it: roboconf new NAME --from-compose " + shellword.File(dir)
 		}
 		return fmt.Errorf("open %s: it is a file; %s", dir, advice)
 	}

@@ -13,11 +13,13 @@ func doCommand(s streams) *cobra.Command {
 	var which string
 	cmd := &cobra.Command{
 		Use:   "do OPERATION [PATH]",
-		Short: "Ask the manager of a deployment for an operation",
-		Long: "Sends an operation to the manager of a deployment of this host. If that is not running, roboconf up starts it.\n" +
+		Short: "Start, stop, add or remove instances by hand",
+		Long: "Sends an operation to the manager of a deployment. If that is not running, roboconf up or push starts it.\n" +
+			"To run a script of the folder commands/, use roboconf run.\n" +
 			"\n" +
 			operation.Table().Help() +
 			"\n" +
+			"Stop and undeploy interrupt the application.\n" + confirmHelp +
 			"The command ends when the manager has accepted the operation; roboconf status shows the progress.",
 		Example: "  roboconf do stop /back/mysql\n  roboconf do --site Lamp deploy all",
 		Args:    cobra.MinimumNArgs(1),
@@ -36,9 +38,13 @@ func doCommand(s streams) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			if err := confirmHere(cmd, s, args, f); err != nil {
+				return err
+			}
 			return site.Operate(cmd.Context(), f, op)
 		},
 	}
 	cmd.Flags().StringVar(&which, "site", "", "folder or name of the application (default: this folder, or the only deployment)")
+	addConfirm(cmd)
 	return cmd
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/theme"
 )
@@ -32,7 +33,7 @@ func doctorCommand(s streams) *cobra.Command {
 			}
 			var needs []live.Requirement
 			if at == "" && len(args) > 0 {
-				return errors.New("name the environment to check: roboconf doctor " + args[0] + " --at NAME; without a folder, this host is checked")
+				return errors.New("name the environment to check: roboconf doctor " + shellword.File(args[0]) + " --at NAME; without a folder, this host is checked")
 			}
 			if at != "" {
 				var o upOptions

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -20,18 +19,21 @@ func downCommand(s streams) *cobra.Command {
 		Long: "Undeploys the application, then removes its machines, and with the last application of a deployment its broker and its state.\n" +
 			"Without a manager, also after a crash, the command finds everything by its labels. It works from any folder, and you can run it again.\n" +
 			"Without an argument: the application of this folder or, if the folder has no application, the only deployment.\n" +
+			confirmHelp +
 			"Exit code: 0 everything is removed, 1 there are several deployments: name one, 2 the command failed.",
 		Example: "  roboconf down samples/lamp\n  roboconf down Lamp",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return takeDown(cmd.Context(), s, args, volumes)
+			return takeDown(cmd, s, args, volumes)
 		},
 	}
 	cmd.Flags().BoolVar(&volumes, "volumes", false, "also remove the volumes of its machines (docker.volumes)")
+	addConfirm(cmd)
 	return cmd
 }
 
-func takeDown(ctx context.Context, s streams, args []string, volumes bool) error {
+func takeDown(cmd *cobra.Command, s streams, args []string, volumes bool) error {
+	ctx := cmd.Context()
 	root, err := site.Root(os.Getenv)
 	if err != nil {
 		return err
@@ -39,6 +41,11 @@ func takeDown(ctx context.Context, s streams, args []string, volumes bool) error
 	what := deployedAs(root, folderOf(args))
 	if len(args) == 0 {
 		if what, err = meant(s, root); err != nil {
+			return err
+		}
+	}
+	if f, err := site.Find(root, what); err == nil {
+		if err := confirmHere(cmd, s, args, f); err != nil {
 			return err
 		}
 	}
@@ -72,12 +79,7 @@ func meant(s streams, root string) (string, error) {
 	if _, wrong := site.Find(root, here); wrong == nil || err != nil || len(all) == 0 {
 		return here, err
 	}
-	application := false
-	for _, part := range []string{"graph", "descriptor"} {
-		info, err := os.Stat(part)
-		application = application || err == nil && info.IsDir()
-	}
-	if len(all) == 1 && !application {
+	if len(all) == 1 && !isApplication(".") {
 		return all[0].Domain, nil
 	}
 	dir, err := os.Getwd()
@@ -85,7 +87,8 @@ func meant(s streams, root string) (string, error) {
 		return "", fmt.Errorf("find the folder: %w", err)
 	}
 	for _, f := range all {
-		s.say("%s is not deployed, but %s (%s) is; to remove that one, run roboconf down %s", dir, f.Name, f.Source, f.Name)
+		s.say("%s is not deployed on this host, but %s (%s) is; to remove that one, run %s", dir, f.Name, f.Reference(),
+			selectorOf(f.Source, f.Environment).command("down"))
 	}
 	return "", errProblems
 }

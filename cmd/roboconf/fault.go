@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"fmt"
 	"strings"
 
@@ -19,16 +18,17 @@ func faultCommand(s streams) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "fault [FAULT [PATH] [HOW MUCH]]",
 		Short: "Inject faults into a deployment, or end them",
-		Long: "Injects a fault into a deployment of this host, then lists the active faults. Without a fault, only lists them.\n" +
+		Long: "Injects a fault into a deployment, then lists the active faults. Without a fault, only lists them.\n" +
 			"PATH is the path of a machine. If its manager is not running, roboconf up starts it.\n" +
 			"\n" +
 			fault.Table().Help() +
 			"\n" +
-			"All faults end when roboconf up ends.",
+			confirmHelp +
+			"All faults end with the manager.",
 		Example: "  roboconf fault kill /app1\n  roboconf fault --site Lamp delay /back 200ms\n  roboconf fault broker restart\n  roboconf fault heal",
 		Args:    cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return o.run(cmd.Context(), s, args)
+			return o.run(cmd, s, args)
 		},
 		ValidArgsFunction: func(_ *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 			if len(args) == 1 && args[0] == "broker" {
@@ -43,10 +43,12 @@ func faultCommand(s streams) *cobra.Command {
 	cmd.Flags().StringVar(&o.site, "site", "", "folder or name of the application (default: this folder, or the only deployment)")
 	cmd.Flags().StringVar(&o.format, "format", "text", "text or json")
 	completeWords(cmd, "format", "text", "json")
+	addConfirm(cmd)
 	return cmd
 }
 
-func (o faultOptions) run(ctx context.Context, s streams, words []string) error {
+func (o faultOptions) run(cmd *cobra.Command, s streams, words []string) error {
+	ctx := cmd.Context()
 	if o.format != "text" && o.format != "json" {
 		return fmt.Errorf("unknown format %q: use one of text, json", o.format)
 	}
@@ -56,6 +58,9 @@ func (o faultOptions) run(ctx context.Context, s streams, words []string) error 
 	}
 	if line := strings.Join(words, " "); line != "" && line != "list" {
 		what, err := fault.Read(line)
+		if err == nil {
+			err = confirmHere(cmd, s, words, f)
+		}
 		if err == nil {
 			err = site.Break(ctx, f, what)
 		}
@@ -76,7 +81,7 @@ func (o faultOptions) run(ctx context.Context, s streams, words []string) error 
 	}
 	var rows [][]string
 	for _, a := range st.Faults {
-		rows = append(rows, []string{a.Fault, ago(a.Since), "roboconf fault " + a.Ends})
+		rows = append(rows, []string{a.Fault, ago(a.Since), selectorOfStatus(st).commandWith("fault", a.Ends)})
 	}
 	return s.styles().write(s.out, []string{"FAULT", "SINCE", "TO END IT"}, rows, nil)
 }

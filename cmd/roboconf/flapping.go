@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/simulator/flapping"
@@ -32,7 +33,8 @@ func (o simOptions) findFlapping(ctx context.Context, s streams, app *model.Appl
 		if err := workspace.ReplaceFile(o.save, report.Found.Story().String()); err != nil {
 			return err
 		}
-		s.say("saved as %s; after a change, try it with roboconf sim --scenario %[1]s %s", o.save, dir)
+		s.say("saved as %s; after a change, try it with roboconf sim --scenario %s %s", o.save,
+			shellword.File(o.save), shellword.File(dir))
 	}
 	return errProblems
 }

@@ -28,15 +28,15 @@ type fmtOptions struct {
 func fmtCommand(s streams) *cobra.Command {
 	var o fmtOptions
 	cmd := &cobra.Command{
-		Use:   "fmt [-w] [--check] PATH...",
+		Use:   "fmt [-w] [--check] [PATH...]",
 		Short: "Format the files of applications",
 		Long: "Formats .graph, .instances, .commands, .drl and .measures files, and the .properties files of descriptors, targets,\n" +
 			"probes and jobs. PATH is a file, a folder (with everything below it), or - for a graph on the standard input.\n" +
 			"Without a flag, prints the result in UTF-8. With --write, each file keeps its encoding; files with syntax errors are not changed.",
 		Example: "  roboconf fmt -w samples/lamp\n  roboconf fmt --check .",
-		Args:    cobra.MinimumNArgs(1),
+		Args:    cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return o.run(cmd.Context(), s, args)
+			return o.run(cmd.Context(), s, orCurrentFolder(args))
 		},
 	}
 	cmd.Flags().BoolVarP(&o.write, "write", "w", false, "write the result to the files")

@@ -27,15 +27,15 @@ var zooms = []string{"machines", "names", "details"}
 func graphCommand(s streams) *cobra.Command {
 	var o graphOptions
 	cmd := &cobra.Command{
-		Use:   "graph [--format svg|png|dot|mermaid|text] DIR|FILE",
+		Use:   "graph [--format svg|png|dot|mermaid|text] [DIR|FILE]",
 		Short: "Draw a diagram of an application",
 		Long: "Draws the instances of an application, each inside its parent, with an arrow from each importer to its exporter.\n" +
 			"Without instances, or with --types, draws the components. FILE is a Compose file (- for the standard input):\n" +
 			"its services are drawn, and no application is created.",
 		Example: "  roboconf graph --format svg samples/lamp > lamp.svg\n  roboconf graph --types samples/lamp\n  roboconf graph compose.yaml",
-		Args:    cobra.ExactArgs(1),
+		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return o.run(cmd.Context(), s, args[0])
+			return o.run(cmd.Context(), s, folderOf(args))
 		},
 	}
 	cmd.Flags().StringVar(&o.format, "format", "text", "svg, png, dot, mermaid or text")

@@ -12,6 +12,7 @@ import (
 
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/internal/atomicfile"
+	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/runtime/trust"
@@ -134,7 +135,7 @@ func trustedImages(s streams, dir string) error {
 	folder := folderFrom(dir)
 	missing, err := store.Missing(folder, site.ImageUses(app, targets))
 	if err == nil && len(missing) > 0 {
-		err = fmt.Errorf("%w; roboconf trust add %s allows it", &trust.Needed{Folder: folder, Uses: missing}, dir)
+		err = fmt.Errorf("%w; roboconf trust add %s allows it", &trust.Needed{Folder: folder, Uses: missing}, shellword.File(dir))
 	}
 	return err
 }

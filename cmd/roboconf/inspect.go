@@ -26,14 +26,14 @@ type inspectOptions struct{ format string }
 func inspectCommand(s streams) *cobra.Command {
 	var o inspectOptions
 	cmd := &cobra.Command{
-		Use:   "inspect [--format text|json] DIR|FILE",
+		Use:   "inspect [--format text|json] [DIR|FILE]",
 		Short: "Show the resolved model, including everything inherited",
 		Long: "Shows each component with its effective installer, exports, imports, possible children and facets,\n" +
 			"then each instance with the values that it would export. FILE is a Compose file (- for the standard input).",
 		Example: "  roboconf inspect samples/lamp\n  roboconf inspect --format json samples/lamp",
-		Args:    cobra.ExactArgs(1),
+		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return o.run(cmd.Context(), s, args[0])
+			return o.run(cmd.Context(), s, folderOf(args))
 		},
 	}
 	cmd.Flags().StringVar(&o.format, "format", "text", "text or json")

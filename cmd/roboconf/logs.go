@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -20,12 +21,15 @@ type logsOptions struct {
 func logsCommand(s streams) *cobra.Command {
 	o := logsOptions{}
 	cmd := &cobra.Command{
-		Use:     "logs [PATH]",
+		Use:     "logs [DIR|NAME] [PATH]",
 		Short:   "Show the output of recipes",
-		Long:    "Shows the output of recipes in a deployment of this host: of the instance at PATH and everything below it, or of all instances.\nLines with \"probe\" say what the probes of started instances measure.",
+		Long:    "Shows the output of recipes in a deployment: of the instance at PATH and everything below it, or of all instances.\nLines with \"probe\" say what the probes of started instances measure.",
 		Example: "  roboconf logs --site samples/hello /vm/server\n  roboconf logs --follow",
-		Args:    cobra.MaximumNArgs(1),
+		Args:    cobra.MaximumNArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) > 1 {
+				return errors.New("name one instance at most; the output of those below it is shown too")
+			}
 			path := ""
 			if len(args) > 0 {
 				path = args[0]

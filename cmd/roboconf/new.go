@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/load"
@@ -63,7 +64,7 @@ func (o newOptions) run(s streams, dir string) error {
 	if err := createFrom(dir, sample, filepath.Base(dir)); err != nil {
 		return fmt.Errorf("create %s: %w", dir, translate(s, err))
 	}
-	s.say("created %s; open it with: roboconf %s", dir, dir)
+	s.say("created %s; open it with: roboconf %s", dir, shellword.File(dir))
 	return nil
 }
 

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/editor/compose"
+	"github.com/roboconf/workbench/internal/shellword"
 )
 
 // fromCompose creates an application from a Compose file, and prints what could not be converted.
@@ -21,7 +22,8 @@ func (o newOptions) fromCompose(ctx context.Context, s streams, dir string) erro
 	}
 	counts := tellNotes(s, app.Notes)
 	s.say("created %s: %d kept, %d changed, %d to write, %d left out (details in %s); open it with: roboconf %s", dir,
-		counts[compose.Kept], counts[compose.Changed], counts[compose.ToDo], counts[compose.Left], filepath.Join(dir, "README.md"), dir)
+		counts[compose.Kept], counts[compose.Changed], counts[compose.ToDo], counts[compose.Left], filepath.Join(dir, "README.md"),
+		shellword.File(dir))
 	return nil
 }
 

@@ -4,7 +4,6 @@ import (
 	"errors"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"github.com/roboconf/workbench/runtime/site"
 )
@@ -14,7 +13,8 @@ func planCommand(s streams) *cobra.Command {
 		Use:   "plan [DIR] --to ENVIRONMENT",
 		Short: "Show what a push would do",
 		Long: "Shows the plan for an environment, its simulation and its digest, and changes nothing. It is roboconf push --plan.\n" +
-			"roboconf push --apply DIGEST then applies exactly this plan.",
+			"roboconf push --apply DIGEST then applies exactly this plan.\n" +
+			"Exit code: 0 the plan can be applied, 1 it is refused, 2 the command could not run.",
 		Example: "  roboconf plan samples/lamp --to staging",
 	})
 }
@@ -36,18 +36,7 @@ func planning(s streams, o upOptions, cmd *cobra.Command) *cobra.Command {
 	cmd.Args = cobra.MaximumNArgs(1)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error { return o.push(cmd, s, folderOf(args), to, false) }
 	o.environmentFlags(cmd, &to)
-	alias(cmd, "at", "to")
 	return cmd
-}
-
-// alias gives a flag a second name.
-func alias(cmd *cobra.Command, second, flag string) {
-	cmd.Flags().SetNormalizeFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {
-		if name == second {
-			name = flag
-		}
-		return pflag.NormalizedName(name)
-	})
 }
 
 func destroyCommand(s streams) *cobra.Command {
@@ -56,6 +45,7 @@ func destroyCommand(s streams) *cobra.Command {
 		Use:   "destroy [DIR|NAME] --at ENVIRONMENT",
 		Short: "Remove an application from an environment",
 		Long: "Undeploys the application in an environment, and removes its machines. It is roboconf down, but the environment must be named.\n" +
+			confirmHelp +
 			"Exit code: 0 everything is removed, 2 the command failed.",
 		Example: "  roboconf destroy samples/lamp --at staging",
 		Args:    cobra.MaximumNArgs(1),
@@ -63,10 +53,10 @@ func destroyCommand(s streams) *cobra.Command {
 			if _, environment := site.SplitReference(folderOf(args)); environment == "" {
 				return errors.New("name an environment with --at; roboconf down removes what runs on this host")
 			}
-			return takeDown(cmd.Context(), s, args, volumes)
+			return takeDown(cmd, s, args, volumes)
 		},
 	}
 	cmd.Flags().BoolVar(&volumes, "volumes", false, "also remove the volumes of its machines (docker.volumes)")
-	alias(cmd, "to", "at")
+	addConfirm(cmd)
 	return cmd
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/secret"
@@ -135,7 +136,7 @@ func (o upOptions) reach(ctx context.Context, named bool) (where string, needs [
 		place := cmp.Or(properties["embedded.ip"], name)
 		need := live.Requirement{Name: strings.TrimSpace("target " + element), Found: place + ": everything answers"}
 		if !named && hasSecrets(properties) {
-			need.Lacks, need.Cure = "the target has secrets, which are not read here", "roboconf push --to "+o.environment
+			need.Lacks, need.Cure = "the target has secrets, which are not read here", "roboconf push --to "+shellword.Join(o.environment)
 		} else if err := probe(ctx, far, properties, named); err != nil {
 			if site.Clouds[name] == nil || target.ClassOf(err) != target.Quota { // a full cloud can be used by a plan without new machines
 				need.Lacks, need.Cure = err.Error(), "check .roboconf/targets"

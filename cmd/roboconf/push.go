@@ -23,9 +23,10 @@ func pushCommand(s streams) *cobra.Command {
 	to, yes := "", false
 	cmd := &cobra.Command{
 		Use:   "push [DIR] --to ENVIRONMENT",
-		Short: "Run an application on the hosts of an environment",
-		Long: "Runs the application on hosts that have SSH and Debian, nothing else: one for each machine. Shows the plan, asks, copies the agent to\n" +
-			"the hosts and starts everything there. If it runs there already, only the differences are applied.\n" +
+		Short: "Deploy to an environment: SSH hosts, a cloud, a container engine",
+		Long: "Runs the application on hosts that have SSH and Debian, on machines of Amazon EC2, Azure, OpenStack or vSphere, or in a\n" +
+			"container engine. Shows the plan, asks, brings an agent to each machine and starts everything there.\n" +
+			"If it runs there already, only the differences are applied.\n" +
 			"\n" +
 			"An environment is a file of the application, .roboconf/environments/NAME.properties, that names a target:\n" +
 			"  target = paris\n" +
@@ -33,6 +34,7 @@ func pushCommand(s streams) *cobra.Command {
 			"  handler = embedded\n" +
 			"  embedded.ip = 10.0.0.11, 10.0.0.12, 10.0.0.13\n" +
 			"  scp.user = debian\n" +
+			"The handlers of clouds are iaas-ec2, iaas-azure, iaas-openstack and iaas-vmware; see docs/clouds.\n" +
 			"\n" +
 			"The manager runs on this host, in the background; without it, the hosts go on. With the line manager = ssh://USER@HOST in the\n" +
 			"environment, it runs on that host: roboconf is copied there.\n" +
@@ -57,7 +59,7 @@ func pushCommand(s streams) *cobra.Command {
 
 // environmentFlags adds the flags that all commands with a plan for an environment have.
 func (o *upOptions) environmentFlags(cmd *cobra.Command, to *string) {
-	cmd.Flags().StringVar(to, "to", "", "the environment")
+	cmd.Flags().StringVar(to, "to", "", "the environment: a file of .roboconf/environments")
 	cmd.Flags().StringVar(&o.as, "as", "", "folder of the user")
 	if err := cmd.Flags().MarkHidden("as"); err != nil {
 		panic(err) // the flag exists
@@ -72,7 +74,7 @@ func completeEnvironments(cmd *cobra.Command, flag string) {
 	if err := cmd.RegisterFlagCompletionFunc(flag, func(cmd *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 		dir := folderOf(args)
 		if named := cmd.Flags().Lookup("site"); named != nil {
-			dir = cmp.Or(named.Value.String(), ".")
+			dir = cmp.Or(named.Value.String(), dir)
 		}
 		return environment.List(dir), cobra.ShellCompDirectiveNoFileComp
 	}); err != nil {
@@ -100,7 +102,7 @@ func (o *upOptions) push(cmd *cobra.Command, s streams, dir, to string, yes bool
 		return r.push(cmd, s, o.plan)
 	}
 	if o.plan {
-		o.until = ""
+		o.until, o.flagsOfPlan = "", flagsOfPlan(cmd)
 		return o.showPlan(cmd.Context(), s, dir)
 	}
 	return o.run(cmd.Context(), s, dir)

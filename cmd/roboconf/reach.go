@@ -95,6 +95,7 @@ func (r *remoteApplication) open(ctx context.Context, tell func(string), shell .
 		Files:   func(ctx context.Context) error { return r.send(ctx) },
 		Down: func(ctx context.Context, tell func(string)) error {
 			defer r.Close()
+			r.Confirmed = r.env.Name // the workbench has asked
 			said, err := r.Run(ctx, remote.Nothing, "down", r.reference()).CombinedOutput()
 			if err != nil {
 				return fmt.Errorf("%w: %s", err, strings.TrimSpace(string(said)))
@@ -108,9 +109,8 @@ func (r *remoteApplication) open(ctx context.Context, tell func(string), shell .
 // there describes the deployment for the Promote lens; "" if there is none.
 func (r *remoteApplication) there(ctx context.Context) string {
 	r.Quiet = true
-	text, _ := r.Run(ctx, remote.Nothing, "status", "--format=json", r.reference()).Output() // the exit code says whether everything is started
-	var st site.Status
-	if json.Unmarshal(text, &st) != nil {
+	st, err := r.status(ctx)
+	if err != nil {
 		return ""
 	}
 	return describeStatus(st)

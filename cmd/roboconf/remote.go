@@ -50,7 +50,7 @@ func remoteIn(dir, name string) (*remoteApplication, error) {
 	if r.Connection, err = remote.Connect(e.Manager); err != nil {
 		return nil, err
 	}
-	r.By = api.Caller()
+	r.By, r.Folder = api.Caller(), dir
 	return r, nil
 }
 

@@ -3,10 +3,10 @@ package main
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"os/signal"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -72,18 +72,23 @@ func run(args []string, s streams) int {
 
 // rootCommand builds the command tree. The documentation is generated from it.
 func rootCommand(s streams) *cobra.Command {
+	keepOrder()
 	s.lang = new(languageFlag)
 	plain, about, traced, domain := false, false, "", ""
 	root := &cobra.Command{
 		Use:   "roboconf [--trace FILE] [DIR]",
-		Short: "Design, simulate and run distributed applications",
-		Long: "Roboconf Workbench: design a distributed application as a graph, see mistakes while you type,\n" +
-			"and simulate the whole deployment before any machine exists.\n" +
+		Short: "Design, simulate, run and ship distributed applications",
+		Long: "Roboconf Workbench: design a distributed application as a graph, simulate it,\n" +
+			"run it in containers on this host, then push it to SSH hosts or a cloud.\n" +
+			"\n" +
+			"Commands work on the current folder. Name another application as the first\n" +
+			"argument or with --site, and an environment with --at or --to.\n" +
 			"\n" +
 			"With a folder, opens the workbench on it; without one, shows the samples.\n" +
-			"With --plain, or if TERM is dumb, reads commands and prints plain lines, for screen readers and scripts.",
+			"With --plain, or if TERM is dumb, reads commands and prints plain lines, for\n" +
+			"screen readers and scripts.",
 		Example:                    "  roboconf samples/lamp\n  echo simulate | roboconf --plain samples/lamp",
-		Args:                       cobra.MaximumNArgs(1),
+		Args:                       cobra.ArbitraryArgs,
 		SilenceUsage:               true,
 		SilenceErrors:              true,
 		SuggestionsMinimumDistance: 2,
@@ -92,7 +97,10 @@ func rootCommand(s streams) *cobra.Command {
 				_, err := io.WriteString(s.out, versionLine())
 				return err
 			}
-			return openWorkbench(cmd.Context(), cmd, s, args, traced, domain, plain)
+			if err := rootArguments(cmd, args); err != nil {
+				return err
+			}
+			return openWorkbench(cmd.Context(), s, args, traced, domain, plain)
 		},
 	}
 	// The template of cobra for this would bring text/template, with which the linker keeps every method of every SDK.
@@ -112,17 +120,35 @@ func rootCommand(s streams) *cobra.Command {
 		cmd.SetOut(s.out)
 		_, _ = io.WriteString(s.out, s.styles().help(text.String())) // the reader is gone
 	})
-	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
-		return fmt.Errorf("%w; see %s --help", err, cmd.CommandPath())
-	})
-	deployed := []*cobra.Command{downCommand(s), destroyCommand(s), backCommand(s), statusCommand(s), logsCommand(s), shellCommand(s), lettersCommand(s), faultCommand(s), doCommand(s), runCommand(s), rulesCommand(s), whyCommand(s), driftCommand(s), orphansCommand(s), cleanCommand(s)}
-	inEnvironments(s, deployed...)
-	root.AddCommand(deployed...)
-	root.AddCommand(
-		checkCommand(s), fmtCommand(s), inspectCommand(s), simCommand(s), whatIfCommand(s),
-		graphCommand(s), newCommand(s), explainCommand(s), lspCommand(s), versionCommand(s),
-		upCommand(s), pushCommand(s), planCommand(s), diffCommand(s), imageCommand(s), volumeCommand(s),
-		secretCommand(s), trustCommand(s), bindCommand(s), calibrateCommand(s), agentCommand(s), manageCommand(s), managersCommand(s), reachCommand(s), brokerCommand(s), learnCommand(s), doctorCommand(s),
-	)
+	root.SetFlagErrorFunc(flagError)
+	addInGroups(root, commands(s))
+	applyGrammar(root)
 	return root
+}
+
+// commands returns all commands below the root.
+func commands(s streams) []*cobra.Command {
+	why, whatIf, logs, shell := whyCommand(s), whatIfCommand(s), logsCommand(s), shellCommand(s)
+	deployed := []*cobra.Command{
+		downCommand(s), destroyCommand(s), backCommand(s), statusCommand(s), rulesCommand(s), driftCommand(s),
+		orphansCommand(s), cleanCommand(s),
+	}
+	operating := []*cobra.Command{
+		why, whatIf, logs, shell, lettersCommand(s), faultCommand(s), doCommand(s), runCommand(s),
+	}
+	inEnvironments(s, slices.Concat(deployed, operating)...)
+	ofFiles := []*cobra.Command{
+		checkCommand(s), fmtCommand(s), inspectCommand(s), graphCommand(s), simCommand(s), upCommand(s), pushCommand(s),
+		planCommand(s), diffCommand(s), calibrateCommand(s), doctorCommand(s),
+	}
+	acceptSite(slices.Concat(deployed, ofFiles)...)
+	prependApplication(why, func(args []string) bool { return len(args) > 1 })
+	prependApplication(whatIf, beginsWithApplication)
+	acceptApplication(logs)
+	acceptApplication(shell)
+	return slices.Concat(deployed, operating, ofFiles, []*cobra.Command{
+		newCommand(s), explainCommand(s), learnCommand(s), imageCommand(s), volumeCommand(s), secretCommand(s),
+		trustCommand(s), bindCommand(s), managersCommand(s), lspCommand(s), versionCommand(s),
+		agentCommand(s), manageCommand(s), reachCommand(s), brokerCommand(s),
+	})
 }

@@ -7,12 +7,15 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/operation"
 	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/runtime/store"
 	"github.com/roboconf/workbench/tui/theme"
@@ -72,7 +75,7 @@ func (o rulesOptions) run(ctx context.Context, s streams, args []string) error {
 		return writeJSON(s.out, rulesJSON{Automation: a, History: past}, "")
 	}
 	s = s.cleaned()
-	if err := s.styles().writeRules(s.out, a, time.Now()); err != nil {
+	if err := s.styles().writeRules(s.out, selectorOf(f.Source, f.Environment), a, time.Now()); err != nil {
 		return err
 	}
 	for _, r := range past {
@@ -91,14 +94,14 @@ type rulesJSON struct {
 
 func clock(t time.Time) string { return t.Local().Format("15:04:05") }
 
-func (s styles) writeRules(w io.Writer, a manager.Automation, now time.Time) error {
+func (s styles) writeRules(w io.Writer, of selector, a manager.Automation, now time.Time) error {
 	if len(a.Rules) == 0 {
 		fmt.Fprintln(w, "there are no rules; see docs/reference/rules.md")
 	}
 	if a.Frozen {
-		fmt.Fprintln(w, "all rules are frozen; roboconf do thaw rules lets them run again")
+		fmt.Fprintln(w, "all rules are frozen; "+of.commandWith("do", "thaw rules")+" lets them run again")
 	}
-	writeAlarms(w, a.Alarms)
+	writeAlarms(w, of, a.Alarms)
 	var rows [][]string
 	for _, r := range a.Rules {
 		rows = append(rows, []string{r.Name, r.When(), strings.Join(r.Commands, ", "), ago(r.Event), ago(r.Last), cmp.Or(strings.Join(r.Next(now, clock), "; "), "-")})
@@ -128,7 +131,8 @@ func (s styles) writeRules(w io.Writer, a manager.Automation, now time.Time) err
 		if !r.Started.IsZero() {
 			text = "runs for " + ago(r.Started) + ": " + r.Line
 		}
-		fmt.Fprintf(w, "%s, by %s %s, %s; to end it: roboconf do cancel %s\n", r.Command, r.Origin, r.By, text, r.ID)
+		fmt.Fprintf(w, "%s, by %s %s, %s; to end it: %s\n", r.Command, r.Origin, r.By, text,
+			of.commandWith("do", shellword.Join("cancel", r.ID)))
 	}
 	return nil
 }
@@ -142,7 +146,7 @@ func runCommand(s streams) *cobra.Command {
 	o := runOptions{}
 	cmd := &cobra.Command{
 		Use:   "run COMMAND [NAME=VALUE...]",
-		Short: "Run a command of the application",
+		Short: "Run a script of the folder commands/",
 		Long: "Runs a file of commands/ in a deployment, and shows what became of each instruction. NAME=VALUE gives it a parameter.\n" +
 			"With --plan, shows the instructions with the values of their variables, and changes nothing.\n" +
 			"Ctrl-C ends the display, not the command: roboconf rules shows how to cancel it.\n" +
@@ -153,6 +157,9 @@ func runCommand(s streams) *cobra.Command {
 			given := map[string]string{}
 			for _, a := range args[1:] {
 				name, value, ok := strings.Cut(a, "=")
+				if !ok && slices.Contains(operation.Table().Verbs(), args[0]) {
+					return fmt.Errorf("%s is an operation; did you mean roboconf do %s?", args[0], shellword.Join(args...))
+				}
 				if !ok || name == "" {
 					return fmt.Errorf("%q is not a parameter: write NAME=VALUE", a)
 				}

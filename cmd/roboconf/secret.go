@@ -61,7 +61,31 @@ func secretCommand(s streams) *cobra.Command {
 			return err
 		},
 	})
+	for _, sub := range cmd.Commands() {
+		onManagerHost(s, sub)
+	}
 	return cmd
+}
+
+// onManagerHost adds --at to a command for secrets, because a manager reads those of its own host.
+func onManagerHost(s streams, cmd *cobra.Command) {
+	at := cmd.Flags().String("at", "", "use the secrets of the host on which the manager of this environment runs")
+	dir, run := cmd.Flags().String("site", ".", "with --at, the folder of the application"), cmd.RunE
+	completeEnvironments(cmd, "at")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if *at == "" {
+			return run(cmd, args)
+		}
+		r, err := remoteIn(*dir, *at)
+		switch {
+		case err != nil:
+			return err
+		case r == nil:
+			return run(cmd, args)
+		}
+		defer r.Close()
+		return r.run(cmd.Context(), s, "secret", append([]string{cmd.Name(), "--"}, args...)...)
+	}
 }
 
 // ownSecret reads a secret of the user.

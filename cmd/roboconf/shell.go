@@ -16,8 +16,8 @@ import (
 func shellCommand(s streams) *cobra.Command {
 	named := ""
 	cmd := &cobra.Command{
-		Use:   "shell PATH [-- PROGRAM ARGUMENTS...]",
-		Short: "Open a shell on a machine of this host",
+		Use:   "shell [DIR|NAME] PATH [-- PROGRAM ARGUMENTS...]",
+		Short: "Open a shell on a machine",
 		Long: "Opens a shell on the machine of the instance at PATH, as root, or runs a program there. A machine that is a container has its own\n" +
 			"file system; a machine that is a process has a folder of this host. The exit code is that of the program.",
 		Example: "  roboconf shell /app1\n  roboconf shell --site Lamp /back/mysql -- mysql -e 'show databases'",

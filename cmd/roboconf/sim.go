@@ -12,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/heap"
 	"github.com/roboconf/workbench/internal/readahead"
+	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/diag"
@@ -35,16 +36,16 @@ type simOptions struct {
 func simCommand(s streams) *cobra.Command {
 	o := simOptions{}
 	cmd := &cobra.Command{
-		Use:   "sim [--seed N] [--scenario FILE] [--until D] [--trace FILE] [--format text|json] DIR",
+		Use:   "sim [--seed N] [--scenario FILE] [--until D] [--trace FILE] [--format text|json] [DIR]",
 		Short: "Simulate a deployment",
 		Long: "Runs the application in virtual time: the manager and the agents are real, machines and recipes are simulated.\n" +
 			"Without a scenario, everything is deployed and started. Prints the events, then each instance that did not reach its requested state,\n" +
 			"with the reason. The same application, scenario and seed give the same trace, byte for byte.\n" +
 			"Exit code: 0 everything is in its requested state, 1 something is not or a property is violated, 2 the simulation could not run.",
 		Example: "  roboconf sim samples/lamp\n  roboconf sim --flapping samples/lamp\n  roboconf sim --seed 7 --scenario late.story --trace run.jsonl samples/lamp",
-		Args:    cobra.ExactArgs(1),
+		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return o.run(cmd.Context(), s, args[0])
+			return o.run(cmd.Context(), s, folderOf(args))
 		},
 	}
 	cmd.Flags().Uint64Var(&o.seed, "seed", 1, "seed of the random numbers")
@@ -125,7 +126,8 @@ func runnable(s streams, dir string) (*model.Application, simulator.Options, err
 	defer files.Close()
 	result, problems := check.Dir(files, load.Options{})
 	if diag.Has(problems, diag.Severe) || !result.HasGraph {
-		return nil, simulator.Options{}, fmt.Errorf("run %s: it has %s; fix them first, see roboconf check %s", dir, count(problems, diag.English), dir)
+		return nil, simulator.Options{}, fmt.Errorf("run %s: it has %s; fix them first, see roboconf check %s", dir,
+			count(problems, diag.English), shellword.File(dir))
 	}
 	warnOfProfile(s, project, problems)
 	p, err := readProfile(project)

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/site"
@@ -29,8 +30,8 @@ func statusCommand(s streams) *cobra.Command {
 	o := statusOptions{}
 	cmd := &cobra.Command{
 		Use:   "status [DIR|NAME]",
-		Short: "Show the deployments of this host",
-		Long: "Shows the instances of a deployment of this host: states, addresses, and why an instance is not started.\n" +
+		Short: "Show the state of each instance",
+		Long: "Shows the instances of a deployment, here or in an environment: states, addresses, and why an instance is not started.\n" +
 			"Without an argument, in a folder that is not deployed, lists all deployments.\n" +
 			"Exit code: 0 everything is started, 1 something is not, 2 there is no such deployment.",
 		Example: "  roboconf status samples/lamp\n  roboconf status --format json Lamp",
@@ -140,10 +141,8 @@ func chosen(args []string) ([]site.Folder, error) {
 }
 
 func (s styles) writeStatus(w io.Writer, st site.Status) error {
-	by := "its manager is not running: roboconf up starts it"
-	if st.Environment != "" {
-		by = "its manager is not running: roboconf push --to " + st.Environment + " starts it"
-	}
+	of := selectorOfStatus(st)
+	by := "its manager is not running: " + of.apply() + " starts it"
 	if st.Running {
 		by = fmt.Sprintf("managed by process %d", st.Pid)
 	}
@@ -158,7 +157,7 @@ func (s styles) writeStatus(w io.Writer, st site.Status) error {
 		fmt.Fprintf(w, "machines expire at %s\n", st.Expires.Local().Format("2006-01-02 15:04"))
 	}
 	for _, a := range st.Faults {
-		fmt.Fprintf(w, "fault for %s: %s; end it with roboconf fault %s\n", ago(a.Since), a.Fault, a.Ends)
+		fmt.Fprintf(w, "fault for %s: %s; end it with %s\n", ago(a.Since), a.Fault, of.commandWith("fault", a.Ends))
 	}
 	writeHolds(w, st, time.Now())
 	if len(st.Instances) == 0 {
@@ -181,7 +180,7 @@ func (s styles) writeStatus(w io.Writer, st site.Status) error {
 		return err
 	}
 	for _, i := range st.Instances {
-		if _, err := io.WriteString(w, lastOutput(st.Name, i.Path, i.Output)); err != nil {
+		if _, err := io.WriteString(w, lastOutput(of, i.Path, i.Output)); err != nil {
 			return err
 		}
 	}
@@ -190,7 +189,7 @@ func (s styles) writeStatus(w io.Writer, st site.Status) error {
 
 // writeHolds writes the alarms, and when the accepted rules that are held can run again.
 func writeHolds(w io.Writer, st site.Status, now time.Time) {
-	writeAlarms(w, st.Alarms)
+	writeAlarms(w, selectorOfStatus(st), st.Alarms)
 	for _, r := range st.Rules {
 		switch {
 		case !r.Accepted || r.Hold == "" || len(r.Asks) > 0:
@@ -202,9 +201,9 @@ func writeHolds(w io.Writer, st site.Status, now time.Time) {
 	}
 }
 
-func writeAlarms(w io.Writer, alarms []string) {
+func writeAlarms(w io.Writer, of selector, alarms []string) {
 	for _, text := range alarms {
-		fmt.Fprintln(w, manager.Alarm{Text: text}.Words())
+		fmt.Fprintln(w, manager.Alarm{Text: of.complete(text)}.Words())
 	}
 }
 
@@ -231,11 +230,11 @@ func statusRow(i site.Instance) []string {
 }
 
 // lastOutput formats the last output of a failed recipe; "" if there is none.
-func lastOutput(app, path string, lines []string) string {
+func lastOutput(of selector, path string, lines []string) string {
 	if len(lines) == 0 {
 		return ""
 	}
-	text := fmt.Sprintf("last output of %s (show all: roboconf logs --site %s %s):\n", path, app, path)
+	text := fmt.Sprintf("last output of %s (show all: %s):\n", path, of.commandWith("logs", shellword.Join(path)))
 	for _, l := range lines {
 		text += "  " + sanitize.Colored(l) + "\n"
 	}

@@ -50,11 +50,11 @@ func trustCommand(s streams) *cobra.Command {
 func trustRemoveCommand(s streams) *cobra.Command {
 	at := ""
 	cmd := &cobra.Command{
-		Use: "remove DIR...", Short: "Stop trusting folders", Args: cobra.MinimumNArgs(1),
+		Use: "remove [DIR...]", Short: "Stop trusting folders", Args: cobra.ArbitraryArgs,
 		Example: "  roboconf trust remove shop\n  roboconf trust remove shop --at staging",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			store, err := trusted()
-			for _, dir := range args {
+			for _, dir := range orCurrentFolder(args) {
 				switch {
 				case err != nil:
 				case at == "":
@@ -68,6 +68,7 @@ func trustRemoveCommand(s streams) *cobra.Command {
 	}
 	cmd.Flags().StringVar(&at, "at", "", "take back what trust add --at allowed on the host of the manager of this environment")
 	completeEnvironments(cmd, "at")
+	acceptSite(cmd)
 	return cmd
 }
 
@@ -90,6 +91,7 @@ func trustAddCommand(s streams) *cobra.Command {
 	}
 	cmd.Flags().StringVar(&at, "at", "", "allow the targets of this environment to run commands and read files on the host of its manager")
 	completeEnvironments(cmd, "at")
+	acceptSite(cmd)
 	return cmd
 }
 
@@ -147,7 +149,7 @@ func checkAllowedHere(dir string, e environment.Environment) error {
 		return err
 	}
 	needed := &trust.Needed{Folder: "on the host of its manager, " + e.Name, Uses: missing}
-	return fmt.Errorf("%w; to allow that, run roboconf trust add --at %s", needed, e.Name)
+	return fmt.Errorf("%w; to allow that, run %s", needed, selectorOf(dir, e.Name).command("trust add"))
 }
 
 // folderFrom returns the path under which a folder is stored. The folder may no longer exist.

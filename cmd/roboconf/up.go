@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -24,7 +25,8 @@ type upOptions struct {
 	environment                                      string // "" for this host
 	as                                               string // folder of the user, if this is a copy on the host of the manager
 	target                                           map[string]string
-	confirm                                          string // question before a plan is applied; "" for none
+	flagsOfPlan                                      []string // the flags that the user gave, which roboconf up --apply needs again
+	confirm                                          string   // question before a plan is applied; "" for none
 	plan                                             bool
 	diff                                             bool // with plan: only the steps, and errProblems if there are any
 	orBack                                           bool // return to the last good files if not everything is started
@@ -66,6 +68,7 @@ func upCommand(s streams) *cobra.Command {
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if o.plan {
+				o.flagsOfPlan = flagsOfPlan(cmd)
 				return o.showPlan(cmd.Context(), s, folderOf(args))
 			}
 			return o.run(cmd.Context(), s, folderOf(args))
@@ -102,13 +105,6 @@ func (o *upOptions) flags(cmd *cobra.Command) {
 	completeWords(cmd, "recipes", site.Run, site.Pretend)
 	completeWords(cmd, "until", "started")
 	completeWords(cmd, "format", "text", "json")
-}
-
-func folderOf(args []string) string {
-	if len(args) == 0 {
-		return "."
-	}
-	return args[0]
 }
 
 // check validates the options.
@@ -170,7 +166,7 @@ func (o upOptions) run(ctx context.Context, s streams, dir string) error {
 	if o.verbose {
 		o.attached, m.log = true, slog.New(slog.NewTextHandler(s.err, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	}
-	out := newUpWriter(s, o.format)
+	out := newUpWriter(s, o.selector(dir), o.format)
 	if o.scenario != "" {
 		return o.play(ctx, m, out)
 	}
@@ -203,5 +199,6 @@ func (o upOptions) refused(ctx context.Context, s streams, dir string, err error
 			s.say("%s", p.Text(language(s)))
 		}
 	}
-	return fmt.Errorf("run %s: it has %s; fix them first, see roboconf check %s", dir, count(refused.Problems, language(s)), dir)
+	return fmt.Errorf("run %s: it has %s; fix them first, see %s", dir, count(refused.Problems, language(s)),
+		selectorOf(cmp.Or(o.as, dir), "").command("check"))
 }

@@ -4,6 +4,10 @@ import (
 	"cmp"
 	"context"
 	"os"
+	"slices"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/roboconf/workbench/runtime/site"
 )
@@ -18,7 +22,7 @@ func (o upOptions) showPlan(ctx context.Context, s streams, dir string) error {
 		return err
 	}
 	dir = deployedAs(root, dir)
-	out := newUpWriter(s, o.format)
+	out := newUpWriter(s, o.selector(dir), o.format)
 	p, err := site.ReadPlan(ctx, o.planning(root, dir, out.say))
 	if err != nil {
 		return o.refused(ctx, s, dir, err)
@@ -33,15 +37,33 @@ func (o upOptions) showPlan(ctx context.Context, s streams, dir string) error {
 	if o.environment != "" {
 		out.foresee(ctx, dir, o.environment, p, func() (site.Folder, error) { return site.Find(root, site.In(dir, o.environment)) })
 	}
+	if p.Blocked() != nil || len(p.Refused) > 0 {
+		out.say("this plan is refused, for the reasons that it lists")
+		return errProblems
+	}
 	if !out.json && !p.Empty {
-		command := "up"
-		if o.environment != "" {
-			command = "push --to " + o.environment
-		}
-		out.print("the digest of this plan is %s; to apply it: roboconf %s --apply %s %s", p.Digest, command, p.Digest, cmp.Or(o.as, dir))
+		out.print("the digest of this plan is %s; to apply it: %s", p.Digest,
+			out.of.apply(append(o.flagsOfPlan, "--apply", p.Digest)...))
 	}
 	return nil
 }
+
+// flagsOfPlan returns the flags that the user gave for a plan, without those that select or display it.
+func flagsOfPlan(cmd *cobra.Command) (flags []string) {
+	cmd.Flags().Visit(func(f *pflag.Flag) {
+		switch {
+		case slices.Contains([]string{"plan", "format", "to", "site", "as", "lang"}, f.Name):
+		case f.Value.Type() != "bool":
+			flags = append(flags, "--"+f.Name, f.Value.String())
+		case f.Value.String() == "true":
+			flags = append(flags, "--"+f.Name)
+		}
+	})
+	return flags
+}
+
+// selector returns the selector of the application in a folder.
+func (o upOptions) selector(dir string) selector { return selectorOf(cmp.Or(o.as, dir), o.environment) }
 
 // planning returns the options with which a plan is read.
 func (o upOptions) planning(root, dir string, tell func(string)) site.Options {

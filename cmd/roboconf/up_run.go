@@ -36,6 +36,8 @@ type upRun struct {
 	done  bool          // the files are applied; after the end of a manager they are not applied again, because users may have stopped instances since
 	ended chan struct{} // closed when the manager ends
 
+	unapplied []string // the changes of the files that the plan refuses
+
 	printed atomic.Uint64 // revision of the last event that was printed
 	more    chan struct{} // receives a value after that
 }
@@ -171,6 +173,10 @@ func (u *upRun) work(ctx context.Context) error {
 	}
 	if u.until != "" {
 		err := u.tellStarted(ctx)
+		if err == nil && len(u.unapplied) > 0 {
+			u.out.say("the deployment still differs from the files; cannot " + strings.Join(u.unapplied, "; cannot "))
+			return errProblems
+		}
 		if !errors.Is(err, site.ErrStuck) {
 			return err
 		}
@@ -239,11 +245,8 @@ func (u *upRun) tellStarted(ctx context.Context) error {
 	u.awaitPrinted(ctx, st.Revision)
 	started, all := st.Started()
 	if err != nil {
-		look, retry := "status", "up"
-		if u.f.Environment != "" {
-			look, retry = "status "+u.named(), "push"
-		}
-		u.out.say(fmt.Sprintf("%s: %d of %d started, no more progress; see roboconf %s, or run roboconf %s again to retry", u.f.Name, started, all, look, retry))
+		u.out.say(fmt.Sprintf("%s: %d of %d started, no more progress; see %s, or run %s again to retry", u.f.Name, started, all,
+			u.out.of.command("status"), u.out.of.apply()))
 		return err
 	}
 	u.out.say(fmt.Sprintf("%s: %d of %d started", u.f.Name, started, all))
@@ -258,6 +261,9 @@ func (u *upRun) tellStarted(ctx context.Context) error {
 
 // bring prints the plan, asks for what it needs, then applies it. If the plan is another one by then, it begins again.
 func (u *upRun) bring(ctx context.Context) error {
+	if err := u.f.KeepProtection(); err != nil { // also if the plan is empty
+		return err
+	}
 	for {
 		p, err := site.Propose(ctx, u.f, u.back)
 		if err != nil {
@@ -266,6 +272,12 @@ func (u *upRun) bring(ctx context.Context) error {
 		u.out.plan(p.Summary)
 		if err := p.Is(u.apply); err != nil {
 			return err
+		}
+		if err := p.Blocked(); err != nil {
+			return err
+		}
+		if u.unapplied = p.Refused; !p.Empty && p.Doable == 0 { // there is nothing to ask about
+			return nil
 		}
 		if u.environment != "" {
 			u.out.foresee(ctx, u.f.Files(u.back), u.environment, p.Summary, func() (site.Folder, error) { return u.f, nil })
@@ -287,7 +299,7 @@ func (u *upRun) bring(ctx context.Context) error {
 		if err := u.permit(ctx, p); err != nil {
 			return err
 		}
-		if err := askSecrets(ctx, u.out.s, p.Secrets); err != nil {
+		if err := askSecrets(ctx, u.out.s, u.out.of, p.Secrets); err != nil {
 			return err
 		}
 		err = site.Update(ctx, u.f, site.UpdateQuery{Back: u.back, Restart: u.restart, Digest: p.Digest}, func(site.Summary) {}, u.out.say)
@@ -345,7 +357,7 @@ func (u *upRun) retreat(ctx context.Context) error {
 		u.confirm = "Return to the last good version?"
 	}
 	if err = u.bring(ctx); errors.Is(err, errRefused) {
-		u.out.say("to return to the last good version later, run roboconf back " + u.named())
+		u.out.say("to return to the last good version later, run " + u.out.of.command("back"))
 		return nil
 	}
 	if err == nil {
@@ -400,14 +412,6 @@ func (u *upRun) reload(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// named returns the name of the deployment for other commands of the user.
-func (u *upRun) named() string {
-	if u.as != "" {
-		return site.In(u.as, u.environment)
-	}
-	return u.f.Reference()
-}
-
 // end removes the deployment after Ctrl-C, unless it should stay. A second Ctrl-C exits at once, while the manager continues. why is the error so far.
 func (u *upRun) end(ctx context.Context, why error) error {
 	if errors.Is(context.Cause(ctx), errTerminalGone) {
@@ -436,13 +440,13 @@ func (u *upRun) end(ctx context.Context, why error) error {
 	}
 	if u.keep || u.until != "" || why != nil && ctx.Err() == nil {
 		if why == nil || ctx.Err() != nil {
-			u.out.say("the machines keep running; to remove them, run roboconf down " + u.named())
+			u.out.say("the machines keep running; to remove them, run " + u.out.of.command("down"))
 		}
 		return errors.Join(why, u.leave())
 	}
 	u.out.say("undeploying " + u.f.Name + "; press Ctrl-C to exit at once")
 	if err := down(); err != nil {
-		return fmt.Errorf("undeploy %s: %w; retry with roboconf down", u.f.Name, err)
+		return fmt.Errorf("undeploy %s: %w; retry with %s", u.f.Name, err, u.out.of.command("down"))
 	}
 	u.out.say(u.f.Name + " is undeployed and its machines are removed")
 	return leaveVolumes(last, u.out.s, u.f, false)

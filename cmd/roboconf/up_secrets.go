@@ -9,12 +9,16 @@ import (
 
 	"github.com/charmbracelet/x/term"
 
+	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/secret"
 )
 
 // askSecrets checks that the secrets of the machines are stored. In a terminal it asks for missing ones; otherwise it
 // returns how to store them, because no machine can start without them.
-func askSecrets(ctx context.Context, s streams, names []string) error {
+func askSecrets(ctx context.Context, s streams, of selector, names []string) error {
+	if !calledFromElsewhere() { // the secrets of this host serve all its deployments
+		of = selector{}
+	}
 	if len(names) == 0 {
 		return nil
 	}
@@ -35,7 +39,7 @@ func askSecrets(ctx context.Context, s streams, names []string) error {
 			}
 		}
 		if errors.Is(err, secret.ErrNone) {
-			missing = append(missing, "roboconf secret set "+name)
+			missing = append(missing, of.commandWith("secret set", shellword.Join(name)))
 			continue
 		}
 		if err != nil {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/managerd/feed"
 	"github.com/roboconf/workbench/runtime/site"
@@ -20,6 +21,7 @@ import (
 // upWriter prints the output of up: results to out, messages to err. Two goroutines use it.
 type upWriter struct {
 	s      streams
+	of     selector
 	json   bool
 	record *recorder
 	// output returns the last lines of a failed recipe; nil while nothing runs.
@@ -35,8 +37,8 @@ type failed struct {
 	printed string
 }
 
-func newUpWriter(s streams, format string) *upWriter {
-	w := &upWriter{s: s, json: format == "json", told: map[string]failed{}, raised: map[string]time.Time{}}
+func newUpWriter(s streams, of selector, format string) *upWriter {
+	w := &upWriter{s: s, of: of, json: format == "json", told: map[string]failed{}, raised: map[string]time.Time{}}
 	if !w.json {
 		w.s = s.cleaned()
 	}
@@ -92,7 +94,8 @@ func (w *upWriter) plan(p site.Summary) {
 	case p.New:
 		w.print("%s: not deployed yet, these steps will be done:", p.App)
 	default:
-		w.print("%s: the deployment differs from the files; %d instances do not change, these steps will be done:", p.App, p.Kept)
+		kept := i18n.Count(diag.English, p.Kept, "%d instance does not change", "%d instances do not change")
+		w.print("%s: the deployment differs from the files; %s, these steps will be done:", p.App, kept)
 	}
 	for _, line := range p.Lines {
 		w.print("  %s", w.s.styles().step(i18n.Say(language(w.s), line)))
@@ -116,7 +119,7 @@ func (w *upWriter) event(e feed.Event) {
 	case e.What == feed.Said && e.Machine != "" && e.Op == "":
 		w.probe(at, e)
 	case e.Path == "" && (e.What == feed.Said || e.What == feed.Ruled || e.What == feed.Executed || e.What == feed.Alarm):
-		w.say(at + " " + e.Text)
+		w.say(at + " " + w.of.complete(e.Text))
 	case e.Path == "" || e.What == feed.Created || e.What == feed.Finished && e.Cause != "rejected":
 	case e.What == feed.Deleted:
 		w.print("%s %s is removed", at, e.Path)
@@ -155,7 +158,7 @@ func (w *upWriter) change(at string, e feed.Event) {
 		}
 		printed := ""
 		if w.output != nil {
-			printed = strings.TrimSuffix("\n"+lastOutput(e.App, e.Path, w.output(e.Path, e.Failure.Operation)), "\n")
+			printed = strings.TrimSuffix("\n"+lastOutput(w.of, e.Path, w.output(e.Path, e.Failure.Operation)), "\n")
 		}
 		if printed != w.told[e.Path].printed { // a retry often fails with the same output
 			text += printed
@@ -193,7 +196,7 @@ func (w *upWriter) stuck(st site.Status) {
 	list := slices.DeleteFunc(slices.Clone(st.Instances), func(i site.Instance) bool { return i.State == lifecycle.DeployedStarted })
 	for _, i := range list {
 		i.Waits = briefly(i.Waits, list)
-		_, _ = io.WriteString(w.s.out, notStarted(st.Name, i))
+		_, _ = io.WriteString(w.s.out, notStarted(w.of, i))
 	}
 }
 
@@ -216,7 +219,7 @@ func briefly(reasons []string, list []site.Instance) []string {
 	return brief
 }
 
-func notStarted(app string, i site.Instance) string {
+func notStarted(of selector, i site.Instance) string {
 	text := fmt.Sprintf("%s is %s", i.Path, i.State.Word())
 	if i.Problem != "" {
 		text += ": " + i.Problem
@@ -224,5 +227,5 @@ func notStarted(app string, i site.Instance) string {
 	for _, why := range i.Waits {
 		text += "\n  " + why
 	}
-	return text + "\n" + lastOutput(app, i.Path, i.Output)
+	return text + "\n" + lastOutput(of, i.Path, i.Output)
 }

@@ -17,7 +17,7 @@ import (
 // What a recipe prints is shown again only when another try prints something else.
 func TestUpTellsTriesBriefly(t *testing.T) {
 	var out bytes.Buffer
-	w := newUpWriter(streams{out: &out, err: &out}, "text")
+	w := newUpWriter(streams{out: &out, err: &out}, selector{}, "text")
 	printed := "no such program"
 	w.output = func(string, string) []string { return []string{printed} }
 	for try := range 3 {
@@ -38,7 +38,7 @@ func TestUpTellsTriesBriefly(t *testing.T) {
 // That a machine stays unreachable is news when its exports are withdrawn, although its state and its failure are the same.
 func TestUpTellsWithdrawal(t *testing.T) {
 	var out bytes.Buffer
-	w := newUpWriter(streams{out: &out, err: &out}, "text")
+	w := newUpWriter(streams{out: &out, err: &out}, selector{}, "text")
 	lost := &lifecycle.Failure{Operation: "heartbeat", Message: "its agent missed 3 heartbeats", Time: time.Unix(1, 0)}
 	for _, e := range []feed.Event{
 		{From: lifecycle.DeployedStarted, Cause: "its agent missed 3 heartbeats"},
@@ -55,7 +55,7 @@ func TestUpTellsWithdrawal(t *testing.T) {
 // The event of a probe is shown when it begins, not at each check.
 func TestUpTellsProbesOnce(t *testing.T) {
 	var out bytes.Buffer
-	w := newUpWriter(streams{out: &out, err: &out}, "text")
+	w := newUpWriter(streams{out: &out, err: &out}, selector{}, "text")
 	for _, second := range []int64{0, 10, 20, 120} {
 		w.event(feed.Event{What: feed.Said, Machine: "/front", Text: "busy: sessions: 250", Time: time.Unix(second, 0)})
 	}
@@ -67,7 +67,7 @@ func TestUpTellsProbesOnce(t *testing.T) {
 // Of what is not started, each instance has its reasons once.
 func TestUpTellsReasonsOnce(t *testing.T) {
 	var out bytes.Buffer
-	newUpWriter(streams{out: &out, err: &out}, "text").stuck(site.Status{Instances: []site.Instance{
+	newUpWriter(streams{out: &out, err: &out}, selector{}, "text").stuck(site.Status{Instances: []site.Instance{
 		{Path: "/api", State: lifecycle.Unresolved, Waits: []string{
 			"/api waits for Db", "  /db could give Db, but it is stopped", "    /db is stopped: it starts on request",
 			"/api waits for Mail", "  no instance can give Mail",

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -64,6 +65,9 @@ func volumeCommand(s streams) *cobra.Command {
 		sub.Flags().StringVar(&in.at, "at", "", "use the container engine of this environment, see roboconf push")
 		sub.Flags().StringVar(&in.dir, "site", ".", "with --at, the folder of the application")
 		completeEnvironments(sub, "at")
+		if sub != list {
+			addConfirm(sub)
+		}
 	}
 	return cmd
 }
@@ -89,10 +93,17 @@ func (p volumePlace) withEngine(cmd *cobra.Command, s streams, args []string, do
 	if !has {
 		return fmt.Errorf("the environment %s has no containers; for the volumes of clouds, see roboconf orphans", p.at)
 	}
+	confirmed, err := guarded{environment: p.at, protected: env.Protected}.confirm(cmd, s, args)
+	if err != nil {
+		return err
+	}
 	if r, err := remoteIn(p.dir, p.at); err != nil {
 		return err
 	} else if r != nil {
 		defer r.Close()
+		if confirmed {
+			r.Confirmed = p.at
+		}
 		return r.withFiles(cmd, s, false, args...)
 	}
 	e, err := docker.Connect(cmd.Context(), from, "")
@@ -113,11 +124,16 @@ func leaveVolumes(ctx context.Context, s streams, f site.Folder, remove bool) er
 	}
 	defer e.Close()
 	all, err := e.Volumes(ctx, f.Domain)
+	all = slices.DeleteFunc(all, func(v docker.Volume) bool { return v.App != f.Name }) // others share its deployment
 	if err != nil || len(all) == 0 {
 		return err
 	}
 	if !remove {
-		s.say("its volumes are kept: see roboconf volume list")
+		list := "roboconf volume list"
+		if f.Environment != "" {
+			list = selectorOf(f.Source, f.Environment).commandWith("volume list", "")
+		}
+		s.say("its volumes are kept: see %s", strings.TrimSpace(list))
 		return nil
 	}
 	for _, v := range all {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -13,8 +14,10 @@ import (
 
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/operation"
 	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/simulator"
+	"github.com/roboconf/workbench/simulator/fault"
 	"github.com/roboconf/workbench/simulator/scenario"
 	"github.com/roboconf/workbench/simulator/trace"
 	"github.com/roboconf/workbench/simulator/whatif"
@@ -23,17 +26,20 @@ import (
 func whatIfCommand(s streams) *cobra.Command {
 	seed, format := uint64(1), ""
 	cmd := &cobra.Command{
-		Use:   "what-if [--seed N] [--format text|json] DIR|NAME CHANGE...",
+		Use:   "what-if [--seed N] [--format text|json] [DIR|NAME] CHANGE...",
 		Short: "Simulate a change and show its effects",
 		Long: "Tries an operation or a fault in a simulation, and shows what happens to each instance. The simulation starts from the current state\n" +
-			"of the deployment on this host or, if there is none, with everything started. The deployment itself is not changed.\n" +
+			"of the deployment or, if there is none, with everything started. The deployment itself is not changed.\n" +
 			"CHANGE is a line of a scenario, as for roboconf sim.\n" +
 			"Exit code: 0 the change was tried, 1 it would be rejected, 2 it could not be tried.",
 		Example: "  roboconf what-if samples/lamp stop /back/mysql\n  roboconf what-if samples/lamp load /front/haproxy sessions 500 shared by Tomcat\n  roboconf what-if Lamp crash /app1",
-		Args:    cobra.MinimumNArgs(2),
+		Args:    cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if format != "text" && format != "json" {
 				return fmt.Errorf("unknown format %q: use one of text, json", format)
+			}
+			if len(args) == 1 {
+				return fmt.Errorf("name a change, such as stop /back/mysql; usage: roboconf %s", cmd.Use)
 			}
 			change, err := scenario.Parse("", strings.Join(args[1:], " "))
 			if wrong := (*scenario.Error)(nil); errors.As(err, &wrong) {
@@ -64,7 +70,17 @@ func whatIfCommand(s streams) *cobra.Command {
 	return cmd
 }
 
-// try simulates a change, starting from the deployment on this host. started is the number of started instances
+// beginsWithApplication reports whether the arguments of what-if name an application before the change.
+func beginsWithApplication(args []string) bool {
+	isChange := func(words []string) bool {
+		story, err := scenario.Parse("", strings.Join(words, " "))
+		return err == nil && len(story.Acts) > 0
+	}
+	isVerb := slices.Contains(slices.Concat(operation.Table().Verbs(), fault.Table().Verbs(), []string{"load"}), args[0])
+	return isChange(args[1:]) || !isChange(args) && (!isVerb || isApplication(args[0]))
+}
+
+// try simulates a change, starting from the deployment. started is the number of started instances
 // before the change.
 func try(ctx context.Context, s streams, what string, seed uint64, change []scenario.Step) (o whatif.Outcome, started int, err error) {
 	now, dir, err := present(ctx, what)
@@ -113,7 +129,7 @@ func present(ctx context.Context, what string) (now *site.View, dir string, err 
 		return nil, "", err
 	}
 	f, err := site.Find(root, deployedAs(root, what))
-	if errors.Is(err, site.ErrNone) {
+	if _, environment := site.SplitReference(what); errors.Is(err, site.ErrNone) && environment == "" {
 		return nil, what, nil
 	}
 	if err != nil {

@@ -33,14 +33,14 @@ type whyOptions struct {
 func whyCommand(s streams) *cobra.Command {
 	o := whyOptions{}
 	cmd := &cobra.Command{
-		Use:   "why [--seed N] [--format text|json] DIR|NAME PATH",
+		Use:   "why [--seed N] [--format text|json] [DIR|NAME] PATH",
 		Short: "Explain why an instance is not started, and how to fix it",
-		Long: "If the application is deployed on this host, explains the current state of the instance. Otherwise, or with --simulate, shows what\n" +
+		Long: "If the application is deployed, explains the current state of the instance. Otherwise, or with --simulate, shows what\n" +
 			"it needs and which instances export it, then simulates the deployment and shows when the instance starts. If it does not start, shows\n" +
 			"the reason and the smallest change that fixes it.\n" +
 			"Exit code: 0 it is started, or starts in the simulation, 1 it does not, 2 the command could not run.",
 		Example: "  roboconf why samples/lamp /app1/tomcat/guestbook",
-		Args:    cobra.ExactArgs(2),
+		Args:    cobra.RangeArgs(1, 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return o.run(cmd.Context(), s, args[0], args[1])
 		},
@@ -98,13 +98,16 @@ func whyThere(ctx context.Context, what, path string) (v whyView, there bool, er
 		return v, false, err
 	}
 	f, err := site.Find(root, deployedAs(root, what))
-	if errors.Is(err, site.ErrNone) {
+	if _, environment := site.SplitReference(what); errors.Is(err, site.ErrNone) && environment == "" {
 		return v, false, nil
 	}
 	if err != nil {
 		return v, false, err
 	}
 	e, err := site.Why(ctx, f, path)
+	if err == nil && e.Component == "" && f.Environment != "" {
+		err = fmt.Errorf("find %s in %s: no such instance; roboconf status lists them", path, f.Environment)
+	}
 	if err != nil || e.Component == "" {
 		return v, false, err
 	}

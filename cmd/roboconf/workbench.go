@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -19,7 +18,7 @@ import (
 
 // openWorkbench opens the terminal on a folder, or on the welcome screen. traced is a trace file to show; "" for
 // none.
-func openWorkbench(ctx context.Context, cmd *cobra.Command, s streams, args []string, traced, domain string, plain bool) error {
+func openWorkbench(ctx context.Context, s streams, args []string, traced, domain string, plain bool) error {
 	cfg := tui.Config{LoadCourse: ownCourse}
 	go cell.Prepare()
 	if traced != "" {
@@ -33,9 +32,6 @@ func openWorkbench(ctx context.Context, cmd *cobra.Command, s streams, args []st
 		cfg.Record = &record
 	}
 	if len(args) > 0 {
-		if _, err := os.Stat(args[0]); err != nil {
-			return unknown(cmd, args[0])
-		}
 		if err := isFolder(args[0]); err != nil {
 			return err
 		}
@@ -92,15 +88,6 @@ func offered() []tui.Sample {
 		})
 	}
 	return list
-}
-
-// unknown returns an error for an argument that is neither a folder nor a command.
-func unknown(cmd *cobra.Command, word string) error {
-	near := cmd.SuggestionsFor(word)
-	if len(near) == 0 {
-		return fmt.Errorf("open %s: no such folder or command; see roboconf help", word)
-	}
-	return fmt.Errorf("open %s: no such folder or command; did you mean roboconf %s?", word, strings.Join(near, ", "))
 }
 
 // addPlain adds the flag --plain.

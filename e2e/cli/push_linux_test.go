@@ -197,7 +197,7 @@ func (p *staging) needsPermission(t *testing.T) {
 	refused := func() {
 		t.Helper()
 		said, err := p.try(t, "plan", "--to", "staging", p.dir)
-		if err == nil || !strings.Contains(said, "run roboconf trust add --at staging") || ran() {
+		if err == nil || !strings.Contains(said, "run roboconf trust add "+p.dir+" --at staging") || ran() {
 			t.Errorf("without a permission: %v\n%s", err, said)
 		}
 	}

@@ -60,8 +60,13 @@ func (h Host) String() string {
 type Connection struct {
 	By    string // the user, for the log of the manager
 	Quiet bool   // ssh asks nothing: the terminal shows something else
-	host  Host
-	dir   string // has the socket that all processes of ssh share; "" if they do not
+	// Folder is the application as the user named it, for the commands that the program there advises.
+	Folder string
+	// Confirmed is the environment whose name the user gave, so that the program there does not ask again.
+	Confirmed string
+
+	host Host
+	dir  string // has the socket that all processes of ssh share; "" if they do not
 }
 
 // Connect returns a connection, which is made by the first command. Close must be called.
@@ -134,6 +139,13 @@ func words(arguments ...string) string {
 
 func quote(word string) string { return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'" }
 
+// The variables that pass Connection.Folder and Connection.Confirmed. They are no flags, because an older program on the
+// host would refuse those.
+const (
+	FolderVariable    = "ROBOCONF_CLIENT_FOLDER"
+	ConfirmedVariable = "ROBOCONF_CLIENT_CONFIRMED"
+)
+
 // Input is what a program on the host reads.
 type Input int
 
@@ -155,7 +167,8 @@ func (c *Connection) Run(ctx context.Context, reads Input, arguments ...string) 
 		command = "watch"
 	}
 	cmd := c.ssh(ctx, kind, "-o", "LogLevel=ERROR")
-	cmd.Args = append(cmd.Args, words(append([]string{command, c.By}, arguments...)...))
+	settings := "env " + quote(FolderVariable+"="+c.Folder) + " " + quote(ConfirmedVariable+"="+c.Confirmed) + " "
+	cmd.Args = append(cmd.Args, settings+words(append([]string{command, c.By}, arguments...)...))
 	if reads == Nothing {
 		_, _ = cmd.StdinPipe() // it stays open until the call or this process ends
 	}

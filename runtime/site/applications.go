@@ -11,6 +11,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/site/logbook"
@@ -291,7 +292,7 @@ func (s *Site) bindings(g *model.Graph, component string) (commands []string) {
 	needs := externalPrefixes(g, g.Component(component))
 	for _, e := range s.externals() {
 		if len(e.Bound) == 0 && len(e.Others) > 0 && slices.Contains(needs, e.Prefix) {
-			commands = append(commands, "roboconf bind "+s.Name+" "+e.Prefix)
+			commands = append(commands, "roboconf bind "+shellword.Join(s.Name, e.Prefix))
 		}
 	}
 	return commands

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/internal/targetkeys"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/template"
@@ -185,7 +186,7 @@ func (s *Site) checkMoved(ctx context.Context) error {
 			}
 			if there(now, func(p target.Phase) bool { return p == target.Absent }) && there(old, func(p target.Phase) bool { return p != target.Absent }) {
 				return fmt.Errorf("the machine of %s is where the environment %s had its target before, and cannot be reached by the new one; change the target back, or undeploy the application first: roboconf down %s",
-					st.Path, s.Environment, s.Reference())
+					st.Path, s.Environment, shellword.File(s.Reference()))
 			}
 		}
 	}

@@ -221,10 +221,13 @@ func (e *Expenses) lines() (lines []string) {
 }
 
 // refuse returns an error if new machines cannot be created.
-func (c Changes) refuse() error {
-	why := c.Barriers
-	if c.Expenses != nil {
-		why = slices.Concat(c.Expenses.Refused, why)
+func (c Changes) refuse() error { return Summary{Barriers: c.Barriers, Expenses: c.Expenses}.Blocked() }
+
+// Blocked returns an error if no step is done, because new machines cannot be created.
+func (p Summary) Blocked() error {
+	why := p.Barriers
+	if p.Expenses != nil {
+		why = slices.Concat(p.Expenses.Refused, why)
 	}
 	if len(why) == 0 {
 		return nil

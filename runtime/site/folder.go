@@ -17,6 +17,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/atomicfile"
 	"github.com/roboconf/workbench/internal/filelock"
+	"github.com/roboconf/workbench/internal/shellword"
 )
 
 // Record is stored before anything of a deployment exists. With it, everything can be removed from any folder, after any crash.
@@ -252,6 +253,7 @@ func Find(root, what string) (Folder, error) {
 		return Folder{}, err
 	}
 	what, environment := SplitReference(what)
+	all := slices.Clone(list)
 	list = slices.DeleteFunc(list, func(f Folder) bool { return f.Environment != environment && f.Domain != what })
 	if source, err := absolute(what); err == nil {
 		for _, f := range list {
@@ -271,16 +273,39 @@ func Find(root, what string) (Folder, error) {
 		return found[0], nil
 	case len(found) > 1:
 		return Folder{}, fmt.Errorf("find %q: several deployments have that name, of %s; say which folder", what, sources(found))
-	case len(list) == 0:
-		return Folder{}, fmt.Errorf("find %q: %w: nothing is deployed on this host; roboconf up DIR does that", what, ErrNone)
 	}
-	return Folder{}, fmt.Errorf("find %q: %w; there are those of %s", what, ErrNone, sources(list))
+	return Folder{}, notFound(what, environment, all)
+}
+
+// notFound returns ErrNone with the places where the application runs instead, or else the deployments that exist.
+func notFound(what, environment string, all []Folder) error {
+	source, _ := absolute(what) // "" is the source of none
+	var places []string
+	for _, f := range all {
+		switch {
+		case f.Source != source && f.Name != what:
+		case f.Environment == "":
+			places = append(places, "on this host (leave out --at)")
+		default:
+			places = append(places, fmt.Sprintf("in %s (add --at %s)", f.Environment, shellword.Join(f.Environment)))
+		}
+	}
+	advice := "; there are those of " + sources(all)
+	switch {
+	case len(places) > 0:
+		advice = "; it runs " + strings.Join(places, " and ")
+	case environment != "":
+		advice = fmt.Sprintf("; roboconf push --to %s %s deploys it", shellword.Join(environment), shellword.File(what))
+	case len(all) == 0:
+		advice = ": nothing is deployed on this host; roboconf up DIR does that"
+	}
+	return fmt.Errorf("find %q: %w%s", In(what, environment), ErrNone, advice)
 }
 
 func sources(list []Folder) string {
 	names := make([]string, len(list))
 	for i, f := range list {
-		names[i] = f.Source
+		names[i] = f.Reference()
 	}
 	return strings.Join(names, ", ")
 }

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -65,7 +66,7 @@ func (f Folder) checkRivals(ctx context.Context, here *cloud, app string) (has b
 	slices.Sort(paths)
 	name := other[0].Key.Domain
 	return has, fmt.Errorf("%w: %s on the host %s, with %s; push from there, or to an environment with another name. If that host is gone for good: roboconf clean --at %s --lost %s",
-		errLeased, name, cmp.Or(other[0].Origin.Manager, "unknown"), strings.Join(paths, ", "), f.Environment, name)
+		errLeased, name, cmp.Or(other[0].Origin.Manager, "unknown"), strings.Join(paths, ", "), shellword.Join(f.Environment), name)
 }
 
 // inClouds returns the machines of all deployments in the clouds of the environment.

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/store"
@@ -44,7 +45,7 @@ func (f Folder) withAdvice(err error) error {
 		return err
 	}
 	return fmt.Errorf("%w; the machines go on, but what was known of them is lost: put a whole copy of that file back, "+
-		"or end them with all that they hold by roboconf down %s, then roboconf up makes everything anew", err, f.Reference())
+		"or end them with all that they hold by roboconf down %s, then roboconf up makes everything anew", err, shellword.File(f.Reference()))
 }
 
 // pendingContainers is how long an engine may continue requests of a killed process.

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
@@ -70,7 +72,7 @@ func (s *Site) undeploySoftware(ctx context.Context, tell func(string)) error {
 		return nil
 	}
 	s.cancelAll(ctx)
-	tell("undeploying " + fmt.Sprint(len(tops)) + " instances")
+	tell("undeploying " + i18n.Count(diag.English, len(tops), "%d instance", "%d instances"))
 	if _, err := s.manager.Do(ctx, s.Name, manager.UndeployAll{Software: true}); err != nil {
 		return err
 	}

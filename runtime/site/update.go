@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
@@ -110,7 +112,7 @@ func (s *Site) Update(ctx context.Context, back, restart bool, agree func(Change
 		err = c.refuse()
 	}
 	if err == nil {
-		err = s.keepVersion(c, restart)
+		err = errors.Join(s.keepVersion(c, restart), s.Current().KeepProtection())
 	}
 	if err != nil {
 		return err
@@ -124,7 +126,7 @@ func (s *Site) Update(ctx context.Context, back, restart bool, agree func(Change
 	if c.Empty() {
 		return apply()
 	}
-	what := fmt.Sprintf("apply %d steps, plan %s", len(c.Plan.Steps), c.Plan.Digest())
+	what := "apply " + i18n.Count(diag.English, len(c.Plan.Steps), "%d step", "%d steps") + ", plan " + c.Plan.Digest()
 	if back {
 		what = "return to the last good version: " + what
 	}

@@ -1,0 +1,76 @@
+package main
+
+import (
+	"cmp"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/runtime/remote"
+	"github.com/roboconf/workbench/runtime/site"
+)
+
+// selector names a deployment in the commands that the program advises, so that they work as they are printed.
+type selector struct {
+	application string // a word for the shell; "" for the current folder
+	environment string
+}
+
+// selectorOf returns the selector of the application in a folder. On the host of a manager, where that folder is a
+// copy, it names the folder of the user.
+func selectorOf(dir, environment string) selector {
+	dir = cmp.Or(os.Getenv(remote.FolderVariable), relativeToCurrent(dir))
+	if dir == "." {
+		return selector{environment: environment}
+	}
+	return selector{shellword.File(dir), environment}
+}
+
+func selectorOfStatus(st site.Status) selector { return selectorOf(st.Source, st.Environment) }
+
+// relativeToCurrent shortens the path of a folder that is the current one or below it.
+func relativeToCurrent(dir string) string {
+	current, err := os.Getwd()
+	if err == nil {
+		current, err = filepath.EvalSymlinks(current)
+	}
+	if short, relErr := filepath.Rel(current, dir); err == nil && relErr == nil && filepath.IsLocal(short) {
+		return short
+	}
+	return dir
+}
+
+// command returns a command that takes the application as its argument. The words are quoted already.
+func (c selector) command(words string) string {
+	return strings.TrimSpace("roboconf "+words+" "+c.application) + c.at()
+}
+
+// commandWith returns a command that has arguments of its own, which are quoted already.
+func (c selector) commandWith(verb, arguments string) string {
+	if c.application != "" {
+		verb += " --site " + c.application
+	}
+	return "roboconf " + verb + c.at() + " " + arguments
+}
+
+// apply returns the command that applies the files, with flags.
+func (c selector) apply(flags ...string) string {
+	words := []string{"push", "--to", c.environment}
+	if c.environment == "" {
+		words = []string{"up"}
+	}
+	return selector{application: c.application}.command(shellword.Join(append(words, flags...)...))
+}
+
+// complete names the deployment in the operations that a text of the manager advises.
+func (c selector) complete(text string) string {
+	return strings.ReplaceAll(text, "roboconf do ", c.commandWith("do", ""))
+}
+
+func (c selector) at() string {
+	if c.environment == "" {
+		return ""
+	}
+	return " --at " + shellword.Join(c.environment)
+}

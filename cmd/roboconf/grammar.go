@@ -1,0 +1,169 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/roboconf/workbench/runtime/site"
+)
+
+// All commands share one grammar: roboconf COMMAND [APPLICATION] [ARGUMENTS] [--at ENVIRONMENT]. The application is
+// the first argument or the value of --site, by default the current folder. --at and --to are the same flag.
+
+// helpGroups are the sections of the help, in the order in which users need them. Other commands are listed last.
+var helpGroups = []struct{ title, commands string }{
+	{"Write an application:", "new check fmt explain inspect graph learn"},
+	{"Simulate it:", "sim what-if calibrate"},
+	{"Run it on this host:", "up down bind image volume"},
+	{"Run it in an environment, on hosts or in a cloud:", "push plan diff back destroy secret trust"},
+	{"Look at what runs, here or with --at ENVIRONMENT:", "status why logs rules shell drift"},
+	{"Operate and repair it:", "do run fault doctor orphans clean dead-letters manage"},
+}
+
+// keepOrder makes the help list commands as they were added. Cobra has one setting for all commands.
+var keepOrder = sync.OnceFunc(func() { cobra.EnableCommandSorting = false })
+
+// addInGroups adds the commands to the root, in the order of the help.
+func addInGroups(root *cobra.Command, commands []*cobra.Command) {
+	for _, g := range helpGroups {
+		root.AddGroup(&cobra.Group{ID: g.title, Title: g.title})
+		for name := range strings.FieldsSeq(g.commands) {
+			cmd := commands[slices.IndexFunc(commands, func(c *cobra.Command) bool { return c.Name() == name })]
+			cmd.GroupID = g.title
+			root.AddCommand(cmd)
+		}
+	}
+	for _, cmd := range commands {
+		if cmd.GroupID == "" {
+			root.AddCommand(cmd)
+		}
+	}
+}
+
+// applyGrammar gives a command and those below it the flags and the errors that all commands share.
+func applyGrammar(cmd *cobra.Command) {
+	for _, sub := range cmd.Commands() {
+		applyGrammar(sub)
+	}
+	if !cmd.HasParent() {
+		return
+	}
+	aliasEnvironmentFlag(cmd)
+	if !cmd.Runnable() { // it would answer any word with its help and exit code 0
+		cmd.Args = func(cmd *cobra.Command, args []string) error { return unknownSubcommand(cmd, args) }
+		cmd.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
+		return
+	}
+	if validate := cmd.Args; validate != nil {
+		cmd.Args = func(cmd *cobra.Command, args []string) error {
+			if err := validate(cmd, args); err != nil {
+				return fmt.Errorf("%w; usage: %s %s", err, cmd.Parent().CommandPath(), cmd.Use)
+			}
+			return nil
+		}
+	}
+}
+
+// aliasEnvironmentFlag lets a command with one of --at and --to take the other one too.
+func aliasEnvironmentFlag(cmd *cobra.Command) {
+	name, alias := "at", "to"
+	if cmd.Flags().Lookup(name) == nil {
+		name, alias = alias, name
+	}
+	flag := cmd.Flags().Lookup(name)
+	if flag == nil {
+		return
+	}
+	flag.Usage += " (also --" + alias + ")"
+	cmd.Flags().SetNormalizeFunc(func(_ *pflag.FlagSet, typed string) pflag.NormalizedName {
+		if typed == alias {
+			typed = name
+		}
+		return pflag.NormalizedName(typed)
+	})
+}
+
+// siteIsArgument is the annotation of commands whose flag --site stands for their first argument.
+const siteIsArgument = "site is argument"
+
+// siteFlag returns the flag from which a command reads its application; nil if that is its first argument.
+func siteFlag(cmd *cobra.Command) *pflag.Flag {
+	if cmd.Annotations[siteIsArgument] != "" {
+		return nil
+	}
+	return cmd.Flags().Lookup("site")
+}
+
+// acceptSite adds --site to commands whose first argument is the application.
+func acceptSite(commands ...*cobra.Command) {
+	for _, cmd := range commands {
+		prependApplication(cmd, nil)
+	}
+}
+
+// prependApplication makes the application the first argument of a command, if --site names it. In a command with other
+// arguments, named reports whether they begin with the application; otherwise the current folder is put there.
+func prependApplication(cmd *cobra.Command, named func(args []string) bool) {
+	cmd.Annotations = map[string]string{siteIsArgument: "true"}
+	application, run := cmd.Flags().String("site", "", "the application, in place of the first argument"), cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		given := len(args) > 0 && (named == nil || named(args))
+		switch {
+		case *application != "" && given:
+			return fmt.Errorf("the application is named twice, as %s and by --site; leave one out", args[0])
+		case *application != "":
+			args = append([]string{*application}, args...)
+		case !given && named != nil:
+			args = append([]string{"."}, args...)
+		}
+		return run(cmd, args)
+	}
+}
+
+// acceptApplication lets a command that has --site, and an instance as its first argument, begin with the application.
+func acceptApplication(cmd *cobra.Command) {
+	run := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if len(args) == 0 || siteFlag(cmd).Changed || !namesApplication(args[0]) || cmd.ValidateArgs(args[1:]) != nil {
+			return run(cmd, args)
+		}
+		return errors.Join(cmd.Flags().Set("site", args[0]), run(cmd, args[1:]))
+	}
+}
+
+// namesApplication reports whether an argument is the folder of an application or the name of a deployed one.
+func namesApplication(arg string) bool {
+	name, _ := site.SplitReference(arg)
+	if isApplication(name) || isApplication(name+"/src/main/model") {
+		return true
+	}
+	root, err := site.Root(os.Getenv)
+	if err != nil {
+		return false
+	}
+	all, _ := site.List(root) // the command reports damaged ones
+	return slices.ContainsFunc(all, func(f site.Folder) bool { return f.Name == name || f.Domain == name })
+}
+
+// orCurrentFolder returns the folders that a user named, or the current one.
+func orCurrentFolder(args []string) []string {
+	if len(args) == 0 {
+		return []string{"."}
+	}
+	return args
+}
+
+// folderOf returns the folder that a user named, or the current one.
+func folderOf(args []string) string { return orCurrentFolder(args)[0] }
+
+// isApplication reports whether a folder has the parts of an application.
+func isApplication(dir string) bool {
+	return isFolder(dir+"/graph") == nil || isFolder(dir+"/descriptor") == nil
+}

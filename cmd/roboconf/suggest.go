@@ -1,0 +1,141 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/roboconf/workbench/model/near"
+)
+
+// usualWords are the commands of similar tools, with ours that do the same.
+var usualWords = []struct{ words, commands string }{
+	{"init create generate scaffold", "new"},
+	{"convert import", "new --from-compose"},
+	{"validate lint verify vet", "check"},
+	{"test", "check, sim"},
+	{"format", "fmt"},
+	{"simulate dry-run preview", "sim, plan"},
+	{"deploy apply install launch", "up, push"},
+	{"promote release ship publish upgrade update", "push"},
+	{"start", "up, do start"},
+	{"restart reload", "up --restart, do stop"},
+	{"watch dev", "up --watch"},
+	{"stop halt", "down, do stop"},
+	{"undeploy uninstall remove delete rm teardown", "down, destroy"},
+	{"kill", "down, fault kill"},
+	{"rollback revert undo", "back"},
+	{"ps ls list get show info top", "status"},
+	{"describe", "why, inspect"},
+	{"exec ssh attach sh", "shell"},
+	{"tail events history", "logs"},
+	{"scale add", "do add, do replicate"},
+	{"build", "image build"},
+	{"prune gc", "clean"},
+	{"env environment environments cloud", "push --help"},
+	{"open edit ui tui", "DIR"},
+}
+
+// usualSubcommands are words of similar tools, with our subcommand that does the same.
+var usualSubcommands = map[string]string{
+	"ls": "list", "rm": "remove", "delete": "remove", "add": "set", "create": "set", "get": "show",
+}
+
+// usualFlags are flags of similar tools, with ours that do the same, the best first.
+var usualFlags = map[string][]string{
+	"env": {"at", "to"}, "environment": {"at", "to"}, "target": {"at", "to"}, "app": {"site"}, "dir": {"site"},
+	"dry-run": {"plan"}, "json": {"format"}, "output": {"format"}, "detach": {"until"}, "tail": {"follow"},
+	"force": {"yes", "confirm"}, "auto-approve": {"yes", "confirm"}, "yes": {"confirm"}, "y": {"confirm"},
+}
+
+// unknown returns an error for an argument that is neither a folder nor a command.
+func unknown(root *cobra.Command, word string) error {
+	similar := root.SuggestionsFor(word)
+	for _, usual := range usualWords {
+		if slices.Contains(strings.Fields(usual.words), strings.ToLower(word)) {
+			similar = strings.Split(usual.commands, ", ")
+		}
+	}
+	if len(similar) == 0 {
+		return fmt.Errorf("open %s: no such folder or command; see roboconf help", word)
+	}
+	return fmt.Errorf("open %s: no such folder or command; did you mean roboconf %s?", word,
+		strings.Join(similar, " or roboconf "))
+}
+
+// rootArguments accepts one folder. A first word that is no folder was meant as a command.
+func rootArguments(root *cobra.Command, args []string) error {
+	if len(args) == 0 {
+		return nil
+	}
+	if _, err := os.Stat(args[0]); err != nil {
+		return unknown(root, args[0])
+	}
+	if len(args) > 1 {
+		return fmt.Errorf("the workbench opens one folder; for a command, put it first: roboconf COMMAND %s", args[0])
+	}
+	return nil
+}
+
+// unknownSubcommand returns an error for the arguments of a command that only has subcommands.
+func unknownSubcommand(cmd *cobra.Command, args []string) error {
+	if len(args) == 0 {
+		return nil
+	}
+	var names []string
+	for _, sub := range cmd.Commands() {
+		names = append(names, sub.Name())
+	}
+	for _, name := range append([]string{usualSubcommands[args[0]]}, near.Names(args[0], names)...) {
+		if slices.Contains(names, name) {
+			return fmt.Errorf("unknown command %q; did you mean %s %s?", args[0], cmd.CommandPath(), name)
+		}
+	}
+	return fmt.Errorf("unknown command %q; use one of %s", args[0], strings.Join(names, ", "))
+}
+
+// flagError adds advice to an error in the flags of a command.
+func flagError(cmd *cobra.Command, err error) error {
+	advice := fmt.Sprintf("see %s --help", cmd.CommandPath())
+	missing, ok := errors.AsType[*pflag.NotExistError](err)
+	if !ok {
+		return fmt.Errorf("%w; %s", err, advice)
+	}
+	if before := cmd.Flags().Args(); len(before) > 0 && !cmd.HasParent() {
+		if err := rootArguments(cmd, before[:1]); err != nil {
+			return err
+		}
+	}
+	typed := missing.GetSpecifiedName()
+	if cmd.Name() == "up" && (typed == "at" || typed == "to") {
+		advice = "up runs on this host; for an environment, use roboconf push --to ENVIRONMENT"
+	} else if name := similarFlag(cmd, typed); name != "" {
+		advice = "did you mean --" + name + "?"
+	}
+	return fmt.Errorf("%w; %s", err, advice)
+}
+
+// similarFlag returns the flag of a command that an unknown one may stand for; "" if there is none.
+func similarFlag(cmd *cobra.Command, typed string) string {
+	var names []string
+	cmd.Flags().VisitAll(func(f *pflag.Flag) {
+		if !f.Hidden {
+			names = append(names, f.Name)
+		}
+	})
+	similar := usualFlags[typed]
+	if len(typed) > 3 {
+		similar = slices.Concat(similar, near.Names(typed, names))
+	}
+	for _, name := range similar {
+		if slices.Contains(names, name) {
+			return name
+		}
+	}
+	return ""
+}

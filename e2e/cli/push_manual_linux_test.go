@@ -1,0 +1,84 @@
+//go:build e2e
+
+package cli
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/creack/pty"
+
+	"github.com/roboconf/workbench/e2e"
+	"github.com/roboconf/workbench/e2e/hosttest"
+	"github.com/roboconf/workbench/internal/clitest"
+)
+
+// The commands of docs/push.md run as they are written, in a terminal. Only the hosts and their account are those of
+// the test.
+func TestCommandsOfThePushManual(t *testing.T) {
+	t.Parallel()
+	e2e.Docker.Require(t)
+	page, err := os.ReadFile("../../docs/push.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	hosts := hosttest.Start(t, 2)
+	u, home := newUser(t), t.TempDir()
+	u.env = append(u.env, "XDG_CONFIG_HOME="+t.TempDir(), "PATH="+filepath.Dir(u.program)+":"+os.Getenv("PATH"))
+	instances := filepath.Join(home, "shop", "instances", "model.instances")
+	writeShop(t, filepath.Join(home, "shop"))
+	clitest.Write(t, instances, shopWith(1))
+
+	first := strings.NewReplacer(
+		"10.0.0.11, 10.0.0.12", strings.Join(hosts.Addresses, ", "),
+		"scp.user = debian", "scp.user = root\nscp.keyfile = "+hosts.Key+"\nscp.disable.host.validation = true",
+	).Replace(strings.Split(string(page), "```")[1])
+	if said := u.typed(t, home, first, "y"); !strings.Contains(said, "4 of 4 started") {
+		t.Fatalf("the first push ends with:\n%s", said)
+	}
+
+	clitest.Write(t, instances, strings.Replace(shopWith(1), "name: data;", "name: data;\n\t}\n\tinstance of Lock {\n\t\tname: lock;", 1))
+	digest, last, n := "", "", 0
+	for _, span := range regexp.MustCompile("`(roboconf [^`]* [^`]*)`").FindAllStringSubmatch(string(page), -1) {
+		line := strings.ReplaceAll(span[1], "DIGEST", digest)
+		switch verb := strings.Fields(line)[1]; verb {
+		case "destroy":
+			last = line
+			continue
+		case "diff":
+			line += "; test $? = 1"
+		}
+		said := u.typed(t, home, line, "staging")
+		if found := regexp.MustCompile(`digest of this plan is (\w+)`).FindStringSubmatch(said); found != nil {
+			digest = found[1]
+		}
+		n++
+	}
+	if n < 10 || last == "" {
+		t.Fatalf("the page has %d commands, and %q to remove the application", n, last)
+	}
+	if said := u.typed(t, home, last, "staging"); !strings.Contains(said, "- remove machine /db (VM)") {
+		t.Errorf("%s does not show what goes:\n%s", last, said)
+	}
+	hosts.Clean(t)
+}
+
+// typed runs lines of a shell in a folder. The input is a terminal in which the answer is typed. They must succeed.
+func (u *user) typed(t *testing.T, dir, lines, answer string) string {
+	t.Helper()
+	keyboard, terminal, err := pty.Open()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer keyboard.Close()
+	defer terminal.Close()
+	if _, err := keyboard.WriteString(answer + "\n"); err != nil {
+		t.Fatal(err)
+	}
+	cmd := (&user{program: "/bin/sh", env: u.env}).command(t, "-c", lines)
+	cmd.Dir, cmd.Stdin = dir, terminal
+	return succeeds(t, "", cmd)
+}
