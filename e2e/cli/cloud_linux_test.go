@@ -117,6 +117,28 @@ func (a *amazon) pushKilled(t *testing.T) {
 	}
 }
 
+// A plan above the budget ends with 1, does not say how to apply it, and is not offered.
+func TestAPlanAboveTheBudgetIsRefused(t *testing.T) {
+	t.Parallel()
+	a := newAmazon(t)
+	own := filepath.Join(a.dir, ".roboconf")
+	clitest.Write(t, filepath.Join(own, "prices", "iaas-ec2.properties"), "currency = EUR\nmachine.t3.small = 0.0228\n")
+	file := filepath.Join(own, "environments", "cloud.properties")
+	text, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	clitest.Write(t, file, string(text)+"budget = 10\n")
+	said, err := a.try(t, "plan", "--to", "cloud", a.dir)
+	if exitCode(err) != exitProblems || !strings.Contains(said, "of a budget of 10.00") || strings.Contains(said, "--apply") {
+		t.Errorf("plan: %v\n%s", err, said)
+	}
+	said = a.typed(t, a.dir, a.program+" push --to cloud; test $? = 2", "y")
+	if strings.Contains(said, "Do this in cloud?") || len(a.instances(t)) > 0 {
+		t.Errorf("push offers the plan:\n%s", said)
+	}
+}
+
 // The commands for an environment work with a cloud. A manager that is killed neither loses a machine nor creates one twice.
 func TestCommandsInACloud(t *testing.T) {
 	t.Parallel()
