@@ -15,3 +15,9 @@ func own(f *os.File, old fs.FileInfo) {
 		_ = f.Chown(int(s.Uid), int(s.Gid))
 	}
 }
+
+// hardLinked reports whether a file has more than one name.
+func hardLinked(info fs.FileInfo) bool {
+	s, ok := info.Sys().(*syscall.Stat_t)
+	return ok && s.Nlink > 1
+}

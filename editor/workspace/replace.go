@@ -23,13 +23,16 @@ func follow(path string) (string, error) {
 }
 
 // replace replaces the text of a file so that after any failure the file has either the old or the new text. old
-// describes the existing file, nil if there is none.
+// describes the existing file, nil if there is none. A file with several hard links is overwritten instead.
 func replace(path, text string, old fs.FileInfo) error {
 	f, err := atomicfile.Create(filepath.Dir(path), 0o666)
 	if err != nil {
 		return fmt.Errorf("write a temporary file beside it: %w", reason(err))
 	}
 	defer f.Discard()
+	if old != nil && hardLinked(old) {
+		return reason(overwrite(path, text, f.File, old))
+	}
 	_, err = f.WriteString(text)
 	if err == nil && old != nil {
 		own(f.File, old)
@@ -39,4 +42,24 @@ func replace(path, text string, old fs.FileInfo) error {
 		err = f.Commit(path)
 	}
 	return reason(err)
+}
+
+// overwrite writes a text into an existing file, because renaming would separate it from its other names. The text is
+// written to spare first, so that a full disk leaves the file unchanged and a crash leaves a complete copy.
+func overwrite(path, text string, spare *os.File, old fs.FileInfo) error {
+	err := spare.Chmod(old.Mode())
+	if err == nil {
+		_, err = spare.WriteString(text)
+	}
+	if err = errors.Join(err, spare.Sync()); err != nil {
+		return err
+	}
+	f, err := os.OpenFile(path, os.O_WRONLY, 0)
+	if err != nil {
+		return err
+	}
+	if _, err = f.WriteString(text); err == nil {
+		err = f.Truncate(int64(len(text)))
+	}
+	return errors.Join(err, f.Sync(), f.Close())
 }
