@@ -227,11 +227,16 @@ func (d *disk) after(name string) string {
 	return text
 }
 
-// visible returns the regular files that are not hidden, including unsaved new ones, sorted.
-func (d *disk) visible(fresh []string) []string {
-	all := make([]string, 0, len(d.files))
+// visible returns the regular files that are not hidden, including unsaved new ones, sorted. Those in .roboconf are
+// the settings.
+func (d *disk) visible(fresh []string) (all, settings []string) {
+	all = make([]string, 0, len(d.files))
 	show := func(name string) {
-		if !hiddenPath(name) && !strings.HasPrefix(name, ".roboconf/") {
+		switch {
+		case hiddenPath(name):
+		case strings.HasPrefix(name, ".roboconf/"):
+			settings = append(settings, name)
+		default:
 			all = append(all, name)
 		}
 	}
@@ -244,7 +249,8 @@ func (d *disk) visible(fresh []string) []string {
 		show(name)
 	}
 	slices.Sort(all)
-	return all
+	slices.Sort(settings)
+	return all, settings
 }
 
 // reread returns the disk after a text was written to a file.

@@ -18,6 +18,7 @@ type view struct {
 	overlays map[string]overlay
 	fresh    []string // files that exist only as unsaved text, sorted
 	all      []string // see Snapshot.All
+	settings []string // see Snapshot.Settings
 }
 
 // over combines a disk with unsaved text. It reuses the list of files of the earlier view if no file was added or
@@ -30,8 +31,8 @@ func over(d *disk, overlays map[string]overlay, before view) view {
 		}
 	}
 	slices.Sort(v.fresh)
-	if v.all = before.all; d != before.disk || !slices.Equal(v.fresh, before.fresh) {
-		v.all = d.visible(v.fresh)
+	if v.all, v.settings = before.all, before.settings; d != before.disk || !slices.Equal(v.fresh, before.fresh) {
+		v.all, v.settings = d.visible(v.fresh)
 	}
 	return v
 }

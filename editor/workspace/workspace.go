@@ -28,6 +28,8 @@ type Snapshot struct {
 	Dirty map[string]bool
 	// All are the paths of all regular files of the folder, except hidden ones, sorted.
 	All []string
+	// Settings are the paths of the files in .roboconf, which are not in All, sorted.
+	Settings []string
 	// FS is the folder, with unsaved text in place of the saved files.
 	FS fs.FS
 
@@ -107,6 +109,7 @@ func openIn(dir string, a analysis, g *Group) (*Workspace, error) {
 func (w *Workspace) renew() *Snapshot {
 	w.view = over(w.disk, w.overlays, w.view)
 	next := &Snapshot{Version: 1, Dirty: make(map[string]bool, len(w.overlays)), All: w.view.all, FS: w.view, from: w}
+	next.Settings = w.view.settings
 	var prev *load.Result
 	if w.snap != nil {
 		next.Version, prev = w.snap.Version+1, w.snap.Result

@@ -1,0 +1,242 @@
+package workspace
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/roboconf/workbench/model/source"
+)
+
+// Create, Rename and Delete change the disk at once, unlike Apply. They save no text.
+
+// Free returns why a new file or folder cannot have a name; nil if it can.
+func (s *Snapshot) Free(name string) error {
+	v := s.FS.(view)
+	if err := v.room(name); err != nil {
+		return err
+	}
+	switch _, missing := v.Stat(name); {
+	case strings.ContainsFunc(name, func(r rune) bool { return r == '\\' || unicode.IsControl(r) }):
+		return errors.New("a name cannot contain a backslash or a control character")
+	case hiddenPath(name):
+		return errors.New("names that begin with a dot are ignored, except for .roboconf")
+	case missing == nil:
+		return errTaken
+	case v.outside(name):
+		return errors.New("it is in a linked folder, which may be outside of the application")
+	}
+	return nil
+}
+
+// Below returns the listed files that a name stands for: the file itself, or those of the folder.
+func (s *Snapshot) Below(name string) []string {
+	return slices.DeleteFunc(s.Files(), func(file string) bool { return !strings.HasPrefix(file+"/", name+"/") })
+}
+
+// Files returns All, then Settings.
+func (s *Snapshot) Files() []string { return slices.Concat(s.All, s.Settings) }
+
+// errPending refuses a change on the disk because the names of files there are not those that the user sees.
+var errPending = errors.New("other files were renamed or deleted, and that is not saved yet; save all first")
+
+// onDisk changes the disk, then reads it again. texts adapts the unsaved texts to the change.
+func (w *Workspace) onDisk(change func(*Snapshot) error, texts func(map[string]overlay)) (*Snapshot, error) {
+	w.io.Lock()
+	defer w.io.Unlock()
+	err := errPending
+	if len(w.Moves()) == 0 {
+		err = change(w.Snapshot())
+	}
+	if err != nil {
+		return w.Snapshot(), reason(err)
+	}
+	real, err := scan(w.dir, w.real) // only the holder of io writes w.real
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if err == nil {
+		w.see(real)
+	}
+	overlays := map[string]overlay{}
+	maps.Copy(overlays, w.overlays)
+	texts(overlays)
+	w.overlays = overlays
+	w.part()
+	return w.renew(), err
+}
+
+// Create writes a new file, with its folders. It never replaces one.
+func (w *Workspace) Create(f source.File) (*Snapshot, error) {
+	file := savedFile{name: f.Name, mode: 0o666, data: []byte(f.Text)}
+	if f.Executable {
+		file.mode = 0o777
+	}
+	snap, err := w.onDisk(func(s *Snapshot) error {
+		if err := s.Free(f.Name); err != nil {
+			return err
+		}
+		return file.create(w)
+	}, func(map[string]overlay) {})
+	if err != nil {
+		err = fmt.Errorf("create %s: %w", f.Name, err)
+	}
+	return snap, err
+}
+
+// Rename moves a file or a folder. Unsaved text follows its file and stays unsaved.
+func (w *Workspace) Rename(m source.Move) (*Snapshot, error) {
+	moves := []source.Move{m}
+	snap, err := w.onDisk(func(s *Snapshot) error {
+		err := errors.Join(s.exists(m.From), s.Free(m.To))
+		if err == nil && strings.HasPrefix(m.To, m.From+"/") {
+			err = errors.New("a folder cannot move into itself")
+		}
+		if err == nil {
+			_, err = w.rename(m)
+		}
+		return err
+	}, func(overlays map[string]overlay) {
+		rekey(overlays, m)
+		for i, a := range w.acts {
+			w.acts[i].names = nil
+			for _, name := range a.names {
+				w.acts[i].names = append(w.acts[i].names, moved(name, moves))
+			}
+		}
+	})
+	if err != nil {
+		err = fmt.Errorf("rename %s to %s: %w", m.From, m.To, err)
+	}
+	return snap, err
+}
+
+// exists returns an error unless a name stands for listed files.
+func (s *Snapshot) exists(name string) error {
+	if len(s.Below(name)) == 0 {
+		return errors.New("the application has no such file")
+	}
+	return nil
+}
+
+// Delete deletes a file or a folder, with its unsaved text. restore brings both back, unless the name is taken by then.
+func (w *Workspace) Delete(name string) (snap *Snapshot, restore func() (*Snapshot, error), err error) {
+	var files []savedFile
+	unsaved := map[string]overlay{}
+	snap, err = w.onDisk(func(s *Snapshot) (err error) {
+		if err = s.exists(name); err == nil {
+			files, err = w.backUp(name)
+		}
+		if err != nil {
+			return err
+		}
+		if err := os.RemoveAll(w.path(name)); err != nil {
+			_ = w.restore(files) // it fails for the files that are still there
+			return err
+		}
+		w.clean(name)
+		return nil
+	}, func(overlays map[string]overlay) {
+		for file, o := range overlays { // any order
+			if meet(file, name) {
+				unsaved[file] = o
+				delete(overlays, file)
+			}
+		}
+	})
+	if err != nil {
+		return snap, nil, fmt.Errorf("delete %s: %w", name, err)
+	}
+	return snap, func() (*Snapshot, error) {
+		snap, err := w.onDisk(func(s *Snapshot) error {
+			if len(s.Below(name)) > 0 {
+				return errTaken
+			}
+			return w.restore(files)
+		}, func(overlays map[string]overlay) { maps.Copy(overlays, unsaved) })
+		if err != nil {
+			err = fmt.Errorf("restore %s: %w", name, err)
+		}
+		return snap, err
+	}, nil
+}
+
+// savedFile is a file, a folder or a symbolic link as it is on the disk.
+type savedFile struct {
+	name string
+	mode fs.FileMode
+	data []byte // the target, for a link
+}
+
+// restorable is the most that Delete keeps in memory, in bytes.
+const restorable = 64 << 20
+
+// backUp reads a file, or a folder with everything in it, parents first. Links are not followed.
+func (w *Workspace) backUp(name string) (files []savedFile, err error) {
+	if _, err := os.Lstat(w.path(name)); errors.Is(err, fs.ErrNotExist) {
+		return nil, nil // it has only unsaved text
+	}
+	size := int64(0)
+	err = filepath.WalkDir(w.path(name), func(at string, d fs.DirEntry, err error) error {
+		var info fs.FileInfo
+		if err == nil {
+			info, err = d.Info()
+		}
+		if err != nil {
+			return err
+		}
+		f := savedFile{name: name + filepath.ToSlash(strings.TrimPrefix(at, w.path(name))), mode: info.Mode()}
+		switch size += info.Size(); {
+		case size > restorable:
+			return fmt.Errorf("more than %d MiB could not be restored; delete it in a shell", restorable>>20)
+		case f.mode&fs.ModeSymlink != 0:
+			var target string
+			target, err = os.Readlink(at)
+			f.data = []byte(target)
+		case f.mode.IsRegular():
+			f.data, err = os.ReadFile(at)
+		case !f.mode.IsDir():
+			return fmt.Errorf("%s is a special file, which could not be restored; delete it in a shell", f.name)
+		}
+		files = append(files, f)
+		return err
+	})
+	return files, err
+}
+
+// restore writes files again, with their permissions.
+func (w *Workspace) restore(files []savedFile) (err error) {
+	for _, f := range files {
+		failed := f.create(w)
+		if failed == nil && f.mode.IsRegular() {
+			failed = os.Chmod(w.path(f.name), f.mode) // regardless of the umask
+		}
+		err = errors.Join(err, failed)
+	}
+	return err
+}
+
+// create writes a file that does not exist.
+func (f savedFile) create(w *Workspace) error {
+	if err := os.MkdirAll(w.path(path.Dir(f.name)), 0o777); err != nil {
+		return err
+	}
+	switch {
+	case f.mode.IsDir():
+		return os.MkdirAll(w.path(f.name), f.mode.Perm()|0o700)
+	case f.mode&fs.ModeSymlink != 0:
+		return os.Symlink(string(f.data), w.path(f.name))
+	}
+	file, err := os.OpenFile(w.path(f.name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, f.mode.Perm())
+	if err != nil {
+		return err
+	}
+	_, err = file.Write(f.data)
+	return errors.Join(err, file.Close())
+}
