@@ -1,0 +1,170 @@
+package refactor
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/editor/langquery"
+	"github.com/roboconf/workbench/editor/names"
+	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/model/recipe"
+	"github.com/roboconf/workbench/model/source"
+)
+
+// RenameFile returns the change that moves a graph, instances, command or rule file and corrects the places that name
+// it. It is false if there is no such place, or if they cannot name the new path.
+func RenameFile(g langquery.Snapshot, m source.Move) (source.Change, bool) {
+	n, to := names.Name{Kind: names.File, Text: m.From}, path.Base(m.To)
+	switch path.Ext(m.From) {
+	case commandExt:
+		n, to = names.Name{Kind: names.Command, Text: stem(m.From)}, stem(m.To)
+	case ruleExt:
+		n, to = names.Name{Kind: names.Rule, Text: stem(m.From)}, stem(m.To)
+	default:
+		if path.Dir(m.From) != path.Dir(m.To) {
+			to = "./" + strings.TrimPrefix(m.To, names.Root(g, m.From)+"/")
+		}
+	}
+	r, err := RenameName(g, n, to)
+	return r.Change, err == nil && len(r.Edits) > 0 && slices.Equal(r.Moves, []source.Move{m})
+}
+
+// stem returns the name of a file without its folder and extension.
+func stem(file string) string { return strings.TrimSuffix(path.Base(file), path.Ext(file)) }
+
+// NewFile returns a new file with the first text for its kind, which follows from its path. The text runs nothing by
+// itself. It is empty for unknown kinds.
+func NewFile(r *load.Result, name string) source.File {
+	inner := strings.TrimPrefix(name, r.Base+"/")
+	if f, is := newRecipeFile(r, inner); is {
+		return source.File{Name: name, Text: f.Text, Executable: f.Executable}
+	}
+	f := source.File{Name: name, Text: starters[inner]}
+	switch ext := strings.ToLower(path.Ext(name)); {
+	case f.Text != "":
+	case strings.HasSuffix(name, parametersExt):
+		f.Text = starters[parametersExt]
+	case ext == ".properties":
+		f.Text = starters[path.Dir(inner)+"/"]
+	default:
+		f.Text, f.Executable = starters[ext], ext == ".sh"
+	}
+	f.Text = strings.NewReplacer(
+		"{name}", stem(name), "{command}", firstStem(r, commandExt, "my-command"), "{machine}", firstMachine(r),
+		"{import}", strings.TrimPrefix(strings.TrimPrefix(inner, "graph/"), "instances/"),
+	).Replace(f.Text)
+	return f
+}
+
+// newRecipeFile returns the generated file of a recipe that has a path; false if there is none.
+func newRecipeFile(r *load.Result, name string) (source.File, bool) {
+	parts := strings.SplitN(name, "/", 3)
+	if len(parts) < 3 || parts[0] != "graph" {
+		return source.File{}, false
+	}
+	s := recipe.Sketch{Component: parts[1]}
+	if t := r.App.Graph.Component(parts[1]); t != nil {
+		s = sketch(r.App.Graph, t)
+	}
+	if action := stem(name); parts[2] == fmt.Sprintf("%s/%s.sh", recipe.Scripts, action) &&
+		slices.Contains(recipe.Actions, action) {
+		return recipe.ScriptFor(s, action), true
+	}
+	for _, s.Installer = range []string{"target", "file", "puppet"} {
+		if f := recipe.Skeleton(s)[0]; f.Name == parts[2] {
+			return f, true
+		}
+	}
+	return source.File{}, false
+}
+
+// firstStem returns the name of the first file of the application with an extension.
+func firstStem(r *load.Result, ext, otherwise string) string {
+	if at := slices.IndexFunc(r.All, func(file string) bool { return path.Ext(file) == ext }); at >= 0 {
+		return stem(r.All[at])
+	}
+	return otherwise
+}
+
+// firstMachine returns a component of which the application has root instances.
+func firstMachine(r *load.Result) string {
+	if len(r.App.Instances) == 0 {
+		return "VM"
+	}
+	return r.App.Instances[0].Component
+}
+
+// starters are the first texts of files: by path, by the folder of a properties file, or by extension.
+var starters = map[string]string{
+	".graph": `# Components and facets. Another graph file reads them with:
+# import {import};
+#
+# Cache {
+# 	installer: script;
+# 	exports: ip, port = 6379;
+# }
+`,
+	".instances": `# Instances. Another instances file reads them with:
+# import {import};
+#
+# instance of {machine} {
+# 	name: {name};
+# }
+`,
+	commandExt: `# Adds a machine. It runs from a rule, from a job, or from the pane Rules.
+define machine = {name}$(SMART_INDEX)
+create {machine} as $(machine)
+deploy and start all /$(machine)
+`,
+	ruleExt: `# A probe raises the event. A new rule only observes, until you accept it.
+rule "{name}"
+	sleep period is 120s
+when
+	busy
+then
+	{command}
+end
+`,
+	measuresExt: `# Checked on the machines of {name}. Each check raises an event for rules.
+[EVENT rest busy]
+Check http://localhost:8080/status THAT waiting > 100
+`,
+	parametersExt: `# Values for the probes of the same name, which read them as {{ limit }}.
+# limit = 100
+`,
+	"scheduler/": `# Runs a command every night at 2:00, once it is enabled.
+job-name = {name}
+command-file-name = {command}
+cron = 0 0 2 * * ?
+enabled = false
+`,
+	".roboconf/environments/": `# An environment. Its machines come from a file of .roboconf/targets.
+target = {name}
+# manager = ssh://user@host
+`,
+	".roboconf/targets/": `# The machines of an environment. Here: hosts with SSH, one for each machine.
+handler = embedded
+embedded.ip =
+# embedded.ip = 192.0.2.11, 192.0.2.12
+# scp.user = debian
+`,
+	".roboconf/preferences.properties": `# How commands send e-mail, and how many machines rules may create.
+# mail.smtp.host = smtp.example.org
+# mail.from = roboconf@example.org
+# autonomic.maximum.vm.number = 5
+`,
+	".roboconf/profile": `# Durations and failures in simulations: subject, operation, duration, failures.
+# *        deploy   1s..3s
+# machine  create   20s..40s   fails 1%
+`,
+	"descriptor/application.properties": `name = application
+version = 1.0
+dsl-id = roboconf-1.0
+graph-entry-point = main.graph
+instance-entry-point = main.instances
+`,
+	".sh": "#!/bin/sh\nset -eu\n",
+	".md": "# {name}\n",
+}
