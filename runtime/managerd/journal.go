@@ -141,7 +141,7 @@ func history(s eventloop.Step) []store.Record {
 				text += "; " + failureWords(e.Failure)
 			}
 			r := add("change", e.App, e.Path, e.ID, text)
-			r.From, r.To = e.From.String(), e.To.String()
+			r.From, r.To, r.Failed = e.From.String(), e.To.String(), e.Failure != nil
 		case manager.Finished:
 			add("result", e.App, e.Path, e.ID, string(e.Outcome)+": "+e.Reason)
 		case manager.Answer:

@@ -17,17 +17,29 @@ var everything = store.Query{Limit: math.MaxInt}
 // ReadHistory returns what happened in a deployment, the oldest first: from its manager, otherwise from its files.
 func ReadHistory(ctx context.Context, f Folder) ([]store.Record, error) {
 	var all []store.Record
-	err := f.askOrRead(ctx, getHistory, nil, func(part json.RawMessage) error {
-		var r store.Record
-		err := json.Unmarshal(part, &r)
-		all = append(all, r)
-		return err
-	}, func() (err error) {
+	err := f.askOrRead(ctx, getHistory, nil, appendTo(&all), func() (err error) {
 		all, err = f.history()
 		slices.Reverse(all)
 		return err
 	})
 	return all, err
+}
+
+// RecentHistory returns the last records of a managed deployment, up to a limit, the oldest first.
+func RecentHistory(ctx context.Context, f Folder, limit int) ([]store.Record, error) {
+	var all []store.Record
+	err := f.ask(ctx, getHistory, historyQuery{Limit: limit}, appendTo(&all))
+	return all, err
+}
+
+// appendTo returns a function that decodes a record and appends it to a list.
+func appendTo(list *[]store.Record) func(json.RawMessage) error {
+	return func(part json.RawMessage) error {
+		var r store.Record
+		err := json.Unmarshal(part, &r)
+		*list = append(*list, r)
+		return err
+	}
 }
 
 // history returns the stored history, the newest first. The caller holds the lock.

@@ -18,9 +18,10 @@ type Record struct {
 	Instance  string    `json:"instance,omitempty"`  // "" if it is not about an instance
 	Operation string    `json:"operation,omitempty"` // ID of the Do that caused it, if any
 	From      string    `json:"from,omitempty"`
-	To        string    `json:"to,omitempty"`   // of a change of state
-	Text      string    `json:"text,omitempty"` // description without secrets
-	Seq       uint64    `json:"-"`              // set by the store; newer records have higher numbers
+	To        string    `json:"to,omitempty"`     // of a change of state
+	Text      string    `json:"text,omitempty"`   // description without secrets
+	Failed    bool      `json:"failed,omitempty"` // the instance has a failure after this change
+	Seq       uint64    `json:"-"`                // set by the store; newer records have higher numbers
 }
 
 // Query selects records. The zero value selects the newest ones.
