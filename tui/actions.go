@@ -58,6 +58,7 @@ func (m *Model) screenActions() []pane.Action {
 		act("app.zoom", "f4", "Full screen", m.zoomOff(), func() { m.layout.zoomed = !m.layout.zoomed }),
 		act("app.explorer", "ctrl+e", "Explorer", "", m.explorer),
 		act("app.both", "ctrl+t", "Show the same object in text and picture", "", m.both),
+		act(redrawID, redrawKey, "Redraw the screen", "", m.redraw),
 		act("app.back", "esc", "Back", "", m.back),
 		act("lens.design", "", "Design: files, text, picture", "", func() { m.lens(Design, "editor") }),
 		act("lens.run", "", "Run: instances, picture, timeline", "", func() { m.lens(Run, "instances") }),

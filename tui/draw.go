@@ -389,3 +389,9 @@ func summary(v *live.View) (started, waiting, failed int) {
 	}
 	return started, waiting, failed
 }
+
+// The action that draws the whole screen again, and its default key.
+const redrawID, redrawKey = "app.redraw", "ctrl+l"
+
+// redraw draws the whole screen again, because another program may have written on it.
+func (m *Model) redraw() { m.later(func() tea.Msg { return overwritten{} }) }

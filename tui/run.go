@@ -22,26 +22,72 @@ const looks = 20
 // repaint requests that the frame is drawn again, because other output has overwritten it.
 type repaint struct{}
 
+// overwritten reports that the content of the terminal is unknown.
+type overwritten struct{}
+
+// resumed reports that the process continues after it was stopped. A shell has set its own modes in the meantime.
+type resumed struct{}
+
+// noProgram is a program that ends at once. Bubble Tea sets all modes again after a program has had the terminal.
+type noProgram struct{}
+
+func (noProgram) Run() error          { return nil }
+func (noProgram) SetStdin(io.Reader)  {}
+func (noProgram) SetStdout(io.Writer) {}
+func (noProgram) SetStderr(io.Writer) {}
+
 // stage writes the frames of a model to the screen itself. Bubble Tea gets only the modes.
 type stage struct {
 	*Model
-	on *screen.Screen
+	on    *screen.Screen
+	paste pasteDetector
+	drawn time.Time // when the loop began to wait for the next message
 }
 
 // Update passes the message to the screen and to the model.
-func (s stage) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
+func (s *stage) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
+	switch msg.(type) {
+	case resumed:
+		return s, tea.Exec(noProgram{}, func(error) tea.Msg { return overwritten{} })
+	case overwritten:
+		s.on.Invalidate()
+	}
 	s.on.Hear(msg)
-	_, cmd := s.Model.Update(msg)
-	return s, cmd
+	msgs, wait := s.paste.step(msg, time.Since(s.drawn), s.editing())
+	var cmds []tea.Cmd
+	for _, msg := range msgs {
+		_, cmd := s.Model.Update(msg)
+		cmds = append(cmds, cmd)
+	}
+	if pause := pastePause(s.paste.keys); wait {
+		cmds = append(cmds, tea.Tick(pasteGap, func(time.Time) tea.Msg { return pause }))
+	}
+	return s, tea.Batch(cmds...)
 }
 
 // View draws the frame and returns the modes for Bubble Tea. A write error is ignored, because the input then ends
 // too.
-func (s stage) View() tea.View {
+func (s *stage) View() tea.View {
 	v := s.face()
 	_ = s.on.Show(s.grid, v.Cursor)
 	v.AltScreen, v.Cursor = false, nil
+	s.drawn = time.Now()
 	return v
+}
+
+// sendResumed sends resumed to a program each time that the process continues, until stop is called.
+func sendResumed(program *tea.Program) (stop func()) {
+	signals := make(chan os.Signal, 1)
+	notifyResume(signals)
+	go func() {
+		for range signals {
+			program.Send(resumed{})
+		}
+	}()
+	return func() {
+		signal.Stop(signals)
+		close(signals)
+	}
 }
 
 // Show runs the terminal until the user quits or ctx ends. The screen is restored in any case.
@@ -69,9 +115,10 @@ func Show(ctx context.Context, cfg Config, in io.Reader, out io.Writer) error {
 	// forever.
 	var program *tea.Program
 	on := screen.Over(out, os.Environ(), func() { program.Send(repaint{}) })
-	program = tea.NewProgram(stage{m, on},
+	program = tea.NewProgram(&stage{Model: m, on: on},
 		tea.WithContext(ctx), tea.WithoutSignalHandler(), tea.WithInput(in), tea.WithOutput(on.Output()), tea.WithFPS(looks))
 	defer m.Abandon()
+	defer sendResumed(program)()
 	_, err := program.Run()
 	on.Leave()
 	kept := m.sessions.finalSave()

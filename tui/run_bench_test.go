@@ -45,7 +45,7 @@ func BenchmarkKeyToBytes(b *testing.B) {
 }
 
 // staged returns a terminal that shows an application.
-func staged(b *testing.B, files map[string]string) stage {
+func staged(b *testing.B, files map[string]string) *stage {
 	dir := b.TempDir()
 	for name, text := range files {
 		file := filepath.Join(dir, filepath.FromSlash(name))
@@ -60,7 +60,7 @@ func staged(b *testing.B, files map[string]string) stage {
 	if err != nil {
 		b.Fatal(err)
 	}
-	s := stage{New(Config{Workspace: ws}), screen.Over(io.Discard, []string{"TERM=xterm-256color"}, func() {})}
+	s := &stage{Model: New(Config{Workspace: ws}), on: screen.Over(io.Discard, []string{"TERM=xterm-256color"}, func() {})}
 	s.Update(tea.ColorProfileMsg{Profile: colorprofile.TrueColor})
 	s.Update(tea.WindowSizeMsg{Width: 120, Height: 40})
 	s.View()

@@ -123,6 +123,7 @@ type Model struct {
 type editorPane interface {
 	pane.Pane
 	pane.Located
+	Inserting() bool
 	Opened() []editor.Opened
 	Return(o editor.Opened) []pane.Intent
 	Turn(t editor.Turn) (now string, then []pane.Intent, done bool)

@@ -100,6 +100,10 @@ func (m *Model) rearrange() {
 // pane, a global action, the focused pane as typed text.
 func (m *Model) key(msg tea.KeyPressMsg) {
 	key := msg.String()
+	redraws := key == m.prefs.keys.Of(redrawID, redrawKey)
+	if redraws { // in every dialog; the search field also uses this key
+		m.redraw()
+	}
 	if top := m.top(); top != nil {
 		m.layer(top, msg)
 		return
@@ -112,7 +116,7 @@ func (m *Model) key(msg tea.KeyPressMsg) {
 	if m.prefs.pressed(focus, msg) {
 		return
 	}
-	if key != "esc" { // Esc goes to the pane first, because the pane may have something to close
+	if key != "esc" && !redraws { // Esc goes to the pane first, because the pane may have something to close
 		if intents, ok := pane.Press(m.globals(), key); ok {
 			m.doAll(intents)
 			return

@@ -3,6 +3,8 @@
 package main
 
 import (
+	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -10,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/internal/clitest"
+	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/site/sitetest"
 )
 
@@ -81,4 +84,41 @@ func TestTerminalResized(t *testing.T) {
 	}
 	term.Shows("main.graph", "Topology", "Problems")
 	term.Quit()
+}
+
+// After it was stopped and continued, the workbench sets the modes of the terminal again, and reads keys.
+func TestTerminalAfterStop(t *testing.T) {
+	term := sit(t, "hello", 80, 24)
+	before := len(term.Raw())
+	for _, sig := range []syscall.Signal{syscall.SIGSTOP, syscall.SIGCONT} {
+		if err := term.Process().Signal(sig); err != nil {
+			t.Fatal(err)
+		}
+	}
+	writes(t, term, before, "\x1b[?1049h", "\x1b[?2004h", "\x1b[?1002h", "main.graph")
+	term.Quit()
+	term.IsRestored()
+}
+
+// ^L writes the whole screen again, also below a dialog.
+func TestTerminalIsRedrawn(t *testing.T) {
+	term := sit(t, "hello", 80, 24)
+	term.Press("\x10") // ^P
+	term.Shows("Search or run a command")
+	before := len(term.Raw())
+	term.Press("\x0c")
+	writes(t, term, before, "Design", "Search or run a command")
+}
+
+// writes waits until the output after an offset contains texts.
+func writes(t *testing.T, term clitest.Terminal, offset int, texts ...string) {
+	t.Helper()
+	for _, text := range texts {
+		wait.Until(t, fmt.Sprintf("the output %q", text), func() error {
+			if !strings.Contains(term.Raw()[offset:], text) {
+				return errors.New("it was not written")
+			}
+			return nil
+		})
+	}
 }

@@ -115,6 +115,13 @@ func (s *Screen) Leave() {
 	_ = s.leave(nil)
 }
 
+// Invalidate makes the next frame replace everything on the terminal.
+func (s *Screen) Invalidate() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.torn = true
+}
+
 // Hear reads the capabilities of the terminal from messages.
 func (s *Screen) Hear(msg tea.Msg) {
 	s.mu.Lock()

@@ -84,6 +84,11 @@ func (p *Pane) ID() string { return "editor" }
 // Typing reports whether keys insert text.
 func (p *Pane) Typing() bool { return true }
 
+// Inserting reports whether a letter would be inserted into the text now.
+func (p *Pane) Inserting() bool {
+	return p.tab() != nil && !p.find.open && !p.choose && (p.vim == nil || p.vim.Mode() == vim.Insert)
+}
+
 // Title returns the name of the file.
 func (p *Pane) Title() string {
 	t := p.tab()
