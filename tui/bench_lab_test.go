@@ -3,6 +3,7 @@ package tui
 import (
 	"cmp"
 	"context"
+	"errors"
 	"os/exec"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/simulator/fault"
+	"github.com/roboconf/workbench/simulator/scenario"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/session"
 )
@@ -19,12 +21,14 @@ import (
 type Bench struct {
 	*session.Session
 	Log     live.Log
-	Refuses error        // the result of each piece of work
-	Left    string       // how the lab ended
-	Uses    string       // a use of this host that is not trusted yet
-	Changed []live.Drift // by others
-	Choices []string     // what was done about it
-	First   string       // the steps of a new lab, one a line; "" for one that creates everything
+	Refuses error              // the result of each piece of work
+	Left    string             // how the lab ended
+	Uses    string             // a use of this host that is not trusted yet
+	Changed []live.Drift       // by others
+	Choices []string           // what was done about it
+	Good    *model.Application // the last good version; nil for none
+	Done    []string           // the operations and faults that reached it
+	First   string             // the steps of a new lab, one a line; "" for one that creates everything
 }
 
 func (b *Bench) rest() {
@@ -35,12 +39,14 @@ func (b *Bench) rest() {
 
 // Do requests an operation and waits until the simulation is idle.
 func (b *Bench) Do(op manager.Op) {
+	b.Done = append(b.Done, scenario.Words(op))
 	b.Session.Do(op)
 	b.rest()
 }
 
 // Break injects a fault and waits until the simulation is idle.
 func (b *Bench) Break(f fault.Fault) error {
+	b.Done = append(b.Done, f.Fault())
 	err := b.Session.Break(f)
 	b.rest()
 	return err
@@ -66,6 +72,16 @@ func (b *Bench) Propose(want *model.Application) func(context.Context) (live.Pla
 		}
 		return p, b.Refuses
 	}
+}
+
+// ProposeBack returns the plan to the last good version.
+func (b *Bench) ProposeBack(ctx context.Context) (live.Plan, error) {
+	if b.Good == nil {
+		return live.Plan{}, errors.New("there are no other files with which everything was started")
+	}
+	p, err := b.Session.Propose(b.Good)(ctx)
+	p.Back = true
+	return p, err
 }
 
 // Accept applies the plan, starts everything and adds lines to the log.

@@ -49,7 +49,8 @@ func (rs *runs) goOn(change ...scenario.Step) {
 	})
 }
 
-// perform executes steps in the run: operations, faults and, in a simulation, loads.
+// perform executes steps in the run: operations, faults and, in a simulation, loads. For a lab, callers ask
+// first with confirmSteps.
 func (rs *runs) perform(steps []scenario.Step) {
 	for _, s := range steps {
 		switch s := s.(type) {

@@ -129,20 +129,24 @@ func (rs *runs) applyRemedy(c whatif.Cure) {
 	switch {
 	case past:
 		rs.goOn(steps...)
-	case len(steps) > 0:
-		rs.performUndoable(strings.Join(words, ", "), steps)
+	case len(steps) > 0 && rs.run != nil:
+		rs.confirmSteps(steps, func() { rs.performUndoable(strings.Join(words, ", "), steps) })
 	}
 }
 
 // performUndoable executes steps that can be undone. Undo returns a simulation to the state before them, and requests
 // the previous states in a lab.
 func (rs *runs) performUndoable(title string, steps []scenario.Step) {
-	before, sim := rs.run.View(), rs.sim
+	before, run, sim := rs.run.View(), rs.run, rs.sim
 	back := func() {
-		for _, op := range undoOps(before, steps) {
-			rs.operate(pane.Operate{Op: op})
+		if rs.run != run {
+			rs.message = pane.Tell{Text: "another run is shown than the one that was asked", Problem: true}
+			return
 		}
-		rs.message = pane.Tell{Text: "undone: " + title}
+		rs.operate(undoOps(before, steps)...)
+		if rs.top() == nil {
+			rs.message = pane.Tell{Text: "undone: " + title}
+		}
 	}
 	if sim != nil {
 		back = func() {

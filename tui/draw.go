@@ -185,10 +185,14 @@ func (m *Model) drawRun(left int) int {
 		if n := len(v.Faults); n > 0 {
 			run += "  " + t.Say(count(n, "fault", "faults"))
 		}
-		if v.Behind {
+		if v.Behind && m.runs.inEnvironment() {
+			run += t.Say("  F5 shows the plan")
+		} else if v.Behind {
 			run += t.Say("  F5 applies the text")
 		}
 		text = strings.TrimLeft(run+"  "+text, " ")
+	} else if deployed := m.runs.deployedTitle(); deployed != "" {
+		text = strings.TrimRight(cell.Cut(t.Say(deployed), m.layout.w/3, t.Glyphs().Ellipsis)+"  "+text, " ")
 	}
 	text = m.prefs.withKeyNames(text)
 	style := t.On(t.Style(role), theme.Status)

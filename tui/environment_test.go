@@ -17,23 +17,38 @@ func push(t *testing.T, w, h int) *labour {
 }
 
 func (p *labour) pushes() *labour {
-	p.foresees = func(context.Context, string) (live.Preflight, error) {
-		return live.Preflight{Destinations: []live.Destination{{Lab: "staging", Environment: "staging", Title: "staging: 10.0.0.11", Steps: []string{"+ create everything  wanted, not there"}}}}, nil
-	}
+	p.offersStaging()
 	p.Keys("ctrl+k", "3", "enter")
 	p.See("●10/10")
 	return p
 }
 
+// offersStaging lets Promote list the environment staging, then the lab.
+func (p *labour) offersStaging() {
+	steps := []string{"+ create everything  wanted, not there"}
+	p.foresees = func(context.Context, string) (live.Preflight, error) {
+		return live.Preflight{Destinations: []live.Destination{
+			{Lab: "staging", Environment: "staging", Title: "staging: 10.0.0.11", Steps: steps},
+			{Lab: "bench", Title: "Containers of this host", Steps: steps},
+		}}, nil
+	}
+}
+
+// countApps sets the number of application servers, like another program.
+func (p *labour) countApps(from, to string) {
+	p.write(instances, strings.Replace(p.read(instances), "count: "+from, "count: "+to, 1))
+}
+
 // In an environment, a plan that stops something needs the name of the environment, also after Enter in the Promote pane.
 func TestEnvironmentWantsItsName(t *testing.T) {
 	p := push(t, 80, 24)
-	p.write(instances, strings.Replace(p.read(instances), "count: 2", "count: 3", 1))
-	p.Keys("f5", "enter")
+	p.countApps("2", "3")
+	p.Keys("f5", "f5", "y")
 	p.See("●13/13")
-	p.write(instances, strings.Replace(p.read(instances), "count: 3", "count: 2", 1))
-	for _, key := range []string{"f5", "enter"} {
-		p.Keys("ctrl+k", "3", key)
+	p.countApps("3", "2")
+	for _, keys := range [][]string{{"f5", "f5"}, {"enter"}} {
+		p.Keys("ctrl+k", "3")
+		p.Keys(keys...)
 		p.See("undeploy /app3", "type staging")
 		p.Keys("y", "enter")
 		p.See("undeploy /app3", "type staging")
@@ -41,7 +56,7 @@ func TestEnvironmentWantsItsName(t *testing.T) {
 		p.Miss("type staging")
 		p.See("●13/13")
 	}
-	p.Keys("f5")
+	p.Keys("f5", "f5")
 	p.Type("staging")
 	p.Keys("enter")
 	p.hear()
@@ -55,8 +70,9 @@ func TestEnvironmentHasItsName(t *testing.T) {
 	p.Keys("ctrl+q")
 	p.See("Leave staging?", "; ^K 3 opens them again")
 	p.Keys("esc", "shift+f5")
-	p.See("Undeploy everything in staging?")
-	p.Keys("y")
+	p.See("Close staging?")
+	p.Keys("x")
+	p.Type("staging\n")
 	p.See("staging is undeployed; ^K 3 runs it again")
 	p.Keys("f5", "l")
 	p.See("Do this in the lab?", " LAB  ")
@@ -66,7 +82,9 @@ func TestEnvironmentHasItsName(t *testing.T) {
 func TestCommandsOfAnEnvironment(t *testing.T) {
 	p := push(t, 80, 24)
 	p.choose("/back/mysql")
-	p.Keys("t", "w", "esc", "o", "esc", "esc", "shift+f5", "y")
+	p.Type("tstaging\n")
+	p.Keys("w", "esc", "o", "esc", "esc", "shift+f5")
+	p.Type("xstaging\n")
 	script := p.copied("a")
 	for _, command := range []string{
 		"push --to staging DIR", "do --site DIR@staging stop /back/mysql", "why DIR@staging /back/mysql", "logs --site DIR@staging /back/mysql", "down DIR@staging",
@@ -82,27 +100,38 @@ func TestPromoteFollowsTheEnvironment(t *testing.T) {
 	p := push(t, 80, 24)
 	p.Keys("r")
 	p.See("Nothing to do: the deployment is up to date.")
-	p.write(instances, strings.Replace(p.read(instances), "count: 2", "count: 3", 1))
+	p.countApps("2", "3")
 	p.Keys("ctrl+k", "3", "r", "enter")
 	p.See("add instance /app3", "●13/13", "Done: everything is started")
-	p.write(instances, strings.Replace(p.read(instances), "count: 3", "count: 2", 1))
+	p.countApps("3", "2")
 	p.Keys("ctrl+k", "3", "r", "enter", "esc")
 	p.See("Plan: 2 steps", "undeploy /app3", "Enter: deploy")
 }
 
 // A deployment can end while the user is asked about it. Then the answer changes nothing.
 func TestAnswerAfterTheEnd(t *testing.T) {
-	for _, keys := range [][]string{{"shift+f5", "y"}, {"ctrl+q", "k"}, {"ctrl+q", "t"}, {"u", "y"}, {"f5", "y"}} {
+	for _, tt := range []struct {
+		keys   []string
+		answer string
+	}{
+		{[]string{"shift+f5"}, "c"},
+		{[]string{"shift+f5"}, "x"},
+		{[]string{"shift+f5", "x"}, "staging\n"},
+		{[]string{"ctrl+q"}, "k"},
+		{[]string{"u"}, "staging\n"},
+		{[]string{"!", "k"}, "staging\n"},
+		{[]string{"f5"}, "e"},
+		{[]string{"f5", "f5"}, "y"},
+	} {
 		p := push(t, 80, 24)
 		p.choose("/back/mysql")
-		if keys[0] == "f5" {
-			p.write(instances, strings.Replace(p.read(instances), "count: 2", "count: 3", 1))
-		}
-		p.Keys(keys[0])
-		p.Send(tui.News{Lab: p.lab, Over: true})
-		p.Keys(keys[1])
-		if p.lab.Left != "" {
-			t.Errorf("%v: the lab was %s", keys, p.lab.Left)
+		p.countApps("2", "3")
+		lab, done := p.lab, len(p.lab.Done)
+		p.Keys(tt.keys...)
+		p.Send(tui.News{Lab: lab, Over: true})
+		p.Type(tt.answer)
+		if lab.Left != "" || len(lab.Done) > done || p.lab != lab {
+			t.Errorf("%v: the lab was %q, and got %q", tt.keys, lab.Left, lab.Done[done:])
 		}
 	}
 }

@@ -78,33 +78,55 @@ func Listen(lab live.Lab) tea.Cmd {
 }
 
 // openLab opens a lab for the files of the application, and shows the plan.
-func (rs *runs) openLab(l Lab) {
-	dir, app := rs.ws.Dir(), rs.snap.Result.App
-	var lab live.Lab
-	var plan live.Plan
-	rs.jobs.work("opening "+l.where(), func(ctx context.Context, tell func(string)) (err error) {
-		if lab, err = l.Open(ctx, dir, tell); err != nil {
-			return err
-		}
-		tell("looking at what is there")
-		plan, err = lab.Propose(app)(ctx)
-		return err
-	}, func(err error) {
-		if lab == nil {
-			rs.failed("opening "+l.where(), err)
-			return
-		}
-		rs.run, rs.lab, rs.option = lab, lab, l
+func (rs *runs) openLab(l Lab) { rs.inLab(l, func() { rs.propose(consent{}) }) }
+
+// isOpen reports whether a lab is the open one.
+func (rs *runs) isOpen(l Lab) bool {
+	return rs.lab != nil && rs.option.Name == l.Name && rs.option.Environment == l.Environment
+}
+
+// inLab calls then once a lab is open. Another open lab is closed first, and keeps running.
+func (rs *runs) inLab(l Lab, then func()) {
+	opened := func() {
+		rs.attached = false
 		if rs.layout.lens != Promote {
 			rs.lens(Run, "instances")
 		}
-		rs.refresh(rs.snap)
-		rs.later(rs.cfg.WaitForUpdate(lab))
-		rs.panes["promote"].Update(promote.Looked{Preflight: l.opened(plan), Err: err})
-		rs.lookForDrift()
-		rs.watchDrift(lab, nil)
-		rs.proposed(plan, err)
+		then()
+	}
+	if rs.isOpen(l) {
+		opened()
+		return
+	}
+	rs.closeLab(func() {
+		ws := rs.ws
+		var lab live.Lab
+		rs.jobs.work("opening "+l.where(), func(ctx context.Context, tell func(string)) (err error) {
+			lab, err = l.Open(ctx, ws.Dir(), tell)
+			return err
+		}, func(err error) {
+			switch {
+			case err != nil:
+				rs.failed("opening "+l.where(), err)
+			case rs.ws != ws:
+				rs.discard(lab)
+			default:
+				rs.adopt(lab, l)
+				opened()
+			}
+		})
 	})
+}
+
+// adopt makes an opened lab the run, in place of a simulation or a trace.
+func (rs *runs) adopt(lab live.Lab, l Lab) {
+	rs.clear()
+	rs.run, rs.lab, rs.option, rs.message = lab, lab, l, pane.Tell{}
+	rs.refresh(rs.snap)
+	rs.later(rs.cfg.WaitForUpdate(lab))
+	rs.showOpen()
+	rs.lookForDrift()
+	rs.watchDrift(lab, nil)
 }
 
 // labUpdated handles a new view of the lab.
@@ -114,6 +136,7 @@ func (rs *runs) labUpdated(n News) {
 	}
 	if n.Over {
 		if rs.jobs.job == nil {
+			rs.noteDeployed(rs.option, false)
 			rs.runEnded(rs.option.where() + " is over: " + rs.lab.View().Pace)
 		}
 		return
@@ -125,8 +148,9 @@ func (rs *runs) labUpdated(n News) {
 
 // runEnded removes the run after its end.
 func (rs *runs) runEnded(why string) {
-	rs.forget()
+	rs.clear()
 	rs.showRun()
+	rs.panes["promote"].Update(promote.Closed{})
 	if rs.layout.lens == Run {
 		rs.lens(Design, "editor")
 	}
@@ -134,56 +158,6 @@ func (rs *runs) runEnded(why string) {
 		rs.runPreflight()
 	}
 	rs.message = pane.Tell{Text: why}
-}
-
-// takeDown asks for confirmation, then removes everything that the lab created.
-func (rs *runs) takeDown(then func()) {
-	rs.do(pane.Confirm{Title: "Undeploy everything in " + rs.option.where() + "?", Lines: rs.losses(""), Then: func() []pane.Intent {
-		rs.removeLab(rs.option.where()+" is undeployed; "+rs.option.again()+" runs it again", then)
-		return nil
-	}})
-}
-
-// confirmLeave calls then, which closes the application. If a lab is running, it first asks whether to keep it.
-func (rs *runs) confirmLeave(then func()) {
-	if rs.lab == nil {
-		then()
-		return
-	}
-	rs.do(pane.Choose{Title: "Leave " + rs.option.where() + "?", Lines: rs.losses(""), Options: []pane.Action{
-		act("leave.stay", "n", "Cancel", "", func() {}),
-		act("leave.down", "t", "Undeploy it", "", func() {
-			rs.removeLab(rs.option.where()+" is undeployed", then)
-		}),
-		act("leave.keep", "k", "Keep the machines running; "+rs.option.again()+" opens them again", "", func() {
-			rs.endLab("leaving "+rs.option.where(), live.Lab.Leave, "the machines keep running", then)
-		}),
-	}})
-}
-
-// removeLab removes everything that the lab created.
-func (rs *runs) removeLab(after string, then func()) {
-	where, deployed := rs.option.where(), rs.deployed()
-	rs.endLab("undeploying "+where, live.Lab.End, after, func() {
-		rs.ran("undeployed "+where, "down", deployed)
-		then()
-	})
-}
-
-// endLab runs the last task of a lab, then removes the run. The lab may have ended while the user was asked.
-func (rs *runs) endLab(what string, last func(live.Lab) live.Work, after string, then func()) {
-	if rs.lab == nil {
-		then()
-		return
-	}
-	rs.jobs.work(what, last(rs.lab), func(err error) {
-		if err != nil {
-			rs.failed(what, err)
-			return
-		}
-		rs.runEnded(after)
-		then()
-	})
 }
 
 // failed shows the complete error of a lab in a window, because the solution is at its end.
@@ -218,11 +192,7 @@ func (rs *runs) losses(path string) []string {
 	if more := len(ends) - most; more > 1 {
 		ends = append(ends[:most], fmt.Sprintf("%d more", more))
 	}
-	lines := []string{text}
-	for _, path := range ends {
-		lines = append(lines, "  "+path)
-	}
-	return lines
+	return append([]string{text}, indented(ends)...)
 }
 
 func count(n int, one, many string) string {

@@ -32,6 +32,8 @@ type labour struct {
 	foresees func(ctx context.Context, dir string) (live.Preflight, error)
 	kept     map[string]string
 	visits   []string
+	// deployed is where the application is deployed when the workbench starts.
+	deployed func(p *labour) []tui.Deployment
 }
 
 func sitInLab(t testing.TB, w, h int) *labour {
@@ -42,7 +44,7 @@ func sitInLab(t testing.TB, w, h int) *labour {
 }
 
 // sitInLabAt starts the program with a folder and a lab.
-func sitInLabAt(t testing.TB, dir string, w, h int) *labour {
+func sitInLabAt(t testing.TB, dir string, w, h int, options ...func(*labour)) *labour {
 	t.Helper()
 	group := &workspace.Group{}
 	ws, err := group.Add(dir)
@@ -50,16 +52,10 @@ func sitInLabAt(t testing.TB, dir string, w, h int) *labour {
 		t.Fatal(err)
 	}
 	p := &labour{person: &person{t: t, dir: dir, ws: ws}, kept: map[string]string{}}
-	open := func(_ context.Context, _ string, tell func(string)) (live.Lab, error) {
-		if p.opens != nil {
-			return nil, p.opens
-		}
-		tell("making room")
-		app := p.ws.Snapshot().Result.App
-		world := simulator.New(app, simulator.Options{Seed: 1})
-		p.worlds = append(p.worlds, world)
-		p.lab = &tui.Bench{Session: session.New(world, app, 0), Uses: p.uses, First: p.first}
-		return p.lab, nil
+	p.foresees = func(context.Context, string) (live.Preflight, error) { return live.Preflight{}, nil }
+	p.deployed = func(*labour) []tui.Deployment { return nil }
+	for _, option := range options {
+		option(p)
 	}
 	p.Driver = drive(t, w, h, tui.Config{
 		Workspace: ws, Group: group, Seed: 1, Getenv: getenv(),
@@ -67,12 +63,33 @@ func sitInLabAt(t testing.TB, dir string, w, h int) *labour {
 		SavePreference: func(name, value string) error { p.kept[name] = value; return nil },
 		Preflight:      func(ctx context.Context, dir string) (live.Preflight, error) { return p.foresees(ctx, dir) },
 		Browse:         func(url string) error { p.visits = append(p.visits, url); return nil },
-		Labs:           []tui.Lab{{Name: "bench", Key: "l", Title: "Lab: machines of a test", Flags: []string{"--machines", "containers"}, Open: open}},
-		Environment: func(name string) tui.Lab {
-			return tui.Lab{Name: name, Title: name, Environment: name, DriftEvery: p.driftEvery, Open: open}
-		},
+		Deployments:    func(context.Context, string) []tui.Deployment { return p.deployed(p) },
+		Labs:           []tui.Lab{p.bench()},
+		Environment:    p.environment,
 	}, &p.m)
 	return p
+}
+
+// bench is the lab of this host.
+func (p *labour) bench() tui.Lab {
+	flags := []string{"--machines", "containers"}
+	return tui.Lab{Name: "bench", Key: "l", Title: "Lab: machines of a test", Flags: flags, Open: p.open}
+}
+
+func (p *labour) environment(name string) tui.Lab {
+	return tui.Lab{Name: name, Title: name, Environment: name, DriftEvery: p.driftEvery, Open: p.open}
+}
+
+func (p *labour) open(_ context.Context, _ string, tell func(string)) (live.Lab, error) {
+	if p.opens != nil {
+		return nil, p.opens
+	}
+	tell("making room")
+	app := p.ws.Snapshot().Result.App
+	world := simulator.New(app, simulator.Options{Seed: 1})
+	p.worlds = append(p.worlds, world)
+	p.lab = &tui.Bench{Session: session.New(world, app, 0), Uses: p.uses, First: p.first}
+	return p.lab, nil
 }
 
 // hear reports a new view of the lab.

@@ -32,7 +32,7 @@ func (rs *runs) chooseBinding(list []live.External) {
 	c := pane.Choose{Title: "Get variables of other applications"}
 	add := func(title, prefix string, apps []string) {
 		c.Options = append(c.Options, act(fmt.Sprintf("bind.%d", len(c.Options)), "", title, "", func() {
-			rs.operate(pane.Operate{Op: manager.Bind{Prefix: prefix, Apps: apps}})
+			rs.operate(manager.Bind{Prefix: prefix, Apps: apps})
 		}))
 	}
 	for _, e := range list {

@@ -112,8 +112,9 @@ func (m *Model) connect(cfg Config) {
 	m.first = &firstScreen{shared: s, sessions: m.sessions, apps: m.apps, lessons: m.lessons}
 	m.parts = []part{m.texts, m.edits, m.language, m.runs, m.lessons}
 	m.actions = []func() []pane.Action{
-		m.workActions, m.language.languageActions, m.screenActions, m.runs.runActions, m.runs.timeActions, m.lessons.learnActions,
-		m.lessons.tourActions, m.textActions, m.prefs.editorPreferenceActions, m.personalActions,
+		m.workActions, m.language.languageActions, m.screenActions, m.runs.runActions, m.runs.closeActions,
+		m.runs.timeActions, m.lessons.learnActions, m.lessons.tourActions,
+		m.textActions, m.prefs.editorPreferenceActions, m.personalActions,
 	}
 }
 

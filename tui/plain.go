@@ -1,6 +1,7 @@
 package tui
 
 import (
+	"context"
 	"fmt"
 	"os/exec"
 	"slices"
@@ -52,6 +53,15 @@ func NewPlain(cfg Config) *Plain {
 		p.look = p.look.Speaking(i18n.French())
 	}
 	cfg.Exec = func(cmd *exec.Cmd, then func(error) tea.Msg) tea.Cmd { p.program = &program{cmd, then}; return nil }
+	if find := cfg.Deployments; find != nil { // the same lines must do the same, whether a lab runs or not
+		cfg.Deployments = func(ctx context.Context, dir string) []Deployment {
+			found := find(ctx, dir)
+			for i := range found {
+				found[i].Attach = nil
+			}
+			return found
+		}
+	}
 	p.m = New(cfg)
 	p.m.look, p.m.clip = p.look, p.say   // copied text is printed on its own line
 	p.m.layout.w, p.m.layout.h = 120, 40 // nothing is drawn, but only panes that fit on the screen can get the focus

@@ -36,7 +36,7 @@ func plainWords() []plainWord {
 		{word: "save", french: "enregistrer", about: "save everything", action: "app.save"},
 		{word: "problems", french: "problèmes", about: "read what is wrong in the files", do: func(p *Plain, _ string) { p.pane("problems", "") }},
 		{word: "run", french: "lancer", about: "run the application, or apply the difference", action: "run.start"},
-		{word: "simulate", french: "simuler", about: "run the application as a simulation", do: func(p *Plain, _ string) { p.act(p.action("run.start"), "s") }},
+		{word: "simulate", french: "simuler", about: "run the application as a simulation", do: (*Plain).simulate},
 		{word: "end", french: "terminer", about: "end the run, or cancel what lasts", action: "run.stop"},
 		{word: "status", french: "état", about: "list the instances with their states", do: func(p *Plain, _ string) { p.status() }},
 		{word: "about", french: "sur", takes: "PATH", about: "read what is known of an instance", do: (*Plain).about},
@@ -84,6 +84,15 @@ func (p *Plain) command(line string) {
 		return
 	}
 	p.say(fmt.Sprintf("Unknown command %s; type help.", word))
+}
+
+// simulate starts a simulation, or continues the open one.
+func (p *Plain) simulate(string) {
+	id := "run.simulate"
+	if p.m.runs.sim != nil {
+		id = "run.start"
+	}
+	p.act(p.action(id), "")
 }
 
 // word returns the name of a command in the user's language. Names in both languages are accepted.
@@ -198,7 +207,7 @@ func (p *Plain) files() {
 	for _, pr := range p.m.snap.Problems {
 		problems[pr.Place.File]++
 	}
-	for _, name := range p.m.snap.All {
+	for _, name := range p.m.snap.Files() {
 		line := name
 		if p.m.snap.Dirty[name] {
 			line += "  not saved"

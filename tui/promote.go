@@ -19,30 +19,36 @@ func (rs *runs) showPromote() {
 	rs.runPreflight()
 }
 
-// runPreflight determines the destinations and plans, outside of the loop. For an open lab, it shows the plan that
-// updates it.
+// runPreflight determines the destinations and plans, outside of the loop. For an open lab, it also computes the plan
+// that updates it.
 func (rs *runs) runPreflight() {
-	if rs.jobs.job != nil || rs.lab == nil && rs.cfg.Preflight == nil {
+	if rs.jobs.job != nil {
 		return
 	}
-	rs.panes["promote"].Update(promote.Look{})
-	rs.lookForDrift()
-	ws, dir, look := rs.ws, rs.ws.Dir(), rs.cfg.Preflight
-	if rs.lab != nil {
-		find, l := rs.lab.Propose(rs.snap.Result.App), rs.option
-		look = func(ctx context.Context, _ string) (live.Preflight, error) {
-			plan, err := find(ctx)
-			return l.opened(plan), err
-		}
-	}
-	rs.later(func() tea.Msg {
-		found, err := look(context.Background(), dir)
-		return outcome(func() {
-			if rs.ws == ws {
-				rs.panes["promote"].Update(promote.Looked{Preflight: found, Err: err})
-			}
+	if ws, look := rs.ws, rs.cfg.Preflight; look != nil {
+		rs.panes["promote"].Update(promote.Look{})
+		rs.later(func() tea.Msg {
+			found, err := look(context.Background(), ws.Dir())
+			return outcome(func() {
+				if rs.ws == ws {
+					rs.panes["promote"].Update(promote.Looked{Preflight: found, Err: err})
+				}
+			})
 		})
-	})
+	}
+	if lab := rs.lab; lab != nil {
+		rs.showOpen()
+		rs.lookForDrift()
+		find := lab.Propose(rs.snap.Result.App)
+		rs.later(func() tea.Msg {
+			plan, err := find(context.Background())
+			return outcome(func() {
+				if rs.lab == lab {
+					rs.showOpenPlan(plan, err)
+				}
+			})
+		})
+	}
 }
 
 // lookForDrift asks what others changed at the machines of the open lab. The plan does not wait for it.
@@ -114,11 +120,25 @@ func (rs *runs) resolveDrift(r promote.Resolve) {
 	})
 }
 
-// opened returns the open lab as the only destination, with the plan that updates it.
-func (l Lab) opened(p live.Plan) live.Preflight {
-	return live.Preflight{Destinations: []live.Destination{{
-		Lab: l.Name, Title: l.Title, Steps: p.Steps, Foreseen: p.Foreseen, Needs: []live.Requirement{{Name: cmp.Or(l.Environment, "lab"), Found: "it is open"}},
-	}}}
+// showOpen sends the open lab to the Promote pane, before its plan is known.
+func (rs *runs) showOpen() {
+	rs.panes["promote"].Update(promote.Opened{Destination: rs.option.destination()})
+}
+
+// showOpenPlan sends the open lab to the Promote pane, with the plan that updates it.
+func (rs *runs) showOpenPlan(p live.Plan, err error) {
+	d := rs.option.destination()
+	d.Steps, d.Foreseen = p.Steps, p.Foreseen
+	if err != nil {
+		d.Off = err.Error()
+	}
+	rs.panes["promote"].Update(promote.Opened{Destination: d, Planned: true})
+}
+
+// destination returns an open lab as a destination.
+func (l Lab) destination() live.Destination {
+	open := live.Requirement{Name: cmp.Or(l.Environment, "lab"), Found: "it is open"}
+	return live.Destination{Lab: l.Name, Environment: l.Environment, Title: l.Title, Needs: []live.Requirement{open}}
 }
 
 // lookAgain replaces the displayed plan or progress by a new plan.
@@ -131,34 +151,52 @@ func (rs *runs) lookAgain() {
 	rs.runPreflight()
 }
 
-// promote executes the displayed plan. If the plan has changed since, it is shown first.
+// promote executes the displayed plan. It asks first if the plan has changed since, if it is not on the screen, or if
+// it was made without the unsaved text.
 func (rs *runs) promote(g promote.Go) {
-	if rs.jobs.job != nil {
-		rs.message = pane.Tell{Text: rs.jobs.busy()}
-		return
+	c := consent{}
+	if rs.layout.focus == "promote" && len(rs.snap.Dirty) == 0 {
+		c.seen = g.Steps
 	}
-	rs.accepted = g.Steps
-	if rs.lab != nil {
-		rs.propose()
-		return
-	}
-	labs := rs.cfg.Labs
-	if g.Environment != "" {
-		labs = []Lab{rs.cfg.Environment(g.Environment)}
-	}
-	for _, l := range labs {
-		if l.Name == g.Lab {
-			if l.Environment == "" { // F5 never begins a push
-				rs.prefs.keep("run", l.Name)
-			}
-			rs.texts.savedAll(func() { rs.openLab(l) })
-		}
-	}
+	rs.texts.savedAll(func() { rs.atDestination(g.Place, func() { rs.propose(c) }) })
 }
 
-// agreed reports whether a plan is the accepted one, and resets the accepted one.
-func (rs *runs) agreed(p live.Plan) bool {
-	seen := rs.accepted
-	rs.accepted = nil
-	return seen != nil && !p.Undeploys && slices.Equal(seen, p.Steps)
+// atDestination opens a destination, then calls then.
+func (rs *runs) atDestination(at promote.Place, then func()) {
+	l := rs.option
+	switch known := slices.IndexFunc(rs.cfg.Labs, func(l Lab) bool { return l.Name == at.Lab }); {
+	case rs.jobs.job != nil:
+		rs.message = pane.Tell{Text: rs.jobs.busy()}
+		return
+	case rs.isOpen(Lab{Name: at.Lab, Environment: at.Environment}):
+	case at.Environment != "":
+		l = rs.cfg.Environment(at.Environment)
+	case known >= 0:
+		l = rs.cfg.Labs[known]
+		rs.prefs.keep("run", l.Name)
+	default:
+		return
+	}
+	rs.inLab(l, then)
+}
+
+// proposeBack shows the plan that returns the open lab to its last good version, and executes it after confirmation.
+func (rs *runs) proposeBack() {
+	const what = "looking for the last good version"
+	lab := rs.lab
+	var plan live.Plan
+	rs.jobs.work(what, func(ctx context.Context, _ func(string)) (err error) {
+		plan, err = lab.ProposeBack(ctx)
+		return err
+	}, func(err error) {
+		switch {
+		case rs.lab != lab:
+		case err != nil:
+			rs.failed(what, err)
+		case len(plan.Steps) == 0:
+			rs.message = pane.Tell{Text: "the last good version is the one that runs"}
+		default:
+			rs.confirmPlan(plan)
+		}
+	})
 }

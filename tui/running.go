@@ -1,6 +1,7 @@
 package tui
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,7 +11,6 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"github.com/roboconf/workbench/editor/workspace"
-	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/simulator/profile"
@@ -29,21 +29,24 @@ type runs struct {
 	texts *texts
 	edits *edits
 
-	run      live.Run         // nil if nothing runs
+	run      live.Run         // nil if no run is open
 	sim      *session.Session // the run, if it is a simulation
 	lab      live.Lab         // the run, if it is a deployment
 	option   Lab              // the option with which lab was opened
-	accepted []string         // steps of the plan that the user accepted
-	skipPlan bool             // apply the next plan without showing it
+	attached bool             // lab was found running, and the user has not chosen it since
 	past     pastView         // the past state that is shown
 	branches branches         // all runs of the simulation
 	search   *remedySearch    // the last search for a remedy, or nil
+
+	deployedIn []Lab // where the application is known to be deployed
 }
 
 func (rs *runs) carryOut(intent pane.Intent) bool {
 	switch i := intent.(type) {
 	case pane.Operate:
-		rs.operate(i)
+		rs.operate(i.Op)
+	case pane.Sequence:
+		rs.operate(i.Ops...)
 	case pane.Break:
 		rs.injectFault(i)
 	case pane.Load:
@@ -64,6 +67,10 @@ func (rs *runs) carryOut(intent pane.Intent) bool {
 		rs.lookAgain()
 	case promote.Go:
 		rs.promote(i)
+	case promote.Back:
+		rs.atDestination(i.Place, rs.proposeBack)
+	case promote.Destroy:
+		rs.atDestination(i.Place, rs.destroy)
 	case promote.Resolve:
 		rs.resolveDrift(i)
 	default:
@@ -73,7 +80,14 @@ func (rs *runs) carryOut(intent pane.Intent) bool {
 }
 
 func (rs *runs) forget() {
+	rs.clear()
+	rs.deployedIn = nil
+}
+
+// clear removes the open run.
+func (rs *runs) clear() {
 	rs.run, rs.sim, rs.lab, rs.option, rs.past, rs.branches = nil, nil, nil, Lab{}, pastView{}, branches{}
+	rs.attached = false
 }
 
 // firstSpeed is the speed of a new simulation. At this speed, deploying a small application takes a few seconds.
@@ -85,11 +99,10 @@ func (rs *runs) start() {
 	switch {
 	case rs.past.record, rs.sim != nil && rs.past.view != nil:
 		rs.goOn()
-	case rs.run == nil:
+	case rs.run == nil, rs.attached, rs.inEnvironment():
 		rs.begin()
 	case rs.lab != nil || rs.run.View().Behind:
-		rs.skipPlan = false
-		rs.propose()
+		rs.propose(consent{})
 	default:
 		rs.sim.Pause(false)
 		rs.showRun()
@@ -106,32 +119,51 @@ func (rs *runs) checkModel(what string) bool {
 	return err == nil
 }
 
-// begin lets the user choose between simulation and labs, with the last choice first. Without labs, it starts a
-// simulation.
+// begin lets the user choose between simulation, labs and the open environment. The default is the open run, then the
+// deployed lab, then the last choice. Without labs, it starts a simulation.
 func (rs *runs) begin() {
 	switch {
 	case !rs.checkModel("run"):
 		return
-	case len(rs.cfg.Labs) == 0:
+	case len(rs.cfg.Labs) == 0 && rs.lab == nil:
 		rs.simulate()
 		return
 	}
-	if rs.cfg.PrepareLab != nil {
+	if rs.cfg.PrepareLab != nil && rs.lab == nil {
 		rs.later(func() tea.Msg { rs.cfg.PrepareLab(); return nil })
 	}
 	c := pane.Choose{Title: "Run " + rs.snap.Result.App.Descriptor.Name, Again: "f5", Options: []pane.Action{
-		act("run.simulate", "s", "Simulation: virtual time, nothing is made", "", func() { rs.prefs.keep("run", "simulation"); rs.simulate() }),
+		act("run.simulate", "s", "Simulation: virtual time, nothing is made", "", rs.chooseSimulation),
 	}}
+	usual := rs.cfg.Preferences["run"]
+	if at := slices.IndexFunc(rs.deployedIn, func(l Lab) bool { return l.Environment == "" }); at >= 0 {
+		usual = rs.deployedIn[at].Name
+	}
 	for i, l := range rs.cfg.Labs {
 		c.Options = append(c.Options, act("run."+l.Name, l.Key, l.Title, "", func() {
 			rs.prefs.keep("run", l.Name)
 			rs.texts.savedAll(func() { rs.openLab(l) })
 		}))
-		if rs.cfg.Preferences["run"] == l.Name {
+		if l.Name == usual {
 			c.At = i + 1
 		}
 	}
+	if rs.lab != nil {
+		c.Lines = []string{rs.option.where() + " keeps running if you choose another run."}
+	}
+	if l := rs.option; rs.inEnvironment() {
+		c.At = len(c.Options)
+		c.Options = append(c.Options, rs.labOption("run.plan", "e", "Show the plan for "+l.where(), func() { rs.openLab(l) }))
+	}
 	rs.do(c)
+}
+
+// chooseSimulation starts a simulation. An open lab is closed first, and keeps running.
+func (rs *runs) chooseSimulation() {
+	if rs.checkModel("run") {
+		rs.prefs.keep("run", "simulation")
+		rs.closeLab(rs.simulate)
+	}
 }
 
 // simulate reads the profile of the project outside of the loop, then starts a simulation.
@@ -140,7 +172,11 @@ func (rs *runs) simulate() {
 	rs.later(func() tea.Msg {
 		p, err := profileOf(ws)
 		return outcome(func() {
-			if rs.ws == ws && rs.run == nil {
+			switch {
+			case rs.ws != ws:
+			case rs.attached: // in the meantime
+				rs.closeLab(rs.simulate)
+			case rs.run == nil:
 				rs.launch(p, err)
 			}
 		})
@@ -162,6 +198,7 @@ func (rs *runs) launch(p *profile.Profile, mistakes error) {
 	if err := session.Refusal(rs.snap.Problems); err != nil {
 		return // an error was introduced in the meantime
 	}
+	rs.clear()
 	app := rs.snap.Result.App
 	rs.branches = branches{name: "from the beginning", fresh: func() session.World {
 		return rs.cfg.NewWorld(app, simulator.Options{Seed: rs.cfg.Seed, Profile: p})
@@ -185,33 +222,48 @@ func firstLine(err error) string {
 	return err.Error()
 }
 
+// consent is what the user has agreed to before a plan is computed. The zero value is nothing.
+type consent struct {
+	seen  []string // the steps that the user accepted in Promote
+	saved bool     // the setting that applies saved changes
+}
+
 // propose computes the plan that updates the run. A simulation returns it at once, a lab has to check its files and
 // machines.
-func (rs *runs) propose() {
+func (rs *runs) propose(c consent) {
 	if !rs.checkModel("apply") {
 		return
 	}
 	if rs.sim != nil {
-		rs.proposed(rs.run.Propose(rs.snap.Result.App)(context.Background()))
+		plan, err := rs.run.Propose(rs.snap.Result.App)(context.Background())
+		rs.proposed(plan, c, err)
 		return
 	}
+	lab := rs.lab
 	rs.texts.savedAll(func() {
+		if rs.lab != lab {
+			return
+		}
 		var plan live.Plan
-		find := rs.run.Propose(rs.snap.Result.App)
+		find := lab.Propose(rs.snap.Result.App)
 		rs.jobs.work("looking at the difference", func(ctx context.Context, _ func(string)) (err error) {
 			plan, err = find(ctx)
 			return err
-		}, func(err error) { rs.proposed(plan, err) })
+		}, func(err error) {
+			if rs.lab == lab {
+				rs.showOpenPlan(plan, err)
+				rs.proposed(plan, c, err)
+			}
+		})
 	})
 }
 
-// applySaved applies saved changes to the lab, if the settings say so. Text with severe problems waits.
+// applySaved applies saved changes to the lab of this host, if the settings say so. Text with severe problems waits.
 func (rs *runs) applySaved() {
-	if rs.lab == nil || rs.jobs.job != nil || !rs.applyOnSave() || len(rs.snap.Dirty) > 0 || session.Refusal(rs.snap.Problems) != nil {
-		return
+	idle := rs.lab != nil && !rs.inEnvironment() && rs.jobs.job == nil
+	if idle && rs.applyOnSave() && len(rs.snap.Dirty) == 0 && session.Refusal(rs.snap.Problems) == nil {
+		rs.propose(consent{saved: true})
 	}
-	rs.skipPlan = true
-	rs.propose()
 }
 
 // applyOnSave reports whether saved changes are applied to the lab at once, unless something would be lost.
@@ -228,42 +280,44 @@ func (rs *runs) nextApply() {
 
 func (rs *runs) applyTitle() string {
 	if rs.applyOnSave() {
-		return "Give " + rs.option.where() + " only what F5 applies"
+		return "Give the lab only what F5 applies"
 	}
-	return "Give " + rs.option.where() + " what is saved at once, when nothing is lost by it"
+	return "Give the lab what is saved at once, when nothing is lost by it"
 }
 
-// proposed shows a plan and executes it after confirmation. It executes the plan at once if the user has already seen
-// it. It also does so in a simulation and after saving, if the plan undeploys nothing. A plan with untrusted steps
-// always needs a confirmation. In an environment, a plan that undeploys something needs the name of it.
-func (rs *runs) proposed(p live.Plan, err error) {
-	hasty, agreed := rs.skipPlan, rs.agreed(p)
-	rs.skipPlan = false
+// proposed shows a plan and executes it after confirmation. It executes the plan at once if the user has accepted the
+// same steps, and in a simulation or after saving into the lab. A plan that undeploys something or has untrusted steps
+// always needs a confirmation.
+func (rs *runs) proposed(p live.Plan, c consent, err error) {
+	agreed := slices.Equal(c.seen, p.Steps) || c.saved || rs.sim != nil
 	switch {
-	case hasty && len(p.Steps) == 0 && err == nil:
-		return
 	case err != nil:
 		rs.failed("looking at the difference", err)
-		return
+	case len(p.Steps) == 0 && c.saved:
 	case len(p.Steps) == 0:
 		rs.message = pane.Tell{Text: "everything is as the text says"}
-		return
-	case p.Doable == 0:
+	case agreed && p.Doable > 0 && !p.Untrusted && !p.Undeploys:
+		rs.accept(p)
+	default:
+		rs.confirmPlan(p)
+	}
+}
+
+// confirmPlan shows a plan and executes it after confirmation. In an environment the default is no, and a plan that
+// stops something needs the name of the environment.
+func (rs *runs) confirmPlan(p live.Plan) {
+	if p.Doable == 0 {
 		rs.do(pane.Read{Title: "This cannot be changed while it runs", Text: strings.Join(p.Steps, "\n")})
 		return
-	case !p.Untrusted && (agreed || (hasty || rs.sim != nil) && !p.Undeploys):
-		rs.accept(p)
-		return
 	}
-	lines := p.Steps
+	c := pane.Confirm{Title: rs.planTitle(p), Lines: p.Steps, Yes: !p.Undeploys && !p.Untrusted && !rs.inEnvironment()}
 	if p.Foreseen != nil {
-		lines = slices.Concat(lines, []string{"", "Simulated before:"}, p.Foreseen)
+		c.Lines = slices.Concat(c.Lines, []string{"", "Simulated before:"}, p.Foreseen)
 	}
-	name := ""
-	if p.Undeploys && rs.lab != nil {
-		name = rs.option.Environment
+	if p.Undeploys {
+		c.Name = rs.option.Environment
 	}
-	rs.do(pane.Confirm{Title: rs.planTitle(p), Lines: lines, Yes: !p.Undeploys && !p.Untrusted, Name: name, Then: func() []pane.Intent { rs.accept(p); return nil }})
+	rs.confirm(c, func() { rs.accept(p) })
 }
 
 func (rs *runs) planTitle(p live.Plan) string {
@@ -273,14 +327,14 @@ func (rs *runs) planTitle(p live.Plan) string {
 	if p.Untrusted {
 		return "It uses this host: see the lines marked !. Trust it, and do this?"
 	}
+	if p.Back {
+		return "Return " + rs.option.where() + " to its last good version?"
+	}
 	return "Do this in " + rs.option.where() + "? " + count(p.Doable, "step", "steps")
 }
 
 // accept executes a plan.
 func (rs *runs) accept(p live.Plan) {
-	if rs.run == nil { // it ended while the user was asked
-		return
-	}
 	if rs.lab != nil {
 		rs.panes["promote"].Update(promote.Doing(p.Steps))
 	}
@@ -292,6 +346,9 @@ func (rs *runs) accept(p live.Plan) {
 			rs.applied()
 		case err != nil:
 			rs.failed("all of the plan", err)
+		case p.Back:
+			rs.ran("returned to the last good version", "back", rs.deployed())
+			rs.message = pane.Tell{Text: "applied " + count(p.Doable, "step", "steps")}
 		default:
 			rs.ran("brought "+rs.option.where()+" to what the files say", rs.option.command(rs.ws.Dir())...)
 			rs.message = pane.Tell{Text: "applied " + count(p.Doable, "step", "steps")}
@@ -310,14 +367,14 @@ func (rs *runs) applied() {
 	}
 }
 
-// stop cancels the current job, otherwise it ends the run. For a lab, it first asks, and lists what would be lost.
+// stop cancels the current job, otherwise it ends the run. For a lab, it first asks.
 func (rs *runs) stop() {
 	switch {
 	case rs.jobs.job != nil:
 		rs.jobs.job.cancel()
 		rs.message = pane.Tell{Text: rs.jobs.job.what + ": cancelling"}
 	case rs.lab != nil:
-		rs.takeDown(func() {})
+		rs.askToEnd()
 	case rs.past.record:
 		rs.runEnded("the trace is closed")
 	case rs.endBranch():
@@ -332,58 +389,44 @@ func (rs *runs) pace(by int) {
 	rs.message = pane.Tell{Text: "speed " + rs.sim.Speed().String()}
 }
 
-func (rs *runs) operate(o pane.Operate) {
-	if rs.current() == nil {
-		rs.message = pane.Tell{Text: pane.NothingRuns}
+// operate requests operations, in order. Undeploying needs a confirmation in every run.
+func (rs *runs) operate(ops ...manager.Op) {
+	steps := make([]scenario.Step, len(ops))
+	for i, op := range ops {
+		steps[i] = scenario.Do{Op: op}
+	}
+	if !rs.changeable(steps...) {
 		return
 	}
-	if rs.changePast(scenario.Do{Op: o.Op}) {
-		return
-	}
-	do := func() []pane.Intent {
-		if rs.run == nil { // it ended while the user was asked
-			return nil
-		}
-		rs.run.Do(o.Op)
-		rs.ranOp(o.Op)
-		rs.showRun()
-		return nil
-	}
-	if path := undeployed(o.Op); path != "" {
-		rs.do(pane.Confirm{Title: "Undeploy " + path + "?", Lines: rs.losses(path), Then: do})
-		return
-	}
-	do()
-}
-
-// undeployed returns the path that an operation undeploys; "" for other operations.
-func undeployed(op manager.Op) string {
-	switch op := op.(type) {
-	case manager.UndeployAll:
-		return op.Path
-	case manager.Request:
-		if op.State == lifecycle.NotDeployed {
-			return op.Path
+	do := func() { rs.perform(steps) }
+	var paths, losses []string
+	for _, op := range ops {
+		if path, is := undeployed(op); is {
+			paths, losses = append(paths, cmp.Or(path, "/")), append(losses, rs.losses(path)...)
 		}
 	}
-	return ""
+	if paths != nil && !rs.inEnvironment() {
+		rs.confirm(pane.Confirm{Title: "Undeploy " + strings.Join(paths, ", ") + "?", Lines: losses}, do)
+		return
+	}
+	rs.confirmSteps(steps, do)
 }
 
 // injectFault injects a fault into the run, or ends one.
 func (rs *runs) injectFault(b pane.Break) {
+	if steps := []scenario.Step{scenario.Break{Fault: b.Fault}}; rs.changeable(steps...) {
+		rs.confirmSteps(steps, func() { rs.perform(steps) })
+	}
+}
+
+// changeable reports whether steps can be executed in the present of a run. Otherwise it says why not, or offers to
+// change the past.
+func (rs *runs) changeable(steps ...scenario.Step) bool {
 	if rs.current() == nil {
 		rs.message = pane.Tell{Text: pane.NothingRuns}
-		return
+		return false
 	}
-	if rs.changePast(scenario.Break{Fault: b.Fault}) {
-		return
-	}
-	if err := rs.run.Break(b.Fault); err != nil {
-		rs.message = pane.Tell{Text: err.Error(), Problem: true}
-		return
-	}
-	rs.ranFault(b.Fault)
-	rs.showRun()
+	return len(steps) > 0 && !rs.changePast(steps[0])
 }
 
 func (rs *runs) runActions() []pane.Action {
@@ -412,6 +455,7 @@ func (rs *runs) runActions() []pane.Action {
 	}
 	return []pane.Action{
 		act("run.start", "f5", title, off, rs.start),
+		act("run.simulate", "", "Simulate the application", rs.simulateOff(), rs.chooseSimulation),
 		rs.stopAction(none),
 		act("run.pause", "", rs.pauseTitle(), virtual, func() { rs.sim.Pause(!rs.sim.Paused()); rs.showRun() }),
 		act("run.step", "", "Next event", still, func() { rs.sim.Step(); rs.showRun() }),
@@ -421,8 +465,16 @@ func (rs *runs) runActions() []pane.Action {
 		wish("run.broker", "", "Faults of the broker", none, pane.BreakBroker()),
 		wish("run.operation", "", "Ask the manager for any operation", none, rs.askOperation()),
 		act("run.bind", "", "Bind to other applications", rs.unbindable(), rs.bind),
-		wish("run.why", "", "Explain the state of the selected instance", why, pane.Explain{Path: rs.sel.Instance}),
+		wish("run.why", "", "Explain its state", why, pane.Explain{Path: rs.sel.Instance}),
 	}
+}
+
+// simulateOff explains why no simulation can be started; "" if one can.
+func (rs *runs) simulateOff() string {
+	if rs.sim != nil {
+		return "a simulation is already open"
+	}
+	return rs.jobs.busy()
 }
 
 // startTitle returns the title of the action of F5, or why it is disabled.
@@ -432,7 +484,7 @@ func (rs *runs) startTitle() (title, off string) {
 		return "Run the application", rs.jobs.busy()
 	case rs.past.record:
 		return "Go on from this moment", ""
-	case rs.run == nil:
+	case rs.run == nil, rs.attached:
 		return "Run the application", ""
 	case rs.sim != nil && rs.past.view != nil:
 		return "Go on from this moment", ""
@@ -461,6 +513,8 @@ func (rs *runs) stopAction(none string) pane.Action {
 		return act("run.stop", "shift+f5", "Close the trace", "", rs.stop)
 	case len(rs.branches.rest) > 0 && rs.lab == nil:
 		return act("run.stop", "shift+f5", "End this run, return to the one before", none, rs.stop)
+	case rs.inEnvironment():
+		return act("run.stop", "shift+f5", "Close "+rs.option.where(), "", rs.stop)
 	case rs.lab != nil:
 		return act("run.stop", "shift+f5", "Undeploy "+rs.option.where(), "", rs.stop)
 	}
@@ -477,14 +531,14 @@ func (rs *runs) pauseTitle() string {
 // showRun sends the displayed state of the run to all panes.
 func (rs *runs) showRun() { rs.notify(pane.Running{View: rs.current()}) }
 
-// followText applies the changed files to the run, unless they have severe problems.
+// followText applies the changed files to the run, unless they have severe problems. An environment does not follow.
 func (rs *runs) followText() {
-	if rs.run == nil || !rs.run.View().Behind {
+	if rs.run == nil || rs.inEnvironment() || !rs.run.View().Behind {
 		return
 	}
 	if err := session.Refusal(rs.snap.Problems); err != nil {
 		rs.message.Text += ". The run does not get it yet: " + err.Error()
 		return
 	}
-	rs.propose()
+	rs.propose(consent{})
 }

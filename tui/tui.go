@@ -59,6 +59,8 @@ type Config struct {
 	// Preflight reports where the application of a folder can be deployed, which requirements are missing, and the
 	// plan. It changes nothing. Nil disables this.
 	Preflight func(ctx context.Context, dir string) (live.Preflight, error)
+	// Deployments returns where the application of a folder is deployed. It changes nothing. Nil disables this.
+	Deployments func(ctx context.Context, dir string) []Deployment
 	// Health reports the requirements of the workbench on this host. It changes nothing. Nil disables this.
 	Health func(ctx context.Context) []live.Requirement
 	// WaitForUpdate waits for the next update of a lab; nil for Listen.
@@ -194,6 +196,7 @@ func (m *Model) open(ws *workspace.Workspace) {
 	if first := m.firstFile(); first != "" {
 		m.do(pane.Open{File: first})
 	}
+	m.runs.findDeployments()
 	m.rearrange()
 }
 

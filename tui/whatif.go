@@ -144,15 +144,19 @@ func (rs *runs) showOutcome(s experiment, v *live.View, with session.World, o wh
 	if o.Refused != "" {
 		impossible = "it would be rejected"
 	}
+	run := rs.run
 	real := func() {
 		switch {
+		case rs.run != run: // it ended while the user was asked
+		case v.Past != nil && rs.lab != nil:
+			rs.message = pane.Tell{Text: "what is past cannot be changed; Esc returns to the present"}
 		case v.Past != nil:
 			rs.past.view = v
 			rs.goOn(s.steps...)
 		case s.real != nil:
 			s.real()
 		default:
-			rs.perform(s.steps)
+			rs.confirmSteps(s.steps, func() { rs.perform(s.steps) })
 		}
 	}
 	options := []pane.Action{

@@ -132,7 +132,7 @@ func TestEveryPaneIsReached(t *testing.T) {
 func TestMouse(t *testing.T) {
 	p := sit(t, "lamp", 120, 40)
 	p.ClickOn("Timeline")
-	p.See("Nothing has run yet.")
+	p.See("No run is open.")
 	p.ClickOn("README.md")
 	p.See("━ README.md")
 	p.ClickOn("2 Run")

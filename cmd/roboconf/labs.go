@@ -7,10 +7,13 @@ import (
 	"os"
 	"os/exec"
 	"runtime"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/roboconf/workbench/cmd/roboconf/lab"
+	"github.com/roboconf/workbench/runtime/environment"
+	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/tui"
 	"github.com/roboconf/workbench/tui/live"
@@ -110,15 +113,67 @@ func (l *labs) connect(ctx context.Context, m managing, tell func(string)) (live
 	if m.Root, err = site.Root(os.Getenv); err != nil {
 		return nil, err
 	}
+	m.waiting = l.take()
+	return l.through(ctx, func(ctx context.Context, tell func(string)) (site.Folder, func() error, error) {
+		f, leave, _, err := m.start(ctx, l.attached, tell)
+		return f, leave, err
+	}, tell)
+}
+
+// through opens the deployment that a manager on this host has.
+func (l *labs) through(ctx context.Context, manage lab.Manager, tell func(string)) (live.Lab, error) {
 	self, err := os.Executable()
 	if err != nil {
 		return nil, fmt.Errorf("find the program for shells: %w", err)
 	}
-	m.waiting = l.take()
-	return l.opened(lab.Open(ctx, func(ctx context.Context, tell func(string)) (site.Folder, func() error, error) {
-		f, leave, _, err := m.start(ctx, l.attached, tell)
-		return f, leave, err
-	}, tell, self, "shell"))
+	return l.opened(lab.Open(ctx, manage, tell, self, "shell"))
+}
+
+// deployments returns the deployments of a folder whose state is on this host. Only a lab with a running manager can be
+// attached to, because starting a manager may change machines.
+func (l *labs) deployments(ctx context.Context, dir string) (list []tui.Deployment) {
+	root, err := site.Root(os.Getenv)
+	if err != nil {
+		return nil
+	}
+	for _, name := range append([]string{""}, environment.List(dir)...) {
+		f, err := site.Find(root, site.In(dir, name))
+		if err != nil {
+			continue
+		}
+		within, cancel := context.WithTimeout(ctx, answering)
+		st, err := site.ReadStatus(within, f)
+		cancel()
+		deployed := func(i site.Instance) bool { return i.State != lifecycle.NotDeployed }
+		switch {
+		case err == nil && !slices.ContainsFunc(st.Instances, deployed):
+		case name != "":
+			list = append(list, tui.Deployment{Lab: l.environment(name)})
+		default:
+			list = append(list, l.local(f, err == nil && st.Running && st.Version != ""))
+		}
+	}
+	return list
+}
+
+// local returns a deployment of this host as a lab.
+func (l *labs) local(f site.Folder, managed bool) tui.Deployment {
+	name := "processes"
+	if f.Record.Machines == site.Containers {
+		name = "containers"
+	} else if f.Recipes == site.Run {
+		name = "recipes"
+	}
+	offered := l.offer()
+	d := tui.Deployment{Lab: offered[slices.IndexFunc(offered, func(o tui.Lab) bool { return o.Name == name })]}
+	if managed {
+		d.Attach = func(ctx context.Context) (live.Lab, error) {
+			return l.through(ctx, func(context.Context, func(string)) (site.Folder, func() error, error) {
+				return f, func() error { return nil }, nil
+			}, nil)
+		}
+	}
+	return d
 }
 
 // connectRemote is connect for a manager on another host.

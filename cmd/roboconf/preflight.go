@@ -35,7 +35,7 @@ func preflight(ctx context.Context, dir string) (live.Preflight, error) {
 	for i, name := range names { // hosts may take long to answer
 		work.Go(func() { environments[i] = inEnvironment(ctx, root, dir, name) })
 	}
-	there := thereAlready(ctx, root, dir)
+	there, unknown := thereAlready(ctx, root, dir)
 	e, err := docker.Connect(ctx, docker.HostDiscovery(), "")
 	engine := engineNeed(e, err)
 	if err == nil {
@@ -50,7 +50,7 @@ func preflight(ctx context.Context, dir string) (live.Preflight, error) {
 		{site.Processes, live.Destination{Lab: "processes", Title: "Processes of this host, simulated recipes", Needs: []live.Requirement{{Name: "this host", Found: "nothing else is needed"}}}},
 	} {
 		place := p.place
-		place.There = there
+		place.There, place.Unknown = there, unknown
 		if place.Ready() {
 			changes, targets, err := site.Foresee(ctx, site.Options{Root: root, Source: dir, Machines: p.machines})
 			if refused := (&template.Refused{}); errors.As(err, &refused) {
@@ -62,7 +62,7 @@ func preflight(ctx context.Context, dir string) (live.Preflight, error) {
 			place.Steps = changes.Lines()
 			out.Targets = targetNeeds(targets, os.LookupEnv)
 		}
-		if there != "" { // the difference is computed when the deployment is opened
+		if there != "" || unknown != "" { // the difference is computed when the deployment is opened
 			place.Steps = nil
 		}
 		out.Destinations = append(out.Destinations, place)
@@ -77,7 +77,8 @@ const answering = 3 * time.Second
 
 // inEnvironment checks the hosts of an environment, and returns the plan.
 func inEnvironment(ctx context.Context, root, dir, name string) live.Destination {
-	place := live.Destination{Lab: name, Environment: name, Title: name, There: thereAlready(ctx, root, site.In(dir, name))}
+	place := live.Destination{Lab: name, Environment: name, Title: name}
+	place.There, place.Unknown = thereAlready(ctx, root, site.In(dir, name))
 	o := upOptions{}
 	err := o.choose(dir, name)
 	var r *remoteApplication
@@ -88,17 +89,24 @@ func inEnvironment(ctx context.Context, root, dir, name string) live.Destination
 		place.Off = err.Error()
 		return place
 	}
+	if f, err := site.Find(root, site.In(dir, name)); err == nil {
+		place.Retargeted = site.Options{Target: o.target}.Retargets(f)
+	}
+	var manager sync.WaitGroup
+	if r != nil {
+		defer r.Close()
+		manager.Go(func() { place.There, place.Unknown = r.there(ctx) })
+	}
 	within, cancel := context.WithTimeout(ctx, answering)
 	defer cancel()
 	hosts, needs := o.reach(within, false)
+	manager.Wait()
 	place.Title += ": " + hosts
 	if r != nil {
-		defer r.Close()
 		place.Title += ", managed on " + r.env.Manager.String()
-		place.There = r.there(within)
 	}
 	place.Needs = needs
-	if !place.Ready() || place.There != "" { // the difference is computed when the deployment is opened
+	if !place.Ready() || place.There != "" || place.Unknown != "" { // the plan is computed when it is opened
 		return place
 	}
 	changes, _, err := site.Foresee(ctx, site.Options{Root: root, Source: dir, Environment: name, Target: o.target, Machines: o.machines})
@@ -210,20 +218,41 @@ func probe(ctx context.Context, far target.Several, properties map[string]string
 	return err
 }
 
-// thereAlready describes the deployment of a folder on this host; "" if there is none.
-func thereAlready(ctx context.Context, root, dir string) string {
+// thereAlready describes the deployment of a folder on this host; "" if there is none. unknown is the reason if that
+// cannot be found out.
+func thereAlready(ctx context.Context, root, dir string) (there, unknown string) {
 	f, err := site.Find(root, dir)
-	if err != nil {
-		return ""
+	if errors.Is(err, site.ErrNone) {
+		return "", ""
+	} else if err != nil {
+		return "", err.Error()
 	}
+	ctx, cancel := context.WithTimeout(ctx, answering)
+	defer cancel()
 	st, err := site.ReadStatus(ctx, f)
 	if err != nil {
-		return "a deployment that does not answer: " + err.Error()
+		return "a deployment that does not answer: " + err.Error(), ""
 	}
-	return describeStatus(st)
+	return describeStatus(st), ""
+}
+
+// describeRemote is thereAlready for the answer of a manager on another host.
+func describeRemote(st site.Status, err error) (there, unknown string) {
+	switch {
+	case err == nil:
+		return describeStatus(st), ""
+	case errors.Is(err, site.ErrNone):
+		return "", ""
+	case errors.Is(err, context.DeadlineExceeded):
+		return "", "its manager did not answer in time"
+	}
+	return "", err.Error()
 }
 
 func describeStatus(st site.Status) string {
+	if !st.Running {
+		return "its manager is not running, so the states are not known"
+	}
 	started, all := st.Started()
 	return fmt.Sprintf("%d of %d instances started, machines are %s", started, all, st.Machines)
 }

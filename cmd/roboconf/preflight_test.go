@@ -1,6 +1,8 @@
 package main
 
 import (
+	"context"
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -8,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/runtime/managerd/template"
+	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/samples"
 )
 
@@ -93,5 +96,26 @@ func TestEnvironmentsInPreflight(t *testing.T) {
 	}
 	if wrong := places[1]; wrong.Environment != "wrong" || !strings.Contains(wrong.Off, "there are away") {
 		t.Errorf("a target that is missing: %+v", wrong)
+	}
+}
+
+// Only an answer of the manager's host shows that an application is not deployed there.
+func TestSilentManagerIsNotAnEmptyEnvironment(t *testing.T) {
+	for _, tt := range []struct {
+		status         site.Status
+		err            error
+		there, unknown string
+	}{
+		{site.Status{Running: true}, nil, "0 of 0 instances started", ""},
+		{site.Status{}, nil, "the states are not known", ""},
+		{site.Status{}, site.ErrNone, "", ""},
+		{site.Status{}, context.DeadlineExceeded, "", "did not answer in time"},
+		{site.Status{}, errors.New("exit status 255"), "", "exit status 255"},
+	} {
+		there, unknown := describeRemote(tt.status, tt.err)
+		like := func(got, want string) bool { return strings.Contains(got, want) && (got == "") == (want == "") }
+		if !like(there, tt.there) || !like(unknown, tt.unknown) {
+			t.Errorf("%+v: there %q, unknown %q", tt, there, unknown)
+		}
 	}
 }

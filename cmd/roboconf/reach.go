@@ -106,14 +106,16 @@ func (r *remoteApplication) open(ctx context.Context, tell func(string), shell .
 	return run, nil
 }
 
-// there describes the deployment for the Promote lens; "" if there is none.
-func (r *remoteApplication) there(ctx context.Context) string {
+// there describes the deployment for the Promote lens, like thereAlready.
+func (r *remoteApplication) there(ctx context.Context) (there, unknown string) {
+	ctx, cancel := context.WithTimeout(ctx, answering)
+	defer cancel()
 	r.Quiet = true
 	st, err := r.status(ctx)
 	if err != nil {
-		return ""
+		err = cmp.Or(ctx.Err(), err)
 	}
-	return describeStatus(st)
+	return describeRemote(st, err)
 }
 
 // absent reports whether the host of the manager says that the application is not deployed. No answer is not enough: files and key are removed then.

@@ -48,7 +48,7 @@ func show(ctx context.Context, s streams, cfg tui.Config, domain string, plain b
 	cfg.Samples, cfg.Version, cfg.Language = offered(), version, language(s)
 	cfg.Seed, cfg.Getenv, cfg.Now = 1, os.Getenv, time.Now
 	cfg.Copy = clip
-	cfg.PrepareLab, cfg.Environment = open.prepare, open.environment
+	cfg.PrepareLab, cfg.Environment, cfg.Deployments = open.prepare, open.environment, open.deployments
 	cfg.Labs, cfg.Preflight, cfg.Browse, cfg.Settings, cfg.SavePreference = open.offer(), preflight, browse, own.read(), own.keep
 	cfg.Health = func(ctx context.Context) []live.Requirement { return health(ctx, localHost(s.out)) }
 	cfg.LoadSession, cfg.SaveSession, cfg.Autosave = own.loadSession, own.saveSession, own.autosave()

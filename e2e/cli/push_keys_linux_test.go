@@ -59,11 +59,18 @@ func TestPushByKeys(t *testing.T) {
 	applies(t, term, "undeploy /web3", "staging\r", "●6/6")
 
 	term.Press("\x1b[15;2~") // Shift+F5
-	term.Shows("3 machines will be removed")
-	term.Press("y")
-	term.Shows("is undeployed")
+	destroys(term, "3 machines will be removed")
 	term.Quit()
 	p.Clean(t)
+}
+
+// destroys answers the question of Shift+F5 so that staging is destroyed.
+func destroys(term clitest.Terminal, losses string) {
+	term.Shows("Close staging?")
+	term.Press("x")
+	term.Shows(losses)
+	term.Press("staging\r")
+	term.Shows("is undeployed")
 }
 
 // workbench opens the application in a folder, and selects its environment among the destinations, which must show a
@@ -77,6 +84,7 @@ func (p *staging) workbench(t *testing.T, dir, want string) (term clitest.Termin
 		term.Press("\x1b[F") // End
 		answered := func(screen string) bool {
 			return strings.Contains(screen, want) || strings.Contains(screen, "Requirements") ||
+				strings.Contains(screen, "It is not known") ||
 				strings.Contains(screen, "● staging") && strings.Contains(screen, "create machine /db")
 		}
 		if err := term.Wait(clitest.Context(t), answered); err != nil {
@@ -94,7 +102,7 @@ func (p *staging) workbench(t *testing.T, dir, want string) (term clitest.Termin
 // applies applies the text of the editor, after the plan was shown and confirmed: a step on an instance, and one that follows from it.
 func applies(t *testing.T, term clitest.Terminal, step, confirm, then string) {
 	t.Helper()
-	term.Press("\x1b[15~") // F5
+	term.Press("\x1b[15~e") // F5, then the plan
 	term.Shows(step, "Do this in")
 	term.Press(confirm)
 	term.Shows("applied 2 steps", then)

@@ -269,16 +269,14 @@ func (p *staging) inTheTerminal(t *testing.T, dir string) {
 	term.Press("\r")
 	term.Hides("/db/data  Db")
 	term.Press("\x1b[B\x1b[B") // Down to /web1/site
-	term.Press("t")
+	term.Press("tstaging\r")
 	term.Shows("●5/6", "■ site")
-	term.Press("\x1b[15~") // F5
+	term.Press("\x1b[15~e") // F5, then the plan
 	term.Shows("Do this in")
 	term.Press("staging\r")
 	term.Shows("applied ", "●4/4") // there is one web server less in the files
 	term.Press("\x1b[15;2~")       // Shift+F5
-	term.Shows("2 machines will be removed")
-	term.Press("y")
-	term.Shows("is undeployed")
+	destroys(term, "2 machines will be removed")
 	term.Quit()
 }
 

@@ -41,6 +41,9 @@ type Lab interface {
 	Shell(machine string) (*exec.Cmd, error)
 	// Externals returns what the application imports from others, sorted.
 	Externals(ctx context.Context) ([]External, error)
+	// ProposeBack returns the plan that returns to the last version with which everything was started. It changes
+	// nothing, and may take long.
+	ProposeBack(ctx context.Context) (Plan, error)
 	// Leave closes the lab and keeps its machines running. They are found again when the lab is opened the next time.
 	Leave() Work
 }
@@ -65,6 +68,8 @@ type Plan struct {
 	// Untrusted reports that the plan uses the user's host in ways that were not allowed before: the steps that begin
 	// with "!". Accepting the plan allows them, so the user must always be asked.
 	Untrusted bool
+	// Back reports that the plan returns to the last good version.
+	Back bool
 	// Own is the plan in the representation of the run.
 	Own any
 }

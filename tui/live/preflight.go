@@ -22,6 +22,10 @@ type Destination struct {
 	Foreseen    []string // what a simulation says of the steps
 	There       string   // description of an existing deployment; "" for none
 	Off         string   // why the steps are unknown
+	// Unknown is why it is not known whether a deployment exists; "" if that is known.
+	Unknown string
+	// Retargeted reports that opening the deployment gives its manager other targets than it has.
+	Retargeted bool
 }
 
 // Ready reports whether all requirements are met.

@@ -22,7 +22,7 @@ type Named struct {
 func newNamed(c pane.Confirm) *Named {
 	n := &Named{name: c.Name, then: c.Then}
 	n.Dialog = NewChoice(pane.Choose{Title: c.Title, Lines: c.Lines, Options: []pane.Action{
-		{ID: "confirm.name", Key: "enter", Title: "To stop what runs, type " + c.Name, Do: func() []pane.Intent { intents, _ := n.answer(); return intents }},
+		{ID: "confirm.name", Key: "enter", Title: "To confirm, type " + c.Name, Do: func() []pane.Intent { intents, _ := n.answer(); return intents }},
 		{ID: "dialog.close", Key: "esc", Title: "Cancel", Do: nothing},
 	}})
 	return n

@@ -246,8 +246,8 @@ func TestConfirmByName(t *testing.T) {
 		done        bool
 	}{
 		{"staging", "yes", true},
-		{"y", "To stop what runs, type staging", false},
-		{"", "To stop what runs, type staging", false},
+		{"y", "To confirm, type staging", false},
+		{"", "To confirm, type staging", false},
 	} {
 		c := NewConfirm(pane.Confirm{Title: "Sure?", Name: "staging", Then: says("yes")})
 		typed(c, tt.typed)

@@ -2,8 +2,8 @@ package pane
 
 import "github.com/roboconf/workbench/runtime/lifecycle"
 
-// NothingRuns explains why an action needs a run.
-const NothingRuns = "nothing is running; press F5"
+// NothingRuns explains why an action needs a run. A deployment may be running without being open.
+const NothingRuns = "no run is open; press F5"
 
 // First returns the first reason that is not empty.
 func First(reasons ...string) string {

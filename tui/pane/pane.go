@@ -87,6 +87,8 @@ type (
 	Save struct{ File string }
 	// Operate requests an operation from the run.
 	Operate struct{ Op manager.Op }
+	// Sequence requests several operations, in order and with one confirmation.
+	Sequence struct{ Ops []manager.Op }
 	// Break injects a fault into the run, or ends one.
 	Break struct{ Fault fault.Fault }
 	// Load sets what the probes of a simulation measure.

@@ -31,7 +31,7 @@ func (t Target) Actions(id string) []Action {
 		wish("stop", "t", "Stop", NotStoppable(s.State, s.Machine), request(lifecycle.DeployedStopped)),
 		wish("deploy", "d", "Deploy and start all below", "", Operate{Op: manager.DeployAndStart{Path: t.Path}}),
 		wish("undeploy", "u", "Undeploy", NotDeployed(s.State), undeploy),
-		wish("restart", "S", "Restart", First(t.over(), NotStoppable(s.State, s.Machine)), t.again()...),
+		wish("restart", "S", "Restart", First(t.over(), NotStoppable(s.State, s.Machine)), t.again()),
 		wish("log", "o", "Show its logs", t.silent(), ReadLog{Path: t.Path}),
 		wish("shell", "x", "Shell on its machine", t.closed(), Shell{Path: t.Path}),
 		wish("browse", "b", "Open in the browser", t.mute(), Browse{Path: t.Path}),
@@ -39,15 +39,12 @@ func (t Target) Actions(id string) []Action {
 	}
 }
 
-// again returns the operations that restart the machine and everything on it.
-func (t Target) again() (list []Intent) {
-	if t.View == nil {
-		return nil
+// again returns the operations that restart the instance and everything on it.
+func (t Target) again() (s Sequence) {
+	if t.View != nil {
+		s.Ops = manager.RestartOps(t.View.Statuses, t.Path)
 	}
-	for _, op := range manager.RestartOps(t.View.Statuses, t.Path) {
-		list = append(list, Operate{Op: op})
-	}
-	return list
+	return s
 }
 
 // over explains why two operations in sequence are not possible.

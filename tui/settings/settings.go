@@ -62,7 +62,7 @@ var All = []Setting{
 	{"apply", []Value{
 		{"asked", "changes are applied when you press F5"},
 		{"saved", "saved changes are applied at once, unless they destroy something"},
-	}, "when changes are applied to a running lab"},
+	}, "when changes are applied to the lab of this host; never to an environment"},
 	{"session", []Value{
 		{"restore", "restore the last session: files, cursor, selection, layout"},
 		{"fresh", "show the graph"},

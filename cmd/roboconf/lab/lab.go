@@ -88,14 +88,14 @@ func Open(ctx context.Context, manage Manager, tell func(string), shell ...strin
 		return nil, err
 	}
 	r.folder, r.release, r.machines = f, leave, infrastructureOf(f)
-	st, err := site.ReadStatus(ctx, f)
+	revision, err := r.loadHistory(ctx)
 	if err != nil {
 		return nil, errors.Join(err, leave())
 	}
 	ctx, r.cancel = context.WithCancel(context.WithoutCancel(ctx))
 	first := make(chan struct{})
 	r.work.Go(func() { r.followState(ctx, first) })
-	for _, follow := range []func(context.Context){r.operate, r.followOutput, r.followMachines, func(ctx context.Context) { r.followEvents(ctx, st.Revision) }} {
+	for _, follow := range []func(context.Context){r.operate, r.followOutput, r.followMachines, func(ctx context.Context) { r.followEvents(ctx, revision) }} {
 		r.work.Go(func() { follow(ctx) })
 	}
 	<-first
@@ -181,21 +181,30 @@ func (r *Run) Propose(*model.Application) func(context.Context) (live.Plan, erro
 				return live.Plan{}, err
 			}
 		}
-		p, err := site.Propose(ctx, r.folder, false)
-		if err != nil || p.Empty {
-			return live.Plan{}, err
-		}
-		plan := live.Plan{Steps: p.Lines, Doable: p.Doable, Undeploys: p.Destroys > 0, Own: p}
-		if r.in.Foresee != nil {
+		plan, err := r.plan(ctx, false)
+		if err == nil && len(plan.Steps) > 0 && r.in.Foresee != nil {
 			plan.Foreseen = r.in.Foresee(ctx, r.current())
 		}
-		if r.in.Files != nil { // the manager knows what it allows
-			return plan, nil
-		}
-		missing, err := site.TrustIn(filepath.Dir(r.folder.Dir)).Missing(r.folder.Source, p.HostUses)
-		plan.Untrusted = len(missing) > 0
 		return plan, err
 	}
+}
+
+// ProposeBack compares the deployment with its last good files.
+func (r *Run) ProposeBack(ctx context.Context) (live.Plan, error) { return r.plan(ctx, true) }
+
+// plan returns the plan of the manager for the files, or with back for the last good ones.
+func (r *Run) plan(ctx context.Context, back bool) (live.Plan, error) {
+	p, err := site.Propose(ctx, r.folder, back)
+	if err != nil || p.Empty {
+		return live.Plan{}, err
+	}
+	plan := live.Plan{Steps: p.Lines, Doable: p.Doable, Undeploys: p.Destroys > 0, Back: back, Own: p}
+	if r.in.Files != nil { // the manager knows what it allows
+		return plan, nil
+	}
+	missing, err := site.TrustIn(filepath.Dir(r.folder.Dir)).Missing(r.folder.Source, p.HostUses)
+	plan.Untrusted = len(missing) > 0
+	return plan, err
 }
 
 // Accept applies the plan of Propose. If it would be another one now, nothing is changed.
@@ -208,7 +217,8 @@ func (r *Run) Accept(accepted live.Plan) live.Work {
 			}
 		}
 		tell("doing " + accepted.Steps[0])
-		err := site.Update(ctx, r.folder, site.UpdateQuery{Digest: p.Digest}, func(site.Summary) {}, tell)
+		q := site.UpdateQuery{Digest: p.Digest, Back: accepted.Back, Restart: accepted.Back} // as roboconf back
+		err := site.Update(ctx, r.folder, q, func(site.Summary) {}, tell)
 		if errors.Is(err, site.ErrOtherPlan) {
 			return errors.New("the files or the deployment changed after the plan was shown; look at the new plan")
 		}

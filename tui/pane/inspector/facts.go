@@ -164,7 +164,7 @@ func (p *Pane) written() {
 	if i == nil {
 		return
 	}
-	text := "nothing is running; press F5"
+	text := pane.NothingRuns
 	if p.view != nil {
 		text = "not applied yet; press F5 to apply your changes"
 	}

@@ -135,7 +135,7 @@ func TestKeysAskTheRun(t *testing.T) {
 	}
 	still := with(t, nil)
 	for _, key := range []string{"s", "t", "d", "u", "w"} {
-		if got := asked(keys(still, key)); !strings.Contains(got, "nothing is running; press F5") {
+		if got := asked(keys(still, key)); !strings.Contains(got, "no run is open; press F5") {
 			t.Errorf("%s without a run: %q", key, got)
 		}
 	}

@@ -78,7 +78,7 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	}
 	switch {
 	case p.view == nil:
-		widget.Empty(body, f.Theme, "Nothing is running.", "Press F5 to run the application. In the lab, the output of recipes and agents appears here.")
+		widget.Empty(body, f.Theme, "No run is open.", "Press F5 to run the application. In the lab, the output of recipes and agents appears here.")
 	case p.view.Record != "":
 		widget.Empty(body, f.Theme, "A trace contains no logs.", "Press Shift+F5 to close it.")
 	case p.log == nil:

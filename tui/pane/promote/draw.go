@@ -20,6 +20,7 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	t := f.Theme
 	w, h := g.Size()
 	switch {
+	case p.open != nil:
 	case p.found.Err != nil:
 		widget.Empty(g, t, "Cannot list the destinations: "+p.found.Err.Error(), "Press r to retry.")
 		return
@@ -33,7 +34,7 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 		widget.Empty(g, t, "No destination is available.", "Press F5 to run a simulation.")
 		return
 	}
-	p.below = nil
+	p.below, p.drawn = nil, true
 	if w >= 90 {
 		left := min(w*2/5, 64)
 		p.drawPlaces(g.Sub(cell.Rect{W: left, H: h}), f, false)
@@ -62,15 +63,21 @@ func (p *Pane) drawPlaces(g *cell.Grid, f pane.Frame, brief bool) int {
 		title = "Looking for destinations..."
 	}
 	g.Put(1, 0, t.Say(title), t.Style(theme.Strong))
-	for i, at := range p.found.Destinations {
+	for i, at := range p.all {
 		y := firstPlace + i
 		x := sign(g, t, 1, y, at.Ready())
+		if at.Unknown != "" && at.Ready() {
+			g.Put(1, y, "?", t.Style(theme.Warning))
+		}
 		g.Put(x, y, cell.Cut(t.Say(at.Title), w-x-1, t.Glyphs().Ellipsis), t.Style(theme.Text))
 		if i == p.list.At {
 			widget.Row(g, y, t, f.Focused)
 		}
 	}
-	y := firstPlace + len(p.found.Destinations)
+	y := firstPlace + len(p.all)
+	if p.found.Err != nil {
+		y = paragraph(g, t, 1, y, "Cannot list the destinations: "+p.found.Err.Error(), theme.Warning)
+	}
 	at, _ := p.place()
 	y = drawNeeds(g, t, y, "Requirements", at.Needs, brief)
 	if at.Off != "" {
@@ -79,7 +86,12 @@ func (p *Pane) drawPlaces(g *cell.Grid, f pane.Frame, brief bool) int {
 	if at.There != "" {
 		y = paragraph(g, t, 1, y, "Already deployed: "+at.There, theme.Text)
 	}
-	y = p.drawDrifts(g, t, y)
+	if at.Unknown != "" {
+		y = paragraph(g, t, 1, y, "It is not known whether it is deployed: "+at.Unknown, theme.Warning)
+	}
+	if p.atOpen() {
+		y = p.drawDrifts(g, t, y)
+	}
 	if at.Foreseen != nil && !brief {
 		g.Put(1, y+1, t.Say("Simulated before:"), t.Style(theme.Strong))
 		y += 2
@@ -137,17 +149,19 @@ func (p *Pane) drawSteps(g *cell.Grid, t *theme.Theme) {
 	steps, lines := p.steps(), p.lines()
 	p.room = max(h-2, 0)
 	x := g.Put(1, 0, t.Say(p.heading(len(steps))), t.Style(theme.Strong)) + 2
-	if p.doing != nil && p.view != nil {
+	if p.executing() && p.view != nil {
 		p.drawBar(g, t, x)
 	}
 	if len(steps) == 0 {
 		at, _ := p.place()
 		text := "Nothing to do: the deployment is up to date."
 		switch {
-		case at.There != "":
+		case p.atOpen() && (!p.open.Planned || at.Off != ""):
+			text = "Press Enter to compare the deployment with the files."
+		case mayExist(at):
 			text = "Press Enter to open the deployment and compare it with the files."
 		case !at.Ready():
-			text = "Fix the missing requirements, then press R."
+			text = "Fix the missing requirements, then press r."
 		}
 		paragraph(g, t, 1, 1, text, theme.Muted)
 		return
@@ -159,7 +173,7 @@ func (p *Pane) drawSteps(g *cell.Grid, t *theme.Theme) {
 	if more := len(lines) - p.top - p.room; more > 0 {
 		foot = fmt.Sprintf("%d more: PgDn", more)
 	}
-	if p.doing == nil {
+	if !p.executing() {
 		foot = strings.TrimLeft(foot+"  Enter: deploy, r: refresh", " ")
 	}
 	g.Put(1, h-1, cell.Cut(t.Say(foot), w-2, t.Glyphs().Ellipsis), t.Style(theme.Link))
@@ -168,9 +182,9 @@ func (p *Pane) drawSteps(g *cell.Grid, t *theme.Theme) {
 // heading returns a heading that says whether the steps are planned, running or done.
 func (p *Pane) heading(steps int) string {
 	switch started, all := p.progress(); {
-	case p.doing == nil && steps == 0:
+	case !p.executing() && steps == 0:
 		return "Plan"
-	case p.doing == nil:
+	case !p.executing():
 		return fmt.Sprintf("Plan: %d steps", steps)
 	case all > 0 && started == all:
 		return "Done: everything is started"
@@ -209,7 +223,7 @@ func (p *Pane) drawBar(g *cell.Grid, t *theme.Theme, x int) {
 func (p *Pane) drawStep(g *cell.Grid, t *theme.Theme, y int, step string) {
 	w, _ := g.Size()
 	x := 1
-	if p.doing != nil {
+	if p.executing() {
 		if s, ok := p.view.Status(pathIn(step)); ok {
 			look := pane.LookAt(t, s)
 			g.Put(x, y, look.Glyph, t.Style(look.Role))

@@ -46,7 +46,7 @@ func (p *Pane) drawDrifts(g *cell.Grid, t *theme.Theme, y int) int {
 // driftAction lets the user choose what to do about the changes of others.
 func (p *Pane) driftAction() pane.Action {
 	off := ""
-	if len(p.drifted.List) == 0 {
+	if len(p.drifted.List) == 0 || !p.atOpen() {
 		off = "nobody changed a machine"
 	}
 	return pane.Action{ID: "promote.drift", Key: "d", Title: "Changes by others", Off: off, Do: func() []pane.Intent {
@@ -68,7 +68,6 @@ func (p *Pane) driftAction() pane.Action {
 // resolve asks what to do about one change.
 func (p *Pane) resolve(d live.Drift) []pane.Intent {
 	c := pane.Choose{Title: "What about this change?", Lines: []string{describe(d)}}
-	at, _ := p.place()
 	do := func(choice string) []pane.Intent { return []pane.Intent{Resolve{d, choice}} }
 	for _, choice := range d.Choices {
 		a := pane.Action{ID: "drift." + choice, Do: func() []pane.Intent { return do(choice) }}
@@ -81,8 +80,8 @@ func (p *Pane) resolve(d live.Drift) []pane.Intent {
 			a.Key, a.Title = "n", "Replace the machine by a new one"
 			a.Do = func() []pane.Intent {
 				return []pane.Intent{pane.Confirm{
-					Title: "Replace the machine " + d.Path + "?", Lines: []string{"Everything on it is undeployed, then deployed on a new machine."}, Name: at.Lab,
-					Then: func() []pane.Intent { return do(choice) },
+					Title: "Replace the machine " + d.Path + "?", Lines: []string{"Everything on it is undeployed, then deployed on a new machine."},
+					Name: p.open.Lab, Then: func() []pane.Intent { return do(choice) },
 				}}
 			}
 		}

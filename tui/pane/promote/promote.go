@@ -16,12 +16,22 @@ import (
 type (
 	// Look asks the root to list the destinations again.
 	Look struct{}
-	// Go applies the plan that the user has seen, in the lab of the destination.
+	// Go applies a plan at a destination. Steps are those that the user has seen; nil for none.
 	Go struct {
-		Lab         string
-		Environment string // as live.Destination
-		Steps       []string
+		Place
+		Steps []string
 	}
+	// Back returns a deployment to its last good version.
+	Back struct{ Place }
+	// Destroy removes a deployment.
+	Destroy struct{ Place }
+	// Opened contains the open lab or environment. It replaces the listed destination.
+	Opened struct {
+		live.Destination
+		Planned bool // the steps are known
+	}
+	// Closed reports that no lab or environment is open.
+	Closed struct{}
 	// Doing contains the steps that are executed now; nil shows the plan again.
 	Doing []string
 	// Looked contains the destinations, or the error.
@@ -31,9 +41,17 @@ type (
 	}
 )
 
+// Place identifies a destination, as in live.Destination.
+type Place struct{ Lab, Environment string }
+
+func placeOf(d live.Destination) Place { return Place{d.Lab, d.Environment} }
+
 // Pane lists the destinations on the left and the plan of the selected one next to them. Create it with New.
 type Pane struct {
 	found   Looked
+	open    *Opened            // nil if no lab is open
+	all     []live.Destination // those of found, with the open one
+	drawn   bool               // the plan of the selected destination was drawn since it last changed
 	looking bool
 	looked  bool
 	list    widget.List // the destinations
@@ -64,8 +82,17 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 			p.doing = nil
 		}
 	case Looked:
-		p.found, p.looking, p.looked, p.top = msg, false, true, 0
-		p.list.Resize(len(msg.Destinations))
+		p.found, p.looking, p.looked = msg, false, true
+		p.merge()
+	case Opened:
+		first := p.open == nil
+		p.open = &msg
+		if p.merge(); first {
+			p.choose(placeOf(msg.Destination))
+		}
+	case Closed:
+		p.open, p.doing, p.drifted = nil, nil, Drifted{}
+		p.merge()
 	case Drifted:
 		p.drifted = msg
 	case Doing:
@@ -73,26 +100,60 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 	case pane.Snapshot:
 		p.wrong = diag.Has(msg.Now.Problems, diag.Severe)
 	case pane.Running:
-		if p.view != nil && msg.View == nil {
-			p.doing, p.drifted = nil, Drifted{}
-		}
 		p.view = msg.View
 	case tea.KeyPressMsg:
 		if intents, ok := pane.Press(p.Actions(), msg.String()); ok {
 			return intents
 		}
 		if p.list.Key(msg.String()) {
-			p.top = 0
+			p.top, p.drawn = 0, false
 		}
 	case tea.MouseWheelMsg:
 		p.scroll(pane.Wheel(msg))
 	case tea.MouseClickMsg:
 		if p.list.Click(msg.Y - firstPlace) {
-			p.top = 0
+			p.top, p.drawn = 0, false
 		}
 	}
 	return nil
 }
+
+// merge lists the destinations again, and keeps the selection.
+func (p *Pane) merge() {
+	chosen, some := p.place()
+	p.all, p.top, p.drawn = slices.Clone(p.found.Destinations), 0, false
+	if p.open != nil {
+		open := p.open.Destination
+		if at := p.index(placeOf(open)); at >= 0 {
+			open.Title = p.all[at].Title
+			p.all[at] = open
+		} else {
+			p.all = append(p.all, open)
+		}
+	}
+	if p.list.Resize(len(p.all)); some {
+		p.choose(placeOf(chosen))
+	}
+}
+
+func (p *Pane) index(at Place) int {
+	return slices.IndexFunc(p.all, func(d live.Destination) bool { return placeOf(d) == at })
+}
+
+func (p *Pane) choose(at Place) {
+	if i := p.index(at); i >= 0 {
+		p.list.Select(i)
+	}
+}
+
+// atOpen reports whether the selected destination is the open one.
+func (p *Pane) atOpen() bool {
+	at, some := p.place()
+	return some && p.open != nil && placeOf(at) == placeOf(p.open.Destination)
+}
+
+// executing reports whether the steps that are shown are being executed, or were.
+func (p *Pane) executing() bool { return p.doing != nil && p.atOpen() }
 
 // scroll scrolls the steps.
 func (p *Pane) scroll(by int) []pane.Intent {
@@ -102,15 +163,15 @@ func (p *Pane) scroll(by int) []pane.Intent {
 
 // place returns the selected destination.
 func (p *Pane) place() (live.Destination, bool) {
-	if p.list.At >= len(p.found.Destinations) {
+	if p.list.At >= len(p.all) {
 		return live.Destination{}, false
 	}
-	return p.found.Destinations[p.list.At], true
+	return p.all[p.list.At], true
 }
 
 // steps returns the steps being executed, otherwise those of the selected destination.
 func (p *Pane) steps() []string {
-	if p.doing != nil {
+	if p.executing() {
 		return p.doing
 	}
 	at, _ := p.place()
@@ -119,7 +180,7 @@ func (p *Pane) steps() []string {
 
 // lines returns what the list of steps shows.
 func (p *Pane) lines() []string {
-	if p.doing != nil {
+	if p.executing() {
 		return p.doing
 	}
 	return slices.Concat(p.steps(), p.below)
@@ -127,31 +188,71 @@ func (p *Pane) lines() []string {
 
 // Actions returns the actions for the selected destination.
 func (p *Pane) Actions() []pane.Action {
-	at, some := p.place()
-	off := ""
-	switch {
-	case p.wrong:
-		off = "fix the severe problems first"
-	case p.looking:
-		off = "the check is still running"
-	case !some:
-		off = "there is no destination"
-	case !at.Ready() && (at.There == "" || at.Off != ""): // a deployment can be opened while a host does not answer
-		off = "some requirements are missing"
-	case len(at.Steps) == 0 && at.There == "":
-		off = "the deployment is up to date"
-	}
-	more := ""
+	at, _ := p.place()
+	more, closed, absent := "", "", ""
 	if len(p.lines()) <= p.room {
 		more = "all steps are visible"
 	}
+	if p.open == nil {
+		closed = "no lab or environment is open"
+	}
+	if !p.atOpen() && !mayExist(at) {
+		absent = "nothing is deployed there"
+	}
+	seen := at.Steps
+	if !p.drawn || p.executing() {
+		seen = nil
+	}
+	scroll := func(pages int) func() []pane.Intent {
+		return func() []pane.Intent { return p.scroll(pages * max(p.room-1, 1)) }
+	}
 	return []pane.Action{
-		{ID: "promote.go", Key: "enter", Title: "Run", Off: off, Do: func() []pane.Intent {
-			return []pane.Intent{Go{Lab: at.Lab, Environment: at.Environment, Steps: at.Steps}}
-		}},
+		{ID: "promote.go", Key: "enter", Title: "Deploy", Off: p.deployOff(), Do: opening(at, Go{placeOf(at), seen})},
 		{ID: "promote.look", Key: "r", Title: "Refresh", Do: func() []pane.Intent { return []pane.Intent{Look{}} }},
+		{ID: "promote.back", Key: "b", Title: "Roll back", Off: absent, Do: opening(at, Back{placeOf(at)})},
+		{ID: "promote.close", Key: "c", Title: "Close", Off: closed, Do: func() []pane.Intent {
+			return []pane.Intent{pane.Act{ID: "run.close"}}
+		}},
+		{ID: "promote.destroy", Key: "x", Title: "Destroy", Off: absent, Do: opening(at, Destroy{placeOf(at)})},
 		p.driftAction(),
-		{ID: "promote.more", Key: "pgdown", Title: "Next steps", Off: more, Do: func() []pane.Intent { return p.scroll(max(p.room-1, 1)) }},
-		{ID: "promote.less", Key: "pgup", Title: "Previous steps", Off: more, Do: func() []pane.Intent { return p.scroll(-max(p.room-1, 1)) }},
+		{ID: "promote.more", Key: "pgdown", Title: "Next steps", Off: more, Do: scroll(1)},
+		{ID: "promote.less", Key: "pgup", Title: "Previous steps", Off: more, Do: scroll(-1)},
+	}
+}
+
+// mayExist reports whether a destination has a deployment, or may have one.
+func mayExist(d live.Destination) bool { return d.There != "" || d.Unknown != "" }
+
+// deployOff explains why Enter does nothing; "" if it does.
+func (p *Pane) deployOff() string {
+	at, some := p.place()
+	switch {
+	case p.wrong:
+		return "fix the severe problems first"
+	case p.atOpen() && (!p.open.Planned || at.Off != ""): // the plan is computed again
+		return ""
+	case p.looking && !p.atOpen():
+		return "the check is still running"
+	case !some:
+		return "there is no destination"
+	case !at.Ready() && (!mayExist(at) || at.Off != ""): // a deployment can be opened while a host does not answer
+		return "some requirements are missing"
+	case len(at.Steps) == 0 && !mayExist(at):
+		return "the deployment is up to date"
+	}
+	return ""
+}
+
+// opening returns the function of an action that opens a destination. It asks first if that changes the deployment.
+func opening(at live.Destination, intent pane.Intent) func() []pane.Intent {
+	then := func() []pane.Intent { return []pane.Intent{intent} }
+	if !at.Retargeted {
+		return then
+	}
+	return func() []pane.Intent {
+		return []pane.Intent{pane.Confirm{
+			Title: "Open " + at.Environment + " with its changed targets?", Then: then,
+			Lines: []string{"Its manager is restarted with them, and uses them even if no plan is applied."},
+		}}
 	}
 }

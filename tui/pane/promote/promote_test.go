@@ -41,7 +41,7 @@ func TestLooksAgain(t *testing.T) {
 // Changes by others are told in French, too.
 func TestDriftInFrench(t *testing.T) {
 	p := New()
-	p.Update(Looked{Preflight: live.Preflight{Destinations: []live.Destination{{Title: "staging"}}}})
+	p.Update(Opened{Destination: live.Destination{Title: "staging"}})
 	p.Update(Drifted{List: []live.Drift{{Path: "/vm", What: "machine", Want: "running", Has: "gone"}, {Path: "/db", What: "size", Want: "t3.large", Has: "t3.nano"}}})
 	g := cell.New(120, 20)
 	p.Draw(g, pane.Frame{Theme: theme.Plain().Speaking(i18n.French())})

@@ -21,7 +21,7 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	t := f.Theme
 	switch {
 	case p.view == nil:
-		widget.Empty(g, t, "Nothing is running.", "Press F5 to run the application.")
+		widget.Empty(g, t, "No run is open.", "Press F5 to run the application.")
 		return
 	case p.list.Len == 0:
 		widget.Empty(g, t, "The application has no rules.", "A rule runs a command after an event: see rules.autonomic/ in samples/lamp.")

@@ -104,7 +104,7 @@ func (p *Pane) Actions() []pane.Action {
 	idle := ""
 	switch {
 	case p.view == nil:
-		idle = "nothing is running; press F5 to run the application"
+		idle = pane.NothingRuns
 	case p.view.Past != nil:
 		idle = "this is the past; press Esc to return"
 	case p.view.Record != "":

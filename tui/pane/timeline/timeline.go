@@ -262,7 +262,7 @@ func (p *Pane) marks(seq int) []pane.Intent {
 		return []pane.Intent{pane.Tell{Text: "no moment is marked"}}
 	}
 	p.mark = seq
-	return []pane.Intent{pane.Tell{Text: "marked; to compare, select another moment and press C"}}
+	return []pane.Intent{pane.Tell{Text: "marked; to compare, select another moment and press c"}}
 }
 
 // following selects the last entry and returns to the present.
@@ -296,7 +296,7 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	}
 	switch {
 	case p.view == nil:
-		widget.Empty(body, f.Theme, "Nothing has run yet.", "Press F5 to run the application.")
+		widget.Empty(body, f.Theme, "No run is open.", "Press F5 to run the application.")
 	case len(p.rows) == 0 && p.filter != "":
 		widget.Empty(body, f.Theme, "No matching entries.", "Press Esc to clear the filter.")
 	case len(p.rows) == 0:

@@ -1,0 +1,85 @@
+package lab
+
+import (
+	"context"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/site"
+	"github.com/roboconf/workbench/runtime/store"
+	"github.com/roboconf/workbench/simulator/trace"
+)
+
+// historyLimit is how many records of the manager's history are read when a deployment is opened.
+const historyLimit = 5000
+
+// loadHistory begins the trace with what happened before the deployment was opened. It returns the revision after
+// which events must be followed.
+func (r *Run) loadHistory(ctx context.Context) (revision uint64, err error) {
+	st, err := site.ReadStatus(ctx, r.folder)
+	var records []store.Record
+	var unread error
+	// Records have no revision. If something happens while they are read, it is not known whether they include it.
+	for try := 0; err == nil && try < 3; try++ {
+		before := st.Revision
+		records, unread = site.RecentHistory(ctx, r.folder, historyLimit)
+		if st, err = site.ReadStatus(ctx, r.folder); st.Revision == before {
+			break
+		}
+	}
+	if err != nil {
+		return 0, err
+	}
+	if unread != nil {
+		r.note(trace.Entry{Kind: trace.Note, Text: "earlier events cannot be read: " + unread.Error(), Problem: true})
+		return st.Revision, nil
+	}
+	earlier, first := earlierEntries(records, r.folder.Name)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if n := len(earlier); n > 0 {
+		// The clock of another host may be ahead, but the times of a trace must not decrease.
+		shift := max(r.began.Sub(first), earlier[n-1].At).Truncate(time.Millisecond)
+		for i := range r.entries {
+			r.entries[i].At += shift
+		}
+		r.began, r.entries = r.began.Add(-shift), append(earlier, r.entries...)
+	}
+	return st.Revision, nil
+}
+
+// earlierEntries converts the history of an application to entries. Their times count from first.
+func earlierEntries(records []store.Record, app string) (entries []trace.Entry, first time.Time) {
+	var at time.Duration
+	for _, record := range records {
+		e, shown := entryOfRecord(record)
+		if !shown || record.App != app {
+			continue
+		}
+		if entries == nil {
+			first = record.At
+		}
+		at = max(at, record.At.Sub(first).Truncate(time.Millisecond))
+		e.At = at
+		entries = append(entries, e)
+	}
+	return entries, first
+}
+
+// entryOfRecord is EntryOf for a record of the history. A record shows only by its text that an instance was added or
+// removed.
+func entryOfRecord(r store.Record) (trace.Entry, bool) {
+	if r.Kind != "change" {
+		shown := r.Kind == "operation" || r.Kind == "rule" || r.Kind == "command"
+		return trace.Entry{Kind: trace.Operation, Text: r.Text}, shown
+	}
+	e := trace.Entry{Kind: trace.State, Path: r.Instance, From: r.From, To: r.To, Text: r.Text}
+	switch r.Text {
+	case "added":
+		e.From = ""
+	case "removed":
+		e.To = ""
+	}
+	e.Problem = r.To == lifecycle.Problem.String() || r.Failed
+	return e, e.From != e.To || r.Failed
+}

@@ -1,0 +1,36 @@
+package lab
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/store"
+	"github.com/roboconf/workbench/simulator/trace"
+)
+
+func TestEarlierEntries(t *testing.T) {
+	began := time.Date(2026, 1, 1, 9, 0, 0, 0, time.UTC)
+	change := func(after time.Duration, from, to, text string, failed bool) store.Record {
+		return store.Record{
+			At: began.Add(after), Kind: "change", App: "shop", Instance: "/vm", From: from, To: to, Text: text, Failed: failed,
+		}
+	}
+	got, first := earlierEntries([]store.Record{
+		{At: began.Add(-time.Hour), Kind: "operation", App: "another", Text: "resync"},
+		change(0, "A", "A", "added", false),
+		{At: began.Add(time.Minute), Kind: "operation", App: "shop", Text: "deploy and start /vm"},
+		change(time.Second, "A", "B", "the clock was set back", false),
+		change(2*time.Minute, "B", "B", "imports changed", false),
+		change(3*time.Minute, "B", "B", "update: exit code 1", true),
+	}, "shop")
+	want := []trace.Entry{
+		{Kind: trace.State, Path: "/vm", To: "A", Text: "added"},
+		{At: time.Minute, Kind: trace.Operation, Text: "deploy and start /vm"},
+		{At: time.Minute, Kind: trace.State, Path: "/vm", From: "A", To: "B", Text: "the clock was set back"},
+		{At: 3 * time.Minute, Kind: trace.State, Path: "/vm", From: "B", To: "B", Text: "update: exit code 1", Problem: true},
+	}
+	if !first.Equal(began) || !slices.Equal(got, want) {
+		t.Errorf("from %v:\n%v, want\n%v", first, got, want)
+	}
+}

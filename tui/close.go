@@ -1,0 +1,121 @@
+package tui
+
+import (
+	"slices"
+
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/tui/live"
+	"github.com/roboconf/workbench/tui/pane"
+)
+
+// noLab is the reason of actions that need a lab or an environment.
+const noLab = "no lab or environment is open"
+
+// closeActions returns the actions that end the work with a lab or an environment.
+func (rs *runs) closeActions() []pane.Action {
+	off := rs.jobs.busy()
+	if rs.lab == nil {
+		off = noLab
+	}
+	return []pane.Action{
+		act("run.close", "", "Close the deployment: it keeps running", off, func() { rs.closeLab(func() {}) }),
+		act("run.destroy", "", "Destroy the deployment: remove its machines", off, rs.destroy),
+	}
+}
+
+// askToEnd is Shift+F5 for a lab or an environment. The default removes nothing.
+func (rs *runs) askToEnd() {
+	where := rs.option.where()
+	keep := rs.labOption("end.close", "c", "Close: it keeps running", func() { rs.closeLab(func() {}) })
+	if rs.inEnvironment() {
+		rs.do(pane.Choose{Title: "Close " + where + "?", Options: []pane.Action{
+			keep,
+			rs.labOption("end.destroy", "x", "Destroy: remove its machines", rs.destroy),
+			act("end.stay", "n", "Cancel", "", func() {}),
+		}})
+		return
+	}
+	rs.do(pane.Choose{Title: "Undeploy everything in " + where + "?", Lines: rs.losses(""), Options: []pane.Action{
+		act("end.stay", "n", "No", "", func() {}),
+		rs.labOption("end.down", "y", "Yes", func() { rs.removeLab(func() {}) }),
+		keep,
+	}})
+}
+
+// labOption returns an option of a dialog that has no effect once the open lab has ended.
+func (rs *runs) labOption(id, key, title string, do func()) pane.Action {
+	lab := rs.lab
+	return act(id, key, title, "", func() {
+		if rs.lab == lab {
+			do()
+		}
+	})
+}
+
+// destroy asks for confirmation, then removes everything that was deployed. An environment needs its name.
+func (rs *runs) destroy() {
+	c := pane.Confirm{Title: "Destroy " + rs.option.where() + "?", Lines: rs.losses(""), Name: rs.option.Environment}
+	rs.confirm(c, func() { rs.removeLab(func() {}) })
+}
+
+// confirmLeave calls then, which closes the application. An environment always keeps running, and so does a lab that
+// the user has not opened. For another lab, the user chooses.
+func (rs *runs) confirmLeave(then func()) {
+	if rs.lab == nil || rs.attached {
+		rs.closeLab(then)
+		return
+	}
+	c := pane.Choose{Title: "Leave " + rs.option.where() + "?"}
+	stay := act("leave.stay", "n", "Cancel", "", func() {})
+	keep := act("leave.keep", "k", "Keep the machines running; "+rs.option.again()+" opens them again", "", func() {
+		rs.closeLab(then)
+	})
+	c.Options = []pane.Action{keep, stay}
+	if !rs.inEnvironment() {
+		down := rs.labOption("leave.down", "t", "Undeploy it", func() { rs.removeLab(then) })
+		c.Lines, c.Options = rs.losses(""), []pane.Action{stay, down, keep}
+	}
+	rs.do(c)
+}
+
+// closeLab disconnects from the open lab, if there is one, then calls then. Its machines keep running.
+func (rs *runs) closeLab(then func()) {
+	if rs.lab == nil {
+		then()
+		return
+	}
+	l, after := rs.option, rs.option.where()+" keeps running; "+rs.option.again()+" opens it again"
+	runs := slices.ContainsFunc(rs.lab.View().Statuses, func(s manager.Status) bool {
+		return s.State != lifecycle.NotDeployed
+	})
+	if !runs {
+		after = l.where() + " is closed"
+	}
+	rs.endLab("leaving "+l.where(), rs.lab.Leave(), after, func() {
+		rs.noteDeployed(l, runs)
+		then()
+	})
+}
+
+// removeLab removes everything that the open lab created, then calls then.
+func (rs *runs) removeLab(then func()) {
+	l, deployed := rs.option, rs.deployed()
+	rs.endLab("undeploying "+l.where(), rs.lab.End(), l.where()+" is undeployed; "+l.again()+" runs it again", func() {
+		rs.noteDeployed(l, false)
+		rs.ran("undeployed "+l.where(), "down", deployed)
+		then()
+	})
+}
+
+// endLab runs the last task of a lab, then removes the run.
+func (rs *runs) endLab(what string, last live.Work, after string, then func()) {
+	rs.jobs.work(what, last, func(err error) {
+		if err != nil {
+			rs.failed(what, err)
+			return
+		}
+		rs.runEnded(after)
+		then()
+	})
+}

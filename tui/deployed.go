@@ -1,0 +1,94 @@
+package tui
+
+import (
+	"context"
+	"slices"
+
+	tea "charm.land/bubbletea/v2"
+
+	"github.com/roboconf/workbench/tui/live"
+	"github.com/roboconf/workbench/tui/pane"
+)
+
+// Deployment is a lab or an environment in which an application is deployed.
+type Deployment struct {
+	Lab Lab
+	// Attach connects to its manager and changes nothing. It is nil if only the user may open the deployment.
+	Attach func(ctx context.Context) (live.Lab, error)
+}
+
+// findDeployments looks for the deployments of the application, outside of the loop. It attaches to the first one that
+// allows it; the title names the others.
+func (rs *runs) findDeployments() {
+	ws, find := rs.ws, rs.cfg.Deployments
+	if find == nil {
+		return
+	}
+	rs.later(func() tea.Msg {
+		found := find(context.Background(), ws.Dir())
+		return outcome(func() {
+			if rs.ws != ws {
+				return
+			}
+			for _, d := range found {
+				rs.noteDeployed(d.Lab, true)
+			}
+			if at := slices.IndexFunc(found, func(d Deployment) bool { return d.Attach != nil }); at >= 0 {
+				rs.attach(found[at])
+			} else if len(found) > 0 && rs.run == nil && rs.message.Text == "" {
+				rs.message = pane.Tell{Text: found[0].Lab.where() + " is deployed; " + found[0].Lab.again() + " opens it"}
+			}
+		})
+	})
+}
+
+// attach shows a running lab, unless the user starts something else first. After a failure the title names the lab,
+// and F5 reports the reason.
+func (rs *runs) attach(d Deployment) {
+	ws := rs.ws
+	rs.later(func() tea.Msg {
+		lab, err := d.Attach(context.Background())
+		if err != nil {
+			return nil
+		}
+		return outcome(func() {
+			if rs.ws != ws || rs.current() != nil || rs.jobs.job != nil {
+				rs.discard(lab)
+				return
+			}
+			rs.adopt(lab, d.Lab)
+			rs.attached = true
+			if rs.layout.lens == Promote {
+				rs.runPreflight()
+			}
+		})
+	})
+}
+
+// discard disconnects from a lab that was opened but is not shown.
+func (rs *runs) discard(lab live.Lab) {
+	leave := lab.Leave()
+	rs.later(func() tea.Msg {
+		_ = leave(context.Background(), func(string) {}) // the deployment is unchanged either way
+		return nil
+	})
+}
+
+// noteDeployed records whether the application is deployed in a lab or an environment.
+func (rs *runs) noteDeployed(l Lab, deployed bool) {
+	rs.deployedIn = slices.DeleteFunc(rs.deployedIn, func(other Lab) bool { return other.Environment == l.Environment })
+	if deployed {
+		rs.deployedIn = append(rs.deployedIn, l)
+	}
+}
+
+// deployedTitle returns the text of the title while no run is open; "" if the application is not deployed.
+func (rs *runs) deployedTitle() string {
+	switch len(rs.deployedIn) {
+	case 0:
+		return ""
+	case 1:
+		return rs.deployedIn[0].where() + " is deployed"
+	}
+	return count(len(rs.deployedIn), "deployment", "deployments")
+}
