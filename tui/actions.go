@@ -109,12 +109,12 @@ func (m *Model) workActions() []pane.Action {
 		return pane.Cured(m.language.cures.Of(snap, *current, m.cfg.Language), m.cfg.Language)
 	}
 	return []pane.Action{
-		wish("app.save", "ctrl+s", "Save", clean, pane.Save{}),
-		act("app.open", "ctrl+o", "Open a file", "", func() { m.palette("") }),
+		wish("app.save", "ctrl+s", "Save all", clean, pane.Save{}),
+		act("app.open", "ctrl+o", "Open a file", "", m.openFile),
 		act("problems.next", "f8", "Next problem", sound, m.language.nextProblem),
 		{ID: "problems.cure", Key: "f7", Title: "Quick fix", Off: cure, Do: fix},
-		wish("app.folder", "", "Open another folder", m.apps.dirtyOff(), pane.Ask{
-			Title: "Open another folder", Hint: "its path", Then: func(dir string) []pane.Intent { m.apps.openFolder(dir); return nil },
+		wish("app.folder", "", "Open a folder", m.apps.dirtyOff(), pane.Ask{
+			Title: "Open a folder", Hint: "its path", Then: func(dir string) []pane.Intent { m.apps.openFolder(dir); return nil },
 		}),
 		act("app.switch", "", "Show another open application", m.apps.switchOff(), func() {
 			m.push(overlay.NewChoiceOf("Applications side by side", m.apps.others()))

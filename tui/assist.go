@@ -52,11 +52,19 @@ func (lang *language) languageActions() []pane.Action {
 	if code == "" {
 		unknown = "there is no problem here"
 	}
+	rename := act("text.rename", "f2", "Rename", none, lang.rename)
+	if lang.layout.focus == "files" {
+		for _, a := range lang.panes["files"].Actions() {
+			if a.ID == "files.rename" {
+				rename.Off, rename.Do = a.Off, a.Do
+			}
+		}
+	}
 	return []pane.Action{
 		act("text.hover", "f9", "What is this?", foreign, lang.hover),
 		act("text.definition", "f12", "Definition", none, lang.definition),
 		act("text.references", "shift+f12", "Where it is used", none, lang.references),
-		act("text.rename", "f2", "Rename", none, lang.rename),
+		rename,
 		act("text.actions", "shift+f7", "Refactor here", none, lang.changes),
 		act("text.format", "", "Format the file", foreign, lang.format),
 		act("text.explain", "shift+f9", "What does this problem mean?", unknown, func() { lang.explainCode(code) }),

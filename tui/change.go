@@ -12,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/pane/editor"
+	"github.com/roboconf/workbench/tui/pane/files"
 )
 
 // edits applies changes to several files as one step, and undoes them.
@@ -38,6 +39,12 @@ func (ed *edits) carryOut(intent pane.Intent) bool {
 		ed.addInstance(i)
 	case pane.Enlists:
 		ed.addToList(i)
+	case files.Create:
+		ed.createFile(i.Name)
+	case files.Rename:
+		ed.renameFile(source.Move(i))
+	case files.Delete:
+		ed.confirmDelete(i.Name)
 	default:
 		return false
 	}

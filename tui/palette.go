@@ -1,6 +1,7 @@
 package tui
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -9,12 +10,48 @@ import (
 	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/tui/overlay"
 	"github.com/roboconf/workbench/tui/pane"
+	"github.com/roboconf/workbench/tui/pane/files"
 )
 
-// palette opens the palette, which finds files and, with a prefix, commands, symbols, instances and lines.
+// palette opens the palette, which finds files and commands and, with a prefix, symbols, instances and lines.
 func (m *Model) palette(text string) {
+	m.findIn(overlay.Source{
+		Hint:  "No matching files or commands.",
+		Items: func(string) []overlay.Item { return append(m.fileItems(), m.commandItems()...) },
+		Last: func(query string) []overlay.Item {
+			if !strings.ContainsAny(query, "./") {
+				return nil
+			}
+			return m.createItem(query)
+		},
+	}, text)
+}
+
+// openFile opens the palette with files, and offers to create a name that does not exist.
+func (m *Model) openFile() {
+	all := func(string) []overlay.Item { return m.fileItems() }
+	m.findIn(overlay.Source{Hint: "No matching files.", Items: all, Last: m.createItem}, "")
+}
+
+// createItem returns the item that creates a file, unless that exists.
+func (m *Model) createItem(query string) []overlay.Item {
+	name := files.CleanName(query)
+	if name == "" || slices.Contains(m.snap.Files(), name) {
+		return nil
+	}
+	it := overlay.Item{Title: "Create the file " + name, Ours: true, Do: func() []pane.Intent {
+		return []pane.Intent{files.Create{Name: name}}
+	}}
+	if err := m.snap.Free(name); err != nil {
+		it.Off = err.Error()
+	}
+	return []overlay.Item{it}
+}
+
+// findIn opens a palette. plain is its source for a text without a prefix.
+func (m *Model) findIn(plain overlay.Source, text string) {
 	m.push(overlay.NewPalette([]overlay.Source{
-		{Hint: "No matching files.", Items: func(string) []overlay.Item { return m.fileItems() }},
+		plain,
 		{Prefix: ">", Hint: "No matching commands.", Items: func(string) []overlay.Item { return m.commandItems() }},
 		{Prefix: "@", Hint: "No matching declarations.", Items: m.symbolItems, Fixed: true},
 		{Prefix: "#", Hint: "No matching instances.", Items: func(string) []overlay.Item { return m.instanceItems() }},
@@ -24,7 +61,7 @@ func (m *Model) palette(text string) {
 
 func (m *Model) fileItems() []overlay.Item {
 	items := make([]overlay.Item, 0, len(m.snap.All))
-	for _, name := range m.snap.All {
+	for _, name := range m.snap.Files() {
 		detail := ""
 		if m.snap.Dirty[name] {
 			detail = m.look.Say("not saved")

@@ -191,7 +191,7 @@ type Prompt struct {
 // is the beginning of the answer.
 func NewPrompt(a pane.Ask) *Prompt {
 	p := &Prompt{ask: a}
-	if strings.HasSuffix(a.Text, " ") {
+	if a.Start || strings.HasSuffix(a.Text, " ") {
 		p.input.Set(a.Text)
 	} else {
 		p.input.Propose(a.Text)

@@ -29,6 +29,8 @@ type Source struct {
 	Hint   string
 	Items  func(query string) []Item
 	Fixed  bool
+	// Last returns items that follow the matching ones whatever the query is; nil for none.
+	Last func(query string) []Item
 }
 
 // Palette is a searchable list.
@@ -50,7 +52,7 @@ type hit struct {
 
 // NewPalette returns a palette with an initial text, usually a prefix.
 func NewPalette(sources []Source, text string) *Palette {
-	p := &Palette{title: "Search or run a command", hint: "file name   > command   @ symbol   # instance   : line", sources: sources}
+	p := &Palette{title: "Search or run a command", hint: "file or command   > command   @ symbol   # instance   : line", sources: sources}
 	p.input.Set(text)
 	p.search()
 	return p
@@ -91,26 +93,42 @@ func (p *Palette) search() {
 	} else {
 		p.match(query, items)
 	}
+	if s.Last != nil {
+		for _, it := range s.Last(query) {
+			p.found = append(p.found, hit{Item: it, shown: p.shown(it)})
+		}
+	}
 	p.list.Select(0)
 	p.list.Resize(len(p.found))
 }
 
-// match searches the translated titles, then the English ones, because documentation may use them.
+// match searches the translated titles, then the English ones, because documentation may use them. Titles that contain
+// the query come before those that only have its letters.
 func (p *Palette) match(query string, items []Item) {
 	shown, english := make([]string, len(items)), make([]string, len(items))
 	for i, it := range items {
 		shown[i], english[i] = unaccented.Replace(p.shown(it)), it.Title
 	}
+	found := map[int]bool{}
 	for _, m := range fuzzy.Find(unaccented.Replace(query), shown) {
 		title := p.shown(items[m.Index])
-		p.found = append(p.found, hit{items[m.Index], title, places(title, m.MatchedIndexes)})
+		p.found, found[m.Index] = append(p.found, hit{items[m.Index], title, places(title, m.MatchedIndexes)}), true
 	}
-	if len(p.found) > 0 || p.say == nil {
-		return
-	}
+	bare, none := Bare(query), len(p.found) == 0
 	for _, m := range fuzzy.Find(query, english) {
-		p.found = append(p.found, hit{Item: items[m.Index], shown: p.shown(items[m.Index])})
+		if !found[m.Index] && (none || strings.Contains(Bare(m.Str), bare)) {
+			p.found = append(p.found, hit{Item: items[m.Index], shown: p.shown(items[m.Index])})
+		}
 	}
+	var whole, scattered []hit
+	for _, h := range p.found {
+		if strings.Contains(Bare(h.shown), bare) || strings.Contains(Bare(h.Title), bare) {
+			whole = append(whole, h)
+		} else {
+			scattered = append(scattered, h)
+		}
+	}
+	p.found = append(whole, scattered...)
 }
 
 // shown returns the translated title.

@@ -100,6 +100,7 @@ type (
 	// Ask opens a dialog with a text field. Then receives the answer.
 	Ask struct {
 		Title, Hint, Text string
+		Start             bool // Text is the start of the answer, so typing does not replace it
 		Then              func(answer string) []Intent
 	}
 	// Confirm opens a yes/no dialog. The default is no, unless Yes is set because nothing can be lost. If Name is set,

@@ -55,7 +55,7 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 		}
 		old := p.snap
 		p.snap, p.counts = msg.Now, counts(msg.Now.Problems)
-		if old == nil || !slices.Equal(old.All, p.snap.All) {
+		if old == nil || !slices.Equal(old.All, p.snap.All) || !slices.Equal(old.Settings, p.snap.Settings) {
 			p.refresh()
 		}
 	case pane.Show:
@@ -65,6 +65,10 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 		p.reveal(msg.Path)
 	case tea.KeyPressMsg:
 		if intents, ok := pane.Press(p.Actions(), msg.String()); ok {
+			return intents
+		}
+		if msg.String() == "delete" {
+			intents, _ := pane.Press(p.Actions(), "d")
 			return intents
 		}
 		p.list.Key(msg.String())
@@ -115,7 +119,7 @@ func (p *Pane) refresh() {
 	chosen := p.Chosen()
 	p.rows = p.rows[:0]
 	if p.snap != nil {
-		p.rows = unfold(p.rows, p.snap.All, "", 0, p.folded)
+		p.rows = unfold(p.rows, p.snap.Files(), "", 0, p.folded)
 	}
 	p.list.Resize(len(p.rows))
 	p.choose(chosen)
@@ -189,6 +193,11 @@ func (p *Pane) Actions() []pane.Action {
 		{ID: "files.open", Key: "enter", Title: "Open", Off: none, Do: p.enter},
 		{ID: "files.unfold", Key: "right", Title: "Expand", Off: folder, Do: func() []pane.Intent { return p.fold(false) }},
 		{ID: "files.fold", Key: "left", Title: "Collapse", Off: none, Do: func() []pane.Intent { return p.fold(true) }},
+		{ID: "files.new", Key: "n", Title: "New file", Do: p.chooseKind},
+		{ID: "files.rename", Key: "r", Title: "Rename", Off: none, Do: p.askRename},
+		{ID: "files.delete", Key: "d", Title: "Delete", Off: none, Do: func() []pane.Intent {
+			return []pane.Intent{Delete{p.Chosen()}}
+		}},
 	}
 }
 
@@ -223,7 +232,7 @@ func (p *Pane) fold(closed bool) []pane.Intent {
 // Draw draws one line for each file and folder.
 func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	if len(p.rows) == 0 {
-		widget.Empty(g, f.Theme, "This folder is empty.", "Press Ctrl+O to open another folder.")
+		widget.Empty(g, f.Theme, "This folder is empty.", "Press n to create a file.")
 		return
 	}
 	_, h := g.Size()

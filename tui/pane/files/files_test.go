@@ -148,8 +148,8 @@ func TestActionsSayWhyNot(t *testing.T) {
 		}
 	}
 	for _, a := range New().Actions() {
-		if a.Off == "" {
-			t.Errorf("%s can be done in an empty tree", a.ID)
+		if (a.Off == "") != (a.ID == "files.new") {
+			t.Errorf("in an empty tree, %s is off: %q", a.ID, a.Off)
 		}
 	}
 }

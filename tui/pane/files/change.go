@@ -1,0 +1,95 @@
+package files
+
+import (
+	"path"
+	"path/filepath"
+	"strings"
+
+	"github.com/roboconf/workbench/model/source"
+	"github.com/roboconf/workbench/tui/pane"
+)
+
+// The intents of this pane. The root checks the names.
+type (
+	// Create creates a file and opens it.
+	Create struct{ Name string }
+	// Rename moves a file or a folder.
+	Rename source.Move
+	// Delete deletes a file or a folder, after confirmation.
+	Delete struct{ Name string }
+)
+
+// kind is a kind of file. The user types what stands between its folder and its extension.
+type kind struct{ key, title, folder, ext, hint string }
+
+var kinds = []kind{
+	{"g", "Graph: components and facets", "graph/", ".graph", "its name"},
+	{"i", "Instances of components", "instances/", ".instances", "its name"},
+	{"s", "Script of a recipe", "graph/", ".sh", "COMPONENT/scripts/start, or another action"},
+	{"c", "Command: changes instances", "commands/", ".commands", "its name"},
+	{"r", "Rule: runs a command after an event", "rules.autonomic/", ".drl", "its name"},
+	{"p", "Probe: raises events", "probes/", ".measures", "the name of its component"},
+	{"o", "Job: runs a command at certain times", "scheduler/", ".properties", "its name"},
+	{"e", "Environment: a place to deploy to", ".roboconf/environments/", ".properties", "its name"},
+	{"t", "Target: the machines of an environment", ".roboconf/targets/", ".properties", "its name"},
+}
+
+// chooseKind asks for the kind of a new file, then for its name.
+func (p *Pane) chooseKind() []pane.Intent {
+	option := func(key, title string, ask pane.Ask) pane.Action {
+		return pane.Action{ID: "new." + key, Key: key, Title: title, Do: func() []pane.Intent { return []pane.Intent{ask} }}
+	}
+	c := pane.Choose{Title: "New file", Options: []pane.Action{option("f", "Any file, by its path", pane.Ask{
+		Title: "New file", Hint: "its path in the application", Text: p.chosenFolder(), Start: true,
+		Then: func(name string) []pane.Intent { return []pane.Intent{Create{CleanName(name)}} },
+	})}}
+	for _, k := range kinds {
+		if p.snap != nil && p.snap.Result != nil && !strings.HasPrefix(k.folder, ".") {
+			k.folder = path.Join(p.snap.Result.Base, k.folder) + "/"
+		}
+		c.Options = append(c.Options, option(k.key, k.title, pane.Ask{
+			Title: "New file " + k.folder + "*" + k.ext, Hint: k.hint,
+			Then: func(name string) []pane.Intent {
+				name = strings.TrimSuffix(strings.TrimPrefix(CleanName(name), k.folder), k.ext)
+				return []pane.Intent{Create{k.folder + name + k.ext}}
+			},
+		}))
+	}
+	return []pane.Intent{c}
+}
+
+// chosenFolder returns the selected folder, or that of the selected file, with a final slash; "" for the top.
+func (p *Pane) chosenFolder() string {
+	if at := p.Chosen(); at != "" && p.rows[p.list.At].dir {
+		return at + "/"
+	}
+	folder, _ := path.Split(p.Chosen())
+	return folder
+}
+
+// askRename asks for the new name of the selected file or folder.
+func (p *Pane) askRename() []pane.Intent {
+	from := p.Chosen()
+	folder, name := path.Split(from)
+	return []pane.Intent{pane.Ask{
+		Title: "Rename " + from, Hint: "a name, or a path with / to move it", Text: name,
+		Then: func(answer string) []pane.Intent {
+			to := CleanName(answer)
+			switch {
+			case strings.HasSuffix(strings.TrimSpace(answer), "/"):
+				to += name
+			case !strings.Contains(answer, "/"):
+				to = folder + to
+			}
+			if to == from {
+				return nil
+			}
+			return []pane.Intent{Rename{From: from, To: to}}
+		},
+	}}
+}
+
+// CleanName returns a typed path as the workspace writes it. It keeps "..", so that such a path is refused.
+func CleanName(typed string) string {
+	return strings.TrimPrefix(filepath.ToSlash(strings.TrimSpace(typed)), "./")
+}
