@@ -74,7 +74,7 @@ func (m *Model) screenActions() []pane.Action {
 		wish("focus.timeline", "", "Go to the timeline", "", pane.Focus{Pane: "timeline"}),
 		wish("focus.rules", "", "Go to the rules", "", pane.Focus{Pane: "rules"}),
 		wish("focus.logs", "", "Go to the logs", "", pane.Focus{Pane: "logs"}),
-		wish("focus.commands", "", "Go to the commands that do the same", "", pane.Focus{Pane: "commands"}),
+		wish("focus.commands", "", "Go to the commands: they do the same in a shell", "", pane.Focus{Pane: "commands"}),
 		wish("focus.inspector", "", "Go to the inspector", "", pane.Focus{Pane: "inspector"}),
 	}
 }
@@ -135,56 +135,53 @@ func (m *Model) sheet() []pane.Action {
 	for _, l := range leaders {
 		a := byID[l.id]
 		a.Key = m.prefs.keys.After(l.id, l.key)
-		if l.title != "" {
-			a.Title = l.title
-		}
 		actions = append(actions, a)
 	}
 	return append(actions, m.prefs.ownLeaders()...)
 }
 
-// leaders are the keys after the leader key, in the order of the sheet.
-var leaders = []struct{ key, id, title string }{
-	{"1", "lens.design", "Design"},
-	{"2", "lens.run", "Run"},
-	{"3", "lens.promote", "Promote"},
-	{"0", "tour.end", "End the tour"},
-	{"f", "focus.files", "Files"},
-	{"e", "focus.editor", "Text"},
-	{"t", "focus.topology", "Picture"},
-	{"i", "focus.instances", "Instances"},
-	{"p", "focus.problems", "Problems"},
-	{"l", "focus.timeline", "Timeline"},
-	{"R", "focus.rules", "Rules"},
-	{"g", "focus.logs", "Logs"},
-	{"n", "focus.inspector", "Inspector"},
-	{"k", "focus.commands", "Commands"},
-	{"j", "learn", "Exercise"},
-	{"r", "run.start", ""},
-	{"x", "run.stop", "Stop the run"},
-	{"space", "run.pause", ""},
-	{".", "run.step", ""},
-	{"+", "run.faster", ""},
-	{"-", "run.slower", ""},
-	{"w", "run.why", "Explain its state"},
-	{"h", "time.menu", "Past: go, compare"},
-	{"v", "run.what-if", "What if?"},
-	{"a", "text.actions", "Refactor"},
-	{"d", "text.format", "Format"},
-	{"b", "text.back", "Back"},
-	{"u", "text.take-back", "Undo everywhere"},
-	{"y", "text.past", "Earlier texts"},
-	{"/", "text.search", "Find in all files"},
-	{"s", "app.save", "Save all"},
-	{"o", "app.folder", "Open a folder"},
-	{"z", "app.zoom", ""},
-	{"c", "app.theme", "Next theme"},
-	{"m", "app.mouse", "Mouse on or off"},
-	{"right", "pane.wider", "Wider"},
-	{"left", "pane.narrower", "Narrower"},
-	{"up", "pane.higher", "Higher"},
-	{"down", "pane.lower", "Lower"},
-	{"q", "app.quit", ""},
+// leaders are the keys after the leader key, in the order of the sheet. It shows the names of their actions.
+var leaders = []struct{ key, id string }{
+	{"1", "lens.design"},
+	{"2", "lens.run"},
+	{"3", "lens.promote"},
+	{"0", "tour.end"},
+	{"f", "focus.files"},
+	{"e", "focus.editor"},
+	{"t", "focus.topology"},
+	{"i", "focus.instances"},
+	{"p", "focus.problems"},
+	{"l", "focus.timeline"},
+	{"R", "focus.rules"},
+	{"g", "focus.logs"},
+	{"n", "focus.inspector"},
+	{"k", "focus.commands"},
+	{"j", "learn"},
+	{"r", "run.start"},
+	{"x", "run.stop"},
+	{"space", "run.pause"},
+	{".", "run.step"},
+	{"+", "run.faster"},
+	{"-", "run.slower"},
+	{"w", "run.why"},
+	{"h", "time.menu"},
+	{"v", "run.what-if"},
+	{"a", "text.actions"},
+	{"d", "text.format"},
+	{"b", "text.back"},
+	{"u", "text.take-back"},
+	{"y", "text.past"},
+	{"/", "text.search"},
+	{"s", "app.save"},
+	{"o", "app.folder"},
+	{"z", "app.zoom"},
+	{"c", "app.theme"},
+	{"m", "app.mouse"},
+	{"right", "pane.wider"},
+	{"left", "pane.narrower"},
+	{"up", "pane.higher"},
+	{"down", "pane.lower"},
+	{"q", "app.quit"},
 }
 
 // help shows the available actions, those of the focused pane first.
@@ -220,9 +217,9 @@ func (m *Model) textActions() []pane.Action {
 		none = "nothing was left unsaved"
 	}
 	return []pane.Action{
-		act("text.search", "", "Find and replace in all files", "", m.language.searchAll),
+		act("text.search", "", "Find in all files: also replace", "", m.language.searchAll),
 		act("text.next-hit", "", "Next hit in all files", m.language.hitsOff(), m.language.nextHit),
-		act("text.past", "", "Earlier texts of this file", m.language.textOff(), func() { m.doAll(m.editor.Update(pane.Past{})) }),
+		act("text.past", "", "Earlier texts: the versions of this file", m.language.textOff(), func() { m.doAll(m.editor.Update(pane.Past{})) }),
 		act("text.lost", "", "Unsaved text of an earlier time", none, m.sessions.offerLost),
 	}
 }
@@ -237,10 +234,10 @@ func (m *Model) personalActions() []pane.Action {
 		act("app.settings", "", "Settings", "", m.prefs.showSettings),
 		act("app.settings-file", "", "Edit the file of settings", file, m.prefs.editSettings),
 		act("app.doctor", "", "This host: what it has, what it lacks", m.jobs.healthOff(), m.jobs.examine),
-		act("pane.wider", "", "Make this pane wider", m.fixed(), func() { m.grow(4, 0) }),
-		act("pane.narrower", "", "Make this pane narrower", m.fixed(), func() { m.grow(-4, 0) }),
-		act("pane.higher", "", "Make this pane higher", m.fixed(), func() { m.grow(0, 2) }),
-		act("pane.lower", "", "Make this pane lower", m.fixed(), func() { m.grow(0, -2) }),
+		act("pane.wider", "", "Wider pane", m.fixed(), func() { m.grow(4, 0) }),
+		act("pane.narrower", "", "Narrower pane", m.fixed(), func() { m.grow(-4, 0) }),
+		act("pane.higher", "", "Taller pane", m.fixed(), func() { m.grow(0, 2) }),
+		act("pane.lower", "", "Shorter pane", m.fixed(), func() { m.grow(0, -2) }),
 		act("pane.usual", "", "Give all panes their usual sizes", "", func() { clear(m.layout.sizes) }),
 	}
 }

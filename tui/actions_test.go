@@ -4,14 +4,18 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	tea "charm.land/bubbletea/v2"
 
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/simulator"
+	"github.com/roboconf/workbench/tui/cell"
 	"github.com/roboconf/workbench/tui/live"
+	"github.com/roboconf/workbench/tui/overlay"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/session"
 	"github.com/roboconf/workbench/tui/settings"
@@ -212,4 +216,20 @@ func TestDisabledActionsTellWhy(t *testing.T) {
 			}
 		}
 	})
+}
+
+// The sheet after the leader key shows each action by its whole name, and the palette finds it by that name.
+func TestOneNameForEachAction(t *testing.T) {
+	for _, say := range []func(string) string{func(s string) string { return s }, i18n.French().Say} {
+		d := opened(t)
+		for _, a := range d.m.sheet() {
+			name := overlay.Name(say(a.Title))
+			if width := cell.Width(say(overlay.KeyName(a.Key)) + " " + name); width > 25 {
+				t.Errorf("%s: %q is cut in the sheet", a.ID, name)
+			}
+			if !slices.ContainsFunc(d.m.commandItems(), func(it overlay.Item) bool { return it.Title == a.Title }) {
+				t.Errorf("%s: the palette has no %q", a.ID, a.Title)
+			}
+		}
+	}
 }

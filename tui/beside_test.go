@@ -23,7 +23,7 @@ func TestApplicationsSideBySide(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	p.command(">", "Open another folder")
+	p.command(">", "Open a folder")
 	p.Type(shop)
 	p.Keys("enter")
 	p.See("Shop", "No application known here exports the prefix Lomp")

@@ -306,9 +306,9 @@ func (pf *preferences) nextMotion() {
 
 func (pf *preferences) mouseTitle() string {
 	if pf.mouse {
-		return "Let the terminal use the mouse, to select and copy"
+		return "Mouse off: the terminal selects and copies"
 	}
-	return "Use the mouse here"
+	return "Mouse on: use it in the workbench"
 }
 
 // retheme selects the theme again.

@@ -41,7 +41,7 @@ func TestPaletteGoesAnywhere(t *testing.T) {
 	p.command(">", "undo")
 	p.Keys("ctrl+p")
 	p.Type("no such thing")
-	p.See("No matching files.")
+	p.See("No matching files or commands.")
 }
 
 func TestProblemsAreWalked(t *testing.T) {
@@ -183,7 +183,7 @@ func TestNothingIsLostAtTheEnd(t *testing.T) {
 	}
 	p = sit(t, "lamp", 80, 24)
 	p.Type("# mine\n")
-	p.command(">", "open another folder")
+	p.command(">", "open a folder")
 	p.See("save first")
 }
 

@@ -71,7 +71,7 @@ func (d *Dialog) key(key string) ([]pane.Intent, bool) {
 		d.page(key == "pgdown")
 		return nil, false
 	}
-	if intents, ok := pane.Press(d.options, key); ok {
+	if intents, ok := pane.PressInMenu(d.options, key); ok {
 		return intents, true
 	}
 	d.list.Key(key)

@@ -146,6 +146,6 @@ func (p *Palette) reply(line string) ([]pane.Intent, bool) {
 func (l *Leader) hear() Heard { return Heard{Lines: []string{"then press"}, Options: l.actions} }
 
 func (l *Leader) reply(line string) ([]pane.Intent, bool) {
-	intents, _ := pane.Press(l.actions, line)
+	intents, _ := pane.PressInMenu(l.actions, line)
 	return intents, true
 }

@@ -56,7 +56,7 @@ func (p *Preview) key(key string) ([]pane.Intent, bool) {
 		p.turn(max(p.room-1, 1))
 		return nil, false
 	}
-	if intents, ok := pane.Press(p.look.Options, key); ok {
+	if intents, ok := pane.PressInMenu(p.look.Options, key); ok {
 		return intents, true
 	}
 	p.list.Key(key)

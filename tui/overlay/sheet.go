@@ -80,9 +80,9 @@ func (p *Page) Update(msg tea.Msg) ([]pane.Intent, bool) {
 	switch msg := msg.(type) {
 	case tea.KeyPressMsg:
 		switch key := msg.String(); key {
-		case "esc", "q", "enter", "f1":
+		case "esc", "q", "Q", "enter", "f1":
 			return nil, true
-		case "c":
+		case "c", "C":
 			return p.copy(), true
 		case "up", "k":
 			p.list.Scroll(-1)
@@ -93,7 +93,7 @@ func (p *Page) Update(msg tea.Msg) ([]pane.Intent, bool) {
 		case "pgdown", "space":
 			p.list.Scroll(10)
 		default:
-			return pane.Press(p.more, key)
+			return pane.PressInMenu(p.more, key)
 		}
 	case tea.MouseWheelMsg:
 		p.list.Scroll(pane.Wheel(msg))
@@ -182,7 +182,7 @@ func (p *Page) Draw(g *cell.Grid, f pane.Frame) {
 		body.Put(x, i-from, r.Text, style)
 	}
 	p.list.Bar(body, t)
-	x := in.Put(2, h-1, t.Say("Esc: close, C: copy"), t.Style(theme.Muted))
+	x := in.Put(2, h-1, t.Say("Esc: close, c: copy"), t.Style(theme.Muted))
 	for _, a := range p.more {
 		x = in.Put(x+3, h-1, KeyName(a.Key), t.Style(theme.Link))
 		x = in.Put(x+1, h-1, t.Say(a.Title), t.Style(theme.Muted))
@@ -199,7 +199,7 @@ func NewLeader(actions []pane.Action) *Leader { return &Leader{actions: actions}
 func (l *Leader) Update(msg tea.Msg) ([]pane.Intent, bool) {
 	switch msg := msg.(type) {
 	case tea.KeyPressMsg:
-		intents, _ := pane.Press(l.actions, msg.String())
+		intents, _ := pane.PressInMenu(l.actions, msg.String())
 		return intents, true
 	case tea.MouseClickMsg:
 		return nil, true
@@ -216,6 +216,15 @@ func (l *Leader) Place(w, h int) cell.Rect {
 	return below(w, h, (len(l.actions)+columns-1)/columns+2)
 }
 
+// Name returns the name of an action: its title without the explanation that follows a colon or a question.
+func Name(title string) string {
+	if question, _, found := strings.Cut(title, "? "); found {
+		return question + "?"
+	}
+	name, _, _ := strings.Cut(title, ": ")
+	return strings.TrimSpace(name)
+}
+
 const leaderColumn = 26
 
 // Draw draws the actions in columns.
@@ -227,17 +236,13 @@ func (l *Leader) Draw(g *cell.Grid, f pane.Frame) {
 	rows, wide := (len(l.actions)+columns-1)/columns, max(w/columns, leaderColumn)
 	x := 1
 	for column := range slices.Chunk(l.actions, rows) {
-		keys := 0
-		for _, a := range column {
-			keys = max(keys, cell.Width(t.Say(KeyName(a.Key)))+1)
-		}
 		for y, a := range column {
 			style := t.Style(theme.Text)
 			if a.Off != "" {
 				style = t.Style(theme.Muted)
 			}
-			in.Put(x, y, t.Say(KeyName(a.Key)), t.Style(theme.Link))
-			in.Put(x+keys, y, cell.Cut(t.Say(a.Title), wide-1-keys, t.Glyphs().Ellipsis), style)
+			at := in.Put(x, y, t.Say(KeyName(a.Key)), t.Style(theme.Link)) + 1
+			in.Put(at, y, cell.Cut(Name(t.Say(a.Title)), x+wide-1-at, t.Glyphs().Ellipsis), style)
 		}
 		x += wide
 	}

@@ -3,6 +3,7 @@ package pane
 
 import (
 	"io"
+	"strings"
 
 	tea "charm.land/bubbletea/v2"
 
@@ -166,6 +167,19 @@ func Press(actions []Action, key string) ([]Intent, bool) {
 			return []Intent{Tell{Text: a.Title + ": " + a.Off}}, true
 		}
 		return a.Do(), true
+	}
+	return nil, false
+}
+
+// PressInMenu is Press for menus, in which a letter that no option has stands for the same letter in the other case.
+func PressInMenu(options []Action, key string) ([]Intent, bool) {
+	if intents, ok := Press(options, key); ok {
+		return intents, true
+	}
+	for _, o := range options {
+		if strings.EqualFold(o.Key, key) {
+			return Press(options, o.Key)
+		}
 	}
 	return nil, false
 }

@@ -40,6 +40,9 @@ func (p *Pane) fileActions() []pane.Action {
 	clean := none
 	if t != nil && !p.dirty(t.file) {
 		clean = "everything is saved"
+		if p.snap != nil && len(p.snap.Dirty) > 0 {
+			clean = "this file is saved; ^K s saves the others"
+		}
 	}
 	choose := asked
 	if p.choose {

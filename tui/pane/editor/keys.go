@@ -1,6 +1,8 @@
 package editor
 
 import (
+	"strings"
+
 	tea "charm.land/bubbletea/v2"
 
 	"github.com/roboconf/workbench/editor/text"
@@ -179,7 +181,7 @@ func (p *Pane) answer(key string) []pane.Intent {
 		p.choose = false
 		return nil
 	}
-	switch key {
+	switch strings.TrimPrefix(key, "shift+") {
 	case "k":
 		return p.keepMine()
 	case "t":

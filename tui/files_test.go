@@ -1,0 +1,182 @@
+package tui_test
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/roboconf/workbench/model/diag"
+)
+
+// exists reports whether a file is on the disk.
+func (p *person) exists(file string) bool {
+	_, err := os.Lstat(filepath.Join(p.dir, file))
+	return err == nil
+}
+
+// inFiles opens a file, and selects it in the pane Files.
+func (p *person) inFiles(file string) {
+	p.command("", file)
+	p.Keys("ctrl+k", "f")
+}
+
+// A new file of each kind is on the disk, is open, has a text, and does not keep the application from running.
+func TestNewFileOfEachKind(t *testing.T) {
+	p := sit(t, "lamp", 80, 24)
+	for _, tt := range []struct{ key, typed, file, text string }{
+		{"g", "cache", "graph/cache.graph", "import cache.graph;"},
+		{"i", "more.instances", "instances/more.instances", "instance of VM"},
+		{"s", "MySQL/scripts/update", "graph/MySQL/scripts/update.sh", "#!/bin/sh"},
+		{"c", "grow", "commands/grow.commands", "create VM"},
+		{"r", "busy", "rules.autonomic/busy.drl", `rule "busy"`},
+		{"p", "Tomcat", "probes/Tomcat.measures", "[EVENT"},
+		{"o", "night", "scheduler/night.properties", "enabled = false"},
+		{"t", "staging", ".roboconf/targets/staging.properties", "handler = embedded"},
+		{"e", "staging", ".roboconf/environments/staging.properties", "target = staging"},
+		{"f", "other.properties", ".roboconf/environments/other.properties", "target = other"},
+	} {
+		p.Keys("ctrl+k", "f", "n", tt.key)
+		p.Type(tt.typed + "\n")
+		p.See("created "+tt.file, tt.text)
+		if !strings.Contains(p.read(tt.file), tt.text) {
+			t.Errorf("%s has\n%s", tt.file, p.read(tt.file))
+		}
+		for _, found := range p.ws.Snapshot().Problems {
+			if found.Level() == diag.Severe && !strings.HasSuffix(tt.file, "other.properties") {
+				t.Fatalf("after %s: %v", tt.file, found)
+			}
+		}
+	}
+	if info, err := os.Stat(filepath.Join(p.dir, "graph/MySQL/scripts/update.sh")); err != nil || info.Mode()&0o100 == 0 {
+		t.Errorf("the script cannot be executed: %v, %v", info, err)
+	}
+}
+
+func TestOpenFindsSettingsAndOffersToCreate(t *testing.T) {
+	p := sit(t, "lamp", 80, 24)
+	p.write(".roboconf/environments/staging.properties", "target = paris\n")
+	p.Keys("ctrl+o")
+	p.Type("staging\n")
+	p.See("target = paris")
+	p.Keys("ctrl+o")
+	p.Type("commands/grow.commands")
+	p.See("Create the file commands/grow.commands")
+	p.Keys("enter")
+	p.See("created commands/grow.commands")
+	p.Keys("ctrl+o")
+	p.Type("commands/grow.commands")
+	p.Miss("Create the file")
+}
+
+func TestNamesThatAreRefused(t *testing.T) {
+	p := sit(t, "lamp", 120, 40)
+	readme := p.read("README.md")
+	for name, why := range map[string]string{
+		"../outside.md":                   "not a path inside",
+		filepath.Dir(p.dir) + "/abs.md":   "", // the path fills the line
+		"graph/main.graph":                "already exists",
+		"graph":                           "already exists",
+		"graph/main.graph/below.md":       "is a file",
+		".hidden":                         "begin with a dot",
+		"graph/../../outside/somewhere.x": "not a path inside",
+	} {
+		p.inFiles("README.md")
+		p.Type("r" + name + "\n")
+		p.See(why)
+		p.Type("nf" + name + "\n")
+		p.See(why)
+	}
+	beside, _ := os.ReadDir(filepath.Dir(p.dir))
+	if len(beside) != 1 || p.read("README.md") != readme || p.read("graph/main.graph") == readme {
+		t.Errorf("files were changed; beside the application: %v", beside)
+	}
+}
+
+// The open tab and the unsaved text follow a renamed file, which is not saved by that.
+func TestRenameKeepsUnsavedText(t *testing.T) {
+	p := sit(t, "lamp", 120, 40)
+	saved := p.read("README.md")
+	p.command("", "README.md")
+	p.Type("unsaved ")
+	p.Keys("ctrl+k", "f", "f2")
+	p.Type("NOTES.md\n")
+	p.See("renamed README.md to NOTES.md", "unsaved # ")
+	if p.exists("README.md") || p.read("NOTES.md") != saved {
+		t.Fatalf("the disk is wrong\n%s", p.Screen())
+	}
+	p.Keys("ctrl+k", "u", "ctrl+k", "e", "ctrl+s")
+	if p.exists("NOTES.md") || p.read("README.md") != "unsaved "+saved {
+		t.Errorf("the disk is wrong after undo\n%s", p.Screen())
+	}
+}
+
+func TestRenameCorrectsThePlacesThatNameTheFile(t *testing.T) {
+	p := sit(t, "lamp", 120, 40)
+	for _, tt := range [][4]string{
+		{"graph/tiers/database.graph", "data.graph", "graph/main.graph", "import tiers/data.graph;"},
+		{"graph/tiers/data.graph", "graph/", "graph/main.graph", "import data.graph;"},
+		{"graph/main.graph", "lamp.graph", "descriptor/application.properties", "= lamp.graph"},
+		{"commands/add-app.commands", "grow.commands", "rules.autonomic/add-app.drl", "\tgrow\n"},
+		{"rules.autonomic/add-app.drl", "busy.drl", "rules.autonomic/busy.drl", `rule "busy"`},
+	} {
+		p.inFiles(tt[0])
+		p.Type("r" + tt[1] + "\n")
+		if snap := p.ws.Snapshot(); p.exists(tt[0]) || !strings.Contains(p.read(tt[2]), tt[3]) || len(snap.Problems) > 0 {
+			t.Fatalf("%v: %v\n%s", tt, snap.Problems, p.Screen())
+		}
+	}
+}
+
+func TestDeleteAsksAndIsUndone(t *testing.T) {
+	const script = "graph/MySQL/scripts/start.sh"
+	p := sit(t, "lamp", 80, 24)
+	saved := p.read(script)
+	p.command("", script)
+	p.Type("# unsaved\n")
+	p.Keys("ctrl+k", "f", "left", "delete")
+	p.See("Delete graph/MySQL/scripts?", "unsaved text is deleted too", "start.sh")
+	if p.Keys("enter"); !p.exists(script) {
+		t.Fatal("the default deletes")
+	}
+	p.Keys("d", "y")
+	p.See("deleted graph/MySQL/scripts")
+	p.Miss("# unsaved")
+	if p.exists(script) || len(p.ws.Snapshot().Dirty) > 0 {
+		t.Fatalf("it is not deleted\n%s", p.Screen())
+	}
+	p.Keys("ctrl+k", "u")
+	if p.read(script) != saved || p.text(script) != "# unsaved\n"+saved {
+		t.Errorf("it is not restored\n%s", p.Screen())
+	}
+}
+
+func TestPaletteFindsCommandsWithoutPrefix(t *testing.T) {
+	for _, language := range []string{"LANG=en_GB.UTF-8", inFrench} {
+		p := sit(t, "lamp", 80, 24, language)
+		p.Type("# a comment\n")
+		if p.command("", "save all"); len(p.ws.Snapshot().Dirty) > 0 {
+			t.Errorf("nothing was saved\n%s", p.Screen())
+		}
+		p.command("", "simul")
+		p.See(" SIM ")
+	}
+}
+
+func TestMenusTakeBothCases(t *testing.T) {
+	p := sitInLab(t, 80, 24)
+	p.Keys("f5", "S")
+	p.See(" SIM ")
+	p.Keys("ctrl+k", "H")
+	p.See("The past of the run")
+	p.Keys("esc", "ctrl+k", "R") // r is another action
+	p.See("add-app")
+}
+
+func TestSavedFileBesideUnsavedOnes(t *testing.T) {
+	p := sit(t, "lamp", 120, 40)
+	p.Type("# a comment\n")
+	p.command("", "README.md")
+	p.Keys("ctrl+s")
+	p.See("this file is saved; ^K s saves the others")
+}
