@@ -23,7 +23,12 @@ func commandFiles(s *subject) (found []diag.Problem) {
 		found = append(found, s.withoutHoles(r.Problems)...)
 	}
 	found = slices.DeleteFunc(found, s.followsFromModel)
-	return slices.Concat(found, command.Circles(results), command.Unpassed(results))
+	return slices.Concat(found, acrossScripts(results))
+}
+
+// acrossScripts returns the findings that command.Run leaves to its caller.
+func acrossScripts(results []*command.Result) []diag.Problem {
+	return slices.Concat(command.Circles(results), command.Unpassed(results), command.Oversized(results), command.Forbidden(results))
 }
 
 // withoutHoles removes findings of a script that missing graph files may cause: unknown components, and instances that
@@ -147,7 +152,7 @@ func Command(r *load.Result, fsys fs.FS, name string) []diag.Problem {
 		return []diag.Problem{command.Missing(name)}
 	}
 	results := s.runScripts()
-	found := append(command.Circles(results), command.Unpassed(results)...)
+	found := acrossScripts(results)
 	for _, one := range results {
 		found = append(found, one.Problems...)
 	}

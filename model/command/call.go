@@ -32,6 +32,9 @@ func (r *runner) call(in *Instruction) {
 	inner.calls = calls{append(slices.Clip(r.calls.names), f.Command), r.calls.nested}
 	inner.model, inner.vague = r.model, r.vague
 	inner.follow(len(f.source))
+	for _, w := range inner.Doubtful {
+		r.doubt(w.File, in)
+	}
 	r.model, r.vague = inner.model, inner.vague || diag.Has(inner.Problems, diag.Severe)
 }
 

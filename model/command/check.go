@@ -152,15 +152,31 @@ func (r *runner) unknownComponent(name Part, d diag.Detail) {
 
 // email checks a message: the list of addresses may be empty, the text may not (CMD-23).
 func (r *runner) email(in *Instruction) {
-	if in.Message.Text == "" {
+	if in.Message.Text == "" && !in.emptyValue {
 		r.report(diag.CmdEmailNoMessage, in.Message)
 	}
 	for _, to := range in.To {
-		if !strings.Contains(to.Text, "@") {
+		if !isAddress(to.Text) {
 			r.report(diag.XCmdInvalidAddress, to, detail(diag.KindValue, to.Text))
 		}
 	}
 	in.To = slices.DeleteFunc(in.To, func(p Part) bool { return p.Text == "" })
+}
+
+// isAddress reports whether a text has the form name@host, or Name <name@host> (RFC 5322, section 3.4).
+func isAddress(s string) bool {
+	if name, rest, named := strings.Cut(s, "<"); named && (!strings.Contains(name, "@") || strings.HasPrefix(name, `"`)) {
+		if s, named = strings.CutSuffix(rest, ">"); !named {
+			return false
+		}
+	}
+	name, host, _ := strings.Cut(s, "@")
+	for _, part := range []string{name, host} {
+		if strings.ContainsAny(part, " \t\r\n@<>\"\\:") || slices.Contains(strings.Split(part, "."), "") {
+			return false
+		}
+	}
+	return true
 }
 
 func (r *runner) create(in *Instruction) {

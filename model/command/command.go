@@ -98,8 +98,9 @@ func (f *File) cut(start int) int {
 			at = take(c, at+1)
 		}
 	}
+	joined := string(bytes)
 	l := line{
-		text: text{string(bytes), from, at}.trim(), first: f.physical(start),
+		text: text{joined, joined, from, at}.trim(), first: f.physical(start),
 		whole: source.Span{Start: start, End: at}, comment: source.Span{Start: at, End: at},
 	}
 	if comment >= 0 {

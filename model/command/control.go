@@ -165,6 +165,9 @@ func (r *runner) once(in *Instruction) {
 	case !in.Disabled && !in.Later:
 		r.check(in)
 	}
+	if in.writes() && !in.Disabled && !in.Later && !allowedAnywhere(in.File.Text) {
+		r.doubt(in.File.Text, in)
+	}
 	switch {
 	case r.severe || in.Disabled || r.still:
 	case in.Kind == Execute:

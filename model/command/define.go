@@ -11,11 +11,12 @@ import (
 
 // variable is the value of a name after its definition.
 type variable struct {
-	name, value string
-	disabled    bool // no instance gives it a value (CMD-43)
-	later       bool // its value is known when the command runs
-	used        bool
-	place       source.Place // empty if it exists before the first line
+	name     string
+	value    value
+	disabled bool // no instance gives it a value (CMD-43)
+	later    bool // its value is known when the command runs
+	used     bool
+	place    source.Place // empty if it exists before the first line
 }
 
 // add adds a variable with a new name.
@@ -51,22 +52,26 @@ func understood(s string) bool {
 const longest = 16 << 10
 
 // needs says whether an instruction uses variables that have no value, or none yet.
-type needs struct{ disabled, later bool }
+type needs struct {
+	disabled, later bool
+	empty           bool // it uses an empty parameter or event
+}
 
 // substitute replaces the variables in a line (CMD-30). ok is false if the line would be too long.
 func (r *runner) substitute(t text) (out text, n needs, ok bool) {
 	length, full := len(t.s), false
-	out = t.replace(r.longestName, func(name string, at source.Span) (string, bool) {
+	out = t.replace(r.longestName, func(name string, at source.Span) (value, bool) {
 		v := r.variables[name]
 		if v == nil || full {
-			return "", false
+			return value{}, false
 		}
 		v.used = true
 		if v.later && v.place.Span.Len() == 0 {
 			r.need(name, at)
 		}
 		n.disabled, n.later = n.disabled || v.disabled, n.later || v.later
-		if length += len(v.value); length > longest && v.value != "" {
+		n.empty = n.empty || v.value.s == "" && v.place.Span.Len() == 0
+		if length += len(v.value.s); length > longest && v.value.s != "" {
 			full = true
 			r.report(diag.XCmdTooLong, Part{Span: at}, detail(diag.KindVariable, "$("+strings.ToValidUTF8(name, "?")+")"))
 		}
@@ -77,21 +82,22 @@ func (r *runner) substitute(t text) (out text, n needs, ok bool) {
 
 // generate replaces the three generators that need no model. Other tools do not accept them outside of define (DEV-22).
 func (r *runner) generate(t text, outside bool) text {
-	return t.replace(len("MILLI_TIME"), func(name string, at source.Span) (value string, known bool) {
+	return t.replace(len("MILLI_TIME"), func(name string, at source.Span) (value, bool) {
+		var generated string
 		switch name {
 		case "UUID":
-			value = r.UUID
+			generated = r.UUID
 		case "MILLI_TIME":
-			value = strconv.FormatInt(r.Now.UnixMilli(), 10)
+			generated = strconv.FormatInt(r.Now.UnixMilli(), 10)
 		case "NANO_TIME":
-			value = strconv.FormatInt(r.Now.UnixNano(), 10)
+			generated = strconv.FormatInt(r.Now.UnixNano(), 10)
 		default:
-			return "", false
+			return value{}, false
 		}
 		if outside {
 			r.report(diag.XCmdGeneratorOutsideDefine, Part{Span: at}, detail(diag.KindVariable, "$("+name+")"))
 		}
-		return value, true
+		return literal(generated), true
 	})
 }
 
@@ -120,14 +126,14 @@ func (r *runner) define(in *Instruction) {
 		r.report(diag.CmdEmptyVariableName, in.Variable)
 		return
 	}
-	value := stand
+	v := literal(stand)
 	switch {
 	case in.Disabled:
 	case in.Later:
-		value = unknown
+		v = literal(unknown)
 	default:
 		var found bool
-		value, found = r.value(in)
+		v, found = r.value(in)
 		if !r.severe && in.Under.Text != "" {
 			r.known(in.Under, false)
 		}
@@ -135,16 +141,16 @@ func (r *runner) define(in *Instruction) {
 			return
 		}
 		if in.Disabled = !found; !found {
-			value = stand
+			v = literal(stand)
 		}
 	}
-	r.set(in, value)
+	r.set(in, v)
 }
 
 // set sets the value of a variable; a later one replaces it (CMD-31, CMD-44).
-func (r *runner) set(in *Instruction, value string) {
+func (r *runner) set(in *Instruction, value value) {
 	name := in.Variable.Text
-	in.Given = value
+	in.Given = value.raw
 	v := r.variables[name]
 	if v == nil {
 		r.add(&variable{name: name, value: value, disabled: in.Disabled, later: in.Later, place: r.File.place(in.Variable.Span)})
@@ -161,59 +167,63 @@ func (r *runner) set(in *Instruction, value string) {
 
 // value returns the value of the text after the equals sign; found is false if it refers to an instance that does not
 // exist.
-func (r *runner) value(in *Instruction) (value string, found bool) {
-	s := in.Value.Text
-	mixed := func(what string) (string, bool) {
-		r.report(diag.CmdNoMixForPatterns, in.Value, detail(diag.KindVariable, what))
-		return "", false
+func (r *runner) value(in *Instruction) (v value, found bool) {
+	t := in.value
+	if strings.HasPrefix(t.s, formattedTime) && strings.HasSuffix(t.s, ")") {
+		return r.time(in, t.sub(len(formattedTime), len(t.s)-1).trim())
 	}
-	if inner, ok := strings.CutPrefix(s, formattedTime); ok && strings.HasSuffix(s, ")") {
-		pattern := strings.TrimSpace(strings.TrimSuffix(inner, ")"))
-		switch {
-		case strings.Contains(pattern, "$("):
-			return mixed(in.Variable.Text)
-		case !validPattern(pattern):
-			r.report(diag.CmdInvalidDatePattern, in.Value, detail(diag.KindValue, pattern))
-			return "", false
-		}
-		return formatTime(pattern, r.Now), true
+	if strings.Contains(t.s, formattedTime) {
+		return r.mixed(in, t.raw)
 	}
-	if strings.Contains(s, formattedTime) {
-		return mixed(s)
+	if at := strings.Index(t.s, existingIndex); at >= 0 {
+		return r.existing(in, at)
 	}
-	if at := strings.Index(s, existingIndex); at >= 0 {
-		return r.existing(in, s, at, mixed)
+	t = r.generate(t, false)
+	if strings.Contains(t.s, smartIndex) {
+		index := literal(r.model.free(in.Under.Text, t.split(smartIndex)))
+		t = t.replace(len(smartIndex), func(name string, _ source.Span) (value, bool) { return index, "$("+name+")" == smartIndex })
 	}
-	s = r.plain(s)
-	if strings.Contains(s, smartIndex) {
-		s = strings.ReplaceAll(s, smartIndex, r.model.free(in.Under.Text, s))
-	}
-	return s, true
+	return value{t.s, t.raw}, true
 }
 
-// plain replaces the generators of a value that need no model.
-func (r *runner) plain(s string) string {
-	t := text{s: s, at: make([]source.Span, len(s))}
-	return r.generate(t, false).s
+// mixed reports generators that cannot be combined.
+func (r *runner) mixed(in *Instruction, what string) (v value, found bool) {
+	r.report(diag.CmdNoMixForPatterns, in.Value, detail(diag.KindVariable, strings.ToValidUTF8(what, "?")))
+	return v, false
+}
+
+// time returns the time of the run in the form of a pattern.
+func (r *runner) time(in *Instruction, pattern text) (v value, found bool) {
+	switch {
+	case strings.Contains(pattern.s, "$("):
+		return r.mixed(in, in.Variable.Text)
+	case !validPattern(pattern.raw):
+		r.report(diag.CmdInvalidDatePattern, in.Value, detail(diag.KindValue, pattern.part().Text))
+		return v, false
+	case pattern.s != pattern.raw:
+		return opaque(formatTime(pattern.raw, r.Now)), true
+	}
+	return literal(formatTime(pattern.raw, r.Now)), true
 }
 
 // existing returns the smallest or greatest index of the existing instances.
-func (r *runner) existing(in *Instruction, s string, at int, mixed func(string) (string, bool)) (value string, found bool) {
-	expression, suffix := s[at:], ""
-	if end := strings.IndexByte(expression, ')'); end >= 0 {
-		expression, suffix = expression[:end+1], expression[end+1:]
+func (r *runner) existing(in *Instruction, at int) (v value, found bool) {
+	t, end := in.value, len(in.value.s)
+	if n := strings.IndexByte(t.s[at:], ')'); n >= 0 {
+		end = at + n + 1
 	}
-	q, ok := parseIndex(expression)
+	q, ok := parseIndex(t.raw[at:end])
 	if !ok {
-		r.report(diag.CmdInvalidIndexPattern, in.Value, detail(diag.KindVariable, expression))
-		return "", false
+		r.report(diag.CmdInvalidIndexPattern, in.Value, detail(diag.KindVariable, t.sub(at, end).part().Text))
+		return v, false
 	}
-	if strings.Contains(suffix, existingIndex) || strings.Contains(s, smartIndex) {
-		return mixed(s)
+	if strings.Contains(t.s[end:], existingIndex) || strings.Contains(t.s, smartIndex) {
+		return r.mixed(in, t.raw)
 	}
-	prefix, suffix := r.plain(s[:at]), r.plain(suffix)
-	index, found := q.choose(r.model.indexes(in.Under.Text, prefix, suffix))
-	return prefix + strconv.Itoa(index) + suffix, found
+	prefix, suffix := r.generate(t.sub(0, at), false), r.generate(t.from(end), false)
+	index, found := q.choose(r.model.indexes(in.Under.Text, prefix.raw, suffix.raw))
+	n := strconv.Itoa(index)
+	return value{prefix.s + n + suffix.s, prefix.raw + n + suffix.raw}, found
 }
 
 // query is a parsed EXISTING_INDEX.

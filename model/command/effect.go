@@ -15,26 +15,34 @@ func (e Effect) and(other Effect) Effect {
 
 // EffectOf returns the effect of a script and of the commands that it executes. It looks only at the text, so it is the same for
 // each application.
-func EffectOf(f *File, commands map[string]*File) Effect {
-	return effectOf(f, commands, make(map[*File]bool))
+func EffectOf(f *File, commands map[string]*File) (e Effect) {
+	visit(f, commands, map[*File]bool{}, func(in *Instruction) { e = e.and(in.effect()) })
+	return e
 }
 
-func effectOf(f *File, commands map[string]*File, done map[*File]bool) (e Effect) {
+// Starts reports whether a script, or a command that it executes, starts instances.
+func Starts(f *File, commands map[string]*File) (starts bool) {
+	visit(f, commands, map[*File]bool{}, func(in *Instruction) {
+		starts = starts || in.Verb == "deploy and start all" || in.Kind == Change && status(in.Status.Text) == "DEPLOYED_STARTED"
+	})
+	return starts
+}
+
+// visit calls each for the instructions of a script and of the commands that it executes, as they are written.
+func visit(f *File, commands map[string]*File, done map[*File]bool, each func(*Instruction)) {
 	if f == nil || done[f] {
-		return e
+		return
 	}
 	done[f] = true
 	for i := range f.lines {
-		in, _, known := read(f.lines[i].text)
-		switch {
+		switch in, _, known := read(f.lines[i].text); {
 		case !known:
 		case in.Kind == Execute:
-			e = e.and(effectOf(commands[in.Command.Text], commands, done))
+			visit(commands[in.Command.Text], commands, done, each)
 		default:
-			e = e.and(in.effect())
+			each(in)
 		}
 	}
-	return e
 }
 
 // effect returns the effect of an instruction that executes no other command.

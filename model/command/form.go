@@ -52,6 +52,8 @@ type Instruction struct {
 	Exists []Part
 
 	length, times Part
+	value         text // of a definition
+	emptyValue    bool // it uses an empty parameter or event
 	with          []parameter
 	words         []source.Span // keywords
 	separator     source.Span
@@ -231,20 +233,35 @@ func (in *Instruction) readEmail(rest text) bool {
 	if !ok || right.s == "" {
 		return false
 	}
-	in.Message = right.part()
-	in.Message.Text = strings.ReplaceAll(in.Message.Text, `\n`, "\n")
-	if strings.TrimSpace(left.s) == "" {
+	in.Message = Part{message(right.trim()), right.trim().span()}
+	if strings.TrimSpace(left.raw) == "" {
 		return true
 	}
+	left.s = left.raw // a value may be a list of addresses
 	for start := 0; start <= len(left.s); {
 		end := len(left.s)
-		if n := strings.IndexByte(left.s[start:], ','); n >= 0 {
+		if n := strings.IndexAny(left.s[start:], ",;"); n >= 0 {
 			end = start + n
 		}
 		in.To = append(in.To, left.sub(start, end).part())
 		start = end + 1
 	}
 	return true
+}
+
+// subject begins a first line that is the subject of a message.
+const subject = "Subject:"
+
+// message returns the text of an email. Only the script can begin and end the subject, not a value (CMD-23, CMD-30).
+func message(t text) string {
+	lines := t.split(`\n`)
+	switch {
+	case strings.HasPrefix(t.s, subject):
+		lines[0] = strings.NewReplacer("\r\n", " ", "\n", " ").Replace(lines[0])
+	case strings.HasPrefix(t.raw, subject):
+		lines = slices.Insert(lines, 0, subject) // an empty subject is the default one
+	}
+	return strings.ToValidUTF8(strings.Join(lines, "\n"), "?")
 }
 
 // readDefine splits at the first equals sign, then at the last under that a path follows.
@@ -267,7 +284,7 @@ func (in *Instruction) readDefine(rest text) bool {
 			break
 		}
 	}
-	in.Value = value.part()
+	in.Value, in.value = value.part(), value.trim()
 	return !strings.Contains(in.Variable.Text, ")")
 }
 

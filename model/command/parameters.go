@@ -99,7 +99,7 @@ const declared = "$(PARAMETER)"
 
 // declares reports whether an instruction declares a parameter.
 func (in *Instruction) declares() bool {
-	return in.Kind == Define && in.Value.Text == declared && in.Variable.Text != "" && len(in.Exists) == 0
+	return in.Kind == Define && in.value.s == declared && in.Variable.Text != "" && len(in.Exists) == 0
 }
 
 // declare checks that the command got a parameter that it declares.
@@ -110,7 +110,7 @@ func (r *runner) declare(in *Instruction) {
 		r.report(diag.CmdUnresolvedVariable, in.Variable, detail(diag.KindVariable, "$("+in.Variable.Text+")"))
 		return
 	}
-	if in.Given, in.Later = v.value, v.later; v.later {
+	if in.Given, in.Later = v.value.raw, v.later; v.later {
 		r.need(v.name, in.Variable.Span)
 	}
 }

@@ -42,6 +42,9 @@ type Result struct {
 	Instructions []*Instruction
 	// Problems are all findings of this file, including those of its text, in no order.
 	Problems []diag.Problem
+	// Doubtful are the files that it writes, also through other commands, for which only the host can say whether that
+	// is allowed.
+	Doubtful []Written
 
 	needs []mention // variables of Context.Later that it uses
 }
@@ -100,11 +103,11 @@ func newRunner(f *File, c Context) *runner {
 		calls: calls{[]string{f.Command}, new(int)},
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Given)) {
-		r.add(&variable{name: name, value: c.Given[name], used: true})
+		r.add(&variable{name: name, value: opaque(c.Given[name]), used: true})
 	}
 	for _, name := range c.Later {
 		if r.variables[name] == nil {
-			r.add(&variable{name: name, value: unknown, later: true, used: true})
+			r.add(&variable{name: name, value: literal(unknown), later: true, used: true})
 		}
 	}
 	return r
@@ -185,7 +188,8 @@ func (r *runner) step() {
 		r.unrecognized(t)
 		return
 	}
-	in.Line, in.Text, in.Disabled, in.Later = r.line.first, strings.ToValidUTF8(t.s, "?"), needs.disabled, needs.later
+	in.Line, in.Text, in.Disabled, in.Later = r.line.first, strings.ToValidUTF8(t.raw, "?"), needs.disabled, needs.later
+	in.emptyValue = needs.empty
 	r.Instructions = append(r.Instructions, in)
 	if !formed {
 		r.report(diag.CmdInvalidSyntax, Part{}, detail(diag.KindInstruction, in.Text))
@@ -218,7 +222,7 @@ var firstWords = []string{
 
 // unrecognized reports a line that does not start like an instruction (CMD-12).
 func (r *runner) unrecognized(t text) {
-	p := r.report(diag.CmdUnrecognizedInstruction, Part{}, detail(diag.KindInstruction, strings.ToValidUTF8(t.s, "?")))
+	p := r.report(diag.CmdUnrecognizedInstruction, Part{}, detail(diag.KindInstruction, strings.ToValidUTF8(t.raw, "?")))
 	if repeated, ok := readRepetition(t); ok {
 		t = repeated.rest
 	}

@@ -184,11 +184,10 @@ func (s *simulated) deploy(paths []string, deployed bool) {
 	}
 }
 
-// free returns the smallest number from 1 on for which no instance below a path, or at the root, has the resulting
-// name.
-func (s *simulated) free(under, value string) string {
-	pieces := strings.Split(value, smartIndex)
-	key := under + "/" + value
+// free returns the smallest number from 1 on for which no instance below a path, or at the root, has the name that
+// results from the number between the pieces.
+func (s *simulated) free(under string, pieces []string) string {
+	key := under + "/" + strings.Join(pieces, "\x00")
 	path := []byte(under + "/")
 	for i := s.taken[key] + 1; ; i++ {
 		path = append(path[:len(under)+1], pieces[0]...)

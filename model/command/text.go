@@ -8,10 +8,32 @@ import (
 
 // text is a part of a line with the position of each of its bytes, after lines were joined and variables replaced.
 type text struct {
-	s  string
-	at []source.Span // of each byte
+	// s is what the parser reads. The bytes of parameters and events are masked in it, so that they are never taken for
+	// syntax. raw is the real text, with the same offsets.
+	s, raw string
+	at     []source.Span // of each byte
 	// here is the position of an empty text.
 	here int
+}
+
+// value is the text of a variable, in the two forms that a text has.
+type value struct{ s, raw string }
+
+// masked stands for a byte that has no meaning for the parser.
+const masked = '\x01'
+
+// literal returns a value that is read like the text of a script.
+func literal(s string) value { return value{s, s} }
+
+// opaque returns a value that is only text. Its slashes stay visible, because it may be a path.
+func opaque(raw string) value {
+	s := []byte(raw)
+	for i, c := range s {
+		if c != '/' {
+			s[i] = masked
+		}
+	}
+	return value{string(s), raw}
 }
 
 // Part is a piece of an instruction with its position in the file. The value of a variable has the position of the
@@ -32,7 +54,7 @@ func (t text) sub(start, end int) text {
 	case len(t.at) > 0:
 		here = t.at[len(t.at)-1].End
 	}
-	return text{t.s[start:end], t.at[start:end], here}
+	return text{t.s[start:end], t.raw[start:end], t.at[start:end], here}
 }
 
 // slash returns where a path can start; -1 if there is none. A variable that is not replaced may be a path.
@@ -67,7 +89,17 @@ func (t text) trim() text {
 // part returns the trimmed text with its place. Invalid bytes are replaced.
 func (t text) part() Part {
 	t = t.trim()
-	return Part{strings.ToValidUTF8(t.s, "?"), t.span()}
+	return Part{strings.ToValidUTF8(t.raw, "?"), t.span()}
+}
+
+// split returns the real pieces of the text around a separator that is not part of a masked value.
+func (t text) split(separator string) (pieces []string) {
+	at := 0
+	for piece := range strings.SplitSeq(t.s, separator) {
+		pieces = append(pieces, t.raw[at:at+len(piece)])
+		at += len(piece) + len(separator)
+	}
+	return pieces
 }
 
 // word removes a keyword and the blanks before it from the start of the text; letter case does not matter (CMD-6).
@@ -142,25 +174,25 @@ func outermost(variables []source.Span) (kept []source.Span) {
 	return kept
 }
 
-// replace replaces variables by their values. value returns false for an unknown name; names are at most most bytes
+// replace replaces variables by their values. lookup returns false for an unknown name; names are at most most bytes
 // long. Values are not searched for variables again (CMD-30).
-func (t text) replace(most int, value func(name string, at source.Span) (string, bool)) text {
+func (t text) replace(most int, lookup func(name string, at source.Span) (value, bool)) text {
 	var out text
-	var b strings.Builder
+	var b, raw strings.Builder
 	at := 0
 	for _, v := range t.variables() {
 		if v.Start < at || v.Len() > most+len("$()") {
 			continue
 		}
 		span := t.sub(v.Start, v.End).span()
-		given, known := value(t.s[v.Start+2:v.End-1], span)
+		given, known := lookup(t.s[v.Start+2:v.End-1], span)
 		if !known {
 			continue
 		}
-		b.WriteString(t.s[at:v.Start])
+		b.WriteString(t.s[at:v.Start] + given.s)
+		raw.WriteString(t.raw[at:v.Start] + given.raw)
 		out.at = append(out.at, t.at[at:v.Start]...)
-		b.WriteString(given)
-		for range len(given) {
+		for range len(given.s) {
 			out.at = append(out.at, span)
 		}
 		at = v.End
@@ -168,7 +200,7 @@ func (t text) replace(most int, value func(name string, at source.Span) (string,
 	if at == 0 {
 		return t
 	}
-	b.WriteString(t.s[at:])
-	out.s, out.at, out.here = b.String(), append(out.at, t.at[at:]...), t.span().End
+	out.s, out.raw = b.String()+t.s[at:], raw.String()+t.raw[at:]
+	out.at, out.here = append(out.at, t.at[at:]...), t.span().End
 	return out
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// longestWait limits how long a command waits, because the other commands of the application wait for it.
+// longestWait limits how long a command waits, because most other commands of the application wait for it.
 const longestWait = 24 * time.Hour
 
 // readWait parses "DURATION" or "until PATH is STATE for at most DURATION".

@@ -2,12 +2,13 @@ package diag
 
 // frenchPhrases holds the phrases in French, by their English text.
 var frenchPhrases = map[string]string{
-	"%s has no value":                              "%s n'a pas de valeur",
-	"%s is %s":                                     "%s vaut %s",
-	"%s is declared here":                          "%s est déclaré ici",
-	"%s is already exported":                       "%s est déjà exportée",
-	"%s is not imported here":                      "%s n'est pas importé ici",
-	"%s is random":                                 "%s est aléatoire",
+	"%s has no value":         "%s n'a pas de valeur",
+	"%s is %s":                "%s vaut %s",
+	"%s is declared here":     "%s est déclaré ici",
+	"%s is already exported":  "%s est déjà exportée",
+	"%s is not imported here": "%s n'est pas importé ici",
+	"%s is random":            "%s est aléatoire",
+	"%s needs a number such as 80 or 1.5, without unit or comment": "%s attend un nombre tel que 80 ou 1.5, sans unité ni commentaire",
 	"%s runs on %s":                                "%s tourne sur %s",
 	"%s waits for %s":                              "%s attend %s",
 	"Add %s":                                       "Ajouter %s",

@@ -142,6 +142,9 @@ func (f *File) rest(s *Section) bool {
 	if m.Operator == "" || !isKey(m.Name) || !isWeb(m.Source) {
 		return f.refuse(s.Content[0])
 	}
+	if !f.threshold(m.Comparison, s.Content[0]) {
+		return false
+	}
 	plain := Condition{Name: m.Name, Comparison: m.Comparison, For: header.For}
 	if m.Insecure || m.Condition != plain || m.Every != header.Every || m.Operator == "!=" || strings.ContainsAny(m.Name, ".[") ||
 		slices.Contains([]string{"status", "body", "latency_ms"}, m.Name) {
@@ -198,6 +201,9 @@ func (f *File) nagios(s *Section) bool {
 			if c, every, ok = condition(text); !ok || c.Operator == "" {
 				return f.refuse(query[n-1])
 			}
+			if !f.threshold(c.Comparison, query[n-1]) {
+				return false
+			}
 			f.report(diag.XProbeExtension, query[n-1])
 			query = query[:n-1]
 		}
@@ -247,10 +253,10 @@ func (f *File) common(s *Section) bool {
 		_, err := regexp.Compile(m.Name)
 		ok = err == nil
 	}
-	if !ok || !numeric(m.Comparison) || m.Within > 0 && s.Handler.Text != "log" {
+	if !ok || m.Within > 0 && s.Handler.Text != "log" {
 		return f.refuse(s.Content[0])
 	}
-	return true
+	return f.threshold(m.Comparison, s.Content[0])
 }
 
 // Resources are the sources of the handler system. A path may follow disk.

@@ -116,12 +116,6 @@ func clears(c Condition) bool {
 	return false
 }
 
-// numeric reports whether a comparison of sizes has a number to compare with.
-func numeric(c Comparison) bool {
-	_, err := strconv.ParseFloat(c.Value, 64)
-	return err == nil || !strings.ContainsAny(c.Operator, "<>") || strings.Contains(c.Value, "{{")
-}
-
 // accept takes over the condition of the content, which counts more than the attributes of the header.
 func accept(m *Measure, c Condition, every time.Duration) {
 	if c.For == 0 {

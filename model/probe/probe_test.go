@@ -56,7 +56,7 @@ func TestFindings(t *testing.T) {
 		{"deletion elsewhere", "[EVENT file a]\nDelete if exists /etc/x\n[EVENT file b]\ndelete if exists /tmp/../x\n[EVENT file c]\ndelete if exists a/b\n[EVENT file d]\ndelete if exists", "file a ok, file b ok, file c ok, file d no", []string{
 			"2:18-24 X_PROBE_DELETE_OUTSIDE (/etc/x)", "4:18-27 X_PROBE_DELETE_OUTSIDE (/tmp/../x)", "8:1-17 X_PROBE_INVALID_CONTENT (delete if exists)",
 		}},
-		{"PRB-21 rest", "[EVENT rest e]\ncheck https://h:1/q?a=b that load_1 >= 5 percent", "rest e ok", nil},
+		{"PRB-21 rest", "[EVENT rest e]\ncheck https://h:1/q?a=b that load_1 >= 5", "rest e ok", nil},
 		{"PRB-21 text around", "[EVENT rest e]\ncheck http://h that a = 1\nmore", "rest e no", []string{"3:1-5 X_PROBE_INVALID_CONTENT (more)"}},
 		{"PRB-21 no web", "[EVENT rest e]\ncheck ftp://h that a = 1", "rest e no", []string{"2:1-25 X_PROBE_INVALID_CONTENT (check ftp://h that a = 1)"}},
 		{"4.4 rest", "[EVENT rest e]\ncheck http://h that a.b = 1\n[EVENT rest f]\ncheck http://h that status = 200", "rest e ok, rest f ok", []string{

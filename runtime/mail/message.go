@@ -3,6 +3,7 @@ package mail
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -128,7 +129,7 @@ func (m Message) parts() (subject, text string) {
 		}
 		return r
 	}, subject))
-	return subject, rest
+	return cmp.Or(subject, DefaultSubject), rest
 }
 
 // address reads an address such as ops@example.org or Operators <ops@example.org>. It refuses what could end the address

@@ -1,0 +1,86 @@
+package command
+
+import (
+	"errors"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/model/diag"
+)
+
+// Temporary stands for the temporary folder at the start of the name of a file (AU-44).
+const Temporary = "%TMP%"
+
+// ErrForbiddenFile says that commands may not write a file.
+var ErrForbiddenFile = errors.New("commands write below " + Temporary + " or output/ only")
+
+// Written is a file, with the instruction that writes it or executes the command that does.
+type Written struct {
+	File string
+	By   *Instruction
+}
+
+// Writable reports whether commands may write a file on a host whose temporary folder is /tmp.
+func Writable(file string) bool {
+	if rest, ok := strings.CutPrefix(file, Temporary); ok {
+		file = "/tmp" + rest
+	}
+	file = path.Clean(file)
+	return strings.HasPrefix(file, "/tmp/") || strings.HasPrefix(file, "output/")
+}
+
+// Forbidden returns the instructions that write a file that commands may not write, repeated ones once.
+func Forbidden(results []*Result) (found []diag.Problem) {
+	for _, r := range results {
+		last := -1
+		for _, in := range r.Instructions {
+			if !in.writes() || in.Line.Start == last || in.writable() {
+				continue
+			}
+			last = in.Line.Start
+			file := in.File.Text
+			if in.Later || in.Disabled {
+				file = strings.ToValidUTF8(in.File.Span.Of(r.File.source), "?")
+			}
+			at := runner{Result: &Result{File: r.File}, line: line{first: in.Line}}
+			found = append(found, *at.report(diag.XCmdForbiddenFile, in.File, detail(diag.KindFile, file)))
+		}
+	}
+	return found
+}
+
+func (in *Instruction) writes() bool {
+	return (in.Kind == Write || in.Kind == Append) && in.File.Text != ""
+}
+
+// writable reports whether the file of an instruction may be allowed. Of a name with a variable that has no value yet,
+// only the folder before it is known.
+func (in *Instruction) writable() bool {
+	before, open := in.File.Text, false
+	if in.Later {
+		before, _, open = strings.Cut(before, unknown)
+	}
+	if in.Disabled {
+		if i := strings.Index(before, stand); i >= 0 {
+			before, open = before[:i], true
+		}
+	}
+	if !open {
+		return Writable(before)
+	}
+	folder, _ := path.Split(before)
+	return folder == "" || folder == "/" || folder == "./" || Writable(folder+"file")
+}
+
+// allowedAnywhere reports whether every host lets commands write a file, wherever its folders are.
+func allowedAnywhere(file string) bool {
+	return Writable(file) && !path.IsAbs(file) && !strings.Contains(file, "..")
+}
+
+// doubt records a file that the host must allow, once.
+func (r *runner) doubt(file string, by *Instruction) {
+	if !slices.ContainsFunc(r.Doubtful, func(w Written) bool { return w.File == file }) {
+		r.Doubtful = append(r.Doubtful, Written{file, by})
+	}
+}
