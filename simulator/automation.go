@@ -4,6 +4,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/model/command"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/simulator/trace"
@@ -25,14 +26,23 @@ func (w *World) react(e fsm.Effect) {
 		w.want(e.Op)
 	case manager.Outside:
 		w.errands = append(w.errands, e)
-		w.queue.push(event{at: w.now + errandTime, kind: onErrand, arg: uint64(len(w.errands) - 1)})
+		at := w.now + errandTime
+		if e.Kind == manager.CheckFile {
+			at = w.now
+		}
+		w.queue.push(event{at: at, kind: onErrand, arg: uint64(len(w.errands) - 1)})
 	}
 }
 
 // errand pretends to send a message or to write a file.
 func (w *World) errand(n uint64) {
 	e := w.errands[n]
-	text := e.Kind + " " + strings.Join(e.To, ", ") + e.File + ": " + e.Text
-	w.note(trace.Entry{Kind: trace.Operation, Text: text})
-	w.step(w.clients[0], manager.OutsideDone{App: w.app, ID: e.ID})
+	done := manager.OutsideDone{App: w.app, ID: e.ID}
+	switch {
+	case e.File != "" && !command.Writable(e.File):
+		done.Error = "write " + e.File + ": " + command.ErrForbiddenFile.Error()
+	case e.Kind != manager.CheckFile:
+		w.note(trace.Entry{Kind: trace.Operation, Text: e.Kind + " " + strings.Join(e.To, ", ") + e.File + ": " + e.Text})
+	}
+	w.step(w.clients[0], done)
 }

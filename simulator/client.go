@@ -109,7 +109,7 @@ func (w *World) apply(c *client, effects []fsm.Effect) {
 		case agent.Exit:
 			w.exit(c)
 		case fsm.Save, manager.Probed: // a probe repeats its event while the condition holds
-		case manager.RuleRan, manager.CommandEnded: // a rule can run forever without an effect
+		case manager.RuleRan, manager.CommandBegan, manager.CommandEnded: // a rule can run forever without an effect
 			w.react(e)
 		default:
 			w.active = w.now

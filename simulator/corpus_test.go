@@ -1,6 +1,7 @@
 package simulator
 
 import (
+	"bytes"
 	"encoding/json"
 	"os"
 	"path/filepath"
@@ -61,6 +62,7 @@ func TestCorpusCommands(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+			text = bytes.ReplaceAll(text, []byte("into /this/"), []byte("into output/")) // others are refused (CMD-63)
 			files := fstest.MapFS{
 				"descriptor/application.properties": {Data: []byte("application-name = corpus\ngraph-entry-point = main.graph\ninstance-entry-point = main.instances\n")},
 				"graph/main.graph":                  {Data: []byte(e.Setup.Graph)},

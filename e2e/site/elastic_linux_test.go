@@ -69,7 +69,7 @@ func TestLabOfElasticLamp(t *testing.T) {
 		edit(t, in("probes/HAProxy.measures.properties"), "many = 200", "many = 30")
 		edit(t, in("probes/HAProxy.measures.properties"), "few = 20", "few = 5")
 		edit(t, in("rules.autonomic/remove-app.drl"), "period is 180s", "period is 1s")
-		heal := "rule \"heal\"\nwhen\n\t@machine-dead\nthen\n\t@repair\nend\n"
+		heal := "rule \"heal\"\nwhen\n\t@machine-dead-for(3s)\nthen\n\t@repair\nend\n"
 		if err := os.WriteFile(in("rules.autonomic/heal.drl"), []byte(heal), 0o600); err != nil {
 			t.Fatal(err)
 		}

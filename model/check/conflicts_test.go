@@ -69,6 +69,8 @@ func TestCloseThresholds(t *testing.T) {
 func TestPlatformEvents(t *testing.T) {
 	for event, want := range map[string]string{
 		"@problem": "", "@recovered": "", "@start-failed": "", "@machine-dead": "", "@unresolved-for(60s)": "", "@unresolved-for(1h30m)": "",
+		"@machine-dead-for(5m)": "", "@machine-dead-for(1 h 30 min)": "", "@machine-dead-for": "@machine-dead-for(5m)",
+		"@machine-dead-for(5)": "@machine-dead-for(5m)", "@machine-dead(5m)": "@machine-dead-for(5m)",
 		"@problme": "@problem", "problem": "@problem", "@unresolved-for": "@unresolved-for(60s)", "@unresolved-for(long)": "@unresolved-for(60s)", "@nothing-alike": "none",
 	} {
 		files := withFiles(map[string]string{"rules.autonomic/r.drl": "rule \"r\"\nwhen " + event + " then @repair end\n"})

@@ -106,6 +106,18 @@ func probeComponents(s *subject) (found []diag.Problem) {
 	return found
 }
 
+// timedEvent returns an example of the event of the platform that has the name of an event and takes a time; "" if
+// there is none.
+func timedEvent(event string) string {
+	switch eventName(event) {
+	case eventName(rule.UnresolvedFor):
+		return rule.UnresolvedFor
+	case eventName(rule.MachineDeadFor), rule.MachineDead:
+		return rule.MachineDeadFor
+	}
+	return ""
+}
+
 // events reports events that a probe raises and no rule waits for, and the reverse.
 func events(s *subject) (found []diag.Problem) {
 	probes, rules := s.readProbes(), s.readRules()
@@ -124,8 +136,8 @@ func events(s *subject) (found []diag.Problem) {
 				continue
 			}
 			p := onRule(diag.XRuleEventWithoutProbe, f, e.Span, detail(diag.KindValue, e.Text))
-			if eventName(e.Text) == eventName(rule.UnresolvedFor) {
-				p.Fixes = []diag.Fix{load.Replacement(diag.Say("Replace %s by %s", e.Text, rule.UnresolvedFor), f.Place(e.Span), rule.UnresolvedFor)}
+			if example := timedEvent(e.Text); example != "" {
+				p.Fixes = []diag.Fix{load.Replacement(diag.Say("Replace %s by %s", e.Text, example), f.Place(e.Span), example)}
 			} else {
 				load.Suggest(&p, e.Text, near.Among(slices.Concat(raised, rule.PlatformEvents), nil), f.Place(e.Span))
 			}

@@ -19,26 +19,41 @@ const (
 	MachineDead = "@machine-dead"
 	// UnresolvedFor is the event of an instance that has waited for its imports for a time, with an example of the time.
 	UnresolvedFor = unresolvedFor + "60s)"
+	// MachineDeadFor is the event of a machine that has been silent or gone for a time, with an example of the time.
+	MachineDeadFor = machineDeadFor + "5m)"
 
-	unresolvedFor = "@unresolved-for("
+	unresolvedFor  = "@unresolved-for("
+	machineDeadFor = "@machine-dead-for("
 )
 
+// DeadAfter is how long a machine must be silent for MachineDead.
+const DeadAfter = 5 * time.Minute
+
 // PlatformEvents are all of them.
-var PlatformEvents = []string{Problem, Recovered, StartFailed, MachineDead, UnresolvedFor}
+var PlatformEvents = []string{Problem, Recovered, StartFailed, MachineDead, MachineDeadFor, UnresolvedFor}
 
 // IsPlatform reports whether an event has the name of one that the platform raises, and not a probe.
 func IsPlatform(event string) bool { return strings.HasPrefix(event, "@") }
 
 // Waited returns the time of an event like UnresolvedFor; false for other events.
-func Waited(event string) (time.Duration, bool) {
-	text, ok := strings.CutPrefix(event, unresolvedFor)
+func Waited(event string) (time.Duration, bool) { return durationOf(event, unresolvedFor) }
+
+// DeadFor returns the time of an event like MachineDeadFor; false for other events.
+func DeadFor(event string) (time.Duration, bool) { return durationOf(event, machineDeadFor) }
+
+func durationOf(event, prefix string) (time.Duration, bool) {
+	text, ok := strings.CutPrefix(event, prefix)
 	text, closed := strings.CutSuffix(text, ")")
+	if !ok || !closed {
+		return 0, false
+	}
 	d, err := scalar.Duration(text)
-	return d, ok && closed && err == nil
+	return d, err == nil
 }
 
 // Raised reports whether the platform raises an event.
 func Raised(event string) bool {
 	_, waits := Waited(event)
-	return waits || slices.Contains(PlatformEvents, event)
+	_, dead := DeadFor(event)
+	return waits || dead || slices.Contains(PlatformEvents, event)
 }

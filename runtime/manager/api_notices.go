@@ -188,6 +188,9 @@ var controlNames = [...]string{"accept", "observe", "freeze", "thaw", "continue"
 // String returns the word of operations for a control.
 func (c RuleControl) String() string { return controlNames[c] }
 
+// CheckFile is the kind of an Outside that writes nothing, but fails if commands may not write its file.
+const CheckFile = "check-file"
+
 // Effects and events of commands and rules.
 type (
 	// RuleRan is an effect: a rule reacted to an event. Its commands follow, unless it only observes.
@@ -197,6 +200,12 @@ type (
 	}
 	// Alarm is an effect: a rule does not do its work, and a user should look at it. It comes once for each cause.
 	Alarm struct{ App, Text string }
+	// CommandBegan is an effect: it is the turn of a command of a user, a rule or a job, and its first instruction follows.
+	CommandBegan struct {
+		ID, App, Command string
+		Origin           Origin
+		By               string // the rule, the job or the user
+	}
 	// CommandEnded is an effect: a command has ended (AU-65).
 	CommandEnded struct {
 		ID, App, Command string
@@ -205,6 +214,7 @@ type (
 		Started          time.Time
 		Took             time.Duration
 		Error            string // "" if it succeeded
+		Skipped          bool   // it did not begin, for the reason in Error
 		Lines            []Outcome
 	}
 	// Requested is an effect: a command requested an operation, which was accepted.
@@ -215,7 +225,7 @@ type (
 	// Outside is an effect: execute an instruction that sends a message or writes a file, then report OutsideDone. Again
 	// means that an earlier process may have done it already.
 	Outside struct {
-		ID, App, Kind string // of the instruction: email, write, append
+		ID, App, Kind string // of the instruction: email, write, append; or CheckFile
 		To            []string
 		Text, File    string
 		Again         bool

@@ -21,7 +21,7 @@ import (
 type automation struct {
 	scripts []model.Script // replaced, never changed
 	rules   reaction.State
-	runs    []run     // the first one runs, the others wait for their turn (AU-26)
+	runs    []run     // in the order of their arrival, see mayBegin
 	dead    []string  // machines that ended by themselves and were not deployed again
 	looked  time.Time // when the events of the platform were repeated last
 	jobs    schedule.State
@@ -39,11 +39,15 @@ type scripts struct {
 	jobs     []job.Job
 	// platform are the events of the platform for which rules wait.
 	platform []string
+	// delays are the times for which rules wait until a machine counts as dead.
+	delays []time.Duration
+	// onChange are the events that probes raise only when their condition begins or ends.
+	onChange map[string]bool
 }
 
 func (x *automation) clone() automation {
 	c := *x
-	c.rules, c.runs, c.jobs, c.ran = x.rules.Clone(), slices.Clone(x.runs), x.jobs.Clone(), maps.Clone(x.ran)
+	c.rules, c.runs, c.jobs, c.ran = x.rules.Clone(), cloneRuns(x.runs), x.jobs.Clone(), maps.Clone(x.ran)
 	return c
 }
 
@@ -63,7 +67,8 @@ func parseScripts(list []model.Script) *scripts {
 			p.names = append(p.names, name)
 		}
 	}
-	every := periods(list)
+	every, onChange := probeEvents(list)
+	p.onChange = onChange
 	for _, s := range list {
 		if !strings.HasSuffix(s.Name, ".drl") {
 			continue
@@ -83,9 +88,20 @@ func parseScripts(list []model.Script) *scripts {
 			if strings.HasPrefix(e.Text, "@") && !slices.Contains(p.platform, e.Text) {
 				p.platform = append(p.platform, e.Text)
 			}
+			if d, ok := deadDelay(&r, e.Text); ok && !slices.Contains(p.delays, d) {
+				p.delays = append(p.delays, d)
+			}
 		}
 	}
 	return p
+}
+
+// deadDelay returns how long a machine must be silent before a rule reacts to an event; false for other events.
+func deadDelay(r *reaction.Rule, event string) (time.Duration, bool) {
+	if event == rule.MachineDead || event == rule.Problem && r.Effect == reaction.Repaired {
+		return rule.DeadAfter, true
+	}
+	return rule.DeadFor(event)
 }
 
 // compile adds to a rule what its commands do, and how often its events are checked.
@@ -97,11 +113,12 @@ func (p *scripts) compile(r rule.Rule, every map[string]time.Duration) reaction.
 	var all command.Effect
 	for _, c := range r.Commands {
 		if c.Text == rule.Repair {
-			out.Effect = reaction.Repaired
+			out.Effect, out.Urgent = reaction.Repaired, true
 			return out
 		}
 		e := command.EffectOf(p.commands[c.Text], p.commands)
 		all = command.Effect{Adds: all.Adds || e.Adds, Removes: all.Removes || e.Removes, Machines: all.Machines || e.Machines}
+		out.Urgent = out.Urgent || e.Adds || e.Removes || command.Starts(p.commands[c.Text], p.commands)
 	}
 	out.Machines = all.Machines
 	switch {
@@ -228,7 +245,11 @@ func (m *Manager) react() {
 
 // occur takes an event and starts the commands of the rules that react to it.
 func (m *Manager) occur(a *app, o reaction.Occurrence) {
+	m.renewCauses(a, o)
 	rules := a.auto.files().waiting[o.Event]
+	if o.Event == rule.Problem && !o.ByHand && m.settings.guarded {
+		rules, o.Dead = m.forProblem(a, rules, o.Instance)
+	}
 	if len(rules) == 0 {
 		return
 	}
@@ -248,7 +269,9 @@ func (m *Manager) raiseByHand(a *app, op Raise) error {
 	if _, ok := a.paths[op.Path]; !ok {
 		return fmt.Errorf("raise %s at %s: %s has no such instance", op.Event, op.Path, a.name)
 	}
-	m.occur(a, reaction.Occurrence{Event: op.Event, Instance: op.Path, Machine: a.machineOf(op.Path), Value: op.Value, At: m.now})
+	m.occur(a, reaction.Occurrence{
+		Event: op.Event, Instance: op.Path, Machine: a.machineOf(op.Path), Value: op.Value, At: m.now, ByHand: true,
+	})
 	return nil
 }
 
@@ -263,6 +286,11 @@ func (m *Manager) launch(a *app, fired []reaction.Firing) {
 			continue
 		}
 		last := f.Cause[len(f.Cause)-1]
+		key := reaction.Key(f.Rule, last.Instance)
+		if f.Rule.Effect == reaction.Repaired && !f.Observed && m.settings.guarded && a.auto.repairQueued(last.Instance) {
+			a.auto.rules.Revoke(key, m.now) // another rule was first
+			continue
+		}
 		id := m.asking.next()
 		m.do(RuleRan{ID: id, App: a.name, Rule: f.Rule.Name.Text, Event: last.Event, Instance: last.Instance, Observed: f.Observed})
 		if f.Observed {
@@ -271,9 +299,11 @@ func (m *Manager) launch(a *app, fired []reaction.Firing) {
 		given := map[string]string{
 			"EVENT_NAME": last.Event, "EVENT_INSTANCE": last.Instance, "EVENT_SCOPE": last.Machine, "EVENT_INFO": last.Info, "EVENT_VALUE": last.Value,
 		}
+		causes := m.causesOf(a, f)
 		for _, c := range f.Rule.Commands {
 			a.auto.runs = append(a.auto.runs, run{
-				id: id, command: c.Text, origin: FromRule, by: f.Rule.Name.Text, key: reaction.Key(f.Rule, last.Instance), given: given, replace: f.Replace,
+				id: id, command: c.Text, origin: FromRule, by: f.Rule.Name.Text, key: key, given: given, replace: f.Replace,
+				fired: m.now, causes: causes, urgent: f.Rule.Urgent,
 			})
 		}
 	}
@@ -291,10 +321,6 @@ func (m *Manager) runJobs(a *app) {
 		})
 	}
 	for _, j := range run {
-		if a.auto.ran == nil {
-			a.auto.ran = map[string]time.Time{}
-		}
-		a.auto.ran[j.ID] = m.now
 		a.auto.runs = append(a.auto.runs, newRun(m.asking.next(), j))
 	}
 	if len(run)+len(skipped) > 0 {
@@ -323,8 +349,8 @@ func (m *Manager) wakeOf(a *app) (next time.Time) {
 	}
 	files := a.auto.files()
 	times := []time.Time{a.auto.rules.Wake(files.rules, m.now, world{m, a}), a.auto.jobs.Wake(files.jobs, m.now), m.nextLook(a)}
-	if len(a.auto.runs) > 0 {
-		times = append(times, a.auto.runs[0].innermost().until)
+	for i := range a.auto.runs {
+		times = append(times, a.auto.runs[i].innermost().until)
 	}
 	for _, at := range times {
 		if !at.IsZero() && (next.IsZero() || at.Before(next)) {

@@ -18,7 +18,7 @@ type Automation struct {
 	Frozen  bool            `json:"frozen,omitempty"` // no rule runs
 	Rules   []RuleStatus    `json:"rules,omitempty"`  // by name
 	Jobs    []JobStatus     `json:"jobs,omitempty"`
-	Runs    []CommandStatus `json:"runs,omitempty"`   // the first one runs, the others wait for their turn
+	Runs    []CommandStatus `json:"runs,omitempty"`   // those that run or wait for their turn
 	Alarms  []string        `json:"alarms,omitempty"` // those whose cause lasts
 	Limits  SetLimits       `json:"limits,omitzero"`
 }
@@ -164,6 +164,8 @@ func (e CommandEnded) Words() string {
 		}
 	}
 	switch {
+	case e.Skipped:
+		return text + ", skipped: " + e.Error
 	case e.Error != "":
 		return text + ", failed: " + e.Error
 	case skipped > 0:

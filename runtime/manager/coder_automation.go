@@ -42,12 +42,7 @@ func (c *coder) record(r *reaction.Record) {
 	}
 	c.word(&r.Event)
 	number(c, &r.InRow)
-	list(c, &r.Unused, func(o *reaction.Occurrence) {
-		for _, s := range []*string{&o.Event, &o.Instance, &o.Machine, &o.Info, &o.Value} {
-			c.text(s)
-		}
-		c.time(&o.At)
-	})
+	list(c, &r.Unused, c.occurrence)
 	list(c, &r.Recent, c.time)
 	c.texts(&r.Touched)
 	number(c, &r.Repairs)
@@ -57,13 +52,30 @@ func (c *coder) record(r *reaction.Record) {
 	}
 }
 
+func (c *coder) occurrence(o *reaction.Occurrence) {
+	for _, s := range []*string{&o.Event, &o.Instance, &o.Machine, &o.Info, &o.Value} {
+		c.text(s)
+	}
+	c.time(&o.At)
+	if c.format >= 5 {
+		c.flags(&o.ByHand, &o.Dead)
+	}
+}
+
 func (c *coder) run(r *run) {
 	for _, s := range []*string{&r.id, &r.command, &r.by, &r.key, &r.asked, &r.job} {
 		c.text(s)
 	}
 	small(c, &r.origin, len(originNames))
 	table(c, &r.given, c.text)
-	c.flags(&r.replace, &r.below)
+	c.flags(&r.replace, &r.below, &r.urgent, &r.follows, &r.committed)
+	if c.format >= 5 {
+		c.time(&r.fired)
+		list(c, &r.causes, c.occurrence)
+		number(c, &r.size)
+	} else if r.key != "" { // the event of a probe counts when it is reported again
+		r.causes = []reaction.Occurrence{{Event: r.given["EVENT_NAME"], Instance: r.given["EVENT_INSTANCE"]}}
+	}
 	c.time(&r.begun)
 	list(c, &r.orders, c.order)
 	number(c, &r.next)

@@ -11,6 +11,7 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/job"
 	"github.com/roboconf/workbench/model/rule"
+	"github.com/roboconf/workbench/runtime/reaction"
 )
 
 // Origin says who ran a command (AU-65).
@@ -42,6 +43,13 @@ type run struct {
 	key         string // of the record of the rule that started it
 	replace     bool   // see reaction.Firing
 
+	// Of a command of a rule:
+	fired     time.Time             // when the rule decided to run it
+	causes    []reaction.Occurrence // the events that must last until it begins, as they were reported last
+	urgent    bool                  // see reaction.Rule
+	follows   bool                  // an earlier command of this run of the rule has ended
+	committed bool                  // an earlier one has changed instances
+
 	begun   time.Time // zero while it waits for its turn
 	orders  []order
 	next    int
@@ -51,6 +59,7 @@ type run struct {
 	touched []string
 	inner   []run // the command that it executes, if any
 	depth   int
+	size    int  // instructions so far, with those of the commands around it and of those that they executed
 	below   bool // its run of a rule began to create machines below their limit
 	lines   []Outcome
 }
@@ -72,6 +81,16 @@ type order struct {
 	given                                 map[string]string // parameters of the command
 	lasts                                 time.Duration     // of a wait
 	exists                                []string          // paths without which it is skipped
+}
+
+// cloneRuns returns runs that can be continued without changing the original ones.
+func cloneRuns(runs []run) []run {
+	runs = slices.Clone(runs)
+	for i := range runs {
+		r := &runs[i]
+		r.lines, r.inner = slices.Clip(r.lines), cloneRuns(r.inner)
+	}
+	return runs
 }
 
 // innermost returns the command that is executed now, below those that wait for it.
@@ -100,40 +119,6 @@ func (m *Manager) startCommand(a *app, op RunCommand) error {
 	return nil
 }
 
-// proceed executes the commands of an application in order until one must wait.
-func (m *Manager) proceed(a *app) {
-	if m.proceeding { // an instruction led here: the outer call continues
-		return
-	}
-	if len(a.auto.runs) == 0 {
-		return
-	}
-	m.touch(a)
-	corr := m.corr
-	m.proceeding = true
-	for len(a.auto.runs) > 0 {
-		r := a.auto.runs[0]
-		m.corr, m.dirty, m.rewake = r.id, true, true
-		done, err := m.carry(a, &r)
-		if !done {
-			a.auto.runs[0] = r
-			break
-		}
-		a.auto.runs = slices.Clone(a.auto.runs[1:])
-		if next := a.auto.runs; len(next) > 0 && next[0].id == r.id { // the next command of this run of a rule
-			next[0].below = r.below
-		}
-		if r.key != "" {
-			a.auto.rules.Touched(r.key, r.touched)
-		}
-		m.ended(a, &r, err)
-		if err != nil && r.origin == FromRule { // the other commands of this run of the rule are skipped (AU-26)
-			a.auto.runs = slices.DeleteFunc(a.auto.runs, func(other run) bool { return other.id == r.id })
-		}
-	}
-	m.corr, m.proceeding = corr, false
-}
-
 // carry executes a command as far as possible. It reports whether the command has ended.
 func (m *Manager) carry(a *app, r *run) (done bool, err error) {
 	if r.begun.IsZero() {
@@ -156,7 +141,9 @@ func (m *Manager) carry(a *app, r *run) (done bool, err error) {
 		if err != nil {
 			out.Error = err.Error()
 		}
-		r.lines = append(slices.Clip(r.lines), out)
+		if err != nil || o.kind != CheckFile {
+			r.lines = append(r.lines, out)
+		}
 		if err != nil {
 			return true, fmt.Errorf("line %d: %w", o.line, err)
 		}
@@ -175,14 +162,25 @@ func (a *app) lacks(paths []string) bool {
 // begin checks a command and computes its variables in the application as it is now (AU-41).
 func (m *Manager) begin(a *app, r *run) error {
 	r.begun = m.now
+	if r.job != "" {
+		if a.auto.ran == nil {
+			a.auto.ran = map[string]time.Time{}
+		}
+		a.auto.ran[r.job] = m.now
+	}
 	if r.command == rule.Repair {
 		r.orders = repairOrders(r)
 		return nil
 	}
 	c := m.context(a, r.given)
 	c.UUID = m.asking.next()
-	orders, err := a.auto.files().orders(r.command, c)
-	r.orders = orders
+	orders, checks, err := a.auto.files().orders(r.command, c)
+	if r.size += len(orders); r.size > command.MaxInstructions {
+		return fmt.Errorf("the run has more than %d instructions", command.MaxInstructions)
+	}
+	if r.orders = orders; m.settings.guarded {
+		r.orders = append(checks, orders...)
+	}
 	return err
 }
 
@@ -191,29 +189,39 @@ func (m *Manager) context(a *app, given map[string]string) command.Context {
 	return command.Context{Graph: a.graph, Instances: command.Of(m.Instances(a.name)), Targets: sortedKeys(m.targets), Given: given, Now: m.now}
 }
 
-// orders returns the instructions of a command with the values of their variables.
-func (p *scripts) orders(name string, c command.Context) (list []order, err error) {
+// orders returns the instructions of a command with the values of their variables, and the checks of files that must
+// precede them.
+func (p *scripts) orders(name string, c command.Context) (list, checks []order, err error) {
 	f := p.commands[name]
 	if f == nil {
-		return nil, fmt.Errorf("there is no command %s", name)
+		return nil, nil, fmt.Errorf("there is no command %s", name)
 	}
 	c.Commands, c.Scripts = p.names, p.commands
 	result := command.Run(f, c)
 	for _, p := range result.Problems {
 		if diag.Lookup(p.Code).Level == diag.Severe {
-			return nil, fmt.Errorf("line %d: %s", lineOf(f, p.Place.Span.Start), p.Message(diag.English))
+			return nil, nil, fmt.Errorf("line %d: %s", lineOf(f, p.Place.Span.Start), p.Message(diag.English))
 		}
 	}
 	for _, in := range result.Instructions {
 		list = append(list, orderOf(f, in))
 	}
-	return list, nil
+	for _, w := range result.Doubtful {
+		check := orderOf(f, w.By)
+		checks = append(checks, order{kind: CheckFile, line: check.line, text: check.text, file: w.File})
+	}
+	return list, checks, nil
 }
 
 // Preview returns the instructions that a command would execute, with the values of their variables. The Commands of the context
 // are ignored.
 func Preview(files []model.Script, name string, c command.Context) (list []Outcome, err error) {
-	orders, err := parseScripts(files).orders(name, c)
+	orders, checks, err := parseScripts(files).orders(name, c)
+	for _, o := range checks {
+		if !command.Writable(o.file) {
+			return nil, fmt.Errorf("line %d: write %s: %w", o.line, o.file, command.ErrForbiddenFile)
+		}
+	}
 	for _, o := range orders {
 		list = append(list, Outcome{Line: o.line, Text: o.text, Skipped: o.skipped})
 	}

@@ -2,10 +2,13 @@ package manager_test
 
 import (
 	"encoding/base64"
+	"fmt"
 	"os"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -47,7 +50,10 @@ func formatIsRead(t *testing.T, file string) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		found := false
+		restored, found := ev.(manager.Restored) // its settings say that an earlier version decided the next steps
+		if found && !strings.Contains(fmt.Sprintf("%+v", restored), "{domain:d adopt:true pretend:true forbidden:[1 2]") {
+			t.Errorf("an event is read as %+v", ev)
+		}
 		for _, e := range now[typeOf(ev)] {
 			found = found || reflect.DeepEqual(e, ev)
 		}
@@ -63,4 +69,37 @@ func typeOf(ev fsm.Event) reflect.Type {
 		return reflect.TypeOf(d.Op)
 	}
 	return reflect.TypeOf(ev)
+}
+
+// Steps that an earlier version stored are replayed as it decided them, because their effects took place. This one had a
+// queued command in its snapshot, then replaced a machine that was silent for a minute, although rules were frozen.
+func TestEarlierDecisionsAreReplayed(t *testing.T) {
+	text, err := os.ReadFile("testdata/format4-queue.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	words := strings.Fields(string(text))
+	data, _ := base64.StdEncoding.DecodeString(words[0]) // a mistake shows when it is decoded
+	j, err := manager.DecodeJournal(data)
+	if err != nil || len(j.Damaged()) > 0 {
+		t.Fatalf("%v, damaged %v", err, j.Damaged())
+	}
+	d := &tester{m: manager.Restore(manager.Config{Epoch: "n", Pretend: true}, j)}
+	for step := range slices.Chunk(words[1:], 2) {
+		data, _ := base64.StdEncoding.DecodeString(step[1])
+		ev, err := manager.DecodeEvent(data)
+		if d.now, _ = time.Parse(time.RFC3339, step[0]); err != nil {
+			t.Fatal(err)
+		}
+		d.step(ev)
+	}
+	if s, _ := d.m.Status("app", "/lb-vm"); s.MachineID != "second" || !strings.HasSuffix(d.paths(), "/noted") {
+		t.Errorf("the machine is %q, the instances are %s", s.MachineID, d.paths())
+	}
+	d.step(d.m.Restored())
+	d.step(manager.Do{ID: "long", App: "app", Op: manager.RunCommand{Command: "long"}})
+	d.do(manager.SetRule{Do: manager.Thaw})
+	if d.do(manager.Raise{Event: "@machine-dead", Path: "/db-vm"}); d.ended() != "@repair" {
+		t.Errorf("the new process queues %+v", d.m.Automation("app").Runs)
+	}
 }

@@ -41,6 +41,9 @@ type settings struct {
 	domain         string
 	adopt, pretend bool
 	forbidden      []int
+	// guarded is false only while steps of journal format 4 or older are replayed. They were decided with one queue of
+	// commands, without checks when a command begins, and without the delay for silent machines.
+	guarded bool
 }
 
 const (
@@ -130,7 +133,7 @@ func (c Config) filled() Config {
 }
 
 func (c Config) settings() settings {
-	return settings{domain: c.Domain, adopt: c.Adopt, pretend: c.Pretend, forbidden: slices.Clone(c.ForbiddenPorts)}
+	return settings{domain: c.Domain, adopt: c.Adopt, pretend: c.Pretend, forbidden: slices.Clone(c.ForbiddenPorts), guarded: true}
 }
 
 // Clone returns an independent copy of the state machine.

@@ -20,7 +20,7 @@ const ByRule = "autonomic"
 // obey executes one instruction. It reports whether that has ended.
 func (m *Manager) obey(a *app, r *run, o order) (done bool, err error) {
 	switch o.kind {
-	case command.Email, command.Write, command.Append:
+	case command.Email, command.Write, command.Append, CheckFile:
 		return m.outside(a, r, o)
 	case command.Execute:
 		return m.executeInner(a, r, o)
@@ -36,7 +36,7 @@ func (m *Manager) obey(a *app, r *run, o order) (done bool, err error) {
 				return true, err
 			}
 		}
-		if err := a.withinLimits(op); err != nil {
+		if err := a.withinLimits(r.key, op); err != nil {
 			return true, err
 		}
 		if errs := m.operate(Do{ID: r.id, App: a.name, Op: op}); len(errs) > 0 {
@@ -71,21 +71,6 @@ func (m *Manager) waitFor(a *app, r *run, o order) (done bool, err error) {
 		return true, fmt.Errorf("%s is still %s after %s", o.path, a.nodes[i].state.Word(), o.lasts)
 	}
 	return false, nil
-}
-
-// cancelCommands ends the commands of an operation before their next instruction.
-func (m *Manager) cancelCommands(a *app, id string) (found bool) {
-	for _, r := range slices.Clone(a.auto.runs) {
-		if r.id == id {
-			found = true
-			m.ended(a, &r, errors.New("cancelled"))
-		}
-	}
-	a.auto.runs = slices.DeleteFunc(slices.Clone(a.auto.runs), func(r run) bool { return r.id == id })
-	if found {
-		m.proceed(a)
-	}
-	return found
 }
 
 // touch records an instance that the command changed.
@@ -225,13 +210,15 @@ func (m *Manager) outside(a *app, r *run, o order) (done bool, err error) {
 // outsideDone takes the result of an Outside.
 func (m *Manager) outsideDone(ev OutsideDone) {
 	a := m.apps[ev.App]
-	if a == nil || len(a.auto.runs) == 0 {
+	if a == nil {
 		return
 	}
-	r := a.auto.runs[0].innermost()
-	if r.asked == ev.ID && r.carried == nil {
-		r.carried = &ev.Error
-		m.proceed(a)
+	for i := range a.auto.runs {
+		if r := a.auto.runs[i].innermost(); r.asked == ev.ID && r.carried == nil {
+			r.carried = &ev.Error
+			m.proceed(a)
+			return
+		}
 	}
 }
 
@@ -241,16 +228,22 @@ func (m *Manager) executeInner(a *app, r *run, o order) (done bool, err error) {
 		if r.depth >= maxDepth {
 			return true, fmt.Errorf("commands execute each other more than %d deep", maxDepth)
 		}
-		r.inner = []run{{id: r.id, command: o.command, origin: r.origin, by: r.command, depth: r.depth + 1, given: o.given, below: r.below}}
+		r.inner = []run{{
+			id: r.id, command: o.command, origin: r.origin, by: r.command, depth: r.depth + 1, given: o.given,
+			below: r.below, size: r.size,
+		}}
 	}
 	inner := r.inner[0]
+	inner.key = r.key
 	done, err = m.carry(a, &inner)
 	if !done {
 		r.inner = []run{inner}
 		return false, nil
 	}
-	r.inner, r.below = nil, inner.below
-	r.touched = append(slices.Clip(r.touched), inner.touched...)
+	r.inner, r.below, r.size = nil, inner.below, inner.size
+	for _, path := range inner.touched {
+		r.touch(path)
+	}
 	m.ended(a, &inner, err)
 	if err != nil {
 		err = fmt.Errorf("%s: %w", o.command, err)

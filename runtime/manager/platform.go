@@ -60,7 +60,9 @@ func (a *app) machineOf(path string) string {
 func (m *Manager) raiseAll(a *app, i int32) {
 	path := a.nodes[i].path
 	for _, event := range m.troubles(a, i) {
-		m.raise(a, path, event)
+		if !m.settings.guarded || slices.Contains(m.troubles(a, i), event) { // the rule of an earlier one may have ended it
+			m.raise(a, path, event)
+		}
 	}
 }
 
@@ -70,7 +72,7 @@ func (m *Manager) troubles(a *app, i int32) (events []string) {
 	switch {
 	case n.machine && n.state == lifecycle.Problem:
 		events = append(events, rule.Problem)
-		if a.hosts[n.host].withdrawn {
+		if a.hosts[n.host].withdrawn && (m.deadFor(a, i, rule.DeadAfter) || !m.settings.guarded) {
 			events = append(events, rule.MachineDead)
 		}
 	case n.machine && n.state == lifecycle.NotDeployed && slices.Contains(a.auto.dead, n.path):
@@ -81,14 +83,68 @@ func (m *Manager) troubles(a *app, i int32) (events []string) {
 			events = append(events, rule.StartFailed)
 		}
 	}
-	if n.state == lifecycle.Unresolved {
-		for _, event := range a.auto.files().platform {
-			if d, ok := rule.Waited(event); ok && m.now.Sub(n.since) >= d {
-				events = append(events, event)
-			}
+	for _, event := range a.auto.files().platform {
+		if d, ok := rule.Waited(event); ok && n.state == lifecycle.Unresolved && m.now.Sub(n.since) >= d {
+			events = append(events, event)
+		}
+		if d, ok := rule.DeadFor(event); ok && m.deadFor(a, i, d) {
+			events = append(events, event)
 		}
 	}
 	return events
+}
+
+// deadSince returns since when a machine is silent or has ended by itself; zero for other instances. Silence counts
+// only while the manager is connected, because the machine may have returned unheard.
+func (m *Manager) deadSince(a *app, i int32) (since time.Time) {
+	switch n := &a.nodes[i]; {
+	case !n.used || !n.machine:
+	case n.state == lifecycle.NotDeployed && slices.Contains(a.auto.dead, n.path):
+		return n.since
+	case n.state != lifecycle.Problem || !m.online:
+	case m.since.After(n.since):
+		return m.since
+	default:
+		return n.since
+	}
+	return since
+}
+
+func (m *Manager) deadFor(a *app, i int32, d time.Duration) bool {
+	since := m.deadSince(a, i)
+	return !since.IsZero() && m.now.Sub(since) >= d
+}
+
+// forProblem returns the rules that react to rule.Problem at an instance now, and whether it is a dead machine. Rules
+// that repair wait as for rule.MachineDead, because a silent machine can only be replaced.
+func (m *Manager) forProblem(a *app, rules []reaction.Rule, path string) (reacting []reaction.Rule, dead bool) {
+	i, there := a.paths[path]
+	if !there || !a.nodes[i].machine || a.nodes[i].state != lifecycle.Problem {
+		return rules, false
+	}
+	if m.deadFor(a, i, rule.DeadAfter) {
+		return rules, true
+	}
+	return slices.DeleteFunc(slices.Clone(rules), func(r reaction.Rule) bool { return r.Effect == reaction.Repaired }), false
+}
+
+// nextDeath returns when a machine has been dead for as long as a rule waits; zero if no such time is to come.
+func (m *Manager) nextDeath(a *app) (next time.Time) {
+	if !m.settings.guarded {
+		return next
+	}
+	for _, d := range a.auto.files().delays {
+		for k := range a.hosts {
+			if a.hosts[k].node < 0 {
+				continue
+			}
+			since := m.deadSince(a, a.hosts[k].node)
+			if at := since.Add(d); !since.IsZero() && at.After(a.auto.looked) && (next.IsZero() || at.Before(next)) {
+				next = at
+			}
+		}
+	}
+	return next
 }
 
 // repeatEvents reports again what is still wrong.
@@ -112,7 +168,11 @@ func (m *Manager) nextLook(a *app) (next time.Time) {
 	for i := range a.nodes {
 		n := &a.nodes[i]
 		if n.used && (n.state == lifecycle.Problem || n.state == lifecycle.Unresolved || n.failure != nil) || len(a.auto.dead) > 0 {
-			return a.auto.looked.Add(lookEvery)
+			next = a.auto.looked.Add(lookEvery)
+			if death := m.nextDeath(a); !death.IsZero() && death.Before(next) {
+				return death
+			}
+			return next
 		}
 	}
 	return next
@@ -187,13 +247,16 @@ func (w world) Started(path string) (instance, machine time.Time) {
 }
 
 func (w world) Running(key string) bool {
+	if name, _ := reaction.Split(key); !w.m.settings.guarded && w.a.auto.files().rule(name).Effect == reaction.Repaired {
+		return false
+	}
 	return slices.ContainsFunc(w.a.auto.runs, func(r run) bool { return r.key == key })
 }
 
 func (w world) Vain(r *reaction.Rule) bool {
 	c := w.m.context(w.a, nil)
 	for _, name := range r.Commands {
-		orders, err := w.a.auto.files().orders(name.Text, c)
+		orders, _, err := w.a.auto.files().orders(name.Text, c)
 		if err != nil || slices.ContainsFunc(orders, func(o order) bool { return !o.skipped && !w.a.lacks(o.exists) }) {
 			return false
 		}

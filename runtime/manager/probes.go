@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/measure"
 	"github.com/roboconf/workbench/model/probe"
 	"github.com/roboconf/workbench/model/properties"
 )
@@ -30,9 +31,10 @@ func Probes(scripts []model.Script, component string) *probe.File {
 	return probe.Parse(component, text, parameters)
 }
 
-// periods returns the longest time between two checks for each event of a probe; 0 for checks that set none.
-func periods(scripts []model.Script) map[string]time.Duration {
-	longest := map[string]time.Duration{}
+// probeEvents returns the longest time between two checks for each event of a probe, 0 for checks that set none, and
+// the events that are raised only on a change.
+func probeEvents(scripts []model.Script) (longest map[string]time.Duration, onChange map[string]bool) {
+	longest, onChange = map[string]time.Duration{}, map[string]bool{}
 	for _, s := range scripts {
 		component, is := strings.CutSuffix(path.Base(s.Name), ".measures")
 		if !is {
@@ -41,8 +43,11 @@ func periods(scripts []model.Script) map[string]time.Duration {
 		if f := Probes(scripts, component); f != nil {
 			for _, c := range f.Checks() {
 				longest[c.Event] = max(longest[c.Event], c.Every)
+				if c.OnChange {
+					onChange[c.Event], onChange[c.Event+measure.Cleared] = true, true
+				}
 			}
 		}
 	}
-	return longest
+	return longest, onChange
 }

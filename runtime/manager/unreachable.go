@@ -83,10 +83,10 @@ func (a *app) keepsAllLost(k int32) bool {
 }
 
 // Undecided reports whether the manager will act by itself later: it will withdraw the exports of a silent machine,
-// or continue an ordered stop or a command.
+// count it as dead, or continue an ordered stop or a command.
 func (m *Manager) Undecided() bool {
 	for _, a := range m.apps { // whether there is one does not depend on the order
-		if len(a.descents) > 0 || len(a.auto.runs) > 0 {
+		if len(a.descents) > 0 || len(a.auto.runs) > 0 || !m.nextDeath(a).IsZero() {
 			return true
 		}
 		for k := range a.hosts {

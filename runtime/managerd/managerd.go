@@ -95,6 +95,7 @@ type Manager struct {
 	subscriptions bus.Subscriptions // used by the event loop only
 	machines      *machineWorkers
 	executed      *executed
+	writing       sync.Mutex // of files of commands, because two commands may append to one at a time
 	feed          *feed.Feed
 	known         []manager.TemplateID // templates in the restored state
 

@@ -32,6 +32,10 @@ func (m *Manager) outside(ctx context.Context, e manager.Outside) {
 
 // executeOnce executes an instruction unless an earlier process did.
 func (m *Manager) executeOnce(ctx context.Context, e manager.Outside) error {
+	if e.Kind == manager.CheckFile {
+		_, _, err := m.locate(e.App, e.File)
+		return err
+	}
 	if e.Again && m.executed.has(e.ID) {
 		return nil
 	}
@@ -69,44 +73,47 @@ func (m *Manager) email(ctx context.Context, e manager.Outside) error {
 	return nil
 }
 
-// temporary stands for the temporary folder in names of files (AU-44).
-const temporary = "%TMP%"
-
 // writeFile replaces the content of a file, or adds a line to it. Folders on the way are made.
 func (m *Manager) writeFile(e manager.Outside, more bool) error {
-	folder, name, err := m.writable(e.App, e.File)
+	open, name, err := m.locate(e.App, e.File)
+	if err != nil {
+		return err
+	}
+	folder, err := open()
 	if err != nil {
 		return fmt.Errorf("write %s: %w", e.File, err)
 	}
 	defer folder.Close()
+	m.writing.Lock()
+	defer m.writing.Unlock()
 	if err := writeIn(folder, name, e.Text, more); err != nil {
 		return fmt.Errorf("write %s: %w", e.File, err)
 	}
 	return nil
 }
 
-// writable returns the folder that a file is in and its name there: the temporary folder, or the output of the
-// application. No link leads out of an os.Root.
-func (m *Manager) writable(app, file string) (folder *os.Root, name string, err error) {
+// locate returns a function that opens the folder of a file, and its name there: the temporary folder, or the output of
+// the application. No link leads out of an os.Root.
+func (m *Manager) locate(app, file string) (open func() (*os.Root, error), name string, err error) {
 	application := ""
 	if m.cfg.Folder != nil {
 		application = m.cfg.Folder(app)
 	}
-	path := filepath.FromSlash(strings.ReplaceAll(file, temporary, os.TempDir()))
-	if !filepath.IsAbs(path) {
-		path = filepath.Join(application, path)
+	path := filepath.FromSlash(file)
+	if rest, ok := strings.CutPrefix(path, command.Temporary); ok {
+		path = os.TempDir() + rest
 	}
-	if application != "" {
-		if name, below := belowFolder(filepath.Join(application, template.Output), path); below {
-			folder, err = openOutput(application)
-			return folder, name, err
-		}
+	output := template.Output
+	if filepath.IsAbs(path) {
+		output = filepath.Join(application, output)
+	}
+	if name, below := belowFolder(output, path); below && application != "" {
+		return func() (*os.Root, error) { return openOutput(application) }, name, nil
 	}
 	if name, below := belowFolder(os.TempDir(), path); below {
-		folder, err = os.OpenRoot(os.TempDir())
-		return folder, name, err
+		return func() (*os.Root, error) { return os.OpenRoot(os.TempDir()) }, name, nil
 	}
-	return nil, "", fmt.Errorf("commands write below %s or %s/ only", temporary, template.Output)
+	return nil, "", fmt.Errorf("write %s: %w", file, command.ErrForbiddenFile)
 }
 
 // belowFolder returns the name of a file relative to a folder, and whether it is in it.
@@ -164,7 +171,7 @@ type executed struct {
 	ids  []string
 }
 
-// mostExecuted is more than a manager has at once: each application waits for the result of an instruction.
+// mostExecuted is more than a manager has at once: each command waits for the result of an instruction.
 const mostExecuted = 1000
 
 func readExecuted(dir string) (*executed, error) {

@@ -74,6 +74,30 @@ email ops@example.org with Subject: Done\nIt is.
 	ended(t, events, "the server is away")
 }
 
+// CMD-63: this host decides about a file before the first line. A value in a name is not read again.
+func TestFilesAreCheckedFirst(t *testing.T) {
+	w, folder, _ := outsideWorld(t)
+	w.sample(t, "hello")
+	w.do(t, "hello", manager.SetScripts{Scripts: []model.Script{
+		{Name: "commands/c.commands", Text: "write $(file) into output/first\nwrite x into $(file)\n"},
+	}})
+	events := w.Feed().Subscribe(w.Feed().Revision(), 0)
+	defer events.Close()
+	for file, refusal := range map[string]string{
+		filepath.Join(t.TempDir(), "x"): "line 2: write", "notes.txt": "line 2: write", "output/%TMP%": "",
+		filepath.Join(os.TempDir(), "x"): "", filepath.Join(folder, "output", "x"): "",
+	} {
+		w.do(t, "hello", manager.RunCommand{Command: "c", Given: map[string]string{"file": file}})
+		ended(t, events, refusal)
+		if first, _ := os.ReadFile(filepath.Join(folder, "output", "first")); (string(first) == file) != (refusal == "") {
+			t.Errorf("%s: the first line has written %q", file, first)
+		}
+	}
+	if _, err := os.Stat(filepath.Join(folder, "output", "%TMP%")); err != nil {
+		t.Error(err)
+	}
+}
+
 // AU-55: with email.on-failure = continue, a command goes on after a message that cannot be sent.
 func TestOptionalMail(t *testing.T) {
 	w := newWorld(t, func(c *Config) {

@@ -27,6 +27,8 @@ const (
 	longestPause = 30 * time.Minute
 )
 
+const frozen = "all rules are frozen"
+
 // Hold is why a rule does not run now. Until is zero if no time ends it.
 type Hold struct {
 	Until    time.Time
@@ -39,13 +41,28 @@ type Hold struct {
 // Holds returns what keeps a rule from running if its event occurred now.
 func (s *State) Holds(r *Rule, instance string, now time.Time, w World) Hold {
 	if s.Frozen {
-		return Hold{Reason: "all rules are frozen"}
+		return Hold{Reason: frozen}
 	}
 	key := Key(r, instance)
 	if h := s.hold(r, key, s.Records[key], now, w); !h.question { // it is not asked before the event occurs
 		return h
 	}
 	return Hold{}
+}
+
+// Forbids returns why a run that a rule decided earlier must not begin now; "" if it may.
+func (s *State) Forbids(r *Rule, now time.Time, w World) string {
+	switch push := s.Push.hold(now, w); {
+	case s.Frozen:
+		return frozen
+	case !s.Accepted[r.Name.Text]:
+		return "its rule only observes"
+	case r.Effect != Other && push.push:
+		return push.Reason
+	case r.Effect == Repaired:
+		return holdOutage(w).Reason
+	}
+	return ""
 }
 
 func (s *State) hold(r *Rule, key string, rec Record, now time.Time, w World) Hold {
@@ -64,7 +81,7 @@ func (s *State) hold(r *Rule, key string, rec Record, now time.Time, w World) Ho
 		return Hold{Reason: fmt.Sprintf("its limit is reached: at least %d %s", r.Least.Count, r.Least.Component.Text)}
 	case !rec.Last.IsZero() && now.Before(sleep):
 		return Hold{Until: sleep, Reason: fmt.Sprintf("its sleep period is %s", time.Duration(r.SleepPeriod)*time.Second)}
-	case (r.Effect == Grows || r.Effect == Shrinks) && w.Running(key): // more runs would still add instances long after the need has ended
+	case r.Effect != Other && w.Running(key): // more runs would still change instances long after the need has ended
 		return Hold{Reason: "its last run has not ended"}
 	case r.Settled && !w.Settled(rec.Touched):
 		return Hold{Reason: "what its last run changed is not finished"}

@@ -29,12 +29,19 @@ type Rule struct {
 	rule.Rule
 	Effect   Effect
 	Machines bool // it adds or removes machines, not only software on them
+	// Urgent means that it repairs, adds, removes or starts instances, so its commands do not wait for others.
+	Urgent bool
 	// Period is the longest time between two checks of the probes that raise its events; 0 if they have the default.
 	Period time.Duration
 }
 
 // gap returns after how long an event that is not reported has ended: three missed checks.
 func (r *Rule) gap() time.Duration { return max(shortestGap, 3*r.Period) }
+
+// Recent reports whether an event that is repeated while its cause lasts still counts for the rule.
+func (r *Rule) Recent(o Occurrence, now time.Time) bool {
+	return now.Sub(o.At) <= max(r.gap(), time.Duration(r.TimeWindow)*time.Second)
+}
 
 // Paced reports whether the rule says itself how often it runs. The defaults count for the other ones.
 func (r *Rule) Paced() bool {
@@ -58,6 +65,8 @@ type Occurrence struct {
 	Instance, Machine string
 	Info, Value       string
 	At                time.Time
+	ByHand            bool // a user raised it
+	Dead              bool // its instance is a dead machine, although the name of the event does not say so
 }
 
 // Firing is a rule whose commands must run now.
@@ -106,7 +115,7 @@ type State struct {
 type Record struct {
 	Last   time.Time    // last run
 	Latest time.Time    // last event
-	Event  string       // its name
+	Event  string       // its name; rule.MachineDead for all events of a dead machine
 	Since  time.Time    // since when the event is reported without a longer pause
 	InRow  int          // how often it was reported since then
 	Unused []Occurrence // events that have not started a run yet
@@ -152,10 +161,7 @@ func (s *State) Accept(name string) {
 		if of, _ := Split(key); of != name {
 			continue
 		}
-		rec.Last = time.Time{}
-		if n := len(rec.Recent); n > 0 {
-			rec.Last = rec.Recent[n-1]
-		}
+		rec.Last = rec.lastRun()
 		s.Records[key] = rec
 	}
 }
@@ -221,6 +227,30 @@ func (s *State) fire(r *Rule, rec *Record, now time.Time) Firing {
 	return f
 }
 
+// Revoke takes back a run that was decided at a time and did not take place. It begins no pause, and is no repair.
+func (s *State) Revoke(key string, fired time.Time) {
+	rec, ok := s.Records[key]
+	i := slices.IndexFunc(rec.Recent, fired.Equal)
+	if !ok || i < 0 {
+		return
+	}
+	rec.Recent = slices.Delete(slices.Clone(rec.Recent), i, i+1)
+	rec.Replaced = slices.DeleteFunc(slices.Clone(rec.Replaced), fired.Equal)
+	rec.Repairs = max(rec.Repairs-1, 0)
+	if rec.Last.Equal(fired) {
+		rec.Last = rec.lastRun()
+	}
+	s.put(key, rec)
+}
+
+// lastRun returns when the commands of the rule ran last; zero if that is not recorded.
+func (rec Record) lastRun() time.Time {
+	if n := len(rec.Recent); n > 0 {
+		return rec.Recent[n-1]
+	}
+	return time.Time{}
+}
+
 // seen records when the event was reported. After a pause it counts as new.
 func (rec Record) seen(o Occurrence, gap time.Duration) Record {
 	if rec.InRow == 0 || o.At.Sub(rec.Latest) > gap {
@@ -230,6 +260,9 @@ func (rec Record) seen(o Occurrence, gap time.Duration) Record {
 		rec.Repairs = 0
 	}
 	rec.Latest, rec.Event = o.At, o.Event
+	if _, dead := rule.DeadFor(o.Event); dead || o.Dead {
+		rec.Event = rule.MachineDead
+	}
 	rec.InRow++
 	return rec
 }

@@ -17,7 +17,7 @@ var instructions = map[command.Kind]i18n.Text{
 	command.Write:     "`write TEXT into FILE`: puts the text into a file of the manager's machine, in place of what it holds.",
 	command.Append:    "`append TEXT into FILE`: adds a line to a file of the manager's machine.",
 	command.Execute:   "`execute COMMAND with NAME=VALUE, …`: runs another command here. It has variables of its own, and these.",
-	command.Wait:      "`wait DURATION`, `wait until PATH is STATUS for at most DURATION`: lets time pass, or waits for a state. The other commands of the application wait too.",
+	command.Wait:      "`wait DURATION`, `wait until PATH is STATUS for at most DURATION`: lets time pass, or waits for a state. Other commands wait too, except repairs and scaling.",
 }
 
 // bulks describes the bulk instructions, in the order in which they are offered.
@@ -86,7 +86,9 @@ var platform = map[string]i18n.Text{
 	"@recovered":      "The problem of an instance is solved.",
 	"@start-failed":   "The recipe that starts an instance failed.",
 	"@unresolved-for": "An instance has waited this long for its imports.",
-	"@machine-dead":   "A machine does not answer any more.",
+	"@machine-dead":   "A machine has ended by itself, or has not answered for 5 minutes.",
+
+	"@machine-dead-for": "A machine has been silent or gone for this long.",
 }
 
 // repair describes rule.Repair.
