@@ -42,6 +42,9 @@ func TestLoadWithoutProbe(t *testing.T) {
 	app := sampleApp(t, "lamp")
 	for _, tt := range []struct{ line, want string }{
 		{"load /nowhere sessions 5", "there is no such instance"},
+		{"load /front/haproxy sessions 5 shared by tomcat", "there is no component tomcat; did you mean Tomcat?"},
+		{"load /front/haproxy sessions 5\nload /front/haproxy sessions 5 shared by Queue", "there is no component Queue"},
+		{"load @Queue sessions 5", "there is no component Queue"},
 		{"load /back/mysql sessions 5", "MySQL has no probes"},
 		{"load /front/haproxy requests 5", "no probe of HAProxy measures requests; they measure sessions"},
 	} {

@@ -20,8 +20,7 @@ func TestBackups(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	files := fstest.MapFS{"descriptor/application.properties": {Data: []byte(
-		"name = saved\nversion = 1.0\ndsl-id = roboconf-1.0\ngraph-entry-point = main.graph\ninstance-entry-point = main.instances\n")}}
+	files := fstest.MapFS{}
 	for _, block := range regexp.MustCompile("(?s)`([^`\n]+)`:\n\n```\\w*\n(.*?)```").FindAllSubmatch(page, -1) {
 		files[string(block[1])] = &fstest.MapFile{Data: block[2]}
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/near"
 	"github.com/roboconf/workbench/model/probe"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -40,6 +41,9 @@ func (w *World) Load(s scenario.Load) error {
 	w.did(Deed{Load: s})
 	w.note(trace.Entry{Kind: trace.Operation, Text: s.String()})
 	w.active = w.now
+	if s.Shared != "" && w.Graph().Component(s.Shared) == nil {
+		return w.unknownComponent(s.Shared)
+	}
 	for _, l := range w.demands {
 		if l.Of == s.Of && l.Name == s.Name {
 			l.from, l.since, l.Load = w.total(l), w.now, s
@@ -54,6 +58,9 @@ func (w *World) Load(s scenario.Load) error {
 		}
 		component = i.Declared.Component
 	}
+	if w.Graph().Component(component) == nil {
+		return w.unknownComponent(component)
+	}
 	l := &demand{Load: s, component: component, since: w.now}
 	all := Checks(w.Automation().Scripts, component)
 	if !slices.ContainsFunc(all, l.measuredBy) {
@@ -62,6 +69,18 @@ func (w *World) Load(s scenario.Load) error {
 	w.demands = append(w.demands, l)
 	w.watch(l)
 	return nil
+}
+
+// unknownComponent returns the error for a name that is no component, with the similar ones.
+func (w *World) unknownComponent(name string) error {
+	var all []string
+	for _, c := range w.Graph().Components() {
+		all = append(all, c.Name)
+	}
+	if similar := near.Names(name, all); len(similar) > 0 {
+		return fmt.Errorf("there is no component %s; did you mean %s?", name, strings.Join(similar, " or "))
+	}
+	return fmt.Errorf("there is no component %s", name)
 }
 
 func (l *demand) measuredBy(c checks.Check) bool { return c.Name == l.Name }

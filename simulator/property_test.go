@@ -86,6 +86,8 @@ func (tr *trial) tell(steps []scenario.Step) (w *World, broken []property.Broken
 			w.Do(s.Op)
 		case scenario.Break:
 			_ = w.Break(s.Fault) // the target of the fault may not exist
+		case scenario.Load:
+			_ = w.Load(s) // the probe may not exist
 		case scenario.Run:
 			w.Run(w.Now() + s.For)
 		}

@@ -32,6 +32,8 @@ type Options struct {
 	// Strict copies the journal of an agent at each Save, as a disk would. Otherwise the journal is read at the moment
 	// of a crash. This is faster, and gives the same result if the state machines save all their changes.
 	Strict bool
+	// Limits are the limits of rules at the start, as the preferences of the application set them.
+	Limits manager.SetLimits
 
 	// Scenario is the scenario that Run executes; nil for scenario.Default. New ignores it.
 	Scenario *scenario.Story
@@ -97,6 +99,9 @@ func New(app *model.Application, o Options) *World {
 	c.queue = w.declare(c)
 	w.step(c, fsm.Connected{})
 	w.ask(manager.Create{Template: app})
+	if o.Limits.Limited {
+		w.ask(o.Limits)
+	}
 	w.truth.stale = true
 	return w
 }

@@ -12,7 +12,6 @@ import (
 
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/simulator"
-	"github.com/roboconf/workbench/simulator/profile"
 	"github.com/roboconf/workbench/simulator/scenario"
 	"github.com/roboconf/workbench/simulator/trace"
 	"github.com/roboconf/workbench/simulator/whatif"
@@ -125,12 +124,12 @@ func (rs *runs) play(r Record) {
 
 // playOn creates a simulation with the states of the displayed entry of a recorded run, and applies a change to it.
 func (rs *runs) playOn(change []scenario.Step) {
-	v, ws, seed, world := rs.past.view, rs.ws, rs.cfg.Seed, rs.cfg.NewWorld
-	var p *profile.Profile
-	fresh := func() session.World { return world(v.App, simulator.Options{Seed: seed, Profile: p}) }
+	v, ws, cfg := rs.past.view, rs.ws, rs.cfg
+	var o simulator.Options
+	fresh := func() session.World { return cfg.NewWorld(v.App, o) }
 	var w session.World
 	rs.jobs.work("going back to "+pane.Clock(v.Now), func(ctx context.Context, _ func(string)) error {
-		p, _ = profileOf(ws) // the valid lines of a profile are used even if others have errors
+		o, _ = simulationOptions(cfg, ws) // the valid lines of a profile are used even if others have errors
 		w = fresh()
 		whatif.Bring(w, v.Statuses, nil)
 		return ctx.Err()

@@ -170,17 +170,29 @@ func (rs *runs) chooseSimulation() {
 func (rs *runs) simulate() {
 	ws := rs.ws
 	rs.later(func() tea.Msg {
-		p, err := profileOf(ws)
+		o, err := simulationOptions(rs.cfg, ws)
 		return outcome(func() {
 			switch {
 			case rs.ws != ws:
 			case rs.attached: // in the meantime
 				rs.closeLab(rs.simulate)
 			case rs.run == nil:
-				rs.launch(p, err)
+				rs.launch(o, err)
 			}
 		})
 	})
+}
+
+// simulationOptions returns the options of a simulation of a folder. Their valid parts count also after an error.
+func simulationOptions(cfg Config, ws *workspace.Workspace) (simulator.Options, error) {
+	p, err := profileOf(ws)
+	o := simulator.Options{Seed: cfg.Seed, Profile: p}
+	if cfg.ReadLimits == nil {
+		return o, err
+	}
+	limits, limitsErr := cfg.ReadLimits(ws.Dir())
+	o.Limits = limits
+	return o, errors.Join(err, limitsErr)
 }
 
 // profileOf reads the durations of recipes; nil if the project has no profile.
@@ -194,14 +206,14 @@ func profileOf(ws *workspace.Workspace) (*profile.Profile, error) {
 }
 
 // launch creates a simulation, deploys the whole application, and shows the run.
-func (rs *runs) launch(p *profile.Profile, mistakes error) {
+func (rs *runs) launch(o simulator.Options, mistakes error) {
 	if err := session.Refusal(rs.snap.Problems); err != nil {
 		return // an error was introduced in the meantime
 	}
 	rs.clear()
 	app := rs.snap.Result.App
 	rs.branches = branches{name: "from the beginning", fresh: func() session.World {
-		return rs.cfg.NewWorld(app, simulator.Options{Seed: rs.cfg.Seed, Profile: p})
+		return rs.cfg.NewWorld(app, o)
 	}}
 	rs.sim = session.New(rs.branches.fresh(), app, firstSpeed)
 	rs.run = rs.sim

@@ -13,6 +13,7 @@ import (
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/overlay"
@@ -89,6 +90,8 @@ type Config struct {
 	SaveSession func(dir string, desk []byte) error
 	// Watch waits for the next change in a folder; nil if the folder is not watched.
 	Watch func(ws *workspace.Workspace) tea.Cmd
+	// ReadLimits returns the limits that the preferences in a folder set for rules; nil for none.
+	ReadLimits func(dir string) (manager.SetLimits, error)
 	// NewWorld creates a simulation; nil for simulator.New.
 	NewWorld func(app *model.Application, o simulator.Options) session.World
 }

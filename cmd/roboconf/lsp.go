@@ -96,7 +96,11 @@ func simulateText(ctx context.Context, dir string, r *load.Result, problems []di
 	if err != nil {
 		return "", err
 	}
-	settings := simulator.Options{Seed: 1, Profile: p}
+	limits, err := readLimits(dir)
+	if err != nil {
+		return "", err
+	}
+	settings := simulator.Options{Seed: 1, Profile: p, Limits: limits}
 	report, err := interruptible(ctx, func() *simulator.Report { return simulator.Run(r.App, settings) })
 	if err != nil {
 		return "", err

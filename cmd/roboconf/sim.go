@@ -17,6 +17,8 @@ import (
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/preferences"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/simulator/scenario"
 	"github.com/roboconf/workbench/simulator/trace"
@@ -116,7 +118,7 @@ func parseStory(ctx context.Context, s streams, file string) (*scenario.Story, e
 	return scenario.Parse(file, text)
 }
 
-// runnable loads an application without severe problems (DIA-1), and its profile.
+// runnable loads an application without severe problems (DIA-1), its profile and the limits of its rules.
 func runnable(s streams, dir string) (*model.Application, simulator.Options, error) {
 	if err := isFolder(dir); err != nil {
 		return nil, simulator.Options{}, err
@@ -134,7 +136,21 @@ func runnable(s streams, dir string) (*model.Application, simulator.Options, err
 	if p == nil && err == nil {
 		p, err = readProfile(dir) // a model may have its own
 	}
-	return result.App, simulator.Options{Profile: p}, err
+	if err != nil {
+		return nil, simulator.Options{}, err
+	}
+	limits, err := readLimits(project)
+	return result.App, simulator.Options{Profile: p, Limits: limits}, err
+}
+
+// readLimits returns the limits of rules that the preferences of an application set.
+func readLimits(dir string) (manager.SetLimits, error) {
+	p, err := preferences.Read(dir)
+	if err != nil {
+		return manager.SetLimits{}, err
+	}
+	limits, _, err := p.Limits()
+	return limits, err
 }
 
 // interruptible calls run, but returns early if ctx ends. run then continues in the background, so it must not hold

@@ -92,6 +92,9 @@ func try(ctx context.Context, s streams, what string, seed uint64, change []scen
 		return o, 0, err
 	}
 	settings.Seed = seed
+	if now != nil { // the deployment has its own
+		settings.Limits = now.App.Automation.Limits
+	}
 	world := func() *simulator.World {
 		w := simulator.New(app, settings)
 		if now == nil {

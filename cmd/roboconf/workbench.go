@@ -47,7 +47,7 @@ func show(ctx context.Context, s streams, cfg tui.Config, domain string, plain b
 	own, open := newUserConfig(os.Getenv), &labs{domain: domain}
 	cfg.Samples, cfg.Version, cfg.Language = offered(), version, language(s)
 	cfg.Seed, cfg.Getenv, cfg.Now = 1, os.Getenv, time.Now
-	cfg.Copy = clip
+	cfg.Copy, cfg.ReadLimits = clip, readLimits
 	cfg.PrepareLab, cfg.Environment, cfg.Deployments = open.prepare, open.environment, open.deployments
 	cfg.Labs, cfg.Preflight, cfg.Browse, cfg.Settings, cfg.SavePreference = open.offer(), preflight, browse, own.read(), own.keep
 	cfg.Health = func(ctx context.Context) []live.Requirement { return health(ctx, localHost(s.out)) }

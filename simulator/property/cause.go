@@ -1,0 +1,43 @@
+package property
+
+import (
+	"fmt"
+	"time"
+)
+
+// Command is a command of a rule or of a job, with the facts at the moment when it begins.
+type Command struct {
+	Name string
+	By   string // the rule or the job
+	// Event and Path are what made the rule run; "" for a job.
+	Event, Path string
+
+	// Suspended means that the rule is frozen, only observes or is gone, or that the job is disabled or gone.
+	Suspended bool
+	// Held means that a plan is being applied, and that the rule adds, removes or repairs instances.
+	Held bool
+	// Over means that the cause of the event does not exist.
+	Over bool
+	// Replaces means that the command undeploys a machine that has been silent for the time Silent. Delay is how long its
+	// rule waits for that.
+	Replaces      bool
+	Silent, Delay time.Duration
+}
+
+// Caused checks that a command begins only while its cause lasts and nothing suspends it (RUL-30, RUL-31).
+func Caused(c Command) (Broken, bool) {
+	var why string
+	switch {
+	case c.Suspended:
+		why = "that is suspended"
+	case c.Held:
+		why = "rules are held"
+	case c.Over:
+		why = c.Event + " has ended"
+	case c.Replaces && c.Silent < c.Delay:
+		why = fmt.Sprintf("the machine was silent for %s of %s", c.Silent, c.Delay)
+	default:
+		return Broken{}, false
+	}
+	return Broken{"no command without its cause", c.Path, fmt.Sprintf("%s of %s begins, although %s", c.Name, c.By, why)}, true
+}
