@@ -111,3 +111,11 @@ func BenchmarkFormat(b *testing.B) {
 		Format(src)
 	}
 }
+
+// The time of an event stays as it is written.
+func TestFormatKeepsTheTimeOfAnEvent(t *testing.T) {
+	const want = "rule \"r\"\nwhen\n\t@machine-dead-for(1h 30 min)\nthen\n\t@repair\nend\n"
+	if got := Format(`rule "r" WHEN @machine-dead-for(1h 30 min) THEN @repair END`); got != want {
+		t.Errorf("got %q", got)
+	}
+}
