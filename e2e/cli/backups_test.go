@@ -3,6 +3,7 @@
 package cli
 
 import (
+	"context"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -32,6 +33,9 @@ func TestPageOfBackups(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	t.Cleanup(func() { // after a failure; otherwise the page has removed everything
+		_ = u.commandIn(context.WithoutCancel(t.Context()), "down", "--volumes", dir).Run()
+	})
 	typed := func(line string) string {
 		shell := *u
 		shell.program, shell.env = "sh", append([]string{"PATH=" + pathWith(t, "roboconf")}, u.env...)
