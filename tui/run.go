@@ -28,18 +28,11 @@ type overwritten struct{}
 // resumed reports that the process continues after it was stopped. A shell has set its own modes in the meantime.
 type resumed struct{}
 
-// noProgram is a program that ends at once. Bubble Tea sets all modes again after a program has had the terminal.
-type noProgram struct{}
-
-func (noProgram) Run() error          { return nil }
-func (noProgram) SetStdin(io.Reader)  {}
-func (noProgram) SetStdout(io.Writer) {}
-func (noProgram) SetStderr(io.Writer) {}
-
 // stage writes the frames of a model to the screen itself. Bubble Tea gets only the modes.
 type stage struct {
 	*Model
 	on    *screen.Screen
+	in    io.Reader
 	paste pasteDetector
 	drawn time.Time // when the loop began to wait for the next message
 }
@@ -48,7 +41,8 @@ type stage struct {
 func (s *stage) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 	switch msg.(type) {
 	case resumed:
-		return s, tea.Exec(noProgram{}, func(error) tea.Msg { return overwritten{} })
+		_ = s.on.Resume(s.in, s.face()) // it fails if the terminal was closed, and the input then ends too
+		return s, tea.RequestWindowSize // a stopped job gets no signal about a new size
 	case overwritten:
 		s.on.Invalidate()
 	}
@@ -115,7 +109,7 @@ func Show(ctx context.Context, cfg Config, in io.Reader, out io.Writer) error {
 	// forever.
 	var program *tea.Program
 	on := screen.Over(out, os.Environ(), func() { program.Send(repaint{}) })
-	program = tea.NewProgram(&stage{Model: m, on: on},
+	program = tea.NewProgram(&stage{Model: m, on: on, in: in},
 		tea.WithContext(ctx), tea.WithoutSignalHandler(), tea.WithInput(in), tea.WithOutput(on.Output()), tea.WithFPS(looks))
 	defer m.Abandon()
 	defer sendResumed(program)()

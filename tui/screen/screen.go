@@ -115,6 +115,33 @@ func (s *Screen) Leave() {
 	_ = s.leave(nil)
 }
 
+// Resume sets the modes of a view again after the process was stopped, and invalidates the screen.
+//
+// Program.RestoreTerminal of Bubble Tea 2.0.9 cannot do this: right after ReleaseTerminal, the goroutine of the old
+// renderer may stop the ticker of the new one, which then writes nothing.
+func (s *Screen) Resume(in io.Reader, v tea.View) error {
+	if f, is := in.(term.File); is && term.IsTerminal(f.Fd()) {
+		if _, err := term.MakeRaw(f.Fd()); err != nil { // Bubble Tea has the state that is restored at the end
+			return err
+		}
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.lent || !s.pen.Fullscreen() { // Bubble Tea is about to set the modes
+		return nil
+	}
+	modes := ansi.SetModeAltScreenSaveCursor + ansi.SetModeBracketedPaste
+	if v.MouseMode == tea.MouseModeCellMotion {
+		modes += ansi.SetModeMouseButtonEvent + ansi.SetModeMouseExtSgr
+	}
+	if v.ReportFocus {
+		modes += ansi.SetModeFocusEvent
+	}
+	s.torn = true
+	_, err := io.WriteString(s.out, modes)
+	return err
+}
+
 // Invalidate makes the next frame replace everything on the terminal.
 func (s *Screen) Invalidate() {
 	s.mu.Lock()
