@@ -138,6 +138,7 @@ func (rs *runs) labUpdated(n News) {
 		if rs.jobs.job == nil {
 			rs.noteDeployed(rs.option, false)
 			rs.runEnded(rs.option.where() + " is over: " + rs.lab.View().Pace)
+			rs.findDeployments() // its machines may have outlived its manager
 		}
 		return
 	}

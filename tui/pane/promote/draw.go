@@ -79,15 +79,15 @@ func (p *Pane) drawPlaces(g *cell.Grid, f pane.Frame, brief bool) int {
 		y = paragraph(g, t, 1, y, "Cannot list the destinations: "+p.found.Err.Error(), theme.Warning)
 	}
 	at, _ := p.place()
+	if at.Unknown != "" {
+		y = paragraph(g, t, 1, y, "It is not known whether it is deployed: "+at.Unknown, theme.Warning)
+	}
 	y = drawNeeds(g, t, y, "Requirements", at.Needs, brief)
 	if at.Off != "" {
 		y = paragraph(g, t, 3, y, at.Off, theme.Severe)
 	}
 	if at.There != "" {
 		y = paragraph(g, t, 1, y, "Already deployed: "+at.There, theme.Text)
-	}
-	if at.Unknown != "" {
-		y = paragraph(g, t, 1, y, "It is not known whether it is deployed: "+at.Unknown, theme.Warning)
 	}
 	if p.atOpen() {
 		y = p.drawDrifts(g, t, y)
