@@ -219,7 +219,9 @@ func (m *Model) textActions() []pane.Action {
 	return []pane.Action{
 		act("text.search", "", "Find in all files: also replace", "", m.language.searchAll),
 		act("text.next-hit", "", "Next hit in all files", m.language.hitsOff(), m.language.nextHit),
-		act("text.past", "", "Earlier texts: the versions of this file", m.language.textOff(), func() { m.doAll(m.editor.Update(pane.Past{})) }),
+		act("text.past", "", "Earlier texts: the versions of this file", m.language.textOff(), func() {
+			m.doAll(m.editor.Update(pane.Past{}))
+		}),
 		act("text.lost", "", "Unsaved text of an earlier time", none, m.sessions.offerLost),
 	}
 }

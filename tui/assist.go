@@ -69,7 +69,8 @@ func (lang *language) languageActions() []pane.Action {
 		act("text.format", "", "Format the file", foreign, lang.format),
 		act("text.explain", "shift+f9", "What does this problem mean?", unknown, func() { lang.explainCode(code) }),
 		act("text.back", "", "Jump back: to where you came from", lang.backOff(), lang.comeBack),
-		act("text.take-back", "", "Undo everywhere: the last change in all files", lang.edits.undoLastOff(), lang.edits.undoLast),
+		act("text.take-back", "", "Undo everywhere: the last change in all files",
+			lang.edits.undoLastOff(), lang.edits.undoLast),
 	}
 }
 

@@ -95,7 +95,8 @@ func Open(ctx context.Context, manage Manager, tell func(string), shell ...strin
 	ctx, r.cancel = context.WithCancel(context.WithoutCancel(ctx))
 	first := make(chan struct{})
 	r.work.Go(func() { r.followState(ctx, first) })
-	for _, follow := range []func(context.Context){r.operate, r.followOutput, r.followMachines, func(ctx context.Context) { r.followEvents(ctx, revision) }} {
+	r.work.Go(func() { r.followEvents(ctx, revision) })
+	for _, follow := range []func(context.Context){r.operate, r.followOutput, r.followMachines} {
 		r.work.Go(func() { follow(ctx) })
 	}
 	<-first

@@ -80,8 +80,9 @@ func (p *Pane) resolve(d live.Drift) []pane.Intent {
 			a.Key, a.Title = "n", "Replace the machine by a new one"
 			a.Do = func() []pane.Intent {
 				return []pane.Intent{pane.Confirm{
-					Title: "Replace the machine " + d.Path + "?", Lines: []string{"Everything on it is undeployed, then deployed on a new machine."},
-					Name: p.open.Lab, Then: func() []pane.Intent { return do(choice) },
+					Title: "Replace the machine " + d.Path + "?",
+					Lines: []string{"Everything on it is undeployed, then deployed on a new machine."},
+					Name:  p.open.Lab, Then: func() []pane.Intent { return do(choice) },
 				}}
 			}
 		}
