@@ -2,6 +2,7 @@ package model
 
 import (
 	"iter"
+	"slices"
 	"strings"
 )
 
@@ -93,6 +94,17 @@ func EffectiveExports(g *Graph, path string, i *Instance, address string) []Vari
 		}
 	}
 	sortVariables(out)
+	return out
+}
+
+// WithAddress returns a copy of exports in which those named ip have an address, unless that is "".
+func WithAddress(exports []Variable, address string) []Variable {
+	out := slices.Clone(exports)
+	for k := range out {
+		if _, local := SplitName(out[k].Name); address != "" && isIP(out[k].Name, local) {
+			out[k].Value = Text(address)
+		}
+	}
 	return out
 }
 

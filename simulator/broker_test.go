@@ -32,7 +32,7 @@ func TestTheBrokerEndsAfterAnyMessage(t *testing.T) {
 			t.Fatalf("stopped after message %d, it does not settle", n)
 		}
 		w.check()
-		for _, b := range append(w.Broken(), w.system().Everything()...) {
+		for _, b := range append(w.Broken(), w.System().Everything()...) {
 			t.Errorf("stopped after message %d: %s", n, b)
 		}
 		for _, s := range w.Statuses() {

@@ -129,7 +129,7 @@ func (tr *trial) end(t *testing.T, seed uint64, rough bool) string {
 		}
 	}
 	end := ""
-	for _, i := range w.system().Instances {
+	for _, i := range w.System().Instances {
 		end += i.Path + " " + i.State.String() + "\n"
 	}
 	return end

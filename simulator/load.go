@@ -164,7 +164,7 @@ func (w *World) poll(n int) {
 	}
 	p.holds = false
 	if strings.HasPrefix(p.of.Of, "@") {
-		for _, i := range w.system().Instances {
+		for _, i := range w.System().Instances {
 			if i.Declared.Component == p.of.component {
 				w.measure(p, i, m)
 			}
@@ -176,7 +176,7 @@ func (w *World) poll(n int) {
 
 // started returns the number of started instances of a component.
 func (w *World) started(component string) (count int) {
-	for _, i := range w.system().Instances {
+	for _, i := range w.System().Instances {
 		if i.State == lifecycle.DeployedStarted && i.Declared.Component == component {
 			count++
 		}

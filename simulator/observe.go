@@ -124,6 +124,12 @@ func (w *World) observe(c *client, m *message.Envelope) {
 	switch b := m.Body.(type) {
 	case *message.InstanceChanged:
 		w.moved(c, b)
+	case *message.ImportAdd:
+		if i := w.knownTo(c, b.Path); i != nil {
+			if broken, is := property.Publication(&i.Instance, b.Prefix, b.Vars); is {
+				w.failed(broken)
+			}
+		}
 	case *message.RequestResult:
 		if b.Outcome == message.Rejected {
 			w.refuse(b.Path, b.Reason)
@@ -249,8 +255,8 @@ func (w *World) failed(b property.Broken) {
 	}
 }
 
-// system returns the current real state.
-func (w *World) system() *property.System {
+// System returns the current real state. Callers must not change it.
+func (w *World) System() *property.System {
 	if w.truth.stale {
 		w.refresh()
 	}

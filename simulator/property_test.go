@@ -217,7 +217,7 @@ func judgeChaos(w *World) []property.Broken {
 	if b := rest(w); b != nil {
 		return b
 	}
-	for _, i := range w.system().Instances {
+	for _, i := range w.System().Instances {
 		if i.Machine && i.State != lifecycle.DeployedStarted && i.State != lifecycle.NotDeployed {
 			// a machine that died before its first message: the user undeploys it
 			w.Do(manager.UndeployAll{Path: i.Path})
@@ -230,7 +230,7 @@ func judgeChaos(w *World) []property.Broken {
 	if b := rest(w); b != nil {
 		return b
 	}
-	if b := w.system().Everything(); b != nil {
+	if b := w.System().Everything(); b != nil {
 		return b
 	}
 	w.Do(manager.UndeployAll{})
@@ -243,7 +243,7 @@ func judgeChaos(w *World) []property.Broken {
 // nothingLeft returns the violated properties after everything was undeployed.
 func nothingLeft(w *World) []property.Broken {
 	var all []property.Broken
-	for _, i := range w.system().Instances {
+	for _, i := range w.System().Instances {
 		if i.State != lifecycle.NotDeployed {
 			all = append(all, property.Broken{Property: "undeploy leaves nothing", Path: i.Path, Text: "is " + i.State.String()})
 		}
@@ -267,7 +267,7 @@ func TestBadLinksOnlyDelay(t *testing.T) {
 			if b := rest(w); b != nil {
 				return b
 			}
-			return w.system().Everything()
+			return w.System().Everything()
 		})
 		kept := []scenario.Step{scenario.Do{Op: manager.DeployAndStart{}}}
 		for _, s := range tr.steps {

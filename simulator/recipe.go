@@ -46,6 +46,7 @@ func (w *World) begin(c *client, r agent.Run) {
 	if i == nil {
 		i = &instance{} // an agent may have an instance that the manager removed
 	}
+	w.checkValues(i, r)
 	took, fails := w.draw(&i.recipes[r.Op], r.View.Path, r.Op.String(), rule)
 	slow := max(1, i.slow)
 	if m := w.knownTo(c, c.path); m != nil && m.slow > 1 && m != i {
@@ -59,6 +60,18 @@ func (w *World) begin(c *client, r agent.Run) {
 		w.note(trace.Entry{Kind: trace.Recipe, Path: r.View.Path, From: r.Op.String(), To: trace.Began, Text: about(r)})
 	}
 	w.at(c, onEnded, took, r.ID<<16|uint64(c.box.starts)&0xffff)
+}
+
+// checkValues records the values of a start. It checks that updates and the stop get the same ones (LC-63).
+func (w *World) checkValues(i *instance, r agent.Run) {
+	switch r.Op {
+	case lifecycle.Start:
+		i.StartedWith = r.View.Exports
+	case lifecycle.Update, lifecycle.Stop:
+		if b, broken := property.Recipe(&i.Instance, r.View.Exports); broken {
+			w.failed(b)
+		}
+	}
 }
 
 // Runs returns the number of times that a recipe has run, including runs of removed instances.

@@ -268,7 +268,7 @@ func (w *World) calm() bool {
 
 // check checks the properties of a world at rest, for the real state and for the state that the manager knows.
 func (w *World) check() {
-	s := w.system()
+	s := w.System()
 	for _, b := range s.AtRest() {
 		w.failed(b)
 	}

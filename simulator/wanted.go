@@ -34,7 +34,7 @@ func (w *World) want(op manager.Op) {
 // wantBelow records a requested state for a whole subtree. Machines are never stopped (LC-65), and undeployed instances
 // cannot be stopped.
 func (w *World) wantBelow(path string, s lifecycle.State) {
-	for _, i := range w.system().Instances {
+	for _, i := range w.System().Instances {
 		if path != "" && i.Path != path && !strings.HasPrefix(i.Path, path+"/") {
 			continue
 		}
@@ -48,7 +48,7 @@ func (w *World) wantBelow(path string, s lifecycle.State) {
 // unmet returns the instances that are not in their requested state, parents first.
 func (w *World) unmet() []*property.Instance {
 	var list []*property.Instance
-	for _, i := range w.system().Instances {
+	for _, i := range w.System().Instances {
 		if s, asked := w.wanted[i.Path]; asked && s != i.State {
 			list = append(list, i)
 		}

@@ -355,6 +355,7 @@ func (a *Agent) notify(i int32, why message.Why) {
 		b message.InstanceChanged
 	}{b: message.InstanceChanged{
 		Path: in.path, Status: in.state, Imports: in.flat(), Problem: in.problem, StateSeq: in.stateSeq, Why: why,
+		Outdated: a.outdatedDigest(i),
 	}}
 	a.post(&p.e, &p.b)
 	if a.cfg.Probes {

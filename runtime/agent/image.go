@@ -190,7 +190,11 @@ func walkImport(c *jsoncodec.Coder, prefix, app, path *string, vars *[]model.Var
 	c.Opt("Prefix", prefix)
 	c.Opt("App", app)
 	c.Opt("Path", path)
-	jsoncodec.List(c, "Vars", vars, omitempty, func(v *model.Variable) {
+	walkVariables(c, "Vars", vars)
+}
+
+func walkVariables(c *jsoncodec.Coder, name string, vars *[]model.Variable) {
+	jsoncodec.List(c, name, vars, omitempty, func(v *model.Variable) {
 		c.Opt("Name", &v.Name)
 		c.Maybe("Value", &v.Value.Set, &v.Value.Text)
 	})
@@ -321,6 +325,13 @@ func (in *instance) walk(c *jsoncodec.Coder, kinds []*kind) {
 		c.Flag("External", &p.external, omitempty)
 	})
 	jsoncodec.List(c, "Ears", &in.requestBindings, omitempty, func(to *message.Target) { walkTarget(c, to) })
+	if c.Reading || in.former != nil {
+		c.Object("Former", jsoncodec.Optional, func() {
+			former := jsoncodec.New(c, &in.former)
+			walkVariables(c, "Own", &former.Own)
+			walkVariables(c, "Machine", &former.Machine)
+		})
+	}
 	if c.Reading || in.owed != nil {
 		c.Object("Owed", omitempty, func() {
 			owed := jsoncodec.New(c, &in.owed)

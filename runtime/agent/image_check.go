@@ -20,7 +20,7 @@ func (m *memory) coherent() error {
 		used++
 		m.paths[in.path] = int32(i)
 		if in.parent < 0 {
-			root = int32(i)
+			root, in.former = int32(i), nil // a machine has no start recipe
 		}
 		if at := in.retry; !at.IsZero() && (m.nextRetry.IsZero() || at.Before(m.nextRetry)) {
 			m.nextRetry = at

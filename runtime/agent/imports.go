@@ -44,7 +44,7 @@ func (a *Agent) importAdded(m *message.ImportAdd) {
 func (a *Agent) importRemoved(m *message.ImportRemove) {
 	from := source{m.App, m.Prefix, m.Path}
 	last, known := a.heard[from]
-	if known && !newer(m, last) || !m.Final && a.outdated(from, m.Gen, m.Seq) {
+	if known && !newer(m, last) || a.outdatedRemoval(m) {
 		return
 	}
 	if a.heard == nil {
@@ -62,6 +62,16 @@ func (a *Agent) importRemoved(m *message.ImportRemove) {
 func (a *Agent) outdated(from source, gen int, seq uint64) bool {
 	i, own := a.paths[from.path]
 	return own && from.app == a.cfg.App && gen == a.gen && seq < a.insts[i].pubSeq
+}
+
+// outdatedRemoval is outdated for a withdrawal. Nothing newer follows that of a prefix which left the model, so it
+// counts. The journal of an older agent is replayed without this exception.
+func (a *Agent) outdatedRemoval(m *message.ImportRemove) bool {
+	if m.Final || !a.outdated(source{m.App, m.Prefix, m.Path}, m.Gen, m.Seq) {
+		return false
+	}
+	published := func(p publication) bool { return p.add.Prefix == m.Prefix }
+	return !a.model.KeepValues || slices.ContainsFunc(a.insts[a.paths[m.Path]].sent, published)
 }
 
 func newer(m *message.ImportRemove, last heard) bool {

@@ -84,6 +84,7 @@ type instance struct {
 	imports  [][]message.Import // by index of the prefix in kind.prefixes
 	listed   []message.Import   // the same as one list
 
+	former          *message.Values  // those that it was started with, while the model has others; immutable
 	vars            []model.Variable // effective exports
 	groups          []group          // the same by prefix, plus the variables for other applications
 	known           bool             // vars and groups are up to date

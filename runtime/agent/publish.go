@@ -19,21 +19,29 @@ func (a *Agent) computeExports(i int32) {
 	}
 	in.known = true
 	in.vars = bare(model.EffectiveExports(a.model.Graph, in.path, in.decl, a.address()))
-	in.groups = nil
-	for from := 0; from < len(in.vars); {
-		p := prefixOf(in.vars[from].Name)
+	in.groups = a.groupsOf(in.vars)
+	if in.former != nil {
+		a.useFormerValues(in)
+	}
+}
+
+// groupsOf returns the publications of sorted variables: one for each prefix, and one for other applications.
+func (a *Agent) groupsOf(vars []model.Variable) (groups []group) {
+	for from := 0; from < len(vars); {
+		p := prefixOf(vars[from].Name)
 		to := from + 1
-		for to < len(in.vars) && prefixOf(in.vars[to].Name) == p {
+		for to < len(vars) && prefixOf(vars[to].Name) == p {
 			to++
 		}
 		if p != "" {
-			in.groups = append(in.groups, group{prefix: p, vars: in.vars[from:to:to]})
+			groups = append(groups, group{prefix: p, vars: vars[from:to:to]})
 		}
 		from = to
 	}
-	if outside := a.outside(in.vars); outside != nil {
-		in.groups = append(in.groups, group{prefix: a.model.ExternalPrefix, external: true, vars: outside})
+	if outside := a.outside(vars); outside != nil {
+		groups = append(groups, group{prefix: a.model.ExternalPrefix, external: true, vars: outside})
 	}
+	return groups
 }
 
 // bare keeps names and values. It drops the source positions, which other agents do not need.

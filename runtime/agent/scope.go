@@ -251,12 +251,13 @@ func (a *Agent) removeTree(i int32, below []int32) {
 	a.index()
 }
 
-// reconcile applies a newer model. It keeps all states, but exports and imports may change.
+// reconcile applies a newer model. It keeps all states, and the values of started instances.
 func (a *Agent) reconcile(m *message.ModelSet) {
 	fresh := m.Gen != a.gen
-	before := a.bindings
+	before, started := a.bindings, a.startValues()
 	a.adopt(m)
 	a.redeclare(m.Root, a.cfg.Scope)
+	a.keepValues(started)
 	added := a.addTree(m.Root, -1, a.cfg.Scope)
 	a.index()
 	a.bindImports(added)
@@ -331,6 +332,7 @@ func (a *Agent) republish(i int32) {
 	}
 	if gone != nil {
 		a.withdrawAll(i, gone)
+		in.live = len(in.groups) > 0
 	}
 	ears := in.requestBindings
 	in.requestBindings = nil

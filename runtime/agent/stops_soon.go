@@ -54,7 +54,7 @@ func (a *Agent) runsOut(in *instance, k int) bool {
 			}
 		case *message.ImportRemove:
 			from := source{m.App, m.Prefix, m.Path}
-			if holds[from] && newer(m, known(from)) && (m.Final || !a.outdated(from, m.Gen, m.Seq)) {
+			if holds[from] && newer(m, known(from)) && !a.outdatedRemoval(m) {
 				delete(holds, from)
 				later[from] = heard{gen: m.Gen, seq: m.Seq, gone: true, final: m.Final}
 			}

@@ -96,9 +96,9 @@ func (a *Agent) ancestors(i int32) []Ancestor {
 	}
 	above := a.model.Ancestors
 	list := make([]Ancestor, 0, int(a.insts[i].depth)+len(above))
-	for p := a.insts[i].parent; p >= 0; p = a.insts[p].parent {
-		in := &a.insts[p]
-		list = append(list, Ancestor{Path: in.path, Component: in.decl.Component, Exports: a.final(p)})
+	for child := i; a.insts[child].parent >= 0; child = a.insts[child].parent {
+		in := &a.insts[a.insts[child].parent]
+		list = append(list, Ancestor{Path: in.path, Component: in.decl.Component, Exports: a.parentValues(child)})
 	}
 	for k := len(above) - 1; k >= 0; k-- {
 		list = append(list, Ancestor{Path: above[k].Path, Component: above[k].Component, Exports: above[k].Exports})

@@ -249,14 +249,18 @@ func TestResync(t *testing.T) {
 	}
 }
 
-// Conformance 9, LC-55: other values reach importers as exactly one update.
+// Conformance 9, LC-55: other values reach importers as exactly one update. Here the importer gets one variable more.
 func TestOtherValues(t *testing.T) {
-	b := lamp(t)
+	graph := func(imports string) *model.Graph {
+		return Graph("VM target", "MySQL < VM exports ip port=3307", "Tomcat < VM exports ip portAJP=8009 imports "+imports,
+			"Apache < VM imports Tomcat.ip Tomcat.portAJP")
+	}
+	b := New(&model.Application{Graph: graph("MySQL.ip"), Instances: Lamp().Instances})
+	do(t, b, manager.DeployAndStart{})
+	b.Advance(time.Second) // exporters answer once a second
 	from := len(b.Runs)
-	do(t, b, manager.SetGraph{Graph: Graph(
-		"VM target", "MySQL < VM exports ip port=3307", "Tomcat < VM exports ip portAJP=8009 imports MySQL.ip MySQL.port",
-		"Apache < VM imports Tomcat.ip Tomcat.portAJP",
-	)})
+	do(t, b, manager.SetGraph{Graph: graph("MySQL.ip MySQL.port")})
+	b.Advance(time.Second)
 	want(t, b, "ST ST ST ST ST ST")
 	runs(t, b, from, "update /tc-vm-1/tomcat")
 	s, _ := b.Manager.Status(App, tc)

@@ -138,6 +138,7 @@ func TestGraphChanges(t *testing.T) {
 	}
 	for k, s := range steps {
 		do(t, b, manager.SetGraph{Graph: s.graph})
+		do(t, b, manager.Restart{Path: "/vm/db"})
 		want(t, b, s.states)
 		status, _ := b.Manager.Status(App, "/web/web")
 		got := ""
@@ -168,6 +169,7 @@ func TestGraphWaits(t *testing.T) {
 	if n := b.Manager.Waiting(App, vmTC); n != 1 {
 		t.Errorf("%d models wait", n)
 	}
+	do(t, b, manager.Restart{Path: tc})
 	b.Boot(App, vmTC, "boot-1", j)
 	b.Settle()
 	want(t, b, "ST ST ST ST ST ST")

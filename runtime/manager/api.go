@@ -62,7 +62,8 @@ type (
 	Replicate struct{ Path, Name string }
 	// Resync asks every agent to publish its exports again (LC-107).
 	Resync struct{}
-	// SetGraph replaces the graph of an application after its files changed.
+	// SetGraph replaces the graph of an application after its files changed. Started instances keep their values
+	// until they stop (LC-63).
 	SetGraph struct{ Graph *model.Graph }
 	// Bind sets the applications whose exports have an external prefix; none removes the binding (MS-31).
 	Bind struct {

@@ -56,6 +56,9 @@ type node struct {
 	imports  []Import
 	failure  *lifecycle.Failure
 	stateSeq uint64
+
+	outdated   string // see Status
+	restarting bool   // its agent has not answered a Restart
 }
 
 // host is the state of a machine.
@@ -264,12 +267,13 @@ func (a *app) deepestFirst(list []int32) []int32 {
 }
 
 // tree returns the declaration of an instance with its descendants. For an agent it leaves out the parts that other
-// agents manage, and the states that the instances file gives. Unchanged declarations are shared, not copied.
+// agents manage, and the states that the instances file gives. It also leaves out what the agent was asked to remove,
+// because the model would bring that back with its old values. Unchanged declarations are shared, not copied.
 func (a *app) tree(i int32, forAgent bool) *model.Instance {
 	n := &a.nodes[i]
 	var children []*model.Instance
 	for _, c := range n.children {
-		if !forAgent || !a.nodes[c].machine {
+		if !forAgent || !a.nodes[c].machine && !a.nodes[c].removing {
 			children = append(children, a.tree(c, forAgent))
 		}
 	}

@@ -259,6 +259,10 @@ func (c *coder) node(n *node) {
 	c.time(&n.since)
 	c.failure(&n.failure)
 	c.uint(&n.stateSeq)
+	if c.format >= 5 {
+		c.word(&n.outdated)
+		c.flags(&n.restarting)
+	}
 }
 
 func (c *coder) host(h *host) {

@@ -108,12 +108,16 @@ func (c *coder) declaration(i *model.Instance) {
 	c.text(&i.Name)
 	c.word(&i.Component)
 	c.texts(&i.Channels)
-	list(c, &i.Overrides, func(o *model.Override) {
+	c.overrides(&i.Overrides)
+	table(c, &i.Data, c.text)
+	c.word(&i.State)
+}
+
+func (c *coder) overrides(l *[]model.Override) {
+	list(c, l, func(o *model.Override) {
 		c.word(&o.Name)
 		c.text(&o.Value)
 	})
-	table(c, &i.Data, c.text)
-	c.word(&i.State)
 }
 
 // deepest limits the depth of nested instances when decoding.

@@ -42,6 +42,9 @@ func emptyOps() []Op {
 		SetRule{},
 		SetLimits{},
 		Raise{},
+		SetValues{},
+		Restart{},
+		ResetAgent{},
 	}
 }
 
@@ -105,6 +108,13 @@ func (c *coder) operationOnModel(p *Op) {
 	case Replicate:
 		c.text(&op.Path)
 		c.text(&op.Name)
+		*p = op
+	case SetValues:
+		c.text(&op.Path)
+		c.overrides(&op.Overrides)
+		*p = op
+	case Restart:
+		c.text(&op.Path)
 		*p = op
 	case SetGraph:
 		c.graph(&op.Graph)
@@ -194,6 +204,9 @@ func (c *coder) operationOnAgents(p *Op) {
 		c.text(&op.Path)
 		c.text(&op.Kind)
 		c.time(&op.Deadline)
+		*p = op
+	case ResetAgent:
+		c.text(&op.Path)
 		*p = op
 	case LoseAgent:
 		c.text(&op.Path)

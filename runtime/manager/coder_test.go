@@ -65,6 +65,8 @@ func everyEvent() []fsm.Event {
 		manager.Replicate{Path: "/vm", Name: "n"},
 		manager.Resync{},
 		manager.SetGraph{},
+		manager.SetValues{Path: "/vm", Overrides: tree.Overrides},
+		manager.Restart{Path: "/vm/db"},
 		manager.Bind{Prefix: "p", Apps: []string{"a"}},
 		manager.Cancel{ID: "do", Path: "/vm"},
 		manager.LoadTemplate{ID: template, Prefix: "p", Targets: []manager.Brought{{Target: target, Component: "VM"}}, Again: true},
@@ -85,6 +87,7 @@ func everyEvent() []fsm.Event {
 		manager.SetLogLevel{Path: "/vm", Level: "info", Logger: "l"},
 		manager.GatherLogs{Path: "/vm", MaxBytes: 9, Since: time.Unix(9, 9).UTC()},
 		manager.MoveAgent{Path: "/vm", Kind: "rabbitmq", Deadline: time.Unix(9, 9).UTC()},
+		manager.ResetAgent{Path: "/vm"},
 		manager.LoseAgent{Path: "/vm"},
 		manager.Upgrade{Template: template},
 	} {

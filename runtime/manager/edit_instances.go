@@ -384,8 +384,11 @@ func (m *Manager) setGraph(a *app, g *model.Graph) []error {
 			return []error{fmt.Errorf("change the graph of %s: %s cannot become a machine, or stop being one, while it exists", a.name, n.path)}
 		}
 	}
+	all := a.breadth(a.roots)
+	markOutdated := a.trackValues(all)
 	a.graph, a.parts, a.instances = g, nil, nil
-	if err := a.drawPorts(a.breadth(a.roots), m.settings.forbidden); err != nil {
+	err := a.drawPorts(all, m.settings.forbidden)
+	if markOutdated(); err != nil {
 		return []error{fmt.Errorf("change the graph of %s: %w", a.name, err)}
 	}
 	m.touch(a)

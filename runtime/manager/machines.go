@@ -252,6 +252,7 @@ func (m *Manager) clear(a *app, list []int32, why string) {
 	for _, i := range list {
 		n := &a.nodes[i]
 		n.imports, n.stateSeq, n.removing = nil, 0, false
+		n.outdated, n.restarting = "", false
 		if n.state == lifecycle.NotDeployed {
 			continue
 		}

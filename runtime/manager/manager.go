@@ -371,6 +371,10 @@ func (m *Manager) operate(d Do) []error {
 		return one(m.rename(a, op))
 	case Replicate:
 		return m.replicate(a, op)
+	case SetValues:
+		return one(m.setValues(a, op))
+	case Restart:
+		return one(m.restart(a, op.Path))
 	}
 	return m.operateRare(a, d.Op)
 }
@@ -405,6 +409,8 @@ func (m *Manager) operateRare(a *app, op Op) []error {
 		return one(m.associate(a, op))
 	case Recheck:
 		m.recheck(a, op.Handler)
+	case ResetAgent:
+		return one(m.resetAgent(a, op.Path))
 	case MoveAgent:
 		return one(m.moveAgent(a, op))
 	case LoseAgent:

@@ -181,6 +181,7 @@ func (m *Manager) changed(a *app, root int32, b *message.InstanceChanged) {
 		return
 	}
 	from := n.state
+	a.reportValues(i, b)
 	n.state, n.imports, n.failure = b.Status, b.Imports, b.Problem
 	if from != b.Status {
 		n.since = m.now
@@ -200,6 +201,7 @@ func (m *Manager) result(a *app, b *message.RequestResult) {
 		return // the request arrived twice, and so does its result
 	}
 	delete(a.asked, b.Request)
+	m.endRestart(a, b.Path)
 	if i, ok := a.paths[b.Path]; ok && b.Outcome == message.Rejected && b.Request == a.nodes[i].removal {
 		a.nodes[i].removing = false // the removal may be requested again
 	}
@@ -262,7 +264,7 @@ func (m *Manager) modelSet(a *app, k int32) *message.ModelSet {
 	set := &message.ModelSet{
 		Revision: h.revision, Gen: h.gen, Graph: a.partFor(n.decl.Component), Root: a.tree(h.node, true),
 		Ancestors: a.ancestors(n.parent), ExternalPrefix: a.descriptor.ExportsPrefix,
-		ExternalExports: bareExports(a.descriptor.Exports),
+		ExternalExports: bareExports(a.descriptor.Exports), KeepValues: true,
 	}
 	for _, prefix := range sortedKeys(a.bindings) {
 		set.Bindings = append(set.Bindings, message.Binding{Prefix: prefix, Apps: a.bindings[prefix]})

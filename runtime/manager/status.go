@@ -22,6 +22,9 @@ type Status struct {
 	Running         time.Time // machines: since when its agent sends heartbeats without interruption; zero when it does not, or when that is not known yet
 	Dying           bool      // it is removed as soon as nothing of it is deployed
 	Job             bool      // its start recipe does its work and ends; started means that it is done
+	Restarting      bool      // its agent has not answered a Restart yet
+	// Outdated is the digest of the values that it runs with, if the model has others (LC-63); see message.Values.
+	Outdated string
 	// Unreachable is set when the agent of its machine is unreachable. State is then the last known one.
 	Unreachable *Unreachable
 	// UsesUnreachable lists the unreachable instances that it imports from.
@@ -71,7 +74,7 @@ func (m *Manager) status(a *app, i int32, troubled bool) Status {
 	s := Status{
 		Path: n.path, Component: n.decl.Component, Machine: n.machine, State: n.state, Since: n.since,
 		Imports: n.imports, Failure: n.failure, Dying: n.dying,
-		Job: a.graph.Policy(n.decl.Component).Job,
+		Job: a.graph.Policy(n.decl.Component).Job, Restarting: a.restarting(i), Outdated: n.outdated,
 	}
 	if troubled {
 		s.Unreachable, s.UsesUnreachable = a.unreachable(i), m.usesUnreachable(a, i)

@@ -42,6 +42,9 @@ type (
 		ExternalPrefix  string          // prefix of these variables for other applications
 		Bindings        []Binding       // sorted by prefix
 		Scripts         []File
+		// KeepValues makes started instances keep their values until they stop (LC-63). Older managers, which restart
+		// nothing, do not set it. So the journal of an older agent is replayed as it was written.
+		KeepValues bool
 	}
 	// Binding lists the applications that an external prefix can be imported from.
 	Binding struct {
@@ -114,6 +117,7 @@ type (
 		Problem  *lifecycle.Failure
 		StateSeq uint64
 		Why      Why
+		Outdated string // digest of the Values that it was started with, if the model has others (LC-63)
 	}
 	// InstanceRemoved confirms a removal.
 	InstanceRemoved struct{ Path string }

@@ -93,6 +93,7 @@ func (b *InstanceChanged) walk(c *coder) {
 			c.Opt("then", &b.Why.Then)
 		})
 	}
+	c.Opt("outdated", &b.Outdated)
 }
 
 func (c *coder) problem(f **lifecycle.Failure) {

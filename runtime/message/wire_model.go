@@ -43,6 +43,7 @@ func (b *ModelSet) walk(c *coder) {
 		}
 	})
 	c.files("scripts", &b.Scripts, optional)
+	c.Flag("keepValues", &b.KeepValues, omitempty)
 }
 
 func (b *InstanceAdd) walk(c *coder) {

@@ -25,6 +25,7 @@ func forms() []phrase.Form {
 		{Text: "start {Path}", Value: manager.Request{State: lifecycle.DeployedStarted}, Does: "deploy and start an instance"},
 		{Text: "stop {Path}", Value: manager.Request{State: lifecycle.DeployedStopped}, Does: "stop an instance; deploy it if it is not deployed"},
 		{Text: "stop all [{Path}]", Value: manager.StopAll{}, Does: "stop everything but machines, or everything from an instance down"},
+		{Text: "restart {Path}", Value: manager.Restart{}, Does: "stop an instance and what runs on it, then start them again"},
 		{Text: "undeploy {Path}", Value: manager.Request{State: lifecycle.NotDeployed}, Does: "undeploy an instance and everything below it"},
 		{Text: "undeploy all [{Path}]", Value: manager.UndeployAll{}, Does: "undeploy everything, or everything from an instance down"},
 		{Text: "undeploy software [{Path}]", Value: manager.UndeployAll{Software: true}, Does: "undeploy the software on machines, and keep the machines"},
@@ -45,6 +46,7 @@ func forms() []phrase.Form {
 		{Text: "delete the application", Value: manager.Delete{}, Does: "delete the application, of which nothing is deployed"},
 		{Text: "create the application", Value: manager.Create{}, WriteOnly: true},
 		{Text: "change the graph", Value: manager.SetGraph{}, WriteOnly: true},
+		{Text: "change the values of {Path}", Value: manager.SetValues{}, WriteOnly: true},
 		{Text: "change the recipes", Value: manager.SetRecipes{}, WriteOnly: true},
 
 		{Text: "upgrade to {Template}", Value: manager.Upgrade{}, Does: "use another version of the application's template"},
@@ -73,6 +75,7 @@ func forms() []phrase.Form {
 		{Text: "gather some logs", Value: manager.GatherLogs{}, WriteOnly: true},
 
 		{Text: "move agent {Path}", Value: manager.MoveAgent{}, WriteOnly: true},
+		{Text: "reset agent {Path}", Value: manager.ResetAgent{}, WriteOnly: true},
 		{Text: "lose agent {Path}", Value: manager.LoseAgent{}, WriteOnly: true},
 	}
 }

@@ -22,6 +22,8 @@ type Instance struct {
 	Imports  []message.Import // its current imports
 	Parent   *Instance
 	Children []*Instance
+	// StartedWith are the exports that its start recipe got last, sorted by name; nil if that is not known.
+	StartedWith []model.Variable
 }
 
 // Broken is a violated property.

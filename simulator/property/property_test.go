@@ -45,6 +45,26 @@ func TestNothingIsBroken(t *testing.T) {
 	}
 }
 
+// LC-63: what counts are the values of the last start, not those of the model.
+func TestValuesOfTheLastStart(t *testing.T) {
+	s := system()
+	db, held := s.Instances[1], s.Instances[3].Imports[0].Vars
+	db.StartedWith = []model.Variable{{Name: "Db.ip", Value: model.Text("10.0.0.9")}}
+	if got := told(s.AtRest()); !strings.Contains(got, "published are /vm1/db{Db.ip=10.0.0.9}") {
+		t.Error(got)
+	}
+	const want = "LC-63: /vm1/db publishes {Db.ip=10.0.0.1}, was started with {Db.ip=10.0.0.9}"
+	if b, broken := Publication(db, "Db", held); !broken || b.String() != want {
+		t.Error(b)
+	}
+	if _, broken := Recipe(db, held); !broken {
+		t.Error("a recipe may get other values")
+	}
+	if b, broken := Publication(db, "Db", db.StartedWith); broken {
+		t.Error(b)
+	}
+}
+
 func TestWhatIsBrokenIsFound(t *testing.T) {
 	for _, tt := range []struct {
 		name  string

@@ -55,7 +55,7 @@ func (s *System) published() exports {
 		if !i.started() || i.Declared == nil || !s.reached(i) {
 			continue
 		}
-		for _, v := range model.EffectiveExports(s.Graph, i.Path, i.Declared, i.address()) {
+		for _, v := range s.exported(i) {
 			p := prefix(v.Name)
 			if p == "" {
 				continue
@@ -69,7 +69,8 @@ func (s *System) published() exports {
 	return all
 }
 
-// exchanged checks that an instance has exactly the imports that started instances publish for it (LC-52, LC-53).
+// exchanged checks that an instance has exactly the imports that started instances publish for it, with the values
+// that those were started with (LC-52, LC-53, LC-63).
 func (s *System) exchanged(i *Instance, published exports) []Broken {
 	var all []Broken
 	wanted := s.wanted(i)

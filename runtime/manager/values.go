@@ -1,0 +1,165 @@
+package manager
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/message"
+)
+
+// Operations that bring other values to instances (LC-63).
+type (
+	// SetValues replaces the values that an instance overrides. If it is started, it keeps the former ones until it
+	// stops. Random ports that lose their value are drawn by the next SetGraph.
+	SetValues struct {
+		Path      string
+		Overrides []model.Override
+	}
+	// Restart stops an instance and the software on it, children first, then starts them again. It leaves out those
+	// that neither run nor are about to start. Status.Restarting is set until their agent has answered.
+	Restart struct{ Path string }
+)
+
+func (SetValues) op() {}
+func (Restart) op()   {}
+
+// running reports whether an instance in this state has got its values.
+func running(s lifecycle.State) bool {
+	return s == lifecycle.Starting || s == lifecycle.DeployedStarted
+}
+
+// valuesDigest returns the digest of the values that the model gives to an instance that is no machine.
+func (a *app) valuesDigest(i int32) string {
+	n := &a.nodes[i]
+	return message.ValuesOf(a.graph, n.path, n.decl, a.nodes[n.parent].decl).Digest()
+}
+
+// trackValues is called before a change of the model, and the function that it returns after it. That marks the running
+// instances of the list whose values changed. The manager does not leave this to agents, because they may be away.
+func (a *app) trackValues(list []int32) (mark func()) {
+	before := make([]string, len(list))
+	for k, i := range list {
+		if n := &a.nodes[i]; !n.machine && running(n.state) {
+			if before[k] = n.outdated; before[k] == "" {
+				before[k] = a.valuesDigest(i)
+			}
+		}
+	}
+	return func() {
+		for k, i := range list {
+			a.setStartValues(i, before[k])
+		}
+	}
+}
+
+// setStartValues records the digest of the values that an instance was started with; "" for those of the model.
+func (a *app) setStartValues(i int32, digest string) {
+	if digest != "" && digest == a.valuesDigest(i) {
+		digest = ""
+	}
+	a.nodes[i].outdated = digest
+}
+
+// reportValues takes the values from the message of an agent, before the state changes. A message without a digest
+// clears the mark only after a stop, because the agent may not have the new model yet.
+func (a *app) reportValues(i int32, b *message.InstanceChanged) {
+	n := &a.nodes[i]
+	switch {
+	case running(b.Status) && b.Outdated != "":
+		a.setStartValues(i, b.Outdated)
+	case !running(b.Status), b.Status == lifecycle.Starting && n.state != lifecycle.Starting:
+		n.outdated = ""
+	}
+}
+
+func (m *Manager) setValues(a *app, op SetValues) error {
+	i, ok := a.paths[op.Path]
+	if !ok {
+		return fmt.Errorf("change the values of %s: there is no such instance", op.Path)
+	}
+	below := a.below(i)
+	mark := a.trackValues(below)
+	n := &a.nodes[i]
+	decl := *n.decl
+	decl.Overrides = op.Overrides
+	n.drawn = slices.DeleteFunc(slices.Clone(n.drawn), func(name string) bool {
+		return override(&decl, name) != override(n.decl, name)
+	})
+	n.decl, a.instances = &decl, nil
+	mark()
+	m.touch(a)
+	m.do(AppChanged{App: a.name, Kind: Edited, ID: m.corr})
+	for _, d := range below { // machines inside it get its values too
+		if n := &a.nodes[d]; (d == i || n.machine) && a.hostOf(d).model != "" {
+			m.sendModel(a, n.host, true)
+		}
+	}
+	return nil
+}
+
+// restart requests all stops and starts in one step, so that the end of the manager cannot leave an instance stopped.
+// It does not use sendRequest, which would replace a waiting stop by the start (MG-62).
+func (m *Manager) restart(a *app, path string) error {
+	top, ok := a.paths[path]
+	switch {
+	case !ok:
+		return fmt.Errorf("restart %s: there is no such instance", path)
+	case a.nodes[top].machine:
+		return fmt.Errorf("restart %s: it is a machine, which is never stopped", path)
+	}
+	host := a.nodes[top].host
+	list := slices.DeleteFunc(a.below(top), func(i int32) bool { return a.nodes[i].host != host || !a.meantToRun(i) })
+	for _, i := range slices.Backward(list) {
+		a.nodes[i].restarting = true
+		m.send(a, host, &message.InstanceRequest{Path: a.nodes[i].path, Status: lifecycle.DeployedStopped}, m.corr)
+	}
+	for _, i := range list {
+		m.send(a, host, &message.InstanceRequest{Path: a.nodes[i].path, Status: lifecycle.DeployedStarted}, m.corr)
+	}
+	m.touch(a)
+	return nil
+}
+
+// meantToRun reports whether an instance is started, waits to start, or is requested to.
+func (a *app) meantToRun(i int32) bool {
+	if state, open := a.requested(i); open {
+		return state == lifecycle.DeployedStarted
+	}
+	return running(a.nodes[i].state) || a.nodes[i].state.Waits()
+}
+
+// requested returns the state of the last request for an instance that its agent has not answered.
+func (a *app) requested(i int32) (state lifecycle.State, open bool) {
+	var last uint64
+	take := func(order uint64, body message.Body) {
+		if r, ok := body.(*message.InstanceRequest); ok && r.Path == a.nodes[i].path && order > last {
+			state, last = r.Status, order
+		}
+	}
+	for _, r := range a.asked { // the result does not depend on the order
+		take(r.order, r.body)
+	}
+	for _, w := range a.hostOf(i).waiting {
+		take(w.order, w.body)
+	}
+	return state, last > 0
+}
+
+// restarting reports whether a request of a Restart of the instance is still open.
+func (a *app) restarting(i int32) bool {
+	if !a.nodes[i].restarting {
+		return false
+	}
+	_, open := a.requested(i)
+	return open
+}
+
+// endRestart ends the restart of an instance after the answer to its last request.
+func (m *Manager) endRestart(a *app, path string) {
+	if i, ok := a.paths[path]; ok && a.nodes[i].restarting && !a.restarting(i) {
+		a.nodes[i].restarting = false
+		m.touch(a)
+	}
+}

@@ -1,0 +1,33 @@
+package message
+
+import (
+	"strconv"
+
+	"github.com/roboconf/workbench/model"
+)
+
+// Values are the variables that the model gives to the recipes of an instance, without addresses (LC-63).
+type Values struct {
+	Own     []model.Variable
+	Machine []model.Variable // those of its parent, if that is a machine
+}
+
+// ValuesOf returns the values of the instance at a path.
+func ValuesOf(g *model.Graph, path string, i, parent *model.Instance) Values {
+	v := Values{Own: model.EffectiveExports(g, path, i, "")}
+	if c := g.Component(parent.Component); c != nil && g.IsMachine(c) {
+		v.Machine = model.EffectiveExports(g, model.Parent(path), parent, "")
+	}
+	return v
+}
+
+// Digest returns a text that differs if a recipe would get other values. Addresses do not count.
+func (v Values) Digest() string {
+	var pairs [][2]string
+	for level, vars := range [][]model.Variable{v.Own, v.Machine} {
+		for _, x := range model.WithAddress(vars, "-") {
+			pairs = append(pairs, [2]string{strconv.Itoa(level) + x.Name, strconv.FormatBool(x.Value.Set) + x.Value.Text})
+		}
+	}
+	return Digest(pairs)
+}

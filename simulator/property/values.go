@@ -1,0 +1,49 @@
+package property
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/roboconf/workbench/model"
+)
+
+// Publication checks LC-63 for the variables that an instance publishes under a prefix: they are those that its start
+// recipe got last. It must hold at every moment.
+func Publication(i *Instance, name string, vars []model.Variable) (Broken, bool) {
+	from := slices.IndexFunc(i.StartedWith, func(v model.Variable) bool { return prefix(v.Name) == name })
+	if from < 0 { // a machine, or the prefix for other applications
+		return Broken{}, false
+	}
+	to := from
+	for to < len(i.StartedWith) && prefix(i.StartedWith[to].Name) == name {
+		to++
+	}
+	return sameValues(i, "publishes", vars, i.StartedWith[from:to])
+}
+
+// Recipe checks LC-63 for the variables that the update or stop recipe of an instance gets.
+func Recipe(i *Instance, vars []model.Variable) (Broken, bool) {
+	if i.StartedWith == nil {
+		return Broken{}, false
+	}
+	return sameValues(i, "runs a recipe with", vars, i.StartedWith)
+}
+
+func sameValues(i *Instance, verb string, got, want []model.Variable) (Broken, bool) {
+	if slices.EqualFunc(got, want, func(x, y model.Variable) bool { return x.Name == y.Name && x.Value == y.Value }) {
+		return Broken{}, false
+	}
+	return Broken{"LC-63", i.Path, fmt.Sprintf("%s %s, was started with %s", verb, text("", got), text("", want))}, true
+}
+
+// exported returns what importers should hold of a started instance: the values that it was started with, under the
+// prefixes that the graph still has.
+func (s *System) exported(i *Instance) []model.Variable {
+	declared := model.EffectiveExports(s.Graph, i.Path, i.Declared, i.address())
+	if i.StartedWith == nil {
+		return declared
+	}
+	return slices.DeleteFunc(slices.Clone(i.StartedWith), func(v model.Variable) bool {
+		return !slices.ContainsFunc(declared, func(d model.Variable) bool { return prefix(d.Name) == prefix(v.Name) })
+	})
+}
