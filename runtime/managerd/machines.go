@@ -51,6 +51,8 @@ type machineWorkers struct {
 	failing func() bool                                        // reports whether the broker cannot be reached
 	silent  func(m manager.Machine) bool                       // reports whether the heartbeats of a machine are awaited
 
+	clearHost func(ctx context.Context, m manager.Machine, properties map[string]string) // nil for nothing
+
 	making chan struct{} // semaphore for creations and queries
 	ending chan struct{} // semaphore for terminations, separate so that a hanging creation cannot block them
 	work   sync.WaitGroup
@@ -294,7 +296,10 @@ func (w *machineWorkers) admit(ctx context.Context, to brokerAccess, key target.
 func (w *machineWorkers) terminate(ctx context.Context, m manager.TerminateMachine) {
 	w.start(ctx, m.Machine, true, func(ctx context.Context) {
 		handler, spec, h, err := w.spec(m.Machine)
-		if err == nil {
+		if err == nil && !m.Stray && w.clearHost != nil {
+			w.clearHost(ctx, m.Machine, spec.Properties)
+		}
+		if err == nil && ctx.Err() == nil {
 			_, err = target.Converge(ctx, handler, spec, target.Gone, w.observed(ctx, m.Machine, h))
 		}
 		if ctx.Err() != nil {

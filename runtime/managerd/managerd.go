@@ -52,6 +52,9 @@ type Config struct {
 	// it returns an error, which says why others are left out, no machine is created. When nil, all properties are
 	// used.
 	Permit func(m manager.Machine) (map[string]string, error)
+	// HostStays reports whether the host of a machine with these properties outlives it. Its instances are then stopped
+	// and undeployed before it is terminated. When nil, no host does.
+	HostStays func(properties map[string]string) bool
 	// NoScripts disables the scripts that templates contain for their targets, which would run on this host.
 	NoScripts bool
 

@@ -1,0 +1,90 @@
+package managerd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd/feed"
+)
+
+// How long nothing may change while the instances of a machine are undeployed before its end.
+const (
+	answerTimeout = manager.Returning // while no recipe runs; the agent may be connecting again
+	recipeTimeout = 5 * time.Minute
+)
+
+// clearHost stops and undeploys the instances of a machine before it is terminated, if its host outlives it (LC-82).
+// What cannot be done is reported, and does not prevent the termination.
+func (m *Manager) clearHost(ctx context.Context, machine manager.Machine, properties map[string]string) {
+	if m.cfg.HostStays == nil || !m.cfg.HostStays(properties) {
+		return
+	}
+	err := m.undeploySoftware(ctx, machine)
+	app, _ := m.App(machine.App)
+	left := deployedOn(app, machine.Path)
+	if ctx.Err() != nil || len(left) == 0 {
+		return
+	}
+	if err == nil {
+		err = errors.New("an undeploy recipe failed")
+	}
+	paths := make([]string, len(left))
+	for k, st := range left {
+		paths[k] = st.Path
+	}
+	text := fmt.Sprintf("%s is ended although %s; on its host may remain: %s", machine.Path, err, strings.Join(paths, ", "))
+	m.log.Warn(text, "app", machine.App)
+	m.feed.Publish(feed.Event{What: feed.Said, App: machine.App, Text: text})
+}
+
+// undeploySoftware resets the agent of a machine, and waits until each instance is undeployed or has failed to.
+func (m *Manager) undeploySoftware(ctx context.Context, machine manager.Machine) error {
+	app, _ := m.App(machine.App)
+	left := deployedOn(app, machine.Path)
+	if !slices.ContainsFunc(left, toUndeploy) {
+		return nil
+	}
+	if _, err := m.Do(ctx, machine.App, manager.ResetAgent{Path: machine.Path}); err != nil {
+		return err
+	}
+	for slices.ContainsFunc(left, toUndeploy) {
+		timeout, expired := answerTimeout, manager.ErrSilentAgent
+		if slices.ContainsFunc(left, func(st manager.Status) bool { return st.State.Transitive() }) {
+			timeout, expired = recipeTimeout, fmt.Errorf("a recipe did not end within %s", recipeTimeout)
+		}
+		before := left
+		within, cancel := context.WithTimeout(ctx, timeout)
+		err := m.Wait(within, machine.App, func(a App) bool {
+			left = deployedOn(a, machine.Path)
+			return !slices.EqualFunc(left, before, func(x, y manager.Status) bool { return x.Since.Equal(y.Since) })
+		})
+		cancel()
+		if errors.Is(err, context.DeadlineExceeded) {
+			return expired
+		} else if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// deployedOn returns the deployed software on a machine. The machines inside it have ended before.
+func deployedOn(app App, machine string) (list []manager.Status) {
+	for _, st := range app.Statuses {
+		if !st.Machine && st.State != lifecycle.NotDeployed && strings.HasPrefix(st.Path, machine+"/") {
+			list = append(list, st)
+		}
+	}
+	return list
+}
+
+// toUndeploy reports whether a recipe still has to run for a deployed instance. A failed undeployment is not repeated.
+func toUndeploy(st manager.Status) bool {
+	return st.State.Transitive() || st.Failure == nil || st.Failure.Operation != lifecycle.Undeploy.String()
+}

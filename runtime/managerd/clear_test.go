@@ -1,0 +1,81 @@
+package managerd
+
+import (
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+)
+
+// LC-82: where the host stays, the instances of a machine are stopped and undeployed before its end, children first.
+func TestInstancesLeaveBeforeTheirMachine(t *testing.T) {
+	const child, parent = "/app1/tomcat/guestbook", "/app1/tomcat"
+	all := []string{"stop " + child, "undeploy " + child, "stop " + parent, "undeploy " + parent}
+	for _, c := range []struct {
+		name       string
+		stays      bool
+		fails      string
+		dead       bool
+		recipes    []string
+		said       string
+		checkEvery time.Duration
+	}{
+		{name: "the host ends too"},
+		{name: "the host stays", stays: true, recipes: all},
+		{name: "a stop fails", stays: true, fails: all[0], recipes: all},
+		{name: "an undeploy fails", stays: true, fails: all[3], recipes: all, said: "recipe failed; on its host may remain: " + parent},
+		{name: "the agent has just died", stays: true, dead: true, said: "/app1 is ended although its agent does not answer"},
+		{name: "the agent is known as dead", stays: true, dead: true, checkEvery: time.Second, said: "its agent does not answer"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				w := newWorld(t, func(cfg *Config) {
+					cfg.CheckEvery, cfg.HostStays = c.checkEvery, func(map[string]string) bool { return c.stays }
+				})
+				w.machines.heartbeat, w.machines.fail[c.fails] = c.checkEvery, true
+				w.events.Expect("/app1")
+				w.sample(t, "lamp")
+				w.do(t, "lamp", manager.DeployAndStart{})
+				w.reach(t, "lamp", "everything started", allStarted)
+				if c.dead {
+					w.machines.killAgent("/app1")
+				}
+				if c.checkEvery > 0 {
+					w.awaitState(t, "/app1", lifecycle.Problem)
+				}
+				from := len(w.machines.ran())
+				w.do(t, "lamp", manager.UndeployAll{Path: "/app1"})
+				w.awaitState(t, "/app1", lifecycle.NotDeployed)
+				got := slices.DeleteFunc(w.machines.ran()[from:], func(r string) bool { return !slices.Contains(all, r) })
+				if !slices.Equal(got, c.recipes) {
+					t.Errorf("recipes are %q, want %q", got, c.recipes)
+				}
+				if c.said != "" {
+					w.said(t, 0, c.said)
+				}
+			})
+		})
+	}
+}
+
+// killAgent ends the agent of a machine, which goes on running.
+func (m *machines) killAgent(path string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for key, h := range m.up {
+		if key.Scope == path {
+			h.stop()
+		}
+	}
+}
+
+// awaitState waits for the state of an instance of the lamp, in virtual time.
+func (w *world) awaitState(t *testing.T, path string, state lifecycle.State) {
+	t.Helper()
+	if err := w.Wait(t.Context(), "lamp", func(a App) bool { s, _ := a.Status(path); return s.State == state }); err != nil {
+		t.Fatal(err)
+	}
+}
