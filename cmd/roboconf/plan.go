@@ -36,6 +36,9 @@ func planning(s streams, o upOptions, cmd *cobra.Command) *cobra.Command {
 	cmd.Args = cobra.MaximumNArgs(1)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error { return o.push(cmd, s, folderOf(args), to, false) }
 	o.environmentFlags(cmd, &to)
+	if !o.diff {
+		cmd.Flags().BoolVar(&o.restart, "restart", false, "show the plan of push --restart")
+	}
 	return cmd
 }
 

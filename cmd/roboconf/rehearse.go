@@ -17,7 +17,7 @@ import (
 const rehearsing = 2 * time.Second
 
 // rehearse simulates what a push of a folder would do, see package rehearsal. now is the deployment; the zero value if there is none.
-func rehearse(ctx context.Context, s streams, dir, environment string, now site.View) (rehearsal.Result, error) {
+func rehearse(ctx context.Context, s streams, dir, environment string, restart bool, now site.View) (rehearsal.Result, error) {
 	app, settings, err := runnable(s, dir)
 	if err != nil {
 		return rehearsal.Result{}, err
@@ -28,7 +28,7 @@ func rehearse(ctx context.Context, s streams, dir, environment string, now site.
 	}
 	settings.Seed = 1
 	begun := time.Now()
-	scene := rehearsal.Scene{New: t.App, Steps: now.PlanFor(t).Steps, Enough: func() bool { return time.Since(begun) > rehearsing }}
+	scene := rehearsal.Scene{New: t.App, Steps: now.PlanFor(t, restart).Steps, Enough: func() bool { return time.Since(begun) > rehearsing }}
 	scene.Fresh = func() rehearsal.World { return simulator.New(app, settings) }
 	if now.App.Graph != nil {
 		old := &model.Application{Descriptor: model.Descriptor{Name: now.App.Name, Description: now.App.Description}, Graph: now.App.Graph, Instances: now.App.Instances, Scripts: now.App.Automation.Scripts}
@@ -45,7 +45,7 @@ func rehearse(ctx context.Context, s streams, dir, environment string, now site.
 // foreseeIn returns what says for the terminal what a push of a folder will do; nil if that is not known.
 func foreseeIn(dir, environment string) func(context.Context, site.View) []string {
 	return func(ctx context.Context, now site.View) []string {
-		r, err := rehearse(ctx, streams{err: io.Discard}, dir, environment, now)
+		r, err := rehearse(ctx, streams{err: io.Discard}, dir, environment, false, now)
 		if err != nil {
 			return nil
 		}
@@ -65,7 +65,7 @@ func viewOf(ctx context.Context, f site.Folder) (now site.View, err error) {
 }
 
 // foresee prints what the plan for an environment will do. It is no reason to stop when that cannot be said.
-func (w *upWriter) foresee(ctx context.Context, dir, environment string, p site.Summary, find func() (site.Folder, error)) {
+func (w *upWriter) foresee(ctx context.Context, dir, environment string, restart bool, p site.Summary, find func() (site.Folder, error)) {
 	if p.Empty {
 		return
 	}
@@ -79,7 +79,7 @@ func (w *upWriter) foresee(ctx context.Context, dir, environment string, p site.
 			return
 		}
 	}
-	r, err := rehearse(ctx, w.s, dir, environment, now)
+	r, err := rehearse(ctx, w.s, dir, environment, restart, now)
 	switch {
 	case err != nil:
 	case w.json:

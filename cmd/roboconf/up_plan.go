@@ -35,7 +35,7 @@ func (o upOptions) showPlan(ctx context.Context, s streams, dir string) error {
 		return nil
 	}
 	if o.environment != "" {
-		out.foresee(ctx, dir, o.environment, p, func() (site.Folder, error) { return site.Find(root, site.In(dir, o.environment)) })
+		out.foresee(ctx, dir, o.environment, o.restart, p, func() (site.Folder, error) { return site.Find(root, site.In(dir, o.environment)) })
 	}
 	if p.Blocked() != nil || len(p.Refused) > 0 {
 		out.say("this plan is refused, for the reasons that it lists")
@@ -69,7 +69,7 @@ func (o upOptions) selector(dir string) selector { return selectorOf(cmp.Or(o.as
 func (o upOptions) planning(root, dir string, tell func(string)) site.Options {
 	return site.Options{
 		Root: root, Source: dir, Domain: o.domain, Environment: o.environment, Target: o.target, Machines: o.machines, Recipes: o.recipes, Tell: tell,
-		Unadmitted: o.plan && o.as != "",
+		Unadmitted: o.plan && o.as != "", Restart: o.restart,
 	}
 }
 

@@ -265,7 +265,7 @@ func (u *upRun) bring(ctx context.Context) error {
 		return err
 	}
 	for {
-		p, err := site.Propose(ctx, u.f, u.back)
+		p, err := u.query("").Propose(ctx, u.f)
 		if err != nil {
 			return err
 		}
@@ -280,7 +280,7 @@ func (u *upRun) bring(ctx context.Context) error {
 			return nil
 		}
 		if u.environment != "" {
-			u.out.foresee(ctx, u.f.Files(u.back), u.environment, p.Summary, func() (site.Folder, error) { return u.f, nil })
+			u.out.foresee(ctx, u.f.Files(u.back), u.environment, u.restart, p.Summary, func() (site.Folder, error) { return u.f, nil })
 		}
 		if p.New && u.f.Recipes == site.Pretend {
 			u.out.say("recipes are only simulated; to run them, use --recipes run")
@@ -302,8 +302,11 @@ func (u *upRun) bring(ctx context.Context) error {
 		if err := askSecrets(ctx, u.out.s, u.out.of, p.Secrets); err != nil {
 			return err
 		}
-		err = site.Update(ctx, u.f, site.UpdateQuery{Back: u.back, Restart: u.restart, Digest: p.Digest}, func(site.Summary) {}, u.out.say)
+		err = site.Update(ctx, u.f, u.query(p.Digest), func(site.Summary) {}, u.out.say)
 		if errors.Is(err, site.ErrStuck) { // it was told; work looks at what is started
+			if u.until == "" && !u.alone { // unless it neither waits nor stays
+				return errProblems
+			}
 			return nil
 		}
 		if !errors.Is(err, site.ErrOtherPlan) || u.apply != "" {
@@ -311,6 +314,11 @@ func (u *upRun) bring(ctx context.Context) error {
 		}
 		u.out.say("the files or the deployment changed after the plan was shown; this is the new plan:")
 	}
+}
+
+// query returns the parameters with which the plan is made, and applied if it has a digest.
+func (u *upRun) query(digest string) site.UpdateQuery {
+	return site.UpdateQuery{Back: u.back, Restart: u.restart, Digest: digest}
 }
 
 // errRefused reports that the user did not want the plan.
@@ -397,13 +405,13 @@ func (u *upRun) stay(ctx context.Context, looks <-chan watch.Look) error {
 // reload applies changed files. Invalid files change nothing.
 func (u *upRun) reload(ctx context.Context) error {
 	wrong := "invalid files, nothing was changed: "
-	p, err := site.Propose(ctx, u.f, u.back)
+	p, err := u.query("").Propose(ctx, u.f)
 	if err == nil && !p.Empty {
 		u.out.plan(p.Summary)
 		wrong = "nothing was changed: "
 		if err = u.permit(ctx, p); err == nil {
 			wrong = "not all changes could be applied: "
-			err = site.Update(ctx, u.f, site.UpdateQuery{Back: u.back, Restart: u.restart, Digest: p.Digest}, func(site.Summary) {}, u.out.say)
+			err = site.Update(ctx, u.f, u.query(p.Digest), func(site.Summary) {}, u.out.say)
 		}
 	}
 	if err != nil && ctx.Err() == nil {

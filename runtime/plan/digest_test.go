@@ -114,6 +114,12 @@ func otherContent(op manager.Op) manager.Op {
 		i.Data = map[string]string{"more": "a"}
 		op.Instance = &i
 		return op
+	case manager.Restart:
+		op.Path += "x"
+		return op
+	case manager.SetValues:
+		op.Overrides = append(slices.Clone(op.Overrides), model.Override{Name: "more"})
+		return op
 	case nil:
 		return manager.Resync{}
 	}

@@ -25,13 +25,16 @@ func Make(want Want, have Have) Plan {
 			m.busy[s.Path[:at]] = true
 		}
 	}
+	m.graphChanges, m.changedFiles, m.restartAt = changes(have.Graph, want.App.Graph), changedFiles(have, want), map[string]bool{}
 	m.descriptor()
 	m.level("", nil, have.Instances, want.App.Instances, have.Files)
 	m.rename()
-	waves := m.waves()
+	m.findRestarts()
+	waves, late := m.waves(), m.lateAdditions()
 	for _, g := range m.gone {
 		m.remove(g)
 	}
+	m.setValues()
 	m.graph()
 	m.recipes()
 	m.scripts()
@@ -41,6 +44,10 @@ func Make(want Want, have Have) Plan {
 	}
 	m.replace(waves)
 	unchanged := m.resume()
+	m.before = append(m.before, m.restartInTurn()...)
+	for _, n := range late {
+		m.add(n)
+	}
 	return Plan{Steps: m.steps, Refused: m.refused, Kept: m.kept, Unchanged: unchanged, context: want.Context}
 }
 
@@ -55,6 +62,13 @@ type maker struct {
 	steps   []Step
 	busy    map[string]bool // paths with a deployed instance, at the path or below
 	failed  map[string]bool // paths whose last start failed
+
+	graphChanges string              // see changes
+	changedFiles map[string][]string // see changedFiles
+	revalued     []revalued
+	restarts     []restart
+	restartAt    map[string]bool // their paths
+	machines     map[string]bool // paths; nil until machineOf needs them
 
 	misfits []int          // numbers of the removals that must precede the change of the graph
 	removed map[string]int // numbers of the removals by path
@@ -134,6 +148,7 @@ func (m *maker) level(above string, parent *model.Component, have, want, files [
 			m.gone = append(m.gone, gone{path, "added while the application ran; the new graph does not allow it at this place", old, parent})
 		case now == nil:
 			m.kept = append(m.kept, path)
+			m.revalue(path, old, m.withoutFormerPorts(old))
 			m.level(path, g.Component(old.Component), old.Children, nil, nil)
 		default:
 			m.both(path, parent, old, now, said)
@@ -149,9 +164,12 @@ func (m *maker) level(above string, parent *model.Component, have, want, files [
 // both handles an instance that exists and is wanted.
 func (m *maker) both(path string, parent *model.Component, old, now, said *model.Instance) {
 	another := m.another(path, old, now)
-	settings := m.settings(old, now, false)
-	if settings == "" && said != nil {
-		settings = m.settings(said, now, true)
+	decl, settings := old, ""
+	if another == "" {
+		decl, settings = m.ownValues(path, old, now, said)
+	}
+	if settings == "" {
+		settings = otherData(old, now)
 	}
 	machine := m.want.App.Graph.IsMachine(m.want.App.Graph.Component(now.Component))
 	switch {
@@ -169,6 +187,8 @@ func (m *maker) both(path string, parent *model.Component, old, now, said *model
 		up := model.Parent(path)
 		m.new = append(m.new, added{parent: up, decl: now, reason: reason, again: m.state[path], takes: true})
 		return
+	default:
+		m.revalue(path, old, decl)
 	}
 	var below []*model.Instance
 	if said != nil {
@@ -219,20 +239,18 @@ func (m *maker) another(path string, old, now *model.Instance) string {
 	return ""
 }
 
-// settings describes which value of an instance changed. ports tells whether random ports are compared. The manager
-// may choose them, or choose them again after a conflict (MOD-122), so they are comparable only between versions of
-// the files.
-func (m *maker) settings(old, now *model.Instance, ports bool) string {
-	before, after := values(old), values(now)
-	if !ports {
-		random := m.randoms(now)
-		drop := func(name, _ string) bool { return slices.Contains(random, name) }
-		maps.DeleteFunc(before, drop)
-		maps.DeleteFunc(after, drop)
-	}
-	if text := difference("the value of ", before, after); text != "" {
-		return text
-	}
+// sameSettings reports whether two instances have the same overrides, data and channels. It ignores random ports,
+// because the manager may choose them (MOD-122).
+func (m *maker) sameSettings(old, now *model.Instance) bool {
+	before, after, random := values(old), values(now), m.randoms(now)
+	drop := func(name, _ string) bool { return slices.Contains(random, name) }
+	maps.DeleteFunc(before, drop)
+	maps.DeleteFunc(after, drop)
+	return maps.Equal(before, after) && otherData(old, now) == ""
+}
+
+// otherData describes how the data or the channels of an instance changed; "" if they did not.
+func otherData(old, now *model.Instance) string {
 	if text := difference("the data ", old.Data, now.Data); text != "" {
 		return text
 	}

@@ -35,6 +35,7 @@ type Want struct {
 	Recipes  []manager.Recipe
 	Start    bool // also start new instances if their machine is deployed or new too
 	Resume   bool // also start the other instances that are not started, see Unstarted
+	Restart  bool // also restart started instances whose recipes changed
 	// Context identifies the application, and contains what the caller uses to execute the steps, such as targets. Plans
 	// with different contexts have different digests.
 	Context string
@@ -43,7 +44,7 @@ type Want struct {
 // Kind is the kind of a step.
 type Kind uint8
 
-// The kinds, in the order in which they are executed unless dependencies require another one.
+// The kinds. Their numbers are part of digests.
 const (
 	Create   Kind = iota // create the application with all its instances
 	Describe             // change the description of the application
@@ -57,13 +58,15 @@ const (
 	Upgrade              // change the template version of the application (MG-16)
 	Add                  // add an instance and everything below it
 	Start                // start an instance that was started before, or is new
+	Values               // change the overrides of an instance that stays
+	Restart              // stop an instance and the software on it, then start them again; nothing is undeployed
 )
 
 // String returns the kind as text for users.
 func (k Kind) String() string {
 	return [...]string{
 		"create application", "change description", "undeploy", "remove instance", "rename instance", "change graph", "change recipes", "change commands and rules", "update files", "move to",
-		"add instance", "start",
+		"add instance", "start", "change values", "restart",
 	}[k]
 }
 
@@ -78,7 +81,14 @@ type Step struct {
 	Destroy bool       // the step ends something that runs, so it is counted separately (TG-131)
 	Gate    bool       // the step is Reached when the instance and everything below it is started
 	Op      manager.Op // the operation for the manager; nil for none
+	// Changed are the variables that a Restart changes, as far as they are known.
+	Changed []Variable
+
+	running []string // the paths that a Restart has to bring back
 }
+
+// Variable names a variable of the instances of a component.
+type Variable struct{ Component, Name string }
 
 // Refusal is a change that is not possible in the current state of the application. Kind is that of the step that would
 // do it.
@@ -112,14 +122,17 @@ func (p Plan) Destroys() int {
 }
 
 // Reached reports whether a step had its effect, so that the steps after it can begin: an undeployed instance is no
-// longer deployed, a removed one no longer exists, one with a Gate is started. Other steps are reached as soon as the manager
-// has accepted them.
+// longer deployed, a removed one no longer exists, one with a Gate is started, a restarted one runs again. Other steps
+// are reached as soon as the manager has accepted them.
 func (s Step) Reached(now []manager.Status) bool {
 	for _, i := range now {
-		if i.Path != s.Path && !strings.HasPrefix(i.Path, s.Path+"/") {
-			continue
-		}
-		if s.Kind == Remove || s.Kind == Undeploy && i.State != lifecycle.NotDeployed || s.Gate && i.State != lifecycle.DeployedStarted {
+		switch {
+		case !within(i.Path, s.Path):
+		case s.Kind == Restart:
+			if !s.restarted(i) {
+				return false
+			}
+		case s.Kind == Remove, s.Kind == Undeploy && i.State != lifecycle.NotDeployed, s.Gate && i.State != lifecycle.DeployedStarted:
 			return false
 		}
 	}

@@ -60,7 +60,7 @@ func (m *maker) rename() {
 // fixed in the files.
 func (m *maker) alike(old, now *model.Instance) bool {
 	before, after, wanted := values(old), values(now), byName(now.Children)
-	if m.settings(old, now, false) != "" || slices.ContainsFunc(m.randoms(now), func(name string) bool { return after[name] != "" && after[name] != before[name] }) {
+	if !m.sameSettings(old, now) || slices.ContainsFunc(m.randoms(now), func(name string) bool { return after[name] != "" && after[name] != before[name] }) {
 		return false
 	}
 	return !slices.ContainsFunc(old.Children, func(c *model.Instance) bool { return !m.alike(c, wanted[c.Name]) })
@@ -122,7 +122,7 @@ func (m *maker) like(b *strings.Builder, i *model.Instance, name string) {
 
 // remove undeploys the deployed parts of an instance, inner machines first, then removes it. It begins after other steps.
 func (m *maker) remove(g gone, after ...int) {
-	top := m.have.Graph.IsMachine(m.have.Graph.Component(g.old.Component))
+	top := m.isMachine(g.old)
 	inner := m.machinesBelow(g.path, g.old)
 	if top {
 		inner = nil // the manager undeploys them before the machine (LC-82.2)
@@ -132,8 +132,12 @@ func (m *maker) remove(g gone, after ...int) {
 		case path == g.path && !m.deployed(path), path != g.path && state == lifecycle.NotDeployed:
 		case state == lifecycle.Undeploying || state == lifecycle.NotDeployed:
 		default:
+			reason := g.reason
+			if state == lifecycle.Problem {
+				reason += "; its agent does not answer, so no stop or undeploy recipe runs"
+			}
 			after = []int{m.step(Step{
-				Kind: Undeploy, Path: path, Reason: g.reason, Destroy: true,
+				Kind: Undeploy, Path: path, Reason: reason, Destroy: true,
 				Op: manager.Request{Path: path, State: lifecycle.NotDeployed},
 			}, after...)}
 		}
@@ -151,7 +155,7 @@ func (m *maker) machinesBelow(path string, i *model.Instance) []string {
 	for _, c := range i.Children {
 		below := path + "/" + c.Name
 		all = append(all, m.machinesBelow(below, c)...)
-		if m.have.Graph.IsMachine(m.have.Graph.Component(c.Component)) {
+		if m.isMachine(c) {
 			all = append(all, below)
 		}
 	}
@@ -181,8 +185,9 @@ func (m *maker) fitsBelow(parent *model.Component, i *model.Instance) bool {
 
 // graph changes the graph after the removal of instances that do not fit it.
 func (m *maker) graph() {
-	if reason := changes(m.have.Graph, m.want.App.Graph); reason != "" {
-		m.before = append(m.before, m.step(Step{Kind: Graph, Reason: reason, Op: manager.SetGraph{Graph: m.want.App.Graph}}, m.misfits...))
+	if m.graphChanges != "" {
+		s := Step{Kind: Graph, Reason: m.graphChanges, Op: manager.SetGraph{Graph: m.want.App.Graph}}
+		m.before = []int{m.step(s, slices.Concat(m.misfits, m.before)...)}
 	}
 }
 
@@ -192,7 +197,7 @@ func (m *maker) recipes() {
 	if sameRecipes(m.have.Recipes, m.want.Recipes) {
 		return
 	}
-	changed := changedFiles(m.have, m.want)
+	changed := m.changedFiles
 	detail := ""
 	if components := slices.Sorted(maps.Keys(changed)); len(components) > 0 {
 		detail = "of " + strings.Join(components, ", ")
@@ -205,14 +210,21 @@ func (m *maker) recipes() {
 			continue
 		}
 		what := ": used by its next recipe, without a restart"
-		if !slices.ContainsFunc(files, func(name string) bool { return !isProbe(name) }) {
-			what = ": its probes change, without a restart"
-		}
-		if m.failed[path] {
+		switch {
+		case m.failed[path]:
 			what = ": its failed start is tried again"
+		case m.restarted(path):
+			what = ": used by its restart"
+		case onlyProbes(files):
+			what = ": its probes change, without a restart"
 		}
 		m.step(Step{Kind: Files, Path: path, Reason: list(files) + " changed" + what}, k)
 	}
+}
+
+// onlyProbes reports whether none of the files is used by a recipe.
+func onlyProbes(files []string) bool {
+	return !slices.ContainsFunc(files, func(name string) bool { return !isProbe(name) })
 }
 
 // isProbe reports whether a file contains probes or their parameters.
@@ -300,15 +312,31 @@ func (m *maker) add(n added) {
 	}
 }
 
-// hosted reports whether the machine of an instance is deployed. The machine is the instance itself or its nearest
-// parent that is one.
+// hosted reports whether the machine of an instance is deployed.
 func (m *maker) hosted(path string) bool {
-	for at := len(path); at > 0; at = strings.LastIndexByte(path[:at], '/') {
-		if i := model.Find(m.have.Instances, path[:at]); i != nil && m.have.Graph.IsMachine(m.have.Graph.Component(i.Component)) {
-			return m.state[path[:at]] != lifecycle.NotDeployed && m.state[path[:at]] != lifecycle.Undeploying
+	state := m.state[m.machineOf(path)]
+	return state != lifecycle.NotDeployed && state != lifecycle.Undeploying
+}
+
+// machineOf returns the path of the machine of an existing instance: its own, or that of its nearest parent that is one.
+func (m *maker) machineOf(path string) string {
+	if m.machines == nil {
+		m.machines = map[string]bool{}
+		for at, i := range model.Walk(m.have.Instances) {
+			if m.isMachine(i) {
+				m.machines[at] = true
+			}
 		}
 	}
-	return false
+	for path != "" && !m.machines[path] {
+		path = model.Parent(path)
+	}
+	return path
+}
+
+// isMachine reports whether an existing instance is a machine.
+func (m *maker) isMachine(i *model.Instance) bool {
+	return m.have.Graph.IsMachine(m.have.Graph.Component(i.Component))
 }
 
 func (m *maker) start(path, reason string, after ...int) {

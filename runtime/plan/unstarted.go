@@ -35,7 +35,7 @@ func Unstarted(s manager.Status) string {
 // resume starts the instances that are not started, if that is wanted and no other step does it. It returns the number
 // of instances that no step concerns.
 func (m *maker) resume() (unchanged int) {
-	steps := map[string][Start + 1]int{} // by path and kind: the number of the step
+	steps := map[string][Restart + 1]int{} // by path and kind: the number of the step
 	for _, s := range m.steps {
 		numbers := steps[s.Path]
 		numbers[s.Kind] = s.Number
@@ -47,7 +47,7 @@ func (m *maker) resume() (unchanged int) {
 		for at := len(s.Path); at > 0; at = strings.LastIndexByte(s.Path[:at], '/') {
 			for kind, number := range steps[s.Path[:at]] {
 				switch {
-				case number == 0 || Kind(kind) == Files: // a file changes nothing before the next recipe
+				case number == 0 || Kind(kind) == Files || Kind(kind) == Values: // nothing changes before the next recipe
 				case Kind(kind) == Add:
 					added = append(added, number)
 				default:
@@ -60,7 +60,7 @@ func (m *maker) resume() (unchanged int) {
 		case started, concerned && added == nil: // a replaced instance gets back its state: none, after a failure
 		case m.want.Resume && reason != "":
 			m.start(s.Path, reason, added...)
-		default:
+		case !m.restarted(s.Path):
 			unchanged++
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 
-// share is the part of the instances of a component that are replaced at the same time: one in four, at least one.
+// share is the part of the instances of a component that are replaced or restarted at the same time: one in four, at least one.
 const share = 4
 
 // replacement is an instance that another one of the same path replaces.
@@ -20,12 +20,11 @@ type replacement struct {
 // has several: the others go on meanwhile. An instance is undeployed with its old recipes and must fit the graph until then,
 // so both must stay.
 func (m *maker) waves() (waves [][]replacement) {
-	changed := changedFiles(m.have, m.want)
 	var components []string
 	all := map[string][]replacement{}
 	for _, n := range m.new {
 		at := slices.IndexFunc(m.gone, func(g gone) bool { return n.takes && g.path == n.path() })
-		if at < 0 || !m.keeps(m.gone[at], n, changed) {
+		if at < 0 || !m.keeps(m.gone[at], n) {
 			continue
 		}
 		if all[n.decl.Component] == nil {
@@ -50,12 +49,12 @@ func (m *maker) waves() (waves [][]replacement) {
 }
 
 // keeps reports whether an instance can stay until its turn, and whether it can be seen to run again: all of it is started.
-func (m *maker) keeps(g gone, n added, changed map[string][]string) bool {
+func (m *maker) keeps(g gone, n added) bool {
 	if g.old.Component != n.decl.Component || !m.fitsBelow(g.parent, g.old) {
 		return false
 	}
 	for path, i := range model.Walk([]*model.Instance{g.old}) {
-		if m.state[model.Parent(g.path)+path] != lifecycle.DeployedStarted || len(changed[i.Component]) > 0 {
+		if m.state[model.Parent(g.path)+path] != lifecycle.DeployedStarted || len(m.changedFiles[i.Component]) > 0 {
 			return false
 		}
 	}

@@ -61,7 +61,8 @@ type (
 		Each  bool   `json:"each,omitempty"`  // do not merge changes of an instance that follow at once
 	}
 	planQuery struct {
-		Back bool `json:"back,omitempty"` // see Site.Update
+		Back    bool `json:"back,omitempty"`    // see Site.Update
+		Restart bool `json:"restart,omitempty"` // the same
 	}
 	historyQuery struct {
 		Limit  int    `json:"limit,omitempty"`  // only this number of the newest records; 0 for all

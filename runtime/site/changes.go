@@ -34,9 +34,11 @@ type Changes struct {
 	Images []string
 	// Uses are the ways in which the machines use this host. The user must allow them for the folder, see Site.Trust.
 	Uses []trust.Use
+	// Warnings are the lines for uses of this host that the confirmation of the plan covers.
+	Warnings []string
 
 	Expenses *Expenses // nil unless machines come from clouds
-	Notes    []string  // about new machines in an environment
+	Notes    []string  // about new machines in an environment, and about restarts
 	Barriers []string  // why they would not work: then nothing is created
 
 	from *template.Template
@@ -59,6 +61,7 @@ func (c Changes) Lines() []string {
 	for _, u := range c.Uses {
 		lines = append(lines, u.String())
 	}
+	lines = append(lines, c.Warnings...)
 	for _, i := range c.Images {
 		lines = append(lines, "+ "+i)
 	}
@@ -117,10 +120,12 @@ func nameOf(source string) (string, error) {
 
 // Changes reads the folder of the application again and returns the steps that bring the deployment to its state. It stores the files and
 // does not change the deployment.
-func (s *Site) Changes(ctx context.Context) (Changes, error) { return s.changesTo(ctx, s.Source) }
+func (s *Site) Changes(ctx context.Context) (Changes, error) {
+	return s.changesTo(ctx, s.Source, false)
+}
 
-// changesTo is Changes for the files in another folder.
-func (s *Site) changesTo(ctx context.Context, source string) (Changes, error) {
+// changesTo is Changes for the files in another folder. For restart, see Update.
+func (s *Site) changesTo(ctx context.Context, source string, restart bool) (Changes, error) {
 	t, err := s.manager.LoadApart(ctx, source, true, s.own("", ""))
 	if err == nil {
 		t, err = withExports(t, source, s.Environment)
@@ -133,11 +138,11 @@ func (s *Site) changesTo(ctx context.Context, source string) (Changes, error) {
 	}
 	app, _ := s.manager.App(s.Name)
 	f := s.Current()
-	return f.changes(ctx, s.infrastructure, t, app)
+	return f.changes(ctx, s.infrastructure, t, app, restart)
 }
 
 // changes compares a deployment with a template of its files. app is the zero value if nothing is deployed.
-func (f *Folder) changes(ctx context.Context, where infrastructure, t *template.Template, app managerd.App) (Changes, error) {
+func (f *Folder) changes(ctx context.Context, where infrastructure, t *template.Template, app managerd.App, restart bool) (Changes, error) {
 	c := Changes{New: app.Name == "", from: t, Uses: append(f.relevantUses(Uses(t.App, t.Targets)), f.mailUses()...)}
 	if app.Damaged != "" {
 		return c, fmt.Errorf("up %s: the deployment is damaged (%s); roboconf down removes it", f.Source, app.Damaged)
@@ -145,9 +150,9 @@ func (f *Folder) changes(ctx context.Context, where infrastructure, t *template.
 	if err := f.checkElements(t.App); err != nil {
 		return c, err
 	}
-	c.Plan = plan.Make(plan.Want{
-		App: t.App, Template: manager.TemplateID(t.ID), Recipes: managerd.RecipesOf(t), Start: true, Resume: true, Context: f.context(t.Targets),
-	}, have(app))
+	w := want(t, restart)
+	w.Context = f.context(t.Targets)
+	c.Plan, c.Warnings = plan.Make(w, have(app)), f.warnings()
 	var err error
 	has := func(kinds ...plan.Kind) bool {
 		return slices.ContainsFunc(c.Plan.Steps, func(s plan.Step) bool { return slices.Contains(kinds, s.Kind) })
@@ -162,6 +167,7 @@ func (f *Folder) changes(ctx context.Context, where infrastructure, t *template.
 		c.Notes, c.Barriers = append(ways.Ways, c.Notes...), append(ways.Barriers, c.Barriers...)
 		f.inspect(ctx, where, &c, app)
 	}
+	c.Notes = append(c.Notes, deployNotes(t, c.Plan)...)
 	return c, err
 }
 
@@ -180,6 +186,21 @@ func (f *Folder) context(targets []template.Target) string {
 		}
 	}
 	return text
+}
+
+// want describes a template for the planner.
+func want(t *template.Template, restart bool) plan.Want {
+	return plan.Want{
+		App: t.App, Template: manager.TemplateID(t.ID), Recipes: managerd.RecipesOf(t), Start: true, Resume: true, Restart: restart,
+	}
+}
+
+// warnings returns the lines that mark an environment whose machines are processes of this host.
+func (f *Folder) warnings() []string {
+	if f.Environment == "" || f.Record.Machines != Processes {
+		return nil
+	}
+	return []string{"! run the recipes on this host, with your rights  handler = local"}
 }
 
 // have describes a deployment for the planner.
@@ -202,11 +223,11 @@ func (v View) Behind(text *model.Application) bool {
 }
 
 // PlanFor returns the plan that brings a deployment to the state of a template. The zero View stands for no deployment.
-func (v View) PlanFor(t *template.Template) plan.Plan {
-	return plan.Make(plan.Want{App: t.App, Template: manager.TemplateID(t.ID), Recipes: managerd.RecipesOf(t), Start: true, Resume: true}, have(v.App))
+func (v View) PlanFor(t *template.Template, restart bool) plan.Plan {
+	return plan.Make(want(t, restart), have(v.App))
 }
 
-// Apply executes Changes. Instances may still be starting when it returns; Started waits for them.
+// Apply executes Changes. It waits for restarts. Other instances may still be starting when it returns; Started waits for them.
 func (s *Site) Apply(ctx context.Context, c Changes) error {
 	if err := s.checkTrust(c); err != nil {
 		return err
@@ -218,14 +239,18 @@ func (s *Site) Apply(ctx context.Context, c Changes) error {
 		s.log.Debug("associate", "error", err)
 	}
 	var wrong error
+	restarts := restartWatch{site: s, steps: c.Plan.Steps}
 	for _, step := range c.Plan.Steps {
+		if err := restarts.before(ctx, step); err != nil {
+			return errors.Join(wrong, err)
+		}
 		err := s.step(ctx, c, step)
 		wrong = errors.Join(wrong, err)
 		if err != nil && (step.Kind != plan.Start || ctx.Err() != nil) { // other instances start although one cannot
-			break
+			return wrong
 		}
 	}
-	return wrong
+	return errors.Join(wrong, restarts.wait(ctx))
 }
 
 // Create creates a new deployment without deploying any of its instances.
@@ -332,7 +357,7 @@ func mayProgress(g *model.Graph, list []manager.Status, still time.Duration) boo
 		up[st.Path] = st.State == lifecycle.DeployedStarted
 		above := up[st.Path[:strings.LastIndexByte(st.Path, '/')]]
 		asked := above && st.Failure == nil && (st.State == lifecycle.NotDeployed || st.State == lifecycle.DeployedStopped)
-		return st.State.Transitive() || st.Failure.Retried() || still < reconnecting && (asked || st.State == lifecycle.Problem || arriving(g, list, st))
+		return st.State.Transitive() || st.Failure.Retried() || still < reconnecting && (asked || st.Restarting || st.State == lifecycle.Problem || arriving(g, list, st))
 	})
 }
 
@@ -346,4 +371,8 @@ func arriving(g *model.Graph, list []manager.Status, st manager.Status) bool {
 	})
 }
 
-func allStarted(a managerd.App) bool { return a.Version != 0 && a.All(lifecycle.DeployedStarted) }
+// allStarted reports whether every instance runs with the values of the model.
+func allStarted(a managerd.App) bool {
+	behind := func(st manager.Status) bool { return st.Restarting || st.Outdated != "" }
+	return a.Version != 0 && a.All(lifecycle.DeployedStarted) && !slices.ContainsFunc(a.Statuses, behind)
+}

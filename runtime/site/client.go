@@ -22,7 +22,7 @@ type Proposal struct {
 
 // Propose returns the plan of the process that manages a deployment, see Site.Update.
 func Propose(ctx context.Context, f Folder, back bool) (Proposal, error) {
-	return one[Proposal](ctx, f, getPlan, planQuery{back})
+	return UpdateQuery{Back: back}.Propose(ctx, f)
 }
 
 // AwaitStarted waits until every instance of a managed deployment is started. It returns ErrStuck when that does not happen, see Site.Started.

@@ -25,7 +25,7 @@ func Foresee(ctx context.Context, o Options) (Changes, []template.Target, error)
 	}
 	where := f.infrastructure(nil)
 	defer where.close()
-	c, err := f.changes(ctx, where, t, managerd.App{})
+	c, err := f.changes(ctx, where, t, managerd.App{}, false)
 	return c, t.Targets, err
 }
 
@@ -52,7 +52,8 @@ func Planned(ctx context.Context, o Options, name string) (Folder, error) {
 	return f, nil
 }
 
-// ReadPlan returns what roboconf up would do with a folder. It changes nothing. The options are those of Foresee.
+// ReadPlan returns what roboconf up would do with a folder. It changes nothing. The options are those of Foresee, and
+// Restart.
 func ReadPlan(ctx context.Context, o Options) (Summary, error) {
 	name, err := nameOf(o.Source)
 	if err != nil {
@@ -82,12 +83,12 @@ func ReadPlan(ctx context.Context, o Options) (Summary, error) {
 		return f.retargeted(ctx, o)
 	}
 	var p Summary
-	err = f.askOrRead(ctx, getPlan, nil, func(part json.RawMessage) error { return json.Unmarshal(part, &p) }, func() error {
+	err = f.askOrRead(ctx, getPlan, planQuery{Restart: o.Restart}, func(part json.RawMessage) error { return json.Unmarshal(part, &p) }, func() error {
 		app, err := f.storedApp(name)
 		if err == nil {
 			where := f.infrastructure(nil)
 			defer where.close()
-			p, err = f.plan(ctx, where, app, name)
+			p, err = f.plan(ctx, where, app, name, o.Restart)
 		}
 		return err
 	})
@@ -106,18 +107,18 @@ func (f Folder) retargeted(ctx context.Context, o Options) (Summary, error) {
 	f.Target, f.unadmitted = o.Target, o.Unadmitted
 	where := f.infrastructure(nil)
 	defer where.close()
-	p, err := f.plan(ctx, where, app, f.Name)
+	p, err := f.plan(ctx, where, app, f.Name, o.Restart)
 	p.Retargeted = true
 	return p, err
 }
 
 // plan compares a deployment with its files, without storing them.
-func (f *Folder) plan(ctx context.Context, where infrastructure, app managerd.App, name string) (Summary, error) {
+func (f *Folder) plan(ctx context.Context, where infrastructure, app managerd.App, name string, restart bool) (Summary, error) {
 	t, err := ReadTemplate(f.Source, f.Environment)
 	if err != nil {
 		return Summary{}, err
 	}
-	c, err := f.changes(ctx, where, t, app)
+	c, err := f.changes(ctx, where, t, app, restart)
 	return c.Summary(name), err
 }
 
@@ -133,7 +134,7 @@ func (s *Site) sendPlan(ctx context.Context, q planQuery, send func(any) error) 
 	}
 	app, _ := s.manager.App(s.Name)
 	f := s.Current()
-	c, err := f.changes(ctx, s.infrastructure, t, app)
+	c, err := f.changes(ctx, s.infrastructure, t, app, q.Restart)
 	if err != nil {
 		return err
 	}

@@ -54,6 +54,8 @@ type Options struct {
 	Beat time.Duration
 	// Grace is how long recipes may make no progress when everything is undeployed; the constant Grace when zero.
 	Grace time.Duration
+	// Restart makes ReadPlan include the restarts of instances whose recipes changed.
+	Restart bool
 	// Secret returns the value of ${secret:NAME}; nil if there is no store of secrets.
 	Secret func(name string) (string, error)
 	// Trust stores what folders may use of this host. Without a store, such uses are refused.
@@ -279,7 +281,8 @@ func (s *Site) openManager(ctx context.Context) error {
 			return f.origin(target.For(f.Target, m.Path, m.Component))
 		},
 		Permit: func(m manager.Machine) (map[string]string, error) { return s.about(m.App).permit(m) }, NoScripts: true, Route: s.route, Log: s.log,
-		Folder: func(app string) string { return s.about(app).Source }, Mail: func(app string) (mail.Sender, error) { return s.about(app).mail() },
+		HostStays: s.hostStays,
+		Folder:    func(app string) string { return s.about(app).Source }, Mail: func(app string) (mail.Sender, error) { return s.about(app).mail() },
 	})
 	if err != nil {
 		return s.withAdvice(err)

@@ -14,6 +14,8 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/runtime/target/embedded"
+	"github.com/roboconf/workbench/runtime/target/local"
 )
 
 // Grace is how long recipes and machines may make no progress while everything is undeployed. Docker gives containers as long to stop.
@@ -34,6 +36,12 @@ func (s *Site) undeployAll(ctx context.Context, wait time.Duration, tell func(st
 		}
 	}
 	return s.endMachines(ctx, tell)
+}
+
+// hostStays reports whether recipes of a machine with these properties change a host that outlives the machine.
+func (s *Site) hostStays(properties map[string]string) bool {
+	handler := strings.ToLower(properties["handler"])
+	return s.Current().Recipes == Run && (handler == embedded.Name || handler == local.Name)
 }
 
 // endMachines ends the machines of the application, then deletes it.

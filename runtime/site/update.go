@@ -5,15 +5,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
-	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
-	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/plan"
 	"github.com/roboconf/workbench/runtime/price"
 	"github.com/roboconf/workbench/runtime/secret"
@@ -59,6 +55,9 @@ func (c Changes) Summary(app string) Summary {
 	for _, u := range c.Uses {
 		p.Uses = append(p.Uses, strings.TrimPrefix(u.String(), "! "))
 	}
+	for _, line := range c.Warnings {
+		p.Uses = append(p.Uses, strings.TrimPrefix(line, "! "))
+	}
 	for path, component := range c.Created() {
 		p.Steps = append(p.Steps, Doing{Do: plan.Add.String(), Path: path, Reason: "wanted, not there: " + component, Price: c.Expenses.priceOf(plan.Start, path)})
 	}
@@ -85,7 +84,7 @@ func (p Summary) Is(digest string) error {
 }
 
 // Update brings the deployment to the state of its files; with back to that of the last good ones, see wanted. agree receives the plan first; its error
-// ends the update. With restart, running instances with changed recipes are restarted, one after another.
+// ends the update. With restart, the plan also restarts the running instances whose recipes changed.
 func (s *Site) Update(ctx context.Context, back, restart bool, agree func(Changes) error, tell func(string)) error {
 	s.updating.Lock() // two clients may update at the same time
 	defer s.updating.Unlock()
@@ -104,7 +103,7 @@ func (s *Site) Update(ctx context.Context, back, restart bool, agree func(Change
 	if err != nil {
 		return err
 	}
-	c, err := s.changesTo(ctx, from)
+	c, err := s.changesTo(ctx, from, restart)
 	if err == nil {
 		err = agree(c)
 	}
@@ -117,12 +116,8 @@ func (s *Site) Update(ctx context.Context, back, restart bool, agree func(Change
 	if err != nil {
 		return err
 	}
-	apply := func() error {
-		if err := s.Apply(ctx, c); err != nil || !restart {
-			return err
-		}
-		return s.restartChanged(ctx, c, tell)
-	}
+	announceRestarts(c.Plan, tell)
+	apply := func() error { return s.Apply(ctx, c) }
 	if c.Empty() {
 		return apply()
 	}
@@ -147,95 +142,17 @@ func (s *Site) holdingRules(ctx context.Context, apply func() error) error {
 	return err
 }
 
-// restartChanged restarts instances whose recipe files changed. It waits for each one, so that others of its kind keep working. If one fails, the
-// rest is not restarted.
-func (s *Site) restartChanged(ctx context.Context, c Changes, tell func(string)) error {
-	var paths []string
-	for _, step := range c.Plan.Steps {
-		running := func(now manager.Status) bool { return now.Path == step.Path && now.State == lifecycle.DeployedStarted }
-		restarts := func(above string) bool { return strings.HasPrefix(step.Path, above+"/") } // with everything that runs on them
-		if step.Kind == plan.Files && slices.ContainsFunc(s.Statuses(), running) && !slices.ContainsFunc(paths, restarts) {
-			paths = append(paths, step.Path)
-		}
-	}
-	if len(paths) == 0 {
-		return nil
-	}
-	tell("start again with new recipes: " + strings.Join(paths, ", "))
-	for n, path := range paths {
-		if err := s.restart(ctx, path); err != nil {
-			if left := paths[n+1:]; len(left) > 0 {
-				err = fmt.Errorf("%w; these were not started again: %s", err, strings.Join(left, ", "))
-			}
-			return err
-		}
-	}
-	return nil
-}
-
-// restart stops an instance and starts it again, then waits until it is started or waits for others.
-func (s *Site) restart(ctx context.Context, path string) error {
-	// An agent that is not connected gets the last one of several requests only (MG-62): it would not stop the instance.
-	if err := s.waitOn(ctx, path, func(a managerd.App) bool { return connected(a, path) }); err != nil {
-		return fmt.Errorf("start %s again: %w", path, err)
-	}
-	asked := time.Now()
-	for _, op := range manager.RestartOps(s.Statuses(), path) {
-		if err := s.Do(ctx, op); err != nil {
-			return fmt.Errorf("start %s again: %w", path, err)
-		}
-	}
-	var failed *lifecycle.Failure
-	err := s.waitOn(ctx, path, func(a managerd.App) bool {
-		now, there := a.Status(path)
-		if now.Failure != nil && now.Failure.Time.After(asked) && !now.State.Transitive() && !now.Failure.Retried() {
-			failed = now.Failure
-		}
-		runs := now.State == lifecycle.DeployedStarted || now.State.Waits()
-		return !there || failed != nil || runs && now.Since.After(asked)
-	})
-	if err == nil && failed != nil {
-		err = errors.New(failed.Operation + ": " + failed.Message)
-	}
-	if err != nil {
-		return fmt.Errorf("start %s again: %w", path, err)
-	}
-	return nil
-}
-
-// waitOn waits until something is so on the machine of an instance. It gives up when the machine stays unreachable.
-func (s *Site) waitOn(ctx context.Context, path string, so func(managerd.App) bool) error {
-	for {
-		var last managerd.App
-		within, cancel := context.WithTimeout(ctx, reconnecting)
-		err := s.manager.Wait(within, s.Name, func(a managerd.App) bool { last = a; return so(a) })
-		cancel()
-		if ctx.Err() != nil || !errors.Is(err, context.DeadlineExceeded) {
-			return err
-		}
-		if !connected(last, path) {
-			return errors.New("its machine is unreachable")
-		}
-	}
-}
-
-// connected reports whether the agent of the machine of an instance is connected; true for an instance that does not exist.
-func connected(a managerd.App, path string) bool {
-	runs := true
-	for _, st := range a.Statuses { // parents first
-		if st.Machine && strings.HasPrefix(path, st.Path+"/") {
-			runs = !st.Running.IsZero() && st.State != lifecycle.Problem
-		}
-	}
-	return runs
-}
-
 // UpdateQuery are the parameters of Update.
 type UpdateQuery struct {
 	Back    bool   `json:"back,omitempty"`    // see Site.Update
 	Restart bool   `json:"restart,omitempty"` // the same
 	Started bool   `json:"started,omitempty"` // wait until everything is started
 	Digest  string `json:"digest,omitempty"`  // of the only plan that is applied; "" for any
+}
+
+// Propose returns the plan that Update applies with these parameters.
+func (q UpdateQuery) Propose(ctx context.Context, f Folder) (Proposal, error) {
+	return one[Proposal](ctx, f, getPlan, planQuery{Back: q.Back, Restart: q.Restart})
 }
 
 // updatePart is a part of the answer: one of its fields.

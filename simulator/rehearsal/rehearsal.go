@@ -236,7 +236,7 @@ func (h history) during(s plan.Step, begins time.Duration) Step {
 func (h history) end(s plan.Step, begins time.Duration) time.Duration {
 	want := lifecycle.NotDeployed
 	switch s.Kind {
-	case plan.Start:
+	case plan.Start, plan.Restart:
 		want = lifecycle.DeployedStarted
 	case plan.Undeploy:
 	default:

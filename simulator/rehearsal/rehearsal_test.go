@@ -25,6 +25,9 @@ func lamp(t testing.TB, change ...string) *model.Application {
 		t.Fatal(err)
 	}
 	file := dir + "/instances/main.instances"
+	if len(change) > 0 && strings.Contains(change[0], "=") {
+		file = dir + "/graph/main.graph"
+	}
 	text, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
@@ -88,6 +91,11 @@ if an agent is killed at step 1, look after /app1/tomcat/guestbook, /app2/tomcat
 if an agent is killed at step 4, look after /app1/tomcat/guestbook, /app2/tomcat/guestbook, /back/mariadb
 the way back takes about 8.3s
 step 1 removes what was stored there; no way back restores that`},
+		"another default of the Tomcats": {from(lamp(t), lamp(t, "port = 8080", "port = 8081")), `about 12s; then 10 of 10 instances are started
+during step 2, for 6.8s, 8 of the 10 instances that run stay started
+during step 3, for 5.1s, 8 of the 10 instances that run stay started
+safe at 3 of 3 steps if network, agents or manager fail for a minute
+the way back takes about 10s`},
 		"another port of both Tomcats": {from(lamp(t), lamp(t, "name: tomcat;", "name: tomcat;\n\t\tTomcat.port: 8081;")), `about 23s; then 10 of 10 instances are started
 during step 1, for 3s, 8 of the 10 instances that run stay started
 during step 4, for 9.5s, 8 of the 10 instances that run stay started; without an import: /app1/tomcat/guestbook

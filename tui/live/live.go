@@ -63,7 +63,7 @@ type Plan struct {
 	Foreseen []string // what a simulation says of them; nil if there was none
 	// Doable is how many steps can be applied; the others explain why not.
 	Doable int
-	// Undeploys reports that the plan undeploys something that is running.
+	// Undeploys reports that the plan undeploys or restarts something that is running.
 	Undeploys bool
 	// Untrusted reports that the plan uses the user's host in ways that were not allowed before: the steps that begin
 	// with "!". Accepting the plan allows them, so the user must always be asked.

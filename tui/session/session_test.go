@@ -316,7 +316,7 @@ var changed = []struct {
 	{"nothing", "", nil, "", ""},
 	{"a comment", "graph/main.graph", []string{"# The way in.", "# The door."}, "", ""},
 	{"layout", "graph/main.graph", []string{"\tinstaller: script;", "    installer :  script ;"}, "", ""},
-	{"another port", "graph/main.graph", []string{"port = 80;", "port = 8000;"}, "change graph", "change graph"},
+	{"another port", "graph/main.graph", []string{"port = 80;", "port = 8000;"}, "change graph", "change graph; restart /front/haproxy (!)"},
 	{"an optional import", "graph/main.graph", []string{"MySQL.user;", "MySQL.user (optional);"}, "change graph", "change graph"},
 	{
 		"a third machine", instances,

@@ -14,7 +14,7 @@ func (s *Session) Story() []scenario.Step {
 	at := time.Duration(0)
 	for _, d := range s.world.Deeds() {
 		switch d.Op.(type) {
-		case manager.Create, manager.SetGraph:
+		case manager.Create, manager.SetGraph, manager.SetValues:
 			continue
 		}
 		if d.At > at {

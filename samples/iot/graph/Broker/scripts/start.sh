@@ -1,7 +1,16 @@
 #!/bin/bash
-# Starts Mosquitto; waits until it listens.
+# Writes the configuration, so that a restart applies another port. Starts Mosquitto; waits until it listens.
 set -eu
 . ./settings.sh
+
+cat >"$base/mosquitto.conf" <<END
+# Anonymous access is allowed, because this is a demonstration on a private network.
+listener $port
+allow_anonymous true
+# Retained messages survive a restart of the broker.
+persistence true
+persistence_location $base/
+END
 
 if ! running; then
 	setsid mosquitto -c "$base/mosquitto.conf" </dev/null >"$base/log" 2>&1 &
