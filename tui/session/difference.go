@@ -115,6 +115,9 @@ func (s *Session) over() bool {
 		return true
 	}
 	now := s.world.Statuses()
+	if slices.ContainsFunc(now, func(st manager.Status) bool { return st.Restarting }) {
+		return false
+	}
 	return d.next == len(d.plan.Steps) && !slices.ContainsFunc(d.plan.Steps, func(step plan.Step) bool {
 		return step.Kind == plan.Remove && !s.back(step) && !step.Reached(now)
 	})
