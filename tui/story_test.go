@@ -191,7 +191,8 @@ func (p *person) typesWhileAnotherEditorWrites() {
 		p.t.Errorf("undone too much, or too little:\n%s", got)
 	}
 	p.Keys("f5")
-	p.See("applied 1 step")
+	p.See("restart /app3/tomcat with new values", "the value of Tomcat.port changed")
+	p.Keys("y")
 	p.WaitRest()
 	p.See("●13/13", "at rest")
 }
