@@ -111,6 +111,9 @@ func (c *coder) declaration(i *model.Instance) {
 	c.overrides(&i.Overrides)
 	table(c, &i.Data, c.text)
 	c.word(&i.State)
+	if c.format >= 5 { // plans recognize copies by it
+		number(c, &i.Count)
+	}
 }
 
 func (c *coder) overrides(l *[]model.Override) {

@@ -28,7 +28,7 @@ func asNamed(files, have []*model.Instance) []*model.Instance {
 					named = append(named, files...)
 				}
 				same := *i
-				same.Name = name
+				same.Name, same.Count = name, max(i.Count, old.Count) // if it is replaced, it still is a copy
 				named[at], taken[name] = &same, &same
 				break
 			}

@@ -1,7 +1,6 @@
 package plan_test
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -202,14 +201,29 @@ func TestRestartsForRecipes(t *testing.T) {
 	}
 }
 
-// A lower count keeps the first copy under its name.
+// The copy that a lower count leaves keeps its name: also for the next manager, and after it was replaced.
 func TestOneCopyIsLeft(t *testing.T) {
-	const name = "name: front;"
-	b, w := started(shop(t, name, name+" count: 2;")), plan.Want{App: shop(t), Start: true}
-	p := plan.Make(w, have(b, nil))
-	apply(t, b, p)
-	got := fmt.Sprint(outline(p), " then ", outline(plan.Make(w, have(b, nil))))
-	if got != "undeploy /front2; remove instance /front2 then " {
-		t.Error(got)
+	const name = "name: web;"
+	b := started(shop(t, name, name+" count: 2;"))
+	for _, c := range []struct{ text, want string }{
+		{name, "undeploy /front/web2; remove instance /front/web2"},
+		{name + " page: b;", "undeploy /front/web1; remove instance /front/web1; add instance /front/web1; start /front/web1"},
+		{name + " page: b;", ""},
+	} {
+		w, h := plan.Want{App: shop(t, name, c.text), Start: true}, have(b, nil)
+		data, err := manager.EncodeJournal(b.Manager.Journal())
+		if err != nil {
+			t.Fatal(err)
+		}
+		stored, err := manager.DecodeJournal(data)
+		if err != nil {
+			t.Fatal(err)
+		}
+		h.Instances = manager.Restore(manager.Config{}, stored).Instances(fsmtest.App)
+		p := plan.Make(w, h)
+		if outline(p) != c.want {
+			t.Fatalf("the plan is\n%s\nwant %s", p, c.want)
+		}
+		apply(t, b, p)
 	}
 }
