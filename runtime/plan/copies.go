@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/manager"
 )
 
 // mostDigits is the maximum number of digits in a name of a copy.
@@ -38,6 +39,33 @@ func asNamed(files, have []*model.Instance) []*model.Instance {
 		return files
 	}
 	return named
+}
+
+// RenamedCopies returns the paths of the instances in the files that exist under another name, because their count changed.
+func RenamedCopies(files []*model.Instance, statuses []manager.Status) map[string]bool {
+	children := map[string][]*model.Instance{}
+	for _, s := range statuses {
+		above := model.Parent(s.Path)
+		// A status has no count, so each instance may be a copy.
+		children[above] = append(children[above], &model.Instance{Name: s.Path[len(above)+1:], Component: s.Component, Count: 2})
+	}
+	renamed := map[string]bool{}
+	var visit func(inFiles, inRun string, list []*model.Instance)
+	visit = func(inFiles, inRun string, list []*model.Instance) {
+		there := byName(children[inRun])
+		for k, i := range asNamed(list, children[inRun]) {
+			file, run := inFiles+"/"+list[k].Name, inRun+"/"+i.Name
+			if there[i.Name] == nil {
+				continue
+			}
+			if file != run {
+				renamed[file] = true
+			}
+			visit(file, run, i.Children)
+		}
+	}
+	visit("", "", files)
+	return renamed
 }
 
 // otherNames returns the names that a copy would have with other counts.

@@ -10,6 +10,7 @@ import (
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/plan"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/widget"
@@ -105,8 +106,12 @@ func (p *Pane) rebuild() []pane.Intent {
 		}
 	}
 	if p.app != nil {
+		var renamed map[string]bool
 		for path, in := range model.Walk(p.app.Instances) {
-			if known[path] {
+			if !known[path] && renamed == nil && p.view != nil { // rarely needed
+				renamed = plan.RenamedCopies(p.app.Instances, p.view.Statuses)
+			}
+			if known[path] || renamed[path] {
 				continue
 			}
 			r := row{path: path, name: in.Name, component: in.Component, depth: strings.Count(path, "/") - 1, missing: p.view != nil}

@@ -71,6 +71,17 @@ func screen(p *Pane, w, h int) string {
 	return g.Plain() + "\n"
 }
 
+// A copy keeps its name when its count changes. It is not listed a second time, as new, under the name in the files.
+func TestCopyUnderItsFormerName(t *testing.T) {
+	v := run()
+	for k := range v.Statuses {
+		v.Statuses[k].Path = strings.Replace(v.Statuses[k].Path, "/back", "/back1", 1)
+	}
+	if p := with(t, v); len(p.all) != len(v.Statuses) {
+		t.Error(screen(p, 60, 14))
+	}
+}
+
 func TestScreens(t *testing.T) {
 	var b strings.Builder
 	show := func(name string, p *Pane, w, h int) { fmt.Fprintf(&b, "== %s, %dx%d\n%s", name, w, h, screen(p, w, h)) }
