@@ -120,6 +120,16 @@ type Setting uint8
 // SetTo returns the setting for a level.
 func SetTo(l Level) Setting { return Setting(l) + 1 }
 
+// Expected returns the details that name valid words.
+func (p Problem) Expected() (words []string) {
+	for _, d := range p.Details {
+		if d.Kind == KindExpected {
+			words = append(words, d.Text)
+		}
+	}
+	return words
+}
+
 // Spot returns the place to show to the user: the exact word if the finding itself is on a header, otherwise the place
 // of the finding.
 func (p Problem) Spot() (source.Place, source.Range) {

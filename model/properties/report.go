@@ -1,0 +1,225 @@
+package properties
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/source"
+)
+
+// Report collects the findings of one file.
+type Report struct {
+	Name string // the path of the file
+	File *File
+	// Problems have their ranges. A pointer that a method returns is valid until the next finding is added.
+	Problems []diag.Problem
+
+	lenient bool
+	lines   *source.Lines // nil until the first finding
+}
+
+// NewReport returns a report without findings.
+func NewReport(name string, f *File) *Report { return &Report{Name: name, File: f} }
+
+func detail(kind diag.DetailKind, text string) diag.Detail {
+	return diag.Detail{Kind: kind, Text: text}
+}
+
+func (r *Report) place(at source.Span) (source.Place, source.Range) {
+	if r.lines == nil {
+		r.lines = source.NewLines(r.File.text)
+	}
+	return source.Place{File: r.Name, Span: at}, r.lines.Range(at)
+}
+
+// Add adds a finding.
+func (r *Report) Add(code diag.Code, at source.Span, details ...diag.Detail) *diag.Problem {
+	p := diag.Problem{Code: code, Details: details}
+	p.Place, p.Range = r.place(at)
+	if r.lenient {
+		Soften(&p)
+	}
+	r.Problems = append(r.Problems, p)
+	return &r.Problems[len(r.Problems)-1]
+}
+
+// Soften turns an error into a warning.
+func Soften(p *diag.Problem) {
+	if p.Level() == diag.Severe {
+		p.Set = diag.SetTo(diag.Warning)
+	}
+}
+
+// Refuse reports an invalid value.
+func (r *Report) Refuse(e Entry) *diag.Problem {
+	return r.Add(diag.XPropertyValue, e.ValueSpan, detail(diag.KindName, e.Key))
+}
+
+// Missing reports a key that the file needs.
+func (r *Report) Missing(key string) *diag.Problem {
+	e, _ := r.File.Find(key)
+	return r.Add(diag.XPropertyMissing, e.KeySpan, detail(diag.KindName, key))
+}
+
+// Note adds an explanation to a finding.
+func (r *Report) Note(p *diag.Problem, text diag.Phrase) {
+	p.Related = append(p.Related, diag.Related{Place: p.Place, Range: p.Range, Message: text, Exact: true})
+}
+
+// Suggest names what the word at the place of a finding probably stands for. A single name is a fix too.
+func (r *Report) Suggest(p *diag.Problem, word string, names []string) {
+	if len(names) > 0 {
+		r.Note(p, diag.DidYouMean(names))
+	}
+	if len(names) == 1 && !strings.Contains(names[0], "<") {
+		with := strings.ReplaceAll(names[0], " ", `\ `)
+		p.Fixes = fix(diag.Say("Replace %s by %s", word, names[0]), source.Edit{Place: p.Place, With: with})
+	}
+}
+
+func fix(title diag.Phrase, edits ...source.Edit) []diag.Fix {
+	return []diag.Fix{{Title: title, Edits: edits}}
+}
+
+// Repeated reports the lines that a later one with the same key overrides.
+func (r *Report) Repeated() {
+	last := r.File.last()
+	for _, l := range r.File.Lines {
+		if l.Kind == Property && last[l.Entry.Key].KeySpan != l.Entry.KeySpan {
+			r.overridden(l, last[l.Entry.Key])
+		}
+	}
+}
+
+func (f *File) last() map[string]Entry {
+	last := make(map[string]Entry, len(f.Entries))
+	for _, e := range f.Entries {
+		last[e.Key] = e
+	}
+	return last
+}
+
+func (r *Report) overridden(l Line, winner Entry) *diag.Problem {
+	p := r.Add(diag.XPropertyRepeated, l.Entry.KeySpan, detail(diag.KindName, l.Entry.Key))
+	used := diag.Related{Message: diag.Say("this one is used")}
+	used.Place, used.Range = r.place(winner.KeySpan)
+	p.Related = []diag.Related{used}
+	p.Fixes = fix(diag.Say("Remove this line"), source.Edit{Place: source.Place{File: r.Name, Span: l.Span}})
+	return p
+}
+
+// Punctuation reports a comment after a value, or quotes around it. Both are part of the value in a properties file,
+// unlike in most other files. A backslash before the character says that it is meant. The finding does not contain
+// the value, which may be a password. It is nil if there is neither; for prose, #1 and #fff it is a warning.
+func (r *Report) Punctuation(e Entry, prose bool) (p *diag.Problem) {
+	written, start := e.ValueSpan.Of(r.File.text), e.ValueSpan.Start
+	edit := func(from, to int, with string) source.Edit {
+		return source.Edit{Place: source.Place{File: r.Name, Span: source.Span{Start: from, End: to}}, With: with}
+	}
+	if at := commentIn(written); at >= 0 {
+		p = r.Add(diag.XPropertyComment, source.Span{Start: start + at, End: e.ValueSpan.End}, detail(diag.KindName, e.Key))
+		prose = prose || numberOrColour(written[at+1:])
+		if comment := written[at:]; !strings.ContainsAny(comment, "\r\n") {
+			end := start + len(strings.TrimRightFunc(written[:at], unicode.IsSpace))
+			p.Fixes = fix(diag.Say("Move the comment above the line"),
+				edit(e.KeySpan.Start, e.KeySpan.Start, comment+lineEnd(r.File.text)), edit(end, e.ValueSpan.End, ""))
+		}
+	} else if open, shut := quotesOf(written); open > 0 {
+		p = r.Add(diag.XPropertyQuotes, e.ValueSpan, detail(diag.KindName, e.Key))
+		p.Fixes = fix(diag.Say("Remove the quotes"), edit(start, start+open, ""), edit(e.ValueSpan.End-shut, e.ValueSpan.End, ""))
+	}
+	if p != nil && prose {
+		Soften(p)
+	}
+	return p
+}
+
+// commentIn returns the offset of the # that seems to start a comment in a value; -1 if there is none. A value can
+// start with one, as in #ff0000, and a reference such as ${exec:...} can contain one.
+func commentIn(written string) int {
+	if strings.HasPrefix(written, "# ") {
+		return 0
+	}
+	blank, reference := false, false
+	for at, c := range written {
+		switch {
+		case c == '#' && blank && !reference:
+			return at
+		case c == '$' && strings.HasPrefix(written[at:], "${"):
+			reference = true
+		case c == '}':
+			reference = false
+		}
+		blank = unicode.IsSpace(c)
+	}
+	return -1
+}
+
+// numberOrColour reports whether the text after a # starts like that of #1 or #ff0000.
+func numberOrColour(text string) bool {
+	word, _, _ := strings.Cut(text, " ")
+	isColour := (len(word) == 3 || len(word) == 6) && strings.Trim(word, "0123456789abcdefABCDEF") == ""
+	return isColour || word != "" && '0' <= word[0] && word[0] <= '9'
+}
+
+const quotes = "\"'“”„‘’«»"
+
+// quotesOf returns the lengths of the quotes around a value; 0 if it has none, or has more of them inside.
+func quotesOf(written string) (open, shut int) {
+	first, open := utf8.DecodeRuneInString(written)
+	last, shut := utf8.DecodeLastRuneInString(written[open:])
+	if !strings.ContainsRune(quotes, first) || !strings.ContainsRune(quotes, last) ||
+		strings.ContainsRune(written[open:len(written)-shut], first) {
+		return 0, 0
+	}
+	return open, shut
+}
+
+// Escape returns a line of a file with backslashes before the characters of its value that Punctuation would report.
+func Escape(line string) string {
+	f := Parse(line)
+	if len(f.Entries) != 1 {
+		return line
+	}
+	at := f.Entries[0].ValueSpan
+	value := strings.ReplaceAll(at.Of(line), "#", `\#`)
+	if open, _ := quotesOf(value); open > 0 {
+		value = `\` + value
+	}
+	return line[:at.Start] + value + line[at.End:]
+}
+
+// maxErrors is the number of findings that the text of an error contains.
+const maxErrors = 10
+
+// Err returns an error with a line for each severe finding; nil if there is none.
+func Err(problems []diag.Problem) error {
+	var lines []string
+	severe := 0
+	for _, p := range problems {
+		if p.Level() != diag.Severe {
+			continue
+		}
+		if severe++; severe > maxErrors {
+			continue
+		}
+		line := fmt.Sprintf("%s:%d: %s", p.Place.File, p.Range.Start.Line, p.Message(diag.English))
+		for _, r := range p.Related {
+			if r.Exact {
+				line += " (" + r.Message.String() + ")"
+			}
+		}
+		lines = append(lines, line)
+	}
+	switch {
+	case severe == 0:
+		return nil
+	case severe > maxErrors:
+		lines = append(lines, fmt.Sprintf("and %d more; roboconf check shows them", severe-maxErrors))
+	}
+	return errors.New(strings.Join(lines, "\n"))
+}
