@@ -60,9 +60,12 @@ func (g *Graph) WithPolicies(policies map[string]Policy) *Graph {
 	return &u
 }
 
+// MaxDuration is the longest duration in recipe.properties.
+const MaxDuration = 24 * time.Hour
+
 // ParseDuration parses a duration of recipe.properties, such as 90s or 15m. A number without unit is in seconds. The
 // maximum is a day.
 func ParseDuration(text string) (d time.Duration, ok bool) {
 	d, err := scalar.Seconds(text)
-	return d, err == nil && d > 0 && d <= 24*time.Hour
+	return d, err == nil && d > 0 && d <= MaxDuration
 }

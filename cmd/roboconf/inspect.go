@@ -81,7 +81,7 @@ func readableAny(ctx context.Context, s streams, name string) (*model.Applicatio
 
 func understood(s streams, dir string, files fs.FS) (*model.Application, error) {
 	result, problems := check.Dir(files, load.Options{})
-	if diag.Has(problems, diag.Severe) {
+	if check.Blocked(problems) {
 		s.say("%s: %s; see roboconf check. The output may be incomplete", dir, count(problems, diag.English))
 	}
 	if !result.HasGraph {

@@ -162,14 +162,6 @@ func machinesOf(environment map[string]string) (string, error) {
 		case own != kind:
 			return "", fmt.Errorf("%s has the handler %s, which cannot be combined with the others", element, handler)
 		}
-		if handler != docker.Name && handler != local.Name {
-			continue
-		}
-		for _, key := range slices.Sorted(maps.Keys(properties)) {
-			if !slices.Contains([]string{"handler", site.EndpointKey, target.Expires, target.NetworkKey}, key) {
-				return "", fmt.Errorf("its target has the key %s; with the handler %s it can only have %s, the rest is in the target.properties of the components", key, handler, site.EndpointKey)
-			}
-		}
 	}
 	return kind, nil
 }

@@ -36,7 +36,7 @@ type remoteApplication struct {
 // remoteIn returns the application of a folder if its environment has the manager on another host; nil otherwise. The caller
 // closes it.
 func remoteIn(dir, name string) (*remoteApplication, error) {
-	e, err := environment.Read(dir, name)
+	e, err := environment.Open(dir, name)
 	if err != nil || e.Manager == (remote.Host{}) {
 		return nil, err
 	}

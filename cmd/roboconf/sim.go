@@ -127,7 +127,7 @@ func runnable(s streams, dir string) (*model.Application, simulator.Options, err
 	files := readahead.Open(project)
 	defer files.Close()
 	result, problems := check.Dir(files, load.Options{})
-	if diag.Has(problems, diag.Severe) || !result.HasGraph {
+	if check.Blocked(problems) || !result.HasGraph {
 		return nil, simulator.Options{}, fmt.Errorf("run %s: it has %s; fix them first, see roboconf check %s", dir,
 			count(problems, diag.English), shellword.File(dir))
 	}

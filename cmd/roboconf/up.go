@@ -13,7 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/site"
@@ -195,7 +195,7 @@ func (o upOptions) refused(ctx context.Context, s streams, dir string, err error
 		return err
 	}
 	for _, p := range refused.Problems {
-		if p.Level() == diag.Severe {
+		if check.Blocks(p) {
 			s.say("%s", p.Text(language(s)))
 		}
 	}

@@ -9,11 +9,12 @@ import (
 
 // What several packages may reach.
 const (
-	language = "model model/measure model/source model/textfile model/near model/diag model/syntax model/tint model/properties model/decl model/load model/bind model/rule model/command model/probe model/recipe model/check model/page internal/i18n internal/targetkeys mvdan.cc/sh/v3 model/cron model/job github.com/netresearch/go-cron "
+	language = "model model/measure model/source model/textfile model/near model/diag model/syntax model/tint model/properties model/decl model/load model/bind model/rule model/command model/probe model/recipe model/check model/page internal/i18n internal/targetkeys internal/config internal/sshurl mvdan.cc/sh/v3 model/cron model/job github.com/netresearch/go-cron "
 	scripts  = "model/near model/source model/diag model/textfile model/syntax model/tint model/rule model/command model/measure model/probe runtime/reaction runtime/schedule model/job model/cron model/properties github.com/netresearch/go-cron "
 	machines = scripts + "runtime/lifecycle internal/jsoncodec runtime/message runtime/fsm runtime/agent runtime/manager runtime/explain internal/phrase runtime/operation "
 	world    = language + machines + "internal/parallel runtime/bus/memory simulator/fault simulator/profile simulator/scenario simulator/trace simulator/property simulator/whatif simulator runtime/probe "
 	values   = "internal/javaprops internal/jsoncodec model model/source model/textfile runtime/lifecycle runtime/message "
+	settings = "model model/source model/diag model/near model/textfile model/syntax model/tint model/properties internal/i18n internal/targetkeys internal/config internal/sshurl "
 	probing  = "model/measure runtime/probe runtime/probe/... "
 	yaml     = "github.com/compose-spec/compose-go/v2 github.com/distribution/reference github.com/docker/go-connections github.com/docker/go-units github.com/go-viper/mapstructure/v2 github.com/mattn/go-shellwords github.com/opencontainers/go-digest github.com/santhosh-tekuri/jsonschema/v6 github.com/sirupsen/logrus github.com/xhit/go-str2duration/v2 go.yaml.in/yaml/v4 golang.org/x/sync golang.org/x/sys golang.org/x/text "
 	engine   = "github.com/moby/... github.com/containerd/errdefs github.com/distribution/reference github.com/docker/go-connections github.com/docker/go-units github.com/felixge/httpsnoop github.com/go-logr/... github.com/opencontainers/... go.opentelemetry.io/... "
@@ -47,7 +48,7 @@ var mayReach = map[string]struct{ reach, why string }{
 	"model/bind":                {"model model/source", "it resolves values; check reports problems"},
 	"model/scalar":              {"", ground},
 	"model/near":                {"", ground},
-	"model/properties":          {"model/source model/diag model/textfile model/syntax model/tint", ground},
+	"model/properties":          {"model/near model/source model/diag model/textfile model/syntax model/tint", ground},
 	"model/load":                {"model model/textfile model/near model/source model/diag model/syntax model/tint model/properties model/decl model/bind", ground},
 	"model/tint":                {"model/source model/diag model/textfile model/syntax", ground},
 	"model/rule":                {"model/source model/diag model/textfile model/syntax model/tint", ground},
@@ -55,8 +56,8 @@ var mayReach = map[string]struct{ reach, why string }{
 	"model/measure":             {"", "agents use it, without the parser of probe files"},
 	"model/probe":               {"model/measure model/near model/source model/diag model/textfile model/syntax model/tint", ground},
 	"model/cron":                {"model/source model/diag github.com/netresearch/go-cron", "it computes times from texts; the caller has the clock"},
-	"model/job":                 {"model model/source model/diag model/textfile model/syntax model/tint model/properties model/cron github.com/netresearch/go-cron", "it reads small files, which name times"},
-	"model/recipe":              {"model/source model/diag model/textfile model/syntax model/tint model/properties mvdan.cc/sh/v3", "it reads scripts as text, and needs a shell parser only"},
+	"model/job":                 {"model/near model model/source model/diag model/textfile model/syntax model/tint model/properties model/cron github.com/netresearch/go-cron", "it reads small files, which name times"},
+	"model/recipe":              {"model/near model/source model/diag model/textfile model/syntax model/tint model/properties mvdan.cc/sh/v3", "it reads scripts as text, and needs a shell parser only"},
 	"model/check":               {language, "the rules read scripts and jobs too, which needs a shell parser and the times of jobs"},
 	"model/page":                {"model/source model/diag", ground},
 	"editor/text":               {"model/source github.com/rivo/uniseg", noScreen},
@@ -102,14 +103,14 @@ var mayReach = map[string]struct{ reach, why string }{
 	"runtime/target/vsphere":    {clouds, "it sends its few requests itself, because the vendor's SDK has 11 MB"},
 	"runtime/join":              {values + "runtime/bus runtime/proxy runtime/target runtime/userdata", "it serves machines, whose settings the caller knows"},
 	"runtime/reach":             {"runtime/target", "it compares the networks of targets"},
-	"runtime/price":             {"internal/javaprops model/textfile runtime/target", "it reads a file and multiplies"},
+	"runtime/price":             {settings + "runtime/target", "it reads a file and multiplies"},
 	"runtime/target/cloud":      {"runtime/target internal/targetkeys internal/i18n model/diag model/source", "it has what the handlers of clouds share"},
 	"runtime/target/targettest": {"runtime/target internal/wait", "it holds any handler against the contract, for tests"},
 	"runtime/target/...":        {"runtime/target runtime/target/...", "a target creates machines; the settings of their agents are bytes to it"},
-	"runtime/schedule":          {"model model/source model/diag model/textfile model/syntax model/tint model/properties model/cron model/job github.com/netresearch/go-cron", "it decides when jobs run; the caller has the clock, and runs the commands"},
+	"runtime/schedule":          {"model/near model model/source model/diag model/textfile model/syntax model/tint model/properties model/cron model/job github.com/netresearch/go-cron", "it decides when jobs run; the caller has the clock, and runs the commands"},
 	"runtime/api":               {"", leaf},
 	"runtime/mail":              {"github.com/emersion/...", "it sends messages; the caller knows who asked for them"},
-	"runtime/preferences":       {machines + "model model/bind internal/javaprops internal/targetkeys internal/i18n runtime/mail github.com/emersion/...", "it reads a small file for the process of a manager"},
+	"runtime/preferences":       {settings + machines + "model model/bind internal/targetkeys internal/i18n runtime/mail github.com/emersion/...", "it reads a small file for the process of a manager"},
 	"runtime/proxy":             {"", "it forwards bytes of any protocol"},
 	"runtime/userdata":          {values + "runtime/bus", seam},
 	"runtime/plan":              {"model model/source model/bind " + machines, pure},
@@ -120,8 +121,8 @@ var mayReach = map[string]struct{ reach, why string }{
 	"cmd/roboconf-agent":        {values + probing + "runtime/agentd runtime/fsm runtime/agent runtime/eventloop runtime/bus runtime/bus/amqp runtime/userdata runtime/plugin/... runtime/agentd/... runtime/agentd/launch runtime/bus/reconnect github.com/rabbitmq/amqp091-go", "the agent's program has no parser, no terminal and one external module"},
 	"runtime/secret":            {"", leaf},
 	"runtime/trust":             {"", leaf},
-	"runtime/environment":       {"internal/javaprops internal/targetkeys internal/i18n model/diag model/source model/textfile runtime/remote runtime/target", "it reads a few small files"},
-	"runtime/remote":            {"", leaf},
+	"runtime/environment":       {settings + "model/decl model/load model/bind internal/javaprops runtime/remote runtime/target", "it reads a few small files"},
+	"runtime/remote":            {"internal/sshurl", "it runs the program ssh"},
 	"runtime/managerd":          {language + machines + "internal/javaprops runtime/eventloop runtime/bus runtime/mail runtime/userdata runtime/plan runtime/secret runtime/store runtime/target runtime/managerd/... runtime/plugin/mustache github.com/emersion/... go.etcd.io/bbolt golang.org/x/sys", "cmd passes brokers and targets in"},
 	"docker":                    {values + "runtime/bus runtime/target docker/hostimage docker/aptconfig model/diag internal/i18n internal/targetkeys " + engine, "it creates containers; the caller decides what runs in them"},
 	"docker/aptconfig":          {"", leaf},
@@ -158,6 +159,8 @@ var mayReach = map[string]struct{ reach, why string }{
 	"internal/parallel":         {"", leaf},
 	"internal/shellword":        {"", leaf},
 	"internal/phrase":           {"", leaf},
+	"internal/config":           {settings, "checks and commands share it, so it only reads files"},
+	"internal/sshurl":           {"", leaf},
 	"internal/targetkeys":       {"model/source model/diag internal/i18n", "it is data, which model, editor and handlers use"},
 	"internal/testenv":          {"", leaf},
 	"internal/wait":             {"", leaf},

@@ -13,7 +13,7 @@ func TestFreshTargetKeys(t *testing.T) {
 	var b strings.Builder
 	b.WriteString("# Keys of targets\n\nGenerated from the program by `make generate`: do not edit.\n\n" +
 		"What can stand in `graph/COMPONENT/target.properties`, or as `data.KEY` of an instance. [Targets](targets.md) has the rules. " +
-		"A part in angle brackets stands for a name.\n")
+		"A part in angle brackets stands for a name. [Values](values.md) says how the files are checked.\n")
 	table := func(title, text string, keys []Key) {
 		fmt.Fprintf(&b, "\n## %s\n\n%s\n", title, text)
 		if len(keys) > 0 {
@@ -25,7 +25,7 @@ func TestFreshTargetKeys(t *testing.T) {
 	}
 	table("Environments", "What can stand in `.roboconf/environments/NAME.properties`, see [Running an application on your hosts](../push.md).", Environment)
 	table("Preferences", "What can stand in `.roboconf/preferences.properties`, see [E-mail and limits](commands.md#e-mail-and-limits).", Preferences)
-	table("Every target", "A wait is a number of seconds, or a duration such as `2m`.", append(Common[:len(Common):len(Common)], Waits...))
+	table("Every target", "A wait is a number of seconds, or a [duration](values.md) such as `2m`.", append(Common[:len(Common):len(Common)], Waits...))
 	for _, h := range Handlers {
 		text := string(h.Does)
 		if h.Missing && !h.Refused {

@@ -8,7 +8,7 @@ var embedded = Handler{
 		{Name: "embedded.install", Default: "true", Values: yesNo, Does: "The agent is copied to the hosts and started there."},
 		{Name: "embedded.agent", Example: "/usr/local/bin/roboconf-agent", Type: Path, Does: "The agent for hosts with the processor of this one."},
 		{Name: "embedded.agent.<processor>", Example: "/opt/agents/arm64", Does: "The agent for another processor: `arm64`, `arm`, `amd64`."},
-		{Name: "embedded.agent.args", Example: "--verbose", Does: "Arguments of the agent, separated by spaces."},
+		{Name: "embedded.agent.args", Type: Prose, Example: "--verbose", Does: "Arguments of the agent, separated by spaces."},
 		{Name: "embedded.recipes", Default: "run", Values: []string{"run", "pretend"}, Does: "Whether recipes really run on the hosts, or are simulated."},
 		{Name: "embedded.grace", Default: "5", Type: Seconds, Does: "How long the agent may take to end when its machine is destroyed."},
 		{Name: "scp.user", Default: "ubuntu", Does: "The account on the hosts."},

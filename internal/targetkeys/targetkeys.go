@@ -4,7 +4,6 @@
 package targetkeys
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -42,10 +41,23 @@ type Type string
 
 // The types.
 const (
-	Text    Type = ""
-	List    Type = "list" // separated by commas
-	Path    Type = "path"
-	Seconds Type = "seconds" // a number, or a duration such as 2m
+	Text     Type = ""
+	Prose    Type = "prose" // text in which quotes and # can be meant
+	List     Type = "list"  // separated by commas
+	Words    Type = "words" // a List whose items have no blanks
+	Path     Type = "path"
+	Seconds  Type = "seconds"  // a number, or a duration such as 2m
+	Lifetime Type = "lifetime" // a duration of at least a minute
+	Integer  Type = "integer"
+	Count    Type = "count"  // an Integer from 0
+	Size     Type = "size"   // an Integer from 1
+	Amount   Type = "amount" // a number from 0
+	Port     Type = "port"
+	Host     Type = "host"
+	HostPort Type = "host:port"
+	Manager  Type = "manager" // local, or an address of ssh
+	Email    Type = "e-mail"
+	Emails   Type = "e-mails" // a List of them
 )
 
 // Prefix returns the fixed part of the name, and whether a variable part follows.
@@ -59,7 +71,15 @@ func (k Key) TypeName() string {
 	if slices.Equal(k.Values, yesNo) {
 		return "boolean"
 	}
-	return cmp.Or(string(k.Type), "text")
+	switch k.Type {
+	case Text, Prose:
+		return "text"
+	case Words:
+		return string(List)
+	case Count, Size:
+		return string(Integer)
+	}
+	return string(k.Type)
 }
 
 // Find returns a handler by its name. Letter case does not matter (TG-1).
@@ -76,8 +96,8 @@ func Find(name string) (Handler, bool) {
 var Common = []Key{
 	{Name: "id", Example: "my-target", Required: true, Does: "The unique name of the target."},
 	{Name: "handler", Example: "docker", Required: true, Does: "The handler that creates the machines."},
-	{Name: "name", Example: "My machines", Does: "The display name."},
-	{Name: "description", Example: "What it is for", Does: "What the target is for, in a few words."},
+	{Name: "name", Type: Prose, Example: "My machines", Does: "The display name."},
+	{Name: "description", Type: Prose, Example: "What it is for", Does: "What the target is for, in a few words."},
 }
 
 // Waits are the time limits that every handler reads (TG-113).
@@ -92,7 +112,7 @@ var Waits = []Key{
 
 // Elsewhere are keys of all handlers except docker: how long machines are needed, and how they are reached.
 var Elsewhere = []Key{
-	{Name: "expires", Example: "8h", Does: "How long the machines are needed, from the first push on: `90m`, `8h` or `14d`."},
+	{Name: "expires", Type: Lifetime, Example: "8h", Does: "How long the machines are needed, from the first push on: `90m`, `8h` or `14d`."},
 	{Name: "address", Default: "private", Values: []string{"private", "public"}, Does: "By which address the machines of other targets reach these. With `public`, each machine needs a public address."},
 	{Name: "network", Example: "company", Does: "A name for the network of the machines: targets with the same name reach each other, for example by a VPN."},
 }
@@ -115,10 +135,10 @@ var Environment = []Key{
 	{Name: "target.@<COMPONENT>", Example: "hosts", Does: "Another target for the machines of a component."},
 	{Name: "target./<MACHINE>", Example: "hosts", Does: "Another target for one machine."},
 	{Name: "export./<INSTANCE>.<VARIABLE>", Example: "VALUE", Does: "The value that an instance exports in this environment, whatever the model says: `export./back/mysql.MySQL.port = 3307`."},
-	{Name: "manager", Default: "local", Example: "ssh://USER@HOST", Values: []string{"local", "ssh://"}, Does: "Where the manager runs: `local`, the host of the user, or a host that stays on: `ssh://USER@HOST`."},
-	{Name: "manager.address", Example: "manager.example.org:28568", Does: "The address by which machines of a cloud reach the manager: `HOST:PORT`. For a manager on another host, that host with the port 28568."},
-	{Name: "budget", Example: "100", Does: "The most that the machines may cost in a month, in the currency of their prices. A plan above it is refused."},
-	{Name: "expires", Example: "8h", Does: "How long the machines are needed, from the first push on: `90m`, `8h` or `14d`. A target can have its own. It becomes a label of the machines."},
+	{Name: "manager", Type: Manager, Default: "local", Example: "ssh://USER@HOST", Values: []string{"local", "ssh://"}, Does: "Where the manager runs: `local`, the host of the user, or a host that stays on: `ssh://USER@HOST`."},
+	{Name: "manager.address", Type: HostPort, Example: "manager.example.org:28568", Does: "The address by which machines of a cloud reach the manager: `HOST:PORT`. For a manager on another host, that host with the port 28568."},
+	{Name: "budget", Type: Amount, Example: "100", Does: "The most that the machines may cost in a month, in the currency of their prices. A plan above it is refused."},
+	{Name: "expires", Type: Lifetime, Example: "8h", Does: "How long the machines are needed, from the first push on: `90m`, `8h` or `14d`. A target can have its own. It becomes a label of the machines."},
 	{Name: "expired", Default: "keep", Values: []string{"keep", "remove"}, Does: "What the manager does when the machines have expired: with `remove` it undeploys them, otherwise it only warns."},
 	{Name: "protected", Default: "false", Example: "true", Values: yesNo, Does: "`true`: `destroy` and `down` refuse to remove the environment unless its name is given as a confirmation."},
 	{Name: "manager.programs", Type: Path, Example: "FOLDER", Does: "A folder with `roboconf` and `roboconf-agent` for the host of the manager, if that has another system or processor than this one."},
@@ -126,18 +146,18 @@ var Environment = []Key{
 
 // Preferences are the keys for e-mail and for the limits of rules, which all targets share.
 var Preferences = []Key{
-	{Name: "mail.smtp.host", Example: "smtp.example.org", Does: "The server for the messages of commands. Without it, they cannot send any."},
-	{Name: "mail.smtp.port", Default: "587", Does: "Its port. On 465, the connection is encrypted from the start."},
+	{Name: "mail.smtp.host", Type: Host, Example: "smtp.example.org", Does: "The server for the messages of commands. Without it, they cannot send any."},
+	{Name: "mail.smtp.port", Type: Port, Default: "587", Does: "Its port. On 465, the connection is encrypted from the start."},
 	{Name: "mail.smtp.starttls.enable", Default: "true", Values: yesNo, Does: "Whether the connection is encrypted (STARTTLS). With `false`, everybody on the way can read it, the password too."},
-	{Name: "mail.smtp.ssl.trust", Type: List, Example: "smtp.example.org", Does: "Servers whose certificate is not checked; `*` for all."},
+	{Name: "mail.smtp.ssl.trust", Type: Words, Example: "smtp.example.org", Does: "Servers whose certificate is not checked; `*` for all."},
 	{Name: "mail.smtp.auth", Default: "true", Values: yesNo, Does: "Whether `mail.user` and `mail.password` are used."},
 	{Name: "mail.user", Example: "robo", Does: "The user at the server. Without it, no password is sent."},
 	{Name: "mail.password", Example: "mail", Secret: true, Does: "The password of that user."},
 	{Name: "mail.transport", Default: "smtp", Values: []string{"smtp", "files"}, Does: "`files`: messages are not sent, but written to `output/mail` in the application's folder."},
-	{Name: "mail.from", Default: "rbc@localhost", Example: "roboconf@example.org", Does: "The sender."},
-	{Name: "email.default.recipients", Type: List, Example: "ops@example.org", Does: "Who gets every message."},
+	{Name: "mail.from", Type: Email, Default: "rbc@localhost", Example: "roboconf@example.org", Does: "The sender."},
+	{Name: "email.default.recipients", Type: Emails, Example: "ops@example.org", Does: "Who gets every message."},
 	{Name: "email.on-failure", Default: "fail", Values: []string{"fail", "continue"}, Does: "`continue`: a command goes on after a message that cannot be sent."},
-	{Name: "autonomic.maximum.vm.number", Example: "5", Does: "How many machines rules may create, of all applications together. Negative: any number."},
+	{Name: "autonomic.maximum.vm.number", Type: Integer, Example: "5", Does: "How many machines rules may create, of all applications together. Negative: any number."},
 	{Name: "autonomic.strict.maximum.vm.number", Default: "true", Values: yesNo, Does: "`false`: commands that began below that limit may exceed it."},
 }
 
@@ -186,7 +206,7 @@ var Handlers = []Handler{
 	{
 		Name: "in-memory", Missing: true, Does: "Agents live in the manager's process: for trials.",
 		Keys: []Key{
-			{Name: "in-memory.delay", Default: "0", Does: "Milliseconds before the agent appears."},
+			{Name: "in-memory.delay", Type: Count, Default: "0", Does: "Milliseconds before the agent appears."},
 			{Name: "in-memory.execute-real-recipes", Default: "false", Values: yesNo, Does: "Whether recipes really run; otherwise they are pretended."},
 			{Name: "in-memory.ip-address-of-the-agent", Default: "localhost", Does: "The address that the agent announces."},
 			{Name: "in-memory.write-user-data", Default: "false", Values: yesNo, Does: "Whether the agent gets its identity from a file."},

@@ -15,7 +15,7 @@ var vSphere = Handler{
 		{Name: "vmware.linkedclone", Default: "false", Values: yesNo, Does: "Shares the disks of the template's last snapshot instead of copying them."},
 		{Name: "vmware.folder", Example: "roboconf", Does: "The folder of machines that receives the clones; without it the top one."},
 		{Name: "vmware.datastore", Example: "ssd", Does: "Where the disks are; without it where those of the template are."},
-		{Name: "vmware.cpus", Type: "integer", Example: "2", Model: true, Does: "The number of processors; without it that of the template."},
-		{Name: "vmware.memory", Type: "integer", Example: "4096", Model: true, Does: "The memory in MB; without it that of the template."},
+		{Name: "vmware.cpus", Type: Count, Example: "2", Model: true, Does: "The number of processors; without it that of the template."},
+		{Name: "vmware.memory", Type: Count, Example: "4096", Model: true, Does: "The memory in MB; without it that of the template."},
 	},
 }

@@ -90,7 +90,7 @@ var descriptorRules = []question{
 
 // projectRules check the folder, with or without a graph.
 var projectRules = slices.Concat(descriptorRules, []question{
-	descriptorKeys, unknownDSL, entryFiles, importedFiles, recipeFolder, texts,
+	descriptorKeys, unknownDSL, entryFiles, importedFiles, recipeFolder, texts, configuration,
 	rulesAlone, ruleCommands, ruleNames, scheduled, commandTwins, probesAlone, probeExtensions, events,
 })
 
@@ -104,7 +104,7 @@ var modelRules = []question{
 	orphanFacets, unreachableComponents, unreachable, unusedFacets, neverInstantiated,
 	similarSiblings, prefixIsLocal,
 	instanceNames, instanceParents, instanceValues, sharedPorts, unsatisfied, keptData, explosion,
-	commandFiles, ruleParameters, ruleLimits, opposites, closeThresholds, probeComponents, profileNames, environments,
+	commandFiles, ruleParameters, ruleLimits, opposites, closeThresholds, probeComponents, profileNames,
 }
 
 // componentRules check one component: its properties, its inheritance, its relations, its recipes. A rule that uses

@@ -5,11 +5,25 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/properties"
 	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/model/syntax"
 )
+
+// datum warns of an invalid value for a key of a target in the data of the instance at a position.
+func (s *subject) datum(k int, key string, at source.Place) []diag.Problem {
+	wrong := config.CheckDatum(key, s.instances[k].Data[key])
+	if wrong == nil || key == portsKey {
+		return nil
+	}
+	p := onInstance(diag.XPropertyValue, s.path(k), s.instances[k].Instance, detail(diag.KindName, key))
+	p.Place, p.Related = at, exact(at, wrong.Reason)
+	properties.Soften(&p)
+	return []diag.Problem{p}
+}
 
 // keptData reports saved states and data of instances: they are lost when an application is created (MOD-160), and only
 // the first of several copies has them (MOD-101). It also checks the ports in such data, as for targets.
@@ -30,6 +44,9 @@ func keptData(s *subject) (found []diag.Problem) {
 					p.Place = at
 					found = append(found, p)
 				}
+			}
+			if private {
+				found = append(found, s.datum(k, name[len("data."):], at)...)
 			}
 			if l.copied != nil {
 				p := onInstance(diag.XDataNotReplicated, s.path(k), l.Instance, detail(diag.KindName, name))

@@ -1,105 +1,118 @@
 package check
 
 import (
+	"errors"
 	"io/fs"
-	"path"
 	"slices"
 	"strings"
 
-	"github.com/roboconf/workbench/internal/targetkeys"
+	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/diag"
-	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/near"
+	"github.com/roboconf/workbench/model/properties"
 	"github.com/roboconf/workbench/model/source"
-	"github.com/roboconf/workbench/model/textfile"
 )
 
-// The folders with the environments of an application, and with their targets.
-const (
-	environmentsFolder = ".roboconf/environments"
-	placesFolder       = ".roboconf/targets"
-)
-
-// environments reports unknown names in environments and their targets: the application could not be pushed.
-func environments(s *subject) (found []diag.Problem) {
-	if s.fsys == nil || s.result.Recipe || s.result.Holes || s.result.Broken {
-		return nil
-	}
-	targets := propertiesIn(s.fsys, placesFolder)
-	var known []string
-	exports := func() []string { // most environments have none
-		if known == nil {
-			for _, name := range s.app.Settable() {
-				known = append(known, "export."+name)
-			}
-		}
-		return known
-	}
-	for _, name := range propertiesIn(s.fsys, environmentsFolder) {
-		w := openWords(s.fsys, path.Join(environmentsFolder, name+".properties"))
-		for _, e := range w.entries {
-			element, own := strings.CutPrefix(e.Key, "target.")
-			switch _, known := targetkeys.Known(targetkeys.Environment, e.Key); {
-			case !known:
-				w.unknown(e.KeySpan, e.Key, targetkeys.Names(targetkeys.Environment))
-			case own && !s.isMachine(element):
-				w.unknown(e.KeySpan, e.Key, s.machineKeys())
-			case strings.HasPrefix(e.Key, "export.") && !slices.Contains(exports(), e.Key):
-				w.unknown(e.KeySpan, e.Key, exports())
-			}
-			if own || e.Key == "target" {
-				w.among(e, targets)
-			}
-		}
-		found = append(found, w.found...)
-	}
-	return append(found, s.places(targets)...)
+// Blocks reports whether a finding prevents every run of the application. A severe finding in an environment, in one of
+// their targets or in prices only prevents the plans that use this file.
+func Blocks(p diag.Problem) bool {
+	return p.Level() == diag.Severe && !config.IsEnvironmental(p.Place.File)
 }
 
-// places reports unknown names in the targets of environments.
-func (s *subject) places(targets []string) (found []diag.Problem) {
-	for _, name := range targets {
-		w := openWords(s.fsys, path.Join(placesFolder, name+".properties"))
-		handler, known := targetkeys.Handler{}, false
-		for _, e := range w.entries {
-			if e.Key == "handler" {
-				handler, known = targetkeys.Find(e.Value)
-				w.among(load.Entry{Value: strings.ToLower(e.Value), ValueSpan: e.ValueSpan}, append(slices.Clone(Handlers), "local")) // only environments have that one
-			}
+// Blocked reports whether one of the findings prevents every run of the application.
+func Blocked(problems []diag.Problem) bool { return slices.ContainsFunc(problems, Blocks) }
+
+// configuration reports the findings of the properties files in .roboconf, and files that nothing reads.
+func configuration(s *subject) []diag.Problem {
+	if s.fsys == nil || s.result.Recipe {
+		return nil
+	}
+	if info, err := fs.Stat(s.fsys, config.Folder); err != nil || !info.IsDir() {
+		return nil
+	}
+	found := config.Strays(s.fsys)
+	add := func(file string, v *properties.Values, err error) {
+		if err == nil {
+			found = append(found, v.Problems...)
+		} else if !errors.Is(err, fs.ErrNotExist) {
+			details := []diag.Detail{detail(diag.KindException, err.Error())}
+			found = append(found, diag.Problem{Code: diag.PIOError, Place: source.Place{File: file}, Details: details})
 		}
-		keys := slices.Concat(targetkeys.Common, targetkeys.Waits, targetkeys.Elsewhere, handler.Keys)
-		if handler.IsCloud() {
-			keys = append(keys, targetkeys.Boot...)
+	}
+	v, err := config.Preferences(s.fsys)
+	add(config.PreferencesFile, v, err)
+	for _, name := range config.Names(s.fsys, config.Prices) {
+		if slices.Contains(config.Handlers(), name) {
+			v, err := config.PricesOf(s.fsys, name)
+			add(config.Path(config.Prices, name), v, err)
 		}
-		for _, e := range w.entries {
-			if _, is := targetkeys.Known(keys, e.Key); known && !is {
-				w.unknown(e.KeySpan, e.Key, targetkeys.Names(keys))
-			}
+	}
+	for _, name := range config.Names(s.fsys, config.Targets) {
+		v, err := config.ReadTarget(s.fsys, name, func() []*model.Instance { return s.app.Instances })
+		add(config.Path(config.Targets, name), v, err)
+	}
+	exports, machines := &modelKeys{list: s.exportKeys}, &modelKeys{list: s.machineKeys}
+	for _, name := range config.Names(s.fsys, config.Environments) {
+		e, err := config.ReadEnvironment(s.fsys, name)
+		if err == nil && s.result.HasGraph && !s.result.Holes && !s.result.Broken {
+			modelNames(e, exports, machines)
 		}
-		found = append(found, w.found...)
+		add(config.Path(config.Environments, name), e.Values, err)
 	}
 	return found
 }
 
-// propertiesIn returns the names of the properties files in a folder, without their ending.
-func propertiesIn(files fs.FS, dir string) (names []string) {
-	entries, _ := fs.ReadDir(files, dir) // without the folder there are none
-	for _, e := range entries {
-		if name, is := strings.CutSuffix(e.Name(), ".properties"); is && !e.IsDir() {
-			names = append(names, name)
-		}
-	}
-	return names
+// modelKeys are the keys of one kind that the model allows in an environment. They are listed on first use, because most
+// environments have none.
+type modelKeys struct {
+	list  func() []string
+	set   map[string]bool
+	known *near.Known
+	asked int
 }
 
-// isMachine reports whether "@VM" or "/back" is a machine.
-func (s *subject) isMachine(element string) bool {
-	if name, component := strings.CutPrefix(element, "@"); component {
-		return s.graph.IsMachine(s.graph.Component(name))
+func (k *modelKeys) has(key string) bool {
+	if k.set == nil {
+		keys := k.list()
+		k.set, k.known = make(map[string]bool, len(keys)), near.Among(keys, nil)
+		for _, key := range keys {
+			k.set[key] = true
+		}
 	}
-	i := model.Find(s.app.Instances, element)
-	return i != nil && s.graph.IsMachine(s.graph.Component(i.Component))
+	return k.set[key]
+}
+
+// unknown reports a key that is not in the set. Only the first ones get suggestions, because each is compared with all keys.
+func (k *modelKeys) unknown(e config.Environment, entry properties.Entry) *diag.Problem {
+	p := e.Add(diag.XEnvironmentName, entry.KeySpan, detail(diag.KindName, entry.Key))
+	if k.asked++; k.asked <= maxSuggestions {
+		e.Suggest(p, entry.Key, k.known.Names(entry.Key))
+	}
+	return p
+}
+
+// maxSuggestions is the number of wrong keys that get a suggestion, where there are many valid ones.
+const maxSuggestions = 20
+
+// modelNames reports the keys of an environment that name no variable or no machine.
+func modelNames(e config.Environment, exports, machines *modelKeys) {
+	for _, entry := range e.File.Entries {
+		switch key := entry.Key; {
+		case strings.HasPrefix(key, config.ExportPrefix+"/") && !exports.has(key):
+			exports.unknown(e, entry)
+		case (strings.HasPrefix(key, "target.@") || strings.HasPrefix(key, "target./")) && !machines.has(key):
+			properties.Soften(machines.unknown(e, entry)) // a command can create that machine later
+		}
+	}
+}
+
+// exportKeys returns the keys of an environment that set a variable.
+func (s *subject) exportKeys() (keys []string) {
+	for _, name := range s.app.Settable() {
+		keys = append(keys, config.ExportPrefix+name)
+	}
+	return keys
 }
 
 // machineKeys returns the keys of an environment that set the target of some machines.
@@ -115,40 +128,4 @@ func (s *subject) machineKeys() (keys []string) {
 		}
 	}
 	return keys
-}
-
-// words are the entries of a properties file, with the problems of their names.
-type words struct {
-	file    string
-	entries []load.Entry
-	lines   *source.Lines
-	found   []diag.Problem
-}
-
-func openWords(files fs.FS, file string) *words {
-	text, _, err := textfile.Read(files, file)
-	if err != nil {
-		return &words{} // it cannot be read, which push reports
-	}
-	p, _ := load.ParseProperties(text)
-	return &words{file: file, entries: p.Entries, lines: source.NewLines(text)}
-}
-
-// among reports a value that is none of the valid ones.
-func (w *words) among(e load.Entry, valid []string) {
-	for _, v := range valid {
-		if v == e.Value {
-			return
-		}
-	}
-	w.unknown(e.ValueSpan, e.Value, valid)
-}
-
-func (w *words) unknown(at source.Span, name string, valid []string) {
-	place := source.Place{File: w.file, Span: at}
-	p := diag.Problem{Code: diag.XEnvironmentName, Place: place, Range: w.lines.Range(at), Details: []diag.Detail{detail(diag.KindName, name)}}
-	if load.Suggest(&p, name, near.Among(valid, nil), place); len(p.Related) > 0 {
-		p.Related[0].Range = p.Range
-	}
-	w.found = append(w.found, p)
 }

@@ -1,11 +1,13 @@
 package check
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/near"
+	"github.com/roboconf/workbench/model/properties"
 	"github.com/roboconf/workbench/model/source"
 )
 
@@ -34,15 +36,23 @@ func descriptorKeys(s *subject) (found []diag.Problem) {
 	}
 	// In an application, the key of the name is one that is old in a template.
 	_, isApplication := d.Find("template-name")
-	for k, e := range d.Entries {
+	last := make(map[string]load.Entry, len(d.Entries))
+	for _, e := range d.Entries {
+		last[e.Key] = e
+	}
+	report := properties.NewReport(s.descriptorFile(), d.File)
+	for _, e := range d.Entries {
 		at := source.Place{File: s.descriptorFile(), Span: e.KeySpan}
 		modern, legacy := modernForms[e.Key]
-		if winner, loses := winnerOver(d, k); loses {
+		if winner, loses := winnerOver(last, e); loses {
 			p := diag.Problem{Code: diag.XDuplicateDescriptorKey, Place: at, Details: []diag.Detail{detail(diag.KindName, e.Key)}}
 			p.Related = related(source.Place{File: at.File, Span: winner.KeySpan}, diag.Say("this one is used"))
 			p.Fixes = replace(diag.Say("Remove this line"), source.Place{File: at.File, Span: d.LineOf(e)}, "")
 			found = append(found, p)
 			continue
+		}
+		if cmp.Or(modern, e.Key) != load.KeyDescription {
+			report.Punctuation(e, true)
 		}
 		switch {
 		case slices.Contains(modernKeys, e.Key), slices.Contains(applicationKeys, e.Key), legacy && isApplication:
@@ -56,23 +66,17 @@ func descriptorKeys(s *subject) (found []diag.Problem) {
 			found = append(found, p)
 		}
 	}
-	return found
+	return append(found, report.Problems...)
 }
 
-// winnerOver returns the entry that overrides the one at a position: a later one with the same key, or the current key
-// for an old one.
-func winnerOver(d *load.Properties, k int) (load.Entry, bool) {
-	e := d.Entries[k]
-	for _, later := range slices.Backward(d.Entries[k+1:]) {
-		if later.Key == e.Key {
-			return later, true
-		}
+// winnerOver returns the entry that overrides one: the last one with the same key, or the current key for an old one.
+func winnerOver(last map[string]load.Entry, e load.Entry) (load.Entry, bool) {
+	if winner := last[e.Key]; winner.KeySpan != e.KeySpan {
+		return winner, true
 	}
-	if modern := modernForms[e.Key]; modern != "" {
-		winner, ok := d.Find(modern)
-		return winner, ok
-	}
-	return load.Entry{}, false
+	modern := modernForms[e.Key]
+	winner, ok := last[modern]
+	return winner, ok && modern != ""
 }
 
 // legacyKey reports an old key, with its current form.

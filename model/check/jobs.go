@@ -20,7 +20,7 @@ type jobFile struct {
 // readJobs reads the jobs of the application.
 func (s *subject) readJobs() (list []jobFile) {
 	for _, f := range s.scripts(job.Dir, job.Ext) {
-		list = append(list, jobFile{job.Parse(bareName(f.Name, job.Ext), f.Text), f.Name})
+		list = append(list, jobFile{job.ParseFile(f.Name, bareName(f.Name, job.Ext), f.Text), f.Name})
 	}
 	return list
 }
@@ -28,7 +28,8 @@ func (s *subject) readJobs() (list []jobFile) {
 // scheduled reports the findings of each job file, and jobs whose command does not exist.
 func scheduled(s *subject) (found []diag.Problem) {
 	for _, j := range s.readJobs() {
-		for _, fault := range j.Faults {
+		found = append(found, j.Problems...)
+		for _, fault := range j.Faults[len(j.Problems):] {
 			found = append(found, s.jobFault(j, fault))
 		}
 		if names := s.commandNames(); j.Command != "" && !slices.Contains(names, j.Command) {
@@ -56,12 +57,6 @@ func (s *subject) jobFault(j jobFile, f job.Fault) diag.Problem {
 	case diag.XJobTime:
 		p.Details = []diag.Detail{detail(diag.KindUnrecognized, f.Word)}
 		p.Related = related(p.Place, f.Reason)
-	default:
-		p.Details = []diag.Detail{detail(diag.KindUnrecognized, f.Word)}
-		for _, e := range f.Expected {
-			p.Details = append(p.Details, detail(diag.KindExpected, e))
-		}
-		suggest(&p, f.Word, f.Expected)
 	}
 	return p
 }

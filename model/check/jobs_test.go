@@ -29,8 +29,8 @@ func TestJobFiles(t *testing.T) {
 		{"the wrong field on a continued line", "night.properties", strings.Replace(nightJob, "0 0 20 ", "0 0 \\\n   25 ", 1), []string{"scheduler/night.properties:4:4 X_JOB_TIME (25)"}},
 		{"an unknown zone", "night.properties", nightJob + "time-zone = Paris\n", []string{"scheduler/night.properties:4:13 X_JOB_TIME (Paris)"}},
 		{"unknown words", "night.properties", nightJob + "catch-up = twice\nenable = true\nenabled =\n", []string{
-			"scheduler/night.properties:4:12 X_SETTING (twice; none; once)",
-			"scheduler/night.properties:5:1 X_SETTING (enable; job-name; command-file-name; cron; time-zone; catch-up; enabled; application-name)",
+			"scheduler/night.properties:4:12 X_PROPERTY_VALUE (catch-up)",
+			"scheduler/night.properties:5:1 X_PROPERTY_KEY (enable)",
 			"scheduler/night.properties:6:1 X_SETTING (enabled; true; false)",
 		}},
 	} {

@@ -9,6 +9,7 @@ import (
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/near"
 	"github.com/roboconf/workbench/model/probe"
+	"github.com/roboconf/workbench/model/properties"
 	"github.com/roboconf/workbench/model/rule"
 	"github.com/roboconf/workbench/model/source"
 )
@@ -24,6 +25,7 @@ type measured struct {
 	*probe.File
 	parameters *load.File
 	entries    []load.Entry
+	mistakes   []diag.Problem // in the form of the parameters
 }
 
 // probeFiles returns the files directly in probes/ that have an extension: sub-folders are not searched (PRB-1).
@@ -48,10 +50,15 @@ func (s *subject) parseProbes() []measured {
 		values := make(map[string]string)
 		if m.parameters != nil {
 			p, _ := load.ParseProperties(m.parameters.Text) // entries before an error are still valid
-			m.entries = p.Entries
+			report := properties.NewReport(m.parameters.Name, p.File)
+			report.Repeated()
 			for _, e := range p.Entries {
 				values[e.Key] = e.Value
+				if strings.Contains(e.Value, "#") { // quotes are part of the language of probes
+					report.Punctuation(e, true)
+				}
 			}
+			m.entries, m.mistakes = p.Entries, report.Problems
 		}
 		m.File = probe.Parse(f.Name, f.Text, values)
 		out = append(out, m)
@@ -65,7 +72,7 @@ func bareFile(file, ext string) string { return file[:len(file)-len(ext)] }
 // probesAlone reports the findings of each probe file, and unused parameters.
 func probesAlone(s *subject) (found []diag.Problem) {
 	for _, m := range s.readProbes() {
-		found = append(found, m.Problems...)
+		found = append(append(found, m.Problems...), m.mistakes...)
 		for _, e := range m.entries {
 			if !m.Used[e.Key] {
 				found = append(found, diag.Problem{

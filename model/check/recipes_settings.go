@@ -17,16 +17,9 @@ func (r *recipes) settings(c *model.Component, dir string) (found []diag.Problem
 	if f.err != nil {
 		return nil // the file was just deleted: the next load reports it
 	}
-	found = r.texts(f)
-	_, faults := load.ReadPolicy(f.keys())
-	for _, fault := range faults {
-		p := diag.Problem{Code: diag.XSetting, Place: f.place(fault.At), On: c.Name}
-		p.Details = []diag.Detail{detail(diag.KindUnrecognized, fault.Word)}
-		for _, e := range fault.Expected {
-			p.Details = append(p.Details, detail(diag.KindExpected, e))
-		}
-		suggest(&p, fault.Word, fault.Expected)
-		found = append(found, p)
+	_, found = load.CheckPolicy(f.name, f.keys())
+	for i := range found {
+		found[i].On = c.Name
 	}
-	return found
+	return append(found, r.texts(f)...)
 }

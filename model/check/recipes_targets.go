@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/internal/targetkeys"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/diag"
@@ -97,7 +98,7 @@ func (r *recipes) target(c *model.Component, dir, file string, ids map[string]so
 		report(diag.RecTargetInvalidFileOrContent, detail(diag.KindFile, file), keys.Faults[0].Span, diag.Say("this is not a valid escape sequence"))
 		return found
 	}
-	found = append(found, r.texts(f)...)
+	found = slices.Concat(found, r.texts(f), config.CheckDefinition(f.name, keys))
 	switch id, _ := keys.Find("id"); {
 	case id.Value == "":
 		p := report(diag.RecTargetNoID, detail(diag.KindFile, file), f.firstLine(), here)

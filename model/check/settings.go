@@ -3,13 +3,13 @@ package check
 import (
 	"errors"
 	"io/fs"
-	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/near"
+	"github.com/roboconf/workbench/model/properties"
 	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/model/textfile"
 )
@@ -81,16 +81,20 @@ func parseSettings(text string) (Settings, []diag.Problem) {
 		lines:    source.NewLines(text),
 	}
 	p, _ := load.ParseProperties(text) // the errors are reported below
-	for k, e := range p.Entries {
-		r.entry(e)
-		if slices.ContainsFunc(p.Entries[:k], func(other load.Entry) bool { return other.Key == e.Key }) {
+	report, seen := properties.NewReport(SettingsFile, p.File), make(map[string]bool, len(p.Entries))
+	for _, e := range p.Entries {
+		if report.Punctuation(e, true) == nil {
+			r.entry(e)
+		}
+		if seen[e.Key] {
 			r.refuse(e.KeySpan, e.Key, nil)
 		}
+		seen[e.Key] = true
 	}
 	for _, f := range p.Faults {
 		r.refuse(f.Span, f.Error(), nil)
 	}
-	return r.Settings, r.found
+	return r.Settings, append(r.found, report.Problems...)
 }
 
 // settingsReader parses the settings.
@@ -119,7 +123,7 @@ func (r *settingsReader) refuse(at source.Span, word string, expected []string) 
 func (r *settingsReader) entry(e load.Entry) {
 	switch e.Key {
 	case keyProfile:
-		if r.Strict = e.Value == valueStrict; !r.Strict {
+		if r.Strict = strings.EqualFold(e.Value, valueStrict); !r.Strict {
 			r.refuse(e.ValueSpan, e.Value, []string{valueStrict})
 		}
 	case keyMaxInstances:
@@ -144,11 +148,15 @@ func (r *settingsReader) entry(e load.Entry) {
 func (r *settingsReader) level(e load.Entry) {
 	code := diag.Code(e.Key)
 	if !code.Ours() || !diag.Known(code) {
-		r.refuse(e.KeySpan, e.Key, nearKeys(e.Key))
+		var expected []string
+		if len(r.found) < maxSuggestions {
+			expected = nearKeys(e.Key)
+		}
+		r.refuse(e.KeySpan, e.Key, expected)
 		return
 	}
 	delete(r.off, code)
-	switch e.Value {
+	switch value := strings.ToLower(e.Value); value {
 	case valueOff:
 		r.off[code] = true
 		delete(r.levels, code)
@@ -156,7 +164,7 @@ func (r *settingsReader) level(e load.Entry) {
 		r.levels[code] = diag.SetTo(diag.Lookup(code).Level)
 	case diag.Hint.String(), diag.Warning.String(), diag.Severe.String():
 		for l := diag.Severe; l <= diag.Hint; l++ {
-			if l.String() == e.Value {
+			if l.String() == value {
 				r.levels[code] = diag.SetTo(l)
 			}
 		}

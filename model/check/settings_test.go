@@ -141,7 +141,7 @@ func TestWrongRecipeSettings(t *testing.T) {
 	same(t, found, "X_SETTING", []string{
 		"graph/db/recipe.properties:1:11 X_SETTING (maybe; no; on-failure; on-failure:4)",
 		"graph/db/recipe.properties:2:17 X_SETTING (soon; 2s)",
-		"graph/db/recipe.properties:3:7 X_SETTING (yes; false; true)",
+		"graph/db/recipe.properties:3:7 X_SETTING (yes; true; false)",
 		"graph/db/recipe.properties:4:1 X_SETTING (on-lost; withdraw; keep)",
 		"graph/db/recipe.properties:5:1 X_SETTING (restrt; restart; restart.delay; job; on-lost; timeout.start; timeout.deploy; timeout.update; timeout.stop; timeout.undeploy; timeout.initialize)",
 		"graph/db/recipe.properties:6:17 X_SETTING (long; 90s; 15m)",

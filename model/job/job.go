@@ -40,6 +40,16 @@ const (
 	None = "none"
 )
 
+var schema = properties.Schema{Filled: true, Keys: []properties.Key{
+	{Name: KeyName, Prose: true},
+	{Name: KeyCommand},
+	{Name: KeyCron},
+	{Name: KeyZone},
+	{Name: KeyCatchUp, Type: properties.Choice(None, Once)},
+	{Name: KeyEnabled, Type: properties.Bool, Switch: true, Misnomers: []string{"enable", "disable", "active", "pause", "suspend"}},
+	{Name: KeyApplication, Prose: true},
+}}
+
 // Job is a command that runs at certain times.
 type Job struct {
 	ID       string // the path of its file in Dir, without extension
@@ -55,6 +65,8 @@ type File struct {
 	Job
 	Keys   *properties.File
 	Faults []Fault
+	// Problems are the findings about its keys and the form of its values. Faults starts with the same ones.
+	Problems []diag.Problem
 	// CommandAt is the place of the command; it is empty if the file names none.
 	CommandAt source.Span
 }
@@ -89,50 +101,41 @@ func IDOf(file string) (string, bool) {
 	return id, below && named
 }
 
-// Parse reads the text of a job file. It returns a file for any text.
-func Parse(id, text string) *File {
-	f := &File{Job: Job{ID: id, Enabled: true}, Keys: properties.Parse(text)}
-	for _, e := range f.Keys.Entries {
-		if !slices.Contains(Keys, e.Key) {
-			f.Faults = append(f.Faults, Fault{Code: diag.XSetting, At: e.KeySpan, Word: e.Key, Expected: Keys})
-		}
+// Parse reads the text of a job file. It returns a file for any text. The job is enabled only if the file certainly does
+// not switch it off.
+func Parse(id, text string) *File { return ParseFile(Dir+"/"+id+Ext, id, text) }
+
+// ParseFile is Parse with the path that the findings name.
+func ParseFile(name, id, text string) *File {
+	f := &File{Job: Job{ID: id}, Keys: properties.Parse(text)}
+	v := schema.Read(name, f.Keys)
+	f.Problems = v.Problems
+	for _, p := range v.Problems {
+		f.Faults = append(f.Faults, Fault{Code: p.Code, At: p.Place.Span, Word: p.Details[0].Text, Expected: p.Expected()})
 	}
-	f.Name, _ = f.required(KeyName)
-	f.Command, f.CommandAt = f.required(KeyCommand)
+	f.Name, _ = f.required(v, KeyName)
+	f.Command, f.CommandAt = f.required(v, KeyCommand)
 	f.Command = strings.TrimSuffix(f.Command, ".commands")
-	f.CatchUp = f.choose(KeyCatchUp, None, Once) == Once
-	f.Enabled = f.choose(KeyEnabled, "true", "false") == "true"
-	f.schedule()
+	f.CatchUp = v.Valid(KeyCatchUp) == Once
+	f.Enabled = v.Map[KeyEnabled] == "" || v.Valid(KeyEnabled) == "true"
+	f.Enabled = f.Enabled && !v.Misspelt(KeyEnabled)
+	f.schedule(v)
 	return f
 }
 
-// required returns the value of a key that each job needs.
-func (f *File) required(key string) (string, source.Span) {
+// required returns the value of a key that each job needs; "" if it is missing or wrong.
+func (f *File) required(v *properties.Values, key string) (string, source.Span) {
 	e, _ := f.Keys.Find(key)
-	if e.Value == "" {
+	if e.Value == "" && !v.Misspelt(key) {
 		f.Faults = append(f.Faults, Fault{Code: diag.XJobIncomplete, At: e.KeySpan, Word: key})
 	}
-	return e.Value, e.ValueSpan
-}
-
-// choose returns the value of an optional key: one of some words, of which the first is the default.
-func (f *File) choose(key string, words ...string) string {
-	e, ok := f.Keys.Find(key)
-	switch {
-	case !ok || slices.Contains(words, e.Value):
-		return cmp.Or(e.Value, words[0])
-	case e.Value == "":
-		f.Faults = append(f.Faults, Fault{Code: diag.XSetting, At: e.KeySpan, Word: key, Expected: words})
-	default:
-		f.Faults = append(f.Faults, Fault{Code: diag.XSetting, At: e.ValueSpan, Word: e.Value, Expected: words})
-	}
-	return words[0]
+	return v.Valid(key), e.ValueSpan
 }
 
 // schedule reads the times of the job.
-func (f *File) schedule() {
-	expression, _ := f.required(KeyCron)
-	if expression == "" {
+func (f *File) schedule(v *properties.Values) {
+	expression, _ := f.required(v, KeyCron)
+	if expression == "" || v.Wrong(KeyZone) {
 		return
 	}
 	zone, _ := f.Keys.Find(KeyZone)

@@ -7,9 +7,12 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/properties"
+	"github.com/roboconf/workbench/model/scalar"
 	"github.com/roboconf/workbench/model/source"
 )
 
@@ -49,60 +52,58 @@ type RecipeFault struct {
 	Expected []string // the valid values
 }
 
+var recipeSchema = newRecipeSchema()
+
+func newRecipeSchema() properties.Schema {
+	duration := func(examples ...string) properties.Type {
+		return properties.Duration(scalar.Seconds, time.Nanosecond, model.MaxDuration, examples...)
+	}
+	types := map[string]properties.Type{
+		KeyRestart: restartType, KeyRestartDelay: duration(model.DefaultPolicy.Delay.String()),
+		KeyJob: properties.Bool, KeyOnLost: properties.Choice(Withdraw, Keep),
+	}
+	s := properties.Schema{Lenient: true, Filled: true, AnyCase: KeyTimeout}
+	for _, name := range RecipeKeys {
+		k := properties.Key{Name: name, Type: types[name]}
+		if k.Type == nil {
+			k.Type = duration("90s", "15m")
+		}
+		s.Keys = append(s.Keys, k)
+	}
+	return s
+}
+
+func restartType(value string) (string, *properties.Invalid) {
+	n, ok := retries(strings.ToLower(value))
+	if !ok {
+		valid := []string{RestartNo, RestartOnFailure, RestartValue(model.DefaultPolicy.Retries)}
+		return "", &properties.Invalid{Reason: diag.Say("write one of %s", strings.Join(valid, ", ")), Valid: valid}
+	}
+	return RestartValue(n), nil
+}
+
 // ReadPolicy reads recipe.properties. The last entry of a key counts (MOD-20).
 func ReadPolicy(f *properties.File) (p model.Policy, faults []RecipeFault) {
-	p = model.DefaultPolicy
-	for _, e := range f.Entries {
-		known, expected := readPolicyEntry(&p, e)
-		switch {
-		case !known:
-			faults = append(faults, RecipeFault{e.KeySpan, e.Key, RecipeKeys})
-		case expected != nil && e.Value == "":
-			faults = append(faults, RecipeFault{e.KeySpan, e.Key, expected})
-		case expected != nil:
-			faults = append(faults, RecipeFault{e.ValueSpan, e.Value, expected})
+	p, problems := CheckPolicy(RecipeFile, f)
+	for _, problem := range problems {
+		if problem.Code != diag.XPropertyRepeated {
+			faults = append(faults, RecipeFault{problem.Place.Span, problem.Details[0].Text, problem.Expected()})
 		}
 	}
 	return p, faults
 }
 
-// readPolicyEntry applies one entry. expected is not nil if the value is invalid.
-func readPolicyEntry(p *model.Policy, e Entry) (known bool, expected []string) {
-	switch e.Key {
-	case KeyJob:
-		return true, oneOf(&p.Job, e.Value, "false", "true")
-	case KeyOnLost:
-		return true, oneOf(&p.KeepLost, e.Value, Withdraw, Keep)
-	case KeyRestart:
-		n, ok := retries(e.Value)
-		if !ok {
-			return true, []string{RestartNo, RestartOnFailure, RestartOnFailure + ":" + strconv.Itoa(model.DefaultPolicy.Retries)}
-		}
+// CheckPolicy is ReadPolicy with findings, for the file with a name.
+func CheckPolicy(name string, f *properties.File) (model.Policy, []diag.Problem) {
+	v, p := recipeSchema.Read(name, f), model.DefaultPolicy
+	p.Job, p.KeepLost = v.Valid(KeyJob) == "true", v.Valid(KeyOnLost) == Keep
+	if n, ok := retries(v.Valid(KeyRestart)); ok {
 		p.Retries = n
-		return true, nil
-	case KeyRestartDelay:
-		d, ok := model.ParseDuration(e.Value)
-		if !ok {
-			return true, []string{model.DefaultPolicy.Delay.String()}
-		}
+	}
+	if d, ok := model.ParseDuration(v.Valid(KeyRestartDelay)); ok {
 		p.Delay = min(d, model.MaxDelay)
-		return true, nil
 	}
-	if !slices.ContainsFunc(RecipeKeys, func(k string) bool { return strings.HasPrefix(k, KeyTimeout) && strings.EqualFold(k, e.Key) }) {
-		return false, nil
-	}
-	if _, ok := model.ParseDuration(e.Value); !ok {
-		return true, []string{"90s", "15m"}
-	}
-	return true, nil
-}
-
-func oneOf(flag *bool, value, off, on string) (expected []string) {
-	if value != off && value != on {
-		return []string{off, on}
-	}
-	*flag = value == on
-	return nil
+	return p, v.Problems
 }
 
 // retries reads a value of KeyRestart.

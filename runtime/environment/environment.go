@@ -15,11 +15,13 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 
+	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/internal/javaprops"
-	"github.com/roboconf/workbench/internal/targetkeys"
-	"github.com/roboconf/workbench/model/scalar"
-	"github.com/roboconf/workbench/model/textfile"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/model/properties"
 	"github.com/roboconf/workbench/runtime/remote"
 	"github.com/roboconf/workbench/runtime/target"
 )
@@ -35,93 +37,91 @@ type Environment struct {
 	Protected bool
 	files     map[string]string // names of the targets, by element
 	exports   map[string]string // see Exports
+	invalid   error             // the severe findings of its files, see Open
 }
 
-const (
-	environments = "environments"
-	targets      = "targets"
-	extension    = ".properties"
-	// cloudPort is where a manager on another host serves machines of clouds.
-	cloudPort = "28568"
-	// localManager is the host of the user.
-	localManager = "local"
-)
+// cloudPort is where a manager on another host serves machines of clouds.
+const cloudPort = "28568"
 
 // ErrNone reports that there is no such file.
 var ErrNone = errors.New("no such file")
 
-// Read reads an environment of the application in a folder, with its target.
+// Read reads an environment of the application in a folder, with its targets. The error has the severe findings of their
+// files.
 func Read(dir, name string) (Environment, error) {
-	e := Environment{Name: name, Target: map[string]string{}, files: map[string]string{}}
-	keys, file, err := read(dir, environments, name)
+	e, err := Open(dir, name)
+	return e, cmp.Or(err, e.invalid)
+}
+
+// Open is Read for commands that only need to find a deployment, such as status. A mistake in the files is an error
+// only if it leaves open where the manager is.
+func Open(dir, name string) (Environment, error) {
+	e := Environment{Name: name, Target: map[string]string{}}
+	file, err := read(dir, name)
 	if err != nil {
 		return e, err
 	}
-	for _, key := range slices.Sorted(maps.Keys(keys)) {
-		if _, known := targetkeys.Known(targetkeys.Environment, key); !known {
-			return e, fmt.Errorf("%s: the key %s is unknown; an environment has %s", file, key, strings.Join(targetkeys.Names(targetkeys.Environment), ", "))
-		}
-		if element, own := strings.CutPrefix(key, "target."); own {
-			e.files[element] = keys[key]
-		}
+	if file.Wrong(config.KeyManager) || file.Misspelt(config.KeyManager) {
+		return e, properties.Err(file.Problems)
 	}
-	if m := keys["manager"]; m != "" && m != localManager {
+	if m := file.Map[config.KeyManager]; m != "" && m != config.LocalManager {
 		if e.Manager, err = remote.Parse(m); err != nil {
-			return e, fmt.Errorf("%s: manager: %w; or local for this host", file, err)
+			return e, fmt.Errorf("read %s: %w", file.Name, err)
 		}
 	}
-	if keys["target"] == "" {
-		return e, fmt.Errorf("%s: target is missing: name a file of .roboconf/targets, without .properties", file)
-	}
-	if e.Protected, err = scalar.Bool(cmp.Or(keys["protected"], "false")); err != nil {
-		return e, fmt.Errorf("%s: protected: %w", file, err)
-	}
-	e.exports = exportsIn(keys)
-	e.files[""], e.Programs = keys["target"], keys["manager.programs"]
-	address := keys[target.ManagerAddress]
+	e.files, e.exports = file.Targets, exportsIn(file.Map)
+	e.Programs, e.Protected = file.Map["manager.programs"], isProtected(file)
+	e.invalid = errors.Join(properties.Err(file.Problems), e.readTargets(dir, file.Map[target.Expires]))
+	address := file.Map[target.ManagerAddress]
 	if address == "" && e.Manager != (remote.Host{}) {
 		address = net.JoinHostPort(e.Manager.Name(), cloudPort)
 	}
-	for element, name := range e.files {
-		properties, _, wrong := read(dir, targets, name)
-		target.Put(e.Target, element, properties)
-		err = errors.Join(err, wrong)
+	own := map[string]string{
+		target.ManagerAddress: address, target.Budget: file.Map[target.Budget], target.Expired: file.Map[target.Expired],
 	}
-	if life := keys[target.Expires]; life != "" {
-		for _, element := range target.Elements(e.Target) { // a target can have its own
-			if own := target.Join(element, target.Expires); e.Target[own] == "" {
-				e.Target[own] = life
-			}
-		}
-	}
-	for _, properties := range target.Each(e.Target) {
-		if life := properties[target.Expires]; life != "" {
-			if _, wrong := target.Lifetime(life); wrong != nil {
-				err = errors.Join(err, fmt.Errorf("%s: %s: %w", file, target.Expires, wrong))
-			}
-		}
-	}
-	if keys[target.Expired] != "" && !slices.Contains([]string{"keep", target.ExpiredRemove}, keys[target.Expired]) {
-		err = errors.Join(err, fmt.Errorf("%s: %s must be keep or %s, not %q", file, target.Expired, target.ExpiredRemove, keys[target.Expired]))
-	}
-	for key, value := range map[string]string{target.ManagerAddress: address, target.Budget: keys[target.Budget], target.Expired: keys[target.Expired]} {
+	for key, value := range own {
 		if value != "" {
 			e.Target[key] = value
 		}
 	}
-	return e, err
+	return e, nil
+}
+
+// readTargets adds the properties of the targets. expires is for those that have no time of their own.
+func (e Environment) readTargets(dir, expires string) (err error) {
+	fsys := os.DirFS(cmp.Or(dir, "."))
+	instances := sync.OnceValue(func() []*model.Instance { return load.Dir(fsys, load.Options{}, nil).App.Instances })
+	for _, name := range slices.Compact(slices.Sorted(maps.Values(e.files))) {
+		v, readErr := config.ReadTarget(fsys, name, instances)
+		if readErr != nil {
+			return errors.Join(err, fmt.Errorf("read the target %s: %w", name, readErr))
+		}
+		err = errors.Join(err, properties.Err(v.Problems))
+		if v.Map[target.Expires] == "" && expires != "" {
+			v.Map[target.Expires] = expires
+		}
+		for element, used := range e.files {
+			if used == name {
+				target.Put(e.Target, element, v.Map)
+			}
+		}
+	}
+	return err
 }
 
 // ExportPrefix begins the keys that set a variable of an instance.
-const ExportPrefix = "export."
+const ExportPrefix = config.ExportPrefix
 
 // Exports returns the values that an environment gives to variables, by names such as "/back/mysql.MySQL.port". One without a file has none.
 func Exports(dir, name string) (map[string]string, error) {
-	keys, _, err := read(dir, environments, name)
+	file, err := read(dir, name)
 	if errors.Is(err, ErrNone) {
-		err = nil
+		return map[string]string{}, nil
 	}
-	return exportsIn(keys), err
+	if err != nil {
+		return nil, err
+	}
+	return exportsIn(file.Map), file.ErrOf(ExportPrefix)
 }
 
 func exportsIn(keys map[string]string) map[string]string {
@@ -136,12 +136,15 @@ func exportsIn(keys map[string]string) map[string]string {
 
 // Hand changes the files of an application for the manager on another host, where that manager is local. change changes the
 // properties of each target.
-func (e Environment) Hand(dir string, change func(name string, properties map[string]string) error) error {
+func (e Environment) Hand(dir string, change func(name string, keys map[string]string) error) error {
+	if e.invalid != nil {
+		return e.invalid
+	}
 	keys := map[string]string{}
-	for element, properties := range target.Each(e.Target) {
+	for element, own := range target.Each(e.Target) {
 		name := e.files[element]
 		keys[strings.TrimSuffix("target."+element, ".")] = name
-		if err := errors.Join(change(name, properties), write(dir, targets, name, properties)); err != nil {
+		if err := errors.Join(change(name, own), write(dir, config.Targets, name, own)); err != nil {
 			return err
 		}
 	}
@@ -151,59 +154,40 @@ func (e Environment) Hand(dir string, change func(name string, properties map[st
 		}
 	}
 	if e.Protected {
-		keys["protected"] = "true"
+		keys[config.KeyProtected] = "true"
 	}
 	for name, value := range e.exports {
 		keys[ExportPrefix+name] = value
 	}
-	return write(dir, environments, e.Name, keys)
+	return write(dir, config.Environments, e.Name, keys)
 }
 
-func write(dir, kind, name string, keys map[string]string) error {
+func write(dir, folder, name string, keys map[string]string) error {
 	var text strings.Builder
 	for _, key := range slices.Sorted(maps.Keys(keys)) {
-		text.WriteString(javaprops.Encode(key, keys[key], ""))
+		text.WriteString(properties.Escape(javaprops.Encode(key, keys[key], "")))
 	}
-	return os.WriteFile(filepath.Join(dir, ".roboconf", kind, name+extension), []byte(text.String()), 0o600)
+	return os.WriteFile(filepath.Join(dir, filepath.FromSlash(config.Path(folder, name))), []byte(text.String()), 0o600)
 }
 
 // List returns the names of the environments of an application, sorted.
-func List(dir string) []string { return names(dir, environments) }
+func List(dir string) []string { return config.Names(os.DirFS(cmp.Or(dir, ".")), config.Environments) }
 
-// read reads a properties file below .roboconf.
-func read(dir, kind, name string) (keys map[string]string, file string, err error) {
-	file = filepath.Join(".roboconf", kind, name+extension)
+// read reads the file of an environment.
+func read(dir, name string) (config.Environment, error) {
 	if name == "" || strings.ContainsAny(name, `/\`) || strings.HasPrefix(name, ".") {
-		return nil, file, fmt.Errorf("find %s: %q is no name of a file", strings.TrimSuffix(kind, "s"), name)
+		return config.Environment{}, fmt.Errorf("find environment: %q is no name of a file", name)
 	}
-	text, _, err := textfile.ReadFile(filepath.Join(dir, file))
+	e, err := config.ReadEnvironment(os.DirFS(cmp.Or(dir, ".")), name)
 	if errors.Is(err, fs.ErrNotExist) {
 		known := "there is none"
-		if list := names(dir, kind); list != nil {
+		if list := List(dir); list != nil {
 			known = "there are " + strings.Join(list, ", ")
 		}
-		return nil, file, fmt.Errorf("find %s in %s: %w; %s", file, dir, ErrNone, known)
+		return e, fmt.Errorf("find %s in %s: %w; %s", config.Path(config.Environments, name), dir, ErrNone, known)
 	}
 	if err != nil {
-		return nil, file, fmt.Errorf("read %s: %w", file, err)
+		return e, fmt.Errorf("read the environment %s: %w", name, err)
 	}
-	entries, err := javaprops.Decode(textfile.EndLines(text))
-	if err != nil {
-		return nil, file, fmt.Errorf("read %s: %w", file, err)
-	}
-	keys = map[string]string{}
-	for _, e := range entries {
-		keys[e.Key] = strings.TrimSpace(e.Value)
-	}
-	return keys, file, nil
-}
-
-func names(dir, kind string) (list []string) {
-	entries, _ := os.ReadDir(filepath.Join(dir, ".roboconf", kind)) // without the folder there are none
-	for _, e := range entries {
-		if name, is := strings.CutSuffix(e.Name(), extension); is && !e.IsDir() {
-			list = append(list, name)
-		}
-	}
-	return list
+	return e, nil
 }

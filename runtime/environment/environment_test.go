@@ -104,7 +104,7 @@ func TestExpires(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for name, want := range map[string]string{"a": "such as 90m, 8h or 14d", "b": "must be keep or remove"} {
+	for name, want := range map[string]string{"a": "such as 90m, 8h or 14d", "b": "one of keep, remove"} {
 		if _, err := Read(dir, name); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", name, err)
 		}
@@ -147,7 +147,7 @@ func TestWrongEnvironments(t *testing.T) {
 		t.Errorf("there are %q", got)
 	}
 	for name, want := range map[string]string{
-		"a": "there are paris", "b": "write ssh://USER@HOST", "c": "the key targte is unknown", "d": "target is missing",
+		"a": "there are paris", "b": "write ssh://USER@HOST", "c": "targte is unknown", "d": "needs a value for target",
 		"e": "there are a, b, c, d", "../a": "no name of a file", "": "no name of a file",
 	} {
 		if _, err := Read(dir, name); err == nil || !strings.Contains(err.Error(), want) {

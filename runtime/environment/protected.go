@@ -1,12 +1,15 @@
 package environment
 
-import "github.com/roboconf/workbench/model/scalar"
+import "github.com/roboconf/workbench/internal/config"
 
 // IsProtected reports whether an environment is protected, whatever mistakes its file has. A value that cannot be
 // understood counts as true.
 func IsProtected(dir, name string) bool {
-	keys, _, _ := read(dir, environments, name)
-	value, has := keys["protected"]
-	protected, err := scalar.Bool(value)
-	return has && (protected || err != nil)
+	file, err := read(dir, name)
+	return err == nil && isProtected(file)
+}
+
+func isProtected(file config.Environment) bool {
+	value, has := file.Map[config.KeyProtected]
+	return has && value != "false" || file.Wrong(config.KeyProtected) || file.Misspelt(config.KeyProtected)
 }

@@ -41,9 +41,10 @@ func TestMail(t *testing.T) {
 		{"a trusted server", "mail.smtp.host = h\nmail.smtp.ssl.trust = g, h", mail.SMTP{Host: "h", Port: "587", AnyCertificate: true}, ""},
 		{"another trusted server", "mail.smtp.host = h\nmail.smtp.ssl.trust = g", mail.SMTP{Host: "h", Port: "587"}, ""},
 		{"files", "mail.transport = files", mail.Folder{Dir: "d"}, ""},
+		{"any letter case", "mail.transport = Files", mail.Folder{Dir: "d"}, ""},
 		{"no server", "mail.from = a@b.org", nil, "write mail.smtp.host into .roboconf/preferences.properties"},
-		{"no flag", "mail.smtp.host = h\nmail.smtp.auth = maybe", nil, `mail.smtp.auth is "maybe", not true or false`},
-		{"no transport", "mail.transport = pigeon", nil, `"pigeon", not smtp or files`},
+		{"no flag", "mail.smtp.host = h\nmail.smtp.auth = maybe", nil, "properties:2: The value of mail.smtp.auth is not valid"},
+		{"no transport", "mail.transport = pigeon", nil, "one of smtp, files"},
 	} {
 		by, err := with(t, test.text).Mail(mail.Folder{Dir: "d"}, func(text string) (string, error) {
 			if text == "none" {
@@ -92,7 +93,7 @@ func TestLimits(t *testing.T) {
 
 func TestNoPreferences(t *testing.T) {
 	dir := t.TempDir()
-	if p, err := Read(dir); err != nil || len(p) > 0 || In(dir) {
+	if p, err := Read(dir); err != nil || len(p.All()) > 0 || In(dir) {
 		t.Errorf("got %v, %v", p, err)
 	}
 }

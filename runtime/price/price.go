@@ -7,19 +7,18 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"path"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
-	"github.com/roboconf/workbench/internal/javaprops"
-	"github.com/roboconf/workbench/model/textfile"
+	"github.com/roboconf/workbench/internal/config"
+	"github.com/roboconf/workbench/model/properties"
+	"github.com/roboconf/workbench/model/scalar"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
 // Folder has a file for each handler, such as iaas-ec2.properties.
-const Folder = ".roboconf/prices"
+const Folder = config.Prices
 
 // hours is how long a month is in bills: a year has 8760 hours.
 const hours = 730
@@ -33,39 +32,21 @@ type Table struct {
 
 // Read reads the prices of a handler from the files of an application. Without a file, every price is unknown.
 func Read(files fs.FS, handler string) (Table, error) {
-	name := path.Join(Folder, strings.ToLower(handler)+".properties")
-	text, _, err := textfile.Read(files, name)
+	v, err := config.PricesOf(files, handler)
 	if errors.Is(err, fs.ErrNotExist) {
 		return Table{}, nil
+	}
+	if err == nil {
+		err = properties.Err(v.Problems)
 	}
 	if err != nil {
 		return Table{}, fmt.Errorf("read prices: %w", err)
 	}
-	entries, err := javaprops.Decode(textfile.EndLines(text))
-	if err != nil {
-		return Table{}, fmt.Errorf("read %s: %w", name, err)
-	}
-	t := Table{prices: map[string]float64{}}
-	for _, e := range entries {
-		value := strings.TrimSpace(e.Value)
-		switch e.Key {
-		case "date":
-			if _, err := time.Parse(time.DateOnly, value); err != nil {
-				return t, fmt.Errorf("read %s, line %d: write the date as 2026-12-31", name, e.Line)
-			}
-			t.Date = value
-		case "currency":
-			t.Currency = value
-		default:
-			price, err := strconv.ParseFloat(value, 64)
-			if err != nil || price < 0 {
-				return t, fmt.Errorf("read %s, line %d: %q is no price; write a number such as 0.0228", name, e.Line, value)
-			}
-			t.prices[e.Key] = price
+	t := Table{Date: v.Map[config.KeyDate], Currency: v.Map[config.KeyCurrency], prices: map[string]float64{}}
+	for key, value := range v.Map {
+		if price, err := scalar.Number(value); err == nil { // the other values are the date and the currency
+			t.prices[key] = price
 		}
-	}
-	if t.Date == "" || t.Currency == "" {
-		return t, fmt.Errorf("read %s: it needs the date and the currency of its prices", name)
 	}
 	return t, nil
 }

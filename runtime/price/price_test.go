@@ -50,7 +50,9 @@ func TestBill(t *testing.T) {
 
 func TestWrongPrices(t *testing.T) {
 	for text, want := range map[string]string{
-		"date = 1.12.2026\n": "line 1: write the date", "date = 2026-12-01\nmachine = 0,02": `line 2: "0,02" is no price`, "machine = 1": "needs the date and the currency",
+		"date = 1.12.2026\n":                "properties:1: The value of date is not valid",
+		"date = 2026-12-01\nmachine = 0,02": "properties:2: The value of machine is not valid",
+		"machine = 1":                       "needs a value for currency",
 	} {
 		if _, err := Read(files(text), "iaas-ec2"); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v", text, err)

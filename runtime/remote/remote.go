@@ -13,13 +13,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime"
 	"strings"
 	"time"
+
+	"github.com/roboconf/workbench/internal/sshurl"
 )
 
 //go:embed host.sh
@@ -30,19 +31,8 @@ type Host struct{ user, name, port string }
 
 // Parse reads an address such as ssh://ops@10.0.0.5:2222.
 func Parse(address string) (Host, error) {
-	u, err := url.Parse(address)
-	if err != nil || u.Scheme != "ssh" || u.Hostname() == "" || strings.Trim(u.Path, "/") != "" || u.RawQuery != "" || u.Fragment != "" {
-		return Host{}, fmt.Errorf("%q is no address of a host; write ssh://USER@HOST or ssh://USER@HOST:PORT", address)
-	}
-	if _, secret := u.User.Password(); secret {
-		return Host{}, errors.New("the address of a host must not have a password; use an SSH key")
-	}
-	h := Host{u.User.Username(), u.Hostname(), u.Port()}
-	bad := func(r rune) bool { return r <= ' ' || r == 0x7f || strings.ContainsRune(`'"\$&;|<>()@`, r) }
-	if strings.HasPrefix(h.name, "-") || strings.HasPrefix(h.user, "-") || strings.ContainsFunc(h.name+h.user, bad) {
-		return Host{}, fmt.Errorf("%q is no address of a host", address)
-	}
-	return h, nil
+	user, name, port, err := sshurl.Parse(address)
+	return Host{user, name, port}, err
 }
 
 // Name returns the name or address of the host.

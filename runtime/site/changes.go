@@ -13,7 +13,6 @@ import (
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/check"
-	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -112,7 +111,7 @@ func nameOf(source string) (string, error) {
 		return "", fmt.Errorf("run %s: there is no such folder", source)
 	}
 	result, problems := check.Dir(os.DirFS(source), load.Options{})
-	if diag.Has(problems, diag.Severe) || !result.HasGraph || result.Recipe {
+	if check.Blocked(problems) || !result.HasGraph || result.Recipe {
 		return "", &template.Refused{Dir: source, Problems: problems}
 	}
 	return result.App.Descriptor.Name, nil

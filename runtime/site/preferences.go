@@ -18,7 +18,7 @@ import (
 // what references stand for. A file that cannot be read is reported when it is needed.
 func preferenceUses(dir string) (list []trust.Use) {
 	p, _ := preferences.Read(dir)
-	for key, value := range p { // it is sorted below, so the order does not matter
+	for key, value := range p.All() { // it is sorted below, so the order does not matter
 		line := key + " = " + value
 		if key == "mail.smtp.host" && value != "" {
 			list = append(list, trust.Use{What: "send e-mail through " + value, Line: line, Where: preferences.File})

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/simulator"
@@ -83,7 +84,7 @@ type Session struct {
 func Refusal(problems []diag.Problem) error {
 	severe, first := 0, diag.Problem{}
 	for _, p := range problems {
-		if p.Level() != diag.Severe {
+		if !check.Blocks(p) {
 			continue
 		}
 		if severe == 0 {

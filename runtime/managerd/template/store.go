@@ -57,7 +57,7 @@ type Refused struct {
 func (r *Refused) Error() string {
 	n, first := 0, ""
 	for _, p := range r.Problems {
-		if p.Level() == diag.Severe {
+		if check.Blocks(p) {
 			if n++; n == 1 {
 				first = p.Text(diag.English)
 			}
@@ -110,7 +110,7 @@ func Open(dir string) (*Store, error) {
 
 // restore reads a stored template.
 func restore(dir string) *Template {
-	t, err := Read(dir)
+	t, err := read(dir, damages)
 	if err != nil {
 		name, version, _ := strings.Cut(filepath.Base(dir), " - ")
 		return &Template{ID: ID{name, version}, Dir: dir, Damaged: err}
@@ -119,10 +119,16 @@ func restore(dir string) *Template {
 }
 
 // Read checks an application and reads it, without storing it. Anything that prevents a deployment is an error.
-func Read(dir string) (*Template, error) {
+func Read(dir string) (*Template, error) { return read(dir, check.Blocks) }
+
+// damages reports whether a finding makes a stored template unusable. The checks that only this tool has get stricter
+// with new versions, and must not take the template of a running application away.
+func damages(p diag.Problem) bool { return check.Blocks(p) && !p.Code.Ours() }
+
+func read(dir string, refuses func(diag.Problem) bool) (*Template, error) {
 	fsys := os.DirFS(dir)
 	result, problems := check.Dir(fsys, load.Options{})
-	if diag.Has(problems, diag.Severe) || !result.HasGraph || result.Recipe {
+	if slices.ContainsFunc(problems, refuses) || !result.HasGraph || result.Recipe {
 		return nil, &Refused{Dir: dir, Problems: problems}
 	}
 	return readFrom(dir, fsys, result, problems)
@@ -192,7 +198,7 @@ func (s *Store) Load(ctx context.Context, source string, o Loading) (*Template, 
 		return nil, fmt.Errorf("find %s: %w", source, err)
 	}
 	result, problems := check.Dir(os.DirFS(source), load.Options{})
-	if diag.Has(problems, diag.Severe) || !result.HasGraph || result.Recipe {
+	if check.Blocked(problems) || !result.HasGraph || result.Recipe {
 		return nil, &Refused{Dir: source, Problems: problems}
 	}
 	id := ID{result.App.Descriptor.Name, result.App.Descriptor.Version}

@@ -6,7 +6,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
-	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/widget"
@@ -98,7 +98,7 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 	case Doing:
 		p.doing, p.top = msg, 0
 	case pane.Snapshot:
-		p.wrong = diag.Has(msg.Now.Problems, diag.Severe)
+		p.wrong = check.Blocked(msg.Now.Problems)
 	case pane.Running:
 		p.view = msg.View
 	case tea.KeyPressMsg:

@@ -1,0 +1,117 @@
+package config
+
+import (
+	"io/fs"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/internal/targetkeys"
+	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/near"
+	"github.com/roboconf/workbench/model/properties"
+)
+
+// The keys of an environment that other files or the model must know. KeyTarget can be followed by a dot and an element.
+const (
+	KeyTarget    = "target"
+	KeyManager   = "manager"
+	KeyProtected = "protected"
+	ExportPrefix = "export."
+
+	keyAddress = "manager.address"
+)
+
+// Environment is the file of an environment.
+type Environment struct {
+	*properties.Values
+	// Targets are the names of its targets by element; "" is for all other machines. They all have a file.
+	Targets map[string]string
+}
+
+// ReadEnvironment reads the file of an environment. The findings of its targets are not included, see ReadTarget.
+func ReadEnvironment(fsys fs.FS, name string) (Environment, error) {
+	file := Path(Environments, name)
+	f, err := parse(fsys, file)
+	if err != nil {
+		return Environment{}, err
+	}
+	schema := properties.Schema{Keys: keysOf(targetkeys.Environment), Unknown: diag.XEnvironmentName}
+	for i, k := range schema.Keys {
+		schema.Keys[i].Switch = k.Name == KeyProtected
+	}
+	e := Environment{Values: schema.Read(file, f), Targets: map[string]string{}}
+	if e.Map[KeyTarget] == "" && !e.Misspelt(KeyTarget) {
+		e.Note(e.Missing(KeyTarget), diag.Say("name a file of .roboconf/targets, without .properties"))
+	}
+	entries := e.findTargets(Names(fsys, Targets))
+	handlers := map[string]string{} // by target
+	for _, entry := range entries {
+		if _, read := handlers[entry.Value]; !read {
+			handlers[entry.Value] = handlerOf(fsys, entry.Value)
+		}
+	}
+	e.checkHandlers(entries, handlers)
+	return e, nil
+}
+
+// findTargets sets Targets, and returns the entries that name them.
+func (e Environment) findTargets(known []string) (entries []properties.Entry) {
+	among := near.Among(known, nil)
+	for _, entry := range e.File.Entries {
+		element, own := strings.CutPrefix(entry.Key, KeyTarget+".")
+		if !own {
+			element = ""
+		}
+		switch isTarget := entry.Key == KeyTarget || strings.IndexAny(element, "@/") == 0; {
+		case !isTarget, e.Wrong(entry.Key), e.Map[entry.Key] != entry.Value, entry.Value == "" && !own:
+		case entry.Value == "":
+			e.Missing(entry.Key)
+		case slices.Contains(known, entry.Value):
+			e.Targets[element] = entry.Value
+			entries = append(entries, entry)
+		default:
+			p := e.Add(diag.XEnvironmentName, entry.ValueSpan, detail(diag.KindName, entry.Value))
+			names := among.Names(entry.Value)
+			if bare := strings.TrimSuffix(entry.Value, Ext); slices.Contains(known, bare) {
+				names = []string{bare}
+			}
+			if e.Suggest(p, entry.Value, names); len(names) == 0 && len(known) > 0 {
+				e.Note(p, diag.Say("there are %s", strings.Join(known, ", ")))
+			}
+		}
+	}
+	return entries
+}
+
+// handlerOf returns the handler of a target in lower case; "" if it cannot be read, which ReadTarget reports.
+func handlerOf(fsys fs.FS, target string) string {
+	f, err := parse(fsys, Path(Targets, target))
+	if err != nil {
+		return ""
+	}
+	return strings.ToLower(f.Value(keyHandler))
+}
+
+// checkHandlers reports targets that do not fit each other, or the place of the manager.
+func (e Environment) checkHandlers(entries []properties.Entry, handlers map[string]string) {
+	uses := func(is func(handler string) bool) bool {
+		return slices.ContainsFunc(entries, func(entry properties.Entry) bool { return is(handlers[entry.Value]) })
+	}
+	processes := uses(func(h string) bool { return h == localHandler })
+	onlyContainers := !uses(func(h string) bool { return h != dockerHandler })
+	remote := e.Valid(KeyManager) != "" && e.Valid(KeyManager) != LocalManager
+	for _, entry := range entries {
+		reason := diag.Say("its machines would be processes of the host of the manager; use hosts or a container engine")
+		switch {
+		case entry.Key != KeyTarget && (processes || onlyContainers):
+			reason = diag.Say("several targets are only possible with hosts or clouds, and with containers beside those")
+		case !remote || handlers[entry.Value] != localHandler:
+			continue
+		}
+		e.Note(e.Refuse(entry), reason)
+	}
+	cloud := uses(func(name string) bool { h, _ := targetkeys.Find(name); return h.IsCloud() })
+	if cloud && !remote && !e.Wrong(KeyManager) && e.Map[keyAddress] == "" && !e.Misspelt(keyAddress) {
+		properties.Soften(e.Missing(keyAddress)) // a simulation with prices does not need it
+	}
+}

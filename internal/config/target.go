@@ -1,0 +1,198 @@
+package config
+
+import (
+	"io/fs"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/internal/targetkeys"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/near"
+	"github.com/roboconf/workbench/model/properties"
+)
+
+const (
+	keyHandler    = "handler"
+	localHandler  = "local" // only environments have it
+	dockerHandler = "docker"
+
+	// The ends of the names of keys: the one with the names of volumes, and those of one volume.
+	volumesSuffix = ".use-block-storage"
+	volumeSuffix  = "<volume>"
+)
+
+// Handlers returns the names of the handlers that the target of an environment can have.
+func Handlers() []string {
+	names := []string{localHandler}
+	for _, h := range targetkeys.Handlers {
+		if !h.Missing {
+			names = append(names, h.Name)
+		}
+	}
+	return names
+}
+
+// targetKeys returns the keys that a target with a handler can have.
+func targetKeys(h targetkeys.Handler) []targetkeys.Key {
+	keys := slices.Concat(targetkeys.Common, targetkeys.Waits, targetkeys.Elsewhere, h.Keys)
+	if h.IsCloud() {
+		keys = append(keys, targetkeys.Boot...)
+	}
+	return keys
+}
+
+// ReadTarget reads a target of environments. instances returns those of the application. It is only called for a key
+// of a volume that the file does not name, because the data of an instance can name it.
+func ReadTarget(fsys fs.FS, name string, instances func() []*model.Instance) (*properties.Values, error) {
+	file := Path(Targets, name)
+	f, err := parse(fsys, file)
+	if err != nil {
+		return nil, err
+	}
+	handler := strings.ToLower(f.Value(keyHandler))
+	h, _ := targetkeys.Find(handler)
+	schema := properties.Schema{Keys: keysOf(targetKeys(h)), References: true}
+	switch {
+	case handler == localHandler, handler == dockerHandler: // the rest is in the target.properties of the components
+		allowed := []string{keyHandler, "docker.endpoint", "expires", "network"}
+		schema.Keys = slices.DeleteFunc(keysOf(targetKeys(docker())), func(k properties.Key) bool {
+			return !slices.Contains(allowed, k.Name)
+		})
+		schema.Unknown = diag.XEnvironmentName
+	case !slices.Contains(Handlers(), handler): // its keys are not known
+		schema.Keys, schema.Open = keysOf(targetkeys.Common), true
+	}
+	v := schema.Read(file, f)
+	checkHandler(v, handler)
+	if schema.Unknown != "" {
+		explainUnknown(v, docker())
+	} else if !schema.Open {
+		checkRequired(v, h)
+		checkVolumes(v, h, instances)
+	}
+	return v, nil
+}
+
+func docker() targetkeys.Handler {
+	h, _ := targetkeys.Find(dockerHandler)
+	return h
+}
+
+// explainUnknown says where the keys of a handler belong that its target in an environment cannot have.
+func explainUnknown(v *properties.Values, h targetkeys.Handler) {
+	keys := targetKeys(h)
+	for i := range v.Problems {
+		if p := &v.Problems[i]; p.Code == diag.XEnvironmentName {
+			if _, known := targetkeys.Known(keys, p.Details[0].Text); known {
+				p.Related, p.Fixes = nil, nil
+				v.Note(p, diag.Say("with this handler, it belongs in the target.properties of a component"))
+			}
+		}
+	}
+}
+
+func checkHandler(v *properties.Values, handler string) {
+	e, _ := v.File.Find(keyHandler)
+	switch {
+	case slices.Contains(Handlers(), handler), v.Wrong(keyHandler), v.Misspelt(keyHandler):
+	case handler == "":
+		v.Missing(keyHandler)
+	default:
+		p := v.Add(diag.XEnvironmentName, e.ValueSpan, detail(diag.KindName, e.Value))
+		names := near.Names(handler, Handlers())
+		if slices.Contains(Handlers(), "iaas-"+handler) {
+			names = []string{"iaas-" + handler}
+		}
+		if v.Suggest(p, e.Value, names); len(names) == 0 {
+			v.Note(p, diag.Say("write one of %s", strings.Join(Handlers(), ", ")))
+		}
+	}
+}
+
+// checkRequired warns of missing keys. The handler refuses them, unless the data of an instance set them.
+func checkRequired(v *properties.Values, h targetkeys.Handler) {
+	for _, k := range h.Keys {
+		if k.Required && v.Map[k.Name] == "" && !v.Misspelt(k.Name) {
+			properties.Soften(v.Missing(k.Name))
+		}
+	}
+}
+
+// checkVolumes reports the keys of volumes that neither the file nor an instance names.
+func checkVolumes(v *properties.Values, h targetkeys.Handler, instances func() []*model.Instance) {
+	i := slices.IndexFunc(h.Keys, func(k targetkeys.Key) bool { return strings.HasSuffix(k.Name, volumesSuffix) })
+	if i < 0 {
+		return
+	}
+	list := h.Keys[i].Name
+	if v.Wrong(list) || v.Misspelt(list) || strings.Contains(v.Map[list], "${") {
+		return
+	}
+	volumes, complete := items(v.Map[list]), false
+	for _, e := range v.File.Entries {
+		k, _ := targetkeys.Known(h.Keys, e.Key)
+		prefix, ofVolume := strings.CutSuffix(k.Name, volumeSuffix)
+		volume := strings.TrimPrefix(e.Key, prefix)
+		if !ofVolume || slices.Contains(volumes, volume) {
+			continue
+		}
+		if !complete {
+			volumes, complete = append(volumes, namedBy(instances(), list)...), true
+			if slices.Contains(volumes, volume) {
+				continue
+			}
+		}
+		var names []string
+		for _, name := range near.Names(volume, volumes) {
+			names = append(names, prefix+name)
+		}
+		p := v.Add(diag.XUnknownVolume, e.KeySpan, detail(diag.KindName, volume), detail(diag.KindExpected, list))
+		v.Suggest(p, e.Key, names)
+	}
+}
+
+// namedBy returns the items that the data of instances have for a key, each once.
+func namedBy(instances []*model.Instance, key string) (names []string) {
+	for _, i := range model.Walk(instances) {
+		names = append(names, items(i.Data[key])...)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+func items(list string) (items []string) {
+	for item := range strings.SplitSeq(list, ",") {
+		if item = strings.TrimSpace(item); item != "" {
+			items = append(items, item)
+		}
+	}
+	return items
+}
+
+// CheckDefinition returns the warnings about a target definition in the folder of a machine. It may have keys of other
+// tools, and it is not used by every deployment.
+func CheckDefinition(name string, f *properties.File) []diag.Problem {
+	h, _ := targetkeys.Find(f.Value(keyHandler))
+	schema := properties.Schema{Keys: keysOf(targetKeys(h)), References: true, Open: true}
+	found := schema.Read(name, f).Problems
+	for i := range found {
+		properties.Soften(&found[i])
+	}
+	return found
+}
+
+// CheckDatum returns what is wrong with the value that the data of an instance give to a key of a target; nil if it is
+// valid, or if no handler has the key.
+func CheckDatum(key, value string) *properties.Invalid {
+	k, known := targetkeys.Known(targetkeys.Waits, key)
+	for i := 0; !known && i < len(targetkeys.Handlers); i++ {
+		k, known = targetkeys.Known(targetkeys.Handlers[i].Keys, key)
+	}
+	check := typeOf(k)
+	if check == nil || value == "" || strings.Contains(value, "${") {
+		return nil
+	}
+	_, wrong := check(value)
+	return wrong
+}

@@ -1,0 +1,130 @@
+package config
+
+import (
+	"math"
+	"net"
+	"net/mail"
+	"net/netip"
+	"strings"
+	"time"
+	"unicode"
+
+	"github.com/roboconf/workbench/internal/sshurl"
+	"github.com/roboconf/workbench/internal/targetkeys"
+	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/properties"
+	"github.com/roboconf/workbench/model/scalar"
+)
+
+// keysOf converts tables of keys for the reader.
+func keysOf(tables ...[]targetkeys.Key) (keys []properties.Key) {
+	for _, table := range tables {
+		for _, k := range table {
+			prose := k.Type == targetkeys.Prose || k.Secret
+			keys = append(keys, properties.Key{Name: k.Name, Legacy: k.Legacy, Type: typeOf(k), Prose: prose})
+		}
+	}
+	return keys
+}
+
+// typeOf returns the check of the values of a key; nil for any text.
+func typeOf(k targetkeys.Key) properties.Type {
+	switch {
+	case k.TypeName() == "boolean":
+		return properties.Bool
+	case k.Type == targetkeys.Text && len(k.Values) > 0:
+		return properties.Choice(k.Values...)
+	}
+	switch k.Type {
+	case targetkeys.List:
+		return properties.List(nil)
+	case targetkeys.Words:
+		return properties.List(properties.Word)
+	case targetkeys.Seconds:
+		return properties.Duration(scalar.Seconds, 0, math.MaxInt64)
+	case targetkeys.Lifetime:
+		return lifetime
+	case targetkeys.Integer:
+		return properties.Integer(math.MinInt, math.MaxInt)
+	case targetkeys.Count:
+		return properties.Integer(0, math.MaxInt)
+	case targetkeys.Size:
+		return properties.Integer(1, math.MaxInt)
+	case targetkeys.Amount:
+		return properties.Amount
+	case targetkeys.Port:
+		return port
+	case targetkeys.Host:
+		return host
+	case targetkeys.HostPort:
+		return hostPort
+	case targetkeys.Manager:
+		return manager
+	case targetkeys.Email:
+		return email
+	case targetkeys.Emails:
+		return properties.List(email)
+	}
+	return nil
+}
+
+func invalid(reason diag.Phrase) (string, *properties.Invalid) {
+	return "", &properties.Invalid{Reason: reason}
+}
+
+// lifetime refuses a few capital M, which can mean months. Machines would expire after minutes instead.
+func lifetime(value string) (string, *properties.Invalid) {
+	if n, err := scalar.Number(strings.TrimSuffix(value, "M")); err == nil && n <= 12 && strings.HasSuffix(value, "M") {
+		return invalid(diag.Say("M can mean minutes or months: write min, or a number of days"))
+	}
+	return properties.Duration(scalar.Duration, time.Minute, math.MaxInt64)(value)
+}
+
+func port(value string) (string, *properties.Invalid) {
+	return properties.Integer(1, math.MaxUint16)(value)
+}
+
+func host(value string) (string, *properties.Invalid) {
+	other := func(r rune) bool {
+		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("._-", r)
+	}
+	if _, err := netip.ParseAddr(value); err != nil && (value == "" || strings.ContainsFunc(value, other)) {
+		return invalid(diag.Say("write only the name or the address of the host"))
+	}
+	return value, nil
+}
+
+func hostPort(value string) (string, *properties.Invalid) {
+	name, number, err := net.SplitHostPort(value)
+	if _, wrong := host(name); err != nil || wrong != nil || strings.Contains(value, "/") {
+		return invalid(diag.Say("write HOST:PORT, without a protocol"))
+	}
+	if _, wrong := port(number); wrong != nil {
+		return invalid(diag.Say("a port is a number from 1 to 65535"))
+	}
+	return value, nil
+}
+
+// LocalManager is the value of the key manager for the host of the user.
+const LocalManager = "local"
+
+func manager(value string) (string, *properties.Invalid) {
+	if strings.EqualFold(value, LocalManager) {
+		return LocalManager, nil
+	}
+	_, _, number, err := sshurl.Parse(value)
+	if err != nil {
+		return invalid(diag.Say("write ssh://USER@HOST or ssh://USER@HOST:PORT without a password, or local for this host"))
+	}
+	if _, wrong := port(number); wrong != nil && number != "" {
+		return invalid(diag.Say("a port is a number from 1 to 65535"))
+	}
+	return value, nil
+}
+
+func email(value string) (string, *properties.Invalid) {
+	if _, err := mail.ParseAddress(value); err != nil {
+		return invalid(diag.Say("%s is not an e-mail address such as ops@example.org", value))
+	}
+	return value, nil
+}
