@@ -38,7 +38,20 @@ type Grid struct {
 	lines []uv.Line
 	at    Rect // the visible rectangle, in coordinates of lines; its origin may be outside of clip
 	clip  Rect // the cells that may be changed, in coordinates of lines
+
+	observer Observer // nil for none
 }
+
+// Observer receives what is drawn on a grid and on its parts, in coordinates of the whole grid.
+type Observer interface {
+	// Put receives a text, of which only the part inside of clip is drawn.
+	Put(x, y int, text string, clip Rect)
+	// Fill receives a rectangle whose cells are all replaced.
+	Fill(area Rect)
+}
+
+// Observe sets the observer of the grid and of the parts that Sub returns afterwards; nil removes it.
+func (g *Grid) Observe(o Observer) { g.observer = o }
 
 // New returns an empty grid.
 func New(w, h int) *Grid {
@@ -81,7 +94,7 @@ func (g *Grid) CopyFrom(other *Grid) []int {
 // Sub returns a view of a part of the grid, which may extend beyond the grid.
 func (g *Grid) Sub(r Rect) *Grid {
 	at := Rect{g.at.X + r.X, g.at.Y + r.Y, max(r.W, 0), max(r.H, 0)}
-	return &Grid{lines: g.lines, at: at, clip: g.clip.Intersect(at)}
+	return &Grid{lines: g.lines, at: at, clip: g.clip.Intersect(at), observer: g.observer}
 }
 
 // Clear replaces all cells by spaces without style.
@@ -101,6 +114,9 @@ func (g *Grid) At(x, y int) (string, Style) {
 // control characters.
 func (g *Grid) Put(x, y int, text string, s Style) int {
 	row := y + g.at.Y
+	if g.observer != nil {
+		g.observer.Put(x+g.at.X, row, text, g.clip)
+	}
 	if row < g.clip.Y || row >= g.clip.Y+g.clip.H {
 		return x + Width(text)
 	}
@@ -165,6 +181,9 @@ func (g *Grid) Fill(r Rect, grapheme string, s Style) {
 	}
 	cell := uv.Cell{Content: shown, Style: s, Width: 1}
 	area := g.clip.Intersect(Rect{g.at.X + r.X, g.at.Y + r.Y, r.W, r.H})
+	if g.observer != nil {
+		g.observer.Fill(area)
+	}
 	for y := area.Y; y < area.Y+area.H; y++ {
 		line := g.lines[y]
 		for x := area.X; x < area.X+area.W; x++ {

@@ -2,6 +2,7 @@ package cell
 
 import (
 	"strings"
+	"unicode"
 	"unicode/utf8"
 
 	"github.com/charmbracelet/x/ansi"
@@ -108,6 +109,25 @@ func Cut(text string, w int, tail string) string {
 	return text[:end] + tail
 }
 
+// CutStart shortens a text to w columns, and starts it with head if something is removed.
+func CutStart(text string, w int, head string) string {
+	excess := Width(text) - w
+	if excess <= 0 {
+		return text
+	}
+	excess += Width(head)
+	start := len(text)
+	Graphemes(text, func(offset int, _ string, width int) bool {
+		if excess <= 0 {
+			start = offset
+			return false
+		}
+		excess -= width
+		return true
+	})
+	return Cut(head, max(w, 0), "") + text[start:]
+}
+
 // Wrap splits a text into lines of at most w columns, between words if possible.
 func Wrap(text string, w int) []string {
 	if w <= 0 {
@@ -120,9 +140,28 @@ func Wrap(text string, w int) []string {
 	return lines
 }
 
+// Words splits a text at the blanks where a line may break. It does not break at a no-break space, nor at the blanks
+// that French sets before : ; ? ! and inside of « ».
+func Words(text string) (words []string) {
+	isBlank := func(r rune) bool { return unicode.IsSpace(r) && r != '\u00a0' && r != '\u202f' }
+	for word := range strings.FieldsFuncSeq(text, isBlank) {
+		if last := len(words) - 1; last >= 0 && inseparable(words[last], word) {
+			words[last] += " " + word
+		} else {
+			words = append(words, word)
+		}
+	}
+	return words
+}
+
+// inseparable reports whether a line must not break between two words.
+func inseparable(before, after string) bool {
+	return strings.HasSuffix(before, "«") || strings.Trim(after, ":;?!»,.)") == ""
+}
+
 // wrapLine wraps one line. It repeats the indentation on the following lines.
 func wrapLine(text string, w int) []string {
-	words := strings.Fields(text)
+	words := Words(text)
 	indent := text[:len(text)-len(strings.TrimLeft(text, " "))]
 	if len(indent) > w/2 {
 		indent = ""
