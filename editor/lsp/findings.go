@@ -12,6 +12,7 @@ import (
 
 	"github.com/roboconf/workbench/editor/lsp/protocol"
 	"github.com/roboconf/workbench/editor/lsp/rpc"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
 )
 
@@ -236,7 +237,9 @@ func worst(problems []diag.Problem) []diag.Problem {
 
 // rest returns a diagnostic that replaces the n problems that are not sent.
 func (d *converter) rest(n int) protocol.Diagnostic {
-	message := d.words("%d more findings in this file are not shown. roboconf check lists them all.", n)
+	message := i18n.Count(d.client.language, n,
+		"%d more finding in this file is not shown. roboconf check lists them all.",
+		"%d more findings in this file are not shown. roboconf check lists them all.")
 	return protocol.Diagnostic{Severity: protocol.SeverityInformation, Source: ourName, Message: message}
 }
 
