@@ -210,6 +210,9 @@ func (c Check) In(lang diag.Language) string {
 		if s, err := stateOf(word); hole == "STATE" && err == nil {
 			word = i18n.Say(lang, s.Word())
 		}
+		if hole == "FAULT" {
+			word = i18n.Say(lang, word)
+		}
 		args = append(args, word)
 	}
 	return c.form.means.In(lang, args...)

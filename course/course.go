@@ -27,6 +27,8 @@ type Exercise struct {
 	Texts map[diag.Language]Text
 	// Checks are the conditions that must all be met at the same time.
 	Checks []Check
+	// Steps tell which items of the task are done, in order; nil if that is not known.
+	Steps []Step
 	// Start is the initial project. Solution is the complete solved project.
 	Start, Solution Project
 	// Changed are the files that the solution changes or adds, sorted.

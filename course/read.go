@@ -139,8 +139,13 @@ func (r *reader) define(text string) {
 		line, _, _ = strings.Cut(line, "#")
 		line = strings.TrimSpace(line)
 		name, from := strings.CutPrefix(line, "from ")
+		step, isStep := strings.CutPrefix(line, "step ")
 		switch {
 		case line == "":
+		case isStep && strings.Contains(step, ":"):
+			if err := r.step(step); err != nil {
+				r.add(r.place+definition, i+1, "%v", err)
+			}
 		case from:
 			var err error
 			if r.Start, err = r.base(strings.TrimSpace(name)); err != nil {

@@ -36,6 +36,8 @@ func TestMistakesOfTrainers(t *testing.T) {
 		{"exercise", "from hello", "", "start: the project is missing"},
 		{"exercise", "at least", "at most", `exercise:2: "at most 2 Server" is not a check`},
 		{"exercise", "at least 2 Server", "# nothing", "exercise: there are no checks"},
+		{"exercise", "from hello", "from hello\nstep 1: all started", ":2: the list of the task in en.md has no item 1"},
+		{"exercise", "from hello", "from hello\nstep one: all started", `:2: "step one: all started" is not a step`},
 		{"en.md", "", "gone", "en.md: this file is missing"},
 		{"solution.story", "", "dance", `solution.story:1:1: "dance" is not a step`},
 	} {
