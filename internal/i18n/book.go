@@ -24,6 +24,7 @@ type Book struct {
 type answer struct {
 	text  string
 	known bool
+	mixed bool // a part of the text is still in English
 }
 
 // most is the size of the cache, which is cleared when it is full.
@@ -67,14 +68,27 @@ func (b *Book) Say(english string) string {
 
 // Look is Say, and also reports whether there is a translation.
 func (b *Book) Look(english string) (text string, known bool) {
+	a := b.look(english)
+	return a.text, a.known
+}
+
+// Whole is Say, but leaves a sentence in English if a part of it has no translation.
+func (b *Book) Whole(english string) string {
+	if a := b.look(english); !a.mixed {
+		return a.text
+	}
+	return english
+}
+
+func (b *Book) look(english string) answer {
 	if b == nil || english == "" {
-		return english, false
+		return answer{text: english}
 	}
 	b.mu.Lock()
 	a, found := b.said[english]
 	b.mu.Unlock()
 	if found {
-		return a.text, a.known
+		return a
 	}
 	a = b.translate(english)
 	b.mu.Lock()
@@ -83,7 +97,7 @@ func (b *Book) Look(english string) (text string, known bool) {
 		clear(b.said)
 	}
 	b.said[english] = a
-	return a.text, a.known
+	return a
 }
 
 // translate prefers an exact translation, then a pattern whose arguments can also be translated, because a sentence
@@ -91,26 +105,26 @@ func (b *Book) Look(english string) (text string, known bool) {
 func (b *Book) translate(english string) answer {
 	core := strings.TrimSpace(english)
 	if core == "" {
-		return answer{english, false}
+		return answer{text: english}
 	}
 	at := strings.Index(english, core)
 	before, after := english[:at], english[at+len(core):]
 	if one, rest, several := strings.Cut(core, "  "); several {
-		first, known := b.Look(one)
-		second, also := b.Look("  " + rest)
-		return answer{before + first + second + after, known || also}
+		first, second := b.look(one), b.look("  "+rest)
+		text := before + first.text + second.text + after
+		return answer{text, first.known || second.known, first.mixed || second.mixed}
 	}
 	if text, ok := b.whole[core]; ok {
-		return answer{before + text + after, true}
+		return answer{text: before + text + after, known: true}
 	}
-	partly := answer{english, false}
+	partly := answer{text: english}
 	for i := range b.patterns {
-		text, fits, whole := b.patterns[i].say(b, core)
+		said, fits, whole := b.patterns[i].say(b, core)
 		switch {
 		case whole:
-			return answer{before + text + after, true}
+			return answer{before + said.text + after, true, said.mixed}
 		case fits && !partly.known:
-			partly = answer{before + text + after, true}
+			partly = answer{before + said.text + after, true, said.mixed}
 		}
 	}
 	return partly

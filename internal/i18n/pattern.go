@@ -2,18 +2,20 @@ package i18n
 
 import (
 	"cmp"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 )
 
-// A pattern is a sentence with arguments. In English, %s is any text and %d a number. The translation has the same
-// arguments, in the same order or with their position, as in %[2]s. An argument is copied unchanged, because it may
-// be text of the user; %S translates it.
+// A pattern is a sentence with arguments. In English, %s is any text, %d a number, %v one word and %p a path. The
+// translation has the same arguments, in the same order or with their position, as in %[2]s. An argument is copied
+// unchanged, because it may be text of the user; %S translates it. {one|many} agrees with the number before it, as in
+// "%d fichier{|s}".
 type pattern struct {
 	english string
 	parts   []string // constant, around the gaps
-	digits  []bool   // for each gap: only a number fills it
+	verbs   []byte   // for each gap: its verb in English
 	ours    []bool   // for each gap: a sentence of the program fills it
 	pieces  []piece  // of the other language
 	length  int      // of the constant parts, blanks and signs included
@@ -36,7 +38,7 @@ func compile(english, other string) pattern {
 			break
 		}
 		p.parts = append(p.parts, rest[:at])
-		p.digits = append(p.digits, rest[at+1] == 'd')
+		p.verbs = append(p.verbs, rest[at+1])
 		rest = rest[at+2:]
 	}
 	p.parts = append(p.parts, rest)
@@ -49,7 +51,7 @@ func compile(english, other string) pattern {
 		}
 	}
 	p.pieces = pieces(other)
-	p.ours = make([]bool, len(p.digits))
+	p.ours = make([]bool, len(p.verbs))
 	for _, piece := range p.pieces {
 		if piece.gap >= 0 && piece.gap < len(p.ours) {
 			p.ours[piece.gap] = piece.ours
@@ -83,18 +85,19 @@ func pieces(text string) []piece {
 // sortPatterns puts patterns with more constant text first, because shorter ones match more sentences.
 func sortPatterns(list []pattern) {
 	slices.SortFunc(list, func(a, b pattern) int {
-		return cmp.Or(cmp.Compare(b.length, a.length), cmp.Compare(len(a.digits), len(b.digits)), cmp.Compare(a.english, b.english))
+		return cmp.Or(cmp.Compare(b.length, a.length), cmp.Compare(len(a.verbs), len(b.verbs)),
+			cmp.Compare(a.english, b.english))
 	})
 }
 
 // say translates a text; fits is false if it does not match. If the arguments can be split in several ways, it
 // prefers one in which they can all be translated, and whole is true. A pattern without a word of its own only
 // matches in this case.
-func (p *pattern) say(b *Book, text string) (said string, fits, whole bool) {
+func (p *pattern) say(b *Book, text string) (said answer, fits, whole bool) {
 	if !strings.HasPrefix(text, p.parts[0]) || !strings.HasSuffix(text, p.parts[len(p.parts)-1]) {
-		return "", false, false
+		return answer{}, false, false
 	}
-	p.fit(text[len(p.parts[0]):], make([]string, 0, len(p.digits)), func(gaps []string) bool {
+	p.fit(text[len(p.parts[0]):], make([]string, 0, len(p.verbs)), func(gaps []string) bool {
 		filled, known := p.fill(b, gaps)
 		if known || !fits && p.letters > 2 {
 			said, fits, whole = filled, true, known
@@ -105,30 +108,49 @@ func (p *pattern) say(b *Book, text string) (said string, fits, whole bool) {
 }
 
 // fill inserts the arguments into the translation; known reports whether they could be translated.
-func (p *pattern) fill(b *Book, gaps []string) (text string, known bool) {
+func (p *pattern) fill(b *Book, gaps []string) (filled answer, known bool) {
 	var out strings.Builder
 	known = true
-	first := true
+	first, mixed, number := true, false, ""
 	for _, piece := range p.pieces {
+		if piece.gap >= 0 && isNumber(gaps[piece.gap]) {
+			number = gaps[piece.gap]
+		}
 		switch {
 		case piece.gap < 0:
-			out.WriteString(piece.text)
+			out.WriteString(agree(piece.text, number))
 		case piece.ours:
-			said, has := b.Look(gaps[piece.gap])
-			known, first = known && (has || !first), false
-			out.WriteString(said)
+			said := b.look(gaps[piece.gap])
+			known, first = known && (said.known || !first), false
+			mixed = mixed || said.mixed || !said.known && twoLowerWords.MatchString(said.text)
+			out.WriteString(said.text)
 		default:
 			out.WriteString(gaps[piece.gap])
 		}
 	}
-	return out.String(), known
+	return answer{out.String(), true, mixed}, known
 }
+
+var (
+	plural        = regexp.MustCompile(`\{([^{|}]*)\|([^{|}]*)\}`)
+	twoLowerWords = regexp.MustCompile(`(^| )[a-z]+ [a-z]+`)
+)
+
+// agree chooses the forms of a text for a number. French uses the singular for 0 and 1.
+func agree(text, number string) string {
+	if number == "0" || number == "1" {
+		return plural.ReplaceAllString(text, "$1")
+	}
+	return plural.ReplaceAllString(text, "$2")
+}
+
+func isNumber(text string) bool { return strings.Trim(text, "0123456789") == "" }
 
 // fit tries all ways to split the text into arguments, shortest first, until yield returns true.
 func (p *pattern) fit(text string, gaps []string, yield func([]string) bool) bool {
 	gap := len(gaps)
 	next := p.parts[gap+1]
-	if gap == len(p.digits)-1 {
+	if gap == len(p.verbs)-1 {
 		filling, whole := strings.CutSuffix(text, next)
 		return whole && p.fills(filling, gap) && yield(append(gaps, filling))
 	}
@@ -151,8 +173,13 @@ func (p *pattern) fills(text string, gap int) bool {
 	if text == "" || strings.TrimSpace(text) != text {
 		return false
 	}
-	if p.digits[gap] {
-		return strings.Trim(text, "0123456789") == ""
+	switch p.verbs[gap] {
+	case 'd':
+		return isNumber(text)
+	case 'v':
+		return !strings.Contains(text, " ") && !strings.HasSuffix(text, ":")
+	case 'p':
+		return text[0] == '/' && !strings.Contains(text, ": ")
 	}
 	return p.ours[gap] || p.parts[gap+1] == "" || !strings.Contains(text, ": ")
 }

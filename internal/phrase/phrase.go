@@ -62,6 +62,15 @@ func (t *Table) Rows() [][2]string {
 	return rows
 }
 
+// Forms returns the syntax of all forms, including those that are only written.
+func (t *Table) Forms() []string {
+	var list []string
+	for _, f := range t.forms {
+		list = append(list, f.syntax)
+	}
+	return list
+}
+
 // Help returns the rows as aligned lines.
 func (t *Table) Help() string {
 	rows, width := t.Rows(), 0

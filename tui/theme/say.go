@@ -15,6 +15,9 @@ func (t *Theme) Say(english string) string {
 	return t.tongue().Say(english)
 }
 
+// SayWhole is Say for sentences of the run, which may quote others: it never returns one in two languages.
+func (t *Theme) SayWhole(english string) string { return t.tongue().Whole(english) }
+
 // Speaks reports whether two themes have the same language, so that a layout can be reused.
 func (t *Theme) Speaks(other *Theme) bool { return t.tongue() == other.tongue() }
 
