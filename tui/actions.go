@@ -119,7 +119,8 @@ func (m *Model) workActions() []pane.Action {
 		act("app.switch", "", "Show another open application", m.apps.switchOff(), func() {
 			m.push(overlay.NewChoiceOf("Applications side by side", m.apps.others()))
 		}),
-		act("app.welcome", "", "Open a sample", m.apps.dirtyOff(), func() { m.apps.welcome = newWelcome(m.cfg) }),
+		act("app.welcome", "", "Open a sample", m.apps.dirtyOff(), m.first.show),
+		wish("app.new", "", "New application", pane.First(m.apps.createOff(), m.apps.dirtyOff()), m.apps.askNew()),
 		act("app.quit", "ctrl+q", "Quit", "", m.quit),
 		act("app.save-quit", "", "Save everything, then quit", "", func() { m.texts.savedAll(func() { m.runs.confirmLeave(m.sessions.quitNow) }) }),
 	}
@@ -170,6 +171,7 @@ var leaders = []struct{ key, id string }{
 	{"d", "text.format"},
 	{"b", "text.back"},
 	{"u", "text.take-back"},
+	{"L", "text.wrap"},
 	{"y", "text.past"},
 	{"/", "text.search"},
 	{"s", "app.save"},

@@ -1,6 +1,11 @@
 package tui
 
 import (
+	"errors"
+	"io/fs"
+	"path/filepath"
+	"strings"
+
 	tea "charm.land/bubbletea/v2"
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/tui/overlay"
@@ -48,23 +53,83 @@ func (ap *applications) opened(ws *workspace.Workspace, err error) {
 				ap.later(ap.cfg.Watch(ws))
 			}
 		})
-	case ap.welcome != nil:
-		ap.welcome.told = err.Error()
 	default:
 		ap.message = pane.Tell{Text: err.Error(), Problem: true}
 	}
 }
 
-// openIn opens a folder in addition to the open ones. Their exports can satisfy its external imports.
-func (ap *applications) openIn(group *workspace.Group, dir string) tea.Msg {
-	ws, err := group.Add(dir)
-	return outcome(func() { ap.opened(ws, err) })
+// openFolder opens a folder in addition to the open ones, whose exports can satisfy its external imports. If the
+// folder does not exist, it offers to create an application there.
+func (ap *applications) openFolder(typed string) {
+	group, dir := ap.cfg.Group, ap.expand(typed)
+	ap.later(func() tea.Msg {
+		ws, err := group.Add(dir)
+		return outcome(func() {
+			if !errors.Is(err, fs.ErrNotExist) || ap.createOff() != "" {
+				ap.opened(ws, err)
+				return
+			}
+			ap.do(pane.Confirm{
+				Title: "New application", Yes: true,
+				Lines: []string{dir + " does not exist.", "Create an application there?"},
+				Then:  func() []pane.Intent { ap.create(typed); return nil },
+			})
+		})
+	})
 }
 
-// openFolder opens another application.
-func (ap *applications) openFolder(dir string) {
-	group := ap.cfg.Group
-	ap.later(func() tea.Msg { return ap.openIn(group, dir) })
+// expand returns the folder that the user typed, with the home folder in place of a leading ~.
+func (ap *applications) expand(typed string) string {
+	dir, home := strings.TrimSpace(typed), ap.cfg.Getenv("HOME")
+	if home != "" && (dir == "~" || strings.HasPrefix(dir, "~/")) {
+		dir = home + dir[1:]
+	}
+	return filepath.Clean(dir)
+}
+
+// createOff explains why no application can be created; "" if one can.
+func (ap *applications) createOff() string {
+	if ap.cfg.Create == nil {
+		return "this is not possible here"
+	}
+	return ""
+}
+
+// askNew returns the question for the folder of a new application.
+func (ap *applications) askNew() pane.Ask {
+	return pane.Ask{
+		Title: "New application", Hint: "its name, or the path of its new folder",
+		Then: func(dir string) []pane.Intent { ap.create(dir); return nil },
+	}
+}
+
+// create creates an application and opens it.
+func (ap *applications) create(typed string) {
+	group, create, dir := ap.cfg.Group, ap.cfg.Create, ap.expand(typed)
+	ap.later(func() tea.Msg {
+		if err := create(dir); err != nil {
+			return outcome(func() { ap.opened(nil, err) })
+		}
+		ws, err := group.Add(dir)
+		return outcome(func() {
+			if err == nil {
+				ap.message = pane.Tell{Text: "created " + ws.Dir()}
+			}
+			ap.opened(ws, err)
+		})
+	})
+}
+
+// remember adds a folder to the recent applications.
+func (ap *applications) remember(dir string) {
+	if remember := ap.cfg.Remember; remember != nil {
+		ap.later(func() tea.Msg {
+			if err := remember(dir); err != nil {
+				return outcome(func() { ap.message = pane.Tell{Text: err.Error(), Problem: true} })
+			}
+			return nil
+		})
+	}
 }
 
 // others returns the other open applications.

@@ -138,7 +138,8 @@ func (ss *sessions) lookAtLost(d autosave.Draft) {
 			rows := text.Compare(doc.Text, t.Text, 3)
 			came, went := text.Tally(rows)
 			p.Sights = append(p.Sights, pane.Sight{
-				Title: t.File, Detail: fmt.Sprintf("+%d -%d lines", came, went), Rows: func() []text.Row { return rows },
+				Title: t.File, Detail: fmt.Sprintf("lines: +%d -%d", came, went),
+				Rows: func() []text.Row { return rows },
 			})
 		}
 		return outcome(func() { ss.do(p) })

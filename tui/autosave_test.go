@@ -51,7 +51,7 @@ func TestUnsavedTextOutlivesTheProgram(t *testing.T) {
 	p.Keys("esc")
 	p.command(">", "Unsaved text of an earlier time")
 	p.Keys("l")
-	p.See("+ # typed before the end # The way in.", "- # The way in.", "+1 -1 lines")
+	p.See("+ # typed before the end # The way in.", "- # The way in.", "lines: +1 -1")
 	p.frame("lost-2-look")
 	p.Keys("t")
 	p.See("# typed before the end # The way in.", "unsaved", "The unsaved text is back")

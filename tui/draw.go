@@ -88,11 +88,11 @@ func (m *Model) draw() {
 
 // drawTiny shows a message if the screen is too small.
 func (m *Model) drawTiny() {
-	text := fmt.Sprintf("This terminal is %d by %d; the workbench needs 60 by 15.", m.layout.w, m.layout.h)
+	text := m.look.Say(fmt.Sprintf("This terminal is %d by %d; the workbench needs 60 by 15.", m.layout.w, m.layout.h))
 	if m.snap != nil {
-		text += fmt.Sprintf(" %d problems.", len(m.snap.Problems))
+		text += " " + m.look.Say(count(len(m.snap.Problems), "problem", "problems")) + "."
 	}
-	for y, line := range cell.Wrap(m.look.Say(text), max(m.layout.w, 1)) {
+	for y, line := range cell.Wrap(text, max(m.layout.w, 1)) {
 		m.grid.Put(0, y, line, m.look.Style(theme.Text))
 	}
 }
@@ -162,7 +162,7 @@ func (m *Model) drawRun(left int) int {
 	if m.jobs.job != nil {
 		text = t.Say(m.jobs.progress()) + "  " + text
 	} else if v := m.runs.current(); v != nil && v.Past != nil {
-		text, role = m.runs.pastTitle(v), theme.Match
+		text, role = t.Say(m.runs.pastTitle(v)), theme.Match
 	} else if v != nil {
 		started, waiting, failed := summary(v)
 		run := t.Say(v.Place)
@@ -275,6 +275,9 @@ func (m *Model) drawStatus() {
 	keys := m.hints()
 	if m.message.Text == "" {
 		room = max(m.layout.w/2, m.layout.w-2-width(keys))
+		if kept := slices.DeleteFunc(slices.Clone(keys), func(a pane.Action) bool { return !a.Main }); len(kept) > 0 {
+			room = min(room, max(m.layout.w-4-width(kept), 12))
+		}
 	}
 	x := m.grid.Put(1, y, cell.Cut(m.prefs.withKeyNames(t.Say(text)), room, t.Glyphs().Ellipsis), t.On(t.Style(role), theme.Status)) + 3
 	for x+width(keys) > m.layout.w && len(keys) > 0 {
@@ -315,6 +318,9 @@ func (m *Model) state() string {
 
 // hints returns the keys for the status bar: enabled ones of the focused pane, then global ones.
 func (m *Model) hints() []pane.Action {
+	if m.top() != nil {
+		return nil // the overlay gets all keys, and shows its own
+	}
 	short := map[string]string{"app.help": "help", "app.palette": "commands", "run.start": "run", "problems.next": "next problem", "app.next": "next pane", "app.quit": "quit"}
 	order := []string{"app.help", "app.palette", "run.start", "problems.next", "app.next", "app.quit"}
 	if m.runs.run != nil {
@@ -329,16 +335,12 @@ func (m *Model) hints() []pane.Action {
 	}
 	var keys []pane.Action
 	if m.layout.focus != "editor" {
-		for _, a := range m.prefs.withKeys(m.panes[m.layout.focus].Actions()) {
-			if a.Off == "" && len(a.Key) == 1 && len(keys) < 4 {
-				a.Title = i18n.Lower(m.look.Say(a.Title))
-				keys = append(keys, a)
-			}
-		}
+		keys = m.paneHints()
 	}
 	for _, id := range order {
 		if a := byID[id]; a.Off == "" {
 			a.Title = m.look.Say(short[id])
+			a.Main = id == "app.help" && len(keys) > 0 && keys[0].Main // it is kept with them
 			keys = append(keys, a)
 		}
 	}
@@ -346,6 +348,22 @@ func (m *Model) hints() []pane.Action {
 		keys[i].Key = m.look.Say(overlay.KeyName(keys[i].Key))
 	}
 	return keys
+}
+
+// paneHints returns up to four enabled keys of the focused pane: the main ones, then letters.
+func (m *Model) paneHints() []pane.Action {
+	var main, letters []pane.Action
+	for _, a := range m.prefs.withKeys(m.panes[m.layout.focus].Actions()) {
+		a.Title = i18n.Lower(m.look.Say(a.Title))
+		switch {
+		case a.Off != "" || a.Key == "":
+		case a.Main:
+			main = append(main, a)
+		case len(a.Key) == 1:
+			letters = append(letters, a)
+		}
+	}
+	return append(main, letters...)[:min(len(main)+len(letters), 4)]
 }
 
 // without removes the least important key, which is the last one. Help is removed last.

@@ -67,7 +67,7 @@ func TestMannersAreKept(t *testing.T) {
 	if got := p.text(mainGraph); !strings.Contains(got, "\nOther   {\n}\n") {
 		t.Errorf("the layout is not taken back:\n%s", got)
 	}
-	p.command(">", "Cut long lines at the edge")
+	p.command(">", "Cut long lines")
 	p.set("format", "asked")
 	p.Keys("ctrl+s")
 	if got := p.read(mainGraph); !strings.Contains(got, "\nOther   {\n}\n") {

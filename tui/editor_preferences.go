@@ -13,7 +13,7 @@ func (pf *preferences) editorPreferences() pane.Manner {
 func (pf *preferences) editorPreferenceActions() []pane.Action {
 	title, next := "Wrap long lines", "on"
 	if pf.editorPreferences().Wrap {
-		title, next = "Cut long lines at the edge", "off"
+		title, next = "Cut long lines", "off"
 	}
 	return []pane.Action{act("text.wrap", "", title, "", func() { pf.set("wrap", next) })}
 }

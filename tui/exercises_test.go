@@ -41,6 +41,9 @@ func TestExercisesByTheKeysOfTheirTexts(t *testing.T) {
 				if !solved[e.Name] {
 					t.Errorf("not solved by %q\n%s", keys, p.Screen())
 				}
+				if done := p.m.StepsDone(); done != len(e.Steps) || done == 0 {
+					t.Errorf("%d of %d steps are done\n%s", done, len(e.Steps), p.Screen())
+				}
 				if i+1 == len(course.Own().Exercises) && lang == diag.English {
 					p.See("Solved! This was the last exercise.")
 				}

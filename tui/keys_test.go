@@ -57,7 +57,7 @@ func places(t *testing.T) []*place {
 	}
 	in("In every pane where no text is typed, unless it has the key", opened(t).m.listActions())
 	d := opened(t)
-	d.m.apps.welcome = newWelcome(d.m.cfg)
+	d.m.first.show()
 	in("On the first screen", d.m.first.welcomeActions())
 	in("In a list to choose from", overlay.NewPalette(nil, "").Actions())
 	in("In a question", overlay.NewPrompt(pane.Ask{}).Actions())

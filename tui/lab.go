@@ -163,7 +163,7 @@ func (rs *runs) runEnded(why string) {
 
 // failed shows the complete error of a lab in a window, because the solution is at its end.
 func (rs *runs) failed(what string, err error) {
-	rs.do(pane.Read{Title: "Not done: " + what, Text: err.Error()})
+	rs.do(pane.Read{Title: "Not done: " + what, Text: rs.look.SayWhole(err.Error())})
 }
 
 // losses lists what would be lost with an instance, or with the whole lab if path is "": machines, or instances if

@@ -73,7 +73,7 @@ func (rs *runs) setLoad(l scenario.Load) {
 // askOperation lets the user write any operation, as roboconf do takes it.
 func (rs *runs) askOperation() pane.Ask {
 	return pane.Ask{
-		Title: "Ask the manager", Hint: "as roboconf do takes it: resync, stop all /app1",
+		Title: "Ask the manager", Hint: "as roboconf do takes it: resync, stop all, ping",
 		Then: func(line string) []pane.Intent {
 			op, err := operation.Read(line)
 			if err != nil {

@@ -177,8 +177,7 @@ func (p *Plain) choose(line string) {
 	}
 	for i, s := range w.samples {
 		if line == fmt.Sprint(i+1) || line == s.Name {
-			w.list.Select(i)
-			p.m.first.openSample()
+			p.m.first.openSample(s)
 			return
 		}
 	}
@@ -188,10 +187,6 @@ func (p *Plain) choose(line string) {
 // tell adds everything that is new since the last message: results, questions, events of the run.
 func (p *Plain) tell() {
 	m := p.m
-	if m.apps.welcome != nil && m.apps.welcome.told != "" {
-		p.say(m.apps.welcome.told)
-		m.apps.welcome.told = ""
-	}
 	if m.jobs.job != nil {
 		if text := m.jobs.job.progress.last(); text != "" && text != p.job {
 			p.job = text
@@ -312,8 +307,8 @@ func (p *Plain) event(e trace.Entry) {
 		what = pane.LookNamed(p.look, e.To).Word
 	}
 	line := strings.Join(strings.Fields(pane.Clock(e.At)+" "+e.Path+" "+what), " ")
-	if e.Text != "" {
-		line += ", " + p.look.Say(e.Text)
+	if text := p.look.SayWhole(e.Text); text != "" && text != what {
+		line += ", " + text
 	}
 	p.out = append(p.out, line)
 }

@@ -186,7 +186,7 @@ func (p *Plain) help() {
 	for _, w := range plainWords() {
 		p.pair(strings.TrimSpace(p.word(w)+" "+p.look.Say(w.takes)), p.look.Say(w.about))
 	}
-	p.say("The name of an action, or its key, does it too: run.faster, F8. A path may be cut to its end: mysql.")
+	p.say("The name of an action, or its key, does it too: run.faster, F8. The end of a path is enough.")
 }
 
 func (p *Plain) actions(letters string) {
@@ -270,7 +270,7 @@ func (p *Plain) line(rest string) {
 	}
 	lines := strings.Split(doc.Text, "\n")
 	if _, err := fmt.Sscan(number, &n); err != nil || n < 1 || n > len(lines) {
-		p.say(fmt.Sprintf("%s has %d lines: give the number of one, then its text.", file, len(lines)))
+		p.say(fmt.Sprintf("Give the number of a line of %s, from 1 to %d, then its text.", file, len(lines)))
 		return
 	}
 	if was := lines[n-1]; text == strings.TrimLeft(text, " \t") {

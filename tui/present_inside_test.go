@@ -14,6 +14,9 @@ func (m *Model) Present() *live.View {
 	return m.runs.run.View()
 }
 
+// StepsDone returns how many steps of the open exercise are done.
+func (m *Model) StepsDone() int { return m.lessons.learner.now.StepsDone() }
+
 // Cells is a model that draws its cells as in [Show]. It does not render them as a string too, which costs much time
 // and which a driver does not read.
 type Cells struct{ *Model }

@@ -39,13 +39,13 @@ var screenshots = []struct {
 		p.Type("t")
 		p.Keys("ctrl+k", "p")
 	}},
-	{"why", "Why an instance waits", "W asks why an instance is as it is, and what to do about it.", func(p *person) {
+	{"why", "Why an instance waits", "`w` asks why an instance is as it is, and what to do about it.", func(p *person) {
 		withoutDatabase(p)
 		p.WaitRest()
 		p.choose("/app1/tomcat/guestbook")
 		p.Keys("w")
 	}},
-	{"past", "A run as it was", "^K H goes back to any moment, with every pane; a change there lets another run begin.", func(p *person) {
+	{"past", "A run as it was", "^K h goes back to any moment, with every pane; a change there lets another run begin.", func(p *person) {
 		withoutDatabase(p)
 		p.WaitRest()
 		p.Keys("ctrl+k", "l", "/")

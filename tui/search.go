@@ -216,7 +216,7 @@ func (s *search) Draw(g *cell.Grid, f pane.Frame) {
 		if s.what.Text == "" {
 			hint = "Type what to look for, in every file of the folder."
 		}
-		rows.Put(1, 0, hint, t.Style(theme.Muted))
+		rows.Put(1, 0, t.Say(hint), t.Style(theme.Muted))
 	}
 	s.drawHits(rows, t)
 	if len(s.found.Hits) > 0 {
@@ -224,26 +224,26 @@ func (s *search) Draw(g *cell.Grid, f pane.Frame) {
 		s.drawChange(in.Sub(cell.Rect{Y: h - foot, W: w, H: foot - 1}), t)
 	}
 	keys := "Enter goes there  Tab field  ^R replaces all  ^X leaves out  ^L case  Esc"
-	in.Put(1, h-1, cell.Cut(keys, w-2, t.Glyphs().Ellipsis), t.Style(theme.Muted))
+	in.Put(1, h-1, cell.Cut(t.Say(keys), w-2, t.Glyphs().Ellipsis), t.Style(theme.Muted))
 }
 
 func (s *search) drawFields(in *cell.Grid, f pane.Frame) {
 	w, _ := in.Size()
-	t, tally := f.Theme, s.tally()
-	const label = 10
-	room := max(8, w-label-cell.Width(tally)-4)
+	t, tally := f.Theme, f.Theme.Say(s.tally())
+	cases := t.Say("ignore case")
+	if s.cases {
+		cases = t.Say("match case")
+	}
+	label := cell.Width(t.Say("Replace")) + 3
+	room := max(8, w-label-max(cell.Width(tally), cell.Width(cases))-4)
 	for y, field := range []*widget.Input{&s.what, &s.with} {
-		in.Put(1, y, [...]string{"Find", "Replace"}[y], t.Style(theme.Link))
+		in.Put(1, y, t.Say([...]string{"Find", "Replace"}[y]), t.Style(theme.Link))
 		at := field.Draw(in.Sub(cell.Rect{X: label, Y: y, W: room, H: 1}), t, [...]string{"a text", "with"}[y])
 		if f.Cursor != nil && (y == 1) == s.second {
 			*f.Cursor = pane.Point{X: label + 1 + at, Y: y + 1, Show: true}
 		}
 	}
 	in.Put(w-cell.Width(tally)-1, 0, tally, t.Style(theme.Muted))
-	cases := "ignore case"
-	if s.cases {
-		cases = "match case"
-	}
 	in.Put(w-cell.Width(cases)-1, 1, cases, t.Style(theme.Muted))
 }
 
@@ -292,7 +292,7 @@ func drawHit(g *cell.Grid, t *theme.Theme, h filesearch.Hit, style cell.Style) {
 	x := min(0, w-cell.Width(head)-cell.Width(h.Text[h.Start:h.End()])-1)
 	x = g.Put(x, 0, head, style)
 	x = g.Put(x, 0, h.Text[h.Start:h.End()], t.On(t.Style(theme.Strong), theme.Match))
-	g.Put(x, 0, strings.ReplaceAll(h.Text[h.End():], "\t", " "), style)
+	g.Put(x, 0, cell.Cut(strings.ReplaceAll(h.Text[h.End():], "\t", " "), w-x, t.Glyphs().Ellipsis), style)
 }
 
 // drawChange draws the line of the selected hit before and after the replacement.
@@ -317,5 +317,5 @@ func (s *search) drawChange(g *cell.Grid, t *theme.Theme) {
 		return
 	}
 	put(0, " ", now, theme.Text)
-	g.Put(3, 1, why, t.Style(theme.Muted))
+	g.Put(3, 1, cell.Cut(t.Say(why), w-4, t.Glyphs().Ellipsis), t.Style(theme.Muted))
 }

@@ -37,12 +37,12 @@ type tourStep struct {
 
 // tourSteps are the steps, in order. Each has one task, and its completion is detected.
 var tourSteps = []tourStep{
-	{"Files, text, picture: three views of one application. F6 goes from one to the next: go to the picture.", func(m *lessons) bool { return m.layout.focus == "topology" }},
+	{"Files, text, picture: three panes for one application. F6 goes from one to the next: go to the picture.", func(m *lessons) bool { return m.layout.focus == "topology" }},
 	{"Choose a box with the arrows. Text, tree and picture always show the same.", func(m *lessons) bool { return m.sel.Instance != "" }},
 	{"F5, then s, simulates the whole deployment: nothing is made for it. Wait until all of it is started.", func(m *lessons) bool { return m.notStarted() == 0 }},
-	{"Now the database fails. After ^K i choose mysql, then stop it with t.", func(m *lessons) bool { return m.notStarted() > 0 }},
-	{"The guest books lost what they need. Choose one of them; w asks why.", (*lessons).answering},
-	{"Start mysql again with s. Nobody needs to start the rest.", func(m *lessons) bool { return m.notStarted() == 0 }},
+	{"Now the database fails. Press ^K i, select mysql, then press t to stop it.", func(m *lessons) bool { return m.notStarted() > 0 }},
+	{"The guest books lost what they need. Select one, then press w to see why.", (*lessons).answering},
+	{"Select mysql, then press s to start it. The rest starts by itself.", func(m *lessons) bool { return m.notStarted() == 0 }},
 	{"That is all. F1 tells what can be done where you are, ^P finds everything by its name, ^K 3 shows where this can go for real.", func(*lessons) bool { return true }},
 }
 

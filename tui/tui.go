@@ -29,6 +29,14 @@ type Sample struct {
 	Open func() (dir string, err error)
 }
 
+// Recent is an application that the user has opened or deployed.
+type Recent struct {
+	Dir string
+	// Running are the environments in which a manager runs it, Unmanaged those in which it is deployed without one. ""
+	// is the lab.
+	Running, Unmanaged []string
+}
+
 // Config configures a terminal. The zero value opens the welcome screen without samples.
 type Config struct {
 	// Workspace is the application to open; nil opens the welcome screen.
@@ -36,6 +44,12 @@ type Config struct {
 	// Group contains all open applications, including Workspace; nil if there is only that one.
 	Group   *workspace.Group
 	Samples []Sample
+	// Create creates a new application in a folder that does not exist; nil if that is not possible.
+	Create func(dir string) error
+	// Recent lists the applications for the welcome screen; it may take a moment. Remember adds an opened one. Both
+	// may be nil.
+	Recent   func() []Recent
+	Remember func(dir string) error
 	// Course contains the exercises; nil for none.
 	Course *Course
 	// LoadCourse reads the exercises when they are first needed, if Course is nil.
@@ -167,8 +181,9 @@ func New(cfg Config) *Model {
 	m.connect(cfg)
 	m.layout = arrangement{explorer: true, focus: "editor", shown: map[string]string{}, sizes: map[string]int{}}
 	m.prefs.read(cfg.Settings)
-	m.apps.welcome = newWelcome(cfg)
-	if cfg.Workspace != nil {
+	if cfg.Workspace == nil {
+		m.first.show()
+	} else {
 		m.open(cfg.Workspace)
 		m.sessions.restore(loadedState(cfg, cfg.Workspace.Dir()))
 		if cfg.Record != nil {
@@ -194,6 +209,7 @@ func (m *Model) open(ws *workspace.Workspace) {
 	m.layout.explorer = sizeOf(m.layout.w, m.layout.h) == wide
 	m.lessons.renewExercisePane()
 	m.ran("opened the application", ws.Dir())
+	m.apps.remember(ws.Dir())
 	m.refresh(ws.Snapshot())
 	m.prefs.bind()
 	if first := m.firstFile(); first != "" {

@@ -2,6 +2,9 @@ package tui
 
 import (
 	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
 
 	tea "charm.land/bubbletea/v2"
 
@@ -12,7 +15,7 @@ import (
 	"github.com/roboconf/workbench/tui/widget"
 )
 
-// firstScreen contains samples, exercises and the tour. It is shown while no application is open.
+// firstScreen lists the user's applications and the samples. It is shown while no application is open.
 type firstScreen struct {
 	*shared
 	sessions *sessions
@@ -20,34 +23,52 @@ type firstScreen struct {
 	lessons  *lessons
 }
 
-// welcome is the state of the welcome screen: the samples, and how to open something else.
+// welcome is the state of the welcome screen.
 type welcome struct {
+	recent  []Recent
 	samples []Sample
-	version string
-	list    widget.List
-	told    string
+	list    widget.List // of the recent applications, then the samples
+	moved   bool        // the user has selected one
+
+	lines widget.List // of the last frame, including headings
+	items []int       // by line: its index in list, -1 for a heading or a blank line
+	area  cell.Rect   // of the lines
 }
 
-func newWelcome(cfg Config) *welcome {
-	w := &welcome{samples: cfg.Samples, version: cfg.Version}
+// show shows the welcome screen, and adds the recent applications as soon as they are known.
+func (fs *firstScreen) show() {
+	w := &welcome{samples: fs.cfg.Samples}
 	w.list.Resize(len(w.samples))
-	return w
+	fs.apps.welcome = w
+	if list := fs.cfg.Recent; list != nil {
+		fs.later(func() tea.Msg {
+			recent := list()
+			return outcome(func() {
+				w.recent = recent
+				if w.list.Resize(len(recent) + len(w.samples)); w.moved {
+					w.list.Move(len(recent))
+				}
+			})
+		})
+	}
 }
 
-// welcomed handles keys and clicks on the welcome screen.
+// welcomed handles keys and the mouse on the welcome screen.
 func (fs *firstScreen) welcomed(msg tea.Msg) {
 	w := fs.apps.welcome
 	switch msg := msg.(type) {
 	case tea.KeyPressMsg:
 		intents, ok := pane.Press(fs.welcomeActions(), msg.String())
 		fs.doAll(intents)
-		if !ok {
-			w.list.Key(msg.String())
-		}
+		w.moved = !ok && w.list.Key(msg.String()) || w.moved
+	case tea.MouseWheelMsg:
+		w.list.Move(pane.Wheel(msg))
+		w.moved = true
 	case tea.MouseClickMsg:
-		if row := (msg.Y - welcomeTop) / welcomeStep; msg.Y >= welcomeTop && row < len(w.samples) {
-			w.list.Select(row)
-			fs.openSample()
+		line := w.lines.Top + msg.Y - w.area.Y
+		if w.area.Contains(msg.X, msg.Y) && line < len(w.items) && w.items[line] >= 0 {
+			w.list.Select(w.items[line])
+			fs.openSelected()
 		}
 	}
 }
@@ -55,11 +76,12 @@ func (fs *firstScreen) welcomed(msg tea.Msg) {
 // welcomeActions returns the actions of the welcome screen.
 func (fs *firstScreen) welcomeActions() []pane.Action {
 	none := ""
-	if len(fs.apps.welcome.samples) == 0 {
-		none = "there are no samples"
+	if fs.apps.welcome.list.Len == 0 {
+		none = "the list is empty"
 	}
 	actions := []pane.Action{
-		act("welcome.sample", "enter", "Open the sample", none, fs.openSample),
+		act("welcome.sample", "enter", "Open", none, fs.openSelected),
+		wish("welcome.new", "n", "New application", fs.apps.createOff(), fs.apps.askNew()),
 		wish("welcome.folder", "o", "Open a folder", "", pane.Ask{
 			Title: "Open a folder", Hint: "its path", Then: func(dir string) []pane.Intent { fs.apps.openFolder(dir); return nil },
 		}),
@@ -74,63 +96,183 @@ func (fs *firstScreen) welcomeActions() []pane.Action {
 	return actions
 }
 
-// openSample copies the selected sample and opens it.
-func (fs *firstScreen) openSample() {
-	s, group := fs.apps.welcome.samples[fs.apps.welcome.list.At], fs.cfg.Group
-	fs.apps.welcome.told = "Opening " + s.Name + "…"
+func (fs *firstScreen) openSelected() {
+	w := fs.apps.welcome
+	if at := w.list.At; at < len(w.recent) {
+		fs.apps.openFolder(w.recent[at].Dir)
+	} else {
+		fs.openSample(w.samples[at-len(w.recent)])
+	}
+}
+
+// openSample copies a sample and opens it.
+func (fs *firstScreen) openSample(s Sample) {
+	group := fs.cfg.Group
+	fs.message = pane.Tell{Text: "Opening " + s.Name + "…"}
 	fs.later(func() tea.Msg {
 		dir, err := s.Open()
 		if err != nil {
-			err = fmt.Errorf("open the sample %s: %w", s.Name, err)
-			return outcome(func() { fs.apps.opened(nil, err) })
+			return outcome(func() { fs.apps.opened(nil, fmt.Errorf("open the sample %s: %w", s.Name, err)) })
 		}
-		return fs.apps.openIn(group, dir)
+		ws, err := group.Add(dir)
+		return outcome(func() { fs.message = pane.Tell{}; fs.apps.opened(ws, err) })
 	})
 }
 
-// welcomeTop is the line of the first sample; each has welcomeStep lines.
-const (
-	welcomeTop  = 6
-	welcomeStep = 3
-)
+// welcomeWidth is the largest width of the welcome screen.
+const welcomeWidth = 100
 
+// drawWelcome draws the title, the list, a message and the keys, each in its own rows. Below an overlay, which gets all
+// keys, it draws only the message.
 func (fs *firstScreen) drawWelcome() {
-	w, t, g := fs.apps.welcome, fs.look, fs.grid
-	width, h := g.Size()
-	left := max(2, (width-76)/2)
-	x := g.Put(left, 1, "Roboconf Workbench", t.Style(theme.TitleFocused))
-	g.Put(x+2, 1, w.version, t.Style(theme.Muted))
-	g.Put(left, 2, t.Say("Design a distributed application, then simulate it before any machine exists."), t.Style(theme.Text))
-	note := "Each sample opens as your own copy."
-	style := t.Style(theme.Muted)
-	if fs.cfg.Tour != nil && !fs.cfg.Tour.Taken {
-		note, style = "New here? Press t for a tour of a few minutes.", t.Style(theme.Link)
+	t := fs.look
+	width, h := fs.grid.Size()
+	area := cell.Rect{X: max(1, (width-welcomeWidth)/2), Y: 1, W: min(width-2, welcomeWidth), H: h - 1}
+	g := fs.grid.Sub(area)
+	role := theme.Text
+	if fs.message.Problem {
+		role = theme.Warning
 	}
-	if len(w.samples) == 0 {
-		note = "This program carries no sample; O opens a folder."
+	if fs.top() != nil {
+		g.Put(1, area.H-1, cell.Cut(t.Say(fs.message.Text), area.W-1, t.Glyphs().Ellipsis), t.Style(role))
+		return
 	}
-	g.Put(left, 4, t.Say(note), style)
-	for i, s := range w.samples {
-		row := g.Sub(cell.Rect{X: left, Y: welcomeTop + welcomeStep*i, W: min(76, width-left-1), H: welcomeStep - 1})
-		row.Put(1, 0, s.Name, t.Style(theme.Strong))
-		row.Put(3, 1, cell.Cut(t.Say(s.Title), min(70, width-left-6), t.Glyphs().Ellipsis), t.Style(theme.Text))
-		if i == w.list.At {
-			widget.Row(row, 0, t, true)
+	top, bottom := fs.drawIntroduction(g), fs.drawKeys(g)
+	message := cell.Wrap(t.Say(fs.message.Text), area.W-1)
+	message = message[:min(len(message), 3)]
+	bottom -= len(message)
+	for i, line := range message {
+		g.Put(1, bottom+i, line, t.Style(role))
+	}
+	fs.apps.welcome.area = cell.Rect{X: area.X, Y: area.Y + top, W: area.W, H: max(bottom-top, 0)}
+	fs.drawList(fs.grid.Sub(fs.apps.welcome.area))
+}
+
+// drawIntroduction draws the title and a note, and returns the first row of the list.
+func (fs *firstScreen) drawIntroduction(g *cell.Grid) int {
+	t, y := fs.look, 1
+	w, _ := g.Size()
+	x := g.Put(1, 0, "Roboconf Workbench", t.Style(theme.TitleFocused))
+	g.Put(x+2, 0, cell.Cut(fs.cfg.Version, w-x-2, t.Glyphs().Ellipsis), t.Style(theme.Muted))
+	paragraph := func(text string, role theme.Role) {
+		for _, line := range cell.Wrap(t.Say(text), w-1) {
+			g.Put(1, y, line, t.Style(role))
+			y++
 		}
 	}
-	if w.told != "" {
-		g.Put(left, h-5, cell.Cut(t.Say(w.told), width-left-2, t.Glyphs().Ellipsis), t.Style(theme.Warning))
+	paragraph("Design a distributed application, then simulate it before any machine exists.", theme.Text)
+	switch {
+	case fs.apps.welcome.list.Len == 0:
+		paragraph("This program carries no sample; o opens a folder.", theme.Muted)
+	case fs.cfg.Tour != nil && !fs.cfg.Tour.Taken:
+		paragraph("New here? Press t for a tour of a few minutes.", theme.Link)
 	}
-	x, y := left, h-3
+	return y + 1
+}
+
+// drawKeys draws the enabled keys in the last rows, and returns the first of these.
+func (fs *firstScreen) drawKeys(g *cell.Grid) int {
+	t := fs.look
+	w, h := g.Size()
+	var rows [][]pane.Action
+	x := w
 	for _, a := range fs.welcomeActions() {
-		if a.ID == "welcome.leave" {
-			continue // the same as Q
+		if a.Off != "" || a.ID == "welcome.leave" { // the same as q
+			continue
 		}
-		key, title := t.Say(overlay.KeyName(a.Key)), t.Say(a.Title)
-		if x > left && x+cell.Width(key+title)+1 >= width {
-			x, y = left, y+1
+		a.Key, a.Title = t.Say(overlay.KeyName(a.Key)), t.Say(a.Title)
+		n := cell.Width(a.Key + " " + a.Title)
+		if x+n > w {
+			rows, x = append(rows, nil), 1
 		}
-		x = g.Put(x, y, key, t.Style(theme.Link)) + 1
-		x = g.Put(x, y, title, t.Style(theme.Text)) + 3
+		rows[len(rows)-1], x = append(rows[len(rows)-1], a), x+n+3
 	}
+	for i, row := range rows {
+		x, y := 1, h-len(rows)+i
+		for _, a := range row {
+			x = g.Put(x, y, a.Key, t.Style(theme.Link)) + 1
+			x = g.Put(x, y, a.Title, t.Style(theme.Text)) + 3
+		}
+	}
+	return h - len(rows)
+}
+
+// welcomeLine is a line of the list: a heading, or a name with a state and a description or a folder.
+type welcomeLine struct{ heading, name, state, title, dir string }
+
+// listLines returns the lines of the list, and updates the items of the welcome screen.
+func (fs *firstScreen) listLines() (lines []welcomeLine) {
+	w, t := fs.apps.welcome, fs.look
+	w.items = w.items[:0]
+	add := func(item int, l welcomeLine) { w.items, lines = append(w.items, item), append(lines, l) }
+	for i, r := range w.recent {
+		if i == 0 {
+			add(-1, welcomeLine{heading: t.Say("Your applications")})
+		}
+		dir, home := r.Dir, fs.cfg.Getenv("HOME")
+		if rest, below := strings.CutPrefix(dir, home+"/"); below && home != "" {
+			dir = "~/" + rest
+		}
+		add(i, welcomeLine{name: filepath.Base(r.Dir), state: deployedIn(t, r), dir: dir})
+	}
+	for i, s := range w.samples {
+		if i == 0 && len(lines) > 0 {
+			add(-1, welcomeLine{})
+		}
+		if i == 0 {
+			add(-1, welcomeLine{heading: t.Say("Samples: each opens as your own copy")})
+		}
+		add(len(w.recent)+i, welcomeLine{name: s.Name, title: t.Say(s.Title)})
+	}
+	return lines
+}
+
+// deployedIn returns where an application is deployed; "" for nowhere.
+func deployedIn(t *theme.Theme, r Recent) string {
+	names := func(environments []string) string {
+		var list []string
+		for _, name := range environments {
+			list = append(list, pane.First(name, t.Say("lab")))
+		}
+		return strings.Join(list, ", ")
+	}
+	var parts []string
+	if len(r.Running) > 0 {
+		parts = append(parts, t.Glyphs().Started+" "+t.Say("running: "+names(r.Running)))
+	}
+	if len(r.Unmanaged) > 0 {
+		parts = append(parts, t.Glyphs().Unsure+" "+t.Say("deployed, no manager: "+names(r.Unmanaged)))
+	}
+	return strings.Join(parts, "  ")
+}
+
+// drawList draws the visible part of the list.
+func (fs *firstScreen) drawList(g *cell.Grid) {
+	w, t, lines := fs.apps.welcome, fs.look, fs.listLines()
+	width, h := g.Size()
+	width, dots := width-1, t.Glyphs().Ellipsis // the last column is for the scroll bar
+	names := 0
+	for _, l := range lines {
+		names = max(names, min(cell.Width(l.name), width/4))
+	}
+	selected := slices.Index(w.items, w.list.At)
+	w.list.Fit(h) // sets the size of a page
+	w.lines.Resize(len(lines))
+	w.lines.Select(selected - 1) // first the line above it, which may be its heading
+	w.lines.Fit(h)
+	w.lines.Select(selected)
+	from, to := w.lines.Fit(h)
+	for y, l := range lines[from:to] {
+		g.Put(1, y, cell.Cut(l.heading, width-1, dots), t.Style(theme.Muted))
+		g.Put(3, y, cell.Cut(l.name, names, dots), t.Style(theme.Strong))
+		x := g.Put(names+5, y, cell.Cut(l.title, width-names-5, dots), t.Style(theme.Text))
+		if l.state != "" {
+			x = g.Put(x, y, cell.Cut(l.state, width-x, dots), t.Style(theme.Link)) + 2
+		}
+		g.Put(x, y, cell.CutStart(l.dir, width-x, dots), t.Style(theme.Muted))
+		if from+y == selected {
+			widget.Row(g.Sub(cell.Rect{W: width, H: h}), y, t, true)
+		}
+	}
+	w.lines.Bar(g, t)
 }

@@ -16,7 +16,7 @@ var unsaid = []string{
 	"load %s %s %s",
 	`printf '%s\n' %s | roboconf sim --seed %s --scenario - %s`,
 	"roboconf %s", "Roboconf Workbench", "# roboconf settings 1", "%s MiB", "^K 3", "^L aA", "^L Aa!", "H", "%sx", "max",
-	"mysql !heartbeat kind:state state:started", "words, !not, state:started, re:^/app",
+	"words, !not, state:started, re:^/app",
 	"State(%d)", "Operation(%d)", "read a state: %s is none of %s", "write a state: there is no state %d", "read an operation: %s is none of %s",
 	// These break a law of the simulator: a test reads them.
 	"gets a second machine", "no machine without an owner", "is asked to be terminated with another machine id", "runs %s without %s",
@@ -117,6 +117,13 @@ func TestSay(t *testing.T) {
 		{"4 machines will be removed, with 6 instances:", "4 machines seront supprimées, avec 6 instances :"},
 		{"x machines will be removed", "x machines will be removed"}, // %d is a number
 		{"on its way: Start /back/mysql; ^K u undoes it", "en cours : Démarrer /back/mysql ; ^K u pour annuler"},
+		{"1 unsaved", "1 non enregistré"},
+		{"2 unsaved", "2 non enregistrés"},
+		{"0 problems", "0 problème"},
+		{"1 of 4 done", "1 fait sur 4"},
+		{"start /my vm/web", "démarrer /my vm/web"},
+		{"start something else", "start something else"},   // %p is a path
+		{"execute this and that", "execute this and that"}, // %v is a word
 		{"instances, machines only, around /app1", "instances, machines seules, autour de /app1"},
 	} {
 		if got := French().Say(tt[0]); got != tt[1] {
@@ -133,7 +140,7 @@ func TestSay(t *testing.T) {
 func TestFrenchStaysFrench(t *testing.T) {
 	sentences := parse(frenchTerminal)
 	for _, french := range sentences {
-		filled := gapForm.ReplaceAllString(french, "/back/mysql")
+		filled := gapForm.ReplaceAllString(agree(french, "2"), "/back/mysql")
 		if again := French().Say(filled); again != filled && sentences[french] == "" {
 			t.Errorf("%q becomes %q when it is said again", filled, again)
 		}

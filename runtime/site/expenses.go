@@ -105,6 +105,11 @@ func (f *Folder) elastic(dearest price.Bill) (string, error) {
 		return "", err
 	case !limits.Limited:
 		return "rules may add machines without a limit; autonomic.maximum.vm.number in " + preferences.File + " sets one", nil
+	case limits.Machines == 1 && dearest.Unknown > 0:
+		return "rules may add up to 1 machine, whose cost is unknown", nil
+	case limits.Machines == 1:
+		return fmt.Sprintf("rules may add up to 1 machine, for at most %.2f %s more a month",
+			dearest.Month, dearest.Currency), nil
 	case dearest.Unknown > 0:
 		return fmt.Sprintf("rules may add up to %d machines, whose costs are unknown", limits.Machines), nil
 	}

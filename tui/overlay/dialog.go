@@ -154,10 +154,8 @@ func (d *Dialog) Draw(g *cell.Grid, f pane.Frame) {
 	for i := from; i < to; i++ {
 		o := d.options[i]
 		x := rows.Put(2, i-from, fmt.Sprintf("%-3s", t.Say(KeyName(o.Key))), t.Style(theme.Link))
-		rows.Put(x+1, i-from, o.Title, t.Style(theme.Text))
-		if o.Off != "" {
-			rows.Put(x+2+cell.Width(o.Title), i-from, o.Off, t.Style(theme.Muted))
-		}
+		x = rows.Put(x+1, i-from, cell.Cut(o.Title, w-x-1, t.Glyphs().Ellipsis), t.Style(theme.Text))
+		rows.Put(x+1, i-from, cell.Cut(o.Off, w-x-1, t.Glyphs().Ellipsis), t.Style(theme.Muted))
 		if i == d.list.At {
 			widget.Row(rows, i-from, t, true)
 		}

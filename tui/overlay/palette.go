@@ -230,7 +230,7 @@ func (p *Palette) Draw(g *cell.Grid, f pane.Frame) {
 func drawItem(g *cell.Grid, y int, it hit, t *theme.Theme) {
 	w, _ := g.Size()
 	w -= 2
-	style, detail := t.Style(theme.Text), it.Detail
+	style, detail := t.Style(theme.Text), t.Say(it.Detail)
 	if it.Off != "" {
 		style, detail = t.Style(theme.Muted), t.Say(it.Off)
 	}

@@ -98,7 +98,7 @@ func (p *Preview) Draw(g *cell.Grid, f pane.Frame) {
 	in := widget.Box(g, t, p.look.Title)
 	w, h := in.Size()
 	if p.look.Hint != "" {
-		in.Put(1, 0, cell.Cut(p.look.Hint, w-2, t.Glyphs().Ellipsis), t.Style(theme.Muted))
+		in.Put(1, 0, cell.Cut(t.Say(p.look.Hint), w-2, t.Glyphs().Ellipsis), t.Style(theme.Muted))
 	}
 	listed := min(len(p.look.Sights), max(1, h/3))
 	p.drawList(in.Sub(cell.Rect{Y: p.above(), W: w, H: listed}), t)
@@ -111,25 +111,25 @@ func (p *Preview) Draw(g *cell.Grid, f pane.Frame) {
 	p.turn(0)
 	body := in.Sub(cell.Rect{Y: rule + 1, W: w, H: p.room})
 	if len(p.rows) == 0 {
-		body.Put(1, 0, "This is the current text.", t.Style(theme.Muted))
+		body.Put(1, 0, t.Say("This is the current text."), t.Style(theme.Muted))
 	}
 	DrawRows(body, t, p.rows[min(p.top, len(p.rows)):])
-	in.Put(1, h-1, cell.Cut(p.keys(), w-2, t.Glyphs().Ellipsis), t.Style(theme.Muted))
+	in.Put(1, h-1, cell.Cut(p.keys(t), w-2, t.Glyphs().Ellipsis), t.Style(theme.Muted))
 }
 
 // keys returns the last line, which lists the keys.
-func (p *Preview) keys() string {
+func (p *Preview) keys(t *theme.Theme) string {
 	var parts []string
 	if p.list.At < len(p.look.Sights) && p.look.Sights[p.list.At].Take != nil {
 		parts = append(parts, "Enter: OK")
 	}
 	for _, o := range p.look.Options {
-		parts = append(parts, KeyName(o.Key)+" "+o.Title)
+		parts = append(parts, KeyName(o.Key)+" "+t.Say(o.Title))
 	}
 	if len(p.rows) > p.room {
 		parts = append(parts, "PgDown: more")
 	}
-	return strings.Join(append(parts, "Esc: cancel"), "   ")
+	return t.Say(strings.Join(append(parts, "Esc: cancel"), "   "))
 }
 
 func (p *Preview) drawList(g *cell.Grid, t *theme.Theme) {
@@ -137,8 +137,8 @@ func (p *Preview) drawList(g *cell.Grid, t *theme.Theme) {
 	from, to := p.list.Fit(h)
 	for i := from; i < to; i++ {
 		s := p.look.Sights[i]
-		x := g.Put(1, i-from, cell.Cut(s.Title, w-3, t.Glyphs().Ellipsis), t.Style(theme.Text))
-		g.Put(x+2, i-from, cell.Cut(s.Detail, max(0, w-x-4), t.Glyphs().Ellipsis), t.Style(theme.Muted))
+		x := g.Put(1, i-from, cell.Cut(t.Say(s.Title), w-3, t.Glyphs().Ellipsis), t.Style(theme.Text))
+		g.Put(x+2, i-from, cell.Cut(t.Say(s.Detail), max(0, w-x-4), t.Glyphs().Ellipsis), t.Style(theme.Muted))
 		if i == p.list.At {
 			widget.Row(g, i-from, t, true)
 		}
@@ -151,7 +151,11 @@ func DrawRows(g *cell.Grid, t *theme.Theme, rows []text.Row) {
 	w, h := g.Size()
 	for y, r := range rows[:min(h, len(rows))] {
 		if r.Sign == '~' {
-			g.Put(7, y, fmt.Sprintf("%s %d unchanged lines", t.Glyphs().Ellipsis, r.Number), t.Style(theme.Muted))
+			unchanged := fmt.Sprintf("%d unchanged lines", r.Number)
+			if r.Number == 1 {
+				unchanged = "1 unchanged line"
+			}
+			g.Put(7, y, t.Glyphs().Ellipsis+" "+t.Say(unchanged), t.Style(theme.Muted))
 			continue
 		}
 		role := theme.Muted

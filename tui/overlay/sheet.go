@@ -119,13 +119,32 @@ func (p *Page) Actions() []pane.Action {
 
 // Place returns a rectangle in the middle, as large as the text.
 func (p *Page) Place(w, h int) cell.Rect {
-	p.width = min(w-6, 84)
+	p.width = min(w-8, 84)
 	rows := p.wrapped()
-	widest := cell.Width(p.title)
+	widest := max(cell.Width(p.title), p.keysWidth())
 	for _, r := range rows {
 		widest = max(widest, p.indent()+cell.Width(r.Text))
 	}
 	return centred(w, h, widest+6, len(rows)+3)
+}
+
+// pageKeys starts the last line of a page.
+const pageKeys = "Esc: close, c: copy"
+
+// keysWidth returns the width of the last line.
+func (p *Page) keysWidth() int {
+	lines := []Line{{Text: pageKeys}}
+	for _, a := range p.more {
+		lines = append(lines, Line{Text: "   " + KeyName(a.Key) + " "}, Line{Text: a.Title})
+	}
+	if p.say != nil {
+		say(p.say, lines)
+	}
+	n := 0
+	for _, l := range lines {
+		n += cell.Width(l.Text)
+	}
+	return n
 }
 
 // indent returns the width of the column of keys.
@@ -182,7 +201,7 @@ func (p *Page) Draw(g *cell.Grid, f pane.Frame) {
 		body.Put(x, i-from, r.Text, style)
 	}
 	p.list.Bar(body, t)
-	x := in.Put(2, h-1, t.Say("Esc: close, c: copy"), t.Style(theme.Muted))
+	x := in.Put(2, h-1, t.Say(pageKeys), t.Style(theme.Muted))
 	for _, a := range p.more {
 		x = in.Put(x+3, h-1, KeyName(a.Key), t.Style(theme.Link))
 		x = in.Put(x+1, h-1, t.Say(a.Title), t.Style(theme.Muted))

@@ -53,6 +53,8 @@ type Action struct {
 	Title string // for users: "Zoom in"
 	Off   string // why it is disabled; "" if it is enabled
 	Do    func() []Intent
+	// Main reports that the status bar shows the key first, also where there is little room.
+	Main bool
 }
 
 // Intent is a request of a pane to the root, as plain data.

@@ -1,6 +1,8 @@
 package widget
 
 import (
+	"slices"
+
 	"github.com/roboconf/workbench/tui/cell"
 	"github.com/roboconf/workbench/tui/theme"
 )
@@ -20,8 +22,11 @@ func Head(g *cell.Grid, t *theme.Theme, tabs []Tab, note string, focused bool) {
 		rule, line, active = t.Glyphs().HeavyH, t.Style(theme.BorderFocused), t.Style(theme.TitleFocused)
 	}
 	g.Fill(cell.Rect{W: w, H: 1}, rule, line)
-	x := 1
-	for i := range tabs {
+	x, first := 1, firstTab(t, tabs, w)
+	if first > 0 {
+		x = g.Put(x, 0, t.Glyphs().Ellipsis, t.Style(theme.Title))
+	}
+	for i := first; i < len(tabs); i++ {
 		if i > 0 && x < w-1 {
 			g.Put(x, 0, t.Glyphs().V, t.Style(theme.Border))
 			x++
@@ -38,6 +43,18 @@ func Head(g *cell.Grid, t *theme.Theme, tabs []Tab, note string, focused bool) {
 	if at := w - cell.Width(note) - 3; note != "" && at > x {
 		g.Put(at, 0, " "+note+" ", t.Style(theme.Muted))
 	}
+}
+
+// firstTab returns the first tab to draw, so that the active one is not cut.
+func firstTab(t *theme.Theme, tabs []Tab, w int) int {
+	active := slices.IndexFunc(tabs, func(tab Tab) bool { return tab.Active })
+	used := 1
+	for i := active; i >= 0; i-- {
+		if used += cell.Width(t.Say(tabs[i].Title)) + 3; used+min(i, 1)*2 > w {
+			return min(i+1, active)
+		}
+	}
+	return 0
 }
 
 // Box draws a border with a title, and returns the empty inner area.

@@ -180,10 +180,10 @@ func (p *Pane) reveal(t *tab) {
 	if column < t.left {
 		t.left = max(0, column-margin)
 	}
-	if column >= t.left+width {
+	if column >= t.left+width-1 { // the last column may have the mark of a cut line
 		t.left = column - width + 1 + min(margin, width/2)
 	}
-	if column < width && t.left <= margin {
+	if column < width-1 && t.left <= margin {
 		t.left = 0
 	}
 }

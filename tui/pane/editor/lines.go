@@ -1,6 +1,7 @@
 package editor
 
 import (
+	"strings"
 	"unicode/utf8"
 
 	"github.com/roboconf/workbench/editor/text"
@@ -109,6 +110,23 @@ func (p *Pane) drawText(f *frame) {
 		if row.last {
 			p.drawHints(f, y, row, hints[row.line])
 		}
+		if row.cut {
+			p.markCut(f, y, row, trimEnd(full))
+		}
+	}
+}
+
+// markCut marks the sides on which a line continues: in the blank column of the gutter, and in place of the last cell.
+func (p *Pane) markCut(f *frame, y int, r row, line string) {
+	area := p.shape.text
+	mark := func(x int) {
+		f.g.Fill(cell.Rect{X: x, Y: area.Y + y, W: 1, H: 1}, f.Theme.Glyphs().Ellipsis, f.style(theme.Link))
+	}
+	if r.from > 0 && strings.TrimSpace(line[:offsetAt(line, r.from)]) != "" {
+		mark(area.X - 1)
+	}
+	if strings.TrimSpace(line[offsetAt(line, r.to):]) != "" {
+		mark(area.X + area.W - 1)
 	}
 }
 

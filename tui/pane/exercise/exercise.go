@@ -41,6 +41,10 @@ type Pane struct {
 	fresh  bool // solved since the exercise was opened
 	seek   int  // index of the part of the text to which the next Draw scrolls; 0 for none
 
+	steps   int  // number of steps that are done
+	reveal  bool // the next Draw scrolls to the step to do
+	focused bool // in the last frame
+
 	top, rows, room int // first visible row of the text, number of rows, number of visible rows
 }
 
@@ -102,7 +106,11 @@ func (p *Pane) follow(v *live.View) {
 
 // look evaluates the checks.
 func (p *Pane) look() []pane.Intent {
-	all := p.o.Exercise != nil
+	if p.o.Exercise == nil {
+		return nil
+	}
+	p.advance()
+	all := true
 	for i := range p.holds {
 		p.holds[i] = p.o.Exercise.Checks[i].Holds(p.now)
 		all = all && p.holds[i]
@@ -148,8 +156,10 @@ func (p *Pane) Actions() []pane.Action {
 		all = "all hints are shown"
 	}
 	return append([]pane.Action{
-		{ID: "exercise.begin", Key: "enter", Title: "Go to the text", Do: func() []pane.Intent { return []pane.Intent{pane.Focus{Pane: "editor"}} }},
-		{ID: "exercise.hint", Key: "h", Title: "Hint", Off: all, Do: func() []pane.Intent {
+		{ID: "exercise.begin", Key: "enter", Title: "Go to the text", Main: true, Do: func() []pane.Intent {
+			return []pane.Intent{pane.Focus{Pane: "editor"}}
+		}},
+		{ID: "exercise.hint", Key: "h", Title: "Hint", Off: all, Main: true, Do: func() []pane.Intent {
 			p.hints++
 			p.seek = p.hints
 			return nil
@@ -166,6 +176,7 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	}
 	todo := p.todo(w, h/2-1)
 	above := h - len(todo) - 1
+	p.reveal, p.focused = p.reveal || p.focused && !f.Focused, f.Focused // the user leaves to do the step
 	p.drawText(g.Sub(cell.Rect{W: w, H: above}), f.Theme)
 	widget.Head(g.Sub(cell.Rect{Y: above, W: w, H: 1}), f.Theme, []widget.Tab{{Title: "To do"}}, p.done(), false)
 	for i, r := range todo {
@@ -188,10 +199,19 @@ func (p *Pane) done() string {
 func (p *Pane) drawText(g *cell.Grid, t *theme.Theme) {
 	w, h := g.Size()
 	rows, parts := p.text(w-2, t)
-	if p.seek > 0 {
-		p.top = parts[p.seek]
+	task := len(rows)
+	if len(parts) > 1 {
+		task = parts[1] - 1
 	}
-	p.rows, p.room, p.seek = len(rows), h, 0
+	p.rows, p.room = len(rows), h
+	from, to := p.markSteps(rows[:task], t)
+	switch hintShown := len(parts) > 1 && p.top+h > parts[1]; {
+	case p.seek > 0:
+		p.top = parts[p.seek]
+	case p.reveal && to > 0 && !hintShown: // a hint that the user reads stays
+		p.top = min(max(p.top, to-h), from)
+	}
+	p.seek, p.reveal = 0, false
 	p.top = max(0, min(p.top, p.rows-p.room))
 	for i, r := range rows[p.top:min(p.top+h, len(rows))] {
 		r.draw(g, i, t)

@@ -2,6 +2,7 @@ package exercise
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/roboconf/workbench/tui/cell"
@@ -18,6 +19,7 @@ type run struct {
 type row struct {
 	indent int
 	runs   []run
+	item   bool // it starts an item of a list, and its first run is the bullet
 }
 
 func (r row) draw(g *cell.Grid, y int, t *theme.Theme) {
@@ -56,9 +58,9 @@ func (p *Pane) todo(width, most int) []row {
 			mark, text.role = run{"● ", theme.Good}, theme.Muted
 		}
 		lines := wrap([]run{text}, 2, width-3)
-		lines[0] = row{0, append([]run{mark}, lines[0].runs...)}
+		lines[0] = row{runs: append([]run{mark}, lines[0].runs...)}
 		long = append(long, lines...)
-		short = append(short, row{0, []run{mark, {cell.Cut(text.text, width-4, "…"), text.role}}})
+		short = append(short, row{runs: []run{mark, {cell.Cut(text.text, width-4, "…"), text.role}}})
 	}
 	if len(long) > most {
 		return short[:min(len(short), max(most, 0))]
@@ -78,7 +80,7 @@ func layout(markdown string, width int) (rows []row) {
 			}
 			lines := wrap(spans(text), indent, width-indent)
 			if indent > 0 {
-				lines[0] = row{0, append([]run{{"• ", theme.Muted}}, lines[0].runs...)}
+				lines[0] = row{runs: append([]run{{"• ", theme.Muted}}, lines[0].runs...), item: true}
 			}
 			rows, paragraph = append(rows, lines...), nil
 		}
@@ -89,7 +91,9 @@ func layout(markdown string, width int) (rows []row) {
 			flush()
 			code = !code
 		case code:
-			rows = append(rows, row{2, []run{{cell.Cut(strings.ReplaceAll(line, "\t", "  "), width-2, "…"), theme.SynValue}}})
+			for _, part := range cell.Wrap(strings.ReplaceAll(line, "\t", "  "), width-2) {
+				rows = append(rows, row{indent: 2, runs: []run{{part, theme.SynValue}}})
+			}
 		case strings.TrimSpace(line) == "":
 			flush()
 			rows = append(rows, row{})
@@ -119,38 +123,25 @@ func spans(text string) (runs []run) {
 }
 
 // wrap breaks runs into rows between words. A word may consist of several runs.
-func wrap(runs []run, indent, width int) []row {
-	rows := []row{{indent: indent}}
-	at, space := 0, false
-	var word []run
-	flush := func() {
-		n := 0
-		for _, part := range word {
-			n += cell.Width(part.text)
-		}
-		last := &rows[len(rows)-1]
-		switch {
-		case n == 0:
-			return
-		case at > 0 && at+1+n > width:
-			rows = append(rows, row{indent: indent})
-			last, at = &rows[len(rows)-1], 0
-		case at > 0 && space:
-			last.runs = append(last.runs, run{" ", word[0].role})
-			at++
-		}
-		last.runs, at, word, space = append(last.runs, word...), at+n, nil, true
-	}
+func wrap(runs []run, indent, width int) (rows []row) {
+	var text strings.Builder
+	var roles []theme.Role // of each byte that is not a blank
 	for _, r := range runs {
-		for i, part := range strings.Split(r.text, " ") {
-			if i > 0 {
-				flush()
+		text.WriteString(r.text)
+		roles = append(roles, slices.Repeat([]theme.Role{r.role}, len(r.text)-strings.Count(r.text, " "))...)
+	}
+	for _, line := range cell.Wrap(strings.TrimSpace(text.String()), max(width, 1)) {
+		next := row{indent: indent}
+		for i := range len(line) {
+			last := len(next.runs) - 1
+			if line[i] != ' ' && (last < 0 || next.runs[last].role != roles[0]) {
+				next.runs, last = append(next.runs, run{role: roles[0]}), last+1
 			}
-			if part != "" {
-				word = append(word, run{part, r.role})
+			if next.runs[last].text += line[i : i+1]; line[i] != ' ' {
+				roles = roles[1:]
 			}
 		}
+		rows = append(rows, next)
 	}
-	flush()
 	return rows
 }

@@ -139,7 +139,7 @@ func (p *Pane) Actions() []pane.Action {
 		fix = "there is no quick fix for this problem"
 	}
 	return []pane.Action{
-		{ID: "problems.open", Key: "enter", Title: "Go to it", Off: place, Do: p.open},
+		{ID: "problems.open", Key: "enter", Title: "Go to it", Off: place, Main: true, Do: p.open},
 		{ID: "problems.fix", Key: "f7", Title: "Quick fix", Off: fix, Do: func() []pane.Intent {
 			return pane.Cured(p.cures.Of(p.snap, chosen, p.language), p.language)
 		}},
@@ -169,8 +169,11 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 		return
 	}
 	w, h := g.Size()
-	help := p.help(w)
-	p.lines = min(max(0, len(help)-1), h/2)
+	help := p.help(w, f.Theme)
+	p.lines = min(len(help)-1, max(h/2, h-p.list.Len))
+	if p.lines < len(help)-1 {
+		help[p.lines].text += f.Theme.Glyphs().Ellipsis
+	}
 	from, to := p.list.Fit(h - p.lines)
 	y := 0
 	for i := from; i < to; i++ {
@@ -184,7 +187,7 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 			widget.Row(g, y, f.Theme, f.Focused)
 			for _, line := range help[1 : 1+p.lines] {
 				y++
-				g.Put(line.x, y, cell.Cut(f.Theme.Say(line.text), w-line.x-1, f.Theme.Glyphs().Ellipsis), f.Theme.Style(line.role))
+				g.Put(line.x, y, cell.Cut(line.text, w-line.x-1, f.Theme.Glyphs().Ellipsis), f.Theme.Style(line.role))
 			}
 		}
 		y++
@@ -199,22 +202,30 @@ type line struct {
 	role theme.Role
 }
 
-// help returns the details of the selected problem: the full message, quick fixes and related places.
-func (p *Pane) help(w int) []line {
+// help returns the details of the selected problem: the full message, quick fixes and related places. They
+// are aligned with the message only if that leaves them most of the width.
+func (p *Pane) help(w int, t *theme.Theme) []line {
 	chosen, ok := p.Chosen()
 	if !ok {
 		return []line{{}}
 	}
-	var lines []line
 	x, room := split(w, chosen)
-	for _, part := range cell.Wrap(p.sentence(chosen), max(room, 10)) {
-		lines = append(lines, line{x, part, theme.Text})
+	message := strings.Join(cell.Words(p.sentence(chosen)), " ")
+	lines := []line{{x, cell.Wrap(message, max(room, 10))[0], theme.Text}}
+	if x > w/4 {
+		x, room = 3, w-5
+	}
+	if rest := strings.TrimSpace(strings.TrimPrefix(message, lines[0].text)); rest != "" {
+		for _, part := range cell.Wrap(rest, max(room, 10)) {
+			lines = append(lines, line{x, part, theme.Text})
+		}
 	}
 	for _, title := range p.cures.Titles(p.snap, chosen, p.language) {
-		lines = append(lines, line{x, "F7: " + title, theme.Link})
+		lines = append(lines, line{x, t.Say("F7: " + title), theme.Link})
 	}
 	for _, r := range chosen.Related {
-		lines = append(lines, line{x, fmt.Sprintf("see %s:%d %s", r.Place.File, r.Range.Start.Line, r.Message.In(p.language)), theme.Muted})
+		see := fmt.Sprintf("see %s:%d %s", r.Place.File, r.Range.Start.Line, r.Message.In(p.language))
+		lines = append(lines, line{x, t.Say(see), theme.Muted})
 	}
 	return lines
 }
@@ -226,7 +237,7 @@ func (p *Pane) sentence(pr diag.Problem) string {
 
 // split returns the column and the width of the message. The code of the problem follows it if there is room.
 func split(w int, pr diag.Problem) (x, room int) {
-	x = max(3+cell.Width(where(pr))+2, 24)
+	x = max(3+cell.Width(where(pr))+2, min(24, w/3))
 	room = w - x - 2
 	if code := len(pr.Code); room > code+40 {
 		room -= code + 2

@@ -169,3 +169,17 @@ func TestMouse(t *testing.T) {
 	p.Update(tea.MouseWheelMsg{Button: tea.MouseWheelDown})
 	p.Update(tea.MouseWheelMsg{Button: tea.MouseWheelUp})
 }
+
+// In a narrow pane, the details of a problem use the whole width.
+func TestDetailsAreNotIndentedInNarrowPanes(t *testing.T) {
+	lines := strings.Split(screen(with(found()[:1]), 47, 8), "\n")
+	for _, line := range lines[1:] {
+		if strings.HasPrefix(line, "    ") {
+			t.Errorf("%q is indented", line)
+		}
+	}
+	text := strings.Join(lines, "\n")
+	if !strings.Contains(text, "F7: Import Tomcat.port") || strings.Contains(lines[0]+lines[1], "…") {
+		t.Errorf("a part is missing:\n%s", text)
+	}
+}

@@ -184,6 +184,8 @@ func (p *Pane) heading(steps int) string {
 	switch started, all := p.progress(); {
 	case !p.executing() && steps == 0:
 		return "Plan"
+	case !p.executing() && steps == 1:
+		return "Plan: 1 step"
 	case !p.executing():
 		return fmt.Sprintf("Plan: %d steps", steps)
 	case all > 0 && started == all:

@@ -127,16 +127,19 @@ func (p *Pane) Actions() []pane.Action {
 	if rule.Accepted {
 		accept, control = "Let the rule only observe", manager.Observe
 	}
+	unmeasured := pane.First(idle, p.unmeasured())
 	freeze, frost := "Freeze all rules", manager.Freeze
 	if p.Note() != "" {
 		freeze, frost = "Let rules run again", manager.Thaw
 	}
 	return []pane.Action{
-		{ID: "rules.accept", Key: "enter", Title: accept, Off: none, Do: func() []pane.Intent { return steer(rule.Name, control) }},
+		{ID: "rules.accept", Key: "enter", Title: accept, Off: none, Main: true, Do: func() []pane.Intent {
+			return steer(rule.Name, control)
+		}},
 		{ID: "rules.freeze", Key: "f", Title: freeze, Off: idle, Do: func() []pane.Intent { return steer("", frost) }},
 		{ID: "rules.run", Key: "r", Title: "Run a command", Off: pane.First(idle, p.noCommand()), Do: p.choose},
 		{ID: "rules.raise", Key: "e", Title: "Report its event", Off: none, Do: func() []pane.Intent { return p.raise(rule) }},
-		{ID: "rules.load", Key: "l", Title: "Set the load", Off: pane.First(idle, p.unmeasured()), Do: p.askLoad},
+		{ID: "rules.load", Key: "l", Title: "Set the load", Off: unmeasured, Main: true, Do: p.askLoad},
 		{ID: "rules.continue", Key: "c", Title: "Answer: continue", Off: calm, Do: func() []pane.Intent { return steer(rule.Name, manager.Continue) }},
 		{ID: "rules.cancel", Key: "x", Title: "Cancel the command", Off: ended, Do: func() []pane.Intent {
 			return []pane.Intent{pane.Operate{Op: manager.Cancel{ID: running.ID}}}
@@ -244,11 +247,24 @@ func (p *Pane) unmeasured() string {
 	return ""
 }
 
+// sharing returns a component whose instances may share the load that an instance measures: one that it imports
+// from, as a load balancer does, otherwise its own.
+func (p *Pane) sharing(path string) string {
+	measuring, _ := p.view.Status(path)
+	for _, i := range measuring.Imports {
+		if s, ok := p.view.Status(i.Path); ok {
+			return s.Component
+		}
+	}
+	return measuring.Component
+}
+
 // askLoad lets the user set what the probes of the simulation measure.
 func (p *Pane) askLoad() []pane.Intent {
 	path, quantity := p.measured()
 	return []pane.Intent{pane.Ask{
-		Title: "Set the load: " + quantity + " of " + path, Hint: "300, or 300 shared by Tomcat over 10m",
+		Title: "Set the load: " + quantity + " of " + path,
+		Hint:  "300, or 300 shared by " + p.sharing(path) + " over 10m",
 		Then: func(value string) []pane.Intent {
 			story, err := scenario.Parse("", "load "+path+" "+quantity+" "+value)
 			if len(story.Acts) == 1 && err == nil {

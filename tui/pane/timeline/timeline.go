@@ -242,7 +242,7 @@ func (p *Pane) Actions() []pane.Action {
 		to, compare = p.mark, "Compare with the marked moment"
 	}
 	actions := []pane.Action{
-		{ID: "timeline.travel", Key: "enter", Title: "Go to this moment", Off: entry, Do: p.goes},
+		{ID: "timeline.travel", Key: "enter", Title: "Go to this moment", Off: entry, Main: true, Do: p.goes},
 		{ID: "timeline.mark", Key: "m", Title: "Mark this moment", Off: entry, Do: func() []pane.Intent { return p.marks(e.Seq) }},
 		{ID: "timeline.compare", Key: "c", Title: compare, Off: entry, Do: func() []pane.Intent { return []pane.Intent{pane.Compare{From: e.Seq, To: to}} }},
 		{ID: "timeline.why", Key: "w", Title: "Explain its state", Off: path, Do: func() []pane.Intent { return []pane.Intent{pane.Explain{Path: e.Path}} }},
@@ -288,7 +288,7 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	if p.typing {
 		x := g.Put(1, h-1, "/", f.Theme.Style(theme.StatusKey))
 		field := g.Sub(cell.Rect{X: x, Y: h - 1, W: w - x - 1, H: 1})
-		at := p.input.Draw(field, f.Theme, "mysql !heartbeat kind:state state:started")
+		at := p.input.Draw(field, f.Theme, "words, !not, kind:state, state:started")
 		if f.Cursor != nil {
 			*f.Cursor = pane.Point{X: x + at, Y: h - 1, Show: true}
 		}
@@ -309,7 +309,7 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 func (p *Pane) drawRows(g *cell.Grid, f pane.Frame) {
 	w, h := g.Size()
 	from, to := p.list.Fit(h)
-	at := p.column(w - 1)
+	at := p.columns(w - 1)
 	for i := from; i < to; i++ {
 		p.drawRow(g, i-from, p.rows[i], at, f.Theme)
 		if i == p.list.At && (f.Focused || !p.follow) {
@@ -319,24 +319,47 @@ func (p *Pane) drawRows(g *cell.Grid, f pane.Frame) {
 	p.list.Bar(g, f.Theme)
 }
 
-// column returns the column of the events: after the longest path, whose width is limited.
-func (p *Pane) column(w int) int { return 11 + min(p.longest, pathRoom(w)) + 2 }
+// columns are the widths of the times and of the paths.
+type columns struct{ time, path int }
 
-// pathRoom returns the maximum width of a path.
-func pathRoom(w int) int { return max(w/3, 12) }
+// The widths that the columns try to keep.
+const (
+	timeRoom  = 9
+	pathRoom  = 10
+	eventRoom = 42
+)
 
-func (p *Pane) drawRow(g *cell.Grid, y int, e trace.Entry, column int, t *theme.Theme) {
+// columns divides a width. Times and paths give way to the events.
+func (p *Pane) columns(w int) columns {
+	c := columns{time: timeRoom}
+	if w < timeRoom+2+pathRoom+2+eventRoom {
+		c.time = len(pane.Clock(p.rows[len(p.rows)-1].At)) + 1
+	}
+	c.path = min(p.longest, max(min(w/3, w-c.time-4-eventRoom), pathRoom))
+	return c
+}
+
+// cutPath shortens a path. It keeps the name of the instance, and the start of the path if there is room.
+func cutPath(path string, w int, ellipsis string) string {
+	name := path[max(strings.LastIndexByte(path, '/'), 0):]
+	if room := w - cell.Width(name); room > 3 {
+		return cell.Cut(strings.TrimSuffix(path, name), room, ellipsis) + name
+	}
+	return cell.CutStart(path, w, ellipsis)
+}
+
+func (p *Pane) drawRow(g *cell.Grid, y int, e trace.Entry, c columns, t *theme.Theme) {
 	w, _ := g.Size()
 	w--
 	if e.Seq == p.mark {
-		g.Put(10, y, t.Glyphs().ArrowR, t.Style(theme.Link))
+		g.Put(c.time+1, y, t.Glyphs().ArrowR, t.Style(theme.Link))
 	}
 	g = g.Sub(cell.Rect{W: w, H: y + 1})
-	g.Put(max(0, 9-len(pane.Clock(e.At))), y, pane.Clock(e.At), t.Style(theme.Muted))
-	g.Put(11, y, cell.Cut(e.Path, pathRoom(w), t.Glyphs().Ellipsis), t.Style(theme.SynName))
-	x := column
-	if e.Path == "" {
-		x = 11
+	g.Put(max(0, c.time-len(pane.Clock(e.At))), y, pane.Clock(e.At), t.Style(theme.Muted))
+	x := c.time + 2
+	if e.Path != "" {
+		g.Put(x, y, cutPath(e.Path, c.path, t.Glyphs().Ellipsis), t.Style(theme.SynName))
+		x += c.path + 2
 	}
 	sign, word, role := happened(t, e)
 	g.Put(x, y, sign, t.Style(role))
@@ -345,7 +368,9 @@ func (p *Pane) drawRow(g *cell.Grid, y int, e trace.Entry, column int, t *theme.
 	if e.Problem {
 		style = t.Style(theme.Severe)
 	}
-	g.Put(x, y, cell.Cut(t.Say(e.Text), w-x, t.Glyphs().Ellipsis), style)
+	if text := t.SayWhole(e.Text); text != word {
+		g.Put(x, y, cell.Cut(text, w-x, t.Glyphs().Ellipsis), style)
+	}
 	if p.inPast() && e.Seq > p.view.Past.Entry { // after the moment that is shown
 		g.Restyle(cell.Rect{Y: y, W: w, H: 1}, func(cell.Style) cell.Style { return t.Style(theme.Muted) })
 	}

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/tui/canvas"
+	"github.com/roboconf/workbench/tui/cell"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/theme"
 )
@@ -113,14 +114,19 @@ func (b *brush) messages() {
 		for _, c := range way[from:at] {
 			b.relight(c, role)
 		}
-		b.put(way[at], sign, b.t.Style(role))
+		b.g.Fill(b.cell(way[at]), sign, b.t.Style(role)) // in place of the wire, or of another message
 	}
 }
 
 // relight changes the colour of a cell.
 func (b *brush) relight(c canvas.Point, role theme.Role) {
-	x, y := c.X-b.p.at.X, c.Y-b.p.at.Y
-	if text, _ := b.g.At(x, y); text != "" && text != " " {
-		b.g.Put(x, y, text, b.t.Style(role))
+	at := b.cell(c)
+	if text, _ := b.g.At(at.X, at.Y); text != "" && text != " " {
+		b.g.Restyle(at, func(cell.Style) cell.Style { return b.t.Style(role) })
 	}
+}
+
+// cell returns the cell of the pane that shows a point of the picture.
+func (b *brush) cell(c canvas.Point) cell.Rect {
+	return cell.Rect{X: c.X - b.p.at.X, Y: c.Y - b.p.at.Y, W: 1, H: 1}
 }

@@ -122,15 +122,16 @@ func (p *Pane) aside(box int) bool { return p.way != nil && box < len(p.on) && !
 func (p *Pane) words(g *cell.Grid, t *theme.Theme) {
 	w, h := g.Size()
 	line := func(y int, facts ...fact) { putFacts(g.Sub(cell.Rect{Y: y, W: w, H: 1}), t, facts) }
-	line(0, fact{fmt.Sprintf("%s depends on %s", p.way.from, p.way.to), theme.Strong}, fact{"Esc: close", theme.Muted})
+	title := t.Say(fmt.Sprintf("%s depends on %s", p.way.from, p.way.to))
+	line(0, fact{title, theme.Strong}, fact{t.Say("Esc: close"), theme.Muted})
 	for i, s := range p.way.steps[:min(h-1, len(p.way.steps))] {
-		facts := []fact{{"  " + t.Glyphs().ArrowR + " " + sentence(s), theme.Text}}
+		facts := []fact{{"  " + t.Glyphs().ArrowR + " " + t.Say(sentence(s)), theme.Text}}
 		if state, ok := p.state(s.To); ok {
 			look := pane.LookAt(t, state)
 			facts = append(facts, fact{look.Glyph + " " + look.Word, look.Role})
 		}
 		if s.Others > 0 {
-			facts = append(facts, fact{fmt.Sprintf("%d more could give it", s.Others), theme.Muted})
+			facts = append(facts, fact{t.Say(fmt.Sprintf("%d more could give it", s.Others)), theme.Muted})
 		}
 		line(i+1, facts...)
 	}

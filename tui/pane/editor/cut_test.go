@@ -1,0 +1,28 @@
+package editor
+
+import (
+	"strings"
+	"testing"
+)
+
+// A mark shows on which sides a line continues. It never hides the character under the cursor.
+func TestCutLinesAreMarked(t *testing.T) {
+	d := drive(t, 24, 5)
+	const long = "Check that the sessions are below 80"
+	d.open("notes.txt", long+"\nexactly twenty chars\nshort"+strings.Repeat(" ", 30)+"\n")
+	lines := strings.Split(d.screen(), "\n")
+	if !strings.HasSuffix(lines[0], "sess…") || strings.Contains(lines[1]+lines[2], "…") {
+		t.Errorf("at the start:\n%s", d.screen())
+	}
+	for _, char := range long {
+		g, cursor := d.draw()
+		if under, _ := g.At(cursor.X, cursor.Y); under != string(char) {
+			t.Fatalf("the cursor is on %q, not on %q:\n%s", under, char, d.screen())
+		}
+		d.keys("right")
+	}
+	first, _, _ := strings.Cut(d.screen(), "\n")
+	if !strings.HasPrefix(first, "  1…") || strings.Count(first, "…") != 1 {
+		t.Errorf("at the end:\n%s", d.screen())
+	}
+}

@@ -1,0 +1,50 @@
+package exercise
+
+import "github.com/roboconf/workbench/tui/theme"
+
+// StepsDone returns how many steps of the exercise are done.
+func (p *Pane) StepsDone() int { return p.steps }
+
+// advance counts the steps that are done. They are done in order, and stay done.
+func (p *Pane) advance() {
+	for steps := p.o.Exercise.Steps; p.steps < len(steps) && steps[p.steps].Check.Holds(p.now); p.steps++ {
+		p.reveal = true
+	}
+}
+
+// markSteps replaces the bullets of the task: those of the items to do now, and of the finished ones. It returns the
+// rows of the former, or the rows after the list if all items are done.
+func (p *Pane) markSteps(task []row, t *theme.Theme) (from, to int) {
+	steps, done, last := p.o.Exercise.Steps, 0, len(task)
+	if len(steps) == 0 {
+		return 0, 0
+	}
+	if p.steps > 0 {
+		done = steps[p.steps-1].Item
+	}
+	if p.steps < len(steps) {
+		last = steps[p.steps].Item
+	}
+	from, to = -1, len(task)
+	item := 0
+	for y, r := range task {
+		if !r.item {
+			continue
+		}
+		switch item++; {
+		case item <= done:
+			r.runs[0] = run{t.Glyphs().Started + " ", theme.Good}
+		case item <= last:
+			r.runs[0] = run{t.Glyphs().ArrowR + " ", theme.Warning}
+		default:
+			to = min(to, y)
+		}
+		if item == done+1 {
+			from = y
+		}
+	}
+	if from < 0 {
+		from = max(0, len(task)-p.room)
+	}
+	return from, to
+}
