@@ -13,7 +13,6 @@ import (
 
 	"github.com/roboconf/workbench/cmd/roboconf/lab"
 	"github.com/roboconf/workbench/runtime/environment"
-	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/tui"
 	"github.com/roboconf/workbench/tui/live"
@@ -144,9 +143,8 @@ func (l *labs) deployments(ctx context.Context, dir string) (list []tui.Deployme
 		within, cancel := context.WithTimeout(ctx, answering)
 		st, err := site.ReadStatus(within, f)
 		cancel()
-		deployed := func(i site.Instance) bool { return i.State != lifecycle.NotDeployed }
 		switch {
-		case err == nil && !slices.ContainsFunc(st.Instances, deployed):
+		case err == nil && !slices.ContainsFunc(st.Instances, isDeployed):
 		case name != "":
 			list = append(list, tui.Deployment{Lab: l.environment(name)})
 		default:

@@ -45,7 +45,7 @@ func newCommand(s streams) *cobra.Command {
 			return o.run(s, args[0])
 		},
 	}
-	cmd.Flags().StringVar(&o.from, "from", "hello", "the sample to copy")
+	cmd.Flags().StringVar(&o.from, "from", firstSample, "the sample to copy")
 	cmd.Flags().StringArrayVar(&o.compose, "from-compose", nil, "Compose file to convert, or - for the standard input; several files are merged in order")
 	cmd.MarkFlagsMutuallyExclusive("from", "from-compose")
 	var names []string
@@ -57,14 +57,25 @@ func newCommand(s streams) *cobra.Command {
 }
 
 func (o newOptions) run(s streams, dir string) error {
-	sample, err := samples.Find(o.from)
+	if err := newApplication(s, dir, o.from); err != nil {
+		return err
+	}
+	s.say("created %s; open it with: roboconf %s", dir, shellword.File(dir))
+	return nil
+}
+
+// firstSample is what a new application contains by default.
+const firstSample = "hello"
+
+// newApplication creates a copy of a sample that is named after its folder.
+func newApplication(s streams, dir, from string) error {
+	sample, err := samples.Find(from)
 	if err != nil {
 		return err
 	}
 	if err := createFrom(dir, sample, filepath.Base(dir)); err != nil {
 		return fmt.Errorf("create %s: %w", dir, translate(s, err))
 	}
-	s.say("created %s; open it with: roboconf %s", dir, shellword.File(dir))
 	return nil
 }
 

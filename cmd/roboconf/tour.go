@@ -21,13 +21,16 @@ func (p userConfig) tour() *tui.Tour {
 	return t
 }
 
+// tourPrefix starts the name of the temporary folder of a tour.
+const tourPrefix = "roboconf-tour-"
+
 // tourCopy creates a temporary copy of the sample for the tour.
 func tourCopy() (string, error) {
 	lamp, err := samples.Find("lamp")
 	if err != nil {
 		return "", err
 	}
-	dir, err := os.MkdirTemp("", "roboconf-tour-")
+	dir, err := os.MkdirTemp("", tourPrefix)
 	if err != nil {
 		return "", fmt.Errorf("begin the tour: %w", err)
 	}

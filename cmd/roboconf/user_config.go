@@ -26,6 +26,7 @@ import (
 type userConfig struct {
 	file     string // settings file; "" if there is no folder for it
 	sessions string // a folder
+	sites    string // the folder of the deployments
 	mu       *sync.Mutex
 }
 
@@ -33,7 +34,7 @@ type userConfig struct {
 func newUserConfig(env func(string) string) userConfig {
 	p := userConfig{mu: &sync.Mutex{}}
 	if root, err := site.Root(env); err == nil {
-		p.sessions = filepath.Join(filepath.Dir(root), "desks")
+		p.sessions, p.sites = filepath.Join(filepath.Dir(root), "desks"), root
 	}
 	config := env("XDG_CONFIG_HOME")
 	if home := env("HOME"); !filepath.IsAbs(config) && filepath.IsAbs(home) {
