@@ -1,0 +1,342 @@
+package tui
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	tea "charm.land/bubbletea/v2"
+
+	"github.com/roboconf/workbench/course"
+	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/samples"
+	"github.com/roboconf/workbench/simulator"
+	"github.com/roboconf/workbench/tui/live"
+	"github.com/roboconf/workbench/tui/overlay"
+	"github.com/roboconf/workbench/tui/pane"
+	"github.com/roboconf/workbench/tui/session"
+	"github.com/roboconf/workbench/tui/tuitest"
+)
+
+// moreSituations are the states with screens of their own, in addition to situations.
+var moreSituations = map[string]func(d *desk){
+	"first screen": func(d *desk) { d.Keys("end"); d.m.actByID("app.welcome") },
+	"learn":        func(d *desk) { d.m.actByID("app.welcome"); d.Keys("l") },
+	"tour":         func(d *desk) { d.m.lessons.beginTour() },
+	"mistakes": func(d *desk) {
+		d.Paste("Orphan {\n\tinstaller: scirpt\n\timports: Nothing.port;\n}\n")
+		d.Keys("f8")
+	},
+	"faults": func(d *desk) {
+		d.start()
+		d.m.selects(pane.Selected{Instance: "/back/mysql"})
+		d.m.focus("instances")
+		d.Keys("t", "!", "k")
+		d.WaitRest()
+		d.m.selects(pane.Selected{Instance: "/app1/tomcat/guestbook"})
+	},
+	"past": func(d *desk) { d.start(); d.m.do(pane.Travel{Entry: 30}) },
+	"environment": func(d *desk) {
+		d.m.runs.openLab(d.m.cfg.Environment("staging"))
+		d.Send(nil)
+		d.Keys("y")
+	},
+}
+
+// Every screen is readable at 80x24 in both languages: see crawler.check. No screen is listed here. The test starts
+// from each situation, focuses each pane in each lens, runs each action, and takes each option of what opens.
+func TestEveryScreen(t *testing.T) {
+	t.Parallel()
+	all := maps.Clone(situations)
+	maps.Copy(all, moreSituations)
+	for name, lang := range map[string]diag.Language{"en": diag.English, "fr": diag.French} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			c := &crawler{t: t, lang: lang, seen: map[string]bool{}, course: course.Own()}
+			for _, name := range slices.Sorted(maps.Keys(all)) {
+				c.situation(step{name, all[name]})
+			}
+			c.texts()
+			t.Logf("%d different screens, %d starts", c.screens, c.starts)
+		})
+	}
+}
+
+// crawler visits the screens of the terminal in one language.
+type crawler struct {
+	t      *testing.T
+	lang   diag.Language
+	course *course.Course
+	seen   map[string]bool // screens, actions, options, keys and faults that need no second look
+
+	screens, starts int
+}
+
+// step is one thing that a user does.
+type step struct {
+	name string
+	do   func(d *desk)
+}
+
+// route leads from the start of the terminal to a screen.
+type route []step
+
+func (r route) then(name string, do func(d *desk)) route {
+	return append(slices.Clip(r), step{name, do})
+}
+
+func (r route) String() string {
+	var names []string
+	for _, s := range r {
+		names = append(names, s.name)
+	}
+	return strings.Join(names, " > ")
+}
+
+// first reports whether these words are new.
+func (c *crawler) first(words ...any) bool {
+	key := fmt.Sprint(words)
+	seen := c.seen[key]
+	c.seen[key] = true
+	return !seen
+}
+
+// follow starts a terminal with all features and follows a route.
+func (c *crawler) follow(r route) *desk {
+	c.starts++
+	dir := filepath.Join(c.t.TempDir(), "lamp")
+	if err := os.CopyFS(dir, os.DirFS(filepath.Join("..", "samples", "lamp"))); err != nil {
+		c.t.Fatal(err)
+	}
+	cfg := c.config(dir)
+	d := &desk{}
+	d.Driver = tuitest.New(c.t, 80, 24, func(driver *tuitest.Driver) tuitest.Terminal {
+		cfg.Now, cfg.After = driver.Now, driver.After
+		d.m = New(cfg)
+		return Cells{d.m}
+	})
+	for _, s := range r {
+		d.take(s)
+	}
+	return d
+}
+
+func (d *desk) take(s step) {
+	s.do(d)
+	d.Resize(80, 24) // also executes the commands
+}
+
+func (c *crawler) config(dir string) Config {
+	group := &workspace.Group{}
+	ws, err := group.Add(dir)
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	app := ws.Snapshot().Result.App
+	open := func(context.Context, string, func(string)) (live.Lab, error) {
+		return &Bench{Session: session.New(simulator.New(app, simulator.Options{Seed: 1}), app, 0)}, nil
+	}
+	folder := func() (string, error) { return dir, nil }
+	exercises := course.Desk{Root: filepath.Join(filepath.Dir(dir), "exercises")}
+	engine := live.Requirement{Name: "container engine", Lacks: "no such file or directory", Cure: "fix DOCKER_HOST"}
+	cfg := Config{
+		Workspace: ws, Group: group, Language: c.lang, Version: "v1.0.0",
+		Getenv: func(name string) string { return map[string]string{"TERM": "xterm", "LANG": "C.UTF-8"}[name] },
+		Course: &Course{Course: c.course, Open: exercises.Open, Reset: exercises.Reset, Back: exercises.Back},
+		Tour:   &Tour{Open: folder, Take: func() error { return nil }},
+		Health: func(context.Context) []live.Requirement { return []live.Requirement{engine} },
+		Preflight: func(context.Context, string) (live.Preflight, error) {
+			return live.Preflight{Destinations: []live.Destination{
+				{Lab: "bench", Title: "Containers of this host", Steps: []string{"+ create machine /back (VM)"}},
+				{Lab: "bench", Title: "Containers of this host", Needs: []live.Requirement{engine}},
+				{Lab: "staging", Title: "staging", Environment: "staging", There: "it is open"},
+			}}, nil
+		},
+		Create: func(string) error { return errors.New("create shop: permission denied") },
+		Recent: func() []Recent {
+			deployed := Recent{Dir: dir, Running: []string{"", "staging"}, Unmanaged: []string{"production"}}
+			long := Recent{Dir: "/srv/" + strings.Repeat("shop", 30)}
+			return append([]Recent{deployed}, slices.Repeat([]Recent{long}, 12)...)
+		},
+		Deployments: func(context.Context, string) []Deployment {
+			return []Deployment{{Lab: Lab{Name: "staging", Title: "staging", Environment: "staging", Open: open}}}
+		},
+		Environment:   func(name string) Lab { return Lab{Name: name, Title: name, Environment: name, Open: open} },
+		WaitForUpdate: func(live.Lab) tea.Cmd { return nil },
+	}
+	for _, s := range samples.All() {
+		cfg.Samples = append(cfg.Samples, Sample{Name: s.Name, Title: s.Title, Open: folder})
+	}
+	return cfg
+}
+
+// situation visits all panes and all actions of a situation.
+func (c *crawler) situation(s step) {
+	start := route{s}
+	d := c.follow(start)
+	w := &walk{c: c, d: d, kind: d.kind(), ws: d.m.ws}
+	c.check(d, start)
+	if d.m.top() != nil {
+		c.scroll(d, start)
+		return
+	}
+	if d.m.apps.welcome != nil {
+		c.scroll(d, start)
+		c.actions(w, start, func(d *desk) []pane.Action { return d.m.first.welcomeActions() })
+		return
+	}
+	for _, lens := range lensActs {
+		d.m.actByID(lens)
+		for _, id := range paneOrder {
+			r := start.then(lens+", "+id, func(d *desk) { d.m.actByID(lens); d.Send(nil); d.m.focus(id) })
+			d.m.focus(id)
+			d.Send(nil)
+			c.check(d, r)
+			filled := id == "promote" && d.m.layout.lens == Promote
+			if id != "editor" && c.first("scroll", w.kind, d.m.panes[id].Title(), filled) {
+				c.scroll(d, r)
+			}
+		}
+	}
+	c.actions(w, start, func(d *desk) []pane.Action { return d.m.globals() })
+	for _, id := range paneOrder {
+		r := start.then(id, func(d *desk) {
+			if id == "promote" {
+				d.m.actByID("lens.promote")
+			}
+			d.m.focus(id)
+		})
+		c.actions(w, r, func(d *desk) []pane.Action { return d.m.panes[id].Actions() })
+	}
+}
+
+// scroll looks at the next rows, pages and the end of a list or text, and returns to its start.
+func (c *crawler) scroll(d *desk, r route) {
+	for _, key := range []string{"down", "down", "pgdown", "end", "home"} {
+		r = r.then(key, func(d *desk) { d.Keys(key) })
+		d.Keys(key)
+		c.check(d, r)
+	}
+}
+
+// actions runs the enabled actions that have not run in this kind of run yet; with -short, a pane's only once.
+func (c *crawler) actions(w *walk, r route, list func(d *desk) []pane.Action) {
+	for _, planned := range list(w.reach(r, func(*desk) bool { return true })) {
+		kind := w.kind
+		if testing.Short() && len(r) > 1 {
+			kind = ""
+		}
+		if planned.Off != "" || !c.first("action", kind, planned.ID, planned.Title) {
+			continue
+		}
+		find := func(d *desk) int {
+			return slices.IndexFunc(list(d), func(a pane.Action) bool { return a.ID == planned.ID && a.Off == "" })
+		}
+		next := r.then(planned.ID, func(d *desk) {
+			if at := find(d); at >= 0 {
+				d.m.message = pane.Tell{} // as any key does
+				d.m.doAll(list(d)[at].Do())
+			}
+		})
+		d := w.reach(r, func(d *desk) bool { return find(d) >= 0 })
+		d.take(next[len(r)])
+		c.check(d, next)
+		c.options(w, next)
+	}
+}
+
+// options takes each option of an open overlay, and those of the overlays that open then. The leader's are actions.
+func (c *crawler) options(w *walk, r route) {
+	top := w.d.m.top()
+	if _, leader := top.(*overlay.Leader); top == nil || leader || w.d.Ended {
+		return
+	}
+	title := overlay.Hear(top, w.d.m.look).Lines[0]
+	if c.first("scroll", title, r[len(r)-1].name) {
+		c.scroll(w.d, r)
+	}
+	for _, o := range top.Actions() {
+		if o.Off != "" || o.Key == "" || o.Key == "esc" || !c.first("option", title, o.ID, o.Key) {
+			continue
+		}
+		next := r.then(o.ID, func(d *desk) { c.answer(d, o.Key) })
+		d := w.reach(r, func(d *desk) bool {
+			return d.m.top() != nil && overlay.Hear(d.m.top(), d.m.look).Lines[0] == title
+		})
+		d.take(next[len(r)])
+		c.check(d, next)
+		c.options(w, next)
+	}
+}
+
+// answer presses a key of an overlay. A proposed file goes to a temporary folder, not to the current one.
+func (c *crawler) answer(d *desk, key string) {
+	if prompt, is := d.m.top().(*overlay.Prompt); is {
+		if file := overlay.Hear(prompt, d.m.look).Text; filepath.Ext(file) != "" && filepath.Base(file) == file {
+			d.Paste(filepath.Join(c.t.TempDir(), file))
+		}
+	}
+	d.Keys(key)
+}
+
+// walk is a terminal that the routes from one situation share, because to start one takes long.
+type walk struct {
+	c    *crawler
+	d    *desk
+	kind string // of the situation
+	ws   *workspace.Workspace
+}
+
+// kind distinguishes the states in which the same action may show something else.
+func (d *desk) kind() string {
+	rs := d.m.runs
+	return fmt.Sprint(d.m.apps.welcome != nil, rs.sim != nil, rs.lab != nil, rs.option.Environment, rs.past.away())
+}
+
+// reach returns a terminal at the end of a route: the shared one if arrived holds there, otherwise a new one.
+func (w *walk) reach(r route, arrived func(d *desk) bool) *desk {
+	if d := w.d; !d.Ended && d.kind() == w.kind && d.m.ws == w.ws {
+		for d.m.top() != nil {
+			d.m.drop(d.m.top())
+		}
+		for _, s := range r[1:] {
+			d.take(s)
+		}
+		if arrived(d) {
+			return d
+		}
+	}
+	w.d = w.c.follow(r[:1])
+	w.ws = w.d.m.ws
+	for _, s := range r[1:] {
+		w.d.take(s)
+	}
+	return w.d
+}
+
+// texts visits the texts that only a sequence of actions reaches: each step of the tour, each page of each exercise.
+func (c *crawler) texts() {
+	r := route{{"tour", moreSituations["tour"]}}
+	for d := c.follow(r); d.m.lessons.tour != nil; d.Keys("ctrl+n") {
+		c.check(d, r)
+		words := strings.Fields(d.m.look.Say(tourSteps[d.m.lessons.tour.at].text))
+		d.See(words[len(words)-1])
+		r = r.then("^N", func(d *desk) { d.Keys("ctrl+n") })
+	}
+	d := c.follow(nil)
+	for i, e := range c.course.Exercises {
+		r := route{{e.Name, func(d *desk) { d.m.lessons.study(i); d.Send(nil); d.Keys("h", "h", "h", "home") }}}
+		d.take(r[0])
+		for before := ""; before != d.Screen(); d.Keys("pgdown") {
+			c.check(d, r)
+			before = d.Screen()
+		}
+	}
+}
