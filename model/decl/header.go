@@ -41,8 +41,7 @@ func (r *reader) brackets(n syntax.Node) {
 
 // suspicious reports components whose name looks like a keyword (DSL-22).
 func (r *reader) suspicious(name source.Span) {
-	switch strings.ToLower(r.word(name)) {
-	case "facet", "import", "instance", "instanceof":
+	if syntax.IsKeyword(r.word(name)) {
 		r.report(diag.XSuspiciousName, name)
 	}
 }

@@ -111,6 +111,15 @@ func (s *shape) dropComment(line string) {
 	}
 }
 
+// IsKeyword reports whether a name is a word that starts a block or an import, in any letter case (DSL-22).
+func IsKeyword(name string) bool {
+	switch strings.ToLower(name) {
+	case "facet", "import", "instance", "instanceof":
+		return true
+	}
+	return false
+}
+
 // keyword returns the kind for the first words of a trimmed text, and the offset after them; -1 if there is no keyword.
 // A keyword needs white space after it, or the end of the text (DSL-22).
 func keyword(s string) (Kind, int) {
