@@ -9,12 +9,14 @@ import (
 	"reflect"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/compose-spec/compose-go/v2/types"
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/source"
+	"github.com/roboconf/workbench/model/syntax"
 )
 
 // Application is the result of a conversion.
@@ -67,6 +69,9 @@ func ReadFrom(ctx context.Context, from Source, name string) (*Application, erro
 	}
 	project, err := r.load(ctx)
 	if err != nil {
+		if text := v.named(err.Error()); text != err.Error() {
+			err = errors.New(text)
+		}
 		return nil, err
 	}
 	if name == "" {
@@ -78,7 +83,8 @@ func ReadFrom(ctx context.Context, from Source, name string) (*Application, erro
 		c.note("", Kept, "override", "%s is beside it: it was read too, as Compose does", filepath.Base(files[len(files)-1]))
 	}
 	for _, name := range sortedKeys(r.missing) {
-		c.note("", Changed, "${"+name+"}", "has no value in .env, and none where it is used: it is empty")
+		c.note("", Changed, "${"+name+"}", "has no value in .env, and none where it is used: it is empty; "+
+			"to give it one, set it there and convert again")
 	}
 	return c.run(r.plain["COMPOSE_PROFILES"])
 }
@@ -158,6 +164,8 @@ type service struct {
 	sources   map[string]string // sources of the volumes, by name
 	variables []variable
 	options   map[string]string // of its container
+	// assignments are the variables that a shell cannot export, as arguments of env.
+	assignments []string
 	// needs are the values that its machine must get, and optional ones; unset are variables without a known value.
 	needs, unset []entry
 	// names are the names under which it reaches other services (links: NAME:ALIAS).
@@ -214,14 +222,21 @@ func (c *conversion) nameServices() {
 		return free
 	}
 	for _, name := range sortedKeys(c.project.Services) {
-		component := unique(componentName(name))
+		component := componentName(name)
+		if syntax.IsKeyword(component) {
+			component += "Service"
+		}
+		if component = unique(component); syntax.IsKeyword(componentName(name)) {
+			c.note(name, Changed, "service", "%s is a keyword of the language: its component is called %s", name, component)
+		}
 		c.services = append(c.services, &service{
 			ServiceConfig: c.project.Services[name], vault: c.vault,
-			component: component, machine: unique(component + "Machine"), instance: instanceName(name),
+			component: component, machine: unique(component + "Machine"), 
 			options: map[string]string{}, names: map[string]*service{}, variableOf: map[string]string{},
 			sources: map[string]string{},
 		})
 	}
+	c.nameInstances()
 	for _, s := range c.services {
 		for _, link := range s.Links {
 			if name, alias, _ := strings.Cut(link, ":"); alias != "" {
@@ -229,6 +244,37 @@ func (c *conversion) nameServices() {
 			}
 		}
 	}
+}
+
+// nameInstances gives each instance a name of its own. Services whose name is valid keep it, and come first.
+func (c *conversion) nameInstances() {
+	taken := map[string]bool{}
+	for _, valid := range []bool{true, false} {
+		for _, s := range c.services {
+			wish := instanceName(s.Name)
+			if (wish == s.Name && s.GetScale() <= 1) != valid {
+				continue
+			}
+			for slices.ContainsFunc(copyNames(wish, s.GetScale()), func(name string) bool { return taken[name] }) {
+				wish += "_"
+			}
+			for _, name := range copyNames(wish, s.GetScale()) {
+				taken[name] = true
+			}
+			if s.instance = wish; wish != s.Name {
+				c.note(s.Name, Changed, "service", "its instance, and so its host, is called %s", wish)
+			}
+		}
+	}
+}
+
+// copyNames returns the names of the instances that a name with a count stands for.
+func copyNames(name string, count int) []string {
+	names := []string{name}
+	for n := 1; count > 1 && n <= min(count, 1000); n++ {
+		names = append(names, fmt.Sprintf("%s%0*d", name, len(strconv.Itoa(count)), n))
+	}
+	return names
 }
 
 // instanceName returns the name of a service as a valid name of an instance, which starts with a letter.

@@ -31,6 +31,7 @@ func (c *conversion) describe(s *service) {
 	c.describeStop(s)
 	c.describeVolumes(s)
 	c.describeFiles(s)
+	c.describeUnset(s)
 	c.tellFields(s, ofService, "", reflect.ValueOf(s.ServiceConfig))
 }
 
@@ -49,7 +50,6 @@ func (c *conversion) describeImage(s *service) {
 		}
 		c.note(s.Name, ToDo, "build", "docker compose build makes its image, with its %s; "+
 			"docker.image in target.properties names it", strings.Join(keys, ", "))
-		return
 	}
 	if bare, cut := strings.CutSuffix(s.image, ":"); cut && bare != "" {
 		s.image = bare
@@ -57,10 +57,16 @@ func (c *conversion) describeImage(s *service) {
 			"write docker.image = %s:TAG into target.properties", s.Image, s.image)
 		return
 	}
-	if s.image != "" {
+	switch names := c.unset(s.Image); {
+	case names != "":
+		s.image = strings.TrimLeft(s.image, "/")
+		c.note(s.Name, ToDo, "image", "%s has no value in .env: write docker.image into target.properties, for %s",
+			names, s.Image)
+	case s.Build != nil:
+	case s.image != "":
 		c.note(s.Name, Kept, "image", "%s is the image of its machine (docker.image in target.properties)", s.image)
-	} else if s.Provider == nil {
-		c.note(s.Name, ToDo, "image", "%s has no value in .env: write docker.image into target.properties", s.Image)
+	case s.Provider == nil:
+		c.note(s.Name, ToDo, "image", "it is empty: write docker.image into target.properties")
 	}
 }
 
@@ -178,7 +184,7 @@ func (c *conversion) describeNetworks() {
 		for _, name := range sortedKeys(s.Networks) {
 			if n := s.Networks[name]; n != nil {
 				if len(n.Aliases) > 0 {
-					c.note(s.Name, Kept, "networks", "others find it as %s too", strings.Join(n.Aliases, ", "))
+					c.note(s.Name, Kept, "networks", "where other services name %s as a host, they get its address", strings.Join(n.Aliases, ", "))
 				}
 				rest := *n
 				rest.Aliases = nil

@@ -26,33 +26,51 @@ var (
 		TIMEOUT DURATION DAYS HOURS MINUTES SECONDS SECS MS INTERVAL ROTATION POLICY ROUNDS COST ITERATIONS ALG ALGO
 		ALGORITHM TYPE FORMAT METHOD MODE ENABLE ENABLED DISABLE DISABLED REQUIRE REQUIRED ALLOWED FILE PATH DIR FOLDER
 		URL URLS URI ENDPOINT HEADER NAME PREFIX SUFFIX ISSUER AUDIENCE STRENGTH HASHER SERVER HOST PORT REALM RESET
-		LOGIN SERVICE PROVIDER`)
+		LOGIN SERVICE PROVIDER CLASS CONVERTER SERIALIZER DESERIALIZER SERDE ENCODER FACTORY HANDLER STRATEGY
+		LOCATION FILENAME`)
 	// openWords are words before KEY or TOKEN that mean that it is not a secret.
 	openWords = set(`PUBLIC PRIMARY FOREIGN SORT PARTITION ROUTING CACHE MIN MAX NUM HOT`)
 	hump      = regexp.MustCompile(`([a-z0-9])([A-Z])`)
 	truth     = regexp.MustCompile(`(?i)^(?:|0|1|true|false|yes|no|on|off|none|null)$`)
 	// webhook matches names of addresses that are secret, because knowing them is enough to get access.
 	webhook = regexp.MustCompile(`(?i)webhook(?:_?url)?$`)
+	// passwordWord matches the words for secrets that people choose, and that can therefore look like anything.
+	passwordWord = regexp.MustCompile(`PASS|PW`)
+	// className matches the name of a class with its packages, as Java, Python and PHP write it.
+	className = regexp.MustCompile(`^(?:(?:[a-z][a-z0-9_]{0,24}\.){2,}|(?:[A-Z][A-Za-z0-9]*\\){2,})` +
+		`(?:[A-Z]+[a-z][a-z0-9]*\$?)+[A-Z]*$`)
+	dottedName = regexp.MustCompile(`^[A-Za-z][A-Za-z_-]{0,24}[0-9]{0,2}(?:\.[A-Za-z][A-Za-z_-]{0,24}[0-9]{0,2})+$`)
+	// keyFile matches the path of a file that contains a secret.
+	keyFile = regexp.MustCompile(`^(?:/run/secrets/[\w./-]+|[\w./-]+\.(?:pem|crt|p12|pfx|jks)|` +
+		`[\w.-]*/[\w./-]+\.(?:key|json|txt))$`)
 )
 
-// secretName reports whether the name of a variable or flag means that its value is a secret. Empty values and boolean
-// ones are not secrets.
+// secretName reports whether the name of a variable or flag means that its value is a secret. Empty values, boolean
+// ones, and the names of classes and of key files are not secrets.
 func secretName(name, value string) bool {
-	if truth.MatchString(value) || name == "PWD" || name == "OLDPWD" {
+	if truth.MatchString(value) || keyFile.MatchString(value) || name == "PWD" || name == "OLDPWD" {
 		return false
 	}
 	if webhook.MatchString(name) {
 		return true
 	}
-	words := strings.Split(variableOf(hump.ReplaceAllString(name, "${1}_$2")), "_")
+	words := keyWords(name)
 	for i := len(words) - 1; i >= 0; i-- {
-		word := strings.TrimRight(words[i], "0123456789")
+		word := words[i]
 		if aboutSecrets[word] {
 			return false
 		}
-		if secretWords[word] || secretEnds.MatchString(word) {
-			return i == 0 || !openWords[words[i-1]]
+		if !secretWords[word] && !secretEnds.MatchString(word) {
+			continue
 		}
+		last, password := i == len(words)-1, passwordWord.MatchString(word)
+		switch {
+		case i > 0 && openWords[words[i-1]]:
+			return false
+		case last && password:
+			return true
+		}
+		return !className.MatchString(value) && (last || password || !dottedName.MatchString(value))
 	}
 	return false
 }
@@ -72,13 +90,15 @@ var (
 
 // plainName reports whether the name of a variable means that its value is not a secret.
 func plainName(name string) bool {
-	return plainNames[strings.ToUpper(name[strings.LastIndexByte(name, '_')+1:])]
+	return plainNames[strings.ToUpper(name[strings.LastIndexAny(name, "_.-")+1:])]
 }
 
 // doubtful reports whether a value from a file of variables may be a secret although its name does not show it.
 // Numbers, words and combinations of them are not.
 func doubtful(name, value string) bool {
 	switch {
+	case className.MatchString(value):
+		return false
 	case plainName(name):
 		return random(value)
 	case measure.MatchString(value):
@@ -148,5 +168,5 @@ const privateKey = "PRIVATE KEY-----"
 // isSecret reports whether a whole value is a secret.
 func isSecret(name, value string) bool {
 	return secretName(name, value) || strings.Contains(value, privateKey) ||
-		random(value) && !plainName(name) && !strings.ContainsAny(value, "/ ")
+		random(value) && !plainName(name) && !className.MatchString(value) && !strings.ContainsAny(value, "/ ")
 }

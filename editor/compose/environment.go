@@ -59,7 +59,7 @@ func (c *conversion) readEnvironment(s *service) error {
 	s.Environment = known.ToMappingWithEquals().OverrideBy(said)
 	for key, value := range s.Environment {
 		if _, known := written[key]; !known && value != nil { // from a file, so it is as confidential as .env
-			hidden := c.vault.variable(key, *value, nil)
+			hidden := c.vault.variable(shellForm(key), *value, nil)
 			s.Environment[key] = &hidden
 		}
 	}
@@ -80,45 +80,91 @@ func (c *conversion) hideSecrets() {
 		}
 	}
 	for _, s := range c.services {
-		s.Entrypoint = c.vault.hideAll(s.Name, s.Entrypoint)
-		s.Command = c.vault.hideAll(s.Name, s.Command)
-		if s.HealthCheck != nil {
-			s.HealthCheck.Test = c.vault.hideAll(s.Name, s.HealthCheck.Test)
+		for _, words := range s.commands() {
+			*words = c.vault.hideAll(s.Name, *words)
+		}
+	}
+	c.findNames()
+	for _, s := range c.services {
+		for key, value := range s.Environment {
+			if value != nil {
+				s.Environment[key] = new(c.vault.known(key, *value))
+			}
+		}
+		for _, words := range s.commands() {
+			for i, word := range *words {
+				(*words)[i] = c.vault.known(flagBefore(*words, i), word)
+			}
 		}
 	}
 }
 
+// commands returns the entry point, the command and the health check of a service.
+func (s *service) commands() []*[]string {
+	all := []*[]string{(*[]string)(&s.Entrypoint), (*[]string)(&s.Command)}
+	if s.HealthCheck != nil {
+		all = append(all, (*[]string)(&s.HealthCheck.Test))
+	}
+	return all
+}
+
 var shellName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
 
+// shellForm returns the name under which a machine gets the value of a variable.
+func shellForm(name string) string {
+	if shellName.MatchString(name) {
+		return name
+	}
+	return variableOf(name)
+}
+
+// shellVariables are the variables that the generated scripts set themselves, or that a shell does not let them set.
+var shellVariables = set(`code each ip log needed pid_file port tries until_then value BASHOPTS EUID IFS PPID SHELLOPTS UID`)
+
 // readVariable converts an environment variable to a line of a script: hosts become imports, secrets become variables
-// of the machine.
+// of the machine. A variable that a shell cannot export becomes an argument of env.
 func (c *conversion) readVariable(s *service, key string) {
 	value := s.Environment[key]
-	switch {
-	case !shellName.MatchString(key):
-		c.note(s.Name, Left, "environment", "%s cannot be a variable of a shell", key)
+	if names := c.unset(key); names != "" {
+		c.askUnset(s.Name, "environment", names, "the variable "+key+" is left out")
 		return
-	case value == nil:
-		sign := c.vault.absent(key, false, nil)
-		value = &sign
 	}
-	mentions := c.mentions(s, key, *value)
-	for _, m := range mentions {
-		c.need(s, m.of, false, "environment")
-		c.note(s.Name, Kept, "environment", "%s names %s: it is imported", key, m.of.Name)
-		if m.of.copies > 1 {
-			c.note(s.Name, Changed, "environment", "%s has the address of the first of %d machines of %s: "+
-				"recipes are told all of them", key, m.of.copies, m.of.Name)
-		}
+	if key == "" || key[0] == '-' {
+		c.note(s.Name, Left, "environment", "%q is no name of a variable", key)
+		return
+	}
+	if value == nil {
+		value = new(c.vault.absent(shellForm(key), false, nil))
 	}
 	for _, e := range c.entries(*value) {
 		c.ask(s, "environment", key, e)
 	}
-	text := s.shell(*value, mentions)
+	text := s.shell(*value, c.mentions(s, key, *value))
+	if !shellName.MatchString(key) || shellVariables[key] {
+		s.assignments = append(s.assignments, joinQuoted(s.quote(key+"="), text))
+		c.note(s.Name, Kept, "environment", "%s is not exported by the shell: start.sh passes it with env", key)
+		return
+	}
 	// The machine already sets a variable with the same name.
 	if e, _ := c.vault.find(first(*value)); !c.vault.whole(*value) || e.name != key {
 		s.variables = append(s.variables, variable{key, text})
 	}
+}
+
+// joinQuoted joins two quoted texts to one word of a shell.
+func joinQuoted(a, b string) string {
+	if rest, quoted := strings.CutPrefix(b, "'"); quoted {
+		return strings.TrimSuffix(a, "'") + rest
+	}
+	return a + b
+}
+
+// env returns the words before a program that pass the variables which a shell cannot export; "" if there are none.
+func (s *service) env() string {
+	if len(s.assignments) == 0 {
+		return ""
+	}
+	return "env " + strings.Join(s.assignments, " ") + " "
 }
 
 // ask adds a note about a value that is not copied, and how to set it. what is the variable or command that contains
@@ -131,6 +177,8 @@ func (c *conversion) ask(s *service, key, what string, e entry) {
 			"docker.option.env.%s in target.properties gives it one", e.name, e.name)
 	case e.value == "":
 		c.note(s.Name, ToDo, key, "%s has no value here: %s", e.name, give)
+	case e.secret && c.vault.names[e.value]:
+		c.note(s.Name, ToDo, key, "%s a secret that equals a name in these files, so choose a new one: %s", has, give)
 	case e.secret:
 		c.note(s.Name, ToDo, key, "%s a secret, which was not copied: %s", has, give)
 	default:
@@ -153,7 +201,7 @@ func (c *conversion) entries(text string) (found []entry) {
 func (s *service) shell(value string, mentions []mention) string {
 	var b strings.Builder
 	at := 0
-	for _, m := range mentions {
+	for _, m := range s.hosts(mentions) {
 		b.WriteString(s.quote(value[at:m.start]))
 		fmt.Fprintf(&b, `"${%s_0_ip:-}`, m.of.component)
 		if m.port != "" {
@@ -205,8 +253,8 @@ func (s *service) use(e entry) {
 // words returns a command for a shell.
 func (c *conversion) words(s *service, argv []string) string {
 	var parts []string
-	for _, a := range argv {
-		parts = append(parts, s.shell(a, c.addresses(s, a)))
+	for i, a := range argv {
+		parts = append(parts, s.shell(a, c.mentions(s, flagBefore(argv, i), a)))
 	}
 	return strings.Join(parts, " ")
 }

@@ -60,7 +60,7 @@ var ofService = map[string]treatment{
 	"configs.source":                  own("the file"),
 	"configs.target":                  own("its path"),
 	"configs.uid":                     idle("set it in deploy.sh"),
-	"container_name":                  changed("containers have the name of the deployment; other services still find it under this name"),
+	"container_name":                  changed("containers have the name of the deployment; where other services name it as a host, they get its address"),
 	"cpu_count":                       left(byHand),
 	"cpu_percent":                     left(byHand),
 	"cpu_period":                      option("cpu-period"),
@@ -125,7 +125,7 @@ var ofService = map[string]treatment{
 	"healthcheck.start_period":                        own("see `interval`"),
 	"healthcheck.test":                                own("the command that `start.sh` repeats until it succeeds"),
 	"healthcheck.timeout":                             own("time limit of one check"),
-	"hostname":                                        changed("the machine has the name of its instance; other services still find it under this name"),
+	"hostname":                                        changed("the machine has the name of its instance; where other services name it as a host, they get its address"),
 	"image":                                           own("the image of the machine (`docker.image`)"),
 	"init":                                            idle("a machine always has an init process"),
 	"ipc":                                             left("machines do not share memory").but("private", "shareable"),
@@ -329,6 +329,8 @@ func (c *conversion) treat(s *service, key string, t treatment, value reflect.Va
 	}
 	switch {
 	case t.Fate == "" || t.Fate == Idle || slices.Contains(t.usual, fmt.Sprint(value)):
+	case t.option != "" && c.unset(value.Interface()) != "":
+		c.askUnset(name, key, c.unset(value.Interface()), "it is left out")
 	case t.option != "":
 		text := c.vault.spelled(optionText(value))
 		s.setOption(t.option, text)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/compose-spec/compose-go/v2/loader"
 	"github.com/compose-spec/compose-go/v2/template"
+	"github.com/compose-spec/compose-go/v2/tree"
 	"github.com/compose-spec/compose-go/v2/types"
 	"github.com/sirupsen/logrus"
 
@@ -139,6 +140,7 @@ func (r *reader) load(ctx context.Context) (*types.Project, error) {
 		return nil, r.blame(ctx, bare, all)
 	}
 	r.show(ctx, names, all)
+	clear(r.missing) // those of the attempts before
 	return r.attempt(ctx, r.shown)
 }
 
@@ -148,7 +150,7 @@ func (r *reader) show(ctx context.Context, names []string, all map[string]bool) 
 	for _, name := range names {
 		delete(others, name)
 	}
-	if _, err := r.parse(ctx, others, false); err == nil {
+	if _, err := r.parse(ctx, others, true); err == nil {
 		return
 	}
 	if len(names) == 1 {
@@ -185,7 +187,7 @@ func (r *reader) surrounded(shown map[string]bool) types.ConfigDetails {
 	details := r.details
 	details.Environment = types.Mapping{}
 	for _, name := range sortedKeys(r.plain) {
-		details.Environment[name] = r.vault.variable(name, r.plain[name], shown)
+		details.Environment[name] = r.vault.variable(shellForm(name), r.plain[name], shown)
 	}
 	return details
 }
@@ -195,14 +197,26 @@ func (r *reader) options(o *loader.Options, shown map[string]bool) {
 	o.Profiles = []string{"*"}
 	o.ResourceLoaders = []loader.ResourceLoader{others{r.dir}}
 	o.SkipResolveEnvironment, o.SkipResolveLabels = true, true // these files may be missing here
+	var again func() (string, error) // repeats the last substitution, with references for all variables
 	o.Interpolate.Substitute = func(text string, values template.Mapping) (string, error) {
-		return r.substitute(text, func(name string) (string, bool) {
+		lookup := func(name string) (string, bool) {
 			value, known := values(name)
 			if known {
 				value = r.vault.variable(name, value, shown) // the variables of included files are used as they are
 			}
 			return value, known
-		}, shown)
+		}
+		again = func() (string, error) { return r.substitute(text, lookup, nil) }
+		return r.substitute(text, lookup, shown)
+	}
+	// The library calls a cast right after the substitution of the same value (compose-go, interpolation.go).
+	o.Interpolate.TypeCastMapping = maps.Clone(o.Interpolate.TypeCastMapping)
+	volume := tree.NewPath("services", tree.PathMatchAll, "volumes", tree.PathMatchList)
+	o.Interpolate.TypeCastMapping[volume] = func(text string) (_ any, err error) {
+		if slices.Contains(strings.Split(text, ":"), "") {
+			text, err = again()
+		}
+		return r.vault.mount(text), err
 	}
 }
 
@@ -305,7 +319,7 @@ func (r *reader) blame(ctx context.Context, wrong error, shown map[string]bool) 
 			}
 		}
 	}
-	return fail(clean(wrong))
+	return fail(fmt.Errorf("%w%s", clean(wrong), r.without(raw)))
 }
 
 func meant(key string) string {

@@ -21,15 +21,8 @@ func (c *conversion) readPorts() {
 		}
 	}
 	for _, s := range c.services {
-		for _, key := range sortedKeys(s.Environment) {
-			if value := s.Environment[key]; value != nil {
-				for _, m := range c.mentions(s, key, *value) {
-					m.of.listen(m.port)
-				}
-			}
-		}
-		for _, word := range s.argv() {
-			for _, m := range c.addresses(s, word) {
+		for _, v := range s.values() {
+			for _, m := range s.hosts(c.mentions(s, v.key, v.text)) {
 				m.of.listen(m.port)
 			}
 		}
@@ -79,50 +72,6 @@ func (s *service) listen(number string) {
 // portVariable returns the variable that exports a port; "" if the service does not listen on it.
 func (s *service) portVariable(number string) string { return s.variableOf[number] }
 
-// mention is a place in a value that names another service.
-type mention struct {
-	start, end int // the host, with ":port" if there is one
-	of         *service
-	port       string
-}
-
-var (
-	// host matches a possible host name with an optional port, between the signs around hosts in addresses.
-	host = regexp.MustCompile(`(?:^|[/@,;= ])([A-Za-z0-9][A-Za-z0-9_.-]*)(?::([0-9]{1,5}))?(?:$|[/,;? ])`)
-	// hostKey matches variables whose value is a host.
-	hostKey = regexp.MustCompile(`(?i)(HOST|HOSTNAME|ADDR|ADDRESS|SERVERS?|URLS?|URI|ENDPOINTS?|BROKERS?|PEERS?|` +
-		`UPSTREAM|BACKEND|DSN)(_|$)`)
-)
-
-// mentions returns the other services that an environment variable names.
-func (c *conversion) mentions(s *service, key, value string) (found []mention) {
-	for at := 0; at < len(value); {
-		m := host.FindStringSubmatchIndex(value[at:])
-		if m == nil {
-			return found
-		}
-		start, end := at+m[2], at+m[3]
-		other, number := c.find(s, value[start:end]), ""
-		if m[4] >= 0 {
-			end = at + m[5]
-			number = value[at+m[4] : end]
-		}
-		bare := start == 0 && end == len(value) && number == ""
-		if other != nil && other != s && (!bare || hostKey.MatchString(key)) {
-			found = append(found, mention{start, end, other, number})
-		}
-		at = max(end, at+1)
-	}
-	return found
-}
-
-// addresses returns the other services in a word of a command, if they are part of an address or have a port.
-func (c *conversion) addresses(s *service, word string) []mention {
-	return slices.DeleteFunc(c.mentions(s, "", word), func(m mention) bool {
-		return m.port == "" && (m.start == 0 || !strings.ContainsRune("/@", rune(word[m.start-1])))
-	})
-}
-
 // argv returns the command of a service with its entry point, as far as the file contains them.
 func (s *service) argv() []string { return slices.Concat([]string(s.Entrypoint), []string(s.Command)) }
 
@@ -135,7 +84,7 @@ func (c *conversion) readDependencies() {
 		for _, link := range s.Links {
 			name, _, _ := strings.Cut(link, ":")
 			c.need(s, c.find(s, name), false, "links")
-			c.note(s.Name, Kept, "links", "%s: it is imported, and found under its alias", link)
+			c.note(s.Name, Kept, "links", "%s: it is imported, and its address replaces its alias as a host", link)
 		}
 		for _, link := range s.ExternalLinks {
 			name, _, _ := strings.Cut(link, ":")
@@ -144,17 +93,14 @@ func (c *conversion) readDependencies() {
 		}
 	}
 	for _, s := range c.services {
+		for _, v := range s.values() {
+			c.importHosts(s, v)
+		}
 		for _, key := range sortedKeys(s.Environment) {
 			c.readVariable(s, key)
 		}
 		if len(s.variables) > 0 {
 			c.note(s.Name, Kept, "environment", "%d variables are in environment.sh", len(s.variables))
-		}
-		for _, word := range s.argv() {
-			for _, m := range c.addresses(s, word) {
-				c.need(s, m.of, false, "command")
-				c.note(s.Name, Kept, "command", "it names %s: that is imported", m.of.Name)
-			}
 		}
 		slices.SortFunc(s.imports, func(a, b dependency) int { return strings.Compare(a.on.component, b.on.component) })
 	}

@@ -23,7 +23,7 @@ func (c *conversion) describeProgram(s *service) {
 		c.note(s.Name, ToDo, "command", "%s are arguments of the entry point of the image, which is not in the file: "+
 			"write that into start.sh", strings.Join(argv, " "))
 	default:
-		s.program = c.words(s, argv)
+		s.program = s.env() + c.words(s, argv)
 		if s.Entrypoint == nil && !s.job {
 			c.note(s.Name, Changed, "command", "start.sh runs it, without the entry point that the image may have")
 		} else if s.Entrypoint == nil {
@@ -38,6 +38,9 @@ func (c *conversion) describeProgram(s *service) {
 	if s.WorkingDir != "" {
 		c.note(s.Name, Kept, "working_dir", "start.sh runs the program in %s", s.WorkingDir)
 	}
+	for _, e := range c.entries(s.WorkingDir) {
+		c.ask(s, "working_dir", "it", e)
+	}
 	for _, text := range argv {
 		for _, e := range c.entries(text) {
 			c.ask(s, "command", "it", e)
@@ -49,7 +52,7 @@ func (c *conversion) describeProgram(s *service) {
 // describeRestart converts restart policies to settings of the recipe (compose-spec, 05-services.md: restart;
 // deploy.md: restart_policy). They apply only to failed starts, because a running program is not monitored.
 func (c *conversion) describeRestart(s *service) {
-	key, condition, limit := "restart", s.Restart, ""
+	key, condition, limit := "restart", c.vault.spelled(s.Restart), ""
 	if d := s.Deploy; d != nil && d.RestartPolicy != nil {
 		p := d.RestartPolicy
 		key, condition = "deploy.restart_policy", or(p.Condition, "any")
@@ -164,7 +167,8 @@ func (c *conversion) describeHealth(s *service) {
 		retries = *h.Retries
 	}
 	limit := duration(h.StartPeriod, 0) + time.Duration(min(retries, 1000))*duration(h.Interval, healthInterval)
-	s.health = &health{Test: c.words(s, command), Limit: seconds(limit), Each: seconds(duration(h.Timeout, healthTimeout))}
+	each := duration(h.Timeout, healthTimeout)
+	s.health = &health{Test: s.env() + c.words(s, command), Limit: seconds(limit), Each: seconds(each)}
 	c.note(s.Name, Kept, "healthcheck", "start.sh waits until it succeeds, at most %d s: "+
 		"services that depend on it start after that", s.health.Limit)
 }
@@ -190,7 +194,7 @@ func (c *conversion) describeStop(s *service) {
 
 // signal returns the name of the stop signal, as shells write it.
 func (s *service) signal() string {
-	return strings.TrimPrefix(strings.ToUpper(or(s.StopSignal, "TERM")), "SIG")
+	return strings.TrimPrefix(strings.ToUpper(or(s.vault.spelled(s.StopSignal), "TERM")), "SIG")
 }
 
 // grace returns the number of seconds that the program has to end.

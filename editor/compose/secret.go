@@ -14,6 +14,7 @@ import (
 type vault struct {
 	app     string // the application of the secrets, because the same name means another secret in another application
 	entries []entry
+	names   map[string]bool // the values of secrets that are also the name of a user, a database or the like
 }
 
 // entry is a value that is not copied.
@@ -93,16 +94,6 @@ func (v *vault) conceal(service, name, value string) string {
 		}
 	}
 	return v.sign(entry{name: free, value: value, needed: true, secret: true})
-}
-
-// known replaces all known secrets in a text. Short values and plain words are skipped, because they occur by chance.
-func (v *vault) known(text string) string {
-	for i, e := range v.entries {
-		if len(e.value) >= 6 && !plainWord.MatchString(e.value) && (e.secret || doubtful("", e.value)) {
-			text = strings.ReplaceAll(text, e.value, string(rune(firstSign+i)))
-		}
-	}
-	return text
 }
 
 // reference returns the reference to a secret in the properties of a target.
@@ -197,7 +188,7 @@ func (v *vault) hide(service, name, value string) string {
 	for _, p := range places {
 		value = v.hidePlace(service, name, value, p)
 	}
-	return v.known(value)
+	return value
 }
 
 // hidePlace replaces the secrets in one kind of place.

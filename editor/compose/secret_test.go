@@ -144,3 +144,58 @@ func TestDoubtfulValuesAreNotCopied(t *testing.T) {
 		t.Error("the name of a variable helps with plain values, and hides no key")
 	}
 }
+
+func TestOnlyThePasswordIsReplaced(t *testing.T) {
+	for _, word := range []string{"bookshelf", "book_shelf", "shelf2024", "shop"} {
+		fill := strings.NewReplacer("%", word, "#", "<DB_PASSWORD>").Replace
+		app := folder(t, map[string]string{"compose.yaml": fill(`
+services:
+  db:
+    image: x
+    command: [sh, -c, "chown %:% /var/%; mysql -u % -p% %; curl -u %:% x", -a, %]
+    environment:
+      {DB_NAME: %, DB_USER: %, DB_PASSWORD: %, DATA: /var/%/x, MAIL: %@example.org, NEO4J_AUTH: %/%,
+       URL: "mysql://%:%@example.org/%", DSN: "%:%@tcp(x)/%", PAIRS: "user=% password=% dbname=%"}
+`)})
+		got := readable(app.text("graph/Db/scripts/environment.sh") + app.text("graph/Db/scripts/start.sh"))
+		for _, want := range []string{
+			"DB_NAME=%", "DB_USER=%", "DATA=/var/%/x", "MAIL=%@example.org", "NEO4J_AUTH=%/#", "DSN=%:#@tcp(x)/%",
+			"URL=mysql://%:#@example.org/%", "PAIRS=user=% password=# dbname=%",
+			"chown %:% /var/%; mysql -u % -p# %; curl -u %:# x -a #",
+		} {
+			if !strings.Contains(got, fill(want)+"\n") {
+				t.Errorf("no %s in\n%s", fill(want), got)
+			}
+		}
+		if !slices.Equal(app.Secrets, []string{"demo.DB_PASSWORD"}) || !app.mentions("db", "equals a name") {
+			t.Errorf("secrets %v, notes %v", app.Secrets, app.Notes)
+		}
+	}
+}
+
+func TestDottedNamesAreNoSecrets(t *testing.T) {
+	for variable, want := range map[string]bool{
+		"KEY_CONVERTER=org.example.json.JsonConverter":                false,
+		"TOKEN_STORE=org.example.oauth2.InMemoryOAuth2TokenStore":     false,
+		"PASSWORD_CHECK=django.contrib.auth.Argon2PasswordHasher":     false,
+		"APPENDER=org.example.Log4j2Http2Base64Appender":              false,
+		"KEY_FIELD=order.id":                                          false,
+		"COOKIE_DOMAIN=example.org":                                   false,
+		"xpack.security.http.ssl.key=certs/es01/es01.key":             false,
+		"TLS_KEY=/run/secrets/tls":                                    false,
+		"DB_PASSWORD=my.little.Pony":                                  true,
+		"SECRET_KEY=my.secret.key":                                    true,
+		"API_KEY_PROD=SG.x9Kq2Lm7Tz4Rw8Yb.p3Vn6Hc1Jd5Fg0Sa":           true,
+		"spring.datasource.password=hunter2":                          true,
+	} {
+		_, value, _ := strings.Cut(variable, "=")
+		for _, files := range []map[string]string{
+			{"compose.yaml": "services: {a: {image: x, command: run, environment: [" + variable + "]}}"},
+			{"compose.yaml": "services: {a: {image: x, command: run, env_file: a.env}}", "a.env": variable},
+		} {
+			if app := folder(t, files); want != (len(app.Secrets) > 0) || want != (len(app.holds(value)) == 0) {
+				t.Errorf("%v: secrets %v, the value is in %v", files, app.Secrets, app.holds(value))
+			}
+		}
+	}
+}

@@ -13,7 +13,10 @@ import (
 // describeVolumes converts volumes and mounted files (compose-spec, 05-services.md: volumes).
 func (c *conversion) describeVolumes(s *service) {
 	for _, v := range s.Volumes {
-		switch {
+		switch names := c.unset(v); {
+		case names != "":
+			mount := strings.TrimPrefix(c.relative(v.Source)+":"+v.Target, ":")
+			c.askUnset(s.Name, "volumes", names, mount+" is not mounted")
 		case v.Type == types.VolumeTypeBind:
 			c.describeBind(s, v)
 		case v.Type == types.VolumeTypeTmpfs:
@@ -45,7 +48,7 @@ func (c *conversion) mounts(volume string) (n int) {
 // keep stores a folder of the machine in a volume that outlives the machine (docker.volumes). Names of volumes may
 // contain letters, digits and hyphens.
 func (c *conversion) keep(s *service, fate Fate, v types.ServiceVolumeConfig, why string) {
-	folder := path.Clean(v.Target)
+	folder := path.Clean(c.vault.spelled(v.Target))
 	if !path.IsAbs(folder) || folder == "/" || strings.ContainsAny(folder, ":,") {
 		c.note(s.Name, Left, "volumes", "%s is no folder that can be kept", v.Target)
 		return
@@ -62,7 +65,7 @@ func (c *conversion) keep(s *service, fate Fate, v types.ServiceVolumeConfig, wh
 
 // describeMemory converts a volume in memory to an option of the container.
 func (c *conversion) describeMemory(s *service, v types.ServiceVolumeConfig) {
-	text := v.Target
+	text := c.vault.spelled(v.Target)
 	if t := v.Tmpfs; t != nil && t.Size != 0 {
 		text += fmt.Sprintf(":size=%d", t.Size)
 	}

@@ -74,7 +74,7 @@ func (s *service) tree(application string) mustache.Tree {
 		"Name": application, "Component": s.component, "Machine": s.machine, "Instance": s.instance, "Copies": s.copies > 0, "Count": count,
 		"Job": s.job, "Stays": s.stays(), "Bare": s.Entrypoint == nil && s.program != "", // it may be the arguments of an entry point that the file does not name
 		"Grace": s.grace(), "GraceTries": 5 * s.grace(), "Signal": s.signal(), // stop.sh looks five times a second
-		"WorkFolder": s.quote(s.WorkingDir), "Program": s.program, "Arguments": s.arguments, "Image": s.Image, "MachineImage": s.image,
+		"WorkFolder": s.quote(s.WorkingDir), "Program": s.program, "Example": s.example(), "Image": s.Image, "MachineImage": s.image,
 		"Keeps": strings.Join(s.volumes, ", "), "Published": strings.Join(s.published, ", "), "Exported": s.exported(), "Imported": s.imported(),
 		"Own": s.own(), "Neighbours": anyOf(s.neighbours()), "SecretFiles": s.secretFiles(), "Options": anyOf(s.optionLines()),
 	}
@@ -85,6 +85,11 @@ func (s *service) tree(application string) mustache.Tree {
 		t[name], t["Has"+name] = anyOf(list), len(list) > 0
 	}
 	return t
+}
+
+// example returns the command that users complete in start.sh, for a comment.
+func (s *service) example() string {
+	return strings.ReplaceAll(strings.TrimSpace(s.env()+"PROGRAM "+s.arguments), "\n", "\n\t# ")
 }
 
 func anyOf(list []string) []any {
