@@ -140,7 +140,11 @@ func (p *Pane) completeKey(key string) (intents []pane.Intent, done bool) {
 		whole := p.typedWhole(it)
 		intents = p.accept(it)
 		if whole { // the name was complete, so Enter also ends the line
-			intents = append(intents, p.change(func(b *text.Buffer) { b.Newline() })...)
+			more, done := p.stopKey(key, "")
+			if !done {
+				more = p.change(func(b *text.Buffer) { b.Newline() })
+			}
+			intents = append(intents, more...)
 		}
 		return intents, true
 	case "tab":

@@ -61,7 +61,7 @@ func (p *Pane) key(msg tea.KeyPressMsg) []pane.Intent {
 }
 
 // stopKey handles a key while a snippet is being filled in. Tab moves to the next placeholder, as does typing the
-// character that already follows. Enter keeps the semicolon that the snippet inserted at the end of the line.
+// character that already follows. Enter leaves the placeholder as it is and moves on, to a new line after the last one.
 func (p *Pane) stopKey(key, typed string) (intents []pane.Intent, done bool) {
 	if p.stops.places == nil {
 		return nil, false
@@ -74,10 +74,15 @@ func (p *Pane) stopKey(key, typed string) (intents []pane.Intent, done bool) {
 	case key == "esc":
 		p.stops = stops{}
 		return []pane.Intent{pane.Taken{}}, true
-	case key == "enter" && p.stops.past(b, ";") > 0:
+	case (key == "enter" || key == "kpenter") && p.stops.splits(b):
 		p.complete.close()
-		p.nextStop()
-		return p.change(func(b *text.Buffer) { b.Newline() }), true
+		ends := p.stops.endsLine(b)
+		intents = p.nextStop()
+		if ends {
+			p.complete.close()
+			intents = append(intents, p.change(func(b *text.Buffer) { b.Newline() })...)
+		}
+		return intents, true
 	}
 	return nil, false
 }

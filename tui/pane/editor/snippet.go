@@ -174,3 +174,24 @@ func (s *stops) past(b *text.Buffer, typed string) int {
 	}
 	return to - from
 }
+
+// splits reports whether a new line would delete the current placeholder, or separate it from the rest of its line.
+func (s *stops) splits(b *text.Buffer) bool {
+	place, cursor := s.places[s.at], b.Cursor().Span()
+	if cursor == place && place.Len() > 0 {
+		return true
+	}
+	rest, _, _ := strings.Cut(s.between(b), "\n")
+	return cursor.Len() == 0 && cursor.End == place.End && strings.TrimSpace(rest) != ""
+}
+
+// endsLine reports whether only the end of the snippet follows the current placeholder, on the same line.
+func (s *stops) endsLine(b *text.Buffer) bool {
+	return s.at+2 == len(s.places) && s.places[s.at+1].Start >= s.places[s.at].End && !strings.Contains(s.between(b), "\n")
+}
+
+// between returns the text from the current placeholder to the next one.
+func (s *stops) between(b *text.Buffer) string {
+	from := s.places[s.at].End
+	return b.Text().Slice(source.Span{Start: from, End: max(from, s.places[s.at+1].Start)})
+}
