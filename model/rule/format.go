@@ -46,22 +46,23 @@ func Format(text string) string {
 // straighten replaces the odd characters outside of comments. [textfile.Straighten] does not suit, because it knows
 // only the first line of a comment, and only if a blank comes before it.
 func straighten(text string) string {
-	odds := textfile.Odds(text)
-	if len(odds) == 0 {
+	if textfile.Clean(text) {
 		return text
 	}
 	p := parser{text: textfile.Script(text)}
 	p.uncomment(0)
+	code := []byte(text)
+	for _, comment := range p.comments {
+		for i := comment.Start; i < comment.End; i++ {
+			if code[i] != '\n' {
+				code[i] = ' '
+			}
+		}
+	}
 	var edits []source.Edit
-	comments := p.comments
-	for _, o := range odds {
-		for len(comments) > 0 && comments[0].End <= o.Start {
-			comments = comments[1:]
-		}
-		if len(comments) == 0 || o.Start < comments[0].Start {
-			at := source.Place{Span: source.Span{Start: o.Start, End: o.End}}
-			edits = append(edits, source.Edit{Place: at, With: o.With})
-		}
+	for _, o := range textfile.Odds(string(code)) {
+		at := source.Place{Span: source.Span{Start: o.Start, End: o.End}}
+		edits = append(edits, source.Edit{Place: at, With: o.With})
 	}
 	straight := source.Apply(text, edits)
 	if len(edits) > 0 && !utf8.ValidString(text) { // the bytes around a removed character can form another one

@@ -119,3 +119,16 @@ func TestFormatKeepsTheTimeOfAnEvent(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+func TestFormatSettlesWithOddBlanksAfterComments(t *testing.T) {
+	for _, comment := range []string{"/* */", "/**/", "/* # */", "/* \" */", "/* a\n b */", "/* a\n # b */", "/* *//* */"} {
+		for _, after := range []string{"rule \"a\"", "when", "x", "then", "y"} {
+			for _, blank := range []string{" ", ""} {
+				text := strings.Replace("rule \"a\" when x then y end\n", after+" ", after+blank+comment+"\u00A0", 1)
+				if once := Format(text); Format(once) != once {
+					t.Errorf("%q becomes %q, then %q", text, once, Format(once))
+				}
+			}
+		}
+	}
+}

@@ -40,6 +40,10 @@ type Form struct {
 	Encoding Encoding
 	// OldMac is true if CR alone ends the lines of the file. They end with LF in the text.
 	OldMac bool
+	// Separator is the character, such as U+2028, that ends the lines of the file in place of LF; 0 if there is none.
+	// FinalLF is true if the last line ends with LF nevertheless.
+	Separator rune
+	FinalLF   bool
 }
 
 // Readable reports whether the encoding is known.
@@ -63,8 +67,7 @@ const looked = 8000
 // Decoding a decoded text changes nothing.
 func Decode(data []byte) (string, Form) {
 	if text, form, ok := decodeUTF16(data); ok {
-		text, form.OldMac = newLines(text)
-		return text, form
+		return form.lines(text)
 	}
 	var form Form
 	text := string(data)
@@ -77,8 +80,14 @@ func Decode(data []byte) (string, Form) {
 	default:
 		return text, Form{Encoding: Unknown}
 	}
-	text, form.OldMac = newLines(text)
-	return text, form
+	return form.lines(text)
+}
+
+// lines returns a text with LF as its line end, and the form with the line end that it had.
+func (f Form) lines(text string) (string, Form) {
+	text, f.OldMac = newLines(text)
+	text, f.Separator, f.FinalLF = separatedLines(text)
+	return text, f
 }
 
 // newLines converts lone CR to LF if the text has no other line end. If it has both, a lone CR may not be a line end.
@@ -93,8 +102,15 @@ func newLines(text string) (string, bool) {
 // differently, is written as UTF-8. as is the form that was used.
 func (f Form) Encode(text string) (data []byte, as Form) {
 	written := text
+	if f.Separator != 0 {
+		body, end := text, ""
+		if f.FinalLF && strings.HasSuffix(text, "\n") {
+			body, end = text[:len(text)-1], "\n"
+		}
+		written = strings.ReplaceAll(body, "\n", string(f.Separator)) + end
+	}
 	if f.OldMac {
-		written = strings.ReplaceAll(strings.ReplaceAll(text, "\r\n", "\n"), "\n", "\r")
+		written = strings.ReplaceAll(strings.ReplaceAll(written, "\r\n", "\n"), "\n", "\r")
 	}
 	switch f.Encoding {
 	case UTF16LE, UTF16BE:
@@ -112,7 +128,8 @@ func (f Form) Encode(text string) (data []byte, as Form) {
 		return data, as
 	}
 	if f.Encoding != UTF8 {
-		return Form{OldMac: f.OldMac}.Encode(text)
+		f.Encoding = UTF8
+		return f.Encode(text)
 	}
 	return []byte(text), Form{}
 }
