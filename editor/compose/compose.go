@@ -231,7 +231,7 @@ func (c *conversion) nameServices() {
 		}
 		c.services = append(c.services, &service{
 			ServiceConfig: c.project.Services[name], vault: c.vault,
-			component: component, machine: unique(component + "Machine"), 
+			component: component, machine: unique(component + "Machine"),
 			options: map[string]string{}, names: map[string]*service{}, variableOf: map[string]string{},
 			sources: map[string]string{},
 		})

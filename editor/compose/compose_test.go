@@ -75,6 +75,9 @@ func TestWhatWouldWaitInACircleIsOptional(t *testing.T) {
 	if !strings.Contains(graph, "imports: B.ip, B.port;") || !strings.Contains(graph, "imports: A.ip (optional), A.port (optional);") {
 		t.Errorf("the circle:\n%s", graph)
 	}
+	if env := app.text("graph/B/scripts/environment.sh"); !strings.Contains(env, `"${A_0_ip:-a}:${A_0_port:-82}"`) {
+		t.Errorf("the host is empty until the import is there:\n%s", env)
+	}
 	if !app.says(Changed, "b", "environment") {
 		t.Errorf("nobody tells: %v", app.Notes)
 	}

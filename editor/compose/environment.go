@@ -75,6 +75,9 @@ func (c *conversion) hideSecrets() {
 				if value := s.Environment[key]; value != nil && (!whole || secretName(key, *value)) {
 					hidden := c.vault.hide(s.Name, key, *value)
 					s.Environment[key] = &hidden
+					if whole && c.vault.whole(hidden) {
+						c.vault.holders = append(c.vault.holders, holder{s.Name, key, hidden})
+					}
 				}
 			}
 		}
@@ -88,12 +91,12 @@ func (c *conversion) hideSecrets() {
 	for _, s := range c.services {
 		for key, value := range s.Environment {
 			if value != nil {
-				s.Environment[key] = new(c.vault.known(key, *value))
+				s.Environment[key] = new(c.vault.known(s.Name, key, *value))
 			}
 		}
 		for _, words := range s.commands() {
 			for i, word := range *words {
-				(*words)[i] = c.vault.known(flagBefore(*words, i), word)
+				(*words)[i] = c.vault.known(s.Name, flagBefore(*words, i), word)
 			}
 		}
 	}
@@ -203,9 +206,13 @@ func (s *service) shell(value string, mentions []mention) string {
 	at := 0
 	for _, m := range s.hosts(mentions) {
 		b.WriteString(s.quote(value[at:m.start]))
-		fmt.Fprintf(&b, `"${%s_0_ip:-}`, m.of.component)
+		name, port := "", "" // until an optional import is there
+		if slices.Contains(s.imports, dependency{m.of, true}) {
+			name, port = m.name, m.port
+		}
+		fmt.Fprintf(&b, `"${%s_0_ip:-%s}`, m.of.component, name)
 		if m.port != "" {
-			fmt.Fprintf(&b, `:${%s_0_%s:-}`, m.of.component, m.of.portVariable(m.port))
+			fmt.Fprintf(&b, `:${%s_0_%s:-%s}`, m.of.component, m.of.portVariable(m.port), port)
 		}
 		b.WriteByte('"')
 		at = m.end

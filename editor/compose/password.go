@@ -47,7 +47,7 @@ func (o occurrence) isPassword() bool {
 		before = o.key + " " + before
 	}
 	login := strings.HasSuffix(before, ":") && strings.HasPrefix(o.after, "@") ||
-		slices.Contains(keyWords(o.key), "AUTH") && o.after == "" && (before == "" || loginStart.MatchString(before))
+		strings.HasSuffix(variableOf(o.key), "AUTH") && o.after == "" && (before == "" || loginStart.MatchString(before))
 	return login || passwordBefore.MatchString(before) && itemEnd.MatchString(o.after)
 }
 
@@ -79,18 +79,56 @@ func (c *conversion) findNames() {
 }
 
 // known replaces the known secrets in a text. key names the text.
-func (v *vault) known(key, text string) string {
-	for i, e := range v.entries {
+func (v *vault) known(service, key, text string) string {
+	for _, e := range v.entries {
 		if !e.secret && !doubtful("", e.value) {
 			continue
 		}
 		for _, o := range slices.Backward(occurrences(key, text, e.value)) {
 			if v.isSecretAt(e.value, o) {
-				text = o.before + string(rune(firstSign+i)) + text[len(o.before)+len(e.value):]
+				text = o.before + v.likeliest(service, text, e.value) + text[len(o.before)+len(e.value):]
 			}
 		}
 	}
 	return text
+}
+
+// holder is a variable of a service whose whole value is a secret.
+type holder struct{ service, variable, sign string }
+
+// likeliest returns the character for a secret inside a text of a service; "" if no secret has the value. Of several
+// with that value it prefers the one of the service that the text names as a host, then its own one, because they
+// differ once users choose new passwords.
+func (v *vault) likeliest(service, text, value string) (sign string) {
+	if i := slices.IndexFunc(v.entries, func(e entry) bool { return e.value == value }); i >= 0 {
+		sign = string(rune(firstSign + i))
+	}
+	best := -1
+	for _, h := range v.holders {
+		if e, _ := v.find(first(h.sign)); e.value != value {
+			continue
+		}
+		score := 0
+		if slices.ContainsFunc(occurrences("", text, h.service), occurrence.isHost) {
+			score += 4
+		}
+		if h.service == service {
+			score += 2
+		}
+		if strings.Contains(h.variable, "ROOT") == strings.Contains(text, "root") {
+			score++
+		}
+		if score > best {
+			best, sign = score, h.sign
+		}
+	}
+	return sign
+}
+
+// isHost reports whether the occurrence is at the place of a host.
+func (o occurrence) isHost() bool {
+	certain, _ := mention{}.isHost(o.key, o.before, o.after)
+	return certain && o.isWord()
 }
 
 // isSecretAt reports whether an occurrence is the secret. Names, short values and plain words also occur by chance, so

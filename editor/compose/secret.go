@@ -14,6 +14,7 @@ import (
 type vault struct {
 	app     string // the application of the secrets, because the same name means another secret in another application
 	entries []entry
+	holders []holder
 	names   map[string]bool // the values of secrets that are also the name of a user, a database or the like
 }
 
@@ -171,7 +172,7 @@ func (v *vault) hideAll(service string, words []string) []string {
 			continue
 		}
 		if name := words[i-1]; flag.MatchString(name) && secretName(name, word) {
-			hidden[i] = v.shared(service, variableOf(name), word)
+			hidden[i] = v.shared(service, variableOf(name), strings.Join(words, " "), word)
 		}
 	}
 	return hidden
@@ -206,7 +207,7 @@ func (v *vault) hidePlace(service, name, text string, p place) string {
 			called = variableOf(name + "_" + own)
 		}
 		b.WriteString(text[at:start])
-		b.WriteString(v.shared(service, called, secret))
+		b.WriteString(v.shared(service, called, text, secret))
 		at = end
 	}
 	return b.String() + text[at:]
@@ -214,11 +215,9 @@ func (v *vault) hidePlace(service, name, text string, p place) string {
 
 // shared returns the character for a secret inside a text. Another variable, such as that of the server, often has the
 // same value.
-func (v *vault) shared(service, name, value string) string {
-	for i, e := range v.entries {
-		if e.value == value {
-			return string(rune(firstSign + i))
-		}
+func (v *vault) shared(service, name, text, value string) string {
+	if sign := v.likeliest(service, text, value); sign != "" {
+		return sign
 	}
 	return v.conceal(service, name, value)
 }

@@ -154,12 +154,12 @@ services:
     image: x
     command: [sh, -c, "chown %:% /var/%; mysql -u % -p% %; curl -u %:% x", -a, %]
     environment:
-      {DB_NAME: %, DB_USER: %, DB_PASSWORD: %, DATA: /var/%/x, MAIL: %@example.org, NEO4J_AUTH: %/%,
+      {DB_NAME: %, DB_USER: %, DB_PASSWORD: %, DATA: /var/%/x, MAIL: %@example.org, NEO4J_AUTH: %/%, AUTH_USER: %,
        URL: "mysql://%:%@example.org/%", DSN: "%:%@tcp(x)/%", PAIRS: "user=% password=% dbname=%"}
 `)})
 		got := readable(app.text("graph/Db/scripts/environment.sh") + app.text("graph/Db/scripts/start.sh"))
 		for _, want := range []string{
-			"DB_NAME=%", "DB_USER=%", "DATA=/var/%/x", "MAIL=%@example.org", "NEO4J_AUTH=%/#", "DSN=%:#@tcp(x)/%",
+			"AUTH_USER=%", "DB_NAME=%", "DB_USER=%", "DATA=/var/%/x", "MAIL=%@example.org", "NEO4J_AUTH=%/#", "DSN=%:#@tcp(x)/%",
 			"URL=mysql://%:#@example.org/%", "PAIRS=user=% password=# dbname=%",
 			"chown %:% /var/%; mysql -u % -p# %; curl -u %:# x -a #",
 		} {
@@ -175,18 +175,18 @@ services:
 
 func TestDottedNamesAreNoSecrets(t *testing.T) {
 	for variable, want := range map[string]bool{
-		"KEY_CONVERTER=org.example.json.JsonConverter":                false,
-		"TOKEN_STORE=org.example.oauth2.InMemoryOAuth2TokenStore":     false,
-		"PASSWORD_CHECK=django.contrib.auth.Argon2PasswordHasher":     false,
-		"APPENDER=org.example.Log4j2Http2Base64Appender":              false,
-		"KEY_FIELD=order.id":                                          false,
-		"COOKIE_DOMAIN=example.org":                                   false,
-		"xpack.security.http.ssl.key=certs/es01/es01.key":             false,
-		"TLS_KEY=/run/secrets/tls":                                    false,
-		"DB_PASSWORD=my.little.Pony":                                  true,
-		"SECRET_KEY=my.secret.key":                                    true,
-		"API_KEY_PROD=SG.x9Kq2Lm7Tz4Rw8Yb.p3Vn6Hc1Jd5Fg0Sa":           true,
-		"spring.datasource.password=hunter2":                          true,
+		"KEY_CONVERTER=org.example.json.JsonConverter":            false,
+		"TOKEN_STORE=org.example.oauth2.InMemoryOAuth2TokenStore": false,
+		"PASSWORD_CHECK=django.contrib.auth.Argon2PasswordHasher": false,
+		"APPENDER=org.example.Log4j2Http2Base64Appender":          false,
+		"KEY_FIELD=order.id":                                false,
+		"COOKIE_DOMAIN=example.org":                         false,
+		"xpack.security.http.ssl.key=certs/es01/es01.key":   false,
+		"TLS_KEY=/run/secrets/tls":                          false,
+		"DB_PASSWORD=my.little.Pony":                        true,
+		"SECRET_KEY=my.secret.key":                          true,
+		"API_KEY_PROD=SG.x9Kq2Lm7Tz4Rw8Yb.p3Vn6Hc1Jd5Fg0Sa": true,
+		"spring.datasource.password=hunter2":                true,
 	} {
 		_, value, _ := strings.Cut(variable, "=")
 		for _, files := range []map[string]string{
@@ -197,5 +197,20 @@ func TestDottedNamesAreNoSecrets(t *testing.T) {
 				t.Errorf("%v: secrets %v, the value is in %v", files, app.Secrets, app.holds(value))
 			}
 		}
+	}
+}
+
+// Equal passwords differ once they are chosen anew, so an address gets that of its server and its user.
+func TestAnAddressGetsThePasswordOfItsServer(t *testing.T) {
+	app := folder(t, map[string]string{"compose.yaml": `
+services:
+  app:
+    image: x
+    environment: {ADMIN_PASSWORD: flow, A: "mysql://flow:flow@db:3306/flow", B: "mysql://root:flow@db/flow"}
+  db: {image: x, environment: {DB_ROOT_PASSWORD: flow, DB_USER_PASSWORD: flow}}
+`})
+	want := "export A=mysql://flow:<DB_USER_PASSWORD>@<Db>/flow\nexport B=mysql://root:<DB_ROOT_PASSWORD>@<Db>/flow\n"
+	if got := readable(app.text("graph/App/scripts/environment.sh")); !strings.Contains(got, want) {
+		t.Error(got)
 	}
 }

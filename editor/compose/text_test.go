@@ -31,6 +31,7 @@ func TestFilesAsTheyAreSaved(t *testing.T) {
 		"UTF-16 of others":  as(textfile.Form{Encoding: textfile.UTF16BE}),
 		"Windows-1252":      as(textfile.Form{Encoding: textfile.Windows1252}),
 		"an old Mac":        as(textfile.Form{OldMac: true}),
+		"U+2028":            as(textfile.Form{Separator: '\u2028'}),
 		"mixed line ends":   func(s string) []byte { return []byte(strings.Replace(s, "\n", "\r", 1)) },
 	} {
 		for file := range clean {
