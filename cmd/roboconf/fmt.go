@@ -18,6 +18,7 @@ import (
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/syntax"
+	"github.com/roboconf/workbench/model/textfile"
 )
 
 type fmtOptions struct {
@@ -180,7 +181,7 @@ func modelFiles(paths []string) ([]string, error) {
 func filesBelow(dir string) ([]string, error) {
 	var files []string
 	err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
-		hidden := strings.HasPrefix(d.Name(), ".") && path != dir
+		hidden := textfile.IsHidden(d.Name()) && path != dir
 		switch {
 		case err != nil:
 			return fmt.Errorf("read %s: %w", path, cause(err))

@@ -11,6 +11,7 @@ import (
 	"github.com/roboconf/workbench/editor/names"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/source"
+	"github.com/roboconf/workbench/model/textfile"
 )
 
 // acceptableInstance checks the new name of an instance, declared or created by a command file.
@@ -218,7 +219,7 @@ func (r *renamer) acceptableFile() error {
 		return fmt.Errorf("an import could not name the file: ; # and \\ have a meaning there")
 	case !strings.HasPrefix(to, names.Root(r.Snapshot, r.name.Text)+"/"):
 		return fmt.Errorf("the file must stay below %s", names.Root(r.Snapshot, r.name.Text))
-	case strings.HasPrefix(path.Base(to), ".") || strings.Contains(to, "/."):
+	case textfile.IsHidden(path.Base(to)) || strings.Contains(to, "/."):
 		return fmt.Errorf("hidden files are ignored")
 	case r.Result.Recipe && r.entryAfter(to) != r.entryAfter(""):
 		return fmt.Errorf("a recipe without descriptor begins with main.graph, else with its first file: it would begin with another one")

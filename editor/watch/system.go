@@ -3,7 +3,6 @@ package watch
 import (
 	"errors"
 	"path/filepath"
-	"strings"
 	"sync"
 
 	"github.com/fsnotify/fsnotify"
@@ -84,7 +83,7 @@ func (n *notifier) note(k Kind, lost bool) {
 func kindOf(e fsnotify.Event) Kind {
 	name := filepath.Base(e.Name)
 	switch {
-	case strings.HasPrefix(name, ".") && name != ".roboconf":
+	case hidden(name):
 		return Nothing
 	case e.Op&(fsnotify.Create|fsnotify.Rename|fsnotify.Remove) != 0:
 		return Moved

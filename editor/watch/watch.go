@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+
+	"github.com/roboconf/workbench/model/textfile"
 )
 
 // The intervals between looks at a folder.
@@ -169,7 +171,7 @@ func (w *watcher) watch() string {
 }
 
 // hidden reports whether a name is ignored, as in the workspace.
-func hidden(name string) bool { return strings.HasPrefix(name, ".") && name != ".roboconf" }
+func hidden(name string) bool { return textfile.IsHidden(name) && name != ".roboconf" }
 
 // reason explains a known error of the system and how to solve it.
 func reason(err error) string {

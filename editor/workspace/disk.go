@@ -33,6 +33,7 @@ type disk struct {
 type file struct {
 	path string
 	info fs.FileInfo // for a link, the file that it leads to
+	link bool
 
 	mu   sync.Mutex
 	read bool
@@ -68,9 +69,9 @@ func sameStat(a, b fs.FileInfo) bool {
 	return a.Size() == b.Size() && a.Mode() == b.Mode() && a.ModTime().Equal(b.ModTime()) && os.SameFile(a, b)
 }
 
-// hidden reports whether a name is ignored because it starts with a dot. The folder with the project's settings is not
-// ignored.
-func hidden(name string) bool { return strings.HasPrefix(name, ".") && name != ".roboconf" }
+// hidden reports whether a name is ignored because it starts with a dot or belongs to an editor. The folder with the
+// project's settings is not ignored.
+func hidden(name string) bool { return textfile.IsHidden(name) && name != ".roboconf" }
 
 // scan reads a folder. Unchanged files are reused from prev.
 func scan(dir string, prev *disk) (*disk, error) {
@@ -115,21 +116,20 @@ func (d *disk) folder(name string, info fs.FileInfo, entries []fs.DirEntry, prev
 			inside, _ := os.ReadDir(real)
 			d.folder(full, info, inside, prev)
 		default:
-			d.files[full] = d.entry(full, real, info, prev)
+			d.files[full] = d.entry(full, &file{path: real, info: info, link: link}, prev)
 		}
 	}
 	d.lists[name] = view{disk: d}.list(name, d.names[name])
 }
 
 // entry returns a file. It reuses the one of prev if it has not changed.
-func (d *disk) entry(name, real string, info fs.FileInfo, prev *disk) *file {
-	f := &file{path: real, info: info}
+func (d *disk) entry(name string, f *file, prev *disk) *file {
 	if prev == nil || prev.files[name] == nil {
 		return f
 	}
 	old := prev.files[name]
 	text, read, sure := old.known()
-	if sure && sameStat(old.info, info) {
+	if sure && sameStat(old.info, f.info) && old.link == f.link {
 		return old
 	}
 	if !read {
@@ -150,7 +150,7 @@ func (d *disk) differences(old *disk) (names []string, same bool) {
 		if f == was {
 			continue
 		}
-		if was != nil && f.equal(was) {
+		if was != nil && f.link == was.link && f.equal(was) {
 			continue
 		}
 		same = false
@@ -261,7 +261,8 @@ func (d *disk) reread(name, text string, form textfile.Form) *disk {
 		return d // deleted again: the next scan reports it
 	}
 	next := &disk{dir: d.dir, files: maps.Clone(d.files), dirs: maps.Clone(d.dirs), names: maps.Clone(d.names), lists: maps.Clone(d.lists), others: d.others}
-	next.files[name] = &file{path: real, info: info, read: true, text: text, form: form, when: time.Now()}
+	link := d.files[name] != nil && d.files[name].link
+	next.files[name] = &file{path: real, info: info, link: link, read: true, text: text, form: form, when: time.Now()}
 	for at := name; at != "."; at = path.Dir(at) {
 		parent, base := path.Dir(at), path.Base(at)
 		if at, found := slices.BinarySearch(next.names[parent], base); !found {

@@ -199,7 +199,9 @@ func (v view) list(name string, names []string) []fs.DirEntry {
 			entries = append(entries, fs.FileInfoToDirEntry(info{n, d.Size(), mode, d.ModTime()}))
 			continue
 		}
-		if i, err := v.Stat(full); err == nil {
+		if f := v.disk.files[full]; f != nil && f.link {
+			entries = append(entries, fs.FileInfoToDirEntry(info{n, f.info.Size(), fs.ModeSymlink, f.info.ModTime()}))
+		} else if i, err := v.Stat(full); err == nil {
 			entries = append(entries, fs.FileInfoToDirEntry(i))
 		}
 	}

@@ -71,7 +71,7 @@ var mayReach = map[string]struct{ reach, why string }{
 	"editor/lsp/...":            {language + "editor/... internal/i18n github.com/fsnotify/fsnotify github.com/sahilm/fuzzy github.com/rivo/uniseg", "the language server does not know the terminal"},
 	"editor/autosave":           {language + "editor/langquery editor/text editor/workspace github.com/rivo/uniseg", noScreen},
 	"editor/filesearch":         {language + "editor/langquery editor/text editor/workspace github.com/rivo/uniseg", noScreen},
-	"editor/watch":              {"github.com/fsnotify/fsnotify", noScreen},
+	"editor/watch":              {"model/textfile github.com/fsnotify/fsnotify", noScreen},
 	"runtime/lifecycle":         {"", pure},
 	"runtime/message":           {"model model/source runtime/lifecycle internal/jsoncodec", pure},
 	"runtime/fsm":               {"model model/source runtime/lifecycle internal/jsoncodec runtime/message", pure},

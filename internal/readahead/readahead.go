@@ -114,7 +114,7 @@ func (f *FS) walk(root string) (found []entry) {
 		for i, list := range lists {
 			for _, e := range list {
 				switch name := path.Join(level[i], e.Name()); {
-				case strings.HasPrefix(e.Name(), "."):
+				case textfile.IsHidden(e.Name()):
 				case e.IsDir():
 					below = append(below, name)
 				default:

@@ -217,7 +217,7 @@ func (f folder) resources(all []string) map[string][]string {
 	}
 	entries, _ := fs.ReadDir(f.fsys, root) // a folder that cannot be listed was already reported as missing
 	for _, e := range entries {
-		if _, known := out[e.Name()]; e.IsDir() && !known {
+		if _, known := out[e.Name()]; e.IsDir() && !known && !textfile.IsStray(e.Name()) {
 			out[e.Name()] = nil
 		}
 	}
@@ -231,7 +231,7 @@ func (f folder) walk() (found []string) {
 	}
 	// The callback never returns an error.
 	_ = fs.WalkDir(f.fsys, root, func(name string, d fs.DirEntry, err error) error {
-		hidden := name != root && strings.HasPrefix(d.Name(), ".")
+		hidden := name != root && textfile.IsHidden(d.Name())
 		switch {
 		case d == nil || err != nil && !d.IsDir():
 			return nil

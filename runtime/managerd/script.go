@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/model/textfile"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/target"
 )
@@ -34,7 +35,7 @@ func (w *machineWorkers) configure(ctx context.Context, m manager.Machine, spec 
 		return fmt.Errorf("look for the script of the target %s: %w", m.Target, err)
 	}
 	for _, e := range entries {
-		if !e.Type().IsRegular() || !strings.Contains(strings.ToLower(e.Name()), scriptWord) {
+		if !e.Type().IsRegular() || textfile.IsStray(e.Name()) || !strings.Contains(strings.ToLower(e.Name()), scriptWord) {
 			continue
 		}
 		ctx, cancel := context.WithTimeout(ctx, scriptLimit)

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/model/textfile"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/plan"
 )
@@ -145,7 +146,7 @@ func linkAll(from, to string) error {
 func filesDigest(dir string) (string, error) {
 	sum, files := sha256.New(), os.DirFS(dir)
 	err := fs.WalkDir(files, ".", func(name string, d fs.DirEntry, err error) error {
-		if err != nil || d.IsDir() {
+		if err != nil || d.IsDir() || textfile.IsStray(d.Name()) {
 			return err
 		}
 		f, err := files.Open(name)

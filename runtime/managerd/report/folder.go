@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+
+	"github.com/roboconf/workbench/model/textfile"
 )
 
 // suffix is the file extension of templates.
@@ -85,6 +87,9 @@ func templates(dir, below string) (list []template, err error) {
 		return nil, nil
 	}
 	for _, e := range entries {
+		if textfile.IsStray(e.Name()) {
+			continue
+		}
 		if info, err := os.Stat(filepath.Join(dir, below, e.Name())); err == nil && info.Mode().IsRegular() && strings.HasSuffix(e.Name(), suffix) {
 			list = append(list, template{path.Join(below, e.Name()), info})
 		}

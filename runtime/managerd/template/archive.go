@@ -10,12 +10,14 @@ import (
 	"path"
 	"path/filepath"
 	"strings"
+
+	"github.com/roboconf/workbench/model/recipe"
 )
 
 // The limits of an archive (MG-14).
 const (
-	MaxEntries  = 10_000
-	MaxUnpacked = 1 << 30
+	MaxEntries  = recipe.MaxApplicationEntries
+	MaxUnpacked = recipe.MaxApplicationBytes
 )
 
 // Unpack writes the content of a zip archive into a new folder (MG-14). It refuses entries outside of the folder,
@@ -37,7 +39,7 @@ func unpack(archive *zip.Reader, dir string, entries int, bytes int64) error {
 	for _, f := range archive.File {
 		name := strings.TrimSuffix(f.Name, "/")
 		switch {
-		case !validName(name) || strings.HasPrefix(f.Name, "/"):
+		case !recipe.ValidName(name) || strings.HasPrefix(f.Name, "/"):
 			return fmt.Errorf("the archive has an entry %q: names must be relative, inside the archive, without backslashes or control characters", f.Name)
 		case f.Mode()&fs.ModeSymlink != 0:
 			return fmt.Errorf("the archive has a link, %s: replace it with the file", f.Name)

@@ -7,10 +7,10 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"path"
 	"path/filepath"
 
 	"github.com/roboconf/workbench/internal/atomicfile"
+	"github.com/roboconf/workbench/model/recipe"
 	"github.com/roboconf/workbench/model/textfile"
 )
 
@@ -18,7 +18,7 @@ import (
 const projectFile = "pom.xml"
 
 // Output is the folder of an application in which its commands write files. It is not part of the application.
-const Output = "output"
+const Output = recipe.Output
 
 // copyApplication copies the folder base of a source. From a Maven project around it, it adds the file of the project.
 func copyApplication(ctx context.Context, source, base, to string) error {
@@ -35,11 +35,11 @@ func copyApplication(ctx context.Context, source, base, to string) error {
 	return atomicfile.Write(filepath.Join(to, projectFile), []byte(text), 0o644)
 }
 
-// Copy copies an application without its Output, the folders of version control, and the files excluded by .rbcignore
-// (PL-11). It refuses symbolic links, because they may point outside of the application.
+// Copy copies an application without its Output, the files of version control, editors and systems, and those that
+// .rbcignore excludes (PL-11). It refuses symbolic links, because they may point outside.
 func Copy(ctx context.Context, from, to string) error {
 	source := os.DirFS(from)
-	rules, err := readIgnore(source)
+	rules, err := recipe.ReadIgnore(source)
 	if err != nil {
 		return err
 	}
@@ -49,20 +49,9 @@ func Copy(ctx context.Context, from, to string) error {
 	}
 	defer root.Close()
 	entries, left := 0, int64(MaxUnpacked)
-	return fs.WalkDir(source, ".", func(name string, d fs.DirEntry, err error) error {
+	return rules.Walk(source, func(name string, d fs.DirEntry, err error) error {
 		if err = errors.Join(err, ctx.Err()); err != nil {
 			return err
-		}
-		switch {
-		case name == ".":
-			return nil
-		case name == Output && d.IsDir():
-			return fs.SkipDir
-		case path.Base(name) != ignoreFile && rules.skips(name, d.IsDir()):
-			if d.IsDir() {
-				return fs.SkipDir
-			}
-			return nil
 		}
 		if entries++; entries > MaxEntries {
 			return fmt.Errorf("it has more than %d files; leave out what the application does not need (.rbcignore)", MaxEntries)

@@ -16,15 +16,9 @@ import (
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/probe"
+	"github.com/roboconf/workbench/model/recipe"
 	"github.com/roboconf/workbench/model/textfile"
 	"github.com/roboconf/workbench/runtime/message"
-)
-
-// The limits of one set of files (MS-65).
-const (
-	MaxFiles      = 5_000
-	MaxBytes      = 64 << 20
-	maxNameLength = 512
 )
 
 // Recipe lists the files of one component, sorted by name (PL-11, PL-12).
@@ -65,7 +59,7 @@ func folderOf(fsys fs.FS, g *model.Graph, c *model.Component) string {
 // Recipes returns the recipe files of all components, sorted by component. Machines only have probe files. The error
 // names a file that cannot be sent: a link, an invalid name, or too much data.
 func Recipes(fsys fs.FS, g *model.Graph) ([]Recipe, error) {
-	rules, err := readIgnore(fsys)
+	rules, err := recipe.ReadIgnore(fsys)
 	if err != nil {
 		return nil, err
 	}
@@ -139,13 +133,13 @@ func probesOf(fsys fs.FS, component string) (list []source, checks []byte, err e
 }
 
 // digestAll returns all files below a folder, with names relative to it (PL-11).
-func digestAll(fsys fs.FS, dir string, rules ignore) ([]source, error) {
+func digestAll(fsys fs.FS, dir string, rules recipe.Ignore) ([]source, error) {
 	var list []source
 	err := fs.WalkDir(fsys, dir, func(name string, d fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
 			return err
-		case name != dir && rules.skips(name, d.IsDir()):
+		case name != dir && rules.Skips(name, d.IsDir()):
 			if d.IsDir() {
 				return fs.SkipDir
 			}
@@ -173,8 +167,8 @@ func digest(fsys fs.FS, name, as string) (source, error) {
 		return source{}, fmt.Errorf("%s is a symbolic link: recipes must not contain links; copy the file instead", name)
 	case !info.Mode().IsRegular():
 		return source{}, fmt.Errorf("%s is not a regular file: remove it from the recipe", name)
-	case !validName(as):
-		return source{}, fmt.Errorf("%q cannot be sent: names have at most %d bytes, without control characters or backslashes; rename it", name, maxNameLength)
+	case !recipe.ValidName(as):
+		return source{}, fmt.Errorf("%q cannot be sent: names have at most %d bytes, without control characters or backslashes; rename it", name, recipe.MaxNameLength)
 	}
 	f, err := fsys.Open(name)
 	if err != nil {
@@ -193,13 +187,6 @@ func digest(fsys fs.FS, name, as string) (source, error) {
 	return source{message.File{Name: as, SHA256: hex.EncodeToString(h.Sum(nil)), Size: size, Mode: mode}, name}, nil
 }
 
-// validName reports whether a file name may be sent to agents (MS-65).
-func validName(name string) bool {
-	odd := func(r rune) bool { return r < ' ' || r == 0x7f || r == '\\' || r == '\uFFFD' }
-	return fs.ValidPath(name) && name != "." && len(name) <= maxNameLength && !strings.ContainsFunc(name, odd) &&
-		!(len(name) > 1 && name[1] == ':')
-}
-
 func withinLimits(files []source) error {
 	var size int64
 	for i, f := range files {
@@ -209,10 +196,10 @@ func withinLimits(files []source) error {
 		}
 	}
 	switch {
-	case len(files) > MaxFiles:
-		return fmt.Errorf("it has %d files, more than %d; leave out what it does not need (.rbcignore)", len(files), MaxFiles)
-	case size > MaxBytes:
-		return fmt.Errorf("it has %d MiB, more than %d; let the recipe download large files, or leave them out (.rbcignore)", size>>20, MaxBytes>>20)
+	case len(files) > recipe.MaxFiles:
+		return fmt.Errorf("it has %d files, more than %d; leave out what it does not need (.rbcignore)", len(files), recipe.MaxFiles)
+	case size > recipe.MaxBytes:
+		return fmt.Errorf("it has %d MiB, more than %d; let the recipe download large files, or leave them out (.rbcignore)", size>>20, recipe.MaxBytes>>20)
 	}
 	return nil
 }

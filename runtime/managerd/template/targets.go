@@ -52,6 +52,7 @@ func Targets(fsys fs.FS, g *model.Graph) ([]Target, error) {
 		if err != nil {
 			return nil, fmt.Errorf("look for targets in %s: %w", dir, err)
 		}
+		names = slices.DeleteFunc(names, func(name string) bool { return textfile.IsStray(path.Base(name)) })
 		for _, name := range names {
 			t, err := readTarget(fsys, name)
 			if err != nil {
