@@ -317,3 +317,19 @@ func (g *Graph) replicaRank(i int32, t *table, overridden []bool) func(int) int 
 		return at + len(prefixes) + 1
 	}
 }
+
+// OneVariable reports whether several exports, given by their indices, are one variable under the prefixes of the
+// components that inherit it (MOD-72). Only the local name sets such a variable for all importers.
+func (g *Graph) OneVariable(exports []Variable, indices []int) bool {
+	inherits := func(heir, owner string) bool {
+		c, super, f := g.Component(heir), g.Component(owner), g.Facet(owner)
+		return heir == owner || c != nil && (super != nil && g.Extends(c, super) || f != nil && g.HasFacet(c, f))
+	}
+	return slices.ContainsFunc(indices, func(first int) bool {
+		owner, _ := SplitName(exports[first].Name)
+		return !slices.ContainsFunc(indices, func(k int) bool {
+			heir, _ := SplitName(exports[k].Name)
+			return !inherits(heir, owner)
+		})
+	})
+}

@@ -113,6 +113,8 @@ var cures = map[diag.Code]func(*cure){
 	diag.XUnknownState:            unlessKnown(unknownState),
 	diag.XUnknownMetaVariable:     unlessKnown(unknownMeta),
 	diag.XInvalidPort:             unlessKnown(wrongPort),
+	diag.XSharedPort:              sharedPort,
+	diag.XUnknownInstaller:        unlessKnown(otherInstaller),
 	diag.XPortConflict:            unlessKnown(freePort),
 	diag.XDataNotReplicated:       unlessKnown(uselessProperty),
 	diag.XImportOutside:           unlessKnown(outsideImport),
@@ -161,6 +163,7 @@ var drastic = map[diag.Code]bool{
 	diag.XMissingScript: true, diag.XMissingUpdateRecipe: true, diag.XMissingManifest: true, diag.XMissingTarget: true,
 	diag.XAmbiguousRecipeEntry: true, diag.XUnusedResourceDirectory: true, diag.XUnknownDescriptorKey: true, diag.XPrefixIsLocal: true,
 	diag.XCmdUnusedVariable: true, diag.XProbeUnusedParameter: true, diag.XImportOutside: true,
+	diag.XSharedPort: true, diag.XLineSeparator: true,
 }
 
 // misspelt codes are about undeclared names. The finding itself contains the fix if exactly one name is similar.

@@ -103,7 +103,7 @@ func valueless(g *model.Graph, t *model.Component) (list []string) {
 		if v.Value.Set || v.Random || model.IsNetworkName(v.Name) {
 			continue
 		}
-		if _, local := model.SplitName(v.Name); alone(g.Exports(t), local) {
+		if _, local := model.SplitName(v.Name); alone(g, t, local) {
 			list = append(list, local)
 		} else {
 			list = append(list, v.Name)

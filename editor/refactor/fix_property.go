@@ -177,6 +177,7 @@ func unknownProperty(c *cure) {
 			free = append(free, name)
 		}
 	}
+	c.dependencies(b, p)
 	c.replaceBy(c.p.Place, c.like(b.word(p.Name()), free))
 	start := p.Head().Shift(b.base).Start
 	c.offer(diag.Say("Make the line a comment"), b.edit(source.Span{Start: start, End: start}, "# "))

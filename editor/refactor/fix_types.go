@@ -187,23 +187,31 @@ func rootInstaller(c *cure) {
 	if b, ok := bodyOf(c.Result, t.Origin); ok && len(c.fixes) == 0 {
 		c.offer(diag.Say("Make it a machine"), b.set("installer", model.MachineInstaller)...)
 	}
-	c.holders(t)
+	asMachine := len(c.fixes)
+	if c.holders(t); c.isSoftware(t) {
+		c.fixes = slices.Concat(c.fixes[asMachine:], c.fixes[:asMachine])
+	}
 }
 
-// holders offers to make a component a child of machines.
+// holders offers to make a component a child of those in whose instances it is written, then of machines.
 func (c *cure) holders(t *model.Component) {
 	if !model.IsTypeName(t.Name) {
 		return
 	}
 	below := below(c.graph, t)
-	n := 0
-	for m, installer := range c.graph.Installers() {
-		if n == atMost || installer != model.MachineInstaller || below[m] || c.graph.MayContain(m, t) || m == t {
-			continue
-		}
-		if b, ok := bodyOf(c.Result, m.Origin); ok {
-			n++
-			c.offer(diag.Say("Let it run on %s", m.Name), b.addTo("children", t.Name)...)
+	hosts, n := c.hosts(t), 0
+	for _, hosting := range []bool{true, false} {
+		for m, installer := range c.graph.Installers() {
+			if hosts[m.Name] != hosting || !hosting && installer != model.MachineInstaller {
+				continue
+			}
+			if n == atMost || below[m] || c.graph.MayContain(m, t) || m == t {
+				continue
+			}
+			if b, ok := bodyOf(c.Result, m.Origin); ok {
+				n++
+				c.offer(diag.Say("Let it run on %s", m.Name), b.addTo("children", t.Name)...)
+			}
 		}
 	}
 }

@@ -155,7 +155,7 @@ func missingValue(c *cure) {
 	}
 	if b, ok := bodyOf(c.Result, i.Origin); ok {
 		name := local
-		if t := c.graph.Component(i.Component); t != nil && !alone(c.graph.Exports(t), local) {
+		if t := c.graph.Component(i.Component); t != nil && !alone(c.graph, t, local) {
 			name = full
 		}
 		for _, value := range c.valuesElsewhere(i.Component, name, local) {
@@ -166,9 +166,10 @@ func missingValue(c *cure) {
 	c.giveDefault(c.exact())
 }
 
-// alone reports whether only one variable has a local name.
-func alone(exports []model.Variable, local string) bool {
-	return len(model.Overridden(exports, local).Local) == 1
+// alone reports whether only one variable of a component has a local name, under whatever prefixes.
+func alone(g *model.Graph, t *model.Component, local string) bool {
+	exports := g.Exports(t)
+	return g.OneVariable(exports, model.Overridden(exports, local).Local)
 }
 
 // valuesElsewhere returns up to two values that other instances of the component set.

@@ -22,6 +22,8 @@ func Fixes(g langquery.Snapshot, p diag.Problem) []diag.Fix { return newNotes().
 type notes struct {
 	names map[string]bool // used names of instances; nil until first use
 	files map[string]bool // existing files and folders; nil until first use
+	// values are those of all variables, and the ports that fixes gave; nil until first use.
+	values map[string]bool
 }
 
 func newNotes() *notes { return &notes{} }

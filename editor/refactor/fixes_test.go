@@ -113,8 +113,47 @@ func TestDIA51Fixes(t *testing.T) {
 			"a root that is no machine",
 			map[string]string{graphFile: hostGraph + "\nAlone {\n\tinstaller: script;\n}\n"},
 			diag.RMRootInstallerMustBeTarget,
+			[]string{"Let it run on Host", "Make it a machine"},
+			0, graphFile, "...children: Web, Alone;",
+		},
+		{
+			"a root with the name of a machine as its installer",
+			map[string]string{graphFile: hostGraph + "\nAlone {\n\tinstaller: vm;\n}\n"},
+			diag.RMRootInstallerMustBeTarget,
 			[]string{"Make it a machine", "Let it run on Host"},
-			1, graphFile, "...children: Web, Alone;",
+			0, graphFile, "...Alone {\n\tinstaller: target;",
+		},
+		{
+			"a shell as installer", graphWith("installer: script;", "installer: bash;"), diag.XUnknownInstaller,
+			[]string{"Replace bash by script"},
+			0, graphFile, hostGraph,
+		},
+		{
+			"an installer of another tool", graphWith("installer: script;", "installer: ansible;"), diag.XUnknownInstaller,
+			[]string{"Replace ansible by script", "Replace ansible by puppet", "Replace ansible by file"},
+			0, graphFile, hostGraph,
+		},
+		{
+			"the dependencies of other tools", graphWith("port = 80;", "port = 80;\n\tdepends_on: [host];"),
+			diag.PMPropertyNotAppliable,
+			[]string{"Write imports: Host.*;", "Make the line a comment", "Remove the property"},
+			0, graphFile, "...port = 80;\n\timports: Host.*;\n",
+		},
+		{
+			"two instances with one port",
+			map[string]string{instancesFile: "instance of Host {\n\tname: host;\n\tinstance of Web {\n\t\tname: a;\n\t}\n" +
+				"\tinstance of Web {\n\t\tname: b;\n\t}\n\tinstance of Web {\n\t\tname: c;\n\t\tport: 81;\n\t}\n}\n"},
+			diag.XSharedPort,
+			[]string{"Set port to 82 on this instance", "Use a random port"},
+			0, instancesFile, "...name: b;\n\t\tport: 82;\n",
+		},
+		{
+			"copies with one port",
+			map[string]string{instancesFile: "instance of Host {\n\tname: host;\n\tinstance of Web {\n\t\tname: a;\n" +
+				"\t\tcount: 2;\n\t}\n}\n"},
+			diag.XSharedPort,
+			[]string{"Use a random port"},
+			0, graphFile, "...exports: ip, random[port] port;\n",
 		},
 		{
 			"a value that is missing",

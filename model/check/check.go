@@ -104,7 +104,7 @@ var modelRules = []question{
 	orphanFacets, unreachableComponents, unreachable, unusedFacets, neverInstantiated,
 	similarSiblings, prefixIsLocal,
 	instanceNames, instanceParents, instanceValues, sharedPorts, unsatisfied, keptData, explosion,
-	commandFiles, ruleParameters, ruleLimits, opposites, closeThresholds, probeComponents, profileNames,
+	commandFiles, ruleParameters, ruleLimits, opposites, closeThresholds, probeComponents, profileNames, deployable,
 }
 
 // componentRules check one component: its properties, its inheritance, its relations, its recipes. A rule that uses

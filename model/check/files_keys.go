@@ -60,9 +60,7 @@ func descriptorKeys(s *subject) (found []diag.Problem) {
 			found = append(found, s.legacyKey(e, modern, at))
 		default:
 			p := diag.Problem{Code: diag.XUnknownDescriptorKey, Place: at, Details: []diag.Detail{detail(diag.KindName, e.Key)}}
-			if names := nearbyKeys.Names(e.Key); len(names) > 0 {
-				load.Suggest(&p, e.Key, nearbyKeys, at)
-			}
+			load.Suggest(&p, e.Key, nearbyKeys, at)
 			found = append(found, p)
 		}
 	}

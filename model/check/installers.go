@@ -16,6 +16,19 @@ func KnownInstallers() []string {
 	return []string{"file", "logger", "puppet", "script", model.MachineInstaller}
 }
 
+// UsualInstaller returns the installer that does what a word such as bash stands for; "" if there is none.
+func UsualInstaller(word string) string {
+	switch strings.ToLower(word) {
+	case "bash", "sh", "shell", "zsh", "dash", "python", "python3", "perl", "ruby", "exec", "command":
+		return "script"
+	case "copy", "download":
+		return "file"
+	case "none", "noop", "log":
+		return "logger"
+	}
+	return ""
+}
+
 // installerSpelling checks the installer that a component sets itself.
 func installerSpelling(s *subject, c *model.Component) []diag.Problem {
 	found := s.installer(c.Name, c.Installer.Name, c.Place(c.Installer.Span))
@@ -45,7 +58,9 @@ func (s *subject) installer(owner, name string, at source.Place) []diag.Problem 
 		return nil
 	}
 	p := onWord(diag.XUnknownInstaller, owner, at, detail(diag.KindName, name))
-	if !at.IsZero() {
+	if usual := UsualInstaller(name); usual != "" {
+		p.Fixes = replace(diag.Say("Replace %s by %s", name, usual), at, usual)
+	} else if !at.IsZero() {
 		load.Suggest(&p, name, near.Among(known, nil), at)
 	}
 	return []diag.Problem{p}

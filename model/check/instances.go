@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/decl"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/source"
@@ -149,7 +150,9 @@ func (v *valueCheck) overrides() (found []diag.Problem) {
 		case len(m.Local) == 1:
 			found = append(found, v.value(o, m.Local[0])...)
 		case len(m.Local) > 1:
-			found = append(found, v.ambiguous(o, m.Local))
+			if !v.graph.OneVariable(v.exports, m.Local) {
+				found = append(found, v.ambiguous(o, m.Local))
+			}
 			found = append(found, v.port(o, m.Local)...)
 		case isGraphProperty(o.Name):
 			p := onInstance(diag.XGraphPropertyInInstance, v.path(v.at), v.Instance, detail(diag.KindName, o.Name))
@@ -158,7 +161,7 @@ func (v *valueCheck) overrides() (found []diag.Problem) {
 		case v.unsure(v.component) || v.result.Unsettled: // the variable may be declared in an unreadable part
 			v.again = true
 		default:
-			found = append(found, magic(v.path(v.at), v.Instance, *o))
+			found = append(found, v.magic(o))
 		}
 		if strings.Contains(o.Value, "$(") {
 			found = append(found, metaVariables(o.Value, v.path(v.at), v.Place(o.ValueSpan))...)
@@ -279,9 +282,18 @@ func (v *valueCheck) fullNames(o *model.Override, names []string) []diag.Fix {
 	return []diag.Fix{load.Replacement(diag.Say("Write the full names: %s", strings.Join(names, ", ")), all, with)}
 }
 
-func magic(path string, i *model.Instance, o model.Override) diag.Problem {
-	p := onInstance(diag.RMMagicInstanceVariable, path, i, detail(diag.KindVariable, o.Name))
-	p.Related = exact(i.Place(o.Span), diag.Say("set here"))
+func (v *valueCheck) magic(o *model.Override) diag.Problem {
+	p := onInstance(diag.RMMagicInstanceVariable, v.path(v.at), v.Instance, detail(diag.KindVariable, o.Name))
+	advice, found := decl.Habit(o.Name)
+	if !found {
+		known := []string{"name", "count", "channels"}
+		for _, export := range v.exports {
+			_, local := model.SplitName(export.Name)
+			known = append(known, local)
+		}
+		advice = diag.Suggestion(nil, known)
+	}
+	p.Related = exact(v.Place(o.Span), advice)
 	return p
 }
 

@@ -17,6 +17,10 @@ var shop = lines(
 	"table {", "\tinstaller: script;", "}",
 )
 
+// twoPorts is shop in which app inherits a second variable called port.
+var twoPorts = strings.Replace(shop, "\textends: db;", "\textends: db;\n\tfacets: web;", 1) +
+	lines("facet web {", "\texports: port = 80;", "}")
+
 func TestPlacement(t *testing.T) {
 	run(t, "RM_", []example{
 		{"MOD-95 well placed", shop, lines("instance of vm {", "\tname: vm 1;", "\tsize: 3;", "\tinstance of app {", "\t\tname: app;", "\t\tpath: /;", "\t\tinstance of table {", "\t\t\tname: t;", "\t\t}", "\t}", "}"), nil},
@@ -41,8 +45,10 @@ func TestOverrides(t *testing.T) {
 		{"MOD-116 a missing value", shop, lines("instance of vm {", "\tname: vm;", "}"), []string{"i:1:1 RM_MISSING_VARIABLE_VALUE (vm.size)"}},
 		{"MOD-116 addresses and random ports are given later, inherited or not", shop, in("\t\tpath: /;"), nil},
 		{"MOD-110 full names", shop, in("\t\tapp.path: /;", "\t\tdb.port: 1;"), nil},
-		{"MOD-110 several variables of one local name", shop, in("\t\tpath: /;", "\t\tport: 1;"), []string{
-			"i:4:2 RM_AMBIGUOUS_OVERRIDING (port; app.port; db.port)",
+		{"MOD-110 an inherited variable", shop, in("\t\tpath: /;", "\t\tport: 1;"), nil},
+		{"MOD-110 a variable of a facet", strings.Replace(twoPorts, "port = 3306, ", "", 1), in("\t\tpath: /;", "\t\tport: 1;"), nil},
+		{"MOD-110 several variables of one local name", twoPorts, in("\t\tpath: /;", "\t\tport: 1;"), []string{
+			"i:4:2 RM_AMBIGUOUS_OVERRIDING (port; app.port; db.port; web.port)",
 		}},
 		{"MOD-110 a variable of the instance alone", shop, in("\t\tpath: /;", "\t\tcolour: red;"), []string{
 			"i:4:2 RM_MAGIC_INSTANCE_VARIABLE (colour)",
@@ -68,7 +74,7 @@ func TestEmptyValueIsAValue(t *testing.T) {
 func TestQualifyFix(t *testing.T) {
 	instances := lines("instance of vm {", "\tname: vm;", "\tsize: 1;", "\tinstance of app {", "\t\tname: app;", "\t\tport: 9;", "\t\tpath: /;", "\t}", "}")
 	for _, end := range []string{"\n", "\r\n"} {
-		files := project(shop, strings.ReplaceAll(instances, "\n", end))
+		files := project(twoPorts, strings.ReplaceAll(instances, "\n", end))
 		_, found := check.Dir(files, load.Options{})
 		p := find(t, found, diag.RMAmbiguousOverriding)
 		if got := textAt(files, p.Related[0].Place); got != "port" {

@@ -61,9 +61,9 @@ func (s *subject) jobFault(j jobFile, f job.Fault) diag.Problem {
 	return p
 }
 
-// suggest names the words that a wrong one at the place of a finding probably stands for, if there are any.
+// suggest names the words that a wrong one at the place of a finding probably stands for, or all of them.
 func suggest(p *diag.Problem, word string, words []string) {
-	if known := near.Among(words, nil); len(known.Names(word)) > 0 {
-		load.Suggest(p, word, known, p.Place)
+	if len(words) > 0 {
+		load.Suggest(p, word, near.Among(words, nil), p.Place)
 	}
 }

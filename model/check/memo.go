@@ -18,6 +18,8 @@ import (
 type Memo struct {
 	recipes recipeMemo
 	texts   textMemo
+	// inventory is valid while the list of files is the same.
+	inventory *inventory
 
 	result *load.Result // nil before the first check
 	fsys   fs.FS

@@ -47,6 +47,10 @@ var outsideFiles = map[diag.Code]string{
 	diag.RecArtifactIDInLowerCase:        byBuild,
 	diag.RecOfficialGroupID:              byBuild,
 	diag.RecPuppetSyntaxError:            "Puppet's own parser says it, where it is installed",
+	diag.XSymbolicLink:                   "a page has only regular files",
+	diag.XSpecialFile:                    "a page has only regular files",
+	diag.XRecipeFileName:                 "such a name cannot be written on a page",
+	diag.XTooLarge:                       "an example would have thousands of files",
 	diag.XInstanceTooDeep:                "an example would be more than a hundred blocks long",
 	diag.XUnboundExternalPrefix:          "only who knows other applications can miss one",
 }

@@ -3,6 +3,7 @@ package check
 import (
 	"io/fs"
 	"strings"
+	"sync"
 
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/properties"
@@ -32,6 +33,7 @@ type recipeFile struct {
 	// names are possible names of imported variables; see recipe.Scan.
 	names      []recipe.Use
 	script     *recipe.Script
+	required   func() []recipe.Use // see recipe.Required
 	lines      *source.Lines
 	properties *properties.File
 }
@@ -43,6 +45,7 @@ func (m *recipeMemo) file(fsys fs.FS, name string) *recipeFile {
 		return f
 	}
 	f := &recipeFile{name: name, text: text, form: form, err: err}
+	f.required = sync.OnceValue(func() []recipe.Use { return recipe.Required(text) })
 	m.files[name] = f
 	return f
 }

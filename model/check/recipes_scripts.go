@@ -107,7 +107,7 @@ func (r *recipes) script(c *model.Component, dir, file string) []diag.Problem {
 	if f.err != nil {
 		return nil // the file was just deleted: the next load reports it
 	}
-	return slices.Concat(wideEncoding(c, f), lineEnds(c, f), r.unknownVariables(c, dir, f))
+	return slices.Concat(wideEncoding(c, f), lineEnds(c, f), scriptSeparators(f), r.unknownVariables(c, dir, f))
 }
 
 // wideEncoding reports a script in UTF-16, which no interpreter can read. Recipes are copied to machines unchanged.
@@ -125,12 +125,24 @@ func wideEncoding(c *model.Component, f *recipeFile) []diag.Problem {
 // name.
 func lineEnds(c *model.Component, f *recipeFile) []diag.Problem {
 	first := f.firstLine()
+	if f.form.OldMac && strings.HasPrefix(f.text, "#!") {
+		return []diag.Problem{{Code: diag.XScriptLineEnds, Place: f.place(first), On: c.Name, Fixes: asUTF8(f.name)}}
+	}
 	if !strings.HasPrefix(f.text, "#!") || !strings.HasPrefix(f.text[first.End:], "\r") {
 		return nil
 	}
 	p := diag.Problem{Code: diag.XScriptLineEnds, Place: f.place(first), On: c.Name}
 	p.Fixes = []diag.Fix{{Title: diag.Say("Remove the carriage returns"), Edits: carriageReturns(f)}}
 	return []diag.Problem{p}
+}
+
+// scriptSeparators reports the line ends of Unicode in the first line of a script, which then is its only one. Later
+// ones may be data.
+func scriptSeparators(f *recipeFile) []diag.Problem {
+	if first := f.firstLine().Of(f.text); !f.form.Readable() || f.form.Separator == 0 && plain(first) {
+		return nil
+	}
+	return separators(&load.File{Name: f.name, Text: f.text, Form: f.form, Lines: source.NewLines(f.text)})
 }
 
 // carriageReturns returns the edits that remove carriage returns before line ends.
@@ -150,20 +162,53 @@ func carriageReturns(f *recipeFile) (edits []source.Edit) {
 // wrong.
 func (r *recipes) unknownVariables(c *model.Component, dir string, f *recipeFile) (found []diag.Problem) {
 	imports := r.graph.Imports(c)
-	if len(imports) == 0 || r.result.Holes {
+	if r.result.Holes {
 		return nil
 	}
 	for _, u := range f.used() {
-		prefix, rest, ok := importedName(imports, u.Name)
-		if !ok || r.given(imports, prefix, rest) || !r.meant(dir, f, u) {
+		prefix, rest, imported := importedName(imports, u.Name)
+		if !imported {
+			prefix, rest = r.typeOf(imports, u.Name)
+		}
+		if prefix == "" || imported && r.given(imports, prefix, rest) || !r.meant(dir, f, u) {
 			continue
 		}
-		found = append(found, r.unknownVariable(c, f, u, prefix, rest))
+		p := r.unknownVariable(c, f, u, prefix, rest)
+		if r.fails(c, dir, f, u) {
+			p.Set = diag.SetTo(diag.Warning)
+			p.Related = append(p.Related, diag.Related{Place: p.Place, Message: diag.Say("with set -u, the script fails here")})
+		} else if !imported {
+			continue // the name may only look like that of an import
+		}
+		found = append(found, p)
 	}
-	if f.language() == recipe.Template {
+	if len(imports) > 0 && f.language() == recipe.Template {
 		found = append(found, r.unknownLocals(c, f)...)
 	}
 	return found
+}
+
+// typeOf splits a name such as Tomcat_0_ip if its prefix is a type of the graph. It does not while an import is
+// misspelt, which is reported there.
+func (r *recipes) typeOf(imports []model.Import, name string) (prefix, local string) {
+	r.again = true // the result depends on types that the component does not refer to
+	unresolved := func(i model.Import) bool { return !i.External && !r.graph.Exported(i) }
+	if slices.ContainsFunc(imports, unresolved) {
+		return "", ""
+	}
+	if prefix, local, _ = strings.Cut(name, "_0_"); r.graph.Component(prefix) == nil && r.graph.Facet(prefix) == nil {
+		return "", ""
+	}
+	return prefix, local
+}
+
+// fails reports whether an action of a component certainly fails at the use of a variable without a value. It is not
+// certain for a component that others extend, because they may be the ones that run the script, with more imports,
+// nor while imports may be unread.
+func (r *recipes) fails(c *model.Component, dir string, f *recipeFile, u recipe.Use) bool {
+	runs := func(action string) bool { return r.path(dir, recipe.Choose(r.files[dir], action).File) == f.name }
+	return f.language() == recipe.Shell && len(r.graph.Subs(c)) == 0 && slices.ContainsFunc(recipe.Actions, runs) &&
+		!diag.Has(r.result.Problems, diag.Severe) && slices.Contains(f.required(), u)
 }
 
 // importedName splits the name of an imported variable: Tomcat_0_ip becomes Tomcat and ip. If several prefixes match,

@@ -113,7 +113,7 @@ func (r *settingsReader) refuse(at source.Span, word string, expected []string) 
 	for _, e := range expected {
 		p.Details = append(p.Details, detail(diag.KindExpected, e))
 	}
-	if names := near.Names(word, expected); len(names) > 0 {
+	if len(expected) > 1 || len(near.Names(word, expected)) > 0 {
 		load.Suggest(&p, word, near.Among(expected, nil), place)
 		p.Related[0].Range = p.Range
 	}

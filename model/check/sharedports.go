@@ -3,6 +3,7 @@ package check
 import (
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/roboconf/workbench/model"
@@ -36,7 +37,7 @@ func sharedPorts(s *subject) (found []diag.Problem) {
 			ports[l.component] = list
 		}
 		for _, at := range list {
-			value := s.valueOf(l, at)
+			value := valueOf(s.graph.Exports(l.component), l.Instance, at)
 			if !isPortNumber(value) {
 				continue
 			}
@@ -98,11 +99,24 @@ func portExports(g *model.Graph, c *model.Component) (list []int) {
 	return list
 }
 
+// PortVariable returns the full name of the variable with which an instance exports a port; "" if there is none.
+func PortVariable(g *model.Graph, i *model.Instance, port int) string {
+	c := g.Component(i.Component)
+	if c == nil {
+		return ""
+	}
+	for _, k := range portExports(g, c) {
+		if n, err := strconv.Atoi(strings.TrimSpace(valueOf(g.Exports(c), i, k))); err == nil && n == port {
+			return g.Exports(c)[k].Name
+		}
+	}
+	return ""
+}
+
 // valueOf returns the value of an export for an instance: the override, else the default of the component.
-func (s *subject) valueOf(l *located, at int) string {
-	exports := s.graph.Exports(l.component)
+func valueOf(exports []model.Variable, i *model.Instance, at int) string {
 	value, full := exports[at].Value.Text, false
-	for _, o := range l.Overrides {
+	for _, o := range i.Overrides {
 		m := model.Overridden(exports, o.Name)
 		if m.Full == at || !full && m.Full < 0 && slices.Contains(m.Local, at) {
 			value, full = o.Value, m.Full == at

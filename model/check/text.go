@@ -72,7 +72,7 @@ func difference(older, text string) string {
 // plain reports whether a text cannot have findings: it has neither carriage returns nor non-ASCII characters.
 func plain(text string) bool {
 	for i := range len(text) {
-		if text[i] == '\r' || text[i] >= utf8.RuneSelf {
+		if text[i] == '\r' || text[i] == '\v' || text[i] >= utf8.RuneSelf {
 			return false
 		}
 	}
@@ -115,6 +115,7 @@ func bytesOf(f *load.File) (found []diag.Problem) {
 		p.Details = []diag.Detail{detail(diag.KindName, odds[0].Name(text))}
 		p.Fixes = plainCharacters(f.Name, odds)
 	}
+	found = append(found, separators(f)...)
 	if f.Form.OldMac {
 		p := report(diag.XMixedLineEnds, f.Lines.Span(1))
 		p.Fixes = asUTF8(f.Name)
@@ -125,6 +126,38 @@ func bytesOf(f *load.File) (found []diag.Problem) {
 		}
 	}
 	return found
+}
+
+// separators reports the line ends of Unicode, such as U+2028. They are read as line ends only if a file has no others.
+func separators(f *load.File) []diag.Problem {
+	p := diag.Problem{Code: diag.XLineSeparator, Place: source.Place{File: f.Name}}
+	if f.Form.Separator != 0 {
+		p.Place.Span, p.Fixes = f.Lines.Span(1), asUTF8(f.Name)
+		p.Details = []diag.Detail{detail(diag.KindName, textfile.Odd{}.Name(string(f.Form.Separator)))}
+		p.Range = f.Lines.Range(p.Place.Span)
+		return []diag.Problem{p}
+	}
+	if plain(f.Text) {
+		return nil
+	}
+	odds := textfile.Separators(f.Text)
+	if len(odds) == 0 {
+		return nil
+	}
+	fix := diag.Fix{Title: diag.Say("Use the same line end everywhere")}
+	for _, o := range odds {
+		place := source.Place{File: f.Name, Span: source.Span{Start: o.Start, End: o.End}}
+		fix.Edits = append(fix.Edits, source.Edit{Place: place, With: source.LineEnd(f.Text)})
+	}
+	p.Place, p.Details = fix.Edits[0].Place, []diag.Detail{detail(diag.KindName, odds[0].Name(f.Text))}
+	p.Range, p.Fixes = f.Lines.Range(p.Place.Span), []diag.Fix{fix}
+	if len(odds) == 1 {
+		// One of them is mostly a part of a text that was pasted into a comment or a value.
+		if rest, _, _ := strings.Cut(f.Text[odds[0].End:], "\n"); !strings.ContainsAny(rest, "{}=:/") {
+			p.Set = diag.SetTo(diag.Hint)
+		}
+	}
+	return []diag.Problem{p}
 }
 
 // plainCharacters returns the fix that replaces the typographic characters of a file without changing its meaning.

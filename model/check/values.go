@@ -57,7 +57,7 @@ func metaVariables(value, owner string, at source.Place) (found []diag.Problem) 
 				spot.Span = source.Span{Start: at.Span.Start + start, End: at.Span.Start + end}
 			}
 			p := onWord(diag.XUnknownMetaVariable, owner, spot, detail(diag.KindVariable, word))
-			if names := knownMeta.Names(word); len(names) > 0 && !spot.IsZero() {
+			if !spot.IsZero() {
 				load.Suggest(&p, word, knownMeta, spot)
 			}
 			found = append(found, p)

@@ -54,7 +54,7 @@ func (r *runner) known(path Part, details bool) bool {
 		return false
 	}
 	r.paths = near.Among(slices.Clone(r.model.sorted()), r.paths)
-	r.propose(p, path, r.paths.Names(path.Text))
+	r.propose(p, path, r.paths.Names(path.Text), r.paths.All())
 	return false
 }
 

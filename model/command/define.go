@@ -108,11 +108,8 @@ func (r *runner) suggestVariable(p *diag.Problem, name text) {
 		known = append(known, v.name)
 	}
 	names := near.Names(name.s, known)
-	if len(names) == 0 {
-		return
-	}
 	at := r.File.place(name.span())
-	p.Related = append(p.Related, diag.Related{Place: at, Message: diag.DidYouMean(names), Exact: true})
+	p.Related = append(p.Related, diag.Related{Place: at, Message: diag.Suggestion(names, known), Exact: true})
 	if len(names) == 1 && name.span().Of(r.File.source) == name.s {
 		p.Fixes = append(p.Fixes, diag.Fix{
 			Title: diag.Say("Replace %s by %s", name.s, names[0]), Edits: []source.Edit{{Place: at, With: names[0]}},

@@ -157,16 +157,16 @@ func detail(kind diag.DetailKind, text string) diag.Detail {
 // suggest adds the known words that are similar (DIA-45, DIA-47).
 func (r *runner) suggest(p *diag.Problem, word Part, known []string) {
 	if !r.still {
-		r.propose(p, word, near.Names(word.Text, known))
+		r.propose(p, word, near.Names(word.Text, known), known)
 	}
 }
 
-func (r *runner) propose(p *diag.Problem, word Part, names []string) {
-	if len(names) == 0 {
+func (r *runner) propose(p *diag.Problem, word Part, names, known []string) {
+	if len(names)+len(known) == 0 {
 		return
 	}
 	at := r.File.place(word.Span)
-	p.Related = append(p.Related, diag.Related{Place: at, Message: diag.DidYouMean(names), Exact: true})
+	p.Related = append(p.Related, diag.Related{Place: at, Message: diag.Suggestion(names, known), Exact: true})
 	if len(names) == 1 && word.Span.Of(r.File.source) == word.Text {
 		edit := source.Edit{Place: at, With: names[0]}
 		p.Fixes = append(p.Fixes, diag.Fix{Title: diag.Say("Replace %s by %s", word.Text, names[0]), Edits: []source.Edit{edit}})

@@ -116,7 +116,7 @@ var (
 func (r *reader) notApplicable(p property, known []string) {
 	f := r.report(diag.PMPropertyNotAppliable, p.nameSpan, detail(diag.KindName, p.name))
 	value, _ := p.value.trimmed()
-	advice, foreign := habits[strings.ToLower(p.name)]
+	advice, foreign := Habit(p.name)
 	if _, err := strconv.Atoi(value); err == nil && syntax.IsID(p.name) && !syntax.IsInstanceProperty(p.name) {
 		export := "exports: " + p.name + " = " + value + ";"
 		advice, foreign = diag.Say("to publish a value, export it: %s", export), true
@@ -130,14 +130,28 @@ func (r *reader) notApplicable(p property, known []string) {
 	}
 }
 
+// Habit returns the equivalent here of a property that similar languages have.
+func Habit(name string) (advice diag.Phrase, found bool) {
+	if MeansImports(name) {
+		return needs, true
+	}
+	advice, found = habits[strings.ToLower(name)]
+	return advice, found
+}
+
+// MeansImports reports whether other tools use a property for what imports do here.
+func MeansImports(name string) bool {
+	switch strings.ToLower(strings.NewReplacer("_", "", "-", "").Replace(name)) {
+	case "dependson", "depends", "depend", "dependencies", "dependency", "deps", "requires", "require", "requirements",
+		"needs", "need", "links", "link", "uses", "use", "after", "wants", "waitfor", "waitsfor", "consumes", "inputs":
+		return true
+	}
+	return false
+}
+
 // habits maps properties of similar languages to an explanation of the equivalent here.
 var habits = map[string]diag.Phrase{
 	"image":       diag.Say("set the image of a container in the target.properties of its machine"),
-	"depends_on":  needs,
-	"dependson":   needs,
-	"requires":    needs,
-	"needs":       needs,
-	"links":       needs,
 	"environment": environment,
 	"env":         environment,
 	"command":     script,

@@ -202,6 +202,8 @@ var frenchPhrases = map[string]string{
 	"it has this value here":                                               "elle a cette valeur ici",
 	"it imports this":                                                      "il importe ceci",
 	"its installer":                                                        "son installateur",
+	"known names: %s":                                                      "noms connus : %s",
+	"with set -u, the script fails here":                                   "avec set -u, le script échoue ici",
 	"named here":                                                           "nommé ici",
 	"no component has this facet":                                          "aucun composant n'a cette facette",
 	"set here":                                                             "défini ici",

@@ -2,6 +2,7 @@ package diag
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -45,4 +46,34 @@ func DidYouMean(names []string) Phrase {
 		return Say("did you mean %s or %s?", names...)
 	}
 	return Say("did you mean %s, %s or %s?", names[:3]...)
+}
+
+// mostListed is the number of names that oneOf lists.
+const mostListed = 20
+
+// oneOf returns a phrase that lists the names that are valid in place of an unknown one.
+func oneOf(known []string) Phrase {
+	var names []string
+	for _, name := range known {
+		if name == "" || slices.Contains(names, name) {
+			continue
+		}
+		if len(names) == mostListed {
+			names = append(names, "…")
+			break
+		}
+		names = append(names, name)
+	}
+	if len(names) == 0 {
+		return Say("named here")
+	}
+	return Say("known names: %s", strings.Join(names, ", "))
+}
+
+// Suggestion returns DidYouMean for the names that are similar to an unknown one, or else lists the known names.
+func Suggestion(similar, known []string) Phrase {
+	if len(similar) > 0 {
+		return DidYouMean(similar)
+	}
+	return oneOf(known)
 }

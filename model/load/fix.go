@@ -7,21 +7,18 @@ import (
 )
 
 // Suggest adds the names that are similar to a misspelt one: as a fix if there is exactly one, otherwise as related
-// places (DIA-45, DIA-47). known is nil to make no suggestions; see Guesses.
+// places (DIA-45, DIA-47). If none is similar, it lists the known names.
+// known is nil to make no suggestions; see Guesses.
 func Suggest(p *diag.Problem, word string, known *near.Known, at source.Place) {
-	var names []string
+	var names, all []string
 	if known != nil {
-		names = known.Names(word)
+		names, all = known.Names(word), known.All()
 	}
-	propose(p, word, names, at)
+	propose(p, word, names, all, at)
 }
 
-func propose(p *diag.Problem, word string, names []string, at source.Place) {
-	if len(names) == 0 {
-		p.Related = append(p.Related, diag.Related{Place: at, Message: diag.Say("named here"), Exact: true})
-		return
-	}
-	p.Related = append(p.Related, diag.Related{Place: at, Message: diag.DidYouMean(names), Exact: true})
+func propose(p *diag.Problem, word string, names, all []string, at source.Place) {
+	p.Related = append(p.Related, diag.Related{Place: at, Message: diag.Suggestion(names, all), Exact: true})
 	if len(names) == 1 && !at.IsZero() {
 		p.Fixes = append(p.Fixes, Replacement(diag.Say("Replace %s by %s", word, names[0]), at, names[0]))
 	}

@@ -49,7 +49,7 @@ func (l *loader) suggestFile(p *diag.Problem, lang language, location string, gu
 	names := guesses.Among(l.filesOf(lang, root)).Names(location)
 	names = slices.DeleteFunc(names, func(name string) bool { return root+name == p.Place.File })
 	if len(names) > 0 {
-		propose(p, location, names, p.Place)
+		propose(p, location, names, nil, p.Place)
 	}
 }
 

@@ -41,6 +41,9 @@ type entry struct {
 	letters uint64
 }
 
+// All returns the names. The caller must not change them.
+func (k *Known) All() []string { return k.names }
+
 // Among prepares names for comparison with words. before may be nil. If it holds the same names, it is returned with
 // its cached answers; if it holds nearly the same names, their prepared data are reused.
 func Among(names []string, before *Known) *Known {

@@ -78,10 +78,9 @@ func (f *File) extensions(r *reading) {
 	default:
 		r.lost = true
 		p := f.report(diag.XProbeUnknownHandler, s.Handler, diag.Detail{Kind: diag.KindName, Text: s.Handler.Text})
-		names := near.Names(s.Handler.Text, slices.Concat(handlers, ourHandlers))
-		if len(names) > 0 {
-			p.Related = []diag.Related{{Place: p.Place, Message: diag.DidYouMean(names), Exact: true}}
-		}
+		known := slices.Concat(handlers, ourHandlers)
+		names := near.Names(s.Handler.Text, known)
+		p.Related = []diag.Related{{Place: p.Place, Message: diag.Suggestion(names, known), Exact: true}}
 		if len(names) == 1 && !r.moved {
 			p.Fixes = []diag.Fix{{Title: diag.Say("Replace it by %s", names[0]), Edits: []source.Edit{{Place: p.Place, With: names[0]}}}}
 		}

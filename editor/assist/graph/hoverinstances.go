@@ -191,7 +191,7 @@ func (l *look) override(owner syntax.Node, name string) string {
 	for _, k := range changed {
 		s.Item(l.equation(exports[k]) + " " + l.say("in the graph"))
 	}
-	if len(changed) > 1 {
+	if len(changed) > 1 && !l.types.OneVariable(exports, changed) {
 		s.Add(l.say("The name stands for all of them. Write the full name to change a single one."))
 	}
 	first := exports[changed[0]]

@@ -243,18 +243,22 @@ func (w *writer) overrides(owner syntax.Node, there map[string]bool) {
 		if model.IsNetworkName(v.Name) || there[v.Name] {
 			continue
 		}
+		// The local name of an inherited variable comes first, because only that one reaches all importers.
+		inherited := same[local] > 1 && w.types.OneVariable(exports, model.Overridden(exports, local).Local)
 		if same[local] > 1 {
 			rank := 3
-			if prefix == nameOf(owner) {
+			if inherited {
+				rank = 9
+			} else if prefix == nameOf(owner) {
 				rank = 2
 			}
 			w.override(rank, v.Name, v, w.valueText(v))
 		}
-		if told[local] || there[local] || syntax.IsInstanceProperty(local) {
+		if told[local] || there[local] || syntax.IsInstanceProperty(local) || inherited && prefix != nameOf(owner) {
 			continue
 		}
 		told[local] = true
-		if same[local] > 1 {
+		if same[local] > 1 && !inherited {
 			w.override(9, local, v, w.count(same[local], "changes %d variable", "changes %d variables"))
 			continue
 		}

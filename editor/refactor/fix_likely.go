@@ -1,0 +1,134 @@
+package refactor
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/check"
+	"github.com/roboconf/workbench/model/decl"
+	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/source"
+	"github.com/roboconf/workbench/model/syntax"
+)
+
+// isSoftware reports whether a root that is no machine is probably software that lacks a parent: its installer runs
+// recipes, and it is not used like a machine.
+func (c *cure) isSoftware(t *model.Component) bool {
+	installer := strings.ToLower(c.graph.Installer(t))
+	if installer = cmp.Or(check.UsualInstaller(installer), installer); installer == model.MachineInstaller ||
+		!slices.Contains(installers, installer) {
+		return false
+	}
+	holdsOthers := slices.ContainsFunc(c.Result.App.Instances, func(i *model.Instance) bool {
+		return i.Component == t.Name && len(i.Children) > 0
+	})
+	return !holdsOthers && !c.exists(inProject(c.Result, "graph", t.Name, "target.properties"))
+}
+
+// hosts returns the names of the components below whose instances those of t are written.
+func (c *cure) hosts(t *model.Component) map[string]bool {
+	found := map[string]bool{}
+	eachInstance(c.Result.App.Instances, func(branch []*model.Instance) bool {
+		if n := len(branch); n > 1 && branch[n-1].Component == t.Name {
+			found[branch[n-2].Component] = true
+		}
+		return true
+	})
+	return found
+}
+
+// otherInstaller offers the installers that run recipes, in place of an unknown one.
+func otherInstaller(c *cure) { c.replaceBy(c.p.Place, []string{"script", "puppet", "file"}) }
+
+// dependencies offers imports in place of a property such as depends_on, if all its entries are types.
+func (c *cure) dependencies(b body, p syntax.Node) {
+	if b.node.Kind() != syntax.Component || !decl.MeansImports(b.word(p.Name())) {
+		return
+	}
+	types := c.typeNames()
+	var imports []string
+	for word := range strings.FieldsFuncSeq(b.word(p.Value()), func(r rune) bool { return strings.ContainsRune(`, []"'`, r) }) {
+		name, variable, _ := strings.Cut(word, ".")
+		if !slices.Contains(types, name) {
+			names := c.like(name, types)
+			if len(names) == 0 {
+				return
+			}
+			name = names[0]
+		}
+		imports = append(imports, name+"."+cmp.Or(variable, "*"))
+	}
+	if len(imports) > 0 {
+		list := strings.Join(imports, ", ")
+		c.offer(diag.Say("Write %s", "imports: "+list+";"), b.edit(p.Name().Shift(b.base), "imports"), b.edit(b.value(p), list))
+	}
+}
+
+// sharedPort gives an instance a port of its own, or lets the platform choose one for each instance.
+func sharedPort(c *cure) {
+	i := c.instance()
+	if i == nil {
+		return
+	}
+	t := c.graph.Component(i.Component)
+	port, err := strconv.Atoi(syntax.Trim(c.detail(diag.KindValue)))
+	if t == nil || err != nil {
+		return
+	}
+	full := check.PortVariable(c.graph, i, port)
+	_, local := model.SplitName(full)
+	name, overridden := local, false
+	if !alone(c.graph, t, local) {
+		name = full
+	}
+	for _, o := range i.Overrides {
+		if o.Name == full || o.Name == local && !overridden {
+			name, overridden = o.Name, true
+		}
+	}
+	if b, ok := bodyOf(c.Result, i.Origin); ok && full != "" && i.Count < 2 {
+		free := strconv.Itoa(c.nextPort(port))
+		c.offer(diag.Say("Set %s to %s on this instance", name, free), b.set(name, free)...)
+	}
+	var edits []source.Edit
+	if b, ok := bodyOf(c.Result, i.Origin); ok && overridden {
+		if p, ok := b.property(name); ok {
+			edits = append(edits, b.remove(p))
+		}
+	}
+	for _, v := range t.Exports {
+		if entry, _, ok := c.exportAt(t.Place(v.Span)); ok && model.FullName(t.Name, v.Name) == full {
+			at := source.Place{File: t.File, Span: entry}
+			c.offer(diag.Say("Use a random port"), append(edits, source.Edit{Place: at, With: "random[port] " + v.Name})...)
+		}
+	}
+}
+
+// nextPort returns the next number after a port that no variable has. Within one run of fixes it returns each once.
+func (c *cure) nextPort(port int) int {
+	if c.notes.values == nil {
+		c.notes.values = map[string]bool{}
+		for _, t := range c.graph.Components() {
+			for _, v := range c.graph.Exports(t) {
+				c.notes.values[v.Value.Text] = true
+			}
+		}
+		eachInstance(c.Result.App.Instances, func(branch []*model.Instance) bool {
+			for _, o := range branch[len(branch)-1].Overrides {
+				c.notes.values[syntax.Trim(o.Value)] = true
+			}
+			return true
+		})
+	}
+	const last = 65535
+	for range last {
+		if port = port%last + 1; !c.notes.values[strconv.Itoa(port)] {
+			break
+		}
+	}
+	c.notes.values[strconv.Itoa(port)] = true
+	return port
+}

@@ -1,0 +1,165 @@
+package check
+
+import (
+	"errors"
+	"io/fs"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/model/recipe"
+	"github.com/roboconf/workbench/model/source"
+)
+
+// mostRefused limits the findings of one kind, because a folder such as node_modules may have thousands of links.
+const mostRefused = 20
+
+// inventory describes the files that a manager would store. It does not depend on the graph.
+type inventory struct {
+	found   []diag.Problem
+	recipes map[string]*recipeSize // by folder below graph/
+}
+
+// recipeSize describes the files of one recipe folder.
+type recipeSize struct {
+	files int
+	bytes int64
+	// odd are the names that cannot be sent, probes those that a probe file may have too.
+	odd, probes []string
+}
+
+// deployable reports the files that a manager refuses to store or to send.
+func deployable(s *subject) []diag.Problem {
+	if s.fsys == nil || s.result.Recipe {
+		return nil
+	}
+	m := s.options.Memo
+	if m == nil {
+		m = &Memo{}
+	}
+	if m.inventory == nil || m.result == nil || !s.result.SameFiles(m.result) {
+		m.inventory = takeInventory(s.fsys, s.result.Base)
+	}
+	found := slices.Clone(m.inventory.found)
+	if len(m.inventory.recipes) == 0 {
+		return found
+	}
+	r := openRecipes(s)
+	for _, c := range s.graph.Components() {
+		if dir, _ := r.folderOf(c); m.inventory.recipes[dir] != nil && !s.graph.IsMachine(c) {
+			found = append(found, r.unsendable(c, dir, m.inventory.recipes[dir])...)
+		}
+	}
+	return found
+}
+
+// unsendable reports why the recipe of a component cannot be sent.
+func (r *recipes) unsendable(c *model.Component, dir string, size *recipeSize) (found []diag.Problem) {
+	names := slices.Clone(size.odd)
+	if measures := c.Name + ".measures"; r.result.Has(path.Join(r.result.Base, "probes", measures)) {
+		for _, name := range size.probes {
+			if name == measures || name == measures+".json" ||
+				name == measures+".properties" && r.result.Has(path.Join(r.result.Base, "probes", name)) {
+				names = append(names, name)
+			}
+		}
+	}
+	for _, name := range names {
+		found = append(found, onFile(diag.XRecipeFileName, r.path(dir, name)))
+	}
+	if size.files > recipe.MaxFiles || size.bytes > recipe.MaxBytes {
+		found = append(found, tooLarge(path.Join(r.root, dir), recipe.MaxFiles, recipe.MaxBytes))
+	}
+	return found
+}
+
+func onFile(code diag.Code, name string) diag.Problem {
+	quoted := strconv.Quote(name) // it may contain control characters
+	return diag.Problem{
+		Code: code, Place: source.Place{File: name}, Details: []diag.Detail{detail(diag.KindFile, quoted[1:len(quoted)-1])},
+	}
+}
+
+func tooLarge(dir string, files, bytes int) diag.Problem {
+	return diag.Problem{Code: diag.XTooLarge, Place: source.Place{File: dir}, Details: []diag.Detail{
+		detail(diag.KindDirectory, dir), detail(diag.KindExpected, strconv.Itoa(files)),
+		detail(diag.KindValue, strconv.Itoa(bytes>>20)),
+	}}
+}
+
+// takeInventory walks the files that a manager stores. It keeps only the recipe folders that may be refused.
+func takeInventory(project fs.FS, base string) *inventory {
+	inv := &inventory{recipes: map[string]*recipeSize{}}
+	fsys, err := load.Model(project)
+	if err != nil {
+		return inv // the loader reports a folder that cannot be read
+	}
+	rules, err := recipe.ReadIgnore(fsys)
+	if wrong, ok := errors.AsType[*recipe.PatternError](err); ok {
+		p := diag.Problem{Code: diag.XIgnorePattern, Details: []diag.Detail{detail(diag.KindValue, wrong.Pattern)}}
+		p.Place, p.Range = source.Place{File: path.Join(base, wrong.File), Span: wrong.Span}, wrong.Range
+		inv.found = append(inv.found, p)
+		return inv
+	}
+	entries, bytes := 0, int64(0)
+	_ = rules.Walk(fsys, func(name string, d fs.DirEntry, err error) error { // the callback returns no error
+		if err != nil {
+			return nil
+		}
+		entries++
+		if !d.IsDir() {
+			bytes += inv.add(base, name, d)
+		}
+		if entries > recipe.MaxApplicationEntries || bytes > recipe.MaxApplicationBytes {
+			inv.found = append(inv.found, tooLarge(path.Clean(base), recipe.MaxApplicationEntries, recipe.MaxApplicationBytes))
+			return fs.SkipAll
+		}
+		return nil
+	})
+	for dir, size := range inv.recipes { // any order: it only deletes
+		if len(size.odd)+len(size.probes) == 0 && size.files <= recipe.MaxFiles && size.bytes <= recipe.MaxBytes {
+			delete(inv.recipes, dir)
+		}
+	}
+	return inv
+}
+
+// add adds a file to the inventory, and returns its size.
+func (inv *inventory) add(base, name string, d fs.DirEntry) int64 {
+	if !d.Type().IsRegular() {
+		code := diag.XSpecialFile
+		if d.Type()&fs.ModeSymlink != 0 {
+			code = diag.XSymbolicLink
+		}
+		if len(inv.found) < mostRefused {
+			inv.found = append(inv.found, onFile(code, path.Join(base, name)))
+		}
+		return 0
+	}
+	info, err := d.Info()
+	if err != nil {
+		return 0 // it was just deleted
+	}
+	inside, inGraph := strings.CutPrefix(name, "graph/")
+	dir, file, inRecipe := strings.Cut(inside, "/")
+	if !inGraph || !inRecipe || d.Name() == recipe.IgnoreFile {
+		return info.Size()
+	}
+	size := inv.recipes[dir]
+	if size == nil {
+		size = &recipeSize{}
+		inv.recipes[dir] = size
+	}
+	size.files, size.bytes = size.files+1, size.bytes+info.Size()
+	if !recipe.ValidName(file) && len(size.odd) < mostRefused {
+		size.odd = append(size.odd, file)
+	}
+	if strings.Contains(file, ".measures") {
+		size.probes = append(size.probes, file)
+	}
+	return info.Size()
+}
