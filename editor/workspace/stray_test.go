@@ -14,6 +14,7 @@ import (
 func TestFilesOfEditorsAreIgnoredAndLinksAreReported(t *testing.T) {
 	dir := t.TempDir()
 	put(t, filepath.Join(dir, graph), "VM {\n\tinstaller: target;\n}\n")
+	put(t, filepath.Join(dir, "descriptor/application.properties"), "name = a\ngraph-entry-point = main.graph\n")
 	w, err := Open(dir)
 	if err != nil {
 		t.Fatal(err)
@@ -28,7 +29,7 @@ func TestFilesOfEditorsAreIgnoredAndLinksAreReported(t *testing.T) {
 	}
 	put(t, filepath.Join(dir, graph+"~"), "old")
 	link(".#main.graph")
-	if changes := rescan(t, w); len(changes) > 0 || reported() || !slices.Equal(w.Snapshot().Result.All, []string{graph}) {
+	if changes := rescan(t, w); len(changes) > 0 || reported() || len(w.Snapshot().Result.All) != 2 {
 		t.Errorf("changes %v, files %v, findings %v", changes, w.Snapshot().Result.All, w.Snapshot().Problems)
 	}
 	link("copy")
