@@ -41,7 +41,7 @@ func Path(folder, name string) string { return folder + "/" + name + Ext }
 func Names(fsys fs.FS, folder string) (names []string) {
 	entries, _ := fs.ReadDir(fsys, folder) // without the folder there are none
 	for _, e := range entries {
-		if name, is := strings.CutSuffix(e.Name(), Ext); is && !e.IsDir() && !strings.HasPrefix(e.Name(), ".") {
+		if name, is := strings.CutSuffix(e.Name(), Ext); is && !e.IsDir() && !textfile.IsHidden(e.Name()) {
 			names = append(names, name)
 		}
 	}
