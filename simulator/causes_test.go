@@ -212,22 +212,39 @@ func plotCauses(c *chance, s *sketch, scripts []model.Script) []scenario.Step {
 	return steps
 }
 
+func causesTrial(t *testing.T, n uint64) *trial {
+	tr := newTrial(t, n, true, func(w *World) []property.Broken {
+		w.Run(w.Now() + 10*time.Minute)
+		return nil
+	})
+	c := luck(n, "causes", "")
+	tr.app.Scripts = randomScripts(&c, tr.sketch)
+	tr.steps = plotCauses(&c, tr.sketch, tr.app.Scripts)
+	return tr
+}
+
+// The queue of commands and their causes are stored: each replay has the state of the manager that was killed.
+func TestManagerDiesWithQueuedCommands(t *testing.T) {
+	t.Parallel()
+	for _, n := range fewSeeds(t) {
+		tr := causesTrial(t, n)
+		tr.begin = func(w *World) { (&undying{deaths: 0.02}).install(w) }
+		if !tr.run(t) {
+			t.Fatalf("%+v", tr.app.Scripts)
+		}
+	}
+}
+
 // RUL-30, RUL-31: with random models, rules, faults, freezes and edits, no command or repair begins after its cause has
 // ended, and no silent machine is replaced before its delay.
 func TestNoCommandWithoutItsCause(t *testing.T) {
 	t.Parallel()
 	counts := map[string]int{}
 	for _, n := range seed.List(t, max(len(seeds(t))/2, 1)) {
-		tr := newTrial(t, n, true, func(w *World) []property.Broken {
-			w.Run(w.Now() + 10*time.Minute)
-			return nil
-		})
-		c := luck(n, "causes", "")
-		scripts := randomScripts(&c, tr.sketch)
-		tr.app.Scripts, tr.steps = scripts, plotCauses(&c, tr.sketch, scripts)
-		tr.begin = func(w *World) { new(witness).install(w, scripts, counts) }
+		tr := causesTrial(t, n)
+		tr.begin = func(w *World) { new(witness).install(w, tr.app.Scripts, counts) }
 		if !tr.run(t) {
-			t.Fatalf("%+v", scripts[5:6+randomRules])
+			t.Fatalf("%+v", tr.app.Scripts)
 		}
 	}
 	for _, what := range []string{"skipped", "rule @repair", "rule note", "rule restart", "rule grow", "schedule note"} {

@@ -1,6 +1,16 @@
 package tui_test
 
-import "testing"
+import (
+	"path/filepath"
+	"testing"
+
+	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/simulator"
+	"github.com/roboconf/workbench/tui"
+	"github.com/roboconf/workbench/tui/session"
+)
 
 // A user accepts a rule, sets a load, and sees another machine come; then all rules are frozen.
 func TestRulesByKeys(t *testing.T) {
@@ -19,4 +29,29 @@ func TestRulesByKeys(t *testing.T) {
 	p.See("ran at")
 	p.Keys("f")
 	p.See("frozen", "all rules are frozen")
+}
+
+// A simulation has the limit of machines of the preferences.
+func TestSimulationHasTheLimits(t *testing.T) {
+	t.Parallel()
+	dir := filepath.Join(t.TempDir(), "lamp")
+	copySample(t, "lamp", dir)
+	group := &workspace.Group{}
+	ws, err := group.Add(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := manager.SetLimits{Limited: true, Machines: 3}
+	var world *simulator.World
+	drive(t, 120, 36, tui.Config{
+		Workspace: ws, Group: group, Seed: 1, Getenv: getenv(),
+		ReadLimits: func(string) (manager.SetLimits, error) { return want, nil },
+		NewWorld: func(app *model.Application, o simulator.Options) session.World {
+			world = simulator.New(app, o)
+			return world
+		},
+	}, new(*tui.Model)).Keys("f5")
+	if world == nil || world.Automation().Limits != want {
+		t.Error("no simulation has the limit")
+	}
 }
