@@ -42,7 +42,10 @@ func (w *World) errand(n uint64) {
 	case e.File != "" && !command.Writable(e.File):
 		done.Error = "write " + e.File + ": " + command.ErrForbiddenFile.Error()
 	case e.Kind != manager.CheckFile:
-		w.note(trace.Entry{Kind: trace.Operation, Text: e.Kind + " " + strings.Join(e.To, ", ") + e.File + ": " + e.Text})
+		w.note(trace.Entry{
+			Kind: trace.Operation,
+			Text: e.Kind + " " + strings.Join(e.To, ", ") + e.File + ": " + e.Text,
+		})
 	}
 	w.step(w.clients[0], done)
 }

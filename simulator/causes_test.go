@@ -103,14 +103,17 @@ func (x *witness) began(e manager.CommandBegan, now time.Time) {
 	state, repair := x.states[ran.Instance].To, e.Command == "@repair"
 	switch {
 	case e.Origin == manager.FromSchedule:
-		c.Suspended = !strings.Contains(x.text("scheduler/job.properties"), "command-file-name = "+e.Command+"\nenabled = true")
+		c.Suspended = !strings.Contains(x.text("scheduler/job.properties"),
+			"command-file-name = "+e.Command+"\nenabled = true")
 	case e.Origin != manager.FromRule, x.changing[e.ID] && (!repair || state != lifecycle.DeployedStarted):
 		return // a run that has changed instances is finished
 	default:
 		text := x.text("rules.autonomic/" + e.By + ".drl")
 		c.Event, c.Path = ran.Event, ran.Instance
-		c.Suspended = x.frozen || !x.accepted[e.By] || !strings.Contains(text, ran.Event) || !strings.Contains(text, e.Command)
-		c.Held = x.held && now.Sub(Epoch) < 30*time.Minute && (strings.Contains(text, "@repair") || strings.Contains(text, "grow"))
+		c.Suspended = x.frozen || !x.accepted[e.By] || !strings.Contains(text, ran.Event) ||
+			!strings.Contains(text, e.Command)
+		c.Held = x.held && now.Sub(Epoch) < 30*time.Minute &&
+			(strings.Contains(text, "@repair") || strings.Contains(text, "grow"))
 		c.Over = x.over(ran.Event, ran.Instance, now) && (repair || !strings.Contains(text, "defer"))
 		c.Replaces = repair && state == lifecycle.Problem
 		c.Silent, c.Delay = now.Sub(x.since[ran.Instance]), 5*time.Minute
@@ -149,21 +152,29 @@ func randomScripts(c *chance, s *sketch) []model.Script {
 		{Name: "commands/long.commands", Text: "wait " + pick("2m", "10m") + "\n"},
 		{Name: "commands/pause.commands", Text: "wait " + pick("10s", "90s") + "\n"},
 		{Name: "commands/note.commands", Text: "append noted into output/log\n"},
-		{Name: "commands/restart.commands", Text: "stop all $(EVENT_INSTANCE)\nwait 30s\ndeploy and start all $(EVENT_INSTANCE)\n"},
+		{
+			Name: "commands/restart.commands",
+			Text: "stop all $(EVENT_INSTANCE)\nwait 30s\ndeploy and start all $(EVENT_INSTANCE)\n",
+		},
 		{Name: "commands/grow.commands", Text: "define n = extra$(SMART_INDEX)\ncreate VM as $(n)\nwait 1m\n"},
-		{Name: "scheduler/job.properties", Text: "job-name = job\ncron = */3 * * * *\ncommand-file-name = " + pick("note", "pause") +
-			"\nenabled = " + pick("true", "true", "false") + "\n"},
+		{Name: "scheduler/job.properties", Text: "job-name = job\ncron = */3 * * * *\ncommand-file-name = note\n" +
+			"enabled = " + pick("true", "false") + "\n"},
 	}
 	for i := range randomRules {
 		name := fmt.Sprint("r", i)
-		when := pick("@machine-dead", "@machine-dead-for(20s)", "@problem", "@start-failed", "@unresolved-for(30s)", "@recovered", "sick", "sick")
-		then := pick("@repair", "@repair", "pause; @repair", "note", "pause; note", "restart", "restart; @repair", "grow")
+		when := pick("@machine-dead", "@machine-dead-for(20s)", "@problem", "@start-failed", "@unresolved-for(30s)",
+			"@recovered", "sick", "sick")
+		then := pick("@repair", "@repair", "pause; @repair", "note", "pause; note", "restart", "restart; @repair",
+			"grow")
 		pace := pick("", "sleep period is 60s\n", "sleep period is 120s\non-sleep: defer\n")
 		text := fmt.Sprintf("rule %q\n%sat most 8 VM\nwhen\n%s\nthen\n%s\nend\n", name, pace, when, then)
 		scripts = append(scripts, model.Script{Name: "rules.autonomic/" + name + ".drl", Text: text})
 	}
 	for _, component := range s.software {
-		scripts = append(scripts, model.Script{Name: "probes/" + component + ".measures", Text: "[EVENT rest sick]\nCheck http://h THAT errors > 0\n"})
+		scripts = append(scripts, model.Script{
+			Name: "probes/" + component + ".measures",
+			Text: "[EVENT rest sick]\nCheck http://h THAT errors > 0\n",
+		})
 	}
 	return scripts
 }
@@ -172,8 +183,11 @@ func randomScripts(c *chance, s *sketch) []model.Script {
 func edited(c *chance, s *sketch, scripts []model.Script) []model.Script {
 	other := randomScripts(c, s)
 	changed := other[c.below(6+randomRules)]
+	if c.hits(0.4) {
+		changed = other[5] // the job
+	}
 	scripts = slices.DeleteFunc(slices.Clone(scripts), func(old model.Script) bool { return old.Name == changed.Name })
-	if strings.HasPrefix(changed.Name, "commands/") || c.hits(0.7) {
+	if strings.HasPrefix(changed.Name, "commands/") || c.hits(0.85) {
 		scripts = append(scripts, changed)
 	}
 	return scripts
@@ -183,10 +197,13 @@ func edited(c *chance, s *sketch, scripts []model.Script) []model.Script {
 func plotCauses(c *chance, s *sketch, scripts []model.Script) []scenario.Step {
 	p := &plotter{chance: c, sketch: s, paths: s.paths}
 	do := func(op manager.Op) scenario.Step { return scenario.Do{Op: op} }
-	steps := []scenario.Step{do(manager.DeployAndStart{}), do(manager.SetRule{Do: manager.Accept}), scenario.Run{For: time.Minute}}
+	steps := []scenario.Step{
+		do(manager.DeployAndStart{}), do(manager.SetRule{Do: manager.Accept}),
+		scenario.Run{For: time.Minute},
+	}
 	for range 12 {
 		var step scenario.Step
-		switch m := p.of(s.machines); c.below(12) {
+		switch m := p.of(s.machines); c.below(13) {
 		case 0, 1:
 			step = do(manager.RunCommand{Command: "long"})
 		case 2:
@@ -198,10 +215,13 @@ func plotCauses(c *chance, s *sketch, scripts []model.Script) []scenario.Step {
 		case 6, 7:
 			step = scenario.Load{Of: "@" + p.of(s.software), Name: "errors", Value: float64(c.below(2))}
 		case 8:
-			step = do(manager.SetRule{Do: []manager.RuleControl{manager.Freeze, manager.Thaw, manager.Hold, manager.Release}[c.below(4)]})
+			step = do(manager.SetRule{Do: []manager.RuleControl{
+				manager.Freeze, manager.Thaw, manager.Hold,
+				manager.Release,
+			}[c.below(4)]})
 		case 9:
 			step = do(manager.SetRule{Name: fmt.Sprint("r", c.below(randomRules)), Do: manager.RuleControl(c.below(2))})
-		case 10:
+		case 10, 11:
 			scripts = edited(c, s, scripts)
 			step = do(manager.SetScripts{Scripts: scripts})
 		default:
@@ -247,7 +267,10 @@ func TestNoCommandWithoutItsCause(t *testing.T) {
 			t.Fatalf("%+v", tr.app.Scripts)
 		}
 	}
-	for _, what := range []string{"skipped", "rule @repair", "rule note", "rule restart", "rule grow", "schedule note"} {
+	for _, what := range []string{
+		"skipped", "rule @repair", "rule note", "rule restart", "rule grow",
+		"schedule note",
+	} {
 		if counts[what] == 0 && *stories > 1 {
 			t.Errorf("no story has %q: %v", what, counts)
 		}

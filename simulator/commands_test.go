@@ -26,7 +26,8 @@ func waitingLamp(t *testing.T, scripts ...string) *World {
 func wantTold(t *testing.T, w *World, prefix string, want int) {
 	t.Helper()
 	if got := told(w, prefix); len(got) != want {
-		t.Errorf("%d times %q, want %d; rules and commands: %q", len(got), prefix, want, slices.Concat(told(w, "command"), told(w, "alarm")))
+		t.Errorf("%d times %q, want %d; rules and commands: %q", len(got), prefix, want,
+			slices.Concat(told(w, "command"), told(w, "alarm")))
 	}
 }
 
@@ -77,14 +78,24 @@ func TestQueuedRunChecksAgain(t *testing.T) {
 		{"a change back", "changed", "note", sick + "load /back/mysql errors 0", "its event changed has ended"},
 		{"by hand", "asked", "note", "raise asked at /front", "its event asked has ended"},
 		{"a repair that lasts", "@machine-dead-for(30s)", "pause; @repair", silent, ""},
-		{"a repair, back", "@machine-dead-for(30s)", "pause; @repair", silent + "heal", "its event @machine-dead-for(30s) has ended"},
-		{"a repair, held", "@machine-dead-for(30s)", "pause; @repair", silent + "hold rules", "a plan is being applied"},
-		{"a repair, an outage", "@machine-dead-for(30s)", "pause; @repair", silent + "partition /app2", "2 of 4 machines do not answer"},
+		{
+			"a repair, back", "@machine-dead-for(30s)", "pause; @repair", silent + "heal",
+			"its event @machine-dead-for(30s) has ended",
+		},
+		{
+			"a repair, held", "@machine-dead-for(30s)", "pause; @repair", silent + "hold rules",
+			"a plan is being applied",
+		},
+		{
+			"a repair, an outage", "@machine-dead-for(30s)", "pause; @repair", silent + "partition /app2",
+			"2 of 4 machines do not answer",
+		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			const check = "]\nCheck http://h THAT errors > 0\n"
 			w := waitingLamp(t, "probes/MySQL.measures", "[EVENT rest sick"+check+"[EVENT rest changed on change"+check,
-				healFile, fmt.Sprintf("rule \"heal\"\nsleep period is 3600s\nwhen\n%s\nthen\n%s\nend\n", tt.when, tt.then))
+				healFile,
+				fmt.Sprintf("rule \"heal\"\nsleep period is 3600s\nwhen\n%s\nthen\n%s\nend\n", tt.when, tt.then))
 			play(t, w, tt.story+"\nrun 16m")
 			result := "command " + strings.TrimPrefix(tt.then, "pause; ") + ", run by rule heal, "
 			if tt.skipped == "" {
@@ -103,7 +114,9 @@ func TestQueuedJobChecksAgain(t *testing.T) {
 	for text, runs := range map[string]int{job: 1, job + "enabled = false\n": 0, "": 0} {
 		w := waitingLamp(t, file, job)
 		play(t, w, "run 10m")
-		scripts := slices.DeleteFunc(slices.Clone(w.Automation().Scripts), func(s model.Script) bool { return s.Name == file })
+		scripts := slices.DeleteFunc(slices.Clone(w.Automation().Scripts), func(s model.Script) bool {
+			return s.Name == file
+		})
 		if text != "" {
 			scripts = append(scripts, model.Script{Name: file, Text: text})
 		}
@@ -120,7 +133,9 @@ func TestOnlyRepairsThatRanCount(t *testing.T) {
 		"rules.autonomic/more.drl", drl("more", "@machine-dead-for(20s)", "@repair"))
 	for range 6 {
 		play(t, w, "partition /app1\nrun 150s")
-		if runs := w.Automation().Runs; len(slices.DeleteFunc(runs, func(r manager.CommandStatus) bool { return r.Command != "@repair" })) != 1 {
+		if runs := w.Automation().Runs; len(slices.DeleteFunc(runs, func(r manager.CommandStatus) bool {
+			return r.Command != "@repair"
+		})) != 1 {
 			t.Fatalf("%+v", w.Automation().Runs)
 		}
 		play(t, w, "heal\nrun 2m")
@@ -143,7 +158,8 @@ func TestDeferredRepairChecksItsCause(t *testing.T) {
 func TestBegunRunIsFinished(t *testing.T) {
 	w := waitingLamp(t, healFile, drl("heal", "asked", "off; pause; on"),
 		"commands/off.commands", "stop all /back/mysql\n", "commands/on.commands", "deploy and start all /back/mysql\n")
-	play(t, w, "raise asked at /back/mysql\nrun 1m\nexpect /back/mysql stopped\nfreeze rules\nrun 4m\nexpect /back/mysql started")
+	play(t, w, "raise asked at /back/mysql\nrun 1m\nexpect /back/mysql stopped")
+	play(t, w, "freeze rules\nrun 4m\nexpect /back/mysql started")
 }
 
 // RUL-31: a silent machine is replaced after 5 minutes or after the time of the rule, whatever the heartbeat.
@@ -179,12 +195,15 @@ func TestSilenceCountsWhileConnected(t *testing.T) {
 // CMD-63: a command that may not write a file fails before its first line, also if another command writes it.
 func TestForbiddenFileIsRefusedFirst(t *testing.T) {
 	for _, line := range []string{
-		"append x into /var/log/scale.log", "write x into notes.txt", "write x into %TMP%/../etc/x", "execute log with to=/etc/x",
+		"append x into /var/log/scale.log", "write x into notes.txt", "write x into %TMP%/../etc/x",
+		"execute log with to=/etc/x",
 		"write x into output/$(name)",
 	} {
-		w := lampWith(t, "commands/c.commands", "create VM as first\n"+line+"\n", "commands/log.commands", "write x into $(to)\n")
+		w := lampWith(t, "commands/c.commands", "create VM as first\n"+line+"\n", "commands/log.commands",
+			"write x into $(to)\n")
 		play(t, w, "execute c with name=../graph/main.graph\nsettle\nexpect /first gone")
-		if got := told(w, "command c, run by user, failed: line 2: write "); len(got) != 1 || !strings.HasSuffix(got[0], "output/ only") {
+		if got := told(w, "command c, run by user, failed: line 2: write "); len(got) != 1 ||
+			!strings.HasSuffix(got[0], "output/ only") {
 			t.Errorf("%s: %q", line, told(w, "command"))
 		}
 	}
@@ -196,11 +215,13 @@ func TestForbiddenFileIsRefusedFirst(t *testing.T) {
 // CMD-64: a run whose size depends on a parameter ends at the limit of instructions.
 func TestRunEndsAtItsLimit(t *testing.T) {
 	w := lampWith(t,
-		"commands/a.commands", "repeat $(n) times execute b with n=$(n)\n", "commands/b.commands", "repeat $(n) times execute c\n",
+		"commands/a.commands", "repeat $(n) times execute b with n=$(n)\n", "commands/b.commands",
+		"repeat $(n) times execute c\n",
 		"commands/c.commands", strings.Repeat("repeat 100 times if exists /nowhere stop all /nowhere\n", 20),
 	)
 	play(t, w, "execute a with n=100\nsettle")
-	if got := told(w, "command a"); len(got) != 1 || !strings.HasSuffix(got[0], "the run has more than 100000 instructions") {
+	if got := told(w, "command a"); len(got) != 1 ||
+		!strings.HasSuffix(got[0], "the run has more than 100000 instructions") {
 		t.Errorf("%q", got)
 	}
 }
@@ -208,5 +229,6 @@ func TestRunEndsAtItsLimit(t *testing.T) {
 // AU-30: the limit of the options holds from the start.
 func TestLimitOfTheOptions(t *testing.T) {
 	w := New(sampleApp(t, "lamp"), Options{Seed: 1, Limits: manager.SetLimits{Limited: true, Machines: 1}})
-	play(t, w, "accept rules\ndeploy all\nsettle\nload /front/haproxy sessions 9000\nrun 30m\nexpect /app3 started\nexpect /app4 gone")
+	play(t, w, "accept rules\ndeploy all\nsettle\nload /front/haproxy sessions 9000")
+	play(t, w, "run 30m\nexpect /app3 started\nexpect /app4 gone")
 }

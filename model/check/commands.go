@@ -28,7 +28,8 @@ func commandFiles(s *subject) (found []diag.Problem) {
 
 // acrossScripts returns the findings that command.Run leaves to its caller.
 func acrossScripts(results []*command.Result) []diag.Problem {
-	return slices.Concat(command.Circles(results), command.Unpassed(results), command.Oversized(results), command.Forbidden(results))
+	return slices.Concat(command.Circles(results), command.Unpassed(results), command.Oversized(results),
+		command.Forbidden(results))
 }
 
 // withoutHoles removes findings of a script that missing graph files may cause: unknown components, and instances that

@@ -144,7 +144,8 @@ func events(s *subject) (found []diag.Problem) {
 			}
 			p := onRule(diag.XRuleEventWithoutProbe, f, e.Span, detail(diag.KindValue, e.Text))
 			if example := timedEvent(e.Text); example != "" {
-				p.Fixes = []diag.Fix{load.Replacement(diag.Say("Replace %s by %s", e.Text, example), f.Place(e.Span), example)}
+				p.Fixes = []diag.Fix{load.Replacement(diag.Say("Replace %s by %s", e.Text, example), f.Place(e.Span),
+					example)}
 			} else {
 				load.Suggest(&p, e.Text, near.Among(slices.Concat(raised, rule.PlatformEvents), nil), f.Place(e.Span))
 			}

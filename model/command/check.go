@@ -165,7 +165,8 @@ func (r *runner) email(in *Instruction) {
 
 // isAddress reports whether a text has the form name@host, or Name <name@host> (RFC 5322, section 3.4).
 func isAddress(s string) bool {
-	if name, rest, named := strings.Cut(s, "<"); named && (!strings.Contains(name, "@") || strings.HasPrefix(name, `"`)) {
+	if name, rest, named := strings.Cut(s, "<"); named &&
+		(!strings.Contains(name, "@") || strings.HasPrefix(name, `"`)) {
 		if s, named = strings.CutSuffix(rest, ">"); !named {
 			return false
 		}

@@ -178,7 +178,9 @@ func (r *runner) value(in *Instruction) (v value, found bool) {
 	t = r.generate(t, false)
 	if strings.Contains(t.s, smartIndex) {
 		index := literal(r.model.free(in.Under.Text, t.split(smartIndex)))
-		t = t.replace(len(smartIndex), func(name string, _ source.Span) (value, bool) { return index, "$("+name+")" == smartIndex })
+		t = t.replace(len(smartIndex), func(name string, _ source.Span) (value, bool) {
+			return index, "$("+name+")" == smartIndex
+		})
 	}
 	return value{t.s, t.raw}, true
 }

@@ -23,7 +23,8 @@ func EffectOf(f *File, commands map[string]*File) (e Effect) {
 // Starts reports whether a script, or a command that it executes, starts instances.
 func Starts(f *File, commands map[string]*File) (starts bool) {
 	visit(f, commands, map[*File]bool{}, func(in *Instruction) {
-		starts = starts || in.Verb == "deploy and start all" || in.Kind == Change && status(in.Status.Text) == "DEPLOYED_STARTED"
+		starts = starts || in.Verb == "deploy and start all" ||
+			in.Kind == Change && status(in.Status.Text) == "DEPLOYED_STARTED"
 	})
 	return starts
 }

@@ -222,7 +222,8 @@ var firstWords = []string{
 
 // unrecognized reports a line that does not start like an instruction (CMD-12).
 func (r *runner) unrecognized(t text) {
-	p := r.report(diag.CmdUnrecognizedInstruction, Part{}, detail(diag.KindInstruction, strings.ToValidUTF8(t.raw, "?")))
+	p := r.report(diag.CmdUnrecognizedInstruction, Part{},
+		detail(diag.KindInstruction, strings.ToValidUTF8(t.raw, "?")))
 	if repeated, ok := readRepetition(t); ok {
 		t = repeated.rest
 	}

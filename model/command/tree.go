@@ -110,7 +110,8 @@ func Before(f *File, c Context, offset int) State {
 	r.follow(end)
 	s := State{Instances: r.model.of, Paths: slices.Clone(r.model.sorted()), vague: r.vague}
 	for _, v := range r.defined {
-		s.Variables = append(s.Variables, Variable{Name: v.name, Value: v.value.raw, Disabled: v.disabled, Later: v.later, Place: v.place})
+		s.Variables = append(s.Variables,
+			Variable{Name: v.name, Value: v.value.raw, Disabled: v.disabled, Later: v.later, Place: v.place})
 	}
 	return s
 }
@@ -120,7 +121,10 @@ func (s State) Allows(file *File, c Context, instruction string) []diag.Code {
 	r := newRunner(file, c)
 	r.model, r.vague = simulated{of: s.Instances, start: s.Paths}, s.vague
 	for _, v := range s.Variables {
-		r.variables[v.Name] = &variable{name: v.Name, value: literal(v.Value), disabled: v.Disabled, later: v.Later, place: v.Place}
+		r.variables[v.Name] = &variable{
+			name: v.Name, value: literal(v.Value), disabled: v.Disabled, later: v.Later,
+			place: v.Place,
+		}
 		r.longestName = max(r.longestName, len(v.Name))
 	}
 	r.still = true

@@ -20,7 +20,7 @@ func (f *File) threshold(c Comparison, line Word) bool {
 	if strings.ContainsAny(c.Operator, "<>") {
 		p := f.report(diag.XProbeInvalidContent, at, diag.Detail{Kind: diag.KindValue, Text: c.Value})
 		need := diag.Say("%s needs a number such as 80 or 1.5, without unit or comment", c.Operator)
-		p.Related = []diag.Related{{Place: p.Place, Message: need, Exact: true}}
+		p.Related = []diag.Related{{Place: p.Place, Message: need}}
 		return false
 	}
 	digits := strings.TrimLeft(text, "+-.")

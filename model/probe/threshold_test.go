@@ -11,12 +11,14 @@ import (
 func TestThresholds(t *testing.T) {
 	const wrong, text = diag.XProbeInvalidContent, diag.XProbeComparesText
 	for _, section := range []string{
-		"rest e]\nCheck http://h THAT cpu", "prometheus e]\nCheck http://h THAT up", "nagios e]\nGET hosts\nNotify if state",
+		"rest e]\nCheck http://h THAT cpu", "prometheus e]\nCheck http://h THAT up",
+		"nagios e]\nGET hosts\nNotify if state",
 		"exec e]\nCheck ./x THAT output", "system e]\nCheck load THAT value", "process e]\nCheck java THAT cpu",
 		"tcp e]\nCheck h:1 THAT latency_ms", "log e]\nCheck /l THAT ERROR",
 	} {
 		for condition, want := range map[string]diag.Code{
-			"> 80%": wrong, "> 1,5": wrong, "< 1,000": wrong, ">= 80 for 2": wrong, "<= 80 # high": wrong, "> NaN": wrong, "> high": wrong,
+			"> 80%": wrong, "> 1,5": wrong, "< 1,000": wrong, ">= 80 for 2": wrong, "<= 80 # high": wrong,
+			"> NaN": wrong, "> high": wrong,
 			"!= 95 # usual": text, "= 0,5": text, "== -1ms": text,
 			"> 80": "", "< -1.5": "", `> "80"`: "", "> 80 for 2m": "", "= down": "", `= "200 OK"`: "", "!= 1e3": "",
 		} {

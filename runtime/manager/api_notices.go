@@ -200,7 +200,8 @@ type (
 	}
 	// Alarm is an effect: a rule does not do its work, and a user should look at it. It comes once for each cause.
 	Alarm struct{ App, Text string }
-	// CommandBegan is an effect: it is the turn of a command of a user, a rule or a job, and its first instruction follows.
+	// CommandBegan is an effect: it is the turn of a command of a user, a rule or a job, and its first instruction
+	// follows.
 	CommandBegan struct {
 		ID, App, Command string
 		Origin           Origin

@@ -287,7 +287,8 @@ func (m *Manager) launch(a *app, fired []reaction.Firing) {
 		}
 		last := f.Cause[len(f.Cause)-1]
 		key := reaction.Key(f.Rule, last.Instance)
-		if f.Rule.Effect == reaction.Repaired && !f.Observed && m.settings.guarded && a.auto.repairQueued(last.Instance) {
+		if f.Rule.Effect == reaction.Repaired && !f.Observed && m.settings.guarded &&
+			a.auto.repairQueued(last.Instance) {
 			a.auto.rules.Revoke(key, m.now) // another rule was first
 			continue
 		}
@@ -302,8 +303,8 @@ func (m *Manager) launch(a *app, fired []reaction.Firing) {
 		causes := m.causesOf(a, f)
 		for _, c := range f.Rule.Commands {
 			a.auto.runs = append(a.auto.runs, run{
-				id: id, command: c.Text, origin: FromRule, by: f.Rule.Name.Text, key: key, given: given, replace: f.Replace,
-				fired: m.now, causes: causes, urgent: f.Rule.Urgent,
+				id: id, command: c.Text, origin: FromRule, by: f.Rule.Name.Text, key: key, given: given,
+				replace: f.Replace, fired: m.now, causes: causes, urgent: f.Rule.Urgent,
 			})
 		}
 	}

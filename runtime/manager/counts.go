@@ -27,8 +27,8 @@ func (a *app) countAt(component, path string) int {
 	return 0
 }
 
-// withinLimits refuses an operation of a command that would pass a limit of its rule (RUL-24). A rule at its limit does not
-// run at all; this is for a run that changes several instances, or that waited for its turn.
+// withinLimits refuses an operation of a command that would pass a limit of its rule (RUL-24). A rule at its limit does
+// not run at all; this is for a run that changes several instances, or that waited for its turn.
 func (a *app) withinLimits(key string, op Op) error {
 	name, _ := reaction.Split(key)
 	r := a.auto.files().rule(name)

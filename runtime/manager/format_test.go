@@ -51,7 +51,8 @@ func formatIsRead(t *testing.T, file string) {
 			t.Fatal(err)
 		}
 		restored, found := ev.(manager.Restored) // its settings say that an earlier version decided the next steps
-		if found && !strings.Contains(fmt.Sprintf("%+v", restored), "{domain:d adopt:true pretend:true forbidden:[1 2]") {
+		if found &&
+			!strings.Contains(fmt.Sprintf("%+v", restored), "{domain:d adopt:true pretend:true forbidden:[1 2]") {
 			t.Errorf("an event is read as %+v", ev)
 		}
 		for _, e := range now[typeOf(ev)] {
@@ -71,8 +72,8 @@ func typeOf(ev fsm.Event) reflect.Type {
 	return reflect.TypeOf(ev)
 }
 
-// Steps that an earlier version stored are replayed as it decided them, because their effects took place. This one had a
-// queued command in its snapshot, then replaced a machine that was silent for a minute, although rules were frozen.
+// Steps that an earlier version stored are replayed as it decided them, because their effects took place. This one had
+// a queued command in its snapshot, then replaced a machine that was silent for a minute, although rules were frozen.
 func TestEarlierDecisionsAreReplayed(t *testing.T) {
 	text, err := os.ReadFile("testdata/format4-queue.txt")
 	if err != nil {

@@ -133,7 +133,10 @@ func (c Config) filled() Config {
 }
 
 func (c Config) settings() settings {
-	return settings{domain: c.Domain, adopt: c.Adopt, pretend: c.Pretend, forbidden: slices.Clone(c.ForbiddenPorts), guarded: true}
+	return settings{
+		domain: c.Domain, adopt: c.Adopt, pretend: c.Pretend, forbidden: slices.Clone(c.ForbiddenPorts),
+		guarded: true,
+	}
 }
 
 // Clone returns an independent copy of the state machine.

@@ -60,7 +60,8 @@ func (a *app) machineOf(path string) string {
 func (m *Manager) raiseAll(a *app, i int32) {
 	path := a.nodes[i].path
 	for _, event := range m.troubles(a, i) {
-		if !m.settings.guarded || slices.Contains(m.troubles(a, i), event) { // the rule of an earlier one may have ended it
+		// The rule of an earlier event may have ended this one.
+		if !m.settings.guarded || slices.Contains(m.troubles(a, i), event) {
 			m.raise(a, path, event)
 		}
 	}
@@ -125,7 +126,9 @@ func (m *Manager) forProblem(a *app, rules []reaction.Rule, path string) (reacti
 	if m.deadFor(a, i, rule.DeadAfter) {
 		return rules, true
 	}
-	return slices.DeleteFunc(slices.Clone(rules), func(r reaction.Rule) bool { return r.Effect == reaction.Repaired }), false
+	return slices.DeleteFunc(slices.Clone(rules), func(r reaction.Rule) bool {
+		return r.Effect == reaction.Repaired
+	}), false
 }
 
 // nextDeath returns when a machine has been dead for as long as a rule waits; zero if no such time is to come.
@@ -247,7 +250,8 @@ func (w world) Started(path string) (instance, machine time.Time) {
 }
 
 func (w world) Running(key string) bool {
-	if name, _ := reaction.Split(key); !w.m.settings.guarded && w.a.auto.files().rule(name).Effect == reaction.Repaired {
+	if name, _ := reaction.Split(key); !w.m.settings.guarded &&
+		w.a.auto.files().rule(name).Effect == reaction.Repaired {
 		return false
 	}
 	return slices.ContainsFunc(w.a.auto.runs, func(r run) bool { return r.key == key })

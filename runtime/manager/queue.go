@@ -38,7 +38,8 @@ func (m *Manager) advanceRun(a *app, i int) (left bool) {
 		}
 		if reason := m.obsolete(a, &r); reason != "" {
 			m.do(CommandEnded{
-				ID: r.id, App: a.name, Command: r.command, Origin: r.origin, By: r.by, Started: m.now, Error: reason, Skipped: true,
+				ID: r.id, App: a.name, Command: r.command, Origin: r.origin, By: r.by, Started: m.now, Error: reason,
+				Skipped: true,
 			})
 			a.auto.discard(r.id)
 			return true
@@ -66,7 +67,8 @@ func (m *Manager) advanceRun(a *app, i int) (left bool) {
 }
 
 // mayBegin reports whether it is the turn of a command. Commands run in order (AU-26), but those that repair or scale
-// wait only for earlier ones of their rule. No file runs twice at a time, because both runs would choose the same names.
+// wait only for earlier ones of their rule. No file runs twice at a time, because both runs would choose the same
+// names.
 func (m *Manager) mayBegin(a *app, i int) bool {
 	runs := a.auto.runs
 	r := &runs[i]
@@ -87,11 +89,13 @@ func (m *Manager) obsolete(a *app, r *run) string {
 	switch {
 	case !m.settings.guarded:
 	case r.origin == FromSchedule:
-		if !slices.ContainsFunc(a.auto.files().jobs, func(j job.Job) bool { return j.ID == r.job && j.Enabled && j.Command == r.command }) {
+		wanted := func(j job.Job) bool { return j.ID == r.job && j.Enabled && j.Command == r.command }
+		if !slices.ContainsFunc(a.auto.files().jobs, wanted) {
 			return "its job was suspended, changed or removed"
 		}
 	case r.origin != FromRule:
-	case r.committed && (r.command != rule.Repair || !a.started(r.given["EVENT_INSTANCE"])): // half a run could leave instances stopped
+	case r.committed && (r.command != rule.Repair || !a.started(r.given["EVENT_INSTANCE"])):
+		// Half a run could leave instances stopped.
 	default:
 		return m.obsoleteForRule(a, r)
 	}
@@ -109,8 +113,8 @@ func (m *Manager) obsoleteForRule(a *app, r *run) string {
 	}
 	for _, cause := range r.causes {
 		// A rule with on-sleep: defer asks for events that have ended, but what is well again needs no repair.
-		kept := of.OnSleep == rule.Defer && of.Effect != reaction.Repaired && !(of.Urgent && rule.IsPlatform(cause.Event))
-		if !kept && !m.lasts(a, of, cause) {
+		repairs := of.Effect == reaction.Repaired || of.Urgent && rule.IsPlatform(cause.Event)
+		if (of.OnSleep != rule.Defer || repairs) && !m.lasts(a, of, cause) {
 			return "its event " + cause.Event + " has ended"
 		}
 	}
@@ -182,7 +186,9 @@ func opposite(x, y string) bool {
 
 // repairQueued reports whether a repair of an instance waits for its turn.
 func (x *automation) repairQueued(instance string) bool {
-	return slices.ContainsFunc(x.runs, func(r run) bool { return r.command == rule.Repair && r.given["EVENT_INSTANCE"] == instance })
+	return slices.ContainsFunc(x.runs, func(r run) bool {
+		return r.command == rule.Repair && r.given["EVENT_INSTANCE"] == instance
+	})
 }
 
 // discard removes the commands with an id from the queue. The rule does not count a run of which nothing began, nor a

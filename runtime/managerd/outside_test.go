@@ -89,7 +89,8 @@ func TestFilesAreCheckedFirst(t *testing.T) {
 	} {
 		w.do(t, "hello", manager.RunCommand{Command: "c", Given: map[string]string{"file": file}})
 		ended(t, events, refusal)
-		if first, _ := os.ReadFile(filepath.Join(folder, "output", "first")); (string(first) == file) != (refusal == "") {
+		if first, _ := os.ReadFile(filepath.Join(folder, "output",
+			"first")); (string(first) == file) != (refusal == "") {
 			t.Errorf("%s: the first line has written %q", file, first)
 		}
 	}

@@ -18,8 +18,8 @@ type Command struct {
 	Held bool
 	// Over means that the cause of the event does not exist.
 	Over bool
-	// Replaces means that the command undeploys a machine that has been silent for the time Silent. Delay is how long its
-	// rule waits for that.
+	// Replaces means that the command undeploys a machine that has been silent for the time Silent. Delay is how long
+	// its rule waits for that.
 	Replaces      bool
 	Silent, Delay time.Duration
 }
@@ -39,5 +39,8 @@ func Caused(c Command) (Broken, bool) {
 	default:
 		return Broken{}, false
 	}
-	return Broken{"no command without its cause", c.Path, fmt.Sprintf("%s of %s begins, although %s", c.Name, c.By, why)}, true
+	return Broken{
+		"no command without its cause", c.Path,
+		fmt.Sprintf("%s of %s begins, although %s", c.Name, c.By, why),
+	}, true
 }
