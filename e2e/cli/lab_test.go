@@ -209,7 +209,7 @@ func TestLeftAndTakenDownFromElsewhere(t *testing.T) {
 	p.Keys("f5", "l")
 	p.until("●10/10", "everything is as the text says")
 	p.Keys("ctrl+k", "l", "home")
-	p.See("/back/mysql") // the events before it was opened
+	p.See("◐ deploying") // before it was opened
 	p.Miss("There are no events yet")
 	ctx, done := clitest.Context(t), make(chan error, 1)
 	go func() {
