@@ -58,7 +58,7 @@ func (fs *firstScreen) welcomed(msg tea.Msg) {
 	w := fs.apps.welcome
 	switch msg := msg.(type) {
 	case tea.KeyPressMsg:
-		intents, ok := pane.Press(fs.welcomeActions(), msg.String())
+		intents, ok := pane.PressInMenu(fs.welcomeActions(), msg.String())
 		fs.doAll(intents)
 		w.moved = !ok && w.list.Key(msg.String()) || w.moved
 	case tea.MouseWheelMsg:
