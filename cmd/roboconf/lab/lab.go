@@ -193,9 +193,14 @@ func (r *Run) Propose(*model.Application) func(context.Context) (live.Plan, erro
 // ProposeBack compares the deployment with its last good files.
 func (r *Run) ProposeBack(ctx context.Context) (live.Plan, error) { return r.plan(ctx, true) }
 
+// updateQuery returns the parameters of a plan. Like roboconf back, a return restarts instances whose recipes differ.
+func updateQuery(back bool, digest string) site.UpdateQuery {
+	return site.UpdateQuery{Back: back, Restart: back, Digest: digest}
+}
+
 // plan returns the plan of the manager for the files, or with back for the last good ones.
 func (r *Run) plan(ctx context.Context, back bool) (live.Plan, error) {
-	p, err := site.Propose(ctx, r.folder, back)
+	p, err := updateQuery(back, "").Propose(ctx, r.folder)
 	if err != nil || p.Empty {
 		return live.Plan{}, err
 	}
@@ -218,8 +223,7 @@ func (r *Run) Accept(accepted live.Plan) live.Work {
 			}
 		}
 		tell("doing " + accepted.Steps[0])
-		q := site.UpdateQuery{Digest: p.Digest, Back: accepted.Back, Restart: accepted.Back} // as roboconf back
-		err := site.Update(ctx, r.folder, q, func(site.Summary) {}, tell)
+		err := site.Update(ctx, r.folder, updateQuery(accepted.Back, p.Digest), func(site.Summary) {}, tell)
 		if errors.Is(err, site.ErrOtherPlan) {
 			return errors.New("the files or the deployment changed after the plan was shown; look at the new plan")
 		}
