@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"sync"
 )
 
 // longestLine limits one value of a response.
@@ -20,9 +21,30 @@ const longestLine = 64 << 20
 // ErrNobody reports that no program listens on a socket.
 var ErrNobody = errors.New("nobody listens")
 
+// ErrEnded reports that the connection was closed before the end of the response.
+var ErrEnded = errors.New("the program ended")
+
 // Call sends a request to the program that listens on a socket, and passes each value of the response to take. An error
 // of take ends the call. The route is that of Handle.
+//
+// A response may be silent for any time, as long as the program reacts to other requests. Otherwise Call returns
+// ErrUnresponsive, see WithTimeout.
 func Call(ctx context.Context, socket, route string, parameters any, take func(json.RawMessage) error) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	defer cancel(nil)
+	if limit := Timeout(ctx); limit != Never {
+		watching.Go(func() { cancel(watch(ctx, limit, func(ctx context.Context) { ping(ctx, socket) })) })
+	}
+	err := call(ctx, socket, route, parameters, take)
+	if errors.Is(err, context.Canceled) && errors.Is(context.Cause(ctx), ErrUnresponsive) {
+		return ErrUnresponsive
+	}
+	return err
+}
+
+func call(ctx context.Context, socket, route string, parameters any, take func(json.RawMessage) error) error {
 	method, path, _ := strings.Cut(route, " ")
 	var body io.Reader
 	if parameters != nil {
@@ -59,7 +81,7 @@ func Call(ctx context.Context, socket, route string, parameters any, take func(j
 	case err != nil && strings.Contains(err.Error(), "malformed HTTP"): // net/http exports no type for it
 		return callReleased(ctx, socket, route, parameters, take)
 	case err != nil:
-		return fmt.Errorf("call %s: the program ended before it answered: %w", path, err)
+		return fmt.Errorf("call %s: %w before it answered: %w", path, ErrEnded, err)
 	}
 	defer res.Body.Close()
 	if res.StatusCode == http.StatusNotFound || res.StatusCode == http.StatusMethodNotAllowed {
@@ -78,6 +100,7 @@ var ErrVersion = errors.New("end it, then run roboconf up again")
 func values(body io.Reader, take func(json.RawMessage) error) error {
 	in := bufio.NewScanner(body)
 	in.Buffer(make([]byte, 0, 64<<10), longestLine)
+	in.Split(func(data []byte, _ bool) (int, []byte, error) { return bufio.ScanLines(data, false) }) // whole lines only
 	for in.Scan() {
 		line := in.Bytes()
 		if bytes.HasPrefix(line, []byte(`{"error":`)) { // no value begins with this field
@@ -94,8 +117,10 @@ func values(body io.Reader, take func(json.RawMessage) error) error {
 			return err
 		}
 	}
-	if err := in.Err(); err != nil {
-		return fmt.Errorf("read the response: the program ended before it was complete: %w", err)
+	if err := in.Err(); errors.Is(err, bufio.ErrTooLong) {
+		return fmt.Errorf("read the response: %w", err)
+	} else if err != nil {
+		return fmt.Errorf("read the response: %w before it was complete: %w", ErrEnded, err)
 	}
 	return nil
 }

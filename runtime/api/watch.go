@@ -1,0 +1,81 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net"
+	"time"
+)
+
+// ErrUnresponsive reports that a program has a socket open but reacts to no request, for example because it is
+// suspended.
+var ErrUnresponsive = errors.New("does not answer")
+
+const (
+	// DefaultTimeout is how long a program may not react before a call gives up.
+	DefaultTimeout = 5 * time.Second
+	// Never is the timeout of a call that waits until the program reacts again.
+	Never time.Duration = -1
+
+	pingEvery = 500 * time.Millisecond
+)
+
+type timeoutKey struct{}
+
+// WithTimeout returns a context for calls with another timeout than DefaultTimeout. It does not limit how long a
+// response takes.
+func WithTimeout(ctx context.Context, timeout time.Duration) context.Context {
+	return context.WithValue(ctx, timeoutKey{}, timeout)
+}
+
+// Timeout returns the timeout of calls with a context.
+func Timeout(ctx context.Context) time.Duration {
+	if timeout, ok := ctx.Value(timeoutKey{}).(time.Duration); ok {
+		return timeout
+	}
+	return DefaultTimeout
+}
+
+// watch calls ping repeatedly until ctx ends. It returns ErrUnresponsive if none returns for the time of limit. It counts
+// ticks instead of reading the clock, so that the time during which this process is suspended does not count.
+func watch(ctx context.Context, limit time.Duration, ping func(context.Context)) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	tick := time.NewTicker(pingEvery)
+	defer tick.Stop()
+	var answered chan struct{} // nil between two pings
+	for silent := time.Duration(0); silent < limit; {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-answered:
+			answered, silent = nil, 0
+		case <-tick.C:
+			silent += pingEvery
+			if answered == nil {
+				done := make(chan struct{})
+				answered = done
+				go func() {
+					defer close(done)
+					ping(ctx)
+				}()
+			}
+		}
+	}
+	return ErrUnresponsive
+}
+
+// ping returns when the program at a socket reacts in any way, or ctx ends. Every server of net/http answers
+// "OPTIONS *" by itself, see Server.DisableGeneralOptionsHandler, so this works with earlier versions too.
+func ping(ctx context.Context, socket string) {
+	conn, err := (&net.Dialer{}).DialContext(ctx, "unix", socket)
+	if err != nil {
+		return // a program that ends closes its socket before its responses
+	}
+	defer conn.Close()
+	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+	if _, err := io.WriteString(conn, "OPTIONS * HTTP/1.1\r\nHost: roboconf\r\nConnection: close\r\n\r\n"); err == nil {
+		_, _ = conn.Read(make([]byte, 512)) // an error is a reaction too
+	}
+}
