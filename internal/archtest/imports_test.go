@@ -19,7 +19,7 @@ const (
 	yaml     = "github.com/compose-spec/compose-go/v2 github.com/distribution/reference github.com/docker/go-connections github.com/docker/go-units github.com/go-viper/mapstructure/v2 github.com/mattn/go-shellwords github.com/opencontainers/go-digest github.com/santhosh-tekuri/jsonschema/v6 github.com/sirupsen/logrus github.com/xhit/go-str2duration/v2 go.yaml.in/yaml/v4 golang.org/x/sync golang.org/x/sys golang.org/x/text "
 	engine   = "github.com/moby/... github.com/containerd/errdefs github.com/distribution/reference github.com/docker/go-connections github.com/docker/go-units github.com/felixge/httpsnoop github.com/go-logr/... github.com/opencontainers/... go.opentelemetry.io/... "
 	clouds   = "runtime/target runtime/target/cloud internal/targetkeys internal/i18n model/diag model/source "
-	system   = "internal/atomicfile internal/boot internal/filelock internal/freeport internal/shellword internal/wal "
+	system   = "internal/atomicfile internal/boot internal/daemon internal/filelock internal/freeport internal/secretenv internal/shellword internal/wal "
 	cells    = "charm.land/... github.com/charmbracelet/... github.com/rivo/uniseg "
 )
 
@@ -149,6 +149,7 @@ var mayReach = map[string]struct{ reach, why string }{
 	"internal/excerpt":          {"model/source model/diag internal/i18n github.com/rivo/uniseg", "it prints findings with and without a terminal"},
 	"internal/atomicfile":       {"", leaf},
 	"internal/boot":             {"", leaf},
+	"internal/daemon":           {"", leaf},
 	"internal/filelock":         {"", leaf},
 	"internal/freeport":         {"", leaf},
 	"internal/heap":             {"", leaf},
@@ -157,6 +158,7 @@ var mayReach = map[string]struct{ reach, why string }{
 	"internal/i18n":             {"model/source model/diag", "every program with texts for users imports it"},
 	"internal/jsoncodec":        {"", leaf},
 	"internal/parallel":         {"", leaf},
+	"internal/secretenv":        {"", leaf},
 	"internal/shellword":        {"", leaf},
 	"internal/phrase":           {"", leaf},
 	"internal/config":           {settings, "checks and commands share it, so it only reads files"},

@@ -10,6 +10,8 @@ import (
 	"regexp"
 	"strings"
 	"time"
+
+	"github.com/roboconf/workbench/internal/daemon"
 )
 
 var reference = regexp.MustCompile(`\$\{(secret|env|file|exec):([^}]*)\}`)
@@ -66,7 +68,7 @@ func lookUp(kind, name string, value func(string) (string, error)) (string, erro
 		}
 		return "", fmt.Errorf("the variable %s is not set; set it before the manager starts", name)
 	case File:
-		return read(name)
+		return read(daemon.Path(name))
 	case Command:
 		return output(name)
 	}
@@ -100,7 +102,7 @@ func output(command string) (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
 	c := exec.CommandContext(ctx, "sh", "-c", command)
-	c.WaitDelay = time.Second
+	c.Dir, c.WaitDelay = daemon.Dir(), time.Second
 	var out bytes.Buffer
 	c.Stdout = &out
 	if err := c.Run(); err != nil {

@@ -14,6 +14,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/roboconf/workbench/internal/daemon"
 	"github.com/roboconf/workbench/internal/targetkeys"
 	"github.com/roboconf/workbench/runtime/target"
 )
@@ -126,7 +127,7 @@ func home(path string) string {
 			return filepath.Join(dir, rest)
 		}
 	}
-	return path
+	return daemon.Path(path)
 }
 
 // Check implements target.Handler (TG-110). It needs no network.
