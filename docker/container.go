@@ -20,6 +20,7 @@ import (
 	"github.com/moby/moby/api/types/network"
 	"github.com/moby/moby/client"
 
+	"github.com/roboconf/workbench/internal/secretenv"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -114,7 +115,7 @@ func (e *Engine) createContainer(ctx context.Context, o client.ContainerCreateOp
 func (s settings) container(m target.Spec, tag string, near bool) client.ContainerCreateOptions {
 	k := m.Key
 	o := client.ContainerCreateOptions{Name: k.Name(nameLimit), Config: &container.Config{
-		Image: tag, Hostname: k.Name(nameLimit), Env: s.environment(k), Labels: m.Labels(), ExposedPorts: network.PortSet{}, User: "root",
+		Image: tag, Hostname: k.Name(nameLimit), Env: s.environment(k, m.Secrets), Labels: m.Labels(), ExposedPorts: network.PortSet{}, User: "root",
 	}}
 	o.Config.Labels[LabelRole], o.Config.Labels[LabelDeployment] = "machine", k.Domain
 	host := s.options
@@ -182,15 +183,20 @@ func (s settings) inside() string {
 func alias(k target.Key) string { return path.Base(k.Scope) }
 
 // environment returns the environment variables of the agent (TG-52).
-func (s settings) environment(k target.Key) []string {
+func (s settings) environment(k target.Key, secrets []string) []string {
 	words := strings.NewReplacer("<application-name>", k.App, "<scoped-instance-path>", k.Scope, "<scoped-messaging_type>", "rabbitmq")
 	list := []string{
 		"AGENT_PARAMETERS=file:" + userDataPath,
 		"ROBOCONF_AGENT_PARAMETERS=file://" + userDataPath, "ROBOCONF_AGENT_DATA=" + agentData,
 		fmt.Sprintf("ROBOCONF_AGENT_SIMULATE_PLUGINS=%t", s.recipes != really),
 	}
+	own := map[string]string{}
 	for name, value := range s.env {
-		list = append(list, name+"="+words.Replace(value))
+		own[name] = words.Replace(value)
+	}
+	secretenv.Mark(own, secrets)
+	for name, value := range own {
+		list = append(list, name+"="+value)
 	}
 	slices.Sort(list)
 	return list

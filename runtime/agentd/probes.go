@@ -19,6 +19,7 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
 	"github.com/roboconf/workbench/runtime/plugin/files"
+	"github.com/roboconf/workbench/runtime/plugin/process"
 	"github.com/roboconf/workbench/runtime/probe"
 	"github.com/roboconf/workbench/runtime/probe/handler"
 )
@@ -158,6 +159,9 @@ func timeout(r probe.Run) error { return fmt.Errorf("timeout after %v", r.Check.
 // measured reports the result of a check.
 func (p *probes) measured(r probe.Run, all []probe.Measurement, err error) {
 	result := p.monitor.Measured(time.Now(), r.ID, all, err)
+	for _, text := range []*string{&result.Note, &result.Event.Info, &result.Event.Value} {
+		*text = process.Mask(*text, p.h.c.Secrets)
+	}
 	if result.Note != "" {
 		level := slog.LevelDebug
 		if result.Failed {

@@ -16,6 +16,7 @@ import (
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/template"
+	"github.com/roboconf/workbench/runtime/secret"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/embedded"
 	"github.com/roboconf/workbench/runtime/target/local"
@@ -102,7 +103,12 @@ type localHost struct{ dir string }
 func (h *localHost) open(context.Context) (netip.Addr, string, error) {
 	return netip.MustParseAddr("127.0.0.1"), "", nil
 }
-func (h *localHost) machines() *local.Handler     { return local.New(local.Options{Root: h.dir}) }
+
+func (h *localHost) machines() *local.Handler {
+	resolve := func(text string) (string, []string, error) { return secret.Resolve(text, ownSecret) }
+	return local.New(local.Options{Root: h.dir, Resolve: resolve})
+}
+
 func (h *localHost) handler() target.Handler      { return h.machines() }
 func (h *localHost) close()                       {}
 func (h *localHost) remove(context.Context) error { return nil }

@@ -45,6 +45,10 @@ type Spec struct {
 	Properties map[string]string // effective ones, fixed at creation (TG-116)
 	ID         string            // native id; "" until it is known
 	UserData   string            // settings for its agent (MS-43); contains secrets, so it must not be logged
+	// References are the properties that refer to secrets, as the user wrote them. A handler stores these instead of
+	// their values in Properties. Secrets are the values of the references.
+	References map[string]string
+	Secrets    []string
 }
 
 // Phase is the state of a machine.

@@ -18,6 +18,7 @@ import (
 	"sync/atomic"
 
 	"github.com/roboconf/workbench/internal/atomicfile"
+	"github.com/roboconf/workbench/internal/secretenv"
 	"github.com/roboconf/workbench/model/scalar"
 	"github.com/roboconf/workbench/runtime/agentd"
 	"github.com/roboconf/workbench/runtime/bus"
@@ -327,8 +328,9 @@ func (p *Program) agent(r *resolved) (c agentd.Config, end func(), err error) {
 	}
 	c.Level, c.Log = level, slog.New(slog.NewTextHandler(out, &slog.HandlerOptions{Level: level}))
 	c.Environ = slices.DeleteFunc(slices.Clone(p.Environ), func(s string) bool { return strings.HasPrefix(s, agentd.Prefix) })
+	c.Secrets = secretenv.Secrets(p.Environ)
 	if s := r.data.Broker.Password; s != "" {
-		c.Secrets = []string{s}
+		c.Secrets = append(c.Secrets, s)
 	}
 	c.Bus = amqp.Opener(amqp.Config{Settings: r.data.Broker, Log: c.Log})
 	c.Switch = r.other(c.Log)

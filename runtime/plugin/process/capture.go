@@ -352,3 +352,14 @@ func masker(secrets []string) (*strings.Replacer, int) {
 	}
 	return strings.NewReplacer(pairs...), longest
 }
+
+// Mask replaces the secrets in a text, as in the output of a program.
+func Mask(text string, secrets []string) string {
+	if text == "" || len(secrets) == 0 {
+		return text
+	}
+	if replacer, _ := masker(secrets); replacer != nil {
+		return replacer.Replace(text)
+	}
+	return text
+}

@@ -77,7 +77,7 @@ func (h *Handler) create(ctx context.Context, s target.Spec) (target.Machine, er
 	if last, err := f.run(); err != nil {
 		return none, err
 	} else if last.Starts == nil {
-		if err := h.start(f, rec, last); err != nil {
+		if err := h.start(f, rec, last, s); err != nil {
 			return none, err
 		}
 	}
@@ -146,6 +146,7 @@ func (h *Handler) fill(draft folder, with settings, s target.Spec, f folder) err
 		Address: address, Agent: append([]string{with.agent}, with.args...), Recipes: with.recipes, Env: with.env,
 		Grace: with.grace, Restarts: with.restarts, Settle: with.settle,
 	}
+	rec.hideSecrets(s)
 	text, err := rec.text()
 	if err != nil {
 		return err

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/runtime/target"
@@ -26,7 +27,11 @@ func (h *Handler) destroy(ctx context.Context, s target.Spec) error {
 	switch {
 	case err == nil:
 		defer unlock()
-		if err := h.end(ctx, f, s.Key); err != nil {
+		rec, err := f.mine(s.Key)
+		if err != nil {
+			return err
+		}
+		if err := h.end(ctx, f, rec); err != nil {
 			return err
 		}
 		if err := h.release(ctx, with.root, f); err != nil {
@@ -41,6 +46,42 @@ func (h *Handler) destroy(ctx context.Context, s target.Spec) error {
 	}
 	h.step("remove the folder")
 	return removeAll(garbage(f))
+}
+
+// DestroyDamaged destroys the machines below Options.Root whose records are missing or unreadable. Their owner is
+// unknown, so the caller must own the whole folder. progress receives a line for each.
+func (h *Handler) DestroyDamaged(ctx context.Context, progress func(string)) error {
+	entries, err := os.ReadDir(h.root)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	for _, e := range entries {
+		f := folder(filepath.Join(h.root, e.Name()))
+		if !e.IsDir() || strings.HasPrefix(e.Name(), ".") || !f.damaged() {
+			continue
+		}
+		progress(f.path("machine.json") + " is damaged; ending the processes of its machine")
+		failed := h.end(ctx, f, record{ID: e.Name() + anySuffix, Grace: 3 * time.Second})
+		if failed == nil {
+			failed = removeAll(string(f))
+		}
+		err = errors.Join(err, failure("destroy the machine in "+string(f), target.Spec{}, failed))
+	}
+	return err
+}
+
+// anySuffix ends an id that matches every machine of a folder, because an id is the name of its folder, a dot and random
+// digits.
+const anySuffix = "."
+
+// damaged reports whether a folder has a machine without a usable record, other than one of a later version.
+func (f folder) damaged() bool {
+	rec, err := f.record()
+	if errors.Is(err, fs.ErrNotExist) {
+		_, err := os.Stat(f.path("run.json"))
+		return err == nil
+	}
+	return err != nil && rec.Format <= format
 }
 
 // sweep removes what an interrupted creation or destruction left beside the folder of a machine.
@@ -92,11 +133,7 @@ func garbage(f folder) string {
 }
 
 // end ends all processes of a machine. The caller must hold its lock.
-func (h *Handler) end(ctx context.Context, f folder, k target.Key) error {
-	rec, err := f.mine(k)
-	if err != nil {
-		return err
-	}
+func (h *Handler) end(ctx context.Context, f folder, rec record) error {
 	h.step("write that it is being destroyed")
 	if err := os.WriteFile(f.path("destroying"), nil, 0o600); err != nil && !full(err) {
 		return err

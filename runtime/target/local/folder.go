@@ -32,17 +32,19 @@ type folder string
 
 // record is machine.json.
 type record struct {
-	Format   int               `json:"format"`
-	Labels   map[string]string `json:"labels"`
-	ID       string            `json:"id"`
-	Created  time.Time         `json:"created"`
-	Address  string            `json:"address"`
-	Agent    []string          `json:"agent"` // program, arguments
-	Recipes  string            `json:"recipes"`
-	Env      map[string]string `json:"env,omitempty"`
-	Grace    time.Duration     `json:"grace"`
-	Restarts int               `json:"restarts"`
-	Settle   time.Duration     `json:"settle"`
+	Format  int               `json:"format"`
+	Labels  map[string]string `json:"labels"`
+	ID      string            `json:"id"`
+	Created time.Time         `json:"created"`
+	Address string            `json:"address"`
+	Agent   []string          `json:"agent"` // program, arguments
+	Recipes string            `json:"recipes"`
+	Env     map[string]string `json:"env,omitempty"`
+	// References are the variables whose values are secret, as the user wrote them. They are not in Env.
+	References map[string]string `json:"references,omitempty"`
+	Grace      time.Duration     `json:"grace"`
+	Restarts   int               `json:"restarts"`
+	Settle     time.Duration     `json:"settle"`
 
 	Key target.Key `json:"-"` // from the labels
 }

@@ -54,6 +54,9 @@ type Options struct {
 	Root string
 	// Now is the clock; time.Now when nil.
 	Now func() time.Time
+	// Resolve replaces the references in a text by their values, and returns these too. It is needed to start an agent
+	// again for a caller whose target.Spec lacks them; it may be nil.
+	Resolve func(text string) (resolved string, secrets []string, err error)
 }
 
 // Handler implements target.Handler. It keeps no state between calls. Several processes may use one folder at the
@@ -63,14 +66,15 @@ type Handler struct {
 	now  func() time.Time
 	gap  time.Duration // before the first restart
 	// step is called before each external step. Tests end the process there (TG-111, TG-120).
-	step func(what string)
+	step    func(what string)
+	resolve func(text string) (string, []string, error) // see Options
 }
 
 var _ target.Handler = (*Handler)(nil)
 
 // New returns a handler.
 func New(o Options) *Handler {
-	h := &Handler{root: o.Root, now: o.Now, gap: firstGap, step: func(string) {}}
+	h := &Handler{root: o.Root, now: o.Now, resolve: o.Resolve, gap: firstGap, step: func(string) {}}
 	if h.now == nil {
 		h.now = time.Now
 	}

@@ -74,7 +74,7 @@ func table(id, oldest string) ([]process, error) {
 	if err = errors.Join(err, dir.Close()); err != nil {
 		return nil, err
 	}
-	marker := []byte("\x00" + Marker + "=" + id + "\x00")
+	marker := markerOf(id)
 	all, buffer := make([]process, 0, len(names)), make([]byte, 16<<10)
 	for _, name := range names {
 		pid := number(name)
@@ -107,6 +107,14 @@ func table(id, oldest string) ([]process, error) {
 // before compares start times, which are counts of ticks since the boot.
 func before(a, b string) bool { return len(a) < len(b) || len(a) == len(b) && a < b }
 
+// markerOf returns what the environment of each process of a machine contains.
+func markerOf(id string) []byte {
+	if !strings.HasSuffix(id, anySuffix) {
+		id += "\x00"
+	}
+	return []byte("\x00" + Marker + "=" + id)
+}
+
 func hasMarker(env, marker []byte) bool {
 	return bytes.HasPrefix(env, marker[1:]) || bytes.Contains(env, marker)
 }
@@ -115,7 +123,7 @@ func hasMarker(env, marker []byte) bool {
 // have been copied or changed. An unreadable environment proves nothing; an empty one is that of an ended process.
 func carries(p process, rec record) bool {
 	env, err := os.ReadFile("/proc/" + strconv.Itoa(p.pid) + "/environ")
-	return err != nil || len(env) == 0 || hasMarker(env, []byte("\x00"+Marker+"="+rec.ID+"\x00"))
+	return err != nil || len(env) == 0 || hasMarker(env, markerOf(rec.ID))
 }
 
 // gone reports whether a process ended while it was read.

@@ -86,7 +86,7 @@ func (h *Handler) advance(ctx context.Context, s target.Spec) (bool, time.Durati
 	if rec, err = f.findAgent(rec, with); err != nil {
 		return false, 0, err
 	}
-	return false, max(time.Millisecond, rec.Settle), h.start(f, rec, last)
+	return false, max(time.Millisecond, rec.Settle), h.start(f, rec, last, s)
 }
 
 // findAgent returns the record with a program that is there. The recorded one is gone when another version of it was
@@ -129,7 +129,11 @@ func due(starts []time.Time, now time.Time, gap time.Duration) time.Duration {
 
 // start starts the agent. The caller must hold the lock. It stores the intent first: if this process dies before it
 // stores the pid, the agent is found by its marker.
-func (h *Handler) start(f folder, rec record, last run) error {
+func (h *Handler) start(f folder, rec record, last run, s target.Spec) error {
+	rec, err := h.revealSecrets(rec, s)
+	if err != nil {
+		return err
+	}
 	last = run{First: last.oldest(), Boot: boot.ID(), Starts: append(slices.Clip(last.Starts), h.now().UTC()), Cuts: last.Cuts}
 	h.step("write the intent to start")
 	if err := save(f.path("run.json"), last); err != nil {
