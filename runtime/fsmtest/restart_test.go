@@ -171,6 +171,26 @@ func TestManagerDiesAtEveryStep(t *testing.T) {
 	}
 }
 
+func TestStatesAreUnknownUntilTheAgentIsHeard(t *testing.T) {
+	b := New(Lamp())
+	d := newDisk(t, b)
+	b.Do(manager.DeployAndStart{})
+	b.Settle()
+	expect := func(unknown bool) {
+		t.Helper()
+		for _, st := range b.Manager.Statuses(App) {
+			if st.Unknown != unknown || st.State != lifecycle.DeployedStarted {
+				t.Errorf("%s is %s, unknown: %t", st.Path, st.State, st.Unknown)
+			}
+		}
+	}
+	expect(false)
+	d.rise()
+	expect(true)
+	b.Advance(time.Minute)
+	expect(false)
+}
+
 func pendings(b *Harness) int { return len(b.Manager.Pendings(App)) }
 
 // A replay of the saved steps from any snapshot leads to the state of the running manager.

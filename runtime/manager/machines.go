@@ -118,12 +118,20 @@ func (m *Manager) configured(a *app, k int32, text string) {
 	m.finished(a, k, message.Failed, text)
 }
 
-// delayed reports why a machine is not ready while its target retries. The state does not change.
+// StartMachine is the operation of the failure of a machine that stopped and cannot be started again.
+const StartMachine = "start machine"
+
+// delayed reports why a machine is not ready while its target retries. The state does not change, unless it was only
+// stored as started.
 func (m *Manager) delayed(a *app, k int32, text string) {
 	h := &a.hosts[k]
 	n := &a.nodes[h.node]
+	if a.unheard(k) {
+		m.moveMachine(a, h.node, lifecycle.Problem, "its agent does not start", m.failure(StartMachine, text))
+		return
+	}
 	operation := map[lifecycle.State]string{
-		lifecycle.Deploying: "create machine", lifecycle.Undeploying: "terminate machine", lifecycle.Problem: "start machine",
+		lifecycle.Deploying: "create machine", lifecycle.Undeploying: "terminate machine", lifecycle.Problem: StartMachine,
 	}[n.state]
 	if operation == "" || n.failure != nil && n.failure.Message == text {
 		return

@@ -55,6 +55,7 @@ func (m *Manager) restored(ev Restored) {
 	}
 	for _, name := range m.names() {
 		a := m.apps[name]
+		a.version++ // its states are not known until its agents are heard
 		for k := range a.hosts {
 			if a.hosts[k].node >= 0 {
 				m.restoreHost(a, int32(k))

@@ -25,6 +25,8 @@ type Status struct {
 	Restarting      bool      // its agent has not answered a Restart yet
 	// Outdated is the digest of the values that it runs with, if the model has others (LC-63); see message.Values.
 	Outdated string
+	// Unknown is set until this process has heard the agent of its machine. State is then the stored one.
+	Unknown bool
 	// Unreachable is set when the agent of its machine is unreachable. State is then the last known one.
 	Unreachable *Unreachable
 	// UsesUnreachable lists the unreachable instances that it imports from.
@@ -75,6 +77,7 @@ func (m *Manager) status(a *app, i int32, troubled bool) Status {
 		Path: n.path, Component: n.decl.Component, Machine: n.machine, State: n.state, Since: n.since,
 		Imports: n.imports, Failure: n.failure, Dying: n.dying,
 		Job: a.graph.Policy(n.decl.Component).Job, Restarting: a.restarting(i), Outdated: n.outdated,
+		Unknown: a.unheard(n.host),
 	}
 	if troubled {
 		s.Unreachable, s.UsesUnreachable = a.unreachable(i), m.usesUnreachable(a, i)

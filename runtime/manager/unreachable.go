@@ -113,6 +113,12 @@ func (a *app) unreachable(i int32) *Unreachable {
 	return u
 }
 
+// unheard reports whether a machine counts as started only because that was stored.
+func (a *app) unheard(k int32) bool {
+	h := &a.hosts[k]
+	return h.unsure && a.nodes[h.node].state == lifecycle.DeployedStarted
+}
+
 // troubled reports whether any machine is in PROBLEM.
 func (m *Manager) troubled() bool {
 	for _, a := range m.apps { // the result does not depend on the order

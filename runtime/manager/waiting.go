@@ -205,6 +205,7 @@ func (m *Manager) returned(ev fsm.Returned) {
 		m.enqueue(h, waiting{body: b, corr: ev.Msg.Corr})
 	case *message.ModelSet, *message.InstanceAdd, *message.BindingChange, *message.ProbesSet:
 		h.unsure = true
+		a.version++
 	default:
 		return
 	}

@@ -202,6 +202,10 @@ func (l listener) Lost(reason error) {
 
 func (l listener) Delivered(d bus.Delivery) {
 	m := l.m
+	if _, beat := d.Msg.Body.(*message.AgentHeartbeat); beat && d.Msg.Time.Before(m.opened) {
+		d.Ack() // it waited in the queue, and its agent may have ended since
+		return
+	}
 	m.mu.Lock()
 	m.acks[d.Msg] = d.Ack
 	m.mu.Unlock()

@@ -231,6 +231,6 @@ func Peek(dir string, log *slog.Logger) ([]App, error) {
 	for _, step := range loaded.Steps {
 		m.store.state.Step(step.At.Local(), step.Event)
 	}
-	m.show()
+	m.showStored()
 	return m.Apps(), s.Close()
 }

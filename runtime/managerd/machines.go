@@ -174,7 +174,7 @@ func (w *machineWorkers) create(life context.Context, m manager.Machine) {
 		w.post(manager.MachineConfigured{App: m.App, Path: m.Path, Gen: m.Gen})
 		if w.invite == nil { // the agent may end before its first heartbeat; in clouds, systemd starts it again
 			m.MachineID = made.ID
-			w.lookLater(life, m, bootPause)
+			w.lookLater(life, m, bootPause, true)
 		}
 	})
 }
@@ -183,13 +183,26 @@ func (w *machineWorkers) create(life context.Context, m manager.Machine) {
 // as delays.
 func (w *machineWorkers) observed(ctx context.Context, m manager.Machine, h hidden) target.Options {
 	o := w.options
+	advanced := false
 	o.Tell = func(p target.Progress) {
+		if advanced && p.Act == target.ActAdvance && ctx.Err() == nil {
+			w.reportEnded(m, p.Machine, h)
+		}
+		advanced = advanced || p.Act == target.ActAdvance
 		w.log.Debug("machine", "app", m.App, "instance", m.Path, "act", p.Act.String(), "phase", p.Machine.Phase.String(), "why", h.mask(p.Why))
 		if p.Failed != nil && ctx.Err() == nil {
 			w.post(manager.MachineDelayed{App: m.App, Path: m.Path, Gen: m.Gen, Error: h.mask(reason(p.Failed))})
 		}
 	}
 	return o
+}
+
+// reportEnded reports why a machine that was just started has stopped, if it has and its target knows why.
+func (w *machineWorkers) reportEnded(m manager.Machine, seen target.Machine, h hidden) {
+	starting := seen.Phase == target.Stopped && w.invite != nil // a cloud reports that for a while after a start
+	if (seen.Phase == target.Stopped || seen.Phase == target.Failing) && seen.Reason != "" && !starting {
+		w.post(manager.MachineDelayed{App: m.App, Path: m.Path, Gen: m.Gen, Error: h.mask(seen.Reason)})
+	}
 }
 
 // spec finds the handler of a machine and resolves the secrets in its properties (TG-161). h masks these secrets in
@@ -208,13 +221,18 @@ func (w *machineWorkers) spec(m manager.Machine) (handler target.Handler, spec t
 	if w.permit != nil {
 		spec.Properties, _ = w.permit(m) // a refused property does not prevent a query or a termination
 	}
+	spec.References = map[string]string{}
 	for key, value := range spec.Properties {
 		var found []string
 		if spec.Properties[key], found, err = secret.Resolve(value, w.secret); err != nil {
 			return nil, spec, nil, fmt.Errorf("read the property %s of the target %s: %w", key, m.Target, err)
 		}
+		if len(found) > 0 {
+			spec.References[key] = value
+		}
 		h = append(h, found...)
 	}
+	spec.Secrets = h
 	return handler, spec, h, nil
 }
 
@@ -338,13 +356,15 @@ func (w *machineWorkers) forget(ctx context.Context, key target.Key, stray bool)
 
 // query checks whether a machine runs (LC-96, LC-112). Only a machine that certainly does not exist counts as dead,
 // not a stopped one and not a failed query (TG-112). A stopped machine is started again if the handler can do that.
-func (w *machineWorkers) query(ctx context.Context, m manager.Machine) { w.look(ctx, m, lookPause) }
+func (w *machineWorkers) query(ctx context.Context, m manager.Machine) {
+	w.look(ctx, m, lookPause, false)
+}
 
 // look runs one query. While the agent is silent it repeats the query, with pauses that double, because an agent may
-// say goodbye before its machine stops.
-func (w *machineWorkers) look(life context.Context, m manager.Machine, pause time.Duration) {
+// say goodbye before its machine stops. started is set if the machine was started since its agent became silent.
+func (w *machineWorkers) look(life context.Context, m manager.Machine, pause time.Duration, started bool) {
 	w.start(life, m, false, func(ctx context.Context) {
-		defer w.lookLater(life, m, pause)
+		defer func() { w.lookLater(life, m, pause, started) }()
 		handler, spec, h, err := w.spec(m)
 		var seen target.Machine
 		if err == nil { // the broker may have lost its accounts
@@ -368,7 +388,11 @@ func (w *machineWorkers) look(life context.Context, m manager.Machine, pause tim
 			answer = manager.IsRunning
 		}
 		w.post(manager.MachineSeen{App: m.App, Path: m.Path, Gen: m.Gen, Running: answer})
+		if err == nil && (started || seen.Phase == target.Failing) {
+			w.reportEnded(m, seen, h)
+		}
 		if err == nil && (seen.Phase == target.Stopped || seen.Phase == target.Creating) {
+			started = true
 			o := w.observed(ctx, m, h)
 			o.Made = true
 			if _, err := target.Converge(ctx, handler, spec, target.Up, o); err != nil && ctx.Err() == nil {
@@ -379,10 +403,10 @@ func (w *machineWorkers) look(life context.Context, m manager.Machine, pause tim
 }
 
 // lookLater queries a machine after a pause, if its agent is silent then.
-func (w *machineWorkers) lookLater(life context.Context, m manager.Machine, pause time.Duration) {
+func (w *machineWorkers) lookLater(life context.Context, m manager.Machine, pause time.Duration, started bool) {
 	w.work.Go(func() {
 		if target.Pause(life, pause) == nil && w.silent(m) {
-			w.look(life, m, min(2*pause, longestPause))
+			w.look(life, m, min(2*pause, longestPause), started)
 		}
 	})
 }

@@ -84,7 +84,7 @@ func start(ctx context.Context, c Config, j *journal, restored fsm.Event) (*Mana
 		cfg: c, log: c.Log, store: j, feed: feed.New(revisions(c.Now()), feed.Ring),
 		ids: message.NewIDs("operations of "+epoch(), 0), ended: make(chan struct{}), changed: make(chan struct{}),
 		answers: map[string]chan []error{}, acks: map[*message.Envelope]func(){}, views: map[string]App{},
-		written: map[string]uint64{}, exports: make(chan copies, 1),
+		written: map[string]uint64{}, exports: make(chan copies, 1), opened: c.Now().Truncate(time.Millisecond),
 	}
 	seed, err := readSeed(c.Dir)
 	if err != nil {
@@ -130,7 +130,7 @@ func (m *Manager) newMachineWorkers(seed []byte) *machineWorkers {
 func (m *Manager) silent(of manager.Machine) bool {
 	app, _ := m.App(of.App)
 	st, _ := app.Status(of.Path)
-	return st.Gen == of.Gen && (st.State == lifecycle.Problem || st.State == lifecycle.Deploying)
+	return st.Gen == of.Gen && (st.State == lifecycle.Problem || st.State == lifecycle.Deploying || st.Unknown)
 }
 
 // revisions returns a first revision above all those of earlier processes, so that a subscriber with an old revision
@@ -139,7 +139,7 @@ func revisions(now time.Time) uint64 { return uint64(now.UnixMicro()) }
 
 // run starts the goroutines. Close or an error of the event loop ends them.
 func (m *Manager) run() {
-	m.show()
+	m.showStored()
 	ctx, stop := context.WithCancel(context.Background()) // for the lifetime of the manager
 	m.stop = stop
 	m.work.Go(func() {

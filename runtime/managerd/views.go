@@ -49,6 +49,29 @@ func (a App) All(state lifecycle.State) bool {
 	return !slices.ContainsFunc(a.Statuses, func(s manager.Status) bool { return s.State != state })
 }
 
+// Stored returns the snapshot for a reader that hears no agent: the states on all existing machines are Unknown.
+func (a App) Stored() App {
+	a.Statuses = slices.Clone(a.Statuses)
+	exists := map[string]bool{} // whether the machine of an instance does, by path
+	for i := range a.Statuses {
+		st := &a.Statuses[i]
+		st.Unknown = exists[model.Parent(st.Path)]
+		if st.Machine {
+			st.Unknown = st.State != lifecycle.NotDeployed
+		}
+		exists[st.Path] = st.Unknown
+	}
+	return a
+}
+
+// showStored makes the first snapshots, from the journal alone.
+func (m *Manager) showStored() {
+	m.show()
+	for name, a := range m.views {
+		m.views[name] = a.Stored()
+	}
+}
+
 // Info summarizes an application (MG-72): how many instances are in each state, and the worst problem, "" for none.
 func (a App) Info() (count map[lifecycle.State]int, worst string) {
 	count = map[lifecycle.State]int{}

@@ -39,6 +39,8 @@ func LookOf(t *theme.Theme, s lifecycle.State) Look {
 func LookAt(t *theme.Theme, s manager.Status) Look {
 	look := LookOf(t, s.State)
 	switch {
+	case s.Unknown:
+		return Look{t.Glyphs().Unsure, t.Say("not known"), theme.StateUnresolved}
 	case s.Unreachable != nil && !s.Machine:
 		return Look{t.Glyphs().Unreachable, t.Say("unreachable"), theme.StateProblem}
 	case s.Job && s.State == lifecycle.DeployedStarted:
@@ -52,6 +54,8 @@ func LookAt(t *theme.Theme, s manager.Status) Look {
 // Doubt explains why a started instance may not work; "" if nothing indicates this.
 func Doubt(s manager.Status) string {
 	switch {
+	case s.Unknown:
+		return "its agent has not answered yet"
 	case s.Unreachable != nil && !s.Machine:
 		return "its machine " + s.Unreachable.Machine + " does not answer"
 	case len(s.UsesUnreachable) > 0:
@@ -62,7 +66,7 @@ func Doubt(s manager.Status) string {
 
 // Works reports whether an instance is started and reachable.
 func Works(s manager.Status) bool {
-	return s.State == lifecycle.DeployedStarted && s.Unreachable == nil
+	return s.State == lifecycle.DeployedStarted && s.Unreachable == nil && !s.Unknown
 }
 
 // LookNamed returns the look of a state by its name in a trace; "" is a removed instance.
