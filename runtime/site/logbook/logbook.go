@@ -7,13 +7,13 @@ import (
 	"bufio"
 	"cmp"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
-	"io/fs"
+	"iter"
 	"os"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -26,6 +26,10 @@ type Line struct {
 	Text   string    `json:"text"`
 	Cut    bool      `json:"cut,omitempty"` // output is missing after it
 	Run    string    `json:"run,omitempty"` // identifies a run of a recipe; "" for older agents
+	// Seq numbers the lines of a book, from 1 on. Lines of earlier versions get theirs when they are read.
+	Seq uint64 `json:"seq,omitempty"`
+	// Skipped is how many lines before it left the book before its reader got them, see Book.Stream.
+	Skipped uint64 `json:"skipped,omitempty"`
 }
 
 // Piece is a part of the output of one run. It may arrive twice, which Offset, from the start of its stream, shows.
@@ -43,6 +47,7 @@ type Book struct {
 	most   int64
 	pieces chan Piece
 	done   chan struct{}
+	last   atomic.Uint64 // Seq of the newest line
 
 	mu        sync.Mutex
 	lost      int // pieces that were dropped since the last stored one, because the disk was slow
@@ -66,6 +71,7 @@ func Open(file string, most int64) (*Book, error) {
 	if err != nil {
 		return nil, err
 	}
+	b.last.Store(lastSeq(file))
 	go b.write(f)
 	return b, nil
 }
@@ -138,6 +144,7 @@ func (b *Book) write(f *os.File) {
 			p.Text = fmt.Sprintf("(%d pieces of output were not kept: the disk was slow)\n%s", p.missing, p.Text)
 		}
 		for _, line := range split(p.Line) {
+			line.Seq = b.last.Add(1)
 			text, err := json.Marshal(line)
 			if err != nil {
 				continue // its time is out of range, so it is not from a recipe
@@ -227,52 +234,14 @@ func (b *Book) Close() {
 	}
 }
 
-// Read returns the stored lines of the instances at a path or below it; all lines for "". Without a file there are none.
-func Read(file, path string) ([]Line, error) {
-	var all []Line
-	for _, name := range []string{file + ".old", file} {
-		f, err := os.Open(name)
-		if errors.Is(err, fs.ErrNotExist) {
-			continue
-		}
-		if err != nil {
-			return nil, fmt.Errorf("read the log of recipes: %w", err)
-		}
-		in := bufio.NewScanner(f)
-		in.Buffer(nil, 4<<20)
-		for in.Scan() {
-			var l Line
-			if json.Unmarshal(in.Bytes(), &l) == nil && l.About(path) { // a crash cut this line
-				all = append(all, l)
-			}
-		}
-		err = errors.Join(in.Err(), f.Close())
-		if err != nil {
-			return nil, fmt.Errorf("read the log of recipes: %w", err)
-		}
-	}
-	return all, nil
-}
-
 // recent is how many bytes at the end of a file Last reads.
 const recent = 256 << 10
 
 // Last returns the last lines, at most n, of the latest run of a recipe, if that was not long ago. Empty lines do not count.
 func Last(file, path, op string, n int) []Line {
-	f, err := os.Open(file)
-	if err != nil {
-		return nil // nothing was printed
-	}
-	defer f.Close()
-	if info, err := f.Stat(); err == nil && info.Size() > recent {
-		_, _ = f.Seek(-recent, io.SeekEnd) // the first line may be incomplete
-	}
 	var last []Line
-	in := bufio.NewScanner(f)
-	in.Buffer(nil, recent)
-	for in.Scan() {
-		var l Line
-		if json.Unmarshal(in.Bytes(), &l) != nil || l.Path != path || l.Op != op || strings.TrimSpace(l.Text) == "" {
+	for l := range tail(file) {
+		if l.Path != path || l.Op != op || strings.TrimSpace(l.Text) == "" {
 			continue
 		}
 		if len(last) > 0 && last[0].Run != l.Run {
@@ -281,6 +250,28 @@ func Last(file, path, op string, n int) []Line {
 		last = append(last, l)
 	}
 	return last[max(0, len(last)-n):]
+}
+
+// tail returns the lines in the recent part of a file.
+func tail(file string) iter.Seq[Line] {
+	return func(yield func(Line) bool) {
+		f, err := os.Open(file)
+		if err != nil {
+			return // nothing was printed
+		}
+		defer f.Close()
+		if info, err := f.Stat(); err == nil && info.Size() > recent {
+			_, _ = f.Seek(-recent, io.SeekEnd) // the first line may be incomplete
+		}
+		in := bufio.NewScanner(f)
+		in.Buffer(nil, recent)
+		for in.Scan() {
+			var l Line
+			if json.Unmarshal(in.Bytes(), &l) == nil && !yield(l) {
+				return
+			}
+		}
+	}
 }
 
 // About reports whether a line is from an instance at a path or below it; any line for "".
