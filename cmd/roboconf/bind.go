@@ -92,8 +92,10 @@ type binding struct {
 
 func listBindings(ctx context.Context, s streams, args []string, format string) error {
 	folders, err := chosen(args)
-	if err != nil {
+	if err != nil && len(folders) == 0 {
 		return err
+	} else if err != nil {
+		s.say("skipped: %v", err)
 	}
 	all := []binding{}
 	for _, f := range folders {

@@ -20,7 +20,7 @@ func downCommand(s streams) *cobra.Command {
 			"Without a manager, also after a crash, the command finds everything by its labels. It works from any folder, and you can run it again.\n" +
 			"Without an argument: the application of this folder or, if the folder has no application, the only deployment.\n" +
 			confirmHelp +
-			"Exit code: 0 everything is removed, 1 there are several deployments: name one, 2 the command failed.",
+			"Exit code: 0 everything is removed, 1 another deployment may be meant: name it, 2 the command failed.",
 		Example: "  roboconf down samples/lamp\n  roboconf down Lamp",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -58,6 +58,10 @@ func takeDown(cmd *cobra.Command, s streams, args []string, volumes bool) error 
 			err = errors.Join(err, leave())
 		}
 	}
+	if errors.Is(err, site.ErrMistaken) {
+		s.say("%v", err)
+		return errProblems
+	}
 	if errors.Is(err, site.ErrNone) {
 		s.say("nothing to undeploy: %v", err)
 		return nil
@@ -76,7 +80,10 @@ func takeDown(cmd *cobra.Command, s streams, args []string, volumes bool) error 
 func meant(s streams, root string) (string, error) {
 	here := deployedAs(root, ".")
 	all, err := site.List(root)
-	if _, wrong := site.Find(root, here); wrong == nil || err != nil || len(all) == 0 {
+	if _, wrong := site.Find(root, here); !errors.Is(wrong, site.ErrNone) {
+		return here, nil
+	}
+	if err != nil || len(all) == 0 {
 		return here, err
 	}
 	if len(all) == 1 && !isApplication(".") {

@@ -38,7 +38,7 @@ func logsCommand(s streams) *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&o.site, "site", "", "folder or name of the application (default: this folder, or the only deployment)")
-	cmd.Flags().BoolVarP(&o.follow, "follow", "f", false, "keep printing new output")
+	cmd.Flags().BoolVarP(&o.follow, "follow", "f", false, "keep printing new output, until the deployment is removed")
 	cmd.Flags().BoolVar(&o.actions, "actions", false, "show what users did to the deployment instead, and who")
 	cmd.Flags().StringVar(&o.format, "format", "text", "text or json (one object per line)")
 	completeWords(cmd, "format", "text", "json")
@@ -57,14 +57,20 @@ func (o logsOptions) run(ctx context.Context, s streams, path string) error {
 		return err
 	}
 	printed := false
-	err = site.ReadLogs(ctx, f, site.LogQuery{Path: path, Follow: o.follow, Actions: o.actions}, func(l logbook.Line) error {
+	write := func(l logbook.Line) error {
 		printed = true
+		s.saySkipped(l)
 		if o.format == "json" {
 			return writeJSON(s.out, l, "")
 		}
 		_, err := fmt.Fprintln(s.out, s.logLine(l))
 		return err
-	})
+	}
+	if q := (site.LogQuery{Path: path, Actions: o.actions}); o.follow {
+		err = site.FollowLogs(ctx, f, q, write, func(text string) { s.say("%s", text) })
+	} else {
+		err = site.ReadLogs(ctx, f, q, write)
+	}
 	if o.follow && ctx.Err() != nil {
 		return nil // stopped with Ctrl-C
 	}
@@ -78,6 +84,13 @@ func (o logsOptions) run(ctx context.Context, s streams, path string) error {
 		s.say("no output yet%s", why)
 	}
 	return err
+}
+
+// saySkipped reports the lines before a line that the reader has missed.
+func (s streams) saySkipped(l logbook.Line) {
+	if l.Skipped > 0 {
+		s.say("lines that are missing here, because the log was full before they were read: %d", l.Skipped)
+	}
 }
 
 // logLine formats a line of output with its time and its instance.
@@ -107,6 +120,8 @@ func theSite(named string) (site.Folder, error) {
 	}
 	folders, err := chosen(args)
 	switch {
+	case err != nil && len(folders) > 0:
+		return site.Folder{}, fmt.Errorf("find the deployment: choose one with --site, because another one is damaged: %w", err)
 	case err != nil:
 		return site.Folder{}, err
 	case len(folders) == 0:

@@ -10,11 +10,14 @@ import (
 	"log/slog"
 	"maps"
 	"os"
+	"path/filepath"
 	"runtime/debug"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/roboconf/workbench/internal/daemon"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/site"
 )
@@ -46,7 +49,8 @@ func (m managing) options(tell func(string)) (site.Options, error) {
 	if err != nil {
 		return site.Options{}, fmt.Errorf("find the agent program: %w", err)
 	}
-	if m.Environment != "" { // all managers of a deployment need the same: its agents keep it
+	daemon.HideInheritedFiles() // agents outlive this process
+	if m.Environment != "" {    // all managers of a deployment need the same: its agents keep it
 		m.Beat = hostBeat
 	}
 	return site.Options{
@@ -77,6 +81,9 @@ func manageCommand(s streams) *cobra.Command {
 				return fmt.Errorf("read what to manage: %w", err)
 			}
 			out := json.NewEncoder(s.out)
+			if err := m.leaveWorkingDir(); err != nil {
+				return out.Encode(opening{Error: err.Error()})
+			}
 			log, err := site.ManagerLog(m.Root, m.Domain, m.reference())
 			if err != nil {
 				return out.Encode(opening{Error: err.Error()})
@@ -101,6 +108,14 @@ func manageCommand(s streams) *cobra.Command {
 	}
 }
 
+// leaveWorkingDir lets users remove or unmount the folder in which they started the manager.
+func (m *managing) leaveWorkingDir() (err error) {
+	if m.Source, err = filepath.Abs(m.Source); err != nil {
+		return err
+	}
+	return daemon.LeaveWorkingDir()
+}
+
 // start makes sure that a process manages the deployment: one that does already, this one, or a new one in the background. fresh is false for the first
 // case. leave ends what this process manages.
 func (m managing) start(ctx context.Context, attached bool, tell func(string)) (f site.Folder, leave func() error, fresh bool, err error) {
@@ -108,7 +123,11 @@ func (m managing) start(ctx context.Context, attached bool, tell func(string)) (
 	if m.waiting != nil {
 		defer m.waiting.release()
 	}
-	f, st, managed := site.Managed(ctx, m.Root, m.Domain, m.reference())
+	f, st, err := site.FindManager(ctx, m.Root, m.Domain, m.reference())
+	if errors.Is(err, api.ErrUnresponsive) {
+		return f, leave, false, err
+	}
+	managed := err == nil            // otherwise site.Open says what is wrong
 	if managed && st.Version == "" { // up to 8edc737
 		return f, leave, false, fmt.Errorf("%w (process %d), an older version: end it with Ctrl-C or roboconf down, then run this again", site.ErrHeld, st.Pid)
 	}

@@ -5,6 +5,8 @@ import (
 	"os"
 	"os/exec"
 	"sync"
+
+	"github.com/roboconf/workbench/internal/daemon"
 )
 
 // managerProcess is a process that waits until a command tells it which deployment to manage.
@@ -23,6 +25,7 @@ func startManager() (*managerProcess, error) {
 	if err != nil {
 		return nil, err
 	}
+	daemon.HideInheritedFiles()
 	p := &managerProcess{cmd: exec.Command(self, manageWord)} // no context: it outlives this command
 	p.cmd.SysProcAttr = background
 	if p.in, err = p.cmd.StdinPipe(); err != nil {

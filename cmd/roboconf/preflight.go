@@ -254,6 +254,9 @@ func describeStatus(st site.Status) string {
 		return "its manager is not running, so the states are not known"
 	}
 	started, all := st.Started()
+	if unknown := st.Unknown(); unknown > 0 {
+		return fmt.Sprintf("the state of %d of %d instances is not known, machines are %s", unknown, all, st.Machines)
+	}
 	return fmt.Sprintf("%d of %d instances started, machines are %s", started, all, st.Machines)
 }
 

@@ -14,6 +14,7 @@ import (
 
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/site"
@@ -33,7 +34,8 @@ func statusCommand(s streams) *cobra.Command {
 		Short: "Show the state of each instance",
 		Long: "Shows the instances of a deployment, here or in an environment: states, addresses, and why an instance is not started.\n" +
 			"Without an argument, in a folder that is not deployed, lists all deployments.\n" +
-			"Exit code: 0 everything is started, 1 something is not, 2 there is no such deployment.",
+			"A state is \"not known\" while no manager runs, and until the manager has heard the agent of the machine.\n" +
+			"Exit code: 0 everything is started, 1 something is not or is not known, 2 there is no such deployment, or it cannot be read.",
 		Example: "  roboconf status samples/lamp\n  roboconf status --format json Lamp",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -54,9 +56,9 @@ func (o statusOptions) run(ctx context.Context, s streams, args []string) error 
 	if !known {
 		return fmt.Errorf("unknown format %q: use one of text, json", o.format)
 	}
-	all, err := o.read(ctx, args)
-	if err != nil {
-		return err
+	all, unread := o.read(ctx, args, func(text string) { s.say("%s", text) })
+	if unread != nil && len(all) == 0 {
+		return unread
 	}
 	if len(all) == 0 {
 		s.say("nothing is deployed on this host; start with roboconf up DIR")
@@ -71,7 +73,10 @@ func (o statusOptions) run(ctx context.Context, s streams, args []string) error 
 		}
 		missing = missing || !allStarted(st)
 	}
-	if missing {
+	if unread != nil {
+		s.say("skipped: %v", unread)
+	}
+	if missing || unread != nil {
 		return errProblems
 	}
 	return nil
@@ -83,25 +88,39 @@ func allStarted(st site.Status) bool {
 	return all > 0 && started == all
 }
 
-// read returns the status of the chosen deployments. With --wait, it polls until everything is started.
-func (o statusOptions) read(ctx context.Context, args []string) ([]site.Status, error) {
+// pollTimeout is how long a manager may take to react to one request of --wait, which keeps its time that way.
+const pollTimeout = 2 * time.Second
+
+// read returns the status of the chosen deployments, and an error for those that cannot be read. With --wait, it polls
+// until everything is started.
+func (o statusOptions) read(ctx context.Context, args []string, progress func(string)) ([]site.Status, error) {
 	end := time.Now().Add(o.wait)
 	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()
-	for {
+	for told := false; ; {
+		timeout := api.DefaultTimeout
+		if left := time.Until(end); o.wait > 0 {
+			timeout = pollTimeout
+			if left > pollTimeout && left < 2*pollTimeout { // the last request
+				timeout = left
+			}
+		}
 		var all []site.Status
 		folders, err := chosen(args)
 		good := len(folders) > 0
 		for _, f := range folders {
-			st, wrong := site.ReadStatus(ctx, f)
-			if err = wrong; err != nil {
-				break
+			st, unread := site.ReadStatus(api.WithTimeout(ctx, timeout), f)
+			if err = errors.Join(err, unread); unread == nil {
+				all = append(all, st)
 			}
-			all = append(all, st)
-			good = good && allStarted(st)
+			good = good && unread == nil && allStarted(st)
 		}
-		if good && err == nil || !time.Now().Before(end) {
+		if good || !time.Now().Before(end) {
 			return all, err
+		}
+		if !told && errors.Is(err, api.ErrUnresponsive) {
+			progress(err.Error())
+			told = true
 		}
 		select {
 		case <-tick.C:
@@ -124,7 +143,8 @@ func deployedAs(root, what string) string {
 	return project
 }
 
-// chosen returns the deployments selected by the argument or the current folder; otherwise all.
+// chosen returns the deployments selected by the argument or the current folder; otherwise all, with an error for
+// those that are damaged.
 func chosen(args []string) ([]site.Folder, error) {
 	root, err := site.Root(os.Getenv)
 	if err != nil {
@@ -146,12 +166,11 @@ func (s styles) writeStatus(w io.Writer, st site.Status) error {
 	if st.Running {
 		by = fmt.Sprintf("managed by process %d", st.Pid)
 	}
-	started, all := st.Started()
 	broker := strings.TrimSpace(st.Broker.Kind + " " + st.Broker.Address)
 	if st.Broker.Next != "" {
 		broker += ", agents are switching to " + st.Broker.Next
 	}
-	fmt.Fprintf(w, "%s of %s: %d of %d started; %s\nbroker %s: %s%s; recipes: %s\n", st.Name, site.In(st.Source, st.Environment), started, all, by,
+	fmt.Fprintf(w, "%s of %s: %s; %s\nbroker %s: %s%s; recipes: %s\n", st.Name, site.In(st.Source, st.Environment), startedCount(st), by,
 		broker, st.Broker.State, reasonOf(st.Broker.Reason), map[string]string{site.Pretend: "simulated", site.Run: "executed"}[st.Recipes])
 	if !st.Expires.IsZero() {
 		fmt.Fprintf(w, "machines expire at %s\n", st.Expires.Local().Format("2006-01-02 15:04"))
@@ -171,7 +190,9 @@ func (s styles) writeStatus(w io.Writer, st site.Status) error {
 		if column != 2 {
 			return theme.Text
 		}
-		if i := st.Instances[row]; i.Unreachable != nil {
+		if i := st.Instances[row]; i.Unknown {
+			return theme.StateUnresolved
+		} else if i.Unreachable != nil {
 			return theme.StateProblem
 		}
 		return stateRole(st.Instances[row].State)
@@ -180,11 +201,26 @@ func (s styles) writeStatus(w io.Writer, st site.Status) error {
 		return err
 	}
 	for _, i := range st.Instances {
+		for _, command := range i.Advice {
+			fmt.Fprintf(w, "%s imports from an application that is not bound: %s\n", i.Path, command)
+		}
 		if _, err := io.WriteString(w, lastOutput(of, i.Path, i.Output)); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// startedCount says how many instances are started, as far as that is known.
+func startedCount(st site.Status) string {
+	started, all := st.Started()
+	switch unknown := st.Unknown(); {
+	case unknown == 0:
+		return fmt.Sprintf("%d of %d started", started, all)
+	case unknown < all:
+		return fmt.Sprintf("%d of %d started, %d %s", started, all, unknown, site.NotKnown)
+	}
+	return "the state is " + site.NotKnown
 }
 
 // writeHolds writes the alarms, and when the accepted rules that are held can run again.
@@ -220,7 +256,9 @@ func statusRow(i site.Instance) []string {
 		details = strings.TrimSpace(details + " " + strings.TrimSpace(i.Waits[0]))
 	}
 	state, since := i.Now()
-	if u := i.Unreachable; u != nil && !i.Machine {
+	if i.Unknown {
+		details, since = strings.TrimSpace(details+" was "+i.State.Word()), time.Time{}
+	} else if u := i.Unreachable; u != nil && !i.Machine {
 		details = strings.TrimSpace(details + " was " + i.State.Word() + "; its machine " + u.Machine + " does not answer")
 	}
 	if len(i.UsesUnreachable) > 0 {

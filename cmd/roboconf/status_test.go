@@ -68,3 +68,21 @@ func TestAlarmIsShown(t *testing.T) {
 		t.Errorf("the timeline gets %+v, %v", entry, shown)
 	}
 }
+
+func TestStatusOfStoredStates(t *testing.T) {
+	st := site.Status{Name: "Shop", Instances: []site.Instance{
+		{Path: "/a", Component: "VM", Machine: true, State: lifecycle.DeployedStarted, Unknown: true},
+		{Path: "/b", Component: "VM", Machine: true, State: lifecycle.DeployedStarted, Unknown: true},
+	}}
+	for _, want := range []string{": the state is not known;", ": 1 of 2 started, 1 not known;"} {
+		var out strings.Builder
+		if err := (styles{}).writeStatus(&out, st); err != nil {
+			t.Fatal(err)
+		}
+		got := strings.Join(strings.Fields(out.String()), " ")
+		if allStarted(st) || !strings.Contains(got, want) || !strings.Contains(got, "/a VM not known - was started") {
+			t.Errorf("want %q in\n%s", want, out.String())
+		}
+		st.Instances[1].Unknown = false
+	}
+}

@@ -29,7 +29,7 @@ func (o upOptions) showPlan(ctx context.Context, s streams, dir string) error {
 	}
 	out.plan(p)
 	if o.diff {
-		if !p.Empty || p.Retargeted {
+		if !p.Empty || p.Retargeted || len(p.Unknown) > 0 {
 			return errProblems
 		}
 		return nil

@@ -20,7 +20,6 @@ import (
 	"github.com/roboconf/workbench/runtime/managerd/feed"
 	"github.com/roboconf/workbench/runtime/preferences"
 	"github.com/roboconf/workbench/runtime/site"
-	"github.com/roboconf/workbench/runtime/site/logbook"
 )
 
 // upRun is a roboconf up that is connected to the manager of its deployment.
@@ -28,6 +27,7 @@ type upRun struct {
 	upOptions
 	manage managing
 	out    *upWriter
+	output logPrinter
 
 	f     site.Folder
 	leave func() error  // ends the manager if this process is it
@@ -52,6 +52,7 @@ const (
 var errManagerEnded = errors.New("the manager of the deployment ended unexpectedly; its log is manager.log in the folder of the deployment")
 
 func (u *upRun) run(ctx context.Context) (err error) {
+	u.output = logPrinter{out: u.out, begun: time.Now()}
 	for ended := 0; ended < mostBrief; ended++ {
 		begun := time.Now()
 		if u.f, u.leave, u.fresh, err = u.manage.start(ctx, u.attached, u.out.say); err == nil {
@@ -103,12 +104,13 @@ func (u *upRun) connected(ctx context.Context) error {
 	following, stop := context.WithCancel(context.WithoutCancel(ctx))
 	var work sync.WaitGroup
 	work.Go(func() {
-		_ = site.Follow(following, u.f, st.Revision, false, u.print) // it ends with the manager
+		err := site.Follow(following, u.f, st.Revision, false, u.print) // it ends with the manager
+		if err != nil && err.Error() == feed.ErrMissed.Error() {
+			u.out.say("further changes are not shown, because the output was read too slowly; see roboconf status")
+		}
 	})
 	if u.logs {
-		work.Go(func() {
-			_ = site.ReadLogs(following, u.f, site.LogQuery{Follow: true, New: true}, func(l logbook.Line) error { u.out.printed(l); return nil })
-		})
+		work.Go(func() { u.output.follow(following, u.f) })
 	}
 	first := make(chan bool, 1)
 	u.ended = make(chan struct{})
@@ -166,6 +168,9 @@ func (u *upRun) work(ctx context.Context) error {
 		<-looks // the watch is active
 	}
 	if !u.done {
+		if err := site.AwaitAgents(ctx, u.f, u.out.say); err != nil {
+			return err
+		}
 		if err := u.bring(ctx); err != nil {
 			return err
 		}
@@ -243,13 +248,12 @@ func (u *upRun) tellStarted(ctx context.Context) error {
 		return wrong
 	}
 	u.awaitPrinted(ctx, st.Revision)
-	started, all := st.Started()
 	if err != nil {
-		u.out.say(fmt.Sprintf("%s: %d of %d started, no more progress; see %s, or run %s again to retry", u.f.Name, started, all,
+		u.out.say(fmt.Sprintf("%s: %s, no more progress; see %s, or run %s again to retry", u.f.Name, startedCount(st),
 			u.out.of.command("status"), u.out.of.apply()))
 		return err
 	}
-	u.out.say(fmt.Sprintf("%s: %d of %d started", u.f.Name, started, all))
+	u.out.say(u.f.Name + ": " + startedCount(st))
 	ports, _ := site.Published(ctx, u.f) // other code reports an unavailable engine
 	for _, path := range slices.Sorted(maps.Keys(ports)) {
 		for _, a := range addresses(ports[path]) {

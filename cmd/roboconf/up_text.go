@@ -85,7 +85,13 @@ func (w *upWriter) plan(p site.Summary) {
 	if p.Retargeted {
 		w.print("%s: the targets of the environment changed; machines that exist stay, new ones use them", p.App)
 	}
+	if len(p.Unknown) > 0 {
+		w.print("%s: the present state of %s is not known; the files are compared with the last known one", p.App, strings.Join(p.Unknown, ", "))
+	}
 	switch {
+	case p.Empty && len(p.Unknown) > 0:
+		w.print("%s: the files do not differ from it; roboconf status says why it is not known", p.App)
+		return
 	case p.Empty && p.Retargeted:
 		return
 	case p.Empty:
@@ -178,6 +184,9 @@ func failureOf(f *lifecycle.Failure) string {
 
 // printed prints a line of a recipe's output.
 func (w *upWriter) printed(l logbook.Line) {
+	w.mu.Lock()
+	w.s.saySkipped(l)
+	w.mu.Unlock()
 	if w.json {
 		w.line(upLine{Output: &l})
 		return
@@ -193,7 +202,7 @@ func (w *upWriter) stuck(st site.Status) {
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	list := slices.DeleteFunc(slices.Clone(st.Instances), func(i site.Instance) bool { return i.State == lifecycle.DeployedStarted })
+	list := slices.DeleteFunc(slices.Clone(st.Instances), site.Instance.Started)
 	for _, i := range list {
 		i.Waits = briefly(i.Waits, list)
 		_, _ = io.WriteString(w.s.out, notStarted(w.of, i))
@@ -220,12 +229,16 @@ func briefly(reasons []string, list []site.Instance) []string {
 }
 
 func notStarted(of selector, i site.Instance) string {
-	text := fmt.Sprintf("%s is %s", i.Path, i.State.Word())
+	state, _ := i.Now()
+	text := fmt.Sprintf("%s is %s", i.Path, state)
 	if i.Problem != "" {
 		text += ": " + i.Problem
 	}
 	for _, why := range i.Waits {
 		text += "\n  " + why
+	}
+	for _, command := range i.Advice {
+		text += "\n  → " + command
 	}
 	return text + "\n" + lastOutput(of, i.Path, i.Output)
 }

@@ -38,7 +38,7 @@ func whyCommand(s streams) *cobra.Command {
 		Long: "If the application is deployed, explains the current state of the instance. Otherwise, or with --simulate, shows what\n" +
 			"it needs and which instances export it, then simulates the deployment and shows when the instance starts. If it does not start, shows\n" +
 			"the reason and the smallest change that fixes it.\n" +
-			"Exit code: 0 it is started, or starts in the simulation, 1 it does not, 2 the command could not run.",
+			"Exit code: 0 it is started, or starts in the simulation, 1 it does not or that is not known, 2 the command could not run.",
 		Example: "  roboconf why samples/lamp /app1/tomcat/guestbook",
 		Args:    cobra.RangeArgs(1, 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -237,6 +237,8 @@ func (s styles) writeWhy(w io.Writer, v whyView) error {
 	var b strings.Builder
 	b.WriteString(s.tree(s.paint(theme.Strong, v.Path)+" ("+v.Component+")", parts))
 	switch {
+	case v.State == site.NotKnown:
+		fmt.Fprintf(&b, "In the deployment %s its state is not known.\n", v.Deployed)
 	case v.Deployed != "":
 		is := "is " + v.State
 		if v.State == lifecycle.Problem.Word() {

@@ -4,6 +4,7 @@
 package filelock
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"os"
@@ -33,4 +34,11 @@ func Open(path string) (*os.File, error) {
 func Holder(path string) string {
 	text, _ := os.ReadFile(path) // without it the holder is unknown
 	return strings.TrimSpace(string(text))
+}
+
+// HolderSuspended reports whether the process that locked a file is stopped by a signal. It is false on systems without
+// /proc. The state follows the name of the program, which is in parentheses, see proc_pid_stat(5).
+func HolderSuspended(path string) bool {
+	stat, err := os.ReadFile("/proc/" + Holder(path) + "/stat")
+	return err == nil && bytes.HasPrefix(stat[bytes.LastIndexByte(stat, ')')+1:], []byte(" T "))
 }

@@ -2,6 +2,7 @@ package site
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/url"
 	"os"
@@ -37,6 +38,9 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
+// damagedJournal is a file in the folder of a machine with which its agent ends at its start.
+const damagedJournal = "damaged"
+
 type testAgent struct {
 	loop *eventloop.Loop
 	bus  bus.Bus
@@ -45,6 +49,9 @@ type testAgent struct {
 func runAgent() error {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()
+	if _, err := os.Stat(damagedJournal); err == nil {
+		return errors.New("the journal is damaged")
+	}
 	at, err := url.Parse(os.Getenv("ROBOCONF_AGENT_PARAMETERS"))
 	if err != nil {
 		return err

@@ -6,24 +6,15 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"reflect"
 
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/feed"
 	"github.com/roboconf/workbench/runtime/operation"
-	"github.com/roboconf/workbench/runtime/site/logbook"
 	"github.com/roboconf/workbench/simulator/fault"
 )
-
-// LogQuery are the parameters of ReadLogs.
-type LogQuery struct {
-	Path   string `json:"path"`
-	Follow bool   `json:"follow"`
-	New    bool   `json:"new,omitempty"` // only what is printed from now on
-	// Actions asks for what users did instead: Op of a line is who, Text is what. Path is ignored.
-	Actions bool `json:"actions,omitempty"`
-}
 
 // Requests of other programs, see docs/reference/api.md. Their answers are the types of this package.
 const (
@@ -86,6 +77,14 @@ type (
 	}
 )
 
+// Validate refuses a relative folder, because the manager does not know the working directory of its client.
+func (q joinQuery) Validate() error {
+	if !filepath.IsAbs(q.Source) {
+		return fmt.Errorf("add the application of %q: give the absolute path of its folder", q.Source)
+	}
+	return nil
+}
+
 // routes answers other programs of this user.
 func (s *Site) routes() *api.Routes {
 	var r api.Routes
@@ -109,7 +108,7 @@ func (s *Site) ownRoutes() *api.Routes {
 	api.Handle(&r, getHistory, func(_ context.Context, q historyQuery, send func(any) error) error { return s.sendHistory(q, send) })
 	api.Handle(&r, getLogs, s.logs)
 	api.Handle(&r, getWhy, func(_ context.Context, q pathQuery, send func(any) error) error {
-		app, _ := s.manager.App(s.Name)
+		app := s.present()
 		e := s.Current().explained(app, q.Path)
 		if e.State.Waits() {
 			e.Advice = append(e.Advice, s.bindings(app.Graph, e.Component)...)
@@ -235,43 +234,6 @@ func (s *Site) sendEvents(ctx context.Context, q eventQuery, send func(any) erro
 	})
 }
 
-func (s *Site) logs(ctx context.Context, q LogQuery, send func(any) error) error {
-	book, file := s.output, s.logName()
-	if q.Actions {
-		book, file, q.Path = s.actions, s.actionsName(), ""
-	}
-	lines, stop := book.Follow()
-	defer stop()
-	var kept []logbook.Line
-	if !q.New {
-		var err error
-		if kept, err = logbook.Read(s.path(file), q.Path); err != nil {
-			return err
-		}
-	}
-	for _, l := range kept {
-		if err := send(l); err != nil {
-			return err
-		}
-	}
-	for q.Follow {
-		select {
-		case l, open := <-lines:
-			if !open {
-				return nil
-			}
-			if l.About(q.Path) {
-				if err := send(l); err != nil {
-					return err
-				}
-			}
-		case <-ctx.Done():
-			return nil
-		}
-	}
-	return nil
-}
-
 // end requests the end of the deployment, and reports its progress until the server closes.
 func (s *Site) end(ctx context.Context, send func(any) error) error {
 	sub := s.Feed().Subscribe(0, 0)
@@ -295,7 +257,7 @@ func ReadStatus(ctx context.Context, f Folder) (Status, error) {
 		st, err = f.storedStatus()
 		return err
 	})
-	if errors.Is(err, ErrHeld) {
+	if errors.Is(err, ErrHeld) || errors.Is(err, api.ErrUnresponsive) {
 		return f.recordStatus(), err
 	}
 	if err != nil {
@@ -323,29 +285,4 @@ func Published(ctx context.Context, f Folder) (map[string]string, error) {
 		}
 	}
 	return ports, err
-}
-
-// ReadLogs passes the output of recipes to take. With LogQuery.Follow it continues until ctx ends.
-func ReadLogs(ctx context.Context, f Folder, q LogQuery, take func(logbook.Line) error) error {
-	err := f.ask(ctx, getLogs, q, func(part json.RawMessage) error {
-		var l logbook.Line
-		if err := json.Unmarshal(part, &l); err != nil {
-			return err
-		}
-		return take(l)
-	})
-	if !errors.Is(err, api.ErrNobody) || f.via != "" {
-		return err
-	}
-	file := f.logName()
-	if q.Actions {
-		file = f.actionsName()
-	}
-	lines, err := logbook.Read(f.path(file), q.Path)
-	for _, l := range lines {
-		if err == nil {
-			err = take(l)
-		}
-	}
-	return err
 }

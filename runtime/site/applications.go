@@ -169,7 +169,11 @@ func (f Folder) chosen(source string) Folder {
 }
 
 // join answers Join.
-func (s *Site) join(source string) error {
+func (s *Site) join(dir string) error {
+	source, err := absolute(dir)
+	if err != nil {
+		return err
+	}
 	name, err := nameOf(source)
 	if err != nil {
 		return err
@@ -198,6 +202,7 @@ func (s *Site) remove(ctx context.Context, tell func(string)) error {
 	defer s.forget()
 	app, there := s.manager.App(s.Name)
 	if there {
+		s.tellImporters(tell)
 		if err := s.undeployAll(ctx, shortAbsence, tell); err != nil {
 			tell("not everything could be undone: " + err.Error() + "; it is ended by force")
 			if err := removeMachines(ctx, s.Current(), s.Name, tell); err != nil {
@@ -290,12 +295,43 @@ func (s *Site) externals() []External {
 // bindings returns the commands that bind what a component still lacks.
 func (s *Site) bindings(g *model.Graph, component string) (commands []string) {
 	needs := externalPrefixes(g, g.Component(component))
+	if len(needs) == 0 {
+		return nil
+	}
 	for _, e := range s.externals() {
-		if len(e.Bound) == 0 && len(e.Others) > 0 && slices.Contains(needs, e.Prefix) {
-			commands = append(commands, "roboconf bind "+shellword.Join(s.Name, e.Prefix))
+		switch {
+		case len(e.Bound) > 0 || !slices.Contains(needs, e.Prefix):
+		case len(e.Others) > 0:
+			commands = append(commands, bindCommand(s.Name, e.Prefix))
+		default:
+			commands = append(commands, fmt.Sprintf("roboconf up --domain %s DIR for an application that exports %s, then %s",
+				s.Domain, e.Prefix, bindCommand(s.Name, e.Prefix)))
 		}
 	}
 	return commands
+}
+
+func bindCommand(app, prefix string) string { return shellword.Join("roboconf", "bind", app, prefix) }
+
+// adviseBindings tells the instances that wait how to bind what they lack.
+func (s *Site) adviseBindings(g *model.Graph, list []Instance) {
+	for n, i := range list {
+		if i.State.Waits() {
+			list[n].Advice = s.bindings(g, i.Component)
+		}
+	}
+}
+
+// tellImporters names the applications that are bound to this one, before it is removed.
+func (s *Site) tellImporters(tell func(string)) {
+	for _, other := range s.each() {
+		for _, e := range other.externals() {
+			if other.Name != s.Name && slices.Contains(e.Bound, s.Name) {
+				tell(fmt.Sprintf("%s uses %s and loses its variables %s; when %[2]s runs again, bind it with %[4]s",
+					other.Name, s.Name, e.Prefix, bindCommand(other.Name, e.Prefix)))
+			}
+		}
+	}
 }
 
 // externalPrefixes returns the prefixes of the external imports of components, sorted.
@@ -315,6 +351,6 @@ func externalPrefixes(g *model.Graph, components ...*model.Component) []string {
 // Externals returns what an application imports from others, sorted.
 func Externals(ctx context.Context, f Folder) ([]External, error) {
 	var list []External
-	err := f.ask(ctx, getExternals, nil, func(text json.RawMessage) error { return json.Unmarshal(text, &list) })
+	err := f.askManager(ctx, getExternals, nil, func(text json.RawMessage) error { return json.Unmarshal(text, &list) })
 	return list, err
 }

@@ -39,6 +39,8 @@ type Changes struct {
 	Expenses *Expenses // nil unless machines come from clouds
 	Notes    []string  // about new machines in an environment, and about restarts
 	Barriers []string  // why they would not work: then nothing is created
+	// Unknown are the machines whose agents are not heard. The plan assumes their last known states.
+	Unknown []string
 
 	from *template.Template
 }
@@ -146,6 +148,7 @@ func (f *Folder) changes(ctx context.Context, where infrastructure, t *template.
 	if app.Damaged != "" {
 		return c, fmt.Errorf("up %s: the deployment is damaged (%s); roboconf down removes it", f.Source, app.Damaged)
 	}
+	c.Unknown = silentMachines(app.Statuses)
 	if err := f.checkElements(t.App); err != nil {
 		return c, err
 	}
@@ -317,8 +320,8 @@ func (s *Site) await(ctx context.Context, so func(managerd.App) bool) error {
 		within, cancel := context.WithTimeout(ctx, stuckAfter)
 		err := s.manager.Wait(within, s.Name, func(a managerd.App) bool {
 			moved := version != 0 && a.Version != version
-			version, app = a.Version, a
-			return moved || so(a)
+			version, app = a.Version, s.known(a)
+			return moved || so(app)
 		})
 		cancel()
 		switch {
@@ -356,7 +359,8 @@ func mayProgress(g *model.Graph, list []manager.Status, still time.Duration) boo
 		up[st.Path] = st.State == lifecycle.DeployedStarted
 		above := up[st.Path[:strings.LastIndexByte(st.Path, '/')]]
 		asked := above && st.Failure == nil && (st.State == lifecycle.NotDeployed || st.State == lifecycle.DeployedStopped)
-		return st.State.Transitive() || st.Failure.Retried() || still < reconnecting && (asked || st.Restarting || st.State == lifecycle.Problem || arriving(g, list, st))
+		silent := st.Unknown || st.State == lifecycle.Problem && (st.Failure == nil || st.Failure.Operation != manager.StartMachine)
+		return st.State.Transitive() || st.Failure.Retried() || still < reconnecting && (asked || st.Restarting || silent || arriving(g, list, st))
 	})
 }
 
@@ -370,8 +374,8 @@ func arriving(g *model.Graph, list []manager.Status, st manager.Status) bool {
 	})
 }
 
-// allStarted reports whether every instance runs with the values of the model.
+// allStarted reports whether every instance is known to run with the values of the model.
 func allStarted(a managerd.App) bool {
-	behind := func(st manager.Status) bool { return st.Restarting || st.Outdated != "" }
+	behind := func(st manager.Status) bool { return st.Restarting || st.Outdated != "" || st.Unknown }
 	return a.Version != 0 && a.All(lifecycle.DeployedStarted) && !slices.ContainsFunc(a.Statuses, behind)
 }

@@ -36,7 +36,7 @@ func AwaitStarted(ctx context.Context, f Folder) error {
 
 // Follow passes the events after a revision to take, until ctx or the process that manages the deployment ends.
 func Follow(ctx context.Context, f Folder, since uint64, each bool, take func(feed.Event) error) error {
-	return f.ask(ctx, getEvents, eventQuery{since, each}, func(text json.RawMessage) error {
+	return f.subscribe(ctx, getEvents, eventQuery{since, each}, func(text json.RawMessage) error {
 		var e feed.Event
 		if err := json.Unmarshal(text, &e); err != nil {
 			return fmt.Errorf("read an event: %w", err)
@@ -48,7 +48,7 @@ func Follow(ctx context.Context, f Folder, since uint64, each bool, take func(fe
 // Attend stays connected to the process that manages a deployment, until ctx or that process ends. first hears whether no other program attends: then
 // this one decides when the deployment ends.
 func Attend(ctx context.Context, f Folder, first func(bool)) error {
-	return f.ask(ctx, getAttend, nil, func(text json.RawMessage) error {
+	return f.subscribe(ctx, getAttend, nil, func(text json.RawMessage) error {
 		var alone bool
 		err := json.Unmarshal(text, &alone)
 		if err == nil {
@@ -70,6 +70,11 @@ func Gone(ctx context.Context, f Folder) (bool, error) {
 	return err == nil && unlock == nil, err
 }
 
+// subscribe is ask for a response without an end. It outlasts a manager that is suspended for a while.
+func (f Folder) subscribe(ctx context.Context, route string, parameters any, take func(json.RawMessage) error) error {
+	return f.ask(api.WithTimeout(ctx, api.Never), route, parameters, take)
+}
+
 // one returns the only value of a response. There may be parameters.
 func one[T any](ctx context.Context, f Folder, route string, parameters ...any) (value T, err error) {
 	var q any
@@ -83,22 +88,28 @@ func one[T any](ctx context.Context, f Folder, route string, parameters ...any) 
 // Managed returns the deployment of an application folder if a process manages it. The application may still have to join a deployment with the name
 // domain, see Join.
 func Managed(ctx context.Context, root, domain, dir string) (Folder, Status, bool) {
+	f, st, err := FindManager(ctx, root, domain, dir)
+	return f, st, err == nil
+}
+
+// FindManager is Managed with the reason why no process answers, such as api.ErrUnresponsive.
+func FindManager(ctx context.Context, root, domain, dir string) (Folder, Status, error) {
 	dir, environment := SplitReference(dir)
 	source, err := absolute(dir)
 	if err != nil {
-		return Folder{}, Status{}, false
+		return Folder{}, Status{}, err
 	}
 	folder, err := folderFor(root, domain, source, environment)
 	if err != nil {
-		return Folder{}, Status{}, false // Open says why
+		return Folder{}, Status{}, err
 	}
 	f, err := readFolder(folder)
 	if err != nil {
-		return Folder{}, Status{}, false
+		return Folder{}, Status{}, err
 	}
 	f = f.chosen(source)
 	st, err := one[Status](ctx, f, getStatus)
-	return f, st, err == nil
+	return f, st, err
 }
 
 // LeaveBy asks the process that manages a deployment to leave it to another one, and waits until it did. Machines keep running.

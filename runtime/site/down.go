@@ -63,6 +63,11 @@ const workers = 8
 func removeMachines(ctx context.Context, f Folder, application string, tell func(string)) error {
 	here := f.infrastructure(tell)
 	defer here.close()
+	if processes, is := here.(*localHost); is && application == "" {
+		if err := processes.machines().DestroyDamaged(ctx, tell); err != nil {
+			return err
+		}
+	}
 	left, err := f.existing(ctx, here)
 	if err != nil {
 		return err
@@ -123,19 +128,24 @@ func removeAll(ctx context.Context, f Folder, tell func(string)) error {
 }
 
 // Down removes an application and, with the last one, its deployment. If a manager runs, it does that; otherwise everything is found by its label. It
-// returns ErrNone if there is no such deployment, ErrShared if only a manager can do it.
+// returns ErrNone or ErrMistaken if there is no such deployment, ErrShared if only a manager can do it.
 func Down(ctx context.Context, root, what string, log *slog.Logger, tell func(string)) (Folder, error) {
 	if err := removeLeftovers(root); err != nil {
 		return Folder{}, err
 	}
-	f, err := Find(root, what)
+	f, err := findToRemove(ctx, root, what, tell)
 	if err == nil {
 		err = f.elsewhere()
 	}
 	if err != nil {
 		return f, err
 	}
-	err = f.ask(ctx, postDown, nil, func(part json.RawMessage) error {
+	defer func() {
+		if f.isGone() {
+			noteRemoval(root, f)
+		}
+	}()
+	err = f.askManager(ctx, postDown, nil, func(part json.RawMessage) error {
 		var words string
 		if err := json.Unmarshal(part, &words); err != nil {
 			return err
@@ -148,6 +158,8 @@ func Down(ctx context.Context, root, what string, log *slog.Logger, tell func(st
 		return f, waitGone(ctx, f)
 	case ctx.Err() != nil:
 		return f, ctx.Err()
+	case errors.Is(err, api.ErrUnresponsive), errors.Is(err, ErrHeld):
+		return f, err
 	case !errors.Is(err, api.ErrNobody):
 		log.Warn("the up that runs did not finish", "error", err)
 	}

@@ -78,9 +78,9 @@ func (s *Site) Unnoticed() time.Time {
 
 // Break injects a fault into a managed deployment.
 func Break(ctx context.Context, f Folder, what fault.Fault) error {
-	err := f.ask(ctx, postFault, faultQuery{what.Fault()}, nil)
+	err := f.askManager(ctx, postFault, faultQuery{what.Fault()}, nil)
 	if errors.Is(err, api.ErrNobody) {
-		return fmt.Errorf("%s: the manager of %s is not running; start it with roboconf up", what.Fault(), f.Name)
+		return fmt.Errorf("%s: %w", what.Fault(), notRunning{f})
 	}
 	return err
 }
@@ -91,9 +91,9 @@ func Operate(ctx context.Context, f Folder, op manager.Op) error {
 	if err != nil {
 		return err
 	}
-	err = f.ask(ctx, postDo, q, nil)
+	err = f.askManager(ctx, postDo, q, nil)
 	if errors.Is(err, api.ErrNobody) {
-		return fmt.Errorf("%s: the manager of %s is not running; start it with roboconf up", operation.Words(op), f.Name)
+		return fmt.Errorf("%s: %w", operation.Words(op), notRunning{f})
 	}
 	return err
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/roboconf/workbench/internal/atomicfile"
 	"github.com/roboconf/workbench/internal/filelock"
 	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/runtime/api"
 )
 
 // Record is stored before anything of a deployment exists. With it, everything can be removed from any folder, after any crash.
@@ -56,6 +57,8 @@ const (
 	// stored as format 1, so that an earlier version can read them.
 	format     = 3
 	recordFile = "site.json"
+	// recordCopy is a second record, with which a deployment can be named and removed when the first one is damaged.
+	recordCopy = "site.copy.json"
 	lockFile   = "lock"
 )
 
@@ -88,7 +91,12 @@ func Root(env func(string) string) (string, error) {
 // folderFor returns the folder of the deployment that has the application of a source. If none has it: the deployment that a user names, by its name or
 // that of an application in it; otherwise one that does not exist yet. Without a name, the application gets its own deployment in each environment.
 func folderFor(root, domain, source, environment string) (string, error) {
-	list, _ := List(root) // others may be damaged
+	list, damaged, _ := scan(root) // the caller reports a root that cannot be used
+	for _, d := range damaged {
+		if d.spare != nil { // its applications must not get a second deployment
+			list = append(list, d.spare.each()...)
+		}
+	}
 	named := filepath.Join(root, folderOf(cmp.Or(domain, In(source, environment))))
 	for _, f := range list {
 		if domain != "" && (f.Domain == domain || f.Name == domain) {
@@ -163,48 +171,89 @@ func readableName(source string, apart ...string) string {
 
 // List returns the deployments below a root, once for each application, sorted by name, then source. It also returns an error for those that cannot be read.
 func List(root string) ([]Folder, error) {
+	list, damaged, err := scan(root)
+	for _, d := range damaged {
+		err = errors.Join(err, d)
+	}
+	return list, err
+}
+
+// scan is List with the deployments that cannot be read apart.
+func scan(root string) (list []Folder, damaged []*Damaged, err error) {
 	entries, err := os.ReadDir(root)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
+		return nil, nil, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read %s: %w", root, err)
+		return nil, nil, fmt.Errorf("read %s: %w", root, err)
 	}
-	var list []Folder
-	var wrong error
 	for _, e := range entries {
 		if !e.IsDir() || strings.HasSuffix(e.Name(), removed) {
 			continue
 		}
 		f, err := readFolder(filepath.Join(root, e.Name()))
-		switch {
-		case errors.Is(err, fs.ErrNotExist): // it is being created or removed
-		case err != nil:
-			wrong = errors.Join(wrong, err)
-		default:
-			for _, a := range f.applications() {
-				f.Application = a
-				list = append(list, f)
-			}
+		if d, is := errors.AsType[*Damaged](err); is {
+			damaged = append(damaged, d)
+		} else if err == nil { // otherwise it is being created or removed
+			list = append(list, f.each()...)
 		}
 	}
 	slices.SortFunc(list, func(x, y Folder) int {
 		return cmp.Or(strings.Compare(x.Name, y.Name), strings.Compare(x.Source, y.Source))
 	})
-	return list, wrong
+	return list, damaged, nil
 }
 
-func readFolder(dir string) (Folder, error) {
-	text, err := os.ReadFile(filepath.Join(dir, recordFile))
-	if err != nil {
-		return Folder{}, err
+// each returns the folder with each of its applications.
+func (f Folder) each() (list []Folder) {
+	for _, a := range f.applications() {
+		f.Application = a
+		list = append(list, f)
 	}
+	return list
+}
+
+// readFolder returns the deployment in a folder. Its error is fs.ErrNotExist if there is none, otherwise a *Damaged.
+func readFolder(dir string) (Folder, error) {
+	f, err := readRecord(dir, recordFile)
+	if err == nil {
+		return f, nil
+	}
+	spare, spareErr := readRecord(dir, recordCopy)
+	if errors.Is(err, fs.ErrNotExist) {
+		if spareErr != nil {
+			return Folder{}, err
+		}
+		if f, err = readRecord(dir, recordFile); err == nil { // both were written just now
+			return f, nil
+		}
+		if _, err := os.Stat(dir); err != nil { // both were removed just now
+			return Folder{}, err
+		}
+	}
+	d := &Damaged{Dir: dir, reason: err}
+	if spareErr == nil && !errors.Is(err, errNewer) {
+		d.spare = &spare
+	}
+	return Folder{Dir: dir}, d
+}
+
+var errNewer = errors.New("it was written by a newer roboconf; use that one")
+
+func readRecord(dir, name string) (Folder, error) {
 	f := Folder{Dir: dir}
-	switch err := json.Unmarshal(text, &f.Record); {
-	case err != nil:
-		return f, fmt.Errorf("read %s: %w; what it says cannot be told, look after its machines by hand", filepath.Join(dir, recordFile), err)
+	text, err := os.ReadFile(f.path(name))
+	if err != nil {
+		return f, err
+	}
+	switch err = json.Unmarshal(text, &f.Record); {
 	case f.Format > format:
-		return f, fmt.Errorf("read %s: it was written by a newer roboconf; use that one", filepath.Join(dir, recordFile))
+		err = errNewer
+	case err == nil && f.Domain == "":
+		err = errors.New("it names no deployment")
+	}
+	if err != nil {
+		return f, fmt.Errorf("read %s: %w", f.path(name), err)
 	}
 	f.Application = f.Record.Application
 	return f, nil
@@ -246,12 +295,26 @@ func removeLeftovers(root string) error {
 var ErrNone = errors.New("no such deployment")
 
 // Find returns a deployment by the folder of the application, the name of the application, or the name of the deployment. Deployments in
-// environments are found by In.
+// environments are found by In. If that deployment cannot be read, the error is a *Damaged; others do not matter.
 func Find(root, what string) (Folder, error) {
-	list, err := List(root)
+	list, damaged, err := scan(root)
 	if err != nil {
 		return Folder{}, err
 	}
+	f, err := findIn(list, what)
+	if !errors.Is(err, ErrNone) {
+		return f, err
+	}
+	for _, d := range damaged {
+		if d.is(what) {
+			return Folder{}, d
+		}
+		err = fmt.Errorf("%w\nskipped: %v", err, d)
+	}
+	return f, err
+}
+
+func findIn(list []Folder, what string) (Folder, error) {
 	what, environment := SplitReference(what)
 	all := slices.Clone(list)
 	list = slices.DeleteFunc(list, func(f Folder) bool { return f.Environment != environment && f.Domain != what })
@@ -360,6 +423,9 @@ var ErrHeld = errors.New("another roboconf is at work there")
 func lock(file string) (unlock func(), err error) {
 	f, err := filelock.Open(file)
 	switch {
+	case errors.Is(err, filelock.ErrLocked) && filelock.HolderSuspended(file):
+		return nil, fmt.Errorf("process %s has it and %w, because it is suspended; continue it with kill -CONT %[1]s",
+			filelock.Holder(file), api.ErrUnresponsive)
 	case errors.Is(err, filelock.ErrLocked):
 		return nil, fmt.Errorf("%w (process %s); wait until it is done, or end it", ErrHeld, filelock.Holder(file))
 	case errors.Is(err, filelock.ErrRemoved):
@@ -383,7 +449,11 @@ func (f Folder) save() error {
 	if err != nil {
 		return fmt.Errorf("write the record of %s: %w", f.Name, err)
 	}
-	return writePrivate(f.path(recordFile), append(text, '\n'))
+	text = append(text, '\n')
+	if err := writePrivate(f.path(recordFile), text); err != nil {
+		return err
+	}
+	return writePrivate(f.path(recordCopy), text)
 }
 
 // writePrivate writes a file that only this user can read.

@@ -92,6 +92,9 @@ func ReadPlan(ctx context.Context, o Options) (Summary, error) {
 		}
 		return err
 	})
+	if f.vanished(ctx, err) {
+		return ReadPlan(ctx, o)
+	}
 	return p, err
 }
 
@@ -132,9 +135,8 @@ func (s *Site) sendPlan(ctx context.Context, q planQuery, send func(any) error) 
 	if err != nil {
 		return err
 	}
-	app, _ := s.manager.App(s.Name)
 	f := s.Current()
-	c, err := f.changes(ctx, s.infrastructure, t, app, q.Restart)
+	c, err := f.changes(ctx, s.infrastructure, t, s.present(), q.Restart)
 	if err != nil {
 		return err
 	}

@@ -56,7 +56,7 @@ func (c *runningBroker) letters(ctx context.Context, domain string, q LetterQuer
 // DeadLetters asks for the dead letters of a deployment. A broker of ours runs only while an up does; somebody else's is asked directly.
 func DeadLetters(ctx context.Context, f Folder, q LetterQuery) (Letters, error) {
 	var out Letters
-	err := f.ask(ctx, postLetters, q, func(part json.RawMessage) error { return json.Unmarshal(part, &out) })
+	err := f.askManager(ctx, postLetters, q, func(part json.RawMessage) error { return json.Unmarshal(part, &out) })
 	if !errors.Is(err, api.ErrNobody) {
 		return out, err
 	}

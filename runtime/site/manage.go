@@ -51,6 +51,7 @@ func (s *Site) Manage(ctx context.Context) error {
 		case <-s.manager.Ended():
 			return s.Leave(context.WithoutCancel(ctx))
 		case now := <-tick.C:
+			s.restoreSocket()
 			if news := outage.news(s.manager.Bus().State()); news != "" {
 				s.progress(news)
 			}

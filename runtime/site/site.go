@@ -359,15 +359,17 @@ func (s *Site) printed(o manager.Output) {
 // Status returns the current status.
 func (s *Site) Status() Status {
 	revision := s.Feed().Revision()
-	app, _ := s.manager.App(s.Name)
+	app := s.present()
 	s.output.Sync() // failures are reported with their output
 	st := s.Current().recordStatus()
 	st.Running, st.Pid, st.Revision = true, os.Getpid(), revision
+	st.Socket, _ = s.Current().socket() // the manager makes an unreadable one again
 	st.Version, st.Built, st.Background = s.opt.Version, Built(), s.opt.Background
 	state := s.manager.Bus().State()
 	st.Broker.State, st.Broker.Reason = state.Status.String(), state.Reason
 	st.Instances, st.Faults = s.Current().instances(app.Graph, app.Statuses), s.faults.List(s.Name)
 	st.Rules, st.Alarms = app.Automation.Rules, app.Automation.Alarms
+	s.adviseBindings(app.Graph, st.Instances)
 	return st
 }
 

@@ -113,7 +113,7 @@ func TestUpAgainDown(t *testing.T) {
 		t.Fatal(err)
 	}
 	st, err := ReadStatus(soon(t), s.Folder)
-	if started, all := st.Started(); err != nil || st.Running || started != all || all == 0 {
+	if started, all := st.Started(); err != nil || st.Running || started != 0 || st.Unknown() != all || all == 0 {
 		t.Errorf("after leaving: %d of %d started, running: %t, %v", started, all, st.Running, err)
 	}
 

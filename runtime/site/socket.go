@@ -1,6 +1,7 @@
 package site
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -13,6 +14,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/filelock"
+	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/api"
 )
 
@@ -30,6 +32,21 @@ func (s *Site) listen() error {
 		s.server, err = api.Listen(at, s.routes())
 	}
 	return err
+}
+
+// restoreSocket makes the socket again if it was deleted, as cleaners of temporary folders do.
+func (s *Site) restoreSocket() {
+	at, _ := s.Current().socket() // an unreadable path is replaced too
+	if _, err := os.Stat(s.Dir); err != nil || s.server.ListensAt(at) {
+		return
+	}
+	at, err := s.Current().makeSocket()
+	if err == nil {
+		err = s.server.Move(at)
+	}
+	if err != nil {
+		s.log.Warn("make the control socket again", "error", err)
+	}
 }
 
 // closeServer ends all responses.
@@ -108,11 +125,59 @@ func (f Folder) ask(ctx context.Context, route string, parameters any, take func
 			return fmt.Errorf("%s: %w", route, api.ErrNobody)
 		}
 	}
+	if f.via != "" { // the network may be away for a while
+		ctx = api.WithTimeout(ctx, api.Never)
+	}
 	err = api.Call(ctx, at, f.route(route), parameters, take)
 	if errors.Is(err, api.ErrVersion) && f.Joined == 0 { // a version whose deployments have one application
 		err = api.Call(ctx, at, route, parameters, take)
 	}
+	if errors.Is(err, api.ErrUnresponsive) {
+		return f.unresponsive()
+	}
 	return err
+}
+
+// unresponsive returns the error for a process that has the lock of the deployment but does not answer.
+func (f Folder) unresponsive() error {
+	return fmt.Errorf("the manager of %s (process %s) %w; if it is suspended, continue it with kill -CONT %[2]s; "+
+		"otherwise end it with kill -9 %[2]s: the machines keep running, and %[4]s starts another one",
+		cmp.Or(f.Name, f.Dir), filelock.Holder(f.path(lockFile)), api.ErrUnresponsive, f.startCommand())
+}
+
+// startCommand returns the command that starts a manager for the deployment.
+func (f Folder) startCommand() string {
+	if f.Environment != "" {
+		return shellword.Join("roboconf", "push", f.Source, "--to", f.Environment)
+	}
+	return shellword.Join("roboconf", "up", f.Source)
+}
+
+// askManager is ask for requests that only a manager can answer. It waits for one that has no socket at the moment.
+func (f Folder) askManager(ctx context.Context, route string, parameters any, take func(json.RawMessage) error) error {
+	return f.askOrRead(ctx, route, parameters, take, func() error { return notRunning{f} })
+}
+
+// notRunning is api.ErrNobody in words for users.
+type notRunning struct{ f Folder }
+
+func (notRunning) Unwrap() error { return api.ErrNobody }
+func (e notRunning) Error() string {
+	return fmt.Sprintf("the manager of %s is not running; start it with %s", e.f.Name, e.f.startCommand())
+}
+
+// vanished reports whether a request failed because the application was removed meanwhile.
+func (f Folder) vanished(ctx context.Context, err error) bool {
+	if errors.Is(err, api.ErrEnded) {
+		_, _ = Gone(ctx, f) // a manager closes its socket before it removes the folder
+	}
+	return err != nil && f.via == "" && f.isRemoved()
+}
+
+// isRemoved reports whether the application has left the deployment, or the deployment was removed or replaced.
+func (f Folder) isRemoved() bool {
+	now, err := readFolder(f.Dir)
+	return errors.Is(err, fs.ErrNotExist) || err == nil && (!now.has(f.Source) || !now.Created.Equal(f.Created))
 }
 
 // route returns the route of a request for the chosen application. It always has its name: the first application may be another one when the request
@@ -134,7 +199,10 @@ func (f Folder) askOrRead(ctx context.Context, route string, parameters any, tak
 			return err
 		}
 		unlock, err := lock(f.path(lockFile))
-		if err != nil {
+		switch {
+		case errors.Is(err, fs.ErrNotExist):
+			return fmt.Errorf("read the deployment of %s: %w (%w)", f.Source, ErrNone, fs.ErrNotExist)
+		case err != nil:
 			return fmt.Errorf("read the deployment of %s: %w", f.Source, err)
 		}
 		defer unlock()
@@ -148,9 +216,13 @@ func (f Folder) answers(ctx context.Context) bool {
 	return err == nil && !errors.Is(known.ask(ctx, getStatus, nil, nil), api.ErrNobody)
 }
 
-// whileHeld tries again for as long as another program holds the lock, at most for patience.
+// whileHeld tries again for as long as another program holds the lock: at most for patience, because a broker may be
+// starting, unless the caller chose a shorter timeout than usual.
 func whileHeld(ctx context.Context, try func() error) error {
 	limit := time.NewTimer(patience)
+	if timeout := api.Timeout(ctx); timeout > 0 && timeout < api.DefaultTimeout {
+		limit.Reset(timeout)
+	}
 	defer limit.Stop()
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()

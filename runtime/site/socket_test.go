@@ -3,6 +3,7 @@ package site
 import (
 	"errors"
 	"log/slog"
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -99,5 +100,68 @@ func TestRoutesAreInTheReference(t *testing.T) {
 	}
 	if rows := strings.Count(string(page), "\n| `"); rows != len(routes) {
 		t.Errorf("%d routes, %d rows", len(routes), rows)
+	}
+}
+
+func TestDeletedSocketIsMadeAgain(t *testing.T) {
+	t.Parallel()
+	for _, o := range []Options{ground(t, "hello"), deep(t, ground(t, "hello"))} {
+		f, leave, err := Serve(soon(t), o)
+		if err != nil {
+			t.Fatal(err)
+		}
+		st, err := ReadStatus(soon(t), f)
+		if err = errors.Join(err, os.Remove(st.Socket)); err != nil {
+			t.Error(err)
+		}
+		if _, err := Externals(soon(t), f); err != nil {
+			t.Errorf("a request without the socket: %v", err)
+		}
+		if err := leave(); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
+func TestRefusalsOfTheManager(t *testing.T) {
+	t.Parallel()
+	s := ground(t, "hello").opened(t)
+	defer func() { _ = s.Leave(soon(t)) }()
+	f := s.Current()
+	if err := f.ask(soon(t), postJoin, joinQuery{"."}, nil); err == nil || !strings.Contains(err.Error(), "absolute path") {
+		t.Errorf("a relative folder: %v", err)
+	}
+	other := UpdateQuery{Digest: "0123456789abcdef"}
+	if err := f.ask(soon(t), postApply, other, nil); err == nil || !strings.Contains(err.Error(), ErrOtherPlan.Error()) {
+		t.Errorf("the error line for another digest: %v", err)
+	}
+	if err := Update(soon(t), f, other, func(Summary) {}, func(string) {}); !errors.Is(err, ErrOtherPlan) {
+		t.Errorf("another digest: %v", err)
+	}
+}
+
+func TestPlanOfADeploymentThatDisappears(t *testing.T) {
+	t.Parallel()
+	o := ground(t, "hello")
+	f := recorded(t, o.Root, "Hello", o.Source)
+	manager, err := net.Listen("unix", filepath.Join(t.TempDir(), "s")) // one that ends when it is asked
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer manager.Close()
+	err = os.Symlink(manager.Addr().String(), f.path(socketName))
+	if err = errors.Join(err, os.WriteFile(f.path(socketFile), []byte(manager.Addr().String()), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	go func() {
+		if conn, err := manager.Accept(); err == nil {
+			_ = errors.Join(f.remove(), conn.Close())
+		}
+	}()
+	if p, err := ReadPlan(soon(t), o); err != nil || !p.New {
+		t.Errorf("the plan is %+v, %v", p, err)
+	}
+	if _, err := ReadStatus(soon(t), f); !errors.Is(err, ErrNone) || !f.vanished(soon(t), err) {
+		t.Errorf("without its lock: %v", err)
 	}
 }

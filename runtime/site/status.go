@@ -22,6 +22,7 @@ type Status struct {
 	Expires time.Time `json:"expires,omitzero"`
 	Running bool      `json:"running"` // a process manages it; otherwise this is the stored status
 	Pid     int       `json:"pid,omitempty"`
+	Socket  string    `json:"socket,omitempty"` // where that process answers, see docs/reference/api.md
 	// Version and Built identify the program of that process. Background is set when it only manages the deployment.
 	Version    string     `json:"version,omitempty"`
 	Built      time.Time  `json:"built,omitzero"`
@@ -62,6 +63,10 @@ type Instance struct {
 	Waits     []string        `json:"waits,omitempty"`     // why it is not started
 	Output    []string        `json:"output,omitempty"`    // the last lines of the recipe that failed
 	Job       bool            `json:"job,omitempty"`       // its start recipe does its work and ends
+	// Advice are commands that give it what it waits for.
+	Advice []string `json:"advice,omitempty"`
+	// Unknown is set while no manager hears the agent of its machine. State is then the stored one.
+	Unknown bool `json:"unknown,omitempty"`
 	// Unreachable is set if its machine does not answer. State is then the last known one.
 	Unreachable *Unreachable `json:"unreachable,omitempty"`
 	// UsesUnreachable are the paths of the unreachable instances that it imports from.
@@ -92,7 +97,7 @@ func (f Folder) instances(g *model.Graph, list []manager.Status) []Instance {
 	for i, s := range list {
 		out[i] = Instance{
 			Path: s.Path, Component: s.Component, Machine: s.Machine, State: s.State, Since: s.Since, Address: s.Address, MachineID: s.MachineID,
-			Job: s.Job, UsesUnreachable: s.UsesUnreachable,
+			Job: s.Job, Unknown: s.Unknown, UsesUnreachable: s.UsesUnreachable,
 		}
 		if u := s.Unreachable; u != nil {
 			out[i].Unreachable = &Unreachable{Machine: u.Machine, Since: u.Since, Reason: u.Why, Withdrawn: u.Withdrawn}
@@ -111,10 +116,15 @@ func (f Folder) instances(g *model.Graph, list []manager.Status) []Instance {
 	return out
 }
 
+// NotKnown is what users read instead of a state that is only stored.
+const NotKnown = "not known"
+
 // Now returns the state as users know it, and since when. The state of an instance on an unreachable machine is unknown, and
 // a started job is done.
 func (i Instance) Now() (word string, since time.Time) {
 	switch {
+	case i.Unknown:
+		return NotKnown, i.Since
 	case i.Unreachable != nil && !i.Machine:
 		return "unreachable", i.Unreachable.Since
 	case i.Job && i.State == lifecycle.DeployedStarted:
@@ -124,7 +134,9 @@ func (i Instance) Now() (word string, since time.Time) {
 }
 
 // Started reports whether it is known to be started.
-func (i Instance) Started() bool { return i.State == lifecycle.DeployedStarted && i.Unreachable == nil }
+func (i Instance) Started() bool {
+	return i.State == lifecycle.DeployedStarted && i.Unreachable == nil && !i.Unknown
+}
 
 // Started returns the number of started instances and of all instances.
 func (s Status) Started() (started, all int) {
@@ -134,4 +146,14 @@ func (s Status) Started() (started, all int) {
 		}
 	}
 	return started, len(s.Instances)
+}
+
+// Unknown returns the number of instances whose state is only stored.
+func (s Status) Unknown() (count int) {
+	for _, i := range s.Instances {
+		if i.Unknown {
+			count++
+		}
+	}
+	return count
 }

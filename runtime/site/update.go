@@ -31,6 +31,7 @@ type Summary struct {
 	Expenses *Expenses `json:"expenses,omitempty"` // of machines of clouds
 	Notes    []string  `json:"notes,omitempty"`    // see Changes, as the next one
 	Barriers []string  `json:"barriers,omitempty"`
+	Unknown  []string  `json:"unknown,omitempty"` // see Changes
 	// Retargeted is set if the environment has other targets than the deployment. Only ReadPlan knows that.
 	Retargeted bool `json:"retargeted,omitempty"`
 }
@@ -50,7 +51,7 @@ type Doing struct {
 func (c Changes) Summary(app string) Summary {
 	p := Summary{
 		App: app, New: c.New, Empty: c.Empty(), Kept: c.Plan.Unchanged, Steps: []Doing{}, Refused: []string{}, Lines: c.Lines(), Destroys: c.Plan.Destroys(),
-		Digest: c.Plan.Digest(), Expenses: c.Expenses, Notes: c.Notes, Barriers: c.Barriers,
+		Digest: c.Plan.Digest(), Expenses: c.Expenses, Notes: c.Notes, Barriers: c.Barriers, Unknown: c.Unknown,
 	}
 	for _, u := range c.Uses {
 		p.Uses = append(p.Uses, strings.TrimPrefix(u.String(), "! "))
@@ -179,7 +180,7 @@ func (s *Site) handleApply(ctx context.Context, q UpdateQuery, send func(any) er
 		return s.checkSecrets(s.Secrets(c))
 	}, tell)
 	if errors.Is(err, ErrOtherPlan) {
-		return send(updatePart{Other: strings.TrimSuffix(err.Error(), ": "+ErrOtherPlan.Error())})
+		_ = send(updatePart{Other: strings.TrimSuffix(err.Error(), ": "+ErrOtherPlan.Error())}) // the error follows
 	}
 	if errors.Is(err, ErrStuck) {
 		tell(err.Error())
@@ -231,7 +232,7 @@ func Update(ctx context.Context, f Folder, q UpdateQuery, show func(Summary), te
 	switch {
 	case err == nil && stuck:
 		return ErrStuck
-	case err == nil && other != "":
+	case other != "":
 		return fmt.Errorf("%s: %w", other, ErrOtherPlan)
 	}
 	return err

@@ -179,7 +179,7 @@ func decodeApp(text []byte) (managerd.App, error) {
 // Watch passes the view of a deployment to take, then each new one, until ctx or the manager ends.
 func Watch(ctx context.Context, f Folder, take func(View) error) error {
 	var v View
-	return f.ask(ctx, getView, nil, func(text json.RawMessage) error {
+	return f.subscribe(ctx, getView, nil, func(text json.RawMessage) error {
 		var part viewPart
 		err := json.Unmarshal(text, &part)
 		if err == nil {

@@ -22,6 +22,10 @@ func (f Folder) explained(app managerd.App, path string) Explained {
 	if app.Graph == nil || now.Path == "" {
 		return e
 	}
+	if now.Unknown {
+		e.Reasons = []string{path + " was " + now.State.Word() + " when its agent was last heard"}
+		return e
+	}
 	answer := explain.Why(app.Graph, app.Statuses, path)
 	e.Reasons = explain.Answer{Reasons: answer.Reasons}.Lines()
 	for _, a := range answer.Advice {
@@ -37,6 +41,9 @@ func Why(ctx context.Context, f Folder, path string) (Explained, error) {
 		app, err := f.storedApp(f.Name)
 		if app.Name != "" {
 			e = f.explained(app, path)
+		}
+		if e.Unknown {
+			e.Advice = append(e.Advice, "its manager is not running: "+f.startCommand()+" starts it")
 		}
 		return err
 	})
