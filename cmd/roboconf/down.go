@@ -44,7 +44,7 @@ func takeDown(cmd *cobra.Command, s streams, args []string, volumes bool) error 
 			return err
 		}
 	}
-	if f, err := site.Find(root, what); err == nil {
+	if f, err := site.Identify(root, what); err == nil {
 		if err := confirmHere(cmd, s, args, f); err != nil {
 			return err
 		}

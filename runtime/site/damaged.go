@@ -32,6 +32,15 @@ func (d *Damaged) Error() string {
 		shellword.Join("cp", d.spare.path(recordCopy), d.spare.path(recordFile)), shellword.Join("roboconf", "down", d.spare.Reference()))
 }
 
+// Identify is Find, but describes a damaged deployment by the copy of its record, so that its removal can be confirmed.
+func Identify(root, what string) (Folder, error) {
+	f, err := Find(root, what)
+	if d, is := errors.AsType[*Damaged](err); is && d.spare != nil {
+		return findIn(d.spare.each(), what)
+	}
+	return f, err
+}
+
 // is reports whether a user means this deployment, see Find.
 func (d *Damaged) is(what string) bool {
 	if d.spare != nil {
@@ -70,6 +79,9 @@ func (d *Damaged) repair(ctx context.Context, what string, tell func(string)) (F
 		return *d.spare, d.spare.save()
 	}
 	f := Folder{Dir: d.Dir, Application: Application{Name: d.application(what)}}
+	if !isMissing(f.path(protectedFile)) { // the name of its environment is lost, so it cannot be confirmed
+		return f, fmt.Errorf("remove the deployment in %s: it is protected; delete %s to remove it anyway", d.Dir, f.path(protectedFile))
+	}
 	st, err := one[Status](ctx, f, getStatus)
 	if errors.Is(err, api.ErrNobody) {
 		st, err = d.guess()

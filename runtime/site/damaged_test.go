@@ -50,6 +50,9 @@ func TestDamagedDeploymentIsNamedAndSkipped(t *testing.T) {
 		if _, err := Find(root, "Bad"); !errors.As(err, new(*Damaged)) {
 			t.Errorf("%q: the damaged one: %v", content, err)
 		}
+		if f, err := Identify(root, "Bad"); err != nil || f.Source != bad.Source {
+			t.Errorf("%q: it is identified as %+v, %v", content, f, err)
+		}
 		if err := errors.Join(down(t, root, "Good"), down(t, root, "Bad")); err != nil {
 			t.Errorf("%q: %v", content, err)
 		}
@@ -67,6 +70,20 @@ func TestDownLeavesADeploymentOfANewerVersion(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := down(t, root, f.Source); err == nil || !strings.Contains(err.Error(), "newer roboconf") || isMissing(f.Dir) {
+		t.Errorf("down ends with %v", err)
+	}
+}
+
+func TestDamageDoesNotEndAProtection(t *testing.T) {
+	t.Parallel()
+	root := t.TempDir()
+	f := recorded(t, root, "Shop", "/apps/shop")
+	for _, name := range []string{recordFile, recordCopy, protectedFile} {
+		if err := os.WriteFile(f.path(name), nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := down(t, root, f.Source); err == nil || !strings.Contains(err.Error(), "it is protected") {
 		t.Errorf("down ends with %v", err)
 	}
 }
