@@ -230,7 +230,10 @@ func lastOutput(path string) string {
 	}
 	lines := strings.Split(strings.TrimSpace(strings.ToValidUTF8(string(text), "?")), "\n")
 	words := []rune(strings.Map(printable, strings.TrimSpace(lines[len(lines)-1])))
-	return string(words[:min(len(words), 200)])
+	if len(words) > 200 { // an error begins with what was tried and ends with the cause
+		return string(words[:80]) + "…" + string(words[len(words)-119:])
+	}
+	return string(words)
 }
 
 func printable(r rune) rune {
