@@ -123,7 +123,7 @@ func (fs *firstScreen) openSample(s Sample) {
 const welcomeWidth = 100
 
 // drawWelcome draws the title, the list, a message and the keys, each in its own rows. Below an overlay, which gets all
-// keys, it draws only the message.
+// keys, it draws only the last row.
 func (fs *firstScreen) drawWelcome() {
 	t := fs.look
 	width, h := fs.grid.Size()
@@ -134,7 +134,11 @@ func (fs *firstScreen) drawWelcome() {
 		role = theme.Warning
 	}
 	if fs.top() != nil {
-		g.Put(1, area.H-1, cell.Cut(t.Say(fs.message.Text), area.W-1, t.Glyphs().Ellipsis), t.Style(role))
+		text := fs.message.Text
+		if _, list := fs.top().(*overlay.Palette); list && text == "" { // other overlays show their keys
+			text = "Enter: OK, Esc: cancel"
+		}
+		g.Put(1, area.H-1, cell.Cut(t.Say(text), area.W-1, t.Glyphs().Ellipsis), t.Style(role))
 		return
 	}
 	top, bottom := fs.drawIntroduction(g), fs.drawKeys(g)
