@@ -193,7 +193,10 @@ func whatOf(e manager.Changed) feed.What {
 // listener turns the callbacks of the bus into events of the state machine.
 type listener struct{ m *Manager }
 
-func (l listener) Connected() { l.m.loop.Post(fsm.Connected{}) }
+func (l listener) Connected() {
+	l.m.backlog.connected(l.m.cfg.Now())
+	l.m.loop.Post(fsm.Connected{})
+}
 
 func (l listener) Lost(reason error) {
 	l.m.log.Warn("the connection to the broker was lost", "error", reason)
@@ -202,8 +205,8 @@ func (l listener) Lost(reason error) {
 
 func (l listener) Delivered(d bus.Delivery) {
 	m := l.m
-	if _, beat := d.Msg.Body.(*message.AgentHeartbeat); beat && d.Msg.Time.Before(m.opened) {
-		d.Ack() // it waited in the queue, and its agent may have ended since
+	if _, beat := d.Msg.Body.(*message.AgentHeartbeat); beat && m.backlog.has(d.Msg.Time, m.cfg.Now()) {
+		d.Ack()
 		return
 	}
 	m.mu.Lock()

@@ -101,7 +101,7 @@ type Manager struct {
 	writing       sync.Mutex // of files of commands, because two commands may append to one at a time
 	feed          *feed.Feed
 	known         []manager.TemplateID // templates in the restored state
-	opened        time.Time            // with the precision of the times of messages
+	backlog       backlog
 
 	stop   context.CancelFunc // cancels the goroutines that work waits for
 	work   sync.WaitGroup

@@ -84,7 +84,8 @@ func start(ctx context.Context, c Config, j *journal, restored fsm.Event) (*Mana
 		cfg: c, log: c.Log, store: j, feed: feed.New(revisions(c.Now()), feed.Ring),
 		ids: message.NewIDs("operations of "+epoch(), 0), ended: make(chan struct{}), changed: make(chan struct{}),
 		answers: map[string]chan []error{}, acks: map[*message.Envelope]func(){}, views: map[string]App{},
-		written: map[string]uint64{}, exports: make(chan copies, 1), opened: c.Now().Truncate(time.Millisecond),
+		written: map[string]uint64{}, exports: make(chan copies, 1),
+		backlog: backlog{opened: c.Now().Truncate(time.Millisecond)},
 	}
 	seed, err := readSeed(c.Dir)
 	if err != nil {
