@@ -19,7 +19,7 @@ func doCommand(s streams) *cobra.Command {
 			"\n" +
 			operation.Table().Help() +
 			"\n" +
-			"Stop and undeploy interrupt the application.\n" + confirmHelp +
+			"Stop, restart and undeploy interrupt the application.\n" + confirmHelp +
 			"The command ends when the manager has accepted the operation; roboconf status shows the progress.",
 		Example: "  roboconf do stop /back/mysql\n  roboconf do --site Lamp deploy all",
 		Args:    cobra.MinimumNArgs(1),

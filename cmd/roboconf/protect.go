@@ -70,7 +70,7 @@ func stopsInstances(op manager.Op) bool {
 	switch op := op.(type) {
 	case manager.Request:
 		return op.State != lifecycle.DeployedStarted
-	case manager.StopAll, manager.UndeployAll:
+	case manager.StopAll, manager.UndeployAll, manager.Restart:
 		return true
 	}
 	return false

@@ -24,7 +24,7 @@ var usualWords = []struct{ words, commands string }{
 	{"deploy apply install launch", "up, push"},
 	{"promote release ship publish upgrade update", "push"},
 	{"start", "up, do start"},
-	{"restart reload", "up --restart, do stop"},
+	{"restart reload", "do restart, up --restart"},
 	{"watch dev", "up --watch"},
 	{"stop halt", "down, do stop"},
 	{"undeploy uninstall remove delete rm teardown", "down, destroy"},
