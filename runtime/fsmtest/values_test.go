@@ -53,7 +53,8 @@ func wantValues(t *testing.T, b *Harness, holds string, outdated bool) {
 	}
 }
 
-// LC-63: an instance stops with its former values and those of its machine, children first, and starts with the new ones.
+// LC-63: an instance stops with its former values and those of its machine, children first.
+// It starts with the new ones.
 func TestRestartBringsNewValues(t *testing.T) {
 	b, log := startedWithValues(t)
 	do(t, b, manager.SetGraph{Graph: valuesGraph("b", "2")})

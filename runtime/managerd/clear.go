@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/feed"
@@ -38,7 +39,8 @@ func (m *Manager) clearHost(ctx context.Context, machine manager.Machine, proper
 	for k, st := range left {
 		paths[k] = st.Path
 	}
-	text := fmt.Sprintf("%s is ended although %s; on its host may remain: %s", machine.Path, err, strings.Join(paths, ", "))
+	text := fmt.Sprintf("%s is ended although %s; its host may still have %s",
+		machine.Path, err, strings.Join(paths, ", "))
 	m.log.Warn(text, "app", machine.App)
 	m.feed.Publish(feed.Event{What: feed.Said, App: machine.App, Text: text})
 }
@@ -47,6 +49,9 @@ func (m *Manager) clearHost(ctx context.Context, machine manager.Machine, proper
 func (m *Manager) undeploySoftware(ctx context.Context, machine manager.Machine) error {
 	app, _ := m.App(machine.App)
 	left := deployedOn(app, machine.Path)
+	toUndeploy := func(st manager.Status) bool { // children go before their parent, or fail with it
+		return model.Parent(st.Path) == machine.Path && !undeployFailed(st)
+	}
 	if !slices.ContainsFunc(left, toUndeploy) {
 		return nil
 	}
@@ -84,7 +89,7 @@ func deployedOn(app App, machine string) (list []manager.Status) {
 	return list
 }
 
-// toUndeploy reports whether a recipe still has to run for a deployed instance. A failed undeployment is not repeated.
-func toUndeploy(st manager.Status) bool {
-	return st.State.Transitive() || st.Failure == nil || st.Failure.Operation != lifecycle.Undeploy.String()
+// undeployFailed reports whether the undeploy recipe of an instance has ended with a failure. It is not repeated.
+func undeployFailed(st manager.Status) bool {
+	return !st.State.Transitive() && st.Failure != nil && st.Failure.Operation == lifecycle.Undeploy.String()
 }

@@ -26,9 +26,9 @@ func TestInstancesLeaveBeforeTheirMachine(t *testing.T) {
 		{name: "the host ends too"},
 		{name: "the host stays", stays: true, recipes: all},
 		{name: "a stop fails", stays: true, fails: all[0], recipes: all},
-		{name: "an undeploy fails", stays: true, fails: all[3], recipes: all, said: "recipe failed; on its host may remain: " + parent},
+		{name: "an undeploy fails", stays: true, fails: all[3], recipes: all, said: "may still have " + parent},
 		{name: "the agent has just died", stays: true, dead: true, said: "/app1 is ended although its agent does not answer"},
-		{name: "the agent is known as dead", stays: true, dead: true, checkEvery: time.Second, said: "its agent does not answer"},
+		{name: "the agent is silent", stays: true, dead: true, checkEvery: time.Second, said: "does not answer"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -75,7 +75,8 @@ func (m *machines) killAgent(path string) {
 // awaitState waits for the state of an instance of the lamp, in virtual time.
 func (w *world) awaitState(t *testing.T, path string, state lifecycle.State) {
 	t.Helper()
-	if err := w.Wait(t.Context(), "lamp", func(a App) bool { s, _ := a.Status(path); return s.State == state }); err != nil {
+	reached := func(a App) bool { s, _ := a.Status(path); return s.State == state }
+	if err := w.Wait(t.Context(), "lamp", reached); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -41,13 +41,14 @@ func asNamed(files, have []*model.Instance) []*model.Instance {
 	return named
 }
 
-// RenamedCopies returns the paths of the instances in the files that exist under another name, because their count changed.
+// RenamedCopies returns the paths of the instances in the files that exist under the name of another count.
 func RenamedCopies(files []*model.Instance, statuses []manager.Status) map[string]bool {
 	children := map[string][]*model.Instance{}
 	for _, s := range statuses {
 		above := model.Parent(s.Path)
 		// A status has no count, so each instance may be a copy.
-		children[above] = append(children[above], &model.Instance{Name: s.Path[len(above)+1:], Component: s.Component, Count: 2})
+		i := &model.Instance{Name: s.Path[len(above)+1:], Component: s.Component, Count: 2}
+		children[above] = append(children[above], i)
 	}
 	renamed := map[string]bool{}
 	var visit func(inFiles, inRun string, list []*model.Instance)

@@ -175,7 +175,8 @@ func (m *maker) prefixes(list ...*model.Instance) (exported, imported map[string
 
 // uses reports whether one of the imported prefixes is exported.
 func uses(imported, exported map[string]bool) bool {
-	return slices.ContainsFunc(slices.Sorted(maps.Keys(imported)), func(p string) bool { return imported[p] && exported[p] })
+	both := func(prefix string) bool { return imported[prefix] && exported[prefix] }
+	return slices.ContainsFunc(slices.Sorted(maps.Keys(imported)), both)
 }
 
 func instancesOf(list []restart) []*model.Instance {

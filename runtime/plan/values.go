@@ -62,7 +62,7 @@ func (m *maker) withDrawnPorts(path string, old, now *model.Instance) *model.Ins
 	return &decl
 }
 
-// withoutFormerPorts returns an instance without the ports of variables that the new graph does not leave to the manager.
+// withoutFormerPorts returns an instance without the drawn ports that the new graph does not need.
 func (m *maker) withoutFormerPorts(i *model.Instance) *model.Instance {
 	if len(i.Overrides) == 0 {
 		return i

@@ -34,8 +34,9 @@ func shop(t *testing.T, change ...string) *model.Application {
 	t.Helper()
 	text := strings.NewReplacer(change...).Replace(shopFiles)
 	graph, instances, _ := strings.Cut(strings.NewReplacer("; ", ";\n", "{ ", "{\n", "} ", "}\n").Replace(text), "---")
+	const descriptor = "graph-entry-point = a.graph\ninstance-entry-point = a.instances\n"
 	r := load.Dir(fstest.MapFS{
-		"descriptor/application.properties": {Data: []byte("graph-entry-point = a.graph\ninstance-entry-point = a.instances\n")},
+		"descriptor/application.properties": {Data: []byte(descriptor)},
 		"graph/a.graph":                     {Data: []byte(graph)},
 		"instances/a.instances":             {Data: []byte(instances)},
 	}, load.Options{}, nil)
@@ -83,11 +84,11 @@ func TestValuesWhereverTheyAreWritten(t *testing.T) {
 		{"a port is no longer random", []string{"random[port] admin", "admin = 7"}, "change values /back/db; " + restart},
 		{"of a child", []string{"tables = 1", "tables = 2"}, "change graph; restart /back/db/schema"},
 		{"of a parent and its child", []string{"tables = 1", "tables = 2", "port = 1", "port = 2"}, restart},
-		{"of an exporter and its importer", []string{"page = a", "page = b", "port = 1", "port = 2"}, restart + "; restart /front/web"},
+		{"of an importer too", []string{"page = a", "page = b", "port = 1", "port = 2"}, restart + "; restart /front/web"},
 		{"of a machine", []string{"zone = a", "zone = b"}, restart + "; restart /front/web"},
 		{"a default that is overridden", []string{"size = 5", "size = 6"}, "change graph"},
 		{"the default of an address", []string{"ip, port", "ip = x, port"}, "change graph"},
-		{"an override moves to the graph", []string{"size = 5", "size = 9", "size: 9; ", ""}, "change values /back/db; change graph"},
+		{"an override moves", []string{"size = 5", "size = 9", "size: 9; ", ""}, "change values /back/db; change graph"},
 		{"an override repeats the default", []string{"size: 9;", "size: 9; port: 1;"}, "change values /back/db"},
 		{"an override gets its full name", []string{"size: 9", "Db.size: 9"}, "change values /back/db"},
 		{"an override", []string{"size: 9", "size: 8"}, replace},
@@ -204,10 +205,11 @@ func TestRestartsForRecipes(t *testing.T) {
 // The copy that a lower count leaves keeps its name: also for the next manager, and after it was replaced.
 func TestOneCopyIsLeft(t *testing.T) {
 	const name = "name: web;"
+	const replace = "undeploy /front/web1; remove instance /front/web1; add instance /front/web1; start /front/web1"
 	b := started(shop(t, name, name+" count: 2;"))
 	for _, c := range []struct{ text, want string }{
 		{name, "undeploy /front/web2; remove instance /front/web2"},
-		{name + " page: b;", "undeploy /front/web1; remove instance /front/web1; add instance /front/web1; start /front/web1"},
+		{name + " page: b;", replace},
 		{name + " page: b;", ""},
 	} {
 		w, h := plan.Want{App: shop(t, name, c.text), Start: true}, have(b, nil)

@@ -50,9 +50,10 @@ func (p *project) edit(file string) {
 // graph has values in components, in a facet, in a component that others extend, and in the machine. Mandatory imports
 // form no cycle, so everything can start.
 func (p *project) graph() string {
-	text := "facet shared {\n" + p.pick("graph facet", "exports: level = 1;", "exports: level = 2;", "exports: level = 1, more = x;")
+	text := "facet shared {\nexports: " + p.pick("graph facet", "level = 1;", "level = 2;", "level = 1, more = x;")
 	text += "\n}\nBase {\ninstaller: script;\n" + p.pick("graph base", "exports: user = a;", "exports: user = b;", "")
-	text += "\n}\nVM {\ninstaller: target;\nchildren: A, B, C, D;\n" + p.pick("graph vm", "", "exports: zone = a;", "exports: zone = b;")
+	text += "\n}\nVM {\ninstaller: target;\nchildren: A, B, C, D;\n"
+	text += p.pick("graph vm", "", "exports: zone = a;", "exports: zone = b;")
 	for k, c := range components {
 		imports := []string{"shared.* (optional)", "VM.* (optional)"}
 		for j, other := range components {
@@ -62,7 +63,8 @@ func (p *project) graph() string {
 				imports = append(imports, other+".* (optional)")
 			}
 		}
-		text += fmt.Sprintf("\n}\n%s {\ninstaller: script;\nimports: %s;\nexports: ip, %s%s;\n", c, strings.Join(imports, ", "),
+		text += fmt.Sprintf("\n}\n%s {\ninstaller: script;\nimports: %s;\nexports: ip, %s%s;\n",
+			c, strings.Join(imports, ", "),
 			p.pick("graph port "+c, "port = 80", "port = 81", "port = 82", "random[port] port"),
 			p.pick("graph variable "+c, "", ", id = $(ROBOCONF_INSTANCE_NAME)", ", id = 1"))
 		text += p.pick("graph extends "+c, "", "extends: Base;\n") + p.pick("graph facets "+c, "", "facets: shared;\n")
@@ -96,8 +98,9 @@ func (p *project) instances() string {
 // load returns the application with the values of an environment.
 func (p *project) load(t *testing.T) *model.Application {
 	t.Helper()
+	const descriptor = "name = random\ngraph-entry-point = a.graph\ninstance-entry-point = a.instances\n"
 	r := load.Dir(fstest.MapFS{
-		"descriptor/application.properties": {Data: []byte("name = random\ngraph-entry-point = a.graph\ninstance-entry-point = a.instances\n")},
+		"descriptor/application.properties": {Data: []byte(descriptor)},
 		"graph/a.graph":                     {Data: []byte(p.graph())},
 		"instances/a.instances":             {Data: []byte(p.instances())},
 	}, load.Options{}, nil)
@@ -195,7 +198,8 @@ func checkValues(t *testing.T, w *simulator.World, app *model.Application, appli
 			return want.Name == got.Name && (want.Value == got.Value || want.Random || want.Value.Text == "-")
 		}
 		if i.State != lifecycle.DeployedStarted || !slices.EqualFunc(want, i.StartedWith, same) {
-			t.Fatalf("the plan is empty, but %s is %s with\n%v, not\n%v, after\n%s", i.Path, i.State, i.StartedWith, want, applied)
+			t.Fatalf("the plan is empty, but %s is %s with\n%v, not\n%v, after\n%s",
+				i.Path, i.State, i.StartedWith, want, applied)
 		}
 	}
 }
