@@ -77,6 +77,7 @@ func (w *World) create(e manager.CreateMachine) {
 			w.fail("LC-135", e.Path, "gets a second machine")
 		case old.box.power != asked:
 			w.at(old, onKnown, 0, 0)
+			w.target(old, profile.Configure, onConfigured, 0)
 			return
 		default:
 			return

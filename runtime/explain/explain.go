@@ -23,6 +23,7 @@ const (
 	MachineDown     Code = "machine-down"     // the machine at Other is not deployed
 	MachineBusy     Code = "machine-busy"     // the machine at Other is being created or terminated
 	MachineSilent   Code = "machine-silent"   // the agent of the machine at Other does not answer
+	SetupFailed     Code = "setup-failed"     // the machine at Other lacks a volume or an address
 	Missing         Code = "missing"          // a mandatory import of Prefix is missing
 	Gives           Code = "gives"            // Path can export Prefix once it is started
 	OnItsWay        Code = "on-its-way"       // Path exports Prefix already, but the importer has not received it yet
@@ -181,6 +182,11 @@ func (w *why) machine(s *manager.Status) []Reason {
 		w.advise(Advice{Verb: Deploy, Path: s.Path})
 		return r
 	case lifecycle.Problem:
+		if s.SetupFailed {
+			w.advise(Advice{Verb: LookInto, Path: s.Path})
+			w.advise(Advice{Verb: Start, Path: s.Path})
+			return w.failure(s)
+		}
 		w.advise(Advice{Verb: Revive, Path: s.Path})
 		return append([]Reason{{Code: MachineSilent, Path: s.Path, State: s.State, Other: s.Path}}, w.failure(s)...)
 	}
@@ -205,6 +211,9 @@ func (w *why) machineOf(s *manager.Status) []Reason {
 		w.advise(Advice{Verb: Start, Path: s.Path})
 	case lifecycle.Problem:
 		r.Code = MachineSilent
+		if machine.SetupFailed {
+			r.Code = SetupFailed
+		}
 	default:
 		r.Code = MachineBusy
 	}

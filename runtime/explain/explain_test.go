@@ -194,7 +194,7 @@ the exports of /b/db are withdrawn until it is reachable again
 func TestCatalogue(t *testing.T) {
 	codes := []Code{
 		Unknown, Started, Busy, NotAsked, Stopped, ParentFirst, MachineDown, MachineBusy, MachineSilent, Missing, Gives, OnItsWay,
-		NobodyGives, External, Deadlock, Failed, More, Retried, Done, Unreachable, Withdrawn, UsesUnreachable,
+		NobodyGives, External, Deadlock, Failed, More, Retried, Done, Unreachable, Withdrawn, UsesUnreachable, SetupFailed,
 	}
 	for _, c := range codes {
 		if sentences()[c] == "" {

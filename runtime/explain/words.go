@@ -17,6 +17,7 @@ func sentences() map[Code]string {
 		MachineDown:     "{path} cannot run: its machine {other} is not deployed",
 		MachineBusy:     "{path} waits for its machine {other}",
 		MachineSilent:   "the agent of {other} does not answer: its instances may or may not run",
+		SetupFailed:     "the set-up of {other} failed: no recipe runs there",
 		Missing:         "{path} waits for {prefix}",
 		Gives:           "{path} could give {prefix}, but it is {state}",
 		OnItsWay:        "{path} is started: {prefix} is on its way",

@@ -34,9 +34,9 @@ type Harness struct {
 	Recipe func(r agent.Run) agent.Ended
 	// Hold keeps recipes running until the test calls End.
 	Hold bool
-	// Create and Terminate return why a machine cannot be created or terminated; "" when it can. Nil means that it
-	// always can.
-	Create, Terminate func(path string) string
+	// Create, Setup and Terminate return why a machine cannot be created, set up or terminated; "" when it can. Nil
+	// means that it always can.
+	Create, Setup, Terminate func(path string) string
 	// Configure changes the configuration of an agent before it starts.
 	Configure func(c *agent.Config)
 	// Answers, Finished and Changes are the notices of the manager for users, in order.
@@ -337,6 +337,13 @@ func (b *Harness) create(e manager.CreateMachine) {
 		why = b.Create(e.Path)
 	}
 	b.later("target", toManager, manager.MachineCreated{App: e.App, Path: e.Path, Gen: e.Gen, MachineID: fmt.Sprintf("m%d", e.Gen), Error: why})
+	if why == "" {
+		configured := manager.MachineConfigured{App: e.App, Path: e.Path, Gen: e.Gen}
+		if b.Setup != nil {
+			configured.Error = b.Setup(e.Path)
+		}
+		b.later("target", toManager, configured)
+	}
 	if why == "" && !there {
 		b.machines[key] = e.Gen
 		b.Boot(e.App, e.Path, fmt.Sprintf("boot-%d", e.Gen), nil)

@@ -216,8 +216,10 @@ func TestMachineFails(t *testing.T) {
 	if s, _ := b.Manager.Status(App, vmDB); s.Failure != nil {
 		t.Errorf("a failure that is over: %+v", s.Failure)
 	}
-	b.deliver(event{toManager, manager.MachineConfigured{App: App, Path: vmDB, Gen: 2, Error: "no route"}})
-	want(t, b, "P ST N N N N")
+	do(t, b, undeploy(vmDB))
+	b.Setup = func(string) string { return "no route" }
+	do(t, b, manager.DeployAndStart{Path: vmDB})
+	want(t, b, "P N N N N N")
 	do(t, b, undeploy(vmDB))
 	want(t, b, "N N N N N N")
 }

@@ -29,7 +29,7 @@ type MachineCreated struct {
 	Error     string
 }
 
-// MachineConfigured is an event: the configuration ended. Error is "" on success.
+// MachineConfigured is an event: the set-up ended. Error is "" on success. No recipe runs on the machine before that.
 type MachineConfigured struct {
 	App, Path string
 	Gen       int

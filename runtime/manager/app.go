@@ -77,18 +77,20 @@ type host struct {
 	choice    *choice // target settings while acquired; never changed
 	acquired  bool    // a creation was accepted (LC-81)
 	creating  bool    // the target is creating it
-	ready     bool    // the target configured it
+	ready     bool    // the set-up of the target has ended, well or not
 	ending    bool    // the target was asked to terminate it
 	looking   bool    // after a restart, the target was asked whether it runs
 	unsure    bool    // the last messages to its agent may be lost
 	withdrawn bool    // its exports were withdrawn because it was unreachable; they are published again when its agent returns
 	losses    int     // how often that happened; reset after one hour with heartbeats
 	renewed   uint64  // waiting messages from this order on are for the next machine, which is created once this one is gone; 0 for none
-	before    lifecycle.State
-	corr      string // the id of the Do that it executes
-	running   time.Time
-	waiting   []waiting
-	spoken    int32 // the node of the last message of its agent
+	// needsSetup is set from its request until its set-up has succeeded. Heartbeats do not start it meanwhile.
+	needsSetup bool
+	before     lifecycle.State
+	corr       string // the id of the Do that it executes
+	running    time.Time
+	waiting    []waiting
+	spoken     int32 // the node of the last message of its agent
 }
 
 // choice holds the settings of a machine's target, copied when the machine was requested.

@@ -217,6 +217,6 @@ func (c *coder) to(t *message.Target) {
 
 func (c *coder) settings(s *settings) {
 	c.text(&s.domain)
-	c.flags(&s.adopt, &s.pretend, &s.guarded)
+	c.flags(&s.adopt, &s.pretend, &s.guarded, &s.awaitSetup)
 	list(c, &s.forbidden, func(n *int) { number(c, n) })
 }

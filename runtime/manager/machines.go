@@ -30,6 +30,7 @@ func (m *Manager) createMachine(a *app, i int32) error {
 	}
 	h.choice = c
 	h.acquired, h.creating, h.ready, h.corr = true, true, false, m.corr
+	h.needsSetup = m.settings.awaitSetup
 	h.gen = max(h.gen, a.gens) + 1
 	h.made = h.gen
 	h.missed, h.model, h.epoch = 0, "", ""
@@ -103,21 +104,6 @@ func (m *Manager) created(a *app, k int32, ev MachineCreated) {
 	}
 }
 
-// configured continues after the configuration of a machine (LC-81.7).
-func (m *Manager) configured(a *app, k int32, text string) {
-	h := &a.hosts[k]
-	if a.nodes[h.node].state == lifecycle.NotDeployed || h.ready {
-		return
-	}
-	h.ready, m.dirty = true, true
-	if text == "" || a.nodes[h.node].state == lifecycle.Undeploying {
-		return
-	}
-	m.corr = h.corr
-	m.moveMachine(a, h.node, lifecycle.Problem, "its machine could not be configured", m.failure("configure machine", text))
-	m.finished(a, k, message.Failed, text)
-}
-
 // StartMachine is the operation of the failure of a machine that stopped and cannot be started again.
 const StartMachine = "start machine"
 
@@ -133,7 +119,7 @@ func (m *Manager) delayed(a *app, k int32, text string) {
 	operation := map[lifecycle.State]string{
 		lifecycle.Deploying: "create machine", lifecycle.Undeploying: "terminate machine", lifecycle.Problem: StartMachine,
 	}[n.state]
-	if operation == "" || n.failure != nil && n.failure.Message == text {
+	if operation == "" || h.setupFailed() || n.failure != nil && n.failure.Message == text {
 		return
 	}
 	m.corr = h.corr
@@ -218,7 +204,10 @@ func (m *Manager) terminated(a *app, k int32, text string) {
 		if a.nodes[outer.node].state != lifecycle.Undeploying {
 			break
 		}
-		outer.renewed = 0 // new requests go to the machine that still exists
+		outer.renewed = 0     // new requests go to the machine that still exists
+		if outer.needsSetup { // the termination cancelled its set-up
+			outer.ready, outer.before = true, lifecycle.Problem
+		}
 		m.moveMachine(a, outer.node, outer.before, "its machine could not be terminated", m.failure("terminate machine", text))
 		m.finished(a, r, message.Failed, text)
 	}
@@ -237,6 +226,7 @@ func (m *Manager) release(a *app, k int32, why string) {
 	h.machineID, h.address, h.epoch, h.model = "", "", "", ""
 	h.acquired, h.creating, h.ending, h.looking, h.unsure, h.ready = false, false, false, false, false, false
 	h.choice, h.missed, h.running, h.withdrawn, h.losses = nil, 0, time.Time{}, false, 0
+	h.needsSetup = false
 	m.clear(a, a.scope(k), why)
 	m.dropWaiting(a, k, "the machine "+a.nodes[h.node].path+" is gone")
 	m.finished(a, k, message.Done, "")

@@ -44,6 +44,8 @@ type settings struct {
 	// guarded is false only while steps of journal format 4 or older are replayed. They were decided with one queue of
 	// commands, without checks when a command begins, and without the delay for silent machines.
 	guarded bool
+	// awaitSetup is false only during the replay of steps of a version that started a machine at its first heartbeat.
+	awaitSetup bool
 }
 
 const (
@@ -135,7 +137,7 @@ func (c Config) filled() Config {
 func (c Config) settings() settings {
 	return settings{
 		domain: c.Domain, adopt: c.Adopt, pretend: c.Pretend, forbidden: slices.Clone(c.ForbiddenPorts),
-		guarded: true,
+		guarded: true, awaitSetup: true,
 	}
 }
 

@@ -89,6 +89,9 @@ func (m *Manager) heartbeat(a *app, k int32, epoch string, b *message.AgentHeart
 	case slices.Contains(h.dead, epoch), n.state == lifecycle.NotDeployed && h.machineID == "" && !m.settings.adopt:
 		m.publish(a.agent(k), &message.AgentReset{Reason: "the manager does not know this machine any more", Epoch: epoch}, "")
 		return
+	case h.needsSetup:
+		m.earlyHeartbeat(a, k, epoch, b)
+		return
 	}
 	h.missed = 0
 	back := h.withdrawn
@@ -225,6 +228,8 @@ func (m *Manager) goodbye(a *app, k int32, reason string) {
 	case a.nodes[h.node].state == lifecycle.Undeploying: // the event of the target follows
 	case reason == message.Released:
 		m.releaseAll(a, k, "its machine was released")
+	case h.needsSetup: // the result of the set-up decides
+		h.epoch = ""
 	default:
 		m.setProblem(a, k, "its agent stopped")
 	}

@@ -41,6 +41,9 @@ func (m *Manager) requestMachine(a *app, i int32, wanted lifecycle.State) error 
 	switch {
 	case wanted == lifecycle.DeployedStarted && n.state == lifecycle.NotDeployed:
 		return m.createMachine(a, i)
+	case wanted == lifecycle.DeployedStarted && n.state == lifecycle.Problem && a.hostOf(i).setupFailed():
+		m.retrySetup(a, n.host)
+		return nil
 	case wanted == lifecycle.DeployedStarted && (n.state == lifecycle.Deploying || n.state == lifecycle.DeployedStarted):
 		m.do(Finished{ID: m.corr, App: a.name, Path: n.path, Outcome: message.Noop, Reason: n.path + " is " + n.state.String() + " already"})
 		return nil
@@ -78,6 +81,9 @@ func (m *Manager) wantStarted(a *app, i int32) error {
 	switch {
 	case !n.machine:
 		m.want(a, i, lifecycle.DeployedStarted)
+		return nil
+	case n.state == lifecycle.Problem && a.hostOf(i).setupFailed():
+		m.retrySetup(a, n.host)
 		return nil
 	case n.state == lifecycle.Problem: // the target starts a machine that ended, after it was asked for its state
 		if h := a.hostOf(i); h.machineID != "" {

@@ -74,6 +74,7 @@ func (m *Manager) restored(ev Restored) {
 func (m *Manager) restoreHost(a *app, k int32) {
 	h := &a.hosts[k]
 	h.missed, h.unsure = 0, h.model != ""
+	m.restoreSetup(a, k)
 	switch {
 	case h.creating, h.machineID != "" && !h.ready && !h.ending && a.nodes[h.node].state == lifecycle.Deploying:
 		m.do(CreateMachine{a.machine(k)})

@@ -27,6 +27,8 @@ type Status struct {
 	Outdated string
 	// Unknown is set until this process has heard the agent of its machine. State is then the stored one.
 	Unknown bool
+	// SetupFailed is set for a machine in PROBLEM that lacks a volume or an address. A request to start it tries again.
+	SetupFailed bool
 	// Unreachable is set when the agent of its machine is unreachable. State is then the last known one.
 	Unreachable *Unreachable
 	// UsesUnreachable lists the unreachable instances that it imports from.
@@ -85,6 +87,7 @@ func (m *Manager) status(a *app, i int32, troubled bool) Status {
 	if n.machine {
 		h := &a.hosts[n.host]
 		s.Address, s.MachineID, s.Gen = h.address, h.machineID, h.made
+		s.SetupFailed = n.state == lifecycle.Problem && h.setupFailed()
 		if !h.unsure {
 			s.Running = h.running
 		}

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -174,8 +175,14 @@ func TestAGhostIsNotResurrected(t *testing.T) { // LC-92, D-22
 		return spy{b, resets}, err
 	}
 	zombie := &odd{machines: w.machines} // it reports that the machine is gone, but its agent still runs
-	zombie.destroy = func(context.Context, target.Spec) error { return nil }
-	zombie.observe = func(s target.Spec) (target.Machine, error) { return w.machines.machine(s.Key, target.Absent), nil }
+	var destroyed atomic.Bool
+	zombie.destroy = func(context.Context, target.Spec) error { destroyed.Store(true); return nil }
+	zombie.observe = func(s target.Spec) (target.Machine, error) {
+		if destroyed.Load() {
+			return w.machines.machine(s.Key, target.Absent), nil
+		}
+		return w.machines.Observe(t.Context(), s)
+	}
 	w.reopen(t, zombie)
 	w.sample(t, "hello")
 	w.do(t, "hello", manager.DeployAndStart{Path: "/vm"})

@@ -27,6 +27,9 @@ func Unstarted(s manager.Status) string {
 			return "its start failed (" + s.Failure.String() + ")"
 		}
 	case lifecycle.Problem:
+		if s.SetupFailed && s.Failure != nil {
+			return "its set-up failed (" + s.Failure.Message + ")"
+		}
 		return "its agent does not answer"
 	}
 	return ""

@@ -359,7 +359,8 @@ func mayProgress(g *model.Graph, list []manager.Status, still time.Duration) boo
 		up[st.Path] = st.State == lifecycle.DeployedStarted
 		above := up[st.Path[:strings.LastIndexByte(st.Path, '/')]]
 		asked := above && st.Failure == nil && (st.State == lifecycle.NotDeployed || st.State == lifecycle.DeployedStopped)
-		silent := st.Unknown || st.State == lifecycle.Problem && (st.Failure == nil || st.Failure.Operation != manager.StartMachine)
+		failed := st.SetupFailed || st.Failure != nil && st.Failure.Operation == manager.StartMachine
+		silent := st.Unknown || st.State == lifecycle.Problem && !failed
 		return st.State.Transitive() || st.Failure.Retried() || still < reconnecting && (asked || st.Restarting || silent || arriving(g, list, st))
 	})
 }

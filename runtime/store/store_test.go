@@ -306,6 +306,7 @@ func TestExportIsReadable(t *testing.T) {
 	do("shop", manager.Associate{Target: "here"})
 	do("shop", manager.Request{Path: "/db-vm", State: lifecycle.DeployedStarted})
 	m.Step(noon, manager.MachineCreated{App: "shop", Path: "/db-vm", Gen: 1, MachineID: "i, 1"})
+	m.Step(noon, manager.MachineConfigured{App: "shop", Path: "/db-vm", Gen: 1})
 	m.Step(noon, fsm.Connected{})
 	m.Step(noon, fsm.Delivered{Msg: &message.Envelope{
 		ID: "0", Domain: "default", From: message.From{Kind: message.FromAgent, App: "shop", Scope: "/db-vm", Epoch: "e"},
