@@ -32,10 +32,12 @@ func TestContract(t *testing.T) {
 		}
 		return targettest.Fixture{
 			New: func(t *testing.T) target.Handler { return newHandler(t) }, Properties: properties, Options: options(),
-			Sources:  testenv.Path(t, "runtime", "target", "ec2"),
-			UserData: func(t *testing.T, m target.Machine) string { return a.userData(t, m.ID) },
-			Left:     a.left,
-			Blind:    during(set{"Cut": true}, set{"Cut": false}),
+			Sources:     testenv.Path(t, "runtime", "target", "ec2"),
+			UserData:    func(t *testing.T, m target.Machine) string { return a.userData(t, m.ID) },
+			Left:        a.left,
+			KeptVolume:  a.with("ec2.use-block-storage", "data"),
+			DropFilters: func(t *testing.T) { a.set(t, set{"Unfiltered": true}) },
+			Blind:       during(set{"Cut": true}, set{"Cut": false}),
 			Failures: map[target.Class]func(*testing.T) (map[string]string, func()){
 				target.Credentials: during(set{"Expired": true}, set{"Expired": false}),
 				target.Quota:       during(set{"VCPUs": 1}, set{"VCPUs": 32}),

@@ -182,3 +182,49 @@ func TestRealMachine(t *testing.T) {
 	}
 	down(t, s)
 }
+
+// TG-112: a new machine or volume that is in one list and missing in the next is waited for, at any point of its life.
+func TestLateLists(t *testing.T) {
+	t.Parallel()
+	address := startFake(t)
+	for n := range 16 {
+		late := strings.Repeat(".", n) + "xxxx"
+		a := accountOf(t, set{"Boot": 0, "Shutdown": 0, "Lag": 0, "Late": late}, address)
+		s := spec("/db", a.with("ec2.use-block-storage", "data", "ec2.ebs-delete-on-termination.data", "true"))
+		s.ID = up(t, s).ID
+		if v := a.view(t); len(v.Instances) != 1 || len(v.Volumes) != 2 || v.Volumes[1].State != "in-use" {
+			t.Errorf("%s: %+v", late, v)
+		}
+	}
+}
+
+// TG-112: a known machine is not taken for lost or destroyed because a list lacks it.
+func TestKnownMachineInLateLists(t *testing.T) {
+	t.Parallel()
+	a := newAccount(t, set{"Late": strings.Repeat(".", 10000)})
+	s := spec("/db", a.properties())
+	s.ID = up(t, s).ID
+	a.set(t, set{"Late": "xxxx.."})
+	if m, err := newHandler(t).Observe(t.Context(), s); err != nil || m.Phase != target.Running {
+		t.Errorf("the machine is %+v, %v", m, err)
+	}
+	a.set(t, set{"Late": "xxxx"})
+	down(t, s)
+	if left := a.left(t); left != nil {
+		t.Errorf("left: %v", left)
+	}
+}
+
+// TG-22: not even its id gives the volume of one environment to another.
+func TestVolumeOfAnotherEnvironment(t *testing.T) {
+	t.Parallel()
+	a := newAccount(t, nil)
+	s := spec("/db", a.with("ec2.use-block-storage", "data"))
+	s.Origin.Environment = "production"
+	up(t, s)
+	down(t, s)
+	s.Key.Domain, s.Origin.Environment = "another", "staging"
+	s.Properties["ec2.ebs-snapshot-id.data"] = a.view(t).Volumes[0].VolumeID
+	_, err := newHandler(t).Create(t.Context(), s)
+	wants(t, err, target.Invalid, "belongs to shop in production")
+}

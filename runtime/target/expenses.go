@@ -48,7 +48,7 @@ type Cleaner interface {
 	// Leftovers returns what has the labels of a domain, or of any when domain is "", but belongs to no machine that exists, the last one of each kind
 	// to be removed last.
 	Leftovers(ctx context.Context, properties map[string]string, domain string) ([]Leftover, error)
-	// Remove removes one of them. It succeeds if it does not exist.
+	// Remove removes one of them, if it still has the labels of its key. It succeeds if it does not exist.
 	Remove(ctx context.Context, properties map[string]string, l Leftover) error
 }
 

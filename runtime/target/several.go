@@ -20,6 +20,8 @@ var (
 	_ Networked = Several{}
 	_ Processed = Several{}
 	_ Relabeler = Several{}
+
+	_ VolumeKeeper = Several{}
 )
 
 // SeveralName is the value of the property "handler" for the targets of a manager that uses Several.
@@ -135,6 +137,15 @@ func (s Several) Remove(ctx context.Context, properties map[string]string, l Lef
 		return cleaner.Remove(ctx, properties, l)
 	}
 	return err
+}
+
+// Volumes implements VolumeKeeper.
+func (s Several) Volumes(ctx context.Context, spec Spec) (VolumePlan, error) {
+	h, err := s.of(spec.Properties)
+	if keeper, is := h.(VolumeKeeper); is {
+		return keeper.Volumes(ctx, spec)
+	}
+	return VolumePlan{}, err
 }
 
 // Compare implements Comparer.

@@ -25,7 +25,8 @@ type Handler interface {
 	Observe(ctx context.Context, s Spec) (Machine, error)
 	// Advance makes at most one change to get an observed machine running. It returns done, or when to observe again.
 	Advance(ctx context.Context, s Spec, seen Machine) (done bool, again time.Duration, err error)
-	// Destroy removes a machine with all its resources. It succeeds if the machine does not exist.
+	// Destroy removes a machine with all its resources. It succeeds if the machine does not exist. It checks the labels
+	// of everything that it removes, and does not rely on the filters of lists (TG-143).
 	Destroy(ctx context.Context, s Spec) error
 	// List returns the machines with the labels of a domain, or of all domains when domain is "".
 	List(ctx context.Context, properties map[string]string, domain string) ([]Machine, error)

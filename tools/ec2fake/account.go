@@ -15,6 +15,11 @@ type settings struct {
 	Boot, Shutdown int
 	// Lag is how long something new is unknown to other requests (eventual consistency).
 	Lag int
+	// Late makes the lag go back and forth. Each list of instances or volumes takes its next character. At an x it lacks
+	// everything that was made since Late was set, although an earlier list had it.
+	Late string
+	// Unfiltered makes lists ignore their filters. Amazon does not do that; a proxy or a compatible service may.
+	Unfiltered bool
 	// VCPUs is the quota of the account, on demand. Spot is the same for spot instances.
 	VCPUs, Spot int
 	// Throttled is how many of the next requests are refused because there were too many.
@@ -41,6 +46,7 @@ type account struct {
 	volumes   []*volume
 	addresses []*address
 	calls     []string
+	lateSince time.Time // when Late was set
 }
 
 func newAccount(name string, h hook) *account {
@@ -65,6 +71,15 @@ func ms(n int) time.Duration { return time.Duration(n) * time.Millisecond }
 
 // seen reports whether something that was made then is known to other requests.
 func (a *account) seen(since time.Time) bool { return time.Since(since) >= ms(a.Lag) }
+
+// nextList returns which entries the next list has, from the time when one was made and whether it fits the filters.
+func (a *account) nextList() func(made time.Time, fits bool) bool {
+	late := strings.HasPrefix(a.Late, "x")
+	a.Late = a.Late[min(1, len(a.Late)):]
+	return func(made time.Time, fits bool) bool {
+		return (fits || a.Unfiltered) && a.seen(made) && (!late || made.Before(a.lateSince))
+	}
+}
 
 // tag is a label.
 type tag struct{ Key, Value string }

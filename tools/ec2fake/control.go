@@ -18,8 +18,12 @@ func (s *server) control(w http.ResponseWriter, r *http.Request) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if r.Method == http.MethodPut {
+		late := a.Late
 		if err := json.NewDecoder(r.Body).Decode(&a.settings); err != nil {
 			http.Error(w, err.Error(), http.StatusBadRequest)
+		}
+		if late == "" {
+			a.lateSince = time.Now()
 		}
 		return
 	}

@@ -172,6 +172,7 @@ func (a *account) describeInstances(in describeInstances) (object, error) {
 		}
 	}
 	var all []object
+	listed := a.nextList()
 	for _, i := range a.instances {
 		fits, err := in.match(i.tags, func(filter string) ([]string, bool) {
 			value, known := map[string]string{"instance-id": i.id, "instance-state-name": a.state(i), "client-token": i.token, "availability-zone": i.zone}[filter]
@@ -180,7 +181,7 @@ func (a *account) describeInstances(in describeInstances) (object, error) {
 		if err != nil {
 			return nil, err
 		}
-		if fits && a.seen(i.made) && (in.InstanceIDs == nil || slices.Contains(in.InstanceIDs, i.id)) {
+		if listed(i.made, fits) && (in.InstanceIDs == nil || slices.Contains(in.InstanceIDs, i.id)) {
 			all = append(all, a.reservation(i))
 		}
 	}

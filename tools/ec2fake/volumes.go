@@ -101,6 +101,7 @@ func (a *account) describeVolumes(in describeVolumes) (object, error) {
 		}
 	}
 	var all []object
+	listed := a.nextList()
 	for _, v := range a.volumes {
 		fits, err := in.match(v.tags, func(filter string) ([]string, bool) {
 			facts := map[string]string{"volume-id": v.id, "status": a.volumeState(v), "availability-zone": v.asked.AvailabilityZone, "attachment.instance-id": ""}
@@ -113,7 +114,7 @@ func (a *account) describeVolumes(in describeVolumes) (object, error) {
 		if err != nil {
 			return nil, err
 		}
-		if fits && a.seen(v.made) && (in.VolumeIDs == nil || slices.Contains(in.VolumeIDs, v.id)) {
+		if listed(v.made, fits) && (in.VolumeIDs == nil || slices.Contains(in.VolumeIDs, v.id)) {
 			all = append(all, a.describeVolume(v))
 		}
 	}

@@ -82,7 +82,7 @@ func TestContract(t *testing.T) {
 					return nil, &net.OpError{Op: "dial", Err: errors.New("the network is unreachable")}
 				})
 			},
-			Failures: w.failures(),
+			Failures: w.failures(), KeptVolume: properties(keyVolumes, "data"),
 			Dying: func(t *testing.T, n int, op targettest.Op, s target.Spec) bool {
 				return w.dying(t, n, func(h *Handler) error { return targettest.Do(t.Context(), h, op, s) })
 			},

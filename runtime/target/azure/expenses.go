@@ -232,8 +232,12 @@ func (h *Handler) Compare(ctx context.Context, spec target.Spec) ([]target.Diffe
 		differ("image", nameOfImage(at.image), nameOfImage(storage.ImageReference))
 	}
 	for _, v := range at.volumes {
-		if !hasDisk(p.vm.Properties.StorageProfile, at.id(typeDisk, at.volumeName(v))) {
-			differ("disk "+at.volumeName(v), "attached", "detached")
+		name, _, err := at.findDisk(ctx, v)
+		if err != nil {
+			return nil, failure(op, spec, err)
+		}
+		if !hasDisk(p.vm.Properties.StorageProfile, at.id(typeDisk, name)) {
+			differ("disk "+name, "attached", "detached")
 		}
 	}
 	if k, _ := keyOf(p.vm.Tags); k != spec.Key {

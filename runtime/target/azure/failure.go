@@ -20,15 +20,16 @@ import (
 )
 
 var (
-	errNested = errors.New("a machine of Azure cannot hold another one")
-	errTaken  = errors.New("another machine uses the volume")
-	errOthers = errors.New("a disk with the name of the volume belongs to something else")
-	errLogin  = errors.New("this host has no account of Azure")
-	errUsed   = errors.New("it is not empty any more")
-	errQuota  = errors.New("the quota is exhausted")
-	errSize   = errors.New("the size is not available")
-	errImage  = errors.New("the image does not exist")
-	errSubnet = errors.New("the subnet does not exist")
+	errNested  = errors.New("a machine of Azure cannot hold another one")
+	errTaken   = errors.New("another machine uses the volume")
+	errOthers  = errors.New("a disk with the name of the volume belongs to something else")
+	errForeign = errors.New("a resource with the name of the machine does not have its tags")
+	errLogin   = errors.New("this host has no account of Azure")
+	errUsed    = errors.New("it is not empty any more")
+	errQuota   = errors.New("the quota is exhausted")
+	errSize    = errors.New("the size is not available")
+	errImage   = errors.New("the image does not exist")
+	errSubnet  = errors.New("the subnet does not exist")
 )
 
 // failure converts an error to an Error with its class (TG-114); nil stays nil.
@@ -48,6 +49,8 @@ func failure(op string, s target.Spec, err error) error {
 		e.Class, e.Advice = target.Invalid, "use another target for it"
 	case errors.Is(err, errOthers):
 		e.Class, e.Advice = target.Invalid, "choose another "+keyVolumeName
+	case errors.Is(err, errForeign):
+		e.Class, e.Advice = target.Conflict, "remove it yourself if it is not needed"
 	case errors.Is(err, errTaken), errors.Is(err, errUsed):
 		e.Class, e.Retry = target.Conflict, true
 	case errors.Is(err, errSize):
@@ -64,6 +67,9 @@ func failure(op string, s target.Spec, err error) error {
 		refused(e, login)
 	case errors.As(err, &answer):
 		answered(e, answer)
+		if errors.As(err, new(lateError)) {
+			e.Class, e.Retry = target.Conflict, true
+		}
 	case errors.As(err, &network):
 		e.Class, e.Retry = target.Unavailable, true
 		if network.Timeout() {

@@ -1,6 +1,7 @@
 package azure
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -91,13 +92,8 @@ func (at site) machines(ctx context.Context, domain string) ([]target.Machine, e
 
 // origin returns the origin in the tags of the first resource that exists.
 func (p parts) origin() target.Origin {
-	switch {
-	case p.vm != nil:
-		return target.OriginOf(labels(p.vm.Tags))
-	case p.card != nil:
-		return target.OriginOf(labels(p.card.Tags))
-	case p.address != nil:
-		return target.OriginOf(labels(p.address.Tags))
+	if all := p.tags(); all != nil {
+		return target.OriginOf(labels(all[0]))
 	}
 	return target.Origin{}
 }
@@ -190,8 +186,7 @@ func (h *Handler) Leftovers(ctx context.Context, properties map[string]string, d
 
 // volumesLeft returns the volumes of the group that are not attached, and whose machine does not exist.
 func (at site) volumesLeft(ctx context.Context, domain string) ([]target.Leftover, error) {
-	disks, err := collect(ctx, at.compute.NewDisksClient().NewListByResourceGroupPager(at.group, nil),
-		func(p armcompute.DisksClientListByResourceGroupResponse) []*armcompute.Disk { return p.Value })
+	disks, err := at.disks(ctx)
 	if err != nil || len(disks) == 0 {
 		return nil, err
 	}
@@ -205,11 +200,10 @@ func (at site) volumesLeft(ctx context.Context, domain string) ([]target.Leftove
 		if !ours || domain != "" && k.Domain != domain || text(d.ManagedBy) != "" || machines[k] != nil {
 			continue
 		}
-		l := target.Leftover{Key: k, Origin: target.OriginOf(labels(d.Tags)), Kind: "volume", ID: text(d.ID), Kept: text(d.Tags[tagKept]) == "true"}
-		if d.Properties != nil && d.Properties.TimeCreated != nil {
-			l.Created = *d.Properties.TimeCreated
-		}
-		list = append(list, l)
+		v := volumeOf(d)
+		list = append(list, target.Leftover{
+			Key: k, Origin: target.OriginOf(v.Labels), Kind: "volume", ID: v.ID, Created: v.Created, Kept: v.Kept,
+		})
 	}
 	return list, nil
 }
@@ -242,18 +236,36 @@ func (h *Handler) Remove(ctx context.Context, properties map[string]string, l ta
 	switch {
 	case err != nil:
 	case is(to.Ptr(id.ResourceType.String()), typeDisk):
-		err = begun(at.compute.NewDisksClient().BeginDelete(ctx, at.group, id.Name, nil))
-	default:
-		var used bool
-		if used, err = at.used(ctx, nil); err == nil && used {
-			err = errUsed
-		}
-		if err == nil {
-			err = begun(at.resources.NewResourceGroupsClient().BeginDelete(ctx, at.group, nil))
-		}
+		err = at.removeDisk(ctx, id.Name)
+	case is(to.Ptr(id.ResourceType.String()), arm.ResourceGroupResourceType.String()):
+		err = at.removeGroup(ctx)
 	}
 	if isAbsent(err) {
 		err = nil
 	}
 	return failure(op, spec, err)
+}
+
+// removeDisk removes a disk if it has the tags of the machine.
+func (at site) removeDisk(ctx context.Context, name string) error {
+	disks := at.compute.NewDisksClient()
+	one, err := disks.Get(ctx, at.group, name, nil)
+	if k, ours := keyOf(one.Tags); err != nil || !ours || k != at.spec.Key {
+		return err
+	}
+	return begun(disks.BeginDelete(ctx, at.group, name, nil))
+}
+
+// removeGroup removes the group if it has the tags of the application, and nothing in it is needed.
+func (at site) removeGroup(ctx context.Context) error {
+	groups := at.resources.NewResourceGroupsClient()
+	group, err := groups.Get(ctx, at.group, nil)
+	k := target.Key{Domain: text(group.Tags[target.LabelDomain]), App: text(group.Tags[target.LabelApp])}
+	if err != nil || k.Domain == "" || k != at.spec.Key {
+		return err
+	}
+	if used, err := at.used(ctx, nil); err != nil || used {
+		return cmp.Or(err, errUsed)
+	}
+	return begun(groups.BeginDelete(ctx, at.group, nil))
 }

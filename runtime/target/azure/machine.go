@@ -2,6 +2,7 @@ package azure
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"strings"
 	"time"
@@ -63,6 +64,20 @@ type parts struct {
 	vm      *armcompute.VirtualMachine
 	card    *armnetwork.Interface
 	address *armnetwork.PublicIPAddress
+}
+
+// tags returns the tags of each resource that exists, first those of the virtual machine.
+func (p parts) tags() (all []map[string]*string) {
+	if p.vm != nil {
+		all = append(all, p.vm.Tags)
+	}
+	if p.card != nil {
+		all = append(all, p.card.Tags)
+	}
+	if p.address != nil {
+		all = append(all, p.address.Tags)
+	}
+	return all
 }
 
 // The states of resources that matter.
@@ -147,7 +162,7 @@ func (h *Handler) create(ctx context.Context, spec target.Spec) (target.Machine,
 			err = at.makeCard(ctx)
 		}
 		if err != nil {
-			return none, err
+			return none, notYet(err)
 		}
 		return target.Machine{Key: spec.Key, ID: at.id(typeMachine, at.name), Phase: target.Creating}, nil
 	}
@@ -276,11 +291,25 @@ func (h *Handler) Advance(ctx context.Context, spec target.Spec, seen target.Mac
 		return false, 0, failure(op, spec, err)
 	}
 	if seen.Phase == target.Stopped {
-		return false, bootTime, failure(op, spec, begun(at.compute.NewVirtualMachinesClient().BeginStart(ctx, at.group, at.name, nil)))
+		again, err = bootTime, begun(at.compute.NewVirtualMachinesClient().BeginStart(ctx, at.group, at.name, nil))
+	} else {
+		again, err = at.next(ctx)
 	}
-	again, err = at.next(ctx)
-	return false, again, failure(op, spec, err)
+	return false, again, failure(op, spec, notYet(err))
 }
+
+// notYet marks the answer that a resource or its group does not exist as one to try again, because it may have been
+// made a moment ago. Other errors stay as they are.
+func notYet(err error) error {
+	if isAbsent(err) {
+		return lateError{err}
+	}
+	return err
+}
+
+type lateError struct{ error }
+
+func (e lateError) Unwrap() error { return e.error }
 
 // next makes the first resource that is missing, unless another one is not ready yet.
 func (at site) next(ctx context.Context) (again time.Duration, err error) {
@@ -302,10 +331,11 @@ func (at site) next(ctx context.Context) (again time.Duration, err error) {
 	case p.cardState() != succeeded:
 		return partTime, nil
 	}
-	if ready, err := at.volumesReady(ctx); !ready {
+	disks, ready, err := at.dataDisks(ctx)
+	if !ready {
 		return partTime, err
 	}
-	return bootTime, at.makeMachine(ctx)
+	return bootTime, at.makeMachine(ctx, disks)
 }
 
 // Destroy removes one resource after the other: each call begins with what the others depend on. Azure removes the card, the address and
@@ -324,6 +354,11 @@ func (h *Handler) Destroy(ctx context.Context, spec target.Spec) error {
 }
 
 func (at site) remove(ctx context.Context, p parts) error {
+	for _, tags := range p.tags() { // they were found by their name only
+		if !at.spec.Identifies(at.spec.ID, labels(tags)) {
+			return fmt.Errorf("%w: %s", errForeign, at.name)
+		}
+	}
 	if p.vm != nil {
 		return begun(at.compute.NewVirtualMachinesClient().BeginDelete(ctx, at.group, at.name, nil))
 	}

@@ -1,6 +1,8 @@
 package azure
 
 import (
+	"errors"
+	"net/http"
 	"os"
 	"strings"
 	"sync"
@@ -279,4 +281,56 @@ func TestDocumentedTarget(t *testing.T) {
 	}
 	w := newWorld()
 	converge(t, w, spec(p), target.Up)
+}
+
+// TG-112: a group that the services do not know yet is waited for, at each step.
+func TestLateGroup(t *testing.T) {
+	w, late := newWorld(), map[string]bool{}
+	w.refusing(func(r *http.Request) (*http.Response, error) {
+		if r.Method != http.MethodPut || !strings.Contains(r.URL.Path, "/providers/") || late[r.URL.Path] {
+			return nil, nil
+		}
+		late[r.URL.Path] = true
+		return answer(r, http.StatusNotFound, noGroup.code, "The group could not be found."), nil
+	})
+	converge(t, w, spec(properties(keyVolumes, "data")), target.Up)
+}
+
+// TG-22: two environments that name the same disk get one each, and find it again.
+func TestOneNameInTwoEnvironments(t *testing.T) {
+	w := newWorld()
+	for gen := range 2 {
+		for _, environment := range []string{"production", "staging"} {
+			s := spec(properties(keyVolumes, "data", "azure.volume-name.data", "shop"))
+			s.Key.Domain, s.Key.Gen, s.Origin.Environment = environment, gen, environment
+			converge(t, w, s, target.Up)
+			if list, err := handler(t, w).Compare(t.Context(), s); err != nil || len(list) != 0 {
+				t.Errorf("%s differs: %+v, %v", environment, list, err)
+			}
+			converge(t, w, s, target.Gone)
+		}
+	}
+	w.wait(takes[typeMachine])
+	if left := w.left(t); len(left) != 2 {
+		t.Errorf("left are %v", left)
+	}
+}
+
+// TG-143: what has only the name of one of our resources is not removed.
+func TestResourcesWithoutTagsStay(t *testing.T) {
+	w, s := newWorld(), spec(properties(keyVolumes, "data", "azure.volume-name.data", "mine", "azure.delete-volume-on-termination.data", "true"))
+	if _, err := handler(t, w).Create(t.Context(), s); err != nil {
+		t.Fatal(err)
+	}
+	w.put("rbc-lamp", typeDisk, "mine", armcompute.Disk{Properties: &armcompute.DiskProperties{}})
+	converge(t, w, s, target.Up)
+	converge(t, w, s, target.Gone)
+	w.put("rbc-lamp", typeAddress, nameOf(s.Key), armnetwork.PublicIPAddress{Properties: &armnetwork.PublicIPAddressPropertiesFormat{}})
+	if err := handler(t, w).Destroy(t.Context(), s); !errors.Is(err, errForeign) {
+		t.Errorf("destroy: %v", err)
+	}
+	w.wait(takes[typeMachine])
+	if left := w.left(t); len(left) != 2 {
+		t.Errorf("left are %v", left)
+	}
 }

@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"encoding/base64"
 	"encoding/binary"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -103,7 +102,7 @@ func (at site) customData() (*string, error) {
 }
 
 // makeMachine makes the virtual machine, with everything that belongs to it.
-func (at site) makeMachine(ctx context.Context) error {
+func (at site) makeMachine(ctx context.Context, disks []*armcompute.DataDisk) error {
 	data, err := at.customData()
 	if err != nil {
 		return err
@@ -117,7 +116,7 @@ func (at site) makeMachine(ctx context.Context) error {
 		UserData:        forAgent,
 		HardwareProfile: &armcompute.HardwareProfile{VMSize: to.Ptr(armcompute.VirtualMachineSizeTypes(at.size))},
 		StorageProfile: &armcompute.StorageProfile{
-			ImageReference: at.image, DataDisks: at.dataDisks(),
+			ImageReference: at.image, DataDisks: disks,
 			OSDisk: &armcompute.OSDisk{
 				Name: &at.name, CreateOption: to.Ptr(armcompute.DiskCreateOptionTypesFromImage), DeleteOption: ends,
 				ManagedDisk: &armcompute.ManagedDiskParameters{StorageAccountType: to.Ptr(armcompute.StorageAccountTypesStandardSSDLRS)},
@@ -151,91 +150,6 @@ func (at site) publicKey() string {
 	wire := binary.BigEndian.AppendUint32(nil, uint32(len(kind)))
 	wire = binary.BigEndian.AppendUint32(append(wire, kind...), uint32(len(point)))
 	return kind + " " + base64.StdEncoding.EncodeToString(append(wire, point...)) + " nobody"
-}
-
-// tagKept says whether a disk outlives its machine. Its other tags are those of the machine that it was made for.
-const tagKept = "rbc.kept"
-
-// volumeName returns the name of a disk. One that is kept has the same name for all machines of the instance.
-func (at site) volumeName(v volume) string {
-	k, name := at.spec.Key, v.name
-	if name == "" {
-		if !v.deleted {
-			k.Gen = 0
-		}
-		name = nameOf(k) + "-" + v.key
-	}
-	name = cloud.VolumeName(name, k)
-	return name[:min(len(name), 80)] // the limit of Azure
-}
-
-// volumesReady makes the volumes that do not exist, one in each call. A disk of the user has no labels.
-func (at site) volumesReady(ctx context.Context) (bool, error) {
-	disks := at.compute.NewDisksClient()
-	for _, v := range at.volumes {
-		name := at.volumeName(v)
-		one, err := found(disks.Get(ctx, at.group, name, nil))
-		if err != nil {
-			return false, err
-		}
-		if one == nil {
-			tags := at.tags()
-			tags[tagKept] = to.Ptr(fmt.Sprint(!v.deleted))
-			return false, begun(disks.BeginCreateOrUpdate(ctx, at.group, name, armcompute.Disk{
-				Location: &at.location, Tags: tags, SKU: &armcompute.DiskSKU{Name: to.Ptr(armcompute.DiskStorageAccountTypes(v.kind))},
-				Properties: &armcompute.DiskProperties{
-					CreationData: &armcompute.CreationData{CreateOption: to.Ptr(armcompute.DiskCreateOptionEmpty)}, DiskSizeGB: &v.gb,
-				},
-			}, nil))
-		}
-		k, ours := keyOf(one.Tags)
-		switch {
-		case ours && (k.Domain != at.spec.Key.Domain || k.App != at.spec.Key.App || k.Scope != at.spec.Key.Scope):
-			return false, fmt.Errorf("%w: %s", errOthers, name)
-		case one.ManagedBy != nil && *one.ManagedBy != "":
-			return false, fmt.Errorf("%w: %s", errTaken, name)
-		case one.Properties == nil || !is(one.Properties.ProvisioningState, succeeded):
-			return false, nil
-		}
-	}
-	return true, nil
-}
-
-// dataDisks attaches the volumes in their order: the first one has the number 0.
-func (at site) dataDisks() []*armcompute.DataDisk {
-	var list []*armcompute.DataDisk
-	for i, v := range at.volumes {
-		after := armcompute.DiskDeleteOptionTypesDetach
-		if v.deleted {
-			after = armcompute.DiskDeleteOptionTypesDelete
-		}
-		list = append(list, &armcompute.DataDisk{
-			Lun: to.Ptr(int32(i)), CreateOption: to.Ptr(armcompute.DiskCreateOptionTypesAttach), DeleteOption: &after,
-			ManagedDisk: &armcompute.ManagedDiskParameters{ID: to.Ptr(at.id(typeDisk, at.volumeName(v)))},
-		})
-	}
-	return list
-}
-
-// removeVolumes removes the volumes of a machine that was never made.
-func (at site) removeVolumes(ctx context.Context) error {
-	disks := at.compute.NewDisksClient()
-	for _, v := range at.volumes {
-		if !v.deleted {
-			continue
-		}
-		name := at.volumeName(v)
-		one, err := found(disks.Get(ctx, at.group, name, nil))
-		if err == nil && one != nil {
-			if k, ours := keyOf(one.Tags); ours && k == at.spec.Key {
-				err = begun(disks.BeginDelete(ctx, at.group, name, nil))
-			}
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // keysOf returns the machines in a fixed order.

@@ -68,6 +68,8 @@ var (
 	_ target.Limited  = (*Handler)(nil)
 	_ target.Cleaner  = (*Handler)(nil)
 	_ target.Comparer = (*Handler)(nil)
+
+	_ target.VolumeKeeper = (*Handler)(nil)
 )
 
 // New returns a handler. dial is nil for the network.

@@ -64,6 +64,9 @@ func (c *session) look(ctx context.Context) (found *types.Instance, ended []type
 		all, err = c.instances(ctx, with("instance-id", c.spec.ID))
 	}
 	for _, i := range all {
+		if k, labelled := target.KeyOf(labels(i.Tags)); labelled && k != c.spec.Key {
+			continue
+		}
 		if phaseOf(i) == target.Absent {
 			ended = append(ended, i)
 			continue
@@ -73,6 +76,22 @@ func (c *session) look(ctx context.Context) (found *types.Instance, ended []type
 		}
 	}
 	return found, ended, err
+}
+
+// lookAgain is look, repeated for a while if the instance is missing. A new one can be in one answer and missing in
+// the next (developer guide, "Eventual consistency").
+func (c *session) lookAgain(ctx context.Context) (found *types.Instance, ended []types.Instance, err error) {
+	const repeats = 4
+	for n := 0; ; n++ {
+		found, ended, err = c.look(ctx)
+		known := slices.ContainsFunc(ended, func(i types.Instance) bool { return *i.InstanceId == c.spec.ID })
+		if err != nil || found != nil || known || n == repeats {
+			return found, ended, err
+		}
+		if err := target.Pause(ctx, c.h.settle/repeats); err != nil {
+			return nil, nil, err
+		}
+	}
 }
 
 // launch requests the instance. Its client token makes sure that there is only one (developer guide, "Ensuring idempotency"). The
@@ -134,7 +153,11 @@ func (h *Handler) Observe(ctx context.Context, s target.Spec) (target.Machine, e
 	if err != nil {
 		return none, err
 	}
-	found, ended, err := c.look(ctx)
+	look := c.look
+	if s.ID != "" { // a manager takes an absent machine for lost
+		look = c.lookAgain
+	}
+	found, ended, err := look(ctx)
 	left := ""
 	if err == nil && found == nil && len(ended) > 0 {
 		left, err = c.remains(ctx)
@@ -166,9 +189,8 @@ func (h *Handler) Advance(ctx context.Context, s target.Spec, seen target.Machin
 	i, _, err := c.look(ctx)
 	switch {
 	case err != nil:
-	case i == nil:
-		err = errGone
-	case i.State.Name == types.InstanceStateNameStopped:
+	case i == nil: // Observe decides whether it is late or gone
+	case i.State != nil && i.State.Name == types.InstanceStateNameStopped:
 		_, err = c.api.StartInstances(ctx, &ec2.StartInstancesInput{InstanceIds: []string{*i.InstanceId}})
 	case phaseOf(*i) == target.Running:
 		// The caller keeps the address that it saw, so it must be the last one.
@@ -209,14 +231,7 @@ func (h *Handler) Destroy(ctx context.Context, s target.Spec) error {
 	if err != nil {
 		return err
 	}
-	found, ended, err := c.look(ctx)
-	known := slices.ContainsFunc(ended, func(i types.Instance) bool { return *i.InstanceId == s.ID })
-	if err == nil && found == nil && !known {
-		// A process may have died right after its request: then the instance appears a little later.
-		if err = target.Pause(ctx, h.settle); err == nil {
-			found, _, err = c.look(ctx)
-		}
-	}
+	found, _, err := c.lookAgain(ctx) // a process may have died right after its request
 	if err == nil {
 		err = c.release(ctx) // first, because the instance is the reason to come back after a failure
 	}

@@ -131,10 +131,16 @@ func (c *session) instances(ctx context.Context, filters ...types.Filter) ([]typ
 			all = append(all, r.Instances...)
 		}
 	}
-	return all, nil
+	return slices.DeleteFunc(all, func(i types.Instance) bool {
+		facts := map[string]string{"instance-id": aws.ToString(i.InstanceId)}
+		if i.State != nil {
+			facts["instance-state-name"] = string(i.State.Name)
+		}
+		return !fits(filters, i.Tags, facts)
+	}), nil
 }
 
-// disks returns the volumes that fit all filters, the oldest first.
+// disks returns the volumes that fit all filters.
 func (c *session) disks(ctx context.Context, filters ...types.Filter) ([]types.Volume, error) {
 	var all []types.Volume
 	pages := ec2.NewDescribeVolumesPaginator(c.api, &ec2.DescribeVolumesInput{Filters: filters, MaxResults: aws.Int32(500)})
@@ -145,8 +151,24 @@ func (c *session) disks(ctx context.Context, filters ...types.Filter) ([]types.V
 		}
 		all = append(all, page.Volumes...)
 	}
-	slices.SortFunc(all, func(a, b types.Volume) int { return aws.ToTime(a.CreateTime).Compare(aws.ToTime(b.CreateTime)) })
-	return all, nil
+	return slices.DeleteFunc(all, func(d types.Volume) bool {
+		return !fits(filters, d.Tags, map[string]string{"volume-id": aws.ToString(d.VolumeId), "status": string(d.State)})
+	}), nil
+}
+
+// fits applies filters again to an entry of a list, so that nothing of others is used or deleted if the service
+// ignores one. facts are the values besides the tags.
+func fits(filters []types.Filter, tags []types.Tag, facts map[string]string) bool {
+	for key, value := range labels(tags) {
+		facts["tag:"+key] = value
+	}
+	return !slices.ContainsFunc(filters, func(f types.Filter) bool {
+		if *f.Name == "tag-key" {
+			return !slices.ContainsFunc(f.Values, func(key string) bool { return facts["tag:"+key] != "" })
+		}
+		value, has := facts[*f.Name]
+		return !has || !slices.Contains(f.Values, value)
+	})
 }
 
 // labels returns the tags of something as a map.

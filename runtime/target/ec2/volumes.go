@@ -1,6 +1,7 @@
 package ec2
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -35,28 +36,88 @@ func (c *session) nameOf(v volume) string {
 	return cloud.VolumeName(pattern, c.spec.Key)
 }
 
-// find returns the storage of a volume; nil if there is none yet. What ends with its machine is found by its labels. What is kept
-// is found by its name, because the next machine has other labels.
+func volumeOf(d types.Volume) target.Volume {
+	own := labels(d.Tags)
+	return target.Volume{
+		ID: aws.ToString(d.VolumeId), Name: own["Name"], Created: aws.ToTime(d.CreateTime), Kept: own[labelKeep] != "false",
+		Labels: own,
+	}
+}
+
+// usable returns the volumes that fit all filters, without those that failed or are being deleted.
+func (c *session) usable(ctx context.Context, filters ...types.Filter) ([]types.Volume, error) {
+	states := with("status", string(types.VolumeStateCreating), string(types.VolumeStateAvailable), string(types.VolumeStateInUse))
+	return c.disks(ctx, append(filters, states)...)
+}
+
+// find returns the storage of a volume; nil if there is none yet. What ends with its machine is found by its labels.
+// What is kept is found by its name and its owner.
 func (c *session) find(ctx context.Context, v volume) (*types.Volume, error) {
+	if strings.HasPrefix(v.source, "vol-") {
+		return c.findByID(ctx, v.source)
+	}
 	filters := []types.Filter{with("tag:Name", c.nameOf(v))}
-	switch {
-	case strings.HasPrefix(v.source, "vol-"):
-		filters = []types.Filter{with("volume-id", v.source)}
-	case v.ends:
+	if v.ends {
 		filters = []types.Filter{with("tag:"+target.LabelToken, c.spec.Key.Token()), with("tag:"+labelVolume, v.name)}
 	}
-	found, err := c.disks(ctx, filters...)
+	found, err := c.usable(ctx, filters...)
+	var named []target.Volume
 	for _, d := range found {
-		domain, ours := labels(d.Tags)[target.LabelDomain]
-		usable := d.State == types.VolumeStateCreating || d.State == types.VolumeStateAvailable || d.State == types.VolumeStateInUse
-		if usable && (!ours || domain == c.spec.Key.Domain) { // another manager may use the same names
-			return &d, err
+		named = append(named, volumeOf(d))
+	}
+	chosen := c.spec.ChooseVolume(named, !v.ends)
+	for _, d := range found {
+		if chosen != nil && *d.VolumeId == chosen.ID {
+			return &d, nil
 		}
 	}
-	if err == nil && strings.HasPrefix(v.source, "vol-") {
-		err = fmt.Errorf("%w volume %s", errMissing, v.source)
-	}
 	return nil, err
+}
+
+// findByID returns the volume that the user chose. It may be that of another instance, but not of another environment.
+func (c *session) findByID(ctx context.Context, id string) (*types.Volume, error) {
+	found, err := c.usable(ctx, with("volume-id", id))
+	if err != nil || len(found) == 0 {
+		return nil, cmp.Or(err, fmt.Errorf("%w volume %s", errMissing, id))
+	}
+	v, anyInstance := volumeOf(found[0]), c.spec
+	anyInstance.Key.Scope = v.Labels[target.LabelScope]
+	if !v.Unlabelled() && v.Labels[target.LabelDomain] != c.spec.Key.Domain && !anyInstance.Owns(v.Labels) {
+		return nil, fmt.Errorf("%w: the volume %s belongs to %s in %s", errInvalid, id, v.Labels[target.LabelApp],
+			cmp.Or(v.Labels[target.LabelEnvironment], v.Labels[target.LabelDomain]))
+	}
+	return &found[0], nil
+}
+
+// Volumes implements target.VolumeKeeper.
+func (h *Handler) Volumes(ctx context.Context, s target.Spec) (plan target.VolumePlan, err error) {
+	c, err := h.open(ctx, "look for the volumes", s)
+	if err != nil || len(c.volumes) == 0 {
+		return plan, err
+	}
+	var names []string
+	for _, v := range c.volumes {
+		found, err := c.find(ctx, v)
+		if err != nil {
+			return plan, c.failure(err)
+		}
+		wanted := target.WantedVolume{Name: c.nameOf(v)}
+		if found != nil {
+			existing := volumeOf(*found)
+			wanted.Existing = &existing
+		}
+		plan.Wanted, names = append(plan.Wanted, wanted), append(names, wanted.Name)
+	}
+	for _, filter := range []types.Filter{with("tag:"+target.LabelApp, s.Key.App), with("tag:Name", names...)} {
+		found, err := c.usable(ctx, filter)
+		if err != nil {
+			return plan, c.failure(err)
+		}
+		for _, d := range found {
+			plan.Stored = append(plan.Stored, volumeOf(d))
+		}
+	}
+	return plan, nil
 }
 
 // mount makes the next change until a volume is attached. It returns true if there was none.
@@ -68,10 +129,7 @@ func (c *session) mount(ctx context.Context, i types.Instance, v volume) (bool, 
 		if m.Ebs.Status != types.AttachmentStatusAttached {
 			return false, nil
 		}
-		if aws.ToBool(m.Ebs.DeleteOnTermination) != v.ends {
-			return false, c.endWith(ctx, *i.InstanceId, v.device, v.ends)
-		}
-		return true, nil
+		return c.setEnd(ctx, *i.InstanceId, *m.Ebs, v)
 	}
 	found, err := c.find(ctx, v)
 	if err != nil {
@@ -90,6 +148,24 @@ func (c *session) mount(ctx context.Context, i types.Instance, v volume) (bool, 
 		err = fmt.Errorf("%w: the volume %s is attached to %s", errBusy, id, aws.ToString(found.Attachments[0].InstanceId))
 	}
 	return false, err
+}
+
+// setEnd makes an attached volume end with its instance, or stay. It returns true if nothing had to change. Another
+// volume that somebody attached at its device is never made to end.
+func (c *session) setEnd(ctx context.Context, instance string, attached types.EbsInstanceBlockDevice, v volume) (bool, error) {
+	if aws.ToBool(attached.DeleteOnTermination) == v.ends {
+		return true, nil
+	}
+	if id := aws.ToString(attached.VolumeId); v.ends && id != v.source {
+		found, err := c.disks(ctx, with("volume-id", id))
+		if err != nil || len(found) == 0 {
+			return false, err
+		}
+		if labels(found[0].Tags)[target.LabelToken] != c.spec.Key.Token() {
+			return true, nil
+		}
+	}
+	return false, c.endWith(ctx, instance, v.device, v.ends)
 }
 
 // make creates the storage of a volume.

@@ -69,7 +69,9 @@ func TestContract(t *testing.T) {
 					return nil, func() { c.SetQuota(50) }
 				},
 			},
-			Dying: dies,
+			KeptVolume:  properties(c, map[string]string{"openstack.delete-volume-on-termination.data": "false"}),
+			DropFilters: func(*testing.T) { c.DropFilters() },
+			Dying:       dies,
 			Stop: func(t *testing.T, s target.Spec) {
 				m, err := newHandler(t).Observe(t.Context(), s)
 				if err != nil {

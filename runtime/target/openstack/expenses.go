@@ -25,6 +25,8 @@ var (
 	_ target.Limited  = (*Handler)(nil)
 	_ target.Cleaner  = (*Handler)(nil)
 	_ target.Comparer = (*Handler)(nil)
+
+	_ target.VolumeKeeper = (*Handler)(nil)
 )
 
 // Parts implements target.Priced.
@@ -144,11 +146,7 @@ func (h *Handler) Leftovers(ctx context.Context, properties map[string]string, d
 }
 
 func (p *project) labelledVolumes(ctx context.Context, add func(target.Leftover)) error {
-	c, err := p.storage()
-	if err != nil {
-		return err
-	}
-	all, err := list(ctx, volumes.List(c, volumes.ListOpts{}), volumes.ExtractVolumes)
+	all, err := p.volumes(ctx, volumes.ListOpts{})
 	for _, v := range all {
 		if k, ours := target.KeyOf(v.Metadata); ours && v.Status != "in-use" && v.Status != "deleting" {
 			add(target.Leftover{
@@ -177,21 +175,29 @@ func (p *project) labelledAddresses(ctx context.Context, add func(target.Leftove
 func (h *Handler) Remove(ctx context.Context, properties map[string]string, l target.Leftover) error {
 	s, _ := h.read(properties)
 	p, err := h.open(ctx, s.account)
-	var c *gophercloud.ServiceClient
 	switch {
 	case err != nil:
 	case l.Kind == kindVolume:
-		if c, err = p.storage(); err == nil {
-			err = gone(volumes.Delete(ctx, c, l.ID, nil).ExtractErr())
-		}
+		err = p.removeVolume(ctx, l)
 	case l.Kind == kindAddress:
-		if c, err = p.networking(); err == nil {
-			err = gone(floatingips.Delete(ctx, c, l.ID).ExtractErr())
-		}
+		err = p.release(ctx, l.Key, l.ID)
 	default:
 		err = &target.Error{Class: target.Invalid, Err: fmt.Errorf("machines leave no %s", l.Kind)}
 	}
 	return failure("remove the "+l.Kind, l.Key.Scope, err)
+}
+
+// removeVolume deletes a volume if it has the labels of its machine.
+func (p *project) removeVolume(ctx context.Context, l target.Leftover) error {
+	c, err := p.storage()
+	if err != nil {
+		return err
+	}
+	all, err := p.volumes(ctx, volumes.ListOpts{Metadata: map[string]string{target.LabelToken: l.Key.Token()}})
+	if !slices.ContainsFunc(all, func(v volumes.Volume) bool { return v.ID == l.ID }) {
+		return err
+	}
+	return gone(volumes.Delete(ctx, c, l.ID, nil).ExtractErr())
 }
 
 // Compare implements target.Comparer.

@@ -31,7 +31,7 @@ func (h *Handler) observe(ctx context.Context, spec target.Spec) (target.Machine
 		if err != nil {
 			return absent, err
 		}
-		if known != nil {
+		if known != nil && spec.Identifies(known.ID, known.Metadata) {
 			return machine(spec.Key, *known), nil
 		}
 	}
@@ -74,7 +74,7 @@ func (h *Handler) advance(ctx context.Context, spec target.Spec, seen target.Mac
 	server := ours[0]
 	switch machine(spec.Key, server).Phase {
 	case target.Stopped:
-		return false, p.start(ctx, server)
+		return false, gone(p.start(ctx, server)) // Observe decides whether it is late or gone
 	case target.Running:
 	default:
 		return false, nil
@@ -122,7 +122,7 @@ func (h *Handler) destroy(ctx context.Context, spec target.Spec) error {
 		return err
 	}
 	if s.pool != "" {
-		err = p.release(ctx, spec.Key)
+		err = p.release(ctx, spec.Key, "")
 	}
 	if err == nil && len(s.volumes) > 0 {
 		err = p.deleteVolumes(ctx, spec.Key)

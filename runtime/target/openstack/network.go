@@ -69,6 +69,7 @@ func (p *project) associate(ctx context.Context, s settings, spec target.Spec, s
 		return false, err
 	}
 	ends, err := list(ctx, ports.List(c, ports.ListOpts{DeviceID: server.ID}), ports.ExtractPorts)
+	ends = slices.DeleteFunc(ends, func(end ports.Port) bool { return end.DeviceID != server.ID })
 	if err != nil || len(ends) == 0 {
 		return false, err
 	}
@@ -79,14 +80,15 @@ func (p *project) associate(ctx context.Context, s settings, spec target.Spec, s
 		return false, err // Nova knows it soon
 	}
 	for _, a := range all {
-		if a.PortID != "" || strings.HasPrefix(a.Description, allocated) && !isFor(a.Description, spec.Key) {
+		elsewhere := a.FloatingNetworkID != pool || p.id != "" && a.ProjectID != p.id // the filters are not relied on
+		if elsewhere || a.PortID != "" || strings.HasPrefix(a.Description, allocated) && !isFor(a.Description, spec.Key) {
 			continue
 		}
 		o := floatingips.UpdateOpts{PortID: &port}
 		if a.RevisionNumber > 0 { // Neutron would take the address from another machine that got it meanwhile
 			o.RevisionNumber = &a.RevisionNumber
 		}
-		return false, floatingips.Update(ctx, c, a.ID, o).Err
+		return false, gone(floatingips.Update(ctx, c, a.ID, o).Err) // what is missing is looked for again
 	}
 	if !s.allocate {
 		return false, &target.Error{
@@ -96,15 +98,15 @@ func (p *project) associate(ctx context.Context, s settings, spec target.Spec, s
 	return false, floatingips.Create(ctx, c, floatingips.CreateOpts{FloatingNetworkID: pool, PortID: port, Description: describe(spec)}).Err
 }
 
-// release deletes the addresses that were allocated for a machine.
-func (p *project) release(ctx context.Context, k target.Key) error {
+// release deletes the addresses that were allocated for a machine; only one of them unless id is "".
+func (p *project) release(ctx context.Context, k target.Key, id string) error {
 	c, err := p.networking()
 	if err != nil {
 		return err
 	}
 	all, err := list(ctx, floatingips.List(c, floatingips.ListOpts{ProjectID: p.id}), floatingips.ExtractFloatingIPs)
 	for _, a := range all {
-		if isFor(a.Description, k) {
+		if isFor(a.Description, k) && (id == "" || id == a.ID) {
 			err = errors.Join(err, gone(floatingips.Delete(ctx, c, a.ID).ExtractErr()))
 		}
 	}

@@ -352,3 +352,22 @@ func TestCheck(t *testing.T) {
 		t.Errorf("too much user data: %v", err)
 	}
 }
+
+// TG-112: a server or a volume that another service does not know yet is waited for.
+func TestLateResources(t *testing.T) {
+	c := openstacktest.Start(t)
+	c.AddAddress()
+	late := map[string]bool{}
+	c.Refuse(func(r *http.Request) *openstacktest.Refusal {
+		changes := r.Method == http.MethodPut || strings.HasSuffix(r.URL.Path, "/os-volume_attachments")
+		if !changes || late[r.URL.Path] {
+			return nil
+		}
+		late[r.URL.Path] = true
+		return &openstacktest.Refusal{Status: http.StatusNotFound, Kind: "itemNotFound", Text: "It could not be found."}
+	})
+	up(t, newHandler(t), specOf(c, nil))
+	if len(late) != 2 {
+		t.Errorf("late were %v", late)
+	}
+}

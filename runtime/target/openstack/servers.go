@@ -92,16 +92,13 @@ func (p *project) find(ctx context.Context, spec target.Spec) ([]servers.Server,
 	if err != nil {
 		return nil, err
 	}
-	ours := slices.DeleteFunc(all, func(s servers.Server) bool {
-		k, labelled := target.KeyOf(s.Metadata)
-		return s.ID != spec.ID && (!labelled || k != spec.Key)
-	})
+	ours := slices.DeleteFunc(all, func(s servers.Server) bool { return !spec.Identifies(s.ID, s.Metadata) })
 	if spec.ID != "" && !slices.ContainsFunc(ours, func(s servers.Server) bool { return s.ID == spec.ID }) {
 		s, err := p.server(ctx, spec.ID) // lists have no soft-deleted servers
 		if err != nil {
 			return nil, err
 		}
-		if s != nil {
+		if s != nil && spec.Identifies(s.ID, s.Metadata) {
 			ours = append(ours, *s)
 		}
 	}

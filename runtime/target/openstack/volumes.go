@@ -1,12 +1,10 @@
 package openstack
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/gophercloud/gophercloud/v2/openstack"
 	"github.com/gophercloud/gophercloud/v2/openstack/blockstorage/v3/volumes"
@@ -38,32 +36,82 @@ func (p *project) attachOne(ctx context.Context, v volume, spec target.Spec, ser
 	}
 	k := spec.Key
 	name := cloud.VolumeName(v.name, k)
-	all, err := list(ctx, volumes.List(c, volumes.ListOpts{Name: name}), volumes.ExtractVolumes)
+	all, err := p.volumes(ctx, volumes.ListOpts{Name: name})
 	if err != nil {
 		return false, err
 	}
-	// A volume that stays is found again by its name; one that does not belongs to its machine.
-	all = slices.DeleteFunc(all, func(o volumes.Volume) bool {
-		return o.Name != name || o.Metadata[target.LabelToken] != k.Token() && (v.deleted || o.Metadata[labelDelete] != "")
-	})
-	if len(all) == 0 {
+	chosen := spec.ChooseVolume(describeVolumes(all), !v.deleted)
+	at := slices.IndexFunc(all, func(o volumes.Volume) bool { return attachedTo(o, server) })
+	if at < 0 && chosen != nil {
+		at = slices.IndexFunc(all, func(o volumes.Volume) bool { return o.ID == chosen.ID })
+	}
+	if at < 0 {
 		labels := spec.Labels()
 		if v.deleted {
 			labels[labelDelete] = "true"
 		}
 		return false, volumes.Create(ctx, c, volumes.CreateOpts{Name: name, Size: v.size, VolumeType: v.kind, Metadata: labels}, nil).Err
 	}
-	slices.SortFunc(all, func(a, b volumes.Volume) int {
-		return cmp.Or(a.CreatedAt.Compare(b.CreatedAt), strings.Compare(a.ID, b.ID))
-	})
-	first := all[0]
+	first := all[at]
 	// The answer to a creation was lost, and it was repeated. The second volume was never attached.
-	for _, other := range all[1:] {
-		if other.Status == "available" && other.Metadata[target.LabelToken] == k.Token() && first.Metadata[target.LabelToken] == k.Token() {
+	for _, other := range all {
+		twin := other.Metadata[target.LabelToken] == k.Token() && first.Metadata[target.LabelToken] == k.Token()
+		if twin && other.Status == "available" && other.ID != first.ID {
 			return false, gone(volumes.Delete(ctx, c, other.ID, nil).ExtractErr())
 		}
 	}
 	return p.use(ctx, v, first, server)
+}
+
+// volumes returns the volumes with a name and metadata. It applies both again, because Cinder drops a filter that its
+// operator does not allow, without an error (cinder/api/v3/volumes.py, _process_volume_filtering).
+func (p *project) volumes(ctx context.Context, with volumes.ListOpts) ([]volumes.Volume, error) {
+	c, err := p.storage()
+	if err != nil {
+		return nil, err
+	}
+	all, err := list(ctx, volumes.List(c, with), volumes.ExtractVolumes)
+	return slices.DeleteFunc(all, func(v volumes.Volume) bool {
+		for key, value := range with.Metadata {
+			if v.Metadata[key] != value {
+				return true
+			}
+		}
+		return with.Name != "" && v.Name != with.Name
+	}), err
+}
+
+// describeVolumes converts the volumes that are not being deleted.
+func describeVolumes(all []volumes.Volume) (list []target.Volume) {
+	for _, v := range all {
+		if v.Status != "deleting" {
+			list = append(list, target.Volume{
+				ID: v.ID, Name: v.Name, Created: v.CreatedAt, Kept: v.Metadata[labelDelete] == "", Labels: v.Metadata,
+			})
+		}
+	}
+	return list
+}
+
+// Volumes implements target.VolumeKeeper.
+func (h *Handler) Volumes(ctx context.Context, spec target.Spec) (plan target.VolumePlan, err error) {
+	const op = "look for the volumes"
+	s, r := h.read(spec.Properties)
+	if err := r.Err(op, spec.Key.Scope); err != nil || len(s.volumes) == 0 {
+		return plan, err
+	}
+	p, err := h.open(ctx, s.account)
+	if err != nil {
+		return plan, failure(op, spec.Key.Scope, err)
+	}
+	all, err := p.volumes(ctx, volumes.ListOpts{})
+	plan.Stored = describeVolumes(all)
+	for _, v := range s.volumes {
+		name := cloud.VolumeName(v.name, spec.Key)
+		named := slices.DeleteFunc(slices.Clone(plan.Stored), func(o target.Volume) bool { return o.Name != name })
+		plan.Wanted = append(plan.Wanted, target.WantedVolume{Name: name, Existing: spec.ChooseVolume(named, !v.deleted)})
+	}
+	return plan, failure(op, spec.Key.Scope, err)
 }
 
 // use attaches a volume when it is available (API of Cinder, "Volumes", status).
@@ -79,9 +127,9 @@ func (p *project) use(ctx context.Context, v volume, found volumes.Volume, serve
 		if err != nil {
 			return false, err
 		}
-		return false, volumeattach.Create(ctx, c, server.ID, volumeattach.CreateOpts{
+		return false, gone(volumeattach.Create(ctx, c, server.ID, volumeattach.CreateOpts{ // what is missing is looked for again
 			VolumeID: found.ID, Device: v.device, DeleteOnTermination: v.deleted,
-		}).Err
+		}).Err)
 	case "error":
 		return false, &target.Error{Err: fmt.Errorf("the volume %s could not be created", found.Name), Advice: "delete it"}
 	}
@@ -91,11 +139,7 @@ func (p *project) use(ctx context.Context, v volume, found volumes.Volume, serve
 // detached returns the volumes that a server should have, and does not have.
 func (p *project) detached(ctx context.Context, s settings, k target.Key, server servers.Server) (different []target.Difference, err error) {
 	for _, v := range s.volumes {
-		c, err := p.storage()
-		if err != nil {
-			return nil, err
-		}
-		all, err := list(ctx, volumes.List(c, volumes.ListOpts{Name: cloud.VolumeName(v.name, k)}), volumes.ExtractVolumes)
+		all, err := p.volumes(ctx, volumes.ListOpts{Name: cloud.VolumeName(v.name, k)})
 		if err != nil {
 			return nil, err
 		}
@@ -117,7 +161,7 @@ func (p *project) deleteVolumes(ctx context.Context, k target.Key) error {
 		return err
 	}
 	with := map[string]string{target.LabelToken: k.Token(), labelDelete: "true"}
-	all, err := list(ctx, volumes.List(c, volumes.ListOpts{Metadata: with}), volumes.ExtractVolumes)
+	all, err := p.volumes(ctx, volumes.ListOpts{Metadata: with})
 	for _, v := range all {
 		switch v.Status {
 		case "in-use", "deleting":

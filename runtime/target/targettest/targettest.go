@@ -39,6 +39,10 @@ type Fixture struct {
 	Dying func(t *testing.T, n int, op Op, s target.Spec) (died bool)
 	// Stop stops a running machine without using the handler. It is nil if that is not possible.
 	Stop func(t *testing.T, s target.Spec)
+	// KeptVolume are properties that create a machine with one volume that outlives it. It is nil if there are none.
+	KeptVolume map[string]string
+	// DropFilters makes the lists of the infrastructure ignore their filters. It is nil if they have none.
+	DropFilters func(t *testing.T)
 }
 
 // Op is an operation that Dying interrupts.
@@ -105,6 +109,9 @@ func Run(t *testing.T, fresh func(t *testing.T) Fixture) {
 		{"TG-114 errors have their class", classes},
 		{"TG-111 a machine that stopped runs again", only(f.Stop != nil, stops)},
 		{"TG-143 list, clean, nothing is left", cleans},
+		{"TG-143 machines of others stay", sparesMachines},
+		{"TG-143 volumes of others stay", only(f.KeptVolume != nil, sparesVolumes)},
+		{"TG-22 a kept volume has one owner", only(f.KeptVolume != nil, keepsVolumes)},
 	} {
 		if part.test == nil {
 			t.Logf("does not apply: %s", part.name)

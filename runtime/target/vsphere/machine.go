@@ -77,7 +77,7 @@ func (c *client) byID(ctx context.Context, k target.Key, others ...string) (*obj
 		return nil, err
 	}
 	o, err := c.get(ctx, found.asRef(), append(others, observed...)...)
-	if isFault(err, "ManagedObjectNotFound") {
+	if id := o.text(propID); isFault(err, "ManagedObjectNotFound") || err == nil && id != "" && id != instanceID(k) {
 		return nil, nil
 	}
 	return &o, err
@@ -207,15 +207,16 @@ func (h *Handler) Advance(ctx context.Context, m target.Spec, seen target.Machin
 	err = h.with(ctx, s, func(c *client) error {
 		o, err := c.byID(ctx, m.Key)
 		switch {
-		case err != nil || o == nil:
+		case err != nil || o == nil: // Observe decides whether it is late or gone
 		case copies:
 			again, err = c.copyUserData(ctx, s, o.ref, m.UserData)
+			done = again == 0 && err == nil
 		default:
 			err = c.start(ctx, s, o.ref)
 		}
 		return err
 	})
-	return copies && again == 0 && err == nil, again, failure(op, m, err)
+	return done, again, failure(op, m, err)
 }
 
 // start lets the cluster choose a host and switch a machine on there, even if an administrator wants to approve such
@@ -251,7 +252,7 @@ func (h *Handler) Destroy(ctx context.Context, m target.Spec) error {
 	return failure(op, m, h.with(ctx, s, func(c *client) error {
 		o, err := c.settled(ctx, s, m.Key, true)
 		if err == nil && o != nil {
-			err = c.destroy(ctx, *o)
+			err = c.destroy(ctx, m.Key, *o)
 		}
 		if isFault(err, "ManagedObjectNotFound") {
 			return nil
@@ -260,13 +261,25 @@ func (h *Handler) Destroy(ctx context.Context, m target.Spec) error {
 	}))
 }
 
-func (c *client) destroy(ctx context.Context, o object) error {
+// destroy removes a virtual machine, unless its labels name another one. Its instance UUID is derived from the key, so
+// that is enough when somebody removed the labels.
+func (c *client) destroy(ctx context.Context, k target.Key, o object) error {
+	labelled, err := c.get(ctx, o.ref, labelPaths()...)
+	if err != nil {
+		return err
+	}
+	if other, ours := keyOf(labelled); ours && other != k {
+		return &target.Error{
+			Op: "destroy the machine", Target: Name, Scope: k.Scope, Class: target.Conflict,
+			Err: fmt.Errorf("it has the labels of %s", other), Advice: "remove it yourself if it is not needed",
+		}
+	}
 	if o.text(propState) != poweredOff {
 		if _, err := c.run(ctx, o.ref, "PowerOffVM_Task"); err != nil {
 			return err
 		}
 	}
-	_, err := c.run(ctx, o.ref, "Destroy_Task")
+	_, err = c.run(ctx, o.ref, "Destroy_Task")
 	return err
 }
 

@@ -27,6 +27,8 @@ const forAgent = "guestinfo.roboconf.userdata"
 // unit goes on with what recipes started when the agent ends (systemd.kill(5), KillMode).
 const unit = `[Unit]
 Description=Agent of Roboconf
+Wants=network-online.target
+After=network-online.target
 StartLimitIntervalSec=0
 
 [Service]

@@ -29,17 +29,18 @@ type Cloud struct {
 	mux    *http.ServeMux
 	server *httptest.Server
 
-	mu       sync.Mutex
-	clock    int
-	events   []event
-	tokens   map[string]int // the end of each
-	refuse   func(*http.Request) *Refusal
-	quota    int
-	repeat   bool
-	servers  map[string]*Server
-	floating map[string]*address
-	volumes  map[string]*volume
-	stores   map[string]bool // containers of objects
+	mu         sync.Mutex
+	clock      int
+	events     []event
+	tokens     map[string]int // the end of each
+	refuse     func(*http.Request) *Refusal
+	quota      int
+	repeat     bool
+	unfiltered bool
+	servers    map[string]*Server
+	floating   map[string]*address
+	volumes    map[string]*volume
+	stores     map[string]bool // containers of objects
 }
 
 // event is a change in the future.
@@ -247,4 +248,12 @@ func (c *Cloud) SetQuota(most int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.quota = most
+}
+
+// DropFilters makes lists of volumes, ports and addresses ignore their filters. Cinder does that with those that its
+// operator does not allow.
+func (c *Cloud) DropFilters() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.unfiltered = true
 }

@@ -55,15 +55,17 @@ func (c *Cloud) network() {
 	}, "project_id")
 	c.handle("GET "+at+"ports", func(r *http.Request) (int, any) {
 		ports := []any{}
-		if s := c.servers[r.URL.Query().Get("device_id")]; s != nil {
-			ports = append(ports, map[string]any{"id": s.Port, "device_id": s.ID})
+		for _, s := range sorted(c.servers) {
+			if s.ID == r.URL.Query().Get("device_id") || c.unfiltered {
+				ports = append(ports, map[string]any{"id": s.Port, "device_id": s.ID})
+			}
 		}
 		return http.StatusOK, map[string]any{"ports": ports}
 	}, "device_id")
 	c.handle("GET "+at+"floatingips", func(r *http.Request) (int, any) {
 		with, all := r.URL.Query(), []any{}
 		for _, a := range sorted(c.floating) {
-			if !with.Has("description") || with.Get("description") == a.Description {
+			if c.unfiltered || !with.Has("description") || with.Get("description") == a.Description {
 				all = append(all, a.show())
 			}
 		}

@@ -40,7 +40,7 @@ func (c *Cloud) storage() {
 			for key, value := range with {
 				fits = fits && v.Metadata[key] == value
 			}
-			if fits {
+			if fits || c.unfiltered {
 				all = append(all, v.show())
 			}
 		}

@@ -1,0 +1,185 @@
+package azure
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/Azure/azure-sdk-for-go/sdk/azcore/to"
+	"github.com/Azure/azure-sdk-for-go/sdk/resourcemanager/compute/armcompute/v7"
+
+	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/cloud"
+)
+
+// tagKept says whether a disk outlives its machine. Its other tags are those of the machine that it was made for.
+const tagKept = "rbc.kept"
+
+// diskNameLimit is the limit of Azure.
+const diskNameLimit = 80
+
+// volumeName returns the name of a new disk. One that is kept has the same name for all machines of the instance.
+func (at site) volumeName(v volume) string {
+	k, name := at.spec.Key, v.name
+	if name == "" {
+		if !v.deleted {
+			k.Gen = 0
+		}
+		name = nameOf(k) + "-" + v.key
+	}
+	name = cloud.VolumeName(name, k)
+	return name[:min(len(name), diskNameLimit)]
+}
+
+// volumeNames returns the names that a disk may get. A name exists once in a group, so one that the user chose gets a
+// suffix if another environment or instance has it.
+func (at site) volumeNames(v volume) []string {
+	name := at.volumeName(v)
+	if v.name == "" {
+		return []string{name}
+	}
+	owner := target.Key{Domain: at.spec.Origin.Environment, App: at.spec.Key.App, Scope: at.spec.Key.Scope}
+	suffix := "-" + owner.Token()[:8]
+	return []string{name, name[:min(len(name), diskNameLimit-len(suffix))] + suffix}
+}
+
+func volumeOf(d *armcompute.Disk) target.Volume {
+	v := target.Volume{ID: text(d.ID), Name: text(d.Name), Labels: labels(d.Tags)}
+	v.Kept = v.Labels[tagKept] == "true" || v.Unlabelled()
+	if d.Properties != nil && d.Properties.TimeCreated != nil {
+		v.Created = *d.Properties.TimeCreated
+	}
+	return v
+}
+
+// disks returns the disks of the group.
+func (at site) disks(ctx context.Context) ([]*armcompute.Disk, error) {
+	return collect(ctx, at.compute.NewDisksClient().NewListByResourceGroupPager(at.group, nil),
+		func(p armcompute.DisksClientListByResourceGroupResponse) []*armcompute.Disk { return p.Value })
+}
+
+// findDisk returns the disk of a volume with its name. Without a disk, it returns the name for a new one.
+func (at site) findDisk(ctx context.Context, v volume) (name string, disk *armcompute.Disk, err error) {
+	var named []*armcompute.Disk
+	for _, possible := range slices.Backward(at.volumeNames(v)) {
+		one, err := found(at.compute.NewDisksClient().Get(ctx, at.group, possible, nil))
+		if err != nil {
+			return "", nil, err
+		}
+		if one == nil {
+			name = possible
+		} else {
+			named = append(named, &one.Disk)
+		}
+	}
+	if named == nil && v.name == "" && !v.deleted { // a derived name is another one in each deployment
+		if named, err = at.disks(ctx); err != nil {
+			return "", nil, err
+		}
+		named = slices.DeleteFunc(named, func(d *armcompute.Disk) bool {
+			k, ours := keyOf(d.Tags)
+			return !ours || !is(d.Name, at.of(k).volumeName(v))
+		})
+	}
+	if disk = at.chooseDisk(named); disk != nil {
+		return text(disk.Name), disk, nil
+	}
+	if name == "" {
+		return "", nil, fmt.Errorf("%w: %s", errOthers, at.volumeName(v))
+	}
+	return name, nil, nil
+}
+
+// chooseDisk returns the disk that the machine gets; nil if all belong to others. One that the previous machine of the
+// instance left counts as kept, because no second disk can have its name.
+func (at site) chooseDisk(named []*armcompute.Disk) *armcompute.Disk {
+	volumes := make([]target.Volume, len(named))
+	for i, d := range named {
+		volumes[i] = volumeOf(d)
+		volumes[i].Kept = true
+	}
+	chosen := at.spec.ChooseVolume(volumes, true)
+	for _, d := range named {
+		if chosen != nil && text(d.ID) == chosen.ID {
+			return d
+		}
+	}
+	return nil
+}
+
+// dataDisks returns the volumes as the machine attaches them: the first one has the number 0. Until all are ready, it
+// makes one that is missing in each call.
+func (at site) dataDisks(ctx context.Context) (list []*armcompute.DataDisk, ready bool, err error) {
+	for i, v := range at.volumes {
+		name, disk, err := at.findDisk(ctx, v)
+		switch {
+		case err != nil:
+			return nil, false, err
+		case disk == nil:
+			return nil, false, at.makeDisk(ctx, name, v)
+		case text(disk.ManagedBy) != "":
+			return nil, false, fmt.Errorf("%w: %s", errTaken, name)
+		case disk.Properties == nil || !is(disk.Properties.ProvisioningState, succeeded):
+			return nil, false, nil
+		}
+		after := armcompute.DiskDeleteOptionTypesDetach
+		if v.deleted && !volumeOf(disk).Kept { // never a disk of the user, or one that was made to be kept
+			after = armcompute.DiskDeleteOptionTypesDelete
+		}
+		list = append(list, &armcompute.DataDisk{
+			Lun: to.Ptr(int32(i)), CreateOption: to.Ptr(armcompute.DiskCreateOptionTypesAttach), DeleteOption: &after,
+			ManagedDisk: &armcompute.ManagedDiskParameters{ID: to.Ptr(at.id(typeDisk, name))},
+		})
+	}
+	return list, true, nil
+}
+
+func (at site) makeDisk(ctx context.Context, name string, v volume) error {
+	tags := at.tags()
+	tags[tagKept] = to.Ptr(fmt.Sprint(!v.deleted))
+	return begun(at.compute.NewDisksClient().BeginCreateOrUpdate(ctx, at.group, name, armcompute.Disk{
+		Location: &at.location, Tags: tags, SKU: &armcompute.DiskSKU{Name: to.Ptr(armcompute.DiskStorageAccountTypes(v.kind))},
+		Properties: &armcompute.DiskProperties{
+			CreationData: &armcompute.CreationData{CreateOption: to.Ptr(armcompute.DiskCreateOptionEmpty)}, DiskSizeGB: &v.gb,
+		},
+	}, nil))
+}
+
+// removeVolumes removes the volumes that end with a machine that was never made. They are found by their tags.
+func (at site) removeVolumes(ctx context.Context) error {
+	if len(at.volumes) == 0 {
+		return nil
+	}
+	all, err := at.disks(ctx)
+	for _, d := range all {
+		if k, ours := keyOf(d.Tags); err == nil && ours && k == at.spec.Key && !volumeOf(d).Kept {
+			err = begun(at.compute.NewDisksClient().BeginDelete(ctx, at.group, text(d.Name), nil))
+		}
+	}
+	return err
+}
+
+// Volumes implements target.VolumeKeeper.
+func (h *Handler) Volumes(ctx context.Context, spec target.Spec) (plan target.VolumePlan, err error) {
+	const op = "look for the volumes"
+	at, err := h.site(op, spec)
+	if err != nil || len(at.volumes) == 0 {
+		return plan, failure(op, spec, err)
+	}
+	for _, v := range at.volumes {
+		name, disk, err := at.findDisk(ctx, v)
+		if err != nil {
+			return plan, failure(op, spec, err)
+		}
+		wanted := target.WantedVolume{Name: name}
+		if disk != nil {
+			wanted.Existing = to.Ptr(volumeOf(disk))
+		}
+		plan.Wanted = append(plan.Wanted, wanted)
+	}
+	all, err := at.disks(ctx)
+	for _, d := range all {
+		plan.Stored = append(plan.Stored, volumeOf(d))
+	}
+	return plan, failure(op, spec, err)
+}

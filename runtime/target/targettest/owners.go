@@ -1,0 +1,136 @@
+package targettest
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// in returns the same machine in the deployment of an environment.
+func (b *bench) in(environment string, properties map[string]string) target.Spec {
+	s := b.spec("/vm", 1)
+	s.Key.Domain += "-" + environment
+	s.Origin.Environment, s.Properties = environment, properties
+	return s
+}
+
+func (b *bench) dropFilters() {
+	if b.DropFilters != nil {
+		b.DropFilters(b.T)
+	}
+}
+
+// sparesMachines checks that neither a list without its filter nor a wrong id makes a handler remove another machine.
+func sparesMachines(b *bench) {
+	production, staging := b.in("production", b.Properties), b.in("staging", b.Properties)
+	production.ID = b.up(production).ID
+	b.dropFilters()
+	staging.ID = b.up(staging).ID
+	listed, err := b.New(b.T).List(b.ctx(), b.Properties, staging.Key.Domain)
+	if err != nil || len(listed) != 1 || listed[0].Key != staging.Key || staging.ID == production.ID {
+		b.Fatalf("staging has the machines %+v, %v; production has %s", listed, err, production.ID)
+	}
+	b.down(staging)
+	staging.ID = production.ID
+	_ = b.New(b.T).Destroy(b.ctx(), staging) // it may refuse
+	if m, err := b.New(b.T).Observe(b.ctx(), production); err != nil || m.Phase != target.Running {
+		b.Errorf("the machine of production is %+v, %v", m, err)
+	}
+	b.down(production)
+	b.nothingLeft()
+}
+
+// keptVolumes returns the leftovers of a deployment that are kept. It waits until there are as many as expected.
+func (b *bench) keptVolumes(of target.Spec, want int) (kept []target.Leftover) {
+	b.Helper()
+	b.until(fmt.Sprintf("%d kept volumes of %s", want, of.Key.Domain), func() (err error) {
+		kept, err = b.New(b.T).(target.Cleaner).Leftovers(b.ctx(), of.Properties, of.Key.Domain)
+		if kept = slices.DeleteFunc(kept, func(l target.Leftover) bool { return !l.Kept }); err == nil && len(kept) != want {
+			err = fmt.Errorf("there are %+v", kept)
+		}
+		return err
+	})
+	return kept
+}
+
+func (b *bench) remove(l target.Leftover) {
+	b.Helper()
+	if err := b.New(b.T).(target.Cleaner).Remove(b.ctx(), b.KeptVolume, l); err != nil {
+		b.Errorf("remove %+v: %v", l, err)
+	}
+}
+
+// sparesVolumes checks that the end of a machine and the removal of leftovers leave the volumes of others.
+func sparesVolumes(b *bench) {
+	production := b.in("production", b.KeptVolume)
+	b.up(production)
+	b.down(production)
+	kept := b.keptVolumes(production, 1)[0]
+	b.dropFilters()
+	for gen, properties := range []map[string]string{b.Properties, b.KeptVolume} {
+		staging := b.in("staging", properties)
+		staging.Key.Gen += gen
+		b.up(staging)
+		b.down(staging)
+	}
+	staging := b.in("staging", b.KeptVolume)
+	own := b.keptVolumes(staging, 1)[0]
+	b.remove(target.Leftover{Key: own.Key, Kind: kept.Kind, ID: kept.ID})
+	b.remove(own)
+	b.keptVolumes(staging, 0)
+	if still := b.keptVolumes(production, 1)[0]; still.ID != kept.ID || own.ID == kept.ID {
+		b.Errorf("production had the volume %s and has %s; staging had %s", kept.ID, still.ID, own.ID)
+	}
+	b.remove(kept)
+	b.nothingLeft()
+}
+
+// volumeFor returns the id of the volume that the handler announces for a new machine; "" for a new one. The volumes
+// that it knows must include the given one.
+func (b *bench) volumeFor(s target.Spec, known string) string {
+	b.Helper()
+	plan, err := b.New(b.T).(target.VolumeKeeper).Volumes(b.ctx(), s)
+	if err != nil || len(plan.Wanted) != 1 {
+		b.Fatalf("the volumes of %s are %+v, %v", s, plan, err)
+	}
+	isKnown := func(v target.Volume) bool { return strings.EqualFold(v.ID, known) && v.Kept && !v.Created.IsZero() }
+	if known != "" && !slices.ContainsFunc(plan.Stored, isKnown) {
+		b.Errorf("%s is not among %+v", known, plan.Stored)
+	}
+	if plan.Wanted[0].Existing == nil {
+		return ""
+	}
+	return plan.Wanted[0].Existing.ID
+}
+
+// keepsVolumes checks that a volume belongs to application, environment and instance, whatever the deployment is called.
+func keepsVolumes(b *bench) {
+	first := b.in("production", b.KeptVolume)
+	if id := b.volumeFor(first, ""); id != "" {
+		b.Errorf("the first machine would get %s", id)
+	}
+	b.up(first)
+	b.down(first)
+	kept := b.keptVolumes(first, 1)[0]
+
+	moved, otherInstance := first, first
+	moved.Key.Domain += "-moved"
+	otherInstance.Key.Scope = "/other"
+	for _, s := range []target.Spec{b.in("staging", b.KeptVolume), otherInstance} {
+		if id := b.volumeFor(s, kept.ID); id != "" {
+			b.Errorf("%s would get %s", s, id)
+		}
+	}
+	if id := b.volumeFor(moved, kept.ID); id != kept.ID {
+		b.Errorf("after a change of the deployment's name, the owner would get %q, not %s", id, kept.ID)
+	}
+	b.up(moved)
+	b.keptVolumes(first, 0) // it is in use
+	b.down(moved)
+	b.keptVolumes(first, 1)
+	b.keptVolumes(moved, 0)
+	b.remove(kept)
+	b.nothingLeft()
+}

@@ -1,0 +1,85 @@
+package target
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+)
+
+// VolumeKeeper is implemented by handlers whose volumes can outlive their machine.
+type VolumeKeeper interface {
+	// Volumes returns the volumes that a new machine would get. It only reads.
+	Volumes(ctx context.Context, s Spec) (VolumePlan, error)
+}
+
+// VolumePlan says which volumes a new machine would get.
+type VolumePlan struct {
+	Wanted []WantedVolume
+	// Stored has at least the volumes of the application, and all with a wanted name.
+	Stored []Volume
+}
+
+// WantedVolume is one volume in the properties of a machine.
+type WantedVolume struct {
+	Name     string
+	Existing *Volume // nil if a new one is created
+}
+
+// Volume is block storage that exists.
+type Volume struct {
+	ID, Name string
+	Created  time.Time
+	Kept     bool // it stays when its machine ends
+	Labels   map[string]string
+}
+
+// Unlabelled reports whether the volume was made by the user, for any machine that names it.
+func (v Volume) Unlabelled() bool {
+	return v.Labels[LabelDomain] == "" && v.Labels[LabelApp] == "" && v.Labels[LabelEnvironment] == ""
+}
+
+// Owns reports whether labels are those of the application, the environment and the instance of the machine. The
+// deployment counts only for labels without an environment, because its name changes with the folder of the
+// application and the host of the manager.
+func (s Spec) Owns(labels map[string]string) bool {
+	if labels[LabelApp] != s.Key.App || labels[LabelScope] != s.Key.Scope {
+		return false
+	}
+	if environment := labels[LabelEnvironment]; environment != "" {
+		return environment == s.Origin.Environment
+	}
+	return labels[LabelDomain] == s.Key.Domain
+}
+
+// Identifies reports whether something with an id and labels is this very machine. A known id is enough when somebody
+// removed the labels, but not when they name another machine.
+func (s Spec) Identifies(id string, labels map[string]string) bool {
+	if k, labelled := KeyOf(labels); labelled {
+		return k == s.Key
+	}
+	return id != "" && id == s.ID
+}
+
+// ChooseVolume returns the volume that the machine gets, among those with the wanted name; nil if it needs a new one.
+// A volume that ends with its machine serves no other machine. Of kept volumes from several deployments, the one of
+// this deployment is chosen, otherwise the one of the latest.
+func (s Spec) ChooseVolume(named []Volume, kept bool) *Volume {
+	usable := slices.DeleteFunc(slices.Clone(named), func(v Volume) bool {
+		return v.Labels[LabelToken] != s.Key.Token() && !(kept && v.Kept && (v.Unlabelled() || s.Owns(v.Labels)))
+	})
+	slices.SortFunc(usable, func(a, b Volume) int { return cmp.Or(a.Created.Compare(b.Created), strings.Compare(a.ID, b.ID)) })
+	domain := ""
+	for _, v := range usable {
+		if domain = cmp.Or(v.Labels[LabelDomain], domain); domain == s.Key.Domain {
+			break
+		}
+	}
+	for _, v := range usable {
+		if v.Unlabelled() || v.Labels[LabelDomain] == domain {
+			return &v
+		}
+	}
+	return nil
+}
