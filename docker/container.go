@@ -269,7 +269,7 @@ func (e *Engine) settled(ctx context.Context, k target.Key) (inspected, error) {
 	if unlisted != nil {
 		return there, unlisted
 	}
-	if len(listed.Items) > 0 {
+	if slices.ContainsFunc(listed.Items, func(c container.Summary) bool { return slices.Contains(c.Names, "/"+name) }) {
 		return there, &target.Error{
 			Op: "inspect the machine", Target: Name, Scope: k.Scope, Class: target.Conflict, Retry: true,
 			Err: fmt.Errorf("the engine is still creating the container %s", name),

@@ -176,7 +176,8 @@ func TestPullIsToldOnce(t *testing.T) {
 // A container that the engine lists but cannot inspect yet is being created: it is not absent.
 func TestAContainerInCreationIsNotAbsent(t *testing.T) {
 	key := target.Key{Domain: "d", App: "lamp", Scope: "/front", Gen: 1}
-	for answer, absence := range map[string]bool{`[]`: true, `[{"Id":"1","State":"created"}]`: false} {
+	listed := func(name string) string { return `[{"Id":"1","Names":["/` + name + `"],"State":"created"}]` }
+	for answer, absence := range map[string]bool{`[]`: true, listed(key.Name(nameLimit)): false, listed("another"): true} {
 		e := pretendEngine(t, map[string]string{"/containers/json": answer})
 		_, err := e.settled(t.Context(), key)
 		var unknown *target.Error

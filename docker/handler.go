@@ -244,8 +244,8 @@ func (h *Handler) List(ctx context.Context, properties map[string]string, domain
 	var all []target.Machine
 	for _, c := range found.Items {
 		key, ours := target.KeyOf(c.Labels)
-		if !ours {
-			continue // labels of another program
+		if !ours || domain != "" && key.Domain != domain {
+			continue // labels of another program, or the engine ignored the filter
 		}
 		m := target.Machine{Key: key, Origin: target.OriginOf(c.Labels), ID: c.ID, Phase: phases[c.State], Published: outside(c.Ports)}
 		if c.NetworkSettings != nil {

@@ -338,8 +338,18 @@ func (e *Engine) importImage(ctx context.Context, i Image, changes []string, fil
 	return nil
 }
 
-// Forget removes an image that Prepare tagged. It succeeds if the image does not exist.
+// Forget removes an image that Prepare tagged. It succeeds if the image does not exist, and refuses one of others.
 func (e *Engine) Forget(ctx context.Context, tag string) error {
+	there, err := e.api.ImageInspect(ctx, tag)
+	labelled := there.Config != nil && there.Config.Labels[LabelRole] != ""
+	switch {
+	case absent(err):
+		return nil
+	case err != nil:
+		return fmt.Errorf("remove the image %s: %w", tag, err)
+	case !labelled && !strings.HasPrefix(tag, "roboconf/"): // an image that was pulled has only our tag
+		return fmt.Errorf("remove the image %s: roboconf did not make it", tag)
+	}
 	if _, err := e.api.ImageRemove(ctx, tag, client.ImageRemoveOptions{}); err != nil && !absent(err) {
 		return fmt.Errorf("remove the image %s: %w", tag, err)
 	}

@@ -30,6 +30,9 @@ func (e *Engine) Images(ctx context.Context) ([]Made, error) {
 	}
 	list := []Made{}
 	for _, i := range found.Items {
+		if _, ours := i.Labels[LabelPackages]; !ours {
+			continue // the engine ignored the filter
+		}
 		for _, tag := range i.RepoTags {
 			if tag == "<none>:<none>" {
 				continue // replaced by a newer image with the same tag

@@ -152,7 +152,7 @@ func (e *Engine) RemoveBeside(ctx context.Context, deployment string) error {
 		err = e.remove(ctx, there.Container.ID)
 	}
 	if err == nil || absent(err) {
-		_, err = e.api.VolumeRemove(ctx, name, client.VolumeRemoveOptions{})
+		err = e.removeVolumeOf(ctx, deployment, name)
 	}
 	if err == nil || absent(err) {
 		err = e.Forget(ctx, besideImage(deployment))

@@ -85,6 +85,9 @@ func (e *Engine) Volumes(ctx context.Context, deployment string) ([]Volume, erro
 	}
 	list := []Volume{}
 	for _, v := range found.Items {
+		if owner := v.Labels[labelData]; owner == "" || deployment != "" && owner != deployment {
+			continue // the engine ignored the filter
+		}
 		list = append(list, Volume{v.Name, v.Labels[labelData], v.Labels[LabelApp], v.Labels[LabelScope], v.Labels[labelFolder]})
 	}
 	slices.SortFunc(list, func(x, y Volume) int {
@@ -109,4 +112,13 @@ func (e *Engine) RemoveVolume(ctx context.Context, name string) error {
 		return fmt.Errorf("remove the volume %s: %w", name, shorten(err))
 	}
 	return nil
+}
+
+// removeVolumeOf removes a volume if it has the label of a deployment.
+func (e *Engine) removeVolumeOf(ctx context.Context, deployment, name string) error {
+	there, err := e.api.VolumeInspect(ctx, name, client.VolumeInspectOptions{})
+	if err == nil && there.Volume.Labels[LabelDeployment] == deployment {
+		_, err = e.api.VolumeRemove(ctx, name, client.VolumeRemoveOptions{})
+	}
+	return err
 }
