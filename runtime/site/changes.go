@@ -167,6 +167,7 @@ func (f *Folder) changes(ctx context.Context, where infrastructure, t *template.
 		c.Notes, c.Barriers = f.foreseeExpiry(time.Now())
 		ways := f.reachability(where, t.App)
 		c.Notes, c.Barriers = append(ways.Ways, c.Notes...), append(ways.Barriers, c.Barriers...)
+		c.Notes = append(f.volumeNotes(ctx, where, t.App, app), c.Notes...)
 		f.inspect(ctx, where, &c, app)
 	}
 	c.Notes = append(c.Notes, deployNotes(t, c.Plan)...)

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -35,6 +36,8 @@ type cloudOfTest struct {
 	looks     []target.Spec // what was compared
 	left      []target.Leftover
 	different []target.Difference
+
+	setupFails atomic.Bool
 }
 
 // testClouds is the handler of all tests. It passes each request to the cloud of the test that its access key names.
@@ -92,6 +95,9 @@ func (testClouds) Observe(ctx context.Context, s target.Spec) (target.Machine, e
 }
 
 func (testClouds) Advance(ctx context.Context, s target.Spec, seen target.Machine) (bool, time.Duration, error) {
+	if cloudOf(s.Properties).setupFails.Load() {
+		return false, 0, errSetup
+	}
 	return cloudOf(s.Properties).Handler.Advance(ctx, fakeProperties(s), seen)
 }
 
