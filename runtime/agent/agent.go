@@ -65,6 +65,7 @@ const (
 	timerResync    = "resync"
 	timerAnswer    = "answer"
 	timerFiles     = "files"
+	timerOffline   = "offline"
 	timerRetry     = "retry"
 	timerEndless   = "retry-endless" // replaces timerRetry when all pending retries are unlimited
 )
@@ -129,7 +130,11 @@ func New(c Config, journal *Journal) *Agent {
 
 // Start returns the initial effects: timers. The bus reports the connection later, with fsm.Connected.
 func (a *Agent) Start(now time.Time) []fsm.Effect {
-	return []fsm.Effect{fsm.Wait{Timer: timerHeartbeat, After: a.cfg.Heartbeat}}
+	timers := []fsm.Effect{fsm.Wait{Timer: timerHeartbeat, After: a.cfg.Heartbeat}}
+	if a.awaitsBroker() {
+		timers = append(timers, fsm.Wait{Timer: timerOffline, After: brokerWait})
+	}
+	return timers
 }
 
 // Step applies one event and returns the effects to execute. Messages are handled one at a time, each to completion,
@@ -202,6 +207,7 @@ func (a *Agent) stopping() {
 // lost stops the timeout for missing files, because they cannot arrive without a connection (MS-65).
 func (a *Agent) lost() {
 	a.online = false
+	a.timeSuspects(-1)
 	if a.pause.id != 0 && a.pause.what == forFiles {
 		a.do(fsm.Wait{Timer: timerFiles, After: -1})
 	}
@@ -214,6 +220,8 @@ func (a *Agent) woken(timer string) {
 		a.do(fsm.Wait{Timer: timerHeartbeat, After: a.cfg.Heartbeat})
 	case timerResync:
 		a.forgetSuspects()
+	case timerOffline:
+		a.startOffline()
 	case timerAnswer:
 		a.answerAll()
 	case timerFiles:
@@ -302,6 +310,9 @@ func (a *Agent) connected() {
 		a.do(fsm.Bind{To: to})
 	}
 	back := a.restored
+	if a.awaitsBroker() {
+		a.dropImports()
+	}
 	if back {
 		a.announceRestored() // before the heartbeat, so that the manager first learns which instances no longer run
 	}
@@ -313,8 +324,10 @@ func (a *Agent) connected() {
 	if a.model == nil || back {
 		return
 	}
+	a.withdrawUnstarted()
 	a.requestAll(a.order)
 	a.publishStarted()
+	a.timeSuspects(a.cfg.ResyncGrace + othersReconnect)
 }
 
 // leave says goodbye and asks for the end of the process (LC-105).

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/roboconf/workbench/runtime/fsm"
@@ -25,7 +26,7 @@ func (a *Agent) restore(j *Journal) {
 	a.memory = j.kept.clone()
 	a.restored = a.model != nil
 	reboot := a.bootID != a.cfg.BootID && a.cfg.OnReboot == Restart
-	a.distrustImports(reboot)
+	a.distrustImports()
 	if a.fetching {
 		a.queue = append([]item{{msg: a.current}}, a.queue...)
 		a.current, a.fetching = nil, false
@@ -44,25 +45,25 @@ func (a *Agent) restore(j *Journal) {
 			in.owed = nil // the next start uses the current imports
 		}
 	}
+	if reboot && !a.awaitsBroker() {
+		a.dropImports()
+	}
 }
 
-// distrustImports marks the exports received by the earlier process as unconfirmed. After a reboot it deletes them, because no
-// started instance uses them any more, and other machines may have rebooted too and have new addresses. Instances
-// then start with what the exporters publish now.
-func (a *Agent) distrustImports(reboot bool) {
+// distrustImports marks the exports received by the earlier process as unconfirmed.
+func (a *Agent) distrustImports() {
 	for from, h := range a.heard { // each by itself, in any order
-		switch {
-		case h.gone:
-		case reboot:
-			delete(a.heard, from)
-		default:
+		if !h.gone {
 			h.suspect = true
 			a.heard[from] = h
 		}
 	}
-	if !reboot {
-		return
-	}
+}
+
+// dropImports deletes the imports from before a reboot, because no started instance uses them any more, and other
+// machines may have rebooted too and have new addresses. Instances then start with what the exporters publish now.
+func (a *Agent) dropImports() {
+	maps.DeleteFunc(a.heard, func(_ source, h heard) bool { return !h.gone })
 	for _, i := range a.order {
 		in := &a.insts[i]
 		in.imports, in.listed = make([][]message.Import, len(in.kind.prefixes)), nil
@@ -114,7 +115,8 @@ func interruptedOperation(s lifecycle.State) string {
 	return lifecycle.Undeploy.String()
 }
 
-// announceRestored announces a restored agent on its first connection (LC-104, steps 4 and 5).
+// announceRestored announces a restored agent on its first connection, or when it starts without one (LC-104, steps 4
+// and 5).
 func (a *Agent) announceRestored() {
 	a.restored, a.dirty = false, true
 	a.finish() // of what was interrupted
@@ -127,7 +129,7 @@ func (a *Agent) announceRestored() {
 	for _, i := range a.order {
 		a.notify(i, a.whyReturned(i))
 	}
-	if len(a.heard) > 0 {
+	if len(a.heard) > 0 && a.online {
 		a.do(fsm.Wait{Timer: timerResync, After: a.cfg.ResyncGrace})
 	}
 	a.setRetryTimer()
@@ -189,7 +191,7 @@ func (a *Agent) restoreOne(i int32) {
 		a.listen(i)
 		return
 	}
-	if in.sent != nil {
+	if in.sent != nil && a.online { // otherwise see withdrawUnstarted
 		a.withdrawAll(i, in.sent)
 		in.live = false
 	}

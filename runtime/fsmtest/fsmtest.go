@@ -66,7 +66,8 @@ type Harness struct {
 	boots  int
 	asked  int
 	// machines contains the generation of each existing machine, by application and path.
-	machines map[string]int
+	machines  map[string]int
+	published []fsm.Publish // Sent, with the targets
 }
 
 type event struct {
@@ -367,7 +368,7 @@ func (b *Harness) terminate(e manager.TerminateMachine) {
 }
 
 func (b *Harness) route(from string, p fsm.Publish) {
-	b.Sent = append(b.Sent, p.Msg)
+	b.Sent, b.published = append(b.Sent, p.Msg), append(b.published, p)
 	listeners := b.binds[p.To]
 	if p.To.Kind == message.ToAgent {
 		listeners = map[string]bool{Key(p.To.App, p.To.Path): true}
