@@ -5,8 +5,11 @@ package embedded_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net"
+	"os"
+	"path/filepath"
 	"testing"
 
 	"github.com/roboconf/workbench/internal/wait"
@@ -27,6 +30,11 @@ func TestTheNewestConnectionCarries(t *testing.T) {
 		t.Fatal(err)
 	}
 	spec.ID = m.ID
+	// The host has restarted, and the server that listens has the number of the last carrier. It must not be ended.
+	stale := fmt.Sprintf("%d 00000000-0000-0000-0000-000000000000 1\n", f.server.Process.Pid)
+	if err := os.WriteFile(filepath.Join(f.homeOf(m), "carrier"), []byte(stale), 0o600); err != nil {
+		t.Fatal(err)
+	}
 	for _, name := range []string{"old", "new"} {
 		h := embedded.New()
 		defer h.Close()
@@ -57,5 +65,20 @@ func TestTheNewestConnectionCarries(t *testing.T) {
 	}
 	if _, err := target.Converge(t.Context(), first, spec, target.Gone, target.Options{}); err != nil {
 		t.Error(err)
+	}
+}
+
+// What the start-up files of the account print is not taken for the state of the host.
+func TestStartUpFilesThatPrint(t *testing.T) {
+	t.Parallel()
+	f := newFarm(t, 1)
+	f.intercept(t, "status", `printf 'welcome\n\nagent=running\nno end'; exec sh -c "$SSH_ORIGINAL_COMMAND"`)
+	spec := target.Spec{Key: target.Key{Domain: "d", App: "a", Scope: "/vm", Gen: 1}, Properties: f.properties(targettest.AgentScript(t)), UserData: "x"}
+	for _, goal := range []target.Goal{target.Up, target.Gone} {
+		h := embedded.New()
+		defer h.Close()
+		if m, err := target.Converge(t.Context(), h, spec, goal, target.Options{}); err != nil || goal == target.Up && m.Address != "127.0.1.1" {
+			t.Errorf("the machine is %+v, %v", m, err)
+		}
 	}
 }

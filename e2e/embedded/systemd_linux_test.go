@@ -32,6 +32,9 @@ func TestAgentIsAService(t *testing.T) {
 	}
 	spec.ID = m.ID
 
+	if after := run("systemctl show -p After roboconf-agent"); !strings.Contains(after, "network-online.target") {
+		t.Errorf("the agent does not wait for the network: %s", after)
+	}
 	const pid = "cat /root/.roboconf/machine/pid"
 	first := run(pid)
 	child := run("pgrep -P " + first) // as a recipe would start it

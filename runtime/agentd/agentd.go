@@ -206,7 +206,7 @@ func open(c Config) (*effectHandler, journal.Recovered, error) {
 	}
 	h := &effectHandler{
 		c: c, journal: j, blobs: blobs, watched: &journaledAgent{a: a}, deliveries: map[*messageEnvelope]bus.Delivery{},
-		disk: newTasks(), runs: make(chan agent.Run, 1),
+		disk: newTasks(), runs: make(chan agent.Run, 1), keepTempDir: tempDirKeeper(c.Environ),
 	}
 	h.probes = &probes{tasks: newTasks(), h: h}
 	h.loop = eventloop.New(h.watched, h, eventloop.Options{Start: a.Start})

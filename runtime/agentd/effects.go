@@ -22,6 +22,8 @@ type messageEnvelope = message.Envelope
 
 // effectHandler executes the effects of the agent's state machine.
 type effectHandler struct {
+	keepTempDir func() error // is called before each recipe
+
 	c       Config
 	journal *journal.Journal
 	blobs   *files.Blobs

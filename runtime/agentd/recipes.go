@@ -91,6 +91,9 @@ func (h *effectHandler) recipe(ctx context.Context, r agent.Run) plugin.Result {
 	if !served {
 		return plugin.Result{Error: fmt.Sprintf("no plugin serves the installer %q", r.View.Installer)}
 	}
+	if err := h.keepTempDir(); err != nil {
+		return plugin.Result{Error: err.Error()}
+	}
 	dir := files.Dir(h.c.Dir, r.View.Installer, r.View.Path)
 	if r.Op == lifecycle.Initialize {
 		if err := h.prepareDir(ctx, p, dir, r); err != nil {

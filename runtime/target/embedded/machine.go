@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"runtime"
 	"slices"
 	"strconv"
@@ -227,22 +228,41 @@ func (h *Handler) Destroy(ctx context.Context, spec target.Spec) error {
 	return failure("destroy the machine", spec, err)
 }
 
-// List implements target.Handler.
+// Unanswered is the error of a list that lacks hosts. It has the reason for each, by the id of a machine there.
+type Unanswered map[string]error
+
+func (u Unanswered) Error() string { return errors.Join(u.Unwrap()...).Error() }
+
+// Unwrap returns the reasons, sorted by host.
+func (u Unanswered) Unwrap() (reasons []error) {
+	for _, host := range slices.Sorted(maps.Keys(u)) {
+		reasons = append(reasons, u[host])
+	}
+	return reasons
+}
+
+// List implements target.Handler. With an error that wraps Unanswered, it returns the machines of the other hosts.
 func (h *Handler) List(ctx context.Context, properties map[string]string, domain string) ([]target.Machine, error) {
 	s, r := h.read(properties)
 	if err := r.Err("list the machines", ""); err != nil {
 		return nil, err
 	}
 	var list []target.Machine
+	silent := Unanswered{}
 	for i, f := range h.all(ctx, s) {
 		if f.err != nil {
-			return nil, failure("list the machines", target.Spec{}, f.err)
-		}
-		if f.state.leased && (domain == "" || f.state.Key.Domain == domain) {
+			silent[s.hosts[i].id()] = f.err
+		} else if f.state.leased && (domain == "" || f.state.Key.Domain == domain) {
 			m := machine(f.state.Key, s.hosts[i], f.state)
 			m.Origin = f.state.Origin
 			list = append(list, m)
 		}
+	}
+	if err := ctx.Err(); err != nil {
+		return nil, failure("list the machines", target.Spec{}, err)
+	}
+	if len(silent) > 0 {
+		return list, failure("list the machines", target.Spec{}, silent)
 	}
 	return list, nil
 }

@@ -49,6 +49,10 @@ only() {
 # expired reports whether the agent of the lease was not started in time. Its manager uses another host then, if this one did not answer.
 expired() { [ ! -f "$machine/pid" ] && [ -n "$(find "$root/lease" -mmin +10)" ] && [ -z "$(marked "$token")" ]; }
 
+# started prints what tells a process from later ones with its number: the boot (random(4)), and its start time. That is
+# field 22 of its stat, and the 20th after its name, which may have blanks (proc_pid_stat(5)).
+started() { echo "$(cat /proc/sys/kernel/random/boot_id) $(sed 's/.*) //' "/proc/$1/stat" | cut -d ' ' -f 20)"; } 2>/dev/null
+
 # receive writes the input to a file if it has a digest. A lost connection looks like the end of the input.
 receive() { cat >"$1.new" && echo "$2  $1.new" | sha256sum -c - >/dev/null && chmod "$3" "$1.new" && mv "$1.new" "$1"; }
 
@@ -75,11 +79,13 @@ END
 # What recipes started belongs to the unit too. It goes on when the agent ends (KillMode, systemd.kill(5)), the agent goes on
 # when the kernel ends such a process (OOMPolicy, systemd.service(5)), and there may be many (TasksMax,
 # systemd.resource-control(5)). User sets HOME, as logins do (systemd.exec(5)). Without StartLimitIntervalSec, systemd would
-# give up after some crashes (systemd.unit(5)).
+# give up after some crashes (systemd.unit(5)). Recipes start at boot, and need the network (systemd.special(7)).
 service() {
 	cat <<END
 [Unit]
 Description=Agent of Roboconf
+Wants=network-online.target
+After=network-online.target
 StartLimitIntervalSec=0
 
 [Service]
@@ -97,6 +103,7 @@ WantedBy=multi-user.target
 END
 }
 
+echo roboconf-output # what start-up files of the account printed ends here
 command=$1 address=$2
 shift 2
 [ "$command" = status ] || [ "$command" = probe ] || { exec 9<"$HOME" && flock 9; } || exit 1
@@ -147,13 +154,13 @@ carry) # TOKEN: only the newest connection forwards the port of the broker; a cu
 	while [ "$pid" -gt 1 ] && ! grep -q ^sshd "/proc/$pid/comm"; do
 		pid=$(sed -n 's/^PPid:[[:space:]]*//p' "/proc/$pid/status")
 	done
-	old=
-	[ ! -f "$root/carrier" ] || read -r old <"$root/carrier"
-	if [ -n "$old" ] && [ "$old" != "$pid" ] && grep -q ^sshd "/proc/$old/comm" 2>/dev/null; then
+	old='' was=''
+	[ ! -f "$root/carrier" ] || read -r old was <"$root/carrier"
+	if [ -n "$was" ] && [ "$old" != "$pid" ] && [ "$(started "$old")" = "$was" ] && grep -qs ^sshd "/proc/$old/comm"; then
 		kill "$old"
-		while [ -d "/proc/$old" ]; do sleep 0.1; done
+		while [ "$(started "$old")" = "$was" ]; do sleep 0.1; done
 	fi
-	echo "$pid" >"$root/carrier"
+	echo "$pid $(started "$pid")" >"$root/carrier"
 	;;
 end) # TOKEN TENTHS
 	only "$1"

@@ -79,7 +79,13 @@ func call(script, command string, arguments ...string) string {
 	return quote(append([]string{"sh", "-c", root, "sh", script, command}, arguments...)...)
 }
 
+// outputMark is the first line that the script prints.
+const outputMark = "roboconf-output\n"
+
 func parseState(text string) (st state, err error) {
+	if _, own, marked := strings.Cut(text, outputMark); marked {
+		text = own
+	}
 	for line := range strings.Lines(text) {
 		name, value, _ := strings.Cut(strings.TrimSuffix(line, "\n"), "=")
 		switch name {

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"context"
 	"io"
+	"strings"
 
 	"golang.org/x/crypto/ssh"
 )
@@ -26,7 +27,7 @@ func (c *connection) report(ctx context.Context) (text string, err error) {
 	case <-ctx.Done():
 		return "", ctx.Err()
 	}
-	question := "status; echo\n"
+	question, begun := "status; echo\n", r.session != nil
 	if r.session == nil {
 		if err := r.open(c.client); err != nil {
 			return "", err
@@ -48,6 +49,10 @@ func (c *connection) report(ctx context.Context) (text string, err error) {
 		line, err := r.out.ReadString('\n')
 		if err != nil {
 			return "", err
+		}
+		if !begun { // start-up files of the account may print anything, also an empty line
+			begun = strings.HasSuffix(line, outputMark)
+			continue
 		}
 		if line == "\n" {
 			return text, nil

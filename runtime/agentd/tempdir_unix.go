@@ -1,0 +1,46 @@
+//go:build unix
+
+package agentd
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"strings"
+	"syscall"
+)
+
+// tempDirKeeper returns a function that makes the TMPDIR of recipes again if it is gone: systemd-tmpfiles removes old
+// folders below /tmp (tmpfiles.d(5), "Age"). It only cares for a folder that belongs to this account now.
+func tempDirKeeper(environ []string) func() error {
+	dir := ""
+	for _, variable := range environ {
+		if value, is := strings.CutPrefix(variable, "TMPDIR="); is {
+			dir = value
+		}
+	}
+	first, err := os.Lstat(dir)
+	if err != nil || !isOwnDir(first) {
+		return func() error { return nil }
+	}
+	return func() error {
+		now, err := os.Lstat(dir)
+		if errors.Is(err, fs.ErrNotExist) {
+			if err = os.Mkdir(dir, 0o700); err == nil {
+				err = os.Chmod(dir, first.Mode()) // whatever the umask is
+			}
+		} else if err == nil && !isOwnDir(now) { // anybody can take a free name in /tmp
+			err = fmt.Errorf("%s is not a folder of this account any more; remove it", dir)
+		}
+		if err != nil {
+			return fmt.Errorf("make the folder for temporary files: %w", err)
+		}
+		return nil
+	}
+}
+
+func isOwnDir(info fs.FileInfo) bool {
+	stat, known := info.Sys().(*syscall.Stat_t)
+	return known && info.IsDir() && int(stat.Uid) == os.Geteuid()
+}
