@@ -60,7 +60,7 @@ func (s *Site) leaveLocked(ctx context.Context) error {
 const workers = 8
 
 // removeMachines ends every machine with the label of a deployment; only those of one application unless that is "".
-func removeMachines(ctx context.Context, f Folder, application string, tell func(string)) error {
+func removeMachines(ctx context.Context, f Folder, application string, tell func(string), lost ...string) error {
 	here := f.infrastructure(tell)
 	defer here.close()
 	if processes, is := here.(*localHost); is && application == "" {
@@ -68,15 +68,11 @@ func removeMachines(ctx context.Context, f Folder, application string, tell func
 			return err
 		}
 	}
-	left, err := f.existing(ctx, here)
-	if err != nil {
-		return err
-	}
+	left, wrong := f.removable(ctx, here, lost, tell) // those that can be reached end in any case
 	left = slices.DeleteFunc(left, func(m existing) bool { return application != "" && m.Key.App != application })
 	if len(left) > 0 {
 		tell(fmt.Sprintf("ending what is left of machines: %d", len(left)))
 	}
-	var wrong error
 	var mu sync.Mutex
 	var work sync.WaitGroup
 	slots := make(chan struct{}, workers)
@@ -95,8 +91,8 @@ func removeMachines(ctx context.Context, f Folder, application string, tell func
 }
 
 // removeAll ends every machine with the label of a deployment, then removes its folder. The caller holds its lock. It may be repeated.
-func removeAll(ctx context.Context, f Folder, tell func(string)) error {
-	if err := removeMachines(ctx, f, "", tell); err != nil {
+func removeAll(ctx context.Context, f Folder, tell func(string), lost ...string) error {
+	if err := removeMachines(ctx, f, "", tell, lost...); err != nil {
 		return err
 	}
 	here := f.infrastructure(tell)
@@ -129,7 +125,8 @@ func removeAll(ctx context.Context, f Folder, tell func(string)) error {
 
 // Down removes an application and, with the last one, its deployment. If a manager runs, it does that; otherwise everything is found by its label. It
 // returns ErrNone or ErrMistaken if there is no such deployment, ErrShared if only a manager can do it.
-func Down(ctx context.Context, root, what string, log *slog.Logger, tell func(string)) (Folder, error) {
+// lost are hosts that are gone for good.
+func Down(ctx context.Context, root, what string, log *slog.Logger, tell func(string), lost ...string) (Folder, error) {
 	if err := removeLeftovers(root); err != nil {
 		return Folder{}, err
 	}
@@ -154,8 +151,7 @@ func Down(ctx context.Context, root, what string, log *slog.Logger, tell func(st
 		return nil
 	})
 	switch {
-	case err == nil:
-		return f, waitGone(ctx, f)
+	case err == nil: // if the manager leaves something, this process tries again, and learns the reason
 	case ctx.Err() != nil:
 		return f, ctx.Err()
 	case errors.Is(err, api.ErrUnresponsive), errors.Is(err, ErrHeld):
@@ -172,21 +168,11 @@ func Down(ctx context.Context, root, what string, log *slog.Logger, tell func(st
 		return f, fmt.Errorf("remove %s: %w", f.Name, ErrShared)
 	}
 	f.awaitPendingContainers(ctx, tell)
-	return f, removeAll(ctx, f, tell)
+	return f, removeAll(ctx, f, tell, lost...)
 }
 
 // patience is how long another process may take to end.
 const patience = 20 * time.Second
-
-// waitGone waits until a folder is removed.
-func waitGone(ctx context.Context, f Folder) error {
-	unlock, err := waitLock(ctx, f)
-	if unlock != nil {
-		unlock()
-		return errors.New("the up that runs ended without taking everything away; try again")
-	}
-	return err
-}
 
 // isGone reports whether nothing of the application is left: not of the folder, or only other applications.
 func (f Folder) isGone() bool {

@@ -6,12 +6,14 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"slices"
 
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/secret"
 	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/embedded"
 )
 
 // ownSecret reads a secret of the user. Tests replace it.
@@ -48,16 +50,20 @@ func (f Folder) existing(ctx context.Context, here infrastructure) ([]existing, 
 	return f.labelled(ctx, here, f.Domain)
 }
 
-// labelled returns the machines with the label of a deployment, or of any when domain is "".
+// labelled returns the machines with the label of a deployment, or of any when domain is "". If some hosts do not
+// answer, it returns the machines of the others with an embedded.Unanswered.
 func (f Folder) labelled(ctx context.Context, here infrastructure, domain string) ([]existing, error) {
 	var all []existing
+	silent := embedded.Unanswered{}
 	for _, properties := range here.targets(f.Recipes) {
 		properties, err := Reveal(properties)
 		if err != nil {
 			return nil, err
 		}
 		list, err := here.handler().List(ctx, properties, domain)
-		if err != nil {
+		if hosts := (embedded.Unanswered{}); errors.As(err, &hosts) {
+			maps.Copy(silent, hosts)
+		} else if err != nil {
 			return nil, err
 		}
 		for _, m := range list {
@@ -65,6 +71,9 @@ func (f Folder) labelled(ctx context.Context, here infrastructure, domain string
 				all = append(all, existing{m, properties})
 			}
 		}
+	}
+	if len(silent) > 0 {
+		return all, fmt.Errorf("list the machines: %w", silent)
 	}
 	return all, nil
 }

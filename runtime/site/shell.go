@@ -31,10 +31,7 @@ func Shell(ctx context.Context, f Folder, path string, t docker.Terminal, comman
 
 // machineOf returns the nearest machine on which an instance runs.
 func machineOf(ctx context.Context, f Folder, here infrastructure, path string) (existing, error) {
-	all, err := f.existing(ctx, here)
-	if err != nil {
-		return existing{}, err
-	}
+	all, err := f.existing(ctx, here) // a host that does not answer matters only if no other one has the machine
 	var scopes []string
 	all = slices.DeleteFunc(all, func(m existing) bool {
 		if m.Key.App != f.Name {
@@ -43,6 +40,9 @@ func machineOf(ctx context.Context, f Folder, here infrastructure, path string) 
 		scopes = append(scopes, m.Key.Scope)
 		return m.Key.Scope != path && !strings.HasPrefix(path, m.Key.Scope+"/")
 	})
+	if len(all) == 0 && err != nil {
+		return existing{}, err
+	}
 	if len(all) == 0 {
 		slices.Sort(scopes)
 		known := "roboconf up makes them"
