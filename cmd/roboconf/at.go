@@ -127,7 +127,7 @@ func (r *remoteApplication) forward(cmd *cobra.Command, s streams, first bool, a
 	}
 	err := run()
 	if command[0] == "down" && err == nil {
-		err = r.forget(cmd.Context())
+		err = r.forget(cmd.Context(), func(text string) { s.say("%s", text) })
 	}
 	return err
 }
@@ -139,7 +139,7 @@ func (r *remoteApplication) fromFiles(ctx context.Context, s streams, do func(re
 		return err
 	}
 	err = do(site.In(dir, r.env.Name))
-	if wrong := r.forget(ctx); err == nil {
+	if wrong := r.forget(ctx, func(text string) { s.say("%s", text) }); err == nil {
 		err = wrong
 	}
 	return err
@@ -160,7 +160,7 @@ func (r *remoteApplication) withFiles(cmd *cobra.Command, s streams, admit bool,
 	}
 	err = r.run(ctx, s, command[0], append(append(command[1:], "--at="+r.env.Name, "--"), args...)...)
 	if r.absent(ctx) {
-		if wrong := r.forget(ctx); wrong != nil {
+		if wrong := r.forget(ctx, func(text string) { s.say("%s", text) }); wrong != nil {
 			s.say("%v", wrong) // the result of the command counts
 		}
 	}

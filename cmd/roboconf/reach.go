@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"strings"
 
@@ -48,21 +49,21 @@ func reachCommand(s streams) *cobra.Command {
 func (r *remoteApplication) reach(ctx context.Context, dir string, tell func(string)) (site.Folder, error) {
 	cmd := r.Run(ctx, remote.Nothing, reachWord, dir, r.env.Name)
 	var complaints strings.Builder
-	cmd.Stderr = &complaints
-	out, err := cmd.StdoutPipe()
-	if err == nil {
-		err = cmd.Start()
-	}
-	if err != nil {
-		return site.Folder{}, err
-	}
+	out, in := io.Pipe()
+	cmd.Stdout, cmd.Stderr = in, &complaints
+	ended := make(chan error, 1)
+	go func() {
+		ended <- cmd.Run()
+		_ = in.Close()
+	}()
 	var last opening
 	for lines := bufio.NewScanner(out); lines.Scan(); {
 		if err := json.Unmarshal(lines.Bytes(), &last); err == nil && last.Text != "" {
 			tell(last.Text)
 		}
 	}
-	err = cmd.Wait()
+	_ = out.Close() // the call must not wait for a reader after a line that is too long
+	err := <-ended
 	switch {
 	case last.Error != "":
 		return site.Folder{}, errors.New(last.Error)
@@ -100,7 +101,7 @@ func (r *remoteApplication) open(ctx context.Context, tell func(string), shell .
 			if err != nil {
 				return fmt.Errorf("%w: %s", err, strings.TrimSpace(string(said)))
 			}
-			return r.forget(ctx)
+			return r.forget(ctx, tell)
 		},
 	})
 	return run, nil

@@ -13,10 +13,13 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/managerd/template"
+	"github.com/roboconf/workbench/runtime/preferences"
+	"github.com/roboconf/workbench/runtime/price"
 	"github.com/roboconf/workbench/runtime/remote"
 	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/runtime/target"
@@ -175,7 +178,7 @@ func (r *remoteApplication) copy(ctx context.Context, keys string) error {
 		return err
 	}
 	defer os.RemoveAll(copied)
-	if err := template.Copy(ctx, r.dir, copied); err != nil {
+	if err := template.CopyModel(ctx, r.dir, copied, r.settingsFiles()...); err != nil {
 		return fmt.Errorf("copy %s: %w", r.dir, err)
 	}
 	there := path.Join(path.Dir(path.Dir(path.Dir(keys))), "applications", r.folder(), ".roboconf")
@@ -190,6 +193,17 @@ func (r *remoteApplication) copy(ctx context.Context, keys string) error {
 	return r.Files(ctx, r.folder(), copied)
 }
 
+// settingsFiles returns what a manager reads besides the model. Other environments and their targets stay at home.
+func (r *remoteApplication) settingsFiles() []string {
+	names := []string{check.SettingsFile, check.ProfileFile, preferences.File, price.Folder}
+	for _, properties := range target.Each(r.env.Target) {
+		if extra := properties[target.UserDataExtra]; extra != "" {
+			names = append(names, path.Clean(filepath.ToSlash(extra)))
+		}
+	}
+	return names
+}
+
 // bringAgents copies the agents that a target names to a folder, which is another one later.
 func bringAgents(target string, properties map[string]string, dir, later string) error {
 	for key, file := range properties {
@@ -199,7 +213,7 @@ func bringAgents(target string, properties map[string]string, dir, later string)
 		text, err := embedded.ReadAgent(file)
 		if err == nil {
 			properties[key] = path.Join(later, target+"."+key)
-			err = os.WriteFile(filepath.Join(dir, target+"."+key), text, 0o600)
+			err = errors.Join(os.MkdirAll(dir, 0o700), os.WriteFile(filepath.Join(dir, target+"."+key), text, 0o600))
 		}
 		if err != nil {
 			return fmt.Errorf("copy the agent for %s: %w", key, err)
@@ -209,14 +223,15 @@ func bringAgents(target string, properties map[string]string, dir, later string)
 }
 
 // forget removes what prepare brought, after the application was undeployed: also from hosts that left the environment.
-func (r *remoteApplication) forget(ctx context.Context) error {
+// A host that does not answer keeps the public key of the manager, which opens nothing once the private one is removed.
+func (r *remoteApplication) forget(ctx context.Context, tell func(string)) error {
 	st, err := r.Look(ctx, r.folder())
 	if err != nil {
 		return err
 	}
 	if r.hosts() != nil && st.Hosts != "" {
 		if err := r.dismiss(ctx, st); err != nil {
-			return fmt.Errorf("the application is removed, but its manager may keep access to hosts: %w; run this again when they answer", err)
+			tell(fmt.Sprintf("the key of the manager is deleted; its line stays in authorized_keys on hosts that could not be asked: %v", err))
 		}
 	}
 	return r.Forget(ctx, r.folder())

@@ -150,7 +150,16 @@ func TestPushToAManager(t *testing.T) {
 	p.roboconf(t, "is not checked: the manager gets access", "plan", "--to", "staging", p.dir)
 	p.needsPermission(t)
 	p.usesItsEngine(t)
+	clitest.Write(t, filepath.Join(p.dir, ".env"), "PASSWORD=secret\n")
+	p.Run(t, p.manager, "sed -i '1i printf welcome' .bashrc")
 	p.push(t)
+	if said := p.roboconf(t, "", "status", "--format=json", "--at", "staging", p.dir); !strings.HasPrefix(said, "{") {
+		t.Errorf("the status is no JSON: %s", said)
+	}
+	p.Run(t, p.manager, "sed -i 1d .bashrc")
+	if copied := p.Run(t, p.manager, "find .local -name .env"); copied != "" {
+		t.Errorf("the host of the manager has %s", copied)
+	}
 	p.roboconf(t, "everything answers", "doctor", "--at", "staging", p.dir) // the manager keeps its access
 	t.Log(p.roboconf(t, "+ VM ", "calibrate", "--at", "staging", p.dir))
 	if _, err := os.Stat(filepath.Join(p.dir, ".roboconf", "profile")); err != nil {
@@ -185,6 +194,9 @@ func TestPushToAManager(t *testing.T) {
 	p.roboconfIn(t, elsewhere, "4 of 4 started", "push", "--apply", digest[1], "--to", "staging")
 	p.roboconfIn(t, elsewhere, "6 of 6 started", "back", "--yes", "--at", "staging")
 	p.inTheTerminal(t, elsewhere)
+	if said, err := p.try(t, "status", "--at", "staging", p.dir); err == nil {
+		t.Errorf("the application has a status after its end: %s", said)
+	}
 	p.Clean(t)
 }
 

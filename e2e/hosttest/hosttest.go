@@ -212,7 +212,7 @@ func (h *Hosts) Plug(t testing.TB, address string) {
 func (h *Hosts) id(address string) string { return h.ids[slices.Index(h.Addresses, address)] }
 
 // traces lists what a deployment could leave: files, SSH keys, processes.
-const traces = "ls -a /root /root/.local/share /tmp; cat /root/.ssh/authorized_keys; ps -e -o args | grep [r]oboconf"
+const traces = "ls -a /root /root/.local/share /root/.local/state /tmp; cat /root/.ssh/authorized_keys; ps -e -o args | grep [r]oboconf"
 
 // Clean holds that nothing of Roboconf is left on the hosts.
 func (h *Hosts) Clean(t testing.TB) {

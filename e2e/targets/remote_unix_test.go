@@ -3,7 +3,9 @@
 package targets_test
 
 import (
+	"errors"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -18,7 +20,7 @@ func hostHere(t *testing.T, filter string) (c *remote.Connection, home string) {
 	e2e.Keygen.Require(t)
 	tools, home := t.TempDir(), t.TempDir()
 	text := "#!/bin/sh\ncase \"$*\" in *'-O exit'*) exit;; esac\nfor last; do :; done\n" +
-		filter + "HOME='" + home + "' exec sh -c \"$last\"\n"
+		filter + "XDG_STATE_HOME= HOME='" + home + "' exec sh -c \"$last\"\n"
 	if err := os.WriteFile(filepath.Join(tools, "ssh"), []byte(text), 0o700); err != nil {
 		t.Fatal(err)
 	}
@@ -43,10 +45,11 @@ func write(t *testing.T, file, text string) {
 
 // A host gets a program and applications. With the last one, nothing is left.
 func TestHost(t *testing.T) {
-	c, home := hostHere(t, "")
+	c, home := hostHere(t, "printf 'a greeting of .bashrc'; ")
 	if said, err := c.Run(t.Context(), remote.Stream, "version").CombinedOutput(); err == nil || !strings.Contains(string(said), "run roboconf push") {
 		t.Errorf("without a program: %v, %s", err, said)
 	}
+	wantEmpty(t, home)
 	first, err := c.Look(t.Context(), "staging/shop")
 	if err != nil || first.Program != "" || !strings.HasPrefix(first.Key, "ssh-ed25519 ") || first.System == "" {
 		t.Fatalf("%+v, %v", first, err)
@@ -67,9 +70,9 @@ func TestHost(t *testing.T) {
 	if err != nil || st.Program != "program-2" || st.Key != first.Key {
 		t.Errorf("%+v, %v", st, err)
 	}
-	cmd := c.Run(t.Context(), remote.Nothing, "status", "it's $HOME", "")
-	if said, _ := cmd.CombinedOutput(); string(said) != "program-2\nstatus|it's $HOME||" || cmd.ProcessState.ExitCode() != 3 {
-		t.Errorf("exit code %d: %s", cmd.ProcessState.ExitCode(), said)
+	said, err := c.Run(t.Context(), remote.Nothing, "status", "it's $HOME", "").CombinedOutput()
+	if ended := (*exec.ExitError)(nil); string(said) != "program-2\nstatus|it's $HOME||" || !errors.As(err, &ended) || ended.ExitCode() != 3 {
+		t.Errorf("%v: %s", err, said)
 	}
 
 	for _, text := range []string{"one", "two"} {
@@ -111,6 +114,31 @@ func TestHost(t *testing.T) {
 	if left, err := os.ReadDir(filepath.Join(home, ".local", "share", "roboconf")); err != nil || len(left) != 1 || left[0].Name() != "exercises" {
 		t.Errorf("left are %v, %v", left, err)
 	}
+}
+
+func wantEmpty(t *testing.T, home string) {
+	t.Helper()
+	if left, err := os.ReadDir(home); err != nil || len(left) > 0 {
+		t.Errorf("the home folder has %v, %v", left, err)
+	}
+}
+
+// The folders of the manager's state go with the last application, and a later command makes none.
+func TestNothingStaysOnHost(t *testing.T) {
+	c, home := hostHere(t, "")
+	if err := c.Files(t.Context(), "staging/shop", t.TempDir()); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.MkdirAll(filepath.Join(home, ".local", "state", "roboconf", "sites"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := c.Forget(t.Context(), "staging/shop"); err != nil {
+		t.Fatal(err)
+	}
+	if err := c.Run(t.Context(), remote.Nothing, "status").Run(); err == nil {
+		t.Error("a host without the program runs it")
+	}
+	wantEmpty(t, home)
 }
 
 // A client that dies between two files replaces nothing on the host.

@@ -66,6 +66,16 @@ func Model(fsys fs.FS) (fs.FS, error) {
 	return fsys, nil
 }
 
+// Folders returns the folders that can have files of the model, whether they exist or not.
+func Folders(fsys fs.FS) []string {
+	f := openFolder(fsys)
+	all := []string{descriptorDir, graphDir, instancesDir, commandsDir, rulesDir, probesDir, jobsDir}
+	for i, name := range all {
+		all[i] = f.path(name)
+	}
+	return all
+}
+
 // path joins the path of the project in the file system with the given elements.
 func (f folder) path(elem ...string) string {
 	return path.Join(f.base, path.Join(elem...))

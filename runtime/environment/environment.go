@@ -167,7 +167,11 @@ func write(dir, folder, name string, keys map[string]string) error {
 	for _, key := range slices.Sorted(maps.Keys(keys)) {
 		text.WriteString(properties.Escape(javaprops.Encode(key, keys[key], "")))
 	}
-	return os.WriteFile(filepath.Join(dir, filepath.FromSlash(config.Path(folder, name))), []byte(text.String()), 0o600)
+	file := filepath.Join(dir, filepath.FromSlash(config.Path(folder, name)))
+	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
+		return err
+	}
+	return os.WriteFile(file, []byte(text.String()), 0o600)
 }
 
 // List returns the names of the environments of an application, sorted.

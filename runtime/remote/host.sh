@@ -4,7 +4,12 @@
 set -u
 umask 077
 root=$HOME/.local/share/roboconf/manager
-mkdir -p "$root" && cd "$root" || exit 1
+printf '\036roboconf\036' # what start-up files of the account printed ends here
+case $1 in
+run | watch) [ -x "$root/program/roboconf" ] || { echo "roboconf is not on this host; run roboconf push" >&2; exit 2; } ;;
+*) mkdir -p "$root" || exit 1 ;;
+esac
+cd "$root" || exit 1
 
 # alone waits until no other call changes the folder.
 alone() { exec 9<"$root" && flock 9 || exit 1; }
@@ -88,12 +93,14 @@ forget) # APPLICATION: with the last one, everything goes
 	if rmdir applications 2>/dev/null; then
 		[ ! -w $unit ] || { systemctl --quiet disable "${unit##*/}"; rm -f $unit; systemctl daemon-reload; }
 		! crontab -l 2>/dev/null | grep -qF "$root/" || jobs | crontab -
-		rm -rf "$root" && cd "$HOME/.local/share" && rmdir roboconf 2>/dev/null
+		cd "$HOME" && rm -rf "$root"
+		# Only empty folders go: the account may have deployments of its own, secrets, or lines that it trusts.
+		state=${XDG_STATE_HOME:-$HOME/.local/state}/roboconf
+		rmdir "$state/sites" "$state/trusted" "$state" .local/share/roboconf .local/share .local/state .local 2>/dev/null
 	fi
 	exit 0
 	;;
 run | watch) # USER ARGUMENTS...: watch is for programs that read nothing; they end with the connection
-	[ -x program/roboconf ] || { echo "roboconf is not on this host; run roboconf push" >&2; exit 2; }
 	ROBOCONF_BY=$1
 	export ROBOCONF_BY
 	shift

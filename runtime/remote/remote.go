@@ -100,10 +100,9 @@ func (c *Connection) ssh(ctx context.Context, options ...string) *exec.Cmd {
 
 // call runs a command of the script and returns what it says.
 func (c *Connection) call(ctx context.Context, in io.Reader, command string, arguments ...string) (map[string]string, error) {
-	cmd := c.ssh(ctx, "-T")
-	cmd.Args = append(cmd.Args, words(append([]string{command}, arguments...)...))
 	var out, complaints bytes.Buffer
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = in, &out, &complaints
+	cmd := Command{Stdin: in, Stdout: &out, Stderr: &complaints, ssh: c.ssh(ctx, "-T")}
+	cmd.ssh.Args = append(cmd.ssh.Args, words(append([]string{command}, arguments...)...))
 	if err := cmd.Run(); err != nil && !errors.Is(err, exec.ErrWaitDelay) {
 		if text := strings.TrimSpace(complaints.String()); text != "" {
 			err = errors.New(text[strings.LastIndexByte(text, '\n')+1:])
@@ -148,7 +147,7 @@ const (
 
 // Run returns the call of this program on the host. The exit code is that of the program; 255 if the connection failed
 // (ssh(1), EXIT STATUS).
-func (c *Connection) Run(ctx context.Context, reads Input, arguments ...string) *exec.Cmd {
+func (c *Connection) Run(ctx context.Context, reads Input, arguments ...string) *Command {
 	kind, command := "-T", "run"
 	switch reads {
 	case Terminal:
@@ -162,7 +161,7 @@ func (c *Connection) Run(ctx context.Context, reads Input, arguments ...string) 
 	if reads == Nothing {
 		_, _ = cmd.StdinPipe() // it stays open until the call or this process ends
 	}
-	return cmd
+	return &Command{ssh: cmd}
 }
 
 // Forward makes a unix socket of the host available as one of this host, until the connection is closed. It returns its path.

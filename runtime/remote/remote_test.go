@@ -1,6 +1,8 @@
 package remote
 
 import (
+	"io"
+	"strings"
 	"testing"
 )
 
@@ -12,6 +14,24 @@ func TestParse(t *testing.T) {
 		got, err := Parse(address)
 		if (err == nil) != (want != "") || err == nil && got.String() != want {
 			t.Errorf("%s: %q, %v", address, got, err)
+		}
+	}
+}
+
+// Output begins after the mark, wherever the pieces are cut.
+func TestOutputAfterMark(t *testing.T) {
+	const own = "{}\n" + outputMark
+	text := "Welcome\n\x1e" + outputMark + own
+	for cut := range len(text) {
+		var got strings.Builder
+		w := &afterMark{to: &got}
+		for _, piece := range []string{text[:cut], text[cut:]} {
+			if n, err := io.WriteString(w, piece); n != len(piece) || err != nil {
+				t.Fatal(n, err)
+			}
+		}
+		if got.String() != own {
+			t.Errorf("cut at %d: %q", cut, got.String())
 		}
 	}
 }

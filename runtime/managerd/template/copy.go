@@ -7,9 +7,13 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"path"
 	"path/filepath"
+	"slices"
+	"strings"
 
 	"github.com/roboconf/workbench/internal/atomicfile"
+	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/recipe"
 	"github.com/roboconf/workbench/model/textfile"
 )
@@ -38,6 +42,30 @@ func copyApplication(ctx context.Context, source, base, to string) error {
 // Copy copies an application without its Output, the files of version control, editors and systems, and those that
 // .rbcignore excludes (PL-11). It refuses symbolic links, because they may point outside.
 func Copy(ctx context.Context, from, to string) error {
+	return copyOnly(ctx, from, to, func(string) bool { return true })
+}
+
+// CopyModel is Copy for the folders of the model and some more files and folders. Everything else stays, such as a
+// file .env, and so do hidden files unless they belong to a recipe.
+func CopyModel(ctx context.Context, from, to string, more ...string) error {
+	folders := load.Folders(os.DirFS(from))
+	return copyOnly(ctx, from, to, func(name string) bool {
+		within := func(other string) bool {
+			return name == other || strings.HasPrefix(other, name+"/") || strings.HasPrefix(name, other+"/") && !hidden(other, name)
+		}
+		return name == recipe.IgnoreFile || name == projectFile ||
+			slices.ContainsFunc(folders, within) || slices.ContainsFunc(more, within)
+	})
+}
+
+// hidden reports whether a name below a folder begins with a dot, and is no part of the folder of a recipe.
+func hidden(folder, name string) bool {
+	inRecipe := path.Base(folder) == "graph" && path.Dir(name) != folder
+	return !inRecipe && strings.HasPrefix(path.Base(name), ".")
+}
+
+// copyOnly copies the names that are wanted. Nothing below a folder that is not wanted is read.
+func copyOnly(ctx context.Context, from, to string, wanted func(name string) bool) error {
 	source := os.DirFS(from)
 	rules, err := recipe.ReadIgnore(source)
 	if err != nil {
@@ -52,6 +80,12 @@ func Copy(ctx context.Context, from, to string) error {
 	return rules.Walk(source, func(name string, d fs.DirEntry, err error) error {
 		if err = errors.Join(err, ctx.Err()); err != nil {
 			return err
+		}
+		switch {
+		case !wanted(name) && d.IsDir():
+			return fs.SkipDir
+		case !wanted(name):
+			return nil
 		}
 		if entries++; entries > MaxEntries {
 			return fmt.Errorf("it has more than %d files; leave out what the application does not need (.rbcignore)", MaxEntries)
