@@ -29,6 +29,7 @@ func downCommand(s streams) *cobra.Command {
 	}
 	cmd.Flags().BoolVar(&volumes, "volumes", false, "also remove the volumes of its machines (docker.volumes)")
 	addConfirm(cmd)
+	addLost(cmd)
 	return cmd
 }
 
@@ -50,7 +51,8 @@ func takeDown(cmd *cobra.Command, s streams, args []string, volumes bool) error 
 		}
 	}
 	tell := func(text string) { s.say("%s", text) }
-	f, err := site.Down(ctx, root, what, slog.New(slog.DiscardHandler), tell)
+	f, err := site.Down(ctx, root, what, slog.New(slog.DiscardHandler), tell, lostHosts(cmd)...)
+	err = adviseLost(f, err)
 	if errors.Is(err, site.ErrShared) {
 		_, leave, _, wrong := managing{Root: root, Source: f.Source, Environment: f.Environment, Known: true}.start(ctx, true, tell)
 		if err = wrong; err == nil {

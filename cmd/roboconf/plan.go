@@ -61,5 +61,6 @@ func destroyCommand(s streams) *cobra.Command {
 	}
 	cmd.Flags().BoolVar(&volumes, "volumes", false, "also remove the volumes of its machines (docker.volumes)")
 	addConfirm(cmd)
+	addLost(cmd)
 	return cmd
 }

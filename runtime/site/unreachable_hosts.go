@@ -13,6 +13,16 @@ import (
 	"github.com/roboconf/workbench/runtime/target/embedded"
 )
 
+// HostsAwayError reports that a deployment cannot end, because hosts with its machines do not answer.
+type HostsAwayError struct {
+	Hosts   []string
+	reasons []string
+}
+
+func (e *HostsAwayError) Error() string {
+	return strings.Join(e.reasons, "\n") + "\ntry again when the host answers"
+}
+
 // removable returns the machines of a deployment that ends. A host that cannot be asked is named. It is an error only
 // if the stored state has a machine there, and the user did not give that host up in lost.
 func (f Folder) removable(ctx context.Context, here infrastructure, lost []string, tell func(string)) ([]existing, error) {
@@ -35,7 +45,7 @@ func (f Folder) removable(ctx context.Context, here infrastructure, lost []strin
 		}
 		served[m.ID] = m.Key.Scope
 	}
-	notes, err := judgeSilentHosts(silent, served, unread == nil, lost, f.Reference())
+	notes, err := judgeSilentHosts(silent, served, unread == nil, lost)
 	for _, note := range notes {
 		tell(note)
 	}
@@ -44,7 +54,7 @@ func (f Folder) removable(ctx context.Context, here infrastructure, lost []strin
 
 // judgeSilentHosts returns what a user must know of hosts that could not be asked, and an error if the deployment
 // cannot end because of them. known is false if it cannot be read which hosts serve a machine.
-func judgeSilentHosts(silent embedded.Unanswered, served map[string]string, known bool, lost []string, reference string) (notes []string, err error) {
+func judgeSilentHosts(silent embedded.Unanswered, served map[string]string, known bool, lost []string) (notes []string, err error) {
 	var blocking, reasons []string
 	for _, host := range slices.Sorted(maps.Keys(silent)) {
 		switch path := served[host]; {
@@ -59,8 +69,7 @@ func judgeSilentHosts(silent embedded.Unanswered, served map[string]string, know
 		}
 	}
 	if blocking != nil {
-		err = fmt.Errorf("%s\nrun this again when it answers; if it is gone for good: roboconf down %s --lost %s",
-			strings.Join(reasons, "\n"), reference, strings.Join(blocking, ","))
+		err = &HostsAwayError{blocking, reasons}
 	}
 	return notes, err
 }
