@@ -1,6 +1,10 @@
 package exercise
 
-import "github.com/roboconf/workbench/tui/theme"
+import (
+	"cmp"
+
+	"github.com/roboconf/workbench/tui/theme"
+)
 
 // StepsDone returns how many steps of the exercise are done.
 func (p *Pane) StepsDone() int { return p.steps }
@@ -32,10 +36,10 @@ func (p *Pane) markSteps(task []row, t *theme.Theme) (from, to int) {
 			continue
 		}
 		switch item++; {
-		case item <= done:
-			r.runs[0] = run{t.Glyphs().Started + " ", theme.Good}
+		case item <= done: // the plain mode has no glyphs
+			r.runs[0] = run{cmp.Or(t.Glyphs().Started, "●") + " ", theme.Good}
 		case item <= last:
-			r.runs[0] = run{t.Glyphs().ArrowR + " ", theme.Warning}
+			r.runs[0] = run{cmp.Or(t.Glyphs().ArrowR, "•") + " ", theme.Warning}
 		default:
 			to = min(to, y)
 		}
