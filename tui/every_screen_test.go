@@ -161,7 +161,7 @@ func (c *crawler) config(dir string) Config {
 		},
 		Create: func(string) error { return errors.New("create shop: permission denied") },
 		Recent: func() []Recent {
-			deployed := Recent{Dir: dir, Running: []string{"", "staging"}, Unmanaged: []string{"production"}}
+			deployed := Recent{Dir: dir, Running: []string{"", "staging"}, Unknown: []string{"production"}}
 			long := Recent{Dir: "/srv/" + strings.Repeat("shop", 30)}
 			return append([]Recent{deployed}, slices.Repeat([]Recent{long}, 12)...)
 		},

@@ -32,9 +32,9 @@ type Sample struct {
 // Recent is an application that the user has opened or deployed.
 type Recent struct {
 	Dir string
-	// Running are the environments in which a manager runs it, Unmanaged those in which it is deployed without one. ""
+	// Running are the environments in which a manager runs it, Unknown those in which it is deployed and none answers. ""
 	// is the lab.
-	Running, Unmanaged []string
+	Running, Unknown []string
 }
 
 // Config configures a terminal. The zero value opens the welcome screen without samples.

@@ -244,8 +244,8 @@ func deployedIn(t *theme.Theme, r Recent) string {
 	if len(r.Running) > 0 {
 		parts = append(parts, t.Glyphs().Started+" "+t.Say("running: "+names(r.Running)))
 	}
-	if len(r.Unmanaged) > 0 {
-		parts = append(parts, t.Glyphs().Unsure+" "+t.Say("deployed, no manager: "+names(r.Unmanaged)))
+	if len(r.Unknown) > 0 {
+		parts = append(parts, t.Glyphs().Unsure+" "+t.Say("deployed, state unknown: "+names(r.Unknown)))
 	}
 	return strings.Join(parts, "  ")
 }

@@ -84,8 +84,8 @@ func TestOpeningANewNameOffersToCreateIt(t *testing.T) {
 func TestWelcomeListsRecentAndRunningApplications(t *testing.T) {
 	p, _ := visitor(t, 80, 24,
 		tui.Recent{Dir: "/srv/shop", Running: []string{"", "staging"}},
-		tui.Recent{Dir: "/srv/old", Unmanaged: []string{""}}, tui.Recent{Dir: lamp(t)})
-	p.See("Your applications", "running: lab, staging  /srv/shop", "deployed, no manager: lab  /srv/old", "sample00")
+		tui.Recent{Dir: "/srv/old", Unknown: []string{""}}, tui.Recent{Dir: lamp(t)})
+	p.See("Your applications", "running: lab, staging  /srv/shop", "deployed, state unknown: lab  /srv/old", "sample00")
 	p.Keys("down", "down", "enter")
 	p.See("Lamp", "main.graph")
 }

@@ -67,7 +67,7 @@ func (p userConfig) recent(ctx context.Context) (list []tui.Recent) {
 		if r := entry(f.Source); err == nil && st.Running {
 			r.Running = append(r.Running, f.Environment)
 		} else {
-			r.Unmanaged = append(r.Unmanaged, f.Environment)
+			r.Unknown = append(r.Unknown, f.Environment)
 		}
 	}
 	for _, dir := range p.recentFolders() {

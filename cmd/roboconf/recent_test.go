@@ -30,7 +30,13 @@ func TestRecentApplications(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	want := []tui.Recent{{Dir: dir("deployed"), Unmanaged: []string{"staging"}}, {Dir: dir("a")}, {Dir: dir("b")}}
+	if got := p.recent(t.Context()); len(got) != 3 || got[2].Dir != dir("deployed") || got[2].Unknown != nil {
+		t.Errorf("while nothing is deployed: %+v", got)
+	}
+	if err := replace(filepath.Join(filepath.Dir(file), "manager", "state.db"), []byte("damaged")); err != nil {
+		t.Fatal(err)
+	}
+	want := []tui.Recent{{Dir: dir("deployed"), Unknown: []string{"staging"}}, {Dir: dir("a")}, {Dir: dir("b")}}
 	if got := p.recent(t.Context()); !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
