@@ -94,6 +94,9 @@ func try(ctx context.Context, s streams, what string, seed uint64, change []scen
 	settings.Seed = seed
 	if now != nil { // the deployment has its own
 		settings.Limits = now.App.Automation.Limits
+		if slices.ContainsFunc(now.App.Statuses, func(st manager.Status) bool { return st.Unknown }) {
+			s.say("the present state is not known; the simulation begins with the last known one")
+		}
 	}
 	world := func() *simulator.World {
 		w := simulator.New(app, settings)
