@@ -11,8 +11,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-
-	"github.com/roboconf/workbench/internal/daemon"
 )
 
 // The parameters of a broker URL such as
@@ -119,7 +117,7 @@ func (s *Settings) parameters(query url.Values) error {
 			}
 			*s.pem(name) = string(pem)
 		case paramCA + "file", paramCert + "file", paramKey + "file":
-			pem, err := os.ReadFile(daemon.Path(value))
+			pem, err := os.ReadFile(value)
 			if err != nil {
 				return fmt.Errorf("%s: %w", name, err)
 			}

@@ -14,9 +14,11 @@ import (
 	"net/netip"
 	"net/url"
 	"os"
+	"regexp"
 	"strings"
 	"sync"
 
+	"github.com/roboconf/workbench/internal/daemon"
 	"github.com/roboconf/workbench/runtime/broker"
 	"github.com/roboconf/workbench/runtime/broker/rabbit"
 	"github.com/roboconf/workbench/runtime/bus"
@@ -55,7 +57,7 @@ func parseBroker(choice string) (bus.Settings, error) {
 	if !strings.HasPrefix(choice, "amqp://") && !strings.HasPrefix(choice, "amqps://") {
 		return bus.Settings{}, fmt.Errorf("use the broker %q: it is none of embedded, beside, rabbitmq, container, amqp://HOST, amqps://HOST", withoutSecrets(choice))
 	}
-	s, err := bus.ParseURL(choice)
+	s, err := bus.ParseURL(withFilesOfCaller(choice))
 	if err != nil {
 		return bus.Settings{}, fmt.Errorf("use the broker %s: %w", withoutSecrets(choice), err)
 	}
@@ -65,6 +67,20 @@ func parseBroker(choice string) (bus.Settings, error) {
 		return bus.Settings{}, fmt.Errorf("use the broker %s: no credentials; set ROBOCONF_BROKER_USER and ROBOCONF_BROKER_PASSWORD", withoutSecrets(choice))
 	}
 	return s, nil
+}
+
+// fileParameter matches a parameter of an address that names a file, such as ?cacertfile=ca.pem.
+var fileParameter = regexp.MustCompile(`[?&](cacert|cert|key)file=[^&#]+`)
+
+// withFilesOfCaller returns an address whose relative files are found after the manager has left its directory.
+func withFilesOfCaller(address string) string {
+	return fileParameter.ReplaceAllStringFunc(address, func(parameter string) string {
+		name, escaped, _ := strings.Cut(parameter, "=")
+		if file, err := url.QueryUnescape(escaped); err == nil && daemon.Path(file) != file {
+			return name + "=" + url.QueryEscape(daemon.Path(file))
+		}
+		return parameter
+	})
 }
 
 // resolveBroker returns the settings for an existing broker. It resolves references to secrets and converts a PKCS#12 file.
