@@ -167,6 +167,9 @@ func Down(ctx context.Context, root, what string, log *slog.Logger, tell func(st
 	if len(f.More) > 0 {
 		return f, fmt.Errorf("remove %s: %w", f.Name, ErrShared)
 	}
+	if _, err := readFolder(f.Dir); err != nil && f.Target == nil && (f.Record.Machines == Hosts || f.Record.Machines == Cloud) {
+		return f, fmt.Errorf("find what is left of the machines: the targets are not known: %w", err)
+	}
 	f.awaitPendingContainers(ctx, tell)
 	return f, removeAll(ctx, f, tell, lost...)
 }
