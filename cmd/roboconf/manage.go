@@ -110,6 +110,9 @@ func manageCommand(s streams) *cobra.Command {
 
 // leaveWorkingDir lets users remove or unmount the folder in which they started the manager.
 func (m *managing) leaveWorkingDir() (err error) {
+	if _, err := os.Stat(m.Source); err != nil && !filepath.IsAbs(m.Source) {
+		return nil // site.Open refuses the folder, as the user wrote it
+	}
 	if m.Source, err = filepath.Abs(m.Source); err != nil {
 		return err
 	}
