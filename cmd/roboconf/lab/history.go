@@ -2,6 +2,7 @@ package lab
 
 import (
 	"context"
+	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -70,7 +71,9 @@ func earlierEntries(records []store.Record, app string) (entries []trace.Entry, 
 // removed.
 func entryOfRecord(r store.Record) (trace.Entry, bool) {
 	if r.Kind != "change" {
-		shown := r.Kind == "operation" || r.Kind == "rule" || r.Kind == "command"
+		// The history names an operation that has no words by its type, such as SetRecipes.
+		worded := strings.Contains(r.Text, " ") || r.Text == strings.ToLower(r.Text)
+		shown := r.Kind == "operation" && worded || r.Kind == "rule" || r.Kind == "command"
 		return trace.Entry{Kind: trace.Operation, Text: r.Text}, shown
 	}
 	e := trace.Entry{Kind: trace.State, Path: r.Instance, From: r.From, To: r.To, Text: r.Text}

@@ -20,6 +20,7 @@ func TestEarlierEntries(t *testing.T) {
 		{At: began.Add(-time.Hour), Kind: "operation", App: "another", Text: "resync"},
 		change(0, "A", "A", "added", false),
 		{At: began.Add(time.Minute), Kind: "operation", App: "shop", Text: "deploy and start /vm"},
+		{At: began.Add(time.Minute), Kind: "operation", App: "shop", Text: "SetRecipes"},
 		change(time.Second, "A", "B", "the clock was set back", false),
 		change(2*time.Minute, "B", "B", "imports changed", false),
 		change(3*time.Minute, "B", "B", "update: exit code 1", true),
