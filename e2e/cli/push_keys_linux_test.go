@@ -84,8 +84,7 @@ func (p *staging) workbench(t *testing.T, dir, want string) (term clitest.Termin
 		term.Press("\x1b[F") // End
 		answered := func(screen string) bool {
 			return strings.Contains(screen, want) || strings.Contains(screen, "Requirements") ||
-				strings.Contains(screen, "It is not known") ||
-				strings.Contains(screen, "● staging") && strings.Contains(screen, "create machine /db")
+				strings.Contains(screen, "It is not known")
 		}
 		if err := term.Wait(clitest.Context(t), answered); err != nil {
 			return wait.Stop(err)
