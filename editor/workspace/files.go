@@ -13,6 +13,7 @@ import (
 	"unicode"
 
 	"github.com/roboconf/workbench/model/source"
+	"github.com/roboconf/workbench/model/textfile"
 )
 
 // Create, Rename and Delete change the disk at once, unlike Apply. They save no text.
@@ -26,6 +27,8 @@ func (s *Snapshot) Free(name string) error {
 	switch _, missing := v.Stat(name); {
 	case strings.ContainsFunc(name, func(r rune) bool { return r == '\\' || unicode.IsControl(r) }):
 		return errors.New("a name cannot contain a backslash or a control character")
+	case slices.ContainsFunc(strings.Split(name, "/"), textfile.IsStray):
+		return errors.New("such names are those of editors and systems, and are ignored")
 	case hiddenPath(name):
 		return errors.New("names that begin with a dot are ignored, except for .roboconf")
 	case missing == nil:

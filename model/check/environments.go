@@ -87,7 +87,10 @@ func (k *modelKeys) has(key string) bool {
 func (k *modelKeys) unknown(e config.Environment, entry properties.Entry) *diag.Problem {
 	p := e.Add(diag.XEnvironmentName, entry.KeySpan, detail(diag.KindName, entry.Key))
 	if k.asked++; k.asked <= maxSuggestions {
-		e.Suggest(p, entry.Key, k.known.Names(entry.Key))
+		names := k.known.Names(entry.Key)
+		if e.Suggest(p, entry.Key, names); len(names) == 0 {
+			e.Note(p, diag.Suggestion(nil, k.known.All()))
+		}
 	}
 	return p
 }

@@ -53,6 +53,8 @@ func TestUnknownWordsListTheKnownOnes(t *testing.T) {
 		{[2]string{"commands/a.commands", "bounce /vm\n"}, diag.CmdUnrecognizedInstruction, "deploy"},
 		{[2]string{"commands/a.commands", "create Queue as q\n"}, diag.CmdInexistingComponent, "Web"},
 		{[2]string{"commands/a.commands", "delete /elsewhere\n"}, diag.CmdNoMatchingInstance, "/vm"},
+		{[2]string{".roboconf/environments/a.properties", "colour = red\n"}, diag.XEnvironmentName, "protected"},
+		{[2]string{".roboconf/environments/a.properties", "target./elsewhere = a\n"}, diag.XEnvironmentName, "target./vm"},
 		{[2]string{".roboconf/check", "X_UNUSED_EXPORT = loud\n"}, diag.XSetting, "warning"},
 	} {
 		files := project(webAndDb, oneMachine)

@@ -190,7 +190,9 @@ func (s Schema) unknown(v *Values, e Entry, missing *near.Known) {
 	var p *diag.Problem
 	switch {
 	case s.Unknown != "":
-		p = v.Add(s.Unknown, e.KeySpan, detail(diag.KindName, e.Key))
+		if p = v.Add(s.Unknown, e.KeySpan, detail(diag.KindName, e.Key)); len(names) == 0 {
+			v.Note(p, diag.Suggestion(nil, s.names()))
+		}
 	case len(names) > 0 && !s.Lenient:
 		p = v.Add(diag.XPropertyKey, e.KeySpan, detail(diag.KindName, e.Key))
 	case len(names) == 0 && s.Open:
