@@ -184,7 +184,8 @@ func (c *conversion) describeNetworks() {
 		for _, name := range sortedKeys(s.Networks) {
 			if n := s.Networks[name]; n != nil {
 				if len(n.Aliases) > 0 {
-					c.note(s.Name, Kept, "networks", "where other services name %s as a host, they get its address", strings.Join(n.Aliases, ", "))
+					c.note(s.Name, Kept, "networks", "where other services name %s as a host, they get its address",
+						strings.Join(n.Aliases, ", "))
 				}
 				rest := *n
 				rest.Aliases = nil

@@ -122,7 +122,8 @@ func shellForm(name string) string {
 }
 
 // shellVariables are the variables that the generated scripts set themselves, or that a shell does not let them set.
-var shellVariables = set(`code each ip log needed pid_file port tries until_then value BASHOPTS EUID IFS PPID SHELLOPTS UID`)
+var shellVariables = set(`code each ip log needed pid_file port tries until_then value
+	BASHOPTS EUID IFS PPID SHELLOPTS UID`)
 
 // readVariable converts an environment variable to a line of a script: hosts become imports, secrets become variables
 // of the machine. A variable that a shell cannot export becomes an argument of env.

@@ -34,7 +34,8 @@ var (
 	authorityBefore = regexp.MustCompile(`([A-Za-z][\w+:-]*)?(?::|@|^)//([^/?\s"']*@)?(?:[\w.:` + signs + `-]+,)*$`)
 	loginBefore     = regexp.MustCompile(`:[^/@\s]*@$`)
 	// keyBefore matches what names a value or a list inside a text: key=, "key":, --key, or the start of the text.
-	keyBefore = regexp.MustCompile(`(?:((?i:data source)|[A-Za-z][\w.-]*)["']?\s*[=:]\s*|(?:^|\s)(--?[A-Za-z][\w.-]*)\s+|` +
+	keyBefore = regexp.MustCompile(`(?:((?i:data source)|[A-Za-z][\w.-]*)["']?\s*[=:]\s*|` +
+		`(?:^|\s)(--?[A-Za-z][\w.-]*)\s+|` +
 		`^(?:\w(?:` + listItem + `)?[; ]+)*)[\[("' ]*(?:` + listItem + `["']?\s*,\s*["']?)*$`)
 	itemEnd = regexp.MustCompile(`^(?:$|[\s,;&"'\])}|])`)
 

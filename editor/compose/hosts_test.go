@@ -18,7 +18,9 @@ func readable(script string) string {
 }
 
 func (a *Application) mentions(service, text string) bool {
-	return slices.ContainsFunc(a.Notes, func(n Note) bool { return n.Service == service && strings.Contains(n.Text, text) })
+	return slices.ContainsFunc(a.Notes, func(n Note) bool {
+		return n.Service == service && strings.Contains(n.Text, text)
+	})
 }
 
 func TestOnlyThePlaceOfAHostIsAHost(t *testing.T) {

@@ -197,7 +197,8 @@ func (r *reader) options(o *loader.Options, shown map[string]bool) {
 	o.Profiles = []string{"*"}
 	o.ResourceLoaders = []loader.ResourceLoader{others{r.dir}}
 	o.SkipResolveEnvironment, o.SkipResolveLabels = true, true // these files may be missing here
-	var again func() (string, error)                           // repeats the last substitution, with references for all variables
+	// again repeats the last substitution, with references for all variables.
+	var again func() (string, error)
 	o.Interpolate.Substitute = func(text string, values template.Mapping) (string, error) {
 		lookup := func(name string) (string, bool) {
 			value, known := values(name)

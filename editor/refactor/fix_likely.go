@@ -50,7 +50,8 @@ func (c *cure) dependencies(b body, p syntax.Node) {
 	}
 	types := c.typeNames()
 	var imports []string
-	for word := range strings.FieldsFuncSeq(b.word(p.Value()), func(r rune) bool { return strings.ContainsRune(`, []"'`, r) }) {
+	separates := func(r rune) bool { return strings.ContainsRune(`, []"'`, r) }
+	for word := range strings.FieldsFuncSeq(b.word(p.Value()), separates) {
 		name, variable, _ := strings.Cut(word, ".")
 		if !slices.Contains(types, name) {
 			names := c.like(name, types)
@@ -63,7 +64,8 @@ func (c *cure) dependencies(b body, p syntax.Node) {
 	}
 	if len(imports) > 0 {
 		list := strings.Join(imports, ", ")
-		c.offer(diag.Say("Write %s", "imports: "+list+";"), b.edit(p.Name().Shift(b.base), "imports"), b.edit(b.value(p), list))
+		c.offer(diag.Say("Write %s", "imports: "+list+";"),
+			b.edit(p.Name().Shift(b.base), "imports"), b.edit(b.value(p), list))
 	}
 }
 

@@ -12,7 +12,8 @@ import (
 )
 
 var webAndDb = lines("vm {", "\tinstaller: target;", "\tchildren: Web, Db;", "}",
-	"Db {", "\tinstaller: script;", "\texports: ip, port = 1;", "}", "Web {", "\tinstaller: script;", "\timports: Db.*;", "}")
+	"Db {", "\tinstaller: script;", "\texports: ip, port = 1;", "}",
+	"Web {", "\tinstaller: script;", "\timports: Db.*;", "}")
 
 var oneMachine = lines("# The machine.", "instance of vm {", "\tname: vm;", "}")
 
@@ -133,7 +134,8 @@ func TestLineSeparators(t *testing.T) {
 					t.Errorf("%s with %q: %v, want %v", name, end, got, want)
 				}
 			}
-			if got := codes(name, strings.Replace(text, "\n", end, 1)); end != "\f" && !slices.Contains(got, diag.XLineSeparator) {
+			got := codes(name, strings.Replace(text, "\n", end, 1))
+			if end != "\f" && !slices.Contains(got, diag.XLineSeparator) {
 				t.Errorf("%s with one %q: %v", name, end, got)
 			}
 		}

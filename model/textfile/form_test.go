@@ -72,7 +72,8 @@ func TestEncodeWhatDoesNotFit(t *testing.T) {
 func FuzzForm(f *testing.F) {
 	for _, s := range []string{
 		"", "a\r\nb\n", "\uFEFFa", "\xFF\xFEa\x00\r\x00", "\xFE\xFF\xD8\x3D\xDE\x00", "\xFF\xFE\xFF\xFE\xFF\xFE", "l\x92\xE9t\xE9", "a\rb", "\xFF\xFE\r\x00\n\x00", "\xE9\r",
-		"a\u2028b\u2028", "a\u0085b\u0085c\n", "a\u2028b", "a\u2028\n", "a\u2029b\u2028", "a\u2028b\u2028\u2029\u2029", "a\vb\v\xE9", "a\f\f\r",
+		"a\u2028b\u2028", "a\u0085b\u0085c\n", "a\u2028b", "a\u2028\n", "a\u2029b\u2028",
+		"a\u2028b\u2028\u2029\u2029", "a\vb\v\xE9", "a\f\f\r",
 		"\xFF\xFE\xFD\xFF", "\xE9\xA0\r\r", "\xFF\xFE\xFF\xFEa\x00",
 	} {
 		f.Add([]byte(s), "é\n")

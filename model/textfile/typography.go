@@ -20,7 +20,8 @@ type Odd struct {
 var names = map[rune]string{
 	'\u00A0': "no-break space", '\u202F': "narrow no-break space", '\u3000': "ideographic space", '\u00AD': "soft hyphen",
 	'\u200B': "zero width space", '\uFEFF': "byte-order mark", '\u200E': "left-to-right mark", '\u202A': "left-to-right embedding",
-	'\u2028': "line separator", '\u2029': "paragraph separator", '\u0085': "next line", '\v': "vertical tab", '\f': "form feed",
+	'\u2028': "line separator", '\u2029': "paragraph separator", '\u0085': "next line",
+	'\v': "vertical tab", '\f': "form feed",
 	'“': "left double quotation mark", '”': "right double quotation mark", '„': "double low quotation mark",
 }
 
@@ -196,7 +197,8 @@ func oddsOfLine(text string, start, end int, found []Odd) []Odd {
 		r, n := utf8.DecodeRuneInString(text[at:end])
 		next := at + n
 		switch {
-		case r == '/' && comments(text[start:at], text[next:end]) && text[next] == '*' && strings.Contains(text[next+1:end], "*/"):
+		case r == '/' && comments(text[start:at], text[next:end]) && text[next] == '*' &&
+			strings.Contains(text[next+1:end], "*/"):
 			next += strings.Index(text[next+1:end], "*/") + len("**/") // the line goes on after the comment of a rule
 		case r == '#', r == '/' && comments(text[start:at], text[next:end]):
 			return found

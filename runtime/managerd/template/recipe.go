@@ -168,7 +168,8 @@ func digest(fsys fs.FS, name, as string) (source, error) {
 	case !info.Mode().IsRegular():
 		return source{}, fmt.Errorf("%s is not a regular file: remove it from the recipe", name)
 	case !recipe.ValidName(as):
-		return source{}, fmt.Errorf("%q cannot be sent: names have at most %d bytes, without control characters or backslashes; rename it", name, recipe.MaxNameLength)
+		return source{}, fmt.Errorf("%q cannot be sent: names have at most %d bytes, "+
+			"without control characters or backslashes; rename it", name, recipe.MaxNameLength)
 	}
 	f, err := fsys.Open(name)
 	if err != nil {
@@ -197,9 +198,11 @@ func withinLimits(files []source) error {
 	}
 	switch {
 	case len(files) > recipe.MaxFiles:
-		return fmt.Errorf("it has %d files, more than %d; leave out what it does not need (.rbcignore)", len(files), recipe.MaxFiles)
+		return fmt.Errorf("it has %d files, more than %d; leave out what it does not need (.rbcignore)",
+			len(files), recipe.MaxFiles)
 	case size > recipe.MaxBytes:
-		return fmt.Errorf("it has %d MiB, more than %d; let the recipe download large files, or leave them out (.rbcignore)", size>>20, recipe.MaxBytes>>20)
+		return fmt.Errorf("it has %d MiB, more than %d; let the recipe download large files, or leave them out (.rbcignore)",
+			size>>20, recipe.MaxBytes>>20)
 	}
 	return nil
 }
