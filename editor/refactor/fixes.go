@@ -94,6 +94,9 @@ func (c *cure) replaceBy(at source.Place, names []string) {
 // nearNames offers each name that the finding suggests (DIA-45).
 func (c *cure) nearNames() {
 	for _, r := range c.p.Related {
+		if r.Place.Span.Len() == 0 {
+			continue // the name of a file is meant, not a word in it
+		}
 		if r.Exact && len(r.Message.Args) > 0 && r.Message.Text == diag.DidYouMean(r.Message.Args).Text {
 			had := c.fixes
 			c.fixes = nil
