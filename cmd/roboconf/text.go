@@ -62,7 +62,7 @@ func readProfile(dir string) (*profile.Profile, error) {
 // result.
 func warnOfProfile(s streams, dir string, problems []diag.Problem) {
 	for _, p := range problems {
-		if p.Place.File != ".roboconf/profile" {
+		if p.Code != diag.XProfileName {
 			continue
 		}
 		p.Place.File = filepath.ToSlash(filepath.Join(dir, p.Place.File))

@@ -18,7 +18,7 @@ import (
 // The reason is reported with each violation.
 var deterministic = []string{
 	"model", "model/measure", "model/source", "model/textfile", "model/near", "model/scalar", "model/diag", "model/syntax", "model/tint", "model/rule", "model/command", "model/probe", "model/properties", "model/recipe", "model/decl", "model/load", "model/bind", "model/check", "model/page", "model/cron", "model/job",
-	"runtime/lifecycle", "runtime/message", "runtime/fsm", "runtime/agent", "runtime/manager", "runtime/explain", "runtime/operation", "internal/phrase", "internal/config",
+	"runtime/lifecycle", "runtime/message", "runtime/fsm", "runtime/agent", "runtime/manager", "runtime/explain", "runtime/operation", "internal/phrase", "internal/config", "internal/profiletext",
 	"runtime/reaction",
 	"runtime/probe",
 	"runtime/schedule", "runtime/reach",

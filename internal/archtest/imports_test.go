@@ -9,7 +9,7 @@ import (
 
 // What several packages may reach.
 const (
-	language = "model model/measure model/source model/textfile model/near model/diag model/syntax model/tint model/properties model/decl model/load model/bind model/rule model/command model/probe model/recipe model/check model/page internal/i18n internal/targetkeys internal/config internal/sshurl mvdan.cc/sh/v3 model/cron model/job github.com/netresearch/go-cron "
+	language = "model model/measure model/source model/textfile model/near model/diag model/syntax model/tint model/properties model/decl model/load model/bind model/rule model/command model/probe model/recipe model/check model/page internal/i18n internal/targetkeys internal/config internal/sshurl internal/profiletext mvdan.cc/sh/v3 model/cron model/job github.com/netresearch/go-cron "
 	scripts  = "model/near model/source model/diag model/textfile model/syntax model/tint model/rule model/command model/measure model/probe runtime/reaction runtime/schedule model/job model/cron model/properties github.com/netresearch/go-cron "
 	machines = scripts + "runtime/lifecycle internal/jsoncodec runtime/message runtime/fsm runtime/agent runtime/manager runtime/explain internal/phrase runtime/operation "
 	world    = language + machines + "internal/parallel runtime/bus/memory simulator/fault simulator/profile simulator/scenario simulator/trace simulator/property simulator/whatif simulator runtime/probe "
@@ -162,6 +162,7 @@ var mayReach = map[string]struct{ reach, why string }{
 	"internal/shellword":        {"", leaf},
 	"internal/phrase":           {"", leaf},
 	"internal/config":           {settings, "checks and commands share it, so it only reads files"},
+	"internal/profiletext":      {"model/source model/diag model/textfile", "checks and the simulator share it"},
 	"internal/sshurl":           {"", leaf},
 	"internal/targetkeys":       {"model/source model/diag internal/i18n", "it is data, which model, editor and handlers use"},
 	"internal/testenv":          {"", leaf},

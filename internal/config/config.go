@@ -134,9 +134,7 @@ func nearFiles(name string, known []string) (names []string) {
 func stray(folder, name string, meant []string) diag.Problem {
 	r := properties.NewReport(path.Join(folder, name), properties.Parse(""))
 	p := r.Add(diag.XUnknownConfigFile, source.Span{}, detail(diag.KindFile, r.Name))
-	if len(meant) > 0 {
-		r.Note(p, diag.DidYouMean(meant))
-	}
+	r.Mention(p, meant)
 	return *p
 }
 

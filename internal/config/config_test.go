@@ -54,7 +54,8 @@ func shop() map[string]string {
 func with(file, line string) map[string]string {
 	files := shop()
 	key, _, _ := strings.Cut(line, "=")
-	lines := slices.DeleteFunc(slices.Collect(strings.Lines(files[file])), func(l string) bool { return strings.HasPrefix(l, key+"=") })
+	lines := slices.Collect(strings.Lines(files[file]))
+	lines = slices.DeleteFunc(lines, func(l string) bool { return strings.HasPrefix(l, key+"=") })
 	files[file] = strings.Join(lines, "") + line + "\n"
 	return files
 }
@@ -84,8 +85,9 @@ func findings(files map[string]string) []diag.Problem {
 	})
 }
 
-// notes returns the explanations beside a finding.
-func notes(p diag.Problem) (text string) {
+// notes returns the reason of a finding, and the explanations beside it.
+func notes(p diag.Problem) string {
+	text := p.Reason.String()
 	for _, r := range p.Related {
 		text += r.Message.String() + "\n"
 	}
@@ -136,7 +138,7 @@ var mistakes = []struct {
 	{amazon, "ec2.ami = ami-1 # Debian", diag.XPropertyComment, ""},
 	{amazon, "ec2.subnets = subnet-1", diag.XPropertyKey, "did you mean ec2.subnet?"},
 	{amazon, "ec2.ebs-size.data = 500", diag.XUnknownVolume, ""},
-	{amazon, "ec2.use-block-storage = Data\nec2.ebs-size.data = 500", diag.XUnknownVolume, "did you mean ec2.ebs-size.Data?"},
+	{amazon, "ec2.use-block-storage = Data\nec2.ebs-size.data = 500", diag.XUnknownVolume, "ec2.ebs-size.Data?"},
 	{amazon, "ec2.use-block-storage = data\nec2.ebs-size.data = 20 GB", diag.XPropertyValue, "without a unit"},
 	{amazon, "ec2.use-block-storage = data\nec2.ebs-sise.data = 20", diag.XPropertyKey, "did you mean ec2.ebs-size.data?"},
 	{amazon, "ec2.use-block-storage = data\nec2.ebs-size = 20", diag.XPropertyKey, "ec2.ebs-size.<volume>"},
@@ -157,7 +159,7 @@ var mistakes = []struct {
 	{prefs, "mail.smtp.host = smtp.example.org:587", diag.XPropertyValue, "only the name"},
 	{prefs, "mail.smtp.port = 0", diag.XPropertyValue, "from 1 to 65535"},
 	{night, "enabled = no", diag.XPropertyValue, "true or false"},
-	{night, "disabled = true", diag.XPropertyKey, "did you mean enabled?"},
+	{night, "disabled = true", diag.XPropertyKey, "the nearest name is enabled"},
 	{night, "cron = 0 0 20 ? * MON-FRI # evening", diag.XPropertyComment, ""},
 	{night, "timezone = Europe/Paris", diag.XPropertyKey, "did you mean time-zone?"},
 }
@@ -263,7 +265,8 @@ func TestDataOfInstancesHaveTheSameTypes(t *testing.T) {
 	files := shop()
 	files[nodes] = strings.Replace(files[nodes], "name: vm;", "name: vm;\n\tdata.ec2.ebs-size.logs: 20 GB;", 1)
 	_, found := check.Dir(inMemory(files), load.Options{})
-	if !slices.ContainsFunc(found, func(p diag.Problem) bool { return p.Code == diag.XPropertyValue && p.Range.Start.Line == 3 }) {
+	atLine := func(p diag.Problem) bool { return p.Code == diag.XPropertyValue && p.Range.Start.Line == 3 }
+	if !slices.ContainsFunc(found, atLine) {
 		t.Errorf("got %v", found)
 	}
 }
@@ -277,7 +280,8 @@ func TestTargetsThatDoNotFit(t *testing.T) {
 		files := shop()
 		files[env], files[".roboconf/targets/other.properties"] = c.environment, c.target
 		found, err := findings(files), plan(onDisk(t, files))
-		if len(found) != 1 || !strings.Contains(notes(found[0]), c.note) || err == nil || !strings.Contains(err.Error(), c.note) {
+		if len(found) != 1 || !strings.Contains(notes(found[0]), c.note) ||
+			err == nil || !strings.Contains(err.Error(), c.note) {
 			t.Errorf("%q: got %v, %v", c.environment, found, err)
 		}
 	}
@@ -301,8 +305,12 @@ func TestFilesThatNothingReads(t *testing.T) {
 			t.Errorf("%s: got %v", c.to, found)
 			continue
 		}
+		if strings.Contains(notes(found[0]), "did you mean") {
+			t.Errorf("%s: editors would write the name into the file", c.to)
+		}
 		_, err := price.Read(inMemory(files), "iaas-ec2")
-		if misnamed := filepath.Dir(c.to) == config.Prices; (err != nil) != misnamed || diag.Has(found, diag.Severe) != misnamed {
+		misnamed := filepath.Dir(c.to) == config.Prices
+		if (err != nil) != misnamed || diag.Has(found, diag.Severe) != misnamed {
 			t.Errorf("%s: got %v, %v", c.to, found, err)
 		}
 	}
@@ -323,7 +331,9 @@ func TestOpenNeedsOnlyTheManager(t *testing.T) {
 }
 
 func TestAnyAttemptProtects(t *testing.T) {
-	for _, line := range []string{"protected = yes", "protect = true", "protected = true # live", "protected = true\nprotected = false"} {
+	for _, line := range []string{
+		"protected = yes", "protect = true", "protected = true # live", "protected = true\nprotected = false",
+	} {
 		if !environment.IsProtected(onDisk(t, with(env, line)), "cloud") {
 			t.Errorf("%q does not protect", line)
 		}

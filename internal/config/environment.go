@@ -11,7 +11,7 @@ import (
 	"github.com/roboconf/workbench/model/properties"
 )
 
-// The keys of an environment that other files or the model must know. KeyTarget can be followed by a dot and an element.
+// The keys of an environment that other files or the model must know. A dot and an element can follow KeyTarget.
 const (
 	KeyTarget    = "target"
 	KeyManager   = "manager"
@@ -108,7 +108,7 @@ func (e Environment) checkHandlers(entries []properties.Entry, handlers map[stri
 		case !remote || handlers[entry.Value] != localHandler:
 			continue
 		}
-		e.Note(e.Refuse(entry), reason)
+		e.Refuse(entry, reason)
 	}
 	cloud := uses(func(name string) bool { h, _ := targetkeys.Find(name); return h.IsCloud() })
 	if cloud && !remote && !e.Wrong(KeyManager) && e.Map[keyAddress] == "" && !e.Misspelt(keyAddress) {

@@ -57,7 +57,7 @@ func checkPrices(v *properties.Values) {
 			v.Suggest(v.Add(diag.XPropertyKey, e.KeySpan, detail(diag.KindName, e.Key)), e.Key, names)
 			meant[names[0]] = true
 		case wrong != nil:
-			v.Note(v.Refuse(e), wrong.Reason)
+			v.Refuse(e, wrong.Reason)
 		}
 	}
 	for _, key := range []string{KeyDate, KeyCurrency} {

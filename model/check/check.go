@@ -90,7 +90,7 @@ var descriptorRules = []question{
 
 // projectRules check the folder, with or without a graph.
 var projectRules = slices.Concat(descriptorRules, []question{
-	descriptorKeys, unknownDSL, entryFiles, importedFiles, recipeFolder, texts, configuration,
+	descriptorKeys, unknownDSL, entryFiles, importedFiles, recipeFolder, texts, configuration, profileLines,
 	rulesAlone, ruleCommands, ruleNames, scheduled, commandTwins, probesAlone, probeExtensions, events,
 })
 

@@ -20,7 +20,7 @@ func (s *subject) datum(k int, key string, at source.Place) []diag.Problem {
 		return nil
 	}
 	p := onInstance(diag.XPropertyValue, s.path(k), s.instances[k].Instance, detail(diag.KindName, key))
-	p.Place, p.Related = at, exact(at, wrong.Reason)
+	p.Place, p.Reason = at, wrong.Reason
 	properties.Soften(&p)
 	return []diag.Problem{p}
 }

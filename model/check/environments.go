@@ -15,9 +15,9 @@ import (
 )
 
 // Blocks reports whether a finding prevents every run of the application. A severe finding in an environment, in one of
-// their targets or in prices only prevents the plans that use this file.
+// their targets, in prices or in the profile only prevents the runs that use this file.
 func Blocks(p diag.Problem) bool {
-	return p.Level() == diag.Severe && !config.IsEnvironmental(p.Place.File)
+	return p.Level() == diag.Severe && !config.IsEnvironmental(p.Place.File) && p.Code != diag.XProfileLine
 }
 
 // Blocked reports whether one of the findings prevents every run of the application.
@@ -63,8 +63,8 @@ func configuration(s *subject) []diag.Problem {
 	return found
 }
 
-// modelKeys are the keys of one kind that the model allows in an environment. They are listed on first use, because most
-// environments have none.
+// modelKeys are the keys of one kind that the model allows in an environment. They are listed on first use, because
+// most environments have none.
 type modelKeys struct {
 	list  func() []string
 	set   map[string]bool
@@ -83,7 +83,8 @@ func (k *modelKeys) has(key string) bool {
 	return k.set[key]
 }
 
-// unknown reports a key that is not in the set. Only the first ones get suggestions, because each is compared with all keys.
+// unknown reports a key that is not in the set. Only the first ones get suggestions, because each is compared
+// with all keys.
 func (k *modelKeys) unknown(e config.Environment, entry properties.Entry) *diag.Problem {
 	p := e.Add(diag.XEnvironmentName, entry.KeySpan, detail(diag.KindName, entry.Key))
 	if k.asked++; k.asked <= maxSuggestions {

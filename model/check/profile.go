@@ -5,6 +5,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/roboconf/workbench/internal/profiletext"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/load"
@@ -15,6 +16,29 @@ import (
 
 // ProfileFile sets the durations of simulated recipes (docs/simulation.md).
 const ProfileFile = ".roboconf/profile"
+
+// profileLines reports the lines of the profile for which a simulation is refused.
+func profileLines(s *subject) (found []diag.Problem) {
+	if s.fsys == nil || s.result.Recipe {
+		return nil
+	}
+	text, _, err := textfile.Read(s.fsys, ProfileFile)
+	if err != nil {
+		return nil // it does not exist, or a simulation reports the error
+	}
+	lines := source.NewLines(textfile.EndLines(text))
+	_, mistakes := profiletext.Parse(text)
+	for _, m := range mistakes {
+		at := lines.Span(min(m.Line, lines.Count()))
+		for range m.Column - 1 {
+			_, n := utf8.DecodeRuneInString(at.Of(text))
+			at.Start += n
+		}
+		place := source.Place{File: ProfileFile, Span: at}
+		found = append(found, diag.Problem{Code: diag.XProfileLine, Place: place, Range: lines.Range(at), Reason: m.Reason})
+	}
+	return found
+}
 
 // profileNames reports lines of the profile whose component or instance does not exist, because they have no effect.
 func profileNames(s *subject) (found []diag.Problem) {
@@ -27,6 +51,7 @@ func profileNames(s *subject) (found []diag.Problem) {
 	}
 	lines := source.NewLines(text)
 	var subjects *near.Known
+	var guesses load.Guesses
 	for n := range lines.Count() {
 		at, name := subjectOf(text, lines.Span(n+1))
 		if name == "" || s.inProfile(name) {
@@ -39,7 +64,7 @@ func profileNames(s *subject) (found []diag.Problem) {
 		if subjects == nil {
 			subjects = near.Among(s.profileSubjects(), nil)
 		}
-		load.Suggest(&p, name, subjects, place)
+		load.Suggest(&p, name, guesses.Among(subjects), place)
 		p.Related[0].Range = p.Range
 		found = append(found, p)
 	}

@@ -39,7 +39,8 @@ var everyKind = map[string]struct {
 	typed []typed
 }{
 	"descriptor/application.properties": {
-		"# café\nname = shop\nversion = 1.0\ndsl-id = roboconf-1.0\ngraph-entry-point = main.graph\ninstance-entry-point = main.instances\n",
+		"# café\nname = shop\nversion = 1.0\ndsl-id = roboconf-1.0\n" +
+			"graph-entry-point = main.graph\ninstance-entry-point = main.instances\n",
 		[]typed{
 			{"version = 1.0", "version" + nbsp + "=" + nbsp + "1.0", ""},
 			{"version = 1.0", "version = 1.0 # first", diag.XPropertyComment},
@@ -49,7 +50,8 @@ var everyKind = map[string]struct {
 		},
 	},
 	"graph/main.graph": {
-		"# café\nVM {\n\tinstaller: target;\n\tchildren: Server;\n}\nServer {\n\tinstaller: logger;\n\texports: load = 0.5, title = \"a b\";\n}\n",
+		"# café\nVM {\n\tinstaller: target;\n\tchildren: Server;\n}\n" +
+			"Server {\n\tinstaller: logger;\n\texports: load = 0.5, title = \"a b\";\n}\n",
 		[]typed{
 			{"children: Server;", "children:" + nbsp + "Server; # all", ""},
 			{`"a b"`, "“a b”", ""},
@@ -139,7 +141,8 @@ var everyKind = map[string]struct {
 		},
 	},
 	".roboconf/targets/amazon.properties": {
-		"# café\nhandler = iaas-ec2\nec2.endpoint = e\nec2.ami = a\nec2.instance.type = t\naddress = public\nwait.creating = 600\n",
+		"# café\nhandler = iaas-ec2\nec2.endpoint = e\nec2.ami = a\nec2.instance.type = t\n" +
+			"address = public\nwait.creating = 600\n",
 		[]typed{
 			{"public", "PUBLIC", ""},
 			{"600", "10" + nbsp + "min", ""},
@@ -181,6 +184,9 @@ var everyKind = map[string]struct {
 		[]typed{
 			{"90s", "1.5" + nbsp + "MIN", ""},
 			{`"no disk"`, "“no disk” # rare", ""},
+			{"0.5%", "0,5%", diag.XProfileLine},
+			{"90s", "1,5 min", diag.XProfileLine},
+			{"start", "Start", diag.XProfileLine},
 		},
 	},
 }
@@ -239,7 +245,8 @@ func meaningOf(files fstest.MapFS) (string, []diag.Problem) {
 		}
 	}
 	halt := command.Parse("halt.commands", "halt", text("commands/halt.commands"))
-	for _, in := range command.Run(halt, command.Context{Graph: r.App.Graph, Instances: command.Of(r.App.Instances)}).Instructions {
+	context := command.Context{Graph: r.App.Graph, Instances: command.Of(r.App.Instances)}
+	for _, in := range command.Run(halt, context).Instructions {
 		say(in.Kind, in.For, in.Path.Text)
 	}
 	calm := rule.Parse("calm.drl", text("rules.autonomic/calm.drl")).Rule

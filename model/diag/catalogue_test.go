@@ -63,7 +63,7 @@ func TestFrenchPhrases(t *testing.T) {
 			t.Errorf("%s: %q is not translated", where, text)
 		case strings.Count(fr, "%s") != strings.Count(text, "%s"):
 			t.Errorf("%q has not as many blanks as %q", fr, text)
-		case verbs.MatchString(text), verbs.MatchString(fr):
+		case verbs.MatchString(strings.ReplaceAll(text, "%%", "")), verbs.MatchString(strings.ReplaceAll(fr, "%%", "")):
 			t.Errorf("%q: only %%s and %%%% are filled in", text)
 		}
 	}

@@ -300,6 +300,7 @@ const (
 	XProbeUnknownHandler       Code = "X_PROBE_UNKNOWN_HANDLER"
 	XProbeUnknownParameter     Code = "X_PROBE_UNKNOWN_PARAMETER"
 	XProbeUnusedParameter      Code = "X_PROBE_UNUSED_PARAMETER"
+	XProfileLine               Code = "X_PROFILE_LINE"
 	XProfileName               Code = "X_PROFILE_NAME"
 	XPropertyComment           Code = "X_PROPERTY_COMMENT"
 	XPropertyEscape            Code = "X_PROPERTY_ESCAPE"

@@ -107,6 +107,8 @@ type Problem struct {
 	// On is the name of the type, or the path of the instance, if there is one.
 	On      string
 	Details []Detail
+	// Reason says what to change, for the sentences that have a place for it.
+	Reason  Phrase
 	Related []Related
 	Fixes   []Fix
 	// Set is the level from the settings of the project or from a profile; zero for the default level of the code

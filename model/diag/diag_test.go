@@ -29,7 +29,7 @@ func TestEverySentenceStandsAlone(t *testing.T) {
 func TestPlaceholdersAreDetailKinds(t *testing.T) {
 	kinds := []string{
 		"ON", "INSTANCE", "VARIABLE", "COMPONENT", "FACET", "INSTRUCTION", "FILE", "CYCLE", "DIRECTORY", "UNRECOGNIZED",
-		"EXPECTED", "UNEXPECTED", "CONFLICTING", "EXCEPTION", "NAME", "VALUE",
+		"EXPECTED", "UNEXPECTED", "CONFLICTING", "EXCEPTION", "NAME", "VALUE", "REASON",
 	}
 	inBraces := regexp.MustCompile(`\{([A-Z_]+)\}`)
 	for _, e := range catalogue {

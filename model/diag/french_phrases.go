@@ -30,10 +30,23 @@ var frenchPhrases = map[string]string{
 	"write ssh://USER@HOST or ssh://USER@HOST:PORT without a password, or local for this host": "écrivez ssh://UTILISATEUR@HÔTE ou ssh://UTILISATEUR@HÔTE:PORT sans mot de passe, ou local pour cet hôte",
 	"%s is not an e-mail address such as ops@example.org":                                      "%s n'est pas une adresse e-mail comme ops@example.org",
 	"name a file of .roboconf/targets, without .properties":                                    "nommez un fichier de .roboconf/targets, sans .properties",
-	"there are %s": "il existe %s",
+	"the nearest name is %s": "le nom le plus proche est %s",
+	"there are %s":           "il existe %s",
 	"its machines would be processes of the host of the manager; use hosts or a container engine": "ses machines seraient des processus de l'hôte du gestionnaire ; utilisez des hôtes ou un moteur de conteneurs",
 	"several targets are only possible with hosts or clouds, and with containers beside those":    "plusieurs cibles ne sont possibles qu'avec des hôtes ou des clouds, et avec des conteneurs à côté de ceux-ci",
 	"with this handler, it belongs in the target.properties of a component":                       "avec ce gestionnaire, sa place est dans le target.properties d'un composant",
+
+	// Lines of the profile.
+	`a line is: what, operation, duration, as in "Tomcat start 20s..30s"`:                                  "une ligne contient : sujet, opération, durée, comme dans « Tomcat start 20s..30s »",
+	"the network has only a latency":                                                                       "le réseau n'a qu'une latence (latency)",
+	"the acts of a machine are %s":                                                                         "les actions d'une machine sont %s",
+	"the longer duration comes last":                                                                       "la durée la plus longue vient en dernier",
+	"this quote is not closed":                                                                             "ce guillemet n'est pas fermé",
+	"%s is not a number from 1 to %s":                                                                      "%s n'est pas un nombre entre 1 et %s",
+	"%s is not a rate: write 0%% to 100%%, with a decimal point":                                           "%s n'est pas un taux : écrivez de 0%% à 100%%, avec un point décimal",
+	"%s is not an operation: write initialize, deploy, start, update, stop, undeploy or *":                 "%s n'est pas une opération : écrivez initialize, deploy, start, update, stop, undeploy ou *",
+	"%s is not a duration: write 300ms, 2s, 1m30s or a range like 1s..4s, up to 24h":                       "%s n'est pas une durée : écrivez 300ms, 2s, 1m30s ou un intervalle comme 1s..4s, jusqu'à 24h",
+	"after the duration, write fails 10%%, fails first 2, exit 3, or the message of the failure in quotes": "après la durée, écrivez fails 10%%, fails first 2, exit 3, ou le message de l'échec entre guillemets",
 
 	// All others.
 	"%s has no value":                              "%s n'a pas de valeur",

@@ -23,7 +23,7 @@ func ParseLanguage(locale string) Language {
 // the code.
 //
 // Words in braces in the catalogue are replaced: {VARIABLE} by all details of that kind, {ON} by the name of the type
-// or instance.
+// or instance, {REASON} by the reason.
 func (p Problem) Message(lang Language) string {
 	text := sentence(p.Code, lang)
 	var b strings.Builder
@@ -56,6 +56,9 @@ func placeholder(text string) (before, kind, after string, found bool) {
 func (p Problem) fill(kind string, lang Language) string {
 	if kind == "ON" {
 		return orUnnamed(p.On, lang)
+	}
+	if kind == "REASON" {
+		return orUnnamed(p.Reason.In(lang), lang)
 	}
 	var texts []string
 	for _, d := range p.Details {

@@ -42,5 +42,5 @@ var frenchKinds = map[string]string{
 	"INSTRUCTION": "instruction", "FILE": "fichier", "LINE": "ligne", "CYCLE": "cercle", "APPLICATION": "application",
 	"APPLICATION_TEMPLATE": "modèle", "DIRECTORY": "dossier", "UNRECOGNIZED": "inconnu", "EXPECTED": "attendu",
 	"UNEXPECTED": "inattendu", "ALREADY_DEFINED": "déjà défini", "CONFLICTING": "en conflit", "MALFORMED": "mal formé",
-	"EXCEPTION": "erreur", "NAME": "nom", "VALUE": "valeur",
+	"EXCEPTION": "erreur", "NAME": "nom", "VALUE": "valeur", "REASON": "raison",
 }

@@ -126,7 +126,7 @@ func ParseFile(name, id, text string) *File {
 // required returns the value of a key that each job needs; "" if it is missing or wrong.
 func (f *File) required(v *properties.Values, key string) (string, source.Span) {
 	e, _ := f.Keys.Find(key)
-	if e.Value == "" && !v.Misspelt(key) {
+	if e.Value == "" {
 		f.Faults = append(f.Faults, Fault{Code: diag.XJobIncomplete, At: e.KeySpan, Word: key})
 	}
 	return v.Valid(key), e.ValueSpan

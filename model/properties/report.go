@@ -55,8 +55,10 @@ func Soften(p *diag.Problem) {
 }
 
 // Refuse reports an invalid value.
-func (r *Report) Refuse(e Entry) *diag.Problem {
-	return r.Add(diag.XPropertyValue, e.ValueSpan, detail(diag.KindName, e.Key))
+func (r *Report) Refuse(e Entry, reason diag.Phrase) *diag.Problem {
+	p := r.Add(diag.XPropertyValue, e.ValueSpan, detail(diag.KindName, e.Key))
+	p.Reason = reason
+	return p
 }
 
 // Missing reports a key that the file needs.
@@ -70,14 +72,22 @@ func (r *Report) Note(p *diag.Problem, text diag.Phrase) {
 	p.Related = append(p.Related, diag.Related{Place: p.Place, Range: p.Range, Message: text, Exact: true})
 }
 
-// Suggest names what the word at the place of a finding probably stands for. A single name is a fix too.
+// Suggest names what the word at the place of a finding probably stands for. Editors offer each name as a fix, and a
+// single one is applied without a question.
 func (r *Report) Suggest(p *diag.Problem, word string, names []string) {
 	if len(names) > 0 {
 		r.Note(p, diag.DidYouMean(names))
 	}
-	if len(names) == 1 && !strings.Contains(names[0], "<") {
+	if len(names) == 1 {
 		with := strings.ReplaceAll(names[0], " ", `\ `)
 		p.Fixes = fix(diag.Say("Replace %s by %s", word, names[0]), source.Edit{Place: p.Place, With: with})
+	}
+}
+
+// Mention is Suggest for names that cannot simply replace the text at the place of the finding.
+func (r *Report) Mention(p *diag.Problem, names []string) {
+	if len(names) > 0 {
+		r.Note(p, diag.Say("the nearest name is %s", strings.Join(names, ", ")))
 	}
 }
 
@@ -130,7 +140,8 @@ func (r *Report) Punctuation(e Entry, prose bool) (p *diag.Problem) {
 		}
 	} else if open, shut := quotesOf(written); open > 0 {
 		p = r.Add(diag.XPropertyQuotes, e.ValueSpan, detail(diag.KindName, e.Key))
-		p.Fixes = fix(diag.Say("Remove the quotes"), edit(start, start+open, ""), edit(e.ValueSpan.End-shut, e.ValueSpan.End, ""))
+		end := e.ValueSpan.End
+		p.Fixes = fix(diag.Say("Remove the quotes"), edit(start, start+open, ""), edit(end-shut, end, ""))
 	}
 	if p != nil && prose {
 		Soften(p)

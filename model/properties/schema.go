@@ -164,9 +164,11 @@ func (s Schema) value(v *Values, k Key, e Entry) string {
 	case s.Lenient:
 		p = v.ignored(e.ValueSpan, e.Value, wrong.Valid)
 	default:
-		p = v.Refuse(e)
+		p = v.Refuse(e, wrong.Reason)
 	}
-	v.Note(p, wrong.Reason)
+	if p.Code == diag.XSetting {
+		v.Note(p, wrong.Reason)
+	}
 	if e.Value != "" {
 		v.Suggest(p, e.Value, near.Names(e.Value, wrong.Valid))
 	}
@@ -186,7 +188,7 @@ func (s Schema) missing(have map[string]Entry) *near.Known {
 }
 
 func (s Schema) unknown(v *Values, e Entry, missing *near.Known) {
-	names, similar := s.meant(e.Key, missing)
+	names, exact := s.meant(e.Key, missing)
 	var p *diag.Problem
 	switch {
 	case s.Unknown != "":
@@ -200,16 +202,19 @@ func (s Schema) unknown(v *Values, e Entry, missing *near.Known) {
 	default:
 		p = v.ignored(e.KeySpan, e.Key, s.names())
 	}
-	if v.Suggest(p, e.Key, names); !similar {
-		p.Fixes = nil // the value can have the opposite meaning, as in disabled = true
+	if exact {
+		v.Suggest(p, e.Key, names)
+	} else {
+		v.Mention(p, names)
 	}
 	for _, name := range names {
 		v.misspelt[name] = true
 	}
 }
 
-// meant returns the keys that an unknown one probably stands for. similar is false for a misnomer.
-func (s Schema) meant(key string, missing *near.Known) (names []string, similar bool) {
+// meant returns the keys that an unknown one probably stands for. exact is false if they cannot just replace it: a
+// part is missing, or the value can have the opposite meaning, as in disabled = true.
+func (s Schema) meant(key string, missing *near.Known) (names []string, exact bool) {
 	for _, k := range s.Keys {
 		if strings.EqualFold(k.Name, key) {
 			return []string{k.Name}, true
@@ -219,7 +224,7 @@ func (s Schema) meant(key string, missing *near.Known) (names []string, similar 
 		names = s.family(key)
 	}
 	if len(names) > 0 {
-		return names, true
+		return names, !strings.Contains(names[0], "<")
 	}
 	for _, k := range s.Keys {
 		if slices.ContainsFunc(k.Misnomers, func(part string) bool { return strings.Contains(strings.ToLower(key), part) }) {

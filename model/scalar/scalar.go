@@ -1,6 +1,6 @@
-// Package scalar parses durations, booleans and numbers in the one form that all files and flags use.
+// Package scalar parses single values in the one form that users write everywhere.
 //
-// docs/reference/values.md describes the form.
+// docs/reference/values.md describes the form of durations, booleans and numbers.
 package scalar
 
 import (

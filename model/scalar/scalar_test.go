@@ -42,7 +42,8 @@ func TestLeading(t *testing.T) {
 }
 
 func TestBool(t *testing.T) {
-	for text, want := range map[string]bool{"true": true, " TRUE": true, "tRue": true, "1": true, "False": false, "0": false} {
+	values := map[string]bool{"true": true, " TRUE": true, "tRue": true, "1": true, "False": false, "0": false}
+	for text, want := range values {
 		if got, err := Bool(text); got != want || err != nil {
 			t.Errorf("Bool(%q) = %v, %v; want %v", text, got, err, want)
 		}

@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"time"
 
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/textfile"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/plugin/mock"
 	"github.com/roboconf/workbench/simulator/profile"
@@ -32,6 +32,16 @@ func (f Folder) agentSettings(beat time.Duration) map[string]string {
 	return all
 }
 
+// readProfile reads the profile of the application in a folder. Without the file it is empty.
+func readProfile(dir string) (*profile.Profile, error) {
+	file := filepath.Join(dir, ".roboconf", "profile")
+	text, _, err := textfile.ReadFile(file)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("read how long recipes last: %w", err)
+	}
+	return profile.Parse(file, text)
+}
+
 // writeDurations lets simulated recipes take as long as the profile of the application says (docs/simulation.md). Recipes without a line in the
 // profile take no time.
 func (s *Site) writeDurations(app *model.Application) error {
@@ -39,12 +49,7 @@ func (s *Site) writeDurations(app *model.Application) error {
 	if to == "" {
 		return nil
 	}
-	file := filepath.Join(s.Source, ".roboconf", "profile")
-	text, err := os.ReadFile(file)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("read how long recipes last: %w", err)
-	}
-	p, err := profile.Parse(file, string(text))
+	p, err := readProfile(s.Source)
 	if err != nil {
 		return err
 	}

@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"slices"
 	"testing"
+	"testing/fstest"
 	"time"
 
 	"github.com/roboconf/workbench/model/load"
@@ -15,6 +16,21 @@ import (
 	"github.com/roboconf/workbench/simulator/profile"
 	"github.com/roboconf/workbench/simulator/trace"
 )
+
+func TestTheProfileIsReadInAnyEncoding(t *testing.T) {
+	t.Parallel()
+	dir, data := t.TempDir(), []byte{0xff, 0xfe}
+	for _, c := range []byte("* start 4s\r\n") {
+		data = append(data, c, 0)
+	}
+	if err := os.CopyFS(dir, fstest.MapFS{".roboconf/profile": {Data: data}}); err != nil {
+		t.Fatal(err)
+	}
+	p, err := readProfile(dir)
+	if _, found := p.Line("*", "start"); err != nil || !found {
+		t.Errorf("the line is found: %v, %v", found, err)
+	}
+}
 
 // Pretended recipes last as long as the profile says: a path before a component, that before what it extends, that before "*". What it does not name takes
 // no time.

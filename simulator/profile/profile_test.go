@@ -106,6 +106,19 @@ func TestMistakesHaveAPlace(t *testing.T) {
 	}
 }
 
+func TestEveryOperationAndActCanBeWritten(t *testing.T) {
+	names := actNames[:]
+	for op := range operations {
+		names = append(names, lifecycle.Operation(op).String())
+	}
+	for _, name := range names {
+		p, err := Parse("p", "VM "+name+" 4s")
+		if _, found := p.Line("VM", name); err != nil || !found {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
 func TestOneMistakeHidesNothing(t *testing.T) {
 	p, err := Parse("p", "Tomcat start soon\nTomcat stop 7s\nx\n")
 	if err == nil || strings.Count(err.Error(), "\n") != 1 {
