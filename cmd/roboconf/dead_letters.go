@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/site"
 )
 
@@ -87,7 +88,7 @@ func (o *deadLettersOptions) run(ctx context.Context, s streams, q site.LetterQu
 		}
 		return nil
 	}
-	_, err = fmt.Fprintf(s.out, "%s: %d dead letters\n", q.Do, found.Count)
+	_, err = fmt.Fprintf(s.out, "%s: %s\n", q.Do, i18n.Count(language(s), found.Count, "%d dead letter", "%d dead letters"))
 	return err
 }
 

@@ -73,7 +73,7 @@ func TestRehearse(t *testing.T) {
 		want  string
 	}{
 		"a first deployment": {from(nil, lamp(t)), `about 17s; then 10 of 10 instances are started
-safe at 0 of 1 steps if network, agents or manager fail for a minute
+safe at 0 of 1 step if network, agents or manager fail for a minute
 if an agent is killed at step 2, look after /app1/tomcat, /app1/tomcat/guestbook`},
 		"one Tomcat more": {from(lamp(t), lamp(t, "count: 2", "count: 3")), `about 17s; then 13 of 13 instances are started
 safe at 1 of 2 steps if network, agents or manager fail for a minute
@@ -139,7 +139,7 @@ func TestUnsafeSteps(t *testing.T) {
 		Descriptor: app.Descriptor, Graph: w.Graph(), Instances: w.Instances(), Statuses: w.Statuses(), Files: app.Instances, Scripts: app.Scripts,
 	}).Steps
 	r := Rehearse(s)
-	if text := strings.Join(r.Lines(), "\n"); !strings.Contains(text, "safe at 0 of 1 steps if network, agents or manager fail for a minute\nif the network is cut at step 1, look after /app1, ") {
+	if text := strings.Join(r.Lines(), "\n"); !strings.Contains(text, "safe at 0 of 1 step if network, agents or manager fail for a minute\nif the network is cut at step 1, look after /app1, ") {
 		t.Error(text)
 	}
 }

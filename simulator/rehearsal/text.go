@@ -14,13 +14,20 @@ func (r Result) Lines() []string {
 			continue
 		}
 		line := fmt.Sprintf("during step %d, for %s, %d of the %d instances that run stay started", s.Number, span(s.Lasts), s.Healthy, s.Kept)
+		if s.Kept == 1 {
+			line = fmt.Sprintf("during step %d, for %s, the one instance that runs is not started", s.Number, span(s.Lasts))
+		}
 		if len(s.Waiting) > 0 {
 			line += "; without an import: " + few(s.Waiting)
 		}
 		lines = append(lines, line)
 	}
 	if all := r.Cuts + r.Untried; all > 0 {
-		lines = append(lines, fmt.Sprintf("safe at %d of %d steps if network, agents or manager fail for a minute", r.Safe, all))
+		line := fmt.Sprintf("safe at %d of %d steps if network, agents or manager fail for a minute", r.Safe, all)
+		if all == 1 {
+			line = fmt.Sprintf("safe at %d of 1 step if network, agents or manager fail for a minute", r.Safe)
+		}
+		lines = append(lines, line)
 	}
 	for _, u := range r.Unsafe {
 		format := map[Fault]string{
