@@ -27,7 +27,8 @@ func (m *Manager) configured(a *app, k int32, text string) {
 	case n.state == lifecycle.Undeploying:
 	case text != "":
 		m.corr = h.corr
-		m.moveMachine(a, h.node, lifecycle.Problem, "its machine could not be configured", m.failure(setupOperation, text))
+		failure := m.failure(setupOperation, text)
+		m.moveMachine(a, h.node, lifecycle.Problem, "its machine could not be configured", failure)
 		m.finished(a, k, message.Failed, text)
 	case connected:
 		m.heartbeat(a, k, h.epoch, &message.AgentHeartbeat{Address: h.address, ModelRequired: true})

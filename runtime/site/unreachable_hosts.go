@@ -25,7 +25,9 @@ func (e *HostsAwayError) Error() string {
 
 // removable returns the machines of a deployment that ends. A host that cannot be asked is named. It is an error only
 // if the stored state has a machine there, and the user did not give that host up in lost.
-func (f Folder) removable(ctx context.Context, here infrastructure, lost []string, tell func(string)) ([]existing, error) {
+func (f Folder) removable(
+	ctx context.Context, here infrastructure, lost []string, tell func(string),
+) ([]existing, error) {
 	all, err := f.existing(ctx, here)
 	silent := embedded.Unanswered{}
 	if err != nil && !errors.As(err, &silent) {
@@ -54,18 +56,24 @@ func (f Folder) removable(ctx context.Context, here infrastructure, lost []strin
 
 // judgeSilentHosts returns what a user must know of hosts that could not be asked, and an error if the deployment
 // cannot end because of them. known is false if it cannot be read which hosts serve a machine.
-func judgeSilentHosts(silent embedded.Unanswered, served map[string]string, known bool, lost []string) (notes []string, err error) {
+func judgeSilentHosts(
+	silent embedded.Unanswered, served map[string]string, known bool, lost []string,
+) (notes []string, err error) {
 	var blocking, reasons []string
 	for _, host := range slices.Sorted(maps.Keys(silent)) {
 		switch path := served[host]; {
 		case slices.Contains(lost, host):
-			notes = append(notes, fmt.Sprintf("the host %s is given up; if it comes back, its agent and its instances still run there", host))
+			notes = append(notes, fmt.Sprintf(
+				"the host %s is given up; if it comes back, its agent and its instances still run there", host))
 		case path != "":
-			blocking, reasons = append(blocking, host), append(reasons, fmt.Sprintf("%s has the machine %s: %v", host, path, silent[host]))
+			blocking = append(blocking, host)
+			reasons = append(reasons, fmt.Sprintf("%s has the machine %s: %v", host, path, silent[host]))
 		case !known:
-			blocking, reasons = append(blocking, host), append(reasons, fmt.Sprintf("%s may have a machine: %v", host, silent[host]))
+			blocking = append(blocking, host)
+			reasons = append(reasons, fmt.Sprintf("%s may have a machine: %v", host, silent[host]))
 		default:
-			notes = append(notes, fmt.Sprintf("the host %s could not be asked, and has no machine of this deployment: %v", host, silent[host]))
+			notes = append(notes, fmt.Sprintf(
+				"the host %s could not be asked, and has no machine of this deployment: %v", host, silent[host]))
 		}
 	}
 	if blocking != nil {

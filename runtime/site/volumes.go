@@ -21,7 +21,9 @@ type machineVolumes struct {
 
 // volumeNotes says for each volume of the new machines of clouds whether it is new, and names kept volumes that a user
 // might expect in its place.
-func (f *Folder) volumeNotes(ctx context.Context, where infrastructure, app *model.Application, now managerd.App) (notes []string) {
+func (f *Folder) volumeNotes(
+	ctx context.Context, where infrastructure, app *model.Application, now managerd.App,
+) (notes []string) {
 	keeper, keeps := where.handler().(target.VolumeKeeper)
 	if !keeps {
 		return nil
@@ -49,7 +51,8 @@ func (f *Folder) volumeNotes(ctx context.Context, where infrastructure, app *mod
 		}
 		machines = append(machines, m)
 	}
-	return append(notes, describeVolumes(machines, func(path string) bool { return model.Find(app.Instances, path) != nil })...)
+	inModel := func(path string) bool { return model.Find(app.Instances, path) != nil }
+	return append(notes, describeVolumes(machines, inModel)...)
 }
 
 // describeVolumes returns a line for each wanted volume, then one for each that fits but is not used. inModel reports

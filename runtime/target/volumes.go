@@ -69,7 +69,9 @@ func (s Spec) ChooseVolume(named []Volume, kept bool) *Volume {
 	usable := slices.DeleteFunc(slices.Clone(named), func(v Volume) bool {
 		return v.Labels[LabelToken] != s.Key.Token() && !(kept && v.Kept && (v.Unlabelled() || s.Owns(v.Labels)))
 	})
-	slices.SortFunc(usable, func(a, b Volume) int { return cmp.Or(a.Created.Compare(b.Created), strings.Compare(a.ID, b.ID)) })
+	slices.SortFunc(usable, func(a, b Volume) int {
+		return cmp.Or(a.Created.Compare(b.Created), strings.Compare(a.ID, b.ID))
+	})
 	domain := ""
 	for _, v := range usable {
 		if domain = cmp.Or(v.Labels[LabelDomain], domain); domain == s.Key.Domain {

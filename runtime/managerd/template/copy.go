@@ -51,7 +51,8 @@ func CopyModel(ctx context.Context, from, to string, more ...string) error {
 	folders := load.Folders(os.DirFS(from))
 	return copyOnly(ctx, from, to, func(name string) bool {
 		within := func(other string) bool {
-			return name == other || strings.HasPrefix(other, name+"/") || strings.HasPrefix(name, other+"/") && !hidden(other, name)
+			above, below := strings.HasPrefix(other, name+"/"), strings.HasPrefix(name, other+"/")
+			return name == other || above || below && !hidden(other, name)
 		}
 		return name == recipe.IgnoreFile || name == projectFile ||
 			slices.ContainsFunc(folders, within) || slices.ContainsFunc(more, within)

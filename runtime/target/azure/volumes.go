@@ -138,9 +138,11 @@ func (at site) makeDisk(ctx context.Context, name string, v volume) error {
 	tags := at.tags()
 	tags[tagKept] = to.Ptr(fmt.Sprint(!v.deleted))
 	return begun(at.compute.NewDisksClient().BeginCreateOrUpdate(ctx, at.group, name, armcompute.Disk{
-		Location: &at.location, Tags: tags, SKU: &armcompute.DiskSKU{Name: to.Ptr(armcompute.DiskStorageAccountTypes(v.kind))},
+		Location: &at.location, Tags: tags,
+		SKU: &armcompute.DiskSKU{Name: to.Ptr(armcompute.DiskStorageAccountTypes(v.kind))},
 		Properties: &armcompute.DiskProperties{
-			CreationData: &armcompute.CreationData{CreateOption: to.Ptr(armcompute.DiskCreateOptionEmpty)}, DiskSizeGB: &v.gb,
+			CreationData: &armcompute.CreationData{CreateOption: to.Ptr(armcompute.DiskCreateOptionEmpty)},
+			DiskSizeGB:   &v.gb,
 		},
 	}, nil))
 }

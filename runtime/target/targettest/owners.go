@@ -47,7 +47,8 @@ func (b *bench) keptVolumes(of target.Spec, want int) (kept []target.Leftover) {
 	b.Helper()
 	b.until(fmt.Sprintf("%d kept volumes of %s", want, of.Key.Domain), func() (err error) {
 		kept, err = b.New(b.T).(target.Cleaner).Leftovers(b.ctx(), of.Properties, of.Key.Domain)
-		if kept = slices.DeleteFunc(kept, func(l target.Leftover) bool { return !l.Kept }); err == nil && len(kept) != want {
+		kept = slices.DeleteFunc(kept, func(l target.Leftover) bool { return !l.Kept })
+		if err == nil && len(kept) != want {
 			err = fmt.Errorf("there are %+v", kept)
 		}
 		return err
@@ -105,7 +106,7 @@ func (b *bench) volumeFor(s target.Spec, known string) string {
 	return plan.Wanted[0].Existing.ID
 }
 
-// keepsVolumes checks that a volume belongs to application, environment and instance, whatever the deployment is called.
+// keepsVolumes checks that a volume belongs to application, environment and instance, not to a deployment.
 func keepsVolumes(b *bench) {
 	first := b.in("production", b.KeptVolume)
 	if id := b.volumeFor(first, ""); id != "" {
