@@ -59,7 +59,13 @@ func TestPushAfterFailedSetup(t *testing.T) {
 	close(c.answer)
 	c.setupFails.Store(true)
 	o.Target["/vm ec2.use-block-storage"] = "data"
-	s, _ := c.begin(t, o)
+	s, err := Open(soon(t), o)
+	if err == nil {
+		err = s.Update(soon(t), false, false, func(Changes) error { return nil }, func(string) {})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
 	failed := func(a managerd.App) bool { st, _ := a.Status("/vm"); return st.SetupFailed }
 	if err := s.manager.Wait(soon(t), s.Name, failed); err != nil {
 		t.Fatal(err)
