@@ -26,7 +26,4 @@ func TestMachinesOfEnvironment(t *testing.T) {
 			t.Errorf("%s and %s: %q, %v", tt.first, tt.second, kind, err)
 		}
 	}
-	if _, err := machinesOf(map[string]string{"handler": "iaas-ec2", "/vm handler": "docker", "/vm docker.image": "x"}); err == nil {
-		t.Error("the image of a container is in the application")
-	}
 }

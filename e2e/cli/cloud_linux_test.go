@@ -122,7 +122,8 @@ func TestAPlanAboveTheBudgetIsRefused(t *testing.T) {
 	t.Parallel()
 	a := newAmazon(t)
 	own := filepath.Join(a.dir, ".roboconf")
-	clitest.Write(t, filepath.Join(own, "prices", "iaas-ec2.properties"), "currency = EUR\nmachine.t3.small = 0.0228\n")
+	clitest.Write(t, filepath.Join(own, "prices", "iaas-ec2.properties"),
+		"date = 2026-12-01\ncurrency = EUR\nmachine.t3.small = 0.0228\n")
 	file := filepath.Join(own, "environments", "cloud.properties")
 	text, err := os.ReadFile(file)
 	if err != nil {

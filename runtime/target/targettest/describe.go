@@ -153,7 +153,7 @@ func refuses(b *bench) {
 	}
 	for _, p := range d.Properties {
 		bad := maps.Clone(b.Properties)
-		key := strings.ReplaceAll(strings.ReplaceAll(p.Key, "<phase>", "creating"), "<NAME>", "NAME")
+		key := strings.NewReplacer("<phase>", "creating", "<NAME>", "NAME", "<volume>", "data").Replace(p.Key)
 		switch {
 		case p.Required:
 			delete(bad, key)
