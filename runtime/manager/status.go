@@ -144,3 +144,8 @@ func (m *Manager) Waiting(name, path string) int {
 	}
 	return len(a.hostOf(i).waiting)
 }
+
+// UpdateFailed reports whether the instance runs, but could not apply the last change of its imports.
+func (s Status) UpdateFailed() bool {
+	return s.State == lifecycle.DeployedStarted && s.Failure != nil && s.Failure.Operation == lifecycle.Update.String()
+}

@@ -311,7 +311,13 @@ const reconnecting = 40 * time.Second
 var ErrStuck = errors.New("not everything is started")
 
 // Started waits until every instance is started. If there is no more progress before that, it returns ErrStuck; Status has the reasons.
-func (s *Site) Started(ctx context.Context) error { return s.await(ctx, allStarted) }
+func (s *Site) Started(ctx context.Context) error {
+	err := s.await(ctx, allStarted)
+	if err == nil {
+		s.markStarted()
+	}
+	return err
+}
 
 // await waits until something is so, like Started.
 func (s *Site) await(ctx context.Context, so func(managerd.App) bool) error {
@@ -378,6 +384,8 @@ func arriving(g *model.Graph, list []manager.Status, st manager.Status) bool {
 
 // allStarted reports whether every instance is known to run with the values of the model.
 func allStarted(a managerd.App) bool {
-	behind := func(st manager.Status) bool { return st.Restarting || st.Outdated != "" || st.Unknown }
+	behind := func(st manager.Status) bool {
+		return st.Restarting || st.Outdated != "" || st.Unknown || st.UpdateFailed()
+	}
 	return a.Version != 0 && a.All(lifecycle.DeployedStarted) && !slices.ContainsFunc(a.Statuses, behind)
 }

@@ -58,7 +58,7 @@ func (s *Site) wanted(back bool) (string, error) {
 	return good, err
 }
 
-// keepVersion keeps a copy of the files before changes are applied. The former files become the good ones if everything is started with them.
+// keepVersion keeps a copy of the files before changes are applied. The former files become the good ones if everything is or was started with them.
 func (s *Site) keepVersion(c Changes, restart bool) error {
 	applied, good, next, old := s.version(appliedVersion), s.version(goodVersion), s.version(newVersion), s.version("old")
 	err := errors.Join(os.RemoveAll(next), os.RemoveAll(old))
@@ -77,7 +77,8 @@ func (s *Site) keepVersion(c Changes, restart bool) error {
 		return errors.Join(err, os.RemoveAll(next))
 	}
 	// Folders are only renamed until the new one is complete, so that a crash leaves good files or none.
-	if app, _ := s.manager.App(s.Name); was != "" && allStarted(app) && s.proven(app.Statuses) {
+	marked, _ := os.ReadFile(s.version(startedFile)) // there may be none
+	if was != "" && (string(marked) == was || s.runsApplied()) {
 		err = errors.Join(renameAny(good, old), os.Rename(applied, good))
 	} else {
 		err = renameAny(applied, old)
@@ -86,6 +87,33 @@ func (s *Site) keepVersion(c Changes, restart bool) error {
 		err = errors.Join(os.Rename(next, applied), s.keepUnproven(c, restart), os.RemoveAll(old))
 	}
 	return err
+}
+
+// startedFile has the digest of the applied files, once everything was started with them.
+const startedFile = "started"
+
+// runsApplied reports whether everything is started with the applied files.
+func (s *Site) runsApplied() bool {
+	app, _ := s.manager.App(s.Name)
+	return allStarted(app) && s.proven(app.Statuses)
+}
+
+// markStarted records that the applied files are good, so that they still count after an instance has stopped.
+func (s *Site) markStarted() {
+	if !s.updating.TryLock() { // other files are being applied
+		return
+	}
+	defer s.updating.Unlock()
+	if !s.runsApplied() {
+		return
+	}
+	digest, err := filesDigest(s.version(appliedVersion))
+	if err == nil {
+		err = writePrivate(s.version(startedFile), []byte(digest))
+	}
+	if err != nil {
+		s.log.Warn("record the good version", "error", err)
+	}
 }
 
 func renameAny(from, to string) error {
