@@ -202,7 +202,7 @@ func (w *upWriter) stuck(st site.Status) {
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	list := slices.DeleteFunc(slices.Clone(st.Instances), site.Instance.Started)
+	list := slices.DeleteFunc(slices.Clone(st.Instances), func(i site.Instance) bool { return i.Started() && !i.UpdateFailed })
 	for _, i := range list {
 		i.Waits = briefly(i.Waits, list)
 		_, _ = io.WriteString(w.s.out, notStarted(w.of, i))

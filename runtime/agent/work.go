@@ -313,7 +313,9 @@ func (a *Agent) forgettable(r running) bool {
 func (a *Agent) updateFailure(r running, e Ended) (cleared bool) {
 	in := &a.insts[r.inst]
 	if !e.Failed() {
-		if p := in.problem; p != nil && sameKind(p.Operation, r.op) {
+		p := in.problem
+		restarted := p != nil && p.Operation == lifecycle.Update.String() && r.op == lifecycle.Start // with all imports
+		if restarted || p != nil && sameKind(p.Operation, r.op) {
 			in.problem = nil
 			return true
 		}

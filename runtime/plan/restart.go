@@ -15,6 +15,7 @@ import (
 const (
 	withValues  = "with new values"
 	withRecipes = "with new recipes"
+	withImports = "with its present imports"
 )
 
 // restart is an instance that is stopped and started in place, with the software on it.
@@ -30,12 +31,16 @@ type restartFinder struct {
 	leaving  map[string]bool
 	decls    map[string]*model.Instance // where overrides change
 	outdated map[string]string          // see manager.Status
+	behind   map[string]bool            // instances whose last update failed
 	working  map[string]bool            // machines whose agent runs a recipe
 }
 
 // findRestarts fills m.restarts. It needs the complete list of the instances that leave.
 func (m *maker) findRestarts() {
-	f := restartFinder{m, map[string]bool{}, map[string]*model.Instance{}, map[string]string{}, map[string]bool{}}
+	f := restartFinder{
+		maker: m, leaving: map[string]bool{}, decls: map[string]*model.Instance{}, outdated: map[string]string{},
+		behind: map[string]bool{}, working: map[string]bool{},
+	}
 	for _, g := range m.gone {
 		f.leaving[g.path] = true
 	}
@@ -46,11 +51,14 @@ func (m *maker) findRestarts() {
 		if s.Outdated != "" {
 			f.outdated[s.Path] = s.Outdated
 		}
+		if m.want.Resume && s.UpdateFailed() {
+			f.behind[s.Path] = true
+		}
 		if !s.Machine && s.State.Transitive() {
 			f.working[m.machineOf(s.Path)] = true
 		}
 	}
-	if m.graphChanges != "" || m.want.Restart || len(f.decls)+len(f.outdated) > 0 {
+	if m.graphChanges != "" || m.want.Restart || len(f.decls)+len(f.outdated)+len(f.behind) > 0 {
 		f.visit("", "", nil, m.have.Instances, false)
 	}
 }
@@ -86,6 +94,9 @@ func (f restartFinder) check(path, machine string, parent, i *model.Instance) (r
 	}
 	if files := f.changedFiles[i.Component]; r.reason == "" && f.want.Restart && started && !onlyProbes(files) {
 		r.detail, r.reason = withRecipes, list(files)+" changed"
+	}
+	if r.reason == "" && f.behind[path] {
+		r.detail, r.reason = withImports, "its update failed"
 	}
 	return r, r.reason != ""
 }

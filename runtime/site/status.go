@@ -67,6 +67,8 @@ type Instance struct {
 	Advice []string `json:"advice,omitempty"`
 	// Unknown is set while no manager hears the agent of its machine. State is then the stored one.
 	Unknown bool `json:"unknown,omitempty"`
+	// UpdateFailed is set if it runs, but could not apply the last change of its imports.
+	UpdateFailed bool `json:"updateFailed,omitempty"`
 	// Unreachable is set if its machine does not answer. State is then the last known one.
 	Unreachable *Unreachable `json:"unreachable,omitempty"`
 	// UsesUnreachable are the paths of the unreachable instances that it imports from.
@@ -97,7 +99,7 @@ func (f Folder) instances(g *model.Graph, list []manager.Status) []Instance {
 	for i, s := range list {
 		out[i] = Instance{
 			Path: s.Path, Component: s.Component, Machine: s.Machine, State: s.State, Since: s.Since, Address: s.Address, MachineID: s.MachineID,
-			Job: s.Job, Unknown: s.Unknown, UsesUnreachable: s.UsesUnreachable,
+			Job: s.Job, UpdateFailed: s.UpdateFailed(), Unknown: s.Unknown, UsesUnreachable: s.UsesUnreachable,
 		}
 		if u := s.Unreachable; u != nil {
 			out[i].Unreachable = &Unreachable{Machine: u.Machine, Since: u.Since, Reason: u.Why, Withdrawn: u.Withdrawn}
