@@ -67,10 +67,13 @@ func inEnvironments(s streams, commands ...*cobra.Command) {
 		cmd.Flags().StringVar(&at, "at", "", "the environment of the application, see roboconf push")
 		completeEnvironments(cmd, "at")
 		cmd.RunE = func(cmd *cobra.Command, args []string) error {
+			if at == "" && cmd.Flags().Changed("at") && cmd.Flags().Lookup("confirm") != nil { // an unset variable
+				return errors.New("--at is empty: name an environment, or leave the flag out for this host")
+			}
 			named := siteFlag(cmd)
 			what := folderOf(args)
 			if named != nil {
-				what = cmp.Or(named.Value.String(), ".")
+				what = cmp.Or(named.Value.String(), currentFolder())
 			}
 			if at != "" {
 				what = site.In(what, at)

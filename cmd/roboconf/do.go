@@ -10,7 +10,6 @@ import (
 )
 
 func doCommand(s streams) *cobra.Command {
-	var which string
 	cmd := &cobra.Command{
 		Use:   "do OPERATION [PATH]",
 		Short: "Start, stop, add or remove instances by hand",
@@ -34,17 +33,14 @@ func doCommand(s streams) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			f, err := theSite(which)
+			f, err := siteToChange(cmd, s, args)
 			if err != nil {
-				return err
-			}
-			if err := confirmHere(cmd, s, args, f); err != nil {
 				return err
 			}
 			return site.Operate(cmd.Context(), f, op)
 		},
 	}
-	cmd.Flags().StringVar(&which, "site", "", "folder or name of the application (default: this folder, or the only deployment)")
+	cmd.Flags().String("site", "", "folder or name of the application (default: this folder, or the only deployment)")
 	addConfirm(cmd)
 	return cmd
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/site"
 )
 
@@ -17,7 +19,8 @@ func downCommand(s streams) *cobra.Command {
 		Use:   "down [DIR|NAME]",
 		Short: "Undeploy an application and remove its machines",
 		Long: "Undeploys the application, then removes its machines, and with the last application of a deployment its broker and its state.\n" +
-			"Without a manager, also after a crash, the command finds everything by its labels. It works from any folder, and you can run it again.\n" +
+			"Without a manager, it starts one for the recipes on the hosts of an environment; other machines are found by their labels\n" +
+			"and ended without recipes. It works from any folder, and you can run it again.\n" +
 			"Without an argument: the application of this folder or, if the folder has no application, the only deployment.\n" +
 			confirmHelp +
 			"Exit code: 0 everything is removed, 1 another deployment may be meant: name it, 2 the command failed.",
@@ -45,12 +48,15 @@ func takeDown(cmd *cobra.Command, s streams, args []string, volumes bool) error 
 			return err
 		}
 	}
+	tell := func(text string) { s.say("%s", text) }
 	if f, err := site.Identify(root, what); err == nil {
 		if err := confirmHere(cmd, s, args, f); err != nil {
 			return err
 		}
+		if len(lostHosts(cmd)) == 0 {
+			manageForRecipes(ctx, root, f, tell)
+		}
 	}
-	tell := func(text string) { s.say("%s", text) }
 	f, err := site.Down(ctx, root, what, slog.New(slog.DiscardHandler), tell, lostHosts(cmd)...)
 	err = adviseLost(f, err)
 	if errors.Is(err, site.ErrShared) {
@@ -77,10 +83,30 @@ func takeDown(cmd *cobra.Command, s streams, args []string, volumes bool) error 
 	return leaveVolumes(ctx, s, f, volumes)
 }
 
+// manageForRecipes starts the manager of an environment whose hosts stay, because only with a manager do their stop and
+// undeploy recipes run. If that fails, site.Down says that they are skipped.
+func manageForRecipes(ctx context.Context, root string, f site.Folder, tell func(string)) {
+	if f.Environment == "" || f.Record.Machines != site.Hosts && f.Record.Machines != site.Processes {
+		return
+	}
+	m := managing{Root: root, Source: f.Source, Environment: f.Environment, Known: true}
+	if _, _, err := site.FindManager(ctx, root, "", m.reference()); !errors.Is(err, api.ErrNobody) {
+		return
+	}
+	tell("starting its manager, so that the stop and undeploy recipes run")
+	f, _, _, err := m.start(ctx, false, tell)
+	if err == nil {
+		err = site.AwaitAgents(ctx, f, tell)
+	}
+	if err != nil {
+		tell(err.Error())
+	}
+}
+
 // meant returns the deployment to remove if the user names none: that of the current folder, or the only one. If the
 // current folder contains an application that is not deployed, no other deployment is chosen.
 func meant(s streams, root string) (string, error) {
-	here := deployedAs(root, ".")
+	here := deployedAs(root, currentFolder())
 	all, err := site.List(root)
 	if _, wrong := site.Find(root, here); !errors.Is(wrong, site.ErrNone) {
 		return here, nil
@@ -88,7 +114,7 @@ func meant(s streams, root string) (string, error) {
 	if err != nil || len(all) == 0 {
 		return here, err
 	}
-	if len(all) == 1 && !isApplication(".") {
+	if len(all) == 1 && !isApplication(currentFolder()) {
 		return all[0].Domain, nil
 	}
 	dir, err := os.Getwd()

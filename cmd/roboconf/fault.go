@@ -11,7 +11,7 @@ import (
 	"github.com/roboconf/workbench/simulator/fault"
 )
 
-type faultOptions struct{ site, format string }
+type faultOptions struct{ format string }
 
 func faultCommand(s streams) *cobra.Command {
 	o := faultOptions{}
@@ -40,7 +40,7 @@ func faultCommand(s streams) *cobra.Command {
 			return append(fault.Table().Verbs(), "list"), cobra.ShellCompDirectiveNoFileComp
 		},
 	}
-	cmd.Flags().StringVar(&o.site, "site", "", "folder or name of the application (default: this folder, or the only deployment)")
+	cmd.Flags().String("site", "", "folder or name of the application (default: this folder, or the only deployment)")
 	cmd.Flags().StringVar(&o.format, "format", "text", "text or json")
 	completeWords(cmd, "format", "text", "json")
 	addConfirm(cmd)
@@ -52,15 +52,12 @@ func (o faultOptions) run(cmd *cobra.Command, s streams, words []string) error {
 	if o.format != "text" && o.format != "json" {
 		return fmt.Errorf("unknown format %q: use one of text, json", o.format)
 	}
-	f, err := theSite(o.site)
+	f, err := siteToChange(cmd, s, words)
 	if err != nil {
 		return err
 	}
 	if line := strings.Join(words, " "); line != "" && line != "list" {
 		what, err := fault.Read(line)
-		if err == nil {
-			err = confirmHere(cmd, s, words, f)
-		}
 		if err == nil {
 			err = site.Break(ctx, f, what)
 		}

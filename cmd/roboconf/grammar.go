@@ -11,6 +11,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/site"
 )
 
@@ -116,15 +118,23 @@ func prependApplication(cmd *cobra.Command, named func(args []string) bool) {
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		given := len(args) > 0 && (named == nil || named(args))
 		switch {
+		case given && isEnvironment(cmd, args[0]):
+			return fmt.Errorf("%s is an environment of this application: write --at %s", args[0], shellword.Join(args[0]))
 		case *application != "" && given:
 			return fmt.Errorf("the application is named twice, as %s and by --site; leave one out", args[0])
 		case *application != "":
 			args = append([]string{*application}, args...)
 		case !given && named != nil:
-			args = append([]string{"."}, args...)
+			args = append([]string{currentFolder()}, args...)
 		}
 		return run(cmd, args)
 	}
+}
+
+// isEnvironment reports whether the argument for the application is an environment of the current one instead.
+func isEnvironment(cmd *cobra.Command, arg string) bool {
+	return cmd.Flags().Lookup("at") != nil && slices.Contains(environment.List(currentFolder()), arg) &&
+		!namesApplication(arg)
 }
 
 // acceptApplication lets a command that has --site, and an instance as its first argument, begin with the application.
@@ -150,20 +160,4 @@ func namesApplication(arg string) bool {
 	}
 	all, _ := site.List(root) // the command reports damaged ones
 	return slices.ContainsFunc(all, func(f site.Folder) bool { return f.Name == name || f.Domain == name })
-}
-
-// orCurrentFolder returns the folders that a user named, or the current one.
-func orCurrentFolder(args []string) []string {
-	if len(args) == 0 {
-		return []string{"."}
-	}
-	return args
-}
-
-// folderOf returns the folder that a user named, or the current one.
-func folderOf(args []string) string { return orCurrentFolder(args)[0] }
-
-// isApplication reports whether a folder has the parts of an application.
-func isApplication(dir string) bool {
-	return isFolder(dir+"/graph") == nil || isFolder(dir+"/descriptor") == nil
 }

@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/roboconf/workbench/model/near"
 	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/runtime/site/logbook"
 )
@@ -50,7 +52,7 @@ func (o logsOptions) run(ctx context.Context, s streams, path string) error {
 		return fmt.Errorf("unknown format %q: use one of text, json", o.format)
 	}
 	if path != "" && !strings.HasPrefix(path, "/") {
-		return fmt.Errorf("%q is not the path of an instance, such as /vm/server; to choose an application, use --site %[1]s", path)
+		return fmt.Errorf("%q is not the path of an instance, such as /vm/server, and names no application", path)
 	}
 	f, err := theSite(o.site)
 	if err != nil {
@@ -77,6 +79,9 @@ func (o logsOptions) run(ctx context.Context, s streams, path string) error {
 	if err == nil && !printed && o.actions {
 		s.say("nobody did anything yet")
 	} else if err == nil && !printed {
+		if err := checkInstance(ctx, f, path); err != nil {
+			return err
+		}
 		why := ""
 		if f.Recipes == site.Pretend {
 			why = ": recipes are only simulated; to run them, use roboconf up --recipes run"
@@ -84,6 +89,23 @@ func (o logsOptions) run(ctx context.Context, s streams, path string) error {
 		s.say("no output yet%s", why)
 	}
 	return err
+}
+
+// checkInstance returns an error if a deployment has no instance at a path; "" and "/" stand for all.
+func checkInstance(ctx context.Context, f site.Folder, path string) error {
+	st, err := site.ReadStatus(ctx, f)
+	paths := []string{""}
+	for _, i := range st.Instances {
+		paths = append(paths, i.Path)
+	}
+	if err != nil || slices.Contains(paths, strings.TrimSuffix(path, "/")) {
+		return nil // the log was read, also without a status
+	}
+	advice := "roboconf status lists them"
+	if similar := near.Names(path, paths); len(similar) > 0 {
+		advice = "did you mean " + similar[0] + "?"
+	}
+	return fmt.Errorf("find %s in %s: no such instance; %s", path, f.Name, advice)
 }
 
 // saySkipped reports the lines before a line that the reader has missed.

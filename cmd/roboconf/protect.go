@@ -33,6 +33,7 @@ func addConfirm(cmd *cobra.Command) {
 type harm struct {
 	action   string // completes "this will"; "" if the command does no harm
 	destroys bool   // it removes the whole application
+	possible bool   // it depends on a script of the user, so only a protected environment asks
 }
 
 // harmOf returns the harm of a command. Arguments that are wrong do none, because the command refuses them.
@@ -41,9 +42,9 @@ func harmOf(cmd *cobra.Command, args []string) harm {
 	switch cmd.Name() {
 	case "down", "destroy":
 		if cmd.Flags().Lookup("volumes").Value.String() == "true" {
-			return harm{"destroy the application and the volumes of its containers", true}
+			return harm{action: "destroy the application and the volumes of its containers", destroys: true}
 		}
-		return harm{"destroy the application", true}
+		return harm{action: "destroy the application", destroys: true}
 	case "remove":
 		return harm{action: "remove the volumes " + strings.Join(args, ", ")}
 	case "fault":
@@ -51,8 +52,12 @@ func harmOf(cmd *cobra.Command, args []string) harm {
 			return harm{action: "inject the fault " + line}
 		}
 	case "do":
-		if op, err := operation.Read(line); err == nil && stopsInstances(op) {
-			return harm{action: line}
+		if op, err := operation.Read(line); err == nil && (stopsInstances(op) || runsScripts(op)) {
+			return harm{action: line, possible: runsScripts(op)}
+		}
+	case "run":
+		if cmd.Flags().Lookup("plan").Value.String() != "true" {
+			return harm{action: "run the command " + args[0], possible: true}
 		}
 	}
 	return harm{}
@@ -76,11 +81,34 @@ func stopsInstances(op manager.Op) bool {
 	return false
 }
 
+func runsScripts(op manager.Op) bool {
+	switch op.(type) {
+	case manager.RunCommand, manager.Raise:
+		return true
+	}
+	return false
+}
+
 // guarded is an application in an environment, wherever its manager runs.
 type guarded struct {
 	environment string
 	protected   bool
 	status      func(context.Context) (site.Status, error)
+}
+
+// siteToChange returns the deployment that a command with --site changes, after the questions of its environment. In
+// the folder of another application, the only deployment of this host is not taken for the one that is meant.
+func siteToChange(cmd *cobra.Command, s streams, args []string) (site.Folder, error) {
+	named := siteFlag(cmd).Value.String()
+	f, err := theSite(named)
+	if err != nil {
+		return f, err
+	}
+	if named == "" && isApplication(currentFolder()) && !isOfCurrentFolder(f) {
+		return f, fmt.Errorf("this application is not deployed, but %s is; to change that one, add --site %s",
+			f.Name, shellword.File(f.Reference()))
+	}
+	return f, confirmHere(cmd, s, args, f)
 }
 
 // confirmHere asks before a command harms a deployment whose manager runs on this host.
@@ -114,7 +142,7 @@ func (g guarded) confirm(cmd *cobra.Command, s streams, args []string) (confirme
 	h, answer := harmOf(cmd, args), cmp.Or(flag.Value.String(), os.Getenv(remote.ConfirmedVariable))
 	terminal := terminalOf(s.in)
 	switch {
-	case h.action == "":
+	case h.action == "", h.possible && !g.protected:
 		return false, nil
 	case answer != "":
 	case terminal != nil:

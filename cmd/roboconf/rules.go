@@ -137,10 +137,7 @@ func (s styles) writeRules(w io.Writer, of selector, a manager.Automation, now t
 	return nil
 }
 
-type runOptions struct {
-	site string
-	plan bool
-}
+type runOptions struct{ plan bool }
 
 func runCommand(s streams) *cobra.Command {
 	o := runOptions{}
@@ -150,7 +147,9 @@ func runCommand(s streams) *cobra.Command {
 		Long: "Runs a file of commands/ in a deployment, and shows what became of each instruction. NAME=VALUE gives it a parameter.\n" +
 			"With --plan, shows the instructions with the values of their variables, and changes nothing.\n" +
 			"Ctrl-C ends the display, not the command: roboconf rules shows how to cancel it.\n" +
-			"Exit code: 0 it was done, 1 an instruction failed, 2 it could not run.",
+			"Instructions that start or stop instances only request that; add a line wait until, or use roboconf status --wait.\n" +
+			"In a protected environment it needs the name of the environment, typed in or with --confirm.\n" +
+			"Exit code: 0 every instruction was accepted, 1 an instruction failed, 2 it could not run.",
 		Example: "  roboconf run --plan add-app\n  roboconf run --site samples/lamp add-app",
 		Args:    cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -165,7 +164,7 @@ func runCommand(s streams) *cobra.Command {
 				}
 				given[name] = value
 			}
-			f, err := theSite(o.site)
+			f, err := siteToChange(cmd, s, args)
 			if err != nil {
 				return err
 			}
@@ -176,8 +175,9 @@ func runCommand(s streams) *cobra.Command {
 			return runNow(cmd.Context(), s, f, manager.RunCommand{Command: name, Given: given, By: cmp.Or(os.Getenv("USER"), "")})
 		},
 	}
-	cmd.Flags().StringVar(&o.site, "site", "", "folder or name of the application (default: this folder, or the only deployment)")
+	cmd.Flags().String("site", "", "folder or name of the application (default: this folder, or the only deployment)")
 	cmd.Flags().BoolVar(&o.plan, "plan", false, "only show what would be done")
+	addConfirm(cmd)
 	return cmd
 }
 

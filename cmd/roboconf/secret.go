@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -70,13 +71,13 @@ func secretCommand(s streams) *cobra.Command {
 // onManagerHost adds --at to a command for secrets, because a manager reads those of its own host.
 func onManagerHost(s streams, cmd *cobra.Command) {
 	at := cmd.Flags().String("at", "", "use the secrets of the host on which the manager of this environment runs")
-	dir, run := cmd.Flags().String("site", ".", "with --at, the folder of the application"), cmd.RunE
+	dir, run := cmd.Flags().String("site", "", "with --at, the folder of the application (default: this folder)"), cmd.RunE
 	completeEnvironments(cmd, "at")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *at == "" {
 			return run(cmd, args)
 		}
-		r, err := remoteIn(*dir, *at)
+		r, err := remoteIn(cmp.Or(*dir, currentFolder()), *at)
 		switch {
 		case err != nil:
 			return err

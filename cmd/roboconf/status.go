@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -82,10 +83,12 @@ func (o statusOptions) run(ctx context.Context, s streams, args []string) error 
 	return nil
 }
 
-// allStarted reports whether all instances are started; false if there are none.
+func updateFailed(i site.Instance) bool { return i.UpdateFailed }
+
+// allStarted reports whether all instances are started and have applied their imports; false if there are none.
 func allStarted(st site.Status) bool {
 	started, all := st.Started()
-	return all > 0 && started == all
+	return all > 0 && started == all && !slices.ContainsFunc(st.Instances, updateFailed)
 }
 
 // pollTimeout is how long a manager may take to react to one request of --wait, which keeps its time that way.
@@ -107,6 +110,12 @@ func (o statusOptions) read(ctx context.Context, args []string, progress func(st
 		}
 		var all []site.Status
 		folders, err := chosen(args)
+		if o.wait > 0 && len(args) == 0 && isApplication(currentFolder()) { // other applications are no answer
+			folders = slices.DeleteFunc(folders, func(f site.Folder) bool { return !isOfCurrentFolder(f) })
+		}
+		if o.wait > 0 && len(folders) == 0 && err == nil {
+			err = fmt.Errorf("wait for the application: %w; start it with roboconf up", site.ErrNone)
+		}
 		good := len(folders) > 0
 		for _, f := range folders {
 			st, unread := site.ReadStatus(api.WithTimeout(ctx, timeout), f)
@@ -215,6 +224,8 @@ func (s styles) writeStatus(w io.Writer, st site.Status) error {
 func startedCount(st site.Status) string {
 	started, all := st.Started()
 	switch unknown := st.Unknown(); {
+	case unknown == 0 && slices.ContainsFunc(st.Instances, updateFailed):
+		return fmt.Sprintf("%d of %d started, but an update failed", started, all)
 	case unknown == 0:
 		return fmt.Sprintf("%d of %d started", started, all)
 	case unknown < all:

@@ -36,6 +36,7 @@ type upRun struct {
 	done  bool          // the files are applied; after the end of a manager they are not applied again, because users may have stopped instances since
 	ended chan struct{} // closed when the manager ends
 
+	existed   bool     // it was deployed before this command
 	unapplied []string // the changes of the files that the plan refuses
 
 	printed atomic.Uint64 // revision of the last event that was printed
@@ -198,6 +199,9 @@ func (u *upRun) work(ctx context.Context) error {
 	if !u.alone {
 		return nil
 	}
+	if u.existed && !u.keep {
+		u.out.say("Ctrl-C removes " + u.f.Name + " with its machines; to leave it running, close this terminal")
+	}
 	telling, stop := context.WithCancel(ctx)
 	var work sync.WaitGroup
 	defer work.Wait()
@@ -274,6 +278,7 @@ func (u *upRun) bring(ctx context.Context) error {
 			return err
 		}
 		u.out.plan(p.Summary)
+		u.existed = !p.New
 		if err := p.Is(u.apply); err != nil {
 			return err
 		}

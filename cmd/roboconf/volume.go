@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -63,7 +64,7 @@ func volumeCommand(s streams) *cobra.Command {
 	})
 	for _, sub := range cmd.Commands() {
 		sub.Flags().StringVar(&in.at, "at", "", "use the container engine of this environment, see roboconf push")
-		sub.Flags().StringVar(&in.dir, "site", ".", "with --at, the folder of the application")
+		sub.Flags().StringVar(&in.dir, "site", "", "with --at, the folder of the application (default: this folder)")
 		completeEnvironments(sub, "at")
 		if sub != list {
 			addConfirm(sub)
@@ -80,6 +81,7 @@ func (p volumePlace) withEngine(cmd *cobra.Command, s streams, args []string, do
 	if p.at == "" {
 		return withEngine(cmd.Context(), do)
 	}
+	p.dir = cmp.Or(p.dir, currentFolder())
 	env, err := environment.Read(p.dir, p.at)
 	if err != nil {
 		return err

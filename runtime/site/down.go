@@ -159,6 +159,7 @@ func Down(ctx context.Context, root, what string, log *slog.Logger, tell func(st
 	case !errors.Is(err, api.ErrNobody):
 		log.Warn("the up that runs did not finish", "error", err)
 	}
+	asked := err
 	unlock, err := waitLock(ctx, f)
 	if err != nil || unlock == nil {
 		return f, err
@@ -169,6 +170,9 @@ func Down(ctx context.Context, root, what string, log *slog.Logger, tell func(st
 	}
 	if _, err := readFolder(f.Dir); err != nil && f.Target == nil && (f.Record.Machines == Hosts || f.Record.Machines == Cloud) {
 		return f, fmt.Errorf("find what is left of the machines: the targets are not known: %w", err)
+	}
+	if errors.Is(asked, api.ErrNobody) && f.Recipes == Run {
+		tell("no manager runs, so the machines are ended without their stop and undeploy recipes")
 	}
 	f.awaitPendingContainers(ctx, tell)
 	return f, removeAll(ctx, f, tell, lost...)
