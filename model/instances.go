@@ -86,7 +86,7 @@ func EffectiveExports(g *Graph, path string, i *Instance, address string) []Vari
 	out = override(out, i.Overrides)
 	for k := range out {
 		v := &out[k]
-		if _, local := SplitName(v.Name); address != "" && isIP(v.Name, local) {
+		if address != "" && IsAddress(v.Name) {
 			v.Value = Text(address)
 		}
 		if v.Value.Set && strings.Contains(v.Value.Text, "$(ROBOCONF_") {
@@ -101,15 +101,17 @@ func EffectiveExports(g *Graph, path string, i *Instance, address string) []Vari
 func WithAddress(exports []Variable, address string) []Variable {
 	out := slices.Clone(exports)
 	for k := range out {
-		if _, local := SplitName(out[k].Name); address != "" && isIP(out[k].Name, local) {
+		if address != "" && IsAddress(out[k].Name) {
 			out[k].Value = Text(address)
 		}
 	}
 	return out
 }
 
-// isIP reports whether the local name is ip. A variable that belongs to the instance only has no prefix.
-func isIP(full, local string) bool {
+// IsAddress reports whether the address of the machine replaces the value of a variable: its local name is ip. A
+// variable that belongs to the instance only has no prefix.
+func IsAddress(full string) bool {
+	_, local := SplitName(full)
 	return strings.EqualFold(local, "ip") || strings.EqualFold(full, "ip")
 }
 

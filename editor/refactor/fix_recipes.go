@@ -80,7 +80,7 @@ func (c *cure) freeTarget(dir, file, component string) string {
 	if wish == "target" || wish == "" {
 		wish = strings.ToLower(component)
 	}
-	return model.FreeName(wish, func(id string) bool { return taken[id] })
+	return model.FreeName(model.TargetID(wish), func(id string) bool { return taken[id] })
 }
 
 // sameTarget sets a unique id for all but the first of several definitions.

@@ -45,6 +45,7 @@ func With(r *load.Result, fsys fs.FS, o Options) []diag.Problem {
 		}
 		found = append(found, s.names()...)
 		found = append(found, s.declarations()...)
+		found = append(found, sharedTargetIDs(s)...)
 		if settings.wants(diag.XCmdNeverUsed) {
 			found = append(found, neverUsed(s)...)
 		}

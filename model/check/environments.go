@@ -57,6 +57,7 @@ func configuration(s *subject) []diag.Problem {
 		e, err := config.ReadEnvironment(s.fsys, name)
 		if err == nil && s.result.HasGraph && !s.result.Holes && !s.result.Broken {
 			modelNames(e, exports, machines)
+			s.ignoredExports(e)
 		}
 		add(config.Path(config.Environments, name), e.Values, err)
 	}

@@ -53,6 +53,7 @@ func descriptorKeys(s *subject) (found []diag.Problem) {
 		}
 		if cmp.Or(modern, e.Key) != load.KeyDescription {
 			report.Punctuation(e, true)
+			report.Suspicious(e)
 		}
 		switch {
 		case slices.Contains(modernKeys, e.Key), slices.Contains(applicationKeys, e.Key), legacy && isApplication:

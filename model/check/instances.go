@@ -163,6 +163,7 @@ func (v *valueCheck) overrides() (found []diag.Problem) {
 		default:
 			found = append(found, v.magic(o))
 		}
+		found = append(found, v.suspiciousOverride(o, m)...)
 		if strings.Contains(o.Value, "$(") {
 			found = append(found, metaVariables(o.Value, v.path(v.at), v.Place(o.ValueSpan))...)
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/roboconf/workbench/model/job"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/near"
+	"github.com/roboconf/workbench/model/properties"
 	"github.com/roboconf/workbench/model/source"
 )
 
@@ -35,6 +36,9 @@ func scheduled(s *subject) (found []diag.Problem) {
 		if names := s.commandNames(); j.Command != "" && !slices.Contains(names, j.Command) {
 			at := source.Place{File: j.file, Span: j.CommandAt}
 			p := diag.Problem{Code: diag.XJobUnknownCommand, Place: at, On: j.Name, Details: []diag.Detail{detail(diag.KindName, j.Command)}}
+			if !j.Enabled { // it does not run, so its command can be written later
+				properties.Soften(&p)
+			}
 			suggest(&p, j.Command, names)
 			found = append(found, p)
 		}

@@ -57,6 +57,7 @@ func (s *subject) parseProbes() []measured {
 				if strings.Contains(e.Value, "#") { // quotes are part of the language of probes
 					report.Punctuation(e, true)
 				}
+				report.Suspicious(e)
 			}
 			m.entries, m.mistakes = p.Entries, report.Problems
 		}

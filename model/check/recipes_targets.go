@@ -102,7 +102,9 @@ func (r *recipes) target(c *model.Component, dir, file string, ids map[string]so
 	switch id, _ := keys.Find("id"); {
 	case id.Value == "":
 		p := report(diag.RecTargetNoID, detail(diag.KindFile, file), f.firstLine(), here)
-		p.Fixes = r.giveKey(f, "id", strings.ToLower(dir+"-"+strings.TrimSuffix(file, path.Ext(file))))
+		p.Fixes = r.giveKey(f, "id", model.TargetID(strings.ToLower(dir+"-"+strings.TrimSuffix(file, path.Ext(file)))))
+	case !model.IsTargetID(id.Value):
+		found = append(found, invalidTargetID(f, id))
 	default:
 		if other, taken := ids[id.Value]; taken {
 			p := report(diag.RecTargetConflictingID, detail(diag.KindName, id.Value), id.ValueSpan, here)
@@ -124,6 +126,50 @@ func (r *recipes) target(c *model.Component, dir, file string, ids map[string]so
 		p.Fixes = r.giveKey(f, "name", c.Name)
 	}
 	return found
+}
+
+// invalidTargetID reports an id that the manager refuses.
+func invalidTargetID(f *recipeFile, id load.Entry) diag.Problem {
+	p := onWord(diag.XTargetID, "", f.place(id.ValueSpan), detail(diag.KindName, id.Value))
+	p.Reason = diag.Say(
+		"use up to 64 letters without accents, digits, dots, dashes or underscores; start with a letter or a digit")
+	if model.IsTargetID(strings.TrimRight(id.Value, ".")) {
+		p.Reason = diag.Say("remove the dot at its end")
+	}
+	valid := model.TargetID(id.Value)
+	p.Fixes = replace(diag.Say("Replace %s by %s", id.Value, valid), p.Place, valid)
+	return p
+}
+
+// sharedTargetIDs reports ids that the folders of several machines define. It runs after the rules of components, which
+// have read the files that changed.
+func sharedTargetIDs(s *subject) (found []diag.Problem) {
+	if s.fsys == nil || s.result.GraphFile == "" {
+		return nil
+	}
+	r, first := openRecipes(s), map[string]source.Place{}
+	for c, installer := range s.graph.Installers() {
+		if !strings.EqualFold(installer, model.MachineInstaller) {
+			continue
+		}
+		for _, file := range r.files[c.Name] {
+			f := r.memo.files[r.path(c.Name, file)]
+			if f == nil || f.err != nil || strings.Contains(file, "/") || path.Ext(file) != ".properties" {
+				continue
+			}
+			id, _ := f.keys().Find("id")
+			switch other, taken := first[id.Value]; {
+			case !taken:
+				first[id.Value] = f.place(id.ValueSpan)
+			case id.Value != "" && path.Dir(other.File) != path.Dir(f.name):
+				p := onWord(diag.XTargetID, "", f.place(id.ValueSpan), detail(diag.KindName, id.Value))
+				p.Reason = diag.Say("a target of another machine has it too; change one of them")
+				p.Related = related(other, diag.Say("first used here"))
+				found = append(found, p)
+			}
+		}
+	}
+	return r.locate(found)
 }
 
 // portsKey is the property of a target, and of the data of an instance, that lists the published ports of a machine.

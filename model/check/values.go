@@ -14,7 +14,7 @@ import (
 
 // variableRules check each variable that a component or a facet declares (DEV-17).
 var variableRules = []func(s *subject, v *model.Variable, owner string, o *model.Origin) []diag.Problem{
-	randomKind, randomValue, emptyDefault, defaultMetaVariables,
+	randomKind, randomValue, emptyDefault, defaultMetaVariables, suspiciousDefault,
 }
 
 // emptyDefault reports an empty default in quotes, because the historical platform reads it as no value (DEV-14).

@@ -36,6 +36,22 @@ var frenchPhrases = map[string]string{
 	"several targets are only possible with hosts or clouds, and with containers beside those":    "plusieurs cibles ne sont possibles qu'avec des hôtes ou des clouds, et avec des conteneurs à côté de ceux-ci",
 	"with this handler, it belongs in the target.properties of a component":                       "avec ce gestionnaire, sa place est dans le target.properties d'un composant",
 
+	// Values, paths and ids that are not read as they are meant.
+	"the semicolon is part of it; remove it, or write \\; if it is meant":                                            "le point-virgule en fait partie ; supprimez-le, ou placez une barre oblique inverse devant s'il est voulu",
+	"the comment is part of it; put it on a line that starts with #, or write \\/ if it is meant":                    "le commentaire en fait partie ; placez-le sur une ligne qui commence par #, ou écrivez \\/ s'il est voulu",
+	"a backslash starts an escape sequence; write \\\\ for a backslash, \\u0009 for a tab, \\u000a for a line break": "une barre oblique inverse commence une séquence d'échappement ; écrivez \\\\ pour la barre, \\u0009 pour une tabulation, \\u000a pour un saut de ligne",
+	"single quotes are part of it; use double quotes":                                                                "les apostrophes en font partie ; utilisez des guillemets doubles",
+	"the comment is part of it; start comments with #, or put the value in double quotes if it is meant":             "le commentaire en fait partie ; commencez les commentaires par #, ou mettez la valeur entre guillemets doubles s'il est voulu",
+	"it is ignored, because ip is always the address of the machine; use a variable with another name":               "elle est ignorée, car ip est toujours l'adresse de la machine ; utilisez une variable d'un autre nom",
+	"Remove the semicolon":   "Supprimer le point-virgule",
+	"Double the backslashes": "Doubler les barres obliques inverses",
+	"write the path alone, or after \"Delete if exists\" or \"Notify if not exists\"": "écrivez le chemin seul, ou après « Delete if exists » ou « Notify if not exists »",
+	"remove the semicolon": "supprimez le point-virgule",
+	"wildcards, ~ and variables of a shell are not replaced":                                                    "les jokers, ~ et les variables d'un shell ne sont pas remplacés",
+	"use up to 64 letters without accents, digits, dots, dashes or underscores; start with a letter or a digit": "utilisez au plus 64 lettres sans accent, chiffres, points, tirets ou tirets bas ; commencez par une lettre ou un chiffre",
+	"remove the dot at its end":                                  "supprimez le point final",
+	"a target of another machine has it too; change one of them": "la cible d'une autre machine le porte aussi ; changez-en un",
+
 	// Lines of the profile.
 	`a line is: what, operation, duration, as in "Tomcat start 20s..30s"`:                                  "une ligne contient : sujet, opération, durée, comme dans « Tomcat start 20s..30s »",
 	"the network has only a latency":                                                                       "le réseau n'a qu'une latence (latency)",

@@ -19,7 +19,11 @@ import (
 func (f *File) content(s *Section) bool {
 	switch s.Handler.Text {
 	case "file":
-		return f.file(s)
+		if !f.file(s) {
+			return false
+		}
+		f.fileName(s.Measure.Source, s.Content[0])
+		return true
 	case "rest":
 		return f.rest(s)
 	case "nagios":

@@ -190,14 +190,15 @@ func quotesOf(written string) (open, shut int) {
 	return open, shut
 }
 
-// Escape returns a line of a file with backslashes before the characters of its value that Punctuation would report.
+// Escape returns a line of a file with escape sequences for the characters of its value that Punctuation or Suspicious
+// would report.
 func Escape(line string) string {
 	f := Parse(line)
 	if len(f.Entries) != 1 {
 		return line
 	}
 	at := f.Entries[0].ValueSpan
-	value := strings.ReplaceAll(at.Of(line), "#", `\#`)
+	value := escapeSuspicious(strings.ReplaceAll(at.Of(line), "#", `\#`))
 	if open, _ := quotesOf(value); open > 0 {
 		value = `\` + value
 	}

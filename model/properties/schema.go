@@ -77,7 +77,9 @@ func (s Schema) Read(name string, f *File) *Values {
 				v.errors[e.Key] = *p
 			}
 		case known:
-			v.Map[e.Key] = s.value(v, k, e)
+			if v.Map[e.Key] = s.value(v, k, e); !v.Wrong(e.Key) {
+				v.Suspicious(e)
+			}
 		default:
 			if missing == nil {
 				missing = s.missing(last)

@@ -10,6 +10,7 @@ import (
 	"github.com/roboconf/workbench/editor/langquery"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/targetkeys"
+	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/properties"
 	"github.com/roboconf/workbench/model/source"
 )
@@ -83,7 +84,7 @@ func (s *sheet) likelyID() string {
 	if id := strings.TrimSuffix(path.Base(s.file), path.Ext(s.file)); id != "target" {
 		name = id
 	}
-	return strings.ToLower(s.prefix() + "-" + name)
+	return model.TargetID(strings.ToLower(s.prefix() + "-" + name))
 }
 
 // continuations returns the possible ends of an open key of a handler.

@@ -1,0 +1,102 @@
+package check
+
+import (
+	"strings"
+
+	"github.com/roboconf/workbench/internal/config"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/properties"
+	"github.com/roboconf/workbench/model/source"
+)
+
+func suspiciousDefault(s *subject, v *model.Variable, owner string, o *model.Origin) []diag.Problem {
+	if reason, is := s.suspicious(v.Value.Text, o, v.ValueSpan); is {
+		return []diag.Problem{suspiciousValue(owner, v.Name, o.Place(v.ValueSpan), reason)}
+	}
+	return nil
+}
+
+// suspiciousOverride reports a value of an instance that has foreign punctuation, or that the address replaces.
+func (v *valueCheck) suspiciousOverride(o *model.Override, m model.Match) []diag.Problem {
+	reason, is := v.suspicious(o.Value, &v.Origin, o.ValueSpan)
+	if (m.Full >= 0 || len(m.Local) > 0) && model.IsAddress(o.Name) && v.Origin.File != "" {
+		k := m.Full
+		if k < 0 {
+			k = m.Local[0]
+		}
+		if model.IsAddress(v.exports[k].Name) {
+			reason, is = ignoredAddress(), true
+		}
+	}
+	if !is {
+		return nil
+	}
+	return []diag.Problem{suspiciousValue(v.path(v.at), o.Name, valuePlace(&v.Origin, o.Span, o.ValueSpan), reason)}
+}
+
+func suspiciousValue(owner, name string, at source.Place, reason diag.Phrase) diag.Problem {
+	p := onWord(diag.XSuspiciousValue, owner, at, detail(diag.KindName, name))
+	p.Reason = reason
+	return p
+}
+
+func ignoredAddress() diag.Phrase {
+	return diag.Say("it is ignored, because ip is always the address of the machine; use a variable with another name")
+}
+
+// suspicious finds the punctuation of other languages in a value of a graph or instances file. Between double quotes,
+// all text is meant.
+func (s *subject) suspicious(value string, o *model.Origin, span source.Span) (reason diag.Phrase, is bool) {
+	switch {
+	case inSingleQuotes(value):
+		reason = diag.Say("single quotes are part of it; use double quotes")
+	case properties.ForeignComment(value) >= 0:
+		reason = diag.Say(
+			"the comment is part of it; start comments with #, or put the value in double quotes if it is meant")
+	default:
+		return reason, false
+	}
+	at := o.Place(span)
+	f := s.result.Files[at.File]
+	if f == nil || at.Span.Start > len(f.Text) {
+		return reason, false
+	}
+	before := f.Text[:at.Span.Start]
+	return reason, strings.TrimRight(before, `"“”„«`) == before
+}
+
+func inSingleQuotes(value string) bool {
+	const quotes = "'‘’`"
+	inner := strings.TrimLeft(value, quotes)
+	return inner != value && strings.TrimRight(inner, quotes) != inner &&
+		!strings.ContainsAny(strings.TrimRight(inner, quotes), quotes) || value == "''"
+}
+
+// ignoredExports reports the keys of an environment that set a variable which the address of the machine replaces.
+func (s *subject) ignoredExports(e config.Environment) {
+	var addresses map[string]bool // listed on first use
+	for _, entry := range e.File.Entries {
+		if !strings.HasPrefix(entry.Key, config.ExportPrefix) || !model.IsNetworkName(entry.Key) {
+			continue
+		}
+		if addresses == nil {
+			addresses = s.addressKeys()
+		}
+		if addresses[entry.Key] {
+			e.Add(diag.XSuspiciousValue, entry.KeySpan, detail(diag.KindName, entry.Key)).Reason = ignoredAddress()
+		}
+	}
+}
+
+func (s *subject) addressKeys() map[string]bool {
+	keys := map[string]bool{}
+	for at, i := range model.Walk(s.app.Instances) {
+		if c := s.graph.Component(i.Component); c != nil {
+			for _, v := range s.graph.Exports(c) {
+				keys[config.ExportPrefix+at+"."+v.Name] = model.IsAddress(v.Name)
+			}
+		}
+	}
+	return keys
+}

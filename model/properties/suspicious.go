@@ -1,0 +1,101 @@
+package properties
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/source"
+)
+
+var (
+	// foreignComment matches the comments of other languages. The // of a URL follows no blank.
+	foreignComment = regexp.MustCompile(`(?:^|[\s\x{a0};])(//\s.*|/\*.*\*/$)|[\s\x{a0};](//.*)`)
+	// reference matches ${...}, whose content has a syntax of its own.
+	reference = regexp.MustCompile(`\$\{[^}]*\}`)
+	// escapeSequence matches a backslash with what it escapes. A line break before a blank or a continued line is meant.
+	escapeSequence = regexp.MustCompile(`(?s)\\n(?: |\\[\r\n])|\\.`)
+)
+
+// ForeignComment returns the offset of a comment with // or /* in a value; -1 if there is none.
+func ForeignComment(value string) int {
+	if !strings.Contains(value, "/") {
+		return -1
+	}
+	value = reference.ReplaceAllStringFunc(value, func(s string) string { return strings.Repeat("x", len(s)) })
+	if m := foreignComment.FindStringSubmatchIndex(value); m != nil {
+		return max(m[2], m[4])
+	}
+	return -1
+}
+
+// Suspicious warns of the punctuation of other languages in a value: a comment after //, a semicolon at the end, the
+// backslashes of a path. The finding does not contain the value, which may be a password.
+func (r *Report) Suspicious(e Entry) {
+	written, start := e.ValueSpan.Of(r.File.text), e.ValueSpan.Start
+	warn := func(from, to int, reason diag.Phrase) *diag.Problem {
+		p := r.Add(diag.XSuspiciousValue, source.Span{Start: start + from, End: start + to}, detail(diag.KindName, e.Key))
+		p.Reason = reason
+		return p
+	}
+	if at := ForeignComment(written); at >= 0 {
+		warn(at, len(written),
+			diag.Say("the comment is part of it; put it on a line that starts with #, or write \\/ if it is meant"))
+	} else if endsStatement(written) {
+		p := warn(len(written)-1, len(written),
+			diag.Say("the semicolon is part of it; remove it, or write \\; if it is meant"))
+		p.Fixes = fix(diag.Say("Remove the semicolon"), source.Edit{Place: p.Place})
+	}
+	// The value is trimmed, so an escape sequence at its end is outside of its span.
+	whole := e.rest.Of(r.File.text)
+	invalid := func(f Fault) bool { return e.rest.Start <= f.Span.Start && f.Span.Start < e.rest.End }
+	if hasPathBackslash(whole) && !slices.ContainsFunc(r.File.Faults, invalid) {
+		start = e.rest.Start
+		p := warn(0, len(whole), diag.Say(
+			"a backslash starts an escape sequence; write \\\\ for a backslash, \\u0009 for a tab, \\u000a for a line break"))
+		if !strings.ContainsAny(whole, "\r\n") && !strings.Contains(whole[1:], `\\`) {
+			doubled := source.Edit{Place: p.Place, With: strings.ReplaceAll(whole, `\`, `\\`)}
+			p.Fixes = fix(diag.Say("Double the backslashes"), doubled)
+		}
+	}
+}
+
+// endsStatement reports whether a value ends with its only semicolon. With several, it is a list such as a=1;b=2;.
+func endsStatement(written string) bool {
+	rest, ends := strings.CutSuffix(written, ";")
+	return ends && !strings.Contains(rest, ";") && danglingBackslash(rest) == ""
+}
+
+// hasPathBackslash reports whether a single backslash precedes a letter or a digit, as in C:\temp or \d+. It is lost,
+// or makes a control character. \u has a finding of its own if it is invalid.
+func hasPathBackslash(written string) bool {
+	if !strings.Contains(written, `\`) {
+		return false
+	}
+	for _, s := range escapeSequence.FindAllString(written, -1) {
+		c := s[1]
+		if len(s) == 2 && c != 'u' && ('a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9') {
+			return true
+		}
+	}
+	return false
+}
+
+// escapeSuspicious writes a value so that Suspicious takes it as meant.
+func escapeSuspicious(written string) string {
+	codes := map[byte]string{'t': `\u0009`, 'n': `\u000a`, 'f': `\u000c`, 'r': `\u000d`}
+	written = escapeSequence.ReplaceAllStringFunc(written, func(s string) string {
+		if code, is := codes[s[1]]; is {
+			return code + s[2:]
+		}
+		return s
+	})
+	for at := ForeignComment(written); at >= 0; at = ForeignComment(written) {
+		written = written[:at] + `\` + written[at:]
+	}
+	if endsStatement(written) {
+		written = written[:len(written)-1] + `\;`
+	}
+	return written
+}
