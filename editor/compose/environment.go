@@ -139,6 +139,10 @@ func (c *conversion) readVariable(s *service, key string) {
 	}
 	if value == nil {
 		value = new(c.vault.absent(shellForm(key), false, nil))
+		if e, _ := c.vault.find(first(*value)); !e.needed {
+			c.passThrough(s, key, e)
+			return
+		}
 	}
 	for _, e := range c.entries(*value) {
 		c.ask(s, "environment", key, e)
@@ -149,9 +153,20 @@ func (c *conversion) readVariable(s *service, key string) {
 		c.note(s.Name, Kept, "environment", "%s is not exported by the shell: start.sh passes it with env", key)
 		return
 	}
-	// The machine already sets a variable with the same name.
-	if e, _ := c.vault.find(first(*value)); !c.vault.whole(*value) || e.name != key {
+	// The machine already sets a variable with the same name, if that is needed.
+	if e, _ := c.vault.find(first(*value)); !c.vault.whole(*value) || e.name != key || !e.needed {
 		s.variables = append(s.variables, variable{key, text})
+	}
+}
+
+// passThrough converts a variable that is named without a value. The program gets it only if the machine has it:
+// Compose leaves it unset too (compose-go, types/mapping.go), unlike NAME: ${NAME}, which is empty.
+func (c *conversion) passThrough(s *service, key string, e entry) {
+	s.use(e)
+	c.note(s.Name, Kept, "environment", "%s has no value here, so it is not set, as in Compose: "+
+		"docker.option.env.%s in target.properties sets it", key, e.name)
+	if e.name != key {
+		s.assignments = append(s.assignments, fmt.Sprintf(`${%s+%s"$%[1]s"}`, e.name, s.quote(key+"=")))
 	}
 }
 

@@ -17,7 +17,7 @@ services:
     environment: {a-b: "it's", db.host: db, db.password: hunter2, from.host: , log: debug, 1st: ""}
 `})
 	env := `env '1st=' 'a-b=it'\''s' 'db.host='"${Db_0_ip:-}" 'db.password='"${DB_PASSWORD:-}" ` +
-		`'from.host='"${FROM_HOST:-}" 'log=debug' `
+		`${FROM_HOST+'from.host='"$FROM_HOST"} 'log=debug' `
 	for file, wants := range map[string][]string{
 		"graph/Web/scripts/start.sh": {"exec " + env + "'serve'\n", "$each " + env + "'ping'"},
 		"graph/Db/scripts/start.sh":  {"exec env 'discovery.type=single-node' PROGRAM '--x' 'a\n\t# b'\n"},
@@ -96,5 +96,26 @@ func TestPathsOfVolumesFromVariables(t *testing.T) {
 	if !app.tells(Note{"web", Changed, "volumes", "/db is kept"}) ||
 		!app.tells(Note{"web", ToDo, "volumes", "/etc/x is compose.yaml: copy it"}) {
 		t.Error(app.Notes)
+	}
+}
+
+// A variable that is only named is not set in the program. One whose value is a variable without a value is empty.
+func TestNullIsNotEmpty(t *testing.T) {
+	app := folder(t, map[string]string{
+		"compose.yaml": `services: {web: {image: x, entrypoint: run, environment: {A_NULL: , a.b: , SAME: "${SAME}"}}}`,
+	})
+	environment, start := app.text("graph/Web/scripts/environment.sh"), app.text("graph/Web/scripts/start.sh")
+	if strings.Contains(environment, "A_NULL") || !strings.Contains(environment, `export SAME="${SAME:-}"`) ||
+		!strings.Contains(start, `exec env ${A_B+'a.b='"$A_B"} 'run'`) {
+		t.Errorf("got\n%s\n%s", environment, start)
+	}
+	for _, want := range []Note{
+		{"web", Kept, "environment", "A_NULL has no value here, so it is not set"},
+		{"web", Kept, "environment", "a.b has no value here, so it is not set"},
+		{"web", Changed, "environment", "SAME has no value here, so it is empty"},
+	} {
+		if !app.tells(want) {
+			t.Errorf("the report has no %v: %v", want, app.Notes)
+		}
 	}
 }

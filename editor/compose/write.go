@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/plugin/mustache"
 )
@@ -78,6 +79,7 @@ func (s *service) tree(application string) mustache.Tree {
 		"Keeps": strings.Join(s.volumes, ", "), "Published": strings.Join(s.published, ", "), "Exported": s.exported(), "Imported": s.imported(),
 		"Own": s.own(), "Neighbours": anyOf(s.neighbours()), "SecretFiles": s.secretFiles(), "Options": anyOf(s.optionLines()),
 	}
+	t["TargetID"] = model.TargetID(application + "-" + s.instance)
 	if h := s.health; h != nil {
 		t["Health"] = mustache.Tree{"Test": h.Test, "Limit": h.Limit, "Each": h.Each}
 	}
