@@ -1,6 +1,7 @@
 package refactor
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"slices"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/roboconf/workbench/editor/langquery"
 	"github.com/roboconf/workbench/editor/names"
+	"github.com/roboconf/workbench/model/command"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/recipe"
 	"github.com/roboconf/workbench/model/source"
@@ -51,8 +53,12 @@ func NewFile(r *load.Result, name string) source.File {
 	default:
 		f.Text, f.Executable = starters[ext], ext == ".sh"
 	}
+	first := plainCommand(r)
+	if first == "" && f.Text == starters[ruleExt] {
+		f.Text = repairRule
+	}
 	f.Text = strings.NewReplacer(
-		"{name}", stem(name), "{command}", firstStem(r, commandExt, "my-command"), "{machine}", firstMachine(r),
+		"{name}", stem(name), "{command}", cmp.Or(first, "my-command"), "{machine}", firstMachine(r),
 		"{import}", strings.TrimPrefix(strings.TrimPrefix(inner, "graph/"), "instances/"),
 	).Replace(f.Text)
 	return f
@@ -80,21 +86,49 @@ func newRecipeFile(r *load.Result, name string) (source.File, bool) {
 	return source.File{}, false
 }
 
-// firstStem returns the name of the first file of the application with an extension.
-func firstStem(r *load.Result, ext, otherwise string) string {
-	if at := slices.IndexFunc(r.All, func(file string) bool { return path.Ext(file) == ext }); at >= 0 {
-		return stem(r.All[at])
+// plainCommand returns the name of the first command that no other one executes with parameters; "" if there is none.
+func plainCommand(r *load.Result) string {
+	var files []*command.File
+	for _, s := range r.App.Scripts {
+		if strings.HasPrefix(s.Name, "commands/") && path.Ext(s.Name) == commandExt {
+			files = append(files, command.Parse(s.Name, stem(s.Name), s.Text))
+		}
 	}
-	return otherwise
+	parameters := command.KnownLater(files, nil)
+	for _, f := range files {
+		if len(parameters[f.Command]) == 0 {
+			return f.Command
+		}
+	}
+	return ""
 }
 
-// firstMachine returns a component of which the application has root instances.
+// firstMachine returns a component of which the application has root instances, or can have some.
 func firstMachine(r *load.Result) string {
-	if len(r.App.Instances) == 0 {
-		return "VM"
+	if len(r.App.Instances) > 0 {
+		return r.App.Instances[0].Component
 	}
-	return r.App.Instances[0].Component
+	if g := r.App.Graph; g != nil {
+		for _, c := range g.Components() {
+			if g.IsRoot(c) {
+				return c.Name
+			}
+		}
+	}
+	return "VM"
 }
+
+// repairRule is the first text of a rule in an application without commands.
+const repairRule = `# Replaces a dead machine. A new rule only observes, until you accept it.
+# After "when" can be an event of a probe, after "then" a file of commands/, without its extension.
+rule "{name}"
+	sleep period is 120s
+when
+	@machine-dead
+then
+	@repair
+end
+`
 
 // starters are the first texts of files: by path, by the folder of a properties file, or by extension.
 var starters = map[string]string{
