@@ -118,7 +118,11 @@ func (b *Book) translate(english string) answer {
 		return answer{text: before + text + after, known: true}
 	}
 	partly := answer{text: english}
+	list, isList := b.list(core)
 	for i := range b.patterns {
+		if isList && !strings.Contains(b.patterns[i].english, "; ") {
+			continue
+		}
 		said, fits, whole := b.patterns[i].say(b, core)
 		switch {
 		case whole:
@@ -127,7 +131,26 @@ func (b *Book) translate(english string) answer {
 			partly = answer{before + said.text + after, true, said.mixed}
 		}
 	}
+	if isList {
+		return answer{text: before + list + after, known: true}
+	}
 	return partly
+}
+
+// list translates sentences that are joined by semicolons, if each of them has a complete translation.
+func (b *Book) list(english string) (text string, ok bool) {
+	if !strings.Contains(english, "; ") {
+		return "", false
+	}
+	parts := strings.Split(english, "; ")
+	for i, part := range parts {
+		a := b.look(part)
+		if !a.known || a.mixed {
+			return "", false
+		}
+		parts[i] = a.text
+	}
+	return strings.Join(parts, " ; "), true
 }
 
 // Lower changes the first letter to lower case, for use inside a sentence.

@@ -11,6 +11,7 @@ import (
 var neverOne = []string{
 	"and %d lines more", "%s, in %d files", "fix %d problems first: %s", "tried %d times", "%d cursors", "in %d steps",
 	"its agent missed %d heartbeats", "building %s from %d packages of this host", "%s to %s, %d copies",
+	"%s, tried %d times",
 	"allow %d machines of rules", // the syntax of an operation
 }
 
@@ -69,6 +70,47 @@ func TestSentencesNameNoSample(t *testing.T) {
 		about := strings.HasPrefix(s.where, "tui/tour.go") || strings.HasPrefix(s.where, "samples/")
 		if !about && sample.MatchString(s.text) {
 			t.Errorf("%s: %q", s.where, s.text)
+		}
+	}
+}
+
+// A pattern does not translate some words of a sentence that it does not know.
+func TestUnknownSentencesStayEnglish(t *testing.T) {
+	for _, english := range []string{
+		"load /tmp/app: 6 severe problems, the first: this is neither an import nor the start of a component",
+		"the start of a component", "start of a component", "stopped from the outside", "half of the moon is started",
+		"nothing changed", "it is new", "the weather changed", "in the middle of a line", "remove the file first",
+		"it is started; the moon is not right", "after a while it fails", "move to the next line",
+		"request STARTED of /vm: the moon is not right",
+	} {
+		if got := French().Say(english); got != english {
+			t.Errorf("%q is %q", english, got)
+		}
+	}
+}
+
+// These sentences are put together outside of the terminal.
+func TestComposedSentences(t *testing.T) {
+	for _, tt := range [][2]string{
+		{"prod: processes of this host", "prod : processus de cet hôte"},
+		{"prod: containers of this host, managed on ssh://h", "prod : conteneurs de cet hôte, gérée depuis ssh://h"},
+		{"2 of 3 instances started, machines are processes", "2 instances démarrées sur 3, les machines sont des processus"},
+		{"not everything is started", "tout n'est pas démarré"},
+		{"exit code 127", "code de sortie 127"},
+		{"start: exit code 127, tried 5 times", "start : code de sortie 127, 5 tentatives"},
+		{"start again with new values: /vm/db", "redémarrage avec les nouvelles valeurs : /vm/db"},
+		{
+			"start /vm/db again: start: exit code 1; these were not started again: /vm/api",
+			"redémarrage de /vm/db : start : code de sortie 1 ; n'ont pas été redémarrées : /vm/api",
+		},
+		{"Api is new; Db: exports, imports", "Api est nouveau ; Db : exports, imports"},
+		{
+			"not everything is started: /vm/db; the steps from 3 on, restart /vm/api, were not done",
+			"tout n'est pas démarré : /vm/db ; les étapes n'ont pas été faites à partir du n° 3 (redémarrer /vm/api)",
+		},
+	} {
+		if got := French().Whole(tt[0]); got != tt[1] {
+			t.Errorf("%q is %q, want %q", tt[0], got, tt[1])
 		}
 	}
 }

@@ -98,6 +98,9 @@ func (p *pattern) say(b *Book, text string) (said answer, fits, whole bool) {
 		return answer{}, false, false
 	}
 	p.fit(text[len(p.parts[0]):], make([]string, 0, len(p.verbs)), func(gaps []string) bool {
+		if p.takesProse(b, gaps) {
+			return false
+		}
 		filled, known := p.fill(b, gaps)
 		if known || !fits && p.letters > 2 {
 			said, fits, whole = filled, true, known
@@ -105,6 +108,30 @@ func (p *pattern) say(b *Book, text string) (said answer, fits, whole bool) {
 		return known
 	})
 	return said, fits, whole
+}
+
+// fewLetters is the size up to which the words of a pattern may occur in any sentence.
+const fewLetters = 12
+
+// prose finds the words of an English sentence that names do not have.
+var prose = regexp.MustCompile(`(?i)(^| )(the|an?|not?|nor|is|are|was|has|of|its?|and|with) | (is|are|not)$|` +
+	`^(it|this|that|there|(no|some|every)thing)$`)
+
+// takesProse reports whether the pattern only matches some words of another sentence, whose rest would stay in English.
+// An argument after a colon or in brackets is a sentence of its own, such as the message of another program.
+func (p *pattern) takesProse(b *Book, gaps []string) bool {
+	for i, text := range gaps {
+		before := p.parts[i]
+		quoted := strings.HasSuffix(before, ": ") || strings.HasSuffix(before, "(")
+		isPath := text[0] == '/' && !strings.ContainsAny(text, ":;")
+		if quoted || isPath || before != "" && p.letters > fewLetters {
+			continue
+		}
+		if prose.MatchString(text) && (!p.ours[i] || !b.look(text).known) {
+			return true
+		}
+	}
+	return false
 }
 
 // fill inserts the arguments into the translation; known reports whether they could be translated.

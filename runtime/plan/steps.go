@@ -282,6 +282,9 @@ func (m *maker) goes(path string) bool {
 
 func list(names []string) string {
 	const shown = 3
+	if len(names) == shown+1 {
+		return strings.Join(names[:shown], ", ") + ", 1 more file"
+	}
 	if len(names) > shown {
 		return strings.Join(names[:shown], ", ") + ", " + strconv.Itoa(len(names)-shown) + " more files"
 	}
