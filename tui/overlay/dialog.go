@@ -135,7 +135,7 @@ func (d *Dialog) fit(w int) {
 	d.width, d.lines = w, nil
 	for _, l := range d.whole {
 		if most := w - 6; cell.Width(l) > most {
-			d.lines = append(d.lines, cell.Wrap(l, most)...)
+			d.lines = append(d.lines, wrapColumns(l, most)...)
 		} else {
 			d.lines = append(d.lines, l)
 		}

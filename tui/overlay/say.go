@@ -21,6 +21,7 @@ func (d *Dialog) speak(say func(string) string) {
 	for i, l := range d.whole {
 		lines[i] = say(l)
 	}
+	realign(d.whole, lines)
 	options := make([]pane.Action, len(d.options))
 	for i, o := range d.options {
 		o.Title, o.Off = say(o.Title), say(o.Off)

@@ -1,0 +1,67 @@
+package overlay
+
+import (
+	"regexp"
+	"strings"
+
+	"github.com/roboconf/workbench/tui/cell"
+)
+
+// columnsPattern splits a line whose columns are separated by two or more blanks, as in plans. The parts are the
+// optional first column, the column before the text, and the text. Columns include the blanks after them.
+var columnsPattern = regexp.MustCompile(`^( *\S.*?  +)??( *\S+(?: \S+)*  +)(\S+(?: \S+)*)$`)
+
+// narrowestColumn is the least width in which the last column is wrapped beside the others.
+const narrowestColumn = 20
+
+// wrapColumns wraps a line. If it has columns, they keep their positions, and the last one continues below itself. If
+// there is no room for that, the last one moves below the column before it.
+func wrapColumns(line string, w int) []string {
+	m := columnsPattern.FindStringSubmatch(line)
+	if m == nil {
+		return cell.Wrap(line, w)
+	}
+	head, text := m[1]+m[2], m[3]
+	if x := cell.Width(head); w-x >= narrowestColumn {
+		lines := indented(text, x, w)
+		lines[0] = head + lines[0][x:]
+		return lines
+	}
+	lines := []string{strings.TrimRight(head, " ")}
+	if cell.Width(lines[0]) > w {
+		lines = wrapColumns(lines[0], w)
+	}
+	return append(lines, indented(text, min(cell.Width(m[1])+2, w/3), w)...)
+}
+
+// indented wraps a text between the columns x and w.
+func indented(text string, x, w int) []string {
+	lines := cell.Wrap(text, w-x)
+	for i := range lines {
+		lines[i] = strings.Repeat(" ", x) + lines[i]
+	}
+	return lines
+}
+
+// realign pads translated lines, so that those whose last columns were aligned are aligned again.
+func realign(original, translated []string) {
+	groups := map[int][]int{} // by the position of the last column
+	for i, line := range original {
+		if m := columnsPattern.FindStringSubmatch(line); m != nil && line != translated[i] {
+			x := cell.Width(m[1] + m[2])
+			groups[x] = append(groups[x], i)
+		}
+	}
+	for _, group := range groups {
+		heads, texts, widest := map[int]string{}, map[int]string{}, 0
+		for _, i := range group {
+			if m := columnsPattern.FindStringSubmatch(translated[i]); m != nil {
+				heads[i], texts[i] = strings.TrimRight(m[1]+m[2], " "), m[3]
+				widest = max(widest, cell.Width(heads[i]))
+			}
+		}
+		for i, head := range heads {
+			translated[i] = head + strings.Repeat(" ", widest-cell.Width(head)+2) + texts[i]
+		}
+	}
+}
