@@ -2,7 +2,5 @@
 
 package tui
 
-import "os"
-
-// notifyResume does nothing, because this system does not stop processes.
-func notifyResume(chan<- os.Signal) {}
+// handleStops does nothing, because this system does not stop processes.
+func handleStops(func() bool, func()) (end func()) { return func() {} }

@@ -6,7 +6,35 @@ import (
 	"os"
 	"os/signal"
 	"syscall"
+
+	"golang.org/x/sys/unix"
 )
 
-// notifyResume sends to c when the process continues after it was stopped.
-func notifyResume(c chan<- os.Signal) { signal.Notify(c, syscall.SIGCONT) }
+// handleStops calls release before SIGTSTP stops the process, and resume when it continues, until end is called.
+// release returns false if another program has the terminal.
+func handleStops(release func() bool, resume func()) (end func()) {
+	signals := make(chan os.Signal, 2)
+	signal.Notify(signals, syscall.SIGTSTP, syscall.SIGCONT)
+	go func() {
+		for sig := range signals {
+			switch {
+			case sig == syscall.SIGCONT:
+				resume()
+			case release() || isJob(): // ^Z in the other program stops both, if a shell can continue them
+				// The Go runtime keeps its handler of SIGTSTP after Notify, so only SIGSTOP stops the process.
+				_ = syscall.Kill(os.Getpid(), syscall.SIGSTOP) // a process may always signal itself
+			}
+		}
+	}()
+	return func() {
+		signal.Stop(signals)
+		close(signals)
+	}
+}
+
+// isJob reports whether a shell with job control has started the process: its group is not that of the session leader.
+func isJob() bool {
+	session, err := unix.Getsid(0)
+	group, groupErr := unix.Getpgid(0)
+	return err == nil && groupErr == nil && session != group
+}

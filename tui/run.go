@@ -12,6 +12,7 @@ import (
 	"time"
 
 	tea "charm.land/bubbletea/v2"
+	"github.com/charmbracelet/x/term"
 
 	"github.com/roboconf/workbench/tui/screen"
 )
@@ -69,19 +70,14 @@ func (s *stage) View() tea.View {
 	return v
 }
 
-// sendResumed sends resumed to a program each time that the process continues, until stop is called.
-func sendResumed(program *tea.Program) (stop func()) {
-	signals := make(chan os.Signal, 1)
-	notifyResume(signals)
-	go func() {
-		for range signals {
-			program.Send(resumed{})
+// inputRestorer returns a function that gives a terminal the modes that it has now.
+func inputRestorer(in io.Reader) func() {
+	if f, is := in.(term.File); is {
+		if state, err := term.GetState(f.Fd()); err == nil {
+			return func() { _ = term.Restore(f.Fd(), state) } // it fails if the terminal was closed
 		}
-	}()
-	return func() {
-		signal.Stop(signals)
-		close(signals)
 	}
+	return func() {}
 }
 
 // Show runs the terminal until the user quits or ctx ends. The screen is restored in any case.
@@ -112,7 +108,9 @@ func Show(ctx context.Context, cfg Config, in io.Reader, out io.Writer) error {
 	program = tea.NewProgram(&stage{Model: m, on: on, in: in},
 		tea.WithContext(ctx), tea.WithoutSignalHandler(), tea.WithInput(in), tea.WithOutput(on.Output()), tea.WithFPS(looks))
 	defer m.Abandon()
-	defer sendResumed(program)()
+	restore := inputRestorer(in)
+	// Send waits while another program has the terminal.
+	defer handleStops(func() bool { return on.Suspend(restore) }, func() { go program.Send(resumed{}) })()
 	_, err := program.Run()
 	on.Leave()
 	kept := m.sessions.finalSave()

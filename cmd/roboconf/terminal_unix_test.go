@@ -100,6 +100,29 @@ func TestTerminalAfterStop(t *testing.T) {
 	term.IsRestored()
 }
 
+// SIGTSTP gives the terminal back before the workbench stops.
+func TestTerminalIsReleasedForAStop(t *testing.T) {
+	term := sit(t, "hello", 80, 24)
+	before := len(term.Raw())
+	if err := term.Process().Signal(syscall.SIGTSTP); err != nil {
+		t.Fatal(err)
+	}
+	writes(t, term, before, "\x1b[?1049l", "\x1b[?25h")
+	term.IsRestored()
+	before = len(term.Raw())
+	wait.Until(t, "the next frame", func() error { // a SIGCONT may arrive before the process has stopped
+		if strings.Contains(term.Raw()[before:], "main.graph") {
+			return nil
+		}
+		return errors.Join(errors.New("it was not written"), term.Process().Signal(syscall.SIGCONT))
+	})
+	if err := term.Process().Signal(syscall.SIGCONT); err != nil {
+		t.Fatal(err)
+	}
+	term.Quit()
+	term.IsRestored()
+}
+
 // ^L writes the whole screen again, also below a dialog.
 func TestTerminalIsRedrawn(t *testing.T) {
 	term := sit(t, "hello", 80, 24)

@@ -141,7 +141,7 @@ var mayReach = map[string]struct{ reach, why string }{
 	"tui/cell":                  {cells, screen},
 	"tui/theme":                 {"tui/cell internal/i18n model/source model/diag " + cells, screen},
 	"tui/canvas/export":         {world + "tui/canvas tui/canvas/scene tui/cell golang.org/x/image golang.org/x/text " + cells, "documents do not depend on panes"},
-	"tui/...":                   {world + "runtime/plan editor/... tui/... internal/i18n samples course github.com/fsnotify/fsnotify github.com/sahilm/fuzzy golang.org/x/image golang.org/x/text " + cells, screen},
+	"tui/...":                   {world + "runtime/plan editor/... tui/... internal/i18n samples course github.com/fsnotify/fsnotify github.com/sahilm/fuzzy golang.org/x/image golang.org/x/text golang.org/x/sys " + cells, screen},
 	"tui/tuitest/terminal":      {"github.com/creack/pty golang.org/x/sys golang.org/x/text " + cells, "it runs whole programs"},
 	"tui/tuitest":               {"tui/cell golang.org/x/image " + cells, "it sends keys and reads screens, independent of the panes"},
 	"cmd/roboconf/lab":          {world + "github.com/emersion/... internal/javaprops runtime/... docker/... " + engine + "tui/live tui/sanitize github.com/charmbracelet/x/ansi tui/session editor/watch samples software.sslmate.com/... golang.org/x/crypto go.etcd.io/bbolt github.com/rabbitmq/amqp091-go github.com/fsnotify/fsnotify golang.org/x/sys", "cmd passes it to the terminal, which imports no adapter; it knows no pane"},

@@ -31,6 +31,8 @@ type Screen struct {
 	torn  bool       // other output was written, so the content of the terminal is unknown
 	whole bool       // the terminal supports synchronized output: it shows a frame when it is complete
 	point point
+
+	suspended bool // between Suspend and Resume
 }
 
 // point is the style of the cursor: 0 for hidden, otherwise the number that terminals use.
@@ -115,6 +117,25 @@ func (s *Screen) Leave() {
 	_ = s.leave(nil)
 }
 
+// Suspend releases the terminal before the process stops, and shows no frame until Resume. restore sets the modes of
+// the input. If another program has the terminal, Suspend does nothing and returns false.
+func (s *Screen) Suspend(restore func()) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.lent {
+		return false
+	}
+	if s.pen.Fullscreen() && !s.suspended {
+		// It fails if the terminal was closed. The modes of the Kitty keyboard belong to the alternate screen.
+		_, _ = io.WriteString(s.out, ansi.ResetModifyOtherKeys+ansi.ResetModeBracketedPaste+ansi.ResetModeFocusEvent+
+			ansi.ResetModeMouseButtonEvent+ansi.ResetModeMouseExtSgr+ansi.ResetStyle+
+			ansi.ResetModeAltScreenSaveCursor+ansi.SetCursorStyle(0)+ansi.SetModeTextCursorEnable)
+	}
+	s.suspended = true
+	restore()
+	return true
+}
+
 // Resume sets the modes of a view again after the process was stopped, and invalidates the screen.
 //
 // Program.RestoreTerminal of Bubble Tea 2.0.9 cannot do this: right after ReleaseTerminal, the goroutine of the old
@@ -127,10 +148,11 @@ func (s *Screen) Resume(in io.Reader, v tea.View) error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.suspended = false
 	if s.lent || !s.pen.Fullscreen() { // Bubble Tea is about to set the modes
 		return nil
 	}
-	modes := ansi.SetModeAltScreenSaveCursor + ansi.SetModeBracketedPaste
+	modes := ansi.SetModeAltScreenSaveCursor + ansi.SetModeBracketedPaste + ansi.SetModifyOtherKeys2
 	if v.MouseMode == tea.MouseModeCellMotion {
 		modes += ansi.SetModeMouseButtonEvent + ansi.SetModeMouseExtSgr
 	}
@@ -172,7 +194,7 @@ func (s *Screen) Show(g *cell.Grid, cursor *tea.Cursor) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	w, h := g.Size()
-	if s.lent || !s.hued || w == 0 || h == 0 {
+	if s.lent || s.suspended || !s.hued || w == 0 || h == 0 {
 		return nil
 	}
 	if err := s.enter(); err != nil {

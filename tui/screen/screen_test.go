@@ -127,6 +127,31 @@ func TestTheTerminalIsLent(t *testing.T) {
 	}
 }
 
+func TestSuspendReleasesTheTerminal(t *testing.T) {
+	g := open(t, 20, 4)
+	if _, err := g.Emulator.WriteString("$ roboconf"); err != nil {
+		t.Fatal(err)
+	}
+	g.frame = cell.New(20, 4)
+	g.frame.Put(0, 0, "a frame", cell.Style{})
+	g.others(ansi.SetModeBracketedPaste, true)
+	restored := 0
+	g.s.Suspend(func() { restored++ })
+	g.frame.Put(0, 1, "drawn meanwhile", cell.Style{})
+	g.show()
+	g.holds("$ roboconf")
+	if err := g.s.Resume(nil, tea.View{}); err != nil {
+		t.Fatal(err)
+	}
+	g.show()
+	g.holds("a frame\ndrawn meanwhile")
+
+	g.others(ansi.ResetModeBracketedPaste, false)
+	if g.s.Suspend(func() { restored++ }) || restored != 1 {
+		t.Errorf("the input was restored %d times, want once: not while another program has the terminal", restored)
+	}
+}
+
 // Showing the same frame again writes nothing.
 func TestTheSameFrameWritesNothing(t *testing.T) {
 	var out strings.Builder
