@@ -26,3 +26,24 @@ func TestCutLinesAreMarked(t *testing.T) {
 		t.Errorf("at the end:\n%s", d.screen())
 	}
 }
+
+// A mark shows on which sides tabs are cut or left out. The current tab is whole.
+func TestCutTabsAreMarked(t *testing.T) {
+	files := []string{"first.txt", "deploy.txt", "start.txt", "update.txt", "stop.txt", "last.txt"}
+	for w := 20; w < 80; w++ {
+		d := drive(t, w, 5)
+		for _, file := range files {
+			d.open(file, "text\n")
+		}
+		for _, file := range files {
+			d.open(file, "text\n")
+			row, _, _ := strings.Cut(d.screen(), "\n")
+			row = strings.TrimSpace(row)
+			left := strings.Contains(row, "first.txt") || strings.HasPrefix(row, "…")
+			right := strings.Contains(row, "last.txt") || strings.HasSuffix(row, "…")
+			if !left || !right || !strings.Contains(row, file) {
+				t.Fatalf("%s in %d columns: %q", file, w, row)
+			}
+		}
+	}
+}

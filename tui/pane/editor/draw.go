@@ -95,19 +95,28 @@ func (p *Pane) drawEmpty(f *frame) {
 
 func (p *Pane) drawTabs(f *frame) {
 	w, _ := f.g.Size()
-	x := 0
-	for i := p.firstTab(f, w); i < len(p.tabs); i++ {
+	more := f.Theme.Glyphs().Ellipsis
+	x, first := 0, p.firstTab(f, w)
+	if first > 0 {
+		x = f.g.Put(0, 0, more, f.style(theme.Muted))
+	}
+	for i := first; i < len(p.tabs); i++ {
 		name := p.tabName(f, i)
+		last := i == len(p.tabs)-1
+		cut := x+cell.Width(name) > w || !last && x+cell.Width(name+more)+1 > w
+		if cut { // the mark also stands for the tabs that follow
+			name = cell.Cut(name+more, w-x, more)
+		}
 		style := f.style(theme.Muted)
 		if i == p.at {
 			style = f.Theme.On(f.style(theme.Strong), theme.CursorLine)
 		}
 		to := f.g.Put(x, 0, name, style)
 		p.shape.tabs = append(p.shape.tabs, stretch{x, to, i})
-		x = f.g.Put(to, 0, f.Theme.Glyphs().V, f.style(theme.Border))
-		if x >= w {
+		if cut {
 			break
 		}
+		x = f.g.Put(to, 0, f.Theme.Glyphs().V, f.style(theme.Border))
 	}
 }
 
@@ -145,9 +154,10 @@ func (p *Pane) folderOf(tab int) string {
 
 // firstTab returns the first tab to draw so that the current one is visible.
 func (p *Pane) firstTab(f *frame, width int) int {
-	first, total := p.at, 0
+	mark := cell.Width(f.Theme.Glyphs().Ellipsis) // on each side where tabs are left out
+	first, total := p.at, min(len(p.tabs)-1-p.at, 1)*mark
 	for ; first >= 0; first-- {
-		if total += cell.Width(p.tabName(f, first)) + 1; total > width {
+		if total += cell.Width(p.tabName(f, first)) + 1; total+min(first, 1)*mark > width {
 			break
 		}
 	}
