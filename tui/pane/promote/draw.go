@@ -22,7 +22,7 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	switch {
 	case p.open != nil:
 	case p.found.Err != nil:
-		widget.Empty(g, t, "Cannot list the destinations: "+p.found.Err.Error(), "Press r to retry.")
+		widget.Empty(g, t, p.listError(), "Press r to retry.")
 		return
 	case !p.looked && p.looking:
 		widget.Empty(g, t, "Looking for destinations...", "")
@@ -76,14 +76,14 @@ func (p *Pane) drawPlaces(g *cell.Grid, f pane.Frame, brief bool) int {
 	}
 	y := firstPlace + len(p.all)
 	if p.found.Err != nil {
-		y = paragraph(g, t, 1, y, "Cannot list the destinations: "+p.found.Err.Error(), theme.Warning)
+		y = paragraph(g, t, 1, y, p.listError(), theme.Warning)
 	}
 	at, _ := p.place()
 	if at.Unknown != "" {
 		y = paragraph(g, t, 1, y, "It is not known whether it is deployed: "+at.Unknown, theme.Warning)
 	}
 	y = drawNeeds(g, t, y, "Requirements", at.Needs, brief)
-	if at.Off != "" {
+	if at.Off != "" && !p.explains(at) {
 		y = paragraph(g, t, 3, y, at.Off, theme.Severe)
 	}
 	if at.There != "" {
@@ -100,6 +100,20 @@ func (p *Pane) drawPlaces(g *cell.Grid, f pane.Frame, brief bool) int {
 		}
 	}
 	return drawNeeds(g, t, y, "Targets of the project", p.found.Targets, brief)
+}
+
+// listError says why the destinations are not listed. Severe problems are not quoted: their pane has them.
+func (p *Pane) listError() string {
+	why := p.found.Err.Error()
+	if p.wrong {
+		why = "fix the severe problems first"
+	}
+	return "Cannot list the destinations: " + why
+}
+
+// explains reports whether listError already says why a destination has no plan.
+func (p *Pane) explains(at live.Destination) bool {
+	return p.found.Err != nil && (p.wrong || at.Off == p.found.Err.Error())
 }
 
 // sign draws a glyph that shows whether something is fine.

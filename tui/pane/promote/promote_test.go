@@ -1,6 +1,7 @@
 package promote
 
 import (
+	"errors"
 	"strings"
 	"testing"
 
@@ -49,5 +50,19 @@ func TestDriftInFrench(t *testing.T) {
 		if text := g.Plain(); !strings.Contains(text, want) {
 			t.Errorf("want %q:\n%s", want, text)
 		}
+	}
+}
+
+// With a broken graph, the reason is given once, and in one language.
+func TestBrokenFilesInFrench(t *testing.T) {
+	err := errors.New("load /app: 6 severe problems, the first: this is neither an import nor the start of a component")
+	p := New()
+	p.wrong = true
+	p.Update(Opened{Destination: live.Destination{Title: "prod", Off: err.Error()}, Planned: true})
+	p.Update(Looked{Err: err})
+	g := cell.New(80, 20)
+	p.Draw(g, pane.Frame{Theme: theme.Plain().Speaking(i18n.French())})
+	if text := g.Plain(); strings.Count(text, "problèmes graves") != 1 || strings.Contains(text, "severe") {
+		t.Errorf("the pane shows\n%s", text)
 	}
 }
