@@ -2,6 +2,7 @@ package tui
 
 import (
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 
@@ -34,16 +35,29 @@ func (ed *edits) onDisk(change func(*workspace.Workspace) error, moved pane.Move
 	})
 }
 
-// createFile creates a file with the first text for its kind, and opens it.
+// createFile creates a file with the first text for its kind, and opens it. An environment gets the target that its
+// text names, if there is none.
 func (ed *edits) createFile(name string) {
-	f := refactor.NewFile(ed.snap.Result, name)
+	f, done := refactor.NewFile(ed.snap.Result, name), "created "+name
+	var target source.File
+	if file, is := refactor.TargetOf(name); is && ed.snap.Free(file) == nil {
+		target = refactor.NewFile(ed.snap.Result, file)
+		done = fmt.Sprintf("created %s, and its target %s", name, strings.TrimSuffix(path.Base(file), path.Ext(file)))
+	}
+	var cursor source.Span
+	if strings.HasPrefix(f.Text, "#!") { // this line must stay the first
+		cursor = source.Span{Start: len(f.Text), End: len(f.Text)}
+	}
 	ed.onDisk(func(ws *workspace.Workspace) error {
 		_, err := ws.Create(f)
+		if err == nil && target.Name != "" {
+			_, err = ws.Create(target)
+		}
 		return err
 	}, pane.Moved{}, func() {
 		ed.editor.Update(pane.Moved{Gone: []string{name}}) // a tab of a deleted file with this name has another text
-		ed.texts.show(pane.Show{File: name, Text: f.Text})
-		ed.message = pane.Tell{Text: "created " + name}
+		ed.texts.show(pane.Show{File: name, Text: f.Text, Span: cursor})
+		ed.message = pane.Tell{Text: done}
 	})
 }
 

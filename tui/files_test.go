@@ -43,13 +43,56 @@ func TestNewFileOfEachKind(t *testing.T) {
 			t.Errorf("%s has\n%s", tt.file, p.read(tt.file))
 		}
 		for _, found := range p.ws.Snapshot().Problems {
-			if found.Level() == diag.Severe && !strings.HasSuffix(tt.file, "other.properties") {
+			if found.Level() == diag.Severe {
 				t.Fatalf("after %s: %v", tt.file, found)
 			}
 		}
 	}
 	if info, err := os.Stat(filepath.Join(p.dir, "graph/MySQL/scripts/update.sh")); err != nil || info.Mode()&0o100 == 0 {
 		t.Errorf("the script cannot be executed: %v, %v", info, err)
+	}
+}
+
+// The name of a script is completed or refused, so that the script can run. Typing starts below its first line.
+func TestNewScript(t *testing.T) {
+	p := sit(t, "lamp", 120, 40)
+	newScript := func(typed string) {
+		p.Keys("ctrl+k", "f", "n", "s")
+		p.Type(typed + "\n")
+	}
+	for _, typed := range []string{"nobody", "nobody/start", "start.sh"} {
+		newScript(typed)
+		p.See("is not a component")
+	}
+	newScript("mysql/helper")
+	p.See("created graph/MySQL/scripts/helper.sh")
+	newScript("mysql")
+	p.See("Which script of MySQL?")
+	p.Keys("3")
+	p.See("created graph/MySQL/scripts/update.sh")
+	p.Type("\ntrue")
+	p.Keys("ctrl+s")
+	text := p.read("graph/MySQL/scripts/update.sh")
+	if !strings.HasPrefix(text, "#!/bin/sh\n") || !strings.HasSuffix(strings.TrimSpace(text), "\ntrue") {
+		t.Errorf("the script is\n%s", text)
+	}
+	if p.exists("graph/nobody.sh") || p.exists("graph/nobody") || p.exists("graph/mysql.sh") {
+		t.Error("a script was created that cannot run")
+	}
+}
+
+func TestNewEnvironmentGetsItsTarget(t *testing.T) {
+	p := sit(t, "lamp", 120, 40)
+	p.Keys("ctrl+k", "f", "n", "e")
+	p.Type("prod\n")
+	p.See("and its target prod", "target = prod")
+	if text := p.read(".roboconf/targets/prod.properties"); !strings.Contains(text, "handler = local") {
+		t.Errorf("the target is\n%s", text)
+	}
+	for _, found := range p.ws.Snapshot().Problems {
+		if found.Level() == diag.Severe {
+			t.Error(found)
+		}
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/roboconf/workbench/editor/langquery"
 	"github.com/roboconf/workbench/editor/names"
+	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/model/command"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/recipe"
@@ -62,6 +63,11 @@ func NewFile(r *load.Result, name string) source.File {
 		"{import}", strings.TrimPrefix(strings.TrimPrefix(inner, "graph/"), "instances/"),
 	).Replace(f.Text)
 	return f
+}
+
+// TargetOf returns the file of the target that the first text of an environment names; false for other files.
+func TargetOf(name string) (string, bool) {
+	return config.Path(config.Targets, stem(name)), name == config.Path(config.Environments, stem(name))
 }
 
 // newRecipeFile returns the generated file of a recipe that has a path; false if there is none.
@@ -183,6 +189,9 @@ handler = embedded
 embedded.ip =
 # embedded.ip = 192.0.2.11, 192.0.2.12
 # scp.user = debian
+#
+# For processes of this host, replace all of the above by:
+# handler = local
 `,
 	".roboconf/preferences.properties": `# How commands send e-mail, and how many machines rules may create.
 # mail.smtp.host = smtp.example.org

@@ -394,3 +394,12 @@ func FuzzRead(f *testing.F) {
 		}
 	})
 }
+
+// Without any target there is no other spelling, so the finding names the file that is missing.
+func TestMissingTargetFile(t *testing.T) {
+	files := shop()
+	delete(files, amazon)
+	if found := findings(files); len(found) != 1 || !strings.Contains(notes(found[0]), amazon+" does not exist") {
+		t.Errorf("got %v", found)
+	}
+}

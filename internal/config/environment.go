@@ -77,6 +77,8 @@ func (e Environment) findTargets(known []string) (entries []properties.Entry) {
 			}
 			if e.Suggest(p, entry.Value, names); len(names) == 0 && len(known) > 0 {
 				e.Note(p, diag.Say("there are %s", strings.Join(known, ", ")))
+			} else if len(names) == 0 {
+				e.Note(p, diag.Say("the file %s does not exist", Path(Targets, entry.Value)))
 			}
 		}
 	}

@@ -3,8 +3,10 @@ package files
 import (
 	"path"
 	"path/filepath"
+	"strconv"
 	"strings"
 
+	"github.com/roboconf/workbench/model/recipe"
 	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/tui/pane"
 )
@@ -22,10 +24,12 @@ type (
 // kind is a kind of file. The user types what stands between its folder and its extension.
 type kind struct{ key, title, folder, ext, hint string }
 
+const scriptExt = ".sh"
+
 var kinds = []kind{
 	{"g", "Graph: components and facets", "graph/", ".graph", "its name"},
 	{"i", "Instances of components", "instances/", ".instances", "its name"},
-	{"s", "Script of a recipe", "graph/", ".sh", "COMPONENT/scripts/start, or another action"},
+	{"s", "Script of a recipe", "graph/", scriptExt, "COMPONENT/scripts/start, or another action"},
 	{"c", "Command: changes instances", "commands/", ".commands", "its name"},
 	{"r", "Rule: runs a command after an event", "rules.autonomic/", ".drl", "its name"},
 	{"p", "Probe: raises events", "probes/", ".measures", "the name of its component"},
@@ -51,11 +55,53 @@ func (p *Pane) chooseKind() []pane.Intent {
 			Title: "New file " + k.folder + "*" + k.ext, Hint: k.hint,
 			Then: func(name string) []pane.Intent {
 				name = strings.TrimSuffix(strings.TrimPrefix(CleanName(name), k.folder), k.ext)
+				if k.ext == scriptExt {
+					return []pane.Intent{p.newScript(k.folder, name)}
+				}
 				return []pane.Intent{Create{k.folder + name + k.ext}}
 			},
 		}))
 	}
 	return []pane.Intent{c}
+}
+
+// newScript completes the name of a script to a place where recipes are read. For a component alone, it asks for the
+// action.
+func (p *Pane) newScript(folder, name string) pane.Intent {
+	typed, rest, _ := strings.Cut(strings.TrimSuffix(name, "/"), "/")
+	component, known := p.component(typed)
+	create := func(script string) Create { return Create{folder + component + "/" + script + scriptExt} }
+	switch {
+	case strings.Contains(rest, "/"): // its component may be written later
+		return create(rest)
+	case !known:
+		text := typed + " is not a component; type COMPONENT/scripts/start, or the name of a component"
+		return pane.Tell{Text: text, Problem: true}
+	case rest != "" && rest != recipe.Scripts:
+		return create(recipe.Scripts + "/" + rest)
+	}
+	c := pane.Choose{Title: "Which script of " + component + "?"}
+	for i, action := range recipe.Actions {
+		c.Options = append(c.Options, pane.Action{
+			ID: "script." + action, Key: strconv.Itoa(i + 1), Title: action + scriptExt,
+			Do: func() []pane.Intent { return []pane.Intent{create(recipe.Scripts + "/" + action)} },
+		})
+	}
+	return c
+}
+
+// component returns the name of a component as the graph writes it; the typed name if there is none.
+func (p *Pane) component(typed string) (name string, known bool) {
+	name = typed
+	if p.snap == nil || p.snap.Result == nil {
+		return name, false
+	}
+	for _, c := range p.snap.Result.App.Graph.Components() {
+		if c.Name == typed || !known && strings.EqualFold(c.Name, typed) {
+			name, known = c.Name, true
+		}
+	}
+	return name, known
 }
 
 // chosenFolder returns the selected folder, or that of the selected file, with a final slash; "" for the top.
