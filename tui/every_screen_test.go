@@ -102,7 +102,7 @@ func (r route) String() string {
 
 // first reports whether these words are new.
 func (c *crawler) first(words ...any) bool {
-	key := fmt.Sprint(words)
+	key := fmt.Sprintln(words...)
 	seen := c.seen[key]
 	c.seen[key] = true
 	return !seen

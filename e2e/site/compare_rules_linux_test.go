@@ -55,7 +55,15 @@ func TestElasticAsSimulated(t *testing.T) {
 		if err := change(flag); err != nil {
 			t.Fatal(err)
 		}
-		if got := s.reaction(t, from, want[len(want)-1]); !slices.Equal(got, want) {
+		got := s.reaction(t, from, want[len(want)-1])
+		if exists == 0 { // a simulated machine takes its software with it; this host stays, so the recipes run (LC-82)
+			ofWorker := func(line string) bool { return strings.HasPrefix(line, "/more1/worker ") }
+			if !slices.Contains(got, "/more1/worker STOPPING") || !slices.Contains(got, "/more1/worker UNDEPLOYING") {
+				t.Fatalf("the worker is not stopped and undeployed:\n%s", strings.Join(got, "\n"))
+			}
+			got, want = slices.DeleteFunc(got, ofWorker), slices.DeleteFunc(want, ofWorker)
+		}
+		if !slices.Equal(got, want) {
 			t.Fatalf("got\n%s\nsimulated\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 		}
 	}
