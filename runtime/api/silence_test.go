@@ -111,7 +111,12 @@ func TestProgramThatDoesNotReact(t *testing.T) {
 	if err := Call(WithTimeout(t.Context(), pingEvery), path, "GET /v1/status", nil, nil); !errors.Is(err, ErrUnresponsive) {
 		t.Errorf("the call ends with %v", err)
 	}
-	ping(t.Context(), serve(t)) // it returns
+	if err := Ping(WithTimeout(t.Context(), pingEvery), path); !errors.Is(err, ErrUnresponsive) {
+		t.Errorf("the ping ends with %v", err)
+	}
+	if err := Ping(WithTimeout(t.Context(), time.Hour), serve(t)); err != nil {
+		t.Errorf("the ping of a program that reacts ends with %v", err)
+	}
 }
 
 func TestAbandonedRequestIsNotExecuted(t *testing.T) {

@@ -37,6 +37,17 @@ func Timeout(ctx context.Context) time.Duration {
 	return DefaultTimeout
 }
 
+// Ping returns ErrUnresponsive if the program at a socket does not react within the timeout, see WithTimeout. The
+// program executes nothing.
+func Ping(ctx context.Context, socket string) error {
+	ctx, reacted := context.WithCancel(ctx)
+	defer reacted()
+	return watch(ctx, Timeout(ctx), func(ctx context.Context) {
+		ping(ctx, socket)
+		reacted()
+	})
+}
+
 // watch calls ping repeatedly until ctx ends. It returns ErrUnresponsive if none returns for the time of limit. It counts
 // ticks instead of reading the clock, so that the time during which this process is suspended does not count.
 func watch(ctx context.Context, limit time.Duration, ping func(context.Context)) error {

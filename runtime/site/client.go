@@ -70,6 +70,15 @@ func Gone(ctx context.Context, f Folder) (bool, error) {
 	return err == nil && unlock == nil, err
 }
 
+// Silent reports whether the manager of a deployment has its socket open but does not react, see api.Ping.
+func Silent(ctx context.Context, f Folder) bool {
+	at, err := f.socket()
+	if err == nil && at == "" {
+		at = f.sharedSocket()
+	}
+	return err == nil && errors.Is(api.Ping(ctx, at), api.ErrUnresponsive)
+}
+
 // subscribe is ask for a response without an end. It outlasts a manager that is suspended for a while.
 func (f Folder) subscribe(ctx context.Context, route string, parameters any, take func(json.RawMessage) error) error {
 	return f.ask(api.WithTimeout(ctx, api.Never), route, parameters, take)
