@@ -51,7 +51,11 @@ func (c Changes) Empty() bool { return c.Plan.Empty() }
 // Doable returns the number of steps that can be executed, without refused ones.
 func (c Changes) Doable() int {
 	if c.New {
-		return len(c.Lines())
+		steps := len(c.Images)
+		for range model.Walk(c.from.App.Instances) {
+			steps++
+		}
+		return steps
 	}
 	return len(c.Images) + len(c.Plan.Steps)
 }
