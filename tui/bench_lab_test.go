@@ -28,6 +28,9 @@ type Bench struct {
 	Choices []string           // what was done about it
 	Good    *model.Application // the last good version; nil for none
 	Done    []string           // the operations and faults that reached it
+	Silent  bool               // its manager does not answer
+	During  func()             // is called while a plan is applied
+	Fails   error              // the result of applying a plan
 	First   string             // the steps of a new lab, one a line; "" for one that creates everything
 }
 
@@ -56,6 +59,7 @@ func (b *Bench) Break(f fault.Fault) error {
 func (b *Bench) View() *live.View {
 	v := *b.Session.View()
 	v.Place, v.Pace, v.Real, v.Log, v.Printed = "LAB", "", true, &b.Log, b.Log.End()
+	v.Silent = b.Silent
 	return &v
 }
 
@@ -88,7 +92,13 @@ func (b *Bench) ProposeBack(ctx context.Context) (live.Plan, error) {
 func (b *Bench) Accept(p live.Plan) live.Work {
 	return func(_ context.Context, tell func(string)) error {
 		b.Uses = ""
-		tell("doing it")
+		tell("doing it: " + strings.Repeat("a long step, ", 10))
+		if b.During != nil {
+			b.During()
+		}
+		if b.Fails != nil {
+			return b.Fails
+		}
 		b.Session.Accept(p)
 		if _, over, _ := b.Applied(); !over {
 			b.rest()

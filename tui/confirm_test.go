@@ -45,7 +45,7 @@ func TestEditsStayOutOfAnEnvironment(t *testing.T) {
 func TestPromoteAsksForAPlanThatWasNotSeen(t *testing.T) {
 	for name, before := range map[string]func(p *labour){
 		"from another lens": func(p *labour) { p.Keys("ctrl+k", "3", "ctrl+k", "1"); p.command(">", "deploy") },
-		"with unsaved text": func(p *labour) { p.Type("# a comment\n"); p.Keys("ctrl+k", "3", "enter") },
+		"with unsaved text": func(p *labour) { p.Type("# a comment\n"); p.Keys("ctrl+k", "3", "enter", "y") },
 		"another plan, after a simulation": func(p *labour) {
 			p.first = "+ create something else  wanted, not there"
 			p.Keys("f5", "s", "ctrl+k", "3", "enter")

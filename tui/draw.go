@@ -160,32 +160,16 @@ func (m *Model) drawRun(left int) int {
 	t := m.look
 	text, role := m.problemCount()
 	if m.jobs.job != nil {
-		text = t.Say(m.jobs.progress()) + "  " + text
+		run := ""
+		if m.runs.lab != nil {
+			run = m.runSummary(m.runs.lab.View(), 0) + "  "
+		}
+		text = run + m.jobs.progress(m.layout.w-left-cell.Width(run+text)-3) + "  " + text
 	} else if v := m.runs.current(); v != nil && v.Past != nil {
 		text, role = t.Say(m.runs.pastTitle(v)), theme.Match
 	} else if v != nil {
-		started, waiting, failed := summary(v)
-		run := t.Say(v.Place)
-		if name := m.runs.option.Environment; name != "" {
-			run = cell.Cut(strings.ToUpper(name), m.layout.w/5, t.Glyphs().Ellipsis)
-		}
-		if m.runs.sim != nil {
-			run += " " + pane.Clock(v.Now)
-		}
-		if v.Pace != "" {
-			run += " " + cell.Cut(t.Say(v.Pace), max(m.layout.w/2-left, 16), t.Glyphs().Ellipsis)
-		}
-		run += fmt.Sprintf("  %s%d/%d", t.Glyphs().Started, started, len(v.Statuses))
-		if waiting > 0 {
-			run += fmt.Sprintf(" %s%d", t.Glyphs().Unresolved, waiting)
-		}
-		if failed > 0 {
-			run += fmt.Sprintf(" %s%d", t.Glyphs().Problem, failed)
-		}
-		if n := len(v.Faults); n > 0 {
-			run += "  " + t.Say(count(n, "fault", "faults"))
-		}
-		if v.Behind && m.runs.inEnvironment() {
+		run := m.runSummary(v, max(m.layout.w/2-left, 16))
+		if v.Behind && m.runs.choosesFirst() {
 			run += t.Say("  F5 shows the plan")
 		} else if v.Behind {
 			run += t.Say("  F5 applies the text")
@@ -199,12 +183,40 @@ func (m *Model) drawRun(left int) int {
 	if role == theme.Match {
 		style = t.Style(role) // highlight that the past is shown
 	}
+	text = cell.Cut(text, max(m.layout.w-left-1, 0), t.Glyphs().Ellipsis)
 	at := m.layout.w - cell.Width(text) - 1
-	if at < left {
-		return m.layout.w
-	}
 	m.grid.Put(at, 0, text, style)
 	return at
+}
+
+// runSummary returns the name of a run, its pace within a number of columns, and the counts of its instances.
+func (m *Model) runSummary(v *live.View, paceWidth int) string {
+	t, g := m.look, m.look.Glyphs()
+	run := t.Say(v.Place)
+	if name := m.runs.option.Environment; name != "" {
+		run = cell.Cut(strings.ToUpper(name), m.layout.w/5, g.Ellipsis)
+	}
+	if m.runs.sim != nil {
+		run += " " + pane.Clock(v.Now)
+	}
+	if v.Silent {
+		return fmt.Sprintf("%s %s  ?/%d", run, t.Say("does not answer"), len(v.Statuses))
+	}
+	if v.Pace != "" && paceWidth > 0 {
+		run += " " + cell.Cut(t.Say(v.Pace), paceWidth, g.Ellipsis)
+	}
+	started, waiting, failed := summary(v)
+	run += fmt.Sprintf("  %s%d/%d", g.Started, started, len(v.Statuses))
+	if waiting > 0 {
+		run += fmt.Sprintf(" %s%d", g.Unresolved, waiting)
+	}
+	if failed > 0 {
+		run += fmt.Sprintf(" %s%d", g.Problem, failed)
+	}
+	if n := len(v.Faults); n > 0 {
+		run += "  " + t.Say(count(n, "fault", "faults"))
+	}
+	return run
 }
 
 // problemCount returns the number of problems of the most severe level.

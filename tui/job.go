@@ -9,8 +9,10 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
+	"github.com/roboconf/workbench/tui/cell"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
+	"github.com/roboconf/workbench/tui/pane/promote"
 )
 
 // jobs runs long tasks outside of the loop.
@@ -55,14 +57,14 @@ func (jb *jobs) work(what string, do live.Work, then func(error)) {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	j := &job{what: what, cancel: cancel, since: jb.cfg.Now()}
-	jb.job = j
+	jb.set(j)
 	jb.later(func() tea.Msg {
 		err := do(ctx, j.progress.tell)
 		cancelled := ctx.Err() != nil
 		cancel()
 		return outcome(func() {
 			if jb.job == j {
-				jb.job = nil
+				jb.set(nil)
 				jb.prefs.alertDone(j)
 			}
 			if cancelled && errors.Is(err, context.Canceled) {
@@ -74,6 +76,12 @@ func (jb *jobs) work(what string, do live.Work, then func(error)) {
 	})
 }
 
+// set notes the job that runs; nil for none.
+func (jb *jobs) set(j *job) {
+	jb.job = j
+	jb.panes["promote"].Update(promote.Busy(jb.busy()))
+}
+
 // busy explains why no other long task can start; "" if one can.
 func (jb *jobs) busy() string {
 	if jb.job == nil {
@@ -82,17 +90,23 @@ func (jb *jobs) busy() string {
 	return jb.job.what + " goes on; Shift+F5 cancels it"
 }
 
-// progress describes the job: a spinner, its last text, and its duration if it is long.
-func (jb *jobs) progress() string {
+// progress describes the job: a spinner, its last text, and its duration if it is long. The text is cut so that
+// all fits into a number of columns.
+func (jb *jobs) progress(room int) string {
 	since := jb.cfg.Now().Sub(jb.job.since)
 	text := jb.job.progress.last()
 	if text == "" {
 		text = jb.job.what
 	}
 	signs := []string{jb.look.Glyphs().Moving, jb.look.Glyphs().Started, jb.look.Glyphs().Moving, jb.look.Glyphs().NotDeployed}
-	text = signs[int(since/(250*time.Millisecond))%len(signs)] + " " + text
+	text = signs[int(since/(250*time.Millisecond))%len(signs)] + " " + jb.look.Say(text)
+	end := ""
 	if since >= 2*time.Second {
-		text += fmt.Sprintf(" %ds", int(since.Seconds()))
+		end = fmt.Sprintf(" %ds", int(since.Seconds()))
 	}
-	return text + "  Shift+F5 cancels"
+	const shortest = 8 // columns that the text keeps
+	if hint := jb.prefs.withKeyNames(jb.look.Say("Shift+F5 cancels")); room-cell.Width(end+hint)-2 >= shortest {
+		end += "  " + hint
+	}
+	return cell.Cut(text, max(room-cell.Width(end), 1), jb.look.Glyphs().Ellipsis) + end
 }

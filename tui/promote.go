@@ -16,6 +16,7 @@ import (
 // showPromote shows the possible destinations of the application.
 func (rs *runs) showPromote() {
 	rs.lens(Promote, "promote")
+	rs.panes["promote"].Update(promote.Requested(true))
 	rs.runPreflight()
 }
 
@@ -128,7 +129,7 @@ func (rs *runs) showOpen() {
 // showOpenPlan sends the open lab to the Promote pane, with the plan that updates it.
 func (rs *runs) showOpenPlan(p live.Plan, err error) {
 	d := rs.option.destination()
-	d.Steps, d.Foreseen = p.Steps, p.Foreseen
+	d.Steps, d.Remarks, d.Foreseen = p.Steps, max(len(p.Steps)-p.Doable, 0), p.Foreseen
 	if err != nil {
 		d.Off = err.Error()
 	}
@@ -151,14 +152,26 @@ func (rs *runs) lookAgain() {
 	rs.runPreflight()
 }
 
-// promote executes the displayed plan. It asks first if the plan has changed since, if it is not on the screen, or if
-// it was made without the unsaved text.
+// promote executes the displayed plan. It asks first if the plan has changed since, if it is not on the screen, if the
+// user did not ask for it, or if it was made without the unsaved text.
 func (rs *runs) promote(g promote.Go) {
-	c := consent{}
+	c := consent{unrequested: g.Unrequested}
 	if rs.layout.focus == "promote" && len(rs.snap.Dirty) == 0 {
 		c.seen = g.Steps
 	}
-	rs.texts.savedAll(func() { rs.atDestination(g.Place, func() { rs.propose(c) }) })
+	rs.askToSave(func() { rs.atDestination(g.Place, func() { rs.propose(c) }) })
+}
+
+// askToSave calls then once all files are saved, because plans are made from them. It asks before it saves.
+func (rs *runs) askToSave(then func()) {
+	files := rs.unsaved()
+	if len(files) == 0 {
+		then()
+		return
+	}
+	lines := append([]string{"Unsaved text is not in the plan."}, indented(files)...)
+	c := pane.Confirm{Title: "Save these files, then show the plan?", Lines: lines}
+	rs.confirm(c, func() { rs.texts.savedAll(then) })
 }
 
 // atDestination opens a destination, then calls then.
@@ -196,7 +209,7 @@ func (rs *runs) proposeBack() {
 		case len(plan.Steps) == 0:
 			rs.message = pane.Tell{Text: "the last good version is the one that runs"}
 		default:
-			rs.confirmPlan(plan)
+			rs.confirmPlan(plan, false)
 		}
 	})
 }

@@ -110,3 +110,113 @@ func TestDriftInPromote(t *testing.T) {
 		t.Errorf("done: %q, want %q", p.lab.Choices, want)
 	}
 }
+
+// Enter does not confirm a plan that appeared by itself, however often it is pressed.
+func TestEnterAsksForAPlanThatAppeared(t *testing.T) {
+	grow := func(p *labour) { p.countApps("2", "3") }
+	for name, before := range map[string]func(p *labour){
+		"destroyed": func(p *labour) { p.Type("xstaging\n") },
+		"closed":    func(p *labour) { p.Keys("c") },
+		"declined":  func(p *labour) { grow(p); p.Keys("r", "f5", "e", "esc") },
+		"no return": func(p *labour) { grow(p); p.Keys("r", "b", "enter") },
+		"failed": func(p *labour) {
+			grow(p)
+			p.lab.Fails = errors.New("exit code 127")
+			p.Keys("r", "enter", "enter")
+			p.lab.Fails = nil
+		},
+		"a lab was destroyed": func(p *labour) { p.Keys("down", "enter", "x", "y") },
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := push(t, 80, 24)
+			before(p)
+			p.Keys("enter")
+			p.See("Do this in")
+			if name == "destroyed" && len(p.lab.Done) > 0 {
+				t.Fatalf("staging got %q", p.lab.Done)
+			}
+			p.untouched(func() {
+				p.Keys("enter", "enter")
+				p.See("Do this in")
+				p.Keys("enter")
+			})
+			done := len(p.lab.Done)
+			if p.Keys("r", "enter"); len(p.lab.Done) == done {
+				t.Errorf("the plan that was asked for is not applied\n%s", p.Screen())
+			}
+		})
+	}
+}
+
+func TestDestroyWhereNothingIsClosesNothing(t *testing.T) {
+	p := push(t, 80, 24)
+	p.untouched(func() { p.Keys("down", "x") })
+	p.See("nothing is deployed there", "STAGING")
+}
+
+func TestPlanOfAnEnvironmentAsksBeforeItSaves(t *testing.T) {
+	for _, keys := range [][]string{{"f5", "e"}, {"ctrl+k", "3", "enter"}} {
+		p := push(t, 80, 24)
+		saved := p.read(instances)
+		p.choose("/app2")
+		p.Keys("delete", "ctrl+k", "3")
+		p.See("Unsaved text is not in the plan.")
+		for _, no := range []string{"esc", "enter"} {
+			p.Keys(keys...)
+			p.See("Save these files, then show the plan?", instances)
+			if p.Keys(no); p.read(instances) != saved {
+				t.Fatalf("%v, %s saved the text", keys, no)
+			}
+		}
+		p.Keys(append(keys, "y")...)
+		p.See("undeploy /app2", "type staging")
+	}
+}
+
+func TestSilentManagerIsShown(t *testing.T) {
+	p := push(t, 80, 24)
+	p.Keys("r")
+	p.lab.Silent = true
+	p.hear()
+	p.See("STAGING does not answer  ?/10", "? staging", "the states are not known")
+	p.Miss("up to date")
+	p.lab.Silent = false
+	p.hear()
+	p.See("STAGING  ●10/10", "● staging")
+}
+
+// While a plan is applied, the title keeps the environment and no refused key is hinted. A failure ends the progress.
+func TestPlanThatFails(t *testing.T) {
+	p := push(t, 80, 24)
+	p.countApps("2", "3")
+	during := ""
+	p.lab.Fails = errors.New("exit code 127")
+	p.lab.During = func() { during = p.m.View().Content }
+	p.Keys("r", "enter", "esc")
+	for _, want := range []string{"STAGING  ●10/10", "Shift+F5 cancels", "In progress"} {
+		if !strings.Contains(during, want) || strings.Contains(during, "roll back") {
+			t.Errorf("want %q, and no hint for b\n%s", want, during)
+		}
+	}
+	p.See("Failed: not all steps were applied", "roll back")
+	p.Keys("ctrl+k", "3")
+	p.See("Plan: 2 steps")
+}
+
+func TestAttachedLabOffersItsPlan(t *testing.T) {
+	p := returnTo(t, runningLab(nil))
+	p.countApps("2", "3")
+	p.See("F5 shows the plan")
+	p.Keys("f5")
+	p.See("Show the plan for the lab")
+	p.Keys("enter")
+	p.See("Do this in the lab?", "add instance /app3")
+}
+
+func TestPlanCountsOnlySteps(t *testing.T) {
+	p := push(t, 80, 24)
+	p.lab.Uses = "! run on this host: true  graph/VM/target.properties"
+	p.countApps("2", "3")
+	p.Keys("r")
+	p.See("Plan: 2 steps", "! run on this host")
+}

@@ -99,7 +99,7 @@ func (rs *runs) start() {
 	switch {
 	case rs.past.record, rs.sim != nil && rs.past.view != nil:
 		rs.goOn()
-	case rs.run == nil, rs.attached, rs.inEnvironment():
+	case rs.run == nil, rs.choosesFirst():
 		rs.begin()
 	case rs.lab != nil || rs.run.View().Behind:
 		rs.propose(consent{})
@@ -108,6 +108,9 @@ func (rs *runs) start() {
 		rs.showRun()
 	}
 }
+
+// choosesFirst reports whether F5 offers the plan of the open lab among the other runs, instead of showing it at once.
+func (rs *runs) choosesFirst() bool { return rs.attached || rs.inEnvironment() }
 
 // checkModel reports whether the model can be run. Otherwise it shows the problems.
 func (rs *runs) checkModel(what string) bool {
@@ -151,7 +154,7 @@ func (rs *runs) begin() {
 	if rs.lab != nil {
 		c.Lines = []string{rs.option.where() + " keeps running if you choose another run."}
 	}
-	if l := rs.option; rs.inEnvironment() {
+	if l := rs.option; rs.choosesFirst() {
 		c.At = len(c.Options)
 		c.Options = append(c.Options, rs.labOption("run.plan", "e", "Show the plan for "+l.where(), func() { rs.openLab(l) }))
 	}
@@ -238,6 +241,8 @@ func firstLine(err error) string {
 type consent struct {
 	seen  []string // the steps that the user accepted in Promote
 	saved bool     // the setting that applies saved changes
+	// unrequested is set if Enter was pressed on a plan that the user had not asked for. The default answer is no.
+	unrequested bool
 }
 
 // propose computes the plan that updates the run. A simulation returns it at once, a lab has to check its files and
@@ -251,8 +256,11 @@ func (rs *runs) propose(c consent) {
 		rs.proposed(plan, c, err)
 		return
 	}
-	lab := rs.lab
-	rs.texts.savedAll(func() {
+	lab, save := rs.lab, rs.texts.savedAll
+	if rs.inEnvironment() {
+		save = rs.askToSave
+	}
+	save(func() {
 		if rs.lab != lab {
 			return
 		}
@@ -311,18 +319,19 @@ func (rs *runs) proposed(p live.Plan, c consent, err error) {
 	case agreed && p.Doable > 0 && !p.Untrusted && !p.Undeploys:
 		rs.accept(p)
 	default:
-		rs.confirmPlan(p)
+		rs.confirmPlan(p, c.unrequested)
 	}
 }
 
-// confirmPlan shows a plan and executes it after confirmation. In an environment the default is no, and a plan that
-// stops something needs the name of the environment.
-func (rs *runs) confirmPlan(p live.Plan) {
+// confirmPlan shows a plan and executes it after confirmation. The default is no in an environment, and for a plan
+// that is unrequested. In an environment, a plan that stops something needs its name.
+func (rs *runs) confirmPlan(p live.Plan, unrequested bool) {
 	if p.Doable == 0 {
 		rs.do(pane.Read{Title: "This cannot be changed while it runs", Text: strings.Join(p.Steps, "\n")})
 		return
 	}
-	c := pane.Confirm{Title: rs.planTitle(p), Lines: p.Steps, Yes: !p.Undeploys && !p.Untrusted && !rs.inEnvironment()}
+	c := pane.Confirm{Title: rs.planTitle(p), Lines: p.Steps}
+	c.Yes = !p.Undeploys && !p.Untrusted && !unrequested && !rs.inEnvironment()
 	if p.Foreseen != nil {
 		c.Lines = slices.Concat(c.Lines, []string{"", "Simulated before:"}, p.Foreseen)
 	}
@@ -351,6 +360,7 @@ func (rs *runs) accept(p live.Plan) {
 		rs.panes["promote"].Update(promote.Doing(p.Steps))
 	}
 	rs.jobs.work("applying the plan", rs.run.Accept(p), func(err error) {
+		rs.panes["promote"].Update(promote.Applied{Err: err})
 		rs.showRun()
 		switch {
 		case rs.sim != nil: // the simulation executes the steps in virtual time

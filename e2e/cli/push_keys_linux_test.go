@@ -102,6 +102,8 @@ func (p *staging) workbench(t *testing.T, dir, want string) (term clitest.Termin
 func applies(t *testing.T, term clitest.Terminal, step, confirm, then string) {
 	t.Helper()
 	term.Press("\x1b[15~e") // F5, then the plan
+	term.Shows("Save these files, then show the plan?")
+	term.Press("y")
 	term.Shows(step, "Do this in")
 	term.Press(confirm)
 	term.Shows("applied 2 steps", then)

@@ -95,6 +95,8 @@ type View struct {
 	Automation manager.Automation
 	// Behind reports that the text has changed since it was last applied: F5 applies the changes.
 	Behind bool
+	// Silent reports that the manager does not answer. The states on its machines are Unknown then.
+	Silent bool
 	// Record is the trace file that the run was read from; "" for a live run.
 	Record string
 	// Past is set if this is an earlier moment; nil is the present. Then Trace, Len and the log contain later

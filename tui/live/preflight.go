@@ -19,6 +19,7 @@ type Destination struct {
 	Title       string
 	Needs       []Requirement
 	Steps       []string // in order, with the reasons; empty if everything is up to date
+	Remarks     int      // how many lines of Steps are no steps, such as those marked "!"
 	Foreseen    []string // what a simulation says of the steps
 	There       string   // description of an existing deployment; "" for none
 	Off         string   // why the steps are unknown

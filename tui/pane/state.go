@@ -55,7 +55,7 @@ func LookAt(t *theme.Theme, s manager.Status) Look {
 func Doubt(s manager.Status) string {
 	switch {
 	case s.Unknown:
-		return "its agent has not answered yet"
+		return "its agent or the manager has not answered"
 	case s.Unreachable != nil && !s.Machine:
 		return "its machine " + s.Unreachable.Machine + " does not answer"
 	case len(s.UsesUnreachable) > 0:

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/tui/cell"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
@@ -66,7 +68,7 @@ func (p *Pane) drawPlaces(g *cell.Grid, f pane.Frame, brief bool) int {
 	for i, at := range p.all {
 		y := firstPlace + i
 		x := sign(g, t, 1, y, at.Ready())
-		if at.Unknown != "" && at.Ready() {
+		if at.Unknown != "" && at.Ready() || p.silent() && placeOf(at) == placeOf(p.open.Destination) {
 			g.Put(1, y, "?", t.Style(theme.Warning))
 		}
 		g.Put(x, y, cell.Cut(t.Say(at.Title), w-x-1, t.Glyphs().Ellipsis), t.Style(theme.Text))
@@ -89,8 +91,14 @@ func (p *Pane) drawPlaces(g *cell.Grid, f pane.Frame, brief bool) int {
 	if at.There != "" {
 		y = paragraph(g, t, 1, y, "Already deployed: "+at.There, theme.Text)
 	}
+	if p.atOpen() && p.silent() {
+		y = paragraph(g, t, 1, y, "Its manager does not answer, so the states are not known.", theme.Warning)
+	}
 	if p.atOpen() {
 		y = p.drawDrifts(g, t, y)
+	}
+	if p.unsaved {
+		y = paragraph(g, t, 1, y, "Unsaved text is not in the plan.", theme.Warning)
 	}
 	if at.Foreseen != nil && !brief {
 		g.Put(1, y+1, t.Say("Simulated before:"), t.Style(theme.Strong))
@@ -162,7 +170,7 @@ func (p *Pane) drawSteps(g *cell.Grid, t *theme.Theme) {
 	w, h := g.Size()
 	steps, lines := p.steps(), p.lines()
 	p.room = max(h-2, 0)
-	x := g.Put(1, 0, t.Say(p.heading(len(steps))), t.Style(theme.Strong)) + 2
+	x := g.Put(1, 0, t.Say(p.heading()), t.Style(theme.Strong)) + 2
 	if p.executing() && p.view != nil {
 		p.drawBar(g, t, x)
 	}
@@ -170,12 +178,14 @@ func (p *Pane) drawSteps(g *cell.Grid, t *theme.Theme) {
 		at, _ := p.place()
 		text := "Nothing to do: the deployment is up to date."
 		switch {
-		case p.atOpen() && (!p.open.Planned || at.Off != ""):
+		case p.atOpen() && (!p.open.Planned || at.Off != "" || p.silent()):
 			text = "Press Enter to compare the deployment with the files."
 		case mayExist(at):
 			text = "Press Enter to open the deployment and compare it with the files."
 		case !at.Ready():
 			text = "Fix the missing requirements, then press r."
+		case p.unsaved:
+			text = "Nothing to do for the saved files."
 		}
 		paragraph(g, t, 1, 1, text, theme.Muted)
 		return
@@ -194,18 +204,40 @@ func (p *Pane) drawSteps(g *cell.Grid, t *theme.Theme) {
 }
 
 // heading returns a heading that says whether the steps are planned, running or done.
-func (p *Pane) heading(steps int) string {
-	switch started, all := p.progress(); {
-	case !p.executing() && steps == 0:
+func (p *Pane) heading() string {
+	at, _ := p.place()
+	switch steps := len(at.Steps) - at.Remarks; {
+	case p.executing():
+		return p.result()
+	case steps == 0:
 		return "Plan"
-	case !p.executing() && steps == 1:
+	case steps == 1:
 		return "Plan: 1 step"
-	case !p.executing():
+	default:
 		return fmt.Sprintf("Plan: %d steps", steps)
-	case all > 0 && started == all:
-		return "Done: everything is started"
 	}
-	return "In progress"
+}
+
+const inProgress = "In progress"
+
+// result returns the heading of executed steps. Instances may still be starting when all steps were applied.
+func (p *Pane) result() string {
+	failed := func(s manager.Status) bool { return s.Failure != nil || s.State == lifecycle.Problem }
+	switch started, all := p.progress(); {
+	case p.applied == nil && p.busy != "":
+		return inProgress
+	case p.applied == nil:
+		return "Cancelled: not all steps were applied"
+	case p.applied.Err != nil:
+		return "Failed: not all steps were applied"
+	case p.silent():
+		return "The result is not known"
+	case started == all:
+		return "Done: everything is started"
+	case slices.ContainsFunc(p.view.Statuses, failed):
+		return "Failed: not everything is started"
+	}
+	return inProgress
 }
 
 // progress returns the number of started instances and of all instances.

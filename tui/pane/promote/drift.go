@@ -49,7 +49,7 @@ func (p *Pane) driftAction() pane.Action {
 	if len(p.drifted.List) == 0 || !p.atOpen() {
 		off = "nobody changed a machine"
 	}
-	return pane.Action{ID: "promote.drift", Key: "d", Title: "Changes by others", Off: off, Do: func() []pane.Intent {
+	return pane.Action{ID: "promote.drift", Key: "d", Title: "Changes by others", Off: pane.First(p.busy, off), Do: func() []pane.Intent {
 		if len(p.drifted.List) == 1 {
 			return p.resolve(p.drifted.List[0])
 		}

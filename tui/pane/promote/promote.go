@@ -2,6 +2,7 @@
 package promote
 
 import (
+	"cmp"
 	"slices"
 
 	tea "charm.land/bubbletea/v2"
@@ -19,8 +20,16 @@ type (
 	// Go applies a plan at a destination. Steps are those that the user has seen; nil for none.
 	Go struct {
 		Place
-		Steps []string
+		Steps       []string
+		Unrequested bool // the user did not ask for the plan, see Requested
 	}
+	// Requested says whether the user asked for the plan that is shown. Any other plan may have appeared between two
+	// keys, so Enter does not confirm it.
+	Requested bool
+	// Busy says why nothing else can start; "" once the task has ended.
+	Busy string
+	// Applied reports the result of the steps of Doing. It follows the end of Busy, unless they were cancelled.
+	Applied struct{ Err error }
 	// Back returns a deployment to its last good version.
 	Back struct{ Place }
 	// Destroy removes a deployment.
@@ -62,6 +71,11 @@ type Pane struct {
 	doing   []string // the steps being executed; nil before
 	wrong   bool     // the project has errors, so it cannot run
 	drifted Drifted
+
+	requested bool     // see Requested
+	unsaved   bool     // some text is not saved, so it is in no plan
+	busy      string   // see Busy
+	applied   *Applied // the result of doing; nil if there is none
 }
 
 // New returns a pane without destinations.
@@ -78,7 +92,7 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 	switch msg := msg.(type) {
 	case Look:
 		p.looking = true
-		if started, all := p.progress(); started == all {
+		if p.result() != inProgress {
 			p.doing = nil
 		}
 	case Looked:
@@ -91,14 +105,20 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 			p.choose(placeOf(msg.Destination))
 		}
 	case Closed:
-		p.open, p.doing, p.drifted = nil, nil, Drifted{}
+		p.open, p.doing, p.drifted, p.requested = nil, nil, Drifted{}, false
 		p.merge()
 	case Drifted:
 		p.drifted = msg
 	case Doing:
-		p.doing, p.top = msg, 0
+		p.doing, p.top, p.applied = msg, 0, nil
+	case Applied:
+		p.applied = &msg
+	case Requested:
+		p.requested = bool(msg)
+	case Busy:
+		p.busy, p.requested = string(msg), false
 	case pane.Snapshot:
-		p.wrong = check.Blocked(msg.Now.Problems)
+		p.wrong, p.unsaved = check.Blocked(msg.Now.Problems), len(msg.Now.Dirty) > 0
 	case pane.Running:
 		p.view = msg.View
 	case tea.KeyPressMsg:
@@ -106,13 +126,13 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 			return intents
 		}
 		if p.list.Key(msg.String()) {
-			p.top, p.drawn = 0, false
+			p.top, p.drawn, p.requested = 0, false, true
 		}
 	case tea.MouseWheelMsg:
 		p.scroll(pane.Wheel(msg))
 	case tea.MouseClickMsg:
 		if p.list.Click(msg.Y - firstPlace) {
-			p.top, p.drawn = 0, false
+			p.top, p.drawn, p.requested = 0, false, true
 		}
 	}
 	return nil
@@ -151,6 +171,9 @@ func (p *Pane) atOpen() bool {
 	at, some := p.place()
 	return some && p.open != nil && placeOf(at) == placeOf(p.open.Destination)
 }
+
+// silent reports whether the manager of the open destination does not answer.
+func (p *Pane) silent() bool { return p.open != nil && p.view != nil && p.view.Silent }
 
 // executing reports whether the steps that are shown are being executed, or were.
 func (p *Pane) executing() bool { return p.doing != nil && p.atOpen() }
@@ -200,15 +223,21 @@ func (p *Pane) Actions() []pane.Action {
 		absent = "nothing is deployed there"
 	}
 	seen := at.Steps
-	if !p.drawn || p.executing() {
+	if !p.drawn || !p.requested || p.executing() {
 		seen = nil
+	}
+	closed, absent = cmp.Or(p.busy, closed), cmp.Or(p.busy, absent)
+	deploy := opening(at, Go{placeOf(at), seen, !p.requested})
+	refresh := func() []pane.Intent {
+		p.requested = true
+		return []pane.Intent{Look{}}
 	}
 	scroll := func(pages int) func() []pane.Intent {
 		return func() []pane.Intent { return p.scroll(pages * max(p.room-1, 1)) }
 	}
 	return []pane.Action{
-		{ID: "promote.go", Key: "enter", Title: "Deploy", Off: p.deployOff(), Do: opening(at, Go{placeOf(at), seen})},
-		{ID: "promote.look", Key: "r", Title: "Refresh", Do: func() []pane.Intent { return []pane.Intent{Look{}} }},
+		{ID: "promote.go", Key: "enter", Title: "Deploy", Off: p.deployOff(), Do: deploy},
+		{ID: "promote.look", Key: "r", Title: "Refresh", Off: p.busy, Do: refresh},
 		{ID: "promote.back", Key: "b", Title: "Roll back", Off: absent, Do: opening(at, Back{placeOf(at)})},
 		{ID: "promote.close", Key: "c", Title: "Close", Off: closed, Do: func() []pane.Intent {
 			return []pane.Intent{pane.Act{ID: "run.close"}}
@@ -227,9 +256,11 @@ func mayExist(d live.Destination) bool { return d.There != "" || d.Unknown != ""
 func (p *Pane) deployOff() string {
 	at, some := p.place()
 	switch {
+	case p.busy != "":
+		return p.busy
 	case p.wrong:
 		return "fix the severe problems first"
-	case p.atOpen() && (!p.open.Planned || at.Off != ""): // the plan is computed again
+	case p.atOpen() && (!p.open.Planned || at.Off != "" || p.unsaved || p.silent()): // it is computed again
 		return ""
 	case p.looking && !p.atOpen():
 		return "the check is still running"

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/tui/cell"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
@@ -65,4 +67,42 @@ func TestBrokenFilesInFrench(t *testing.T) {
 	if text := g.Plain(); strings.Count(text, "problèmes graves") != 1 || strings.Contains(text, "severe") {
 		t.Errorf("the pane shows\n%s", text)
 	}
+}
+
+func TestUnsavedTextIsNotUpToDate(t *testing.T) {
+	p := New()
+	p.Update(Opened{Destination: live.Destination{Title: "staging"}, Planned: true})
+	p.unsaved = true
+	if text := drawn(p); !strings.Contains(text, "Nothing to do for the saved files.") || p.Actions()[0].Off != "" {
+		t.Errorf("Enter is off: %q\n%s", p.Actions()[0].Off, text)
+	}
+}
+
+func TestProgressEnds(t *testing.T) {
+	starting := pane.Running{View: &live.View{Statuses: []manager.Status{{Path: "/vm"}}}}
+	failed := pane.Running{View: &live.View{Statuses: []manager.Status{{Path: "/vm", Failure: &lifecycle.Failure{}}}}}
+	for _, tt := range []struct {
+		want string
+		msgs []any
+	}{
+		{"In progress", []any{failed}}, // it is tried again
+		{"In progress", []any{Busy(""), Applied{}}},
+		{"Cancelled", []any{Busy("")}},
+		{"Failed: not all steps", []any{Busy(""), Applied{Err: errors.New("exit code 127")}}},
+		{"Failed: not everything is started", []any{Busy(""), Applied{}, failed}},
+	} {
+		p := New()
+		for _, msg := range append([]any{Opened{}, starting, Doing{"start /vm"}, Busy("it goes on")}, tt.msgs...) {
+			p.Update(msg)
+		}
+		if text := drawn(p); !strings.Contains(text, tt.want) {
+			t.Errorf("want %q\n%s", tt.want, text)
+		}
+	}
+}
+
+func drawn(p *Pane) string {
+	g := cell.New(80, 10)
+	p.Draw(g, pane.Frame{Theme: theme.Plain()})
+	return g.Plain()
 }
