@@ -154,8 +154,8 @@ func (l *labs) deployments(ctx context.Context, dir string) (list []tui.Deployme
 	return list
 }
 
-// local returns a deployment of this host as a lab.
-func (l *labs) local(f site.Folder, managed bool) tui.Deployment {
+// labOf returns the kind of lab that a deployment of this host is.
+func (l *labs) labOf(f site.Folder) tui.Lab {
 	name := "processes"
 	if f.Record.Machines == site.Containers {
 		name = "containers"
@@ -163,7 +163,12 @@ func (l *labs) local(f site.Folder, managed bool) tui.Deployment {
 		name = "recipes"
 	}
 	offered := l.offer()
-	d := tui.Deployment{Lab: offered[slices.IndexFunc(offered, func(o tui.Lab) bool { return o.Name == name })]}
+	return offered[slices.IndexFunc(offered, func(o tui.Lab) bool { return o.Name == name })]
+}
+
+// local returns a deployment of this host as a lab.
+func (l *labs) local(f site.Folder, managed bool) tui.Deployment {
+	d := tui.Deployment{Lab: l.labOf(f)}
 	if managed {
 		d.Attach = func(ctx context.Context) (live.Lab, error) {
 			return l.through(ctx, func(context.Context, func(string)) (site.Folder, func() error, error) {

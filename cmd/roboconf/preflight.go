@@ -19,6 +19,7 @@ import (
 	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/embedded"
+	"github.com/roboconf/workbench/tui"
 	"github.com/roboconf/workbench/tui/live"
 )
 
@@ -50,7 +51,6 @@ func preflight(ctx context.Context, dir string) (live.Preflight, error) {
 		{site.Processes, live.Destination{Lab: "processes", Title: "Processes of this host, simulated recipes", Needs: []live.Requirement{{Name: "this host", Found: "nothing else is needed"}}}},
 	} {
 		place := p.place
-		place.There, place.Unknown = there, unknown
 		if place.Ready() {
 			changes, targets, err := site.Foresee(ctx, site.Options{Root: root, Source: dir, Machines: p.machines})
 			if refused := (&template.Refused{}); errors.As(err, &refused) {
@@ -59,17 +59,47 @@ func preflight(ctx context.Context, dir string) (live.Preflight, error) {
 			if err != nil {
 				place.Off = err.Error()
 			}
-			place.Steps = changes.Lines()
+			place.Steps, place.Remarks = planLines(changes)
 			out.Targets = targetNeeds(targets, os.LookupEnv)
 		}
-		if there != "" || unknown != "" { // the difference is computed when the deployment is opened
-			place.Steps = nil
-		}
 		out.Destinations = append(out.Destinations, place)
+	}
+	if there != "" || unknown != "" {
+		var deployed tui.Lab
+		if f, err := site.Find(root, dir); err == nil {
+			deployed = new(labs).labOf(f)
+		}
+		out.Destinations = withDeployedLab(out.Destinations, deployed, there, unknown)
 	}
 	work.Wait()
 	out.Destinations = append(out.Destinations, environments...)
 	return out, nil
+}
+
+// planLines returns the lines of a plan, and how many of them are no steps.
+func planLines(c site.Changes) (lines []string, remarks int) {
+	lines = c.Lines()
+	return lines, len(lines) - c.Doable()
+}
+
+// withDeployedLab returns the labs of an application that has one already. That one is always listed, and gets its plan
+// when it is opened. The others cannot be used. deployed is the zero value if its kind is not known.
+func withDeployedLab(places []live.Destination, deployed tui.Lab, there, unknown string) []live.Destination {
+	isDeployed := func(d live.Destination) bool { return deployed.Name == "" || d.Lab == deployed.Name }
+	if !slices.ContainsFunc(places, isDeployed) {
+		places = append(places, live.Destination{Lab: deployed.Name, Title: deployed.Title})
+	}
+	taken := live.Requirement{Name: "this host", Lacks: "the application has another lab", Cure: "destroy that one first"}
+	for i := range places {
+		place := &places[i]
+		place.Steps, place.Remarks = nil, 0
+		if isDeployed(*place) {
+			place.There, place.Unknown = there, unknown
+		} else {
+			place.Needs = append(slices.DeleteFunc(place.Needs, live.Requirement.Fine), taken)
+		}
+	}
+	return places
 }
 
 // answering is how long the hosts of an environment may take to answer.
@@ -113,7 +143,7 @@ func inEnvironment(ctx context.Context, root, dir, name string) live.Destination
 	if err != nil {
 		place.Off = err.Error()
 	}
-	place.Steps = changes.Lines()
+	place.Steps, place.Remarks = planLines(changes)
 	place.Foreseen = foreseeIn(dir, name)(ctx, site.View{})
 	return place
 }
@@ -229,15 +259,11 @@ func thereAlready(ctx context.Context, root, dir string) (there, unknown string)
 	}
 	ctx, cancel := context.WithTimeout(ctx, answering)
 	defer cancel()
-	st, err := site.ReadStatus(ctx, f)
-	if err != nil {
-		return "a deployment that does not answer: " + err.Error(), ""
-	}
-	return describeStatus(st), ""
+	return describeAnswer(site.ReadStatus(ctx, f))
 }
 
-// describeRemote is thereAlready for the answer of a manager on another host.
-func describeRemote(st site.Status, err error) (there, unknown string) {
+// describeAnswer is thereAlready for the answer of a manager.
+func describeAnswer(st site.Status, err error) (there, unknown string) {
 	switch {
 	case err == nil:
 		return describeStatus(st), ""

@@ -12,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/samples"
+	"github.com/roboconf/workbench/tui/live"
 )
 
 // What a target lacks is said before anything is made, with one line that helps.
@@ -56,6 +57,9 @@ func TestOutlook(t *testing.T) {
 		plan, err := run.Propose(nil)(t.Context())
 		if err != nil || !slices.Equal(plan.Steps, last.Steps) {
 			t.Errorf("the lab proposes %q, %v; foreseen was %q", plan.Steps, err, last.Steps)
+		}
+		if steps := len(last.Steps) - last.Remarks; steps != plan.Doable {
+			t.Errorf("the lab counts %d steps; foreseen were %d", plan.Doable, steps)
 		}
 		if err := run.End()(t.Context(), func(string) {}); err != nil {
 			t.Error(err)
@@ -112,10 +116,26 @@ func TestSilentManagerIsNotAnEmptyEnvironment(t *testing.T) {
 		{site.Status{}, context.DeadlineExceeded, "", "did not answer in time"},
 		{site.Status{}, errors.New("exit status 255"), "", "exit status 255"},
 	} {
-		there, unknown := describeRemote(tt.status, tt.err)
+		there, unknown := describeAnswer(tt.status, tt.err)
 		like := func(got, want string) bool { return strings.Contains(got, want) && (got == "") == (want == "") }
 		if !like(there, tt.there) || !like(unknown, tt.unknown) {
 			t.Errorf("%+v: there %q, unknown %q", tt, there, unknown)
+		}
+	}
+}
+
+// Only the lab that is deployed says so. It is listed even if it is of a kind that Promote does not offer.
+func TestOnlyTheDeployedLabIsThere(t *testing.T) {
+	for _, deployed := range new(labs).offer() {
+		offered := []live.Destination{{Lab: "containers", Steps: []string{"+ a"}}, {Lab: "processes", Steps: []string{"+ a"}}}
+		places := withDeployedLab(offered, deployed, "5 of 5", "")
+		if !slices.ContainsFunc(places, func(d live.Destination) bool { return d.Lab == deployed.Name }) {
+			t.Errorf("%s is missing in %+v", deployed.Name, places)
+		}
+		for _, d := range places {
+			if runs := d.Lab == deployed.Name; (d.There != "") != runs || d.Ready() != runs || d.Steps != nil {
+				t.Errorf("%s is deployed: %+v", deployed.Name, d)
+			}
 		}
 	}
 }

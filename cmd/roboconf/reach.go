@@ -116,7 +116,7 @@ func (r *remoteApplication) there(ctx context.Context) (there, unknown string) {
 	if err != nil {
 		err = cmp.Or(ctx.Err(), err)
 	}
-	return describeRemote(st, err)
+	return describeAnswer(st, err)
 }
 
 // absent reports whether the host of the manager says that the application is not deployed. No answer is not enough: files and key are removed then.

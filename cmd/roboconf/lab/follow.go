@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/managerd/feed"
@@ -134,6 +135,34 @@ func (r *Run) followState(ctx context.Context, first chan struct{}) {
 		}
 	}
 	r.end(why, func() { _ = r.release() }) // it has ended
+}
+
+// pingEvery is the pause between two pings of the manager.
+const pingEvery = 2 * time.Second
+
+// followManager notes whether the manager answers. Subscriptions cannot tell: they are silent while nothing happens.
+func (r *Run) followManager(ctx context.Context) {
+	for {
+		// One ping waits for a silent manager. Many would fill the queue of its socket, which then refuses them.
+		for ask := ctx; site.Silent(ask, r.folder); ask = api.WithTimeout(ctx, 24*time.Hour) {
+			r.setSilent(true)
+		}
+		r.setSilent(false)
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(pingEvery):
+		}
+	}
+}
+
+func (r *Run) setSilent(silent bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if silent != r.silent {
+		r.silent = silent
+		r.tell()
+	}
 }
 
 // followEvents notes what happens.

@@ -44,6 +44,7 @@ type Run struct {
 	lines    []live.Line
 	facts    map[string]live.Machine
 	state    site.View
+	silent   bool              // the manager does not answer, so state may be outdated
 	exports  map[string]string // of the environment, when the last plan was made
 	fresh    bool              // something waits for the next View
 
@@ -96,7 +97,7 @@ func Open(ctx context.Context, manage Manager, tell func(string), shell ...strin
 	first := make(chan struct{})
 	r.work.Go(func() { r.followState(ctx, first) })
 	r.work.Go(func() { r.followEvents(ctx, revision) })
-	for _, follow := range []func(context.Context){r.operate, r.followOutput, r.followMachines} {
+	for _, follow := range []func(context.Context){r.operate, r.followOutput, r.followMachines, r.followManager} {
 		r.work.Go(func() { follow(ctx) })
 	}
 	<-first
@@ -107,10 +108,14 @@ func Open(ctx context.Context, manage Manager, tell func(string), shell ...strin
 func (r *Run) View() *live.View {
 	r.mu.Lock()
 	entries, lines, machines, fresh, pace, state := r.entries, r.lines, r.facts, r.fresh, r.over, r.state
+	silent := r.silent
 	r.entries, r.lines, r.fresh = nil, nil, false
 	r.mu.Unlock()
 	if r.view != nil && !fresh {
 		return r.view
+	}
+	if silent {
+		state.App = state.App.Stored()
 	}
 	r.learn(entries)
 	for _, l := range lines {
@@ -129,8 +134,8 @@ func (r *Run) View() *live.View {
 		faults = append(faults, live.Fault{Text: f.Fault, Ends: f.Ends})
 	}
 	r.view = &live.View{
-		Faults: faults,
-		Place:  "LAB", Real: r.folder.Recipes == site.Run, Now: time.Since(r.began), Pace: pace, App: given, Statuses: state.App.Statuses, Automation: state.App.Automation, Reasons: r.reasons,
+		Faults: faults, Silent: silent,
+		Place: "LAB", Real: r.folder.Recipes == site.Run, Now: time.Since(r.began), Pace: pace, App: given, Statuses: state.App.Statuses, Automation: state.App.Automation, Reasons: r.reasons,
 		Trace: &r.trace, Len: r.trace.Len(), Log: &r.log, Printed: r.log.End(), Machines: machines, Behind: r.behind,
 	}
 	return r.view
