@@ -135,7 +135,8 @@ func (r *Run) View() *live.View {
 	}
 	r.view = &live.View{
 		Faults: faults, Silent: silent,
-		Place: "LAB", Real: r.folder.Recipes == site.Run, Now: time.Since(r.began), Pace: pace, App: given, Statuses: state.App.Statuses, Automation: state.App.Automation, Reasons: r.reasons,
+		Place: "LAB", Real: r.folder.Recipes == site.Run, Now: time.Since(r.began), Pace: pace, App: given,
+		Statuses: state.App.Statuses, Automation: state.App.Automation, Reasons: r.reasons,
 		Trace: &r.trace, Len: r.trace.Len(), Log: &r.log, Printed: r.log.End(), Machines: machines, Behind: r.behind,
 	}
 	return r.view

@@ -45,11 +45,11 @@ func (p *Pane) drawDrifts(g *cell.Grid, t *theme.Theme, y int) int {
 
 // driftAction lets the user choose what to do about the changes of others.
 func (p *Pane) driftAction() pane.Action {
-	off := ""
+	off := p.busy
 	if len(p.drifted.List) == 0 || !p.atOpen() {
 		off = "nobody changed a machine"
 	}
-	return pane.Action{ID: "promote.drift", Key: "d", Title: "Changes by others", Off: pane.First(p.busy, off), Do: func() []pane.Intent {
+	return pane.Action{ID: "promote.drift", Key: "d", Title: "Changes by others", Off: off, Do: func() []pane.Intent {
 		if len(p.drifted.List) == 1 {
 			return p.resolve(p.drifted.List[0])
 		}
