@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/load"
@@ -97,6 +98,7 @@ func claim(dir, sample, name string) error {
 		return err
 	}
 	id := cmp.Or(strings.Trim(notInID.ReplaceAllString(strings.ToLower(name), "-"), "-"), "application")
+	id = model.TargetID(id) // it leaves room for "-docker"
 	names := strings.NewReplacer("id = "+sample+"-", "id = "+id+"-", "for the "+sample+" sample", "for "+name, "# "+sample+"\n", "# "+name+"\n")
 	for _, file := range append(files, filepath.Join(dir, "README.md")) {
 		text, err := os.ReadFile(file)
