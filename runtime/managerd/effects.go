@@ -205,7 +205,9 @@ func (l listener) Lost(reason error) {
 
 func (l listener) Delivered(d bus.Delivery) {
 	m := l.m
-	if _, beat := d.Msg.Body.(*message.AgentHeartbeat); beat && m.backlog.has(d.Msg.Time, m.cfg.Now()) {
+	// An agent that asks for its model has no states to confirm, and should not wait for its next heartbeat.
+	beat, is := d.Msg.Body.(*message.AgentHeartbeat)
+	if is && !beat.ModelRequired && m.backlog.has(d.Msg.Time, m.cfg.Now()) {
 		d.Ack()
 		return
 	}
