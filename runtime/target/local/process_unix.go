@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"syscall"
+	"time"
 
 	"github.com/roboconf/workbench/internal/filelock"
 )
@@ -53,7 +54,13 @@ func reap(p process) string {
 		return ""
 	}
 	var status syscall.WaitStatus
-	if pid, err := syscall.Wait4(p.pid, &status, syscall.WNOHANG, nil); err != nil || pid != p.pid {
+	pid, err := syscall.Wait4(p.pid, &status, syscall.WNOHANG, nil)
+	// Linux shows the first thread as a zombie while the others still end; wait4(2) only succeeds after the last one.
+	for try := 0; err == nil && pid == 0 && try < 100; try++ {
+		time.Sleep(2 * time.Millisecond)
+		pid, err = syscall.Wait4(p.pid, &status, syscall.WNOHANG, nil)
+	}
+	if err != nil || pid != p.pid {
 		return ""
 	}
 	if status.Signaled() {
