@@ -131,6 +131,9 @@ func (m *Manager) lasts(a *app, of *reaction.Rule, o reaction.Occurrence) bool {
 		return of.Recent(o, m.now)
 	case o.Event == rule.Recovered:
 		return a.started(o.Instance)
+	case o.Event == rule.Problem: // a machine may have come back, and be silent again for too short a time
+		reacting, _ := m.forProblem(a, []reaction.Rule{*of}, o.Instance)
+		return len(reacting) > 0 && slices.Contains(m.troubles(a, i), o.Event)
 	case rule.IsPlatform(o.Event):
 		return slices.Contains(m.troubles(a, i), o.Event)
 	case o.At.Equal(m.now):
