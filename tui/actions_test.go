@@ -58,7 +58,7 @@ func (d *desk) start() {
 // situations are different states of the program, each with different enabled actions.
 var situations = map[string]func(d *desk){
 	"open":     func(*desk) {},
-	"changed":  func(d *desk) { d.Type("x") },
+	"changed":  func(d *desk) { d.Type("Extra") },
 	"started":  func(d *desk) { d.start() },
 	"learning": learning,
 	"paused":   func(d *desk) { d.Keys("f5", "ctrl+k", "space") },
