@@ -19,6 +19,8 @@ func TestReleasedSession(t *testing.T) {
 	}
 	term := clitest.Open(t, "roboconf", filepath.Join(home, "shop"), 160, 45,
 		"HOME="+home, "XDG_STATE_HOME="+filepath.Join(home, "state"), "XDG_CONFIG_HOME="+filepath.Join(home, "config"))
+	term.Shows("the lab is deployed")
+	term.Press("\x0c") // ^L, because the message about the lab covers the position until the next key
 	term.Shows("main.graph │ model.instances", "instance of VM {", "Ln 4 Col 24")
 	term.Press("\x10") // ^P
 	term.Press(">settings")
