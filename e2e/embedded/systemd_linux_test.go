@@ -37,7 +37,11 @@ func TestAgentIsAService(t *testing.T) {
 	}
 	const pid = "cat /root/.roboconf/machine/pid"
 	first := run(pid)
-	child := run("pgrep -P " + first) // as a recipe would start it
+	var child string // as a recipe would start it
+	wait.True(t, "the moment when the agent has started a process", func() bool {
+		child = run("pgrep -x -P " + first + " sleep")
+		return child != ""
+	})
 	run("kill -9 " + first)
 	runs := func() bool { // it only looks
 		m, err := h.Observe(t.Context(), spec)
