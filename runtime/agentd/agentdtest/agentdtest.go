@@ -21,16 +21,16 @@ import (
 // Manager plays the manager: it sends the messages of a test, answers requests for files, and records the messages that
 // it receives.
 type Manager struct {
-	t     testing.TB
-	bus   bus.Bus
-	blobs map[string][]byte // by digest
+	t   testing.TB
+	bus bus.Bus
 
 	got  wait.Log[received]
 	from wait.Revision // earlier messages are forgotten
 
-	mu  sync.Mutex
-	ids message.IDs
-	seq uint64
+	mu    sync.Mutex
+	ids   message.IDs
+	seq   uint64
+	blobs map[string][]byte // by digest
 }
 
 // received is a message that prints as one line.
@@ -85,7 +85,9 @@ func (b *Manager) Delivered(d bus.Delivery) {
 }
 
 func (b *Manager) supply(scope, digest string) {
+	b.mu.Lock()
 	data, have := b.blobs[digest]
+	b.mu.Unlock()
 	if !have {
 		b.Send(scope, &message.BlobChunk{SHA256: digest, Missing: true})
 	}
@@ -160,6 +162,8 @@ func (b *Manager) Beat(scope string) {
 func (b *Manager) File(name, content string) message.File {
 	sum := sha256.Sum256([]byte(content))
 	digest := hex.EncodeToString(sum[:])
+	b.mu.Lock()
+	defer b.mu.Unlock()
 	b.blobs[digest] = []byte(content)
 	return message.File{Name: name, SHA256: digest, Size: int64(len(content)), Mode: "0755"}
 }
