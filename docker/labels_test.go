@@ -55,3 +55,35 @@ func TestOnlyOwnThingsAreListedAndRemoved(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// A container gets the volume of its deployment. The plan also has those of other deployments.
+func TestVolumePlan(t *testing.T) {
+	type object = map[string]any
+	key := target.Key{Domain: "new", App: "shop", Scope: "/db"}
+	own := kept{name: "data"}.volume(key)
+	volume := func(name, deployment string) object {
+		labels := object{labelData: deployment, LabelApp: key.App, LabelScope: key.Scope}
+		return object{"Name": name, "CreatedAt": "2026-03-02T08:30:00Z", "Labels": labels}
+	}
+	e := engineThat(t, func(w http.ResponseWriter, _ *http.Request) {
+		_ = json.NewEncoder(w).Encode(object{"Volumes": []object{volume(own, "new"), volume("former", "old")}})
+	})
+	h := NewHandler(Discovery{}, nil)
+	h.engines[e.Host()] = e
+	s := target.Spec{Key: key, Origin: target.Origin{Environment: "staging"}, Properties: map[string]string{
+		keyEndpoint: e.Host(), keyVolumes: "data:/srv, logs:/var/log, wrong",
+	}}
+	plan, err := h.Volumes(t.Context(), s)
+	if err != nil || len(plan.Wanted) != 2 || len(plan.Stored) != 2 {
+		t.Fatalf("%+v, %v", plan, err)
+	}
+	if v := plan.Wanted[0].Existing; v == nil || v.Name != own || v.Created.Day() != 2 || !s.Owns(v.Labels) {
+		t.Errorf("the volume data is %+v", v)
+	}
+	if v := plan.Wanted[1].Existing; v != nil {
+		t.Errorf("the volume logs is %+v", v)
+	}
+	if v := plan.Stored[1]; !v.Kept || v.Labels[LabelDomain] != "old" || s.Owns(v.Labels) {
+		t.Errorf("the former volume is %+v", v)
+	}
+}

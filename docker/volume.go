@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/containerd/errdefs"
 	"github.com/moby/moby/api/types/mount"
@@ -66,11 +67,12 @@ func (e *Engine) keepAll(ctx context.Context, key target.Key, all []kept) ([]mou
 
 // Volume contains data that survive a machine.
 type Volume struct {
-	Name       string `json:"name"`
-	Deployment string `json:"deployment"`
-	App        string `json:"app"`
-	Path       string `json:"path"`   // of the machine
-	Folder     string `json:"folder"` // on the machine
+	Name       string    `json:"name"`
+	Deployment string    `json:"deployment"`
+	App        string    `json:"app"`
+	Path       string    `json:"path"`   // of the machine
+	Folder     string    `json:"folder"` // on the machine
+	created    time.Time // zero if the engine does not report it
 }
 
 // Volumes returns the volumes of a deployment, or of all when it is "", sorted by application and path.
@@ -88,12 +90,50 @@ func (e *Engine) Volumes(ctx context.Context, deployment string) ([]Volume, erro
 		if owner := v.Labels[labelData]; owner == "" || deployment != "" && owner != deployment {
 			continue // the engine ignored the filter
 		}
-		list = append(list, Volume{v.Name, v.Labels[labelData], v.Labels[LabelApp], v.Labels[LabelScope], v.Labels[labelFolder]})
+		created, _ := time.Parse(time.RFC3339, v.CreatedAt) // it is optional
+		list = append(list, Volume{
+			v.Name, v.Labels[labelData], v.Labels[LabelApp], v.Labels[LabelScope], v.Labels[labelFolder], created,
+		})
 	}
 	slices.SortFunc(list, func(x, y Volume) int {
 		return cmp.Or(strings.Compare(x.App, y.App), strings.Compare(x.Deployment, y.Deployment), strings.Compare(x.Name, y.Name))
 	})
 	return list, nil
+}
+
+// Volumes implements target.VolumeKeeper. A container gets only volumes of its own deployment. For one without
+// volumes, the engine is not asked.
+func (h *Handler) Volumes(ctx context.Context, s target.Spec) (target.VolumePlan, error) {
+	var plan target.VolumePlan
+	with, _ := h.read(s.Properties) // Check reports errors
+	wanted := slices.DeleteFunc(with.volumes, func(k kept) bool { return k == kept{} })
+	if len(wanted) == 0 {
+		return plan, nil
+	}
+	e, err := h.engine(ctx, with.endpoint)
+	if err != nil {
+		return plan, err
+	}
+	all, err := e.Volumes(ctx, "")
+	if err != nil {
+		return plan, err
+	}
+	for _, v := range all {
+		labels := map[string]string{LabelDomain: v.Deployment, LabelApp: v.App, LabelScope: v.Path}
+		if v.Deployment == s.Key.Domain { // the engine does not store the environment
+			labels[target.LabelEnvironment] = s.Origin.Environment
+		}
+		plan.Stored = append(plan.Stored,
+			target.Volume{ID: v.Name, Name: v.Name, Created: v.created, Kept: true, Labels: labels})
+	}
+	for _, k := range wanted {
+		w := target.WantedVolume{Name: k.volume(s.Key)}
+		if n := slices.IndexFunc(plan.Stored, func(v target.Volume) bool { return v.Name == w.Name }); n >= 0 {
+			w.Existing = &plan.Stored[n]
+		}
+		plan.Wanted = append(plan.Wanted, w)
+	}
+	return plan, nil
 }
 
 // RemoveVolume removes a volume. It refuses volumes that are in use or that do not belong to Roboconf.

@@ -96,6 +96,10 @@ func TestComposedSentences(t *testing.T) {
 		{"prod: containers of this host, managed on ssh://h", "prod : conteneurs de cet hôte, gérée depuis ssh://h"},
 		{"2 of 3 instances started, machines are processes", "2 instances démarrées sur 3, les machines sont des processus"},
 		{"not everything is started", "tout n'est pas démarré"},
+		{
+			"not used for /db: the volume shop-db-data of 2026-03-02 08:30, made for /db of shop in shop-1a2b",
+			"non utilisé pour /db : le volume shop-db-data du 2026-03-02 08:30, créé pour /db de shop dans shop-1a2b",
+		},
 		{"exit code 127", "code de sortie 127"},
 		{"start: exit code 127, tried 5 times", "start : code de sortie 127, 5 tentatives"},
 		{"start again with new values: /vm/db", "redémarrage avec les nouvelles valeurs : /vm/db"},

@@ -37,7 +37,7 @@ type Changes struct {
 	Warnings []string
 
 	Expenses *Expenses // nil unless machines come from clouds
-	Notes    []string  // about new machines in an environment, and about restarts
+	Notes    []string  // about new machines, restarts, and other deployments of the application
 	Barriers []string  // why they would not work: then nothing is created
 	// Unknown are the machines whose agents are not heard. The plan assumes their last known states.
 	Unknown []string
@@ -171,10 +171,14 @@ func (f *Folder) changes(ctx context.Context, where infrastructure, t *template.
 		c.Notes, c.Barriers = f.foreseeExpiry(time.Now())
 		ways := f.reachability(where, t.App)
 		c.Notes, c.Barriers = append(ways.Ways, c.Notes...), append(ways.Barriers, c.Barriers...)
-		c.Notes = append(f.volumeNotes(ctx, where, t.App, app), c.Notes...)
+		c.Notes = append(f.volumeNotes(ctx, where, t, app), c.Notes...)
 		f.inspect(ctx, where, &c, app)
 	}
 	c.Notes = append(c.Notes, deployNotes(t, c.Plan)...)
+	if c.New {
+		others, _ := List(filepath.Dir(f.Dir)) // some may be damaged
+		c.Notes = append(c.Notes, f.duplicateNotes(others)...)
+	}
 	return c, err
 }
 

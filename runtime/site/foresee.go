@@ -45,6 +45,9 @@ func Planned(ctx context.Context, o Options, name string) (Folder, error) {
 		f = Folder{Dir: dir, Record: Record{Domain: domainOf(o.Root, cmp.Or(o.Domain, In(source, o.Environment)))}}
 		f.Record.Machines, f.Recipes = o.firstChoice(ctx)
 		f.Environment, f.Target = o.Environment, o.Target
+		if f.Record.Machines == Containers {
+			f.Engine = f.Target[EndpointKey]
+		}
 	} else if err != nil {
 		return f, err
 	}

@@ -72,6 +72,25 @@ func mistakenFor(root, what string, list []Folder) []Folder {
 	})
 }
 
+// duplicateNotes returns the warnings for a first plan if the application is deployed in the same place from another
+// folder. others are the deployments of this host.
+func (f *Folder) duplicateNotes(others []Folder) (notes []string) {
+	for _, other := range others {
+		if other.Name != f.Name || other.Environment != f.Environment || other.Source == f.Source {
+			continue
+		}
+		notes = append(notes, fmt.Sprintf(
+			"warning: %s is already deployed from %s; this plan would deploy it a second time", f.Name, other.Source))
+		if isMissing(other.Source) {
+			notes = append(notes,
+				"that folder does not exist any more; to keep the first deployment, move the folder back")
+		}
+		notes = append(notes,
+			"to remove the first deployment, run "+shellword.Join("roboconf", "down", other.Reference()))
+	}
+	return notes
+}
+
 // applicationName returns the name of the application in a folder, whatever its findings; "" if there is none.
 func applicationName(dir string) string {
 	if isMissing(filepath.Join(dir, "descriptor")) {

@@ -4,12 +4,14 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -19,15 +21,16 @@ type machineVolumes struct {
 	target.VolumePlan
 }
 
-// volumeNotes says for each volume of the new machines of clouds whether it is new, and names kept volumes that a user
-// might expect in its place.
+// volumeNotes says for each volume of the new machines whether it is new, and names kept volumes that a user might
+// expect in its place.
 func (f *Folder) volumeNotes(
-	ctx context.Context, where infrastructure, app *model.Application, now managerd.App,
+	ctx context.Context, where infrastructure, t *template.Template, now managerd.App,
 ) (notes []string) {
 	keeper, keeps := where.handler().(target.VolumeKeeper)
 	if !keeps {
 		return nil
 	}
+	app := t.App
 	var machines []machineVolumes
 	for path, i := range model.Walk(app.Instances) {
 		st, _ := now.Status(path)
@@ -35,7 +38,7 @@ func (f *Folder) volumeNotes(
 			continue
 		}
 		own := manager.Machine{Path: path, Component: i.Component, Properties: i.Data}
-		properties, err := Reveal(where.properties([]string{""}, f.Recipes, own))
+		properties, err := f.volumeProperties(where, t, own)
 		m := machineVolumes{spec: target.Spec{
 			Key: target.Key{Domain: f.Domain, App: f.Name, Scope: path}, Origin: f.origin(nil), Properties: properties,
 		}}
@@ -55,6 +58,20 @@ func (f *Folder) volumeNotes(
 	return append(notes, describeVolumes(machines, inModel)...)
 }
 
+// volumeProperties returns the properties with which a handler finds the volumes of a machine. References in those of
+// a container stay as they are, because they come from the model, which the user may not have trusted yet.
+func (f *Folder) volumeProperties(
+	where infrastructure, t *template.Template, m manager.Machine,
+) (map[string]string, error) {
+	properties := where.properties([]string{""}, f.Recipes, m)
+	if !isContainer(properties) {
+		return Reveal(properties)
+	}
+	all := maps.Collect(containerKeys(containerProperties(t.Targets, m.Component)))
+	maps.Copy(all, properties)
+	return all, nil
+}
+
 // describeVolumes returns a line for each wanted volume, then one for each that fits but is not used. inModel reports
 // whether an instance exists.
 func describeVolumes(machines []machineVolumes, inModel func(path string) bool) (lines []string) {
@@ -72,8 +89,12 @@ func describeVolumes(machines []machineVolumes, inModel func(path string) bool) 
 		for _, v := range m.Stored {
 			if !told[v.ID] && m.fits(v, inModel) {
 				told[v.ID] = true
-				lines = append(lines, fmt.Sprintf("not used for %s: the volume %s of %s (%s), %s",
-					m.spec.Key.Scope, v.Name, dateOf(v), v.ID, ownerOf(v)))
+				which := v.Name + " of " + dateOf(v)
+				if v.ID != v.Name {
+					which += " (" + v.ID + ")"
+				}
+				lines = append(lines,
+					fmt.Sprintf("not used for %s: the volume %s, %s", m.spec.Key.Scope, which, ownerOf(v)))
 			}
 		}
 	}

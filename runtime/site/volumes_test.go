@@ -11,7 +11,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -32,6 +34,7 @@ func TestPlanNamesVolumes(t *testing.T) {
 			Stored: []target.Volume{
 				own, own, scratch, keptVolume("v2", "shop-db", "production", "/db", 2), keptVolume("v3", "shop-old", "staging", "/old", 3),
 				keptVolume("v4", "shop-web", "staging", "/web", 4), keptVolume("v6", "shop-old", "production", "/old", 6),
+				keptVolume("in-an-engine", "in-an-engine", "", "/db", 7),
 			},
 		},
 	}
@@ -40,6 +43,7 @@ func TestPlanNamesVolumes(t *testing.T) {
 		"volume shop-logs of /db: new",
 		"not used for /db: the volume shop-db of 2026-03-02 08:30 (v2), made for /db of shop in production",
 		"not used for /db: the volume shop-old of 2026-03-03 08:30 (v3), made for /old of shop in staging",
+		"not used for /db: the volume in-an-engine of 2026-03-07 08:30, made for /db of shop in old",
 	}, describeVolumes([]machineVolumes{m}, func(path string) bool { return path != "/old" })); diff != "" {
 		t.Error(diff)
 	}
@@ -94,3 +98,32 @@ func TestPushAfterFailedSetup(t *testing.T) {
 }
 
 var errSetup = errors.New("the snapshot does not exist")
+
+// The plan is made before the user trusts the application, so it resolves no reference of the model.
+func TestVolumePropertiesOfContainers(t *testing.T) {
+	t.Parallel()
+	const variable, reference = "docker.option.env.X", "${secret:cloud}"
+	files := &template.Template{Targets: []template.Target{
+		{Component: "VM", Text: "handler = docker\ndocker.volumes = data:/srv\ndocker.endpoint = unix:///model\n"},
+	}}
+	for _, machines := range []string{Containers, Cloud} {
+		f := Folder{Record: Record{Machines: machines, Recipes: Run, Target: map[string]string{"handler": "docker"}}}
+		where := f.infrastructure(nil)
+		m := manager.Machine{Path: "/vm", Component: "VM", Properties: map[string]string{variable: reference}}
+		p, err := f.volumeProperties(where, files, m)
+		where.close()
+		if err != nil || p["docker.volumes"] != "data:/srv" || p[variable] != reference || p[EndpointKey] != "" {
+			t.Errorf("%s: %v, %v", machines, p, err)
+		}
+	}
+}
+
+// The first plan for an environment asks the engine of that environment for volumes and images.
+func TestPlannedEngine(t *testing.T) {
+	t.Parallel()
+	o := ground(t, "hello")
+	o.Machines, o.Environment, o.Target = Containers, "staging", map[string]string{EndpointKey: "unix:///staging.sock"}
+	if f, err := Planned(soon(t), o, "hello"); err != nil || f.Engines().Known != o.Target[EndpointKey] {
+		t.Errorf("the engine is %q, %v", f.Engines().Known, err)
+	}
+}
