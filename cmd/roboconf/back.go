@@ -27,7 +27,7 @@ func backCommand(s streams) *cobra.Command {
 				if !isTerminal(s.in) {
 					return errors.New("this is no terminal; add --yes")
 				}
-				o.confirm = "Return to that?"
+				o.confirm = "Return to the last good version?"
 			}
 			root, err := site.Root(os.Getenv)
 			if err != nil {

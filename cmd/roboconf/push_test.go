@@ -3,6 +3,7 @@ package main
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/roboconf/workbench/runtime/site"
 )
@@ -25,5 +26,16 @@ func TestMachinesOfEnvironment(t *testing.T) {
 		if kind != tt.want || (err == nil) != (tt.wrong == "") || err != nil && !strings.Contains(err.Error(), tt.wrong) {
 			t.Errorf("%s and %s: %q, %v", tt.first, tt.second, kind, err)
 		}
+	}
+}
+
+func TestQuestionOfBackNamesTheVersion(t *testing.T) {
+	o := upOptions{back: true, confirm: "Return to the last good version?"}
+	v := &site.Version{Applied: time.Date(2026, 3, 2, 8, 30, 5, 0, time.Local)}
+	if got := o.question(site.Proposal{Version: v}); got != "Return to the version of 2026-03-02 08:30:05?" {
+		t.Error(got)
+	}
+	if got := o.question(site.Proposal{}); got != o.confirm {
+		t.Errorf("with an older manager: %s", got)
 	}
 }

@@ -340,11 +340,11 @@ func (u *upRun) agree(ctx context.Context, p site.Proposal) error {
 	if stops && u.confirm == "" && u.apply == "" {
 		return fmt.Errorf("the plan stops something that runs: if that is right, use --apply %s instead of --yes", p.Digest)
 	}
-	question, right := u.confirm+" [y/N] ", isYes
+	question, right := u.question(p)+" [y/N] ", isYes
 	if stops {
 		question = fmt.Sprintf("This stops something that runs. To do it, type %s: ", u.environment)
 		if u.back {
-			question = u.confirm + " " + question
+			question = u.question(p) + " " + question
 		}
 		right = func(answer string) bool { return strings.TrimSpace(answer) == u.environment }
 	}
@@ -358,6 +358,15 @@ func (u *upRun) agree(ctx context.Context, p site.Proposal) error {
 		err = errRefused
 	}
 	return err
+}
+
+// question returns the question about a plan. For a return, it names the version, unless the manager is too old to
+// report it.
+func (o upOptions) question(p site.Proposal) string {
+	if p.Version == nil {
+		return o.confirm
+	}
+	return "Return to the version of " + p.Version.Time() + "?"
 }
 
 // retreat returns to the last good version after a push with which not everything is started: once, if the user wants that.

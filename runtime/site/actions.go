@@ -17,13 +17,18 @@ func (a Application) actionsName() string { return a.own("actions", ".log") }
 
 // record keeps who asks for something, then does it. If that fails, it also keeps why.
 func (s *Site) record(ctx context.Context, what string, do func() error) error {
-	add := func(stream, text string) {
-		s.actions.Add(logbook.Piece{Line: logbook.Line{Time: time.Now(), Op: api.By(ctx), Stream: stream, Text: text}})
+	return s.recordAt(ctx, time.Now(), what, do)
+}
+
+// recordAt is record for an action that began at a given time.
+func (s *Site) recordAt(ctx context.Context, began time.Time, what string, do func() error) error {
+	add := func(at time.Time, stream, text string) {
+		s.actions.Add(logbook.Piece{Line: logbook.Line{Time: at, Op: api.By(ctx), Stream: stream, Text: text}})
 	}
-	add("out", what)
+	add(began, "out", what)
 	err := do()
 	if err != nil {
-		add("err", fmt.Sprintf("%s: %v", what, err))
+		add(time.Now(), "err", fmt.Sprintf("%s: %v", what, err))
 	}
 	return err
 }

@@ -18,6 +18,7 @@ type Proposal struct {
 	HostUses []trust.Use `json:"hostUses,omitempty"` // of this host, by its machines
 	Secrets  []string    `json:"secrets,omitempty"`  // names of those that its machines need
 	Unused   []string    `json:"unused,omitempty"`   // images that its files name in vain, see Site.Unused
+	Version  *Version    `json:"version,omitempty"`  // that it returns to; nil for the files of the user
 }
 
 // Propose returns the plan of the process that manages a deployment, see Site.Update.

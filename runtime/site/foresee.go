@@ -143,7 +143,13 @@ func (s *Site) sendPlan(ctx context.Context, q planQuery, send func(any) error) 
 	if err != nil {
 		return err
 	}
-	return send(Proposal{
-		Summary: c.Summary(s.Name), Doable: c.Doable(), HostUses: c.Uses, Secrets: s.Secrets(c), Unused: s.Unused(c),
-	})
+	p := Proposal{Doable: c.Doable(), HostUses: c.Uses, Secrets: s.Secrets(c), Unused: s.Unused(c)}
+	if q.Back {
+		if p.Version, err = s.versionIn(from); err != nil {
+			return err
+		}
+		c.Notes = append(c.Notes, p.Version.note())
+	}
+	p.Summary = c.Summary(s.Name)
+	return send(p)
 }

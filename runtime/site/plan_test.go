@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -140,7 +141,8 @@ func TestPlanOfARenamedFolder(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, want := range []string{
-		"Hello is already deployed from " + first.Source + ";", "move the folder back", "roboconf down " + first.Reference(),
+		"Hello is already deployed from " + first.Source + ";", "move the folder back",
+		"roboconf down " + first.Reference(),
 	} {
 		if got := notes(); !strings.Contains(got, want) {
 			t.Errorf("the plan says %q, want %q", got, want)
@@ -154,5 +156,41 @@ func TestPlanOfARenamedFolder(t *testing.T) {
 	}
 	if err := down(t, o.Root, first.Reference()); err != nil || notes() != "" {
 		t.Errorf("after down: %v, %q", err, notes())
+	}
+}
+
+// The plan of a return names the action that applied the good files, not a later one.
+func TestPlanOfBackNamesTheVersion(t *testing.T) {
+	t.Parallel()
+	o := ground(t, "hello")
+	defer clean(t, o)
+	s := o.opened(t)
+	var digests []string
+	for _, name := range []string{"one", "two", "three"} {
+		edit(t, filepath.Join(o.Source, "instances", "model.instances"),
+			"instance of", "instance of VM {\n\tname: "+name+";\n}\n\ninstance of")
+		show := func(p Summary) { digests = append(digests, p.Digest) }
+		if err := Update(soon(t), s.Current(), UpdateQuery{Started: true}, show, func(string) {}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	p, err := Propose(soon(t), s.Current(), true)
+	if err != nil || p.Version == nil || p.Version.Plan != digests[1] || p.Version.By == "" {
+		t.Fatalf("the version is %+v, %v; the plans were %q", p.Version, err, digests)
+	}
+	last := p.Lines[len(p.Lines)-1]
+	if !strings.Contains(last, p.Version.Time()) || !strings.HasSuffix(last, digests[1]) {
+		t.Errorf("the plan ends with %q", last)
+	}
+	former := time.Date(2026, 3, 2, 8, 30, 5, 0, time.Local) // the actions do not reach back that far
+	if err := os.Chtimes(s.Files(true), former, former); err != nil {
+		t.Fatal(err)
+	}
+	p, err = Propose(soon(t), s.Current(), true)
+	if err != nil || !slices.Contains(p.Lines, "this returns to the version of 2026-03-02 08:30:05") {
+		t.Errorf("without its action: %q, %v", p.Lines, err)
+	}
+	if err := s.Down(soon(t), 10*time.Second, func(string) {}); err != nil {
+		t.Fatal(err)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
@@ -111,8 +112,9 @@ func (s *Site) Update(ctx context.Context, back, restart bool, agree func(Change
 	if err == nil {
 		err = c.refuse()
 	}
+	began := time.Now()
 	if err == nil {
-		err = errors.Join(s.keepVersion(c, restart), s.Current().KeepProtection())
+		err = errors.Join(s.keepVersion(c, restart, began), s.Current().KeepProtection())
 	}
 	if err != nil {
 		return err
@@ -122,11 +124,12 @@ func (s *Site) Update(ctx context.Context, back, restart bool, agree func(Change
 	if c.Empty() {
 		return apply()
 	}
-	what := "apply " + i18n.Count(diag.English, len(c.Plan.Steps), "%d step", "%d steps") + ", plan " + c.Plan.Digest()
+	steps := i18n.Count(diag.English, len(c.Plan.Steps), "%d step", "%d steps")
+	what := "apply " + steps + planOfAction + c.Plan.Digest()
 	if back {
 		what = "return to the last good version: " + what
 	}
-	return s.record(ctx, what, func() error { return s.holdingRules(ctx, apply) })
+	return s.recordAt(ctx, began, what, func() error { return s.holdingRules(ctx, apply) })
 }
 
 // holdingRules applies a plan while the rules are held, so that they do not take it for load or for a failure.

@@ -10,10 +10,12 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/roboconf/workbench/model/textfile"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/plan"
+	"github.com/roboconf/workbench/runtime/site/logbook"
 )
 
 // The files of an application that are kept in the folder of its deployment: those that were applied last, and the last
@@ -58,12 +60,54 @@ func (s *Site) wanted(back bool) (string, error) {
 	return good, err
 }
 
-// keepVersion keeps a copy of the files before changes are applied. The former files become the good ones if everything is or was started with them.
-func (s *Site) keepVersion(c Changes, restart bool) error {
+// Version identifies kept files by the action that applied them, as roboconf logs --actions shows it.
+type Version struct {
+	Applied time.Time `json:"applied"`
+	By      string    `json:"by,omitempty"`   // "" if the actions do not have it, as Plan
+	Plan    string    `json:"plan,omitempty"` // the digest
+}
+
+// Time returns when the files were applied, for users.
+func (v Version) Time() string { return v.Applied.Local().Format(time.DateTime) }
+
+// note returns the line of a plan that returns to the version.
+func (v Version) note() string {
+	if v.Plan == "" {
+		return "this returns to the version of " + v.Time()
+	}
+	return fmt.Sprintf("this returns to the version of %s, applied by %s with the plan %s", v.Time(), v.By, v.Plan)
+}
+
+// planOfAction precedes the digest in the action that applies a plan.
+const planOfAction = ", plan "
+
+// versionIn returns the version in a folder of keepVersion.
+func (s *Site) versionIn(dir string) (*Version, error) {
+	info, err := os.Stat(dir)
+	if err != nil {
+		return nil, err
+	}
+	v := &Version{Applied: info.ModTime()}
+	s.actions.Sync()
+	actions, _ := logbook.Read(s.path(s.actionsName()), "") // without them, the time is still known
+	for _, a := range actions {
+		if _, digest, applies := strings.Cut(a.Text, planOfAction); applies && a.Time.Equal(v.Applied) {
+			v.By, v.Plan = a.Op, digest
+		}
+	}
+	return v, nil
+}
+
+// keepVersion keeps a copy of the files before changes are applied. Its folder gets the time of that action. The former
+// files become the good ones if everything is or was started with them.
+func (s *Site) keepVersion(c Changes, restart bool, at time.Time) error {
 	applied, good, next, old := s.version(appliedVersion), s.version(goodVersion), s.version(newVersion), s.version("old")
 	err := errors.Join(os.RemoveAll(next), os.RemoveAll(old))
 	if err == nil {
 		err = linkAll(c.from.Dir, next)
+	}
+	if err == nil {
+		err = os.Chtimes(next, at, at)
 	}
 	if err != nil {
 		return fmt.Errorf("keep the files of %s: %w", s.Name, err)
