@@ -24,21 +24,17 @@ func orphansCommand(s streams) *cobra.Command {
 		Long: "Lists what is labelled for the application in an environment, but that its manager does not know: after a crash, or after the folder\n" +
 			"of a deployment was lost. Machines that have expired are listed, too. It also works when the application is not deployed any more.\n" +
 			"What a manager on another host made is marked: it may still be needed there, or that host may be gone. roboconf clean removes the rest.\n" +
-			"Exit code: 0 there are none, 1 there are some.",
+			"Hosts that do not answer are named after the list.\n" +
+			"Exit code: 0 there are none, 1 there are some, 2 a host could not be asked, or the command failed.",
 		Example: "  roboconf orphans --at staging",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := checkFormat(format); err != nil {
 				return err
 			}
-			_, list, err := orphansOf(cmd.Context(), folderOf(args))
-			if err != nil {
+			list, err := orphansOf(cmd.Context(), folderOf(args))
+			if err := writeOrphans(s, format, list, err); err != nil {
 				return err
-			}
-			if format == "json" {
-				err = writeJSON(s.out, append([]site.Orphan{}, list...), "")
-			} else {
-				err = writeOrphans(s, list)
 			}
 			if err == nil && len(list) > 0 {
 				err = errProblems
@@ -62,25 +58,21 @@ func cleanCommand(s streams) *cobra.Command {
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx := cmd.Context()
-			_, list, err := orphansOf(ctx, folderOf(args))
-			if err != nil {
-				return err
-			}
+			list, wrong := orphansOf(ctx, folderOf(args))
 			var chosen []site.Orphan
 			for _, o := range list {
 				if (kept || !o.Kept) && (o.Certain || o.Deployment == lost) {
 					chosen = append(chosen, o)
 				}
 			}
-			if err := writeOrphans(s, chosen); err != nil || len(chosen) == 0 {
+			if err := writeOrphans(s, "text", chosen, wrong); err != nil {
 				return err
 			}
-			if !yes {
+			if !yes && len(chosen) > 0 {
 				if err := confirm(ctx, s, "Remove them?"); err != nil {
 					return err
 				}
 			}
-			var wrong error
 			for _, o := range chosen {
 				wrong = errors.Join(wrong, o.Remove(ctx))
 			}
@@ -94,10 +86,10 @@ func cleanCommand(s streams) *cobra.Command {
 }
 
 // orphansOf finds the orphans of a deployment. Without one, it is known by the environment of the application.
-func orphansOf(ctx context.Context, what string) (site.Folder, []site.Orphan, error) {
+func orphansOf(ctx context.Context, what string) ([]site.Orphan, error) {
 	root, err := site.Root(os.Getenv)
 	if err != nil {
-		return site.Folder{}, nil, err
+		return nil, err
 	}
 	f, err := site.Find(root, deployedAs(root, what))
 	if dir, environment := site.SplitReference(what); errors.Is(err, site.ErrNone) && environment != "" {
@@ -108,10 +100,9 @@ func orphansOf(ctx context.Context, what string) (site.Folder, []site.Orphan, er
 		}
 	}
 	if err != nil {
-		return f, nil, err
+		return nil, err
 	}
-	list, err := site.Orphans(ctx, f)
-	return f, list, err
+	return site.Orphans(ctx, f)
 }
 
 // checkFormat refuses a format that is neither text nor JSON.
@@ -122,8 +113,14 @@ func checkFormat(format string) error {
 	return nil
 }
 
-func writeOrphans(s streams, list []site.Orphan) error {
-	if len(list) == 0 {
+// writeOrphans prints the result of orphansOf. It returns listErr unless the list is only incomplete.
+func writeOrphans(s streams, format string, list []site.Orphan, listErr error) error {
+	switch {
+	case listErr != nil && !errors.Is(listErr, site.ErrIncomplete):
+		return listErr
+	case format == "json":
+		return writeJSON(s.out, append([]site.Orphan{}, list...), "")
+	case len(list) == 0 && listErr == nil:
 		s.tell("there are none")
 	}
 	for _, o := range list {

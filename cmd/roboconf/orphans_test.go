@@ -2,9 +2,11 @@ package main
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -16,6 +18,29 @@ func TestWrongArgumentsOfCloudCommands(t *testing.T) {
 		var said strings.Builder
 		if code := run(strings.Fields(tt.args), streams{in: strings.NewReader(""), out: &said, err: &said}); code != 2 || !strings.Contains(said.String(), tt.want) {
 			t.Errorf("%s: %d %s", tt.args, code, said.String())
+		}
+	}
+}
+
+// An incomplete list is printed, and never called empty.
+func TestIncompleteListOfOrphans(t *testing.T) {
+	found := []site.Orphan{{Kind: "machine", ID: "a", Path: "/db", Certain: true}}
+	for _, tt := range []struct {
+		format  string
+		list    []site.Orphan
+		listErr error
+		want    string
+		wantErr error
+	}{
+		{"text", found, site.ErrIncomplete, "machine a of /db\n", nil},
+		{"text", nil, site.ErrIncomplete, "", nil},
+		{"json", nil, site.ErrIncomplete, "[]\n", nil},
+		{"json", nil, site.ErrNone, "", site.ErrNone},
+	} {
+		var said strings.Builder
+		err := writeOrphans(streams{out: &said, err: &said}, tt.format, tt.list, tt.listErr)
+		if said.String() != tt.want || !errors.Is(err, tt.wantErr) {
+			t.Errorf("%+v: %q, %v", tt, said.String(), err)
 		}
 	}
 }

@@ -23,8 +23,12 @@ func TestDownWithHostsAway(t *testing.T) {
 	p.Unplug(t, p.Addresses[3])
 	p.push(t)
 	p.roboconf(t, "root", "shell", "--site", on, "/db", "whoami")
+	said, err := p.try(t, "orphans", on)
+	if exitCode(err) != 2 || !strings.Contains(said, p.Addresses[3]+" could not be asked") {
+		t.Errorf("orphans with a host that is away: %v\n%s", err, said)
+	}
 	p.Unplug(t, p.Addresses[0])
-	said, err := p.try(t, "down", on)
+	said, err = p.try(t, "down", on)
 	if t.Log(said); exitCode(err) != 2 || !strings.HasSuffix(said, "--lost "+p.Addresses[0]+"\n") {
 		t.Fatalf("down with a machine on a host that is away: %v", err)
 	}

@@ -22,6 +22,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/azure"
 	"github.com/roboconf/workbench/runtime/target/ec2"
+	"github.com/roboconf/workbench/runtime/target/embedded"
 	"github.com/roboconf/workbench/runtime/target/fake"
 )
 
@@ -36,6 +37,7 @@ type cloudOfTest struct {
 	looks     []target.Spec // what was compared
 	left      []target.Leftover
 	different []target.Difference
+	silent    embedded.Unanswered // hosts that its lists lack
 
 	setupFails atomic.Bool
 }
@@ -110,7 +112,11 @@ func (testClouds) List(ctx context.Context, properties map[string]string, domain
 	if err := c.allow(properties); err != nil {
 		return nil, err
 	}
-	return c.Handler.List(ctx, fakeProperties(target.Spec{}).Properties, domain)
+	list, err := c.Handler.List(ctx, fakeProperties(target.Spec{}).Properties, domain)
+	if err == nil && c.silent != nil {
+		err = c.silent
+	}
+	return list, err
 }
 
 func (testClouds) Compare(_ context.Context, s target.Spec) ([]target.Difference, error) {
@@ -234,6 +240,27 @@ func TestOrphansWhileCreating(t *testing.T) {
 	}
 	if list, err := Orphans(soon(t), s.Folder); err != nil || len(list) != 1 {
 		t.Errorf("without a manager: %+v, %v", list, err)
+	}
+}
+
+// A host that does not answer hides nothing that is elsewhere.
+func TestOrphansWithASilentHost(t *testing.T) {
+	t.Parallel()
+	c, o := inCloud(t)
+	f, err := Planned(soon(t), o, "Hello")
+	if err != nil {
+		t.Fatal(err)
+	}
+	key := target.Key{Domain: f.Domain, App: f.Name, Scope: "/old", Gen: 1}
+	if _, err := c.Handler.Create(soon(t), fakeProperties(target.Spec{Key: key})); err != nil {
+		t.Fatal(err)
+	}
+	c.left = []target.Leftover{{Key: key, Kind: "volume", ID: "old"}}
+	c.silent = embedded.Unanswered{"a": errors.New("no route")}
+	list, err := Orphans(soon(t), f)
+	const want = "the host a could not be asked: no route"
+	if len(list) != 2 || !errors.Is(err, ErrIncomplete) || !strings.Contains(err.Error(), want) {
+		t.Errorf("%+v, %v", list, err)
 	}
 }
 

@@ -3,7 +3,9 @@ package site
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
+	"maps"
 	"path/filepath"
 	"slices"
 	"time"
@@ -12,6 +14,7 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/embedded"
 )
 
 // Orphan is something in the environment of a deployment that is labelled for its application, but that nobody needs, or that the manager here does not know.
@@ -46,8 +49,24 @@ func (f Folder) concerns(others []Folder, key target.Key, o target.Origin) bool 
 	return f.Environment != "" && o.Environment == f.Environment && !known
 }
 
-// Orphans returns what a deployment left, what its manager lost, and what has expired. The deployment need not exist any more, see Planned: then this also finds
-// what another manager made for the environment.
+// ErrIncomplete reports that a list lacks what is on hosts that did not answer.
+var ErrIncomplete = errors.New("the list may be incomplete")
+
+// incomplete returns ErrIncomplete with the hosts that could not be asked; nil if there are none.
+func incomplete(silent embedded.Unanswered) error {
+	if len(silent) == 0 {
+		return nil
+	}
+	reasons := ""
+	for _, host := range slices.Sorted(maps.Keys(silent)) {
+		reasons += fmt.Sprintf("\n  the host %s could not be asked: %v", host, silent[host])
+	}
+	return fmt.Errorf("%w:%s", ErrIncomplete, reasons)
+}
+
+// Orphans returns what a deployment left, what its manager lost, and what has expired. The deployment need not exist
+// any more, see Planned: then this also finds what another manager made for the environment. With ErrIncomplete, it
+// returns what it found elsewhere.
 func Orphans(ctx context.Context, f Folder) ([]Orphan, error) {
 	if err := f.elsewhere(); err != nil {
 		return nil, err
@@ -60,7 +79,8 @@ func Orphans(ctx context.Context, f Folder) ([]Orphan, error) {
 	here := f.infrastructure(nil)
 	defer here.close()
 	machines, err := f.labelled(ctx, here, domain)
-	if err != nil {
+	var silent embedded.Unanswered
+	if err != nil && !errors.As(err, &silent) {
 		return nil, err
 	}
 	var list []Orphan
@@ -84,7 +104,7 @@ func Orphans(ctx context.Context, f Folder) ([]Orphan, error) {
 	now := time.Now()
 	return slices.DeleteFunc(list, func(o Orphan) bool {
 		return o.key.Domain == f.Domain && o.isKnown(app.Statuses) && !(o.Kind == "machine" && o.Expired(now))
-	}), nil
+	}), incomplete(silent)
 }
 
 // Expired reports whether the time is over for which it was needed.
