@@ -16,8 +16,10 @@ import (
 	"github.com/roboconf/workbench/e2e"
 	"github.com/roboconf/workbench/e2e/hosttest"
 	"github.com/roboconf/workbench/internal/clitest"
+	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/site"
+	"github.com/roboconf/workbench/runtime/site/sitetest"
 )
 
 // staging is an application with an environment of hosts that only have Debian and an SSH server.
@@ -79,6 +81,7 @@ func TestPush(t *testing.T) {
 	clitest.Write(t, filepath.Join(p.dir, ".roboconf", "environments", "staging.properties"), "target = three\ntarget./db = data\n")
 	last := strings.ReplaceAll(p.targetText(3), strings.Join(p.Addresses[:2], ", ")+", ", "")
 	clitest.Write(t, filepath.Join(p.dir, ".roboconf", "targets", "data.properties"), last)
+	p.addPages(t)
 	p.roboconf(t, "create machine /db", "push", "--plan", "--to", "staging", p.dir)
 	p.push(t)
 	database := regexp.MustCompile(`/db +VM .* ([0-9.]+)\n`).FindStringSubmatch(p.roboconf(t, "6 of 6 started", "status", on))
@@ -94,6 +97,7 @@ func TestPush(t *testing.T) {
 	p.roboconf(t, "6 of 6 started", "status", "--wait", "60s", on)
 	p.restarts(t, 1)
 	p.roboconf(t, "6 of 6 started", "status", "--wait", "120s", on)
+	p.shrinks(t)
 
 	p.roboconf(t, "its machines are removed", "down", on)
 	p.Clean(t)
@@ -120,6 +124,48 @@ func (p *staging) restarts(t *testing.T, host int) {
 	runs := strings.Split(said, "agent started")[1:]
 	if len(runs) <= starts || !strings.Contains(runs[len(runs)-1], "connected to the broker") {
 		t.Errorf("no new agent has connected:\n%s", said)
+	}
+}
+
+// shrinks removes a machine from the files. Its host stays, so its stop and undeploy recipes run first, children first.
+func (p *staging) shrinks(t *testing.T) {
+	t.Helper()
+	instances := filepath.Join(p.dir, "instances", "model.instances")
+	withPage := strings.NewReplacer("name: site;", "name: site;\n\t\tinstance of Page {\n\t\t\tname: page;\n\t\t}")
+	clitest.Write(t, instances, withPage.Replace(shopWith(2)))
+	p.roboconf(t, "8 of 8 started", "push", "--yes", "--to", "staging", p.dir)
+	status := p.roboconf(t, "", "status", "--at", "staging", p.dir)
+	host := regexp.MustCompile(`/web2 +VM .* ([0-9.]+)\n`).FindStringSubmatch(status)
+	clitest.Write(t, instances, withPage.Replace(shopWith(1)))
+	plan := p.roboconf(t, "", "plan", "--to", "staging", p.dir)
+	digest := regexp.MustCompile(`--apply ([0-9a-f]+)`).FindStringSubmatch(plan)
+	if host == nil || digest == nil {
+		t.Fatalf("the host of /web2 or the digest is missing:\n%s%s", status, plan)
+	}
+	p.Run(t, host[1], "rm -f "+endsFile) // the host may have restarted
+	p.roboconf(t, "5 of 5 started", "push", "--apply", digest[1], "--to", "staging", p.dir)
+	wait.True(t, "the release of the host", func() bool {
+		return p.Run(t, host[1], "test -e .roboconf/machine || echo free") == "free\n"
+	})
+	if got := p.Run(t, host[1], "cat "+endsFile); got != "stop Page\nundeploy Page\nstop Web\nundeploy Web\n" {
+		t.Errorf("these recipes ran on the host of /web2:\n%s", got)
+	}
+}
+
+// endsFile is where the stop and undeploy recipes of addPages record on their host that they ran.
+const endsFile = "/var/ends"
+
+// addPages gives Web the child Page, and both a stop and an undeploy recipe.
+func (p *staging) addPages(t *testing.T) {
+	t.Helper()
+	graph := filepath.Join(p.dir, "graph")
+	sitetest.Edit(t, filepath.Join(graph, "main.graph"),
+		"Web {\n", "Page {\n\tinstaller: script;\n}\n\nWeb {\n\tchildren: Page;\n")
+	for _, component := range []string{"Web", "Page"} {
+		for _, recipe := range []string{"stop", "undeploy"} {
+			clitest.Write(t, filepath.Join(graph, component, "scripts", recipe+".sh"),
+				fmt.Sprintf("#!/bin/sh\necho %s %s >>%s\n", recipe, component, endsFile))
+		}
 	}
 }
 
