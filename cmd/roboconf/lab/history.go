@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/operation"
 	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/runtime/store"
 	"github.com/roboconf/workbench/simulator/trace"
@@ -70,11 +72,14 @@ func earlierEntries(records []store.Record, app string) (entries []trace.Entry, 
 // entryOfRecord is EntryOf for a record of the history. A record shows only by its text that an instance was added or
 // removed.
 func entryOfRecord(r store.Record) (trace.Entry, bool) {
-	if r.Kind != "change" {
+	switch r.Kind {
+	case "operation":
 		// The history names an operation that has no words by its type, such as SetRecipes.
 		worded := strings.Contains(r.Text, " ") || r.Text == strings.ToLower(r.Text)
-		shown := r.Kind == "operation" && worded || r.Kind == "rule" || r.Kind == "command"
-		return trace.Entry{Kind: trace.Operation, Text: r.Text}, shown
+		return trace.Entry{Kind: trace.Operation, Text: liveWords(r.Text)}, worded
+	case "change":
+	default:
+		return trace.Entry{Kind: trace.Operation, Text: r.Text}, r.Kind == "rule" || r.Kind == "command"
 	}
 	e := trace.Entry{Kind: trace.State, Path: r.Instance, From: r.From, To: r.To, Text: r.Text}
 	switch r.Text {
@@ -85,4 +90,28 @@ func entryOfRecord(r store.Record) (trace.Entry, bool) {
 	}
 	e.Problem = r.To == lifecycle.Problem.String() || r.Failed
 	return e, e.From != e.To || r.Failed
+}
+
+// liveWords returns an operation of the history in the words that Do notes. The stored words differ for some.
+func liveWords(recorded string) string {
+	verb, rest, _ := strings.Cut(recorded, " ")
+	switch verb {
+	case "request":
+		name, path, _ := strings.Cut(rest, " of ")
+		if state, err := lifecycle.ParseState(name); err == nil {
+			return operation.Words(manager.Request{Path: path, State: state})
+		}
+	case "deploy":
+		_, path, _ := strings.Cut(rest, "start")
+		return operation.Words(manager.DeployAndStart{Path: strings.TrimSpace(path)})
+	case "stop":
+		return operation.Words(manager.StopAll{Path: rest})
+	case "undeploy":
+		return operation.Words(manager.UndeployAll{Path: rest})
+	case "rename":
+		if path, name, found := strings.Cut(rest, " to "); found {
+			return operation.Words(manager.Rename{Path: path, Name: name})
+		}
+	}
+	return recorded
 }
