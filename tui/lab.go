@@ -10,6 +10,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/model/properties"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/simulator/fault"
@@ -163,7 +164,7 @@ func (rs *runs) runEnded(why string) {
 
 // failed shows the complete error of a lab in a window, because the solution is at its end.
 func (rs *runs) failed(what string, err error) {
-	rs.do(pane.Read{Title: "Not done: " + what, Text: rs.look.SayWhole(err.Error())})
+	rs.do(pane.Read{Title: "Not done: " + what, Text: rs.look.SayWhole(properties.Message(err, rs.cfg.Language))})
 }
 
 // losses lists what would be lost with an instance, or with the whole lab if path is "": machines, or instances if

@@ -8,6 +8,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
+	"github.com/roboconf/workbench/model/properties"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/pane/promote"
@@ -30,6 +31,11 @@ func (rs *runs) runPreflight() {
 		rs.panes["promote"].Update(promote.Look{})
 		rs.later(func() tea.Msg {
 			found, err := look(context.Background(), ws.Dir())
+			for i, d := range found.Destinations {
+				if d.Invalid != nil {
+					found.Destinations[i].Off = properties.Message(d.Invalid, rs.cfg.Language)
+				}
+			}
 			return outcome(func() {
 				if rs.ws == ws {
 					rs.panes["promote"].Update(promote.Looked{Preflight: found, Err: err})
@@ -131,7 +137,7 @@ func (rs *runs) showOpenPlan(p live.Plan, err error) {
 	d := rs.option.destination()
 	d.Steps, d.Remarks, d.Foreseen = p.Steps, max(len(p.Steps)-p.Doable, 0), p.Foreseen
 	if err != nil {
-		d.Off = err.Error()
+		d.Off = properties.Message(err, rs.cfg.Language)
 	}
 	rs.panes["promote"].Update(promote.Opened{Destination: d, Planned: true})
 }

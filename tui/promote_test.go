@@ -4,12 +4,17 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"github.com/roboconf/workbench/internal/golden"
+	"github.com/roboconf/workbench/internal/targetkeys"
 	"github.com/roboconf/workbench/model/diag"
+	envfile "github.com/roboconf/workbench/runtime/environment"
+	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/tui"
 	"github.com/roboconf/workbench/tui/live"
 )
@@ -81,6 +86,37 @@ func TestPromoteInFrench(t *testing.T) {
 	for _, english := range []string{"wanted", "there", "Enter", "handler"} {
 		d.Miss(english)
 	}
+}
+
+// The mistakes in the files of an environment are French too.
+func TestWrongEnvironmentsInFrench(t *testing.T) {
+	dir := t.TempDir()
+	if err := os.CopyFS(dir, fstest.MapFS{
+		".roboconf/environments/recette.properties": {Data: []byte("target = recette")},
+		".roboconf/targets/ici.properties":          {Data: []byte("handler = local")},
+	}); err != nil {
+		t.Fatal(err)
+	}
+	_, wrong := envfile.Read(dir, "recette")
+	hosts, _ := targetkeys.Find("embedded")
+	about := target.Description{Properties: []target.Property{
+		{Key: hosts.Keys[0].Name, Help: string(hosts.Keys[0].Does), Required: true},
+	}}
+	lacks := target.Read(about, nil).Err("look at the hosts", "").Error()
+	var m *tui.Model
+	d := drive(t, 80, 24, tui.Config{
+		Workspace: sit(t, "lamp", 80, 24).ws, Getenv: getenv(), Language: diag.French,
+		Preflight: func(context.Context, string) (live.Preflight, error) {
+			return live.Preflight{Destinations: []live.Destination{
+				{Lab: "recette", Title: "recette", Off: wrong.Error(), Invalid: wrong},
+				{Lab: "new", Needs: []live.Requirement{{Name: "target", Lacks: lacks, Cure: "check .roboconf/targets"}}},
+			}}, nil
+		},
+	}, &m)
+	d.Keys("ctrl+k", "3")
+	d.See("recette est inconnu ici", "il existe")
+	d.Keys("down")
+	d.See("cible : vérification des hôtes : la propriété embedded.ip est obligatoire", "séparés", "corrigez")
 }
 
 // What others changed at the machines is shown beside the plan, with what can be done about it.

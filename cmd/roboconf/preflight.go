@@ -116,7 +116,7 @@ func inEnvironment(ctx context.Context, root, dir, name string) live.Destination
 		r, err = remoteIn(dir, name)
 	}
 	if err != nil {
-		place.Off = err.Error()
+		place.Off, place.Invalid = err.Error(), err
 		return place
 	}
 	if f, err := site.Find(root, site.In(dir, name)); err == nil {

@@ -15,6 +15,8 @@ import (
 type Book struct {
 	whole    map[string]string
 	patterns []pattern // longest first
+	// help has the translations of Text. Errors quote some of its sentences, such as the description of a property.
+	help map[string]string
 
 	mu   sync.Mutex
 	said map[string]answer
@@ -44,10 +46,10 @@ func Say(lang diag.Language, english string) string {
 // French returns the French translation.
 func French() *Book { return frenchBook() }
 
-var frenchBook = sync.OnceValue(func() *Book { return bind(parse(frenchTerminal)) })
+var frenchBook = sync.OnceValue(func() *Book { return bind(parse(frenchTerminal), frenchTexts()) })
 
-func bind(sentences map[string]string) *Book {
-	b := &Book{whole: map[string]string{}, said: map[string]answer{}}
+func bind(sentences, help map[string]string) *Book {
+	b := &Book{whole: map[string]string{}, help: help, said: map[string]answer{}}
 	for english, other := range sentences {
 		if strings.Contains(english, "%") {
 			b.patterns = append(b.patterns, compile(english, other))
@@ -115,6 +117,9 @@ func (b *Book) translate(english string) answer {
 		return answer{text, first.known || second.known, first.mixed || second.mixed}
 	}
 	if text, ok := b.whole[core]; ok {
+		return answer{text: before + text + after, known: true}
+	}
+	if text, ok := b.help[core]; ok && strings.HasSuffix(core, ".") {
 		return answer{text: before + text + after, known: true}
 	}
 	partly := answer{text: english}

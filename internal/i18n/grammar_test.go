@@ -104,6 +104,7 @@ func TestComposedSentences(t *testing.T) {
 			"this returns to the version of 2026-03-02 08:30:00, applied by ops@host with the plan 1a2b",
 			"retour à la version du 2026-03-02 08:30:00, appliquée par ops@host avec le plan 1a2b",
 		},
+		{"handler = local", "handler = local"}, // a line of a file
 		{"exit code 127", "code de sortie 127"},
 		{"start: exit code 127, tried 5 times", "start : code de sortie 127, 5 tentatives"},
 		{"start again with new values: /vm/db", "redémarrage avec les nouvelles valeurs : /vm/db"},

@@ -33,6 +33,8 @@ var frenchPhrases = map[string]string{
 	"the nearest name is %s": "le nom le plus proche est %s",
 	"there are %s":           "il existe %s",
 
+	"and %s more; roboconf check shows them": "et %s de plus ; roboconf check les affiche",
+
 	"the file %s does not exist": "le fichier %s n'existe pas",
 
 	"its machines would be processes of the host of the manager; use hosts or a container engine": "ses machines seraient des processus de l'hôte du gestionnaire ; utilisez des hôtes ou un moteur de conteneurs",

@@ -210,28 +210,53 @@ const maxErrors = 10
 
 // Err returns an error with a line for each severe finding; nil if there is none.
 func Err(problems []diag.Problem) error {
-	var lines []string
-	severe := 0
+	var severe findings
 	for _, p := range problems {
-		if p.Level() != diag.Severe {
-			continue
+		if p.Level() == diag.Severe {
+			severe = append(severe, p)
 		}
-		if severe++; severe > maxErrors {
-			continue
-		}
-		line := fmt.Sprintf("%s:%d: %s", p.Place.File, p.Range.Start.Line, p.Message(diag.English))
+	}
+	if severe == nil {
+		return nil
+	}
+	return &severe
+}
+
+// findings is the error of Err.
+type findings []diag.Problem
+
+func (f *findings) Error() string { return f.in(diag.English) }
+
+func (f *findings) in(lang diag.Language) string {
+	var lines []string
+	for _, p := range (*f)[:min(len(*f), maxErrors)] {
+		line := fmt.Sprintf("%s:%d: %s", p.Place.File, p.Range.Start.Line, p.Message(lang))
 		for _, r := range p.Related {
 			if r.Exact {
-				line += " (" + r.Message.String() + ")"
+				line += " (" + r.Message.In(lang) + ")"
 			}
 		}
 		lines = append(lines, line)
 	}
-	switch {
-	case severe == 0:
-		return nil
-	case severe > maxErrors:
-		lines = append(lines, fmt.Sprintf("and %d more; roboconf check shows them", severe-maxErrors))
+	if more := len(*f) - maxErrors; more > 0 {
+		lines = append(lines, diag.Say("and %s more; roboconf check shows them", fmt.Sprint(more)).In(lang))
 	}
-	return errors.New(strings.Join(lines, "\n"))
+	return strings.Join(lines, "\n")
+}
+
+// Message returns the text of any error. The findings of Err that it wraps or joins are in a language.
+func Message(err error, lang diag.Language) string {
+	text, parts := err.Error(), []error{errors.Unwrap(err)}
+	switch e := err.(type) {
+	case *findings:
+		return e.in(lang)
+	case interface{ Unwrap() []error }:
+		parts = e.Unwrap()
+	}
+	for _, part := range parts {
+		if part != nil {
+			text = strings.Replace(text, part.Error(), Message(part, lang), 1)
+		}
+	}
+	return text
 }

@@ -23,6 +23,8 @@ type Destination struct {
 	Foreseen    []string // what a simulation says of the steps
 	There       string   // description of an existing deployment; "" for none
 	Off         string   // why the steps are unknown
+	// Invalid is the error of Off if the files of an environment are wrong. Its findings have a translation.
+	Invalid error
 	// Unknown is why it is not known whether a deployment exists; "" if that is known.
 	Unknown string
 	// Retargeted reports that opening the deployment gives its manager other targets than it has.

@@ -18,6 +18,14 @@ func (t *Theme) Say(english string) string {
 // SayWhole is Say for sentences of the run, which may quote others: it never returns one in two languages.
 func (t *Theme) SayWhole(english string) string { return t.tongue().Whole(english) }
 
+// Colon returns the colon between two translated texts, with its blanks. French has one before it.
+func (t *Theme) Colon() string {
+	if t.tongue() != nil {
+		return " : "
+	}
+	return ": "
+}
+
 // Speaks reports whether two themes have the same language, so that a layout can be reused.
 func (t *Theme) Speaks(other *Theme) bool { return t.tongue() == other.tongue() }
 

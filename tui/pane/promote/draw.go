@@ -147,7 +147,7 @@ func drawNeeds(g *cell.Grid, t *theme.Theme, y int, title string, needs []live.R
 	y++
 	for _, n := range needs {
 		x := sign(g, t, 1, y, n.Fine())
-		y = paragraph(g, t, x, y, t.Say(n.Name)+": "+t.Say(pane.First(n.Lacks, n.Found)), theme.Text)
+		y = paragraph(g, t, x, y, t.Say(n.Name)+t.Colon()+t.Say(pane.First(n.Lacks, n.Found)), theme.Text)
 		if !n.Fine() {
 			y = paragraph(g, t, x, y, n.Cure, theme.Link)
 		}
@@ -168,8 +168,8 @@ func paragraph(g *cell.Grid, t *theme.Theme, x, y int, text string, role theme.R
 // drawSteps draws the planned steps, or their progress.
 func (p *Pane) drawSteps(g *cell.Grid, t *theme.Theme) {
 	w, h := g.Size()
-	steps, lines := p.steps(), p.lines()
-	p.room = max(h-2, 0)
+	steps, lines := p.steps(), p.wrapped(t, w-2)
+	p.room, p.rows = max(h-2, 0), len(lines)
 	x := g.Put(1, 0, t.Say(p.heading()), t.Style(theme.Strong)) + 2
 	if p.executing() && p.view != nil {
 		p.drawBar(g, t, x)
@@ -197,10 +197,47 @@ func (p *Pane) drawSteps(g *cell.Grid, t *theme.Theme) {
 	if more := len(lines) - p.top - p.room; more > 0 {
 		foot = fmt.Sprintf("%d more: PgDn", more)
 	}
-	if !p.executing() {
-		foot = strings.TrimLeft(foot+"  Enter: deploy, r: refresh", " ")
+	switch at, _ := p.place(); {
+	case p.executing():
+	case refused(at):
+		foot += "  r: refresh"
+	default:
+		foot += "  Enter: deploy, r: refresh"
 	}
-	g.Put(1, h-1, cell.Cut(t.Say(foot), w-2, t.Glyphs().Ellipsis), t.Style(theme.Link))
+	g.Put(1, h-1, cell.Cut(t.Say(strings.TrimLeft(foot, " ")), w-2, t.Glyphs().Ellipsis), t.Style(theme.Link))
+}
+
+// wrapped returns the translated lines of the list of steps. A step is cut when it is drawn. A refusal is wrapped
+// instead, because its remedy is at its end.
+func (p *Pane) wrapped(t *theme.Theme, w int) (rows []string) {
+	const indent = "  "
+	if p.executing() {
+		w -= 2 // see drawStep
+	}
+	for _, line := range p.lines() {
+		said := t.Say(line)
+		refusal := strings.HasPrefix(line, "! [-]") || strings.HasPrefix(line, "refused: ")
+		if !refusal || cell.Width(said) <= w {
+			rows = append(rows, said)
+			continue
+		}
+		what, why := columns(said)
+		rows = append(rows, cell.Wrap(what, w)...)
+		if why != "" {
+			for _, part := range cell.Wrap(why, w-len(indent)) {
+				rows = append(rows, indent+part)
+			}
+		}
+	}
+	return rows
+}
+
+// columns splits a line of a plan into the step and its reason.
+func columns(line string) (what, why string) {
+	if at := strings.LastIndex(line, "  "); at > 0 {
+		return strings.TrimRight(line[:at], " "), line[at+2:]
+	}
+	return line, ""
 }
 
 // heading returns a heading that says whether the steps are planned, running or done.
@@ -209,6 +246,8 @@ func (p *Pane) heading() string {
 	switch steps := len(at.Steps) - at.Remarks; {
 	case p.executing():
 		return p.result()
+	case refused(at):
+		return "Plan: no step can be applied"
 	case steps == 0:
 		return "Plan"
 	case steps == 1:
@@ -278,11 +317,7 @@ func (p *Pane) drawStep(g *cell.Grid, t *theme.Theme, y int, step string) {
 		}
 		x += 2
 	}
-	step = t.Say(step)
-	what, why := step, ""
-	if at := strings.LastIndex(step, "  "); at > 0 {
-		what, why = strings.TrimRight(step[:at], " "), step[at+2:]
-	}
+	what, why := columns(step)
 	x = g.Put(x, y, cell.Cut(what, w-x-1, t.Glyphs().Ellipsis), t.Style(theme.Text)) + 2
 	if w-x > 8 {
 		g.Put(x, y, cell.Cut(why, w-x-1, t.Glyphs().Ellipsis), t.Style(theme.Muted))

@@ -66,6 +66,7 @@ type Pane struct {
 	list    widget.List // the destinations
 	top     int         // the first visible step
 	room    int         // number of visible steps in the last frame
+	rows    int         // number of lines of all steps in the last frame
 	below   []string    // what was simulated before, as lines below the steps; nil when it is beside them
 	view    *live.View
 	doing   []string // the steps being executed; nil before
@@ -180,7 +181,7 @@ func (p *Pane) executing() bool { return p.doing != nil && p.atOpen() }
 
 // scroll scrolls the steps.
 func (p *Pane) scroll(by int) []pane.Intent {
-	p.top = max(0, min(p.top+by, len(p.lines())-p.room))
+	p.top = max(0, min(p.top+by, p.rows-p.room))
 	return nil
 }
 
@@ -213,7 +214,7 @@ func (p *Pane) lines() []string {
 func (p *Pane) Actions() []pane.Action {
 	at, _ := p.place()
 	more, closed, absent := "", "", ""
-	if len(p.lines()) <= p.room {
+	if p.rows <= p.room {
 		more = "all steps are visible"
 	}
 	if p.open == nil {
@@ -252,6 +253,9 @@ func (p *Pane) Actions() []pane.Action {
 // mayExist reports whether a destination has a deployment, or may have one.
 func mayExist(d live.Destination) bool { return d.There != "" || d.Unknown != "" }
 
+// refused reports whether the plan of a destination only says what cannot be done.
+func refused(d live.Destination) bool { return len(d.Steps) > 0 && d.Remarks == len(d.Steps) }
+
 // deployOff explains why Enter does nothing; "" if it does.
 func (p *Pane) deployOff() string {
 	at, some := p.place()
@@ -270,6 +274,8 @@ func (p *Pane) deployOff() string {
 		return "some requirements are missing"
 	case len(at.Steps) == 0 && !mayExist(at):
 		return "the deployment is up to date"
+	case refused(at):
+		return "no step can be applied"
 	}
 	return ""
 }

@@ -101,6 +101,21 @@ func TestProgressEnds(t *testing.T) {
 	}
 }
 
+// A refusal is shown up to its remedy, and Enter is not offered for it.
+func TestRefusedPlan(t *testing.T) {
+	p := New()
+	p.Update(Opened{Planned: true, Destination: live.Destination{Title: "lab", Remarks: 1, Steps: []string{
+		"! [-]  cannot change the name to shop  the name of an application cannot change, it is lamp; " +
+			"create the application again from its files",
+	}}})
+	g := cell.New(80, 10)
+	p.Draw(g, pane.Frame{Theme: theme.Plain().Speaking(i18n.French())})
+	text := strings.Join(strings.Fields(g.Plain()), " ")
+	if !strings.Contains(text, "à partir de ses fichiers") || strings.Contains(text, "Entrée") || p.Actions()[0].Off == "" {
+		t.Errorf("Enter is off: %q\n%s", p.Actions()[0].Off, g.Plain())
+	}
+}
+
 func drawn(p *Pane) string {
 	g := cell.New(80, 10)
 	p.Draw(g, pane.Frame{Theme: theme.Plain()})
