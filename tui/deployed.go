@@ -82,6 +82,33 @@ func (rs *runs) noteDeployed(l Lab, deployed bool) {
 	}
 }
 
+// labOff explains why a kind of lab cannot be used; "" if it can. An application has one lab at a time.
+func (rs *runs) labOff(l Lab) string {
+	if slices.ContainsFunc(rs.deployedIn, func(d Lab) bool { return d.Environment == "" && d.Name != l.Name }) {
+		return "another lab exists"
+	}
+	return ""
+}
+
+// forgetRemovedLab checks outside of the loop that a lab that is not open still exists, because a command may have
+// removed it.
+func (rs *runs) forgetRemovedLab() {
+	ws, find := rs.ws, rs.cfg.Deployments
+	closed := func() bool { return rs.lab == nil || rs.inEnvironment() }
+	if find == nil || !closed() {
+		return
+	}
+	rs.later(func() tea.Msg {
+		found := find(context.Background(), ws.Dir())
+		exists := slices.ContainsFunc(found, func(d Deployment) bool { return d.Lab.Environment == "" })
+		return outcome(func() {
+			if rs.ws == ws && closed() && !exists {
+				rs.noteDeployed(Lab{}, false)
+			}
+		})
+	})
+}
+
 // deployedTitle returns the text of the title while no run is open; "" if the application is not deployed.
 func (rs *runs) deployedTitle() string {
 	switch len(rs.deployedIn) {

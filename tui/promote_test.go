@@ -249,6 +249,31 @@ func TestAttachedLabOffersItsPlan(t *testing.T) {
 	p.See("Do this in the lab?", "add instance /app3")
 }
 
+// While a lab is deployed, the menu refuses the other kinds and leaves that lab open.
+func TestMenuRefusesAnotherKindOfLab(t *testing.T) {
+	exists := true
+	p := returnTo(t, func(p *labour) []tui.Deployment {
+		if !exists {
+			return nil
+		}
+		found := runningLab(nil)(p)
+		found[0].Lab.Name = "recipes"
+		return found
+	})
+	lab := p.lab
+	p.Keys("f5")
+	p.See("another lab exists", "destroy this one first")
+	p.untouched(func() { p.Keys("l") })
+	if p.See("LAB", "●10/10"); p.lab != lab {
+		t.Error("another lab was opened")
+	}
+
+	p.command("", "Close the deployment")
+	exists = false // roboconf down
+	p.Keys("f5", "esc", "f5")
+	p.Miss("another lab exists")
+}
+
 func TestPlanCountsOnlySteps(t *testing.T) {
 	p := push(t, 80, 24)
 	p.lab.Uses = "! run on this host: true  graph/VM/target.properties"

@@ -143,7 +143,7 @@ func (rs *runs) begin() {
 		usual = rs.deployedIn[at].Name
 	}
 	for i, l := range rs.cfg.Labs {
-		c.Options = append(c.Options, act("run."+l.Name, l.Key, l.Title, "", func() {
+		c.Options = append(c.Options, act("run."+l.Name, l.Key, l.Title, rs.labOff(l), func() {
 			rs.prefs.keep("run", l.Name)
 			rs.texts.savedAll(func() { rs.openLab(l) })
 		}))
@@ -153,6 +153,10 @@ func (rs *runs) begin() {
 	}
 	if rs.lab != nil {
 		c.Lines = []string{rs.option.where() + " keeps running if you choose another run."}
+	}
+	if slices.ContainsFunc(rs.cfg.Labs, func(l Lab) bool { return rs.labOff(l) != "" }) {
+		c.Lines = append(c.Lines, "For another kind of lab, destroy this one first: ^K 3, then x.")
+		rs.forgetRemovedLab()
 	}
 	if l := rs.option; rs.choosesFirst() {
 		c.At = len(c.Options)
