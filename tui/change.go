@@ -138,6 +138,15 @@ type undoStep struct {
 	shape bool   // changes the model, so a run must be updated, also by undo
 	back  func() // undoes a step that does not change text
 	off   bool   // is undone
+	// atOnce marks the rename of a file or folder, which is written without a save, and so is its undo.
+	atOnce bool
+}
+
+// follow gives the files of a step their names after moves.
+func (d *undoStep) follow(moves []source.Move) {
+	for i := range d.files {
+		d.files[i].file = renamed(d.files[i].file, moves)
+	}
 }
 
 // changedFile is a file that a step changed or created.
@@ -191,9 +200,7 @@ func (ed *edits) moved(n pane.Moved) {
 		return
 	}
 	for _, d := range ed.steps {
-		for i := range d.files {
-			d.files[i].file = renamed(d.files[i].file, n.Moves)
-		}
+		d.follow(n.Moves)
 	}
 	ed.notify(n)
 }
@@ -316,7 +323,7 @@ func (ed *edits) undoLastOff() string {
 // undoLast undoes the last change in all of its files.
 func (ed *edits) undoLast() {
 	d := ed.lastUndoable()
-	if off := ed.jobs.busy(); d.back != nil && off != "" {
+	if off := ed.jobs.busy(); (d.back != nil || d.atOnce) && off != "" {
 		ed.message = pane.Tell{Text: off}
 		return
 	}
@@ -333,13 +340,23 @@ func (ed *edits) followUndo(t pane.Turned) {
 	for _, d := range ed.steps {
 		if d.id == t.Act && d.off == t.On {
 			ed.toggle(d, t.On)
+			return
 		}
 	}
 }
 
-// toggle undoes or redoes a step in all of its files and keeps later edits. If later edits changed the same lines of
-// a file, the file stays unchanged and is listed.
+// toggle undoes or redoes a step.
 func (ed *edits) toggle(d *undoStep, on bool) {
+	if d.atOnce {
+		ed.toggleRename(d, on)
+	} else {
+		ed.turn(d, on)
+	}
+}
+
+// turn undoes or redoes a step in memory, in all of its files, and keeps later edits. If later edits changed the same
+// words of a file, the file stays unchanged and is listed.
+func (ed *edits) turn(d *undoStep, on bool) {
 	act, then, left := ed.toggled(d, on)
 	snap, err := ed.ws.Do(act)
 	if err != nil { // a folder could not be moved back: change only the texts

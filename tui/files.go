@@ -9,6 +9,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"github.com/roboconf/workbench/editor/refactor"
+	"github.com/roboconf/workbench/editor/text"
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/tui/pane"
@@ -61,30 +62,23 @@ func (ed *edits) createFile(name string) {
 	})
 }
 
-// renameFile moves a file or a folder. Places that name it are corrected in the same step, which is saved at once
-// unless it would save other unsaved text.
+// renameFile moves a file or a folder. Places that name it are corrected in the same step, on the disk and in unsaved
+// text.
 func (ed *edits) renameFile(m source.Move) {
 	title := fmt.Sprintf("renamed %s to %s", m.From, m.To)
 	c, named := refactor.RenameFile(ed.ground(), m)
-	if !named || ed.snap.Free(m.To) != nil {
+	if !named || ed.snap.Free(m.To) != nil || ed.ws.Settled() != nil {
 		ed.moveFile(m, func() {
 			ed.message = pane.Tell{Text: title + "; ^K u undoes it"}
-			ed.recordOnDisk(title, func(done func()) { ed.moveFile(source.Move{From: m.To, To: m.From}, done) })
+			ed.record(&undoStep{title: title, moves: []source.Move{m}, atOnce: true})
 		})
 		return
 	}
-	unsaved := ed.snap.Dirty[m.From] || slices.ContainsFunc(c.Edits, func(e source.Edit) bool {
-		return ed.snap.Dirty[e.Place.File]
-	})
 	ed.changeThen(title, c, func() {
+		d := ed.lastUndoable()
+		d.atOnce = true
 		ed.texts.explore(m.To)
-		ed.message = pane.Tell{Text: title + "; ^S saves it, with your unsaved text"}
-		if !unsaved {
-			ed.later(ed.texts.saveOne(m.To, false, func() {
-				ed.message = pane.Tell{Text: title + "; ^K u undoes it"}
-				ed.applySaved()
-			}))
-		}
+		ed.settle(d, m.To, pane.Tell{Text: title + "; ^K u undoes it"})
 	})
 }
 
@@ -95,6 +89,71 @@ func (ed *edits) moveFile(m source.Move, then func()) {
 	}, pane.Moved{Moves: []source.Move{m}}, func() {
 		ed.panes["files"].Update(pane.Reveal{Path: m.To})
 		then()
+	})
+}
+
+// toggleRename undoes or redoes the rename of a file, on the disk too. If that has become impossible, the step is
+// dropped, so that it does not block earlier ones.
+func (ed *edits) toggleRename(d *undoStep, on bool) {
+	m := d.moves[0]
+	if !on {
+		m = source.Move{From: m.To, To: m.From}
+	}
+	drop := func(text string) {
+		ed.message = pane.Tell{Text: text, Problem: true}
+		ed.steps = slices.DeleteFunc(ed.steps, func(other *undoStep) bool { return other == d })
+	}
+	switch err := ed.ws.Settled(); {
+	case err != nil:
+		ed.message = pane.Tell{Text: err.Error(), Problem: true}
+	case len(ed.snap.Below(m.From)) == 0:
+		drop(fmt.Sprintf("not undone: %s does not exist any more", m.From))
+	case ed.snap.Free(m.To) != nil:
+		drop(fmt.Sprintf("not undone: %s exists again, so %s keeps its name", m.To, m.From))
+	case len(d.files) == 0:
+		ed.moveFile(m, func() { d.off, ed.message = true, pane.Tell{Text: "undone: " + d.title} })
+	default:
+		ed.turn(d, on)
+		ed.settle(d, m.To, ed.message)
+	}
+}
+
+// settle writes a rename that was just made or undone in memory, then shows a message. file is its current name. If it
+// cannot be written, it is taken back.
+func (ed *edits) settle(d *undoStep, file string, done pane.Tell) {
+	ws, files, off := ed.ws, slices.Clone(d.files), d.off
+	adapt := func(name, saved string) string {
+		at := slices.IndexFunc(files, func(f changedFile) bool { return f.file == name })
+		if at < 0 {
+			return saved
+		}
+		from, to := files[at].before, files[at].after
+		if off {
+			from, to = to, from
+		}
+		if merged, ok := text.MergeWords(from, saved, to); ok {
+			return merged
+		}
+		if !done.Problem {
+			done.Text = fmt.Sprintf("save %s: only its unsaved text names %s", name, path.Base(file))
+		}
+		return saved
+	}
+	ed.later(func() tea.Msg {
+		err := ws.Settle(file, adapt)
+		return outcome(func() {
+			if ed.ws != ws {
+				return
+			}
+			ed.refresh(ws.Snapshot())
+			if err != nil {
+				ed.turn(d, off)
+				ed.message = pane.Tell{Text: err.Error(), Problem: true}
+				return
+			}
+			ed.message = done
+			ed.applySaved()
+		})
 	})
 }
 
@@ -118,31 +177,37 @@ func (ed *edits) confirmDelete(name string) {
 }
 
 func (ed *edits) deleteFile(name string) {
-	title := "deleted " + name
-	var restore func() (*workspace.Snapshot, error)
-	ed.onDisk(func(ws *workspace.Workspace) (err error) {
-		_, restore, err = ws.Delete(name)
+	d := &undoStep{title: "deleted " + name}
+	ed.onDisk(func(ws *workspace.Workspace) error {
+		restore, err := ws.Delete(name)
+		d.back = func() { ed.restoreFile(d, name, restore) }
 		return err
 	}, pane.Moved{Gone: ed.snap.Below(name)}, func() {
-		ed.message = pane.Tell{Text: title + "; ^K u undoes it"}
-		ed.recordOnDisk(title, func(done func()) {
-			ed.onDisk(func(*workspace.Workspace) error {
-				_, err := restore()
-				return err
-			}, pane.Moved{}, done)
-		})
+		ed.message = pane.Tell{Text: d.title + "; ^K u undoes it"}
+		ed.record(d)
 	})
 }
 
-// recordOnDisk adds a step whose undo can fail. The step stays undoable until undo calls done.
-func (ed *edits) recordOnDisk(title string, undo func(done func())) {
-	step := &undoStep{title: title}
-	step.back = func() {
-		step.off = false
-		undo(func() {
-			step.off = true
-			ed.message = pane.Tell{Text: "undone: " + title}
-		})
-	}
-	ed.record(step)
+// restoreFile undoes a deletion. The step stays undoable if that fails. If the file gets another name, the earlier
+// steps follow it.
+func (ed *edits) restoreFile(d *undoStep, name string, restore func() (string, error)) {
+	d.off = false
+	var as string
+	ed.onDisk(func(*workspace.Workspace) (err error) {
+		as, err = restore()
+		return err
+	}, pane.Moved{}, func() {
+		d.off, ed.message = true, pane.Tell{Text: "undone: " + d.title}
+		if as == name {
+			return
+		}
+		ed.message.Text = fmt.Sprintf("restored as %s, because its name is used again", as)
+		aside := []source.Move{{From: name, To: as}}
+		for _, earlier := range ed.steps[:max(0, slices.Index(ed.steps, d))] {
+			earlier.follow(aside)
+			for i, m := range earlier.moves {
+				earlier.moves[i].To = renamed(m.To, aside)
+			}
+		}
+	})
 }

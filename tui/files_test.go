@@ -223,3 +223,121 @@ func TestSavedFileBesideUnsavedOnes(t *testing.T) {
 	p.Keys("ctrl+s")
 	p.See("this file is saved; ^K s saves the others")
 }
+
+// A deleted file comes back beside the file that took its name. Earlier steps follow it, and are not blocked.
+func TestRestoreBesideANewerFile(t *testing.T) {
+	const script = "graph/MySQL/scripts/start.sh"
+	p := sit(t, "lamp", 80, 24)
+	saved := p.read("README.md")
+	p.inFiles(script)
+	p.Keys("d", "y")
+	p.inFiles("README.md")
+	p.Type("rNOTES.md\n")
+	p.Keys("d", "y")
+	p.Type("nfNOTES.md\nnewer ")
+	p.Keys("ctrl+s", "ctrl+k", "u")
+	p.See("restored as NOTES.md.restored")
+	p.Keys("ctrl+k", "u", "ctrl+k", "u")
+	if p.read("README.md") != saved || !strings.Contains(p.read("NOTES.md"), "newer") || !p.exists(script) {
+		t.Errorf("the disk is wrong\n%s", p.Screen())
+	}
+}
+
+// A rename whose old name is used again stays as it is, and does not block earlier steps.
+func TestUndoSkipsARenameWhoseOldNameIsTaken(t *testing.T) {
+	const script = "graph/MySQL/scripts/start.sh"
+	for from, to := range map[string]string{"README.md": "NOTES.md", "commands/add-app.commands": "commands/a.commands"} {
+		p := sit(t, "lamp", 80, 24)
+		p.inFiles(script)
+		p.Keys("d", "y")
+		p.inFiles(from)
+		p.Type("r" + to + "\nnf")
+		p.Keys("ctrl+u")
+		p.Type(from + "\n")
+		p.See("created " + from)
+		p.Keys("ctrl+k", "u")
+		p.See("not undone: " + from + " exists again")
+		if p.Keys("ctrl+k", "u"); !p.exists(script) || !p.exists(to) || len(p.ws.Snapshot().Dirty) > 0 {
+			t.Errorf("the disk is wrong\n%s", p.Screen())
+		}
+	}
+}
+
+// A rename and its undo are on the disk at once, with the places that name the file. Unsaved text stays unsaved.
+func TestRenameIsOnTheDiskBesideUnsavedText(t *testing.T) {
+	p := sit(t, "lamp", 80, 24)
+	saved := p.read(mainGraph)
+	p.goTo(mainGraph, "import tiers/database")
+	p.Type("# unsaved\n")
+	unsaved := p.text(mainGraph)
+	p.Keys("ctrl+k", "f")
+	p.Type("rsite.graph\n")
+	p.inFiles("graph/tiers/database.graph")
+	p.Type("rdata.graph\n")
+	follow := strings.NewReplacer("tiers/database.graph;", "tiers/data.graph;").Replace
+	if p.exists(mainGraph) || p.read("graph/site.graph") != follow(saved) || p.text("graph/site.graph") != follow(unsaved) ||
+		!strings.Contains(p.read("descriptor/application.properties"), "= site.graph") {
+		t.Fatalf("the disk is wrong\n%s", p.Screen())
+	}
+	p.Keys("ctrl+k", "u", "ctrl+k", "u")
+	if p.read(mainGraph) != saved || p.text(mainGraph) != unsaved || len(p.ws.Snapshot().Dirty) != 1 {
+		t.Fatalf("the disk is wrong after undo\n%s", p.Screen())
+	}
+	if p.Keys("ctrl+k", "s"); p.read(mainGraph) != unsaved {
+		t.Errorf("it is not saved\n%s", p.Screen())
+	}
+}
+
+// Undo is on the disk, also after a saved edit beside the renamed name, and also with ^Z.
+func TestUndoOfARenameIsOnTheDisk(t *testing.T) {
+	const rule = "rules.autonomic/add-app.drl"
+	p := sit(t, "lamp", 80, 24)
+	saved := p.read(rule)
+	undone := func() {
+		t.Helper()
+		p.See("undone: renamed")
+		if p.exists("commands/grow.commands") || p.read(rule) != saved || len(p.ws.Snapshot().Dirty) > 0 {
+			t.Fatalf("the disk is wrong\n%s", p.Screen())
+		}
+	}
+	rename := func() {
+		p.inFiles("commands/add-app.commands")
+		p.Type("rgrow.commands\n")
+		p.goTo(rule, "then")
+	}
+	rename()
+	p.Keys("ctrl+z")
+	undone()
+	rename()
+	p.Keys("end")
+	p.Type(" # later")
+	saved = strings.Replace(saved, "then\n", "then # later\n", 1)
+	p.Keys("ctrl+s", "ctrl+k", "u")
+	undone()
+}
+
+// A rename that cannot be written is not shown either.
+func TestRenameThatCannotBeWritten(t *testing.T) {
+	p := sit(t, "lamp", 120, 40)
+	if err := os.Chmod(filepath.Join(p.dir, "descriptor/application.properties"), 0o444); err != nil {
+		t.Fatal(err)
+	}
+	p.inFiles(mainGraph)
+	p.Type("rsite.graph\n")
+	p.See("read-only")
+	if !p.exists(mainGraph) || len(p.ws.Snapshot().Dirty) > 0 {
+		t.Errorf("half of it is left\n%s", p.Screen())
+	}
+}
+
+func TestUnsavedMovesSayTheRemedyFirst(t *testing.T) {
+	p := sit(t, "lamp", 80, 24)
+	p.goTo(mainGraph, "Tomcat {")
+	p.Keys("f2")
+	p.Type("Catalina\nm")
+	for _, keys := range []string{"ngmore\n", "rsite.graph\n", "dy"} {
+		p.inFiles(mainGraph)
+		p.Type(keys)
+		p.See("save all first (^K s): a rename or a deletion is not saved yet")
+	}
+}

@@ -1,6 +1,7 @@
 package text
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -23,14 +24,27 @@ const (
 
 // Merge merges two texts with a common base, line by line. Changes without an unchanged line between them count as
 // changes of the same lines, unless they are equal.
-func Merge(base, mine, theirs string) Merged {
+func Merge(base, mine, theirs string) Merged { return merge(linesOf, base, mine, theirs) }
+
+// MergeWords is Merge, but changes may be in the same line. It is false if their words touch each other.
+func MergeWords(base, mine, theirs string) (string, bool) {
+	m := Merge(base, mine, theirs)
+	if m.Conflicts > 0 {
+		m = merge(func(s string) []string { return wordOrSpace.FindAllString(s, -1) }, base, mine, theirs)
+	}
+	return m.Text, m.Conflicts == 0
+}
+
+var wordOrSpace = regexp.MustCompile(`\S+|\s`)
+
+func merge(split func(string) []string, base, mine, theirs string) Merged {
 	switch {
 	case mine == theirs || base == theirs:
 		return Merged{Text: mine}
 	case base == mine:
 		return Merged{Text: theirs}
 	}
-	m := merger{base: linesOf(base), mine: linesOf(mine), theirs: linesOf(theirs)}
+	m := merger{base: split(base), mine: split(mine), theirs: split(theirs)}
 	m.run(diff(m.base, m.mine), diff(m.base, m.theirs))
 	return Merged{Text: m.out.String(), Conflicts: m.conflicts}
 }

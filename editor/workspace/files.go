@@ -12,11 +12,12 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/model/textfile"
 )
 
-// Create, Rename and Delete change the disk at once, unlike Apply. They save no text.
+// Create, Rename, Settle and Delete change the disk at once, unlike Apply. They save no text that the user typed.
 
 // Free returns why a new file or folder cannot have a name; nil if it can.
 func (s *Snapshot) Free(name string) error {
@@ -48,14 +49,22 @@ func (s *Snapshot) Below(name string) []string {
 func (s *Snapshot) Files() []string { return slices.Concat(s.All, s.Settings) }
 
 // errPending refuses a change on the disk because the names of files there are not those that the user sees.
-var errPending = errors.New("other files were renamed or deleted, and that is not saved yet; save all first")
+var errPending = errors.New("save all first (^K s): a rename or a deletion is not saved yet")
+
+// Settled returns an error unless the files have the same names on the disk.
+func (w *Workspace) Settled() error {
+	if len(w.Moves()) > 0 {
+		return errPending
+	}
+	return nil
+}
 
 // onDisk changes the disk, then reads it again. texts adapts the unsaved texts to the change.
 func (w *Workspace) onDisk(change func(*Snapshot) error, texts func(map[string]overlay)) (*Snapshot, error) {
 	w.io.Lock()
 	defer w.io.Unlock()
-	err := errPending
-	if len(w.Moves()) == 0 {
+	err := w.Settled()
+	if err == nil {
 		err = change(w.Snapshot())
 	}
 	if err != nil {
@@ -87,7 +96,7 @@ func (w *Workspace) Create(f source.File) (*Snapshot, error) {
 		}
 		return file.create(w)
 	}, func(map[string]overlay) {})
-	if err != nil {
+	if err != nil && !errors.Is(err, errPending) {
 		err = fmt.Errorf("create %s: %w", f.Name, err)
 	}
 	return snap, err
@@ -114,10 +123,29 @@ func (w *Workspace) Rename(m source.Move) (*Snapshot, error) {
 			}
 		}
 	})
-	if err != nil {
+	if err != nil && !errors.Is(err, errPending) {
 		err = fmt.Errorf("rename %s to %s: %w", m.From, m.To, err)
 	}
 	return snap, err
+}
+
+// Settle writes the action that changed a file, but not the text that was unsaved before. It makes the moves. Each file
+// of the action gets the text that adapt makes of its saved one; the rest stays unsaved.
+func (w *Workspace) Settle(file string, adapt func(name, saved string) string) error {
+	w.io.Lock()
+	defer w.io.Unlock()
+	files, texts := w.begin(file)
+	var changed []string
+	for _, name := range files {
+		o := texts[name]
+		if o.text = adapt(name, o.base); o.had && o.text != o.base {
+			changed, texts[name] = append(changed, name), o
+		}
+	}
+	written, left, wrong := w.put(changed, texts, "")
+	left.names = w.saving.names // what stays unsaved is still saved together
+	_, err := w.end(written, left)
+	return errors.Join(wrong, err)
 }
 
 // exists returns an error unless a name stands for listed files.
@@ -128,11 +156,12 @@ func (s *Snapshot) exists(name string) error {
 	return nil
 }
 
-// Delete deletes a file or a folder, with its unsaved text. restore brings both back, unless the name is taken by then.
-func (w *Workspace) Delete(name string) (snap *Snapshot, restore func() (*Snapshot, error), err error) {
+// Delete deletes a file or a folder, with its unsaved text. restore brings both back and returns their name, which is
+// another one if the old one is taken by then.
+func (w *Workspace) Delete(name string) (restore func() (string, error), err error) {
 	var files []savedFile
 	unsaved := map[string]overlay{}
-	snap, err = w.onDisk(func(s *Snapshot) (err error) {
+	_, err = w.onDisk(func(s *Snapshot) (err error) {
 		if err = s.exists(name); err == nil {
 			files, err = w.backUp(name)
 		}
@@ -153,21 +182,43 @@ func (w *Workspace) Delete(name string) (snap *Snapshot, restore func() (*Snapsh
 			}
 		}
 	})
-	if err != nil {
-		return snap, nil, fmt.Errorf("delete %s: %w", name, err)
+	if err != nil && !errors.Is(err, errPending) {
+		err = fmt.Errorf("delete %s: %w", name, err)
 	}
-	return snap, func() (*Snapshot, error) {
-		snap, err := w.onDisk(func(s *Snapshot) error {
-			if len(s.Below(name)) > 0 {
-				return errTaken
-			}
-			return w.restore(files)
-		}, func(overlays map[string]overlay) { maps.Copy(overlays, unsaved) })
-		if err != nil {
-			err = fmt.Errorf("restore %s: %w", name, err)
+	return func() (string, error) { return w.undelete(name, files, unsaved) }, err
+}
+
+// undelete writes deleted files again, and returns the name that they have instead of the old one.
+func (w *Workspace) undelete(name string, files []savedFile, unsaved map[string]overlay) (string, error) {
+	var aside []source.Move
+	_, err := w.onDisk(func(s *Snapshot) error {
+		aside, files = s.aside(name), slices.Clone(files) // a failed attempt leaves the names as they were
+		for i := range files {
+			files[i].name = moved(files[i].name, aside)
 		}
-		return snap, err
-	}, nil
+		return w.restore(files)
+	}, func(overlays map[string]overlay) {
+		for file, o := range unsaved { // any order
+			overlays[moved(file, aside)] = o
+		}
+	})
+	if err != nil && !errors.Is(err, errPending) {
+		err = fmt.Errorf("restore %s: %w", name, err)
+	}
+	return moved(name, aside), err
+}
+
+// aside returns the move that avoids a file or folder with this name, or a file in the place of one of its folders. The
+// new name has an extension that nothing reads, so a restored rule or job does not run beside the newer one.
+func (s *Snapshot) aside(name string) []source.Move {
+	taken := func(name string) bool { _, err := fs.Stat(s.FS, name); return err == nil }
+	for at := name; at != "."; at = path.Dir(at) {
+		if info, err := fs.Stat(s.FS, at); err == nil && (at == name || !info.IsDir()) {
+			wish := path.Join(path.Dir(at), strings.TrimPrefix(path.Base(at), ".")+".restored")
+			return []source.Move{{From: at, To: model.FreeName(wish, taken)}}
+		}
+	}
+	return nil
 }
 
 // savedFile is a file, a folder or a symbolic link as it is on the disk.

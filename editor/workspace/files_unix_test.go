@@ -3,6 +3,7 @@
 package workspace
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"testing"
@@ -51,7 +52,7 @@ func TestNothingIsWrittenThroughALink(t *testing.T) {
 	w, outside := linked(t)
 	_, created := w.Create(source.File{Name: "graph/App/shared/new"})
 	_, moved := w.Rename(source.Move{From: "notes.md", To: "graph/App/shared/notes.md"})
-	_, _, deleted := w.Delete("graph/App/shared/theirs")
+	_, deleted := w.Delete("graph/App/shared/theirs")
 	if left, _ := os.ReadDir(outside); created == nil || moved == nil || deleted == nil || len(left) != 1 {
 		t.Errorf("outside: %v; errors: %v, %v, %v", left, created, moved, deleted)
 	}
@@ -59,28 +60,43 @@ func TestNothingIsWrittenThroughALink(t *testing.T) {
 
 func TestDeleteIsRestoredExactly(t *testing.T) {
 	w, outside := linked(t)
-	_, restore, err := w.Delete("graph/App")
-	if _, lost := os.Stat(filepath.Join(outside, "theirs")); err != nil || lost != nil {
-		t.Fatal(err, lost)
+	as := "graph/App"
+	for _, newer := range []string{"", "graph/App/start.sh", "graph/App.restored"} {
+		restore, err := w.Delete(as)
+		if _, lost := os.Stat(filepath.Join(outside, "theirs")); err != nil || lost != nil {
+			t.Fatal(err, lost)
+		}
+		want := as
+		if newer != "" {
+			want += ".restored"
+			if _, err := w.Create(source.File{Name: newer, Text: "newer"}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if as, err = restore(); err != nil || as != want || newer != "" && disked(t, w, newer) != "newer" {
+			t.Fatalf("beside %q, it is restored as %s: %v", newer, as, err)
+		}
+		script, _ := os.ReadFile(w.path(as + "/start.sh"))
+		hidden, _ := os.ReadFile(w.path(as + "/.env"))
+		link, _ := os.Readlink(w.path(as + "/shared"))
+		info, _ := os.Stat(w.path(as + "/start.sh"))
+		if string(script) != "#!/bin/sh\r\n\xff" || string(hidden) != "hidden" || link != outside || info.Mode() != 0o750 {
+			t.Errorf("restored: %q with %v, %q, %q", script, info.Mode(), hidden, link)
+		}
 	}
-	if _, err := w.Create(source.File{Name: "graph/App/start.sh", Text: "newer"}); err != nil {
-		t.Fatal(err)
+}
+
+func TestRestoreWhereAFileTookThePlaceOfTheFolder(t *testing.T) {
+	w, _ := linked(t)
+	w.Edit("graph/App/new.md", "unsaved")
+	restore, err := w.Delete("graph/App/new.md")
+	_, deleted := w.Delete("graph/App")
+	if _, created := w.Create(source.File{Name: "graph/App"}); errors.Join(err, deleted, created) != nil {
+		t.Fatal(err, deleted, created)
 	}
-	if _, err := restore(); err == nil {
-		t.Fatal("it was restored over a newer file")
-	}
-	if _, _, err = w.Delete("graph/App"); err == nil {
-		_, err = restore()
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	script, _ := os.ReadFile(w.path("graph/App/start.sh"))
-	hidden, _ := os.ReadFile(w.path("graph/App/.env"))
-	link, _ := os.Readlink(w.path("graph/App/shared"))
-	info, _ := os.Stat(w.path("graph/App/start.sh"))
-	if string(script) != "#!/bin/sh\r\n\xff" || string(hidden) != "hidden" || link != outside || info.Mode() != 0o750 {
-		t.Errorf("restored: %q with %v, %q, %q", script, info.Mode(), hidden, link)
+	as, err := restore()
+	if doc, _ := w.Read(as); err != nil || as != "graph/App.restored/new.md" || doc.Text != "unsaved" {
+		t.Errorf("restored as %s, with %q: %v", as, doc.Text, err)
 	}
 }
 

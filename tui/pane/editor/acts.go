@@ -70,7 +70,7 @@ type Turn struct {
 	On        bool // whether the act is redone
 }
 
-// Turn undoes or redoes an act in one file, and keeps later edits. If later edits changed the same lines, done is
+// Turn undoes or redoes an act in one file, and keeps later edits. If later edits changed the same words, done is
 // false and the text stays unchanged.
 func (p *Pane) Turn(s Turn) (now string, then []pane.Intent, done bool) {
 	t := p.named(s.File)
@@ -80,15 +80,15 @@ func (p *Pane) Turn(s Turn) (now string, then []pane.Intent, done bool) {
 	}
 	b, a := t.buf, &t.acts
 	if a.holds(b, b.Revision(), s.Act) != s.On && !t.step(s) {
-		merged := text.Merge(s.From, b.String(), s.To)
-		if merged.Conflicts > 0 {
+		merged, ok := text.MergeWords(s.From, b.String(), s.To)
+		if !ok {
 			return b.String(), nil, false
 		}
 		act := s.Act
 		if !s.On {
 			act = -act
 		}
-		if b.Become(merged.Text) {
+		if b.Become(merged) {
 			a.note(b, act)
 		}
 	}
