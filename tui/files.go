@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 
 	tea "charm.land/bubbletea/v2"
@@ -36,9 +37,22 @@ func (ed *edits) onDisk(change func(*workspace.Workspace) error, moved pane.Move
 	})
 }
 
+// refuses reports whether other files could not refer to a new name, and says so.
+func (ed *edits) refuses(name string) bool {
+	sign := refactor.Unwritable(name)
+	if sign != "" {
+		text := fmt.Sprintf("choose a name without %s there: other files could not refer to it", strconv.Quote(sign))
+		ed.message = pane.Tell{Text: text, Problem: true}
+	}
+	return sign != ""
+}
+
 // createFile creates a file with the first text for its kind, and opens it. An environment gets the target that its
 // text names, if there is none.
 func (ed *edits) createFile(name string) {
+	if ed.refuses(name) {
+		return
+	}
 	f, done := refactor.NewFile(ed.snap.Result, name), "created "+name
 	var target source.File
 	if file, is := refactor.TargetOf(name); is && ed.snap.Free(file) == nil {
@@ -65,6 +79,9 @@ func (ed *edits) createFile(name string) {
 // renameFile moves a file or a folder. Places that name it are corrected in the same step, on the disk and in unsaved
 // text.
 func (ed *edits) renameFile(m source.Move) {
+	if ed.refuses(m.To) {
+		return
+	}
 	title := fmt.Sprintf("renamed %s to %s", m.From, m.To)
 	c, named := refactor.RenameFile(ed.ground(), m)
 	if !named || ed.snap.Free(m.To) != nil || ed.ws.Settled() != nil {

@@ -89,6 +89,11 @@ func TestNewEnvironmentGetsItsTarget(t *testing.T) {
 	if text := p.read(".roboconf/targets/prod.properties"); !strings.Contains(text, "handler = local") {
 		t.Errorf("the target is\n%s", text)
 	}
+	p.inFiles(".roboconf/targets/prod.properties")
+	p.Type("rici.properties\n")
+	if text := p.read(".roboconf/environments/prod.properties"); !strings.Contains(text, "target = ici\n") {
+		t.Errorf("after the target was renamed, the environment is\n%s", text)
+	}
 	for _, found := range p.ws.Snapshot().Problems {
 		if found.Level() == diag.Severe {
 			t.Error(found)
@@ -121,6 +126,7 @@ func TestNamesThatAreRefused(t *testing.T) {
 		"graph/main.graph":                "already exists",
 		"graph":                           "already exists",
 		"graph/main.graph/below.md":       "is a file",
+		"commands/a#b.commands":           `choose a name without "#"`,
 		".hidden":                         "begin with a dot",
 		"graph/../../outside/somewhere.x": "not a path inside",
 	} {

@@ -3,22 +3,29 @@ package refactor
 import (
 	"cmp"
 	"fmt"
+	"io/fs"
 	"path"
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/roboconf/workbench/editor/langquery"
 	"github.com/roboconf/workbench/editor/names"
 	"github.com/roboconf/workbench/internal/config"
+	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/command"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/recipe"
 	"github.com/roboconf/workbench/model/source"
 )
 
-// RenameFile returns the change that moves a graph, instances, command or rule file and corrects the places that name
-// it. It is false if there is no such place, or if they cannot name the new path.
+// RenameFile returns the change that moves a graph, instances, command, rule or target file and corrects the places
+// that name it. It is false if there is no such place, or if they cannot name the new path.
 func RenameFile(g langquery.Snapshot, m source.Move) (source.Change, bool) {
+	if m.From == config.Path(config.Targets, stem(m.From)) {
+		c := source.Change{Edits: retarget(g.FS, stem(m.From), stem(m.To)), Moves: []source.Move{m}}
+		return c, len(c.Edits) > 0 && m.To == config.Path(config.Targets, stem(m.To))
+	}
 	n, to := names.Name{Kind: names.File, Text: m.From}, path.Base(m.To)
 	switch path.Ext(m.From) {
 	case commandExt:
@@ -32,6 +39,39 @@ func RenameFile(g langquery.Snapshot, m source.Move) (source.Change, bool) {
 	}
 	r, err := RenameName(g, n, to)
 	return r.Change, err == nil && len(r.Edits) > 0 && slices.Equal(r.Moves, []source.Move{m})
+}
+
+// retarget writes the new name of a target in the environments that use it.
+func retarget(fsys fs.FS, from, to string) (edits []source.Edit) {
+	for _, name := range config.Names(fsys, config.Environments) {
+		e, err := config.ReadEnvironment(fsys, name)
+		if err != nil {
+			continue // the checks report it
+		}
+		for _, entry := range e.File.Entries {
+			if key, _, _ := strings.Cut(entry.Key, "."); key == config.KeyTarget && entry.Value == from {
+				edits = append(edits, source.Edit{Place: source.Place{File: e.Name, Span: entry.ValueSpan}, With: to})
+			}
+		}
+	}
+	return edits
+}
+
+// Unwritable returns what other files could not write in the name of a file that they refer to, such as a command; ""
+// if there is nothing.
+func Unwritable(file string) string {
+	referred := []string{".graph", ".instances", commandExt, ruleExt}
+	if !slices.Contains(referred, strings.ToLower(path.Ext(file))) && !config.IsEnvironmental(file) {
+		return ""
+	}
+	name := []rune(stem(file))
+	for i, c := range name {
+		atEnd := i == 0 || i == len(name)-1
+		if !unicode.IsPrint(c) || strings.ContainsRune(`#;"`, c) || atEnd && unicode.In(c, unicode.Zs, unicode.Quotation_Mark) {
+			return string(c)
+		}
+	}
+	return ""
 }
 
 // stem returns the name of a file without its folder and extension.
@@ -49,6 +89,8 @@ func NewFile(r *load.Result, name string) source.File {
 	case f.Text != "":
 	case strings.HasSuffix(name, parametersExt):
 		f.Text = starters[parametersExt]
+	case ext == ".properties" && strings.HasPrefix(inner, "scheduler/"):
+		f.Text = starters["scheduler/"]
 	case ext == ".properties":
 		f.Text = starters[path.Dir(inner)+"/"]
 	default:
@@ -58,8 +100,12 @@ func NewFile(r *load.Result, name string) source.File {
 	if first == "" && f.Text == starters[ruleExt] {
 		f.Text = repairRule
 	}
+	instance := stem(name)
+	if !model.IsID(instance) {
+		instance = "machine"
+	}
 	f.Text = strings.NewReplacer(
-		"{name}", stem(name), "{command}", cmp.Or(first, "my-command"), "{machine}", firstMachine(r),
+		"{name}", stem(name), "{instance}", instance, "{command}", cmp.Or(first, "my-command"), "{machine}", firstMachine(r),
 		"{import}", strings.TrimPrefix(strings.TrimPrefix(inner, "graph/"), "instances/"),
 	).Replace(f.Text)
 	return f
@@ -96,7 +142,7 @@ func newRecipeFile(r *load.Result, name string) (source.File, bool) {
 func plainCommand(r *load.Result) string {
 	var files []*command.File
 	for _, s := range r.App.Scripts {
-		if strings.HasPrefix(s.Name, "commands/") && path.Ext(s.Name) == commandExt {
+		if strings.HasPrefix(s.Name, "commands/") && path.Ext(s.Name) == commandExt && Unwritable(s.Name) == "" {
 			files = append(files, command.Parse(s.Name, stem(s.Name), s.Text))
 		}
 	}
@@ -150,11 +196,11 @@ var starters = map[string]string{
 # import {import};
 #
 # instance of {machine} {
-# 	name: {name};
+# 	name: {instance};
 # }
 `,
 	commandExt: `# Adds a machine. It runs from a rule, from a job, or from the pane Rules.
-define machine = {name}$(SMART_INDEX)
+define machine = {instance}$(SMART_INDEX)
 create {machine} as $(machine)
 deploy and start all /$(machine)
 `,
