@@ -7,7 +7,6 @@ import (
 	"net/netip"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -137,10 +136,6 @@ type published struct {
 	at   network.PortBinding
 }
 
-// packageName matches a Debian package (Debian Policy 5.6.7) with an optional architecture, version or release, as
-// apt accepts it.
-var packageName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9+.-]+(:[a-z0-9]+)?([=/][A-Za-z0-9.+:~-]+)?$`)
-
 // read parses the properties. The reader contains the errors.
 func (h *Handler) read(properties map[string]string) (settings, *target.Reader) {
 	r := target.Read(h.Describe(), properties)
@@ -152,10 +147,8 @@ func (h *Handler) read(properties map[string]string) (settings, *target.Reader) 
 	if name := r.Text(keyImage); r.Bool(keyGenerate) && name != "" {
 		s.image = generated(name).With(r.List(keyPackages))
 	}
-	for _, name := range r.List(keyPackages) {
-		if !packageName.MatchString(name) { // apt would interpret it as an option
-			r.Wrong(keyPackages, fmt.Sprintf("must contain names of Debian packages such as python3, not %q", name))
-		}
+	for key, text := range targetkeys.Refusals(Name, properties) {
+		r.Wrong(key, text)
 	}
 	for _, text := range r.List(keyPorts) {
 		p, err := publish(text)
@@ -165,21 +158,11 @@ func (h *Handler) read(properties map[string]string) (settings, *target.Reader) 
 		s.ports = append(s.ports, p)
 	}
 	for _, text := range r.List(keyVolumes) {
-		k, err := keep(text)
-		if err != nil {
-			r.Wrong(keyVolumes, err.Error())
-		}
+		k, _ := keep(text) // its error is among the refusals
 		s.volumes = append(s.volumes, k)
 	}
 	for name, value := range r.Family(keyRun) {
-		if err := setOption(&s.options, name, value); err != nil {
-			r.Wrong(strings.TrimSuffix(keyRun, "<option>")+name, err.Error())
-		}
-	}
-	for name, value := range s.env {
-		if strings.ContainsAny(name, "=\x00 ") || strings.Contains(value, "\x00") {
-			r.Wrong(strings.TrimSuffix(keyEnv, "<NAME>")+name, "is not a valid environment variable")
-		}
+		_ = setOption(&s.options, name, value) // the same
 	}
 	return s, r
 }

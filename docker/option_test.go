@@ -2,6 +2,7 @@ package docker
 
 import (
 	"encoding/json"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -42,6 +43,29 @@ func TestOptions(t *testing.T) {
 		text, wrong := json.Marshal(o)
 		if err != nil || wrong != nil || !strings.Contains(string(text), tt.want) {
 			t.Errorf("%s = %s: %v\n%s\nhas no %s", tt.name, tt.value, err, text, tt.want)
+		}
+	}
+}
+
+// The table of targetkeys has each option of the engine, and its parser fits the type of the field.
+func TestOptionsAreThoseOfTheEngine(t *testing.T) {
+	for _, f := range reflect.VisibleFields(reflect.TypeFor[container.HostConfig]()) {
+		if f.Anonymous {
+			continue
+		}
+		kind := f.Type
+		if kind.Kind() == reflect.Pointer {
+			kind = kind.Elem()
+		}
+		text := map[reflect.Kind]string{reflect.String: "a", reflect.Bool: "true", reflect.Int: "1", reflect.Int64: "1"}[kind.Kind()]
+		if (kind.Kind() == reflect.Slice || kind.Kind() == reflect.Map) && kind.Elem().Kind() == reflect.String {
+			text = "/a=b"
+		}
+		var o container.HostConfig
+		err := setOption(&o, f.Name, text)
+		if text != "" && (err != nil || reflect.ValueOf(o).FieldByIndex(f.Index).IsZero()) ||
+			err != nil && strings.Contains(err.Error(), "not an option") {
+			t.Errorf("%s = %s: %v", f.Name, text, err)
 		}
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"github.com/moby/moby/api/types/container"
+
+	"github.com/roboconf/workbench/internal/targetkeys"
 )
 
 // contained lists the options that affect only the container itself, such as limits and names. All others may give
@@ -35,7 +37,7 @@ func OpensHost(key, value string) bool {
 	if !is {
 		return false
 	}
-	name = optionName(name)
+	name = targetkeys.OptionName(name)
 	if name == "securityopt" {
 		return slices.ContainsFunc(strings.Split(value, ","), func(o string) bool { return !restriction.MatchString(strings.TrimSpace(o)) })
 	}

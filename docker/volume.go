@@ -5,8 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -15,6 +13,7 @@ import (
 	"github.com/moby/moby/api/types/mount"
 	"github.com/moby/moby/client"
 
+	"github.com/roboconf/workbench/internal/targetkeys"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -28,16 +27,10 @@ const (
 // kept is a folder whose content survives the machine.
 type kept struct{ name, folder string }
 
-// volumeName matches the names that engines accept for volumes. "/" and ":" have another meaning there.
-var volumeName = regexp.MustCompile(`^[a-zA-Z0-9][a-zA-Z0-9_.-]*$`)
-
 // keep parses NAME:FOLDER.
 func keep(text string) (kept, error) {
-	name, folder, _ := strings.Cut(text, ":")
-	if !volumeName.MatchString(name) || !path.IsAbs(folder) || path.Clean(folder) != folder || folder == "/" || strings.ContainsAny(folder, ":,") {
-		return kept{}, fmt.Errorf("must be NAME:FOLDER such as data:/var/lib/mysql, not %q", text)
-	}
-	return kept{name, folder}, nil
+	name, folder, err := targetkeys.ParseVolume(text)
+	return kept{name, folder}, err
 }
 
 // volume returns the name of the volume. It is the same for all generations of a machine at a path, and unique for

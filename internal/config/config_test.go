@@ -24,6 +24,12 @@ import (
 const (
 	env    = ".roboconf/environments/cloud.properties"
 	amazon = ".roboconf/targets/amazon.properties"
+	hosts  = ".roboconf/targets/hosts.properties"
+	azure  = ".roboconf/targets/azure.properties"
+	stack  = ".roboconf/targets/stack.properties"
+	vmware = ".roboconf/targets/vmware.properties"
+	engine = ".roboconf/targets/engine.properties"
+	vm     = "graph/VM/target.properties"
 	prices = ".roboconf/prices/iaas-ec2.properties"
 	prefs  = ".roboconf/preferences.properties"
 	night  = "scheduler/night.properties"
@@ -44,15 +50,32 @@ func shop() map[string]string {
 		night: "job-name = night\ncommand-file-name = halt\ncron = 0 0 20 ? * MON-FRI\n",
 		env:   "target = amazon\nmanager.address = manager.example.org:28568\n",
 		amazon: "handler = iaas-ec2\nec2.endpoint = ec2.eu-west-1.amazonaws.com\n" +
-			"ec2.ami = ami-1\nec2.instance.type = t3.small\n",
+			"ec2.ami = ami-1\nec2.instance.type = t3.small\nec2.profile = default\n",
 		prices: "date = 2026-12-01\ncurrency = EUR\n",
 		prefs:  "",
 	}
 }
 
+// otherTargets are valid targets that can take the place of amazon.
+var otherTargets = map[string]string{
+	hosts:  "handler = embedded\nembedded.ip = one[ssd], two\n",
+	engine: "handler = docker\n",
+	azure: "handler = iaas-azure\nazure.subscription.id = s\nazure.location = westeurope\nazure.vm.size = B1s\n" +
+		"azure.vm.template = a:b:c:d\nazure.tenant.id = t\nazure.client.id = c\nazure.client.secret = ${secret:azure}\n",
+	stack: "handler = iaas-openstack\nopenstack.keystone-url = https://cloud.example.org/v3\n" +
+		"openstack.credential-id = c\nopenstack.credential-secret = ${secret:stack}\nopenstack.image-name = debian\n" +
+		"openstack.flavor-name = small\nopenstack.security-group = default\nopenstack.key-pair = key\n",
+	vmware: "handler = iaas-vmware\nvmware.url = https://vcenter.example.org\nvmware.user = u\nvmware.password = p\n" +
+		"vmware.datacenter = d\nvmware.cluster = c\nvmware.template = debian\n",
+}
+
 // with returns the shop with a line at the end of a file. A line with the same key is removed.
 func with(file, line string) map[string]string {
 	files := shop()
+	if text, other := otherTargets[file]; other {
+		files[file] = text
+		files[env] = strings.Replace(files[env], "amazon", strings.TrimSuffix(filepath.Base(file), config.Ext), 1)
+	}
 	key, _, _ := strings.Cut(line, "=")
 	lines := slices.Collect(strings.Lines(files[file]))
 	lines = slices.DeleteFunc(lines, func(l string) bool { return strings.HasPrefix(l, key+"=") })
@@ -144,6 +167,41 @@ var mistakes = []struct {
 	{amazon, "ec2.use-block-storage = data\nec2.ebs-size = 20", diag.XPropertyKey, "ec2.ebs-size.<volume>"},
 	{amazon, "ec2.use-block-storage = data\nec2.ebs-type.data = gp4", diag.XPropertyValue, "gp3"},
 	{amazon, `userdata.extra = C:\users\extra.yaml`, diag.XPropertyEscape, ""},
+	{amazon, "ec2.use-block-storage = my.data", diag.XPropertyValue, "at most 32 letters"},
+	{
+		amazon, "ec2.ebs-snapshot-id.b = b\nec2.use-block-storage = a, b",
+		diag.XPropertyValue, "which the volume a has",
+	},
+	{amazon, "ec2.ebs-mount-point.b = /dev/sdg\nec2.use-block-storage = a, b", diag.XPropertyValue, "must differ"},
+	{amazon, "userdata.format = multipart", diag.XPropertyValue, "needs a file"},
+	{amazon, "agent.install = download\nuserdata.format = Properties", diag.XPropertyValue, "runs nothing"},
+	{hosts, "embedded.ip = one two", diag.XPropertyValue, "no host"},
+	{hosts, "embedded.ip = ssh://one", diag.XPropertyValue, "no number"},
+	{hosts, "embedded.ip = one:70000", diag.XPropertyValue, "65535"},
+	{hosts, "embedded.ip = one, one:22", diag.XPropertyValue, "twice"},
+	{hosts, "embedded.ip = one[ssd", diag.XPropertyValue, "without ]"},
+	{hosts, "embedded.ip = [::1]:22", diag.XPropertyValue, "without brackets"},
+	{hosts, "embedded.ip = @one", diag.XPropertyValue, "empty account"},
+	{hosts, "embedded.install = false", diag.XPropertyValue, "must be true"},
+	{hosts, "hostkey.one = ssh-ed25519 AAAA", diag.XPropertyValue, "fingerprint"},
+	{azure, "azure.vm.template = debian", diag.XPropertyValue, "publisher:offer:sku:version"},
+	{azure, "azure.admin.user = Admin", diag.XPropertyValue, "reserves"},
+	{azure, "azure.public.ip = false", diag.XPropertyValue, "azure.network"},
+	{azure, "azure.key.store.file = keys.jks", diag.XPropertyValue, "classic API"},
+	{azure, "azure.use-block-storage = a, a", diag.XPropertyValue, "two volumes"},
+	{azure, "azure.use-block-storage = a\nazure.volume-size.a = 40000", diag.XPropertyValue, "32767"},
+	{stack, "openstack.keystone-url = cloud.example.org:5000", diag.XPropertyValue, "an address such as"},
+	{stack, "openstack.floating-ip-allocate = true", diag.XPropertyValue, "openstack.floating-ip-pool"},
+	{
+		stack, "openstack.volume-name.b = b\nopenstack.use-block-storage = a, b",
+		diag.XPropertyValue, "device of two",
+	},
+	{
+		stack, "openstack.volume-mount-point.b = /dev/vdc\nopenstack.use-block-storage = a, b",
+		diag.XPropertyValue, "name of two",
+	},
+	{vmware, "vmware.url = vcenter.example.org", diag.XPropertyValue, "an address such as"},
+	{vmware, "vmware.memory = 1023", diag.XPropertyValue, "multiple of 4"},
 	{prices, "machine.t3.small = 0,0228", diag.XPropertyValue, "with a point"},
 	{prices, "machine.t3.small = NaN", diag.XPropertyValue, "a number"},
 	{prices, "machine.t3.small =", diag.XPropertyValue, "a number"},
@@ -204,6 +262,15 @@ func TestValuesThatAreUnderstood(t *testing.T) {
 		{amazon, "wait.creating = ${env:WAIT}", "${env:WAIT}"},
 		{amazon, "ec2.spot = True", "true"},
 		{amazon, `ec2.secret.key = ${exec:pass "ec2" # all}`, `${exec:pass "ec2" # all}`},
+		{amazon, "ec2.endpoint = ${env:EC2}", "${env:EC2}"},
+		{amazon, "ec2.endpoint = ec2.amazonaws.com", "ec2.amazonaws.com"},
+		{amazon, "ec2.use-block-storage = ${env:A}, ${env:B}", "${env:A}, ${env:B}"},
+		{hosts, "embedded.ip = ${env:HOSTS}", "${env:HOSTS}"},
+		{hosts, "embedded.ip = me@one:2222[ssd, large], fe80::1", "me@one:2222[ssd, large], fe80::1"},
+		{hosts, "hostkey.one = ${file:/etc/fingerprint}", "${file:/etc/fingerprint}"},
+		{azure, "azure.vm.template = ${env:IMAGE}", "${env:IMAGE}"},
+		{stack, "openstack.keystone-url = ${env:OS_AUTH_URL}", "${env:OS_AUTH_URL}"},
+		{vmware, "vmware.url = ${env:URL}", "${env:URL}"},
 		{amazon, `ec2.ssh.key = \"key \# 2"`, `"key # 2"`},
 	} {
 		files := with(c.file, c.line)
@@ -232,6 +299,15 @@ func TestWarnings(t *testing.T) {
 		{env, "target./later = amazon", diag.XEnvironmentName},
 		{env, "manager.address =", diag.XPropertyMissing},
 		{amazon, "ec2.ami =", diag.XPropertyMissing},
+		{amazon, "ec2.endpoint = cloud.example.org", diag.XPropertyMissing},
+		{amazon, "ec2.profile =\nec2.access.key = a", diag.XPropertyMissing},
+		{amazon, "userdata.extra = extra.yaml", diag.XPropertyValue},
+		{amazon, "userdata.extra = ../extra.yaml", diag.XPropertyValue},
+		{amazon, "userdata.extra = ./graph/main.graph", diag.XPropertyValue},
+		{azure, "azure.client.id =", diag.XPropertyMissing},
+		{stack, "openstack.credential-secret =", diag.XPropertyMissing},
+		{hosts, "embedded.labels = sdd", diag.XPropertyValue},
+		{engine, "docker.endpoint = /var/run/docker.sock", diag.XPropertyValue},
 		{amazon, "owner = team", diag.XSetting},
 		{amazon, `description = "big" # for tests`, diag.XPropertyComment},
 		{night, "cron = 0 0 20 * * ?\ncron = 0 0 21 * * ?", diag.XPropertyRepeated},
@@ -250,6 +326,43 @@ func TestWarnings(t *testing.T) {
 		if err := plan(onDisk(t, files)); err != nil {
 			t.Errorf("%s: %v", c.line, err)
 		}
+	}
+}
+
+// Only containers need these values, so they are warnings: in the target of a component and in the data of an instance.
+func TestValuesOfContainers(t *testing.T) {
+	for line, note := range map[string]string{
+		"docker.packages = -y":                         "Debian packages",
+		"docker.volumes = ./data:/data":                "NAME:FOLDER",
+		"docker.option.run.colour = blue":              "not an option",
+		"docker.option.run.mounts = /data":             "cannot be set",
+		"docker.option.run.memory = 1.5g":              "an integer",
+		"docker.option.run.privileged = yes":           "true or false",
+		"docker.option.run.restart-policy = sometimes": "unless-stopped",
+		"docker.option.run.memory = 512m":              "",
+		"docker.option.run.memory = ${env:MEMORY}":     "",
+		"docker.volumes = {{name}}:/data":              "",
+	} {
+		key, value, _ := strings.Cut(line, " = ")
+		files := with(vm, "id = a\nhandler = docker\n"+line+"\nname = a")
+		files[nodes] = strings.Replace(files[nodes], "name: vm;", fmt.Sprintf("name: vm;\n\tdata.%s: %s;", key, value), 1)
+		_, found := check.Dir(inMemory(files), load.Options{})
+		found = slices.DeleteFunc(found, func(p diag.Problem) bool { return p.Code != diag.XPropertyValue })
+		wrong := func(p diag.Problem) bool {
+			return p.Level() != diag.Warning || p.Range.Start.Line != 3 || !strings.Contains(notes(p), note)
+		}
+		if len(found) != min(len(note), 2) || slices.ContainsFunc(found, wrong) {
+			t.Errorf("%s: got %v", line, found)
+		}
+	}
+}
+
+// A target whose mistake the data of an instance correct is not refused.
+func TestAnInstanceCanReplaceAWrongValue(t *testing.T) {
+	files := with(vmware, "vmware.memory = 1023")
+	files[nodes] = strings.Replace(files[nodes], "name: vm;", "name: vm;\n\tdata.vmware.memory: 1024;", 1)
+	if found, err := findings(files), plan(onDisk(t, files)); len(found) != 1 || diag.Has(found, diag.Severe) || err != nil {
+		t.Errorf("got %v, %v", found, err)
 	}
 }
 

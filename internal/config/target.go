@@ -71,6 +71,15 @@ func ReadTarget(fsys fs.FS, name string, instances func() []*model.Instance) (*p
 		checkRequired(v, h)
 		checkVolumes(v, h, instances)
 	}
+	for _, m := range mistakesOf(v, h) {
+		if m.Kind == targetkeys.Invalid && dataCanCure(m, h, instances) {
+			m.Kind = targetkeys.Doubtful
+		}
+		report(v, m)
+	}
+	if h.IsCloud() {
+		checkExtra(fsys, v)
+	}
 	return v, nil
 }
 
@@ -129,7 +138,7 @@ func checkVolumes(v *properties.Values, h targetkeys.Handler, instances func() [
 	if v.Wrong(list) || v.Misspelt(list) || strings.Contains(v.Map[list], "${") {
 		return
 	}
-	volumes, complete := items(v.Map[list]), false
+	volumes, complete := targetkeys.Items(v.Map[list]), false
 	for _, e := range v.File.Entries {
 		k, _ := targetkeys.Known(h.Keys, e.Key)
 		prefix, ofVolume := strings.CutSuffix(k.Name, volumeSuffix)
@@ -155,19 +164,10 @@ func checkVolumes(v *properties.Values, h targetkeys.Handler, instances func() [
 // namedBy returns the items that the data of instances have for a key, each once.
 func namedBy(instances []*model.Instance, key string) (names []string) {
 	for _, i := range model.Walk(instances) {
-		names = append(names, items(i.Data[key])...)
+		names = append(names, targetkeys.Items(i.Data[key])...)
 	}
 	slices.Sort(names)
 	return slices.Compact(names)
-}
-
-func items(list string) (items []string) {
-	for item := range strings.SplitSeq(list, ",") {
-		if item = strings.TrimSpace(item); item != "" {
-			items = append(items, item)
-		}
-	}
-	return items
 }
 
 // CheckDefinition returns the warnings about a target definition in the folder of a machine. It may have keys of other
@@ -175,7 +175,13 @@ func items(list string) (items []string) {
 func CheckDefinition(name string, f *properties.File) []diag.Problem {
 	h, _ := targetkeys.Find(f.Value(keyHandler))
 	schema := properties.Schema{Keys: keysOf(targetKeys(h)), References: true, Open: true}
-	found := schema.Read(name, f).Problems
+	v := schema.Read(name, f)
+	for _, m := range mistakesOf(v, h) {
+		if _, written := f.Find(m.Key); written && m.Kind != targetkeys.Missing { // instances can add what is missing
+			report(v, m)
+		}
+	}
+	found := v.Problems
 	for i := range found {
 		properties.Soften(&found[i])
 	}
@@ -185,14 +191,24 @@ func CheckDefinition(name string, f *properties.File) []diag.Problem {
 // CheckDatum returns what is wrong with the value that the data of an instance give to a key of a target; nil if it is
 // valid, or if no handler has the key.
 func CheckDatum(key, value string) *properties.Invalid {
-	k, known := targetkeys.Known(targetkeys.Waits, key)
-	for i := 0; !known && i < len(targetkeys.Handlers); i++ {
-		k, known = targetkeys.Known(targetkeys.Handlers[i].Keys, key)
-	}
-	check := typeOf(k)
-	if check == nil || value == "" || strings.Contains(value, "${") {
+	if value == "" || strings.Contains(value, "${") {
 		return nil
 	}
-	_, wrong := check(value)
-	return wrong
+	var h targetkeys.Handler
+	k, known := targetkeys.Known(targetkeys.Waits, key)
+	for i := 0; !known && i < len(targetkeys.Handlers); i++ {
+		h = targetkeys.Handlers[i]
+		k, known = targetkeys.Known(h.Keys, key)
+	}
+	if check := typeOf(k); check != nil {
+		if _, wrong := check(value); wrong != nil {
+			return wrong
+		}
+	}
+	for _, m := range h.Mistakes(map[string]string{key: value}) {
+		if m.Key == key && m.With == nil && !isLate(value) {
+			return &properties.Invalid{Reason: m.Reason}
+		}
+	}
+	return nil
 }

@@ -1,7 +1,18 @@
 package targetkeys
 
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/scalar"
+)
+
 var azure = Handler{
 	Name: "iaas-azure", Does: "Machines of Microsoft Azure, by its Resource Manager.",
+	rules: azureRules,
 	Keys: []Key{
 		{Name: "azure.subscription.id", Example: "00000000-0000-0000-0000-000000000000", Required: true, Does: "The subscription."},
 		{Name: "azure.location", Example: "westeurope", Required: true, Does: "The location of the machines."},
@@ -24,4 +35,72 @@ var azure = Handler{
 		{Name: "azure.volume-type.<volume>", Default: "StandardSSD_LRS", Values: []string{"StandardSSD_LRS", "Standard_LRS", "Premium_LRS", "StandardSSD_ZRS", "Premium_ZRS", "PremiumV2_LRS", "UltraSSD_LRS"}, Model: true, Does: typeText},
 		{Name: "azure.delete-volume-on-termination.<volume>", Default: "false", Values: yesNo, Does: keepText},
 	},
+}
+
+// azureClassic are the keys of the classic API, with those that take their place.
+var azureClassic = [][2]string{
+	{"azure.key.store.file", "azure.tenant.id, azure.client.id, azure.client.secret"},
+	{"azure.key.store.password", "azure.client.secret"},
+	{"azure.create.cloud.service.template", "azure.resource.group"},
+	{"azure.create.deployment.template", "azure.vm.template, azure.vm.size"},
+}
+
+func azureRules(t *target) {
+	const credentials, network, public = "azure.credentials", "azure.network", "azure.public.ip"
+	if !t.has(credentials) {
+		reason := diag.Say("it is required, unless %s says where the account comes from", credentials)
+		t.require([]string{"azure.tenant.id", "azure.client.id", "azure.client.secret"}, reason, credentials)
+	}
+	// A subnet made by a recent version of the API reaches nothing outside by itself (Azure, "Default outbound access"),
+	// so an agent would not reach its broker.
+	if on, err := scalar.Bool(t.text(public)); err == nil && !on && !t.has(network) {
+		reason := diag.Say("it can only be false with %s: a network made for the application has no other way out", network)
+		t.refuse(public, reason, network)
+	}
+	const user, image = "azure.admin.user", "azure.vm.template"
+	if name := t.text(user); strings.EqualFold(name, "root") || strings.EqualFold(name, "admin") {
+		t.refuse(user, diag.Say("it must not be %s, which Azure reserves", strconv.Quote(name)))
+	}
+	if text := t.text(image); text != "" && !strings.HasPrefix(text, "/") && AzureImage(text) == nil {
+		t.refuse(image, diag.Say("it must be the id of an image, or publisher:offer:sku:version, not %s",
+			strconv.Quote(text)))
+	}
+	for _, classic := range azureClassic {
+		if _, there := t.properties[classic[0]]; there {
+			t.refuse(classic[0], diag.Say("it was for the classic API, which Azure has withdrawn; use %s", classic[1]))
+		}
+	}
+	azureVolumeRules(t)
+}
+
+// AzureImage returns the parts of publisher:offer:sku:version; nil for another text.
+func AzureImage(text string) []string {
+	if parts := strings.Split(text, ":"); len(parts) == 4 && !slices.Contains(parts, "") {
+		return parts
+	}
+	return nil
+}
+
+// azureVolumeRules also checks the values of volumes that are not in use.
+func azureVolumeRules(t *target) {
+	for _, key := range t.family("azure.volume-size.") {
+		text := strings.TrimSpace(t.properties[key])
+		if n, err := strconv.Atoi(text); err != nil || n < 1 || n > 32767 { // Azure, "Managed disk types"
+			t.refuse(key, diag.Say("it must be a number of GB from 1 to 32767, not %s", strconv.Quote(text)))
+		}
+	}
+	for _, key := range t.family("azure.delete-volume-on-termination.") {
+		_, err := parseBool(t.properties[key])
+		t.parsed(key, err)
+	}
+	const list, name = "azure.use-block-storage", "azure.volume-name."
+	volumes := Items(t.text(list))
+	for i, id := range volumes {
+		for _, other := range volumes[:i] {
+			if own := t.properties[name+id]; id == other || own != "" && own == t.properties[name+other] {
+				t.refuse(list, diag.Say("it has two volumes with the name %s", strconv.Quote(cmp.Or(own, id))),
+					name+id, name+other)
+			}
+		}
+	}
 }

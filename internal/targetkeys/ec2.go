@@ -1,7 +1,17 @@
 package targetkeys
 
+import (
+	"regexp"
+	"strconv"
+	"strings"
+
+	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/scalar"
+)
+
 var ec2 = Handler{
 	Name: "iaas-ec2", Does: "Machines of Amazon EC2.",
+	rules: ec2Rules,
 	Keys: []Key{
 		{Name: "ec2.endpoint", Example: "ec2.eu-west-1.amazonaws.com", Required: true, Does: "The address of the region's service."},
 		{Name: "ec2.ami", Example: "ami-0123456789abcdef0", Required: true, Model: true, Does: "The image of the machines."},
@@ -27,4 +37,47 @@ var ec2 = Handler{
 		{Name: "ec2.ebs-mount-point.<volume>", Default: "/dev/sdf", Model: true, Does: mountText},
 		{Name: "ec2.ebs-delete-on-termination.<volume>", Default: "false", Values: yesNo, Model: true, Does: keepText},
 	},
+}
+
+var (
+	ec2Region = regexp.MustCompile(`\b[a-z]{2,4}(-[a-z]+)+-\d+\b`)
+	ec2Volume = regexp.MustCompile(`^[A-Za-z0-9_-]{1,32}$`)
+)
+
+// EC2Region returns the region that the value of ec2.endpoint names; "" for none.
+func EC2Region(endpoint string) string {
+	if strings.HasSuffix("//"+strings.TrimSuffix(endpoint, "/"), "//ec2.amazonaws.com") {
+		return "us-east-1" // as Amazon's list of endpoints says
+	}
+	return ec2Region.FindString(endpoint)
+}
+
+func ec2Rules(t *target) {
+	const endpoint, profile, list = "ec2.endpoint", "ec2.profile", "ec2.use-block-storage"
+	if t.has(endpoint) && EC2Region(t.text(endpoint)) == "" {
+		reason := diag.Say("it is required, because the address of the service does not name the region")
+		t.require([]string{"ec2.region"}, reason, endpoint)
+	}
+	if !t.has(profile) {
+		reason := diag.Say("it is required, unless %s names a profile", profile)
+		t.require([]string{"ec2.access.key", "ec2.secret.key"}, reason, profile)
+	}
+	const device, source, ends = "ec2.ebs-mount-point.", "ec2.ebs-snapshot-id.", "ec2.ebs-delete-on-termination."
+	volumes := Items(t.text(list))
+	for i, name := range volumes {
+		if !ec2Volume.MatchString(name) {
+			t.refuse(list, diag.Say("it must contain names of at most 32 letters, digits, - and _, not %s",
+				strconv.Quote(name)))
+		}
+		deleted, _ := scalar.Bool(t.text(ends + name)) // an invalid value has the wrong type
+		for _, other := range volumes[:i] {
+			if at := t.text(device + name); at == t.text(device+other) {
+				t.refuse(device+name, diag.Say("it is %s, which the volume %s has", at, other), list, device+other)
+			}
+			if from := t.text(source + name); from == t.text(source+other) && !deleted && !strings.HasPrefix(from, "snap-") {
+				t.refuse(source+name, diag.Say("it must differ from the one of the volume %s", other),
+					list, source+other, ends+name)
+			}
+		}
+	}
 }

@@ -1,7 +1,16 @@
 package targetkeys
 
+import (
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/scalar"
+)
+
 var embedded = Handler{
 	Name: "embedded", Does: "Machines are hosts that exist already, with SSH and Debian.",
+	rules: embeddedRules,
 	Keys: []Key{
 		{Name: "embedded.ip", Example: "192.168.1.10, admin@db.example:2222[ssd]", Required: true, Type: List, Does: "The hosts, separated by commas: `[ACCOUNT@]HOST[:PORT]`, with labels in brackets. Each serves one machine."},
 		{Name: "embedded.labels", Example: "ssd", Type: List, Does: "Labels that the host of a machine must have, separated by commas."},
@@ -18,4 +27,21 @@ var embedded = Handler{
 		{Name: "scp.agent.configdir", Default: "/etc/roboconf-agent", Does: "Not used any more: the agent has its files in `~/.roboconf`."},
 		{Name: "hostkey.<host>", Example: "SHA256:…", Does: "The fingerprint that a host must have: `hostkey.HOST = SHA256:…`."},
 	},
+}
+
+func embeddedRules(t *target) {
+	const list, labels, install = "embedded.ip", "embedded.labels", "embedded.install"
+	hosts, err := ParseHosts(t.text(list))
+	t.parsed(list, err)
+	if hosts != nil && !slices.ContainsFunc(hosts, func(h SSHHost) bool { return h.Serves(Items(t.text(labels))) }) {
+		t.doubt(labels, diag.Say("it fits no host of %s", list), list)
+	}
+	if on, err := scalar.Bool(t.text(install)); err == nil && !on {
+		t.refuse(install, diag.Say("it must be true: agents that are started by hand are not supported"))
+	}
+	for _, key := range t.family("hostkey.") {
+		if value := t.properties[key]; !strings.HasPrefix(value, "SHA256:") && strings.Count(value, ":") != 15 {
+			t.refuse(key, diag.Say("it must be a fingerprint as ssh-keygen -l prints it: SHA256:…, or 16 pairs of digits"))
+		}
+	}
 }

@@ -1,7 +1,13 @@
 package targetkeys
 
+import (
+	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/scalar"
+)
+
 var openStack = Handler{
 	Name: "iaas-openstack", Does: "Machines of an OpenStack cloud.",
+	rules: openStackRules,
 	Keys: []Key{
 		{Name: "openstack.cloud", Example: "cloud", Does: "A cloud of `clouds.yaml`, in place of an account."},
 		{Name: "openstack.keystone-url", Example: "https://cloud.example.org:5000/v3", Does: "The address of the identity service."},
@@ -29,4 +35,32 @@ var openStack = Handler{
 		{Name: "openstack.volume-mount-point.<volume>", Default: "/dev/vdb", Model: true, Does: mountText},
 		{Name: "openstack.delete-volume-on-termination.<volume>", Default: "false", Values: yesNo, Model: true, Does: keepText},
 	},
+}
+
+func openStackRules(t *target) {
+	const cloud, address, credential = "openstack.cloud", "openstack.keystone-url", "openstack.credential-id"
+	if !t.has(cloud) {
+		needed := []string{address, "openstack.tenant-name", "openstack.user", "openstack.password"}
+		if t.has(credential) {
+			needed = []string{address, "openstack.credential-secret"}
+		}
+		t.require(needed, diag.Say("it is required without %s", cloud), cloud, credential)
+		t.webAddress(address, cloud)
+	}
+	const allocate, pool = "openstack.floating-ip-allocate", "openstack.floating-ip-pool"
+	if on, _ := scalar.Bool(t.text(allocate)); on && !t.has(pool) {
+		t.refuse(allocate, diag.Say("it needs %s, the pool of the addresses", pool), pool)
+	}
+	const list, name, device = "openstack.use-block-storage", "openstack.volume-name.", "openstack.volume-mount-point."
+	volumes := Items(t.text(list))
+	for i, id := range volumes {
+		for _, other := range volumes[:i] {
+			if value := t.text(name + id); value == t.text(name+other) {
+				t.refuse(name+id, diag.Say("it is the name of two volumes: %s", value), list, name+other)
+			}
+			if value := t.text(device + id); value == t.text(device+other) {
+				t.refuse(device+id, diag.Say("it is the device of two volumes: %s", value), list, device+other)
+			}
+		}
+	}
 }

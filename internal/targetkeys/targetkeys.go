@@ -1,4 +1,4 @@
-// Package targetkeys describes the keys that the handlers of targets read.
+// Package targetkeys describes the keys that the handlers of targets read, and has the rules for their values.
 //
 // Handlers, completion, checks and the reference use it.
 package targetkeys
@@ -19,6 +19,7 @@ type Handler struct {
 	// Refused is true if no version will: the reason is in Does.
 	Refused bool
 	Keys    []Key
+	rules   func(*target) // see Mistakes
 }
 
 // Key describes a property of a target.

@@ -1,7 +1,14 @@
 package targetkeys
 
+import (
+	"strconv"
+
+	"github.com/roboconf/workbench/model/diag"
+)
+
 var vSphere = Handler{
 	Name: "iaas-vmware", Does: "Machines of VMware vSphere, cloned from a template.",
+	rules: vSphereRules,
 	Keys: []Key{
 		{Name: "vmware.url", Example: "https://vcenter.example.org/sdk", Required: true, Does: "The address of the service."},
 		{Name: "vmware.user", Example: "user", Required: true, Does: userText},
@@ -18,4 +25,12 @@ var vSphere = Handler{
 		{Name: "vmware.cpus", Type: Count, Example: "2", Model: true, Does: "The number of processors; without it that of the template."},
 		{Name: "vmware.memory", Type: Count, Example: "4096", Model: true, Does: "The memory in MB; without it that of the template."},
 	},
+}
+
+func vSphereRules(t *target) {
+	const memory = "vmware.memory"
+	t.webAddress("vmware.url")
+	if n, _ := strconv.Atoi(t.text(memory)); n > 0 && n%4 != 0 { // API reference, VirtualMachineConfigSpec.memoryMB
+		t.refuse(memory, diag.Say("it must be a multiple of 4"))
+	}
 }

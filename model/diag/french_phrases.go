@@ -265,4 +265,62 @@ var frenchPhrases = map[string]string{
 	"only one of the two days can be ?":                                                                                                  "un seul des deux jours peut être « ? »",
 	"the day of the month or the day of the week must be ?, because the other one decides":                                               "le jour du mois ou le jour de la semaine doit être « ? », car c'est l'autre qui décide",
 	"no selected month has a day %s":                                                                                                     "aucun des mois choisis n'a de jour %s",
+
+	// Rules of the handlers of targets.
+	"it is multipart, which needs a file in %s":              "multipart nécessite un fichier dans %s",
+	"it must be an address such as %s":                       "écrivez une adresse comme %s",
+	"it has labels without ] after %s":                       "il manque ] après les étiquettes de %s",
+	"it names %s twice":                                      "%s y figure deux fois",
+	"it has the port %s, which is no number from 1 to 65535": "le port %s n'est pas un nombre entre 1 et 65535",
+	"it has %s, which is no host":                            "%s n'est pas un hôte",
+	"it has an empty account before @":                       "il manque le compte avant @",
+	"it cannot be set with a text":                           "cette option ne peut pas être définie par un texte",
+	"it is not an option of a container":                     "ce n'est pas une option de conteneur",
+	"it must be %s such as %s, not %s":                       "écrivez %s, par exemple %s, et non %s",
+	"it must be true or false, not %s":                       "écrivez true ou false, et non %s",
+	"it must be an integer such as 512m, not %s":             "écrivez un entier comme 512m, et non %s",
+	"it must contain addresses such as 9.9.9.9, not %s":      "écrivez des adresses comme 9.9.9.9, et non %s",
+	"it fits no host of %s":                                  "aucun hôte de %s n'a toutes ces étiquettes",
+	"it must start with unix://, tcp:// or ssh://":           "elle doit commencer par unix://, tcp:// ou ssh://",
+	"it is not a valid environment variable":                 "ce n'est pas une variable d'environnement valide",
+	"it is required, unless %s names a profile":              "cette clé est obligatoire, sauf si %s désigne un profil",
+	"it is %s, which the volume %s has":                      "%s est déjà le périphérique du volume %s",
+	"it must differ from the one of the volume %s":           "elle doit être différente de celle du volume %s",
+	"it is required without %s":                              "cette clé est obligatoire sans %s",
+	"it needs %s, the pool of the addresses":                 "il faut aussi %s, le pool d'adresses",
+	"it is the name of two volumes: %s":                      "deux volumes ont le nom %s",
+	"it is the device of two volumes: %s":                    "deux volumes ont le périphérique %s",
+	"it must be a multiple of 4":                             "écrivez un multiple de 4",
+	"it must not be %s, which Azure reserves":                "%s est réservé par Azure",
+	"it must be a number of GB from 1 to 32767, not %s":      "écrivez un nombre de Go entre 1 et 32767, et non %s",
+	"it has two volumes with the name %s":                    "deux volumes ont le nom %s",
+	"it must name a file in the folder of the application":   "indiquez un fichier du dossier de l'application",
+	"it is properties, so a machine runs nothing: it can neither use %s nor download its agent": "" +
+		"avec properties, une machine n'exécute rien : elle ne peut ni utiliser %s ni télécharger son agent",
+	"it has %s where a comma is expected; write IPv6 addresses without brackets": "" +
+		"une virgule est attendue à la place de %s ; écrivez les adresses IPv6 sans crochets",
+	"it must be NAME=VALUE, separated by commas, not %s": "" +
+		"écrivez des paires NOM=VALEUR séparées par des virgules, et non %s",
+	"it must be no, always, unless-stopped or on-failure[:TIMES], not %s": "" +
+		"écrivez no, always, unless-stopped ou on-failure[:NOMBRE], et non %s",
+	"it must be true: agents that are started by hand are not supported": "" +
+		"écrivez true : les agents démarrés à la main ne sont pas pris en charge",
+	"it must be a fingerprint as ssh-keygen -l prints it: SHA256:…, or 16 pairs of digits": "" +
+		"écrivez une empreinte telle que l'affiche ssh-keygen -l : SHA256:…, ou 16 paires de chiffres",
+	"it must contain names of Debian packages such as python3, not %s": "" +
+		"écrivez des noms de paquets Debian comme python3, et non %s",
+	"it is required, because the address of the service does not name the region": "" +
+		"cette clé est obligatoire, car l'adresse du service n'indique pas la région",
+	"it must contain names of at most 32 letters, digits, - and _, not %s": "" +
+		"écrivez des noms d'au plus 32 lettres, chiffres, - et _, et non %s",
+	"it is required, unless %s says where the account comes from": "" +
+		"cette clé est obligatoire, sauf si %s indique d'où vient le compte",
+	"it can only be false with %s: a network made for the application has no other way out": "" +
+		"false nécessite %s : un réseau créé pour l'application n'a pas d'autre accès vers l'extérieur",
+	"it must be the id of an image, or publisher:offer:sku:version, not %s": "" +
+		"écrivez l'identifiant d'une image ou publisher:offer:sku:version, et non %s",
+	"it was for the classic API, which Azure has withdrawn; use %s": "" +
+		"cette clé servait à l'API classique, qu'Azure a retirée ; utilisez %s",
+	"it names a file that cloud-init ignores; start that with #cloud-config or #!/bin/sh": "" +
+		"cloud-init ignore ce fichier ; commencez-le par #cloud-config ou #!/bin/sh",
 }

@@ -74,7 +74,7 @@ func TestTargetsOfElements(t *testing.T) {
 	}
 	check(e, "one", "two", "three")
 	if err := e.Hand(dir, func(name string, properties map[string]string) error {
-		properties["embedded.ip"] += " for " + name
+		properties["embedded.ip"] += ".for." + name
 		return nil
 	}); err != nil {
 		t.Fatal(err)
@@ -82,7 +82,7 @@ func TestTargetsOfElements(t *testing.T) {
 	if e, err = Read(dir, "staging"); err != nil {
 		t.Fatal(err)
 	}
-	check(e, "one for paris", "two for lyon", "three for nice")
+	check(e, "one.for.paris", "two.for.lyon", "three.for.nice")
 }
 
 // A target can say itself how long its machines are needed. A manager on another host gets the same.

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/targetkeys"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/join"
 	"github.com/roboconf/workbench/runtime/target"
@@ -114,15 +115,13 @@ func (s *Site) invite(key target.Key) (string, error) {
 func bootOf(source string, p map[string]string) (b join.Boot, plain bool, err error) {
 	format, install, extra := strings.ToLower(p[target.UserDataFormat]), strings.ToLower(p[target.AgentInstall]), p[target.UserDataExtra]
 	b.InImage, plain = install == "image", format == "properties"
-	switch {
+	switch conflicts := targetkeys.BootMistakes(p); {
 	case !slices.Contains([]string{"", "cloud-config", "properties", "multipart"}, format):
 		err = fmt.Errorf("%s must be cloud-config, properties or multipart, not %q", target.UserDataFormat, format)
 	case !slices.Contains([]string{"", "download", "image"}, install):
 		err = fmt.Errorf("%s must be download or image, not %q", target.AgentInstall, install)
-	case plain && (extra != "" || install == "download"):
-		err = fmt.Errorf("with %s = properties a machine runs nothing, so it can neither use %s nor download its agent", target.UserDataFormat, target.UserDataExtra)
-	case format == "multipart" && extra == "":
-		err = fmt.Errorf("%s = multipart needs a file in %s", target.UserDataFormat, target.UserDataExtra)
+	case conflicts != nil:
+		err = errors.New(conflicts[0].Key + " " + conflicts[0].Text())
 	case extra != "":
 		b.Extra, err = readExtra(source, extra)
 	}

@@ -5,6 +5,7 @@
 package azure
 
 import (
+	"slices"
 	"sync"
 
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore"
@@ -51,7 +52,7 @@ func (h *Handler) Check(properties map[string]string) []target.Finding {
 	_, waits := target.LimitsOf(properties, target.DefaultLimits())
 	all := append(r.Findings(), waits...)
 	for _, f := range r.Unknown() {
-		if replaced[f.Key] == "" {
+		if !slices.ContainsFunc(all, func(severe target.Finding) bool { return severe.Key == f.Key }) {
 			all = append(all, f)
 		}
 	}

@@ -2,15 +2,13 @@ package azure
 
 import (
 	"cmp"
-	"fmt"
-	"maps"
-	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/to"
 	"github.com/Azure/azure-sdk-for-go/sdk/resourcemanager/compute/armcompute/v7"
 
+	"github.com/roboconf/workbench/internal/targetkeys"
 	"github.com/roboconf/workbench/model/scalar"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cloud"
@@ -39,14 +37,6 @@ const (
 	keyVolumeType    = "azure.volume-type.<volume>"
 	keyVolumeDelete  = "azure.delete-volume-on-termination.<volume>"
 )
-
-// replaced are the keys of the classic API, which is withdrawn, with what takes their place.
-var replaced = map[string]string{
-	"azure.key.store.file":                keyTenant + ", " + keyClient + " and " + keySecret,
-	"azure.key.store.password":            keySecret,
-	"azure.create.cloud.service.template": keyGroup,
-	"azure.create.deployment.template":    keyImage + " and " + keySize,
-}
 
 // login is an account that asks for tokens.
 type login struct {
@@ -80,7 +70,7 @@ type volume struct {
 
 // read parses the properties. The reader contains the errors.
 func (h *Handler) read(properties map[string]string) (settings, *target.Reader) {
-	r := target.Read(h.Describe(), properties)
+	r := cloud.Read(h.Describe(), properties)
 	s := settings{
 		login:        login{from: r.Text(keyCredentials), tenant: r.Text(keyTenant), client: r.Text(keyClient), secret: r.Text(keySecret)},
 		subscription: r.Text(keySubscription), location: r.Text(keyLocation), size: r.Text(keySize), group: r.Text(keyGroup),
@@ -92,77 +82,32 @@ func (h *Handler) read(properties map[string]string) (settings, *target.Reader) 
 	}
 	if s.login.from != "" {
 		s.login.from = r.OneOf(keyCredentials, "cli", "managed")
-	} else {
-		for _, k := range []struct{ key, value string }{{keyTenant, s.login.tenant}, {keyClient, s.login.client}, {keySecret, s.login.secret}} {
-			if k.value == "" {
-				r.Wrong(k.key, "is required, unless "+keyCredentials+" says where the account comes from")
-			}
-		}
 	}
-	if s.vnet == "" && !s.public {
-		// A subnet made by a recent version of the API reaches nothing outside by itself (Azure, "Default outbound access"): an agent
-		// would not reach its broker.
-		if r.Text(keyPublic) != "" {
-			r.Wrong(keyPublic, "can only be false with "+keyNetwork+": a network made for the application has no other way out")
-		}
-		s.public = true
-	}
-	if strings.EqualFold(s.user, "root") || strings.EqualFold(s.user, "admin") {
-		r.Wrong(keyUser, fmt.Sprintf("must not be %q, which Azure reserves", s.user))
-	}
-	if text := r.Text(keyImage); text != "" {
-		var err error
-		if s.image, err = imageOf(text); err != nil {
-			r.Wrong(keyImage, err.Error())
-		}
-	}
-	s.volumes = volumesOf(r)
-	for _, f := range r.Unknown() {
-		if now := replaced[f.Key]; now != "" {
-			r.Wrong(f.Key, "was for the classic API, which Azure has withdrawn; use "+now)
-		}
-	}
+	s.public = s.public || s.vnet == "" // a network made for the application has no other way out
+	s.image, s.volumes = imageOf(r.Text(keyImage)), volumesOf(r)
 	return s, r
 }
 
-// imageOf parses an id, or publisher:offer:sku:version.
-func imageOf(text string) (*armcompute.ImageReference, error) {
+// imageOf parses an id, or publisher:offer:sku:version; nil for another text.
+func imageOf(text string) *armcompute.ImageReference {
 	if strings.HasPrefix(text, "/") {
-		return &armcompute.ImageReference{ID: &text}, nil
+		return &armcompute.ImageReference{ID: &text}
 	}
-	p := strings.Split(text, ":")
-	if len(p) != 4 || slices.Contains(p, "") {
-		return nil, fmt.Errorf("must be the id of an image, or publisher:offer:sku:version, not %q", text)
+	if p := targetkeys.AzureImage(text); p != nil {
+		return &armcompute.ImageReference{Publisher: &p[0], Offer: &p[1], SKU: &p[2], Version: &p[3]}
 	}
-	return &armcompute.ImageReference{Publisher: &p[0], Offer: &p[1], SKU: &p[2], Version: &p[3]}, nil
+	return nil
 }
 
-// volumesOf reads the disks for data. The values are checked for those too that are not in use.
-func volumesOf(r *target.Reader) []volume {
-	names, sizes, kinds, deleted := r.Family(keyVolumeName), r.Family(keyVolumeSize), r.Family(keyVolumeType), r.Family(keyVolumeDelete)
-	gb := map[string]int{}
-	for _, v := range slices.Sorted(maps.Keys(sizes)) {
-		n, err := strconv.Atoi(strings.TrimSpace(sizes[v]))
-		if err != nil || n < 1 || n > 32767 { // Azure, "Managed disk types": the largest disk
-			r.Wrong(strings.TrimSuffix(keyVolumeSize, "<volume>")+v, fmt.Sprintf("must be a number of GB from 1 to 32767, not %q", sizes[v]))
-		}
-		gb[v] = n
-	}
-	ends := map[string]bool{}
-	for _, v := range slices.Sorted(maps.Keys(deleted)) {
-		yes, err := scalar.Bool(deleted[v])
-		if err != nil {
-			r.Wrong(strings.TrimSuffix(keyVolumeDelete, "<volume>")+v, fmt.Sprintf("must be true or false, not %q", deleted[v]))
-		}
-		ends[v] = yes
-	}
-	var list []volume
+// volumesOf reads the disks for data. The reader has reported invalid values.
+func volumesOf(r *target.Reader) (list []volume) {
+	names, sizes, kinds, ends := r.Family(keyVolumeName), r.Family(keyVolumeSize), r.Family(keyVolumeType), r.Family(keyVolumeDelete)
 	for _, v := range r.List(keyVolumes) {
-		one := volume{key: v, name: names[v], gb: int32(cmp.Or(gb[v], defaultGB)), kind: cmp.Or(kinds[v], defaultKind), deleted: ends[v]}
-		if slices.ContainsFunc(list, func(other volume) bool { return other.key == v || other.name != "" && other.name == one.name }) {
-			r.Wrong(keyVolumes, fmt.Sprintf("has two volumes with the name %q", cmp.Or(one.name, v)))
-		}
-		list = append(list, one)
+		gb, _ := strconv.Atoi(strings.TrimSpace(sizes[v]))
+		deleted, _ := scalar.Bool(ends[v])
+		list = append(list, volume{
+			key: v, name: names[v], gb: int32(cmp.Or(gb, defaultGB)), kind: cmp.Or(kinds[v], defaultKind), deleted: deleted,
+		})
 	}
 	return list
 }

@@ -17,8 +17,8 @@ func TestCheck(t *testing.T) {
 		want string // a part of the only severe finding; "" for none
 	}{
 		{nil, ""},
-		{[]string{"azure.key.store.file", "keys.jks"}, "azure.key.store.file was for the classic API, which Azure has withdrawn; use azure.tenant.id, azure.client.id and azure.client.secret"},
-		{[]string{"azure.create.deployment.template", "x"}, "use azure.vm.template and azure.vm.size"},
+		{[]string{"azure.key.store.file", "keys.jks"}, "azure.key.store.file was for the classic API, which Azure has withdrawn; use azure.tenant.id, azure.client.id, azure.client.secret"},
+		{[]string{"azure.create.deployment.template", "x"}, "use azure.vm.template, azure.vm.size"},
 		{[]string{keySecret, ""}, "azure.client.secret is required, unless azure.credentials"},
 		{[]string{keySecret, "", keyCredentials, "cli"}, ""},
 		{[]string{keyCredentials, "browser"}, "must be one of cli, managed"},

@@ -18,3 +18,12 @@ func Describe(handler string, userData int) target.Description {
 	}
 	return d
 }
+
+// Read returns a reader of properties that has the findings of the handler's rules already.
+func Read(about target.Description, properties map[string]string) *target.Reader {
+	r := target.Read(about, properties)
+	for key, text := range targetkeys.Refusals(about.Handler, properties) {
+		r.Wrong(key, text)
+	}
+	return r
+}

@@ -5,7 +5,6 @@ package ec2
 
 import (
 	"net/http"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 
+	"github.com/roboconf/workbench/internal/targetkeys"
 	"github.com/roboconf/workbench/model/scalar"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cloud"
@@ -110,14 +110,9 @@ type volume struct {
 	ends   bool // with the machine
 }
 
-var (
-	regionName = regexp.MustCompile(`\b[a-z]{2,4}(-[a-z]+)+-\d+\b`)
-	volumeName = regexp.MustCompile(`^[A-Za-z0-9_-]{1,32}$`)
-)
-
 // read parses the properties. The reader contains the errors.
 func (h *Handler) read(properties map[string]string) (settings, *target.Reader) {
-	r := target.Read(h.Describe(), properties)
+	r := cloud.Read(h.Describe(), properties)
 	s := settings{
 		endpoint: strings.TrimSuffix(r.Text(keyEndpoint), "/"), region: r.Text(keyRegion), access: r.Text(keyAccess), secret: r.Text(keySecret),
 		profile: r.Text(keyProfile), image: r.Text(keyImage), size: r.Text(keySize), pair: r.Text(keyPair), template: r.Text(keyTemplate),
@@ -131,20 +126,7 @@ func (h *Handler) read(properties map[string]string) (settings, *target.Reader) 
 		s.endpoint = "https://" + s.endpoint
 	}
 	if s.region == "" {
-		s.region = regionName.FindString(s.endpoint)
-	}
-	if s.region == "" && strings.HasSuffix(s.endpoint, "//ec2.amazonaws.com") {
-		s.region = "us-east-1" // as Amazon's list of endpoints says
-	}
-	if s.region == "" {
-		r.Wrong(keyRegion, "is required, because the address of the service does not name the region")
-	}
-	if s.profile == "" {
-		for key, value := range map[string]string{keyAccess: s.access, keySecret: s.secret} {
-			if value == "" {
-				r.Wrong(key, "is required, unless "+keyProfile+" names a profile")
-			}
-		}
+		s.region = targetkeys.EC2Region(s.endpoint)
 	}
 	s.volumes = readVolumes(r)
 	return s, r
@@ -169,22 +151,11 @@ func readVolumes(r *target.Reader) []volume {
 		v := volume{
 			name: name, source: given(sources, keyVolume, name), kind: given(kinds, keyVolumeType, name), device: given(devices, keyDevice, name),
 		}
-		if !volumeName.MatchString(name) {
-			r.Wrong(keyVolumes, "must contain names of at most 32 letters, digits, - and _, not "+strconv.Quote(name))
-		}
 		var err error
 		if v.size, err = strconv.Atoi(given(sizes, keyVolumeSize, name)); err != nil || v.size <= 0 {
 			r.Wrong(about(keyVolumeSize, name), "must be a number of GB")
 		}
 		v.ends, _ = scalar.Bool(given(ends, keyEnds, name)) // an invalid value is reported above
-		for _, other := range all {
-			if other.device == v.device {
-				r.Wrong(about(keyDevice, name), "is "+v.device+", which the volume "+other.name+" has")
-			}
-			if other.source == v.source && !v.ends && !strings.HasPrefix(v.source, "snap-") {
-				r.Wrong(about(keyVolume, name), "must differ from the one of the volume "+other.name)
-			}
-		}
 		all = append(all, v)
 	}
 	return all

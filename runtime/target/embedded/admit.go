@@ -59,10 +59,10 @@ func (h *Handler) onEach(ctx context.Context, properties map[string]string, op, 
 			return result{err: err}
 		}
 		_, err = c.run(ctx, quote("sh", "-c", script, "sh", argument), nil)
-		return result{knownhosts.Line([]string{knownhosts.Normalize(to.address())}, c.key), err}
+		return result{knownhosts.Line([]string{knownhosts.Normalize(to.Address())}, c.key), err}
 	}) {
 		if got.err != nil {
-			err = errors.Join(err, fmt.Errorf("%s: %w", s.hosts[i].id(), got.err))
+			err = errors.Join(err, fmt.Errorf("%s: %w", s.hosts[i].ID(), got.err))
 			continue
 		}
 		known += got.line + "\n"

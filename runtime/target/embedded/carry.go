@@ -39,7 +39,7 @@ func (h *Handler) Carry(ctx context.Context, spec target.Spec, dial func(context
 	}
 	l, err := c.client.Listen("tcp", net.JoinHostPort("127.0.0.1", BrokerPort))
 	if err != nil {
-		return failure(op, spec, fmt.Errorf("forward the port %s of %s: %w; its SSH server must allow that (AllowTcpForwarding), and no other program may use the port", BrokerPort, on.id(), err))
+		return failure(op, spec, fmt.Errorf("forward the port %s of %s: %w; its SSH server must allow that (AllowTcpForwarding), and no other program may use the port", BrokerPort, on.ID(), err))
 	}
 	defer context.AfterFunc(ctx, func() { _ = l.Close() })()
 	var work sync.WaitGroup

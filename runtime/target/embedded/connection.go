@@ -63,8 +63,8 @@ var errHostKey = errors.New("the identity of the host is not known")
 
 // connect returns the connection to a host. It opens a new one if there is none, or if the last one is lost.
 func (p *pool) connect(ctx context.Context, s settings, to host) (*connection, error) {
-	user := cmp.Or(to.user, s.user)
-	key := user + "@" + to.address() + " " + s.identity
+	user := cmp.Or(to.User, s.user)
+	key := user + "@" + to.Address() + " " + s.identity
 	p.mu.Lock()
 	c := p.conns[key]
 	p.mu.Unlock()
@@ -143,15 +143,15 @@ func dial(ctx context.Context, s settings, to host, user string) (*ssh.Client, s
 	}}
 	within, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
-	raw, err := (&net.Dialer{}).DialContext(within, "tcp", to.address())
+	raw, err := (&net.Dialer{}).DialContext(within, "tcp", to.Address())
 	if err != nil {
-		return nil, nil, fmt.Errorf("connect to %s: %w", to.id(), err)
+		return nil, nil, fmt.Errorf("connect to %s: %w", to.ID(), err)
 	}
 	defer context.AfterFunc(within, func() { _ = raw.Close() })() // the handshake has no context
-	conn, channels, requests, err := ssh.NewClientConn(raw, to.address(), config)
+	conn, channels, requests, err := ssh.NewClientConn(raw, to.Address(), config)
 	if err != nil {
 		_ = raw.Close()
-		return nil, nil, fmt.Errorf("log in to %s as %s: %w", to.id(), user, cmp.Or(within.Err(), err))
+		return nil, nil, fmt.Errorf("log in to %s as %s: %w", to.ID(), user, cmp.Or(within.Err(), err))
 	}
 	return ssh.NewClient(conn, channels, requests), own, nil
 }
@@ -214,7 +214,7 @@ func (s settings) verifier(to host) (ssh.HostKeyCallback, []string, error) {
 	if s.anyHost {
 		return ssh.InsecureIgnoreHostKey(), nil, nil //nolint:gosec // the user asked for it
 	}
-	if want := cmp.Or(s.hostKeys[to.id()], s.hostKeys[to.name]); want != "" {
+	if want := cmp.Or(s.hostKeys[to.ID()], s.hostKeys[to.Name]); want != "" {
 		return func(_ string, _ net.Addr, key ssh.PublicKey) error {
 			if got := ssh.FingerprintSHA256(key); want != got && strings.ToLower(want) != ssh.FingerprintLegacyMD5(key) {
 				return fmt.Errorf("%w: its fingerprint is %s, not %s", errHostKey, got, want)
@@ -234,9 +234,9 @@ func (s settings) verifier(to host) (ssh.HostKeyCallback, []string, error) {
 		err := known(name, remote, key)
 		if wrong := (*knownhosts.KeyError)(nil); errors.As(err, &wrong) {
 			if len(wrong.Want) > 0 {
-				return fmt.Errorf("%w: it has another key than in %s; if that is right, remove the line with ssh-keygen -R %s", errHostKey, filepath.Base(wrong.Want[0].Filename), to.id())
+				return fmt.Errorf("%w: it has another key than in %s; if that is right, remove the line with ssh-keygen -R %s", errHostKey, filepath.Base(wrong.Want[0].Filename), to.ID())
 			}
-			return fmt.Errorf("%w: connect once with ssh, or set hostkey.%s = %s if that is its fingerprint", errHostKey, to.name, ssh.FingerprintSHA256(key))
+			return fmt.Errorf("%w: connect once with ssh, or set hostkey.%s = %s if that is its fingerprint", errHostKey, to.Name, ssh.FingerprintSHA256(key))
 		}
 		return err
 	}
@@ -247,7 +247,7 @@ func (s settings) verifier(to host) (ssh.HostKeyCallback, []string, error) {
 // unknown host.
 func knownAlgorithms(known ssh.HostKeyCallback, to host) []string {
 	var wrong *knownhosts.KeyError
-	if !errors.As(known(to.address(), &net.TCPAddr{}, noKey{}), &wrong) {
+	if !errors.As(known(to.Address(), &net.TCPAddr{}, noKey{}), &wrong) {
 		return nil
 	}
 	var list []string

@@ -6,10 +6,8 @@ package embedded
 
 import (
 	_ "embed"
-	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -101,22 +99,15 @@ func (h *Handler) read(properties map[string]string) (settings, *target.Reader) 
 		identity: home(r.Text(keyIdentity)), anyHost: r.Bool(keyAnyHost), hostKeys: r.Family(keyHostKey),
 	}
 	delete(s.agents, "args") // it looks like a processor
-	var err error
-	if s.hosts, err = parseHosts(r.Text(keyHosts)); err != nil {
-		r.Wrong(keyHosts, err.Error())
+	for key, text := range targetkeys.Refusals(Name, properties) {
+		r.Wrong(key, text)
 	}
-	if r.Text(keyInstall) != "" && !r.Bool(keyInstall) {
-		r.Wrong(keyInstall, "must be true: agents that are started by hand are not supported")
-	}
+	s.hosts, _ = targetkeys.ParseHosts(r.Text(keyHosts)) // its error is among the refusals
+	_ = r.Bool(keyInstall)                               // only true is valid
 	for _, file := range r.List(keyKnownHosts) {
 		s.known = append(s.known, home(file))
 	}
 	_ = r.Text(keyConfigDir) // of the historical agent; ours has its settings beside it
-	for _, name := range slices.Sorted(maps.Keys(s.hostKeys)) {
-		if !strings.HasPrefix(s.hostKeys[name], "SHA256:") && strings.Count(s.hostKeys[name], ":") != 15 {
-			r.Wrong("hostkey."+name, "must be a fingerprint as ssh-keygen -l prints it: SHA256:…, or 16 pairs of digits")
-		}
-	}
 	return s, r
 }
 

@@ -87,7 +87,7 @@ func (h *Handler) Inspect(ctx context.Context, properties map[string]string) ([]
 		if _, read := agents[processor]; !read && a.err == nil && (s.agent != "" || s.agents[processors[processor]] != "") {
 			_, agents[processor] = s.program(processor)
 		}
-		list = append(list, s.problems(s.hosts[i].id(), a.found, a.skew, agents[processor])...)
+		list = append(list, s.problems(s.hosts[i].ID(), a.found, a.skew, agents[processor])...)
 	}
 	return list, ctx.Err()
 }

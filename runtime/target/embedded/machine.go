@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/targetkeys"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -83,7 +84,7 @@ func (s settings) candidates(answers []found, key target.Key) []host {
 		case f.err != nil || f.state.agent != "":
 		case f.state.leased && f.state.Key == key:
 			own = append(own, on)
-		case !on.serves(s.labels):
+		case !on.Serves(s.labels):
 		case !f.state.leased:
 			free = append(free, on)
 		default:
@@ -109,7 +110,7 @@ func (h *Handler) take(ctx context.Context, s settings, answers []found, spec ta
 			continue
 		}
 		for i, f := range h.all(ctx, s) {
-			if s.hosts[i].address() != to.address() && f.state.leased && f.state.Key == spec.Key {
+			if s.hosts[i].Address() != to.Address() && f.state.leased && f.state.Key == spec.Key {
 				_, err := h.ask(ctx, s, to, nil, "end", spec.Key.Token(), "0")
 				return to, st, errors.Join(errBusy, err)
 			}
@@ -123,8 +124,8 @@ func (h *Handler) take(ctx context.Context, s settings, answers []found, spec ta
 func (s settings) noHost(answers []found) error {
 	var silent []string
 	for i, f := range answers {
-		if f.silent() && s.hosts[i].serves(s.labels) {
-			silent = append(silent, s.hosts[i].id())
+		if f.silent() && s.hosts[i].Serves(s.labels) {
+			silent = append(silent, s.hosts[i].ID())
 		}
 	}
 	what, but := "", ""
@@ -142,7 +143,7 @@ func machine(k target.Key, on host, st state) target.Machine {
 	if !st.leased || st.Key != k {
 		return target.Machine{Key: k, Phase: target.Absent}
 	}
-	m := target.Machine{Key: k, ID: on.id(), Address: st.address, Phase: target.Creating}
+	m := target.Machine{Key: k, ID: on.ID(), Address: st.address, Phase: target.Creating}
 	switch st.agent {
 	case "running":
 		m.Phase = target.Running
@@ -171,9 +172,9 @@ func (h *Handler) locate(ctx context.Context, s settings, spec target.Spec) (hos
 	if spec.ID == "" {
 		return s.find(h.all(ctx, s), spec.Key)
 	}
-	on, err := parseHost(spec.ID)
+	on, err := targetkeys.ParseHost(spec.ID)
 	for _, one := range s.hosts {
-		if one.id() == spec.ID {
+		if one.ID() == spec.ID {
 			on, err = one, nil
 		}
 	}
@@ -251,7 +252,7 @@ func (h *Handler) List(ctx context.Context, properties map[string]string, domain
 	silent := Unanswered{}
 	for i, f := range h.all(ctx, s) {
 		if f.err != nil {
-			silent[s.hosts[i].id()] = f.err
+			silent[s.hosts[i].ID()] = f.err
 		} else if f.state.leased && (domain == "" || f.state.Key.Domain == domain) {
 			m := machine(f.state.Key, s.hosts[i], f.state)
 			m.Origin = f.state.Origin

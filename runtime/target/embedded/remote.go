@@ -69,7 +69,7 @@ func (h *Handler) ask(ctx context.Context, s settings, to host, in io.Reader, co
 		text, err = c.run(ctx, call(script, command, arguments...), in)
 	}
 	if err != nil {
-		return state{}, fmt.Errorf("%s on %s: %w", command, to.id(), err)
+		return state{}, fmt.Errorf("%s on %s: %w", command, to.ID(), err)
 	}
 	return parseState(text)
 }
@@ -177,7 +177,7 @@ const silentTimeout = 2 * time.Second
 func (h *Handler) look(ctx context.Context, s settings, to host, command string, arguments ...string) (f found) {
 	h.mu.Lock()
 	limit := dialTimeout
-	if h.silent[to.address()] {
+	if h.silent[to.Address()] {
 		limit = silentTimeout
 	}
 	h.mu.Unlock()
@@ -189,11 +189,11 @@ func (h *Handler) look(ctx context.Context, s settings, to host, command string,
 	select {
 	case f = <-answer:
 	case <-time.After(limit):
-		f.err = fmt.Errorf("ask %s: no answer within %s: %w", to.id(), limit, context.DeadlineExceeded)
+		f.err = fmt.Errorf("ask %s: no answer within %s: %w", to.ID(), limit, context.DeadlineExceeded)
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.silent[to.address()] = f.silent()
+	h.silent[to.Address()] = f.silent()
 	return f
 }
 

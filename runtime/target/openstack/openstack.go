@@ -9,7 +9,6 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -96,14 +95,11 @@ type volume struct {
 
 // read parses the properties. The reader contains the errors.
 func (h *Handler) read(properties map[string]string) (settings, *target.Reader) {
-	r := target.Read(h.Describe(), properties)
+	r := cloud.Read(h.Describe(), properties)
 	s := settings{
 		account: readAccount(r), image: r.Text(keyImage), flavor: r.Text(keyFlavor), securityGroup: r.Text(keySecurityGroup), keyPair: r.Text(keyKeyPair),
 		network: r.Text(keyNetwork), pool: r.Text(keyPool), allocate: r.Bool(keyAllocate), serverGroup: r.Text(keyServerGroup),
 		bootVolume: r.Int(keyBootVolume, 0), containers: r.List(keyContainers), volumes: readVolumes(r),
-	}
-	if s.allocate && s.pool == "" {
-		r.Wrong(keyAllocate, "needs "+keyPool+", the pool of the addresses")
 	}
 	return s, r
 }
@@ -127,12 +123,6 @@ func readVolumes(r *target.Reader) []volume {
 			if v.deleted, err = scalar.Bool(text); err != nil {
 				wrong(keyVolumeDelete, fmt.Sprintf("must be true or false, not %q", text))
 			}
-		}
-		if slices.ContainsFunc(all, func(o volume) bool { return o.name == v.name }) {
-			wrong(keyVolumeName, "is the name of two volumes: "+v.name)
-		}
-		if slices.ContainsFunc(all, func(o volume) bool { return o.device == v.device }) {
-			wrong(keyVolumeDevice, "is the device of two volumes: "+v.device)
 		}
 		all = append(all, v)
 	}

@@ -33,17 +33,8 @@ func readAccount(r *target.Reader) account {
 	a.AuthOptions = gophercloud.AuthOptions{
 		IdentityEndpoint: r.Text(keyURL), ApplicationCredentialID: r.Text(keyCredential), ApplicationCredentialSecret: r.Text(keyCredentialSecret),
 	}
-	needed := map[string]string{keyURL: a.IdentityEndpoint}
-	if a.ApplicationCredentialID != "" {
-		needed[keyCredentialSecret] = a.ApplicationCredentialSecret
-	} else {
+	if a.ApplicationCredentialID == "" {
 		a.TenantName, a.Username, a.Password, a.DomainName = r.Text(keyProject), r.Text(keyUser), r.Text(keyPassword), r.Text(keyDomain)
-		needed[keyProject], needed[keyUser], needed[keyPassword] = a.TenantName, a.Username, a.Password
-	}
-	for key, value := range needed {
-		if value == "" {
-			r.Wrong(key, "is required without "+keyCloud)
-		}
 	}
 	return a
 }

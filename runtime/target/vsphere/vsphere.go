@@ -75,7 +75,7 @@ type account struct {
 
 // read parses the properties. The reader contains the errors.
 func (h *Handler) read(properties map[string]string) (settings, *target.Reader) {
-	r := target.Read(h.Describe(), properties)
+	r := cloud.Read(h.Describe(), properties)
 	s := settings{
 		account:    account{r.Text(keyURL), r.Text(keyUser), r.Text(keyPassword), r.Bool(keyIgnoreCert)},
 		datacenter: strings.Trim(r.Text(keyDatacenter), "/"), template: r.Text(keyTemplate), linked: r.Bool(keyLinked),
@@ -87,14 +87,9 @@ func (h *Handler) read(properties map[string]string) (settings, *target.Reader) 
 	if name := r.Text(keyDatastore); name != "" {
 		s.datastore = path.Join(s.datacenter, "datastore", name)
 	}
-	if u, err := url.Parse(s.url); err == nil && u.Host != "" && (u.Scheme == "https" || u.Scheme == "http") {
+	if u, err := url.Parse(s.url); err == nil && u.Host != "" {
 		u.Path = cmp.Or(strings.TrimRight(u.Path, "/"), "/sdk")
 		s.url = u.String()
-	} else if s.url != "" {
-		r.Wrong(keyURL, "must be an address such as https://vcenter.example.org/sdk")
-	}
-	if s.memory%4 != 0 {
-		r.Wrong(keyMemory, "must be a multiple of 4") // API reference, VirtualMachineConfigSpec.memoryMB
 	}
 	return s, r
 }

@@ -1,0 +1,97 @@
+package targetkeys
+
+import (
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/roboconf/workbench/model/diag"
+)
+
+// SSHHost is an item of embedded.ip.
+type SSHHost struct {
+	User   string // "" for the one of the target
+	Name   string // host name or address
+	Port   string
+	Labels []string
+}
+
+const sshPort = "22"
+
+// Address returns the address of its SSH server.
+func (h SSHHost) Address() string { return net.JoinHostPort(h.Name, h.Port) }
+
+// ID returns the native id of the machine on the host.
+func (h SSHHost) ID() string {
+	if h.Port == sshPort {
+		return h.Name
+	}
+	return h.Address()
+}
+
+// Serves reports whether the host has all labels that a machine needs.
+func (h SSHHost) Serves(labels []string) bool {
+	return !slices.ContainsFunc(labels, func(l string) bool { return !slices.Contains(h.Labels, l) })
+}
+
+// ParseHosts parses a list such as "10.0.0.1, admin@db.example:2222[ssd,large]".
+func ParseHosts(text string) ([]SSHHost, error) {
+	var list []SSHHost
+	for rest := strings.TrimSpace(text); rest != ""; {
+		end := strings.IndexAny(rest, ",[")
+		h, after := rest, ""
+		var labels []string
+		if end >= 0 {
+			h, after = strings.TrimSpace(rest[:end]), rest[end:]
+		}
+		if inner, found := strings.CutPrefix(after, "["); found && h != "" {
+			names, tail, closed := strings.Cut(inner, "]")
+			if !closed {
+				return nil, refusal(diag.Say("it has labels without ] after %s", h))
+			}
+			labels, after = Items(names), strings.TrimSpace(tail)
+		}
+		if after != "" && after[0] != ',' {
+			return nil, refusal(diag.Say("it has %s where a comma is expected; write IPv6 addresses without brackets",
+				strconv.Quote(after)))
+		}
+		rest = strings.TrimSpace(strings.TrimPrefix(after, ","))
+		if h == "" {
+			continue
+		}
+		one, err := ParseHost(h)
+		if err != nil {
+			return nil, err
+		}
+		one.Labels = labels
+		if slices.ContainsFunc(list, func(o SSHHost) bool { return o.Address() == one.Address() }) {
+			return nil, refusal(diag.Say("it names %s twice", one.ID()))
+		}
+		list = append(list, one)
+	}
+	return list, nil
+}
+
+// ParseHost parses "[user@]name[:port]". An IPv6 address has no port.
+func ParseHost(text string) (SSHHost, error) {
+	h := SSHHost{Name: text, Port: sshPort}
+	if user, rest, found := strings.Cut(text, "@"); found {
+		h.User, h.Name = user, rest
+	}
+	if name, port, found := strings.Cut(h.Name, ":"); found && !strings.Contains(port, ":") {
+		n, err := strconv.Atoi(port)
+		if err != nil || n < 1 || n > 65535 {
+			return h, refusal(diag.Say("it has the port %s, which is no number from 1 to 65535", strconv.Quote(port)))
+		}
+		h.Name, h.Port = name, strconv.Itoa(n)
+	}
+	bad := func(r rune) bool { return r <= ' ' || r == 0x7f || strings.ContainsRune("@[]/\\'\"", r) }
+	if h.Name == "" || strings.HasPrefix(h.Name, "-") || strings.ContainsFunc(h.Name+h.User, bad) {
+		return h, refusal(diag.Say("it has %s, which is no host", strconv.Quote(text)))
+	}
+	if strings.HasPrefix(text, "@") {
+		return h, refusal(diag.Say("it has an empty account before @"))
+	}
+	return h, nil
+}
