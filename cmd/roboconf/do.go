@@ -5,6 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/operation"
 	"github.com/roboconf/workbench/runtime/site"
 )
@@ -37,7 +38,15 @@ func doCommand(s streams) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return site.Operate(cmd.Context(), f, op)
+			if err := site.Operate(cmd.Context(), f, op); err != nil {
+				return err
+			}
+			if raise, is := op.(manager.Raise); is {
+				if a, err := site.ReadAutomation(cmd.Context(), f); err == nil { // the operation was accepted either way
+					warnOfEvent(s, a.Scripts, raise.Event)
+				}
+			}
+			return nil
 		},
 	}
 	cmd.Flags().String("site", "", "folder or name of the application (default: this folder, or the only deployment)")

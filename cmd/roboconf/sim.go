@@ -77,6 +77,7 @@ func (o simOptions) run(ctx context.Context, s streams, dir string) error {
 		if settings.Scenario, err = parseStory(ctx, s, o.scenario); err != nil {
 			return err
 		}
+		warnOfEvents(s, app.Scripts, settings.Scenario)
 	}
 	if o.flapping {
 		return o.findFlapping(ctx, s, app, settings, dir)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/runtime/managerd/feed"
+	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/runtime/site/player"
 	"github.com/roboconf/workbench/simulator/scenario"
@@ -33,6 +34,9 @@ func (o upOptions) play(ctx context.Context, m managing, out *upWriter) error {
 	}
 	if out.record, err = newRecorder(o.trace); err != nil {
 		return errors.Join(err, here.Leave(ctx))
+	}
+	if t, err := template.Read(here.Source); err == nil { // the plan reports files that cannot be read
+		warnOfEvents(out.s, t.App.Scripts, story)
 	}
 	out.output = here.LastOutput
 	out.record.found(here.Status())

@@ -45,11 +45,7 @@ func whatIfCommand(s streams) *cobra.Command {
 			if wrong := (*scenario.Error)(nil); errors.As(err, &wrong) {
 				return fmt.Errorf("%s: %s", strings.Join(args[1:], " "), wrong.Message)
 			}
-			steps := make([]scenario.Step, 0, len(change.Acts))
-			for _, a := range change.Acts {
-				steps = append(steps, a.Step)
-			}
-			outcome, started, err := try(cmd.Context(), s, args[0], seed, steps)
+			outcome, started, err := try(cmd.Context(), s, args[0], seed, change)
 			if err != nil {
 				return err
 			}
@@ -82,7 +78,7 @@ func beginsWithApplication(args []string) bool {
 
 // try simulates a change, starting from the deployment. started is the number of started instances
 // before the change.
-func try(ctx context.Context, s streams, what string, seed uint64, change []scenario.Step) (o whatif.Outcome, started int, err error) {
+func try(ctx context.Context, s streams, what string, seed uint64, change *scenario.Story) (o whatif.Outcome, started int, err error) {
 	now, dir, err := present(ctx, what)
 	if err != nil {
 		return o, 0, err
@@ -90,6 +86,11 @@ func try(ctx context.Context, s streams, what string, seed uint64, change []scen
 	app, settings, err := runnable(s, dir)
 	if err != nil {
 		return o, 0, err
+	}
+	warnOfEvents(s, app.Scripts, change)
+	steps := make([]scenario.Step, 0, len(change.Acts))
+	for _, a := range change.Acts {
+		steps = append(steps, a.Step)
 	}
 	settings.Seed = seed
 	if now != nil { // the deployment has its own
@@ -122,7 +123,7 @@ func try(ctx context.Context, s streams, what string, seed uint64, change []scen
 				started++
 			}
 		}
-		return whatif.Try(world(), with, change)
+		return whatif.Try(world(), with, steps)
 	})
 	return o, started, err
 }

@@ -2,6 +2,7 @@ package manager
 
 import (
 	"path"
+	"slices"
 	"strings"
 	"time"
 
@@ -50,4 +51,12 @@ func probeEvents(scripts []model.Script) (longest map[string]time.Duration, onCh
 		}
 	}
 	return longest, onChange
+}
+
+// Events returns the events that the rules wait for, and those that the probes raise. Both are sorted.
+func Events(scripts []model.Script) (awaited, measured []string) {
+	every, onChange := probeEvents(scripts)
+	measured = slices.Concat(sortedKeys(every), sortedKeys(onChange))
+	slices.Sort(measured)
+	return sortedKeys(parseScripts(scripts).waiting), slices.Compact(measured)
 }
