@@ -137,7 +137,10 @@ func (s styles) writeRules(w io.Writer, of selector, a manager.Automation, now t
 	return nil
 }
 
-type runOptions struct{ plan bool }
+type runOptions struct {
+	plan bool
+	wait time.Duration
+}
 
 func runCommand(s streams) *cobra.Command {
 	o := runOptions{}
@@ -147,10 +150,12 @@ func runCommand(s streams) *cobra.Command {
 		Long: "Runs a file of commands/ in a deployment, and shows what became of each instruction. NAME=VALUE gives it a parameter.\n" +
 			"With --plan, shows the instructions with the values of their variables, and changes nothing.\n" +
 			"Ctrl-C ends the display, not the command: roboconf rules shows how to cancel it.\n" +
-			"Instructions that start or stop instances only request that; add a line wait until, or use roboconf status --wait.\n" +
+			"Instructions that start or stop instances only request that. The last line names those that are not there yet.\n" +
+			"With --wait, the command also waits for them, and says why if one does not get there.\n" +
 			"In a protected environment it needs the name of the environment, typed in or with --confirm.\n" +
-			"Exit code: 0 every instruction was accepted, 1 an instruction failed, 2 it could not run.",
-		Example: "  roboconf run --plan add-app\n  roboconf run --site samples/lamp add-app",
+			"Exit code: 0 every instruction was accepted, 1 an instruction failed, 2 it could not run.\n" +
+			"With --wait, it is also 1 if an instance does not reach the requested state in time.",
+		Example: "  roboconf run --plan add-app\n  roboconf run --site samples/lamp add-app\n  roboconf run --wait 5m add-app",
 		Args:    cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			given := map[string]string{}
@@ -172,11 +177,12 @@ func runCommand(s streams) *cobra.Command {
 			if o.plan {
 				return planRun(cmd.Context(), s, f, name, given)
 			}
-			return runNow(cmd.Context(), s, f, manager.RunCommand{Command: name, Given: given, By: cmp.Or(os.Getenv("USER"), "")})
+			return o.run(cmd.Context(), s, f, manager.RunCommand{Command: name, Given: given, By: cmp.Or(os.Getenv("USER"), "")})
 		},
 	}
 	cmd.Flags().String("site", "", "folder or name of the application (default: this folder, or the only deployment)")
 	cmd.Flags().BoolVar(&o.plan, "plan", false, "only show what would be done")
+	durationFlag(cmd, &o.wait, "wait", 0, "wait at most this long until the instances have the requested states")
 	addConfirm(cmd)
 	return cmd
 }
@@ -192,14 +198,61 @@ func planRun(ctx context.Context, s streams, f site.Folder, name string, given m
 	return nil
 }
 
-// runNow runs a command and follows it to its end.
-func runNow(ctx context.Context, s streams, f site.Folder, op manager.RunCommand) error {
-	lines, err := site.RunCommand(ctx, f, op)
-	for _, l := range lines {
-		fmt.Fprintln(s.cleaned().out, l)
+// run runs a command and follows it to its end.
+func (o runOptions) run(ctx context.Context, s streams, f site.Folder, op manager.RunCommand) error {
+	s = s.cleaned()
+	run, err := site.RunCommand(ctx, f, op)
+	for _, l := range run.Lines {
+		fmt.Fprintln(s.out, l)
 	}
-	if errors.Is(err, site.ErrCommandFailed) {
+	switch {
+	case errors.Is(err, site.ErrCommandFailed):
 		return errProblems
+	case err != nil:
+		return err
+	case o.wait > 0:
+		return o.await(ctx, s, f, run.ID)
+	case len(run.Open) > 0:
+		fmt.Fprintf(s.out, "not yet in the requested state: %s; see %s, or run with --wait\n", somePaths(run.Open),
+			selectorOf(f.Source, f.Environment).command("status"))
 	}
-	return err
+	return nil
+}
+
+// await waits for the states that a run of a command has requested, and prints the result.
+func (o runOptions) await(ctx context.Context, s streams, f site.Folder, id string) error {
+	within, cancel := context.WithTimeout(ctx, o.wait)
+	defer cancel()
+	open, err := site.AwaitResult(within, f, id)
+	of := selectorOf(f.Source, f.Environment)
+	switch {
+	case err != nil && ctx.Err() == nil && within.Err() != nil:
+		fmt.Fprintf(s.out, "the requested states are not reached after %s; see %s\n", o.wait, of.command("status"))
+		return errProblems
+	case err != nil:
+		return fmt.Errorf("wait for the requested states: %w", err)
+	case len(open) == 0:
+		fmt.Fprintln(s.out, "all requested states are reached")
+		return nil
+	}
+	st, err := site.ReadStatus(ctx, f)
+	if err != nil {
+		return err
+	}
+	fmt.Fprintln(s.out, "not in the requested state: "+somePaths(open))
+	for _, i := range st.Instances {
+		if slices.Contains(open, i.Path) {
+			fmt.Fprint(s.out, notStarted(of, i))
+		}
+	}
+	return errProblems
+}
+
+// somePaths joins the first paths of a list.
+func somePaths(paths []string) string {
+	const most = 5
+	if len(paths) > most {
+		return fmt.Sprintf("%s and %d more", strings.Join(paths[:most], ", "), len(paths)-most)
+	}
+	return strings.Join(paths, ", ")
 }

@@ -26,6 +26,7 @@ const (
 	getPlan     = "GET /v1/plan"
 	getView     = "GET /v1/view"
 	getStarted  = "GET /v1/started"
+	getResult   = "GET /v1/result"
 	getAttend   = "GET /v1/attend"
 	postApply   = "POST /v1/apply"
 	postLetters = "POST /v1/dead-letters"
@@ -118,6 +119,7 @@ func (s *Site) ownRoutes() *api.Routes {
 	api.Handle(&r, getPlan, s.sendPlan)
 	api.Handle(&r, getView, func(ctx context.Context, _ noQuery, send func(any) error) error { return s.sendView(ctx, send) })
 	api.Handle(&r, getStarted, s.sendStarted)
+	api.Handle(&r, getResult, s.sendResult)
 	api.Handle(&r, getAttend, s.attend)
 	api.Handle(&r, getExternals, func(_ context.Context, _ noQuery, send func(any) error) error { return send(s.externals()) })
 	api.Handle(&r, getDrifts, func(ctx context.Context, _ noQuery, send func(any) error) error {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/roboconf/workbench/model/command"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/managerd/feed"
 	"github.com/roboconf/workbench/runtime/store"
 )
@@ -39,38 +40,51 @@ func Preview(ctx context.Context, f Folder, name string, given map[string]string
 	})
 }
 
-// RunCommand runs a command of a deployment and waits for its end. It returns a line for each instruction, then the result.
-func RunCommand(ctx context.Context, f Folder, op manager.RunCommand) (lines []string, err error) {
+// CommandRun is a run of a command that has ended.
+type CommandRun struct {
+	ID    string   // see AwaitResult
+	Lines []string // one for each instruction, then the result
+	// Open are the paths of the instances that do not have the state yet that the command requested.
+	Open []string
+}
+
+// RunCommand runs a command of a deployment and waits for the end of its instructions.
+func RunCommand(ctx context.Context, f Folder, op manager.RunCommand) (run CommandRun, err error) {
 	st, err := ReadStatus(ctx, f)
 	if err != nil {
-		return nil, err
+		return run, err
 	}
 	if err := Operate(ctx, f, op); err != nil {
-		return nil, err
+		return run, err
 	}
-	id, enough := "", errors.New("it has ended")
+	enough := errors.New("it has ended")
 	err = Follow(ctx, f, st.Revision, true, func(e feed.Event) error {
 		if e.What == feed.Executed && strings.HasPrefix(e.Text, "command "+op.Command+", run by "+manager.FromUser.String()) {
-			id = e.Op
+			run.ID = e.Op
 			return enough
 		}
 		return nil
 	})
 	if !errors.Is(err, enough) {
-		return nil, err
+		return run, err
 	}
 	all, err := ReadHistory(ctx, f)
 	failed := false
 	for r := range slices.Values(all) {
-		if r.Operation == id && (r.Kind == instructionKind || r.Kind == commandKind) {
-			lines = append(lines, r.Text)
+		if r.Operation == run.ID && (r.Kind == instructionKind || r.Kind == commandKind) {
+			run.Lines = append(run.Lines, r.Text)
 			failed = r.Kind == commandKind && strings.Contains(r.Text, ", failed: ")
 		}
 	}
 	if err == nil && failed {
 		err = ErrCommandFailed
 	}
-	return lines, err
+	if list := requestsOf(all, run.ID); err == nil && len(list) > 0 {
+		var app managerd.App
+		app, err = f.deployed(ctx)
+		run.Open = list.open(app.Statuses)
+	}
+	return run, err
 }
 
 // PastCommands returns the history of rules and of a number of commands with their instructions, the oldest first. Page 1 has the
