@@ -57,7 +57,9 @@ func TestOptionsAreThoseOfTheEngine(t *testing.T) {
 		if kind.Kind() == reflect.Pointer {
 			kind = kind.Elem()
 		}
-		text := map[reflect.Kind]string{reflect.String: "a", reflect.Bool: "true", reflect.Int: "1", reflect.Int64: "1"}[kind.Kind()]
+		text := map[reflect.Kind]string{
+			reflect.String: "a", reflect.Bool: "true", reflect.Int: "1", reflect.Int64: "1",
+		}[kind.Kind()]
 		if (kind.Kind() == reflect.Slice || kind.Kind() == reflect.Map) && kind.Elem().Kind() == reflect.String {
 			text = "/a=b"
 		}

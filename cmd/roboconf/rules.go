@@ -155,8 +155,9 @@ func runCommand(s streams) *cobra.Command {
 			"In a protected environment it needs the name of the environment, typed in or with --confirm.\n" +
 			"Exit code: 0 every instruction was accepted, 1 an instruction failed, 2 it could not run.\n" +
 			"With --wait, it is also 1 if an instance does not reach the requested state in time.",
-		Example: "  roboconf run --plan add-app\n  roboconf run --site samples/lamp add-app\n  roboconf run --wait 5m add-app",
-		Args:    cobra.MinimumNArgs(1),
+		Example: "  roboconf run --plan add-app\n  roboconf run --site samples/lamp add-app\n" +
+			"  roboconf run --wait 5m add-app",
+		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			given := map[string]string{}
 			for _, a := range args[1:] {

@@ -164,7 +164,7 @@ var mayReach = map[string]struct{ reach, why string }{
 	"internal/config":           {settings, "checks and commands share it, so it only reads files"},
 	"internal/profiletext":      {"model/source model/diag model/textfile", "checks and the simulator share it"},
 	"internal/sshurl":           {"", leaf},
-	"internal/targetkeys":       {"model/source model/diag internal/i18n", "it is data, which model, editor and handlers use"},
+	"internal/targetkeys":       {"model/source model/diag internal/i18n", "it has tables and rules for text, which model, editor and handlers use"},
 	"internal/testenv":          {"", leaf},
 	"internal/wait":             {"", leaf},
 	"internal/seed":             {"", leaf},

@@ -361,7 +361,8 @@ func TestValuesOfContainers(t *testing.T) {
 func TestAnInstanceCanReplaceAWrongValue(t *testing.T) {
 	files := with(vmware, "vmware.memory = 1023")
 	files[nodes] = strings.Replace(files[nodes], "name: vm;", "name: vm;\n\tdata.vmware.memory: 1024;", 1)
-	if found, err := findings(files), plan(onDisk(t, files)); len(found) != 1 || diag.Has(found, diag.Severe) || err != nil {
+	found, err := findings(files), plan(onDisk(t, files))
+	if len(found) != 1 || diag.Has(found, diag.Severe) || err != nil {
 		t.Errorf("got %v, %v", found, err)
 	}
 }

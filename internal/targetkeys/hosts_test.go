@@ -21,7 +21,8 @@ func TestHosts(t *testing.T) {
 		}
 	}
 	for text, want := range map[string]string{
-		"one one": "no host", "@one": "empty account", "one:port": "no number", "one:70000": "no number", "one[a": "without ]", "one[a]two": "comma is expected",
+		"one one": "no host", "@one": "empty account", "one:port": "no number", "one:70000": "no number",
+		"one[a": "without ]", "one[a]two": "comma is expected",
 		"one, one:22": "twice", "-oProxyCommand=x": "no host", "[::1]:22": "", "a/b": "no host",
 	} {
 		if got, err := ParseHosts(text); err == nil || !strings.Contains(err.Error(), want) {

@@ -1,4 +1,4 @@
-// Package targetkeys describes the keys that the handlers of targets read, and has the rules for their values.
+// Package targetkeys describes the keys that the handlers of targets read, with the rules for their values.
 //
 // Handlers, completion, checks and the reference use it.
 package targetkeys

@@ -101,7 +101,8 @@ func imageOf(text string) *armcompute.ImageReference {
 
 // volumesOf reads the disks for data. The reader has reported invalid values.
 func volumesOf(r *target.Reader) (list []volume) {
-	names, sizes, kinds, ends := r.Family(keyVolumeName), r.Family(keyVolumeSize), r.Family(keyVolumeType), r.Family(keyVolumeDelete)
+	names, sizes, kinds := r.Family(keyVolumeName), r.Family(keyVolumeSize), r.Family(keyVolumeType)
+	ends := r.Family(keyVolumeDelete)
 	for _, v := range r.List(keyVolumes) {
 		gb, _ := strconv.Atoi(strings.TrimSpace(sizes[v]))
 		deleted, _ := scalar.Bool(ends[v])
