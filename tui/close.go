@@ -71,6 +71,9 @@ func (rs *runs) confirmLeave(then func()) {
 	keep := act("leave.keep", "k", "Keep the machines running; "+rs.option.again()+" opens them again", "", func() {
 		rs.closeLab(then)
 	})
+	if rs.lostFile(rs.option) {
+		keep.Title = "Close: it keeps running"
+	}
 	c.Options = []pane.Action{keep, stay}
 	if !rs.inEnvironment() {
 		down := rs.labOption("leave.down", "t", "Undeploy it", func() { rs.removeLab(then) })
@@ -85,7 +88,8 @@ func (rs *runs) closeLab(then func()) {
 		then()
 		return
 	}
-	l, after := rs.option, rs.option.where()+" keeps running; "+rs.option.again()+" opens it again"
+	l := rs.option
+	after := rs.running(l, l.where()+" keeps running; "+l.again()+" opens it again")
 	runs := slices.ContainsFunc(rs.lab.View().Statuses, func(s manager.Status) bool {
 		return s.State != lifecycle.NotDeployed
 	})
@@ -101,7 +105,11 @@ func (rs *runs) closeLab(then func()) {
 // removeLab removes everything that the open lab created, then calls then.
 func (rs *runs) removeLab(then func()) {
 	l, deployed := rs.option, rs.deployed()
-	rs.endLab("undeploying "+l.where(), rs.lab.End(), l.where()+" is undeployed; "+l.again()+" runs it again", func() {
+	after := l.where() + " is undeployed; " + l.again() + " runs it again"
+	if rs.lostFile(l) {
+		after = "undeployed " + l.where()
+	}
+	rs.endLab("undeploying "+l.where(), rs.lab.End(), after, func() {
 		rs.noteDeployed(l, false)
 		rs.ran("undeployed "+l.where(), "down", deployed)
 		then()

@@ -36,10 +36,24 @@ func (rs *runs) findDeployments() {
 			if at := slices.IndexFunc(found, func(d Deployment) bool { return d.Attach != nil }); at >= 0 {
 				rs.attach(found[at])
 			} else if len(found) > 0 && rs.run == nil && rs.message.Text == "" {
-				rs.message = pane.Tell{Text: found[0].Lab.where() + " is deployed; " + found[0].Lab.again() + " opens it"}
+				l := found[0].Lab
+				rs.message = pane.Tell{Text: rs.running(l, l.where()+" is deployed; "+l.again()+" opens it")}
 			}
 		})
 	})
+}
+
+// lostFile reports whether an environment has lost its file, so that it cannot be opened.
+func (rs *runs) lostFile(l Lab) bool {
+	return l.File != "" && !slices.Contains(rs.snap.Settings, l.File)
+}
+
+// running returns the usual message about a deployment, unless that has lost its file.
+func (rs *runs) running(l Lab, usual string) string {
+	if rs.lostFile(l) {
+		return l.where() + " runs without its file; ^K 3 says what to do"
+	}
+	return usual
 }
 
 // attach shows a running lab, unless the user starts something else first. After a failure the title names the lab,

@@ -149,3 +149,30 @@ func TestDriftIsWatched(t *testing.T) {
 	p.Advance(time.Minute)
 	p.Miss("others changed the machine")
 }
+
+// The file of a deployed environment is renamed or deleted only after a warning. Messages do not promise to open it then.
+func TestFileOfADeployedEnvironment(t *testing.T) {
+	p := sitInLab(t, 80, 24)
+	p.file = ".roboconf/environments/staging.properties"
+	p.write(p.file, "target = paris\n")
+	p.write(".roboconf/environments/far.properties", "target = paris\nmanager = ssh://me@far\n")
+	p.pushes()
+	p.deployed = func(p *labour) []tui.Deployment { return []tui.Deployment{{Lab: p.environment("staging")}} }
+	p.Keys("ctrl+k", "1")
+	p.inFiles(p.file)
+	p.Keys("left", "d")
+	p.See("Delete .roboconf/environments?", "staging is deployed.", "far may be deployed", "destroy it first")
+	p.Keys("esc")
+	p.inFiles(p.file)
+	p.Type("rother.properties\n")
+	p.See("staging is deployed.", "A new name is another environment.")
+	if p.Keys("enter"); !p.exists(p.file) {
+		t.Fatal("the default renames")
+	}
+	p.Type("rother.properties\ny")
+	p.Keys("shift+f5", "c")
+	p.See("staging runs without its file; ^K 3 says what to do")
+	if p.Keys("ctrl+k", "u"); !p.exists(p.file) {
+		t.Errorf("it is not renamed back\n%s", p.Screen())
+	}
+}

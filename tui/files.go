@@ -1,6 +1,8 @@
 package tui
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 	"path"
 	"slices"
@@ -12,6 +14,7 @@ import (
 	"github.com/roboconf/workbench/editor/refactor"
 	"github.com/roboconf/workbench/editor/text"
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/tui/pane"
 )
@@ -99,13 +102,59 @@ func (ed *edits) renameFile(m source.Move) {
 	})
 }
 
+// moveFile moves a file or a folder on the disk. It asks first if a deployment would lose its file.
 func (ed *edits) moveFile(m source.Move, then func()) {
-	ed.onDisk(func(ws *workspace.Workspace) error {
-		_, err := ws.Rename(m)
-		return err
-	}, pane.Moved{Moves: []source.Move{m}}, func() {
-		ed.panes["files"].Update(pane.Reveal{Path: m.To})
-		then()
+	move := func() []pane.Intent {
+		ed.onDisk(func(ws *workspace.Workspace) error {
+			_, err := ws.Rename(m)
+			return err
+		}, pane.Moved{Moves: []source.Move{m}}, func() {
+			ed.panes["files"].Update(pane.Reveal{Path: m.To})
+			then()
+		})
+		return nil
+	}
+	ed.warnOfDeployments(m.From, func(lines []string) {
+		if lines == nil {
+			move()
+			return
+		}
+		lines = append(lines, "A new name is another environment.")
+		ed.do(pane.Confirm{Title: "Rename " + m.From + "?", Lines: lines, Then: move})
+	})
+}
+
+// warnOfDeployments calls then with a warning for each environment that has its file at or below a name, and is or may
+// be deployed. It does not ask managers on other hosts.
+func (ed *edits) warnOfDeployments(name string, then func(lines []string)) {
+	ws, snap, find := ed.ws, ed.snap, ed.cfg.Deployments
+	environments := slices.DeleteFunc(config.Names(snap.FS, config.Environments), func(e string) bool {
+		return !strings.HasPrefix(config.Path(config.Environments, e)+"/", name+"/")
+	})
+	if len(environments) == 0 || find == nil {
+		then(nil)
+		return
+	}
+	ed.later(func() tea.Msg {
+		var lines []string
+		found := find(context.Background(), ws.Dir())
+		for _, e := range environments {
+			file, err := config.ReadEnvironment(snap.FS, e)
+			if slices.ContainsFunc(found, func(d Deployment) bool { return d.Lab.Environment == e }) {
+				lines = append(lines, e+" is deployed.")
+			} else if err == nil && cmp.Or(file.Map[config.KeyManager], config.LocalManager) != config.LocalManager {
+				lines = append(lines, e+" may be deployed: its manager is on another host.")
+			}
+		}
+		if lines != nil {
+			lines = append(lines, "Without its file, a deployment keeps running and cannot be opened.",
+				"To end it, destroy it first: ^K 3, then x.")
+		}
+		return outcome(func() {
+			if ed.ws == ws {
+				then(lines)
+			}
+		})
 	})
 }
 
@@ -187,10 +236,12 @@ func (ed *edits) confirmDelete(name string) {
 			lines = append(lines, "  "+strings.TrimPrefix(file, name+"/"))
 		}
 	}
-	ed.do(pane.Confirm{Title: "Delete " + name + "?", Lines: lines, Then: func() []pane.Intent {
-		ed.deleteFile(name)
-		return nil
-	}})
+	ed.warnOfDeployments(name, func(warnings []string) {
+		ed.do(pane.Confirm{Title: "Delete " + name + "?", Lines: append(warnings, lines...), Then: func() []pane.Intent {
+			ed.deleteFile(name)
+			return nil
+		}})
+	})
 }
 
 func (ed *edits) deleteFile(name string) {

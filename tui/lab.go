@@ -27,6 +27,8 @@ type Lab struct {
 	Flags     []string // equivalent flags of roboconf up
 	// Environment is the name of the environment; "" for this host.
 	Environment string
+	// File is that of the environment, without which it cannot be opened; "" if it needs none.
+	File string
 	// DriftEvery is the pause between two looks at what others changed while it is open; 0 for none.
 	DriftEvery time.Duration
 	// Open opens the existing lab of a folder, or creates an empty one. It can take long.

@@ -23,6 +23,7 @@ import (
 // labour is a person with a lab.
 type labour struct {
 	driftEvery time.Duration // of environments
+	file       string        // of environments
 	*person
 	lab   *tui.Bench
 	opens error
@@ -77,7 +78,7 @@ func (p *labour) bench() tui.Lab {
 }
 
 func (p *labour) environment(name string) tui.Lab {
-	return tui.Lab{Name: name, Title: name, Environment: name, DriftEvery: p.driftEvery, Open: p.open}
+	return tui.Lab{Name: name, Title: name, Environment: name, File: p.file, DriftEvery: p.driftEvery, Open: p.open}
 }
 
 func (p *labour) open(_ context.Context, _ string, tell func(string)) (live.Lab, error) {

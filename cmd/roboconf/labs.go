@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/cmd/roboconf/lab"
+	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/tui"
@@ -85,7 +86,9 @@ func (l *labs) offer() []tui.Lab {
 
 // environment returns the lab on the hosts of an environment.
 func (l *labs) environment(name string) tui.Lab {
-	return tui.Lab{Name: name, Title: name, Environment: name, DriftEvery: time.Minute, Open: func(ctx context.Context, dir string, tell func(string)) (live.Lab, error) {
+	e := tui.Lab{Name: name, Title: name, Environment: name, DriftEvery: time.Minute}
+	e.File = config.Path(config.Environments, name)
+	e.Open = func(ctx context.Context, dir string, tell func(string)) (live.Lab, error) {
 		o := upOptions{}
 		if err := o.choose(dir, name); err != nil {
 			return nil, err
@@ -98,7 +101,8 @@ func (l *labs) environment(name string) tui.Lab {
 			run.(*lab.Run).In(lab.Environment{Foresee: foreseeIn(dir, name), Exports: exportsIn(dir, name)})
 		}
 		return run, err
-	}}
+	}
+	return e
 }
 
 func (l *labs) opener(machines, recipes string) func(context.Context, string, func(string)) (live.Lab, error) {
@@ -135,7 +139,7 @@ func (l *labs) deployments(ctx context.Context, dir string) (list []tui.Deployme
 	if err != nil {
 		return nil
 	}
-	for _, name := range append([]string{""}, environment.List(dir)...) {
+	for _, name := range slices.Concat([]string{""}, environment.List(dir), withoutFile(root, dir)) {
 		f, err := site.Find(root, site.In(dir, name))
 		if err != nil {
 			continue

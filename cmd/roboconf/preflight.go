@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/managerd/template"
@@ -73,7 +74,31 @@ func preflight(ctx context.Context, dir string) (live.Preflight, error) {
 	}
 	work.Wait()
 	out.Destinations = append(out.Destinations, environments...)
+	for _, name := range withoutFile(root, dir) {
+		out.Destinations = append(out.Destinations, lostEnvironment(ctx, root, dir, name))
+	}
 	return out, nil
+}
+
+// withoutFile returns the environments in which this host manages an application, but whose files are gone.
+func withoutFile(root, dir string) (names []string) {
+	known := append(environment.List(dir), "")
+	deployments, _ := site.List(root) // roboconf status reports the damaged ones
+	for _, f := range deployments {
+		if sameFolder(f.Source, dir) && !slices.Contains(known, f.Environment) {
+			known, names = append(known, f.Environment), append(names, f.Environment)
+		}
+	}
+	return names
+}
+
+// lostEnvironment describes a deployment without its file, and what to do about it.
+func lostEnvironment(ctx context.Context, root, dir, name string) live.Destination {
+	place := live.Destination{Lab: name, Environment: name, Title: name + ": deployed, but its file is gone"}
+	place.There, place.Unknown = thereAlready(ctx, root, site.In(dir, name))
+	place.Off = fmt.Sprintf("To open it, restore %s. To end it, run: %s",
+		config.Path(config.Environments, name), shellword.Join("roboconf", "down", site.In(dir, name)))
+	return place
 }
 
 // planLines returns the lines of a plan, and how many of them are no steps.

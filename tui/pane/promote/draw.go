@@ -180,7 +180,7 @@ func (p *Pane) drawSteps(g *cell.Grid, t *theme.Theme) {
 		switch {
 		case p.atOpen() && (!p.open.Planned || at.Off != "" || p.silent()):
 			text = "Press Enter to compare the deployment with the files."
-		case mayExist(at):
+		case mayExist(at) && at.Off == "":
 			text = "Press Enter to open the deployment and compare it with the files."
 		case !at.Ready():
 			text = "Fix the missing requirements, then press r."
