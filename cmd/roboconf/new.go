@@ -80,6 +80,32 @@ func newApplication(s streams, dir, from string) error {
 	return nil
 }
 
+// newWithParents is newApplication for the workbench, which has no other way to create the folders above it. After an
+// error, those that it created are removed.
+func newWithParents(s streams, dir string) (err error) {
+	missing := missingParents(dir)
+	defer func() {
+		for _, parent := range missing {
+			if err != nil {
+				_ = os.Remove(parent) // it stays if another program has used it since
+			}
+		}
+	}()
+	if err := os.MkdirAll(filepath.Dir(dir), 0o777); err != nil {
+		return fmt.Errorf("create %s: %w", dir, cause(err))
+	}
+	return newApplication(s, dir, firstSample)
+}
+
+// missingParents returns the folders above a path that do not exist, the deepest first.
+func missingParents(dir string) []string {
+	parent := filepath.Dir(dir)
+	if _, err := os.Lstat(parent); parent == dir || !errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return append([]string{parent}, missingParents(parent)...)
+}
+
 // createFrom creates a copy of a sample with this application name; "" keeps the name of the sample.
 func createFrom(dir string, sample samples.Sample, name string) error {
 	return create(dir, name, func(tmp string) error {

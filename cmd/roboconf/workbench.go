@@ -48,7 +48,7 @@ func show(ctx context.Context, s streams, cfg tui.Config, domain string, plain b
 	cfg.Samples, cfg.Version, cfg.Language = offered(), version, language(s)
 	cfg.Seed, cfg.Getenv, cfg.Now = 1, os.Getenv, time.Now
 	cfg.Copy, cfg.ReadLimits = clip, readLimits
-	cfg.Create, cfg.Remember = func(dir string) error { return newApplication(s, dir, firstSample) }, own.remember
+	cfg.Create, cfg.Remember = func(dir string) error { return newWithParents(s, dir) }, own.remember
 	cfg.Recent = func() []tui.Recent { return own.recent(ctx) }
 	cfg.PrepareLab, cfg.Environment, cfg.Deployments = open.prepare, open.environment, open.deployments
 	cfg.Labs, cfg.Preflight, cfg.Browse, cfg.Settings, cfg.SavePreference = open.offer(), preflight, browse, own.read(), own.keep
