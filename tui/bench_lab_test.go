@@ -21,17 +21,18 @@ import (
 type Bench struct {
 	*session.Session
 	Log     live.Log
-	Refuses error              // the result of each piece of work
-	Left    string             // how the lab ended
-	Uses    string             // a use of this host that is not trusted yet
-	Changed []live.Drift       // by others
-	Choices []string           // what was done about it
-	Good    *model.Application // the last good version; nil for none
-	Done    []string           // the operations and faults that reached it
-	Silent  bool               // its manager does not answer
-	During  func()             // is called while a plan is applied
-	Fails   error              // the result of applying a plan
-	First   string             // the steps of a new lab, one a line; "" for one that creates everything
+	Refuses error                                                 // the result of each piece of work
+	Left    string                                                // how the lab ended
+	Uses    string                                                // a use of this host that is not trusted yet
+	Changed []live.Drift                                          // by others
+	Choices []string                                              // what was done about it
+	Good    *model.Application                                    // the last good version; nil for none
+	Done    []string                                              // the operations and faults that reached it
+	Silent  bool                                                  // its manager does not answer
+	During  func()                                                // is called while a plan is applied
+	Fails   error                                                 // the result of applying a plan
+	First   string                                                // the steps of a new lab, one a line; "" for one that creates everything
+	Restart func(context.Context, func(string)) (live.Lab, error) // of its plans
 }
 
 func (b *Bench) rest() {
@@ -74,6 +75,7 @@ func (b *Bench) Propose(want *model.Application) func(context.Context) (live.Pla
 		if p.Untrusted = b.Uses != "" && len(p.Steps) > 0; p.Untrusted {
 			p.Steps = append([]string{b.Uses}, p.Steps...)
 		}
+		p.Restart = b.Restart
 		return p, b.Refuses
 	}
 }

@@ -255,17 +255,21 @@ func TestPromoteWithoutAnswerOfTheManager(t *testing.T) {
 	p.See("Do this in staging?")
 }
 
-// Opening an environment whose targets were edited gives them to its manager, so it asks first.
-func TestChangedTargetsAreConfirmed(t *testing.T) {
-	p := sitInLab(t, 80, 24)
-	p.foresees = func(context.Context, string) (live.Preflight, error) {
-		return live.Preflight{Destinations: []live.Destination{
-			{Lab: "staging", Environment: "staging", There: "10 of 10 instances started", Retargeted: true},
-		}}, nil
+// A manager is only restarted once its plan is confirmed. The plan then goes to the new manager.
+func TestManagerRestartsAfterConfirmation(t *testing.T) {
+	p := push(t, 80, 24)
+	old := p.lab
+	old.Restart = func(ctx context.Context, tell func(string)) (live.Lab, error) { return p.open(ctx, p.dir, tell) }
+	p.countApps("2", "3")
+	p.Keys("f5", "f5")
+	p.See("Do this in staging?")
+	if p.Keys("enter"); p.lab != old || old.Left != "" {
+		t.Fatal("the manager was restarted without a confirmation")
 	}
-	p.Keys("ctrl+k", "3", "enter")
-	p.See("Open staging with its changed targets?")
-	if p.Keys("enter"); p.lab != nil {
-		t.Error("the default opens it")
+	done := len(old.Done)
+	p.Keys("f5", "f5", "y")
+	if p.lab == old || old.Left != "left" || len(old.Done) != done || len(p.lab.Done) == 0 {
+		t.Errorf("the old manager was %q and got %q; the new one got %q", old.Left, old.Done[done:], p.lab.Done)
 	}
+	p.See("STAGING", "●13/13")
 }

@@ -121,6 +121,19 @@ func (rs *runs) inLab(l Lab, then func()) {
 	})
 }
 
+// restartThenAccept opens the lab again with a restarted manager, then executes a plan.
+func (rs *runs) restartThenAccept(p live.Plan) {
+	l, restarted, restart := rs.option, rs.option, p.Restart
+	restarted.Open = func(ctx context.Context, _ string, tell func(string)) (live.Lab, error) { return restart(ctx, tell) }
+	p.Restart = nil
+	rs.closeLab(func() {
+		rs.inLab(restarted, func() {
+			rs.option = l
+			rs.accept(p)
+		})
+	})
+}
+
 // adopt makes an opened lab the run, in place of a simulation or a trace.
 func (rs *runs) adopt(lab live.Lab, l Lab) {
 	rs.clear()

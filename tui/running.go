@@ -360,6 +360,10 @@ func (rs *runs) planTitle(p live.Plan) string {
 
 // accept executes a plan.
 func (rs *runs) accept(p live.Plan) {
+	if p.Restart != nil {
+		rs.restartThenAccept(p)
+		return
+	}
 	if rs.lab != nil {
 		rs.panes["promote"].Update(promote.Doing(p.Steps))
 	}

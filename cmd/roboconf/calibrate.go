@@ -61,11 +61,8 @@ func (r *remoteApplication) calibrate(ctx context.Context, s streams) error {
 	if r.absent(ctx) {
 		return fmt.Errorf("calibrate from %s: %w", r.reference(), site.ErrNone)
 	}
-	st, err := r.Look(ctx, r.folder())
-	if err != nil {
-		return err
-	}
-	f, err := r.reach(ctx, r.filesIn(st), func(text string) { s.say("%s", text) })
+	r.Looks = true
+	f, err := r.reach(ctx, func(text string) { s.say("%s", text) })
 	if err != nil {
 		return err
 	}

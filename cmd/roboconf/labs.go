@@ -89,20 +89,39 @@ func (l *labs) environment(name string) tui.Lab {
 	e := tui.Lab{Name: name, Title: name, Environment: name, DriftEvery: time.Minute}
 	e.File = config.Path(config.Environments, name)
 	e.Open = func(ctx context.Context, dir string, tell func(string)) (live.Lab, error) {
-		o := upOptions{}
-		if err := o.choose(dir, name); err != nil {
-			return nil, err
-		}
-		if r, err := remoteIn(dir, name); r != nil || err != nil {
-			return l.connectRemote(ctx, r, err, tell)
-		}
-		run, err := l.connect(ctx, managing{Source: dir, Environment: name, Target: o.target, Machines: o.machines, Recipes: site.Run}, tell)
-		if err == nil {
-			run.(*lab.Run).In(lab.Environment{Foresee: foreseeIn(dir, name), Exports: exportsIn(dir, name)})
-		}
-		return run, err
+		return l.openEnvironment(ctx, dir, name, true, tell)
 	}
 	return e
+}
+
+// openEnvironment opens an environment. With looks, a deployment stays as it is. Otherwise its manager gets this
+// program and the targets of the files.
+func (l *labs) openEnvironment(ctx context.Context, dir, name string, looks bool, tell func(string)) (live.Lab, error) {
+	o := upOptions{}
+	if err := o.choose(dir, name); err != nil {
+		return nil, err
+	}
+	in := lab.Environment{
+		Foresee: foreseeIn(dir, name), Exports: exportsIn(dir, name),
+		Preview: func(ctx context.Context) (lab.Pending, error) { return preview(ctx, dir, name) },
+		Restart: func(ctx context.Context, tell func(string)) (live.Lab, error) {
+			return l.openEnvironment(ctx, dir, name, false, tell)
+		},
+	}
+	r, err := remoteIn(dir, name)
+	if err != nil {
+		return nil, err
+	}
+	if r != nil {
+		r.Looks = looks
+		return l.connectRemote(ctx, r, in, tell)
+	}
+	m := managing{Source: dir, Environment: name, Target: o.target, Machines: o.machines, Recipes: site.Run, looks: looks}
+	run, err := l.connect(ctx, m, tell)
+	if err == nil {
+		run.(*lab.Run).In(in)
+	}
+	return run, err
 }
 
 func (l *labs) opener(machines, recipes string) func(context.Context, string, func(string)) (live.Lab, error) {
@@ -184,15 +203,14 @@ func (l *labs) local(f site.Folder, managed bool) tui.Deployment {
 }
 
 // connectRemote is connect for a manager on another host.
-func (l *labs) connectRemote(ctx context.Context, r *remoteApplication, err error, tell func(string)) (live.Lab, error) {
-	if err != nil {
-		return nil, err
-	}
+func (l *labs) connectRemote(
+	ctx context.Context, r *remoteApplication, in lab.Environment, tell func(string),
+) (live.Lab, error) {
 	self, err := os.Executable()
 	if err != nil {
 		return nil, fmt.Errorf("find the program for shells: %w", err)
 	}
-	return l.opened(r.open(ctx, tell, self, "shell"))
+	return l.opened(r.open(ctx, in, tell, self, "shell"))
 }
 
 // opened keeps a lab until the terminal ends.

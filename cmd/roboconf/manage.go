@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"maps"
 	"os"
 	"path/filepath"
 	"runtime/debug"
@@ -16,6 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/roboconf/workbench/cmd/roboconf/lab"
 	"github.com/roboconf/workbench/internal/daemon"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/managerd"
@@ -39,6 +39,7 @@ type managing struct {
 
 	log     *slog.Logger    // of this process; nil for silence
 	waiting *managerProcess // that was started before it was needed; nil for none
+	looks   bool            // a deployment keeps its manager and its targets
 }
 
 // reference names the application in its environment.
@@ -67,6 +68,7 @@ type opening struct {
 	Error string `json:"error,omitempty"`
 
 	Reached *site.Reached `json:"reached,omitempty"` // see reachCommand
+	Pending *lab.Pending  `json:"pending,omitempty"` // see previewCommand
 }
 
 // manageCommand manages a deployment until that is removed; users do not call it.
@@ -134,15 +136,11 @@ func (m managing) start(ctx context.Context, attached bool, tell func(string)) (
 	if managed && st.Version == "" { // up to 8edc737
 		return f, leave, false, fmt.Errorf("%w (process %d), an older version: end it with Ctrl-C or roboconf down, then run this again", site.ErrHeld, st.Pid)
 	}
-	if managed && st.Background && site.Built().After(st.Built) {
-		tell("the manager is an older version: starting this one")
-		if err := site.LeaveBy(ctx, f); err != nil {
-			return f, leave, false, err
-		}
-		managed = false
+	if m.looks && managedHere(m.reference()) {
+		m.Target, m.Machines, m.Known = nil, "", true
 	}
-	if managed && st.Background && m.Target != nil && !maps.Equal(m.Target, f.Target) {
-		tell("the target was changed: starting the manager again")
+	if why := m.restartReason(f, st); managed && why != "" {
+		tell(why)
 		if err := site.LeaveBy(ctx, f); err != nil {
 			return f, leave, false, err
 		}
@@ -179,6 +177,21 @@ func (m managing) start(ctx context.Context, attached bool, tell func(string)) (
 	}
 	return f, leave, true, err
 }
+
+// restartReason returns why a manager that runs is replaced; "" if it stays.
+func (m managing) restartReason(f site.Folder, st site.Status) string {
+	switch {
+	case m.looks:
+	case isOutdated(st):
+		return "the manager is an older version: starting this one"
+	case st.Background && site.Options{Target: m.Target}.Retargets(f):
+		return "the target was changed: starting the manager again"
+	}
+	return ""
+}
+
+// isOutdated reports whether this program replaces a manager that runs.
+func isOutdated(st site.Status) bool { return st.Background && site.Built().After(st.Built) }
 
 // spawn lets a process in the background manage the deployment. It returns when that does.
 func (m managing) spawn(ctx context.Context, tell func(string)) error {

@@ -144,9 +144,6 @@ func inEnvironment(ctx context.Context, root, dir, name string) live.Destination
 		place.Off, place.Invalid = err.Error(), err
 		return place
 	}
-	if f, err := site.Find(root, site.In(dir, name)); err == nil {
-		place.Retargeted = site.Options{Target: o.target}.Retargets(f)
-	}
 	var manager sync.WaitGroup
 	if r != nil {
 		defer r.Close()

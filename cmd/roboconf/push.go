@@ -12,6 +12,7 @@ import (
 
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/runtime/environment"
+	"github.com/roboconf/workbench/runtime/remote"
 	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/embedded"
@@ -61,8 +62,9 @@ func pushCommand(s streams) *cobra.Command {
 func (o *upOptions) environmentFlags(cmd *cobra.Command, to *string) {
 	cmd.Flags().StringVar(to, "to", "", "the environment: a file of .roboconf/environments")
 	cmd.Flags().StringVar(&o.as, "as", "", "folder of the user")
-	if err := cmd.Flags().MarkHidden("as"); err != nil {
-		panic(err) // the flag exists
+	cmd.Flags().StringVar(&o.draft, "draft", "", "files to plan with")
+	if err := errors.Join(cmd.Flags().MarkHidden("as"), cmd.Flags().MarkHidden("draft")); err != nil {
+		panic(err) // the flags exist
 	}
 	cmd.Flags().StringVar(&o.format, "format", "text", "text or json (one object per line)")
 	completeWords(cmd, "format", "text", "json")
@@ -84,7 +86,7 @@ func completeEnvironments(cmd *cobra.Command, flag string) {
 
 // push runs the application in an environment.
 func (o *upOptions) push(cmd *cobra.Command, s streams, dir, to string, yes bool) error {
-	if err := o.choose(dir, to); err != nil {
+	if err := o.choose(cmp.Or(o.draft, dir), to); err != nil {
 		return err
 	}
 	if !yes && o.apply == "" && !o.plan {
@@ -93,7 +95,7 @@ func (o *upOptions) push(cmd *cobra.Command, s streams, dir, to string, yes bool
 		}
 		o.confirm = fmt.Sprintf("Do this in %s?", to)
 	}
-	r, err := remoteIn(dir, to)
+	r, err := remoteIn(cmp.Or(o.draft, dir), to)
 	if err != nil {
 		return err
 	}
@@ -110,11 +112,22 @@ func (o *upOptions) push(cmd *cobra.Command, s streams, dir, to string, yes bool
 
 // push lets the manager on the other host do it.
 func (r *remoteApplication) push(cmd *cobra.Command, s streams, plan bool) error {
-	dir, err := r.prepare(cmd.Context(), !plan, func(text string) { s.say("%s", text) })
+	tell, flags := func(text string) { s.say("%s", text) }, append(words(cmd)[1:], "--as="+r.dir)
+	var copied string
+	var err error
+	if plan {
+		copied, err = r.prepare(cmd.Context(), false, tell)
+	} else {
+		copied, err = r.handOver(cmd.Context(), tell)
+	}
 	if err != nil {
 		return fmt.Errorf("push to %s: %w", r.env.Name, err)
 	}
-	return r.run(cmd.Context(), s, cmd.Name(), append(words(cmd)[1:], "--as="+r.dir, "--", dir)...)
+	dir, isDraft := strings.CutSuffix(copied, remote.Draft)
+	if isDraft {
+		flags = append(flags, "--draft="+copied)
+	}
+	return r.run(cmd.Context(), s, cmd.Name(), append(flags, "--", dir)...)
 }
 
 // choose sets the environment of an application.

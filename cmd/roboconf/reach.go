@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bufio"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -35,6 +34,7 @@ func reachCommand(s streams) *cobra.Command {
 				return err
 			}
 			m := managing{Root: root, Source: args[0], Environment: args[1], Target: o.target, Machines: o.machines, Recipes: site.Run}
+			m.looks = os.Getenv(remote.LooksVariable) == "true"
 			f, _, _, err := m.start(cmd.Context(), false, func(text string) { _ = out.Encode(opening{Text: text}) })
 			if err != nil {
 				return out.Encode(opening{Error: err.Error()})
@@ -45,9 +45,9 @@ func reachCommand(s streams) *cobra.Command {
 	}
 }
 
-// reach starts the manager, if none runs, and connects to it.
-func (r *remoteApplication) reach(ctx context.Context, dir string, tell func(string)) (site.Folder, error) {
-	cmd := r.Run(ctx, remote.Nothing, reachWord, dir, r.env.Name)
+// ask runs a hidden command on the host of the manager, and returns its last line, which is no progress.
+func (r *remoteApplication) ask(ctx context.Context, tell func(string), command ...string) (opening, error) {
+	cmd := r.Run(ctx, remote.Nothing, command...)
 	var complaints strings.Builder
 	out, in := io.Pipe()
 	cmd.Stdout, cmd.Stderr = in, &complaints
@@ -57,54 +57,92 @@ func (r *remoteApplication) reach(ctx context.Context, dir string, tell func(str
 		_ = in.Close()
 	}()
 	var last opening
-	for lines := bufio.NewScanner(out); lines.Scan(); {
-		if err := json.Unmarshal(lines.Bytes(), &last); err == nil && last.Text != "" {
+	for lines := json.NewDecoder(out); lines.Decode(&last) == nil; last.Text = "" {
+		if last.Text != "" {
 			tell(last.Text)
 		}
 	}
-	_ = out.Close() // the call must not wait for a reader after a line that is too long
+	_ = out.Close() // the call must not wait for a reader after a line that is no JSON
 	err := <-ended
 	switch {
 	case last.Error != "":
-		return site.Folder{}, errors.New(last.Error)
-	case last.Reached == nil:
-		return site.Folder{}, fmt.Errorf("start the manager on %s: %w: %s", r.env.Manager, cmp.Or(err, errManagerEnded), strings.TrimSpace(complaints.String()))
+		return last, errors.New(last.Error)
+	case last.Reached == nil && last.Pending == nil:
+		return last, fmt.Errorf("ask the manager on %s: %w: %s", r.env.Manager, cmp.Or(err, errManagerEnded),
+			strings.TrimSpace(complaints.String()))
+	}
+	return last, nil
+}
+
+// reach starts the manager, if none runs, and connects to it. With r.Looks, a deployment gets nothing from this host.
+func (r *remoteApplication) reach(ctx context.Context, tell func(string)) (site.Folder, error) {
+	st, err := r.look(ctx)
+	switch {
+	case err != nil:
+	case !r.Looks:
+		_, err = r.handOver(ctx, tell)
+	case r.absent(ctx):
+		_, err = r.prepare(ctx, true, tell)
+	}
+	if err != nil {
+		return site.Folder{}, err
+	}
+	last, err := r.ask(ctx, tell, reachWord, r.filesIn(st), r.env.Name)
+	if err != nil {
+		return site.Folder{}, err
 	}
 	socket, err := r.Forward(ctx, last.Reached.Socket)
 	return last.Reached.Folder(socket), err
 }
 
 // open opens the deployment in the terminal.
-func (r *remoteApplication) open(ctx context.Context, tell func(string), shell ...string) (*lab.Run, error) {
+func (r *remoteApplication) open(
+	ctx context.Context, in lab.Environment, tell func(string), shell ...string,
+) (*lab.Run, error) {
 	r.Quiet = true
 	run, err := lab.Open(ctx, func(ctx context.Context, tell func(string)) (site.Folder, func() error, error) {
-		dir, err := r.prepare(ctx, true, tell)
-		if err != nil {
-			return site.Folder{}, nil, err
-		}
-		f, err := r.reach(ctx, dir, tell)
+		f, err := r.reach(ctx, tell)
 		return f, func() error { r.Close(); return nil }, err
 	}, tell, shell...)
 	if err != nil {
 		r.Close()
 		return nil, err
 	}
-	run.In(lab.Environment{
-		Foresee: foreseeIn(r.dir, r.env.Name),
-		Exports: exportsIn(r.dir, r.env.Name),
-		Name:    site.In(r.dir, r.env.Name),
-		Files:   func(ctx context.Context) error { return r.send(ctx) },
-		Down: func(ctx context.Context, tell func(string)) error {
-			defer r.Close()
-			r.Confirmed = r.env.Name // the workbench has asked
-			said, err := r.Run(ctx, remote.Nothing, "down", r.reference()).CombinedOutput()
-			if err != nil {
-				return fmt.Errorf("%w: %s", err, strings.TrimSpace(string(said)))
-			}
-			return r.forget(ctx, tell)
-		},
-	})
+	in.Name = site.In(r.dir, r.env.Name)
+	in.Preview = func(ctx context.Context) (p lab.Pending, err error) {
+		err = r.withPresentFiles(func(now *remoteApplication) error { p, err = now.preview(ctx); return err })
+		return p, err
+	}
+	in.Files = func(ctx context.Context, tell func(string)) error {
+		return r.withPresentFiles(func(now *remoteApplication) error { _, err := now.handOver(ctx, tell); return err })
+	}
+	in.Down = func(ctx context.Context, tell func(string)) error {
+		defer r.Close()
+		r.Confirmed = r.env.Name // the workbench has asked
+		said, err := r.Run(ctx, remote.Nothing, "down", r.reference()).CombinedOutput()
+		if err != nil {
+			return fmt.Errorf("%w: %s", err, strings.TrimSpace(string(said)))
+		}
+		return r.forget(ctx, tell)
+	}
+	run.In(in)
 	return run, nil
+}
+
+// withPresentFiles calls do with the application as its files describe it now, over a connection of its own.
+func (r *remoteApplication) withPresentFiles(do func(*remoteApplication) error) error {
+	now, err := remoteIn(r.dir, r.env.Name)
+	if err != nil {
+		return err
+	}
+	if now != nil {
+		defer now.Close()
+	}
+	if now == nil || now.env.Manager != r.env.Manager || now.name != r.name {
+		return fmt.Errorf("the files name another manager or application now; close %s, then open it again", r.env.Name)
+	}
+	now.Quiet = true
+	return do(now)
 }
 
 // there describes the deployment for the Promote lens, like thereAlready.

@@ -33,7 +33,6 @@ type remoteApplication struct {
 	*remote.Connection
 	dir, name string
 	env       environment.Environment
-	send      func(context.Context) error // copies the files again, after prepare
 }
 
 // remoteIn returns the application of a folder if its environment has the manager on another host; nil otherwise. The caller
@@ -82,41 +81,79 @@ func (r *remoteApplication) filesIn(st remote.State) string {
 	return path.Join(st.Root, "applications", r.folder())
 }
 
-// prepare brings the program and the files to the host of the manager. With admit, it gives the manager access to the hosts. It returns the folder there.
-func (r *remoteApplication) prepare(ctx context.Context, admit bool, tell func(string)) (dir string, err error) {
-	root, err := site.Root(os.Getenv)
-	if err != nil {
-		return "", err
+// install makes sure that the host of the manager has this program or a newer one, and selects it for the next calls.
+// Managers there keep theirs.
+func (r *remoteApplication) install(ctx context.Context, tell func(string)) (remote.State, error) {
+	st, err := r.look(ctx)
+	own := fmt.Sprintf("program-%010d", site.Built().Unix())
+	if err != nil || own <= st.Program { // a newer one is never replaced
+		return st, err
 	}
-	if f, err := site.Find(root, site.In(r.dir, r.env.Name)); err == nil {
-		return "", fmt.Errorf("%s runs with a manager on this host; first end that with roboconf down %s", r.reference(), f.Domain)
-	}
-	st, err := r.Look(ctx, r.folder())
-	if err != nil {
-		return "", err
-	}
-	if own := fmt.Sprintf("program-%010d", site.Built().Unix()); own > st.Program { // a newer one is never replaced
+	if !slices.Contains(st.Programs, own) {
 		programs, err := r.programs(st.System)
 		if err != nil {
-			return "", err
+			return st, err
 		}
 		tell("copying roboconf to " + r.env.Manager.String())
 		if err := r.Install(ctx, own, programs...); err != nil {
-			return "", err
+			return st, err
 		}
 	}
-	if admit && r.hosts() != nil {
-		if err := r.admit(ctx, st.Key, tell); err != nil {
-			return "", err
-		}
+	r.Program = own
+	return st, nil
+}
+
+// look returns what the host of the manager has.
+func (r *remoteApplication) look(ctx context.Context) (remote.State, error) {
+	root, err := site.Root(os.Getenv)
+	if err != nil {
+		return remote.State{}, err
 	}
-	dir = r.filesIn(st)
-	r.send = func(ctx context.Context) error { return r.copy(ctx, path.Join(st.Root, "keys", r.folder())) }
-	return dir, r.send(ctx)
+	if f, err := site.Find(root, site.In(r.dir, r.env.Name)); err == nil {
+		return remote.State{}, fmt.Errorf("%s runs with a manager on this host; first end that with roboconf down %s",
+			r.reference(), f.Domain)
+	}
+	return r.Look(ctx, r.folder())
+}
+
+// handOver gives the manager this program, access to the hosts and the files. It returns their folder there.
+func (r *remoteApplication) handOver(ctx context.Context, tell func(string)) (dir string, err error) {
+	st, err := r.install(ctx, tell)
+	if err == nil && r.Program != "" {
+		err = r.Link(ctx, r.Program)
+	}
+	if err == nil {
+		err = r.admit(ctx, st.Key, tell)
+	}
+	if err != nil {
+		return "", err
+	}
+	return r.filesIn(st), r.copy(ctx, st, "")
+}
+
+// prepare brings the program and the files to the host of the manager, for a command that only looks. A deployment
+// keeps its own: the files go to a draft then. With admit, the manager gets access to the hosts. It returns the folder
+// of the copy.
+func (r *remoteApplication) prepare(ctx context.Context, admit bool, tell func(string)) (dir string, err error) {
+	st, err := r.install(ctx, tell)
+	if err == nil && admit {
+		err = r.admit(ctx, st.Key, tell)
+	}
+	if err != nil {
+		return "", err
+	}
+	suffix := remote.Draft
+	if r.absent(ctx) {
+		suffix = ""
+	}
+	return r.filesIn(st) + suffix, r.copy(ctx, st, suffix)
 }
 
 // admit gives the manager access to the hosts. One that does not answer may have it already, or is not needed.
 func (r *remoteApplication) admit(ctx context.Context, key string, tell func(string)) error {
+	if r.hosts() == nil {
+		return nil
+	}
 	hosts := embedded.New()
 	defer hosts.Close()
 	all := ""
@@ -171,8 +208,8 @@ func inHome(file string) string {
 	return file
 }
 
-// copy copies the files of the application to the host of the manager, which has its keys in a folder there.
-func (r *remoteApplication) copy(ctx context.Context, keys string) error {
+// copy copies the files of the application to the host of the manager. suffix is "" or remote.Draft.
+func (r *remoteApplication) copy(ctx context.Context, st remote.State, suffix string) error {
 	copied, err := os.MkdirTemp("", "roboconf-push-")
 	if err != nil {
 		return err
@@ -181,7 +218,7 @@ func (r *remoteApplication) copy(ctx context.Context, keys string) error {
 	if err := template.CopyModel(ctx, r.dir, copied, r.settingsFiles()...); err != nil {
 		return fmt.Errorf("copy %s: %w", r.dir, err)
 	}
-	there := path.Join(path.Dir(path.Dir(path.Dir(keys))), "applications", r.folder(), ".roboconf")
+	keys, there := path.Join(st.Root, "keys", r.folder()), path.Join(r.filesIn(st), ".roboconf")
 	if err := r.env.Hand(copied, func(name string, properties map[string]string) error {
 		if isHosts(properties) {
 			properties["scp.keyfile"], properties["scp.known.hosts.file"] = path.Join(keys, "key"), path.Join(keys, "known_hosts")
@@ -190,7 +227,7 @@ func (r *remoteApplication) copy(ctx context.Context, keys string) error {
 	}); err != nil {
 		return err
 	}
-	return r.Files(ctx, r.folder(), copied)
+	return r.Files(ctx, r.folder()+suffix, copied)
 }
 
 // settingsFiles returns what a manager reads besides the model. Other environments and their targets stay at home.

@@ -17,6 +17,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/environment"
+	"github.com/roboconf/workbench/runtime/remote"
 	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/runtime/trust"
 )
@@ -118,7 +119,7 @@ func trustAt(cmd *cobra.Command, s streams, dir, name string, change func(folder
 		return err
 	}
 	if calledFromElsewhere() {
-		return change(site.In(folderFrom(dir), name), site.TargetUses(e.Target))
+		return change(trustedAs(dir, name), site.TargetUses(e.Target))
 	}
 	r, err := remoteIn(dir, name)
 	if err != nil {
@@ -130,6 +131,11 @@ func trustAt(cmd *cobra.Command, s streams, dir, name string, change func(folder
 	}
 	defer r.Close()
 	return r.withFiles(cmd, s, false)
+}
+
+// trustedAs returns the name under which the host of a manager stores permissions. A draft has those of its deployment.
+func trustedAs(dir, environment string) string {
+	return site.In(strings.TrimSuffix(folderFrom(dir), remote.Draft), environment)
 }
 
 // calledFromElsewhere reports whether this is the host of a manager, and the user is on another one.
@@ -144,7 +150,7 @@ func checkAllowedHere(dir string, e environment.Environment) error {
 	if err != nil {
 		return err
 	}
-	missing, err := store.Missing(site.In(folderFrom(dir), e.Name), site.TargetUses(e.Target))
+	missing, err := store.Missing(trustedAs(dir, e.Name), site.TargetUses(e.Target))
 	if err != nil || len(missing) == 0 {
 		return err
 	}

@@ -35,7 +35,8 @@ func (o upOptions) showPlan(ctx context.Context, s streams, dir string) error {
 		return nil
 	}
 	if o.environment != "" {
-		out.foresee(ctx, dir, o.environment, o.restart, p, func() (site.Folder, error) { return site.Find(root, site.In(dir, o.environment)) })
+		find := func() (site.Folder, error) { return site.Find(root, site.In(dir, o.environment)) }
+		out.foresee(ctx, cmp.Or(o.draft, dir), o.environment, o.restart, p, find)
 	}
 	if p.Blocked() != nil || len(p.Refused) > 0 {
 		out.say("this plan is refused, for the reasons that it lists")
@@ -52,7 +53,7 @@ func (o upOptions) showPlan(ctx context.Context, s streams, dir string) error {
 func flagsOfPlan(cmd *cobra.Command) (flags []string) {
 	cmd.Flags().Visit(func(f *pflag.Flag) {
 		switch {
-		case slices.Contains([]string{"plan", "format", "to", "site", "as", "lang"}, f.Name):
+		case slices.Contains([]string{"plan", "format", "to", "site", "as", "draft", "lang"}, f.Name):
 		case f.Value.Type() != "bool":
 			flags = append(flags, "--"+f.Name, f.Value.String())
 		case f.Value.String() == "true":
@@ -69,7 +70,7 @@ func (o upOptions) selector(dir string) selector { return selectorOf(cmp.Or(o.as
 func (o upOptions) planning(root, dir string, tell func(string)) site.Options {
 	return site.Options{
 		Root: root, Source: dir, Domain: o.domain, Environment: o.environment, Target: o.target, Machines: o.machines, Recipes: o.recipes, Tell: tell,
-		Unadmitted: o.plan && o.as != "", Restart: o.restart,
+		Unadmitted: o.plan && o.as != "", Restart: o.restart, Draft: o.draft,
 	}
 }
 

@@ -211,6 +211,7 @@ func TestPushToAManager(t *testing.T) {
 	if _, err := os.Stat(filepath.Join(p.dir, ".roboconf", "profile")); err != nil {
 		t.Error(err)
 	}
+	p.looksWithoutChange(t)
 	p.upgrades(t)
 	p.roboconf(t, "nothing to do", "diff", "--to", "staging", p.dir)
 	if list, err := site.List(p.root); len(list) > 0 || err != nil {
@@ -285,7 +286,7 @@ func (p *staging) usesItsEngine(t *testing.T) {
 func (p *staging) upgrades(t *testing.T) {
 	t.Helper()
 	agent := func() string { return p.Run(t, p.Addresses[0], "cat .roboconf/machine/pid") }
-	before, later := agent(), time.Now()
+	before, later := agent(), time.Now().Add(time.Minute)
 	if err := os.Chtimes(p.program, later, later); err != nil { // see site.Built
 		t.Fatal(err)
 	}

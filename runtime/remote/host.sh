@@ -1,12 +1,14 @@
 #!/bin/sh
 # Runs on the host of a manager: sh -c SCRIPT sh COMMAND ARGUMENTS...
 # Its folder has programs, and for each application by ENVIRONMENT/NAME its files and the SSH key of the manager.
+# The link "program" names the programs that start with the host. Files in ENVIRONMENT/NAME%draft are only for plans.
 set -u
 umask 077
 root=$HOME/.local/share/roboconf/manager
+roboconf=$root/${ROBOCONF_PROGRAM:-program}/roboconf
 printf '\036roboconf\036' # what start-up files of the account printed ends here
 case $1 in
-run | watch) [ -x "$root/program/roboconf" ] || { echo "roboconf is not on this host; run roboconf push" >&2; exit 2; } ;;
+run | watch) [ -x "$roboconf" ] || { echo "roboconf is not on this host; run roboconf push" >&2; exit 2; } ;;
 *) mkdir -p "$root" || exit 1 ;;
 esac
 cd "$root" || exit 1
@@ -50,6 +52,14 @@ END
 # jobs prints the jobs of cron without ours.
 jobs() { crontab -l 2>/dev/null | grep -vF "$root/program/roboconf manage"; }
 
+# prune removes all programs but the given and the linked ones. A manager that runs still starts agents with its own.
+prune() {
+	for old in program-*; do
+		[ "$old" = "$1" ] || [ "$old" = "$(readlink program)" ] ||
+			find /proc/[0-9]*/exe -lname "$root/$old/*" 2>/dev/null | grep -q . || rm -rf "$old"
+	done
+}
+
 command=$1
 shift
 case $command in
@@ -63,19 +73,23 @@ look) # APPLICATION: says what is there, and makes the key
 	echo "key=$(cat "$own/key.pub")"
 	echo "hosts=$(cut -d ' ' -f 1 "$own/known_hosts" 2>/dev/null | tr -d '[]' | sort -u | paste -s -d , -)"
 	[ ! -L program ] || echo "program=$(readlink program)"
+	echo "programs=$(echo program-*)"
 	;;
 know) # APPLICATION: keys of hosts are the input; they replace older ones of the same hosts
 	alone
 	touch "keys/$1/known_hosts" && cat - "keys/$1/known_hosts" | awk '!seen[$1 " " $2]++' >"keys/$1/known.new" && mv "keys/$1/known.new" "keys/$1/known_hosts"
 	;;
-install) # NAME: an archive with the programs is the input
+install) # NAME: an archive with the programs is the input; only the first ones are linked
 	receive
 	alone
 	[ -d "$1" ] || mv "$new" "$1" || exit 1
-	ln -sfn "$1" program || exit 1
-	for old in program-*; do # a manager that runs still starts agents with its own
-		[ "$old" = "$1" ] || find /proc/[0-9]*/exe -lname "$root/$old/*" 2>/dev/null | grep -q . || rm -rf "$old"
-	done
+	[ -L program ] || ln -s "$1" program || exit 1
+	prune "$1"
+	;;
+link) # NAME: of installed programs
+	alone
+	[ -d "$1" ] && ln -sfn "$1" program || exit 1
+	prune "$1"
 	;;
 files) # APPLICATION: an archive with its files is the input
 	receive
@@ -83,12 +97,14 @@ files) # APPLICATION: an archive with its files is the input
 	at=applications/$1
 	rm -rf "$at.old" && mkdir -p "${at%/*}" || exit 1
 	[ ! -d "$at" ] || mv "$at" "$at.old" || exit 1
-	mv "$new" "$at" && rm -rf "$at.old"
-	boot || echo "the manager will not start with the host" >&2
+	mv "$new" "$at" || exit 1
+	[ ! -d "$at.old/output" ] || [ -e "$at/output" ] || mv "$at.old/output" "$at" || exit 1 # what commands wrote
+	rm -rf "$at.old"
+	[ "$at" != "${at%\%draft}" ] || boot || echo "the manager will not start with the host" >&2
 	;;
 forget) # APPLICATION: with the last one, everything goes
 	alone
-	rm -rf "applications/$1" "keys/$1"
+	rm -rf "applications/$1" "applications/$1%draft" "keys/$1"
 	rmdir "applications/${1%%/*}" "keys/${1%%/*}" keys 2>/dev/null
 	if rmdir applications 2>/dev/null; then
 		[ ! -w $unit ] || { systemctl --quiet disable "${unit##*/}"; rm -f $unit; systemctl daemon-reload; }
@@ -104,9 +120,9 @@ run | watch) # USER ARGUMENTS...: watch is for programs that read nothing; they 
 	ROBOCONF_BY=$1
 	export ROBOCONF_BY
 	shift
-	[ "$command" = watch ] || exec program/roboconf "$@"
+	[ "$command" = watch ] || exec "$roboconf" "$@"
 	exec 3<&0
-	program/roboconf "$@" 3<&- </dev/null &
+	"$roboconf" "$@" 3<&- </dev/null &
 	program=$!
 	(
 		while read -r _; do :; done <&3

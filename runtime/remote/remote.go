@@ -17,6 +17,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"strconv"
 	"strings"
 	"time"
 
@@ -54,6 +55,10 @@ type Connection struct {
 	Folder string
 	// Confirmed is the environment whose name the user gave, so that the program there does not ask again.
 	Confirmed string
+	// Program is the name of the installed programs that Run calls; "" for the linked ones.
+	Program string
+	// Looks asks the program there to leave a manager as it is, whatever its version and its targets.
+	Looks bool
 
 	host Host
 	dir  string // has the socket that all processes of ssh share; "" if they do not
@@ -128,12 +133,17 @@ func words(arguments ...string) string {
 
 func quote(word string) string { return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'" }
 
-// The variables that pass Connection.Folder and Connection.Confirmed. They are no flags, because an older program on the
+// The variables that pass Connection.Folder, Confirmed and Looks. They are no flags, because an older program on the
 // host would refuse those.
 const (
 	FolderVariable    = "ROBOCONF_CLIENT_FOLDER"
 	ConfirmedVariable = "ROBOCONF_CLIENT_CONFIRMED"
+	LooksVariable     = "ROBOCONF_CLIENT_LOOKS"
 )
+
+// Draft is the suffix of a second folder with the files of an application, which its manager does not read. No escaped
+// name ends like that.
+const Draft = "%draft"
 
 // Input is what a program on the host reads.
 type Input int
@@ -157,6 +167,7 @@ func (c *Connection) Run(ctx context.Context, reads Input, arguments ...string) 
 	}
 	cmd := c.ssh(ctx, kind, "-o", "LogLevel=ERROR")
 	settings := "env " + quote(FolderVariable+"="+c.Folder) + " " + quote(ConfirmedVariable+"="+c.Confirmed) + " "
+	settings += quote("ROBOCONF_PROGRAM="+c.Program) + " " + LooksVariable + "=" + strconv.FormatBool(c.Looks) + " "
 	cmd.Args = append(cmd.Args, settings+words(append([]string{command, c.By}, arguments...)...))
 	if reads == Nothing {
 		_, _ = cmd.StdinPipe() // it stays open until the call or this process ends
@@ -183,13 +194,18 @@ type State struct {
 	Root    string // folder of everything below
 	Key     string // public key of the manager for the application
 	Hosts   string // where that key was admitted, separated by commas
-	Program string // the name of the installed programs, see Install; "" for none
+	Program string // the name of the linked programs, see Link; "" for none
+	// Programs are the names of all installed programs.
+	Programs []string
 }
 
 // Look returns what the host has. It makes the key of the manager.
 func (c *Connection) Look(ctx context.Context, application string) (State, error) {
 	said, err := c.call(ctx, nil, "look", application)
-	return State{System: said["system"], Root: said["root"], Key: said["key"], Hosts: said["hosts"], Program: said["program"]}, err
+	return State{
+		System: said["system"], Root: said["root"], Key: said["key"], Hosts: said["hosts"],
+		Program: said["program"], Programs: strings.Fields(said["programs"]),
+	}, err
 }
 
 // Know tells the manager of an application the keys of hosts, as lines of a known_hosts file.
@@ -198,7 +214,7 @@ func (c *Connection) Know(ctx context.Context, application, hosts string) error 
 	return err
 }
 
-// Install copies programs to the host under a name, which replaces others.
+// Install copies programs to the host under a name. It links them if the host has no others.
 func (c *Connection) Install(ctx context.Context, name string, programs ...string) error {
 	return c.send(ctx, func(w *tar.Writer) error {
 		for _, p := range programs {
@@ -208,6 +224,12 @@ func (c *Connection) Install(ctx context.Context, name string, programs ...strin
 		}
 		return nil
 	}, "install", name)
+}
+
+// Link makes installed programs those that commands use, and that start the managers with the host.
+func (c *Connection) Link(ctx context.Context, name string) error {
+	_, err := c.call(ctx, nil, "link", name)
+	return err
 }
 
 // Files copies the files of an application to the host.

@@ -7,6 +7,8 @@ import (
 	"errors"
 	"io/fs"
 	"maps"
+	"path/filepath"
+	"strings"
 
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/managerd/template"
@@ -58,6 +60,10 @@ func Planned(ctx context.Context, o Options, name string) (Folder, error) {
 // ReadPlan returns what roboconf up would do with a folder. It changes nothing. The options are those of Foresee, and
 // Restart.
 func ReadPlan(ctx context.Context, o Options) (Summary, error) {
+	if o.Draft != "" {
+		p, err := ReadForecast(ctx, o)
+		return p.Summary, err
+	}
 	name, err := nameOf(o.Source)
 	if err != nil {
 		return Summary{}, err
@@ -83,7 +89,8 @@ func ReadPlan(ctx context.Context, o Options) (Summary, error) {
 		return Summary{}, err
 	}
 	if o.Retargets(f) {
-		return f.retargeted(ctx, o)
+		p, err := f.forecast(ctx, o)
+		return p.Summary, err
 	}
 	var p Summary
 	err = f.askOrRead(ctx, getPlan, planQuery{Restart: o.Restart}, func(part json.RawMessage) error { return json.Unmarshal(part, &p) }, func() error {
@@ -104,18 +111,58 @@ func ReadPlan(ctx context.Context, o Options) (Summary, error) {
 // Retargets reports whether the options have other targets than a deployment.
 func (o Options) Retargets(f Folder) bool { return o.Target != nil && !maps.Equal(o.Target, f.Target) }
 
-// retargeted returns the plan that a manager with the targets of the options would make. The one that runs has the former targets.
-func (f Folder) retargeted(ctx context.Context, o Options) (Summary, error) {
+// Forecast is the plan that a manager makes once it has other targets or files.
+type Forecast struct {
+	Proposal
+	// Settings is set if the draft has other settings than those that the manager reads while it runs.
+	Settings bool `json:"settings,omitempty"`
+}
+
+// ReadForecast returns the plan for a deployment with the targets and the draft of the options. It changes nothing.
+func ReadForecast(ctx context.Context, o Options) (Forecast, error) {
+	if _, err := nameOf(cmp.Or(o.Draft, o.Source)); err != nil {
+		return Forecast{}, err
+	}
+	f, err := Find(o.Root, In(o.Source, o.Environment))
+	if err == nil {
+		err = f.Fits(o.Machines, o.Recipes)
+	}
+	if err != nil {
+		return Forecast{}, err
+	}
+	return f.forecast(ctx, o)
+}
+
+func (f Folder) forecast(ctx context.Context, o Options) (Forecast, error) {
 	app, err := f.deployed(ctx)
 	if err != nil {
-		return Summary{}, err
+		return Forecast{}, err
 	}
-	f.Target, f.unadmitted = o.Target, o.Unadmitted
-	where := f.infrastructure(nil)
+	next := f
+	next.Source, next.Target, next.unadmitted = cmp.Or(o.Draft, f.Source), o.Target, o.Unadmitted
+	t, err := ReadTemplate(next.Source, f.Environment)
+	if err != nil {
+		return Forecast{}, err
+	}
+	inspected := next // files that targets name, such as agents, may only be in the draft so far
+	inspected.Target = maps.Clone(o.Target)
+	for key, value := range o.Target {
+		if file, below := strings.CutPrefix(value, o.Source+"/"); below && o.Draft != "" {
+			inspected.Target[key] = filepath.Join(next.Source, file)
+		}
+	}
+	where := inspected.infrastructure(nil)
 	defer where.close()
-	p, err := f.plan(ctx, where, app, f.Name, o.Restart)
-	p.Retargeted = true
+	c, err := next.changes(ctx, where, t, app, o.Restart)
+	p := Forecast{Proposal: Proposal{Summary: c.Summary(f.Name), Doable: c.Doable(), HostUses: c.Uses}}
+	p.Retargeted, p.Settings = o.Retargets(f), o.Draft != "" && f.settings() != next.settings()
 	return p, err
+}
+
+// settings returns a text that changes with the files that a manager reads while it runs.
+func (f *Folder) settings() string {
+	own, _ := filesDigest(filepath.Join(f.Source, ".roboconf")) // the plan reports files that cannot be read
+	return own + f.context(nil)
 }
 
 // plan compares a deployment with its files, without storing them.

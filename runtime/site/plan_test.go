@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/roboconf/workbench/runtime/preferences"
 )
 
 // ReadPlan returns the plan that the next up applies: for a new deployment, for one that an up looks after, and for one
@@ -189,6 +191,43 @@ func TestPlanOfBackNamesTheVersion(t *testing.T) {
 	p, err = Propose(soon(t), s.Current(), true)
 	if err != nil || !slices.Contains(p.Lines, "this returns to the version of 2026-03-02 08:30:05") {
 		t.Errorf("without its action: %q, %v", p.Lines, err)
+	}
+	if err := s.Down(soon(t), 10*time.Second, func(string) {}); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// The plan for a draft is the one that the manager makes once it has these files. Until then it keeps its own.
+func TestForecastOfADraft(t *testing.T) {
+	t.Parallel()
+	o := ground(t, "hello")
+	defer clean(t, o)
+	s, _ := up(t, o)
+	o.Draft = filepath.Join(t.TempDir(), "draft")
+	if err := os.CopyFS(o.Draft, os.DirFS(o.Source)); err != nil {
+		t.Fatal(err)
+	}
+	if p, err := ReadForecast(soon(t), o); err != nil || !p.Empty || p.Settings || p.Retargeted {
+		t.Errorf("the same files: %+v, %v", p, err)
+	}
+	change := func(dir string) {
+		edit(t, filepath.Join(dir, "instances", "model.instances"), "instance of",
+			"instance of VM {\n\tname: more;\n}\n\ninstance of")
+		if err := os.MkdirAll(filepath.Join(dir, ".roboconf"), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(filepath.Join(dir, preferences.File), []byte("# changed\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	change(o.Draft)
+	p, err := ReadForecast(soon(t), o)
+	if err != nil || p.Empty || !p.Settings {
+		t.Errorf("other files: %+v, %v", p, err)
+	}
+	change(o.Source)
+	if c, err := s.Changes(soon(t)); err != nil || c.Plan.Digest() != p.Digest || c.Doable() != p.Doable {
+		t.Errorf("the manager plans %s, not %s: %v", c.Plan.Digest(), p.Digest, err)
 	}
 	if err := s.Down(soon(t), 10*time.Second, func(string) {}); err != nil {
 		t.Fatal(err)

@@ -38,6 +38,8 @@ type Options struct {
 	Domain      string // name of the deployment that the application joins or begins; "" for its own one
 	// Known is set if the deployment has the application already. Its files may be missing.
 	Known bool
+	// Draft is a folder whose files ReadPlan and ReadForecast use in place of those of Source; "" for none.
+	Draft string
 	// Unadmitted is set for a plan if hosts may not know the key of this manager yet.
 	Unadmitted bool
 	// Broker is Embedded, Beside, RabbitMQ, Container, or an address amqp(s)://...; "" for the previous one, initially Embedded.

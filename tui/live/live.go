@@ -70,6 +70,9 @@ type Plan struct {
 	Untrusted bool
 	// Back reports that the plan returns to the last good version.
 	Back bool
+	// Restart is set if the manager must be restarted before the plan is applied. The caller leaves the lab, calls
+	// Restart, and gives the plan to the lab that it returns.
+	Restart func(ctx context.Context, tell func(string)) (Lab, error)
 	// Own is the plan in the representation of the run.
 	Own any
 }

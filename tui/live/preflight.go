@@ -27,8 +27,6 @@ type Destination struct {
 	Invalid error
 	// Unknown is why it is not known whether a deployment exists; "" if that is known.
 	Unknown string
-	// Retargeted reports that opening the deployment gives its manager other targets than it has.
-	Retargeted bool
 }
 
 // Ready reports whether all requirements are met.

@@ -61,13 +61,17 @@ var _ live.Lab = (*Run)(nil)
 // Manager makes sure that a process manages a deployment. leave ends what it started in this process.
 type Manager func(ctx context.Context, tell func(string)) (f site.Folder, leave func() error, err error)
 
-// Environment is what a run in an environment has in addition. All but Foresee and Exports are for managers on another host.
+// Environment is what a run in an environment has in addition. The last three are for managers on another host.
 type Environment struct {
-	Foresee func(ctx context.Context, now site.View) []string  // simulates a plan
-	Exports func() map[string]string                           // reads the values that it gives to variables
-	Name    string                                             // of the deployment, for other commands
-	Files   func(context.Context) error                        // copies the files there
-	Down    func(ctx context.Context, tell func(string)) error // removes the deployment
+	Foresee func(ctx context.Context, now site.View) []string // simulates a plan
+	Exports func() map[string]string                          // reads the values that it gives to variables
+	Preview func(context.Context) (Pending, error)            // makes a plan, and changes nothing
+	// Restart opens the deployment again, after its manager got this program and the targets of the files.
+	Restart func(ctx context.Context, tell func(string)) (live.Lab, error)
+
+	Name  string                                             // of the deployment, for other commands
+	Files func(ctx context.Context, tell func(string)) error // gives the manager the files
+	Down  func(ctx context.Context, tell func(string)) error // removes the deployment
 }
 
 // In says that the run is in an environment. It is called right after Open.
@@ -171,69 +175,6 @@ func (r *Run) Compare(want *model.Application) {
 	want, _ = want.WithValues(exports) // the checker reports unknown names
 	if behind := r.current().Behind(want); behind != r.behind {
 		r.behind, r.view = behind, nil
-	}
-}
-
-// Propose compares the deployment with its files, which must be saved.
-func (r *Run) Propose(*model.Application) func(context.Context) (live.Plan, error) {
-	return func(ctx context.Context) (live.Plan, error) {
-		if r.in.Exports != nil {
-			exports := r.in.Exports()
-			r.mu.Lock()
-			r.exports = exports
-			r.mu.Unlock()
-		}
-		if r.in.Files != nil {
-			if err := r.in.Files(ctx); err != nil {
-				return live.Plan{}, err
-			}
-		}
-		plan, err := r.plan(ctx, false)
-		if err == nil && len(plan.Steps) > 0 && r.in.Foresee != nil {
-			plan.Foreseen = r.in.Foresee(ctx, r.current())
-		}
-		return plan, err
-	}
-}
-
-// ProposeBack compares the deployment with its last good files.
-func (r *Run) ProposeBack(ctx context.Context) (live.Plan, error) { return r.plan(ctx, true) }
-
-// updateQuery returns the parameters of a plan. Like roboconf back, a return restarts instances whose recipes differ.
-func updateQuery(back bool, digest string) site.UpdateQuery {
-	return site.UpdateQuery{Back: back, Restart: back, Digest: digest}
-}
-
-// plan returns the plan of the manager for the files, or with back for the last good ones.
-func (r *Run) plan(ctx context.Context, back bool) (live.Plan, error) {
-	p, err := updateQuery(back, "").Propose(ctx, r.folder)
-	if err != nil || p.Empty {
-		return live.Plan{}, err
-	}
-	plan := live.Plan{Steps: p.Lines, Doable: p.Doable, Undeploys: p.Destroys > 0, Back: back, Own: p}
-	if r.in.Files != nil { // the manager knows what it allows
-		return plan, nil
-	}
-	missing, err := site.TrustIn(filepath.Dir(r.folder.Dir)).Missing(r.folder.Source, p.HostUses)
-	plan.Untrusted = len(missing) > 0
-	return plan, err
-}
-
-// Accept applies the plan of Propose. If it would be another one now, nothing is changed.
-func (r *Run) Accept(accepted live.Plan) live.Work {
-	return func(ctx context.Context, tell func(string)) error {
-		p := accepted.Own.(site.Proposal)
-		if accepted.Untrusted {
-			if err := site.TrustIn(filepath.Dir(r.folder.Dir)).Allow(r.folder.Source, p.HostUses, time.Now()); err != nil {
-				return err
-			}
-		}
-		tell("doing " + accepted.Steps[0])
-		err := site.Update(ctx, r.folder, updateQuery(accepted.Back, p.Digest), func(site.Summary) {}, tell)
-		if errors.Is(err, site.ErrOtherPlan) {
-			return errors.New("the files or the deployment changed after the plan was shown; look at the new plan")
-		}
-		return err
 	}
 }
 

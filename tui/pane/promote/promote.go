@@ -228,7 +228,8 @@ func (p *Pane) Actions() []pane.Action {
 		seen = nil
 	}
 	closed, absent = cmp.Or(p.busy, closed), cmp.Or(p.busy, absent)
-	deploy := opening(at, Go{placeOf(at), seen, !p.requested})
+	do := func(i pane.Intent) func() []pane.Intent { return func() []pane.Intent { return []pane.Intent{i} } }
+	deploy := do(Go{placeOf(at), seen, !p.requested})
 	refresh := func() []pane.Intent {
 		p.requested = true
 		return []pane.Intent{Look{}}
@@ -239,11 +240,9 @@ func (p *Pane) Actions() []pane.Action {
 	return []pane.Action{
 		{ID: "promote.go", Key: "enter", Title: "Deploy", Off: p.deployOff(), Do: deploy},
 		{ID: "promote.look", Key: "r", Title: "Refresh", Off: p.busy, Do: refresh},
-		{ID: "promote.back", Key: "b", Title: "Roll back", Off: absent, Do: opening(at, Back{placeOf(at)})},
-		{ID: "promote.close", Key: "c", Title: "Close", Off: closed, Do: func() []pane.Intent {
-			return []pane.Intent{pane.Act{ID: "run.close"}}
-		}},
-		{ID: "promote.destroy", Key: "x", Title: "Destroy", Off: absent, Do: opening(at, Destroy{placeOf(at)})},
+		{ID: "promote.back", Key: "b", Title: "Roll back", Off: absent, Do: do(Back{placeOf(at)})},
+		{ID: "promote.close", Key: "c", Title: "Close", Off: closed, Do: do(pane.Act{ID: "run.close"})},
+		{ID: "promote.destroy", Key: "x", Title: "Destroy", Off: absent, Do: do(Destroy{placeOf(at)})},
 		p.driftAction(),
 		{ID: "promote.more", Key: "pgdown", Title: "Next steps", Off: more, Do: scroll(1)},
 		{ID: "promote.less", Key: "pgup", Title: "Previous steps", Off: more, Do: scroll(-1)},
@@ -278,18 +277,4 @@ func (p *Pane) deployOff() string {
 		return "no step can be applied"
 	}
 	return ""
-}
-
-// opening returns the function of an action that opens a destination. It asks first if that changes the deployment.
-func opening(at live.Destination, intent pane.Intent) func() []pane.Intent {
-	then := func() []pane.Intent { return []pane.Intent{intent} }
-	if !at.Retargeted {
-		return then
-	}
-	return func() []pane.Intent {
-		return []pane.Intent{pane.Confirm{
-			Title: "Open " + at.Environment + " with its changed targets?", Then: then,
-			Lines: []string{"Its manager is restarted with them, and uses them even if no plan is applied."},
-		}}
-	}
 }
