@@ -29,6 +29,7 @@ type Bench struct {
 	Good    *model.Application                                    // the last good version; nil for none
 	Done    []string                                              // the operations and faults that reached it
 	Silent  bool                                                  // its manager does not answer
+	Slow    bool                                                  // nothing has happened yet when a plan was accepted
 	During  func()                                                // is called while a plan is applied
 	Fails   error                                                 // the result of applying a plan
 	First   string                                                // the steps of a new lab, one a line; "" for one that creates everything
@@ -101,7 +102,9 @@ func (b *Bench) Accept(p live.Plan) live.Work {
 		if b.Fails != nil {
 			return b.Fails
 		}
-		b.Session.Accept(p)
+		if b.Session.Accept(p); b.Slow {
+			return nil
+		}
 		if _, over, _ := b.Applied(); !over {
 			b.rest()
 		}

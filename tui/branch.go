@@ -52,6 +52,8 @@ func (rs *runs) goOn(change ...scenario.Step) {
 // perform executes steps in the run: operations, faults and, in a simulation, loads. For a lab, callers ask
 // first with confirmSteps.
 func (rs *runs) perform(steps []scenario.Step) {
+	r := newRequest(rs.run)
+	rs.request = r
 	for _, s := range steps {
 		switch s := s.(type) {
 		case scenario.Do:
@@ -63,6 +65,7 @@ func (rs *runs) perform(steps []scenario.Step) {
 				return // later steps depend on it
 			}
 			rs.ranFault(s.Fault)
+			r.expected = riskOf(s, nil) == disrupts
 		case scenario.Load:
 			if err := rs.sim.Load(s); err != nil {
 				rs.message = pane.Tell{Text: err.Error(), Problem: true}

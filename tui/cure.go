@@ -144,8 +144,8 @@ func (rs *runs) performUndoable(title string, steps []scenario.Step) {
 			return
 		}
 		rs.operate(undoOps(before, steps)...)
-		if rs.top() == nil {
-			rs.message = pane.Tell{Text: "undone: " + title}
+		if rs.top() == nil && !rs.message.Problem {
+			rs.message = pane.Tell{Text: "undoing: " + title}
 		}
 	}
 	if sim != nil {

@@ -65,7 +65,7 @@ func (jb *jobs) work(what string, do live.Work, then func(error)) {
 		return outcome(func() {
 			if jb.job == j {
 				jb.set(nil)
-				jb.prefs.alertDone(j)
+				jb.prefs.alertDone(j, err)
 			}
 			if cancelled && errors.Is(err, context.Canceled) {
 				jb.message = pane.Tell{Text: what + ": cancelled"}

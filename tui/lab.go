@@ -289,7 +289,7 @@ func (rs *runs) ranOp(op manager.Op) {
 // ranFault is like ranOp for a fault that was injected or ended.
 func (rs *runs) ranFault(f fault.Fault) {
 	if rs.lab != nil {
-		rs.ran("broke or mended: "+f.Fault(), append([]string{"fault", "--site", rs.deployed()}, strings.Fields(f.Fault())...)...)
+		rs.ran("asked for: "+f.Fault(), append([]string{"fault", "--site", rs.deployed()}, strings.Fields(f.Fault())...)...)
 		return
 	}
 	rs.noteScenario(f.Fault())

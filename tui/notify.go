@@ -13,16 +13,20 @@ const long = 10 * time.Second
 
 // alertDone notifies the user that a long job has ended, if another window or the Design lens is active. The settings
 // define how; by default it does nothing.
-func (pf *preferences) alertDone(j *job) {
+func (pf *preferences) alertDone(j *job, err error) {
 	if pf.cfg.Now().Sub(j.since) < long || !pf.away && pf.layout.lens != Design {
 		return
 	}
-	text := strings.Map(func(r rune) rune {
+	text := "ended: " + j.what // the instances that it starts may still fail
+	if err != nil {
+		text = "not done: " + j.what
+	}
+	text = strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) {
 			return -1
 		}
 		return r
-	}, pf.look.Say("done: "+j.what))
+	}, pf.look.Say(text))
 	switch pf.cfg.Preferences["notify"] {
 	case "bell":
 		pf.later(tea.Raw("\a"))

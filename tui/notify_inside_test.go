@@ -2,6 +2,7 @@ package tui
 
 import (
 	"context"
+	"errors"
 	"testing"
 	"time"
 
@@ -17,15 +18,17 @@ func TestLongWorkCallsBack(t *testing.T) {
 		lens Lens
 		last time.Duration
 		want string
+		err  error
 	}{
-		{"", true, Run, time.Minute, ""},
-		{"off", true, Run, time.Minute, ""},
-		{"bell", true, Run, time.Minute, "\a"},
-		{"bell", true, Run, time.Second, ""},
-		{"bell", false, Run, time.Minute, ""},
-		{"bell", false, Design, time.Minute, "\a"},
-		{"osc9", true, Promote, time.Minute, "\x1b]9;done: opening the lab\a"},
-		{"osc777", true, Promote, time.Minute, "\x1b]777;notify;roboconf;done: opening the lab\a"},
+		{"", true, Run, time.Minute, "", nil},
+		{"off", true, Run, time.Minute, "", nil},
+		{"bell", true, Run, time.Minute, "\a", nil},
+		{"bell", true, Run, time.Second, "", nil},
+		{"bell", false, Run, time.Minute, "", nil},
+		{"bell", false, Design, time.Minute, "\a", nil},
+		{"osc9", true, Promote, time.Minute, "\x1b]9;ended: opening the lab\a", nil},
+		{"osc777", true, Promote, time.Minute, "\x1b]777;notify;roboconf;ended: opening the lab\a", nil},
+		{"osc9", true, Promote, time.Minute, "\x1b]9;not done: opening the lab\a", errors.New("no engine")},
 	} {
 		d := opened(t)
 		d.m.cfg.Preferences["notify"] = tt.how
@@ -33,7 +36,7 @@ func TestLongWorkCallsBack(t *testing.T) {
 		if d.Send(tea.BlurMsg{}); !tt.away {
 			d.Send(tea.FocusMsg{})
 		}
-		d.m.jobs.work("opening the lab", func(context.Context, func(string)) error { return nil }, func(error) {})
+		d.m.jobs.work("opening the lab", func(context.Context, func(string)) error { return tt.err }, func(error) {})
 		d.m.jobs.job.since = d.m.jobs.job.since.Add(-tt.last)
 		d.Send(nil)
 		if d.Raw != tt.want || d.m.View().ReportFocus != (tt.how != "" && tt.how != "off") {

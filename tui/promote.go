@@ -215,7 +215,7 @@ func (rs *runs) proposeBack() {
 		case len(plan.Steps) == 0:
 			rs.message = pane.Tell{Text: "the last good version is the one that runs"}
 		default:
-			rs.confirmPlan(plan, false)
+			rs.confirmPlan(plan, consent{})
 		}
 	})
 }

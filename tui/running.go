@@ -2,7 +2,6 @@ package tui
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -37,6 +36,7 @@ type runs struct {
 	past     pastView         // the past state that is shown
 	branches branches         // all runs of the simulation
 	search   *remedySearch    // the last search for a remedy, or nil
+	request  *request         // nil unless the status line waits for its result
 
 	deployedIn []Lab // where the application is known to be deployed
 }
@@ -87,7 +87,7 @@ func (rs *runs) forget() {
 // clear removes the open run.
 func (rs *runs) clear() {
 	rs.run, rs.sim, rs.lab, rs.option, rs.past, rs.branches = nil, nil, nil, Lab{}, pastView{}, branches{}
-	rs.attached = false
+	rs.attached, rs.request = false, nil
 }
 
 // firstSpeed is the speed of a new simulation. At this speed, deploying a small application takes a few seconds.
@@ -145,7 +145,8 @@ func (rs *runs) begin() {
 	for i, l := range rs.cfg.Labs {
 		c.Options = append(c.Options, act("run."+l.Name, l.Key, l.Title, rs.labOff(l), func() {
 			rs.prefs.keep("run", l.Name)
-			rs.texts.savedAll(func() { rs.openLab(l) })
+			c := consent{written: rs.unsaved()}
+			rs.texts.savedAll(func() { rs.inLab(l, func() { rs.propose(c) }) })
 		}))
 		if l.Name == usual {
 			c.At = i + 1
@@ -157,6 +158,9 @@ func (rs *runs) begin() {
 	if slices.ContainsFunc(rs.cfg.Labs, func(l Lab) bool { return rs.labOff(l) != "" }) {
 		c.Lines = append(c.Lines, "For another kind of lab, destroy this one first: ^K 3, then x.")
 		rs.forgetRemovedLab()
+	}
+	if len(rs.snap.Dirty) > 0 && len(rs.cfg.Labs) > 0 {
+		c.Lines = append(c.Lines, "Choosing a lab saves your unsaved text.")
 	}
 	if l := rs.option; rs.choosesFirst() {
 		c.At = len(c.Options)
@@ -239,162 +243,6 @@ func firstLine(err error) string {
 		return first.Error()
 	}
 	return err.Error()
-}
-
-// consent is what the user has agreed to before a plan is computed. The zero value is nothing.
-type consent struct {
-	seen  []string // the steps that the user accepted in Promote
-	saved bool     // the setting that applies saved changes
-	// unrequested is set if Enter was pressed on a plan that the user had not asked for. The default answer is no.
-	unrequested bool
-}
-
-// propose computes the plan that updates the run. A simulation returns it at once, a lab has to check its files and
-// machines.
-func (rs *runs) propose(c consent) {
-	if !rs.checkModel("apply") {
-		return
-	}
-	if rs.sim != nil {
-		plan, err := rs.run.Propose(rs.snap.Result.App)(context.Background())
-		rs.proposed(plan, c, err)
-		return
-	}
-	lab, save := rs.lab, rs.texts.savedAll
-	if rs.inEnvironment() {
-		save = rs.askToSave
-	}
-	save(func() {
-		if rs.lab != lab {
-			return
-		}
-		var plan live.Plan
-		find := lab.Propose(rs.snap.Result.App)
-		rs.jobs.work("looking at the difference", func(ctx context.Context, _ func(string)) (err error) {
-			plan, err = find(ctx)
-			return err
-		}, func(err error) {
-			if rs.lab == lab {
-				rs.showOpenPlan(plan, err)
-				rs.proposed(plan, c, err)
-			}
-		})
-	})
-}
-
-// applySaved applies saved changes to the lab of this host, if the settings say so. Text with severe problems waits.
-func (rs *runs) applySaved() {
-	idle := rs.lab != nil && !rs.inEnvironment() && rs.jobs.job == nil
-	if idle && rs.applyOnSave() && len(rs.snap.Dirty) == 0 && session.Refusal(rs.snap.Problems) == nil {
-		rs.propose(consent{saved: true})
-	}
-}
-
-// applyOnSave reports whether saved changes are applied to the lab at once, unless something would be lost.
-func (rs *runs) applyOnSave() bool { return rs.cfg.Preferences["apply"] == "saved" }
-
-func (rs *runs) nextApply() {
-	next := "saved"
-	if rs.applyOnSave() {
-		next = "asked"
-	}
-	rs.prefs.keep("apply", next)
-	rs.applySaved()
-}
-
-func (rs *runs) applyTitle() string {
-	if rs.applyOnSave() {
-		return "Give the lab only what F5 applies"
-	}
-	return "Give the lab what is saved at once, when nothing is lost by it"
-}
-
-// proposed shows a plan and executes it after confirmation. It executes the plan at once if the user has accepted the
-// same steps, and in a simulation or after saving into the lab. A plan that undeploys something or has untrusted steps
-// always needs a confirmation.
-func (rs *runs) proposed(p live.Plan, c consent, err error) {
-	agreed := slices.Equal(c.seen, p.Steps) || c.saved || rs.sim != nil
-	switch {
-	case err != nil:
-		rs.failed("looking at the difference", err)
-	case len(p.Steps) == 0 && c.saved:
-	case len(p.Steps) == 0:
-		rs.message = pane.Tell{Text: "everything is as the text says"}
-	case agreed && p.Doable > 0 && !p.Untrusted && !p.Undeploys:
-		rs.accept(p)
-	default:
-		rs.confirmPlan(p, c.unrequested)
-	}
-}
-
-// confirmPlan shows a plan and executes it after confirmation. The default is no in an environment, and for a plan
-// that is unrequested. In an environment, a plan that stops something needs its name.
-func (rs *runs) confirmPlan(p live.Plan, unrequested bool) {
-	if p.Doable == 0 {
-		rs.do(pane.Read{Title: "This cannot be changed while it runs", Text: strings.Join(p.Steps, "\n")})
-		return
-	}
-	c := pane.Confirm{Title: rs.planTitle(p), Lines: p.Steps}
-	c.Yes = !p.Undeploys && !p.Untrusted && !unrequested && !rs.inEnvironment()
-	if p.Foreseen != nil {
-		c.Lines = slices.Concat(c.Lines, []string{"", "Simulated before:"}, p.Foreseen)
-	}
-	if p.Undeploys {
-		c.Name = rs.option.Environment
-	}
-	rs.confirm(c, func() { rs.accept(p) })
-}
-
-func (rs *runs) planTitle(p live.Plan) string {
-	if rs.sim != nil {
-		return "Apply the difference to the run?"
-	}
-	if p.Untrusted {
-		return "It uses this host: see the lines marked !. Trust it, and do this?"
-	}
-	if p.Back {
-		return "Return " + rs.option.where() + " to its last good version?"
-	}
-	return "Do this in " + rs.option.where() + "? " + count(p.Doable, "step", "steps")
-}
-
-// accept executes a plan.
-func (rs *runs) accept(p live.Plan) {
-	if p.Restart != nil {
-		rs.restartThenAccept(p)
-		return
-	}
-	if rs.lab != nil {
-		rs.panes["promote"].Update(promote.Doing(p.Steps))
-	}
-	rs.jobs.work("applying the plan", rs.run.Accept(p), func(err error) {
-		rs.panes["promote"].Update(promote.Applied{Err: err})
-		rs.showRun()
-		switch {
-		case rs.sim != nil: // the simulation executes the steps in virtual time
-			rs.message = pane.Tell{Text: "applying " + count(p.Doable, "step", "steps")}
-			rs.applied()
-		case err != nil:
-			rs.failed("all of the plan", err)
-		case p.Back:
-			rs.ran("returned to the last good version", "back", rs.deployed())
-			rs.message = pane.Tell{Text: "applied " + count(p.Doable, "step", "steps")}
-		default:
-			rs.ran("brought "+rs.option.where()+" to what the files say", rs.option.command(rs.ws.Dir())...)
-			rs.message = pane.Tell{Text: "applied " + count(p.Doable, "step", "steps")}
-		}
-	})
-}
-
-// applied reports the result of a simulation's plan when it is finished.
-func (rs *runs) applied() {
-	switch steps, over, err := rs.sim.Applied(); {
-	case !over:
-	case err != nil:
-		rs.failed("all of the plan", err)
-	default:
-		rs.message = pane.Tell{Text: "applied " + count(steps, "step", "steps")}
-	}
 }
 
 // stop cancels the current job, otherwise it ends the run. For a lab, it first asks.
@@ -518,6 +366,8 @@ func (rs *runs) startTitle() (title, off string) {
 		return "Run the application", ""
 	case rs.sim != nil && rs.past.view != nil:
 		return "Go on from this moment", ""
+	case rs.lab != nil && !rs.inEnvironment() && len(rs.snap.Dirty) > 0:
+		return "Save and apply changes", ""
 	case rs.lab != nil || rs.run.View().Behind:
 		return "Apply changes", ""
 	case rs.sim.Paused():
@@ -559,7 +409,10 @@ func (rs *runs) pauseTitle() string {
 }
 
 // showRun sends the displayed state of the run to all panes.
-func (rs *runs) showRun() { rs.notify(pane.Running{View: rs.current()}) }
+func (rs *runs) showRun() {
+	rs.notify(pane.Running{View: rs.current()})
+	rs.followRequest()
+}
 
 // followText applies the changed files to the run, unless they have severe problems. An environment does not follow.
 func (rs *runs) followText() {

@@ -3,6 +3,7 @@ package lab
 import (
 	"context"
 	"fmt"
+	"io"
 	"maps"
 	"regexp"
 	"strings"
@@ -121,6 +122,10 @@ func (r *Run) followState(ctx context.Context, first chan struct{}) {
 		r.state = v
 		r.tell()
 		r.mu.Unlock()
+		select {
+		case r.copied <- struct{}{}:
+		default:
+		}
 		begun()
 		return nil
 	})
@@ -135,6 +140,22 @@ func (r *Run) followState(ctx context.Context, first chan struct{}) {
 		}
 	}
 	r.end(why, func() { _ = r.release() }) // it has ended
+}
+
+// catchUp waits until the copy of the state is as new as the manager's state is now. Otherwise the state from before a
+// plan could be taken for its result. It gives up if the manager does not answer.
+func (r *Run) catchUp(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, pingEvery)
+	defer cancel()
+	_ = site.Watch(ctx, r.folder, func(v site.View) error { // followManager reports a silent manager
+		for r.current().App.Version < v.App.Version && ctx.Err() == nil {
+			select {
+			case <-r.copied:
+			case <-ctx.Done():
+			}
+		}
+		return io.EOF // one view is enough
+	})
 }
 
 // pingEvery is the pause between two pings of the manager.

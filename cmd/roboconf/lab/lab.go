@@ -34,6 +34,7 @@ type Run struct {
 	cancel   context.CancelFunc
 	work     sync.WaitGroup
 	requests chan func(context.Context) error // of the event loop, executed in order
+	copied   chan struct{}                    // has a value after state was replaced
 	ending   sync.Once
 
 	mu       sync.Mutex
@@ -82,6 +83,7 @@ func (r *Run) In(e Environment) { r.in = e }
 func Open(ctx context.Context, manage Manager, tell func(string), shell ...string) (*Run, error) {
 	r := &Run{
 		shell: shell, began: time.Now(), news: make(chan struct{}, 1), requests: make(chan func(context.Context) error, 256), reasons: map[string]string{},
+		copied: make(chan struct{}, 1),
 	}
 	f, leave, err := manage(ctx, func(text string) {
 		r.report(text)

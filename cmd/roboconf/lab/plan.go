@@ -29,7 +29,7 @@ func (p Pending) firstStep() string {
 	case p.restarts():
 		return "~ restart the manager  it is an older version"
 	case p.Settings && p.Empty:
-		return "~ copy the settings to the manager  they changed"
+		return "~ copy the settings to the manager  the settings changed"
 	}
 	return ""
 }
@@ -131,6 +131,7 @@ func (r *Run) Accept(accepted live.Plan) live.Work {
 		if errors.Is(err, site.ErrOtherPlan) {
 			return errOtherPlan
 		}
+		r.catchUp(ctx)
 		return err
 	}
 }

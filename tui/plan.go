@@ -1,0 +1,182 @@
+package tui
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/tui/live"
+	"github.com/roboconf/workbench/tui/pane"
+	"github.com/roboconf/workbench/tui/pane/promote"
+	"github.com/roboconf/workbench/tui/session"
+)
+
+// consent is what the user has agreed to before a plan is computed. The zero value is nothing.
+type consent struct {
+	seen  []string // the steps that the user accepted in Promote
+	saved bool     // the setting that applies saved changes
+	// unrequested is set if Enter was pressed on a plan that the user had not asked for. The default answer is no.
+	unrequested bool
+	written     []string // the files that were saved for the plan without a question, so the user has to be told
+}
+
+// propose computes the plan that updates the run. A simulation returns it at once, a lab has to check its files and
+// machines.
+func (rs *runs) propose(c consent) {
+	if !rs.checkModel("apply") {
+		return
+	}
+	if rs.sim != nil {
+		plan, err := rs.run.Propose(rs.snap.Result.App)(context.Background())
+		rs.proposed(plan, c, err)
+		return
+	}
+	lab, save := rs.lab, rs.texts.savedAll
+	if rs.inEnvironment() {
+		save = rs.askToSave
+	} else {
+		c.written = append(c.written, rs.unsaved()...)
+	}
+	save(func() {
+		if rs.lab != lab {
+			return
+		}
+		var plan live.Plan
+		find := lab.Propose(rs.snap.Result.App)
+		rs.jobs.work("looking at the difference", func(ctx context.Context, _ func(string)) (err error) {
+			plan, err = find(ctx)
+			return err
+		}, func(err error) {
+			if rs.lab == lab {
+				rs.showOpenPlan(plan, err)
+				rs.proposed(plan, c, err)
+			}
+		})
+	})
+}
+
+// applySaved applies saved changes to the lab of this host, if the settings say so. Text with severe problems waits.
+func (rs *runs) applySaved() {
+	idle := rs.lab != nil && !rs.inEnvironment() && rs.jobs.job == nil
+	if idle && rs.applyOnSave() && len(rs.snap.Dirty) == 0 && session.Refusal(rs.snap.Problems) == nil {
+		rs.propose(consent{saved: true})
+	}
+}
+
+// applyOnSave reports whether saved changes are applied to the lab at once, unless something would be lost.
+func (rs *runs) applyOnSave() bool { return rs.cfg.Preferences["apply"] == "saved" }
+
+func (rs *runs) nextApply() {
+	next := "saved"
+	if rs.applyOnSave() {
+		next = "asked"
+	}
+	rs.prefs.keep("apply", next)
+	rs.applySaved()
+}
+
+func (rs *runs) applyTitle() string {
+	if rs.applyOnSave() {
+		return "Give the lab only what F5 applies"
+	}
+	return "Give the lab what is saved at once, when nothing is lost by it"
+}
+
+// proposed shows a plan and executes it after confirmation. It executes the plan at once if the user has accepted the
+// same steps, and in a simulation or after saving into the lab. A plan that undeploys something or has untrusted steps
+// always needs a confirmation.
+func (rs *runs) proposed(p live.Plan, c consent, err error) {
+	agreed := slices.Equal(c.seen, p.Steps) || c.saved || rs.sim != nil
+	switch {
+	case err != nil:
+		rs.failed("looking at the difference", err)
+	case len(p.Steps) == 0 && c.saved:
+	case len(p.Steps) == 0:
+		if rs.message = (pane.Tell{Text: nothingToDo(rs.run.View())}); len(c.written) > 0 {
+			rs.message.Text = "saved " + count(len(c.written), "file", "files") + "; nothing to apply"
+		}
+	case agreed && p.Doable > 0 && !p.Untrusted && !p.Undeploys:
+		rs.accept(p)
+	default:
+		rs.confirmPlan(p, c)
+	}
+}
+
+// confirmPlan shows a plan and executes it after confirmation. The default is no in an environment, and for a plan
+// that is unrequested. In an environment, a plan that stops something needs its name.
+func (rs *runs) confirmPlan(p live.Plan, given consent) {
+	lines := p.Steps
+	if len(given.written) > 0 {
+		lines = slices.Concat([]string{"Saved, even if you cancel: " + strings.Join(given.written, ", "), ""}, lines)
+	}
+	if p.Doable == 0 {
+		rs.do(pane.Read{Title: "This cannot be changed while it runs", Text: strings.Join(lines, "\n")})
+		return
+	}
+	c := pane.Confirm{Title: rs.planTitle(p), Lines: lines}
+	c.Yes = !p.Undeploys && !p.Untrusted && !given.unrequested && !rs.inEnvironment()
+	if p.Foreseen != nil {
+		c.Lines = slices.Concat(c.Lines, []string{"", "Simulated before:"}, p.Foreseen)
+	}
+	if p.Undeploys {
+		c.Name = rs.option.Environment
+	}
+	rs.confirm(c, func() { rs.accept(p) })
+}
+
+func (rs *runs) planTitle(p live.Plan) string {
+	if rs.sim != nil {
+		return "Apply the difference to the run?"
+	}
+	if p.Untrusted {
+		return "It uses this host: see the lines marked !. Trust it, and do this?"
+	}
+	if p.Back {
+		return "Return " + rs.option.where() + " to its last good version?"
+	}
+	return "Do this in " + rs.option.where() + "? " + count(p.Doable, "step", "steps")
+}
+
+// accept executes a plan.
+func (rs *runs) accept(p live.Plan) {
+	if p.Restart != nil {
+		rs.restartThenAccept(p)
+		return
+	}
+	if rs.lab != nil {
+		rs.panes["promote"].Update(promote.Doing(p.Steps))
+	}
+	r := newRequest(rs.run)
+	rs.request = nil
+	rs.jobs.work("applying the plan", rs.run.Accept(p), func(err error) {
+		rs.panes["promote"].Update(promote.Applied{Err: err})
+		rs.showRun()
+		switch {
+		case rs.sim != nil: // the simulation executes the steps in virtual time
+			rs.request, rs.message = r, pane.Tell{Text: "applying " + count(p.Doable, "step", "steps")}
+			rs.applied()
+			return
+		case err != nil:
+			rs.failed("all of the plan", err)
+			return
+		case p.Back:
+			rs.ran("asked for the last good version", "back", rs.deployed())
+		default:
+			rs.ran("sent the files to "+rs.option.where(), rs.option.command(rs.ws.Dir())...)
+		}
+		rs.request = r
+		rs.planAccepted(p.Doable)
+	})
+}
+
+// applied notes when the manager of a simulation has accepted or refused the steps of a plan.
+func (rs *runs) applied() {
+	switch steps, over, err := rs.sim.Applied(); {
+	case !over:
+	case err != nil:
+		rs.request, rs.message = nil, pane.Tell{}
+		rs.failed("all of the plan", err)
+	default:
+		rs.planAccepted(steps)
+	}
+}
