@@ -21,18 +21,19 @@ import (
 type Bench struct {
 	*session.Session
 	Log     live.Log
-	Refuses error                                                 // the result of each piece of work
-	Left    string                                                // how the lab ended
-	Uses    string                                                // a use of this host that is not trusted yet
-	Changed []live.Drift                                          // by others
-	Choices []string                                              // what was done about it
-	Good    *model.Application                                    // the last good version; nil for none
-	Done    []string                                              // the operations and faults that reached it
-	Silent  bool                                                  // its manager does not answer
-	Slow    bool                                                  // nothing has happened yet when a plan was accepted
-	During  func()                                                // is called while a plan is applied
-	Fails   error                                                 // the result of applying a plan
-	First   string                                                // the steps of a new lab, one a line; "" for one that creates everything
+	Refuses error              // the result of each piece of work
+	Left    string             // how the lab ended
+	Uses    string             // a use of this host that is not trusted yet
+	Changed []live.Drift       // by others
+	Choices []string           // what was done about it
+	Good    *model.Application // the last good version; nil for none
+	Done    []string           // the operations and faults that reached it
+	Silent  bool               // its manager does not answer
+	Slow    bool               // nothing has happened yet when a plan was accepted
+	During  func()             // is called while a plan is applied
+	Fails   error              // the result of applying a plan
+	First   string             // the steps of a new lab, one a line; "" for one that creates everything
+
 	Restart func(context.Context, func(string)) (live.Lab, error) // of its plans
 }
 

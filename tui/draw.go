@@ -291,7 +291,11 @@ func (m *Model) drawStatus() {
 			room = min(room, max(m.layout.w-4-width(kept), 12))
 		}
 	}
-	x := m.grid.Put(1, y, cell.Cut(m.prefs.withKeyNames(t.Say(text)), room, t.Glyphs().Ellipsis), t.On(t.Style(role), theme.Status)) + 3
+	text, style := m.prefs.withKeyNames(t.Say(text)), t.On(t.Style(role), theme.Status)
+	if m.message.Problem && m.top() == nil && cell.Width(text) > room {
+		text = m.drawAboveStatus(cell.Wrap(text, room), style)
+	}
+	x := m.grid.Put(1, y, cell.Cut(text, room, t.Glyphs().Ellipsis), style) + 3
 	for x+width(keys) > m.layout.w && len(keys) > 0 {
 		keys = without(keys)
 	}
@@ -302,6 +306,18 @@ func (m *Model) drawStatus() {
 		x = m.grid.Put(x+1, y, a.Title, t.Style(theme.Status)) + 2
 		m.clickAreas = append(m.clickAreas, clickArea{y, from, x - 1, a.Do})
 	}
+}
+
+// drawAboveStatus draws the first lines of an error over the panes, because its reason is at its end. It returns the
+// rest, for the status line.
+func (m *Model) drawAboveStatus(lines []string, style cell.Style) string {
+	above := min(len(lines)-1, m.layout.h/4)
+	top := m.layout.h - 1 - above
+	m.grid.Fill(cell.Rect{Y: top, W: m.layout.w, H: above}, " ", m.look.Style(theme.Status))
+	for i, line := range lines[:above] {
+		m.grid.Put(1, top+i, line, style)
+	}
+	return strings.Join(lines[above:], " ")
 }
 
 // state returns the text of the status bar when there is no message.

@@ -16,6 +16,7 @@ import (
 	"github.com/roboconf/workbench/course"
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/samples"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/tui/live"
@@ -52,6 +53,7 @@ var moreSituations = map[string]func(d *desk){
 
 // Every screen is readable at 80x24 in both languages: see crawler.check. No screen is listed here. The test starts
 // from each situation, focuses each pane in each lens, runs each action, and takes each option of what opens.
+// It types right and wrong answers into each field.
 func TestEveryScreen(t *testing.T) {
 	t.Parallel()
 	all := maps.Clone(situations)
@@ -64,7 +66,8 @@ func TestEveryScreen(t *testing.T) {
 				c.situation(step{name, all[name]})
 			}
 			c.texts()
-			t.Logf("%d different screens, %d starts", c.screens, c.starts)
+			c.names()
+			t.Logf("%d different screens, %d starts, %d typed answers", c.screens, c.starts, c.answers)
 		})
 	}
 }
@@ -76,7 +79,7 @@ type crawler struct {
 	course *course.Course
 	seen   map[string]bool // screens, actions, options, keys and faults that need no second look
 
-	screens, starts int
+	screens, starts, answers int
 }
 
 // step is one thing that a user does.
@@ -262,26 +265,77 @@ func (c *crawler) options(w *walk, r route) {
 	if c.first("scroll", title, r[len(r)-1].name) {
 		c.scroll(w.d, r)
 	}
+	shown := func(d *desk) bool { return d.m.top() != nil && overlay.Hear(d.m.top(), d.m.look).Lines[0] == title }
+	answers := answersFor(top, w.d)
 	for _, o := range top.Actions() {
 		if o.Off != "" || o.Key == "" || o.Key == "esc" || !c.first("option", title, o.ID, o.Key) {
 			continue
 		}
 		next := r.then(o.ID, func(d *desk) { c.answer(d, o.Key) })
-		d := w.reach(r, func(d *desk) bool {
-			return d.m.top() != nil && overlay.Hear(d.m.top(), d.m.look).Lines[0] == title
-		})
+		d := w.reach(r, shown)
 		d.take(next[len(r)])
 		c.check(d, next)
 		c.options(w, next)
 	}
+	for _, text := range answers {
+		if c.first("answer", r[len(r)-1].name, text) {
+			c.typed(w, r, shown, text)
+		}
+	}
+}
+
+// answersFor returns what is typed into an overlay, wrong answers first; nil if it asks for no text.
+func answersFor(top overlay.Overlay, d *desk) []string {
+	wrong := "../" + strings.Repeat("zz ", 30) + "zz"
+	switch top.(type) {
+	case *overlay.Named:
+		return []string{wrong, d.m.runs.option.Environment}
+	case *overlay.Prompt:
+		return []string{wrong, "tomcat", "zz"} // the second one is a name of the application
+	}
+	return nil
+}
+
+// typed enters a text into the field at the end of a route. It looks at the field, the result and what opens then.
+func (c *crawler) typed(w *walk, r route, shown func(d *desk) bool, text string) {
+	filled := r.then(fmt.Sprintf("%.9q", text), func(d *desk) {
+		if proposesFile(d) {
+			d.Paste(filepath.Join(c.t.TempDir(), "folder", text))
+		} else {
+			d.Paste(text)
+		}
+	})
+	entered := filled.then("enter", func(d *desk) { d.Keys("enter") })
+	d := w.reach(r, shown)
+	if !shown(d) {
+		return // it only opens after what an earlier route has left
+	}
+	d.take(filled[len(r)])
+	c.check(d, filled)
+	d.take(entered[len(filled)])
+	c.check(d, entered)
+	c.answers++
+	c.checkError(d, entered)
+	if !shown(d) {
+		c.options(w, entered)
+	}
+}
+
+// proposesFile reports whether the open prompt proposes a file in the current folder, where tests must not write.
+func proposesFile(d *desk) bool {
+	prompt, is := d.m.top().(*overlay.Prompt)
+	if !is {
+		return false
+	}
+	file := overlay.Hear(prompt, d.m.look).Text
+	return filepath.Ext(file) != "" && filepath.Base(file) == file &&
+		!strings.Contains(overlay.Hear(prompt, d.m.look).Lines[0], file) // the title of a rename in the application
 }
 
 // answer presses a key of an overlay. A proposed file goes to a temporary folder, not to the current one.
 func (c *crawler) answer(d *desk, key string) {
-	if prompt, is := d.m.top().(*overlay.Prompt); is {
-		if file := overlay.Hear(prompt, d.m.look).Text; filepath.Ext(file) != "" && filepath.Base(file) == file {
-			d.Paste(filepath.Join(c.t.TempDir(), file))
-		}
+	if proposesFile(d) {
+		d.Paste(filepath.Join(c.t.TempDir(), overlay.Hear(d.m.top(), d.m.look).Text))
 	}
 	d.Keys(key)
 }
@@ -338,5 +392,25 @@ func (c *crawler) texts() {
 			c.check(d, r)
 			before = d.Screen()
 		}
+	}
+}
+
+// names visits the dialogs that need a name of the unchanged application: below the cursor, or as an answer.
+func (c *crawler) names() {
+	for _, s := range []step{
+		{"rename in the editor", func(d *desk) {
+			at := strings.Index(d.m.snap.Result.Files["graph/main.graph"].Text, "HAProxy {") + 1
+			d.m.do(pane.Open{File: "graph/main.graph", Span: source.Span{Start: at, End: at}})
+			d.Keys("f2")
+		}},
+		{"new script", func(d *desk) { d.m.focus("files"); d.Keys("n", "s") }},
+	} {
+		r := route{{"start", func(*desk) {}}, s}
+		d := c.follow(r)
+		if _, asks := d.m.top().(*overlay.Prompt); !asks {
+			c.t.Fatalf("%s: nothing asks for a name\n%s", r, d.Screen())
+		}
+		c.check(d, r)
+		c.options(&walk{c: c, d: d, kind: d.kind(), ws: d.m.ws}, r)
 	}
 }

@@ -124,7 +124,9 @@ func (rs *runs) inLab(l Lab, then func()) {
 // restartThenAccept opens the lab again with a restarted manager, then executes a plan.
 func (rs *runs) restartThenAccept(p live.Plan) {
 	l, restarted, restart := rs.option, rs.option, p.Restart
-	restarted.Open = func(ctx context.Context, _ string, tell func(string)) (live.Lab, error) { return restart(ctx, tell) }
+	restarted.Open = func(ctx context.Context, _ string, tell func(string)) (live.Lab, error) {
+		return restart(ctx, tell)
+	}
 	p.Restart = nil
 	rs.closeLab(func() {
 		rs.inLab(restarted, func() {
@@ -289,7 +291,8 @@ func (rs *runs) ranOp(op manager.Op) {
 // ranFault is like ranOp for a fault that was injected or ended.
 func (rs *runs) ranFault(f fault.Fault) {
 	if rs.lab != nil {
-		rs.ran("asked for: "+f.Fault(), append([]string{"fault", "--site", rs.deployed()}, strings.Fields(f.Fault())...)...)
+		command := append([]string{"fault", "--site", rs.deployed()}, strings.Fields(f.Fault())...)
+		rs.ran("asked for: "+f.Fault(), command...)
 		return
 	}
 	rs.noteScenario(f.Fault())

@@ -53,6 +53,23 @@ func (c *crawler) check(d *desk, r route) {
 	}
 }
 
+var englishWords = regexp.MustCompile(`\b(is|has|not|the|such|or|write)\b`)
+
+// checkError fails if the reason why an answer was refused is not on the screen to its end, or not in its language.
+func (c *crawler) checkError(d *desk, r route) {
+	if !d.m.message.Problem {
+		return
+	}
+	text := d.m.look.Say(d.m.message.Text)
+	joined := func(text string) string { return strings.Join(strings.Fields(text), "") }
+	if !strings.Contains(joined(d.Screen()), joined(d.m.prefs.withKeyNames(text))) {
+		c.t.Errorf("%s: %q is cut\n%s", r, text, d.Screen())
+	}
+	if c.lang == diag.French && englishWords.MatchString(text) {
+		c.t.Errorf("%s: %q is not translated", r, text)
+	}
+}
+
 var loosePunctuation = regexp.MustCompile(`^[:;?»]( |$)`)
 
 // fault returns what is wrong with a text; "" for nothing.

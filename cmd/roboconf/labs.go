@@ -116,7 +116,8 @@ func (l *labs) openEnvironment(ctx context.Context, dir, name string, looks bool
 		r.Looks = looks
 		return l.connectRemote(ctx, r, in, tell)
 	}
-	m := managing{Source: dir, Environment: name, Target: o.target, Machines: o.machines, Recipes: site.Run, looks: looks}
+	m := managing{Source: dir, Environment: name, Target: o.target, Machines: o.machines, Recipes: site.Run}
+	m.looks = looks
 	run, err := l.connect(ctx, m, tell)
 	if err == nil {
 		run.(*lab.Run).In(in)

@@ -24,7 +24,7 @@ type upOptions struct {
 	apply                                            string
 	environment                                      string // "" for this host
 	as                                               string // folder of the user, if this is a copy on the host of the manager
-	draft                                            string // with plan: files to use in place of those of the deployment, see remote.Draft
+	draft                                            string // with plan: other files to use, see remote.Draft
 	target                                           map[string]string
 	flagsOfPlan                                      []string // the flags that the user gave, which roboconf up --apply needs again
 	confirm                                          string   // question before a plan is applied; "" for none

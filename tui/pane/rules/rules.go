@@ -272,7 +272,9 @@ func (p *Pane) askLoad() []pane.Intent {
 					return []pane.Intent{pane.Load{Load: l}}
 				}
 			}
-			if wrong := (*scenario.Error)(nil); errors.As(err, &wrong) {
+			// The form of a whole line of a scenario is no help, because only its end is typed here.
+			var wrong *scenario.Error
+			if errors.As(err, &wrong) && !strings.Contains(wrong.Message, "PATH|") {
 				return []pane.Intent{pane.Tell{Text: wrong.Message, Problem: true}}
 			}
 			return []pane.Intent{pane.Tell{Text: "write a number, such as 300", Problem: true}}
