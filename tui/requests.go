@@ -2,7 +2,6 @@ package tui
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -78,12 +77,7 @@ func (r *request) next(v *live.View, shown pane.Tell) (message pane.Tell, over b
 	if r.steps == 0 {
 		return shown, false
 	}
-	started, steps := 0, count(r.steps, "step", "steps")
-	for _, s := range v.Statuses {
-		if pane.Works(s) && !s.Restarting && !s.Dying && !s.UpdateFailed() {
-			started++
-		}
-	}
+	started, steps := countStarted(v), count(r.steps, "step", "steps")
 	over = started == len(v.Statuses)
 	switch {
 	case shown.Text != r.shown:
@@ -121,8 +115,18 @@ func (rs *runs) planAccepted(steps int) {
 
 // nothingToDo returns the message for an empty plan.
 func nothingToDo(v *live.View) string {
-	if slices.ContainsFunc(v.Statuses, func(s manager.Status) bool { return s.Unknown || s.Unreachable != nil }) {
-		return "the last known state is as the text says"
+	if started := countStarted(v); started < len(v.Statuses) {
+		return fmt.Sprintf("nothing to apply; %d of %d started", started, len(v.Statuses))
 	}
 	return "everything is as the text says"
+}
+
+// countStarted returns how many instances are known to run, with no change pending.
+func countStarted(v *live.View) (started int) {
+	for _, s := range v.Statuses {
+		if pane.Works(s) && !s.Restarting && !s.Dying && !s.UpdateFailed() {
+			started++
+		}
+	}
+	return started
 }

@@ -54,6 +54,8 @@ func TestFailedOperationIsReported(t *testing.T) {
 	p.choose("/front/haproxy")
 	p.Keys("t")
 	p.Miss("start of /back/mysql failed: ")
+	p.Keys("f5")
+	p.See("nothing to apply; 6 of 10 started")
 	p.command(">", "ask the manager")
 	p.Type("start /nowhere")
 	p.Keys("enter")
