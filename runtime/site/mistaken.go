@@ -76,7 +76,8 @@ func mistakenFor(root, what string, list []Folder) []Folder {
 // folder. others are the deployments of this host.
 func (f *Folder) duplicateNotes(others []Folder) (notes []string) {
 	for _, other := range others {
-		if other.Name != f.Name || other.Environment != f.Environment || other.Source == f.Source {
+		itself := other.Source == f.Source || f.Environment != "" && other.Dir == f.Dir // the source may be a draft
+		if other.Name != f.Name || other.Environment != f.Environment || itself {
 			continue
 		}
 		notes = append(notes, fmt.Sprintf(

@@ -233,3 +233,14 @@ func TestForecastOfADraft(t *testing.T) {
 		t.Fatal(err)
 	}
 }
+
+// The first plan for a draft does not take its own deployment for another one.
+func TestDraftIsNoDuplicate(t *testing.T) {
+	deployed := Folder{Dir: "/sites/shop", Application: Application{Name: "shop", Source: "/shop"}}
+	deployed.Environment = "staging"
+	draft := deployed
+	draft.Source = "/draft"
+	if notes := draft.duplicateNotes([]Folder{deployed}); notes != nil {
+		t.Errorf("%q", notes)
+	}
+}
