@@ -91,10 +91,10 @@ func (rs *runs) proposed(p live.Plan, c consent, err error) {
 	case err != nil:
 		rs.failed("looking at the difference", err)
 	case len(p.Steps) == 0 && c.saved:
+	case len(p.Steps) == 0 && len(c.written) > 0:
+		rs.message = pane.Tell{Text: "saved " + count(len(c.written), "file", "files") + "; nothing to apply"}
 	case len(p.Steps) == 0:
-		if rs.message = (pane.Tell{Text: nothingToDo(rs.run.View())}); len(c.written) > 0 {
-			rs.message.Text = "saved " + count(len(c.written), "file", "files") + "; nothing to apply"
-		}
+		rs.planEmpty()
 	case agreed && p.Doable > 0 && !p.Untrusted && !p.Undeploys:
 		rs.accept(p)
 	default:

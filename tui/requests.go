@@ -16,6 +16,7 @@ import (
 type request struct {
 	run      live.Run
 	steps    int                  // of a plan, once the manager has accepted them all
+	empty    bool                 // it is a plan without steps
 	entries  int                  // of the trace that were read
 	failures map[string]time.Time // by path: those from before the request
 	expected bool                 // it is a fault, so instances that fail are no news
@@ -74,7 +75,7 @@ func (r *request) next(v *live.View, shown pane.Tell) (message pane.Tell, over b
 			return pane.Tell{Text: text, Problem: true}, false
 		}
 	}
-	if r.steps == 0 {
+	if r.steps == 0 && !r.empty {
 		return shown, false
 	}
 	started, steps := countStarted(v), count(r.steps, "step", "steps")
@@ -82,10 +83,14 @@ func (r *request) next(v *live.View, shown pane.Tell) (message pane.Tell, over b
 	switch {
 	case shown.Text != r.shown:
 		return shown, over
+	case over && r.empty:
+		r.shown = "everything is as the text says"
 	case over:
 		r.shown = "applied " + steps
 	case r.failed:
 		return shown, false
+	case r.empty:
+		r.shown = fmt.Sprintf("nothing to apply; %d of %d started", started, len(v.Statuses))
 	default:
 		r.shown = fmt.Sprintf("requested %s; %d of %d started", steps, started, len(v.Statuses))
 	}
@@ -113,12 +118,11 @@ func (rs *runs) planAccepted(steps int) {
 	}
 }
 
-// nothingToDo returns the message for an empty plan.
-func nothingToDo(v *live.View) string {
-	if started := countStarted(v); started < len(v.Statuses) {
-		return fmt.Sprintf("nothing to apply; %d of %d started", started, len(v.Statuses))
-	}
-	return "everything is as the text says"
+// planEmpty reports that a plan has no steps, and how many instances are started until all are.
+func (rs *runs) planEmpty() {
+	rs.request = newRequest(rs.run)
+	rs.request.empty = true
+	rs.planAccepted(0)
 }
 
 // countStarted returns how many instances are known to run, with no change pending.

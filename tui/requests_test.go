@@ -56,6 +56,12 @@ func TestFailedOperationIsReported(t *testing.T) {
 	p.Miss("start of /back/mysql failed: ")
 	p.Keys("f5")
 	p.See("nothing to apply; 6 of 10 started")
+	if err := p.lab.Break(fault.Heal{}); err != nil {
+		t.Fatal(err)
+	}
+	p.lab.Do(manager.DeployAndStart{})
+	p.hear()
+	p.See("everything is as the text says")
 	p.command(">", "ask the manager")
 	p.Type("start /nowhere")
 	p.Keys("enter")
