@@ -1,7 +1,7 @@
 #!/bin/bash
 # Sourced by the recipes of Device and by the device itself. measures is exported by the component, or by the instance.
 
-base=/var/lib/iot/$ROBOCONF_CLEAN_INSTANCE_PATH
+base=/var/lib/iot/$ROBOCONF_CLEAN_INSTANCE_PATH-$ROBOCONF_DOMAIN
 pid_file=$base/device.pid
 topic=devices$ROBOCONF_INSTANCE_PATH
 

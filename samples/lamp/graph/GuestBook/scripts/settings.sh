@@ -1,8 +1,9 @@
 #!/bin/bash
 # Sourced by the recipes of GuestBook, which runs inside its parent Tomcat.
 
-app=$ANCESTOR_Tomcat_base/apps/guestbook
-context=$ANCESTOR_Tomcat_base/conf/Catalina/localhost/ROOT.xml
+tomcat=$ANCESTOR_Tomcat_base-$ROBOCONF_DOMAIN
+app=$tomcat/apps/guestbook
+context=$tomcat/conf/Catalina/localhost/ROOT.xml
 
 # write_context writes the settings of the application, with the database address. Tomcat then (re)loads it.
 # The search for tags and annotations in libraries is disabled: there are none, and it takes most of the time.
@@ -35,6 +36,6 @@ wait_for_answer() {
 		if answers; then return 0; fi
 		sleep 0.5
 	done
-	echo "the page does not come: see $ANCESTOR_Tomcat_base/logs" >&2
+	echo "the page does not come: see $tomcat/logs" >&2
 	return 1
 }

@@ -1,7 +1,7 @@
 #!/bin/bash
 # Sourced by the recipes of HAProxy: paths, and a function that writes the configuration.
 
-base=/var/lib/lamp/$ROBOCONF_CLEAN_INSTANCE_PATH
+base=/var/lib/lamp/$ROBOCONF_CLEAN_INSTANCE_PATH-$ROBOCONF_DOMAIN
 config=$base/haproxy.cfg
 pid_file=$base/haproxy.pid
 

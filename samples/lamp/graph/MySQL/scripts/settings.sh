@@ -1,7 +1,7 @@
 #!/bin/bash
 # Sourced by the recipes of MySQL. port, database and user are exported by the component: see database.graph.
 
-base=/var/lib/lamp/$ROBOCONF_CLEAN_INSTANCE_PATH
+base=/var/lib/lamp/$ROBOCONF_CLEAN_INSTANCE_PATH-$ROBOCONF_DOMAIN
 socket=$base/mysql.sock
 pid_file=$base/mysql.pid
 

@@ -9,6 +9,6 @@ if [ ! -x "$CATALINA_HOME/bin/catalina.sh" ]; then
 fi
 getent passwd tomcat >/dev/null || useradd --system --no-create-home --shell /usr/sbin/nologin tomcat
 
-mkdir -p "$base"/{conf/Catalina/localhost,logs,temp,webapps,work,apps}
-cp "$ROBOCONF_FILES_DIR"/{server,web}.xml "$base/conf/"
-chown -R tomcat: "$base"
+mkdir -p "$CATALINA_BASE"/{conf/Catalina/localhost,logs,temp,webapps,work,apps}
+cp "$ROBOCONF_FILES_DIR"/{server,web}.xml "$CATALINA_BASE/conf/"
+chown -R tomcat: "$CATALINA_BASE"

@@ -15,5 +15,5 @@ while [ "$SECONDS" -lt 180 ]; do
 	kill -0 "$(cat "$pid_file")" 2>/dev/null || break
 	sleep 0.2
 done
-tail -n 20 "$base/logs/catalina.out" >&2
+tail -n 20 "$CATALINA_BASE/logs/catalina.out" >&2
 exit 1

@@ -4,4 +4,4 @@ set -eu
 . ./settings.sh
 
 ./stop.sh
-rm -rf "$base"
+rm -rf "$CATALINA_BASE"

@@ -1,7 +1,7 @@
 #!/bin/bash
 # Sourced by the recipes of Apache: paths, and a function that writes the configuration.
 
-base=/var/lib/openpaas/$ROBOCONF_CLEAN_INSTANCE_PATH
+base=/var/lib/openpaas/$ROBOCONF_CLEAN_INSTANCE_PATH-$ROBOCONF_DOMAIN
 config=$base/apache.conf
 pid_file=$base/pid
 

@@ -1,7 +1,7 @@
 #!/bin/bash
 # Sourced by the recipes of Portal: paths, and the settings of the application.
 
-base=/var/lib/openpaas/$ROBOCONF_CLEAN_INSTANCE_PATH
+base=/var/lib/openpaas/$ROBOCONF_CLEAN_INSTANCE_PATH-$ROBOCONF_DOMAIN
 pid_file=$base/pid
 export NODE_PATH=/usr/share/nodejs # where Debian has its modules
 

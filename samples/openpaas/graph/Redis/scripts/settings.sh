@@ -1,7 +1,7 @@
 #!/bin/bash
 # Sourced by the recipes of Redis: paths.
 
-base=/var/lib/openpaas/$ROBOCONF_CLEAN_INSTANCE_PATH
+base=/var/lib/openpaas/$ROBOCONF_CLEAN_INSTANCE_PATH-$ROBOCONF_DOMAIN
 pid_file=$base/pid
 
 # running looks for the folder in the arguments, because another process may have the number after a reboot.

@@ -1,7 +1,7 @@
 #!/bin/bash
 # Sourced by the recipes of Member. port and founder are exported by the component: see main.graph.
 
-base=/var/lib/replicas/$ROBOCONF_CLEAN_INSTANCE_PATH
+base=/var/lib/replicas/$ROBOCONF_CLEAN_INSTANCE_PATH-$ROBOCONF_DOMAIN
 pid_file=$base/etcd.pid
 
 # Settings of etcd for the first start; later, its data count. Members communicate on port 2380.

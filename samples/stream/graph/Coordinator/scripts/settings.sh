@@ -1,7 +1,7 @@
 #!/bin/bash
 # Sourced by the recipes of Coordinator. port is exported by the component: see main.graph.
 
-base=/var/lib/stream/$ROBOCONF_CLEAN_INSTANCE_PATH
+base=/var/lib/stream/$ROBOCONF_CLEAN_INSTANCE_PATH-$ROBOCONF_DOMAIN
 pid_file=$base/redis.pid
 
 # running checks the name of the process, because another process may have its number after a reboot.
