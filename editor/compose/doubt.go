@@ -148,7 +148,19 @@ type place struct {
 	suffix string
 }
 
+// loginUser matches USER: at the start of an address, which needs no scheme.
+const loginUser = `(?:^|[\s="']|://)[\w.` + signs + `-]+:`
+
 var places = []place{
+	// user:password@tcp(host)/db and user:password@/db of go-sql-driver/mysql, whose passwords are not escaped.
+	{
+		what:   regexp.MustCompile(loginUser + `(/?[^\s$/@]\S*?)@(?:\w+\(|\([^\s=()]*\)/|/(?:$|[^/]))`),
+		suffix: "_PASSWORD",
+	},
+	// user:password@host:port
+	{what: regexp.MustCompile(loginUser + `([^\s$/@:]+)@[\w.-]+:[0-9]{2,5}\b`), suffix: "_PASSWORD"},
+	// jdbc:oracle:thin:user/password@host
+	{what: regexp.MustCompile(`:oracle:\w+:\w+/([^\s$@]+)@`), suffix: "_PASSWORD"},
 	{what: regexp.MustCompile(`//[^/@:\s]*:([^/@\s$][^/@\s]*)@`), suffix: "_PASSWORD"}, // //user:password@host
 	{what: regexp.MustCompile(`//([A-Za-z0-9_-]{16,})@`), suffix: "_KEY"},              // //key@host
 	{what: regexp.MustCompile(`(?i)\b(?:bearer|basic)\s+([A-Za-z0-9._~+/=-]{8,})`), suffix: "_TOKEN"},

@@ -45,6 +45,8 @@ var (
 		mongo mongodb postgres postgresql pgsql psql postgis mysql mysql2 mariadb mssql sqlserver oracle jdbc r2dbc
 		clickhouse cassandra couchbase bolt neo4j etcd consul zk hdfs spark thrift rtmp rtsp socks5 syslog fcgi uwsgi`)
 	tlsSchemes = set(`https wss grpcs tls ssl ftps smtps imaps ldaps amqps mqtts rediss`)
+	// imageSchemes are the schemes in which NAME:16 is an image with its tag.
+	imageSchemes = set(`docker oci`)
 
 	hostWords = set(`HOST HOSTS HOSTNAME HOSTNAMES ADDR ADDRS ADDRESS ADDRESSES SERVER SERVERS URL URLS URI URIS
 		ENDPOINT ENDPOINTS BROKERS PEER PEERS SEEDS UPSTREAM UPSTREAMS DSN TCP PGHOST DBHOST SQLHOST MYSQLHOST`)
@@ -144,7 +146,8 @@ func (m mention) isHost(outer, before, after string) (certain, possible bool) {
 	}
 	hasPort := m.port != ""
 	if url := authorityBefore.FindStringSubmatch(before); url != nil {
-		return hasPort || url[2] != "" || hasScheme(networkSchemes, url[1]), true
+		isPort := hasPort && (strings.HasPrefix(after, "/") || m.usualPort() && !hasScheme(imageSchemes, url[1]))
+		return isPort || url[2] != "" || hasScheme(networkSchemes, url[1]), true
 	}
 	switch {
 	case strings.HasSuffix(before, "@tcp("): // the addresses of go-sql-driver/mysql

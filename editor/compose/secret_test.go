@@ -1,6 +1,7 @@
 package compose
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
 	"slices"
@@ -212,5 +213,33 @@ services:
 	want := "export A=mysql://flow:<DB_USER_PASSWORD>@<Db>/flow\nexport B=mysql://root:<DB_ROOT_PASSWORD>@<Db>/flow\n"
 	if got := readable(app.text("graph/App/scripts/environment.sh")); !strings.Contains(got, want) {
 		t.Error(got)
+	}
+}
+
+func TestPasswordsOfAddressesWithoutScheme(t *testing.T) {
+	const stays = ""
+	for value, want := range map[string]string{
+		"app:s3cr3tpw@tcp(db:3306)/shop":          "app:<A_PASSWORD>@tcp(<Db>)/shop",
+		"app:p@s/s:w@tcp(db)/shop?tls=true":       "app:<A_PASSWORD>@tcp(<Db>)/shop?tls=true",
+		"mysql://app:p@ss@tcp(db:3306)/shop":      "mysql://app:<A_PASSWORD>@tcp(<Db>)/shop",
+		"-dsn=app:s3cr3tpw@unix(/run/my.sock)/a":  "-dsn=app:<A_PASSWORD>@unix(/run/my.sock)/a",
+		"app:s3cr3tpw@(example.org:3306)/":        "app:<A_PASSWORD>@(example.org:3306)/",
+		"app:s3cr3tpw@/shop":                      "app:<A_PASSWORD>@/shop",
+		"app:s3cr3tpw@db:5432/shop":               "app:<A_PASSWORD>@<Db>/shop",
+		"jdbc:oracle:thin:app/tiger@db:1521:shop": "jdbc:oracle:thin:app/<A_PASSWORD>@<Db>:shop",
+		"mysql://app@tcp(example.org)/shop":       stays,
+		"app:@tcp(example.org)/shop":              stays,
+		"jdbc:oracle:thin:@//example.org:1521/a":  stays,
+		"jdbc:oracle:thin:@(DESCRIPTION=(A=b))":   stays,
+		"mailto:admin@example.org":                stays,
+		"tool:16@sha256:12ab":                     stays,
+	} {
+		app := folder(t, map[string]string{
+			"compose.yaml": "services: {db: {image: x}, web: {image: x, environment: ['A=" + value + "']}}",
+		})
+		script := readable(app.text("graph/Web/scripts/environment.sh"))
+		if want = cmp.Or(want, value); !strings.Contains(script, "A="+want+"\n") {
+			t.Errorf("%s should become %s in\n%s", value, want, script)
+		}
 	}
 }
