@@ -2,7 +2,11 @@ package plan
 
 import (
 	"fmt"
+	"maps"
+	"regexp"
+	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -41,8 +45,9 @@ func asNamed(files, have []*model.Instance) []*model.Instance {
 	return named
 }
 
-// RenamedCopies returns the paths of the instances in the files that exist under the name of another count.
-func RenamedCopies(files []*model.Instance, statuses []manager.Status) map[string]bool {
+// RenamedCopies returns the paths of the instances in the files that exist under the name of another count, each
+// with the path that it has there.
+func RenamedCopies(files []*model.Instance, statuses []manager.Status) map[string]string {
 	children := map[string][]*model.Instance{}
 	for _, s := range statuses {
 		above := model.Parent(s.Path)
@@ -50,7 +55,7 @@ func RenamedCopies(files []*model.Instance, statuses []manager.Status) map[strin
 		i := &model.Instance{Name: s.Path[len(above)+1:], Component: s.Component, Count: 2}
 		children[above] = append(children[above], i)
 	}
-	renamed := map[string]bool{}
+	renamed := map[string]string{}
 	var visit func(inFiles, inRun string, list []*model.Instance)
 	visit = func(inFiles, inRun string, list []*model.Instance) {
 		there := byName(children[inRun])
@@ -60,13 +65,36 @@ func RenamedCopies(files []*model.Instance, statuses []manager.Status) map[strin
 				continue
 			}
 			if file != run {
-				renamed[file] = true
+				renamed[file] = run
 			}
 			visit(file, run, i.Children)
 		}
 	}
 	visit("", "", files)
 	return renamed
+}
+
+// CopyNotes warns of commands, rules and jobs that name a copy as the files do while it runs under another name,
+// because they will not find it.
+func CopyNotes(app *model.Application, statuses []manager.Status) (notes []string) {
+	if len(app.Scripts) == 0 {
+		return nil
+	}
+	renamed := RenamedCopies(app.Instances, statuses)
+	for _, file := range slices.Sorted(maps.Keys(renamed)) {
+		if renamed[model.Parent(file)] != "" {
+			continue // the note of its parent covers it
+		}
+		named := regexp.MustCompile(`(?m)^[^#\n]*[\s"=(,]` + regexp.QuoteMeta(file) + `(?:$|[\s"/),;])`)
+		for _, s := range app.Scripts {
+			if !strings.HasSuffix(s.Name, ".measures") && named.MatchString(s.Text) {
+				notes = append(notes, fmt.Sprintf(
+					"! %s will not find %s: it keeps the name %s of an earlier count until it is created again",
+					s.Name, file, renamed[file]))
+			}
+		}
+	}
+	return notes
 }
 
 // otherNames returns the names that a copy would have with other counts.

@@ -174,7 +174,7 @@ func (f *Folder) changes(ctx context.Context, where infrastructure, t *template.
 		c.Notes = append(f.volumeNotes(ctx, where, t, app), c.Notes...)
 		f.inspect(ctx, where, &c, app)
 	}
-	c.Notes = append(c.Notes, deployNotes(t, c.Plan)...)
+	c.Notes = slices.Concat(c.Notes, deployNotes(t, c.Plan), plan.CopyNotes(t.App, app.Statuses))
 	if c.New {
 		others, _ := List(filepath.Dir(f.Dir)) // some may be damaged
 		c.Notes = append(c.Notes, f.duplicateNotes(others)...)

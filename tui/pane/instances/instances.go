@@ -106,12 +106,12 @@ func (p *Pane) rebuild() []pane.Intent {
 		}
 	}
 	if p.app != nil {
-		var renamed map[string]bool
+		var renamed map[string]string
 		for path, in := range model.Walk(p.app.Instances) {
 			if !known[path] && renamed == nil && p.view != nil { // rarely needed
 				renamed = plan.RenamedCopies(p.app.Instances, p.view.Statuses)
 			}
-			if known[path] || renamed[path] {
+			if known[path] || renamed[path] != "" {
 				continue
 			}
 			r := row{path: path, name: in.Name, component: in.Component, depth: strings.Count(path, "/") - 1, missing: p.view != nil}
