@@ -5,21 +5,31 @@ import (
 	"slices"
 )
 
-// Settable returns a name for each exported variable of each instance, such as "/back/mysql.MySQL.port", parents first. See WithValues.
+// Settable returns the names of the exported variables of each instance, parents first: local ones such as
+// "/back/mysql.port", then full ones such as "/back/mysql.MySQL.port". See WithValues.
 func (a *Application) Settable() (names []string) {
 	for path, i := range Walk(a.Instances) {
-		for _, v := range a.exportsOf(i) {
-			names = append(names, path+"."+v.Name)
+		for _, name := range a.variableNames(i) {
+			names = append(names, path+"."+name)
 		}
 	}
 	return names
 }
 
-func (a *Application) exportsOf(i *Instance) []Variable {
-	if c := a.Graph.Component(i.Component); c != nil {
-		return a.Graph.Exports(c)
+// variableNames returns the local names of the exports of an instance, then their full names.
+func (a *Application) variableNames(i *Instance) []string {
+	c := a.Graph.Component(i.Component)
+	if c == nil {
+		return nil
 	}
-	return nil
+	var locals, full []string
+	for _, v := range a.Graph.Exports(c) {
+		if _, local := SplitName(v.Name); !slices.Contains(locals, local) {
+			locals = append(locals, local)
+		}
+		full = append(full, v.Name)
+	}
+	return append(locals, full...)
 }
 
 // WithValues returns the application with other values of variables, by the names of Settable. They win over those of the instances. It also returns
@@ -34,11 +44,14 @@ func (a *Application) WithValues(values map[string]string) (with *Application, u
 		list = slices.Clone(list)
 		for n, i := range list {
 			own, path := *i, above+"/"+i.Name
-			for _, v := range a.exportsOf(i) {
-				if value, given := values[path+"."+v.Name]; given {
-					others := slices.DeleteFunc(slices.Clone(own.Overrides), func(o Override) bool { return o.Name == v.Name })
-					own.Overrides = append(others, Override{Name: v.Name, Value: value})
-					delete(left, path+"."+v.Name)
+			for _, name := range a.variableNames(i) {
+				if value, given := values[path+"."+name]; given {
+					others := slices.DeleteFunc(slices.Clone(own.Overrides), func(o Override) bool {
+						_, local := SplitName(o.Name)
+						return o.Name == name || local == name // a full name would win over the local one (MOD-112)
+					})
+					own.Overrides = append(others, Override{Name: name, Value: value})
+					delete(left, path+"."+name)
 				}
 			}
 			own.Children = set(path, i.Children)

@@ -58,6 +58,7 @@ func configuration(s *subject) []diag.Problem {
 		if err == nil && s.result.HasGraph && !s.result.Holes && !s.result.Broken {
 			modelNames(e, exports, machines)
 			s.ignoredExports(e)
+			s.partialExports(e)
 		}
 		add(config.Path(config.Environments, name), e.Values, err)
 	}

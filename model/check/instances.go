@@ -147,6 +147,7 @@ func (v *valueCheck) overrides() (found []diag.Problem) {
 		switch {
 		case m.Full >= 0:
 			found = append(found, v.value(o, m.Full)...)
+			found = append(found, v.partial(o)...)
 		case len(m.Local) == 1:
 			found = append(found, v.value(o, m.Local[0])...)
 		case len(m.Local) > 1:

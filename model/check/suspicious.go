@@ -94,7 +94,9 @@ func (s *subject) addressKeys() map[string]bool {
 	for at, i := range model.Walk(s.app.Instances) {
 		if c := s.graph.Component(i.Component); c != nil {
 			for _, v := range s.graph.Exports(c) {
+				_, local := model.SplitName(v.Name)
 				keys[config.ExportPrefix+at+"."+v.Name] = model.IsAddress(v.Name)
+				keys[config.ExportPrefix+at+"."+local] = model.IsAddress(v.Name)
 			}
 		}
 	}

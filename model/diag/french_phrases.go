@@ -3,6 +3,11 @@ package diag
 // frenchPhrases holds the phrases in French, by their English text.
 var frenchPhrases = map[string]string{
 	// Values of properties files.
+	"%s is always a number: write one, without unit or comment":      "%s est toujours un nombre : écrivez-en un, sans unité ni commentaire",
+	"%s is a percentage, from 0 to 100":                              "%s est un pourcentage, de 0 à 100",
+	"%s is from 0 to %s":                                             "%s va de 0 à %s",
+	"%s is 0 or 1":                                                   "%s vaut 0 ou 1",
+	"%s is never negative":                                           "%s n'est jamais négatif",
 	"%s needs a number such as 80 or 1.5, without unit or comment":   "%s attend un nombre tel que 80 ou 1.5, sans unité ni commentaire",
 	"Move the comment above the line":                                "Placer le commentaire au-dessus de la ligne",
 	"Remove the quotes":                                              "Supprimer les guillemets",

@@ -12,6 +12,19 @@ type Check struct {
 	Measure
 }
 
+// Numeric reports whether the check always measures a number, so that no text can be equal to it.
+func (c Check) Numeric() bool {
+	switch c.Handler {
+	case "exec":
+		return c.Name == "exit"
+	case "rest":
+		return c.Name == "status" || c.Name == "latency_ms"
+	case "log", "process", "prometheus", "system", "tcp":
+		return true
+	}
+	return false
+}
+
 // Measure is what a check asks for. Measures can be compared with ==.
 type Measure struct {
 	// Source is what the handler looks at: a path, an address, a program, a container.

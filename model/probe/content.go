@@ -146,7 +146,7 @@ func (f *File) rest(s *Section) bool {
 	if m.Operator == "" || !isKey(m.Name) || !isWeb(m.Source) {
 		return f.refuse(s.Content[0])
 	}
-	if !f.threshold(m.Comparison, s.Content[0]) {
+	if !f.threshold(s.Handler.Text, *m, s.Content[0]) {
 		return false
 	}
 	plain := Condition{Name: m.Name, Comparison: m.Comparison, For: header.For}
@@ -205,7 +205,7 @@ func (f *File) nagios(s *Section) bool {
 			if c, every, ok = condition(text); !ok || c.Operator == "" {
 				return f.refuse(query[n-1])
 			}
-			if !f.threshold(c.Comparison, query[n-1]) {
+			if !f.threshold(s.Handler.Text, Measure{Condition: c}, query[n-1]) {
 				return false
 			}
 			f.report(diag.XProbeExtension, query[n-1])
@@ -260,7 +260,7 @@ func (f *File) common(s *Section) bool {
 	if !ok || m.Within > 0 && s.Handler.Text != "log" {
 		return f.refuse(s.Content[0])
 	}
-	return f.threshold(m.Comparison, s.Content[0])
+	return f.threshold(s.Handler.Text, *m, s.Content[0])
 }
 
 // Resources are the sources of the handler system. A path may follow disk.

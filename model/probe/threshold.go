@@ -6,20 +6,30 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/measure"
 	"github.com/roboconf/workbench/model/source"
 )
 
-// threshold reports whether an agent can compare with the value of a comparison in a line. Only numbers have a size.
-func (f *File) threshold(c Comparison, line Word) bool {
+// threshold reports whether an agent can compare with the value of a condition in a line. Only numbers have a size,
+// and a number never equals a text.
+func (f *File) threshold(handler string, m Measure, line Word) bool {
+	c, check := m.Comparison, measure.Check{Handler: handler, Measure: m}
 	text := strings.TrimSpace(c.Value)
-	n, err := strconv.ParseFloat(text, 64) // as the agent reads it
-	if c.Operator == "" || err == nil && !math.IsNaN(n) || strings.Contains(text, "{{") {
+	if c.Operator == "" || strings.Contains(text, "{{") {
+		return true
+	}
+	if _, ok := number(text); ok {
+		f.inRange(check, c, line)
+		f.inRange(check, m.Clear, line)
 		return true
 	}
 	at := Word{c.Value, f.valueSpan(c, line)}
-	if strings.ContainsAny(c.Operator, "<>") {
+	if ordered := strings.ContainsAny(c.Operator, "<>"); ordered || check.Numeric() {
 		p := f.report(diag.XProbeInvalidContent, at, diag.Detail{Kind: diag.KindValue, Text: c.Value})
 		need := diag.Say("%s needs a number such as 80 or 1.5, without unit or comment", c.Operator)
+		if !ordered {
+			need = diag.Say("%s is always a number: write one, without unit or comment", m.Name)
+		}
 		p.Related = []diag.Related{{Place: p.Place, Message: need}}
 		return false
 	}
@@ -28,6 +38,43 @@ func (f *File) threshold(c Comparison, line Word) bool {
 		f.report(diag.XProbeComparesText, at, diag.Detail{Kind: diag.KindValue, Text: c.Value})
 	}
 	return true
+}
+
+// number parses a threshold as the agent does.
+func number(text string) (float64, bool) {
+	n, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
+	return n, err == nil && !math.IsNaN(n)
+}
+
+// inRange reports a threshold that no measured value can reach or pass.
+func (f *File) inRange(check measure.Check, c Comparison, line Word) {
+	n, ok := number(c.Value)
+	if !ok || !check.Numeric() || check.Handler == "prometheus" {
+		return
+	}
+	most, reason := highest(check)
+	if n < 0 || n > most || n == 0 && c.Operator == "<" || n == most && c.Operator == ">" {
+		at := Word{c.Value, f.valueSpan(c, line)}
+		f.report(diag.XProbeRange, at, diag.Detail{Kind: diag.KindValue, Text: c.Operator + " " + c.Value}).Reason = reason
+	}
+}
+
+// highest returns the greatest value that a numeric check can measure, and its range in words.
+func highest(c measure.Check) (float64, diag.Phrase) {
+	resource, _ := cut(c.Source)
+	switch c.Handler + " " + c.Name {
+	case "system value":
+		if resource != "load" {
+			return 100, diag.Say("%s is a percentage, from 0 to 100", resource)
+		}
+	case "exec exit":
+		return 255, diag.Say("%s is from 0 to %s", c.Name, "255")
+	case "rest status":
+		return 999, diag.Say("%s is from 0 to %s", c.Name, "999")
+	case "process alive", "process dead", "tcp connects", "tcp refuses":
+		return 1, diag.Say("%s is 0 or 1", c.Name)
+	}
+	return math.Inf(1), diag.Say("%s is never negative", c.Name)
 }
 
 // valueSpan returns where the value of a comparison is written: itself, or the first parameter after the operator.

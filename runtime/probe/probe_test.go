@@ -129,3 +129,13 @@ func BenchmarkStep(b *testing.B) {
 		w.Step(now, Number("sessions", 100))
 	}
 }
+
+// PRB-24: a healthy instance raises no event because its exit code differs from a text.
+func TestANumberIsNotComparedWithAText(t *testing.T) {
+	for text, want := range map[string]bool{"exit != {{ good }}": false, "exit != 1": true, "output != OK": true} {
+		w := Watch{Check: check(t, "[EVENT exec sick]\nCheck true THAT "+text)}
+		if _, raised := w.Step(time.Unix(1, 0), Number("", 0)); raised != want {
+			t.Errorf("%s: raised is %v", text, raised)
+		}
+	}
+}

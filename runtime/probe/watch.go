@@ -49,6 +49,9 @@ func (w *Watch) Step(now time.Time, m Measurement) (e Event, raised bool) {
 // holds reports whether the condition holds for a value. A raised event holds until the value passes the threshold that
 // clears it.
 func (w *Watch) holds(v value) bool {
+	if c := &w.Check; c.Operator != "" && !c.raise.numeric && c.Numeric() {
+		return false // every number differs from a text, such as a parameter without a value (PRB-24)
+	}
 	if c := &w.Check; !w.Raised || c.Clear.Operator == "" {
 		return compare(v, c.Operator, c.raise)
 	}

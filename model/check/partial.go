@@ -1,0 +1,111 @@
+package check
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/internal/config"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/syntax"
+)
+
+// partialOverride is a value for one full name of an inherited variable (MOD-111).
+type partialOverride struct {
+	full, local, value string
+	unset              []model.Variable // the other names of the variable that get no value at the same place
+	alone              bool             // no other name gets one
+}
+
+// partialOf returns what a full name leaves out. isSet reports whether the same place gives a value to a name. ok is
+// false if all names are set, or if the variable is not inherited.
+func (s *subject) partialOf(exports []model.Variable, full, value string, isSet func(string) bool) (
+	o partialOverride, ok bool,
+) {
+	_, local := model.SplitName(full)
+	names := model.Overridden(exports, local).Local
+	if len(names) < 2 || isSet(local) || model.IsAddress(full) || !s.graph.OneVariable(exports, names) {
+		return o, false
+	}
+	o = partialOverride{full: full, local: local, value: value}
+	for _, k := range names {
+		if !isSet(exports[k].Name) {
+			o.unset = append(o.unset, exports[k])
+		}
+	}
+	o.alone = len(o.unset) == len(names)-1
+	return o, len(o.unset) > 0
+}
+
+// differing returns the details of a finding if the recipes of an instance or its importers get another value; nil
+// otherwise. Variables without a value have a finding of their own.
+func (s *subject) differing(o partialOverride, component string) (details []diag.Detail) {
+	for _, v := range o.unset {
+		prefix, _ := model.SplitName(v.Name)
+		external := slices.ContainsFunc(s.app.Descriptor.Exports, func(e model.Export) bool {
+			return e.Variable == v.Name
+		})
+		used := prefix == component || external || s.graph.Imported(prefix, o.local)
+		if used && (v.Value.Set && v.Value.Text != o.value || !v.Value.Set && v.Random) {
+			details = append(details, detail(diag.KindConflicting, v.Name))
+		}
+	}
+	if details == nil {
+		return nil
+	}
+	return append([]diag.Detail{detail(diag.KindVariable, o.full), detail(diag.KindName, o.local)}, details...)
+}
+
+// partial reports a full name in an instance that does not reach both its recipes and its importers.
+func (v *valueCheck) partial(o *model.Override) []diag.Problem {
+	part, ok := v.partialOf(v.exports, o.Name, o.Value, func(name string) bool {
+		return slices.ContainsFunc(v.Overrides, func(other model.Override) bool { return other.Name == name })
+	})
+	if !ok || syntax.IsInstanceProperty(part.local) { // "name" or "count" would not set the variable
+		return nil
+	}
+	v.again = true // the result depends on the imports of other components
+	details := v.differing(part, v.component.Name)
+	if details == nil {
+		return nil
+	}
+	p := onInstance(diag.XPartialOverride, v.path(v.at), v.Instance, details...)
+	p.Place = v.Place(o.Span)
+	if part.alone {
+		p.Fixes = replace(diag.Say("Write %s", part.local), p.Place, part.local)
+	}
+	return []diag.Problem{p}
+}
+
+// partialExports reports the same for the keys of an environment.
+func (s *subject) partialExports(e config.Environment) {
+	keys := map[string]int{}
+	for n, entry := range e.File.Entries {
+		if strings.HasPrefix(entry.Key, config.ExportPrefix) {
+			keys[entry.Key] = n + 1
+		}
+	}
+	if len(keys) == 0 {
+		return
+	}
+	for at, i := range model.Walk(s.app.Instances) {
+		start := config.ExportPrefix + at + "."
+		isSet := func(name string) bool { return keys[start+name] > 0 }
+		for _, v := range s.graph.Exports(s.graph.Component(i.Component)) {
+			if !isSet(v.Name) {
+				continue
+			}
+			entry := e.File.Entries[keys[start+v.Name]-1]
+			part, _ := s.partialOf(model.EffectiveExports(s.graph, at, i, ""), v.Name, entry.Value, isSet)
+			details := s.differing(part, i.Component)
+			if details == nil {
+				continue
+			}
+			p := e.Add(diag.XPartialOverride, entry.KeySpan, details...)
+			if part.alone {
+				key := strings.ReplaceAll(start+part.local, " ", `\ `)
+				p.Fixes = replace(diag.Say("Write %s", part.local), p.Place, key)
+			}
+		}
+	}
+}
