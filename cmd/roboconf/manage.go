@@ -132,6 +132,9 @@ func (m managing) start(ctx context.Context, attached bool, tell func(string)) (
 	if errors.Is(err, api.ErrUnresponsive) {
 		return f, leave, false, err
 	}
+	if err := m.checkExpiry(ctx, tell); err != nil {
+		return f, leave, false, err
+	}
 	managed := err == nil            // otherwise site.Open says what is wrong
 	if managed && st.Version == "" { // up to 8edc737
 		return f, leave, false, fmt.Errorf("%w (process %d), an older version: end it with Ctrl-C or roboconf down, then run this again", site.ErrHeld, st.Pid)
@@ -192,6 +195,19 @@ func (m managing) restartReason(f site.Folder, st site.Status) string {
 
 // isOutdated reports whether this program replaces a manager that runs.
 func isOutdated(st site.Status) bool { return st.Background && site.Built().After(st.Built) }
+
+// checkExpiry refuses targets with which the manager would remove machines at once.
+func (m managing) checkExpiry(ctx context.Context, tell func(string)) error {
+	f, err := site.Find(m.Root, m.reference())
+	if err != nil || m.looks {
+		return nil // it is not deployed, keeps its targets, or site.Open says what is wrong
+	}
+	notes, err := f.CheckExpiry(ctx, m.Target)
+	for _, note := range notes {
+		tell(note)
+	}
+	return err
+}
 
 // spawn lets a process in the background manage the deployment. It returns when that does.
 func (m managing) spawn(ctx context.Context, tell func(string)) error {

@@ -22,7 +22,8 @@ func orphansCommand(s streams) *cobra.Command {
 		Use:   "orphans [DIR|NAME]",
 		Short: "List machines and volumes that no deployment knows",
 		Long: "Lists what is labelled for the application in an environment, but that its manager does not know: after a crash, or after the folder\n" +
-			"of a deployment was lost. Machines that have expired are listed, too. It also works when the application is not deployed any more.\n" +
+			"of a deployment was lost. Machines that have expired are listed too, unless the environment is protected.\n" +
+			"It also works when the application is not deployed any more.\n" +
 			"What a manager on another host made is marked: it may still be needed there, or that host may be gone. roboconf clean removes the rest.\n" +
 			"Hosts that do not answer are named after the list.\n" +
 			"Exit code: 0 there are none, 1 there are some, 2 a host could not be asked, or the command failed.",

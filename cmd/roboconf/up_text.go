@@ -82,7 +82,9 @@ func (w *upWriter) plan(p site.Summary) {
 		w.line(upLine{Plan: &p})
 		return
 	}
-	if p.Retargeted {
+	if p.Retargeted && p.Blocked() != nil {
+		w.print("%s: the targets of the environment changed", p.App)
+	} else if p.Retargeted {
 		w.print("%s: the targets of the environment changed; machines that exist stay, new ones use them", p.App)
 	}
 	if len(p.Unknown) > 0 {
@@ -92,8 +94,7 @@ func (w *upWriter) plan(p site.Summary) {
 	case p.Empty && len(p.Unknown) > 0:
 		w.print("%s: the files do not differ from it; roboconf status says why it is not known", p.App)
 		return
-	case p.Empty && p.Retargeted:
-		return
+	case p.Empty && p.Retargeted: // only its notes follow
 	case p.Empty:
 		w.print("%s: nothing to do, the deployment is up to date", p.App)
 		return

@@ -19,6 +19,7 @@ const (
 	ExportPrefix = "export."
 
 	keyAddress = "manager.address"
+	keyExpired = "expired"
 )
 
 // Environment is the file of an environment.
@@ -42,6 +43,9 @@ func ReadEnvironment(fsys fs.FS, name string) (Environment, error) {
 	e := Environment{Values: schema.Read(file, f), Targets: map[string]string{}}
 	if e.Map[KeyTarget] == "" && !e.Misspelt(KeyTarget) {
 		e.Note(e.Missing(KeyTarget), diag.Say("name a file of .roboconf/targets, without .properties"))
+	}
+	if entry, _ := f.Find(keyExpired); e.Valid(keyExpired) == "remove" && e.Valid(KeyProtected) == "true" {
+		properties.Soften(e.Refuse(entry, diag.Say("it has no effect, because the environment is protected")))
 	}
 	entries := e.findTargets(Names(fsys, Targets))
 	handlers := map[string]string{} // by target

@@ -42,6 +42,8 @@ var frenchPhrases = map[string]string{
 
 	"the file %s does not exist": "le fichier %s n'existe pas",
 
+	"it has no effect, because the environment is protected": "elle est sans effet, car l'environnement est protégé",
+
 	"its machines would be processes of the host of the manager; use hosts or a container engine": "ses machines seraient des processus de l'hôte du gestionnaire ; utilisez des hôtes ou un moteur de conteneurs",
 	"several targets are only possible with hosts or clouds, and with containers beside those":    "plusieurs cibles ne sont possibles qu'avec des hôtes ou des clouds, et avec des conteneurs à côté de ceux-ci",
 	"with this handler, it belongs in the target.properties of a component":                       "avec ce gestionnaire, sa place est dans le target.properties d'un composant",

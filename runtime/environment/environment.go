@@ -84,6 +84,9 @@ func Open(dir, name string) (Environment, error) {
 			e.Target[key] = value
 		}
 	}
+	if e.Protected { // so the end of the protection is a change of the targets, which a push checks
+		delete(e.Target, target.Expired)
+	}
 	return e, nil
 }
 

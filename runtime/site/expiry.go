@@ -3,7 +3,10 @@ package site
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"io/fs"
+	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -50,11 +53,68 @@ func (f Folder) expiries() []time.Time {
 	return slices.Compact(all)
 }
 
+// removesExpired reports whether the manager removes machines that have expired. In a protected environment it never
+// does, because that needs the name of the environment.
+func (f Folder) removesExpired() bool {
+	return f.Target[target.Expired] == target.ExpiredRemove && !f.Protected()
+}
+
+// shortestNotice is the least time between a change of the targets and a removal that it causes.
+const shortestNotice = 10 * time.Minute
+
+// CheckExpiry returns an error if other targets would make the manager remove machines at once, or within
+// shortestNotice. Otherwise it returns the notes about their new end. It is for the time before a manager gets the
+// targets, because a manager acts on them without a plan.
+func (f Folder) CheckExpiry(ctx context.Context, targets map[string]string) (notes []string, err error) {
+	next := f
+	next.Target = targets
+	if maps.Equal(f.Target, targets) || !next.removesExpired() {
+		return nil, nil
+	}
+	app, err := f.deployed(ctx)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	now := time.Now()
+	if why := f.earlyRemoval(next, app, now); why != "" {
+		return nil, errors.New(why)
+	}
+	notes, _ = next.foreseeExpiry(now)
+	return notes, nil
+}
+
+// earlyRemoval returns why the targets of next are refused, see CheckExpiry; "" if they are not.
+func (f Folder) earlyRemoval(next Folder, app managerd.App, now time.Time) string {
+	if !next.removesExpired() {
+		return ""
+	}
+	var paths []string
+	for _, st := range app.Statuses {
+		if !st.Machine || st.State == lifecycle.NotDeployed {
+			continue
+		}
+		was := f.expiry(target.For(f.Target, st.Path, st.Component))
+		is := next.expiry(target.For(next.Target, st.Path, st.Component))
+		due := f.Target[target.Expired] == target.ExpiredRemove && !was.IsZero() && !is.Before(was)
+		if !due && !is.IsZero() && is.Before(now.Add(shortestNotice)) {
+			paths = append(paths, st.Path)
+		}
+	}
+	if paths == nil {
+		return ""
+	}
+	return fmt.Sprintf("expired = remove would remove %s now or within ten minutes, because expires counts from the "+
+		"first push, at %s: write a longer time, or use roboconf destroy",
+		strings.Join(paths, ", "), f.Created.Local().Format("2006-01-02 15:04"))
+}
+
 // foreseeExpiry says in a plan how long new machines are needed, or that this time is over.
 func (f Folder) foreseeExpiry(now time.Time) (notes, barriers []string) {
 	what := "then roboconf clean removes them"
-	if f.Target[target.Expired] == target.ExpiredRemove {
+	if f.removesExpired() {
 		what = "then their manager removes them"
+	} else if f.Protected() {
+		what = "they stay until roboconf destroy, because the environment is protected"
 	}
 	for _, at := range f.expiries() {
 		text := at.Local().Format("2006-01-02 15:04")
@@ -91,7 +151,7 @@ func (n expiryNotices) news(now time.Time, expiries []time.Time, removes bool) s
 }
 
 func expiryText(at, now time.Time, removes bool) string {
-	when := "machines expire in " + strings.TrimSuffix(at.Sub(now).Round(time.Minute).String(), "0s")
+	when := "machines expire in " + strings.TrimSuffix(max(at.Sub(now), time.Minute).Round(time.Minute).String(), "0s")
 	if !now.Before(at) {
 		when = "machines have expired"
 	}
@@ -131,7 +191,7 @@ type expiryWatch struct {
 // check warns users, and undeploys what has expired if the environment wants that. It reports whether the deployment is not needed any more.
 func (w *expiryWatch) check(ctx context.Context, s *Site, now time.Time) (over bool) {
 	f := s.Current()
-	removes := f.Target[target.Expired] == target.ExpiredRemove
+	removes := f.removesExpired()
 	if news := w.notices.news(now, f.expiries(), removes); news != "" {
 		s.log.Warn(news)
 		s.progress(news)

@@ -9,6 +9,7 @@ import (
 	"maps"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/managerd/template"
@@ -156,6 +157,13 @@ func (f Folder) forecast(ctx context.Context, o Options) (Forecast, error) {
 	c, err := next.changes(ctx, where, t, app, o.Restart)
 	p := Forecast{Proposal: Proposal{Summary: c.Summary(f.Name), Doable: c.Doable(), HostUses: c.Uses}}
 	p.Retargeted, p.Settings = o.Retargets(f), o.Draft != "" && f.settings() != next.settings()
+	now := time.Now()
+	if why := f.earlyRemoval(next, app, now); why != "" {
+		p.Barriers, p.Lines = append(p.Barriers, why), append(p.Lines, "refused: "+why)
+	} else if p.Empty && p.Retargeted {
+		notes, _ := next.foreseeExpiry(now)
+		p.Notes, p.Lines = append(p.Notes, notes...), append(p.Lines, notes...)
+	}
 	return p, err
 }
 

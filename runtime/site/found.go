@@ -101,9 +101,10 @@ func Orphans(ctx context.Context, f Folder) ([]Orphan, error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
-	now := time.Now()
+	now, protected := time.Now(), f.Protected()
 	return slices.DeleteFunc(list, func(o Orphan) bool {
-		return o.key.Domain == f.Domain && o.isKnown(app.Statuses) && !(o.Kind == "machine" && o.Expired(now))
+		expired := o.Kind == "machine" && o.Expired(now) && !protected
+		return o.key.Domain == f.Domain && o.isKnown(app.Statuses) && !expired
 	}), incomplete(silent)
 }
 
