@@ -427,7 +427,10 @@ func (u *upRun) reload(ctx context.Context) error {
 	if err == nil && !p.Empty {
 		u.out.plan(p.Summary)
 		wrong = "nothing was changed: "
-		if err = u.permit(ctx, p); err == nil {
+		if err = p.Blocked(); err == nil {
+			err = u.permit(ctx, p)
+		}
+		if err == nil {
 			wrong = "not all changes could be applied: "
 			err = site.Update(ctx, u.f, u.query(p.Digest), func(site.Summary) {}, u.out.say)
 		}

@@ -143,7 +143,7 @@ func (m *maker) level(above string, parent *model.Component, have, want, files [
 		now, said := wanted[old.Name], filed[old.Name]
 		switch {
 		case now == nil && (m.have.Files == nil || said != nil) && old.Data[manager.ByRule] == "":
-			m.gone = append(m.gone, gone{path, "removed from the files", old, parent})
+			m.gone = append(m.gone, gone{path, "not in the files", old, parent})
 		case now == nil && !m.fits(parent, old):
 			m.gone = append(m.gone, gone{path, "added while the application ran; the new graph does not allow it at this place", old, parent})
 		case now == nil:

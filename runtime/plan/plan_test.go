@@ -123,8 +123,8 @@ func TestPlans(t *testing.T) {
 3 [-]  add instance /tc-vm-2       wanted, not there
 4 [3]  start /tc-vm-2              new instances are started`},
 		{"one less", func(w *plan.Want, _ *plan.Have) { w.App.Instances = fsmtest.Tree(everything[:4]...) }, `
-1 [-]  undeploy /lb-vm         removed from the files
-2 [1]  remove instance /lb-vm  removed from the files`},
+1 [-]  undeploy /lb-vm         not in the files
+2 [1]  remove instance /lb-vm  not in the files`},
 		{"another name", func(w *plan.Want, _ *plan.Have) {
 			w.App.Instances = fsmtest.Tree("/db-vm VM", "/db-vm/mysql MySQL", "/tc-vm-1 VM", "/tc-vm-1/tc Tomcat", "/lb-vm VM", "/lb-vm/apache Apache")
 		}, `
@@ -143,8 +143,8 @@ func TestPlans(t *testing.T) {
 			w.App.Graph = graph(mysql, tomcat, "Nginx < VM imports Tomcat.ip")
 			w.App.Instances = fsmtest.Tree(append(everything[:5:5], "/lb-vm/nginx Nginx")...)
 		}, `
-1 [-]  undeploy /lb-vm/apache         removed from the files
-2 [1]  remove instance /lb-vm/apache  removed from the files
+1 [-]  undeploy /lb-vm/apache         not in the files
+2 [1]  remove instance /lb-vm/apache  not in the files
 3 [2]  change graph                   Apache was removed; Nginx is new; VM: children
 4 [3]  add instance /lb-vm/nginx      wanted, not there`},
 		{"another installer", func(w *plan.Want, _ *plan.Have) {
@@ -259,8 +259,8 @@ func words(text string) string {
 func TestColumns(t *testing.T) {
 	p := plan.Make(plan.Want{App: lamp(everything[:3]...)}, plan.Have{Graph: lamp().Graph, Instances: lamp().Instances})
 	want := `
-1 [-]  remove instance /tc-vm-1/tomcat  removed from the files
-2 [-]  remove instance /lb-vm           removed from the files`
+1 [-]  remove instance /tc-vm-1/tomcat  not in the files
+2 [-]  remove instance /lb-vm           not in the files`
 	if got := p.String(); got != strings.TrimPrefix(want, "\n") {
 		t.Errorf("the plan is\n%s", got)
 	}

@@ -175,12 +175,19 @@ func (f *Folder) changes(ctx context.Context, where infrastructure, t *template.
 		f.inspect(ctx, where, &c, app)
 	}
 	c.Notes = slices.Concat(c.Notes, deployNotes(t, c.Plan), plan.CopyNotes(t.App, app.Statuses))
+	if len(t.App.Instances) == 0 && c.Plan.Destroys() > 0 {
+		c.Barriers = append(c.Barriers, errNoInstances.Error())
+	}
 	if c.New {
 		others, _ := List(filepath.Dir(f.Dir)) // some may be damaged
 		c.Notes = append(c.Notes, f.duplicateNotes(others)...)
 	}
 	return c, err
 }
+
+// errNoInstances refuses files without instances while something runs, because they are rarely meant.
+var errNoInstances = errors.New("the files have no instance at all: check instance-entry-point in the descriptor, " +
+	"and its file; to remove everything, use roboconf down")
 
 // context is what the steps of a plan depend on in addition to the application: the deployment, its machines, their targets and prices.
 func (f *Folder) context(targets []template.Target) string {

@@ -228,9 +228,12 @@ func (e *Expenses) lines() (lines []string) {
 // refuse returns an error if new machines cannot be created.
 func (c Changes) refuse() error { return Summary{Barriers: c.Barriers, Expenses: c.Expenses}.Blocked() }
 
-// Blocked returns an error if no step is done, because new machines cannot be created.
+// Blocked returns an error if no step is done, because new machines cannot be created or nothing would be left.
 func (p Summary) Blocked() error {
 	why := p.Barriers
+	if slices.Contains(why, errNoInstances.Error()) {
+		return errNoInstances
+	}
 	if p.Expenses != nil {
 		why = slices.Concat(p.Expenses.Refused, why)
 	}
