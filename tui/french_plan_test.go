@@ -57,7 +57,6 @@ func planChanges() []func(*plan.Want, *plan.Have) {
 		func(_ *plan.Want, h *plan.Have) { h.Statuses[1].Outdated = "0" },
 		func(w *plan.Want, _ *plan.Have) { w.App.Instances[0].Data = map[string]string{"zone": "b"} },
 		func(_ *plan.Want, h *plan.Have) { h.Instances[0].Children[0].Data = map[string]string{"zone": "b"} },
-		func(_ *plan.Want, h *plan.Have) { h.Instances[0].Children[0].Channels = []string{"b"} },
 		func(_ *plan.Want, h *plan.Have) {
 			h.Instances[0].Children[0].Overrides = []model.Override{{Name: "port", Value: "3"}}
 		},

@@ -239,7 +239,7 @@ func (m *maker) another(path string, old, now *model.Instance) string {
 	return ""
 }
 
-// sameSettings reports whether two instances have the same overrides, data and channels. It ignores random ports,
+// sameSettings reports whether two instances have the same overrides and data. It ignores random ports,
 // because the manager may choose them (MOD-122).
 func (m *maker) sameSettings(old, now *model.Instance) bool {
 	before, after, random := values(old), values(now), m.randoms(now)
@@ -249,17 +249,9 @@ func (m *maker) sameSettings(old, now *model.Instance) bool {
 	return maps.Equal(before, after) && otherData(old, now) == ""
 }
 
-// otherData describes how the data or the channels of an instance changed; "" if they did not.
-func otherData(old, now *model.Instance) string {
-	if text := difference("the data ", old.Data, now.Data); text != "" {
-		return text
-	}
-	a, b := slices.Sorted(slices.Values(old.Channels)), slices.Sorted(slices.Values(now.Channels))
-	if !slices.Equal(a, b) {
-		return "its channels changed"
-	}
-	return ""
-}
+// otherData describes how the data of an instance changed; "" if they did not. Channels do not count, because they have
+// no meaning for the manager.
+func otherData(old, now *model.Instance) string { return difference("the data ", old.Data, now.Data) }
 
 // randoms returns the full and the local names of the random variables of an instance.
 func (m *maker) randoms(i *model.Instance) (names []string) {

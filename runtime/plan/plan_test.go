@@ -114,6 +114,12 @@ func TestPlans(t *testing.T) {
 		want   string
 	}{
 		{"nothing", func(*plan.Want, *plan.Have) {}, ``},
+		{"other channels", func(w *plan.Want, _ *plan.Have) {
+			w.App.Instances = fsmtest.Tree(everything...)
+			for _, i := range model.Walk(w.App.Instances) {
+				i.Channels = []string{"backend"}
+			}
+		}, ``},
 		{"one more", func(w *plan.Want, _ *plan.Have) {
 			w.Start = true
 			w.App.Instances = fsmtest.Tree(append(everything, "/tc-vm-2 VM", "/tc-vm-2/tomcat Tomcat", "/db-vm/tomcat Tomcat")...)

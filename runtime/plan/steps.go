@@ -113,7 +113,6 @@ func (m *maker) like(b *strings.Builder, i *model.Instance, name string) {
 		}
 		b.WriteString("|")
 	}
-	b.WriteString(strings.Join(slices.Sorted(slices.Values(i.Channels)), " ") + "|")
 	for _, c := range slices.SortedFunc(slices.Values(i.Children), func(x, y *model.Instance) int { return strings.Compare(x.Name, y.Name) }) {
 		m.like(b, c, c.Name)
 	}
