@@ -300,7 +300,7 @@ func (u *upRun) bring(ctx context.Context) error {
 		if p.Empty && !preferences.In(u.f.Source) {
 			return nil
 		}
-		if !p.Empty { // the preferences are not part of a plan
+		if !p.Empty { // the preferences for e-mail are not part of a plan
 			if err := u.agree(ctx, p); err != nil {
 				return err
 			}

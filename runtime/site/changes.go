@@ -159,6 +159,7 @@ func (f *Folder) changes(ctx context.Context, where infrastructure, t *template.
 	w := want(t, restart)
 	w.Context = f.context(t.Targets)
 	c.Plan, c.Warnings = plan.Make(w, have(app)), f.warnings()
+	f.planLimits(&c, app)
 	var err error
 	has := func(kinds ...plan.Kind) bool {
 		return slices.ContainsFunc(c.Plan.Steps, func(s plan.Step) bool { return slices.Contains(kinds, s.Kind) })

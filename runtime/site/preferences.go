@@ -8,7 +8,9 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/runtime/mail"
+	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/managerd/template"
+	"github.com/roboconf/workbench/runtime/plan"
 	"github.com/roboconf/workbench/runtime/preferences"
 	"github.com/roboconf/workbench/runtime/secret"
 	"github.com/roboconf/workbench/runtime/trust"
@@ -76,4 +78,14 @@ func (s *Site) limit(ctx context.Context) error {
 		_, err = s.manager.Do(ctx, "", limits)
 	}
 	return err
+}
+
+// planLimits adds a step if the preferences have other limits than the manager. Apply reports invalid ones.
+func (f *Folder) planLimits(c *Changes, app managerd.App) {
+	p, _ := preferences.Read(f.Source)
+	if limits, set, _ := p.Limits(); set && !c.New && limits != app.Automation.Limits {
+		c.Plan.Steps = append(c.Plan.Steps, plan.Step{
+			Number: len(c.Plan.Steps) + 1, Kind: plan.Scripts, Reason: preferences.File + " changed", Op: limits,
+		})
+	}
 }
