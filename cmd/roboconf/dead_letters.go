@@ -70,6 +70,7 @@ func (o *deadLettersOptions) run(ctx context.Context, s streams, q site.LetterQu
 	if err != nil {
 		return err
 	}
+	nameImplied(s, o.site, f)
 	found, err := site.DeadLetters(ctx, f, q)
 	if err != nil {
 		return err

@@ -21,7 +21,8 @@ func downCommand(s streams) *cobra.Command {
 		Long: "Undeploys the application, then removes its machines, and with the last application of a deployment its broker and its state.\n" +
 			"Without a manager, it starts one for the recipes on the hosts of an environment; other machines are found by their labels\n" +
 			"and ended without recipes. It works from any folder, and you can run it again.\n" +
-			"Without an argument: the application of this folder or, if the folder has no application, the only deployment.\n" +
+			"Without an argument: the application of this folder or, if the folder has no application, the only deployment of\n" +
+			"this host. That can be one in an environment; then the command names it first.\n" +
 			confirmHelp +
 			"Exit code: 0 everything is removed, 1 another deployment may be meant: name it, 2 the command failed.",
 		Example: "  roboconf down samples/lamp\n  roboconf down Lamp",
@@ -50,6 +51,7 @@ func takeDown(cmd *cobra.Command, s streams, args []string, volumes bool) error 
 	}
 	tell := func(text string) { s.say("%s", text) }
 	if f, err := site.Identify(root, what); err == nil {
+		nameImplied(s, what, f)
 		if err := confirmHere(cmd, s, args, f); err != nil {
 			return err
 		}

@@ -108,7 +108,15 @@ func siteToChange(cmd *cobra.Command, s streams, args []string) (site.Folder, er
 		return f, fmt.Errorf("this application is not deployed, but %s is; to change that one, add --site %s",
 			f.Name, shellword.File(f.Reference()))
 	}
+	nameImplied(s, named, f)
 	return f, confirmHere(cmd, s, args, f)
+}
+
+// nameImplied names the environment that a command changes, if the user did not. named is what the user wrote.
+func nameImplied(s streams, named string, f site.Folder) {
+	if _, environment := site.SplitReference(named); environment == "" && f.Environment != "" {
+		s.say("no environment was named: this acts on %s in %s", f.Name, f.Environment)
+	}
 }
 
 // confirmHere asks before a command harms a deployment whose manager runs on this host.

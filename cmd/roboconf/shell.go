@@ -27,6 +27,7 @@ func shellCommand(s streams) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			nameImplied(s, named, f)
 			return shell(cmd.Context(), s, f, args[0], args[1:])
 		},
 	}
