@@ -40,7 +40,7 @@ func pushCommand(s streams) *cobra.Command {
 			"The manager runs on this host, in the background; without it, the hosts go on. With the line manager = ssh://USER@HOST in the\n" +
 			"environment, it runs on that host: roboconf is copied there.\n" +
 			"For other commands, add --at ENVIRONMENT: roboconf status --at staging, shell --at staging /db, down --at staging.\n" +
-			"Exit code: 0 everything is started; 1 it is not, or the application has severe problems; 2 the command could not run.",
+			"Exit code: 0 everything is started; 1 it is not; 2 the command could not run, also because of severe problems.",
 		Example: "  roboconf push samples/lamp --to staging",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

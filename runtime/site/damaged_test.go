@@ -140,3 +140,28 @@ func TestDownOfAWrongFolder(t *testing.T) {
 	expect(nil, source)
 	expect(ErrNone, source+"-new", source)
 }
+
+func TestDownWithAWrongEnvironment(t *testing.T) {
+	t.Parallel()
+	root, source := t.TempDir(), sitetest.Sample(t, "hello")
+	f := Folder{Dir: filepath.Join(root, folderOf(In(source, "staging")))}
+	f.Application = Application{Name: "Hello", Source: source}
+	f.Record = Record{
+		Application: f.Application, Domain: domainOf(root, In(source, "staging")), Environment: "staging",
+		Machines: Processes, Broker: Embedded,
+	}
+	if err := errors.Join(os.MkdirAll(f.Dir, 0o700), f.save()); err != nil {
+		t.Fatal(err)
+	}
+	for what, want := range map[string]error{
+		"Hello": ErrMistaken, source: ErrMistaken, "Hello@stagin": ErrMistaken, "Hello@prod": ErrNone, "Shop": ErrNone,
+	} {
+		if err := down(t, root, what); !errors.Is(err, want) {
+			t.Errorf("down %s: %v; want %v", what, err, want)
+		}
+	}
+	recorded(t, root, "Hello", source)
+	if first, second := down(t, root, source), down(t, root, source); first != nil || !errors.Is(second, ErrNone) {
+		t.Errorf("down of the lab: %v, then %v", first, second)
+	}
+}

@@ -12,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/near"
+	"github.com/roboconf/workbench/runtime/environment"
 )
 
 // ErrMistaken reports that nothing is deployed under a name or folder, while a deployment runs that the user probably
@@ -41,7 +42,7 @@ func findToRemove(ctx context.Context, root, what string, tell func(string)) (Fo
 			where += ", which does not exist any more"
 		}
 		advice = append(advice, fmt.Sprintf("%s runs from %s; to remove it, run %s",
-			other.Name, where, shellword.Join("roboconf", "down", other.Reference())))
+			In(other.Name, other.Environment), where, shellword.Join("roboconf", "down", other.Reference())))
 	}
 	if advice != nil {
 		err = fmt.Errorf("%w: %s is not deployed, but %s", ErrMistaken, what, strings.Join(advice, "\n"))
@@ -60,7 +61,7 @@ func mistakenFor(root, what string, list []Folder) []Folder {
 	return slices.DeleteFunc(list, func(f Folder) bool {
 		switch moved := isMissing(f.Source); {
 		case f.Environment != environment:
-			return true
+			return again || f.Source != source && f.Name != dir || !mayMean(environment, f)
 		case name != "": // the folder was renamed, or is a copy
 			return f.Name != name || again && !moved
 		case again:
@@ -70,6 +71,13 @@ func mistakenFor(root, what string, list []Folder) []Folder {
 		return len(similar) == 0 && filepath.Base(source) != filepath.Base(f.Source) &&
 			!isBelow(source, f.Source) && !isBelow(f.Source, source)
 	})
+}
+
+// mayMean reports whether a user who names an environment may mean that of a deployment: the name is left out, or
+// misspelt.
+func mayMean(name string, f Folder) bool {
+	similar := len(near.Names(name, []string{f.Environment})) > 0
+	return name == "" || similar && !slices.Contains(environment.List(f.Source), name)
 }
 
 // duplicateNotes returns the warnings for a first plan if the application is deployed in the same place from another
