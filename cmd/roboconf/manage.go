@@ -129,13 +129,13 @@ func (m managing) start(ctx context.Context, attached bool, tell func(string)) (
 		defer m.waiting.release()
 	}
 	f, st, err := site.FindManager(ctx, m.Root, m.Domain, m.reference())
-	if errors.Is(err, api.ErrUnresponsive) {
+	managed := err == nil // otherwise site.Open says what is wrong
+	if !errors.Is(err, api.ErrUnresponsive) {
+		err = m.checkExpiry(ctx, tell)
+	}
+	if err != nil {
 		return f, leave, false, err
 	}
-	if err := m.checkExpiry(ctx, tell); err != nil {
-		return f, leave, false, err
-	}
-	managed := err == nil            // otherwise site.Open says what is wrong
 	if managed && st.Version == "" { // up to 8edc737
 		return f, leave, false, fmt.Errorf("%w (process %d), an older version: end it with Ctrl-C or roboconf down, then run this again", site.ErrHeld, st.Pid)
 	}
