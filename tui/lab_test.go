@@ -13,6 +13,7 @@ import (
 
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/golden"
+	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/tui"
@@ -33,6 +34,7 @@ type labour struct {
 	foresees func(ctx context.Context, dir string) (live.Preflight, error)
 	kept     map[string]string
 	visits   []string
+	language diag.Language
 	// deployed is where the application is deployed when the workbench starts.
 	deployed func(p *labour) []tui.Deployment
 }
@@ -59,7 +61,7 @@ func sitInLabAt(t testing.TB, dir string, w, h int, options ...func(*labour)) *l
 		option(p)
 	}
 	p.Driver = drive(t, w, h, tui.Config{
-		Workspace: ws, Group: group, Seed: 1, Getenv: getenv(),
+		Workspace: ws, Group: group, Seed: 1, Getenv: getenv(), Language: p.language,
 		WaitForUpdate:  func(live.Lab) tea.Cmd { return nil }, // hear sends the notices
 		SavePreference: func(name, value string) error { p.kept[name] = value; return nil },
 		Preflight:      func(ctx context.Context, dir string) (live.Preflight, error) { return p.foresees(ctx, dir) },

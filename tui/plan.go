@@ -2,6 +2,7 @@ package tui
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 
@@ -17,6 +18,7 @@ type consent struct {
 	saved bool     // the setting that applies saved changes
 	// unrequested is set if Enter was pressed on a plan that the user had not asked for. The default answer is no.
 	unrequested bool
+	outdated    bool     // the plan replaces one that was accepted, but was out of date by then
 	written     []string // the files that were saved for the plan without a question, so the user has to be told
 }
 
@@ -38,21 +40,40 @@ func (rs *runs) propose(c consent) {
 		c.written = append(c.written, rs.unsaved()...)
 	}
 	save(func() {
-		if rs.lab != lab {
-			return
+		if rs.lab == lab {
+			rs.proposeSaved(c)
 		}
-		var plan live.Plan
-		find := lab.Propose(rs.snap.Result.App)
-		rs.jobs.work("looking at the difference", func(ctx context.Context, _ func(string)) (err error) {
-			plan, err = find(ctx)
-			return err
-		}, func(err error) {
-			if rs.lab == lab {
-				rs.showOpenPlan(plan, err)
-				rs.proposed(plan, c, err)
-			}
-		})
 	})
+}
+
+// proposeSaved computes the plan that updates the open lab to the saved files.
+func (rs *runs) proposeSaved(c consent) {
+	var plan live.Plan
+	lab := rs.lab
+	find := lab.Propose(rs.snap.Result.App)
+	rs.jobs.work("looking at the difference", func(ctx context.Context, _ func(string)) (err error) {
+		plan, err = find(ctx)
+		return err
+	}, func(err error) {
+		if rs.lab == lab {
+			rs.showOpenPlan(plan, err)
+			rs.proposed(plan, c, err)
+		}
+	})
+}
+
+// proposeAgain replaces a plan that the lab refused because it was out of date, and asks again.
+func (rs *runs) proposeAgain(old live.Plan) {
+	rs.panes["promote"].Update(promote.Doing(nil))
+	rs.message = pane.Tell{Text: live.ErrOtherPlan.Error(), Problem: true}
+	switch c := (consent{unrequested: true, outdated: true}); {
+	case rs.lab == nil:
+	case old.Back:
+		rs.runPreflight()
+		rs.proposeBack(c)
+	default:
+		rs.proposeSaved(c)
+	}
 }
 
 // applySaved applies saved changes to the lab of this host, if the settings say so. Text with severe problems waits.
@@ -109,8 +130,12 @@ func (rs *runs) confirmPlan(p live.Plan, given consent) {
 	if len(given.written) > 0 {
 		lines = slices.Concat([]string{"Saved, even if you cancel: " + strings.Join(given.written, ", "), ""}, lines)
 	}
+	if given.outdated {
+		lines = slices.Concat([]string{"Nothing was changed: the plan was out of date. This is the new one.", ""}, lines)
+	}
 	if p.Doable == 0 {
-		rs.do(pane.Read{Title: "This cannot be changed while it runs", Text: strings.Join(lines, "\n")})
+		closes := []pane.Action{act("plan.close", "esc", "Close", "", func() {})}
+		rs.do(pane.Choose{Title: "This cannot be changed while it runs", Lines: lines, Options: closes})
 		return
 	}
 	c := pane.Confirm{Title: rs.planTitle(p), Lines: lines}
@@ -155,6 +180,9 @@ func (rs *runs) accept(p live.Plan) {
 		case rs.sim != nil: // the simulation executes the steps in virtual time
 			rs.request, rs.message = r, pane.Tell{Text: "applying " + count(p.Doable, "step", "steps")}
 			rs.applied()
+			return
+		case errors.Is(err, live.ErrOtherPlan):
+			rs.proposeAgain(p)
 			return
 		case err != nil:
 			rs.failed("all of the plan", err)

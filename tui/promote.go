@@ -200,7 +200,7 @@ func (rs *runs) atDestination(at promote.Place, then func()) {
 }
 
 // proposeBack shows the plan that returns the open lab to its last good version, and executes it after confirmation.
-func (rs *runs) proposeBack() {
+func (rs *runs) proposeBack(c consent) {
 	const what = "looking for the last good version"
 	lab := rs.lab
 	var plan live.Plan
@@ -215,7 +215,7 @@ func (rs *runs) proposeBack() {
 		case len(plan.Steps) == 0:
 			rs.message = pane.Tell{Text: "the last good version is the one that runs"}
 		default:
-			rs.confirmPlan(plan, consent{})
+			rs.confirmPlan(plan, c)
 		}
 	})
 }

@@ -239,6 +239,38 @@ func TestPlanThatFails(t *testing.T) {
 	p.See("Plan: 2 steps")
 }
 
+// A plan that was out of date changes nothing. The new plan of the same kind replaces it; the default is no.
+func TestOutdatedPlanIsProposedAgain(t *testing.T) {
+	for title, keys := range map[string][]string{
+		"Do this in staging?":                      {"r", "enter"},
+		"Return staging to its last good version?": {"b", "y"},
+	} {
+		p := push(t, 80, 24)
+		p.countApps("2", "3")
+		p.lab.Good = p.ws.Snapshot().Result.App
+		p.lab.Fails = live.ErrOtherPlan
+		p.untouched(func() {
+			p.Keys(keys...)
+			p.lab.Fails = nil
+			p.See(title, "Nothing was changed", "add instance /app3")
+			p.Keys("enter")
+		})
+		p.See("Plan: 2 steps")
+		p.Miss("not all steps")
+	}
+}
+
+// A plan without any possible step is translated, and keeps its reason apart from the step.
+func TestRefusedPlanInFrench(t *testing.T) {
+	p := sitInLabAt(t, sit(t, "lamp", 80, 24).dir, 80, 24, func(p *labour) { p.language = diag.French })
+	p.Keys("f5", "l", "enter")
+	const descriptor = "descriptor/application.properties"
+	p.write(descriptor, strings.Replace(p.read(descriptor), "= Lamp", "= Shop", 1))
+	p.Keys("f5")
+	p.See("impossible de changer le nom en Shop  le nom", "fichiers")
+	p.Miss("cannot")
+}
+
 func TestAttachedLabOffersItsPlan(t *testing.T) {
 	p := returnTo(t, runningLab(nil))
 	p.countApps("2", "3")

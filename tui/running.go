@@ -68,7 +68,7 @@ func (rs *runs) carryOut(intent pane.Intent) bool {
 	case promote.Go:
 		rs.promote(i)
 	case promote.Back:
-		rs.atDestination(i.Place, rs.proposeBack)
+		rs.atDestination(i.Place, func() { rs.proposeBack(consent{}) })
 	case promote.Destroy:
 		rs.atDestination(i.Place, rs.destroy)
 	case promote.Resolve:

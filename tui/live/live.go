@@ -3,6 +3,7 @@ package live
 
 import (
 	"context"
+	"errors"
 	"os/exec"
 	"strings"
 	"time"
@@ -56,6 +57,9 @@ type External struct {
 
 // Work is a slow task. It reports its progress as text; nil is nothing to do.
 type Work func(ctx context.Context, tell func(string)) error
+
+// ErrOtherPlan reports that an accepted plan was refused, because the files or the deployment changed since.
+var ErrOtherPlan = errors.New("nothing was changed: the plan was out of date")
 
 // Plan lists the steps before they are applied.
 type Plan struct {

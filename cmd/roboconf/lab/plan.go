@@ -34,8 +34,6 @@ func (p Pending) firstStep() string {
 	return ""
 }
 
-var errOtherPlan = errors.New("the files or the deployment changed after the plan was shown; look at the new plan")
-
 // Propose compares the deployment with its files, which must be saved.
 func (r *Run) Propose(*model.Application) func(context.Context) (live.Plan, error) {
 	return func(ctx context.Context) (live.Plan, error) {
@@ -103,7 +101,7 @@ func (r *Run) planOf(p Pending, back bool) (live.Plan, error) {
 func (r *Run) checkCurrent(ctx context.Context, shown Pending) error {
 	now, err := r.in.Preview(ctx)
 	if err == nil && now.Digest != shown.Digest {
-		return errOtherPlan
+		return live.ErrOtherPlan
 	}
 	return err
 }
@@ -128,8 +126,10 @@ func (r *Run) Accept(accepted live.Plan) live.Work {
 		}
 		tell("doing " + accepted.Steps[0])
 		err = site.Update(ctx, r.folder, updateQuery(accepted.Back, p.Digest), func(site.Summary) {}, tell)
-		if errors.Is(err, site.ErrOtherPlan) {
-			return errOtherPlan
+		if errors.Is(err, site.ErrOtherPlan) && p.restarts() { // the restart was a change
+			return errors.New("the files or the deployment changed after the plan was shown; look at the new plan")
+		} else if errors.Is(err, site.ErrOtherPlan) {
+			return live.ErrOtherPlan
 		}
 		r.catchUp(ctx)
 		return err

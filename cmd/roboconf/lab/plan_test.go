@@ -49,7 +49,7 @@ func TestManagerGetsNothingBeforeItsPlan(t *testing.T) {
 		default:
 			err = r.Accept(plan)(t.Context(), nil)
 		}
-		if !errors.Is(err, errOtherPlan) {
+		if !errors.Is(err, live.ErrOtherPlan) {
 			t.Errorf("%+v: an outdated plan ends with %v", tt, err)
 		}
 	}
