@@ -64,14 +64,18 @@ func (a *Agent) outdated(from source, gen int, seq uint64) bool {
 	return own && from.app == a.cfg.App && gen == a.gen && seq < a.insts[i].pubSeq
 }
 
-// outdatedRemoval is outdated for a withdrawal. Nothing newer follows that of a prefix which left the model, so it
-// counts. The journal of an older agent is replayed without this exception.
+// outdatedRemoval is outdated for a withdrawal. It counts unless the same values follow, so that importers on this
+// machine start again with new values, like those elsewhere (LC-63). The journal of an older agent is replayed without
+// this exception.
 func (a *Agent) outdatedRemoval(m *message.ImportRemove) bool {
-	if m.Final || !a.outdated(source{m.App, m.Prefix, m.Path}, m.Gen, m.Seq) {
+	from := source{m.App, m.Prefix, m.Path}
+	if m.Final || !a.outdated(from, m.Gen, m.Seq) {
 		return false
 	}
-	published := func(p publication) bool { return p.add.Prefix == m.Prefix }
-	return !a.model.KeepValues || slices.ContainsFunc(a.insts[a.paths[m.Path]].sent, published)
+	same := func(p publication) bool {
+		return p.add.Prefix == m.Prefix && slices.EqualFunc(p.add.Vars, a.heard[from].vars, sameVariable)
+	}
+	return !a.model.KeepValues || slices.ContainsFunc(a.insts[a.paths[m.Path]].sent, same)
 }
 
 func newer(m *message.ImportRemove, last heard) bool {

@@ -48,13 +48,14 @@ func (a *Agent) keepValues(started []*message.Values) {
 }
 
 // outdatedDigest returns the digest of the former values of an instance; "" if it has those of the model. An instance
-// that has stopped gets those of the model.
+// that has stopped gets those of the model, unless its stop recipe failed: its program may still run.
 func (a *Agent) outdatedDigest(i int32) string {
 	in := &a.insts[i]
 	switch {
 	case in.former == nil:
 		return ""
-	case in.state == lifecycle.DeployedStarted || in.state == lifecycle.Stopping:
+	case in.state == lifecycle.DeployedStarted, in.state == lifecycle.Stopping,
+		in.state != lifecycle.NotDeployed && in.problem != nil && in.problem.Operation == lifecycle.Stop.String():
 		return in.former.Digest()
 	}
 	in.former, in.known = nil, false

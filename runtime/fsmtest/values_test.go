@@ -8,6 +8,7 @@ import (
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/agent"
+	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/message"
 )
@@ -69,6 +70,40 @@ func TestRestartBringsNewValues(t *testing.T) {
 	}; !slices.Equal(*log, recipes) {
 		t.Errorf("recipes are %q, want %q", *log, recipes)
 	}
+}
+
+// LC-63: an importer starts again for new values also on the machine of its exporter, because an update may do nothing.
+func TestImporterOnTheSameMachineStartsAgain(t *testing.T) {
+	b := New(&model.Application{Graph: valuesGraph("a", "1"), Instances: Tree("/vm VM", db+" Db", "/vm/web Web")})
+	do(t, b, manager.DeployAndStart{})
+	do(t, b, manager.SetGraph{Graph: valuesGraph("a", "2")})
+	b.Runs = nil
+	b.Next = func(n int) int { return n - 1 } // so that the request to start arrives before the withdrawal
+	do(t, b, manager.Restart{Path: db})
+	if recipes := []string{"stop " + db, "start " + db, "stop /vm/web", "start /vm/web"}; !slices.Equal(b.Runs, recipes) {
+		t.Errorf("recipes are %q, want %q", b.Runs, recipes)
+	}
+	if s, _ := b.Manager.Status(App, "/vm/web"); len(s.Imports) != 1 || text(s.Imports[0].Vars) != "Db.port=2" {
+		t.Errorf("the importer holds %v", s.Imports)
+	}
+	want(t, b, "ST ST ST")
+}
+
+// LC-63: after a failed stop the program may still run with its former values, so importers do not get the new ones.
+func TestFailedStopKeepsTheValues(t *testing.T) {
+	b, _ := startedWithValues(t)
+	do(t, b, manager.SetGraph{Graph: valuesGraph("a", "2")})
+	b.Recipe = func(r agent.Run) agent.Ended {
+		if r.Op == lifecycle.Stop && r.View.Path == db {
+			return agent.Ended{ExitCode: 2}
+		}
+		return agent.Ended{}
+	}
+	do(t, b, manager.Restart{Path: db})
+	wantValues(t, b, "Db.port=1", true)
+	b.Recipe = nil
+	do(t, b, manager.Restart{Path: db})
+	wantValues(t, b, "Db.port=2", false)
 }
 
 func TestValuesThatReturnNeedNoRestart(t *testing.T) {
