@@ -1,6 +1,7 @@
 package tui
 
 import (
+	"errors"
 	"slices"
 
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -119,11 +120,18 @@ func (rs *runs) removeLab(then func()) {
 // endLab runs the last task of a lab, then removes the run.
 func (rs *runs) endLab(what string, last live.Work, after string, then func()) {
 	rs.jobs.work(what, last, func(err error) {
-		if err != nil {
+		unclean, removed := errors.AsType[live.Unclean](err)
+		if err != nil && !removed {
 			rs.failed(what, err)
 			return
 		}
 		rs.runEnded(after)
+		if removed {
+			for k, line := range unclean {
+				unclean[k] = rs.look.SayWhole(line)
+			}
+			rs.do(pane.Read{Title: "Removed, but not every recipe succeeded", Text: unclean.Error()})
+		}
 		then()
 	})
 }

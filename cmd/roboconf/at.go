@@ -148,8 +148,8 @@ func (r *remoteApplication) forward(cmd *cobra.Command, s streams, first bool, a
 		return r.fromFiles(cmd.Context(), s, func(reference string) error { args[0] = reference; return run() })
 	}
 	err := run()
-	if command[0] == "down" && err == nil {
-		err = r.forget(cmd.Context(), func(text string) { s.say("%s", text) })
+	if command[0] == "down" && (err == nil || errors.Is(err, exitCode(1)) && r.absent(cmd.Context())) {
+		err = cmp.Or(r.forget(cmd.Context(), func(text string) { s.say("%s", text) }), err)
 	}
 	return err
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -24,7 +25,8 @@ func downCommand(s streams) *cobra.Command {
 			"Without an argument: the application of this folder or, if the folder has no application, the only deployment of\n" +
 			"this host. That can be one in an environment; then the command names it first.\n" +
 			confirmHelp +
-			"Exit code: 0 everything is removed, 1 another deployment may be meant: name it, 2 the command failed.",
+			"Exit code: 0 everything is removed, 1 another deployment may be meant, or a recipe of an environment failed,\n" +
+			"2 the command failed.",
 		Example: "  roboconf down samples/lamp\n  roboconf down Lamp",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -49,7 +51,11 @@ func takeDown(cmd *cobra.Command, s streams, args []string, volumes bool) error 
 			return err
 		}
 	}
-	tell := func(text string) { s.say("%s", text) }
+	unclean := false
+	tell := func(text string) {
+		unclean = unclean || strings.HasPrefix(text, site.Unclean)
+		s.say("%s", text)
+	}
 	if f, err := site.Identify(root, what); err == nil {
 		nameImplied(s, what, f)
 		if err := confirmHere(cmd, s, args, f); err != nil {
@@ -79,10 +85,23 @@ func takeDown(cmd *cobra.Command, s streams, args []string, volumes bool) error 
 	if err != nil {
 		return err
 	}
-	if _, err = fmt.Fprintf(s.out, "%s is undeployed and its machines are removed\n", f.Name); err != nil {
+	return reportDown(ctx, s, f, volumes, unclean)
+}
+
+// reportDown says that an application is removed. unclean is true if one of its recipes failed or was killed.
+func reportDown(ctx context.Context, s streams, f site.Folder, volumes, unclean bool) error {
+	format := "%s is undeployed and its machines are removed\n"
+	if unclean {
+		format = "the machines of %s are removed, but not every recipe succeeded\n"
+	}
+	if _, err := fmt.Fprintf(s.out, format, f.Name); err != nil {
 		return err
 	}
-	return leaveVolumes(ctx, s, f, volumes)
+	err := leaveVolumes(ctx, s, f, volumes)
+	if err == nil && unclean && f.Environment != "" {
+		return errProblems
+	}
+	return err
 }
 
 // manageForRecipes starts the manager of an environment whose hosts stay, because only with a manager do their stop and

@@ -49,7 +49,7 @@ func destroyCommand(s streams) *cobra.Command {
 		Short: "Remove an application from an environment",
 		Long: "Undeploys the application in an environment, and removes its machines. It is roboconf down, but the environment must be named.\n" +
 			confirmHelp +
-			"Exit code: 0 everything is removed, 1 another deployment may be meant: name it, 2 the command failed.",
+			"Exit code: 0 everything is removed, 1 another deployment may be meant, or a recipe failed, 2 the command failed.",
 		Example: "  roboconf destroy samples/lamp --at staging",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -120,8 +120,11 @@ func (r *remoteApplication) open(
 		defer r.Close()
 		r.Confirmed = r.env.Name // the workbench has asked
 		said, err := r.Run(ctx, remote.Nothing, "down", r.reference()).CombinedOutput()
-		if err != nil {
+		if err != nil && !(strings.Contains(string(said), site.Unclean) && r.absent(ctx)) {
 			return fmt.Errorf("%w: %s", err, strings.TrimSpace(string(said)))
+		}
+		for line := range strings.Lines(string(said)) {
+			tell(strings.TrimSpace(line))
 		}
 		return r.forget(ctx, tell)
 	}

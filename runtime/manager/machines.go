@@ -107,6 +107,9 @@ func (m *Manager) created(a *app, k int32, ev MachineCreated) {
 // StartMachine is the operation of the failure of a machine that stopped and cannot be started again.
 const StartMachine = "start machine"
 
+// EndMachine is the operation of the failure of a machine that cannot be terminated.
+const EndMachine = "terminate machine"
+
 // delayed reports why a machine is not ready while its target retries. The state does not change, unless it was only
 // stored as started.
 func (m *Manager) delayed(a *app, k int32, text string) {
@@ -117,7 +120,7 @@ func (m *Manager) delayed(a *app, k int32, text string) {
 		return
 	}
 	operation := map[lifecycle.State]string{
-		lifecycle.Deploying: "create machine", lifecycle.Undeploying: "terminate machine", lifecycle.Problem: StartMachine,
+		lifecycle.Deploying: "create machine", lifecycle.Undeploying: EndMachine, lifecycle.Problem: StartMachine,
 	}[n.state]
 	if operation == "" || h.setupFailed() || n.failure != nil && n.failure.Message == text {
 		return

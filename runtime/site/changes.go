@@ -258,12 +258,13 @@ func (s *Site) Apply(ctx context.Context, c Changes) error {
 		s.log.Debug("associate", "error", err)
 	}
 	var wrong error
+	earlier, _ := s.manager.App(s.Name)
 	restarts := restartWatch{site: s, steps: c.Plan.Steps}
 	for _, step := range c.Plan.Steps {
 		if err := restarts.before(ctx, step); err != nil {
 			return errors.Join(wrong, err)
 		}
-		err := s.step(ctx, c, step)
+		err := s.step(ctx, c, step, earlier)
 		wrong = errors.Join(wrong, err)
 		if err != nil && (step.Kind != plan.Start || ctx.Err() != nil) { // other instances start although one cannot
 			return wrong
@@ -283,27 +284,33 @@ func (s *Site) Create(ctx context.Context, c Changes) error {
 	return s.associate(ctx, c.from)
 }
 
-// step executes one step of a plan after the steps that it depends on.
-func (s *Site) step(ctx context.Context, c Changes, step plan.Step) error {
+// step executes one step of a plan after the steps that it depends on. earlier is the application before the plan.
+func (s *Site) step(ctx context.Context, c Changes, step plan.Step, earlier managerd.App) error {
 	if step.Op == nil {
 		return nil
 	}
 	var missing []string // instances that others wait for
+	var failed error     // of an undeployment that others wait for
 	gated := slices.ContainsFunc(step.After, func(n int) bool { return c.Plan.Steps[n-1].Gate })
 	reached := func(a managerd.App) bool {
 		missing = nil
 		for _, n := range step.After {
 			if before := c.Plan.Steps[n-1]; !before.Reached(a.Statuses) {
 				missing = append(missing, before.Path)
+				if st, _ := a.Status(before.Path); before.Kind == plan.Undeploy && undeployFailed(earlier, st) {
+					failed = stuckError(st.Path + ": " + st.Failure.String())
+				}
 			}
 		}
-		return missing == nil
+		return missing == nil || failed != nil
 	}
 	wait := func() error { return s.manager.Wait(ctx, s.Name, reached) }
 	if gated {
 		wait = func() error { return s.await(ctx, reached) }
 	}
 	switch err := wait(); {
+	case failed != nil:
+		return fmt.Errorf("%w; the steps from %d on, %s %s, were not done", failed, step.Number, step.Kind, step.Path)
 	case errors.Is(err, ErrStuck):
 		return fmt.Errorf("%w: %s; the steps from %d on, %s %s, were not done", err, strings.Join(missing, ", "), step.Number, step.Kind, step.Path)
 	case err != nil:

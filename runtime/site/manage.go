@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// Undoing limits how long undeploying may take, even with progress.
+	// Undoing limits how long undeploying a lab may take, even with progress.
 	Undoing = 2 * time.Minute
 	// unused is how long a manager without a deployment waits for another program to connect.
 	unused = 10 * time.Second
@@ -40,7 +40,7 @@ func (s *Site) Manage(ctx context.Context) error {
 	for {
 		select {
 		case <-s.ends:
-			return s.Down(context.WithoutCancel(ctx), Undoing, s.progress)
+			return s.Down(context.WithoutCancel(ctx), s.undoing(), s.progress)
 		case <-s.leaves:
 			return s.Leave(context.WithoutCancel(ctx))
 		case <-ctx.Done():
@@ -56,7 +56,7 @@ func (s *Site) Manage(ctx context.Context) error {
 				s.progress(news)
 			}
 			if expiry.check(ctx, s, now) {
-				return s.Down(context.WithoutCancel(ctx), Undoing, s.progress)
+				return s.Down(context.WithoutCancel(ctx), s.undoing(), s.progress)
 			}
 			there, deployed := s.deployed()
 			if s.server.Connected() || deployed {
@@ -68,7 +68,7 @@ func (s *Site) Manage(ctx context.Context) error {
 			if there {
 				return s.Leave(context.WithoutCancel(ctx))
 			}
-			return s.Down(context.WithoutCancel(ctx), Undoing, s.progress)
+			return s.Down(context.WithoutCancel(ctx), s.undoing(), s.progress)
 		}
 	}
 }

@@ -85,13 +85,11 @@ func (w *restartWatch) wait(ctx context.Context) error {
 // failure returns a stop or start that failed during a restart and is not tried again; nil for none.
 func (w *restartWatch) failure(step plan.Step, now []manager.Status) *lifecycle.Failure {
 	for _, st := range now {
-		f := st.Failure
+		f := newFailure(w.earlier, st)
 		if f == nil || st.Restarting || f.Retried() || !strings.HasPrefix(st.Path+"/", step.Path+"/") {
 			continue
 		}
-		was, _ := w.earlier.Status(st.Path)
-		recent := was.Failure == nil || !was.Failure.Time.Equal(f.Time)
-		if recent && (f.Operation == lifecycle.Start.String() || f.Operation == lifecycle.Stop.String()) {
+		if f.Operation == lifecycle.Start.String() || f.Operation == lifecycle.Stop.String() {
 			return f
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
@@ -20,6 +21,15 @@ import (
 
 // Grace is how long recipes and machines may make no progress while everything is undeployed. Docker gives containers as long to stop.
 const Grace = 10 * time.Second
+
+// In an environment, recipes that stop or undeploy get more time, because a database may write its data in silence.
+const (
+	environmentGrace   = 5 * time.Minute // replaces Grace while such a recipe runs
+	environmentUndoing = time.Hour       // replaces Undoing
+)
+
+// Unclean begins the message of Down about a stop or undeploy recipe that failed or was killed.
+const Unclean = "not undeployed cleanly: "
 
 // hintAfter is how long a user waits before the program reports the reason.
 const hintAfter = 1500 * time.Millisecond
@@ -84,14 +94,56 @@ func (s *Site) undeploySoftware(ctx context.Context, tell func(string)) error {
 	if _, err := s.manager.Do(ctx, s.Name, manager.UndeployAll{Software: true}); err != nil {
 		return err
 	}
-	return s.awaitProgress(ctx, tell, func(st manager.Status) bool {
-		return slices.Contains(tops, st.Path) && st.State != lifecycle.NotDeployed && (st.State.Transitive() || !failedToUndo(st.Failure))
+	err := s.awaitProgress(ctx, tell, func(st manager.Status) bool {
+		return slices.Contains(tops, st.Path) && st.State != lifecycle.NotDeployed && !undeployFailed(app, st)
 	})
+	for _, st := range s.Statuses() {
+		switch f := newFailure(app, st); {
+		case leaves(st):
+			tell(Unclean + st.Path + ": its recipe took too long")
+		case f != nil && (f.Operation == lifecycle.Stop.String() || f.Operation == lifecycle.Undeploy.String()):
+			tell(Unclean + st.Path + ": " + f.String())
+		}
+	}
+	return err
 }
 
-// failedToUndo reports whether a stop or undeploy recipe failed. It is not repeated.
-func failedToUndo(f *lifecycle.Failure) bool {
-	return f != nil && (f.Operation == lifecycle.Stop.String() || f.Operation == lifecycle.Undeploy.String())
+// newFailure returns the failure of an instance unless it had that one earlier.
+func newFailure(earlier managerd.App, st manager.Status) *lifecycle.Failure {
+	if was, _ := earlier.Status(st.Path); st.Failure != nil && was.Failure != nil && was.Failure.Time.Equal(st.Failure.Time) {
+		return nil
+	}
+	return st.Failure
+}
+
+// undeployFailed reports whether an undeploy recipe, or the end of a machine, has failed since. It is not repeated.
+func undeployFailed(earlier managerd.App, st manager.Status) bool {
+	f := newFailure(earlier, st)
+	return f != nil && !st.State.Transitive() &&
+		(f.Operation == lifecycle.Undeploy.String() || f.Operation == manager.EndMachine)
+}
+
+// leaves reports whether a recipe stops or undeploys an instance.
+func leaves(st manager.Status) bool {
+	return !st.Machine && (st.State == lifecycle.Stopping || st.State == lifecycle.Undeploying)
+}
+
+// graceOf returns how long nothing may happen to the instances of an environment, or of a lab if that is "", before
+// they are ended by force.
+func graceOf(environment string, all []manager.Status, usual time.Duration) time.Duration {
+	runs := func(st manager.Status) bool { return leaves(st) && st.Unreachable == nil }
+	if environment != "" && slices.ContainsFunc(all, runs) {
+		return max(usual, environmentGrace)
+	}
+	return usual
+}
+
+// undoing returns how long undeploying may take, even with progress.
+func (s *Site) undoing() time.Duration {
+	if s.Current().Environment != "" {
+		return environmentUndoing
+	}
+	return Undoing
 }
 
 // request sends an operation to the manager that cancelAll can cancel.
@@ -117,24 +169,28 @@ func (s *Site) cancelAll(ctx context.Context) {
 
 // awaitProgress waits until no instance is pending, as long as a state changes or a recipe prints. It reports what it waits for.
 func (s *Site) awaitProgress(ctx context.Context, tell func(string), pending func(manager.Status) bool) error {
-	grace := cmp.Or(s.opt.Grace, Grace)
+	environment, usual := s.Current().Environment, cmp.Or(s.opt.Grace, Grace)
+	var grace atomic.Int64
+	grace.Store(int64(usual))
 	within, cancel := context.WithCancel(ctx)
 	defer cancel()
-	force := time.AfterFunc(grace, cancel)
+	force := time.AfterFunc(usual, cancel)
 	defer force.Stop()
 	hint := time.AfterFunc(hintAfter, func() {
-		tell(fmt.Sprintf("waiting for %s; without progress for %s it is ended by force", s.describePending(pending), grace))
+		tell(fmt.Sprintf("waiting for %s; without progress for %s it is ended by force",
+			s.describePending(pending), time.Duration(grace.Load())))
 	})
 	defer hint.Stop()
 	lines, stop := s.output.Follow()
 	defer stop()
 	go func() { // until stop
 		for range lines {
-			force.Reset(grace)
+			force.Reset(time.Duration(grace.Load()))
 		}
 	}()
 	err := s.manager.Wait(within, s.Name, func(a managerd.App) bool {
-		force.Reset(grace)
+		grace.Store(int64(graceOf(environment, a.Statuses, usual)))
+		force.Reset(time.Duration(grace.Load()))
 		return !slices.ContainsFunc(a.Statuses, pending)
 	})
 	if within.Err() != nil {

@@ -61,6 +61,11 @@ type Work func(ctx context.Context, tell func(string)) error
 // ErrOtherPlan reports that an accepted plan was refused, because the files or the deployment changed since.
 var ErrOtherPlan = errors.New("nothing was changed: the plan was out of date")
 
+// Unclean is the error of a lab that is removed, although recipes failed or were killed. It has a line for each.
+type Unclean []string
+
+func (u Unclean) Error() string { return strings.Join(u, "\n") }
+
 // Plan lists the steps before they are applied.
 type Plan struct {
 	Steps    []string // in order, with the reasons

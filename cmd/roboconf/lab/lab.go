@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -236,7 +237,14 @@ func (r *Run) Shell(path string) (*exec.Cmd, error) {
 
 // End removes the deployment.
 func (r *Run) End() live.Work {
-	return func(ctx context.Context, tell func(string)) (err error) {
+	return func(ctx context.Context, progress func(string)) (err error) {
+		var unclean live.Unclean
+		tell := func(text string) {
+			if line, is := strings.CutPrefix(text, site.Unclean); is {
+				unclean = append(unclean, line)
+			}
+			progress(text)
+		}
 		r.end("it was taken down", func() {
 			if r.in.Down != nil {
 				err = r.in.Down(ctx, tell)
@@ -244,6 +252,9 @@ func (r *Run) End() live.Work {
 			}
 			_, err = site.Down(ctx, filepath.Dir(r.folder.Dir), r.folder.Reference(), slog.New(slog.DiscardHandler), tell)
 		})
+		if err == nil && unclean != nil {
+			return unclean
+		}
 		return err
 	}
 }
