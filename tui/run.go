@@ -43,7 +43,7 @@ func (s *stage) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 	switch msg.(type) {
 	case resumed:
 		_ = s.on.Resume(s.in, s.face()) // it fails if the terminal was closed, and the input then ends too
-		return s, tea.RequestWindowSize // a stopped job gets no signal about a new size
+		return s, s.size                // a stopped job gets no signal about a new size
 	case overwritten:
 		s.on.Invalidate()
 	}
@@ -58,6 +58,17 @@ func (s *stage) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 		cmds = append(cmds, tea.Tick(pasteGap, func(time.Time) tea.Msg { return pause }))
 	}
 	return s, tea.Batch(cmds...)
+}
+
+// size reads the size of the terminal. It replaces tea.RequestWindowSize, because two of those at a time are a data
+// race (Bubble Tea 2.0.9, checkResize in tty.go).
+func (s *stage) size() tea.Msg {
+	if f, is := s.on.Output().(term.File); is {
+		if width, height, err := term.GetSize(f.Fd()); err == nil {
+			return tea.WindowSizeMsg{Width: width, Height: height}
+		}
+	}
+	return nil
 }
 
 // View draws the frame and returns the modes for Bubble Tea. A write error is ignored, because the input then ends
