@@ -30,6 +30,8 @@ func failure(op string, s target.Spec, err error) error {
 		e.Class, e.Advice = target.NotFound, "names are those of the inventory, with their folders: FOLDER/NAME"
 	case errors.Is(err, errNested), errors.Is(err, errUserData):
 		e.Class = target.Invalid
+	case errors.Is(err, errOtherLabels):
+		e.Class, e.Advice = target.Conflict, "remove it yourself if it is not needed"
 	case errors.As(err, &untrusted):
 		e.Class, e.Advice = target.Credentials, "install the certificate of its authority on this host, or set "+keyIgnoreCert+" = true"
 	case errors.As(err, &status) && status.status < http.StatusInternalServerError:

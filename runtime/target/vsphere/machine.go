@@ -261,6 +261,8 @@ func (h *Handler) Destroy(ctx context.Context, m target.Spec) error {
 	}))
 }
 
+var errOtherLabels = errors.New("it has the labels of another machine")
+
 // destroy removes a virtual machine, unless its labels name another one. Its instance UUID is derived from the key, so
 // that is enough when somebody removed the labels.
 func (c *client) destroy(ctx context.Context, k target.Key, o object) error {
@@ -269,10 +271,7 @@ func (c *client) destroy(ctx context.Context, k target.Key, o object) error {
 		return err
 	}
 	if other, ours := keyOf(labelled); ours && other != k {
-		return &target.Error{
-			Op: "destroy the machine", Target: Name, Scope: k.Scope, Class: target.Conflict,
-			Err: fmt.Errorf("it has the labels of %s", other), Advice: "remove it yourself if it is not needed",
-		}
+		return fmt.Errorf("%w: %s", errOtherLabels, other)
 	}
 	if o.text(propState) != poweredOff {
 		if _, err := c.run(ctx, o.ref, "PowerOffVM_Task"); err != nil {

@@ -178,6 +178,17 @@ func (v *vcenter) stop(t *testing.T, s target.Spec) {
 	v.wait(t, task.Returnval)
 }
 
+// label changes the labels of a machine, as an administrator can.
+func (v *vcenter) label(t *testing.T, id string, labels map[string]string) {
+	t.Helper()
+	config := types.VirtualMachineConfigSpec{ExtraConfig: sdk.OptionValueListFromMap(labels)}
+	task, err := methods.ReconfigVM_Task(t.Context(), v.admin, &types.ReconfigVM_Task{This: v.find(t, id), Spec: config})
+	if err != nil {
+		t.Fatal(err)
+	}
+	v.wait(t, task.Returnval)
+}
+
 // userData does what cloud-init does, and returns the file for the agent.
 func (v *vcenter) userData(t *testing.T, m target.Machine) string {
 	t.Helper()

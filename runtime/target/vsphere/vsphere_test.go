@@ -48,6 +48,7 @@ func TestWithOneSimulator(t *testing.T) {
 	for name, test := range map[string]func(*testing.T, *vcenter){
 		"the keys of a machine apply": keysApply, "a session that ended is replaced": sessionEnds, "copies of a machine are not listed": copies,
 		"templates without cloud-init get user data": guestTools, "errors say what to do": reasons, "resources and changes": resources, "the page is right": page,
+		"a machine with other labels stays": otherLabels, "a machine that is missing for a moment is waited for": missing,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, v) })
 	}
@@ -102,6 +103,30 @@ func sessionEnds(t *testing.T, v *vcenter) {
 	}
 	if m, err := h.Observe(t.Context(), s); err != nil || m.Phase != target.Running || m.ID != id {
 		t.Errorf("%+v, %v", m, err)
+	}
+}
+
+func otherLabels(t *testing.T, v *vcenter) {
+	h, s := v.handler(t), spec(v.properties)
+	m := up(t, h, s)
+	other := s
+	other.Key.Domain = "production"
+	v.label(t, m.ID, other.Labels())
+	defer v.label(t, m.ID, s.Labels())
+	err := h.Destroy(t.Context(), s)
+	if target.ClassOf(err) != target.Conflict || !strings.Contains(err.Error(), other.Key.String()) {
+		t.Errorf("the error is %v", err)
+	}
+	if state := v.machine(t, m.ID).Runtime.PowerState; state != poweredOn {
+		t.Errorf("the machine is %s", state)
+	}
+}
+
+func missing(t *testing.T, v *vcenter) {
+	s := spec(v.properties)
+	seen := target.Machine{Key: s.Key, ID: instanceID(s.Key), Phase: target.Stopped}
+	if done, _, err := v.handler(t).Advance(t.Context(), s, seen); done || err != nil {
+		t.Errorf("done: %v, %v", done, err)
 	}
 }
 
