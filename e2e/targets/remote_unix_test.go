@@ -67,7 +67,14 @@ func TestHost(t *testing.T) {
 		}
 	}
 	st, err := c.Look(t.Context(), "staging/shop")
-	if err != nil || st.Program != "program-2" || st.Key != first.Key {
+	if err != nil || st.Program != "program-1" || len(st.Programs) != 2 {
+		t.Errorf("before the link: %+v, %v", st, err)
+	}
+	if err := c.Link(t.Context(), "program-2"); err != nil {
+		t.Fatal(err)
+	}
+	st, err = c.Look(t.Context(), "staging/shop")
+	if err != nil || len(st.Programs) != 1 || st.Program != "program-2" || st.Key != first.Key {
 		t.Errorf("%+v, %v", st, err)
 	}
 	said, err := c.Run(t.Context(), remote.Nothing, "status", "it's $HOME", "").CombinedOutput()
