@@ -13,9 +13,9 @@ import (
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/internal/atomicfile"
 	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/site"
-	"github.com/roboconf/workbench/runtime/trust"
 )
 
 func imageCommand(s streams) *cobra.Command {

@@ -13,10 +13,10 @@ import (
 
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/internal/config"
+	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/managerd/template"
-	"github.com/roboconf/workbench/runtime/secret"
 	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/embedded"

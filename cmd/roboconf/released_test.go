@@ -14,7 +14,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/roboconf/workbench/internal/clitest"
-	"github.com/roboconf/workbench/runtime/secret"
+	"github.com/roboconf/workbench/internal/secret"
 )
 
 // testdata/released has what commit 8edc737 wrote for a user, whose folders were below releasedHome.

@@ -12,7 +12,7 @@ import (
 	"github.com/charmbracelet/x/term"
 	"github.com/spf13/cobra"
 
-	"github.com/roboconf/workbench/runtime/secret"
+	"github.com/roboconf/workbench/internal/secret"
 )
 
 func secretCommand(s streams) *cobra.Command {

@@ -15,11 +15,11 @@ import (
 
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/remote"
 	"github.com/roboconf/workbench/runtime/site"
-	"github.com/roboconf/workbench/runtime/trust"
 )
 
 func trustCommand(s streams) *cobra.Command {

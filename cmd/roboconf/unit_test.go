@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/model/diag"
-	"github.com/roboconf/workbench/runtime/secret"
 	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/samples"
 )

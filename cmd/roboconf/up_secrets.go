@@ -9,8 +9,8 @@ import (
 
 	"github.com/charmbracelet/x/term"
 
+	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/internal/shellword"
-	"github.com/roboconf/workbench/runtime/secret"
 )
 
 // askSecrets checks that the secrets of the machines are stored. In a terminal it asks for missing ones; otherwise it

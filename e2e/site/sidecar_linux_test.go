@@ -17,10 +17,10 @@ import (
 
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/e2e"
+	"github.com/roboconf/workbench/internal/proxy"
 	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/managerd"
-	"github.com/roboconf/workbench/runtime/proxy"
 	"github.com/roboconf/workbench/runtime/site"
 )
 

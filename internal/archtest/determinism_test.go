@@ -30,8 +30,8 @@ var deterministic = []string{
 // shells are the packages that execute effects: they may use clocks, goroutines and files. Each folder includes its
 // subfolders.
 var shells = []string{
-	"runtime/bus", "runtime/eventloop", "runtime/broker", "runtime/plugin", "runtime/target", "runtime/store", "runtime/secret", "runtime/trust", "runtime/environment",
-	"runtime/agentd", "runtime/managerd", "runtime/site", "runtime/api", "runtime/proxy", "runtime/remote", "runtime/join", "runtime/price", "runtime/probe/handler", "runtime/mail", "runtime/preferences",
+	"runtime/bus", "runtime/eventloop", "runtime/broker", "runtime/plugin", "runtime/target", "runtime/store", "internal/secret", "internal/trust", "runtime/environment",
+	"runtime/agentd", "runtime/managerd", "runtime/site", "runtime/api", "internal/proxy", "runtime/remote", "runtime/join", "runtime/price", "runtime/probe/handler", "internal/mail", "runtime/preferences",
 }
 
 func isShell(name string) bool {

@@ -23,8 +23,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/roboconf/workbench/internal/proxy"
 	"github.com/roboconf/workbench/runtime/bus"
-	"github.com/roboconf/workbench/runtime/proxy"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/userdata"
 )

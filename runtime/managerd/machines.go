@@ -11,10 +11,10 @@ import (
 	"sync"
 	"time"
 
+	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/runtime/secret"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/userdata"
 )

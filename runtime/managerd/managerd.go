@@ -12,9 +12,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/roboconf/workbench/internal/mail"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/eventloop"
-	"github.com/roboconf/workbench/runtime/mail"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/feed"
 	"github.com/roboconf/workbench/runtime/managerd/report"

@@ -12,8 +12,8 @@ import (
 	"sync"
 
 	"github.com/roboconf/workbench/internal/atomicfile"
+	"github.com/roboconf/workbench/internal/mail"
 	"github.com/roboconf/workbench/model/command"
-	"github.com/roboconf/workbench/runtime/mail"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/feed"
 	"github.com/roboconf/workbench/runtime/managerd/template"

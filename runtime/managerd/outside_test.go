@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/mail"
 	"github.com/roboconf/workbench/model"
-	"github.com/roboconf/workbench/runtime/mail"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/feed"
 )

@@ -19,10 +19,10 @@ import (
 	"sync"
 
 	"github.com/roboconf/workbench/internal/daemon"
+	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/runtime/broker"
 	"github.com/roboconf/workbench/runtime/broker/rabbit"
 	"github.com/roboconf/workbench/runtime/bus"
-	"github.com/roboconf/workbench/runtime/secret"
 )
 
 // The brokers that a user can choose; anything else is an address.

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/load"
@@ -22,7 +23,6 @@ import (
 	"github.com/roboconf/workbench/runtime/plan"
 	"github.com/roboconf/workbench/runtime/price"
 	"github.com/roboconf/workbench/runtime/target"
-	"github.com/roboconf/workbench/runtime/trust"
 )
 
 // Changes are the steps that bring a deployment to the state of its files. They are data; Apply executes them.

@@ -6,9 +6,9 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/managerd/feed"
-	"github.com/roboconf/workbench/runtime/trust"
 )
 
 // Proposal is a plan with what a user has to give or allow before it can be applied.

@@ -10,11 +10,11 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/internal/targetkeys"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/template"
-	"github.com/roboconf/workbench/runtime/secret"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/embedded"
 )

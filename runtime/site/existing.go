@@ -10,8 +10,8 @@ import (
 	"os"
 	"slices"
 
+	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/runtime/managerd"
-	"github.com/roboconf/workbench/runtime/secret"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/embedded"
 )

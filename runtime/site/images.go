@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/managerd/template"
-	"github.com/roboconf/workbench/runtime/secret"
 )
 
 // Images returns the images for the machines of an application if they are containers: each once, sorted by tag.

@@ -13,10 +13,10 @@ import (
 
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/internal/javaprops"
+	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/template"
-	"github.com/roboconf/workbench/runtime/secret"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/embedded"
 	"github.com/roboconf/workbench/runtime/target/local"

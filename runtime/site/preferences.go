@@ -7,13 +7,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/roboconf/workbench/runtime/mail"
+	"github.com/roboconf/workbench/internal/mail"
+	"github.com/roboconf/workbench/internal/secret"
+	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/plan"
 	"github.com/roboconf/workbench/runtime/preferences"
-	"github.com/roboconf/workbench/runtime/secret"
-	"github.com/roboconf/workbench/runtime/trust"
 )
 
 // preferenceUses returns the ways in which the preferences of an application use this host: its network for messages, and

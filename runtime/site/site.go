@@ -16,16 +16,16 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/roboconf/workbench/internal/mail"
+	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/join"
-	"github.com/roboconf/workbench/runtime/mail"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/managerd/feed"
 	"github.com/roboconf/workbench/runtime/site/faults"
 	"github.com/roboconf/workbench/runtime/site/logbook"
 	"github.com/roboconf/workbench/runtime/target"
-	"github.com/roboconf/workbench/runtime/trust"
 )
 
 // Options configure a deployment.

@@ -9,11 +9,11 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/plan"
 	"github.com/roboconf/workbench/runtime/price"
-	"github.com/roboconf/workbench/runtime/secret"
 )
 
 // Summary describes Changes for users and programs.

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/roboconf/workbench/runtime/secret"
+	"github.com/roboconf/workbench/internal/secret"
 )
 
 // A second up cannot ask in the terminal of the first one: it says what is missing.

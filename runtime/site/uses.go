@@ -9,12 +9,12 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/internal/secret"
+	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/template"
-	"github.com/roboconf/workbench/runtime/secret"
 	"github.com/roboconf/workbench/runtime/target"
-	"github.com/roboconf/workbench/runtime/trust"
 )
 
 // TrustIn returns the store of trusted folders, which is beside the deployments below a root, see Root.

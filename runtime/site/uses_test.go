@@ -9,11 +9,11 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/docker"
-	"github.com/roboconf/workbench/runtime/mail"
+	"github.com/roboconf/workbench/internal/mail"
+	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/preferences"
-	"github.com/roboconf/workbench/runtime/trust"
 	"github.com/roboconf/workbench/samples"
 )
 

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/runtime/secret"
 )
 
 // The keys with which a target sets an environment variable of its machine, which recipes inherit: in a container, in a

@@ -14,7 +14,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/roboconf/workbench/runtime/proxy"
+	"github.com/roboconf/workbench/internal/proxy"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/simulator/fault"
 )

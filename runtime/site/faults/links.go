@@ -13,8 +13,8 @@ import (
 
 	"github.com/roboconf/workbench/internal/atomicfile"
 	"github.com/roboconf/workbench/internal/freeport"
+	"github.com/roboconf/workbench/internal/proxy"
 	"github.com/roboconf/workbench/runtime/bus"
-	"github.com/roboconf/workbench/runtime/proxy"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/simulator/fault"
 )

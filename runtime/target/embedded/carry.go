@@ -7,7 +7,7 @@ import (
 	"net"
 	"sync"
 
-	"github.com/roboconf/workbench/runtime/proxy"
+	"github.com/roboconf/workbench/internal/proxy"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
