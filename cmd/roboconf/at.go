@@ -15,7 +15,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/roboconf/workbench/model/diag"
-	"github.com/roboconf/workbench/runtime/remote"
+	"github.com/roboconf/workbench/runtime/environment/remote"
 	"github.com/roboconf/workbench/runtime/site"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/runtime/environment"
-	"github.com/roboconf/workbench/runtime/price"
+	"github.com/roboconf/workbench/runtime/platform/price"
 	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/simulator"
 )

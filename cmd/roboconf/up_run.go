@@ -17,8 +17,8 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/editor/watch"
-	"github.com/roboconf/workbench/runtime/managerd/feed"
-	"github.com/roboconf/workbench/runtime/preferences"
+	"github.com/roboconf/workbench/runtime/api/feed"
+	"github.com/roboconf/workbench/runtime/managerd/preferences"
 	"github.com/roboconf/workbench/runtime/site"
 )
 

@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/cmd/roboconf/lab"
+	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/lifecycle"
-	"github.com/roboconf/workbench/runtime/managerd/feed"
 )
 
 // A trace has what a user would read of a run; imports alone, operations that went well are not in it.

@@ -14,9 +14,9 @@ import (
 
 	"github.com/roboconf/workbench/internal/seed"
 	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/runtime/managerd/feed"
 	"github.com/roboconf/workbench/runtime/site/player"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/simulator/profile"

@@ -9,11 +9,11 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/runtime/api/feed/feedtest"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/runtime/managerd/feed/feedtest"
+	"github.com/roboconf/workbench/runtime/managerd/store"
 	"github.com/roboconf/workbench/runtime/site"
-	"github.com/roboconf/workbench/runtime/store"
 )
 
 // A probe reads a file, a rule waits for its event, and the command of the rule adds a machine. When the file is gone,

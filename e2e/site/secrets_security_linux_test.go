@@ -18,7 +18,7 @@ import (
 
 	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/runtime/site/sitetest"
-	"github.com/roboconf/workbench/runtime/userdata"
+	"github.com/roboconf/workbench/runtime/target/userdata"
 )
 
 // MS-43, PL-35, PL-72: with real agents, real recipes: no password of the broker is in what people read, in a log, in what

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/e2e"
-	"github.com/roboconf/workbench/runtime/remote"
+	"github.com/roboconf/workbench/runtime/environment/remote"
 )
 
 // hostHere lets ssh run everything on this host, in another home folder. The input passes through a filter.

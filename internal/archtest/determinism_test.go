@@ -18,11 +18,11 @@ import (
 // The reason is reported with each violation.
 var deterministic = []string{
 	"model", "model/measure", "model/source", "model/textfile", "model/near", "model/scalar", "model/diag", "model/syntax", "model/tint", "model/rule", "model/command", "model/probe", "model/properties", "model/recipe", "model/decl", "model/load", "model/bind", "model/check", "model/page", "model/cron", "model/job",
-	"runtime/lifecycle", "runtime/message", "runtime/fsm", "runtime/agent", "runtime/manager", "runtime/explain", "runtime/operation", "internal/phrase", "internal/config", "internal/profiletext",
-	"runtime/reaction",
+	"runtime/lifecycle", "runtime/message", "runtime/fsm", "runtime/agent", "runtime/manager", "runtime/explain", "runtime/manager/operation", "internal/phrase", "internal/config", "internal/profiletext",
+	"runtime/manager/reaction",
 	"runtime/probe",
-	"runtime/schedule", "runtime/reach",
-	"runtime/bus/memory", "runtime/plan", "runtime/userdata", "simulator/rehearsal",
+	"runtime/manager/schedule", "runtime/platform/reach",
+	"runtime/bus/memory", "runtime/plan", "runtime/target/userdata", "simulator/rehearsal",
 	"simulator", "simulator/fault", "simulator/profile", "simulator/scenario", "simulator/trace", "simulator/property", "simulator/calibrate",
 	"simulator/whatif", "simulator/flapping",
 }
@@ -30,8 +30,8 @@ var deterministic = []string{
 // shells are the packages that execute effects: they may use clocks, goroutines and files. Each folder includes its
 // subfolders.
 var shells = []string{
-	"runtime/bus", "runtime/eventloop", "runtime/broker", "runtime/plugin", "runtime/target", "runtime/store", "internal/secret", "internal/trust", "runtime/environment",
-	"runtime/agentd", "runtime/managerd", "runtime/site", "runtime/api", "internal/proxy", "runtime/remote", "runtime/join", "runtime/price", "runtime/probe/handler", "internal/mail", "runtime/preferences",
+	"runtime/bus", "runtime/eventloop", "runtime/broker", "runtime/plugin", "runtime/target", "runtime/managerd/store", "internal/secret", "internal/trust", "runtime/environment",
+	"runtime/agentd", "runtime/managerd", "runtime/site", "runtime/api", "internal/proxy", "runtime/environment/remote", "runtime/platform/join", "runtime/platform/price", "runtime/probe/handler", "internal/mail", "runtime/managerd/preferences",
 }
 
 func isShell(name string) bool {

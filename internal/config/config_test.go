@@ -18,7 +18,7 @@ import (
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/managerd/template"
-	"github.com/roboconf/workbench/runtime/price"
+	"github.com/roboconf/workbench/runtime/platform/price"
 )
 
 const (

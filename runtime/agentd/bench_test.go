@@ -10,7 +10,7 @@ import (
 
 	"github.com/roboconf/workbench/runtime/agentd"
 	"github.com/roboconf/workbench/runtime/agentd/agentdtest"
-	"github.com/roboconf/workbench/runtime/bus/local"
+	"github.com/roboconf/workbench/runtime/bus/bustest/local"
 	"github.com/roboconf/workbench/runtime/plugin/mock"
 )
 

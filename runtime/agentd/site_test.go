@@ -9,7 +9,7 @@ import (
 
 	"github.com/roboconf/workbench/runtime/agentd"
 	"github.com/roboconf/workbench/runtime/agentd/agentdtest"
-	"github.com/roboconf/workbench/runtime/bus/local"
+	"github.com/roboconf/workbench/runtime/bus/bustest/local"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
 	"github.com/roboconf/workbench/runtime/plugin"

@@ -12,7 +12,7 @@ import (
 
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/bus/bustest"
-	"github.com/roboconf/workbench/runtime/bus/local"
+	"github.com/roboconf/workbench/runtime/bus/bustest/local"
 	"github.com/roboconf/workbench/runtime/bus/reconnect"
 	"github.com/roboconf/workbench/runtime/message"
 )

@@ -13,8 +13,8 @@ import (
 	"github.com/roboconf/workbench/model/job"
 	"github.com/roboconf/workbench/model/rule"
 	"github.com/roboconf/workbench/runtime/fsm"
-	"github.com/roboconf/workbench/runtime/reaction"
-	"github.com/roboconf/workbench/runtime/schedule"
+	"github.com/roboconf/workbench/runtime/manager/reaction"
+	"github.com/roboconf/workbench/runtime/manager/schedule"
 )
 
 // automation is what an application does by itself: its scripts, the memory of its rules, and the commands that run or wait.

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/model"
-	"github.com/roboconf/workbench/runtime/reaction"
-	"github.com/roboconf/workbench/runtime/schedule"
+	"github.com/roboconf/workbench/runtime/manager/reaction"
+	"github.com/roboconf/workbench/runtime/manager/schedule"
 )
 
 // Automation is what an application does by itself, for users. It is immutable.

@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/model"
-	"github.com/roboconf/workbench/runtime/reaction"
-	"github.com/roboconf/workbench/runtime/schedule"
+	"github.com/roboconf/workbench/runtime/manager/reaction"
+	"github.com/roboconf/workbench/runtime/manager/schedule"
 )
 
 func (c *coder) scripts(l *[]model.Script) {

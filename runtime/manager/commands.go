@@ -11,7 +11,7 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/job"
 	"github.com/roboconf/workbench/model/rule"
-	"github.com/roboconf/workbench/runtime/reaction"
+	"github.com/roboconf/workbench/runtime/manager/reaction"
 )
 
 // Origin says who ran a command (AU-65).

@@ -3,7 +3,7 @@ package manager
 import (
 	"fmt"
 
-	"github.com/roboconf/workbench/runtime/reaction"
+	"github.com/roboconf/workbench/runtime/manager/reaction"
 )
 
 // count returns how many instances of a component are in some subtrees, without those that are being removed.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/roboconf/workbench/model/rule"
 	"github.com/roboconf/workbench/runtime/lifecycle"
-	"github.com/roboconf/workbench/runtime/reaction"
+	"github.com/roboconf/workbench/runtime/manager/reaction"
 )
 
 // lookEvery is how often the events of the platform are repeated while their cause lasts, as probes repeat theirs.

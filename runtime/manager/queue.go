@@ -9,7 +9,7 @@ import (
 	"github.com/roboconf/workbench/model/measure"
 	"github.com/roboconf/workbench/model/rule"
 	"github.com/roboconf/workbench/runtime/lifecycle"
-	"github.com/roboconf/workbench/runtime/reaction"
+	"github.com/roboconf/workbench/runtime/manager/reaction"
 )
 
 // proceed executes the commands of an application until all of them wait.

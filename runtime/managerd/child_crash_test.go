@@ -25,8 +25,8 @@ import (
 	"github.com/roboconf/workbench/runtime/bus/amqp"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd/store"
 	"github.com/roboconf/workbench/runtime/message"
-	"github.com/roboconf/workbench/runtime/store"
 	"github.com/roboconf/workbench/runtime/target"
 )
 

@@ -11,7 +11,7 @@ import (
 	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/runtime/store"
+	"github.com/roboconf/workbench/runtime/managerd/store"
 )
 
 // TestTheManagerDiesAtEveryStep ends the manager at each step that it saves, just before and just after the step is

@@ -14,8 +14,8 @@ import (
 
 	"github.com/roboconf/workbench/internal/mail"
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/runtime/managerd/feed"
 )
 
 // post keeps the messages that it gets.

@@ -20,7 +20,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/azure"
 	"github.com/roboconf/workbench/runtime/target/ec2"
-	"github.com/roboconf/workbench/runtime/userdata"
+	"github.com/roboconf/workbench/runtime/target/userdata"
 )
 
 // TestMain runs tests, or, as the program of a machine, an agent that pretends its recipes and keeps nothing.

@@ -7,7 +7,7 @@ import (
 	"runtime"
 	"slices"
 
-	"github.com/roboconf/workbench/runtime/join"
+	"github.com/roboconf/workbench/runtime/platform/join"
 	"github.com/roboconf/workbench/runtime/target"
 )
 

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/model/command"
+	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
-	"github.com/roboconf/workbench/runtime/managerd/feed"
-	"github.com/roboconf/workbench/runtime/store"
+	"github.com/roboconf/workbench/runtime/managerd/store"
 )
 
 // ErrCommandFailed is the error of RunCommand if an instruction failed.

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/runtime/api/feed/feedtest"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/runtime/managerd/feed/feedtest"
 )
 
 // A person who presses Ctrl-C when the broker is gone waits for what can still be done, not for the broker.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/runtime/api"
-	"github.com/roboconf/workbench/runtime/managerd/feed"
+	"github.com/roboconf/workbench/runtime/api/feed"
 )
 
 // Proposal is a plan with what a user has to give or allow before it can be applied.

@@ -9,7 +9,7 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/runtime/operation"
+	"github.com/roboconf/workbench/runtime/manager/operation"
 	"github.com/roboconf/workbench/runtime/site/faults"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/simulator/fault"

@@ -8,7 +8,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/roboconf/workbench/runtime/store"
+	"github.com/roboconf/workbench/runtime/managerd/store"
 )
 
 // everything requests the whole history.

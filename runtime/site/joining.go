@@ -15,7 +15,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/targetkeys"
 	"github.com/roboconf/workbench/runtime/bus"
-	"github.com/roboconf/workbench/runtime/join"
+	"github.com/roboconf/workbench/runtime/platform/join"
 	"github.com/roboconf/workbench/runtime/target"
 	clouds "github.com/roboconf/workbench/runtime/target/cloud"
 )

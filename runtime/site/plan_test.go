@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/roboconf/workbench/runtime/preferences"
+	"github.com/roboconf/workbench/runtime/managerd/preferences"
 )
 
 // ReadPlan returns the plan that the next up applies: for a new deployment, for one that an up looks after, and for one

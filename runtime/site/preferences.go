@@ -11,9 +11,9 @@ import (
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/runtime/managerd/preferences"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/plan"
-	"github.com/roboconf/workbench/runtime/preferences"
 )
 
 // preferenceUses returns the ways in which the preferences of an application use this host: its network for messages, and

@@ -4,7 +4,7 @@ import (
 	"os"
 	"strings"
 
-	"github.com/roboconf/workbench/runtime/price"
+	"github.com/roboconf/workbench/runtime/platform/price"
 	"github.com/roboconf/workbench/runtime/target"
 )
 

@@ -10,7 +10,7 @@ import (
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/bind"
 	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/runtime/reach"
+	"github.com/roboconf/workbench/runtime/platform/reach"
 	"github.com/roboconf/workbench/runtime/target"
 )
 

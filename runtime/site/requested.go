@@ -10,7 +10,7 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
-	"github.com/roboconf/workbench/runtime/store"
+	"github.com/roboconf/workbench/runtime/managerd/store"
 )
 
 // request is an operation of a command that concerns the state of an instance and of those below it.

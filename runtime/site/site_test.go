@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/testenv"
+	"github.com/roboconf/workbench/runtime/managerd/store"
 	"github.com/roboconf/workbench/runtime/site/sitetest"
-	"github.com/roboconf/workbench/runtime/store"
 	"github.com/roboconf/workbench/runtime/target/local"
 )
 

@@ -11,7 +11,7 @@ import (
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/managerd"
-	"github.com/roboconf/workbench/runtime/store"
+	"github.com/roboconf/workbench/runtime/managerd/store"
 )
 
 // storedStatus returns the status that the last manager stored. The caller holds the lock.

@@ -11,10 +11,10 @@ import (
 	"sync"
 	"time"
 
+	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/bus/amqp"
 	"github.com/roboconf/workbench/runtime/managerd"
-	"github.com/roboconf/workbench/runtime/managerd/feed"
 )
 
 // Next is the broker to which the agents of a deployment are switching (MS-90).

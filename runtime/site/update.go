@@ -13,7 +13,7 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/plan"
-	"github.com/roboconf/workbench/runtime/price"
+	"github.com/roboconf/workbench/runtime/platform/price"
 )
 
 // Summary describes Changes for users and programs.

@@ -12,8 +12,8 @@ import (
 	"github.com/roboconf/workbench/internal/mail"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd/preferences"
 	"github.com/roboconf/workbench/runtime/managerd/template"
-	"github.com/roboconf/workbench/runtime/preferences"
 	"github.com/roboconf/workbench/samples"
 )
 

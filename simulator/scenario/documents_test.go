@@ -8,7 +8,7 @@ import (
 	"github.com/roboconf/workbench/internal/golden"
 	"github.com/roboconf/workbench/internal/phrase"
 	"github.com/roboconf/workbench/runtime/lifecycle"
-	"github.com/roboconf/workbench/runtime/operation"
+	"github.com/roboconf/workbench/runtime/manager/operation"
 	"github.com/roboconf/workbench/simulator/fault"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/phrase"
 	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/runtime/operation"
+	"github.com/roboconf/workbench/runtime/manager/operation"
 	"github.com/roboconf/workbench/simulator/fault"
 )
 

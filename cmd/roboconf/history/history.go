@@ -6,8 +6,8 @@ import (
 	"errors"
 
 	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/managerd/store"
 	"github.com/roboconf/workbench/runtime/site"
-	"github.com/roboconf/workbench/runtime/store"
 	"github.com/roboconf/workbench/simulator/calibrate"
 )
 

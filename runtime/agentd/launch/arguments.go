@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/roboconf/workbench/runtime/userdata"
+	"github.com/roboconf/workbench/runtime/target/userdata"
 )
 
 // arguments are the command-line arguments of the program.

@@ -15,7 +15,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/roboconf/workbench/runtime/userdata"
+	"github.com/roboconf/workbench/runtime/target/userdata"
 )
 
 // join exchanges the token in the user data of a cloud for the user data of this machine. The manager gives them only to

@@ -29,7 +29,7 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/mock"
 	"github.com/roboconf/workbench/runtime/plugin/puppet"
 	"github.com/roboconf/workbench/runtime/plugin/script"
-	"github.com/roboconf/workbench/runtime/userdata"
+	"github.com/roboconf/workbench/runtime/target/userdata"
 )
 
 // The exit codes of the program.

@@ -12,7 +12,7 @@ import (
 	"github.com/roboconf/workbench/model/scalar"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/agentd"
-	"github.com/roboconf/workbench/runtime/userdata"
+	"github.com/roboconf/workbench/runtime/target/userdata"
 )
 
 // setting describes a setting of the program. It can be given as --NAME, as ROBOCONF_AGENT_NAME, as NAME in a file or

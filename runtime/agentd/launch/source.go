@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/roboconf/workbench/runtime/userdata"
+	"github.com/roboconf/workbench/runtime/target/userdata"
 )
 
 // source reads user data from the location in the setting "parameters" (MS-43, TG-41).

@@ -9,10 +9,10 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/runtime/api/feed/feedtest"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
-	"github.com/roboconf/workbench/runtime/managerd/feed/feedtest"
 )
 
 // Observer waits for the states of one application. Its waits end at the first failure that the test does not expect.

@@ -16,7 +16,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/javaprops"
 	"github.com/roboconf/workbench/runtime/target"
-	"github.com/roboconf/workbench/runtime/userdata"
+	"github.com/roboconf/workbench/runtime/target/userdata"
 )
 
 func converge(t *testing.T, w *world, s target.Spec, goal target.Goal) target.Machine {

@@ -21,7 +21,7 @@ import (
 	"github.com/vmware/govmomi/vim25/types"
 
 	"github.com/roboconf/workbench/runtime/target"
-	"github.com/roboconf/workbench/runtime/userdata"
+	"github.com/roboconf/workbench/runtime/target/userdata"
 )
 
 func spec(properties map[string]string) target.Spec {

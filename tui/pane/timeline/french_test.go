@@ -10,7 +10,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/load"
-	"github.com/roboconf/workbench/runtime/operation"
+	"github.com/roboconf/workbench/runtime/manager/operation"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/simulator/fault"
 	"github.com/roboconf/workbench/simulator/scenario"

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/roboconf/workbench/runtime/userdata"
+	"github.com/roboconf/workbench/runtime/target/userdata"
 )
 
 // boot starts the agent on a new machine.

@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/lifecycle"
-	"github.com/roboconf/workbench/runtime/managerd/feed"
 )
 
 // Event is an event of a manager that prints as one line.

@@ -3,8 +3,8 @@ package feedtest
 import (
 	"testing"
 
+	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/lifecycle"
-	"github.com/roboconf/workbench/runtime/managerd/feed"
 )
 
 func TestFailuresAreUnexpectedUnlessNamed(t *testing.T) {

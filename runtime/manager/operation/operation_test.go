@@ -100,7 +100,7 @@ func TestContentsAreNotLost(t *testing.T) {
 
 // Every type in runtime/manager with the method op stands in the table.
 func TestEveryOperationIsInTheTable(t *testing.T) {
-	files, err := filepath.Glob("../manager/*.go")
+	files, err := filepath.Glob("../*.go")
 	if err != nil {
 		t.Fatal(err)
 	}
