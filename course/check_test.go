@@ -8,9 +8,9 @@ import (
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/samples"
 	"github.com/roboconf/workbench/simulator"
-	"github.com/roboconf/workbench/simulator/fault"
 	"github.com/roboconf/workbench/simulator/scenario"
 )
 

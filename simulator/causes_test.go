@@ -9,10 +9,10 @@ import (
 
 	"github.com/roboconf/workbench/internal/seed"
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/simulator/fault"
 	"github.com/roboconf/workbench/simulator/property"
 	"github.com/roboconf/workbench/simulator/scenario"
 )

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/runtime/agent"
+	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/message"
-	"github.com/roboconf/workbench/simulator/fault"
 	"github.com/roboconf/workbench/simulator/trace"
 )
 

@@ -4,9 +4,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/simulator/fault"
 )
 
 // failsToStart stops the database, and lets its next start fail.

@@ -6,9 +6,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/runtime/site/faults"
-	"github.com/roboconf/workbench/simulator/fault"
 )
 
 type faultOptions struct{ format string }

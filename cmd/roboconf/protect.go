@@ -13,11 +13,11 @@ import (
 
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/environment/remote"
+	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/manager/operation"
 	"github.com/roboconf/workbench/runtime/site"
-	"github.com/roboconf/workbench/simulator/fault"
 )
 
 // confirmHelp is the paragraph of the help of commands that have --confirm.

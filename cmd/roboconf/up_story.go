@@ -8,7 +8,7 @@ import (
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/site"
-	"github.com/roboconf/workbench/runtime/site/player"
+	"github.com/roboconf/workbench/simulator/player"
 	"github.com/roboconf/workbench/simulator/scenario"
 )
 

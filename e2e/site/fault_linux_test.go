@@ -8,12 +8,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/runtime/site/faults"
 	"github.com/roboconf/workbench/runtime/site/sitetest"
-	"github.com/roboconf/workbench/simulator/fault"
 )
 
 // Each fault is felt, is listed while it holds, ends by the line that the list gives.

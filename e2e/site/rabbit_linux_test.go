@@ -7,11 +7,11 @@ import (
 
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/e2e"
+	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/runtime/site/sitetest"
-	"github.com/roboconf/workbench/simulator/fault"
 )
 
 func TestWithRabbitMQ(t *testing.T) {

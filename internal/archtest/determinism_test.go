@@ -23,7 +23,7 @@ var deterministic = []string{
 	"runtime/probe",
 	"runtime/manager/schedule", "runtime/platform/reach",
 	"runtime/bus/memory", "runtime/plan", "runtime/target/userdata", "simulator/rehearsal",
-	"simulator", "simulator/fault", "simulator/profile", "simulator/scenario", "simulator/trace", "simulator/property", "simulator/calibrate",
+	"simulator", "runtime/fault", "simulator/profile", "simulator/scenario", "simulator/trace", "simulator/property", "simulator/calibrate",
 	"simulator/whatif", "simulator/flapping",
 }
 

@@ -12,7 +12,7 @@ const (
 	language = "model model/measure model/source model/textfile model/near model/diag model/syntax model/tint model/properties model/decl model/load model/bind model/rule model/command model/probe model/recipe model/check model/page internal/i18n internal/targetkeys internal/config internal/sshurl internal/profiletext mvdan.cc/sh/v3 model/cron model/job github.com/netresearch/go-cron "
 	scripts  = "model/near model/source model/diag model/textfile model/syntax model/tint model/rule model/command model/measure model/probe runtime/manager/reaction runtime/manager/schedule model/job model/cron model/properties github.com/netresearch/go-cron "
 	machines = scripts + "runtime/lifecycle internal/jsoncodec runtime/message runtime/fsm runtime/agent runtime/manager runtime/explain internal/phrase runtime/manager/operation "
-	world    = language + machines + "internal/parallel runtime/bus/memory simulator/fault simulator/profile simulator/scenario simulator/trace simulator/property simulator/whatif simulator runtime/probe "
+	world    = language + machines + "internal/parallel runtime/bus/memory runtime/fault simulator/profile simulator/scenario simulator/trace simulator/property simulator/whatif simulator runtime/probe "
 	values   = "internal/javaprops internal/jsoncodec model model/source model/textfile runtime/lifecycle runtime/message "
 	settings = "model model/source model/diag model/near model/textfile model/syntax model/tint model/properties internal/i18n internal/targetkeys internal/config internal/sshurl "
 	probing  = "model/measure runtime/probe runtime/probe/... "
@@ -130,7 +130,7 @@ var mayReach = map[string]struct{ reach, why string }{
 	"simulator":                    {world, pretend},
 	"simulator/property":           {world, pretend},
 	"simulator/calibrate":          {world, "it measures events that the caller passes in"},
-	"simulator/fault":              {world, pretend},
+	"runtime/fault":                {world, pretend},
 	"simulator/profile":            {world, pretend},
 	"simulator/scenario":           {world, pretend},
 	"simulator/trace":              {world, pretend},
@@ -183,10 +183,10 @@ var mayReach = map[string]struct{ reach, why string }{
 
 	"runtime/managerd/report": {"model model/source model/bind " + machines + "runtime/plugin/mustache", "it creates documents from values"},
 	"runtime/site/logbook":    {"", leaf},
-	"runtime/site/faults":     {values + machines + "model/bind runtime/bus internal/proxy runtime/target simulator/fault", "it injects faults into machines of any target and links to any broker, which site passes in"},
+	"runtime/site/faults":     {values + machines + "model/bind runtime/bus internal/proxy runtime/target runtime/fault", "it injects faults into machines of any target and links to any broker, which site passes in"},
 	"runtime/site/sitetest":   {world + "internal/javaprops internal/seed internal/wait runtime/... samples github.com/emersion/... go.etcd.io/bbolt golang.org/x/sys", "it waits for a manager and simulates samples, for tests"},
-	"runtime/site/player":     {values + machines + "runtime/api/feed model/bind simulator/fault simulator/scenario simulator/trace", "it runs scenarios against an interface that site implements"},
-	"runtime/site":            {language + machines + engine + "github.com/emersion/... internal/javaprops simulator/fault simulator/profile simulator/scenario simulator/trace runtime/... docker docker/aptconfig docker/hostimage samples software.sslmate.com/... golang.org/x/crypto go.etcd.io/bbolt github.com/rabbitmq/amqp091-go github.com/fsnotify/fsnotify editor/watch golang.org/x/sys", "it selects the broker and the machines of one host, and connects them for cmd"},
+	"simulator/player":        {values + machines + "runtime/api/feed model/bind runtime/fault simulator/scenario simulator/trace", "it runs scenarios against an interface that site implements"},
+	"runtime/site":            {language + machines + engine + "github.com/emersion/... internal/javaprops runtime/fault simulator/profile simulator/scenario simulator/trace runtime/... docker docker/aptconfig docker/hostimage samples software.sslmate.com/... golang.org/x/crypto go.etcd.io/bbolt github.com/rabbitmq/amqp091-go github.com/fsnotify/fsnotify editor/watch golang.org/x/sys", "it selects the broker and the machines of one host, and connects them for cmd"},
 }
 
 func TestImportsGoDown(t *testing.T) {

@@ -9,8 +9,8 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/probe"
 	"github.com/roboconf/workbench/model/rule"
+	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/target"
-	"github.com/roboconf/workbench/simulator/fault"
 	"github.com/roboconf/workbench/simulator/profile"
 	"github.com/roboconf/workbench/simulator/scenario"
 )

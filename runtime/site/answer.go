@@ -11,9 +11,9 @@ import (
 
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
+	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/manager/operation"
-	"github.com/roboconf/workbench/simulator/fault"
 )
 
 // Requests of other programs, see docs/reference/api.md. Their answers are the types of this package.

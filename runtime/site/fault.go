@@ -7,12 +7,12 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/manager/operation"
 	"github.com/roboconf/workbench/runtime/site/faults"
 	"github.com/roboconf/workbench/runtime/target"
-	"github.com/roboconf/workbench/simulator/fault"
 )
 
 // newFaultInjector prepares the injection of faults.

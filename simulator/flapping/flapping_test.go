@@ -9,9 +9,9 @@ import (
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/samples"
 	"github.com/roboconf/workbench/simulator"
-	"github.com/roboconf/workbench/simulator/fault"
 	"github.com/roboconf/workbench/simulator/scenario"
 )
 

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/plan"
-	"github.com/roboconf/workbench/simulator/fault"
 )
 
 // Fault is what goes wrong during a step.

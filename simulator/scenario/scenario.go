@@ -5,10 +5,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/manager/operation"
-	"github.com/roboconf/workbench/simulator/fault"
 )
 
 // Story is a scenario: the steps of a run, in order.

@@ -10,9 +10,9 @@ import (
 	"sync"
 
 	"github.com/roboconf/workbench/internal/phrase"
+	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/manager/operation"
-	"github.com/roboconf/workbench/simulator/fault"
 )
 
 // others returns the steps that are neither an operation nor a fault.

@@ -3,7 +3,7 @@ package pane
 import (
 	"time"
 
-	"github.com/roboconf/workbench/simulator/fault"
+	"github.com/roboconf/workbench/runtime/fault"
 )
 
 // breaking returns an option that injects or ends a fault.

@@ -9,8 +9,8 @@ import (
 
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/source"
+	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/simulator/fault"
 	"github.com/roboconf/workbench/simulator/scenario"
 	"github.com/roboconf/workbench/tui/cell"
 	"github.com/roboconf/workbench/tui/theme"

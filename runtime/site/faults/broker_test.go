@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/roboconf/workbench/simulator/fault"
+	"github.com/roboconf/workbench/runtime/fault"
 )
 
 // host has a broker that only notes when it runs.

@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/proxy"
+	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/target"
-	"github.com/roboconf/workbench/simulator/fault"
 )
 
 // Options configure an Injector.

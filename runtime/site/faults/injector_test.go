@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/target"
-	"github.com/roboconf/workbench/simulator/fault"
 )
 
 // app is the application of the tests.

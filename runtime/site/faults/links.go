@@ -15,8 +15,8 @@ import (
 	"github.com/roboconf/workbench/internal/freeport"
 	"github.com/roboconf/workbench/internal/proxy"
 	"github.com/roboconf/workbench/runtime/bus"
+	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/target"
-	"github.com/roboconf/workbench/simulator/fault"
 )
 
 // link is the connection of one client to a broker: of the agent of a machine, or of the manager, which has the zero key.

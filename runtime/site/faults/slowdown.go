@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/target"
-	"github.com/roboconf/workbench/simulator/fault"
 )
 
 // turn is how long a slowed machine runs without a pause.

@@ -13,11 +13,11 @@ import (
 	"github.com/roboconf/workbench/internal/seed"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/samples"
 	"github.com/roboconf/workbench/simulator"
-	"github.com/roboconf/workbench/simulator/fault"
 	"github.com/roboconf/workbench/simulator/profile"
 	"github.com/roboconf/workbench/simulator/trace"
 )
