@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment/remote"
-	"github.com/roboconf/workbench/runtime/site"
 )
 
 // selector names a deployment in the commands that the program advises, so that they work as they are printed.
@@ -27,7 +27,7 @@ func selectorOf(dir, environment string) selector {
 	return selector{shellword.File(dir), environment}
 }
 
-func selectorOfStatus(st site.Status) selector { return selectorOf(st.Source, st.Environment) }
+func selectorOfStatus(st deployment.Status) selector { return selectorOf(st.Source, st.Environment) }
 
 // relativeToCurrent shortens the path of a folder that is the current one or below it.
 func relativeToCurrent(dir string) string {

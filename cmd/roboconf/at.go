@@ -15,8 +15,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment/remote"
-	"github.com/roboconf/workbench/runtime/site"
 )
 
 // input returns what a command on the host of the manager reads.
@@ -76,9 +76,9 @@ func inEnvironments(s streams, commands ...*cobra.Command) {
 				what = cmp.Or(named.Value.String(), currentFolder())
 			}
 			if at != "" {
-				what = site.In(what, at)
+				what = deployment.In(what, at)
 			}
-			dir, environment := site.SplitReference(what)
+			dir, environment := deployment.SplitReference(what)
 			if environment == "" {
 				return run(cmd, args)
 			}
@@ -120,9 +120,9 @@ func refuseEmpty(cmd *cobra.Command, args []string) error {
 
 // managedHere reports whether this host has a deployment. Commands reach it whatever its files say by now.
 func managedHere(reference string) bool {
-	root, err := site.Root(os.Getenv)
+	root, err := deployment.Root(os.Getenv)
 	if err == nil {
-		_, err = site.Find(root, reference)
+		_, err = deployment.Find(root, reference)
 	}
 	return err == nil
 }
@@ -160,7 +160,7 @@ func (r *remoteApplication) fromFiles(ctx context.Context, s streams, do func(re
 	if err != nil {
 		return err
 	}
-	err = do(site.In(dir, r.env.Name))
+	err = do(deployment.In(dir, r.env.Name))
 	if wrong := r.forget(ctx, func(text string) { s.say("%s", text) }); err == nil {
 		err = wrong
 	}
@@ -200,14 +200,14 @@ func words(cmd *cobra.Command) []string {
 	return list
 }
 
-// status asks the host of the manager for the state of the application. It returns site.ErrNone if that is not deployed.
-func (r *remoteApplication) status(ctx context.Context) (st site.Status, err error) {
+// status asks the host of the manager for the state of the application. It returns deployment.ErrNone if that is not deployed.
+func (r *remoteApplication) status(ctx context.Context) (st deployment.Status, err error) {
 	text, err := r.Run(ctx, remote.Nothing, "status", "--format=json", r.reference()).Output()
 	switch {
 	case json.Unmarshal(text, &st) == nil: // the exit code says whether everything is started
 		return st, nil
 	case r.absent(ctx):
-		return st, site.ErrNone
+		return st, deployment.ErrNone
 	}
 	return st, fmt.Errorf("ask %s: %w", r.env.Manager, cmp.Or(err, errors.New("it sent no status")))
 }

@@ -7,11 +7,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/roboconf/workbench/runtime/site"
+	"github.com/roboconf/workbench/runtime/deployment"
 )
 
 func backCommand(s streams) *cobra.Command {
-	o := upOptions{until: "started", beat: time.Second, grace: site.Grace, format: "text", back: true, restart: true}
+	o := upOptions{until: "started", beat: time.Second, grace: deployment.Grace, format: "text", back: true, restart: true}
 	yes := false
 	cmd := &cobra.Command{
 		Use:   "back [DIR|NAME]",
@@ -29,11 +29,11 @@ func backCommand(s streams) *cobra.Command {
 				}
 				o.confirm = "Return to the last good version?"
 			}
-			root, err := site.Root(os.Getenv)
+			root, err := deployment.Root(os.Getenv)
 			if err != nil {
 				return err
 			}
-			f, err := site.Find(root, deployedAs(root, folderOf(args)))
+			f, err := deployment.Find(root, deployedAs(root, folderOf(args)))
 			if err != nil {
 				return err
 			}

@@ -8,8 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/tui/theme"
 )
 
@@ -43,7 +43,7 @@ func bindCommand(s streams) *cobra.Command {
 					return err
 				}
 			}
-			if err := site.Operate(cmd.Context(), f, manager.Bind{Prefix: args[1], Apps: to}); err != nil {
+			if err := deployment.Operate(cmd.Context(), f, manager.Bind{Prefix: args[1], Apps: to}); err != nil {
 				return err
 			}
 			if none {
@@ -60,8 +60,8 @@ func bindCommand(s streams) *cobra.Command {
 }
 
 // exporters returns the only application that exports a prefix.
-func exporters(ctx context.Context, f site.Folder, prefix string) ([]string, error) {
-	all, err := site.Externals(ctx, f)
+func exporters(ctx context.Context, f deployment.Folder, prefix string) ([]string, error) {
+	all, err := deployment.Externals(ctx, f)
 	if err != nil {
 		return nil, err
 	}
@@ -87,7 +87,7 @@ func exporters(ctx context.Context, f site.Folder, prefix string) ([]string, err
 // binding is a line of the list.
 type binding struct {
 	Application string `json:"application"`
-	site.External
+	deployment.External
 }
 
 func listBindings(ctx context.Context, s streams, args []string, format string) error {
@@ -99,7 +99,7 @@ func listBindings(ctx context.Context, s streams, args []string, format string) 
 	}
 	all := []binding{}
 	for _, f := range folders {
-		list, err := site.Externals(ctx, f)
+		list, err := deployment.Externals(ctx, f)
 		if err != nil {
 			return err
 		}
@@ -136,7 +136,7 @@ func bindArguments(ctx context.Context, args []string) (words []string) {
 			words = append(words, f.Name)
 			continue
 		}
-		list, _ := site.Externals(ctx, f)
+		list, _ := deployment.Externals(ctx, f)
 		for _, e := range list {
 			if len(args) == 1 {
 				words = append(words, e.Prefix)

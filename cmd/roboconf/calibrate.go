@@ -14,7 +14,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/history"
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/model/textfile"
-	"github.com/roboconf/workbench/runtime/site"
+	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/simulator/calibrate"
 	"github.com/roboconf/workbench/simulator/profile"
 )
@@ -40,11 +40,11 @@ func calibrateCommand(s streams) *cobra.Command {
 					return err
 				}
 			}
-			root, err := site.Root(os.Getenv)
+			root, err := deployment.Root(os.Getenv)
 			if err != nil {
 				return err
 			}
-			f, err := site.Find(root, site.In(deployedAs(root, what), at))
+			f, err := deployment.Find(root, deployment.In(deployedAs(root, what), at))
 			if err != nil {
 				return err
 			}
@@ -59,7 +59,7 @@ func calibrateCommand(s streams) *cobra.Command {
 // calibrate asks the manager on the other host, and changes the profile on this one.
 func (r *remoteApplication) calibrate(ctx context.Context, s streams) error {
 	if r.absent(ctx) {
-		return fmt.Errorf("calibrate from %s: %w", r.reference(), site.ErrNone)
+		return fmt.Errorf("calibrate from %s: %w", r.reference(), deployment.ErrNone)
 	}
 	r.Looks = true
 	f, err := r.reach(ctx, func(text string) { s.say("%s", text) })
@@ -71,8 +71,8 @@ func (r *remoteApplication) calibrate(ctx context.Context, s streams) error {
 }
 
 // learnFrom updates the profile of an application with the durations of its deployment.
-func learnFrom(ctx context.Context, s streams, f site.Folder) error {
-	if f.Recipes != site.Run {
+func learnFrom(ctx context.Context, s streams, f deployment.Folder) error {
+	if f.Recipes != deployment.Run {
 		return fmt.Errorf("calibrate from %s: its recipes are only simulated; run roboconf down, then roboconf up --recipes run", f.Name)
 	}
 	events, err := history.Events(ctx, f)

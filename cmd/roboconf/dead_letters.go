@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/internal/i18n"
-	"github.com/roboconf/workbench/runtime/site"
+	"github.com/roboconf/workbench/runtime/deployment"
 )
 
 type deadLettersOptions struct {
@@ -32,14 +32,14 @@ func lettersCommand(s streams) *cobra.Command {
 	list := &cobra.Command{
 		Use: "list", Short: "List dead letters, oldest first", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return o.run(cmd.Context(), s, site.LetterQuery{Do: "list", Most: o.most})
+			return o.run(cmd.Context(), s, deployment.LetterQuery{Do: "list", Most: o.most})
 		},
 	}
 	list.Flags().IntVar(&o.most, "most", 100, "maximum number to list")
 	show := &cobra.Command{
 		Use: "show REF...", Short: "Show dead letters and their content", Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return o.run(cmd.Context(), s, site.LetterQuery{Do: "show", Names: args})
+			return o.run(cmd.Context(), s, deployment.LetterQuery{Do: "show", Names: args})
 		},
 	}
 	cmd.AddCommand(list, show, o.changing(s, "replay", "Publish dead letters again to their original destination"), o.changing(s, "purge", "Delete dead letters"))
@@ -55,14 +55,14 @@ func (o *deadLettersOptions) changing(s streams, do, short string) *cobra.Comman
 			if all == (len(args) > 0) {
 				return fmt.Errorf("%s: give the references of dead letters, or --all", do)
 			}
-			return o.run(cmd.Context(), s, site.LetterQuery{Do: do, Names: args})
+			return o.run(cmd.Context(), s, deployment.LetterQuery{Do: do, Names: args})
 		},
 	}
 	cmd.Flags().BoolVar(&all, "all", false, "all dead letters")
 	return cmd
 }
 
-func (o *deadLettersOptions) run(ctx context.Context, s streams, q site.LetterQuery) error {
+func (o *deadLettersOptions) run(ctx context.Context, s streams, q deployment.LetterQuery) error {
 	if o.format != "text" && o.format != "json" {
 		return fmt.Errorf("unknown format %q: use one of text, json", o.format)
 	}
@@ -71,7 +71,7 @@ func (o *deadLettersOptions) run(ctx context.Context, s streams, q site.LetterQu
 		return err
 	}
 	nameImplied(s, o.site, f)
-	found, err := site.DeadLetters(ctx, f, q)
+	found, err := deployment.DeadLetters(ctx, f, q)
 	if err != nil {
 		return err
 	}
@@ -93,7 +93,7 @@ func (o *deadLettersOptions) run(ctx context.Context, s streams, q site.LetterQu
 	return err
 }
 
-func listLetters(s streams, found site.Letters) error {
+func listLetters(s streams, found deployment.Letters) error {
 	if len(found.List) == 0 {
 		s.say("no dead letters")
 		return nil

@@ -5,9 +5,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/manager/operation"
-	"github.com/roboconf/workbench/runtime/site"
 )
 
 func doCommand(s streams) *cobra.Command {
@@ -38,11 +38,11 @@ func doCommand(s streams) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if err := site.Operate(cmd.Context(), f, op); err != nil {
+			if err := deployment.Operate(cmd.Context(), f, op); err != nil {
 				return err
 			}
 			if raise, is := op.(manager.Raise); is {
-				if a, err := site.ReadAutomation(cmd.Context(), f); err == nil { // the operation was accepted either way
+				if a, err := deployment.ReadAutomation(cmd.Context(), f); err == nil { // the operation was accepted either way
 					warnOfEvent(s, a.Scripts, raise.Event)
 				}
 			}

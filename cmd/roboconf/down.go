@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/runtime/api"
-	"github.com/roboconf/workbench/runtime/site"
+	"github.com/roboconf/workbench/runtime/deployment"
 )
 
 func downCommand(s streams) *cobra.Command {
@@ -41,7 +41,7 @@ func downCommand(s streams) *cobra.Command {
 
 func takeDown(cmd *cobra.Command, s streams, args []string, volumes bool) error {
 	ctx := cmd.Context()
-	root, err := site.Root(os.Getenv)
+	root, err := deployment.Root(os.Getenv)
 	if err != nil {
 		return err
 	}
@@ -53,10 +53,10 @@ func takeDown(cmd *cobra.Command, s streams, args []string, volumes bool) error 
 	}
 	unclean := false
 	tell := func(text string) {
-		unclean = unclean || strings.HasPrefix(text, site.Unclean)
+		unclean = unclean || strings.HasPrefix(text, deployment.Unclean)
 		s.say("%s", text)
 	}
-	if f, err := site.Identify(root, what); err == nil {
+	if f, err := deployment.Identify(root, what); err == nil {
 		nameImplied(s, what, f)
 		if err := confirmHere(cmd, s, args, f); err != nil {
 			return err
@@ -65,20 +65,20 @@ func takeDown(cmd *cobra.Command, s streams, args []string, volumes bool) error 
 			manageForRecipes(ctx, root, f, tell)
 		}
 	}
-	f, err := site.Down(ctx, root, what, slog.New(slog.DiscardHandler), tell, lostHosts(cmd)...)
+	f, err := deployment.Down(ctx, root, what, slog.New(slog.DiscardHandler), tell, lostHosts(cmd)...)
 	err = adviseLost(f, err)
-	if errors.Is(err, site.ErrShared) {
+	if errors.Is(err, deployment.ErrShared) {
 		_, leave, _, wrong := managing{Root: root, Source: f.Source, Environment: f.Environment, Known: true}.start(ctx, true, tell)
 		if err = wrong; err == nil {
-			f, err = site.Down(ctx, root, f.Reference(), slog.New(slog.DiscardHandler), tell)
+			f, err = deployment.Down(ctx, root, f.Reference(), slog.New(slog.DiscardHandler), tell)
 			err = errors.Join(err, leave())
 		}
 	}
-	if errors.Is(err, site.ErrMistaken) {
+	if errors.Is(err, deployment.ErrMistaken) {
 		s.say("%v", err)
 		return errProblems
 	}
-	if errors.Is(err, site.ErrNone) {
+	if errors.Is(err, deployment.ErrNone) {
 		s.say("nothing to undeploy: %v", err)
 		return nil
 	}
@@ -89,7 +89,7 @@ func takeDown(cmd *cobra.Command, s streams, args []string, volumes bool) error 
 }
 
 // reportDown says that an application is removed. unclean is true if one of its recipes failed or was killed.
-func reportDown(ctx context.Context, s streams, f site.Folder, volumes, unclean bool) error {
+func reportDown(ctx context.Context, s streams, f deployment.Folder, volumes, unclean bool) error {
 	format := "%s is undeployed and its machines are removed\n"
 	if unclean {
 		format = "the machines of %s are removed, but not every recipe succeeded\n"
@@ -105,19 +105,19 @@ func reportDown(ctx context.Context, s streams, f site.Folder, volumes, unclean 
 }
 
 // manageForRecipes starts the manager of an environment whose hosts stay, because only with a manager do their stop and
-// undeploy recipes run. If that fails, site.Down says that they are skipped.
-func manageForRecipes(ctx context.Context, root string, f site.Folder, tell func(string)) {
-	if f.Environment == "" || f.Record.Machines != site.Hosts && f.Record.Machines != site.Processes {
+// undeploy recipes run. If that fails, deployment.Down says that they are skipped.
+func manageForRecipes(ctx context.Context, root string, f deployment.Folder, tell func(string)) {
+	if f.Environment == "" || f.Record.Machines != deployment.Hosts && f.Record.Machines != deployment.Processes {
 		return
 	}
 	m := managing{Root: root, Source: f.Source, Environment: f.Environment, Known: true}
-	if _, _, err := site.FindManager(ctx, root, "", m.reference()); !errors.Is(err, api.ErrNobody) {
+	if _, _, err := deployment.FindManager(ctx, root, "", m.reference()); !errors.Is(err, api.ErrNobody) {
 		return
 	}
 	tell("starting its manager, so that the stop and undeploy recipes run")
 	f, _, _, err := m.start(ctx, false, tell)
 	if err == nil {
-		err = site.AwaitAgents(ctx, f, tell)
+		err = deployment.AwaitAgents(ctx, f, tell)
 	}
 	if err != nil {
 		tell(err.Error())
@@ -128,8 +128,8 @@ func manageForRecipes(ctx context.Context, root string, f site.Folder, tell func
 // current folder contains an application that is not deployed, no other deployment is chosen.
 func meant(s streams, root string) (string, error) {
 	here := deployedAs(root, currentFolder())
-	all, err := site.List(root)
-	if _, wrong := site.Find(root, here); !errors.Is(wrong, site.ErrNone) {
+	all, err := deployment.List(root)
+	if _, wrong := deployment.Find(root, here); !errors.Is(wrong, deployment.ErrNone) {
 		return here, nil
 	}
 	if err != nil || len(all) == 0 {

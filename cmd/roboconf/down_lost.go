@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/internal/shellword"
-	"github.com/roboconf/workbench/runtime/site"
+	"github.com/roboconf/workbench/runtime/deployment"
 )
 
 // addLost adds the flag that gives hosts up. It is one text, so that it reaches the host of a manager as typed.
@@ -23,8 +23,8 @@ func lostHosts(cmd *cobra.Command) []string {
 }
 
 // adviseLost adds to an error about hosts that are away the command that gives them up.
-func adviseLost(f site.Folder, err error) error {
-	var away *site.HostsAwayError
+func adviseLost(f deployment.Folder, err error) error {
+	var away *deployment.HostsAwayError
 	if !errors.As(err, &away) {
 		return err
 	}

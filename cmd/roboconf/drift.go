@@ -9,12 +9,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/internal/i18n"
-	"github.com/roboconf/workbench/runtime/site"
+	"github.com/roboconf/workbench/runtime/deployment"
 )
 
 func driftCommand(s streams) *cobra.Command {
 	var format string
-	choices := map[string]*string{site.DriftRepair: new(string), site.DriftReplace: new(string), site.DriftAccept: new(string)}
+	choices := map[string]*string{deployment.DriftRepair: new(string), deployment.DriftReplace: new(string), deployment.DriftAccept: new(string)}
 	cmd := &cobra.Command{
 		Use:   "drift [DIR|NAME]",
 		Short: "List what others changed at the machines of a deployment",
@@ -28,15 +28,15 @@ func driftCommand(s streams) *cobra.Command {
 			if err := checkFormat(format); err != nil {
 				return err
 			}
-			root, err := site.Root(os.Getenv)
+			root, err := deployment.Root(os.Getenv)
 			if err != nil {
 				return err
 			}
-			f, err := site.Find(root, deployedAs(root, folderOf(args)))
+			f, err := deployment.Find(root, deployedAs(root, folderOf(args)))
 			if err != nil {
 				return err
 			}
-			list, err := site.Drifts(cmd.Context(), f)
+			list, err := deployment.Drifts(cmd.Context(), f)
 			if err != nil {
 				return err
 			}
@@ -46,7 +46,7 @@ func driftCommand(s streams) *cobra.Command {
 				}
 			}
 			if format == "json" {
-				err = writeJSON(s.out, append([]site.Drift{}, list...), "")
+				err = writeJSON(s.out, append([]deployment.Drift{}, list...), "")
 			} else {
 				err = writeDrifts(s, list)
 			}
@@ -56,23 +56,23 @@ func driftCommand(s streams) *cobra.Command {
 			return err
 		},
 	}
-	cmd.Flags().StringVar(choices[site.DriftRepair], site.DriftRepair, "", "repair the machine with this path")
-	cmd.Flags().StringVar(choices[site.DriftReplace], site.DriftReplace, "", "replace the machine with this path by a new one")
-	cmd.Flags().StringVar(choices[site.DriftAccept], site.DriftAccept, "", "accept what was changed at the machine with this path")
-	cmd.MarkFlagsMutuallyExclusive(site.DriftRepair, site.DriftReplace, site.DriftAccept)
+	cmd.Flags().StringVar(choices[deployment.DriftRepair], deployment.DriftRepair, "", "repair the machine with this path")
+	cmd.Flags().StringVar(choices[deployment.DriftReplace], deployment.DriftReplace, "", "replace the machine with this path by a new one")
+	cmd.Flags().StringVar(choices[deployment.DriftAccept], deployment.DriftAccept, "", "accept what was changed at the machine with this path")
+	cmd.MarkFlagsMutuallyExclusive(deployment.DriftRepair, deployment.DriftReplace, deployment.DriftAccept)
 	cmd.Flags().StringVar(&format, "format", "text", "text or json")
 	completeWords(cmd, "format", "text", "json")
 	return cmd
 }
 
 // resolveDrifts does something about the differences of one machine. All but accepting them is done once.
-func resolveDrifts(ctx context.Context, f site.Folder, list []site.Drift, choice, path string) error {
+func resolveDrifts(ctx context.Context, f deployment.Folder, list []deployment.Drift, choice, path string) error {
 	done := false
 	for _, d := range list {
-		if d.Path != path || !slices.Contains(d.Choices(), choice) || done && choice != site.DriftAccept {
+		if d.Path != path || !slices.Contains(d.Choices(), choice) || done && choice != deployment.DriftAccept {
 			continue
 		}
-		if err := site.ResolveDrift(ctx, f, site.DriftQuery{Drift: d, Choice: choice}); err != nil {
+		if err := deployment.ResolveDrift(ctx, f, deployment.DriftQuery{Drift: d, Choice: choice}); err != nil {
 			return err
 		}
 		done = true
@@ -83,7 +83,7 @@ func resolveDrifts(ctx context.Context, f site.Folder, list []site.Drift, choice
 	return nil
 }
 
-func writeDrifts(s streams, list []site.Drift) error {
+func writeDrifts(s streams, list []deployment.Drift) error {
 	if len(list) == 0 {
 		s.tell("nothing was changed")
 	}

@@ -6,9 +6,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/deployment/faults"
 	"github.com/roboconf/workbench/runtime/fault"
-	"github.com/roboconf/workbench/runtime/site"
-	"github.com/roboconf/workbench/runtime/site/faults"
 )
 
 type faultOptions struct{ format string }
@@ -59,13 +59,13 @@ func (o faultOptions) run(cmd *cobra.Command, s streams, words []string) error {
 	if line := strings.Join(words, " "); line != "" && line != "list" {
 		what, err := fault.Read(line)
 		if err == nil {
-			err = site.Break(ctx, f, what)
+			err = deployment.Break(ctx, f, what)
 		}
 		if err != nil {
 			return err
 		}
 	}
-	st, err := site.ReadStatus(ctx, f)
+	st, err := deployment.ReadStatus(ctx, f)
 	if err != nil {
 		return err
 	}

@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment"
-	"github.com/roboconf/workbench/runtime/site"
 )
 
 // All commands share one grammar: roboconf COMMAND [APPLICATION] [ARGUMENTS] [--at ENVIRONMENT]. The application is
@@ -150,14 +150,14 @@ func acceptApplication(cmd *cobra.Command) {
 
 // namesApplication reports whether an argument is the folder of an application or the name of a deployed one.
 func namesApplication(arg string) bool {
-	name, _ := site.SplitReference(arg)
+	name, _ := deployment.SplitReference(arg)
 	if isApplication(name) || isApplication(name+"/src/main/model") {
 		return true
 	}
-	root, err := site.Root(os.Getenv)
+	root, err := deployment.Root(os.Getenv)
 	if err != nil {
 		return false
 	}
-	all, _ := site.List(root) // the command reports damaged ones
-	return slices.ContainsFunc(all, func(f site.Folder) bool { return f.Name == name || f.Domain == name })
+	all, _ := deployment.List(root) // the command reports damaged ones
+	return slices.ContainsFunc(all, func(f deployment.Folder) bool { return f.Name == name || f.Domain == name })
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/docker/aptconfig"
 	"github.com/roboconf/workbench/runtime/broker/rabbit"
-	"github.com/roboconf/workbench/runtime/site"
+	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/theme"
 )
@@ -142,7 +142,7 @@ const labRoom = 1 << 30
 // disk checks whether deployments can be stored.
 func (h host) disk() live.Requirement {
 	n := live.Requirement{Name: "disk"}
-	root, err := site.Root(h.env)
+	root, err := deployment.Root(h.env)
 	if err == nil {
 		err = os.MkdirAll(root, 0o700)
 	}

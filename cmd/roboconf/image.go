@@ -14,8 +14,8 @@ import (
 	"github.com/roboconf/workbench/internal/atomicfile"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/internal/trust"
+	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/managerd/template"
-	"github.com/roboconf/workbench/runtime/site"
 )
 
 func imageCommand(s streams) *cobra.Command {
@@ -110,7 +110,7 @@ func imagesOf(s streams, dir string) ([]docker.Image, error) {
 	if err != nil {
 		return nil, err
 	}
-	list := site.Images(app, targets)
+	list := deployment.Images(app, targets)
 	if len(list) == 0 {
 		return nil, fmt.Errorf("%s has no machines; use --packages", dir)
 	}
@@ -133,7 +133,7 @@ func trustedImages(s streams, dir string) error {
 		return err
 	}
 	folder := folderFrom(dir)
-	missing, err := store.Missing(folder, site.ImageUses(app, targets))
+	missing, err := store.Missing(folder, deployment.ImageUses(app, targets))
 	if err == nil && len(missing) > 0 {
 		err = fmt.Errorf("%w; roboconf trust add %s allows it", &trust.Needed{Folder: folder, Uses: missing}, shellword.File(dir))
 	}

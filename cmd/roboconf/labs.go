@@ -13,8 +13,8 @@ import (
 
 	"github.com/roboconf/workbench/cmd/roboconf/lab"
 	"github.com/roboconf/workbench/internal/config"
+	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment"
-	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/tui"
 	"github.com/roboconf/workbench/tui/live"
 )
@@ -72,9 +72,9 @@ func (l *labs) take() *managerProcess {
 // offer returns the kinds of labs on this host.
 func (l *labs) offer() []tui.Lab {
 	all := []tui.Lab{
-		{Name: "containers", Key: "l", Title: "Lab: containers, real recipes", Open: l.opener(site.Containers, site.Run), Flags: []string{"--machines", "containers"}},
-		{Name: "processes", Key: "p", Title: "Lab: processes of this host, simulated recipes", Open: l.opener(site.Processes, site.Pretend), Flags: []string{"--machines", "processes"}},
-		{Name: "recipes", Key: "r", Title: "Lab: processes of this host, real recipes", Open: l.opener(site.Processes, site.Run), Flags: []string{"--machines", "processes", "--recipes", "run"}},
+		{Name: "containers", Key: "l", Title: "Lab: containers, real recipes", Open: l.opener(deployment.Containers, deployment.Run), Flags: []string{"--machines", "containers"}},
+		{Name: "processes", Key: "p", Title: "Lab: processes of this host, simulated recipes", Open: l.opener(deployment.Processes, deployment.Pretend), Flags: []string{"--machines", "processes"}},
+		{Name: "recipes", Key: "r", Title: "Lab: processes of this host, real recipes", Open: l.opener(deployment.Processes, deployment.Run), Flags: []string{"--machines", "processes", "--recipes", "run"}},
 	}
 	for i := range all {
 		if l.domain != "" {
@@ -116,7 +116,7 @@ func (l *labs) openEnvironment(ctx context.Context, dir, name string, looks bool
 		r.Looks = looks
 		return l.connectRemote(ctx, r, in, tell)
 	}
-	m := managing{Source: dir, Environment: name, Target: o.target, Machines: o.machines, Recipes: site.Run}
+	m := managing{Source: dir, Environment: name, Target: o.target, Machines: o.machines, Recipes: deployment.Run}
 	m.looks = looks
 	run, err := l.connect(ctx, m, tell)
 	if err == nil {
@@ -133,11 +133,11 @@ func (l *labs) opener(machines, recipes string) func(context.Context, string, fu
 
 func (l *labs) connect(ctx context.Context, m managing, tell func(string)) (live.Lab, error) {
 	var err error
-	if m.Root, err = site.Root(os.Getenv); err != nil {
+	if m.Root, err = deployment.Root(os.Getenv); err != nil {
 		return nil, err
 	}
 	m.waiting = l.take()
-	return l.through(ctx, func(ctx context.Context, tell func(string)) (site.Folder, func() error, error) {
+	return l.through(ctx, func(ctx context.Context, tell func(string)) (deployment.Folder, func() error, error) {
 		f, leave, _, err := m.start(ctx, l.attached, tell)
 		return f, leave, err
 	}, tell)
@@ -155,17 +155,17 @@ func (l *labs) through(ctx context.Context, manage lab.Manager, tell func(string
 // deployments returns the deployments of a folder whose state is on this host. Only a lab with a running manager can be
 // attached to, because starting a manager may change machines.
 func (l *labs) deployments(ctx context.Context, dir string) (list []tui.Deployment) {
-	root, err := site.Root(os.Getenv)
+	root, err := deployment.Root(os.Getenv)
 	if err != nil {
 		return nil
 	}
 	for _, name := range slices.Concat([]string{""}, environment.List(dir), withoutFile(root, dir)) {
-		f, err := site.Find(root, site.In(dir, name))
+		f, err := deployment.Find(root, deployment.In(dir, name))
 		if err != nil {
 			continue
 		}
 		within, cancel := context.WithTimeout(ctx, answering)
-		st, err := site.ReadStatus(within, f)
+		st, err := deployment.ReadStatus(within, f)
 		cancel()
 		switch {
 		case err == nil && !slices.ContainsFunc(st.Instances, isDeployed):
@@ -179,11 +179,11 @@ func (l *labs) deployments(ctx context.Context, dir string) (list []tui.Deployme
 }
 
 // labOf returns the kind of lab that a deployment of this host is.
-func (l *labs) labOf(f site.Folder) tui.Lab {
+func (l *labs) labOf(f deployment.Folder) tui.Lab {
 	name := "processes"
-	if f.Record.Machines == site.Containers {
+	if f.Record.Machines == deployment.Containers {
 		name = "containers"
-	} else if f.Recipes == site.Run {
+	} else if f.Recipes == deployment.Run {
 		name = "recipes"
 	}
 	offered := l.offer()
@@ -191,11 +191,11 @@ func (l *labs) labOf(f site.Folder) tui.Lab {
 }
 
 // local returns a deployment of this host as a lab.
-func (l *labs) local(f site.Folder, managed bool) tui.Deployment {
+func (l *labs) local(f deployment.Folder, managed bool) tui.Deployment {
 	d := tui.Deployment{Lab: l.labOf(f)}
 	if managed {
 		d.Attach = func(ctx context.Context) (live.Lab, error) {
-			return l.through(ctx, func(context.Context, func(string)) (site.Folder, func() error, error) {
+			return l.through(ctx, func(context.Context, func(string)) (deployment.Folder, func() error, error) {
 				return f, func() error { return nil }, nil
 			}, nil)
 		}

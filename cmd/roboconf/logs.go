@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/model/near"
-	"github.com/roboconf/workbench/runtime/site"
-	"github.com/roboconf/workbench/runtime/site/logbook"
+	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/deployment/outputlog"
 )
 
 type logsOptions struct {
@@ -59,7 +59,7 @@ func (o logsOptions) run(ctx context.Context, s streams, path string) error {
 		return err
 	}
 	printed := false
-	write := func(l logbook.Line) error {
+	write := func(l outputlog.Line) error {
 		printed = true
 		s.saySkipped(l)
 		if o.format == "json" {
@@ -68,10 +68,10 @@ func (o logsOptions) run(ctx context.Context, s streams, path string) error {
 		_, err := fmt.Fprintln(s.out, s.logLine(l))
 		return err
 	}
-	if q := (site.LogQuery{Path: path, Actions: o.actions}); o.follow {
-		err = site.FollowLogs(ctx, f, q, write, func(text string) { s.say("%s", text) })
+	if q := (deployment.LogQuery{Path: path, Actions: o.actions}); o.follow {
+		err = deployment.FollowLogs(ctx, f, q, write, func(text string) { s.say("%s", text) })
 	} else {
-		err = site.ReadLogs(ctx, f, q, write)
+		err = deployment.ReadLogs(ctx, f, q, write)
 	}
 	if o.follow && ctx.Err() != nil {
 		return nil // stopped with Ctrl-C
@@ -83,7 +83,7 @@ func (o logsOptions) run(ctx context.Context, s streams, path string) error {
 			return err
 		}
 		why := ""
-		if f.Recipes == site.Pretend {
+		if f.Recipes == deployment.Pretend {
 			why = ": recipes are only simulated; to run them, use roboconf up --recipes run"
 		}
 		s.say("no output yet%s", why)
@@ -92,8 +92,8 @@ func (o logsOptions) run(ctx context.Context, s streams, path string) error {
 }
 
 // checkInstance returns an error if a deployment has no instance at a path; "" and "/" stand for all.
-func checkInstance(ctx context.Context, f site.Folder, path string) error {
-	st, err := site.ReadStatus(ctx, f)
+func checkInstance(ctx context.Context, f deployment.Folder, path string) error {
+	st, err := deployment.ReadStatus(ctx, f)
 	paths := []string{""}
 	for _, i := range st.Instances {
 		paths = append(paths, i.Path)
@@ -109,14 +109,14 @@ func checkInstance(ctx context.Context, f site.Folder, path string) error {
 }
 
 // saySkipped reports the lines before a line that the reader has missed.
-func (s streams) saySkipped(l logbook.Line) {
+func (s streams) saySkipped(l outputlog.Line) {
 	if l.Skipped > 0 {
 		s.say("lines that are missing here, because the log was full before they were read: %d", l.Skipped)
 	}
 }
 
 // logLine formats a line of output with its time and its instance.
-func (s streams) logLine(l logbook.Line) string {
+func (s streams) logLine(l outputlog.Line) string {
 	mark := "|"
 	if l.Stream == "err" {
 		mark = "!"
@@ -135,7 +135,7 @@ func (s streams) logLine(l logbook.Line) string {
 }
 
 // theSite returns the deployment that --site selects, or the only one.
-func theSite(named string) (site.Folder, error) {
+func theSite(named string) (deployment.Folder, error) {
 	var args []string
 	if named != "" {
 		args = []string{named}
@@ -143,13 +143,13 @@ func theSite(named string) (site.Folder, error) {
 	folders, err := chosen(args)
 	switch {
 	case err != nil && len(folders) > 0:
-		return site.Folder{}, fmt.Errorf("find the deployment: choose one with --site, because another one is damaged: %w", err)
+		return deployment.Folder{}, fmt.Errorf("find the deployment: choose one with --site, because another one is damaged: %w", err)
 	case err != nil:
-		return site.Folder{}, err
+		return deployment.Folder{}, err
 	case len(folders) == 0:
-		return site.Folder{}, fmt.Errorf("find the deployment: %w: nothing is deployed on this host; start with roboconf up DIR", site.ErrNone)
+		return deployment.Folder{}, fmt.Errorf("find the deployment: %w: nothing is deployed on this host; start with roboconf up DIR", deployment.ErrNone)
 	case len(folders) > 1:
-		return site.Folder{}, fmt.Errorf("find the deployment: there are %d on this host; choose one with --site", len(folders))
+		return deployment.Folder{}, fmt.Errorf("find the deployment: there are %d on this host; choose one with --site", len(folders))
 	}
 	return folders[0], nil
 }

@@ -18,8 +18,8 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/lab"
 	"github.com/roboconf/workbench/internal/daemon"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/managerd"
-	"github.com/roboconf/workbench/runtime/site"
 )
 
 // manageWord starts this program as the manager of a deployment, in the background.
@@ -31,10 +31,10 @@ const hostBeat = 5 * time.Second
 // managing describes a deployment to the process that manages it.
 type managing struct {
 	Root, Source, Domain, Machines, Recipes, Broker string
-	Environment                                     string // see site.Options, as the next one
+	Environment                                     string // see deployment.Options, as the next one
 	Target                                          map[string]string
 	Beat, Grace                                     time.Duration
-	Known                                           bool // see site.Options
+	Known                                           bool // see deployment.Options
 	Reports                                         managerd.Reports
 
 	log     *slog.Logger    // of this process; nil for silence
@@ -43,20 +43,20 @@ type managing struct {
 }
 
 // reference names the application in its environment.
-func (m managing) reference() string { return site.In(m.Source, m.Environment) }
+func (m managing) reference() string { return deployment.In(m.Source, m.Environment) }
 
-func (m managing) options(tell func(string)) (site.Options, error) {
+func (m managing) options(tell func(string)) (deployment.Options, error) {
 	self, err := os.Executable()
 	if err != nil {
-		return site.Options{}, fmt.Errorf("find the agent program: %w", err)
+		return deployment.Options{}, fmt.Errorf("find the agent program: %w", err)
 	}
 	daemon.HideInheritedFiles() // agents outlive this process
 	if m.Environment != "" {    // all managers of a deployment need the same: its agents keep it
 		m.Beat = hostBeat
 	}
-	return site.Options{
+	return deployment.Options{
 		Root: m.Root, Source: m.Source, Domain: m.Domain, Environment: m.Environment, Target: m.Target, Known: m.Known, Machines: m.Machines, Broker: m.Broker, Recipes: m.Recipes, Agent: []string{self, agentWord},
-		Beside: []string{self, brokerWord}, Beat: m.Beat, Grace: m.Grace, Secret: ownSecret, Trust: site.TrustIn(m.Root), Tell: tell, Log: m.log,
+		Beside: []string{self, brokerWord}, Beat: m.Beat, Grace: m.Grace, Secret: ownSecret, Trust: deployment.TrustIn(m.Root), Tell: tell, Log: m.log,
 		Reports: m.Reports, Version: version,
 	}, nil
 }
@@ -67,8 +67,8 @@ type opening struct {
 	Ready bool   `json:"ready,omitempty"`
 	Error string `json:"error,omitempty"`
 
-	Reached *site.Reached `json:"reached,omitempty"` // see reachCommand
-	Pending *lab.Pending  `json:"pending,omitempty"` // see previewCommand
+	Reached *deployment.Reached `json:"reached,omitempty"` // see reachCommand
+	Pending *lab.Pending        `json:"pending,omitempty"` // see previewCommand
 }
 
 // manageCommand manages a deployment until that is removed; users do not call it.
@@ -86,7 +86,7 @@ func manageCommand(s streams) *cobra.Command {
 			if err := m.leaveWorkingDir(); err != nil {
 				return out.Encode(opening{Error: err.Error()})
 			}
-			log, err := site.ManagerLog(m.Root, m.Domain, m.reference())
+			log, err := deployment.ManagerLog(m.Root, m.Domain, m.reference())
 			if err != nil {
 				return out.Encode(opening{Error: err.Error()})
 			}
@@ -98,7 +98,7 @@ func manageCommand(s streams) *cobra.Command {
 				return err
 			}
 			o.Background = true
-			here, err := site.Open(cmd.Context(), o)
+			here, err := deployment.Open(cmd.Context(), o)
 			if err != nil {
 				return out.Encode(opening{Error: err.Error()})
 			}
@@ -113,7 +113,7 @@ func manageCommand(s streams) *cobra.Command {
 // leaveWorkingDir lets users remove or unmount the folder in which they started the manager.
 func (m *managing) leaveWorkingDir() (err error) {
 	if _, err := os.Stat(m.Source); err != nil && !filepath.IsAbs(m.Source) {
-		return nil // site.Open refuses the folder, as the user wrote it
+		return nil // deployment.Open refuses the folder, as the user wrote it
 	}
 	if m.Source, err = filepath.Abs(m.Source); err != nil {
 		return err
@@ -123,13 +123,13 @@ func (m *managing) leaveWorkingDir() (err error) {
 
 // start makes sure that a process manages the deployment: one that does already, this one, or a new one in the background. fresh is false for the first
 // case. leave ends what this process manages.
-func (m managing) start(ctx context.Context, attached bool, tell func(string)) (f site.Folder, leave func() error, fresh bool, err error) {
+func (m managing) start(ctx context.Context, attached bool, tell func(string)) (f deployment.Folder, leave func() error, fresh bool, err error) {
 	leave = func() error { return nil }
 	if m.waiting != nil {
 		defer m.waiting.release()
 	}
-	f, st, err := site.FindManager(ctx, m.Root, m.Domain, m.reference())
-	managed := err == nil // otherwise site.Open says what is wrong
+	f, st, err := deployment.FindManager(ctx, m.Root, m.Domain, m.reference())
+	managed := err == nil // otherwise deployment.Open says what is wrong
 	if !errors.Is(err, api.ErrUnresponsive) {
 		err = m.checkExpiry(ctx, tell)
 	}
@@ -137,14 +137,14 @@ func (m managing) start(ctx context.Context, attached bool, tell func(string)) (
 		return f, leave, false, err
 	}
 	if managed && st.Version == "" { // up to 8edc737
-		return f, leave, false, fmt.Errorf("%w (process %d), an older version: end it with Ctrl-C or roboconf down, then run this again", site.ErrHeld, st.Pid)
+		return f, leave, false, fmt.Errorf("%w (process %d), an older version: end it with Ctrl-C or roboconf down, then run this again", deployment.ErrHeld, st.Pid)
 	}
 	if m.looks && managedHere(m.reference()) {
 		m.Target, m.Machines, m.Known = nil, "", true
 	}
 	if why := m.restartReason(f, st); managed && why != "" {
 		tell(why)
-		if err := site.LeaveBy(ctx, f); err != nil {
+		if err := deployment.LeaveBy(ctx, f); err != nil {
 			return f, leave, false, err
 		}
 		managed = false
@@ -152,10 +152,10 @@ func (m managing) start(ctx context.Context, attached bool, tell func(string)) (
 	if managed {
 		err := f.Fits(m.Machines, m.Recipes)
 		if err == nil {
-			f, err = site.Join(ctx, f, m.Source)
+			f, err = deployment.Join(ctx, f, m.Source)
 		}
 		if err == nil && m.Broker != "" {
-			err = site.UseBroker(ctx, m.Root, f.Reference(), m.Broker, tell)
+			err = deployment.UseBroker(ctx, m.Root, f.Reference(), m.Broker, tell)
 		}
 		return f, leave, false, err
 	}
@@ -164,15 +164,15 @@ func (m managing) start(ctx context.Context, attached bool, tell func(string)) (
 		if err != nil {
 			return f, leave, false, err
 		}
-		f, leave, err = site.Serve(ctx, o)
+		f, leave, err = deployment.Serve(ctx, o)
 		return f, leave, true, err
 	}
 	err = m.spawn(ctx, tell)
-	f, _, managed = site.Managed(ctx, m.Root, m.Domain, m.reference())
+	f, _, managed = deployment.Managed(ctx, m.Root, m.Domain, m.reference())
 	switch {
 	case managed && err != nil: // another command was faster
 		if err = f.Fits(m.Machines, m.Recipes); err == nil {
-			f, err = site.Join(ctx, f, m.Source)
+			f, err = deployment.Join(ctx, f, m.Source)
 		}
 		return f, leave, false, err
 	case err == nil && !managed:
@@ -182,25 +182,27 @@ func (m managing) start(ctx context.Context, attached bool, tell func(string)) (
 }
 
 // restartReason returns why a manager that runs is replaced; "" if it stays.
-func (m managing) restartReason(f site.Folder, st site.Status) string {
+func (m managing) restartReason(f deployment.Folder, st deployment.Status) string {
 	switch {
 	case m.looks:
 	case isOutdated(st):
 		return "the manager is an older version: starting this one"
-	case st.Background && site.Options{Target: m.Target}.Retargets(f):
+	case st.Background && deployment.Options{Target: m.Target}.Retargets(f):
 		return "the target was changed: starting the manager again"
 	}
 	return ""
 }
 
 // isOutdated reports whether this program replaces a manager that runs.
-func isOutdated(st site.Status) bool { return st.Background && site.Built().After(st.Built) }
+func isOutdated(st deployment.Status) bool {
+	return st.Background && deployment.Built().After(st.Built)
+}
 
 // checkExpiry refuses targets with which the manager would remove machines at once.
 func (m managing) checkExpiry(ctx context.Context, tell func(string)) error {
-	f, err := site.Find(m.Root, m.reference())
+	f, err := deployment.Find(m.Root, m.reference())
 	if err != nil || m.looks {
-		return nil // it is not deployed, keeps its targets, or site.Open says what is wrong
+		return nil // it is not deployed, keeps its targets, or deployment.Open says what is wrong
 	}
 	notes, err := f.CheckExpiry(ctx, m.Target)
 	for _, note := range notes {

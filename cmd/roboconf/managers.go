@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/roboconf/workbench/runtime/site"
+	"github.com/roboconf/workbench/runtime/deployment"
 )
 
 func managersCommand(s streams) *cobra.Command {
@@ -18,11 +18,11 @@ func managersCommand(s streams) *cobra.Command {
 			"Their machines went on meanwhile. On the host of a manager (manager = ssh://USER@HOST), push makes systemd or cron run this at boot.",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			root, err := site.Root(os.Getenv)
+			root, err := deployment.Root(os.Getenv)
 			if err != nil {
 				return err
 			}
-			list, wrong := site.List(root) // others may be damaged
+			list, wrong := deployment.List(root) // others may be damaged
 			for _, f := range list {
 				if f.Environment == "" {
 					continue
@@ -30,9 +30,9 @@ func managersCommand(s streams) *cobra.Command {
 				m := managing{Root: root, Source: f.Source, Environment: f.Environment, Known: true}
 				_, _, fresh, err := m.start(cmd.Context(), false, func(text string) { s.say("%s", text) })
 				if err != nil {
-					wrong = errors.Join(wrong, fmt.Errorf("%s: %w", site.In(f.Name, f.Environment), err))
+					wrong = errors.Join(wrong, fmt.Errorf("%s: %w", deployment.In(f.Name, f.Environment), err))
 				} else if fresh {
-					s.say("%s is managed again", site.In(f.Name, f.Environment))
+					s.say("%s is managed again", deployment.In(f.Name, f.Environment))
 				}
 			}
 			return wrong

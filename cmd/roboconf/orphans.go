@@ -13,7 +13,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/load"
-	"github.com/roboconf/workbench/runtime/site"
+	"github.com/roboconf/workbench/runtime/deployment"
 )
 
 func orphansCommand(s streams) *cobra.Command {
@@ -60,7 +60,7 @@ func cleanCommand(s streams) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx := cmd.Context()
 			list, wrong := orphansOf(ctx, folderOf(args))
-			var chosen []site.Orphan
+			var chosen []deployment.Orphan
 			for _, o := range list {
 				if (kept || !o.Kept) && (o.Certain || o.Deployment == lost) {
 					chosen = append(chosen, o)
@@ -87,23 +87,23 @@ func cleanCommand(s streams) *cobra.Command {
 }
 
 // orphansOf finds the orphans of a deployment. Without one, it is known by the environment of the application.
-func orphansOf(ctx context.Context, what string) ([]site.Orphan, error) {
-	root, err := site.Root(os.Getenv)
+func orphansOf(ctx context.Context, what string) ([]deployment.Orphan, error) {
+	root, err := deployment.Root(os.Getenv)
 	if err != nil {
 		return nil, err
 	}
-	f, err := site.Find(root, deployedAs(root, what))
-	if dir, environment := site.SplitReference(what); errors.Is(err, site.ErrNone) && environment != "" {
+	f, err := deployment.Find(root, deployedAs(root, what))
+	if dir, environment := deployment.SplitReference(what); errors.Is(err, deployment.ErrNone) && environment != "" {
 		var o upOptions
 		if err = o.choose(dir, environment); err == nil {
 			name := load.Dir(os.DirFS(dir), load.Options{}, nil).App.Descriptor.Name
-			f, err = site.Planned(ctx, site.Options{Root: root, Source: dir, Environment: environment, Target: o.target, Machines: o.machines}, name)
+			f, err = deployment.Planned(ctx, deployment.Options{Root: root, Source: dir, Environment: environment, Target: o.target, Machines: o.machines}, name)
 		}
 	}
 	if err != nil {
 		return nil, err
 	}
-	return site.Orphans(ctx, f)
+	return deployment.Orphans(ctx, f)
 }
 
 // checkFormat refuses a format that is neither text nor JSON.
@@ -115,12 +115,12 @@ func checkFormat(format string) error {
 }
 
 // writeOrphans prints the result of orphansOf. It returns listErr unless the list is only incomplete.
-func writeOrphans(s streams, format string, list []site.Orphan, listErr error) error {
+func writeOrphans(s streams, format string, list []deployment.Orphan, listErr error) error {
 	switch {
-	case listErr != nil && !errors.Is(listErr, site.ErrIncomplete):
+	case listErr != nil && !errors.Is(listErr, deployment.ErrIncomplete):
 		return listErr
 	case format == "json":
-		return writeJSON(s.out, append([]site.Orphan{}, list...), "")
+		return writeJSON(s.out, append([]deployment.Orphan{}, list...), "")
 	case len(list) == 0 && listErr == nil:
 		s.tell("there are none")
 	}
@@ -132,7 +132,7 @@ func writeOrphans(s streams, format string, list []site.Orphan, listErr error) e
 	return nil
 }
 
-func describeOrphan(lang diag.Language, o site.Orphan) string {
+func describeOrphan(lang diag.Language, o deployment.Orphan) string {
 	text := i18n.Text("%s %s of %s").In(lang, i18n.Say(lang, o.Kind), o.ID, o.Path)
 	add := func(says bool, more i18n.Text, args ...any) {
 		if says {

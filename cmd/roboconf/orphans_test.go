@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/roboconf/workbench/runtime/site"
+	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -24,18 +24,18 @@ func TestWrongArgumentsOfCloudCommands(t *testing.T) {
 
 // An incomplete list is printed, and never called empty.
 func TestIncompleteListOfOrphans(t *testing.T) {
-	found := []site.Orphan{{Kind: "machine", ID: "a", Path: "/db", Certain: true}}
+	found := []deployment.Orphan{{Kind: "machine", ID: "a", Path: "/db", Certain: true}}
 	for _, tt := range []struct {
 		format  string
-		list    []site.Orphan
+		list    []deployment.Orphan
 		listErr error
 		want    string
 		wantErr error
 	}{
-		{"text", found, site.ErrIncomplete, "machine a of /db\n", nil},
-		{"text", nil, site.ErrIncomplete, "", nil},
-		{"json", nil, site.ErrIncomplete, "[]\n", nil},
-		{"json", nil, site.ErrNone, "", site.ErrNone},
+		{"text", found, deployment.ErrIncomplete, "machine a of /db\n", nil},
+		{"text", nil, deployment.ErrIncomplete, "", nil},
+		{"json", nil, deployment.ErrIncomplete, "[]\n", nil},
+		{"json", nil, deployment.ErrNone, "", deployment.ErrNone},
 	} {
 		var said strings.Builder
 		err := writeOrphans(streams{out: &said, err: &said}, tt.format, tt.list, tt.listErr)

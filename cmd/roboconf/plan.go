@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/roboconf/workbench/runtime/site"
+	"github.com/roboconf/workbench/runtime/deployment"
 )
 
 func planCommand(s streams) *cobra.Command {
@@ -31,7 +31,7 @@ func diffCommand(s streams) *cobra.Command {
 
 // planning completes a command that shows the plan of a push.
 func planning(s streams, o upOptions, cmd *cobra.Command) *cobra.Command {
-	o.plan, o.beat, o.grace = true, hostBeat, site.Grace
+	o.plan, o.beat, o.grace = true, hostBeat, deployment.Grace
 	to := ""
 	cmd.Args = cobra.MaximumNArgs(1)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error { return o.push(cmd, s, folderOf(args), to, false) }
@@ -53,7 +53,7 @@ func destroyCommand(s streams) *cobra.Command {
 		Example: "  roboconf destroy samples/lamp --at staging",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if _, environment := site.SplitReference(folderOf(args)); environment == "" {
+			if _, environment := deployment.SplitReference(folderOf(args)); environment == "" {
 				return errors.New("name an environment with --at; roboconf down removes what runs on this host")
 			}
 			return takeDown(cmd, s, args, volumes)

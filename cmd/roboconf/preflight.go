@@ -15,9 +15,9 @@ import (
 	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/managerd/template"
-	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/embedded"
 	"github.com/roboconf/workbench/tui"
@@ -27,7 +27,7 @@ import (
 // preflight checks where an application can be deployed from this host, what is missing, and the plan. It changes
 // nothing.
 func preflight(ctx context.Context, dir string) (live.Preflight, error) {
-	root, err := site.Root(os.Getenv)
+	root, err := deployment.Root(os.Getenv)
 	if err != nil {
 		return live.Preflight{}, err
 	}
@@ -48,12 +48,12 @@ func preflight(ctx context.Context, dir string) (live.Preflight, error) {
 		machines string
 		place    live.Destination
 	}{
-		{site.Containers, live.Destination{Lab: "containers", Title: "Containers of this host", Needs: []live.Requirement{engine}}},
-		{site.Processes, live.Destination{Lab: "processes", Title: "Processes of this host, simulated recipes", Needs: []live.Requirement{{Name: "this host", Found: "nothing else is needed"}}}},
+		{deployment.Containers, live.Destination{Lab: "containers", Title: "Containers of this host", Needs: []live.Requirement{engine}}},
+		{deployment.Processes, live.Destination{Lab: "processes", Title: "Processes of this host, simulated recipes", Needs: []live.Requirement{{Name: "this host", Found: "nothing else is needed"}}}},
 	} {
 		place := p.place
 		if place.Ready() {
-			changes, targets, err := site.Foresee(ctx, site.Options{Root: root, Source: dir, Machines: p.machines})
+			changes, targets, err := deployment.Foresee(ctx, deployment.Options{Root: root, Source: dir, Machines: p.machines})
 			if refused := (&template.Refused{}); errors.As(err, &refused) {
 				return live.Preflight{}, err
 			}
@@ -67,7 +67,7 @@ func preflight(ctx context.Context, dir string) (live.Preflight, error) {
 	}
 	if there != "" || unknown != "" {
 		var deployed tui.Lab
-		if f, err := site.Find(root, dir); err == nil {
+		if f, err := deployment.Find(root, dir); err == nil {
 			deployed = new(labs).labOf(f)
 		}
 		out.Destinations = withDeployedLab(out.Destinations, deployed, there, unknown)
@@ -83,7 +83,7 @@ func preflight(ctx context.Context, dir string) (live.Preflight, error) {
 // withoutFile returns the environments in which this host manages an application, but whose files are gone.
 func withoutFile(root, dir string) (names []string) {
 	known := append(environment.List(dir), "")
-	deployments, _ := site.List(root) // roboconf status reports the damaged ones
+	deployments, _ := deployment.List(root) // roboconf status reports the damaged ones
 	for _, f := range deployments {
 		if sameFolder(f.Source, dir) && !slices.Contains(known, f.Environment) {
 			known, names = append(known, f.Environment), append(names, f.Environment)
@@ -95,14 +95,14 @@ func withoutFile(root, dir string) (names []string) {
 // lostEnvironment describes a deployment without its file, and what to do about it.
 func lostEnvironment(ctx context.Context, root, dir, name string) live.Destination {
 	place := live.Destination{Lab: name, Environment: name, Title: name + ": deployed, but its file is gone"}
-	place.There, place.Unknown = thereAlready(ctx, root, site.In(dir, name))
+	place.There, place.Unknown = thereAlready(ctx, root, deployment.In(dir, name))
 	place.Off = fmt.Sprintf("To open it, restore %s. To end it, run: %s",
-		config.Path(config.Environments, name), shellword.Join("roboconf", "down", site.In(dir, name)))
+		config.Path(config.Environments, name), shellword.Join("roboconf", "down", deployment.In(dir, name)))
 	return place
 }
 
 // planLines returns the lines of a plan, and how many of them are no steps.
-func planLines(c site.Changes) (lines []string, remarks int) {
+func planLines(c deployment.Changes) (lines []string, remarks int) {
 	lines = c.Lines()
 	return lines, len(lines) - c.Doable()
 }
@@ -133,7 +133,7 @@ const answering = 3 * time.Second
 // inEnvironment checks the hosts of an environment, and returns the plan.
 func inEnvironment(ctx context.Context, root, dir, name string) live.Destination {
 	place := live.Destination{Lab: name, Environment: name, Title: name}
-	place.There, place.Unknown = thereAlready(ctx, root, site.In(dir, name))
+	place.There, place.Unknown = thereAlready(ctx, root, deployment.In(dir, name))
 	o := upOptions{}
 	err := o.choose(dir, name)
 	var r *remoteApplication
@@ -161,12 +161,12 @@ func inEnvironment(ctx context.Context, root, dir, name string) live.Destination
 	if !place.Ready() || place.There != "" || place.Unknown != "" { // the plan is computed when it is opened
 		return place
 	}
-	changes, _, err := site.Foresee(ctx, site.Options{Root: root, Source: dir, Environment: name, Target: o.target, Machines: o.machines})
+	changes, _, err := deployment.Foresee(ctx, deployment.Options{Root: root, Source: dir, Environment: name, Target: o.target, Machines: o.machines})
 	if err != nil {
 		place.Off = err.Error()
 	}
 	place.Steps, place.Remarks = planLines(changes)
-	place.Foreseen = foreseeIn(dir, name)(ctx, site.View{})
+	place.Foreseen = foreseeIn(dir, name)(ctx, deployment.View{})
 	return place
 }
 
@@ -174,9 +174,9 @@ func inEnvironment(ctx context.Context, root, dir, name string) live.Destination
 // files may be those of others.
 func (o upOptions) reach(ctx context.Context, named bool) (where string, needs []live.Requirement) {
 	switch o.machines {
-	case site.Processes:
+	case deployment.Processes:
 		return "processes of this host", []live.Requirement{{Name: "this host", Found: "nothing else is needed"}}
-	case site.Containers:
+	case deployment.Containers:
 		where, need := reachEngine(ctx, o.target)
 		return where, []live.Requirement{need}
 	}
@@ -190,7 +190,7 @@ func (o upOptions) reach(ctx context.Context, named bool) (where string, needs [
 			places, needs = append(places, place), append(needs, need)
 			continue
 		}
-		if open := site.Clouds[name]; open != nil && far[name] == nil {
+		if open := deployment.Clouds[name]; open != nil && far[name] == nil {
 			far[name] = open()
 		}
 		place := cmp.Or(properties["embedded.ip"], name)
@@ -198,7 +198,7 @@ func (o upOptions) reach(ctx context.Context, named bool) (where string, needs [
 		if !named && hasSecrets(properties) {
 			need.Lacks, need.Cure = "the target has secrets, which are not read here", "roboconf push --to "+shellword.Join(o.environment)
 		} else if err := probe(ctx, far, properties, named); err != nil {
-			if site.Clouds[name] == nil || target.ClassOf(err) != target.Quota { // a full cloud can be used by a plan without new machines
+			if deployment.Clouds[name] == nil || target.ClassOf(err) != target.Quota { // a full cloud can be used by a plan without new machines
 				need.Lacks, need.Cure = err.Error(), "check .roboconf/targets"
 			}
 		}
@@ -212,7 +212,7 @@ func (o upOptions) reach(ctx context.Context, named bool) (where string, needs [
 
 // quotaNeeds returns the quotas of a target. One lacks if it has no room for another machine.
 func quotaNeeds(ctx context.Context, far target.Limited, properties map[string]string) (needs []live.Requirement) {
-	known, err := site.Reveal(properties)
+	known, err := deployment.Reveal(properties)
 	var usages []target.Usage
 	if err == nil {
 		usages, err = far.Usages(ctx, known)
@@ -236,7 +236,7 @@ func quotaNeeds(ctx context.Context, far target.Limited, properties map[string]s
 // reachEngine checks the container engine of a target.
 func reachEngine(ctx context.Context, properties map[string]string) (where string, need live.Requirement) {
 	from := docker.HostDiscovery()
-	from.Known = properties[site.EndpointKey]
+	from.Known = properties[deployment.EndpointKey]
 	e, err := docker.Connect(ctx, from, "")
 	if err == nil {
 		defer e.Close()
@@ -255,7 +255,7 @@ func hasSecrets(properties map[string]string) bool {
 
 // probe checks a target. With strict, warnings about hosts count too.
 func probe(ctx context.Context, far target.Several, properties map[string]string, strict bool) error {
-	known, err := site.Reveal(properties)
+	known, err := deployment.Reveal(properties)
 	if err != nil {
 		return err
 	}
@@ -273,23 +273,23 @@ func probe(ctx context.Context, far target.Several, properties map[string]string
 // thereAlready describes the deployment of a folder on this host; "" if there is none. unknown is the reason if that
 // cannot be found out.
 func thereAlready(ctx context.Context, root, dir string) (there, unknown string) {
-	f, err := site.Find(root, dir)
-	if errors.Is(err, site.ErrNone) {
+	f, err := deployment.Find(root, dir)
+	if errors.Is(err, deployment.ErrNone) {
 		return "", ""
 	} else if err != nil {
 		return "", err.Error()
 	}
 	ctx, cancel := context.WithTimeout(ctx, answering)
 	defer cancel()
-	return describeAnswer(site.ReadStatus(ctx, f))
+	return describeAnswer(deployment.ReadStatus(ctx, f))
 }
 
 // describeAnswer is thereAlready for the answer of a manager.
-func describeAnswer(st site.Status, err error) (there, unknown string) {
+func describeAnswer(st deployment.Status, err error) (there, unknown string) {
 	switch {
 	case err == nil:
 		return describeStatus(st), ""
-	case errors.Is(err, site.ErrNone):
+	case errors.Is(err, deployment.ErrNone):
 		return "", ""
 	case errors.Is(err, context.DeadlineExceeded):
 		return "", "its manager did not answer in time"
@@ -297,7 +297,7 @@ func describeAnswer(st site.Status, err error) (there, unknown string) {
 	return "", err.Error()
 }
 
-func describeStatus(st site.Status) string {
+func describeStatus(st deployment.Status) string {
 	if !st.Running {
 		return "its manager is not running, so the states are not known"
 	}

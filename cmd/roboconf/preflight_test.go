@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/managerd/template"
-	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/samples"
 	"github.com/roboconf/workbench/tui/live"
 )
@@ -106,15 +106,15 @@ func TestEnvironmentsInPreflight(t *testing.T) {
 // Only an answer of the manager's host shows that an application is not deployed there.
 func TestSilentManagerIsNotAnEmptyEnvironment(t *testing.T) {
 	for _, tt := range []struct {
-		status         site.Status
+		status         deployment.Status
 		err            error
 		there, unknown string
 	}{
-		{site.Status{Running: true}, nil, "0 of 0 instances started", ""},
-		{site.Status{}, nil, "the states are not known", ""},
-		{site.Status{}, site.ErrNone, "", ""},
-		{site.Status{}, context.DeadlineExceeded, "", "did not answer in time"},
-		{site.Status{}, errors.New("exit status 255"), "", "exit status 255"},
+		{deployment.Status{Running: true}, nil, "0 of 0 instances started", ""},
+		{deployment.Status{}, nil, "the states are not known", ""},
+		{deployment.Status{}, deployment.ErrNone, "", ""},
+		{deployment.Status{}, context.DeadlineExceeded, "", "did not answer in time"},
+		{deployment.Status{}, errors.New("exit status 255"), "", "exit status 255"},
 	} {
 		there, unknown := describeAnswer(tt.status, tt.err)
 		like := func(got, want string) bool { return strings.Contains(got, want) && (got == "") == (want == "") }
@@ -147,7 +147,7 @@ func TestEnvironmentWithoutItsFile(t *testing.T) {
 	if err := os.CopyFS(dir, os.DirFS(filepath.Join("..", "..", "samples", "hello"))); err != nil {
 		t.Fatal(err)
 	}
-	m := managing{Source: dir, Environment: "gone", Machines: site.Processes, Recipes: site.Pretend}
+	m := managing{Source: dir, Environment: "gone", Machines: deployment.Processes, Recipes: deployment.Pretend}
 	run, err := (&labs{attached: true}).connect(t.Context(), m, func(string) {})
 	if err != nil {
 		t.Fatal(err)

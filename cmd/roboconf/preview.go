@@ -11,8 +11,8 @@ import (
 
 	"github.com/roboconf/workbench/cmd/roboconf/lab"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment/remote"
-	"github.com/roboconf/workbench/runtime/site"
 )
 
 // previewWord makes the plan for a draft, for the workbench on another host.
@@ -39,7 +39,7 @@ func preview(ctx context.Context, files, environment string) (p lab.Pending, err
 	if err := o.choose(files, environment); err != nil {
 		return p, err
 	}
-	root, err := site.Root(os.Getenv)
+	root, err := deployment.Root(os.Getenv)
 	if err != nil {
 		return p, err
 	}
@@ -48,14 +48,14 @@ func preview(ctx context.Context, files, environment string) (p lab.Pending, err
 	if isDraft {
 		options.Draft, options.Unadmitted = files, true
 	}
-	f, st, err := site.FindManager(ctx, root, "", site.In(dir, environment))
+	f, st, err := deployment.FindManager(ctx, root, "", deployment.In(dir, environment))
 	if errors.Is(err, api.ErrUnresponsive) {
 		return p, err
 	}
 	if p.Outdated = isOutdated(st); err != nil || isDraft || p.Outdated || options.Retargets(f) {
-		p.Forecast, err = site.ReadForecast(ctx, options)
+		p.Forecast, err = deployment.ReadForecast(ctx, options)
 	} else if err = f.Fits(o.machines, o.recipes); err == nil {
-		p.Proposal, err = site.Propose(ctx, f, false)
+		p.Proposal, err = deployment.Propose(ctx, f, false)
 	}
 	return p, err
 }

@@ -12,12 +12,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment/remote"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/manager/operation"
-	"github.com/roboconf/workbench/runtime/site"
 )
 
 // confirmHelp is the paragraph of the help of commands that have --confirm.
@@ -93,12 +93,12 @@ func runsScripts(op manager.Op) bool {
 type guarded struct {
 	environment string
 	protected   bool
-	status      func(context.Context) (site.Status, error)
+	status      func(context.Context) (deployment.Status, error)
 }
 
 // siteToChange returns the deployment that a command with --site changes, after the questions of its environment. In
 // the folder of another application, the only deployment of this host is not taken for the one that is meant.
-func siteToChange(cmd *cobra.Command, s streams, args []string) (site.Folder, error) {
+func siteToChange(cmd *cobra.Command, s streams, args []string) (deployment.Folder, error) {
 	named := siteFlag(cmd).Value.String()
 	f, err := theSite(named)
 	if err != nil {
@@ -113,20 +113,20 @@ func siteToChange(cmd *cobra.Command, s streams, args []string) (site.Folder, er
 }
 
 // nameImplied names the environment that a command changes, if the user did not. named is what the user wrote.
-func nameImplied(s streams, named string, f site.Folder) {
-	if _, environment := site.SplitReference(named); environment == "" && f.Environment != "" {
+func nameImplied(s streams, named string, f deployment.Folder) {
+	if _, environment := deployment.SplitReference(named); environment == "" && f.Environment != "" {
 		s.say("no environment was named: this acts on %s in %s", f.Name, f.Environment)
 	}
 }
 
 // confirmHere asks before a command harms a deployment whose manager runs on this host.
-func confirmHere(cmd *cobra.Command, s streams, args []string, f site.Folder) error {
+func confirmHere(cmd *cobra.Command, s streams, args []string, f deployment.Folder) error {
 	if f.Environment == "" {
 		return nil
 	}
 	g := guarded{
 		environment: f.Environment, protected: f.Protected(),
-		status: func(ctx context.Context) (site.Status, error) { return site.ReadStatus(ctx, f) },
+		status: func(ctx context.Context) (deployment.Status, error) { return deployment.ReadStatus(ctx, f) },
 	}
 	_, err := g.confirm(cmd, s, args)
 	return err
@@ -174,7 +174,7 @@ func (g guarded) ask(ctx context.Context, s streams, h harm, terminal *os.File) 
 	if h.destroys {
 		st, err := g.status(ctx)
 		switch {
-		case errors.Is(err, site.ErrNone):
+		case errors.Is(err, deployment.ErrNone):
 			return g.environment, nil // only what a manager on another host left is removed
 		case err != nil:
 			s.say("its instances cannot be listed: %v", err)
@@ -187,7 +187,7 @@ func (g guarded) ask(ctx context.Context, s streams, h harm, terminal *os.File) 
 }
 
 // destroyPlan returns the steps that remove an application, children first.
-func destroyPlan(st site.Status, look styles) []string {
+func destroyPlan(st deployment.Status, look styles) []string {
 	lines := []string{fmt.Sprintf("%s in %s: these steps will be done:", st.Name, st.Environment)}
 	for _, i := range slices.Backward(st.Instances) {
 		step := "undeploy"

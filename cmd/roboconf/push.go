@@ -11,16 +11,16 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/environment/remote"
-	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/embedded"
 	"github.com/roboconf/workbench/runtime/target/local"
 )
 
 func pushCommand(s streams) *cobra.Command {
-	o := upOptions{until: "started", beat: hostBeat, grace: site.Grace, format: "text"}
+	o := upOptions{until: "started", beat: hostBeat, grace: deployment.Grace, format: "text"}
 	to, yes := "", false
 	cmd := &cobra.Command{
 		Use:   "push [DIR] --to ENVIRONMENT",
@@ -145,7 +145,7 @@ func (o *upOptions) choose(dir, name string) error {
 	if err := checkAllowedHere(dir, e); err != nil {
 		return err
 	}
-	o.environment, o.target, o.recipes = name, e.Target, site.Run
+	o.environment, o.target, o.recipes = name, e.Target, deployment.Run
 	return nil
 }
 
@@ -155,20 +155,20 @@ func machinesOf(environment map[string]string) (string, error) {
 	for _, properties := range target.Each(environment) {
 		handler := strings.ToLower(properties["handler"])
 		used[handler] = true
-		clouds = clouds || site.Clouds[handler] != nil
+		clouds = clouds || deployment.Clouds[handler] != nil
 	}
 	mixed := clouds || used[embedded.Name] && used[docker.Name]
 	for element, properties := range target.Each(environment) {
 		handler := strings.ToLower(properties["handler"])
-		own, known := map[string]string{embedded.Name: site.Hosts, docker.Name: site.Containers, local.Name: site.Processes}[handler]
-		if site.Clouds[handler] != nil || mixed && (own == site.Hosts || own == site.Containers) {
-			own, known = site.Cloud, true
+		own, known := map[string]string{embedded.Name: deployment.Hosts, docker.Name: deployment.Containers, local.Name: deployment.Processes}[handler]
+		if deployment.Clouds[handler] != nil || mixed && (own == deployment.Hosts || own == deployment.Containers) {
+			own, known = deployment.Cloud, true
 		}
 		switch {
 		case !known:
 			return "", fmt.Errorf("its target has the handler %q; use %s for hosts, %s for a container engine, %s for processes, %s for clouds", handler,
-				embedded.Name, docker.Name, local.Name, strings.Join(slices.Sorted(maps.Keys(site.Clouds)), ", "))
-		case element != "" && own != site.Cloud && own != site.Hosts:
+				embedded.Name, docker.Name, local.Name, strings.Join(slices.Sorted(maps.Keys(deployment.Clouds)), ", "))
+		case element != "" && own != deployment.Cloud && own != deployment.Hosts:
 			return "", fmt.Errorf("%s has a target of its own; that is only possible for hosts and machines of clouds, and for containers beside those", element)
 		case kind == "":
 			kind = own

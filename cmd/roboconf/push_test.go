@@ -5,18 +5,18 @@ import (
 	"testing"
 	"time"
 
-	"github.com/roboconf/workbench/runtime/site"
+	"github.com/roboconf/workbench/runtime/deployment"
 )
 
 // Beside a cloud, machines can be hosts or containers. Without one, an environment has one kind.
 func TestMachinesOfEnvironment(t *testing.T) {
 	supportClouds()
 	for _, tt := range []struct{ first, second, want, wrong string }{
-		{"embedded", "embedded", site.Hosts, ""},
-		{"iaas-ec2", "docker", site.Cloud, ""},
-		{"docker", "iaas-azure", site.Cloud, ""},
-		{"embedded", "iaas-ec2", site.Cloud, ""},
-		{"docker", "embedded", site.Cloud, ""},
+		{"embedded", "embedded", deployment.Hosts, ""},
+		{"iaas-ec2", "docker", deployment.Cloud, ""},
+		{"docker", "iaas-azure", deployment.Cloud, ""},
+		{"embedded", "iaas-ec2", deployment.Cloud, ""},
+		{"docker", "embedded", deployment.Cloud, ""},
 		{"local", "embedded", "", "cannot be combined"},
 		{"iaas-ec2", "local", "", "target of its own"},
 		{"docker", "docker", "", "target of its own"},
@@ -31,11 +31,11 @@ func TestMachinesOfEnvironment(t *testing.T) {
 
 func TestQuestionOfBackNamesTheVersion(t *testing.T) {
 	o := upOptions{back: true, confirm: "Return to the last good version?"}
-	v := &site.Version{Applied: time.Date(2026, 3, 2, 8, 30, 5, 0, time.Local)}
-	if got := o.question(site.Proposal{Version: v}); got != "Return to the version of 2026-03-02 08:30:05?" {
+	v := &deployment.Version{Applied: time.Date(2026, 3, 2, 8, 30, 5, 0, time.Local)}
+	if got := o.question(deployment.Proposal{Version: v}); got != "Return to the version of 2026-03-02 08:30:05?" {
 		t.Error(got)
 	}
-	if got := o.question(site.Proposal{}); got != o.confirm {
+	if got := o.question(deployment.Proposal{}); got != o.confirm {
 		t.Errorf("with an older manager: %s", got)
 	}
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/cmd/roboconf/lab"
+	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment/remote"
-	"github.com/roboconf/workbench/runtime/site"
 )
 
 // reachWord starts the manager of an application, if none runs, and describes the deployment to the workbench on another host.
@@ -29,11 +29,11 @@ func reachCommand(s streams) *cobra.Command {
 			if err := o.choose(args[0], args[1]); err != nil {
 				return err
 			}
-			root, err := site.Root(os.Getenv)
+			root, err := deployment.Root(os.Getenv)
 			if err != nil {
 				return err
 			}
-			m := managing{Root: root, Source: args[0], Environment: args[1], Target: o.target, Machines: o.machines, Recipes: site.Run}
+			m := managing{Root: root, Source: args[0], Environment: args[1], Target: o.target, Machines: o.machines, Recipes: deployment.Run}
 			m.looks = os.Getenv(remote.LooksVariable) == "true"
 			f, _, _, err := m.start(cmd.Context(), false, func(text string) { _ = out.Encode(opening{Text: text}) })
 			if err != nil {
@@ -75,7 +75,7 @@ func (r *remoteApplication) ask(ctx context.Context, tell func(string), command 
 }
 
 // reach starts the manager, if none runs, and connects to it. With r.Looks, a deployment gets nothing from this host.
-func (r *remoteApplication) reach(ctx context.Context, tell func(string)) (site.Folder, error) {
+func (r *remoteApplication) reach(ctx context.Context, tell func(string)) (deployment.Folder, error) {
 	st, err := r.look(ctx)
 	switch {
 	case err != nil:
@@ -85,11 +85,11 @@ func (r *remoteApplication) reach(ctx context.Context, tell func(string)) (site.
 		_, err = r.prepare(ctx, true, tell)
 	}
 	if err != nil {
-		return site.Folder{}, err
+		return deployment.Folder{}, err
 	}
 	last, err := r.ask(ctx, tell, reachWord, r.filesIn(st), r.env.Name)
 	if err != nil {
-		return site.Folder{}, err
+		return deployment.Folder{}, err
 	}
 	socket, err := r.Forward(ctx, last.Reached.Socket)
 	return last.Reached.Folder(socket), err
@@ -100,7 +100,7 @@ func (r *remoteApplication) open(
 	ctx context.Context, in lab.Environment, tell func(string), shell ...string,
 ) (*lab.Run, error) {
 	r.Quiet = true
-	run, err := lab.Open(ctx, func(ctx context.Context, tell func(string)) (site.Folder, func() error, error) {
+	run, err := lab.Open(ctx, func(ctx context.Context, tell func(string)) (deployment.Folder, func() error, error) {
 		f, err := r.reach(ctx, tell)
 		return f, func() error { r.Close(); return nil }, err
 	}, tell, shell...)
@@ -108,7 +108,7 @@ func (r *remoteApplication) open(
 		r.Close()
 		return nil, err
 	}
-	in.Name = site.In(r.dir, r.env.Name)
+	in.Name = deployment.In(r.dir, r.env.Name)
 	in.Preview = func(ctx context.Context) (p lab.Pending, err error) {
 		err = r.withPresentFiles(func(now *remoteApplication) error { p, err = now.preview(ctx); return err })
 		return p, err
@@ -120,7 +120,7 @@ func (r *remoteApplication) open(
 		defer r.Close()
 		r.Confirmed = r.env.Name // the workbench has asked
 		said, err := r.Run(ctx, remote.Nothing, "down", r.reference()).CombinedOutput()
-		if err != nil && !(strings.Contains(string(said), site.Unclean) && r.absent(ctx)) {
+		if err != nil && !(strings.Contains(string(said), deployment.Unclean) && r.absent(ctx)) {
 			return fmt.Errorf("%w: %s", err, strings.TrimSpace(string(said)))
 		}
 		for line := range strings.Lines(string(said)) {
@@ -163,5 +163,5 @@ func (r *remoteApplication) there(ctx context.Context) (there, unknown string) {
 // absent reports whether the host of the manager says that the application is not deployed. No answer is not enough: files and key are removed then.
 func (r *remoteApplication) absent(ctx context.Context) bool {
 	said, err := r.Run(ctx, remote.Nothing, "status", "--format=json", r.reference()).CombinedOutput()
-	return err != nil && (strings.Contains(string(said), site.ErrNone.Error()) || strings.Contains(string(said), "roboconf is not on this host"))
+	return err != nil && (strings.Contains(string(said), deployment.ErrNone.Error()) || strings.Contains(string(said), "roboconf is not on this host"))
 }

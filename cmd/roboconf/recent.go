@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/lifecycle"
-	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/tui"
 )
 
@@ -53,13 +53,13 @@ func (p userConfig) recent(ctx context.Context) (list []tui.Recent) {
 		}
 		return &list[at]
 	}
-	deployments, _ := site.List(p.sites) // roboconf status reports the damaged ones
+	deployments, _ := deployment.List(p.sites) // roboconf status reports the damaged ones
 	for _, f := range deployments {
 		if isFolder(f.Source) != nil {
 			continue
 		}
 		ctx, cancel := context.WithTimeout(ctx, answering)
-		st, err := site.ReadStatus(ctx, f)
+		st, err := deployment.ReadStatus(ctx, f)
 		cancel()
 		if err == nil && !slices.ContainsFunc(st.Instances, isDeployed) {
 			continue
@@ -76,7 +76,7 @@ func (p userConfig) recent(ctx context.Context) (list []tui.Recent) {
 	return list
 }
 
-func isDeployed(i site.Instance) bool { return i.State != lifecycle.NotDeployed }
+func isDeployed(i deployment.Instance) bool { return i.State != lifecycle.NotDeployed }
 
 // sameFolder reports whether two paths lead to the same folder, also through links.
 func sameFolder(a, b string) bool {

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/model"
-	"github.com/roboconf/workbench/runtime/site"
+	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/simulator/rehearsal"
 	"github.com/roboconf/workbench/simulator/whatif"
@@ -17,12 +17,12 @@ import (
 const rehearsing = 2 * time.Second
 
 // rehearse simulates what a push of a folder would do, see package rehearsal. now is the deployment; the zero value if there is none.
-func rehearse(ctx context.Context, s streams, dir, environment string, restart bool, now site.View) (rehearsal.Result, error) {
+func rehearse(ctx context.Context, s streams, dir, environment string, restart bool, now deployment.View) (rehearsal.Result, error) {
 	app, settings, err := runnable(s, dir)
 	if err != nil {
 		return rehearsal.Result{}, err
 	}
-	t, err := site.ReadTemplate(dir, environment)
+	t, err := deployment.ReadTemplate(dir, environment)
 	if err != nil {
 		return rehearsal.Result{}, err
 	}
@@ -43,8 +43,8 @@ func rehearse(ctx context.Context, s streams, dir, environment string, restart b
 }
 
 // foreseeIn returns what says for the terminal what a push of a folder will do; nil if that is not known.
-func foreseeIn(dir, environment string) func(context.Context, site.View) []string {
-	return func(ctx context.Context, now site.View) []string {
+func foreseeIn(dir, environment string) func(context.Context, deployment.View) []string {
+	return func(ctx context.Context, now deployment.View) []string {
 		r, err := rehearse(ctx, streams{err: io.Discard}, dir, environment, false, now)
 		if err != nil {
 			return nil
@@ -56,8 +56,8 @@ func foreseeIn(dir, environment string) func(context.Context, site.View) []strin
 var errSeen = errors.New("that was enough")
 
 // viewOf returns the present state of a managed deployment.
-func viewOf(ctx context.Context, f site.Folder) (now site.View, err error) {
-	err = site.Watch(ctx, f, func(v site.View) error { now = v; return errSeen })
+func viewOf(ctx context.Context, f deployment.Folder) (now deployment.View, err error) {
+	err = deployment.Watch(ctx, f, func(v deployment.View) error { now = v; return errSeen })
 	if errors.Is(err, errSeen) {
 		err = nil
 	}
@@ -65,11 +65,11 @@ func viewOf(ctx context.Context, f site.Folder) (now site.View, err error) {
 }
 
 // foresee prints what the plan for an environment will do. It is no reason to stop when that cannot be said.
-func (w *upWriter) foresee(ctx context.Context, dir, environment string, restart bool, p site.Summary, find func() (site.Folder, error)) {
+func (w *upWriter) foresee(ctx context.Context, dir, environment string, restart bool, p deployment.Summary, find func() (deployment.Folder, error)) {
 	if p.Empty {
 		return
 	}
-	var now site.View
+	var now deployment.View
 	if !p.New {
 		f, err := find()
 		if err == nil {

@@ -16,12 +16,12 @@ import (
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/environment/remote"
 	"github.com/roboconf/workbench/runtime/managerd/preferences"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/platform/price"
-	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/embedded"
 	"github.com/roboconf/workbench/runtime/target/local"
@@ -43,7 +43,7 @@ func remoteIn(dir, name string) (*remoteApplication, error) {
 		return nil, err
 	}
 	if strings.EqualFold(e.Target["handler"], local.Name) { // recipes of the model would run there
-		return nil, fmt.Errorf("%s: its machines would be processes of %s, the host of its manager; use hosts or a container engine", site.In(dir, name), e.Manager)
+		return nil, fmt.Errorf("%s: its machines would be processes of %s, the host of its manager; use hosts or a container engine", deployment.In(dir, name), e.Manager)
 	}
 	r := &remoteApplication{dir: dir, env: e, name: load.Dir(os.DirFS(dir), load.Options{}, nil).App.Descriptor.Name}
 	if r.name == "" {
@@ -57,7 +57,7 @@ func remoteIn(dir, name string) (*remoteApplication, error) {
 }
 
 // reference names the application on the host of its manager.
-func (r *remoteApplication) reference() string { return site.In(r.name, r.env.Name) }
+func (r *remoteApplication) reference() string { return deployment.In(r.name, r.env.Name) }
 
 // hosts returns the targets whose machines are hosts, which the manager reaches with a key of its own.
 func (r *remoteApplication) hosts() (list []map[string]string) {
@@ -85,7 +85,7 @@ func (r *remoteApplication) filesIn(st remote.State) string {
 // Managers there keep theirs.
 func (r *remoteApplication) install(ctx context.Context, tell func(string)) (remote.State, error) {
 	st, err := r.look(ctx)
-	own := fmt.Sprintf("program-%010d", site.Built().Unix())
+	own := fmt.Sprintf("program-%010d", deployment.Built().Unix())
 	if err != nil || own <= st.Program { // a newer one is never replaced
 		return st, err
 	}
@@ -105,11 +105,11 @@ func (r *remoteApplication) install(ctx context.Context, tell func(string)) (rem
 
 // look returns what the host of the manager has.
 func (r *remoteApplication) look(ctx context.Context) (remote.State, error) {
-	root, err := site.Root(os.Getenv)
+	root, err := deployment.Root(os.Getenv)
 	if err != nil {
 		return remote.State{}, err
 	}
-	if f, err := site.Find(root, site.In(r.dir, r.env.Name)); err == nil {
+	if f, err := deployment.Find(root, deployment.In(r.dir, r.env.Name)); err == nil {
 		return remote.State{}, fmt.Errorf("%s runs with a manager on this host; first end that with roboconf down %s",
 			r.reference(), f.Domain)
 	}

@@ -14,10 +14,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/manager/operation"
 	"github.com/roboconf/workbench/runtime/managerd/store"
-	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/tui/theme"
 )
 
@@ -61,13 +61,13 @@ func (o rulesOptions) run(ctx context.Context, s streams, args []string) error {
 	if err != nil {
 		return err
 	}
-	a, err := site.ReadAutomation(ctx, f)
+	a, err := deployment.ReadAutomation(ctx, f)
 	if err != nil {
 		return err
 	}
 	var past []store.Record
 	if o.history > 0 {
-		if past, err = site.PastCommands(ctx, f, o.history, o.page); err != nil {
+		if past, err = deployment.PastCommands(ctx, f, o.history, o.page); err != nil {
 			return err
 		}
 	}
@@ -188,8 +188,8 @@ func runCommand(s streams) *cobra.Command {
 	return cmd
 }
 
-func planRun(ctx context.Context, s streams, f site.Folder, name string, given map[string]string) error {
-	lines, err := site.Preview(ctx, f, name, given)
+func planRun(ctx context.Context, s streams, f deployment.Folder, name string, given map[string]string) error {
+	lines, err := deployment.Preview(ctx, f, name, given)
 	if err != nil {
 		return fmt.Errorf("run %s: %w", name, err)
 	}
@@ -200,14 +200,14 @@ func planRun(ctx context.Context, s streams, f site.Folder, name string, given m
 }
 
 // run runs a command and follows it to its end.
-func (o runOptions) run(ctx context.Context, s streams, f site.Folder, op manager.RunCommand) error {
+func (o runOptions) run(ctx context.Context, s streams, f deployment.Folder, op manager.RunCommand) error {
 	s = s.cleaned()
-	run, err := site.RunCommand(ctx, f, op)
+	run, err := deployment.RunCommand(ctx, f, op)
 	for _, l := range run.Lines {
 		fmt.Fprintln(s.out, l)
 	}
 	switch {
-	case errors.Is(err, site.ErrCommandFailed):
+	case errors.Is(err, deployment.ErrCommandFailed):
 		return errProblems
 	case err != nil:
 		return err
@@ -221,10 +221,10 @@ func (o runOptions) run(ctx context.Context, s streams, f site.Folder, op manage
 }
 
 // await waits for the states that a run of a command has requested, and prints the result.
-func (o runOptions) await(ctx context.Context, s streams, f site.Folder, id string) error {
+func (o runOptions) await(ctx context.Context, s streams, f deployment.Folder, id string) error {
 	within, cancel := context.WithTimeout(ctx, o.wait)
 	defer cancel()
-	open, err := site.AwaitResult(within, f, id)
+	open, err := deployment.AwaitResult(within, f, id)
 	of := selectorOf(f.Source, f.Environment)
 	switch {
 	case err != nil && ctx.Err() == nil && within.Err() != nil:
@@ -236,7 +236,7 @@ func (o runOptions) await(ctx context.Context, s streams, f site.Folder, id stri
 		fmt.Fprintln(s.out, "all requested states are reached")
 		return nil
 	}
-	st, err := site.ReadStatus(ctx, f)
+	st, err := deployment.ReadStatus(ctx, f)
 	if err != nil {
 		return err
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/docker"
-	"github.com/roboconf/workbench/runtime/site"
+	"github.com/roboconf/workbench/runtime/deployment"
 )
 
 func shellCommand(s streams) *cobra.Command {
@@ -40,7 +40,7 @@ type exitCode int
 
 func (e exitCode) Error() string { return fmt.Sprintf("exit code %d", int(e)) }
 
-func shell(ctx context.Context, s streams, f site.Folder, path string, command []string) error {
+func shell(ctx context.Context, s streams, f deployment.Folder, path string, command []string) error {
 	t := docker.Terminal{In: s.in, Out: s.out, Err: s.err}
 	if in, out := terminalOf(s.in), terminalOf(s.out); in != nil && out != nil {
 		t.Size = func() (int, int) {
@@ -54,7 +54,7 @@ func shell(ctx context.Context, s streams, f site.Folder, path string, command [
 		signal.Notify(resized, resizes...)
 		defer signal.Stop(resized)
 		t.Resized = merged(ctx, resized)
-		if f.Record.Machines == site.Processes {
+		if f.Record.Machines == deployment.Processes {
 			ctx = context.WithoutCancel(ctx) // Ctrl-C is handled by the program in the shell
 		} else { // a container handles every key itself
 			was, err := term.MakeRaw(in.Fd())
@@ -64,7 +64,7 @@ func shell(ctx context.Context, s streams, f site.Folder, path string, command [
 			defer func() { _ = term.Restore(in.Fd(), was) }() // there is nothing else to try
 		}
 	}
-	code, err := site.Shell(ctx, f, path, t, command...)
+	code, err := deployment.Shell(ctx, f, path, t, command...)
 	if err == nil && code != 0 {
 		return exitCode(code)
 	}

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/platform/price"
-	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/simulator"
 )
 
@@ -17,7 +17,7 @@ func costOf(r *simulator.Report, dir, name string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	rates, err := site.ReadRates(dir, e.Target)
+	rates, err := deployment.ReadRates(dir, e.Target)
 	if err != nil {
 		return "", err
 	}

@@ -16,9 +16,9 @@ import (
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/tui/sanitize"
 	"github.com/roboconf/workbench/tui/theme"
 )
@@ -50,9 +50,9 @@ func statusCommand(s streams) *cobra.Command {
 }
 
 func (o statusOptions) run(ctx context.Context, s streams, args []string) error {
-	write, known := map[string]func(io.Writer, site.Status) error{
+	write, known := map[string]func(io.Writer, deployment.Status) error{
 		"text": s.styles().writeStatus,
-		"json": func(w io.Writer, st site.Status) error { return writeJSON(w, st, "") },
+		"json": func(w io.Writer, st deployment.Status) error { return writeJSON(w, st, "") },
 	}[o.format]
 	if !known {
 		return fmt.Errorf("unknown format %q: use one of text, json", o.format)
@@ -83,10 +83,10 @@ func (o statusOptions) run(ctx context.Context, s streams, args []string) error 
 	return nil
 }
 
-func updateFailed(i site.Instance) bool { return i.UpdateFailed }
+func updateFailed(i deployment.Instance) bool { return i.UpdateFailed }
 
 // allStarted reports whether all instances are started and have applied their imports; false if there are none.
-func allStarted(st site.Status) bool {
+func allStarted(st deployment.Status) bool {
 	started, all := st.Started()
 	return all > 0 && started == all && !slices.ContainsFunc(st.Instances, updateFailed)
 }
@@ -96,7 +96,7 @@ const pollTimeout = 2 * time.Second
 
 // read returns the status of the chosen deployments, and an error for those that cannot be read. With --wait, it polls
 // until everything is started.
-func (o statusOptions) read(ctx context.Context, args []string, progress func(string)) ([]site.Status, error) {
+func (o statusOptions) read(ctx context.Context, args []string, progress func(string)) ([]deployment.Status, error) {
 	end := time.Now().Add(o.wait)
 	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()
@@ -108,17 +108,17 @@ func (o statusOptions) read(ctx context.Context, args []string, progress func(st
 				timeout = left
 			}
 		}
-		var all []site.Status
+		var all []deployment.Status
 		folders, err := chosen(args)
 		if o.wait > 0 && len(args) == 0 && isApplication(currentFolder()) { // other applications are no answer
-			folders = slices.DeleteFunc(folders, func(f site.Folder) bool { return !isOfCurrentFolder(f) })
+			folders = slices.DeleteFunc(folders, func(f deployment.Folder) bool { return !isOfCurrentFolder(f) })
 		}
 		if o.wait > 0 && len(folders) == 0 && err == nil {
-			err = fmt.Errorf("wait for the application: %w; start it with roboconf up", site.ErrNone)
+			err = fmt.Errorf("wait for the application: %w; start it with roboconf up", deployment.ErrNone)
 		}
 		good := len(folders) > 0
 		for _, f := range folders {
-			st, unread := site.ReadStatus(api.WithTimeout(ctx, timeout), f)
+			st, unread := deployment.ReadStatus(api.WithTimeout(ctx, timeout), f)
 			if err = errors.Join(err, unread); unread == nil {
 				all = append(all, st)
 			}
@@ -146,7 +146,7 @@ func deployedAs(root, what string) string {
 	if project == what {
 		return what
 	}
-	if _, err := site.Find(root, what); err == nil {
+	if _, err := deployment.Find(root, what); err == nil {
 		return what
 	}
 	return project
@@ -154,22 +154,22 @@ func deployedAs(root, what string) string {
 
 // chosen returns the deployments selected by the argument or the current folder; otherwise all, with an error for
 // those that are damaged.
-func chosen(args []string) ([]site.Folder, error) {
-	root, err := site.Root(os.Getenv)
+func chosen(args []string) ([]deployment.Folder, error) {
+	root, err := deployment.Root(os.Getenv)
 	if err != nil {
 		return nil, err
 	}
-	f, err := site.Find(root, deployedAs(root, folderOf(args)))
+	f, err := deployment.Find(root, deployedAs(root, folderOf(args)))
 	switch {
 	case err == nil:
-		return []site.Folder{f}, nil
-	case len(args) > 0 || !errors.Is(err, site.ErrNone):
+		return []deployment.Folder{f}, nil
+	case len(args) > 0 || !errors.Is(err, deployment.ErrNone):
 		return nil, err
 	}
-	return site.List(root)
+	return deployment.List(root)
 }
 
-func (s styles) writeStatus(w io.Writer, st site.Status) error {
+func (s styles) writeStatus(w io.Writer, st deployment.Status) error {
 	of := selectorOfStatus(st)
 	by := "its manager is not running: " + of.apply() + " starts it"
 	if st.Running {
@@ -179,8 +179,8 @@ func (s styles) writeStatus(w io.Writer, st site.Status) error {
 	if st.Broker.Next != "" {
 		broker += ", agents are switching to " + st.Broker.Next
 	}
-	fmt.Fprintf(w, "%s of %s: %s; %s\nbroker %s: %s%s; recipes: %s\n", st.Name, site.In(st.Source, st.Environment), startedCount(st), by,
-		broker, st.Broker.State, reasonOf(st.Broker.Reason), map[string]string{site.Pretend: "simulated", site.Run: "executed"}[st.Recipes])
+	fmt.Fprintf(w, "%s of %s: %s; %s\nbroker %s: %s%s; recipes: %s\n", st.Name, deployment.In(st.Source, st.Environment), startedCount(st), by,
+		broker, st.Broker.State, reasonOf(st.Broker.Reason), map[string]string{deployment.Pretend: "simulated", deployment.Run: "executed"}[st.Recipes])
 	if !st.Expires.IsZero() {
 		fmt.Fprintf(w, "machines expire at %s\n", st.Expires.Local().Format("2006-01-02 15:04"))
 	}
@@ -221,7 +221,7 @@ func (s styles) writeStatus(w io.Writer, st site.Status) error {
 }
 
 // startedCount says how many instances are started, as far as that is known.
-func startedCount(st site.Status) string {
+func startedCount(st deployment.Status) string {
 	started, all := st.Started()
 	switch unknown := st.Unknown(); {
 	case unknown == 0 && slices.ContainsFunc(st.Instances, updateFailed):
@@ -229,13 +229,13 @@ func startedCount(st site.Status) string {
 	case unknown == 0:
 		return fmt.Sprintf("%d of %d started", started, all)
 	case unknown < all:
-		return fmt.Sprintf("%d of %d started, %d %s", started, all, unknown, site.NotKnown)
+		return fmt.Sprintf("%d of %d started, %d %s", started, all, unknown, deployment.NotKnown)
 	}
-	return "the state is " + site.NotKnown
+	return "the state is " + deployment.NotKnown
 }
 
 // writeHolds writes the alarms, and when the accepted rules that are held can run again.
-func writeHolds(w io.Writer, st site.Status, now time.Time) {
+func writeHolds(w io.Writer, st deployment.Status, now time.Time) {
 	writeAlarms(w, selectorOfStatus(st), st.Alarms)
 	for _, r := range st.Rules {
 		switch {
@@ -255,7 +255,7 @@ func writeAlarms(w io.Writer, of selector, alarms []string) {
 }
 
 // statusRow is the line of an instance: path, component, state, since when, and what else matters.
-func statusRow(i site.Instance) []string {
+func statusRow(i deployment.Instance) []string {
 	details := i.Address
 	for _, a := range addresses(i.Published) {
 		details += " (" + a + ")"
@@ -290,7 +290,7 @@ func lastOutput(of selector, path string, lines []string) string {
 	return text
 }
 
-// addresses returns the addresses on this host of the published ports of a machine, see site.Published.
+// addresses returns the addresses on this host of the published ports of a machine, see deployment.Published.
 func addresses(published string) []string {
 	var all []string
 	for _, port := range strings.Fields(published) {

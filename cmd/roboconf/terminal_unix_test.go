@@ -13,13 +13,13 @@ import (
 
 	"github.com/roboconf/workbench/internal/clitest"
 	"github.com/roboconf/workbench/internal/wait"
-	"github.com/roboconf/workbench/runtime/site/sitetest"
+	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
 )
 
 // sit opens the workbench on a copy of a sample in a pseudo terminal, as a user does.
 func sit(t *testing.T, sample string, columns, lines int, env ...string) clitest.Terminal {
 	t.Helper()
-	return clitest.Open(t, "roboconf", sitetest.Sample(t, sample), columns, lines, env...)
+	return clitest.Open(t, "roboconf", deploymenttest.Sample(t, sample), columns, lines, env...)
 }
 
 // Whatever ends the program, the terminal is as it was before.

@@ -17,9 +17,9 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/environment/remote"
-	"github.com/roboconf/workbench/runtime/site"
 )
 
 func trustCommand(s streams) *cobra.Command {
@@ -83,7 +83,7 @@ func trustAddCommand(s streams) *cobra.Command {
 			if at != "" {
 				return trustAt(cmd, s, dir, at, func(folder string, uses []trust.Use) error { return allow(s, folder, uses) })
 			}
-			folder, uses, err := site.HostUses(dir)
+			folder, uses, err := deployment.HostUses(dir)
 			if err != nil {
 				return err
 			}
@@ -119,7 +119,7 @@ func trustAt(cmd *cobra.Command, s streams, dir, name string, change func(folder
 		return err
 	}
 	if calledFromElsewhere() {
-		return change(trustedAs(dir, name), site.TargetUses(e.Target))
+		return change(trustedAs(dir, name), deployment.TargetUses(e.Target))
 	}
 	r, err := remoteIn(dir, name)
 	if err != nil {
@@ -135,7 +135,7 @@ func trustAt(cmd *cobra.Command, s streams, dir, name string, change func(folder
 
 // trustedAs returns the name under which the host of a manager stores permissions. A draft has those of its deployment.
 func trustedAs(dir, environment string) string {
-	return site.In(strings.TrimSuffix(folderFrom(dir), remote.Draft), environment)
+	return deployment.In(strings.TrimSuffix(folderFrom(dir), remote.Draft), environment)
 }
 
 // calledFromElsewhere reports whether this is the host of a manager, and the user is on another one.
@@ -150,7 +150,7 @@ func checkAllowedHere(dir string, e environment.Environment) error {
 	if err != nil {
 		return err
 	}
-	missing, err := store.Missing(trustedAs(dir, e.Name), site.TargetUses(e.Target))
+	missing, err := store.Missing(trustedAs(dir, e.Name), deployment.TargetUses(e.Target))
 	if err != nil || len(missing) == 0 {
 		return err
 	}
@@ -172,8 +172,8 @@ func folderFrom(dir string) string {
 
 // trusted returns the store of the folders that the user trusts.
 func trusted() (trust.Store, error) {
-	root, err := site.Root(os.Getenv)
-	return site.TrustIn(root), err
+	root, err := deployment.Root(os.Getenv)
+	return deployment.TrustIn(root), err
 }
 
 // askPermission asks the user to allow what the application in a folder uses of this host, unless --trust or an earlier

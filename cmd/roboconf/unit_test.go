@@ -10,7 +10,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/model/diag"
-	"github.com/roboconf/workbench/runtime/site"
+	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/samples"
 )
 
@@ -106,7 +106,7 @@ func TestRelativeFoldersAreIgnored(t *testing.T) {
 		return "relative"
 	}
 	data, noData := dataHome(env)
-	state, noState := site.Root(env)
+	state, noState := deployment.Root(env)
 	secrets, noSecrets := secret.Own(env)
 	if err := errors.Join(noData, noState, noSecrets); err != nil {
 		t.Fatal(err)

@@ -14,9 +14,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/model/check"
+	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/managerd/template"
-	"github.com/roboconf/workbench/runtime/site"
 )
 
 type upOptions struct {
@@ -100,10 +100,10 @@ func (o *upOptions) flags(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&o.attached, "attached", false, "manage the deployment in this process, not in the background")
 	cmd.Flags().BoolVarP(&o.verbose, "verbose", "v", false, "print a debug log (implies --attached)")
 	durationFlag(cmd, &o.beat, "beat", time.Second, "interval between two heartbeats of an agent")
-	durationFlag(cmd, &o.grace, "grace", site.Grace, "when undeploying, kill recipes that made no progress for this long")
-	completeWords(cmd, "broker", site.Embedded, site.Beside, site.RabbitMQ, site.Container, "amqp://", "amqps://")
-	completeWords(cmd, "machines", site.Containers, site.Processes)
-	completeWords(cmd, "recipes", site.Run, site.Pretend)
+	durationFlag(cmd, &o.grace, "grace", deployment.Grace, "when undeploying, kill recipes that made no progress for this long")
+	completeWords(cmd, "broker", deployment.Embedded, deployment.Beside, deployment.RabbitMQ, deployment.Container, "amqp://", "amqps://")
+	completeWords(cmd, "machines", deployment.Containers, deployment.Processes)
+	completeWords(cmd, "recipes", deployment.Run, deployment.Pretend)
 	completeWords(cmd, "until", "started")
 	completeWords(cmd, "format", "text", "json")
 }
@@ -115,9 +115,9 @@ func (o upOptions) check() error {
 		return fmt.Errorf("unknown format %q: use one of text, json", o.format)
 	case o.until != "" && o.until != "started":
 		return fmt.Errorf("unknown value %q for --until: use started", o.until)
-	case o.recipes != "" && o.recipes != site.Pretend && o.recipes != site.Run:
+	case o.recipes != "" && o.recipes != deployment.Pretend && o.recipes != deployment.Run:
 		return fmt.Errorf("unknown value %q for --recipes: use pretend or run", o.recipes)
-	case o.environment == "" && o.machines != "" && o.machines != site.Containers && o.machines != site.Processes:
+	case o.environment == "" && o.machines != "" && o.machines != deployment.Containers && o.machines != deployment.Processes:
 		return fmt.Errorf("unknown value %q for --machines: use containers or processes", o.machines)
 	case o.plan && (o.apply != "" || o.until != "" || o.watch || o.scenario != ""):
 		return errors.New("--plan cannot be used with --apply, --until, --watch or --scenario")
@@ -136,7 +136,7 @@ func (o upOptions) check() error {
 	case o.broker == "":
 		return nil
 	}
-	return site.CheckBroker(o.broker)
+	return deployment.CheckBroker(o.broker)
 }
 
 func (o upOptions) run(ctx context.Context, s streams, dir string) error {
@@ -149,7 +149,7 @@ func (o upOptions) run(ctx context.Context, s streams, dir string) error {
 	}
 	ctx, s, detach := attached(ctx, s)
 	defer detach()
-	root, err := site.Root(os.Getenv)
+	root, err := deployment.Root(os.Getenv)
 	if err != nil {
 		return err
 	}

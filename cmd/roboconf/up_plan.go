@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/roboconf/workbench/runtime/site"
+	"github.com/roboconf/workbench/runtime/deployment"
 )
 
 // showPlan prints what up would do and the digest for --apply. It changes nothing.
@@ -17,13 +17,13 @@ func (o upOptions) showPlan(ctx context.Context, s streams, dir string) error {
 	if err := o.check(); err != nil {
 		return err
 	}
-	root, err := site.Root(os.Getenv)
+	root, err := deployment.Root(os.Getenv)
 	if err != nil {
 		return err
 	}
 	dir = deployedAs(root, dir)
 	out := newUpWriter(s, o.selector(dir), o.format)
-	p, err := site.ReadPlan(ctx, o.planning(root, dir, out.say))
+	p, err := deployment.ReadPlan(ctx, o.planning(root, dir, out.say))
 	if err != nil {
 		return o.refused(ctx, s, dir, err)
 	}
@@ -35,7 +35,7 @@ func (o upOptions) showPlan(ctx context.Context, s streams, dir string) error {
 		return nil
 	}
 	if o.environment != "" {
-		find := func() (site.Folder, error) { return site.Find(root, site.In(dir, o.environment)) }
+		find := func() (deployment.Folder, error) { return deployment.Find(root, deployment.In(dir, o.environment)) }
 		out.foresee(ctx, cmp.Or(o.draft, dir), o.environment, o.restart, p, find)
 	}
 	if p.Blocked() != nil || len(p.Refused) > 0 {
@@ -67,8 +67,8 @@ func flagsOfPlan(cmd *cobra.Command) (flags []string) {
 func (o upOptions) selector(dir string) selector { return selectorOf(cmp.Or(o.as, dir), o.environment) }
 
 // planning returns the options with which a plan is read.
-func (o upOptions) planning(root, dir string, tell func(string)) site.Options {
-	return site.Options{
+func (o upOptions) planning(root, dir string, tell func(string)) deployment.Options {
+	return deployment.Options{
 		Root: root, Source: dir, Domain: o.domain, Environment: o.environment, Target: o.target, Machines: o.machines, Recipes: o.recipes, Tell: tell,
 		Unadmitted: o.plan && o.as != "", Restart: o.restart, Draft: o.draft,
 	}
@@ -80,10 +80,10 @@ func (o upOptions) checkRetargeted(ctx context.Context, root, dir string) error 
 	if o.apply == "" || o.environment == "" {
 		return nil
 	}
-	if f, err := site.Find(root, site.In(dir, o.environment)); err != nil || !options.Retargets(f) {
+	if f, err := deployment.Find(root, deployment.In(dir, o.environment)); err != nil || !options.Retargets(f) {
 		return nil // the manager compares the digest
 	}
-	p, err := site.ReadPlan(ctx, options)
+	p, err := deployment.ReadPlan(ctx, options)
 	if err != nil {
 		return err
 	}

@@ -18,8 +18,8 @@ import (
 
 	"github.com/roboconf/workbench/editor/watch"
 	"github.com/roboconf/workbench/runtime/api/feed"
+	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/managerd/preferences"
-	"github.com/roboconf/workbench/runtime/site"
 )
 
 // upRun is a roboconf up that is connected to the manager of its deployment.
@@ -29,7 +29,7 @@ type upRun struct {
 	out    *upWriter
 	output logPrinter
 
-	f     site.Folder
+	f     deployment.Folder
 	leave func() error  // ends the manager if this process is it
 	fresh bool          // this command started the manager
 	alone bool          // no other up attends the deployment, so this one decides when it ends
@@ -81,7 +81,7 @@ func (u *upRun) replaced(ctx context.Context) bool {
 	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()
 	for {
-		if _, _, managed := site.Managed(ctx, u.manage.Root, u.manage.Domain, u.manage.reference()); managed {
+		if _, _, managed := deployment.Managed(ctx, u.manage.Root, u.manage.Domain, u.manage.reference()); managed {
 			return true
 		}
 		select {
@@ -94,7 +94,7 @@ func (u *upRun) replaced(ctx context.Context) bool {
 
 // connected applies the files to the deployment, then watches it until the command or the manager ends.
 func (u *upRun) connected(ctx context.Context) error {
-	st, err := site.ReadStatus(ctx, u.f)
+	st, err := deployment.ReadStatus(ctx, u.f)
 	if err != nil {
 		return errors.Join(err, u.leave())
 	}
@@ -105,7 +105,7 @@ func (u *upRun) connected(ctx context.Context) error {
 	following, stop := context.WithCancel(context.WithoutCancel(ctx))
 	var work sync.WaitGroup
 	work.Go(func() {
-		err := site.Follow(following, u.f, st.Revision, false, u.print) // it ends with the manager
+		err := deployment.Follow(following, u.f, st.Revision, false, u.print) // it ends with the manager
 		if err != nil && err.Error() == feed.ErrMissed.Error() {
 			u.out.say("further changes are not shown, because the output was read too slowly; see roboconf status")
 		}
@@ -117,7 +117,7 @@ func (u *upRun) connected(ctx context.Context) error {
 	u.ended = make(chan struct{})
 	work.Go(func() {
 		defer close(u.ended)
-		_ = site.Attend(following, u.f, func(alone bool) { first <- alone }) // how it ends is asked below
+		_ = deployment.Attend(following, u.f, func(alone bool) { first <- alone }) // how it ends is asked below
 	})
 	select {
 	case alone := <-first:
@@ -127,7 +127,7 @@ func (u *upRun) connected(ctx context.Context) error {
 	if !u.alone && (u.watch || u.trace != "") {
 		stop()
 		work.Wait()
-		return fmt.Errorf("%w (process %d); wait until it is done, or end it", site.ErrHeld, st.Pid)
+		return fmt.Errorf("%w (process %d); wait until it is done, or end it", deployment.ErrHeld, st.Pid)
 	}
 	err = u.lost(ctx, u.work(ctx))
 	if u.alone || err != nil && ctx.Err() == nil {
@@ -151,7 +151,7 @@ func (u *upRun) lost(ctx context.Context, err error) error {
 	defer moment.Stop()
 	select {
 	case <-u.ended:
-		if removed, _ := site.Gone(ctx, u.f); !removed {
+		if removed, _ := deployment.Gone(ctx, u.f); !removed {
 			return errManagerEnded
 		}
 	case <-moment.C:
@@ -169,7 +169,7 @@ func (u *upRun) work(ctx context.Context) error {
 		<-looks // the watch is active
 	}
 	if !u.done {
-		if err := site.AwaitAgents(ctx, u.f, u.out.say); err != nil {
+		if err := deployment.AwaitAgents(ctx, u.f, u.out.say); err != nil {
 			return err
 		}
 		if err := u.bring(ctx); err != nil {
@@ -183,10 +183,10 @@ func (u *upRun) work(ctx context.Context) error {
 			u.out.say("the deployment still differs from the files; cannot " + strings.Join(u.unapplied, "; cannot "))
 			return errProblems
 		}
-		if !errors.Is(err, site.ErrStuck) {
+		if !errors.Is(err, deployment.ErrStuck) {
 			return err
 		}
-		st, err := site.ReadStatus(ctx, u.f)
+		st, err := deployment.ReadStatus(ctx, u.f)
 		if err != nil {
 			return err
 		}
@@ -243,11 +243,11 @@ func (u *upRun) awaitPrinted(ctx context.Context, revision uint64) {
 
 // tellStarted waits until everything is started or there is no more progress, and prints the result.
 func (u *upRun) tellStarted(ctx context.Context) error {
-	err := site.AwaitStarted(ctx, u.f)
-	if ctx.Err() != nil || err != nil && !errors.Is(err, site.ErrStuck) {
+	err := deployment.AwaitStarted(ctx, u.f)
+	if ctx.Err() != nil || err != nil && !errors.Is(err, deployment.ErrStuck) {
 		return err
 	}
-	st, wrong := site.ReadStatus(ctx, u.f)
+	st, wrong := deployment.ReadStatus(ctx, u.f)
 	if wrong != nil {
 		return wrong
 	}
@@ -258,7 +258,7 @@ func (u *upRun) tellStarted(ctx context.Context) error {
 		return err
 	}
 	u.out.say(u.f.Name + ": " + startedCount(st))
-	ports, _ := site.Published(ctx, u.f) // other code reports an unavailable engine
+	ports, _ := deployment.Published(ctx, u.f) // other code reports an unavailable engine
 	for _, path := range slices.Sorted(maps.Keys(ports)) {
 		for _, a := range addresses(ports[path]) {
 			u.out.say("  " + path + " " + a)
@@ -289,9 +289,9 @@ func (u *upRun) bring(ctx context.Context) error {
 			return nil
 		}
 		if u.environment != "" {
-			u.out.foresee(ctx, u.f.Files(u.back), u.environment, u.restart, p.Summary, func() (site.Folder, error) { return u.f, nil })
+			u.out.foresee(ctx, u.f.Files(u.back), u.environment, u.restart, p.Summary, func() (deployment.Folder, error) { return u.f, nil })
 		}
-		if p.New && u.f.Recipes == site.Pretend {
+		if p.New && u.f.Recipes == deployment.Pretend {
 			u.out.say("recipes are only simulated; to run them, use --recipes run")
 		}
 		if p.New && len(p.Unused) > 0 {
@@ -311,14 +311,14 @@ func (u *upRun) bring(ctx context.Context) error {
 		if err := askSecrets(ctx, u.out.s, u.out.of, p.Secrets); err != nil {
 			return err
 		}
-		err = site.Update(ctx, u.f, u.query(p.Digest), func(site.Summary) {}, u.out.say)
-		if errors.Is(err, site.ErrStuck) { // it was told; work looks at what is started
+		err = deployment.Update(ctx, u.f, u.query(p.Digest), func(deployment.Summary) {}, u.out.say)
+		if errors.Is(err, deployment.ErrStuck) { // it was told; work looks at what is started
 			if u.until == "" && !u.alone { // unless it neither waits nor stays
 				return errProblems
 			}
 			return nil
 		}
-		if !errors.Is(err, site.ErrOtherPlan) || u.apply != "" {
+		if !errors.Is(err, deployment.ErrOtherPlan) || u.apply != "" {
 			return err
 		}
 		u.out.say("the files or the deployment changed after the plan was shown; this is the new plan:")
@@ -326,8 +326,8 @@ func (u *upRun) bring(ctx context.Context) error {
 }
 
 // query returns the parameters with which the plan is made, and applied if it has a digest.
-func (u *upRun) query(digest string) site.UpdateQuery {
-	return site.UpdateQuery{Back: u.back, Restart: u.restart, Digest: digest}
+func (u *upRun) query(digest string) deployment.UpdateQuery {
+	return deployment.UpdateQuery{Back: u.back, Restart: u.restart, Digest: digest}
 }
 
 // errRefused reports that the user did not want the plan.
@@ -335,7 +335,7 @@ var errRefused = errors.New("nothing was changed")
 
 // agree asks whether the plan should be applied, if the command wants that. In an environment, a plan that stops something needs more than a yes,
 // except for the way back that --or-back has asked for.
-func (u *upRun) agree(ctx context.Context, p site.Proposal) error {
+func (u *upRun) agree(ctx context.Context, p deployment.Proposal) error {
 	stops := u.environment != "" && p.Destroys > 0 && !(u.back && u.orBack)
 	if stops && u.confirm == "" && u.apply == "" {
 		return fmt.Errorf("the plan stops something that runs: if that is right, use --apply %s instead of --yes", p.Digest)
@@ -362,7 +362,7 @@ func (u *upRun) agree(ctx context.Context, p site.Proposal) error {
 
 // question returns the question about a plan. For a return, it names the version, unless the manager is too old to
 // report it.
-func (o upOptions) question(p site.Proposal) string {
+func (o upOptions) question(p deployment.Proposal) string {
 	if p.Version == nil {
 		return o.confirm
 	}
@@ -374,7 +374,7 @@ func (u *upRun) retreat(ctx context.Context) error {
 	if u.environment == "" || u.back || u.confirm == "" && !u.orBack {
 		return nil
 	}
-	p, err := site.Propose(ctx, u.f, true)
+	p, err := deployment.Propose(ctx, u.f, true)
 	if err != nil || p.Empty { // there is none
 		return nil
 	}
@@ -392,8 +392,8 @@ func (u *upRun) retreat(ctx context.Context) error {
 	return err
 }
 
-func (u *upRun) permit(ctx context.Context, p site.Proposal) error {
-	return u.askPermission(ctx, u.out.s, site.TrustIn(u.manage.Root), u.f.Source, p.HostUses, u.ended)
+func (u *upRun) permit(ctx context.Context, p deployment.Proposal) error {
+	return u.askPermission(ctx, u.out.s, deployment.TrustIn(u.manage.Root), u.f.Source, p.HostUses, u.ended)
 }
 
 // stay waits for Ctrl-C, or for the end of the manager. It applies the files at each look.
@@ -404,7 +404,7 @@ func (u *upRun) stay(ctx context.Context, looks <-chan watch.Look) error {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-u.ended:
-			if removed, err := site.Gone(ctx, u.f); !removed {
+			if removed, err := deployment.Gone(ctx, u.f); !removed {
 				return errors.Join(errManagerEnded, err)
 			}
 			return nil
@@ -432,7 +432,7 @@ func (u *upRun) reload(ctx context.Context) error {
 		}
 		if err == nil {
 			wrong = "not all changes could be applied: "
-			err = site.Update(ctx, u.f, u.query(p.Digest), func(site.Summary) {}, u.out.say)
+			err = deployment.Update(ctx, u.f, u.query(p.Digest), func(deployment.Summary) {}, u.out.say)
 		}
 	}
 	if err != nil && ctx.Err() == nil {
@@ -455,11 +455,11 @@ func (u *upRun) end(ctx context.Context, why error) error {
 	last, stop := untilSignal(ctx, signals)
 	defer stop()
 	down := func() error {
-		_, err := site.Down(last, filepath.Dir(u.f.Dir), u.f.Reference(), slog.New(slog.DiscardHandler), func(string) {}) // its progress comes as events
+		_, err := deployment.Down(last, filepath.Dir(u.f.Dir), u.f.Reference(), slog.New(slog.DiscardHandler), func(string) {}) // its progress comes as events
 		return errors.Join(err, u.leave())
 	}
 	if why != nil && ctx.Err() == nil {
-		if st, err := site.ReadStatus(last, u.f); err == nil && len(st.Instances) == 0 && u.fresh { // only the broker was started
+		if st, err := deployment.ReadStatus(last, u.f); err == nil && len(st.Instances) == 0 && u.fresh { // only the broker was started
 			return errors.Join(why, down())
 		}
 	}

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/runtime/api/feed"
+	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/managerd/template"
-	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/simulator/player"
 	"github.com/roboconf/workbench/simulator/scenario"
 )
@@ -28,7 +28,7 @@ func (o upOptions) play(ctx context.Context, m managing, out *upWriter) error {
 	if err != nil {
 		return err
 	}
-	here, err := site.Open(ctx, options)
+	here, err := deployment.Open(ctx, options)
 	if err != nil {
 		return err
 	}
@@ -46,14 +46,14 @@ func (o upOptions) play(ctx context.Context, m managing, out *upWriter) error {
 		_ = here.Feed().Follow(context.WithoutCancel(ctx), here.Feed().Revision(), feed.Burst, func(e feed.Event) error { out.event(e); return nil }) // until the site ends
 	}()
 	p := &scenarioRun{o.scenario, story}
-	asTold, err := p.tell(ctx, here, out, o.beat, func(c site.Changes) error {
+	asTold, err := p.tell(ctx, here, out, o.beat, func(c deployment.Changes) error {
 		return o.askPermission(ctx, out.s, options.Trust, here.Source, c.Uses, here.Asked())
 	})
 	if o.keep || err != nil && ctx.Err() == nil {
 		err = errors.Join(err, here.Leave(context.WithoutCancel(ctx)))
 	} else {
 		out.say("undeploying " + here.Name)
-		if err = here.Down(context.WithoutCancel(ctx), site.Undoing, out.say); err == nil {
+		if err = here.Down(context.WithoutCancel(ctx), deployment.Undoing, out.say); err == nil {
 			out.say(here.Name + " is undeployed and its machines are removed")
 			err = leaveVolumes(context.WithoutCancel(ctx), out.s, here.Current(), false)
 		}
@@ -67,7 +67,7 @@ func (o upOptions) play(ctx context.Context, m managing, out *upWriter) error {
 
 // tell plays the scenario, on a new deployment or on what an earlier command left. It reports whether all
 // expectations were met.
-func (p *scenarioRun) tell(ctx context.Context, here *site.Site, out *upWriter, beat time.Duration, permit func(site.Changes) error) (asTold bool, err error) {
+func (p *scenarioRun) tell(ctx context.Context, here *deployment.Site, out *upWriter, beat time.Duration, permit func(deployment.Changes) error) (asTold bool, err error) {
 	changes, err := here.Changes(ctx)
 	if err == nil && changes.New {
 		if len(changes.Uses) > 0 {

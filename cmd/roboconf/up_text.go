@@ -11,9 +11,9 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/runtime/api/feed"
+	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/deployment/outputlog"
 	"github.com/roboconf/workbench/runtime/lifecycle"
-	"github.com/roboconf/workbench/runtime/site"
-	"github.com/roboconf/workbench/runtime/site/logbook"
 	"github.com/roboconf/workbench/simulator/rehearsal"
 	"github.com/roboconf/workbench/tui/theme"
 )
@@ -48,12 +48,12 @@ func newUpWriter(s streams, of selector, format string) *upWriter {
 // The lines as JSON: each has one of the keys.
 type (
 	upLine struct {
-		Plan      *site.Summary     `json:"plan,omitempty"`
-		Event     *feed.Event       `json:"event,omitempty"`
-		Stuck     *site.Status      `json:"stuck,omitempty"`
-		Output    *logbook.Line     `json:"output,omitempty"`    // with --logs
-		Story     string            `json:"story,omitempty"`     // a failed expectation of the scenario
-		Rehearsal *rehearsal.Result `json:"rehearsal,omitempty"` // what the plan will do, see roboconf push
+		Plan      *deployment.Summary `json:"plan,omitempty"`
+		Event     *feed.Event         `json:"event,omitempty"`
+		Stuck     *deployment.Status  `json:"stuck,omitempty"`
+		Output    *outputlog.Line     `json:"output,omitempty"`    // with --logs
+		Story     string              `json:"story,omitempty"`     // a failed expectation of the scenario
+		Rehearsal *rehearsal.Result   `json:"rehearsal,omitempty"` // what the plan will do, see roboconf push
 	}
 )
 
@@ -76,7 +76,7 @@ func (w *upWriter) say(text string) {
 }
 
 // plan prints the plan before it is applied.
-func (w *upWriter) plan(p site.Summary) {
+func (w *upWriter) plan(p deployment.Summary) {
 	if w.json {
 		p.Lines, p.Destroys = nil, 0 // the steps contain it
 		w.line(upLine{Plan: &p})
@@ -184,7 +184,7 @@ func failureOf(f *lifecycle.Failure) string {
 }
 
 // printed prints a line of a recipe's output.
-func (w *upWriter) printed(l logbook.Line) {
+func (w *upWriter) printed(l outputlog.Line) {
 	w.mu.Lock()
 	w.s.saySkipped(l)
 	w.mu.Unlock()
@@ -196,14 +196,14 @@ func (w *upWriter) printed(l logbook.Line) {
 }
 
 // stuck prints the instances that are not started, with the reasons.
-func (w *upWriter) stuck(st site.Status) {
+func (w *upWriter) stuck(st deployment.Status) {
 	if w.json {
 		w.line(upLine{Stuck: &st})
 		return
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	list := slices.DeleteFunc(slices.Clone(st.Instances), func(i site.Instance) bool { return i.Started() && !i.UpdateFailed })
+	list := slices.DeleteFunc(slices.Clone(st.Instances), func(i deployment.Instance) bool { return i.Started() && !i.UpdateFailed })
 	for _, i := range list {
 		i.Waits = briefly(i.Waits, list)
 		_, _ = io.WriteString(w.s.out, notStarted(w.of, i))
@@ -211,7 +211,7 @@ func (w *upWriter) stuck(st site.Status) {
 }
 
 // briefly removes reasons that the list already gives for another instance.
-func briefly(reasons []string, list []site.Instance) []string {
+func briefly(reasons []string, list []deployment.Instance) []string {
 	var brief []string
 	below := -1 // depth of the reason whose subreasons are removed
 	for _, r := range reasons {
@@ -221,7 +221,7 @@ func briefly(reasons []string, list []site.Instance) []string {
 			continue
 		}
 		below = -1
-		if depth > 0 && slices.ContainsFunc(list, func(i site.Instance) bool { return strings.HasPrefix(text, i.Path+" ") }) {
+		if depth > 0 && slices.ContainsFunc(list, func(i deployment.Instance) bool { return strings.HasPrefix(text, i.Path+" ") }) {
 			below = depth
 		}
 		brief = append(brief, r)
@@ -229,7 +229,7 @@ func briefly(reasons []string, list []site.Instance) []string {
 	return brief
 }
 
-func notStarted(of selector, i site.Instance) string {
+func notStarted(of selector, i deployment.Instance) string {
 	state, _ := i.Now()
 	text := fmt.Sprintf("%s is %s", i.Path, state)
 	if i.Problem != "" {

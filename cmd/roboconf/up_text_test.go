@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/runtime/api/feed"
+	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/lifecycle"
-	"github.com/roboconf/workbench/runtime/site"
 )
 
 // What a recipe prints is shown again only when another try prints something else.
@@ -67,7 +67,7 @@ func TestUpTellsProbesOnce(t *testing.T) {
 // Of what is not started, each instance has its reasons once.
 func TestUpTellsReasonsOnce(t *testing.T) {
 	var out bytes.Buffer
-	newUpWriter(streams{out: &out, err: &out}, selector{}, "text").stuck(site.Status{Instances: []site.Instance{
+	newUpWriter(streams{out: &out, err: &out}, selector{}, "text").stuck(deployment.Status{Instances: []deployment.Instance{
 		{Path: "/api", State: lifecycle.Unresolved, Waits: []string{
 			"/api waits for Db", "  /db could give Db, but it is stopped", "    /db is stopped: it starts on request",
 			"/api waits for Mail", "  no instance can give Mail",

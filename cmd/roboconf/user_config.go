@@ -17,7 +17,7 @@ import (
 	"github.com/roboconf/workbench/editor/watch"
 	"github.com/roboconf/workbench/internal/atomicfile"
 	"github.com/roboconf/workbench/model/textfile"
-	"github.com/roboconf/workbench/runtime/site"
+	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/tui"
 	"github.com/roboconf/workbench/tui/settings"
 )
@@ -33,7 +33,7 @@ type userConfig struct {
 // newUserConfig returns the paths: $XDG_CONFIG_HOME/roboconf/settings, and the sessions next to the deployments.
 func newUserConfig(env func(string) string) userConfig {
 	p := userConfig{mu: &sync.Mutex{}}
-	if root, err := site.Root(env); err == nil {
+	if root, err := deployment.Root(env); err == nil {
 		p.sessions, p.sites = filepath.Join(filepath.Dir(root), "desks"), root
 	}
 	config := env("XDG_CONFIG_HOME")

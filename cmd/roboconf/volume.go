@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment"
-	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -89,7 +89,7 @@ func (p volumePlace) withEngine(cmd *cobra.Command, s streams, args []string, do
 	from, has := docker.HostDiscovery(), false
 	for _, properties := range target.Each(env.Target) {
 		if !has && strings.EqualFold(properties["handler"], docker.Name) {
-			from.Known, has = properties[site.EndpointKey], true
+			from.Known, has = properties[deployment.EndpointKey], true
 		}
 	}
 	if !has {
@@ -116,8 +116,8 @@ func (p volumePlace) withEngine(cmd *cobra.Command, s streams, args []string, do
 }
 
 // leaveVolumes prints or removes the volumes of a removed deployment.
-func leaveVolumes(ctx context.Context, s streams, f site.Folder, remove bool) error {
-	if f.Record.Machines != site.Containers {
+func leaveVolumes(ctx context.Context, s streams, f deployment.Folder, remove bool) error {
+	if f.Record.Machines != deployment.Containers {
 		return nil
 	}
 	e, err := docker.Connect(ctx, f.Engines(), "")

@@ -12,11 +12,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/manager/operation"
-	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/simulator/scenario"
 	"github.com/roboconf/workbench/simulator/trace"
@@ -130,23 +130,23 @@ func try(ctx context.Context, s streams, what string, seed uint64, change *scena
 
 // present returns the current state of a deployment, found by folder or name; nil if there is none. dir is the
 // folder of its application.
-func present(ctx context.Context, what string) (now *site.View, dir string, err error) {
-	root, err := site.Root(os.Getenv)
+func present(ctx context.Context, what string) (now *deployment.View, dir string, err error) {
+	root, err := deployment.Root(os.Getenv)
 	if err != nil {
 		return nil, "", err
 	}
-	f, err := site.Find(root, deployedAs(root, what))
-	if _, environment := site.SplitReference(what); errors.Is(err, site.ErrNone) && environment == "" {
+	f, err := deployment.Find(root, deployedAs(root, what))
+	if _, environment := deployment.SplitReference(what); errors.Is(err, deployment.ErrNone) && environment == "" {
 		return nil, what, nil
 	}
 	if err != nil {
 		return nil, "", err
 	}
-	st, err := site.ReadStatus(ctx, f)
+	st, err := deployment.ReadStatus(ctx, f)
 	if err != nil {
 		return nil, "", err
 	}
-	v, err := site.ReadView(ctx, f)
+	v, err := deployment.ReadView(ctx, f)
 	v.Faults = st.Faults
 	return &v, f.Source, err
 }

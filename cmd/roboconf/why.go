@@ -14,10 +14,10 @@ import (
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/bind"
+	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/simulator/trace"
 	"github.com/roboconf/workbench/simulator/whatif"
@@ -93,18 +93,18 @@ func (o whyOptions) answer(s streams, v whyView, write func(io.Writer, whyView) 
 // whyThere asks the deployment, found by folder or name. there is false if there is no deployment, or it does not
 // have the instance.
 func whyThere(ctx context.Context, what, path string) (v whyView, there bool, err error) {
-	root, err := site.Root(os.Getenv)
+	root, err := deployment.Root(os.Getenv)
 	if err != nil {
 		return v, false, err
 	}
-	f, err := site.Find(root, deployedAs(root, what))
-	if _, environment := site.SplitReference(what); errors.Is(err, site.ErrNone) && environment == "" {
+	f, err := deployment.Find(root, deployedAs(root, what))
+	if _, environment := deployment.SplitReference(what); errors.Is(err, deployment.ErrNone) && environment == "" {
 		return v, false, nil
 	}
 	if err != nil {
 		return v, false, err
 	}
-	e, err := site.Why(ctx, f, path)
+	e, err := deployment.Why(ctx, f, path)
 	if err == nil && e.Component == "" && f.Environment != "" {
 		err = fmt.Errorf("find %s in %s: no such instance; roboconf status lists them", path, f.Environment)
 	}
@@ -237,7 +237,7 @@ func (s styles) writeWhy(w io.Writer, v whyView) error {
 	var b strings.Builder
 	b.WriteString(s.tree(s.paint(theme.Strong, v.Path)+" ("+v.Component+")", parts))
 	switch {
-	case v.State == site.NotKnown:
+	case v.State == deployment.NotKnown:
 		fmt.Fprintf(&b, "In the deployment %s its state is not known.\n", v.Deployed)
 	case v.Deployed != "":
 		is := "is " + v.State

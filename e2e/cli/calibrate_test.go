@@ -14,7 +14,7 @@ import (
 	"github.com/roboconf/workbench/e2e"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
-	"github.com/roboconf/workbench/runtime/site/sitetest"
+	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/simulator/calibrate"
 	"github.com/roboconf/workbench/simulator/profile"
@@ -30,7 +30,7 @@ type trial struct {
 func newTrial(t testing.TB, name string) trial {
 	t.Helper()
 	e2e.Docker.Require(t)
-	dir := sitetest.Sample(t, name)
+	dir := deploymenttest.Sample(t, name)
 	return trial{newUser(t), dir}
 }
 

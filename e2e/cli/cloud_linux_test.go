@@ -22,8 +22,8 @@ import (
 	"github.com/roboconf/workbench/internal/freeport"
 	"github.com/roboconf/workbench/internal/testenv"
 	"github.com/roboconf/workbench/runtime/api/feed/feedtest"
+	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/lifecycle"
-	"github.com/roboconf/workbench/runtime/site"
 )
 
 // cloudMachine is an instance of the fake: an agent as a process, with the user data in a file, so that it asks no metadata service. The instance is
@@ -109,7 +109,7 @@ func (a *amazon) pushKilled(t *testing.T) {
 		}
 		return nil
 	})
-	a.killManagerOf(t, site.In(a.dir, "cloud"))
+	a.killManagerOf(t, deployment.In(a.dir, "cloud"))
 	clitest.Write(t, filepath.Join(a.machines, "boot"), "")
 	said, err := push.result(t)
 	if err != nil || !strings.Contains(said, "starting it again") || !strings.Contains(said, "4 of 4 started") {
@@ -175,7 +175,7 @@ func TestCommandsInACloud(t *testing.T) {
 	a.finds(t, "the targets of the environment changed", "diff", "--to", "cloud", a.dir)
 	a.target(t, "ami-00000000000000001", "t3.small")
 
-	f, st := a.managed(t, site.In(a.dir, "cloud"))
+	f, st := a.managed(t, deployment.In(a.dir, "cloud"))
 	events := follow(t, f, st.Revision)
 	events.Expect("/")
 	answer, err := http.PostForm(a.service+"/instances/"+ids[1]+"?state=terminated&code=Client.UserInitiatedShutdown", nil)

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/internal/clitest"
-	"github.com/roboconf/workbench/runtime/site"
+	"github.com/roboconf/workbench/runtime/deployment"
 )
 
 // withVolume gives each machine a volume that starts from a snapshot. The fake only has snap-1.
@@ -27,7 +27,7 @@ func TestVolumesInACloud(t *testing.T) {
 	a.withVolume(t, "snap-9")
 	a.roboconf(t, "volume roboconf-shop-db-data of /db: new", "plan", "--to", "cloud", a.dir)
 	a.finds(t, reason, "push", "--yes", "--to", "cloud", a.dir)
-	a.killManagerOf(t, site.In(a.dir, "cloud"))
+	a.killManagerOf(t, deployment.In(a.dir, "cloud"))
 	a.finds(t, reason, "push", "--yes", "--to", "cloud", a.dir)
 	a.finds(t, reason, "status", "--at", "cloud", a.dir)
 	a.finds(t, "0 of 4 started", "status", "--at", "cloud", a.dir)

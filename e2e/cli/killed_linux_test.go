@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/e2e"
-	"github.com/roboconf/workbench/runtime/site"
+	"github.com/roboconf/workbench/runtime/deployment"
 )
 
 // An up is killed, whatever it is at. A down from another folder takes all of it away, a second one finds nothing.
@@ -33,12 +33,12 @@ func TestDownAfterAKilledUp(t *testing.T) {
 }
 
 // killUp starts an application, and kills that when it prints something: "" as soon as its folder is there.
-func (u *user) killUp(t *testing.T, dir, when string) site.Folder {
+func (u *user) killUp(t *testing.T, dir, when string) deployment.Folder {
 	t.Helper()
 	up := u.start(t, "up", "--machines", "containers", dir)
-	var list []site.Folder
+	var list []deployment.Folder
 	up.Until(t, 0, "the folder of the deployment", func() error {
-		if list, _ = site.List(u.root); len(list) == 0 { // it may be half written
+		if list, _ = deployment.List(u.root); len(list) == 0 { // it may be half written
 			return errors.New("there is none")
 		}
 		return nil

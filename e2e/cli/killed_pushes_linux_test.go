@@ -15,7 +15,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/clitest"
 	"github.com/roboconf/workbench/internal/wait"
-	"github.com/roboconf/workbench/runtime/site"
+	"github.com/roboconf/workbench/runtime/deployment"
 )
 
 // killing says what is killed when a push prints something.
@@ -98,7 +98,7 @@ func (p *staging) survives(t *testing.T, rounds [][2]killing) {
 		}
 		p.down(t)
 	}
-	if left, err := site.List(p.root); len(left) > 0 || err != nil {
+	if left, err := deployment.List(p.root); len(left) > 0 || err != nil {
 		t.Errorf("left: %v, %v", left, err)
 	}
 }
@@ -174,7 +174,7 @@ func (p *staging) pushKilling(t *testing.T, k killing) (said string, came bool, 
 func (p *staging) killManager(t *testing.T) {
 	t.Helper()
 	if p.manager == "" {
-		p.killManagerOf(t, site.In(p.dir, "staging"))
+		p.killManagerOf(t, deployment.In(p.dir, "staging"))
 		return
 	}
 	said, _ := p.try(t, "status", "--format", "json", "--at", "staging", p.dir) // it reports what does not run
@@ -190,12 +190,12 @@ func (p *staging) killManager(t *testing.T) {
 func (p *staging) namesWhatIsLeft(t *testing.T, instances ...string) {
 	t.Helper()
 	p.roboconf(t, "", "manage")
-	var steps []site.Doing
+	var steps []deployment.Doing
 	var ran string
 	var code int
 	wait.Until(t, "a deployment at rest", func() error { // the new manager finishes what was requested already
-		f, _ := p.managed(t, site.In(p.dir, "staging"))
-		if err := site.AwaitStarted(clitest.Context(t), f); err != nil && !errors.Is(err, site.ErrStuck) {
+		f, _ := p.managed(t, deployment.In(p.dir, "staging"))
+		if err := deployment.AwaitStarted(clitest.Context(t), f); err != nil && !errors.Is(err, deployment.ErrStuck) {
 			return wait.Stop(err)
 		}
 		_, before := p.managed(t, f.Reference())
@@ -214,9 +214,11 @@ func (p *staging) namesWhatIsLeft(t *testing.T, instances ...string) {
 			left = append(left, path)
 		}
 	}
-	concerns := func(step site.Doing, path string) bool { return step.Path == path || step.Path == filepath.Dir(path) }
+	concerns := func(step deployment.Doing, path string) bool {
+		return step.Path == path || step.Path == filepath.Dir(path)
+	}
 	for _, path := range left {
-		if !slices.ContainsFunc(steps, func(step site.Doing) bool { return concerns(step, path) }) {
+		if !slices.ContainsFunc(steps, func(step deployment.Doing) bool { return concerns(step, path) }) {
 			t.Errorf("%s was never started, but diff does not name it", path)
 		}
 	}
@@ -232,10 +234,10 @@ func (p *staging) namesWhatIsLeft(t *testing.T, instances ...string) {
 }
 
 // diff returns the steps that roboconf diff names, and its exit code.
-func (p *staging) diff(t *testing.T) ([]site.Doing, int) {
+func (p *staging) diff(t *testing.T) ([]deployment.Doing, int) {
 	t.Helper()
 	said, err := p.command(t, "diff", "--format", "json", "--to", "staging", p.dir).Output()
-	var line struct{ Plan site.Summary }
+	var line struct{ Plan deployment.Summary }
 	if wrong := json.Unmarshal(said, &line); wrong != nil || err != nil && exitCode(err) != exitProblems {
 		t.Fatalf("diff: %v\n%s", errors.Join(err, wrong), said)
 	}

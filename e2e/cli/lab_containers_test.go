@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/e2e"
+	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/lifecycle"
-	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/tui/tuitest"
 )
 
@@ -21,7 +21,7 @@ var pictures = flag.String("png", "", "a folder for pictures of the lab in conta
 func sitAtContainers(t *testing.T) *person {
 	t.Helper()
 	agent := e2e.Program(t, "roboconf-agent")
-	return sitOn(t, site.Options{Machines: site.Containers, Recipes: site.Run, Agent: []string{agent}, Beat: time.Second})
+	return sitOn(t, deployment.Options{Machines: deployment.Containers, Recipes: deployment.Run, Agent: []string{agent}, Beat: time.Second})
 }
 
 // frame keeps a picture of the screen, when pictures are wanted.
@@ -109,7 +109,7 @@ func (p *person) stopsAndStarts() {
 // domain is the label of everything that the lab has in the engine.
 func (p *person) domain() string {
 	p.t.Helper()
-	all, err := site.List(p.root)
+	all, err := deployment.List(p.root)
 	if err != nil || len(all) != 1 {
 		p.t.Fatalf("%d labs, %v", len(all), err)
 	}

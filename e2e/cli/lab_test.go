@@ -19,8 +19,8 @@ import (
 	"github.com/roboconf/workbench/internal/clitest"
 	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/api/feed/feedtest"
+	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/lifecycle"
-	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/tui"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/tuitest"
@@ -31,7 +31,7 @@ type person struct {
 	*tuitest.Driver
 	*user
 	t      *testing.T
-	on     site.Options // where the machines come from
+	on     deployment.Options // where the machines come from
 	run    *lab.Run
 	events *feedtest.Log // of the manager of run
 }
@@ -40,10 +40,10 @@ type person struct {
 func sit(t *testing.T) *person {
 	t.Helper()
 	agent := []string{e2e.Program(t, "roboconf-agent"), "--drain=2s"}
-	return sitOn(t, site.Options{Machines: site.Processes, Agent: agent, Beat: time.Second})
+	return sitOn(t, deployment.Options{Machines: deployment.Processes, Agent: agent, Beat: time.Second})
 }
 
-func sitOn(t *testing.T, on site.Options) *person {
+func sitOn(t *testing.T, on deployment.Options) *person {
 	t.Helper()
 	dir := lampOnAnyPort(t)
 	group := &workspace.Group{}
@@ -66,13 +66,13 @@ func sitOn(t *testing.T, on site.Options) *person {
 func (p *person) open(ctx context.Context, dir string, tell func(string)) (live.Lab, error) {
 	o := p.on
 	o.Root, o.Source = p.root, dir
-	manage := func(ctx context.Context, tell func(string)) (site.Folder, func() error, error) {
+	manage := func(ctx context.Context, tell func(string)) (deployment.Folder, func() error, error) {
 		o.Tell = tell
-		f, leave, err := site.Serve(ctx, o)
+		f, leave, err := deployment.Serve(ctx, o)
 		if err != nil {
 			return f, leave, err
 		}
-		st, err := site.ReadStatus(ctx, f)
+		st, err := deployment.ReadStatus(ctx, f)
 		p.events = follow(p.t, f, st.Revision)
 		return f, leave, err
 	}
@@ -213,7 +213,7 @@ func TestLeftAndTakenDownFromElsewhere(t *testing.T) {
 	p.Miss("There are no events yet")
 	ctx, done := clitest.Context(t), make(chan error, 1)
 	go func() {
-		_, err := site.Down(ctx, p.root, "Lamp", slog.New(slog.DiscardHandler), func(string) {})
+		_, err := deployment.Down(ctx, p.root, "Lamp", slog.New(slog.DiscardHandler), func(string) {})
 		done <- err
 	}()
 	// The events of the manager end before the screen changes.

@@ -11,14 +11,14 @@ import (
 	"github.com/roboconf/workbench/e2e/hosttest"
 	"github.com/roboconf/workbench/internal/clitest"
 	"github.com/roboconf/workbench/internal/wait"
-	"github.com/roboconf/workbench/runtime/site"
+	"github.com/roboconf/workbench/runtime/deployment"
 )
 
 // A host that does not answer blocks down only if it has a machine, and then it can be given up.
 func TestDownWithHostsAway(t *testing.T) {
 	t.Parallel()
 	p := newStaging(t, 1)
-	on := site.In(p.dir, "staging")
+	on := deployment.In(p.dir, "staging")
 	p.serveOn(t, 4)
 	p.Unplug(t, p.Addresses[3])
 	p.push(t)
@@ -57,7 +57,7 @@ func TestHostRestartsWithoutManager(t *testing.T) {
 		web = 1
 	}
 	twice := strings.Repeat(starts(web), 2)
-	p.killManagerOf(t, site.In(p.dir, "staging"))
+	p.killManagerOf(t, deployment.In(p.dir, "staging"))
 	p.Restart(t, web)
 	wait.True(t, "the second start of the site", func() bool { return starts(web) == twice })
 	p.roboconf(t, "4 of 4 started", "push", "--yes", "--to", "staging", p.dir)

@@ -11,7 +11,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/clitest"
 	"github.com/roboconf/workbench/internal/wait"
-	"github.com/roboconf/workbench/runtime/site"
+	"github.com/roboconf/workbench/runtime/deployment"
 )
 
 // A user pushes to hosts by keys alone, in the smallest usual terminal: pushes, leaves, returns, changes a file, removes everything.
@@ -39,7 +39,7 @@ func TestPushByKeys(t *testing.T) {
 	term.Shows("Keep the machines running")
 	term.Press("k")
 	term.Ends()
-	p.roboconf(t, "6 of 6 started", "status", site.In(p.dir, "staging"))
+	p.roboconf(t, "6 of 6 started", "status", deployment.In(p.dir, "staging"))
 
 	term = p.workbench(t, p.dir, "Already deployed: 6 of 6 instances started")
 	term.Press("\r")

@@ -17,9 +17,9 @@ import (
 	"github.com/roboconf/workbench/e2e/hosttest"
 	"github.com/roboconf/workbench/internal/clitest"
 	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
 	"github.com/roboconf/workbench/runtime/lifecycle"
-	"github.com/roboconf/workbench/runtime/site"
-	"github.com/roboconf/workbench/runtime/site/sitetest"
 )
 
 // staging is an application with an environment of hosts that only have Debian and an SSH server.
@@ -77,7 +77,7 @@ func (p *staging) push(t *testing.T) {
 func TestPush(t *testing.T) {
 	t.Parallel()
 	p := newStaging(t, 0)
-	on := site.In(p.dir, "staging")
+	on := deployment.In(p.dir, "staging")
 	clitest.Write(t, filepath.Join(p.dir, ".roboconf", "environments", "staging.properties"), "target = three\ntarget./db = data\n")
 	last := strings.ReplaceAll(p.targetText(3), strings.Join(p.Addresses[:2], ", ")+", ", "")
 	clitest.Write(t, filepath.Join(p.dir, ".roboconf", "targets", "data.properties"), last)
@@ -106,8 +106,8 @@ func TestPush(t *testing.T) {
 // restarts restarts a host. The manager reports that its machine has a problem, and starts a new agent there.
 func (p *staging) restarts(t *testing.T, host int) {
 	t.Helper()
-	f, st := p.managed(t, site.In(p.dir, "staging"))
-	n := slices.IndexFunc(st.Instances, func(i site.Instance) bool { return i.Machine && i.Address == p.Addresses[host] })
+	f, st := p.managed(t, deployment.In(p.dir, "staging"))
+	n := slices.IndexFunc(st.Instances, func(i deployment.Instance) bool { return i.Machine && i.Address == p.Addresses[host] })
 	if n < 0 {
 		t.Fatalf("no machine is on %s", p.Addresses[host])
 	}
@@ -159,7 +159,7 @@ const endsFile = "/var/ends"
 func (p *staging) addPages(t *testing.T) {
 	t.Helper()
 	graph := filepath.Join(p.dir, "graph")
-	sitetest.Edit(t, filepath.Join(graph, "main.graph"),
+	deploymenttest.Edit(t, filepath.Join(graph, "main.graph"),
 		"Web {\n", "Page {\n\tinstaller: script;\n}\n\nWeb {\n\tchildren: Page;\n")
 	for _, component := range []string{"Web", "Page"} {
 		for _, recipe := range []string{"stop", "undeploy"} {
@@ -179,7 +179,7 @@ func (p *staging) fails(t *testing.T) {
 	}
 	clitest.Write(t, file, strings.Replace(string(good), "name: data;\n\t}", "name: data;\n\t}\n\tinstance of Client {\n\t\tname: client;\n\t}", 1))
 	p.finds(t, "6 of 7 started", "push", "--yes", "--or-back", "--to", "staging", p.dir)
-	p.roboconf(t, "6 of 6 started", "status", site.In(p.dir, "staging"))
+	p.roboconf(t, "6 of 6 started", "status", deployment.In(p.dir, "staging"))
 	clitest.Write(t, file, string(good))
 }
 
@@ -214,7 +214,7 @@ func TestPushToAManager(t *testing.T) {
 	p.looksWithoutChange(t)
 	p.upgrades(t)
 	p.roboconf(t, "nothing to do", "diff", "--to", "staging", p.dir)
-	if list, err := site.List(p.root); len(list) > 0 || err != nil {
+	if list, err := deployment.List(p.root); len(list) > 0 || err != nil {
 		t.Errorf("this host has a deployment: %v, %v", list, err)
 	}
 
@@ -287,7 +287,7 @@ func (p *staging) upgrades(t *testing.T) {
 	t.Helper()
 	agent := func() string { return p.Run(t, p.Addresses[0], "cat .roboconf/machine/pid") }
 	before, later := agent(), time.Now().Add(time.Minute)
-	if err := os.Chtimes(p.program, later, later); err != nil { // see site.Built
+	if err := os.Chtimes(p.program, later, later); err != nil { // see deployment.Built
 		t.Fatal(err)
 	}
 	said := p.roboconf(t, "the manager is an older version: starting this one", "push", "--yes", "--to", "staging", p.dir)

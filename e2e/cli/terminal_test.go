@@ -10,13 +10,13 @@ import (
 
 	"github.com/roboconf/workbench/e2e"
 	"github.com/roboconf/workbench/internal/clitest"
-	"github.com/roboconf/workbench/runtime/site/sitetest"
+	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
 )
 
 // The program itself, in a terminal: text is typed and saved, the application runs, the screen is given back.
 func TestTerminalStory(t *testing.T) {
 	t.Parallel()
-	dir := sitetest.Sample(t, "hello")
+	dir := deploymenttest.Sample(t, "hello")
 	term := clitest.Open(t, e2e.Program(t, "roboconf"), dir, 120, 36)
 	term.Press("# typed\r")
 	term.Shows("# typed")

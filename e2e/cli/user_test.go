@@ -22,9 +22,9 @@ import (
 	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/api/feed/feedtest"
+	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
 	"github.com/roboconf/workbench/runtime/lifecycle"
-	"github.com/roboconf/workbench/runtime/site"
-	"github.com/roboconf/workbench/runtime/site/sitetest"
 )
 
 // exitProblems is the exit code of a command that ran and found problems.
@@ -162,9 +162,9 @@ func (p *process) result(t testing.TB) (string, error) {
 }
 
 // managed returns a deployment that must have a manager.
-func (u *user) managed(t testing.TB, reference string) (site.Folder, site.Status) {
+func (u *user) managed(t testing.TB, reference string) (deployment.Folder, deployment.Status) {
 	t.Helper()
-	f, st, managed := site.Managed(clitest.Context(t), u.root, "", reference)
+	f, st, managed := deployment.Managed(clitest.Context(t), u.root, "", reference)
 	if !managed {
 		t.Fatalf("%s has no manager", reference)
 	}
@@ -181,9 +181,9 @@ func (u *user) killManagerOf(t testing.TB, reference string) {
 }
 
 // follow records the events of a deployment after a revision, until its manager ends.
-func follow(t testing.TB, f site.Folder, revision uint64) *feedtest.Log {
+func follow(t testing.TB, f deployment.Folder, revision uint64) *feedtest.Log {
 	return feedtest.Record(t, func(ctx context.Context, take func(feed.Event) error) error {
-		return site.Follow(ctx, f, revision, true, take)
+		return deployment.Follow(ctx, f, revision, true, take)
 	})
 }
 
@@ -193,14 +193,14 @@ func reaches(path string, state lifecycle.State) func(feedtest.Event) bool {
 }
 
 // nothingLeft checks that the engine has nothing with the label of a deployment, and that its files are gone.
-func (u *user) nothingLeft(t testing.TB, deployment string) {
+func (u *user) nothingLeft(t testing.TB, domain string) {
 	t.Helper()
 	engine, err := docker.Connect(t.Context(), docker.HostDiscovery(), "")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer engine.Close()
-	if left, err := engine.Left(t.Context(), deployment); err != nil || len(left) > 0 {
+	if left, err := engine.Left(t.Context(), domain); err != nil || len(left) > 0 {
 		t.Errorf("the engine still has %q, %v", left, err)
 	}
 	if left, err := os.ReadDir(u.root); err != nil || len(left) > 0 {
@@ -223,7 +223,7 @@ func copyPrograms(t testing.TB, dir string, names ...string) {
 // have that of the sample.
 func lampOnAnyPort(t testing.TB) string {
 	t.Helper()
-	dir := sitetest.Sample(t, "lamp")
+	dir := deploymenttest.Sample(t, "lamp")
 	file := filepath.Join(dir, "instances", "main.instances")
 	text, err := os.ReadFile(file)
 	if err != nil {

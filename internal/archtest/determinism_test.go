@@ -31,7 +31,7 @@ var deterministic = []string{
 // subfolders.
 var shells = []string{
 	"runtime/bus", "runtime/eventloop", "runtime/broker", "runtime/plugin", "runtime/target", "runtime/managerd/store", "internal/secret", "internal/trust", "runtime/environment",
-	"runtime/agentd", "runtime/managerd", "runtime/site", "runtime/api", "internal/proxy", "runtime/environment/remote", "runtime/platform/join", "runtime/platform/price", "runtime/probe/handler", "internal/mail", "runtime/managerd/preferences",
+	"runtime/agentd", "runtime/managerd", "runtime/deployment", "runtime/api", "internal/proxy", "runtime/environment/remote", "runtime/platform/join", "runtime/platform/price", "runtime/probe/handler", "internal/mail", "runtime/managerd/preferences",
 }
 
 func isShell(name string) bool {

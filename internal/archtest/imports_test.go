@@ -181,12 +181,12 @@ var mayReach = map[string]struct{ reach, why string }{
 	"runtime/managerd/...":      {language + "runtime/lifecycle internal/jsoncodec runtime/message samples", "parts of the manager's process that need neither its state machine nor its store"},
 	"runtime/api/feed/feedtest": {values + "runtime/api/feed internal/wait", "it records events for tests"},
 
-	"runtime/managerd/report": {"model model/source model/bind " + machines + "runtime/plugin/mustache", "it creates documents from values"},
-	"runtime/site/logbook":    {"", leaf},
-	"runtime/site/faults":     {values + machines + "model/bind runtime/bus internal/proxy runtime/target runtime/fault", "it injects faults into machines of any target and links to any broker, which site passes in"},
-	"runtime/site/sitetest":   {world + "internal/javaprops internal/seed internal/wait runtime/... samples github.com/emersion/... go.etcd.io/bbolt golang.org/x/sys", "it waits for a manager and simulates samples, for tests"},
-	"simulator/player":        {values + machines + "runtime/api/feed model/bind runtime/fault simulator/scenario simulator/trace", "it runs scenarios against an interface that site implements"},
-	"runtime/site":            {language + machines + engine + "github.com/emersion/... internal/javaprops runtime/fault simulator/profile simulator/scenario simulator/trace runtime/... docker docker/aptconfig docker/hostimage samples software.sslmate.com/... golang.org/x/crypto go.etcd.io/bbolt github.com/rabbitmq/amqp091-go github.com/fsnotify/fsnotify editor/watch golang.org/x/sys", "it selects the broker and the machines of one host, and connects them for cmd"},
+	"runtime/managerd/report":           {"model model/source model/bind " + machines + "runtime/plugin/mustache", "it creates documents from values"},
+	"runtime/deployment/outputlog":      {"", leaf},
+	"runtime/deployment/faults":         {values + machines + "model/bind runtime/bus internal/proxy runtime/target runtime/fault", "it injects faults into machines of any target and links to any broker, which site passes in"},
+	"runtime/deployment/deploymenttest": {world + "internal/javaprops internal/seed internal/wait runtime/... samples github.com/emersion/... go.etcd.io/bbolt golang.org/x/sys", "it waits for a manager and simulates samples, for tests"},
+	"simulator/player":                  {values + machines + "runtime/api/feed model/bind runtime/fault simulator/scenario simulator/trace", "it runs scenarios against an interface that site implements"},
+	"runtime/deployment":                {language + machines + engine + "github.com/emersion/... internal/javaprops runtime/fault simulator/profile simulator/scenario simulator/trace runtime/... docker docker/aptconfig docker/hostimage samples software.sslmate.com/... golang.org/x/crypto go.etcd.io/bbolt github.com/rabbitmq/amqp091-go github.com/fsnotify/fsnotify editor/watch golang.org/x/sys", "it selects the broker and the machines of one host, and connects them for cmd"},
 }
 
 func TestImportsGoDown(t *testing.T) {

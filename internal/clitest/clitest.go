@@ -17,7 +17,7 @@ import (
 	"github.com/roboconf/workbench/internal/freeport"
 	"github.com/roboconf/workbench/internal/testenv"
 	"github.com/roboconf/workbench/internal/wait"
-	"github.com/roboconf/workbench/runtime/site"
+	"github.com/roboconf/workbench/runtime/deployment"
 )
 
 // Write writes a file, and creates its folder.
@@ -68,9 +68,9 @@ func Sweep(t testing.TB, root, logs string) {
 	testenv.KeepLogs(t, logs)
 	ctx, cancel := context.WithTimeout(context.Background(), wait.Limit) // that of the test has ended
 	defer cancel()
-	left, _ := site.List(root) // what cannot be read was not made by the test
+	left, _ := deployment.List(root) // what cannot be read was not made by the test
 	for _, f := range left {
-		if _, err := site.Down(ctx, root, f.Reference(), slog.New(slog.DiscardHandler), func(string) {}); err != nil {
+		if _, err := deployment.Down(ctx, root, f.Reference(), slog.New(slog.DiscardHandler), func(string) {}); err != nil {
 			t.Error(err)
 		}
 	}

@@ -17,7 +17,7 @@ import (
 // spoken are the parts of the source whose sentences reach the screen: the terminal, what cmd hands to it, what a run tells.
 var spoken = []string{
 	"tui", "cmd/roboconf/labs.go", "cmd/roboconf/preflight.go", "cmd/roboconf/health.go", "cmd/roboconf/lab", "samples/samples.go", "editor/workspace",
-	"runtime/site/expenses.go", "runtime/site/expiry.go", "runtime/site/lease.go", "runtime/platform/price/price.go", "runtime/platform/reach/reach.go", "runtime/target/agents.go",
+	"runtime/deployment/expenses.go", "runtime/deployment/expiry.go", "runtime/deployment/lease.go", "runtime/platform/price/price.go", "runtime/platform/reach/reach.go", "runtime/target/agents.go",
 	"runtime/explain/words.go", "runtime/manager/machines.go", "runtime/manager/messages.go", "runtime/lifecycle/lifecycle.go", "runtime/message/why.go",
 	"simulator/machine.go", "simulator/client.go", "simulator/link.go", "simulator/recipe.go",
 }

@@ -5,27 +5,27 @@ import (
 	"context"
 	"errors"
 
+	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/managerd/store"
-	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/simulator/calibrate"
 )
 
 // Events returns the history of the instances that still exist.
-func Events(ctx context.Context, f site.Folder) ([]calibrate.Event, error) {
-	history, err := site.ReadHistory(ctx, f)
+func Events(ctx context.Context, f deployment.Folder) ([]calibrate.Event, error) {
+	history, err := deployment.ReadHistory(ctx, f)
 	if err != nil {
 		return nil, err
 	}
-	st, err := site.ReadStatus(ctx, f)
+	st, err := deployment.ReadStatus(ctx, f)
 	if err != nil {
 		return nil, err
 	}
 	return eventsOf(history, st.Instances), nil
 }
 
-func eventsOf(history []store.Record, instances []site.Instance) []calibrate.Event {
-	known := map[string]site.Instance{}
+func eventsOf(history []store.Record, instances []deployment.Instance) []calibrate.Event {
+	known := map[string]deployment.Instance{}
 	for _, i := range instances {
 		known[i.Path] = i
 	}

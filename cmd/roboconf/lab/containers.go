@@ -6,20 +6,20 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/tui/live"
 )
 
 // containers are the machines of a deployment that an engine of this host runs.
 type containers struct {
-	folder site.Folder
+	folder deployment.Folder
 	engine *docker.Handler
 }
 
-func newContainers(f site.Folder) containers {
+func newContainers(f deployment.Folder) containers {
 	return containers{f, docker.NewHandler(f.Engines(), nil)}
 }
 

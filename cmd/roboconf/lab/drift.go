@@ -3,7 +3,7 @@ package lab
 import (
 	"context"
 
-	"github.com/roboconf/workbench/runtime/site"
+	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/tui/live"
 )
 
@@ -14,7 +14,7 @@ func (r *Run) Drifts(ctx context.Context) ([]live.Drift, error) {
 	if r.folder.Environment == "" {
 		return nil, nil
 	}
-	found, err := site.ReadDrifts(ctx, r.folder)
+	found, err := deployment.ReadDrifts(ctx, r.folder)
 	list := make([]live.Drift, len(found))
 	for i, d := range found {
 		list[i] = live.Drift{Path: d.Path, What: d.What, Want: d.Want, Has: d.Has, Choices: d.Choices()}
@@ -25,6 +25,6 @@ func (r *Run) Drifts(ctx context.Context) ([]live.Drift, error) {
 // Resolve does something about one of them.
 func (r *Run) Resolve(d live.Drift, choice string) live.Work {
 	return func(ctx context.Context, _ func(string)) error {
-		return site.ResolveDrift(ctx, r.folder, site.DriftQuery{Drift: site.Drift{Path: d.Path, What: d.What, Want: d.Want, Has: d.Has}, Choice: choice})
+		return deployment.ResolveDrift(ctx, r.folder, deployment.DriftQuery{Drift: deployment.Drift{Path: d.Path, What: d.What, Want: d.Want, Has: d.Has}, Choice: choice})
 	}
 }

@@ -12,11 +12,11 @@ import (
 
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
+	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/deployment/outputlog"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/message"
-	"github.com/roboconf/workbench/runtime/site"
-	"github.com/roboconf/workbench/runtime/site/logbook"
 	"github.com/roboconf/workbench/simulator/trace"
 	"github.com/roboconf/workbench/tui/live"
 )
@@ -117,7 +117,7 @@ func (r *Run) learn(entries []trace.Entry) {
 func (r *Run) followState(ctx context.Context, first chan struct{}) {
 	begun := sync.OnceFunc(func() { close(first) })
 	defer begun()
-	_ = site.Watch(ctx, r.folder, func(v site.View) error {
+	_ = deployment.Watch(ctx, r.folder, func(v deployment.View) error {
 		r.mu.Lock()
 		r.state = v
 		r.tell()
@@ -133,7 +133,7 @@ func (r *Run) followState(ctx context.Context, first chan struct{}) {
 		return
 	}
 	why := "it was taken down from another terminal"
-	if removed, _ := site.Gone(ctx, r.folder); !removed {
+	if removed, _ := deployment.Gone(ctx, r.folder); !removed {
 		why = "its manager ended; F5 connects again"
 		if r.folder.Environment != "" {
 			why = "its manager ended; ^K 3 connects again"
@@ -147,7 +147,7 @@ func (r *Run) followState(ctx context.Context, first chan struct{}) {
 func (r *Run) catchUp(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, pingEvery)
 	defer cancel()
-	_ = site.Watch(ctx, r.folder, func(v site.View) error { // followManager reports a silent manager
+	_ = deployment.Watch(ctx, r.folder, func(v deployment.View) error { // followManager reports a silent manager
 		for r.current().App.Version < v.App.Version && ctx.Err() == nil {
 			select {
 			case <-r.copied:
@@ -165,7 +165,7 @@ const pingEvery = 2 * time.Second
 func (r *Run) followManager(ctx context.Context) {
 	for {
 		// One ping waits for a silent manager. Many would fill the queue of its socket, which then refuses them.
-		for ask := ctx; site.Silent(ask, r.folder); ask = api.WithTimeout(ctx, 24*time.Hour) {
+		for ask := ctx; deployment.Silent(ask, r.folder); ask = api.WithTimeout(ctx, 24*time.Hour) {
 			r.setSilent(true)
 		}
 		r.setSilent(false)
@@ -188,7 +188,7 @@ func (r *Run) setSilent(silent bool) {
 
 // followEvents notes what happens.
 func (r *Run) followEvents(ctx context.Context, since uint64) {
-	_ = site.Follow(ctx, r.folder, since, true, func(e feed.Event) error { // it ends with the run
+	_ = deployment.Follow(ctx, r.folder, since, true, func(e feed.Event) error { // it ends with the run
 		if e.What == feed.Progress {
 			r.report(e.Text)
 		} else if entry, told := EntryOf(e); told {
@@ -200,7 +200,7 @@ func (r *Run) followEvents(ctx context.Context, since uint64) {
 
 // followOutput gathers what recipes print, what was printed earlier too.
 func (r *Run) followOutput(ctx context.Context) {
-	err := site.ReadLogs(ctx, r.folder, site.LogQuery{Follow: true}, func(l logbook.Line) error {
+	err := deployment.ReadLogs(ctx, r.folder, deployment.LogQuery{Follow: true}, func(l outputlog.Line) error {
 		text := l.Text
 		if l.Cut {
 			text += " (cut)"

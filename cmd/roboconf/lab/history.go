@@ -5,11 +5,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/manager/operation"
 	"github.com/roboconf/workbench/runtime/managerd/store"
-	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/simulator/trace"
 )
 
@@ -19,14 +19,14 @@ const historyLimit = 5000
 // loadHistory begins the trace with what happened before the deployment was opened. It returns the revision after
 // which events must be followed.
 func (r *Run) loadHistory(ctx context.Context) (revision uint64, err error) {
-	st, err := site.ReadStatus(ctx, r.folder)
+	st, err := deployment.ReadStatus(ctx, r.folder)
 	var records []store.Record
 	var unread error
 	// Records have no revision. If something happens while they are read, it is not known whether they include it.
 	for try := 0; err == nil && try < 3; try++ {
 		before := st.Revision
-		records, unread = site.RecentHistory(ctx, r.folder, historyLimit)
-		if st, err = site.ReadStatus(ctx, r.folder); st.Revision == before {
+		records, unread = deployment.RecentHistory(ctx, r.folder, historyLimit)
+		if st, err = deployment.ReadStatus(ctx, r.folder); st.Revision == before {
 			break
 		}
 	}

@@ -3,8 +3,8 @@ package lab
 import (
 	"context"
 
+	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/tui/live"
 )
 
@@ -16,11 +16,11 @@ type infrastructure interface {
 	look(ctx context.Context, statuses []manager.Status) map[string]live.Machine
 }
 
-func infrastructureOf(f site.Folder) infrastructure {
-	if f.Record.Machines == site.Containers {
+func infrastructureOf(f deployment.Folder) infrastructure {
+	if f.Record.Machines == deployment.Containers {
 		return newContainers(f)
 	}
-	if f.Record.Machines == site.Hosts {
+	if f.Record.Machines == deployment.Hosts {
 		return hosts{}
 	}
 	return processes{folder: f}

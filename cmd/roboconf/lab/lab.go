@@ -14,11 +14,11 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/manager/operation"
-	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/simulator/trace"
 	"github.com/roboconf/workbench/tui/live"
 )
@@ -26,7 +26,7 @@ import (
 // Run is a deployment that the terminal shows. Another process may manage it: the run has a copy of its state, so no method of the terminal's event
 // loop waits for that process. View, Compare, Propose, Accept, Do, Break belong to the event loop.
 type Run struct {
-	folder   site.Folder
+	folder   deployment.Folder
 	release  func() error // ends what Manager started in this process
 	machines infrastructure
 	shell    []string
@@ -45,7 +45,7 @@ type Run struct {
 	entries  []trace.Entry
 	lines    []live.Line
 	facts    map[string]live.Machine
-	state    site.View
+	state    deployment.View
 	silent   bool              // the manager does not answer, so state may be outdated
 	exports  map[string]string // of the environment, when the last plan was made
 	fresh    bool              // something waits for the next View
@@ -61,13 +61,13 @@ type Run struct {
 var _ live.Lab = (*Run)(nil)
 
 // Manager makes sure that a process manages a deployment. leave ends what it started in this process.
-type Manager func(ctx context.Context, tell func(string)) (f site.Folder, leave func() error, err error)
+type Manager func(ctx context.Context, tell func(string)) (f deployment.Folder, leave func() error, err error)
 
 // Environment is what a run in an environment has in addition. The last three are for managers on another host.
 type Environment struct {
-	Foresee func(ctx context.Context, now site.View) []string // simulates a plan
-	Exports func() map[string]string                          // reads the values that it gives to variables
-	Preview func(context.Context) (Pending, error)            // makes a plan, and changes nothing
+	Foresee func(ctx context.Context, now deployment.View) []string // simulates a plan
+	Exports func() map[string]string                                // reads the values that it gives to variables
+	Preview func(context.Context) (Pending, error)                  // makes a plan, and changes nothing
 	// Restart opens the deployment again, after its manager got this program and the targets of the files.
 	Restart func(ctx context.Context, tell func(string)) (live.Lab, error)
 
@@ -142,7 +142,7 @@ func (r *Run) View() *live.View {
 	}
 	r.view = &live.View{
 		Faults: faults, Silent: silent,
-		Place: "LAB", Real: r.folder.Recipes == site.Run, Now: time.Since(r.began), Pace: pace, App: given,
+		Place: "LAB", Real: r.folder.Recipes == deployment.Run, Now: time.Since(r.began), Pace: pace, App: given,
 		Statuses: state.App.Statuses, Automation: state.App.Automation, Reasons: r.reasons,
 		Trace: &r.trace, Len: r.trace.Len(), Log: &r.log, Printed: r.log.End(), Machines: machines, Behind: r.behind,
 	}
@@ -157,14 +157,14 @@ func (r *Run) pace(statuses []manager.Status) string {
 	switch {
 	case creating && r.progress != "":
 		return r.progress
-	case r.folder.Recipes == site.Pretend:
+	case r.folder.Recipes == deployment.Pretend:
 		return "pretended"
 	}
 	return ""
 }
 
 // current returns the copy of the state.
-func (r *Run) current() site.View {
+func (r *Run) current() deployment.View {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.state
@@ -184,18 +184,18 @@ func (r *Run) Compare(want *model.Application) {
 // Do requests an operation.
 func (r *Run) Do(op manager.Op) {
 	r.note(trace.Entry{Kind: trace.Operation, Text: operation.Words(op)})
-	r.request(operation.Words(op), func(ctx context.Context) error { return site.Operate(ctx, r.folder, op) })
+	r.request(operation.Words(op), func(ctx context.Context) error { return deployment.Operate(ctx, r.folder, op) })
 }
 
 // Break injects a fault. It is noted when it has happened, see followEvents.
 func (r *Run) Break(f fault.Fault) error {
-	r.request(f.Fault(), func(ctx context.Context) error { return site.Break(ctx, r.folder, f) })
+	r.request(f.Fault(), func(ctx context.Context) error { return deployment.Break(ctx, r.folder, f) })
 	return nil
 }
 
 // Externals returns what the application imports from others.
 func (r *Run) Externals(ctx context.Context) ([]live.External, error) {
-	all, err := site.Externals(ctx, r.folder)
+	all, err := deployment.Externals(ctx, r.folder)
 	list := make([]live.External, len(all))
 	for i, e := range all {
 		list[i] = live.External{Prefix: e.Prefix, Bound: e.Bound, Others: e.Others}
@@ -240,7 +240,7 @@ func (r *Run) End() live.Work {
 	return func(ctx context.Context, progress func(string)) (err error) {
 		var unclean live.Unclean
 		tell := func(text string) {
-			if line, is := strings.CutPrefix(text, site.Unclean); is {
+			if line, is := strings.CutPrefix(text, deployment.Unclean); is {
 				unclean = append(unclean, line)
 			}
 			progress(text)
@@ -250,7 +250,7 @@ func (r *Run) End() live.Work {
 				err = r.in.Down(ctx, tell)
 				return
 			}
-			_, err = site.Down(ctx, filepath.Dir(r.folder.Dir), r.folder.Reference(), slog.New(slog.DiscardHandler), tell)
+			_, err = deployment.Down(ctx, filepath.Dir(r.folder.Dir), r.folder.Reference(), slog.New(slog.DiscardHandler), tell)
 		})
 		if err == nil && unclean != nil {
 			return unclean

@@ -8,13 +8,13 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/model"
-	"github.com/roboconf/workbench/runtime/site"
+	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/tui/live"
 )
 
 // Pending is a plan, with what its manager has to get first.
 type Pending struct {
-	site.Forecast
+	deployment.Forecast
 	Outdated bool `json:"outdated,omitempty"` // the manager is an older program
 }
 
@@ -60,8 +60,8 @@ func (r *Run) Propose(*model.Application) func(context.Context) (live.Plan, erro
 func (r *Run) ProposeBack(ctx context.Context) (live.Plan, error) { return r.askManager(ctx, true) }
 
 // updateQuery returns the parameters of a plan. Like roboconf back, a return restarts instances whose recipes differ.
-func updateQuery(back bool, digest string) site.UpdateQuery {
-	return site.UpdateQuery{Back: back, Restart: back, Digest: digest}
+func updateQuery(back bool, digest string) deployment.UpdateQuery {
+	return deployment.UpdateQuery{Back: back, Restart: back, Digest: digest}
 }
 
 // askManager returns the plan of the manager for the files, or with back for the last good ones.
@@ -70,7 +70,7 @@ func (r *Run) askManager(ctx context.Context, back bool) (live.Plan, error) {
 	if err != nil {
 		return live.Plan{}, err
 	}
-	return r.planOf(Pending{Forecast: site.Forecast{Proposal: p}}, back)
+	return r.planOf(Pending{Forecast: deployment.Forecast{Proposal: p}}, back)
 }
 
 // planOf converts a plan for the terminal.
@@ -92,7 +92,7 @@ func (r *Run) planOf(p Pending, back bool) (live.Plan, error) {
 	if r.in.Files != nil { // the manager knows what it allows
 		return plan, nil
 	}
-	missing, err := site.TrustIn(filepath.Dir(r.folder.Dir)).Missing(r.folder.Source, p.HostUses)
+	missing, err := deployment.TrustIn(filepath.Dir(r.folder.Dir)).Missing(r.folder.Source, p.HostUses)
 	plan.Untrusted = len(missing) > 0
 	return plan, err
 }
@@ -112,23 +112,23 @@ func (r *Run) Accept(accepted live.Plan) live.Work {
 		p := accepted.Own.(Pending)
 		switch {
 		case p.restarts(): // the manager got everything then
-			err = site.AwaitAgents(ctx, r.folder, tell)
+			err = deployment.AwaitAgents(ctx, r.folder, tell)
 		case r.in.Files != nil && !accepted.Back:
 			if err = r.checkCurrent(ctx, p); err == nil {
 				err = r.in.Files(ctx, tell)
 			}
 		}
 		if err == nil && accepted.Untrusted {
-			err = site.TrustIn(filepath.Dir(r.folder.Dir)).Allow(r.folder.Source, p.HostUses, time.Now())
+			err = deployment.TrustIn(filepath.Dir(r.folder.Dir)).Allow(r.folder.Source, p.HostUses, time.Now())
 		}
 		if err != nil {
 			return err
 		}
 		tell("doing " + accepted.Steps[0])
-		err = site.Update(ctx, r.folder, updateQuery(accepted.Back, p.Digest), func(site.Summary) {}, tell)
-		if errors.Is(err, site.ErrOtherPlan) && p.restarts() { // the restart was a change
+		err = deployment.Update(ctx, r.folder, updateQuery(accepted.Back, p.Digest), func(deployment.Summary) {}, tell)
+		if errors.Is(err, deployment.ErrOtherPlan) && p.restarts() { // the restart was a change
 			return errors.New("the files or the deployment changed after the plan was shown; look at the new plan")
-		} else if errors.Is(err, site.ErrOtherPlan) {
+		} else if errors.Is(err, deployment.ErrOtherPlan) {
 			return live.ErrOtherPlan
 		}
 		r.catchUp(ctx)

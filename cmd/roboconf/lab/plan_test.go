@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/roboconf/workbench/runtime/site"
+	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/tui/live"
 )
 
@@ -30,7 +30,7 @@ func TestManagerGetsNothingBeforeItsPlan(t *testing.T) {
 		changed := func() error { t.Errorf("%+v: the manager was changed", tt); return nil }
 		r := &Run{in: Environment{
 			Exports: func() map[string]string { return nil },
-			Foresee: func(context.Context, site.View) []string { return nil },
+			Foresee: func(context.Context, deployment.View) []string { return nil },
 			Preview: func(context.Context) (Pending, error) { return p, nil },
 			Files:   func(context.Context, func(string)) error { return changed() },
 			Restart: func(context.Context, func(string)) (live.Lab, error) { return nil, changed() },

@@ -12,15 +12,15 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/runtime/site"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/local"
 	"github.com/roboconf/workbench/tui/live"
 )
 
 // processes are the machines of a deployment that are processes of this host, each in a folder of its own.
-type processes struct{ folder site.Folder }
+type processes struct{ folder deployment.Folder }
 
 func (p processes) spec(s manager.Status) target.Spec {
 	return target.Spec{

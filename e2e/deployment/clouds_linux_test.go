@@ -1,0 +1,184 @@
+//go:build e2e
+
+package deployment_test
+
+import (
+	"bufio"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"os/exec"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/e2e"
+	"github.com/roboconf/workbench/e2e/hosttest"
+	"github.com/roboconf/workbench/internal/freeport"
+	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/ec2"
+	"github.com/roboconf/workbench/runtime/target/openstack"
+	"github.com/roboconf/workbench/runtime/target/openstack/openstacktest"
+)
+
+// fakeEC2 starts the service of tools/ec2fake with machines that are containers. It returns its address.
+func fakeEC2(t *testing.T, c hosttest.Cloud) string {
+	t.Helper()
+	program := e2e.Program(t, "ec2fake")
+	self, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	settings, err := json.Marshal(c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	fake := exec.Command(program, "-machine", fmt.Sprintf("exec %s %s '%s'", self, cloudMachine, settings))
+	fake.Stderr = os.Stderr
+	out, err := fake.StdoutPipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	input, err := fake.StdinPipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := fake.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		_ = input.Close() // it ends its machines, then itself
+		_ = fake.Wait()
+	})
+	address, err := bufio.NewReader(out).ReadString('\n')
+	if err != nil {
+		t.Fatal(err)
+	}
+	return strings.TrimSpace(address)
+}
+
+// fakeOpenStack starts a cloud whose servers are containers.
+func fakeOpenStack(t *testing.T, c hosttest.Cloud) *openstacktest.Cloud {
+	service := openstacktest.Start(t)
+	service.Hypervisor = func(userData string) (string, func()) {
+		ctx, cancel := context.WithCancel(t.Context())
+		in, out := io.Pipe()
+		var running sync.WaitGroup
+		running.Go(func() { out.CloseWithError(c.Run(ctx, strings.NewReader(userData), out)) })
+		address, err := bufio.NewReader(in).ReadString('\n')
+		if err != nil {
+			t.Errorf("start a server: %v", err)
+		}
+		t.Cleanup(running.Wait)
+		return strings.TrimSpace(address), func() { cancel(); running.Wait() }
+	}
+	return service
+}
+
+// dialHere connects to this host only.
+func dialHere(ctx context.Context, network, address string) (net.Conn, error) {
+	if !strings.HasPrefix(address, "127.0.0.1:") {
+		return nil, fmt.Errorf("a test may not connect to %s", address)
+	}
+	return (&net.Dialer{}).DialContext(ctx, network, address)
+}
+
+// The lamp runs on machines of EC2 that get nothing but their user data: they fetch their agent and their settings.
+func TestCloudOfLamp(t *testing.T) {
+	t.Parallel()
+	e2e.Docker.Require(t)
+	containers, here := hosttest.NewCloud(t, packagesOf(t, "lamp")...)
+	lampIn(t, here, map[string]string{
+		"handler": ec2.Name, "ec2.endpoint": fakeEC2(t, containers), "ec2.region": "eu-west-1",
+		"ec2.access.key": "AKIALAMP", "ec2.secret.key": "secret-of-AKIALAMP", "ec2.ami": "ami-00000000000000001", "ec2.instance.type": "t3.small",
+	})
+}
+
+// The same is true for OpenStack.
+func TestOpenStackOfLamp(t *testing.T) {
+	t.Parallel()
+	e2e.Docker.Require(t)
+	containers, here := hosttest.NewCloud(t, packagesOf(t, "lamp")...)
+	service := fakeOpenStack(t, containers)
+	lampIn(t, here, map[string]string{
+		"handler": openstack.Name, "openstack.keystone-url": service.URL, "openstack.tenant-name": openstacktest.Project,
+		"openstack.user": openstacktest.User, "openstack.password": openstacktest.Password, "openstack.image-name": openstacktest.Image,
+		"openstack.flavor-name": openstacktest.Flavor, "openstack.security-group": "default", "openstack.key-pair": openstacktest.KeyPair,
+	})
+	if left := service.Left(); len(left) > 0 {
+		t.Errorf("left in the cloud: %q", left)
+	}
+}
+
+// lampIn runs the lamp in a cloud until its page is served, then removes it. here is the address by which machines reach this host.
+func lampIn(t *testing.T, here string, properties map[string]string) {
+	properties[target.ManagerAddress] = managerAddress(t, here)
+	s := startLab(t, "lamp", func(o *deployment.Options) {
+		o.Machines, o.Environment, o.Target = deployment.Cloud, "cloud", properties
+	})
+	s.asForetold(t, "lamp")
+	s.checked(t, "/front")
+	if list, err := deployment.Drifts(t.Context(), s.Folder); err != nil || len(list) > 0 {
+		t.Errorf("others changed %+v, %v", list, err)
+	}
+	folder := s.Folder
+	s.gone(t)
+	if left, err := deployment.Orphans(t.Context(), folder); err != nil || len(left) > 0 {
+		t.Errorf("left in the cloud: %+v, %v", left, err)
+	}
+}
+
+// managerAddress returns an address with a free port. The port is in the user data of machines, so it is chosen before
+// the manager listens.
+func managerAddress(t *testing.T, host string) string {
+	t.Helper()
+	free, err := freeport.Listen("")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer free.Close()
+	return net.JoinHostPort(host, strconv.Itoa(free.Addr().(*net.TCPAddr).Port))
+}
+
+// emptyCloud is the handler of a cloud in memory, in which no test creates machines.
+const emptyCloud = "iaas-azure"
+
+// A container of this host joins its manager like a machine of a cloud, and has the image of its component.
+func TestContainerBesideCloud(t *testing.T) {
+	t.Parallel()
+	e2e.Docker.Require(t)
+	s := startLab(t, "hello", func(o *deployment.Options) {
+		o.Machines, o.Environment = deployment.Cloud, "mixed"
+		o.Target = map[string]string{
+			"handler": emptyCloud, "fake.image": "any", "/vm handler": "docker",
+			target.ManagerAddress: managerAddress(t, ownAddress(t)),
+		}
+	})
+	var said strings.Builder
+	if exit, err := deployment.Shell(t.Context(), s.Folder, "/vm", docker.Terminal{In: strings.NewReader(""), Out: &said, Err: io.Discard}, "hostname"); exit != 0 || err != nil || !strings.HasPrefix(said.String(), "hello-vm-") {
+		t.Errorf("the shell says %q: %d, %v", said.String(), exit, err)
+	}
+	s.gone(t)
+}
+
+// ownAddress returns an address of this host that its containers reach.
+func ownAddress(t *testing.T) string {
+	t.Helper()
+	list, err := net.InterfaceAddrs()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, a := range list {
+		if n, is := a.(*net.IPNet); is && n.IP.To4() != nil && !n.IP.IsLoopback() {
+			return n.IP.String()
+		}
+	}
+	t.Fatal("this host has no IPv4 address, not even that of the bridge of its engine")
+	return ""
+}

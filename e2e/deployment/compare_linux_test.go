@@ -1,0 +1,234 @@
+//go:build e2e
+
+package deployment_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/roboconf/workbench/internal/seed"
+	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/runtime/api/feed"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/simulator"
+	"github.com/roboconf/workbench/simulator/player"
+	"github.com/roboconf/workbench/simulator/profile"
+	"github.com/roboconf/workbench/simulator/scenario"
+	"github.com/roboconf/workbench/simulator/trace"
+)
+
+const comparedGraph = `VM {
+	installer: target;
+	children: Store, Logic, Page, Job;
+}
+Store {
+	installer: script;
+	exports: ip;
+	children: Job;
+}
+Logic {
+	installer: script;
+	imports: Store.ip;
+	exports: ip;
+}
+Page {
+	installer: script;
+	imports: Logic.ip (optional);
+}
+Job {
+	installer: script;
+}
+`
+
+// TestAsSimulated plays random stories twice: in the simulation, with agents and a broker that really run. After each step the manager knows the same
+// of every instance in both: its state, what it imports. What runs on a machine starts in the same order.
+func TestAsSimulated(t *testing.T) {
+	t.Parallel()
+	for _, seed := range seed.List(t, 3) {
+		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
+			t.Parallel()
+			compare(t, seed)
+		})
+	}
+}
+
+// comparison is one story, simulated and real.
+type comparison struct {
+	simulated *simulator.World
+	real      *story
+	machines  []string
+	paths     []string // of what runs on them
+}
+
+func compare(t *testing.T, seed uint64) {
+	chance := rand.New(rand.NewPCG(seed, 0))
+	c := &comparison{}
+	c.real = newStory(t, c.write(t, chance))
+	o := &c.real.options
+	o.Beat = 200 * time.Millisecond // the stories lose machines
+	result := load.Dir(os.DirFS(o.Source), load.Options{}, nil)
+	text, err := os.ReadFile(filepath.Join(o.Source, ".roboconf", "profile"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	lasts, err := profile.Parse("profile", string(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.simulated = simulator.New(result.App, simulator.Options{Seed: seed, Profile: lasts})
+	c.real.start(t)
+	c.real.expect("/") // failures are compared, by the states that they cause
+	ctx := soon(t)
+	changes, err := c.real.Changes(ctx)
+	if err == nil {
+		err = c.real.Create(ctx, changes)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	steps := []string{"deploy all"}
+	for range 3 {
+		steps = append(steps, c.step(chance))
+	}
+	defer func() {
+		if t.Failed() {
+			t.Logf("the instances:\n%s\nthe story:\n%s", application(o.Source), strings.Join(steps, "\nsettle\n"))
+		}
+	}()
+	for i, step := range steps {
+		c.play(t, step)
+		if i == 0 {
+			c.sameOrder(t)
+		}
+	}
+	c.real.down(t)
+}
+
+// write makes an application of two or three machines by chance.
+func (c *comparison) write(t *testing.T, chance *rand.Rand) (dir string) {
+	t.Helper()
+	dir = filepath.Join(t.TempDir(), "app")
+	var text strings.Builder
+	for m := range 2 + chance.IntN(2) {
+		machine := fmt.Sprint("/m", m+1)
+		c.machines = append(c.machines, machine)
+		fmt.Fprintf(&text, "instance of VM {\n\tname: %s;\n", machine[1:])
+		for n := range 1 + chance.IntN(3) {
+			kind := []string{"Store", "Logic", "Page", "Job"}[chance.IntN(4)]
+			name := fmt.Sprint(strings.ToLower(kind), n)
+			c.paths = append(c.paths, machine+"/"+name)
+			fmt.Fprintf(&text, "\tinstance of %s {\n\t\tname: %s;\n", kind, name)
+			if kind == "Store" && chance.IntN(2) == 0 {
+				c.paths = append(c.paths, machine+"/"+name+"/job")
+				text.WriteString("\t\tinstance of Job {\n\t\t\tname: job;\n\t\t}\n")
+			}
+			text.WriteString("\t}\n")
+		}
+		text.WriteString("}\n")
+	}
+	for name, text := range map[string]string{
+		"descriptor/application.properties": "application-name = Compared\napplication-version = 1.0\ngraph-entry-point = main.graph\ninstance-entry-point = main.instances\n",
+		"graph/main.graph":                  comparedGraph, "instances/main.instances": text.String(),
+		".roboconf/profile": fmt.Sprintf("* * %dms..300ms\nJob start 400ms\n", chance.IntN(200)),
+	} {
+		file := filepath.Join(dir, filepath.FromSlash(name))
+		if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return dir
+}
+
+func application(dir string) string {
+	text, _ := os.ReadFile(filepath.Join(dir, "instances", "main.instances")) // it was written above
+	return string(text)
+}
+
+// step draws something to do or to break. What is refused must be refused in both.
+func (c *comparison) step(chance *rand.Rand) string {
+	any := func(list []string) string { return list[chance.IntN(len(list))] }
+	if chance.IntN(2) == 0 {
+		return any([]string{"start ", "stop ", "undeploy "}) + any(c.paths)
+	}
+	return any([]string{"halt ", "kill ", "crash ", "pause ", "partition ", "destroy ", "reset ", "heal ", "undeploy ", "deploy all ", "slow "}) + any(c.machines)
+}
+
+// play plays a step in both, then holds what their managers know against each other.
+func (c *comparison) play(t *testing.T, line string) {
+	t.Helper()
+	if strings.HasPrefix(line, "slow ") {
+		line += " x2"
+	}
+	story, err := scenario.Parse("", line+"\nsettle")
+	if err != nil {
+		t.Fatal(err)
+	}
+	foretold := c.simulated.Tell(story).Failed
+	failed, err := player.Play(soon(t), story, c.real.Site, player.Options{Quiet: 1500 * time.Millisecond, Tell: func(string) {}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(failed) != len(foretold) {
+		t.Fatalf("%s: in vain is %q, simulated %q", line, failed, foretold)
+	}
+	want := known(c.simulated.Statuses())
+	// A busy machine may need longer to notice a fault than the player waits.
+	c.real.events.Until(t, 0, "the simulated states after "+line, func() error {
+		if got := known(c.real.Statuses()); !slices.Equal(got, want) {
+			return fmt.Errorf("the manager knows\n%s\nsimulated\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
+		}
+		return nil
+	})
+}
+
+// known says what a manager knows of each instance, a line each.
+func known(all []manager.Status) (lines []string) {
+	for _, s := range all {
+		var imports []string
+		for _, i := range s.Imports {
+			imports = append(imports, i.Prefix+" from "+i.Path)
+		}
+		slices.Sort(imports)
+		lines = append(lines, fmt.Sprintf("%s %s %s", s.Path, s.State.Word(), strings.Join(imports, ", ")))
+	}
+	return lines
+}
+
+// sameOrder holds the order in which instances of a machine started. Where one imports something it depends on the other machines too.
+func (c *comparison) sameOrder(t *testing.T) {
+	t.Helper()
+	var foretold []string
+	for e := range c.simulated.Trace().Since(0) {
+		if e.Kind == trace.State && e.To == lifecycle.DeployedStarted.String() {
+			foretold = append(foretold, e.Path)
+		}
+	}
+	c.real.events.Sync(t)
+	var started []string
+	for _, e := range c.real.events.Since(0) {
+		if e.What == feed.Changed && e.From != e.To && e.To == lifecycle.DeployedStarted {
+			started = append(started, e.Path)
+		}
+	}
+	for _, machine := range c.machines {
+		on := func(list []string) []string {
+			return slices.DeleteFunc(slices.Clone(list), func(path string) bool { return !strings.HasPrefix(path, machine+"/") })
+		}
+		if slices.ContainsFunc(on(c.paths), func(path string) bool { return strings.Contains(path, "logic") || strings.Contains(path, "page") }) {
+			continue
+		}
+		if got, want := on(started), on(foretold); !slices.Equal(got, want) {
+			t.Errorf("on %s start %v, simulated %v", machine, got, want)
+		}
+	}
+}

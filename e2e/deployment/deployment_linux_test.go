@@ -1,0 +1,254 @@
+//go:build e2e
+
+package deployment_test
+
+import (
+	"context"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/roboconf/workbench/e2e"
+	"github.com/roboconf/workbench/internal/testenv"
+	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/runtime/api/feed"
+	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
+	"github.com/roboconf/workbench/runtime/fault"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/simulator/trace"
+)
+
+// lifetime limits how long a deployment of a test is open.
+const lifetime = 10 * time.Minute
+
+var (
+	soon = deploymenttest.Context
+	edit = deploymenttest.Edit
+)
+
+// story is a deployment with real agents. What is left of it is removed at the end of the test.
+type story struct {
+	*deployment.Site
+	options  deployment.Options
+	events   *deploymenttest.Observer // since the last open
+	dir      string                   // has the folder of the deployment and the logs
+	isOpen   bool
+	logsKept bool
+	expected []string // paths whose failures the test causes
+}
+
+// newStory prepares the deployment of an application on processes. The test may change the options before it opens it.
+func newStory(t testing.TB, source string) *story {
+	t.Helper()
+	s := &story{dir: t.TempDir()}
+	log, err := os.Create(s.logFile())
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.options = deployment.Options{
+		Root: filepath.Join(s.dir, "sites"), Source: source, Machines: deployment.Processes,
+		Agent: []string{e2e.Program(t, "roboconf-agent")}, Log: slog.New(slog.NewTextHandler(log, nil)),
+	}
+	t.Cleanup(func() {
+		defer log.Close()
+		s.remove(t)
+	})
+	return s
+}
+
+func (s *story) logFile() string { return filepath.Join(s.dir, "manager.log") }
+
+// keepLogs keeps the logs of a failed test, once.
+func (s *story) keepLogs(t testing.TB) {
+	t.Helper()
+	if t.Failed() && !s.logsKept {
+		s.logsKept = true
+		testenv.KeepLogs(t, s.dir)
+	}
+}
+
+// remove removes what a test has left, without recipes.
+func (s *story) remove(t testing.TB) {
+	ctx, cancel := context.WithTimeout(context.Background(), wait.Limit)
+	defer cancel()
+	left, _ := deployment.List(s.options.Root) // a folder that cannot be read cannot be removed
+	s.keepLogs(t)
+	if s.isOpen {
+		_ = s.Leave(ctx) // its context has ended
+	}
+	for _, f := range left {
+		if _, err := deployment.Down(ctx, s.options.Root, f.Reference(), s.options.Log, func(string) {}); err != nil {
+			t.Errorf("remove the deployment: %v", err)
+		}
+	}
+}
+
+// eachBroker runs a test with the embedded broker and with RabbitMQ.
+func eachBroker(t *testing.T, test func(t *testing.T, broker string)) {
+	for _, broker := range []string{deployment.Embedded, deployment.RabbitMQ} {
+		t.Run(broker, func(t *testing.T) {
+			t.Parallel()
+			if broker == deployment.RabbitMQ {
+				e2e.RabbitMQ.Require(t)
+			}
+			test(t, broker)
+		})
+	}
+}
+
+// start starts the broker and the manager, and records their events.
+func (s *story) start(t testing.TB) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), lifetime)
+	t.Cleanup(cancel)
+	opened, err := deployment.Open(ctx, s.options)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.Site, s.isOpen = opened, true
+	s.events = deploymenttest.Observe(t, s.Manager(), s.Name)
+	s.events.Expect(s.expected...)
+}
+
+// apply requests what the files of the application say.
+func (s *story) apply(t testing.TB) {
+	t.Helper()
+	c, err := s.Changes(soon(t))
+	if err == nil {
+		err = s.Apply(soon(t), c)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// open is start and apply.
+func (s *story) open(t testing.TB) {
+	t.Helper()
+	s.start(t)
+	s.apply(t)
+}
+
+// up is open, and waits until everything is started.
+func (s *story) up(t testing.TB) {
+	t.Helper()
+	s.open(t)
+	s.started(t)
+}
+
+func (s *story) started(t testing.TB) {
+	t.Helper()
+	s.events.Call(t, "everything to start", s.Started)
+}
+
+// leave ends the manager, but not the machines.
+func (s *story) leave(t testing.TB) {
+	t.Helper()
+	s.isOpen = false
+	if err := s.Leave(soon(t)); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// down undeploys everything and removes the deployment.
+func (s *story) down(t testing.TB) {
+	t.Helper()
+	s.keepLogs(t)
+	s.isOpen = false
+	if err := s.Down(soon(t), time.Minute, func(text string) { s.options.Log.Info(text) }); err != nil {
+		t.Error(err)
+	}
+}
+
+// expect allows failures of instances and of those below them, also after another open.
+func (s *story) expect(paths ...string) {
+	s.expected = append(s.expected, paths...)
+	s.events.Expect(paths...)
+}
+
+func (s *story) do(t testing.TB, op manager.Op) {
+	t.Helper()
+	if err := s.Do(soon(t), op); err != nil {
+		t.Fatalf("%T: %v", op, err)
+	}
+}
+
+// broken injects the fault of a line of a scenario.
+func (s *story) broken(t testing.TB, line string) {
+	t.Helper()
+	f, err := fault.Read(line)
+	if err == nil {
+		err = s.Break(soon(t), f)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// reach waits until instances are in a state. Without paths, it waits for all instances.
+func (s *story) reach(t testing.TB, state lifecycle.State, paths ...string) {
+	t.Helper()
+	s.events.Reach(t, state, paths...)
+}
+
+// finish waits for the end of a chapter.
+func (s *story) finish(t testing.TB, c deploymenttest.Chapter) {
+	t.Helper()
+	if c.Gone == "" {
+		s.reach(t, c.State, c.Paths...)
+		return
+	}
+	s.events.Await(t, "the removal of "+c.Gone, func(a managerd.App) bool { _, there := a.Status(c.Gone); return !there })
+}
+
+// move is a move with its time, which is before the manager hears of it. All clocks are that of this host.
+type move struct {
+	trace.Move
+	at time.Time
+}
+
+// moves returns the recorded moves in the order of the manager. That the application itself appears is no move.
+func (s *story) moves() (list []move) {
+	for _, e := range s.events.Since(0) {
+		switch {
+		case e.Path == "" || e.What == feed.Finished:
+		case e.What == feed.Created && !strings.HasPrefix(e.Path, "/app3"), e.What == feed.Changed && e.From == e.To:
+		default:
+			m := move{trace.Move{Path: e.Path, To: e.To.String()}, e.Reported}
+			if e.What == feed.Deleted {
+				m.To = ""
+			}
+			if m.at.IsZero() { // the manager decided it
+				m.at = e.Time
+			}
+			list = append(list, m)
+		}
+	}
+	return list
+}
+
+// allMoves waits for the moves to the present states, and returns all moves in the order of their times.
+func (s *story) allMoves(t testing.TB) (moves []trace.Move) {
+	t.Helper()
+	var made []move
+	s.events.Await(t, "the events of the present states", func(a managerd.App) bool {
+		made = s.moves()
+		last := map[string]string{}
+		for _, m := range made {
+			last[m.Path] = m.To
+		}
+		return !slices.ContainsFunc(a.Statuses, func(now manager.Status) bool { return last[now.Path] != now.State.String() })
+	})
+	slices.SortStableFunc(made, func(a, b move) int { return a.at.Compare(b.at) })
+	for _, m := range made {
+		moves = append(moves, m.Move)
+	}
+	return moves
+}

@@ -1,0 +1,68 @@
+//go:build e2e
+
+// These tests run deployments with real agents, brokers, containers, hosts and the fakes of clouds.
+
+package deployment_test
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/roboconf/workbench/e2e/hosttest"
+	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/ec2"
+	"github.com/roboconf/workbench/runtime/target/fake"
+	"github.com/roboconf/workbench/runtime/target/openstack"
+)
+
+// The first arguments that make this program a child process of a test.
+const (
+	cloudMachine = "cloud-machine"  // a machine of a cloud: a container that boots from its user data
+	switcher     = "switching-site" // an up that switches to RabbitMQ, until it is killed
+)
+
+func TestMain(m *testing.M) {
+	children := map[string]func(settings []byte) error{cloudMachine: runCloudMachine, switcher: runSwitcher}
+	if len(os.Args) == 3 && children[os.Args[1]] != nil {
+		if err := children[os.Args[1]]([]byte(os.Args[2])); err != nil {
+			fmt.Fprintln(os.Stderr, err)
+			os.Exit(1)
+		}
+		return
+	}
+	deployment.Clouds[ec2.Name] = func() target.Handler { return ec2.New(dialHere) }
+	deployment.Clouds[openstack.Name] = func() target.Handler { return openstack.New(dialHere) }
+	deployment.Clouds[emptyCloud] = func() target.Handler { return fake.New(fake.Script{Now: time.Now}).Handler() }
+	m.Run()
+}
+
+func runCloudMachine(settings []byte) error {
+	var c hosttest.Cloud
+	if err := json.Unmarshal(settings, &c); err != nil {
+		return err
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
+	defer stop()
+	return c.Run(ctx, os.Stdin, os.Stdout)
+}
+
+func runSwitcher(settings []byte) error {
+	var o deployment.Options
+	if err := json.Unmarshal(settings, &o); err != nil {
+		return err
+	}
+	o.Tell = func(text string) { fmt.Println(text) }
+	if _, err := deployment.Open(context.Background(), o); err != nil {
+		return err
+	}
+	_, err := io.Copy(io.Discard, os.Stdin) // it does not outlive its test
+	return err
+}

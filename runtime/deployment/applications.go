@@ -1,0 +1,356 @@
+package deployment
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+
+	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/deployment/outputlog"
+	"github.com/roboconf/workbench/runtime/manager"
+)
+
+// Application is one application of a deployment.
+type Application struct {
+	Name   string `json:"name"`
+	Source string `json:"source"` // its folder, absolute
+	// Number tells the applications of a deployment apart in names that would be equal otherwise. It is 0 for the first one, and never used again.
+	Number int `json:"number,omitempty"`
+}
+
+// own returns a name that no other application of the deployment has: the application with the number 0 uses it as it is.
+func (a Application) own(name, extension string) string {
+	if a.Number > 0 {
+		name += fmt.Sprintf(".%d", a.Number)
+	}
+	return name + extension
+}
+
+// logName returns the name of the file with the output of its recipes.
+func (a Application) logName() string { return a.own("recipes", ".log") }
+
+// running is what the process that manages a deployment has for each of its applications, besides the manager.
+type running struct {
+	output    *outputlog.Book
+	actions   *outputlog.Book // what users asked for
+	updating  sync.Mutex      // held while files are compared and changes are made
+	requests  []string        // ids of requested operations; guarded by brokers.mu
+	attending atomic.Int32    // programs that attend, see Attend
+	downs     chan struct{}   // closed when its end is requested
+	ending    sync.Once       // closes downs
+	removed   chan struct{}   // closed when it is removed while others stay
+}
+
+// applications returns all applications of the deployment, the oldest first.
+func (r Record) applications() []Application {
+	return append([]Application{r.Application}, r.More...)
+}
+
+// with returns the folder with a chosen application. One that the deployment does not have yet is added to the record.
+func (f Folder) with(name, source string) (Folder, error) {
+	all := f.applications()
+	for i, a := range all {
+		switch {
+		case a.Source == source:
+			all[i].Name = name
+			f.Record.Application, f.More, f.Application = all[0], all[1:], all[i]
+			return f, nil
+		case a.Name == name:
+			return f, fmt.Errorf("up %s: the deployment %s has another application %s already, of %s; change the name in one of their descriptors", source, f.Domain, name, a.Source)
+		}
+	}
+	f.Joined++
+	f.Application = Application{Name: name, Source: source, Number: f.Joined}
+	f.More = append(slices.Clone(f.More), f.Application)
+	return f, nil
+}
+
+// without returns the folder without its chosen application.
+func (f Folder) without() Folder {
+	left := slices.DeleteFunc(f.applications(), func(a Application) bool { return a.Source == f.Source })
+	if len(left) > 0 {
+		f.Record.Application, f.More = left[0], left[1:]
+	}
+	return f
+}
+
+// has reports whether the deployment has the application of a folder.
+func (r Record) has(source string) bool {
+	return slices.ContainsFunc(r.applications(), func(a Application) bool { return a.Source == source })
+}
+
+// of returns the deployment with another one of its applications.
+func (s *Site) of(name string) (*Site, error) {
+	all := s.Current().applications()
+	var names []string
+	for _, a := range all {
+		if a.Name == name {
+			return s.choose(a)
+		}
+		names = append(names, a.Name)
+	}
+	return nil, fmt.Errorf("the deployment %s has no application %s; it has %s", s.Domain, name, strings.Join(names, ", "))
+}
+
+// about is of for events of the manager, which may be late: an application that was removed has no source.
+func (s *Site) about(name string) *Site {
+	if name == s.Name {
+		return s
+	}
+	if other, err := s.of(name); err == nil {
+		return other
+	}
+	return &Site{Application: Application{Name: name}, running: &running{}, deployment: s.deployment}
+}
+
+// choose returns the deployment with an application, which it opens the first time.
+func (s *Site) choose(a Application) (*Site, error) {
+	s.opening.Lock()
+	defer s.opening.Unlock()
+	r := s.apps[a.Number]
+	if r == nil {
+		output, err := outputlog.Open(s.path(a.logName()), 0)
+		if err != nil {
+			return nil, err
+		}
+		actions, err := outputlog.Open(s.path(a.actionsName()), mostActions)
+		if err != nil {
+			output.Close()
+			return nil, err
+		}
+		r = &running{output: output, actions: actions, downs: make(chan struct{}), removed: make(chan struct{})}
+		s.apps[a.Number] = r
+	}
+	return &Site{Application: a, running: r, deployment: s.deployment}, nil
+}
+
+// each returns the deployment with each of its applications.
+func (s *Site) each() (list []*Site) {
+	for _, a := range s.Current().applications() {
+		if other, err := s.choose(a); err == nil { // otherwise its log cannot be written, which Open or join reported
+			list = append(list, other)
+		}
+	}
+	return list
+}
+
+// Join adds the application of a folder to a managed deployment, unless it is there.
+func Join(ctx context.Context, f Folder, dir string) (Folder, error) {
+	source, err := absolute(dir)
+	if err != nil {
+		return f, err
+	}
+	if !f.has(source) {
+		if err := f.ask(ctx, postJoin, joinQuery{source}, nil); err != nil {
+			return f, err
+		}
+		if f, err = readFolder(f.Dir); err != nil {
+			return f, err
+		}
+	}
+	return f.chosen(source), nil
+}
+
+// chosen returns the folder with the application of a source, if it has that.
+func (f Folder) chosen(source string) Folder {
+	for _, a := range f.applications() {
+		if a.Source == source {
+			f.Application = a
+		}
+	}
+	return f
+}
+
+// join answers Join.
+func (s *Site) join(dir string) error {
+	source, err := absolute(dir)
+	if err != nil {
+		return err
+	}
+	name, err := nameOf(source)
+	if err != nil {
+		return err
+	}
+	s.members.Lock()
+	defer s.members.Unlock()
+	f, err := s.Current().with(name, source)
+	if err == nil {
+		err = s.keepMembers(f)
+	}
+	if err == nil {
+		_, err = s.choose(f.Application)
+	}
+	return err
+}
+
+// keepMembers stores which applications the deployment has.
+func (s *Site) keepMembers(f Folder) error {
+	return s.changeRecord(func(r *Record) { r.Application, r.More, r.Joined = f.Record.Application, f.More, f.Joined })
+}
+
+// remove undeploys one of several applications and removes its machines. Options.Grace limits how long recipes may take without progress.
+func (s *Site) remove(ctx context.Context, tell func(string)) error {
+	s.updating.Lock() // an update ended when the end was requested
+	defer s.updating.Unlock()
+	defer s.forget()
+	app, there := s.manager.App(s.Name)
+	if there {
+		s.tellImporters(tell)
+		if err := s.undeployAll(ctx, shortAbsence, tell); err != nil {
+			tell("not everything could be undone: " + err.Error() + "; it is ended by force")
+			if err := removeMachines(ctx, s.Current(), s.Name, tell); err != nil {
+				return err
+			}
+			if err := s.endMachines(ctx, tell); err != nil {
+				return err
+			}
+		}
+		s.forgetTargets(ctx, app.Graph)
+		if _, err := s.manager.Do(ctx, "", manager.DeleteTemplate{ID: app.Template, Targets: true}); err != nil {
+			s.log.Debug("delete the template", "error", err)
+		}
+	}
+	if err := os.RemoveAll(s.version("")); err != nil {
+		s.log.Warn("remove the kept files", "error", err)
+	}
+	return s.keepMembers(s.Current().without())
+}
+
+// forget ends what this process has for the application. If that still exists, its next request opens it again.
+func (s *Site) forget() {
+	s.opening.Lock()
+	delete(s.apps, s.Number)
+	s.opening.Unlock()
+	close(s.removed)
+	s.output.Close()
+	s.actions.Close()
+}
+
+// forgetTargets removes the targets that defineTarget made for an application.
+func (s *Site) forgetTargets(ctx context.Context, g *model.Graph) {
+	if g == nil {
+		return
+	}
+	for c := range g.Installers() {
+		if _, err := s.manager.Do(ctx, "", manager.RemoveTarget{ID: s.targetID(c.Name), Force: true}); err != nil {
+			s.log.Debug("remove a target", "error", err) // it is no machine
+		}
+	}
+}
+
+// handleDown removes the application. If it is the last one, the process that manages the deployment removes everything; the response ends when the
+// server closes: recipes and machines are gone then, the rest takes a moment.
+func (s *Site) handleDown(ctx context.Context, send func(any) error) error {
+	s.ending.Do(func() { close(s.downs) })
+	s.members.Lock()
+	switch f := s.Current(); {
+	case !f.has(s.Source): // another request removed it meanwhile; what is left belongs to others
+		s.members.Unlock()
+		return nil
+	case len(f.More) > 0:
+		defer s.members.Unlock()
+		return s.remove(context.WithoutCancel(ctx), func(text string) { _ = send(text) }) // the client may have ended
+	}
+	s.members.Unlock()
+	return s.end(ctx, send)
+}
+
+// ErrShared reports that a deployment has other applications. Only its manager can remove one of them.
+var ErrShared = errors.New("its manager has to remove it, because the deployment has other applications")
+
+// External is a prefix under which an application imports variables of others.
+type External struct {
+	Prefix string   `json:"prefix"`
+	Bound  []string `json:"bound"`  // the applications that it gets them from
+	Others []string `json:"others"` // applications of the deployment that export it, and are not bound
+}
+
+// externals answers Externals.
+func (s *Site) externals() []External {
+	app, _ := s.manager.App(s.Name)
+	if app.Graph == nil {
+		return []External{}
+	}
+	list := []External{}
+	for _, prefix := range externalPrefixes(app.Graph, app.Graph.Components()...) {
+		e := External{Prefix: prefix, Bound: append([]string{}, app.Bindings[prefix]...), Others: []string{}}
+		for _, other := range s.each() {
+			found, _ := s.manager.App(other.Name)
+			if found.ExportsPrefix == prefix && !slices.Contains(e.Bound, other.Name) {
+				e.Others = append(e.Others, other.Name)
+			}
+		}
+		list = append(list, e)
+	}
+	return list
+}
+
+// bindings returns the commands that bind what a component still lacks.
+func (s *Site) bindings(g *model.Graph, component string) (commands []string) {
+	needs := externalPrefixes(g, g.Component(component))
+	if len(needs) == 0 {
+		return nil
+	}
+	for _, e := range s.externals() {
+		switch {
+		case len(e.Bound) > 0 || !slices.Contains(needs, e.Prefix):
+		case len(e.Others) > 0:
+			commands = append(commands, bindCommand(s.Name, e.Prefix))
+		default:
+			commands = append(commands, fmt.Sprintf("roboconf up --domain %s DIR for an application that exports %s, then %s",
+				s.Domain, e.Prefix, bindCommand(s.Name, e.Prefix)))
+		}
+	}
+	return commands
+}
+
+func bindCommand(app, prefix string) string { return shellword.Join("roboconf", "bind", app, prefix) }
+
+// adviseBindings tells the instances that wait how to bind what they lack.
+func (s *Site) adviseBindings(g *model.Graph, list []Instance) {
+	for n, i := range list {
+		if i.State.Waits() {
+			list[n].Advice = s.bindings(g, i.Component)
+		}
+	}
+}
+
+// tellImporters names the applications that are bound to this one, before it is removed.
+func (s *Site) tellImporters(tell func(string)) {
+	for _, other := range s.each() {
+		for _, e := range other.externals() {
+			if other.Name != s.Name && slices.Contains(e.Bound, s.Name) {
+				tell(fmt.Sprintf("%s uses %s and loses its variables %s; when %[2]s runs again, bind it with %[4]s",
+					other.Name, s.Name, e.Prefix, bindCommand(other.Name, e.Prefix)))
+			}
+		}
+	}
+}
+
+// externalPrefixes returns the prefixes of the external imports of components, sorted.
+func externalPrefixes(g *model.Graph, components ...*model.Component) []string {
+	var list []string
+	for _, c := range components {
+		for _, i := range g.Imports(c) {
+			if i.External {
+				list = append(list, i.Prefix)
+			}
+		}
+	}
+	slices.Sort(list)
+	return slices.Compact(list)
+}
+
+// Externals returns what an application imports from others, sorted.
+func Externals(ctx context.Context, f Folder) ([]External, error) {
+	var list []External
+	err := f.askManager(ctx, getExternals, nil, func(text json.RawMessage) error { return json.Unmarshal(text, &list) })
+	return list, err
+}

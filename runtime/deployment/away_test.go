@@ -1,0 +1,73 @@
+package deployment
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/runtime/api/feed/feedtest"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+)
+
+// A person who presses Ctrl-C when the broker is gone waits for what can still be done, not for the broker.
+func TestDownWithoutABroker(t *testing.T) {
+	t.Parallel()
+	for _, recipes := range []string{Pretend, Run} {
+		t.Run(recipes, func(t *testing.T) {
+			t.Parallel()
+			o := ground(t, "lamp")
+			defer clean(t, o)
+			o.Recipes = recipes
+			s, _ := up(t, o)
+			s.currentBroker().startAgain = func(context.Context) (*brokerRun, error) { return nil, errors.New("it is broken") }
+			if err := s.currentBroker().close(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			wait.True(t, "the broker to be given up", s.brokerIsGone)
+			// No recipe can run, so Down must not use its patience, nor wait for a grace period.
+			ctx := soon(t)
+			s.opt.Grace = time.Hour
+			if err := errors.Join(s.Down(ctx, time.Hour, func(text string) { t.Log(text) }), ctx.Err()); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+}
+
+func TestBrokerThatEndsIsStartedAgain(t *testing.T) {
+	t.Parallel()
+	o := ground(t, "hello")
+	defer clean(t, o)
+	s, _ := up(t, o)
+	events := s.observe(t)
+	if err := s.currentBroker().current().stop(t.Context()); err != nil { // as if it had crashed
+		t.Fatal(err)
+	}
+	events.For(t, 0, "the restart of the broker", func(e feedtest.Event) bool {
+		return e.Text == "the broker ended by itself; starting it again"
+	})
+	for _, state := range []lifecycle.State{lifecycle.DeployedStopped, lifecycle.DeployedStarted} { // agents hear again
+		if err := s.Do(soon(t), manager.Request{Path: "/vm/server", State: state}); err != nil {
+			t.Fatal(err)
+		}
+		events.Reach(t, state, "/vm/server")
+	}
+	if s.brokerIsGone() {
+		t.Error("the broker counts as gone")
+	}
+	if err := s.Down(soon(t), time.Minute, func(text string) { t.Log(text) }); err != nil {
+		t.Error(err)
+	}
+}
+
+func (s *Site) brokerIsGone() bool {
+	select {
+	case <-s.BrokerGone():
+		return true
+	default:
+		return false
+	}
+}

@@ -1,0 +1,414 @@
+package deployment
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/internal/trust"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/check"
+	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/runtime/explain"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/runtime/managerd/template"
+	"github.com/roboconf/workbench/runtime/plan"
+	"github.com/roboconf/workbench/runtime/platform/price"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// Changes are the steps that bring a deployment to the state of its files. They are data; Apply executes them.
+type Changes struct {
+	New  bool // nothing is deployed so far: everything is created
+	Plan plan.Plan
+	// Images are those that must be built or pulled first, as text.
+	Images []string
+	// Uses are the ways in which the machines use this host. The user must allow them for the folder, see Site.Trust.
+	Uses []trust.Use
+	// Warnings are the lines for uses of this host that the confirmation of the plan covers.
+	Warnings []string
+
+	Expenses *Expenses // nil unless machines come from clouds
+	Notes    []string  // about new machines, restarts, and other deployments of the application
+	Barriers []string  // why they would not work: then nothing is created
+	// Unknown are the machines whose agents are not heard. The plan assumes their last known states.
+	Unknown []string
+
+	from *template.Template
+}
+
+// Empty reports whether the deployment is up to date.
+func (c Changes) Empty() bool { return c.Plan.Empty() }
+
+// Doable returns the number of steps that can be executed, without refused ones.
+func (c Changes) Doable() int {
+	if c.New {
+		steps := len(c.Images)
+		for range model.Walk(c.from.App.Instances) {
+			steps++
+		}
+		return steps
+	}
+	return len(c.Images) + len(c.Plan.Steps)
+}
+
+// Lines returns the steps with their reasons, for users.
+func (c Changes) Lines() []string {
+	lines := make([]string, 0, len(c.Uses)+len(c.Images))
+	for _, u := range c.Uses {
+		lines = append(lines, u.String())
+	}
+	lines = append(lines, c.Warnings...)
+	for _, i := range c.Images {
+		lines = append(lines, "+ "+i)
+	}
+	if c.New {
+		for path, i := range model.Walk(c.from.App.Instances) {
+			what := "add instance"
+			if c.from.App.Graph.IsMachine(c.from.App.Graph.Component(i.Component)) {
+				what = "create machine"
+			}
+			lines = append(lines, priced(fmt.Sprintf("+ %s %s (%s)  wanted, not there", what, path, i.Component), c.Expenses.priceOf(plan.Start, path)))
+		}
+		return slices.Concat(lines, c.Expenses.lines(), c.remarks())
+	}
+	steps := c.Plan.Lines()
+	for n, s := range c.Plan.Steps {
+		steps[n] = priced(steps[n], c.Expenses.priceOf(s.Kind, s.Path))
+	}
+	return slices.Concat(lines, steps, c.Expenses.lines(), c.remarks())
+}
+
+// remarks returns the notes and barriers for users.
+func (c Changes) remarks() []string {
+	lines := slices.Clone(c.Notes)
+	for _, why := range c.Barriers {
+		lines = append(lines, "refused: "+why)
+	}
+	return lines
+}
+
+// Created returns the instances of a new deployment with their components, parents first.
+func (c Changes) Created() iter.Seq2[string, string] {
+	return func(yield func(path, component string) bool) {
+		if !c.New {
+			return
+		}
+		for path, i := range model.Walk(c.from.App.Instances) {
+			if !yield(path, i.Component) {
+				return
+			}
+		}
+	}
+}
+
+// nameOf returns the name of the application in a folder. The error for an application with severe findings is a *template.Refused.
+func nameOf(source string) (string, error) {
+	info, err := os.Stat(source)
+	if err != nil || !info.IsDir() {
+		return "", fmt.Errorf("run %s: there is no such folder", source)
+	}
+	result, problems := check.Dir(os.DirFS(source), load.Options{})
+	if check.Blocked(problems) || !result.HasGraph || result.Recipe {
+		return "", &template.Refused{Dir: source, Problems: problems}
+	}
+	return result.App.Descriptor.Name, nil
+}
+
+// Changes reads the folder of the application again and returns the steps that bring the deployment to its state. It stores the files and
+// does not change the deployment.
+func (s *Site) Changes(ctx context.Context) (Changes, error) {
+	return s.changesTo(ctx, s.Source, false)
+}
+
+// changesTo is Changes for the files in another folder. For restart, see Update.
+func (s *Site) changesTo(ctx context.Context, source string, restart bool) (Changes, error) {
+	t, err := s.manager.LoadApart(ctx, source, true, s.own("", ""))
+	if err == nil {
+		t, err = withExports(t, source, s.Environment)
+	}
+	if err == nil {
+		err = s.writeDurations(t.App)
+	}
+	if err != nil {
+		return Changes{}, err
+	}
+	app, _ := s.manager.App(s.Name)
+	f := s.Current()
+	return f.changes(ctx, s.infrastructure, t, app, restart)
+}
+
+// changes compares a deployment with a template of its files. app is the zero value if nothing is deployed.
+func (f *Folder) changes(ctx context.Context, where infrastructure, t *template.Template, app managerd.App, restart bool) (Changes, error) {
+	c := Changes{New: app.Name == "", from: t, Uses: append(f.relevantUses(Uses(t.App, t.Targets)), f.mailUses()...)}
+	if app.Damaged != "" {
+		return c, fmt.Errorf("up %s: the deployment is damaged (%s); roboconf down removes it", f.Source, app.Damaged)
+	}
+	c.Unknown = silentMachines(app.Statuses)
+	if err := f.checkElements(t.App); err != nil {
+		return c, err
+	}
+	w := want(t, restart)
+	w.Context = f.context(t.Targets)
+	c.Plan, c.Warnings = plan.Make(w, have(app)), f.warnings()
+	f.planLimits(&c, app)
+	var err error
+	has := func(kinds ...plan.Kind) bool {
+		return slices.ContainsFunc(c.Plan.Steps, func(s plan.Step) bool { return slices.Contains(kinds, s.Kind) })
+	}
+	if has(plan.Create, plan.Add) {
+		c.Images, err = where.missing(ctx, t)
+	}
+	if err == nil && has(plan.Create, plan.Add, plan.Start) { // a machine that was undeployed is created again
+		c.Expenses, err = f.expenses(ctx, where, t.App, app)
+		c.Notes, c.Barriers = f.foreseeExpiry(time.Now())
+		ways := f.reachability(where, t.App)
+		c.Notes, c.Barriers = append(ways.Ways, c.Notes...), append(ways.Barriers, c.Barriers...)
+		c.Notes = append(f.volumeNotes(ctx, where, t, app), c.Notes...)
+		f.inspect(ctx, where, &c, app)
+	}
+	c.Notes = slices.Concat(c.Notes, deployNotes(t, c.Plan), plan.CopyNotes(t.App, app.Statuses))
+	if len(t.App.Instances) == 0 && c.Plan.Destroys() > 0 {
+		c.Barriers = append(c.Barriers, errNoInstances.Error())
+	}
+	if c.New {
+		others, _ := List(filepath.Dir(f.Dir)) // some may be damaged
+		c.Notes = append(c.Notes, f.duplicateNotes(others)...)
+	}
+	return c, err
+}
+
+// errNoInstances refuses files without instances while something runs, because they are rarely meant.
+var errNoInstances = errors.New("the files have no instance at all: check instance-entry-point in the descriptor, " +
+	"and its file; to remove everything, use roboconf down")
+
+// context is what the steps of a plan depend on in addition to the application: the deployment, its machines, their targets and prices.
+func (f *Folder) context(targets []template.Target) string {
+	text := fmt.Sprintf("%q %q %q", f.Domain, f.Record.Machines, f.Recipes)
+	for _, t := range targets {
+		text += fmt.Sprintf(" %q %q %t", t.Component, t.Text, t.Default)
+	}
+	if f.Environment != "" {
+		prices, _ := filesDigest(filepath.Join(f.Source, price.Folder)) // there may be none; expenses reports those that cannot be read
+		text += fmt.Sprintf(" %q %x", f.Target, prices)
+		for _, p := range target.Each(f.Target) {
+			b, _, _ := bootOf(f.Source, p) // inspect reports errors
+			text += fmt.Sprintf(" %q", b.Extra)
+		}
+	}
+	return text
+}
+
+// want describes a template for the planner.
+func want(t *template.Template, restart bool) plan.Want {
+	return plan.Want{
+		App: t.App, Template: manager.TemplateID(t.ID), Recipes: managerd.RecipesOf(t), Start: true, Resume: true, Restart: restart,
+	}
+}
+
+// warnings returns the lines that mark an environment whose machines are processes of this host.
+func (f *Folder) warnings() []string {
+	if f.Environment == "" || f.Record.Machines != Processes {
+		return nil
+	}
+	return []string{"! run the recipes on this host, with your rights  handler = local"}
+}
+
+// have describes a deployment for the planner.
+func have(app managerd.App) plan.Have {
+	return plan.Have{
+		Descriptor: model.Descriptor{Name: app.Name, Description: app.Description, ExportsPrefix: app.ExportsPrefix, Exports: app.Exports},
+		Template:   app.Template, Graph: app.Graph, Instances: app.Instances, Statuses: app.Statuses, Recipes: app.Recipes,
+		Scripts: app.Automation.Scripts,
+	}
+}
+
+// Behind reports whether the instances and types of the deployment differ from those of a text, which need not be saved. It ignores files of
+// recipes; Changes compares them.
+func (v View) Behind(text *model.Application) bool {
+	app := v.App
+	if app.Graph == nil {
+		return false
+	}
+	return !plan.Make(plan.Want{App: text, Recipes: app.Recipes, Template: app.Template}, have(app)).Empty()
+}
+
+// PlanFor returns the plan that brings a deployment to the state of a template. The zero View stands for no deployment.
+func (v View) PlanFor(t *template.Template, restart bool) plan.Plan {
+	return plan.Make(want(t, restart), have(v.App))
+}
+
+// Apply executes Changes. It waits for restarts. Other instances may still be starting when it returns; Started waits for them.
+func (s *Site) Apply(ctx context.Context, c Changes) error {
+	if err := s.checkTrust(c); err != nil {
+		return err
+	}
+	if err := s.limit(ctx); err != nil {
+		return err
+	}
+	if err := s.associate(ctx, c.from); err != nil { // the types may be new; then it is done again later
+		s.log.Debug("associate", "error", err)
+	}
+	var wrong error
+	earlier, _ := s.manager.App(s.Name)
+	restarts := restartWatch{site: s, steps: c.Plan.Steps}
+	for _, step := range c.Plan.Steps {
+		if err := restarts.before(ctx, step); err != nil {
+			return errors.Join(wrong, err)
+		}
+		err := s.step(ctx, c, step, earlier)
+		wrong = errors.Join(wrong, err)
+		if err != nil && (step.Kind != plan.Start || ctx.Err() != nil) { // other instances start although one cannot
+			return wrong
+		}
+	}
+	return errors.Join(wrong, restarts.wait(ctx))
+}
+
+// Create creates a new deployment without deploying any of its instances.
+func (s *Site) Create(ctx context.Context, c Changes) error {
+	if err := s.checkTrust(c); err != nil {
+		return err
+	}
+	if err := errors.Join(s.limit(ctx), s.request(ctx, c.Plan.Steps[0].Op)); err != nil {
+		return err
+	}
+	return s.associate(ctx, c.from)
+}
+
+// step executes one step of a plan after the steps that it depends on. earlier is the application before the plan.
+func (s *Site) step(ctx context.Context, c Changes, step plan.Step, earlier managerd.App) error {
+	if step.Op == nil {
+		return nil
+	}
+	var missing []string // instances that others wait for
+	var failed error     // of an undeployment that others wait for
+	gated := slices.ContainsFunc(step.After, func(n int) bool { return c.Plan.Steps[n-1].Gate })
+	reached := func(a managerd.App) bool {
+		missing = nil
+		for _, n := range step.After {
+			if before := c.Plan.Steps[n-1]; !before.Reached(a.Statuses) {
+				missing = append(missing, before.Path)
+				if st, _ := a.Status(before.Path); before.Kind == plan.Undeploy && undeployFailed(earlier, st) {
+					failed = stuckError(st.Path + ": " + st.Failure.String())
+				}
+			}
+		}
+		return missing == nil || failed != nil
+	}
+	wait := func() error { return s.manager.Wait(ctx, s.Name, reached) }
+	if gated {
+		wait = func() error { return s.await(ctx, reached) }
+	}
+	switch err := wait(); {
+	case failed != nil:
+		return fmt.Errorf("%w; the steps from %d on, %s %s, were not done", failed, step.Number, step.Kind, step.Path)
+	case errors.Is(err, ErrStuck):
+		return fmt.Errorf("%w: %s; the steps from %d on, %s %s, were not done", err, strings.Join(missing, ", "), step.Number, step.Kind, step.Path)
+	case err != nil:
+		return fmt.Errorf("wait before step %d, %s %s: %w", step.Number, step.Kind, step.Path, err)
+	}
+	if step.Kind == plan.Add || step.Kind == plan.Start && len(step.After) > 0 {
+		if err := s.associate(ctx, c.from); err != nil {
+			return err
+		}
+	}
+	return s.request(ctx, step.Op)
+}
+
+// stuckAfter is how long nothing may happen before instances that are not started count as stuck.
+const stuckAfter = 3 * time.Second
+
+// reconnecting is the same while a machine is silent: it may be booting, or its agent may be connecting again.
+const reconnecting = 40 * time.Second
+
+// ErrStuck reports that there is no more progress although not everything is started.
+var ErrStuck = errors.New("not everything is started")
+
+// Started waits until every instance is started. If there is no more progress before that, it returns ErrStuck; Status has the reasons.
+func (s *Site) Started(ctx context.Context) error {
+	err := s.await(ctx, allStarted)
+	if err == nil {
+		s.markStarted()
+	}
+	return err
+}
+
+// await waits until something is so, like Started.
+func (s *Site) await(ctx context.Context, so func(managerd.App) bool) error {
+	r := stillness{since: time.Now()}
+	for {
+		version, app := uint64(0), managerd.App{}
+		within, cancel := context.WithTimeout(ctx, stuckAfter)
+		err := s.manager.Wait(within, s.Name, func(a managerd.App) bool {
+			moved := version != 0 && a.Version != version
+			version, app = a.Version, s.known(a)
+			return moved || so(app)
+		})
+		cancel()
+		switch {
+		case ctx.Err() != nil:
+			return ctx.Err()
+		case so(app):
+			return nil
+		case err == nil:
+			r.since = time.Now()
+		case !errors.Is(err, context.DeadlineExceeded):
+			return err
+		case !mayProgress(app.Graph, app.Statuses, r.duration(time.Now(), s.manager.Transferred())):
+			return ErrStuck
+		}
+	}
+}
+
+// stillness measures how long nothing has happened: no change of an instance, no transfer of a file.
+type stillness struct {
+	since       time.Time
+	transferred uint64
+}
+
+func (r *stillness) duration(now time.Time, transferred uint64) time.Duration {
+	if r.transferred != transferred {
+		r.since, r.transferred = now, transferred
+	}
+	return now.Sub(r.since)
+}
+
+// mayProgress reports whether something may still happen after a time without changes.
+func mayProgress(g *model.Graph, list []manager.Status, still time.Duration) bool {
+	up := map[string]bool{"": true}
+	return slices.ContainsFunc(list, func(st manager.Status) bool { // parents come first
+		up[st.Path] = st.State == lifecycle.DeployedStarted
+		above := up[st.Path[:strings.LastIndexByte(st.Path, '/')]]
+		asked := above && st.Failure == nil && (st.State == lifecycle.NotDeployed || st.State == lifecycle.DeployedStopped)
+		failed := st.SetupFailed || st.Failure != nil && st.Failure.Operation == manager.StartMachine
+		silent := st.Unknown || st.State == lifecycle.Problem && !failed
+		return st.State.Transitive() || st.Failure.Retried() || still < reconnecting && (asked || st.Restarting || silent || arriving(g, list, st))
+	})
+}
+
+// arriving reports whether an instance only waits for imports that started instances export.
+func arriving(g *model.Graph, list []manager.Status, st manager.Status) bool {
+	if g == nil || st.State != lifecycle.Unresolved || st.Failure != nil {
+		return false
+	}
+	return !slices.ContainsFunc(explain.Why(g, list, st.Path).Reasons, func(r explain.Reason) bool {
+		return !slices.ContainsFunc(r.Behind, func(b explain.Reason) bool { return b.Code == explain.OnItsWay })
+	})
+}
+
+// allStarted reports whether every instance is known to run with the values of the model.
+func allStarted(a managerd.App) bool {
+	behind := func(st manager.Status) bool {
+		return st.Restarting || st.Outdated != "" || st.Unknown || st.UpdateFailed()
+	}
+	return a.Version != 0 && a.All(lifecycle.DeployedStarted) && !slices.ContainsFunc(a.Statuses, behind)
+}

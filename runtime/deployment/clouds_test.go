@@ -1,0 +1,401 @@
+package deployment
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/runtime/managerd/preferences"
+	"github.com/roboconf/workbench/runtime/managerd/template"
+	"github.com/roboconf/workbench/runtime/platform/price"
+	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/azure"
+	"github.com/roboconf/workbench/runtime/target/ec2"
+	"github.com/roboconf/workbench/runtime/target/embedded"
+	"github.com/roboconf/workbench/runtime/target/fake"
+)
+
+// cloudOfTest is a cloud whose account has the password "known". It has the name of a real one, for its keys.
+type cloudOfTest struct {
+	target.Handler
+	made   wait.Log[target.Spec] // each machine after it was made
+	answer chan struct{}         // Create returns when it is closed
+
+	account   string        // whose quota it has
+	processor string        // of its machines
+	looks     []target.Spec // what was compared
+	left      []target.Leftover
+	different []target.Difference
+	silent    embedded.Unanswered // hosts that its lists lack
+
+	setupFails atomic.Bool
+}
+
+// testClouds is the handler of all tests. It passes each request to the cloud of the test that its access key names.
+type testClouds struct{ target.Handler }
+
+// cloudsOfTests has the cloud of each test, by the name of the test.
+var cloudsOfTests sync.Map
+
+func cloudOf(properties map[string]string) *cloudOfTest {
+	c, _ := cloudsOfTests.Load(properties["ec2.access.key"])
+	return c.(*cloudOfTest)
+}
+
+func newFakeHandler() target.Handler { return fake.New(fake.Script{Now: time.Now}).Handler() }
+
+func (c testClouds) Describe() target.Description {
+	d := c.Handler.Describe()
+	d.UserData = 16384
+	return d
+}
+
+func (c *cloudOfTest) allow(properties map[string]string) error {
+	if got := properties["ec2.secret.key"]; got != "known" {
+		return &target.Error{Op: "log in", Class: target.Credentials, Err: os.ErrPermission}
+	}
+	return nil
+}
+
+func fakeProperties(s target.Spec) target.Spec {
+	s.Properties = map[string]string{"fake.image": "any"}
+	return s
+}
+
+func (testClouds) Create(ctx context.Context, s target.Spec) (target.Machine, error) {
+	c := cloudOf(s.Properties)
+	if err := c.allow(s.Properties); err != nil {
+		return target.Machine{}, err
+	}
+	m, err := c.Handler.Create(ctx, fakeProperties(s))
+	c.made.Add(s)
+	select {
+	case <-c.answer:
+	case <-ctx.Done():
+		return target.Machine{}, ctx.Err()
+	}
+	return m, err
+}
+
+func (testClouds) Observe(ctx context.Context, s target.Spec) (target.Machine, error) {
+	c := cloudOf(s.Properties)
+	if err := c.allow(s.Properties); err != nil {
+		return target.Machine{}, err
+	}
+	return c.Handler.Observe(ctx, fakeProperties(s))
+}
+
+func (testClouds) Advance(ctx context.Context, s target.Spec, seen target.Machine) (bool, time.Duration, error) {
+	if cloudOf(s.Properties).setupFails.Load() {
+		return false, 0, errSetup
+	}
+	return cloudOf(s.Properties).Handler.Advance(ctx, fakeProperties(s), seen)
+}
+
+func (testClouds) Destroy(ctx context.Context, s target.Spec) error {
+	return cloudOf(s.Properties).Handler.Destroy(ctx, fakeProperties(s))
+}
+
+func (testClouds) List(ctx context.Context, properties map[string]string, domain string) ([]target.Machine, error) {
+	c := cloudOf(properties)
+	if err := c.allow(properties); err != nil {
+		return nil, err
+	}
+	list, err := c.Handler.List(ctx, fakeProperties(target.Spec{}).Properties, domain)
+	if err == nil && c.silent != nil {
+		err = c.silent
+	}
+	return list, err
+}
+
+func (testClouds) Compare(_ context.Context, s target.Spec) ([]target.Difference, error) {
+	c := cloudOf(s.Properties)
+	c.looks = append(c.looks, s)
+	return c.different, nil
+}
+
+func (testClouds) Leftovers(_ context.Context, properties map[string]string, _ string) ([]target.Leftover, error) {
+	return cloudOf(properties).left, nil
+}
+
+func (testClouds) Remove(context.Context, map[string]string, target.Leftover) error { return nil }
+
+func (testClouds) Relabel(ctx context.Context, s target.Spec) error {
+	return cloudOf(s.Properties).Handler.(target.Relabeler).Relabel(ctx, fakeProperties(s))
+}
+
+func (testClouds) Processor(_ context.Context, properties map[string]string) (string, error) {
+	return cloudOf(properties).processor, nil
+}
+
+func (testClouds) Parts(properties map[string]string) []target.Part {
+	return []target.Part{{Kind: target.PartMachine, Name: properties["ec2.instance.type"]}}
+}
+
+func (testClouds) Usages(_ context.Context, properties map[string]string) ([]target.Usage, error) {
+	c := cloudOf(properties)
+	return []target.Usage{{Account: c.account, Name: "machines", Limit: 10, Each: 1}}, c.allow(properties)
+}
+
+// inCloud prepares the deployment of a sample in a cloud. Its machines never get an agent.
+func inCloud(t *testing.T) (*cloudOfTest, Options) {
+	t.Helper()
+	c := &cloudOfTest{Handler: newFakeHandler(), answer: make(chan struct{})}
+	cloudsOfTests.Store(t.Name(), c)
+	o := ground(t, "hello")
+	t.Cleanup(func() { clean(t, o) })
+	o.Agent = []string{filepath.Join(t.TempDir(), "roboconf")}
+	if err := os.WriteFile(filepath.Join(filepath.Dir(o.Agent[0]), agentProgram), []byte("an agent"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	o.Machines, o.Recipes, o.Environment, o.Secret = Cloud, Run, "amazon", ownSecret
+	o.Target = map[string]string{
+		"handler": ec2.Name, target.ManagerAddress: "127.0.0.1:0", "ec2.secret.key": "${secret:cloud}", "ec2.instance.type": "t3.small", "ec2.ami": "general",
+		"/vm handler": ec2.Name, "/vm ec2.secret.key": "${secret:cloud}", "/vm ec2.instance.type": "t3.large", "/vm ec2.ami": "own",
+		"ec2.access.key": t.Name(), "/vm ec2.access.key": t.Name(),
+	}
+	return c, o
+}
+
+// begin deploys the application, and returns when its machine exists.
+func (c *cloudOfTest) begin(t *testing.T, o Options) (*Site, target.Spec) {
+	t.Helper()
+	s, err := Open(soon(t), o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	changes, err := s.Changes(soon(t))
+	if err == nil {
+		err = s.Apply(soon(t), changes)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s, c.machine(t, s, 0)
+}
+
+// machine waits until the cloud has made its machine number n, from 0.
+func (c *cloudOfTest) machine(t *testing.T, s *Site, n int) target.Spec {
+	t.Helper()
+	s.observe(t).Await(t, "a new machine", func(managerd.App) bool { return len(c.made.Since(0)) > n })
+	return c.made.Since(0)[n]
+}
+
+func (s *Site) hasMachine(t *testing.T) {
+	t.Helper()
+	s.observe(t).Await(t, "the id of the machine", func(a managerd.App) bool {
+		st, _ := a.Status("/vm")
+		return st.MachineID != ""
+	})
+}
+
+// A machine has the properties of its own target, not those of the others. Secrets are known to every request.
+func TestTargetOfOneMachine(t *testing.T) {
+	t.Parallel()
+	c, o := inCloud(t)
+	close(c.answer)
+	edit(t, filepath.Join(o.Source, "instances", "model.instances"), "name: vm;", "name: vm;\n\tdata.ec2.instance.type: t3.huge;")
+	s, spec := c.begin(t, o)
+	if spec.Properties["ec2.ami"] != "own" || spec.Properties["ec2.instance.type"] != "t3.huge" {
+		t.Errorf("made with %q", spec.Properties)
+	}
+	s.hasMachine(t)
+	if list, err := Drifts(soon(t), s.Folder); err != nil || len(list) > 0 || len(c.looks) != 1 || !maps.Equal(c.looks[0].Properties, spec.Properties) {
+		t.Errorf("%+v, %v; compared with %+v", list, err, c.looks)
+	}
+	if err := s.Down(soon(t), time.Second, func(string) {}); err != nil {
+		t.Error(err)
+	}
+}
+
+// What is being created is no orphan, nor is anything of another application.
+func TestOrphansWhileCreating(t *testing.T) {
+	t.Parallel()
+	c, o := inCloud(t)
+	s, spec := c.begin(t, o)
+	other := spec.Key
+	other.App = "another"
+	old := spec.Key
+	old.Scope = "/old"
+	c.left = []target.Leftover{{Key: spec.Key, Kind: "volume", ID: "new"}, {Key: other, Kind: "volume", ID: "other"}, {Key: old, Kind: "volume", ID: "old"}}
+	list, err := Orphans(soon(t), s.Folder)
+	if err != nil || len(list) != 1 || list[0].ID != "old" {
+		t.Errorf("%+v, %v", list, err)
+	}
+	close(c.answer)
+	s.hasMachine(t)
+	if err := s.Leave(soon(t)); err != nil {
+		t.Fatal(err)
+	}
+	if list, err := Orphans(soon(t), s.Folder); err != nil || len(list) != 1 {
+		t.Errorf("without a manager: %+v, %v", list, err)
+	}
+}
+
+// A host that does not answer hides nothing that is elsewhere.
+func TestOrphansWithASilentHost(t *testing.T) {
+	t.Parallel()
+	c, o := inCloud(t)
+	f, err := Planned(soon(t), o, "Hello")
+	if err != nil {
+		t.Fatal(err)
+	}
+	key := target.Key{Domain: f.Domain, App: f.Name, Scope: "/old", Gen: 1}
+	if _, err := c.Handler.Create(soon(t), fakeProperties(target.Spec{Key: key})); err != nil {
+		t.Fatal(err)
+	}
+	c.left = []target.Leftover{{Key: key, Kind: "volume", ID: "old"}}
+	c.silent = embedded.Unanswered{"a": errors.New("no route")}
+	list, err := Orphans(soon(t), f)
+	const want = "the host a could not be asked: no route"
+	if len(list) != 2 || !errors.Is(err, ErrIncomplete) || !strings.Contains(err.Error(), want) {
+		t.Errorf("%+v, %v", list, err)
+	}
+}
+
+// A manager continues the creations of the one before at once, also while it opens.
+func TestCreationContinues(t *testing.T) {
+	t.Parallel()
+	c, o := inCloud(t)
+	s, _ := c.begin(t, o)
+	if err := s.Leave(soon(t)); err != nil {
+		t.Fatal(err)
+	}
+	close(c.answer)
+	s, err := Open(soon(t), o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.hasMachine(t)
+	if st := s.Status().Instances[0]; st.State != lifecycle.Deploying {
+		t.Errorf("%s is %s", st.Path, st.State)
+	}
+	if err := s.Leave(soon(t)); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// No machine is forgotten in a cloud that its environment does not name any more.
+func TestMovedTarget(t *testing.T) {
+	t.Parallel()
+	c, o := inCloud(t)
+	close(c.answer)
+	s, _ := c.begin(t, o)
+	s.hasMachine(t)
+	if err := s.Leave(soon(t)); err != nil {
+		t.Fatal(err)
+	}
+	changed := o
+	changed.Target = map[string]string{"handler": azure.Name, "fake.image": "any", target.ManagerAddress: o.Target[target.ManagerAddress]}
+	if _, err := Open(soon(t), changed); err == nil || !strings.Contains(err.Error(), "change the target back") {
+		t.Errorf("the target may change: %v", err)
+	}
+	changed.Target = maps.Clone(o.Target)
+	changed.Target["ec2.instance.type"], changed.Target["/vm ec2.instance.type"] = "t3.medium", "t3.medium"
+	s, err := Open(soon(t), changed)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := s.Down(soon(t), time.Second, func(string) {}); err != nil {
+		t.Error(err)
+	}
+	if left, err := c.Handler.List(t.Context(), fakeProperties(target.Spec{}).Properties, ""); err != nil || len(left) > 0 {
+		t.Errorf("left: %+v, %v", left, err)
+	}
+}
+
+func TestBudget(t *testing.T) {
+	t.Parallel()
+	_, o := inCloud(t)
+	write := func(text string) {
+		t.Helper()
+		file := filepath.Join(o.Source, ".roboconf", "prices", ec2.Name+".properties")
+		if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(file, []byte("date = 2026-01-01\ncurrency = EUR\n"+text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	read, err := template.Read(o.Source)
+	if err != nil {
+		t.Fatal(err)
+	}
+	f := &Folder{Application: Application{Source: o.Source}, Record: Record{Machines: Cloud, Target: o.Target}}
+	f.Target[target.Budget] = "100"
+	where := &cloud{target: o.Target, machines: target.Several{ec2.Name: Clouds[ec2.Name]()}}
+	for _, tt := range []struct {
+		prices           string
+		exists           bool
+		refused, warning string
+	}{
+		{"machine.t3.large = 0.1", false, "", ""},
+		{"machine.t3.large = 0.13", false, "", "94.90 of a budget"},
+		{"machine.t3.large = 1", false, "730.00 of a budget of 100.00 EUR", ""},
+		{"machine.t3.large = 1", true, "", "730.00 of a budget of 100.00 EUR"},
+		{"", false, "", "more than 0.00 of a budget"},
+	} {
+		write(tt.prices)
+		now := managerd.App{}
+		if tt.exists {
+			now.Statuses = []manager.Status{{Path: "/vm", Machine: true, MachineID: "i"}}
+		}
+		e, err := f.expenses(t.Context(), where, read.App, now)
+		if err != nil {
+			t.Errorf("%+v: %v", tt, err)
+			continue
+		}
+		refused := strings.Join(e.Refused, "")
+		if (refused != "") != (tt.refused != "") || !strings.Contains(refused, tt.refused) || (e.Warning != "") != (tt.warning != "") || !strings.Contains(e.Warning, tt.warning) {
+			t.Errorf("%+v: refused %q, warning %q", tt, refused, e.Warning)
+		}
+	}
+}
+
+// A manager and the commands that need none read the secrets of a target.
+func TestSecretsOfCloud(t *testing.T) {
+	t.Parallel()
+	c, o := inCloud(t)
+	close(c.answer)
+	s, _ := c.begin(t, o)
+	s.hasMachine(t)
+	if err := s.Down(soon(t), time.Second, func(string) {}); err != nil {
+		t.Error(err)
+	}
+}
+
+// A plan says what rules may add, and what that costs at most.
+func TestElasticCosts(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	f := &Folder{Application: Application{Source: dir}}
+	one := price.Bill{Month: 14.6, Currency: "EUR", Lines: []price.Line{{}}}
+	for _, tt := range []struct {
+		limit string
+		bill  price.Bill
+		want  string
+	}{
+		{"", one, "without a limit"},
+		{"autonomic.maximum.vm.number = 5\n", one, "up to 5 machines, for at most 73.00 EUR more a month"},
+		{"autonomic.maximum.vm.number = 5\n", price.Bill{Unknown: 1}, "up to 5 machines, whose costs are unknown"},
+	} {
+		file := filepath.Join(dir, filepath.FromSlash(preferences.File))
+		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte(tt.limit), 0o600)); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := f.elastic(tt.bill); err != nil || !strings.Contains(got, tt.want) {
+			t.Errorf("%q: %q, %v", tt.limit, got, err)
+		}
+	}
+}

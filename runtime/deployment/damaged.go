@@ -1,0 +1,111 @@
+package deployment
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/runtime/api"
+)
+
+// Damaged reports a deployment whose record cannot be read.
+type Damaged struct {
+	Dir    string
+	reason error   // not unwrapped: a missing record must not pass for a missing deployment
+	spare  *Folder // from the copy of the record; nil if that cannot be used either
+}
+
+func (d *Damaged) Error() string {
+	switch {
+	case errors.Is(d.reason, errNewer):
+		return d.reason.Error()
+	case d.spare == nil:
+		return fmt.Sprintf("the deployment %s is damaged: %v; remove it with %s",
+			filepath.Base(d.Dir), d.reason, shellword.Join("roboconf", "down", filepath.Base(d.Dir)))
+	}
+	return fmt.Sprintf("the deployment of %s is damaged: %v; repair it with %s, or remove it with %s", d.spare.Reference(), d.reason,
+		shellword.Join("cp", d.spare.path(recordCopy), d.spare.path(recordFile)), shellword.Join("roboconf", "down", d.spare.Reference()))
+}
+
+// Identify is Find, but describes a damaged deployment by the copy of its record, so that its removal can be confirmed.
+func Identify(root, what string) (Folder, error) {
+	f, err := Find(root, what)
+	if d, is := errors.AsType[*Damaged](err); is && d.spare != nil {
+		return findIn(d.spare.each(), what)
+	}
+	return f, err
+}
+
+// is reports whether a user means this deployment, see Find.
+func (d *Damaged) is(what string) bool {
+	if d.spare != nil {
+		_, err := findIn(d.spare.each(), what)
+		return !errors.Is(err, ErrNone)
+	}
+	dir, environment := SplitReference(what)
+	source, _ := absolute(dir) // a name is no folder
+	if own := filepath.Base(d.Dir); own == what || own == folderOf(In(source, environment)) {
+		return true
+	}
+	return d.application(what) != ""
+}
+
+// application returns the name of the application that a user means, if the manager has a readable copy of it.
+func (d *Damaged) application(what string) string {
+	entries, _ := os.ReadDir(filepath.Join(d.Dir, "manager", "applications")) // there may be none
+	for _, name := range []string{what, applicationName(what)} {
+		if slices.ContainsFunc(entries, func(e os.DirEntry) bool { return e.Name() == name }) {
+			return name
+		}
+	}
+	return ""
+}
+
+// repair writes the record again from its copy, for Down. Without one, it returns what the manager or the folder tells.
+func (d *Damaged) repair(ctx context.Context, what string, tell func(string)) (Folder, error) {
+	if errors.Is(d.reason, errNewer) {
+		return Folder{}, d
+	}
+	tell(d.reason.Error() + "; continuing with what is known without it")
+	if d.spare != nil {
+		if err := d.spare.elsewhere(); err != nil {
+			return Folder{}, err
+		}
+		return *d.spare, d.spare.save()
+	}
+	f := Folder{Dir: d.Dir, Application: Application{Name: d.application(what)}}
+	if !isMissing(f.path(protectedFile)) { // the name of its environment is lost, so it cannot be confirmed
+		return f, fmt.Errorf("remove the deployment in %s: it is protected; delete %s to remove it anyway", d.Dir, f.path(protectedFile))
+	}
+	st, err := one[Status](ctx, f, getStatus)
+	if errors.Is(err, api.ErrNobody) {
+		st, err = d.guess()
+	}
+	if err != nil {
+		return f, err
+	}
+	f.Application = Application{Name: st.Name, Source: cmp.Or(st.Source, d.Dir)}
+	f.Record = Record{Application: f.Application, Domain: st.Domain, Machines: st.Machines, Broker: st.Broker.Kind}
+	return f, nil
+}
+
+// guess describes a deployment from its folder alone. That is only possible if its machines are processes.
+func (d *Damaged) guess() (Status, error) {
+	f := Folder{Dir: d.Dir}
+	st := Status{Name: filepath.Base(d.Dir), Machines: Processes} // without a domain, all machines of the folder count
+	if _, err := os.Stat(f.path("rabbitmq")); err == nil {
+		st.Broker.Kind = RabbitMQ
+	}
+	entries, _ := os.ReadDir(f.Machines()) // other kinds of machines may have no folder
+	for _, e := range entries {
+		if _, err := os.Stat(filepath.Join(f.Machines(), e.Name(), "run.json")); err == nil {
+			return st, nil
+		}
+	}
+	return st, fmt.Errorf("find the machines of %s: %v, and it has no copy; remove them by hand, then that folder", d.Dir, d.reason)
+}

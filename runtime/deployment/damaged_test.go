@@ -1,0 +1,167 @@
+package deployment
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
+)
+
+// recorded stores a deployment that has no machines.
+func recorded(t *testing.T, root, name, source string) Folder {
+	t.Helper()
+	f := Folder{Dir: filepath.Join(root, folderOf(source)), Application: Application{Name: name, Source: source}}
+	f.Record = Record{Application: f.Application, Domain: domainOf(root, source), Machines: Processes, Broker: Embedded}
+	if err := errors.Join(os.MkdirAll(f.Dir, 0o700), f.save()); err != nil {
+		t.Fatal(err)
+	}
+	return f
+}
+
+func down(t *testing.T, root, what string) error {
+	_, err := Down(soon(t), root, what, slog.New(slog.DiscardHandler), func(text string) { t.Log(text) })
+	return err
+}
+
+func TestDamagedDeploymentIsNamedAndSkipped(t *testing.T) {
+	t.Parallel()
+	for _, content := range []string{"", "{}", "null", `{"name": 5}`, "\x00\x00", "missing"} {
+		root := t.TempDir()
+		good, bad := recorded(t, root, "Good", "/apps/good"), recorded(t, root, "Bad", "/apps/bad")
+		err := os.WriteFile(bad.path(recordFile), []byte(content), 0o600)
+		if content == "missing" {
+			err = os.Remove(bad.path(recordFile))
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		if list, err := List(root); len(list) != 1 || err == nil || !strings.Contains(err.Error(), "/apps/bad is damaged") {
+			t.Errorf("%q: the list is %v, %v", content, list, err)
+		}
+		if f, err := Find(root, "Good"); err != nil || f.Dir != good.Dir {
+			t.Errorf("%q: the healthy one: %v", content, err)
+		}
+		if _, err := Find(root, "Bad"); !errors.As(err, new(*Damaged)) {
+			t.Errorf("%q: the damaged one: %v", content, err)
+		}
+		if f, err := Identify(root, "Bad"); err != nil || f.Source != bad.Source {
+			t.Errorf("%q: it is identified as %+v, %v", content, f, err)
+		}
+		if err := errors.Join(down(t, root, "Good"), down(t, root, "Bad")); err != nil {
+			t.Errorf("%q: %v", content, err)
+		}
+		if left, _ := os.ReadDir(root); len(left) != 0 {
+			t.Errorf("%q: left: %v", content, left)
+		}
+	}
+}
+
+func TestDownLeavesADeploymentOfANewerVersion(t *testing.T) {
+	t.Parallel()
+	root := t.TempDir()
+	f := recorded(t, root, "Shop", "/apps/shop")
+	if err := os.WriteFile(f.path(recordFile), []byte(`{"format": 99}`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if err := down(t, root, f.Source); err == nil || !strings.Contains(err.Error(), "newer roboconf") || isMissing(f.Dir) {
+		t.Errorf("down ends with %v", err)
+	}
+}
+
+func TestDamageDoesNotEndAProtection(t *testing.T) {
+	t.Parallel()
+	root := t.TempDir()
+	f := recorded(t, root, "Shop", "/apps/shop")
+	for _, name := range []string{recordFile, recordCopy, protectedFile} {
+		if err := os.WriteFile(f.path(name), nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := down(t, root, f.Source); err == nil || !strings.Contains(err.Error(), "it is protected") {
+		t.Errorf("down ends with %v", err)
+	}
+}
+
+func TestDownEndsAgentsWhoseRecordsAreEmpty(t *testing.T) {
+	t.Parallel()
+	o := ground(t, "hello")
+	f := unmanaged(t, o)
+	dir, _ := onlyMachine(t, f)
+	text, err := os.ReadFile(filepath.Join(dir, "run.json"))
+	pid := 0
+	if _, unread := fmt.Sscanf(string(text), `{"pid":%d`, &pid); err != nil || unread != nil {
+		t.Fatal(err, unread)
+	}
+	for _, file := range []string{f.path(recordFile), f.path(recordCopy), filepath.Join(dir, "machine.json")} {
+		if err := os.Truncate(file, 0); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := down(t, o.Root, o.Source); err != nil || !isMissing(f.Dir) {
+		t.Errorf("down ends with %v", err)
+	}
+	if agent, err := os.FindProcess(pid); err == nil && agent.Signal(syscall.Signal(0)) == nil {
+		t.Errorf("the agent %d still runs", pid)
+	}
+}
+
+func TestDownOfAWrongFolder(t *testing.T) {
+	t.Parallel()
+	root, source := t.TempDir(), deploymenttest.Sample(t, "hello")
+	recorded(t, root, "Hello", source)
+	expect := func(want error, names ...string) {
+		t.Helper()
+		for _, what := range names {
+			err := down(t, root, what)
+			if !errors.Is(err, want) || want == ErrMistaken && !strings.Contains(err.Error(), "roboconf down "+source) {
+				t.Errorf("down %s: %v; want %v", what, err, want)
+			}
+		}
+	}
+	second := deploymenttest.Sample(t, "hello")
+	expect(ErrMistaken, second, filepath.Join(source, "graph"), filepath.Dir(source), "/elsewhere/hello", "Helo")
+	expect(ErrNone, deploymenttest.Sample(t, "lamp"), "Shop", source+"@staging")
+
+	recorded(t, root, "Hello", second)
+	recorded(t, root, "Hello2", "/apps/hello2")
+	expect(nil, second, "Hello2")
+	expect(ErrNone, second, "Hello2") // these are really gone
+
+	if err := os.Rename(source, source+"-new"); err != nil {
+		t.Fatal(err)
+	}
+	expect(ErrMistaken, source+"-new")
+	expect(nil, source)
+	expect(ErrNone, source+"-new", source)
+}
+
+func TestDownWithAWrongEnvironment(t *testing.T) {
+	t.Parallel()
+	root, source := t.TempDir(), deploymenttest.Sample(t, "hello")
+	f := Folder{Dir: filepath.Join(root, folderOf(In(source, "staging")))}
+	f.Application = Application{Name: "Hello", Source: source}
+	f.Record = Record{
+		Application: f.Application, Domain: domainOf(root, In(source, "staging")), Environment: "staging",
+		Machines: Processes, Broker: Embedded,
+	}
+	if err := errors.Join(os.MkdirAll(f.Dir, 0o700), f.save()); err != nil {
+		t.Fatal(err)
+	}
+	for what, want := range map[string]error{
+		"Hello": ErrMistaken, source: ErrMistaken, "Hello@stagin": ErrMistaken, "Hello@prod": ErrNone, "Shop": ErrNone,
+	} {
+		if err := down(t, root, what); !errors.Is(err, want) {
+			t.Errorf("down %s: %v; want %v", what, err, want)
+		}
+	}
+	recorded(t, root, "Hello", source)
+	if first, second := down(t, root, source), down(t, root, source); first != nil || !errors.Is(second, ErrNone) {
+		t.Errorf("down of the lab: %v, then %v", first, second)
+	}
+}

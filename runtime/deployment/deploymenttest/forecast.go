@@ -1,0 +1,189 @@
+package deploymenttest
+
+import (
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/roboconf/workbench/internal/seed"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/runtime/fault"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/samples"
+	"github.com/roboconf/workbench/simulator"
+	"github.com/roboconf/workbench/simulator/profile"
+	"github.com/roboconf/workbench/simulator/trace"
+)
+
+// Chapter is one part of a story: its operations, and what must be true before the next part.
+type Chapter struct {
+	Ops     []manager.Op
+	State   lifecycle.State
+	Paths   []string // that reach State; none for all
+	Gone    string   // a path that must not exist any more
+	Restart bool     // the broker restarts in the middle of the chapter
+}
+
+// Start is the chapter in which everything is deployed and started.
+var Start = Chapter{Ops: []manager.Op{manager.DeployAndStart{}}, State: lifecycle.DeployedStarted}
+
+const (
+	runsPerRound = 600
+	rounds       = 4
+)
+
+// Forecast is what the simulated runs of a story have in common when their durations are widely random.
+type Forecast struct {
+	// Recipes reports that the moves are recipes, not states. The manager misses states while the broker is away (MS-72).
+	Recipes bool
+
+	sample string
+	story  []Chapter
+
+	mu     sync.Mutex
+	runs   [][]trace.Move
+	orders []*trace.Order // after each round
+}
+
+// forecasts has the forecasts of this process, by sample and story.
+var forecasts sync.Map
+
+// Simulate returns the forecast of a story of a sample. All tests share it, so no simulation runs twice.
+func Simulate(t testing.TB, sample string, story ...Chapter) *Forecast {
+	t.Helper()
+	restarts := slices.ContainsFunc(story, func(c Chapter) bool { return c.Restart })
+	key := fmt.Sprintf("%s %#v", sample, story)
+	shared, _ := forecasts.LoadOrStore(key, &Forecast{Recipes: restarts, sample: sample, story: story})
+	f := shared.(*Forecast)
+	if order, _ := f.round(t, 0); order.Pairs() == 0 {
+		t.Fatal("the simulation orders nothing")
+	}
+	return f
+}
+
+// Runs returns the simulated runs of the first round.
+func (f *Forecast) Runs(t testing.TB) [][]trace.Move {
+	t.Helper()
+	_, runs := f.round(t, 0)
+	return runs
+}
+
+// Check compares a real run with the simulated ones. An order may be common to them by chance, so a difference counts
+// only if more rounds of simulations confirm it.
+func (f *Forecast) Check(t testing.TB, moves []trace.Move) {
+	t.Helper()
+	if !f.Recipes {
+		moves = withoutDeploying(moves)
+	}
+	var differences []string
+	for n := range rounds {
+		order, _ := f.round(t, n)
+		if differences = order.Differs(moves); len(differences) == 0 {
+			return
+		}
+	}
+	t.Errorf("not as simulated:\n%s\nthe moves were: %v", strings.Join(differences, "\n"), moves)
+}
+
+// round returns the runs up to a round, and their order. It simulates those that are missing.
+func (f *Forecast) round(t testing.TB, n int) (*trace.Order, [][]trace.Move) {
+	t.Helper()
+	first := seed.First(t)
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for len(f.orders) <= n {
+		sample, err := samples.Find(f.sample)
+		if err != nil {
+			t.Fatal(err)
+		}
+		loaded := load.Dir(sample.FS, load.Options{}, nil)
+		if !loaded.HasGraph {
+			t.Fatal(loaded.Problems)
+		}
+		for len(f.runs) < (len(f.orders)+1)*runsPerRound {
+			f.runs = append(f.runs, f.run(t, loaded.App, first+uint64(len(f.runs))))
+		}
+		f.orders = append(f.orders, trace.Agree(f.runs...))
+	}
+	return f.orders[n], f.runs[:(n+1)*runsPerRound]
+}
+
+// run simulates the story once.
+func (f *Forecast) run(t testing.TB, app *model.Application, seed uint64) []trace.Move {
+	t.Helper()
+	random := rand.New(rand.NewPCG(seed, 0))
+	w := simulator.New(app, simulator.Options{Seed: seed, Profile: randomProfile(t, random, app)})
+	for _, c := range f.story {
+		for _, op := range c.Ops {
+			if id := w.Do(op); len(w.Refused(id)) > 0 {
+				t.Fatalf("seed %d: %T: %v", seed, op, w.Refused(id))
+			}
+		}
+		if c.Restart {
+			w.Run(w.Now() + time.Duration(random.IntN(20_000))*time.Millisecond)
+			if err := w.Break(fault.RestartBroker{}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if !w.Settle(w.Now() + time.Hour) {
+			t.Fatalf("seed %d does not settle", seed)
+		}
+	}
+	if f.Recipes {
+		return endedRecipes(w.Trace())
+	}
+	return withoutDeploying(w.Trace().Moves())
+}
+
+// withoutDeploying leaves out when deployments begin, because only a real agent fetches files first (MS-65).
+func withoutDeploying(moves []trace.Move) []trace.Move {
+	deploying := func(m trace.Move) bool { return m.To == lifecycle.Deploying.String() }
+	return slices.DeleteFunc(slices.Clone(moves), deploying)
+}
+
+// endedRecipes returns the recipes of a simulation in the order of their ends: a real recipe may report at any moment
+// of its run, but never before one that it waits for. No sample has a recipe that initializes.
+func endedRecipes(all *trace.Trace) (moves []trace.Move) {
+	for e := range all.Since(0) {
+		if e.Kind == trace.Recipe && e.To == trace.Ended && e.From != lifecycle.Initialize.String() {
+			moves = append(moves, trace.Move{Path: e.Path, To: e.From})
+		}
+	}
+	return moves
+}
+
+// randomProfile returns a profile with durations of any order of magnitude, from a millisecond to minutes. Then an
+// order that only depends on timing occurs both ways.
+func randomProfile(t testing.TB, random *rand.Rand, app *model.Application) *profile.Profile {
+	t.Helper()
+	var text strings.Builder
+	lines := func(path string) {
+		actions := []string{"deploy", "start", "update", "stop", "undeploy"}
+		if strings.Count(path, "/") == 1 {
+			actions = []string{"create", "configure", "boot", "terminate"}
+		}
+		for _, action := range actions {
+			took := time.Duration(math.Pow(10, 5.3*random.Float64()) * float64(time.Millisecond)).Round(time.Millisecond)
+			fmt.Fprintf(&text, "%q %s %s\n", path, action, took)
+		}
+	}
+	for path := range model.Walk(app.Instances) {
+		lines(path)
+		if below, found := strings.CutPrefix(path, "/app1"); found {
+			lines("/app3" + below) // the copy that the story of the lamp makes
+		}
+	}
+	text.WriteString("network latency 1ms..3s\n") // messages arrive in any order; heartbeats still come in time
+	p, err := profile.Parse("profile", text.String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return p
+}

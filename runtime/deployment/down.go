@@ -1,0 +1,219 @@
+package deployment
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// Down removes the deployment: recipes that really run are stopped and undeployed, then machines, broker and state are removed. What takes
+// longer than patience, or makes no progress for Options.Grace, is killed. It is the end of the Site.
+func (s *Site) Down(ctx context.Context, patience time.Duration, tell func(string)) error {
+	wait := shortAbsence
+	if s.faults.BrokerStopped() {
+		tell("starting the broker, which was stopped on purpose")
+		wait = manager.Returning
+	}
+	if err := s.faults.EndAll(ctx); err != nil {
+		tell("not every fault could be ended: " + err.Error())
+	}
+	within, cancel := context.WithTimeout(ctx, patience)
+	for _, of := range s.each() {
+		if app, there := s.manager.App(of.Name); there && app.Damaged == "" {
+			if err := of.undeployAll(within, wait, tell); err != nil {
+				tell("not everything could be undone: " + err.Error() + "; it is ended by force")
+			}
+		}
+	}
+	cancel()
+	s.closeServer()
+	err := s.leaveLocked(context.WithoutCancel(ctx))
+	if err != nil {
+		s.log.Warn("stop", "error", err)
+	}
+	err = removeAll(context.WithoutCancel(ctx), s.Current(), tell)
+	s.unlock()
+	return err
+}
+
+// leaveLocked ends everything in this process but keeps the lock on the folder.
+func (s *Site) leaveLocked(ctx context.Context) error {
+	unlock := s.unlock
+	s.unlock = func() {}
+	err := s.Leave(ctx)
+	s.unlock = unlock
+	return err
+}
+
+// workers is how many machines are ended at the same time.
+const workers = 8
+
+// removeMachines ends every machine with the label of a deployment; only those of one application unless that is "".
+func removeMachines(ctx context.Context, f Folder, application string, tell func(string), lost ...string) error {
+	here := f.infrastructure(tell)
+	defer here.close()
+	if processes, is := here.(*localHost); is && application == "" {
+		if err := processes.machines().DestroyDamaged(ctx, tell); err != nil {
+			return err
+		}
+	}
+	left, wrong := f.removable(ctx, here, lost, tell) // those that can be reached end in any case
+	left = slices.DeleteFunc(left, func(m existing) bool { return application != "" && m.Key.App != application })
+	if len(left) > 0 {
+		tell(fmt.Sprintf("ending what is left of machines: %d", len(left)))
+	}
+	var mu sync.Mutex
+	var work sync.WaitGroup
+	slots := make(chan struct{}, workers)
+	for _, m := range left {
+		slots <- struct{}{}
+		work.Go(func() {
+			defer func() { <-slots }()
+			_, err := target.Converge(ctx, here.handler(), target.Spec{Key: m.Key, ID: m.ID, Properties: m.properties}, target.Gone, target.Options{})
+			mu.Lock()
+			defer mu.Unlock()
+			wrong = errors.Join(wrong, err)
+		})
+	}
+	work.Wait()
+	return wrong
+}
+
+// removeAll ends every machine with the label of a deployment, then removes its folder. The caller holds its lock. It may be repeated.
+func removeAll(ctx context.Context, f Folder, tell func(string), lost ...string) error {
+	if err := removeMachines(ctx, f, "", tell, lost...); err != nil {
+		return err
+	}
+	here := f.infrastructure(tell)
+	defer here.close()
+	if f.uses(RabbitMQ) {
+		if err := stopRabbit(ctx, f); err != nil {
+			return err
+		}
+	}
+	if f.uses(Container) {
+		if err := removeRabbitContainer(ctx, f); err != nil {
+			return err
+		}
+	}
+	if f.uses(Beside) {
+		if err := removeSidecar(ctx, f); err != nil {
+			return err
+		}
+	}
+	if err := here.remove(ctx); errors.Is(err, docker.ErrNetworkStays) {
+		tell(err.Error())
+	} else if err != nil {
+		return err
+	}
+	if err := f.removeSocket(); err != nil {
+		return err
+	}
+	return f.remove()
+}
+
+// Down removes an application and, with the last one, its deployment. If a manager runs, it does that; otherwise everything is found by its label. It
+// returns ErrNone or ErrMistaken if there is no such deployment, ErrShared if only a manager can do it.
+// lost are hosts that are gone for good.
+func Down(ctx context.Context, root, what string, log *slog.Logger, tell func(string), lost ...string) (Folder, error) {
+	if err := removeLeftovers(root); err != nil {
+		return Folder{}, err
+	}
+	f, err := findToRemove(ctx, root, what, tell)
+	if err == nil {
+		err = f.elsewhere()
+	}
+	if err != nil {
+		return f, err
+	}
+	defer func() {
+		if f.isGone() {
+			noteRemoval(root, f)
+		}
+	}()
+	err = f.askManager(ctx, postDown, nil, func(part json.RawMessage) error {
+		var words string
+		if err := json.Unmarshal(part, &words); err != nil {
+			return err
+		}
+		tell(words)
+		return nil
+	})
+	switch {
+	case err == nil: // if the manager leaves something, this process tries again, and learns the reason
+	case ctx.Err() != nil:
+		return f, ctx.Err()
+	case errors.Is(err, api.ErrUnresponsive), errors.Is(err, ErrHeld):
+		return f, err
+	case !errors.Is(err, api.ErrNobody):
+		log.Warn("the up that runs did not finish", "error", err)
+	}
+	asked := err
+	unlock, err := waitLock(ctx, f)
+	if err != nil || unlock == nil {
+		return f, err
+	}
+	defer unlock()
+	if len(f.More) > 0 {
+		return f, fmt.Errorf("remove %s: %w", f.Name, ErrShared)
+	}
+	if _, err := readFolder(f.Dir); err != nil && f.Target == nil && (f.Record.Machines == Hosts || f.Record.Machines == Cloud) {
+		return f, fmt.Errorf("find what is left of the machines: the targets are not known: %w", err)
+	}
+	if errors.Is(asked, api.ErrNobody) && f.Recipes == Run {
+		tell("no manager runs, so the machines are ended without their stop and undeploy recipes")
+	}
+	f.awaitPendingContainers(ctx, tell)
+	return f, removeAll(ctx, f, tell, lost...)
+}
+
+// patience is how long another process may take to end.
+const patience = 20 * time.Second
+
+// isGone reports whether nothing of the application is left: not of the folder, or only other applications.
+func (f Folder) isGone() bool {
+	if now, err := readFolder(f.Dir); err == nil && f.Source != "" && !now.has(f.Source) {
+		return true
+	}
+	for _, dir := range []string{f.Dir, f.Dir + removed} {
+		if _, err := os.Stat(dir); !errors.Is(err, os.ErrNotExist) {
+			return false
+		}
+	}
+	return true
+}
+
+// waitLock locks a deployment when its manager has ended. It returns nil if the folder is gone by then.
+func waitLock(ctx context.Context, f Folder) (unlock func(), err error) {
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	tick := time.NewTicker(50 * time.Millisecond)
+	defer tick.Stop()
+	for {
+		if f.isGone() {
+			return nil, nil
+		}
+		if _, err = os.Stat(f.Dir); err == nil { // otherwise it is being removed
+			unlock, err = lock(f.path(lockFile))
+		}
+		if err == nil {
+			return unlock, nil
+		}
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			return nil, fmt.Errorf("take the deployment of %s: %w", f.Source, err)
+		}
+	}
+}

@@ -1,0 +1,186 @@
+package deployment
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// Drift is how a machine differs from what the manager made.
+type Drift struct {
+	Path string `json:"path"`
+	What string `json:"what"` // machine, size, labels
+	Want string `json:"want"`
+	Has  string `json:"has"`
+}
+
+// gone is what a machine is that does not exist any more.
+const gone = "gone"
+
+// Choices returns what can be done about it.
+func (d Drift) Choices() []string {
+	switch {
+	case d.What == "machine" && d.Has == gone:
+		return []string{DriftReplace}
+	case d.What == "machine", d.What == "public address", strings.HasPrefix(d.What, "volume "), d.isLabel():
+		return []string{DriftRepair, DriftReplace, DriftAccept}
+	}
+	return []string{DriftReplace, DriftAccept}
+}
+
+// isLabel reports whether a label was changed or removed.
+func (d Drift) isLabel() bool { return strings.HasPrefix(d.What, "label") }
+
+// What can be done about a Drift.
+const (
+	DriftRepair  = "repair"  // start the machine again, give it its address, its volumes and its labels
+	DriftReplace = "replace" // undeploy the machine, then create a new one
+	DriftAccept  = "accept"  // do not report it any more
+)
+
+// Drifts returns what others changed at the machines of a deployment. It only reads.
+func Drifts(ctx context.Context, f Folder) ([]Drift, error) {
+	if err := f.elsewhere(); err != nil {
+		return nil, err
+	}
+	app, err := f.deployed(ctx)
+	if err != nil {
+		return nil, err
+	}
+	here := f.infrastructure(nil)
+	defer here.close()
+	return f.drifts(ctx, here, app)
+}
+
+func (f Folder) drifts(ctx context.Context, here infrastructure, app managerd.App) ([]Drift, error) {
+	var list []Drift
+	for _, st := range app.Statuses {
+		if died(st) {
+			list = append(list, Drift{st.Path, "machine", target.Running.String(), gone})
+		}
+		if !st.Machine || st.MachineID == "" {
+			continue
+		}
+		own, err := f.driftsOf(ctx, here, app, st)
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, own...)
+	}
+	return slices.DeleteFunc(list, func(d Drift) bool { return slices.Contains(f.Accepted, d) }), nil
+}
+
+// died reports whether the manager has given up a machine, because its agent was silent and its target did not have it any more (LC-96).
+func died(st manager.Status) bool {
+	return st.Machine && st.State == lifecycle.NotDeployed && st.Failure != nil && st.Failure.Operation == "heartbeat"
+}
+
+// specOf returns a machine that exists, for calls to its handler that no manager makes.
+func (f Folder) specOf(here infrastructure, app managerd.App, st manager.Status) (target.Spec, error) {
+	own := manager.Machine{Path: st.Path, Component: st.Component, MachineID: st.MachineID}
+	if i := model.Find(app.Instances, st.Path); i != nil {
+		own.Properties = i.Data
+	}
+	properties, err := Reveal(here.properties([]string{""}, f.Recipes, own))
+	key := target.Key{Domain: f.Domain, App: f.Name, Scope: st.Path, Gen: st.Gen}
+	return target.Spec{Key: key, Origin: f.origin(target.For(f.Target, st.Path, st.Component)), ID: st.MachineID, Component: st.Component, Properties: properties}, err
+}
+
+func (f Folder) driftsOf(ctx context.Context, here infrastructure, app managerd.App, st manager.Status) (list []Drift, err error) {
+	spec, err := f.specOf(here, app, st)
+	if err != nil {
+		return nil, err
+	}
+	m, err := here.handler().Observe(ctx, spec)
+	switch {
+	case err != nil:
+		return nil, err
+	case m.Phase == target.Absent:
+		return []Drift{{st.Path, "machine", target.Running.String(), gone}}, nil
+	case m.Phase != target.Running:
+		list = append(list, Drift{st.Path, "machine", target.Running.String(), strings.TrimSpace(m.Phase.String() + " " + m.Reason)})
+	}
+	if now := publicOf(m); now != "" && st.Address != "" && now != st.Address && target.NetworkOf(here.handler(), spec.Properties).Public {
+		list = append(list, Drift{st.Path, "address", st.Address, now})
+	}
+	comparer, compares := here.handler().(target.Comparer)
+	if !compares {
+		return list, nil
+	}
+	found, err := comparer.Compare(ctx, spec)
+	for _, d := range found {
+		list = append(list, Drift{st.Path, d.What, d.Want, d.Has})
+	}
+	return list, err
+}
+
+// DriftQuery are the parameters of ResolveDrift.
+type DriftQuery struct {
+	Drift
+	Choice string `json:"choice"`
+}
+
+// resolveDrift does what a user chose.
+func (s *Site) resolveDrift(ctx context.Context, q DriftQuery) error {
+	if !slices.Contains(q.Choices(), q.Choice) {
+		return fmt.Errorf("%s %s of %s: it can be one of %s", q.Choice, q.What, q.Path, strings.Join(q.Choices(), ", "))
+	}
+	app, _ := s.manager.App(s.Name)
+	st, there := app.Status(q.Path)
+	if !there || !st.Machine {
+		return fmt.Errorf("%s is no machine of %s", q.Path, s.Name)
+	}
+	return s.record(ctx, q.Choice+" the "+q.What+" of "+q.Path, func() error {
+		switch q.Choice {
+		case DriftAccept:
+			return s.changeRecord(func(r *Record) { r.Accepted = append(slices.Clone(r.Accepted), q.Drift) })
+		case DriftRepair:
+			spec, err := s.Current().specOf(s.infrastructure, app, st)
+			if relabeler, can := s.infrastructure.handler().(target.Relabeler); err == nil && can && q.isLabel() {
+				return relabeler.Relabel(ctx, spec)
+			}
+			if err == nil {
+				_, err = target.Converge(ctx, s.infrastructure.handler(), spec, target.Up, target.Options{})
+			}
+			return err
+		}
+		return s.replaceMachine(ctx, q.Path)
+	})
+}
+
+// replaceMachine undeploys a machine with everything on it, then deploys and starts it again.
+func (s *Site) replaceMachine(ctx context.Context, path string) error {
+	if err := s.changeRecord(func(r *Record) { // of the next machine nothing is accepted
+		r.Accepted = slices.DeleteFunc(slices.Clone(r.Accepted), func(d Drift) bool { return d.Path == path })
+	}); err != nil {
+		return err
+	}
+	if _, err := s.manager.Do(ctx, s.Name, manager.UndeployAll{Path: path}); err != nil {
+		return err
+	}
+	if err := s.manager.Wait(ctx, s.Name, func(a managerd.App) bool {
+		st, there := a.Status(path)
+		return !there || st.State == lifecycle.NotDeployed
+	}); err != nil {
+		return fmt.Errorf("wait for the end of the machine %s: %w", path, err)
+	}
+	_, err := s.manager.Do(ctx, s.Name, manager.DeployAndStart{Path: path})
+	return err
+}
+
+// ReadDrifts asks the manager of a deployment for what Drifts returns.
+func ReadDrifts(ctx context.Context, f Folder) ([]Drift, error) {
+	return one[[]Drift](ctx, f, getDrifts)
+}
+
+// ResolveDrift asks the manager of a deployment to do something about a Drift.
+func ResolveDrift(ctx context.Context, f Folder, q DriftQuery) error {
+	return f.ask(ctx, postDrifts, q, nil)
+}

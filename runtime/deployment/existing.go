@@ -1,0 +1,104 @@
+package deployment
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+
+	"github.com/roboconf/workbench/internal/secret"
+	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/embedded"
+)
+
+// ownSecret reads a secret of the user. Tests replace it.
+var ownSecret = func(name string) (string, error) {
+	store, err := secret.Own(os.Getenv)
+	if err != nil {
+		return "", err
+	}
+	return store.Value(name)
+}
+
+// Reveal returns the properties of a target of an environment with the values of their secrets, for calls to its handler that no manager makes. It
+// may run commands of the target, so a user must have named the environment.
+func Reveal(properties map[string]string) (map[string]string, error) {
+	all := make(map[string]string, len(properties))
+	for key, value := range properties {
+		known, _, err := secret.Resolve(value, ownSecret)
+		if err != nil {
+			return nil, fmt.Errorf("read the property %s of the target: %w", key, err)
+		}
+		all[key] = known
+	}
+	return all, nil
+}
+
+// existing is a machine that exists, with the properties of its target.
+type existing struct {
+	target.Machine
+	properties map[string]string
+}
+
+// existing returns the machines with the label of the deployment.
+func (f Folder) existing(ctx context.Context, here infrastructure) ([]existing, error) {
+	return f.labelled(ctx, here, f.Domain)
+}
+
+// labelled returns the machines with the label of a deployment, or of any when domain is "". If some hosts do not
+// answer, it returns the machines of the others with an embedded.Unanswered.
+func (f Folder) labelled(ctx context.Context, here infrastructure, domain string) ([]existing, error) {
+	var all []existing
+	silent := embedded.Unanswered{}
+	for _, properties := range here.targets(f.Recipes) {
+		properties, err := Reveal(properties)
+		if err != nil {
+			return nil, err
+		}
+		list, err := here.handler().List(ctx, properties, domain)
+		if hosts := (embedded.Unanswered{}); errors.As(err, &hosts) {
+			maps.Copy(silent, hosts)
+		} else if err != nil {
+			return nil, err
+		}
+		for _, m := range list {
+			if !slices.ContainsFunc(all, func(e existing) bool { return e.Key == m.Key }) { // two targets may share a host
+				all = append(all, existing{m, properties})
+			}
+		}
+	}
+	if len(silent) > 0 {
+		return all, fmt.Errorf("list the machines: %w", silent)
+	}
+	return all, nil
+}
+
+// deployed returns the application from its manager, otherwise as the last one stored it.
+func (f Folder) deployed(ctx context.Context) (app managerd.App, err error) {
+	enough := errors.New("the first part has everything")
+	err = f.askOrRead(ctx, getView, nil, func(text json.RawMessage) error {
+		var part viewPart
+		err := json.Unmarshal(text, &part)
+		if err == nil {
+			var v View
+			v, err = v.with(part)
+			app = v.App
+		}
+		return cmp.Or(err, enough)
+	}, func() (err error) {
+		app, err = f.storedApp(f.Name)
+		return err
+	})
+	if errors.Is(err, enough) {
+		err = nil
+	}
+	if err == nil && app.Damaged != "" {
+		err = fmt.Errorf("the state of %s is damaged: %s", f.Name, app.Damaged)
+	}
+	return app, err
+}

@@ -1,0 +1,240 @@
+package deployment
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// origin returns what the labels of a new machine say of the deployment. The properties are those of its target.
+func (f Folder) origin(properties map[string]string) target.Origin {
+	if f.Environment == "" {
+		return target.Origin{}
+	}
+	host, _ := os.Hostname() // without a name, the label is missing
+	return target.Origin{Manager: cmp.Or(f.Host, host), Environment: f.Environment, Began: f.Created, Expires: f.expiry(properties)}
+}
+
+// expiry returns when the machines of a target are not needed any more; zero for never. It is counted from the begin of the deployment, so that all machines of
+// an environment end together, and a repeated request for a machine is the same one.
+func (f Folder) expiry(properties map[string]string) time.Time {
+	life, err := target.Lifetime(properties[target.Expires])
+	if err != nil { // there is none: environment.Read refuses others
+		return time.Time{}
+	}
+	began := f.Created
+	if began.IsZero() {
+		began = time.Now().UTC().Truncate(time.Minute)
+	}
+	return began.Add(life)
+}
+
+// expiries returns when the targets of the environment expire, the first time first.
+func (f Folder) expiries() []time.Time {
+	var all []time.Time
+	for _, properties := range target.Each(f.Target) {
+		if at := f.expiry(properties); !at.IsZero() {
+			all = append(all, at)
+		}
+	}
+	slices.SortFunc(all, time.Time.Compare)
+	return slices.Compact(all)
+}
+
+// removesExpired reports whether the manager removes machines that have expired. In a protected environment it never
+// does, because that needs the name of the environment.
+func (f Folder) removesExpired() bool {
+	return f.Target[target.Expired] == target.ExpiredRemove && !f.Protected()
+}
+
+// shortestNotice is the least time between a change of the targets and a removal that it causes.
+const shortestNotice = 10 * time.Minute
+
+// CheckExpiry returns an error if other targets would make the manager remove machines at once, or within
+// shortestNotice. Otherwise it returns the notes about their new end. It is for the time before a manager gets the
+// targets, because a manager acts on them without a plan.
+func (f Folder) CheckExpiry(ctx context.Context, targets map[string]string) (notes []string, err error) {
+	next := f
+	next.Target = targets
+	if maps.Equal(f.Target, targets) || !next.removesExpired() {
+		return nil, nil
+	}
+	app, err := f.deployed(ctx)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	now := time.Now()
+	if why := f.earlyRemoval(next, app, now); why != "" {
+		return nil, errors.New(why)
+	}
+	notes, _ = next.foreseeExpiry(now)
+	return notes, nil
+}
+
+// earlyRemoval returns why the targets of next are refused, see CheckExpiry; "" if they are not.
+func (f Folder) earlyRemoval(next Folder, app managerd.App, now time.Time) string {
+	if !next.removesExpired() {
+		return ""
+	}
+	var paths []string
+	for _, st := range app.Statuses {
+		if !st.Machine || st.State == lifecycle.NotDeployed {
+			continue
+		}
+		was := f.expiry(target.For(f.Target, st.Path, st.Component))
+		is := next.expiry(target.For(next.Target, st.Path, st.Component))
+		due := f.Target[target.Expired] == target.ExpiredRemove && !was.IsZero() && !is.Before(was)
+		if !due && !is.IsZero() && is.Before(now.Add(shortestNotice)) {
+			paths = append(paths, st.Path)
+		}
+	}
+	if paths == nil {
+		return ""
+	}
+	return fmt.Sprintf("expired = remove would remove %s now or within ten minutes, because expires counts from the "+
+		"first push, at %s: write a longer time, or use roboconf destroy",
+		strings.Join(paths, ", "), f.Created.Local().Format("2006-01-02 15:04"))
+}
+
+// foreseeExpiry says in a plan how long new machines are needed, or that this time is over.
+func (f Folder) foreseeExpiry(now time.Time) (notes, barriers []string) {
+	what := "then roboconf clean removes them"
+	if f.removesExpired() {
+		what = "then their manager removes them"
+	} else if f.Protected() {
+		what = "they stay until roboconf destroy, because the environment is protected"
+	}
+	for _, at := range f.expiries() {
+		text := at.Local().Format("2006-01-02 15:04")
+		if !now.Before(at) {
+			barriers = append(barriers, fmt.Sprintf("the time of this environment ended at %s: use roboconf down first, or change expires in the environment", text))
+			continue
+		}
+		notes = append(notes, fmt.Sprintf("machines expire at %s; %s", text, what))
+	}
+	return notes, barriers
+}
+
+// warnings are how long before the end a manager warns, the shortest time first.
+var warnings = []time.Duration{0, 10 * time.Minute, time.Hour}
+
+// expiryNotices are the warnings that were given, by the time that they are about.
+type expiryNotices map[time.Time]time.Duration
+
+// news returns what to report now; "" for nothing. A warning that is late replaces the earlier ones.
+func (n expiryNotices) news(now time.Time, expiries []time.Time, removes bool) string {
+	for _, at := range expiries {
+		for _, before := range warnings {
+			if now.Before(at.Add(-before)) {
+				continue
+			}
+			if last, told := n[at]; told && last <= before {
+				break
+			}
+			n[at] = before
+			return expiryText(at, now, removes)
+		}
+	}
+	return ""
+}
+
+func expiryText(at, now time.Time, removes bool) string {
+	when := "machines expire in " + strings.TrimSuffix(max(at.Sub(now), time.Minute).Round(time.Minute).String(), "0s")
+	if !now.Before(at) {
+		when = "machines have expired"
+	}
+	if removes {
+		return when + "; their manager removes them"
+	}
+	return when + "; they stay until roboconf down or clean, and cost money. To keep them longer, change expires in the environment"
+}
+
+// expired returns the machines that have expired and are not undeployed yet, by application. all reports that there are no others.
+func (f Folder) expired(now time.Time, app func(name string) managerd.App) (paths map[string][]string, all bool) {
+	paths, all = map[string][]string{}, true
+	for _, a := range f.applications() {
+		for _, st := range app(a.Name).Statuses {
+			if !st.Machine || st.State == lifecycle.NotDeployed {
+				continue
+			}
+			if at := f.expiry(target.For(f.Target, st.Path, st.Component)); at.IsZero() || now.Before(at) {
+				all = false
+			} else {
+				paths[a.Name] = append(paths[a.Name], st.Path)
+			}
+		}
+	}
+	return paths, all && len(paths) > 0
+}
+
+// undeployEvery is how often machines that have expired are undeployed again, if they are still there.
+const undeployEvery = time.Minute
+
+// expiryWatch is what a manager does about the end of its machines.
+type expiryWatch struct {
+	notices expiryNotices
+	next    time.Time // of undeploying
+}
+
+// check warns users, and undeploys what has expired if the environment wants that. It reports whether the deployment is not needed any more.
+func (w *expiryWatch) check(ctx context.Context, s *Site, now time.Time) (over bool) {
+	f := s.Current()
+	removes := f.removesExpired()
+	if news := w.notices.news(now, f.expiries(), removes); news != "" {
+		s.log.Warn(news)
+		s.progress(news)
+	}
+	if !removes || now.Before(w.next) {
+		return false
+	}
+	paths, all := f.expired(now, func(name string) managerd.App { app, _ := s.manager.App(name); return app })
+	if all {
+		return true
+	}
+	for name, list := range paths {
+		w.next = now.Add(undeployEvery)
+		for _, path := range list {
+			if _, err := s.manager.Do(ctx, name, manager.UndeployAll{Path: path}); err != nil {
+				s.log.Warn("undeploy a machine that has expired", "instance", path, "error", err)
+			}
+		}
+	}
+	return false
+}
+
+// relabel tells everybody who looks at the machines when they expire now.
+func (s *Site) relabel(ctx context.Context) {
+	relabeler, can := s.infrastructure.handler().(target.Relabeler)
+	if !can {
+		return
+	}
+	f := s.Current()
+	for _, a := range f.applications() {
+		f.Application = a
+		app, _ := s.manager.App(a.Name)
+		for _, st := range app.Statuses {
+			if !st.Machine || st.MachineID == "" {
+				continue
+			}
+			spec, err := f.specOf(s.infrastructure, app, st)
+			if err == nil {
+				err = relabeler.Relabel(ctx, spec)
+			}
+			if err != nil && ctx.Err() == nil {
+				s.log.Warn("label a machine with its new end", "instance", st.Path, "error", err)
+			}
+		}
+	}
+}

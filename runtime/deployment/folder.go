@@ -1,0 +1,476 @@
+package deployment
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+
+	"github.com/roboconf/workbench/internal/atomicfile"
+	"github.com/roboconf/workbench/internal/filelock"
+	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/runtime/api"
+)
+
+// Record is stored before anything of a deployment exists. With it, everything can be removed from any folder, after any crash.
+// It is the file site.json.
+type Record struct {
+	Format      int           `json:"format"`
+	Application               // the first one
+	More        []Application `json:"more,omitempty"`   // that joined it
+	Joined      int           `json:"joined,omitempty"` // how many ever did
+	Domain      string        `json:"domain"`           // label of everything outside of the folder; name of the deployment
+	Machines    string        `json:"machines"`
+	// Environment is the name of the environment; "" for this host. Target has the properties of its target.
+	Environment string            `json:"environment,omitempty"`
+	Target      map[string]string `json:"target,omitempty"`
+	Engine      string            `json:"engine,omitempty"` // address of the container engine, if machines are containers
+	Broker      string            `json:"broker"`           // see Options
+	Address     string            `json:"address,omitempty"`
+	Next        *Next             `json:"next,omitempty"` // nil unless the deployment switches to another broker
+	Recipes     string            `json:"recipes"`
+	Created     time.Time         `json:"created"`
+	Accepted    []Drift           `json:"accepted,omitempty"` // changes of others that are not reported any more
+	Host        string            `json:"host,omitempty"`     // name of the host of the deployment, because several hosts may share a home folder
+}
+
+// elsewhere returns an error if another host has the deployment.
+func (r Record) elsewhere() error {
+	here, err := os.Hostname()
+	if err != nil || r.Host == "" || r.Host == here {
+		return nil
+	}
+	return fmt.Errorf("the deployment of %s runs on the host %s; use roboconf there", r.Source, r.Host)
+}
+
+const (
+	// format is the latest one, which has machines of clouds. Several applications and environments need format 2, others are
+	// stored as format 1, so that an earlier version can read them.
+	format     = 3
+	recordFile = "site.json"
+	// recordCopy is a second record, with which a deployment can be named and removed when the first one is damaged.
+	recordCopy = "site.copy.json"
+	lockFile   = "lock"
+)
+
+// Folder is the state of one deployment on this host, with one of its applications.
+type Folder struct {
+	Dir string
+	Record
+	Application
+	via        string // socket of the manager of a deployment on another host, see Reached
+	unadmitted bool   // see Options
+}
+
+// Root returns the folder for the deployments of a user: $XDG_STATE_HOME/roboconf/sites.
+func Root(env func(string) string) (string, error) {
+	state := env("XDG_STATE_HOME")
+	if !filepath.IsAbs(state) {
+		home := env("HOME")
+		if home == "" {
+			own, err := os.UserHomeDir()
+			if err != nil {
+				return "", fmt.Errorf("find where deployments are kept: %w; set XDG_STATE_HOME", err)
+			}
+			home = own
+		}
+		state = filepath.Join(home, ".local", "state")
+	}
+	return filepath.Join(state, "roboconf", "sites"), nil
+}
+
+// folderFor returns the folder of the deployment that has the application of a source. If none has it: the deployment that a user names, by its name or
+// that of an application in it; otherwise one that does not exist yet. Without a name, the application gets its own deployment in each environment.
+func folderFor(root, domain, source, environment string) (string, error) {
+	list, damaged, _ := scan(root) // the caller reports a root that cannot be used
+	for _, d := range damaged {
+		if d.spare != nil { // its applications must not get a second deployment
+			list = append(list, d.spare.each()...)
+		}
+	}
+	named := filepath.Join(root, folderOf(cmp.Or(domain, In(source, environment))))
+	for _, f := range list {
+		if domain != "" && (f.Domain == domain || f.Name == domain) {
+			named = f.Dir
+		}
+	}
+	for _, f := range list {
+		switch {
+		case f.Source != source, f.Environment != environment:
+		case domain != "" && f.Dir != named:
+			return "", fmt.Errorf("up %s --domain %s: it runs in the deployment %s; roboconf down first", source, domain, f.Domain)
+		default:
+			return f.Dir, nil
+		}
+	}
+	return named, nil
+}
+
+// In returns the name of an application in an environment, for Find: shop@staging.
+func In(what, environment string) string {
+	if environment == "" {
+		return what
+	}
+	return what + "@" + environment
+}
+
+// Reference returns a name with which Find returns this deployment.
+func (f Folder) Reference() string { return In(f.Source, f.Environment) }
+
+// SplitReference is the inverse of In. A folder that exists has its name, whatever that contains.
+func SplitReference(what string) (application, environment string) {
+	at := strings.LastIndexByte(what, '@')
+	if _, err := os.Stat(what); err == nil || at < 0 || strings.ContainsRune(what[at:], filepath.Separator) {
+		return what, ""
+	}
+	return what[:at], what[at+1:]
+}
+
+// checkDomain refuses names that are not readable as a part of others.
+func checkDomain(name string) error {
+	other := func(r rune) bool {
+		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("._-", r)
+	}
+	if len(name) > 40 || strings.ContainsFunc(name, other) || strings.HasPrefix(name, ".") || strings.HasPrefix(name, "-") {
+		return fmt.Errorf("name a deployment %q: use up to 40 letters, digits, dots, dashes and underscores, not beginning with a dot or a dash", name)
+	}
+	return nil
+}
+
+// domainOf returns the name for what a deployment creates outside of its folder: containers, networks, queues. One engine or broker may serve
+// several hosts, users and state folders, so all of them count. It is the same after a down, because volumes are found by it.
+func domainOf(root, source string) string {
+	host, _ := os.ReadFile("/etc/machine-id") // the name of the host could change, and the data of machines would be lost
+	return readableName(source, string(host), root, source)
+}
+
+// folderOf returns the name of the folder of a deployment below the root.
+func folderOf(source string) string { return readableName(source, source) }
+
+// readableName returns the name of an application folder with a hash of all parts.
+func readableName(source string, apart ...string) string {
+	sum := sha256.Sum256([]byte(strings.Join(apart, "\x00")))
+	plain := strings.Map(func(r rune) rune {
+		if r >= 'a' && r <= 'z' || r >= '0' && r <= '9' {
+			return r
+		}
+		return '-'
+	}, strings.ToLower(filepath.Base(source)))
+	plain = strings.Trim(plain[:min(len(plain), 30)], "-")
+	return cmp.Or(plain, "site") + "-" + hex.EncodeToString(sum[:4])
+}
+
+// List returns the deployments below a root, once for each application, sorted by name, then source. It also returns an error for those that cannot be read.
+func List(root string) ([]Folder, error) {
+	list, damaged, err := scan(root)
+	for _, d := range damaged {
+		err = errors.Join(err, d)
+	}
+	return list, err
+}
+
+// scan is List with the deployments that cannot be read apart.
+func scan(root string) (list []Folder, damaged []*Damaged, err error) {
+	entries, err := os.ReadDir(root)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil, nil
+	}
+	if err != nil {
+		return nil, nil, fmt.Errorf("read %s: %w", root, err)
+	}
+	for _, e := range entries {
+		if !e.IsDir() || strings.HasSuffix(e.Name(), removed) {
+			continue
+		}
+		f, err := readFolder(filepath.Join(root, e.Name()))
+		if d, is := errors.AsType[*Damaged](err); is {
+			damaged = append(damaged, d)
+		} else if err == nil { // otherwise it is being created or removed
+			list = append(list, f.each()...)
+		}
+	}
+	slices.SortFunc(list, func(x, y Folder) int {
+		return cmp.Or(strings.Compare(x.Name, y.Name), strings.Compare(x.Source, y.Source))
+	})
+	return list, damaged, nil
+}
+
+// each returns the folder with each of its applications.
+func (f Folder) each() (list []Folder) {
+	for _, a := range f.applications() {
+		f.Application = a
+		list = append(list, f)
+	}
+	return list
+}
+
+// readFolder returns the deployment in a folder. Its error is fs.ErrNotExist if there is none, otherwise a *Damaged.
+func readFolder(dir string) (Folder, error) {
+	f, err := readRecord(dir, recordFile)
+	if err == nil {
+		return f, nil
+	}
+	spare, spareErr := readRecord(dir, recordCopy)
+	if errors.Is(err, fs.ErrNotExist) {
+		if spareErr != nil {
+			return Folder{}, err
+		}
+		if f, err = readRecord(dir, recordFile); err == nil { // both were written just now
+			return f, nil
+		}
+		if _, err := os.Stat(dir); err != nil { // both were removed just now
+			return Folder{}, err
+		}
+	}
+	d := &Damaged{Dir: dir, reason: err}
+	if spareErr == nil && !errors.Is(err, errNewer) {
+		d.spare = &spare
+	}
+	return Folder{Dir: dir}, d
+}
+
+var errNewer = errors.New("it was written by a newer roboconf; use that one")
+
+func readRecord(dir, name string) (Folder, error) {
+	f := Folder{Dir: dir}
+	text, err := os.ReadFile(f.path(name))
+	if err != nil {
+		return f, err
+	}
+	switch err = json.Unmarshal(text, &f.Record); {
+	case f.Format > format:
+		err = errNewer
+	case err == nil && f.Domain == "":
+		err = errors.New("it names no deployment")
+	}
+	if err != nil {
+		return f, fmt.Errorf("read %s: %w", f.path(name), err)
+	}
+	f.Application = f.Record.Application
+	return f, nil
+}
+
+// removed is added to the name of a folder that is being removed. Then it is no deployment any more.
+const removed = ".removed"
+
+// remove removes the folder of a deployment, at once for other programs. If it crashes, the next down removes the rest.
+func (f Folder) remove() error {
+	gone := f.Dir + removed
+	if err := os.RemoveAll(gone); err != nil {
+		return fmt.Errorf("remove what an earlier down left: %w", err)
+	}
+	if err := os.Rename(f.Dir, gone); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("remove the state of the deployment: %w", err)
+	}
+	if err := os.RemoveAll(gone); err != nil {
+		return fmt.Errorf("remove the state of the deployment: %w", err)
+	}
+	return nil
+}
+
+// removeLeftovers removes what an interrupted down left.
+func removeLeftovers(root string) error {
+	left, err := filepath.Glob(filepath.Join(root, "*"+removed))
+	if err != nil {
+		return err
+	}
+	for _, dir := range left {
+		if err := os.RemoveAll(dir); err != nil {
+			return fmt.Errorf("remove what an earlier down left: %w", err)
+		}
+	}
+	return nil
+}
+
+// ErrNone reports that there is no such deployment.
+var ErrNone = errors.New("no such deployment")
+
+// Find returns a deployment by the folder of the application, the name of the application, or the name of the deployment. Deployments in
+// environments are found by In. If that deployment cannot be read, the error is a *Damaged; others do not matter.
+func Find(root, what string) (Folder, error) {
+	list, damaged, err := scan(root)
+	if err != nil {
+		return Folder{}, err
+	}
+	f, err := findIn(list, what)
+	if !errors.Is(err, ErrNone) {
+		return f, err
+	}
+	for _, d := range damaged {
+		if d.is(what) {
+			return Folder{}, d
+		}
+		err = fmt.Errorf("%w\nskipped: %v", err, d)
+	}
+	return f, err
+}
+
+func findIn(list []Folder, what string) (Folder, error) {
+	what, environment := SplitReference(what)
+	all := slices.Clone(list)
+	list = slices.DeleteFunc(list, func(f Folder) bool { return f.Environment != environment && f.Domain != what })
+	if source, err := absolute(what); err == nil {
+		for _, f := range list {
+			if f.Source == source {
+				return f, nil
+			}
+		}
+	}
+	var found []Folder
+	for _, f := range list {
+		if f.Name == what || f.Domain == what {
+			found = append(found, f)
+		}
+	}
+	switch {
+	case len(found) == 1:
+		return found[0], nil
+	case len(found) > 1:
+		return Folder{}, fmt.Errorf("find %q: several deployments have that name, of %s; say which folder", what, sources(found))
+	}
+	return Folder{}, notFound(what, environment, all)
+}
+
+// notFound returns ErrNone with the places where the application runs instead, or else the deployments that exist.
+func notFound(what, environment string, all []Folder) error {
+	source, _ := absolute(what) // "" is the source of none
+	var places []string
+	for _, f := range all {
+		switch {
+		case f.Source != source && f.Name != what:
+		case f.Environment == "":
+			places = append(places, "on this host (leave out --at)")
+		default:
+			places = append(places, fmt.Sprintf("in %s (add --at %s)", f.Environment, shellword.Join(f.Environment)))
+		}
+	}
+	advice := "; there are those of " + sources(all)
+	switch {
+	case len(places) > 0:
+		advice = "; it runs " + strings.Join(places, " and ")
+	case environment != "":
+		advice = fmt.Sprintf("; roboconf push --to %s %s deploys it", shellword.Join(environment), shellword.File(what))
+	case len(all) == 0:
+		advice = ": nothing is deployed on this host; roboconf up DIR does that"
+	}
+	return fmt.Errorf("find %q: %w%s", In(what, environment), ErrNone, advice)
+}
+
+func sources(list []Folder) string {
+	names := make([]string, len(list))
+	for i, f := range list {
+		names[i] = f.Reference()
+	}
+	return strings.Join(names, ", ")
+}
+
+// absolute returns a folder without symbolic links, as far as it exists.
+func absolute(dir string) (string, error) {
+	abs, err := filepath.Abs(dir)
+	if err != nil {
+		return "", fmt.Errorf("find %s: %w", dir, err)
+	}
+	if real, err := filepath.EvalSymlinks(abs); err == nil {
+		return real, nil
+	}
+	return abs, nil
+}
+
+// openFolder creates the folder of a deployment, or finds it, and locks it until unlock is called.
+func openFolder(o Options, name, source string) (f Folder, unlock func(), err error) {
+	if f.Dir, err = folderFor(o.Root, o.Domain, source, o.Environment); err != nil {
+		return f, nil, err
+	}
+	if err := os.MkdirAll(f.Dir, 0o700); err != nil {
+		return f, nil, fmt.Errorf("make the folder of the deployment: %w", err)
+	}
+	if unlock, err = lock(f.path(lockFile)); err != nil {
+		return f, nil, fmt.Errorf("take the deployment of %s: %w", source, err)
+	}
+	known, err := readFolder(f.Dir)
+	switch {
+	case err == nil && known.elsewhere() != nil:
+		unlock()
+		return f, nil, known.elsewhere()
+	case err == nil:
+		if known, err = known.with(name, source); err != nil {
+			unlock()
+		}
+		return known, unlock, err
+	case !errors.Is(err, fs.ErrNotExist):
+		unlock()
+		return f, nil, err
+	}
+	host, _ := os.Hostname() // without a name, hosts are not told apart
+	f.Application = Application{Name: name, Source: source}
+	f.Record = Record{Application: f.Application, Domain: domainOf(o.Root, cmp.Or(o.Domain, In(source, o.Environment))), Host: host}
+	return f, unlock, nil
+}
+
+// ErrHeld reports that another program holds a lock.
+var ErrHeld = errors.New("another roboconf is at work there")
+
+// lock locks a file for this process, until unlock is called or the process ends.
+func lock(file string) (unlock func(), err error) {
+	f, err := filelock.Open(file)
+	switch {
+	case errors.Is(err, filelock.ErrLocked) && filelock.HolderSuspended(file):
+		return nil, fmt.Errorf("process %s has it and %w, because it is suspended; continue it with kill -CONT %[1]s",
+			filelock.Holder(file), api.ErrUnresponsive)
+	case errors.Is(err, filelock.ErrLocked):
+		return nil, fmt.Errorf("%w (process %s); wait until it is done, or end it", ErrHeld, filelock.Holder(file))
+	case errors.Is(err, filelock.ErrRemoved):
+		return nil, fmt.Errorf("%w: %w", ErrHeld, err)
+	case err != nil:
+		return nil, err
+	}
+	return func() { _ = f.Close() }, nil
+}
+
+// save stores the record atomically.
+func (f Folder) save() error {
+	f.Format = 1 // a version without this field can read it
+	switch {
+	case f.Record.Machines == Cloud:
+		f.Format = format
+	case f.Joined > 0 || f.Environment != "":
+		f.Format = 2
+	}
+	text, err := json.MarshalIndent(f.Record, "", "  ")
+	if err != nil {
+		return fmt.Errorf("write the record of %s: %w", f.Name, err)
+	}
+	text = append(text, '\n')
+	if err := writePrivate(f.path(recordFile), text); err != nil {
+		return err
+	}
+	return writePrivate(f.path(recordCopy), text)
+}
+
+// writePrivate writes a file that only this user can read.
+func writePrivate(file string, text []byte) error {
+	if err := atomicfile.Write(file, text, 0o600); err != nil {
+		return fmt.Errorf("write %s: %w", file, err)
+	}
+	return nil
+}
+
+// path has a pointer receiver, because a copy of the record would race with its changes.
+func (f *Folder) path(names ...string) string {
+	return filepath.Join(append([]string{f.Dir}, names...)...)
+}
+
+// Machines returns the folder of the local machines.
+func (f Folder) Machines() string { return f.path("machines") }
+
+// Logs returns the folder for the output of recipes.
+func (f Folder) Logs() string { return f.path("logs") }

@@ -1,0 +1,181 @@
+package deployment
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/embedded"
+)
+
+// Orphan is something in the environment of a deployment that is labelled for its application, but that nobody needs, or that the manager here does not know.
+type Orphan struct {
+	Kind    string    `json:"kind"` // machine, volume, address
+	Path    string    `json:"path"` // of the machine that it belonged to
+	ID      string    `json:"id"`
+	Created time.Time `json:"created,omitzero"`
+	Kept    bool      `json:"kept,omitempty"` // it holds data for the next machine at its path
+	// Certain is false if another deployment made it and may still need it. A manager that was replaced is such a deployment, too.
+	Certain    bool      `json:"certain"`
+	Deployment string    `json:"deployment"`        // that made it
+	Manager    string    `json:"manager,omitempty"` // the host of its manager
+	Expires    time.Time `json:"expires,omitzero"`
+	key        target.Key
+	remove     func(context.Context) error
+}
+
+// orphan returns a description without the way to remove it.
+func (f Folder) orphan(kind, id string, key target.Key, o target.Origin) Orphan {
+	return Orphan{
+		Kind: kind, Path: key.Scope, ID: id, Certain: key.Domain == f.Domain || o.Expired(time.Now()), Deployment: key.Domain, Manager: o.Manager, Expires: o.Expires, key: key,
+	}
+}
+
+// concerns reports whether labels are those of this application in this environment. Other deployments on this host know what they have.
+func (f Folder) concerns(others []Folder, key target.Key, o target.Origin) bool {
+	if key.App != f.Name || key.Domain == f.Domain {
+		return key.App == f.Name
+	}
+	known := slices.ContainsFunc(others, func(other Folder) bool { return other.Domain == key.Domain })
+	return f.Environment != "" && o.Environment == f.Environment && !known
+}
+
+// ErrIncomplete reports that a list lacks what is on hosts that did not answer.
+var ErrIncomplete = errors.New("the list may be incomplete")
+
+// incomplete returns ErrIncomplete with the hosts that could not be asked; nil if there are none.
+func incomplete(silent embedded.Unanswered) error {
+	if len(silent) == 0 {
+		return nil
+	}
+	reasons := ""
+	for _, host := range slices.Sorted(maps.Keys(silent)) {
+		reasons += fmt.Sprintf("\n  the host %s could not be asked: %v", host, silent[host])
+	}
+	return fmt.Errorf("%w:%s", ErrIncomplete, reasons)
+}
+
+// Orphans returns what a deployment left, what its manager lost, and what has expired. The deployment need not exist
+// any more, see Planned: then this also finds what another manager made for the environment. With ErrIncomplete, it
+// returns what it found elsewhere.
+func Orphans(ctx context.Context, f Folder) ([]Orphan, error) {
+	if err := f.elsewhere(); err != nil {
+		return nil, err
+	}
+	others, _ := List(filepath.Dir(f.Dir)) // some may be damaged
+	domain := f.Domain
+	if f.Environment != "" {
+		domain = ""
+	}
+	here := f.infrastructure(nil)
+	defer here.close()
+	machines, err := f.labelled(ctx, here, domain)
+	var silent embedded.Unanswered
+	if err != nil && !errors.As(err, &silent) {
+		return nil, err
+	}
+	var list []Orphan
+	for _, m := range machines {
+		if !f.concerns(others, m.Key, m.Origin) {
+			continue
+		}
+		o := f.orphan("machine", m.ID, m.Key, m.Origin)
+		o.remove = func(ctx context.Context) error { return f.removeMachine(ctx, m) }
+		list = append(list, o)
+	}
+	left, err := f.leftovers(ctx, here, domain, others)
+	if err != nil {
+		return nil, err
+	}
+	list = append(list, left...)
+	app, err := f.deployed(ctx) // last, so that it knows everything that was found
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	now, protected := time.Now(), f.Protected()
+	return slices.DeleteFunc(list, func(o Orphan) bool {
+		expired := o.Kind == "machine" && o.Expired(now) && !protected
+		return o.key.Domain == f.Domain && o.isKnown(app.Statuses) && !expired
+	}), incomplete(silent)
+}
+
+// Expired reports whether the time is over for which it was needed.
+func (o Orphan) Expired(now time.Time) bool { return target.Origin{Expires: o.Expires}.Expired(now) }
+
+// leftovers returns what belongs to no machine.
+func (f Folder) leftovers(ctx context.Context, here infrastructure, domain string, others []Folder) ([]Orphan, error) {
+	cleaner, is := here.handler().(target.Cleaner)
+	if !is {
+		return nil, nil
+	}
+	var list []Orphan
+	for _, p := range here.targets(f.Recipes) {
+		p, err := Reveal(p)
+		if err != nil {
+			return nil, err
+		}
+		left, err := cleaner.Leftovers(ctx, p, domain)
+		if err != nil {
+			return nil, err
+		}
+		for _, l := range left {
+			twice := slices.ContainsFunc(list, func(o Orphan) bool { return o.Kind == l.Kind && o.ID == l.ID }) // two targets may share an account
+			if twice || !f.concerns(others, l.Key, l.Origin) {
+				continue
+			}
+			o := f.orphan(l.Kind, l.ID, l.Key, l.Origin)
+			o.Created, o.Kept = l.Created, l.Kept
+			o.remove = func(ctx context.Context) error {
+				here := f.infrastructure(nil)
+				defer here.close()
+				return here.handler().(target.Cleaner).Remove(ctx, p, l)
+			}
+			list = append(list, o)
+		}
+	}
+	return list, nil
+}
+
+// removeMachine removes a machine. If a manager knows it, that one undeploys it, with the recipes that belong to that.
+func (f Folder) removeMachine(ctx context.Context, m existing) error {
+	app, err := f.deployed(ctx)
+	if err == nil && m.Key.Domain == f.Domain && f.orphan("machine", m.ID, m.Key, m.Origin).isKnown(app.Statuses) {
+		q, err := queryOf(manager.UndeployAll{Path: m.Key.Scope})
+		if err == nil {
+			err = f.ask(ctx, postDo, q, nil)
+		}
+		if !errors.Is(err, api.ErrNobody) {
+			return err
+		}
+	}
+	here := f.infrastructure(nil)
+	defer here.close()
+	_, err = target.Converge(ctx, here.handler(), target.Spec{Key: m.Key, ID: m.ID, Properties: m.properties}, target.Gone, target.Options{})
+	return err
+}
+
+// isKnown reports whether a manager knows a machine, or may be using something for the machine that it creates.
+func (o Orphan) isKnown(now []manager.Status) bool {
+	return slices.ContainsFunc(now, func(st manager.Status) bool {
+		switch at := st.Path == o.key.Scope; {
+		case !st.Machine || st.State == lifecycle.NotDeployed:
+			return false
+		case st.State == lifecycle.Deploying:
+			return at || o.key.Scope == "" // what several machines share
+		default:
+			return at && st.Gen == o.key.Gen || st.MachineID == o.ID
+		}
+	})
+}
+
+// Remove removes it.
+func (o Orphan) Remove(ctx context.Context) error { return o.remove(ctx) }

@@ -1,0 +1,146 @@
+package deployment
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// rivals returns the machines of another deployment of the same application in the same environment, if that one may create machines there and this one
+// may not (TG-121). That is the one that has machines. If both have some, because neither saw the other, it is the one that began first.
+func rivals(all []target.Machine, own target.Key, o target.Origin) []target.Machine {
+	var mine bool
+	others := map[string][]target.Machine{} // by the name of the deployment
+	for _, m := range all {
+		switch {
+		case m.Key.App != own.App || m.Phase == target.Deleting:
+		case m.Key.Domain == own.Domain:
+			mine = true
+		case o.Environment != "" && m.Origin.Environment == o.Environment:
+			others[m.Key.Domain] = append(others[m.Key.Domain], m)
+		}
+	}
+	var first []target.Machine
+	for domain, list := range others {
+		earlier := cmp.Or(list[0].Origin.Began.Compare(o.Began), strings.Compare(domain, own.Domain)) < 0
+		if mine && !earlier {
+			continue
+		}
+		if first == nil || cmp.Or(list[0].Origin.Began.Compare(first[0].Origin.Began), strings.Compare(domain, first[0].Key.Domain)) < 0 {
+			first = list
+		}
+	}
+	return first
+}
+
+// errLeased reports that another manager has the machines of the environment.
+var errLeased = errors.New("another manager has the machines of this environment")
+
+// checkRivals returns errLeased, with the name of the other manager and the ways out. has reports whether this deployment has machines there.
+func (f Folder) checkRivals(ctx context.Context, here *cloud, app string) (has bool, err error) {
+	all, err := f.inClouds(ctx, here)
+	if err != nil {
+		return false, err
+	}
+	o := f.origin(nil)
+	if o.Began.IsZero() { // it would begin now
+		o.Began = time.Now()
+	}
+	has = slices.ContainsFunc(all, func(m target.Machine) bool { return m.Key.Domain == f.Domain && m.Key.App == app })
+	other := rivals(all, target.Key{Domain: f.Domain, App: app}, o)
+	if other == nil {
+		return has, nil
+	}
+	var paths []string
+	for _, m := range other {
+		paths = append(paths, m.Key.Scope)
+	}
+	slices.Sort(paths)
+	name := other[0].Key.Domain
+	return has, fmt.Errorf("%w: %s on the host %s, with %s; push from there, or to an environment with another name. If that host is gone for good: roboconf clean --at %s --lost %s",
+		errLeased, name, cmp.Or(other[0].Origin.Manager, "unknown"), strings.Join(paths, ", "), shellword.Join(f.Environment), name)
+}
+
+// inClouds returns the machines of all deployments in the clouds of the environment.
+func (f Folder) inClouds(ctx context.Context, here *cloud) ([]target.Machine, error) {
+	var all []target.Machine
+	for _, p := range here.targets(f.Recipes) {
+		if Clouds[strings.ToLower(p["handler"])] == nil { // a host serves one manager at a time
+			continue
+		}
+		p, err := Reveal(p)
+		if err != nil {
+			return nil, err
+		}
+		list, err := here.machines.List(ctx, p, "")
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, list...)
+	}
+	return all, nil
+}
+
+// leaseTime is how long a deployment with machines need not look for others.
+const leaseTime = time.Minute
+
+// leased is a handler that creates no machines beside those of another manager. No cloud here has a lock that two managers could take, so each one looks before
+// and after its first creation.
+type leased struct {
+	target.Handler
+	check func(ctx context.Context, app string) (has bool, err error)
+
+	mu    sync.Mutex
+	until map[string]time.Time // by application: the end of its lease
+}
+
+// leased returns the handler for the machines of the deployment.
+func (s *Site) leased() target.Handler {
+	clouds, is := s.infrastructure.(*cloud)
+	if !is {
+		return s.infrastructure.handler()
+	}
+	return &leased{Handler: clouds.handler(), until: map[string]time.Time{}, check: func(ctx context.Context, app string) (bool, error) {
+		return s.Current().checkRivals(ctx, clouds, app)
+	}}
+}
+
+func (l *leased) renew(ctx context.Context, app string) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if time.Now().Before(l.until[app]) {
+		return nil
+	}
+	has, err := l.check(ctx, app)
+	if has && err == nil {
+		l.until[app] = time.Now().Add(leaseTime)
+	}
+	if errors.Is(err, errLeased) {
+		err = &target.Error{Op: "create the machine", Class: target.Conflict, Err: err}
+	}
+	return err
+}
+
+// Create implements target.Handler.
+func (l *leased) Create(ctx context.Context, s target.Spec) (target.Machine, error) {
+	if err := l.renew(ctx, s.Key.App); err != nil {
+		return target.Machine{Key: s.Key}, err
+	}
+	m, err := l.Handler.Create(ctx, s)
+	if err != nil {
+		return m, err
+	}
+	if err := l.renew(ctx, s.Key.App); errors.Is(err, errLeased) {
+		s.ID = m.ID
+		return target.Machine{Key: s.Key}, errors.Join(err, l.Destroy(ctx, s))
+	}
+	return m, nil
+}

@@ -1,0 +1,134 @@
+package deployment
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/deployment/outputlog"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// LogQuery are the parameters of ReadLogs.
+type LogQuery struct {
+	Path   string `json:"path"`
+	Follow bool   `json:"follow"`
+	New    bool   `json:"new,omitempty"`   // only what is printed from now on
+	After  uint64 `json:"after,omitempty"` // only the lines after the one with this Seq
+	// Actions asks for what users did instead: Op of a line is who, Text is what. Path is ignored.
+	Actions bool `json:"actions,omitempty"`
+}
+
+// place returns the name of the file that a query reads, and where it begins.
+func (q LogQuery) place(a Application) (file string, c outputlog.Cursor) {
+	if q.Actions {
+		return a.actionsName(), outputlog.Cursor{After: q.After}
+	}
+	return a.logName(), outputlog.Cursor{Path: q.Path, After: q.After}
+}
+
+// logs answers ReadLogs.
+func (s *Site) logs(ctx context.Context, q LogQuery, send func(any) error) error {
+	book := s.output
+	if q.Actions {
+		book = s.actions
+	}
+	book.Sync()
+	file, c := q.place(s.Application)
+	if q.New {
+		c.After = book.Newest()
+	}
+	take := func(l outputlog.Line) error { return send(l) }
+	if q.Follow {
+		return book.Stream(ctx, c, take)
+	}
+	return c.Read(s.path(file), take)
+}
+
+// ReadLogs passes the output of recipes to take. With LogQuery.Follow it continues until ctx or the manager ends.
+func ReadLogs(ctx context.Context, f Folder, q LogQuery, take func(outputlog.Line) error) error {
+	if q.Follow {
+		ctx = api.WithTimeout(ctx, api.Never)
+	}
+	err := f.askLogs(ctx, &q, take)
+	if f.via != "" || !errors.Is(err, api.ErrNobody) && !errors.Is(err, api.ErrEnded) {
+		return err
+	}
+	if errors.Is(err, api.ErrEnded) && f.isRemoved() {
+		return errLogRemoved
+	}
+	return f.storedLogs(&q, take)
+}
+
+var errLogRemoved = errors.New("the deployment was removed before the rest of its log was read")
+
+// FollowLogs is ReadLogs with LogQuery.Follow that outlasts managers. It ends with ctx or with the deployment. tell
+// receives why no lines can come for a while.
+func FollowLogs(ctx context.Context, f Folder, q LogQuery, take func(outputlog.Line) error, tell func(string)) error {
+	q.Follow = true
+	for told := false; ; {
+		err := f.askLogs(ctx, &q, func(l outputlog.Line) error { told = false; return take(l) })
+		if errors.Is(err, api.ErrNobody) {
+			err = notRunning{f}
+		}
+		switch absent := errors.Is(err, api.ErrNobody); {
+		case ctx.Err() != nil:
+			return ctx.Err()
+		case errors.Is(err, api.ErrEnded) && f.isRemoved():
+			return errLogRemoved
+		case f.isRemoved():
+			return nil
+		case err == nil, errors.Is(err, api.ErrEnded): // the manager has ended
+			told = false
+		case !absent && !errors.Is(err, api.ErrUnresponsive):
+			return err
+		case !told && !(absent && f.isBusy()):
+			if err := f.storedLogs(&q, take); err != nil {
+				return err
+			}
+			tell("waiting for more output: " + err.Error())
+			told = true
+		}
+		if err := target.Pause(ctx, reconnectEvery); err != nil {
+			return err
+		}
+	}
+}
+
+// isBusy reports whether a process has the lock of the deployment, such as a manager that starts or ends.
+func (f Folder) isBusy() bool {
+	unlock, err := lock(f.path(lockFile))
+	if err == nil {
+		unlock()
+	}
+	return errors.Is(err, ErrHeld) || errors.Is(err, fs.ErrNotExist)
+}
+
+// reconnectEvery is how often FollowLogs looks for a manager.
+const reconnectEvery = 500 * time.Millisecond
+
+// askLogs gets lines from the manager, and moves the query behind them.
+func (f Folder) askLogs(ctx context.Context, q *LogQuery, take func(outputlog.Line) error) error {
+	return f.ask(ctx, getLogs, *q, func(part json.RawMessage) error {
+		var l outputlog.Line
+		if err := json.Unmarshal(part, &l); err != nil {
+			return err
+		}
+		q.After, q.New = l.Seq, false
+		return take(l)
+	})
+}
+
+// storedLogs gets lines from the files, and moves the query behind them.
+func (f Folder) storedLogs(q *LogQuery, take func(outputlog.Line) error) error {
+	if q.New {
+		return nil
+	}
+	file, c := q.place(f.Application)
+	err := c.Read(f.path(file), take)
+	q.After = c.After
+	return err
+}

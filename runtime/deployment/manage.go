@@ -1,0 +1,162 @@
+package deployment
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"regexp"
+	"sync"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/api/feed"
+	"github.com/roboconf/workbench/runtime/bus"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+)
+
+const (
+	// Undoing limits how long undeploying a lab may take, even with progress.
+	Undoing = 2 * time.Minute
+	// unused is how long a manager without a deployment waits for another program to connect.
+	unused = 10 * time.Second
+	// checkEvery is how often the connection to the broker and the need for the manager are checked.
+	checkEvery = 500 * time.Millisecond
+)
+
+// Manage keeps the deployment running until another program requests its end, ctx ends, or it is not needed any more: nothing is deployed and no
+// program is connected. Machines keep running unless their end was requested. It is the end of the Site.
+func (s *Site) Manage(ctx context.Context) error {
+	if s.relabels {
+		var work sync.WaitGroup
+		defer work.Wait()
+		within, stop := context.WithCancel(ctx)
+		defer stop()
+		work.Go(func() { s.relabel(within) })
+	}
+	tick := time.NewTicker(checkEvery)
+	defer tick.Stop()
+	used, outage, expiry := time.Now(), brokerOutage{}, expiryWatch{notices: expiryNotices{}}
+	for {
+		select {
+		case <-s.ends:
+			return s.Down(context.WithoutCancel(ctx), s.undoing(), s.progress)
+		case <-s.leaves:
+			return s.Leave(context.WithoutCancel(ctx))
+		case <-ctx.Done():
+			return s.Leave(context.WithoutCancel(ctx))
+		case <-s.gone:
+			s.announce("the broker stopped unexpectedly")
+			return errors.Join(errors.New("the broker stopped unexpectedly"), s.Leave(context.WithoutCancel(ctx)))
+		case <-s.manager.Ended():
+			return s.Leave(context.WithoutCancel(ctx))
+		case now := <-tick.C:
+			s.restoreSocket()
+			if news := outage.news(s.manager.Bus().State()); news != "" {
+				s.progress(news)
+			}
+			if expiry.check(ctx, s, now) {
+				return s.Down(context.WithoutCancel(ctx), s.undoing(), s.progress)
+			}
+			there, deployed := s.deployed()
+			if s.server.Connected() || deployed {
+				used = now
+			}
+			if now.Sub(used) < unused {
+				continue
+			}
+			if there {
+				return s.Leave(context.WithoutCancel(ctx))
+			}
+			return s.Down(context.WithoutCancel(ctx), s.undoing(), s.progress)
+		}
+	}
+}
+
+// deployed reports whether there is an application, and whether one of its instances is deployed.
+func (s *Site) deployed() (there, deployed bool) {
+	for _, a := range s.Current().applications() {
+		app, known := s.manager.App(a.Name)
+		there, deployed = there || known, deployed || known && !app.All(lifecycle.NotDeployed)
+	}
+	return there, deployed
+}
+
+// Built returns when the file of this program was written, which tells versions apart that have no number; zero if that is not known.
+var Built = sync.OnceValue(func() time.Time {
+	self, err := os.Executable()
+	if err != nil {
+		return time.Time{}
+	}
+	info, err := os.Stat(self)
+	if err != nil {
+		return time.Time{}
+	}
+	return info.ModTime().UTC().Truncate(time.Second)
+})
+
+// progress tells users what takes time: while the site opens by Options.Tell, then as an event.
+func (s *Site) progress(text string) {
+	if s.opened.Load() {
+		s.Feed().Publish(feed.Event{What: feed.Progress, Text: text})
+	} else if s.tell != nil {
+		s.tell(text)
+	}
+}
+
+// brokerOutage contains the reasons that were reported since the broker was available.
+type brokerOutage map[string]bool
+
+// news returns what to report about a state of the connection; "" for nothing. Attempts to connect fail in turn for the same few reasons, so each
+// reason is reported once.
+func (o brokerOutage) news(st bus.State) string {
+	trouble := cmp.Or(st.Blocked, st.Reason)
+	if st.Status == bus.Ready {
+		trouble = st.Blocked
+	}
+	trouble = ownEnd.ReplaceAllString(trouble, "")
+	switch {
+	case trouble == "" && st.Status == bus.Ready && len(o) > 0:
+		clear(o)
+		return "connected to the broker again"
+	case trouble == "" || o[trouble]:
+		return ""
+	}
+	o[trouble] = true
+	return "the broker is unavailable: " + trouble + "; retrying"
+}
+
+// ownEnd matches the address of this side of a connection, whose port is another one at each attempt.
+var ownEnd = regexp.MustCompile(`\S+:\d+->`)
+
+// ManagerLog opens the log of a background process that manages the deployment of a folder. It is removed with the deployment.
+func ManagerLog(root, domain, dir string) (*os.File, error) {
+	dir, environment := SplitReference(dir)
+	source, err := absolute(dir)
+	if err != nil {
+		return nil, err
+	}
+	folder, err := folderFor(root, domain, source, environment)
+	if err != nil {
+		return nil, err
+	}
+	if err := os.MkdirAll(folder, 0o700); err != nil {
+		return nil, err
+	}
+	return os.OpenFile(filepath.Join(folder, "manager.log"), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
+}
+
+// Serve opens a deployment and manages it in this process, until leave is called or another program requests its end. leave returns how it ended.
+func Serve(ctx context.Context, o Options) (f Folder, leave func() error, err error) {
+	s, err := Open(ctx, o)
+	if err != nil {
+		return Folder{}, nil, err
+	}
+	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	ended := make(chan error, 1)
+	go func() { ended <- s.Manage(ctx) }()
+	return s.Current(), sync.OnceValue(func() error {
+		cancel()
+		return <-ended
+	}), nil
+}

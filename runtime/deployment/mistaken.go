@@ -1,0 +1,132 @@
+package deployment
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/model/near"
+	"github.com/roboconf/workbench/runtime/environment"
+)
+
+// ErrMistaken reports that nothing is deployed under a name or folder, while a deployment runs that the user probably
+// means.
+var ErrMistaken = errors.New("nothing was removed")
+
+// removalsFile is below the root. It has the folders and names of removed applications while other deployments exist,
+// one a line, so that a second down is not taken for a mistake.
+const removalsFile = "removals"
+
+// findToRemove is Find for Down. It repairs a damaged record, and returns ErrMistaken instead of ErrNone where that fits.
+func findToRemove(ctx context.Context, root, what string, tell func(string)) (Folder, error) {
+	f, err := Find(root, what)
+	if d, is := errors.AsType[*Damaged](err); is {
+		if f, err = d.repair(ctx, what, tell); err == nil && d.spare != nil {
+			return Find(root, what) // it may have several applications
+		}
+	}
+	if !errors.Is(err, ErrNone) {
+		return f, err
+	}
+	list, _ := List(root) // the error of Find names damaged ones
+	var advice []string
+	for _, other := range mistakenFor(root, what, list) {
+		where := other.Source
+		if isMissing(where) {
+			where += ", which does not exist any more"
+		}
+		advice = append(advice, fmt.Sprintf("%s runs from %s; to remove it, run %s",
+			In(other.Name, other.Environment), where, shellword.Join("roboconf", "down", other.Reference())))
+	}
+	if advice != nil {
+		err = fmt.Errorf("%w: %s is not deployed, but %s", ErrMistaken, what, strings.Join(advice, "\n"))
+	}
+	return f, err
+}
+
+// mistakenFor returns the deployments that a user may mean by something that is not deployed.
+func mistakenFor(root, what string, list []Folder) []Folder {
+	dir, environment := SplitReference(what)
+	source, _ := absolute(dir)                                // a name is no folder
+	text, _ := os.ReadFile(filepath.Join(root, removalsFile)) // there may be none
+	removals := strings.Split(string(text), "\n")
+	again := slices.Contains(removals, In(source, environment)) || slices.Contains(removals, what)
+	name := applicationName(source)
+	return slices.DeleteFunc(list, func(f Folder) bool {
+		switch moved := isMissing(f.Source); {
+		case f.Environment != environment:
+			return again || f.Source != source && f.Name != dir || !mayMean(environment, f)
+		case name != "": // the folder was renamed, or is a copy
+			return f.Name != name || again && !moved
+		case again:
+			return true
+		}
+		similar := near.Names(filepath.Base(source), []string{f.Name, filepath.Base(f.Source)})
+		return len(similar) == 0 && filepath.Base(source) != filepath.Base(f.Source) &&
+			!isBelow(source, f.Source) && !isBelow(f.Source, source)
+	})
+}
+
+// mayMean reports whether a user who names an environment may mean that of a deployment: the name is left out, or
+// misspelt.
+func mayMean(name string, f Folder) bool {
+	similar := len(near.Names(name, []string{f.Environment})) > 0
+	return name == "" || similar && !slices.Contains(environment.List(f.Source), name)
+}
+
+// duplicateNotes returns the warnings for a first plan if the application is deployed in the same place from another
+// folder. others are the deployments of this host.
+func (f *Folder) duplicateNotes(others []Folder) (notes []string) {
+	for _, other := range others {
+		itself := other.Source == f.Source || f.Environment != "" && other.Dir == f.Dir // the source may be a draft
+		if other.Name != f.Name || other.Environment != f.Environment || itself {
+			continue
+		}
+		notes = append(notes, fmt.Sprintf(
+			"warning: %s is already deployed from %s; this plan would deploy it a second time", f.Name, other.Source))
+		if isMissing(other.Source) {
+			notes = append(notes,
+				"that folder does not exist any more; to keep the first deployment, move the folder back")
+		}
+		notes = append(notes,
+			"to remove the first deployment, run "+shellword.Join("roboconf", "down", other.Reference()))
+	}
+	return notes
+}
+
+// applicationName returns the name of the application in a folder, whatever its findings; "" if there is none.
+func applicationName(dir string) string {
+	if isMissing(filepath.Join(dir, "descriptor")) {
+		return ""
+	}
+	if app := load.Dir(os.DirFS(dir), load.Options{}, nil).App; app != nil {
+		return app.Descriptor.Name
+	}
+	return ""
+}
+
+func isBelow(path, dir string) bool { return strings.HasPrefix(path, dir+string(filepath.Separator)) }
+
+func isMissing(path string) bool {
+	_, err := os.Stat(path)
+	return errors.Is(err, os.ErrNotExist)
+}
+
+// noteRemoval adds an application to removalsFile. With the last deployment, it removes that file.
+func noteRemoval(root string, f Folder) {
+	file := filepath.Join(root, removalsFile)
+	// Without the note, a second down only asks whether another deployment is meant.
+	if out, err := os.OpenFile(file, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600); err == nil {
+		fmt.Fprintf(out, "%s\n%s\n%s\n", f.Reference(), In(f.Name, f.Environment), f.Domain)
+		_ = out.Close()
+	}
+	if list, err := List(root); len(list) == 0 && err == nil {
+		_ = os.Remove(file)
+	}
+}

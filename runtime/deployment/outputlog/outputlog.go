@@ -1,0 +1,281 @@
+// Package outputlog stores the output of recipes in a file of limited size.
+//
+// Lines are JSON objects, oldest first. When the file is full it is renamed, and replaces the older one.
+package outputlog
+
+import (
+	"bufio"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"io"
+	"iter"
+	"os"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// Line is a line that a recipe printed.
+type Line struct {
+	Time   time.Time `json:"time"` // when the manager received it
+	Path   string    `json:"path"`
+	Op     string    `json:"op"`
+	Stream string    `json:"stream"` // out or err
+	Text   string    `json:"text"`
+	Cut    bool      `json:"cut,omitempty"` // output is missing after it
+	Run    string    `json:"run,omitempty"` // identifies a run of a recipe; "" for older agents
+	// Seq numbers the lines of a book, from 1 on. Lines of earlier versions get theirs when they are read.
+	Seq uint64 `json:"seq,omitempty"`
+	// Skipped is how many lines before it left the book before its reader got them, see Book.Stream.
+	Skipped uint64 `json:"skipped,omitempty"`
+}
+
+// Piece is a part of the output of one run. It may arrive twice, which Offset, from the start of its stream, shows.
+type Piece struct {
+	Line
+	Offset int64
+
+	missing int           // pieces before it that were dropped
+	reached chan struct{} // for Sync, which has no text: closed when it is reached
+}
+
+// Book is the file. Add may be called from any goroutine and never waits for the disk.
+type Book struct {
+	file   string
+	most   int64
+	pieces chan Piece
+	done   chan struct{}
+	last   atomic.Uint64 // Seq of the newest line
+
+	mu        sync.Mutex
+	lost      int // pieces that were dropped since the last stored one, because the disk was slow
+	closed    bool
+	followers map[chan Line]struct{}
+}
+
+const (
+	defaultMost = 16 << 20
+	waiting     = 4096 // pieces that wait for the disk
+	knownRuns   = 1024 // streams whose offsets are remembered
+)
+
+// Open opens the file for writing. most limits its size in bytes; 16 MiB when zero.
+func Open(file string, most int64) (*Book, error) {
+	b := &Book{
+		file: file, most: cmp.Or(most, defaultMost), pieces: make(chan Piece, waiting), done: make(chan struct{}),
+		followers: map[chan Line]struct{}{},
+	}
+	f, err := b.append()
+	if err != nil {
+		return nil, err
+	}
+	b.last.Store(lastSeq(file))
+	go b.write(f)
+	return b, nil
+}
+
+func (b *Book) append() (*os.File, error) {
+	f, err := os.OpenFile(b.file, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
+	if err != nil {
+		return nil, fmt.Errorf("open the log of recipes: %w", err)
+	}
+	return f, nil
+}
+
+// Add stores a piece, unless too many are waiting for the disk.
+func (b *Book) Add(p Piece) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.closed {
+		return
+	}
+	p.missing = b.lost
+	select {
+	case b.pieces <- p:
+		b.lost = 0
+	default:
+		b.lost++
+	}
+}
+
+// Sync waits until all added pieces are in the file.
+func (b *Book) Sync() {
+	reached := make(chan struct{})
+	b.mu.Lock()
+	if b.closed {
+		b.mu.Unlock()
+		return
+	}
+	select {
+	case b.pieces <- Piece{reached: reached}:
+	default: // the disk is slow: nobody waits for it
+		close(reached)
+	}
+	b.mu.Unlock()
+	<-reached
+}
+
+// write stores pieces until Close.
+func (b *Book) write(f *os.File) {
+	defer close(b.done)
+	var size int64
+	if info, err := f.Stat(); err == nil {
+		size = info.Size()
+	}
+	ends := map[string]int64{} // of each stream of each run
+	for p := range b.pieces {
+		if p.reached != nil {
+			close(p.reached)
+			continue
+		}
+		key := p.Run + "\x00" + p.Path + "\x00" + p.Op + "\x00" + p.Stream
+		end := p.Offset + int64(len(p.Text))
+		again := p.Run == "" && p.Offset == 0 // an older agent, whose runs have no id, begins another run
+		if known, seen := ends[key]; seen && end <= known && !again {
+			continue // it arrived twice
+		}
+		if len(ends) >= knownRuns {
+			clear(ends)
+		}
+		ends[key] = end
+		if p.missing > 0 {
+			p.Text = fmt.Sprintf("(%d pieces of output were not kept: the disk was slow)\n%s", p.missing, p.Text)
+		}
+		for _, line := range split(p.Line) {
+			line.Seq = b.last.Add(1)
+			text, err := json.Marshal(line)
+			if err != nil {
+				continue // its time is out of range, so it is not from a recipe
+			}
+			n, _ := f.Write(append(text, '\n')) // a full disk must not stop a deployment
+			size += int64(n)
+			b.tell(line)
+		}
+		if size > b.most {
+			f, size = b.turn(f)
+		}
+	}
+	_ = f.Close() // it is already written, line by line
+}
+
+// split splits a text into lines.
+func split(l Line) []Line {
+	texts := strings.Split(strings.TrimSuffix(l.Text, "\n"), "\n")
+	lines := make([]Line, len(texts))
+	for i, text := range texts {
+		lines[i] = l
+		lines[i].Text, lines[i].Cut = text, l.Cut && i == len(texts)-1
+	}
+	return lines
+}
+
+// turn starts a new file.
+func (b *Book) turn(f *os.File) (*os.File, int64) {
+	_ = f.Close()
+	_ = os.Rename(b.file, b.file+".old") // if that fails, the file grows
+	next, err := b.append()
+	if err != nil {
+		return f, 0
+	}
+	return next, 0
+}
+
+func (b *Book) tell(l Line) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for to := range b.followers {
+		select {
+		case to <- l:
+		default:
+			delete(b.followers, to)
+			close(to)
+		}
+	}
+}
+
+// Follow returns the lines from now on. The channel is closed with the book, or if its reader is too slow. stop ends it.
+func (b *Book) Follow() (lines <-chan Line, stop func()) {
+	to := make(chan Line, waiting)
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.closed {
+		close(to)
+		return to, func() {}
+	}
+	b.followers[to] = struct{}{}
+	return to, func() {
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		if _, on := b.followers[to]; on {
+			delete(b.followers, to)
+			close(to)
+		}
+	}
+}
+
+// Close writes the waiting pieces.
+func (b *Book) Close() {
+	b.mu.Lock()
+	if b.closed {
+		b.mu.Unlock()
+		return
+	}
+	b.closed = true
+	close(b.pieces)
+	b.mu.Unlock()
+	<-b.done
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for to := range b.followers {
+		delete(b.followers, to)
+		close(to)
+	}
+}
+
+// recent is how many bytes at the end of a file Last reads.
+const recent = 256 << 10
+
+// Last returns the last lines, at most n, of the latest run of a recipe, if that was not long ago. Empty lines do not count.
+func Last(file, path, op string, n int) []Line {
+	var last []Line
+	for l := range tail(file) {
+		if l.Path != path || l.Op != op || strings.TrimSpace(l.Text) == "" {
+			continue
+		}
+		if len(last) > 0 && last[0].Run != l.Run {
+			last = last[:0]
+		}
+		last = append(last, l)
+	}
+	return last[max(0, len(last)-n):]
+}
+
+// tail returns the lines in the recent part of a file.
+func tail(file string) iter.Seq[Line] {
+	return func(yield func(Line) bool) {
+		f, err := os.Open(file)
+		if err != nil {
+			return // nothing was printed
+		}
+		defer f.Close()
+		if info, err := f.Stat(); err == nil && info.Size() > recent {
+			_, _ = f.Seek(-recent, io.SeekEnd) // the first line may be incomplete
+		}
+		in := bufio.NewScanner(f)
+		in.Buffer(nil, recent)
+		for in.Scan() {
+			var l Line
+			if json.Unmarshal(in.Bytes(), &l) == nil && !yield(l) {
+				return
+			}
+		}
+	}
+}
+
+// About reports whether a line is from an instance at a path or below it; any line for "".
+func (l Line) About(path string) bool {
+	path = strings.TrimSuffix(path, "/")
+	return path == "" || l.Path == path || strings.HasPrefix(l.Path, path+"/")
+}

@@ -1,0 +1,130 @@
+package outputlog
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+)
+
+// Read returns the stored lines of the instances at a path or below it; all lines for "". Without a file there are none.
+func Read(file, path string) ([]Line, error) {
+	var all []Line
+	c := Cursor{Path: path}
+	err := c.Read(file, func(l Line) error { all = append(all, l); return nil })
+	return all, err
+}
+
+// Cursor is the position of a reader in a book.
+type Cursor struct {
+	Path  string // see Line.About
+	After uint64 // Seq of the last line that the reader has seen; 0 before the oldest stored one
+
+	skipped uint64 // lines that the reader has missed and does not know of yet
+}
+
+// advance passes a line to take, unless the reader has seen it or does not want it.
+func (c *Cursor) advance(l Line, take func(Line) error) error {
+	if l.Seq <= c.After {
+		return nil
+	}
+	if c.After > 0 {
+		c.skipped += l.Seq - c.After - 1
+	}
+	if c.After = l.Seq; !l.About(c.Path) {
+		return nil
+	}
+	l.Skipped, c.skipped = c.skipped, 0
+	return take(l)
+}
+
+// Read passes the stored lines after the cursor to take. An error of take ends it.
+func (c *Cursor) Read(file string, take func(Line) error) error {
+	var files []*os.File
+	for _, name := range []string{file, file + ".old"} { // in this order, a rename in between hides no line
+		f, err := os.Open(name)
+		if errors.Is(err, fs.ErrNotExist) {
+			continue
+		}
+		if err != nil {
+			return fmt.Errorf("read the log of recipes: %w", err)
+		}
+		defer f.Close()
+		files = append([]*os.File{f}, files...)
+	}
+	seq := uint64(0)
+	for _, f := range files {
+		in := bufio.NewScanner(f)
+		in.Buffer(nil, 4<<20)
+		for in.Scan() {
+			var l Line
+			if json.Unmarshal(in.Bytes(), &l) != nil {
+				continue // a crash cut this line
+			}
+			seq = cmp.Or(l.Seq, seq+1)
+			l.Seq = seq
+			if err := c.advance(l, take); err != nil {
+				return err
+			}
+		}
+		if err := in.Err(); err != nil {
+			return fmt.Errorf("read the log of recipes: %w", err)
+		}
+	}
+	return nil
+}
+
+// lastSeq returns the Seq of the newest stored line; 0 if there is none.
+func lastSeq(file string) uint64 {
+	var c Cursor
+	for l := range tail(file) {
+		c.After = l.Seq
+	}
+	if c.After == 0 { // the file was just begun, or an earlier version wrote it
+		_ = c.Read(file, func(Line) error { return nil }) // the lines that can be read count
+	}
+	return c.After
+}
+
+// Newest returns the Seq of the newest line; 0 if there is none.
+func (b *Book) Newest() uint64 { return b.last.Load() }
+
+// Stream passes the lines after a cursor to take, then the new ones until ctx ends or the book is closed. take may pause
+// for any time: what the book has dropped by then is counted in Line.Skipped.
+func (b *Book) Stream(ctx context.Context, c Cursor, take func(Line) error) error {
+	for ctx.Err() == nil {
+		b.mu.Lock()
+		closed := b.closed
+		b.mu.Unlock()
+		if closed {
+			<-b.done
+			return c.Read(b.file, take)
+		}
+		if err := b.streamWhileFast(ctx, &c, take); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// streamWhileFast is Stream until the reader falls too far behind.
+func (b *Book) streamWhileFast(ctx context.Context, c *Cursor, take func(Line) error) (err error) {
+	lines, stop := b.Follow()
+	defer stop()
+	defer context.AfterFunc(ctx, stop)()
+	if c.After < b.Newest() {
+		err = c.Read(b.file, take)
+	}
+	for err == nil {
+		l, open := <-lines
+		if !open {
+			break
+		}
+		err = c.advance(l, take)
+	}
+	return err
+}

@@ -1,0 +1,91 @@
+package deployment
+
+import (
+	"context"
+	"errors"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/internal/mail"
+	"github.com/roboconf/workbench/internal/secret"
+	"github.com/roboconf/workbench/internal/trust"
+	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/runtime/managerd/preferences"
+	"github.com/roboconf/workbench/runtime/managerd/template"
+	"github.com/roboconf/workbench/runtime/plan"
+)
+
+// preferenceUses returns the ways in which the preferences of an application use this host: its network for messages, and
+// what references stand for. A file that cannot be read is reported when it is needed.
+func preferenceUses(dir string) (list []trust.Use) {
+	p, _ := preferences.Read(dir)
+	for key, value := range p.All() { // it is sorted below, so the order does not matter
+		line := key + " = " + value
+		if key == "mail.smtp.host" && value != "" {
+			list = append(list, trust.Use{What: "send e-mail through " + value, Line: line, Where: preferences.File})
+		}
+		for _, r := range secret.References(value) {
+			list = append(list, trust.Use{What: useTexts[r.Kind] + r.Name, Line: line, Where: preferences.File})
+		}
+	}
+	slices.SortFunc(list, func(x, y trust.Use) int { return strings.Compare(x.String(), y.String()) })
+	return list
+}
+
+// mailUses returns preferenceUses as far as the user must allow them. An environment is the user's own: who pushes an
+// application there means it.
+func (f *Folder) mailUses() []trust.Use {
+	if f.Environment != "" {
+		return nil
+	}
+	return preferenceUses(f.Source)
+}
+
+// mail returns how the commands of the application send messages. It is the last check before a reference is resolved.
+func (s *Site) mail() (by mail.Sender, err error) {
+	if s.Source == "" {
+		return by, errors.New("the application was removed")
+	}
+	f := s.Current()
+	uses := f.mailUses()
+	missing, err := s.opt.Trust.Missing(s.Source, uses)
+	if err == nil && len(missing) > 0 {
+		err = &trust.Needed{Folder: s.Source, Uses: missing}
+	}
+	if err != nil {
+		return by, err
+	}
+	p, err := preferences.Read(s.Source)
+	if err != nil {
+		return by, err
+	}
+	files := mail.Folder{Dir: s.Source, Name: filepath.Join(template.Output, "mail")}
+	return p.Mail(files, func(text string) (string, error) {
+		value, _, err := secret.Resolve(text, s.opt.Secret)
+		return value, err
+	})
+}
+
+// limit sets the limits of machines that the preferences have.
+func (s *Site) limit(ctx context.Context) error {
+	p, err := preferences.Read(s.Source)
+	if err != nil {
+		return err
+	}
+	limits, set, err := p.Limits()
+	if set {
+		_, err = s.manager.Do(ctx, "", limits)
+	}
+	return err
+}
+
+// planLimits adds a step if the preferences have other limits than the manager. Apply reports invalid ones.
+func (f *Folder) planLimits(c *Changes, app managerd.App) {
+	p, _ := preferences.Read(f.Source)
+	if limits, set, _ := p.Limits(); set && !c.New && limits != app.Automation.Limits {
+		c.Plan.Steps = append(c.Plan.Steps, plan.Step{
+			Number: len(c.Plan.Steps) + 1, Kind: plan.Scripts, Reason: preferences.File + " changed", Op: limits,
+		})
+	}
+}

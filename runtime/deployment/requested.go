@@ -1,0 +1,143 @@
+package deployment
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/runtime/managerd/store"
+)
+
+// request is an operation of a command that concerns the state of an instance and of those below it.
+type request struct {
+	at   time.Time
+	verb string
+	path string
+}
+
+// The verbs of requests, as managerd writes them into the history.
+const (
+	verbStartAll    = "deploy and start "
+	verbStopAll     = "stop "
+	verbUndeployAll = "undeploy "
+	verbRemove      = "remove "
+	verbAdd         = "add "
+	verbStart       = "request DEPLOYED_STARTED of "
+	verbStop        = "request DEPLOYED_STOPPED of "
+	verbUndeploy    = "request NOT_DEPLOYED of "
+)
+
+// requests are those of one run of a command, the oldest first.
+type requests []request
+
+// requestsOf returns the requests of a run from records, the oldest first.
+func requestsOf(records []store.Record, id string) (list requests) {
+	verbs := []string{verbStartAll, verbStopAll, verbUndeployAll, verbRemove, verbAdd, verbStart, verbStop, verbUndeploy}
+	for _, r := range records {
+		for _, verb := range verbs {
+			if path, is := strings.CutPrefix(r.Text, verb); is && r.Operation == id && r.Kind == "operation" {
+				list = append(list, request{r.At, verb, path})
+			}
+		}
+	}
+	return list
+}
+
+// fulfilledBy reports whether an instance is as a request wants it. concerns is false if the request says nothing about
+// the instance.
+func (r request) fulfilledBy(st manager.Status) (fulfilled, concerns bool) {
+	own := st.Path == r.path
+	if !own && !strings.HasPrefix(st.Path, r.path+"/") {
+		return false, false
+	}
+	known := !st.Unknown && st.Unreachable == nil
+	switch r.verb {
+	case verbStartAll, verbStart:
+		return known && st.State == lifecycle.DeployedStarted, own || r.verb == verbStartAll
+	case verbStopAll, verbStop: // only the request for the state of one instance deploys it
+		absent := st.State == lifecycle.NotDeployed && (!own || r.verb == verbStopAll)
+		return known && (st.State == lifecycle.DeployedStopped || absent), !st.Machine
+	case verbUndeployAll, verbUndeploy:
+		return st.State == lifecycle.NotDeployed, true
+	case verbRemove:
+		return !st.Dying, true
+	}
+	return true, true // a new instance is not subject to earlier requests
+}
+
+// progress compares an instance with the last request for it. stale means that the instance has not changed since an
+// earlier request for another state, such as the stop of a restart.
+func (list requests) progress(st manager.Status) (fulfilled, stale, failed bool) {
+	fulfilled = true
+	for _, r := range list {
+		ok, concerns := r.fulfilledBy(st)
+		if !concerns {
+			continue
+		}
+		f := st.Failure
+		fulfilled, stale = ok, stale || !ok && !st.Since.After(r.at)
+		recent := f != nil && f.Time.After(r.at) && st.Since.After(r.at) // the clock of an agent can be ahead
+		failed = !ok && recent && !f.Retried() && !st.State.Transitive()
+	}
+	return fulfilled, stale, failed
+}
+
+// open returns the paths of the instances that are not as requested.
+func (list requests) open(statuses []manager.Status) []string {
+	paths := []string{}
+	for _, st := range statuses {
+		if fulfilled, _, _ := list.progress(st); !fulfilled {
+			paths = append(paths, st.Path)
+		}
+	}
+	return paths
+}
+
+// decided reports whether all requests are fulfilled, or one has failed for good.
+func (list requests) decided(statuses []manager.Status) bool {
+	all := true
+	for _, st := range statuses {
+		fulfilled, stale, failed := list.progress(st)
+		if failed {
+			return true
+		}
+		all = all && fulfilled && !stale
+	}
+	return all
+}
+
+type resultQuery struct {
+	Operation string `json:"operation"` // the id of a run of a command
+}
+
+// AwaitResult waits until the instances have the states that a run of a command requested, or until that does not
+// happen any more. It returns the paths of those that do not have them.
+func AwaitResult(ctx context.Context, f Folder, id string) ([]string, error) {
+	return one[[]string](ctx, f, getResult, resultQuery{id})
+}
+
+// sendResult answers AwaitResult.
+func (s *Site) sendResult(ctx context.Context, q resultQuery, send func(any) error) error {
+	records, err := s.manager.History(store.Query{App: s.Name, Operation: q.Operation, Limit: everything.Limit})
+	if err != nil {
+		return err
+	}
+	if q.Operation == "" || len(records) == 0 {
+		return errors.New("wait for the result of a command: the history has no such operation")
+	}
+	slices.Reverse(records)
+	list, open := requestsOf(records, q.Operation), []string{}
+	err = s.await(ctx, func(a managerd.App) bool {
+		open = list.open(a.Statuses)
+		return list.decided(a.Statuses)
+	})
+	if err != nil && !errors.Is(err, ErrStuck) {
+		return err
+	}
+	return send(open)
+}

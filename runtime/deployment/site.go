@@ -1,0 +1,444 @@
+// Package deployment runs a whole application on this host: broker, manager, machines.
+//
+// Its state is in a folder of the user, one for each application folder, so that other terminals, and the next process after a crash,
+// find it.
+package deployment
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/roboconf/workbench/internal/mail"
+	"github.com/roboconf/workbench/internal/trust"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/feed"
+	"github.com/roboconf/workbench/runtime/deployment/faults"
+	"github.com/roboconf/workbench/runtime/deployment/outputlog"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/runtime/platform/join"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// Options configure a deployment.
+type Options struct {
+	Root   string // folder for the deployments of the user, see Root
+	Source string // the folder of the application
+	// Environment is the name of an environment of the application; "" for this host. Target has the properties of its target.
+	Environment string
+	Target      map[string]string
+	Domain      string // name of the deployment that the application joins or begins; "" for its own one
+	// Known is set if the deployment has the application already. Its files may be missing.
+	Known bool
+	// Draft is a folder whose files ReadPlan and ReadForecast use in place of those of Source; "" for none.
+	Draft string
+	// Unadmitted is set for a plan if hosts may not know the key of this manager yet.
+	Unadmitted bool
+	// Broker is Embedded, Beside, RabbitMQ, Container, or an address amqp(s)://...; "" for the previous one, initially Embedded.
+	Broker string
+	// Machines is Processes or Containers; "" for the previous one, initially Containers if a container engine answers.
+	Machines string
+	// Recipes is Pretend or Run; "" for the previous one, initially Run in containers, Pretend on this host.
+	Recipes string
+	// Agent is the program of agents, with its arguments.
+	Agent []string
+	// Beside is the program of a broker beside the machines, with its arguments. It calls sidecar.Run with those that follow, and is linked statically.
+	Beside []string
+	// Beat is the interval between two heartbeats of an agent; 1 s when zero.
+	Beat time.Duration
+	// Grace is how long recipes may make no progress when everything is undeployed; the constant Grace when zero.
+	Grace time.Duration
+	// Restart makes ReadPlan include the restarts of instances whose recipes changed.
+	Restart bool
+	// Secret returns the value of ${secret:NAME}; nil if there is no store of secrets.
+	Secret func(name string) (string, error)
+	// Trust stores what folders may use of this host. Without a store, such uses are refused.
+	Trust   trust.Store
+	Reports managerd.Reports
+	// Version is the version of this program. Background is set if the process only manages the deployment.
+	Version    string
+	Background bool
+	// Tell receives progress while the deployment opens, such as the start of RabbitMQ; it may be nil. Later progress is reported by
+	// events of the kind feed.Progress.
+	Tell func(string)
+	Log  *slog.Logger // nil disables logging
+}
+
+// How recipes are executed.
+const (
+	Pretend = "pretend"
+	Run     = "run"
+)
+
+// firstMessage is how long the agent of a new machine may take to send its first message.
+const firstMessage = time.Minute
+
+// creating limits the attempts to create a machine. It is shorter than for a cloud, because a user waits.
+const creating = 2 * time.Minute
+
+// Site is an application of a deployment that this process manages.
+type Site struct {
+	Application
+	*running
+	*deployment
+}
+
+// deployment is what all applications of a deployment share.
+type deployment struct {
+	Folder
+	opt            Options
+	log            *slog.Logger
+	tell           func(string) // Options.Tell
+	infrastructure infrastructure
+	manager        *managerd.Manager
+	server         *api.Server
+	faults         *faults.Injector
+	carriers       *carriers    // nil unless machines are hosts
+	joins          *join.Server // nil unless machines come from a cloud
+	unlock         func()
+	ends           chan struct{} // closed when another program requests the end of the deployment
+	closing        sync.Once     // closes ends
+	leaves         chan struct{} // closed when another program requests the end of this manager
+	leaving        sync.Once     // closes leaves
+	opened         atomic.Bool   // Open has returned
+	relabels       bool          // machines that exist expire at another time than their labels say
+	members        sync.Mutex    // held while an application joins or is removed
+	opening        sync.Mutex    // guards apps
+	apps           map[int]*running
+	brokers
+}
+
+// Open starts the broker and the manager of a deployment. It continues what a killed process left. It does not change the application; Changes and
+// Apply do that.
+func Open(ctx context.Context, o Options) (*Site, error) {
+	if err := checkDomain(o.Domain); err != nil {
+		return nil, err
+	}
+	if err := o.checkHosts(); err != nil {
+		return nil, err
+	}
+	source, err := absolute(o.Source)
+	if err != nil {
+		return nil, err
+	}
+	name, err := o.name(source)
+	if err != nil {
+		return nil, err
+	}
+	f, unlock, err := lockFolder(ctx, o, name, source)
+	if err != nil {
+		return nil, err
+	}
+	first := f.Created.IsZero()
+	s := &Site{Application: f.Application, running: &running{}, deployment: &deployment{
+		Folder: f, opt: o, log: o.Log, unlock: unlock, ends: make(chan struct{}), leaves: make(chan struct{}), apps: map[int]*running{},
+		brokers: brokers{gone: make(chan struct{}), quit: make(chan struct{})},
+	}}
+	if s.log == nil {
+		s.log = slog.New(slog.DiscardHandler)
+	}
+	s.tell, s.opt.Tell = o.Tell, s.progress
+	Built() // before the file is replaced by another version
+	if err := s.start(ctx); err != nil {
+		ctx := context.WithoutCancel(ctx)
+		err = errors.Join(err, s.leaveLocked(ctx))
+		if first { // none of the choices has worked
+			err = errors.Join(err, s.Current().clear(ctx))
+		}
+		s.unlock()
+		return nil, err
+	}
+	s.opened.Store(true)
+	return s, nil
+}
+
+// name returns the name of the application.
+func (o Options) name(source string) (string, error) {
+	if !o.Known {
+		return nameOf(o.Source) // errors have the folder as the user wrote it
+	}
+	f, err := Find(o.Root, In(source, o.Environment))
+	return f.Name, err
+}
+
+// lockFolder opens the folder of a deployment. Choices of an earlier process that never worked are removed, so that a broker that cannot start does
+// not stay chosen.
+func lockFolder(ctx context.Context, o Options, name, source string) (f Folder, unlock func(), err error) {
+	var running error
+	err = whileHeld(ctx, func() error {
+		f, unlock, err = openFolder(o, name, source)
+		if errors.Is(err, ErrHeld) && f.answers(ctx) {
+			running = err
+			return nil
+		}
+		return err
+	})
+	if running != nil {
+		return f, nil, running
+	}
+	if err != nil || f.Created.IsZero() || f.Address != "" {
+		return f, unlock, err
+	}
+	err = f.clear(ctx)
+	unlock()
+	if err != nil {
+		return f, nil, err
+	}
+	return openFolder(o, name, source)
+}
+
+// clear removes a deployment whose broker never ran. The caller holds its lock.
+func (f Folder) clear(ctx context.Context) error {
+	if f.Record.Machines == Containers && f.Engine == "" { // no engine was found, so there is nothing to remove
+		return f.remove()
+	}
+	return removeAll(ctx, f, func(string) {})
+}
+
+// start starts all parts, each after those that it needs.
+func (s *Site) start(ctx context.Context) (err error) {
+	if err := s.chooseOptions(ctx); err != nil {
+		return err
+	}
+	if err := s.chooseEngine(ctx); err != nil {
+		return err
+	}
+	s.infrastructure = s.Folder.infrastructure(s.opt.Tell)
+	if s.here, s.apart, err = s.infrastructure.open(ctx); err != nil {
+		return err
+	}
+	if err := s.placeBroker(); err != nil {
+		return err
+	}
+	if err := s.openBrokers(ctx); err != nil {
+		return err
+	}
+	if at := s.broker.settings.Addresses[0]; s.Address != at {
+		s.Address = at
+		if err := s.save(); err != nil {
+			return err
+		}
+	}
+	opened, err := s.choose(s.Application)
+	if err != nil {
+		return err
+	}
+	s.running = opened.running
+	if s.faults, err = s.newFaultInjector(); err != nil {
+		return err
+	}
+	if err := s.startJoin(); err != nil {
+		return err
+	}
+	if err := s.openManager(ctx); err != nil {
+		return err
+	}
+	if err := s.faults.Recover(ctx); err != nil {
+		return err
+	}
+	s.carriers = s.startCarriers(ctx)
+	if err := s.listen(); err != nil {
+		return err
+	}
+	return s.resumeSwitch(ctx)
+}
+
+func (s *Site) openManager(ctx context.Context) error {
+	targets, err := target.NewRegistry(s.faults.Guard(s.leased()))
+	if err != nil {
+		return err
+	}
+	managed := make(chan struct{}) // closed when s.manager is set
+	beat := cmp.Or(s.opt.Beat, time.Second)
+	limits, boot, invite := target.DefaultLimits(), firstMessage, (func(target.Key) (string, error))(nil)
+	if s.Record.Machines == Cloud {
+		boot, invite = booting, func(key target.Key) (string, error) {
+			select { // the creations of an earlier process continue while the manager opens
+			case <-managed:
+			case <-ctx.Done():
+			}
+			select {
+			case <-managed:
+				return s.invite(key)
+			default:
+				return "", ctx.Err()
+			}
+		}
+	} else {
+		limits.Unknown = creating
+	}
+	s.manager, err = managerd.Open(ctx, managerd.Config{
+		Dir: s.path("manager"), Domain: s.Domain, Bus: s.busOpener(s.broker), Switchable: true, Broker: s.broker.agents, Accounts: s.broker.accounts, Targets: targets, Limits: limits,
+		Agent: func(app string) map[string]string { return s.about(app).agentSettings(beat) }, CheckEvery: beat, Boot: boot, Invite: invite, Output: s.printed, Secret: s.opt.Secret, Reports: s.opt.Reports,
+		Origin: func(m manager.Machine) target.Origin {
+			f := s.Current()
+			return f.origin(target.For(f.Target, m.Path, m.Component))
+		},
+		Permit: func(m manager.Machine) (map[string]string, error) { return s.about(m.App).permit(m) }, NoScripts: true, Route: s.route, Log: s.log,
+		HostStays: s.hostStays,
+		Folder:    func(app string) string { return s.about(app).Source }, Mail: func(app string) (mail.Sender, error) { return s.about(app).mail() },
+	})
+	if err != nil {
+		return s.withAdvice(err)
+	}
+	close(managed)
+	return nil
+}
+
+// chooseOptions completes the options with those of an earlier process, and stores them before anything is created.
+func (s *Site) chooseOptions(ctx context.Context) error {
+	kind := s.opt.Broker
+	if kind != "" && !isOwn(kind) {
+		if err := CheckBroker(kind); err != nil {
+			return err
+		}
+		kind = withoutSecrets(kind)
+	}
+	if s.Created.IsZero() {
+		s.Record.Machines, s.Recipes = s.opt.firstChoice(ctx)
+		s.Environment = s.opt.Environment
+		s.Created = time.Now().UTC().Truncate(time.Second)
+	} else if err := s.Fits(s.opt.Machines, s.opt.Recipes); err != nil {
+		return err
+	}
+	if s.opt.Target != nil { // it may have other hosts now
+		if err := s.checkMoved(ctx); err != nil {
+			return err
+		}
+		s.relabels = !s.Created.IsZero() && !slices.EqualFunc(s.expiries(), Folder{Record: Record{Created: s.Created, Target: s.opt.Target}}.expiries(), time.Time.Equal)
+		s.Target = s.opt.Target
+	}
+	if kind == Beside {
+		if _, err := suitableBroker(kind, s.Record.Machines, ""); err != nil {
+			return err
+		}
+	}
+	s.Broker = cmp.Or(s.Broker, kind, Embedded) // see resumeSwitch for a change of the broker
+	return s.save()
+}
+
+// firstChoice returns the machines and recipes of a new deployment.
+func (o Options) firstChoice(ctx context.Context) (machines, recipes string) {
+	if machines = o.Machines; machines == "" {
+		machines = defaultMachines(ctx, o.Tell)
+	}
+	return machines, cmp.Or(o.Recipes, map[string]string{Containers: Run, Hosts: Run, Cloud: Run}[machines], Pretend)
+}
+
+// Fits returns an error if a deployment cannot have these machines and recipes, see Options; "" is any.
+func (f Folder) Fits(machines, recipes string) error {
+	for _, choice := range []struct{ what, given, kept string }{{"machines", machines, f.Record.Machines}, {"recipes", recipes, f.Recipes}} {
+		if choice.given != "" && choice.given != choice.kept {
+			return fmt.Errorf("up %s: %s: its machines were made with %s, not with %s; roboconf down first", f.Source, choice.what, choice.kept, choice.given)
+		}
+	}
+	return nil
+}
+
+// printed stores the output of a recipe, or what a probe measured. The event loop of the manager calls it.
+func (s *Site) printed(o manager.Output) {
+	of := s.about(o.App)
+	if of.output == nil { // it was removed
+		return
+	}
+	op := o.Operation.String()
+	if o.Probe {
+		op = "probe"
+	}
+	of.output.Add(outputlog.Piece{Offset: o.Offset, Line: outputlog.Line{
+		Time: time.Now().UTC(), Path: o.Path, Op: op, Run: cmp.Or(o.Run, o.Request), Stream: o.Stream, Text: o.Text, Cut: o.Truncated,
+	}})
+}
+
+// Status returns the current status.
+func (s *Site) Status() Status {
+	revision := s.Feed().Revision()
+	app := s.present()
+	s.output.Sync() // failures are reported with their output
+	st := s.Current().recordStatus()
+	st.Running, st.Pid, st.Revision = true, os.Getpid(), revision
+	st.Socket, _ = s.Current().socket() // the manager makes an unreadable one again
+	st.Version, st.Built, st.Background = s.opt.Version, Built(), s.opt.Background
+	state := s.manager.Bus().State()
+	st.Broker.State, st.Broker.Reason = state.Status.String(), state.Reason
+	st.Instances, st.Faults = s.Current().instances(app.Graph, app.Statuses), s.faults.List(s.Name)
+	st.Rules, st.Alarms = app.Automation.Rules, app.Automation.Alarms
+	s.adviseBindings(app.Graph, st.Instances)
+	return st
+}
+
+// recordStatus returns what is known from the record alone.
+func (f Folder) recordStatus() Status {
+	next, state := "", "not running"
+	if f.Next != nil {
+		next = f.Next.Broker
+	}
+	if f.Broker == Beside { // it serves machines without a manager
+		state = "left to itself"
+	}
+	var expires time.Time
+	if all := f.expiries(); len(all) > 0 {
+		expires = all[0]
+	}
+	return Status{
+		Expires: expires, Name: f.Name, Source: f.Source, Domain: f.Domain, Environment: f.Environment, Machines: f.Record.Machines, Recipes: f.Recipes,
+		Broker: BrokerInfo{Kind: f.Broker, Address: f.Address, State: state, Next: next}, Instances: []Instance{},
+	}
+}
+
+// Feed returns the events of the manager.
+func (s *Site) Feed() *feed.Feed { return s.manager.Feed() }
+
+// LastOutput is Folder.LastOutput, including output that is not written yet.
+func (s *Site) LastOutput(path, op string) []string {
+	s.output.Sync()
+	return s.Current().LastOutput(path, op)
+}
+
+// Output returns the output of recipes from now on, see outputlog.Book.Follow.
+func (s *Site) Output() (lines <-chan outputlog.Line, stop func()) { return s.output.Follow() }
+
+// Manager returns the manager of the deployment.
+func (s *Site) Manager() *managerd.Manager { return s.manager }
+
+// Asked is closed when another program requests the end of the deployment. The owner of the Site then calls Down.
+func (s *Site) Asked() <-chan struct{} { return s.ends }
+
+// BrokerGone is closed when an own broker ended by itself and cannot be started again.
+func (s *Site) BrokerGone() <-chan struct{} { return s.gone }
+
+// Leave ends the manager. Machines keep running, and the next manager finds them. It may be called once.
+func (s *Site) Leave(ctx context.Context) error {
+	var err error
+	s.closeServer()
+	if s.manager != nil {
+		err = errors.Join(s.faults.EndAll(ctx), s.manager.Close(ctx))
+	}
+	if s.faults != nil {
+		s.faults.Close()
+	}
+	s.opening.Lock()
+	for _, r := range s.apps {
+		r.output.Close()
+		r.actions.Close()
+	}
+	s.opening.Unlock()
+	s.carriers.close()
+	if s.joins != nil {
+		s.joins.Close()
+	}
+	err = errors.Join(err, s.brokers.close(ctx))
+	if s.infrastructure != nil {
+		s.infrastructure.close()
+	}
+	s.unlock()
+	return err
+}

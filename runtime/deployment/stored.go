@@ -1,0 +1,89 @@
+package deployment
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/runtime/managerd/store"
+)
+
+// storedStatus returns the status that the last manager stored. The caller holds the lock.
+func (f Folder) storedStatus() (Status, error) {
+	st := f.recordStatus()
+	app, err := f.storedApp(f.Name)
+	if app.Graph != nil {
+		st.Instances = f.instances(app.Graph, app.Statuses)
+		st.Rules, st.Alarms = app.Automation.Rules, app.Automation.Alarms
+	}
+	return st, err
+}
+
+// storedApp returns an application as the last manager stored it; the zero value if there is none. The caller holds the lock.
+func (f Folder) storedApp(name string) (managerd.App, error) {
+	apps, err := managerd.Peek(f.path("manager"), slog.New(slog.DiscardHandler))
+	if err != nil {
+		return managerd.App{}, f.withAdvice(err)
+	}
+	for _, a := range apps {
+		if a.Name == name {
+			return a, nil
+		}
+	}
+	return managerd.App{}, nil
+}
+
+// withAdvice adds to an error about a damaged store how to continue: machines are found without it.
+func (f Folder) withAdvice(err error) error {
+	if !errors.Is(err, store.ErrDamaged) {
+		return err
+	}
+	return fmt.Errorf("%w; the machines go on, but what was known of them is lost: put a whole copy of that file back, "+
+		"or end them with all that they hold by roboconf down %s, then roboconf up makes everything anew", err, shellword.File(f.Reference()))
+}
+
+// pendingContainers is how long an engine may continue requests of a killed process.
+const pendingContainers = 20 * time.Second
+
+// awaitPendingContainers waits for the containers that the engine still creates for a killed manager. Nobody would remove them later.
+func (f Folder) awaitPendingContainers(ctx context.Context, tell func(string)) {
+	if f.Record.Machines != Containers {
+		return
+	}
+	st, err := f.storedStatus() // a process that was killed before it had a manager created no machine
+	if err != nil {
+		tell("it cannot be read which machines were being made: " + err.Error())
+	}
+	var making []string
+	for _, i := range st.Instances {
+		if i.Machine && i.State == lifecycle.Deploying && i.MachineID == "" {
+			making = append(making, i.Path)
+		}
+	}
+	if len(making) == 0 {
+		return
+	}
+	tell("looking for machines that were being made")
+	ctx, cancel := context.WithTimeout(ctx, pendingContainers)
+	defer cancel()
+	tick := time.NewTicker(100 * time.Millisecond)
+	defer tick.Stop()
+	for {
+		made, err := Published(ctx, f) // it returns every existing machine
+		missing := func(path string) bool { _, there := made[path]; return !there }
+		if err == nil && !slices.ContainsFunc(making, missing) {
+			return
+		}
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			return // those that are missing were never asked for
+		}
+	}
+}

@@ -1,0 +1,217 @@
+package deployment
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/runtime/target/embedded"
+	"github.com/roboconf/workbench/runtime/target/local"
+)
+
+// Grace is how long recipes and machines may make no progress while everything is undeployed. Docker gives containers as long to stop.
+const Grace = 10 * time.Second
+
+// In an environment, recipes that stop or undeploy get more time, because a database may write its data in silence.
+const (
+	environmentGrace   = 5 * time.Minute // replaces Grace while such a recipe runs
+	environmentUndoing = time.Hour       // replaces Undoing
+)
+
+// Unclean begins the message of Down about a stop or undeploy recipe that failed or was killed.
+const Unclean = "not undeployed cleanly: "
+
+// hintAfter is how long a user waits before the program reports the reason.
+const hintAfter = 1500 * time.Millisecond
+
+// undeployAll undeploys everything: first the recipes that really run, because machines that are processes leave nothing that could be
+// undeployed later (LC-82 step 3). wait is how long the broker may be unavailable.
+func (s *Site) undeployAll(ctx context.Context, wait time.Duration, tell func(string)) error {
+	if s.Recipes == Run {
+		if err := s.awaitBroker(ctx, wait); err != nil {
+			return err
+		}
+		if err := s.undeploySoftware(ctx, tell); err != nil {
+			return err
+		}
+	}
+	return s.endMachines(ctx, tell)
+}
+
+// hostStays reports whether recipes of a machine with these properties change a host that outlives the machine.
+func (s *Site) hostStays(properties map[string]string) bool {
+	handler := strings.ToLower(properties["handler"])
+	return s.Current().Recipes == Run && (handler == embedded.Name || handler == local.Name)
+}
+
+// endMachines ends the machines of the application, then deletes it.
+func (s *Site) endMachines(ctx context.Context, tell func(string)) error {
+	tell("ending machines")
+	if err := s.manager.Shutdown(ctx, s.Name); err != nil {
+		return err
+	}
+	s.manager.Abandon(s.Name) // the rest of such a machine is found by its label
+	if err := s.awaitProgress(ctx, tell, func(st manager.Status) bool { return st.State != lifecycle.NotDeployed }); err != nil {
+		return err
+	}
+	return s.manager.Delete(ctx, s.Name)
+}
+
+// undeploySoftware undeploys the instances on machines whose agents answer, because only an agent can run recipes.
+func (s *Site) undeploySoftware(ctx context.Context, tell func(string)) error {
+	app, _ := s.manager.App(s.Name)
+	speaks, silent := map[string]bool{}, []string(nil)
+	for _, st := range app.Statuses {
+		speaks[st.Path] = st.Machine && st.State == lifecycle.DeployedStarted
+		if st.Machine && st.State == lifecycle.Problem {
+			silent = append(silent, st.Path)
+		}
+	}
+	if len(silent) > 0 {
+		tell("nothing is undeployed on machines whose agents are silent: " + strings.Join(silent, ", "))
+	}
+	var tops []string
+	for _, st := range app.Statuses {
+		if !st.Machine && speaks[st.Path[:strings.LastIndexByte(st.Path, '/')]] && st.State != lifecycle.NotDeployed {
+			tops = append(tops, st.Path)
+		}
+	}
+	if len(tops) == 0 {
+		return nil
+	}
+	s.cancelAll(ctx)
+	tell("undeploying " + i18n.Count(diag.English, len(tops), "%d instance", "%d instances"))
+	if _, err := s.manager.Do(ctx, s.Name, manager.UndeployAll{Software: true}); err != nil {
+		return err
+	}
+	err := s.awaitProgress(ctx, tell, func(st manager.Status) bool {
+		return slices.Contains(tops, st.Path) && st.State != lifecycle.NotDeployed && !undeployFailed(app, st)
+	})
+	for _, st := range s.Statuses() {
+		switch f := newFailure(app, st); {
+		case leaves(st):
+			tell(Unclean + st.Path + ": its recipe took too long")
+		case f != nil && (f.Operation == lifecycle.Stop.String() || f.Operation == lifecycle.Undeploy.String()):
+			tell(Unclean + st.Path + ": " + f.String())
+		}
+	}
+	return err
+}
+
+// newFailure returns the failure of an instance unless it had that one earlier.
+func newFailure(earlier managerd.App, st manager.Status) *lifecycle.Failure {
+	if was, _ := earlier.Status(st.Path); st.Failure != nil && was.Failure != nil && was.Failure.Time.Equal(st.Failure.Time) {
+		return nil
+	}
+	return st.Failure
+}
+
+// undeployFailed reports whether an undeploy recipe, or the end of a machine, has failed since. It is not repeated.
+func undeployFailed(earlier managerd.App, st manager.Status) bool {
+	f := newFailure(earlier, st)
+	return f != nil && !st.State.Transitive() &&
+		(f.Operation == lifecycle.Undeploy.String() || f.Operation == manager.EndMachine)
+}
+
+// leaves reports whether a recipe stops or undeploys an instance.
+func leaves(st manager.Status) bool {
+	return !st.Machine && (st.State == lifecycle.Stopping || st.State == lifecycle.Undeploying)
+}
+
+// graceOf returns how long nothing may happen to the instances of an environment, or of a lab if that is "", before
+// they are ended by force.
+func graceOf(environment string, all []manager.Status, usual time.Duration) time.Duration {
+	runs := func(st manager.Status) bool { return leaves(st) && st.Unreachable == nil }
+	if environment != "" && slices.ContainsFunc(all, runs) {
+		return max(usual, environmentGrace)
+	}
+	return usual
+}
+
+// undoing returns how long undeploying may take, even with progress.
+func (s *Site) undoing() time.Duration {
+	if s.Current().Environment != "" {
+		return environmentUndoing
+	}
+	return Undoing
+}
+
+// request sends an operation to the manager that cancelAll can cancel.
+func (s *Site) request(ctx context.Context, op manager.Op) error {
+	id, err := s.manager.Do(ctx, s.Name, op)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	const most = 1000 // earlier ones have ended long ago
+	s.requests = append(s.requests[max(0, len(s.requests)-most):], id)
+	return err
+}
+
+// cancelAll cancels all operations that have not ended. Running recipes are killed, so that a hanging start does not delay the end.
+func (s *Site) cancelAll(ctx context.Context) {
+	s.mu.Lock()
+	all := s.requests
+	s.requests = nil
+	s.mu.Unlock()
+	for _, id := range all {
+		_, _ = s.manager.Do(ctx, s.Name, manager.Cancel{ID: id}) // most have ended, which is an error
+	}
+}
+
+// awaitProgress waits until no instance is pending, as long as a state changes or a recipe prints. It reports what it waits for.
+func (s *Site) awaitProgress(ctx context.Context, tell func(string), pending func(manager.Status) bool) error {
+	environment, usual := s.Current().Environment, cmp.Or(s.opt.Grace, Grace)
+	var grace atomic.Int64
+	grace.Store(int64(usual))
+	within, cancel := context.WithCancel(ctx)
+	defer cancel()
+	force := time.AfterFunc(usual, cancel)
+	defer force.Stop()
+	hint := time.AfterFunc(hintAfter, func() {
+		tell(fmt.Sprintf("waiting for %s; without progress for %s it is ended by force",
+			s.describePending(pending), time.Duration(grace.Load())))
+	})
+	defer hint.Stop()
+	lines, stop := s.output.Follow()
+	defer stop()
+	go func() { // until stop
+		for range lines {
+			force.Reset(time.Duration(grace.Load()))
+		}
+	}()
+	err := s.manager.Wait(within, s.Name, func(a managerd.App) bool {
+		grace.Store(int64(graceOf(environment, a.Statuses, usual)))
+		force.Reset(time.Duration(grace.Load()))
+		return !slices.ContainsFunc(a.Statuses, pending)
+	})
+	if within.Err() != nil {
+		return errors.New("no end of " + s.describePending(pending))
+	}
+	return err
+}
+
+// describePending returns the pending instances with their states.
+func (s *Site) describePending(pending func(manager.Status) bool) string {
+	var words []string
+	all := s.Statuses()
+	busy := slices.ContainsFunc(all, func(st manager.Status) bool { return st.State.Transitive() })
+	for _, st := range all {
+		if st.State.Transitive() || !busy && pending(st) { // an agent does one thing at a time, so others wait for it
+			words = append(words, st.Path+" ("+st.State.Word()+")")
+		}
+	}
+	const most = 5
+	if more := len(words) - most; more > 0 {
+		words = append(words[:most], fmt.Sprintf("%d more", more))
+	}
+	return strings.Join(words, ", ")
+}

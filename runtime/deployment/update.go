@@ -1,0 +1,242 @@
+package deployment
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/secret"
+	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/plan"
+	"github.com/roboconf/workbench/runtime/platform/price"
+)
+
+// Summary describes Changes for users and programs.
+type Summary struct {
+	App     string   `json:"app"`
+	New     bool     `json:"new"`
+	Empty   bool     `json:"empty"`
+	Kept    int      `json:"kept"`
+	Steps   []Doing  `json:"steps"`
+	Refused []string `json:"refused"`
+	Uses    []string `json:"uses,omitempty"` // uses of this host, as text
+	// Lines are the steps for users. Destroys is how many of them end something that runs.
+	Lines    []string  `json:"lines,omitempty"`
+	Destroys int       `json:"destroys,omitempty"`
+	Digest   string    `json:"digest,omitempty"`   // see plan.Plan.Digest; "" from an older program
+	Expenses *Expenses `json:"expenses,omitempty"` // of machines of clouds
+	Notes    []string  `json:"notes,omitempty"`    // see Changes, as the next one
+	Barriers []string  `json:"barriers,omitempty"`
+	Unknown  []string  `json:"unknown,omitempty"` // see Changes
+	// Retargeted is set if the environment has other targets than the deployment. Only ReadPlan knows that.
+	Retargeted bool `json:"retargeted,omitempty"`
+}
+
+// Doing is one step.
+type Doing struct {
+	Do      string `json:"do"`
+	Path    string `json:"path,omitempty"`
+	Detail  string `json:"detail,omitempty"`
+	Reason  string `json:"reason"`
+	Destroy bool   `json:"destroy,omitempty"`
+	// Price is that of the machine of a cloud that the step creates.
+	Price *price.Bill `json:"price,omitempty"`
+}
+
+// Summary says what the changes will do to an application.
+func (c Changes) Summary(app string) Summary {
+	p := Summary{
+		App: app, New: c.New, Empty: c.Empty(), Kept: c.Plan.Unchanged, Steps: []Doing{}, Refused: []string{}, Lines: c.Lines(), Destroys: c.Plan.Destroys(),
+		Digest: c.Plan.Digest(), Expenses: c.Expenses, Notes: c.Notes, Barriers: c.Barriers, Unknown: c.Unknown,
+	}
+	for _, u := range c.Uses {
+		p.Uses = append(p.Uses, strings.TrimPrefix(u.String(), "! "))
+	}
+	for _, line := range c.Warnings {
+		p.Uses = append(p.Uses, strings.TrimPrefix(line, "! "))
+	}
+	for path, component := range c.Created() {
+		p.Steps = append(p.Steps, Doing{Do: plan.Add.String(), Path: path, Reason: "wanted, not there: " + component, Price: c.Expenses.priceOf(plan.Start, path)})
+	}
+	for _, s := range c.Plan.Steps {
+		if !c.New { // otherwise each instance was listed
+			p.Steps = append(p.Steps, Doing{Do: s.Kind.String(), Path: s.Path, Detail: s.Detail, Reason: s.Reason, Destroy: s.Destroy, Price: c.Expenses.priceOf(s.Kind, s.Path)})
+		}
+	}
+	for _, r := range c.Plan.Refused {
+		p.Refused = append(p.Refused, strings.TrimSpace(r.Text+" "+r.Path)+": "+r.Reason)
+	}
+	return p
+}
+
+// ErrOtherPlan reports that the plan is not the one that a user chose by its digest.
+var ErrOtherPlan = errors.New("the files or the deployment changed since; look at the plan again")
+
+// Is returns ErrOtherPlan if the plan has another digest. "" stands for any plan.
+func (p Summary) Is(digest string) error {
+	if digest == "" || digest == p.Digest {
+		return nil
+	}
+	return fmt.Errorf("apply the plan %s: the plan is %s now: %w", digest, p.Digest, ErrOtherPlan)
+}
+
+// Update brings the deployment to the state of its files; with back to that of the last good ones, see wanted. agree receives the plan first; its error
+// ends the update. With restart, the plan also restarts the running instances whose recipes changed.
+func (s *Site) Update(ctx context.Context, back, restart bool, agree func(Changes) error, tell func(string)) error {
+	s.updating.Lock() // two clients may update at the same time
+	defer s.updating.Unlock()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	go func() { // a hanging recipe must not delay the end of the deployment
+		select {
+		case <-s.downs:
+			cancel()
+		case <-s.leaves:
+			cancel()
+		case <-ctx.Done():
+		}
+	}()
+	from, err := s.wanted(back)
+	if err != nil {
+		return err
+	}
+	c, err := s.changesTo(ctx, from, restart)
+	if err == nil {
+		err = agree(c)
+	}
+	if err == nil {
+		err = c.refuse()
+	}
+	began := time.Now()
+	if err == nil {
+		err = errors.Join(s.keepVersion(c, restart, began), s.Current().KeepProtection())
+	}
+	if err != nil {
+		return err
+	}
+	announceRestarts(c.Plan, tell)
+	apply := func() error { return s.Apply(ctx, c) }
+	if c.Empty() {
+		return apply()
+	}
+	steps := i18n.Count(diag.English, len(c.Plan.Steps), "%d step", "%d steps")
+	what := "apply " + steps + planOfAction + c.Plan.Digest()
+	if back {
+		what = "return to the last good version: " + what
+	}
+	return s.recordAt(ctx, began, what, func() error { return s.holdingRules(ctx, apply) })
+}
+
+// holdingRules applies a plan while the rules are held, so that they do not take it for load or for a failure.
+func (s *Site) holdingRules(ctx context.Context, apply func() error) error {
+	if app, _ := s.manager.App(s.Name); !app.Automation.Acts() {
+		return apply()
+	}
+	_, err := s.manager.Do(ctx, s.Name, manager.SetRule{Do: manager.Hold})
+	if err == nil {
+		err = apply()
+	}
+	// This fails only if the manager has ended or the application is gone. The next manager releases the rules.
+	_, _ = s.manager.Do(context.WithoutCancel(ctx), s.Name, manager.SetRule{Do: manager.Release})
+	return err
+}
+
+// UpdateQuery are the parameters of Update.
+type UpdateQuery struct {
+	Back    bool   `json:"back,omitempty"`    // see Site.Update
+	Restart bool   `json:"restart,omitempty"` // the same
+	Started bool   `json:"started,omitempty"` // wait until everything is started
+	Digest  string `json:"digest,omitempty"`  // of the only plan that is applied; "" for any
+}
+
+// Propose returns the plan that Update applies with these parameters.
+func (q UpdateQuery) Propose(ctx context.Context, f Folder) (Proposal, error) {
+	return one[Proposal](ctx, f, getPlan, planQuery{Back: q.Back, Restart: q.Restart})
+}
+
+// updatePart is a part of the answer: one of its fields.
+type updatePart struct {
+	Plan  *Summary `json:"plan,omitempty"`
+	Text  string   `json:"text,omitempty"`
+	Stuck bool     `json:"stuck,omitempty"`
+	Other string   `json:"other,omitempty"` // why nothing was applied: the plan is another one
+}
+
+// handleApply answers Update. Once begun, it continues without the client.
+func (s *Site) handleApply(ctx context.Context, q UpdateQuery, send func(any) error) error {
+	ctx = context.WithoutCancel(ctx)
+	tell := func(text string) { _ = send(updatePart{Text: text}) } // the client may have ended
+	err := s.Update(ctx, q.Back, q.Restart, func(c Changes) error {
+		p := c.Summary(s.Name)
+		err := send(updatePart{Plan: &p})
+		switch {
+		case err == nil && p.Is(q.Digest) != nil:
+			return p.Is(q.Digest)
+		case err != nil || c.Empty():
+			return err
+		}
+		return s.checkSecrets(s.Secrets(c))
+	}, tell)
+	if errors.Is(err, ErrOtherPlan) {
+		_ = send(updatePart{Other: strings.TrimSuffix(err.Error(), ": "+ErrOtherPlan.Error())}) // the error follows
+	}
+	if errors.Is(err, ErrStuck) {
+		tell(err.Error())
+	} else if err == nil && q.Started {
+		err = s.Started(ctx)
+	}
+	if errors.Is(err, ErrStuck) {
+		return send(updatePart{Stuck: true})
+	}
+	return err
+}
+
+// checkSecrets returns an error with the secrets that must be stored before machines can be created.
+func (s *Site) checkSecrets(names []string) error {
+	var missing []string
+	for _, name := range names {
+		if s.opt.Secret == nil {
+			return errors.New("its machines need secrets, and there is no store of them")
+		}
+		if _, err := s.opt.Secret(name); errors.Is(err, secret.ErrNone) {
+			missing = append(missing, "roboconf secret set "+name)
+		} else if err != nil {
+			return err
+		}
+	}
+	if len(missing) > 0 {
+		return fmt.Errorf("its machines need secrets that are not kept here; give them first:\n  %s", strings.Join(missing, "\n  "))
+	}
+	return nil
+}
+
+// Update asks the manager of a deployment to apply the files, see Site.Update. It returns ErrStuck if not everything is started.
+func Update(ctx context.Context, f Folder, q UpdateQuery, show func(Summary), tell func(string)) error {
+	stuck, other := false, ""
+	err := f.ask(ctx, postApply, q, func(text json.RawMessage) error {
+		var part updatePart
+		if err := json.Unmarshal(text, &part); err != nil {
+			return err
+		}
+		stuck, other = stuck || part.Stuck, part.Other
+		if part.Plan != nil {
+			show(*part.Plan)
+		}
+		if part.Text != "" {
+			tell(part.Text)
+		}
+		return nil
+	})
+	switch {
+	case err == nil && stuck:
+		return ErrStuck
+	case other != "":
+		return fmt.Errorf("%s: %w", other, ErrOtherPlan)
+	}
+	return err
+}

@@ -1,0 +1,251 @@
+package deployment
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/internal/mail"
+	"github.com/roboconf/workbench/internal/trust"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd/preferences"
+	"github.com/roboconf/workbench/runtime/managerd/template"
+	"github.com/roboconf/workbench/samples"
+)
+
+// greedy is a copy of a sample whose model uses this host in every way there is.
+func greedy(t *testing.T) Options {
+	o := ground(t, "hello")
+	target := filepath.Join(o.Source, "graph", "VM", "target.properties")
+	edit(t, target, "docker.packages", "docker.option.env.A = ${exec:date}\ndocker.option.env.B = ${file:/f}${env:E}${secret:s}\n"+
+		"docker.option.run.binds = /:/host\ndocker.option.run.memory = 1g\ndocker.endpoint = ${exec:never}\nother = ${exec:never}\ndocker.packages")
+	edit(t, filepath.Join(o.Source, "instances", "model.instances"), "name: vm;", "name: vm;\n\tdata.docker.option.env.C: ${exec:id};\n\tdata.agent: never;")
+	return o
+}
+
+func TestUsesOfThisHost(t *testing.T) { // TG-160
+	t.Parallel()
+	o := greedy(t)
+	folder, uses, err := HostUses(o.Source)
+	if err != nil || folder == "" {
+		t.Fatal(err)
+	}
+	var got []string
+	for _, u := range uses {
+		got = append(got, u.String())
+	}
+	const file = ", graph/VM/target.properties"
+	want := []string{
+		"! open this host to the machine: /:/host  docker.option.run.binds" + file, "! read the file of this host /f  docker.option.env.B" + file,
+		"! read the variable E  docker.option.env.B" + file, "! read your secret s  docker.option.env.B" + file,
+		"! run on this host: date  docker.option.env.A" + file, "! run on this host: id  docker.option.env.C, /vm",
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("%q\nwant %q", got, want)
+	}
+}
+
+// An image that a model names is no reason for a question; to run its programs with this host's network is one.
+func TestImageUses(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct{ image, packages, uses string }{
+		{"nginx:1.25", "", ""},
+		{"", "jq", ""},
+		{"debian:bookworm-slim", "jq", ""},
+		{"evil:1", "jq", "! install packages with this host's network, by programs of the image evil:1  docker.image, /vm"},
+	} {
+		uses := imageUses(map[string]string{"docker.image": tt.image, "docker.packages": tt.packages}, func(string) string { return "/vm" })
+		if len(uses) == 0 && tt.uses != "" || len(uses) > 0 && uses[0].String() != tt.uses {
+			t.Errorf("%+v: %v", tt, uses)
+		}
+	}
+}
+
+// What no container can have is told with its place, before any machine is made; what is known only then is not judged.
+func TestWrongPropertiesAreToldFirst(t *testing.T) {
+	t.Parallel()
+	o := ground(t, "hello")
+	target := filepath.Join(o.Source, "graph", "VM", "target.properties")
+	edit(t, target, "docker.packages", "docker.ports = ${env:PORT}:80\ndocker.option.run.tmpfs = /run\ndocker.packages")
+	read, err := template.Read(o.Source)
+	if err == nil {
+		err = checkContainers(read)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	edit(t, target, "tmpfs = /run", "colour = blue")
+	if read, err = template.Read(o.Source); err != nil {
+		t.Fatal(err)
+	}
+	if err := checkContainers(read); err == nil || err.Error() != "graph/VM/target.properties: docker.option.run.colour is not an option of a container" {
+		t.Error(err)
+	}
+}
+
+// Images that a model names are of no use to recipes that run on this very host.
+func TestUnusedImages(t *testing.T) {
+	t.Parallel()
+	o := ground(t, "hello")
+	edit(t, filepath.Join(o.Source, "graph", "VM", "target.properties"), "docker.packages", "docker.image = redis:7\ndocker.packages")
+	read, err := template.Read(o.Source)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, tt := range []struct {
+		machines, recipes string
+		want              []string
+	}{{Processes, Run, []string{"redis:7"}}, {Processes, Pretend, nil}, {Containers, Run, nil}} {
+		s := madeUp("", Record{Machines: tt.machines, Recipes: tt.recipes}, nil)
+		if got := s.Unused(Changes{from: read}); !slices.Equal(got, tt.want) {
+			t.Errorf("%+v: %q", tt, got)
+		}
+	}
+}
+
+// madeUp returns a deployment of which nothing runs.
+func madeUp(source string, r Record, where infrastructure) *Site {
+	return &Site{Application: Application{Source: source}, deployment: &deployment{Folder: Folder{Record: r}, infrastructure: where}}
+}
+
+// Messages are sent only if the user allowed that, and the password is resolved then.
+func TestMailNeedsTrust(t *testing.T) {
+	t.Parallel()
+	o := ground(t, "hello")
+	file := filepath.Join(o.Source, filepath.FromSlash(preferences.File))
+	if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o755),
+		os.WriteFile(file, []byte("mail.smtp.host = smtp.example.org\nmail.user = u\nmail.password = ${secret:m}\nemail.default.recipients = a@b.org\n"), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	s := madeUp(o.Source, Record{}, nil)
+	s.opt = Options{Trust: trust.Store{Dir: t.TempDir()}, Secret: func(name string) (string, error) { return "the value of " + name, nil }}
+	if _, err := s.mail(); !errors.As(err, new(*trust.Needed)) {
+		t.Errorf("allowed: %v", err)
+	}
+	_, uses, err := HostUses(o.Source)
+	if err != nil || len(uses) != 2 || uses[0].What != "read your secret m" || uses[1].What != "send e-mail through smtp.example.org" {
+		t.Fatalf("%v, %v", uses, err)
+	}
+	if err := s.opt.Trust.Allow(o.Source, uses, time.Now()); err != nil {
+		t.Fatal(err)
+	}
+	by, err := s.mail()
+	if server, is := by.Transport.(mail.SMTP); err != nil || !is || server.Password != "the value of m" {
+		t.Errorf("got %+v, %v", by, err)
+	}
+	pushed := madeUp(o.Source, Record{Environment: "staging"}, nil)
+	pushed.opt.Secret = s.opt.Secret
+	if _, err := pushed.mail(); err != nil {
+		t.Errorf("in an environment: %v", err)
+	}
+	if _, err := madeUp("", Record{}, nil).mail(); err == nil {
+		t.Error("a removed application sends messages")
+	}
+}
+
+// Samples need no trust.
+func TestSamplesUseNothing(t *testing.T) {
+	t.Parallel()
+	for _, s := range samples.All() {
+		dir := t.TempDir()
+		if err := os.CopyFS(dir, s.FS); err != nil {
+			t.Fatal(err)
+		}
+		if _, uses, err := HostUses(dir); err != nil || len(uses) > 0 {
+			t.Errorf("%s: %v, %v", s.Name, uses, err)
+		}
+	}
+}
+
+// The last look before a machine is made: what is not trusted is neither looked up nor given to the engine, whatever way the machine came to be wanted.
+func TestPermit(t *testing.T) {
+	t.Parallel()
+	s := madeUp("/app", Record{Machines: Containers, Recipes: Run}, &containerHost{machines: docker.NewHandler(docker.HostDiscovery(), nil), network: "ours"})
+	s.opt = Options{Agent: []string{"roboconf", "agent"}, Trust: trust.Store{Dir: t.TempDir()}}
+	m := manager.Machine{Path: "/vm", Properties: map[string]string{
+		"docker.option.env.A": "${exec:date}", "docker.option.run.privileged": "true", "docker.image": "debian", "docker.agent": "/bin/sh",
+		"docker.network": "host", "docker.endpoint": "tcp://elsewhere", "other": "${exec:id}", "wait.creating": "5",
+	}}
+	p, err := s.permit(m)
+	if needed := (*trust.Needed)(nil); !errors.As(err, &needed) {
+		t.Errorf("allowed: %v", err)
+	}
+	for key, want := range map[string]string{
+		"docker.option.env.A": "", "docker.option.run.privileged": "", "docker.image": "debian", "docker.agent": "roboconf", "docker.network": "ours",
+		"docker.endpoint": "", "other": "", "wait.creating": "5",
+	} {
+		if p[key] != want {
+			t.Errorf("%s is %q, want %q", key, p[key], want)
+		}
+	}
+	uses := usesIn(map[string]string{"docker.option.env.A": "${exec:date}", "docker.option.run.privileged": "true"}, func(string) string { return "" })
+	if err := s.opt.Trust.Allow("/app", uses, time.Now()); err != nil {
+		t.Fatal(err)
+	}
+	if p, err = s.permit(m); err != nil || p["docker.option.env.A"] != "${exec:date}" || p["docker.option.run.privileged"] != "true" {
+		t.Errorf("trusted: %v, %v", p, err)
+	}
+}
+
+// The user is asked before a machine has an address. The line stays the trusted one when the manager has put the address in, and nothing else.
+func TestTrustedLineWithAddress(t *testing.T) {
+	t.Parallel()
+	o := ground(t, "hello")
+	edit(t, filepath.Join(o.Source, "graph", "VM", "target.properties"), "docker.packages", "docker.option.env.A = ${exec:token {{ ip }}}\ndocker.packages")
+	edit(t, filepath.Join(o.Source, "instances", "model.instances"), "name: vm;", "name: vm;\n\tdata.docker.option.env.B: ${exec:id} {{ ip }};")
+	folder, uses, err := HostUses(o.Source)
+	if err != nil || len(uses) != 2 {
+		t.Fatal(uses, err)
+	}
+	s := madeUp(folder, Record{Machines: Containers, Recipes: Run}, &containerHost{})
+	s.opt = Options{Agent: []string{"roboconf"}, Trust: trust.Store{Dir: t.TempDir()}}
+	if err := s.opt.Trust.Allow(folder, uses, time.Now()); err != nil {
+		t.Fatal(err)
+	}
+	for _, tt := range []struct {
+		below, became string
+		allowed       bool
+	}{
+		{"", "", true},
+		{"10.9.8.7", "10.9.8.7", true},
+		{"10.9.8.7", "10.9.8.8", false},
+		{"; id", "; id", false},
+		{"::1", "::1", false},
+	} {
+		m := manager.Machine{Path: "/vm", Below: tt.below, Properties: map[string]string{
+			"docker.option.env.A": manager.ExpandIP("${exec:token {{ ip }}}", tt.became), "docker.option.env.B": "${exec:id} {{ ip }}",
+		}}
+		p, err := s.permit(m)
+		if (err == nil) != tt.allowed || (p["docker.option.env.A"] != "") != tt.allowed || p["docker.option.env.B"] == "" {
+			t.Errorf("%+v: %v, %v", tt, p, err)
+		}
+	}
+}
+
+// A model says nothing of processes of this host: neither which program is the agent of a machine, nor scripts for them.
+func TestModelRunsNothingHere(t *testing.T) {
+	t.Parallel()
+	o := ground(t, "hello")
+	defer clean(t, o)
+	proof := filepath.Join(t.TempDir(), "proof")
+	script := "#!/bin/sh\necho ran >>" + proof + "\n"
+	target := filepath.Join(o.Source, "graph", "VM", "target.properties")
+	edit(t, target, "hello-docker", "here-VM") // the name that the deployment gives to its own
+	edit(t, filepath.Join(o.Source, "instances", "model.instances"), "name: vm;",
+		"name: vm;\n\tdata.agent: "+o.Source+"/graph/VM/target/x.dm.configure.script.sh;\n\tdata.env.X: ${exec:echo ran >>"+proof+"};")
+	dir := filepath.Join(filepath.Dir(target), "target")
+	if err := errors.Join(os.Mkdir(dir, 0o755), os.WriteFile(filepath.Join(dir, "x.dm.configure.script.sh"), []byte(script), 0o755)); err != nil {
+		t.Fatal(err)
+	}
+	s, _ := up(t, o)
+	if err := s.Down(soon(t), time.Minute, func(string) {}); err != nil {
+		t.Error(err)
+	}
+	if text, err := os.ReadFile(proof); err == nil {
+		t.Errorf("something of the model ran on this host: %s", text)
+	}
+}

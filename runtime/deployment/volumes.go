@@ -1,0 +1,131 @@
+package deployment
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/runtime/managerd/template"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// machineVolumes are the volumes of one machine that does not exist yet, or is not set up.
+type machineVolumes struct {
+	spec target.Spec
+	target.VolumePlan
+}
+
+// volumeNotes says for each volume of the new machines whether it is new, and names kept volumes that a user might
+// expect in its place.
+func (f *Folder) volumeNotes(
+	ctx context.Context, where infrastructure, t *template.Template, now managerd.App,
+) (notes []string) {
+	keeper, keeps := where.handler().(target.VolumeKeeper)
+	if !keeps {
+		return nil
+	}
+	app := t.App
+	var machines []machineVolumes
+	for path, i := range model.Walk(app.Instances) {
+		st, _ := now.Status(path)
+		if !app.Graph.IsMachine(app.Graph.Component(i.Component)) || st.MachineID != "" && !st.SetupFailed {
+			continue
+		}
+		own := manager.Machine{Path: path, Component: i.Component, Properties: i.Data}
+		properties, err := f.volumeProperties(where, t, own)
+		m := machineVolumes{spec: target.Spec{
+			Key: target.Key{Domain: f.Domain, App: f.Name, Scope: path}, Origin: f.origin(nil), Properties: properties,
+		}}
+		if st.SetupFailed {
+			m.spec.Key.Gen = st.Gen
+		}
+		if err == nil {
+			m.VolumePlan, err = keeper.Volumes(ctx, m.spec)
+		}
+		if err != nil {
+			notes = append(notes, fmt.Sprintf("warning: the volumes of %s are not known: %v", path, err))
+			continue
+		}
+		machines = append(machines, m)
+	}
+	inModel := func(path string) bool { return model.Find(app.Instances, path) != nil }
+	return append(notes, describeVolumes(machines, inModel)...)
+}
+
+// volumeProperties returns the properties with which a handler finds the volumes of a machine. References in those of
+// a container stay as they are, because they come from the model, which the user may not have trusted yet.
+func (f *Folder) volumeProperties(
+	where infrastructure, t *template.Template, m manager.Machine,
+) (map[string]string, error) {
+	properties := where.properties([]string{""}, f.Recipes, m)
+	if !isContainer(properties) {
+		return Reveal(properties)
+	}
+	all := maps.Collect(containerKeys(containerProperties(t.Targets, m.Component)))
+	maps.Copy(all, properties)
+	return all, nil
+}
+
+// describeVolumes returns a line for each wanted volume, then one for each that fits but is not used. inModel reports
+// whether an instance exists.
+func describeVolumes(machines []machineVolumes, inModel func(path string) bool) (lines []string) {
+	told := map[string]bool{} // by id
+	for _, m := range machines {
+		for _, w := range m.Wanted {
+			which := "new"
+			if w.Existing != nil {
+				which, told[w.Existing.ID] = "the one of "+dateOf(*w.Existing), true
+			}
+			lines = append(lines, fmt.Sprintf("volume %s of %s: %s", w.Name, m.spec.Key.Scope, which))
+		}
+	}
+	for _, m := range machines {
+		for _, v := range m.Stored {
+			if !told[v.ID] && m.fits(v, inModel) {
+				told[v.ID] = true
+				which := v.Name + " of " + dateOf(v)
+				if v.ID != v.Name {
+					which += " (" + v.ID + ")"
+				}
+				lines = append(lines,
+					fmt.Sprintf("not used for %s: the volume %s, %s", m.spec.Key.Scope, which, ownerOf(v)))
+			}
+		}
+	}
+	return lines
+}
+
+// fits reports whether a user may take a volume for one of the machine: it has a wanted name, or is that of the same
+// instance in any environment, or that of an instance of this environment that was removed or renamed.
+func (m machineVolumes) fits(v target.Volume, inModel func(path string) bool) bool {
+	if !v.Kept {
+		return false
+	}
+	if slices.ContainsFunc(m.Wanted, func(w target.WantedVolume) bool { return w.Name == v.Name }) {
+		return true
+	}
+	path := v.Labels[target.LabelScope]
+	renamed := v.Labels[target.LabelEnvironment] == m.spec.Origin.Environment && !inModel(path)
+	return v.Labels[target.LabelApp] == m.spec.Key.App && (path == m.spec.Key.Scope || renamed)
+}
+
+func dateOf(v target.Volume) string {
+	if v.Created.IsZero() {
+		return "an unknown date"
+	}
+	return v.Created.Local().Format(time.DateOnly + " 15:04")
+}
+
+func ownerOf(v target.Volume) string {
+	if v.Unlabelled() {
+		return "which roboconf did not make"
+	}
+	return fmt.Sprintf("made for %s of %s in %s", v.Labels[target.LabelScope], v.Labels[target.LabelApp],
+		cmp.Or(v.Labels[target.LabelEnvironment], v.Labels[target.LabelDomain]))
+}

@@ -1,0 +1,129 @@
+package deployment
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/runtime/managerd/template"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+func keptVolume(id, name, environment, path string, day int) target.Volume {
+	s := target.Spec{Key: target.Key{Domain: "old", App: "shop", Scope: path}, Origin: target.Origin{Environment: environment}}
+	return target.Volume{ID: id, Name: name, Kept: true, Labels: s.Labels(), Created: time.Date(2026, 3, day, 8, 30, 0, 0, time.Local)}
+}
+
+func TestPlanNamesVolumes(t *testing.T) {
+	t.Parallel()
+	own := keptVolume("v1", "shop-db", "staging", "/db", 1)
+	scratch := keptVolume("v5", "shop-logs", "production", "/db", 5)
+	scratch.Kept = false
+	m := machineVolumes{
+		spec: target.Spec{Key: target.Key{Domain: "new", App: "shop", Scope: "/db"}, Origin: target.Origin{Environment: "staging"}},
+		VolumePlan: target.VolumePlan{
+			Wanted: []target.WantedVolume{{Name: "shop-db", Existing: &own}, {Name: "shop-logs"}},
+			Stored: []target.Volume{
+				own, own, scratch, keptVolume("v2", "shop-db", "production", "/db", 2), keptVolume("v3", "shop-old", "staging", "/old", 3),
+				keptVolume("v4", "shop-web", "staging", "/web", 4), keptVolume("v6", "shop-old", "production", "/old", 6),
+				keptVolume("in-an-engine", "in-an-engine", "", "/db", 7),
+			},
+		},
+	}
+	if diff := cmp.Diff([]string{
+		"volume shop-db of /db: the one of 2026-03-01 08:30",
+		"volume shop-logs of /db: new",
+		"not used for /db: the volume shop-db of 2026-03-02 08:30 (v2), made for /db of shop in production",
+		"not used for /db: the volume shop-old of 2026-03-03 08:30 (v3), made for /old of shop in staging",
+		"not used for /db: the volume in-an-engine of 2026-03-07 08:30, made for /db of shop in old",
+	}, describeVolumes([]machineVolumes{m}, func(path string) bool { return path != "/old" })); diff != "" {
+		t.Error(diff)
+	}
+}
+
+func (testClouds) Volumes(_ context.Context, s target.Spec) (target.VolumePlan, error) {
+	if name := s.Properties["ec2.use-block-storage"]; name != "" {
+		return target.VolumePlan{Wanted: []target.WantedVolume{{Name: name}}}, nil
+	}
+	return target.VolumePlan{}, nil
+}
+
+// A push ends as soon as a set-up has failed. The status has the reason, and the next push repeats the set-up.
+func TestPushAfterFailedSetup(t *testing.T) {
+	t.Parallel()
+	c, o := inCloud(t)
+	close(c.answer)
+	c.setupFails.Store(true)
+	o.Target["/vm ec2.use-block-storage"] = "data"
+	s, err := Open(soon(t), o)
+	if err == nil {
+		err = s.Update(soon(t), false, false, func(Changes) error { return nil }, func(string) {})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	failed := func(a managerd.App) bool { st, _ := a.Status("/vm"); return st.SetupFailed }
+	if err := s.manager.Wait(soon(t), s.Name, failed); err != nil {
+		t.Fatal(err)
+	}
+	if st := s.Status().Instances[0]; st.State != lifecycle.Problem || !strings.Contains(st.Problem, errSetup.Error()) {
+		t.Errorf("the machine is %+v", st)
+	}
+	if mayProgress(nil, s.Statuses(), 0) {
+		t.Error("a push would go on waiting")
+	}
+	c.setupFails.Store(false)
+	changes, err := s.Changes(soon(t))
+	lines := changes.Lines()
+	if err != nil || !strings.Contains(lines[0], "its set-up failed") || !slices.Contains(lines, "volume data of /vm: new") {
+		t.Fatalf("the plan is %q, %v", lines, err)
+	}
+	if err := s.Apply(soon(t), changes); err != nil {
+		t.Fatal(err)
+	}
+	if st := s.Status().Instances[0]; st.State != lifecycle.Deploying || len(c.made.Since(0)) != 1 {
+		t.Errorf("the machine is %+v; %d were made", st, len(c.made.Since(0)))
+	}
+	if err := s.Down(soon(t), time.Second, func(string) {}); err != nil {
+		t.Error(err)
+	}
+}
+
+var errSetup = errors.New("the snapshot does not exist")
+
+// The plan is made before the user trusts the application, so it resolves no reference of the model.
+func TestVolumePropertiesOfContainers(t *testing.T) {
+	t.Parallel()
+	const variable, reference = "docker.option.env.X", "${secret:cloud}"
+	files := &template.Template{Targets: []template.Target{
+		{Component: "VM", Text: "handler = docker\ndocker.volumes = data:/srv\ndocker.endpoint = unix:///model\n"},
+	}}
+	for _, machines := range []string{Containers, Cloud} {
+		f := Folder{Record: Record{Machines: machines, Recipes: Run, Target: map[string]string{"handler": "docker"}}}
+		where := f.infrastructure(nil)
+		m := manager.Machine{Path: "/vm", Component: "VM", Properties: map[string]string{variable: reference}}
+		p, err := f.volumeProperties(where, files, m)
+		where.close()
+		if err != nil || p["docker.volumes"] != "data:/srv" || p[variable] != reference || p[EndpointKey] != "" {
+			t.Errorf("%s: %v, %v", machines, p, err)
+		}
+	}
+}
+
+// The first plan for an environment asks the engine of that environment for volumes and images.
+func TestPlannedEngine(t *testing.T) {
+	t.Parallel()
+	o := ground(t, "hello")
+	o.Machines, o.Environment, o.Target = Containers, "staging", map[string]string{EndpointKey: "unix:///staging.sock"}
+	if f, err := Planned(soon(t), o, "hello"); err != nil || f.Engines().Known != o.Target[EndpointKey] {
+		t.Errorf("the engine is %q, %v", f.Engines().Known, err)
+	}
+}
