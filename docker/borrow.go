@@ -25,13 +25,13 @@ var ErrElsewhere = errors.New("the programs of this host can be used only by an 
 
 // ImportFrame creates an image that uses the programs of this host. It is the last option, for hosts without Debian
 // packages and without network.
-func (e *Engine) ImportFrame(ctx context.Context, i Image, tell Progress) error {
+func (e *Engine) ImportFrame(ctx context.Context, i Image, progress Progress) error {
 	if err := e.sharesFiles(ctx); err != nil {
 		return err
 	}
-	tell.say("making %s of the programs of this host, which its machines can use, not change", i.Tag)
+	progress.say("making %s of the programs of this host, which its machines can use, not change", i.Tag)
 	if wanted := slices.DeleteFunc(slices.Clone(i.Packages), func(p string) bool { return slices.Contains(hostimage.Minimal, p) }); len(wanted) > 0 {
-		tell.say("what recipes need of %s has to be installed on this host", strings.Join(wanted, ", "))
+		progress.say("what recipes need of %s has to be installed on this host", strings.Join(wanted, ", "))
 	}
 	if err := e.importImage(ctx, i, imageChanges(borrower, i.Packages), func(to io.Writer) error { return hostimage.WriteFrame(to, "/") }); err != nil {
 		return fmt.Errorf("create an image that uses the programs of this host: %w", err)
@@ -49,10 +49,10 @@ func (e *Engine) sharesFiles(ctx context.Context) error {
 
 // grounded checks that packages can be installed on an image. An image that uses the programs of this host was only
 // the last option when it was created, so if it is old, another attempt is made.
-func (e *Engine) grounded(ctx context.Context, i Image, old bool, tell Progress) error {
+func (e *Engine) grounded(ctx context.Context, i Image, old bool, progress Progress) error {
 	bare, err := e.borrows(ctx, i.Tag)
 	if err == nil && bare && old {
-		if _, err = e.Renew(ctx, i, tell); err == nil {
+		if _, err = e.Renew(ctx, i, progress); err == nil {
 			bare, err = e.borrows(ctx, i.Tag)
 		}
 	}

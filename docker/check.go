@@ -51,7 +51,7 @@ func (e *Engine) Check(ctx context.Context, tag string) error {
 }
 
 // repair builds an image of Roboconf again if it lacks essential programs.
-func (e *Engine) repair(ctx context.Context, i Image, tell Progress) error {
+func (e *Engine) repair(ctx context.Context, i Image, progress Progress) error {
 	if !i.ofHost() || !strings.HasPrefix(i.Tag, "roboconf/") { // other images belong to the user
 		return nil
 	}
@@ -59,8 +59,8 @@ func (e *Engine) repair(ctx context.Context, i Image, tell Progress) error {
 	if !errors.Is(broken, hostimage.ErrIncomplete) {
 		return broken
 	}
-	tell.say("building %s again, because it lacks essential programs", i.Tag)
-	if _, err := e.Renew(ctx, i, tell); err != nil {
+	progress.say("building %s again, because it lacks essential programs", i.Tag)
+	if _, err := e.Renew(ctx, i, progress); err != nil {
 		return fmt.Errorf("%w; %w", broken, err)
 	}
 	return nil

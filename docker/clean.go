@@ -18,7 +18,7 @@ var ErrNoClean = errors.New("a clean base needs root and mmdebstrap (Debian: apt
 
 // CleanBase builds Base again from the mirrors of the distribution, without any file or setting of this host.
 // Machines that are created later use it.
-func (e *Engine) CleanBase(ctx context.Context, tell Progress) error {
+func (e *Engine) CleanBase(ctx context.Context, progress Progress) error {
 	tool, err := exec.LookPath("mmdebstrap")
 	if err != nil || os.Getuid() != 0 {
 		return ErrNoClean
@@ -26,7 +26,7 @@ func (e *Engine) CleanBase(ctx context.Context, tell Progress) error {
 	base := Base()
 	_, suite, _ := strings.Cut(slim, ":")
 	suite, _, _ = strings.Cut(suite, "-")
-	tell.say("building %s from the mirrors of Debian %s", base.Tag, suite)
+	progress.say("building %s from the mirrors of Debian %s", base.Tag, suite)
 	return e.importImage(ctx, base, imageChanges("base", base.Packages), checked(func(to io.Writer) error {
 		var complaints bytes.Buffer
 		make := exec.CommandContext(ctx, tool, "--quiet", "--variant=minbase", "--include="+strings.Join(hostimage.Minimal, ","),

@@ -60,9 +60,9 @@ type Handler struct {
 
 var _ target.Handler = (*Handler)(nil)
 
-// NewHandler returns a handler that finds its engine with from. tell receives the progress of images; it may be nil.
-func NewHandler(from Discovery, tell Progress) *Handler {
-	return &Handler{from: from, tell: tell, step: func(string) {}, engines: map[string]*Engine{}, unplugged: map[string]netip.Addr{}}
+// NewHandler returns a handler that finds its engine with from. progress receives the progress of images; it may be nil.
+func NewHandler(from Discovery, progress Progress) *Handler {
+	return &Handler{from: from, tell: progress, step: func(string) {}, engines: map[string]*Engine{}, unplugged: map[string]netip.Addr{}}
 }
 
 // WithSharedDir sets the host directory that holds the user data of the agents. Engines on this host mount the files,

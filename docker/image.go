@@ -83,16 +83,16 @@ func (p Progress) say(format string, args ...any) {
 // base image with its packages installed; a pulled image; an image made of this host's Debian packages; an image that
 // uses the programs of this host. If another program is building the same image, it waits for the result. Cancelling
 // the context leaves nothing behind.
-func (e *Engine) Prepare(ctx context.Context, i Image, tell Progress) (string, error) {
-	return e.prepare(ctx, i, tell, false)
+func (e *Engine) Prepare(ctx context.Context, i Image, progress Progress) (string, error) {
+	return e.prepare(ctx, i, progress, false)
 }
 
 // Renew builds an image again. Existing machines keep the old one.
-func (e *Engine) Renew(ctx context.Context, i Image, tell Progress) (string, error) {
-	return e.prepare(ctx, i, tell, true)
+func (e *Engine) Renew(ctx context.Context, i Image, progress Progress) (string, error) {
+	return e.prepare(ctx, i, progress, true)
 }
 
-func (e *Engine) prepare(ctx context.Context, i Image, tell Progress, again bool) (string, error) {
+func (e *Engine) prepare(ctx context.Context, i Image, progress Progress, again bool) (string, error) {
 	done, err := e.alone(ctx, i.Tag)
 	if err != nil {
 		return "", err
@@ -102,10 +102,10 @@ func (e *Engine) prepare(ctx context.Context, i Image, tell Progress, again bool
 		if there, err := e.Has(ctx, i.Tag); err != nil || there && (waited || !again) {
 			return i.Tag, err
 		}
-		err := e.make(ctx, i, tell)
+		err := e.make(ctx, i, progress)
 		if errors.Is(err, errBusy) {
 			if !waited {
-				tell.say("waiting for %s, which another program is building", i.Tag)
+				progress.say("waiting for %s, which another program is building", i.Tag)
 			}
 			if err = e.awaitTurn(ctx, buildContainerName(i.Tag), cmp.Or(e.StartLimit, unborn)); err == nil {
 				continue
@@ -151,14 +151,14 @@ func (e *Engine) Has(ctx context.Context, tag string) (bool, error) {
 }
 
 // make gets a missing image in the first way that works.
-func (e *Engine) make(ctx context.Context, i Image, tell Progress) error {
-	first := e.fetch(ctx, i, tell)
+func (e *Engine) make(ctx context.Context, i Image, progress Progress) error {
+	first := e.fetch(ctx, i, progress)
 	if first == nil || errors.Is(first, errBusy) || ctx.Err() != nil || !i.ofHost() {
 		return first
 	}
-	err := e.importHost(ctx, i, tell)
+	err := e.importHost(ctx, i, progress)
 	if errors.Is(err, hostimage.ErrNoDebian) {
-		err = e.ImportFrame(ctx, i, tell)
+		err = e.ImportFrame(ctx, i, progress)
 	}
 	if err != nil {
 		return fmt.Errorf("%w; %w", first, err) // one line: it is the reason of a failure
@@ -167,25 +167,25 @@ func (e *Engine) make(ctx context.Context, i Image, tell Progress) error {
 }
 
 // fetch gets an image from a registry, or installs packages from mirrors.
-func (e *Engine) fetch(ctx context.Context, i Image, tell Progress) error {
+func (e *Engine) fetch(ctx context.Context, i Image, progress Progress) error {
 	if i.On == nil {
-		return e.pull(ctx, i, tell)
+		return e.pull(ctx, i, progress)
 	}
 	old, err := e.Has(ctx, i.On.Tag)
 	if err != nil {
 		return err
 	}
-	from, err := e.Prepare(ctx, *i.On, tell)
+	from, err := e.Prepare(ctx, *i.On, progress)
 	if err == nil {
-		err = e.grounded(ctx, *i.On, old, tell)
+		err = e.grounded(ctx, *i.On, old, progress)
 	}
 	if err == nil && old {
-		err = e.repair(ctx, *i.On, tell)
+		err = e.repair(ctx, *i.On, progress)
 	}
 	if err != nil {
 		return err
 	}
-	return e.install(ctx, from, i, tell)
+	return e.install(ctx, from, i, progress)
 }
 
 // Foreign returns the image that the user named if packages must be installed on it; otherwise "".
@@ -215,12 +215,12 @@ func (i Image) allPackages() []string {
 }
 
 // pull pulls an image and adds our tag.
-func (e *Engine) pull(ctx context.Context, i Image, tell Progress) error {
+func (e *Engine) pull(ctx context.Context, i Image, progress Progress) error {
 	if i.Pull == "" {
 		return errors.New("it cannot be pulled, because no registry is known")
 	}
 	if _, told := e.pulling.LoadOrStore(i.Pull, true); !told {
-		tell.say("pulling %s", i.Pull)
+		progress.say("pulling %s", i.Pull)
 	}
 	heard, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -228,7 +228,7 @@ func (e *Engine) pull(ctx context.Context, i Image, tell Progress) error {
 	defer silence.Stop()
 	got, err := e.api.ImagePull(heard, i.Pull, client.ImagePullOptions{})
 	if err == nil {
-		err = pulled(got.JSONMessages(heard), func() { silence.Reset(Silence) }, func(text string) { tell.say("pulling %s: %s", i.Pull, text) })
+		err = pulled(got.JSONMessages(heard), func() { silence.Reset(Silence) }, func(text string) { progress.say("pulling %s: %s", i.Pull, text) })
 	}
 	if heard.Err() != nil {
 		err = context.Cause(heard)
@@ -244,7 +244,7 @@ func (e *Engine) pull(ctx context.Context, i Image, tell Progress) error {
 }
 
 // pulled reads the messages of a pull and reports the progress of all layers together.
-func pulled(messages iter.Seq2[jsonstream.Message, error], heard func(), tell func(text string)) error {
+func pulled(messages iter.Seq2[jsonstream.Message, error], heard func(), progress func(text string)) error {
 	have, all := map[string]int64{}, map[string]int64{}
 	before := ""
 	for m, err := range messages {
@@ -264,14 +264,14 @@ func pulled(messages iter.Seq2[jsonstream.Message, error], heard func(), tell fu
 		}
 		if now := fmt.Sprintf("%d of %d MB", done>>20, total>>20); now != before {
 			before = now
-			tell(now)
+			progress(now)
 		}
 	}
 	return nil
 }
 
 // importHost builds an image from the packages of this host.
-func (e *Engine) importHost(ctx context.Context, i Image, tell Progress) error {
+func (e *Engine) importHost(ctx context.Context, i Image, progress Progress) error {
 	host, err := hostimage.Open("/")
 	if err != nil {
 		return err
@@ -283,21 +283,21 @@ func (e *Engine) importHost(ctx context.Context, i Image, tell Progress) error {
 	if err := host.Finished(packages); err != nil {
 		return fmt.Errorf("build an image from this host's packages: %w", err)
 	}
-	tell.say("building %s from %d packages of this host", i.Tag, len(packages))
+	progress.say("building %s from %d packages of this host", i.Tag, len(packages))
 	if len(missing) > 0 {
-		tell.say("%s are missing in it, because this host does not have them", strings.Join(missing, ", "))
+		progress.say("%s are missing in it, because this host does not have them", strings.Join(missing, ", "))
 	}
 	role := "base"
 	if i.On != nil && i.Tag != Base().Tag {
 		role = "machine"
-		tell.say("files that are created only during an installation, such as an empty database, are missing in it")
+		progress.say("files that are created only during an installation, such as an empty database, are missing in it")
 	}
 	err = e.importImage(ctx, i, imageChanges(role, i.Packages), checked(func(to io.Writer) error {
 		percent := 0
 		_, err := host.Write(ctx, to, packages, hostimage.Options{Progress: func(s hostimage.Summary) {
 			if now := 100 * s.Packages / len(packages); now/10 != percent/10 {
 				percent = now
-				tell.say("building %s: %d %%", i.Tag, now)
+				progress.say("building %s: %d %%", i.Tag, now)
 			}
 		}})
 		return err

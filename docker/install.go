@@ -18,15 +18,15 @@ import (
 )
 
 // install creates an image by installing packages on another one.
-func (e *Engine) install(ctx context.Context, from string, i Image, tell Progress) error {
+func (e *Engine) install(ctx context.Context, from string, i Image, progress Progress) error {
 	w, err := e.openBuildContainer(ctx, buildContainerName(i.Tag), from)
 	if err != nil {
 		return err
 	}
-	return errors.Join(w.install(ctx, i, tell), w.close(ctx))
+	return errors.Join(w.install(ctx, i, progress), w.close(ctx))
 }
 
-func (w *buildContainer) install(ctx context.Context, i Image, tell Progress) error {
+func (w *buildContainer) install(ctx context.Context, i Image, progress Progress) error {
 	way, err := aptconfig.FromHost(ctx, scratch)
 	if err != nil {
 		return err
@@ -39,7 +39,7 @@ func (w *buildContainer) install(ctx context.Context, i Image, tell Progress) er
 	if _, err := w.engine.api.CopyToContainer(ctx, w.id, into); err != nil {
 		return fmt.Errorf("copy the apt settings into a container: %w", err)
 	}
-	out := &aptReader{tell: tell}
+	out := &aptReader{tell: progress}
 	env := append(slices.Clone(way.Env), "RELEASE="+way.Release, "PACKAGES="+strings.Join(i.Packages, " "))
 	if i.ofHost() { // a base made of this host's packages may lack some of these
 		env = append(env, "USUAL="+strings.Join(hostimage.Minimal, " "))
@@ -54,9 +54,9 @@ func (w *buildContainer) install(ctx context.Context, i Image, tell Progress) er
 	if err := w.boot(ctx); err != nil {
 		return fmt.Errorf("create the folders of %s: %w", strings.Join(i.Packages, ", "), err)
 	}
-	tell.say("saving %s", i.Tag)
+	progress.say("saving %s", i.Tag)
 	fill := func(to io.Writer) error {
-		return w.export(ctx, &counter{to: to, tell: func(mb int64) { tell.say("saving %s: %d MB", i.Tag, mb) }})
+		return w.export(ctx, &counter{to: to, tell: func(mb int64) { progress.say("saving %s: %d MB", i.Tag, mb) }})
 	}
 	if i.ofHost() { // an image of the user may lack programs on purpose
 		fill = checked(fill)

@@ -47,7 +47,7 @@ func (e *Engine) Images(ctx context.Context) ([]Made, error) {
 
 // Save writes images as a compressed archive for Load or the docker command, for example to copy them to hosts
 // without network.
-func (e *Engine) Save(ctx context.Context, to io.Writer, tags []string, tell Progress) error {
+func (e *Engine) Save(ctx context.Context, to io.Writer, tags []string, progress Progress) error {
 	for _, tag := range tags {
 		if there, err := e.Has(ctx, tag); err != nil {
 			return err
@@ -69,7 +69,7 @@ func (e *Engine) Save(ctx context.Context, to io.Writer, tags []string, tell Pro
 	if err != nil {
 		return err
 	}
-	_, err = io.Copy(small, &counter{from: got, tell: func(mb int64) { tell.say("saving: %d MB", mb) }})
+	_, err = io.Copy(small, &counter{from: got, tell: func(mb int64) { progress.say("saving: %d MB", mb) }})
 	if err := errors.Join(err, small.Close()); err != nil {
 		return fmt.Errorf("save images: %w", err)
 	}
@@ -77,7 +77,7 @@ func (e *Engine) Save(ctx context.Context, to io.Writer, tags []string, tell Pro
 }
 
 // Load loads the images in an archive, compressed or not, and returns their tags.
-func (e *Engine) Load(ctx context.Context, from io.Reader, tell Progress) ([]string, error) {
+func (e *Engine) Load(ctx context.Context, from io.Reader, progress Progress) ([]string, error) {
 	plain := bufio.NewReader(from)
 	if head, err := plain.Peek(2); err == nil && head[0] == 0x1f && head[1] == 0x8b {
 		wide, err := gzip.NewReader(plain)
@@ -89,7 +89,7 @@ func (e *Engine) Load(ctx context.Context, from io.Reader, tell Progress) ([]str
 	if head, err := plain.Peek(262); err != nil || string(head[257:]) != "ustar" {
 		return nil, errors.New("read the archive of images: it is not an archive of images; create one with roboconf image save")
 	}
-	got, err := e.api.ImageLoad(ctx, &counter{from: plain, tell: func(mb int64) { tell.say("loading: %d MB", mb) }}, client.ImageLoadWithQuiet(true))
+	got, err := e.api.ImageLoad(ctx, &counter{from: plain, tell: func(mb int64) { progress.say("loading: %d MB", mb) }}, client.ImageLoadWithQuiet(true))
 	if err != nil {
 		return nil, fmt.Errorf("load images: %w", err)
 	}

@@ -13,7 +13,7 @@ import (
 func answered(r io.Reader) error { return answers(r, func(string) {}) }
 
 // answers works like answered and passes the texts to tell.
-func answers(r io.Reader, tell func(text string)) error {
+func answers(r io.Reader, progress func(text string)) error {
 	for messages := json.NewDecoder(r); ; {
 		var m struct {
 			Stream string `json:"stream"`
@@ -27,7 +27,7 @@ func answers(r io.Reader, tell func(text string)) error {
 		case m.Error != "":
 			return errors.New(m.Error)
 		}
-		tell(m.Stream)
+		progress(m.Stream)
 	}
 }
 

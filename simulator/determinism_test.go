@@ -41,15 +41,15 @@ settle
 // The same model, scenario and seed produce the same trace on every machine.
 func TestSameSeedSameTrace(t *testing.T) {
 	app := sampleApp(t, "lamp")
-	tell := func(seed uint64) *Report { return Run(app, Options{Seed: seed, Scenario: rough(t)}) }
-	first := tell(5)
+	progress := func(seed uint64) *Report { return Run(app, Options{Seed: seed, Scenario: rough(t)}) }
+	first := progress(5)
 	if !first.OK() {
 		t.Errorf("%v %v %v", first.Unmet, first.Broken, first.Failed)
 	}
 	for _, procs := range []int{1, 2, 8} {
 		before := runtime.GOMAXPROCS(procs)
 		for range 3 {
-			if again := tell(5); again.Summary() != first.Summary() {
+			if again := progress(5); again.Summary() != first.Summary() {
 				t.Errorf("GOMAXPROCS=%d: %s, before %s", procs, again.Summary(), first.Summary())
 			}
 		}
@@ -57,7 +57,7 @@ func TestSameSeedSameTrace(t *testing.T) {
 	}
 	seen := map[string]uint64{}
 	for seed := range uint64(20) {
-		hash := tell(seed).Hash
+		hash := progress(seed).Hash
 		if other, twice := seen[hash]; twice {
 			t.Errorf("seeds %d and %d give the same trace", seed, other)
 		}

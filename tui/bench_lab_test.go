@@ -94,9 +94,9 @@ func (b *Bench) ProposeBack(ctx context.Context) (live.Plan, error) {
 
 // Accept applies the plan, starts everything and adds lines to the log.
 func (b *Bench) Accept(p live.Plan) live.Work {
-	return func(_ context.Context, tell func(string)) error {
+	return func(_ context.Context, progress func(string)) error {
 		b.Uses = ""
-		tell("doing it: " + strings.Repeat("a long step, ", 10))
+		progress("doing it: " + strings.Repeat("a long step, ", 10))
 		if b.During != nil {
 			b.During()
 		}

@@ -259,7 +259,9 @@ func TestPromoteWithoutAnswerOfTheManager(t *testing.T) {
 func TestManagerRestartsAfterConfirmation(t *testing.T) {
 	p := push(t, 80, 24)
 	old := p.lab
-	old.Restart = func(ctx context.Context, tell func(string)) (live.Lab, error) { return p.open(ctx, p.dir, tell) }
+	old.Restart = func(ctx context.Context, progress func(string)) (live.Lab, error) {
+		return p.open(ctx, p.dir, progress)
+	}
 	p.countApps("2", "3")
 	p.Keys("f5", "f5")
 	p.See("Do this in staging?")

@@ -148,7 +148,7 @@ func (c *crawler) config(dir string) Config {
 	}
 	folder := func() (string, error) { return dir, nil }
 	exercises := course.Desk{Root: filepath.Join(filepath.Dir(dir), "exercises")}
-	engine := live.Requirement{Name: "container engine", Lacks: "no such file or directory", Cure: "fix DOCKER_HOST"}
+	engine := live.Requirement{Name: "container engine", Problem: "no such file or directory", Fix: "fix DOCKER_HOST"}
 	cfg := Config{
 		Workspace: ws, Group: group, Language: c.lang, Version: "v1.0.0",
 		Getenv: func(name string) string { return map[string]string{"TERM": "xterm", "LANG": "C.UTF-8"}[name] },
@@ -159,7 +159,7 @@ func (c *crawler) config(dir string) Config {
 			return live.Preflight{Destinations: []live.Destination{
 				{Lab: "bench", Title: "Containers of this host", Steps: []string{"+ create machine /back (VM)"}},
 				{Lab: "bench", Title: "Containers of this host", Needs: []live.Requirement{engine}},
-				{Lab: "staging", Title: "staging", Environment: "staging", There: "it is open"},
+				{Lab: "staging", Title: "staging", Environment: "staging", Deployed: "it is open"},
 			}}, nil
 		},
 		Create: func(string) error { return errors.New("create shop: permission denied") },

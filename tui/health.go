@@ -37,9 +37,9 @@ func (jb *jobs) healthLines(needs []live.Requirement) []overlay.Line {
 		if !n.Fine() {
 			sign = g.Problem
 		}
-		lines = append(lines, overlay.Line{Key: sign + " " + jb.look.Say(n.Name), Text: pane.First(n.Lacks, n.Found)})
-		if n.Cure != "" {
-			lines = append(lines, overlay.Line{Text: n.Cure, Off: true})
+		lines = append(lines, overlay.Line{Key: sign + " " + jb.look.Say(n.Name), Text: pane.First(n.Problem, n.Found)})
+		if n.Fix != "" {
+			lines = append(lines, overlay.Line{Text: n.Fix, Off: true})
 		}
 	}
 	return lines

@@ -15,7 +15,7 @@ func TestHealthInTheTerminal(t *testing.T) {
 	d := drive(t, 80, 24, tui.Config{
 		Workspace: sit(t, "hello", 80, 24).ws, Getenv: getenv(), Language: diag.French,
 		Health: func(context.Context) []live.Requirement {
-			return []live.Requirement{{Name: "disk", Lacks: "5 MiB free in /home", Cure: "set XDG_STATE_HOME to a writable folder"}, {Name: "broker", Found: "the built-in broker works"}}
+			return []live.Requirement{{Name: "disk", Problem: "5 MiB free in /home", Fix: "set XDG_STATE_HOME to a writable folder"}, {Name: "broker", Found: "the built-in broker works"}}
 		},
 	}, &m)
 	d.Keys("ctrl+p")

@@ -17,8 +17,8 @@ func TestWorkCanBeFollowedAndCancelled(t *testing.T) {
 	d.m.cfg.Now = func() time.Time { return now }
 	spoke := make(chan struct{})
 	then := errors.New("nobody came back")
-	d.m.jobs.work("making an image", func(ctx context.Context, tell func(string)) error {
-		tell("87 packages")
+	d.m.jobs.work("making an image", func(ctx context.Context, progress func(string)) error {
+		progress("87 packages")
 		close(spoke)
 		<-ctx.Done()
 		return ctx.Err()

@@ -32,7 +32,7 @@ type Lab struct {
 	// DriftEvery is the pause between two looks at what others changed while it is open; 0 for none.
 	DriftEvery time.Duration
 	// Open opens the existing lab of a folder, or creates an empty one. It can take long.
-	Open func(ctx context.Context, dir string, tell func(string)) (live.Lab, error)
+	Open func(ctx context.Context, dir string, progress func(string)) (live.Lab, error)
 }
 
 // command returns the command of roboconf that brings a folder to the lab.
@@ -104,8 +104,8 @@ func (rs *runs) inLab(l Lab, then func()) {
 	rs.closeLab(func() {
 		ws := rs.ws
 		var lab live.Lab
-		rs.jobs.work("opening "+l.where(), func(ctx context.Context, tell func(string)) (err error) {
-			lab, err = l.Open(ctx, ws.Dir(), tell)
+		rs.jobs.work("opening "+l.where(), func(ctx context.Context, progress func(string)) (err error) {
+			lab, err = l.Open(ctx, ws.Dir(), progress)
 			return err
 		}, func(err error) {
 			switch {
@@ -124,8 +124,8 @@ func (rs *runs) inLab(l Lab, then func()) {
 // restartThenAccept opens the lab again with a restarted manager, then executes a plan.
 func (rs *runs) restartThenAccept(p live.Plan) {
 	l, restarted, restart := rs.option, rs.option, p.Restart
-	restarted.Open = func(ctx context.Context, _ string, tell func(string)) (live.Lab, error) {
-		return restart(ctx, tell)
+	restarted.Open = func(ctx context.Context, _ string, progress func(string)) (live.Lab, error) {
+		return restart(ctx, progress)
 	}
 	p.Restart = nil
 	rs.closeLab(func() {

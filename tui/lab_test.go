@@ -83,11 +83,11 @@ func (p *labour) environment(name string) tui.Lab {
 	return tui.Lab{Name: name, Title: name, Environment: name, File: p.file, DriftEvery: p.driftEvery, Open: p.open}
 }
 
-func (p *labour) open(_ context.Context, _ string, tell func(string)) (live.Lab, error) {
+func (p *labour) open(_ context.Context, _ string, progress func(string)) (live.Lab, error) {
 	if p.opens != nil {
 		return nil, p.opens
 	}
-	tell("making room")
+	progress("making room")
 	app := p.ws.Snapshot().Result.App
 	world := simulator.New(app, simulator.Options{Seed: 1})
 	p.worlds = append(p.worlds, world)

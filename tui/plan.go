@@ -140,8 +140,8 @@ func (rs *runs) confirmPlan(p live.Plan, given consent) {
 	}
 	c := pane.Confirm{Title: rs.planTitle(p), Lines: lines}
 	c.Yes = !p.Undeploys && !p.Untrusted && !given.unrequested && !rs.inEnvironment()
-	if p.Foreseen != nil {
-		c.Lines = slices.Concat(c.Lines, []string{"", "Simulated before:"}, p.Foreseen)
+	if p.Rehearsal != nil {
+		c.Lines = slices.Concat(c.Lines, []string{"", "Simulated before:"}, p.Rehearsal)
 	}
 	if p.Undeploys {
 		c.Name = rs.option.Environment

@@ -135,7 +135,7 @@ func (rs *runs) showOpen() {
 // showOpenPlan sends the open lab to the Promote pane, with the plan that updates it.
 func (rs *runs) showOpenPlan(p live.Plan, err error) {
 	d := rs.option.destination()
-	d.Steps, d.Remarks, d.Foreseen = p.Steps, max(len(p.Steps)-p.Doable, 0), p.Foreseen
+	d.Steps, d.Remarks, d.Rehearsal = p.Steps, max(len(p.Steps)-p.Doable, 0), p.Rehearsal
 	if err != nil {
 		d.Off = properties.Message(err, rs.cfg.Language)
 	}

@@ -27,17 +27,17 @@ func looks() live.Preflight {
 		steps = append(steps, "+ "+what+of+"  wanted, not there")
 	}
 	engine := live.Requirement{
-		Name: "container engine", Lacks: "no container engine answers: Docker and Podman were tried",
-		Cure: "install and start Docker or Podman, or set DOCKER_HOST; otherwise, machines are processes",
+		Name: "container engine", Problem: "no container engine answers: Docker and Podman were tried",
+		Fix: "install and start Docker or Podman, or set DOCKER_HOST; otherwise, machines are processes",
 	}
 	return live.Preflight{
 		Destinations: []live.Destination{
-			{Lab: "bench", Title: "Processes of this host, simulated recipes", Needs: []live.Requirement{{Name: "this host", Found: "nothing else is needed"}}, Steps: steps, Foreseen: []string{"about 17s; then 4 of 4 instances are started", "safe at 1 of 1 steps if network, agents or manager fail for a minute"}},
+			{Lab: "bench", Title: "Processes of this host, simulated recipes", Needs: []live.Requirement{{Name: "this host", Found: "nothing else is needed"}}, Steps: steps, Rehearsal: []string{"about 17s; then 4 of 4 instances are started", "safe at 1 of 1 steps if network, agents or manager fail for a minute"}},
 			{Lab: "containers", Title: "Containers of this host", Needs: []live.Requirement{engine}},
 		},
 		Targets: []live.Requirement{
 			{Name: "VM lamp-docker", Found: "handler docker"},
-			{Name: "VM cloud", Lacks: "the secret cloud.key does not exist", Cure: "run: roboconf secret set cloud.key"},
+			{Name: "VM cloud", Problem: "the secret cloud.key does not exist", Fix: "run: roboconf secret set cloud.key"},
 		},
 	}
 }
@@ -109,7 +109,7 @@ func TestWrongEnvironmentsInFrench(t *testing.T) {
 		Preflight: func(context.Context, string) (live.Preflight, error) {
 			return live.Preflight{Destinations: []live.Destination{
 				{Lab: "recette", Title: "recette", Off: wrong.Error(), Invalid: wrong},
-				{Lab: "new", Needs: []live.Requirement{{Name: "target", Lacks: lacks, Cure: "check .roboconf/targets"}}},
+				{Lab: "new", Needs: []live.Requirement{{Name: "target", Problem: lacks, Fix: "check .roboconf/targets"}}},
 			}}, nil
 		},
 	}, &m)

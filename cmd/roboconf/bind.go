@@ -60,7 +60,7 @@ func bindCommand(s streams) *cobra.Command {
 }
 
 // exporters returns the only application that exports a prefix.
-func exporters(ctx context.Context, f deployment.Folder, prefix string) ([]string, error) {
+func exporters(ctx context.Context, f deployment.Record, prefix string) ([]string, error) {
 	all, err := deployment.Externals(ctx, f)
 	if err != nil {
 		return nil, err

@@ -71,7 +71,7 @@ func (r *remoteApplication) calibrate(ctx context.Context, s streams) error {
 }
 
 // learnFrom updates the profile of an application with the durations of its deployment.
-func learnFrom(ctx context.Context, s streams, f deployment.Folder) error {
+func learnFrom(ctx context.Context, s streams, f deployment.Record) error {
 	if f.Recipes != deployment.Run {
 		return fmt.Errorf("calibrate from %s: its recipes are only simulated; run roboconf down, then roboconf up --recipes run", f.Name)
 	}

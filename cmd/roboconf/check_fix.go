@@ -293,18 +293,18 @@ func (m *fixer) report(s streams) error {
 		}
 		did, made, moved = "would fix %s: %s", "would create %s", "would move %s to %s"
 	}
-	tell := func(text i18n.Text, args ...any) { s.say("%s: %s", m.folder.dir, text.In(language(s), args...)) }
+	progress := func(text i18n.Text, args ...any) { s.say("%s: %s", m.folder.dir, text.In(language(s), args...)) }
 	for file, what := range m.byFile() {
-		tell(did, cmp.Or(file, "."), what)
+		progress(did, cmp.Or(file, "."), what)
 	}
 	for _, name := range m.made {
-		tell(made, name)
+		progress(made, name)
 	}
 	for _, move := range m.moved {
-		tell(moved, move.From, move.To)
+		progress(moved, move.From, move.To)
 	}
 	for _, name := range slices.Sorted(maps.Keys(m.told)) {
-		tell("did not change %s: %s", name, reason(m.spared[name]).In(language(s)))
+		progress("did not change %s: %s", name, reason(m.spared[name]).In(language(s)))
 	}
 	return nil
 }

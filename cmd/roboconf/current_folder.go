@@ -40,7 +40,7 @@ func isApplication(dir string) bool {
 }
 
 // isOfCurrentFolder reports whether a deployment is one of the current application, in any environment.
-func isOfCurrentFolder(f deployment.Folder) bool {
+func isOfCurrentFolder(f deployment.Record) bool {
 	source, err := os.Stat(f.Source)
 	for _, dir := range []string{currentFolder(), workspace.ProjectOf(currentFolder())} {
 		if current, statErr := os.Stat(dir); err == nil && statErr == nil && os.SameFile(source, current) {

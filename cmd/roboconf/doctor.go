@@ -95,9 +95,9 @@ func writeHealth(s streams, needs []live.Requirement) error {
 		if !n.Fine() {
 			sign = looks.paint(theme.Severe, "--")
 		}
-		text := sign + "  " + i18n.Text("%s: %s").In(lang, i18n.Say(lang, n.Name), i18n.Say(lang, cmp.Or(n.Lacks, n.Found))) + "\n"
-		if n.Cure != "" {
-			text += "    " + i18n.Say(lang, n.Cure) + "\n"
+		text := sign + "  " + i18n.Text("%s: %s").In(lang, i18n.Say(lang, n.Name), i18n.Say(lang, cmp.Or(n.Problem, n.Found))) + "\n"
+		if n.Fix != "" {
+			text += "    " + i18n.Say(lang, n.Fix) + "\n"
 		}
 		if _, err := io.WriteString(s.cleaned().out, text); err != nil {
 			return err

@@ -51,7 +51,7 @@ func TestHealthNamesWhatLacks(t *testing.T) {
 		before := health(t.Context(), h)
 		worsen(&h)
 		for i, n := range health(t.Context(), h) {
-			if n.Name == name && (n.Fine() || n.Cure == "" || strings.Contains(n.Cure, "\n") || n.Found != "") {
+			if n.Name == name && (n.Fine() || n.Fix == "" || strings.Contains(n.Fix, "\n") || n.Found != "") {
 				t.Errorf("%s lacks something: %+v", name, n)
 			}
 			if n.Name != name && n.Fine() != before[i].Fine() {
@@ -66,7 +66,7 @@ func TestHealthNamesWhatLacks(t *testing.T) {
 	}
 	h.env = func(name string) string { return map[string]string{"TERM": "linux", "XDG_STATE_HOME": program}[name] }
 	needs := health(t.Context(), h)
-	if needs[0].Fine() || !strings.Contains(needs[0].Lacks, "ASCII") || needs[4].Fine() || !strings.Contains(needs[4].Cure, "XDG_STATE_HOME") {
+	if needs[0].Fine() || !strings.Contains(needs[0].Problem, "ASCII") || needs[4].Fine() || !strings.Contains(needs[4].Fix, "XDG_STATE_HOME") {
 		t.Errorf("a plain terminal, a folder that is none: %+v", needs)
 	}
 }

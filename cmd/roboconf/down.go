@@ -52,7 +52,7 @@ func takeDown(cmd *cobra.Command, s streams, args []string, volumes bool) error 
 		}
 	}
 	unclean := false
-	tell := func(text string) {
+	progress := func(text string) {
 		unclean = unclean || strings.HasPrefix(text, deployment.Unclean)
 		s.say("%s", text)
 	}
@@ -62,15 +62,15 @@ func takeDown(cmd *cobra.Command, s streams, args []string, volumes bool) error 
 			return err
 		}
 		if len(lostHosts(cmd)) == 0 {
-			manageForRecipes(ctx, root, f, tell)
+			manageForRecipes(ctx, root, f, progress)
 		}
 	}
-	f, err := deployment.Down(ctx, root, what, slog.New(slog.DiscardHandler), tell, lostHosts(cmd)...)
+	f, err := deployment.Down(ctx, root, what, slog.New(slog.DiscardHandler), progress, lostHosts(cmd)...)
 	err = adviseLost(f, err)
 	if errors.Is(err, deployment.ErrShared) {
-		_, leave, _, wrong := managing{Root: root, Source: f.Source, Environment: f.Environment, Known: true}.start(ctx, true, tell)
+		_, leave, _, wrong := managing{Root: root, Source: f.Source, Environment: f.Environment, Known: true}.start(ctx, true, progress)
 		if err = wrong; err == nil {
-			f, err = deployment.Down(ctx, root, f.Reference(), slog.New(slog.DiscardHandler), tell)
+			f, err = deployment.Down(ctx, root, f.Reference(), slog.New(slog.DiscardHandler), progress)
 			err = errors.Join(err, leave())
 		}
 	}
@@ -89,7 +89,7 @@ func takeDown(cmd *cobra.Command, s streams, args []string, volumes bool) error 
 }
 
 // reportDown says that an application is removed. unclean is true if one of its recipes failed or was killed.
-func reportDown(ctx context.Context, s streams, f deployment.Folder, volumes, unclean bool) error {
+func reportDown(ctx context.Context, s streams, f deployment.Record, volumes, unclean bool) error {
 	format := "%s is undeployed and its machines are removed\n"
 	if unclean {
 		format = "the machines of %s are removed, but not every recipe succeeded\n"
@@ -106,21 +106,21 @@ func reportDown(ctx context.Context, s streams, f deployment.Folder, volumes, un
 
 // manageForRecipes starts the manager of an environment whose hosts stay, because only with a manager do their stop and
 // undeploy recipes run. If that fails, deployment.Down says that they are skipped.
-func manageForRecipes(ctx context.Context, root string, f deployment.Folder, tell func(string)) {
-	if f.Environment == "" || f.Record.Machines != deployment.Hosts && f.Record.Machines != deployment.Processes {
+func manageForRecipes(ctx context.Context, root string, f deployment.Record, progress func(string)) {
+	if f.Environment == "" || f.Machines != deployment.Hosts && f.Machines != deployment.Processes {
 		return
 	}
 	m := managing{Root: root, Source: f.Source, Environment: f.Environment, Known: true}
-	if _, _, err := deployment.FindManager(ctx, root, "", m.reference()); !errors.Is(err, api.ErrNobody) {
+	if _, _, err := deployment.FindManager(ctx, root, "", m.reference()); !errors.Is(err, api.ErrNoManager) {
 		return
 	}
-	tell("starting its manager, so that the stop and undeploy recipes run")
-	f, _, _, err := m.start(ctx, false, tell)
+	progress("starting its manager, so that the stop and undeploy recipes run")
+	f, _, _, err := m.start(ctx, false, progress)
 	if err == nil {
-		err = deployment.AwaitAgents(ctx, f, tell)
+		err = deployment.AwaitAgents(ctx, f, progress)
 	}
 	if err != nil {
-		tell(err.Error())
+		progress(err.Error())
 	}
 }
 

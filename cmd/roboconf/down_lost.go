@@ -23,7 +23,7 @@ func lostHosts(cmd *cobra.Command) []string {
 }
 
 // adviseLost adds to an error about hosts that are away the command that gives them up.
-func adviseLost(f deployment.Folder, err error) error {
+func adviseLost(f deployment.Record, err error) error {
 	var away *deployment.HostsAwayError
 	if !errors.As(err, &away) {
 		return err

@@ -66,7 +66,7 @@ func driftCommand(s streams) *cobra.Command {
 }
 
 // resolveDrifts does something about the differences of one machine. All but accepting them is done once.
-func resolveDrifts(ctx context.Context, f deployment.Folder, list []deployment.Drift, choice, path string) error {
+func resolveDrifts(ctx context.Context, f deployment.Record, list []deployment.Drift, choice, path string) error {
 	done := false
 	for _, d := range list {
 		if d.Path != path || !slices.Contains(d.Choices(), choice) || done && choice != deployment.DriftAccept {

@@ -159,5 +159,5 @@ func namesApplication(arg string) bool {
 		return false
 	}
 	all, _ := deployment.List(root) // the command reports damaged ones
-	return slices.ContainsFunc(all, func(f deployment.Folder) bool { return f.Name == name || f.Domain == name })
+	return slices.ContainsFunc(all, func(f deployment.Record) bool { return f.Name == name || f.Domain == name })
 }

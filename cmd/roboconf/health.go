@@ -69,9 +69,9 @@ func engineNeed(e engine, err error) live.Requirement {
 	n := live.Requirement{Name: "container engine"}
 	switch {
 	case errors.Is(err, docker.ErrPermission):
-		n.Lacks, n.Cure = err.Error(), "add yourself to the group of the socket, then log in again"
+		n.Problem, n.Fix = err.Error(), "add yourself to the group of the socket, then log in again"
 	case err != nil:
-		n.Lacks, n.Cure = err.Error(), "install and start Docker or Podman, or set DOCKER_HOST; otherwise, machines are processes"
+		n.Problem, n.Fix = err.Error(), "install and start Docker or Podman, or set DOCKER_HOST; otherwise, machines are processes"
 	default:
 		n.Found = fmt.Sprintf("%s answers, API %s", e.Host(), e.Version())
 	}
@@ -86,9 +86,9 @@ func (h host) terminal() live.Requirement {
 	case !is:
 		n.Found = "this is not a terminal; commands do not need one"
 	case w < 60 || height < 15:
-		n.Lacks, n.Cure = fmt.Sprintf("its size is %d by %d; the workbench needs 60 by 15", w, height), "enlarge the window, or use a smaller font"
+		n.Problem, n.Fix = fmt.Sprintf("its size is %d by %d; the workbench needs 60 by 15", w, height), "enlarge the window, or use a smaller font"
 	case theme.Choose(h.env, true).Glyphs().H == theme.Basic().H:
-		n.Lacks, n.Cure = "it shows only ASCII characters, so borders and symbols are simplified", "set LANG to a UTF-8 locale such as C.UTF-8, and TERM to the type of your terminal"
+		n.Problem, n.Fix = "it shows only ASCII characters, so borders and symbols are simplified", "set LANG to a UTF-8 locale such as C.UTF-8, and TERM to the type of your terminal"
 	default:
 		n.Found = fmt.Sprintf("%s, %d by %d", h.env("TERM"), w, height)
 	}
@@ -100,7 +100,7 @@ func (h host) broker(ctx context.Context) live.Requirement {
 	n := live.Requirement{Name: "broker", Found: "the built-in broker works"}
 	l, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {
-		n.Found, n.Lacks, n.Cure = "", "the built-in broker cannot listen: "+err.Error(), "allow programs to listen on 127.0.0.1, or use another broker: roboconf up --broker"
+		n.Found, n.Problem, n.Fix = "", "the built-in broker cannot listen: "+err.Error(), "allow programs to listen on 127.0.0.1, or use another broker: roboconf up --broker"
 		return n
 	}
 	_ = l.Close() // nobody connected
@@ -115,7 +115,7 @@ func (h host) packages(ctx context.Context, e engine, answers bool) live.Require
 	n := live.Requirement{Name: "packages"}
 	way, err := aptconfig.FromHost(ctx, "/")
 	if err != nil {
-		n.Lacks, n.Cure = err.Error(), "fix the configuration of apt; apt-config dump shows the error"
+		n.Problem, n.Fix = err.Error(), "fix the configuration of apt; apt-config dump shows the error"
 		return n
 	}
 	base := docker.Base().Tag
@@ -131,7 +131,7 @@ func (h host) packages(ctx context.Context, e engine, answers bool) live.Require
 	case there:
 		n.Found = fmt.Sprintf("the image %s exists", base)
 	default:
-		n.Lacks, n.Cure = "this host has neither apt nor an image for machines", "load an image that was built on another host: roboconf image load"
+		n.Problem, n.Fix = "this host has neither apt nor an image for machines", "load an image that was built on another host: roboconf image load"
 	}
 	return n
 }
@@ -151,7 +151,7 @@ func (h host) disk() live.Requirement {
 		probe, err = os.CreateTemp(root, ".doctor-*")
 	}
 	if err != nil {
-		n.Lacks, n.Cure = err.Error(), "set XDG_STATE_HOME to a writable folder"
+		n.Problem, n.Fix = err.Error(), "set XDG_STATE_HOME to a writable folder"
 		return n
 	}
 	_ = errors.Join(probe.Close(), os.Remove(probe.Name())) // it was writable
@@ -160,7 +160,7 @@ func (h host) disk() live.Requirement {
 	case !known:
 		n.Found = root + " is writable"
 	case bytes < labRoom:
-		n.Lacks, n.Cure = fmt.Sprintf("%d MiB free in %s", bytes>>20, root), "remove deployments with roboconf down, and images with roboconf image remove"
+		n.Problem, n.Fix = fmt.Sprintf("%d MiB free in %s", bytes>>20, root), "remove deployments with roboconf down, and images with roboconf image remove"
 	default:
 		n.Found = fmt.Sprintf("%d GiB free in %s", bytes>>30, root)
 	}
@@ -176,11 +176,11 @@ func (h host) agent(ctx context.Context) live.Requirement {
 		said, err = exec.CommandContext(ctx, self, agentWord, "--version").Output()
 	}
 	if err != nil {
-		n.Lacks, n.Cure = "this program cannot start itself: "+err.Error(), "install roboconf in a folder where programs can be executed"
+		n.Problem, n.Fix = "this program cannot start itself: "+err.Error(), "install roboconf in a folder where programs can be executed"
 		return n
 	}
 	if why := containerProblem(self); why != "" {
-		n.Lacks, n.Cure = why, "build it for Linux with CGO_ENABLED=0 (make build); machines that are processes do not need this"
+		n.Problem, n.Fix = why, "build it for Linux with CGO_ENABLED=0 (make build); machines that are processes do not need this"
 		return n
 	}
 	n.Found = fmt.Sprintf("%s, version %s, runs in any container", filepath.Base(self), strings.TrimSpace(string(said)))

@@ -29,8 +29,8 @@ type labs struct {
 	waiting *managerProcess // nil unless a lab is about to be chosen
 }
 
-// choosing is how long a manager waits for the choice of a lab.
-const choosing = 20 * time.Second
+// choiceTimeout is how long a manager waits for the choice of a lab.
+const choiceTimeout = 20 * time.Second
 
 // prepare starts a manager while the user chooses a lab.
 func (l *labs) prepare() {
@@ -47,7 +47,7 @@ func (l *labs) prepare() {
 	l.mu.Lock()
 	l.waiting = p
 	l.mu.Unlock()
-	time.AfterFunc(choosing, func() { l.dismiss(p) })
+	time.AfterFunc(choiceTimeout, func() { l.dismiss(p) })
 }
 
 // dismiss ends a waiting manager, unless a lab took it.
@@ -73,7 +73,7 @@ func (l *labs) take() *managerProcess {
 func (l *labs) offer() []tui.Lab {
 	all := []tui.Lab{
 		{Name: "containers", Key: "l", Title: "Lab: containers, real recipes", Open: l.opener(deployment.Containers, deployment.Run), Flags: []string{"--machines", "containers"}},
-		{Name: "processes", Key: "p", Title: "Lab: processes of this host, simulated recipes", Open: l.opener(deployment.Processes, deployment.Pretend), Flags: []string{"--machines", "processes"}},
+		{Name: "processes", Key: "p", Title: "Lab: processes of this host, simulated recipes", Open: l.opener(deployment.Processes, deployment.Simulated), Flags: []string{"--machines", "processes"}},
 		{Name: "recipes", Key: "r", Title: "Lab: processes of this host, real recipes", Open: l.opener(deployment.Processes, deployment.Run), Flags: []string{"--machines", "processes", "--recipes", "run"}},
 	}
 	for i := range all {
@@ -88,15 +88,15 @@ func (l *labs) offer() []tui.Lab {
 func (l *labs) environment(name string) tui.Lab {
 	e := tui.Lab{Name: name, Title: name, Environment: name, DriftEvery: time.Minute}
 	e.File = config.Path(config.Environments, name)
-	e.Open = func(ctx context.Context, dir string, tell func(string)) (live.Lab, error) {
-		return l.openEnvironment(ctx, dir, name, true, tell)
+	e.Open = func(ctx context.Context, dir string, progress func(string)) (live.Lab, error) {
+		return l.openEnvironment(ctx, dir, name, true, progress)
 	}
 	return e
 }
 
 // openEnvironment opens an environment. With looks, a deployment stays as it is. Otherwise its manager gets this
 // program and the targets of the files.
-func (l *labs) openEnvironment(ctx context.Context, dir, name string, looks bool, tell func(string)) (live.Lab, error) {
+func (l *labs) openEnvironment(ctx context.Context, dir, name string, looks bool, progress func(string)) (live.Lab, error) {
 	o := upOptions{}
 	if err := o.choose(dir, name); err != nil {
 		return nil, err
@@ -104,8 +104,8 @@ func (l *labs) openEnvironment(ctx context.Context, dir, name string, looks bool
 	in := lab.Environment{
 		Foresee: foreseeIn(dir, name), Exports: exportsIn(dir, name),
 		Preview: func(ctx context.Context) (lab.Pending, error) { return preview(ctx, dir, name) },
-		Restart: func(ctx context.Context, tell func(string)) (live.Lab, error) {
-			return l.openEnvironment(ctx, dir, name, false, tell)
+		Restart: func(ctx context.Context, progress func(string)) (live.Lab, error) {
+			return l.openEnvironment(ctx, dir, name, false, progress)
 		},
 	}
 	r, err := remoteIn(dir, name)
@@ -114,11 +114,11 @@ func (l *labs) openEnvironment(ctx context.Context, dir, name string, looks bool
 	}
 	if r != nil {
 		r.Looks = looks
-		return l.connectRemote(ctx, r, in, tell)
+		return l.connectRemote(ctx, r, in, progress)
 	}
 	m := managing{Source: dir, Environment: name, Target: o.target, Machines: o.machines, Recipes: deployment.Run}
 	m.looks = looks
-	run, err := l.connect(ctx, m, tell)
+	run, err := l.connect(ctx, m, progress)
 	if err == nil {
 		run.(*lab.Run).In(in)
 	}
@@ -126,30 +126,30 @@ func (l *labs) openEnvironment(ctx context.Context, dir, name string, looks bool
 }
 
 func (l *labs) opener(machines, recipes string) func(context.Context, string, func(string)) (live.Lab, error) {
-	return func(ctx context.Context, dir string, tell func(string)) (live.Lab, error) {
-		return l.connect(ctx, managing{Source: dir, Domain: l.domain, Machines: machines, Recipes: recipes}, tell)
+	return func(ctx context.Context, dir string, progress func(string)) (live.Lab, error) {
+		return l.connect(ctx, managing{Source: dir, Domain: l.domain, Machines: machines, Recipes: recipes}, progress)
 	}
 }
 
-func (l *labs) connect(ctx context.Context, m managing, tell func(string)) (live.Lab, error) {
+func (l *labs) connect(ctx context.Context, m managing, progress func(string)) (live.Lab, error) {
 	var err error
 	if m.Root, err = deployment.Root(os.Getenv); err != nil {
 		return nil, err
 	}
 	m.waiting = l.take()
-	return l.through(ctx, func(ctx context.Context, tell func(string)) (deployment.Folder, func() error, error) {
-		f, leave, _, err := m.start(ctx, l.attached, tell)
+	return l.through(ctx, func(ctx context.Context, progress func(string)) (deployment.Record, func() error, error) {
+		f, leave, _, err := m.start(ctx, l.attached, progress)
 		return f, leave, err
-	}, tell)
+	}, progress)
 }
 
 // through opens the deployment that a manager on this host has.
-func (l *labs) through(ctx context.Context, manage lab.Manager, tell func(string)) (live.Lab, error) {
+func (l *labs) through(ctx context.Context, manage lab.Manager, progress func(string)) (live.Lab, error) {
 	self, err := os.Executable()
 	if err != nil {
 		return nil, fmt.Errorf("find the program for shells: %w", err)
 	}
-	return l.opened(lab.Open(ctx, manage, tell, self, "shell"))
+	return l.opened(lab.Open(ctx, manage, progress, self, "shell"))
 }
 
 // deployments returns the deployments of a folder whose state is on this host. Only a lab with a running manager can be
@@ -164,7 +164,7 @@ func (l *labs) deployments(ctx context.Context, dir string) (list []tui.Deployme
 		if err != nil {
 			continue
 		}
-		within, cancel := context.WithTimeout(ctx, answering)
+		within, cancel := context.WithTimeout(ctx, answerTimeout)
 		st, err := deployment.ReadStatus(within, f)
 		cancel()
 		switch {
@@ -179,9 +179,9 @@ func (l *labs) deployments(ctx context.Context, dir string) (list []tui.Deployme
 }
 
 // labOf returns the kind of lab that a deployment of this host is.
-func (l *labs) labOf(f deployment.Folder) tui.Lab {
+func (l *labs) labOf(f deployment.Record) tui.Lab {
 	name := "processes"
-	if f.Record.Machines == deployment.Containers {
+	if f.Machines == deployment.Containers {
 		name = "containers"
 	} else if f.Recipes == deployment.Run {
 		name = "recipes"
@@ -191,11 +191,11 @@ func (l *labs) labOf(f deployment.Folder) tui.Lab {
 }
 
 // local returns a deployment of this host as a lab.
-func (l *labs) local(f deployment.Folder, managed bool) tui.Deployment {
+func (l *labs) local(f deployment.Record, managed bool) tui.Deployment {
 	d := tui.Deployment{Lab: l.labOf(f)}
 	if managed {
 		d.Attach = func(ctx context.Context) (live.Lab, error) {
-			return l.through(ctx, func(context.Context, func(string)) (deployment.Folder, func() error, error) {
+			return l.through(ctx, func(context.Context, func(string)) (deployment.Record, func() error, error) {
 				return f, func() error { return nil }, nil
 			}, nil)
 		}
@@ -205,13 +205,13 @@ func (l *labs) local(f deployment.Folder, managed bool) tui.Deployment {
 
 // connectRemote is connect for a manager on another host.
 func (l *labs) connectRemote(
-	ctx context.Context, r *remoteApplication, in lab.Environment, tell func(string),
+	ctx context.Context, r *remoteApplication, in lab.Environment, progress func(string),
 ) (live.Lab, error) {
 	self, err := os.Executable()
 	if err != nil {
 		return nil, fmt.Errorf("find the program for shells: %w", err)
 	}
-	return l.opened(r.open(ctx, in, tell, self, "shell"))
+	return l.opened(r.open(ctx, in, progress, self, "shell"))
 }
 
 // opened keeps a lab until the terminal ends.
@@ -229,12 +229,12 @@ func (l *labs) opened(run *lab.Run, err error) (live.Lab, error) {
 func (l *labs) leave(ctx context.Context) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	var wrong error
+	var err error
 	for _, run := range l.open {
-		wrong = errors.Join(wrong, run.Leave()(ctx, func(string) {}))
+		err = errors.Join(err, run.Leave()(ctx, func(string) {}))
 		run.Wait()
 	}
-	return wrong
+	return err
 }
 
 // browse opens an address in the browser.

@@ -83,7 +83,7 @@ func (o logsOptions) run(ctx context.Context, s streams, path string) error {
 			return err
 		}
 		why := ""
-		if f.Recipes == deployment.Pretend {
+		if f.Recipes == deployment.Simulated {
 			why = ": recipes are only simulated; to run them, use roboconf up --recipes run"
 		}
 		s.say("no output yet%s", why)
@@ -92,7 +92,7 @@ func (o logsOptions) run(ctx context.Context, s streams, path string) error {
 }
 
 // checkInstance returns an error if a deployment has no instance at a path; "" and "/" stand for all.
-func checkInstance(ctx context.Context, f deployment.Folder, path string) error {
+func checkInstance(ctx context.Context, f deployment.Record, path string) error {
 	st, err := deployment.ReadStatus(ctx, f)
 	paths := []string{""}
 	for _, i := range st.Instances {
@@ -135,7 +135,7 @@ func (s streams) logLine(l outputlog.Line) string {
 }
 
 // theSite returns the deployment that --site selects, or the only one.
-func theSite(named string) (deployment.Folder, error) {
+func theSite(named string) (deployment.Record, error) {
 	var args []string
 	if named != "" {
 		args = []string{named}
@@ -143,13 +143,13 @@ func theSite(named string) (deployment.Folder, error) {
 	folders, err := chosen(args)
 	switch {
 	case err != nil && len(folders) > 0:
-		return deployment.Folder{}, fmt.Errorf("find the deployment: choose one with --site, because another one is damaged: %w", err)
+		return deployment.Record{}, fmt.Errorf("find the deployment: choose one with --site, because another one is damaged: %w", err)
 	case err != nil:
-		return deployment.Folder{}, err
+		return deployment.Record{}, err
 	case len(folders) == 0:
-		return deployment.Folder{}, fmt.Errorf("find the deployment: %w: nothing is deployed on this host; start with roboconf up DIR", deployment.ErrNone)
+		return deployment.Record{}, fmt.Errorf("find the deployment: %w: nothing is deployed on this host; start with roboconf up DIR", deployment.ErrNone)
 	case len(folders) > 1:
-		return deployment.Folder{}, fmt.Errorf("find the deployment: there are %d on this host; choose one with --site", len(folders))
+		return deployment.Record{}, fmt.Errorf("find the deployment: there are %d on this host; choose one with --site", len(folders))
 	}
 	return folders[0], nil
 }

@@ -45,7 +45,7 @@ type managing struct {
 // reference names the application in its environment.
 func (m managing) reference() string { return deployment.In(m.Source, m.Environment) }
 
-func (m managing) options(tell func(string)) (deployment.Options, error) {
+func (m managing) options(progress func(string)) (deployment.Options, error) {
 	self, err := os.Executable()
 	if err != nil {
 		return deployment.Options{}, fmt.Errorf("find the agent program: %w", err)
@@ -56,7 +56,7 @@ func (m managing) options(tell func(string)) (deployment.Options, error) {
 	}
 	return deployment.Options{
 		Root: m.Root, Source: m.Source, Domain: m.Domain, Environment: m.Environment, Target: m.Target, Known: m.Known, Machines: m.Machines, Broker: m.Broker, Recipes: m.Recipes, Agent: []string{self, agentWord},
-		Beside: []string{self, brokerWord}, Beat: m.Beat, Grace: m.Grace, Secret: ownSecret, Trust: deployment.TrustIn(m.Root), Tell: tell, Log: m.log,
+		Sidecar: []string{self, brokerWord}, Beat: m.Beat, Grace: m.Grace, Secret: ownSecret, Trust: deployment.TrustIn(m.Root), Progress: progress, Log: m.log,
 		Reports: m.Reports, Version: version,
 	}, nil
 }
@@ -123,7 +123,7 @@ func (m *managing) leaveWorkingDir() (err error) {
 
 // start makes sure that a process manages the deployment: one that does already, this one, or a new one in the background. fresh is false for the first
 // case. leave ends what this process manages.
-func (m managing) start(ctx context.Context, attached bool, tell func(string)) (f deployment.Folder, leave func() error, fresh bool, err error) {
+func (m managing) start(ctx context.Context, attached bool, progress func(string)) (f deployment.Record, leave func() error, fresh bool, err error) {
 	leave = func() error { return nil }
 	if m.waiting != nil {
 		defer m.waiting.release()
@@ -131,7 +131,7 @@ func (m managing) start(ctx context.Context, attached bool, tell func(string)) (
 	f, st, err := deployment.FindManager(ctx, m.Root, m.Domain, m.reference())
 	managed := err == nil // otherwise deployment.Open says what is wrong
 	if !errors.Is(err, api.ErrUnresponsive) {
-		err = m.checkExpiry(ctx, tell)
+		err = m.checkExpiry(ctx, progress)
 	}
 	if err != nil {
 		return f, leave, false, err
@@ -143,35 +143,35 @@ func (m managing) start(ctx context.Context, attached bool, tell func(string)) (
 		m.Target, m.Machines, m.Known = nil, "", true
 	}
 	if why := m.restartReason(f, st); managed && why != "" {
-		tell(why)
-		if err := deployment.LeaveBy(ctx, f); err != nil {
+		progress(why)
+		if err := deployment.StopManager(ctx, f); err != nil {
 			return f, leave, false, err
 		}
 		managed = false
 	}
 	if managed {
-		err := f.Fits(m.Machines, m.Recipes)
+		err := f.CheckOptions(m.Machines, m.Recipes)
 		if err == nil {
 			f, err = deployment.Join(ctx, f, m.Source)
 		}
 		if err == nil && m.Broker != "" {
-			err = deployment.UseBroker(ctx, m.Root, f.Reference(), m.Broker, tell)
+			err = deployment.UseBroker(ctx, m.Root, f.Reference(), m.Broker, progress)
 		}
 		return f, leave, false, err
 	}
 	if attached {
-		o, err := m.options(tell)
+		o, err := m.options(progress)
 		if err != nil {
 			return f, leave, false, err
 		}
 		f, leave, err = deployment.Serve(ctx, o)
 		return f, leave, true, err
 	}
-	err = m.spawn(ctx, tell)
+	err = m.spawn(ctx, progress)
 	f, _, managed = deployment.Managed(ctx, m.Root, m.Domain, m.reference())
 	switch {
 	case managed && err != nil: // another command was faster
-		if err = f.Fits(m.Machines, m.Recipes); err == nil {
+		if err = f.CheckOptions(m.Machines, m.Recipes); err == nil {
 			f, err = deployment.Join(ctx, f, m.Source)
 		}
 		return f, leave, false, err
@@ -182,7 +182,7 @@ func (m managing) start(ctx context.Context, attached bool, tell func(string)) (
 }
 
 // restartReason returns why a manager that runs is replaced; "" if it stays.
-func (m managing) restartReason(f deployment.Folder, st deployment.Status) string {
+func (m managing) restartReason(f deployment.Record, st deployment.Status) string {
 	switch {
 	case m.looks:
 	case isOutdated(st):
@@ -199,20 +199,20 @@ func isOutdated(st deployment.Status) bool {
 }
 
 // checkExpiry refuses targets with which the manager would remove machines at once.
-func (m managing) checkExpiry(ctx context.Context, tell func(string)) error {
+func (m managing) checkExpiry(ctx context.Context, progress func(string)) error {
 	f, err := deployment.Find(m.Root, m.reference())
 	if err != nil || m.looks {
 		return nil // it is not deployed, keeps its targets, or deployment.Open says what is wrong
 	}
 	notes, err := f.CheckExpiry(ctx, m.Target)
 	for _, note := range notes {
-		tell(note)
+		progress(note)
 	}
 	return err
 }
 
 // spawn lets a process in the background manage the deployment. It returns when that does.
-func (m managing) spawn(ctx context.Context, tell func(string)) error {
+func (m managing) spawn(ctx context.Context, progress func(string)) error {
 	p, err := m.waiting, error(nil)
 	if p == nil {
 		p, err = startManager()
@@ -235,7 +235,7 @@ func (m managing) spawn(ctx context.Context, tell func(string)) error {
 		case l.Error != "":
 			return errors.New(l.Error)
 		}
-		tell(l.Text)
+		progress(l.Text)
 	}
 	if ctx.Err() != nil {
 		return ctx.Err()

@@ -48,10 +48,10 @@ func TestIncompleteListOfOrphans(t *testing.T) {
 // The workbench lists environments of any folder, so it must not run commands or send secrets that their targets name.
 func TestSecretsOfListedEnvironment(t *testing.T) {
 	o := upOptions{environment: "staging", target: map[string]string{"handler": "embedded", "embedded.ip": "127.0.0.1:1", "scp.keyfile": "${exec:false}"}}
-	if _, needs := o.reach(t.Context(), false); len(needs) != 1 || !strings.Contains(needs[0].Cure, "push --to staging") {
+	if _, needs := o.reach(t.Context(), false); len(needs) != 1 || !strings.Contains(needs[0].Fix, "push --to staging") {
 		t.Errorf("%+v", needs)
 	}
-	if _, needs := o.reach(t.Context(), true); len(needs) != 1 || !strings.Contains(needs[0].Lacks, "scp.keyfile") {
+	if _, needs := o.reach(t.Context(), true); len(needs) != 1 || !strings.Contains(needs[0].Problem, "scp.keyfile") {
 		t.Errorf("%+v", needs)
 	}
 }
@@ -64,7 +64,7 @@ func TestQuotaNeeds(t *testing.T) {
 	needs := quotaNeeds(t.Context(), usages{
 		{Name: "cores", Limit: 4, Used: 2, Each: 2}, {Name: "addresses", Limit: -1, Used: 9, Each: 1}, {Name: "memory in MB", Limit: 1000, Used: 900, Each: 256},
 	}, nil)
-	if len(needs) != 2 || needs[0].Lacks != "" || needs[1].Lacks != "memory in MB: 900 of 1000 are used, a machine needs 256" {
+	if len(needs) != 2 || needs[0].Problem != "" || needs[1].Problem != "memory in MB: 900 of 1000 are used, a machine needs 256" {
 		t.Errorf("%+v", needs)
 	}
 }

@@ -53,7 +53,7 @@ func preflight(ctx context.Context, dir string) (live.Preflight, error) {
 	} {
 		place := p.place
 		if place.Ready() {
-			changes, targets, err := deployment.Foresee(ctx, deployment.Options{Root: root, Source: dir, Machines: p.machines})
+			changes, targets, err := deployment.Preview(ctx, deployment.Options{Root: root, Source: dir, Machines: p.machines})
 			if refused := (&template.Refused{}); errors.As(err, &refused) {
 				return live.Preflight{}, err
 			}
@@ -95,14 +95,14 @@ func withoutFile(root, dir string) (names []string) {
 // lostEnvironment describes a deployment without its file, and what to do about it.
 func lostEnvironment(ctx context.Context, root, dir, name string) live.Destination {
 	place := live.Destination{Lab: name, Environment: name, Title: name + ": deployed, but its file is gone"}
-	place.There, place.Unknown = thereAlready(ctx, root, deployment.In(dir, name))
+	place.Deployed, place.Unknown = thereAlready(ctx, root, deployment.In(dir, name))
 	place.Off = fmt.Sprintf("To open it, restore %s. To end it, run: %s",
 		config.Path(config.Environments, name), shellword.Join("roboconf", "down", deployment.In(dir, name)))
 	return place
 }
 
 // planLines returns the lines of a plan, and how many of them are no steps.
-func planLines(c deployment.Changes) (lines []string, remarks int) {
+func planLines(c deployment.Plan) (lines []string, remarks int) {
 	lines = c.Lines()
 	return lines, len(lines) - c.Doable()
 }
@@ -114,12 +114,12 @@ func withDeployedLab(places []live.Destination, deployed tui.Lab, there, unknown
 	if !slices.ContainsFunc(places, isDeployed) {
 		places = append(places, live.Destination{Lab: deployed.Name, Title: deployed.Title})
 	}
-	taken := live.Requirement{Name: "this host", Lacks: "the application has another lab", Cure: "destroy that one first"}
+	taken := live.Requirement{Name: "this host", Problem: "the application has another lab", Fix: "destroy that one first"}
 	for i := range places {
 		place := &places[i]
 		place.Steps, place.Remarks = nil, 0
 		if isDeployed(*place) {
-			place.There, place.Unknown = there, unknown
+			place.Deployed, place.Unknown = there, unknown
 		} else {
 			place.Needs = append(slices.DeleteFunc(place.Needs, live.Requirement.Fine), taken)
 		}
@@ -127,13 +127,13 @@ func withDeployedLab(places []live.Destination, deployed tui.Lab, there, unknown
 	return places
 }
 
-// answering is how long the hosts of an environment may take to answer.
-const answering = 3 * time.Second
+// answerTimeout is how long the hosts of an environment may take to answer.
+const answerTimeout = 3 * time.Second
 
 // inEnvironment checks the hosts of an environment, and returns the plan.
 func inEnvironment(ctx context.Context, root, dir, name string) live.Destination {
 	place := live.Destination{Lab: name, Environment: name, Title: name}
-	place.There, place.Unknown = thereAlready(ctx, root, deployment.In(dir, name))
+	place.Deployed, place.Unknown = thereAlready(ctx, root, deployment.In(dir, name))
 	o := upOptions{}
 	err := o.choose(dir, name)
 	var r *remoteApplication
@@ -147,9 +147,9 @@ func inEnvironment(ctx context.Context, root, dir, name string) live.Destination
 	var manager sync.WaitGroup
 	if r != nil {
 		defer r.Close()
-		manager.Go(func() { place.There, place.Unknown = r.there(ctx) })
+		manager.Go(func() { place.Deployed, place.Unknown = r.there(ctx) })
 	}
-	within, cancel := context.WithTimeout(ctx, answering)
+	within, cancel := context.WithTimeout(ctx, answerTimeout)
 	defer cancel()
 	hosts, needs := o.reach(within, false)
 	manager.Wait()
@@ -158,15 +158,15 @@ func inEnvironment(ctx context.Context, root, dir, name string) live.Destination
 		place.Title += ", managed on " + r.env.Manager.String()
 	}
 	place.Needs = needs
-	if !place.Ready() || place.There != "" || place.Unknown != "" { // the plan is computed when it is opened
+	if !place.Ready() || place.Deployed != "" || place.Unknown != "" { // the plan is computed when it is opened
 		return place
 	}
-	changes, _, err := deployment.Foresee(ctx, deployment.Options{Root: root, Source: dir, Environment: name, Target: o.target, Machines: o.machines})
+	changes, _, err := deployment.Preview(ctx, deployment.Options{Root: root, Source: dir, Environment: name, Target: o.target, Machines: o.machines})
 	if err != nil {
 		place.Off = err.Error()
 	}
 	place.Steps, place.Remarks = planLines(changes)
-	place.Foreseen = foreseeIn(dir, name)(ctx, deployment.View{})
+	place.Rehearsal = foreseeIn(dir, name)(ctx, deployment.View{})
 	return place
 }
 
@@ -180,7 +180,7 @@ func (o upOptions) reach(ctx context.Context, named bool) (where string, needs [
 		where, need := reachEngine(ctx, o.target)
 		return where, []live.Requirement{need}
 	}
-	far := target.Several{embedded.Name: embedded.New()}
+	far := target.Mux{embedded.Name: embedded.New()}
 	defer far.Close()
 	var places []string
 	for element, properties := range target.Each(o.target) {
@@ -196,14 +196,14 @@ func (o upOptions) reach(ctx context.Context, named bool) (where string, needs [
 		place := cmp.Or(properties["embedded.ip"], name)
 		need := live.Requirement{Name: strings.TrimSpace("target " + element), Found: place + ": everything answers"}
 		if !named && hasSecrets(properties) {
-			need.Lacks, need.Cure = "the target has secrets, which are not read here", "roboconf push --to "+shellword.Join(o.environment)
+			need.Problem, need.Fix = "the target has secrets, which are not read here", "roboconf push --to "+shellword.Join(o.environment)
 		} else if err := probe(ctx, far, properties, named); err != nil {
 			if deployment.Clouds[name] == nil || target.ClassOf(err) != target.Quota { // a full cloud can be used by a plan without new machines
-				need.Lacks, need.Cure = err.Error(), "check .roboconf/targets"
+				need.Problem, need.Fix = err.Error(), "check .roboconf/targets"
 			}
 		}
 		places, needs = append(places, place), append(needs, need)
-		if named && need.Lacks == "" {
+		if named && need.Problem == "" {
 			needs = append(needs, quotaNeeds(ctx, far, properties)...)
 		}
 	}
@@ -211,21 +211,21 @@ func (o upOptions) reach(ctx context.Context, named bool) (where string, needs [
 }
 
 // quotaNeeds returns the quotas of a target. One lacks if it has no room for another machine.
-func quotaNeeds(ctx context.Context, far target.Limited, properties map[string]string) (needs []live.Requirement) {
-	known, err := deployment.Reveal(properties)
+func quotaNeeds(ctx context.Context, far target.QuotaReporter, properties map[string]string) (needs []live.Requirement) {
+	known, err := deployment.ResolveSecrets(properties)
 	var usages []target.Usage
 	if err == nil {
 		usages, err = far.Usages(ctx, known)
 	}
 	if err != nil {
-		return []live.Requirement{{Name: "quota", Lacks: err.Error(), Cure: "check .roboconf/targets"}}
+		return []live.Requirement{{Name: "quota", Problem: err.Error(), Fix: "check .roboconf/targets"}}
 	}
 	for _, u := range usages {
 		text := fmt.Sprintf("%s: %d of %d are used, a machine needs %d", u.Name, u.Used, u.Limit, u.Each)
 		switch {
 		case u.Limit < 0:
 		case u.Used+u.Each > u.Limit:
-			needs = append(needs, live.Requirement{Name: "quota", Lacks: text, Cure: "remove machines, or ask for a higher quota"})
+			needs = append(needs, live.Requirement{Name: "quota", Problem: text, Fix: "remove machines, or ask for a higher quota"})
 		default:
 			needs = append(needs, live.Requirement{Name: "quota", Found: text})
 		}
@@ -254,8 +254,8 @@ func hasSecrets(properties map[string]string) bool {
 }
 
 // probe checks a target. With strict, warnings about hosts count too.
-func probe(ctx context.Context, far target.Several, properties map[string]string, strict bool) error {
-	known, err := deployment.Reveal(properties)
+func probe(ctx context.Context, far target.Mux, properties map[string]string, strict bool) error {
+	known, err := deployment.ResolveSecrets(properties)
 	if err != nil {
 		return err
 	}
@@ -279,7 +279,7 @@ func thereAlready(ctx context.Context, root, dir string) (there, unknown string)
 	} else if err != nil {
 		return "", err.Error()
 	}
-	ctx, cancel := context.WithTimeout(ctx, answering)
+	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 	defer cancel()
 	return describeAnswer(deployment.ReadStatus(ctx, f))
 }
@@ -322,16 +322,16 @@ func targetNeeds(targets []template.Target, env func(string) (string, bool)) []l
 		n := live.Requirement{Name: t.Component + " " + t.ID, Found: "handler " + handler}
 		for _, r := range secret.References(t.Text) {
 			if r.Kind == secret.Kept && !slices.Contains(known, r.Name) {
-				n.Lacks, n.Cure = "the secret "+r.Name+" does not exist", "run: roboconf secret set "+r.Name
+				n.Problem, n.Fix = "the secret "+r.Name+" does not exist", "run: roboconf secret set "+r.Name
 			}
 			if _, set := env(r.Name); r.Kind == secret.Variable && !set {
-				n.Lacks, n.Cure = "the variable "+r.Name+" is not set", "export "+r.Name+"=..., then restart roboconf"
+				n.Problem, n.Fix = "the variable "+r.Name+" is not set", "export "+r.Name+"=..., then restart roboconf"
 			}
 		}
 		if handler != docker.Name {
-			n.Lacks, n.Cure = "unsupported handler: "+handler, "on this host, containers or processes replace these machines"
+			n.Problem, n.Fix = "unsupported handler: "+handler, "on this host, containers or processes replace these machines"
 		} else if wrong := new(docker.Handler).Check(properties); len(wrong) > 0 && wrong[0].Severe {
-			n.Lacks, n.Cure = wrong[0].Key+" "+wrong[0].Text, "fix "+t.File
+			n.Problem, n.Fix = wrong[0].Key+" "+wrong[0].Text, "fix "+t.File
 		}
 		needs = append(needs, n)
 	}

@@ -28,7 +28,7 @@ func TestTargetsSayWhatTheyLack(t *testing.T) {
 		"handler = ec2":                                         "on this host, containers or processes replace these machines",
 	} {
 		needs := targetNeeds([]template.Target{{ID: "one", Component: "VM", File: "graph/VM/target.properties", Text: text}}, env)
-		if len(needs) != 1 || needs[0].Cure != cure || needs[0].Fine() != (cure == "") {
+		if len(needs) != 1 || needs[0].Fix != cure || needs[0].Fine() != (cure == "") {
 			t.Errorf("%q: %+v, want the cure %q", text, needs, cure)
 		}
 	}
@@ -95,7 +95,7 @@ func TestEnvironmentsInPreflight(t *testing.T) {
 		t.Fatal(err)
 	}
 	places := out.Destinations[len(out.Destinations)-2:]
-	if away := places[0]; away.Environment != "away" || away.Ready() || len(away.Steps) > 0 || len(away.Needs) != 1 || away.Needs[0].Lacks == "" {
+	if away := places[0]; away.Environment != "away" || away.Ready() || len(away.Steps) > 0 || len(away.Needs) != 1 || away.Needs[0].Problem == "" {
 		t.Errorf("hosts that do not answer: %+v", away)
 	}
 	if wrong := places[1]; wrong.Environment != "wrong" || !strings.Contains(wrong.Off, "there are away") {
@@ -133,7 +133,7 @@ func TestOnlyTheDeployedLabIsThere(t *testing.T) {
 			t.Errorf("%s is missing in %+v", deployed.Name, places)
 		}
 		for _, d := range places {
-			if runs := d.Lab == deployed.Name; (d.There != "") != runs || d.Ready() != runs || d.Steps != nil {
+			if runs := d.Lab == deployed.Name; (d.Deployed != "") != runs || d.Ready() != runs || d.Steps != nil {
 				t.Errorf("%s is deployed: %+v", deployed.Name, d)
 			}
 		}
@@ -147,7 +147,7 @@ func TestEnvironmentWithoutItsFile(t *testing.T) {
 	if err := os.CopyFS(dir, os.DirFS(filepath.Join("..", "..", "samples", "hello"))); err != nil {
 		t.Fatal(err)
 	}
-	m := managing{Source: dir, Environment: "gone", Machines: deployment.Processes, Recipes: deployment.Pretend}
+	m := managing{Source: dir, Environment: "gone", Machines: deployment.Processes, Recipes: deployment.Simulated}
 	run, err := (&labs{attached: true}).connect(t.Context(), m, func(string) {})
 	if err != nil {
 		t.Fatal(err)
@@ -157,7 +157,7 @@ func TestEnvironmentWithoutItsFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	last := out.Destinations[len(out.Destinations)-1]
-	if last.Environment != "gone" || last.There == "" || !strings.Contains(last.Off, "environments/gone.properties") ||
+	if last.Environment != "gone" || last.Deployed == "" || !strings.Contains(last.Off, "environments/gone.properties") ||
 		!strings.Contains(last.Off, "roboconf down ") {
 		t.Errorf("the last destination is %+v", last)
 	}

@@ -54,7 +54,7 @@ func preview(ctx context.Context, files, environment string) (p lab.Pending, err
 	}
 	if p.Outdated = isOutdated(st); err != nil || isDraft || p.Outdated || options.Retargets(f) {
 		p.Forecast, err = deployment.ReadForecast(ctx, options)
-	} else if err = f.Fits(o.machines, o.recipes); err == nil {
+	} else if err = f.CheckOptions(o.machines, o.recipes); err == nil {
 		p.Proposal, err = deployment.Propose(ctx, f, false)
 	}
 	return p, err

@@ -98,7 +98,7 @@ type guarded struct {
 
 // siteToChange returns the deployment that a command with --site changes, after the questions of its environment. In
 // the folder of another application, the only deployment of this host is not taken for the one that is meant.
-func siteToChange(cmd *cobra.Command, s streams, args []string) (deployment.Folder, error) {
+func siteToChange(cmd *cobra.Command, s streams, args []string) (deployment.Record, error) {
 	named := siteFlag(cmd).Value.String()
 	f, err := theSite(named)
 	if err != nil {
@@ -113,14 +113,14 @@ func siteToChange(cmd *cobra.Command, s streams, args []string) (deployment.Fold
 }
 
 // nameImplied names the environment that a command changes, if the user did not. named is what the user wrote.
-func nameImplied(s streams, named string, f deployment.Folder) {
+func nameImplied(s streams, named string, f deployment.Record) {
 	if _, environment := deployment.SplitReference(named); environment == "" && f.Environment != "" {
 		s.say("no environment was named: this acts on %s in %s", f.Name, f.Environment)
 	}
 }
 
 // confirmHere asks before a command harms a deployment whose manager runs on this host.
-func confirmHere(cmd *cobra.Command, s streams, args []string, f deployment.Folder) error {
+func confirmHere(cmd *cobra.Command, s streams, args []string, f deployment.Record) error {
 	if f.Environment == "" {
 		return nil
 	}

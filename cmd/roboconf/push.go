@@ -112,13 +112,13 @@ func (o *upOptions) push(cmd *cobra.Command, s streams, dir, to string, yes bool
 
 // push lets the manager on the other host do it.
 func (r *remoteApplication) push(cmd *cobra.Command, s streams, plan bool) error {
-	tell, flags := func(text string) { s.say("%s", text) }, append(words(cmd)[1:], "--as="+r.dir)
+	progress, flags := func(text string) { s.say("%s", text) }, append(words(cmd)[1:], "--as="+r.dir)
 	var copied string
 	var err error
 	if plan {
-		copied, err = r.prepare(cmd.Context(), false, tell)
+		copied, err = r.prepare(cmd.Context(), false, progress)
 	} else {
-		copied, err = r.handOver(cmd.Context(), tell)
+		copied, err = r.handOver(cmd.Context(), progress)
 	}
 	if err != nil {
 		return fmt.Errorf("push to %s: %w", r.env.Name, err)

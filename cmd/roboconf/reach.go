@@ -46,7 +46,7 @@ func reachCommand(s streams) *cobra.Command {
 }
 
 // ask runs a hidden command on the host of the manager, and returns its last line, which is no progress.
-func (r *remoteApplication) ask(ctx context.Context, tell func(string), command ...string) (opening, error) {
+func (r *remoteApplication) ask(ctx context.Context, progress func(string), command ...string) (opening, error) {
 	cmd := r.Run(ctx, remote.Nothing, command...)
 	var complaints strings.Builder
 	out, in := io.Pipe()
@@ -59,7 +59,7 @@ func (r *remoteApplication) ask(ctx context.Context, tell func(string), command 
 	var last opening
 	for lines := json.NewDecoder(out); lines.Decode(&last) == nil; last.Text = "" {
 		if last.Text != "" {
-			tell(last.Text)
+			progress(last.Text)
 		}
 	}
 	_ = out.Close() // the call must not wait for a reader after a line that is no JSON
@@ -75,21 +75,21 @@ func (r *remoteApplication) ask(ctx context.Context, tell func(string), command 
 }
 
 // reach starts the manager, if none runs, and connects to it. With r.Looks, a deployment gets nothing from this host.
-func (r *remoteApplication) reach(ctx context.Context, tell func(string)) (deployment.Folder, error) {
+func (r *remoteApplication) reach(ctx context.Context, progress func(string)) (deployment.Record, error) {
 	st, err := r.look(ctx)
 	switch {
 	case err != nil:
 	case !r.Looks:
-		_, err = r.handOver(ctx, tell)
+		_, err = r.handOver(ctx, progress)
 	case r.absent(ctx):
-		_, err = r.prepare(ctx, true, tell)
+		_, err = r.prepare(ctx, true, progress)
 	}
 	if err != nil {
-		return deployment.Folder{}, err
+		return deployment.Record{}, err
 	}
-	last, err := r.ask(ctx, tell, reachWord, r.filesIn(st), r.env.Name)
+	last, err := r.ask(ctx, progress, reachWord, r.filesIn(st), r.env.Name)
 	if err != nil {
-		return deployment.Folder{}, err
+		return deployment.Record{}, err
 	}
 	socket, err := r.Forward(ctx, last.Reached.Socket)
 	return last.Reached.Folder(socket), err
@@ -97,13 +97,13 @@ func (r *remoteApplication) reach(ctx context.Context, tell func(string)) (deplo
 
 // open opens the deployment in the terminal.
 func (r *remoteApplication) open(
-	ctx context.Context, in lab.Environment, tell func(string), shell ...string,
+	ctx context.Context, in lab.Environment, progress func(string), shell ...string,
 ) (*lab.Run, error) {
 	r.Quiet = true
-	run, err := lab.Open(ctx, func(ctx context.Context, tell func(string)) (deployment.Folder, func() error, error) {
-		f, err := r.reach(ctx, tell)
+	run, err := lab.Open(ctx, func(ctx context.Context, progress func(string)) (deployment.Record, func() error, error) {
+		f, err := r.reach(ctx, progress)
 		return f, func() error { r.Close(); return nil }, err
-	}, tell, shell...)
+	}, progress, shell...)
 	if err != nil {
 		r.Close()
 		return nil, err
@@ -113,10 +113,10 @@ func (r *remoteApplication) open(
 		err = r.withPresentFiles(func(now *remoteApplication) error { p, err = now.preview(ctx); return err })
 		return p, err
 	}
-	in.Files = func(ctx context.Context, tell func(string)) error {
-		return r.withPresentFiles(func(now *remoteApplication) error { _, err := now.handOver(ctx, tell); return err })
+	in.Files = func(ctx context.Context, progress func(string)) error {
+		return r.withPresentFiles(func(now *remoteApplication) error { _, err := now.handOver(ctx, progress); return err })
 	}
-	in.Down = func(ctx context.Context, tell func(string)) error {
+	in.Down = func(ctx context.Context, progress func(string)) error {
 		defer r.Close()
 		r.Confirmed = r.env.Name // the workbench has asked
 		said, err := r.Run(ctx, remote.Nothing, "down", r.reference()).CombinedOutput()
@@ -124,9 +124,9 @@ func (r *remoteApplication) open(
 			return fmt.Errorf("%w: %s", err, strings.TrimSpace(string(said)))
 		}
 		for line := range strings.Lines(string(said)) {
-			tell(strings.TrimSpace(line))
+			progress(strings.TrimSpace(line))
 		}
-		return r.forget(ctx, tell)
+		return r.forget(ctx, progress)
 	}
 	run.In(in)
 	return run, nil
@@ -150,7 +150,7 @@ func (r *remoteApplication) withPresentFiles(do func(*remoteApplication) error) 
 
 // there describes the deployment for the Promote lens, like thereAlready.
 func (r *remoteApplication) there(ctx context.Context) (there, unknown string) {
-	ctx, cancel := context.WithTimeout(ctx, answering)
+	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 	defer cancel()
 	r.Quiet = true
 	st, err := r.status(ctx)

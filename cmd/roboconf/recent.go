@@ -58,7 +58,7 @@ func (p userConfig) recent(ctx context.Context) (list []tui.Recent) {
 		if isFolder(f.Source) != nil {
 			continue
 		}
-		ctx, cancel := context.WithTimeout(ctx, answering)
+		ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 		st, err := deployment.ReadStatus(ctx, f)
 		cancel()
 		if err == nil && !slices.ContainsFunc(st.Instances, isDeployed) {

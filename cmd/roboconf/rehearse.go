@@ -13,8 +13,8 @@ import (
 	"github.com/roboconf/workbench/simulator/whatif"
 )
 
-// rehearsing limits how long a user waits for a rehearsal. What was not tried by then is left out.
-const rehearsing = 2 * time.Second
+// rehearsalTimeout limits how long a user waits for a rehearsal. What was not tried by then is left out.
+const rehearsalTimeout = 2 * time.Second
 
 // rehearse simulates what a push of a folder would do, see package rehearsal. now is the deployment; the zero value if there is none.
 func rehearse(ctx context.Context, s streams, dir, environment string, restart bool, now deployment.View) (rehearsal.Result, error) {
@@ -28,7 +28,7 @@ func rehearse(ctx context.Context, s streams, dir, environment string, restart b
 	}
 	settings.Seed = 1
 	begun := time.Now()
-	scene := rehearsal.Scene{New: t.App, Steps: now.PlanFor(t, restart).Steps, Enough: func() bool { return time.Since(begun) > rehearsing }}
+	scene := rehearsal.Scene{New: t.App, Steps: now.PlanFor(t, restart).Steps, Enough: func() bool { return time.Since(begun) > rehearsalTimeout }}
 	scene.Fresh = func() rehearsal.World { return simulator.New(app, settings) }
 	if now.App.Graph != nil {
 		old := &model.Application{Descriptor: model.Descriptor{Name: now.App.Name, Description: now.App.Description}, Graph: now.App.Graph, Instances: now.App.Instances, Scripts: now.App.Automation.Scripts}
@@ -56,7 +56,7 @@ func foreseeIn(dir, environment string) func(context.Context, deployment.View) [
 var errSeen = errors.New("that was enough")
 
 // viewOf returns the present state of a managed deployment.
-func viewOf(ctx context.Context, f deployment.Folder) (now deployment.View, err error) {
+func viewOf(ctx context.Context, f deployment.Record) (now deployment.View, err error) {
 	err = deployment.Watch(ctx, f, func(v deployment.View) error { now = v; return errSeen })
 	if errors.Is(err, errSeen) {
 		err = nil
@@ -65,7 +65,7 @@ func viewOf(ctx context.Context, f deployment.Folder) (now deployment.View, err 
 }
 
 // foresee prints what the plan for an environment will do. It is no reason to stop when that cannot be said.
-func (w *upWriter) foresee(ctx context.Context, dir, environment string, restart bool, p deployment.Summary, find func() (deployment.Folder, error)) {
+func (w *upWriter) foresee(ctx context.Context, dir, environment string, restart bool, p deployment.Summary, find func() (deployment.Record, error)) {
 	if p.Empty {
 		return
 	}

@@ -83,7 +83,7 @@ func (r *remoteApplication) filesIn(st remote.State) string {
 
 // install makes sure that the host of the manager has this program or a newer one, and selects it for the next calls.
 // Managers there keep theirs.
-func (r *remoteApplication) install(ctx context.Context, tell func(string)) (remote.State, error) {
+func (r *remoteApplication) install(ctx context.Context, progress func(string)) (remote.State, error) {
 	st, err := r.look(ctx)
 	own := fmt.Sprintf("program-%010d", deployment.Built().Unix())
 	if err != nil || own <= st.Program { // a newer one is never replaced
@@ -94,7 +94,7 @@ func (r *remoteApplication) install(ctx context.Context, tell func(string)) (rem
 		if err != nil {
 			return st, err
 		}
-		tell("copying roboconf to " + r.env.Manager.String())
+		progress("copying roboconf to " + r.env.Manager.String())
 		if err := r.Install(ctx, own, programs...); err != nil {
 			return st, err
 		}
@@ -113,17 +113,17 @@ func (r *remoteApplication) look(ctx context.Context) (remote.State, error) {
 		return remote.State{}, fmt.Errorf("%s runs with a manager on this host; first end that with roboconf down %s",
 			r.reference(), f.Domain)
 	}
-	return r.Look(ctx, r.folder())
+	return r.Inspect(ctx, r.folder())
 }
 
 // handOver gives the manager this program, access to the hosts and the files. It returns their folder there.
-func (r *remoteApplication) handOver(ctx context.Context, tell func(string)) (dir string, err error) {
-	st, err := r.install(ctx, tell)
+func (r *remoteApplication) handOver(ctx context.Context, progress func(string)) (dir string, err error) {
+	st, err := r.install(ctx, progress)
 	if err == nil && r.Program != "" {
 		err = r.Link(ctx, r.Program)
 	}
 	if err == nil {
-		err = r.admit(ctx, st.Key, tell)
+		err = r.admit(ctx, st.Key, progress)
 	}
 	if err != nil {
 		return "", err
@@ -134,10 +134,10 @@ func (r *remoteApplication) handOver(ctx context.Context, tell func(string)) (di
 // prepare brings the program and the files to the host of the manager, for a command that only looks. A deployment
 // keeps its own: the files go to a draft then. With admit, the manager gets access to the hosts. It returns the folder
 // of the copy.
-func (r *remoteApplication) prepare(ctx context.Context, admit bool, tell func(string)) (dir string, err error) {
-	st, err := r.install(ctx, tell)
+func (r *remoteApplication) prepare(ctx context.Context, admit bool, progress func(string)) (dir string, err error) {
+	st, err := r.install(ctx, progress)
 	if err == nil && admit {
-		err = r.admit(ctx, st.Key, tell)
+		err = r.admit(ctx, st.Key, progress)
 	}
 	if err != nil {
 		return "", err
@@ -150,7 +150,7 @@ func (r *remoteApplication) prepare(ctx context.Context, admit bool, tell func(s
 }
 
 // admit gives the manager access to the hosts. One that does not answer may have it already, or is not needed.
-func (r *remoteApplication) admit(ctx context.Context, key string, tell func(string)) error {
+func (r *remoteApplication) admit(ctx context.Context, key string, progress func(string)) error {
 	if r.hosts() == nil {
 		return nil
 	}
@@ -160,11 +160,11 @@ func (r *remoteApplication) admit(ctx context.Context, key string, tell func(str
 	for _, properties := range r.hosts() {
 		known, err := hosts.Admit(ctx, properties, key)
 		if err != nil {
-			tell(err.Error())
+			progress(err.Error())
 		}
 		all += known
 	}
-	return r.Know(ctx, r.folder(), all)
+	return r.SetKnownHosts(ctx, r.folder(), all)
 }
 
 // systems are the names of uname, by those of Go.
@@ -261,21 +261,21 @@ func bringAgents(target string, properties map[string]string, dir, later string)
 
 // forget removes what prepare brought, after the application was undeployed: also from hosts that left the environment.
 // A host that does not answer keeps the public key of the manager, which opens nothing once the private one is removed.
-func (r *remoteApplication) forget(ctx context.Context, tell func(string)) error {
-	st, err := r.Look(ctx, r.folder())
+func (r *remoteApplication) forget(ctx context.Context, progress func(string)) error {
+	st, err := r.Inspect(ctx, r.folder())
 	if err != nil {
 		return err
 	}
 	if r.hosts() != nil && st.Hosts != "" {
 		if err := r.dismiss(ctx, st); err != nil {
-			tell(fmt.Sprintf("the key of the manager is deleted; its line stays in authorized_keys on hosts that could not be asked: %v", err))
+			progress(fmt.Sprintf("the key of the manager is deleted; its line stays in authorized_keys on hosts that could not be asked: %v", err))
 		}
 	}
-	return r.Forget(ctx, r.folder())
+	return r.Uninstall(ctx, r.folder())
 }
 
 // dismiss takes the access of the manager back from all hosts. Those that left the environment are reached like the first ones.
-func (r *remoteApplication) dismiss(ctx context.Context, st remote.State) (wrong error) {
+func (r *remoteApplication) dismiss(ctx context.Context, st remote.State) (err error) {
 	left := strings.Split(st.Hosts, ",")
 	for _, properties := range r.hosts() {
 		left = slices.DeleteFunc(left, func(host string) bool { return embedded.Has(properties, host) })
@@ -286,7 +286,7 @@ func (r *remoteApplication) dismiss(ctx context.Context, st remote.State) (wrong
 		if n == 0 {
 			properties["embedded.ip"] = strings.Join(append(left, properties["embedded.ip"]), ", ")
 		}
-		wrong = errors.Join(wrong, hosts.Dismiss(ctx, properties, st.Key))
+		err = errors.Join(err, hosts.Dismiss(ctx, properties, st.Key))
 	}
-	return wrong
+	return err
 }

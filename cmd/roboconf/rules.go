@@ -188,8 +188,8 @@ func runCommand(s streams) *cobra.Command {
 	return cmd
 }
 
-func planRun(ctx context.Context, s streams, f deployment.Folder, name string, given map[string]string) error {
-	lines, err := deployment.Preview(ctx, f, name, given)
+func planRun(ctx context.Context, s streams, f deployment.Record, name string, given map[string]string) error {
+	lines, err := deployment.PreviewCommand(ctx, f, name, given)
 	if err != nil {
 		return fmt.Errorf("run %s: %w", name, err)
 	}
@@ -200,7 +200,7 @@ func planRun(ctx context.Context, s streams, f deployment.Folder, name string, g
 }
 
 // run runs a command and follows it to its end.
-func (o runOptions) run(ctx context.Context, s streams, f deployment.Folder, op manager.RunCommand) error {
+func (o runOptions) run(ctx context.Context, s streams, f deployment.Record, op manager.RunCommand) error {
 	s = s.cleaned()
 	run, err := deployment.RunCommand(ctx, f, op)
 	for _, l := range run.Lines {
@@ -221,7 +221,7 @@ func (o runOptions) run(ctx context.Context, s streams, f deployment.Folder, op 
 }
 
 // await waits for the states that a run of a command has requested, and prints the result.
-func (o runOptions) await(ctx context.Context, s streams, f deployment.Folder, id string) error {
+func (o runOptions) await(ctx context.Context, s streams, f deployment.Record, id string) error {
 	within, cancel := context.WithTimeout(ctx, o.wait)
 	defer cancel()
 	open, err := deployment.AwaitResult(within, f, id)

@@ -40,7 +40,7 @@ type exitCode int
 
 func (e exitCode) Error() string { return fmt.Sprintf("exit code %d", int(e)) }
 
-func shell(ctx context.Context, s streams, f deployment.Folder, path string, command []string) error {
+func shell(ctx context.Context, s streams, f deployment.Record, path string, command []string) error {
 	t := docker.Terminal{In: s.in, Out: s.out, Err: s.err}
 	if in, out := terminalOf(s.in), terminalOf(s.out); in != nil && out != nil {
 		t.Size = func() (int, int) {
@@ -54,7 +54,7 @@ func shell(ctx context.Context, s streams, f deployment.Folder, path string, com
 		signal.Notify(resized, resizes...)
 		defer signal.Stop(resized)
 		t.Resized = merged(ctx, resized)
-		if f.Record.Machines == deployment.Processes {
+		if f.Machines == deployment.Processes {
 			ctx = context.WithoutCancel(ctx) // Ctrl-C is handled by the program in the shell
 		} else { // a container handles every key itself
 			was, err := term.MakeRaw(in.Fd())

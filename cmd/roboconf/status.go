@@ -111,7 +111,7 @@ func (o statusOptions) read(ctx context.Context, args []string, progress func(st
 		var all []deployment.Status
 		folders, err := chosen(args)
 		if o.wait > 0 && len(args) == 0 && isApplication(currentFolder()) { // other applications are no answer
-			folders = slices.DeleteFunc(folders, func(f deployment.Folder) bool { return !isOfCurrentFolder(f) })
+			folders = slices.DeleteFunc(folders, func(f deployment.Record) bool { return !isOfCurrentFolder(f) })
 		}
 		if o.wait > 0 && len(folders) == 0 && err == nil {
 			err = fmt.Errorf("wait for the application: %w; start it with roboconf up", deployment.ErrNone)
@@ -154,7 +154,7 @@ func deployedAs(root, what string) string {
 
 // chosen returns the deployments selected by the argument or the current folder; otherwise all, with an error for
 // those that are damaged.
-func chosen(args []string) ([]deployment.Folder, error) {
+func chosen(args []string) ([]deployment.Record, error) {
 	root, err := deployment.Root(os.Getenv)
 	if err != nil {
 		return nil, err
@@ -162,7 +162,7 @@ func chosen(args []string) ([]deployment.Folder, error) {
 	f, err := deployment.Find(root, deployedAs(root, folderOf(args)))
 	switch {
 	case err == nil:
-		return []deployment.Folder{f}, nil
+		return []deployment.Record{f}, nil
 	case len(args) > 0 || !errors.Is(err, deployment.ErrNone):
 		return nil, err
 	}
@@ -180,7 +180,7 @@ func (s styles) writeStatus(w io.Writer, st deployment.Status) error {
 		broker += ", agents are switching to " + st.Broker.Next
 	}
 	fmt.Fprintf(w, "%s of %s: %s; %s\nbroker %s: %s%s; recipes: %s\n", st.Name, deployment.In(st.Source, st.Environment), startedCount(st), by,
-		broker, st.Broker.State, reasonOf(st.Broker.Reason), map[string]string{deployment.Pretend: "simulated", deployment.Run: "executed"}[st.Recipes])
+		broker, st.Broker.State, reasonOf(st.Broker.Reason), map[string]string{deployment.Simulated: "simulated", deployment.Run: "executed"}[st.Recipes])
 	if !st.Expires.IsZero() {
 		fmt.Fprintf(w, "machines expire at %s\n", st.Expires.Local().Format("2006-01-02 15:04"))
 	}

@@ -101,9 +101,9 @@ func (o *upOptions) flags(cmd *cobra.Command) {
 	cmd.Flags().BoolVarP(&o.verbose, "verbose", "v", false, "print a debug log (implies --attached)")
 	durationFlag(cmd, &o.beat, "beat", time.Second, "interval between two heartbeats of an agent")
 	durationFlag(cmd, &o.grace, "grace", deployment.Grace, "when undeploying, kill recipes that made no progress for this long")
-	completeWords(cmd, "broker", deployment.Embedded, deployment.Beside, deployment.RabbitMQ, deployment.Container, "amqp://", "amqps://")
+	completeWords(cmd, "broker", deployment.Embedded, deployment.Sidecar, deployment.RabbitMQ, deployment.Container, "amqp://", "amqps://")
 	completeWords(cmd, "machines", deployment.Containers, deployment.Processes)
-	completeWords(cmd, "recipes", deployment.Run, deployment.Pretend)
+	completeWords(cmd, "recipes", deployment.Run, deployment.Simulated)
 	completeWords(cmd, "until", "started")
 	completeWords(cmd, "format", "text", "json")
 }
@@ -115,7 +115,7 @@ func (o upOptions) check() error {
 		return fmt.Errorf("unknown format %q: use one of text, json", o.format)
 	case o.until != "" && o.until != "started":
 		return fmt.Errorf("unknown value %q for --until: use started", o.until)
-	case o.recipes != "" && o.recipes != deployment.Pretend && o.recipes != deployment.Run:
+	case o.recipes != "" && o.recipes != deployment.Simulated && o.recipes != deployment.Run:
 		return fmt.Errorf("unknown value %q for --recipes: use pretend or run", o.recipes)
 	case o.environment == "" && o.machines != "" && o.machines != deployment.Containers && o.machines != deployment.Processes:
 		return fmt.Errorf("unknown value %q for --machines: use containers or processes", o.machines)

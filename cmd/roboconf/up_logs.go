@@ -18,7 +18,7 @@ type logPrinter struct {
 }
 
 // follow prints new lines until ctx or the manager ends, then those that the reader of the output was too slow for.
-func (p *logPrinter) follow(ctx context.Context, f deployment.Folder) {
+func (p *logPrinter) follow(ctx context.Context, f deployment.Record) {
 	err := deployment.ReadLogs(ctx, f, deployment.LogQuery{Follow: true, After: p.after}, p.print)
 	if ctx.Err() != nil {
 		if p.unnumbered {

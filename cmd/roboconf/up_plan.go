@@ -35,7 +35,7 @@ func (o upOptions) showPlan(ctx context.Context, s streams, dir string) error {
 		return nil
 	}
 	if o.environment != "" {
-		find := func() (deployment.Folder, error) { return deployment.Find(root, deployment.In(dir, o.environment)) }
+		find := func() (deployment.Record, error) { return deployment.Find(root, deployment.In(dir, o.environment)) }
 		out.foresee(ctx, cmp.Or(o.draft, dir), o.environment, o.restart, p, find)
 	}
 	if p.Blocked() != nil || len(p.Refused) > 0 {
@@ -67,9 +67,9 @@ func flagsOfPlan(cmd *cobra.Command) (flags []string) {
 func (o upOptions) selector(dir string) selector { return selectorOf(cmp.Or(o.as, dir), o.environment) }
 
 // planning returns the options with which a plan is read.
-func (o upOptions) planning(root, dir string, tell func(string)) deployment.Options {
+func (o upOptions) planning(root, dir string, progress func(string)) deployment.Options {
 	return deployment.Options{
-		Root: root, Source: dir, Domain: o.domain, Environment: o.environment, Target: o.target, Machines: o.machines, Recipes: o.recipes, Tell: tell,
+		Root: root, Source: dir, Domain: o.domain, Environment: o.environment, Target: o.target, Machines: o.machines, Recipes: o.recipes, Progress: progress,
 		Unadmitted: o.plan && o.as != "", Restart: o.restart, Draft: o.draft,
 	}
 }

@@ -29,7 +29,7 @@ type upRun struct {
 	out    *upWriter
 	output logPrinter
 
-	f     deployment.Folder
+	f     deployment.Record
 	leave func() error  // ends the manager if this process is it
 	fresh bool          // this command started the manager
 	alone bool          // no other up attends the deployment, so this one decides when it ends
@@ -117,7 +117,7 @@ func (u *upRun) connected(ctx context.Context) error {
 	u.ended = make(chan struct{})
 	work.Go(func() {
 		defer close(u.ended)
-		_ = deployment.Attend(following, u.f, func(alone bool) { first <- alone }) // how it ends is asked below
+		_ = deployment.Attach(following, u.f, func(alone bool) { first <- alone }) // how it ends is asked below
 	})
 	select {
 	case alone := <-first:
@@ -151,7 +151,7 @@ func (u *upRun) lost(ctx context.Context, err error) error {
 	defer moment.Stop()
 	select {
 	case <-u.ended:
-		if removed, _ := deployment.Gone(ctx, u.f); !removed {
+		if removed, _ := deployment.WaitExit(ctx, u.f); !removed {
 			return errManagerEnded
 		}
 	case <-moment.C:
@@ -289,9 +289,9 @@ func (u *upRun) bring(ctx context.Context) error {
 			return nil
 		}
 		if u.environment != "" {
-			u.out.foresee(ctx, u.f.Files(u.back), u.environment, u.restart, p.Summary, func() (deployment.Folder, error) { return u.f, nil })
+			u.out.foresee(ctx, u.f.Files(u.back), u.environment, u.restart, p.Summary, func() (deployment.Record, error) { return u.f, nil })
 		}
-		if p.New && u.f.Recipes == deployment.Pretend {
+		if p.New && u.f.Recipes == deployment.Simulated {
 			u.out.say("recipes are only simulated; to run them, use --recipes run")
 		}
 		if p.New && len(p.Unused) > 0 {
@@ -404,7 +404,7 @@ func (u *upRun) stay(ctx context.Context, looks <-chan watch.Look) error {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-u.ended:
-			if removed, err := deployment.Gone(ctx, u.f); !removed {
+			if removed, err := deployment.WaitExit(ctx, u.f); !removed {
 				return errors.Join(errManagerEnded, err)
 			}
 			return nil

@@ -46,14 +46,14 @@ func (o upOptions) play(ctx context.Context, m managing, out *upWriter) error {
 		_ = here.Feed().Follow(context.WithoutCancel(ctx), here.Feed().Revision(), feed.Burst, func(e feed.Event) error { out.event(e); return nil }) // until the site ends
 	}()
 	p := &scenarioRun{o.scenario, story}
-	asTold, err := p.tell(ctx, here, out, o.beat, func(c deployment.Changes) error {
-		return o.askPermission(ctx, out.s, options.Trust, here.Source, c.Uses, here.Asked())
+	asTold, err := p.tell(ctx, here, out, o.beat, func(c deployment.Plan) error {
+		return o.askPermission(ctx, out.s, options.Trust, here.Source, c.Uses, here.DownRequested())
 	})
 	if o.keep || err != nil && ctx.Err() == nil {
 		err = errors.Join(err, here.Leave(context.WithoutCancel(ctx)))
 	} else {
 		out.say("undeploying " + here.Name)
-		if err = here.Down(context.WithoutCancel(ctx), deployment.Undoing, out.say); err == nil {
+		if err = here.Down(context.WithoutCancel(ctx), deployment.UndeployTimeout, out.say); err == nil {
 			out.say(here.Name + " is undeployed and its machines are removed")
 			err = leaveVolumes(context.WithoutCancel(ctx), out.s, here.Current(), false)
 		}
@@ -67,8 +67,8 @@ func (o upOptions) play(ctx context.Context, m managing, out *upWriter) error {
 
 // tell plays the scenario, on a new deployment or on what an earlier command left. It reports whether all
 // expectations were met.
-func (p *scenarioRun) tell(ctx context.Context, here *deployment.Site, out *upWriter, beat time.Duration, permit func(deployment.Changes) error) (asTold bool, err error) {
-	changes, err := here.Changes(ctx)
+func (p *scenarioRun) tell(ctx context.Context, here *deployment.Running, out *upWriter, beat time.Duration, permit func(deployment.Plan) error) (asTold bool, err error) {
+	changes, err := here.Plan(ctx)
 	if err == nil && changes.New {
 		if len(changes.Uses) > 0 {
 			out.plan(changes.Summary(here.Name))
@@ -85,7 +85,7 @@ func (p *scenarioRun) tell(ctx context.Context, here *deployment.Site, out *upWr
 	asked := make(chan bool, 1)
 	go func() {
 		select {
-		case <-here.Asked(): // another terminal undeploys it
+		case <-here.DownRequested(): // another terminal undeploys it
 			asked <- true
 			stop()
 		case <-playing.Done():

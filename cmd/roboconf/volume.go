@@ -116,8 +116,8 @@ func (p volumePlace) withEngine(cmd *cobra.Command, s streams, args []string, do
 }
 
 // leaveVolumes prints or removes the volumes of a removed deployment.
-func leaveVolumes(ctx context.Context, s streams, f deployment.Folder, remove bool) error {
-	if f.Record.Machines != deployment.Containers {
+func leaveVolumes(ctx context.Context, s streams, f deployment.Record, remove bool) error {
+	if f.Machines != deployment.Containers {
 		return nil
 	}
 	e, err := docker.Connect(ctx, f.Engines(), "")

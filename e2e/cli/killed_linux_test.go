@@ -33,10 +33,10 @@ func TestDownAfterAKilledUp(t *testing.T) {
 }
 
 // killUp starts an application, and kills that when it prints something: "" as soon as its folder is there.
-func (u *user) killUp(t *testing.T, dir, when string) deployment.Folder {
+func (u *user) killUp(t *testing.T, dir, when string) deployment.Record {
 	t.Helper()
 	up := u.start(t, "up", "--machines", "containers", dir)
-	var list []deployment.Folder
+	var list []deployment.Record
 	up.Until(t, 0, "the folder of the deployment", func() error {
 		if list, _ = deployment.List(u.root); len(list) == 0 { // it may be half written
 			return errors.New("there is none")

@@ -63,11 +63,11 @@ func sitOn(t *testing.T, on deployment.Options) *person {
 	return p
 }
 
-func (p *person) open(ctx context.Context, dir string, tell func(string)) (live.Lab, error) {
+func (p *person) open(ctx context.Context, dir string, progress func(string)) (live.Lab, error) {
 	o := p.on
 	o.Root, o.Source = p.root, dir
-	manage := func(ctx context.Context, tell func(string)) (deployment.Folder, func() error, error) {
-		o.Tell = tell
+	manage := func(ctx context.Context, progress func(string)) (deployment.Record, func() error, error) {
+		o.Progress = progress
 		f, leave, err := deployment.Serve(ctx, o)
 		if err != nil {
 			return f, leave, err
@@ -77,7 +77,7 @@ func (p *person) open(ctx context.Context, dir string, tell func(string)) (live.
 		return f, leave, err
 	}
 	var err error
-	if p.run, err = lab.Open(ctx, manage, tell, "roboconf", "shell"); err != nil {
+	if p.run, err = lab.Open(ctx, manage, progress, "roboconf", "shell"); err != nil {
 		return nil, err
 	}
 	return p.run, nil

@@ -162,7 +162,7 @@ func (p *process) result(t testing.TB) (string, error) {
 }
 
 // managed returns a deployment that must have a manager.
-func (u *user) managed(t testing.TB, reference string) (deployment.Folder, deployment.Status) {
+func (u *user) managed(t testing.TB, reference string) (deployment.Record, deployment.Status) {
 	t.Helper()
 	f, st, managed := deployment.Managed(clitest.Context(t), u.root, "", reference)
 	if !managed {
@@ -181,7 +181,7 @@ func (u *user) killManagerOf(t testing.TB, reference string) {
 }
 
 // follow records the events of a deployment after a revision, until its manager ends.
-func follow(t testing.TB, f deployment.Folder, revision uint64) *feedtest.Log {
+func follow(t testing.TB, f deployment.Record, revision uint64) *feedtest.Log {
 	return feedtest.Record(t, func(ctx context.Context, take func(feed.Event) error) error {
 		return deployment.Follow(ctx, f, revision, true, take)
 	})

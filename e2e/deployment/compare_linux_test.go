@@ -86,7 +86,7 @@ func compare(t *testing.T, seed uint64) {
 	c.real.start(t)
 	c.real.expect("/") // failures are compared, by the states that they cause
 	ctx := soon(t)
-	changes, err := c.real.Changes(ctx)
+	changes, err := c.real.Plan(ctx)
 	if err == nil {
 		err = c.real.Create(ctx, changes)
 	}
@@ -174,7 +174,7 @@ func (c *comparison) play(t *testing.T, line string) {
 		t.Fatal(err)
 	}
 	foretold := c.simulated.Tell(story).Failed
-	failed, err := player.Play(soon(t), story, c.real.Site, player.Options{Quiet: 1500 * time.Millisecond, Tell: func(string) {}})
+	failed, err := player.Play(soon(t), story, c.real.Running, player.Options{Quiet: 1500 * time.Millisecond, Tell: func(string) {}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -35,7 +35,7 @@ var (
 
 // story is a deployment with real agents. What is left of it is removed at the end of the test.
 type story struct {
-	*deployment.Site
+	*deployment.Running
 	options  deployment.Options
 	events   *deploymenttest.Observer // since the last open
 	dir      string                   // has the folder of the deployment and the logs
@@ -112,7 +112,7 @@ func (s *story) start(t testing.TB) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.Site, s.isOpen = opened, true
+	s.Running, s.isOpen = opened, true
 	s.events = deploymenttest.Observe(t, s.Manager(), s.Name)
 	s.events.Expect(s.expected...)
 }
@@ -120,7 +120,7 @@ func (s *story) start(t testing.TB) {
 // apply requests what the files of the application say.
 func (s *story) apply(t testing.TB) {
 	t.Helper()
-	c, err := s.Changes(soon(t))
+	c, err := s.Plan(soon(t))
 	if err == nil {
 		err = s.Apply(soon(t), c)
 	}

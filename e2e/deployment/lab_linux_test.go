@@ -42,7 +42,7 @@ func startLab(t *testing.T, name string, more ...func(*deployment.Options)) *sto
 		edit(t, files[0], "name: vm;", "name: vm;\n\tdata.docker.ports: 0:8000;")
 	}
 	o.Machines = deployment.Containers
-	o.Tell = func(text string) { o.Log.Info(text) }
+	o.Progress = func(text string) { o.Log.Info(text) }
 	for _, change := range more {
 		change(o)
 	}
@@ -61,12 +61,12 @@ func startLab(t *testing.T, name string, more ...func(*deployment.Options)) *sto
 // url is where this host reaches the port that a machine publishes; for a host, its own address.
 func (s *story) url(t *testing.T, machine string) string {
 	t.Helper()
-	if s.Record.Machines == deployment.Hosts || s.Record.Machines == deployment.Cloud {
+	if s.Machines == deployment.Hosts || s.Machines == deployment.Cloud {
 		app, _ := s.Manager().App(s.Name)
 		st, _ := app.Status(machine)
 		return "http://" + st.Address
 	}
-	ports, err := deployment.Published(soon(t), s.Folder)
+	ports, err := deployment.Published(soon(t), s.Record)
 	at, _, published := strings.Cut(ports[machine], "->")
 	if err != nil || !published {
 		t.Fatalf("%s publishes nothing: %v, %v", machine, ports, err)

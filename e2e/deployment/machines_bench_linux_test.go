@@ -66,7 +66,7 @@ func ourMachines(b *testing.B, agent string, n int) (up time.Duration, mib int, 
 		b.Fatal(err)
 	}
 	began := time.Now()
-	c, err := s.Changes(ctx)
+	c, err := s.Plan(ctx)
 	if err == nil {
 		err = s.Apply(ctx, c)
 	}

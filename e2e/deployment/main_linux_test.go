@@ -59,7 +59,7 @@ func runSwitcher(settings []byte) error {
 	if err := json.Unmarshal(settings, &o); err != nil {
 		return err
 	}
-	o.Tell = func(text string) { fmt.Println(text) }
+	o.Progress = func(text string) { fmt.Println(text) }
 	if _, err := deployment.Open(context.Background(), o); err != nil {
 		return err
 	}

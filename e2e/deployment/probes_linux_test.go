@@ -31,13 +31,13 @@ func TestProbeAddsMachine(t *testing.T) {
 	s := newStory(t, dir)
 	s.options.Recipes = deployment.Run
 	s.up(t)
-	update := func(see func(deployment.Changes)) {
+	update := func(see func(deployment.Plan)) {
 		t.Helper()
-		if err := s.Update(soon(t), false, false, func(c deployment.Changes) error { see(c); return nil }, func(string) {}); err != nil {
+		if err := s.Update(soon(t), false, false, func(c deployment.Plan) error { see(c); return nil }, func(string) {}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	update(func(deployment.Changes) {})
+	update(func(deployment.Plan) {})
 	s.do(t, manager.SetRule{Do: manager.Accept})
 	if err := os.WriteFile(flag, nil, 0o600); err != nil {
 		t.Fatal(err)
@@ -46,8 +46,8 @@ func TestProbeAddsMachine(t *testing.T) {
 		return e.Path == "/more/server" && e.To == lifecycle.DeployedStarted
 	})
 	edit(t, filepath.Join(dir, "graph", "Server", "scripts", "start.sh"), "#!/bin/bash\n", "#!/bin/bash\n# changed\n")
-	update(func(c deployment.Changes) {
-		if c.Empty() || c.Plan.Destroys() > 0 || !slices.Equal(c.Plan.Kept, []string{"/more", "/more/server"}) {
+	update(func(c deployment.Plan) {
+		if c.Empty() || c.Diff.Destroys() > 0 || !slices.Equal(c.Diff.Kept, []string{"/more", "/more/server"}) {
 			t.Errorf("another up does not keep what the rule added:\n%s", strings.Join(c.Lines(), "\n"))
 		}
 	})

@@ -32,7 +32,7 @@ func TestWithRabbitMQInAContainer(t *testing.T) {
 	s.options.Broker = deployment.Container
 	s.up(t)
 	at := s.Address
-	if err := deployment.Break(soon(t), s.Folder, fault.RestartBroker{}); err != nil {
+	if err := deployment.Break(soon(t), s.Record, fault.RestartBroker{}); err != nil {
 		t.Fatal(err)
 	}
 	s.do(t, manager.Request{Path: "/vm/server", State: lifecycle.DeployedStopped})

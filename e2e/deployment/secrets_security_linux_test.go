@@ -56,7 +56,7 @@ func secretsOn(t *testing.T, broker string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	read, err := deployment.ReadStatus(soon(t), s.Folder)
+	read, err := deployment.ReadStatus(soon(t), s.Record)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -79,7 +79,7 @@ func secretsOn(t *testing.T, broker string) {
 func passwordsOf(t *testing.T, s *story) (list []string) {
 	t.Helper()
 	list = append(list, managerPassword(t, s))
-	err := filepath.WalkDir(s.Machines(), func(path string, e fs.DirEntry, err error) error {
+	err := filepath.WalkDir(s.MachinesDir(), func(path string, e fs.DirEntry, err error) error {
 		if err != nil || e.IsDir() || e.Name() != "user-data" {
 			return err
 		}

@@ -102,11 +102,11 @@ func TestLabWhoseMachinesDoNotReachThisHost(t *testing.T) {
 			t.Parallel()
 			endpoint, self := engine(t), e2e.Program(t, "roboconf")
 			s := startLab(t, "hello", func(o *deployment.Options) {
-				o.Agent, o.Beside = []string{self, "__agent"}, []string{self, "__broker"}
+				o.Agent, o.Sidecar = []string{self, "__agent"}, []string{self, "__broker"}
 				o.Target = map[string]string{deployment.EndpointKey: endpoint}
 			})
 			at := s.Address
-			if s.Broker != deployment.Beside {
+			if s.Broker != deployment.Sidecar {
 				t.Errorf("the broker is %s at %s", s.Broker, at)
 			}
 			s.checked(t, "/vm")

@@ -42,7 +42,7 @@ func killedAgent(t *testing.T, broker string) {
 	s.do(t, manager.Request{Path: "/vm/other", State: lifecycle.DeployedStopped}) // it waits behind the recipe that hangs
 	s.journalled(t, regexp.MustCompile(`instance\.request.{0,300}/vm/other.{0,100}DEPLOYED_STOPPED`))
 	s.expect("/vm")
-	kill(t, s.Folder)
+	kill(t, s.Record)
 
 	s.reach(t, lifecycle.DeployedStopped, "/vm/other")
 	s.reach(t, lifecycle.NotDeployed, "/vm/server")
@@ -71,13 +71,13 @@ func killedAgent(t *testing.T, broker string) {
 func (s *story) journalled(t *testing.T, what *regexp.Regexp) {
 	t.Helper()
 	s.events.Await(t, "a journal with "+what.String(), func(managerd.App) bool {
-		files, _ := filepath.Glob(filepath.Join(s.Machines(), "*", "data", "journal", "*"))
+		files, _ := filepath.Glob(filepath.Join(s.MachinesDir(), "*", "data", "journal", "*"))
 		return slices.ContainsFunc(files, func(file string) bool { text, _ := os.ReadFile(file); return what.Match(text) })
 	})
 }
 
 // kill ends the agents of all machines without a word.
-func kill(t *testing.T, f deployment.Folder) {
+func kill(t *testing.T, f deployment.Record) {
 	t.Helper()
 	for name := range agentsOf(t, f) {
 		if err := syscall.Kill(pidOf(t, f, name), syscall.SIGKILL); err != nil && !errors.Is(err, syscall.ESRCH) {

@@ -35,10 +35,10 @@ func begins(t *testing.T) *story {
 }
 
 // agentsOf gives the processes of the machines, by the names of their folders.
-func agentsOf(t *testing.T, f deployment.Folder) map[string]string {
+func agentsOf(t *testing.T, f deployment.Record) map[string]string {
 	t.Helper()
 	all := map[string]string{}
-	files, _ := filepath.Glob(filepath.Join(f.Machines(), "*", "run.json"))
+	files, _ := filepath.Glob(filepath.Join(f.MachinesDir(), "*", "run.json"))
 	for _, file := range files {
 		text, err := os.ReadFile(file)
 		if err != nil {
@@ -53,7 +53,7 @@ func agentsOf(t *testing.T, f deployment.Folder) map[string]string {
 }
 
 // pidOf is the process of the agent in the folder of a machine.
-func pidOf(t *testing.T, f deployment.Folder, name string) int {
+func pidOf(t *testing.T, f deployment.Record, name string) int {
 	t.Helper()
 	var run struct{ Pid int }
 	text := agentsOf(t, f)[name]
@@ -66,7 +66,7 @@ func pidOf(t *testing.T, f deployment.Folder, name string) int {
 // same holds that a switch of brokers changed nothing but the broker: no agent started again, no recipe ran, no instance moved.
 func (s *story) same(t *testing.T, agents map[string]string, ran int) {
 	t.Helper()
-	for path, now := range agentsOf(t, s.Folder) {
+	for path, now := range agentsOf(t, s.Record) {
 		if agents[path] != now {
 			t.Errorf("the agent of %s was started again: %s, before %s", path, now, agents[path])
 		}
@@ -100,7 +100,7 @@ func TestStoryOfAnotherBroker(t *testing.T) {
 	t.Parallel()
 	e2e.RabbitMQ.Require(t)
 	s := begins(t)
-	agents, ran := agentsOf(t, s.Folder), len(s.runs(t))
+	agents, ran := agentsOf(t, s.Record), len(s.runs(t))
 	var words []string
 	if err := deployment.UseBroker(soon(t), s.options.Root, s.Source, deployment.RabbitMQ, func(text string) { words = append(words, text) }); err != nil {
 		t.Fatal(err)
@@ -173,7 +173,7 @@ func TestStoryOfASwitchThatIsKilled(t *testing.T) {
 	t.Parallel()
 	e2e.RabbitMQ.Require(t)
 	s := begins(t)
-	agents, ran := agentsOf(t, s.Folder), len(s.runs(t))
+	agents, ran := agentsOf(t, s.Record), len(s.runs(t))
 	s.leave(t)
 	killed(t, s.options, "starting RabbitMQ")
 	s.open(t)
@@ -184,7 +184,7 @@ func TestStoryOfASwitchThatIsKilled(t *testing.T) {
 	}
 	s.leave(t)
 
-	thaw := freeze(t, s.Folder, "app1") // it cannot follow: the others have gone when the up dies
+	thaw := freeze(t, s.Record, "app1") // it cannot follow: the others have gone when the up dies
 	killed(t, s.options, "agents are connected to the new broker")
 	thaw()
 	s.open(t)
@@ -199,7 +199,7 @@ func TestStoryOfASwitchThatIsKilled(t *testing.T) {
 }
 
 // freeze stops the agent of a machine without ending it.
-func freeze(t *testing.T, f deployment.Folder, machine string) (thaw func()) {
+func freeze(t *testing.T, f deployment.Record, machine string) (thaw func()) {
 	t.Helper()
 	for name := range agentsOf(t, f) {
 		if !strings.Contains(name, machine) {

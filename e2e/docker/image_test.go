@@ -64,7 +64,7 @@ func TestPackagesAreInstalledOnce(t *testing.T) {
 	i := docker.Image{Tag: fmt.Sprintf("roboconf/test-machine:%d", os.Getpid()), Packages: []string{"jq"}, On: ground(t, one)}
 	forget(t, one, i.Tag)
 	var made atomic.Int32
-	tell := func(text string) {
+	progress := func(text string) {
 		t.Log(text)
 		if text == "saving "+i.Tag { // later messages of this step also have sizes
 			made.Add(1)
@@ -73,7 +73,7 @@ func TestPackagesAreInstalledOnce(t *testing.T) {
 	var all sync.WaitGroup
 	errs := make([]error, 3)
 	for n, e := range []*docker.Engine{one, other, one} {
-		all.Go(func() { _, errs[n] = e.Prepare(t.Context(), i, tell) })
+		all.Go(func() { _, errs[n] = e.Prepare(t.Context(), i, progress) })
 	}
 	all.Wait()
 	if err := errors.Join(errs...); errors.Is(err, docker.ErrUnreachable) {

@@ -41,7 +41,7 @@ func TestTheNewestConnectionCarries(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		ended := make(chan error, 1)
 		go func() {
-			ended <- h.Carry(ctx, spec, func(context.Context) (net.Conn, error) {
+			ended <- h.Tunnel(ctx, spec, func(context.Context) (net.Conn, error) {
 				here, there := net.Pipe()
 				go func() { _, _ = io.WriteString(there, name); _ = there.Close() }()
 				return here, nil

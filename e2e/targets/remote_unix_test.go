@@ -50,7 +50,7 @@ func TestHost(t *testing.T) {
 		t.Errorf("without a program: %v, %s", err, said)
 	}
 	wantEmpty(t, home)
-	first, err := c.Look(t.Context(), "staging/shop")
+	first, err := c.Inspect(t.Context(), "staging/shop")
 	if err != nil || first.Program != "" || !strings.HasPrefix(first.Key, "ssh-ed25519 ") || first.System == "" {
 		t.Fatalf("%+v, %v", first, err)
 	}
@@ -66,14 +66,14 @@ func TestHost(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	st, err := c.Look(t.Context(), "staging/shop")
+	st, err := c.Inspect(t.Context(), "staging/shop")
 	if err != nil || st.Program != "program-1" || len(st.Programs) != 2 {
 		t.Errorf("before the link: %+v, %v", st, err)
 	}
 	if err := c.Link(t.Context(), "program-2"); err != nil {
 		t.Fatal(err)
 	}
-	st, err = c.Look(t.Context(), "staging/shop")
+	st, err = c.Inspect(t.Context(), "staging/shop")
 	if err != nil || len(st.Programs) != 1 || st.Program != "program-2" || st.Key != first.Key {
 		t.Errorf("%+v, %v", st, err)
 	}
@@ -93,7 +93,7 @@ func TestHost(t *testing.T) {
 		t.Errorf("%q, %v", text, err)
 	}
 	for _, hosts := range []string{"one ssh-rsa A\n[two]:22 ssh-rsa B\n", "one ssh-rsa C\n"} {
-		if err := c.Know(t.Context(), "staging/shop", hosts); err != nil {
+		if err := c.SetKnownHosts(t.Context(), "staging/shop", hosts); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -101,7 +101,7 @@ func TestHost(t *testing.T) {
 	if want := "one ssh-rsa C\n[two]:22 ssh-rsa B\n"; string(known) != want {
 		t.Errorf("known are %q, %v", known, err)
 	}
-	if st, err = c.Look(t.Context(), "staging/shop"); err != nil || st.Hosts != "one,two:22" {
+	if st, err = c.Inspect(t.Context(), "staging/shop"); err != nil || st.Hosts != "one,two:22" {
 		t.Errorf("%+v, %v", st, err)
 	}
 	if err := c.Files(t.Context(), "staging/shop", filepath.Join(dir, "none")); err == nil {
@@ -114,7 +114,7 @@ func TestHost(t *testing.T) {
 		if _, err := os.Stat(st.Root); err != nil {
 			t.Errorf("before %s is forgotten: %v", application, err)
 		}
-		if err := c.Forget(t.Context(), application); err != nil {
+		if err := c.Uninstall(t.Context(), application); err != nil {
 			t.Error(err)
 		}
 	}
@@ -139,7 +139,7 @@ func TestNothingStaysOnHost(t *testing.T) {
 	if err := os.MkdirAll(filepath.Join(home, ".local", "state", "roboconf", "sites"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if err := c.Forget(t.Context(), "staging/shop"); err != nil {
+	if err := c.Uninstall(t.Context(), "staging/shop"); err != nil {
 		t.Fatal(err)
 	}
 	if err := c.Run(t.Context(), remote.Nothing, "status").Run(); err == nil {
@@ -159,7 +159,7 @@ func TestArchiveThatIsCutShort(t *testing.T) {
 	if err := c.Files(t.Context(), "staging/shop", dir); err == nil {
 		t.Error("files takes half of an archive")
 	}
-	st, err := c.Look(t.Context(), "staging/shop")
+	st, err := c.Inspect(t.Context(), "staging/shop")
 	if left, _ := os.ReadDir(st.Root); err != nil || len(left) != 1 || left[0].Name() != "keys" {
 		t.Errorf("left are %v, %v", left, err)
 	}

@@ -118,15 +118,15 @@ func (s *Store) Leave() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.over = true
-	var wrong error
+	var err error
 	for file := range s.kept {
-		wrong = errors.Join(wrong, s.drop(file))
+		err = errors.Join(err, s.drop(file))
 	}
 	if s.alive != nil {
-		wrong = errors.Join(wrong, s.alive.Close(), os.Remove(s.alive.Name()))
+		err = errors.Join(err, s.alive.Close(), os.Remove(s.alive.Name()))
 		s.alive = nil
 	}
-	return wrong
+	return err
 }
 
 // Close ends the store when the program is terminated or fails. The stored texts count as lost from then on.

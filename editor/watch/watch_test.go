@@ -57,7 +57,7 @@ func (f *fake) say(k Kind, lost bool) {
 }
 
 // story runs a watcher in virtual time. Each opened system is the next one of the list; nil fails to open.
-func story(t *testing.T, tell func(dir string, looks *journal), systems ...*fake) {
+func story(t *testing.T, progress func(dir string, looks *journal), systems ...*fake) {
 	t.Helper()
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
@@ -83,7 +83,7 @@ func story(t *testing.T, tell func(dir string, looks *journal), systems ...*fake
 		done := make(chan error)
 		go func() { done <- w.run(ctx) }()
 		synctest.Wait()
-		tell(dir, &looks)
+		progress(dir, &looks)
 		stop()
 		if err := <-done; err != nil {
 			t.Error(err)

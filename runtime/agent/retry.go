@@ -88,7 +88,7 @@ func (a *Agent) due() (i int32, found bool) {
 
 // cancelRetries cancels the retries of an instance and of its descendants. tell is false when a start follows: the manager
 // is then notified by that start.
-func (a *Agent) cancelRetries(i int32, tell bool) {
+func (a *Agent) cancelRetries(i int32, progress bool) {
 	changed := false
 	for _, d := range a.below(i) {
 		in := &a.insts[d]
@@ -102,7 +102,7 @@ func (a *Agent) cancelRetries(i int32, tell bool) {
 			f.Next = time.Time{}
 			in.problem = &f
 		}
-		if tell {
+		if progress {
 			a.notify(d, onRequest)
 		}
 	}

@@ -186,7 +186,7 @@ func TestSocketsOfTheDead(t *testing.T) {
 	if err := l.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if err := Call(t.Context(), dead, "GET /v1/status", nil, nil); !errors.Is(err, ErrNobody) {
+	if err := Call(t.Context(), dead, "GET /v1/status", nil, nil); !errors.Is(err, ErrNoManager) {
 		t.Errorf("calling the dead: %v", err)
 	}
 	s, err := Listen(dead, &Routes{})

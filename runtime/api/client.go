@@ -18,8 +18,8 @@ import (
 // longestLine limits one value of a response.
 const longestLine = 64 << 20
 
-// ErrNobody reports that no program listens on a socket.
-var ErrNobody = errors.New("nobody listens")
+// ErrNoManager reports that no program listens on a socket.
+var ErrNoManager = errors.New("nobody listens")
 
 // ErrEnded reports that the connection was closed before the end of the response.
 var ErrEnded = errors.New("the program ended")
@@ -66,9 +66,9 @@ func call(ctx context.Context, socket, route string, parameters any, take func(j
 		req.Header.Set(byHeader, url.QueryEscape(Caller()))
 	}
 	transport := &http.Transport{DisableKeepAlives: true, DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-		conn, err := (&net.Dialer{Timeout: patience}).DialContext(ctx, "unix", socket)
+		conn, err := (&net.Dialer{Timeout: ioTimeout}).DialContext(ctx, "unix", socket)
 		if err != nil {
-			return nil, errors.Join(ErrNobody, err)
+			return nil, errors.Join(ErrNoManager, err)
 		}
 		return conn, nil
 	}}
@@ -76,7 +76,7 @@ func call(ctx context.Context, socket, route string, parameters any, take func(j
 	switch {
 	case ctx.Err() != nil:
 		return ctx.Err()
-	case errors.Is(err, ErrNobody):
+	case errors.Is(err, ErrNoManager):
 		return fmt.Errorf("call the program at %s: %w", socket, err)
 	case err != nil && strings.Contains(err.Error(), "malformed HTTP"): // net/http exports no type for it
 		return callReleased(ctx, socket, route, parameters, take)

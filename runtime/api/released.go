@@ -33,9 +33,9 @@ func callReleased(ctx context.Context, socket, route string, parameters any, tak
 	if !known {
 		return fmt.Errorf("the program that manages the deployment is an older version of roboconf: %w", ErrVersion)
 	}
-	conn, err := (&net.Dialer{Timeout: patience}).DialContext(ctx, "unix", socket)
+	conn, err := (&net.Dialer{Timeout: ioTimeout}).DialContext(ctx, "unix", socket)
 	if err != nil {
-		return fmt.Errorf("call the program at %s: %w", socket, errors.Join(ErrNobody, err))
+		return fmt.Errorf("call the program at %s: %w", socket, errors.Join(ErrNoManager, err))
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })()

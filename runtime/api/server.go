@@ -21,7 +21,7 @@ import (
 
 const (
 	longestRequest = 1 << 20
-	patience       = 10 * time.Second // for a request to arrive, for a line about a change to be read
+	ioTimeout      = 10 * time.Second // for a request to arrive, for a line about a change to be read
 )
 
 // failure is the last line of a response when the request failed.
@@ -158,7 +158,7 @@ func (s *stream) send(value any) error {
 		return fmt.Errorf("write the response: %w", err)
 	}
 	if s.limited {
-		_ = s.control.SetWriteDeadline(time.Now().Add(patience)) // the write reports a closed connection
+		_ = s.control.SetWriteDeadline(time.Now().Add(ioTimeout)) // the write reports a closed connection
 		// The deadline would also apply to the end of the response, which net/http writes after the handler.
 		defer func() { _ = s.control.SetWriteDeadline(time.Time{}) }()
 	}
@@ -208,7 +208,7 @@ func (s *Server) count(_ net.Conn, state http.ConnState) {
 func Listen(path string, routes *Routes) (*Server, error) {
 	ctx, stop := context.WithCancel(context.Background()) // for the lifetime of the server, which Close ends
 	s := &Server{stop: stop, http: &http.Server{
-		Handler: routes, ReadHeaderTimeout: patience, IdleTimeout: patience,
+		Handler: routes, ReadHeaderTimeout: ioTimeout, IdleTimeout: ioTimeout,
 		BaseContext: func(net.Listener) context.Context { return ctx },
 		ConnContext: func(ctx context.Context, c net.Conn) context.Context { return context.WithValue(ctx, connKey{}, c) },
 	}}
@@ -232,7 +232,7 @@ func (s *Server) Move(path string) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return fmt.Errorf("make the folder of the socket: %w", err)
 	}
-	if conn, err := net.DialTimeout("unix", path, patience); err == nil {
+	if conn, err := net.DialTimeout("unix", path, ioTimeout); err == nil {
 		_ = conn.Close()
 		return fmt.Errorf("listen on %s: another program listens there", path)
 	}
@@ -257,13 +257,13 @@ func (s *Server) Move(path string) error {
 	return nil
 }
 
-// farewell is how long a client may take to read the end of its response when the server closes.
-const farewell = time.Second
+// closeTimeout is how long a client may take to read the end of its response when the server closes.
+const closeTimeout = time.Second
 
 // Close ends every response, waits for that, and removes the socket.
 func (s *Server) Close() {
 	s.stop()
-	ctx, cancel := context.WithTimeout(context.Background(), farewell)
+	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
 	defer cancel()
 	if s.http.Shutdown(ctx) != nil {
 		_ = s.http.Close() // of the clients that do not read

@@ -16,12 +16,12 @@ const mostActions = 1 << 20
 func (a Application) actionsName() string { return a.own("actions", ".log") }
 
 // record keeps who asks for something, then does it. If that fails, it also keeps why.
-func (s *Site) record(ctx context.Context, what string, do func() error) error {
+func (s *Running) record(ctx context.Context, what string, do func() error) error {
 	return s.recordAt(ctx, time.Now(), what, do)
 }
 
 // recordAt is record for an action that began at a given time.
-func (s *Site) recordAt(ctx context.Context, began time.Time, what string, do func() error) error {
+func (s *Running) recordAt(ctx context.Context, began time.Time, what string, do func() error) error {
 	add := func(at time.Time, stream, text string) {
 		s.actions.Add(outputlog.Piece{Line: outputlog.Line{Time: at, Op: api.By(ctx), Stream: stream, Text: text}})
 	}

@@ -12,12 +12,12 @@ import (
 )
 
 // agentFile returns where the user keeps the agent for another processor than that of this host.
-func (f Folder) agentFile(processor string) string {
+func (f Record) agentFile(processor string) string {
 	return filepath.Join(filepath.Dir(filepath.Dir(f.Dir)), "agents", agentProgram+"-linux-"+processor)
 }
 
 // otherAgents returns the files of the agents for other processors, by processor. They need not exist.
-func (f Folder) otherAgents() map[string]string {
+func (f Record) otherAgents() map[string]string {
 	files := map[string]string{}
 	for _, processor := range append(join.Processors(), "arm") {
 		if processor != runtime.GOARCH {
@@ -28,7 +28,7 @@ func (f Folder) otherAgents() map[string]string {
 }
 
 // agents returns the programs for new machines of clouds, by processor.
-func (f Folder) agents(own []byte) map[string][]byte {
+func (f Record) agents(own []byte) map[string][]byte {
 	all := map[string][]byte{runtime.GOARCH: own}
 	for _, processor := range join.Processors() {
 		if text, err := os.ReadFile(f.agentFile(processor)); err == nil && processor != runtime.GOARCH { // a plan says which one is missing
@@ -39,12 +39,12 @@ func (f Folder) agents(own []byte) map[string][]byte {
 }
 
 // missingAgents says for which new machines there is no agent. The machines are counted by the element that has their target.
-func (f Folder) missingAgents(ctx context.Context, clouds *cloud, machines map[string]int) (barriers []string, err error) {
+func (f Record) missingAgents(ctx context.Context, clouds *cloud, machines map[string]int) (blockers []string, err error) {
 	for element, properties := range target.Each(f.Target) {
 		if machines[element] == 0 {
 			continue
 		}
-		properties, err := Reveal(properties)
+		properties, err := ResolveSecrets(properties)
 		if err != nil {
 			return nil, err
 		}
@@ -55,9 +55,9 @@ func (f Folder) missingAgents(ctx context.Context, clouds *cloud, machines map[s
 		if processor == "" || processor == runtime.GOARCH || isFile(f.agentFile(processor)) {
 			continue
 		}
-		if text := target.MissingAgent(processor, f.agentFile(processor)).Error(); !slices.Contains(barriers, text) {
-			barriers = append(barriers, text)
+		if text := target.MissingAgent(processor, f.agentFile(processor)).Error(); !slices.Contains(blockers, text) {
+			blockers = append(blockers, text)
 		}
 	}
-	return barriers, nil
+	return blockers, nil
 }

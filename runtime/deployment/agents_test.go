@@ -16,11 +16,11 @@ func TestAgentForAnotherProcessor(t *testing.T) {
 	if runtime.GOARCH == c.processor {
 		c.processor = "amd64"
 	}
-	changes, _, err := Foresee(soon(t), o)
+	changes, _, err := Preview(soon(t), o)
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := Folder{Dir: filepath.Join(o.Root, "any")}
+	f := Record{Dir: filepath.Join(o.Root, "any")}
 	file := f.agentFile(c.processor)
 	if err := changes.refuse(); err == nil || !strings.Contains(err.Error(), file) {
 		t.Errorf("machines without an agent: %v", err)
@@ -31,7 +31,7 @@ func TestAgentForAnotherProcessor(t *testing.T) {
 	if err := os.WriteFile(file, []byte("other"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if changes, _, err = Foresee(soon(t), o); err != nil || changes.refuse() != nil {
+	if changes, _, err = Preview(soon(t), o); err != nil || changes.refuse() != nil {
 		t.Errorf("with the agent: %v, %v", err, changes.refuse())
 	}
 	if all := f.agents([]byte("own")); string(all[c.processor]) != "other" || string(all[runtime.GOARCH]) != "own" {

@@ -87,10 +87,10 @@ func (q joinQuery) Validate() error {
 }
 
 // routes answers other programs of this user.
-func (s *Site) routes() *api.Routes {
+func (s *Running) routes() *api.Routes {
 	var r api.Routes
 	find := func(name string) (*api.Routes, error) {
-		of, err := s.of(cmp.Or(name, s.Current().Record.Name))
+		of, err := s.of(cmp.Or(name, s.Current().Stored.Name))
 		if err != nil {
 			return nil, err
 		}
@@ -102,7 +102,7 @@ func (s *Site) routes() *api.Routes {
 }
 
 // ownRoutes answers what concerns one application, or the whole deployment.
-func (s *Site) ownRoutes() *api.Routes {
+func (s *Running) ownRoutes() *api.Routes {
 	var r api.Routes
 	api.Handle(&r, getStatus, func(_ context.Context, _ noQuery, send func(any) error) error { return send(s.Status()) })
 	api.Handle(&r, getEvents, s.sendEvents)
@@ -135,7 +135,7 @@ func (s *Site) ownRoutes() *api.Routes {
 }
 
 // changing registers the requests that change something.
-func (s *Site) changing(r *api.Routes) {
+func (s *Running) changing(r *api.Routes) {
 	api.Handle(r, postApply, s.handleApply)
 	api.Handle(r, postDrifts, func(ctx context.Context, q DriftQuery, _ func(any) error) error { return s.resolveDrift(ctx, q) })
 	api.Handle(r, postJoin, func(_ context.Context, q joinQuery, _ func(any) error) error { return s.join(q.Source) })
@@ -174,7 +174,7 @@ func (s *Site) changing(r *api.Routes) {
 }
 
 // sendStarted answers AwaitStarted.
-func (s *Site) sendStarted(ctx context.Context, _ noQuery, send func(any) error) error {
+func (s *Running) sendStarted(ctx context.Context, _ noQuery, send func(any) error) error {
 	err := s.Started(ctx)
 	s.manager.WriteReports() // who waited reads them next
 	if errors.Is(err, ErrStuck) {
@@ -186,7 +186,7 @@ func (s *Site) sendStarted(ctx context.Context, _ noQuery, send func(any) error)
 }
 
 // attend answers Attend.
-func (s *Site) attend(ctx context.Context, _ noQuery, send func(any) error) error {
+func (s *Running) attend(ctx context.Context, _ noQuery, send func(any) error) error {
 	defer s.attending.Add(-1)
 	if err := send(s.attending.Add(1) == 1); err != nil {
 		return err
@@ -223,7 +223,7 @@ func queryOf(op manager.Op) (operationQuery, error) {
 	return operationQuery{Encoded: text}, err
 }
 
-func (s *Site) sendEvents(ctx context.Context, q eventQuery, send func(any) error) error {
+func (s *Running) sendEvents(ctx context.Context, q eventQuery, send func(any) error) error {
 	merge := feed.Burst
 	if q.Each {
 		merge = 0
@@ -237,7 +237,7 @@ func (s *Site) sendEvents(ctx context.Context, q eventQuery, send func(any) erro
 }
 
 // end requests the end of the deployment, and reports its progress until the server closes.
-func (s *Site) end(ctx context.Context, send func(any) error) error {
+func (s *Running) end(ctx context.Context, send func(any) error) error {
 	sub := s.Feed().Subscribe(0, 0)
 	s.closing.Do(func() { close(s.ends) })
 	err := sub.Follow(ctx, func(e feed.Event) error {
@@ -253,7 +253,7 @@ func (s *Site) end(ctx context.Context, send func(any) error) error {
 }
 
 // ReadStatus returns the status of a deployment: from its manager, otherwise the stored one.
-func ReadStatus(ctx context.Context, f Folder) (Status, error) {
+func ReadStatus(ctx context.Context, f Record) (Status, error) {
 	var st Status
 	err := f.askOrRead(ctx, getStatus, nil, func(part json.RawMessage) error { return json.Unmarshal(part, &st) }, func() (err error) {
 		st, err = f.storedStatus()
@@ -273,8 +273,8 @@ func ReadStatus(ctx context.Context, f Folder) (Status, error) {
 }
 
 // Published returns the ports of machines that are also open on this host, by path, such as 127.0.0.1:8080->80, separated by blanks.
-func Published(ctx context.Context, f Folder) (map[string]string, error) {
-	if f.Record.Machines != Containers || f.via != "" {
+func Published(ctx context.Context, f Record) (map[string]string, error) {
+	if f.Machines != Containers || f.via != "" {
 		return nil, nil
 	}
 	here := f.infrastructure(nil)

@@ -36,31 +36,31 @@ func (a Application) own(name, extension string) string {
 // logName returns the name of the file with the output of its recipes.
 func (a Application) logName() string { return a.own("recipes", ".log") }
 
-// running is what the process that manages a deployment has for each of its applications, besides the manager.
-type running struct {
-	output    *outputlog.Book
-	actions   *outputlog.Book // what users asked for
-	updating  sync.Mutex      // held while files are compared and changes are made
-	requests  []string        // ids of requested operations; guarded by brokers.mu
-	attending atomic.Int32    // programs that attend, see Attend
-	downs     chan struct{}   // closed when its end is requested
-	ending    sync.Once       // closes downs
-	removed   chan struct{}   // closed when it is removed while others stay
+// perApp is what the process that manages a deployment has for each of its applications, besides the manager.
+type perApp struct {
+	output    *outputlog.Log
+	actions   *outputlog.Log // what users asked for
+	updating  sync.Mutex     // held while files are compared and changes are made
+	requests  []string       // ids of requested operations; guarded by brokers.mu
+	attending atomic.Int32   // programs that attend, see Attend
+	downs     chan struct{}  // closed when its end is requested
+	ending    sync.Once      // closes downs
+	removed   chan struct{}  // closed when it is removed while others stay
 }
 
 // applications returns all applications of the deployment, the oldest first.
-func (r Record) applications() []Application {
+func (r Stored) applications() []Application {
 	return append([]Application{r.Application}, r.More...)
 }
 
 // with returns the folder with a chosen application. One that the deployment does not have yet is added to the record.
-func (f Folder) with(name, source string) (Folder, error) {
+func (f Record) with(name, source string) (Record, error) {
 	all := f.applications()
 	for i, a := range all {
 		switch {
 		case a.Source == source:
 			all[i].Name = name
-			f.Record.Application, f.More, f.Application = all[0], all[1:], all[i]
+			f.Stored.Application, f.More, f.Application = all[0], all[1:], all[i]
 			return f, nil
 		case a.Name == name:
 			return f, fmt.Errorf("up %s: the deployment %s has another application %s already, of %s; change the name in one of their descriptors", source, f.Domain, name, a.Source)
@@ -73,21 +73,21 @@ func (f Folder) with(name, source string) (Folder, error) {
 }
 
 // without returns the folder without its chosen application.
-func (f Folder) without() Folder {
+func (f Record) without() Record {
 	left := slices.DeleteFunc(f.applications(), func(a Application) bool { return a.Source == f.Source })
 	if len(left) > 0 {
-		f.Record.Application, f.More = left[0], left[1:]
+		f.Stored.Application, f.More = left[0], left[1:]
 	}
 	return f
 }
 
 // has reports whether the deployment has the application of a folder.
-func (r Record) has(source string) bool {
+func (r Stored) has(source string) bool {
 	return slices.ContainsFunc(r.applications(), func(a Application) bool { return a.Source == source })
 }
 
 // of returns the deployment with another one of its applications.
-func (s *Site) of(name string) (*Site, error) {
+func (s *Running) of(name string) (*Running, error) {
 	all := s.Current().applications()
 	var names []string
 	for _, a := range all {
@@ -100,18 +100,18 @@ func (s *Site) of(name string) (*Site, error) {
 }
 
 // about is of for events of the manager, which may be late: an application that was removed has no source.
-func (s *Site) about(name string) *Site {
+func (s *Running) about(name string) *Running {
 	if name == s.Name {
 		return s
 	}
 	if other, err := s.of(name); err == nil {
 		return other
 	}
-	return &Site{Application: Application{Name: name}, running: &running{}, deployment: s.deployment}
+	return &Running{Application: Application{Name: name}, perApp: &perApp{}, shared: s.shared}
 }
 
 // choose returns the deployment with an application, which it opens the first time.
-func (s *Site) choose(a Application) (*Site, error) {
+func (s *Running) choose(a Application) (*Running, error) {
 	s.opening.Lock()
 	defer s.opening.Unlock()
 	r := s.apps[a.Number]
@@ -125,14 +125,14 @@ func (s *Site) choose(a Application) (*Site, error) {
 			output.Close()
 			return nil, err
 		}
-		r = &running{output: output, actions: actions, downs: make(chan struct{}), removed: make(chan struct{})}
+		r = &perApp{output: output, actions: actions, downs: make(chan struct{}), removed: make(chan struct{})}
 		s.apps[a.Number] = r
 	}
-	return &Site{Application: a, running: r, deployment: s.deployment}, nil
+	return &Running{Application: a, perApp: r, shared: s.shared}, nil
 }
 
 // each returns the deployment with each of its applications.
-func (s *Site) each() (list []*Site) {
+func (s *Running) each() (list []*Running) {
 	for _, a := range s.Current().applications() {
 		if other, err := s.choose(a); err == nil { // otherwise its log cannot be written, which Open or join reported
 			list = append(list, other)
@@ -142,7 +142,7 @@ func (s *Site) each() (list []*Site) {
 }
 
 // Join adds the application of a folder to a managed deployment, unless it is there.
-func Join(ctx context.Context, f Folder, dir string) (Folder, error) {
+func Join(ctx context.Context, f Record, dir string) (Record, error) {
 	source, err := absolute(dir)
 	if err != nil {
 		return f, err
@@ -159,7 +159,7 @@ func Join(ctx context.Context, f Folder, dir string) (Folder, error) {
 }
 
 // chosen returns the folder with the application of a source, if it has that.
-func (f Folder) chosen(source string) Folder {
+func (f Record) chosen(source string) Record {
 	for _, a := range f.applications() {
 		if a.Source == source {
 			f.Application = a
@@ -169,7 +169,7 @@ func (f Folder) chosen(source string) Folder {
 }
 
 // join answers Join.
-func (s *Site) join(dir string) error {
+func (s *Running) join(dir string) error {
 	source, err := absolute(dir)
 	if err != nil {
 		return err
@@ -191,24 +191,24 @@ func (s *Site) join(dir string) error {
 }
 
 // keepMembers stores which applications the deployment has.
-func (s *Site) keepMembers(f Folder) error {
-	return s.changeRecord(func(r *Record) { r.Application, r.More, r.Joined = f.Record.Application, f.More, f.Joined })
+func (s *Running) keepMembers(f Record) error {
+	return s.changeRecord(func(r *Stored) { r.Application, r.More, r.Joined = f.Stored.Application, f.More, f.Joined })
 }
 
 // remove undeploys one of several applications and removes its machines. Options.Grace limits how long recipes may take without progress.
-func (s *Site) remove(ctx context.Context, tell func(string)) error {
+func (s *Running) remove(ctx context.Context, progress func(string)) error {
 	s.updating.Lock() // an update ended when the end was requested
 	defer s.updating.Unlock()
 	defer s.forget()
 	app, there := s.manager.App(s.Name)
 	if there {
-		s.tellImporters(tell)
-		if err := s.undeployAll(ctx, shortAbsence, tell); err != nil {
-			tell("not everything could be undone: " + err.Error() + "; it is ended by force")
-			if err := removeMachines(ctx, s.Current(), s.Name, tell); err != nil {
+		s.warnImporters(progress)
+		if err := s.undeployAll(ctx, shortAbsence, progress); err != nil {
+			progress("not everything could be undone: " + err.Error() + "; it is ended by force")
+			if err := removeMachines(ctx, s.Current(), s.Name, progress); err != nil {
 				return err
 			}
-			if err := s.endMachines(ctx, tell); err != nil {
+			if err := s.endMachines(ctx, progress); err != nil {
 				return err
 			}
 		}
@@ -224,7 +224,7 @@ func (s *Site) remove(ctx context.Context, tell func(string)) error {
 }
 
 // forget ends what this process has for the application. If that still exists, its next request opens it again.
-func (s *Site) forget() {
+func (s *Running) forget() {
 	s.opening.Lock()
 	delete(s.apps, s.Number)
 	s.opening.Unlock()
@@ -234,7 +234,7 @@ func (s *Site) forget() {
 }
 
 // forgetTargets removes the targets that defineTarget made for an application.
-func (s *Site) forgetTargets(ctx context.Context, g *model.Graph) {
+func (s *Running) forgetTargets(ctx context.Context, g *model.Graph) {
 	if g == nil {
 		return
 	}
@@ -247,7 +247,7 @@ func (s *Site) forgetTargets(ctx context.Context, g *model.Graph) {
 
 // handleDown removes the application. If it is the last one, the process that manages the deployment removes everything; the response ends when the
 // server closes: recipes and machines are gone then, the rest takes a moment.
-func (s *Site) handleDown(ctx context.Context, send func(any) error) error {
+func (s *Running) handleDown(ctx context.Context, send func(any) error) error {
 	s.ending.Do(func() { close(s.downs) })
 	s.members.Lock()
 	switch f := s.Current(); {
@@ -273,7 +273,7 @@ type External struct {
 }
 
 // externals answers Externals.
-func (s *Site) externals() []External {
+func (s *Running) externals() []External {
 	app, _ := s.manager.App(s.Name)
 	if app.Graph == nil {
 		return []External{}
@@ -293,7 +293,7 @@ func (s *Site) externals() []External {
 }
 
 // bindings returns the commands that bind what a component still lacks.
-func (s *Site) bindings(g *model.Graph, component string) (commands []string) {
+func (s *Running) bindings(g *model.Graph, component string) (commands []string) {
 	needs := externalPrefixes(g, g.Component(component))
 	if len(needs) == 0 {
 		return nil
@@ -314,7 +314,7 @@ func (s *Site) bindings(g *model.Graph, component string) (commands []string) {
 func bindCommand(app, prefix string) string { return shellword.Join("roboconf", "bind", app, prefix) }
 
 // adviseBindings tells the instances that wait how to bind what they lack.
-func (s *Site) adviseBindings(g *model.Graph, list []Instance) {
+func (s *Running) adviseBindings(g *model.Graph, list []Instance) {
 	for n, i := range list {
 		if i.State.Waits() {
 			list[n].Advice = s.bindings(g, i.Component)
@@ -322,12 +322,12 @@ func (s *Site) adviseBindings(g *model.Graph, list []Instance) {
 	}
 }
 
-// tellImporters names the applications that are bound to this one, before it is removed.
-func (s *Site) tellImporters(tell func(string)) {
+// warnImporters names the applications that are bound to this one, before it is removed.
+func (s *Running) warnImporters(progress func(string)) {
 	for _, other := range s.each() {
 		for _, e := range other.externals() {
 			if other.Name != s.Name && slices.Contains(e.Bound, s.Name) {
-				tell(fmt.Sprintf("%s uses %s and loses its variables %s; when %[2]s runs again, bind it with %[4]s",
+				progress(fmt.Sprintf("%s uses %s and loses its variables %s; when %[2]s runs again, bind it with %[4]s",
 					other.Name, s.Name, e.Prefix, bindCommand(other.Name, e.Prefix)))
 			}
 		}
@@ -349,7 +349,7 @@ func externalPrefixes(g *model.Graph, components ...*model.Component) []string {
 }
 
 // Externals returns what an application imports from others, sorted.
-func Externals(ctx context.Context, f Folder) ([]External, error) {
+func Externals(ctx context.Context, f Record) ([]External, error) {
 	var list []External
 	err := f.askManager(ctx, getExternals, nil, func(text json.RawMessage) error { return json.Unmarshal(text, &list) })
 	return list, err

@@ -18,19 +18,19 @@ import (
 var ErrCommandFailed = errors.New("the command failed")
 
 // ReadAutomation returns the rules and commands of a deployment.
-func ReadAutomation(ctx context.Context, f Folder) (manager.Automation, error) {
+func ReadAutomation(ctx context.Context, f Record) (manager.Automation, error) {
 	app, err := f.deployed(ctx)
 	return app.Automation, err
 }
 
 // ReadView returns the application of a deployment, also while no manager runs. It has no faults.
-func ReadView(ctx context.Context, f Folder) (View, error) {
+func ReadView(ctx context.Context, f Record) (View, error) {
 	app, err := f.deployed(ctx)
 	return View{App: app}, err
 }
 
-// Preview returns the instructions that a command would execute in a deployment now.
-func Preview(ctx context.Context, f Folder, name string, given map[string]string) ([]manager.Outcome, error) {
+// PreviewCommand returns the instructions that a command would execute in a deployment now.
+func PreviewCommand(ctx context.Context, f Record, name string, given map[string]string) ([]manager.Outcome, error) {
 	app, err := f.deployed(ctx)
 	if err != nil {
 		return nil, err
@@ -49,7 +49,7 @@ type CommandRun struct {
 }
 
 // RunCommand runs a command of a deployment and waits for the end of its instructions.
-func RunCommand(ctx context.Context, f Folder, op manager.RunCommand) (run CommandRun, err error) {
+func RunCommand(ctx context.Context, f Record, op manager.RunCommand) (run CommandRun, err error) {
 	st, err := ReadStatus(ctx, f)
 	if err != nil {
 		return run, err
@@ -89,7 +89,7 @@ func RunCommand(ctx context.Context, f Folder, op manager.RunCommand) (run Comma
 
 // PastCommands returns the history of rules and of a number of commands with their instructions, the oldest first. Page 1 has the
 // newest commands.
-func PastCommands(ctx context.Context, f Folder, most, page int) ([]store.Record, error) {
+func PastCommands(ctx context.Context, f Record, most, page int) ([]store.Record, error) {
 	all, err := ReadHistory(ctx, f)
 	all = slices.DeleteFunc(all, func(r store.Record) bool {
 		return r.App != f.Name || r.Kind != ruleKind && r.Kind != commandKind && r.Kind != instructionKind

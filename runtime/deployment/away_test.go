@@ -15,7 +15,7 @@ import (
 // A person who presses Ctrl-C when the broker is gone waits for what can still be done, not for the broker.
 func TestDownWithoutABroker(t *testing.T) {
 	t.Parallel()
-	for _, recipes := range []string{Pretend, Run} {
+	for _, recipes := range []string{Simulated, Run} {
 		t.Run(recipes, func(t *testing.T) {
 			t.Parallel()
 			o := ground(t, "lamp")
@@ -63,7 +63,7 @@ func TestBrokerThatEndsIsStartedAgain(t *testing.T) {
 	}
 }
 
-func (s *Site) brokerIsGone() bool {
+func (s *Running) brokerIsGone() bool {
 	select {
 	case <-s.BrokerGone():
 		return true

@@ -28,8 +28,8 @@ import (
 // The brokers that a user can choose; anything else is an address.
 const (
 	Embedded = "embedded"
-	// Beside is the embedded broker in a container beside the machines, for engines whose containers do not reach this host.
-	Beside   = "beside"
+	// Sidecar is the embedded broker in a container beside the machines, for engines whose containers do not reach this host.
+	Sidecar  = "beside"
 	RabbitMQ = "rabbitmq"
 	// Container is RabbitMQ in a container of the local engine.
 	Container = "container"
@@ -37,7 +37,7 @@ const (
 
 // isOwn reports whether roboconf starts and ends a broker.
 func isOwn(choice string) bool {
-	return choice == Embedded || choice == Beside || choice == RabbitMQ || choice == Container
+	return choice == Embedded || choice == Sidecar || choice == RabbitMQ || choice == Container
 }
 
 const secretsFile = "secrets.json"
@@ -116,7 +116,7 @@ type secrets struct {
 	Brokers map[string]string `json:"brokers,omitempty"` // addresses of existing brokers with their credentials, by their names in the record
 }
 
-func readSecrets(f Folder) (secrets, error) {
+func readSecrets(f Record) (secrets, error) {
 	var s secrets
 	text, err := os.ReadFile(f.path(secretsFile))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -138,7 +138,7 @@ func readSecrets(f Folder) (secrets, error) {
 }
 
 // changeSecrets changes the stored credentials of a deployment.
-func changeSecrets(f Folder, change func(*secrets)) error {
+func changeSecrets(f Record, change func(*secrets)) error {
 	s, err := readSecrets(f)
 	if err != nil {
 		return err
@@ -153,21 +153,21 @@ func changeSecrets(f Folder, change func(*secrets)) error {
 
 // openBroker starts the broker of a deployment, or connects to an existing one: at the address that the user gave, otherwise at the stored
 // one. An own broker listens on the address here.
-func openBroker(ctx context.Context, f Folder, here netip.Addr, o Options, log *slog.Logger) (*runningBroker, error) {
+func openBroker(ctx context.Context, f Record, here netip.Addr, o Options, log *slog.Logger) (*runningBroker, error) {
 	s, err := readSecrets(f)
 	if err != nil {
 		return nil, err
 	}
 	switch f.Broker {
 	case Embedded:
-		return startOwnBroker(ctx, f, func(_ context.Context, f Folder) (*brokerRun, error) { return startEmbedded(f, here, s, log) })
-	case Beside:
-		return startOwnBroker(ctx, f, func(ctx context.Context, f Folder) (*brokerRun, error) { return startSidecar(ctx, f, s, o) })
+		return startOwnBroker(ctx, f, func(_ context.Context, f Record) (*brokerRun, error) { return startEmbedded(f, here, s, log) })
+	case Sidecar:
+		return startOwnBroker(ctx, f, func(ctx context.Context, f Record) (*brokerRun, error) { return startSidecar(ctx, f, s, o) })
 	case RabbitMQ:
-		return startOwnBroker(ctx, f, func(ctx context.Context, f Folder) (*brokerRun, error) { return startRabbit(ctx, f, here, o.Tell) })
+		return startOwnBroker(ctx, f, func(ctx context.Context, f Record) (*brokerRun, error) { return startRabbit(ctx, f, here, o.Progress) })
 	case Container:
-		return startOwnBroker(ctx, f, func(ctx context.Context, f Folder) (*brokerRun, error) {
-			return startRabbitContainer(ctx, f, here, s, o.Tell)
+		return startOwnBroker(ctx, f, func(ctx context.Context, f Record) (*brokerRun, error) {
+			return startRabbitContainer(ctx, f, here, s, o.Progress)
 		})
 	}
 	address := s.Brokers[f.Broker]
@@ -195,7 +195,7 @@ func withEntry(all map[string]string, name, value string) map[string]string {
 }
 
 // startEmbedded runs the embedded broker in this process.
-func startEmbedded(f Folder, here netip.Addr, s secrets, log *slog.Logger) (*brokerRun, error) {
+func startEmbedded(f Record, here netip.Addr, s secrets, log *slog.Logger) (*brokerRun, error) {
 	own := bus.ManagerAccount(f.Domain)
 	own.Password = s.Manager
 	b, err := broker.Open(broker.Config{Dir: f.path("broker"), Log: log, Users: []broker.User{broker.User(own)}})
@@ -232,9 +232,9 @@ func (o embeddedUsers) Ensure(ctx context.Context, a bus.Account) error {
 }
 
 // startRabbit runs RabbitMQ as a private process.
-func startRabbit(ctx context.Context, f Folder, here netip.Addr, tell func(string)) (*brokerRun, error) {
-	if tell != nil {
-		tell("starting RabbitMQ as a private process, which takes some seconds")
+func startRabbit(ctx context.Context, f Record, here netip.Addr, progress func(string)) (*brokerRun, error) {
+	if progress != nil {
+		progress("starting RabbitMQ as a private process, which takes some seconds")
 	}
 	server, err := rabbit.Start(ctx, rabbit.Options{Dir: f.path("rabbitmq"), IP: here.String()})
 	if err != nil {
@@ -255,6 +255,6 @@ func (r rabbitUsers) Ensure(ctx context.Context, a bus.Account) error {
 }
 
 // stopRabbit ends a RabbitMQ that a killed manager left.
-func stopRabbit(ctx context.Context, f Folder) error {
+func stopRabbit(ctx context.Context, f Record) error {
 	return rabbit.End(ctx, f.path("rabbitmq"), nil)
 }

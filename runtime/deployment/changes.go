@@ -25,10 +25,10 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Changes are the steps that bring a deployment to the state of its files. They are data; Apply executes them.
-type Changes struct {
+// Plan are the steps that bring a deployment to the state of its files. They are data; Apply executes them.
+type Plan struct {
 	New  bool // nothing is deployed so far: everything is created
-	Plan plan.Plan
+	Diff plan.Plan
 	// Images are those that must be built or pulled first, as text.
 	Images []string
 	// Uses are the ways in which the machines use this host. The user must allow them for the folder, see Site.Trust.
@@ -38,7 +38,7 @@ type Changes struct {
 
 	Expenses *Expenses // nil unless machines come from clouds
 	Notes    []string  // about new machines, restarts, and other deployments of the application
-	Barriers []string  // why they would not work: then nothing is created
+	Blockers []string  // why they would not work: then nothing is created
 	// Unknown are the machines whose agents are not heard. The plan assumes their last known states.
 	Unknown []string
 
@@ -46,10 +46,10 @@ type Changes struct {
 }
 
 // Empty reports whether the deployment is up to date.
-func (c Changes) Empty() bool { return c.Plan.Empty() }
+func (c Plan) Empty() bool { return c.Diff.Empty() }
 
 // Doable returns the number of steps that can be executed, without refused ones.
-func (c Changes) Doable() int {
+func (c Plan) Doable() int {
 	if c.New {
 		steps := len(c.Images)
 		for range model.Walk(c.from.App.Instances) {
@@ -57,11 +57,11 @@ func (c Changes) Doable() int {
 		}
 		return steps
 	}
-	return len(c.Images) + len(c.Plan.Steps)
+	return len(c.Images) + len(c.Diff.Steps)
 }
 
 // Lines returns the steps with their reasons, for users.
-func (c Changes) Lines() []string {
+func (c Plan) Lines() []string {
 	lines := make([]string, 0, len(c.Uses)+len(c.Images))
 	for _, u := range c.Uses {
 		lines = append(lines, u.String())
@@ -80,24 +80,24 @@ func (c Changes) Lines() []string {
 		}
 		return slices.Concat(lines, c.Expenses.lines(), c.remarks())
 	}
-	steps := c.Plan.Lines()
-	for n, s := range c.Plan.Steps {
+	steps := c.Diff.Lines()
+	for n, s := range c.Diff.Steps {
 		steps[n] = priced(steps[n], c.Expenses.priceOf(s.Kind, s.Path))
 	}
 	return slices.Concat(lines, steps, c.Expenses.lines(), c.remarks())
 }
 
 // remarks returns the notes and barriers for users.
-func (c Changes) remarks() []string {
+func (c Plan) remarks() []string {
 	lines := slices.Clone(c.Notes)
-	for _, why := range c.Barriers {
+	for _, why := range c.Blockers {
 		lines = append(lines, "refused: "+why)
 	}
 	return lines
 }
 
 // Created returns the instances of a new deployment with their components, parents first.
-func (c Changes) Created() iter.Seq2[string, string] {
+func (c Plan) Created() iter.Seq2[string, string] {
 	return func(yield func(path, component string) bool) {
 		if !c.New {
 			return
@@ -123,14 +123,14 @@ func nameOf(source string) (string, error) {
 	return result.App.Descriptor.Name, nil
 }
 
-// Changes reads the folder of the application again and returns the steps that bring the deployment to its state. It stores the files and
+// Plan reads the folder of the application again and returns the steps that bring the deployment to its state. It stores the files and
 // does not change the deployment.
-func (s *Site) Changes(ctx context.Context) (Changes, error) {
-	return s.changesTo(ctx, s.Source, false)
+func (s *Running) Plan(ctx context.Context) (Plan, error) {
+	return s.planFor(ctx, s.Source, false)
 }
 
-// changesTo is Changes for the files in another folder. For restart, see Update.
-func (s *Site) changesTo(ctx context.Context, source string, restart bool) (Changes, error) {
+// planFor is Changes for the files in another folder. For restart, see Update.
+func (s *Running) planFor(ctx context.Context, source string, restart bool) (Plan, error) {
 	t, err := s.manager.LoadApart(ctx, source, true, s.own("", ""))
 	if err == nil {
 		t, err = withExports(t, source, s.Environment)
@@ -139,16 +139,16 @@ func (s *Site) changesTo(ctx context.Context, source string, restart bool) (Chan
 		err = s.writeDurations(t.App)
 	}
 	if err != nil {
-		return Changes{}, err
+		return Plan{}, err
 	}
 	app, _ := s.manager.App(s.Name)
 	f := s.Current()
-	return f.changes(ctx, s.infrastructure, t, app, restart)
+	return f.makePlan(ctx, s.infrastructure, t, app, restart)
 }
 
-// changes compares a deployment with a template of its files. app is the zero value if nothing is deployed.
-func (f *Folder) changes(ctx context.Context, where infrastructure, t *template.Template, app managerd.App, restart bool) (Changes, error) {
-	c := Changes{New: app.Name == "", from: t, Uses: append(f.relevantUses(Uses(t.App, t.Targets)), f.mailUses()...)}
+// makePlan compares a deployment with a template of its files. app is the zero value if nothing is deployed.
+func (f *Record) makePlan(ctx context.Context, where infrastructure, t *template.Template, app managerd.App, restart bool) (Plan, error) {
+	c := Plan{New: app.Name == "", from: t, Uses: append(f.relevantUses(Uses(t.App, t.Targets)), f.mailUses()...)}
 	if app.Damaged != "" {
 		return c, fmt.Errorf("up %s: the deployment is damaged (%s); roboconf down removes it", f.Source, app.Damaged)
 	}
@@ -158,26 +158,26 @@ func (f *Folder) changes(ctx context.Context, where infrastructure, t *template.
 	}
 	w := want(t, restart)
 	w.Context = f.context(t.Targets)
-	c.Plan, c.Warnings = plan.Make(w, have(app)), f.warnings()
+	c.Diff, c.Warnings = plan.Make(w, have(app)), f.warnings()
 	f.planLimits(&c, app)
 	var err error
 	has := func(kinds ...plan.Kind) bool {
-		return slices.ContainsFunc(c.Plan.Steps, func(s plan.Step) bool { return slices.Contains(kinds, s.Kind) })
+		return slices.ContainsFunc(c.Diff.Steps, func(s plan.Step) bool { return slices.Contains(kinds, s.Kind) })
 	}
 	if has(plan.Create, plan.Add) {
 		c.Images, err = where.missing(ctx, t)
 	}
 	if err == nil && has(plan.Create, plan.Add, plan.Start) { // a machine that was undeployed is created again
 		c.Expenses, err = f.expenses(ctx, where, t.App, app)
-		c.Notes, c.Barriers = f.foreseeExpiry(time.Now())
+		c.Notes, c.Blockers = f.previewExpiry(time.Now())
 		ways := f.reachability(where, t.App)
-		c.Notes, c.Barriers = append(ways.Ways, c.Notes...), append(ways.Barriers, c.Barriers...)
+		c.Notes, c.Blockers = append(ways.Ways, c.Notes...), append(ways.Blockers, c.Blockers...)
 		c.Notes = append(f.volumeNotes(ctx, where, t, app), c.Notes...)
 		f.inspect(ctx, where, &c, app)
 	}
-	c.Notes = slices.Concat(c.Notes, deployNotes(t, c.Plan), plan.CopyNotes(t.App, app.Statuses))
-	if len(t.App.Instances) == 0 && c.Plan.Destroys() > 0 {
-		c.Barriers = append(c.Barriers, errNoInstances.Error())
+	c.Notes = slices.Concat(c.Notes, deployNotes(t, c.Diff), plan.CopyNotes(t.App, app.Statuses))
+	if len(t.App.Instances) == 0 && c.Diff.Destroys() > 0 {
+		c.Blockers = append(c.Blockers, errNoInstances.Error())
 	}
 	if c.New {
 		others, _ := List(filepath.Dir(f.Dir)) // some may be damaged
@@ -191,8 +191,8 @@ var errNoInstances = errors.New("the files have no instance at all: check instan
 	"and its file; to remove everything, use roboconf down")
 
 // context is what the steps of a plan depend on in addition to the application: the deployment, its machines, their targets and prices.
-func (f *Folder) context(targets []template.Target) string {
-	text := fmt.Sprintf("%q %q %q", f.Domain, f.Record.Machines, f.Recipes)
+func (f *Record) context(targets []template.Target) string {
+	text := fmt.Sprintf("%q %q %q", f.Domain, f.Machines, f.Recipes)
 	for _, t := range targets {
 		text += fmt.Sprintf(" %q %q %t", t.Component, t.Text, t.Default)
 	}
@@ -215,8 +215,8 @@ func want(t *template.Template, restart bool) plan.Want {
 }
 
 // warnings returns the lines that mark an environment whose machines are processes of this host.
-func (f *Folder) warnings() []string {
-	if f.Environment == "" || f.Record.Machines != Processes {
+func (f *Record) warnings() []string {
+	if f.Environment == "" || f.Machines != Processes {
 		return nil
 	}
 	return []string{"! run the recipes on this host, with your rights  handler = local"}
@@ -247,7 +247,7 @@ func (v View) PlanFor(t *template.Template, restart bool) plan.Plan {
 }
 
 // Apply executes Changes. It waits for restarts. Other instances may still be starting when it returns; Started waits for them.
-func (s *Site) Apply(ctx context.Context, c Changes) error {
+func (s *Running) Apply(ctx context.Context, c Plan) error {
 	if err := s.checkTrust(c); err != nil {
 		return err
 	}
@@ -259,8 +259,8 @@ func (s *Site) Apply(ctx context.Context, c Changes) error {
 	}
 	var wrong error
 	earlier, _ := s.manager.App(s.Name)
-	restarts := restartWatch{site: s, steps: c.Plan.Steps}
-	for _, step := range c.Plan.Steps {
+	restarts := restartWatch{site: s, steps: c.Diff.Steps}
+	for _, step := range c.Diff.Steps {
 		if err := restarts.before(ctx, step); err != nil {
 			return errors.Join(wrong, err)
 		}
@@ -274,28 +274,28 @@ func (s *Site) Apply(ctx context.Context, c Changes) error {
 }
 
 // Create creates a new deployment without deploying any of its instances.
-func (s *Site) Create(ctx context.Context, c Changes) error {
+func (s *Running) Create(ctx context.Context, c Plan) error {
 	if err := s.checkTrust(c); err != nil {
 		return err
 	}
-	if err := errors.Join(s.limit(ctx), s.request(ctx, c.Plan.Steps[0].Op)); err != nil {
+	if err := errors.Join(s.limit(ctx), s.request(ctx, c.Diff.Steps[0].Op)); err != nil {
 		return err
 	}
 	return s.associate(ctx, c.from)
 }
 
 // step executes one step of a plan after the steps that it depends on. earlier is the application before the plan.
-func (s *Site) step(ctx context.Context, c Changes, step plan.Step, earlier managerd.App) error {
+func (s *Running) step(ctx context.Context, c Plan, step plan.Step, earlier managerd.App) error {
 	if step.Op == nil {
 		return nil
 	}
 	var missing []string // instances that others wait for
 	var failed error     // of an undeployment that others wait for
-	gated := slices.ContainsFunc(step.After, func(n int) bool { return c.Plan.Steps[n-1].Gate })
+	gated := slices.ContainsFunc(step.After, func(n int) bool { return c.Diff.Steps[n-1].Gate })
 	reached := func(a managerd.App) bool {
 		missing = nil
 		for _, n := range step.After {
-			if before := c.Plan.Steps[n-1]; !before.Reached(a.Statuses) {
+			if before := c.Diff.Steps[n-1]; !before.Reached(a.Statuses) {
 				missing = append(missing, before.Path)
 				if st, _ := a.Status(before.Path); before.Kind == plan.Undeploy && undeployFailed(earlier, st) {
 					failed = stuckError(st.Path + ": " + st.Failure.String())
@@ -327,14 +327,14 @@ func (s *Site) step(ctx context.Context, c Changes, step plan.Step, earlier mana
 // stuckAfter is how long nothing may happen before instances that are not started count as stuck.
 const stuckAfter = 3 * time.Second
 
-// reconnecting is the same while a machine is silent: it may be booting, or its agent may be connecting again.
-const reconnecting = 40 * time.Second
+// reconnectTimeout is the same while a machine is silent: it may be booting, or its agent may be connecting again.
+const reconnectTimeout = 40 * time.Second
 
 // ErrStuck reports that there is no more progress although not everything is started.
 var ErrStuck = errors.New("not everything is started")
 
 // Started waits until every instance is started. If there is no more progress before that, it returns ErrStuck; Status has the reasons.
-func (s *Site) Started(ctx context.Context) error {
+func (s *Running) Started(ctx context.Context) error {
 	err := s.await(ctx, allStarted)
 	if err == nil {
 		s.markStarted()
@@ -343,7 +343,7 @@ func (s *Site) Started(ctx context.Context) error {
 }
 
 // await waits until something is so, like Started.
-func (s *Site) await(ctx context.Context, so func(managerd.App) bool) error {
+func (s *Running) await(ctx context.Context, so func(managerd.App) bool) error {
 	r := stillness{since: time.Now()}
 	for {
 		version, app := uint64(0), managerd.App{}
@@ -391,7 +391,7 @@ func mayProgress(g *model.Graph, list []manager.Status, still time.Duration) boo
 		asked := above && st.Failure == nil && (st.State == lifecycle.NotDeployed || st.State == lifecycle.DeployedStopped)
 		failed := st.SetupFailed || st.Failure != nil && st.Failure.Operation == manager.StartMachine
 		silent := st.Unknown || st.State == lifecycle.Problem && !failed
-		return st.State.Transitive() || st.Failure.Retried() || still < reconnecting && (asked || st.Restarting || silent || arriving(g, list, st))
+		return st.State.Transitive() || st.Failure.Retried() || still < reconnectTimeout && (asked || st.Restarting || silent || arriving(g, list, st))
 	})
 }
 

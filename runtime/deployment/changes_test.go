@@ -17,12 +17,12 @@ func TestTransferIsProgress(t *testing.T) {
 	waits := []manager.Status{{Path: "/vm", Machine: true, State: lifecycle.DeployedStarted}, {Path: "/vm/server", State: lifecycle.NotDeployed}}
 	now := begun
 	for piece := range uint64(10) {
-		now = now.Add(reconnecting / 2)
+		now = now.Add(reconnectTimeout / 2)
 		if !mayProgress(nil, waits, r.duration(now, piece+1)) {
 			t.Fatalf("it gives up after %s, while files are transferred", now.Sub(begun))
 		}
 	}
-	if now = now.Add(reconnecting); mayProgress(nil, waits, r.duration(now, 10)) {
+	if now = now.Add(reconnectTimeout); mayProgress(nil, waits, r.duration(now, 10)) {
 		t.Error("it never gives up")
 	}
 }
@@ -37,7 +37,7 @@ func TestImportsOnTheirWay(t *testing.T) {
 		{Path: "/vm/db", Component: "Db", State: lifecycle.DeployedStarted},
 	}
 	for instances, want := range map[int]bool{3: true, 2: false} {
-		if got := mayProgress(g, list[:instances], reconnecting/2); got != want || mayProgress(g, list[:instances], reconnecting) {
+		if got := mayProgress(g, list[:instances], reconnectTimeout/2); got != want || mayProgress(g, list[:instances], reconnectTimeout) {
 			t.Errorf("with %d instances: %v", instances, got)
 		}
 	}

@@ -22,12 +22,12 @@ type Proposal struct {
 }
 
 // Propose returns the plan of the process that manages a deployment, see Site.Update.
-func Propose(ctx context.Context, f Folder, back bool) (Proposal, error) {
+func Propose(ctx context.Context, f Record, back bool) (Proposal, error) {
 	return UpdateQuery{Back: back}.Propose(ctx, f)
 }
 
 // AwaitStarted waits until every instance of a managed deployment is started. It returns ErrStuck when that does not happen, see Site.Started.
-func AwaitStarted(ctx context.Context, f Folder) error {
+func AwaitStarted(ctx context.Context, f Record) error {
 	all, err := one[bool](ctx, f, getStarted)
 	if err == nil && !all {
 		return ErrStuck
@@ -36,7 +36,7 @@ func AwaitStarted(ctx context.Context, f Folder) error {
 }
 
 // Follow passes the events after a revision to take, until ctx or the process that manages the deployment ends.
-func Follow(ctx context.Context, f Folder, since uint64, each bool, take func(feed.Event) error) error {
+func Follow(ctx context.Context, f Record, since uint64, each bool, take func(feed.Event) error) error {
 	return f.subscribe(ctx, getEvents, eventQuery{since, each}, func(text json.RawMessage) error {
 		var e feed.Event
 		if err := json.Unmarshal(text, &e); err != nil {
@@ -46,9 +46,9 @@ func Follow(ctx context.Context, f Folder, since uint64, each bool, take func(fe
 	})
 }
 
-// Attend stays connected to the process that manages a deployment, until ctx or that process ends. first hears whether no other program attends: then
+// Attach stays connected to the process that manages a deployment, until ctx or that process ends. first hears whether no other program attends: then
 // this one decides when the deployment ends.
-func Attend(ctx context.Context, f Folder, first func(bool)) error {
+func Attach(ctx context.Context, f Record, first func(bool)) error {
 	return f.subscribe(ctx, getAttend, nil, func(text json.RawMessage) error {
 		var alone bool
 		err := json.Unmarshal(text, &alone)
@@ -59,8 +59,8 @@ func Attend(ctx context.Context, f Folder, first func(bool)) error {
 	})
 }
 
-// Gone waits until the process that managed a deployment has ended, and reports whether it removed the deployment. That is not known of other hosts.
-func Gone(ctx context.Context, f Folder) (bool, error) {
+// WaitExit waits until the process that managed a deployment has ended, and reports whether it removed the deployment. That is not known of other hosts.
+func WaitExit(ctx context.Context, f Record) (bool, error) {
 	if f.via != "" {
 		return false, nil
 	}
@@ -72,7 +72,7 @@ func Gone(ctx context.Context, f Folder) (bool, error) {
 }
 
 // Silent reports whether the manager of a deployment has its socket open but does not react, see api.Ping.
-func Silent(ctx context.Context, f Folder) bool {
+func Silent(ctx context.Context, f Record) bool {
 	at, err := f.socket()
 	if err == nil && at == "" {
 		at = f.sharedSocket()
@@ -81,12 +81,12 @@ func Silent(ctx context.Context, f Folder) bool {
 }
 
 // subscribe is ask for a response without an end. It outlasts a manager that is suspended for a while.
-func (f Folder) subscribe(ctx context.Context, route string, parameters any, take func(json.RawMessage) error) error {
+func (f Record) subscribe(ctx context.Context, route string, parameters any, take func(json.RawMessage) error) error {
 	return f.ask(api.WithTimeout(ctx, api.Never), route, parameters, take)
 }
 
 // one returns the only value of a response. There may be parameters.
-func one[T any](ctx context.Context, f Folder, route string, parameters ...any) (value T, err error) {
+func one[T any](ctx context.Context, f Record, route string, parameters ...any) (value T, err error) {
 	var q any
 	if len(parameters) > 0 {
 		q = parameters[0]
@@ -97,36 +97,36 @@ func one[T any](ctx context.Context, f Folder, route string, parameters ...any) 
 
 // Managed returns the deployment of an application folder if a process manages it. The application may still have to join a deployment with the name
 // domain, see Join.
-func Managed(ctx context.Context, root, domain, dir string) (Folder, Status, bool) {
+func Managed(ctx context.Context, root, domain, dir string) (Record, Status, bool) {
 	f, st, err := FindManager(ctx, root, domain, dir)
 	return f, st, err == nil
 }
 
 // FindManager is Managed with the reason why no process answers, such as api.ErrUnresponsive.
-func FindManager(ctx context.Context, root, domain, dir string) (Folder, Status, error) {
+func FindManager(ctx context.Context, root, domain, dir string) (Record, Status, error) {
 	dir, environment := SplitReference(dir)
 	source, err := absolute(dir)
 	if err != nil {
-		return Folder{}, Status{}, err
+		return Record{}, Status{}, err
 	}
 	folder, err := folderFor(root, domain, source, environment)
 	if err != nil {
-		return Folder{}, Status{}, err
+		return Record{}, Status{}, err
 	}
 	f, err := readFolder(folder)
 	if err != nil {
-		return Folder{}, Status{}, err
+		return Record{}, Status{}, err
 	}
 	f = f.chosen(source)
 	st, err := one[Status](ctx, f, getStatus)
 	return f, st, err
 }
 
-// LeaveBy asks the process that manages a deployment to leave it to another one, and waits until it did. Machines keep running.
-func LeaveBy(ctx context.Context, f Folder) error {
-	if err := f.ask(ctx, postLeave, nil, nil); err != nil && !errors.Is(err, api.ErrNobody) {
+// StopManager asks the process that manages a deployment to leave it to another one, and waits until it did. Machines keep running.
+func StopManager(ctx context.Context, f Record) error {
+	if err := f.ask(ctx, postLeave, nil, nil); err != nil && !errors.Is(err, api.ErrNoManager) {
 		return err
 	}
-	_, err := Gone(ctx, f)
+	_, err := WaitExit(ctx, f)
 	return err
 }

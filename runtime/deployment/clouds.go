@@ -28,14 +28,14 @@ var Clouds = map[string]func() target.Handler{}
 // cloud runs each machine on a new machine of a cloud, on a host of its own, or in a container beside the manager.
 type cloud struct {
 	target     map[string]string // properties of the environment, see target.For
-	machines   target.Several
+	machines   target.Mux
 	containers *containerHost    // nil if no machine is a container
 	agents     map[string]string // see sshHosts
 }
 
 // newCloud returns the infrastructure of an environment. containers opens a container engine, for targets that have one.
 func newCloud(environment map[string]string, containers func(endpoint string) *containerHost) *cloud {
-	c := &cloud{target: environment, machines: target.Several{}}
+	c := &cloud{target: environment, machines: target.Mux{}}
 	for _, p := range target.Each(environment) {
 		name := strings.ToLower(p["handler"])
 		if open := Clouds[name]; open != nil && c.machines[name] == nil {
@@ -51,11 +51,11 @@ func newCloud(environment map[string]string, containers func(endpoint string) *c
 }
 
 // containersBeside returns the container engine for the containers of an environment with clouds.
-func (f Folder) containersBeside(tell func(string)) func(endpoint string) *containerHost {
+func (f Record) containersBeside(progress func(string)) func(endpoint string) *containerHost {
 	return func(endpoint string) *containerHost {
 		engines := docker.HostDiscovery()
 		engines.Known = endpoint
-		return &containerHost{deployment: f.Domain, engines: engines, machines: docker.NewHandler(engines, tell).WithSharedDir(f.Machines())}
+		return &containerHost{deployment: f.Domain, engines: engines, machines: docker.NewHandler(engines, progress).WithSharedDir(f.MachinesDir())}
 	}
 }
 
@@ -65,12 +65,12 @@ func isContainer(properties map[string]string) bool {
 }
 
 // hasContainers reports whether machines of the deployment can be containers.
-func (f *Folder) hasContainers() bool {
-	if f.Record.Machines == Containers {
+func (f *Record) hasContainers() bool {
+	if f.Machines == Containers {
 		return true
 	}
 	for _, p := range target.Each(f.Target) {
-		if f.Record.Machines == Cloud && isContainer(p) {
+		if f.Machines == Cloud && isContainer(p) {
 			return true
 		}
 	}
@@ -159,8 +159,8 @@ func (c *cloud) shell(ctx context.Context, m existing, t docker.Terminal, comman
 
 // checkMoved refuses targets in which a machine that exists cannot be found, such as those of another region: it would be taken for lost, and nobody
 // would remove it.
-func (s *Site) checkMoved(ctx context.Context) error {
-	if s.Record.Machines != Cloud || s.Target == nil || maps.Equal(s.Target, s.opt.Target) {
+func (s *Running) checkMoved(ctx context.Context) error {
+	if s.Machines != Cloud || s.Target == nil || maps.Equal(s.Target, s.opt.Target) {
 		return nil
 	}
 	old, now := newCloud(s.Target, s.containersBeside(nil)), newCloud(s.opt.Target, s.containersBeside(nil))
@@ -176,7 +176,7 @@ func (s *Site) checkMoved(ctx context.Context) error {
 				continue
 			}
 			there := func(c *cloud, phase func(target.Phase) bool) bool {
-				p, err := Reveal(c.properties([]string{""}, s.Recipes, manager.Machine{Path: st.Path, Component: st.Component, MachineID: st.MachineID}))
+				p, err := ResolveSecrets(c.properties([]string{""}, s.Recipes, manager.Machine{Path: st.Path, Component: st.Component, MachineID: st.MachineID}))
 				if err != nil {
 					return false // a manager reports it, and takes no machine for lost then
 				}

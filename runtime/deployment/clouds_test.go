@@ -169,13 +169,13 @@ func inCloud(t *testing.T) (*cloudOfTest, Options) {
 }
 
 // begin deploys the application, and returns when its machine exists.
-func (c *cloudOfTest) begin(t *testing.T, o Options) (*Site, target.Spec) {
+func (c *cloudOfTest) begin(t *testing.T, o Options) (*Running, target.Spec) {
 	t.Helper()
 	s, err := Open(soon(t), o)
 	if err != nil {
 		t.Fatal(err)
 	}
-	changes, err := s.Changes(soon(t))
+	changes, err := s.Plan(soon(t))
 	if err == nil {
 		err = s.Apply(soon(t), changes)
 	}
@@ -186,13 +186,13 @@ func (c *cloudOfTest) begin(t *testing.T, o Options) (*Site, target.Spec) {
 }
 
 // machine waits until the cloud has made its machine number n, from 0.
-func (c *cloudOfTest) machine(t *testing.T, s *Site, n int) target.Spec {
+func (c *cloudOfTest) machine(t *testing.T, s *Running, n int) target.Spec {
 	t.Helper()
 	s.observe(t).Await(t, "a new machine", func(managerd.App) bool { return len(c.made.Since(0)) > n })
 	return c.made.Since(0)[n]
 }
 
-func (s *Site) hasMachine(t *testing.T) {
+func (s *Running) hasMachine(t *testing.T) {
 	t.Helper()
 	s.observe(t).Await(t, "the id of the machine", func(a managerd.App) bool {
 		st, _ := a.Status("/vm")
@@ -211,7 +211,7 @@ func TestTargetOfOneMachine(t *testing.T) {
 		t.Errorf("made with %q", spec.Properties)
 	}
 	s.hasMachine(t)
-	if list, err := Drifts(soon(t), s.Folder); err != nil || len(list) > 0 || len(c.looks) != 1 || !maps.Equal(c.looks[0].Properties, spec.Properties) {
+	if list, err := Drifts(soon(t), s.Record); err != nil || len(list) > 0 || len(c.looks) != 1 || !maps.Equal(c.looks[0].Properties, spec.Properties) {
 		t.Errorf("%+v, %v; compared with %+v", list, err, c.looks)
 	}
 	if err := s.Down(soon(t), time.Second, func(string) {}); err != nil {
@@ -229,7 +229,7 @@ func TestOrphansWhileCreating(t *testing.T) {
 	old := spec.Key
 	old.Scope = "/old"
 	c.left = []target.Leftover{{Key: spec.Key, Kind: "volume", ID: "new"}, {Key: other, Kind: "volume", ID: "other"}, {Key: old, Kind: "volume", ID: "old"}}
-	list, err := Orphans(soon(t), s.Folder)
+	list, err := Orphans(soon(t), s.Record)
 	if err != nil || len(list) != 1 || list[0].ID != "old" {
 		t.Errorf("%+v, %v", list, err)
 	}
@@ -238,7 +238,7 @@ func TestOrphansWhileCreating(t *testing.T) {
 	if err := s.Leave(soon(t)); err != nil {
 		t.Fatal(err)
 	}
-	if list, err := Orphans(soon(t), s.Folder); err != nil || len(list) != 1 {
+	if list, err := Orphans(soon(t), s.Record); err != nil || len(list) != 1 {
 		t.Errorf("without a manager: %+v, %v", list, err)
 	}
 }
@@ -332,9 +332,9 @@ func TestBudget(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := &Folder{Application: Application{Source: o.Source}, Record: Record{Machines: Cloud, Target: o.Target}}
+	f := &Record{Application: Application{Source: o.Source}, Stored: Stored{Machines: Cloud, Target: o.Target}}
 	f.Target[target.Budget] = "100"
-	where := &cloud{target: o.Target, machines: target.Several{ec2.Name: Clouds[ec2.Name]()}}
+	where := &cloud{target: o.Target, machines: target.Mux{ec2.Name: Clouds[ec2.Name]()}}
 	for _, tt := range []struct {
 		prices           string
 		exists           bool
@@ -379,7 +379,7 @@ func TestSecretsOfCloud(t *testing.T) {
 func TestElasticCosts(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	f := &Folder{Application: Application{Source: dir}}
+	f := &Record{Application: Application{Source: dir}}
 	one := price.Bill{Month: 14.6, Currency: "EUR", Lines: []price.Line{{}}}
 	for _, tt := range []struct {
 		limit string

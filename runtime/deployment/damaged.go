@@ -17,7 +17,7 @@ import (
 type Damaged struct {
 	Dir    string
 	reason error   // not unwrapped: a missing record must not pass for a missing deployment
-	spare  *Folder // from the copy of the record; nil if that cannot be used either
+	spare  *Record // from the copy of the record; nil if that cannot be used either
 }
 
 func (d *Damaged) Error() string {
@@ -33,7 +33,7 @@ func (d *Damaged) Error() string {
 }
 
 // Identify is Find, but describes a damaged deployment by the copy of its record, so that its removal can be confirmed.
-func Identify(root, what string) (Folder, error) {
+func Identify(root, what string) (Record, error) {
 	f, err := Find(root, what)
 	if d, is := errors.AsType[*Damaged](err); is && d.spare != nil {
 		return findIn(d.spare.each(), what)
@@ -67,43 +67,43 @@ func (d *Damaged) application(what string) string {
 }
 
 // repair writes the record again from its copy, for Down. Without one, it returns what the manager or the folder tells.
-func (d *Damaged) repair(ctx context.Context, what string, tell func(string)) (Folder, error) {
+func (d *Damaged) repair(ctx context.Context, what string, progress func(string)) (Record, error) {
 	if errors.Is(d.reason, errNewer) {
-		return Folder{}, d
+		return Record{}, d
 	}
-	tell(d.reason.Error() + "; continuing with what is known without it")
+	progress(d.reason.Error() + "; continuing with what is known without it")
 	if d.spare != nil {
 		if err := d.spare.elsewhere(); err != nil {
-			return Folder{}, err
+			return Record{}, err
 		}
 		return *d.spare, d.spare.save()
 	}
-	f := Folder{Dir: d.Dir, Application: Application{Name: d.application(what)}}
+	f := Record{Dir: d.Dir, Application: Application{Name: d.application(what)}}
 	if !isMissing(f.path(protectedFile)) { // the name of its environment is lost, so it cannot be confirmed
 		return f, fmt.Errorf("remove the deployment in %s: it is protected; delete %s to remove it anyway", d.Dir, f.path(protectedFile))
 	}
 	st, err := one[Status](ctx, f, getStatus)
-	if errors.Is(err, api.ErrNobody) {
+	if errors.Is(err, api.ErrNoManager) {
 		st, err = d.guess()
 	}
 	if err != nil {
 		return f, err
 	}
 	f.Application = Application{Name: st.Name, Source: cmp.Or(st.Source, d.Dir)}
-	f.Record = Record{Application: f.Application, Domain: st.Domain, Machines: st.Machines, Broker: st.Broker.Kind}
+	f.Stored = Stored{Application: f.Application, Domain: st.Domain, Machines: st.Machines, Broker: st.Broker.Kind}
 	return f, nil
 }
 
 // guess describes a deployment from its folder alone. That is only possible if its machines are processes.
 func (d *Damaged) guess() (Status, error) {
-	f := Folder{Dir: d.Dir}
+	f := Record{Dir: d.Dir}
 	st := Status{Name: filepath.Base(d.Dir), Machines: Processes} // without a domain, all machines of the folder count
 	if _, err := os.Stat(f.path("rabbitmq")); err == nil {
 		st.Broker.Kind = RabbitMQ
 	}
-	entries, _ := os.ReadDir(f.Machines()) // other kinds of machines may have no folder
+	entries, _ := os.ReadDir(f.MachinesDir()) // other kinds of machines may have no folder
 	for _, e := range entries {
-		if _, err := os.Stat(filepath.Join(f.Machines(), e.Name(), "run.json")); err == nil {
+		if _, err := os.Stat(filepath.Join(f.MachinesDir(), e.Name(), "run.json")); err == nil {
 			return st, nil
 		}
 	}

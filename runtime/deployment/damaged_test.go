@@ -14,10 +14,10 @@ import (
 )
 
 // recorded stores a deployment that has no machines.
-func recorded(t *testing.T, root, name, source string) Folder {
+func recorded(t *testing.T, root, name, source string) Record {
 	t.Helper()
-	f := Folder{Dir: filepath.Join(root, folderOf(source)), Application: Application{Name: name, Source: source}}
-	f.Record = Record{Application: f.Application, Domain: domainOf(root, source), Machines: Processes, Broker: Embedded}
+	f := Record{Dir: filepath.Join(root, folderOf(source)), Application: Application{Name: name, Source: source}}
+	f.Stored = Stored{Application: f.Application, Domain: domainOf(root, source), Machines: Processes, Broker: Embedded}
 	if err := errors.Join(os.MkdirAll(f.Dir, 0o700), f.save()); err != nil {
 		t.Fatal(err)
 	}
@@ -144,9 +144,9 @@ func TestDownOfAWrongFolder(t *testing.T) {
 func TestDownWithAWrongEnvironment(t *testing.T) {
 	t.Parallel()
 	root, source := t.TempDir(), deploymenttest.Sample(t, "hello")
-	f := Folder{Dir: filepath.Join(root, folderOf(In(source, "staging")))}
+	f := Record{Dir: filepath.Join(root, folderOf(In(source, "staging")))}
 	f.Application = Application{Name: "Hello", Source: source}
-	f.Record = Record{
+	f.Stored = Stored{
 		Application: f.Application, Domain: domainOf(root, In(source, "staging")), Environment: "staging",
 		Machines: Processes, Broker: Embedded,
 	}

@@ -19,20 +19,20 @@ import (
 
 // Down removes the deployment: recipes that really run are stopped and undeployed, then machines, broker and state are removed. What takes
 // longer than patience, or makes no progress for Options.Grace, is killed. It is the end of the Site.
-func (s *Site) Down(ctx context.Context, patience time.Duration, tell func(string)) error {
+func (s *Running) Down(ctx context.Context, timeout time.Duration, progress func(string)) error {
 	wait := shortAbsence
 	if s.faults.BrokerStopped() {
-		tell("starting the broker, which was stopped on purpose")
+		progress("starting the broker, which was stopped on purpose")
 		wait = manager.Returning
 	}
 	if err := s.faults.EndAll(ctx); err != nil {
-		tell("not every fault could be ended: " + err.Error())
+		progress("not every fault could be ended: " + err.Error())
 	}
-	within, cancel := context.WithTimeout(ctx, patience)
+	within, cancel := context.WithTimeout(ctx, timeout)
 	for _, of := range s.each() {
 		if app, there := s.manager.App(of.Name); there && app.Damaged == "" {
-			if err := of.undeployAll(within, wait, tell); err != nil {
-				tell("not everything could be undone: " + err.Error() + "; it is ended by force")
+			if err := of.undeployAll(within, wait, progress); err != nil {
+				progress("not everything could be undone: " + err.Error() + "; it is ended by force")
 			}
 		}
 	}
@@ -42,13 +42,13 @@ func (s *Site) Down(ctx context.Context, patience time.Duration, tell func(strin
 	if err != nil {
 		s.log.Warn("stop", "error", err)
 	}
-	err = removeAll(context.WithoutCancel(ctx), s.Current(), tell)
+	err = removeAll(context.WithoutCancel(ctx), s.Current(), progress)
 	s.unlock()
 	return err
 }
 
 // leaveLocked ends everything in this process but keeps the lock on the folder.
-func (s *Site) leaveLocked(ctx context.Context) error {
+func (s *Running) leaveLocked(ctx context.Context) error {
 	unlock := s.unlock
 	s.unlock = func() {}
 	err := s.Leave(ctx)
@@ -60,18 +60,18 @@ func (s *Site) leaveLocked(ctx context.Context) error {
 const workers = 8
 
 // removeMachines ends every machine with the label of a deployment; only those of one application unless that is "".
-func removeMachines(ctx context.Context, f Folder, application string, tell func(string), lost ...string) error {
-	here := f.infrastructure(tell)
+func removeMachines(ctx context.Context, f Record, application string, progress func(string), lost ...string) error {
+	here := f.infrastructure(progress)
 	defer here.close()
 	if processes, is := here.(*localHost); is && application == "" {
-		if err := processes.machines().DestroyDamaged(ctx, tell); err != nil {
+		if err := processes.machines().DestroyDamaged(ctx, progress); err != nil {
 			return err
 		}
 	}
-	left, wrong := f.removable(ctx, here, lost, tell) // those that can be reached end in any case
+	left, wrong := f.removable(ctx, here, lost, progress) // those that can be reached end in any case
 	left = slices.DeleteFunc(left, func(m existing) bool { return application != "" && m.Key.App != application })
 	if len(left) > 0 {
-		tell(fmt.Sprintf("ending what is left of machines: %d", len(left)))
+		progress(fmt.Sprintf("ending what is left of machines: %d", len(left)))
 	}
 	var mu sync.Mutex
 	var work sync.WaitGroup
@@ -91,11 +91,11 @@ func removeMachines(ctx context.Context, f Folder, application string, tell func
 }
 
 // removeAll ends every machine with the label of a deployment, then removes its folder. The caller holds its lock. It may be repeated.
-func removeAll(ctx context.Context, f Folder, tell func(string), lost ...string) error {
-	if err := removeMachines(ctx, f, "", tell, lost...); err != nil {
+func removeAll(ctx context.Context, f Record, progress func(string), lost ...string) error {
+	if err := removeMachines(ctx, f, "", progress, lost...); err != nil {
 		return err
 	}
-	here := f.infrastructure(tell)
+	here := f.infrastructure(progress)
 	defer here.close()
 	if f.uses(RabbitMQ) {
 		if err := stopRabbit(ctx, f); err != nil {
@@ -107,13 +107,13 @@ func removeAll(ctx context.Context, f Folder, tell func(string), lost ...string)
 			return err
 		}
 	}
-	if f.uses(Beside) {
+	if f.uses(Sidecar) {
 		if err := removeSidecar(ctx, f); err != nil {
 			return err
 		}
 	}
 	if err := here.remove(ctx); errors.Is(err, docker.ErrNetworkStays) {
-		tell(err.Error())
+		progress(err.Error())
 	} else if err != nil {
 		return err
 	}
@@ -126,11 +126,11 @@ func removeAll(ctx context.Context, f Folder, tell func(string), lost ...string)
 // Down removes an application and, with the last one, its deployment. If a manager runs, it does that; otherwise everything is found by its label. It
 // returns ErrNone or ErrMistaken if there is no such deployment, ErrShared if only a manager can do it.
 // lost are hosts that are gone for good.
-func Down(ctx context.Context, root, what string, log *slog.Logger, tell func(string), lost ...string) (Folder, error) {
+func Down(ctx context.Context, root, what string, log *slog.Logger, progress func(string), lost ...string) (Record, error) {
 	if err := removeLeftovers(root); err != nil {
-		return Folder{}, err
+		return Record{}, err
 	}
-	f, err := findToRemove(ctx, root, what, tell)
+	f, err := findToRemove(ctx, root, what, progress)
 	if err == nil {
 		err = f.elsewhere()
 	}
@@ -147,7 +147,7 @@ func Down(ctx context.Context, root, what string, log *slog.Logger, tell func(st
 		if err := json.Unmarshal(part, &words); err != nil {
 			return err
 		}
-		tell(words)
+		progress(words)
 		return nil
 	})
 	switch {
@@ -156,7 +156,7 @@ func Down(ctx context.Context, root, what string, log *slog.Logger, tell func(st
 		return f, ctx.Err()
 	case errors.Is(err, api.ErrUnresponsive), errors.Is(err, ErrHeld):
 		return f, err
-	case !errors.Is(err, api.ErrNobody):
+	case !errors.Is(err, api.ErrNoManager):
 		log.Warn("the up that runs did not finish", "error", err)
 	}
 	asked := err
@@ -168,21 +168,21 @@ func Down(ctx context.Context, root, what string, log *slog.Logger, tell func(st
 	if len(f.More) > 0 {
 		return f, fmt.Errorf("remove %s: %w", f.Name, ErrShared)
 	}
-	if _, err := readFolder(f.Dir); err != nil && f.Target == nil && (f.Record.Machines == Hosts || f.Record.Machines == Cloud) {
+	if _, err := readFolder(f.Dir); err != nil && f.Target == nil && (f.Machines == Hosts || f.Machines == Cloud) {
 		return f, fmt.Errorf("find what is left of the machines: the targets are not known: %w", err)
 	}
-	if errors.Is(asked, api.ErrNobody) && f.Recipes == Run {
-		tell("no manager runs, so the machines are ended without their stop and undeploy recipes")
+	if errors.Is(asked, api.ErrNoManager) && f.Recipes == Run {
+		progress("no manager runs, so the machines are ended without their stop and undeploy recipes")
 	}
-	f.awaitPendingContainers(ctx, tell)
-	return f, removeAll(ctx, f, tell, lost...)
+	f.awaitPendingContainers(ctx, progress)
+	return f, removeAll(ctx, f, progress, lost...)
 }
 
-// patience is how long another process may take to end.
-const patience = 20 * time.Second
+// exitTimeout is how long another process may take to end.
+const exitTimeout = 20 * time.Second
 
 // isGone reports whether nothing of the application is left: not of the folder, or only other applications.
-func (f Folder) isGone() bool {
+func (f Record) isGone() bool {
 	if now, err := readFolder(f.Dir); err == nil && f.Source != "" && !now.has(f.Source) {
 		return true
 	}
@@ -195,8 +195,8 @@ func (f Folder) isGone() bool {
 }
 
 // waitLock locks a deployment when its manager has ended. It returns nil if the folder is gone by then.
-func waitLock(ctx context.Context, f Folder) (unlock func(), err error) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+func waitLock(ctx context.Context, f Record) (unlock func(), err error) {
+	ctx, cancel := context.WithTimeout(ctx, exitTimeout)
 	defer cancel()
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()

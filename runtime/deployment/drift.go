@@ -46,7 +46,7 @@ const (
 )
 
 // Drifts returns what others changed at the machines of a deployment. It only reads.
-func Drifts(ctx context.Context, f Folder) ([]Drift, error) {
+func Drifts(ctx context.Context, f Record) ([]Drift, error) {
 	if err := f.elsewhere(); err != nil {
 		return nil, err
 	}
@@ -59,7 +59,7 @@ func Drifts(ctx context.Context, f Folder) ([]Drift, error) {
 	return f.drifts(ctx, here, app)
 }
 
-func (f Folder) drifts(ctx context.Context, here infrastructure, app managerd.App) ([]Drift, error) {
+func (f Record) drifts(ctx context.Context, here infrastructure, app managerd.App) ([]Drift, error) {
 	var list []Drift
 	for _, st := range app.Statuses {
 		if died(st) {
@@ -83,17 +83,17 @@ func died(st manager.Status) bool {
 }
 
 // specOf returns a machine that exists, for calls to its handler that no manager makes.
-func (f Folder) specOf(here infrastructure, app managerd.App, st manager.Status) (target.Spec, error) {
+func (f Record) specOf(here infrastructure, app managerd.App, st manager.Status) (target.Spec, error) {
 	own := manager.Machine{Path: st.Path, Component: st.Component, MachineID: st.MachineID}
 	if i := model.Find(app.Instances, st.Path); i != nil {
 		own.Properties = i.Data
 	}
-	properties, err := Reveal(here.properties([]string{""}, f.Recipes, own))
+	properties, err := ResolveSecrets(here.properties([]string{""}, f.Recipes, own))
 	key := target.Key{Domain: f.Domain, App: f.Name, Scope: st.Path, Gen: st.Gen}
 	return target.Spec{Key: key, Origin: f.origin(target.For(f.Target, st.Path, st.Component)), ID: st.MachineID, Component: st.Component, Properties: properties}, err
 }
 
-func (f Folder) driftsOf(ctx context.Context, here infrastructure, app managerd.App, st manager.Status) (list []Drift, err error) {
+func (f Record) driftsOf(ctx context.Context, here infrastructure, app managerd.App, st manager.Status) (list []Drift, err error) {
 	spec, err := f.specOf(here, app, st)
 	if err != nil {
 		return nil, err
@@ -128,7 +128,7 @@ type DriftQuery struct {
 }
 
 // resolveDrift does what a user chose.
-func (s *Site) resolveDrift(ctx context.Context, q DriftQuery) error {
+func (s *Running) resolveDrift(ctx context.Context, q DriftQuery) error {
 	if !slices.Contains(q.Choices(), q.Choice) {
 		return fmt.Errorf("%s %s of %s: it can be one of %s", q.Choice, q.What, q.Path, strings.Join(q.Choices(), ", "))
 	}
@@ -140,7 +140,7 @@ func (s *Site) resolveDrift(ctx context.Context, q DriftQuery) error {
 	return s.record(ctx, q.Choice+" the "+q.What+" of "+q.Path, func() error {
 		switch q.Choice {
 		case DriftAccept:
-			return s.changeRecord(func(r *Record) { r.Accepted = append(slices.Clone(r.Accepted), q.Drift) })
+			return s.changeRecord(func(r *Stored) { r.Accepted = append(slices.Clone(r.Accepted), q.Drift) })
 		case DriftRepair:
 			spec, err := s.Current().specOf(s.infrastructure, app, st)
 			if relabeler, can := s.infrastructure.handler().(target.Relabeler); err == nil && can && q.isLabel() {
@@ -156,8 +156,8 @@ func (s *Site) resolveDrift(ctx context.Context, q DriftQuery) error {
 }
 
 // replaceMachine undeploys a machine with everything on it, then deploys and starts it again.
-func (s *Site) replaceMachine(ctx context.Context, path string) error {
-	if err := s.changeRecord(func(r *Record) { // of the next machine nothing is accepted
+func (s *Running) replaceMachine(ctx context.Context, path string) error {
+	if err := s.changeRecord(func(r *Stored) { // of the next machine nothing is accepted
 		r.Accepted = slices.DeleteFunc(slices.Clone(r.Accepted), func(d Drift) bool { return d.Path == path })
 	}); err != nil {
 		return err
@@ -176,11 +176,11 @@ func (s *Site) replaceMachine(ctx context.Context, path string) error {
 }
 
 // ReadDrifts asks the manager of a deployment for what Drifts returns.
-func ReadDrifts(ctx context.Context, f Folder) ([]Drift, error) {
+func ReadDrifts(ctx context.Context, f Record) ([]Drift, error) {
 	return one[[]Drift](ctx, f, getDrifts)
 }
 
 // ResolveDrift asks the manager of a deployment to do something about a Drift.
-func ResolveDrift(ctx context.Context, f Folder, q DriftQuery) error {
+func ResolveDrift(ctx context.Context, f Record, q DriftQuery) error {
 	return f.ask(ctx, postDrifts, q, nil)
 }

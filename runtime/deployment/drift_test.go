@@ -21,7 +21,7 @@ func TestResolveDrift(t *testing.T) {
 	s.hasMachine(t)
 	look := func() []Drift {
 		t.Helper()
-		list, err := ReadDrifts(soon(t), s.Folder)
+		list, err := ReadDrifts(soon(t), s.Record)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -29,7 +29,7 @@ func TestResolveDrift(t *testing.T) {
 	}
 	resolve := func(d Drift, choice string) {
 		t.Helper()
-		if err := ResolveDrift(soon(t), s.Folder, DriftQuery{d, choice}); err != nil {
+		if err := ResolveDrift(soon(t), s.Record, DriftQuery{d, choice}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -38,7 +38,7 @@ func TestResolveDrift(t *testing.T) {
 	if list := look(); !slices.Equal(list, []Drift{resized}) {
 		t.Fatalf("others changed %+v", list)
 	}
-	if err := ResolveDrift(soon(t), s.Folder, DriftQuery{resized, DriftRepair}); err == nil || !strings.Contains(err.Error(), "replace, accept") {
+	if err := ResolveDrift(soon(t), s.Record, DriftQuery{resized, DriftRepair}); err == nil || !strings.Contains(err.Error(), "replace, accept") {
 		t.Errorf("a size cannot be repaired: %v", err)
 	}
 	resolve(resized, DriftAccept)
@@ -77,7 +77,7 @@ func TestResolveDrift(t *testing.T) {
 // A machine that the manager has given up is still reported, unlike one that a user undeployed.
 func TestDriftOfADeadMachine(t *testing.T) {
 	t.Parallel()
-	list, err := Folder{}.drifts(t.Context(), nil, managerd.App{Statuses: []manager.Status{
+	list, err := Record{}.drifts(t.Context(), nil, managerd.App{Statuses: []manager.Status{
 		{Path: "/dead", Machine: true, State: lifecycle.NotDeployed, Failure: &lifecycle.Failure{Operation: "heartbeat"}},
 		{Path: "/undeployed", Machine: true, State: lifecycle.NotDeployed},
 	}})

@@ -25,9 +25,9 @@ var ownSecret = func(name string) (string, error) {
 	return store.Value(name)
 }
 
-// Reveal returns the properties of a target of an environment with the values of their secrets, for calls to its handler that no manager makes. It
+// ResolveSecrets returns the properties of a target of an environment with the values of their secrets, for calls to its handler that no manager makes. It
 // may run commands of the target, so a user must have named the environment.
-func Reveal(properties map[string]string) (map[string]string, error) {
+func ResolveSecrets(properties map[string]string) (map[string]string, error) {
 	all := make(map[string]string, len(properties))
 	for key, value := range properties {
 		known, _, err := secret.Resolve(value, ownSecret)
@@ -46,17 +46,17 @@ type existing struct {
 }
 
 // existing returns the machines with the label of the deployment.
-func (f Folder) existing(ctx context.Context, here infrastructure) ([]existing, error) {
+func (f Record) existing(ctx context.Context, here infrastructure) ([]existing, error) {
 	return f.labelled(ctx, here, f.Domain)
 }
 
 // labelled returns the machines with the label of a deployment, or of any when domain is "". If some hosts do not
 // answer, it returns the machines of the others with an embedded.Unanswered.
-func (f Folder) labelled(ctx context.Context, here infrastructure, domain string) ([]existing, error) {
+func (f Record) labelled(ctx context.Context, here infrastructure, domain string) ([]existing, error) {
 	var all []existing
 	silent := embedded.Unanswered{}
 	for _, properties := range here.targets(f.Recipes) {
-		properties, err := Reveal(properties)
+		properties, err := ResolveSecrets(properties)
 		if err != nil {
 			return nil, err
 		}
@@ -79,7 +79,7 @@ func (f Folder) labelled(ctx context.Context, here infrastructure, domain string
 }
 
 // deployed returns the application from its manager, otherwise as the last one stored it.
-func (f Folder) deployed(ctx context.Context) (app managerd.App, err error) {
+func (f Record) deployed(ctx context.Context) (app managerd.App, err error) {
 	enough := errors.New("the first part has everything")
 	err = f.askOrRead(ctx, getView, nil, func(text json.RawMessage) error {
 		var part viewPart

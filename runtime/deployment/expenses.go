@@ -37,7 +37,7 @@ type Expenses struct {
 const nearly = 0.8
 
 // expenses returns what the machines of an application will cost and take; nil if they are not from clouds.
-func (f *Folder) expenses(ctx context.Context, where infrastructure, app *model.Application, now managerd.App) (*Expenses, error) {
+func (f *Record) expenses(ctx context.Context, where infrastructure, app *model.Application, now managerd.App) (*Expenses, error) {
 	clouds, is := where.(*cloud)
 	if !is {
 		return nil, nil
@@ -94,7 +94,7 @@ func (f *Folder) expenses(ctx context.Context, where infrastructure, app *model.
 }
 
 // elastic says how many machines rules may add, and what these cost at most.
-func (f *Folder) elastic(dearest price.Bill) (string, error) {
+func (f *Record) elastic(dearest price.Bill) (string, error) {
 	p, err := preferences.Read(f.Source)
 	if err != nil {
 		return "", err
@@ -126,7 +126,7 @@ func (e *Expenses) quotas(ctx context.Context, clouds *cloud, environment map[st
 		if machines[element] == 0 {
 			continue
 		}
-		properties, err := Reveal(properties)
+		properties, err := ResolveSecrets(properties)
 		if err != nil {
 			return err
 		}
@@ -226,11 +226,11 @@ func (e *Expenses) lines() (lines []string) {
 }
 
 // refuse returns an error if new machines cannot be created.
-func (c Changes) refuse() error { return Summary{Barriers: c.Barriers, Expenses: c.Expenses}.Blocked() }
+func (c Plan) refuse() error { return Summary{Blockers: c.Blockers, Expenses: c.Expenses}.Blocked() }
 
 // Blocked returns an error if no step is done, because new machines cannot be created or nothing would be left.
 func (p Summary) Blocked() error {
-	why := p.Barriers
+	why := p.Blockers
 	if slices.Contains(why, errNoInstances.Error()) {
 		return errNoInstances
 	}

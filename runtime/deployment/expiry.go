@@ -19,7 +19,7 @@ import (
 )
 
 // origin returns what the labels of a new machine say of the deployment. The properties are those of its target.
-func (f Folder) origin(properties map[string]string) target.Origin {
+func (f Record) origin(properties map[string]string) target.Origin {
 	if f.Environment == "" {
 		return target.Origin{}
 	}
@@ -29,7 +29,7 @@ func (f Folder) origin(properties map[string]string) target.Origin {
 
 // expiry returns when the machines of a target are not needed any more; zero for never. It is counted from the begin of the deployment, so that all machines of
 // an environment end together, and a repeated request for a machine is the same one.
-func (f Folder) expiry(properties map[string]string) time.Time {
+func (f Record) expiry(properties map[string]string) time.Time {
 	life, err := target.Lifetime(properties[target.Expires])
 	if err != nil { // there is none: environment.Read refuses others
 		return time.Time{}
@@ -42,7 +42,7 @@ func (f Folder) expiry(properties map[string]string) time.Time {
 }
 
 // expiries returns when the targets of the environment expire, the first time first.
-func (f Folder) expiries() []time.Time {
+func (f Record) expiries() []time.Time {
 	var all []time.Time
 	for _, properties := range target.Each(f.Target) {
 		if at := f.expiry(properties); !at.IsZero() {
@@ -55,7 +55,7 @@ func (f Folder) expiries() []time.Time {
 
 // removesExpired reports whether the manager removes machines that have expired. In a protected environment it never
 // does, because that needs the name of the environment.
-func (f Folder) removesExpired() bool {
+func (f Record) removesExpired() bool {
 	return f.Target[target.Expired] == target.ExpiredRemove && !f.Protected()
 }
 
@@ -65,7 +65,7 @@ const shortestNotice = 10 * time.Minute
 // CheckExpiry returns an error if other targets would make the manager remove machines at once, or within
 // shortestNotice. Otherwise it returns the notes about their new end. It is for the time before a manager gets the
 // targets, because a manager acts on them without a plan.
-func (f Folder) CheckExpiry(ctx context.Context, targets map[string]string) (notes []string, err error) {
+func (f Record) CheckExpiry(ctx context.Context, targets map[string]string) (notes []string, err error) {
 	next := f
 	next.Target = targets
 	if maps.Equal(f.Target, targets) || !next.removesExpired() {
@@ -79,12 +79,12 @@ func (f Folder) CheckExpiry(ctx context.Context, targets map[string]string) (not
 	if why := f.earlyRemoval(next, app, now); why != "" {
 		return nil, errors.New(why)
 	}
-	notes, _ = next.foreseeExpiry(now)
+	notes, _ = next.previewExpiry(now)
 	return notes, nil
 }
 
 // earlyRemoval returns why the targets of next are refused, see CheckExpiry; "" if they are not.
-func (f Folder) earlyRemoval(next Folder, app managerd.App, now time.Time) string {
+func (f Record) earlyRemoval(next Record, app managerd.App, now time.Time) string {
 	if !next.removesExpired() {
 		return ""
 	}
@@ -108,8 +108,8 @@ func (f Folder) earlyRemoval(next Folder, app managerd.App, now time.Time) strin
 		strings.Join(paths, ", "), f.Created.Local().Format("2006-01-02 15:04"))
 }
 
-// foreseeExpiry says in a plan how long new machines are needed, or that this time is over.
-func (f Folder) foreseeExpiry(now time.Time) (notes, barriers []string) {
+// previewExpiry says in a plan how long new machines are needed, or that this time is over.
+func (f Record) previewExpiry(now time.Time) (notes, blockers []string) {
 	what := "then roboconf clean removes them"
 	if f.removesExpired() {
 		what = "then their manager removes them"
@@ -119,12 +119,12 @@ func (f Folder) foreseeExpiry(now time.Time) (notes, barriers []string) {
 	for _, at := range f.expiries() {
 		text := at.Local().Format("2006-01-02 15:04")
 		if !now.Before(at) {
-			barriers = append(barriers, fmt.Sprintf("the time of this environment ended at %s: use roboconf down first, or change expires in the environment", text))
+			blockers = append(blockers, fmt.Sprintf("the time of this environment ended at %s: use roboconf down first, or change expires in the environment", text))
 			continue
 		}
 		notes = append(notes, fmt.Sprintf("machines expire at %s; %s", text, what))
 	}
-	return notes, barriers
+	return notes, blockers
 }
 
 // warnings are how long before the end a manager warns, the shortest time first.
@@ -162,7 +162,7 @@ func expiryText(at, now time.Time, removes bool) string {
 }
 
 // expired returns the machines that have expired and are not undeployed yet, by application. all reports that there are no others.
-func (f Folder) expired(now time.Time, app func(name string) managerd.App) (paths map[string][]string, all bool) {
+func (f Record) expired(now time.Time, app func(name string) managerd.App) (paths map[string][]string, all bool) {
 	paths, all = map[string][]string{}, true
 	for _, a := range f.applications() {
 		for _, st := range app(a.Name).Statuses {
@@ -189,7 +189,7 @@ type expiryWatch struct {
 }
 
 // check warns users, and undeploys what has expired if the environment wants that. It reports whether the deployment is not needed any more.
-func (w *expiryWatch) check(ctx context.Context, s *Site, now time.Time) (over bool) {
+func (w *expiryWatch) check(ctx context.Context, s *Running, now time.Time) (over bool) {
 	f := s.Current()
 	removes := f.removesExpired()
 	if news := w.notices.news(now, f.expiries(), removes); news != "" {
@@ -215,7 +215,7 @@ func (w *expiryWatch) check(ctx context.Context, s *Site, now time.Time) (over b
 }
 
 // relabel tells everybody who looks at the machines when they expire now.
-func (s *Site) relabel(ctx context.Context) {
+func (s *Running) relabel(ctx context.Context) {
 	relabeler, can := s.infrastructure.handler().(target.Relabeler)
 	if !can {
 		return

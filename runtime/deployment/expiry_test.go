@@ -10,10 +10,10 @@ import (
 	"github.com/roboconf/workbench/runtime/managerd"
 )
 
-func expiring(t *testing.T, expires, expired string) Folder {
+func expiring(t *testing.T, expires, expired string) Record {
 	t.Helper()
 	targets := map[string]string{"handler": "fake", "expires": expires, "expired": expired}
-	return Folder{Dir: t.TempDir(), Record: Record{Environment: "staging", Created: morning, Target: targets}}
+	return Record{Dir: t.TempDir(), Stored: Stored{Environment: "staging", Created: morning, Target: targets}}
 }
 
 func TestNewTargetsRemoveNothingAtOnce(t *testing.T) {
@@ -51,7 +51,7 @@ func TestProtectedMachinesOutliveTheirEnd(t *testing.T) {
 	if err := writePrivate(f.path(protectedFile), nil); err != nil {
 		t.Fatal(err)
 	}
-	if notes, _ := f.foreseeExpiry(morning); f.removesExpired() || !strings.Contains(notes[0], "they stay") {
+	if notes, _ := f.previewExpiry(morning); f.removesExpired() || !strings.Contains(notes[0], "they stay") {
 		t.Errorf("they are removed: %q", notes)
 	}
 }

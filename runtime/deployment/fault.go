@@ -16,7 +16,7 @@ import (
 )
 
 // newFaultInjector prepares the injection of faults.
-func (s *Site) newFaultInjector() (*faults.Injector, error) {
+func (s *Running) newFaultInjector() (*faults.Injector, error) {
 	return faults.Open(faults.Options{
 		File: s.path("links.json"), Machines: s.machines,
 		Ours: s.isLinked, StopBroker: s.stopBroker, StartBroker: s.startBroker, Tell: s.announce,
@@ -24,7 +24,7 @@ func (s *Site) newFaultInjector() (*faults.Injector, error) {
 }
 
 // isLinked reports whether the broker at an address is an own one that is reached through links of this process.
-func (s *Site) isLinked(address string) bool {
+func (s *Running) isLinked(address string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, c := range []*runningBroker{s.broker, s.next} {
@@ -36,7 +36,7 @@ func (s *Site) isLinked(address string) bool {
 }
 
 // machines returns the existing machines of all applications, outer ones first.
-func (s *Site) machines() (list []faults.Machine, err error) {
+func (s *Running) machines() (list []faults.Machine, err error) {
 	for _, a := range s.Current().applications() {
 		app, _ := s.manager.App(a.Name)
 		for _, st := range app.Statuses {
@@ -52,24 +52,24 @@ func (s *Site) machines() (list []faults.Machine, err error) {
 }
 
 // Do sends an operation to the manager. An error means that it was refused.
-func (s *Site) Do(ctx context.Context, op manager.Op) error {
+func (s *Running) Do(ctx context.Context, op manager.Op) error {
 	return s.request(ctx, op)
 }
 
 // Statuses returns the status of each instance, parents first.
-func (s *Site) Statuses() []manager.Status {
+func (s *Running) Statuses() []manager.Status {
 	app, _ := s.manager.App(s.Name)
 	return app.Statuses
 }
 
 // Break injects a fault.
-func (s *Site) Break(ctx context.Context, f fault.Fault) error { return s.faults.Do(ctx, s.Name, f) }
+func (s *Running) Break(ctx context.Context, f fault.Fault) error { return s.faults.Do(ctx, s.Name, f) }
 
 // Faults returns the active faults, the oldest first.
-func (s *Site) Faults() []faults.Active { return s.faults.List(s.Name) }
+func (s *Running) Faults() []faults.Active { return s.faults.List(s.Name) }
 
 // Unnoticed returns until when the manager must not report a silent agent; zero if none is silent.
-func (s *Site) Unnoticed() time.Time {
+func (s *Running) Unnoticed() time.Time {
 	if silent, back := s.faults.Silenced(); silent && !back.IsZero() {
 		return back.Add(manager.Returning)
 	}
@@ -77,22 +77,22 @@ func (s *Site) Unnoticed() time.Time {
 }
 
 // Break injects a fault into a managed deployment.
-func Break(ctx context.Context, f Folder, what fault.Fault) error {
+func Break(ctx context.Context, f Record, what fault.Fault) error {
 	err := f.askManager(ctx, postFault, faultQuery{what.Fault()}, nil)
-	if errors.Is(err, api.ErrNobody) {
+	if errors.Is(err, api.ErrNoManager) {
 		return fmt.Errorf("%s: %w", what.Fault(), notRunning{f})
 	}
 	return err
 }
 
 // Operate sends an operation to the manager of a deployment.
-func Operate(ctx context.Context, f Folder, op manager.Op) error {
+func Operate(ctx context.Context, f Record, op manager.Op) error {
 	q, err := queryOf(op)
 	if err != nil {
 		return err
 	}
 	err = f.askManager(ctx, postDo, q, nil)
-	if errors.Is(err, api.ErrNobody) {
+	if errors.Is(err, api.ErrNoManager) {
 		return fmt.Errorf("%s: %w", operation.Words(op), notRunning{f})
 	}
 	return err

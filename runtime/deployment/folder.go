@@ -21,9 +21,9 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 )
 
-// Record is stored before anything of a deployment exists. With it, everything can be removed from any folder, after any crash.
+// Stored is stored before anything of a deployment exists. With it, everything can be removed from any folder, after any crash.
 // It is the file site.json.
-type Record struct {
+type Stored struct {
 	Format      int           `json:"format"`
 	Application               // the first one
 	More        []Application `json:"more,omitempty"`   // that joined it
@@ -44,7 +44,7 @@ type Record struct {
 }
 
 // elsewhere returns an error if another host has the deployment.
-func (r Record) elsewhere() error {
+func (r Stored) elsewhere() error {
 	here, err := os.Hostname()
 	if err != nil || r.Host == "" || r.Host == here {
 		return nil
@@ -62,10 +62,10 @@ const (
 	lockFile   = "lock"
 )
 
-// Folder is the state of one deployment on this host, with one of its applications.
-type Folder struct {
+// Record is the state of one deployment on this host, with one of its applications.
+type Record struct {
 	Dir string
-	Record
+	Stored
 	Application
 	via        string // socket of the manager of a deployment on another host, see Reached
 	unadmitted bool   // see Options
@@ -124,7 +124,7 @@ func In(what, environment string) string {
 }
 
 // Reference returns a name with which Find returns this deployment.
-func (f Folder) Reference() string { return In(f.Source, f.Environment) }
+func (f Record) Reference() string { return In(f.Source, f.Environment) }
 
 // SplitReference is the inverse of In. A folder that exists has its name, whatever that contains.
 func SplitReference(what string) (application, environment string) {
@@ -170,7 +170,7 @@ func readableName(source string, apart ...string) string {
 }
 
 // List returns the deployments below a root, once for each application, sorted by name, then source. It also returns an error for those that cannot be read.
-func List(root string) ([]Folder, error) {
+func List(root string) ([]Record, error) {
 	list, damaged, err := scan(root)
 	for _, d := range damaged {
 		err = errors.Join(err, d)
@@ -179,7 +179,7 @@ func List(root string) ([]Folder, error) {
 }
 
 // scan is List with the deployments that cannot be read apart.
-func scan(root string) (list []Folder, damaged []*Damaged, err error) {
+func scan(root string) (list []Record, damaged []*Damaged, err error) {
 	entries, err := os.ReadDir(root)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil, nil
@@ -198,14 +198,14 @@ func scan(root string) (list []Folder, damaged []*Damaged, err error) {
 			list = append(list, f.each()...)
 		}
 	}
-	slices.SortFunc(list, func(x, y Folder) int {
+	slices.SortFunc(list, func(x, y Record) int {
 		return cmp.Or(strings.Compare(x.Name, y.Name), strings.Compare(x.Source, y.Source))
 	})
 	return list, damaged, nil
 }
 
 // each returns the folder with each of its applications.
-func (f Folder) each() (list []Folder) {
+func (f Record) each() (list []Record) {
 	for _, a := range f.applications() {
 		f.Application = a
 		list = append(list, f)
@@ -214,7 +214,7 @@ func (f Folder) each() (list []Folder) {
 }
 
 // readFolder returns the deployment in a folder. Its error is fs.ErrNotExist if there is none, otherwise a *Damaged.
-func readFolder(dir string) (Folder, error) {
+func readFolder(dir string) (Record, error) {
 	f, err := readRecord(dir, recordFile)
 	if err == nil {
 		return f, nil
@@ -222,31 +222,31 @@ func readFolder(dir string) (Folder, error) {
 	spare, spareErr := readRecord(dir, recordCopy)
 	if errors.Is(err, fs.ErrNotExist) {
 		if spareErr != nil {
-			return Folder{}, err
+			return Record{}, err
 		}
 		if f, err = readRecord(dir, recordFile); err == nil { // both were written just now
 			return f, nil
 		}
 		if _, err := os.Stat(dir); err != nil { // both were removed just now
-			return Folder{}, err
+			return Record{}, err
 		}
 	}
 	d := &Damaged{Dir: dir, reason: err}
 	if spareErr == nil && !errors.Is(err, errNewer) {
 		d.spare = &spare
 	}
-	return Folder{Dir: dir}, d
+	return Record{Dir: dir}, d
 }
 
 var errNewer = errors.New("it was written by a newer roboconf; use that one")
 
-func readRecord(dir, name string) (Folder, error) {
-	f := Folder{Dir: dir}
+func readRecord(dir, name string) (Record, error) {
+	f := Record{Dir: dir}
 	text, err := os.ReadFile(f.path(name))
 	if err != nil {
 		return f, err
 	}
-	switch err = json.Unmarshal(text, &f.Record); {
+	switch err = json.Unmarshal(text, &f.Stored); {
 	case f.Format > format:
 		err = errNewer
 	case err == nil && f.Domain == "":
@@ -255,7 +255,7 @@ func readRecord(dir, name string) (Folder, error) {
 	if err != nil {
 		return f, fmt.Errorf("read %s: %w", f.path(name), err)
 	}
-	f.Application = f.Record.Application
+	f.Application = f.Stored.Application
 	return f, nil
 }
 
@@ -263,7 +263,7 @@ func readRecord(dir, name string) (Folder, error) {
 const removed = ".removed"
 
 // remove removes the folder of a deployment, at once for other programs. If it crashes, the next down removes the rest.
-func (f Folder) remove() error {
+func (f Record) remove() error {
 	gone := f.Dir + removed
 	if err := os.RemoveAll(gone); err != nil {
 		return fmt.Errorf("remove what an earlier down left: %w", err)
@@ -296,10 +296,10 @@ var ErrNone = errors.New("no such deployment")
 
 // Find returns a deployment by the folder of the application, the name of the application, or the name of the deployment. Deployments in
 // environments are found by In. If that deployment cannot be read, the error is a *Damaged; others do not matter.
-func Find(root, what string) (Folder, error) {
+func Find(root, what string) (Record, error) {
 	list, damaged, err := scan(root)
 	if err != nil {
-		return Folder{}, err
+		return Record{}, err
 	}
 	f, err := findIn(list, what)
 	if !errors.Is(err, ErrNone) {
@@ -307,17 +307,17 @@ func Find(root, what string) (Folder, error) {
 	}
 	for _, d := range damaged {
 		if d.is(what) {
-			return Folder{}, d
+			return Record{}, d
 		}
 		err = fmt.Errorf("%w\nskipped: %v", err, d)
 	}
 	return f, err
 }
 
-func findIn(list []Folder, what string) (Folder, error) {
+func findIn(list []Record, what string) (Record, error) {
 	what, environment := SplitReference(what)
 	all := slices.Clone(list)
-	list = slices.DeleteFunc(list, func(f Folder) bool { return f.Environment != environment && f.Domain != what })
+	list = slices.DeleteFunc(list, func(f Record) bool { return f.Environment != environment && f.Domain != what })
 	if source, err := absolute(what); err == nil {
 		for _, f := range list {
 			if f.Source == source {
@@ -325,7 +325,7 @@ func findIn(list []Folder, what string) (Folder, error) {
 			}
 		}
 	}
-	var found []Folder
+	var found []Record
 	for _, f := range list {
 		if f.Name == what || f.Domain == what {
 			found = append(found, f)
@@ -335,13 +335,13 @@ func findIn(list []Folder, what string) (Folder, error) {
 	case len(found) == 1:
 		return found[0], nil
 	case len(found) > 1:
-		return Folder{}, fmt.Errorf("find %q: several deployments have that name, of %s; say which folder", what, sources(found))
+		return Record{}, fmt.Errorf("find %q: several deployments have that name, of %s; say which folder", what, sources(found))
 	}
-	return Folder{}, notFound(what, environment, all)
+	return Record{}, notFound(what, environment, all)
 }
 
 // notFound returns ErrNone with the places where the application runs instead, or else the deployments that exist.
-func notFound(what, environment string, all []Folder) error {
+func notFound(what, environment string, all []Record) error {
 	source, _ := absolute(what) // "" is the source of none
 	var places []string
 	for _, f := range all {
@@ -365,7 +365,7 @@ func notFound(what, environment string, all []Folder) error {
 	return fmt.Errorf("find %q: %w%s", In(what, environment), ErrNone, advice)
 }
 
-func sources(list []Folder) string {
+func sources(list []Record) string {
 	names := make([]string, len(list))
 	for i, f := range list {
 		names[i] = f.Reference()
@@ -386,7 +386,7 @@ func absolute(dir string) (string, error) {
 }
 
 // openFolder creates the folder of a deployment, or finds it, and locks it until unlock is called.
-func openFolder(o Options, name, source string) (f Folder, unlock func(), err error) {
+func openFolder(o Options, name, source string) (f Record, unlock func(), err error) {
 	if f.Dir, err = folderFor(o.Root, o.Domain, source, o.Environment); err != nil {
 		return f, nil, err
 	}
@@ -412,7 +412,7 @@ func openFolder(o Options, name, source string) (f Folder, unlock func(), err er
 	}
 	host, _ := os.Hostname() // without a name, hosts are not told apart
 	f.Application = Application{Name: name, Source: source}
-	f.Record = Record{Application: f.Application, Domain: domainOf(o.Root, cmp.Or(o.Domain, In(source, o.Environment))), Host: host}
+	f.Stored = Stored{Application: f.Application, Domain: domainOf(o.Root, cmp.Or(o.Domain, In(source, o.Environment))), Host: host}
 	return f, unlock, nil
 }
 
@@ -437,15 +437,15 @@ func lock(file string) (unlock func(), err error) {
 }
 
 // save stores the record atomically.
-func (f Folder) save() error {
+func (f Record) save() error {
 	f.Format = 1 // a version without this field can read it
 	switch {
-	case f.Record.Machines == Cloud:
+	case f.Machines == Cloud:
 		f.Format = format
 	case f.Joined > 0 || f.Environment != "":
 		f.Format = 2
 	}
-	text, err := json.MarshalIndent(f.Record, "", "  ")
+	text, err := json.MarshalIndent(f.Stored, "", "  ")
 	if err != nil {
 		return fmt.Errorf("write the record of %s: %w", f.Name, err)
 	}
@@ -465,12 +465,12 @@ func writePrivate(file string, text []byte) error {
 }
 
 // path has a pointer receiver, because a copy of the record would race with its changes.
-func (f *Folder) path(names ...string) string {
+func (f *Record) path(names ...string) string {
 	return filepath.Join(append([]string{f.Dir}, names...)...)
 }
 
-// Machines returns the folder of the local machines.
-func (f Folder) Machines() string { return f.path("machines") }
+// MachinesDir returns the folder of the local machines.
+func (f Record) MachinesDir() string { return f.path("machines") }
 
 // Logs returns the folder for the output of recipes.
-func (f Folder) Logs() string { return f.path("logs") }
+func (f Record) Logs() string { return f.path("logs") }

@@ -15,40 +15,40 @@ import (
 	"github.com/roboconf/workbench/runtime/managerd/template"
 )
 
-// Foresee returns what the first deployment of a folder on this host creates, with the targets in its files. It changes
+// Preview returns what the first deployment of a folder on this host creates, with the targets in its files. It changes
 // nothing. Of the options it uses Root, Source, Machines, Recipes and Tell.
-func Foresee(ctx context.Context, o Options) (Changes, []template.Target, error) {
+func Preview(ctx context.Context, o Options) (Plan, []template.Target, error) {
 	t, err := ReadTemplate(o.Source, o.Environment)
 	if err != nil {
-		return Changes{}, nil, err
+		return Plan{}, nil, err
 	}
 	f, err := Planned(ctx, o, t.Name)
 	if err != nil {
-		return Changes{}, nil, err
+		return Plan{}, nil, err
 	}
 	where := f.infrastructure(nil)
 	defer where.close()
-	c, err := f.changes(ctx, where, t, managerd.App{}, false)
+	c, err := f.makePlan(ctx, where, t, managerd.App{}, false)
 	return c, t.Targets, err
 }
 
 // Planned returns the deployment of an application, or the one that its first deployment would make. The options are those of
 // Foresee.
-func Planned(ctx context.Context, o Options, name string) (Folder, error) {
+func Planned(ctx context.Context, o Options, name string) (Record, error) {
 	source, err := absolute(o.Source)
 	if err != nil {
-		return Folder{}, err
+		return Record{}, err
 	}
 	dir, err := folderFor(o.Root, o.Domain, source, o.Environment)
 	if err != nil {
-		return Folder{}, err
+		return Record{}, err
 	}
 	f, err := readFolder(dir)
 	if errors.Is(err, fs.ErrNotExist) {
-		f = Folder{Dir: dir, Record: Record{Domain: domainOf(o.Root, cmp.Or(o.Domain, In(source, o.Environment)))}}
-		f.Record.Machines, f.Recipes = o.firstChoice(ctx)
+		f = Record{Dir: dir, Stored: Stored{Domain: domainOf(o.Root, cmp.Or(o.Domain, In(source, o.Environment)))}}
+		f.Machines, f.Recipes = o.firstChoice(ctx)
 		f.Environment, f.Target = o.Environment, o.Target
-		if f.Record.Machines == Containers {
+		if f.Machines == Containers {
 			f.Engine = f.Target[EndpointKey]
 		}
 	} else if err != nil {
@@ -79,12 +79,12 @@ func ReadPlan(ctx context.Context, o Options) (Summary, error) {
 	}
 	f, err := readFolder(dir)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && !f.has(source) {
-		c, _, err := Foresee(ctx, o)
+		c, _, err := Preview(ctx, o)
 		return c.Summary(name), err
 	}
 	f = f.chosen(source)
 	if err == nil {
-		err = f.Fits(o.Machines, o.Recipes)
+		err = f.CheckOptions(o.Machines, o.Recipes)
 	}
 	if err != nil {
 		return Summary{}, err
@@ -110,7 +110,7 @@ func ReadPlan(ctx context.Context, o Options) (Summary, error) {
 }
 
 // Retargets reports whether the options have other targets than a deployment.
-func (o Options) Retargets(f Folder) bool { return o.Target != nil && !maps.Equal(o.Target, f.Target) }
+func (o Options) Retargets(f Record) bool { return o.Target != nil && !maps.Equal(o.Target, f.Target) }
 
 // Forecast is the plan that a manager makes once it has other targets or files.
 type Forecast struct {
@@ -126,7 +126,7 @@ func ReadForecast(ctx context.Context, o Options) (Forecast, error) {
 	}
 	f, err := Find(o.Root, In(o.Source, o.Environment))
 	if err == nil {
-		err = f.Fits(o.Machines, o.Recipes)
+		err = f.CheckOptions(o.Machines, o.Recipes)
 	}
 	if err != nil {
 		return Forecast{}, err
@@ -134,7 +134,7 @@ func ReadForecast(ctx context.Context, o Options) (Forecast, error) {
 	return f.forecast(ctx, o)
 }
 
-func (f Folder) forecast(ctx context.Context, o Options) (Forecast, error) {
+func (f Record) forecast(ctx context.Context, o Options) (Forecast, error) {
 	app, err := f.deployed(ctx)
 	if err != nil {
 		return Forecast{}, err
@@ -154,37 +154,37 @@ func (f Folder) forecast(ctx context.Context, o Options) (Forecast, error) {
 	}
 	where := inspected.infrastructure(nil)
 	defer where.close()
-	c, err := next.changes(ctx, where, t, app, o.Restart)
+	c, err := next.makePlan(ctx, where, t, app, o.Restart)
 	p := Forecast{Proposal: Proposal{Summary: c.Summary(f.Name), Doable: c.Doable(), HostUses: c.Uses}}
 	p.Retargeted, p.Settings = o.Retargets(f), o.Draft != "" && f.settings() != next.settings()
 	now := time.Now()
 	if why := f.earlyRemoval(next, app, now); why != "" {
-		p.Barriers, p.Lines = append(p.Barriers, why), append(p.Lines, "refused: "+why)
+		p.Blockers, p.Lines = append(p.Blockers, why), append(p.Lines, "refused: "+why)
 	} else if p.Empty && p.Retargeted {
-		notes, _ := next.foreseeExpiry(now)
+		notes, _ := next.previewExpiry(now)
 		p.Notes, p.Lines = append(p.Notes, notes...), append(p.Lines, notes...)
 	}
 	return p, err
 }
 
 // settings returns a text that changes with the files that a manager reads while it runs.
-func (f *Folder) settings() string {
+func (f *Record) settings() string {
 	own, _ := filesDigest(filepath.Join(f.Source, ".roboconf")) // the plan reports files that cannot be read
 	return own + f.context(nil)
 }
 
 // plan compares a deployment with its files, without storing them.
-func (f *Folder) plan(ctx context.Context, where infrastructure, app managerd.App, name string, restart bool) (Summary, error) {
+func (f *Record) plan(ctx context.Context, where infrastructure, app managerd.App, name string, restart bool) (Summary, error) {
 	t, err := ReadTemplate(f.Source, f.Environment)
 	if err != nil {
 		return Summary{}, err
 	}
-	c, err := f.changes(ctx, where, t, app, restart)
+	c, err := f.makePlan(ctx, where, t, app, restart)
 	return c.Summary(name), err
 }
 
 // sendPlan answers ReadPlan and Propose.
-func (s *Site) sendPlan(ctx context.Context, q planQuery, send func(any) error) error {
+func (s *Running) sendPlan(ctx context.Context, q planQuery, send func(any) error) error {
 	from, err := s.wanted(q.Back)
 	if err != nil {
 		return err
@@ -194,7 +194,7 @@ func (s *Site) sendPlan(ctx context.Context, q planQuery, send func(any) error) 
 		return err
 	}
 	f := s.Current()
-	c, err := f.changes(ctx, s.infrastructure, t, s.present(), q.Restart)
+	c, err := f.makePlan(ctx, s.infrastructure, t, s.present(), q.Restart)
 	if err != nil {
 		return err
 	}

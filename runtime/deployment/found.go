@@ -34,18 +34,18 @@ type Orphan struct {
 }
 
 // orphan returns a description without the way to remove it.
-func (f Folder) orphan(kind, id string, key target.Key, o target.Origin) Orphan {
+func (f Record) orphan(kind, id string, key target.Key, o target.Origin) Orphan {
 	return Orphan{
 		Kind: kind, Path: key.Scope, ID: id, Certain: key.Domain == f.Domain || o.Expired(time.Now()), Deployment: key.Domain, Manager: o.Manager, Expires: o.Expires, key: key,
 	}
 }
 
 // concerns reports whether labels are those of this application in this environment. Other deployments on this host know what they have.
-func (f Folder) concerns(others []Folder, key target.Key, o target.Origin) bool {
+func (f Record) concerns(others []Record, key target.Key, o target.Origin) bool {
 	if key.App != f.Name || key.Domain == f.Domain {
 		return key.App == f.Name
 	}
-	known := slices.ContainsFunc(others, func(other Folder) bool { return other.Domain == key.Domain })
+	known := slices.ContainsFunc(others, func(other Record) bool { return other.Domain == key.Domain })
 	return f.Environment != "" && o.Environment == f.Environment && !known
 }
 
@@ -67,7 +67,7 @@ func incomplete(silent embedded.Unanswered) error {
 // Orphans returns what a deployment left, what its manager lost, and what has expired. The deployment need not exist
 // any more, see Planned: then this also finds what another manager made for the environment. With ErrIncomplete, it
 // returns what it found elsewhere.
-func Orphans(ctx context.Context, f Folder) ([]Orphan, error) {
+func Orphans(ctx context.Context, f Record) ([]Orphan, error) {
 	if err := f.elsewhere(); err != nil {
 		return nil, err
 	}
@@ -112,14 +112,14 @@ func Orphans(ctx context.Context, f Folder) ([]Orphan, error) {
 func (o Orphan) Expired(now time.Time) bool { return target.Origin{Expires: o.Expires}.Expired(now) }
 
 // leftovers returns what belongs to no machine.
-func (f Folder) leftovers(ctx context.Context, here infrastructure, domain string, others []Folder) ([]Orphan, error) {
+func (f Record) leftovers(ctx context.Context, here infrastructure, domain string, others []Record) ([]Orphan, error) {
 	cleaner, is := here.handler().(target.Cleaner)
 	if !is {
 		return nil, nil
 	}
 	var list []Orphan
 	for _, p := range here.targets(f.Recipes) {
-		p, err := Reveal(p)
+		p, err := ResolveSecrets(p)
 		if err != nil {
 			return nil, err
 		}
@@ -146,14 +146,14 @@ func (f Folder) leftovers(ctx context.Context, here infrastructure, domain strin
 }
 
 // removeMachine removes a machine. If a manager knows it, that one undeploys it, with the recipes that belong to that.
-func (f Folder) removeMachine(ctx context.Context, m existing) error {
+func (f Record) removeMachine(ctx context.Context, m existing) error {
 	app, err := f.deployed(ctx)
 	if err == nil && m.Key.Domain == f.Domain && f.orphan("machine", m.ID, m.Key, m.Origin).isKnown(app.Statuses) {
 		q, err := queryOf(manager.UndeployAll{Path: m.Key.Scope})
 		if err == nil {
 			err = f.ask(ctx, postDo, q, nil)
 		}
-		if !errors.Is(err, api.ErrNobody) {
+		if !errors.Is(err, api.ErrNoManager) {
 			return err
 		}
 	}

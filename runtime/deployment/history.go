@@ -15,7 +15,7 @@ import (
 var everything = store.Query{Limit: math.MaxInt}
 
 // ReadHistory returns what happened in a deployment, the oldest first: from its manager, otherwise from its files.
-func ReadHistory(ctx context.Context, f Folder) ([]store.Record, error) {
+func ReadHistory(ctx context.Context, f Record) ([]store.Record, error) {
 	var all []store.Record
 	err := f.askOrRead(ctx, getHistory, nil, appendTo(&all), func() (err error) {
 		all, err = f.history()
@@ -26,7 +26,7 @@ func ReadHistory(ctx context.Context, f Folder) ([]store.Record, error) {
 }
 
 // RecentHistory returns the last records of a managed deployment, up to a limit, the oldest first.
-func RecentHistory(ctx context.Context, f Folder, limit int) ([]store.Record, error) {
+func RecentHistory(ctx context.Context, f Record, limit int) ([]store.Record, error) {
 	var all []store.Record
 	err := f.ask(ctx, getHistory, historyQuery{Limit: limit}, appendTo(&all))
 	return all, err
@@ -43,7 +43,7 @@ func appendTo(list *[]store.Record) func(json.RawMessage) error {
 }
 
 // history returns the stored history, the newest first. The caller holds the lock.
-func (f Folder) history() ([]store.Record, error) {
+func (f Record) history() ([]store.Record, error) {
 	s, err := store.Open(f.path("manager"), store.Options{})
 	if err != nil {
 		return nil, f.withAdvice(err)
@@ -53,7 +53,7 @@ func (f Folder) history() ([]store.Record, error) {
 }
 
 // sendHistory answers ReadHistory.
-func (s *Site) sendHistory(q historyQuery, send func(any) error) error {
+func (s *Running) sendHistory(q historyQuery, send func(any) error) error {
 	if q.Limit < 0 {
 		return errors.New("read the history: the limit is negative")
 	}

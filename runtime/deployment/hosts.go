@@ -66,7 +66,7 @@ func (h *sshHosts) properties(agent []string, recipes string, m manager.Machine)
 
 // complete adds to a target what does not depend on the user.
 func (h *sshHosts) complete(p map[string]string, agent []string, recipes string) map[string]string {
-	p["handler"], p["embedded.recipes"] = embedded.Name, map[string]string{Pretend: "pretend"}[recipes]
+	p["handler"], p["embedded.recipes"] = embedded.Name, map[string]string{Simulated: "pretend"}[recipes]
 	if p["embedded.agent"] == "" && agent[0] != "" {
 		p["embedded.agent"], p["embedded.agent.args"] = agent[0], strings.Join(agent[1:], " ")
 		if small := filepath.Join(filepath.Dir(agent[0]), agentProgram); isFile(small) {
@@ -93,9 +93,9 @@ func (h *sshHosts) shell(ctx context.Context, m existing, t docker.Terminal, com
 	return h.machines.Shell(ctx, target.Spec{Key: m.Key, ID: m.ID, Properties: m.properties}, embedded.Terminal(t), command...)
 }
 
-// carriers connect agents on hosts to the broker of this process, each for as long as its machine exists.
-type carriers struct {
-	site    *Site
+// tunnels connect agents on hosts to the broker of this process, each for as long as its machine exists.
+type tunnels struct {
+	site    *Running
 	machine *embedded.Handler
 	work    sync.WaitGroup
 	stop    context.CancelFunc
@@ -104,19 +104,19 @@ type carriers struct {
 	agents map[target.Key]context.CancelFunc
 }
 
-// startCarriers returns nil unless machines are hosts.
-func (s *Site) startCarriers(ctx context.Context) *carriers {
+// startTunnels returns nil unless machines are hosts.
+func (s *Running) startTunnels(ctx context.Context) *tunnels {
 	hosts, is := s.infrastructure.(*sshHosts)
 	if !is {
 		return nil
 	}
 	ctx, stop := context.WithCancel(context.WithoutCancel(ctx))
-	c := &carriers{site: s, machine: hosts.machines, stop: stop, agents: map[target.Key]context.CancelFunc{}}
+	c := &tunnels{site: s, machine: hosts.machines, stop: stop, agents: map[target.Key]context.CancelFunc{}}
 	c.work.Go(func() { c.follow(ctx) })
 	return c
 }
 
-func (c *carriers) close() {
+func (c *tunnels) close() {
 	if c != nil {
 		c.stop()
 		c.work.Wait()
@@ -124,7 +124,7 @@ func (c *carriers) close() {
 }
 
 // routeOnHost returns how an agent on a host reaches the broker: by a port of the host, see embedded.Carry.
-func (s *Site) routeOnHost(key target.Key, to bus.Settings) (bus.Settings, error) {
+func (s *Running) routeOnHost(key target.Key, to bus.Settings) (bus.Settings, error) {
 	to, err := s.faults.Route(key, to)
 	to.Addresses = []string{net.JoinHostPort("127.0.0.1", embedded.BrokerPort)}
 	return to, err
@@ -138,7 +138,7 @@ const (
 )
 
 // follow starts a carrier for every machine that exists, and ends those of others.
-func (c *carriers) follow(ctx context.Context) {
+func (c *tunnels) follow(ctx context.Context) {
 	tick := time.NewTicker(carryEvery)
 	defer tick.Stop()
 	for {
@@ -167,7 +167,7 @@ func (c *carriers) follow(ctx context.Context) {
 }
 
 // machineKeys returns the machines that exist, or are being created.
-func (s *Site) machineKeys() map[target.Key]manager.Machine {
+func (s *Running) machineKeys() map[target.Key]manager.Machine {
 	keys := map[target.Key]manager.Machine{}
 	for _, a := range s.Current().applications() {
 		app, _ := s.manager.App(a.Name)
@@ -181,12 +181,12 @@ func (s *Site) machineKeys() map[target.Key]manager.Machine {
 }
 
 // carry keeps one agent connected. A host may be away for hours.
-func (c *carriers) carry(ctx context.Context, key target.Key) {
+func (c *tunnels) carry(ctx context.Context, key target.Key) {
 	for pause := carryEvery; ; pause = min(2*pause, carryAgain) {
 		begun := time.Now()
 		m := c.site.machineKeys()[key] // its host may have left the pool
 		spec := target.Spec{Key: key, ID: m.MachineID, Properties: c.site.infrastructure.properties(c.site.opt.Agent, c.site.Recipes, m)}
-		err := c.machine.Carry(ctx, spec, func(ctx context.Context) (net.Conn, error) { return c.site.dialFor(ctx, key) })
+		err := c.machine.Tunnel(ctx, spec, func(ctx context.Context) (net.Conn, error) { return c.site.dialFor(ctx, key) })
 		if ctx.Err() != nil {
 			return
 		}
@@ -205,7 +205,7 @@ func (c *carriers) carry(ctx context.Context, key target.Key) {
 }
 
 // checkElements refuses an environment with a target for something that is no machine.
-func (f *Folder) checkElements(app *model.Application) error {
+func (f *Record) checkElements(app *model.Application) error {
 	for _, element := range target.Elements(f.Target)[1:] {
 		component, is := strings.CutPrefix(element, "@")
 		if i := model.Find(app.Instances, element); !is && i != nil {

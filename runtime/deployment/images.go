@@ -39,8 +39,8 @@ func imagesFor(app *model.Application, targets []template.Target, concerns func(
 }
 
 // Unused returns the images that a model names in vain, because its recipes run on this host.
-func (s *Site) Unused(c Changes) []string {
-	if s.Record.Machines != Processes || s.Recipes != Run {
+func (s *Running) Unused(c Plan) []string {
+	if s.Machines != Processes || s.Recipes != Run {
 		return nil
 	}
 	var list []string
@@ -73,7 +73,7 @@ func containerTarget(targets []template.Target, component string) (found templat
 
 // checkContainers validates the container properties of all machines. Otherwise each machine would fail with the same error.
 func checkContainers(t *template.Template) error {
-	var wrong error
+	var err error
 	told := map[string]bool{}
 	eachMachine(t.App, t.Targets, func(properties map[string]string, where func(key string) string) {
 		for _, f := range new(docker.Handler).Check(properties) {
@@ -81,11 +81,11 @@ func checkContainers(t *template.Template) error {
 			later := len(secret.References(properties[f.Key])) > 0 || strings.Contains(properties[f.Key], "{{") // its value is known when the machine is created
 			if f.Severe && !later && !told[text] {
 				told[text] = true
-				wrong = errors.Join(wrong, errors.New(text))
+				err = errors.Join(err, errors.New(text))
 			}
 		}
 	})
-	return wrong
+	return err
 }
 
 // missing returns the images that must be built or pulled before the machines are created, as text.

@@ -48,31 +48,31 @@ type infrastructure interface {
 	remove(ctx context.Context) error
 }
 
-// infrastructure returns what runs the machines of this deployment. tell receives progress; it may be nil.
-func (f Folder) infrastructure(tell func(string)) infrastructure {
-	switch f.Record.Machines {
+// infrastructure returns what runs the machines of this deployment. progress receives progress; it may be nil.
+func (f Record) infrastructure(progress func(string)) infrastructure {
+	switch f.Machines {
 	case Hosts:
 		return &sshHosts{target: f.Target, machines: embedded.New(), agents: f.otherAgents()}
 	case Cloud:
-		c := newCloud(f.Target, f.containersBeside(tell))
+		c := newCloud(f.Target, f.containersBeside(progress))
 		c.agents = f.otherAgents()
 		return c
 	case Containers:
-		return &containerHost{deployment: f.Domain, engines: f.Engines(), machines: docker.NewHandler(f.Engines(), tell).WithSharedDir(f.Machines())}
+		return &containerHost{deployment: f.Domain, engines: f.Engines(), machines: docker.NewHandler(f.Engines(), progress).WithSharedDir(f.MachinesDir())}
 	}
-	return &localHost{dir: f.Machines()}
+	return &localHost{dir: f.MachinesDir()}
 }
 
 // Engines returns where the container engine of this deployment is: the one that has its machines, whatever the environment of this process says.
-func (f Folder) Engines() docker.Discovery {
+func (f Record) Engines() docker.Discovery {
 	s := docker.HostDiscovery()
 	s.Known = f.Engine
 	return s
 }
 
 // chooseEngine stores which engine has the machines, before it has any, so that other terminals find them there.
-func (s *Site) chooseEngine(ctx context.Context) error {
-	if s.Record.Machines != Containers {
+func (s *Running) chooseEngine(ctx context.Context) error {
+	if s.Machines != Containers {
 		return nil
 	}
 	s.Engine = cmp.Or(s.Engine, s.Target[EndpointKey])
@@ -85,14 +85,14 @@ func (s *Site) chooseEngine(ctx context.Context) error {
 }
 
 // defaultMachines returns Containers if a container engine answers, otherwise Processes.
-func defaultMachines(ctx context.Context, tell func(string)) string {
+func defaultMachines(ctx context.Context, progress func(string)) string {
 	e, err := docker.Connect(ctx, docker.HostDiscovery(), "")
 	if err == nil {
 		_ = e.Close() // it only had to answer
 		return Containers
 	}
-	if tell != nil {
-		tell("machines are processes of this host: " + err.Error())
+	if progress != nil {
+		progress("machines are processes of this host: " + err.Error())
 	}
 	return Processes
 }
@@ -205,7 +205,7 @@ func (y *containerHost) remove(ctx context.Context) error {
 }
 
 // associate uses the infrastructure of this deployment for all machines, whatever their own targets say.
-func (s *Site) associate(ctx context.Context, t *template.Template) error {
+func (s *Running) associate(ctx context.Context, t *template.Template) error {
 	var wrong error
 	for c, installer := range t.App.Graph.Installers() {
 		if !strings.EqualFold(installer, model.MachineInstaller) {
@@ -221,16 +221,16 @@ func (s *Site) associate(ctx context.Context, t *template.Template) error {
 }
 
 // targetID returns the id of the target for the machines of a component. Two applications may have a component of the same name.
-func (s *Site) targetID(component string) string { return s.own("here-"+component, "") }
+func (s *Running) targetID(component string) string { return s.own("here-"+component, "") }
 
 // defineTarget defines the target for the machines of a component. Existing machines do not change.
-func (s *Site) defineTarget(ctx context.Context, component string, brought []template.Target) (id string, err error) {
+func (s *Running) defineTarget(ctx context.Context, component string, brought []template.Target) (id string, err error) {
 	id = s.targetID(component)
 	p := map[string]string{} // permit adds those of the environment, which may be others for each machine
 	if s.hasContainers() {
 		p = maps.Collect(containerKeys(containerProperties(brought, component)))
 	}
-	if s.Record.Machines != Cloud {
+	if s.Machines != Cloud {
 		p = s.infrastructure.properties(s.opt.Agent, s.Recipes, manager.Machine{Component: component, Properties: containerProperties(brought, component)})
 	}
 	p["name"], p["handler"] = "machines of this host", s.infrastructure.handler().Describe().Handler

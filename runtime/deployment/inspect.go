@@ -14,7 +14,7 @@ import (
 )
 
 // newTargets yields the properties of each target of the environment that has to provide a new machine.
-func (f *Folder) newTargets(where infrastructure, app *model.Application, now managerd.App) iter.Seq[map[string]string] {
+func (f *Record) newTargets(where infrastructure, app *model.Application, now managerd.App) iter.Seq[map[string]string] {
 	return func(yield func(map[string]string) bool) {
 		seen := map[string]bool{}
 		for path, i := range model.Walk(app.Instances) {
@@ -34,40 +34,40 @@ func (f *Folder) newTargets(where infrastructure, app *model.Application, now ma
 }
 
 // inspect adds to a plan what is wrong with the targets of its new machines.
-func (f *Folder) inspect(ctx context.Context, where infrastructure, c *Changes, now managerd.App) {
+func (f *Record) inspect(ctx context.Context, where infrastructure, c *Plan, now managerd.App) {
 	if f.Environment == "" {
 		return
 	}
 	for p := range f.newTargets(where, c.from.App, now) {
 		h := where.handler()
-		if several, is := h.(target.Several); is {
+		if several, is := h.(target.Mux); is {
 			h = several[strings.ToLower(p["handler"])]
 		}
 		if hosts, is := h.(*embedded.Handler); is {
 			f.inspectHosts(ctx, hosts, p, c)
 		} else if h != nil && Clouds[strings.ToLower(p["handler"])] != nil {
 			if err := f.checkUserData(p, h.Describe().UserData); err != nil {
-				c.Barriers = once(c.Barriers, err.Error())
+				c.Blockers = once(c.Blockers, err.Error())
 			}
 		}
 	}
 }
 
-func (f *Folder) inspectHosts(ctx context.Context, hosts *embedded.Handler, properties map[string]string, c *Changes) {
-	properties, err := Reveal(properties)
+func (f *Record) inspectHosts(ctx context.Context, hosts *embedded.Handler, properties map[string]string, c *Plan) {
+	properties, err := ResolveSecrets(properties)
 	if err != nil { // the user is asked for secrets after the plan
 		return
 	}
 	problems, err := hosts.Inspect(ctx, properties)
 	if err != nil {
-		c.Barriers = once(c.Barriers, err.Error())
+		c.Blockers = once(c.Blockers, err.Error())
 	}
 	for _, p := range problems {
 		switch {
 		case p.Severity == embedded.Denied && f.unadmitted:
 			c.Notes = once(c.Notes, p.Host+" is not checked: the manager gets access to it with the push")
 		case p.Severity == embedded.Denied, p.Severity == embedded.Unfit:
-			c.Barriers = once(c.Barriers, p.Error())
+			c.Blockers = once(c.Blockers, p.Error())
 		default:
 			c.Notes = once(c.Notes, "warning: "+p.Error())
 		}

@@ -20,12 +20,12 @@ import (
 	clouds "github.com/roboconf/workbench/runtime/target/cloud"
 )
 
-// booting is how long the agent of a new machine of a cloud may take to send its first message.
-const booting = 10 * time.Minute
+// bootTimeout is how long the agent of a new machine of a cloud may take to send its first message.
+const bootTimeout = 10 * time.Minute
 
 // startJoin opens the port for the machines of clouds.
-func (s *Site) startJoin() (err error) {
-	if s.Record.Machines != Cloud {
+func (s *Running) startJoin() (err error) {
+	if s.Machines != Cloud {
 		return nil
 	}
 	address := s.Target[target.ManagerAddress]
@@ -38,7 +38,7 @@ func (s *Site) startJoin() (err error) {
 		return err
 	}
 	s.joins, err = join.Start(join.Config{
-		Dir: s.path("join"), Listen: ":" + port, Address: address, Agents: func() map[string][]byte { return s.Folder.agents(agent) }, Log: s.log,
+		Dir: s.path("join"), Listen: ":" + port, Address: address, Agents: func() map[string][]byte { return s.Record.agents(agent) }, Log: s.log,
 		Settings: func(ctx context.Context, machine string) (string, error) {
 			key, err := s.keyOf(machine)
 			if err != nil {
@@ -62,7 +62,7 @@ func (s *Site) startJoin() (err error) {
 }
 
 // ownAgent returns the agent's own program, which is beside this one.
-func (s *Site) ownAgent() ([]byte, error) {
+func (s *Running) ownAgent() ([]byte, error) {
 	text, err := os.ReadFile(filepath.Join(filepath.Dir(s.opt.Agent[0]), agentProgram))
 	if err != nil {
 		return nil, fmt.Errorf("new machines download their agent from here: %w; it is a part of every release", err)
@@ -76,7 +76,7 @@ var (
 )
 
 // keyOf returns the machine with a token.
-func (s *Site) keyOf(token string) (target.Key, error) {
+func (s *Running) keyOf(token string) (target.Key, error) {
 	if !s.opened.Load() {
 		return target.Key{}, errStarting
 	}
@@ -89,7 +89,7 @@ func (s *Site) keyOf(token string) (target.Key, error) {
 }
 
 // dialFor connects a machine to the broker that only this host reaches, through its link for faults.
-func (s *Site) dialFor(ctx context.Context, key target.Key) (net.Conn, error) {
+func (s *Running) dialFor(ctx context.Context, key target.Key) (net.Conn, error) {
 	to, err := s.faults.Route(key, s.currentBroker().agents)
 	if err != nil {
 		return nil, err
@@ -98,7 +98,7 @@ func (s *Site) dialFor(ctx context.Context, key target.Key) (net.Conn, error) {
 }
 
 // invite returns the user data of a new machine, which fetches its settings itself.
-func (s *Site) invite(key target.Key) (string, error) {
+func (s *Running) invite(key target.Key) (string, error) {
 	j := s.joins.Invite(key)
 	p := s.infrastructure.properties(s.opt.Agent, s.Recipes, s.machineKeys()[key])
 	if Clouds[strings.ToLower(p["handler"])] == nil {
@@ -146,7 +146,7 @@ func readExtra(source, name string) (string, error) {
 }
 
 // checkUserData returns an error if the machines of a target cannot get their user data (TG-166). most is the limit of their cloud; 0 for none.
-func (f *Folder) checkUserData(p map[string]string, most int) error {
+func (f *Record) checkUserData(p map[string]string, most int) error {
 	b, plain, err := bootOf(f.Source, p)
 	if err != nil || plain || most == 0 {
 		return err
@@ -159,8 +159,8 @@ func (f *Folder) checkUserData(p map[string]string, most int) error {
 }
 
 // route returns how an agent reaches the broker.
-func (s *Site) route(key target.Key, to bus.Settings) (bus.Settings, error) {
-	switch s.Record.Machines {
+func (s *Running) route(key target.Key, to bus.Settings) (bus.Settings, error) {
+	switch s.Machines {
 	case Hosts:
 		return s.routeOnHost(key, to)
 	case Cloud:

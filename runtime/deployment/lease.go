@@ -45,7 +45,7 @@ func rivals(all []target.Machine, own target.Key, o target.Origin) []target.Mach
 var errLeased = errors.New("another manager has the machines of this environment")
 
 // checkRivals returns errLeased, with the name of the other manager and the ways out. has reports whether this deployment has machines there.
-func (f Folder) checkRivals(ctx context.Context, here *cloud, app string) (has bool, err error) {
+func (f Record) checkRivals(ctx context.Context, here *cloud, app string) (has bool, err error) {
 	all, err := f.inClouds(ctx, here)
 	if err != nil {
 		return false, err
@@ -70,13 +70,13 @@ func (f Folder) checkRivals(ctx context.Context, here *cloud, app string) (has b
 }
 
 // inClouds returns the machines of all deployments in the clouds of the environment.
-func (f Folder) inClouds(ctx context.Context, here *cloud) ([]target.Machine, error) {
+func (f Record) inClouds(ctx context.Context, here *cloud) ([]target.Machine, error) {
 	var all []target.Machine
 	for _, p := range here.targets(f.Recipes) {
 		if Clouds[strings.ToLower(p["handler"])] == nil { // a host serves one manager at a time
 			continue
 		}
-		p, err := Reveal(p)
+		p, err := ResolveSecrets(p)
 		if err != nil {
 			return nil, err
 		}
@@ -103,7 +103,7 @@ type leased struct {
 }
 
 // leased returns the handler for the machines of the deployment.
-func (s *Site) leased() target.Handler {
+func (s *Running) leased() target.Handler {
 	clouds, is := s.infrastructure.(*cloud)
 	if !is {
 		return s.infrastructure.handler()

@@ -102,7 +102,7 @@ func TestSecondManager(t *testing.T) {
 	}
 	second := o
 	second.Root = filepath.Join(t.TempDir(), "sites")
-	changes, _, err := Foresee(soon(t), second)
+	changes, _, err := Preview(soon(t), second)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -120,7 +120,7 @@ func TestSecondManager(t *testing.T) {
 	if err := list[0].Remove(soon(t)); err != nil {
 		t.Fatal(err)
 	}
-	if changes, _, err = Foresee(soon(t), second); err != nil || changes.refuse() != nil {
+	if changes, _, err = Preview(soon(t), second); err != nil || changes.refuse() != nil {
 		t.Errorf("the way is free: %v, %v", err, changes.refuse())
 	}
 	_ = os.RemoveAll(s.Dir)
@@ -178,7 +178,7 @@ func TestLongerEnvironment(t *testing.T) {
 
 func TestExpiry(t *testing.T) {
 	t.Parallel()
-	f := Folder{Record: Record{Environment: "staging", Created: morning, Target: map[string]string{"handler": "fake", "expires": "8h", "/db handler": "fake"}}}
+	f := Record{Stored: Stored{Environment: "staging", Created: morning, Target: map[string]string{"handler": "fake", "expires": "8h", "/db handler": "fake"}}}
 	end := morning.Add(8 * time.Hour)
 	n := expiryNotices{}
 	var told []string
@@ -196,11 +196,11 @@ func TestExpiry(t *testing.T) {
 	if st := f.recordStatus(); !st.Expires.Equal(end) {
 		t.Errorf("the status says that they expire at %s", st.Expires)
 	}
-	if notes, barriers := f.foreseeExpiry(end); len(notes) > 0 || len(barriers) != 1 {
-		t.Errorf("after the end: %q, %q", notes, barriers)
+	if notes, blockers := f.previewExpiry(end); len(notes) > 0 || len(blockers) != 1 {
+		t.Errorf("after the end: %q, %q", notes, blockers)
 	}
 	statuses := []manager.Status{{Path: "/vm", Machine: true, State: 1}, {Path: "/db", Machine: true, State: 1}}
-	f.Record.Application = Application{Name: "shop"}
+	f.Stored.Application = Application{Name: "shop"}
 	app := func(string) managerd.App { return managerd.App{Statuses: statuses} }
 	if paths, all := f.expired(end, app); all || !slices.Equal(paths["shop"], []string{"/vm"}) {
 		t.Errorf("expired: %q, all: %t", paths, all)
@@ -218,7 +218,7 @@ func TestExpiry(t *testing.T) {
 func TestQuotaOfSeveralTargets(t *testing.T) {
 	t.Parallel()
 	c, o := inCloud(t)
-	where := &cloud{target: o.Target, machines: target.Several{ec2.Name: Clouds[ec2.Name]()}}
+	where := &cloud{target: o.Target, machines: target.Mux{ec2.Name: Clouds[ec2.Name]()}}
 	for _, tt := range []struct {
 		account string
 		refused int

@@ -54,10 +54,10 @@ func (c *runningBroker) letters(ctx context.Context, domain string, q LetterQuer
 }
 
 // DeadLetters asks for the dead letters of a deployment. A broker of ours runs only while an up does; somebody else's is asked directly.
-func DeadLetters(ctx context.Context, f Folder, q LetterQuery) (Letters, error) {
+func DeadLetters(ctx context.Context, f Record, q LetterQuery) (Letters, error) {
 	var out Letters
 	err := f.askManager(ctx, postLetters, q, func(part json.RawMessage) error { return json.Unmarshal(part, &out) })
-	if !errors.Is(err, api.ErrNobody) {
+	if !errors.Is(err, api.ErrNoManager) {
 		return out, err
 	}
 	if isOwn(f.Broker) {

@@ -31,7 +31,7 @@ func (q LogQuery) place(a Application) (file string, c outputlog.Cursor) {
 }
 
 // logs answers ReadLogs.
-func (s *Site) logs(ctx context.Context, q LogQuery, send func(any) error) error {
+func (s *Running) logs(ctx context.Context, q LogQuery, send func(any) error) error {
 	book := s.output
 	if q.Actions {
 		book = s.actions
@@ -49,12 +49,12 @@ func (s *Site) logs(ctx context.Context, q LogQuery, send func(any) error) error
 }
 
 // ReadLogs passes the output of recipes to take. With LogQuery.Follow it continues until ctx or the manager ends.
-func ReadLogs(ctx context.Context, f Folder, q LogQuery, take func(outputlog.Line) error) error {
+func ReadLogs(ctx context.Context, f Record, q LogQuery, take func(outputlog.Line) error) error {
 	if q.Follow {
 		ctx = api.WithTimeout(ctx, api.Never)
 	}
 	err := f.askLogs(ctx, &q, take)
-	if f.via != "" || !errors.Is(err, api.ErrNobody) && !errors.Is(err, api.ErrEnded) {
+	if f.via != "" || !errors.Is(err, api.ErrNoManager) && !errors.Is(err, api.ErrEnded) {
 		return err
 	}
 	if errors.Is(err, api.ErrEnded) && f.isRemoved() {
@@ -67,14 +67,14 @@ var errLogRemoved = errors.New("the deployment was removed before the rest of it
 
 // FollowLogs is ReadLogs with LogQuery.Follow that outlasts managers. It ends with ctx or with the deployment. tell
 // receives why no lines can come for a while.
-func FollowLogs(ctx context.Context, f Folder, q LogQuery, take func(outputlog.Line) error, tell func(string)) error {
+func FollowLogs(ctx context.Context, f Record, q LogQuery, take func(outputlog.Line) error, progress func(string)) error {
 	q.Follow = true
 	for told := false; ; {
 		err := f.askLogs(ctx, &q, func(l outputlog.Line) error { told = false; return take(l) })
-		if errors.Is(err, api.ErrNobody) {
+		if errors.Is(err, api.ErrNoManager) {
 			err = notRunning{f}
 		}
-		switch absent := errors.Is(err, api.ErrNobody); {
+		switch absent := errors.Is(err, api.ErrNoManager); {
 		case ctx.Err() != nil:
 			return ctx.Err()
 		case errors.Is(err, api.ErrEnded) && f.isRemoved():
@@ -89,7 +89,7 @@ func FollowLogs(ctx context.Context, f Folder, q LogQuery, take func(outputlog.L
 			if err := f.storedLogs(&q, take); err != nil {
 				return err
 			}
-			tell("waiting for more output: " + err.Error())
+			progress("waiting for more output: " + err.Error())
 			told = true
 		}
 		if err := target.Pause(ctx, reconnectEvery); err != nil {
@@ -99,7 +99,7 @@ func FollowLogs(ctx context.Context, f Folder, q LogQuery, take func(outputlog.L
 }
 
 // isBusy reports whether a process has the lock of the deployment, such as a manager that starts or ends.
-func (f Folder) isBusy() bool {
+func (f Record) isBusy() bool {
 	unlock, err := lock(f.path(lockFile))
 	if err == nil {
 		unlock()
@@ -111,7 +111,7 @@ func (f Folder) isBusy() bool {
 const reconnectEvery = 500 * time.Millisecond
 
 // askLogs gets lines from the manager, and moves the query behind them.
-func (f Folder) askLogs(ctx context.Context, q *LogQuery, take func(outputlog.Line) error) error {
+func (f Record) askLogs(ctx context.Context, q *LogQuery, take func(outputlog.Line) error) error {
 	return f.ask(ctx, getLogs, *q, func(part json.RawMessage) error {
 		var l outputlog.Line
 		if err := json.Unmarshal(part, &l); err != nil {
@@ -123,7 +123,7 @@ func (f Folder) askLogs(ctx context.Context, q *LogQuery, take func(outputlog.Li
 }
 
 // storedLogs gets lines from the files, and moves the query behind them.
-func (f Folder) storedLogs(q *LogQuery, take func(outputlog.Line) error) error {
+func (f Record) storedLogs(q *LogQuery, take func(outputlog.Line) error) error {
 	if q.New {
 		return nil
 	}

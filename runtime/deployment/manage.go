@@ -16,17 +16,17 @@ import (
 )
 
 const (
-	// Undoing limits how long undeploying a lab may take, even with progress.
-	Undoing = 2 * time.Minute
-	// unused is how long a manager without a deployment waits for another program to connect.
-	unused = 10 * time.Second
+	// UndeployTimeout limits how long undeploying a lab may take, even with progress.
+	UndeployTimeout = 2 * time.Minute
+	// idleTimeout is how long a manager without a deployment waits for another program to connect.
+	idleTimeout = 10 * time.Second
 	// checkEvery is how often the connection to the broker and the need for the manager are checked.
 	checkEvery = 500 * time.Millisecond
 )
 
 // Manage keeps the deployment running until another program requests its end, ctx ends, or it is not needed any more: nothing is deployed and no
 // program is connected. Machines keep running unless their end was requested. It is the end of the Site.
-func (s *Site) Manage(ctx context.Context) error {
+func (s *Running) Manage(ctx context.Context) error {
 	if s.relabels {
 		var work sync.WaitGroup
 		defer work.Wait()
@@ -40,7 +40,7 @@ func (s *Site) Manage(ctx context.Context) error {
 	for {
 		select {
 		case <-s.ends:
-			return s.Down(context.WithoutCancel(ctx), s.undoing(), s.progress)
+			return s.Down(context.WithoutCancel(ctx), s.undeployTimeout(), s.progress)
 		case <-s.leaves:
 			return s.Leave(context.WithoutCancel(ctx))
 		case <-ctx.Done():
@@ -56,25 +56,25 @@ func (s *Site) Manage(ctx context.Context) error {
 				s.progress(news)
 			}
 			if expiry.check(ctx, s, now) {
-				return s.Down(context.WithoutCancel(ctx), s.undoing(), s.progress)
+				return s.Down(context.WithoutCancel(ctx), s.undeployTimeout(), s.progress)
 			}
 			there, deployed := s.deployed()
 			if s.server.Connected() || deployed {
 				used = now
 			}
-			if now.Sub(used) < unused {
+			if now.Sub(used) < idleTimeout {
 				continue
 			}
 			if there {
 				return s.Leave(context.WithoutCancel(ctx))
 			}
-			return s.Down(context.WithoutCancel(ctx), s.undoing(), s.progress)
+			return s.Down(context.WithoutCancel(ctx), s.undeployTimeout(), s.progress)
 		}
 	}
 }
 
 // deployed reports whether there is an application, and whether one of its instances is deployed.
-func (s *Site) deployed() (there, deployed bool) {
+func (s *Running) deployed() (there, deployed bool) {
 	for _, a := range s.Current().applications() {
 		app, known := s.manager.App(a.Name)
 		there, deployed = there || known, deployed || known && !app.All(lifecycle.NotDeployed)
@@ -96,7 +96,7 @@ var Built = sync.OnceValue(func() time.Time {
 })
 
 // progress tells users what takes time: while the site opens by Options.Tell, then as an event.
-func (s *Site) progress(text string) {
+func (s *Running) progress(text string) {
 	if s.opened.Load() {
 		s.Feed().Publish(feed.Event{What: feed.Progress, Text: text})
 	} else if s.tell != nil {
@@ -147,10 +147,10 @@ func ManagerLog(root, domain, dir string) (*os.File, error) {
 }
 
 // Serve opens a deployment and manages it in this process, until leave is called or another program requests its end. leave returns how it ended.
-func Serve(ctx context.Context, o Options) (f Folder, leave func() error, err error) {
+func Serve(ctx context.Context, o Options) (f Record, leave func() error, err error) {
 	s, err := Open(ctx, o)
 	if err != nil {
-		return Folder{}, nil, err
+		return Record{}, nil, err
 	}
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	ended := make(chan error, 1)

@@ -24,10 +24,10 @@ var ErrMistaken = errors.New("nothing was removed")
 const removalsFile = "removals"
 
 // findToRemove is Find for Down. It repairs a damaged record, and returns ErrMistaken instead of ErrNone where that fits.
-func findToRemove(ctx context.Context, root, what string, tell func(string)) (Folder, error) {
+func findToRemove(ctx context.Context, root, what string, progress func(string)) (Record, error) {
 	f, err := Find(root, what)
 	if d, is := errors.AsType[*Damaged](err); is {
-		if f, err = d.repair(ctx, what, tell); err == nil && d.spare != nil {
+		if f, err = d.repair(ctx, what, progress); err == nil && d.spare != nil {
 			return Find(root, what) // it may have several applications
 		}
 	}
@@ -51,14 +51,14 @@ func findToRemove(ctx context.Context, root, what string, tell func(string)) (Fo
 }
 
 // mistakenFor returns the deployments that a user may mean by something that is not deployed.
-func mistakenFor(root, what string, list []Folder) []Folder {
+func mistakenFor(root, what string, list []Record) []Record {
 	dir, environment := SplitReference(what)
 	source, _ := absolute(dir)                                // a name is no folder
 	text, _ := os.ReadFile(filepath.Join(root, removalsFile)) // there may be none
 	removals := strings.Split(string(text), "\n")
 	again := slices.Contains(removals, In(source, environment)) || slices.Contains(removals, what)
 	name := applicationName(source)
-	return slices.DeleteFunc(list, func(f Folder) bool {
+	return slices.DeleteFunc(list, func(f Record) bool {
 		switch moved := isMissing(f.Source); {
 		case f.Environment != environment:
 			return again || f.Source != source && f.Name != dir || !mayMean(environment, f)
@@ -75,14 +75,14 @@ func mistakenFor(root, what string, list []Folder) []Folder {
 
 // mayMean reports whether a user who names an environment may mean that of a deployment: the name is left out, or
 // misspelt.
-func mayMean(name string, f Folder) bool {
+func mayMean(name string, f Record) bool {
 	similar := len(near.Names(name, []string{f.Environment})) > 0
 	return name == "" || similar && !slices.Contains(environment.List(f.Source), name)
 }
 
 // duplicateNotes returns the warnings for a first plan if the application is deployed in the same place from another
 // folder. others are the deployments of this host.
-func (f *Folder) duplicateNotes(others []Folder) (notes []string) {
+func (f *Record) duplicateNotes(others []Record) (notes []string) {
 	for _, other := range others {
 		itself := other.Source == f.Source || f.Environment != "" && other.Dir == f.Dir // the source may be a draft
 		if other.Name != f.Name || other.Environment != f.Environment || itself {
@@ -119,7 +119,7 @@ func isMissing(path string) bool {
 }
 
 // noteRemoval adds an application to removalsFile. With the last deployment, it removes that file.
-func noteRemoval(root string, f Folder) {
+func noteRemoval(root string, f Record) {
 	file := filepath.Join(root, removalsFile)
 	// Without the note, a second down only asks whether another deployment is meant.
 	if out, err := os.OpenFile(file, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600); err == nil {

@@ -31,15 +31,15 @@ func TestReadPlan(t *testing.T) {
 		t.Errorf("before the first up: %+v; the folder of deployments: %v", p, err)
 	}
 	s, c := up(t, o)
-	if c.Plan.Digest() != p.Digest {
-		t.Errorf("up applies %s, not the plan %s:\n%s", c.Plan.Digest(), p.Digest, c.Plan)
+	if c.Diff.Digest() != p.Digest {
+		t.Errorf("up applies %s, not the plan %s:\n%s", c.Diff.Digest(), p.Digest, c.Diff)
 	}
 	script := filepath.Join(o.Source, "instances", "model.instances")
 	edit(t, script, "instance of", "instance of VM {\n\tname: more;\n}\n\ninstance of")
 	p = foreseen()
-	c, err := s.Changes(soon(t))
-	if err != nil || c.Plan.Digest() != p.Digest || p.New || p.Empty {
-		t.Errorf("while up runs: %+v, not %s, %v", p, c.Plan.Digest(), err)
+	c, err := s.Plan(soon(t))
+	if err != nil || c.Diff.Digest() != p.Digest || p.New || p.Empty {
+		t.Errorf("while up runs: %+v, not %s, %v", p, c.Diff.Digest(), err)
 	}
 	if err := s.Leave(soon(t)); err != nil {
 		t.Fatal(err)
@@ -48,8 +48,8 @@ func TestReadPlan(t *testing.T) {
 		t.Errorf("without up: %+v, not %s", left, p.Digest)
 	}
 	s, c = up(t, o)
-	if c.Plan.Digest() != p.Digest {
-		t.Errorf("up applies %s, not the plan %s:\n%s", c.Plan.Digest(), p.Digest, c.Plan)
+	if c.Diff.Digest() != p.Digest {
+		t.Errorf("up applies %s, not the plan %s:\n%s", c.Diff.Digest(), p.Digest, c.Diff)
 	}
 	if err := s.Down(soon(t), 10*time.Second, func(string) {}); err != nil {
 		t.Fatal(err)
@@ -226,8 +226,8 @@ func TestForecastOfADraft(t *testing.T) {
 		t.Errorf("other files: %+v, %v", p, err)
 	}
 	change(o.Source)
-	if c, err := s.Changes(soon(t)); err != nil || c.Plan.Digest() != p.Digest || c.Doable() != p.Doable {
-		t.Errorf("the manager plans %s, not %s: %v", c.Plan.Digest(), p.Digest, err)
+	if c, err := s.Plan(soon(t)); err != nil || c.Diff.Digest() != p.Digest || c.Doable() != p.Doable {
+		t.Errorf("the manager plans %s, not %s: %v", c.Diff.Digest(), p.Digest, err)
 	}
 	if err := s.Down(soon(t), 10*time.Second, func(string) {}); err != nil {
 		t.Fatal(err)
@@ -236,11 +236,11 @@ func TestForecastOfADraft(t *testing.T) {
 
 // The first plan for a draft does not take its own deployment for another one.
 func TestDraftIsNoDuplicate(t *testing.T) {
-	deployed := Folder{Dir: "/sites/shop", Application: Application{Name: "shop", Source: "/shop"}}
+	deployed := Record{Dir: "/sites/shop", Application: Application{Name: "shop", Source: "/shop"}}
 	deployed.Environment = "staging"
 	draft := deployed
 	draft.Source = "/draft"
-	if notes := draft.duplicateNotes([]Folder{deployed}); notes != nil {
+	if notes := draft.duplicateNotes([]Record{deployed}); notes != nil {
 		t.Errorf("%q", notes)
 	}
 }

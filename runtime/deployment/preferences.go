@@ -35,7 +35,7 @@ func preferenceUses(dir string) (list []trust.Use) {
 
 // mailUses returns preferenceUses as far as the user must allow them. An environment is the user's own: who pushes an
 // application there means it.
-func (f *Folder) mailUses() []trust.Use {
+func (f *Record) mailUses() []trust.Use {
 	if f.Environment != "" {
 		return nil
 	}
@@ -43,7 +43,7 @@ func (f *Folder) mailUses() []trust.Use {
 }
 
 // mail returns how the commands of the application send messages. It is the last check before a reference is resolved.
-func (s *Site) mail() (by mail.Sender, err error) {
+func (s *Running) mail() (by mail.Sender, err error) {
 	if s.Source == "" {
 		return by, errors.New("the application was removed")
 	}
@@ -68,7 +68,7 @@ func (s *Site) mail() (by mail.Sender, err error) {
 }
 
 // limit sets the limits of machines that the preferences have.
-func (s *Site) limit(ctx context.Context) error {
+func (s *Running) limit(ctx context.Context) error {
 	p, err := preferences.Read(s.Source)
 	if err != nil {
 		return err
@@ -81,11 +81,11 @@ func (s *Site) limit(ctx context.Context) error {
 }
 
 // planLimits adds a step if the preferences have other limits than the manager. Apply reports invalid ones.
-func (f *Folder) planLimits(c *Changes, app managerd.App) {
+func (f *Record) planLimits(c *Plan, app managerd.App) {
 	p, _ := preferences.Read(f.Source)
 	if limits, set, _ := p.Limits(); set && !c.New && limits != app.Automation.Limits {
-		c.Plan.Steps = append(c.Plan.Steps, plan.Step{
-			Number: len(c.Plan.Steps) + 1, Kind: plan.Scripts, Reason: preferences.File + " changed", Op: limits,
+		c.Diff.Steps = append(c.Diff.Steps, plan.Step{
+			Number: len(c.Diff.Steps) + 1, Kind: plan.Scripts, Reason: preferences.File + " changed", Op: limits,
 		})
 	}
 }

@@ -11,7 +11,7 @@ import (
 const protectedFile = "protected"
 
 // Protected reports whether the environment has protected = true. If its file is gone, the last push counts.
-func (f Folder) Protected() bool {
+func (f Record) Protected() bool {
 	if slices.Contains(environment.List(f.Source), f.Environment) {
 		return environment.IsProtected(f.Source, f.Environment)
 	}
@@ -20,7 +20,7 @@ func (f Folder) Protected() bool {
 }
 
 // KeepProtection stores whether the environment is protected, so that moving its files does not end the protection.
-func (f Folder) KeepProtection() error {
+func (f Record) KeepProtection() error {
 	if f.Protected() {
 		return writePrivate(f.path(protectedFile), nil)
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // startRabbitContainer runs RabbitMQ in its own container, at the address that machines already know if there is one.
-func startRabbitContainer(ctx context.Context, f Folder, here netip.Addr, s secrets, tell func(string)) (*brokerRun, error) {
+func startRabbitContainer(ctx context.Context, f Record, here netip.Addr, s secrets, progress func(string)) (*brokerRun, error) {
 	engine, err := docker.Connect(ctx, f.Engines(), "")
 	if err != nil {
 		return nil, fmt.Errorf("start RabbitMQ in a container: %w", err)
@@ -21,7 +21,7 @@ func startRabbitContainer(ctx context.Context, f Folder, here netip.Addr, s secr
 	}
 	own := bus.ManagerAccount(f.Domain)
 	server, err := engine.RunRabbit(ctx, docker.RabbitOptions{
-		Deployment: f.Domain, User: own.Name, Password: s.Manager, Bind: at, Progress: tell,
+		Deployment: f.Domain, User: own.Name, Password: s.Manager, Bind: at, Progress: progress,
 	})
 	if err != nil {
 		_ = engine.Close() // nothing was asked of it
@@ -37,7 +37,7 @@ func startRabbitContainer(ctx context.Context, f Folder, here netip.Addr, s secr
 }
 
 // removeRabbitContainer removes the RabbitMQ of a deployment with its data.
-func removeRabbitContainer(ctx context.Context, f Folder) error {
+func removeRabbitContainer(ctx context.Context, f Record) error {
 	engine, err := docker.Connect(ctx, f.Engines(), "")
 	if err != nil {
 		return fmt.Errorf("remove RabbitMQ's container: %w", err)

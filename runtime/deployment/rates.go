@@ -17,7 +17,7 @@ type Rates struct {
 
 // ReadRates reads the prices that an application has for the targets of an environment. Callers must close them.
 func ReadRates(source string, environment map[string]string) (*Rates, error) {
-	f := Folder{Application: Application{Source: source}}
+	f := Record{Application: Application{Source: source}}
 	r := &Rates{target: environment, clouds: newCloud(environment, f.containersBeside(nil)), prices: map[string]price.Table{}}
 	for _, p := range target.Each(environment) {
 		handler := strings.ToLower(p["handler"])

@@ -15,7 +15,7 @@ import (
 )
 
 // reachability says how the machines of an application reach each other and their broker, if they come from clouds.
-func (f *Folder) reachability(where infrastructure, app *model.Application) reach.Answer {
+func (f *Record) reachability(where infrastructure, app *model.Application) reach.Answer {
 	clouds, is := where.(*cloud)
 	if !is {
 		return reach.Answer{}
@@ -42,13 +42,13 @@ func (f *Folder) reachability(where infrastructure, app *model.Application) reac
 
 // announced adds to the settings of an agent the address by which machines of other networks reach it: the machine itself only knows its private one. A machine whose
 // public address is not there yet asks again.
-func (s *Site) announced(ctx context.Context, key target.Key, settings string) (string, error) {
+func (s *Running) announced(ctx context.Context, key target.Key, settings string) (string, error) {
 	m := s.machineKeys()[key]
 	p := s.infrastructure.properties(s.opt.Agent, s.Recipes, m)
 	if !target.NetworkOf(s.infrastructure.handler(), p).Public {
 		return settings, nil
 	}
-	p, err := Reveal(p)
+	p, err := ResolveSecrets(p)
 	if err != nil {
 		return "", err
 	}

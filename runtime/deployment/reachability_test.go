@@ -28,7 +28,7 @@ func TestReachabilityOfTwoClouds(t *testing.T) {
 		{"public", map[string]string{"/back address": "public", "address": "public"}, ""},
 		{"the manager is at home", map[string]string{"/back network": "vpn", target.ManagerAddress: "192.168.1.5:1"}, "cannot reach its manager at 192.168.1.5:1"},
 	} {
-		f := Folder{Record: Record{Machines: Cloud, Target: map[string]string{
+		f := Record{Stored: Stored{Machines: Cloud, Target: map[string]string{
 			target.ManagerAddress: "manager.example.org:28568", "handler": ec2.Name, "ec2.endpoint": "ec2.eu-west-1.amazonaws.com",
 			"/back handler": azure.Name, "/back azure.location": "westeurope",
 			"/front handler": ec2.Name, "/front ec2.endpoint": "ec2.us-east-1.amazonaws.com", "/front address": "public",
@@ -39,10 +39,10 @@ func TestReachabilityOfTwoClouds(t *testing.T) {
 				f.Target["/front network"] = value
 			}
 		}
-		where := &cloud{target: f.Target, machines: target.Several{ec2.Name: ec2.New(nil), azure.Name: azure.New(nil)}}
+		where := &cloud{target: f.Target, machines: target.Mux{ec2.Name: ec2.New(nil), azure.Name: azure.New(nil)}}
 		a := f.reachability(where, read.App)
 		where.close()
-		if got := strings.Join(a.Barriers, "\n"); !strings.Contains(got, tt.barrier) || (got == "") != (tt.barrier == "") {
+		if got := strings.Join(a.Blockers, "\n"); !strings.Contains(got, tt.barrier) || (got == "") != (tt.barrier == "") {
 			t.Errorf("%s: %s", tt.name, got)
 		}
 		if tt.barrier == "" && len(a.Ways) == 0 {

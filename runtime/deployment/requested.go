@@ -117,12 +117,12 @@ type resultQuery struct {
 
 // AwaitResult waits until the instances have the states that a run of a command requested, or until that does not
 // happen any more. It returns the paths of those that do not have them.
-func AwaitResult(ctx context.Context, f Folder, id string) ([]string, error) {
+func AwaitResult(ctx context.Context, f Record, id string) ([]string, error) {
 	return one[[]string](ctx, f, getResult, resultQuery{id})
 }
 
 // sendResult answers AwaitResult.
-func (s *Site) sendResult(ctx context.Context, q resultQuery, send func(any) error) error {
+func (s *Running) sendResult(ctx context.Context, q resultQuery, send func(any) error) error {
 	records, err := s.manager.History(store.Query{App: s.Name, Operation: q.Operation, Limit: everything.Limit})
 	if err != nil {
 		return err

@@ -38,7 +38,7 @@ func announceRestarts(p plan.Plan, progress func(string)) {
 
 // restartWatch follows the restarts of a plan, so that the first recipe that fails ends the plan.
 type restartWatch struct {
-	site    *Site
+	site    *Running
 	steps   []plan.Step
 	open    []plan.Step  // requested, not yet over
 	earlier managerd.App // before the first of them

@@ -45,7 +45,7 @@ type brokerRun struct {
 }
 
 // startOwnBroker starts an own broker.
-func startOwnBroker(ctx context.Context, f Folder, start func(context.Context, Folder) (*brokerRun, error)) (*runningBroker, error) {
+func startOwnBroker(ctx context.Context, f Record, start func(context.Context, Record) (*brokerRun, error)) (*runningBroker, error) {
 	first, err := start(ctx, f)
 	if err != nil {
 		return nil, err
@@ -155,7 +155,7 @@ func (u brokerUsers) Remove(ctx context.Context, name string) error {
 }
 
 // stopBroker ends the broker as an injected fault. An error says why that is not possible.
-func (s *Site) stopBroker(ctx context.Context) error {
+func (s *Running) stopBroker(ctx context.Context) error {
 	f, c := s.Current(), s.currentBroker()
 	if c.startAgain == nil {
 		return fmt.Errorf("%s is somebody else's broker: it is stopped and started where it runs", f.Broker)
@@ -173,7 +173,7 @@ func (s *Site) stopBroker(ctx context.Context) error {
 }
 
 // startBroker starts a stopped broker again.
-func (s *Site) startBroker(ctx context.Context) error {
+func (s *Running) startBroker(ctx context.Context) error {
 	c := s.currentBroker()
 	if err := c.start(ctx); err != nil {
 		return err

@@ -16,7 +16,7 @@ import (
 
 // Shell runs a program on the machine of an instance: by default the shell of the machine. It needs no manager. It returns the exit code of
 // the program.
-func Shell(ctx context.Context, f Folder, path string, t docker.Terminal, command ...string) (exit int, err error) {
+func Shell(ctx context.Context, f Record, path string, t docker.Terminal, command ...string) (exit int, err error) {
 	here := f.infrastructure(nil)
 	defer here.close()
 	m, err := machineOf(ctx, f, here, path)
@@ -30,7 +30,7 @@ func Shell(ctx context.Context, f Folder, path string, t docker.Terminal, comman
 }
 
 // machineOf returns the nearest machine on which an instance runs.
-func machineOf(ctx context.Context, f Folder, here infrastructure, path string) (existing, error) {
+func machineOf(ctx context.Context, f Record, here infrastructure, path string) (existing, error) {
 	all, err := f.existing(ctx, here) // a host that does not answer matters only if no other one has the machine
 	var scopes []string
 	all = slices.DeleteFunc(all, func(m existing) bool {

@@ -19,12 +19,12 @@ import (
 // why they do not, or "".
 func suitableBroker(want, machines, apart string) (string, error) {
 	switch {
-	case want == Beside && machines != Containers:
+	case want == Sidecar && machines != Containers:
 		return "", errors.New("use the broker beside: it stands among machines that are containers, and these are processes; embedded serves them")
 	case apart == "":
 		return want, nil
 	case want == Embedded:
-		return Beside, nil
+		return Sidecar, nil
 	case want == RabbitMQ, want == Container:
 		return "", fmt.Errorf("use the broker %s: machines could not reach it: %s; beside serves them, or the address of one that they reach", want, apart)
 	}
@@ -32,8 +32,8 @@ func suitableBroker(want, machines, apart string) (string, error) {
 }
 
 // placeBroker moves the embedded broker of a new deployment to where its machines reach it.
-func (s *Site) placeBroker() error {
-	fit, err := suitableBroker(s.Broker, s.Record.Machines, s.apart)
+func (s *Running) placeBroker() error {
+	fit, err := suitableBroker(s.Broker, s.Machines, s.apart)
 	switch {
 	case err != nil || fit == s.Broker:
 		return err
@@ -41,8 +41,8 @@ func (s *Site) placeBroker() error {
 		return fmt.Errorf("start the broker %s: the machines that know it do not reach it: %s; use the engine that they were made with, or roboconf down first",
 			s.Broker, s.apart)
 	}
-	if s.opt.Tell != nil {
-		s.opt.Tell("the broker runs in a container beside the machines: " + s.apart)
+	if s.opt.Progress != nil {
+		s.opt.Progress("the broker runs in a container beside the machines: " + s.apart)
 	}
 	s.Broker = fit
 	return s.save()
@@ -52,8 +52,8 @@ func (s *Site) placeBroker() error {
 const firstAnswer = 30 * time.Second
 
 // startSidecar runs the embedded broker in a container beside the machines. It outlives this process, because machines need it to reach each other.
-func startSidecar(ctx context.Context, f Folder, s secrets, o Options) (*brokerRun, error) {
-	if len(o.Beside) == 0 {
+func startSidecar(ctx context.Context, f Record, s secrets, o Options) (*brokerRun, error) {
+	if len(o.Sidecar) == 0 {
 		return nil, errors.New("start the broker beside the machines: nobody said which program it is")
 	}
 	engine, err := docker.Connect(ctx, f.Engines(), "")
@@ -61,13 +61,13 @@ func startSidecar(ctx context.Context, f Folder, s secrets, o Options) (*brokerR
 		return nil, fmt.Errorf("start the broker beside the machines: %w", err)
 	}
 	b, err := engine.RunSidecar(ctx, docker.SidecarOptions{
-		Deployment: f.Domain, Program: slices.Concat(o.Beside, sidecar.ServeArgs(docker.SidecarDir)), Progress: o.Tell,
+		Deployment: f.Domain, Program: slices.Concat(o.Sidecar, sidecar.ServeArgs(docker.SidecarDir)), Progress: o.Progress,
 	})
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("start the broker beside the machines: %w", err), engine.Close())
 	}
 	start := func(ctx context.Context, args []string) (net.Conn, error) {
-		return b.Start(ctx, slices.Concat(o.Beside[1:], args))
+		return b.Start(ctx, slices.Concat(o.Sidecar[1:], args))
 	}
 	users := sidecarUsers{sidecar.Users{Dir: docker.SidecarDir, Start: start}}
 	own := bus.ManagerAccount(f.Domain)
@@ -94,7 +94,7 @@ func (u sidecarUsers) Ensure(ctx context.Context, a bus.Account) error {
 }
 
 // removeSidecar removes the broker beside the machines with its data.
-func removeSidecar(ctx context.Context, f Folder) error {
+func removeSidecar(ctx context.Context, f Record) error {
 	engine, err := docker.Connect(ctx, f.Engines(), "")
 	if err != nil {
 		return fmt.Errorf("remove the broker beside the machines: %w", err)

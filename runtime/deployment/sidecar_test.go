@@ -7,11 +7,11 @@ func TestWhichBrokerServesTheMachines(t *testing.T) {
 	const far = "the engine is elsewhere"
 	for _, c := range []struct{ want, machines, apart, got string }{ // "" for an error
 		{Embedded, Containers, "", Embedded},
-		{Embedded, Containers, far, Beside},
+		{Embedded, Containers, far, Sidecar},
 		{Embedded, Processes, "", Embedded},
-		{Beside, Containers, "", Beside},
-		{Beside, Containers, far, Beside},
-		{Beside, Processes, "", ""},
+		{Sidecar, Containers, "", Sidecar},
+		{Sidecar, Containers, far, Sidecar},
+		{Sidecar, Processes, "", ""},
 		{RabbitMQ, Containers, "", RabbitMQ},
 		{RabbitMQ, Containers, far, ""},
 		{Container, Containers, far, ""},

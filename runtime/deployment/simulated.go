@@ -16,15 +16,15 @@ import (
 )
 
 // simulation returns the file with the durations of simulated recipes; "" if agents cannot read it, or if recipes really run.
-func (f Folder) simulation() string {
-	if f.Record.Machines != Processes || f.Recipes != Pretend {
+func (f Record) simulation() string {
+	if f.Machines != Processes || f.Recipes != Simulated {
 		return ""
 	}
 	return f.path(f.own("simulation", ".json"))
 }
 
 // agentSettings returns the settings for every agent.
-func (f Folder) agentSettings(beat time.Duration) map[string]string {
+func (f Record) agentSettings(beat time.Duration) map[string]string {
 	all := map[string]string{"heartbeat": beat.String()}
 	if file := f.simulation(); file != "" {
 		all["simulation"] = file
@@ -44,7 +44,7 @@ func readProfile(dir string) (*profile.Profile, error) {
 
 // writeDurations lets simulated recipes take as long as the profile of the application says (docs/simulation.md). Recipes without a line in the
 // profile take no time.
-func (s *Site) writeDurations(app *model.Application) error {
+func (s *Running) writeDurations(app *model.Application) error {
 	to := s.Current().simulation()
 	if to == "" {
 		return nil

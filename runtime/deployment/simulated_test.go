@@ -58,7 +58,7 @@ func TestPretendedRecipesFollowTheProfile(t *testing.T) {
 	if len(s) != 3 {
 		t.Errorf("it says %v", s)
 	}
-	if _, err := os.Stat((Folder{Dir: t.TempDir()}).simulation()); err == nil {
+	if _, err := os.Stat((Record{Dir: t.TempDir()}).simulation()); err == nil {
 		t.Error("agents of containers are told of a file that they do not see")
 	}
 }

@@ -50,8 +50,8 @@ type Options struct {
 	Recipes string
 	// Agent is the program of agents, with its arguments.
 	Agent []string
-	// Beside is the program of a broker beside the machines, with its arguments. It calls sidecar.Run with those that follow, and is linked statically.
-	Beside []string
+	// Sidecar is the program of a broker beside the machines, with its arguments. It calls sidecar.Run with those that follow, and is linked statically.
+	Sidecar []string
 	// Beat is the interval between two heartbeats of an agent; 1 s when zero.
 	Beat time.Duration
 	// Grace is how long recipes may make no progress when everything is undeployed; the constant Grace when zero.
@@ -66,34 +66,34 @@ type Options struct {
 	// Version is the version of this program. Background is set if the process only manages the deployment.
 	Version    string
 	Background bool
-	// Tell receives progress while the deployment opens, such as the start of RabbitMQ; it may be nil. Later progress is reported by
+	// Progress receives progress while the deployment opens, such as the start of RabbitMQ; it may be nil. Later progress is reported by
 	// events of the kind feed.Progress.
-	Tell func(string)
-	Log  *slog.Logger // nil disables logging
+	Progress func(string)
+	Log      *slog.Logger // nil disables logging
 }
 
 // How recipes are executed.
 const (
-	Pretend = "pretend"
-	Run     = "run"
+	Simulated = "pretend"
+	Run       = "run"
 )
 
 // firstMessage is how long the agent of a new machine may take to send its first message.
 const firstMessage = time.Minute
 
-// creating limits the attempts to create a machine. It is shorter than for a cloud, because a user waits.
-const creating = 2 * time.Minute
+// createTimeout limits the attempts to create a machine. It is shorter than for a cloud, because a user waits.
+const createTimeout = 2 * time.Minute
 
-// Site is an application of a deployment that this process manages.
-type Site struct {
+// Running is an application of a deployment that this process manages.
+type Running struct {
 	Application
-	*running
-	*deployment
+	*perApp
+	*shared
 }
 
-// deployment is what all applications of a deployment share.
-type deployment struct {
-	Folder
+// shared is what all applications of a deployment share.
+type shared struct {
+	Record
 	opt            Options
 	log            *slog.Logger
 	tell           func(string) // Options.Tell
@@ -101,7 +101,7 @@ type deployment struct {
 	manager        *managerd.Manager
 	server         *api.Server
 	faults         *faults.Injector
-	carriers       *carriers    // nil unless machines are hosts
+	tunnels        *tunnels     // nil unless machines are hosts
 	joins          *join.Server // nil unless machines come from a cloud
 	unlock         func()
 	ends           chan struct{} // closed when another program requests the end of the deployment
@@ -112,13 +112,13 @@ type deployment struct {
 	relabels       bool          // machines that exist expire at another time than their labels say
 	members        sync.Mutex    // held while an application joins or is removed
 	opening        sync.Mutex    // guards apps
-	apps           map[int]*running
+	apps           map[int]*perApp
 	brokers
 }
 
 // Open starts the broker and the manager of a deployment. It continues what a killed process left. It does not change the application; Changes and
 // Apply do that.
-func Open(ctx context.Context, o Options) (*Site, error) {
+func Open(ctx context.Context, o Options) (*Running, error) {
 	if err := checkDomain(o.Domain); err != nil {
 		return nil, err
 	}
@@ -138,14 +138,14 @@ func Open(ctx context.Context, o Options) (*Site, error) {
 		return nil, err
 	}
 	first := f.Created.IsZero()
-	s := &Site{Application: f.Application, running: &running{}, deployment: &deployment{
-		Folder: f, opt: o, log: o.Log, unlock: unlock, ends: make(chan struct{}), leaves: make(chan struct{}), apps: map[int]*running{},
+	s := &Running{Application: f.Application, perApp: &perApp{}, shared: &shared{
+		Record: f, opt: o, log: o.Log, unlock: unlock, ends: make(chan struct{}), leaves: make(chan struct{}), apps: map[int]*perApp{},
 		brokers: brokers{gone: make(chan struct{}), quit: make(chan struct{})},
 	}}
 	if s.log == nil {
 		s.log = slog.New(slog.DiscardHandler)
 	}
-	s.tell, s.opt.Tell = o.Tell, s.progress
+	s.tell, s.opt.Progress = o.Progress, s.progress
 	Built() // before the file is replaced by another version
 	if err := s.start(ctx); err != nil {
 		ctx := context.WithoutCancel(ctx)
@@ -171,7 +171,7 @@ func (o Options) name(source string) (string, error) {
 
 // lockFolder opens the folder of a deployment. Choices of an earlier process that never worked are removed, so that a broker that cannot start does
 // not stay chosen.
-func lockFolder(ctx context.Context, o Options, name, source string) (f Folder, unlock func(), err error) {
+func lockFolder(ctx context.Context, o Options, name, source string) (f Record, unlock func(), err error) {
 	var running error
 	err = whileHeld(ctx, func() error {
 		f, unlock, err = openFolder(o, name, source)
@@ -196,22 +196,22 @@ func lockFolder(ctx context.Context, o Options, name, source string) (f Folder, 
 }
 
 // clear removes a deployment whose broker never ran. The caller holds its lock.
-func (f Folder) clear(ctx context.Context) error {
-	if f.Record.Machines == Containers && f.Engine == "" { // no engine was found, so there is nothing to remove
+func (f Record) clear(ctx context.Context) error {
+	if f.Machines == Containers && f.Engine == "" { // no engine was found, so there is nothing to remove
 		return f.remove()
 	}
 	return removeAll(ctx, f, func(string) {})
 }
 
 // start starts all parts, each after those that it needs.
-func (s *Site) start(ctx context.Context) (err error) {
+func (s *Running) start(ctx context.Context) (err error) {
 	if err := s.chooseOptions(ctx); err != nil {
 		return err
 	}
 	if err := s.chooseEngine(ctx); err != nil {
 		return err
 	}
-	s.infrastructure = s.Folder.infrastructure(s.opt.Tell)
+	s.infrastructure = s.Record.infrastructure(s.opt.Progress)
 	if s.here, s.apart, err = s.infrastructure.open(ctx); err != nil {
 		return err
 	}
@@ -231,7 +231,7 @@ func (s *Site) start(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	s.running = opened.running
+	s.perApp = opened.perApp
 	if s.faults, err = s.newFaultInjector(); err != nil {
 		return err
 	}
@@ -244,14 +244,14 @@ func (s *Site) start(ctx context.Context) (err error) {
 	if err := s.faults.Recover(ctx); err != nil {
 		return err
 	}
-	s.carriers = s.startCarriers(ctx)
+	s.tunnels = s.startTunnels(ctx)
 	if err := s.listen(); err != nil {
 		return err
 	}
 	return s.resumeSwitch(ctx)
 }
 
-func (s *Site) openManager(ctx context.Context) error {
+func (s *Running) openManager(ctx context.Context) error {
 	targets, err := target.NewRegistry(s.faults.Guard(s.leased()))
 	if err != nil {
 		return err
@@ -259,8 +259,8 @@ func (s *Site) openManager(ctx context.Context) error {
 	managed := make(chan struct{}) // closed when s.manager is set
 	beat := cmp.Or(s.opt.Beat, time.Second)
 	limits, boot, invite := target.DefaultLimits(), firstMessage, (func(target.Key) (string, error))(nil)
-	if s.Record.Machines == Cloud {
-		boot, invite = booting, func(key target.Key) (string, error) {
+	if s.Machines == Cloud {
+		boot, invite = bootTimeout, func(key target.Key) (string, error) {
 			select { // the creations of an earlier process continue while the manager opens
 			case <-managed:
 			case <-ctx.Done():
@@ -273,7 +273,7 @@ func (s *Site) openManager(ctx context.Context) error {
 			}
 		}
 	} else {
-		limits.Unknown = creating
+		limits.Unknown = createTimeout
 	}
 	s.manager, err = managerd.Open(ctx, managerd.Config{
 		Dir: s.path("manager"), Domain: s.Domain, Bus: s.busOpener(s.broker), Switchable: true, Broker: s.broker.agents, Accounts: s.broker.accounts, Targets: targets, Limits: limits,
@@ -294,7 +294,7 @@ func (s *Site) openManager(ctx context.Context) error {
 }
 
 // chooseOptions completes the options with those of an earlier process, and stores them before anything is created.
-func (s *Site) chooseOptions(ctx context.Context) error {
+func (s *Running) chooseOptions(ctx context.Context) error {
 	kind := s.opt.Broker
 	if kind != "" && !isOwn(kind) {
 		if err := CheckBroker(kind); err != nil {
@@ -303,21 +303,21 @@ func (s *Site) chooseOptions(ctx context.Context) error {
 		kind = withoutSecrets(kind)
 	}
 	if s.Created.IsZero() {
-		s.Record.Machines, s.Recipes = s.opt.firstChoice(ctx)
+		s.Machines, s.Recipes = s.opt.firstChoice(ctx)
 		s.Environment = s.opt.Environment
 		s.Created = time.Now().UTC().Truncate(time.Second)
-	} else if err := s.Fits(s.opt.Machines, s.opt.Recipes); err != nil {
+	} else if err := s.CheckOptions(s.opt.Machines, s.opt.Recipes); err != nil {
 		return err
 	}
 	if s.opt.Target != nil { // it may have other hosts now
 		if err := s.checkMoved(ctx); err != nil {
 			return err
 		}
-		s.relabels = !s.Created.IsZero() && !slices.EqualFunc(s.expiries(), Folder{Record: Record{Created: s.Created, Target: s.opt.Target}}.expiries(), time.Time.Equal)
+		s.relabels = !s.Created.IsZero() && !slices.EqualFunc(s.expiries(), Record{Stored: Stored{Created: s.Created, Target: s.opt.Target}}.expiries(), time.Time.Equal)
 		s.Target = s.opt.Target
 	}
-	if kind == Beside {
-		if _, err := suitableBroker(kind, s.Record.Machines, ""); err != nil {
+	if kind == Sidecar {
+		if _, err := suitableBroker(kind, s.Machines, ""); err != nil {
 			return err
 		}
 	}
@@ -328,14 +328,14 @@ func (s *Site) chooseOptions(ctx context.Context) error {
 // firstChoice returns the machines and recipes of a new deployment.
 func (o Options) firstChoice(ctx context.Context) (machines, recipes string) {
 	if machines = o.Machines; machines == "" {
-		machines = defaultMachines(ctx, o.Tell)
+		machines = defaultMachines(ctx, o.Progress)
 	}
-	return machines, cmp.Or(o.Recipes, map[string]string{Containers: Run, Hosts: Run, Cloud: Run}[machines], Pretend)
+	return machines, cmp.Or(o.Recipes, map[string]string{Containers: Run, Hosts: Run, Cloud: Run}[machines], Simulated)
 }
 
-// Fits returns an error if a deployment cannot have these machines and recipes, see Options; "" is any.
-func (f Folder) Fits(machines, recipes string) error {
-	for _, choice := range []struct{ what, given, kept string }{{"machines", machines, f.Record.Machines}, {"recipes", recipes, f.Recipes}} {
+// CheckOptions returns an error if a deployment cannot have these machines and recipes, see Options; "" is any.
+func (f Record) CheckOptions(machines, recipes string) error {
+	for _, choice := range []struct{ what, given, kept string }{{"machines", machines, f.Machines}, {"recipes", recipes, f.Recipes}} {
 		if choice.given != "" && choice.given != choice.kept {
 			return fmt.Errorf("up %s: %s: its machines were made with %s, not with %s; roboconf down first", f.Source, choice.what, choice.kept, choice.given)
 		}
@@ -344,7 +344,7 @@ func (f Folder) Fits(machines, recipes string) error {
 }
 
 // printed stores the output of a recipe, or what a probe measured. The event loop of the manager calls it.
-func (s *Site) printed(o manager.Output) {
+func (s *Running) printed(o manager.Output) {
 	of := s.about(o.App)
 	if of.output == nil { // it was removed
 		return
@@ -359,7 +359,7 @@ func (s *Site) printed(o manager.Output) {
 }
 
 // Status returns the current status.
-func (s *Site) Status() Status {
+func (s *Running) Status() Status {
 	revision := s.Feed().Revision()
 	app := s.present()
 	s.output.Sync() // failures are reported with their output
@@ -376,12 +376,12 @@ func (s *Site) Status() Status {
 }
 
 // recordStatus returns what is known from the record alone.
-func (f Folder) recordStatus() Status {
+func (f Record) recordStatus() Status {
 	next, state := "", "not running"
 	if f.Next != nil {
 		next = f.Next.Broker
 	}
-	if f.Broker == Beside { // it serves machines without a manager
+	if f.Broker == Sidecar { // it serves machines without a manager
 		state = "left to itself"
 	}
 	var expires time.Time
@@ -389,34 +389,34 @@ func (f Folder) recordStatus() Status {
 		expires = all[0]
 	}
 	return Status{
-		Expires: expires, Name: f.Name, Source: f.Source, Domain: f.Domain, Environment: f.Environment, Machines: f.Record.Machines, Recipes: f.Recipes,
+		Expires: expires, Name: f.Name, Source: f.Source, Domain: f.Domain, Environment: f.Environment, Machines: f.Machines, Recipes: f.Recipes,
 		Broker: BrokerInfo{Kind: f.Broker, Address: f.Address, State: state, Next: next}, Instances: []Instance{},
 	}
 }
 
 // Feed returns the events of the manager.
-func (s *Site) Feed() *feed.Feed { return s.manager.Feed() }
+func (s *Running) Feed() *feed.Feed { return s.manager.Feed() }
 
 // LastOutput is Folder.LastOutput, including output that is not written yet.
-func (s *Site) LastOutput(path, op string) []string {
+func (s *Running) LastOutput(path, op string) []string {
 	s.output.Sync()
 	return s.Current().LastOutput(path, op)
 }
 
 // Output returns the output of recipes from now on, see outputlog.Book.Follow.
-func (s *Site) Output() (lines <-chan outputlog.Line, stop func()) { return s.output.Follow() }
+func (s *Running) Output() (lines <-chan outputlog.Line, stop func()) { return s.output.Follow() }
 
 // Manager returns the manager of the deployment.
-func (s *Site) Manager() *managerd.Manager { return s.manager }
+func (s *Running) Manager() *managerd.Manager { return s.manager }
 
-// Asked is closed when another program requests the end of the deployment. The owner of the Site then calls Down.
-func (s *Site) Asked() <-chan struct{} { return s.ends }
+// DownRequested is closed when another program requests the end of the deployment. The owner of the Site then calls Down.
+func (s *Running) DownRequested() <-chan struct{} { return s.ends }
 
 // BrokerGone is closed when an own broker ended by itself and cannot be started again.
-func (s *Site) BrokerGone() <-chan struct{} { return s.gone }
+func (s *Running) BrokerGone() <-chan struct{} { return s.gone }
 
 // Leave ends the manager. Machines keep running, and the next manager finds them. It may be called once.
-func (s *Site) Leave(ctx context.Context) error {
+func (s *Running) Leave(ctx context.Context) error {
 	var err error
 	s.closeServer()
 	if s.manager != nil {
@@ -431,7 +431,7 @@ func (s *Site) Leave(ctx context.Context) error {
 		r.actions.Close()
 	}
 	s.opening.Unlock()
-	s.carriers.close()
+	s.tunnels.close()
 	if s.joins != nil {
 		s.joins.Close()
 	}

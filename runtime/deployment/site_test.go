@@ -35,10 +35,10 @@ var (
 )
 
 // up opens a deployment and brings it to what its files say.
-func up(t *testing.T, o Options) (*Site, Changes) {
+func up(t *testing.T, o Options) (*Running, Plan) {
 	t.Helper()
 	s := o.opened(t)
-	c, err := s.Changes(soon(t))
+	c, err := s.Plan(soon(t))
 	if err == nil {
 		err = s.Apply(soon(t), c)
 	}
@@ -59,23 +59,23 @@ func clean(t *testing.T, o Options) {
 	}
 }
 
-func (s *Site) observe(t *testing.T) *deploymenttest.Observer {
+func (s *Running) observe(t *testing.T) *deploymenttest.Observer {
 	return deploymenttest.Observe(t, s.manager, s.Name)
 }
 
 // downWhenAsked does what an up does when another program requests the end of the deployment.
-func (s *Site) downWhenAsked(ctx context.Context) error {
+func (s *Running) downWhenAsked(ctx context.Context) error {
 	select {
-	case <-s.Asked():
+	case <-s.DownRequested():
 		return s.Down(ctx, time.Minute, func(string) {})
 	case <-ctx.Done():
 		return errors.New("no program asks for the end of the deployment")
 	}
 }
 
-func machines(t *testing.T, f Folder) int {
+func machines(t *testing.T, f Record) int {
 	t.Helper()
-	list, err := local.New(local.Options{Root: f.Machines()}).List(t.Context(), map[string]string{"dir": f.Machines()}, f.Domain)
+	list, err := local.New(local.Options{Root: f.MachinesDir()}).List(t.Context(), map[string]string{"dir": f.MachinesDir()}, f.Domain)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -90,36 +90,36 @@ func TestUpAgainDown(t *testing.T) {
 	if !first.New || len(first.Lines()) != len(s.Status().Instances) {
 		t.Errorf("the first plan: %v", first.Lines())
 	}
-	made := machines(t, s.Folder)
-	if c, err := s.Changes(soon(t)); err != nil || !c.Empty() {
+	made := machines(t, s.Record)
+	if c, err := s.Plan(soon(t)); err != nil || !c.Empty() {
 		t.Errorf("nothing changed: %v, %v", c.Lines(), err)
 	}
 	edit(t, filepath.Join(o.Source, "instances", "main.instances"), "instance of", "instance of VM {\n\tname: more;\n\n\tinstance of Tomcat {\n\t\tname: tomcat;\n\t}\n}\n\ninstance of")
-	c, err := s.Changes(soon(t))
-	if err != nil || c.Empty() || c.Plan.Destroys() != 0 {
+	c, err := s.Plan(soon(t))
+	if err != nil || c.Empty() || c.Diff.Destroys() != 0 {
 		t.Fatalf("an instance more: %v, %v", c.Lines(), err)
 	}
 	if err := s.Apply(soon(t), c); err != nil {
 		t.Fatal(err)
 	}
 	s.observe(t).Call(t, "the new instances to start", s.Started)
-	if n := machines(t, s.Folder); n != made+1 {
+	if n := machines(t, s.Record); n != made+1 {
 		t.Errorf("%d machines, want %d", n, made+1)
 	}
-	if st, err := ReadStatus(soon(t), s.Folder); err != nil || !st.Running || st.Pid != os.Getpid() {
+	if st, err := ReadStatus(soon(t), s.Record); err != nil || !st.Running || st.Pid != os.Getpid() {
 		t.Errorf("another terminal sees the process %d, running: %t, %v", st.Pid, st.Running, err)
 	}
 	if err := s.Leave(soon(t)); err != nil {
 		t.Fatal(err)
 	}
-	st, err := ReadStatus(soon(t), s.Folder)
+	st, err := ReadStatus(soon(t), s.Record)
 	if started, all := st.Started(); err != nil || st.Running || started != 0 || st.Unknown() != all || all == 0 {
 		t.Errorf("after leaving: %d of %d started, running: %t, %v", started, all, st.Running, err)
 	}
 
 	s, c = up(t, o) // the same machines, the same address
-	if !c.Empty() || machines(t, s.Folder) != made+1 || s.Address != st.Broker.Address {
-		t.Errorf("up again: %v, %d machines, broker at %s", c.Lines(), machines(t, s.Folder), s.Address)
+	if !c.Empty() || machines(t, s.Record) != made+1 || s.Address != st.Broker.Address {
+		t.Errorf("up again: %v, %d machines, broker at %s", c.Lines(), machines(t, s.Record), s.Address)
 	}
 	if err := s.Down(soon(t), 10*time.Second, func(text string) { t.Log(text) }); err != nil {
 		t.Fatal(err)
@@ -135,8 +135,8 @@ func TestAnotherVersion(t *testing.T) { // MG-16
 	defer clean(t, o)
 	s, _ := up(t, o)
 	edit(t, filepath.Join(o.Source, "descriptor", "application.properties"), "version = 1.0", "version = 2.0")
-	c, err := s.Changes(soon(t))
-	if lines := strings.Join(c.Lines(), "\n"); err != nil || len(c.Plan.Steps) != 1 || !strings.Contains(lines, "move to Hello - 2.0") {
+	c, err := s.Plan(soon(t))
+	if lines := strings.Join(c.Lines(), "\n"); err != nil || len(c.Diff.Steps) != 1 || !strings.Contains(lines, "move to Hello - 2.0") {
 		t.Fatalf("the plan is %q, %v", lines, err)
 	}
 	if err := s.Apply(soon(t), c); err != nil {
@@ -145,7 +145,7 @@ func TestAnotherVersion(t *testing.T) { // MG-16
 	if app, _ := s.manager.App(s.Name); app.Template.Version != "2.0" {
 		t.Errorf("it is made from %s", app.Template)
 	}
-	if c, err = s.Changes(soon(t)); err != nil || !c.Empty() {
+	if c, err = s.Plan(soon(t)); err != nil || !c.Empty() {
 		t.Errorf("once more: %v, %v", c.Lines(), err)
 	}
 	if err := s.Down(soon(t), 10*time.Second, func(string) {}); err != nil {
@@ -174,7 +174,7 @@ func TestDownFromElsewhere(t *testing.T) { // after a crash, from another folder
 	if err := s.Leave(soon(t)); err != nil { // as after kill -9: machines run, nobody looks after them
 		t.Fatal(err)
 	}
-	if n := machines(t, s.Folder); n != 1 {
+	if n := machines(t, s.Record); n != 1 {
 		t.Fatalf("%d machines", n)
 	}
 	if _, err := Down(soon(t), o.Root, o.Source, o.Log, func(string) {}); err != nil {
@@ -198,14 +198,14 @@ func TestDamagedMemory(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, again := Open(soon(t), o)
-	_, status := s.Folder.storedStatus()
+	_, status := s.Record.storedStatus()
 	_, history := s.history()
 	for _, err := range []error{again, status, history} {
 		if !errors.Is(err, store.ErrDamaged) || !strings.Contains(err.Error(), "roboconf down "+s.Source) {
 			t.Errorf("it is told so: %v", err)
 		}
 	}
-	if n := machines(t, s.Folder); n != 1 {
+	if n := machines(t, s.Record); n != 1 {
 		t.Errorf("%d machines go on", n)
 	}
 	if _, err := Down(soon(t), o.Root, o.Source, o.Log, func(string) {}); err != nil {
@@ -253,7 +253,7 @@ func TestUpWaitsForReaders(t *testing.T) {
 		time.AfterFunc(100*time.Millisecond, unlock)
 	}
 	held()
-	if st, err := ReadStatus(soon(t), s.Folder); err != nil || len(st.Instances) == 0 {
+	if st, err := ReadStatus(soon(t), s.Record); err != nil || len(st.Instances) == 0 {
 		t.Errorf("a second reader gets %v, %v", st, err)
 	}
 	held()
@@ -282,7 +282,7 @@ func TestOneAtATime(t *testing.T) { // MG-3
 	if _, err := Open(soon(t), o); err == nil || strings.Contains(err.Error(), "secret") || !strings.Contains(err.Error(), "stays with embedded") {
 		t.Errorf("MS-90: another broker that refuses: %v", err)
 	}
-	known, err := readSecrets(s.Folder)
+	known, err := readSecrets(s.Record)
 	if f, bad := Find(o.Root, o.Source); err != nil || bad != nil || f.Broker != Embedded || f.Next != nil || len(known.Brokers) != 0 {
 		t.Errorf("it left %+v, %v, %v", f, err, bad)
 	}

@@ -26,7 +26,7 @@ const (
 )
 
 // listen answers other programs of this user until closeServer.
-func (s *Site) listen() error {
+func (s *Running) listen() error {
 	at, err := s.makeSocket()
 	if err == nil {
 		s.server, err = api.Listen(at, s.routes())
@@ -35,7 +35,7 @@ func (s *Site) listen() error {
 }
 
 // restoreSocket makes the socket again if it was deleted, as cleaners of temporary folders do.
-func (s *Site) restoreSocket() {
+func (s *Running) restoreSocket() {
 	at, _ := s.Current().socket() // an unreadable path is replaced too
 	if _, err := os.Stat(s.Dir); err != nil || s.server.ListensAt(at) {
 		return
@@ -50,7 +50,7 @@ func (s *Site) restoreSocket() {
 }
 
 // closeServer ends all responses.
-func (s *Site) closeServer() {
+func (s *Running) closeServer() {
 	if s.server == nil {
 		return
 	}
@@ -64,7 +64,7 @@ func (s *Site) closeServer() {
 
 // makeSocket returns a path for the socket that no other deployment has. Its length is limited, so a deep folder gets a new temporary folder, which
 // only this user can enter.
-func (f Folder) makeSocket() (string, error) {
+func (f Record) makeSocket() (string, error) {
 	if near := f.path(socketName); len(near) <= longest {
 		return near, nil
 	}
@@ -86,7 +86,7 @@ func (f Folder) makeSocket() (string, error) {
 }
 
 // socket returns the path of the socket; "" if there is none outside of the folder of the deployment.
-func (f Folder) socket() (string, error) {
+func (f Record) socket() (string, error) {
 	if f.via != "" {
 		return f.via, nil
 	}
@@ -101,7 +101,7 @@ func (f Folder) socket() (string, error) {
 }
 
 // removeSocket removes a socket outside of the folder of the deployment, with its folder.
-func (f Folder) removeSocket() error {
+func (f Record) removeSocket() error {
 	at, err := f.socket()
 	if err != nil || at == "" || at == f.path(socketName) {
 		return err
@@ -115,14 +115,14 @@ func (f Folder) removeSocket() error {
 }
 
 // ask sends a request to the manager of the deployment. Without one it returns api.ErrNobody.
-func (f Folder) ask(ctx context.Context, route string, parameters any, take func(part json.RawMessage) error) error {
+func (f Record) ask(ctx context.Context, route string, parameters any, take func(part json.RawMessage) error) error {
 	at, err := f.socket()
 	if err != nil {
 		return fmt.Errorf("find the control socket of %s: %w", f.Name, err)
 	}
 	if at == "" {
 		if at = f.sharedSocket(); !f.answersAt(ctx, at) {
-			return fmt.Errorf("%s: %w", route, api.ErrNobody)
+			return fmt.Errorf("%s: %w", route, api.ErrNoManager)
 		}
 	}
 	if f.via != "" { // the network may be away for a while
@@ -139,14 +139,14 @@ func (f Folder) ask(ctx context.Context, route string, parameters any, take func
 }
 
 // unresponsive returns the error for a process that has the lock of the deployment but does not answer.
-func (f Folder) unresponsive() error {
+func (f Record) unresponsive() error {
 	return fmt.Errorf("the manager of %s (process %s) %w; if it is suspended, continue it with kill -CONT %[2]s; "+
 		"otherwise end it with kill -9 %[2]s: the machines keep running, and %[4]s starts another one",
 		cmp.Or(f.Name, f.Dir), filelock.Holder(f.path(lockFile)), api.ErrUnresponsive, f.startCommand())
 }
 
 // startCommand returns the command that starts a manager for the deployment.
-func (f Folder) startCommand() string {
+func (f Record) startCommand() string {
 	if f.Environment != "" {
 		return shellword.Join("roboconf", "push", f.Source, "--to", f.Environment)
 	}
@@ -154,35 +154,35 @@ func (f Folder) startCommand() string {
 }
 
 // askManager is ask for requests that only a manager can answer. It waits for one that has no socket at the moment.
-func (f Folder) askManager(ctx context.Context, route string, parameters any, take func(json.RawMessage) error) error {
+func (f Record) askManager(ctx context.Context, route string, parameters any, take func(json.RawMessage) error) error {
 	return f.askOrRead(ctx, route, parameters, take, func() error { return notRunning{f} })
 }
 
 // notRunning is api.ErrNobody in words for users.
-type notRunning struct{ f Folder }
+type notRunning struct{ f Record }
 
-func (notRunning) Unwrap() error { return api.ErrNobody }
+func (notRunning) Unwrap() error { return api.ErrNoManager }
 func (e notRunning) Error() string {
 	return fmt.Sprintf("the manager of %s is not running; start it with %s", e.f.Name, e.f.startCommand())
 }
 
 // vanished reports whether a request failed because the application was removed meanwhile.
-func (f Folder) vanished(ctx context.Context, err error) bool {
+func (f Record) vanished(ctx context.Context, err error) bool {
 	if errors.Is(err, api.ErrEnded) {
-		_, _ = Gone(ctx, f) // a manager closes its socket before it removes the folder
+		_, _ = WaitExit(ctx, f) // a manager closes its socket before it removes the folder
 	}
 	return err != nil && f.via == "" && f.isRemoved()
 }
 
 // isRemoved reports whether the application has left the deployment, or the deployment was removed or replaced.
-func (f Folder) isRemoved() bool {
+func (f Record) isRemoved() bool {
 	now, err := readFolder(f.Dir)
 	return errors.Is(err, fs.ErrNotExist) || err == nil && (!now.has(f.Source) || !now.Created.Equal(f.Created))
 }
 
 // route returns the route of a request for the chosen application. It always has its name: the first application may be another one when the request
 // arrives.
-func (f Folder) route(route string) string {
+func (f Record) route(route string) string {
 	if f.Name == "" {
 		return route
 	}
@@ -192,10 +192,10 @@ func (f Folder) route(route string) string {
 // askOrRead sends a request to the manager of the deployment. Without one, it calls read under the lock.
 //
 // Other readers, and a manager that starts or ends, hold the lock without answering. Then it tries both again.
-func (f Folder) askOrRead(ctx context.Context, route string, parameters any, take func(part json.RawMessage) error, read func() error) error {
+func (f Record) askOrRead(ctx context.Context, route string, parameters any, take func(part json.RawMessage) error, read func() error) error {
 	return whileHeld(ctx, func() error {
 		err := f.ask(ctx, route, parameters, take)
-		if !errors.Is(err, api.ErrNobody) || f.via != "" {
+		if !errors.Is(err, api.ErrNoManager) || f.via != "" {
 			return err
 		}
 		unlock, err := lock(f.path(lockFile))
@@ -211,15 +211,15 @@ func (f Folder) askOrRead(ctx context.Context, route string, parameters any, tak
 }
 
 // answers reports whether a process manages the deployment in this folder.
-func (f Folder) answers(ctx context.Context) bool {
+func (f Record) answers(ctx context.Context) bool {
 	known, err := readFolder(f.Dir)
-	return err == nil && !errors.Is(known.ask(ctx, getStatus, nil, nil), api.ErrNobody)
+	return err == nil && !errors.Is(known.ask(ctx, getStatus, nil, nil), api.ErrNoManager)
 }
 
 // whileHeld tries again for as long as another program holds the lock: at most for patience, because a broker may be
 // starting, unless the caller chose a shorter timeout than usual.
 func whileHeld(ctx context.Context, try func() error) error {
-	limit := time.NewTimer(patience)
+	limit := time.NewTimer(exitTimeout)
 	if timeout := api.Timeout(ctx); timeout > 0 && timeout < api.DefaultTimeout {
 		limit.Reset(timeout)
 	}
@@ -243,12 +243,12 @@ func whileHeld(ctx context.Context, try func() error) error {
 
 // sharedSocket returns the socket of earlier versions for a deep folder. Deployments of one application in several state folders
 // have the same.
-func (f Folder) sharedSocket() string {
+func (f Record) sharedSocket() string {
 	return filepath.Join(os.TempDir(), fmt.Sprintf("roboconf-%d", os.Getuid()), f.Domain+".sock")
 }
 
 // answersAt reports whether the process that listens on a socket manages this deployment: it holds the lock.
-func (f Folder) answersAt(ctx context.Context, at string) bool {
+func (f Record) answersAt(ctx context.Context, at string) bool {
 	var st Status
 	if err := api.Call(ctx, at, getStatus, nil, func(part json.RawMessage) error { return json.Unmarshal(part, &st) }); err != nil {
 		return false

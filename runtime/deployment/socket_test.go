@@ -20,7 +20,7 @@ func deep(t *testing.T, o Options) Options {
 }
 
 // opened opens a deployment, of which only the broker and the manager run.
-func (o Options) opened(t *testing.T) *Site {
+func (o Options) opened(t *testing.T) *Running {
 	t.Helper()
 	s, err := Open(soon(t), o)
 	if err != nil {
@@ -38,7 +38,7 @@ func TestStateFoldersAreApart(t *testing.T) { // one application, two users or X
 		t.Errorf("both label containers and queues %s", first.Domain)
 	}
 	t.Setenv("TMPDIR", t.TempDir()) // another terminal
-	for _, s := range []*Site{first, second} {
+	for _, s := range []*Running{first, second} {
 		down := make(chan error, 1)
 		go func() { down <- s.downWhenAsked(soon(t)) }()
 		if st, err := ReadStatus(soon(t), s.Current()); err != nil || !st.Running || st.Domain != s.Domain {
@@ -81,7 +81,7 @@ func TestUpOfEarlierVersionIsFound(t *testing.T) { // it listens at a socket tha
 	if err := os.WriteFile(other.path(lockFile), []byte("1\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := other.ask(soon(t), postDown, nil, nil); !errors.Is(err, api.ErrNobody) {
+	if err := other.ask(soon(t), postDown, nil, nil); !errors.Is(err, api.ErrNoManager) {
 		t.Errorf("the up of another state folder is asked to end: %v", err)
 	}
 }
@@ -92,7 +92,7 @@ func TestRoutesAreInTheReference(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	routes := new(Site).ownRoutes().Names()
+	routes := new(Running).ownRoutes().Names()
 	for _, route := range routes {
 		if !strings.Contains(string(page), "| `"+route+"` |") {
 			t.Errorf("%s is missing", route)

@@ -84,7 +84,7 @@ type Unreachable struct {
 }
 
 // LastOutput returns the last lines that the latest run of a recipe of an instance printed. op is the recipe, as in lifecycle.Failure.
-func (f Folder) LastOutput(path, op string) []string {
+func (f Record) LastOutput(path, op string) []string {
 	const shown = 5
 	var texts []string
 	for _, l := range outputlog.Last(f.path(f.logName()), path, op, shown) {
@@ -94,7 +94,7 @@ func (f Folder) LastOutput(path, op string) []string {
 }
 
 // instances converts the statuses of the manager.
-func (f Folder) instances(g *model.Graph, list []manager.Status) []Instance {
+func (f Record) instances(g *model.Graph, list []manager.Status) []Instance {
 	out := make([]Instance, len(list))
 	for i, s := range list {
 		out[i] = Instance{

@@ -15,7 +15,7 @@ import (
 )
 
 // storedStatus returns the status that the last manager stored. The caller holds the lock.
-func (f Folder) storedStatus() (Status, error) {
+func (f Record) storedStatus() (Status, error) {
 	st := f.recordStatus()
 	app, err := f.storedApp(f.Name)
 	if app.Graph != nil {
@@ -26,7 +26,7 @@ func (f Folder) storedStatus() (Status, error) {
 }
 
 // storedApp returns an application as the last manager stored it; the zero value if there is none. The caller holds the lock.
-func (f Folder) storedApp(name string) (managerd.App, error) {
+func (f Record) storedApp(name string) (managerd.App, error) {
 	apps, err := managerd.Peek(f.path("manager"), slog.New(slog.DiscardHandler))
 	if err != nil {
 		return managerd.App{}, f.withAdvice(err)
@@ -40,7 +40,7 @@ func (f Folder) storedApp(name string) (managerd.App, error) {
 }
 
 // withAdvice adds to an error about a damaged store how to continue: machines are found without it.
-func (f Folder) withAdvice(err error) error {
+func (f Record) withAdvice(err error) error {
 	if !errors.Is(err, store.ErrDamaged) {
 		return err
 	}
@@ -52,13 +52,13 @@ func (f Folder) withAdvice(err error) error {
 const pendingContainers = 20 * time.Second
 
 // awaitPendingContainers waits for the containers that the engine still creates for a killed manager. Nobody would remove them later.
-func (f Folder) awaitPendingContainers(ctx context.Context, tell func(string)) {
-	if f.Record.Machines != Containers {
+func (f Record) awaitPendingContainers(ctx context.Context, progress func(string)) {
+	if f.Machines != Containers {
 		return
 	}
 	st, err := f.storedStatus() // a process that was killed before it had a manager created no machine
 	if err != nil {
-		tell("it cannot be read which machines were being made: " + err.Error())
+		progress("it cannot be read which machines were being made: " + err.Error())
 	}
 	var making []string
 	for _, i := range st.Instances {
@@ -69,7 +69,7 @@ func (f Folder) awaitPendingContainers(ctx context.Context, tell func(string)) {
 	if len(making) == 0 {
 		return
 	}
-	tell("looking for machines that were being made")
+	progress("looking for machines that were being made")
 	ctx, cancel := context.WithTimeout(ctx, pendingContainers)
 	defer cancel()
 	tick := time.NewTicker(100 * time.Millisecond)

@@ -68,59 +68,59 @@ const (
 	answerWithin = 10 * time.Second
 	// shortAbsence is how long the broker may be unavailable when everything is undeployed.
 	shortAbsence = time.Second
-	// switchPatience is how long a user waits for agents that do not switch, because they may be away for long.
-	switchPatience = 30 * time.Second
+	// switchTimeout is how long a user waits for agents that do not switch, because they may be away for long.
+	switchTimeout = 30 * time.Second
 )
 
 // afterSwitch returns the deployment as it will be when its agents have switched.
-func (f Folder) afterSwitch() Folder {
+func (f Record) afterSwitch() Record {
 	f.Broker, f.Address, f.Next = f.Next.Broker, f.Next.Address, nil
 	return f
 }
 
 // uses reports whether a deployment has a broker, or switches to it.
-func (f Folder) uses(broker string) bool {
+func (f Record) uses(broker string) bool {
 	return f.Broker == broker || f.Next != nil && f.Next.Broker == broker
 }
 
 // Current returns the folder with its current record. A change of the broker modifies the record while the site runs.
-func (s *Site) Current() Folder {
+func (s *Running) Current() Record {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	f := s.Folder
+	f := s.Record
 	f.Application = s.Application
 	return f
 }
 
 // changeRecord changes the record, first on disk.
-func (s *Site) changeRecord(change func(*Record)) error {
+func (s *Running) changeRecord(change func(*Stored)) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	next := s.Folder
-	change(&next.Record)
+	next := s.Record
+	change(&next.Stored)
 	if err := next.save(); err != nil {
 		return err
 	}
 	s.Broker, s.Address, s.Next = next.Broker, next.Address, next.Next // the other fields are read without a lock
-	s.Record.Application, s.More, s.Joined, s.Accepted = next.Record.Application, next.More, next.Joined, next.Accepted
+	s.Stored.Application, s.More, s.Joined, s.Accepted = next.Stored.Application, next.More, next.Joined, next.Accepted
 	return nil
 }
 
 // currentBroker returns the broker in use.
-func (s *Site) currentBroker() *runningBroker {
+func (s *Running) currentBroker() *runningBroker {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.broker
 }
 
 // openBrokers starts the broker of the deployment; both brokers if an earlier process ended during a switch.
-func (s *Site) openBrokers(ctx context.Context) (err error) {
+func (s *Running) openBrokers(ctx context.Context) (err error) {
 	if s.Next != nil && !s.Next.Told {
 		if err := s.abandonSwitch(ctx, nil); err != nil {
 			return err
 		}
 	}
-	if s.broker, err = openBroker(ctx, s.Folder, s.here, s.opt, s.log); err != nil {
+	if s.broker, err = openBroker(ctx, s.Record, s.here, s.opt, s.log); err != nil {
 		return err
 	}
 	s.watchBroker(s.broker)
@@ -135,7 +135,7 @@ func (s *Site) openBrokers(ctx context.Context) (err error) {
 }
 
 // watchBroker restarts a broker that ended by itself while it is needed. If that fails, it closes gone.
-func (s *Site) watchBroker(c *runningBroker) {
+func (s *Running) watchBroker(c *runningBroker) {
 	l := c.current()
 	if l == nil || l.ended == nil {
 		return
@@ -171,14 +171,14 @@ const (
 	restartTimeout = time.Minute
 )
 
-func (s *Site) needsBroker(c *runningBroker) bool {
+func (s *Running) needsBroker(c *runningBroker) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return !c.unneeded
 }
 
 // restartBroker restarts a broker that ended by itself, with its data, at the same address.
-func (s *Site) restartBroker(c *runningBroker, ended *brokerRun) error {
+func (s *Running) restartBroker(c *runningBroker, ended *brokerRun) error {
 	ctx, cancel := context.WithTimeout(context.Background(), restartTimeout) // the context of the Site may have ended
 	defer cancel()
 	go func() {
@@ -200,25 +200,25 @@ func (s *Site) restartBroker(c *runningBroker, ended *brokerRun) error {
 }
 
 // resumeSwitch completes a switch that an earlier process began, then switches to the broker that the user chose.
-func (s *Site) resumeSwitch(ctx context.Context) error {
-	tell := s.opt.Tell
-	if tell == nil {
-		tell = func(string) {}
+func (s *Running) resumeSwitch(ctx context.Context) error {
+	progress := s.opt.Progress
+	if progress == nil {
+		progress = func(string) {}
 	}
 	if s.next != nil {
-		if err := s.forwardTexts(tell, func() error { return s.moveAgents(ctx, s.next) }); err != nil {
+		if err := s.forwardTexts(progress, func() error { return s.moveAgents(ctx, s.next) }); err != nil {
 			return err
 		}
 	}
 	if s.opt.Broker == "" {
 		return nil
 	}
-	return s.UseBroker(ctx, s.opt.Broker, tell)
+	return s.UseBroker(ctx, s.opt.Broker, progress)
 }
 
 // UseBroker switches to another broker, see Options.Broker, while machines and recipes keep running (MS-90). The old one ends when the last agent has
-// switched, which may be after the return, or in a later process. If it returns an error, the old one stays in use. tell receives progress.
-func (s *Site) UseBroker(ctx context.Context, choice string, tell func(string)) error {
+// switched, which may be after the return, or in a later process. If it returns an error, the old one stays in use. progress receives progress.
+func (s *Running) UseBroker(ctx context.Context, choice string, progress func(string)) error {
 	if err := CheckBroker(choice); err != nil {
 		return err
 	}
@@ -226,7 +226,7 @@ func (s *Site) UseBroker(ctx context.Context, choice string, tell func(string)) 
 	if !isOwn(choice) {
 		name = withoutSecrets(choice)
 	}
-	name, err := suitableBroker(name, s.Record.Machines, s.apart)
+	name, err := suitableBroker(name, s.Machines, s.apart)
 	if err != nil {
 		return err
 	}
@@ -237,7 +237,7 @@ func (s *Site) UseBroker(ctx context.Context, choice string, tell func(string)) 
 	if now.Next != nil || now.Broker == name {
 		return nil
 	}
-	err = s.forwardTexts(tell, func() error { return s.switchTo(ctx, name, choice) })
+	err = s.forwardTexts(progress, func() error { return s.switchTo(ctx, name, choice) })
 	if err != nil {
 		return fmt.Errorf("use the broker %s: %w; the deployment stays with %s", name, err, now.Broker)
 	}
@@ -245,12 +245,12 @@ func (s *Site) UseBroker(ctx context.Context, choice string, tell func(string)) 
 }
 
 // switchTo starts another broker, then moves the agents to it.
-func (s *Site) switchTo(ctx context.Context, name, choice string) error {
+func (s *Running) switchTo(ctx context.Context, name, choice string) error {
 	if err := s.awaitBroker(ctx, answerWithin); err != nil {
 		return err
 	}
 	busy := false
-	err := s.changeRecord(func(r *Record) {
+	err := s.changeRecord(func(r *Stored) {
 		if busy = r.Next != nil; !busy {
 			r.Next = &Next{Broker: name}
 		}
@@ -262,7 +262,7 @@ func (s *Site) switchTo(ctx context.Context, name, choice string) error {
 		return bus.ErrBusy
 	}
 	o := s.opt
-	o.Broker, o.Tell = choice, s.announce
+	o.Broker, o.Progress = choice, s.announce
 	next, err := openBroker(ctx, s.Current().afterSwitch(), s.here, o, s.log)
 	if err != nil {
 		return errors.Join(err, s.abandonSwitch(ctx, nil))
@@ -274,7 +274,7 @@ func (s *Site) switchTo(ctx context.Context, name, choice string) error {
 }
 
 // awaitBroker waits until the manager is connected to the broker.
-func (s *Site) awaitBroker(ctx context.Context, within time.Duration) error {
+func (s *Running) awaitBroker(ctx context.Context, within time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
 	tick := time.NewTicker(20 * time.Millisecond)
@@ -293,10 +293,10 @@ func (s *Site) awaitBroker(ctx context.Context, within time.Duration) error {
 }
 
 // moveAgents moves the manager and all agents to the next broker. It returns when that is done, or when the rest may take long.
-func (s *Site) moveAgents(ctx context.Context, next *runningBroker) error {
+func (s *Running) moveAgents(ctx context.Context, next *runningBroker) error {
 	over := make(chan error, 1)
 	s.moves.Go(func() { over <- s.moveAll(ctx, next) })
-	late := time.NewTimer(switchPatience)
+	late := time.NewTimer(switchTimeout)
 	defer late.Stop()
 	select {
 	case err := <-over:
@@ -308,7 +308,7 @@ func (s *Site) moveAgents(ctx context.Context, next *runningBroker) error {
 	}
 }
 
-func (s *Site) moveAll(ctx context.Context, next *runningBroker) error {
+func (s *Running) moveAll(ctx context.Context, next *runningBroker) error {
 	told := s.Current().Next.Told
 	_, err := s.manager.Switch(ctx, managerd.Other{
 		Bus: s.busOpener(next), Broker: next.agents, Accounts: next.accounts, Within: answerWithin, Patient: true,
@@ -316,7 +316,7 @@ func (s *Site) moveAll(ctx context.Context, next *runningBroker) error {
 			if told {
 				return nil
 			}
-			err := s.changeRecord(func(r *Record) { r.Next = &Next{next.kind, next.settings.Addresses[0], true} })
+			err := s.changeRecord(func(r *Stored) { r.Next = &Next{next.kind, next.settings.Addresses[0], true} })
 			if told = err == nil; told {
 				s.watchBroker(next)
 			}
@@ -333,9 +333,9 @@ func (s *Site) moveAll(ctx context.Context, next *runningBroker) error {
 }
 
 // finishSwitch removes the old broker with its data. After a crash here, the next process finds both brokers in the record and repeats it.
-func (s *Site) finishSwitch(ctx context.Context, next *runningBroker) error {
+func (s *Running) finishSwitch(ctx context.Context, next *runningBroker) error {
 	s.mu.Lock()
-	old, was := s.broker, s.Folder
+	old, was := s.broker, s.Record
 	s.broker, s.next = next, nil
 	old.unneeded = true
 	s.mu.Unlock()
@@ -343,11 +343,11 @@ func (s *Site) finishSwitch(ctx context.Context, next *runningBroker) error {
 		s.log.Warn("end the old broker", "error", err)
 	}
 	s.announce(fmt.Sprintf("all agents use the broker %s; %s is not needed any more", next.kind, was.Broker))
-	return s.changeRecord(func(r *Record) { r.Broker, r.Address, r.Next = next.kind, next.settings.Addresses[0], nil })
+	return s.changeRecord(func(r *Stored) { r.Broker, r.Address, r.Next = next.kind, next.settings.Addresses[0], nil })
 }
 
 // abandonSwitch removes a broker that no agent knows; c is nil if it does not run.
-func (s *Site) abandonSwitch(ctx context.Context, c *runningBroker) error {
+func (s *Running) abandonSwitch(ctx context.Context, c *runningBroker) error {
 	ctx = context.WithoutCancel(ctx)
 	var err error
 	if c != nil {
@@ -357,15 +357,15 @@ func (s *Site) abandonSwitch(ctx context.Context, c *runningBroker) error {
 		err = c.close(ctx)
 	}
 	err = errors.Join(err, removeBroker(ctx, s.Current().afterSwitch()))
-	return errors.Join(err, s.changeRecord(func(r *Record) { r.Next = nil }))
+	return errors.Join(err, s.changeRecord(func(r *Stored) { r.Next = nil }))
 }
 
 // removeBroker removes the data of a broker on this host. It does not run any more, or no process manages it.
-func removeBroker(ctx context.Context, f Folder) error {
+func removeBroker(ctx context.Context, f Record) error {
 	switch f.Broker {
 	case Embedded:
 		return os.RemoveAll(f.path("broker"))
-	case Beside:
+	case Sidecar:
 		return removeSidecar(ctx, f)
 	case RabbitMQ:
 		if err := stopRabbit(ctx, f); err != nil {
@@ -378,7 +378,7 @@ func removeBroker(ctx context.Context, f Folder) error {
 	return changeSecrets(f, func(all *secrets) { delete(all.Brokers, f.Broker) })
 }
 
-func (s *Site) busOpener(c *runningBroker) bus.Opener {
+func (s *Running) busOpener(c *runningBroker) bus.Opener {
 	connect := c.connect
 	if connect == nil {
 		connect = s.faults.Connect
@@ -387,17 +387,17 @@ func (s *Site) busOpener(c *runningBroker) bus.Opener {
 }
 
 // announce publishes a text as an event.
-func (s *Site) announce(text string) { s.Feed().Publish(feed.Event{What: feed.Said, Text: text}) }
+func (s *Running) announce(text string) { s.Feed().Publish(feed.Event{What: feed.Said, Text: text}) }
 
 // forwardTexts passes the texts of events to tell while do runs.
-func (s *Site) forwardTexts(tell func(string), do func() error) error {
+func (s *Running) forwardTexts(progress func(string), do func() error) error {
 	sub := s.Feed().Subscribe(0, 0)
 	told := make(chan struct{})
 	go func() {
 		defer close(told)
 		for e := range sub.Events {
 			if e.What == feed.Said && e.Path == "" && e.Machine == "" {
-				tell(e.Text)
+				progress(e.Text)
 			}
 		}
 	}()
@@ -408,7 +408,7 @@ func (s *Site) forwardTexts(tell func(string), do func() error) error {
 }
 
 // UseBroker asks the manager of a deployment to switch to another broker, see Site.UseBroker.
-func UseBroker(ctx context.Context, root, what, choice string, tell func(string)) error {
+func UseBroker(ctx context.Context, root, what, choice string, progress func(string)) error {
 	f, err := Find(root, what)
 	if err != nil {
 		return err
@@ -425,7 +425,7 @@ func UseBroker(ctx context.Context, root, what, choice string, tell func(string)
 		if err := json.Unmarshal(part, &words); err != nil {
 			return err
 		}
-		tell(words)
+		progress(words)
 		return nil
 	})
 }

@@ -24,8 +24,8 @@ const Grace = 10 * time.Second
 
 // In an environment, recipes that stop or undeploy get more time, because a database may write its data in silence.
 const (
-	environmentGrace   = 5 * time.Minute // replaces Grace while such a recipe runs
-	environmentUndoing = time.Hour       // replaces Undoing
+	environmentGrace           = 5 * time.Minute // replaces Grace while such a recipe runs
+	environmentUndeployTimeout = time.Hour       // replaces Undoing
 )
 
 // Unclean begins the message of Down about a stop or undeploy recipe that failed or was killed.
@@ -36,39 +36,39 @@ const hintAfter = 1500 * time.Millisecond
 
 // undeployAll undeploys everything: first the recipes that really run, because machines that are processes leave nothing that could be
 // undeployed later (LC-82 step 3). wait is how long the broker may be unavailable.
-func (s *Site) undeployAll(ctx context.Context, wait time.Duration, tell func(string)) error {
+func (s *Running) undeployAll(ctx context.Context, wait time.Duration, progress func(string)) error {
 	if s.Recipes == Run {
 		if err := s.awaitBroker(ctx, wait); err != nil {
 			return err
 		}
-		if err := s.undeploySoftware(ctx, tell); err != nil {
+		if err := s.undeploySoftware(ctx, progress); err != nil {
 			return err
 		}
 	}
-	return s.endMachines(ctx, tell)
+	return s.endMachines(ctx, progress)
 }
 
 // hostStays reports whether recipes of a machine with these properties change a host that outlives the machine.
-func (s *Site) hostStays(properties map[string]string) bool {
+func (s *Running) hostStays(properties map[string]string) bool {
 	handler := strings.ToLower(properties["handler"])
 	return s.Current().Recipes == Run && (handler == embedded.Name || handler == local.Name)
 }
 
 // endMachines ends the machines of the application, then deletes it.
-func (s *Site) endMachines(ctx context.Context, tell func(string)) error {
-	tell("ending machines")
+func (s *Running) endMachines(ctx context.Context, progress func(string)) error {
+	progress("ending machines")
 	if err := s.manager.Shutdown(ctx, s.Name); err != nil {
 		return err
 	}
 	s.manager.Abandon(s.Name) // the rest of such a machine is found by its label
-	if err := s.awaitProgress(ctx, tell, func(st manager.Status) bool { return st.State != lifecycle.NotDeployed }); err != nil {
+	if err := s.awaitProgress(ctx, progress, func(st manager.Status) bool { return st.State != lifecycle.NotDeployed }); err != nil {
 		return err
 	}
 	return s.manager.Delete(ctx, s.Name)
 }
 
 // undeploySoftware undeploys the instances on machines whose agents answer, because only an agent can run recipes.
-func (s *Site) undeploySoftware(ctx context.Context, tell func(string)) error {
+func (s *Running) undeploySoftware(ctx context.Context, progress func(string)) error {
 	app, _ := s.manager.App(s.Name)
 	speaks, silent := map[string]bool{}, []string(nil)
 	for _, st := range app.Statuses {
@@ -78,7 +78,7 @@ func (s *Site) undeploySoftware(ctx context.Context, tell func(string)) error {
 		}
 	}
 	if len(silent) > 0 {
-		tell("nothing is undeployed on machines whose agents are silent: " + strings.Join(silent, ", "))
+		progress("nothing is undeployed on machines whose agents are silent: " + strings.Join(silent, ", "))
 	}
 	var tops []string
 	for _, st := range app.Statuses {
@@ -90,19 +90,19 @@ func (s *Site) undeploySoftware(ctx context.Context, tell func(string)) error {
 		return nil
 	}
 	s.cancelAll(ctx)
-	tell("undeploying " + i18n.Count(diag.English, len(tops), "%d instance", "%d instances"))
+	progress("undeploying " + i18n.Count(diag.English, len(tops), "%d instance", "%d instances"))
 	if _, err := s.manager.Do(ctx, s.Name, manager.UndeployAll{Software: true}); err != nil {
 		return err
 	}
-	err := s.awaitProgress(ctx, tell, func(st manager.Status) bool {
+	err := s.awaitProgress(ctx, progress, func(st manager.Status) bool {
 		return slices.Contains(tops, st.Path) && st.State != lifecycle.NotDeployed && !undeployFailed(app, st)
 	})
 	for _, st := range s.Statuses() {
 		switch f := newFailure(app, st); {
 		case leaves(st):
-			tell(Unclean + st.Path + ": its recipe took too long")
+			progress(Unclean + st.Path + ": its recipe took too long")
 		case f != nil && (f.Operation == lifecycle.Stop.String() || f.Operation == lifecycle.Undeploy.String()):
-			tell(Unclean + st.Path + ": " + f.String())
+			progress(Unclean + st.Path + ": " + f.String())
 		}
 	}
 	return err
@@ -138,16 +138,16 @@ func graceOf(environment string, all []manager.Status, usual time.Duration) time
 	return usual
 }
 
-// undoing returns how long undeploying may take, even with progress.
-func (s *Site) undoing() time.Duration {
+// undeployTimeout returns how long undeploying may take, even with progress.
+func (s *Running) undeployTimeout() time.Duration {
 	if s.Current().Environment != "" {
-		return environmentUndoing
+		return environmentUndeployTimeout
 	}
-	return Undoing
+	return UndeployTimeout
 }
 
 // request sends an operation to the manager that cancelAll can cancel.
-func (s *Site) request(ctx context.Context, op manager.Op) error {
+func (s *Running) request(ctx context.Context, op manager.Op) error {
 	id, err := s.manager.Do(ctx, s.Name, op)
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -157,7 +157,7 @@ func (s *Site) request(ctx context.Context, op manager.Op) error {
 }
 
 // cancelAll cancels all operations that have not ended. Running recipes are killed, so that a hanging start does not delay the end.
-func (s *Site) cancelAll(ctx context.Context) {
+func (s *Running) cancelAll(ctx context.Context) {
 	s.mu.Lock()
 	all := s.requests
 	s.requests = nil
@@ -168,7 +168,7 @@ func (s *Site) cancelAll(ctx context.Context) {
 }
 
 // awaitProgress waits until no instance is pending, as long as a state changes or a recipe prints. It reports what it waits for.
-func (s *Site) awaitProgress(ctx context.Context, tell func(string), pending func(manager.Status) bool) error {
+func (s *Running) awaitProgress(ctx context.Context, progress func(string), pending func(manager.Status) bool) error {
 	environment, usual := s.Current().Environment, cmp.Or(s.opt.Grace, Grace)
 	var grace atomic.Int64
 	grace.Store(int64(usual))
@@ -177,7 +177,7 @@ func (s *Site) awaitProgress(ctx context.Context, tell func(string), pending fun
 	force := time.AfterFunc(usual, cancel)
 	defer force.Stop()
 	hint := time.AfterFunc(hintAfter, func() {
-		tell(fmt.Sprintf("waiting for %s; without progress for %s it is ended by force",
+		progress(fmt.Sprintf("waiting for %s; without progress for %s it is ended by force",
 			s.describePending(pending), time.Duration(grace.Load())))
 	})
 	defer hint.Stop()
@@ -200,7 +200,7 @@ func (s *Site) awaitProgress(ctx context.Context, tell func(string), pending fun
 }
 
 // describePending returns the pending instances with their states.
-func (s *Site) describePending(pending func(manager.Status) bool) string {
+func (s *Running) describePending(pending func(manager.Status) bool) string {
 	var words []string
 	all := s.Statuses()
 	busy := slices.ContainsFunc(all, func(st manager.Status) bool { return st.State.Transitive() })

@@ -13,7 +13,7 @@ import (
 )
 
 // known returns a snapshot as far as it describes the present. Without its broker the manager hears no agent.
-func (s *Site) known(app managerd.App) managerd.App {
+func (s *Running) known(app managerd.App) managerd.App {
 	if s.manager.Bus().State().Status != bus.Ready {
 		return app.Stored()
 	}
@@ -21,7 +21,7 @@ func (s *Site) known(app managerd.App) managerd.App {
 }
 
 // present returns the application for reports to users, see known.
-func (s *Site) present() managerd.App {
+func (s *Running) present() managerd.App {
 	app, _ := s.manager.App(s.Name)
 	return s.known(app)
 }
@@ -40,7 +40,7 @@ func silentMachines(list []manager.Status) (paths []string) {
 
 // AwaitAgents waits until the manager of a deployment has heard each agent or given it up, so that a plan begins with
 // the present states. It returns at the latest when agents have had the time to connect again.
-func AwaitAgents(ctx context.Context, f Folder, tell func(string)) error {
+func AwaitAgents(ctx context.Context, f Record, progress func(string)) error {
 	within, cancel := context.WithTimeout(ctx, manager.Returning+stuckAfter)
 	defer cancel()
 	var hint *time.Timer
@@ -51,7 +51,7 @@ func AwaitAgents(ctx context.Context, f Folder, tell func(string)) error {
 		}
 		if hint == nil {
 			text := "waiting for the agents of " + strings.Join(silentMachines(v.App.Statuses), ", ")
-			hint = time.AfterFunc(hintAfter, func() { tell(text + "; they connect within " + manager.Returning.String()) })
+			hint = time.AfterFunc(hintAfter, func() { progress(text + "; they connect within " + manager.Returning.String()) })
 		}
 		return nil
 	})

@@ -13,7 +13,7 @@ import (
 )
 
 // unmanaged returns a deployment whose machines run without a manager.
-func unmanaged(t *testing.T, o Options) Folder {
+func unmanaged(t *testing.T, o Options) Record {
 	t.Helper()
 	t.Cleanup(func() { clean(t, o) })
 	s, _ := up(t, o)
@@ -24,9 +24,9 @@ func unmanaged(t *testing.T, o Options) Folder {
 }
 
 // onlyMachine returns the folder of the machine of a deployment, and how its handler finds it.
-func onlyMachine(t *testing.T, f Folder) (dir string, spec target.Spec) {
+func onlyMachine(t *testing.T, f Record) (dir string, spec target.Spec) {
 	t.Helper()
-	here := &localHost{dir: f.Machines()}
+	here := &localHost{dir: f.MachinesDir()}
 	all, err := f.existing(soon(t), here)
 	if err != nil || len(all) != 1 {
 		t.Fatalf("machines: %v, %v", all, err)
@@ -67,7 +67,7 @@ func TestAgentThatEndsAtItsStartIsReported(t *testing.T) {
 	f := unmanaged(t, o)
 	dir, spec := onlyMachine(t, f)
 	err := os.WriteFile(filepath.Join(dir, damagedJournal), nil, 0o600)
-	if err = errors.Join(err, (&localHost{dir: f.Machines()}).machines().KillAgent(soon(t), spec)); err != nil {
+	if err = errors.Join(err, (&localHost{dir: f.MachinesDir()}).machines().KillAgent(soon(t), spec)); err != nil {
 		t.Fatal(err)
 	}
 	s := o.opened(t)

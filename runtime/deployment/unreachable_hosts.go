@@ -25,8 +25,8 @@ func (e *HostsAwayError) Error() string {
 
 // removable returns the machines of a deployment that ends. A host that cannot be asked is named. It is an error only
 // if the stored state has a machine there, and the user did not give that host up in lost.
-func (f Folder) removable(
-	ctx context.Context, here infrastructure, lost []string, tell func(string),
+func (f Record) removable(
+	ctx context.Context, here infrastructure, lost []string, progress func(string),
 ) ([]existing, error) {
 	all, err := f.existing(ctx, here)
 	silent := embedded.Unanswered{}
@@ -49,7 +49,7 @@ func (f Folder) removable(
 	}
 	notes, err := judgeSilentHosts(silent, served, unread == nil, lost)
 	for _, note := range notes {
-		tell(note)
+		progress(note)
 	}
 	return all, err
 }
@@ -83,8 +83,8 @@ func judgeSilentHosts(
 }
 
 // storedOnHosts returns the machines that the last manager had on hosts. The caller holds the lock.
-func (f Folder) storedOnHosts(here infrastructure) (list []existing, err error) {
-	if f.Record.Machines != Hosts && f.Record.Machines != Cloud {
+func (f Record) storedOnHosts(here infrastructure) (list []existing, err error) {
+	if f.Machines != Hosts && f.Machines != Cloud {
 		return nil, nil
 	}
 	app, err := f.storedApp(f.Name)

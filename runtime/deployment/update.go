@@ -31,7 +31,7 @@ type Summary struct {
 	Digest   string    `json:"digest,omitempty"`   // see plan.Plan.Digest; "" from an older program
 	Expenses *Expenses `json:"expenses,omitempty"` // of machines of clouds
 	Notes    []string  `json:"notes,omitempty"`    // see Changes, as the next one
-	Barriers []string  `json:"barriers,omitempty"`
+	Blockers []string  `json:"barriers,omitempty"`
 	Unknown  []string  `json:"unknown,omitempty"` // see Changes
 	// Retargeted is set if the environment has other targets than the deployment. Only ReadPlan knows that.
 	Retargeted bool `json:"retargeted,omitempty"`
@@ -49,10 +49,10 @@ type Doing struct {
 }
 
 // Summary says what the changes will do to an application.
-func (c Changes) Summary(app string) Summary {
+func (c Plan) Summary(app string) Summary {
 	p := Summary{
-		App: app, New: c.New, Empty: c.Empty(), Kept: c.Plan.Unchanged, Steps: []Doing{}, Refused: []string{}, Lines: c.Lines(), Destroys: c.Plan.Destroys(),
-		Digest: c.Plan.Digest(), Expenses: c.Expenses, Notes: c.Notes, Barriers: c.Barriers, Unknown: c.Unknown,
+		App: app, New: c.New, Empty: c.Empty(), Kept: c.Diff.Unchanged, Steps: []Doing{}, Refused: []string{}, Lines: c.Lines(), Destroys: c.Diff.Destroys(),
+		Digest: c.Diff.Digest(), Expenses: c.Expenses, Notes: c.Notes, Blockers: c.Blockers, Unknown: c.Unknown,
 	}
 	for _, u := range c.Uses {
 		p.Uses = append(p.Uses, strings.TrimPrefix(u.String(), "! "))
@@ -63,12 +63,12 @@ func (c Changes) Summary(app string) Summary {
 	for path, component := range c.Created() {
 		p.Steps = append(p.Steps, Doing{Do: plan.Add.String(), Path: path, Reason: "wanted, not there: " + component, Price: c.Expenses.priceOf(plan.Start, path)})
 	}
-	for _, s := range c.Plan.Steps {
+	for _, s := range c.Diff.Steps {
 		if !c.New { // otherwise each instance was listed
 			p.Steps = append(p.Steps, Doing{Do: s.Kind.String(), Path: s.Path, Detail: s.Detail, Reason: s.Reason, Destroy: s.Destroy, Price: c.Expenses.priceOf(s.Kind, s.Path)})
 		}
 	}
-	for _, r := range c.Plan.Refused {
+	for _, r := range c.Diff.Refused {
 		p.Refused = append(p.Refused, strings.TrimSpace(r.Text+" "+r.Path)+": "+r.Reason)
 	}
 	return p
@@ -87,7 +87,7 @@ func (p Summary) Is(digest string) error {
 
 // Update brings the deployment to the state of its files; with back to that of the last good ones, see wanted. agree receives the plan first; its error
 // ends the update. With restart, the plan also restarts the running instances whose recipes changed.
-func (s *Site) Update(ctx context.Context, back, restart bool, agree func(Changes) error, tell func(string)) error {
+func (s *Running) Update(ctx context.Context, back, restart bool, agree func(Plan) error, progress func(string)) error {
 	s.updating.Lock() // two clients may update at the same time
 	defer s.updating.Unlock()
 	ctx, cancel := context.WithCancel(ctx)
@@ -105,7 +105,7 @@ func (s *Site) Update(ctx context.Context, back, restart bool, agree func(Change
 	if err != nil {
 		return err
 	}
-	c, err := s.changesTo(ctx, from, restart)
+	c, err := s.planFor(ctx, from, restart)
 	if err == nil {
 		err = agree(c)
 	}
@@ -119,13 +119,13 @@ func (s *Site) Update(ctx context.Context, back, restart bool, agree func(Change
 	if err != nil {
 		return err
 	}
-	announceRestarts(c.Plan, tell)
+	announceRestarts(c.Diff, progress)
 	apply := func() error { return s.Apply(ctx, c) }
 	if c.Empty() {
 		return apply()
 	}
-	steps := i18n.Count(diag.English, len(c.Plan.Steps), "%d step", "%d steps")
-	what := "apply " + steps + planOfAction + c.Plan.Digest()
+	steps := i18n.Count(diag.English, len(c.Diff.Steps), "%d step", "%d steps")
+	what := "apply " + steps + planOfAction + c.Diff.Digest()
 	if back {
 		what = "return to the last good version: " + what
 	}
@@ -133,7 +133,7 @@ func (s *Site) Update(ctx context.Context, back, restart bool, agree func(Change
 }
 
 // holdingRules applies a plan while the rules are held, so that they do not take it for load or for a failure.
-func (s *Site) holdingRules(ctx context.Context, apply func() error) error {
+func (s *Running) holdingRules(ctx context.Context, apply func() error) error {
 	if app, _ := s.manager.App(s.Name); !app.Automation.Acts() {
 		return apply()
 	}
@@ -155,7 +155,7 @@ type UpdateQuery struct {
 }
 
 // Propose returns the plan that Update applies with these parameters.
-func (q UpdateQuery) Propose(ctx context.Context, f Folder) (Proposal, error) {
+func (q UpdateQuery) Propose(ctx context.Context, f Record) (Proposal, error) {
 	return one[Proposal](ctx, f, getPlan, planQuery{Back: q.Back, Restart: q.Restart})
 }
 
@@ -168,10 +168,10 @@ type updatePart struct {
 }
 
 // handleApply answers Update. Once begun, it continues without the client.
-func (s *Site) handleApply(ctx context.Context, q UpdateQuery, send func(any) error) error {
+func (s *Running) handleApply(ctx context.Context, q UpdateQuery, send func(any) error) error {
 	ctx = context.WithoutCancel(ctx)
-	tell := func(text string) { _ = send(updatePart{Text: text}) } // the client may have ended
-	err := s.Update(ctx, q.Back, q.Restart, func(c Changes) error {
+	progress := func(text string) { _ = send(updatePart{Text: text}) } // the client may have ended
+	err := s.Update(ctx, q.Back, q.Restart, func(c Plan) error {
 		p := c.Summary(s.Name)
 		err := send(updatePart{Plan: &p})
 		switch {
@@ -181,12 +181,12 @@ func (s *Site) handleApply(ctx context.Context, q UpdateQuery, send func(any) er
 			return err
 		}
 		return s.checkSecrets(s.Secrets(c))
-	}, tell)
+	}, progress)
 	if errors.Is(err, ErrOtherPlan) {
 		_ = send(updatePart{Other: strings.TrimSuffix(err.Error(), ": "+ErrOtherPlan.Error())}) // the error follows
 	}
 	if errors.Is(err, ErrStuck) {
-		tell(err.Error())
+		progress(err.Error())
 	} else if err == nil && q.Started {
 		err = s.Started(ctx)
 	}
@@ -197,7 +197,7 @@ func (s *Site) handleApply(ctx context.Context, q UpdateQuery, send func(any) er
 }
 
 // checkSecrets returns an error with the secrets that must be stored before machines can be created.
-func (s *Site) checkSecrets(names []string) error {
+func (s *Running) checkSecrets(names []string) error {
 	var missing []string
 	for _, name := range names {
 		if s.opt.Secret == nil {
@@ -216,7 +216,7 @@ func (s *Site) checkSecrets(names []string) error {
 }
 
 // Update asks the manager of a deployment to apply the files, see Site.Update. It returns ErrStuck if not everything is started.
-func Update(ctx context.Context, f Folder, q UpdateQuery, show func(Summary), tell func(string)) error {
+func Update(ctx context.Context, f Record, q UpdateQuery, show func(Summary), progress func(string)) error {
 	stuck, other := false, ""
 	err := f.ask(ctx, postApply, q, func(text json.RawMessage) error {
 		var part updatePart
@@ -228,7 +228,7 @@ func Update(ctx context.Context, f Folder, q UpdateQuery, show func(Summary), te
 			show(*part.Plan)
 		}
 		if part.Text != "" {
-			tell(part.Text)
+			progress(part.Text)
 		}
 		return nil
 	})

@@ -124,7 +124,7 @@ func eachMachine(app *model.Application, targets []template.Target, do func(prop
 
 // relevantUses returns the uses that happen in this deployment. Variables are resolved only if recipes really run. Processes of this host use
 // nothing else, and only if the user wants recipes to run on this host, where they can do anything.
-func (f *Folder) relevantUses(uses []trust.Use) []trust.Use {
+func (f *Record) relevantUses(uses []trust.Use) []trust.Use {
 	return slices.DeleteFunc(uses, func(u trust.Use) bool {
 		return !f.hasContainers() || f.Recipes != Run && strings.HasPrefix(u.Key(), containerVariable)
 	})
@@ -141,15 +141,15 @@ func HostUses(dir string) (folder string, uses []trust.Use, err error) {
 }
 
 // Trust stores that the user allows the uses of this host in Changes.
-func (s *Site) Trust(c Changes) error { return s.opt.Trust.Allow(s.Source, c.Uses, time.Now()) }
+func (s *Running) Trust(c Plan) error { return s.opt.Trust.Allow(s.Source, c.Uses, time.Now()) }
 
 // Untrusted returns the uses of this host that the user has not allowed.
-func (s *Site) Untrusted(c Changes) ([]trust.Use, error) {
+func (s *Running) Untrusted(c Plan) ([]trust.Use, error) {
 	return s.opt.Trust.Missing(s.Source, c.Uses)
 }
 
 // checkTrust refuses changes with uses of this host that the user has not allowed.
-func (s *Site) checkTrust(c Changes) error {
+func (s *Running) checkTrust(c Plan) error {
 	missing, err := s.Untrusted(c)
 	if err == nil && len(missing) > 0 {
 		err = &trust.Needed{Folder: s.Source, Uses: missing}
@@ -159,7 +159,7 @@ func (s *Site) checkTrust(c Changes) error {
 
 // permit returns the properties of a machine: those of the deployment, and those that the model may add. It is the last check before a command
 // runs, or a file or variable is read. So nothing happens without permission, whatever requested the machine.
-func (s *Site) permit(m manager.Machine) (map[string]string, error) {
+func (s *Running) permit(m manager.Machine) (map[string]string, error) {
 	own := maps.Collect(containerKeys(m.Properties))
 	for key, value := range m.Properties {
 		if name, variable := strings.CutPrefix(key, processVariable); variable {
@@ -180,7 +180,7 @@ func (s *Site) permit(m manager.Machine) (map[string]string, error) {
 	if err == nil && len(missing) > 0 {
 		err = &trust.Needed{Folder: s.Source, Uses: missing}
 	}
-	if s.Record.Machines != Cloud || isContainer(target.For(s.Target, m.Path, m.Component)) { // other handlers choose among all
+	if s.Machines != Cloud || isContainer(target.For(s.Target, m.Path, m.Component)) { // other handlers choose among all
 		m.Properties = own
 	}
 	return s.infrastructure.properties(s.opt.Agent, s.Recipes, m), err

@@ -99,17 +99,17 @@ func TestUnusedImages(t *testing.T) {
 	for _, tt := range []struct {
 		machines, recipes string
 		want              []string
-	}{{Processes, Run, []string{"redis:7"}}, {Processes, Pretend, nil}, {Containers, Run, nil}} {
-		s := madeUp("", Record{Machines: tt.machines, Recipes: tt.recipes}, nil)
-		if got := s.Unused(Changes{from: read}); !slices.Equal(got, tt.want) {
+	}{{Processes, Run, []string{"redis:7"}}, {Processes, Simulated, nil}, {Containers, Run, nil}} {
+		s := madeUp("", Stored{Machines: tt.machines, Recipes: tt.recipes}, nil)
+		if got := s.Unused(Plan{from: read}); !slices.Equal(got, tt.want) {
 			t.Errorf("%+v: %q", tt, got)
 		}
 	}
 }
 
 // madeUp returns a deployment of which nothing runs.
-func madeUp(source string, r Record, where infrastructure) *Site {
-	return &Site{Application: Application{Source: source}, deployment: &deployment{Folder: Folder{Record: r}, infrastructure: where}}
+func madeUp(source string, r Stored, where infrastructure) *Running {
+	return &Running{Application: Application{Source: source}, shared: &shared{Record: Record{Stored: r}, infrastructure: where}}
 }
 
 // Messages are sent only if the user allowed that, and the password is resolved then.
@@ -121,7 +121,7 @@ func TestMailNeedsTrust(t *testing.T) {
 		os.WriteFile(file, []byte("mail.smtp.host = smtp.example.org\nmail.user = u\nmail.password = ${secret:m}\nemail.default.recipients = a@b.org\n"), 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	s := madeUp(o.Source, Record{}, nil)
+	s := madeUp(o.Source, Stored{}, nil)
 	s.opt = Options{Trust: trust.Store{Dir: t.TempDir()}, Secret: func(name string) (string, error) { return "the value of " + name, nil }}
 	if _, err := s.mail(); !errors.As(err, new(*trust.Needed)) {
 		t.Errorf("allowed: %v", err)
@@ -137,12 +137,12 @@ func TestMailNeedsTrust(t *testing.T) {
 	if server, is := by.Transport.(mail.SMTP); err != nil || !is || server.Password != "the value of m" {
 		t.Errorf("got %+v, %v", by, err)
 	}
-	pushed := madeUp(o.Source, Record{Environment: "staging"}, nil)
+	pushed := madeUp(o.Source, Stored{Environment: "staging"}, nil)
 	pushed.opt.Secret = s.opt.Secret
 	if _, err := pushed.mail(); err != nil {
 		t.Errorf("in an environment: %v", err)
 	}
-	if _, err := madeUp("", Record{}, nil).mail(); err == nil {
+	if _, err := madeUp("", Stored{}, nil).mail(); err == nil {
 		t.Error("a removed application sends messages")
 	}
 }
@@ -164,7 +164,7 @@ func TestSamplesUseNothing(t *testing.T) {
 // The last look before a machine is made: what is not trusted is neither looked up nor given to the engine, whatever way the machine came to be wanted.
 func TestPermit(t *testing.T) {
 	t.Parallel()
-	s := madeUp("/app", Record{Machines: Containers, Recipes: Run}, &containerHost{machines: docker.NewHandler(docker.HostDiscovery(), nil), network: "ours"})
+	s := madeUp("/app", Stored{Machines: Containers, Recipes: Run}, &containerHost{machines: docker.NewHandler(docker.HostDiscovery(), nil), network: "ours"})
 	s.opt = Options{Agent: []string{"roboconf", "agent"}, Trust: trust.Store{Dir: t.TempDir()}}
 	m := manager.Machine{Path: "/vm", Properties: map[string]string{
 		"docker.option.env.A": "${exec:date}", "docker.option.run.privileged": "true", "docker.image": "debian", "docker.agent": "/bin/sh",
@@ -201,7 +201,7 @@ func TestTrustedLineWithAddress(t *testing.T) {
 	if err != nil || len(uses) != 2 {
 		t.Fatal(uses, err)
 	}
-	s := madeUp(folder, Record{Machines: Containers, Recipes: Run}, &containerHost{})
+	s := madeUp(folder, Stored{Machines: Containers, Recipes: Run}, &containerHost{})
 	s.opt = Options{Agent: []string{"roboconf"}, Trust: trust.Store{Dir: t.TempDir()}}
 	if err := s.opt.Trust.Allow(folder, uses, time.Now()); err != nil {
 		t.Fatal(err)

@@ -31,7 +31,7 @@ func machineVariables(own map[string]string, recipes string) map[string]string {
 }
 
 // Secrets returns the names of the secrets that the machines of an application need, sorted.
-func (s *Site) Secrets(c Changes) []string {
+func (s *Running) Secrets(c Plan) []string {
 	names := map[string]bool{}
 	for path, i := range model.Walk(c.from.App.Instances) {
 		if !c.from.App.Graph.IsMachine(c.from.App.Graph.Component(i.Component)) {

@@ -19,9 +19,9 @@ func TestMachinesAreGivenVariables(t *testing.T) {
 		wantsItsSecret bool
 	}{
 		{&localHost{}, Run, "env.PLAIN", "env.PASSWORD", true, true},
-		{&localHost{}, Pretend, "env.PLAIN", "env.PASSWORD", false, false},
+		{&localHost{}, Simulated, "env.PLAIN", "env.PASSWORD", false, false},
 		{&containerHost{}, Run, "docker.option.env.PLAIN", "docker.option.env.PASSWORD", true, true},
-		{&containerHost{}, Pretend, "docker.option.env.PLAIN", "docker.option.env.PASSWORD", true, false},
+		{&containerHost{}, Simulated, "docker.option.env.PLAIN", "docker.option.env.PASSWORD", true, false},
 	} {
 		p := c.place.properties([]string{"agent"}, c.recipes, manager.Machine{Properties: own})
 		if _, has := p[c.secret]; (p[c.plain] == "x") != c.wantsItsPlain || has != c.wantsItsSecret {

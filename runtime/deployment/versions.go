@@ -30,10 +30,10 @@ const (
 var ErrNoVersion = errors.New("there are no other files with which everything was started")
 
 // version returns the path of kept files; "" is the folder of all of them.
-func (f *Folder) version(name string) string { return f.path(f.own("versions", ""), name) }
+func (f *Record) version(name string) string { return f.path(f.own("versions", ""), name) }
 
 // Files returns the folder of the files that the deployment should have: the user's own ones, or with back the last good ones.
-func (f *Folder) Files(back bool) string {
+func (f *Record) Files(back bool) string {
 	if back {
 		return f.version(goodVersion)
 	}
@@ -41,7 +41,7 @@ func (f *Folder) Files(back bool) string {
 }
 
 // wanted is Files. It returns ErrNoVersion if there is nothing to return to.
-func (s *Site) wanted(back bool) (string, error) {
+func (s *Running) wanted(back bool) (string, error) {
 	if !back {
 		return s.Source, nil
 	}
@@ -82,7 +82,7 @@ func (v Version) note() string {
 const planOfAction = ", plan "
 
 // versionIn returns the version in a folder of keepVersion.
-func (s *Site) versionIn(dir string) (*Version, error) {
+func (s *Running) versionIn(dir string) (*Version, error) {
 	info, err := os.Stat(dir)
 	if err != nil {
 		return nil, err
@@ -100,7 +100,7 @@ func (s *Site) versionIn(dir string) (*Version, error) {
 
 // keepVersion keeps a copy of the files before changes are applied. Its folder gets the time of that action. The former
 // files become the good ones if everything is or was started with them.
-func (s *Site) keepVersion(c Changes, restart bool, at time.Time) error {
+func (s *Running) keepVersion(c Plan, restart bool, at time.Time) error {
 	applied, good, next, old := s.version(appliedVersion), s.version(goodVersion), s.version(newVersion), s.version("old")
 	err := errors.Join(os.RemoveAll(next), os.RemoveAll(old))
 	if err == nil {
@@ -137,13 +137,13 @@ func (s *Site) keepVersion(c Changes, restart bool, at time.Time) error {
 const startedFile = "started"
 
 // runsApplied reports whether everything is started with the applied files.
-func (s *Site) runsApplied() bool {
+func (s *Running) runsApplied() bool {
 	app, _ := s.manager.App(s.Name)
 	return allStarted(app) && s.proven(app.Statuses)
 }
 
 // markStarted records that the applied files are good, so that they still count after an instance has stopped.
-func (s *Site) markStarted() {
+func (s *Running) markStarted() {
 	if !s.updating.TryLock() { // other files are being applied
 		return
 	}
@@ -170,9 +170,9 @@ func renameAny(from, to string) error {
 // unprovenFile lists the instances whose new recipes did not run when files were applied.
 const unprovenFile = "unproven"
 
-func (s *Site) keepUnproven(c Changes, restart bool) error {
+func (s *Running) keepUnproven(c Plan, restart bool) error {
 	var paths []string
-	for _, step := range c.Plan.Steps {
+	for _, step := range c.Diff.Steps {
 		if step.Kind == plan.Files && !restart {
 			paths = append(paths, step.Path)
 		}
@@ -181,7 +181,7 @@ func (s *Site) keepUnproven(c Changes, restart bool) error {
 }
 
 // proven reports whether every recipe of the applied files ran, as far as they changed.
-func (s *Site) proven(statuses []manager.Status) bool {
+func (s *Running) proven(statuses []manager.Status) bool {
 	text, err := os.ReadFile(s.version(unprovenFile))
 	info, wrong := os.Stat(s.version(unprovenFile))
 	if err != nil || wrong != nil {

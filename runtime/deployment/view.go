@@ -38,14 +38,14 @@ type viewPart struct {
 }
 
 const (
-	// calm is the shortest time between two parts of a view: bursts are merged.
-	calm = 50 * time.Millisecond
+	// mergeInterval is the shortest time between two parts of a view: bursts are merged.
+	mergeInterval = 50 * time.Millisecond
 	// faultsEvery is how often faults are compared, which change without a version.
 	faultsEvery = 300 * time.Millisecond
 )
 
 // sendView sends the view, then its changes until ctx ends.
-func (s *Site) sendView(ctx context.Context, send func(any) error) error {
+func (s *Running) sendView(ctx context.Context, send func(any) error) error {
 	last := View{}
 	for first := true; ; first = false {
 		app, _ := s.manager.App(s.Name)
@@ -60,7 +60,7 @@ func (s *Site) sendView(ctx context.Context, send func(any) error) error {
 			}
 		}
 		last = now
-		pause := time.NewTimer(calm)
+		pause := time.NewTimer(mergeInterval)
 		select {
 		case <-pause.C:
 		case <-s.removed:
@@ -177,7 +177,7 @@ func decodeApp(text []byte) (managerd.App, error) {
 }
 
 // Watch passes the view of a deployment to take, then each new one, until ctx or the manager ends.
-func Watch(ctx context.Context, f Folder, take func(View) error) error {
+func Watch(ctx context.Context, f Record, take func(View) error) error {
 	var v View
 	return f.subscribe(ctx, getView, nil, func(text json.RawMessage) error {
 		var part viewPart

@@ -23,7 +23,7 @@ type machineVolumes struct {
 
 // volumeNotes says for each volume of the new machines whether it is new, and names kept volumes that a user might
 // expect in its place.
-func (f *Folder) volumeNotes(
+func (f *Record) volumeNotes(
 	ctx context.Context, where infrastructure, t *template.Template, now managerd.App,
 ) (notes []string) {
 	keeper, keeps := where.handler().(target.VolumeKeeper)
@@ -60,12 +60,12 @@ func (f *Folder) volumeNotes(
 
 // volumeProperties returns the properties with which a handler finds the volumes of a machine. References in those of
 // a container stay as they are, because they come from the model, which the user may not have trusted yet.
-func (f *Folder) volumeProperties(
+func (f *Record) volumeProperties(
 	where infrastructure, t *template.Template, m manager.Machine,
 ) (map[string]string, error) {
 	properties := where.properties([]string{""}, f.Recipes, m)
 	if !isContainer(properties) {
-		return Reveal(properties)
+		return ResolveSecrets(properties)
 	}
 	all := maps.Collect(containerKeys(containerProperties(t.Targets, m.Component)))
 	maps.Copy(all, properties)

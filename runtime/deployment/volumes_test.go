@@ -65,7 +65,7 @@ func TestPushAfterFailedSetup(t *testing.T) {
 	o.Target["/vm ec2.use-block-storage"] = "data"
 	s, err := Open(soon(t), o)
 	if err == nil {
-		err = s.Update(soon(t), false, false, func(Changes) error { return nil }, func(string) {})
+		err = s.Update(soon(t), false, false, func(Plan) error { return nil }, func(string) {})
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -81,7 +81,7 @@ func TestPushAfterFailedSetup(t *testing.T) {
 		t.Error("a push would go on waiting")
 	}
 	c.setupFails.Store(false)
-	changes, err := s.Changes(soon(t))
+	changes, err := s.Plan(soon(t))
 	lines := changes.Lines()
 	if err != nil || !strings.Contains(lines[0], "its set-up failed") || !slices.Contains(lines, "volume data of /vm: new") {
 		t.Fatalf("the plan is %q, %v", lines, err)
@@ -107,7 +107,7 @@ func TestVolumePropertiesOfContainers(t *testing.T) {
 		{Component: "VM", Text: "handler = docker\ndocker.volumes = data:/srv\ndocker.endpoint = unix:///model\n"},
 	}}
 	for _, machines := range []string{Containers, Cloud} {
-		f := Folder{Record: Record{Machines: machines, Recipes: Run, Target: map[string]string{"handler": "docker"}}}
+		f := Record{Stored: Stored{Machines: machines, Recipes: Run, Target: map[string]string{"handler": "docker"}}}
 		where := f.infrastructure(nil)
 		m := manager.Machine{Path: "/vm", Component: "VM", Properties: map[string]string{variable: reference}}
 		p, err := f.volumeProperties(where, files, m)

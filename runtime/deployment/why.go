@@ -16,7 +16,7 @@ type Explained struct {
 	Advice   []string `json:"advice"`
 }
 
-func (f Folder) explained(app managerd.App, path string) Explained {
+func (f Record) explained(app managerd.App, path string) Explained {
 	now, _ := app.Status(path)
 	e := Explained{Instance: f.instances(nil, []manager.Status{now})[0], Reasons: []string{}, Advice: []string{}}
 	if app.Graph == nil || now.Path == "" {
@@ -35,7 +35,7 @@ func (f Folder) explained(app managerd.App, path string) Explained {
 }
 
 // Why explains an instance: from its manager, otherwise from the stored state.
-func Why(ctx context.Context, f Folder, path string) (Explained, error) {
+func Why(ctx context.Context, f Record, path string) (Explained, error) {
 	var e Explained
 	err := f.askOrRead(ctx, getWhy, pathQuery{path}, func(part json.RawMessage) error { return json.Unmarshal(part, &e) }, func() error {
 		app, err := f.storedApp(f.Name)

@@ -137,7 +137,7 @@ func (w *machineWorkers) create(life context.Context, m manager.Machine) {
 	w.start(life, m, false, func(ctx context.Context) {
 		known := m.MachineID != ""
 		handler, spec, h, err := w.spec(m)
-		tell := func(id string, err error) {
+		progress := func(id string, err error) {
 			switch {
 			case ctx.Err() != nil && err != nil && context.Cause(ctx) != errGivenUp: // the manager stops, or the machine is to be terminated; the next job continues
 			case !known:
@@ -154,13 +154,13 @@ func (w *machineWorkers) create(life context.Context, m manager.Machine) {
 			spec.UserData, err = w.userData(ctx, spec.Key)
 		}
 		if err != nil {
-			tell("", err)
+			progress("", err)
 			return
 		}
 		o := w.observed(ctx, m, h)
 		o.Made = known
 		o.Created = func(made target.Machine) error {
-			tell(made.ID, nil)
+			progress(made.ID, nil)
 			return nil
 		}
 		made, err := target.Converge(ctx, handler, spec, target.Up, o)
@@ -168,7 +168,7 @@ func (w *machineWorkers) create(life context.Context, m manager.Machine) {
 			err = w.configure(ctx, m, spec, made)
 		}
 		if err != nil {
-			tell("", err)
+			progress("", err)
 			return
 		}
 		w.post(manager.MachineConfigured{App: m.App, Path: m.Path, Gen: m.Gen})

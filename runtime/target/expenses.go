@@ -29,8 +29,8 @@ const (
 	PartAddress PartKind = "address"
 )
 
-// Limited is implemented by handlers of infrastructures with quotas.
-type Limited interface {
+// QuotaReporter is implemented by handlers of infrastructures with quotas.
+type QuotaReporter interface {
 	// Usages returns what the account may use, what it uses, and what one more machine takes. It only reads.
 	Usages(ctx context.Context, properties map[string]string) ([]Usage, error)
 }

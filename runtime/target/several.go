@@ -7,28 +7,28 @@ import (
 	"time"
 )
 
-// Several is a handler for machines on several infrastructures: the property "handler" says which one has a machine.
-type Several map[string]Handler
+// Mux is a handler for machines on several infrastructures: the property "handler" says which one has a machine.
+type Mux map[string]Handler
 
 var (
-	_ Handler  = Several{}
-	_ Priced   = Several{}
-	_ Limited  = Several{}
-	_ Cleaner  = Several{}
-	_ Comparer = Several{}
+	_ Handler       = Mux{}
+	_ Priced        = Mux{}
+	_ QuotaReporter = Mux{}
+	_ Cleaner       = Mux{}
+	_ Comparer      = Mux{}
 
-	_ Networked = Several{}
-	_ Processed = Several{}
-	_ Relabeler = Several{}
+	_ Networked    = Mux{}
+	_ ArchReporter = Mux{}
+	_ Relabeler    = Mux{}
 
-	_ VolumeKeeper = Several{}
+	_ VolumeKeeper = Mux{}
 )
 
 // SeveralName is the value of the property "handler" for the targets of a manager that uses Several.
 const SeveralName = "several"
 
 // of returns the handler of properties.
-func (s Several) of(properties map[string]string) (Handler, error) {
+func (s Mux) of(properties map[string]string) (Handler, error) {
 	name := strings.ToLower(properties["handler"])
 	if h := s[name]; h != nil {
 		return h, nil
@@ -37,10 +37,10 @@ func (s Several) of(properties map[string]string) (Handler, error) {
 }
 
 // Describe implements Handler.
-func (s Several) Describe() Description { return Description{Handler: SeveralName} }
+func (s Mux) Describe() Description { return Description{Handler: SeveralName} }
 
 // Check implements Handler.
-func (s Several) Check(properties map[string]string) []Finding {
+func (s Mux) Check(properties map[string]string) []Finding {
 	h, err := s.of(properties)
 	if err != nil {
 		return []Finding{{Key: "handler", Text: err.Error(), Severe: true}}
@@ -49,7 +49,7 @@ func (s Several) Check(properties map[string]string) []Finding {
 }
 
 // Probe implements Handler.
-func (s Several) Probe(ctx context.Context, properties map[string]string) error {
+func (s Mux) Probe(ctx context.Context, properties map[string]string) error {
 	h, err := s.of(properties)
 	if err != nil {
 		return err
@@ -58,7 +58,7 @@ func (s Several) Probe(ctx context.Context, properties map[string]string) error 
 }
 
 // Create implements Handler.
-func (s Several) Create(ctx context.Context, spec Spec) (Machine, error) {
+func (s Mux) Create(ctx context.Context, spec Spec) (Machine, error) {
 	h, err := s.of(spec.Properties)
 	if err != nil {
 		return Machine{Key: spec.Key}, err
@@ -67,7 +67,7 @@ func (s Several) Create(ctx context.Context, spec Spec) (Machine, error) {
 }
 
 // Observe implements Handler.
-func (s Several) Observe(ctx context.Context, spec Spec) (Machine, error) {
+func (s Mux) Observe(ctx context.Context, spec Spec) (Machine, error) {
 	h, err := s.of(spec.Properties)
 	if err != nil {
 		return Machine{Key: spec.Key}, err
@@ -76,7 +76,7 @@ func (s Several) Observe(ctx context.Context, spec Spec) (Machine, error) {
 }
 
 // Advance implements Handler.
-func (s Several) Advance(ctx context.Context, spec Spec, seen Machine) (bool, time.Duration, error) {
+func (s Mux) Advance(ctx context.Context, spec Spec, seen Machine) (bool, time.Duration, error) {
 	h, err := s.of(spec.Properties)
 	if err != nil {
 		return false, 0, err
@@ -85,7 +85,7 @@ func (s Several) Advance(ctx context.Context, spec Spec, seen Machine) (bool, ti
 }
 
 // Destroy implements Handler.
-func (s Several) Destroy(ctx context.Context, spec Spec) error {
+func (s Mux) Destroy(ctx context.Context, spec Spec) error {
 	h, err := s.of(spec.Properties)
 	if err != nil {
 		return err
@@ -94,7 +94,7 @@ func (s Several) Destroy(ctx context.Context, spec Spec) error {
 }
 
 // List implements Handler.
-func (s Several) List(ctx context.Context, properties map[string]string, domain string) ([]Machine, error) {
+func (s Mux) List(ctx context.Context, properties map[string]string, domain string) ([]Machine, error) {
 	h, err := s.of(properties)
 	if err != nil {
 		return nil, err
@@ -103,7 +103,7 @@ func (s Several) List(ctx context.Context, properties map[string]string, domain 
 }
 
 // Parts implements Priced. Machines without a price have none.
-func (s Several) Parts(properties map[string]string) []Part {
+func (s Mux) Parts(properties map[string]string) []Part {
 	if h, err := s.of(properties); err == nil {
 		if priced, is := h.(Priced); is {
 			return priced.Parts(properties)
@@ -113,16 +113,16 @@ func (s Several) Parts(properties map[string]string) []Part {
 }
 
 // Usages implements Limited. Infrastructures without quotas have none.
-func (s Several) Usages(ctx context.Context, properties map[string]string) ([]Usage, error) {
+func (s Mux) Usages(ctx context.Context, properties map[string]string) ([]Usage, error) {
 	h, err := s.of(properties)
-	if limited, is := h.(Limited); is {
+	if limited, is := h.(QuotaReporter); is {
 		return limited.Usages(ctx, properties)
 	}
 	return nil, err
 }
 
 // Leftovers implements Cleaner.
-func (s Several) Leftovers(ctx context.Context, properties map[string]string, domain string) ([]Leftover, error) {
+func (s Mux) Leftovers(ctx context.Context, properties map[string]string, domain string) ([]Leftover, error) {
 	h, err := s.of(properties)
 	if cleaner, is := h.(Cleaner); is {
 		return cleaner.Leftovers(ctx, properties, domain)
@@ -131,7 +131,7 @@ func (s Several) Leftovers(ctx context.Context, properties map[string]string, do
 }
 
 // Remove implements Cleaner.
-func (s Several) Remove(ctx context.Context, properties map[string]string, l Leftover) error {
+func (s Mux) Remove(ctx context.Context, properties map[string]string, l Leftover) error {
 	h, err := s.of(properties)
 	if cleaner, is := h.(Cleaner); is {
 		return cleaner.Remove(ctx, properties, l)
@@ -140,7 +140,7 @@ func (s Several) Remove(ctx context.Context, properties map[string]string, l Lef
 }
 
 // Volumes implements VolumeKeeper.
-func (s Several) Volumes(ctx context.Context, spec Spec) (VolumePlan, error) {
+func (s Mux) Volumes(ctx context.Context, spec Spec) (VolumePlan, error) {
 	h, err := s.of(spec.Properties)
 	if keeper, is := h.(VolumeKeeper); is {
 		return keeper.Volumes(ctx, spec)
@@ -149,7 +149,7 @@ func (s Several) Volumes(ctx context.Context, spec Spec) (VolumePlan, error) {
 }
 
 // Compare implements Comparer.
-func (s Several) Compare(ctx context.Context, spec Spec) ([]Difference, error) {
+func (s Mux) Compare(ctx context.Context, spec Spec) ([]Difference, error) {
 	h, err := s.of(spec.Properties)
 	if comparer, is := h.(Comparer); is {
 		return comparer.Compare(ctx, spec)
@@ -158,7 +158,7 @@ func (s Several) Compare(ctx context.Context, spec Spec) ([]Difference, error) {
 }
 
 // Network implements Networked.
-func (s Several) Network(properties map[string]string) Network {
+func (s Mux) Network(properties map[string]string) Network {
 	h, _ := s.of(properties) // Check reports errors
 	if networked, is := h.(Networked); is {
 		return networked.Network(properties)
@@ -167,16 +167,16 @@ func (s Several) Network(properties map[string]string) Network {
 }
 
 // Processor implements Processed.
-func (s Several) Processor(ctx context.Context, properties map[string]string) (string, error) {
+func (s Mux) Processor(ctx context.Context, properties map[string]string) (string, error) {
 	h, err := s.of(properties)
-	if processed, is := h.(Processed); is {
+	if processed, is := h.(ArchReporter); is {
 		return processed.Processor(ctx, properties)
 	}
 	return "", err
 }
 
 // Relabel implements Relabeler. Machines without labels have none to change.
-func (s Several) Relabel(ctx context.Context, spec Spec) error {
+func (s Mux) Relabel(ctx context.Context, spec Spec) error {
 	h, err := s.of(spec.Properties)
 	if relabeler, is := h.(Relabeler); is {
 		return relabeler.Relabel(ctx, spec)
@@ -185,7 +185,7 @@ func (s Several) Relabel(ctx context.Context, spec Spec) error {
 }
 
 // Close closes the handlers that keep connections.
-func (s Several) Close() {
+func (s Mux) Close() {
 	for _, h := range s {
 		if open, is := h.(interface{ Close() }); is {
 			open.Close()

@@ -56,7 +56,7 @@ type External struct {
 }
 
 // Work is a slow task. It reports its progress as text; nil is nothing to do.
-type Work func(ctx context.Context, tell func(string)) error
+type Work func(ctx context.Context, progress func(string)) error
 
 // ErrOtherPlan reports that an accepted plan was refused, because the files or the deployment changed since.
 var ErrOtherPlan = errors.New("nothing was changed: the plan was out of date")
@@ -68,8 +68,8 @@ func (u Unclean) Error() string { return strings.Join(u, "\n") }
 
 // Plan lists the steps before they are applied.
 type Plan struct {
-	Steps    []string // in order, with the reasons
-	Foreseen []string // what a simulation says of them; nil if there was none
+	Steps     []string // in order, with the reasons
+	Rehearsal []string // what a simulation says of them; nil if there was none
 	// Doable is how many steps can be applied; the others explain why not.
 	Doable int
 	// Undeploys reports that the plan undeploys or restarts something that is running.
@@ -81,7 +81,7 @@ type Plan struct {
 	Back bool
 	// Restart is set if the manager must be restarted before the plan is applied. The caller leaves the lab, calls
 	// Restart, and gives the plan to the lab that it returns.
-	Restart func(ctx context.Context, tell func(string)) (Lab, error)
+	Restart func(ctx context.Context, progress func(string)) (Lab, error)
 	// Own is the plan in the representation of the run.
 	Own any
 }

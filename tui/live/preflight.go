@@ -2,14 +2,14 @@ package live
 
 // Requirement is a prerequisite and whether it is met.
 type Requirement struct {
-	Name  string `json:"name"`
-	Found string `json:"found,omitempty"` // what was found
-	Lacks string `json:"lacks,omitempty"` // what is missing; "" if it is met
-	Cure  string `json:"cure,omitempty"`  // how to fix it
+	Name    string `json:"name"`
+	Found   string `json:"found,omitempty"` // what was found
+	Problem string `json:"lacks,omitempty"` // what is missing; "" if it is met
+	Fix     string `json:"cure,omitempty"`  // how to fix it
 }
 
 // Fine reports whether it is met.
-func (n Requirement) Fine() bool { return n.Lacks == "" }
+func (n Requirement) Fine() bool { return n.Problem == "" }
 
 // Destination is a place where an application can be deployed, with its requirements and the plan.
 type Destination struct {
@@ -20,8 +20,8 @@ type Destination struct {
 	Needs       []Requirement
 	Steps       []string // in order, with the reasons; empty if everything is up to date
 	Remarks     int      // how many lines of Steps are no steps, such as those marked "!"
-	Foreseen    []string // what a simulation says of the steps
-	There       string   // description of an existing deployment; "" for none
+	Rehearsal   []string // what a simulation says of the steps
+	Deployed    string   // description of an existing deployment; "" for none
 	Off         string   // why the steps are unknown
 	// Invalid is the error of Off if the files of an environment are wrong. Its findings have a translation.
 	Invalid error

@@ -12,7 +12,7 @@ import (
 )
 
 // Events returns the history of the instances that still exist.
-func Events(ctx context.Context, f deployment.Folder) ([]calibrate.Event, error) {
+func Events(ctx context.Context, f deployment.Record) ([]calibrate.Event, error) {
 	history, err := deployment.ReadHistory(ctx, f)
 	if err != nil {
 		return nil, err
@@ -33,7 +33,7 @@ func eventsOf(history []store.Record, instances []deployment.Instance) []calibra
 	for _, r := range history {
 		i, there := known[r.Instance]
 		e := calibrate.Event{At: r.At, Path: r.Instance, Component: i.Component, Machine: i.Machine, Operation: r.Operation}
-		var wrong error
+		var err error
 		switch r.Kind {
 		case "created":
 			e.What = calibrate.Created
@@ -43,11 +43,11 @@ func eventsOf(history []store.Record, instances []deployment.Instance) []calibra
 			var from, to error
 			e.From, from = lifecycle.ParseState(r.From)
 			e.To, to = lifecycle.ParseState(r.To)
-			wrong = errors.Join(from, to)
+			err = errors.Join(from, to)
 		default:
 			continue
 		}
-		if there && wrong == nil {
+		if there && err == nil {
 			events = append(events, e)
 		}
 	}

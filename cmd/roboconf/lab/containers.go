@@ -15,11 +15,11 @@ import (
 
 // containers are the machines of a deployment that an engine of this host runs.
 type containers struct {
-	folder deployment.Folder
+	folder deployment.Record
 	engine *docker.Handler
 }
 
-func newContainers(f deployment.Folder) containers {
+func newContainers(f deployment.Record) containers {
 	return containers{f, docker.NewHandler(f.Engines(), nil)}
 }
 

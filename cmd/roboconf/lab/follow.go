@@ -133,7 +133,7 @@ func (r *Run) followState(ctx context.Context, first chan struct{}) {
 		return
 	}
 	why := "it was taken down from another terminal"
-	if removed, _ := deployment.Gone(ctx, r.folder); !removed {
+	if removed, _ := deployment.WaitExit(ctx, r.folder); !removed {
 		why = "its manager ended; F5 connects again"
 		if r.folder.Environment != "" {
 			why = "its manager ended; ^K 3 connects again"

@@ -16,11 +16,11 @@ type infrastructure interface {
 	look(ctx context.Context, statuses []manager.Status) map[string]live.Machine
 }
 
-func infrastructureOf(f deployment.Folder) infrastructure {
-	if f.Record.Machines == deployment.Containers {
+func infrastructureOf(f deployment.Record) infrastructure {
+	if f.Machines == deployment.Containers {
 		return newContainers(f)
 	}
-	if f.Record.Machines == deployment.Hosts {
+	if f.Machines == deployment.Hosts {
 		return hosts{}
 	}
 	return processes{folder: f}

@@ -26,7 +26,7 @@ import (
 // Run is a deployment that the terminal shows. Another process may manage it: the run has a copy of its state, so no method of the terminal's event
 // loop waits for that process. View, Compare, Propose, Accept, Do, Break belong to the event loop.
 type Run struct {
-	folder   deployment.Folder
+	folder   deployment.Record
 	release  func() error // ends what Manager started in this process
 	machines infrastructure
 	shell    []string
@@ -61,7 +61,7 @@ type Run struct {
 var _ live.Lab = (*Run)(nil)
 
 // Manager makes sure that a process manages a deployment. leave ends what it started in this process.
-type Manager func(ctx context.Context, tell func(string)) (f deployment.Folder, leave func() error, err error)
+type Manager func(ctx context.Context, progress func(string)) (f deployment.Record, leave func() error, err error)
 
 // Environment is what a run in an environment has in addition. The last three are for managers on another host.
 type Environment struct {
@@ -69,11 +69,11 @@ type Environment struct {
 	Exports func() map[string]string                                // reads the values that it gives to variables
 	Preview func(context.Context) (Pending, error)                  // makes a plan, and changes nothing
 	// Restart opens the deployment again, after its manager got this program and the targets of the files.
-	Restart func(ctx context.Context, tell func(string)) (live.Lab, error)
+	Restart func(ctx context.Context, progress func(string)) (live.Lab, error)
 
-	Name  string                                             // of the deployment, for other commands
-	Files func(ctx context.Context, tell func(string)) error // gives the manager the files
-	Down  func(ctx context.Context, tell func(string)) error // removes the deployment
+	Name  string                                                 // of the deployment, for other commands
+	Files func(ctx context.Context, progress func(string)) error // gives the manager the files
+	Down  func(ctx context.Context, progress func(string)) error // removes the deployment
 }
 
 // In says that the run is in an environment. It is called right after Open.
@@ -81,15 +81,15 @@ func (r *Run) In(e Environment) { r.in = e }
 
 // Open connects to the deployment of an application. It changes nothing of the application. shell is the program of roboconf shell, with its first
 // arguments.
-func Open(ctx context.Context, manage Manager, tell func(string), shell ...string) (*Run, error) {
+func Open(ctx context.Context, manage Manager, progress func(string), shell ...string) (*Run, error) {
 	r := &Run{
 		shell: shell, began: time.Now(), news: make(chan struct{}, 1), requests: make(chan func(context.Context) error, 256), reasons: map[string]string{},
 		copied: make(chan struct{}, 1),
 	}
 	f, leave, err := manage(ctx, func(text string) {
 		r.report(text)
-		if tell != nil {
-			tell(text)
+		if progress != nil {
+			progress(text)
 		}
 	})
 	if err != nil {
@@ -157,7 +157,7 @@ func (r *Run) pace(statuses []manager.Status) string {
 	switch {
 	case creating && r.progress != "":
 		return r.progress
-	case r.folder.Recipes == deployment.Pretend:
+	case r.folder.Recipes == deployment.Simulated:
 		return "pretended"
 	}
 	return ""

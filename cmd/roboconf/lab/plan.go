@@ -50,7 +50,7 @@ func (r *Run) Propose(*model.Application) func(context.Context) (live.Plan, erro
 		}
 		plan, err := r.planOf(p, false)
 		if err == nil && !p.Empty {
-			plan.Foreseen = r.in.Foresee(ctx, r.current())
+			plan.Rehearsal = r.in.Foresee(ctx, r.current())
 		}
 		return plan, err
 	}
@@ -82,11 +82,11 @@ func (r *Run) planOf(p Pending, back bool) (live.Plan, error) {
 		return live.Plan{}, nil
 	}
 	if p.restarts() {
-		plan.Restart = func(ctx context.Context, tell func(string)) (live.Lab, error) {
+		plan.Restart = func(ctx context.Context, progress func(string)) (live.Lab, error) {
 			if err := r.checkCurrent(ctx, p); err != nil {
 				return nil, err
 			}
-			return r.in.Restart(ctx, tell)
+			return r.in.Restart(ctx, progress)
 		}
 	}
 	if r.in.Files != nil { // the manager knows what it allows
@@ -108,14 +108,14 @@ func (r *Run) checkCurrent(ctx context.Context, shown Pending) error {
 
 // Accept applies the plan of Propose. If it would be another one now, nothing is changed.
 func (r *Run) Accept(accepted live.Plan) live.Work {
-	return func(ctx context.Context, tell func(string)) (err error) {
+	return func(ctx context.Context, progress func(string)) (err error) {
 		p := accepted.Own.(Pending)
 		switch {
 		case p.restarts(): // the manager got everything then
-			err = deployment.AwaitAgents(ctx, r.folder, tell)
+			err = deployment.AwaitAgents(ctx, r.folder, progress)
 		case r.in.Files != nil && !accepted.Back:
 			if err = r.checkCurrent(ctx, p); err == nil {
-				err = r.in.Files(ctx, tell)
+				err = r.in.Files(ctx, progress)
 			}
 		}
 		if err == nil && accepted.Untrusted {
@@ -124,8 +124,8 @@ func (r *Run) Accept(accepted live.Plan) live.Work {
 		if err != nil {
 			return err
 		}
-		tell("doing " + accepted.Steps[0])
-		err = deployment.Update(ctx, r.folder, updateQuery(accepted.Back, p.Digest), func(deployment.Summary) {}, tell)
+		progress("doing " + accepted.Steps[0])
+		err = deployment.Update(ctx, r.folder, updateQuery(accepted.Back, p.Digest), func(deployment.Summary) {}, progress)
 		if errors.Is(err, deployment.ErrOtherPlan) && p.restarts() { // the restart was a change
 			return errors.New("the files or the deployment changed after the plan was shown; look at the new plan")
 		} else if errors.Is(err, deployment.ErrOtherPlan) {

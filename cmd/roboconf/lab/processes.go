@@ -20,17 +20,17 @@ import (
 )
 
 // processes are the machines of a deployment that are processes of this host, each in a folder of its own.
-type processes struct{ folder deployment.Folder }
+type processes struct{ folder deployment.Record }
 
 func (p processes) spec(s manager.Status) target.Spec {
 	return target.Spec{
 		Key:        target.Key{Domain: p.folder.Domain, App: p.folder.Name, Scope: s.Path, Gen: s.Gen},
-		Properties: map[string]string{"dir": p.folder.Machines()},
+		Properties: map[string]string{"dir": p.folder.MachinesDir()},
 	}
 }
 
 func (p processes) dir(s manager.Status) string {
-	return local.New(local.Options{Root: p.folder.Machines()}).Dir(p.spec(s))
+	return local.New(local.Options{Root: p.folder.MachinesDir()}).Dir(p.spec(s))
 }
 
 // listened is how much of an old log is still of interest.
@@ -40,7 +40,7 @@ const listened = 64 << 10
 func (p processes) follow(ctx context.Context, s manager.Status, print func(...live.Line)) {
 	tick := time.NewTicker(readEvery)
 	defer tick.Stop()
-	e := ear{file: filepath.Join(p.dir(s), "agent.log"), at: -1}
+	e := tail{file: filepath.Join(p.dir(s), "agent.log"), at: -1}
 	for {
 		var lines []live.Line
 		for _, text := range e.heard() {
@@ -57,15 +57,15 @@ func (p processes) follow(ctx context.Context, s manager.Status, print func(...l
 	}
 }
 
-// ear reads a file as it grows.
-type ear struct {
+// tail reads a file as it grows.
+type tail struct {
 	file string
 	at   int64  // -1 before the first time
 	rest []byte // a line without its end
 }
 
 // heard gives the lines that are new.
-func (e *ear) heard() []string {
+func (e *tail) heard() []string {
 	info, err := os.Stat(e.file)
 	if err != nil || info.Size() == e.at {
 		return nil // it has not begun, is gone, or is silent

@@ -41,8 +41,8 @@ type Piece struct {
 	reached chan struct{} // for Sync, which has no text: closed when it is reached
 }
 
-// Book is the file. Add may be called from any goroutine and never waits for the disk.
-type Book struct {
+// Log is the file. Add may be called from any goroutine and never waits for the disk.
+type Log struct {
 	file   string
 	most   int64
 	pieces chan Piece
@@ -62,8 +62,8 @@ const (
 )
 
 // Open opens the file for writing. most limits its size in bytes; 16 MiB when zero.
-func Open(file string, most int64) (*Book, error) {
-	b := &Book{
+func Open(file string, most int64) (*Log, error) {
+	b := &Log{
 		file: file, most: cmp.Or(most, defaultMost), pieces: make(chan Piece, waiting), done: make(chan struct{}),
 		followers: map[chan Line]struct{}{},
 	}
@@ -76,7 +76,7 @@ func Open(file string, most int64) (*Book, error) {
 	return b, nil
 }
 
-func (b *Book) append() (*os.File, error) {
+func (b *Log) append() (*os.File, error) {
 	f, err := os.OpenFile(b.file, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
 	if err != nil {
 		return nil, fmt.Errorf("open the log of recipes: %w", err)
@@ -85,7 +85,7 @@ func (b *Book) append() (*os.File, error) {
 }
 
 // Add stores a piece, unless too many are waiting for the disk.
-func (b *Book) Add(p Piece) {
+func (b *Log) Add(p Piece) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.closed {
@@ -101,7 +101,7 @@ func (b *Book) Add(p Piece) {
 }
 
 // Sync waits until all added pieces are in the file.
-func (b *Book) Sync() {
+func (b *Log) Sync() {
 	reached := make(chan struct{})
 	b.mu.Lock()
 	if b.closed {
@@ -118,7 +118,7 @@ func (b *Book) Sync() {
 }
 
 // write stores pieces until Close.
-func (b *Book) write(f *os.File) {
+func (b *Log) write(f *os.File) {
 	defer close(b.done)
 	var size int64
 	if info, err := f.Stat(); err == nil {
@@ -172,7 +172,7 @@ func split(l Line) []Line {
 }
 
 // turn starts a new file.
-func (b *Book) turn(f *os.File) (*os.File, int64) {
+func (b *Log) turn(f *os.File) (*os.File, int64) {
 	_ = f.Close()
 	_ = os.Rename(b.file, b.file+".old") // if that fails, the file grows
 	next, err := b.append()
@@ -182,7 +182,7 @@ func (b *Book) turn(f *os.File) (*os.File, int64) {
 	return next, 0
 }
 
-func (b *Book) tell(l Line) {
+func (b *Log) tell(l Line) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for to := range b.followers {
@@ -196,7 +196,7 @@ func (b *Book) tell(l Line) {
 }
 
 // Follow returns the lines from now on. The channel is closed with the book, or if its reader is too slow. stop ends it.
-func (b *Book) Follow() (lines <-chan Line, stop func()) {
+func (b *Log) Follow() (lines <-chan Line, stop func()) {
 	to := make(chan Line, waiting)
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -216,7 +216,7 @@ func (b *Book) Follow() (lines <-chan Line, stop func()) {
 }
 
 // Close writes the waiting pieces.
-func (b *Book) Close() {
+func (b *Log) Close() {
 	b.mu.Lock()
 	if b.closed {
 		b.mu.Unlock()

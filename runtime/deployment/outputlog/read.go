@@ -91,11 +91,11 @@ func lastSeq(file string) uint64 {
 }
 
 // Newest returns the Seq of the newest line; 0 if there is none.
-func (b *Book) Newest() uint64 { return b.last.Load() }
+func (b *Log) Newest() uint64 { return b.last.Load() }
 
 // Stream passes the lines after a cursor to take, then the new ones until ctx ends or the book is closed. take may pause
 // for any time: what the book has dropped by then is counted in Line.Skipped.
-func (b *Book) Stream(ctx context.Context, c Cursor, take func(Line) error) error {
+func (b *Log) Stream(ctx context.Context, c Cursor, take func(Line) error) error {
 	for ctx.Err() == nil {
 		b.mu.Lock()
 		closed := b.closed
@@ -112,7 +112,7 @@ func (b *Book) Stream(ctx context.Context, c Cursor, take func(Line) error) erro
 }
 
 // streamWhileFast is Stream until the reader falls too far behind.
-func (b *Book) streamWhileFast(ctx context.Context, c *Cursor, take func(Line) error) (err error) {
+func (b *Log) streamWhileFast(ctx context.Context, c *Cursor, take func(Line) error) (err error) {
 	lines, stop := b.Follow()
 	defer stop()
 	defer context.AfterFunc(ctx, stop)()

@@ -199,8 +199,8 @@ type State struct {
 	Programs []string
 }
 
-// Look returns what the host has. It makes the key of the manager.
-func (c *Connection) Look(ctx context.Context, application string) (State, error) {
+// Inspect returns what the host has. It makes the key of the manager.
+func (c *Connection) Inspect(ctx context.Context, application string) (State, error) {
 	said, err := c.call(ctx, nil, "look", application)
 	return State{
 		System: said["system"], Root: said["root"], Key: said["key"], Hosts: said["hosts"],
@@ -208,8 +208,8 @@ func (c *Connection) Look(ctx context.Context, application string) (State, error
 	}, err
 }
 
-// Know tells the manager of an application the keys of hosts, as lines of a known_hosts file.
-func (c *Connection) Know(ctx context.Context, application, hosts string) error {
+// SetKnownHosts tells the manager of an application the keys of hosts, as lines of a known_hosts file.
+func (c *Connection) SetKnownHosts(ctx context.Context, application, hosts string) error {
 	_, err := c.call(ctx, strings.NewReader(hosts), "know", application)
 	return err
 }
@@ -237,8 +237,8 @@ func (c *Connection) Files(ctx context.Context, application, dir string) error {
 	return c.send(ctx, func(w *tar.Writer) error { return w.AddFS(os.DirFS(dir)) }, "files", application)
 }
 
-// Forget removes everything of an application; with the last one everything of this package.
-func (c *Connection) Forget(ctx context.Context, application string) error {
+// Uninstall removes everything of an application; with the last one everything of this package.
+func (c *Connection) Uninstall(ctx context.Context, application string) error {
 	_, err := c.call(ctx, nil, "forget", application)
 	return err
 }

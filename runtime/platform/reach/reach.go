@@ -24,7 +24,7 @@ type Link struct{ From, To string }
 // Answer says how machines reach each other, for users.
 type Answer struct {
 	Ways     []string // how they do
-	Barriers []string // what cannot work, with what helps
+	Blockers []string // what cannot work, with what helps
 }
 
 const (
@@ -56,9 +56,9 @@ func Check(machines []Machine, links []Link, manager string) Answer {
 		case to.Public:
 			say(&a.Ways, fmt.Sprintf("%s reaches %s by public addresses", from.Name, to.Name))
 		case to.Inner:
-			say(&a.Barriers, fmt.Sprintf("%s imports from %s, whose address is private to %s: %s", l.From, l.To, to.Name, cureInner))
+			say(&a.Blockers, fmt.Sprintf("%s imports from %s, whose address is private to %s: %s", l.From, l.To, to.Name, cureInner))
 		case to.Closed || from.Far:
-			say(&a.Barriers, fmt.Sprintf("%s imports from %s, whose address is private to %s: %s", l.From, l.To, to.Name, cure))
+			say(&a.Blockers, fmt.Sprintf("%s imports from %s, whose address is private to %s: %s", l.From, l.To, to.Name, cure))
 		default:
 			say(&a.Ways, fmt.Sprintf("%s reaches %s by private addresses, if your network connects them", from.Name, to.Name))
 		}
@@ -76,12 +76,12 @@ func (a *Answer) broker(machines []Machine, manager string) {
 		if !slices.Contains(names, m.Network.Name) {
 			names = append(names, m.Network.Name)
 			if m.Network.Far && isPrivate(manager) {
-				a.Barriers = append(a.Barriers, fmt.Sprintf(
+				a.Blockers = append(a.Blockers, fmt.Sprintf(
 					"%s cannot reach its manager at %s, a private address: set manager.address to a public one, or use a manager on a host that the machines reach", m.Network.Name, manager))
 			}
 		}
 	}
-	if len(names) > 0 && a.Barriers == nil {
+	if len(names) > 0 && a.Blockers == nil {
 		a.Ways = append(a.Ways, fmt.Sprintf("%s: manager and broker are reached at %s", strings.Join(names, ", "), manager))
 	}
 }

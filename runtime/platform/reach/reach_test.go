@@ -35,7 +35,7 @@ func TestCheck(t *testing.T) {
 		{"a VPN", joined, joinedTo, "", ""},
 	} {
 		a := Check([]Machine{{"/a", tt.from}, {"/b", tt.to}}, []Link{{"/a", "/b"}, {"/a", "/b"}, {"/a", "/a"}, {"/a", "/unknown"}}, "")
-		for _, got := range [][2]string{{strings.Join(a.Ways, "|"), tt.ways}, {strings.Join(a.Barriers, "|"), tt.barrier}} {
+		for _, got := range [][2]string{{strings.Join(a.Ways, "|"), tt.ways}, {strings.Join(a.Blockers, "|"), tt.barrier}} {
 			if !strings.Contains(got[0], got[1]) || (got[0] == "") != (got[1] == "") || strings.Contains(got[0], "|") {
 				t.Errorf("%s: %q, want %q", tt.name, got[0], got[1])
 			}
@@ -50,16 +50,16 @@ func TestManager(t *testing.T) {
 		"203.0.113.7:28568":         {Ways: []string{"Amazon eu-west-1, containers: manager and broker are reached at 203.0.113.7:28568"}},
 		"":                          {},
 	} {
-		if a := Check(machines, nil, manager); !slices.Equal(a.Ways, want.Ways) || a.Barriers != nil {
+		if a := Check(machines, nil, manager); !slices.Equal(a.Ways, want.Ways) || a.Blockers != nil {
 			t.Errorf("%s: %+v", manager, a)
 		}
 	}
 	for _, manager := range []string{"192.168.1.5:28568", "127.0.0.1:28568", "[fe80::1]:28568"} {
-		if a := Check(machines, nil, manager); len(a.Barriers) != 1 || a.Ways != nil {
+		if a := Check(machines, nil, manager); len(a.Blockers) != 1 || a.Ways != nil {
 			t.Errorf("%s: %+v", manager, a)
 		}
 	}
-	if a := Check([]Machine{{"/c", laptop}}, nil, "192.168.1.5:28568"); a.Barriers != nil {
+	if a := Check([]Machine{{"/c", laptop}}, nil, "192.168.1.5:28568"); a.Blockers != nil {
 		t.Errorf("containers reach this host: %+v", a)
 	}
 }

@@ -121,8 +121,8 @@ func reap(pid int, started string, grace time.Duration) bool {
 }
 
 // gone waits until all processes of a group have ended, up to a time limit.
-func gone(group int, patience time.Duration) bool {
-	until := time.Now().Add(patience)
+func gone(group int, timeout time.Duration) bool {
+	until := time.Now().Add(timeout)
 	for pause := time.Millisecond; alive(group); pause = min(2*pause, 100*time.Millisecond) {
 		if time.Now().After(until) {
 			return false

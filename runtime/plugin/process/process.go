@@ -161,15 +161,15 @@ func (r *running) end(grace time.Duration) error {
 	terminate(group)
 	var err error
 	waited := false
-	patience := time.NewTimer(grace)
-	defer patience.Stop()
+	timeout := time.NewTimer(grace)
+	defer timeout.Stop()
 	for pause := time.Millisecond; !waited || alive(group); pause = min(2*pause, 100*time.Millisecond) {
 		look := time.NewTimer(pause)
 		select {
 		case err = <-r.waited:
 			waited, r.waited = true, nil
 		case <-look.C:
-		case <-patience.C:
+		case <-timeout.C:
 			look.Stop()
 			return r.kill(group, waited, err)
 		}
@@ -180,8 +180,8 @@ func (r *running) end(grace time.Duration) error {
 
 // kill kills all processes of a group. If some remain after five seconds, it returns errStays.
 func (r *running) kill(group int, waited bool, err error) error {
-	patience := time.NewTimer(5 * time.Second)
-	defer patience.Stop()
+	timeout := time.NewTimer(5 * time.Second)
+	defer timeout.Stop()
 	for pause := time.Millisecond; ; pause = min(2*pause, 100*time.Millisecond) {
 		kill(group) // repeated, because a process may have forked just before
 		look := time.NewTimer(pause)
@@ -189,7 +189,7 @@ func (r *running) kill(group int, waited bool, err error) error {
 		case err = <-r.waited:
 			waited, r.waited = true, nil
 		case <-look.C:
-		case <-patience.C:
+		case <-timeout.C:
 			look.Stop()
 			return errStays
 		}

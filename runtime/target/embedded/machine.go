@@ -55,14 +55,14 @@ func (h *Handler) create(ctx context.Context, spec target.Spec) (target.Machine,
 // Hosts that do not answer are left out while another one answers. They cannot run the agent of this machine, because it
 // is only started when the id is known (target.Options.Created). A lease without an agent expires.
 func (s settings) find(answers []found, key target.Key) (host, state, error) {
-	var wrong, silent error
+	var err, silent error
 	answered := false
 	for i, f := range answers {
 		switch {
 		case f.silent():
 			silent = errors.Join(silent, f.err)
 		case f.err != nil:
-			wrong = errors.Join(wrong, f.err)
+			err = errors.Join(err, f.err)
 		case f.state.leased && f.state.Key == key:
 			return s.hosts[i], f.state, nil
 		default:
@@ -70,9 +70,9 @@ func (s settings) find(answers []found, key target.Key) (host, state, error) {
 		}
 	}
 	if !answered {
-		wrong = errors.Join(wrong, silent)
+		err = errors.Join(err, silent)
 	}
-	return host{}, state{}, wrong
+	return host{}, state{}, err
 }
 
 // candidates returns the hosts that may serve a new machine: the one that it has leased already, then free ones, then

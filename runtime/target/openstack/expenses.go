@@ -21,10 +21,10 @@ import (
 )
 
 var (
-	_ target.Priced   = (*Handler)(nil)
-	_ target.Limited  = (*Handler)(nil)
-	_ target.Cleaner  = (*Handler)(nil)
-	_ target.Comparer = (*Handler)(nil)
+	_ target.Priced        = (*Handler)(nil)
+	_ target.QuotaReporter = (*Handler)(nil)
+	_ target.Cleaner       = (*Handler)(nil)
+	_ target.Comparer      = (*Handler)(nil)
 
 	_ target.VolumeKeeper = (*Handler)(nil)
 )

@@ -8,8 +8,8 @@ import (
 )
 
 var (
-	_ target.Limited  = (*Handler)(nil)
-	_ target.Comparer = (*Handler)(nil)
+	_ target.QuotaReporter = (*Handler)(nil)
+	_ target.Comparer      = (*Handler)(nil)
 )
 
 // The hardware of a virtual machine.

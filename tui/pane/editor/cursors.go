@@ -43,10 +43,10 @@ func (p *Pane) several() bool { return p.tab() != nil && len(p.tab().buf.Cursors
 
 // cursors changes the cursors, and shows the returned message unless it is "".
 func (p *Pane) cursors(do func(*text.Buffer) string) []pane.Intent {
-	tell := ""
-	intents := p.act(func(t *tab) { tell = do(t.buf) })
-	if tell != "" {
-		intents = append(intents, pane.Tell{Text: tell})
+	progress := ""
+	intents := p.act(func(t *tab) { progress = do(t.buf) })
+	if progress != "" {
+		intents = append(intents, pane.Tell{Text: progress})
 	}
 	return intents
 }

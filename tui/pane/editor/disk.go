@@ -49,7 +49,7 @@ func (p *Pane) disk(c workspace.Change) []pane.Intent {
 }
 
 // settle sets the text after a change on disk.
-func (p *Pane) settle(t *tab, c workspace.Change, now, tell string) []pane.Intent {
+func (p *Pane) settle(t *tab, c workspace.Change, now, progress string) []pane.Intent {
 	t.theirs = nil
 	p.choose = false
 	t.buf.Become(now)
@@ -58,7 +58,7 @@ func (p *Pane) settle(t *tab, c workspace.Change, now, tell string) []pane.Inten
 	return []pane.Intent{
 		pane.Edited{File: t.file, Text: t.buf.String()},
 		pane.Rebased{File: t.file, Base: c.Text, Gone: c.Removed},
-		pane.Tell{Text: tell},
+		pane.Tell{Text: progress},
 	}
 }
 

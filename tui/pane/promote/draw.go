@@ -46,9 +46,9 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	}
 	upper := min(p.drawPlaces(g.Sub(cell.Rect{W: w, H: h}), f, true), max(h-4, h/2))
 	g.Fill(cell.Rect{Y: upper, W: w, H: h - upper}, " ", t.Style(theme.Text))
-	if at, _ := p.place(); at.Foreseen != nil {
+	if at, _ := p.place(); at.Rehearsal != nil {
 		p.below = []string{t.Say("Simulated before:")}
-		for _, line := range at.Foreseen {
+		for _, line := range at.Rehearsal {
 			p.below = append(p.below, cell.Wrap(t.Say(line), w-4)...)
 		}
 	}
@@ -88,8 +88,8 @@ func (p *Pane) drawPlaces(g *cell.Grid, f pane.Frame, brief bool) int {
 	if at.Off != "" && !p.explains(at) {
 		y = paragraph(g, t, 3, y, at.Off, theme.Severe)
 	}
-	if at.There != "" {
-		y = paragraph(g, t, 1, y, "Already deployed: "+at.There, theme.Text)
+	if at.Deployed != "" {
+		y = paragraph(g, t, 1, y, "Already deployed: "+at.Deployed, theme.Text)
 	}
 	if p.atOpen() && p.silent() {
 		y = paragraph(g, t, 1, y, "Its manager does not answer, so the states are not known.", theme.Warning)
@@ -100,10 +100,10 @@ func (p *Pane) drawPlaces(g *cell.Grid, f pane.Frame, brief bool) int {
 	if p.unsaved {
 		y = paragraph(g, t, 1, y, "Unsaved text is not in the plan.", theme.Warning)
 	}
-	if at.Foreseen != nil && !brief {
+	if at.Rehearsal != nil && !brief {
 		g.Put(1, y+1, t.Say("Simulated before:"), t.Style(theme.Strong))
 		y += 2
-		for _, line := range at.Foreseen {
+		for _, line := range at.Rehearsal {
 			y = paragraph(g, t, 3, y, line, theme.Text)
 		}
 	}
@@ -147,9 +147,9 @@ func drawNeeds(g *cell.Grid, t *theme.Theme, y int, title string, needs []live.R
 	y++
 	for _, n := range needs {
 		x := sign(g, t, 1, y, n.Fine())
-		y = paragraph(g, t, x, y, t.Say(n.Name)+t.Colon()+t.Say(pane.First(n.Lacks, n.Found)), theme.Text)
+		y = paragraph(g, t, x, y, t.Say(n.Name)+t.Colon()+t.Say(pane.First(n.Problem, n.Found)), theme.Text)
 		if !n.Fine() {
-			y = paragraph(g, t, x, y, n.Cure, theme.Link)
+			y = paragraph(g, t, x, y, n.Fix, theme.Link)
 		}
 	}
 	return y

@@ -250,7 +250,7 @@ func (p *Pane) Actions() []pane.Action {
 }
 
 // mayExist reports whether a destination has a deployment, or may have one.
-func mayExist(d live.Destination) bool { return d.There != "" || d.Unknown != "" }
+func mayExist(d live.Destination) bool { return d.Deployed != "" || d.Unknown != "" }
 
 // refused reports whether the plan of a destination only says what cannot be done.
 func refused(d live.Destination) bool { return len(d.Steps) > 0 && d.Remarks == len(d.Steps) }

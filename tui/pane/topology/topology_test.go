@@ -263,7 +263,7 @@ func TestRequestsInARun(t *testing.T) {
 	d := drive(t, 80, 24)
 	d.send(pane.Selected{Instance: "/app1/tomcat"})
 	d.keys("s")
-	if tell, ok := d.out[0].(pane.Tell); !ok || !strings.Contains(tell.Text, "F5") {
+	if progress, ok := d.out[0].(pane.Tell); !ok || !strings.Contains(progress.Text, "F5") {
 		t.Errorf("without a run: %#v", d.out)
 	}
 	d.send(pane.Running{View: run(d.p.app)})
@@ -279,7 +279,7 @@ func TestRequestsInARun(t *testing.T) {
 	}
 	d.send(pane.Selected{Instance: "/back/mysql"})
 	d.keys("s")
-	if tell, ok := d.out[0].(pane.Tell); !ok || !strings.Contains(tell.Text, "it is started") {
+	if progress, ok := d.out[0].(pane.Tell); !ok || !strings.Contains(progress.Text, "it is started") {
 		t.Errorf("start of a started one: %#v", d.out)
 	}
 }
