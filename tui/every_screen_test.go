@@ -17,6 +17,7 @@ import (
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/source"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/samples"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/tui/live"
@@ -148,17 +149,17 @@ func (c *crawler) config(dir string) Config {
 	}
 	folder := func() (string, error) { return dir, nil }
 	exercises := course.Desk{Root: filepath.Join(filepath.Dir(dir), "exercises")}
-	engine := live.Requirement{Name: "container engine", Problem: "no such file or directory", Fix: "fix DOCKER_HOST"}
+	engine := api.Requirement{Name: "container engine", Problem: "no such file or directory", Fix: "fix DOCKER_HOST"}
 	cfg := Config{
 		Workspace: ws, Group: group, Language: c.lang, Version: "v1.0.0",
 		Getenv: func(name string) string { return map[string]string{"TERM": "xterm", "LANG": "C.UTF-8"}[name] },
 		Course: &Course{Course: c.course, Open: exercises.Open, Reset: exercises.Reset, Back: exercises.Back},
 		Tour:   &Tour{Open: folder, Take: func() error { return nil }},
-		Health: func(context.Context) []live.Requirement { return []live.Requirement{engine} },
+		Health: func(context.Context) []api.Requirement { return []api.Requirement{engine} },
 		Preflight: func(context.Context, string) (live.Preflight, error) {
 			return live.Preflight{Destinations: []live.Destination{
 				{Lab: "bench", Title: "Containers of this host", Steps: []string{"+ create machine /back (VM)"}},
-				{Lab: "bench", Title: "Containers of this host", Needs: []live.Requirement{engine}},
+				{Lab: "bench", Title: "Containers of this host", Needs: []api.Requirement{engine}},
 				{Lab: "staging", Title: "staging", Environment: "staging", Deployed: "it is open"},
 			}}, nil
 		},

@@ -3,7 +3,7 @@ package tui
 import (
 	"context"
 
-	"github.com/roboconf/workbench/tui/live"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/tui/overlay"
 	"github.com/roboconf/workbench/tui/pane"
 )
@@ -19,7 +19,7 @@ func (jb *jobs) healthOff() string {
 // examine checks the requirements of the workbench on this host, outside of the loop, and shows the results with
 // solutions.
 func (jb *jobs) examine() {
-	var needs []live.Requirement
+	var needs []api.Requirement
 	jb.work("looking at this host", func(ctx context.Context, _ func(string)) error {
 		needs = jb.cfg.Health(ctx)
 		return ctx.Err()
@@ -29,7 +29,7 @@ func (jb *jobs) examine() {
 	})
 }
 
-func (jb *jobs) healthLines(needs []live.Requirement) []overlay.Line {
+func (jb *jobs) healthLines(needs []api.Requirement) []overlay.Line {
 	g := jb.look.Glyphs()
 	var lines []overlay.Line
 	for _, n := range needs {

@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/tui"
-	"github.com/roboconf/workbench/tui/live"
 )
 
 // Missing requirements of the host are shown in the language of the user.
@@ -14,8 +14,8 @@ func TestHealthInTheTerminal(t *testing.T) {
 	var m *tui.Model
 	d := drive(t, 80, 24, tui.Config{
 		Workspace: sit(t, "hello", 80, 24).ws, Getenv: getenv(), Language: diag.French,
-		Health: func(context.Context) []live.Requirement {
-			return []live.Requirement{{Name: "disk", Problem: "5 MiB free in /home", Fix: "set XDG_STATE_HOME to a writable folder"}, {Name: "broker", Found: "the built-in broker works"}}
+		Health: func(context.Context) []api.Requirement {
+			return []api.Requirement{{Name: "disk", Problem: "5 MiB free in /home", Fix: "set XDG_STATE_HOME to a writable folder"}, {Name: "broker", Found: "the built-in broker works"}}
 		},
 	}, &m)
 	d.Keys("ctrl+p")

@@ -9,6 +9,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"github.com/roboconf/workbench/model/properties"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/pane/promote"
@@ -144,8 +145,8 @@ func (rs *runs) showOpenPlan(p live.Plan, err error) {
 
 // destination returns an open lab as a destination.
 func (l Lab) destination() live.Destination {
-	open := live.Requirement{Name: cmp.Or(l.Environment, "lab"), Found: "it is open"}
-	return live.Destination{Lab: l.Name, Environment: l.Environment, Title: l.Title, Needs: []live.Requirement{open}}
+	open := api.Requirement{Name: cmp.Or(l.Environment, "lab"), Found: "it is open"}
+	return live.Destination{Lab: l.Name, Environment: l.Environment, Title: l.Title, Needs: []api.Requirement{open}}
 }
 
 // lookAgain replaces the displayed plan or progress by a new plan.

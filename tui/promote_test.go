@@ -13,6 +13,7 @@ import (
 	"github.com/roboconf/workbench/internal/golden"
 	"github.com/roboconf/workbench/internal/targetkeys"
 	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/runtime/api"
 	envfile "github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/tui"
@@ -26,16 +27,16 @@ func looks() live.Preflight {
 		what := map[bool]string{true: "create ", false: "add "}[strings.HasPrefix(of, "machine")]
 		steps = append(steps, "+ "+what+of+"  wanted, not there")
 	}
-	engine := live.Requirement{
+	engine := api.Requirement{
 		Name: "container engine", Problem: "no container engine answers: Docker and Podman were tried",
 		Fix: "install and start Docker or Podman, or set DOCKER_HOST; otherwise, machines are processes",
 	}
 	return live.Preflight{
 		Destinations: []live.Destination{
-			{Lab: "bench", Title: "Processes of this host, simulated recipes", Needs: []live.Requirement{{Name: "this host", Found: "nothing else is needed"}}, Steps: steps, Rehearsal: []string{"about 17s; then 4 of 4 instances are started", "safe at 1 of 1 steps if network, agents or manager fail for a minute"}},
-			{Lab: "containers", Title: "Containers of this host", Needs: []live.Requirement{engine}},
+			{Lab: "bench", Title: "Processes of this host, simulated recipes", Needs: []api.Requirement{{Name: "this host", Found: "nothing else is needed"}}, Steps: steps, Rehearsal: []string{"about 17s; then 4 of 4 instances are started", "safe at 1 of 1 steps if network, agents or manager fail for a minute"}},
+			{Lab: "containers", Title: "Containers of this host", Needs: []api.Requirement{engine}},
 		},
-		Targets: []live.Requirement{
+		Targets: []api.Requirement{
 			{Name: "VM lamp-docker", Found: "handler docker"},
 			{Name: "VM cloud", Problem: "the secret cloud.key does not exist", Fix: "run: roboconf secret set cloud.key"},
 		},
@@ -109,7 +110,7 @@ func TestWrongEnvironmentsInFrench(t *testing.T) {
 		Preflight: func(context.Context, string) (live.Preflight, error) {
 			return live.Preflight{Destinations: []live.Destination{
 				{Lab: "recette", Title: "recette", Off: wrong.Error(), Invalid: wrong},
-				{Lab: "new", Needs: []live.Requirement{{Name: "target", Problem: lacks, Fix: "check .roboconf/targets"}}},
+				{Lab: "new", Needs: []api.Requirement{{Name: "target", Problem: lacks, Fix: "check .roboconf/targets"}}},
 			}}, nil
 		},
 	}, &m)

@@ -13,6 +13,7 @@ import (
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/tui/live"
@@ -77,7 +78,7 @@ type Config struct {
 	// Deployments returns where the application of a folder is deployed. It changes nothing. Nil disables this.
 	Deployments func(ctx context.Context, dir string) []Deployment
 	// Health reports the requirements of the workbench on this host. It changes nothing. Nil disables this.
-	Health func(ctx context.Context) []live.Requirement
+	Health func(ctx context.Context) []api.Requirement
 	// WaitForUpdate waits for the next update of a lab; nil for Listen.
 	WaitForUpdate func(live.Lab) tea.Cmd
 	// PrepareLab is called when the user may choose a lab soon; nil for nothing to prepare. It may take a moment.

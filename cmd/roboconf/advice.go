@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/internal/shellword"
-	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/environment/remote"
 )
 
@@ -27,7 +27,7 @@ func selectorOf(dir, environment string) selector {
 	return selector{shellword.File(dir), environment}
 }
 
-func selectorOfStatus(st deployment.Status) selector { return selectorOf(st.Source, st.Environment) }
+func selectorOfStatus(st api.Status) selector { return selectorOf(st.Source, st.Environment) }
 
 // relativeToCurrent shortens the path of a folder that is the current one or below it.
 func relativeToCurrent(dir string) string {

@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment/remote"
 )
@@ -201,7 +202,7 @@ func words(cmd *cobra.Command) []string {
 }
 
 // status asks the host of the manager for the state of the application. It returns deployment.ErrNone if that is not deployed.
-func (r *remoteApplication) status(ctx context.Context) (st deployment.Status, err error) {
+func (r *remoteApplication) status(ctx context.Context) (st api.Status, err error) {
 	text, err := r.Run(ctx, remote.Nothing, "status", "--format=json", r.reference()).Output()
 	switch {
 	case json.Unmarshal(text, &st) == nil: // the exit code says whether everything is started

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/tui/theme"
@@ -87,7 +88,7 @@ func exporters(ctx context.Context, f deployment.Record, prefix string) ([]strin
 // binding is a line of the list.
 type binding struct {
 	Application string `json:"application"`
-	deployment.External
+	api.External
 }
 
 func listBindings(ctx context.Context, s streams, args []string, format string) error {

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 )
 
@@ -32,14 +33,14 @@ func lettersCommand(s streams) *cobra.Command {
 	list := &cobra.Command{
 		Use: "list", Short: "List dead letters, oldest first", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return o.run(cmd.Context(), s, deployment.LetterQuery{Do: "list", Most: o.most})
+			return o.run(cmd.Context(), s, api.LetterRequest{Do: "list", Most: o.most})
 		},
 	}
 	list.Flags().IntVar(&o.most, "most", 100, "maximum number to list")
 	show := &cobra.Command{
 		Use: "show REF...", Short: "Show dead letters and their content", Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return o.run(cmd.Context(), s, deployment.LetterQuery{Do: "show", Names: args})
+			return o.run(cmd.Context(), s, api.LetterRequest{Do: "show", Names: args})
 		},
 	}
 	cmd.AddCommand(list, show, o.changing(s, "replay", "Publish dead letters again to their original destination"), o.changing(s, "purge", "Delete dead letters"))
@@ -55,14 +56,14 @@ func (o *deadLettersOptions) changing(s streams, do, short string) *cobra.Comman
 			if all == (len(args) > 0) {
 				return fmt.Errorf("%s: give the references of dead letters, or --all", do)
 			}
-			return o.run(cmd.Context(), s, deployment.LetterQuery{Do: do, Names: args})
+			return o.run(cmd.Context(), s, api.LetterRequest{Do: do, Names: args})
 		},
 	}
 	cmd.Flags().BoolVar(&all, "all", false, "all dead letters")
 	return cmd
 }
 
-func (o *deadLettersOptions) run(ctx context.Context, s streams, q deployment.LetterQuery) error {
+func (o *deadLettersOptions) run(ctx context.Context, s streams, q api.LetterRequest) error {
 	if o.format != "text" && o.format != "json" {
 		return fmt.Errorf("unknown format %q: use one of text, json", o.format)
 	}
@@ -93,7 +94,7 @@ func (o *deadLettersOptions) run(ctx context.Context, s streams, q deployment.Le
 	return err
 }
 
-func listLetters(s streams, found deployment.Letters) error {
+func listLetters(s streams, found api.Letters) error {
 	if len(found.List) == 0 {
 		s.say("no dead letters")
 		return nil

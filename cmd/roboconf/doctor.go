@@ -10,7 +10,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
-	"github.com/roboconf/workbench/tui/live"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/tui/theme"
 )
 
@@ -27,11 +27,11 @@ func doctorCommand(s streams) *cobra.Command {
 		Example: "  roboconf doctor\n  roboconf doctor --format json\n  roboconf doctor --at staging",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			write, known := map[string]func(streams, []live.Requirement) error{"text": writeHealth, "json": writeHealthJSON}[format]
+			write, known := map[string]func(streams, []api.Requirement) error{"text": writeHealth, "json": writeHealthJSON}[format]
 			if !known {
 				return fmt.Errorf("unknown format %q: use one of text, json", format)
 			}
-			var needs []live.Requirement
+			var needs []api.Requirement
 			if at == "" && len(args) > 0 {
 				return errors.New("name the environment to check: roboconf doctor " + shellword.File(args[0]) + " --at NAME; without a folder, this host is checked")
 			}
@@ -69,7 +69,7 @@ func doctorCommand(s streams) *cobra.Command {
 	return cmd
 }
 
-func lacking(needs []live.Requirement) int {
+func lacking(needs []api.Requirement) int {
 	n := 0
 	for _, need := range needs {
 		if !need.Fine() {
@@ -79,15 +79,15 @@ func lacking(needs []live.Requirement) int {
 	return n
 }
 
-func writeHealthJSON(s streams, needs []live.Requirement) error {
+func writeHealthJSON(s streams, needs []api.Requirement) error {
 	return writeJSON(s.out, struct {
-		Fine   bool               `json:"fine"`
-		Checks []live.Requirement `json:"checks"`
+		Fine   bool              `json:"fine"`
+		Checks []api.Requirement `json:"checks"`
 	}{lacking(needs) == 0, needs}, "")
 }
 
 // writeHealth prints a line for each check, and a solution below each problem.
-func writeHealth(s streams, needs []live.Requirement) error {
+func writeHealth(s streams, needs []api.Requirement) error {
 	lang := language(s)
 	looks := s.styles()
 	for _, n := range needs {

@@ -9,12 +9,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 )
 
 func driftCommand(s streams) *cobra.Command {
 	var format string
-	choices := map[string]*string{deployment.DriftRepair: new(string), deployment.DriftReplace: new(string), deployment.DriftAccept: new(string)}
+	choices := map[string]*string{api.DriftRepair: new(string), api.DriftReplace: new(string), api.DriftAccept: new(string)}
 	cmd := &cobra.Command{
 		Use:   "drift [DIR|NAME]",
 		Short: "List what others changed at the machines of a deployment",
@@ -46,7 +47,7 @@ func driftCommand(s streams) *cobra.Command {
 				}
 			}
 			if format == "json" {
-				err = writeJSON(s.out, append([]deployment.Drift{}, list...), "")
+				err = writeJSON(s.out, append([]api.Drift{}, list...), "")
 			} else {
 				err = writeDrifts(s, list)
 			}
@@ -56,23 +57,23 @@ func driftCommand(s streams) *cobra.Command {
 			return err
 		},
 	}
-	cmd.Flags().StringVar(choices[deployment.DriftRepair], deployment.DriftRepair, "", "repair the machine with this path")
-	cmd.Flags().StringVar(choices[deployment.DriftReplace], deployment.DriftReplace, "", "replace the machine with this path by a new one")
-	cmd.Flags().StringVar(choices[deployment.DriftAccept], deployment.DriftAccept, "", "accept what was changed at the machine with this path")
-	cmd.MarkFlagsMutuallyExclusive(deployment.DriftRepair, deployment.DriftReplace, deployment.DriftAccept)
+	cmd.Flags().StringVar(choices[api.DriftRepair], api.DriftRepair, "", "repair the machine with this path")
+	cmd.Flags().StringVar(choices[api.DriftReplace], api.DriftReplace, "", "replace the machine with this path by a new one")
+	cmd.Flags().StringVar(choices[api.DriftAccept], api.DriftAccept, "", "accept what was changed at the machine with this path")
+	cmd.MarkFlagsMutuallyExclusive(api.DriftRepair, api.DriftReplace, api.DriftAccept)
 	cmd.Flags().StringVar(&format, "format", "text", "text or json")
 	completeWords(cmd, "format", "text", "json")
 	return cmd
 }
 
 // resolveDrifts does something about the differences of one machine. All but accepting them is done once.
-func resolveDrifts(ctx context.Context, f deployment.Record, list []deployment.Drift, choice, path string) error {
+func resolveDrifts(ctx context.Context, f deployment.Record, list []api.Drift, choice, path string) error {
 	done := false
 	for _, d := range list {
-		if d.Path != path || !slices.Contains(d.Choices(), choice) || done && choice != deployment.DriftAccept {
+		if d.Path != path || !slices.Contains(d.Choices(), choice) || done && choice != api.DriftAccept {
 			continue
 		}
-		if err := deployment.ResolveDrift(ctx, f, deployment.DriftQuery{Drift: d, Choice: choice}); err != nil {
+		if err := deployment.ResolveDrift(ctx, f, api.DriftRequest{Drift: d, Choice: choice}); err != nil {
 			return err
 		}
 		done = true
@@ -83,7 +84,7 @@ func resolveDrifts(ctx context.Context, f deployment.Record, list []deployment.D
 	return nil
 }
 
-func writeDrifts(s streams, list []deployment.Drift) error {
+func writeDrifts(s streams, list []api.Drift) error {
 	if len(list) == 0 {
 		s.tell("nothing was changed")
 	}

@@ -6,8 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
-	"github.com/roboconf/workbench/runtime/deployment/faults"
 	"github.com/roboconf/workbench/runtime/fault"
 )
 
@@ -70,7 +70,7 @@ func (o faultOptions) run(cmd *cobra.Command, s streams, words []string) error {
 		return err
 	}
 	if o.format == "json" {
-		return writeJSON(s.out, append([]faults.Active{}, st.Faults...), "")
+		return writeJSON(s.out, append([]api.Fault{}, st.Faults...), "")
 	}
 	if len(st.Faults) == 0 {
 		s.say("%s has no active faults", f.Name)

@@ -15,9 +15,9 @@ import (
 
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/docker/aptconfig"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/broker/rabbit"
 	"github.com/roboconf/workbench/runtime/deployment"
-	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/theme"
 )
 
@@ -55,9 +55,9 @@ func localHost(out any) host {
 }
 
 // health checks everything that the workbench uses. It changes nothing.
-func health(ctx context.Context, h host) []live.Requirement {
+func health(ctx context.Context, h host) []api.Requirement {
 	e, err := h.engine(ctx)
-	needs := []live.Requirement{h.terminal(), engineNeed(e, err), h.broker(ctx), h.packages(ctx, e, err == nil), h.disk(), h.agent(ctx)}
+	needs := []api.Requirement{h.terminal(), engineNeed(e, err), h.broker(ctx), h.packages(ctx, e, err == nil), h.disk(), h.agent(ctx)}
 	if err == nil {
 		_ = e.Close() // it was only queried
 	}
@@ -65,8 +65,8 @@ func health(ctx context.Context, h host) []live.Requirement {
 }
 
 // engineNeed checks whether a container engine answers.
-func engineNeed(e engine, err error) live.Requirement {
-	n := live.Requirement{Name: "container engine"}
+func engineNeed(e engine, err error) api.Requirement {
+	n := api.Requirement{Name: "container engine"}
 	switch {
 	case errors.Is(err, docker.ErrPermission):
 		n.Problem, n.Fix = err.Error(), "add yourself to the group of the socket, then log in again"
@@ -79,8 +79,8 @@ func engineNeed(e engine, err error) live.Requirement {
 }
 
 // terminal checks the size and the character set of the terminal.
-func (h host) terminal() live.Requirement {
-	n := live.Requirement{Name: "terminal"}
+func (h host) terminal() api.Requirement {
+	n := api.Requirement{Name: "terminal"}
 	w, height, is := h.size()
 	switch {
 	case !is:
@@ -96,8 +96,8 @@ func (h host) terminal() live.Requirement {
 }
 
 // broker checks whether the built-in broker can listen, and whether RabbitMQ is installed.
-func (h host) broker(ctx context.Context) live.Requirement {
-	n := live.Requirement{Name: "broker", Found: "the built-in broker works"}
+func (h host) broker(ctx context.Context) api.Requirement {
+	n := api.Requirement{Name: "broker", Found: "the built-in broker works"}
 	l, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {
 		n.Found, n.Problem, n.Fix = "", "the built-in broker cannot listen: "+err.Error(), "allow programs to listen on 127.0.0.1, or use another broker: roboconf up --broker"
@@ -111,8 +111,8 @@ func (h host) broker(ctx context.Context) live.Requirement {
 }
 
 // packages checks the sources of packages for containers: the base image, or the mirrors of this host.
-func (h host) packages(ctx context.Context, e engine, answers bool) live.Requirement {
-	n := live.Requirement{Name: "packages"}
+func (h host) packages(ctx context.Context, e engine, answers bool) api.Requirement {
+	n := api.Requirement{Name: "packages"}
 	way, err := aptconfig.FromHost(ctx, "/")
 	if err != nil {
 		n.Problem, n.Fix = err.Error(), "fix the configuration of apt; apt-config dump shows the error"
@@ -140,8 +140,8 @@ func (h host) packages(ctx context.Context, e engine, answers bool) live.Require
 const labRoom = 1 << 30
 
 // disk checks whether deployments can be stored.
-func (h host) disk() live.Requirement {
-	n := live.Requirement{Name: "disk"}
+func (h host) disk() api.Requirement {
+	n := api.Requirement{Name: "disk"}
 	root, err := deployment.Root(h.env)
 	if err == nil {
 		err = os.MkdirAll(root, 0o700)
@@ -168,8 +168,8 @@ func (h host) disk() live.Requirement {
 }
 
 // agent checks whether this program can run as the agent in containers, which lack the libraries of this host.
-func (h host) agent(ctx context.Context) live.Requirement {
-	n := live.Requirement{Name: "agent"}
+func (h host) agent(ctx context.Context) api.Requirement {
+	n := api.Requirement{Name: "agent"}
 	self, err := h.self()
 	var said []byte
 	if err == nil {

@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/model/near"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
-	"github.com/roboconf/workbench/runtime/deployment/outputlog"
 )
 
 type logsOptions struct {
@@ -59,7 +59,7 @@ func (o logsOptions) run(ctx context.Context, s streams, path string) error {
 		return err
 	}
 	printed := false
-	write := func(l outputlog.Line) error {
+	write := func(l api.LogLine) error {
 		printed = true
 		s.saySkipped(l)
 		if o.format == "json" {
@@ -68,7 +68,7 @@ func (o logsOptions) run(ctx context.Context, s streams, path string) error {
 		_, err := fmt.Fprintln(s.out, s.logLine(l))
 		return err
 	}
-	if q := (deployment.LogQuery{Path: path, Actions: o.actions}); o.follow {
+	if q := (api.LogQuery{Path: path, Actions: o.actions}); o.follow {
 		err = deployment.FollowLogs(ctx, f, q, write, func(text string) { s.say("%s", text) })
 	} else {
 		err = deployment.ReadLogs(ctx, f, q, write)
@@ -109,14 +109,14 @@ func checkInstance(ctx context.Context, f deployment.Record, path string) error 
 }
 
 // saySkipped reports the lines before a line that the reader has missed.
-func (s streams) saySkipped(l outputlog.Line) {
+func (s streams) saySkipped(l api.LogLine) {
 	if l.Skipped > 0 {
 		s.say("lines that are missing here, because the log was full before they were read: %d", l.Skipped)
 	}
 }
 
 // logLine formats a line of output with its time and its instance.
-func (s streams) logLine(l outputlog.Line) string {
+func (s streams) logLine(l api.LogLine) string {
 	mark := "|"
 	if l.Stream == "err" {
 		mark = "!"

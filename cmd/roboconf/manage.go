@@ -182,7 +182,7 @@ func (m managing) start(ctx context.Context, attached bool, progress func(string
 }
 
 // restartReason returns why a manager that runs is replaced; "" if it stays.
-func (m managing) restartReason(f deployment.Record, st deployment.Status) string {
+func (m managing) restartReason(f deployment.Record, st api.Status) string {
 	switch {
 	case m.looks:
 	case isOutdated(st):
@@ -194,7 +194,7 @@ func (m managing) restartReason(f deployment.Record, st deployment.Status) strin
 }
 
 // isOutdated reports whether this program replaces a manager that runs.
-func isOutdated(st deployment.Status) bool {
+func isOutdated(st api.Status) bool {
 	return st.Background && deployment.Built().After(st.Built)
 }
 

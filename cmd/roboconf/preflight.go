@@ -15,6 +15,7 @@ import (
 	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/managerd/template"
@@ -48,8 +49,8 @@ func preflight(ctx context.Context, dir string) (live.Preflight, error) {
 		machines string
 		place    live.Destination
 	}{
-		{deployment.Containers, live.Destination{Lab: "containers", Title: "Containers of this host", Needs: []live.Requirement{engine}}},
-		{deployment.Processes, live.Destination{Lab: "processes", Title: "Processes of this host, simulated recipes", Needs: []live.Requirement{{Name: "this host", Found: "nothing else is needed"}}}},
+		{deployment.Containers, live.Destination{Lab: "containers", Title: "Containers of this host", Needs: []api.Requirement{engine}}},
+		{deployment.Processes, live.Destination{Lab: "processes", Title: "Processes of this host, simulated recipes", Needs: []api.Requirement{{Name: "this host", Found: "nothing else is needed"}}}},
 	} {
 		place := p.place
 		if place.Ready() {
@@ -114,14 +115,14 @@ func withDeployedLab(places []live.Destination, deployed tui.Lab, there, unknown
 	if !slices.ContainsFunc(places, isDeployed) {
 		places = append(places, live.Destination{Lab: deployed.Name, Title: deployed.Title})
 	}
-	taken := live.Requirement{Name: "this host", Problem: "the application has another lab", Fix: "destroy that one first"}
+	taken := api.Requirement{Name: "this host", Problem: "the application has another lab", Fix: "destroy that one first"}
 	for i := range places {
 		place := &places[i]
 		place.Steps, place.Remarks = nil, 0
 		if isDeployed(*place) {
 			place.Deployed, place.Unknown = there, unknown
 		} else {
-			place.Needs = append(slices.DeleteFunc(place.Needs, live.Requirement.Fine), taken)
+			place.Needs = append(slices.DeleteFunc(place.Needs, api.Requirement.Fine), taken)
 		}
 	}
 	return places
@@ -172,13 +173,13 @@ func inEnvironment(ctx context.Context, root, dir, name string) live.Destination
 
 // reach checks whether the machines of an environment can be created. It returns where they are. Its secrets are only read if the user named it: the
 // files may be those of others.
-func (o upOptions) reach(ctx context.Context, named bool) (where string, needs []live.Requirement) {
+func (o upOptions) reach(ctx context.Context, named bool) (where string, needs []api.Requirement) {
 	switch o.machines {
 	case deployment.Processes:
-		return "processes of this host", []live.Requirement{{Name: "this host", Found: "nothing else is needed"}}
+		return "processes of this host", []api.Requirement{{Name: "this host", Found: "nothing else is needed"}}
 	case deployment.Containers:
 		where, need := reachEngine(ctx, o.target)
-		return where, []live.Requirement{need}
+		return where, []api.Requirement{need}
 	}
 	far := target.Mux{embedded.Name: embedded.New()}
 	defer far.Close()
@@ -194,7 +195,7 @@ func (o upOptions) reach(ctx context.Context, named bool) (where string, needs [
 			far[name] = open()
 		}
 		place := cmp.Or(properties["embedded.ip"], name)
-		need := live.Requirement{Name: strings.TrimSpace("target " + element), Found: place + ": everything answers"}
+		need := api.Requirement{Name: strings.TrimSpace("target " + element), Found: place + ": everything answers"}
 		if !named && hasSecrets(properties) {
 			need.Problem, need.Fix = "the target has secrets, which are not read here", "roboconf push --to "+shellword.Join(o.environment)
 		} else if err := probe(ctx, far, properties, named); err != nil {
@@ -211,30 +212,30 @@ func (o upOptions) reach(ctx context.Context, named bool) (where string, needs [
 }
 
 // quotaNeeds returns the quotas of a target. One lacks if it has no room for another machine.
-func quotaNeeds(ctx context.Context, far target.QuotaReporter, properties map[string]string) (needs []live.Requirement) {
+func quotaNeeds(ctx context.Context, far target.QuotaReporter, properties map[string]string) (needs []api.Requirement) {
 	known, err := deployment.ResolveSecrets(properties)
 	var usages []target.Usage
 	if err == nil {
 		usages, err = far.Usages(ctx, known)
 	}
 	if err != nil {
-		return []live.Requirement{{Name: "quota", Problem: err.Error(), Fix: "check .roboconf/targets"}}
+		return []api.Requirement{{Name: "quota", Problem: err.Error(), Fix: "check .roboconf/targets"}}
 	}
 	for _, u := range usages {
 		text := fmt.Sprintf("%s: %d of %d are used, a machine needs %d", u.Name, u.Used, u.Limit, u.Each)
 		switch {
 		case u.Limit < 0:
 		case u.Used+u.Each > u.Limit:
-			needs = append(needs, live.Requirement{Name: "quota", Problem: text, Fix: "remove machines, or ask for a higher quota"})
+			needs = append(needs, api.Requirement{Name: "quota", Problem: text, Fix: "remove machines, or ask for a higher quota"})
 		default:
-			needs = append(needs, live.Requirement{Name: "quota", Found: text})
+			needs = append(needs, api.Requirement{Name: "quota", Found: text})
 		}
 	}
 	return needs
 }
 
 // reachEngine checks the container engine of a target.
-func reachEngine(ctx context.Context, properties map[string]string) (where string, need live.Requirement) {
+func reachEngine(ctx context.Context, properties map[string]string) (where string, need api.Requirement) {
 	from := docker.HostDiscovery()
 	from.Known = properties[deployment.EndpointKey]
 	e, err := docker.Connect(ctx, from, "")
@@ -285,7 +286,7 @@ func thereAlready(ctx context.Context, root, dir string) (there, unknown string)
 }
 
 // describeAnswer is thereAlready for the answer of a manager.
-func describeAnswer(st deployment.Status, err error) (there, unknown string) {
+func describeAnswer(st api.Status, err error) (there, unknown string) {
 	switch {
 	case err == nil:
 		return describeStatus(st), ""
@@ -297,7 +298,7 @@ func describeAnswer(st deployment.Status, err error) (there, unknown string) {
 	return "", err.Error()
 }
 
-func describeStatus(st deployment.Status) string {
+func describeStatus(st api.Status) string {
 	if !st.Running {
 		return "its manager is not running, so the states are not known"
 	}
@@ -310,16 +311,16 @@ func describeStatus(st deployment.Status) string {
 
 // targetNeeds checks whether this program supports the target of each machine, and whether its secrets and variables
 // exist.
-func targetNeeds(targets []template.Target, env func(string) (string, bool)) []live.Requirement {
+func targetNeeds(targets []template.Target, env func(string) (string, bool)) []api.Requirement {
 	var known []string
 	if store, err := secret.Own(os.Getenv); err == nil {
 		known, _ = store.Names() // unreadable secrets count as missing
 	}
-	var needs []live.Requirement
+	var needs []api.Requirement
 	for _, t := range targets {
 		properties := t.Properties()
 		handler := strings.ToLower(properties["handler"])
-		n := live.Requirement{Name: t.Component + " " + t.ID, Found: "handler " + handler}
+		n := api.Requirement{Name: t.Component + " " + t.ID, Found: "handler " + handler}
 		for _, r := range secret.References(t.Text) {
 			if r.Kind == secret.Kept && !slices.Contains(known, r.Name) {
 				n.Problem, n.Fix = "the secret "+r.Name+" does not exist", "run: roboconf secret set "+r.Name

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/samples"
@@ -106,15 +107,15 @@ func TestEnvironmentsInPreflight(t *testing.T) {
 // Only an answer of the manager's host shows that an application is not deployed there.
 func TestSilentManagerIsNotAnEmptyEnvironment(t *testing.T) {
 	for _, tt := range []struct {
-		status         deployment.Status
+		status         api.Status
 		err            error
 		there, unknown string
 	}{
-		{deployment.Status{Running: true}, nil, "0 of 0 instances started", ""},
-		{deployment.Status{}, nil, "the states are not known", ""},
-		{deployment.Status{}, deployment.ErrNone, "", ""},
-		{deployment.Status{}, context.DeadlineExceeded, "", "did not answer in time"},
-		{deployment.Status{}, errors.New("exit status 255"), "", "exit status 255"},
+		{api.Status{Running: true}, nil, "0 of 0 instances started", ""},
+		{api.Status{}, nil, "the states are not known", ""},
+		{api.Status{}, deployment.ErrNone, "", ""},
+		{api.Status{}, context.DeadlineExceeded, "", "did not answer in time"},
+		{api.Status{}, errors.New("exit status 255"), "", "exit status 255"},
 	} {
 		there, unknown := describeAnswer(tt.status, tt.err)
 		like := func(got, want string) bool { return strings.Contains(got, want) && (got == "") == (want == "") }

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment/remote"
 	"github.com/roboconf/workbench/runtime/fault"
@@ -93,7 +94,7 @@ func runsScripts(op manager.Op) bool {
 type guarded struct {
 	environment string
 	protected   bool
-	status      func(context.Context) (deployment.Status, error)
+	status      func(context.Context) (api.Status, error)
 }
 
 // siteToChange returns the deployment that a command with --site changes, after the questions of its environment. In
@@ -126,7 +127,7 @@ func confirmHere(cmd *cobra.Command, s streams, args []string, f deployment.Reco
 	}
 	g := guarded{
 		environment: f.Environment, protected: f.Protected(),
-		status: func(ctx context.Context) (deployment.Status, error) { return deployment.ReadStatus(ctx, f) },
+		status: func(ctx context.Context) (api.Status, error) { return deployment.ReadStatus(ctx, f) },
 	}
 	_, err := g.confirm(cmd, s, args)
 	return err
@@ -187,7 +188,7 @@ func (g guarded) ask(ctx context.Context, s streams, h harm, terminal *os.File) 
 }
 
 // destroyPlan returns the steps that remove an application, children first.
-func destroyPlan(st deployment.Status, look styles) []string {
+func destroyPlan(st api.Status, look styles) []string {
 	lines := []string{fmt.Sprintf("%s in %s: these steps will be done:", st.Name, st.Environment)}
 	for _, i := range slices.Backward(st.Instances) {
 		step := "undeploy"

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 )
 
@@ -31,7 +32,7 @@ func TestMachinesOfEnvironment(t *testing.T) {
 
 func TestQuestionOfBackNamesTheVersion(t *testing.T) {
 	o := upOptions{back: true, confirm: "Return to the last good version?"}
-	v := &deployment.Version{Applied: time.Date(2026, 3, 2, 8, 30, 5, 0, time.Local)}
+	v := &api.AppVersion{Applied: time.Date(2026, 3, 2, 8, 30, 5, 0, time.Local)}
 	if got := o.question(deployment.Proposal{Version: v}); got != "Return to the version of 2026-03-02 08:30:05?" {
 		t.Error(got)
 	}

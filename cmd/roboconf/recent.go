@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/tui"
@@ -76,7 +77,7 @@ func (p userConfig) recent(ctx context.Context) (list []tui.Recent) {
 	return list
 }
 
-func isDeployed(i deployment.Instance) bool { return i.State != lifecycle.NotDeployed }
+func isDeployed(i api.Instance) bool { return i.State != lifecycle.NotDeployed }
 
 // sameFolder reports whether two paths lead to the same folder, also through links.
 func sameFolder(a, b string) bool {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/simulator/rehearsal"
@@ -17,14 +18,14 @@ import (
 const rehearsalTimeout = 2 * time.Second
 
 // rehearse simulates what a push of a folder would do, see package rehearsal. now is the deployment; the zero value if there is none.
-func rehearse(ctx context.Context, s streams, dir, environment string, restart bool, now deployment.View) (rehearsal.Result, error) {
+func rehearse(ctx context.Context, s streams, dir, environment string, restart bool, now deployment.View) (api.Rehearsal, error) {
 	app, settings, err := runnable(s, dir)
 	if err != nil {
-		return rehearsal.Result{}, err
+		return api.Rehearsal{}, err
 	}
 	t, err := deployment.ReadTemplate(dir, environment)
 	if err != nil {
-		return rehearsal.Result{}, err
+		return api.Rehearsal{}, err
 	}
 	settings.Seed = 1
 	begun := time.Now()
@@ -39,7 +40,7 @@ func rehearse(ctx context.Context, s streams, dir, environment string, restart b
 			return w
 		}
 	}
-	return interruptible(ctx, func() rehearsal.Result { return rehearsal.Rehearse(scene) })
+	return interruptible(ctx, func() api.Rehearsal { return rehearsal.Rehearse(scene) })
 }
 
 // foreseeIn returns what says for the terminal what a push of a folder will do; nil if that is not known.
@@ -65,7 +66,7 @@ func viewOf(ctx context.Context, f deployment.Record) (now deployment.View, err 
 }
 
 // foresee prints what the plan for an environment will do. It is no reason to stop when that cannot be said.
-func (w *upWriter) foresee(ctx context.Context, dir, environment string, restart bool, p deployment.Summary, find func() (deployment.Record, error)) {
+func (w *upWriter) foresee(ctx context.Context, dir, environment string, restart bool, p api.Plan, find func() (deployment.Record, error)) {
 	if p.Empty {
 		return
 	}

@@ -50,9 +50,9 @@ func statusCommand(s streams) *cobra.Command {
 }
 
 func (o statusOptions) run(ctx context.Context, s streams, args []string) error {
-	write, known := map[string]func(io.Writer, deployment.Status) error{
+	write, known := map[string]func(io.Writer, api.Status) error{
 		"text": s.styles().writeStatus,
-		"json": func(w io.Writer, st deployment.Status) error { return writeJSON(w, st, "") },
+		"json": func(w io.Writer, st api.Status) error { return writeJSON(w, st, "") },
 	}[o.format]
 	if !known {
 		return fmt.Errorf("unknown format %q: use one of text, json", o.format)
@@ -83,10 +83,10 @@ func (o statusOptions) run(ctx context.Context, s streams, args []string) error 
 	return nil
 }
 
-func updateFailed(i deployment.Instance) bool { return i.UpdateFailed }
+func updateFailed(i api.Instance) bool { return i.UpdateFailed }
 
 // allStarted reports whether all instances are started and have applied their imports; false if there are none.
-func allStarted(st deployment.Status) bool {
+func allStarted(st api.Status) bool {
 	started, all := st.Started()
 	return all > 0 && started == all && !slices.ContainsFunc(st.Instances, updateFailed)
 }
@@ -96,7 +96,7 @@ const pollTimeout = 2 * time.Second
 
 // read returns the status of the chosen deployments, and an error for those that cannot be read. With --wait, it polls
 // until everything is started.
-func (o statusOptions) read(ctx context.Context, args []string, progress func(string)) ([]deployment.Status, error) {
+func (o statusOptions) read(ctx context.Context, args []string, progress func(string)) ([]api.Status, error) {
 	end := time.Now().Add(o.wait)
 	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()
@@ -108,7 +108,7 @@ func (o statusOptions) read(ctx context.Context, args []string, progress func(st
 				timeout = left
 			}
 		}
-		var all []deployment.Status
+		var all []api.Status
 		folders, err := chosen(args)
 		if o.wait > 0 && len(args) == 0 && isApplication(currentFolder()) { // other applications are no answer
 			folders = slices.DeleteFunc(folders, func(f deployment.Record) bool { return !isOfCurrentFolder(f) })
@@ -169,7 +169,7 @@ func chosen(args []string) ([]deployment.Record, error) {
 	return deployment.List(root)
 }
 
-func (s styles) writeStatus(w io.Writer, st deployment.Status) error {
+func (s styles) writeStatus(w io.Writer, st api.Status) error {
 	of := selectorOfStatus(st)
 	by := "its manager is not running: " + of.apply() + " starts it"
 	if st.Running {
@@ -221,7 +221,7 @@ func (s styles) writeStatus(w io.Writer, st deployment.Status) error {
 }
 
 // startedCount says how many instances are started, as far as that is known.
-func startedCount(st deployment.Status) string {
+func startedCount(st api.Status) string {
 	started, all := st.Started()
 	switch unknown := st.Unknown(); {
 	case unknown == 0 && slices.ContainsFunc(st.Instances, updateFailed):
@@ -229,13 +229,13 @@ func startedCount(st deployment.Status) string {
 	case unknown == 0:
 		return fmt.Sprintf("%d of %d started", started, all)
 	case unknown < all:
-		return fmt.Sprintf("%d of %d started, %d %s", started, all, unknown, deployment.NotKnown)
+		return fmt.Sprintf("%d of %d started, %d %s", started, all, unknown, api.NotKnown)
 	}
-	return "the state is " + deployment.NotKnown
+	return "the state is " + api.NotKnown
 }
 
 // writeHolds writes the alarms, and when the accepted rules that are held can run again.
-func writeHolds(w io.Writer, st deployment.Status, now time.Time) {
+func writeHolds(w io.Writer, st api.Status, now time.Time) {
 	writeAlarms(w, selectorOfStatus(st), st.Alarms)
 	for _, r := range st.Rules {
 		switch {
@@ -255,7 +255,7 @@ func writeAlarms(w io.Writer, of selector, alarms []string) {
 }
 
 // statusRow is the line of an instance: path, component, state, since when, and what else matters.
-func statusRow(i deployment.Instance) []string {
+func statusRow(i api.Instance) []string {
 	details := i.Address
 	for _, a := range addresses(i.Published) {
 		details += " (" + a + ")"

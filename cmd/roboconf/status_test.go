@@ -6,16 +6,16 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/cmd/roboconf/lab"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
-	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
 // What stands on a machine that nobody hears is told to be unreachable, and who uses it; a job that ended well is done.
 func TestStatusOfUnreachableInstances(t *testing.T) {
-	silent := &deployment.Unreachable{Machine: "/b", Since: time.Now().Add(-3 * time.Minute), Reason: "its agent missed 3 heartbeats"}
-	st := deployment.Status{Name: "Shop", Instances: []deployment.Instance{
+	silent := &api.Unreachable{Machine: "/b", Since: time.Now().Add(-3 * time.Minute), Reason: "its agent missed 3 heartbeats"}
+	st := api.Status{Name: "Shop", Instances: []api.Instance{
 		{Path: "/a", Component: "VM", Machine: true, State: lifecycle.DeployedStarted},
 		{Path: "/a/app", Component: "App", State: lifecycle.DeployedStarted, UsesUnreachable: []string{"/b/db"}},
 		{Path: "/a/once", Component: "Once", State: lifecycle.DeployedStarted, Job: true},
@@ -39,7 +39,7 @@ func TestStatusOfUnreachableInstances(t *testing.T) {
 // The status has the alarms, and says when a rule that is held can run.
 func TestStatusOfHeldRules(t *testing.T) {
 	soon := time.Now().Add(time.Hour)
-	st := deployment.Status{Name: "Shop", Alarms: []string{"nothing is repaired"}, Rules: []manager.RuleStatus{
+	st := api.Status{Name: "Shop", Alarms: []string{"nothing is repaired"}, Rules: []manager.RuleStatus{
 		{Name: "grow", Accepted: true, Hold: "its sleep period is 2h0m0s", Until: soon},
 		{Name: "heal", Accepted: true, Hold: "all rules are frozen"},
 		{Name: "late", Accepted: true, Hold: "its sleep period is 1s", Until: soon.Add(-2 * time.Hour)},
@@ -70,7 +70,7 @@ func TestAlarmIsShown(t *testing.T) {
 }
 
 func TestStatusOfStoredStates(t *testing.T) {
-	st := deployment.Status{Name: "Shop", Instances: []deployment.Instance{
+	st := api.Status{Name: "Shop", Instances: []api.Instance{
 		{Path: "/a", Component: "VM", Machine: true, State: lifecycle.DeployedStarted, Unknown: true},
 		{Path: "/b", Component: "VM", Machine: true, State: lifecycle.DeployedStarted, Unknown: true},
 	}}

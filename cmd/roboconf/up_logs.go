@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
-	"github.com/roboconf/workbench/runtime/deployment/outputlog"
 )
 
 // logPrinter prints the output of recipes for up --logs, each line once, over all managers of the deployment.
@@ -19,19 +19,19 @@ type logPrinter struct {
 
 // follow prints new lines until ctx or the manager ends, then those that the reader of the output was too slow for.
 func (p *logPrinter) follow(ctx context.Context, f deployment.Record) {
-	err := deployment.ReadLogs(ctx, f, deployment.LogQuery{Follow: true, After: p.after}, p.print)
+	err := deployment.ReadLogs(ctx, f, api.LogQuery{Follow: true, After: p.after}, p.print)
 	if ctx.Err() != nil {
 		if p.unnumbered {
 			return
 		}
-		err = deployment.ReadLogs(context.WithoutCancel(ctx), f, deployment.LogQuery{After: p.after}, p.print)
+		err = deployment.ReadLogs(context.WithoutCancel(ctx), f, api.LogQuery{After: p.after}, p.print)
 	}
 	if err != nil {
 		p.out.say("output of recipes may be missing: " + err.Error())
 	}
 }
 
-func (p *logPrinter) print(l outputlog.Line) error {
+func (p *logPrinter) print(l api.LogLine) error {
 	if p.after, p.unnumbered = l.Seq, l.Seq == 0; !l.Time.Before(p.begun) {
 		p.out.printed(l)
 	}

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/editor/watch"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/managerd/preferences"
@@ -277,7 +278,7 @@ func (u *upRun) bring(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		u.out.plan(p.Summary)
+		u.out.plan(p.Plan)
 		u.existed = !p.New
 		if err := p.Is(u.apply); err != nil {
 			return err
@@ -289,7 +290,7 @@ func (u *upRun) bring(ctx context.Context) error {
 			return nil
 		}
 		if u.environment != "" {
-			u.out.foresee(ctx, u.f.Files(u.back), u.environment, u.restart, p.Summary, func() (deployment.Record, error) { return u.f, nil })
+			u.out.foresee(ctx, u.f.Files(u.back), u.environment, u.restart, p.Plan, func() (deployment.Record, error) { return u.f, nil })
 		}
 		if p.New && u.f.Recipes == deployment.Simulated {
 			u.out.say("recipes are only simulated; to run them, use --recipes run")
@@ -311,14 +312,14 @@ func (u *upRun) bring(ctx context.Context) error {
 		if err := askSecrets(ctx, u.out.s, u.out.of, p.Secrets); err != nil {
 			return err
 		}
-		err = deployment.Update(ctx, u.f, u.query(p.Digest), func(deployment.Summary) {}, u.out.say)
+		err = deployment.Update(ctx, u.f, u.query(p.Digest), func(api.Plan) {}, u.out.say)
 		if errors.Is(err, deployment.ErrStuck) { // it was told; work looks at what is started
 			if u.until == "" && !u.alone { // unless it neither waits nor stays
 				return errProblems
 			}
 			return nil
 		}
-		if !errors.Is(err, deployment.ErrOtherPlan) || u.apply != "" {
+		if !errors.Is(err, api.ErrOtherPlan) || u.apply != "" {
 			return err
 		}
 		u.out.say("the files or the deployment changed after the plan was shown; this is the new plan:")
@@ -425,14 +426,14 @@ func (u *upRun) reload(ctx context.Context) error {
 	wrong := "invalid files, nothing was changed: "
 	p, err := u.query("").Propose(ctx, u.f)
 	if err == nil && !p.Empty {
-		u.out.plan(p.Summary)
+		u.out.plan(p.Plan)
 		wrong = "nothing was changed: "
 		if err = p.Blocked(); err == nil {
 			err = u.permit(ctx, p)
 		}
 		if err == nil {
 			wrong = "not all changes could be applied: "
-			err = deployment.Update(ctx, u.f, u.query(p.Digest), func(deployment.Summary) {}, u.out.say)
+			err = deployment.Update(ctx, u.f, u.query(p.Digest), func(api.Plan) {}, u.out.say)
 		}
 	}
 	if err != nil && ctx.Err() == nil {

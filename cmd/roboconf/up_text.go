@@ -10,11 +10,9 @@ import (
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
-	"github.com/roboconf/workbench/runtime/deployment"
-	"github.com/roboconf/workbench/runtime/deployment/outputlog"
 	"github.com/roboconf/workbench/runtime/lifecycle"
-	"github.com/roboconf/workbench/simulator/rehearsal"
 	"github.com/roboconf/workbench/tui/theme"
 )
 
@@ -48,12 +46,12 @@ func newUpWriter(s streams, of selector, format string) *upWriter {
 // The lines as JSON: each has one of the keys.
 type (
 	upLine struct {
-		Plan      *deployment.Summary `json:"plan,omitempty"`
-		Event     *feed.Event         `json:"event,omitempty"`
-		Stuck     *deployment.Status  `json:"stuck,omitempty"`
-		Output    *outputlog.Line     `json:"output,omitempty"`    // with --logs
-		Story     string              `json:"story,omitempty"`     // a failed expectation of the scenario
-		Rehearsal *rehearsal.Result   `json:"rehearsal,omitempty"` // what the plan will do, see roboconf push
+		Plan      *api.Plan      `json:"plan,omitempty"`
+		Event     *feed.Event    `json:"event,omitempty"`
+		Stuck     *api.Status    `json:"stuck,omitempty"`
+		Output    *api.LogLine   `json:"output,omitempty"`    // with --logs
+		Story     string         `json:"story,omitempty"`     // a failed expectation of the scenario
+		Rehearsal *api.Rehearsal `json:"rehearsal,omitempty"` // what the plan will do, see roboconf push
 	}
 )
 
@@ -76,7 +74,7 @@ func (w *upWriter) say(text string) {
 }
 
 // plan prints the plan before it is applied.
-func (w *upWriter) plan(p deployment.Summary) {
+func (w *upWriter) plan(p api.Plan) {
 	if w.json {
 		p.Lines, p.Destroys = nil, 0 // the steps contain it
 		w.line(upLine{Plan: &p})
@@ -184,7 +182,7 @@ func failureOf(f *lifecycle.Failure) string {
 }
 
 // printed prints a line of a recipe's output.
-func (w *upWriter) printed(l outputlog.Line) {
+func (w *upWriter) printed(l api.LogLine) {
 	w.mu.Lock()
 	w.s.saySkipped(l)
 	w.mu.Unlock()
@@ -196,14 +194,14 @@ func (w *upWriter) printed(l outputlog.Line) {
 }
 
 // stuck prints the instances that are not started, with the reasons.
-func (w *upWriter) stuck(st deployment.Status) {
+func (w *upWriter) stuck(st api.Status) {
 	if w.json {
 		w.line(upLine{Stuck: &st})
 		return
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	list := slices.DeleteFunc(slices.Clone(st.Instances), func(i deployment.Instance) bool { return i.Started() && !i.UpdateFailed })
+	list := slices.DeleteFunc(slices.Clone(st.Instances), func(i api.Instance) bool { return i.Started() && !i.UpdateFailed })
 	for _, i := range list {
 		i.Waits = briefly(i.Waits, list)
 		_, _ = io.WriteString(w.s.out, notStarted(w.of, i))
@@ -211,7 +209,7 @@ func (w *upWriter) stuck(st deployment.Status) {
 }
 
 // briefly removes reasons that the list already gives for another instance.
-func briefly(reasons []string, list []deployment.Instance) []string {
+func briefly(reasons []string, list []api.Instance) []string {
 	var brief []string
 	below := -1 // depth of the reason whose subreasons are removed
 	for _, r := range reasons {
@@ -221,7 +219,7 @@ func briefly(reasons []string, list []deployment.Instance) []string {
 			continue
 		}
 		below = -1
-		if depth > 0 && slices.ContainsFunc(list, func(i deployment.Instance) bool { return strings.HasPrefix(text, i.Path+" ") }) {
+		if depth > 0 && slices.ContainsFunc(list, func(i api.Instance) bool { return strings.HasPrefix(text, i.Path+" ") }) {
 			below = depth
 		}
 		brief = append(brief, r)
@@ -229,7 +227,7 @@ func briefly(reasons []string, list []deployment.Instance) []string {
 	return brief
 }
 
-func notStarted(of selector, i deployment.Instance) string {
+func notStarted(of selector, i api.Instance) string {
 	state, _ := i.Now()
 	text := fmt.Sprintf("%s is %s", i.Path, state)
 	if i.Problem != "" {

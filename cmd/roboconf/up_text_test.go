@@ -9,8 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
-	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 
@@ -67,7 +67,7 @@ func TestUpTellsProbesOnce(t *testing.T) {
 // Of what is not started, each instance has its reasons once.
 func TestUpTellsReasonsOnce(t *testing.T) {
 	var out bytes.Buffer
-	newUpWriter(streams{out: &out, err: &out}, selector{}, "text").stuck(deployment.Status{Instances: []deployment.Instance{
+	newUpWriter(streams{out: &out, err: &out}, selector{}, "text").stuck(api.Status{Instances: []api.Instance{
 		{Path: "/api", State: lifecycle.Unresolved, Waits: []string{
 			"/api waits for Db", "  /db could give Db, but it is stopped", "    /db is stopped: it starts on request",
 			"/api waits for Mail", "  no instance can give Mail",

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/cmd/roboconf/lab"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
-	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/simulator/trace"
 )
@@ -33,7 +33,7 @@ func newRecorder(file string) (*recorder, error) {
 }
 
 // found writes the initial states.
-func (r *recorder) found(st deployment.Status) {
+func (r *recorder) found(st api.Status) {
 	if r == nil {
 		return
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/bind"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -237,7 +238,7 @@ func (s styles) writeWhy(w io.Writer, v whyView) error {
 	var b strings.Builder
 	b.WriteString(s.tree(s.paint(theme.Strong, v.Path)+" ("+v.Component+")", parts))
 	switch {
-	case v.State == deployment.NotKnown:
+	case v.State == api.NotKnown:
 		fmt.Fprintf(&b, "In the deployment %s its state is not known.\n", v.Deployed)
 	case v.Deployed != "":
 		is := "is " + v.State

@@ -10,10 +10,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/samples"
 	"github.com/roboconf/workbench/tui"
 	"github.com/roboconf/workbench/tui/cell"
-	"github.com/roboconf/workbench/tui/live"
 )
 
 // openWorkbench opens the terminal on a folder, or on the welcome screen. traced is a trace file to show; "" for
@@ -52,7 +52,7 @@ func show(ctx context.Context, s streams, cfg tui.Config, domain string, plain b
 	cfg.Recent = func() []tui.Recent { return own.recent(ctx) }
 	cfg.PrepareLab, cfg.Environment, cfg.Deployments = open.prepare, open.environment, open.deployments
 	cfg.Labs, cfg.Preflight, cfg.Browse, cfg.Settings, cfg.SavePreference = open.offer(), preflight, browse, own.read(), own.keep
-	cfg.Health = func(ctx context.Context) []live.Requirement { return health(ctx, localHost(s.out)) }
+	cfg.Health = func(ctx context.Context) []api.Requirement { return health(ctx, localHost(s.out)) }
 	cfg.LoadSession, cfg.SaveSession, cfg.Autosave = own.loadSession, own.saveSession, own.autosave()
 	terminal := isTerminal(s.in) && isTerminal(s.out)
 	if plain || terminal && os.Getenv("TERM") == "dumb" {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/clitest"
 	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 )
 
@@ -190,7 +191,7 @@ func (p *staging) killManager(t *testing.T) {
 func (p *staging) namesWhatIsLeft(t *testing.T, instances ...string) {
 	t.Helper()
 	p.roboconf(t, "", "manage")
-	var steps []deployment.Doing
+	var steps []api.Step
 	var ran string
 	var code int
 	wait.Until(t, "a deployment at rest", func() error { // the new manager finishes what was requested already
@@ -214,11 +215,11 @@ func (p *staging) namesWhatIsLeft(t *testing.T, instances ...string) {
 			left = append(left, path)
 		}
 	}
-	concerns := func(step deployment.Doing, path string) bool {
+	concerns := func(step api.Step, path string) bool {
 		return step.Path == path || step.Path == filepath.Dir(path)
 	}
 	for _, path := range left {
-		if !slices.ContainsFunc(steps, func(step deployment.Doing) bool { return concerns(step, path) }) {
+		if !slices.ContainsFunc(steps, func(step api.Step) bool { return concerns(step, path) }) {
 			t.Errorf("%s was never started, but diff does not name it", path)
 		}
 	}
@@ -234,10 +235,10 @@ func (p *staging) namesWhatIsLeft(t *testing.T, instances ...string) {
 }
 
 // diff returns the steps that roboconf diff names, and its exit code.
-func (p *staging) diff(t *testing.T) ([]deployment.Doing, int) {
+func (p *staging) diff(t *testing.T) ([]api.Step, int) {
 	t.Helper()
 	said, err := p.command(t, "diff", "--format", "json", "--to", "staging", p.dir).Output()
-	var line struct{ Plan deployment.Summary }
+	var line struct{ Plan api.Plan }
 	if wrong := json.Unmarshal(said, &line); wrong != nil || err != nil && exitCode(err) != exitProblems {
 		t.Fatalf("diff: %v\n%s", errors.Join(err, wrong), said)
 	}

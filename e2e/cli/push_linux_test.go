@@ -17,6 +17,7 @@ import (
 	"github.com/roboconf/workbench/e2e/hosttest"
 	"github.com/roboconf/workbench/internal/clitest"
 	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -107,7 +108,7 @@ func TestPush(t *testing.T) {
 func (p *staging) restarts(t *testing.T, host int) {
 	t.Helper()
 	f, st := p.managed(t, deployment.In(p.dir, "staging"))
-	n := slices.IndexFunc(st.Instances, func(i deployment.Instance) bool { return i.Machine && i.Address == p.Addresses[host] })
+	n := slices.IndexFunc(st.Instances, func(i api.Instance) bool { return i.Machine && i.Address == p.Addresses[host] })
 	if n < 0 {
 		t.Fatalf("no machine is on %s", p.Addresses[host])
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/roboconf/workbench/e2e"
 	"github.com/roboconf/workbench/internal/clitest"
 	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/api/feed/feedtest"
 	"github.com/roboconf/workbench/runtime/deployment"
@@ -162,7 +163,7 @@ func (p *process) result(t testing.TB) (string, error) {
 }
 
 // managed returns a deployment that must have a manager.
-func (u *user) managed(t testing.TB, reference string) (deployment.Record, deployment.Status) {
+func (u *user) managed(t testing.TB, reference string) (deployment.Record, api.Status) {
 	t.Helper()
 	f, st, managed := deployment.Managed(clitest.Context(t), u.root, "", reference)
 	if !managed {

@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
-	"github.com/roboconf/workbench/runtime/deployment/faults"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -50,7 +50,7 @@ func TestFaultsOfWhatRuns(t *testing.T) {
 	}
 	ask("reset")
 	ask("partition") // everybody loses the broker, the manager too
-	if st := s.Status(); !slices.ContainsFunc(st.Faults, func(a faults.Active) bool { return a.Fault == "partition" }) {
+	if st := s.Status(); !slices.ContainsFunc(st.Faults, func(a api.Fault) bool { return a.Fault == "partition" }) {
 		t.Errorf("the status does not say what is wrong: %+v", st.Faults)
 	}
 	ask("heal")

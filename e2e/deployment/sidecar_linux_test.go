@@ -19,6 +19,7 @@ import (
 	"github.com/roboconf/workbench/e2e"
 	"github.com/roboconf/workbench/internal/proxy"
 	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/managerd"
@@ -110,7 +111,7 @@ func TestLabWhoseMachinesDoNotReachThisHost(t *testing.T) {
 				t.Errorf("the broker is %s at %s", s.Broker, at)
 			}
 			s.checked(t, "/vm")
-			if found, err := deployment.DeadLetters(soon(t), s.Current(), deployment.LetterQuery{Do: "list"}); err != nil || len(found.List) > 0 {
+			if found, err := deployment.DeadLetters(soon(t), s.Current(), api.LetterRequest{Do: "list"}); err != nil || len(found.List) > 0 {
 				t.Errorf("dead letters: %v, %v", found.List, err)
 			}
 			s.leave(t)

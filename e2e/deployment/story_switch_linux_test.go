@@ -17,6 +17,7 @@ import (
 
 	"github.com/roboconf/workbench/e2e"
 	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -74,7 +75,7 @@ func (s *story) same(t *testing.T, agents map[string]string, ran int) {
 	if list := s.runs(t); len(list) != ran {
 		t.Errorf("recipes ran: %v", list[ran:])
 	}
-	if st := s.Status(); slices.ContainsFunc(st.Instances, func(i deployment.Instance) bool { return i.State != lifecycle.DeployedStarted }) {
+	if st := s.Status(); slices.ContainsFunc(st.Instances, func(i api.Instance) bool { return i.State != lifecycle.DeployedStarted }) {
 		t.Errorf("not everything is started; %s", deploymenttest.States(s.Statuses()))
 	}
 }

@@ -23,7 +23,7 @@ func (s *Running) record(ctx context.Context, what string, do func() error) erro
 // recordAt is record for an action that began at a given time.
 func (s *Running) recordAt(ctx context.Context, began time.Time, what string, do func() error) error {
 	add := func(at time.Time, stream, text string) {
-		s.actions.Add(outputlog.Piece{Line: outputlog.Line{Time: at, Op: api.By(ctx), Stream: stream, Text: text}})
+		s.actions.Add(outputlog.Piece{LogLine: api.LogLine{Time: at, Op: api.By(ctx), Stream: stream, Text: text}})
 	}
 	add(began, "out", what)
 	err := do()

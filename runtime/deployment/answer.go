@@ -128,7 +128,7 @@ func (s *Running) ownRoutes() *api.Routes {
 		if err != nil {
 			return err
 		}
-		return send(append([]Drift{}, list...))
+		return send(append([]api.Drift{}, list...))
 	})
 	s.changing(&r)
 	return &r
@@ -137,9 +137,9 @@ func (s *Running) ownRoutes() *api.Routes {
 // changing registers the requests that change something.
 func (s *Running) changing(r *api.Routes) {
 	api.Handle(r, postApply, s.handleApply)
-	api.Handle(r, postDrifts, func(ctx context.Context, q DriftQuery, _ func(any) error) error { return s.resolveDrift(ctx, q) })
+	api.Handle(r, postDrifts, func(ctx context.Context, q api.DriftRequest, _ func(any) error) error { return s.resolveDrift(ctx, q) })
 	api.Handle(r, postJoin, func(_ context.Context, q joinQuery, _ func(any) error) error { return s.join(q.Source) })
-	api.Handle(r, postLetters, func(ctx context.Context, q LetterQuery, send func(any) error) error {
+	api.Handle(r, postLetters, func(ctx context.Context, q api.LetterRequest, send func(any) error) error {
 		found, err := s.currentBroker().letters(ctx, s.Domain, q)
 		if err != nil {
 			return err
@@ -253,8 +253,8 @@ func (s *Running) end(ctx context.Context, send func(any) error) error {
 }
 
 // ReadStatus returns the status of a deployment: from its manager, otherwise the stored one.
-func ReadStatus(ctx context.Context, f Record) (Status, error) {
-	var st Status
+func ReadStatus(ctx context.Context, f Record) (api.Status, error) {
+	var st api.Status
 	err := f.askOrRead(ctx, getStatus, nil, func(part json.RawMessage) error { return json.Unmarshal(part, &st) }, func() (err error) {
 		st, err = f.storedStatus()
 		return err

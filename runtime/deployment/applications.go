@@ -13,6 +13,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment/outputlog"
 	"github.com/roboconf/workbench/runtime/manager"
 )
@@ -265,22 +266,15 @@ func (s *Running) handleDown(ctx context.Context, send func(any) error) error {
 // ErrShared reports that a deployment has other applications. Only its manager can remove one of them.
 var ErrShared = errors.New("its manager has to remove it, because the deployment has other applications")
 
-// External is a prefix under which an application imports variables of others.
-type External struct {
-	Prefix string   `json:"prefix"`
-	Bound  []string `json:"bound"`  // the applications that it gets them from
-	Others []string `json:"others"` // applications of the deployment that export it, and are not bound
-}
-
 // externals answers Externals.
-func (s *Running) externals() []External {
+func (s *Running) externals() []api.External {
 	app, _ := s.manager.App(s.Name)
 	if app.Graph == nil {
-		return []External{}
+		return []api.External{}
 	}
-	list := []External{}
+	list := []api.External{}
 	for _, prefix := range externalPrefixes(app.Graph, app.Graph.Components()...) {
-		e := External{Prefix: prefix, Bound: append([]string{}, app.Bindings[prefix]...), Others: []string{}}
+		e := api.External{Prefix: prefix, Bound: append([]string{}, app.Bindings[prefix]...), Others: []string{}}
 		for _, other := range s.each() {
 			found, _ := s.manager.App(other.Name)
 			if found.ExportsPrefix == prefix && !slices.Contains(e.Bound, other.Name) {
@@ -314,7 +308,7 @@ func (s *Running) bindings(g *model.Graph, component string) (commands []string)
 func bindCommand(app, prefix string) string { return shellword.Join("roboconf", "bind", app, prefix) }
 
 // adviseBindings tells the instances that wait how to bind what they lack.
-func (s *Running) adviseBindings(g *model.Graph, list []Instance) {
+func (s *Running) adviseBindings(g *model.Graph, list []api.Instance) {
 	for n, i := range list {
 		if i.State.Waits() {
 			list[n].Advice = s.bindings(g, i.Component)
@@ -349,8 +343,8 @@ func externalPrefixes(g *model.Graph, components ...*model.Component) []string {
 }
 
 // Externals returns what an application imports from others, sorted.
-func Externals(ctx context.Context, f Record) ([]External, error) {
-	var list []External
+func Externals(ctx context.Context, f Record) ([]api.External, error) {
+	var list []api.External
 	err := f.askManager(ctx, getExternals, nil, func(text json.RawMessage) error { return json.Unmarshal(text, &list) })
 	return list, err
 }

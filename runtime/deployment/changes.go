@@ -15,6 +15,7 @@ import (
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -36,7 +37,7 @@ type Plan struct {
 	// Warnings are the lines for uses of this host that the confirmation of the plan covers.
 	Warnings []string
 
-	Expenses *Expenses // nil unless machines come from clouds
+	Expenses *expenses // nil unless machines come from clouds
 	Notes    []string  // about new machines, restarts, and other deployments of the application
 	Blockers []string  // why they would not work: then nothing is created
 	// Unknown are the machines whose agents are not heard. The plan assumes their last known states.
@@ -177,7 +178,7 @@ func (f *Record) makePlan(ctx context.Context, where infrastructure, t *template
 	}
 	c.Notes = slices.Concat(c.Notes, deployNotes(t, c.Diff), plan.CopyNotes(t.App, app.Statuses))
 	if len(t.App.Instances) == 0 && c.Diff.Destroys() > 0 {
-		c.Blockers = append(c.Blockers, errNoInstances.Error())
+		c.Blockers = append(c.Blockers, api.ErrNoInstances.Error())
 	}
 	if c.New {
 		others, _ := List(filepath.Dir(f.Dir)) // some may be damaged
@@ -185,10 +186,6 @@ func (f *Record) makePlan(ctx context.Context, where infrastructure, t *template
 	}
 	return c, err
 }
-
-// errNoInstances refuses files without instances while something runs, because they are rarely meant.
-var errNoInstances = errors.New("the files have no instance at all: check instance-entry-point in the descriptor, " +
-	"and its file; to remove everything, use roboconf down")
 
 // context is what the steps of a plan depend on in addition to the application: the deployment, its machines, their targets and prices.
 func (f *Record) context(targets []template.Target) string {

@@ -13,12 +13,12 @@ import (
 
 // Proposal is a plan with what a user has to give or allow before it can be applied.
 type Proposal struct {
-	Summary
-	Doable   int         `json:"doable"`             // how many of its lines are steps that can be done
-	HostUses []trust.Use `json:"hostUses,omitempty"` // of this host, by its machines
-	Secrets  []string    `json:"secrets,omitempty"`  // names of those that its machines need
-	Unused   []string    `json:"unused,omitempty"`   // images that its files name in vain, see Site.Unused
-	Version  *Version    `json:"version,omitempty"`  // that it returns to; nil for the files of the user
+	api.Plan
+	Doable   int             `json:"doable"`             // how many of its lines are steps that can be done
+	HostUses []trust.Use     `json:"hostUses,omitempty"` // of this host, by its machines
+	Secrets  []string        `json:"secrets,omitempty"`  // names of those that its machines need
+	Unused   []string        `json:"unused,omitempty"`   // images that its files name in vain, see Site.Unused
+	Version  *api.AppVersion `json:"version,omitempty"`  // that it returns to; nil for the files of the user
 }
 
 // Propose returns the plan of the process that manages a deployment, see Site.Update.
@@ -97,28 +97,28 @@ func one[T any](ctx context.Context, f Record, route string, parameters ...any) 
 
 // Managed returns the deployment of an application folder if a process manages it. The application may still have to join a deployment with the name
 // domain, see Join.
-func Managed(ctx context.Context, root, domain, dir string) (Record, Status, bool) {
+func Managed(ctx context.Context, root, domain, dir string) (Record, api.Status, bool) {
 	f, st, err := FindManager(ctx, root, domain, dir)
 	return f, st, err == nil
 }
 
 // FindManager is Managed with the reason why no process answers, such as api.ErrUnresponsive.
-func FindManager(ctx context.Context, root, domain, dir string) (Record, Status, error) {
+func FindManager(ctx context.Context, root, domain, dir string) (Record, api.Status, error) {
 	dir, environment := SplitReference(dir)
 	source, err := absolute(dir)
 	if err != nil {
-		return Record{}, Status{}, err
+		return Record{}, api.Status{}, err
 	}
 	folder, err := folderFor(root, domain, source, environment)
 	if err != nil {
-		return Record{}, Status{}, err
+		return Record{}, api.Status{}, err
 	}
 	f, err := readFolder(folder)
 	if err != nil {
-		return Record{}, Status{}, err
+		return Record{}, api.Status{}, err
 	}
 	f = f.chosen(source)
-	st, err := one[Status](ctx, f, getStatus)
+	st, err := one[api.Status](ctx, f, getStatus)
 	return f, st, err
 }
 

@@ -82,7 +82,7 @@ func (d *Damaged) repair(ctx context.Context, what string, progress func(string)
 	if !isMissing(f.path(protectedFile)) { // the name of its environment is lost, so it cannot be confirmed
 		return f, fmt.Errorf("remove the deployment in %s: it is protected; delete %s to remove it anyway", d.Dir, f.path(protectedFile))
 	}
-	st, err := one[Status](ctx, f, getStatus)
+	st, err := one[api.Status](ctx, f, getStatus)
 	if errors.Is(err, api.ErrNoManager) {
 		st, err = d.guess()
 	}
@@ -95,9 +95,9 @@ func (d *Damaged) repair(ctx context.Context, what string, progress func(string)
 }
 
 // guess describes a deployment from its folder alone. That is only possible if its machines are processes.
-func (d *Damaged) guess() (Status, error) {
+func (d *Damaged) guess() (api.Status, error) {
 	f := Record{Dir: d.Dir}
-	st := Status{Name: filepath.Base(d.Dir), Machines: Processes} // without a domain, all machines of the folder count
+	st := api.Status{Name: filepath.Base(d.Dir), Machines: Processes} // without a domain, all machines of the folder count
 	if _, err := os.Stat(f.path("rabbitmq")); err == nil {
 		st.Broker.Kind = RabbitMQ
 	}

@@ -7,46 +7,15 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Drift is how a machine differs from what the manager made.
-type Drift struct {
-	Path string `json:"path"`
-	What string `json:"what"` // machine, size, labels
-	Want string `json:"want"`
-	Has  string `json:"has"`
-}
-
-// gone is what a machine is that does not exist any more.
-const gone = "gone"
-
-// Choices returns what can be done about it.
-func (d Drift) Choices() []string {
-	switch {
-	case d.What == "machine" && d.Has == gone:
-		return []string{DriftReplace}
-	case d.What == "machine", d.What == "public address", strings.HasPrefix(d.What, "volume "), d.isLabel():
-		return []string{DriftRepair, DriftReplace, DriftAccept}
-	}
-	return []string{DriftReplace, DriftAccept}
-}
-
-// isLabel reports whether a label was changed or removed.
-func (d Drift) isLabel() bool { return strings.HasPrefix(d.What, "label") }
-
-// What can be done about a Drift.
-const (
-	DriftRepair  = "repair"  // start the machine again, give it its address, its volumes and its labels
-	DriftReplace = "replace" // undeploy the machine, then create a new one
-	DriftAccept  = "accept"  // do not report it any more
-)
-
 // Drifts returns what others changed at the machines of a deployment. It only reads.
-func Drifts(ctx context.Context, f Record) ([]Drift, error) {
+func Drifts(ctx context.Context, f Record) ([]api.Drift, error) {
 	if err := f.elsewhere(); err != nil {
 		return nil, err
 	}
@@ -59,11 +28,11 @@ func Drifts(ctx context.Context, f Record) ([]Drift, error) {
 	return f.drifts(ctx, here, app)
 }
 
-func (f Record) drifts(ctx context.Context, here infrastructure, app managerd.App) ([]Drift, error) {
-	var list []Drift
+func (f Record) drifts(ctx context.Context, here infrastructure, app managerd.App) ([]api.Drift, error) {
+	var list []api.Drift
 	for _, st := range app.Statuses {
 		if died(st) {
-			list = append(list, Drift{st.Path, "machine", target.Running.String(), gone})
+			list = append(list, api.Drift{st.Path, "machine", target.Running.String(), api.Gone})
 		}
 		if !st.Machine || st.MachineID == "" {
 			continue
@@ -74,7 +43,7 @@ func (f Record) drifts(ctx context.Context, here infrastructure, app managerd.Ap
 		}
 		list = append(list, own...)
 	}
-	return slices.DeleteFunc(list, func(d Drift) bool { return slices.Contains(f.Accepted, d) }), nil
+	return slices.DeleteFunc(list, func(d api.Drift) bool { return slices.Contains(f.Accepted, d) }), nil
 }
 
 // died reports whether the manager has given up a machine, because its agent was silent and its target did not have it any more (LC-96).
@@ -93,7 +62,7 @@ func (f Record) specOf(here infrastructure, app managerd.App, st manager.Status)
 	return target.Spec{Key: key, Origin: f.origin(target.For(f.Target, st.Path, st.Component)), ID: st.MachineID, Component: st.Component, Properties: properties}, err
 }
 
-func (f Record) driftsOf(ctx context.Context, here infrastructure, app managerd.App, st manager.Status) (list []Drift, err error) {
+func (f Record) driftsOf(ctx context.Context, here infrastructure, app managerd.App, st manager.Status) (list []api.Drift, err error) {
 	spec, err := f.specOf(here, app, st)
 	if err != nil {
 		return nil, err
@@ -103,12 +72,12 @@ func (f Record) driftsOf(ctx context.Context, here infrastructure, app managerd.
 	case err != nil:
 		return nil, err
 	case m.Phase == target.Absent:
-		return []Drift{{st.Path, "machine", target.Running.String(), gone}}, nil
+		return []api.Drift{{st.Path, "machine", target.Running.String(), api.Gone}}, nil
 	case m.Phase != target.Running:
-		list = append(list, Drift{st.Path, "machine", target.Running.String(), strings.TrimSpace(m.Phase.String() + " " + m.Reason)})
+		list = append(list, api.Drift{st.Path, "machine", target.Running.String(), strings.TrimSpace(m.Phase.String() + " " + m.Reason)})
 	}
 	if now := publicOf(m); now != "" && st.Address != "" && now != st.Address && target.NetworkOf(here.handler(), spec.Properties).Public {
-		list = append(list, Drift{st.Path, "address", st.Address, now})
+		list = append(list, api.Drift{st.Path, "address", st.Address, now})
 	}
 	comparer, compares := here.handler().(target.Comparer)
 	if !compares {
@@ -116,19 +85,13 @@ func (f Record) driftsOf(ctx context.Context, here infrastructure, app managerd.
 	}
 	found, err := comparer.Compare(ctx, spec)
 	for _, d := range found {
-		list = append(list, Drift{st.Path, d.What, d.Want, d.Has})
+		list = append(list, api.Drift{st.Path, d.What, d.Want, d.Has})
 	}
 	return list, err
 }
 
-// DriftQuery are the parameters of ResolveDrift.
-type DriftQuery struct {
-	Drift
-	Choice string `json:"choice"`
-}
-
 // resolveDrift does what a user chose.
-func (s *Running) resolveDrift(ctx context.Context, q DriftQuery) error {
+func (s *Running) resolveDrift(ctx context.Context, q api.DriftRequest) error {
 	if !slices.Contains(q.Choices(), q.Choice) {
 		return fmt.Errorf("%s %s of %s: it can be one of %s", q.Choice, q.What, q.Path, strings.Join(q.Choices(), ", "))
 	}
@@ -139,11 +102,11 @@ func (s *Running) resolveDrift(ctx context.Context, q DriftQuery) error {
 	}
 	return s.record(ctx, q.Choice+" the "+q.What+" of "+q.Path, func() error {
 		switch q.Choice {
-		case DriftAccept:
+		case api.DriftAccept:
 			return s.changeRecord(func(r *Stored) { r.Accepted = append(slices.Clone(r.Accepted), q.Drift) })
-		case DriftRepair:
+		case api.DriftRepair:
 			spec, err := s.Current().specOf(s.infrastructure, app, st)
-			if relabeler, can := s.infrastructure.handler().(target.Relabeler); err == nil && can && q.isLabel() {
+			if relabeler, can := s.infrastructure.handler().(target.Relabeler); err == nil && can && q.IsLabel() {
 				return relabeler.Relabel(ctx, spec)
 			}
 			if err == nil {
@@ -158,7 +121,7 @@ func (s *Running) resolveDrift(ctx context.Context, q DriftQuery) error {
 // replaceMachine undeploys a machine with everything on it, then deploys and starts it again.
 func (s *Running) replaceMachine(ctx context.Context, path string) error {
 	if err := s.changeRecord(func(r *Stored) { // of the next machine nothing is accepted
-		r.Accepted = slices.DeleteFunc(slices.Clone(r.Accepted), func(d Drift) bool { return d.Path == path })
+		r.Accepted = slices.DeleteFunc(slices.Clone(r.Accepted), func(d api.Drift) bool { return d.Path == path })
 	}); err != nil {
 		return err
 	}
@@ -176,11 +139,11 @@ func (s *Running) replaceMachine(ctx context.Context, path string) error {
 }
 
 // ReadDrifts asks the manager of a deployment for what Drifts returns.
-func ReadDrifts(ctx context.Context, f Record) ([]Drift, error) {
-	return one[[]Drift](ctx, f, getDrifts)
+func ReadDrifts(ctx context.Context, f Record) ([]api.Drift, error) {
+	return one[[]api.Drift](ctx, f, getDrifts)
 }
 
 // ResolveDrift asks the manager of a deployment to do something about a Drift.
-func ResolveDrift(ctx context.Context, f Record, q DriftQuery) error {
+func ResolveDrift(ctx context.Context, f Record, q api.DriftRequest) error {
 	return f.ask(ctx, postDrifts, q, nil)
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
@@ -19,7 +20,7 @@ func TestResolveDrift(t *testing.T) {
 	close(c.answer)
 	s, first := c.begin(t, o)
 	s.hasMachine(t)
-	look := func() []Drift {
+	look := func() []api.Drift {
 		t.Helper()
 		list, err := ReadDrifts(soon(t), s.Record)
 		if err != nil {
@@ -27,21 +28,21 @@ func TestResolveDrift(t *testing.T) {
 		}
 		return list
 	}
-	resolve := func(d Drift, choice string) {
+	resolve := func(d api.Drift, choice string) {
 		t.Helper()
-		if err := ResolveDrift(soon(t), s.Record, DriftQuery{d, choice}); err != nil {
+		if err := ResolveDrift(soon(t), s.Record, api.DriftRequest{d, choice}); err != nil {
 			t.Fatal(err)
 		}
 	}
 	c.different = []target.Difference{{What: "size", Want: "t3.large", Has: "t3.nano"}}
-	resized := Drift{"/vm", "size", "t3.large", "t3.nano"}
-	if list := look(); !slices.Equal(list, []Drift{resized}) {
+	resized := api.Drift{"/vm", "size", "t3.large", "t3.nano"}
+	if list := look(); !slices.Equal(list, []api.Drift{resized}) {
 		t.Fatalf("others changed %+v", list)
 	}
-	if err := ResolveDrift(soon(t), s.Record, DriftQuery{resized, DriftRepair}); err == nil || !strings.Contains(err.Error(), "replace, accept") {
+	if err := ResolveDrift(soon(t), s.Record, api.DriftRequest{resized, api.DriftRepair}); err == nil || !strings.Contains(err.Error(), "replace, accept") {
 		t.Errorf("a size cannot be repaired: %v", err)
 	}
-	resolve(resized, DriftAccept)
+	resolve(resized, api.DriftAccept)
 	if list := look(); len(list) > 0 {
 		t.Errorf("accepted, but told again: %+v", list)
 	}
@@ -52,21 +53,21 @@ func TestResolveDrift(t *testing.T) {
 	if list := look(); len(list) != 1 || list[0].Has != "stopped by hand" {
 		t.Fatalf("a stopped machine: %+v", list)
 	}
-	resolve(look()[0], DriftRepair)
+	resolve(look()[0], api.DriftRepair)
 	if list := look(); len(list) > 0 {
 		t.Errorf("repaired, but %+v", list)
 	}
 	infra.Kill(first.Key, target.Absent, "")
 	list := look()
-	if len(list) != 1 || !slices.Equal(list[0].Choices(), []string{DriftReplace}) {
+	if len(list) != 1 || !slices.Equal(list[0].Choices(), []string{api.DriftReplace}) {
 		t.Fatalf("a machine that is gone: %+v", list)
 	}
-	resolve(list[0], DriftReplace)
+	resolve(list[0], api.DriftReplace)
 	if next := c.machine(t, s, 1); next.Key.Gen <= first.Key.Gen {
 		t.Errorf("the next machine is %s", next.Key)
 	}
 	s.hasMachine(t)
-	if list := look(); !slices.Equal(list, []Drift{resized}) {
+	if list := look(); !slices.Equal(list, []api.Drift{resized}) {
 		t.Errorf("what was accepted of the last machine is not accepted of this one: %+v", list)
 	}
 	if err := s.Down(soon(t), time.Second, func(string) {}); err != nil {
@@ -81,7 +82,7 @@ func TestDriftOfADeadMachine(t *testing.T) {
 		{Path: "/dead", Machine: true, State: lifecycle.NotDeployed, Failure: &lifecycle.Failure{Operation: "heartbeat"}},
 		{Path: "/undeployed", Machine: true, State: lifecycle.NotDeployed},
 	}})
-	if err != nil || !slices.Equal(list, []Drift{{"/dead", "machine", "running", gone}}) {
+	if err != nil || !slices.Equal(list, []api.Drift{{"/dead", "machine", "running", api.Gone}}) {
 		t.Errorf("%+v, %v", list, err)
 	}
 }

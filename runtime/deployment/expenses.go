@@ -7,10 +7,10 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"strings"
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/scalar"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/managerd/preferences"
@@ -19,30 +19,30 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Expenses are what the machines of clouds cost and take.
-type Expenses struct {
-	Bill price.Bill `json:"bill"`
-	// Limits says how much of each quota is used and needed.
-	Limits []string `json:"limits,omitempty"`
-	// Refused says why the machines cannot be created: a quota or the budget.
-	Refused []string `json:"refused,omitempty"`
-	Warning string   `json:"warning,omitempty"` // the budget is nearly used, or may be
-	// Elastic is the worst case of the rules that add machines.
-	Elastic string `json:"elastic,omitempty"`
+// expenses are those of a plan, with the bill of each new machine by its path.
+type expenses struct {
+	api.Expenses
+	created map[string]price.Bill
+}
 
-	created map[string]price.Bill // of each new machine, by path
+// total returns the expenses for clients; nil if there are none.
+func (e *expenses) total() *api.Expenses {
+	if e == nil {
+		return nil
+	}
+	return &e.Expenses
 }
 
 // nearly is the part of the budget from which on a plan warns.
 const nearly = 0.8
 
 // expenses returns what the machines of an application will cost and take; nil if they are not from clouds.
-func (f *Record) expenses(ctx context.Context, where infrastructure, app *model.Application, now managerd.App) (*Expenses, error) {
+func (f *Record) expenses(ctx context.Context, where infrastructure, app *model.Application, now managerd.App) (*expenses, error) {
 	clouds, is := where.(*cloud)
 	if !is {
 		return nil, nil
 	}
-	e := Expenses{created: map[string]price.Bill{}}
+	e := expenses{created: map[string]price.Bill{}}
 	var dearest price.Bill             // of one machine
 	total, more := 0, map[string]int{} // new machines, by the element that has their target
 	for path, i := range model.Walk(app.Instances) {
@@ -118,7 +118,7 @@ func (f *Record) elastic(dearest price.Bill) (string, error) {
 
 // quotas compares the quotas of all targets with what new machines take. Targets of one account share them. The machines are counted by the element that has
 // their target.
-func (e *Expenses) quotas(ctx context.Context, clouds *cloud, environment map[string]string, machines map[string]int) error {
+func (e *expenses) quotas(ctx context.Context, clouds *cloud, environment map[string]string, machines map[string]int) error {
 	type quota struct{ account, element, name string }
 	var order []quota
 	all, needed := map[quota]target.Usage{}, map[quota]int{}
@@ -162,7 +162,7 @@ func (e *Expenses) quotas(ctx context.Context, clouds *cloud, environment map[st
 }
 
 // budget compares the costs of a month with a limit; "" for none. A plan without new machines is not refused: it would not cost less then.
-func (e *Expenses) budget(text string, machines int) error {
+func (e *expenses) budget(text string, machines int) error {
 	if text == "" {
 		return nil
 	}
@@ -184,7 +184,7 @@ func (e *Expenses) budget(text string, machines int) error {
 }
 
 // priceOf returns the bill of the machine that a step creates; nil for other steps. A machine is created when it is started.
-func (e *Expenses) priceOf(kind plan.Kind, path string) *price.Bill {
+func (e *expenses) priceOf(kind plan.Kind, path string) *price.Bill {
 	if e == nil || kind != plan.Start {
 		return nil
 	}
@@ -203,7 +203,7 @@ func priced(line string, b *price.Bill) string {
 }
 
 // lines describes the expenses for users.
-func (e *Expenses) lines() (lines []string) {
+func (e *expenses) lines() (lines []string) {
 	if e == nil {
 		return nil
 	}
@@ -226,19 +226,6 @@ func (e *Expenses) lines() (lines []string) {
 }
 
 // refuse returns an error if new machines cannot be created.
-func (c Plan) refuse() error { return Summary{Blockers: c.Blockers, Expenses: c.Expenses}.Blocked() }
-
-// Blocked returns an error if no step is done, because new machines cannot be created or nothing would be left.
-func (p Summary) Blocked() error {
-	why := p.Blockers
-	if slices.Contains(why, errNoInstances.Error()) {
-		return errNoInstances
-	}
-	if p.Expenses != nil {
-		why = slices.Concat(p.Expenses.Refused, why)
-	}
-	if len(why) == 0 {
-		return nil
-	}
-	return fmt.Errorf("no machine was created: %s", strings.Join(why, "; "))
+func (c Plan) refuse() error {
+	return api.Plan{Blockers: c.Blockers, Expenses: c.Expenses.total()}.Blocked()
 }

@@ -66,7 +66,7 @@ func (s *Running) Statuses() []manager.Status {
 func (s *Running) Break(ctx context.Context, f fault.Fault) error { return s.faults.Do(ctx, s.Name, f) }
 
 // Faults returns the active faults, the oldest first.
-func (s *Running) Faults() []faults.Active { return s.faults.List(s.Name) }
+func (s *Running) Faults() []api.Fault { return s.faults.List(s.Name) }
 
 // Unnoticed returns until when the manager must not report a silent agent; zero if none is silent.
 func (s *Running) Unnoticed() time.Time {

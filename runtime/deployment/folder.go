@@ -39,7 +39,7 @@ type Stored struct {
 	Next        *Next             `json:"next,omitempty"` // nil unless the deployment switches to another broker
 	Recipes     string            `json:"recipes"`
 	Created     time.Time         `json:"created"`
-	Accepted    []Drift           `json:"accepted,omitempty"` // changes of others that are not reported any more
+	Accepted    []api.Drift       `json:"accepted,omitempty"` // changes of others that are not reported any more
 	Host        string            `json:"host,omitempty"`     // name of the host of the deployment, because several hosts may share a home folder
 }
 

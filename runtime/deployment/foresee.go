@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 )
@@ -60,22 +61,22 @@ func Planned(ctx context.Context, o Options, name string) (Record, error) {
 
 // ReadPlan returns what roboconf up would do with a folder. It changes nothing. The options are those of Foresee, and
 // Restart.
-func ReadPlan(ctx context.Context, o Options) (Summary, error) {
+func ReadPlan(ctx context.Context, o Options) (api.Plan, error) {
 	if o.Draft != "" {
 		p, err := ReadForecast(ctx, o)
-		return p.Summary, err
+		return p.Plan, err
 	}
 	name, err := nameOf(o.Source)
 	if err != nil {
-		return Summary{}, err
+		return api.Plan{}, err
 	}
 	source, err := absolute(o.Source)
 	if err != nil {
-		return Summary{}, err
+		return api.Plan{}, err
 	}
 	dir, err := folderFor(o.Root, o.Domain, source, o.Environment)
 	if err != nil {
-		return Summary{}, err
+		return api.Plan{}, err
 	}
 	f, err := readFolder(dir)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && !f.has(source) {
@@ -87,13 +88,13 @@ func ReadPlan(ctx context.Context, o Options) (Summary, error) {
 		err = f.CheckOptions(o.Machines, o.Recipes)
 	}
 	if err != nil {
-		return Summary{}, err
+		return api.Plan{}, err
 	}
 	if o.Retargets(f) {
 		p, err := f.forecast(ctx, o)
-		return p.Summary, err
+		return p.Plan, err
 	}
-	var p Summary
+	var p api.Plan
 	err = f.askOrRead(ctx, getPlan, planQuery{Restart: o.Restart}, func(part json.RawMessage) error { return json.Unmarshal(part, &p) }, func() error {
 		app, err := f.storedApp(name)
 		if err == nil {
@@ -155,7 +156,7 @@ func (f Record) forecast(ctx context.Context, o Options) (Forecast, error) {
 	where := inspected.infrastructure(nil)
 	defer where.close()
 	c, err := next.makePlan(ctx, where, t, app, o.Restart)
-	p := Forecast{Proposal: Proposal{Summary: c.Summary(f.Name), Doable: c.Doable(), HostUses: c.Uses}}
+	p := Forecast{Proposal: Proposal{Plan: c.Summary(f.Name), Doable: c.Doable(), HostUses: c.Uses}}
 	p.Retargeted, p.Settings = o.Retargets(f), o.Draft != "" && f.settings() != next.settings()
 	now := time.Now()
 	if why := f.earlyRemoval(next, app, now); why != "" {
@@ -174,10 +175,10 @@ func (f *Record) settings() string {
 }
 
 // plan compares a deployment with its files, without storing them.
-func (f *Record) plan(ctx context.Context, where infrastructure, app managerd.App, name string, restart bool) (Summary, error) {
+func (f *Record) plan(ctx context.Context, where infrastructure, app managerd.App, name string, restart bool) (api.Plan, error) {
 	t, err := ReadTemplate(f.Source, f.Environment)
 	if err != nil {
-		return Summary{}, err
+		return api.Plan{}, err
 	}
 	c, err := f.makePlan(ctx, where, t, app, restart)
 	return c.Summary(name), err
@@ -203,8 +204,8 @@ func (s *Running) sendPlan(ctx context.Context, q planQuery, send func(any) erro
 		if p.Version, err = s.versionIn(from); err != nil {
 			return err
 		}
-		c.Notes = append(c.Notes, p.Version.note())
+		c.Notes = append(c.Notes, p.Version.Note())
 	}
-	p.Summary = c.Summary(s.Name)
+	p.Plan = c.Summary(s.Name)
 	return send(p)
 }

@@ -224,7 +224,7 @@ func TestQuotaOfSeveralTargets(t *testing.T) {
 		refused int
 	}{{"", 0}, {"one", 1}} {
 		c.account = tt.account
-		var e Expenses
+		var e expenses
 		if err := e.quotas(t.Context(), where, o.Target, map[string]int{"": 6, "/vm": 6}); err != nil || len(e.Refused) != tt.refused {
 			t.Errorf("account %q: refused %q, %v", tt.account, e.Refused, err)
 		}

@@ -10,38 +10,27 @@ import (
 	"github.com/roboconf/workbench/runtime/bus/amqp"
 )
 
-// LetterQuery says what to do with dead letters (messaging.md 15.4).
-type LetterQuery struct {
-	Do    string   `json:"do"` // list, show, replay or purge
-	Names []string `json:"names,omitempty"`
-	Most  int      `json:"most,omitempty"` // of a list
-}
-
-// Letters is what came of it: the letters of list and show, how many were replayed or purged.
-type Letters struct {
-	List  []amqp.Letter `json:"letters"`
-	Count int           `json:"count"`
-}
-
 // letters does something with the dead letters of a deployment.
-func (c *runningBroker) letters(ctx context.Context, domain string, q LetterQuery) (Letters, error) {
+func (c *runningBroker) letters(ctx context.Context, domain string, q api.LetterRequest) (api.Letters, error) {
 	dead, err := amqp.OpenDeadLetters(amqp.Config{Settings: c.settings, Connect: c.connect}, domain)
 	if err != nil {
-		return Letters{}, err
+		return api.Letters{}, err
 	}
-	out := Letters{List: []amqp.Letter{}}
+	out := api.Letters{List: []api.Letter{}}
 	switch q.Do {
 	case "list":
 		var list []amqp.Letter
 		list, err = dead.List(ctx, q.Most)
-		out.List = append(out.List, list...)
+		for _, one := range list {
+			out.List = append(out.List, api.Letter(one))
+		}
 	case "show":
 		for _, name := range q.Names {
 			var one amqp.Letter
 			if one, err = dead.Show(ctx, name); err != nil {
 				return out, err
 			}
-			out.List = append(out.List, one)
+			out.List = append(out.List, api.Letter(one))
 		}
 	case "replay":
 		out.Count, err = dead.Replay(ctx, q.Names...)
@@ -54,8 +43,8 @@ func (c *runningBroker) letters(ctx context.Context, domain string, q LetterQuer
 }
 
 // DeadLetters asks for the dead letters of a deployment. A broker of ours runs only while an up does; somebody else's is asked directly.
-func DeadLetters(ctx context.Context, f Record, q LetterQuery) (Letters, error) {
-	var out Letters
+func DeadLetters(ctx context.Context, f Record, q api.LetterRequest) (api.Letters, error) {
+	var out api.Letters
 	err := f.askManager(ctx, postLetters, q, func(part json.RawMessage) error { return json.Unmarshal(part, &out) })
 	if !errors.Is(err, api.ErrNoManager) {
 		return out, err

@@ -12,18 +12,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// LogQuery are the parameters of ReadLogs.
-type LogQuery struct {
-	Path   string `json:"path"`
-	Follow bool   `json:"follow"`
-	New    bool   `json:"new,omitempty"`   // only what is printed from now on
-	After  uint64 `json:"after,omitempty"` // only the lines after the one with this Seq
-	// Actions asks for what users did instead: Op of a line is who, Text is what. Path is ignored.
-	Actions bool `json:"actions,omitempty"`
-}
-
-// place returns the name of the file that a query reads, and where it begins.
-func (q LogQuery) place(a Application) (file string, c outputlog.Cursor) {
+// logOf returns the name of the file that a query reads, and where it begins.
+func (a Application) logOf(q api.LogQuery) (file string, c outputlog.Cursor) {
 	if q.Actions {
 		return a.actionsName(), outputlog.Cursor{After: q.After}
 	}
@@ -31,17 +21,17 @@ func (q LogQuery) place(a Application) (file string, c outputlog.Cursor) {
 }
 
 // logs answers ReadLogs.
-func (s *Running) logs(ctx context.Context, q LogQuery, send func(any) error) error {
+func (s *Running) logs(ctx context.Context, q api.LogQuery, send func(any) error) error {
 	book := s.output
 	if q.Actions {
 		book = s.actions
 	}
 	book.Sync()
-	file, c := q.place(s.Application)
+	file, c := s.logOf(q)
 	if q.New {
 		c.After = book.Newest()
 	}
-	take := func(l outputlog.Line) error { return send(l) }
+	take := func(l api.LogLine) error { return send(l) }
 	if q.Follow {
 		return book.Stream(ctx, c, take)
 	}
@@ -49,7 +39,7 @@ func (s *Running) logs(ctx context.Context, q LogQuery, send func(any) error) er
 }
 
 // ReadLogs passes the output of recipes to take. With LogQuery.Follow it continues until ctx or the manager ends.
-func ReadLogs(ctx context.Context, f Record, q LogQuery, take func(outputlog.Line) error) error {
+func ReadLogs(ctx context.Context, f Record, q api.LogQuery, take func(api.LogLine) error) error {
 	if q.Follow {
 		ctx = api.WithTimeout(ctx, api.Never)
 	}
@@ -67,10 +57,10 @@ var errLogRemoved = errors.New("the deployment was removed before the rest of it
 
 // FollowLogs is ReadLogs with LogQuery.Follow that outlasts managers. It ends with ctx or with the deployment. tell
 // receives why no lines can come for a while.
-func FollowLogs(ctx context.Context, f Record, q LogQuery, take func(outputlog.Line) error, progress func(string)) error {
+func FollowLogs(ctx context.Context, f Record, q api.LogQuery, take func(api.LogLine) error, progress func(string)) error {
 	q.Follow = true
 	for told := false; ; {
-		err := f.askLogs(ctx, &q, func(l outputlog.Line) error { told = false; return take(l) })
+		err := f.askLogs(ctx, &q, func(l api.LogLine) error { told = false; return take(l) })
 		if errors.Is(err, api.ErrNoManager) {
 			err = notRunning{f}
 		}
@@ -111,9 +101,9 @@ func (f Record) isBusy() bool {
 const reconnectEvery = 500 * time.Millisecond
 
 // askLogs gets lines from the manager, and moves the query behind them.
-func (f Record) askLogs(ctx context.Context, q *LogQuery, take func(outputlog.Line) error) error {
+func (f Record) askLogs(ctx context.Context, q *api.LogQuery, take func(api.LogLine) error) error {
 	return f.ask(ctx, getLogs, *q, func(part json.RawMessage) error {
-		var l outputlog.Line
+		var l api.LogLine
 		if err := json.Unmarshal(part, &l); err != nil {
 			return err
 		}
@@ -123,11 +113,11 @@ func (f Record) askLogs(ctx context.Context, q *LogQuery, take func(outputlog.Li
 }
 
 // storedLogs gets lines from the files, and moves the query behind them.
-func (f Record) storedLogs(q *LogQuery, take func(outputlog.Line) error) error {
+func (f Record) storedLogs(q *api.LogQuery, take func(api.LogLine) error) error {
 	if q.New {
 		return nil
 	}
-	file, c := q.place(f.Application)
+	file, c := f.logOf(*q)
 	err := c.Read(f.path(file), take)
 	q.After = c.After
 	return err

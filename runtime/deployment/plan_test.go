@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/managerd/preferences"
 )
 
@@ -18,7 +19,7 @@ func TestReadPlan(t *testing.T) {
 	t.Parallel()
 	o := ground(t, "hello")
 	defer clean(t, o)
-	foreseen := func() Summary {
+	foreseen := func() api.Plan {
 		t.Helper()
 		p, err := ReadPlan(soon(t), o)
 		if err != nil {
@@ -70,11 +71,11 @@ func TestTwoUsersApplyOnePlan(t *testing.T) {
 	results := make(chan error)
 	for range 2 {
 		go func() {
-			results <- Update(soon(t), s.Current(), UpdateQuery{Digest: seen.Digest}, func(Summary) {}, func(string) {})
+			results <- Update(soon(t), s.Current(), UpdateQuery{Digest: seen.Digest}, func(api.Plan) {}, func(string) {})
 		}()
 	}
 	first, second := <-results, <-results
-	if (first == nil) == (second == nil) || !errors.Is(errors.Join(first, second), ErrOtherPlan) || len(s.Statuses()) != 3 {
+	if (first == nil) == (second == nil) || !errors.Is(errors.Join(first, second), api.ErrOtherPlan) || len(s.Statuses()) != 3 {
 		t.Errorf("%v and %v; there are %v", first, second, s.Statuses())
 	}
 	if err := s.Down(soon(t), 10*time.Second, func(string) {}); err != nil {
@@ -96,9 +97,9 @@ func TestPlanChangesWhileTheUserReads(t *testing.T) {
 	}
 	edit(t, file, "name: one", "name: other")
 	apply := func(digest string) error {
-		return Update(soon(t), s.Current(), UpdateQuery{Digest: digest}, func(Summary) {}, func(string) {})
+		return Update(soon(t), s.Current(), UpdateQuery{Digest: digest}, func(api.Plan) {}, func(string) {})
 	}
-	if err := apply(seen.Digest); !errors.Is(err, ErrOtherPlan) || len(s.Statuses()) != 2 {
+	if err := apply(seen.Digest); !errors.Is(err, api.ErrOtherPlan) || len(s.Statuses()) != 2 {
 		t.Errorf("the old plan: %v, there are %v", err, s.Statuses())
 	}
 	now, err := Propose(soon(t), s.Current(), false)
@@ -171,7 +172,7 @@ func TestPlanOfBackNamesTheVersion(t *testing.T) {
 	for _, name := range []string{"one", "two", "three"} {
 		edit(t, filepath.Join(o.Source, "instances", "model.instances"),
 			"instance of", "instance of VM {\n\tname: "+name+";\n}\n\ninstance of")
-		show := func(p Summary) { digests = append(digests, p.Digest) }
+		show := func(p api.Plan) { digests = append(digests, p.Digest) }
 		if err := Update(soon(t), s.Current(), UpdateQuery{Started: true}, show, func(string) {}); err != nil {
 			t.Fatal(err)
 		}

@@ -353,13 +353,13 @@ func (s *Running) printed(o manager.Output) {
 	if o.Probe {
 		op = "probe"
 	}
-	of.output.Add(outputlog.Piece{Offset: o.Offset, Line: outputlog.Line{
+	of.output.Add(outputlog.Piece{Offset: o.Offset, LogLine: api.LogLine{
 		Time: time.Now().UTC(), Path: o.Path, Op: op, Run: cmp.Or(o.Run, o.Request), Stream: o.Stream, Text: o.Text, Cut: o.Truncated,
 	}})
 }
 
 // Status returns the current status.
-func (s *Running) Status() Status {
+func (s *Running) Status() api.Status {
 	revision := s.Feed().Revision()
 	app := s.present()
 	s.output.Sync() // failures are reported with their output
@@ -376,7 +376,7 @@ func (s *Running) Status() Status {
 }
 
 // recordStatus returns what is known from the record alone.
-func (f Record) recordStatus() Status {
+func (f Record) recordStatus() api.Status {
 	next, state := "", "not running"
 	if f.Next != nil {
 		next = f.Next.Broker
@@ -388,9 +388,9 @@ func (f Record) recordStatus() Status {
 	if all := f.expiries(); len(all) > 0 {
 		expires = all[0]
 	}
-	return Status{
+	return api.Status{
 		Expires: expires, Name: f.Name, Source: f.Source, Domain: f.Domain, Environment: f.Environment, Machines: f.Machines, Recipes: f.Recipes,
-		Broker: BrokerInfo{Kind: f.Broker, Address: f.Address, State: state, Next: next}, Instances: []Instance{},
+		Broker: api.BrokerInfo{Kind: f.Broker, Address: f.Address, State: state, Next: next}, Instances: []api.Instance{},
 	}
 }
 
@@ -404,7 +404,7 @@ func (s *Running) LastOutput(path, op string) []string {
 }
 
 // Output returns the output of recipes from now on, see outputlog.Book.Follow.
-func (s *Running) Output() (lines <-chan outputlog.Line, stop func()) { return s.output.Follow() }
+func (s *Running) Output() (lines <-chan api.LogLine, stop func()) { return s.output.Follow() }
 
 // Manager returns the manager of the deployment.
 func (s *Running) Manager() *managerd.Manager { return s.manager }

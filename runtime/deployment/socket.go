@@ -249,7 +249,7 @@ func (f Record) sharedSocket() string {
 
 // answersAt reports whether the process that listens on a socket manages this deployment: it holds the lock.
 func (f Record) answersAt(ctx context.Context, at string) bool {
-	var st Status
+	var st api.Status
 	if err := api.Call(ctx, at, getStatus, nil, func(part json.RawMessage) error { return json.Unmarshal(part, &st) }); err != nil {
 		return false
 	}

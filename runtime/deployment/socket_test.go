@@ -132,10 +132,10 @@ func TestRefusalsOfTheManager(t *testing.T) {
 		t.Errorf("a relative folder: %v", err)
 	}
 	other := UpdateQuery{Digest: "0123456789abcdef"}
-	if err := f.ask(soon(t), postApply, other, nil); err == nil || !strings.Contains(err.Error(), ErrOtherPlan.Error()) {
+	if err := f.ask(soon(t), postApply, other, nil); err == nil || !strings.Contains(err.Error(), api.ErrOtherPlan.Error()) {
 		t.Errorf("the error line for another digest: %v", err)
 	}
-	if err := Update(soon(t), f, other, func(Summary) {}, func(string) {}); !errors.Is(err, ErrOtherPlan) {
+	if err := Update(soon(t), f, other, func(api.Plan) {}, func(string) {}); !errors.Is(err, api.ErrOtherPlan) {
 		t.Errorf("another digest: %v", err)
 	}
 }

@@ -4,84 +4,11 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/model"
-	"github.com/roboconf/workbench/runtime/deployment/faults"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment/outputlog"
 	"github.com/roboconf/workbench/runtime/explain"
-	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 )
-
-// Status describes a deployment.
-type Status struct {
-	Name   string `json:"name"`
-	Source string `json:"source"`
-	Domain string `json:"domain"`
-	// Environment is the name of the environment; "" for this host.
-	Environment string `json:"environment,omitempty"`
-	// Expires is when the first machines of the environment are not needed any more.
-	Expires time.Time `json:"expires,omitzero"`
-	Running bool      `json:"running"` // a process manages it; otherwise this is the stored status
-	Pid     int       `json:"pid,omitempty"`
-	Socket  string    `json:"socket,omitempty"` // where that process answers, see docs/reference/api.md
-	// Version and Built identify the program of that process. Background is set when it only manages the deployment.
-	Version    string     `json:"version,omitempty"`
-	Built      time.Time  `json:"built,omitzero"`
-	Background bool       `json:"background,omitempty"`
-	Revision   uint64     `json:"revision,omitempty"` // of the last event that this status includes
-	Machines   string     `json:"machines"`           // processes or containers
-	Recipes    string     `json:"recipes"`            // pretend or run
-	Broker     BrokerInfo `json:"broker"`
-	Instances  []Instance `json:"instances"`
-	// Rules is what the application does by itself.
-	Rules []manager.RuleStatus `json:"rules,omitempty"`
-	// Alarms say why rules do not do their work.
-	Alarms []string `json:"alarms,omitempty"`
-	// Faults are the active injected faults.
-	Faults []faults.Active `json:"faults,omitempty"`
-}
-
-// BrokerInfo is the broker of a deployment.
-type BrokerInfo struct {
-	Kind    string `json:"kind"` // embedded, rabbitmq, or an address
-	Address string `json:"address,omitempty"`
-	State   string `json:"state"`            // for users
-	Reason  string `json:"reason,omitempty"` // of the last problem
-	Next    string `json:"next,omitempty"`   // to which agents are switching, as Kind
-}
-
-// Instance is one instance of the application.
-type Instance struct {
-	Path      string          `json:"path"`
-	Component string          `json:"component"`
-	Machine   bool            `json:"machine"`
-	State     lifecycle.State `json:"state"`
-	Since     time.Time       `json:"since"`
-	Address   string          `json:"address,omitempty"`
-	MachineID string          `json:"machineId,omitempty"`
-	Published string          `json:"published,omitempty"` // see Published; only ReadStatus sets it
-	Problem   string          `json:"problem,omitempty"`   // the last failure
-	Waits     []string        `json:"waits,omitempty"`     // why it is not started
-	Output    []string        `json:"output,omitempty"`    // the last lines of the recipe that failed
-	Job       bool            `json:"job,omitempty"`       // its start recipe does its work and ends
-	// Advice are commands that give it what it waits for.
-	Advice []string `json:"advice,omitempty"`
-	// Unknown is set while no manager hears the agent of its machine. State is then the stored one.
-	Unknown bool `json:"unknown,omitempty"`
-	// UpdateFailed is set if it runs, but could not apply the last change of its imports.
-	UpdateFailed bool `json:"updateFailed,omitempty"`
-	// Unreachable is set if its machine does not answer. State is then the last known one.
-	Unreachable *Unreachable `json:"unreachable,omitempty"`
-	// UsesUnreachable are the paths of the unreachable instances that it imports from.
-	UsesUnreachable []string `json:"usesUnreachable,omitempty"`
-}
-
-// Unreachable describes a machine that does not answer.
-type Unreachable struct {
-	Machine   string    `json:"machine"`
-	Since     time.Time `json:"since"`
-	Reason    string    `json:"reason,omitempty"`
-	Withdrawn bool      `json:"withdrawn,omitempty"` // its exports are withdrawn until it returns
-}
 
 // LastOutput returns the last lines that the latest run of a recipe of an instance printed. op is the recipe, as in lifecycle.Failure.
 func (f Record) LastOutput(path, op string) []string {
@@ -94,15 +21,15 @@ func (f Record) LastOutput(path, op string) []string {
 }
 
 // instances converts the statuses of the manager.
-func (f Record) instances(g *model.Graph, list []manager.Status) []Instance {
-	out := make([]Instance, len(list))
+func (f Record) instances(g *model.Graph, list []manager.Status) []api.Instance {
+	out := make([]api.Instance, len(list))
 	for i, s := range list {
-		out[i] = Instance{
+		out[i] = api.Instance{
 			Path: s.Path, Component: s.Component, Machine: s.Machine, State: s.State, Since: s.Since, Address: s.Address, MachineID: s.MachineID,
 			Job: s.Job, UpdateFailed: s.UpdateFailed(), Unknown: s.Unknown, UsesUnreachable: s.UsesUnreachable,
 		}
 		if u := s.Unreachable; u != nil {
-			out[i].Unreachable = &Unreachable{Machine: u.Machine, Since: u.Since, Reason: u.Why, Withdrawn: u.Withdrawn}
+			out[i].Unreachable = &api.Unreachable{Machine: u.Machine, Since: u.Since, Reason: u.Why, Withdrawn: u.Withdrawn}
 		}
 		if s.Failure != nil {
 			out[i].Problem = s.Failure.String()
@@ -116,46 +43,4 @@ func (f Record) instances(g *model.Graph, list []manager.Status) []Instance {
 		}
 	}
 	return out
-}
-
-// NotKnown is what users read instead of a state that is only stored.
-const NotKnown = "not known"
-
-// Now returns the state as users know it, and since when. The state of an instance on an unreachable machine is unknown, and
-// a started job is done.
-func (i Instance) Now() (word string, since time.Time) {
-	switch {
-	case i.Unknown:
-		return NotKnown, i.Since
-	case i.Unreachable != nil && !i.Machine:
-		return "unreachable", i.Unreachable.Since
-	case i.Job && i.State == lifecycle.DeployedStarted:
-		return "done", i.Since
-	}
-	return i.State.Word(), i.Since
-}
-
-// Started reports whether it is known to be started.
-func (i Instance) Started() bool {
-	return i.State == lifecycle.DeployedStarted && i.Unreachable == nil && !i.Unknown
-}
-
-// Started returns the number of started instances and of all instances.
-func (s Status) Started() (started, all int) {
-	for _, i := range s.Instances {
-		if i.Started() {
-			started++
-		}
-	}
-	return started, len(s.Instances)
-}
-
-// Unknown returns the number of instances whose state is only stored.
-func (s Status) Unknown() (count int) {
-	for _, i := range s.Instances {
-		if i.Unknown {
-			count++
-		}
-	}
-	return count
 }

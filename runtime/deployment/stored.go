@@ -9,13 +9,14 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/managerd/store"
 )
 
 // storedStatus returns the status that the last manager stored. The caller holds the lock.
-func (f Record) storedStatus() (Status, error) {
+func (f Record) storedStatus() (api.Status, error) {
 	st := f.recordStatus()
 	app, err := f.storedApp(f.Name)
 	if app.Graph != nil {

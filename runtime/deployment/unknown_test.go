@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/target"
 )
@@ -44,7 +45,7 @@ func TestStoredStatesAreNotKnown(t *testing.T) {
 		t.Errorf("the status: %+v, %v", st, err)
 	}
 	e, err := Why(soon(t), f, "/vm/server")
-	if word, _ := e.Now(); err != nil || e.Started() || word != NotKnown || len(e.Advice) != 1 {
+	if word, _ := e.Now(); err != nil || e.Started() || word != api.NotKnown || len(e.Advice) != 1 {
 		t.Errorf("why: %+v, %v", e, err)
 	}
 	if p, err := ReadPlan(soon(t), o); err != nil || !p.Empty || !slices.Equal(p.Unknown, []string{"/vm"}) {

@@ -11,48 +11,16 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/plan"
-	"github.com/roboconf/workbench/runtime/platform/price"
 )
 
-// Summary describes Changes for users and programs.
-type Summary struct {
-	App     string   `json:"app"`
-	New     bool     `json:"new"`
-	Empty   bool     `json:"empty"`
-	Kept    int      `json:"kept"`
-	Steps   []Doing  `json:"steps"`
-	Refused []string `json:"refused"`
-	Uses    []string `json:"uses,omitempty"` // uses of this host, as text
-	// Lines are the steps for users. Destroys is how many of them end something that runs.
-	Lines    []string  `json:"lines,omitempty"`
-	Destroys int       `json:"destroys,omitempty"`
-	Digest   string    `json:"digest,omitempty"`   // see plan.Plan.Digest; "" from an older program
-	Expenses *Expenses `json:"expenses,omitempty"` // of machines of clouds
-	Notes    []string  `json:"notes,omitempty"`    // see Changes, as the next one
-	Blockers []string  `json:"barriers,omitempty"`
-	Unknown  []string  `json:"unknown,omitempty"` // see Changes
-	// Retargeted is set if the environment has other targets than the deployment. Only ReadPlan knows that.
-	Retargeted bool `json:"retargeted,omitempty"`
-}
-
-// Doing is one step.
-type Doing struct {
-	Do      string `json:"do"`
-	Path    string `json:"path,omitempty"`
-	Detail  string `json:"detail,omitempty"`
-	Reason  string `json:"reason"`
-	Destroy bool   `json:"destroy,omitempty"`
-	// Price is that of the machine of a cloud that the step creates.
-	Price *price.Bill `json:"price,omitempty"`
-}
-
 // Summary says what the changes will do to an application.
-func (c Plan) Summary(app string) Summary {
-	p := Summary{
-		App: app, New: c.New, Empty: c.Empty(), Kept: c.Diff.Unchanged, Steps: []Doing{}, Refused: []string{}, Lines: c.Lines(), Destroys: c.Diff.Destroys(),
-		Digest: c.Diff.Digest(), Expenses: c.Expenses, Notes: c.Notes, Blockers: c.Blockers, Unknown: c.Unknown,
+func (c Plan) Summary(app string) api.Plan {
+	p := api.Plan{
+		App: app, New: c.New, Empty: c.Empty(), Kept: c.Diff.Unchanged, Steps: []api.Step{}, Refused: []string{}, Lines: c.Lines(), Destroys: c.Diff.Destroys(),
+		Digest: c.Diff.Digest(), Expenses: c.Expenses.total(), Notes: c.Notes, Blockers: c.Blockers, Unknown: c.Unknown,
 	}
 	for _, u := range c.Uses {
 		p.Uses = append(p.Uses, strings.TrimPrefix(u.String(), "! "))
@@ -61,28 +29,17 @@ func (c Plan) Summary(app string) Summary {
 		p.Uses = append(p.Uses, strings.TrimPrefix(line, "! "))
 	}
 	for path, component := range c.Created() {
-		p.Steps = append(p.Steps, Doing{Do: plan.Add.String(), Path: path, Reason: "wanted, not there: " + component, Price: c.Expenses.priceOf(plan.Start, path)})
+		p.Steps = append(p.Steps, api.Step{Do: plan.Add.String(), Path: path, Reason: "wanted, not there: " + component, Price: c.Expenses.priceOf(plan.Start, path)})
 	}
 	for _, s := range c.Diff.Steps {
 		if !c.New { // otherwise each instance was listed
-			p.Steps = append(p.Steps, Doing{Do: s.Kind.String(), Path: s.Path, Detail: s.Detail, Reason: s.Reason, Destroy: s.Destroy, Price: c.Expenses.priceOf(s.Kind, s.Path)})
+			p.Steps = append(p.Steps, api.Step{Do: s.Kind.String(), Path: s.Path, Detail: s.Detail, Reason: s.Reason, Destroy: s.Destroy, Price: c.Expenses.priceOf(s.Kind, s.Path)})
 		}
 	}
 	for _, r := range c.Diff.Refused {
 		p.Refused = append(p.Refused, strings.TrimSpace(r.Text+" "+r.Path)+": "+r.Reason)
 	}
 	return p
-}
-
-// ErrOtherPlan reports that the plan is not the one that a user chose by its digest.
-var ErrOtherPlan = errors.New("the files or the deployment changed since; look at the plan again")
-
-// Is returns ErrOtherPlan if the plan has another digest. "" stands for any plan.
-func (p Summary) Is(digest string) error {
-	if digest == "" || digest == p.Digest {
-		return nil
-	}
-	return fmt.Errorf("apply the plan %s: the plan is %s now: %w", digest, p.Digest, ErrOtherPlan)
 }
 
 // Update brings the deployment to the state of its files; with back to that of the last good ones, see wanted. agree receives the plan first; its error
@@ -161,10 +118,10 @@ func (q UpdateQuery) Propose(ctx context.Context, f Record) (Proposal, error) {
 
 // updatePart is a part of the answer: one of its fields.
 type updatePart struct {
-	Plan  *Summary `json:"plan,omitempty"`
-	Text  string   `json:"text,omitempty"`
-	Stuck bool     `json:"stuck,omitempty"`
-	Other string   `json:"other,omitempty"` // why nothing was applied: the plan is another one
+	Plan  *api.Plan `json:"plan,omitempty"`
+	Text  string    `json:"text,omitempty"`
+	Stuck bool      `json:"stuck,omitempty"`
+	Other string    `json:"other,omitempty"` // why nothing was applied: the plan is another one
 }
 
 // handleApply answers Update. Once begun, it continues without the client.
@@ -182,8 +139,8 @@ func (s *Running) handleApply(ctx context.Context, q UpdateQuery, send func(any)
 		}
 		return s.checkSecrets(s.Secrets(c))
 	}, progress)
-	if errors.Is(err, ErrOtherPlan) {
-		_ = send(updatePart{Other: strings.TrimSuffix(err.Error(), ": "+ErrOtherPlan.Error())}) // the error follows
+	if errors.Is(err, api.ErrOtherPlan) {
+		_ = send(updatePart{Other: strings.TrimSuffix(err.Error(), ": "+api.ErrOtherPlan.Error())}) // the error follows
 	}
 	if errors.Is(err, ErrStuck) {
 		progress(err.Error())
@@ -216,7 +173,7 @@ func (s *Running) checkSecrets(names []string) error {
 }
 
 // Update asks the manager of a deployment to apply the files, see Site.Update. It returns ErrStuck if not everything is started.
-func Update(ctx context.Context, f Record, q UpdateQuery, show func(Summary), progress func(string)) error {
+func Update(ctx context.Context, f Record, q UpdateQuery, show func(api.Plan), progress func(string)) error {
 	stuck, other := false, ""
 	err := f.ask(ctx, postApply, q, func(text json.RawMessage) error {
 		var part updatePart
@@ -236,7 +193,7 @@ func Update(ctx context.Context, f Record, q UpdateQuery, show func(Summary), pr
 	case err == nil && stuck:
 		return ErrStuck
 	case other != "":
-		return fmt.Errorf("%s: %w", other, ErrOtherPlan)
+		return fmt.Errorf("%s: %w", other, api.ErrOtherPlan)
 	}
 	return err
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/model/textfile"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment/outputlog"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/plan"
@@ -60,34 +61,16 @@ func (s *Running) wanted(back bool) (string, error) {
 	return good, err
 }
 
-// Version identifies kept files by the action that applied them, as roboconf logs --actions shows it.
-type Version struct {
-	Applied time.Time `json:"applied"`
-	By      string    `json:"by,omitempty"`   // "" if the actions do not have it, as Plan
-	Plan    string    `json:"plan,omitempty"` // the digest
-}
-
-// Time returns when the files were applied, for users.
-func (v Version) Time() string { return v.Applied.Local().Format(time.DateTime) }
-
-// note returns the line of a plan that returns to the version.
-func (v Version) note() string {
-	if v.Plan == "" {
-		return "this returns to the version of " + v.Time()
-	}
-	return fmt.Sprintf("this returns to the version of %s, applied by %s with the plan %s", v.Time(), v.By, v.Plan)
-}
-
 // planOfAction precedes the digest in the action that applies a plan.
 const planOfAction = ", plan "
 
 // versionIn returns the version in a folder of keepVersion.
-func (s *Running) versionIn(dir string) (*Version, error) {
+func (s *Running) versionIn(dir string) (*api.AppVersion, error) {
 	info, err := os.Stat(dir)
 	if err != nil {
 		return nil, err
 	}
-	v := &Version{Applied: info.ModTime()}
+	v := &api.AppVersion{Applied: info.ModTime()}
 	s.actions.Sync()
 	actions, _ := outputlog.Read(s.path(s.actionsName()), "") // without them, the time is still known
 	for _, a := range actions {

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/model"
-	"github.com/roboconf/workbench/runtime/deployment/faults"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
@@ -19,7 +19,7 @@ import (
 // View is the state of a deployment as the manager has it. Callers must not change what it refers to.
 type View struct {
 	App    managerd.App
-	Faults []faults.Active
+	Faults []api.Fault
 }
 
 // viewPart is what changed in a View: fields that did not change are missing. Its form belongs to one version of the program.
@@ -32,7 +32,7 @@ type viewPart struct {
 	// Statuses are those of all instances if All is true, otherwise those that changed.
 	Statuses []manager.Status `json:"statuses,omitempty"`
 	All      bool             `json:"all,omitempty"`
-	Faults   *[]faults.Active `json:"faults,omitempty"`
+	Faults   *[]api.Fault     `json:"faults,omitempty"`
 	// Automation are the commands and rules, if they changed.
 	Automation *manager.Automation `json:"automation,omitempty"`
 }
@@ -99,7 +99,7 @@ func (v View) since(last View) (viewPart, error) {
 		part.Automation = &v.App.Automation
 	}
 	if !slices.Equal(v.Faults, last.Faults) {
-		all := append([]faults.Active{}, v.Faults...) // none is an empty list, not null
+		all := append([]api.Fault{}, v.Faults...) // none is an empty list, not null
 		part.Faults = &all
 	}
 	return part, nil

@@ -16,8 +16,8 @@ import (
 
 	"github.com/roboconf/workbench/internal/seed"
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
-	"github.com/roboconf/workbench/runtime/deployment/faults"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
@@ -40,7 +40,7 @@ func TestViewParts(t *testing.T) {
 				now.App.Name = ""
 			}
 		case 1:
-			now.Faults = []faults.Active{{Fault: "kill /vm", Since: time.Unix(int64(version), 0).UTC()}}
+			now.Faults = []api.Fault{{Fault: "kill /vm", Since: time.Unix(int64(version), 0).UTC()}}
 		case 2:
 			now.Faults = nil
 		case 3:

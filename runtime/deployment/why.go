@@ -4,21 +4,15 @@ import (
 	"context"
 	"encoding/json"
 
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
 )
 
-// Explained says why an instance is in its state.
-type Explained struct {
-	Instance          // Component is "" if there is no such instance
-	Reasons  []string `json:"reasons"`
-	Advice   []string `json:"advice"`
-}
-
-func (f Record) explained(app managerd.App, path string) Explained {
+func (f Record) explained(app managerd.App, path string) api.Explanation {
 	now, _ := app.Status(path)
-	e := Explained{Instance: f.instances(nil, []manager.Status{now})[0], Reasons: []string{}, Advice: []string{}}
+	e := api.Explanation{Instance: f.instances(nil, []manager.Status{now})[0], Reasons: []string{}, Advice: []string{}}
 	if app.Graph == nil || now.Path == "" {
 		return e
 	}
@@ -35,8 +29,8 @@ func (f Record) explained(app managerd.App, path string) Explained {
 }
 
 // Why explains an instance: from its manager, otherwise from the stored state.
-func Why(ctx context.Context, f Record, path string) (Explained, error) {
-	var e Explained
+func Why(ctx context.Context, f Record, path string) (api.Explanation, error) {
+	var e api.Explanation
 	err := f.askOrRead(ctx, getWhy, pathQuery{path}, func(part json.RawMessage) error { return json.Unmarshal(part, &e) }, func() error {
 		app, err := f.storedApp(f.Name)
 		if app.Name != "" {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/plan"
@@ -37,56 +38,14 @@ type Scene struct {
 	Enough func() bool
 }
 
-// Result is what a plan will do.
-type Result struct {
-	Lasts   Span     `json:"lasts"`   // until the last step had its effect
-	Started int      `json:"started"` // instances at the end
-	Of      int      `json:"of"`
-	Steps   []Step   `json:"steps"`
-	Cuts    int      `json:"cuts"`              // how many steps were tried, with each Fault
-	Safe    int      `json:"safe"`              // those of them after which nothing is different at the end
-	Unsafe  []Unsafe `json:"unsafe,omitempty"`  // the other ones, once for each fault
-	Untried int      `json:"untried,omitempty"` // steps that were not tried because that took too long
-	// Back is how long the way back takes from the end; 0 if there is none, or nothing to return to.
-	Back Span `json:"back,omitempty"`
-	// Lost is the number of the first step after which something stored is lost, even with a way back; 0 for none.
-	Lost int `json:"lost,omitempty"`
-}
-
-// Span is a duration. In JSON it is text, such as "12.345s".
-type Span time.Duration
-
-// MarshalText implements encoding.TextMarshaler.
-func (s Span) MarshalText() ([]byte, error) {
-	return []byte(strings.TrimSpace(trace.Seconds(time.Duration(s)))), nil
-}
-
-// Step is what happens during a step.
-type Step struct {
-	Number int  `json:"number"`
-	Begins Span `json:"begins"`
-	Lasts  Span `json:"lasts"`
-	// Healthy is how many of the Kept instances are started at the worst moment: those that are started before and after the plan.
-	Healthy int      `json:"healthy"`
-	Kept    int      `json:"kept"`
-	Waiting []string `json:"waiting,omitempty"` // those of them that wait for an import meanwhile
-}
-
-// Unsafe is a step at which a fault has consequences.
-type Unsafe struct {
-	Number int      `json:"number"`
-	Fault  Fault    `json:"fault"`
-	Other  []string `json:"other"` // instances with another state at the end
-}
-
 // Rehearse simulates a plan.
-func Rehearse(s Scene) Result {
+func Rehearse(s Scene) api.Rehearsal {
 	w := s.Fresh()
 	before, from, begun := w.Statuses(), w.Trace().Len(), w.Now()
 	begins := perform(w, s.Steps, trial{})
 	after := w.Statuses()
 	h := history{before: before, after: after, entries: slices.Collect(w.Trace().Since(from))}
-	r := Result{Of: len(after)}
+	r := api.Rehearsal{Of: len(after)}
 	for _, st := range after {
 		if st.State == lifecycle.DeployedStarted {
 			r.Started++
@@ -94,16 +53,16 @@ func Rehearse(s Scene) Result {
 	}
 	for i, step := range s.Steps {
 		one := h.during(step, begins[i])
-		one.Begins = Span(begins[i] - begun)
+		one.Begins = api.Span(begins[i] - begun)
 		r.Steps = append(r.Steps, one)
 		r.Lasts = max(r.Lasts, one.Begins+one.Lasts)
 		if r.Lost == 0 && step.Kind == plan.Undeploy && step.Destroy {
 			r.Lost = step.Number
 		}
 	}
-	r.try(s, after)
+	try(&r, s, after)
 	if s.Old != nil {
-		r.Back = Span(back(w, s, before))
+		r.Back = api.Span(back(w, s, before))
 	}
 	return r
 }
@@ -189,10 +148,10 @@ type history struct {
 }
 
 // during describes a step that began at a time.
-func (h history) during(s plan.Step, begins time.Duration) Step {
-	out := Step{Number: s.Number}
+func (h history) during(s plan.Step, begins time.Duration) api.RehearsedStep {
+	out := api.RehearsedStep{Number: s.Number}
 	end := h.end(s, begins)
-	out.Lasts = Span(end - begins)
+	out.Lasts = api.Span(end - begins)
 	healthy := map[string]bool{} // whether each kept instance is started
 	for _, st := range h.before {
 		if st.State == lifecycle.DeployedStarted {

@@ -5,19 +5,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/plan"
-)
-
-// Fault is what goes wrong during a step.
-type Fault string
-
-// The faults.
-const (
-	Network Fault = "network" // it is cut when the step begins
-	Agent   Fault = "agent"   // those of the step are killed while a recipe runs
-	Manager Fault = "manager" // it is killed while a recipe runs, with the broker, which is a part of its process
 )
 
 // outage is how long a fault lasts.
@@ -25,12 +16,12 @@ const outage = time.Minute
 
 // trial is a fault during a step. The zero value is none.
 type trial struct {
-	step  Step // as it went without a fault
-	fault Fault
+	step  api.RehearsedStep // as it went without a fault
+	fault api.TrialFault
 }
 
 // try executes the plan again for each step and each fault. after is how it ends without one.
-func (r *Result) try(s Scene, after []manager.Status) {
+func try(r *api.Rehearsal, s Scene, after []manager.Status) {
 	for i, step := range s.Steps {
 		if !simulated(step) {
 			continue
@@ -41,11 +32,11 @@ func (r *Result) try(s Scene, after []manager.Status) {
 		}
 		r.Cuts++
 		before := len(r.Unsafe)
-		for _, f := range []Fault{Network, Agent, Manager} {
+		for _, f := range []api.TrialFault{api.NetworkFault, api.AgentFault, api.ManagerFault} {
 			w := s.Fresh()
 			perform(w, s.Steps, trial{r.Steps[i], f})
 			if paths := differences(after, w.Statuses()); len(paths) > 0 {
-				r.Unsafe = append(r.Unsafe, Unsafe{step.Number, f, paths})
+				r.Unsafe = append(r.Unsafe, api.UnsafeStep{step.Number, f, paths})
 			}
 		}
 		if len(r.Unsafe) == before {
@@ -57,15 +48,15 @@ func (r *Result) try(s Scene, after []manager.Status) {
 // inject lets the fault happen during a step that has just begun, and ends it after the outage.
 func (t trial) inject(w World, s plan.Step) {
 	busy := func(st manager.Status) bool { return !st.Machine && st.State.Transitive() && within(st.Path, s.Path) }
-	if t.fault != Network {
+	if t.fault != api.NetworkFault {
 		runUntil(w, w.Now()+time.Duration(t.step.Lasts), func() bool { return slices.ContainsFunc(w.Statuses(), busy) })
 	}
 	switch t.fault {
-	case Network:
+	case api.NetworkFault:
 		_ = w.Break(fault.Partition{}) // it can always be cut
-	case Manager:
+	case api.ManagerFault:
 		_ = w.Break(fault.StopBroker{}) // it runs
-	case Agent:
+	case api.AgentFault:
 		for _, st := range w.Statuses() {
 			if st.Machine && (within(st.Path, s.Path) || within(s.Path, st.Path)) {
 				_ = w.Break(fault.Kill{Machine: st.Path}) // it may have no agent yet
@@ -73,7 +64,7 @@ func (t trial) inject(w World, s plan.Step) {
 		}
 	}
 	runUntil(w, w.Now()+outage, func() bool { return false })
-	if t.fault == Manager {
+	if t.fault == api.ManagerFault {
 		w.RestartManager()
 	}
 	_ = w.Break(fault.Heal{})

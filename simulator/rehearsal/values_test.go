@@ -12,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/internal/seed"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/plan"
@@ -156,8 +157,8 @@ func editAndApply(t *testing.T, n uint64) {
 		app := p.load(t)
 		first := planFor(w, app)
 		if cut := p.random.IntN(2*len(first.Steps) + 1); cut < len(first.Steps) {
-			f := []Fault{Network, Agent, Manager}[p.random.IntN(3)]
-			perform(w, first.Steps[:cut+1], trial{Step{Number: cut + 1, Lasts: Span(time.Second)}, f})
+			f := []api.TrialFault{api.NetworkFault, api.AgentFault, api.ManagerFault}[p.random.IntN(3)]
+			perform(w, first.Steps[:cut+1], trial{api.RehearsedStep{Number: cut + 1, Lasts: api.Span(time.Second)}, f})
 			checkValues(t, w, app, first)
 		}
 		for range 3 { // the manager may draw a port that the next plan can give back

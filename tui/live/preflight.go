@@ -1,15 +1,6 @@
 package live
 
-// Requirement is a prerequisite and whether it is met.
-type Requirement struct {
-	Name    string `json:"name"`
-	Found   string `json:"found,omitempty"` // what was found
-	Problem string `json:"lacks,omitempty"` // what is missing; "" if it is met
-	Fix     string `json:"cure,omitempty"`  // how to fix it
-}
-
-// Fine reports whether it is met.
-func (n Requirement) Fine() bool { return n.Problem == "" }
+import "github.com/roboconf/workbench/runtime/api"
 
 // Destination is a place where an application can be deployed, with its requirements and the plan.
 type Destination struct {
@@ -17,7 +8,7 @@ type Destination struct {
 	// Environment is the environment of the application; "" for this host.
 	Environment string
 	Title       string
-	Needs       []Requirement
+	Needs       []api.Requirement
 	Steps       []string // in order, with the reasons; empty if everything is up to date
 	Remarks     int      // how many lines of Steps are no steps, such as those marked "!"
 	Rehearsal   []string // what a simulation says of the steps
@@ -43,5 +34,5 @@ func (p Destination) Ready() bool {
 type Preflight struct {
 	Destinations []Destination
 	// Targets are the targets in the files of the application, with missing requirements.
-	Targets []Requirement
+	Targets []api.Requirement
 }

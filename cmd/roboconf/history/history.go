@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/managerd/store"
@@ -24,8 +25,8 @@ func Events(ctx context.Context, f deployment.Record) ([]calibrate.Event, error)
 	return eventsOf(history, st.Instances), nil
 }
 
-func eventsOf(history []store.Record, instances []deployment.Instance) []calibrate.Event {
-	known := map[string]deployment.Instance{}
+func eventsOf(history []store.Record, instances []api.Instance) []calibrate.Event {
+	known := map[string]api.Instance{}
 	for _, i := range instances {
 		known[i.Path] = i
 	}

@@ -3,6 +3,7 @@ package lab
 import (
 	"context"
 
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/tui/live"
 )
@@ -25,6 +26,6 @@ func (r *Run) Drifts(ctx context.Context) ([]live.Drift, error) {
 // Resolve does something about one of them.
 func (r *Run) Resolve(d live.Drift, choice string) live.Work {
 	return func(ctx context.Context, _ func(string)) error {
-		return deployment.ResolveDrift(ctx, r.folder, deployment.DriftQuery{Drift: deployment.Drift{Path: d.Path, What: d.What, Want: d.Want, Has: d.Has}, Choice: choice})
+		return deployment.ResolveDrift(ctx, r.folder, api.DriftRequest{Drift: api.Drift{Path: d.Path, What: d.What, Want: d.Want, Has: d.Has}, Choice: choice})
 	}
 }

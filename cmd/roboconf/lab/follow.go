@@ -13,7 +13,6 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/deployment"
-	"github.com/roboconf/workbench/runtime/deployment/outputlog"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/message"
@@ -200,7 +199,7 @@ func (r *Run) followEvents(ctx context.Context, since uint64) {
 
 // followOutput gathers what recipes print, what was printed earlier too.
 func (r *Run) followOutput(ctx context.Context) {
-	err := deployment.ReadLogs(ctx, r.folder, deployment.LogQuery{Follow: true}, func(l outputlog.Line) error {
+	err := deployment.ReadLogs(ctx, r.folder, api.LogQuery{Follow: true}, func(l api.LogLine) error {
 		text := l.Text
 		if l.Cut {
 			text += " (cut)"

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/tui/live"
 )
@@ -125,10 +126,10 @@ func (r *Run) Accept(accepted live.Plan) live.Work {
 			return err
 		}
 		progress("doing " + accepted.Steps[0])
-		err = deployment.Update(ctx, r.folder, updateQuery(accepted.Back, p.Digest), func(deployment.Summary) {}, progress)
-		if errors.Is(err, deployment.ErrOtherPlan) && p.restarts() { // the restart was a change
+		err = deployment.Update(ctx, r.folder, updateQuery(accepted.Back, p.Digest), func(api.Plan) {}, progress)
+		if errors.Is(err, api.ErrOtherPlan) && p.restarts() { // the restart was a change
 			return errors.New("the files or the deployment changed after the plan was shown; look at the new plan")
-		} else if errors.Is(err, deployment.ErrOtherPlan) {
+		} else if errors.Is(err, api.ErrOtherPlan) {
 			return live.ErrOtherPlan
 		}
 		r.catchUp(ctx)

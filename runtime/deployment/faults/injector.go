@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/proxy"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/target"
 )
@@ -40,13 +41,6 @@ type Machine struct {
 	Ending bool // it is being undeployed, so its faults stay
 }
 
-// Active is an active fault.
-type Active struct {
-	Fault string    `json:"fault"` // as in a scenario
-	Since time.Time `json:"since"`
-	Ends  string    `json:"ends"` // the line of a scenario that ends it
-}
-
 // Injector injects faults into the machines of one deployment. Its methods may be called from any goroutine.
 type Injector struct {
 	o           Options
@@ -55,7 +49,7 @@ type Injector struct {
 	stopRestart context.CancelFunc // cancels a planned start of the broker; nil if there is none; guarded by doing
 
 	mu     sync.Mutex // guards the fields below; never held during calls of others
-	active map[subject]Active
+	active map[subject]api.Fault
 	wrong  map[place]proxy.Trouble // of links, by machine
 	links  []*link
 	slow   map[place]*slowdown
@@ -279,17 +273,17 @@ func (s *Injector) resume(ctx context.Context, m Machine) error {
 }
 
 // set adds an active fault. It returns the previous one.
-func (s *Injector) set(what string, at place, line, ends string) (before Active) {
+func (s *Injector) set(what string, at place, line, ends string) (before api.Fault) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	about := subject{what, at}
 	before = s.active[about]
-	s.active[about] = Active{Fault: line, Since: time.Now().UTC(), Ends: ends}
+	s.active[about] = api.Fault{Fault: line, Since: time.Now().UTC(), Ends: ends}
 	return before
 }
 
 // restore undoes set.
-func (s *Injector) restore(what string, at place, before Active) {
+func (s *Injector) restore(what string, at place, before api.Fault) {
 	s.clear(what, at)
 	if before.Fault != "" {
 		s.mu.Lock()
@@ -312,15 +306,15 @@ func (s *Injector) holds(what string, at place) bool {
 }
 
 // List returns the active faults that concern an application, the oldest first.
-func (s *Injector) List(app string) []Active {
+func (s *Injector) List(app string) []api.Fault {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	list := make([]Active, 0, len(s.active))
+	list := make([]api.Fault, 0, len(s.active))
 	for about, a := range s.active {
 		if about.app == app || about.place == (place{}) {
 			list = append(list, a)
 		}
 	}
-	slices.SortFunc(list, func(x, y Active) int { return cmp.Or(x.Since.Compare(y.Since), strings.Compare(x.Fault, y.Fault)) })
+	slices.SortFunc(list, func(x, y api.Fault) int { return cmp.Or(x.Since.Compare(y.Since), strings.Compare(x.Fault, y.Fault)) })
 	return list
 }

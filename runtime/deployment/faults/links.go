@@ -14,6 +14,7 @@ import (
 	"github.com/roboconf/workbench/internal/atomicfile"
 	"github.com/roboconf/workbench/internal/freeport"
 	"github.com/roboconf/workbench/internal/proxy"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/target"
@@ -34,7 +35,7 @@ func (k *link) at() place { return place{k.Key.App, k.Key.Scope} }
 // broker.
 func Open(o Options) (*Injector, error) {
 	s := &Injector{
-		o: o, active: map[subject]Active{}, wrong: map[place]proxy.Trouble{}, slow: map[place]*slowdown{}, gone: map[target.Key]bool{},
+		o: o, active: map[subject]api.Fault{}, wrong: map[place]proxy.Trouble{}, slow: map[place]*slowdown{}, gone: map[target.Key]bool{},
 	}
 	text, err := os.ReadFile(o.File)
 	if errors.Is(err, fs.ErrNotExist) {

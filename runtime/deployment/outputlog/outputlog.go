@@ -14,27 +14,13 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
-	"time"
-)
 
-// Line is a line that a recipe printed.
-type Line struct {
-	Time   time.Time `json:"time"` // when the manager received it
-	Path   string    `json:"path"`
-	Op     string    `json:"op"`
-	Stream string    `json:"stream"` // out or err
-	Text   string    `json:"text"`
-	Cut    bool      `json:"cut,omitempty"` // output is missing after it
-	Run    string    `json:"run,omitempty"` // identifies a run of a recipe; "" for older agents
-	// Seq numbers the lines of a book, from 1 on. Lines of earlier versions get theirs when they are read.
-	Seq uint64 `json:"seq,omitempty"`
-	// Skipped is how many lines before it left the book before its reader got them, see Book.Stream.
-	Skipped uint64 `json:"skipped,omitempty"`
-}
+	"github.com/roboconf/workbench/runtime/api"
+)
 
 // Piece is a part of the output of one run. It may arrive twice, which Offset, from the start of its stream, shows.
 type Piece struct {
-	Line
+	api.LogLine
 	Offset int64
 
 	missing int           // pieces before it that were dropped
@@ -52,7 +38,7 @@ type Log struct {
 	mu        sync.Mutex
 	lost      int // pieces that were dropped since the last stored one, because the disk was slow
 	closed    bool
-	followers map[chan Line]struct{}
+	followers map[chan api.LogLine]struct{}
 }
 
 const (
@@ -65,7 +51,7 @@ const (
 func Open(file string, most int64) (*Log, error) {
 	b := &Log{
 		file: file, most: cmp.Or(most, defaultMost), pieces: make(chan Piece, waiting), done: make(chan struct{}),
-		followers: map[chan Line]struct{}{},
+		followers: map[chan api.LogLine]struct{}{},
 	}
 	f, err := b.append()
 	if err != nil {
@@ -143,7 +129,7 @@ func (b *Log) write(f *os.File) {
 		if p.missing > 0 {
 			p.Text = fmt.Sprintf("(%d pieces of output were not kept: the disk was slow)\n%s", p.missing, p.Text)
 		}
-		for _, line := range split(p.Line) {
+		for _, line := range split(p.LogLine) {
 			line.Seq = b.last.Add(1)
 			text, err := json.Marshal(line)
 			if err != nil {
@@ -161,9 +147,9 @@ func (b *Log) write(f *os.File) {
 }
 
 // split splits a text into lines.
-func split(l Line) []Line {
+func split(l api.LogLine) []api.LogLine {
 	texts := strings.Split(strings.TrimSuffix(l.Text, "\n"), "\n")
-	lines := make([]Line, len(texts))
+	lines := make([]api.LogLine, len(texts))
 	for i, text := range texts {
 		lines[i] = l
 		lines[i].Text, lines[i].Cut = text, l.Cut && i == len(texts)-1
@@ -182,7 +168,7 @@ func (b *Log) turn(f *os.File) (*os.File, int64) {
 	return next, 0
 }
 
-func (b *Log) tell(l Line) {
+func (b *Log) tell(l api.LogLine) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for to := range b.followers {
@@ -196,8 +182,8 @@ func (b *Log) tell(l Line) {
 }
 
 // Follow returns the lines from now on. The channel is closed with the book, or if its reader is too slow. stop ends it.
-func (b *Log) Follow() (lines <-chan Line, stop func()) {
-	to := make(chan Line, waiting)
+func (b *Log) Follow() (lines <-chan api.LogLine, stop func()) {
+	to := make(chan api.LogLine, waiting)
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.closed {
@@ -238,8 +224,8 @@ func (b *Log) Close() {
 const recent = 256 << 10
 
 // Last returns the last lines, at most n, of the latest run of a recipe, if that was not long ago. Empty lines do not count.
-func Last(file, path, op string, n int) []Line {
-	var last []Line
+func Last(file, path, op string, n int) []api.LogLine {
+	var last []api.LogLine
 	for l := range tail(file) {
 		if l.Path != path || l.Op != op || strings.TrimSpace(l.Text) == "" {
 			continue
@@ -253,8 +239,8 @@ func Last(file, path, op string, n int) []Line {
 }
 
 // tail returns the lines in the recent part of a file.
-func tail(file string) iter.Seq[Line] {
-	return func(yield func(Line) bool) {
+func tail(file string) iter.Seq[api.LogLine] {
+	return func(yield func(api.LogLine) bool) {
 		f, err := os.Open(file)
 		if err != nil {
 			return // nothing was printed
@@ -266,16 +252,10 @@ func tail(file string) iter.Seq[Line] {
 		in := bufio.NewScanner(f)
 		in.Buffer(nil, recent)
 		for in.Scan() {
-			var l Line
+			var l api.LogLine
 			if json.Unmarshal(in.Bytes(), &l) == nil && !yield(l) {
 				return
 			}
 		}
 	}
-}
-
-// About reports whether a line is from an instance at a path or below it; any line for "".
-func (l Line) About(path string) bool {
-	path = strings.TrimSuffix(path, "/")
-	return path == "" || l.Path == path || strings.HasPrefix(l.Path, path+"/")
 }

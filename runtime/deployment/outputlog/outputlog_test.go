@@ -7,13 +7,15 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/roboconf/workbench/runtime/api"
 )
 
 func piece(run, path, text string, offset int64) Piece {
-	return Piece{Offset: offset, Line: Line{Time: time.Unix(1, 0).UTC(), Path: path, Op: "start", Run: run, Stream: "out", Text: text}}
+	return Piece{Offset: offset, LogLine: api.LogLine{Time: time.Unix(1, 0).UTC(), Path: path, Op: "start", Run: run, Stream: "out", Text: text}}
 }
 
-func texts(lines []Line) string {
+func texts(lines []api.LogLine) string {
 	var b strings.Builder
 	for _, l := range lines {
 		fmt.Fprintf(&b, "%s:%s ", l.Path, l.Text)
@@ -36,7 +38,7 @@ func TestKeepAndRead(t *testing.T) { // PL-72
 	b.Close()
 	b.Close()
 	b.Add(piece("3", "/a", "late", 0))
-	var followed []Line
+	var followed []api.LogLine
 	for l := range lines {
 		followed = append(followed, l)
 	}
@@ -60,7 +62,7 @@ func TestKeepAndRead(t *testing.T) { // PL-72
 	}
 }
 
-func must(c <-chan Line, _ func()) <-chan Line { return c }
+func must(c <-chan api.LogLine, _ func()) <-chan api.LogLine { return c }
 
 func TestRunsWithoutName(t *testing.T) { // earlier agents name those alone that the manager asked for
 	file := filepath.Join(t.TempDir(), "log")

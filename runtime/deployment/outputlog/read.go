@@ -9,13 +9,15 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+
+	"github.com/roboconf/workbench/runtime/api"
 )
 
 // Read returns the stored lines of the instances at a path or below it; all lines for "". Without a file there are none.
-func Read(file, path string) ([]Line, error) {
-	var all []Line
+func Read(file, path string) ([]api.LogLine, error) {
+	var all []api.LogLine
 	c := Cursor{Path: path}
-	err := c.Read(file, func(l Line) error { all = append(all, l); return nil })
+	err := c.Read(file, func(l api.LogLine) error { all = append(all, l); return nil })
 	return all, err
 }
 
@@ -28,7 +30,7 @@ type Cursor struct {
 }
 
 // advance passes a line to take, unless the reader has seen it or does not want it.
-func (c *Cursor) advance(l Line, take func(Line) error) error {
+func (c *Cursor) advance(l api.LogLine, take func(api.LogLine) error) error {
 	if l.Seq <= c.After {
 		return nil
 	}
@@ -43,7 +45,7 @@ func (c *Cursor) advance(l Line, take func(Line) error) error {
 }
 
 // Read passes the stored lines after the cursor to take. An error of take ends it.
-func (c *Cursor) Read(file string, take func(Line) error) error {
+func (c *Cursor) Read(file string, take func(api.LogLine) error) error {
 	var files []*os.File
 	for _, name := range []string{file, file + ".old"} { // in this order, a rename in between hides no line
 		f, err := os.Open(name)
@@ -61,7 +63,7 @@ func (c *Cursor) Read(file string, take func(Line) error) error {
 		in := bufio.NewScanner(f)
 		in.Buffer(nil, 4<<20)
 		for in.Scan() {
-			var l Line
+			var l api.LogLine
 			if json.Unmarshal(in.Bytes(), &l) != nil {
 				continue // a crash cut this line
 			}
@@ -85,7 +87,7 @@ func lastSeq(file string) uint64 {
 		c.After = l.Seq
 	}
 	if c.After == 0 { // the file was just begun, or an earlier version wrote it
-		_ = c.Read(file, func(Line) error { return nil }) // the lines that can be read count
+		_ = c.Read(file, func(api.LogLine) error { return nil }) // the lines that can be read count
 	}
 	return c.After
 }
@@ -95,7 +97,7 @@ func (b *Log) Newest() uint64 { return b.last.Load() }
 
 // Stream passes the lines after a cursor to take, then the new ones until ctx ends or the book is closed. take may pause
 // for any time: what the book has dropped by then is counted in Line.Skipped.
-func (b *Log) Stream(ctx context.Context, c Cursor, take func(Line) error) error {
+func (b *Log) Stream(ctx context.Context, c Cursor, take func(api.LogLine) error) error {
 	for ctx.Err() == nil {
 		b.mu.Lock()
 		closed := b.closed
@@ -112,7 +114,7 @@ func (b *Log) Stream(ctx context.Context, c Cursor, take func(Line) error) error
 }
 
 // streamWhileFast is Stream until the reader falls too far behind.
-func (b *Log) streamWhileFast(ctx context.Context, c *Cursor, take func(Line) error) (err error) {
+func (b *Log) streamWhileFast(ctx context.Context, c *Cursor, take func(api.LogLine) error) (err error) {
 	lines, stop := b.Follow()
 	defer stop()
 	defer context.AfterFunc(ctx, stop)()

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/roboconf/workbench/runtime/api"
 )
 
 // pausedReader streams a book that gets many lines while its reader pauses at the first one. It returns how many the
@@ -20,7 +22,7 @@ func pausedReader(t *testing.T, most int64, count int) (got, skipped uint64) {
 	defer b.Close()
 	b.Add(piece("first", "/a", "line", 0))
 	complete := errors.New("complete")
-	err = b.Stream(t.Context(), Cursor{}, func(l Line) error {
+	err = b.Stream(t.Context(), Cursor{}, func(l api.LogLine) error {
 		if got++; got == 1 {
 			for n := range count / 100 {
 				b.Add(piece(fmt.Sprint(n), "/a", strings.Repeat("line\n", 100), 0))
@@ -67,9 +69,9 @@ func TestNumbersContinueInTheNextProcess(t *testing.T) {
 		b.Add(piece(text, "/a", text, 0))
 		b.Close()
 	}
-	var got []Line
+	var got []api.LogLine
 	c := Cursor{After: 1}
-	err := c.Read(file, func(l Line) error { got = append(got, l); return nil })
+	err := c.Read(file, func(l api.LogLine) error { got = append(got, l); return nil })
 	if err != nil || texts(got) != "/a:two /a:three /a:four " || c.After != 4 {
 		t.Errorf("%q up to %d, %v", texts(got), c.After, err)
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/tui/cell"
@@ -133,9 +134,9 @@ func sign(g *cell.Grid, t *theme.Theme, x, y int, fine bool) int {
 }
 
 // drawNeeds draws requirements, with a solution for those that are not met. It returns the next free line.
-func drawNeeds(g *cell.Grid, t *theme.Theme, y int, title string, needs []live.Requirement, brief bool) int {
+func drawNeeds(g *cell.Grid, t *theme.Theme, y int, title string, needs []api.Requirement, brief bool) int {
 	if brief {
-		needs = slices.DeleteFunc(slices.Clone(needs), live.Requirement.Fine)
+		needs = slices.DeleteFunc(slices.Clone(needs), api.Requirement.Fine)
 	}
 	if len(needs) == 0 {
 		return y

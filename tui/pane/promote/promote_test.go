@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/tui/cell"
@@ -16,10 +17,10 @@ import (
 
 // What is deployed can be opened while one of its hosts does not answer; nothing new is deployed there.
 func TestHostDoesNotAnswer(t *testing.T) {
-	silent := live.Requirement{Name: "hosts", Problem: "10.0.0.1 does not answer"}
+	silent := api.Requirement{Name: "hosts", Problem: "10.0.0.1 does not answer"}
 	for there, want := range map[string]string{"6 of 6 instances started": "", "": "some requirements are missing"} {
 		p := New()
-		p.Update(Looked{Preflight: live.Preflight{Destinations: []live.Destination{{Environment: "staging", Needs: []live.Requirement{silent}, Deployed: there}}}})
+		p.Update(Looked{Preflight: live.Preflight{Destinations: []live.Destination{{Environment: "staging", Needs: []api.Requirement{silent}, Deployed: there}}}})
 		if off := p.Actions()[0].Off; off != want {
 			t.Errorf("deployed: %q, Enter is off: %q, want %q", there, off, want)
 		}

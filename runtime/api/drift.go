@@ -1,0 +1,41 @@
+package api
+
+import "strings"
+
+// Drift is how a machine differs from what the manager made.
+type Drift struct {
+	Path string `json:"path"`
+	What string `json:"what"` // machine, size, labels
+	Want string `json:"want"`
+	Has  string `json:"has"`
+}
+
+// Gone is what a machine is that does not exist any more.
+const Gone = "gone"
+
+// Choices returns what can be done about it.
+func (d Drift) Choices() []string {
+	switch {
+	case d.What == "machine" && d.Has == Gone:
+		return []string{DriftReplace}
+	case d.What == "machine", d.What == "public address", strings.HasPrefix(d.What, "volume "), d.IsLabel():
+		return []string{DriftRepair, DriftReplace, DriftAccept}
+	}
+	return []string{DriftReplace, DriftAccept}
+}
+
+// IsLabel reports whether a label was changed or removed.
+func (d Drift) IsLabel() bool { return strings.HasPrefix(d.What, "label") }
+
+// What can be done about a Drift.
+const (
+	DriftRepair  = "repair"  // start the machine again, give it its address, its volumes and its labels
+	DriftReplace = "replace" // undeploy the machine, then create a new one
+	DriftAccept  = "accept"  // do not report it any more
+)
+
+// DriftRequest are the parameters of ResolveDrift.
+type DriftRequest struct {
+	Drift
+	Choice string `json:"choice"`
+}
