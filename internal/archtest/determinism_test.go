@@ -17,21 +17,74 @@ import (
 // deterministic packages always give the same result for the same input: the state machines, the simulator, the model.
 // The reason is reported with each violation.
 var deterministic = []string{
-	"model", "model/measure", "model/source", "model/textfile", "model/near", "model/scalar", "model/diag", "model/syntax", "model/tint", "model/rule", "model/command", "model/probe", "model/properties", "model/recipe", "model/decl", "model/load", "model/bind", "model/check", "model/page", "model/cron", "model/job",
-	"runtime/lifecycle", "runtime/message", "runtime/fsm", "runtime/agent", "runtime/manager", "runtime/explain", "runtime/manager/operation", "internal/phrase", "internal/config", "internal/profiletext",
+	"internal/config",
+	"internal/phrase",
+	"internal/profiletext",
+	"model",
+	"model/bind",
+	"model/check",
+	"model/command",
+	"model/cron",
+	"model/decl",
+	"model/diag",
+	"model/job",
+	"model/load",
+	"model/measure",
+	"model/near",
+	"model/page",
+	"model/probe",
+	"model/properties",
+	"model/recipe",
+	"model/rule",
+	"model/scalar",
+	"model/source",
+	"model/syntax",
+	"model/textfile",
+	"model/tint",
+	"runtime/agent",
+	"runtime/bus/memory",
+	"runtime/explain",
+	"runtime/fault",
+	"runtime/fsm",
+	"runtime/lifecycle",
+	"runtime/manager",
+	"runtime/manager/operation",
 	"runtime/manager/reaction",
+	"runtime/manager/schedule",
+	"runtime/message",
+	"runtime/plan",
+	"runtime/platform/reach",
 	"runtime/probe",
-	"runtime/manager/schedule", "runtime/platform/reach",
-	"runtime/bus/memory", "runtime/plan", "runtime/target/userdata", "simulator/rehearsal",
-	"simulator", "runtime/fault", "simulator/profile", "simulator/scenario", "simulator/trace", "simulator/property", "simulator/calibrate",
-	"simulator/whatif", "simulator/flapping",
+	"runtime/target/userdata",
+	"simulator",
+	"simulator/calibrate",
+	"simulator/fault",
+	"simulator/flapping",
+	"simulator/profile",
+	"simulator/property",
+	"simulator/rehearsal",
+	"simulator/scenario",
+	"simulator/trace",
+	"simulator/whatif",
 }
 
 // shells are the packages that execute effects: they may use clocks, goroutines and files. Each folder includes its
 // subfolders.
 var shells = []string{
-	"runtime/bus", "runtime/eventloop", "runtime/broker", "runtime/plugin", "runtime/target", "runtime/managerd/store", "internal/secret", "internal/trust", "runtime/environment",
-	"runtime/agentd", "runtime/managerd", "runtime/deployment", "runtime/api", "internal/proxy", "runtime/environment/remote", "runtime/platform/join", "runtime/platform/price", "runtime/probe/handler", "internal/mail", "runtime/managerd/preferences",
+	"runtime/agentd",
+	"runtime/api",
+	"runtime/broker",
+	"runtime/bus",
+	"runtime/deployment",
+	"runtime/environment",
+	"runtime/eventloop",
+	"runtime/managerd",
+	"runtime/platform/join",
+	"runtime/platform/price",
+	"runtime/plugin",
+	"runtime/probe/handler",
+	"runtime/target",
+	"simulator/player",
 }
 
 func isShell(name string) bool {
@@ -54,7 +107,7 @@ var seeded = []string{"New", "NewPCG", "NewChaCha8", "NewSource", "NewZipf"}
 const orderWord = "order"
 
 // The state machines are deterministic, because they use no clock, no random numbers, no goroutines and no map order.
-func TestMindsAreDeterministic(t *testing.T) {
+func TestStateMachinesAreDeterministic(t *testing.T) {
 	exports := exportData(t)
 	for _, p := range ours(t) {
 		if slices.Contains(deterministic, p.Name) {
@@ -63,7 +116,7 @@ func TestMindsAreDeterministic(t *testing.T) {
 	}
 }
 
-func TestEveryMindIsLookedAt(t *testing.T) {
+func TestEveryPackageIsDeterministicOrAShell(t *testing.T) {
 	for _, p := range ours(t) {
 		below := strings.HasPrefix(p.Name, "model") || strings.HasPrefix(p.Name, "runtime/") || strings.HasPrefix(p.Name, "simulator")
 		if below && !strings.HasSuffix(p.Name, "test") && !isShell(p.Name) && !slices.Contains(deterministic, p.Name) {

@@ -22,7 +22,7 @@ var long = map[string]string{}
 
 func TestFilesAndFunctionsAreShort(t *testing.T) {
 	needed := map[string]bool{}
-	progress := func(what string, lines, limit int, advice string) {
+	limitLines := func(what string, lines, limit int, advice string) {
 		if lines <= limit {
 			return
 		}
@@ -32,12 +32,12 @@ func TestFilesAndFunctionsAreShort(t *testing.T) {
 		}
 	}
 	for name, f := range goFiles(t) {
-		progress(name, positions.Position(f.FileEnd).Line, maxFile, "does it have one job?")
+		limitLines(name, positions.Position(f.FileEnd).Line, maxFile, "does it have one job?")
 		for _, d := range f.Decls {
 			// A table of cases may be as long as it likes.
 			if fn, ok := d.(*ast.FuncDecl); ok && fn.Body != nil && !strings.HasSuffix(name, "_test.go") {
 				lines := line(fn.End()) - line(fn.Pos()) + 1
-				progress(name+" "+fn.Name.Name, lines, maxFunction, "name its steps")
+				limitLines(name+" "+fn.Name.Name, lines, maxFunction, "name its steps")
 			}
 		}
 	}

@@ -16,10 +16,28 @@ import (
 
 // spoken are the parts of the source whose sentences reach the screen: the terminal, what cmd hands to it, what a run tells.
 var spoken = []string{
-	"tui", "cmd/roboconf/labs.go", "cmd/roboconf/preflight.go", "cmd/roboconf/health.go", "cmd/roboconf/lab", "samples/samples.go", "editor/workspace",
-	"runtime/deployment/expenses.go", "runtime/deployment/expiry.go", "runtime/deployment/lease.go", "runtime/platform/price/price.go", "runtime/platform/reach/reach.go", "runtime/target/agents.go",
-	"runtime/explain/words.go", "runtime/manager/machines.go", "runtime/manager/messages.go", "runtime/lifecycle/lifecycle.go", "runtime/message/why.go",
-	"simulator/machine.go", "simulator/client.go", "simulator/link.go", "simulator/recipe.go",
+	"tui",
+	"cmd/roboconf/labs.go",
+	"cmd/roboconf/preflight.go",
+	"cmd/roboconf/health.go",
+	"cmd/roboconf/lab",
+	"samples/samples.go",
+	"editor/workspace",
+	"runtime/deployment/expenses.go",
+	"runtime/deployment/expiry.go",
+	"runtime/deployment/lease.go",
+	"runtime/platform/price/price.go",
+	"runtime/platform/reach/reach.go",
+	"runtime/target/agents.go",
+	"runtime/explain/words.go",
+	"runtime/manager/machines.go",
+	"runtime/manager/messages.go",
+	"runtime/lifecycle/lifecycle.go",
+	"runtime/message/why.go",
+	"simulator/machine.go",
+	"simulator/client.go",
+	"simulator/link.go",
+	"simulator/recipe.go",
 }
 
 // mute are folders below them that say nothing on the screen.

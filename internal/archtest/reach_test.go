@@ -1,0 +1,321 @@
+package archtest
+
+// What several packages may reach. Each list ends with a blank, so that lists can be added.
+const (
+	language = `
+		model model/measure model/source model/textfile model/near model/diag model/syntax model/tint
+		model/properties model/decl model/load model/bind model/rule model/command model/probe model/recipe
+		model/check model/page internal/i18n internal/targetkeys internal/config internal/sshurl
+		internal/profiletext mvdan.cc/sh/v3 model/cron model/job github.com/netresearch/go-cron `
+	scripts = `
+		model/near model/source model/diag model/textfile model/syntax model/tint model/rule model/command
+		model/measure model/probe runtime/manager/reaction runtime/manager/schedule model/job model/cron
+		model/properties github.com/netresearch/go-cron `
+	machines = scripts + `
+		runtime/lifecycle internal/jsoncodec runtime/message runtime/fsm runtime/agent runtime/manager
+		runtime/explain internal/phrase runtime/manager/operation `
+	world = language + machines + `
+		internal/parallel runtime/bus/memory runtime/fault simulator/profile simulator/scenario simulator/trace
+		simulator/property simulator/whatif simulator runtime/probe `
+	values = `
+		internal/javaprops internal/jsoncodec model model/source model/textfile runtime/lifecycle runtime/message `
+	settings = `
+		model model/source model/diag model/near model/textfile model/syntax model/tint model/properties
+		internal/i18n internal/targetkeys internal/config internal/sshurl `
+	probing = "model/measure runtime/probe runtime/probe/... "
+	yaml    = `
+		github.com/compose-spec/compose-go/v2 github.com/distribution/reference github.com/docker/go-connections
+		github.com/docker/go-units github.com/go-viper/mapstructure/v2 github.com/mattn/go-shellwords
+		github.com/opencontainers/go-digest github.com/santhosh-tekuri/jsonschema/v6 github.com/sirupsen/logrus
+		github.com/xhit/go-str2duration/v2 go.yaml.in/yaml/v4 golang.org/x/sync golang.org/x/sys golang.org/x/text `
+	engine = `
+		github.com/moby/... github.com/containerd/errdefs github.com/distribution/reference
+		github.com/docker/go-connections github.com/docker/go-units github.com/felixge/httpsnoop
+		github.com/go-logr/... github.com/opencontainers/... go.opentelemetry.io/... `
+	clouds = "runtime/target runtime/target/cloud internal/targetkeys internal/i18n model/diag model/source "
+	system = `
+		internal/atomicfile internal/boot internal/daemon internal/filelock internal/freeport internal/secretenv
+		internal/shellword internal/wal `
+	cells    = "charm.land/... github.com/charmbracelet/... github.com/rivo/uniseg "
+	apiTypes = scripts + settings + `
+		model/bind internal/jsoncodec runtime/lifecycle runtime/message runtime/fsm runtime/manager runtime/target
+		runtime/platform/price runtime/api runtime/api/feed `
+)
+
+// Why an arrow must not be there.
+const (
+	stdOnly  = "the model uses the standard library only, so that agents, servers and tools can all use it"
+	pure     = "a state machine knows the model, the life cycle and the messages; event loops import it"
+	inMemory = "the simulator runs the state machines in memory; an adapter could change a real machine"
+	noScreen = "the editor packages do not know the terminal, because the language server uses them too"
+	screen   = "the terminal imports no adapter; cmd passes them in"
+	seam     = "an interface package has a few types; all its importers would depend on an adapter in it"
+	leaf     = "it is used everywhere, so it imports no other package of ours"
+	sdk      = "the SDK of a cloud stays in the package of its handler"
+)
+
+// importRule says what a package may import, directly or through others, and why no more.
+type importRule struct{ pkg, why, reach string }
+
+// mayReach has one rule per package, sorted by name. A path that ends with ... stands for all below it. The standard
+// library and model/scalar are in reach of all; the packages of system are in reach of all that may use files.
+var mayReach = []importRule{
+	{"cmd/roboconf", "cmd connects everything", world + engine + yaml + cells + `
+		github.com/emersion/... simulator/calibrate simulator/flapping simulator/rehearsal cmd/roboconf/lab
+		cmd/roboconf/history runtime/... docker/... editor/... tui/... samples course internal/...
+		software.sslmate.com/... golang.org/x/crypto golang.org/x/image go.etcd.io/bbolt
+		github.com/rabbitmq/amqp091-go github.com/spf13/... github.com/fsnotify/fsnotify github.com/sahilm/fuzzy
+		github.com/aws/... github.com/Azure/... github.com/gophercloud/... simulator/player`},
+	{
+		"cmd/roboconf-agent", "the agent's program has no parser, no terminal and one external module",
+		values + probing + `
+		runtime/agentd runtime/fsm runtime/agent runtime/eventloop runtime/bus runtime/bus/amqp
+		runtime/target/userdata runtime/plugin/... runtime/agentd/... runtime/agentd/launch runtime/bus/reconnect
+		github.com/rabbitmq/amqp091-go`,
+	},
+	{
+		"cmd/roboconf/history", "it connects the history of a deployment to the calibration; it knows no terminal",
+		world + engine + `
+		simulator/calibrate internal/... runtime/... docker/... samples editor/watch github.com/... golang.org/x/...
+		go.etcd.io/bbolt software.sslmate.com/...`,
+	},
+	{"cmd/roboconf/lab", "cmd passes it to the terminal, which imports no adapter; it knows no pane", world + engine + `
+		github.com/emersion/... internal/javaprops runtime/... docker/... tui/live tui/sanitize
+		github.com/charmbracelet/x/ansi tui/session editor/watch samples software.sslmate.com/...
+		golang.org/x/crypto go.etcd.io/bbolt github.com/rabbitmq/amqp091-go github.com/fsnotify/fsnotify
+		golang.org/x/sys internal/mail internal/proxy internal/secret internal/trust`},
+	{"course", "exercises are values; checking and packing them needs no terminal", world + "samples"},
+	{"docker", "it creates containers; the caller decides what runs in them", values + engine + `
+		runtime/bus runtime/target docker/hostimage docker/aptconfig model/diag internal/i18n internal/targetkeys`},
+	{"docker/aptconfig", leaf, ""},
+	{"docker/hostimage", leaf, ""},
+	{"e2e", "it finds programs, and every end-to-end test imports it", "internal/testenv"},
+	{"e2e/...", "end-to-end tests use the product; nothing uses them", world + engine + `
+		e2e/... internal/... runtime/... docker/... samples github.com/... golang.org/x/... go.etcd.io/bbolt
+		software.sslmate.com/... editor/watch`},
+	{"editor/assist/...", noScreen, language + `
+		editor/langquery editor/names editor/assist/... github.com/sahilm/fuzzy`},
+	{"editor/autosave", noScreen, language + "editor/langquery editor/text editor/workspace github.com/rivo/uniseg"},
+	{"editor/compose", "it reads another format, which only new projects need", language + yaml + `
+		runtime/plugin/mustache`},
+	{"editor/filesearch", noScreen, language + "editor/langquery editor/text editor/workspace github.com/rivo/uniseg"},
+	{"editor/langquery", noScreen, language},
+	{"editor/lsp/...", "the language server does not know the terminal", language + `
+		editor/... github.com/fsnotify/fsnotify github.com/sahilm/fuzzy github.com/rivo/uniseg`},
+	{"editor/names", noScreen, language + "editor/langquery"},
+	{"editor/refactor", "changes are computed from the model only; the caller applies them", language + `
+		editor/langquery editor/names`},
+	{"editor/text", noScreen, "model/source github.com/rivo/uniseg"},
+	{"editor/vim", noScreen, "model/source editor/text github.com/rivo/uniseg"},
+	{"editor/watch", noScreen, "model/textfile github.com/fsnotify/fsnotify"},
+	{"editor/workspace", noScreen, language + "editor/langquery"},
+	{"internal/...", "internal tools know the model, not the programs", world + `
+		internal/... github.com/... charm.land/... golang.org/x/...`},
+	{"internal/archtest", leaf, ""},
+	{"internal/atomicfile", leaf, ""},
+	{"internal/boot", leaf, ""},
+	{"internal/clitest", "it runs the program in tests, and removes what they deployed", world + engine + `
+		internal/... runtime/... docker/... samples tui/tuitest/terminal editor/watch github.com/...
+		golang.org/x/... go.etcd.io/bbolt software.sslmate.com/...`},
+	{"internal/config", "checks and commands share it, so it only reads files", settings},
+	{"internal/daemon", leaf, ""},
+	{"internal/excerpt", "it prints findings with and without a terminal", `
+		model/source model/diag internal/i18n github.com/rivo/uniseg`},
+	{"internal/filelock", leaf, ""},
+	{"internal/freeport", leaf, ""},
+	{"internal/golden", leaf, ""},
+	{"internal/heap", leaf, ""},
+	{"internal/i18n", "every program with texts for users imports it", "model/source model/diag"},
+	{"internal/javaprops", leaf, ""},
+	{"internal/jsoncodec", leaf, ""},
+	{"internal/mail", "it sends messages; the caller knows who asked for them", "github.com/emersion/..."},
+	{"internal/parallel", leaf, ""},
+	{"internal/phrase", leaf, ""},
+	{"internal/profiletext", "checks and the simulator share it", "model/source model/diag model/textfile"},
+	{"internal/proxy", "it forwards bytes of any protocol", ""},
+	{"internal/secret", leaf, ""},
+	{"internal/secretenv", leaf, ""},
+	{"internal/seed", leaf, ""},
+	{"internal/shellword", leaf, ""},
+	{"internal/sshurl", leaf, ""},
+	{"internal/targetkeys", "it has tables and rules for text, which model, editor and handlers use", `
+		model/source model/diag internal/i18n`},
+	{"internal/testenv", leaf, ""},
+	{"internal/trust", leaf, ""},
+	{"internal/wait", leaf, ""},
+	{"internal/wal", leaf, ""},
+	{"model", stdOnly, "model/source"},
+	{"model/bind", "it resolves values; check reports problems", "model model/source"},
+	{"model/check", "the rules read scripts and jobs too, which needs a shell parser and the times of jobs", language},
+	{"model/command", stdOnly, "model model/near model/source model/diag model/textfile model/syntax model/tint"},
+	{"model/cron", "it computes times from texts; the caller has the clock", `
+		model/source model/diag github.com/netresearch/go-cron`},
+	{"model/decl", stdOnly, "model model/near model/source model/diag model/textfile model/syntax"},
+	{"model/diag", stdOnly, "model/source"},
+	{"model/job", "it reads small files, which name times", `
+		model/near model model/source model/diag model/textfile model/syntax model/tint model/properties model/cron
+		github.com/netresearch/go-cron`},
+	{"model/load", stdOnly, `
+		model model/textfile model/near model/source model/diag model/syntax model/tint model/properties model/decl
+		model/bind`},
+	{"model/measure", "agents use it, without the parser of probe files", ""},
+	{"model/near", stdOnly, ""},
+	{"model/page", stdOnly, "model/source model/diag"},
+	{"model/probe", stdOnly, "model/measure model/near model/source model/diag model/textfile model/syntax model/tint"},
+	{"model/properties", stdOnly, "model/near model/source model/diag model/textfile model/syntax model/tint"},
+	{"model/recipe", "it reads scripts as text, and needs a shell parser only", `
+		model/near model/source model/diag model/textfile model/syntax model/tint model/properties mvdan.cc/sh/v3`},
+	{"model/rule", stdOnly, "model/source model/diag model/textfile model/syntax model/tint"},
+	{"model/scalar", stdOnly, ""},
+	{"model/source", stdOnly, ""},
+	{"model/syntax", stdOnly, "model/textfile model/source model/diag"},
+	{"model/textfile", stdOnly, ""},
+	{"model/tint", stdOnly, "model/source model/diag model/textfile model/syntax"},
+	{"runtime/agent", "a machine gets its model by message, so it needs no parser", `
+		model model/source runtime/lifecycle internal/jsoncodec runtime/message runtime/fsm`},
+	{
+		"runtime/agentd", "the agent runs on every machine and stays small: no parser, no store, one external module",
+		values + probing + `
+		runtime/fsm runtime/agent runtime/eventloop runtime/bus runtime/bus/amqp runtime/target/userdata
+		runtime/plugin/... runtime/agentd/... runtime/bus/reconnect github.com/rabbitmq/amqp091-go`,
+	},
+	{"runtime/agentd/...", "parts of the agent's process need its state machine, but no protocol", values + `
+		runtime/fsm runtime/agent runtime/eventloop runtime/agentd/...`},
+	{"runtime/agentd/agentdtest", "it runs an agent for tests", values + probing + `
+		runtime/agentd runtime/fsm runtime/agent runtime/eventloop runtime/bus runtime/bus/...
+		runtime/target/userdata runtime/plugin/... runtime/agentd/... internal/wait github.com/rabbitmq/amqp091-go`},
+	{"runtime/agentd/journal", "the journal knows the agent's state machine, but no brokers or recipes", values + `
+		runtime/fsm runtime/agent`},
+	{"runtime/agentd/launch", "it starts the agent's program and stays as small as that", values + probing + `
+		runtime/agentd runtime/fsm runtime/agent runtime/eventloop runtime/bus runtime/bus/amqp
+		runtime/target/userdata runtime/plugin/... runtime/agentd/... runtime/bus/reconnect
+		github.com/rabbitmq/amqp091-go`},
+	{"runtime/api", "clients import it, so it has values only, nothing of a server", apiTypes},
+	{"runtime/api/feed", "it passes events to subscribers; managers publish them", values},
+	{"runtime/api/feed/feedtest", "it records events for tests", values + "runtime/api/feed internal/wait"},
+	{"runtime/broker", "the broker does not know agents; it delivers any messages", "runtime/broker/..."},
+	{"runtime/broker/...", "the broker does not know agents; RabbitMQ is a separate process", `
+		runtime/broker/... internal/testenv github.com/rabbitmq/amqp091-go`},
+	{"runtime/broker/brokertest", "it tests any broker", `
+		runtime/broker runtime/broker/... internal/wait github.com/rabbitmq/amqp091-go`},
+	{"runtime/bus", seam, values},
+	{"runtime/bus/...", seam, values + "runtime/bus runtime/bus/... runtime/broker/... github.com/rabbitmq/amqp091-go"},
+	{"runtime/bus/amqp/amqptest", "it tests the bus on any broker", values + `
+		runtime/bus runtime/bus/... runtime/broker runtime/broker/... internal/wait github.com/rabbitmq/amqp091-go`},
+	{"runtime/bus/bustest", "it tests any bus", values + "runtime/bus internal/wait"},
+	{"runtime/bus/memory", "a broker delivers messages; it does not know the state machines", `
+		model model/source runtime/lifecycle internal/jsoncodec runtime/message runtime/fsm`},
+	{
+		"runtime/deployment", "it selects the broker and the machines of one host, and connects them for cmd",
+		language + machines + engine + `
+		github.com/emersion/... internal/javaprops runtime/fault simulator/profile simulator/scenario
+		simulator/trace runtime/... docker docker/aptconfig docker/hostimage samples software.sslmate.com/...
+		golang.org/x/crypto go.etcd.io/bbolt github.com/rabbitmq/amqp091-go github.com/fsnotify/fsnotify
+		editor/watch golang.org/x/sys internal/mail internal/proxy internal/secret internal/trust`,
+	},
+	{"runtime/deployment/deploymenttest", "it waits for a manager and simulates samples, for tests", world + `
+		internal/javaprops internal/seed internal/wait runtime/... samples github.com/emersion/... go.etcd.io/bbolt
+		golang.org/x/sys internal/mail internal/secret`},
+	{
+		"runtime/deployment/faults",
+		"it injects faults into machines of any target and links to any broker, which the deployment passes in",
+		values + machines + apiTypes + "runtime/bus internal/proxy runtime/fault",
+	},
+	{"runtime/deployment/outputlog", "it stores lines; the deployment passes them in", apiTypes},
+	{"runtime/environment", "it reads a few small files", settings + `
+		model/decl model/load model/bind internal/javaprops runtime/environment/remote runtime/target`},
+	{"runtime/environment/remote", "it runs the program ssh", "internal/sshurl"},
+	{"runtime/eventloop", "it runs any state machine", values + "runtime/fsm"},
+	{"runtime/explain", pure, scripts + `
+		model model/bind runtime/lifecycle internal/jsoncodec runtime/message runtime/fsm runtime/manager`},
+	{"runtime/fault", "faults are values, for the simulator as for real machines", values + machines},
+	{"runtime/fsm", pure, "model model/source runtime/lifecycle internal/jsoncodec runtime/message"},
+	{"runtime/fsmtest", "it tests state machines with values only", machines + "model model/bind"},
+	{"runtime/lifecycle", pure, ""},
+	{"runtime/manager", pure, scripts + `
+		model model/bind runtime/lifecycle internal/jsoncodec runtime/message runtime/fsm`},
+	{"runtime/manager/operation", "it reads and writes operations as text, without executing them", scripts + `
+		model model/bind runtime/lifecycle internal/jsoncodec internal/phrase runtime/message runtime/fsm
+		runtime/manager`},
+	{"runtime/manager/reaction", "it decides about events; the manager knows the instances", `
+		model/source model/diag model/textfile model/syntax model/tint model/rule`},
+	{"runtime/manager/schedule", "it decides when jobs run; the caller has the clock, and runs the commands", `
+		model/near model model/source model/diag model/textfile model/syntax model/tint model/properties model/cron
+		model/job github.com/netresearch/go-cron`},
+	{"runtime/managerd", "cmd passes brokers and targets in", language + machines + `
+		internal/javaprops runtime/eventloop runtime/bus internal/mail runtime/target/userdata runtime/plan
+		internal/secret runtime/managerd/store runtime/target runtime/managerd/... runtime/plugin/mustache
+		github.com/emersion/... go.etcd.io/bbolt golang.org/x/sys runtime/api/feed`},
+	{
+		"runtime/managerd/...", "parts of the manager's process that need neither its state machine nor its store",
+		language + "runtime/lifecycle internal/jsoncodec runtime/message samples",
+	},
+	{"runtime/managerd/preferences", "it reads a small file for the process of a manager", settings + machines + `
+		model/bind internal/mail github.com/emersion/...`},
+	{"runtime/managerd/report", "it creates documents from values", machines + `
+		model model/bind runtime/plugin/mustache`},
+	{
+		"runtime/managerd/store", "it stores the state of the manager; the caller decides what is stored",
+		values + scripts + "model/bind runtime/fsm runtime/manager go.etcd.io/bbolt golang.org/x/sys",
+	},
+	{"runtime/message", pure, "model model/source runtime/lifecycle internal/jsoncodec"},
+	{"runtime/plan", pure, machines + "model model/bind"},
+	{"runtime/platform/join", "it serves machines, whose settings the caller knows", values + `
+		runtime/bus internal/proxy runtime/target runtime/target/userdata`},
+	{"runtime/platform/price", "it reads a file and multiplies", settings + "runtime/target"},
+	{"runtime/platform/reach", "it compares the networks of targets", "runtime/target"},
+	{
+		"runtime/plugin/...", "a plugin runs recipes on a machine; it knows only the agent's view of an instance",
+		values + "runtime/fsm runtime/agent runtime/plugin runtime/plugin/...",
+	},
+	{"runtime/plugin/plugintest", "it tests any plugin", values + `
+		runtime/fsm runtime/agent runtime/plugin runtime/plugin/... internal/wait`},
+	{
+		"runtime/probe",
+		"it decides about events from values; handlers on agents and load curves of the simulator measure them",
+		"model/measure",
+	},
+	{"runtime/probe/handler", "it measures values on a machine and decides nothing", values + probing + `
+		runtime/fsm runtime/agent runtime/plugin runtime/plugin/process`},
+	{"runtime/target", seam, ""},
+	{"runtime/target/...", "a target creates machines; the settings of their agents are bytes to it", `
+		runtime/target runtime/target/...`},
+	{"runtime/target/azure", sdk, clouds + `
+		github.com/Azure/... github.com/AzureAD/... github.com/google/uuid github.com/kylelemons/godebug
+		github.com/pkg/browser github.com/golang-jwt/... golang.org/x/crypto golang.org/x/net golang.org/x/sys
+		golang.org/x/text`},
+	{"runtime/target/cloud", "it has what the handlers of clouds share", `
+		runtime/target internal/targetkeys internal/i18n model/diag model/source`},
+	{"runtime/target/ec2", sdk, clouds + "github.com/aws/..."},
+	{"runtime/target/embedded", "it reaches hosts over SSH, and describes its keys for the editor too", `
+		runtime/target internal/proxy internal/targetkeys internal/i18n model/diag model/source golang.org/x/crypto
+		golang.org/x/sys`},
+	{"runtime/target/openstack", sdk, clouds + "github.com/gophercloud/... go.yaml.in/yaml/v4"},
+	{"runtime/target/targettest", "it holds any handler against the contract, for tests", `
+		runtime/target internal/wait`},
+	{"runtime/target/userdata", seam, values + "runtime/bus"},
+	{"runtime/target/vsphere", "it sends its few requests itself, because the vendor's SDK has 11 MB", clouds},
+	{"samples", leaf, ""},
+	{"simulator", inMemory, world},
+	{"simulator/calibrate", "it measures events that the caller passes in", world},
+	{"simulator/fault", "it has only aliases, for the released import path", values + machines + "runtime/fault"},
+	{"simulator/flapping", inMemory, world},
+	{"simulator/player", "it runs scenarios against an interface that a deployment implements", values + machines + `
+		runtime/api/feed model/bind runtime/fault simulator/scenario simulator/trace`},
+	{"simulator/profile", inMemory, world},
+	{"simulator/property", inMemory, world},
+	{"simulator/rehearsal", inMemory, world + apiTypes + "runtime/plan"},
+	{"simulator/scenario", inMemory, world},
+	{"simulator/trace", inMemory, world},
+	{"simulator/whatif", inMemory, world},
+	{"tui/...", screen, world + cells + apiTypes + `
+		runtime/plan editor/... tui/... samples course github.com/fsnotify/fsnotify github.com/sahilm/fuzzy
+		golang.org/x/image golang.org/x/text golang.org/x/sys`},
+	{"tui/canvas/export", "documents do not depend on panes", world + cells + `
+		tui/canvas tui/canvas/scene tui/cell golang.org/x/image golang.org/x/text`},
+	{"tui/cell", screen, cells},
+	{"tui/theme", screen, cells + "tui/cell internal/i18n model/source model/diag"},
+	{"tui/tuitest", "it sends keys and reads screens, independent of the panes", cells + "tui/cell golang.org/x/image"},
+	{"tui/tuitest/terminal", "it runs whole programs", cells + `
+		github.com/creack/pty golang.org/x/sys golang.org/x/text`},
+}
