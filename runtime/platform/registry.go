@@ -1,0 +1,117 @@
+package platform
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// Registry lists the platforms of a program. Among the local ones, the first is preferred.
+type Registry []Platform
+
+// Find returns the platform of a kind.
+func (r Registry) Find(kind Kind) (Platform, error) {
+	for _, p := range r {
+		if p.Kind == kind {
+			return p, nil
+		}
+	}
+	return Platform{}, fmt.Errorf("this roboconf has no machines of the kind %q", kind)
+}
+
+// HandlerOf returns the name of the handler of a target.
+func HandlerOf(properties map[string]string) string { return strings.ToLower(properties["handler"]) }
+
+// ForTarget returns the platform that has the handler of a target; the zero value if there is none.
+func (r Registry) ForTarget(properties map[string]string) Platform {
+	for _, p := range r {
+		if slices.Contains(p.Handlers, HandlerOf(properties)) {
+			return p
+		}
+	}
+	return Platform{}
+}
+
+// Local returns the kinds that need no environment.
+func (r Registry) Local() (kinds []string) {
+	for _, p := range r {
+		if p.Local {
+			kinds = append(kinds, string(p.Kind))
+		}
+	}
+	return kinds
+}
+
+// Default returns the first local platform that works on this host. reason says why it is not the preferred one.
+func (r Registry) Default(ctx context.Context) (p Platform, reason error) {
+	for _, p := range r {
+		if !p.Local {
+			continue
+		}
+		if p.FindEngine == nil {
+			return p, reason
+		}
+		_, err := p.FindEngine(ctx, Deployment{})
+		if err == nil {
+			return p, reason
+		}
+		reason = err
+	}
+	return Platform{}, reason
+}
+
+// ForEnvironment returns the platform for all targets of an environment.
+func (r Registry) ForEnvironment(environment map[string]string) (Platform, error) {
+	var chosen Platform
+	mixed := r.mixed(environment)
+	for element, properties := range target.Each(environment) {
+		own, handler := r.ForTarget(properties), HandlerOf(properties)
+		if slices.Contains(mixed.Includes, handler) {
+			own = mixed
+		}
+		switch {
+		case own.Kind == "":
+			return Platform{}, fmt.Errorf("its target has the handler %q; use %s", handler, r.handlers())
+		case element != "" && !own.Remote:
+			return Platform{}, fmt.Errorf("%s has a target of its own; "+
+				"that is only possible for hosts and machines of clouds, and for containers beside those", element)
+		case chosen.Kind == "":
+			chosen = own
+		case own.Kind != chosen.Kind:
+			return Platform{}, fmt.Errorf("%s has the handler %s, which cannot be combined with the others",
+				element, handler)
+		}
+	}
+	return chosen, nil
+}
+
+// mixed returns the platform that takes in the targets of others, because an environment uses one of its own handlers
+// or several of those that it includes; the zero value if there is none.
+func (r Registry) mixed(environment map[string]string) Platform {
+	for _, p := range r {
+		own, included := false, map[string]bool{}
+		for _, properties := range target.Each(environment) {
+			handler := HandlerOf(properties)
+			own = own || slices.Contains(p.Handlers, handler)
+			if slices.Contains(p.Includes, handler) {
+				included[handler] = true
+			}
+		}
+		if own && len(included) > 0 || len(included) > 1 {
+			return p
+		}
+	}
+	return Platform{}
+}
+
+// handlers describes the handlers of all platforms for users.
+func (r Registry) handlers() string {
+	var parts []string
+	for _, p := range r {
+		parts = append(parts, strings.Join(p.Handlers, ", ")+" for "+p.Noun)
+	}
+	return strings.Join(parts, ", ")
+}
