@@ -123,7 +123,7 @@ func refuseEmpty(cmd *cobra.Command, args []string) error {
 func managedHere(reference string) bool {
 	root, err := deployment.Root(os.Getenv)
 	if err == nil {
-		_, err = deployment.Find(root, reference)
+		_, err = hostAt(root).Find(reference)
 	}
 	return err == nil
 }

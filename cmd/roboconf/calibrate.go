@@ -44,7 +44,7 @@ func calibrateCommand(s streams) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			f, err := deployment.Find(root, deployment.In(deployedAs(root, what), at))
+			f, err := hostAt(root).Find(deployment.In(deployedAs(root, what), at))
 			if err != nil {
 				return err
 			}

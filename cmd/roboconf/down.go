@@ -56,7 +56,7 @@ func takeDown(cmd *cobra.Command, s streams, args []string, volumes bool) error 
 		unclean = unclean || strings.HasPrefix(text, deployment.Unclean)
 		s.say("%s", text)
 	}
-	if f, err := deployment.Identify(root, what); err == nil {
+	if f, err := hostAt(root).Identify(what); err == nil {
 		nameImplied(s, what, f)
 		if err := confirmHere(cmd, s, args, f); err != nil {
 			return err
@@ -65,12 +65,12 @@ func takeDown(cmd *cobra.Command, s streams, args []string, volumes bool) error 
 			manageForRecipes(ctx, root, f, progress)
 		}
 	}
-	f, err := deployment.Down(ctx, root, what, slog.New(slog.DiscardHandler), progress, lostHosts(cmd)...)
+	f, err := hostAt(root).Down(ctx, what, slog.New(slog.DiscardHandler), progress, lostHosts(cmd)...)
 	err = adviseLost(f, err)
 	if errors.Is(err, deployment.ErrShared) {
 		_, leave, _, wrong := managing{Root: root, Source: f.Source, Environment: f.Environment, Known: true}.start(ctx, true, progress)
 		if err = wrong; err == nil {
-			f, err = deployment.Down(ctx, root, f.Reference(), slog.New(slog.DiscardHandler), progress)
+			f, err = hostAt(root).Down(ctx, f.Reference(), slog.New(slog.DiscardHandler), progress)
 			err = errors.Join(err, leave())
 		}
 	}
@@ -111,7 +111,7 @@ func manageForRecipes(ctx context.Context, root string, f deployment.Record, pro
 		return
 	}
 	m := managing{Root: root, Source: f.Source, Environment: f.Environment, Known: true}
-	if _, _, err := deployment.FindManager(ctx, root, "", m.reference()); !errors.Is(err, api.ErrNoManager) {
+	if _, _, err := hostAt(root).FindManager(ctx, "", m.reference()); !errors.Is(err, api.ErrNoManager) {
 		return
 	}
 	progress("starting its manager, so that the stop and undeploy recipes run")
@@ -128,8 +128,8 @@ func manageForRecipes(ctx context.Context, root string, f deployment.Record, pro
 // current folder contains an application that is not deployed, no other deployment is chosen.
 func meant(s streams, root string) (string, error) {
 	here := deployedAs(root, currentFolder())
-	all, err := deployment.List(root)
-	if _, wrong := deployment.Find(root, here); !errors.Is(wrong, deployment.ErrNone) {
+	all, err := hostAt(root).List()
+	if _, wrong := hostAt(root).Find(here); !errors.Is(wrong, deployment.ErrNone) {
 		return here, nil
 	}
 	if err != nil || len(all) == 0 {

@@ -33,7 +33,7 @@ func driftCommand(s streams) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			f, err := deployment.Find(root, deployedAs(root, folderOf(args)))
+			f, err := hostAt(root).Find(deployedAs(root, folderOf(args)))
 			if err != nil {
 				return err
 			}

@@ -158,6 +158,6 @@ func namesApplication(arg string) bool {
 	if err != nil {
 		return false
 	}
-	all, _ := deployment.List(root) // the command reports damaged ones
+	all, _ := hostAt(root).List() // the command reports damaged ones
 	return slices.ContainsFunc(all, func(f deployment.Record) bool { return f.Name == name || f.Domain == name })
 }

@@ -160,7 +160,7 @@ func (l *labs) deployments(ctx context.Context, dir string) (list []tui.Deployme
 		return nil
 	}
 	for _, name := range slices.Concat([]string{""}, environment.List(dir), withoutFile(root, dir)) {
-		f, err := deployment.Find(root, deployment.In(dir, name))
+		f, err := hostAt(root).Find(deployment.In(dir, name))
 		if err != nil {
 			continue
 		}

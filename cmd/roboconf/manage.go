@@ -55,7 +55,8 @@ func (m managing) options(progress func(string)) (deployment.Options, error) {
 		m.Beat = hostBeat
 	}
 	return deployment.Options{
-		Root: m.Root, Source: m.Source, Domain: m.Domain, Environment: m.Environment, Target: m.Target, Known: m.Known, Machines: m.Machines, Broker: m.Broker, Recipes: m.Recipes, Agent: []string{self, agentWord},
+		Platforms: platforms(),
+		Root:      m.Root, Source: m.Source, Domain: m.Domain, Environment: m.Environment, Target: m.Target, Known: m.Known, Machines: m.Machines, Broker: m.Broker, Recipes: m.Recipes, Agent: []string{self, agentWord},
 		Sidecar: []string{self, brokerWord}, Beat: m.Beat, Grace: m.Grace, Secret: ownSecret, Trust: deployment.TrustIn(m.Root), Progress: progress, Log: m.log,
 		Reports: m.Reports, Version: version,
 	}, nil
@@ -128,7 +129,7 @@ func (m managing) start(ctx context.Context, attached bool, progress func(string
 	if m.waiting != nil {
 		defer m.waiting.release()
 	}
-	f, st, err := deployment.FindManager(ctx, m.Root, m.Domain, m.reference())
+	f, st, err := hostAt(m.Root).FindManager(ctx, m.Domain, m.reference())
 	managed := err == nil // otherwise deployment.Open says what is wrong
 	if !errors.Is(err, api.ErrUnresponsive) {
 		err = m.checkExpiry(ctx, progress)
@@ -168,7 +169,7 @@ func (m managing) start(ctx context.Context, attached bool, progress func(string
 		return f, leave, true, err
 	}
 	err = m.spawn(ctx, progress)
-	f, _, managed = deployment.Managed(ctx, m.Root, m.Domain, m.reference())
+	f, _, managed = hostAt(m.Root).Managed(ctx, m.Domain, m.reference())
 	switch {
 	case managed && err != nil: // another command was faster
 		if err = f.CheckOptions(m.Machines, m.Recipes); err == nil {
@@ -200,7 +201,7 @@ func isOutdated(st api.Status) bool {
 
 // checkExpiry refuses targets with which the manager would remove machines at once.
 func (m managing) checkExpiry(ctx context.Context, progress func(string)) error {
-	f, err := deployment.Find(m.Root, m.reference())
+	f, err := hostAt(m.Root).Find(m.reference())
 	if err != nil || m.looks {
 		return nil // it is not deployed, keeps its targets, or deployment.Open says what is wrong
 	}

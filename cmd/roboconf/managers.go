@@ -22,7 +22,7 @@ func managersCommand(s streams) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			list, wrong := deployment.List(root) // others may be damaged
+			list, wrong := hostAt(root).List() // others may be damaged
 			for _, f := range list {
 				if f.Environment == "" {
 					continue

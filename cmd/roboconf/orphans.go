@@ -92,12 +92,14 @@ func orphansOf(ctx context.Context, what string) ([]deployment.Orphan, error) {
 	if err != nil {
 		return nil, err
 	}
-	f, err := deployment.Find(root, deployedAs(root, what))
+	f, err := hostAt(root).Find(deployedAs(root, what))
 	if dir, environment := deployment.SplitReference(what); errors.Is(err, deployment.ErrNone) && environment != "" {
 		var o upOptions
 		if err = o.choose(dir, environment); err == nil {
 			name := load.Dir(os.DirFS(dir), load.Options{}, nil).App.Descriptor.Name
-			f, err = deployment.Planned(ctx, deployment.Options{Root: root, Source: dir, Environment: environment, Target: o.target, Machines: o.machines}, name)
+			f, err = deployment.Planned(ctx, deployment.Options{
+				Platforms: platforms(), Root: root, Source: dir, Environment: environment, Target: o.target, Machines: o.machines,
+			}, name)
 		}
 	}
 	if err != nil {

@@ -54,7 +54,9 @@ func preflight(ctx context.Context, dir string) (live.Preflight, error) {
 	} {
 		place := p.place
 		if place.Ready() {
-			changes, targets, err := deployment.Preview(ctx, deployment.Options{Root: root, Source: dir, Machines: p.machines})
+			changes, targets, err := deployment.Preview(ctx, deployment.Options{
+				Platforms: platforms(), Root: root, Source: dir, Machines: p.machines,
+			})
 			if refused := (&template.Refused{}); errors.As(err, &refused) {
 				return live.Preflight{}, err
 			}
@@ -68,7 +70,7 @@ func preflight(ctx context.Context, dir string) (live.Preflight, error) {
 	}
 	if there != "" || unknown != "" {
 		var deployed tui.Lab
-		if f, err := deployment.Find(root, dir); err == nil {
+		if f, err := hostAt(root).Find(dir); err == nil {
 			deployed = new(labs).labOf(f)
 		}
 		out.Destinations = withDeployedLab(out.Destinations, deployed, there, unknown)
@@ -84,7 +86,7 @@ func preflight(ctx context.Context, dir string) (live.Preflight, error) {
 // withoutFile returns the environments in which this host manages an application, but whose files are gone.
 func withoutFile(root, dir string) (names []string) {
 	known := append(environment.List(dir), "")
-	deployments, _ := deployment.List(root) // roboconf status reports the damaged ones
+	deployments, _ := hostAt(root).List() // roboconf status reports the damaged ones
 	for _, f := range deployments {
 		if sameFolder(f.Source, dir) && !slices.Contains(known, f.Environment) {
 			known, names = append(known, f.Environment), append(names, f.Environment)
@@ -162,7 +164,9 @@ func inEnvironment(ctx context.Context, root, dir, name string) live.Destination
 	if !place.Ready() || place.Deployed != "" || place.Unknown != "" { // the plan is computed when it is opened
 		return place
 	}
-	changes, _, err := deployment.Preview(ctx, deployment.Options{Root: root, Source: dir, Environment: name, Target: o.target, Machines: o.machines})
+	changes, _, err := deployment.Preview(ctx, deployment.Options{
+		Platforms: platforms(), Root: root, Source: dir, Environment: name, Target: o.target, Machines: o.machines,
+	})
 	if err != nil {
 		place.Off = err.Error()
 	}
@@ -274,7 +278,7 @@ func probe(ctx context.Context, far target.Mux, properties map[string]string, st
 // thereAlready describes the deployment of a folder on this host; "" if there is none. unknown is the reason if that
 // cannot be found out.
 func thereAlready(ctx context.Context, root, dir string) (there, unknown string) {
-	f, err := deployment.Find(root, dir)
+	f, err := hostAt(root).Find(dir)
 	if errors.Is(err, deployment.ErrNone) {
 		return "", ""
 	} else if err != nil {

@@ -48,7 +48,7 @@ func preview(ctx context.Context, files, environment string) (p lab.Pending, err
 	if isDraft {
 		options.Draft, options.Unadmitted = files, true
 	}
-	f, st, err := deployment.FindManager(ctx, root, "", deployment.In(dir, environment))
+	f, st, err := hostAt(root).FindManager(ctx, "", deployment.In(dir, environment))
 	if errors.Is(err, api.ErrUnresponsive) {
 		return p, err
 	}

@@ -92,7 +92,7 @@ func (r *remoteApplication) reach(ctx context.Context, progress func(string)) (d
 		return deployment.Record{}, err
 	}
 	socket, err := r.Forward(ctx, last.Reached.Socket)
-	return last.Reached.Folder(socket), err
+	return last.Reached.Folder(socket, platforms()), err
 }
 
 // open opens the deployment in the terminal.

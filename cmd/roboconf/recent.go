@@ -54,7 +54,7 @@ func (p userConfig) recent(ctx context.Context) (list []tui.Recent) {
 		}
 		return &list[at]
 	}
-	deployments, _ := deployment.List(p.sites) // roboconf status reports the damaged ones
+	deployments, _ := hostAt(p.sites).List() // roboconf status reports the damaged ones
 	for _, f := range deployments {
 		if isFolder(f.Source) != nil {
 			continue

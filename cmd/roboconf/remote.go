@@ -109,7 +109,7 @@ func (r *remoteApplication) look(ctx context.Context) (remote.State, error) {
 	if err != nil {
 		return remote.State{}, err
 	}
-	if f, err := deployment.Find(root, deployment.In(r.dir, r.env.Name)); err == nil {
+	if f, err := hostAt(root).Find(deployment.In(r.dir, r.env.Name)); err == nil {
 		return remote.State{}, fmt.Errorf("%s runs with a manager on this host; first end that with roboconf down %s",
 			r.reference(), f.Domain)
 	}

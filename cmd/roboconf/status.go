@@ -146,7 +146,7 @@ func deployedAs(root, what string) string {
 	if project == what {
 		return what
 	}
-	if _, err := deployment.Find(root, what); err == nil {
+	if _, err := hostAt(root).Find(what); err == nil {
 		return what
 	}
 	return project
@@ -159,14 +159,14 @@ func chosen(args []string) ([]deployment.Record, error) {
 	if err != nil {
 		return nil, err
 	}
-	f, err := deployment.Find(root, deployedAs(root, folderOf(args)))
+	f, err := hostAt(root).Find(deployedAs(root, folderOf(args)))
 	switch {
 	case err == nil:
 		return []deployment.Record{f}, nil
 	case len(args) > 0 || !errors.Is(err, deployment.ErrNone):
 		return nil, err
 	}
-	return deployment.List(root)
+	return hostAt(root).List()
 }
 
 func (s styles) writeStatus(w io.Writer, st api.Status) error {

@@ -35,7 +35,7 @@ func (o upOptions) showPlan(ctx context.Context, s streams, dir string) error {
 		return nil
 	}
 	if o.environment != "" {
-		find := func() (deployment.Record, error) { return deployment.Find(root, deployment.In(dir, o.environment)) }
+		find := func() (deployment.Record, error) { return hostAt(root).Find(deployment.In(dir, o.environment)) }
 		out.foresee(ctx, cmp.Or(o.draft, dir), o.environment, o.restart, p, find)
 	}
 	if p.Blocked() != nil || len(p.Refused) > 0 {
@@ -69,7 +69,8 @@ func (o upOptions) selector(dir string) selector { return selectorOf(cmp.Or(o.as
 // planning returns the options with which a plan is read.
 func (o upOptions) planning(root, dir string, progress func(string)) deployment.Options {
 	return deployment.Options{
-		Root: root, Source: dir, Domain: o.domain, Environment: o.environment, Target: o.target, Machines: o.machines, Recipes: o.recipes, Progress: progress,
+		Platforms: platforms(),
+		Root:      root, Source: dir, Domain: o.domain, Environment: o.environment, Target: o.target, Machines: o.machines, Recipes: o.recipes, Progress: progress,
 		Unadmitted: o.plan && o.as != "", Restart: o.restart, Draft: o.draft,
 	}
 }
@@ -80,7 +81,7 @@ func (o upOptions) checkRetargeted(ctx context.Context, root, dir string) error 
 	if o.apply == "" || o.environment == "" {
 		return nil
 	}
-	if f, err := deployment.Find(root, deployment.In(dir, o.environment)); err != nil || !options.Retargets(f) {
+	if f, err := hostAt(root).Find(deployment.In(dir, o.environment)); err != nil || !options.Retargets(f) {
 		return nil // the manager compares the digest
 	}
 	p, err := deployment.ReadPlan(ctx, options)

@@ -8,7 +8,6 @@ import (
 	"maps"
 	"os"
 	"os/signal"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -82,7 +81,7 @@ func (u *upRun) replaced(ctx context.Context) bool {
 	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()
 	for {
-		if _, _, managed := deployment.Managed(ctx, u.manage.Root, u.manage.Domain, u.manage.reference()); managed {
+		if _, _, managed := hostAt(u.manage.Root).Managed(ctx, u.manage.Domain, u.manage.reference()); managed {
 			return true
 		}
 		select {
@@ -456,7 +455,7 @@ func (u *upRun) end(ctx context.Context, why error) error {
 	last, stop := untilSignal(ctx, signals)
 	defer stop()
 	down := func() error {
-		_, err := deployment.Down(last, filepath.Dir(u.f.Dir), u.f.Reference(), slog.New(slog.DiscardHandler), func(string) {}) // its progress comes as events
+		_, err := u.f.OnHost().Down(last, u.f.Reference(), slog.New(slog.DiscardHandler), func(string) {}) // its progress comes as events
 		return errors.Join(err, u.leave())
 	}
 	if why != nil && ctx.Err() == nil {

@@ -135,7 +135,7 @@ func present(ctx context.Context, what string) (now *deployment.View, dir string
 	if err != nil {
 		return nil, "", err
 	}
-	f, err := deployment.Find(root, deployedAs(root, what))
+	f, err := hostAt(root).Find(deployedAs(root, what))
 	if _, environment := deployment.SplitReference(what); errors.Is(err, deployment.ErrNone) && environment == "" {
 		return nil, what, nil
 	}

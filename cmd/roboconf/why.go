@@ -98,7 +98,7 @@ func whyThere(ctx context.Context, what, path string) (v whyView, there bool, er
 	if err != nil {
 		return v, false, err
 	}
-	f, err := deployment.Find(root, deployedAs(root, what))
+	f, err := hostAt(root).Find(deployedAs(root, what))
 	if _, environment := deployment.SplitReference(what); errors.Is(err, deployment.ErrNone) && environment == "" {
 		return v, false, nil
 	}

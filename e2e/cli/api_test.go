@@ -10,9 +10,9 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/e2e"
+	"github.com/roboconf/workbench/internal/clitest"
 	"github.com/roboconf/workbench/internal/testenv"
 	"github.com/roboconf/workbench/internal/wait"
-	"github.com/roboconf/workbench/runtime/deployment"
 )
 
 var (
@@ -54,7 +54,7 @@ func TestAPIPage(t *testing.T) {
 		}
 	}
 	wait.Until(t, "the end of the deployment", func() error {
-		if left, _ := deployment.List(u.root); len(left) > 0 {
+		if left, _ := clitest.Host(u.root).List(); len(left) > 0 {
 			return os.ErrExist
 		}
 		return nil

@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/clitest"
 	"github.com/roboconf/workbench/internal/seed"
 	"github.com/roboconf/workbench/internal/wait"
-	"github.com/roboconf/workbench/runtime/deployment"
 )
 
 // Whatever is killed while an instance is stopped and started again, a terminal or the manager: each recipe runs once.
@@ -46,7 +46,7 @@ func TestClientsAndManagersAreKilled(t *testing.T) {
 			case client:
 				up.kill()
 			case manager:
-				if _, st, managed := deployment.Managed(t.Context(), u.root, "", dir); managed {
+				if _, st, managed := clitest.Host(u.root).Managed(t.Context(), "", dir); managed {
 					_ = syscall.Kill(st.Pid, syscall.SIGKILL)
 				}
 			}

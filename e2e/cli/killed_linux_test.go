@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/e2e"
+	"github.com/roboconf/workbench/internal/clitest"
 	"github.com/roboconf/workbench/runtime/deployment"
 )
 
@@ -38,7 +39,7 @@ func (u *user) killUp(t *testing.T, dir, when string) deployment.Record {
 	up := u.start(t, "up", "--machines", "containers", dir)
 	var list []deployment.Record
 	up.Until(t, 0, "the folder of the deployment", func() error {
-		if list, _ = deployment.List(u.root); len(list) == 0 { // it may be half written
+		if list, _ = clitest.Host(u.root).List(); len(list) == 0 { // it may be half written
 			return errors.New("there is none")
 		}
 		return nil

@@ -99,7 +99,7 @@ func (p *staging) survives(t *testing.T, rounds [][2]killing) {
 		}
 		p.down(t)
 	}
-	if left, err := deployment.List(p.root); len(left) > 0 || err != nil {
+	if left, err := clitest.Host(p.root).List(); len(left) > 0 || err != nil {
 		t.Errorf("left: %v, %v", left, err)
 	}
 }

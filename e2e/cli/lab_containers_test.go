@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/e2e"
+	"github.com/roboconf/workbench/internal/clitest"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/tui/tuitest"
@@ -109,7 +110,7 @@ func (p *person) stopsAndStarts() {
 // domain is the label of everything that the lab has in the engine.
 func (p *person) domain() string {
 	p.t.Helper()
-	all, err := deployment.List(p.root)
+	all, err := clitest.Host(p.root).List()
 	if err != nil || len(all) != 1 {
 		p.t.Fatalf("%d labs, %v", len(all), err)
 	}

@@ -68,6 +68,7 @@ func (p *person) open(ctx context.Context, dir string, progress func(string)) (l
 	o.Root, o.Source = p.root, dir
 	manage := func(ctx context.Context, progress func(string)) (deployment.Record, func() error, error) {
 		o.Progress = progress
+		o.Platforms = clitest.Host(o.Root).Platforms
 		f, leave, err := deployment.Serve(ctx, o)
 		if err != nil {
 			return f, leave, err
@@ -213,7 +214,7 @@ func TestLeftAndTakenDownFromElsewhere(t *testing.T) {
 	p.Miss("There are no events yet")
 	ctx, done := clitest.Context(t), make(chan error, 1)
 	go func() {
-		_, err := deployment.Down(ctx, p.root, "Lamp", slog.New(slog.DiscardHandler), func(string) {})
+		_, err := clitest.Host(p.root).Down(ctx, "Lamp", slog.New(slog.DiscardHandler), func(string) {})
 		done <- err
 	}()
 	// The events of the manager end before the screen changes.

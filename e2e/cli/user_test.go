@@ -165,7 +165,7 @@ func (p *process) result(t testing.TB) (string, error) {
 // managed returns a deployment that must have a manager.
 func (u *user) managed(t testing.TB, reference string) (deployment.Record, api.Status) {
 	t.Helper()
-	f, st, managed := deployment.Managed(clitest.Context(t), u.root, "", reference)
+	f, st, managed := clitest.Host(u.root).Managed(clitest.Context(t), "", reference)
 	if !managed {
 		t.Fatalf("%s has no manager", reference)
 	}

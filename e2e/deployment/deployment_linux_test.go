@@ -53,7 +53,8 @@ func newStory(t testing.TB, source string) *story {
 		t.Fatal(err)
 	}
 	s.options = deployment.Options{
-		Root: filepath.Join(s.dir, "sites"), Source: source, Machines: deployment.Processes,
+		Platforms: platforms(),
+		Root:      filepath.Join(s.dir, "sites"), Source: source, Machines: deployment.Processes,
 		Agent: []string{e2e.Program(t, "roboconf-agent")}, Log: slog.New(slog.NewTextHandler(log, nil)),
 	}
 	t.Cleanup(func() {
@@ -78,13 +79,13 @@ func (s *story) keepLogs(t testing.TB) {
 func (s *story) remove(t testing.TB) {
 	ctx, cancel := context.WithTimeout(context.Background(), wait.Limit)
 	defer cancel()
-	left, _ := deployment.List(s.options.Root) // a folder that cannot be read cannot be removed
+	left, _ := hostAt(s.options.Root).List() // a folder that cannot be read cannot be removed
 	s.keepLogs(t)
 	if s.isOpen {
 		_ = s.Leave(ctx) // its context has ended
 	}
 	for _, f := range left {
-		if _, err := deployment.Down(ctx, s.options.Root, f.Reference(), s.options.Log, func(string) {}); err != nil {
+		if _, err := hostAt(s.options.Root).Down(ctx, f.Reference(), s.options.Log, func(string) {}); err != nil {
 			t.Errorf("remove the deployment: %v", err)
 		}
 	}

@@ -61,7 +61,10 @@ func ourMachines(b *testing.B, agent string, n int) (up time.Duration, mib int, 
 	}
 	ctx, cancel := context.WithTimeout(b.Context(), 5*time.Minute)
 	defer cancel()
-	s, err := deployment.Open(ctx, deployment.Options{Root: filepath.Join(b.TempDir(), "sites"), Source: dir, Machines: deployment.Containers, Agent: []string{agent}})
+	s, err := deployment.Open(ctx, deployment.Options{
+		Platforms: platforms(), Root: filepath.Join(b.TempDir(), "sites"), Source: dir, Machines: deployment.Containers,
+		Agent: []string{agent},
+	})
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -17,6 +17,7 @@ import (
 
 	"github.com/roboconf/workbench/e2e/hosttest"
 	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/ec2"
 	"github.com/roboconf/workbench/runtime/target/fake"
@@ -44,6 +45,13 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
+// platforms returns the platforms of these tests.
+func platforms() platform.Registry {
+	return platform.Registry{}
+}
+
+func hostAt(root string) deployment.Host { return deployment.Host{Root: root, Platforms: platforms()} }
+
 func runCloudMachine(settings []byte) error {
 	var c hosttest.Cloud
 	if err := json.Unmarshal(settings, &c); err != nil {
@@ -55,7 +63,7 @@ func runCloudMachine(settings []byte) error {
 }
 
 func runSwitcher(settings []byte) error {
-	var o deployment.Options
+	o := deployment.Options{Platforms: platforms()}
 	if err := json.Unmarshal(settings, &o); err != nil {
 		return err
 	}

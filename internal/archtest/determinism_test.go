@@ -79,6 +79,7 @@ var shells = []string{
 	"runtime/environment",
 	"runtime/eventloop",
 	"runtime/managerd",
+	"runtime/platform",
 	"runtime/platform/join",
 	"runtime/platform/price",
 	"runtime/plugin",

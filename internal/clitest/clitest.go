@@ -18,6 +18,7 @@ import (
 	"github.com/roboconf/workbench/internal/testenv"
 	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/platform"
 )
 
 // Write writes a file, and creates its folder.
@@ -61,6 +62,11 @@ func Context(t testing.TB) context.Context {
 	return ctx
 }
 
+// Host returns the deployments that a test has below root.
+func Host(root string) deployment.Host {
+	return deployment.Host{Root: root, Platforms: platform.Registry{}}
+}
+
 // Sweep removes the deployments that a test has left below root. If the test has failed, it first keeps the logs below
 // the folder logs.
 func Sweep(t testing.TB, root, logs string) {
@@ -68,9 +74,9 @@ func Sweep(t testing.TB, root, logs string) {
 	testenv.KeepLogs(t, logs)
 	ctx, cancel := context.WithTimeout(context.Background(), wait.Limit) // that of the test has ended
 	defer cancel()
-	left, _ := deployment.List(root) // what cannot be read was not made by the test
+	left, _ := Host(root).List() // what cannot be read was not made by the test
 	for _, f := range left {
-		if _, err := deployment.Down(ctx, root, f.Reference(), slog.New(slog.DiscardHandler), func(string) {}); err != nil {
+		if _, err := Host(root).Down(ctx, f.Reference(), slog.New(slog.DiscardHandler), func(string) {}); err != nil {
 			t.Error(err)
 		}
 	}

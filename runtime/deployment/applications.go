@@ -152,7 +152,7 @@ func Join(ctx context.Context, f Record, dir string) (Record, error) {
 		if err := f.ask(ctx, postJoin, joinQuery{source}, nil); err != nil {
 			return f, err
 		}
-		if f, err = readFolder(f.Dir); err != nil {
+		if f, err = f.OnHost().read(f.Dir); err != nil {
 			return f, err
 		}
 	}

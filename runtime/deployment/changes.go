@@ -181,7 +181,7 @@ func (f *Record) makePlan(ctx context.Context, where infrastructure, t *template
 		c.Blockers = append(c.Blockers, api.ErrNoInstances.Error())
 	}
 	if c.New {
-		others, _ := List(filepath.Dir(f.Dir)) // some may be damaged
+		others, _ := f.OnHost().List() // some may be damaged
 		c.Notes = append(c.Notes, f.duplicateNotes(others)...)
 	}
 	return c, err

@@ -97,23 +97,23 @@ func one[T any](ctx context.Context, f Record, route string, parameters ...any) 
 
 // Managed returns the deployment of an application folder if a process manages it. The application may still have to join a deployment with the name
 // domain, see Join.
-func Managed(ctx context.Context, root, domain, dir string) (Record, api.Status, bool) {
-	f, st, err := FindManager(ctx, root, domain, dir)
+func (h Host) Managed(ctx context.Context, domain, dir string) (Record, api.Status, bool) {
+	f, st, err := h.FindManager(ctx, domain, dir)
 	return f, st, err == nil
 }
 
 // FindManager is Managed with the reason why no process answers, such as api.ErrUnresponsive.
-func FindManager(ctx context.Context, root, domain, dir string) (Record, api.Status, error) {
+func (h Host) FindManager(ctx context.Context, domain, dir string) (Record, api.Status, error) {
 	dir, environment := SplitReference(dir)
 	source, err := absolute(dir)
 	if err != nil {
 		return Record{}, api.Status{}, err
 	}
-	folder, err := folderFor(root, domain, source, environment)
+	folder, err := folderFor(h.Root, domain, source, environment)
 	if err != nil {
 		return Record{}, api.Status{}, err
 	}
-	f, err := readFolder(folder)
+	f, err := h.read(folder)
 	if err != nil {
 		return Record{}, api.Status{}, err
 	}

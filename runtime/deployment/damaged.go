@@ -33,8 +33,8 @@ func (d *Damaged) Error() string {
 }
 
 // Identify is Find, but describes a damaged deployment by the copy of its record, so that its removal can be confirmed.
-func Identify(root, what string) (Record, error) {
-	f, err := Find(root, what)
+func (h Host) Identify(what string) (Record, error) {
+	f, err := h.Find(what)
 	if d, is := errors.AsType[*Damaged](err); is && d.spare != nil {
 		return findIn(d.spare.each(), what)
 	}
@@ -67,7 +67,7 @@ func (d *Damaged) application(what string) string {
 }
 
 // repair writes the record again from its copy, for Down. Without one, it returns what the manager or the folder tells.
-func (d *Damaged) repair(ctx context.Context, what string, progress func(string)) (Record, error) {
+func (d *Damaged) repair(ctx context.Context, h Host, what string, progress func(string)) (Record, error) {
 	if errors.Is(d.reason, errNewer) {
 		return Record{}, d
 	}
@@ -78,7 +78,7 @@ func (d *Damaged) repair(ctx context.Context, what string, progress func(string)
 		}
 		return *d.spare, d.spare.save()
 	}
-	f := Record{Dir: d.Dir, Application: Application{Name: d.application(what)}}
+	f := Record{Dir: d.Dir, platforms: h.Platforms, Application: Application{Name: d.application(what)}}
 	if !isMissing(f.path(protectedFile)) { // the name of its environment is lost, so it cannot be confirmed
 		return f, fmt.Errorf("remove the deployment in %s: it is protected; delete %s to remove it anyway", d.Dir, f.path(protectedFile))
 	}

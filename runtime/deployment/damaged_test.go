@@ -25,7 +25,7 @@ func recorded(t *testing.T, root, name, source string) Record {
 }
 
 func down(t *testing.T, root, what string) error {
-	_, err := Down(soon(t), root, what, slog.New(slog.DiscardHandler), func(text string) { t.Log(text) })
+	_, err := (Host{Root: root}).Down(soon(t), what, slog.New(slog.DiscardHandler), func(text string) { t.Log(text) })
 	return err
 }
 
@@ -41,16 +41,16 @@ func TestDamagedDeploymentIsNamedAndSkipped(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if list, err := List(root); len(list) != 1 || err == nil || !strings.Contains(err.Error(), "/apps/bad is damaged") {
+		if list, err := (Host{Root: root}).List(); len(list) != 1 || err == nil || !strings.Contains(err.Error(), "/apps/bad is damaged") {
 			t.Errorf("%q: the list is %v, %v", content, list, err)
 		}
-		if f, err := Find(root, "Good"); err != nil || f.Dir != good.Dir {
+		if f, err := (Host{Root: root}).Find("Good"); err != nil || f.Dir != good.Dir {
 			t.Errorf("%q: the healthy one: %v", content, err)
 		}
-		if _, err := Find(root, "Bad"); !errors.As(err, new(*Damaged)) {
+		if _, err := (Host{Root: root}).Find("Bad"); !errors.As(err, new(*Damaged)) {
 			t.Errorf("%q: the damaged one: %v", content, err)
 		}
-		if f, err := Identify(root, "Bad"); err != nil || f.Source != bad.Source {
+		if f, err := (Host{Root: root}).Identify("Bad"); err != nil || f.Source != bad.Source {
 			t.Errorf("%q: it is identified as %+v, %v", content, f, err)
 		}
 		if err := errors.Join(down(t, root, "Good"), down(t, root, "Bad")); err != nil {

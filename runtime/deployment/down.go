@@ -126,11 +126,13 @@ func removeAll(ctx context.Context, f Record, progress func(string), lost ...str
 // Down removes an application and, with the last one, its deployment. If a manager runs, it does that; otherwise everything is found by its label. It
 // returns ErrNone or ErrMistaken if there is no such deployment, ErrShared if only a manager can do it.
 // lost are hosts that are gone for good.
-func Down(ctx context.Context, root, what string, log *slog.Logger, progress func(string), lost ...string) (Record, error) {
-	if err := removeLeftovers(root); err != nil {
+func (h Host) Down(
+	ctx context.Context, what string, log *slog.Logger, progress func(string), lost ...string,
+) (Record, error) {
+	if err := removeLeftovers(h.Root); err != nil {
 		return Record{}, err
 	}
-	f, err := findToRemove(ctx, root, what, progress)
+	f, err := h.findToRemove(ctx, what, progress)
 	if err == nil {
 		err = f.elsewhere()
 	}
@@ -139,7 +141,7 @@ func Down(ctx context.Context, root, what string, log *slog.Logger, progress fun
 	}
 	defer func() {
 		if f.isGone() {
-			noteRemoval(root, f)
+			noteRemoval(h.Root, f)
 		}
 	}()
 	err = f.askManager(ctx, postDown, nil, func(part json.RawMessage) error {

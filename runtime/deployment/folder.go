@@ -19,6 +19,7 @@ import (
 	"github.com/roboconf/workbench/internal/filelock"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/platform"
 )
 
 // Stored is stored before anything of a deployment exists. With it, everything can be removed from any folder, after any crash.
@@ -67,8 +68,9 @@ type Record struct {
 	Dir string
 	Stored
 	Application
-	via        string // socket of the manager of a deployment on another host, see Reached
-	unadmitted bool   // see Options
+	platforms  platform.Registry // see Host
+	via        string            // socket of the manager of a deployment on another host, see Reached
+	unadmitted bool              // see Options
 }
 
 // Root returns the folder for the deployments of a user: $XDG_STATE_HOME/roboconf/sites.
@@ -91,7 +93,7 @@ func Root(env func(string) string) (string, error) {
 // folderFor returns the folder of the deployment that has the application of a source. If none has it: the deployment that a user names, by its name or
 // that of an application in it; otherwise one that does not exist yet. Without a name, the application gets its own deployment in each environment.
 func folderFor(root, domain, source, environment string) (string, error) {
-	list, damaged, _ := scan(root) // the caller reports a root that cannot be used
+	list, damaged, _ := Host{Root: root}.scan() // the caller reports a root that cannot be used
 	for _, d := range damaged {
 		if d.spare != nil { // its applications must not get a second deployment
 			list = append(list, d.spare.each()...)
@@ -169,9 +171,10 @@ func readableName(source string, apart ...string) string {
 	return cmp.Or(plain, "site") + "-" + hex.EncodeToString(sum[:4])
 }
 
-// List returns the deployments below a root, once for each application, sorted by name, then source. It also returns an error for those that cannot be read.
-func List(root string) ([]Record, error) {
-	list, damaged, err := scan(root)
+// List returns the deployments, once for each application, sorted by name, then source. It also returns an error for
+// those that cannot be read.
+func (h Host) List() ([]Record, error) {
+	list, damaged, err := h.scan()
 	for _, d := range damaged {
 		err = errors.Join(err, d)
 	}
@@ -179,7 +182,8 @@ func List(root string) ([]Record, error) {
 }
 
 // scan is List with the deployments that cannot be read apart.
-func scan(root string) (list []Record, damaged []*Damaged, err error) {
+func (h Host) scan() (list []Record, damaged []*Damaged, err error) {
+	root := h.Root
 	entries, err := os.ReadDir(root)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil, nil
@@ -191,7 +195,7 @@ func scan(root string) (list []Record, damaged []*Damaged, err error) {
 		if !e.IsDir() || strings.HasSuffix(e.Name(), removed) {
 			continue
 		}
-		f, err := readFolder(filepath.Join(root, e.Name()))
+		f, err := h.read(filepath.Join(root, e.Name()))
 		if d, is := errors.AsType[*Damaged](err); is {
 			damaged = append(damaged, d)
 		} else if err == nil { // otherwise it is being created or removed
@@ -296,8 +300,8 @@ var ErrNone = errors.New("no such deployment")
 
 // Find returns a deployment by the folder of the application, the name of the application, or the name of the deployment. Deployments in
 // environments are found by In. If that deployment cannot be read, the error is a *Damaged; others do not matter.
-func Find(root, what string) (Record, error) {
-	list, damaged, err := scan(root)
+func (h Host) Find(what string) (Record, error) {
+	list, damaged, err := h.scan()
 	if err != nil {
 		return Record{}, err
 	}
@@ -396,7 +400,8 @@ func openFolder(o Options, name, source string) (f Record, unlock func(), err er
 	if unlock, err = lock(f.path(lockFile)); err != nil {
 		return f, nil, fmt.Errorf("take the deployment of %s: %w", source, err)
 	}
-	known, err := readFolder(f.Dir)
+	f.platforms = o.Platforms
+	known, err := o.host().read(f.Dir)
 	switch {
 	case err == nil && known.elsewhere() != nil:
 		unlock()

@@ -44,9 +44,10 @@ func Planned(ctx context.Context, o Options, name string) (Record, error) {
 	if err != nil {
 		return Record{}, err
 	}
-	f, err := readFolder(dir)
+	f, err := o.host().read(dir)
 	if errors.Is(err, fs.ErrNotExist) {
-		f = Record{Dir: dir, Stored: Stored{Domain: domainOf(o.Root, cmp.Or(o.Domain, In(source, o.Environment)))}}
+		f = Record{Dir: dir, platforms: o.Platforms}
+		f.Domain = domainOf(o.Root, cmp.Or(o.Domain, In(source, o.Environment)))
 		f.Machines, f.Recipes = o.firstChoice(ctx)
 		f.Environment, f.Target = o.Environment, o.Target
 		if f.Machines == Containers {
@@ -78,7 +79,7 @@ func ReadPlan(ctx context.Context, o Options) (api.Plan, error) {
 	if err != nil {
 		return api.Plan{}, err
 	}
-	f, err := readFolder(dir)
+	f, err := o.host().read(dir)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && !f.has(source) {
 		c, _, err := Preview(ctx, o)
 		return c.Summary(name), err
@@ -125,7 +126,7 @@ func ReadForecast(ctx context.Context, o Options) (Forecast, error) {
 	if _, err := nameOf(cmp.Or(o.Draft, o.Source)); err != nil {
 		return Forecast{}, err
 	}
-	f, err := Find(o.Root, In(o.Source, o.Environment))
+	f, err := o.host().Find(In(o.Source, o.Environment))
 	if err == nil {
 		err = f.CheckOptions(o.Machines, o.Recipes)
 	}

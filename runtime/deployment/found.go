@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
-	"path/filepath"
 	"slices"
 	"time"
 
@@ -71,7 +70,7 @@ func Orphans(ctx context.Context, f Record) ([]Orphan, error) {
 	if err := f.elsewhere(); err != nil {
 		return nil, err
 	}
-	others, _ := List(filepath.Dir(f.Dir)) // some may be damaged
+	others, _ := f.OnHost().List() // some may be damaged
 	domain := f.Domain
 	if f.Environment != "" {
 		domain = ""

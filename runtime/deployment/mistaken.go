@@ -24,19 +24,19 @@ var ErrMistaken = errors.New("nothing was removed")
 const removalsFile = "removals"
 
 // findToRemove is Find for Down. It repairs a damaged record, and returns ErrMistaken instead of ErrNone where that fits.
-func findToRemove(ctx context.Context, root, what string, progress func(string)) (Record, error) {
-	f, err := Find(root, what)
+func (h Host) findToRemove(ctx context.Context, what string, progress func(string)) (Record, error) {
+	f, err := h.Find(what)
 	if d, is := errors.AsType[*Damaged](err); is {
-		if f, err = d.repair(ctx, what, progress); err == nil && d.spare != nil {
-			return Find(root, what) // it may have several applications
+		if f, err = d.repair(ctx, h, what, progress); err == nil && d.spare != nil {
+			return h.Find(what) // it may have several applications
 		}
 	}
 	if !errors.Is(err, ErrNone) {
 		return f, err
 	}
-	list, _ := List(root) // the error of Find names damaged ones
+	list, _ := h.List() // the error of Find names damaged ones
 	var advice []string
-	for _, other := range mistakenFor(root, what, list) {
+	for _, other := range mistakenFor(h.Root, what, list) {
 		where := other.Source
 		if isMissing(where) {
 			where += ", which does not exist any more"
@@ -126,7 +126,7 @@ func noteRemoval(root string, f Record) {
 		fmt.Fprintf(out, "%s\n%s\n%s\n", f.Reference(), In(f.Name, f.Environment), f.Domain)
 		_ = out.Close()
 	}
-	if list, err := List(root); len(list) == 0 && err == nil {
+	if list, err := (Host{Root: root}).List(); len(list) == 0 && err == nil {
 		_ = os.Remove(file)
 	}
 }

@@ -1,5 +1,7 @@
 package deployment
 
+import "github.com/roboconf/workbench/runtime/platform"
+
 // Reached describes a deployment to programs on other hosts. They forward Socket, where its manager answers, to a socket of
 // their own.
 type Reached struct {
@@ -16,6 +18,6 @@ func (f Record) Reach() (Reached, error) {
 }
 
 // Folder returns the deployment for this host, where its manager answers at a socket. Only requests to the manager work.
-func (r Reached) Folder(socket string) Record {
-	return Record{Dir: r.Dir, Stored: r.Record, Application: r.Application, via: socket}
+func (r Reached) Folder(socket string, platforms platform.Registry) Record {
+	return Record{platforms: platforms, Dir: r.Dir, Stored: r.Record, Application: r.Application, via: socket}
 }

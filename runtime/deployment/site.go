@@ -24,6 +24,7 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment/outputlog"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/platform/join"
 	"github.com/roboconf/workbench/runtime/target"
 )
@@ -32,6 +33,8 @@ import (
 type Options struct {
 	Root   string // folder for the deployments of the user, see Root
 	Source string // the folder of the application
+	// Platforms are the kinds of machines that this program supports.
+	Platforms platform.Registry
 	// Environment is the name of an environment of the application; "" for this host. Target has the properties of its target.
 	Environment string
 	Target      map[string]string
@@ -165,7 +168,7 @@ func (o Options) name(source string) (string, error) {
 	if !o.Known {
 		return nameOf(o.Source) // errors have the folder as the user wrote it
 	}
-	f, err := Find(o.Root, In(source, o.Environment))
+	f, err := o.host().Find(In(source, o.Environment))
 	return f.Name, err
 }
 

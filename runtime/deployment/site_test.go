@@ -53,7 +53,7 @@ func up(t *testing.T, o Options) (*Running, Plan) {
 func clean(t *testing.T, o Options) {
 	t.Helper()
 	testenv.KeepLogs(t, o.Root)
-	list, _ := List(o.Root)
+	list, _ := o.host().List()
 	for _, f := range list {
 		_ = removeAll(context.Background(), f, func(string) {})
 	}
@@ -160,13 +160,13 @@ func TestDownFromElsewhere(t *testing.T) { // after a crash, from another folder
 	s, _ := up(t, o)
 	done := make(chan error, 1)
 	go func() { done <- s.downWhenAsked(soon(t)) }()
-	if _, err := Down(soon(t), o.Root, "Hello", o.Log, func(text string) { t.Log(text) }); err != nil {
+	if _, err := o.host().Down(soon(t), "Hello", o.Log, func(text string) { t.Log(text) }); err != nil {
 		t.Fatal(err)
 	}
 	if err := <-done; err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Down(soon(t), o.Root, o.Source, o.Log, func(string) {}); !errors.Is(err, ErrNone) {
+	if _, err := o.host().Down(soon(t), o.Source, o.Log, func(string) {}); !errors.Is(err, ErrNone) {
 		t.Errorf("a second time: %v", err)
 	}
 
@@ -177,7 +177,7 @@ func TestDownFromElsewhere(t *testing.T) { // after a crash, from another folder
 	if n := machines(t, s.Record); n != 1 {
 		t.Fatalf("%d machines", n)
 	}
-	if _, err := Down(soon(t), o.Root, o.Source, o.Log, func(string) {}); err != nil {
+	if _, err := o.host().Down(soon(t), o.Source, o.Log, func(string) {}); err != nil {
 		t.Fatal(err)
 	}
 	if left, err := os.ReadDir(o.Root); err != nil || len(left) != 0 {
@@ -208,7 +208,7 @@ func TestDamagedMemory(t *testing.T) {
 	if n := machines(t, s.Record); n != 1 {
 		t.Errorf("%d machines go on", n)
 	}
-	if _, err := Down(soon(t), o.Root, o.Source, o.Log, func(string) {}); err != nil {
+	if _, err := o.host().Down(soon(t), o.Source, o.Log, func(string) {}); err != nil {
 		t.Fatal(err)
 	}
 	if left, err := os.ReadDir(o.Root); err != nil || len(left) != 0 {
@@ -228,7 +228,7 @@ func TestAKilledRemovalIsSwept(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(left, recordFile), []byte(`{"format": 1, "name": "Hello"}`), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Down(soon(t), o.Root, "Hello", o.Log, func(string) {}); !errors.Is(err, ErrNone) {
+	if _, err := o.host().Down(soon(t), "Hello", o.Log, func(string) {}); !errors.Is(err, ErrNone) {
 		t.Errorf("down finds %v", err)
 	}
 	if _, err := os.Stat(left); !errors.Is(err, os.ErrNotExist) {
@@ -283,7 +283,7 @@ func TestOneAtATime(t *testing.T) { // MG-3
 		t.Errorf("MS-90: another broker that refuses: %v", err)
 	}
 	known, err := readSecrets(s.Record)
-	if f, bad := Find(o.Root, o.Source); err != nil || bad != nil || f.Broker != Embedded || f.Next != nil || len(known.Brokers) != 0 {
+	if f, bad := o.host().Find(o.Source); err != nil || bad != nil || f.Broker != Embedded || f.Next != nil || len(known.Brokers) != 0 {
 		t.Errorf("it left %+v, %v, %v", f, err, bad)
 	}
 }

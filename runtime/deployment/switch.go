@@ -409,7 +409,7 @@ func (s *Running) forwardTexts(progress func(string), do func() error) error {
 
 // UseBroker asks the manager of a deployment to switch to another broker, see Site.UseBroker.
 func UseBroker(ctx context.Context, root, what, choice string, progress func(string)) error {
-	f, err := Find(root, what)
+	f, err := (Host{Root: root}).Find(what)
 	if err != nil {
 		return err
 	}

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"log/slog"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -250,7 +249,7 @@ func (r *Run) End() live.Work {
 				err = r.in.Down(ctx, tell)
 				return
 			}
-			_, err = deployment.Down(ctx, filepath.Dir(r.folder.Dir), r.folder.Reference(), slog.New(slog.DiscardHandler), tell)
+			_, err = r.folder.OnHost().Down(ctx, r.folder.Reference(), slog.New(slog.DiscardHandler), tell)
 		})
 		if err == nil && unclean != nil {
 			return unclean
