@@ -48,7 +48,7 @@ func TestStateFoldersAreApart(t *testing.T) { // one application, two users or X
 		if _, there := os.Stat(at); err != nil || there != nil {
 			t.Error(err, there)
 		}
-		if _, err := Down(soon(t), filepath.Dir(s.Dir), s.Source, slog.New(slog.DiscardHandler), func(string) {}); err != nil {
+		if _, err := s.OnHost().Down(soon(t), s.Source, slog.New(slog.DiscardHandler), func(string) {}); err != nil {
 			t.Error(err)
 		}
 		if err := <-down; err != nil {
