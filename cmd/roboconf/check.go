@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/model/decl"
 	"github.com/roboconf/workbench/model/diag"
@@ -32,14 +33,6 @@ type checkOptions struct {
 	max    int
 
 	only []diag.Code // parsed codes
-}
-
-// reporters print the findings of all folders, by name of the format.
-var reporters = map[string]func(s streams, o checkOptions, all []checked) error{
-	"text":   reportText,
-	"json":   reportJSON,
-	"sarif":  reportSARIF,
-	"github": reportGitHub,
 }
 
 // levels are the values of --level.
@@ -100,8 +93,7 @@ func (o *checkOptions) flags(cmd *cobra.Command, s streams) {
 }
 
 func (o checkOptions) run(ctx context.Context, s streams, dirs []string) error {
-	report, known := reporters[o.format]
-	if !known {
+	if !slices.Contains([]string{"text", "json", "sarif", "github"}, o.format) {
 		return fmt.Errorf("unknown format %q: use one of text, json, sarif, github", o.format)
 	}
 	if err := o.understand(); err != nil {
@@ -112,23 +104,74 @@ func (o checkOptions) run(ctx context.Context, s streams, dirs []string) error {
 		return err
 	}
 	if o.fix {
-		if err := g.mend(ctx, s); err != nil {
+		if err := o.applyFixes(ctx, s, g); err != nil {
 			return err
 		}
 	}
 	if o.watch {
-		return g.follow(ctx, s, report)
+		return o.follow(ctx, s, g, g.looks(ctx))
 	}
-	all, err := g.look(ctx)
+	all, err := interruptible(ctx, g.look)
 	if err != nil {
 		return err
 	}
 	if !o.dryRun {
-		if err := report(s, o, o.choose(all)); err != nil {
+		if err := o.report(s, all); err != nil {
 			return err
 		}
 	}
 	return o.verdict(all)
+}
+
+// gather returns a checker for the applications in the folders.
+func (o checkOptions) gather(ctx context.Context, dirs []string) (*checker, error) {
+	all, err := applications(ctx, dirs)
+	if err != nil {
+		return nil, err
+	}
+	return newChecker(ctx, all, load.Options{Options: decl.Options{Strict: o.strict}, Recipe: o.recipe})
+}
+
+func (o checkOptions) applyFixes(ctx context.Context, s streams, g *checker) error {
+	if _, err := interruptible(ctx, g.look); err != nil {
+		return err
+	}
+	return g.mend(ctx, fixOptions{
+		Codes: o.only, DryRun: o.dryRun, Patch: s.out, Language: language(s), Progress: s.progress(),
+	})
+}
+
+// report prints the findings of all folders in the requested format.
+func (o checkOptions) report(s streams, all []checked) error {
+	all = filter{Level: levels[o.level], Codes: o.only, Max: o.max}.choose(all)
+	p := s.printer()
+	p.ByCode, p.Fold, p.Fixed, p.Max = o.byCode, !o.all && len(o.only) == 0, o.fix, o.max
+	switch o.format {
+	case "github":
+		return p.github(all)
+	case "sarif":
+		code := exitFine
+		if o.verdict(all) != nil {
+			code = exitProblems
+		}
+		return writeJSON(s.out, sarifOf(all, p.Language, version, code), "  ")
+	case "json":
+		for _, c := range all {
+			if err := writeJSON(s.out, jsonOf(c, p.Language), ""); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	return p.text(all)
+}
+
+// printer returns a printer of findings that writes to the streams.
+func (s streams) printer() printer {
+	return printer{
+		Out: s.out, Say: s.say, Language: language(s), Width: terminalWidth(s.out),
+		Bold: s.bold, Paint: s.styles().excerpt,
+	}
 }
 
 // understand rejects options that cannot be combined, and parses the others.
@@ -168,10 +211,6 @@ func (o checkOptions) verdict(all []checked) error {
 	return nil
 }
 
-func (o checkOptions) load() load.Options {
-	return load.Options{Options: decl.Options{Strict: o.strict}, Recipe: o.recipe}
-}
-
 // failing returns the lowest level that makes the command fail (DIA-53).
 func (o checkOptions) failing() diag.Level {
 	if o.strict {
@@ -202,4 +241,42 @@ func completeWords(cmd *cobra.Command, flag string, words ...string) {
 	if err != nil {
 		panic(err) // the flag was just defined
 	}
+}
+
+// applications returns the folders to check. A folder that is not an application is replaced by all applications
+// below it.
+func applications(ctx context.Context, dirs []string) (all []string, err error) {
+	for _, dir := range dirs {
+		if err := isFolder(dir); err != nil {
+			return nil, err
+		}
+		below := []string{workspace.ProjectOf(dir)}
+		if !looksLikeApplication(dir) {
+			found, err := interruptible(ctx, func() []string {
+				found, _ := workspace.Discover(dir) // the folder itself can be read
+				return found
+			})
+			if err != nil {
+				return nil, err
+			}
+			if len(found) > 0 {
+				below = found
+			}
+		}
+		for _, one := range below {
+			if !slices.Contains(all, one) {
+				all = append(all, one)
+			}
+		}
+	}
+	return all, nil
+}
+
+// looksLikeApplication reports whether a folder has one of the subfolders of an application, even if it is empty or
+// incomplete.
+func looksLikeApplication(dir string) bool {
+	return slices.ContainsFunc([]string{"graph", "descriptor", "instances", "src/main/model"}, func(name string) bool {
+		info, err := os.Stat(filepath.Join(dir, filepath.FromSlash(name)))
+		return err == nil && info.IsDir()
+	})
 }

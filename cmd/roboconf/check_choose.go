@@ -9,14 +9,21 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 )
 
-// choose filters the findings to show (--level, --code, --max).
-func (o checkOptions) choose(all []checked) []checked {
+// filter selects the findings to show.
+type filter struct {
+	Level diag.Level  // the least serious one
+	Codes []diag.Code // empty for all
+	Max   int         // 0 for no limit
+}
+
+// choose returns the results with their findings split into shown and hidden ones.
+func (o filter) choose(all []checked) []checked {
 	out := slices.Clone(all)
 	for i := range out {
 		out[i].shown, out[i].hidden = split(out[i].problems, o.wanted)
 	}
-	if o.max > 0 {
-		atMost(out, o.max)
+	if o.Max > 0 {
+		atMost(out, o.Max)
 	}
 	return out
 }
@@ -34,8 +41,8 @@ func split(list []diag.Problem, in func(diag.Problem) bool) (yes, no []diag.Prob
 }
 
 // wanted reports whether a finding passes --level and --code.
-func (o checkOptions) wanted(p diag.Problem) bool {
-	return p.Level() <= levels[o.level] && (len(o.only) == 0 || slices.Contains(o.only, p.Code))
+func (o filter) wanted(p diag.Problem) bool {
+	return p.Level() <= o.Level && (len(o.Codes) == 0 || slices.Contains(o.Codes, p.Code))
 }
 
 // atMost keeps the n most serious findings, in their order.
@@ -177,7 +184,7 @@ func tallies(list []finding) (out []tally) {
 			out = append(out, tally{code: f.Code, level: f.Level()})
 		}
 		out[i].count++
-		if f.in.manageable() && f.in.curable(f.Problem) {
+		if f.in.curable(f.Problem) {
 			out[i].curable++
 		}
 	}

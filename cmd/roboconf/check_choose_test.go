@@ -43,7 +43,7 @@ func TestAtMost(t *testing.T) {
 		{6, []string{"hwsw", "sw"}},
 		{99, []string{"hwswh", "hsw"}},
 	} {
-		all := checkOptions{level: "hint", max: c.max}.choose([]checked{
+		all := filter{Level: diag.Hint, Max: c.max}.choose([]checked{
 			{problems: findingsOf("hwswh")}, {problems: findingsOf("hsw")},
 		})
 		got := []string{wordOf(all[0].shown), wordOf(all[1].shown)}

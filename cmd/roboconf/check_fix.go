@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"maps"
 	"os"
@@ -25,22 +26,30 @@ import (
 // several rounds.
 const rounds = 50
 
+// fixOptions say what to fix, and where to report it.
+type fixOptions struct {
+	Codes []diag.Code // empty for all
+	// DryRun changes no file, and writes the changes to Patch.
+	DryRun   bool
+	Patch    io.Writer
+	Language diag.Language
+	Progress func(line string)
+}
+
 // mend applies all automatic fixes to all folders (DIA-52), then reports the changes. Each file is replaced
-// atomically, and the folder is readable after each round.
-func (g *checker) mend(ctx context.Context, s streams) error {
-	if _, err := g.look(ctx); err != nil { // loads the exports that the folders share
-		return err
-	}
+// atomically, and the folder is readable after each round. The folders must have been checked before, because that
+// loads the exports that they share.
+func (g *checker) mend(ctx context.Context, o fixOptions) error {
 	for _, f := range g.folders {
 		w, err := workspace.Open(f.dir)
 		if err != nil {
 			return err
 		}
-		m := newFixer(g, f, w)
+		m := newFixer(g, f, w, o)
 		if err := m.run(ctx); err != nil {
 			return fmt.Errorf("fix %s: %w", f.dir, err)
 		}
-		if err := m.report(s); err != nil {
+		if err := m.report(); err != nil {
 			return err
 		}
 	}
@@ -50,6 +59,7 @@ func (g *checker) mend(ctx context.Context, s streams) error {
 // fixer applies --fix to one folder.
 type fixer struct {
 	*checker
+	fixOptions
 	folder *folder
 	w      *workspace.Workspace
 	last   *load.Result
@@ -63,8 +73,11 @@ type fixer struct {
 	told    map[string]bool  // those of them that have fixes
 }
 
-func newFixer(g *checker, f *folder, w *workspace.Workspace) *fixer {
-	m := &fixer{checker: g, folder: f, w: w, fixed: map[fixedFinding]int{}, spared: map[string]error{}, told: map[string]bool{}}
+func newFixer(g *checker, f *folder, w *workspace.Workspace, o fixOptions) *fixer {
+	m := &fixer{
+		checker: g, fixOptions: o, folder: f, w: w,
+		fixed: map[fixedFinding]int{}, spared: map[string]error{}, told: map[string]bool{},
+	}
 	m.protect()
 	return m
 }
@@ -120,7 +133,7 @@ func (m *fixer) run(ctx context.Context) error {
 // check checks the folder in the workspace.
 func (m *fixer) check() checked {
 	fsys := m.w.Snapshot().FS
-	m.last = load.Dir(fsys, check.Loading(fsys, m.load()), m.last)
+	m.last = load.Dir(fsys, check.Loading(fsys, m.loading), m.last)
 	c := checked{dir: m.folder.dir, result: m.last, fsys: fsys, beside: m.beside(m.folder)}
 	c.problems = check.With(m.last, fsys, m.rules(c.beside, &m.folder.memo))
 	return c
@@ -129,10 +142,10 @@ func (m *fixer) check() checked {
 // change returns the next fixes: all at once, or those of one requested code after the other.
 func (m *fixer) change(c checked) source.Change {
 	g := c.ground(m.open(c), diag.English)
-	if len(m.only) == 0 {
+	if len(m.Codes) == 0 {
 		return m.new(refactor.Cure(g, "", ""))
 	}
-	for _, code := range m.only {
+	for _, code := range m.Codes {
 		if change := m.new(refactor.Cure(g, code, "")); !change.Empty() {
 			return change
 		}
@@ -146,11 +159,11 @@ func (m *fixer) open(c checked) []diag.Problem {
 		return c.problems
 	}
 	return slices.DeleteFunc(slices.Clone(c.problems), func(p diag.Problem) bool {
-		if len(m.only) > 0 && !slices.Contains(m.only, p.Code) {
+		if len(m.Codes) > 0 && !slices.Contains(m.Codes, p.Code) {
 			return true
 		}
 		code := diag.Code("")
-		if len(m.only) > 0 {
+		if len(m.Codes) > 0 {
 			code = p.Code
 		}
 		name, touched := m.touches(refactor.Cure(c.ground([]diag.Problem{p}, diag.English), code, ""))
@@ -185,7 +198,7 @@ func (m *fixer) touches(c source.Change) (string, bool) {
 
 // new removes moves that a dry run already recorded: it does not move files, so they would be found again.
 func (m *fixer) new(c source.Change) source.Change {
-	if m.dryRun {
+	if m.DryRun {
 		c.Moves = slices.DeleteFunc(c.Moves, func(move source.Move) bool { return slices.Contains(m.moved, move) })
 		c.UTF8 = slices.DeleteFunc(c.UTF8, func(name string) bool { return slices.Contains(m.recoded, name) })
 	}
@@ -195,7 +208,7 @@ func (m *fixer) new(c source.Change) source.Change {
 // do applies a change, or records it in a dry run.
 func (m *fixer) do(c source.Change) error {
 	act := m.write
-	if m.dryRun {
+	if m.DryRun {
 		act = m.rehearse
 	}
 	if err := act(c); err != nil {
@@ -257,7 +270,9 @@ func (m *fixer) save(name string) error {
 	for {
 		_, err := m.w.Save(name, false)
 		var at *fs.PathError
-		if !errors.Is(err, workspace.ErrChanged) && !errors.Is(err, workspace.ErrReadOnly) && !errors.Is(err, workspace.ErrEncoding) || !errors.As(err, &at) {
+		refused := errors.Is(err, workspace.ErrChanged) || errors.Is(err, workspace.ErrReadOnly) ||
+			errors.Is(err, workspace.ErrEncoding)
+		if !refused || !errors.As(err, &at) {
 			return err
 		}
 		if m.spared[at.Path] != nil {
@@ -285,15 +300,15 @@ func (m *fixer) credit(before, after []diag.Problem) {
 }
 
 // report prints the changes; for a dry run, also the patch.
-func (m *fixer) report(s streams) error {
+func (m *fixer) report() error {
 	did, made, moved := i18n.Text("fixed %s: %s"), i18n.Text("created %s"), i18n.Text("moved %s to %s")
-	if m.dryRun {
-		if err := m.patch(s); err != nil {
+	if m.DryRun {
+		if err := m.patch(); err != nil {
 			return err
 		}
 		did, made, moved = "would fix %s: %s", "would create %s", "would move %s to %s"
 	}
-	progress := func(text i18n.Text, args ...any) { s.say("%s: %s", m.folder.dir, text.In(language(s), args...)) }
+	progress := func(text i18n.Text, args ...any) { m.Progress(m.folder.dir + ": " + text.In(m.Language, args...)) }
 	for file, what := range m.byFile() {
 		progress(did, cmp.Or(file, "."), what)
 	}
@@ -304,7 +319,7 @@ func (m *fixer) report(s streams) error {
 		progress(moved, move.From, move.To)
 	}
 	for _, name := range slices.Sorted(maps.Keys(m.told)) {
-		progress("did not change %s: %s", name, reason(m.spared[name]).In(language(s)))
+		progress("did not change %s: %s", name, reason(m.spared[name]).In(m.Language))
 	}
 	return nil
 }

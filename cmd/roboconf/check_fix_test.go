@@ -8,18 +8,17 @@ import (
 
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/clitest"
+	"github.com/roboconf/workbench/model/load"
 )
 
 // What something else wrote in the meantime is kept: fixes are looked for again in the new text.
 func TestFixesKeepWhatOthersWrite(t *testing.T) {
 	dir := clitest.Folder(t, map[string]string{"graph/main.graph": "VM {\n\tinstaller: target ;\n}\n"})
-	g, err := checkOptions{level: "hint", fix: true}.gather(context.Background(), []string{dir})
+	g, err := newChecker(t.Context(), []string{dir}, load.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := g.look(context.Background()); err != nil {
-		t.Fatal(err)
-	}
+	g.look()
 	w, err := workspace.Open(dir)
 	if err != nil {
 		t.Fatal(err)
@@ -28,7 +27,7 @@ func TestFixesKeepWhatOthersWrite(t *testing.T) {
 	if err := os.WriteFile(file, []byte("# Mine.\nVM {\n\tinstaller: target ;\n}\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	m := newFixer(g, g.folders[0], w)
+	m := newFixer(g, g.folders[0], w, fixOptions{})
 	if err := m.run(context.Background()); err != nil {
 		t.Fatal(err)
 	}

@@ -10,7 +10,6 @@ import (
 
 	"github.com/roboconf/workbench/editor/langquery"
 	"github.com/roboconf/workbench/editor/refactor"
-	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/readahead"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/diag"
@@ -41,20 +40,15 @@ type folder struct {
 
 // checker checks several folders concurrently.
 type checker struct {
-	checkOptions
+	loading load.Options
 	folders []*folder
 	puppet  func(manifest string) (message string, ok bool)
-	polling string // why files are polled
 }
 
-// gather opens folders.
-func (o checkOptions) gather(ctx context.Context, dirs []string) (*checker, error) {
-	g := &checker{checkOptions: o, puppet: puppetParser(ctx)}
-	all, err := applications(ctx, dirs)
-	if err != nil {
-		return nil, err
-	}
-	for _, dir := range all {
+// newChecker returns a checker for the folders of applications. ctx limits the runs of Puppet.
+func newChecker(ctx context.Context, dirs []string, o load.Options) (*checker, error) {
+	g := &checker{loading: o, puppet: puppetParser(ctx)}
+	for _, dir := range dirs {
 		abs, err := filepath.Abs(dir)
 		if err != nil {
 			return nil, err
@@ -64,59 +58,19 @@ func (o checkOptions) gather(ctx context.Context, dirs []string) (*checker, erro
 	return g, nil
 }
 
-// applications returns the folders to check. A folder that is not an application is replaced by all applications
-// below it.
-func applications(ctx context.Context, dirs []string) (all []string, err error) {
-	for _, dir := range dirs {
-		if err := isFolder(dir); err != nil {
-			return nil, err
-		}
-		below := []string{workspace.ProjectOf(dir)}
-		if !looksLikeApplication(dir) {
-			found, err := interruptible(ctx, func() []string {
-				found, _ := workspace.Discover(dir) // the folder itself can be read
-				return found
-			})
-			if err != nil {
-				return nil, err
-			}
-			if len(found) > 0 {
-				below = found
-			}
-		}
-		for _, one := range below {
-			if !slices.Contains(all, one) {
-				all = append(all, one)
-			}
-		}
-	}
-	return all, nil
-}
-
-// looksLikeApplication reports whether a folder has one of the subfolders of an application, even if it is empty or
-// incomplete.
-func looksLikeApplication(dir string) bool {
-	return slices.ContainsFunc([]string{"graph", "descriptor", "instances", "src/main/model"}, func(name string) bool {
-		info, err := os.Stat(filepath.Join(dir, filepath.FromSlash(name)))
-		return err == nil && info.IsDir()
-	})
-}
-
 // look checks all folders, and reuses the results of unchanged files.
-func (g *checker) look(ctx context.Context) ([]checked, error) {
-	return interruptible(ctx, func() []checked {
-		files := make([]*readahead.FS, len(g.folders))
-		g.each(func(i int, f *folder) {
-			files[i] = readahead.Open(f.dir)
-			f.result = load.Dir(files[i], check.Loading(f.fsys, g.load()), f.result)
-		})
-		all := make([]checked, len(g.folders))
-		g.each(func(i int, f *folder) {
-			defer files[i].Close()
-			all[i] = g.judge(f, files[i])
-		})
-		return all
+func (g *checker) look() []checked {
+	files := make([]*readahead.FS, len(g.folders))
+	g.each(func(i int, f *folder) {
+		files[i] = readahead.Open(f.dir)
+		f.result = load.Dir(files[i], check.Loading(f.fsys, g.loading), f.result)
 	})
+	all := make([]checked, len(g.folders))
+	g.each(func(i int, f *folder) {
+		defer files[i].Close()
+		all[i] = g.judge(f, files[i])
+	})
+	return all
 }
 
 // each calls do for all folders concurrently.
@@ -148,7 +102,7 @@ func (g *checker) beside(f *folder) (others []langquery.Neighbour) {
 }
 
 func (g *checker) rules(beside []langquery.Neighbour, memo *check.Memo) check.Options {
-	o := check.Options{Strict: g.strict, Memo: memo, Puppet: g.puppet}
+	o := check.Options{Strict: g.loading.Strict, Memo: memo, Puppet: g.puppet}
 	for _, other := range beside {
 		if !slices.Contains(o.Beside, other.Result.App) {
 			o.Beside = append(o.Beside, other.Result.App)
@@ -192,5 +146,6 @@ func (c checked) cures(p diag.Problem) []diag.Fix {
 
 // curable reports whether --fix can fix a finding.
 func (c checked) curable(p diag.Problem) bool {
-	return !refactor.Cure(c.ground([]diag.Problem{p}, diag.English), "", "").Empty()
+	return c.manageable() &&
+		!refactor.Cure(c.ground([]diag.Problem{p}, diag.English), "", "").Empty()
 }

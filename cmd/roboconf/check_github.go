@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
 )
 
@@ -16,9 +17,9 @@ var githubCommands = map[diag.Level]string{diag.Severe: "error", diag.Warning: "
 
 // reportGitHub prints workflow commands, which GitHub shows next to the changed lines. Findings beyond GitHub's limit
 // are printed to the log.
-func reportGitHub(s streams, _ checkOptions, all []checked) error {
+func (t printer) github(all []checked) error {
 	var b strings.Builder
-	lang, root := language(s), rootFolder()
+	lang, root := t.Language, rootFolder()
 	room := map[diag.Level]int{diag.Severe: annotations, diag.Warning: annotations, diag.Hint: annotations}
 	logged := 0
 	for _, c := range all {
@@ -34,9 +35,10 @@ func reportGitHub(s streams, _ checkOptions, all []checked) error {
 		}
 		b.WriteString("::endgroup::\n")
 	}
-	_, err := fmt.Fprint(s.out, b.String())
+	_, err := fmt.Fprint(t.Out, b.String())
 	if logged > 0 {
-		s.tell("%d findings are only in the log: GitHub shows at most %d annotations per level and step", logged, annotations)
+		const text i18n.Text = "%d findings are only in the log: GitHub shows at most %d annotations per level and step"
+		t.Say("%s", text.In(lang, logged, annotations))
 	}
 	return err
 }

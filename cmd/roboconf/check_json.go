@@ -1,10 +1,6 @@
 package main
 
 import (
-	"encoding/json"
-	"io"
-	"strings"
-
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/source"
 )
@@ -64,20 +60,16 @@ type (
 	}
 )
 
-func reportJSON(s streams, _ checkOptions, all []checked) error {
-	for _, c := range all {
-		report := jsonReport{Application: c.dir, Diagnostics: []jsonProblem{}}
-		for _, p := range c.shown {
-			report.Diagnostics = append(report.Diagnostics, c.jsonProblem(p, language(s)))
-		}
-		if err := writeJSON(s.out, report, ""); err != nil {
-			return err
-		}
+// jsonOf returns the shown findings of a folder.
+func jsonOf(c checked, lang diag.Language) jsonReport {
+	report := jsonReport{Application: c.dir, Diagnostics: []jsonProblem{}}
+	for _, p := range c.shown {
+		report.Diagnostics = append(report.Diagnostics, problemJSON(c, p, lang))
 	}
-	return nil
+	return report
 }
 
-func (c checked) jsonProblem(p diag.Problem, lang diag.Language) jsonProblem {
+func problemJSON(c checked, p diag.Problem, lang diag.Language) jsonProblem {
 	out := jsonProblem{
 		Code: string(p.Code), Level: p.Level().String(), Category: p.Category().String(), Message: p.Message(lang),
 		jsonPlace: placed(p.Place, p.Range),
@@ -92,7 +84,7 @@ func (c checked) jsonProblem(p diag.Problem, lang diag.Language) jsonProblem {
 	for _, f := range c.cures(p) {
 		fix := jsonFix{Title: f.Title.In(lang), Edits: []jsonEdit{}, UTF8: f.UTF8}
 		for _, e := range f.Edits {
-			fix.Edits = append(fix.Edits, jsonEdit{c.jsonPlace(e.Place), e.With})
+			fix.Edits = append(fix.Edits, jsonEdit{editPlace(c, e.Place), e.With})
 		}
 		for _, made := range f.Files {
 			fix.Files = append(fix.Files, jsonFile(made))
@@ -112,24 +104,11 @@ func placed(p source.Place, r source.Range) jsonPlace {
 	return jsonPlace{p.File, r.Start.Line, r.Start.Column, r.End.Line, r.End.Column}
 }
 
-// jsonPlace returns the place of an edit. In a file that does not exist yet, it is the start of the file.
-func (c checked) jsonPlace(p source.Place) jsonPlace {
+// editPlace returns the place of an edit. In a file that does not exist yet, it is the start of the file.
+func editPlace(c checked, p source.Place) jsonPlace {
 	_, lines := c.file(p.File)
 	if lines == nil {
 		return jsonPlace{p.File, 1, 1, 1, 1}
 	}
 	return placed(p, lines.Range(p.Span))
-}
-
-// writeJSON writes one value without HTML escapes, on one line unless indented.
-func writeJSON(w io.Writer, v any, indent string) error {
-	var b strings.Builder
-	e := json.NewEncoder(&b)
-	e.SetEscapeHTML(false)
-	e.SetIndent("", indent)
-	if err := e.Encode(v); err != nil {
-		return err
-	}
-	_, err := io.WriteString(w, b.String())
-	return err
 }

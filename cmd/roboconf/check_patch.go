@@ -14,7 +14,7 @@ import (
 )
 
 // patch prints the changes of a dry run for git apply or patch -p1. Paths are those that the user gave.
-func (m *fixer) patch(s streams) error {
+func (m *fixer) patch() error {
 	now := m.w.Snapshot()
 	moves := map[string]string{}
 	for _, move := range m.moved {
@@ -39,22 +39,22 @@ func (m *fixer) patch(s streams) error {
 			p.to = m.named(to)
 			delete(moves, name)
 		}
-		if err := p.write(s.out); err != nil {
+		if err := p.write(m.Patch); err != nil {
 			return err
 		}
 	}
-	return m.patchMoves(s, moves)
+	return m.patchMoves(moves)
 }
 
 // patchMoves prints moves of unchanged files. A folder is moved file by file.
-func (m *fixer) patchMoves(s streams, moves map[string]string) error {
+func (m *fixer) patchMoves(moves map[string]string) error {
 	for _, from := range slices.Sorted(maps.Keys(moves)) {
 		for _, name := range m.w.Snapshot().All {
 			rest, inside := strings.CutPrefix(name, from)
 			if !inside || rest != "" && rest[0] != '/' {
 				continue
 			}
-			if err := (patched{from: m.named(name), to: m.named(moves[from] + rest)}).write(s.out); err != nil {
+			if err := (patched{from: m.named(name), to: m.named(moves[from] + rest)}).write(m.Patch); err != nil {
 				return err
 			}
 		}

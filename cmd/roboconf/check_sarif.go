@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/model/diag"
-	"github.com/roboconf/workbench/model/page"
 	"github.com/roboconf/workbench/model/source"
 )
 
@@ -29,9 +28,8 @@ var sarifLevels = map[diag.Level]string{diag.Severe: "error", diag.Warning: "war
 // sarifLanguages are the languages as SARIF names them.
 var sarifLanguages = map[diag.Language]string{diag.English: "en", diag.French: "fr"}
 
-// reportSARIF prints one log with one run over all folders.
-func reportSARIF(s streams, o checkOptions, all []checked) error {
-	lang := language(s)
+// sarifOf returns one log with one run over all folders. version and exitCode are those of the program.
+func sarifOf(all []checked, lang diag.Language, version string, exitCode int) sarifLog {
 	w := &sarifWriter{root: rootFolder(), lang: lang, index: map[diag.Code]int{}, seen: map[string]int{}}
 	rules := w.rules(all)
 	results := []sarifResult{}
@@ -45,23 +43,20 @@ func reportSARIF(s streams, o checkOptions, all []checked) error {
 			Name: "roboconf", FullName: "Roboconf Workbench", Version: version, InformationURI: home,
 			Language: sarifLanguages[lang], Rules: rules,
 		}},
-		Invocations: []sarifInvocation{{Successful: true, ExitCode: exitFine}},
+		Invocations: []sarifInvocation{{Successful: true, ExitCode: exitCode}},
 		Bases:       map[string]sarifArtifact{},
 		ColumnKind:  "unicodeCodePoints",
 		Language:    sarifLanguages[lang],
 		Results:     results,
 	}
-	if o.verdict(all) != nil {
-		run.Invocations[0].ExitCode = exitProblems
-	}
 	if w.root != "" {
 		run.Bases[sourceRoot] = sarifArtifact{URI: w.root.uri()}
 	}
-	return writeJSON(s.out, sarifLog{
+	return sarifLog{
 		Schema:  "https://docs.oasis-open.org/sarif/sarif/v2.1.0/errata01/os/schemas/sarif-schema-2.1.0.json",
 		Version: "2.1.0",
 		Runs:    []sarifRun{run},
-	}, "  ")
+	}
 }
 
 type sarifWriter struct {
@@ -89,10 +84,7 @@ func (w *sarifWriter) rules(all []checked) []sarifRule {
 }
 
 func (w *sarifWriter) rule(code diag.Code) sarifRule {
-	p, ok := page.Of(code)
-	if !ok {
-		p = page.Page{Code: code}
-	}
+	p := pageOf(code)
 	return sarifRule{
 		ID:         string(code),
 		Short:      sarifText{Text: diag.FirstSentence(code, w.lang)},

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"encoding/json"
 	"os"
 	"path/filepath"
 	"strings"
@@ -11,23 +10,13 @@ import (
 
 	"github.com/roboconf/workbench/internal/clitest"
 	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/source"
 )
 
-// runCheck returns the command as a user calls it.
-func runCheck(t testing.TB, args ...string) (out, talk string, code int) {
-	t.Helper()
-	var o, e strings.Builder
-	code = run(append([]string{"check"}, args...), streams{out: &o, err: &e})
-	if code == exitUse {
-		t.Fatalf("check %q could not run: %s", args, e.String())
-	}
-	return o.String(), e.String(), code
-}
-
 // Each helpUri leads to a heading of docs/diagnostics.md.
 func TestPagesOfSARIFAreThere(t *testing.T) {
-	text, err := os.ReadFile("../../docs/diagnostics.md")
+	text, err := os.ReadFile("../../../docs/diagnostics.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -46,12 +35,11 @@ func TestFingerprints(t *testing.T) {
 	dir := clitest.Folder(t, map[string]string{"graph/main.graph": vm})
 	prints := func() (list []string) {
 		t.Helper()
-		out, _, _ := runCheck(t, "--format", "sarif", dir)
-		var log sarifLog
-		if err := json.Unmarshal([]byte(out), &log); err != nil {
+		g, err := newChecker(t.Context(), []string{dir}, load.Options{})
+		if err != nil {
 			t.Fatal(err)
 		}
-		for _, r := range log.Runs[0].Results {
+		for _, r := range sarifOf(g.look(), diag.English, "", 0).Runs[0].Results {
 			list = append(list, r.Fingerprints[fingerprint])
 		}
 		return list

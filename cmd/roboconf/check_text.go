@@ -2,10 +2,8 @@ package main
 
 import (
 	"fmt"
-	"os"
+	"io"
 	"strings"
-
-	"github.com/charmbracelet/x/term"
 
 	"github.com/roboconf/workbench/internal/excerpt"
 	"github.com/roboconf/workbench/internal/i18n"
@@ -21,20 +19,34 @@ func inFiles(n int, lang diag.Language) string {
 	return i18n.Count(lang, n, "in %d file", "in %d files")
 }
 
-// reportText prints the findings with excerpts, then a summary on the standard error.
-func reportText(s streams, o checkOptions, all []checked) error {
-	list := findings(all, o.byCode)
+// printer prints findings and their explanations.
+type printer struct {
+	Out      io.Writer
+	Say      func(format string, args ...any) // prints a line of a summary
+	Language diag.Language
+	Width    int // of the terminal; 0 for no limit
+	Bold     func(text string) string
+	Paint    func(part excerpt.Part, text string) string
+
+	ByCode bool // groups findings by code instead of by file
+	Fold   bool // counts findings that are alike, instead of showing all
+	Fixed  bool // the automatic fixes were applied
+	Max    int  // the limit of the filter
+}
+
+// text prints the findings with excerpts, then a summary.
+func (t printer) text(all []checked) error {
+	list := findings(all, t.ByCode)
 	var folded []*fold
-	if !o.all && len(o.only) == 0 {
+	if t.Fold {
 		list, folded = foldAlike(list)
 	}
-	t := textReport{s, o}
-	if err := t.groups(groups(list, o.byCode)); err != nil {
+	if err := t.groups(groups(list, t.ByCode)); err != nil {
 		return err
 	}
 	const more i18n.Text = "… and %d more %s %s; show them with --all"
 	for _, f := range folded {
-		if _, err := fmt.Fprintln(s.out, more.In(language(s), f.count, f.code, inFiles(len(f.files), language(s)))); err != nil {
+		if _, err := fmt.Fprintln(t.Out, more.In(t.Language, f.count, f.code, inFiles(len(f.files), t.Language))); err != nil {
 			return err
 		}
 	}
@@ -42,25 +54,19 @@ func reportText(s streams, o checkOptions, all []checked) error {
 	return nil
 }
 
-type textReport struct {
-	streams
-	checkOptions
-}
-
 // groups prints the findings, with headings if there are several groups.
-func (t textReport) groups(all []group) error {
-	width := terminalWidth(t.out)
+func (t printer) groups(all []group) error {
 	for i, g := range all {
 		if len(all) > 1 {
 			if i > 0 {
-				fmt.Fprintln(t.out)
+				fmt.Fprintln(t.Out)
 			}
-			fmt.Fprintln(t.out, t.bold(t.heading(g)))
+			fmt.Fprintln(t.Out, t.Bold(t.heading(g)))
 		}
 		for _, f := range g.list {
 			f.Fixes = f.in.cures(f.Problem)
-			o := excerpt.Options{Paint: t.styles().excerpt, Dir: f.in.dir, Language: language(t.streams), Width: width, File: f.in.file}
-			if err := excerpt.Write(t.out, f.Problem, o); err != nil {
+			o := excerpt.Options{Paint: t.Paint, Dir: f.in.dir, Language: t.Language, Width: t.Width, File: f.in.file}
+			if err := excerpt.Write(t.Out, f.Problem, o); err != nil {
 				return err
 			}
 		}
@@ -68,27 +74,27 @@ func (t textReport) groups(all []group) error {
 	return nil
 }
 
-func (t textReport) heading(g group) string {
+func (t printer) heading(g group) string {
 	problems := make([]diag.Problem, len(g.list))
 	for i, f := range g.list {
 		problems[i] = f.Problem
 	}
-	title := i18n.Text("── %s: %s").In(language(t.streams), g.title, count(problems, language(t.streams)))
-	if t.byCode {
-		title += ". " + diag.FirstSentence(g.list[0].Code, language(t.streams))
+	title := i18n.Text("── %s: %s").In(t.Language, g.title, count(problems, t.Language))
+	if t.ByCode {
+		title += ". " + diag.FirstSentence(g.list[0].Code, t.Language)
 	}
 	return title
 }
 
 // sum prints the number of findings by folder, level and code, what was not shown, and the next steps.
-func (t textReport) sum(all []checked) {
-	lang := language(t.streams)
+func (t printer) sum(all []checked) {
+	lang := t.Language
 	for _, c := range all {
 		text := count(c.problems, lang)
 		if n := len(files(c.problems)); n > 0 {
 			text += " " + inFiles(n, lang)
 		}
-		t.say("%s: %s", c.dir, text)
+		t.Say("%s: %s", c.dir, text)
 	}
 	t.sayHidden(all)
 	list := findings(all, false)
@@ -103,15 +109,15 @@ func (t textReport) sum(all []checked) {
 	for _, c := range counts {
 		curable += c.curable
 	}
-	if curable > 0 && !t.fix {
+	if curable > 0 && !t.Fixed {
 		t.note("--fix can fix %d of them", curable)
 	}
 	t.note("details and an example: roboconf explain %s", counts[0].code)
 }
 
 // note prints a line below the numbers of findings.
-func (t textReport) note(text i18n.Text, args ...any) {
-	t.say("  %s", text.In(language(t.streams), args...))
+func (t printer) note(text i18n.Text, args ...any) {
+	t.Say("  %s", text.In(t.Language, args...))
 }
 
 // files returns the names of the files with findings.
@@ -126,21 +132,21 @@ func files(problems []diag.Problem) map[string]bool {
 }
 
 // sayHidden prints how many findings are hidden by --max, --level or --code.
-func (t textReport) sayHidden(all []checked) {
+func (t printer) sayHidden(all []checked) {
 	var left, hidden []diag.Problem
 	for _, c := range all {
 		left, hidden = append(left, c.left...), append(hidden, c.hidden...)
 	}
 	if len(left) > 0 {
-		t.note("… and %s more, hidden by --max %d", count(left, language(t.streams)), t.max)
+		t.note("… and %s more, hidden by --max %d", count(left, t.Language), t.Max)
 	}
 	if len(hidden) > 0 {
-		t.note("not shown: %s (--level, --code)", count(hidden, language(t.streams)))
+		t.note("not shown: %s (--level, --code)", count(hidden, t.Language))
 	}
 }
 
-func (t textReport) table(counts []tally) {
-	lang, number, word, name := language(t.streams), 0, 0, 0
+func (t printer) table(counts []tally) {
+	lang, number, word, name := t.Language, 0, 0, 0
 	for _, c := range counts {
 		number = max(number, len(fmt.Sprint(c.count)))
 		word = max(word, len([]rune(c.level.Word(lang))))
@@ -151,7 +157,7 @@ func (t textReport) table(counts []tally) {
 		if c.curable > 0 {
 			line += fmt.Sprintf("  --fix: %d", c.curable)
 		}
-		t.say("%s", strings.TrimRight(line, " "))
+		t.Say("%s", strings.TrimRight(line, " "))
 	}
 }
 
@@ -171,17 +177,4 @@ func count(problems []diag.Problem, lang diag.Language) string {
 		return i18n.Text("no problems found").In(lang)
 	}
 	return strings.Join(parts, ", ")
-}
-
-// terminalWidth returns the number of columns; 0 if out is not a terminal.
-func terminalWidth(out any) int {
-	f, ok := out.(*os.File)
-	if !ok || !isTerminal(f) {
-		return 0
-	}
-	width, _, err := term.GetSize(f.Fd())
-	if err != nil {
-		return 0
-	}
-	return width
 }

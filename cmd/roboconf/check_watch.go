@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"maps"
 	"path/filepath"
 	"strings"
 
@@ -13,11 +14,6 @@ import (
 
 // clearScreen clears the terminal, including the scrollback.
 const clearScreen = "\x1b[H\x1b[2J\x1b[3J"
-
-// follow checks again when a folder changes, until the user stops it. It returns the verdict of the last check.
-func (g *checker) follow(ctx context.Context, s streams, report func(streams, checkOptions, []checked) error) error {
-	return g.followed(ctx, s, report, g.looks(ctx))
-}
 
 // looks returns a channel that receives a value when files may have changed.
 func (g *checker) looks(ctx context.Context) <-chan watch.Look {
@@ -35,31 +31,33 @@ func (g *checker) looks(ctx context.Context) <-chan watch.Look {
 	return looks
 }
 
-// followed checks at each value of looks, and prints only changed results.
-func (g *checker) followed(
-	ctx context.Context, s streams, report func(streams, checkOptions, []checked) error, looks <-chan watch.Look,
-) error {
-	all, err := g.look(ctx)
+// follow checks at each value of looks, and prints only changed results. It returns the verdict of the last check.
+func (o checkOptions) follow(ctx context.Context, s streams, g *checker, looks <-chan watch.Look) error {
+	all, err := interruptible(ctx, g.look)
 	if err != nil {
 		return err
 	}
-	if err := report(s, g.checkOptions, g.choose(all)); err != nil {
+	if err := o.report(s, all); err != nil {
 		return err
 	}
 	s.tell("watching for changes; press Ctrl-C to stop")
+	polling := "" // why changes may be detected late
 	for {
 		select {
 		case <-ctx.Done():
-			return g.verdict(all)
+			return o.verdict(all)
 		case look, open := <-looks:
 			if !open {
-				return g.verdict(all)
+				return o.verdict(all)
 			}
-			g.sayPolling(s, look)
+			if look.Polling != "" && look.Polling != polling {
+				s.say("%s", look.Polling)
+			}
+			polling = look.Polling
 		}
-		now, err := g.look(ctx)
+		now, err := interruptible(ctx, g.look)
 		if err != nil {
-			return g.verdict(all) // interrupted
+			return o.verdict(all) // interrupted
 		}
 		if same(all, now) {
 			continue
@@ -67,7 +65,7 @@ func (g *checker) followed(
 		if isTerminal(s.out) {
 			fmt.Fprint(s.out, clearScreen)
 		}
-		if err := report(s, g.checkOptions, g.choose(now)); err != nil {
+		if err := o.report(s, now); err != nil {
 			return err
 		}
 		s.say("%s", difference(language(s), all, now))
@@ -75,26 +73,9 @@ func (g *checker) followed(
 	}
 }
 
-// sayPolling prints once why changes may be detected late.
-func (g *checker) sayPolling(s streams, look watch.Look) {
-	if look.Polling != "" && look.Polling != g.polling {
-		s.say("%s", look.Polling)
-	}
-	g.polling = look.Polling
-}
-
 // same reports whether the findings are the same, places included.
 func same(was, now []checked) bool {
-	a, b := identities(was, diag.Problem.String), identities(now, diag.Problem.String)
-	if len(a) != len(b) {
-		return false
-	}
-	for key, n := range a {
-		if b[key] != n {
-			return false
-		}
-	}
-	return true
+	return maps.Equal(identities(was, diag.Problem.String), identities(now, diag.Problem.String))
 }
 
 // difference returns how many findings were fixed and how many are new. Moved findings are neither.

@@ -48,10 +48,9 @@ func startWatching(t *testing.T, graph string, looks <-chan watch.Look) *watched
 	}
 	go func() {
 		if looks == nil {
-			w.done <- g.follow(ctx, s, reportText)
-		} else {
-			w.done <- g.followed(ctx, s, reportText, looks)
+			looks = g.looks(ctx)
 		}
+		w.done <- o.follow(ctx, s, g, looks)
 		w.said.End(errors.New("the check has ended"))
 	}()
 	return w

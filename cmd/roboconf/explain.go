@@ -22,9 +22,9 @@ type explainOptions struct{ format string }
 
 // explainers print explanations of codes, by name of the format. Without codes, they print the list of all codes.
 var explainers = map[string]func(s streams, codes []diag.Code) error{
-	"text":     explainText,
+	"text":     func(s streams, codes []diag.Code) error { return s.printer().explainText(codes) },
 	"json":     explainJSON,
-	"markdown": explainMarkdown,
+	"markdown": func(s streams, codes []diag.Code) error { return s.printer().explainMarkdown(codes) },
 }
 
 func explainCommand(s streams) *cobra.Command {
@@ -100,29 +100,38 @@ type lesson struct {
 	found checked
 }
 
-// learn checks the wrong example of a code.
-func learn(code diag.Code) lesson {
-	p, ok := page.Of(code)
-	if !ok {
-		p = page.Page{Code: code}
+// pageOf returns the page of a code; an empty one if it has none.
+func pageOf(code diag.Code) page.Page {
+	if p, ok := page.Of(code); ok {
+		return p
 	}
-	fsys := page.Folder(p.Wrong)
-	o := load.Options{Options: decl.Options{Strict: p.Strict}, Recipe: p.Recipe}
-	r := load.Dir(fsys, o, nil)
-	found := check.With(r, fsys, check.Options{Strict: p.Strict})
-	found = slices.DeleteFunc(found, func(f diag.Problem) bool { return f.Code != code })
-	return lesson{p, checked{result: r, problems: found}}
+	return page.Page{Code: code}
 }
 
-func explainText(s streams, codes []diag.Code) error {
+func learn(code diag.Code) lesson {
+	p := pageOf(code)
+	return lesson{p, wrongExample(p)}
+}
+
+// wrongExample checks the wrong example of a page. The result has only the findings that the page explains.
+func wrongExample(p page.Page) checked {
+	fsys := page.Folder(p.Wrong)
+	r := load.Dir(fsys, load.Options{Options: decl.Options{Strict: p.Strict}, Recipe: p.Recipe}, nil)
+	found := check.With(r, fsys, check.Options{Strict: p.Strict})
+	found = slices.DeleteFunc(found, func(f diag.Problem) bool { return f.Code != p.Code })
+	return checked{result: r, problems: found}
+}
+
+// explainText prints the explanations of codes. Without codes, it lists all.
+func (t printer) explainText(codes []diag.Code) error {
 	if len(codes) == 0 {
-		return listCodes(s)
+		return t.listCodes()
 	}
 	for i, code := range codes {
 		if i > 0 {
-			fmt.Fprintln(s.out)
+			fmt.Fprintln(t.Out)
 		}
-		if err := learn(code).write(s, language(s)); err != nil {
+		if err := learn(code).write(t, t.Language); err != nil {
 			return err
 		}
 	}
@@ -130,23 +139,23 @@ func explainText(s streams, codes []diag.Code) error {
 }
 
 // listCodes prints all codes by category, with their descriptions.
-func listCodes(s streams) error {
-	lang := language(s)
+func (t printer) listCodes() error {
+	lang := t.Language
 	width := 0
-	for _, name := range codeNames() {
-		width = max(width, len(name))
+	for code := range diag.Codes() {
+		width = max(width, len(code))
 	}
 	last := diag.Category(255)
 	for code := range diag.Codes() {
 		if family := code.Category(); family != last {
 			if last != diag.Category(255) {
-				fmt.Fprintln(s.out)
+				fmt.Fprintln(t.Out)
 			}
 			last = family
-			fmt.Fprintln(s.out, s.bold(fmt.Sprintf("%s (%s)", family.Title(lang), family.Prefix())))
+			fmt.Fprintln(t.Out, t.Bold(fmt.Sprintf("%s (%s)", family.Title(lang), family.Prefix())))
 		}
 		level := diag.Lookup(code).Level.Word(lang)
-		if _, err := fmt.Fprintf(s.out, "  %-*s  %-13s  %s\n", width, code, level, diag.FirstSentence(code, lang)); err != nil {
+		if _, err := fmt.Fprintf(t.Out, "  %-*s  %-13s  %s\n", width, code, level, diag.FirstSentence(code, lang)); err != nil {
 			return err
 		}
 	}
@@ -154,35 +163,35 @@ func listCodes(s streams) error {
 }
 
 // write prints the explanation. The wrong example is followed by its findings.
-func (l lesson) write(s streams, lang diag.Language) error {
+func (l lesson) write(t printer, lang diag.Language) error {
 	family := l.Code.Category()
-	fmt.Fprintf(s.out, "%s  %s  %s (%s)\n\n%s\n\n%s\n",
-		s.bold(string(l.Code)), diag.Lookup(l.Code).Level.Word(lang), family.Title(lang), family.Prefix(),
+	fmt.Fprintf(t.Out, "%s  %s  %s (%s)\n\n%s\n\n%s\n",
+		t.Bold(string(l.Code)), diag.Lookup(l.Code).Level.Word(lang), family.Title(lang), family.Prefix(),
 		wrap(diag.Pattern(l.Code, lang)), wrap(l.In(lang)))
 	wrong, right := page.Headings(lang)
 	if len(l.ShownWrong) > 0 {
-		l.example(s, wrong, l.Wrong, l.ShownWrong)
-		fmt.Fprintln(s.out)
-		o := excerpt.Options{Paint: s.styles().excerpt, Language: lang, File: l.found.file}
+		l.example(t, wrong, l.Wrong, l.ShownWrong)
+		fmt.Fprintln(t.Out)
+		o := excerpt.Options{Paint: t.Paint, Language: lang, File: l.found.file}
 		for _, p := range l.found.problems {
-			if err := excerpt.Write(s.out, p, o); err != nil {
+			if err := excerpt.Write(t.Out, p, o); err != nil {
 				return err
 			}
 		}
 	}
 	if len(l.ShownRight) > 0 {
-		l.example(s, right, l.Right, l.ShownRight)
+		l.example(t, right, l.Right, l.ShownRight)
 	}
 	return nil
 }
 
 // example prints the files of an example, each below its name.
-func (l lesson) example(s streams, title string, files map[string]string, names []string) {
-	fmt.Fprintf(s.out, "\n%s\n", s.bold(title))
+func (l lesson) example(t printer, title string, files map[string]string, names []string) {
+	fmt.Fprintf(t.Out, "\n%s\n", t.Bold(title))
 	for _, name := range names {
-		fmt.Fprintf(s.out, "\n  %s\n", name)
+		fmt.Fprintf(t.Out, "\n  %s\n", name)
 		for line := range strings.Lines(page.Visible(files[name])) {
-			fmt.Fprintln(s.out, strings.TrimRight("    "+strings.ReplaceAll(strings.TrimSuffix(line, "\n"), "\t", "    "), " "))
+			fmt.Fprintln(t.Out, strings.TrimRight("    "+strings.ReplaceAll(strings.TrimSuffix(line, "\n"), "\t", "    "), " "))
 		}
 	}
 }
@@ -246,20 +255,24 @@ func explainJSON(s streams, codes []diag.Code) error {
 	if brief {
 		codes = slices.Collect(diag.Codes())
 	}
-	lang := language(s)
 	for _, code := range codes {
-		out := jsonPage{
-			Code: string(code), Level: diag.Lookup(code).Level.String(), Category: code.Category().String(),
-			Sentence: diag.Pattern(code, lang),
-		}
-		if !brief {
-			learn(code).fill(&out, lang)
-		}
-		if err := writeJSON(s.out, out, ""); err != nil {
+		if err := writeJSON(s.out, pageJSON(code, language(s), brief), ""); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// pageJSON returns the explanation of a code. A brief one has no reasons and no examples.
+func pageJSON(code diag.Code, lang diag.Language, brief bool) jsonPage {
+	out := jsonPage{
+		Code: string(code), Level: diag.Lookup(code).Level.String(), Category: code.Category().String(),
+		Sentence: diag.Pattern(code, lang),
+	}
+	if !brief {
+		learn(code).fill(&out, lang)
+	}
+	return out
 }
 
 // fill adds the explanation and its examples.
@@ -268,7 +281,7 @@ func (l lesson) fill(out *jsonPage, lang diag.Language) {
 	if len(l.ShownWrong) > 0 {
 		out.Wrong = &jsonExample{Files: shown(l.Wrong, l.ShownWrong)}
 		for _, p := range l.found.problems {
-			out.Wrong.Diagnostics = append(out.Wrong.Diagnostics, l.found.jsonProblem(p, lang))
+			out.Wrong.Diagnostics = append(out.Wrong.Diagnostics, problemJSON(l.found, p, lang))
 		}
 	}
 	if len(l.ShownRight) > 0 {
@@ -285,19 +298,16 @@ func shown(files map[string]string, names []string) map[string]string {
 	return out
 }
 
-func explainMarkdown(s streams, codes []diag.Code) error {
+// explainMarkdown prints the pages of codes, or of all.
+func (t printer) explainMarkdown(codes []diag.Code) error {
 	if len(codes) == 0 {
 		codes = slices.Collect(diag.Codes())
 	}
 	for i, code := range codes {
 		if i > 0 {
-			fmt.Fprintln(s.out)
+			fmt.Fprintln(t.Out)
 		}
-		p, ok := page.Of(code)
-		if !ok {
-			p = page.Page{Code: code}
-		}
-		if _, err := fmt.Fprint(s.out, p.Markdown(language(s), 1)); err != nil {
+		if _, err := fmt.Fprint(t.Out, pageOf(code).Markdown(t.Language, 1)); err != nil {
 			return err
 		}
 	}

@@ -1,12 +1,14 @@
 package main
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"strings"
 
+	"github.com/charmbracelet/x/term"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/tui/sanitize"
 )
@@ -94,3 +96,29 @@ const (
 
 // errProblems is returned by a command that printed its problems itself.
 var errProblems = errors.New("problems found")
+
+// writeJSON writes one value without HTML escapes, on one line unless indented.
+func writeJSON(w io.Writer, v any, indent string) error {
+	var b strings.Builder
+	e := json.NewEncoder(&b)
+	e.SetEscapeHTML(false)
+	e.SetIndent("", indent)
+	if err := e.Encode(v); err != nil {
+		return err
+	}
+	_, err := io.WriteString(w, b.String())
+	return err
+}
+
+// terminalWidth returns the number of columns; 0 if out is not a terminal.
+func terminalWidth(out any) int {
+	f, ok := out.(*os.File)
+	if !ok || !isTerminal(f) {
+		return 0
+	}
+	width, _, err := term.GetSize(f.Fd())
+	if err != nil {
+		return 0
+	}
+	return width
+}
