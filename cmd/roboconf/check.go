@@ -13,6 +13,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/checker"
+	"github.com/roboconf/workbench/internal/checker/report"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/model/decl"
 	"github.com/roboconf/workbench/model/diag"
@@ -96,7 +98,7 @@ func (o checkOptions) run(ctx context.Context, s streams, dirs []string) error {
 	if !slices.Contains([]string{"text", "json", "sarif", "github"}, o.format) {
 		return fmt.Errorf("unknown format %q: use one of text, json, sarif, github", o.format)
 	}
-	if err := o.understand(); err != nil {
+	if err := o.validate(); err != nil {
 		return err
 	}
 	g, err := o.gather(ctx, dirs)
@@ -109,9 +111,9 @@ func (o checkOptions) run(ctx context.Context, s streams, dirs []string) error {
 		}
 	}
 	if o.watch {
-		return o.follow(ctx, s, g, g.looks(ctx))
+		return o.follow(ctx, s, g, g.Watch(ctx))
 	}
-	all, err := interruptible(ctx, g.look)
+	all, err := interruptible(ctx, g.Check)
 	if err != nil {
 		return err
 	}
@@ -124,58 +126,58 @@ func (o checkOptions) run(ctx context.Context, s streams, dirs []string) error {
 }
 
 // gather returns a checker for the applications in the folders.
-func (o checkOptions) gather(ctx context.Context, dirs []string) (*checker, error) {
+func (o checkOptions) gather(ctx context.Context, dirs []string) (*checker.Checker, error) {
 	all, err := applications(ctx, dirs)
 	if err != nil {
 		return nil, err
 	}
-	return newChecker(ctx, all, load.Options{Options: decl.Options{Strict: o.strict}, Recipe: o.recipe})
+	return checker.New(ctx, all, load.Options{Options: decl.Options{Strict: o.strict}, Recipe: o.recipe})
 }
 
-func (o checkOptions) applyFixes(ctx context.Context, s streams, g *checker) error {
-	if _, err := interruptible(ctx, g.look); err != nil {
+func (o checkOptions) applyFixes(ctx context.Context, s streams, g *checker.Checker) error {
+	if _, err := interruptible(ctx, g.Check); err != nil {
 		return err
 	}
-	return g.mend(ctx, fixOptions{
+	return g.Fix(ctx, checker.FixOptions{
 		Codes: o.only, DryRun: o.dryRun, Patch: s.out, Language: language(s), Progress: s.progress(),
 	})
 }
 
 // report prints the findings of all folders in the requested format.
-func (o checkOptions) report(s streams, all []checked) error {
-	all = filter{Level: levels[o.level], Codes: o.only, Max: o.max}.choose(all)
+func (o checkOptions) report(s streams, all []checker.Result) error {
+	all = checker.Filter{Level: levels[o.level], Codes: o.only, Max: o.max}.Apply(all)
 	p := s.printer()
 	p.ByCode, p.Fold, p.Fixed, p.Max = o.byCode, !o.all && len(o.only) == 0, o.fix, o.max
 	switch o.format {
 	case "github":
-		return p.github(all)
+		return p.GitHub(all)
 	case "sarif":
 		code := exitFine
 		if o.verdict(all) != nil {
 			code = exitProblems
 		}
-		return writeJSON(s.out, sarifOf(all, p.Language, version, code), "  ")
+		return writeJSON(s.out, report.SARIF(all, p.Language, version, code), "  ")
 	case "json":
 		for _, c := range all {
-			if err := writeJSON(s.out, jsonOf(c, p.Language), ""); err != nil {
+			if err := writeJSON(s.out, report.JSON(c, p.Language), ""); err != nil {
 				return err
 			}
 		}
 		return nil
 	}
-	return p.text(all)
+	return p.Text(all)
 }
 
 // printer returns a printer of findings that writes to the streams.
-func (s streams) printer() printer {
-	return printer{
+func (s streams) printer() report.Printer {
+	return report.Printer{
 		Out: s.out, Say: s.say, Language: language(s), Width: terminalWidth(s.out),
 		Bold: s.bold, Paint: s.styles().excerpt,
 	}
 }
 
-// understand rejects options that cannot be combined, and parses the others.
-func (o *checkOptions) understand() error {
+// validate rejects options that cannot be combined, and parses the others.
+func (o *checkOptions) validate() error {
 	if _, known := levels[o.level]; !known {
 		return fmt.Errorf("unknown level %q: use one of %s", o.level, strings.Join(slices.Sorted(maps.Keys(levels)), ", "))
 	}
@@ -202,9 +204,9 @@ func (o *checkOptions) understand() error {
 }
 
 // verdict returns an error if there are findings that must fail the command (DIA-53), shown or not.
-func (o checkOptions) verdict(all []checked) error {
+func (o checkOptions) verdict(all []checker.Result) error {
 	for _, c := range all {
-		if diag.Has(c.problems, o.failing()) {
+		if diag.Has(c.Problems, o.failing()) {
 			return errProblems
 		}
 	}

@@ -48,7 +48,7 @@ func startWatching(t *testing.T, graph string, looks <-chan watch.Look) *watched
 	}
 	go func() {
 		if looks == nil {
-			looks = g.looks(ctx)
+			looks = g.Watch(ctx)
 		}
 		w.done <- o.follow(ctx, s, g, looks)
 		w.said.End(errors.New("the check has ended"))

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/checker/report"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/diag"
@@ -82,7 +83,7 @@ func readableAny(ctx context.Context, s streams, name string) (*model.Applicatio
 func understood(s streams, dir string, files fs.FS) (*model.Application, error) {
 	result, problems := check.Dir(files, load.Options{})
 	if check.Blocked(problems) {
-		s.say("%s: %s; see roboconf check. The output may be incomplete", dir, count(problems, diag.English))
+		s.say("%s: %s; see roboconf check. The output may be incomplete", dir, report.Count(problems, diag.English))
 	}
 	if !result.HasGraph {
 		return nil, fmt.Errorf("read %s: it has no graph; see roboconf check", dir)

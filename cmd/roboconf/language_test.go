@@ -1,7 +1,6 @@
 package main
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/roboconf/workbench/model/diag"
@@ -30,18 +29,5 @@ func TestLanguage(t *testing.T) {
 	}
 	if got := language(streams{lang: new(languageFlag)}); got != diag.French {
 		t.Error("without --lang the environment does not count")
-	}
-}
-
-// A sign that French writes apart never begins a line.
-func TestWrap(t *testing.T) {
-	text := strings.Repeat("mot ", 30) + ": suite « " + strings.Repeat("a", 70) + " » ; fin\n\nautre paragraphe"
-	for line := range strings.Lines(wrap(text)) {
-		if strings.ContainsAny(line[:1], ":;»") || strings.HasSuffix(strings.TrimSpace(line), "«") {
-			t.Errorf("a line %q", line)
-		}
-	}
-	if got := wrap("a\n\nb c"); got != "a\n\nb c" {
-		t.Errorf("paragraphs: %q", got)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/editor/lsp"
+	"github.com/roboconf/workbench/internal/checker/report"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/load"
@@ -91,7 +92,7 @@ func (o lspOptions) run(ctx context.Context, s streams) error {
 // simulateText simulates the deployment of the text in an editor, and returns the output of roboconf sim.
 func simulateText(ctx context.Context, dir string, r *load.Result, problems []diag.Problem) (string, error) {
 	if check.Blocked(problems) || !r.HasGraph {
-		return "", fmt.Errorf("simulate %s: it has %s; fix the severe ones first", filepath.Base(dir), count(problems, diag.English))
+		return "", fmt.Errorf("simulate %s: it has %s; fix the severe ones first", filepath.Base(dir), report.Count(problems, diag.English))
 	}
 	p, err := readProfile(dir)
 	if err != nil {

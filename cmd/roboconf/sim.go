@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/checker/report"
 	"github.com/roboconf/workbench/internal/heap"
 	"github.com/roboconf/workbench/internal/readahead"
 	"github.com/roboconf/workbench/internal/shellword"
@@ -130,7 +131,7 @@ func runnable(s streams, dir string) (*model.Application, simulator.Options, err
 	result, problems := check.Dir(files, load.Options{})
 	if check.Blocked(problems) || !result.HasGraph {
 		return nil, simulator.Options{}, fmt.Errorf("run %s: it has %s; fix them first, see roboconf check %s", dir,
-			count(problems, diag.English), shellword.File(dir))
+			report.Count(problems, diag.English), shellword.File(dir))
 	}
 	warnOfProfile(s, project, problems)
 	p, err := readProfile(project)

@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/internal/secret"
-	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/samples"
 )
@@ -54,19 +53,6 @@ func TestColorsAreForTerminalsOfPeopleWhoWantThem(t *testing.T) {
 	} {
 		if got := colorful(c.f, func(name string) string { return c.env[name] }); got != c.want {
 			t.Errorf("%s: %v", c.name, got)
-		}
-	}
-}
-
-func TestCountsReadWell(t *testing.T) {
-	severe, hint := diag.Problem{Code: "P_IO_ERROR"}, diag.Problem{Code: "X_TRAILING_BLANKS"}
-	for want, problems := range map[string][]diag.Problem{
-		"no problems found":         nil,
-		"1 severe problem":          {severe},
-		"2 severe problems, 1 hint": {severe, hint, severe},
-	} {
-		if got := count(problems, diag.English); got != want {
-			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 }

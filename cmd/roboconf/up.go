@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/roboconf/workbench/internal/checker/report"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/managerd"
@@ -200,6 +201,6 @@ func (o upOptions) refused(ctx context.Context, s streams, dir string, err error
 			s.say("%s", p.Text(language(s)))
 		}
 	}
-	return fmt.Errorf("run %s: it has %s; fix them first, see %s", dir, count(refused.Problems, language(s)),
+	return fmt.Errorf("run %s: it has %s; fix them first, see %s", dir, report.Count(refused.Problems, language(s)),
 		selectorOf(cmp.Or(o.as, dir), "").command("check"))
 }

@@ -114,6 +114,9 @@ var mayReach = []importRule{
 	{"internal/archtest", leaf, ""},
 	{"internal/atomicfile", leaf, ""},
 	{"internal/boot", leaf, ""},
+	{"internal/checker/...", "it checks folders for commands, which pass in their streams and styles", language + `
+		editor/... internal/checker internal/excerpt internal/readahead github.com/fsnotify/fsnotify
+		github.com/rivo/uniseg`},
 	{"internal/clitest", "it runs the program in tests, and removes what they deployed", world + engine + `
 		internal/... runtime/... docker/... samples tui/tuitest/terminal editor/watch github.com/...
 		golang.org/x/... go.etcd.io/bbolt software.sslmate.com/...`},

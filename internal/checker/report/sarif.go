@@ -1,4 +1,4 @@
-package main
+package report
 
 import (
 	"crypto/sha256"
@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/checker"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/source"
 )
@@ -28,13 +29,13 @@ var sarifLevels = map[diag.Level]string{diag.Severe: "error", diag.Warning: "war
 // sarifLanguages are the languages as SARIF names them.
 var sarifLanguages = map[diag.Language]string{diag.English: "en", diag.French: "fr"}
 
-// sarifOf returns one log with one run over all folders. version and exitCode are those of the program.
-func sarifOf(all []checked, lang diag.Language, version string, exitCode int) sarifLog {
+// SARIF returns one log with one run over all folders. version and exitCode are those of the program.
+func SARIF(all []checker.Result, lang diag.Language, version string, exitCode int) SARIFLog {
 	w := &sarifWriter{root: rootFolder(), lang: lang, index: map[diag.Code]int{}, seen: map[string]int{}}
 	rules := w.rules(all)
 	results := []sarifResult{}
 	for _, c := range all {
-		for _, p := range c.shown {
+		for _, p := range c.Shown {
 			results = append(results, w.result(c, p))
 		}
 	}
@@ -52,7 +53,7 @@ func sarifOf(all []checked, lang diag.Language, version string, exitCode int) sa
 	if w.root != "" {
 		run.Bases[sourceRoot] = sarifArtifact{URI: w.root.uri()}
 	}
-	return sarifLog{
+	return SARIFLog{
 		Schema:  "https://docs.oasis-open.org/sarif/sarif/v2.1.0/errata01/os/schemas/sarif-schema-2.1.0.json",
 		Version: "2.1.0",
 		Runs:    []sarifRun{run},
@@ -67,10 +68,10 @@ type sarifWriter struct {
 }
 
 // rules returns the codes of the findings, sorted.
-func (w *sarifWriter) rules(all []checked) []sarifRule {
+func (w *sarifWriter) rules(all []checker.Result) []sarifRule {
 	var codes []diag.Code
 	for _, c := range all {
-		for _, p := range c.shown {
+		for _, p := range c.Shown {
 			codes = append(codes, p.Code)
 		}
 	}
@@ -96,7 +97,7 @@ func (w *sarifWriter) rule(code diag.Code) sarifRule {
 	}
 }
 
-func (w *sarifWriter) result(c checked, p diag.Problem) sarifResult {
+func (w *sarifWriter) result(c checker.Result, p diag.Problem) sarifResult {
 	out := sarifResult{
 		RuleID:       string(p.Code),
 		RuleIndex:    w.index[p.Code],
@@ -108,14 +109,14 @@ func (w *sarifWriter) result(c checked, p diag.Problem) sarifResult {
 	case !p.Place.IsZero():
 		out.Locations = []sarifLocation{w.location(c, p.Place, p.Range, 0, sarifText{})}
 	default: // a missing file is reported at its folder (DIA-14)
-		out.Locations = []sarifLocation{{Physical: sarifPhysical{Artifact: w.artifact(c.dir, "")}}}
+		out.Locations = []sarifLocation{{Physical: sarifPhysical{Artifact: w.artifact(c.Dir, "")}}}
 	}
 	for _, r := range p.Related {
 		if !r.Place.IsZero() {
 			out.Related = append(out.Related, w.location(c, r.Place, r.Range, len(out.Related)+1, w.message(r.Message.In(w.lang))))
 		}
 	}
-	for _, f := range c.cures(p) {
+	for _, f := range c.Fixes(p) {
 		if fix, ok := w.fix(c, f); ok {
 			out.Fixes = append(out.Fixes, fix)
 		}
@@ -125,21 +126,21 @@ func (w *sarifWriter) result(c checked, p diag.Problem) sarifResult {
 
 // fingerprint identifies a finding independently of its line number: it hashes the text of the line. Equal findings
 // are numbered.
-func (w *sarifWriter) fingerprint(c checked, p diag.Problem) string {
+func (w *sarifWriter) fingerprint(c checker.Result, p diag.Problem) string {
 	line := ""
-	if text, lines := c.file(p.Place.File); lines != nil && p.Range.Start.Line >= 1 && p.Range.Start.Line <= lines.Count() {
+	if text, lines := c.File(p.Place.File); lines != nil && p.Range.Start.Line >= 1 && p.Range.Start.Line <= lines.Count() {
 		line = strings.TrimSpace(lines.Span(p.Range.Start.Line).Of(text))
 	}
-	sum := sha256.Sum256([]byte(w.artifact(c.dir, "").URI + "\x00" + identity(p) + "\x00" + line))
+	sum := sha256.Sum256([]byte(w.artifact(c.Dir, "").URI + "\x00" + checker.Identity(p) + "\x00" + line))
 	key := hex.EncodeToString(sum[:12])
 	w.seen[key]++
 	return fmt.Sprintf("%s:%d", key, w.seen[key])
 }
 
-func (w *sarifWriter) location(c checked, p source.Place, r source.Range, id int, message sarifText) sarifLocation {
+func (w *sarifWriter) location(c checker.Result, p source.Place, r source.Range, id int, message sarifText) sarifLocation {
 	return sarifLocation{
 		ID:       id,
-		Physical: sarifPhysical{Artifact: w.artifact(c.dir, p.File), Region: region(r)},
+		Physical: sarifPhysical{Artifact: w.artifact(c.Dir, p.File), Region: region(r)},
 		Message:  message,
 	}
 }
@@ -168,14 +169,14 @@ func (w *sarifWriter) artifact(dir, file string) sarifArtifact {
 }
 
 // fix converts a fix. SARIF supports only text edits, so fixes that create or move files are left out.
-func (w *sarifWriter) fix(c checked, f diag.Fix) (sarifFix, bool) {
+func (w *sarifWriter) fix(c checker.Result, f diag.Fix) (sarifFix, bool) {
 	if len(f.Edits) == 0 || len(f.Files)+len(f.Moves)+len(f.UTF8) > 0 {
 		return sarifFix{}, false
 	}
 	out := sarifFix{Description: w.message(f.Title.In(w.lang))}
 	at := map[string]int{}
 	for _, e := range f.Edits {
-		_, lines := c.file(e.Place.File)
+		_, lines := c.File(e.Place.File)
 		if lines == nil {
 			return sarifFix{}, false
 		}
@@ -183,7 +184,7 @@ func (w *sarifWriter) fix(c checked, f diag.Fix) (sarifFix, bool) {
 		if !known {
 			i = len(out.Changes)
 			at[e.Place.File] = i
-			out.Changes = append(out.Changes, sarifChange{Artifact: w.artifact(c.dir, e.Place.File)})
+			out.Changes = append(out.Changes, sarifChange{Artifact: w.artifact(c.Dir, e.Place.File)})
 		}
 		replacement := sarifReplacement{Deleted: *region(lines.Range(e.Place.Span))}
 		if e.With != "" {

@@ -1,8 +1,8 @@
-package main
+package report
 
 // The part of SARIF 2.1.0 that is used.
 type (
-	sarifLog struct {
+	SARIFLog struct {
 		Schema  string     `json:"$schema"`
 		Version string     `json:"version"`
 		Runs    []sarifRun `json:"runs"`

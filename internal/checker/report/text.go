@@ -1,10 +1,12 @@
-package main
+// Package report presents findings in the formats of the commands.
+package report
 
 import (
 	"fmt"
 	"io"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/checker"
 	"github.com/roboconf/workbench/internal/excerpt"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
@@ -19,8 +21,8 @@ func inFiles(n int, lang diag.Language) string {
 	return i18n.Count(lang, n, "in %d file", "in %d files")
 }
 
-// printer prints findings and their explanations.
-type printer struct {
+// Printer prints findings and their explanations.
+type Printer struct {
 	Out      io.Writer
 	Say      func(format string, args ...any) // prints a line of a summary
 	Language diag.Language
@@ -34,8 +36,8 @@ type printer struct {
 	Max    int  // the limit of the filter
 }
 
-// text prints the findings with excerpts, then a summary.
-func (t printer) text(all []checked) error {
+// Text prints the findings with excerpts, then a summary.
+func (t Printer) Text(all []checker.Result) error {
 	list := findings(all, t.ByCode)
 	var folded []*fold
 	if t.Fold {
@@ -55,7 +57,7 @@ func (t printer) text(all []checked) error {
 }
 
 // groups prints the findings, with headings if there are several groups.
-func (t printer) groups(all []group) error {
+func (t Printer) groups(all []group) error {
 	for i, g := range all {
 		if len(all) > 1 {
 			if i > 0 {
@@ -64,8 +66,8 @@ func (t printer) groups(all []group) error {
 			fmt.Fprintln(t.Out, t.Bold(t.heading(g)))
 		}
 		for _, f := range g.list {
-			f.Fixes = f.in.cures(f.Problem)
-			o := excerpt.Options{Paint: t.Paint, Dir: f.in.dir, Language: t.Language, Width: t.Width, File: f.in.file}
+			f.Fixes = f.in.Fixes(f.Problem)
+			o := excerpt.Options{Paint: t.Paint, Dir: f.in.Dir, Language: t.Language, Width: t.Width, File: f.in.File}
 			if err := excerpt.Write(t.Out, f.Problem, o); err != nil {
 				return err
 			}
@@ -74,12 +76,12 @@ func (t printer) groups(all []group) error {
 	return nil
 }
 
-func (t printer) heading(g group) string {
+func (t Printer) heading(g group) string {
 	problems := make([]diag.Problem, len(g.list))
 	for i, f := range g.list {
 		problems[i] = f.Problem
 	}
-	title := i18n.Text("── %s: %s").In(t.Language, g.title, count(problems, t.Language))
+	title := i18n.Text("── %s: %s").In(t.Language, g.title, Count(problems, t.Language))
 	if t.ByCode {
 		title += ". " + diag.FirstSentence(g.list[0].Code, t.Language)
 	}
@@ -87,14 +89,14 @@ func (t printer) heading(g group) string {
 }
 
 // sum prints the number of findings by folder, level and code, what was not shown, and the next steps.
-func (t printer) sum(all []checked) {
+func (t Printer) sum(all []checker.Result) {
 	lang := t.Language
 	for _, c := range all {
-		text := count(c.problems, lang)
-		if n := len(files(c.problems)); n > 0 {
+		text := Count(c.Problems, lang)
+		if n := len(files(c.Problems)); n > 0 {
 			text += " " + inFiles(n, lang)
 		}
-		t.Say("%s: %s", c.dir, text)
+		t.Say("%s: %s", c.Dir, text)
 	}
 	t.sayHidden(all)
 	list := findings(all, false)
@@ -105,18 +107,18 @@ func (t printer) sum(all []checked) {
 	if len(counts) > 1 {
 		t.table(counts)
 	}
-	curable := 0
+	fixable := 0
 	for _, c := range counts {
-		curable += c.curable
+		fixable += c.fixable
 	}
-	if curable > 0 && !t.Fixed {
-		t.note("--fix can fix %d of them", curable)
+	if fixable > 0 && !t.Fixed {
+		t.note("--fix can fix %d of them", fixable)
 	}
 	t.note("details and an example: roboconf explain %s", counts[0].code)
 }
 
 // note prints a line below the numbers of findings.
-func (t printer) note(text i18n.Text, args ...any) {
+func (t Printer) note(text i18n.Text, args ...any) {
 	t.Say("  %s", text.In(t.Language, args...))
 }
 
@@ -132,20 +134,20 @@ func files(problems []diag.Problem) map[string]bool {
 }
 
 // sayHidden prints how many findings are hidden by --max, --level or --code.
-func (t printer) sayHidden(all []checked) {
+func (t Printer) sayHidden(all []checker.Result) {
 	var left, hidden []diag.Problem
 	for _, c := range all {
-		left, hidden = append(left, c.left...), append(hidden, c.hidden...)
+		left, hidden = append(left, c.OverLimit...), append(hidden, c.Hidden...)
 	}
 	if len(left) > 0 {
-		t.note("… and %s more, hidden by --max %d", count(left, t.Language), t.Max)
+		t.note("… and %s more, hidden by --max %d", Count(left, t.Language), t.Max)
 	}
 	if len(hidden) > 0 {
-		t.note("not shown: %s (--level, --code)", count(hidden, t.Language))
+		t.note("not shown: %s (--level, --code)", Count(hidden, t.Language))
 	}
 }
 
-func (t printer) table(counts []tally) {
+func (t Printer) table(counts []tally) {
 	lang, number, word, name := t.Language, 0, 0, 0
 	for _, c := range counts {
 		number = max(number, len(fmt.Sprint(c.count)))
@@ -154,15 +156,15 @@ func (t printer) table(counts []tally) {
 	}
 	for _, c := range counts {
 		line := fmt.Sprintf("  %*d %-*s  %-*s", number, c.count, word, c.level.Word(lang), name, c.code)
-		if c.curable > 0 {
-			line += fmt.Sprintf("  --fix: %d", c.curable)
+		if c.fixable > 0 {
+			line += fmt.Sprintf("  --fix: %d", c.fixable)
 		}
 		t.Say("%s", strings.TrimRight(line, " "))
 	}
 }
 
-// count returns the number of findings of each level, as text.
-func count(problems []diag.Problem, lang diag.Language) string {
+// Count returns the number of findings of each level, as text.
+func Count(problems []diag.Problem, lang diag.Language) string {
 	var n [3]int
 	for _, p := range problems {
 		n[p.Level()]++

@@ -1,13 +1,14 @@
-package main
+package report
 
 import (
+	"github.com/roboconf/workbench/internal/checker"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/source"
 )
 
 // The JSON report: one line per folder.
 type (
-	jsonReport struct {
+	JSONReport struct {
 		Application string        `json:"application"`
 		Diagnostics []jsonProblem `json:"diagnostics"`
 	}
@@ -60,16 +61,16 @@ type (
 	}
 )
 
-// jsonOf returns the shown findings of a folder.
-func jsonOf(c checked, lang diag.Language) jsonReport {
-	report := jsonReport{Application: c.dir, Diagnostics: []jsonProblem{}}
-	for _, p := range c.shown {
+// JSON returns the shown findings of a folder.
+func JSON(c checker.Result, lang diag.Language) JSONReport {
+	report := JSONReport{Application: c.Dir, Diagnostics: []jsonProblem{}}
+	for _, p := range c.Shown {
 		report.Diagnostics = append(report.Diagnostics, problemJSON(c, p, lang))
 	}
 	return report
 }
 
-func problemJSON(c checked, p diag.Problem, lang diag.Language) jsonProblem {
+func problemJSON(c checker.Result, p diag.Problem, lang diag.Language) jsonProblem {
 	out := jsonProblem{
 		Code: string(p.Code), Level: p.Level().String(), Category: p.Category().String(), Message: p.Message(lang),
 		jsonPlace: placed(p.Place, p.Range),
@@ -81,7 +82,7 @@ func problemJSON(c checked, p diag.Problem, lang diag.Language) jsonProblem {
 	for _, r := range p.Related {
 		out.Related = append(out.Related, jsonRelated{placed(r.Place, r.Range), r.Message.In(lang)})
 	}
-	for _, f := range c.cures(p) {
+	for _, f := range c.Fixes(p) {
 		fix := jsonFix{Title: f.Title.In(lang), Edits: []jsonEdit{}, UTF8: f.UTF8}
 		for _, e := range f.Edits {
 			fix.Edits = append(fix.Edits, jsonEdit{editPlace(c, e.Place), e.With})
@@ -105,8 +106,8 @@ func placed(p source.Place, r source.Range) jsonPlace {
 }
 
 // editPlace returns the place of an edit. In a file that does not exist yet, it is the start of the file.
-func editPlace(c checked, p source.Place) jsonPlace {
-	_, lines := c.file(p.File)
+func editPlace(c checker.Result, p source.Place) jsonPlace {
+	_, lines := c.File(p.File)
 	if lines == nil {
 		return jsonPlace{p.File, 1, 1, 1, 1}
 	}

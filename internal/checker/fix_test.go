@@ -1,4 +1,4 @@
-package main
+package checker
 
 import (
 	"context"
@@ -14,11 +14,11 @@ import (
 // What something else wrote in the meantime is kept: fixes are looked for again in the new text.
 func TestFixesKeepWhatOthersWrite(t *testing.T) {
 	dir := clitest.Folder(t, map[string]string{"graph/main.graph": "VM {\n\tinstaller: target ;\n}\n"})
-	g, err := newChecker(t.Context(), []string{dir}, load.Options{})
+	g, err := New(t.Context(), []string{dir}, load.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	g.look()
+	g.Check()
 	w, err := workspace.Open(dir)
 	if err != nil {
 		t.Fatal(err)
@@ -27,7 +27,7 @@ func TestFixesKeepWhatOthersWrite(t *testing.T) {
 	if err := os.WriteFile(file, []byte("# Mine.\nVM {\n\tinstaller: target ;\n}\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	m := newFixer(g, g.folders[0], w, fixOptions{})
+	m := newFixer(g, g.folders[0], w, FixOptions{})
 	if err := m.run(context.Background()); err != nil {
 		t.Fatal(err)
 	}
@@ -51,7 +51,7 @@ func TestWhatPuppetSays(t *testing.T) {
 		"something else\n":                           "something else",
 		"":                                           "",
 	} {
-		if got := puppetSays(said, file); got != want {
+		if got := puppetError(said, file); got != want {
 			t.Errorf("%q: got %q, want %q", said, got, want)
 		}
 	}

@@ -1,4 +1,4 @@
-package main
+package checker
 
 import (
 	"context"
@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// patience is the timeout for checking one manifest. Puppet needs two seconds to start.
-const patience = 15 * time.Second
+// puppetTimeout is the timeout for checking one manifest. Puppet needs two seconds to start.
+const puppetTimeout = 15 * time.Second
 
 // puppetParser returns a function that checks a manifest with the installed Puppet; nil if Puppet is not installed.
 // After a timeout, the manifest counts as valid.
@@ -30,7 +30,7 @@ func puppetParser(ctx context.Context) func(manifest string) (message string, ok
 		if err := os.WriteFile(file, []byte(manifest), 0o600); err != nil {
 			return "", true
 		}
-		ctx, enough := context.WithTimeout(ctx, patience)
+		ctx, enough := context.WithTimeout(ctx, puppetTimeout)
 		defer enough()
 		cmd := exec.CommandContext(ctx, program, "parser", "validate", "--color=false", file)
 		cmd.WaitDelay = time.Second // its child processes may keep the pipe open
@@ -38,13 +38,13 @@ func puppetParser(ctx context.Context) func(manifest string) (message string, ok
 		if exit := (*exec.ExitError)(nil); ctx.Err() != nil || !errors.As(err, &exit) {
 			return "", true
 		}
-		return puppetSays(string(said), file), false
+		return puppetError(string(said), file), false
 	}
 }
 
-// puppetSays returns the first error of Puppet's output, without its prefix and without the name of the temporary
+// puppetError returns the first error of Puppet's output, without its prefix and without the name of the temporary
 // file.
-func puppetSays(said, file string) string {
+func puppetError(said, file string) string {
 	for line := range strings.Lines(said) {
 		if _, message, found := strings.Cut(line, "Error: "); found {
 			said = message

@@ -1,4 +1,4 @@
-package main
+package report
 
 import (
 	"cmp"
@@ -6,87 +6,25 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/roboconf/workbench/internal/checker"
 	"github.com/roboconf/workbench/model/diag"
 )
-
-// filter selects the findings to show.
-type filter struct {
-	Level diag.Level  // the least serious one
-	Codes []diag.Code // empty for all
-	Max   int         // 0 for no limit
-}
-
-// choose returns the results with their findings split into shown and hidden ones.
-func (o filter) choose(all []checked) []checked {
-	out := slices.Clone(all)
-	for i := range out {
-		out[i].shown, out[i].hidden = split(out[i].problems, o.wanted)
-	}
-	if o.Max > 0 {
-		atMost(out, o.Max)
-	}
-	return out
-}
-
-// split partitions a list by a predicate.
-func split(list []diag.Problem, in func(diag.Problem) bool) (yes, no []diag.Problem) {
-	for _, p := range list {
-		if in(p) {
-			yes = append(yes, p)
-		} else {
-			no = append(no, p)
-		}
-	}
-	return yes, no
-}
-
-// wanted reports whether a finding passes --level and --code.
-func (o filter) wanted(p diag.Problem) bool {
-	return p.Level() <= o.Level && (len(o.Codes) == 0 || slices.Contains(o.Codes, p.Code))
-}
-
-// atMost keeps the n most serious findings, in their order.
-func atMost(all []checked, n int) {
-	room := [3]int{}
-	for level := range room {
-		room[level] = n
-		for _, c := range all {
-			n -= min(n, numberOf(c.shown, diag.Level(level)))
-		}
-	}
-	for i := range all {
-		all[i].shown, all[i].left = split(all[i].shown, func(p diag.Problem) bool {
-			room[p.Level()]--
-			return room[p.Level()] >= 0
-		})
-	}
-}
-
-// numberOf counts the findings of a level.
-func numberOf(list []diag.Problem, level diag.Level) (n int) {
-	for _, p := range list {
-		if p.Level() == level {
-			n++
-		}
-	}
-	return n
-}
 
 // finding is a problem in its folder.
 type finding struct {
 	diag.Problem
-	in *checked
+	in *checker.Result
 }
 
 // where returns the file that a finding is about, as a terminal can open it; the folder when there is no file.
 func (f finding) where() string {
-	return path.Join(filepath.ToSlash(f.in.dir), f.Place.File)
+	return path.Join(filepath.ToSlash(f.in.Dir), f.Place.File)
 }
 
 // findings returns those shown of all folders, in the order of DIA-3, or by code (DIA-4).
-func findings(all []checked, byCode bool) (list []finding) {
+func findings(all []checker.Result, byCode bool) (list []finding) {
 	for i := range all {
-		shown := all[i].shown
+		shown := all[i].Shown
 		if byCode {
 			shown = slices.Clone(shown)
 			diag.SortByCode(shown)
@@ -165,7 +103,7 @@ type tally struct {
 	code    diag.Code
 	level   diag.Level
 	count   int
-	curable int
+	fixable int
 }
 
 // tallies count by level, then by code.
@@ -184,8 +122,8 @@ func tallies(list []finding) (out []tally) {
 			out = append(out, tally{code: f.Code, level: f.Level()})
 		}
 		out[i].count++
-		if f.in.curable(f.Problem) {
-			out[i].curable++
+		if f.in.Fixable(f.Problem) {
+			out[i].fixable++
 		}
 	}
 	slices.SortFunc(out, func(a, b tally) int {

@@ -1,15 +1,11 @@
-package main
+package report
 
 import (
-	"fmt"
-	"io"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-
-	"github.com/roboconf/workbench/internal/clitest"
-	"github.com/roboconf/workbench/internal/gen"
+	"github.com/roboconf/workbench/internal/checker"
 	"github.com/roboconf/workbench/model/diag"
 )
 
@@ -43,14 +39,14 @@ func TestAtMost(t *testing.T) {
 		{6, []string{"hwsw", "sw"}},
 		{99, []string{"hwswh", "hsw"}},
 	} {
-		all := filter{Level: diag.Hint, Max: c.max}.choose([]checked{
-			{problems: findingsOf("hwswh")}, {problems: findingsOf("hsw")},
+		all := checker.Filter{Level: diag.Hint, Max: c.max}.Apply([]checker.Result{
+			{Problems: findingsOf("hwswh")}, {Problems: findingsOf("hsw")},
 		})
-		got := []string{wordOf(all[0].shown), wordOf(all[1].shown)}
+		got := []string{wordOf(all[0].Shown), wordOf(all[1].Shown)}
 		if diff := cmp.Diff(c.want, got); diff != "" {
 			t.Errorf("--max %d: %s", c.max, diff)
 		}
-		if n := len(all[0].shown) + len(all[1].shown) + len(all[0].left) + len(all[1].left); n != 8 {
+		if n := len(all[0].Shown) + len(all[1].Shown) + len(all[0].OverLimit) + len(all[1].OverLimit); n != 8 {
 			t.Errorf("--max %d: %d of 8 findings are shown or counted", c.max, n)
 		}
 	}
@@ -64,7 +60,7 @@ func TestFolding(t *testing.T) {
 		strings.Repeat("s", 30):                           strings.Repeat("s", 30),
 		strings.Repeat("hw", 12) + strings.Repeat("s", 1): "hwhwhwhwhws",
 	} {
-		list := findings([]checked{{shown: findingsOf(word)}}, false)
+		list := findings([]checker.Result{{Shown: findingsOf(word)}}, false)
 		shown, folded := foldAlike(list)
 		got, counted := "", 0
 		for _, f := range shown {
@@ -76,20 +72,5 @@ func TestFolding(t *testing.T) {
 		if got != want || len(shown)+counted != len(list) {
 			t.Errorf("%s: %s and %d more, want %s", word, got, counted, want)
 		}
-	}
-}
-
-// BenchmarkCheck is a cold check of an application with recipe folders, with its report, process start left out.
-func BenchmarkCheck(b *testing.B) {
-	for _, n := range []int{100, 1000, 10000} {
-		b.Run(fmt.Sprintf("%d+%d", n, n*9/10), func(b *testing.B) {
-			dir := clitest.Folder(b, gen.WithRecipes(gen.Application(n, n*9/10)))
-			b.ReportAllocs()
-			for b.Loop() {
-				if code := run([]string{"check", dir}, streams{out: io.Discard, err: io.Discard}); code != exitFine {
-					b.Fatal("exit code", code)
-				}
-			}
-		})
 	}
 }

@@ -1,4 +1,4 @@
-package main
+package report
 
 import (
 	"os"
@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-
+	"github.com/roboconf/workbench/internal/checker"
 	"github.com/roboconf/workbench/internal/clitest"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/load"
@@ -35,11 +35,11 @@ func TestFingerprints(t *testing.T) {
 	dir := clitest.Folder(t, map[string]string{"graph/main.graph": vm})
 	prints := func() (list []string) {
 		t.Helper()
-		g, err := newChecker(t.Context(), []string{dir}, load.Options{})
+		g, err := checker.New(t.Context(), []string{dir}, load.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, r := range sarifOf(g.look(), diag.English, "", 0).Runs[0].Results {
+		for _, r := range SARIF(g.Check(), diag.English, "", 0).Runs[0].Results {
 			list = append(list, r.Fingerprints[fingerprint])
 		}
 		return list
@@ -87,7 +87,7 @@ func TestFixesThatSARIFCannotSay(t *testing.T) {
 		"no lines":  {Edits: edit},
 		"only made": {Files: []source.File{{Name: "new"}}},
 	} {
-		if _, ok := w.fix(learn(diag.XTrailingBlanks).found, f); ok {
+		if _, ok := w.fix(lessonOf(diag.XTrailingBlanks).found, f); ok {
 			t.Errorf("%s: it is told", name)
 		}
 	}

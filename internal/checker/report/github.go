@@ -1,10 +1,11 @@
-package main
+package report
 
 import (
 	"fmt"
 	"path/filepath"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/checker"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
 )
@@ -17,20 +18,20 @@ var githubCommands = map[diag.Level]string{diag.Severe: "error", diag.Warning: "
 
 // reportGitHub prints workflow commands, which GitHub shows next to the changed lines. Findings beyond GitHub's limit
 // are printed to the log.
-func (t printer) github(all []checked) error {
+func (t Printer) GitHub(all []checker.Result) error {
 	var b strings.Builder
 	lang, root := t.Language, rootFolder()
 	room := map[diag.Level]int{diag.Severe: annotations, diag.Warning: annotations, diag.Hint: annotations}
 	logged := 0
 	for _, c := range all {
-		fmt.Fprintf(&b, "::group::%s: %s\n", githubText.Replace(c.dir), count(c.shown, lang))
-		for _, p := range c.shown {
+		fmt.Fprintf(&b, "::group::%s: %s\n", githubText.Replace(c.Dir), Count(c.Shown, lang))
+		for _, p := range c.Shown {
 			if room[p.Level()]--; room[p.Level()] >= 0 {
-				b.WriteString(annotation(p, root.path(c.dir, p.Place.File), lang))
+				b.WriteString(annotation(p, root.path(c.Dir, p.Place.File), lang))
 				continue
 			}
 			logged++
-			p.Place.File = root.path(c.dir, p.Place.File)
+			p.Place.File = root.path(c.Dir, p.Place.File)
 			fmt.Fprintf(&b, "- %s\n", strings.ReplaceAll(p.Text(lang), "\n", " "))
 		}
 		b.WriteString("::endgroup::\n")

@@ -1,4 +1,4 @@
-package main
+package checker
 
 import (
 	"cmp"
@@ -26,8 +26,8 @@ import (
 // several rounds.
 const rounds = 50
 
-// fixOptions say what to fix, and where to report it.
-type fixOptions struct {
+// FixOptions say what to fix, and where to report it.
+type FixOptions struct {
 	Codes []diag.Code // empty for all
 	// DryRun changes no file, and writes the changes to Patch.
 	DryRun   bool
@@ -36,10 +36,10 @@ type fixOptions struct {
 	Progress func(line string)
 }
 
-// mend applies all automatic fixes to all folders (DIA-52), then reports the changes. Each file is replaced
+// Fix applies all automatic fixes to all folders (DIA-52), then reports the changes. Each file is replaced
 // atomically, and the folder is readable after each round. The folders must have been checked before, because that
 // loads the exports that they share.
-func (g *checker) mend(ctx context.Context, o fixOptions) error {
+func (g *Checker) Fix(ctx context.Context, o FixOptions) error {
 	for _, f := range g.folders {
 		w, err := workspace.Open(f.dir)
 		if err != nil {
@@ -58,8 +58,8 @@ func (g *checker) mend(ctx context.Context, o fixOptions) error {
 
 // fixer applies --fix to one folder.
 type fixer struct {
-	*checker
-	fixOptions
+	*Checker
+	FixOptions
 	folder *folder
 	w      *workspace.Workspace
 	last   *load.Result
@@ -68,15 +68,15 @@ type fixer struct {
 	made  []string
 	moved []source.Move
 	// recoded are the files that were converted to UTF-8.
-	recoded []string
-	spared  map[string]error // files that must not change, with the reason
-	told    map[string]bool  // those of them that have fixes
+	recoded   []string
+	protected map[string]error // files that must not change, with the reason
+	skipped   map[string]bool  // those of them that have fixes
 }
 
-func newFixer(g *checker, f *folder, w *workspace.Workspace, o fixOptions) *fixer {
+func newFixer(g *Checker, f *folder, w *workspace.Workspace, o FixOptions) *fixer {
 	m := &fixer{
-		checker: g, fixOptions: o, folder: f, w: w,
-		fixed: map[fixedFinding]int{}, spared: map[string]error{}, told: map[string]bool{},
+		Checker: g, FixOptions: o, folder: f, w: w,
+		fixed: map[fixedFinding]int{}, protected: map[string]error{}, skipped: map[string]bool{},
 	}
 	m.protect()
 	return m
@@ -97,12 +97,12 @@ func (m *fixer) protect() {
 	for _, name := range now.All {
 		info, err := os.Stat(filepath.Join(m.w.Dir(), filepath.FromSlash(name)))
 		if err == nil && info.Mode().Perm()&0o222 == 0 {
-			m.spared[name] = workspace.ErrReadOnly
+			m.protected[name] = workspace.ErrReadOnly
 		}
 	}
 	for name, f := range now.Result.Files {
 		if !f.Form.Readable() {
-			m.spared[name] = workspace.ErrEncoding
+			m.protected[name] = workspace.ErrEncoding
 		}
 	}
 }
@@ -123,7 +123,7 @@ func (m *fixer) run(ctx context.Context) error {
 		}
 		after := m.check()
 		if err == nil {
-			m.credit(now.problems, after.problems)
+			m.credit(now.Problems, after.Problems)
 		}
 		now = after
 	}
@@ -131,17 +131,17 @@ func (m *fixer) run(ctx context.Context) error {
 }
 
 // check checks the folder in the workspace.
-func (m *fixer) check() checked {
+func (m *fixer) check() Result {
 	fsys := m.w.Snapshot().FS
 	m.last = load.Dir(fsys, check.Loading(fsys, m.loading), m.last)
-	c := checked{dir: m.folder.dir, result: m.last, fsys: fsys, beside: m.beside(m.folder)}
-	c.problems = check.With(m.last, fsys, m.rules(c.beside, &m.folder.memo))
+	c := Result{Dir: m.folder.dir, result: m.last, fsys: fsys, beside: m.beside(m.folder)}
+	c.Problems = check.With(m.last, fsys, m.rules(c.beside, &m.folder.memo))
 	return c
 }
 
 // change returns the next fixes: all at once, or those of one requested code after the other.
-func (m *fixer) change(c checked) source.Change {
-	g := c.ground(m.open(c), diag.English)
+func (m *fixer) change(c Result) source.Change {
+	g := c.snapshot(m.open(c), diag.English)
 	if len(m.Codes) == 0 {
 		return m.new(refactor.Cure(g, "", ""))
 	}
@@ -154,11 +154,11 @@ func (m *fixer) change(c checked) source.Change {
 }
 
 // open returns the findings whose fixes change no protected file.
-func (m *fixer) open(c checked) []diag.Problem {
-	if len(m.spared) == 0 {
-		return c.problems
+func (m *fixer) open(c Result) []diag.Problem {
+	if len(m.protected) == 0 {
+		return c.Problems
 	}
-	return slices.DeleteFunc(slices.Clone(c.problems), func(p diag.Problem) bool {
+	return slices.DeleteFunc(slices.Clone(c.Problems), func(p diag.Problem) bool {
 		if len(m.Codes) > 0 && !slices.Contains(m.Codes, p.Code) {
 			return true
 		}
@@ -166,9 +166,9 @@ func (m *fixer) open(c checked) []diag.Problem {
 		if len(m.Codes) > 0 {
 			code = p.Code
 		}
-		name, touched := m.touches(refactor.Cure(c.ground([]diag.Problem{p}, diag.English), code, ""))
+		name, touched := m.touches(refactor.Cure(c.snapshot([]diag.Problem{p}, diag.English), code, ""))
 		if touched {
-			m.told[name] = true
+			m.skipped[name] = true
 		}
 		return touched
 	})
@@ -177,17 +177,17 @@ func (m *fixer) open(c checked) []diag.Problem {
 // touches returns the protected file that a change would modify.
 func (m *fixer) touches(c source.Change) (string, bool) {
 	for _, e := range c.Edits {
-		if m.spared[e.Place.File] != nil {
+		if m.protected[e.Place.File] != nil {
 			return e.Place.File, true
 		}
 	}
 	for _, name := range c.UTF8 {
-		if m.spared[name] != nil {
+		if m.protected[name] != nil {
 			return name, true
 		}
 	}
 	for _, move := range c.Moves {
-		for name := range m.spared {
+		for name := range m.protected {
 			if name == move.From || strings.HasPrefix(name, move.From+"/") {
 				return name, true
 			}
@@ -275,11 +275,11 @@ func (m *fixer) save(name string) error {
 		if !refused || !errors.As(err, &at) {
 			return err
 		}
-		if m.spared[at.Path] != nil {
+		if m.protected[at.Path] != nil {
 			return err // reverting it did not help
 		}
 		m.w.Revert(at.Path)
-		m.spared[at.Path], m.told[at.Path] = at.Err, true
+		m.protected[at.Path], m.skipped[at.Path] = at.Err, true
 	}
 }
 
@@ -318,8 +318,8 @@ func (m *fixer) report() error {
 	for _, move := range m.moved {
 		progress(moved, move.From, move.To)
 	}
-	for _, name := range slices.Sorted(maps.Keys(m.told)) {
-		progress("did not change %s: %s", name, reason(m.spared[name]).In(m.Language))
+	for _, name := range slices.Sorted(maps.Keys(m.skipped)) {
+		progress("did not change %s: %s", name, reason(m.protected[name]).In(m.Language))
 	}
 	return nil
 }

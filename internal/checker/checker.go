@@ -1,0 +1,165 @@
+// Package checker checks the folders of applications for the command line.
+//
+// It applies their automatic fixes too. Its package report prints the results.
+package checker
+
+import (
+	"context"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+
+	"github.com/roboconf/workbench/editor/langquery"
+	"github.com/roboconf/workbench/editor/refactor"
+	"github.com/roboconf/workbench/internal/readahead"
+	"github.com/roboconf/workbench/model/check"
+	"github.com/roboconf/workbench/model/decl"
+	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/model/page"
+	"github.com/roboconf/workbench/model/source"
+	"github.com/roboconf/workbench/model/textfile"
+)
+
+// Result is a folder with its findings.
+type Result struct {
+	Dir       string // as the user gave it
+	result    *load.Result
+	Problems  []diag.Problem
+	Shown     []diag.Problem // those to show
+	Hidden    []diag.Problem // those that --level and --code leave out
+	OverLimit []diag.Problem // those that --max leaves out
+	fsys      fs.FS          // nil for an example of a page
+	beside    []langquery.Neighbour
+}
+
+// folder is a folder to check, with the results of the previous check.
+type folder struct {
+	dir, abs string
+	fsys     fs.FS
+	result   *load.Result
+	memo     check.Memo
+}
+
+// Checker checks several folders concurrently.
+type Checker struct {
+	loading load.Options
+	folders []*folder
+	puppet  func(manifest string) (message string, ok bool)
+}
+
+// New returns a checker for the folders of applications. ctx limits the runs of Puppet.
+func New(ctx context.Context, dirs []string, o load.Options) (*Checker, error) {
+	g := &Checker{loading: o, puppet: puppetParser(ctx)}
+	for _, dir := range dirs {
+		abs, err := filepath.Abs(dir)
+		if err != nil {
+			return nil, err
+		}
+		g.folders = append(g.folders, &folder{dir: dir, abs: abs, fsys: os.DirFS(dir)})
+	}
+	return g, nil
+}
+
+// Check checks all folders, and reuses the results of unchanged files.
+func (g *Checker) Check() []Result {
+	files := make([]*readahead.FS, len(g.folders))
+	g.each(func(i int, f *folder) {
+		files[i] = readahead.Open(f.dir)
+		f.result = load.Dir(files[i], check.Loading(f.fsys, g.loading), f.result)
+	})
+	all := make([]Result, len(g.folders))
+	g.each(func(i int, f *folder) {
+		defer files[i].Close()
+		all[i] = g.checkFolder(f, files[i])
+	})
+	return all
+}
+
+// each calls do for all folders concurrently.
+func (g *Checker) each(do func(i int, f *folder)) {
+	var wait sync.WaitGroup
+	for i, f := range g.folders {
+		wait.Go(func() { do(i, f) })
+	}
+	wait.Wait()
+}
+
+// checkFolder checks a loaded folder. All other folders must be loaded too.
+func (g *Checker) checkFolder(f *folder, files fs.FS) Result {
+	beside := g.beside(f)
+	c := Result{Dir: f.dir, result: f.result, fsys: f.fsys, beside: beside}
+	c.Problems = check.With(f.result, files, g.rules(beside, &f.memo))
+	c.Shown = c.Problems
+	return c
+}
+
+// beside returns the other folders that are checked together with f.
+func (g *Checker) beside(f *folder) (others []langquery.Neighbour) {
+	for _, other := range g.folders {
+		if other.abs != f.abs && other.result != nil {
+			others = append(others, langquery.Neighbour{Dir: other.abs, Result: other.result})
+		}
+	}
+	return others
+}
+
+func (g *Checker) rules(beside []langquery.Neighbour, memo *check.Memo) check.Options {
+	o := check.Options{Strict: g.loading.Strict, Memo: memo, Puppet: g.puppet}
+	for _, other := range beside {
+		if !slices.Contains(o.Beside, other.Result.App) {
+			o.Beside = append(o.Beside, other.Result.App)
+		}
+	}
+	return o
+}
+
+// File returns the text of a file that was read.
+func (c Result) File(name string) (string, *source.Lines) {
+	if f := c.result.Files[name]; f != nil {
+		return f.Text, f.Lines
+	}
+	if c.fsys == nil || !fs.ValidPath(name) {
+		return "", nil
+	}
+	text, _, err := textfile.Read(c.fsys, name) // a recipe or the settings, which are not part of the model
+	if err != nil {
+		return "", nil
+	}
+	return text, source.NewLines(text)
+}
+
+// manageable limits for how many findings the expensive fixes are computed, which need the whole model. With more
+// findings, only the fixes attached to each finding are used.
+const manageable = 300
+
+func (c Result) manageable() bool { return c.fsys != nil && len(c.Shown) <= manageable }
+
+func (c Result) snapshot(problems []diag.Problem, lang diag.Language) langquery.Snapshot {
+	return langquery.Snapshot{Result: c.result, Problems: problems, FS: c.fsys, Beside: c.beside, Language: lang}
+}
+
+// Fixes returns the fixes of a finding, as in an editor (DIA-51).
+func (c Result) Fixes(p diag.Problem) []diag.Fix {
+	if !c.manageable() {
+		return p.Fixes
+	}
+	return refactor.Fixes(c.snapshot(c.Problems, diag.English), p)
+}
+
+// Fixable reports whether --fix can fix a finding.
+func (c Result) Fixable(p diag.Problem) bool {
+	return c.manageable() &&
+		!refactor.Cure(c.snapshot([]diag.Problem{p}, diag.English), "", "").Empty()
+}
+
+// WrongExample checks the wrong example of a page. The result has only the findings that the page explains.
+func WrongExample(p page.Page) Result {
+	fsys := page.Folder(p.Wrong)
+	r := load.Dir(fsys, load.Options{Options: decl.Options{Strict: p.Strict}, Recipe: p.Recipe}, nil)
+	found := check.With(r, fsys, check.Options{Strict: p.Strict})
+	found = slices.DeleteFunc(found, func(f diag.Problem) bool { return f.Code != p.Code })
+	return Result{result: r, Problems: found}
+}

@@ -1,0 +1,70 @@
+package checker
+
+import (
+	"slices"
+
+	"github.com/roboconf/workbench/model/diag"
+)
+
+// Filter selects the findings to show.
+type Filter struct {
+	Level diag.Level  // the least serious one
+	Codes []diag.Code // empty for all
+	Max   int         // 0 for no limit
+}
+
+// Apply returns the results with their findings split into shown and hidden ones.
+func (o Filter) Apply(all []Result) []Result {
+	out := slices.Clone(all)
+	for i := range out {
+		out[i].Shown, out[i].Hidden = split(out[i].Problems, o.wanted)
+	}
+	if o.Max > 0 {
+		atMost(out, o.Max)
+	}
+	return out
+}
+
+// split partitions a list by a predicate.
+func split(list []diag.Problem, in func(diag.Problem) bool) (yes, no []diag.Problem) {
+	for _, p := range list {
+		if in(p) {
+			yes = append(yes, p)
+		} else {
+			no = append(no, p)
+		}
+	}
+	return yes, no
+}
+
+// wanted reports whether a finding passes --level and --code.
+func (o Filter) wanted(p diag.Problem) bool {
+	return p.Level() <= o.Level && (len(o.Codes) == 0 || slices.Contains(o.Codes, p.Code))
+}
+
+// atMost keeps the n most serious findings, in their order.
+func atMost(all []Result, n int) {
+	room := [3]int{}
+	for level := range room {
+		room[level] = n
+		for _, c := range all {
+			n -= min(n, numberOf(c.Shown, diag.Level(level)))
+		}
+	}
+	for i := range all {
+		all[i].Shown, all[i].OverLimit = split(all[i].Shown, func(p diag.Problem) bool {
+			room[p.Level()]--
+			return room[p.Level()] >= 0
+		})
+	}
+}
+
+// numberOf counts the findings of a level.
+func numberOf(list []diag.Problem, level diag.Level) (n int) {
+	for _, p := range list {
+		if p.Level() == level {
+			n++
+		}
+	}
+	return n
+}

@@ -1,0 +1,206 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/rivo/uniseg"
+	"github.com/roboconf/workbench/internal/checker"
+	"github.com/roboconf/workbench/internal/excerpt"
+	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/page"
+)
+
+// lesson is the documentation of a code with the findings of its wrong example.
+type lesson struct {
+	page.Page
+	found checker.Result
+}
+
+// pageOf returns the page of a code; an empty one if it has none.
+func pageOf(code diag.Code) page.Page {
+	if p, ok := page.Of(code); ok {
+		return p
+	}
+	return page.Page{Code: code}
+}
+
+func lessonOf(code diag.Code) lesson {
+	p := pageOf(code)
+	return lesson{p, checker.WrongExample(p)}
+}
+
+// Explain prints the explanations of codes. Without codes, it lists all.
+func (t Printer) Explain(codes []diag.Code) error {
+	if len(codes) == 0 {
+		return t.listCodes()
+	}
+	for i, code := range codes {
+		if i > 0 {
+			fmt.Fprintln(t.Out)
+		}
+		if err := lessonOf(code).write(t, t.Language); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// listCodes prints all codes by category, with their descriptions.
+func (t Printer) listCodes() error {
+	lang := t.Language
+	width := 0
+	for code := range diag.Codes() {
+		width = max(width, len(code))
+	}
+	last := diag.Category(255)
+	for code := range diag.Codes() {
+		if family := code.Category(); family != last {
+			if last != diag.Category(255) {
+				fmt.Fprintln(t.Out)
+			}
+			last = family
+			fmt.Fprintln(t.Out, t.Bold(fmt.Sprintf("%s (%s)", family.Title(lang), family.Prefix())))
+		}
+		level := diag.Lookup(code).Level.Word(lang)
+		if _, err := fmt.Fprintf(t.Out, "  %-*s  %-13s  %s\n", width, code, level, diag.FirstSentence(code, lang)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// write prints the explanation. The wrong example is followed by its findings.
+func (l lesson) write(t Printer, lang diag.Language) error {
+	family := l.Code.Category()
+	fmt.Fprintf(t.Out, "%s  %s  %s (%s)\n\n%s\n\n%s\n",
+		t.Bold(string(l.Code)), diag.Lookup(l.Code).Level.Word(lang), family.Title(lang), family.Prefix(),
+		wrap(diag.Pattern(l.Code, lang)), wrap(l.In(lang)))
+	wrong, right := page.Headings(lang)
+	if len(l.ShownWrong) > 0 {
+		l.example(t, wrong, l.Wrong, l.ShownWrong)
+		fmt.Fprintln(t.Out)
+		o := excerpt.Options{Paint: t.Paint, Language: lang, File: l.found.File}
+		for _, p := range l.found.Problems {
+			if err := excerpt.Write(t.Out, p, o); err != nil {
+				return err
+			}
+		}
+	}
+	if len(l.ShownRight) > 0 {
+		l.example(t, right, l.Right, l.ShownRight)
+	}
+	return nil
+}
+
+// example prints the files of an example, each below its name.
+func (l lesson) example(t Printer, title string, files map[string]string, names []string) {
+	fmt.Fprintf(t.Out, "\n%s\n", t.Bold(title))
+	for _, name := range names {
+		fmt.Fprintf(t.Out, "\n  %s\n", name)
+		for line := range strings.Lines(page.Visible(files[name])) {
+			fmt.Fprintln(t.Out, strings.TrimRight("    "+strings.ReplaceAll(strings.TrimSuffix(line, "\n"), "\t", "    "), " "))
+		}
+	}
+}
+
+// column is the width of explanations.
+const column = 80
+
+// bound keeps French punctuation on the line of the word before it.
+var bound = strings.NewReplacer(" :", "\u00a0:", " ;", "\u00a0;", " ?", "\u00a0?", " !", "\u00a0!", " »", "\u00a0»", "« ", "«\u00a0")
+
+// wrap breaks the lines of paragraphs between words.
+func wrap(text string) string {
+	var b strings.Builder
+	for i, paragraph := range strings.Split(bound.Replace(text), "\n\n") {
+		if i > 0 {
+			b.WriteString("\n\n")
+		}
+		at := 0
+		for word := range strings.FieldsFuncSeq(paragraph, func(r rune) bool { return r == ' ' || r == '\n' || r == '\t' }) {
+			width := uniseg.StringWidth(word)
+			switch {
+			case at == 0:
+			case at+1+width > column:
+				b.WriteByte('\n')
+				at = 0
+			default:
+				b.WriteByte(' ')
+				at++
+			}
+			b.WriteString(word)
+			at += width
+		}
+	}
+	return b.String()
+}
+
+// The machine-readable form: one line per code.
+type (
+	JSONPage struct {
+		Code     string       `json:"code"`
+		Level    string       `json:"level"`
+		Category string       `json:"category"`
+		Sentence string       `json:"sentence"`
+		Why      string       `json:"why,omitempty"`
+		Wrong    *jsonExample `json:"wrong,omitempty"`
+		Right    *jsonExample `json:"right,omitempty"`
+	}
+	jsonExample struct {
+		Files       map[string]string `json:"files"`
+		Diagnostics []jsonProblem     `json:"diagnostics,omitempty"`
+	}
+)
+
+// ExplainJSON returns the explanation of a code. A brief one has no reasons and no examples.
+func ExplainJSON(code diag.Code, lang diag.Language, brief bool) JSONPage {
+	out := JSONPage{
+		Code: string(code), Level: diag.Lookup(code).Level.String(), Category: code.Category().String(),
+		Sentence: diag.Pattern(code, lang),
+	}
+	if !brief {
+		lessonOf(code).fill(&out, lang)
+	}
+	return out
+}
+
+// fill adds the explanation and its examples.
+func (l lesson) fill(out *JSONPage, lang diag.Language) {
+	out.Why = l.In(lang)
+	if len(l.ShownWrong) > 0 {
+		out.Wrong = &jsonExample{Files: shown(l.Wrong, l.ShownWrong)}
+		for _, p := range l.found.Problems {
+			out.Wrong.Diagnostics = append(out.Wrong.Diagnostics, problemJSON(l.found, p, lang))
+		}
+	}
+	if len(l.ShownRight) > 0 {
+		out.Right = &jsonExample{Files: shown(l.Right, l.ShownRight)}
+	}
+}
+
+// shown returns the files of an example as valid UTF-8.
+func shown(files map[string]string, names []string) map[string]string {
+	out := make(map[string]string, len(names))
+	for _, name := range names {
+		out[name] = strings.ToValidUTF8(files[name], "\uFFFD")
+	}
+	return out
+}
+
+// ExplainMarkdown prints the pages of codes, or of all.
+func (t Printer) ExplainMarkdown(codes []diag.Code) error {
+	if len(codes) == 0 {
+		codes = slices.Collect(diag.Codes())
+	}
+	for i, code := range codes {
+		if i > 0 {
+			fmt.Fprintln(t.Out)
+		}
+		if _, err := fmt.Fprint(t.Out, pageOf(code).Markdown(t.Language, 1)); err != nil {
+			return err
+		}
+	}
+	return nil
+}

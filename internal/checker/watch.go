@@ -1,0 +1,71 @@
+package checker
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"strings"
+
+	"github.com/roboconf/workbench/editor/watch"
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model/diag"
+)
+
+// Watch returns a channel that receives a value when files may have changed.
+func (g *Checker) Watch(ctx context.Context) <-chan watch.Look {
+	looks := make(chan watch.Look, 1)
+	for _, f := range g.folders {
+		go func() {
+			for look := range watch.Start(ctx, f.dir) {
+				select {
+				case looks <- look:
+				default: // one pending value is enough
+				}
+			}
+		}()
+	}
+	return looks
+}
+
+// Same reports whether the findings are the same, places included.
+func Same(was, now []Result) bool {
+	return maps.Equal(identities(was, diag.Problem.String), identities(now, diag.Problem.String))
+}
+
+// Difference returns how many findings were fixed and how many are new. Moved findings are neither.
+func Difference(lang diag.Language, was, now []Result) string {
+	a, b := identities(was, Identity), identities(now, Identity)
+	fixed, came := 0, 0
+	for key, n := range a {
+		fixed += max(0, n-b[key])
+	}
+	for key, n := range b {
+		came += max(0, n-a[key])
+	}
+	if fixed == 0 && came == 0 {
+		return i18n.Text("same findings, at other places").In(lang)
+	}
+	return i18n.Text("fixed %d, new %d").In(lang, fixed, came)
+}
+
+// Identity returns a key for a finding, without its lines.
+func Identity(p diag.Problem) string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "%s\x00%s\x00%s\x00%s", p.Place.File, p.Level(), p.Code, p.On)
+	for _, d := range p.Details {
+		fmt.Fprintf(&b, "\x00%s\x00%s", d.Kind, d.Text)
+	}
+	return b.String()
+}
+
+// identities counts findings.
+func identities(all []Result, of func(diag.Problem) string) map[string]int {
+	n := map[string]int{}
+	for _, c := range all {
+		for _, p := range c.Problems {
+			n[filepath.Clean(c.Dir)+"\x00"+of(p)]++
+		}
+	}
+	return n
+}
