@@ -19,7 +19,10 @@ import (
 	"github.com/roboconf/workbench/internal/daemon"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/deployment/brokers"
+	"github.com/roboconf/workbench/runtime/deployment/brokers/drivers"
 	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/simulator/player"
 )
 
 // manageWord starts this program as the manager of a deployment, in the background.
@@ -55,9 +58,11 @@ func (m managing) options(progress func(string)) (deployment.Options, error) {
 		m.Beat = hostBeat
 	}
 	return deployment.Options{
-		Platforms: platforms(),
-		Root:      m.Root, Source: m.Source, Domain: m.Domain, Environment: m.Environment, Target: m.Target, Known: m.Known, Machines: m.Machines, Broker: m.Broker, Recipes: m.Recipes, Agent: []string{self, agentWord},
-		Sidecar: []string{self, brokerWord}, Beat: m.Beat, Grace: m.Grace, Secret: ownSecret, Trust: deployment.TrustIn(m.Root), Progress: progress, Log: m.log,
+		Platforms: platforms(), Brokers: drivers.All(self, brokerWord), Broker: brokers.Choice(m.Broker),
+		Durations: player.Durations,
+		Root:      m.Root, Source: m.Source, Domain: m.Domain, Environment: m.Environment, Target: m.Target, Known: m.Known, Machines: m.Machines,
+		Recipes: m.Recipes, Agent: []string{self, agentWord},
+		Beat: m.Beat, Grace: m.Grace, Secret: ownSecret, Trust: deployment.TrustIn(m.Root), Progress: progress, Log: m.log,
 		Reports: m.Reports, Version: version,
 	}, nil
 }
@@ -156,7 +161,7 @@ func (m managing) start(ctx context.Context, attached bool, progress func(string
 			f, err = deployment.Join(ctx, f, m.Source)
 		}
 		if err == nil && m.Broker != "" {
-			err = deployment.UseBroker(ctx, m.Root, f.Reference(), m.Broker, progress)
+			err = deployment.UseBroker(ctx, m.Root, f.Reference(), brokers.Choice(m.Broker), progress)
 		}
 		return f, leave, false, err
 	}

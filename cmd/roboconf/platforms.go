@@ -2,6 +2,7 @@ package main
 
 import (
 	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/deployment/brokers/drivers"
 	"github.com/roboconf/workbench/runtime/platform"
 )
 
@@ -11,4 +12,6 @@ func platforms() platform.Registry {
 }
 
 // hostAt returns the deployments below a root, see deployment.Root.
-func hostAt(root string) deployment.Host { return deployment.Host{Root: root, Platforms: platforms()} }
+func hostAt(root string) deployment.Host {
+	return deployment.Host{Root: root, Platforms: platforms(), Brokers: drivers.All()}
+}

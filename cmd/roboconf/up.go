@@ -16,6 +16,7 @@ import (
 	"github.com/roboconf/workbench/internal/checker/report"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/deployment/brokers"
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 )
@@ -102,7 +103,8 @@ func (o *upOptions) flags(cmd *cobra.Command) {
 	cmd.Flags().BoolVarP(&o.verbose, "verbose", "v", false, "print a debug log (implies --attached)")
 	durationFlag(cmd, &o.beat, "beat", time.Second, "interval between two heartbeats of an agent")
 	durationFlag(cmd, &o.grace, "grace", deployment.Grace, "when undeploying, kill recipes that made no progress for this long")
-	completeWords(cmd, "broker", deployment.Embedded, deployment.Sidecar, deployment.RabbitMQ, deployment.Container, "amqp://", "amqps://")
+	completeWords(cmd, "broker", string(brokers.Embedded), string(brokers.Sidecar), string(brokers.RabbitMQ),
+		string(brokers.Container), "amqp://", "amqps://")
 	completeWords(cmd, "machines", deployment.Containers, deployment.Processes)
 	completeWords(cmd, "recipes", deployment.Run, deployment.Simulated)
 	completeWords(cmd, "until", "started")
@@ -137,7 +139,7 @@ func (o upOptions) check() error {
 	case o.broker == "":
 		return nil
 	}
-	return deployment.CheckBroker(o.broker)
+	return brokers.Choice(o.broker).Check()
 }
 
 func (o upOptions) run(ctx context.Context, s streams, dir string) error {

@@ -20,7 +20,9 @@ import (
 	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/api/feed/feedtest"
 	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/deployment/brokers/drivers"
 	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/simulator/player"
 	"github.com/roboconf/workbench/tui"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/tuitest"
@@ -65,7 +67,7 @@ func sitOn(t *testing.T, on deployment.Options) *person {
 
 func (p *person) open(ctx context.Context, dir string, progress func(string)) (live.Lab, error) {
 	o := p.on
-	o.Root, o.Source = p.root, dir
+	o.Root, o.Source, o.Brokers, o.Durations = p.root, dir, drivers.All(), player.Durations
 	manage := func(ctx context.Context, progress func(string)) (deployment.Record, func() error, error) {
 		o.Progress = progress
 		o.Platforms = clitest.Host(o.Root).Platforms

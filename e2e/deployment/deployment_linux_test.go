@@ -17,11 +17,15 @@ import (
 	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/deployment/brokers"
+	"github.com/roboconf/workbench/runtime/deployment/brokers/drivers"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/simulator/player"
+	"github.com/roboconf/workbench/simulator/simulatortest"
 	"github.com/roboconf/workbench/simulator/trace"
 )
 
@@ -53,8 +57,8 @@ func newStory(t testing.TB, source string) *story {
 		t.Fatal(err)
 	}
 	s.options = deployment.Options{
-		Platforms: platforms(),
-		Root:      filepath.Join(s.dir, "sites"), Source: source, Machines: deployment.Processes,
+		Platforms: platforms(), Brokers: drivers.All(), Durations: player.Durations,
+		Root: filepath.Join(s.dir, "sites"), Source: source, Machines: deployment.Processes,
 		Agent: []string{e2e.Program(t, "roboconf-agent")}, Log: slog.New(slog.NewTextHandler(log, nil)),
 	}
 	t.Cleanup(func() {
@@ -92,11 +96,11 @@ func (s *story) remove(t testing.TB) {
 }
 
 // eachBroker runs a test with the embedded broker and with RabbitMQ.
-func eachBroker(t *testing.T, test func(t *testing.T, broker string)) {
-	for _, broker := range []string{deployment.Embedded, deployment.RabbitMQ} {
-		t.Run(broker, func(t *testing.T) {
+func eachBroker(t *testing.T, test func(t *testing.T, broker brokers.Choice)) {
+	for _, broker := range []brokers.Choice{brokers.Embedded, brokers.RabbitMQ} {
+		t.Run(string(broker), func(t *testing.T) {
 			t.Parallel()
-			if broker == deployment.RabbitMQ {
+			if broker == brokers.RabbitMQ {
 				e2e.RabbitMQ.Require(t)
 			}
 			test(t, broker)
@@ -200,7 +204,7 @@ func (s *story) reach(t testing.TB, state lifecycle.State, paths ...string) {
 }
 
 // finish waits for the end of a chapter.
-func (s *story) finish(t testing.TB, c deploymenttest.Chapter) {
+func (s *story) finish(t testing.TB, c simulatortest.Chapter) {
 	t.Helper()
 	if c.Gone == "" {
 		s.reach(t, c.State, c.Paths...)

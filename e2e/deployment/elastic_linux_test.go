@@ -18,10 +18,10 @@ import (
 
 	"github.com/roboconf/workbench/e2e"
 	"github.com/roboconf/workbench/runtime/deployment"
-	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/simulator/simulatortest"
 )
 
 // crowd runs the load of a sample until the returned function is called.
@@ -92,7 +92,7 @@ func TestLabOfElasticLamp(t *testing.T) {
 
 	began = time.Now()
 	leave()
-	s.finish(t, deploymenttest.Chapter{Gone: "/app3"})
+	s.finish(t, simulatortest.Chapter{Gone: "/app3"})
 	t.Logf("it is removed after %s", time.Since(began).Round(time.Millisecond))
 	v.misses(t, "/app3")
 	v.leave(t)

@@ -18,6 +18,7 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
 	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/simulator/simulatortest"
 )
 
 // fixed is a port of this host that a sample publishes.
@@ -147,7 +148,7 @@ func TestLabOfEachSample(t *testing.T) {
 func (s *story) asForetold(t *testing.T, sample string) {
 	t.Helper()
 	moves := s.allMoves(t)
-	deploymenttest.Simulate(t, sample, deploymenttest.Start).Check(t, moves)
+	simulatortest.Simulate(t, sample, simulatortest.Start).Check(t, moves)
 }
 
 // The lamp serves while a Tomcat more comes, while another one dies and comes back, while a third one cannot be reached.

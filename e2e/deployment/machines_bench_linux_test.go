@@ -19,6 +19,7 @@ import (
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/e2e"
 	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/deployment/brokers/drivers"
 )
 
 // BenchmarkMachines makes machines that are containers, until the manager hears each agent, against the same containers from the bare engine:
@@ -63,7 +64,7 @@ func ourMachines(b *testing.B, agent string, n int) (up time.Duration, mib int, 
 	defer cancel()
 	s, err := deployment.Open(ctx, deployment.Options{
 		Platforms: platforms(), Root: filepath.Join(b.TempDir(), "sites"), Source: dir, Machines: deployment.Containers,
-		Agent: []string{agent},
+		Agent: []string{agent}, Brokers: drivers.All(),
 	})
 	if err != nil {
 		b.Fatal(err)

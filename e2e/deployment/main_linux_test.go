@@ -17,6 +17,7 @@ import (
 
 	"github.com/roboconf/workbench/e2e/hosttest"
 	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/deployment/brokers/drivers"
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/ec2"
@@ -50,7 +51,9 @@ func platforms() platform.Registry {
 	return platform.Registry{}
 }
 
-func hostAt(root string) deployment.Host { return deployment.Host{Root: root, Platforms: platforms()} }
+func hostAt(root string) deployment.Host {
+	return deployment.Host{Root: root, Platforms: platforms(), Brokers: drivers.All()}
+}
 
 func runCloudMachine(settings []byte) error {
 	var c hosttest.Cloud
@@ -67,6 +70,7 @@ func runSwitcher(settings []byte) error {
 	if err := json.Unmarshal(settings, &o); err != nil {
 		return err
 	}
+	o.Brokers = drivers.All()
 	o.Progress = func(text string) { fmt.Println(text) }
 	if _, err := deployment.Open(context.Background(), o); err != nil {
 		return err

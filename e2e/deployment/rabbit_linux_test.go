@@ -8,6 +8,7 @@ import (
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/e2e"
 	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/deployment/brokers"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -18,7 +19,7 @@ func TestWithRabbitMQ(t *testing.T) {
 	t.Parallel()
 	e2e.RabbitMQ.Require(t)
 	s := newStory(t, deploymenttest.Sample(t, "hello"))
-	s.options.Broker = deployment.RabbitMQ
+	s.options.Broker = brokers.RabbitMQ
 	s.up(t)
 	s.down(t)
 }
@@ -29,7 +30,7 @@ func TestWithRabbitMQInAContainer(t *testing.T) {
 	e2e.Docker.Require(t)
 	e2e.RabbitMQ.Require(t)
 	s := newStory(t, deploymenttest.Sample(t, "hello"))
-	s.options.Broker = deployment.Container
+	s.options.Broker = brokers.Container
 	s.up(t)
 	at := s.Address
 	if err := deployment.Break(soon(t), s.Record, fault.RestartBroker{}); err != nil {

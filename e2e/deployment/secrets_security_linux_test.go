@@ -17,6 +17,7 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/deployment/brokers"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
 	"github.com/roboconf/workbench/runtime/target/userdata"
 )
@@ -28,7 +29,7 @@ func TestSecretsStaySecret(t *testing.T) {
 	eachBroker(t, secretsOn)
 }
 
-func secretsOn(t *testing.T, broker string) {
+func secretsOn(t *testing.T, broker brokers.Choice) {
 	s := newStory(t, deploymenttest.Sample(t, "hello"))
 	o := &s.options
 	var log bytes.Buffer
@@ -101,7 +102,7 @@ func passwordsOf(t *testing.T, s *story) (list []string) {
 func managerPassword(t *testing.T, s *story) string {
 	t.Helper()
 	file := filepath.Join(s.Dir, "secrets.json")
-	if s.Broker == deployment.RabbitMQ {
+	if s.Broker == brokers.RabbitMQ {
 		file = filepath.Join(s.Dir, "rabbitmq", "server.json")
 	}
 	var stored struct{ Manager, Password string } // each file has one of them

@@ -22,6 +22,8 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/deployment/brokers"
+	"github.com/roboconf/workbench/runtime/deployment/brokers/drivers"
 	"github.com/roboconf/workbench/runtime/managerd"
 )
 
@@ -103,15 +105,16 @@ func TestLabWhoseMachinesDoNotReachThisHost(t *testing.T) {
 			t.Parallel()
 			endpoint, self := engine(t), e2e.Program(t, "roboconf")
 			s := startLab(t, "hello", func(o *deployment.Options) {
-				o.Agent, o.Sidecar = []string{self, "__agent"}, []string{self, "__broker"}
+				o.Agent, o.Brokers = []string{self, "__agent"}, drivers.All(self, "__broker")
 				o.Target = map[string]string{deployment.EndpointKey: endpoint}
 			})
 			at := s.Address
-			if s.Broker != deployment.Sidecar {
+			if s.Broker != brokers.Sidecar {
 				t.Errorf("the broker is %s at %s", s.Broker, at)
 			}
 			s.checked(t, "/vm")
-			if found, err := deployment.DeadLetters(soon(t), s.Current(), api.LetterRequest{Do: "list"}); err != nil || len(found.List) > 0 {
+			found, err := deployment.DeadLetters(soon(t), s.Current(), api.LetterRequest{Do: "list"})
+			if err != nil || len(found.List) > 0 {
 				t.Errorf("dead letters: %v, %v", found.List, err)
 			}
 			s.leave(t)

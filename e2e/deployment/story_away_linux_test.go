@@ -8,6 +8,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/roboconf/workbench/runtime/deployment/brokers"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/managerd"
 )
@@ -19,7 +20,7 @@ func TestStoryOfAnAbsence(t *testing.T) {
 	eachBroker(t, absence)
 }
 
-func absence(t *testing.T, broker string) {
+func absence(t *testing.T, broker brokers.Choice) {
 	s := recounted(t, "lamp", broker)
 	dir := t.TempDir()
 	slow := filepath.Join(s.options.Source, "graph", "MySQL", "scripts", "start.sh")

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/roboconf/workbench/runtime/deployment/brokers"
 	"github.com/roboconf/workbench/simulator/trace"
 )
 
@@ -23,5 +24,5 @@ func TestStoryOfABrokerThatRestarts(t *testing.T) {
 	t.Parallel()
 	broken := slices.Clone(tale)
 	broken[0].Restart, broken[5].Restart = true, true
-	eachBroker(t, func(t *testing.T, broker string) { lamp(t, broker, broken) })
+	eachBroker(t, func(t *testing.T, broker brokers.Choice) { lamp(t, broker, broken) })
 }

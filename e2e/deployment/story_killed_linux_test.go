@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/deployment/brokers"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
@@ -24,7 +25,7 @@ func TestStoryOfAKilledAgent(t *testing.T) {
 	eachBroker(t, killedAgent)
 }
 
-func killedAgent(t *testing.T, broker string) {
+func killedAgent(t *testing.T, broker brokers.Choice) {
 	s := recounted(t, "hello", broker)
 	edit(t, filepath.Join(s.options.Source, "instances", "model.instances"), "\tinstance of Server", "\tinstance of Server {\n\t\tname: other;\n\t}\n\n\tinstance of Server")
 	dir := t.TempDir()

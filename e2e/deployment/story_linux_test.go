@@ -14,9 +14,11 @@ import (
 
 	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/deployment/brokers"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/simulator/simulatortest"
 )
 
 // teller is a recipe that appends its action, its path, what it exports and imports to a file, in one write.
@@ -34,7 +36,7 @@ printf '%%s\n' "$line" >>'%s'
 func (s *story) told() string { return filepath.Join(s.dir, "recipes.out") }
 
 // recounted prepares the deployment of a sample whose recipes only write down what they were told.
-func recounted(t *testing.T, sample, broker string) *story {
+func recounted(t *testing.T, sample string, broker brokers.Choice) *story {
 	t.Helper()
 	s := newStory(t, deploymenttest.Sample(t, sample))
 	s.options.Broker, s.options.Recipes = broker, deployment.Run
@@ -106,8 +108,8 @@ func (s *story) awaitRuns(t *testing.T, what string, holds func([]run) bool) (li
 }
 
 // tale is: start, a third Tomcat, without it, the database stops, starts again.
-var tale = []deploymenttest.Chapter{
-	deploymenttest.Start,
+var tale = []simulatortest.Chapter{
+	simulatortest.Start,
 	{
 		Ops:   []manager.Op{manager.Replicate{Path: "/app1", Name: "app3"}, manager.DeployAndStart{Path: "/app3"}},
 		State: lifecycle.DeployedStarted,
@@ -129,10 +131,10 @@ var tale = []deploymenttest.Chapter{
 // recipe runs once for each operation, with the right words, and what moves is what the simulation says, up to timing (LC-50 to LC-56, PL-35).
 func TestStoryOfLamp(t *testing.T) {
 	t.Parallel()
-	eachBroker(t, func(t *testing.T, broker string) { lamp(t, broker, tale) })
+	eachBroker(t, func(t *testing.T, broker brokers.Choice) { lamp(t, broker, tale) })
 }
 
-func lamp(t *testing.T, broker string, tale []deploymenttest.Chapter) {
+func lamp(t *testing.T, broker brokers.Choice, tale []simulatortest.Chapter) {
 	s := recounted(t, "lamp", broker)
 	s.open(t)
 	for i, c := range tale {
@@ -157,7 +159,7 @@ func lamp(t *testing.T, broker string, tale []deploymenttest.Chapter) {
 	}
 	s.counted(t)
 	moves := s.allMoves(t)
-	forecast := deploymenttest.Simulate(t, "lamp", tale...)
+	forecast := simulatortest.Simulate(t, "lamp", tale...)
 	if forecast.Recipes {
 		moves = s.acts(t)
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/deployment/brokers"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -103,7 +104,7 @@ func TestStoryOfAnotherBroker(t *testing.T) {
 	s := begins(t)
 	agents, ran := agentsOf(t, s.Record), len(s.runs(t))
 	var words []string
-	if err := deployment.UseBroker(soon(t), s.options.Root, s.Source, deployment.RabbitMQ, func(text string) { words = append(words, text) }); err != nil {
+	if err := deployment.UseBroker(soon(t), s.options.Root, s.Source, brokers.RabbitMQ, func(text string) { words = append(words, text) }); err != nil {
 		t.Fatal(err)
 	}
 	s.same(t, agents, ran)
@@ -116,11 +117,11 @@ func TestStoryOfAnotherBroker(t *testing.T) {
 	s.works(t)
 	ran = len(s.runs(t))
 	s.leave(t)
-	s.options.Broker = deployment.Embedded
+	s.options.Broker = brokers.Embedded
 	s.open(t)
 	s.switched(t)
 	s.same(t, agents, ran)
-	if f := s.Current(); f.Broker != deployment.Embedded || f.Next != nil {
+	if f := s.Current(); f.Broker != brokers.Embedded || f.Next != nil {
 		t.Errorf("it uses %s, then %v", f.Broker, f.Next)
 	}
 	s.works(t)
@@ -137,7 +138,7 @@ func killed(t *testing.T, o deployment.Options, when string) {
 	options, err := json.Marshal(struct {
 		Root, Source, Broker string
 		Agent                []string
-	}{o.Root, o.Source, deployment.RabbitMQ, o.Agent})
+	}{o.Root, o.Source, string(brokers.RabbitMQ), o.Agent})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -180,7 +181,7 @@ func TestStoryOfASwitchThatIsKilled(t *testing.T) {
 	s.open(t)
 	s.reach(t, lifecycle.DeployedStarted)
 	s.same(t, agents, ran)
-	if f := s.Current(); f.Broker != deployment.Embedded || f.Next != nil {
+	if f := s.Current(); f.Broker != brokers.Embedded || f.Next != nil {
 		t.Errorf("it uses %s, then %v", f.Broker, f.Next)
 	}
 	s.leave(t)
@@ -192,7 +193,7 @@ func TestStoryOfASwitchThatIsKilled(t *testing.T) {
 	s.switched(t)
 	s.reach(t, lifecycle.DeployedStarted)
 	s.same(t, agents, ran)
-	if f := s.Current(); f.Broker != deployment.RabbitMQ || f.Next != nil {
+	if f := s.Current(); f.Broker != brokers.RabbitMQ || f.Next != nil {
 		t.Errorf("it uses %s, then %v", f.Broker, f.Next)
 	}
 	s.works(t)

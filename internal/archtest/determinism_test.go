@@ -86,6 +86,7 @@ var shells = []string{
 	"runtime/probe/handler",
 	"runtime/target",
 	"simulator/player",
+	"simulator/simulatortest",
 }
 
 func isShell(name string) bool {

@@ -27,6 +27,18 @@ func TestImportsGoDown(t *testing.T) {
 	}
 }
 
+// The simulator runs the state machines of runtime, so an import of it would be a cycle between the two parts.
+func TestRuntimeDoesNotImportTheSimulator(t *testing.T) {
+	for name, f := range goFiles(t) {
+		for _, i := range f.Imports {
+			imported := short(strings.Trim(i.Path.Value, `"`))
+			if strings.HasPrefix(name, "runtime/") && allowed("simulator/...", imported) {
+				t.Errorf("%s imports %s: pass it in from cmd, or move the test", name, imported)
+			}
+		}
+	}
+}
+
 func TestNobodyImportsACommand(t *testing.T) {
 	for _, p := range ours(t) {
 		for _, path := range p.Imports {

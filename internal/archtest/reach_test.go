@@ -37,6 +37,10 @@ const (
 		internal/atomicfile internal/boot internal/daemon internal/filelock internal/freeport internal/secretenv
 		internal/shellword internal/wal `
 	cells    = "charm.land/... github.com/charmbracelet/... github.com/rivo/uniseg "
+	managing = language + machines + `
+		runtime/managerd/... runtime/bus runtime/eventloop runtime/plan runtime/plugin/mustache runtime/probe
+		runtime/target/userdata internal/javaprops internal/mail internal/secret github.com/emersion/...
+		go.etcd.io/bbolt golang.org/x/sys `
 	apiTypes = scripts + settings + `
 		model/bind internal/jsoncodec runtime/lifecycle runtime/message runtime/fsm runtime/manager runtime/target
 		runtime/platform/price runtime/api runtime/api/feed `
@@ -211,13 +215,19 @@ var mayReach = []importRule{
 	{
 		"runtime/deployment", "it selects the broker and the machines of one host, and connects them for cmd",
 		language + machines + engine + `
-		github.com/emersion/... internal/javaprops runtime/fault simulator/profile simulator/scenario
-		simulator/trace runtime/... docker docker/aptconfig docker/hostimage samples software.sslmate.com/...
-		golang.org/x/crypto go.etcd.io/bbolt github.com/rabbitmq/amqp091-go github.com/fsnotify/fsnotify
+		github.com/emersion/... internal/javaprops runtime/... docker docker/aptconfig docker/hostimage samples
+		golang.org/x/crypto go.etcd.io/bbolt github.com/fsnotify/fsnotify
 		editor/watch golang.org/x/sys internal/mail internal/proxy internal/secret internal/trust`,
 	},
-	{"runtime/deployment/deploymenttest", "it waits for a manager and simulates samples, for tests", world + `
-		internal/javaprops internal/seed internal/wait runtime/... samples github.com/emersion/... go.etcd.io/bbolt
+	{"runtime/deployment/brokers", "it imports no adapter; cmd passes the drivers in", managing + apiTypes},
+	{
+		"runtime/deployment/brokers/drivers", "it starts real brokers; the package brokers decides when",
+		managing + apiTypes + engine + `
+		runtime/deployment/brokers runtime/bus/... runtime/broker/... docker/... software.sslmate.com/...
+		golang.org/x/crypto github.com/rabbitmq/amqp091-go`,
+	},
+	{"runtime/deployment/deploymenttest", "it runs deployments for tests", language + machines + `
+		internal/javaprops internal/wait runtime/... samples github.com/emersion/... go.etcd.io/bbolt
 		golang.org/x/sys internal/mail internal/secret`},
 	{
 		"runtime/deployment/faults",
@@ -303,12 +313,13 @@ var mayReach = []importRule{
 	{"simulator/calibrate", "it measures events that the caller passes in", world},
 	{"simulator/fault", "it has only aliases, for the released import path", values + machines + "runtime/fault"},
 	{"simulator/flapping", inMemory, world},
-	{"simulator/player", "it runs scenarios against an interface that a deployment implements", values + machines + `
-		runtime/api/feed model/bind runtime/fault simulator/scenario simulator/trace`},
+	{"simulator/player", "it runs scenarios against an interface that a deployment implements", world + `
+		internal/javaprops runtime/api/feed runtime/plugin runtime/plugin/mock`},
 	{"simulator/profile", inMemory, world},
 	{"simulator/property", inMemory, world},
 	{"simulator/rehearsal", inMemory, world + apiTypes + "runtime/plan"},
 	{"simulator/scenario", inMemory, world},
+	{"simulator/simulatortest", inMemory, world + "internal/seed samples"},
 	{"simulator/trace", inMemory, world},
 	{"simulator/whatif", inMemory, world},
 	{"tui/...", screen, world + cells + apiTypes + `

@@ -18,6 +18,7 @@ import (
 	"github.com/roboconf/workbench/internal/testenv"
 	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/deployment/brokers/drivers"
 	"github.com/roboconf/workbench/runtime/platform"
 )
 
@@ -64,7 +65,7 @@ func Context(t testing.TB) context.Context {
 
 // Host returns the deployments that a test has below root.
 func Host(root string) deployment.Host {
-	return deployment.Host{Root: root, Platforms: platform.Registry{}}
+	return deployment.Host{Root: root, Platforms: platform.Registry{}, Brokers: drivers.All()}
 }
 
 // Sweep removes the deployments that a test has left below root. If the test has failed, it first keeps the logs below

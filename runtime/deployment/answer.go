@@ -11,6 +11,7 @@ import (
 
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
+	"github.com/roboconf/workbench/runtime/deployment/brokers"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/manager/operation"
@@ -140,15 +141,16 @@ func (s *Running) changing(r *api.Routes) {
 	api.Handle(r, postDrifts, func(ctx context.Context, q api.DriftRequest, _ func(any) error) error { return s.resolveDrift(ctx, q) })
 	api.Handle(r, postJoin, func(_ context.Context, q joinQuery, _ func(any) error) error { return s.join(q.Source) })
 	api.Handle(r, postLetters, func(ctx context.Context, q api.LetterRequest, send func(any) error) error {
-		found, err := s.currentBroker().letters(ctx, s.Domain, q)
+		found, err := s.brokers.Letters(ctx, q)
 		if err != nil {
 			return err
 		}
 		return send(found)
 	})
 	api.Handle(r, postBroker, func(ctx context.Context, q brokerQuery, send func(any) error) error {
-		return s.record(ctx, "use the broker "+withoutSecrets(q.Broker), func() error {
-			return s.UseBroker(ctx, q.Broker, func(text string) { _ = send(text) })
+		choice := brokers.Choice(q.Broker)
+		return s.record(ctx, "use the broker "+string(choice.Redacted()), func() error {
+			return s.brokers.Switch(ctx, choice, func(text string) { _ = send(text) })
 		})
 	})
 	api.Handle(r, postFault, func(ctx context.Context, q faultQuery, _ func(any) error) error {

@@ -42,7 +42,7 @@ type perApp struct {
 	output    *outputlog.Log
 	actions   *outputlog.Log // what users asked for
 	updating  sync.Mutex     // held while files are compared and changes are made
-	requests  []string       // ids of requested operations; guarded by brokers.mu
+	requests  []string       // ids of requested operations; guarded by shared.mu
 	attending atomic.Int32   // programs that attend, see Attend
 	downs     chan struct{}  // closed when its end is requested
 	ending    sync.Once      // closes downs

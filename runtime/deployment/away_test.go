@@ -3,11 +3,13 @@ package deployment
 import (
 	"context"
 	"errors"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/api/feed/feedtest"
+	"github.com/roboconf/workbench/runtime/deployment/brokers"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 )
@@ -21,9 +23,10 @@ func TestDownWithoutABroker(t *testing.T) {
 			o := ground(t, "lamp")
 			defer clean(t, o)
 			o.Recipes = recipes
+			broker := crashable(o)
 			s, _ := up(t, o)
-			s.currentBroker().startAgain = func(context.Context) (*brokerRun, error) { return nil, errors.New("it is broken") }
-			if err := s.currentBroker().close(t.Context()); err != nil {
+			broker.broken.Store(true)
+			if err := broker.last.Load().Stop(t.Context()); err != nil {
 				t.Fatal(err)
 			}
 			wait.True(t, "the broker to be given up", s.brokerIsGone)
@@ -41,9 +44,10 @@ func TestBrokerThatEndsIsStartedAgain(t *testing.T) {
 	t.Parallel()
 	o := ground(t, "hello")
 	defer clean(t, o)
+	broker := crashable(o)
 	s, _ := up(t, o)
 	events := s.observe(t)
-	if err := s.currentBroker().current().stop(t.Context()); err != nil { // as if it had crashed
+	if err := broker.last.Load().Stop(t.Context()); err != nil { // as if it had crashed
 		t.Fatal(err)
 	}
 	events.For(t, 0, "the restart of the broker", func(e feedtest.Event) bool {
@@ -65,9 +69,31 @@ func TestBrokerThatEndsIsStartedAgain(t *testing.T) {
 
 func (s *Running) brokerIsGone() bool {
 	select {
-	case <-s.BrokerGone():
+	case <-s.brokers.Gone():
 		return true
 	default:
 		return false
 	}
+}
+
+// crashingDriver lets a test end the embedded broker.
+type crashingDriver struct {
+	brokers.Driver
+	broken atomic.Bool
+	last   atomic.Pointer[brokers.Process]
+}
+
+func crashable(o Options) *crashingDriver {
+	d := &crashingDriver{Driver: o.Brokers.Own[brokers.Embedded]}
+	o.Brokers.Own[brokers.Embedded] = d
+	return d
+}
+
+func (d *crashingDriver) Start(ctx context.Context, s brokers.Spec) (*brokers.Process, error) {
+	if d.broken.Load() {
+		return nil, errors.New("it is broken")
+	}
+	p, err := d.Driver.Start(ctx, s)
+	d.last.Store(p)
+	return p, err
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/deployment/brokers"
 )
 
 // Damaged reports a deployment whose record cannot be read.
@@ -78,7 +79,7 @@ func (d *Damaged) repair(ctx context.Context, h Host, what string, progress func
 		}
 		return *d.spare, d.spare.save()
 	}
-	f := Record{Dir: d.Dir, platforms: h.Platforms, Application: Application{Name: d.application(what)}}
+	f := Record{Dir: d.Dir, platforms: h.Platforms, drivers: h.Brokers, Application: Application{Name: d.application(what)}}
 	if !isMissing(f.path(protectedFile)) { // the name of its environment is lost, so it cannot be confirmed
 		return f, fmt.Errorf("remove the deployment in %s: it is protected; delete %s to remove it anyway", d.Dir, f.path(protectedFile))
 	}
@@ -90,7 +91,8 @@ func (d *Damaged) repair(ctx context.Context, h Host, what string, progress func
 		return f, err
 	}
 	f.Application = Application{Name: st.Name, Source: cmp.Or(st.Source, d.Dir)}
-	f.Stored = Stored{Application: f.Application, Domain: st.Domain, Machines: st.Machines, Broker: st.Broker.Kind}
+	f.Stored = Stored{Application: f.Application, Domain: st.Domain, Machines: st.Machines}
+	f.Broker = brokers.Choice(st.Broker.Kind)
 	return f, nil
 }
 
@@ -99,7 +101,7 @@ func (d *Damaged) guess() (api.Status, error) {
 	f := Record{Dir: d.Dir}
 	st := api.Status{Name: filepath.Base(d.Dir), Machines: Processes} // without a domain, all machines of the folder count
 	if _, err := os.Stat(f.path("rabbitmq")); err == nil {
-		st.Broker.Kind = RabbitMQ
+		st.Broker.Kind = string(brokers.RabbitMQ)
 	}
 	entries, _ := os.ReadDir(f.MachinesDir()) // other kinds of machines may have no folder
 	for _, e := range entries {

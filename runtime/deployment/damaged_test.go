@@ -10,6 +10,8 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/roboconf/workbench/runtime/deployment/brokers"
+	"github.com/roboconf/workbench/runtime/deployment/brokers/drivers"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
 )
 
@@ -17,7 +19,7 @@ import (
 func recorded(t *testing.T, root, name, source string) Record {
 	t.Helper()
 	f := Record{Dir: filepath.Join(root, folderOf(source)), Application: Application{Name: name, Source: source}}
-	f.Stored = Stored{Application: f.Application, Domain: domainOf(root, source), Machines: Processes, Broker: Embedded}
+	f.Stored = Stored{Application: f.Application, Domain: domainOf(root, source), Machines: Processes, State: brokers.State{Broker: brokers.Embedded}}
 	if err := errors.Join(os.MkdirAll(f.Dir, 0o700), f.save()); err != nil {
 		t.Fatal(err)
 	}
@@ -25,7 +27,8 @@ func recorded(t *testing.T, root, name, source string) Record {
 }
 
 func down(t *testing.T, root, what string) error {
-	_, err := (Host{Root: root}).Down(soon(t), what, slog.New(slog.DiscardHandler), func(text string) { t.Log(text) })
+	_, err := Host{Root: root, Brokers: drivers.All()}.Down(
+		soon(t), what, slog.New(slog.DiscardHandler), func(text string) { t.Log(text) })
 	return err
 }
 
@@ -148,7 +151,7 @@ func TestDownWithAWrongEnvironment(t *testing.T) {
 	f.Application = Application{Name: "Hello", Source: source}
 	f.Stored = Stored{
 		Application: f.Application, Domain: domainOf(root, In(source, "staging")), Environment: "staging",
-		Machines: Processes, Broker: Embedded,
+		Machines: Processes, State: brokers.State{Broker: brokers.Embedded},
 	}
 	if err := errors.Join(os.MkdirAll(f.Dir, 0o700), f.save()); err != nil {
 		t.Fatal(err)

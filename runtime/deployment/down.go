@@ -17,6 +17,9 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
+// shortAbsence is how long the broker may be unavailable when everything is undeployed.
+const shortAbsence = time.Second
+
 // Down removes the deployment: recipes that really run are stopped and undeployed, then machines, broker and state are removed. What takes
 // longer than patience, or makes no progress for Options.Grace, is killed. It is the end of the Site.
 func (s *Running) Down(ctx context.Context, timeout time.Duration, progress func(string)) error {
@@ -97,20 +100,8 @@ func removeAll(ctx context.Context, f Record, progress func(string), lost ...str
 	}
 	here := f.infrastructure(progress)
 	defer here.close()
-	if f.uses(RabbitMQ) {
-		if err := stopRabbit(ctx, f); err != nil {
-			return err
-		}
-	}
-	if f.uses(Container) {
-		if err := removeRabbitContainer(ctx, f); err != nil {
-			return err
-		}
-	}
-	if f.uses(Sidecar) {
-		if err := removeSidecar(ctx, f); err != nil {
-			return err
-		}
+	if err := f.drivers.Remove(ctx, f.forBrokers(), f.State); err != nil {
+		return err
 	}
 	if err := here.remove(ctx); errors.Is(err, docker.ErrNetworkStays) {
 		progress(err.Error())

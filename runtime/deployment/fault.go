@@ -19,20 +19,8 @@ import (
 func (s *Running) newFaultInjector() (*faults.Injector, error) {
 	return faults.Open(faults.Options{
 		File: s.path("links.json"), Machines: s.machines,
-		Ours: s.isLinked, StopBroker: s.stopBroker, StartBroker: s.startBroker, Tell: s.announce,
+		Ours: s.brokers.Linked, StopBroker: s.brokers.Stop, StartBroker: s.brokers.Start, Tell: s.announce,
 	})
-}
-
-// isLinked reports whether the broker at an address is an own one that is reached through links of this process.
-func (s *Running) isLinked(address string) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for _, c := range []*runningBroker{s.broker, s.next} {
-		if c != nil && isOwn(c.kind) && c.connect == nil && c.settings.Addresses[0] == address {
-			return true
-		}
-	}
-	return false
 }
 
 // machines returns the existing machines of all applications, outer ones first.

@@ -19,6 +19,7 @@ import (
 	"github.com/roboconf/workbench/internal/filelock"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/deployment/brokers"
 	"github.com/roboconf/workbench/runtime/platform"
 )
 
@@ -35,13 +36,11 @@ type Stored struct {
 	Environment string            `json:"environment,omitempty"`
 	Target      map[string]string `json:"target,omitempty"`
 	Engine      string            `json:"engine,omitempty"` // address of the container engine, if machines are containers
-	Broker      string            `json:"broker"`           // see Options
-	Address     string            `json:"address,omitempty"`
-	Next        *Next             `json:"next,omitempty"` // nil unless the deployment switches to another broker
-	Recipes     string            `json:"recipes"`
-	Created     time.Time         `json:"created"`
-	Accepted    []api.Drift       `json:"accepted,omitempty"` // changes of others that are not reported any more
-	Host        string            `json:"host,omitempty"`     // name of the host of the deployment, because several hosts may share a home folder
+	brokers.State
+	Recipes  string      `json:"recipes"`
+	Created  time.Time   `json:"created"`
+	Accepted []api.Drift `json:"accepted,omitempty"` // changes of others that are not reported any more
+	Host     string      `json:"host,omitempty"`     // name of the host of the deployment, because several hosts may share a home folder
 }
 
 // elsewhere returns an error if another host has the deployment.
@@ -69,8 +68,9 @@ type Record struct {
 	Stored
 	Application
 	platforms  platform.Registry // see Host
-	via        string            // socket of the manager of a deployment on another host, see Reached
-	unadmitted bool              // see Options
+	drivers    brokers.Drivers
+	via        string // socket of the manager of a deployment on another host, see Reached
+	unadmitted bool   // see Options
 }
 
 // Root returns the folder for the deployments of a user: $XDG_STATE_HOME/roboconf/sites.
@@ -400,7 +400,7 @@ func openFolder(o Options, name, source string) (f Record, unlock func(), err er
 	if unlock, err = lock(f.path(lockFile)); err != nil {
 		return f, nil, fmt.Errorf("take the deployment of %s: %w", source, err)
 	}
-	f.platforms = o.Platforms
+	f.platforms, f.drivers = o.Platforms, o.Brokers
 	known, err := o.host().read(f.Dir)
 	switch {
 	case err == nil && known.elsewhere() != nil:

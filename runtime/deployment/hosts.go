@@ -15,6 +15,7 @@ import (
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/bus"
+	"github.com/roboconf/workbench/runtime/deployment/brokers"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/template"
@@ -220,8 +221,9 @@ func (f *Record) checkElements(app *model.Application) error {
 
 // checkHosts refuses what an environment with hosts cannot have.
 func (o Options) checkHosts() error {
-	if o.Machines == Hosts && o.Broker != "" && o.Broker != Embedded {
-		return fmt.Errorf("use the broker %s: hosts are connected to the embedded broker of their manager", withoutSecrets(o.Broker))
+	if o.Machines == Hosts && o.Broker != "" && o.Broker != brokers.Embedded {
+		return fmt.Errorf("use the broker %s: hosts are connected to the embedded broker of their manager",
+			o.Broker.Redacted())
 	}
 	return nil
 }

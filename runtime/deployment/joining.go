@@ -90,7 +90,7 @@ func (s *Running) keyOf(token string) (target.Key, error) {
 
 // dialFor connects a machine to the broker that only this host reaches, through its link for faults.
 func (s *Running) dialFor(ctx context.Context, key target.Key) (net.Conn, error) {
-	to, err := s.faults.Route(key, s.currentBroker().agents)
+	to, err := s.faults.Route(key, s.brokers.Agents())
 	if err != nil {
 		return nil, err
 	}

@@ -45,7 +45,7 @@ func (s *Running) Manage(ctx context.Context) error {
 			return s.Leave(context.WithoutCancel(ctx))
 		case <-ctx.Done():
 			return s.Leave(context.WithoutCancel(ctx))
-		case <-s.gone:
+		case <-s.brokers.Gone():
 			s.announce("the broker stopped unexpectedly")
 			return errors.Join(errors.New("the broker stopped unexpectedly"), s.Leave(context.WithoutCancel(ctx)))
 		case <-s.manager.Ended():

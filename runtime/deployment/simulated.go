@@ -2,17 +2,10 @@ package deployment
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
-	"io/fs"
-	"path/filepath"
 	"time"
 
 	"github.com/roboconf/workbench/model"
-	"github.com/roboconf/workbench/model/textfile"
-	"github.com/roboconf/workbench/runtime/lifecycle"
-	"github.com/roboconf/workbench/runtime/plugin/mock"
-	"github.com/roboconf/workbench/simulator/profile"
 )
 
 // simulation returns the file with the durations of simulated recipes; "" if agents cannot read it, or if recipes really run.
@@ -32,59 +25,19 @@ func (f Record) agentSettings(beat time.Duration) map[string]string {
 	return all
 }
 
-// readProfile reads the profile of the application in a folder. Without the file it is empty.
-func readProfile(dir string) (*profile.Profile, error) {
-	file := filepath.Join(dir, ".roboconf", "profile")
-	text, _, err := textfile.ReadFile(file)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("read how long recipes last: %w", err)
-	}
-	return profile.Parse(file, text)
-}
-
-// writeDurations lets simulated recipes take as long as the profile of the application says (docs/simulation.md). Recipes without a line in the
-// profile take no time.
+// writeDurations stores how long simulated recipes take.
 func (s *Running) writeDurations(app *model.Application) error {
 	to := s.Current().simulation()
-	if to == "" {
+	if to == "" || s.opt.Durations == nil {
 		return nil
 	}
-	p, err := readProfile(s.Source)
+	script, err := s.opt.Durations(s.Source, app)
 	if err != nil {
 		return err
 	}
-	rules, err := json.Marshal(mockScript(p, app))
+	rules, err := json.Marshal(script)
 	if err != nil {
 		return fmt.Errorf("write how long recipes last: %w", err)
 	}
 	return writePrivate(to, rules)
-}
-
-// mockScript converts a profile. Components inherit the lines of the components that they extend.
-func mockScript(p *profile.Profile, app *model.Application) mock.Script {
-	s := mock.Script{}
-	add := func(subject string, from ...string) {
-		for op := lifecycle.Initialize; op <= lifecycle.Undeploy; op++ {
-			for _, name := range from {
-				if r, says := p.Line(name, op.String()); says {
-					s[mock.Key{Subject: subject, Operation: op.String()}] = mock.Rule{
-						Min: r.Min, Max: r.Max, Rate: r.Rate, First: r.First, ExitCode: r.Exit, Error: r.Message,
-					}
-					break
-				}
-			}
-		}
-	}
-	add("*", "*")
-	for _, c := range app.Graph.Components() {
-		var kinds []string
-		for _, super := range app.Graph.Supers(c) {
-			kinds = append(kinds, super.Name)
-		}
-		add(c.Name, kinds...)
-	}
-	for path := range model.Walk(app.Instances) {
-		add(path, path)
-	}
-	return s
 }

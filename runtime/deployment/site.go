@@ -18,14 +18,17 @@ import (
 
 	"github.com/roboconf/workbench/internal/mail"
 	"github.com/roboconf/workbench/internal/trust"
+	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
+	"github.com/roboconf/workbench/runtime/deployment/brokers"
 	"github.com/roboconf/workbench/runtime/deployment/faults"
 	"github.com/roboconf/workbench/runtime/deployment/outputlog"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/platform/join"
+	"github.com/roboconf/workbench/runtime/plugin/mock"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -45,16 +48,17 @@ type Options struct {
 	Draft string
 	// Unadmitted is set for a plan if hosts may not know the key of this manager yet.
 	Unadmitted bool
-	// Broker is Embedded, Beside, RabbitMQ, Container, or an address amqp(s)://...; "" for the previous one, initially Embedded.
-	Broker string
+	// Broker is the choice of the user; "" for the previous one, initially brokers.Embedded.
+	Broker  brokers.Choice
+	Brokers brokers.Drivers
 	// Machines is Processes or Containers; "" for the previous one, initially Containers if a container engine answers.
 	Machines string
 	// Recipes is Pretend or Run; "" for the previous one, initially Run in containers, Pretend on this host.
 	Recipes string
 	// Agent is the program of agents, with its arguments.
 	Agent []string
-	// Sidecar is the program of a broker beside the machines, with its arguments. It calls sidecar.Run with those that follow, and is linked statically.
-	Sidecar []string
+	// Durations returns how long the simulated recipes of the application in a folder take; nil for no time.
+	Durations func(dir string, app *model.Application) (mock.Script, error)
 	// Beat is the interval between two heartbeats of an agent; 1 s when zero.
 	Beat time.Duration
 	// Grace is how long recipes may make no progress when everything is undeployed; the constant Grace when zero.
@@ -116,7 +120,8 @@ type shared struct {
 	members        sync.Mutex    // held while an application joins or is removed
 	opening        sync.Mutex    // guards apps
 	apps           map[int]*perApp
-	brokers
+	brokers        *brokers.Set
+	mu             sync.Mutex // guards the record and the requests
 }
 
 // Open starts the broker and the manager of a deployment. It continues what a killed process left. It does not change the application; Changes and
@@ -143,7 +148,6 @@ func Open(ctx context.Context, o Options) (*Running, error) {
 	first := f.Created.IsZero()
 	s := &Running{Application: f.Application, perApp: &perApp{}, shared: &shared{
 		Record: f, opt: o, log: o.Log, unlock: unlock, ends: make(chan struct{}), leaves: make(chan struct{}), apps: map[int]*perApp{},
-		brokers: brokers{gone: make(chan struct{}), quit: make(chan struct{})},
 	}}
 	if s.log == nil {
 		s.log = slog.New(slog.DiscardHandler)
@@ -215,20 +219,12 @@ func (s *Running) start(ctx context.Context) (err error) {
 		return err
 	}
 	s.infrastructure = s.Record.infrastructure(s.opt.Progress)
-	if s.here, s.apart, err = s.infrastructure.open(ctx); err != nil {
+	network := brokers.Network{Sidecar: s.Machines == Containers}
+	if network.Here, network.Apart, err = s.infrastructure.open(ctx); err != nil {
 		return err
 	}
-	if err := s.placeBroker(); err != nil {
+	if err := s.openBrokers(ctx, network); err != nil {
 		return err
-	}
-	if err := s.openBrokers(ctx); err != nil {
-		return err
-	}
-	if at := s.broker.settings.Addresses[0]; s.Address != at {
-		s.Address = at
-		if err := s.save(); err != nil {
-			return err
-		}
 	}
 	opened, err := s.choose(s.Application)
 	if err != nil {
@@ -251,7 +247,7 @@ func (s *Running) start(ctx context.Context) (err error) {
 	if err := s.listen(); err != nil {
 		return err
 	}
-	return s.resumeSwitch(ctx)
+	return s.brokers.Resume(ctx)
 }
 
 func (s *Running) openManager(ctx context.Context) error {
@@ -278,8 +274,8 @@ func (s *Running) openManager(ctx context.Context) error {
 	} else {
 		limits.Unknown = createTimeout
 	}
-	s.manager, err = managerd.Open(ctx, managerd.Config{
-		Dir: s.path("manager"), Domain: s.Domain, Bus: s.busOpener(s.broker), Switchable: true, Broker: s.broker.agents, Accounts: s.broker.accounts, Targets: targets, Limits: limits,
+	s.manager, err = s.brokers.OpenManager(ctx, managerd.Config{
+		Dir: s.path("manager"), Domain: s.Domain, Targets: targets, Limits: limits,
 		Agent: func(app string) map[string]string { return s.about(app).agentSettings(beat) }, CheckEvery: beat, Boot: boot, Invite: invite, Output: s.printed, Secret: s.opt.Secret, Reports: s.opt.Reports,
 		Origin: func(m manager.Machine) target.Origin {
 			f := s.Current()
@@ -288,7 +284,7 @@ func (s *Running) openManager(ctx context.Context) error {
 		Permit: func(m manager.Machine) (map[string]string, error) { return s.about(m.App).permit(m) }, NoScripts: true, Route: s.route, Log: s.log,
 		HostStays: s.hostStays,
 		Folder:    func(app string) string { return s.about(app).Source }, Mail: func(app string) (mail.Sender, error) { return s.about(app).mail() },
-	})
+	}, s.faults.Connect)
 	if err != nil {
 		return s.withAdvice(err)
 	}
@@ -298,12 +294,10 @@ func (s *Running) openManager(ctx context.Context) error {
 
 // chooseOptions completes the options with those of an earlier process, and stores them before anything is created.
 func (s *Running) chooseOptions(ctx context.Context) error {
-	kind := s.opt.Broker
-	if kind != "" && !isOwn(kind) {
-		if err := CheckBroker(kind); err != nil {
+	if s.opt.Broker != "" {
+		if err := s.opt.Broker.Check(); err != nil {
 			return err
 		}
-		kind = withoutSecrets(kind)
 	}
 	if s.Created.IsZero() {
 		s.Machines, s.Recipes = s.opt.firstChoice(ctx)
@@ -319,12 +313,10 @@ func (s *Running) chooseOptions(ctx context.Context) error {
 		s.relabels = !s.Created.IsZero() && !slices.EqualFunc(s.expiries(), Record{Stored: Stored{Created: s.Created, Target: s.opt.Target}}.expiries(), time.Time.Equal)
 		s.Target = s.opt.Target
 	}
-	if kind == Sidecar {
-		if _, err := suitableBroker(kind, s.Machines, ""); err != nil {
-			return err
-		}
+	if _, err := s.opt.Broker.For(brokers.Network{Sidecar: s.Machines == Containers}); err != nil {
+		return err
 	}
-	s.Broker = cmp.Or(s.Broker, kind, Embedded) // see resumeSwitch for a change of the broker
+	s.Broker = cmp.Or(s.Broker, s.opt.Broker.Redacted(), brokers.Embedded) // brokers.Set.Resume changes it
 	return s.save()
 }
 
@@ -382,9 +374,9 @@ func (s *Running) Status() api.Status {
 func (f Record) recordStatus() api.Status {
 	next, state := "", "not running"
 	if f.Next != nil {
-		next = f.Next.Broker
+		next = string(f.Next.Broker)
 	}
-	if f.Broker == Sidecar { // it serves machines without a manager
+	if f.Broker == brokers.Sidecar { // it serves machines without a manager
 		state = "left to itself"
 	}
 	var expires time.Time
@@ -393,9 +385,35 @@ func (f Record) recordStatus() api.Status {
 	}
 	return api.Status{
 		Expires: expires, Name: f.Name, Source: f.Source, Domain: f.Domain, Environment: f.Environment, Machines: f.Machines, Recipes: f.Recipes,
-		Broker: api.BrokerInfo{Kind: f.Broker, Address: f.Address, State: state, Next: next}, Instances: []api.Instance{},
+		Broker: api.BrokerInfo{Kind: string(f.Broker), Address: f.Address, State: state, Next: next}, Instances: []api.Instance{},
 	}
 }
+
+// Current returns the record as it is now, because it changes while the deployment runs.
+func (s *Running) Current() Record {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	f := s.Record
+	f.Application = s.Application
+	return f
+}
+
+// changeRecord changes the record, first on disk.
+func (s *Running) changeRecord(change func(*Stored)) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	next := s.Record
+	change(&next.Stored)
+	if err := next.save(); err != nil {
+		return err
+	}
+	s.State, s.Stored.Application = next.State, next.Stored.Application // the other fields are read without a lock
+	s.More, s.Joined, s.Accepted = next.More, next.Joined, next.Accepted
+	return nil
+}
+
+// announce publishes a text as an event.
+func (s *Running) announce(text string) { s.Feed().Publish(feed.Event{What: feed.Said, Text: text}) }
 
 // Feed returns the events of the manager.
 func (s *Running) Feed() *feed.Feed { return s.manager.Feed() }
@@ -414,9 +432,6 @@ func (s *Running) Manager() *managerd.Manager { return s.manager }
 
 // DownRequested is closed when another program requests the end of the deployment. The owner of the Site then calls Down.
 func (s *Running) DownRequested() <-chan struct{} { return s.ends }
-
-// BrokerGone is closed when an own broker ended by itself and cannot be started again.
-func (s *Running) BrokerGone() <-chan struct{} { return s.gone }
 
 // Leave ends the manager. Machines keep running, and the next manager finds them. It may be called once.
 func (s *Running) Leave(ctx context.Context) error {
@@ -438,7 +453,9 @@ func (s *Running) Leave(ctx context.Context) error {
 	if s.joins != nil {
 		s.joins.Close()
 	}
-	err = errors.Join(err, s.brokers.close(ctx))
+	if s.brokers != nil {
+		err = errors.Join(err, s.brokers.Close(ctx))
+	}
 	if s.infrastructure != nil {
 		s.infrastructure.close()
 	}

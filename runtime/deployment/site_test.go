@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/testenv"
+	"github.com/roboconf/workbench/runtime/deployment/brokers"
+	"github.com/roboconf/workbench/runtime/deployment/brokers/drivers"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
 	"github.com/roboconf/workbench/runtime/managerd/store"
 	"github.com/roboconf/workbench/runtime/target/local"
@@ -24,8 +26,8 @@ func ground(t *testing.T, name string) Options {
 	}
 	return Options{
 		Root: filepath.Join(t.TempDir(), "sites"), Source: deploymenttest.Sample(t, name), Machines: Processes,
-		Agent: []string{self, "pretending-agent"},
-		Log:   slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelInfo})),
+		Agent: []string{self, "pretending-agent"}, Brokers: drivers.All(),
+		Log: slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelInfo})),
 	}
 }
 
@@ -278,34 +280,13 @@ func TestOneAtATime(t *testing.T) { // MG-3
 	if _, err := Open(soon(t), o); err == nil || !strings.Contains(err.Error(), "roboconf down first") {
 		t.Errorf("another way with recipes: %v", err)
 	}
-	o.Recipes, o.Broker = "", "amqp://u:secret@"+s.Address // there is one, where nobody knows that user
+	o.Recipes, o.Broker = "", brokers.Choice("amqp://u:secret@"+s.Address) // there is one, where nobody knows that user
 	if _, err := Open(soon(t), o); err == nil || strings.Contains(err.Error(), "secret") || !strings.Contains(err.Error(), "stays with embedded") {
 		t.Errorf("MS-90: another broker that refuses: %v", err)
 	}
-	known, err := readSecrets(s.Record)
-	if f, bad := o.host().Find(o.Source); err != nil || bad != nil || f.Broker != Embedded || f.Next != nil || len(known.Brokers) != 0 {
+	known, err := os.ReadFile(s.path("secrets.json"))
+	f, bad := o.host().Find(o.Source)
+	if err != nil || bad != nil || f.Broker != brokers.Embedded || f.Next != nil || strings.Contains(string(known), "amqp") {
 		t.Errorf("it left %+v, %v, %v", f, err, bad)
-	}
-}
-
-func TestAddresses(t *testing.T) { // MS-76
-	t.Setenv("ROBOCONF_BROKER_USER", "")
-	t.Setenv("ROBOCONF_BROKER_PASSWORD", "")
-	for _, c := range []struct{ address, want, user, wrong string }{
-		{"amqp://u:p@h", "h:5672", "u", ""},
-		{"amqps://u:p@h/v", "h:5671", "u", ""},
-		{"amqp://u:p@h:1", "h:1", "u", ""},
-		{"amqp://h", "", "", "ROBOCONF_BROKER_PASSWORD"},
-		{"http://h", "", "", "none of embedded"},
-		{"rabbit", "", "", "none of embedded"},
-		{"http://u:secret@h", "", "", "none of embedded"},
-	} {
-		s, err := parseBroker(c.address)
-		switch {
-		case c.wrong != "" && (err == nil || !strings.Contains(err.Error(), c.wrong) || strings.Contains(err.Error(), "secret")):
-			t.Errorf("%s: %v", c.address, err)
-		case c.wrong == "" && (err != nil || s.Addresses[0] != c.want || s.User != c.user):
-			t.Errorf("%s: %+v, %v", c.address, s.Addresses, err)
-		}
 	}
 }

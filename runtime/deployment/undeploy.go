@@ -38,7 +38,7 @@ const hintAfter = 1500 * time.Millisecond
 // undeployed later (LC-82 step 3). wait is how long the broker may be unavailable.
 func (s *Running) undeployAll(ctx context.Context, wait time.Duration, progress func(string)) error {
 	if s.Recipes == Run {
-		if err := s.awaitBroker(ctx, wait); err != nil {
+		if err := s.brokers.Await(ctx, wait); err != nil {
 			return err
 		}
 		if err := s.undeploySoftware(ctx, progress); err != nil {

@@ -1,4 +1,4 @@
-package deployment
+package drivers
 
 import (
 	"crypto/ecdsa"
@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/runtime/deployment/brokers"
 	"software.sslmate.com/src/go-pkcs12"
 )
 
@@ -41,11 +42,11 @@ func TestPackedCertificate(t *testing.T) {
 	if err := os.WriteFile(file, packed, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	address := "amqps://h?certfile=" + url.QueryEscape(file)
+	address := brokers.Choice("amqps://h?certfile=" + url.QueryEscape(file))
 	find := func(string) (string, error) { return "hunter2", nil }
 
 	t.Setenv("ROBOCONF_BROKER_KEY_PASSWORD", "${secret:p12}")
-	s, err := resolveBroker(address, find)
+	s, err := All().Resolve(address, find)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -54,7 +55,7 @@ func TestPackedCertificate(t *testing.T) {
 		t.Errorf("it is no pair: %v", err)
 	}
 	t.Setenv("ROBOCONF_BROKER_KEY_PASSWORD", "wrong")
-	if _, err := resolveBroker(address, find); err == nil || !strings.Contains(err.Error(), "ROBOCONF_BROKER_KEY_PASSWORD") {
+	if _, err := All().Resolve(address, find); err == nil || !strings.Contains(err.Error(), "ROBOCONF_BROKER_KEY_PASSWORD") {
 		t.Errorf("with another passphrase: %v", err)
 	}
 }

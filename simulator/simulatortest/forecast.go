@@ -1,4 +1,5 @@
-package deploymenttest
+// Package simulatortest compares the runs of real deployments with simulated ones.
+package simulatortest
 
 import (
 	"fmt"

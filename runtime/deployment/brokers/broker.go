@@ -1,0 +1,155 @@
+package brokers
+
+import (
+	"context"
+	"errors"
+	"net"
+	"net/url"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/bus"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// broker is one broker of a deployment while a manager runs.
+type broker struct {
+	kind     Choice
+	settings bus.Settings // for the manager
+	agents   bus.Settings // for agents; without credentials if each agent has its own
+	accounts bus.Accounts // nil if agents share their credentials
+	dial     DialFunc     // how the manager connects; nil for a connection that faults can affect
+	driver   Driver       // nil for an existing broker
+	spec     Spec
+	unneeded atomic.Bool
+
+	shortRuns int // how many times in a row it ended soon after its start; used by its watcher only
+
+	mu  sync.Mutex
+	run *Process // nil while it does not run, and for an existing broker
+}
+
+// open starts an own broker, or finds an existing one: as the user gave it, otherwise as it is stored.
+func (c Config) open(ctx context.Context, kind Choice, address string) (*broker, error) {
+	s, err := c.readSecrets()
+	if err != nil {
+		return nil, err
+	}
+	if kind.Own() {
+		spec := Spec{c.Deployment, address, c.Network.Here, bus.ManagerAccount(c.Domain), c.Progress, c.Log}
+		spec.Manager.Password = s.Manager
+		return c.start(ctx, kind, spec)
+	}
+	full := s.Brokers[kind]
+	if c.Choice.Redacted() == kind {
+		full = c.Choice
+	}
+	settings, err := c.Drivers.Resolve(full, c.Secret)
+	if err != nil {
+		return nil, err
+	}
+	if u, err := url.Parse(string(full)); err == nil && u.User != nil && s.Brokers[kind] != full {
+		if err := c.changeSecrets(func(s *secrets) { s.Brokers[kind] = full }); err != nil {
+			return nil, err
+		}
+	}
+	return &broker{kind: kind, settings: settings, agents: settings}, nil
+}
+
+func (c Config) start(ctx context.Context, kind Choice, spec Spec) (*broker, error) {
+	driver, err := c.Drivers.driver(kind)
+	if err != nil {
+		return nil, err
+	}
+	first, err := driver.Start(ctx, spec)
+	if err != nil {
+		return nil, err
+	}
+	b := &broker{kind: kind, settings: first.Settings, agents: first.Settings, driver: driver, spec: spec, run: first}
+	b.agents.User, b.agents.Password = "", ""
+	b.accounts, b.spec.Address = b, b.address()
+	if first.Dial != nil {
+		b.dial = b.dialCurrent
+	}
+	return b, nil
+}
+
+func (b *broker) address() string { return b.settings.Addresses[0] }
+
+// current returns the current process; nil if it does not run.
+func (b *broker) current() *Process {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.run
+}
+
+var errStopped = errors.New("the broker does not run at the moment")
+
+func (b *broker) dialCurrent(ctx context.Context, network, address string) (net.Conn, error) {
+	if p := b.current(); p != nil {
+		return p.Dial(ctx, network, address)
+	}
+	return nil, errStopped
+}
+
+// Ensure creates or updates a user.
+func (b *broker) Ensure(ctx context.Context, a bus.Account) error {
+	if p := b.current(); p != nil {
+		return p.Users.Ensure(ctx, a)
+	}
+	return errStopped
+}
+
+// Remove removes a user.
+func (b *broker) Remove(ctx context.Context, name string) error {
+	if p := b.current(); p != nil {
+		return p.Users.Remove(ctx, name)
+	}
+	return errStopped
+}
+
+// close disconnects from the broker for good. It ends too, unless it runs beside the machines.
+func (b *broker) close(ctx context.Context) error {
+	if b == nil {
+		return nil
+	}
+	b.unneeded.Store(true)
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	p := b.run
+	b.run = nil
+	switch {
+	case p == nil:
+		return nil
+	case p.Leave != nil:
+		return p.Leave(ctx)
+	}
+	return p.Stop(ctx)
+}
+
+// stop ends a process if it is the current one.
+func (b *broker) stop(ctx context.Context, p *Process) error {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if p == nil || b.run != p {
+		return nil
+	}
+	b.run = nil
+	return p.Stop(ctx)
+}
+
+// restart starts the broker with its data at the same address. Its port may be in use for a moment, so it retries.
+func (b *broker) restart(ctx context.Context) error {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	const tries = 5
+	for n := 1; b.run == nil; n++ {
+		p, err := b.driver.Start(ctx, b.spec)
+		if err != nil && (n == tries || target.Pause(ctx, time.Second) != nil) {
+			return err
+		}
+		b.run = p
+	}
+	return nil
+}

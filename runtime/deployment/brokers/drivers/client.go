@@ -1,0 +1,80 @@
+package drivers
+
+import (
+	"context"
+	"crypto/x509"
+	"encoding/pem"
+	"fmt"
+	"strings"
+
+	"software.sslmate.com/src/go-pkcs12"
+
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/bus"
+	"github.com/roboconf/workbench/runtime/bus/amqp"
+	"github.com/roboconf/workbench/runtime/deployment/brokers"
+)
+
+// client speaks AMQP.
+type client struct{}
+
+func config(c brokers.Connection) amqp.Config {
+	return amqp.Config{Settings: c.Settings, VerifySender: c.VerifySender, Connect: c.Dial, Log: c.Log}
+}
+
+func (client) Opener(c brokers.Connection) bus.Opener { return amqp.Opener(config(c)) }
+
+func (client) DeadLetters(
+	ctx context.Context, c brokers.Connection, domain string, q api.LetterRequest,
+) (api.Letters, error) {
+	dead, err := amqp.OpenDeadLetters(config(c), domain)
+	if err != nil {
+		return api.Letters{}, err
+	}
+	out := api.Letters{List: []api.Letter{}}
+	switch q.Do {
+	case "list":
+		var list []amqp.Letter
+		list, err = dead.List(ctx, q.Most)
+		for _, one := range list {
+			out.List = append(out.List, api.Letter(one))
+		}
+	case "show":
+		for _, name := range q.Names {
+			var one amqp.Letter
+			if one, err = dead.Show(ctx, name); err != nil {
+				return out, err
+			}
+			out.List = append(out.List, api.Letter(one))
+		}
+	case "replay":
+		out.Count, err = dead.Replay(ctx, q.Names...)
+	case "purge":
+		out.Count, err = dead.Purge(ctx, q.Names...)
+	default:
+		err = fmt.Errorf("do %q with dead letters: there are list, show, replay, purge", q.Do)
+	}
+	return out, err
+}
+
+// ConvertCertificate converts PKCS#12, so that the program of agents needs no reader for it.
+func (client) ConvertCertificate(s *bus.Settings, passphrase string) error {
+	if s.Cert == "" || strings.Contains(s.Cert, "-----BEGIN ") {
+		return nil
+	}
+	key, own, above, err := pkcs12.DecodeChain([]byte(s.Cert), passphrase)
+	if err != nil {
+		return fmt.Errorf("read the certificate of the client, "+
+			"which is neither PEM nor a PKCS#12 file that ROBOCONF_BROKER_KEY_PASSWORD opens: %w", err)
+	}
+	private, err := x509.MarshalPKCS8PrivateKey(key)
+	if err != nil {
+		return fmt.Errorf("read the key of the client: %w", err)
+	}
+	var text strings.Builder
+	for _, c := range append([]*x509.Certificate{own}, above...) {
+		text.Write(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Raw}))
+	}
+	s.Cert, s.Key = text.String(), string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private}))
+	return nil
+}

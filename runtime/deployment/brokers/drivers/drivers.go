@@ -1,0 +1,79 @@
+// Package drivers has the adapters for the real brokers of a deployment.
+package drivers
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"os"
+	"path/filepath"
+
+	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/runtime/broker"
+	"github.com/roboconf/workbench/runtime/bus"
+	"github.com/roboconf/workbench/runtime/deployment/brokers"
+)
+
+// All returns the drivers of all brokers. The arguments are the command of a sidecar, a statically linked program that
+// calls sidecar.Run with the arguments that follow. Without them, a sidecar can only be removed.
+func All(sidecarCommand ...string) brokers.Drivers {
+	return brokers.Drivers{Client: client{}, Own: map[brokers.Choice]brokers.Driver{
+		brokers.Embedded: embedded{}, brokers.Sidecar: sidecarBroker{sidecarCommand},
+		brokers.RabbitMQ: rabbitProcess{}, brokers.Container: rabbitContainer{},
+	}}
+}
+
+// embedded is the embedded broker in this process.
+type embedded struct{}
+
+func (embedded) Start(_ context.Context, s brokers.Spec) (*brokers.Process, error) {
+	users := []broker.User{broker.User(s.Manager)}
+	b, err := broker.Open(broker.Config{Dir: filepath.Join(s.Dir, "broker"), Log: s.Log, Users: users})
+	if err != nil {
+		return nil, fmt.Errorf("start the broker: %w", err)
+	}
+	listener, err := net.Listen("tcp", cmp.Or(s.Address, netip.AddrPortFrom(s.Here, 0).String()))
+	if err != nil {
+		const advice = "machines know this address: end what has it, or roboconf down first"
+		return nil, errors.Join(fmt.Errorf("start the broker: %w; %s", err, advice), b.Close())
+	}
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		if err := b.Serve(listener); err != nil && !errors.Is(err, broker.ErrClosed) {
+			s.Log.Error("the broker ended", "error", err)
+		}
+	}()
+	return &brokers.Process{
+		Settings: settings(listener.Addr().String(), s.Manager), Users: embeddedUsers{b}, Ended: ended,
+		Stop: func(context.Context) error {
+			err := b.Close()
+			<-ended
+			return err
+		},
+	}, nil
+}
+
+func (embedded) Remove(_ context.Context, d brokers.Deployment) error {
+	return os.RemoveAll(filepath.Join(d.Dir, "broker"))
+}
+
+type embeddedUsers struct{ *broker.Broker }
+
+func (u embeddedUsers) Ensure(ctx context.Context, a bus.Account) error {
+	return u.Broker.Ensure(ctx, broker.User(a))
+}
+
+func settings(address string, a bus.Account) bus.Settings {
+	return bus.Settings{Addresses: []string{address}, User: a.Name, Password: a.Password}
+}
+
+// connect connects to the container engine of a deployment.
+func connect(ctx context.Context, d brokers.Deployment) (*docker.Engine, error) {
+	engines := docker.HostDiscovery()
+	engines.Known = d.Engine
+	return docker.Connect(ctx, engines, "")
+}

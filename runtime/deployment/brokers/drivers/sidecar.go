@@ -1,0 +1,75 @@
+package drivers
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/runtime/broker"
+	"github.com/roboconf/workbench/runtime/broker/sidecar"
+	"github.com/roboconf/workbench/runtime/bus"
+	"github.com/roboconf/workbench/runtime/deployment/brokers"
+)
+
+// sidecarTimeout is how long a new sidecar may take to answer.
+const sidecarTimeout = 30 * time.Second
+
+// sidecarBroker is the embedded broker in a container beside the machines. It outlives this process, because machines
+// need it to reach each other.
+type sidecarBroker struct{ command []string }
+
+func (d sidecarBroker) Start(ctx context.Context, s brokers.Spec) (_ *brokers.Process, err error) {
+	defer func() {
+		if err != nil {
+			err = fmt.Errorf("start the broker beside the machines: %w", err)
+		}
+	}()
+	if len(d.command) == 0 {
+		return nil, errors.New("its program is not known")
+	}
+	engine, err := connect(ctx, s.Deployment)
+	if err != nil {
+		return nil, err
+	}
+	program := slices.Concat(d.command, sidecar.ServeArgs(docker.SidecarDir))
+	b, err := engine.RunSidecar(ctx, docker.SidecarOptions{Deployment: s.Domain, Program: program, Progress: s.Progress})
+	if err != nil {
+		return nil, errors.Join(err, engine.Close())
+	}
+	start := func(ctx context.Context, args []string) (net.Conn, error) {
+		return b.Start(ctx, slices.Concat(d.command[1:], args))
+	}
+	users := sidecarUsers{sidecar.Users{Dir: docker.SidecarDir, Start: start}}
+	first, cancel := context.WithTimeout(ctx, sidecarTimeout)
+	defer cancel()
+	if err := users.Ensure(first, s.Manager); err != nil {
+		words := b.Words(context.WithoutCancel(ctx))
+		return nil, errors.Join(fmt.Errorf("%w; its last words: %q", err, words), engine.Close())
+	}
+	return &brokers.Process{
+		Settings: settings(netip.AddrPortFrom(b.Address, sidecar.Port).String(), s.Manager), Users: users,
+		Dial:  func(ctx context.Context, _, _ string) (net.Conn, error) { return start(ctx, sidecar.ClientRelayArgs()) },
+		Stop:  func(ctx context.Context) error { return errors.Join(b.Stop(ctx), engine.Close()) },
+		Leave: func(context.Context) error { return engine.Close() },
+	}, nil
+}
+
+func (sidecarBroker) Remove(ctx context.Context, d brokers.Deployment) error {
+	engine, err := connect(ctx, d)
+	if err != nil {
+		return fmt.Errorf("remove the broker beside the machines: %w", err)
+	}
+	defer engine.Close()
+	return engine.RemoveBeside(ctx, d.Domain)
+}
+
+type sidecarUsers struct{ sidecar.Users }
+
+func (u sidecarUsers) Ensure(ctx context.Context, a bus.Account) error {
+	return u.Users.Ensure(ctx, broker.User(a))
+}

@@ -1,0 +1,77 @@
+package brokers
+
+import (
+	"crypto/rand"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/roboconf/workbench/internal/atomicfile"
+	"github.com/roboconf/workbench/internal/secret"
+	"github.com/roboconf/workbench/runtime/bus"
+)
+
+const secretsFile = "secrets.json"
+
+// secrets are the credentials of a deployment.
+type secrets struct {
+	Manager string            `json:"manager"`           // password of the manager's user on an own broker
+	Brokers map[Choice]Choice `json:"brokers,omitempty"` // addresses with credentials, by their redacted form
+}
+
+// readSecrets returns the credentials of a deployment. The first call creates them.
+func (d Deployment) readSecrets() (secrets, error) {
+	s := secrets{Brokers: map[Choice]Choice{}}
+	text, err := os.ReadFile(filepath.Join(d.Dir, secretsFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		var b [24]byte
+		_, _ = rand.Read(b[:]) // never fails
+		s.Manager = hex.EncodeToString(b[:])
+		return s, d.writeSecrets(s)
+	}
+	if err == nil {
+		err = json.Unmarshal(text, &s)
+	}
+	if err != nil {
+		return s, fmt.Errorf("read the credentials of the deployment: %w; roboconf down removes it", err)
+	}
+	return s, nil
+}
+
+func (d Deployment) writeSecrets(s secrets) error {
+	file := filepath.Join(d.Dir, secretsFile)
+	text, _ := json.Marshal(s) // it has only strings
+	if err := atomicfile.Write(file, text, 0o600); err != nil {
+		return fmt.Errorf("write %s: %w", file, err)
+	}
+	return nil
+}
+
+func (d Deployment) changeSecrets(change func(*secrets)) error {
+	s, err := d.readSecrets()
+	if err != nil {
+		return err
+	}
+	change(&s)
+	return d.writeSecrets(s)
+}
+
+// Resolve returns the settings for an existing broker, with the values of its secrets and a certificate in PEM.
+func (all Drivers) Resolve(address Choice, find func(name string) (string, error)) (bus.Settings, error) {
+	s, err := address.settings()
+	if err != nil {
+		return s, err
+	}
+	if s.Password, _, err = secret.Resolve(s.Password, find); err != nil {
+		return s, err
+	}
+	passphrase, _, err := secret.Resolve(os.Getenv("ROBOCONF_BROKER_KEY_PASSWORD"), find)
+	if err != nil {
+		return s, err
+	}
+	return s, all.ConvertCertificate(&s, passphrase)
+}

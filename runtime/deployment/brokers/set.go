@@ -1,0 +1,250 @@
+package brokers
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"sync"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/bus"
+	"github.com/roboconf/workbench/runtime/managerd"
+)
+
+// Config configures the brokers of a deployment.
+type Config struct {
+	Deployment
+	Drivers  Drivers
+	Network  Network
+	Choice   Choice            // of the user; "" for the stored one
+	Save     func(State) error // stores the state before it is used
+	Secret   func(name string) (string, error)
+	Progress func(string) // receives the progress of a start
+	Announce func(string) // publishes a text as an event of the manager
+	Log      *slog.Logger
+}
+
+// Set is the broker of a running deployment, with a second one during a switch.
+type Set struct {
+	cfg      Config
+	manager  *managerd.Manager
+	dial     DialFunc      // connects the manager through its link for faults
+	gone     chan struct{} // see Gone
+	goneOnce sync.Once
+	quit     chan struct{}  // closed when no broker is needed any more
+	switches sync.WaitGroup // they end with the manager
+	watchers sync.WaitGroup // they end with the brokers
+
+	mu     sync.Mutex
+	state  State
+	broker *broker // in use
+	next   *broker // to which agents switch; nil if they do not
+}
+
+// Open starts the broker of a deployment; both brokers if an earlier process ended during a switch.
+func Open(ctx context.Context, cfg Config, stored State) (*Set, error) {
+	s := &Set{cfg: cfg, state: stored, gone: make(chan struct{}), quit: make(chan struct{})}
+	if err := s.open(ctx); err != nil {
+		return nil, errors.Join(err, s.Close(context.WithoutCancel(ctx)))
+	}
+	return s, nil
+}
+
+func (s *Set) open(ctx context.Context) (err error) {
+	if err := s.place(); err != nil {
+		return err
+	}
+	if s.state.Next != nil && !s.state.Next.Told {
+		if err := s.abandon(ctx); err != nil {
+			return err
+		}
+	}
+	if s.broker, err = s.cfg.open(ctx, s.state.Broker, s.state.Address); err != nil {
+		return err
+	}
+	s.watch(s.broker)
+	if next := s.state.Next; next != nil {
+		if s.next, err = s.cfg.open(ctx, next.Broker, next.Address); err != nil {
+			return fmt.Errorf("go on to the broker %s, to which agents have gone: %w; "+
+				"when that cannot be mended, roboconf down takes everything away", next.Broker, err)
+		}
+		s.watch(s.next)
+	}
+	if s.state.Address == s.broker.address() {
+		return nil
+	}
+	return s.change(func(st *State) { st.Address = s.broker.address() })
+}
+
+// place moves the embedded broker of a new deployment to where its machines reach it.
+func (s *Set) place() error {
+	apart := s.cfg.Network.Apart
+	fit, err := s.state.Broker.For(s.cfg.Network)
+	switch {
+	case err != nil || fit == s.state.Broker:
+		return err
+	case s.state.Address != "" || s.state.Next != nil: // its machines know its address
+		return fmt.Errorf("start the broker %s: the machines that know it do not reach it: %s; "+
+			"use the engine that they were made with, or roboconf down first", s.state.Broker, apart)
+	}
+	s.cfg.Progress("the broker runs in a container beside the machines: " + apart)
+	return s.change(func(st *State) { st.Broker = fit })
+}
+
+// change changes the state, first on disk.
+func (s *Set) change(change func(*State)) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	next := s.state
+	change(&next)
+	if err := s.cfg.Save(next); err != nil {
+		return err
+	}
+	s.state = next
+	return nil
+}
+
+// current returns the state with the broker in use.
+func (s *Set) current() (State, *broker) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.state, s.broker
+}
+
+// OpenManager opens the manager on the broker in use. dial connects it to a broker that it reaches as agents do.
+func (s *Set) OpenManager(ctx context.Context, c managerd.Config, dial DialFunc) (_ *managerd.Manager, err error) {
+	s.dial = dial
+	c.Bus, c.Broker, c.Accounts, c.Switchable = s.opener(s.broker), s.broker.agents, s.broker.accounts, true
+	s.manager, err = managerd.Open(ctx, c)
+	return s.manager, err
+}
+
+func (s *Set) opener(b *broker) bus.Opener {
+	c := Connection{Settings: b.settings, Dial: b.dial, VerifySender: b.accounts != nil, Log: s.cfg.Log}
+	if c.Dial == nil {
+		c.Dial = s.dial
+	}
+	return s.cfg.Drivers.Opener(c)
+}
+
+// Agents returns the settings of agents for the broker in use.
+func (s *Set) Agents() bus.Settings {
+	_, b := s.current()
+	return b.agents
+}
+
+// Linked reports whether the broker at an address is an own one that is reached through links of this process.
+func (s *Set) Linked(address string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	linked := func(b *broker) bool { return b != nil && b.kind.Own() && b.dial == nil && b.address() == address }
+	return linked(s.broker) || linked(s.next)
+}
+
+// Letters acts on the dead letters of the broker in use.
+func (s *Set) Letters(ctx context.Context, q api.LetterRequest) (api.Letters, error) {
+	_, b := s.current()
+	return s.cfg.Drivers.DeadLetters(ctx, Connection{Settings: b.settings, Dial: b.dial}, s.cfg.Domain, q)
+}
+
+// Stop ends the broker as an injected fault. An error says why that is not possible.
+func (s *Set) Stop(ctx context.Context) error {
+	st, b := s.current()
+	if b.driver == nil {
+		return fmt.Errorf("%s is somebody else's broker: it is stopped and started where it runs", st.Broker)
+	}
+	if st.Next != nil {
+		return fmt.Errorf("agents are still going from the broker %s to %s; try again when that is over",
+			st.Broker, st.Next.Broker)
+	}
+	if err := b.stop(ctx, b.current()); err != nil {
+		s.cfg.Log.Warn("stop the broker", "error", err) // it does not run, whatever the reason
+	}
+	return nil
+}
+
+// Start starts a stopped broker again.
+func (s *Set) Start(ctx context.Context) error {
+	_, b := s.current()
+	if err := b.restart(ctx); err != nil {
+		return err
+	}
+	s.watch(b)
+	return nil
+}
+
+// Gone is closed when an own broker ended by itself and cannot be started again.
+func (s *Set) Gone() <-chan struct{} { return s.gone }
+
+// Close ends the brokers, after the end of the manager.
+func (s *Set) Close(ctx context.Context) error {
+	s.switches.Wait()
+	close(s.quit)
+	defer s.watchers.Wait()
+	return errors.Join(s.next.close(ctx), s.broker.close(ctx))
+}
+
+const (
+	// stableAfter is how long a broker must run to count as stable. A stable one is restarted any number of times.
+	stableAfter = time.Minute
+	// maxShortRuns limits the runs in a row that are shorter.
+	maxShortRuns = 3
+	// restartTimeout limits one start.
+	restartTimeout = time.Minute
+)
+
+// watch restarts a broker that ends by itself while it is needed. If that fails, it closes gone.
+func (s *Set) watch(b *broker) {
+	p := b.current()
+	if p == nil || p.Ended == nil {
+		return
+	}
+	begun := time.Now()
+	s.watchers.Go(func() {
+		<-p.Ended
+		if !s.needs(b) || b.current() != p { // its end was requested
+			return
+		}
+		if b.shortRuns++; time.Since(begun) > stableAfter {
+			b.shortRuns = 0
+		}
+		if b.shortRuns < maxShortRuns && s.restart(b, p) == nil {
+			s.watch(b)
+		} else if s.needs(b) {
+			s.goneOnce.Do(func() { close(s.gone) })
+		}
+	})
+}
+
+func (s *Set) needs(b *broker) bool {
+	select {
+	case <-s.quit:
+		return false
+	default:
+		return !b.unneeded.Load()
+	}
+}
+
+// restart restarts a broker that ended by itself.
+func (s *Set) restart(b *broker, ended *Process) error {
+	ctx, cancel := context.WithTimeout(context.Background(), restartTimeout)
+	defer cancel()
+	go func() {
+		select {
+		case <-s.quit:
+			cancel()
+		case <-ctx.Done():
+		}
+	}()
+	s.cfg.Announce("the broker ended by itself; starting it again")
+	if err := b.stop(ctx, ended); err != nil {
+		s.cfg.Log.Warn("clear up after the broker", "error", err)
+	}
+	err := b.restart(ctx)
+	if err != nil {
+		s.cfg.Announce("the broker cannot be started again: " + err.Error())
+	}
+	return err
+}

@@ -1,0 +1,197 @@
+package brokers
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/api/feed"
+	"github.com/roboconf/workbench/runtime/bus"
+	"github.com/roboconf/workbench/runtime/managerd"
+)
+
+// Next is the broker to which the agents of a deployment are switching (MS-90).
+//
+// It is stored before that broker is started. As long as no agent knows it, the next process can remove it. Once Told
+// is set, agents may use it, so each later process runs both brokers until the last agent has switched.
+type Next struct {
+	Broker  Choice `json:"broker"`
+	Address string `json:"address,omitempty"`
+	Told    bool   `json:"told"`
+}
+
+const (
+	// answerTimeout is how long an agent may take to switch before it is told again.
+	answerTimeout = 10 * time.Second
+	// switchTimeout is how long a user waits for agents that do not switch, because they may be away for long.
+	switchTimeout = 30 * time.Second
+)
+
+// Resume completes a switch that an earlier process began, then switches to the broker that the user chose.
+func (s *Set) Resume(ctx context.Context) error {
+	if s.next != nil {
+		if err := s.forward(s.cfg.Progress, func() error { return s.moveAgents(ctx, s.next) }); err != nil {
+			return err
+		}
+	}
+	if s.cfg.Choice == "" {
+		return nil
+	}
+	return s.Switch(ctx, s.cfg.Choice, s.cfg.Progress)
+}
+
+// Switch switches to another broker while machines and recipes keep running (MS-90). The old one ends when the last
+// agent has switched, which may be after the return, or in a later process. After an error, the old one stays in use.
+func (s *Set) Switch(ctx context.Context, choice Choice, progress func(string)) error {
+	if err := choice.Check(); err != nil {
+		return err
+	}
+	name, err := choice.Redacted().For(s.cfg.Network)
+	if err != nil {
+		return err
+	}
+	now, _ := s.current()
+	if now.Next != nil && now.Next.Broker != name {
+		return fmt.Errorf("use the broker %s: agents are still going from %s to %s; try again when that is over",
+			name, now.Broker, now.Next.Broker)
+	}
+	if now.Next != nil || now.Broker == name {
+		return nil
+	}
+	if err := s.forward(progress, func() error { return s.switchTo(ctx, name, choice) }); err != nil {
+		return fmt.Errorf("use the broker %s: %w; the deployment stays with %s", name, err, now.Broker)
+	}
+	return nil
+}
+
+// switchTo starts another broker, then moves the agents to it.
+func (s *Set) switchTo(ctx context.Context, name, choice Choice) error {
+	if err := s.Await(ctx, answerTimeout); err != nil {
+		return err
+	}
+	busy := false
+	err := s.change(func(st *State) {
+		if busy = st.Next != nil; !busy {
+			st.Next = &Next{Broker: name}
+		}
+	})
+	if err != nil {
+		return err
+	}
+	if busy {
+		return bus.ErrBusy
+	}
+	cfg := s.cfg
+	cfg.Choice, cfg.Progress = choice, cfg.Announce
+	next, err := cfg.open(ctx, name, "")
+	if err != nil {
+		return errors.Join(err, s.abandon(ctx))
+	}
+	s.mu.Lock()
+	s.next = next
+	s.mu.Unlock()
+	return s.moveAgents(ctx, next)
+}
+
+// Await waits until the manager is connected to the broker.
+func (s *Set) Await(ctx context.Context, timeout time.Duration) error {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	tick := time.NewTicker(20 * time.Millisecond)
+	defer tick.Stop()
+	for {
+		st := s.manager.Bus().State()
+		if st.Status == bus.Ready {
+			return nil
+		}
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			reason := cmp.Or(st.Reason, st.Status.String())
+			return fmt.Errorf("the broker cannot be used, so nobody can ask the agents (%s)", reason)
+		}
+	}
+}
+
+// moveAgents moves the manager and all agents to the next broker. It returns early if the rest may take long.
+func (s *Set) moveAgents(ctx context.Context, next *broker) error {
+	done := make(chan error, 1)
+	s.switches.Go(func() { done <- s.moveAll(ctx, next) })
+	select {
+	case err := <-done:
+		return err
+	case <-time.After(switchTimeout):
+		return nil
+	case <-ctx.Done(): // the switch continues without the caller
+		return ctx.Err()
+	}
+}
+
+func (s *Set) moveAll(ctx context.Context, next *broker) error {
+	now, _ := s.current()
+	told := now.Next.Told
+	_, err := s.manager.Switch(ctx, managerd.Other{
+		Bus: s.opener(next), Broker: next.agents, Accounts: next.accounts, Within: answerTimeout, Patient: true,
+		Proved: func() error {
+			if told {
+				return nil
+			}
+			err := s.change(func(st *State) { st.Next = &Next{next.kind, next.address(), true} })
+			if told = err == nil; told {
+				s.watch(next)
+			}
+			return err
+		},
+	})
+	switch {
+	case err != nil && told: // the next process continues
+		return err
+	case err != nil:
+		return errors.Join(err, s.abandon(ctx))
+	}
+	return s.finish(context.WithoutCancel(ctx), next)
+}
+
+// finish removes the old broker with its data. After a crash here, the next process finds both brokers and repeats it.
+func (s *Set) finish(ctx context.Context, next *broker) error {
+	s.mu.Lock()
+	old := s.broker
+	s.broker, s.next = next, nil
+	s.mu.Unlock()
+	if err := errors.Join(old.close(ctx), s.cfg.Drivers.remove(ctx, s.cfg.Deployment, old.kind)); err != nil {
+		s.cfg.Log.Warn("end the old broker", "error", err)
+	}
+	s.cfg.Announce(fmt.Sprintf("all agents use the broker %s; %s is not needed any more", next.kind, old.kind))
+	return s.change(func(st *State) { *st = State{Broker: next.kind, Address: next.address()} })
+}
+
+// abandon removes the next broker, which no agent knows.
+func (s *Set) abandon(ctx context.Context) error {
+	ctx = context.WithoutCancel(ctx)
+	s.mu.Lock()
+	next, kind := s.next, s.state.Next.Broker
+	s.next = nil
+	s.mu.Unlock()
+	return errors.Join(next.close(ctx), s.cfg.Drivers.remove(ctx, s.cfg.Deployment, kind),
+		s.change(func(st *State) { st.Next = nil }))
+}
+
+// forward passes the announced texts to progress while do runs.
+func (s *Set) forward(progress func(string), do func() error) error {
+	sub := s.manager.Feed().Subscribe(0, 0)
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		for e := range sub.Events {
+			if e.What == feed.Said && e.Path == "" && e.Machine == "" {
+				progress(e.Text)
+			}
+		}
+	}()
+	err := do()
+	sub.Close()
+	<-done
+	return err
+}
