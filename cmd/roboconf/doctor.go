@@ -48,7 +48,7 @@ func doctorCommand(s streams) *cobra.Command {
 				}
 				_, needs = o.reach(cmd.Context(), true)
 			} else {
-				needs = health(cmd.Context(), localHost(s.out))
+				needs = health(cmd.Context(), localHost(s.out, agentWord))
 			}
 			if err := cmd.Context().Err(); err != nil {
 				return err

@@ -10,13 +10,13 @@ import (
 	"github.com/roboconf/workbench/docker"
 )
 
-// wheel is an engine of a test.
-type wheel struct{}
+// fakeEngine is an engine of a test.
+type fakeEngine struct{}
 
-func (wheel) Host() string                              { return "unix:///test.sock" }
-func (wheel) Version() string                           { return "1.41" }
-func (wheel) Has(context.Context, string) (bool, error) { return true, nil }
-func (wheel) Close() error                              { return nil }
+func (fakeEngine) Host() string                              { return "unix:///test.sock" }
+func (fakeEngine) Version() string                           { return "1.41" }
+func (fakeEngine) Has(context.Context, string) (bool, error) { return true, nil }
+func (fakeEngine) Close() error                              { return nil }
 
 // goodHost has everything.
 func goodHost(t *testing.T) host {
@@ -31,7 +31,7 @@ func goodHost(t *testing.T) host {
 			return map[string]string{"TERM": "xterm", "LANG": "fr_FR.UTF-8", "XDG_STATE_HOME": state}[name]
 		},
 		self:   func() (string, error) { return program, nil },
-		engine: func(context.Context) (engine, error) { return wheel{}, nil },
+		engine: func(context.Context) (engine, error) { return fakeEngine{}, nil },
 		free:   func(string) (uint64, bool) { return 20 << 30, true },
 		size:   func() (int, int, bool) { return 80, 24, true },
 	}

@@ -39,6 +39,7 @@ func (o simOptions) findFlapping(ctx context.Context, s streams, app *model.Appl
 	return errProblems
 }
 
+// flappingText describes the result of a search in the application of dir.
 func flappingText(r flapping.Report, dir string) string {
 	var b strings.Builder
 	if r.Found == nil {
@@ -95,6 +96,7 @@ type (
 	}
 )
 
+// flappingView returns the JSON form of a report.
 func flappingView(r flapping.Report) flappingJSON {
 	out := flappingJSON{Simulations: r.Runs, Never: append([]string{}, r.Never...), Failed: append([]string{}, r.Failed...)}
 	if c := r.Found; c != nil {

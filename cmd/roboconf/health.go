@@ -28,6 +28,8 @@ type host struct {
 	engine func(context.Context) (engine, error) // connects to one
 	free   func(dir string) (bytes uint64, known bool)
 	size   func() (w, h int, terminal bool)
+
+	agentArg string
 }
 
 // engine is the part of a container engine that health uses.
@@ -39,9 +41,10 @@ type engine interface {
 }
 
 // localHost returns the host of this program. out is checked for a terminal.
-func localHost(out any) host {
+// agentArg starts this program as an agent.
+func localHost(out any, agentArg string) host {
 	return host{
-		env: os.Getenv, self: os.Executable, free: free,
+		env: os.Getenv, self: os.Executable, free: free, agentArg: agentArg,
 		engine: func(ctx context.Context) (engine, error) { return docker.Connect(ctx, docker.HostDiscovery(), "") },
 		size: func() (int, int, bool) {
 			f, ok := out.(*os.File)
@@ -173,7 +176,7 @@ func (h host) agent(ctx context.Context) api.Requirement {
 	self, err := h.self()
 	var said []byte
 	if err == nil {
-		said, err = exec.CommandContext(ctx, self, agentWord, "--version").Output()
+		said, err = exec.CommandContext(ctx, self, h.agentArg, "--version").Output()
 	}
 	if err != nil {
 		n.Problem, n.Fix = "this program cannot start itself: "+err.Error(), "install roboconf in a folder where programs can be executed"

@@ -116,6 +116,7 @@ type (
 	}
 )
 
+// view returns the resolved model of an application.
 func view(app *model.Application) modelView {
 	v := modelView{Components: map[string]componentView{}, Facets: []string{}, Instances: map[string]instanceView{}}
 	for _, c := range app.Graph.Components() {

@@ -49,16 +49,16 @@ func addLanguage(cmd *cobra.Command, to *languageFlag) {
 	completeWords(cmd, "lang", "en\tEnglish", "fr\tfrançais")
 }
 
-// refusal is an error of the checker.
+// refusal is the severe finding that prevents a new application.
 type refusal struct{ diag.Problem }
 
-// Error returns the message in English; see translate for other languages.
+// Error returns the message in English.
 func (r refusal) Error() string { return r.Message(diag.English) }
 
-// translate returns an error of the checker in the language of the user.
-func translate(s streams, err error) error {
+// translate returns an error of creating dir in the language of the user, if it is a finding.
+func translate(s streams, dir string, err error) error {
 	if r := (refusal{}); errors.As(err, &r) {
-		return errors.New(r.Message(language(s)))
+		return fmt.Errorf("create %s: %s", dir, r.Message(language(s)))
 	}
 	return err
 }

@@ -58,8 +58,8 @@ func newCommand(s streams) *cobra.Command {
 }
 
 func (o newOptions) run(s streams, dir string) error {
-	if err := newApplication(s, dir, o.from); err != nil {
-		return err
+	if err := newApplication(dir, o.from); err != nil {
+		return translate(s, dir, err)
 	}
 	s.say("created %s; open it with: roboconf %s", dir, shellword.File(dir))
 	return nil
@@ -69,20 +69,20 @@ func (o newOptions) run(s streams, dir string) error {
 const firstSample = "hello"
 
 // newApplication creates a copy of a sample that is named after its folder.
-func newApplication(s streams, dir, from string) error {
+func newApplication(dir, from string) error {
 	sample, err := samples.Find(from)
 	if err != nil {
 		return err
 	}
 	if err := createFrom(dir, sample, filepath.Base(dir)); err != nil {
-		return fmt.Errorf("create %s: %w", dir, translate(s, err))
+		return fmt.Errorf("create %s: %w", dir, err)
 	}
 	return nil
 }
 
 // newWithParents is newApplication for the workbench, which has no other way to create the folders above it. After an
 // error, those that it created are removed.
-func newWithParents(s streams, dir string) (err error) {
+func newWithParents(dir string) (err error) {
 	missing := missingParents(dir)
 	defer func() {
 		for _, parent := range missing {
@@ -92,9 +92,9 @@ func newWithParents(s streams, dir string) (err error) {
 		}
 	}()
 	if err := os.MkdirAll(filepath.Dir(dir), 0o777); err != nil {
-		return fmt.Errorf("create %s: %w", dir, cause(err))
+		return fmt.Errorf("create %s: %w", dir, errors.Unwrap(err))
 	}
-	return newApplication(s, dir, firstSample)
+	return newApplication(dir, firstSample)
 }
 
 // missingParents returns the folders above a path that do not exist, the deepest first.
@@ -125,7 +125,8 @@ func claim(dir, sample, name string) error {
 	}
 	id := cmp.Or(strings.Trim(notInID.ReplaceAllString(strings.ToLower(name), "-"), "-"), "application")
 	id = model.TargetID(id) // it leaves room for "-docker"
-	names := strings.NewReplacer("id = "+sample+"-", "id = "+id+"-", "for the "+sample+" sample", "for "+name, "# "+sample+"\n", "# "+name+"\n")
+	names := strings.NewReplacer("id = "+sample+"-", "id = "+id+"-", "for the "+sample+" sample", "for "+name,
+		"# "+sample+"\n", "# "+name+"\n")
 	for _, file := range append(files, filepath.Join(dir, "README.md")) {
 		text, err := os.ReadFile(file)
 		if errors.Is(err, fs.ErrNotExist) {
@@ -151,7 +152,7 @@ func create(dir, name string, fill func(dir string) error) error {
 	}
 	tmp, err := os.MkdirTemp(filepath.Dir(filepath.Clean(dir)), ".roboconf-new-*")
 	if err != nil {
-		return cause(err)
+		return errors.Unwrap(err)
 	}
 	defer os.RemoveAll(tmp) // after the move there is nothing to remove
 	if err := makeFolders(tmp); err != nil {

@@ -17,8 +17,8 @@ func (o newOptions) fromCompose(ctx context.Context, s streams, dir string) erro
 	if err != nil {
 		return err
 	}
-	if err := create(dir, app.Name, func(tmp string) error { return writeAll(tmp, app) }); err != nil {
-		return fmt.Errorf("create %s: %w", dir, translate(s, err))
+	if err := createConverted(dir, app); err != nil {
+		return translate(s, dir, err)
 	}
 	counts := tellNotes(s, app.Notes)
 	s.say("created %s: %d kept, %d changed, %d to write, %d left out (details in %s); open it with: roboconf %s", dir,
@@ -69,6 +69,14 @@ func tellNotes(s streams, notes []compose.Note) (counts map[compose.Fate]int) {
 		s.say("%-9s %s: %s", n.Fate, where, n.Text)
 	}
 	return counts
+}
+
+// createConverted creates an application that was converted from Compose files.
+func createConverted(dir string, app *compose.Application) error {
+	if err := create(dir, app.Name, func(tmp string) error { return writeAll(tmp, app) }); err != nil {
+		return fmt.Errorf("create %s: %w", dir, err)
+	}
+	return nil
 }
 
 func writeAll(dir string, app *compose.Application) error {

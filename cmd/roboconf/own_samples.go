@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -19,7 +20,7 @@ func ownSample(s samples.Sample, env func(string) string) (string, error) {
 		return dir, nil
 	}
 	if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
-		return "", fmt.Errorf("open the sample %s: create %s: %w", s.Name, filepath.Dir(dir), cause(err))
+		return "", fmt.Errorf("open the sample %s: create %s: %w", s.Name, filepath.Dir(dir), errors.Unwrap(err))
 	}
 	if err := createFrom(dir, s, ""); err != nil {
 		return "", fmt.Errorf("open the sample %s: create %s: %w", s.Name, dir, err)

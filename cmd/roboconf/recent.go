@@ -23,7 +23,8 @@ func (p userConfig) recentFile() string { return filepath.Join(filepath.Dir(p.se
 func (p userConfig) recentFolders() []string {
 	data, _ := os.ReadFile(p.recentFile()) // without the file, the list is empty
 	return slices.DeleteFunc(strings.Split(string(data), "\n"), func(dir string) bool {
-		return !filepath.IsAbs(dir) || isFolder(dir) != nil
+		info, err := os.Stat(dir)
+		return !filepath.IsAbs(dir) || err != nil || !info.IsDir()
 	})
 }
 
@@ -43,8 +44,8 @@ func (p userConfig) remember(dir string) error {
 }
 
 // recent returns the applications that are deployed from this host, then the others that were opened lately.
-func (p userConfig) recent(ctx context.Context) (list []tui.Recent) {
-	if p.sessions == "" {
+func recent(ctx context.Context, p userConfig, root string) (list []tui.Recent) {
+	if root == "" {
 		return nil
 	}
 	entry := func(dir string) *tui.Recent {
@@ -54,7 +55,7 @@ func (p userConfig) recent(ctx context.Context) (list []tui.Recent) {
 		}
 		return &list[at]
 	}
-	deployments, _ := hostAt(p.sites).List() // roboconf status reports the damaged ones
+	deployments, _ := hostAt(root).List() // roboconf status reports the damaged ones
 	for _, f := range deployments {
 		if isFolder(f.Source) != nil {
 			continue

@@ -6,15 +6,17 @@ import (
 	"reflect"
 	"testing"
 
+	"github.com/roboconf/workbench/internal/clitest"
 	"github.com/roboconf/workbench/tui"
 )
 
 // Deployed applications come first, then the latest opened ones. Folders that are gone and tours are not listed.
 func TestRecentApplications(t *testing.T) {
 	home := t.TempDir()
-	p := newUserConfig(func(name string) string { return map[string]string{"HOME": home}[name] })
+	root := filepath.Join(home, "state", "sites")
+	p := newUserConfig(func(name string) string { return map[string]string{"HOME": home}[name] }, root)
 	dir := func(name string) string { return filepath.Join(home, name) }
-	for _, name := range []string{"a", "deployed", "b", "gone", tourPrefix + "1/lamp", "a"} {
+	for _, name := range []string{"a", "deployed", "b", "gone", "roboconf-tour-1/lamp", "a"} {
 		if err := os.MkdirAll(dir(name), 0o700); err != nil {
 			t.Fatal(err)
 		}
@@ -24,20 +26,17 @@ func TestRecentApplications(t *testing.T) {
 	}
 	record := `{"format": 2, "name": "Shop", "source": "` + dir("deployed") + `",
 		"domain": "shop", "environment": "staging"}`
-	file := filepath.Join(p.sites, "shop", "site.json")
-	for _, err := range []error{os.Remove(dir("gone")), replace(file, []byte(record))} {
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-	if got := p.recent(t.Context()); len(got) != 3 || got[2].Dir != dir("deployed") || got[2].Unknown != nil {
-		t.Errorf("while nothing is deployed: %+v", got)
-	}
-	if err := replace(filepath.Join(filepath.Dir(file), "manager", "state.db"), []byte("damaged")); err != nil {
+	file := filepath.Join(root, "shop", "site.json")
+	if err := os.Remove(dir("gone")); err != nil {
 		t.Fatal(err)
 	}
+	clitest.Write(t, file, record)
+	if got := recent(t.Context(), p, root); len(got) != 3 || got[2].Dir != dir("deployed") || got[2].Unknown != nil {
+		t.Errorf("while nothing is deployed: %+v", got)
+	}
+	clitest.Write(t, filepath.Join(filepath.Dir(file), "manager", "state.db"), "damaged")
 	want := []tui.Recent{{Dir: dir("deployed"), Unknown: []string{"staging"}}, {Dir: dir("a")}, {Dir: dir("b")}}
-	if got := p.recent(t.Context()); !reflect.DeepEqual(got, want) {
+	if got := recent(t.Context(), p, root); !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 }

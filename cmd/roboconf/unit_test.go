@@ -97,7 +97,7 @@ func TestRelativeFoldersAreIgnored(t *testing.T) {
 	if err := errors.Join(noData, noState, noSecrets); err != nil {
 		t.Fatal(err)
 	}
-	for _, path := range []string{data, state, secrets.Dir, secrets.Key, newUserConfig(env).file} {
+	for _, path := range []string{data, state, secrets.Dir, secrets.Key, newUserConfig(env, state).read().File} {
 		if !strings.HasPrefix(path, home) {
 			t.Errorf("%q is not below the home folder", path)
 		}

@@ -17,7 +17,6 @@ import (
 	"github.com/roboconf/workbench/editor/watch"
 	"github.com/roboconf/workbench/internal/atomicfile"
 	"github.com/roboconf/workbench/model/textfile"
-	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/tui"
 	"github.com/roboconf/workbench/tui/settings"
 )
@@ -26,15 +25,15 @@ import (
 type userConfig struct {
 	file     string // settings file; "" if there is no folder for it
 	sessions string // a folder
-	sites    string // the folder of the deployments
 	mu       *sync.Mutex
 }
 
-// newUserConfig returns the paths: $XDG_CONFIG_HOME/roboconf/settings, and the sessions next to the deployments.
-func newUserConfig(env func(string) string) userConfig {
+// newUserConfig returns the paths: $XDG_CONFIG_HOME/roboconf/settings, and the sessions next to the folder root of the
+// deployments. With an empty root, no session is stored.
+func newUserConfig(env func(string) string, root string) userConfig {
 	p := userConfig{mu: &sync.Mutex{}}
-	if root, err := deployment.Root(env); err == nil {
-		p.sessions, p.sites = filepath.Join(filepath.Dir(root), "desks"), root
+	if root != "" {
+		p.sessions = filepath.Join(filepath.Dir(root), "desks")
 	}
 	config := env("XDG_CONFIG_HOME")
 	if home := env("HOME"); !filepath.IsAbs(config) && filepath.IsAbs(home) {
@@ -138,14 +137,16 @@ func (p userConfig) autosave() *autosave.Store {
 	return autosave.Open(filepath.Join(filepath.Dir(p.sessions), "unsaved"), time.Now)
 }
 
+// loadSession returns how a project was left; nil if that is unknown.
 func (p userConfig) loadSession(dir string) []byte {
 	data, _ := os.ReadFile(p.sessionFile(dir)) // without a session, the project opens with the defaults
 	return data
 }
 
-func (p userConfig) saveSession(dir string, desk []byte) error {
+// saveSession stores how a project is left.
+func (p userConfig) saveSession(dir string, session []byte) error {
 	if p.sessions == "" {
 		return nil
 	}
-	return replace(p.sessionFile(dir), desk)
+	return replace(p.sessionFile(dir), session)
 }

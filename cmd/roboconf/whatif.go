@@ -42,8 +42,8 @@ func whatIfCommand(s streams) *cobra.Command {
 				return fmt.Errorf("name a change, such as stop /back/mysql; usage: roboconf %s", cmd.Use)
 			}
 			change, err := scenario.Parse("", strings.Join(args[1:], " "))
-			if wrong := (*scenario.Error)(nil); errors.As(err, &wrong) {
-				return fmt.Errorf("%s: %s", strings.Join(args[1:], " "), wrong.Message)
+			if invalid, ok := errors.AsType[*scenario.Error](err); ok {
+				return fmt.Errorf("%s: %s", strings.Join(args[1:], " "), invalid.Message)
 			}
 			outcome, started, err := try(cmd.Context(), s, args[0], seed, change)
 			if err != nil {
@@ -167,6 +167,7 @@ type (
 	}
 )
 
+// outcomeView returns the JSON form of an outcome.
 func outcomeView(o whatif.Outcome) outcomeJSON {
 	v := outcomeJSON{Refused: o.Refused, Started: o.Started, Of: o.Of, Lasts: virtual(o.Lasts), Effects: []effectJSON{}}
 	for _, e := range o.Effects {
@@ -178,6 +179,7 @@ func outcomeView(o whatif.Outcome) outcomeJSON {
 // virtual formats a duration of virtual time.
 func virtual(d time.Duration) string { return strings.TrimSpace(trace.Seconds(d)) }
 
+// writeOutcome prints an outcome. started is the number of started instances before the change.
 func writeOutcome(w io.Writer, o whatif.Outcome, started int) error {
 	var b strings.Builder
 	switch {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/samples"
 	"github.com/roboconf/workbench/tui"
 	"github.com/roboconf/workbench/tui/cell"
@@ -44,15 +45,18 @@ func openWorkbench(ctx context.Context, s streams, args []string, traced, domain
 
 // show opens the terminal, or the plain mode with --plain or a dumb terminal.
 func show(ctx context.Context, s streams, cfg tui.Config, domain string, plain bool) error {
-	own, open := newUserConfig(os.Getenv), &labs{domain: domain}
+	root, _ := deployment.Root(os.Getenv) // without one, no session is kept
+	own, open := newUserConfig(os.Getenv, root), &labs{domain: domain}
 	cfg.Samples, cfg.Version, cfg.Language = offered(), version, language(s)
 	cfg.Seed, cfg.Getenv, cfg.Now = 1, os.Getenv, time.Now
 	cfg.Copy, cfg.ReadLimits = clip, readLimits
-	cfg.Create, cfg.Remember = func(dir string) error { return newWithParents(s, dir) }, own.remember
-	cfg.Recent = func() []tui.Recent { return own.recent(ctx) }
+	cfg.Create = func(dir string) error { return translate(s, dir, newWithParents(dir)) }
+	cfg.Remember = own.remember
+	cfg.Recent = func() []tui.Recent { return recent(ctx, own, root) }
 	cfg.PrepareLab, cfg.Environment, cfg.Deployments = open.prepare, open.environment, open.deployments
-	cfg.Labs, cfg.Preflight, cfg.Browse, cfg.Settings, cfg.SavePreference = open.offer(), preflight, browse, own.read(), own.keep
-	cfg.Health = func(ctx context.Context) []api.Requirement { return health(ctx, localHost(s.out)) }
+	cfg.Labs, cfg.Preflight, cfg.Browse = open.offer(), preflight, browse
+	cfg.Settings, cfg.SavePreference = own.read(), own.keep
+	cfg.Health = func(ctx context.Context) []api.Requirement { return health(ctx, localHost(s.out, agentWord)) }
 	cfg.LoadSession, cfg.SaveSession, cfg.Autosave = own.loadSession, own.saveSession, own.autosave()
 	terminal := isTerminal(s.in) && isTerminal(s.out)
 	if plain || terminal && os.Getenv("TERM") == "dumb" {
