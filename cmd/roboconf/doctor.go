@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/roboconf/workbench/internal/doctor"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/api"
@@ -48,7 +49,7 @@ func doctorCommand(s streams) *cobra.Command {
 				}
 				_, needs = o.reach(cmd.Context(), true)
 			} else {
-				needs = health(cmd.Context(), localHost(s.out, agentWord))
+				needs = doctor.Check(cmd.Context(), doctor.Local(s.out, agentWord))
 			}
 			if err := cmd.Context().Err(); err != nil {
 				return err

@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"strings"
 
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/shellword"
@@ -22,9 +21,9 @@ func (o simOptions) findFlapping(ctx context.Context, s streams, app *model.Appl
 		return err
 	}
 	if o.format == "json" {
-		err = writeJSON(s.out, flappingView(report), "")
+		err = writeJSON(s.out, flapping.JSON(report), "")
 	} else {
-		_, err = fmt.Fprint(s.out, flappingText(report, dir))
+		_, err = fmt.Fprint(s.out, flapping.Text(report, dir))
 	}
 	if err != nil || report.Found == nil {
 		return err
@@ -37,76 +36,4 @@ func (o simOptions) findFlapping(ctx context.Context, s streams, app *model.Appl
 			shellword.File(o.save), shellword.File(dir))
 	}
 	return errProblems
-}
-
-// flappingText describes the result of a search in the application of dir.
-func flappingText(r flapping.Report, dir string) string {
-	var b strings.Builder
-	if r.Found == nil {
-		fmt.Fprintf(&b, "In %d simulations, the rules of %s always came to rest.\n", r.Runs, dir)
-	} else {
-		b.WriteString(flappingHead(r.Found))
-		for _, step := range r.Found.Steps {
-			fmt.Fprintf(&b, "  %s\n", step)
-		}
-		for i, m := range r.Found.Remedies {
-			fmt.Fprintf(&b, "%s ends it: %s in %s\n", map[bool]string{true: "This", false: "This also"}[i == 0], m.Text, m.File)
-		}
-		if len(r.Found.Remedies) == 0 {
-			b.WriteString("No other sleep period or threshold ends it.\n")
-		}
-	}
-	for _, name := range r.Never {
-		fmt.Fprintf(&b, "The rule %s never ran.\n", name)
-	}
-	for _, reason := range r.Failed {
-		fmt.Fprintf(&b, "A command failed: %s\n", reason)
-	}
-	return b.String()
-}
-
-func flappingHead(c *flapping.Case) string {
-	rules := strings.Join(c.Rules, " and ")
-	if c.Restarted > 0 {
-		return fmt.Sprintf("The repairs of %s never end: in an hour, instances are started %d times, although nothing changes after\n", rules, c.Restarted)
-	}
-	return fmt.Sprintf("%s undo each other's work: in an hour, %d instances are added and %d removed, although nothing changes after\n",
-		rules, c.Added, c.Removed)
-}
-
-// The result of the search as JSON.
-type (
-	flappingJSON struct {
-		Simulations int       `json:"simulations"`
-		Found       *flapJSON `json:"found,omitempty"`
-		Never       []string  `json:"never"`
-		Failed      []string  `json:"failed"`
-	}
-	flapJSON struct {
-		Rules     []string     `json:"rules"`
-		Steps     []string     `json:"steps"`
-		Added     int          `json:"addedPerHour"`
-		Removed   int          `json:"removedPerHour"`
-		Restarted int          `json:"restartedPerHour,omitempty"`
-		Remedies  []remedyJSON `json:"remedies"`
-	}
-	remedyJSON struct {
-		File string `json:"file"`
-		Text string `json:"text"`
-	}
-)
-
-// flappingView returns the JSON form of a report.
-func flappingView(r flapping.Report) flappingJSON {
-	out := flappingJSON{Simulations: r.Runs, Never: append([]string{}, r.Never...), Failed: append([]string{}, r.Failed...)}
-	if c := r.Found; c != nil {
-		out.Found = &flapJSON{Rules: c.Rules, Added: c.Added, Removed: c.Removed, Restarted: c.Restarted, Remedies: []remedyJSON{}}
-		for _, step := range c.Steps {
-			out.Found.Steps = append(out.Found.Steps, step.String())
-		}
-		for _, m := range c.Remedies {
-			out.Found.Remedies = append(out.Found.Remedies, remedyJSON(m))
-		}
-	}
-	return out
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/checker/report"
+	"github.com/roboconf/workbench/internal/resolved"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/diag"
@@ -47,7 +48,7 @@ func (o inspectOptions) run(ctx context.Context, s streams, dir string) error {
 	if err != nil {
 		return err
 	}
-	switch v := view(app); o.format {
+	switch v := resolved.Of(app); o.format {
 	case "json":
 		return writeJSON(s.out, v, "  ")
 	case "text":
@@ -91,82 +92,8 @@ func understood(s streams, dir string, files fs.FS) (*model.Application, error) 
 	return result.App, nil
 }
 
-// The resolved model as JSON.
-type (
-	modelView struct {
-		Components map[string]componentView `json:"components"`
-		Facets     []string                 `json:"facets"`
-		Instances  map[string]instanceView  `json:"instances"`
-	}
-	componentView struct {
-		Installer string             `json:"installer"`
-		Exports   map[string]*string `json:"exports"` // null: no value
-		Imports   []importView       `json:"imports"`
-		Children  []string           `json:"children"`
-		Facets    []string           `json:"facets"`
-	}
-	importView struct {
-		Name     string `json:"name"`
-		Optional bool   `json:"optional"`
-		External bool   `json:"external"`
-	}
-	instanceView struct {
-		Component string             `json:"component"`
-		Exports   map[string]*string `json:"exports"`
-	}
-)
-
-// view returns the resolved model of an application.
-func view(app *model.Application) modelView {
-	v := modelView{Components: map[string]componentView{}, Facets: []string{}, Instances: map[string]instanceView{}}
-	for _, c := range app.Graph.Components() {
-		v.Components[c.Name] = viewComponent(app.Graph, app.Graph.Component(c.Name))
-	}
-	for _, f := range app.Graph.Facets() {
-		v.Facets = append(v.Facets, f.Name)
-	}
-	slices.Sort(v.Facets)
-	v.Facets = slices.Compact(v.Facets)
-	for path, i := range model.Walk(app.Instances) {
-		v.Instances[path] = instanceView{i.Component, values(model.EffectiveExports(app.Graph, path, i, ""))}
-	}
-	return v
-}
-
-func viewComponent(g *model.Graph, c *model.Component) componentView {
-	v := componentView{
-		Installer: g.Installer(c),
-		Exports:   values(g.Exports(c)),
-		Imports:   []importView{},
-		Children:  []string{},
-		Facets:    []string{},
-	}
-	for _, i := range g.Imports(c) {
-		v.Imports = append(v.Imports, importView{i.Full(), i.Optional, i.External})
-	}
-	slices.SortStableFunc(v.Imports, func(a, b importView) int { return cmp.Compare(a.Name, b.Name) })
-	for _, child := range g.Children(c) {
-		v.Children = append(v.Children, child.Name)
-	}
-	for _, f := range g.FacetsOf(c) {
-		v.Facets = append(v.Facets, f.Name)
-	}
-	return v
-}
-
-func values(vars []model.Variable) map[string]*string {
-	out := make(map[string]*string, len(vars))
-	for _, v := range vars {
-		out[v.Name] = nil
-		if v.Value.Set {
-			out[v.Name] = &v.Value.Text
-		}
-	}
-	return out
-}
-
 // writeModel prints the model as text.
-func (s styles) writeModel(w io.Writer, v modelView) error {
+func (s styles) writeModel(w io.Writer, v resolved.Model) error {
 	var b strings.Builder
 	for _, name := range sortedKeys(v.Components) {
 		c := v.Components[name]
@@ -192,7 +119,7 @@ func list(title string, items []string) []string {
 	return []string{fmt.Sprintf("%-9s %s", title, strings.Join(items, ", "))}
 }
 
-func importLines(imports []importView) []string {
+func importLines(imports []resolved.Import) []string {
 	var lines []string
 	for _, i := range imports {
 		line := i.Name

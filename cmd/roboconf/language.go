@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/roboconf/workbench/internal/scaffold"
 	"github.com/roboconf/workbench/model/diag"
 )
 
@@ -49,15 +50,9 @@ func addLanguage(cmd *cobra.Command, to *languageFlag) {
 	completeWords(cmd, "lang", "en\tEnglish", "fr\tfrançais")
 }
 
-// refusal is the severe finding that prevents a new application.
-type refusal struct{ diag.Problem }
-
-// Error returns the message in English.
-func (r refusal) Error() string { return r.Message(diag.English) }
-
 // translate returns an error of creating dir in the language of the user, if it is a finding.
 func translate(s streams, dir string, err error) error {
-	if r := (refusal{}); errors.As(err, &r) {
+	if r := (scaffold.InvalidError{}); errors.As(err, &r) {
 		return fmt.Errorf("create %s: %s", dir, r.Message(language(s)))
 	}
 	return err

@@ -13,6 +13,7 @@ import (
 
 	"github.com/roboconf/workbench/course"
 	"github.com/roboconf/workbench/tui"
+	"github.com/roboconf/workbench/tui/userconfig"
 )
 
 func learnCommand(s streams) *cobra.Command {
@@ -64,7 +65,7 @@ func withSavedWork(c *course.Course) *tui.Course {
 
 // deskOf returns the folder where the user's work on a course is saved.
 func deskOf(c *course.Course) (course.Desk, error) {
-	home, err := dataHome(os.Getenv)
+	home, err := userconfig.DataHome(os.Getenv)
 	if err != nil {
 		return course.Desk{}, err
 	}

@@ -1,22 +1,10 @@
 package main
 
 import (
-	"cmp"
-	"errors"
-	"fmt"
-	"io/fs"
-	"os"
-	"path/filepath"
-	"regexp"
-	"strings"
-
 	"github.com/spf13/cobra"
 
+	"github.com/roboconf/workbench/internal/scaffold"
 	"github.com/roboconf/workbench/internal/shellword"
-	"github.com/roboconf/workbench/model"
-	"github.com/roboconf/workbench/model/check"
-	"github.com/roboconf/workbench/model/diag"
-	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/samples"
 )
 
@@ -24,9 +12,6 @@ type newOptions struct {
 	from    string
 	compose []string
 }
-
-// folders are created in every new project.
-var folders = []string{"descriptor", "graph", "instances", "commands", "rules.autonomic", "probes"}
 
 func newCommand(s streams) *cobra.Command {
 	var o newOptions
@@ -46,7 +31,7 @@ func newCommand(s streams) *cobra.Command {
 			return o.run(s, args[0])
 		},
 	}
-	cmd.Flags().StringVar(&o.from, "from", firstSample, "the sample to copy")
+	cmd.Flags().StringVar(&o.from, "from", scaffold.DefaultSample, "the sample to copy")
 	cmd.Flags().StringArrayVar(&o.compose, "from-compose", nil, "Compose file to convert, or - for the standard input; several files are merged in order")
 	cmd.MarkFlagsMutuallyExclusive("from", "from-compose")
 	var names []string
@@ -58,166 +43,9 @@ func newCommand(s streams) *cobra.Command {
 }
 
 func (o newOptions) run(s streams, dir string) error {
-	if err := newApplication(dir, o.from); err != nil {
+	if err := scaffold.FromSample(dir, o.from); err != nil {
 		return translate(s, dir, err)
 	}
 	s.say("created %s; open it with: roboconf %s", dir, shellword.File(dir))
-	return nil
-}
-
-// firstSample is what a new application contains by default.
-const firstSample = "hello"
-
-// newApplication creates a copy of a sample that is named after its folder.
-func newApplication(dir, from string) error {
-	sample, err := samples.Find(from)
-	if err != nil {
-		return err
-	}
-	if err := createFrom(dir, sample, filepath.Base(dir)); err != nil {
-		return fmt.Errorf("create %s: %w", dir, err)
-	}
-	return nil
-}
-
-// newWithParents is newApplication for the workbench, which has no other way to create the folders above it. After an
-// error, those that it created are removed.
-func newWithParents(dir string) (err error) {
-	missing := missingParents(dir)
-	defer func() {
-		for _, parent := range missing {
-			if err != nil {
-				_ = os.Remove(parent) // it stays if another program has used it since
-			}
-		}
-	}()
-	if err := os.MkdirAll(filepath.Dir(dir), 0o777); err != nil {
-		return fmt.Errorf("create %s: %w", dir, errors.Unwrap(err))
-	}
-	return newApplication(dir, firstSample)
-}
-
-// missingParents returns the folders above a path that do not exist, the deepest first.
-func missingParents(dir string) []string {
-	parent := filepath.Dir(dir)
-	if _, err := os.Lstat(parent); parent == dir || !errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	return append([]string{parent}, missingParents(parent)...)
-}
-
-// createFrom creates a copy of a sample with this application name; "" keeps the name of the sample.
-func createFrom(dir string, sample samples.Sample, name string) error {
-	return create(dir, name, func(tmp string) error {
-		if err := copyFiles(tmp, sample.FS); err != nil || name == "" {
-			return err
-		}
-		return claim(tmp, sample.Name, name)
-	})
-}
-
-// claim renames the title of the README and the IDs of the targets of a copied sample. Otherwise all copies would
-// share the IDs by which the manager knows their targets.
-func claim(dir, sample, name string) error {
-	files, err := filepath.Glob(filepath.Join(dir, "graph", "*", "target.properties"))
-	if err != nil {
-		return err
-	}
-	id := cmp.Or(strings.Trim(notInID.ReplaceAllString(strings.ToLower(name), "-"), "-"), "application")
-	id = model.TargetID(id) // it leaves room for "-docker"
-	names := strings.NewReplacer("id = "+sample+"-", "id = "+id+"-", "for the "+sample+" sample", "for "+name,
-		"# "+sample+"\n", "# "+name+"\n")
-	for _, file := range append(files, filepath.Join(dir, "README.md")) {
-		text, err := os.ReadFile(file)
-		if errors.Is(err, fs.ErrNotExist) {
-			continue
-		}
-		if err == nil {
-			err = os.WriteFile(file, []byte(names.Replace(string(text))), 0o644)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// notInID matches characters that are not allowed in the ID of a target.
-var notInID = regexp.MustCompile(`[^a-z0-9]+`)
-
-// create fills and checks a temporary folder, then moves it to its place, so that an error leaves nothing behind.
-func create(dir, name string, fill func(dir string) error) error {
-	if _, err := os.Lstat(dir); !errors.Is(err, fs.ErrNotExist) {
-		return errors.New("it already exists; choose another name")
-	}
-	tmp, err := os.MkdirTemp(filepath.Dir(filepath.Clean(dir)), ".roboconf-new-*")
-	if err != nil {
-		return errors.Unwrap(err)
-	}
-	defer os.RemoveAll(tmp) // after the move there is nothing to remove
-	if err := makeFolders(tmp); err != nil {
-		return err
-	}
-	if err := fill(tmp); err != nil {
-		return err
-	}
-	if name != "" {
-		if err := rename(tmp, name); err != nil {
-			return err
-		}
-	}
-	return os.Rename(tmp, dir)
-}
-
-func makeFolders(dir string) error {
-	for _, name := range folders {
-		if err := os.Mkdir(filepath.Join(dir, name), 0o755); err != nil {
-			return err
-		}
-	}
-	return os.Chmod(dir, 0o755)
-}
-
-func copyFiles(dir string, from fs.FS) error {
-	return fs.WalkDir(from, ".", func(path string, d fs.DirEntry, err error) error {
-		if err != nil {
-			return err
-		}
-		to := filepath.Join(dir, filepath.FromSlash(path))
-		if d.IsDir() {
-			return os.MkdirAll(to, 0o755)
-		}
-		text, err := fs.ReadFile(from, path)
-		if err != nil {
-			return err
-		}
-		// Embedded files have no modes.
-		mode := fs.FileMode(0o644)
-		if strings.HasPrefix(string(text), "#!") {
-			mode = 0o755
-		}
-		return os.WriteFile(to, text, mode)
-	})
-}
-
-var nameLine = regexp.MustCompile(`(?m)^name = .*$`)
-
-// rename sets the name of the application, or returns why the name is invalid.
-func rename(dir, name string) error {
-	file := filepath.Join(dir, "descriptor", "application.properties")
-	text, err := os.ReadFile(file)
-	if err != nil {
-		return err
-	}
-	text = nameLine.ReplaceAllLiteral(text, []byte("name = "+name))
-	if err := os.WriteFile(file, text, 0o644); err != nil {
-		return err
-	}
-	_, problems := check.Dir(os.DirFS(dir), load.Options{})
-	for _, p := range problems {
-		if p.Level() == diag.Severe {
-			return refusal{p}
-		}
-	}
 	return nil
 }

@@ -3,11 +3,11 @@ package main
 import (
 	"context"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 
 	"github.com/roboconf/workbench/editor/compose"
+	"github.com/roboconf/workbench/internal/scaffold"
 	"github.com/roboconf/workbench/internal/shellword"
 )
 
@@ -17,7 +17,7 @@ func (o newOptions) fromCompose(ctx context.Context, s streams, dir string) erro
 	if err != nil {
 		return err
 	}
-	if err := createConverted(dir, app); err != nil {
+	if err := scaffold.FromCompose(dir, app); err != nil {
 		return translate(s, dir, err)
 	}
 	counts := tellNotes(s, app.Notes)
@@ -69,29 +69,4 @@ func tellNotes(s streams, notes []compose.Note) (counts map[compose.Fate]int) {
 		s.say("%-9s %s: %s", n.Fate, where, n.Text)
 	}
 	return counts
-}
-
-// createConverted creates an application that was converted from Compose files.
-func createConverted(dir string, app *compose.Application) error {
-	if err := create(dir, app.Name, func(tmp string) error { return writeAll(tmp, app) }); err != nil {
-		return fmt.Errorf("create %s: %w", dir, err)
-	}
-	return nil
-}
-
-func writeAll(dir string, app *compose.Application) error {
-	for _, f := range app.Files {
-		to := filepath.Join(dir, filepath.FromSlash(f.Name))
-		if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
-			return err
-		}
-		mode := os.FileMode(0o644)
-		if f.Executable {
-			mode = 0o755
-		}
-		if err := os.WriteFile(to, []byte(f.Text), mode); err != nil {
-			return err
-		}
-	}
-	return nil
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/internal/config"
+	"github.com/roboconf/workbench/internal/doctor"
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/api"
@@ -40,7 +41,7 @@ func preflight(ctx context.Context, dir string) (live.Preflight, error) {
 	}
 	there, unknown := thereAlready(ctx, root, dir)
 	e, err := docker.Connect(ctx, docker.HostDiscovery(), "")
-	engine := engineNeed(e, err)
+	engine := doctor.CheckEngine(e, err)
 	if err == nil {
 		_ = e.Close() // it was only asked
 	}
@@ -246,7 +247,7 @@ func reachEngine(ctx context.Context, properties map[string]string) (where strin
 	if err == nil {
 		defer e.Close()
 	}
-	return cmp.Or(from.Known, "containers of this host"), engineNeed(e, err)
+	return cmp.Or(from.Known, "containers of this host"), doctor.CheckEngine(e, err)
 }
 
 func hasSecrets(properties map[string]string) bool {

@@ -3,48 +3,17 @@ package main
 import (
 	"context"
 	"os"
-	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/tui"
+	"github.com/roboconf/workbench/tui/userconfig"
 )
 
-// mostRecent is the number of folders that are remembered.
-const mostRecent = 12
-
-// recentFile has the folders that the workbench opened, one a line, the latest first.
-func (p userConfig) recentFile() string { return filepath.Join(filepath.Dir(p.sessions), "recent") }
-
-// recentFolders returns the remembered folders that still exist.
-func (p userConfig) recentFolders() []string {
-	data, _ := os.ReadFile(p.recentFile()) // without the file, the list is empty
-	return slices.DeleteFunc(strings.Split(string(data), "\n"), func(dir string) bool {
-		info, err := os.Stat(dir)
-		return !filepath.IsAbs(dir) || err != nil || !info.IsDir()
-	})
-}
-
-// remember puts a folder first among the recent ones. Exercises and the tour have their own entries on the welcome
-// screen.
-func (p userConfig) remember(dir string) error {
-	home, _ := dataHome(os.Getenv) // without one, there are no exercises
-	exercise := home != "" && strings.HasPrefix(dir, filepath.Join(home, "exercises")+string(filepath.Separator))
-	tour := strings.HasPrefix(filepath.Base(filepath.Dir(dir)), tourPrefix)
-	if p.sessions == "" || exercise || tour || strings.Contains(dir, "\n") {
-		return nil
-	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	list := slices.Insert(slices.DeleteFunc(p.recentFolders(), func(other string) bool { return other == dir }), 0, dir)
-	return replace(p.recentFile(), []byte(strings.Join(list[:min(len(list), mostRecent)], "\n")+"\n"))
-}
-
 // recent returns the applications that are deployed from this host, then the others that were opened lately.
-func recent(ctx context.Context, p userConfig, root string) (list []tui.Recent) {
+func recent(ctx context.Context, p userconfig.Store, root string) (list []tui.Recent) {
 	if root == "" {
 		return nil
 	}
@@ -72,7 +41,7 @@ func recent(ctx context.Context, p userConfig, root string) (list []tui.Recent) 
 			r.Unknown = append(r.Unknown, f.Environment)
 		}
 	}
-	for _, dir := range p.recentFolders() {
+	for _, dir := range p.RecentFolders() {
 		entry(dir)
 	}
 	return list

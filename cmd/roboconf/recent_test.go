@@ -8,19 +8,20 @@ import (
 
 	"github.com/roboconf/workbench/internal/clitest"
 	"github.com/roboconf/workbench/tui"
+	"github.com/roboconf/workbench/tui/userconfig"
 )
 
 // Deployed applications come first, then the latest opened ones. Folders that are gone and tours are not listed.
 func TestRecentApplications(t *testing.T) {
 	home := t.TempDir()
 	root := filepath.Join(home, "state", "sites")
-	p := newUserConfig(func(name string) string { return map[string]string{"HOME": home}[name] }, root)
+	p := userconfig.New(func(name string) string { return map[string]string{"HOME": home}[name] }, root)
 	dir := func(name string) string { return filepath.Join(home, name) }
 	for _, name := range []string{"a", "deployed", "b", "gone", "roboconf-tour-1/lamp", "a"} {
 		if err := os.MkdirAll(dir(name), 0o700); err != nil {
 			t.Fatal(err)
 		}
-		if err := p.remember(dir(name)); err != nil {
+		if err := p.Remember(dir(name)); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -10,7 +10,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/runtime/deployment"
-	"github.com/roboconf/workbench/samples"
+	"github.com/roboconf/workbench/tui/userconfig"
 )
 
 // Ctrl-C ends a run at once, however long it would last.
@@ -57,30 +57,6 @@ func TestColorsAreForTerminalsOfPeopleWhoWantThem(t *testing.T) {
 	}
 }
 
-func TestASampleIsCopiedOnce(t *testing.T) {
-	data := t.TempDir()
-	env := func(name string) string { return map[string]string{"XDG_DATA_HOME": data}[name] }
-	lamp, err := samples.Find("lamp")
-	if err != nil {
-		t.Fatal(err)
-	}
-	dir, err := ownSample(lamp, env)
-	if err != nil {
-		t.Fatal(err)
-	}
-	note := filepath.Join(dir, "note.txt")
-	if err := os.WriteFile(note, nil, 0o644); err != nil {
-		t.Fatal(err)
-	}
-	again, err := ownSample(lamp, env)
-	if err != nil || again != dir {
-		t.Errorf("the second time gives %s, %v", again, err)
-	}
-	if _, err := os.Stat(note); err != nil {
-		t.Error("what the user wrote is gone")
-	}
-}
-
 // Folders that are not absolute are ignored, according to the XDG Base Directory Specification.
 func TestRelativeFoldersAreIgnored(t *testing.T) {
 	home := t.TempDir()
@@ -91,13 +67,13 @@ func TestRelativeFoldersAreIgnored(t *testing.T) {
 		}
 		return "relative"
 	}
-	data, noData := dataHome(env)
+	data, noData := userconfig.DataHome(env)
 	state, noState := deployment.Root(env)
 	secrets, noSecrets := secret.Own(env)
 	if err := errors.Join(noData, noState, noSecrets); err != nil {
 		t.Fatal(err)
 	}
-	for _, path := range []string{data, state, secrets.Dir, secrets.Key, newUserConfig(env, state).read().File} {
+	for _, path := range []string{data, state, secrets.Dir, secrets.Key, userconfig.New(env, state).Settings().File} {
 		if !strings.HasPrefix(path, home) {
 			t.Errorf("%q is not below the home folder", path)
 		}

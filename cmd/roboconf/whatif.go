@@ -4,11 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -19,7 +17,6 @@ import (
 	"github.com/roboconf/workbench/runtime/manager/operation"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/simulator/scenario"
-	"github.com/roboconf/workbench/simulator/trace"
 	"github.com/roboconf/workbench/simulator/whatif"
 )
 
@@ -50,9 +47,9 @@ func whatIfCommand(s streams) *cobra.Command {
 				return err
 			}
 			if format == "json" {
-				err = writeJSON(s.out, outcomeView(outcome), "")
+				err = writeJSON(s.out, whatif.JSON(outcome), "")
 			} else {
-				err = writeOutcome(s.cleaned().out, outcome, started)
+				err = whatif.Write(s.cleaned().out, outcome, started)
 			}
 			if err == nil && outcome.Refused != "" {
 				return errProblems
@@ -149,50 +146,4 @@ func present(ctx context.Context, what string) (now *deployment.View, dir string
 	v, err := deployment.ReadView(ctx, f)
 	v.Faults = st.Faults
 	return &v, f.Source, err
-}
-
-// The answer as JSON.
-type (
-	outcomeJSON struct {
-		Refused string       `json:"refused,omitempty"`
-		Started int          `json:"started"`
-		Of      int          `json:"of"`
-		Lasts   string       `json:"lasts"`
-		Effects []effectJSON `json:"effects"`
-	}
-	effectJSON struct {
-		Path   string `json:"path"`
-		State  string `json:"state"`
-		Effect string `json:"effect"`
-	}
-)
-
-// outcomeView returns the JSON form of an outcome.
-func outcomeView(o whatif.Outcome) outcomeJSON {
-	v := outcomeJSON{Refused: o.Refused, Started: o.Started, Of: o.Of, Lasts: virtual(o.Lasts), Effects: []effectJSON{}}
-	for _, e := range o.Effects {
-		v.Effects = append(v.Effects, effectJSON{Path: e.Path, State: e.To.String(), Effect: e.Text(virtual)})
-	}
-	return v
-}
-
-// virtual formats a duration of virtual time.
-func virtual(d time.Duration) string { return strings.TrimSpace(trace.Seconds(d)) }
-
-// writeOutcome prints an outcome. started is the number of started instances before the change.
-func writeOutcome(w io.Writer, o whatif.Outcome, started int) error {
-	var b strings.Builder
-	switch {
-	case o.Refused != "":
-		fmt.Fprintf(&b, "It would be rejected: %s\n", o.Refused)
-	case len(o.Effects) == 0:
-		b.WriteString("It makes no difference.\n")
-	default:
-		fmt.Fprintf(&b, "Before, %d of %d are started; afterwards, %d. It takes %s.\n", started, o.Of, o.Started, virtual(o.Lasts))
-	}
-	for _, e := range o.Effects {
-		fmt.Fprintf(&b, "  %s %s\n", e.Path, e.Text(virtual))
-	}
-	_, err := io.WriteString(w, b.String())
-	return err
 }

@@ -10,11 +10,15 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/clipboard"
+	"github.com/roboconf/workbench/internal/doctor"
+	"github.com/roboconf/workbench/internal/scaffold"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/samples"
 	"github.com/roboconf/workbench/tui"
 	"github.com/roboconf/workbench/tui/cell"
+	"github.com/roboconf/workbench/tui/userconfig"
 )
 
 // openWorkbench opens the terminal on a folder, or on the welcome screen. traced is a trace file to show; "" for
@@ -46,18 +50,18 @@ func openWorkbench(ctx context.Context, s streams, args []string, traced, domain
 // show opens the terminal, or the plain mode with --plain or a dumb terminal.
 func show(ctx context.Context, s streams, cfg tui.Config, domain string, plain bool) error {
 	root, _ := deployment.Root(os.Getenv) // without one, no session is kept
-	own, open := newUserConfig(os.Getenv, root), &labs{domain: domain}
+	own, open := userconfig.New(os.Getenv, root), &labs{domain: domain}
 	cfg.Samples, cfg.Version, cfg.Language = offered(), version, language(s)
 	cfg.Seed, cfg.Getenv, cfg.Now = 1, os.Getenv, time.Now
-	cfg.Copy, cfg.ReadLimits = clip, readLimits
-	cfg.Create = func(dir string) error { return translate(s, dir, newWithParents(dir)) }
-	cfg.Remember = own.remember
+	cfg.Copy, cfg.ReadLimits = clipboard.Copy, readLimits
+	cfg.Create = func(dir string) error { return translate(s, dir, scaffold.WithParents(dir)) }
+	cfg.Remember = own.Remember
 	cfg.Recent = func() []tui.Recent { return recent(ctx, own, root) }
 	cfg.PrepareLab, cfg.Environment, cfg.Deployments = open.prepare, open.environment, open.deployments
 	cfg.Labs, cfg.Preflight, cfg.Browse = open.offer(), preflight, browse
-	cfg.Settings, cfg.SavePreference = own.read(), own.keep
-	cfg.Health = func(ctx context.Context) []api.Requirement { return health(ctx, localHost(s.out, agentWord)) }
-	cfg.LoadSession, cfg.SaveSession, cfg.Autosave = own.loadSession, own.saveSession, own.autosave()
+	cfg.Settings, cfg.SavePreference = own.Settings(), own.Set
+	cfg.Health = func(ctx context.Context) []api.Requirement { return doctor.Check(ctx, doctor.Local(s.out, agentWord)) }
+	cfg.LoadSession, cfg.SaveSession, cfg.Autosave = own.LoadSession, own.SaveSession, own.Autosave()
 	terminal := isTerminal(s.in) && isTerminal(s.out)
 	if plain || terminal && os.Getenv("TERM") == "dumb" {
 		err := tui.Speak(ctx, cfg, s.in, s.out, isTerminal(s.in))
@@ -66,7 +70,7 @@ func show(ctx context.Context, s streams, cfg tui.Config, domain string, plain b
 	if !terminal {
 		return errors.New("open the workbench: this is not a terminal; use --plain, or see roboconf help")
 	}
-	cfg.WaitForSettings, cfg.Tour = own.watch(ctx), own.tour()
+	cfg.WaitForSettings, cfg.Tour = own.Watch(ctx), own.Tour()
 	err := tui.Show(ctx, cfg, s.in, s.out)
 	return errors.Join(err, open.leave(context.WithoutCancel(ctx)))
 }
@@ -90,7 +94,7 @@ func offered() []tui.Sample {
 	for _, s := range samples.All() {
 		list = append(list, tui.Sample{
 			Name: s.Name, Title: s.Title,
-			Open: func() (string, error) { return ownSample(s, os.Getenv) },
+			Open: func() (string, error) { return userconfig.Sample(s, os.Getenv) },
 		})
 	}
 	return list

@@ -124,8 +124,12 @@ var mayReach = []importRule{
 	{"internal/clitest", "it runs the program in tests, and removes what they deployed", world + engine + `
 		internal/... runtime/... docker/... samples tui/tuitest/terminal editor/watch github.com/...
 		golang.org/x/... go.etcd.io/bbolt software.sslmate.com/...`},
+	{"internal/clipboard", leaf, ""},
 	{"internal/config", "checks and commands share it, so it only reads files", settings},
 	{"internal/daemon", leaf, ""},
+	{"internal/doctor", "it looks at the engine, the broker, the disk and the terminal", world + engine + cells + `
+		docker/... editor/watch internal/... runtime/... samples tui/cell tui/theme github.com/... golang.org/x/...
+		go.etcd.io/bbolt software.sslmate.com/...`},
 	{"internal/excerpt", "it prints findings with and without a terminal", `
 		model/source model/diag internal/i18n github.com/rivo/uniseg`},
 	{"internal/filelock", leaf, ""},
@@ -140,6 +144,9 @@ var mayReach = []importRule{
 	{"internal/phrase", leaf, ""},
 	{"internal/profiletext", "checks and the simulator share it", "model/source model/diag model/textfile"},
 	{"internal/proxy", "it forwards bytes of any protocol", ""},
+	{"internal/resolved", "it reads a model", "model model/source"},
+	{"internal/scaffold", "it writes files, then checks them", language + yaml + `
+		editor/compose runtime/plugin/mustache samples`},
 	{"internal/secret", leaf, ""},
 	{"internal/secretenv", leaf, ""},
 	{"internal/seed", leaf, ""},
@@ -332,4 +339,7 @@ var mayReach = []importRule{
 	{"tui/tuitest", "it sends keys and reads screens, independent of the panes", cells + "tui/cell golang.org/x/image"},
 	{"tui/tuitest/terminal", "it runs whole programs", cells + `
 		github.com/creack/pty golang.org/x/sys golang.org/x/text`},
+	{"tui/userconfig", screen, world + apiTypes + cells + yaml + `
+		course editor/... internal/scaffold runtime/plan runtime/plugin/mustache samples tui/...
+		github.com/fsnotify/fsnotify github.com/sahilm/fuzzy golang.org/x/image`},
 }

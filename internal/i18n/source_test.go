@@ -19,7 +19,7 @@ var spoken = []string{
 	"tui",
 	"cmd/roboconf/labs.go",
 	"cmd/roboconf/preflight.go",
-	"cmd/roboconf/health.go",
+	"internal/doctor",
 	"cmd/roboconf/lab",
 	"samples/samples.go",
 	"editor/workspace",

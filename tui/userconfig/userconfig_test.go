@@ -1,4 +1,4 @@
-package main
+package userconfig
 
 import (
 	"context"
@@ -6,16 +6,41 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/roboconf/workbench/samples"
 	"github.com/roboconf/workbench/tui"
 )
+
+func TestASampleIsCopiedOnce(t *testing.T) {
+	data := t.TempDir()
+	env := func(name string) string { return map[string]string{"XDG_DATA_HOME": data}[name] }
+	lamp, err := samples.Find("lamp")
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir, err := Sample(lamp, env)
+	if err != nil {
+		t.Fatal(err)
+	}
+	note := filepath.Join(dir, "note.txt")
+	if err := os.WriteFile(note, nil, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	again, err := Sample(lamp, env)
+	if err != nil || again != dir {
+		t.Errorf("the second time gives %s, %v", again, err)
+	}
+	if _, err := os.Stat(note); err != nil {
+		t.Error("what the user wrote is gone")
+	}
+}
 
 // What a user chose, and how projects were left, is there for the next program; a file among dot files stays a link.
 func TestSettingsAndSessionsAreKept(t *testing.T) {
 	home := t.TempDir()
 	env := func(name string) string { return map[string]string{"HOME": home}[name] }
 	root := filepath.Join(home, "sites")
-	p := newUserConfig(env, root)
-	if s := p.read(); s.File != filepath.Join(home, ".config", "roboconf", "settings") || s.Text != "" || s.Err != nil {
+	p := New(env, root)
+	if s := p.Settings(); s.File != filepath.Join(home, ".config", "roboconf", "settings") || s.Text != "" || s.Err != nil {
 		t.Fatalf("a user without settings has %+v", s)
 	}
 	dots := filepath.Join(home, "dots")
@@ -24,7 +49,7 @@ func TestSettingsAndSessionsAreKept(t *testing.T) {
 	}
 	for _, err := range []error{
 		os.WriteFile(dots, []byte("# mine\n"), 0o600), os.Symlink(dots, p.file),
-		p.keep("theme", "dark"), p.keep("theme", "light"),
+		p.Set("theme", "dark"), p.Set("theme", "light"),
 	} {
 		if err != nil {
 			t.Fatal(err)
@@ -33,21 +58,21 @@ func TestSettingsAndSessionsAreKept(t *testing.T) {
 	if text, err := os.ReadFile(dots); err != nil || string(text) != "# mine\ntheme = light\n" {
 		t.Errorf("the file says %q, %v", text, err)
 	}
-	err := p.saveSession("/a", []byte("left"))
-	if err != nil || string(newUserConfig(env, root).loadSession("/a")) != "left" || p.loadSession("/b") != nil {
-		t.Errorf("how /a was left: %q, %v", p.loadSession("/a"), err)
+	err := p.SaveSession("/a", []byte("left"))
+	if err != nil || string(New(env, root).LoadSession("/a")) != "left" || p.LoadSession("/b") != nil {
+		t.Errorf("how /a was left: %q, %v", p.LoadSession("/a"), err)
 	}
-	if err := newUserConfig(func(string) string { return "" }, "").keep("theme", "dark"); err == nil {
+	if err := New(func(string) string { return "" }, "").Set("theme", "dark"); err == nil {
 		t.Error("a choice is kept nowhere, and nobody is told")
 	}
 }
 
 func TestChangedSettingsAreNoticed(t *testing.T) {
-	p := newUserConfig(func(name string) string {
+	p := New(func(name string) string {
 		return map[string]string{"HOME": os.Getenv("HOME"), "XDG_CONFIG_HOME": t.TempDir()}[name]
 	}, "")
-	next := p.watch(context.Background())
-	if err := p.keep("theme", "dark"); err != nil {
+	next := p.Watch(context.Background())
+	if err := p.Set("theme", "dark"); err != nil {
 		t.Fatal(err)
 	}
 	for {
@@ -61,8 +86,8 @@ func TestChangedSettingsAreNoticed(t *testing.T) {
 func TestTourIsRemembered(t *testing.T) {
 	home := t.TempDir()
 	t.Setenv("TMPDIR", home)
-	p := newUserConfig(func(name string) string { return map[string]string{"HOME": home}[name] }, filepath.Join(home, "sites"))
-	tour := p.tour()
+	p := New(func(name string) string { return map[string]string{"HOME": home}[name] }, filepath.Join(home, "sites"))
+	tour := p.Tour()
 	one, err := tour.Open()
 	two, again := tour.Open()
 	_, missing := os.ReadDir(filepath.Join(two, "graph"))
@@ -72,7 +97,7 @@ func TestTourIsRemembered(t *testing.T) {
 	if tour.Taken {
 		t.Error("nobody has taken it")
 	}
-	if err := tour.Take(); err != nil || !p.tour().Taken {
+	if err := tour.Take(); err != nil || !p.Tour().Taken {
 		t.Errorf("it was taken, %v, and is offered again", err)
 	}
 }

@@ -1,4 +1,5 @@
-package main
+// Package userconfig stores what the workbench keeps for its user between two runs.
+package userconfig
 
 import (
 	"context"
@@ -8,11 +9,12 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"sync"
 	"time"
 
 	tea "charm.land/bubbletea/v2"
-
 	"github.com/roboconf/workbench/editor/autosave"
 	"github.com/roboconf/workbench/editor/watch"
 	"github.com/roboconf/workbench/internal/atomicfile"
@@ -21,17 +23,47 @@ import (
 	"github.com/roboconf/workbench/tui/settings"
 )
 
-// userConfig stores the user's settings, and the last session of each project.
-type userConfig struct {
+// mostRecent is the number of folders that are remembered.
+const mostRecent = 12
+
+// recentFile has the folders that the workbench opened, one a line, the latest first.
+func (p Store) recentFile() string { return filepath.Join(filepath.Dir(p.sessions), "recent") }
+
+// RecentFolders returns the remembered folders that still exist.
+func (p Store) RecentFolders() []string {
+	data, _ := os.ReadFile(p.recentFile()) // without the file, the list is empty
+	return slices.DeleteFunc(strings.Split(string(data), "\n"), func(dir string) bool {
+		info, err := os.Stat(dir)
+		return !filepath.IsAbs(dir) || err != nil || !info.IsDir()
+	})
+}
+
+// Remember puts a folder first among the recent ones. Exercises and the tour have their own entries on the welcome
+// screen.
+func (p Store) Remember(dir string) error {
+	home, _ := DataHome(os.Getenv) // without one, there are no exercises
+	exercise := home != "" && strings.HasPrefix(dir, filepath.Join(home, "exercises")+string(filepath.Separator))
+	tour := strings.HasPrefix(filepath.Base(filepath.Dir(dir)), tourPrefix)
+	if p.sessions == "" || exercise || tour || strings.Contains(dir, "\n") {
+		return nil
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	list := slices.Insert(slices.DeleteFunc(p.RecentFolders(), func(other string) bool { return other == dir }), 0, dir)
+	return replace(p.recentFile(), []byte(strings.Join(list[:min(len(list), mostRecent)], "\n")+"\n"))
+}
+
+// Store stores the user's settings, and the last session of each project.
+type Store struct {
 	file     string // settings file; "" if there is no folder for it
 	sessions string // a folder
 	mu       *sync.Mutex
 }
 
-// newUserConfig returns the paths: $XDG_CONFIG_HOME/roboconf/settings, and the sessions next to the folder root of the
+// New returns the paths: $XDG_CONFIG_HOME/roboconf/settings, and the sessions next to the folder root of the
 // deployments. With an empty root, no session is stored.
-func newUserConfig(env func(string) string, root string) userConfig {
-	p := userConfig{mu: &sync.Mutex{}}
+func New(env func(string) string, root string) Store {
+	p := Store{mu: &sync.Mutex{}}
 	if root != "" {
 		p.sessions = filepath.Join(filepath.Dir(root), "desks")
 	}
@@ -45,18 +77,18 @@ func newUserConfig(env func(string) string, root string) userConfig {
 	return p
 }
 
-// read reads the settings. A missing file is empty.
-func (p userConfig) read() tui.Settings {
+// Settings reads the settings. A missing file is empty.
+func (p Store) Settings() tui.Settings {
 	s := tui.Settings{File: p.file}
 	if p.file == "" {
 		return s
 	}
-	s.Text, _, s.Err = p.settings()
+	s.Text, _, s.Err = p.readSettings()
 	return s
 }
 
-// settings reads the settings file and its encoding.
-func (p userConfig) settings() (string, textfile.Form, error) {
+// readSettings reads the settings file and its encoding.
+func (p Store) readSettings() (string, textfile.Form, error) {
 	text, form, err := textfile.ReadFile(p.file)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -70,14 +102,14 @@ func (p userConfig) settings() (string, textfile.Form, error) {
 	return text, form, nil
 }
 
-// keep saves one setting. The rest of the file does not change.
-func (p userConfig) keep(name, value string) error {
+// Set saves one setting. The rest of the file does not change.
+func (p Store) Set(name, value string) error {
 	if p.file == "" {
 		return errors.New("save the setting: there is no folder for it; set XDG_CONFIG_HOME")
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	text, form, err := p.settings()
+	text, form, err := p.readSettings()
 	if err != nil {
 		return err
 	}
@@ -105,8 +137,8 @@ func replace(file string, data []byte) error {
 	return nil
 }
 
-// watch returns a command that waits for the next change of the settings; nil if there is no file.
-func (p userConfig) watch(ctx context.Context) func() tea.Cmd {
+// Watch returns a command that waits for the next change of the settings; nil if there is no file.
+func (p Store) Watch(ctx context.Context) func() tea.Cmd {
 	if p.file == "" || os.MkdirAll(filepath.Dir(p.file), 0o700) != nil {
 		return nil
 	}
@@ -116,35 +148,35 @@ func (p userConfig) watch(ctx context.Context) func() tea.Cmd {
 			if _, open := <-looks; !open {
 				return nil
 			}
-			return p.read()
+			return p.Settings()
 		}
 	}
 }
 
 // sessionFile returns the session file of a project.
-func (p userConfig) sessionFile(dir string) string {
+func (p Store) sessionFile(dir string) string {
 	if abs, err := filepath.Abs(dir); err == nil {
 		dir = abs
 	}
 	return filepath.Join(p.sessions, fmt.Sprintf("%x.json", sha256.Sum256([]byte(dir))))
 }
 
-// autosave returns the store for autosaved text; nil if there is no folder for it.
-func (p userConfig) autosave() *autosave.Store {
+// Autosave returns the store for autosaved text; nil if there is no folder for it.
+func (p Store) Autosave() *autosave.Store {
 	if p.sessions == "" {
 		return nil
 	}
 	return autosave.Open(filepath.Join(filepath.Dir(p.sessions), "unsaved"), time.Now)
 }
 
-// loadSession returns how a project was left; nil if that is unknown.
-func (p userConfig) loadSession(dir string) []byte {
+// LoadSession returns how a project was left; nil if that is unknown.
+func (p Store) LoadSession(dir string) []byte {
 	data, _ := os.ReadFile(p.sessionFile(dir)) // without a session, the project opens with the defaults
 	return data
 }
 
-// saveSession stores how a project is left.
-func (p userConfig) saveSession(dir string, session []byte) error {
+// SaveSession stores how a project is left.
+func (p Store) SaveSession(dir string, session []byte) error {
 	if p.sessions == "" {
 		return nil
 	}

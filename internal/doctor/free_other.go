@@ -1,6 +1,6 @@
 //go:build !linux && !darwin
 
-package main
+package doctor
 
 // free does not know the disk space on this system.
 func free(string) (bytes uint64, known bool) { return 0, false }

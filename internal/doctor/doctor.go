@@ -1,4 +1,5 @@
-package main
+// Package doctor checks whether this host has what the workbench needs.
+package doctor
 
 import (
 	"context"
@@ -12,7 +13,6 @@ import (
 	"strings"
 
 	"github.com/charmbracelet/x/term"
-
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/docker/aptconfig"
 	"github.com/roboconf/workbench/runtime/api"
@@ -21,31 +21,31 @@ import (
 	"github.com/roboconf/workbench/tui/theme"
 )
 
-// host gives health access to this host, or to a fake in tests.
-type host struct {
+// Host gives the checks access to this host, or to a fake in tests.
+type Host struct {
 	env    func(string) string
 	self   func() (string, error)                // the path of this program
-	engine func(context.Context) (engine, error) // connects to one
+	engine func(context.Context) (Engine, error) // connects to one
 	free   func(dir string) (bytes uint64, known bool)
 	size   func() (w, h int, terminal bool)
 
 	agentArg string
 }
 
-// engine is the part of a container engine that health uses.
-type engine interface {
+// Engine is the part of a container engine that the checks use.
+type Engine interface {
 	Host() string
 	Version() string
 	Has(ctx context.Context, tag string) (bool, error)
 	Close() error
 }
 
-// localHost returns the host of this program. out is checked for a terminal.
+// Local returns the host of this program. out is checked for a terminal.
 // agentArg starts this program as an agent.
-func localHost(out any, agentArg string) host {
-	return host{
+func Local(out any, agentArg string) Host {
+	return Host{
 		env: os.Getenv, self: os.Executable, free: free, agentArg: agentArg,
-		engine: func(ctx context.Context) (engine, error) { return docker.Connect(ctx, docker.HostDiscovery(), "") },
+		engine: func(ctx context.Context) (Engine, error) { return docker.Connect(ctx, docker.HostDiscovery(), "") },
 		size: func() (int, int, bool) {
 			f, ok := out.(*os.File)
 			if !ok || !term.IsTerminal(f.Fd()) {
@@ -57,18 +57,18 @@ func localHost(out any, agentArg string) host {
 	}
 }
 
-// health checks everything that the workbench uses. It changes nothing.
-func health(ctx context.Context, h host) []api.Requirement {
+// Check checks everything that the workbench uses. It changes nothing.
+func Check(ctx context.Context, h Host) []api.Requirement {
 	e, err := h.engine(ctx)
-	needs := []api.Requirement{h.terminal(), engineNeed(e, err), h.broker(ctx), h.packages(ctx, e, err == nil), h.disk(), h.agent(ctx)}
+	needs := []api.Requirement{h.terminal(), CheckEngine(e, err), h.broker(ctx), h.packages(ctx, e, err == nil), h.disk(), h.agent(ctx)}
 	if err == nil {
 		_ = e.Close() // it was only queried
 	}
 	return needs
 }
 
-// engineNeed checks whether a container engine answers.
-func engineNeed(e engine, err error) api.Requirement {
+// CheckEngine checks whether a container engine answers.
+func CheckEngine(e Engine, err error) api.Requirement {
 	n := api.Requirement{Name: "container engine"}
 	switch {
 	case errors.Is(err, docker.ErrPermission):
@@ -82,7 +82,7 @@ func engineNeed(e engine, err error) api.Requirement {
 }
 
 // terminal checks the size and the character set of the terminal.
-func (h host) terminal() api.Requirement {
+func (h Host) terminal() api.Requirement {
 	n := api.Requirement{Name: "terminal"}
 	w, height, is := h.size()
 	switch {
@@ -99,7 +99,7 @@ func (h host) terminal() api.Requirement {
 }
 
 // broker checks whether the built-in broker can listen, and whether RabbitMQ is installed.
-func (h host) broker(ctx context.Context) api.Requirement {
+func (h Host) broker(ctx context.Context) api.Requirement {
 	n := api.Requirement{Name: "broker", Found: "the built-in broker works"}
 	l, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {
@@ -114,7 +114,7 @@ func (h host) broker(ctx context.Context) api.Requirement {
 }
 
 // packages checks the sources of packages for containers: the base image, or the mirrors of this host.
-func (h host) packages(ctx context.Context, e engine, answers bool) api.Requirement {
+func (h Host) packages(ctx context.Context, e Engine, answers bool) api.Requirement {
 	n := api.Requirement{Name: "packages"}
 	way, err := aptconfig.FromHost(ctx, "/")
 	if err != nil {
@@ -139,11 +139,11 @@ func (h host) packages(ctx context.Context, e engine, answers bool) api.Requirem
 	return n
 }
 
-// labRoom is the minimum disk space for journals, logs and images of a lab.
-const labRoom = 1 << 30
+// minDiskSpace is the minimum disk space for journals, logs and images of a lab.
+const minDiskSpace = 1 << 30
 
 // disk checks whether deployments can be stored.
-func (h host) disk() api.Requirement {
+func (h Host) disk() api.Requirement {
 	n := api.Requirement{Name: "disk"}
 	root, err := deployment.Root(h.env)
 	if err == nil {
@@ -162,7 +162,7 @@ func (h host) disk() api.Requirement {
 	switch {
 	case !known:
 		n.Found = root + " is writable"
-	case bytes < labRoom:
+	case bytes < minDiskSpace:
 		n.Problem, n.Fix = fmt.Sprintf("%d MiB free in %s", bytes>>20, root), "remove deployments with roboconf down, and images with roboconf image remove"
 	default:
 		n.Found = fmt.Sprintf("%d GiB free in %s", bytes>>30, root)
@@ -171,7 +171,7 @@ func (h host) disk() api.Requirement {
 }
 
 // agent checks whether this program can run as the agent in containers, which lack the libraries of this host.
-func (h host) agent(ctx context.Context) api.Requirement {
+func (h Host) agent(ctx context.Context) api.Requirement {
 	n := api.Requirement{Name: "agent"}
 	self, err := h.self()
 	var said []byte

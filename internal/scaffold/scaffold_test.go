@@ -1,4 +1,4 @@
-package main
+package scaffold
 
 import (
 	"os"
@@ -9,11 +9,11 @@ import (
 func TestTheWorkbenchCreatesTheParentsOfAnApplication(t *testing.T) {
 	top := t.TempDir()
 	dir := filepath.Join(top, "ma boutique", "essais")
-	err := newWithParents(filepath.Join(dir, "7up"))
+	err := WithParents(filepath.Join(dir, "7up"))
 	if left, _ := os.ReadDir(top); err == nil || len(left) > 0 {
 		t.Errorf("an invalid name leaves %v: %v", left, err)
 	}
-	if err := newWithParents(filepath.Join(dir, "é")); err != nil {
+	if err := WithParents(filepath.Join(dir, "é")); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := os.Stat(filepath.Join(dir, "é", "graph", "main.graph")); err != nil {

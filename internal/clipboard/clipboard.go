@@ -1,4 +1,5 @@
-package main
+// Package clipboard copies text with the clipboard programs of this host.
+package clipboard
 
 import (
 	"context"
@@ -27,8 +28,8 @@ var clipboards = []struct {
 
 var errNoClipboard = errors.New("no program here reaches a clipboard")
 
-// clip copies a text to each clipboard that is available on this host.
-func clip(text string) error {
+// Copy copies a text to each clipboard that is available on this host.
+func Copy(text string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
 	defer cancel()
 	err := errNoClipboard

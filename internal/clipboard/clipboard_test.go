@@ -1,4 +1,4 @@
-package main
+package clipboard
 
 import (
 	"errors"
@@ -20,16 +20,16 @@ func TestClip(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := clip("x"); !errors.Is(err, errNoClipboard) {
+	if err := Copy("x"); !errors.Is(err, errNoClipboard) {
 		t.Errorf("copied to nowhere: %v", err)
 	}
 	t.Setenv("TMUX", "/tmp/tmux-0/default,1,0")
 	program("tmux", "exit 1")
-	if err := clip("x"); !errors.Is(err, errNoClipboard) {
+	if err := Copy("x"); !errors.Is(err, errNoClipboard) {
 		t.Errorf("copied although tmux refused: %v", err)
 	}
 	program("tmux", `[ "$*" = "load-buffer -w -" ] && cat >`+filepath.Join(dir, "taken"))
-	if err := clip("two\nlines"); err != nil {
+	if err := Copy("two\nlines"); err != nil {
 		t.Fatal(err)
 	}
 	if got, err := os.ReadFile(filepath.Join(dir, "taken")); err != nil || string(got) != "two\nlines" {

@@ -1,0 +1,73 @@
+package userconfig
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/roboconf/workbench/internal/scaffold"
+	"github.com/roboconf/workbench/samples"
+	"github.com/roboconf/workbench/tui"
+)
+
+// Sample returns the user's copy of a sample, which is created the first time.
+func Sample(s samples.Sample, env func(string) string) (string, error) {
+	home, err := DataHome(env)
+	if err != nil {
+		return "", fmt.Errorf("open the sample %s: %w; use roboconf new NAME --from %[1]s", s.Name, err)
+	}
+	dir := filepath.Join(home, "samples", s.Name)
+	if _, err := os.Stat(dir); err == nil {
+		return dir, nil
+	}
+	if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
+		return "", fmt.Errorf("open the sample %s: create %s: %w", s.Name, filepath.Dir(dir), errors.Unwrap(err))
+	}
+	if err := scaffold.Copy(dir, s, ""); err != nil {
+		return "", fmt.Errorf("open the sample %s: create %s: %w", s.Name, dir, err)
+	}
+	return dir, nil
+}
+
+// DataHome returns the folder for files that the user creates with this program.
+func DataHome(env func(string) string) (string, error) {
+	home := env("XDG_DATA_HOME")
+	if !filepath.IsAbs(home) { // the XDG Base Directory Specification says to ignore relative paths
+		own, err := os.UserHomeDir()
+		if err != nil {
+			return "", err
+		}
+		home = filepath.Join(own, ".local", "share")
+	}
+	return filepath.Join(home, "roboconf"), nil
+}
+
+// Tour returns the guided tour, which uses the lamp sample. A marker file records that the user took it.
+func (p Store) Tour() *tui.Tour {
+	t := &tui.Tour{Open: tourCopy, Take: func() error { return nil }}
+	if p.sessions != "" {
+		file := filepath.Join(filepath.Dir(p.sessions), "toured")
+		_, err := os.Stat(file)
+		t.Taken = err == nil
+		t.Take = func() error { return replace(file, nil) }
+	}
+	return t
+}
+
+// tourPrefix starts the name of the temporary folder of a tour.
+const tourPrefix = "roboconf-tour-"
+
+// tourCopy creates a temporary copy of the sample for the tour.
+func tourCopy() (string, error) {
+	lamp, err := samples.Find("lamp")
+	if err != nil {
+		return "", err
+	}
+	dir, err := os.MkdirTemp("", tourPrefix)
+	if err != nil {
+		return "", fmt.Errorf("begin the tour: %w", err)
+	}
+	dir = filepath.Join(dir, lamp.Name)
+	return dir, scaffold.Copy(dir, lamp, "")
+}
