@@ -72,7 +72,7 @@ func (b *Bench) Propose(want *model.Application) func(context.Context) (live.Pla
 	return func(ctx context.Context) (live.Plan, error) {
 		p, _ := find(ctx)
 		if len(b.View().Reasons) == 0 {
-			p.Steps, p.Doable = append(p.Steps, strings.Split(cmp.Or(b.First, "+ create everything  wanted, not there"), "\n")...), p.Doable+1
+			p.Steps, p.Doable = append(p.Steps, strings.Split(cmp.Or(b.First, "+ create everything  new"), "\n")...), p.Doable+1
 		}
 		if p.Untrusted = b.Uses != "" && len(p.Steps) > 0; p.Untrusted {
 			p.Steps = append([]string{b.Uses}, p.Steps...)

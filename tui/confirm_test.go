@@ -47,7 +47,7 @@ func TestPromoteAsksForAPlanThatWasNotSeen(t *testing.T) {
 		"from another lens": func(p *labour) { p.Keys("ctrl+k", "3", "ctrl+k", "1"); p.command(">", "deploy") },
 		"with unsaved text": func(p *labour) { p.Type("# a comment\n"); p.Keys("ctrl+k", "3", "enter", "y") },
 		"another plan, after a simulation": func(p *labour) {
-			p.first = "+ create something else  wanted, not there"
+			p.first = "+ create something else  new"
 			p.Keys("f5", "s", "ctrl+k", "3", "enter")
 		},
 	} {

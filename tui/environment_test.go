@@ -25,7 +25,7 @@ func (p *labour) pushes() *labour {
 
 // offersStaging lets Promote list the environment staging, then the lab.
 func (p *labour) offersStaging() {
-	steps := []string{"+ create everything  wanted, not there"}
+	steps := []string{"+ create everything  new"}
 	p.foresees = func(context.Context, string) (live.Preflight, error) {
 		return live.Preflight{Destinations: []live.Destination{
 			{Lab: "staging", Environment: "staging", Title: "staging: 10.0.0.11", Steps: steps},

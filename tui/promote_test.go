@@ -25,7 +25,7 @@ func looks() live.Preflight {
 	steps := []string{"+ image for the machines of VM: haproxy, tomcat10-common  it is not there yet"}
 	for _, of := range []string{"machine /front (VM)", "instance /front/haproxy (HAProxy)", "machine /back (VM)", "instance /back/mysql (MySQL)"} {
 		what := map[bool]string{true: "create ", false: "add "}[strings.HasPrefix(of, "machine")]
-		steps = append(steps, "+ "+what+of+"  wanted, not there")
+		steps = append(steps, "+ "+what+of+"  new")
 	}
 	engine := api.Requirement{
 		Name: "container engine", Problem: "no container engine answers: Docker and Podman were tried",

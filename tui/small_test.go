@@ -84,7 +84,7 @@ func TestComparisonInFrench(t *testing.T) {
 	p.WaitRest()
 	p.Keys("ctrl+k", "l", "home", "down", "c")
 	p.See("diffèrent", "arrêtée : ")
-	for _, english := range []string{"ended well", "waits for", "on request", "its agent"} {
+	for _, english := range []string{"succeeded", "waits for", "on request", "its agent"} {
 		if strings.Contains(p.Screen(), english) {
 			t.Errorf("%q is in English\n%s", english, p.Screen())
 		}

@@ -12,7 +12,7 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
-// What stands on a machine that nobody hears is told to be unreachable, and who uses it; a job that ended well is done.
+// What stands on a machine that nobody hears is told to be unreachable, and who uses it; a job that succeeded is done.
 func TestStatusOfUnreachableInstances(t *testing.T) {
 	silent := &api.Unreachable{Machine: "/b", Since: time.Now().Add(-3 * time.Minute), Reason: "its agent missed 3 heartbeats"}
 	st := api.Status{Name: "Shop", Instances: []api.Instance{

@@ -15,7 +15,10 @@ func TestEntryOf(t *testing.T) {
 		event feed.Event
 		want  string
 	}{
-		{feed.Event{Path: "/a", What: feed.Changed, From: starting, To: started, Cause: "start ended well"}, "state starting -> started start ended well"},
+		{
+			feed.Event{Path: "/a", What: feed.Changed, From: starting, To: started, Cause: "start succeeded"},
+			"state starting -> started start succeeded",
+		},
 		{feed.Event{Path: "/a", What: feed.Changed, From: started, To: started, Cause: "MySQL appeared"}, ""},
 		{feed.Event{Path: "/a", What: feed.Changed, From: started, To: lifecycle.Problem, Cause: "silent"}, "state started -> problem silent!"},
 		{

@@ -151,10 +151,10 @@ func TestCommandsInACloud(t *testing.T) {
 		t.Errorf("it does not show the quota:\n%s", said)
 	}
 
-	a.roboconf(t, "create machine /db (VM)  wanted, not there  price unknown\n", "plan", "--to", "cloud", a.dir)
+	a.roboconf(t, "create machine /db (VM)  new  price unknown\n", "plan", "--to", "cloud", a.dir)
 	clitest.Write(t, filepath.Join(a.dir, ".roboconf", "prices", "iaas-ec2.properties"), "date = 2026-12-01\ncurrency = EUR\nmachine.t3.small = 0.02\nvolume = 0\naddress = 0\n")
-	a.roboconf(t, "create machine /db (VM)  wanted, not there  14.60 EUR a month\n", "plan", "--to", "cloud", a.dir)
-	a.roboconf(t, `"reason":"wanted, not there: VM","price":{"month":14.6,`, "plan", "--format", "json", "--to", "cloud", a.dir)
+	a.roboconf(t, "create machine /db (VM)  new  14.60 EUR a month\n", "plan", "--to", "cloud", a.dir)
+	a.roboconf(t, `"reason":"new: VM","price":{"month":14.6,`, "plan", "--format", "json", "--to", "cloud", a.dir)
 
 	a.pushKilled(t)
 	made, _ := filepath.Glob(filepath.Join(a.machines, "i-*"))

@@ -90,7 +90,7 @@ func (a *Agent) normalise(i int32, reboot bool) {
 		in.state = in.state.Settled()
 		return
 	}
-	job := a.done(i) && a.insts[in.parent].state == lifecycle.DeployedStarted // a job that has ended well is not run again
+	job := a.done(i) && a.insts[in.parent].state == lifecycle.DeployedStarted // a job that has succeeded is not run again
 	if reboot && !job && (in.state == lifecycle.DeployedStarted || in.state.Waits()) {
 		in.state = lifecycle.DeployedStopped
 		a.again = append(a.again, i)

@@ -13,7 +13,7 @@ import (
 // policy returns the settings in recipe.properties for an instance.
 func (a *Agent) policy(i int32) model.Policy { return a.model.Graph.Policy(a.insts[i].decl.Component) }
 
-// done reports whether an instance is a job that has ended well. Changes of its imports are then ignored.
+// done reports whether an instance is a job that has succeeded. Changes of its imports are then ignored.
 func (a *Agent) done(i int32) bool {
 	return a.insts[i].state == lifecycle.DeployedStarted && a.policy(i).Job
 }

@@ -80,9 +80,9 @@ func (r Rehearsal) Lines() []string {
 	}
 	for _, u := range r.Unsafe {
 		format := map[TrialFault]string{
-			NetworkFault: "if the network is cut at step %d, look after %s",
-			AgentFault:   "if an agent is killed at step %d, look after %s",
-			ManagerFault: "if the manager is killed at step %d, look after %s",
+			NetworkFault: "if the network is cut at step %d, check %s",
+			AgentFault:   "if an agent is killed at step %d, check %s",
+			ManagerFault: "if the manager is killed at step %d, check %s",
 		}[u.Fault]
 		lines = append(lines, fmt.Sprintf(format, u.Number, few(u.Other)))
 	}

@@ -77,7 +77,7 @@ func (c Plan) Lines() []string {
 			if c.from.App.Graph.IsMachine(c.from.App.Graph.Component(i.Component)) {
 				what = "create machine"
 			}
-			lines = append(lines, priced(fmt.Sprintf("+ %s %s (%s)  wanted, not there", what, path, i.Component), c.Expenses.priceOf(plan.Start, path)))
+			lines = append(lines, priced(fmt.Sprintf("+ %s %s (%s)  new", what, path, i.Component), c.Expenses.priceOf(plan.Start, path)))
 		}
 		return slices.Concat(lines, c.Expenses.lines(), c.remarks())
 	}

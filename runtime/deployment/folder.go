@@ -422,7 +422,7 @@ func openFolder(o Options, name, source string) (f Record, unlock func(), err er
 }
 
 // ErrHeld reports that another program holds a lock.
-var ErrHeld = errors.New("another roboconf is at work there")
+var ErrHeld = errors.New("the deployment is in use by another roboconf")
 
 // lock locks a file for this process, until unlock is called or the process ends.
 func lock(file string) (unlock func(), err error) {

@@ -377,7 +377,7 @@ func (f Record) recordStatus() api.Status {
 		next = string(f.Next.Broker)
 	}
 	if f.Broker == brokers.Sidecar { // it serves machines without a manager
-		state = "left to itself"
+		state = "running without a manager"
 	}
 	var expires time.Time
 	if all := f.expiries(); len(all) > 0 {

@@ -29,7 +29,10 @@ func (c Plan) Summary(app string) api.Plan {
 		p.Uses = append(p.Uses, strings.TrimPrefix(line, "! "))
 	}
 	for path, component := range c.Created() {
-		p.Steps = append(p.Steps, api.Step{Do: plan.Add.String(), Path: path, Reason: "wanted, not there: " + component, Price: c.Expenses.priceOf(plan.Start, path)})
+		p.Steps = append(p.Steps, api.Step{
+			Do: plan.Add.String(), Path: path, Reason: "new: " + component,
+			Price: c.Expenses.priceOf(plan.Start, path),
+		})
 	}
 	for _, s := range c.Diff.Steps {
 		if !c.New { // otherwise each instance was listed

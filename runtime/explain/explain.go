@@ -32,7 +32,7 @@ const (
 	Deadlock        Code = "deadlock"         // Cycle: each instance waits for the next
 	Failed          Code = "failed"           // the last try failed
 	Retried         Code = "retried"          // a failed start is tried again automatically, for the Count-th time
-	Done            Code = "done"             // a job that has ended well
+	Done            Code = "done"             // a job that has succeeded
 	Unreachable     Code = "unreachable"      // the machine Other of Path is unreachable; State is the last known state
 	Withdrawn       Code = "withdrawn"        // the exports of Path are withdrawn while it is unreachable
 	UsesUnreachable Code = "uses-unreachable" // Path uses Other, which is unreachable

@@ -23,7 +23,7 @@ const (
 	WhyParentWaits   WhyKind = "parent.waits"   // the parent at Path is not started
 	WhyParentStarted WhyKind = "parent.started" // the parent at Path has started
 	WhyAncestor      WhyKind = "ancestor"       // the parent at Path stops or is undeployed
-	WhyRecipe        WhyKind = "recipe"         // recipe Detail ended well
+	WhyRecipe        WhyKind = "recipe"         // recipe Detail succeeded
 	WhyFailed        WhyKind = "failed"         // the recipe failed during operation Detail
 	WhyInterrupted   WhyKind = "interrupted"    // the agent crashed during the operation
 	WhyReboot        WhyKind = "reboot"         // the machine rebooted
@@ -54,7 +54,7 @@ func (w Why) String() string {
 	case WhyAncestor:
 		return "follows " + w.Path
 	case WhyRecipe:
-		return endedWell(w.Detail)
+		return succeeded(w.Detail)
 	case WhyFailed:
 		if w.Then != "" {
 			return w.Detail + " failed, " + w.Then
@@ -80,13 +80,13 @@ func (w Why) rare() string {
 	return string(w.Kind)
 }
 
-// endedWell returns constants for the usual recipes, because a large trace keeps millions of these texts.
-func endedWell(recipe string) string {
+// succeeded returns constants for the usual recipes, because a large trace keeps millions of these texts.
+func succeeded(recipe string) string {
 	switch recipe {
 	case "deploy":
-		return "deploy ended well"
+		return "deploy succeeded"
 	case "start":
-		return "start ended well"
+		return "start succeeded"
 	}
-	return recipe + " ended well"
+	return recipe + " succeeded"
 }

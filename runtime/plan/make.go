@@ -156,7 +156,7 @@ func (m *maker) level(above string, parent *model.Component, have, want, files [
 	}
 	for _, now := range want {
 		if there[now.Name] == nil {
-			m.new = append(m.new, added{parent: above, decl: now, reason: "wanted, not there"})
+			m.new = append(m.new, added{parent: above, decl: now, reason: "new"})
 		}
 	}
 }

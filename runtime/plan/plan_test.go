@@ -124,9 +124,9 @@ func TestPlans(t *testing.T) {
 			w.Start = true
 			w.App.Instances = fsmtest.Tree(append(everything, "/tc-vm-2 VM", "/tc-vm-2/tomcat Tomcat", "/db-vm/tomcat Tomcat")...)
 		}, `
-1 [-]  add instance /db-vm/tomcat  wanted, not there
+1 [-]  add instance /db-vm/tomcat  new
 2 [1]  start /db-vm/tomcat         new instances are started
-3 [-]  add instance /tc-vm-2       wanted, not there
+3 [-]  add instance /tc-vm-2       new
 4 [3]  start /tc-vm-2              new instances are started`},
 		{"one less", func(w *plan.Want, _ *plan.Have) { w.App.Instances = fsmtest.Tree(everything[:4]...) }, `
 1 [-]  undeploy /lb-vm         not in the files
@@ -152,7 +152,7 @@ func TestPlans(t *testing.T) {
 1 [-]  undeploy /lb-vm/apache         not in the files
 2 [1]  remove instance /lb-vm/apache  not in the files
 3 [2]  change graph                   Apache was removed; Nginx is new; VM: children
-4 [3]  add instance /lb-vm/nginx      wanted, not there`},
+4 [3]  add instance /lb-vm/nginx      new`},
 		{"another installer", func(w *plan.Want, _ *plan.Have) {
 			w.App.Graph = graph(mysql, tomcat, apache)
 			*w.App.Graph.Component("Apache") = func(c model.Component) model.Component { c.Installer.Name = "puppet"; return c }(*w.App.Graph.Component("Apache"))
@@ -205,7 +205,7 @@ func TestPlans(t *testing.T) {
 1 [-]  change recipes of Tomcat      files changed
 2 [1]  update files /tc-vm-1/tomcat  start.sh changed: used by its next recipe, without a restart
 3 [1]  move to lamp - 2              it was made from lamp - 1
-4 [1,3]  add instance /tc-vm-2       wanted, not there`},
+4 [1,3]  add instance /tc-vm-2       new`},
 		{"a version that cannot be reached", func(w *plan.Want, h *plan.Have) {
 			h.Template, w.Template = manager.TemplateID{Name: "lamp", Version: "1"}, manager.TemplateID{Name: "lamp", Version: "2"}
 			w.App.Instances = fsmtest.Tree(everything...)

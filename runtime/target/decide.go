@@ -224,7 +224,7 @@ func (d *decider) up() Decision {
 		return d.waits(ActLook, d.backOff(d.c.Polls), d.l.Unknown, "a certain answer")
 	case Absent:
 		if !d.c.Made {
-			return d.next(ActCreate, 0, "it is wanted, not there")
+			return d.next(ActCreate, 0, "it does not exist yet")
 		}
 		if m.Reason != "" {
 			return d.giveUp(NotFound, "the machine is gone: "+m.Reason, nil)

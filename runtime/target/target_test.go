@@ -241,7 +241,7 @@ func TestConvergeTells(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := []string{
-		"look at: see what is there", "create: it is wanted, not there", "look at: see how it comes up",
+		"look at: see what is there", "create: it does not exist yet", "look at: see how it comes up",
 		"advance: waits for the machine to be ready", "be done with: it runs",
 	}
 	if !slices.Equal(told, want) {

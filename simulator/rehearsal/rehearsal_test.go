@@ -75,10 +75,10 @@ func TestRehearse(t *testing.T) {
 	}{
 		"a first deployment": {from(nil, lamp(t)), `about 17s; then 10 of 10 instances are started
 safe at 0 of 1 step if network, agents or manager fail for a minute
-if an agent is killed at step 2, look after /app1/tomcat, /app1/tomcat/guestbook`},
+if an agent is killed at step 2, check /app1/tomcat, /app1/tomcat/guestbook`},
 		"one Tomcat more": {from(lamp(t), lamp(t, "count: 2", "count: 3")), `about 17s; then 13 of 13 instances are started
 safe at 1 of 2 steps if network, agents or manager fail for a minute
-if an agent is killed at step 2, look after /app3/tomcat, /app3/tomcat/guestbook
+if an agent is killed at step 2, check /app3/tomcat, /app3/tomcat/guestbook
 the way back takes about 2.2s`},
 		"one Tomcat less": {from(lamp(t), lamp(t, "count: 2", "count: 1")), `about 2.3s; then 7 of 7 instances are started
 safe at 2 of 2 steps if network, agents or manager fail for a minute
@@ -88,8 +88,8 @@ step 1 removes what was stored there; no way back restores that`},
 during step 1, for 3.6s, 7 of the 9 instances that run stay started; without an import: /app2/tomcat/guestbook, /app1/tomcat/guestbook
 during step 4, for 4.9s, 7 of the 9 instances that run stay started
 safe at 2 of 4 steps if network, agents or manager fail for a minute
-if an agent is killed at step 1, look after /app1/tomcat/guestbook, /app2/tomcat/guestbook, /back/mariadb, /back/mysql
-if an agent is killed at step 4, look after /app1/tomcat/guestbook, /app2/tomcat/guestbook, /back/mariadb
+if an agent is killed at step 1, check /app1/tomcat/guestbook, /app2/tomcat/guestbook, /back/mariadb, /back/mysql
+if an agent is killed at step 4, check /app1/tomcat/guestbook, /app2/tomcat/guestbook, /back/mariadb
 the way back takes about 8.3s
 step 1 removes what was stored there; no way back restores that`},
 		"another default of the Tomcats": {from(lamp(t), lamp(t, "port = 8080", "port = 8081")), `about 12s; then 10 of 10 instances are started
@@ -103,10 +103,10 @@ during step 4, for 9.5s, 8 of the 10 instances that run stay started; without an
 during step 5, for 2.5s, 8 of the 10 instances that run stay started
 during step 8, for 8.4s, 8 of the 10 instances that run stay started; without an import: /app2/tomcat/guestbook
 safe at 4 of 8 steps if network, agents or manager fail for a minute
-if an agent is killed at step 1, look after /app1/tomcat, /app1/tomcat/guestbook
-if an agent is killed at step 4, look after /app1/tomcat, /app1/tomcat/guestbook
-if an agent is killed at step 5, look after /app2/tomcat, /app2/tomcat/guestbook
-if an agent is killed at step 8, look after /app2/tomcat, /app2/tomcat/guestbook
+if an agent is killed at step 1, check /app1/tomcat, /app1/tomcat/guestbook
+if an agent is killed at step 4, check /app1/tomcat, /app1/tomcat/guestbook
+if an agent is killed at step 5, check /app2/tomcat, /app2/tomcat/guestbook
+if an agent is killed at step 8, check /app2/tomcat, /app2/tomcat/guestbook
 the way back takes about 23s
 step 1 removes what was stored there; no way back restores that`},
 	} {
@@ -140,7 +140,9 @@ func TestUnsafeSteps(t *testing.T) {
 		Descriptor: app.Descriptor, Graph: w.Graph(), Instances: w.Instances(), Statuses: w.Statuses(), Files: app.Instances, Scripts: app.Scripts,
 	}).Steps
 	r := Rehearse(s)
-	if text := strings.Join(r.Lines(), "\n"); !strings.Contains(text, "safe at 0 of 1 step if network, agents or manager fail for a minute\nif the network is cut at step 1, look after /app1, ") {
+	if text := strings.Join(r.Lines(), "\n"); !strings.Contains(text,
+		"safe at 0 of 1 step if network, agents or manager fail for a minute\n"+
+			"if the network is cut at step 1, check /app1, ") {
 		t.Error(text)
 	}
 }

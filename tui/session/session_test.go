@@ -193,12 +193,12 @@ func TestViewsAreValues(t *testing.T) {
 		t.Error("nothing moved, yet the view is another one")
 	}
 	s.Advance(time.Second)
-	w.trace.Add(trace.Entry{Kind: trace.State, Path: "/a", To: "DEPLOYED_STARTED", Text: "start ended well"})
+	w.trace.Add(trace.Entry{Kind: trace.State, Path: "/a", To: "DEPLOYED_STARTED", Text: "start succeeded"})
 	w.trace.Add(trace.Entry{Kind: trace.Recipe, Path: "/a", Text: "no reason of a state"})
 	w.trace.Add(trace.Entry{Kind: trace.Operation, Text: "deploy all"})
 	w.statuses = []manager.Status{{Path: "/a", State: lifecycle.DeployedStarted}}
 	second := s.View()
-	if first == second || first.Reasons["/a"] != "on request" || second.Reasons["/a"] != "start ended well" {
+	if first == second || first.Reasons["/a"] != "on request" || second.Reasons["/a"] != "start succeeded" {
 		t.Errorf("reasons: %v, then %v", first.Reasons, second.Reasons)
 	}
 	if first.Len != 1 || second.Len != 4 || second.Now != 5*time.Second || first.Now != 0 {

@@ -28,7 +28,10 @@ func told() *trace.Trace {
 	t.Add(trace.Entry{At: at(7.5), Kind: trace.Recipe, Path: "/app1/tomcat", From: "deploy", To: trace.Failed, Text: "exit 3 after 2.5s", Problem: true})
 	t.Add(trace.Entry{At: at(65), Kind: trace.State, Path: "/app1/tomcat/guestbook", From: "DEPLOYED_STOPPED", To: "UNRESOLVED", Text: "waits for MySQL"})
 	t.Add(trace.Entry{At: at(70), Kind: trace.Fault, Path: "/back", Text: "crashes"})
-	t.Add(trace.Entry{At: at(3700), Kind: trace.State, Path: "/back/mysql", From: "STARTING", To: "DEPLOYED_STARTED", Text: "start ended well"})
+	t.Add(trace.Entry{
+		At: at(3700), Kind: trace.State, Path: "/back/mysql",
+		From: "STARTING", To: "DEPLOYED_STARTED", Text: "start succeeded",
+	})
 	t.Add(trace.Entry{At: at(3701), Kind: trace.State, Path: "/app2", From: "NOT_DEPLOYED", Text: "removed"})
 	t.Add(trace.Entry{At: at(3702), Kind: trace.Message, Path: "/app1", Text: "sends instance-changed to the manager"})
 	return t
