@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/course"
+	"github.com/roboconf/workbench/internal/userconfig"
 	"github.com/roboconf/workbench/tui"
-	"github.com/roboconf/workbench/tui/userconfig"
 )
 
 func learnCommand(s streams) *cobra.Command {

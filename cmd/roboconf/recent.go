@@ -5,11 +5,11 @@ import (
 	"os"
 	"slices"
 
+	"github.com/roboconf/workbench/internal/userconfig"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/tui"
-	"github.com/roboconf/workbench/tui/userconfig"
 )
 
 // recent returns the applications that are deployed from this host, then the others that were opened lately.

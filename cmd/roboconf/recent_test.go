@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/internal/clitest"
+	"github.com/roboconf/workbench/internal/userconfig"
 	"github.com/roboconf/workbench/tui"
-	"github.com/roboconf/workbench/tui/userconfig"
 )
 
 // Deployed applications come first, then the latest opened ones. Folders that are gone and tours are not listed.

@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/internal/secret"
+	"github.com/roboconf/workbench/internal/userconfig"
 	"github.com/roboconf/workbench/runtime/deployment"
-	"github.com/roboconf/workbench/tui/userconfig"
 )
 
 // Ctrl-C ends a run at once, however long it would last.

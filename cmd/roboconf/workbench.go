@@ -13,12 +13,12 @@ import (
 	"github.com/roboconf/workbench/internal/clipboard"
 	"github.com/roboconf/workbench/internal/doctor"
 	"github.com/roboconf/workbench/internal/scaffold"
+	"github.com/roboconf/workbench/internal/userconfig"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/samples"
 	"github.com/roboconf/workbench/tui"
 	"github.com/roboconf/workbench/tui/cell"
-	"github.com/roboconf/workbench/tui/userconfig"
 )
 
 // openWorkbench opens the terminal on a folder, or on the welcome screen. traced is a trace file to show; "" for

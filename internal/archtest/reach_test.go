@@ -156,6 +156,9 @@ var mayReach = []importRule{
 		model/source model/diag internal/i18n`},
 	{"internal/testenv", leaf, ""},
 	{"internal/trust", leaf, ""},
+	{"internal/userconfig", "cmd passes it to the terminal", world + apiTypes + cells + yaml + `
+		course editor/... internal/scaffold runtime/plan runtime/plugin/mustache samples tui/...
+		github.com/fsnotify/fsnotify github.com/sahilm/fuzzy golang.org/x/image`},
 	{"internal/wait", leaf, ""},
 	{"internal/wal", leaf, ""},
 	{"model", stdOnly, "model/source"},
@@ -339,7 +342,4 @@ var mayReach = []importRule{
 	{"tui/tuitest", "it sends keys and reads screens, independent of the panes", cells + "tui/cell golang.org/x/image"},
 	{"tui/tuitest/terminal", "it runs whole programs", cells + `
 		github.com/creack/pty golang.org/x/sys golang.org/x/text`},
-	{"tui/userconfig", screen, world + apiTypes + cells + yaml + `
-		course editor/... internal/scaffold runtime/plan runtime/plugin/mustache samples tui/...
-		github.com/fsnotify/fsnotify github.com/sahilm/fuzzy golang.org/x/image`},
 }
