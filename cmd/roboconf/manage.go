@@ -60,7 +60,8 @@ func (m managing) options(progress func(string)) (deployment.Options, error) {
 	return deployment.Options{
 		Platforms: platforms(), Brokers: drivers.All(self, brokerWord), Broker: brokers.Choice(m.Broker),
 		Durations: player.Durations,
-		Root:      m.Root, Source: m.Source, Domain: m.Domain, Environment: m.Environment, Target: m.Target, Known: m.Known, Machines: m.Machines,
+		Root:      m.Root, Source: m.Source, Domain: m.Domain, Environment: m.Environment,
+		Target: m.Target, Known: m.Known, Machines: m.Machines,
 		Recipes: m.Recipes, Agent: []string{self, agentWord},
 		Beat: m.Beat, Grace: m.Grace, Secret: ownSecret, Trust: deployment.TrustIn(m.Root), Progress: progress, Log: m.log,
 		Reports: m.Reports, Version: version,

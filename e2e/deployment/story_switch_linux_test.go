@@ -104,7 +104,8 @@ func TestStoryOfAnotherBroker(t *testing.T) {
 	s := begins(t)
 	agents, ran := agentsOf(t, s.Record), len(s.runs(t))
 	var words []string
-	if err := deployment.UseBroker(soon(t), s.options.Root, s.Source, brokers.RabbitMQ, func(text string) { words = append(words, text) }); err != nil {
+	progress := func(text string) { words = append(words, text) }
+	if err := deployment.UseBroker(soon(t), s.options.Root, s.Source, brokers.RabbitMQ, progress); err != nil {
 		t.Fatal(err)
 	}
 	s.same(t, agents, ran)

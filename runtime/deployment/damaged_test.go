@@ -19,7 +19,8 @@ import (
 func recorded(t *testing.T, root, name, source string) Record {
 	t.Helper()
 	f := Record{Dir: filepath.Join(root, folderOf(source)), Application: Application{Name: name, Source: source}}
-	f.Stored = Stored{Application: f.Application, Domain: domainOf(root, source), Machines: Processes, State: brokers.State{Broker: brokers.Embedded}}
+	f.Stored = Stored{Application: f.Application, Domain: domainOf(root, source), Machines: Processes}
+	f.Broker = brokers.Embedded
 	if err := errors.Join(os.MkdirAll(f.Dir, 0o700), f.save()); err != nil {
 		t.Fatal(err)
 	}
