@@ -83,7 +83,7 @@ func TestPromoteInFrench(t *testing.T) {
 		Preflight: func(context.Context, string) (live.Preflight, error) { return looks(), nil },
 	}, &m)
 	d.Keys("ctrl+k", "3")
-	d.See("Destinations", "Plan : 5 étapes", "+ créer la machine /front (VM)  voulue, absente", "le secret cloud.key n'existe pas")
+	d.See("Destinations", "Plan : 5 étapes", "+ créer la machine /front (VM)  nouvelle", "le secret cloud.key n'existe pas")
 	for _, english := range []string{"wanted", "there", "Enter", "handler"} {
 		d.Miss(english)
 	}
