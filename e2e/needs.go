@@ -47,6 +47,7 @@ var (
 var (
 	Cgroups = Need{"cgroups", cgroups} // the hierarchy of control groups in which systemd can run
 	Root    = Need{"root", root}       // the right to mount file systems
+	History = Need{"history", history} // the commit [Released]
 	Keygen  = Need{"ssh-keygen", program("openssh-client", "ssh-keygen")}
 )
 
@@ -55,7 +56,10 @@ const Mirror = "mirror"
 
 // Needs returns all needs.
 func Needs() []Need {
-	return []Need{Docker, Podman, RabbitMQ, Puppet, Neovim, Node, Patch, Curl, Prlimit, SSH, Debian, SARIF, Cgroups, Root, Keygen}
+	return []Need{
+		Docker, Podman, RabbitMQ, Puppet, Neovim, Node, Patch, Curl, Prlimit, SSH, Debian, SARIF, Cgroups, Root, Keygen,
+		History,
+	}
 }
 
 // Require returns the path or address of the need. Without it, the test is skipped or fails; see [testenv.Missing].

@@ -1,7 +1,7 @@
 // Command prepare gets this machine ready for end-to-end tests.
 //
-// It names the needs that are missing, then builds and checks the images. make e2e runs it first, so that no image is
-// built within the time limit of a test. The images stay.
+// It names the needs that are missing, builds the programs of a released commit, then builds and checks the images.
+// make e2e runs it first, so that nothing is built within the time limit of a test. Programs and images stay.
 package main
 
 import (
@@ -21,6 +21,9 @@ import (
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	missing, err := checkNeeds(os.Stdout, e2e.Needs(), os.Getenv(testenv.Env))
+	if err == nil && !slices.Contains(missing, e2e.History.Name) {
+		err = buildCommit(ctx, os.Stdout, e2e.Released)
+	}
 	if err == nil && !slices.Contains(missing, e2e.Docker.Name) {
 		err = prepareImages(ctx, os.Stdout, missing)
 	}
