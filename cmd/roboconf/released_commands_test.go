@@ -18,7 +18,9 @@ import (
 )
 
 // Scripts of users find each command and flag again, and each setting of the agent.
-func TestReleasedCommands(t *testing.T) {
+func TestReleasedCommands(t *testing.T) { eachRelease(t, testReleasedCommands) }
+
+func testReleasedCommands(t *testing.T, released string) {
 	text, err := os.ReadFile(filepath.Join(released, "commands.txt"))
 	if err != nil {
 		t.Fatal(err)

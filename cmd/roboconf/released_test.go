@@ -5,9 +5,11 @@ import (
 	"encoding/hex"
 	"errors"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -17,27 +19,57 @@ import (
 	"github.com/roboconf/workbench/internal/secret"
 )
 
-// testdata/released has what commit 8edc737 wrote for a user, whose folders were below releasedHome.
+// Where the released versions wrote their data: the folder with all folders of the user, and the name of the host.
 const (
-	released     = "../../testdata/released"
 	releasedHome = "/tmp/released"
+	releasedHost = "vm"
 )
 
-// TestReleased runs the program on data of commit 8edc737. $RELEASED is the folder of the files that have no place of their own.
+// releases are the folders of the data of released versions, by commit.
+var releases = map[string]string{
+	"8edc737": "../../testdata/released",
+	"7c6d33f": "../../testdata/released/7c6d33f",
+}
+
+// eachRelease runs a test with the data of each released version.
+func eachRelease(t *testing.T, test func(t *testing.T, released string)) {
+	for _, commit := range slices.Sorted(maps.Keys(releases)) {
+		t.Run(commit, func(t *testing.T) { test(t, releases[commit]) })
+	}
+}
+
+// TestReleased runs the scripts that are for all released versions.
 func TestReleased(t *testing.T) {
-	testscript.Run(t, clitest.Scripts(t, "testdata/released", func(e *testscript.Env) error {
+	eachRelease(t, func(t *testing.T, released string) {
+		testscript.Run(t, releasedScripts(t, "testdata/released", released, "user"))
+	})
+}
+
+// TestReleasedEnvironment runs the scripts for what is new in 7c6d33f. They begin with a deployment in an environment.
+func TestReleasedEnvironment(t *testing.T) {
+	testscript.Run(t, releasedScripts(t, "testdata/released/7c6d33f", releases["7c6d33f"], "pushed"))
+}
+
+// releasedScripts returns the parameters for scripts that begin with a copy of the folder home of a released version.
+// $RELEASED is the folder of that version.
+func releasedScripts(t *testing.T, dir, released, home string) testscript.Params {
+	params := clitest.Scripts(t, dir, func(e *testscript.Env) error {
 		files, err := filepath.Abs(released)
 		e.Setenv("RELEASED", files)
 		e.Setenv("DOCKER_HOST", noEngine)
 		e.Setenv("XDG_CONFIG_HOME", filepath.Join(e.WorkDir, "config"))
 		e.Setenv("XDG_DATA_HOME", filepath.Join(e.WorkDir, "data"))
-		return errors.Join(err, moveIn(e.WorkDir))
-	}))
+		return errors.Join(err, moveIn(filepath.Join(released, home), e.WorkDir))
+	})
+	params.Cmds["hasFields"], params.Cmds["replay"], params.Cmds["deadLetter"] = hasFields, replay, deadLetter
+	return params
 }
 
-func TestReleasedSecret(t *testing.T) {
+func TestReleasedSecret(t *testing.T) { eachRelease(t, testReleasedSecret) }
+
+func testReleasedSecret(t *testing.T, released string) {
 	home := t.TempDir()
-	if err := moveIn(home); err != nil {
+	if err := moveIn(filepath.Join(released, "user"), home); err != nil {
 		t.Fatal(err)
 	}
 	store, err := secret.Own(func(name string) string {
@@ -53,14 +85,15 @@ func TestReleasedSecret(t *testing.T) {
 
 // moveIn copies the folders of the user to another home: files name each other by path there, and some are named after the path of the
 // application. Ports are others, too, so that several tests can run on one host.
-func moveIn(home string) error {
+func moveIn(from, home string) error {
 	home, err := filepath.EvalSymlinks(home)
 	if err != nil {
 		return err
 	}
-	from := filepath.Join(released, "user")
 	known, now := pathHash(releasedHome+"/shop"), pathHash(filepath.Join(home, "shop"))
-	names := strings.NewReplacer(known, now, "sites/shop-"+known[:8], "sites/shop-"+now[:8])
+	staging := func(home string) string { return "sites/shop-staging-" + pathHash(home + "/shop@staging")[:8] }
+	names := strings.NewReplacer(known, now, "sites/shop-"+known[:8], "sites/shop-"+now[:8],
+		staging(releasedHome), staging(home))
 	ports := map[string]string{}
 	return filepath.WalkDir(from, func(path string, d fs.DirEntry, err error) error {
 		if err != nil {
@@ -101,15 +134,16 @@ func moved(name string, data []byte, home string, ports map[string]string) ([]by
 	if ext := filepath.Ext(name); ext != ".json" && ext != ".unsaved" && name != "user-data" {
 		return data, nil
 	}
-	var wrong error
+	host, err := os.Hostname()
 	text := address.ReplaceAllStringFunc(string(data), func(found string) string {
 		part := address.FindStringSubmatch(found)
 		if ports[part[2]] == "" {
-			port, err := clitest.FreePort()
-			wrong = errors.Join(wrong, err)
+			port, portErr := clitest.FreePort()
+			err = errors.Join(err, portErr)
 			ports[part[2]] = port
 		}
 		return part[1] + ports[part[2]]
 	})
-	return []byte(strings.ReplaceAll(text, releasedHome, home)), wrong
+	here := strings.NewReplacer(releasedHome, home, `"host": "`+releasedHost+`"`, `"host": "`+host+`"`)
+	return []byte(here.Replace(text)), err
 }

@@ -12,9 +12,12 @@ import (
 )
 
 // The workbench opens an application as an earlier version left it: its files, the one in front, the cursor, the settings.
-func TestReleasedSession(t *testing.T) {
+func TestReleasedSession(t *testing.T) { eachRelease(t, testReleasedSession) }
+
+func testReleasedSession(t *testing.T, released string) {
 	home := t.TempDir()
-	if err := errors.Join(moveIn(home), os.RemoveAll(filepath.Join(home, "state", "roboconf", "unsaved"))); err != nil { // nothing is asked about it
+	unsaved := filepath.Join(home, "state", "roboconf", "unsaved") // without it, nothing is asked
+	if err := errors.Join(moveIn(filepath.Join(released, "user"), home), os.RemoveAll(unsaved)); err != nil {
 		t.Fatal(err)
 	}
 	term := clitest.Open(t, "roboconf", filepath.Join(home, "shop"), 160, 45,

@@ -102,7 +102,7 @@ func TestReleasedManager(t *testing.T) {
 	today.roboconf(t, "[]", "drift", "--format", "json", dir)
 	today.roboconf(t, "no dead letters", "dead-letters", "list", "--site", dir)
 	clitest.Write(t, filepath.Join(dir, "instances", "model.instances"), shopWith(3))
-	today.roboconf(t, "create machine /web3", "up", "--plan", dir)
+	today.roboconf(t, "add instance /web3", "up", "--plan", dir)
 	if now := today.managerPid(t, dir); now != manager {
 		t.Fatalf("the manager was process %d, and is %d before up", manager, now)
 	}

@@ -13,15 +13,19 @@ import (
 
 // Programs that were written for the released packages find each name again, with the same type.
 func TestExportedNamesStay(t *testing.T) {
-	text, err := os.ReadFile(root + "/testdata/released/go-api.txt")
-	if err != nil {
-		t.Fatal(err)
+	var names []string
+	for _, file := range []string{"go-api.txt", "7c6d33f/go-api.txt"} {
+		text, err := os.ReadFile(root + "/testdata/released/" + file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		names = append(names, strings.Split(strings.TrimSpace(string(text)), "\n")...)
 	}
 	packages, err := load(root, offered)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, line := range missing(strings.Split(strings.TrimSpace(string(text)), "\n"), exports(packages)) {
+	for _, line := range missing(names, exports(packages)) {
 		t.Errorf("gone or changed: %s\nKeep the old name in its package as a deprecated alias, with //go:fix inline.", line)
 	}
 }

@@ -1,4 +1,4 @@
-package clitest
+package main
 
 import (
 	"encoding/json"
@@ -11,24 +11,33 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 )
 
-// hasFields compares what a program printed last with what 8edc737 printed: hasFields FILE.
-// Each field of then must be there, with the same kind of value.
+// hasFields compares what a program printed last with what a released version printed: hasFields FILE.
 func hasFields(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 1 {
 		ts.Fatalf("usage: hasFields FILE")
 	}
-	then, err := fieldsOf(ts.ReadFile(args[0]))
-	ts.Check(err)
-	now, err := fieldsOf(ts.ReadFile("stdout"))
-	ts.Check(err)
-	if len(then) == 0 {
+	then := ts.ReadFile(args[0])
+	if strings.TrimSpace(then) == "" {
 		ts.Fatalf("%s has no field", args[0])
 	}
-	for _, field := range slices.Sorted(maps.Keys(then)) {
-		if !now[field] {
-			ts.Fatalf("the field is gone, or has another kind of value: %s", field)
-		}
+	ts.Check(keepsFields(then, ts.ReadFile("stdout")))
+}
+
+// keepsFields returns an error unless each field of the JSON values then is in now, with the same kind of value.
+func keepsFields(then, now string) error {
+	wanted, err := fieldsOf(then)
+	if err != nil {
+		return err
 	}
+	found, err := fieldsOf(now)
+	if err != nil {
+		return err
+	}
+	maps.DeleteFunc(wanted, func(field string, _ bool) bool { return found[field] })
+	if len(wanted) > 0 {
+		return fmt.Errorf("these fields are gone, or have another kind of value: %q", slices.Sorted(maps.Keys(wanted)))
+	}
+	return nil
 }
 
 // fieldsOf returns the fields of JSON values that follow each other, with their kinds, such as ".instances[].path string".
