@@ -130,9 +130,6 @@ func managedHere(reference string) bool {
 
 // forward runs the same command on the host of the manager. first says that the first argument names the application.
 func (r *remoteApplication) forward(cmd *cobra.Command, s streams, first bool, args []string) error {
-	if err := r.confirm(cmd, s, args); err != nil {
-		return err
-	}
 	command := words(cmd)
 	if command[0] == "destroy" { // the program there may be older than that name
 		command[0] = "down"
@@ -194,21 +191,21 @@ func (r *remoteApplication) withFiles(cmd *cobra.Command, s streams, admit bool,
 func words(cmd *cobra.Command) []string {
 	list := strings.Fields(cmd.CommandPath())[1:]
 	cmd.Flags().Visit(func(f *pflag.Flag) {
-		if !slices.Contains([]string{"at", "site", "lang", "confirm"}, f.Name) {
+		if !slices.Contains([]string{"at", "site", "lang"}, f.Name) {
 			list = append(list, "--"+f.Name+"="+f.Value.String())
 		}
 	})
 	return list
 }
 
-// status asks the host of the manager for the state of the application. It returns deployment.ErrNone if that is not deployed.
+// status asks the host of the manager for the state of the application. It returns api.ErrNoDeployment if that is not deployed.
 func (r *remoteApplication) status(ctx context.Context) (st api.Status, err error) {
 	text, err := r.Run(ctx, remote.Nothing, "status", "--format=json", r.reference()).Output()
 	switch {
 	case json.Unmarshal(text, &st) == nil: // the exit code says whether everything is started
 		return st, nil
 	case r.absent(ctx):
-		return st, deployment.ErrNone
+		return st, api.ErrNoDeployment
 	}
 	return st, fmt.Errorf("ask %s: %w", r.env.Manager, cmp.Or(err, errors.New("it sent no status")))
 }

@@ -2,7 +2,6 @@ package main
 
 import (
 	"errors"
-	"os"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -29,19 +28,12 @@ func backCommand(s streams) *cobra.Command {
 				}
 				o.confirm = "Return to the last good version?"
 			}
-			root, err := deployment.Root(os.Getenv)
-			if err != nil {
-				return err
-			}
-			f, err := hostAt(root).Find(deployedAs(root, folderOf(args)))
+			f, err := findDeployed(cmd.Context(), folderOf(args))
 			if err != nil {
 				return err
 			}
 			o.environment = f.Environment
-			ctx, s, detach := attached(cmd.Context(), s)
-			defer detach()
-			m := managing{Root: root, Source: f.Source, Environment: f.Environment, Known: true, Beat: o.beat, Grace: o.grace}
-			return (&upRun{upOptions: o, manage: m, out: newUpWriter(s, o.selector(f.Source), o.format)}).run(ctx)
+			return o.run(cmd.Context(), s, f.Source)
 		},
 	}
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask, unless the plan stops something that runs in an environment")

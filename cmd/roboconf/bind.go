@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/runtime/api"
-	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/tui/theme"
 )
@@ -34,7 +35,7 @@ func bindCommand(s streams) *cobra.Command {
 				}
 				return listBindings(cmd.Context(), s, args, format)
 			}
-			f, err := theSite(args[0])
+			f, err := theSite(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
@@ -44,7 +45,7 @@ func bindCommand(s streams) *cobra.Command {
 					return err
 				}
 			}
-			if err := deployment.Operate(cmd.Context(), f, manager.Bind{Prefix: args[1], Apps: to}); err != nil {
+			if err := f.Operate(cmd.Context(), manager.Bind{Prefix: args[1], Apps: to}); err != nil {
 				return err
 			}
 			if none {
@@ -61,8 +62,8 @@ func bindCommand(s streams) *cobra.Command {
 }
 
 // exporters returns the only application that exports a prefix.
-func exporters(ctx context.Context, f deployment.Record, prefix string) ([]string, error) {
-	all, err := deployment.Externals(ctx, f)
+func exporters(ctx context.Context, f deployed, prefix string) ([]string, error) {
+	all, err := client.Get(ctx, f.Client, api.GetExternals, api.None{})
 	if err != nil {
 		return nil, err
 	}
@@ -76,7 +77,9 @@ func exporters(ctx context.Context, f deployment.Record, prefix string) ([]strin
 		case len(found) > 1:
 			return nil, fmt.Errorf("bind %s of %s: several applications export it, name one: %s", prefix, f.Name, strings.Join(found, ", "))
 		default:
-			return nil, fmt.Errorf("bind %s of %s: no application of the deployment exports it; add one with roboconf up --domain %s DIR", prefix, f.Name, f.Domain)
+			st, err := f.Status(ctx)
+			return nil, cmp.Or(err, fmt.Errorf("bind %s of %s: no application of the deployment exports it; "+
+				"add one with roboconf up --domain %s DIR", prefix, f.Name, st.Domain))
 		}
 	}
 	if imported == nil {
@@ -92,7 +95,7 @@ type binding struct {
 }
 
 func listBindings(ctx context.Context, s streams, args []string, format string) error {
-	folders, err := chosen(args)
+	folders, err := chosen(ctx, args)
 	if err != nil && len(folders) == 0 {
 		return err
 	} else if err != nil {
@@ -100,7 +103,7 @@ func listBindings(ctx context.Context, s streams, args []string, format string) 
 	}
 	all := []binding{}
 	for _, f := range folders {
-		list, err := deployment.Externals(ctx, f)
+		list, err := client.Get(ctx, f.Client, api.GetExternals, api.None{})
 		if err != nil {
 			return err
 		}
@@ -131,13 +134,13 @@ func dashed(names []string) string {
 
 // bindArguments completes an application, then a prefix that it imports, then applications that export it.
 func bindArguments(ctx context.Context, args []string) (words []string) {
-	folders, _ := chosen(args[:min(len(args), 1)])
+	folders, _ := chosen(ctx, args[:min(len(args), 1)])
 	for _, f := range folders {
 		if len(args) == 0 {
 			words = append(words, f.Name)
 			continue
 		}
-		list, _ := deployment.Externals(ctx, f)
+		list, _ := client.Get(ctx, f.Client, api.GetExternals, api.None{})
 		for _, e := range list {
 			if len(args) == 1 {
 				words = append(words, e.Prefix)

@@ -14,6 +14,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/history"
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/model/textfile"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/simulator/calibrate"
 	"github.com/roboconf/workbench/simulator/profile"
@@ -40,11 +41,7 @@ func calibrateCommand(s streams) *cobra.Command {
 					return err
 				}
 			}
-			root, err := deployment.Root(os.Getenv)
-			if err != nil {
-				return err
-			}
-			f, err := hostAt(root).Find(deployment.In(deployedAs(root, what), at))
+			f, err := findDeployed(cmd.Context(), deployment.In(what, at))
 			if err != nil {
 				return err
 			}
@@ -59,23 +56,25 @@ func calibrateCommand(s streams) *cobra.Command {
 // calibrate asks the manager on the other host, and changes the profile on this one.
 func (r *remoteApplication) calibrate(ctx context.Context, s streams) error {
 	if r.absent(ctx) {
-		return fmt.Errorf("calibrate from %s: %w", r.reference(), deployment.ErrNone)
+		return fmt.Errorf("calibrate from %s: %w", r.reference(), api.ErrNoDeployment)
 	}
-	r.Looks = true
-	f, err := r.reach(ctx, func(text string) { s.say("%s", text) })
+	c, err := r.connect(ctx, r.reference(), func(text string) { s.say("%s", text) })
 	if err != nil {
 		return err
 	}
-	f.Source = r.dir
-	return learnFrom(ctx, s, f)
+	return learnFrom(ctx, s, deployed{c, r.name, r.dir, r.env.Name})
 }
 
 // learnFrom updates the profile of an application with the durations of its deployment.
-func learnFrom(ctx context.Context, s streams, f deployment.Record) error {
-	if f.Recipes != deployment.Run {
+func learnFrom(ctx context.Context, s streams, f deployed) error {
+	st, err := f.Status(ctx)
+	if err != nil {
+		return err
+	}
+	if st.Recipes != deployment.Run {
 		return fmt.Errorf("calibrate from %s: its recipes are only simulated; run roboconf down, then roboconf up --recipes run", f.Name)
 	}
-	events, err := history.Events(ctx, f)
+	events, err := history.Events(ctx, f.Client)
 	if err != nil {
 		return err
 	}

@@ -5,7 +5,6 @@ import (
 	"path/filepath"
 
 	"github.com/roboconf/workbench/editor/workspace"
-	"github.com/roboconf/workbench/runtime/deployment"
 )
 
 // currentFolder returns the application that a command means by default: the current folder, or the one that it is part
@@ -40,7 +39,7 @@ func isApplication(dir string) bool {
 }
 
 // isOfCurrentFolder reports whether a deployment is one of the current application, in any environment.
-func isOfCurrentFolder(f deployment.Record) bool {
+func isOfCurrentFolder(f deployed) bool {
 	source, err := os.Stat(f.Source)
 	for _, dir := range []string{currentFolder(), workspace.ProjectOf(currentFolder())} {
 		if current, statErr := os.Stat(dir); err == nil && statErr == nil && os.SameFile(source, current) {

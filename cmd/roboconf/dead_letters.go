@@ -10,7 +10,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
-	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/api/client"
 )
 
 type deadLettersOptions struct {
@@ -67,12 +67,12 @@ func (o *deadLettersOptions) run(ctx context.Context, s streams, q api.LetterReq
 	if o.format != "text" && o.format != "json" {
 		return fmt.Errorf("unknown format %q: use one of text, json", o.format)
 	}
-	f, err := theSite(o.site)
+	f, err := theSite(ctx, o.site)
 	if err != nil {
 		return err
 	}
 	nameImplied(s, o.site, f)
-	found, err := deployment.DeadLetters(ctx, f, q)
+	found, err := client.Get(ctx, f.Client, api.PostLetters, q)
 	if err != nil {
 		return err
 	}

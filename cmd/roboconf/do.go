@@ -5,7 +5,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/manager/operation"
 )
@@ -34,16 +33,16 @@ func doCommand(s streams) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			f, err := siteToChange(cmd, s, args)
+			f, err := siteToChange(cmd, s)
 			if err != nil {
 				return err
 			}
-			if err := deployment.Operate(cmd.Context(), f, op); err != nil {
+			if err := f.Operate(cmd.Context(), op); err != nil {
 				return err
 			}
 			if raise, is := op.(manager.Raise); is {
-				if a, err := deployment.ReadAutomation(cmd.Context(), f); err == nil { // the operation was accepted either way
-					warnOfEvent(s, a.Scripts, raise.Event)
+				if v, err := f.View(cmd.Context()); err == nil { // the operation was accepted either way
+					warnOfEvent(s, v.App.Automation.Scripts, raise.Event)
 				}
 			}
 			return nil

@@ -4,12 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 )
@@ -40,7 +40,6 @@ func downCommand(s streams) *cobra.Command {
 }
 
 func takeDown(cmd *cobra.Command, s streams, args []string, volumes bool) error {
-	ctx := cmd.Context()
 	root, err := deployment.Root(os.Getenv)
 	if err != nil {
 		return err
@@ -51,76 +50,56 @@ func takeDown(cmd *cobra.Command, s streams, args []string, volumes bool) error 
 			return err
 		}
 	}
-	unclean := false
-	progress := func(text string) {
-		unclean = unclean || strings.HasPrefix(text, deployment.Unclean)
-		s.say("%s", text)
-	}
-	if f, err := hostAt(root).Identify(what); err == nil {
-		nameImplied(s, what, f)
-		if err := confirmHere(cmd, s, args, f); err != nil {
-			return err
-		}
-		if len(lostHosts(cmd)) == 0 {
-			manageForRecipes(ctx, root, f, progress)
-		}
-	}
-	f, err := hostAt(root).Down(ctx, what, slog.New(slog.DiscardHandler), progress, lostHosts(cmd)...)
-	err = adviseLost(f, err)
-	if errors.Is(err, deployment.ErrShared) {
-		_, leave, _, wrong := managing{Root: root, Source: f.Source, Environment: f.Environment, Known: true}.start(ctx, true, progress)
-		if err = wrong; err == nil {
-			f, err = hostAt(root).Down(ctx, f.Reference(), slog.New(slog.DiscardHandler), progress)
-			err = errors.Join(err, leave())
-		}
-	}
-	if errors.Is(err, deployment.ErrMistaken) {
-		s.say("%v", err)
-		return errProblems
-	}
-	if errors.Is(err, deployment.ErrNone) {
-		s.say("nothing to undeploy: %v", err)
-		return nil
-	}
+	g, err := localGateway(what)
 	if err != nil {
 		return err
 	}
-	return reportDown(ctx, s, f, volumes, unclean)
+	c, disconnect := g.Connect()
+	f, _ := hostAt(root).Identify(what) // the server reports what is wrong
+	d := deployed{c, f.Name, f.Source, f.Environment}
+	nameImplied(s, what, d)
+	answerQuestions(cmd, s, c)
+	err = d.remove(cmd.Context(), s, api.RemovalRequest{Lost: lostHosts(cmd), Volumes: volumes})
+	return errors.Join(err, disconnect())
 }
 
-// reportDown says that an application is removed. unclean is true if one of its recipes failed or was killed.
-func reportDown(ctx context.Context, s streams, f deployment.Record, volumes, unclean bool) error {
-	format := "%s is undeployed and its machines are removed\n"
-	if unclean {
-		format = "the machines of %s are removed, but not every recipe succeeded\n"
-	}
-	if _, err := fmt.Fprintf(s.out, format, f.Name); err != nil {
+// remove removes the application, and says how that went.
+func (d deployed) remove(ctx context.Context, s streams, q api.RemovalRequest) error {
+	removal, err := d.Remove(ctx, q, func(text string) { s.say("%s", text) })
+	switch {
+	case errors.Is(err, api.ErrMistaken):
+		s.say("%v", err)
+		return errProblems
+	case errors.Is(err, api.ErrNoDeployment):
+		s.say("nothing to undeploy: %v", err)
+		return nil
+	case errors.Is(err, api.ErrHostsAway):
+		flag := shellword.Join("--lost", api.Arg(err, "hosts"))
+		return fmt.Errorf("%w; if it is gone for good: %s %s", err, d.selector().command("down"), flag)
+	case removal.Name == "":
 		return err
 	}
-	err := leaveVolumes(ctx, s, f, volumes)
-	if err == nil && unclean && f.Environment != "" {
+	format := "%s is undeployed and its machines are removed\n"
+	if removal.Unclean != nil {
+		format = "the machines of %s are removed, but not every recipe succeeded\n"
+	}
+	if _, err := fmt.Fprintf(s.out, format, removal.Name); err != nil {
+		return err
+	}
+	sayVolumes(s, d.selector(), removal)
+	if err == nil && removal.Unclean != nil && removal.Environment != "" {
 		return errProblems
 	}
 	return err
 }
 
-// manageForRecipes starts the manager of an environment whose hosts stay, because only with a manager do their stop and
-// undeploy recipes run. If that fails, deployment.Down says that they are skipped.
-func manageForRecipes(ctx context.Context, root string, f deployment.Record, progress func(string)) {
-	if f.Environment == "" || f.Machines != deployment.Hosts && f.Machines != deployment.Processes {
-		return
+// sayVolumes says where the volumes are that a removal has kept.
+func sayVolumes(s streams, of selector, r api.Removal) {
+	if r.Environment == "" {
+		of = selector{}
 	}
-	m := managing{Root: root, Source: f.Source, Environment: f.Environment, Known: true}
-	if _, _, err := hostAt(root).FindManager(ctx, "", m.reference()); !errors.Is(err, api.ErrNoManager) {
-		return
-	}
-	progress("starting its manager, so that the stop and undeploy recipes run")
-	f, _, _, err := m.start(ctx, false, progress)
-	if err == nil {
-		err = deployment.AwaitAgents(ctx, f, progress)
-	}
-	if err != nil {
-		progress(err.Error())
+	if r.Volumes > 0 {
+		s.say("its volumes are kept: see %s", strings.TrimSpace(of.commandWith("volume list", "")))
 	}
 }
 
@@ -129,7 +108,7 @@ func manageForRecipes(ctx context.Context, root string, f deployment.Record, pro
 func meant(s streams, root string) (string, error) {
 	here := deployedAs(root, currentFolder())
 	all, err := hostAt(root).List()
-	if _, wrong := hostAt(root).Find(here); !errors.Is(wrong, deployment.ErrNone) {
+	if _, wrong := hostAt(root).Find(here); !errors.Is(wrong, api.ErrNoDeployment) {
 		return here, nil
 	}
 	if err != nil || len(all) == 0 {
@@ -147,4 +126,15 @@ func meant(s streams, root string) (string, error) {
 			selectorOf(f.Source, f.Environment).command("down"))
 	}
 	return "", errProblems
+}
+
+// addLost adds the flag that gives hosts up. It is one text, so that it reaches the host of a manager as typed.
+func addLost(cmd *cobra.Command) {
+	cmd.Flags().String("lost", "", "give up these hosts, separated by commas, if they do not answer: they are gone for good")
+}
+
+// lostHosts returns the hosts that the user gives up.
+func lostHosts(cmd *cobra.Command) []string {
+	text, _ := cmd.Flags().GetString("lost") // a command without the flag gives up none
+	return strings.Fields(strings.ReplaceAll(text, ",", " "))
 }

@@ -3,14 +3,13 @@ package main
 import (
 	"context"
 	"fmt"
-	"os"
 	"slices"
 
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
-	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/api/client"
 )
 
 func driftCommand(s streams) *cobra.Command {
@@ -29,15 +28,11 @@ func driftCommand(s streams) *cobra.Command {
 			if err := checkFormat(format); err != nil {
 				return err
 			}
-			root, err := deployment.Root(os.Getenv)
+			f, err := findDeployed(cmd.Context(), folderOf(args))
 			if err != nil {
 				return err
 			}
-			f, err := hostAt(root).Find(deployedAs(root, folderOf(args)))
-			if err != nil {
-				return err
-			}
-			list, err := deployment.Drifts(cmd.Context(), f)
+			list, err := client.Get(cmd.Context(), f.Client, api.GetDrifts, api.None{})
 			if err != nil {
 				return err
 			}
@@ -67,13 +62,13 @@ func driftCommand(s streams) *cobra.Command {
 }
 
 // resolveDrifts does something about the differences of one machine. All but accepting them is done once.
-func resolveDrifts(ctx context.Context, f deployment.Record, list []api.Drift, choice, path string) error {
+func resolveDrifts(ctx context.Context, f deployed, list []api.Drift, choice, path string) error {
 	done := false
 	for _, d := range list {
 		if d.Path != path || !slices.Contains(d.Choices(), choice) || done && choice != api.DriftAccept {
 			continue
 		}
-		if err := deployment.ResolveDrift(ctx, f, api.DriftRequest{Drift: d, Choice: choice}); err != nil {
+		if err := client.Post(ctx, f.Client, api.PostDrift, api.DriftRequest{Drift: d, Choice: choice}); err != nil {
 			return err
 		}
 		done = true

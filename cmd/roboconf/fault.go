@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/runtime/api"
-	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/fault"
 )
 
@@ -52,20 +52,20 @@ func (o faultOptions) run(cmd *cobra.Command, s streams, words []string) error {
 	if o.format != "text" && o.format != "json" {
 		return fmt.Errorf("unknown format %q: use one of text, json", o.format)
 	}
-	f, err := siteToChange(cmd, s, words)
+	f, err := siteToChange(cmd, s)
 	if err != nil {
 		return err
 	}
 	if line := strings.Join(words, " "); line != "" && line != "list" {
 		what, err := fault.Read(line)
 		if err == nil {
-			err = deployment.Break(ctx, f, what)
+			err = client.Post(ctx, f.Client, api.PostFault, api.FaultRequest{Fault: what.Fault()})
 		}
 		if err != nil {
 			return err
 		}
 	}
-	st, err := deployment.ReadStatus(ctx, f)
+	st, err := f.Status(ctx)
 	if err != nil {
 		return err
 	}

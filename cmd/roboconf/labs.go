@@ -13,8 +13,10 @@ import (
 
 	"github.com/roboconf/workbench/cmd/roboconf/lab"
 	"github.com/roboconf/workbench/internal/config"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment"
+	"github.com/roboconf/workbench/server"
 	"github.com/roboconf/workbench/tui"
 	"github.com/roboconf/workbench/tui/live"
 )
@@ -26,7 +28,7 @@ type labs struct {
 
 	mu      sync.Mutex
 	open    []*lab.Run
-	waiting *managerProcess // nil unless a lab is about to be chosen
+	waiting *server.Process // nil unless a lab is about to be chosen
 }
 
 // choiceTimeout is how long a manager waits for the choice of a lab.
@@ -38,9 +40,13 @@ func (l *labs) prepare() {
 		return
 	}
 	if p := l.take(); p != nil { // of an earlier menu
-		p.release()
+		p.Release()
 	}
-	p, err := startManager()
+	own, err := program("")
+	var p *server.Process
+	if err == nil {
+		p, err = own.StartProcess()
+	}
 	if err != nil {
 		return // the lab reports it
 	}
@@ -51,17 +57,17 @@ func (l *labs) prepare() {
 }
 
 // dismiss ends a waiting manager, unless a lab took it.
-func (l *labs) dismiss(p *managerProcess) {
+func (l *labs) dismiss(p *server.Process) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.waiting == p {
 		l.waiting = nil
-		p.release()
+		p.Release()
 	}
 }
 
 // take returns the waiting manager; nil if there is none.
-func (l *labs) take() *managerProcess {
+func (l *labs) take() *server.Process {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	p := l.waiting
@@ -89,67 +95,52 @@ func (l *labs) environment(name string) tui.Lab {
 	e := tui.Lab{Name: name, Title: name, Environment: name, DriftEvery: time.Minute}
 	e.File = config.Path(config.Environments, name)
 	e.Open = func(ctx context.Context, dir string, progress func(string)) (live.Lab, error) {
-		return l.openEnvironment(ctx, dir, name, true, progress)
+		return l.connect(ctx, deployment.In(dir, name), api.ManagerRequest{Keep: true}, progress)
 	}
 	return e
 }
 
-// openEnvironment opens an environment. With looks, a deployment stays as it is. Otherwise its manager gets this
-// program and the targets of the files.
-func (l *labs) openEnvironment(ctx context.Context, dir, name string, looks bool, progress func(string)) (live.Lab, error) {
-	o := upOptions{}
-	if err := o.choose(dir, name); err != nil {
-		return nil, err
-	}
-	in := lab.Environment{
-		Foresee: foreseeIn(dir, name), Exports: exportsIn(dir, name),
-		Preview: func(ctx context.Context) (lab.Pending, error) { return preview(ctx, dir, name) },
-		Restart: func(ctx context.Context, progress func(string)) (live.Lab, error) {
-			return l.openEnvironment(ctx, dir, name, false, progress)
-		},
-	}
-	r, err := remoteIn(dir, name)
-	if err != nil {
-		return nil, err
-	}
-	if r != nil {
-		r.Looks = looks
-		return l.connectRemote(ctx, r, in, progress)
-	}
-	m := managing{Source: dir, Environment: name, Target: o.target, Machines: o.machines, Recipes: deployment.Run}
-	m.looks = looks
-	run, err := l.connect(ctx, m, progress)
-	if err == nil {
-		run.(*lab.Run).In(in)
-	}
-	return run, err
-}
-
 func (l *labs) opener(machines, recipes string) func(context.Context, string, func(string)) (live.Lab, error) {
 	return func(ctx context.Context, dir string, progress func(string)) (live.Lab, error) {
-		return l.connect(ctx, managing{Source: dir, Domain: l.domain, Machines: machines, Recipes: recipes}, progress)
+		choices := api.Choices{Domain: l.domain, Machines: machines, Recipes: recipes}
+		return l.connect(ctx, dir, api.ManagerRequest{Choices: choices}, progress)
 	}
 }
 
-func (l *labs) connect(ctx context.Context, m managing, progress func(string)) (live.Lab, error) {
-	var err error
-	if m.Root, err = deployment.Root(os.Getenv); err != nil {
+// connect opens the deployment of an application, and keeps it until the terminal ends.
+func (l *labs) connect(ctx context.Context, reference string, q api.ManagerRequest, progress func(string)) (live.Lab, error) {
+	g, err := localGateway(reference)
+	if err != nil {
 		return nil, err
 	}
-	m.waiting = l.take()
-	return l.through(ctx, func(ctx context.Context, progress func(string)) (deployment.Record, func() error, error) {
-		f, leave, _, err := m.start(ctx, l.attached, progress)
-		return f, leave, err
-	}, progress)
+	g.Waiting, q.Attached = l.take(), l.attached
+	in := lab.Deployment{Manager: q, Shell: []string{g.Manage[0], "shell", "--site", reference}}
+	in.Client, in.Disconnect = g.Connect()
+	in.Find = func() (deployment.Record, error) { return g.Options.Host().Find(g.Reference) }
+	if dir, name := deployment.SplitReference(reference); name != "" {
+		in.Exports = exportsIn(dir, name)
+	}
+	in.Reopen = func(ctx context.Context, q api.ManagerRequest, progress func(string)) (live.Lab, error) {
+		return l.connect(ctx, reference, q, progress)
+	}
+	run, err := lab.Open(ctx, in, progress)
+	if err != nil {
+		return nil, err
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.open = append(l.open, run)
+	return run, nil
 }
 
-// through opens the deployment that a manager on this host has.
-func (l *labs) through(ctx context.Context, manage lab.Manager, progress func(string)) (live.Lab, error) {
-	self, err := os.Executable()
+func readStatus(ctx context.Context, f deployment.Record) (api.Status, error) {
+	ctx, disconnect := context.WithCancel(ctx)
+	defer disconnect()
+	d, err := connectTo(ctx, f)
 	if err != nil {
-		return nil, fmt.Errorf("find the program for shells: %w", err)
+		return api.Status{}, err
 	}
-	return l.opened(lab.Open(ctx, manage, progress, self, "shell"))
+	return d.Status(ctx)
 }
 
 // deployments returns the deployments of a folder whose state is on this host. Only a lab with a running manager can be
@@ -165,7 +156,7 @@ func (l *labs) deployments(ctx context.Context, dir string) (list []tui.Deployme
 			continue
 		}
 		within, cancel := context.WithTimeout(ctx, answerTimeout)
-		st, err := deployment.ReadStatus(within, f)
+		st, err := readStatus(within, f)
 		cancel()
 		switch {
 		case err == nil && !slices.ContainsFunc(st.Instances, isDeployed):
@@ -195,34 +186,10 @@ func (l *labs) local(f deployment.Record, managed bool) tui.Deployment {
 	d := tui.Deployment{Lab: l.labOf(f)}
 	if managed {
 		d.Attach = func(ctx context.Context) (live.Lab, error) {
-			return l.through(ctx, func(context.Context, func(string)) (deployment.Record, func() error, error) {
-				return f, func() error { return nil }, nil
-			}, nil)
+			return l.connect(ctx, f.Reference(), api.ManagerRequest{Keep: true, Known: true}, nil)
 		}
 	}
 	return d
-}
-
-// connectRemote is connect for a manager on another host.
-func (l *labs) connectRemote(
-	ctx context.Context, r *remoteApplication, in lab.Environment, progress func(string),
-) (live.Lab, error) {
-	self, err := os.Executable()
-	if err != nil {
-		return nil, fmt.Errorf("find the program for shells: %w", err)
-	}
-	return l.opened(r.open(ctx, in, progress, self, "shell"))
-}
-
-// opened keeps a lab until the terminal ends.
-func (l *labs) opened(run *lab.Run, err error) (live.Lab, error) {
-	if err != nil {
-		return nil, err
-	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.open = append(l.open, run)
-	return run, nil
 }
 
 // leave closes the labs that are still open. Their machines keep running until roboconf down.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/roboconf/workbench/model/near"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment"
 )
 
@@ -54,12 +55,16 @@ func (o logsOptions) run(ctx context.Context, s streams, path string) error {
 	if path != "" && !strings.HasPrefix(path, "/") {
 		return fmt.Errorf("%q is not the path of an instance, such as /vm/server, and names no application", path)
 	}
-	f, err := theSite(o.site)
+	f, err := theSite(ctx, o.site)
 	if err != nil {
 		return err
 	}
 	printed := false
 	write := func(l api.LogLine) error {
+		if l.Note != "" {
+			s.say("%s", l.Note)
+			return nil
+		}
 		printed = true
 		s.saySkipped(l)
 		if o.format == "json" {
@@ -68,22 +73,20 @@ func (o logsOptions) run(ctx context.Context, s streams, path string) error {
 		_, err := fmt.Fprintln(s.out, s.logLine(l))
 		return err
 	}
-	if q := (api.LogQuery{Path: path, Actions: o.actions}); o.follow {
-		err = deployment.FollowLogs(ctx, f, q, write, func(text string) { s.say("%s", text) })
-	} else {
-		err = deployment.ReadLogs(ctx, f, q, write)
-	}
+	q := api.LogQuery{Path: path, Actions: o.actions, Follow: o.follow, Stay: o.follow}
+	err = client.Stream(ctx, f.Client, api.GetLogs, q, write)
 	if o.follow && ctx.Err() != nil {
 		return nil // stopped with Ctrl-C
 	}
 	if err == nil && !printed && o.actions {
 		s.say("nobody did anything yet")
 	} else if err == nil && !printed {
-		if err := checkInstance(ctx, f, path); err != nil {
+		st, unread := f.Status(ctx)
+		if err := checkInstance(st, path); err != nil && unread == nil { // the log was read, also without a status
 			return err
 		}
 		why := ""
-		if f.Recipes == deployment.Simulated {
+		if st.Recipes == deployment.Simulated {
 			why = ": recipes are only simulated; to run them, use roboconf up --recipes run"
 		}
 		s.say("no output yet%s", why)
@@ -92,20 +95,19 @@ func (o logsOptions) run(ctx context.Context, s streams, path string) error {
 }
 
 // checkInstance returns an error if a deployment has no instance at a path; "" and "/" stand for all.
-func checkInstance(ctx context.Context, f deployment.Record, path string) error {
-	st, err := deployment.ReadStatus(ctx, f)
+func checkInstance(st api.Status, path string) error {
 	paths := []string{""}
 	for _, i := range st.Instances {
 		paths = append(paths, i.Path)
 	}
-	if err != nil || slices.Contains(paths, strings.TrimSuffix(path, "/")) {
-		return nil // the log was read, also without a status
+	if slices.Contains(paths, strings.TrimSuffix(path, "/")) {
+		return nil
 	}
 	advice := "roboconf status lists them"
 	if similar := near.Names(path, paths); len(similar) > 0 {
 		advice = "did you mean " + similar[0] + "?"
 	}
-	return fmt.Errorf("find %s in %s: no such instance; %s", path, f.Name, advice)
+	return fmt.Errorf("find %s in %s: no such instance; %s", path, st.Name, advice)
 }
 
 // saySkipped reports the lines before a line that the reader has missed.
@@ -132,24 +134,4 @@ func (s streams) logLine(l api.LogLine) string {
 		at += " " + l.Path
 	}
 	return fmt.Sprintf("%s %s %s %s%s", at, l.Op, mark, s.clean(l.Text), cut)
-}
-
-// theSite returns the deployment that --site selects, or the only one.
-func theSite(named string) (deployment.Record, error) {
-	var args []string
-	if named != "" {
-		args = []string{named}
-	}
-	folders, err := chosen(args)
-	switch {
-	case err != nil && len(folders) > 0:
-		return deployment.Record{}, fmt.Errorf("find the deployment: choose one with --site, because another one is damaged: %w", err)
-	case err != nil:
-		return deployment.Record{}, err
-	case len(folders) == 0:
-		return deployment.Record{}, fmt.Errorf("find the deployment: %w: nothing is deployed on this host; start with roboconf up DIR", deployment.ErrNone)
-	case len(folders) > 1:
-		return deployment.Record{}, fmt.Errorf("find the deployment: there are %d on this host; choose one with --site", len(folders))
-	}
-	return folders[0], nil
 }

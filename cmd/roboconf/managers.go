@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 )
 
@@ -27,8 +28,11 @@ func managersCommand(s streams) *cobra.Command {
 				if f.Environment == "" {
 					continue
 				}
-				m := managing{Root: root, Source: f.Source, Environment: f.Environment, Known: true}
-				_, _, fresh, err := m.start(cmd.Context(), false, func(text string) { s.say("%s", text) })
+				d, err := connectTo(cmd.Context(), f)
+				fresh := false
+				if err == nil {
+					fresh, err = d.Manage(cmd.Context(), api.ManagerRequest{Known: true}, func(text string) { s.say("%s", text) })
+				}
 				if err != nil {
 					wrong = errors.Join(wrong, fmt.Errorf("%s: %w", deployment.In(f.Name, f.Environment), err))
 				} else if fresh {

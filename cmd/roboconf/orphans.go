@@ -13,6 +13,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 )
 
@@ -93,7 +94,7 @@ func orphansOf(ctx context.Context, what string) ([]deployment.Orphan, error) {
 		return nil, err
 	}
 	f, err := hostAt(root).Find(deployedAs(root, what))
-	if dir, environment := deployment.SplitReference(what); errors.Is(err, deployment.ErrNone) && environment != "" {
+	if dir, environment := deployment.SplitReference(what); errors.Is(err, api.ErrNoDeployment) && environment != "" {
 		var o upOptions
 		if err = o.choose(dir, environment); err == nil {
 			name := load.Dir(os.DirFS(dir), load.Options{}, nil).App.Descriptor.Name

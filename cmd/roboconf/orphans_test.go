@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/target"
 )
@@ -35,7 +36,7 @@ func TestIncompleteListOfOrphans(t *testing.T) {
 		{"text", found, deployment.ErrIncomplete, "machine a of /db\n", nil},
 		{"text", nil, deployment.ErrIncomplete, "", nil},
 		{"json", nil, deployment.ErrIncomplete, "[]\n", nil},
-		{"json", nil, deployment.ErrNone, "", deployment.ErrNone},
+		{"json", nil, api.ErrNoDeployment, "", api.ErrNoDeployment},
 	} {
 		var said strings.Builder
 		err := writeOrphans(streams{out: &said, err: &said}, tt.format, tt.list, tt.listErr)

@@ -2,6 +2,7 @@ package main
 
 import (
 	"errors"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -31,7 +32,7 @@ func diffCommand(s streams) *cobra.Command {
 
 // planning completes a command that shows the plan of a push.
 func planning(s streams, o upOptions, cmd *cobra.Command) *cobra.Command {
-	o.plan, o.beat, o.grace = true, hostBeat, deployment.Grace
+	o.plan, o.beat, o.grace = true, time.Second, deployment.Grace
 	to := ""
 	cmd.Args = cobra.MaximumNArgs(1)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error { return o.push(cmd, s, folderOf(args), to, false) }

@@ -17,6 +17,7 @@ import (
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/managerd/template"
@@ -55,9 +56,9 @@ func preflight(ctx context.Context, dir string) (live.Preflight, error) {
 	} {
 		place := p.place
 		if place.Ready() {
-			changes, targets, err := deployment.Preview(ctx, deployment.Options{
+			changes, err := deployment.Preview(ctx, deployment.Options{
 				Platforms: platforms(), Root: root, Source: dir, Machines: p.machines,
-			})
+			}, false, false)
 			if refused := (&template.Refused{}); errors.As(err, &refused) {
 				return live.Preflight{}, err
 			}
@@ -65,7 +66,9 @@ func preflight(ctx context.Context, dir string) (live.Preflight, error) {
 				place.Off = err.Error()
 			}
 			place.Steps, place.Remarks = planLines(changes)
-			out.Targets = targetNeeds(targets, os.LookupEnv)
+			if t := changes.Template(); t != nil {
+				out.Targets = targetNeeds(t.Targets, os.LookupEnv)
+			}
 		}
 		out.Destinations = append(out.Destinations, place)
 	}
@@ -165,14 +168,21 @@ func inEnvironment(ctx context.Context, root, dir, name string) live.Destination
 	if !place.Ready() || place.Deployed != "" || place.Unknown != "" { // the plan is computed when it is opened
 		return place
 	}
-	changes, _, err := deployment.Preview(ctx, deployment.Options{
-		Platforms: platforms(), Root: root, Source: dir, Environment: name, Target: o.target, Machines: o.machines,
-	})
+	ctx, disconnect := context.WithCancel(ctx)
+	defer disconnect()
+	c, err := connectLocal(ctx, deployment.In(dir, name))
+	var p api.Plan
+	if err == nil {
+		p, err = client.Get(ctx, c, api.GetPlan, api.PlanQuery{})
+	}
 	if err != nil {
 		place.Off = err.Error()
+		return place
 	}
-	place.Steps, place.Remarks = planLines(changes)
-	place.Rehearsal = foreseeIn(dir, name)(ctx, deployment.View{})
+	place.Steps, place.Remarks = p.Lines, len(p.Lines)-p.Doable
+	if r, err := client.Get(ctx, c, api.GetRehearsal, api.RehearsalQuery{Digest: p.Digest}); err == nil {
+		place.Rehearsal = r.Lines()
+	}
 	return place
 }
 
@@ -280,14 +290,14 @@ func probe(ctx context.Context, far target.Mux, properties map[string]string, st
 // cannot be found out.
 func thereAlready(ctx context.Context, root, dir string) (there, unknown string) {
 	f, err := hostAt(root).Find(dir)
-	if errors.Is(err, deployment.ErrNone) {
+	if errors.Is(err, api.ErrNoDeployment) {
 		return "", ""
 	} else if err != nil {
 		return "", err.Error()
 	}
 	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 	defer cancel()
-	return describeAnswer(deployment.ReadStatus(ctx, f))
+	return describeAnswer(readStatus(ctx, f))
 }
 
 // describeAnswer is thereAlready for the answer of a manager.
@@ -295,7 +305,7 @@ func describeAnswer(st api.Status, err error) (there, unknown string) {
 	switch {
 	case err == nil:
 		return describeStatus(st), ""
-	case errors.Is(err, deployment.ErrNone):
+	case errors.Is(err, api.ErrNoDeployment):
 		return "", ""
 	case errors.Is(err, context.DeadlineExceeded):
 		return "", "its manager did not answer in time"

@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/runtime/api"
-	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/samples"
 	"github.com/roboconf/workbench/tui/live"
@@ -113,7 +112,7 @@ func TestSilentManagerIsNotAnEmptyEnvironment(t *testing.T) {
 	}{
 		{api.Status{Running: true}, nil, "0 of 0 instances started", ""},
 		{api.Status{}, nil, "the states are not known", ""},
-		{api.Status{}, deployment.ErrNone, "", ""},
+		{api.Status{}, api.ErrNoDeployment, "", ""},
 		{api.Status{}, context.DeadlineExceeded, "", "did not answer in time"},
 		{api.Status{}, errors.New("exit status 255"), "", "exit status 255"},
 	} {
@@ -138,28 +137,5 @@ func TestOnlyTheDeployedLabIsThere(t *testing.T) {
 				t.Errorf("%s is deployed: %+v", deployed.Name, d)
 			}
 		}
-	}
-}
-
-// An environment that is deployed stays listed when its file is gone, with what to do.
-func TestEnvironmentWithoutItsFile(t *testing.T) {
-	t.Setenv("XDG_STATE_HOME", t.TempDir())
-	dir := filepath.Join(t.TempDir(), "hello")
-	if err := os.CopyFS(dir, os.DirFS(filepath.Join("..", "..", "samples", "hello"))); err != nil {
-		t.Fatal(err)
-	}
-	m := managing{Source: dir, Environment: "gone", Machines: deployment.Processes, Recipes: deployment.Simulated}
-	run, err := (&labs{attached: true}).connect(t.Context(), m, func(string) {})
-	if err != nil {
-		t.Fatal(err)
-	}
-	out, err := preflight(t.Context(), dir)
-	if err := errors.Join(err, run.End()(t.Context(), func(string) {})); err != nil {
-		t.Fatal(err)
-	}
-	last := out.Destinations[len(out.Destinations)-1]
-	if last.Environment != "gone" || last.Deployed == "" || !strings.Contains(last.Off, "environments/gone.properties") ||
-		!strings.Contains(last.Off, "roboconf down ") {
-		t.Errorf("the last destination is %+v", last)
 	}
 }

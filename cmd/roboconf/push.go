@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -20,7 +21,7 @@ import (
 )
 
 func pushCommand(s streams) *cobra.Command {
-	o := upOptions{until: "started", beat: hostBeat, grace: deployment.Grace, format: "text"}
+	o := upOptions{until: "started", beat: time.Second, grace: deployment.Grace, format: "text"}
 	to, yes := "", false
 	cmd := &cobra.Command{
 		Use:   "push [DIR] --to ENVIRONMENT",
@@ -86,9 +87,13 @@ func completeEnvironments(cmd *cobra.Command, flag string) {
 
 // push runs the application in an environment.
 func (o *upOptions) push(cmd *cobra.Command, s streams, dir, to string, yes bool) error {
-	if err := o.choose(cmp.Or(o.draft, dir), to); err != nil {
+	if to == "" {
+		return fmt.Errorf("%s: name an environment with --to; %s", dir, environmentsOf(dir))
+	}
+	if _, err := environment.Read(cmp.Or(o.draft, dir), to); err != nil {
 		return err
 	}
+	o.environment = to
 	if !yes && o.apply == "" && !o.plan {
 		if !isTerminal(s.in) {
 			return errors.New("push: this is no terminal; add --yes, or --apply with the digest that --plan prints")
@@ -128,25 +133,6 @@ func (r *remoteApplication) push(cmd *cobra.Command, s streams, plan bool) error
 		flags = append(flags, "--draft="+copied)
 	}
 	return r.run(cmd.Context(), s, cmd.Name(), append(flags, "--", dir)...)
-}
-
-// choose sets the environment of an application.
-func (o *upOptions) choose(dir, name string) error {
-	if name == "" {
-		return fmt.Errorf("%s: name an environment with --to; %s", dir, environmentsOf(dir))
-	}
-	e, err := environment.Read(dir, name)
-	if err != nil {
-		return err
-	}
-	if o.machines, err = machinesOf(e.Target); err != nil {
-		return fmt.Errorf("push %s: %w", dir, err)
-	}
-	if err := checkAllowedHere(dir, e); err != nil {
-		return err
-	}
-	o.environment, o.target, o.recipes = name, e.Target, deployment.Run
-	return nil
 }
 
 // machinesOf returns the kind of the machines of an environment. If they are in different kinds of places, all join their manager like those of a cloud.
@@ -192,4 +178,23 @@ func exportsIn(dir, name string) func() map[string]string {
 		values, _ := environment.Exports(dir, name) // the plan reports errors
 		return values
 	}
+}
+
+// allowedMachines returns the kind of the machines of an environment, if its targets may be used on this host.
+func allowedMachines(dir string, e environment.Environment) (string, error) {
+	machines, err := machinesOf(e.Target)
+	if err != nil {
+		return "", fmt.Errorf("push %s: %w", dir, err)
+	}
+	return machines, checkAllowedHere(dir, e)
+}
+
+// choose sets the environment of an application.
+func (o *upOptions) choose(dir, name string) error {
+	e, err := environment.Read(dir, name)
+	if err == nil {
+		o.machines, err = allowedMachines(dir, e)
+	}
+	o.environment, o.target, o.recipes = name, e.Target, deployment.Run
+	return err
 }

@@ -33,10 +33,10 @@ func TestMachinesOfEnvironment(t *testing.T) {
 func TestQuestionOfBackNamesTheVersion(t *testing.T) {
 	o := upOptions{back: true, confirm: "Return to the last good version?"}
 	v := &api.AppVersion{Applied: time.Date(2026, 3, 2, 8, 30, 5, 0, time.Local)}
-	if got := o.question(deployment.Proposal{Version: v}); got != "Return to the version of 2026-03-02 08:30:05?" {
+	if got := o.question(api.Plan{Version: v}); got != "Return to the version of 2026-03-02 08:30:05?" {
 		t.Error(got)
 	}
-	if got := o.question(deployment.Proposal{}); got != o.confirm {
+	if got := o.question(api.Plan{}); got != o.confirm {
 		t.Errorf("with an older manager: %s", got)
 	}
 }

@@ -7,7 +7,6 @@ import (
 
 	"github.com/roboconf/workbench/internal/userconfig"
 	"github.com/roboconf/workbench/runtime/api"
-	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/tui"
 )
@@ -30,7 +29,7 @@ func recent(ctx context.Context, p userconfig.Store, root string) (list []tui.Re
 			continue
 		}
 		ctx, cancel := context.WithTimeout(ctx, answerTimeout)
-		st, err := deployment.ReadStatus(ctx, f)
+		st, err := readStatus(ctx, f)
 		cancel()
 		if err == nil && !slices.ContainsFunc(st.Instances, isDeployed) {
 			continue

@@ -25,6 +25,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/embedded"
 	"github.com/roboconf/workbench/runtime/target/local"
+	"github.com/roboconf/workbench/server"
 )
 
 // remoteApplication is an application whose manager runs on another host. There, its files are copies, and the same
@@ -52,7 +53,7 @@ func remoteIn(dir, name string) (*remoteApplication, error) {
 	if r.Connection, err = remote.Connect(e.Manager); err != nil {
 		return nil, err
 	}
-	r.By, r.Folder = api.Caller(), dir
+	r.By, r.Folder = api.User(), dir
 	return r, nil
 }
 
@@ -85,7 +86,7 @@ func (r *remoteApplication) filesIn(st remote.State) string {
 // Managers there keep theirs.
 func (r *remoteApplication) install(ctx context.Context, progress func(string)) (remote.State, error) {
 	st, err := r.look(ctx)
-	own := fmt.Sprintf("program-%010d", deployment.Built().Unix())
+	own := fmt.Sprintf("program-v%03d-%010d", api.Version, max(0, server.Built().Unix()))
 	if err != nil || own <= st.Program { // a newer one is never replaced
 		return st, err
 	}

@@ -149,6 +149,6 @@ func commands(s streams) []*cobra.Command {
 	return slices.Concat(deployed, operating, ofFiles, []*cobra.Command{
 		newCommand(s), explainCommand(s), learnCommand(s), imageCommand(s), volumeCommand(s), secretCommand(s),
 		trustCommand(s), bindCommand(s), managersCommand(s), lspCommand(s), versionCommand(s),
-		agentCommand(s), manageCommand(s), reachCommand(s), previewCommand(s), brokerCommand(s),
+		agentCommand(s), manageCommand(s), serveCommand(s), brokerCommand(s),
 	})
 }

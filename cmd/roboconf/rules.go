@@ -14,10 +14,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/internal/shellword"
-	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/manager/operation"
-	"github.com/roboconf/workbench/runtime/managerd/store"
 	"github.com/roboconf/workbench/tui/theme"
 )
 
@@ -54,20 +54,21 @@ func (o rulesOptions) run(ctx context.Context, s streams, args []string) error {
 	if o.page < 1 || o.page > 1 && o.history < 1 {
 		return errors.New("--page counts from 1, and needs --history with the number of runs on a page")
 	}
-	f, err := theSite(folderOf(args))
+	f, err := theSite(ctx, folderOf(args))
 	if err != nil && len(args) == 0 {
-		f, err = theSite("")
+		f, err = theSite(ctx, "")
 	}
 	if err != nil {
 		return err
 	}
-	a, err := deployment.ReadAutomation(ctx, f)
+	v, err := f.View(ctx)
+	a := v.App.Automation
 	if err != nil {
 		return err
 	}
-	var past []store.Record
+	var past []api.Record
 	if o.history > 0 {
-		if past, err = deployment.PastCommands(ctx, f, o.history, o.page); err != nil {
+		if past, err = f.PastCommands(ctx, f.Name, o.history, o.page); err != nil {
 			return err
 		}
 	}
@@ -75,7 +76,7 @@ func (o rulesOptions) run(ctx context.Context, s streams, args []string) error {
 		return writeJSON(s.out, rulesJSON{Automation: a, History: past}, "")
 	}
 	s = s.cleaned()
-	if err := s.styles().writeRules(s.out, selectorOf(f.Source, f.Environment), a, time.Now()); err != nil {
+	if err := s.styles().writeRules(s.out, f.selector(), a, time.Now()); err != nil {
 		return err
 	}
 	for _, r := range past {
@@ -88,8 +89,8 @@ func (o rulesOptions) run(ctx context.Context, s streams, args []string) error {
 // rulesJSON is the answer of roboconf rules. Its scripts are left out: they are files.
 type rulesJSON struct {
 	manager.Automation
-	Scripts struct{}       `json:"scripts,omitzero"`
-	History []store.Record `json:"history,omitempty"`
+	Scripts struct{}     `json:"scripts,omitzero"`
+	History []api.Record `json:"history,omitempty"`
 }
 
 func clock(t time.Time) string { return t.Local().Format("15:04:05") }
@@ -170,7 +171,7 @@ func runCommand(s streams) *cobra.Command {
 				}
 				given[name] = value
 			}
-			f, err := siteToChange(cmd, s, args)
+			f, err := siteToChange(cmd, s)
 			if err != nil {
 				return err
 			}
@@ -188,8 +189,8 @@ func runCommand(s streams) *cobra.Command {
 	return cmd
 }
 
-func planRun(ctx context.Context, s streams, f deployment.Record, name string, given map[string]string) error {
-	lines, err := deployment.PreviewCommand(ctx, f, name, given)
+func planRun(ctx context.Context, s streams, f deployed, name string, given map[string]string) error {
+	lines, err := f.PreviewCommand(ctx, name, given)
 	if err != nil {
 		return fmt.Errorf("run %s: %w", name, err)
 	}
@@ -200,14 +201,14 @@ func planRun(ctx context.Context, s streams, f deployment.Record, name string, g
 }
 
 // run runs a command and follows it to its end.
-func (o runOptions) run(ctx context.Context, s streams, f deployment.Record, op manager.RunCommand) error {
+func (o runOptions) run(ctx context.Context, s streams, f deployed, op manager.RunCommand) error {
 	s = s.cleaned()
-	run, err := deployment.RunCommand(ctx, f, op)
+	run, err := f.RunCommand(ctx, op)
 	for _, l := range run.Lines {
 		fmt.Fprintln(s.out, l)
 	}
 	switch {
-	case errors.Is(err, deployment.ErrCommandFailed):
+	case errors.Is(err, client.ErrCommandFailed):
 		return errProblems
 	case err != nil:
 		return err
@@ -215,17 +216,17 @@ func (o runOptions) run(ctx context.Context, s streams, f deployment.Record, op 
 		return o.await(ctx, s, f, run.ID)
 	case len(run.Open) > 0:
 		fmt.Fprintf(s.out, "not yet in the requested state: %s; see %s, or run with --wait\n", somePaths(run.Open),
-			selectorOf(f.Source, f.Environment).command("status"))
+			f.selector().command("status"))
 	}
 	return nil
 }
 
 // await waits for the states that a run of a command has requested, and prints the result.
-func (o runOptions) await(ctx context.Context, s streams, f deployment.Record, id string) error {
+func (o runOptions) await(ctx context.Context, s streams, f deployed, id string) error {
 	within, cancel := context.WithTimeout(ctx, o.wait)
 	defer cancel()
-	open, err := deployment.AwaitResult(within, f, id)
-	of := selectorOf(f.Source, f.Environment)
+	open, err := client.Get(within, f.Client, api.GetResult, api.ResultQuery{Operation: id})
+	of := f.selector()
 	switch {
 	case err != nil && ctx.Err() == nil && within.Err() != nil:
 		fmt.Fprintf(s.out, "the requested states are not reached after %s; see %s\n", o.wait, of.command("status"))
@@ -236,7 +237,7 @@ func (o runOptions) await(ctx context.Context, s streams, f deployment.Record, i
 		fmt.Fprintln(s.out, "all requested states are reached")
 		return nil
 	}
-	st, err := deployment.ReadStatus(ctx, f)
+	st, err := f.Status(ctx)
 	if err != nil {
 		return err
 	}

@@ -23,11 +23,16 @@ func shellCommand(s streams) *cobra.Command {
 		Example: "  roboconf shell /app1\n  roboconf shell --site Lamp /back/mysql -- mysql -e 'show databases'",
 		Args:    cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			f, err := theSite(named)
+			d, err := theSite(cmd.Context(), named)
 			if err != nil {
 				return err
 			}
-			nameImplied(s, named, f)
+			nameImplied(s, named, d)
+			root, _ := deployment.Root(os.Getenv)
+			f, err := hostAt(root).Find(deployment.In(d.Source, d.Environment))
+			if err != nil {
+				return err
+			}
 			return shell(cmd.Context(), s, f, args[0], args[1:])
 		},
 	}

@@ -6,14 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
@@ -109,21 +107,23 @@ func (o statusOptions) read(ctx context.Context, args []string, progress func(st
 			}
 		}
 		var all []api.Status
-		folders, err := chosen(args)
+		round, disconnect := context.WithCancel(ctx)
+		folders, err := chosen(round, args)
 		if o.wait > 0 && len(args) == 0 && isApplication(currentFolder()) { // other applications are no answer
-			folders = slices.DeleteFunc(folders, func(f deployment.Record) bool { return !isOfCurrentFolder(f) })
+			folders = slices.DeleteFunc(folders, func(d deployed) bool { return !isOfCurrentFolder(d) })
 		}
 		if o.wait > 0 && len(folders) == 0 && err == nil {
-			err = fmt.Errorf("wait for the application: %w; start it with roboconf up", deployment.ErrNone)
+			err = fmt.Errorf("wait for the application: %w; start it with roboconf up", api.ErrNoDeployment)
 		}
 		good := len(folders) > 0
 		for _, f := range folders {
-			st, unread := deployment.ReadStatus(api.WithTimeout(ctx, timeout), f)
+			st, unread := f.Status(api.WithTimeout(ctx, timeout))
 			if err = errors.Join(err, unread); unread == nil {
 				all = append(all, st)
 			}
 			good = good && unread == nil && allStarted(st)
 		}
+		disconnect()
 		if good || !time.Now().Before(end) {
 			return all, err
 		}
@@ -137,36 +137,6 @@ func (o statusOptions) read(ctx context.Context, args []string, progress func(st
 			return nil, ctx.Err()
 		}
 	}
-}
-
-// deployedAs returns the folder or name of a deployment. For the model of a Maven project it is the folder of the project,
-// unless the model was deployed alone.
-func deployedAs(root, what string) string {
-	project := workspace.ProjectOf(what)
-	if project == what {
-		return what
-	}
-	if _, err := hostAt(root).Find(what); err == nil {
-		return what
-	}
-	return project
-}
-
-// chosen returns the deployments selected by the argument or the current folder; otherwise all, with an error for
-// those that are damaged.
-func chosen(args []string) ([]deployment.Record, error) {
-	root, err := deployment.Root(os.Getenv)
-	if err != nil {
-		return nil, err
-	}
-	f, err := hostAt(root).Find(deployedAs(root, folderOf(args)))
-	switch {
-	case err == nil:
-		return []deployment.Record{f}, nil
-	case len(args) > 0 || !errors.Is(err, deployment.ErrNone):
-		return nil, err
-	}
-	return hostAt(root).List()
 }
 
 func (s styles) writeStatus(w io.Writer, st api.Status) error {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,7 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/charmbracelet/x/term"
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/editor/workspace"
@@ -176,29 +176,25 @@ func trusted() (trust.Store, error) {
 	return deployment.TrustIn(root), err
 }
 
-// askPermission asks the user to allow what the application in a folder uses of this host, unless --trust or an earlier
-// answer allows it. down is closed when the deployment ends meanwhile.
-func (o upOptions) askPermission(ctx context.Context, s streams, store trust.Store, folder string, uses []trust.Use, down <-chan struct{}) error {
-	missing, err := store.Missing(folder, uses)
-	if err != nil || len(missing) == 0 {
-		return err
-	}
-	needed := &trust.Needed{Folder: folder, Uses: missing}
-	if !o.trust {
-		f, is := s.in.(*os.File)
-		if !is || !term.IsTerminal(f.Fd()) {
-			return fmt.Errorf("%w; check the lines marked ! in the plan, then allow them with --trust or roboconf trust add", needed)
-		}
+// askPermission returns the uses of the host of the manager that the user allows the application in a folder, by
+// --trust or by an answer; nil if a plan needs no permission. down is closed when the deployment ends meanwhile.
+func (o upOptions) askPermission(
+	ctx context.Context, s streams, folder string, p api.Plan, down <-chan struct{},
+) ([]trust.Use, error) {
+	needed := &trust.Needed{Folder: folder, Uses: p.Untrusted}
+	switch in := terminalOf(s.in); {
+	case len(p.Untrusted) == 0:
+		return nil, nil
+	case o.trust:
+	case in == nil:
+		return nil, fmt.Errorf("%w; check the lines marked ! in the plan, then allow them with --trust or roboconf trust add", needed)
+	default:
 		fmt.Fprint(s.err, i18n.Text("Allow %s to use this host as shown in the lines marked !? [y/N]").In(language(s), folder)+" ")
-		answer, err := readLine(ctx, f, down)
-		if err != nil {
-			return err
-		}
-		if !isYes(answer) {
-			return needed
+		if answer, err := readLine(ctx, in, down); err != nil || !isYes(answer) {
+			return nil, cmp.Or(err, error(needed))
 		}
 	}
-	return store.Allow(folder, uses, time.Now())
+	return p.HostUses, nil
 }
 
 // isYes reports whether an answer means yes, in English or French.

@@ -7,17 +7,17 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
-	"os"
 	"path/filepath"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/checker/report"
 	"github.com/roboconf/workbench/model/check"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
-	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 )
 
@@ -25,9 +25,9 @@ type upOptions struct {
 	machines, broker, recipes, until, format, domain string
 	apply                                            string
 	environment                                      string // "" for this host
-	as                                               string // folder of the user, if this is a copy on the host of the manager
-	draft                                            string // with plan: other files to use, see remote.Draft
 	target                                           map[string]string
+	as                                               string   // folder of the user, if this is a copy on the host of the manager
+	draft                                            string   // with plan: other files to use, see remote.Draft
 	flagsOfPlan                                      []string // the flags that the user gave, which roboconf up --apply needs again
 	confirm                                          string   // question before a plan is applied; "" for none
 	plan                                             bool
@@ -150,53 +150,61 @@ func (o upOptions) run(ctx context.Context, s streams, dir string) error {
 	if missing != nil && !errors.Is(missing, fs.ErrNotExist) {
 		return missing
 	}
+	if missing == nil && !o.back { // the manager reports a missing folder
+		if err := o.checkFiles(s, dir); err != nil {
+			return err
+		}
+	}
 	ctx, s, detach := attached(ctx, s)
 	defer detach()
-	root, err := deployment.Root(os.Getenv)
+	g, err := localGateway(deployment.In(dir, o.environment))
 	if err != nil {
 		return err
 	}
-	dir = deployedAs(root, dir)
-	if _, err := template.Read(dir); missing == nil && errors.As(err, new(*template.Refused)) { // the manager reports a missing folder
-		return o.refused(ctx, s, dir, err)
-	}
-	if err := o.checkRetargeted(ctx, root, dir); err != nil {
-		return err
-	}
-	m := managing{Root: root, Source: dir, Domain: o.domain, Environment: o.environment, Target: o.target, Machines: o.machines, Recipes: o.recipes, Broker: o.broker, Beat: o.beat, Grace: o.grace}
-	if m.Reports, err = o.reportFolders(); err != nil {
-		return err
-	}
+	dir, _ = deployment.SplitReference(g.Reference)
 	if o.verbose {
-		o.attached, m.log = true, slog.New(slog.NewTextHandler(s.err, &slog.HandlerOptions{Level: slog.LevelDebug}))
+		o.attached, g.Options.Log = true, slog.New(slog.NewTextHandler(s.err, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	}
-	out := newUpWriter(s, o.selector(dir), o.format)
+	u := &upRun{upOptions: o, dir: dir, out: newUpWriter(s, o.selector(dir), o.format)}
+	if u.manager, err = o.managerRequest(); err != nil {
+		return err
+	}
+	if u.out.record, err = newRecorder(o.trace); err != nil {
+		return err
+	}
 	if o.scenario != "" {
-		return o.play(ctx, m, out)
+		return errors.Join(u.play(ctx, g), u.out.record.close())
 	}
-	if out.record, err = newRecorder(o.trace); err != nil {
-		return err
-	}
-	u := &upRun{upOptions: o, manage: m, out: out}
-	return errors.Join(u.run(ctx), out.record.close())
+	var disconnect func() error
+	u.c, disconnect = g.Connect()
+	return errors.Join(u.run(ctx), disconnect(), u.out.record.close())
 }
 
-// reportFolders returns the folders of the reports, which do not depend on the folder of the process that writes them.
-func (o upOptions) reportFolders() (r managerd.Reports, err error) {
+func (o upOptions) choices() api.Choices {
+	return api.Choices{Domain: o.domain, Machines: o.machines, Recipes: o.recipes}
+}
+
+// managerRequest describes the manager that the options need. Its folders do not depend on the working directory.
+func (o upOptions) managerRequest() (q api.ManagerRequest, err error) {
+	q = api.ManagerRequest{
+		Choices: o.choices(), Known: o.back, Restart: o.restart, Attached: o.attached,
+		Broker: o.broker, Beat: o.beat, Grace: o.grace,
+	}
 	if o.reports == "" {
-		return r, nil
+		return q, nil
 	}
-	if r.Templates, err = filepath.Abs(o.reports); err == nil {
-		r.Output, err = filepath.Abs(o.reportsTo)
+	if q.Reports, err = filepath.Abs(o.reports); err == nil {
+		q.ReportsTo, err = filepath.Abs(o.reportsTo)
 	}
-	return r, err
+	return q, err
 }
 
-// refused prints the severe findings of an application that cannot be run.
-func (o upOptions) refused(ctx context.Context, s streams, dir string, err error) error {
-	var refused *template.Refused
-	if !errors.As(err, &refused) {
-		return err
+// checkFiles prints the severe findings of an application that cannot be run, and returns an error then.
+func (o upOptions) checkFiles(s streams, dir string) error {
+	_, err := template.Read(workspace.ProjectOf(dir))
+	refused, is := errors.AsType[*template.Refused](err)
+	if !is {
+		return nil // the server reports other errors
 	}
 	for _, p := range refused.Problems {
 		if check.Blocks(p) {

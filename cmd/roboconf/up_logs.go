@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/runtime/api"
-	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/api/client"
 )
 
 // logPrinter prints the output of recipes for up --logs, each line once, over all managers of the deployment.
@@ -18,13 +18,13 @@ type logPrinter struct {
 }
 
 // follow prints new lines until ctx or the manager ends, then those that the reader of the output was too slow for.
-func (p *logPrinter) follow(ctx context.Context, f deployment.Record) {
-	err := deployment.ReadLogs(ctx, f, api.LogQuery{Follow: true, After: p.after}, p.print)
+func (p *logPrinter) follow(ctx context.Context, c *client.Client) {
+	err := client.Stream(ctx, c, api.GetLogs, api.LogQuery{Follow: true, After: p.after}, p.print)
 	if ctx.Err() != nil {
 		if p.unnumbered {
 			return
 		}
-		err = deployment.ReadLogs(context.WithoutCancel(ctx), f, api.LogQuery{After: p.after}, p.print)
+		err = client.Stream(context.WithoutCancel(ctx), c, api.GetLogs, api.LogQuery{After: p.after}, p.print)
 	}
 	if err != nil {
 		p.out.say("output of recipes may be missing: " + err.Error())

@@ -3,12 +3,14 @@ package main
 import (
 	"cmp"
 	"context"
-	"os"
+	"errors"
 	"slices"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment"
 )
 
@@ -17,15 +19,22 @@ func (o upOptions) showPlan(ctx context.Context, s streams, dir string) error {
 	if err := o.check(); err != nil {
 		return err
 	}
-	root, err := deployment.Root(os.Getenv)
+	g, err := localGateway(deployment.In(dir, o.environment))
 	if err != nil {
 		return err
 	}
-	dir = deployedAs(root, dir)
+	g.Options.Draft, g.Options.Unadmitted = o.draft, o.as != ""
+	dir, _ = deployment.SplitReference(g.Reference)
 	out := newUpWriter(s, o.selector(dir), o.format)
-	p, err := deployment.ReadPlan(ctx, o.planning(root, dir, out.say))
+	g.Options.Progress = out.say
+	c, disconnect := g.Connect()
+	defer disconnect()
+	p, err := client.Get(ctx, c, api.GetPlan, o.planQuery())
+	if errors.Is(err, api.ErrFiles) {
+		err = cmp.Or(o.checkFiles(s, cmp.Or(o.draft, dir)), err)
+	}
 	if err != nil {
-		return o.refused(ctx, s, dir, err)
+		return err
 	}
 	out.plan(p)
 	if o.diff {
@@ -35,8 +44,7 @@ func (o upOptions) showPlan(ctx context.Context, s streams, dir string) error {
 		return nil
 	}
 	if o.environment != "" {
-		find := func() (deployment.Record, error) { return hostAt(root).Find(deployment.In(dir, o.environment)) }
-		out.foresee(ctx, cmp.Or(o.draft, dir), o.environment, o.restart, p, find)
+		out.rehearse(ctx, c, p)
 	}
 	if p.Blocked() != nil || len(p.Refused) > 0 {
 		out.say("this plan is refused, for the reasons that it lists")
@@ -66,27 +74,27 @@ func flagsOfPlan(cmd *cobra.Command) (flags []string) {
 // selector returns the selector of the application in a folder.
 func (o upOptions) selector(dir string) selector { return selectorOf(cmp.Or(o.as, dir), o.environment) }
 
-// planning returns the options with which a plan is read.
-func (o upOptions) planning(root, dir string, progress func(string)) deployment.Options {
-	return deployment.Options{
-		Platforms: platforms(),
-		Root:      root, Source: dir, Domain: o.domain, Environment: o.environment, Target: o.target, Machines: o.machines, Recipes: o.recipes, Progress: progress,
-		Unadmitted: o.plan && o.as != "", Restart: o.restart, Draft: o.draft,
+func (o upOptions) planQuery() api.PlanQuery {
+	return api.PlanQuery{Choices: o.choices(), Back: o.back, Restart: o.restart}
+}
+
+// rehearse prints what a plan will do. It is no reason to stop when that cannot be said.
+func (w *upWriter) rehearse(ctx context.Context, c *client.Client, p api.Plan) {
+	if p.Empty {
+		return
+	}
+	if r, err := client.Get(ctx, c, api.GetRehearsal, api.RehearsalQuery{Digest: p.Digest}); err == nil {
+		w.rehearsal(r)
 	}
 }
 
-// checkRetargeted refuses the digest of another plan before the manager gets new targets: it would keep them, although nothing is applied.
-func (o upOptions) checkRetargeted(ctx context.Context, root, dir string) error {
-	options := o.planning(root, dir, nil)
-	if o.apply == "" || o.environment == "" {
-		return nil
+func (w *upWriter) rehearsal(r api.Rehearsal) {
+	if w.json {
+		w.line(upLine{Rehearsal: &r})
+		return
 	}
-	if f, err := hostAt(root).Find(deployment.In(dir, o.environment)); err != nil || !options.Retargets(f) {
-		return nil // the manager compares the digest
+	w.print("simulated before:")
+	for _, line := range r.Lines() {
+		w.print("  %s", line)
 	}
-	p, err := deployment.ReadPlan(ctx, options)
-	if err != nil {
-		return err
-	}
-	return p.Is(o.apply)
 }

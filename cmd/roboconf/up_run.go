@@ -1,14 +1,12 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
-	"maps"
 	"os"
 	"os/signal"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -17,25 +15,29 @@ import (
 
 	"github.com/roboconf/workbench/editor/watch"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/api/feed"
-	"github.com/roboconf/workbench/runtime/deployment"
-	"github.com/roboconf/workbench/runtime/managerd/preferences"
 )
 
 // upRun is a roboconf up that is connected to the manager of its deployment.
 type upRun struct {
 	upOptions
-	manage managing
-	out    *upWriter
-	output logPrinter
+	dir     string // the folder of the application
+	c       *client.Client
+	manager api.ManagerRequest
+	out     *upWriter
+	output  logPrinter
 
-	f     deployment.Record
-	leave func() error  // ends the manager if this process is it
-	fresh bool          // this command started the manager
-	alone bool          // no other up attends the deployment, so this one decides when it ends
-	done  bool          // the files are applied; after the end of a manager they are not applied again, because users may have stopped instances since
-	ended chan struct{} // closed when the manager ends
+	name      string        // of the application
+	recipes   string        // how they are executed
+	confirmed string        // the name of the environment, as the user typed it
+	agreed    *api.Plan     // for which the manager was replaced; nil once it is applied
+	fresh     bool          // this command started the manager
+	alone     bool          // no other up attends the deployment, so this one decides when it ends
+	done      bool          // the files are applied; after the end of a manager they are not applied again, because users may have stopped instances since
+	ended     chan struct{} // closed when the manager ends
 
+	returned  bool     // the manager has returned to the last good version
 	existed   bool     // it was deployed before this command
 	unapplied []string // the changes of the files that the plan refuses
 
@@ -49,17 +51,14 @@ const (
 	brief     = 10 * time.Second
 )
 
-// errManagerEnded reports that the manager ended, but not the deployment.
-var errManagerEnded = errors.New("the manager of the deployment ended unexpectedly; its log is manager.log in the folder of the deployment")
-
 func (u *upRun) run(ctx context.Context) (err error) {
 	u.output = logPrinter{out: u.out, begun: time.Now()}
 	for ended := 0; ended < mostBrief; ended++ {
 		begun := time.Now()
-		if u.f, u.leave, u.fresh, err = u.manage.start(ctx, u.attached, u.out.say); err == nil {
+		if err = u.start(ctx); err == nil {
 			err = u.connected(ctx)
 		}
-		if !errors.Is(err, errManagerEnded) {
+		if !errors.Is(err, api.ErrManagerEnded) {
 			return err
 		}
 		if time.Since(begun) > brief {
@@ -74,6 +73,24 @@ func (u *upRun) run(ctx context.Context) (err error) {
 	return err
 }
 
+// start makes sure that a manager runs. One that must be replaced for a plan stays until the user has agreed to that.
+func (u *upRun) start(ctx context.Context) (err error) {
+	u.fresh, err = u.c.Manage(ctx, u.manager, u.out.say)
+	for errors.Is(err, api.ErrRestart) || errors.Is(err, api.ErrOtherPlan) && u.agreed != nil && u.apply == "" {
+		if u.agreed != nil {
+			u.out.say(newPlan)
+		}
+		var p api.Plan
+		if p, err = u.propose(ctx); err != nil {
+			return err
+		}
+		q := u.manager
+		u.agreed, q.Approval = &p, api.Approval{Digest: u.apply, Shown: p.Digest}
+		u.fresh, err = u.c.Manage(u.answered(ctx), q, u.out.say)
+	}
+	return u.adviseDigest(err)
+}
+
 // replaced waits for a moment for the manager of another command: a newer version ends the older one, then starts its own.
 func (u *upRun) replaced(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
@@ -81,7 +98,7 @@ func (u *upRun) replaced(ctx context.Context) bool {
 	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()
 	for {
-		if _, _, managed := hostAt(u.manage.Root).Managed(ctx, u.manage.Domain, u.manage.reference()); managed {
+		if st, err := u.c.Status(ctx); err == nil && st.Running {
 			return true
 		}
 		select {
@@ -94,30 +111,35 @@ func (u *upRun) replaced(ctx context.Context) bool {
 
 // connected applies the files to the deployment, then watches it until the command or the manager ends.
 func (u *upRun) connected(ctx context.Context) error {
-	st, err := deployment.ReadStatus(ctx, u.f)
+	st, err := u.c.Status(ctx)
 	if err != nil {
-		return errors.Join(err, u.leave())
+		return err
 	}
-	u.out.output = u.f.LastOutput
+	u.name, u.recipes = st.Name, st.Recipes
+	u.out.output = func(path, op string) []string {
+		lines, _ := client.Get(context.WithoutCancel(ctx), u.c, api.GetOutput, api.OutputQuery{Path: path, Op: op})
+		return lines // the failure is printed without them too
+	}
 	u.out.record.found(st)
 	u.printed.Store(st.Revision)
 	u.more = make(chan struct{}, 1)
 	following, stop := context.WithCancel(context.WithoutCancel(ctx))
 	var work sync.WaitGroup
 	work.Go(func() {
-		err := deployment.Follow(following, u.f, st.Revision, false, u.print) // it ends with the manager
-		if err != nil && err.Error() == feed.ErrMissed.Error() {
+		err := client.Follow(following, u.c, api.GetEvents, api.EventQuery{Since: st.Revision}, u.print) // it ends with the manager
+		if errors.Is(err, api.ErrMissed) {
 			u.out.say("further changes are not shown, because the output was read too slowly; see roboconf status")
 		}
 	})
 	if u.logs {
-		work.Go(func() { u.output.follow(following, u.f) })
+		work.Go(func() { u.output.follow(following, u.c) })
 	}
 	first := make(chan bool, 1)
 	u.ended = make(chan struct{})
 	work.Go(func() {
 		defer close(u.ended)
-		_ = deployment.Attach(following, u.f, func(alone bool) { first <- alone }) // how it ends is asked below
+		take := func(alone bool) error { first <- alone; return nil }
+		_ = client.Follow(following, u.c, api.GetAttend, api.None{}, take) // how it ends is asked below
 	})
 	select {
 	case alone := <-first:
@@ -127,7 +149,7 @@ func (u *upRun) connected(ctx context.Context) error {
 	if !u.alone && (u.watch || u.trace != "") {
 		stop()
 		work.Wait()
-		return fmt.Errorf("%w (process %d); wait until it is done, or end it", deployment.ErrHeld, st.Pid)
+		return fmt.Errorf("%w (process %d); wait until it is done, or end it", api.ErrHeld, st.Pid)
 	}
 	err = u.lost(ctx, u.work(ctx))
 	if u.alone || err != nil && ctx.Err() == nil {
@@ -142,17 +164,17 @@ func (u *upRun) connected(ctx context.Context) error {
 	return err
 }
 
-// lost returns errManagerEnded if an error was caused by the end of the manager.
+// lost returns api.ErrManagerEnded if an error was caused by the end of the manager.
 func (u *upRun) lost(ctx context.Context, err error) error {
-	if err == nil || ctx.Err() != nil || errors.Is(err, errManagerEnded) {
+	if err == nil || ctx.Err() != nil || errors.Is(err, api.ErrManagerEnded) {
 		return err
 	}
 	moment := time.NewTimer(gathered)
 	defer moment.Stop()
 	select {
 	case <-u.ended:
-		if removed, _ := deployment.WaitExit(ctx, u.f); !removed {
-			return errManagerEnded
+		if removed, _ := client.Get(ctx, u.c, api.GetExit, api.None{}); !removed {
+			return api.ErrManagerEnded
 		}
 	case <-moment.C:
 	}
@@ -165,11 +187,11 @@ func (u *upRun) work(ctx context.Context) error {
 	if u.watch { // before the files are read: applying them may take long
 		watching, stop := context.WithCancel(ctx)
 		defer stop()
-		looks = watch.Start(watching, u.f.Source)
+		looks = watch.Start(watching, u.dir)
 		<-looks // the watch is active
 	}
 	if !u.done {
-		if err := deployment.AwaitAgents(ctx, u.f, u.out.say); err != nil {
+		if err := u.c.AwaitAgents(ctx, u.out.say); err != nil {
 			return err
 		}
 		if err := u.bring(ctx); err != nil {
@@ -177,21 +199,24 @@ func (u *upRun) work(ctx context.Context) error {
 		}
 		u.done = true
 	}
+	if u.returned { // the manager went back by itself, and that was shown
+		return cmp.Or(u.reportStarted(ctx), errProblems)
+	}
 	if u.until != "" {
-		err := u.tellStarted(ctx)
+		err := u.reportStarted(ctx)
 		if err == nil && len(u.unapplied) > 0 {
 			u.out.say("the deployment still differs from the files; cannot " + strings.Join(u.unapplied, "; cannot "))
 			return errProblems
 		}
-		if !errors.Is(err, deployment.ErrStuck) {
+		if !errors.Is(err, api.ErrStuck) {
 			return err
 		}
-		st, err := deployment.ReadStatus(ctx, u.f)
+		st, err := u.c.Status(ctx)
 		if err != nil {
 			return err
 		}
 		u.out.stuck(st)
-		if err := u.retreat(ctx); err != nil {
+		if err := u.offerBack(ctx); err != nil {
 			u.out.say("the way back failed: " + err.Error())
 		}
 		return errProblems
@@ -200,13 +225,13 @@ func (u *upRun) work(ctx context.Context) error {
 		return nil
 	}
 	if u.existed && !u.keep {
-		u.out.say("Ctrl-C removes " + u.f.Name + " with its machines; to leave it running, close this terminal")
+		u.out.say("Ctrl-C removes " + u.name + " with its machines; to leave it running, close this terminal")
 	}
-	telling, stop := context.WithCancel(ctx)
+	reporting, stop := context.WithCancel(ctx)
 	var work sync.WaitGroup
 	defer work.Wait()
 	defer stop()
-	work.Go(func() { _ = u.tellStarted(telling) })
+	work.Go(func() { _ = u.reportStarted(reporting) })
 	return u.stay(ctx, looks)
 }
 
@@ -241,159 +266,28 @@ func (u *upRun) awaitPrinted(ctx context.Context, revision uint64) {
 	}
 }
 
-// tellStarted waits until everything is started or there is no more progress, and prints the result.
-func (u *upRun) tellStarted(ctx context.Context) error {
-	err := deployment.AwaitStarted(ctx, u.f)
-	if ctx.Err() != nil || err != nil && !errors.Is(err, deployment.ErrStuck) {
+// reportStarted waits until everything is started or there is no more progress, and prints the result.
+func (u *upRun) reportStarted(ctx context.Context) error {
+	err := u.c.AwaitStarted(ctx)
+	if ctx.Err() != nil || err != nil && !errors.Is(err, api.ErrStuck) {
 		return err
 	}
-	st, wrong := deployment.ReadStatus(ctx, u.f)
+	st, wrong := u.c.Status(ctx)
 	if wrong != nil {
 		return wrong
 	}
 	u.awaitPrinted(ctx, st.Revision)
 	if err != nil {
-		u.out.say(fmt.Sprintf("%s: %s, no more progress; see %s, or run %s again to retry", u.f.Name, startedCount(st),
-			u.out.of.command("status"), u.out.of.apply()))
+		u.sayStuck(st)
 		return err
 	}
-	u.out.say(u.f.Name + ": " + startedCount(st))
-	ports, _ := deployment.Published(ctx, u.f) // other code reports an unavailable engine
-	for _, path := range slices.Sorted(maps.Keys(ports)) {
-		for _, a := range addresses(ports[path]) {
-			u.out.say("  " + path + " " + a)
+	u.out.say(u.name + ": " + startedCount(st))
+	for _, i := range st.Instances {
+		for _, a := range addresses(i.Published) {
+			u.out.say("  " + i.Path + " " + a)
 		}
 	}
 	return nil
-}
-
-// bring prints the plan, asks for what it needs, then applies it. If the plan is another one by then, it begins again.
-func (u *upRun) bring(ctx context.Context) error {
-	if err := u.f.KeepProtection(); err != nil { // also if the plan is empty
-		return err
-	}
-	for {
-		p, err := u.query("").Propose(ctx, u.f)
-		if err != nil {
-			return err
-		}
-		u.out.plan(p.Plan)
-		u.existed = !p.New
-		if err := p.Is(u.apply); err != nil {
-			return err
-		}
-		if err := p.Blocked(); err != nil {
-			return err
-		}
-		if u.unapplied = p.Refused; !p.Empty && p.Doable == 0 { // there is nothing to ask about
-			return nil
-		}
-		if u.environment != "" {
-			u.out.foresee(ctx, u.f.Files(u.back), u.environment, u.restart, p.Plan, func() (deployment.Record, error) { return u.f, nil })
-		}
-		if p.New && u.f.Recipes == deployment.Simulated {
-			u.out.say("recipes are only simulated; to run them, use --recipes run")
-		}
-		if p.New && len(p.Unused) > 0 {
-			u.out.say("machines are processes of this host: recipes use its programs, not those of " + strings.Join(p.Unused, ", "))
-		}
-		if p.Empty && !preferences.In(u.f.Source) {
-			return nil
-		}
-		if !p.Empty { // the preferences for e-mail are not part of a plan
-			if err := u.agree(ctx, p); err != nil {
-				return err
-			}
-		}
-		if err := u.permit(ctx, p); err != nil {
-			return err
-		}
-		if err := askSecrets(ctx, u.out.s, u.out.of, p.Secrets); err != nil {
-			return err
-		}
-		err = deployment.Update(ctx, u.f, u.query(p.Digest), func(api.Plan) {}, u.out.say)
-		if errors.Is(err, deployment.ErrStuck) { // it was told; work looks at what is started
-			if u.until == "" && !u.alone { // unless it neither waits nor stays
-				return errProblems
-			}
-			return nil
-		}
-		if !errors.Is(err, api.ErrOtherPlan) || u.apply != "" {
-			return err
-		}
-		u.out.say("the files or the deployment changed after the plan was shown; this is the new plan:")
-	}
-}
-
-// query returns the parameters with which the plan is made, and applied if it has a digest.
-func (u *upRun) query(digest string) deployment.UpdateQuery {
-	return deployment.UpdateQuery{Back: u.back, Restart: u.restart, Digest: digest}
-}
-
-// errRefused reports that the user did not want the plan.
-var errRefused = errors.New("nothing was changed")
-
-// agree asks whether the plan should be applied, if the command wants that. In an environment, a plan that stops something needs more than a yes,
-// except for the way back that --or-back has asked for.
-func (u *upRun) agree(ctx context.Context, p deployment.Proposal) error {
-	stops := u.environment != "" && p.Destroys > 0 && !(u.back && u.orBack)
-	if stops && u.confirm == "" && u.apply == "" {
-		return fmt.Errorf("the plan stops something that runs: if that is right, use --apply %s instead of --yes", p.Digest)
-	}
-	question, right := u.question(p)+" [y/N] ", isYes
-	if stops {
-		question = fmt.Sprintf("This stops something that runs. To do it, type %s: ", u.environment)
-		if u.back {
-			question = u.question(p) + " " + question
-		}
-		right = func(answer string) bool { return strings.TrimSpace(answer) == u.environment }
-	}
-	f, is := u.out.s.in.(*os.File)
-	if u.confirm == "" || !is {
-		return nil
-	}
-	fmt.Fprint(u.out.s.err, question)
-	answer, err := readLine(ctx, f, u.ended)
-	if err == nil && !right(answer) {
-		err = errRefused
-	}
-	return err
-}
-
-// question returns the question about a plan. For a return, it names the version, unless the manager is too old to
-// report it.
-func (o upOptions) question(p deployment.Proposal) string {
-	if p.Version == nil {
-		return o.confirm
-	}
-	return "Return to the version of " + p.Version.Time() + "?"
-}
-
-// retreat returns to the last good version after a push with which not everything is started: once, if the user wants that.
-func (u *upRun) retreat(ctx context.Context) error {
-	if u.environment == "" || u.back || u.confirm == "" && !u.orBack {
-		return nil
-	}
-	p, err := deployment.Propose(ctx, u.f, true)
-	if err != nil || p.Empty { // there is none
-		return nil
-	}
-	u.back, u.restart, u.apply = true, true, ""
-	if !u.orBack {
-		u.confirm = "Return to the last good version?"
-	}
-	if err = u.bring(ctx); errors.Is(err, errRefused) {
-		u.out.say("to return to the last good version later, run " + u.out.of.command("back"))
-		return nil
-	}
-	if err == nil {
-		err = u.tellStarted(ctx)
-	}
-	return err
-}
-
-func (u *upRun) permit(ctx context.Context, p deployment.Proposal) error {
-	return u.askPermission(ctx, u.out.s, deployment.TrustIn(u.manage.Root), u.f.Source, p.HostUses, u.ended)
 }
 
 // stay waits for Ctrl-C, or for the end of the manager. It applies the files at each look.
@@ -404,8 +298,8 @@ func (u *upRun) stay(ctx context.Context, looks <-chan watch.Look) error {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-u.ended:
-			if removed, err := deployment.WaitExit(ctx, u.f); !removed {
-				return errors.Join(errManagerEnded, err)
+			if removed, err := client.Get(ctx, u.c, api.GetExit, api.None{}); !removed {
+				return errors.Join(api.ErrManagerEnded, err)
 			}
 			return nil
 		case _, open := <-looks:
@@ -420,63 +314,45 @@ func (u *upRun) stay(ctx context.Context, looks <-chan watch.Look) error {
 	}
 }
 
-// reload applies changed files. Invalid files change nothing.
-func (u *upRun) reload(ctx context.Context) error {
-	wrong := "invalid files, nothing was changed: "
-	p, err := u.query("").Propose(ctx, u.f)
-	if err == nil && !p.Empty {
-		u.out.plan(p.Plan)
-		wrong = "nothing was changed: "
-		if err = p.Blocked(); err == nil {
-			err = u.permit(ctx, p)
-		}
-		if err == nil {
-			wrong = "not all changes could be applied: "
-			err = deployment.Update(ctx, u.f, u.query(p.Digest), func(api.Plan) {}, u.out.say)
-		}
-	}
-	if err != nil && ctx.Err() == nil {
-		u.out.say(wrong + err.Error())
-	}
-	return ctx.Err()
-}
-
 // end removes the deployment after Ctrl-C, unless it should stay. A second Ctrl-C exits at once, while the manager continues. why is the error so far.
 func (u *upRun) end(ctx context.Context, why error) error {
 	if errors.Is(context.Cause(ctx), errTerminalGone) {
-		return errors.Join(u.leave())
+		return nil
 	}
-	if errors.Is(why, errManagerEnded) {
-		return errors.Join(why, u.leave())
+	if errors.Is(why, api.ErrManagerEnded) {
+		return why
 	}
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
 	defer signal.Stop(signals)
 	last, stop := untilSignal(ctx, signals)
 	defer stop()
-	down := func() error {
-		_, err := u.f.OnHost().Down(last, u.f.Reference(), slog.New(slog.DiscardHandler), func(string) {}) // its progress comes as events
-		return errors.Join(err, u.leave())
+	var removal api.Removal
+	down := func() (err error) {
+		confirmed := api.WithConfirmation(last, u.environment)                      // an environment is only removed while it is empty
+		removal, err = u.c.Remove(confirmed, api.RemovalRequest{}, func(string) {}) // its progress comes as events
+		return err
 	}
 	if why != nil && ctx.Err() == nil {
-		if st, err := deployment.ReadStatus(last, u.f); err == nil && len(st.Instances) == 0 && u.fresh { // only the broker was started
+		if st, err := u.c.Status(last); err == nil && len(st.Instances) == 0 && u.fresh { // only the broker was started
 			return errors.Join(why, down())
 		}
 	}
 	if why == nil && ctx.Err() == nil && u.until == "" { // another terminal removed it
-		u.out.say(u.f.Name + " is undeployed and its machines are removed")
-		return errors.Join(u.leave(), leaveVolumes(last, u.out.s, u.f, false))
+		u.out.say(u.name + " is undeployed and its machines are removed")
+		return nil
 	}
 	if u.keep || u.until != "" || why != nil && ctx.Err() == nil {
 		if why == nil || ctx.Err() != nil {
 			u.out.say("the machines keep running; to remove them, run " + u.out.of.command("down"))
 		}
-		return errors.Join(why, u.leave())
+		return why
 	}
-	u.out.say("undeploying " + u.f.Name + "; press Ctrl-C to exit at once")
+	u.out.say("undeploying " + u.name + "; press Ctrl-C to exit at once")
 	if err := down(); err != nil {
-		return fmt.Errorf("undeploy %s: %w; retry with %s", u.f.Name, err, u.out.of.command("down"))
+		return fmt.Errorf("undeploy %s: %w; retry with %s", u.name, err, u.out.of.command("down"))
 	}
-	u.out.say(u.f.Name + " is undeployed and its machines are removed")
-	return leaveVolumes(last, u.out.s, u.f, false)
+	u.out.say(u.name + " is undeployed and its machines are removed")
+	sayVolumes(u.out.s, u.out.of, removal)
+	return nil
 }

@@ -5,9 +5,11 @@ import (
 	"errors"
 	"time"
 
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/managerd/template"
+	"github.com/roboconf/workbench/server"
 	"github.com/roboconf/workbench/simulator/player"
 	"github.com/roboconf/workbench/simulator/scenario"
 )
@@ -19,21 +21,15 @@ type scenarioRun struct {
 }
 
 // play runs a scenario on the deployment, which this process manages, then removes the deployment unless it should stay.
-func (o upOptions) play(ctx context.Context, m managing, out *upWriter) error {
+func (o *upRun) play(ctx context.Context, g *server.Gateway) error {
+	out := o.out
 	story, err := parseStory(ctx, out.s, o.scenario)
 	if err != nil {
 		return err
 	}
-	options, err := m.options(out.say)
+	here, err := g.Open(ctx, o.manager, out.say)
 	if err != nil {
 		return err
-	}
-	here, err := deployment.Open(ctx, options)
-	if err != nil {
-		return err
-	}
-	if out.record, err = newRecorder(o.trace); err != nil {
-		return errors.Join(err, here.Leave(ctx))
 	}
 	if t, err := template.Read(here.Source); err == nil { // the plan reports files that cannot be read
 		warnOfEvents(out.s, t.App.Scripts, story)
@@ -47,7 +43,11 @@ func (o upOptions) play(ctx context.Context, m managing, out *upWriter) error {
 	}()
 	p := &scenarioRun{o.scenario, story}
 	asTold, err := p.tell(ctx, here, out, o.beat, func(c deployment.Plan) error {
-		return o.askPermission(ctx, out.s, options.Trust, here.Source, c.Uses, here.DownRequested())
+		allowed, err := o.askPermission(ctx, out.s, here.Source, c.Summary(), here.DownRequested())
+		if allowed != nil {
+			err = here.Trust(c, allowed)
+		}
+		return err
 	})
 	if o.keep || err != nil && ctx.Err() == nil {
 		err = errors.Join(err, here.Leave(context.WithoutCancel(ctx)))
@@ -55,11 +55,13 @@ func (o upOptions) play(ctx context.Context, m managing, out *upWriter) error {
 		out.say("undeploying " + here.Name)
 		if err = here.Down(context.WithoutCancel(ctx), deployment.UndeployTimeout, out.say); err == nil {
 			out.say(here.Name + " is undeployed and its machines are removed")
-			err = leaveVolumes(context.WithoutCancel(ctx), out.s, here.Current(), false)
+			var removal api.Removal
+			removal.Volumes, err = leaveVolumes(context.WithoutCancel(ctx), here.Current(), false)
+			sayVolumes(out.s, out.of, removal)
 		}
 	}
 	<-told
-	if err = errors.Join(err, out.record.close()); err == nil && !asTold {
+	if err == nil && !asTold {
 		return errProblems
 	}
 	return err
@@ -71,7 +73,7 @@ func (p *scenarioRun) tell(ctx context.Context, here *deployment.Running, out *u
 	changes, err := here.Plan(ctx)
 	if err == nil && changes.New {
 		if len(changes.Uses) > 0 {
-			out.plan(changes.Summary(here.Name))
+			out.plan(changes.Summary())
 		}
 		if err = permit(changes); err == nil {
 			err = here.Create(ctx, changes)

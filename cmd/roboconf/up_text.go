@@ -77,6 +77,7 @@ func (w *upWriter) say(text string) {
 func (w *upWriter) plan(p api.Plan) {
 	if w.json {
 		p.Lines, p.Destroys = nil, 0 // the steps contain it
+		p.HostUses, p.Untrusted = nil, nil
 		w.line(upLine{Plan: &p})
 		return
 	}

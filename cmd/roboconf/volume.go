@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/target"
@@ -95,17 +96,13 @@ func (p volumePlace) withEngine(cmd *cobra.Command, s streams, args []string, do
 	if !has {
 		return fmt.Errorf("the environment %s has no containers; for the volumes of clouds, see roboconf orphans", p.at)
 	}
-	confirmed, err := guarded{environment: p.at, protected: env.Protected}.confirm(cmd, s, args)
-	if err != nil {
-		return err
+	if answer, _ := cmd.Flags().GetString("confirm"); cmd.Name() == "remove" && (env.Protected || answer != "") && answer != p.at {
+		return api.ErrConfirm
 	}
 	if r, err := remoteIn(p.dir, p.at); err != nil {
 		return err
 	} else if r != nil {
 		defer r.Close()
-		if confirmed {
-			r.Confirmed = p.at
-		}
 		return r.withFiles(cmd, s, false, args...)
 	}
 	e, err := docker.Connect(cmd.Context(), from, "")
@@ -115,31 +112,23 @@ func (p volumePlace) withEngine(cmd *cobra.Command, s streams, args []string, do
 	return errors.Join(do(e), e.Close())
 }
 
-// leaveVolumes prints or removes the volumes of a removed deployment.
-func leaveVolumes(ctx context.Context, s streams, f deployment.Record, remove bool) error {
+// leaveVolumes counts or removes the volumes of a removed deployment.
+func leaveVolumes(ctx context.Context, f deployment.Record, remove bool) (kept int, err error) {
 	if f.Machines != deployment.Containers {
-		return nil
+		return 0, nil
 	}
 	e, err := docker.Connect(ctx, f.Engines(), "")
 	if err != nil {
-		return err
+		return 0, err
 	}
 	defer e.Close()
 	all, err := e.Volumes(ctx, f.Domain)
 	all = slices.DeleteFunc(all, func(v docker.Volume) bool { return v.App != f.Name }) // others share its deployment
-	if err != nil || len(all) == 0 {
-		return err
-	}
-	if !remove {
-		list := "roboconf volume list"
-		if f.Environment != "" {
-			list = selectorOf(f.Source, f.Environment).commandWith("volume list", "")
-		}
-		s.say("its volumes are kept: see %s", strings.TrimSpace(list))
-		return nil
+	if err != nil || !remove {
+		return len(all), err
 	}
 	for _, v := range all {
 		err = errors.Join(err, e.RemoveVolume(ctx, v.Name))
 	}
-	return err
+	return 0, err
 }

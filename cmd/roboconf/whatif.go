@@ -4,13 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -127,23 +126,11 @@ func try(ctx context.Context, s streams, what string, seed uint64, change *scena
 
 // present returns the current state of a deployment, found by folder or name; nil if there is none. dir is the
 // folder of its application.
-func present(ctx context.Context, what string) (now *deployment.View, dir string, err error) {
-	root, err := deployment.Root(os.Getenv)
-	if err != nil {
-		return nil, "", err
+func present(ctx context.Context, what string) (now *api.View, dir string, err error) {
+	f, there, err := maybeDeployed(ctx, what)
+	if !there {
+		return nil, what, err
 	}
-	f, err := hostAt(root).Find(deployedAs(root, what))
-	if _, environment := deployment.SplitReference(what); errors.Is(err, deployment.ErrNone) && environment == "" {
-		return nil, what, nil
-	}
-	if err != nil {
-		return nil, "", err
-	}
-	st, err := deployment.ReadStatus(ctx, f)
-	if err != nil {
-		return nil, "", err
-	}
-	v, err := deployment.ReadView(ctx, f)
-	v.Faults = st.Faults
+	v, err := f.View(ctx)
 	return &v, f.Source, err
 }

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"strings"
 	"time"
 
@@ -15,7 +14,7 @@ import (
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/bind"
 	"github.com/roboconf/workbench/runtime/api"
-	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -94,22 +93,15 @@ func (o whyOptions) answer(s streams, v whyView, write func(io.Writer, whyView) 
 // whyThere asks the deployment, found by folder or name. there is false if there is no deployment, or it does not
 // have the instance.
 func whyThere(ctx context.Context, what, path string) (v whyView, there bool, err error) {
-	root, err := deployment.Root(os.Getenv)
-	if err != nil {
+	f, there, err := maybeDeployed(ctx, what)
+	if !there {
 		return v, false, err
 	}
-	f, err := hostAt(root).Find(deployedAs(root, what))
-	if _, environment := deployment.SplitReference(what); errors.Is(err, deployment.ErrNone) && environment == "" {
+	e, err := client.Get(ctx, f.Client, api.GetWhy, api.PathQuery{Path: path})
+	if errors.Is(err, api.ErrNoInstance) && f.Environment == "" {
 		return v, false, nil
 	}
 	if err != nil {
-		return v, false, err
-	}
-	e, err := deployment.Why(ctx, f, path)
-	if err == nil && e.Component == "" && f.Environment != "" {
-		err = fmt.Errorf("find %s in %s: no such instance; roboconf status lists them", path, f.Environment)
-	}
-	if err != nil || e.Component == "" {
 		return v, false, err
 	}
 	state, since := e.Now()

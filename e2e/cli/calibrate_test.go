@@ -12,6 +12,7 @@ import (
 
 	"github.com/roboconf/workbench/cmd/roboconf/history"
 	"github.com/roboconf/workbench/e2e"
+	"github.com/roboconf/workbench/internal/clitest"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
@@ -43,7 +44,7 @@ func (at trial) run(t testing.TB, args ...string) string {
 func (at trial) events(t testing.TB) []calibrate.Event {
 	t.Helper()
 	f, _ := at.managed(t, at.dir)
-	events, err := history.Events(t.Context(), f)
+	events, err := history.Events(t.Context(), clitest.Client(t, f))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -46,7 +46,7 @@ func TestClientsAndManagersAreKilled(t *testing.T) {
 			case client:
 				up.kill()
 			case manager:
-				if _, st, managed := clitest.Host(u.root).Managed(t.Context(), "", dir); managed {
+				if _, st, err := clitest.Host(u.root).FindManager(t.Context(), "", dir); err == nil {
 					_ = syscall.Kill(st.Pid, syscall.SIGKILL)
 				}
 			}

@@ -196,7 +196,7 @@ func (p *staging) namesWhatIsLeft(t *testing.T, instances ...string) {
 	var code int
 	wait.Until(t, "a deployment at rest", func() error { // the new manager finishes what was requested already
 		f, _ := p.managed(t, deployment.In(p.dir, "staging"))
-		if err := deployment.AwaitStarted(clitest.Context(t), f); err != nil && !errors.Is(err, deployment.ErrStuck) {
+		if err := f.Manager().AwaitStarted(clitest.Context(t)); err != nil && !errors.Is(err, api.ErrStuck) {
 			return wait.Stop(err)
 		}
 		_, before := p.managed(t, f.Reference())

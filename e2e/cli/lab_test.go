@@ -18,10 +18,12 @@ import (
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/clitest"
 	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed/feedtest"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/brokers/drivers"
 	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/server"
 	"github.com/roboconf/workbench/simulator/player"
 	"github.com/roboconf/workbench/tui"
 	"github.com/roboconf/workbench/tui/live"
@@ -68,22 +70,22 @@ func sitOn(t *testing.T, on deployment.Options) *person {
 func (p *person) open(ctx context.Context, dir string, progress func(string)) (live.Lab, error) {
 	o := p.on
 	o.Root, o.Source, o.Brokers, o.Durations = p.root, dir, drivers.All(), player.Durations
-	manage := func(ctx context.Context, progress func(string)) (deployment.Record, func() error, error) {
-		o.Progress = progress
-		o.Platforms = clitest.Host(o.Root).Platforms
-		f, leave, err := deployment.Serve(ctx, o)
-		if err != nil {
-			return f, leave, err
-		}
-		st, err := deployment.ReadStatus(ctx, f)
-		p.events = follow(p.t, f, st.Revision)
-		return f, leave, err
+	o.Platforms = clitest.Host(o.Root).Platforms
+	g := &server.Gateway{Program: server.Program{Version: "test", Options: o}, Reference: dir}
+	in := lab.Deployment{Shell: []string{"roboconf", "shell"}}
+	in.Manager = api.ManagerRequest{
+		Choices:  api.Choices{Domain: o.Domain, Machines: o.Machines, Recipes: o.Recipes},
+		Attached: true, Broker: string(o.Broker), Beat: o.Beat, Grace: o.Grace,
 	}
+	in.Find = func() (deployment.Record, error) { return o.Host().Find(dir) }
+	in.Client, in.Disconnect = g.Connect()
 	var err error
-	if p.run, err = lab.Open(ctx, manage, progress, "roboconf", "shell"); err != nil {
+	if p.run, err = lab.Open(ctx, in, progress); err != nil {
 		return nil, err
 	}
-	return p.run, nil
+	f, st, err := o.Host().FindManager(ctx, "", dir)
+	p.events = follow(p.t, f, st.Revision)
+	return p.run, err
 }
 
 // leave ends the manager of a test that failed.

@@ -21,6 +21,7 @@ import (
 	"github.com/roboconf/workbench/internal/clitest"
 	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/api/feed/feedtest"
 	"github.com/roboconf/workbench/runtime/deployment"
@@ -165,7 +166,8 @@ func (p *process) result(t testing.TB) (string, error) {
 // managed returns a deployment that must have a manager.
 func (u *user) managed(t testing.TB, reference string) (deployment.Record, api.Status) {
 	t.Helper()
-	f, st, managed := clitest.Host(u.root).Managed(clitest.Context(t), "", reference)
+	f, st, err := clitest.Host(u.root).FindManager(clitest.Context(t), "", reference)
+	managed := err == nil
 	if !managed {
 		t.Fatalf("%s has no manager", reference)
 	}
@@ -184,7 +186,7 @@ func (u *user) killManagerOf(t testing.TB, reference string) {
 // follow records the events of a deployment after a revision, until its manager ends.
 func follow(t testing.TB, f deployment.Record, revision uint64) *feedtest.Log {
 	return feedtest.Record(t, func(ctx context.Context, take func(feed.Event) error) error {
-		return deployment.Follow(ctx, f, revision, true, take)
+		return client.Follow(ctx, f.Manager(), api.GetEvents, api.EventQuery{Since: revision, Each: true}, take)
 	})
 }
 

@@ -24,6 +24,7 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/server"
 	"github.com/roboconf/workbench/simulator/player"
 	"github.com/roboconf/workbench/simulator/simulatortest"
 	"github.com/roboconf/workbench/simulator/trace"
@@ -113,7 +114,7 @@ func (s *story) start(t testing.TB) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), lifetime)
 	t.Cleanup(cancel)
-	opened, err := deployment.Open(ctx, s.options)
+	opened, err := (server.Program{Version: "test"}).Open(ctx, s.options)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/runtime/api"
-	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -27,7 +27,7 @@ func TestFaultsOfWhatRuns(t *testing.T) {
 		t.Helper()
 		f, err := fault.Read(line)
 		if err == nil {
-			err = deployment.Break(soon(t), s.Record, f)
+			err = client.Post(soon(t), s.Current().Manager(), api.PostFault, api.FaultRequest{Fault: f.Fault()})
 		}
 		if err != nil {
 			t.Fatal(err)
@@ -64,7 +64,7 @@ func TestFaultsOfWhatRuns(t *testing.T) {
 	} {
 		f, err := fault.Read(line)
 		if err == nil {
-			err = deployment.Break(soon(t), s.Record, f)
+			err = client.Post(soon(t), s.Current().Manager(), api.PostFault, api.FaultRequest{Fault: f.Fault()})
 		}
 		if err == nil || !strings.HasPrefix(err.Error(), line+": ") || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", line, err)

@@ -20,6 +20,7 @@ import (
 	"github.com/roboconf/workbench/e2e"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/brokers/drivers"
+	"github.com/roboconf/workbench/server"
 )
 
 // BenchmarkMachines makes machines that are containers, until the manager hears each agent, against the same containers from the bare engine:
@@ -62,7 +63,7 @@ func ourMachines(b *testing.B, agent string, n int) (up time.Duration, mib int, 
 	}
 	ctx, cancel := context.WithTimeout(b.Context(), 5*time.Minute)
 	defer cancel()
-	s, err := deployment.Open(ctx, deployment.Options{
+	s, err := (server.Program{Version: "test"}).Open(ctx, deployment.Options{
 		Platforms: platforms(), Root: filepath.Join(b.TempDir(), "sites"), Source: dir, Machines: deployment.Containers,
 		Agent: []string{agent}, Brokers: drivers.All(),
 	})

@@ -23,6 +23,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target/ec2"
 	"github.com/roboconf/workbench/runtime/target/fake"
 	"github.com/roboconf/workbench/runtime/target/openstack"
+	"github.com/roboconf/workbench/server"
 )
 
 // The first arguments that make this program a child process of a test.
@@ -72,7 +73,7 @@ func runSwitcher(settings []byte) error {
 	}
 	o.Brokers = drivers.All()
 	o.Progress = func(text string) { fmt.Println(text) }
-	if _, err := deployment.Open(context.Background(), o); err != nil {
+	if _, err := (server.Program{Version: "test"}).Open(context.Background(), o); err != nil {
 		return err
 	}
 	_, err := io.Copy(io.Discard, os.Stdin) // it does not outlive its test

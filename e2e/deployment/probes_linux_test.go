@@ -9,11 +9,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/api/feed/feedtest"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/runtime/managerd/store"
 )
 
 // A probe reads a file, a rule waits for its event, and the command of the rule adds a machine. When the file is gone,
@@ -51,8 +52,8 @@ func TestProbeAddsMachine(t *testing.T) {
 			t.Errorf("another up does not keep what the rule added:\n%s", strings.Join(c.Lines(), "\n"))
 		}
 	})
-	history, err := deployment.ReadHistory(soon(t), s.Current())
-	history = slices.DeleteFunc(history, func(r store.Record) bool { return r.Text != "hold rules" && r.Text != "release rules" })
+	history, err := client.List(soon(t), s.Current().Manager(), api.GetHistory, api.HistoryQuery{})
+	history = slices.DeleteFunc(history, func(r api.Record) bool { return r.Text != "hold rules" && r.Text != "release rules" })
 	if err != nil || len(history) != 2 || history[0].Text != "hold rules" {
 		t.Errorf("the update does not hold the rules: %v, %v", history, err)
 	}

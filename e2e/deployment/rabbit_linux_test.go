@@ -7,7 +7,8 @@ import (
 
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/e2e"
-	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
 	"github.com/roboconf/workbench/runtime/fault"
@@ -33,7 +34,7 @@ func TestWithRabbitMQInAContainer(t *testing.T) {
 	s.options.Broker = brokers.Container
 	s.up(t)
 	at := s.Address
-	if err := deployment.Break(soon(t), s.Record, fault.RestartBroker{}); err != nil {
+	if err := client.Post(soon(t), s.Current().Manager(), api.PostFault, api.FaultRequest{Fault: (fault.RestartBroker{}).Fault()}); err != nil {
 		t.Fatal(err)
 	}
 	s.do(t, manager.Request{Path: "/vm/server", State: lifecycle.DeployedStopped})

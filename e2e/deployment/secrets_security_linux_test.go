@@ -16,6 +16,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/internal/clitest"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
@@ -57,7 +58,7 @@ func secretsOn(t *testing.T, broker brokers.Choice) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	read, err := deployment.ReadStatus(soon(t), s.Record)
+	read, err := clitest.Client(t, s.Current()).Status(soon(t))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/roboconf/workbench/internal/proxy"
 	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
@@ -113,7 +114,7 @@ func TestLabWhoseMachinesDoNotReachThisHost(t *testing.T) {
 				t.Errorf("the broker is %s at %s", s.Broker, at)
 			}
 			s.checked(t, "/vm")
-			found, err := deployment.DeadLetters(soon(t), s.Current(), api.LetterRequest{Do: "list"})
+			found, err := client.Get(soon(t), s.Current().Manager(), api.PostLetters, api.LetterRequest{Do: "list"})
 			if err != nil || len(found.List) > 0 {
 				t.Errorf("dead letters: %v, %v", found.List, err)
 			}

@@ -105,7 +105,7 @@ func TestStoryOfAnotherBroker(t *testing.T) {
 	agents, ran := agentsOf(t, s.Record), len(s.runs(t))
 	var words []string
 	progress := func(text string) { words = append(words, text) }
-	if err := deployment.UseBroker(soon(t), s.options.Root, s.Source, brokers.RabbitMQ, progress); err != nil {
+	if err := s.Brokers().Switch(soon(t), brokers.RabbitMQ, progress); err != nil {
 		t.Fatal(err)
 	}
 	s.same(t, agents, ran)

@@ -17,9 +17,11 @@ import (
 	"github.com/roboconf/workbench/internal/freeport"
 	"github.com/roboconf/workbench/internal/testenv"
 	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/brokers/drivers"
 	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/server"
 )
 
 // Write writes a file, and creates its folder.
@@ -108,4 +110,13 @@ func (l *Lines) Containing(t testing.TB, from wait.Revision, text string) wait.R
 		return strings.Contains(line, text)
 	})
 	return at
+}
+
+// Client returns a client of a deployment through a gateway, as commands have it, until the test ends.
+func Client(t testing.TB, f deployment.Record) *client.Client {
+	h := f.OnHost()
+	p := server.Program{Options: deployment.Options{Root: h.Root, Platforms: h.Platforms, Brokers: h.Brokers}}
+	c, disconnect := (&server.Gateway{Program: p, Reference: f.Reference()}).Connect()
+	t.Cleanup(func() { _ = disconnect() }) // it has no manager of its own
+	return c
 }

@@ -34,7 +34,7 @@ const (
 	DriftAccept  = "accept"  // do not report it any more
 )
 
-// DriftRequest are the parameters of ResolveDrift.
+// DriftRequest says what is done about a Drift.
 type DriftRequest struct {
 	Drift
 	Choice string `json:"choice"`

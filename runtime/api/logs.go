@@ -14,16 +14,19 @@ type LogLine struct {
 	Text   string    `json:"text"`
 	Cut    bool      `json:"cut,omitempty"` // output is missing after it
 	Run    string    `json:"run,omitempty"` // identifies a run of a recipe; "" for older agents
-	// Seq numbers the lines of a book, from 1 on. Lines of earlier versions get theirs when they are read.
+	// Seq numbers the lines of a log, from 1 on. Lines of earlier versions get theirs when they are read.
 	Seq uint64 `json:"seq,omitempty"`
-	// Skipped is how many lines before it left the book before its reader got them, see Book.Stream.
+	// Skipped is how many lines before it left the log before its reader got them.
 	Skipped uint64 `json:"skipped,omitempty"`
+	// Note says why no lines can come for a while, see LogQuery.Stay. The other fields are empty then.
+	Note string `json:"note,omitempty"`
 }
 
-// LogQuery are the parameters of ReadLogs.
+// LogQuery selects lines of a log.
 type LogQuery struct {
 	Path   string `json:"path"`
 	Follow bool   `json:"follow"`
+	Stay   bool   `json:"stay,omitempty"`  // with follow, for a gateway: end with the deployment, not with its manager
 	New    bool   `json:"new,omitempty"`   // only what is printed from now on
 	After  uint64 `json:"after,omitempty"` // only the lines after the one with this Seq
 	// Actions asks for what users did instead: Op of a line is who, Text is what. Path is ignored.
@@ -34,4 +37,30 @@ type LogQuery struct {
 func (l LogLine) About(path string) bool {
 	path = strings.TrimSuffix(path, "/")
 	return path == "" || l.Path == path || strings.HasPrefix(l.Path, path+"/")
+}
+
+// OutputQuery selects a recipe of an instance.
+type OutputQuery struct {
+	Path string `json:"path"`
+	Op   string `json:"op"` // such as start
+}
+
+// HistoryQuery selects records of the history.
+type HistoryQuery struct {
+	Limit  int    `json:"limit,omitempty"`  // only this number of the newest records; 0 for all
+	Before uint64 `json:"before,omitempty"` // only those with a lower seq; 0 for no limit
+}
+
+// Record is an entry of the history.
+type Record struct {
+	At        time.Time `json:"at"`
+	Kind      string    `json:"kind"` // operation, change, result, probe, machine, rule, command, instruction ...
+	App       string    `json:"app,omitempty"`
+	Instance  string    `json:"instance,omitempty"`  // "" if it is not about an instance
+	Operation string    `json:"operation,omitempty"` // the id of the operation that caused it
+	From      string    `json:"from,omitempty"`      // of a change of state, as the next one
+	To        string    `json:"to,omitempty"`
+	Text      string    `json:"text,omitempty"`
+	Failed    bool      `json:"failed,omitempty"` // the instance has a failure after this change
+	Seq       uint64    `json:"seq,omitempty"`    // newer records have higher numbers
 }

@@ -1,14 +1,112 @@
 package api
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/runtime/platform/price"
 )
+
+// PlanQuery says which plan is wanted.
+type PlanQuery struct {
+	Choices
+	Back    bool `json:"back,omitempty"`    // for the last files with which everything was started
+	Restart bool `json:"restart,omitempty"` // also restart the instances whose recipes changed
+}
+
+// Plan lists what brings a deployment to the state of its files, and what a user must give or allow for that.
+type Plan struct {
+	App      string    `json:"app"`
+	New      bool      `json:"new"`   // nothing is deployed so far
+	Empty    bool      `json:"empty"` // the deployment is up to date
+	Kept     int       `json:"kept"`  // how many instances do not change
+	Steps    []Step    `json:"steps"`
+	Refused  []string  `json:"refused"`            // changes of the files that cannot be applied
+	Uses     []string  `json:"uses,omitempty"`     // of the host of the manager, as text
+	Lines    []string  `json:"lines,omitempty"`    // the steps and notes for users
+	Destroys int       `json:"destroys,omitempty"` // how many steps stop something that runs
+	Digest   string    `json:"digest,omitempty"`   // identifies the steps and the files
+	Expenses *Expenses `json:"expenses,omitempty"` // of machines of clouds
+	Notes    []string  `json:"notes,omitempty"`    // about new machines, restarts, and other deployments
+	Blockers []string  `json:"barriers,omitempty"` // why the steps would not work; then none is done
+	Unknown  []string  `json:"unknown,omitempty"`  // the machines of which it assumes the last known state
+
+	// Retargeted is set if the environment has other targets than the deployment. Only a gateway knows that.
+	Retargeted bool `json:"retargeted,omitempty"`
+	Outdated   bool `json:"outdated,omitempty"` // the manager is an older program; only a gateway knows that
+	Settings   bool `json:"settings,omitempty"` // the files have other settings than those that the manager reads
+
+	Doable    int         `json:"doable"`              // how many of its lines are steps that can be done
+	Confirm   string      `json:"confirm,omitempty"`   // the name that the user must give, see Approval
+	HostUses  []trust.Use `json:"hostUses,omitempty"`  // of the host of the manager, by its machines
+	Untrusted []trust.Use `json:"untrusted,omitempty"` // those of them that are not allowed yet
+	Secrets   []string    `json:"secrets,omitempty"`   // names of those that its machines need
+	Unused    []string    `json:"unused,omitempty"`    // images that its files name, although recipes run on this host
+	Version   *AppVersion `json:"version,omitempty"`   // that it returns to; missing for the files of the user
+}
+
+// Is returns ErrOtherPlan if the plan has another digest. "" stands for any plan.
+func (p Plan) Is(digest string) error {
+	if digest == "" || digest == p.Digest {
+		return nil
+	}
+	other := ErrOtherPlan.With("digest", p.Digest)
+	return fmt.Errorf("apply the plan %s: the plan is %s now: %w", digest, p.Digest, other)
+}
+
+// NoInstances blocks files without instances while something runs, because they are rarely meant.
+const NoInstances = "the files have no instance at all: check instance-entry-point in the descriptor, " +
+	"and its file; to remove everything, use roboconf down"
+
+// Blocked returns ErrBlocked if no step is done, because new machines cannot be created or nothing would be left.
+func (p Plan) Blocked() error {
+	why := p.Blockers
+	if slices.Contains(why, NoInstances) {
+		return ErrBlocked.Errorf(NoInstances)
+	}
+	if p.Expenses != nil {
+		why = slices.Concat(p.Expenses.Refused, why)
+	}
+	if len(why) == 0 {
+		return nil
+	}
+	return ErrBlocked.Errorf("no machine was created: %s", strings.Join(why, "; "))
+}
+
+// Approval says which plan a user wants. One that stops something in an environment needs Digest, or the name of the
+// environment in Caller.Confirmed.
+type Approval struct {
+	Digest string `json:"digest,omitempty"` // of the only plan that is applied, which the user chose by it
+	Shown  string `json:"shown,omitempty"`  // the same, if the user only saw the plan; it confirms nothing
+}
+
+// RehearsalQuery selects a plan.
+type RehearsalQuery struct {
+	Digest string `json:"digest"`
+}
+
+// ApplyRequest says which plan is applied, and how.
+type ApplyRequest struct {
+	PlanQuery
+	Approval
+	Trust   []trust.Use `json:"trust,omitempty"`   // those of the hostUses of the plan that the user allows from now on
+	Started bool        `json:"started,omitempty"` // wait until everything is started
+	OrBack  bool        `json:"orBack,omitempty"`  // wait, and return to the last good version if that does not happen
+}
+
+// ApplyPart is a part of the response to an ApplyRequest.
+type ApplyPart struct {
+	Plan      *Plan      `json:"plan,omitempty"`      // comes first
+	Text      string     `json:"text,omitempty"`      // progress
+	Other     string     `json:"other,omitempty"`     // comes before the error for another digest
+	Stuck     bool       `json:"stuck,omitempty"`     // not everything is started
+	Status    *Status    `json:"status,omitempty"`    // with stuck, if orBack was requested
+	Back      *Plan      `json:"back,omitempty"`      // then the plan of the return, if there is one
+	Rehearsal *Rehearsal `json:"rehearsal,omitempty"` // of that plan
+}
 
 // Expenses are what the machines of clouds cost and take.
 type Expenses struct {
@@ -22,42 +120,6 @@ type Expenses struct {
 	Elastic string `json:"elastic,omitempty"`
 }
 
-// Blocked returns an error if no step is done, because new machines cannot be created or nothing would be left.
-func (p Plan) Blocked() error {
-	why := p.Blockers
-	if slices.Contains(why, ErrNoInstances.Error()) {
-		return ErrNoInstances
-	}
-	if p.Expenses != nil {
-		why = slices.Concat(p.Expenses.Refused, why)
-	}
-	if len(why) == 0 {
-		return nil
-	}
-	return fmt.Errorf("no machine was created: %s", strings.Join(why, "; "))
-}
-
-// Plan describes Changes for users and programs.
-type Plan struct {
-	App     string   `json:"app"`
-	New     bool     `json:"new"`
-	Empty   bool     `json:"empty"`
-	Kept    int      `json:"kept"`
-	Steps   []Step   `json:"steps"`
-	Refused []string `json:"refused"`
-	Uses    []string `json:"uses,omitempty"` // uses of this host, as text
-	// Lines are the steps for users. Destroys is how many of them end something that runs.
-	Lines    []string  `json:"lines,omitempty"`
-	Destroys int       `json:"destroys,omitempty"`
-	Digest   string    `json:"digest,omitempty"`   // see plan.Plan.Digest; "" from an older program
-	Expenses *Expenses `json:"expenses,omitempty"` // of machines of clouds
-	Notes    []string  `json:"notes,omitempty"`    // see Changes, as the next one
-	Blockers []string  `json:"barriers,omitempty"`
-	Unknown  []string  `json:"unknown,omitempty"` // see Changes
-	// Retargeted is set if the environment has other targets than the deployment. Only ReadPlan knows that.
-	Retargeted bool `json:"retargeted,omitempty"`
-}
-
 // Step is one step.
 type Step struct {
 	Do      string `json:"do"`
@@ -67,17 +129,6 @@ type Step struct {
 	Destroy bool   `json:"destroy,omitempty"`
 	// Price is that of the machine of a cloud that the step creates.
 	Price *price.Bill `json:"price,omitempty"`
-}
-
-// ErrOtherPlan reports that the plan is not the one that a user chose by its digest.
-var ErrOtherPlan = errors.New("the files or the deployment changed since; look at the plan again")
-
-// Is returns ErrOtherPlan if the plan has another digest. "" stands for any plan.
-func (p Plan) Is(digest string) error {
-	if digest == "" || digest == p.Digest {
-		return nil
-	}
-	return fmt.Errorf("apply the plan %s: the plan is %s now: %w", digest, p.Digest, ErrOtherPlan)
 }
 
 // AppVersion identifies kept files by the action that applied them, as roboconf logs --actions shows it.
@@ -97,7 +148,3 @@ func (v AppVersion) Note() string {
 	}
 	return fmt.Sprintf("this returns to the version of %s, applied by %s with the plan %s", v.Time(), v.By, v.Plan)
 }
-
-// ErrNoInstances refuses files without instances while something runs, because they are rarely meant.
-var ErrNoInstances = errors.New("the files have no instance at all: check instance-entry-point in the descriptor, " +
-	"and its file; to remove everything, use roboconf down")

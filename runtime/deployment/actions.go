@@ -15,15 +15,15 @@ const mostActions = 1 << 20
 // actionsName returns the name of the file with what users did to the application.
 func (a Application) actionsName() string { return a.own("actions", ".log") }
 
-// record keeps who asks for something, then does it. If that fails, it also keeps why.
-func (s *Running) record(ctx context.Context, what string, do func() error) error {
+// Audit keeps who asks for something, then does it. If that fails, it also keeps why.
+func (s *Running) Audit(ctx context.Context, what string, do func() error) error {
 	return s.recordAt(ctx, time.Now(), what, do)
 }
 
-// recordAt is record for an action that began at a given time.
+// recordAt is Audit for an action that began at a given time.
 func (s *Running) recordAt(ctx context.Context, began time.Time, what string, do func() error) error {
 	add := func(at time.Time, stream, text string) {
-		s.actions.Add(outputlog.Piece{LogLine: api.LogLine{Time: at, Op: api.By(ctx), Stream: stream, Text: text}})
+		s.actions.Add(outputlog.Piece{LogLine: api.LogLine{Time: at, Op: api.CallerOf(ctx).Name, Stream: stream, Text: text}})
 	}
 	add(began, "out", what)
 	err := do()

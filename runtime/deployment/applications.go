@@ -2,7 +2,6 @@ package deployment
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -14,6 +13,7 @@ import (
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/deployment/outputlog"
 	"github.com/roboconf/workbench/runtime/manager"
 )
@@ -41,22 +41,23 @@ func (a Application) logName() string { return a.own("recipes", ".log") }
 type perApp struct {
 	output    *outputlog.Log
 	actions   *outputlog.Log // what users asked for
-	updating  sync.Mutex     // held while files are compared and changes are made
-	requests  []string       // ids of requested operations; guarded by shared.mu
-	attending atomic.Int32   // programs that attend, see Attend
-	downs     chan struct{}  // closed when its end is requested
-	ending    sync.Once      // closes downs
-	removed   chan struct{}  // closed when it is removed while others stay
+	proposed  atomic.Pointer[proposal]
+	updating  sync.Mutex    // held while files are compared and changes are made
+	requests  []string      // ids of requested operations; guarded by shared.mu
+	attending atomic.Int32  // clients, see Attach
+	downs     chan struct{} // closed when its end is requested
+	ending    sync.Once     // closes downs
+	removed   chan struct{} // closed when it is removed while others stay
 }
 
-// applications returns all applications of the deployment, the oldest first.
-func (r Stored) applications() []Application {
+// Applications returns all applications of the deployment, the oldest first.
+func (r Stored) Applications() []Application {
 	return append([]Application{r.Application}, r.More...)
 }
 
 // with returns the folder with a chosen application. One that the deployment does not have yet is added to the record.
 func (f Record) with(name, source string) (Record, error) {
-	all := f.applications()
+	all := f.Applications()
 	for i, a := range all {
 		switch {
 		case a.Source == source:
@@ -75,7 +76,7 @@ func (f Record) with(name, source string) (Record, error) {
 
 // without returns the folder without its chosen application.
 func (f Record) without() Record {
-	left := slices.DeleteFunc(f.applications(), func(a Application) bool { return a.Source == f.Source })
+	left := slices.DeleteFunc(f.Applications(), func(a Application) bool { return a.Source == f.Source })
 	if len(left) > 0 {
 		f.Stored.Application, f.More = left[0], left[1:]
 	}
@@ -84,12 +85,12 @@ func (f Record) without() Record {
 
 // has reports whether the deployment has the application of a folder.
 func (r Stored) has(source string) bool {
-	return slices.ContainsFunc(r.applications(), func(a Application) bool { return a.Source == source })
+	return slices.ContainsFunc(r.Applications(), func(a Application) bool { return a.Source == source })
 }
 
-// of returns the deployment with another one of its applications.
-func (s *Running) of(name string) (*Running, error) {
-	all := s.Current().applications()
+// Of returns the deployment with another one of its applications.
+func (s *Running) Of(name string) (*Running, error) {
+	all := s.Current().Applications()
 	var names []string
 	for _, a := range all {
 		if a.Name == name {
@@ -97,7 +98,8 @@ func (s *Running) of(name string) (*Running, error) {
 		}
 		names = append(names, a.Name)
 	}
-	return nil, fmt.Errorf("the deployment %s has no application %s; it has %s", s.Domain, name, strings.Join(names, ", "))
+	return nil, api.ErrNoApplication.With("name", name).Errorf(
+		"the deployment %s has no application %s; it has %s", s.Domain, name, strings.Join(names, ", "))
 }
 
 // about is of for events of the manager, which may be late: an application that was removed has no source.
@@ -105,7 +107,7 @@ func (s *Running) about(name string) *Running {
 	if name == s.Name {
 		return s
 	}
-	if other, err := s.of(name); err == nil {
+	if other, err := s.Of(name); err == nil {
 		return other
 	}
 	return &Running{Application: Application{Name: name}, perApp: &perApp{}, shared: s.shared}
@@ -134,7 +136,7 @@ func (s *Running) choose(a Application) (*Running, error) {
 
 // each returns the deployment with each of its applications.
 func (s *Running) each() (list []*Running) {
-	for _, a := range s.Current().applications() {
+	for _, a := range s.Current().Applications() {
 		if other, err := s.choose(a); err == nil { // otherwise its log cannot be written, which Open or join reported
 			list = append(list, other)
 		}
@@ -142,26 +144,9 @@ func (s *Running) each() (list []*Running) {
 	return list
 }
 
-// Join adds the application of a folder to a managed deployment, unless it is there.
-func Join(ctx context.Context, f Record, dir string) (Record, error) {
-	source, err := absolute(dir)
-	if err != nil {
-		return f, err
-	}
-	if !f.has(source) {
-		if err := f.ask(ctx, postJoin, joinQuery{source}, nil); err != nil {
-			return f, err
-		}
-		if f, err = f.OnHost().read(f.Dir); err != nil {
-			return f, err
-		}
-	}
-	return f.chosen(source), nil
-}
-
 // chosen returns the folder with the application of a source, if it has that.
 func (f Record) chosen(source string) Record {
-	for _, a := range f.applications() {
+	for _, a := range f.Applications() {
 		if a.Source == source {
 			f.Application = a
 		}
@@ -169,8 +154,8 @@ func (f Record) chosen(source string) Record {
 	return f
 }
 
-// join answers Join.
-func (s *Running) join(dir string) error {
+// Join adds the application of a folder to the deployment.
+func (s *Running) Join(dir string) error {
 	source, err := absolute(dir)
 	if err != nil {
 		return err
@@ -246,28 +231,11 @@ func (s *Running) forgetTargets(ctx context.Context, g *model.Graph) {
 	}
 }
 
-// handleDown removes the application. If it is the last one, the process that manages the deployment removes everything; the response ends when the
-// server closes: recipes and machines are gone then, the rest takes a moment.
-func (s *Running) handleDown(ctx context.Context, send func(any) error) error {
-	s.ending.Do(func() { close(s.downs) })
-	s.members.Lock()
-	switch f := s.Current(); {
-	case !f.has(s.Source): // another request removed it meanwhile; what is left belongs to others
-		s.members.Unlock()
-		return nil
-	case len(f.More) > 0:
-		defer s.members.Unlock()
-		return s.remove(context.WithoutCancel(ctx), func(text string) { _ = send(text) }) // the client may have ended
-	}
-	s.members.Unlock()
-	return s.end(ctx, send)
-}
-
 // ErrShared reports that a deployment has other applications. Only its manager can remove one of them.
 var ErrShared = errors.New("its manager has to remove it, because the deployment has other applications")
 
-// externals answers Externals.
-func (s *Running) externals() []api.External {
+// Externals returns what the application imports from others, sorted.
+func (s *Running) Externals() []api.External {
 	app, _ := s.manager.App(s.Name)
 	if app.Graph == nil {
 		return []api.External{}
@@ -292,7 +260,7 @@ func (s *Running) bindings(g *model.Graph, component string) (commands []string)
 	if len(needs) == 0 {
 		return nil
 	}
-	for _, e := range s.externals() {
+	for _, e := range s.Externals() {
 		switch {
 		case len(e.Bound) > 0 || !slices.Contains(needs, e.Prefix):
 		case len(e.Others) > 0:
@@ -319,7 +287,7 @@ func (s *Running) adviseBindings(g *model.Graph, list []api.Instance) {
 // warnImporters names the applications that are bound to this one, before it is removed.
 func (s *Running) warnImporters(progress func(string)) {
 	for _, other := range s.each() {
-		for _, e := range other.externals() {
+		for _, e := range other.Externals() {
 			if other.Name != s.Name && slices.Contains(e.Bound, s.Name) {
 				progress(fmt.Sprintf("%s uses %s and loses its variables %s; when %[2]s runs again, bind it with %[4]s",
 					other.Name, s.Name, e.Prefix, bindCommand(other.Name, e.Prefix)))
@@ -342,9 +310,38 @@ func externalPrefixes(g *model.Graph, components ...*model.Component) []string {
 	return slices.Compact(list)
 }
 
-// Externals returns what an application imports from others, sorted.
-func Externals(ctx context.Context, f Record) ([]api.External, error) {
-	var list []api.External
-	err := f.askManager(ctx, getExternals, nil, func(text json.RawMessage) error { return json.Unmarshal(text, &list) })
-	return list, err
+// RequestDown removes the application. With the last one, Manage removes everything; then it returns when ctx ends,
+// which the server causes when recipes and machines are gone. The rest takes a moment.
+func (s *Running) RequestDown(ctx context.Context, progress func(string)) error {
+	s.ending.Do(func() { close(s.downs) })
+	s.members.Lock()
+	switch f := s.Current(); {
+	case !f.has(s.Source): // another request removed it meanwhile; what is left belongs to others
+		s.members.Unlock()
+		return nil
+	case len(f.More) > 0:
+		defer s.members.Unlock()
+		return s.remove(context.WithoutCancel(ctx), progress) // the client may have ended
+	}
+	s.members.Unlock()
+	sub := s.Feed().Subscribe(0, 0)
+	s.closing.Do(func() { close(s.ends) })
+	err := sub.Follow(ctx, func(e feed.Event) error {
+		if e.What == feed.Progress {
+			progress(e.Text)
+		}
+		return nil
+	})
+	if ctx.Err() != nil || errors.Is(err, feed.ErrClosed) {
+		return nil
+	}
+	return err
+}
+
+// Removed is closed when the application is removed while others stay.
+func (s *Running) Removed() <-chan struct{} { return s.removed }
+
+// Attach counts a client until detach is called. first reports that there is no other one.
+func (s *Running) Attach() (first bool, detach func()) {
+	return s.attending.Add(1) == 1, func() { s.attending.Add(-1) }
 }

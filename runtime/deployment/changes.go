@@ -43,8 +43,20 @@ type Plan struct {
 	// Unknown are the machines whose agents are not heard. The plan assumes their last known states.
 	Unknown []string
 
-	from *template.Template
+	Dir    string  // has the files
+	Before api.App // the application that it changes; the zero value if nothing is deployed
+
+	from              *template.Template
+	name, environment string
+	untrusted         []trust.Use
+	secrets, unused   []string
+	version           *api.AppVersion // that it returns to; nil for the files of the user
+	retargeted        bool            // it has other targets than the deployment
+	settings          bool            // it has other settings than those that the manager reads while it runs
 }
+
+// Template returns the files of the plan.
+func (c Plan) Template() *template.Template { return c.from }
 
 // Empty reports whether the deployment is up to date.
 func (c Plan) Empty() bool { return c.Diff.Empty() }
@@ -124,42 +136,20 @@ func nameOf(source string) (string, error) {
 	return result.App.Descriptor.Name, nil
 }
 
-// Plan reads the folder of the application again and returns the steps that bring the deployment to its state. It stores the files and
-// does not change the deployment.
-func (s *Running) Plan(ctx context.Context) (Plan, error) {
-	return s.planFor(ctx, s.Source, false)
-}
-
-// planFor is Changes for the files in another folder. For restart, see Update.
-func (s *Running) planFor(ctx context.Context, source string, restart bool) (Plan, error) {
-	t, err := s.manager.LoadApart(ctx, source, true, s.own("", ""))
-	if err == nil {
-		t, err = withExports(t, source, s.Environment)
-	}
-	if err == nil {
-		err = s.writeDurations(t.App)
-	}
-	if err != nil {
-		return Plan{}, err
-	}
-	app, _ := s.manager.App(s.Name)
-	f := s.Current()
-	return f.makePlan(ctx, s.infrastructure, t, app, restart)
-}
-
 // makePlan compares a deployment with a template of its files. app is the zero value if nothing is deployed.
 func (f *Record) makePlan(ctx context.Context, where infrastructure, t *template.Template, app managerd.App, restart bool) (Plan, error) {
-	c := Plan{New: app.Name == "", from: t, Uses: append(f.relevantUses(Uses(t.App, t.Targets)), f.mailUses()...)}
+	c := Plan{New: app.Name == "", Before: app, from: t, name: f.Name, environment: f.Environment}
+	c.Uses = append(f.relevantUses(Uses(t.App, t.Targets)), f.mailUses()...)
 	if app.Damaged != "" {
 		return c, fmt.Errorf("up %s: the deployment is damaged (%s); roboconf down removes it", f.Source, app.Damaged)
 	}
-	c.Unknown = silentMachines(app.Statuses)
+	c.Unknown = app.SilentMachines()
 	if err := f.checkElements(t.App); err != nil {
 		return c, err
 	}
 	w := want(t, restart)
 	w.Context = f.context(t.Targets)
-	c.Diff, c.Warnings = plan.Make(w, have(app)), f.warnings()
+	c.Diff, c.Warnings = plan.Make(w, app.Have()), f.warnings()
 	f.planLimits(&c, app)
 	var err error
 	has := func(kinds ...plan.Kind) bool {
@@ -176,9 +166,10 @@ func (f *Record) makePlan(ctx context.Context, where infrastructure, t *template
 		c.Notes = append(f.volumeNotes(ctx, where, t, app), c.Notes...)
 		f.inspect(ctx, where, &c, app)
 	}
+	c.secrets, c.unused = f.secrets(where, t), f.unusedImages(t)
 	c.Notes = slices.Concat(c.Notes, deployNotes(t, c.Diff), plan.CopyNotes(t.App, app.Statuses))
 	if len(t.App.Instances) == 0 && c.Diff.Destroys() > 0 {
-		c.Blockers = append(c.Blockers, api.ErrNoInstances.Error())
+		c.Blockers = append(c.Blockers, api.NoInstances)
 	}
 	if c.New {
 		others, _ := f.OnHost().List() // some may be damaged
@@ -217,30 +208,6 @@ func (f *Record) warnings() []string {
 		return nil
 	}
 	return []string{"! run the recipes on this host, with your rights  handler = local"}
-}
-
-// have describes a deployment for the planner.
-func have(app managerd.App) plan.Have {
-	return plan.Have{
-		Descriptor: model.Descriptor{Name: app.Name, Description: app.Description, ExportsPrefix: app.ExportsPrefix, Exports: app.Exports},
-		Template:   app.Template, Graph: app.Graph, Instances: app.Instances, Statuses: app.Statuses, Recipes: app.Recipes,
-		Scripts: app.Automation.Scripts,
-	}
-}
-
-// Behind reports whether the instances and types of the deployment differ from those of a text, which need not be saved. It ignores files of
-// recipes; Changes compares them.
-func (v View) Behind(text *model.Application) bool {
-	app := v.App
-	if app.Graph == nil {
-		return false
-	}
-	return !plan.Make(plan.Want{App: text, Recipes: app.Recipes, Template: app.Template}, have(app)).Empty()
-}
-
-// PlanFor returns the plan that brings a deployment to the state of a template. The zero View stands for no deployment.
-func (v View) PlanFor(t *template.Template, restart bool) plan.Plan {
-	return plan.Make(want(t, restart), have(v.App))
 }
 
 // Apply executes Changes. It waits for restarts. Other instances may still be starting when it returns; Started waits for them.
@@ -308,7 +275,7 @@ func (s *Running) step(ctx context.Context, c Plan, step plan.Step, earlier mana
 	switch err := wait(); {
 	case failed != nil:
 		return fmt.Errorf("%w; the steps from %d on, %s %s, were not done", failed, step.Number, step.Kind, step.Path)
-	case errors.Is(err, ErrStuck):
+	case errors.Is(err, api.ErrStuck):
 		return fmt.Errorf("%w: %s; the steps from %d on, %s %s, were not done", err, strings.Join(missing, ", "), step.Number, step.Kind, step.Path)
 	case err != nil:
 		return fmt.Errorf("wait before step %d, %s %s: %w", step.Number, step.Kind, step.Path, err)
@@ -327,10 +294,7 @@ const stuckAfter = 3 * time.Second
 // reconnectTimeout is the same while a machine is silent: it may be booting, or its agent may be connecting again.
 const reconnectTimeout = 40 * time.Second
 
-// ErrStuck reports that there is no more progress although not everything is started.
-var ErrStuck = errors.New("not everything is started")
-
-// Started waits until every instance is started. If there is no more progress before that, it returns ErrStuck; Status has the reasons.
+// Started waits until every instance is started. If there is no more progress before that, it returns api.ErrStuck; Status has the reasons.
 func (s *Running) Started(ctx context.Context) error {
 	err := s.await(ctx, allStarted)
 	if err == nil {
@@ -361,7 +325,7 @@ func (s *Running) await(ctx context.Context, so func(managerd.App) bool) error {
 		case !errors.Is(err, context.DeadlineExceeded):
 			return err
 		case !mayProgress(app.Graph, app.Statuses, r.duration(time.Now(), s.manager.Transferred())):
-			return ErrStuck
+			return api.ErrStuck
 		}
 	}
 }

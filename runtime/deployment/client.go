@@ -1,108 +1,21 @@
 package deployment
 
 import (
+	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
+	"time"
 
-	"github.com/roboconf/workbench/internal/trust"
+	"github.com/roboconf/workbench/internal/filelock"
+	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/api"
-	"github.com/roboconf/workbench/runtime/api/feed"
+	"github.com/roboconf/workbench/runtime/api/client"
 )
 
-// Proposal is a plan with what a user has to give or allow before it can be applied.
-type Proposal struct {
-	api.Plan
-	Doable   int             `json:"doable"`             // how many of its lines are steps that can be done
-	HostUses []trust.Use     `json:"hostUses,omitempty"` // of this host, by its machines
-	Secrets  []string        `json:"secrets,omitempty"`  // names of those that its machines need
-	Unused   []string        `json:"unused,omitempty"`   // images that its files name in vain, see Site.Unused
-	Version  *api.AppVersion `json:"version,omitempty"`  // that it returns to; nil for the files of the user
-}
-
-// Propose returns the plan of the process that manages a deployment, see Site.Update.
-func Propose(ctx context.Context, f Record, back bool) (Proposal, error) {
-	return UpdateQuery{Back: back}.Propose(ctx, f)
-}
-
-// AwaitStarted waits until every instance of a managed deployment is started. It returns ErrStuck when that does not happen, see Site.Started.
-func AwaitStarted(ctx context.Context, f Record) error {
-	all, err := one[bool](ctx, f, getStarted)
-	if err == nil && !all {
-		return ErrStuck
-	}
-	return err
-}
-
-// Follow passes the events after a revision to take, until ctx or the process that manages the deployment ends.
-func Follow(ctx context.Context, f Record, since uint64, each bool, take func(feed.Event) error) error {
-	return f.subscribe(ctx, getEvents, eventQuery{since, each}, func(text json.RawMessage) error {
-		var e feed.Event
-		if err := json.Unmarshal(text, &e); err != nil {
-			return fmt.Errorf("read an event: %w", err)
-		}
-		return take(e)
-	})
-}
-
-// Attach stays connected to the process that manages a deployment, until ctx or that process ends. first hears whether no other program attends: then
-// this one decides when the deployment ends.
-func Attach(ctx context.Context, f Record, first func(bool)) error {
-	return f.subscribe(ctx, getAttend, nil, func(text json.RawMessage) error {
-		var alone bool
-		err := json.Unmarshal(text, &alone)
-		if err == nil {
-			first(alone)
-		}
-		return err
-	})
-}
-
-// WaitExit waits until the process that managed a deployment has ended, and reports whether it removed the deployment. That is not known of other hosts.
-func WaitExit(ctx context.Context, f Record) (bool, error) {
-	if f.via != "" {
-		return false, nil
-	}
-	unlock, err := waitLock(ctx, f)
-	if unlock != nil {
-		unlock()
-	}
-	return err == nil && unlock == nil, err
-}
-
-// Silent reports whether the manager of a deployment has its socket open but does not react, see api.Ping.
-func Silent(ctx context.Context, f Record) bool {
-	at, err := f.socket()
-	if err == nil && at == "" {
-		at = f.sharedSocket()
-	}
-	return err == nil && errors.Is(api.Ping(ctx, at), api.ErrUnresponsive)
-}
-
-// subscribe is ask for a response without an end. It outlasts a manager that is suspended for a while.
-func (f Record) subscribe(ctx context.Context, route string, parameters any, take func(json.RawMessage) error) error {
-	return f.ask(api.WithTimeout(ctx, api.Never), route, parameters, take)
-}
-
-// one returns the only value of a response. There may be parameters.
-func one[T any](ctx context.Context, f Record, route string, parameters ...any) (value T, err error) {
-	var q any
-	if len(parameters) > 0 {
-		q = parameters[0]
-	}
-	err = f.ask(ctx, route, q, func(text json.RawMessage) error { return json.Unmarshal(text, &value) })
-	return value, err
-}
-
-// Managed returns the deployment of an application folder if a process manages it. The application may still have to join a deployment with the name
-// domain, see Join.
-func (h Host) Managed(ctx context.Context, domain, dir string) (Record, api.Status, bool) {
-	f, st, err := h.FindManager(ctx, domain, dir)
-	return f, st, err == nil
-}
-
-// FindManager is Managed with the reason why no process answers, such as api.ErrUnresponsive.
+// FindManager returns the deployment of an application folder with the status from its manager. The application may
+// still have to join a deployment with the name domain. The error says why no manager answers.
 func (h Host) FindManager(ctx context.Context, domain, dir string) (Record, api.Status, error) {
 	dir, environment := SplitReference(dir)
 	source, err := absolute(dir)
@@ -118,15 +31,165 @@ func (h Host) FindManager(ctx context.Context, domain, dir string) (Record, api.
 		return Record{}, api.Status{}, err
 	}
 	f = f.chosen(source)
-	st, err := one[api.Status](ctx, f, getStatus)
+	st, err := f.Manager().Status(ctx)
 	return f, st, err
 }
 
-// StopManager asks the process that manages a deployment to leave it to another one, and waits until it did. Machines keep running.
-func StopManager(ctx context.Context, f Record) error {
-	if err := f.ask(ctx, postLeave, nil, nil); err != nil && !errors.Is(err, api.ErrNoManager) {
+// Manager returns a client of the manager of the deployment. Without one, its requests return api.ErrNoManager at once.
+func (f Record) Manager() *client.Client {
+	// Requests always have the name, because the first application may be another one when they arrive.
+	return &client.Client{Transport: f.send, Application: f.Name}
+}
+
+func (f Record) send(ctx context.Context, r client.Request, take client.Take) error {
+	at, err := f.Socket()
+	if err != nil {
+		return fmt.Errorf("find the control socket of %s: %w", f.Name, err)
+	}
+	if at == "" {
+		if at = f.sharedSocket(); !f.answersAt(ctx, at) {
+			return fmt.Errorf("%s: %w", r, api.ErrNoManager)
+		}
+	}
+	err = client.Socket(at)(ctx, r, take)
+	if errors.Is(err, api.ErrOldManager) && f.Joined == 0 { // a version whose deployments have one application
+		r.Application = ""
+		err = client.Socket(at)(ctx, r, take)
+	}
+	if errors.Is(err, api.ErrUnresponsive) {
+		return f.unresponsive()
+	}
+	return err
+}
+
+// Ping returns api.ErrUnresponsive if the manager has its socket open but does not react.
+func (f Record) Ping(ctx context.Context) error {
+	at, err := f.Socket()
+	if err != nil {
 		return err
 	}
-	_, err := WaitExit(ctx, f)
-	return err
+	return client.Ping(ctx, cmp.Or(at, f.sharedSocket()))
+}
+
+// WaitExit waits until the manager has ended, and reports whether it removed the application.
+func (f Record) WaitExit(ctx context.Context) (removed bool, err error) {
+	unlock, err := waitLock(ctx, f)
+	if unlock != nil {
+		unlock()
+	}
+	return err == nil && unlock == nil, err
+}
+
+// AskOrRead calls ask, which sends requests to the manager. Without a manager, it calls read under the lock; with a
+// nil read it then says how to start one.
+//
+// Other readers, and a manager that starts or ends, hold the lock without answering. Then it tries both again.
+func (f Record) AskOrRead(ctx context.Context, ask func(*client.Client) error, read func() error) error {
+	return whileHeld(ctx, func() error {
+		err := ask(f.Manager())
+		if !errors.Is(err, api.ErrNoManager) {
+			return err
+		}
+		unlock, err := lock(f.path(lockFile))
+		switch {
+		case errors.Is(err, fs.ErrNotExist):
+			return fmt.Errorf("read the deployment of %s: %w (%w)", f.Source, api.ErrNoDeployment, fs.ErrNotExist)
+		case err != nil:
+			return fmt.Errorf("read the deployment of %s: %w", f.Source, err)
+		}
+		defer unlock()
+		if read == nil {
+			return f.NotRunning()
+		}
+		return read()
+	})
+}
+
+// NotRunning returns api.ErrNoManager in words for users.
+func (f Record) NotRunning() error {
+	return api.ErrNoManager.Errorf("the manager of %s is not running; start it with %s", f.Name, f.startCommand())
+}
+
+// App returns the application from its manager, otherwise as the last one stored it.
+func (f Record) App(ctx context.Context) (app api.App, err error) {
+	if f.live != nil {
+		app, _ = f.live.App(f.Name)
+	} else {
+		err = f.AskOrRead(ctx, func(c *client.Client) error {
+			v, err := c.View(ctx)
+			app = v.App
+			return err
+		}, func() (err error) {
+			app, err = f.StoredApp(f.Name)
+			return err
+		})
+	}
+	if err == nil && app.Damaged != "" {
+		err = fmt.Errorf("the state of %s is damaged: %s", f.Name, app.Damaged)
+	}
+	return app, err
+}
+
+// unresponsive returns the error for a process that has the lock of the deployment but does not answer.
+func (f Record) unresponsive() error {
+	return fmt.Errorf("the manager of %s (process %s) %w; if it is suspended, continue it with kill -CONT %[2]s; "+
+		"otherwise end it with kill -9 %[2]s: the machines keep running, and %[4]s starts another one",
+		cmp.Or(f.Name, f.Dir), filelock.Holder(f.path(lockFile)), api.ErrUnresponsive, f.startCommand())
+}
+
+// startCommand returns the command that starts a manager for the deployment.
+func (f Record) startCommand() string {
+	if f.Environment != "" {
+		return shellword.Join("roboconf", "push", f.Source, "--to", f.Environment)
+	}
+	return shellword.Join("roboconf", "up", f.Source)
+}
+
+// Vanished reports whether a request failed because the application was removed meanwhile.
+func (f Record) Vanished(ctx context.Context, err error) bool {
+	if errors.Is(err, api.ErrEnded) {
+		_, _ = f.WaitExit(ctx) // a manager closes its socket before it removes the folder
+	}
+	return err != nil && f.IsRemoved()
+}
+
+// IsRemoved reports whether the application has left the deployment, or the deployment was removed or replaced.
+func (f Record) IsRemoved() bool {
+	now, err := readFolder(f.Dir)
+	return errors.Is(err, fs.ErrNotExist) || err == nil && (!now.has(f.Source) || !now.Created.Equal(f.Created))
+}
+
+// answers reports whether a process manages the deployment in this folder.
+func (f Record) answers(ctx context.Context) bool {
+	known, err := readFolder(f.Dir)
+	if err != nil {
+		return false
+	}
+	_, err = known.Manager().Status(ctx)
+	return !errors.Is(err, api.ErrNoManager)
+}
+
+// whileHeld tries again for as long as another program holds the lock: at most for patience, because a broker may be
+// starting, unless the caller chose a shorter timeout than usual.
+func whileHeld(ctx context.Context, try func() error) error {
+	limit := time.NewTimer(exitTimeout)
+	if timeout := api.Timeout(ctx); timeout > 0 && timeout < api.DefaultTimeout {
+		limit.Reset(timeout)
+	}
+	defer limit.Stop()
+	tick := time.NewTicker(50 * time.Millisecond)
+	defer tick.Stop()
+	for {
+		err := try()
+		if !errors.Is(err, api.ErrHeld) {
+			return err
+		}
+		select {
+		case <-tick.C:
+		case <-limit.C:
+			return err
+		case <-ctx.Done():
+			return err
+		}
+	}
 }

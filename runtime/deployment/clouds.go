@@ -166,8 +166,8 @@ func (s *Running) checkMoved(ctx context.Context) error {
 	old, now := newCloud(s.Target, s.containersBeside(nil)), newCloud(s.opt.Target, s.containersBeside(nil))
 	defer old.close()
 	defer now.close()
-	for _, a := range s.applications() {
-		app, err := s.storedApp(a.Name)
+	for _, a := range s.Applications() {
+		app, err := s.StoredApp(a.Name)
 		if err != nil {
 			return err
 		}

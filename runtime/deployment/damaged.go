@@ -46,7 +46,7 @@ func (h Host) Identify(what string) (Record, error) {
 func (d *Damaged) is(what string) bool {
 	if d.spare != nil {
 		_, err := findIn(d.spare.each(), what)
-		return !errors.Is(err, ErrNone)
+		return !errors.Is(err, api.ErrNoDeployment)
 	}
 	dir, environment := SplitReference(what)
 	source, _ := absolute(dir) // a name is no folder
@@ -83,7 +83,7 @@ func (d *Damaged) repair(ctx context.Context, h Host, what string, progress func
 	if !isMissing(f.path(protectedFile)) { // the name of its environment is lost, so it cannot be confirmed
 		return f, fmt.Errorf("remove the deployment in %s: it is protected; delete %s to remove it anyway", d.Dir, f.path(protectedFile))
 	}
-	st, err := one[api.Status](ctx, f, getStatus)
+	st, err := f.Manager().Status(ctx)
 	if errors.Is(err, api.ErrNoManager) {
 		st, err = d.guess()
 	}

@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
 	"github.com/roboconf/workbench/runtime/deployment/brokers/drivers"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
@@ -123,26 +124,26 @@ func TestDownOfAWrongFolder(t *testing.T) {
 		t.Helper()
 		for _, what := range names {
 			err := down(t, root, what)
-			if !errors.Is(err, want) || want == ErrMistaken && !strings.Contains(err.Error(), "roboconf down "+source) {
+			if !errors.Is(err, want) || want == api.ErrMistaken && !strings.Contains(err.Error(), "roboconf down "+source) {
 				t.Errorf("down %s: %v; want %v", what, err, want)
 			}
 		}
 	}
 	second := deploymenttest.Sample(t, "hello")
-	expect(ErrMistaken, second, filepath.Join(source, "graph"), filepath.Dir(source), "/elsewhere/hello", "Helo")
-	expect(ErrNone, deploymenttest.Sample(t, "lamp"), "Shop", source+"@staging")
+	expect(api.ErrMistaken, second, filepath.Join(source, "graph"), filepath.Dir(source), "/elsewhere/hello", "Helo")
+	expect(api.ErrNoDeployment, deploymenttest.Sample(t, "lamp"), "Shop", source+"@staging")
 
 	recorded(t, root, "Hello", second)
 	recorded(t, root, "Hello2", "/apps/hello2")
 	expect(nil, second, "Hello2")
-	expect(ErrNone, second, "Hello2") // these are really gone
+	expect(api.ErrNoDeployment, second, "Hello2") // these are really gone
 
 	if err := os.Rename(source, source+"-new"); err != nil {
 		t.Fatal(err)
 	}
-	expect(ErrMistaken, source+"-new")
+	expect(api.ErrMistaken, source+"-new")
 	expect(nil, source)
-	expect(ErrNone, source+"-new", source)
+	expect(api.ErrNoDeployment, source+"-new", source)
 }
 
 func TestDownWithAWrongEnvironment(t *testing.T) {
@@ -158,14 +159,14 @@ func TestDownWithAWrongEnvironment(t *testing.T) {
 		t.Fatal(err)
 	}
 	for what, want := range map[string]error{
-		"Hello": ErrMistaken, source: ErrMistaken, "Hello@stagin": ErrMistaken, "Hello@prod": ErrNone, "Shop": ErrNone,
+		"Hello": api.ErrMistaken, source: api.ErrMistaken, "Hello@stagin": api.ErrMistaken, "Hello@prod": api.ErrNoDeployment, "Shop": api.ErrNoDeployment,
 	} {
 		if err := down(t, root, what); !errors.Is(err, want) {
 			t.Errorf("down %s: %v; want %v", what, err, want)
 		}
 	}
 	recorded(t, root, "Hello", source)
-	if first, second := down(t, root, source), down(t, root, source); first != nil || !errors.Is(second, ErrNone) {
+	if first, second := down(t, root, source), down(t, root, source); first != nil || !errors.Is(second, api.ErrNoDeployment) {
 		t.Errorf("down of the lab: %v, then %v", first, second)
 	}
 }

@@ -2,7 +2,6 @@ package deployment
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/target"
 )
@@ -40,7 +40,7 @@ func (s *Running) Down(ctx context.Context, timeout time.Duration, progress func
 		}
 	}
 	cancel()
-	s.closeServer()
+	s.closeListener()
 	err := s.leaveLocked(context.WithoutCancel(ctx))
 	if err != nil {
 		s.log.Warn("stop", "error", err)
@@ -108,14 +108,14 @@ func removeAll(ctx context.Context, f Record, progress func(string), lost ...str
 	} else if err != nil {
 		return err
 	}
-	if err := f.removeSocket(); err != nil {
+	if err := f.RemoveSocket(); err != nil {
 		return err
 	}
 	return f.remove()
 }
 
 // Down removes an application and, with the last one, its deployment. If a manager runs, it does that; otherwise everything is found by its label. It
-// returns ErrNone or ErrMistaken if there is no such deployment, ErrShared if only a manager can do it.
+// returns api.ErrNoDeployment or api.ErrMistaken if there is no such deployment, ErrShared if only a manager can do it.
 // lost are hosts that are gone for good.
 func (h Host) Down(
 	ctx context.Context, what string, log *slog.Logger, progress func(string), lost ...string,
@@ -135,19 +135,14 @@ func (h Host) Down(
 			noteRemoval(h.Root, f)
 		}
 	}()
-	err = f.askManager(ctx, postDown, nil, func(part json.RawMessage) error {
-		var words string
-		if err := json.Unmarshal(part, &words); err != nil {
-			return err
-		}
-		progress(words)
-		return nil
-	})
+	err = f.AskOrRead(ctx, func(c *client.Client) error {
+		return client.Stream(ctx, c, api.PostDown, api.None{}, func(text string) error { progress(text); return nil })
+	}, nil)
 	switch {
 	case err == nil: // if the manager leaves something, this process tries again, and learns the reason
 	case ctx.Err() != nil:
 		return f, ctx.Err()
-	case errors.Is(err, api.ErrUnresponsive), errors.Is(err, ErrHeld):
+	case errors.Is(err, api.ErrUnresponsive), errors.Is(err, api.ErrHeld):
 		return f, err
 	case !errors.Is(err, api.ErrNoManager):
 		log.Warn("the up that runs did not finish", "error", err)

@@ -19,7 +19,7 @@ func Drifts(ctx context.Context, f Record) ([]api.Drift, error) {
 	if err := f.elsewhere(); err != nil {
 		return nil, err
 	}
-	app, err := f.deployed(ctx)
+	app, err := f.App(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -90,17 +90,17 @@ func (f Record) driftsOf(ctx context.Context, here infrastructure, app managerd.
 	return list, err
 }
 
-// resolveDrift does what a user chose.
-func (s *Running) resolveDrift(ctx context.Context, q api.DriftRequest) error {
+// ResolveDrift does what a user chose.
+func (s *Running) ResolveDrift(ctx context.Context, q api.DriftRequest) error {
 	if !slices.Contains(q.Choices(), q.Choice) {
-		return fmt.Errorf("%s %s of %s: it can be one of %s", q.Choice, q.What, q.Path, strings.Join(q.Choices(), ", "))
+		return api.ErrBadRequest.Errorf("%s %s of %s: it can be one of %s", q.Choice, q.What, q.Path, strings.Join(q.Choices(), ", "))
 	}
 	app, _ := s.manager.App(s.Name)
 	st, there := app.Status(q.Path)
 	if !there || !st.Machine {
-		return fmt.Errorf("%s is no machine of %s", q.Path, s.Name)
+		return api.ErrNoInstance.With("path", q.Path).Errorf("%s is no machine of %s", q.Path, s.Name)
 	}
-	return s.record(ctx, q.Choice+" the "+q.What+" of "+q.Path, func() error {
+	return s.Audit(ctx, q.Choice+" the "+q.What+" of "+q.Path, func() error {
 		switch q.Choice {
 		case api.DriftAccept:
 			return s.changeRecord(func(r *Stored) { r.Accepted = append(slices.Clone(r.Accepted), q.Drift) })
@@ -136,14 +136,4 @@ func (s *Running) replaceMachine(ctx context.Context, path string) error {
 	}
 	_, err := s.manager.Do(ctx, s.Name, manager.DeployAndStart{Path: path})
 	return err
-}
-
-// ReadDrifts asks the manager of a deployment for what Drifts returns.
-func ReadDrifts(ctx context.Context, f Record) ([]api.Drift, error) {
-	return one[[]api.Drift](ctx, f, getDrifts)
-}
-
-// ResolveDrift asks the manager of a deployment to do something about a Drift.
-func ResolveDrift(ctx context.Context, f Record, q api.DriftRequest) error {
-	return f.ask(ctx, postDrifts, q, nil)
 }

@@ -1,9 +1,7 @@
 package deployment
 
 import (
-	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -11,7 +9,6 @@ import (
 	"slices"
 
 	"github.com/roboconf/workbench/internal/secret"
-	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/embedded"
 )
@@ -76,29 +73,4 @@ func (f Record) labelled(ctx context.Context, here infrastructure, domain string
 		return all, fmt.Errorf("list the machines: %w", silent)
 	}
 	return all, nil
-}
-
-// deployed returns the application from its manager, otherwise as the last one stored it.
-func (f Record) deployed(ctx context.Context) (app managerd.App, err error) {
-	enough := errors.New("the first part has everything")
-	err = f.askOrRead(ctx, getView, nil, func(text json.RawMessage) error {
-		var part viewPart
-		err := json.Unmarshal(text, &part)
-		if err == nil {
-			var v View
-			v, err = v.with(part)
-			app = v.App
-		}
-		return cmp.Or(err, enough)
-	}, func() (err error) {
-		app, err = f.storedApp(f.Name)
-		return err
-	})
-	if errors.Is(err, enough) {
-		err = nil
-	}
-	if err == nil && app.Damaged != "" {
-		err = fmt.Errorf("the state of %s is damaged: %s", f.Name, app.Damaged)
-	}
-	return app, err
 }

@@ -71,7 +71,7 @@ func (f Record) CheckExpiry(ctx context.Context, targets map[string]string) (not
 	if maps.Equal(f.Target, targets) || !next.removesExpired() {
 		return nil, nil
 	}
-	app, err := f.deployed(ctx)
+	app, err := f.App(ctx)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
@@ -164,7 +164,7 @@ func expiryText(at, now time.Time, removes bool) string {
 // expired returns the machines that have expired and are not undeployed yet, by application. all reports that there are no others.
 func (f Record) expired(now time.Time, app func(name string) managerd.App) (paths map[string][]string, all bool) {
 	paths, all = map[string][]string{}, true
-	for _, a := range f.applications() {
+	for _, a := range f.Applications() {
 		for _, st := range app(a.Name).Statuses {
 			if !st.Machine || st.State == lifecycle.NotDeployed {
 				continue
@@ -221,7 +221,7 @@ func (s *Running) relabel(ctx context.Context) {
 		return
 	}
 	f := s.Current()
-	for _, a := range f.applications() {
+	for _, a := range f.Applications() {
 		f.Application = a
 		app, _ := s.manager.App(a.Name)
 		for _, st := range app.Statuses {

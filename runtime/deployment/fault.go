@@ -2,8 +2,6 @@ package deployment
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"time"
 
 	"github.com/roboconf/workbench/runtime/api"
@@ -11,7 +9,6 @@ import (
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/runtime/manager/operation"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -25,7 +22,7 @@ func (s *Running) newFaultInjector() (*faults.Injector, error) {
 
 // machines returns the existing machines of all applications, outer ones first.
 func (s *Running) machines() (list []faults.Machine, err error) {
-	for _, a := range s.Current().applications() {
+	for _, a := range s.Current().Applications() {
 		app, _ := s.manager.App(a.Name)
 		for _, st := range app.Statuses {
 			if st.Machine && st.State != lifecycle.NotDeployed && st.MachineID != "" {
@@ -62,26 +59,4 @@ func (s *Running) Unnoticed() time.Time {
 		return back.Add(manager.Returning)
 	}
 	return time.Time{}
-}
-
-// Break injects a fault into a managed deployment.
-func Break(ctx context.Context, f Record, what fault.Fault) error {
-	err := f.askManager(ctx, postFault, faultQuery{what.Fault()}, nil)
-	if errors.Is(err, api.ErrNoManager) {
-		return fmt.Errorf("%s: %w", what.Fault(), notRunning{f})
-	}
-	return err
-}
-
-// Operate sends an operation to the manager of a deployment.
-func Operate(ctx context.Context, f Record, op manager.Op) error {
-	q, err := queryOf(op)
-	if err != nil {
-		return err
-	}
-	err = f.askManager(ctx, postDo, q, nil)
-	if errors.Is(err, api.ErrNoManager) {
-		return fmt.Errorf("%s: %w", operation.Words(op), notRunning{f})
-	}
-	return err
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
+	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/platform"
 )
 
@@ -69,8 +70,8 @@ type Record struct {
 	Application
 	platforms  platform.Registry // see Host
 	drivers    brokers.Drivers
-	via        string // socket of the manager of a deployment on another host, see Reached
-	unadmitted bool   // see Options
+	live       *managerd.Manager // nil unless this process manages it
+	unadmitted bool              // see Options
 }
 
 // Root returns the folder for the deployments of a user: $XDG_STATE_HOME/roboconf/sites.
@@ -210,7 +211,7 @@ func (h Host) scan() (list []Record, damaged []*Damaged, err error) {
 
 // each returns the folder with each of its applications.
 func (f Record) each() (list []Record) {
-	for _, a := range f.applications() {
+	for _, a := range f.Applications() {
 		f.Application = a
 		list = append(list, f)
 	}
@@ -295,9 +296,6 @@ func removeLeftovers(root string) error {
 	return nil
 }
 
-// ErrNone reports that there is no such deployment.
-var ErrNone = errors.New("no such deployment")
-
 // Find returns a deployment by the folder of the application, the name of the application, or the name of the deployment. Deployments in
 // environments are found by In. If that deployment cannot be read, the error is a *Damaged; others do not matter.
 func (h Host) Find(what string) (Record, error) {
@@ -306,7 +304,7 @@ func (h Host) Find(what string) (Record, error) {
 		return Record{}, err
 	}
 	f, err := findIn(list, what)
-	if !errors.Is(err, ErrNone) {
+	if !errors.Is(err, api.ErrNoDeployment) {
 		return f, err
 	}
 	for _, d := range damaged {
@@ -344,7 +342,7 @@ func findIn(list []Record, what string) (Record, error) {
 	return Record{}, notFound(what, environment, all)
 }
 
-// notFound returns ErrNone with the places where the application runs instead, or else the deployments that exist.
+// notFound returns api.ErrNoDeployment with the places where the application runs instead, or else the deployments that exist.
 func notFound(what, environment string, all []Record) error {
 	source, _ := absolute(what) // "" is the source of none
 	var places []string
@@ -366,7 +364,7 @@ func notFound(what, environment string, all []Record) error {
 	case len(all) == 0:
 		advice = ": nothing is deployed on this host; roboconf up DIR does that"
 	}
-	return fmt.Errorf("find %q: %w%s", In(what, environment), ErrNone, advice)
+	return fmt.Errorf("find %q: %w%s", In(what, environment), api.ErrNoDeployment, advice)
 }
 
 func sources(list []Record) string {
@@ -401,7 +399,7 @@ func openFolder(o Options, name, source string) (f Record, unlock func(), err er
 		return f, nil, fmt.Errorf("take the deployment of %s: %w", source, err)
 	}
 	f.platforms, f.drivers = o.Platforms, o.Brokers
-	known, err := o.host().read(f.Dir)
+	known, err := o.Host().read(f.Dir)
 	switch {
 	case err == nil && known.elsewhere() != nil:
 		unlock()
@@ -421,9 +419,6 @@ func openFolder(o Options, name, source string) (f Record, unlock func(), err er
 	return f, unlock, nil
 }
 
-// ErrHeld reports that another program holds a lock.
-var ErrHeld = errors.New("the deployment is in use by another roboconf")
-
 // lock locks a file for this process, until unlock is called or the process ends.
 func lock(file string) (unlock func(), err error) {
 	f, err := filelock.Open(file)
@@ -432,9 +427,9 @@ func lock(file string) (unlock func(), err error) {
 		return nil, fmt.Errorf("process %s has it and %w, because it is suspended; continue it with kill -CONT %[1]s",
 			filelock.Holder(file), api.ErrUnresponsive)
 	case errors.Is(err, filelock.ErrLocked):
-		return nil, fmt.Errorf("%w (process %s); wait until it is done, or end it", ErrHeld, filelock.Holder(file))
+		return nil, fmt.Errorf("%w (process %s); wait until it is done, or end it", api.ErrHeld, filelock.Holder(file))
 	case errors.Is(err, filelock.ErrRemoved):
-		return nil, fmt.Errorf("%w: %w", ErrHeld, err)
+		return nil, fmt.Errorf("%w: %w", api.ErrHeld, err)
 	case err != nil:
 		return nil, err
 	}

@@ -96,7 +96,7 @@ func Orphans(ctx context.Context, f Record) ([]Orphan, error) {
 		return nil, err
 	}
 	list = append(list, left...)
-	app, err := f.deployed(ctx) // last, so that it knows everything that was found
+	app, err := f.App(ctx) // last, so that it knows everything that was found
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
@@ -146,12 +146,9 @@ func (f Record) leftovers(ctx context.Context, here infrastructure, domain strin
 
 // removeMachine removes a machine. If a manager knows it, that one undeploys it, with the recipes that belong to that.
 func (f Record) removeMachine(ctx context.Context, m existing) error {
-	app, err := f.deployed(ctx)
+	app, err := f.App(ctx)
 	if err == nil && m.Key.Domain == f.Domain && f.orphan("machine", m.ID, m.Key, m.Origin).isKnown(app.Statuses) {
-		q, err := queryOf(manager.UndeployAll{Path: m.Key.Scope})
-		if err == nil {
-			err = f.ask(ctx, postDo, q, nil)
-		}
+		err := f.Manager().Operate(ctx, manager.UndeployAll{Path: m.Key.Scope})
 		if !errors.Is(err, api.ErrNoManager) {
 			return err
 		}

@@ -14,8 +14,8 @@ type Host struct {
 	Brokers   brokers.Drivers
 }
 
-// host returns the host that the options name.
-func (o Options) host() Host { return Host{Root: o.Root, Platforms: o.Platforms, Brokers: o.Brokers} }
+// Host returns the host that the options name.
+func (o Options) Host() Host { return Host{Root: o.Root, Platforms: o.Platforms, Brokers: o.Brokers} }
 
 // OnHost returns the host that has the deployment.
 func (f Record) OnHost() Host {

@@ -170,7 +170,7 @@ func (c *tunnels) follow(ctx context.Context) {
 // machineKeys returns the machines that exist, or are being created.
 func (s *Running) machineKeys() map[target.Key]manager.Machine {
 	keys := map[target.Key]manager.Machine{}
-	for _, a := range s.Current().applications() {
+	for _, a := range s.Current().Applications() {
 		app, _ := s.manager.App(a.Name)
 		for _, st := range app.Statuses {
 			if st.Machine && st.State != lifecycle.NotDeployed && st.Gen > 0 {

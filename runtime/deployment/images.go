@@ -38,13 +38,13 @@ func imagesFor(app *model.Application, targets []template.Target, concerns func(
 	return slices.CompactFunc(list, func(x, y docker.Image) bool { return x.Tag == y.Tag })
 }
 
-// Unused returns the images that a model names in vain, because its recipes run on this host.
-func (s *Running) Unused(c Plan) []string {
-	if s.Machines != Processes || s.Recipes != Run {
+// unusedImages returns the images that a model names in vain, because its recipes run on this host.
+func (f *Record) unusedImages(t *template.Template) []string {
+	if f.Machines != Processes || f.Recipes != Run {
 		return nil
 	}
 	var list []string
-	eachMachine(c.from.App, c.from.Targets, func(properties map[string]string, _ func(key string) string) {
+	eachMachine(t.App, t.Targets, func(properties map[string]string, _ func(key string) string) {
 		if image := properties["docker.image"]; image != "" {
 			list = append(list, image)
 		}

@@ -102,7 +102,7 @@ func TestSecondManager(t *testing.T) {
 	}
 	second := o
 	second.Root = filepath.Join(t.TempDir(), "sites")
-	changes, _, err := Preview(soon(t), second)
+	changes, err := Preview(soon(t), second, false, false)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -120,7 +120,7 @@ func TestSecondManager(t *testing.T) {
 	if err := list[0].Remove(soon(t)); err != nil {
 		t.Fatal(err)
 	}
-	if changes, _, err = Preview(soon(t), second); err != nil || changes.refuse() != nil {
+	if changes, err = Preview(soon(t), second, false, false); err != nil || changes.refuse() != nil {
 		t.Errorf("the way is free: %v, %v", err, changes.refuse())
 	}
 	_ = os.RemoveAll(s.Dir)
@@ -193,7 +193,7 @@ func TestExpiry(t *testing.T) {
 	if news := (expiryNotices{}).news(end.Add(time.Hour), f.expiries(), true); news != "machines have expired; their manager removes them" {
 		t.Errorf("a manager that starts late tells %q", news)
 	}
-	if st := f.recordStatus(); !st.Expires.Equal(end) {
+	if st := f.RecordedStatus(); !st.Expires.Equal(end) {
 		t.Errorf("the status says that they expire at %s", st.Expires)
 	}
 	if notes, blockers := f.previewExpiry(end); len(notes) > 0 || len(blockers) != 1 {

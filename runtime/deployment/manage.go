@@ -51,7 +51,7 @@ func (s *Running) Manage(ctx context.Context) error {
 		case <-s.manager.Ended():
 			return s.Leave(context.WithoutCancel(ctx))
 		case now := <-tick.C:
-			s.restoreSocket()
+			s.listener.Restore()
 			if news := outage.news(s.manager.Bus().State()); news != "" {
 				s.progress(news)
 			}
@@ -59,7 +59,7 @@ func (s *Running) Manage(ctx context.Context) error {
 				return s.Down(context.WithoutCancel(ctx), s.undeployTimeout(), s.progress)
 			}
 			there, deployed := s.deployed()
-			if s.server.Connected() || deployed {
+			if s.listener.Connected() || deployed {
 				used = now
 			}
 			if now.Sub(used) < idleTimeout {
@@ -75,25 +75,12 @@ func (s *Running) Manage(ctx context.Context) error {
 
 // deployed reports whether there is an application, and whether one of its instances is deployed.
 func (s *Running) deployed() (there, deployed bool) {
-	for _, a := range s.Current().applications() {
+	for _, a := range s.Current().Applications() {
 		app, known := s.manager.App(a.Name)
 		there, deployed = there || known, deployed || known && !app.All(lifecycle.NotDeployed)
 	}
 	return there, deployed
 }
-
-// Built returns when the file of this program was written, which tells versions apart that have no number; zero if that is not known.
-var Built = sync.OnceValue(func() time.Time {
-	self, err := os.Executable()
-	if err != nil {
-		return time.Time{}
-	}
-	info, err := os.Stat(self)
-	if err != nil {
-		return time.Time{}
-	}
-	return info.ModTime().UTC().Truncate(time.Second)
-})
 
 // progress tells users what takes time: while the site opens by Options.Tell, then as an event.
 func (s *Running) progress(text string) {
@@ -146,17 +133,28 @@ func ManagerLog(root, domain, dir string) (*os.File, error) {
 	return os.OpenFile(filepath.Join(folder, "manager.log"), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
 }
 
-// Serve opens a deployment and manages it in this process, until leave is called or another program requests its end. leave returns how it ended.
-func Serve(ctx context.Context, o Options) (f Record, leave func() error, err error) {
-	s, err := Open(ctx, o)
-	if err != nil {
-		return Record{}, nil, err
-	}
-	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	ended := make(chan error, 1)
-	go func() { ended <- s.Manage(ctx) }()
-	return s.Current(), sync.OnceValue(func() error {
-		cancel()
-		return <-ended
-	}), nil
+// Listener serves the clients of a deployment, see Options.Listen.
+type Listener interface {
+	// Connected reports whether a client is connected.
+	Connected() bool
+	// Restore listens again if the socket was deleted, as cleaners of temporary folders do.
+	Restore()
+	// Close ends all responses, and waits for that. It may be called twice.
+	Close()
+}
+
+// noListener is the Listener of a deployment without clients.
+type noListener struct{}
+
+func (noListener) Connected() bool { return false }
+func (noListener) Restore()        {}
+func (noListener) Close()          {}
+
+// RequestLeave makes Manage end the manager. Machines keep running.
+func (s *Running) RequestLeave() { s.leaving.Do(func() { close(s.leaves) }) }
+
+// closeListener ends all responses.
+func (s *Running) closeListener() {
+	s.RequestLeave() // updates do not end with their clients
+	s.listener.Close()
 }

@@ -12,18 +12,15 @@ import (
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/near"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/environment"
 )
-
-// ErrMistaken reports that nothing is deployed under a name or folder, while a deployment runs that the user probably
-// means.
-var ErrMistaken = errors.New("nothing was removed")
 
 // removalsFile is below the root. It has the folders and names of removed applications while other deployments exist,
 // one a line, so that a second down is not taken for a mistake.
 const removalsFile = "removals"
 
-// findToRemove is Find for Down. It repairs a damaged record, and returns ErrMistaken instead of ErrNone where that fits.
+// findToRemove is Find for Down. It repairs a damaged record, and returns api.ErrMistaken instead of api.ErrNoDeployment where that fits.
 func (h Host) findToRemove(ctx context.Context, what string, progress func(string)) (Record, error) {
 	f, err := h.Find(what)
 	if d, is := errors.AsType[*Damaged](err); is {
@@ -31,7 +28,7 @@ func (h Host) findToRemove(ctx context.Context, what string, progress func(strin
 			return h.Find(what) // it may have several applications
 		}
 	}
-	if !errors.Is(err, ErrNone) {
+	if !errors.Is(err, api.ErrNoDeployment) {
 		return f, err
 	}
 	list, _ := h.List() // the error of Find names damaged ones
@@ -45,7 +42,7 @@ func (h Host) findToRemove(ctx context.Context, what string, progress func(strin
 			In(other.Name, other.Environment), where, shellword.Join("roboconf", "down", other.Reference())))
 	}
 	if advice != nil {
-		err = fmt.Errorf("%w: %s is not deployed, but %s", ErrMistaken, what, strings.Join(advice, "\n"))
+		err = fmt.Errorf("%w: %s is not deployed, but %s", api.ErrMistaken, what, strings.Join(advice, "\n"))
 	}
 	return f, err
 }

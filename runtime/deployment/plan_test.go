@@ -186,7 +186,7 @@ func TestPlanOfBackNamesTheVersion(t *testing.T) {
 		t.Errorf("the plan ends with %q", last)
 	}
 	former := time.Date(2026, 3, 2, 8, 30, 5, 0, time.Local) // the actions do not reach back that far
-	if err := os.Chtimes(s.Files(true), former, former); err != nil {
+	if err := os.Chtimes(s.version(goodVersion), former, former); err != nil {
 		t.Fatal(err)
 	}
 	p, err = Propose(soon(t), s.Current(), true)
@@ -208,7 +208,7 @@ func TestForecastOfADraft(t *testing.T) {
 	if err := os.CopyFS(o.Draft, os.DirFS(o.Source)); err != nil {
 		t.Fatal(err)
 	}
-	if p, err := ReadForecast(soon(t), o); err != nil || !p.Empty || p.Settings || p.Retargeted {
+	if p, err := ReadPlan(soon(t), o); err != nil || !p.Empty || p.Settings || p.Retargeted {
 		t.Errorf("the same files: %+v, %v", p, err)
 	}
 	change := func(dir string) {
@@ -222,7 +222,7 @@ func TestForecastOfADraft(t *testing.T) {
 		}
 	}
 	change(o.Draft)
-	p, err := ReadForecast(soon(t), o)
+	p, err := ReadPlan(soon(t), o)
 	if err != nil || p.Empty || !p.Settings {
 		t.Errorf("other files: %+v, %v", p, err)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/recipe"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
@@ -60,7 +61,7 @@ func (w *restartWatch) before(ctx context.Context, step plan.Step) error {
 	return nil
 }
 
-// wait waits for the open restarts. The error is an ErrStuck if an instance does not start.
+// wait waits for the open restarts. The error is an api.ErrStuck if an instance does not start.
 func (w *restartWatch) wait(ctx context.Context) error {
 	for _, step := range w.open {
 		var failed *lifecycle.Failure
@@ -110,11 +111,11 @@ func (w *restartWatch) skipped() string {
 	return "; these were not started again: " + strings.Join(paths, ", ")
 }
 
-// stuckError is an ErrStuck with a text of its own.
+// stuckError is an api.ErrStuck with a text of its own.
 type stuckError string
 
 func (e stuckError) Error() string { return string(e) }
-func (stuckError) Unwrap() error   { return ErrStuck }
+func (stuckError) Unwrap() error   { return api.ErrStuck }
 
 // deployNotes warns of deploy scripts that read a value which a restart changes, because a restart does not run them.
 func deployNotes(t *template.Template, p plan.Plan) (notes []string) {

@@ -44,7 +44,7 @@ type Options struct {
 	Domain      string // name of the deployment that the application joins or begins; "" for its own one
 	// Known is set if the deployment has the application already. Its files may be missing.
 	Known bool
-	// Draft is a folder whose files ReadPlan and ReadForecast use in place of those of Source; "" for none.
+	// Draft is a folder whose files Preview uses in place of those of Source; "" for none.
 	Draft string
 	// Unadmitted is set for a plan if hosts may not know the key of this manager yet.
 	Unadmitted bool
@@ -63,16 +63,13 @@ type Options struct {
 	Beat time.Duration
 	// Grace is how long recipes may make no progress when everything is undeployed; the constant Grace when zero.
 	Grace time.Duration
-	// Restart makes ReadPlan include the restarts of instances whose recipes changed.
-	Restart bool
 	// Secret returns the value of ${secret:NAME}; nil if there is no store of secrets.
 	Secret func(name string) (string, error)
 	// Trust stores what folders may use of this host. Without a store, such uses are refused.
 	Trust   trust.Store
 	Reports managerd.Reports
-	// Version is the version of this program. Background is set if the process only manages the deployment.
-	Version    string
-	Background bool
+	// Listen starts to serve clients, as soon as the manager runs; nil for none.
+	Listen func(*Running) (Listener, error)
 	// Progress receives progress while the deployment opens, such as the start of RabbitMQ; it may be nil. Later progress is reported by
 	// events of the kind feed.Progress.
 	Progress func(string)
@@ -106,7 +103,7 @@ type shared struct {
 	tell           func(string) // Options.Tell
 	infrastructure infrastructure
 	manager        *managerd.Manager
-	server         *api.Server
+	listener       Listener
 	faults         *faults.Injector
 	tunnels        *tunnels     // nil unless machines are hosts
 	joins          *join.Server // nil unless machines come from a cloud
@@ -153,7 +150,7 @@ func Open(ctx context.Context, o Options) (*Running, error) {
 		s.log = slog.New(slog.DiscardHandler)
 	}
 	s.tell, s.opt.Progress = o.Progress, s.progress
-	Built() // before the file is replaced by another version
+	s.listener = noListener{}
 	if err := s.start(ctx); err != nil {
 		ctx := context.WithoutCancel(ctx)
 		err = errors.Join(err, s.leaveLocked(ctx))
@@ -172,7 +169,7 @@ func (o Options) name(source string) (string, error) {
 	if !o.Known {
 		return nameOf(o.Source) // errors have the folder as the user wrote it
 	}
-	f, err := o.host().Find(In(source, o.Environment))
+	f, err := o.Host().Find(In(source, o.Environment))
 	return f.Name, err
 }
 
@@ -182,7 +179,7 @@ func lockFolder(ctx context.Context, o Options, name, source string) (f Record, 
 	var running error
 	err = whileHeld(ctx, func() error {
 		f, unlock, err = openFolder(o, name, source)
-		if errors.Is(err, ErrHeld) && f.answers(ctx) {
+		if errors.Is(err, api.ErrHeld) && f.answers(ctx) {
 			running = err
 			return nil
 		}
@@ -244,8 +241,12 @@ func (s *Running) start(ctx context.Context) (err error) {
 		return err
 	}
 	s.tunnels = s.startTunnels(ctx)
-	if err := s.listen(); err != nil {
-		return err
+	if s.opt.Listen != nil {
+		l, err := s.opt.Listen(s)
+		if err != nil {
+			return err
+		}
+		s.listener = l
 	}
 	return s.brokers.Resume(ctx)
 }
@@ -358,10 +359,8 @@ func (s *Running) Status() api.Status {
 	revision := s.Feed().Revision()
 	app := s.present()
 	s.output.Sync() // failures are reported with their output
-	st := s.Current().recordStatus()
+	st := s.Current().RecordedStatus()
 	st.Running, st.Pid, st.Revision = true, os.Getpid(), revision
-	st.Socket, _ = s.Current().socket() // the manager makes an unreadable one again
-	st.Version, st.Built, st.Background = s.opt.Version, Built(), s.opt.Background
 	state := s.manager.Bus().State()
 	st.Broker.State, st.Broker.Reason = state.Status.String(), state.Reason
 	st.Instances, st.Faults = s.Current().instances(app.Graph, app.Statuses), s.faults.List(s.Name)
@@ -370,8 +369,8 @@ func (s *Running) Status() api.Status {
 	return st
 }
 
-// recordStatus returns what is known from the record alone.
-func (f Record) recordStatus() api.Status {
+// RecordedStatus returns what is known from the record alone.
+func (f Record) RecordedStatus() api.Status {
 	next, state := "", "not running"
 	if f.Next != nil {
 		next = string(f.Next.Broker)
@@ -395,6 +394,9 @@ func (s *Running) Current() Record {
 	defer s.mu.Unlock()
 	f := s.Record
 	f.Application = s.Application
+	if s.opened.Load() {
+		f.live = s.manager
+	}
 	return f
 }
 
@@ -436,7 +438,7 @@ func (s *Running) DownRequested() <-chan struct{} { return s.ends }
 // Leave ends the manager. Machines keep running, and the next manager finds them. It may be called once.
 func (s *Running) Leave(ctx context.Context) error {
 	var err error
-	s.closeServer()
+	s.closeListener()
 	if s.manager != nil {
 		err = errors.Join(s.faults.EndAll(ctx), s.manager.Close(ctx))
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/testenv"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
 	"github.com/roboconf/workbench/runtime/deployment/brokers/drivers"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
@@ -26,7 +27,7 @@ func ground(t *testing.T, name string) Options {
 	}
 	return Options{
 		Root: filepath.Join(t.TempDir(), "sites"), Source: deploymenttest.Sample(t, name), Machines: Processes,
-		Agent: []string{self, "pretending-agent"}, Brokers: drivers.All(),
+		Agent: []string{self, "pretending-agent"}, Brokers: drivers.All(), Listen: ListenInTests,
 		Log: slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelInfo})),
 	}
 }
@@ -55,7 +56,7 @@ func up(t *testing.T, o Options) (*Running, Plan) {
 func clean(t *testing.T, o Options) {
 	t.Helper()
 	testenv.KeepLogs(t, o.Root)
-	list, _ := o.host().List()
+	list, _ := o.Host().List()
 	for _, f := range list {
 		_ = removeAll(context.Background(), f, func(string) {})
 	}
@@ -162,13 +163,13 @@ func TestDownFromElsewhere(t *testing.T) { // after a crash, from another folder
 	s, _ := up(t, o)
 	done := make(chan error, 1)
 	go func() { done <- s.downWhenAsked(soon(t)) }()
-	if _, err := o.host().Down(soon(t), "Hello", o.Log, func(text string) { t.Log(text) }); err != nil {
+	if _, err := o.Host().Down(soon(t), "Hello", o.Log, func(text string) { t.Log(text) }); err != nil {
 		t.Fatal(err)
 	}
 	if err := <-done; err != nil {
 		t.Fatal(err)
 	}
-	if _, err := o.host().Down(soon(t), o.Source, o.Log, func(string) {}); !errors.Is(err, ErrNone) {
+	if _, err := o.Host().Down(soon(t), o.Source, o.Log, func(string) {}); !errors.Is(err, api.ErrNoDeployment) {
 		t.Errorf("a second time: %v", err)
 	}
 
@@ -179,7 +180,7 @@ func TestDownFromElsewhere(t *testing.T) { // after a crash, from another folder
 	if n := machines(t, s.Record); n != 1 {
 		t.Fatalf("%d machines", n)
 	}
-	if _, err := o.host().Down(soon(t), o.Source, o.Log, func(string) {}); err != nil {
+	if _, err := o.Host().Down(soon(t), o.Source, o.Log, func(string) {}); err != nil {
 		t.Fatal(err)
 	}
 	if left, err := os.ReadDir(o.Root); err != nil || len(left) != 0 {
@@ -200,8 +201,8 @@ func TestDamagedMemory(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, again := Open(soon(t), o)
-	_, status := s.Record.storedStatus()
-	_, history := s.history()
+	_, status := s.Record.StoredStatus()
+	_, history := s.StoredHistory(store.Query{})
 	for _, err := range []error{again, status, history} {
 		if !errors.Is(err, store.ErrDamaged) || !strings.Contains(err.Error(), "roboconf down "+s.Source) {
 			t.Errorf("it is told so: %v", err)
@@ -210,7 +211,7 @@ func TestDamagedMemory(t *testing.T) {
 	if n := machines(t, s.Record); n != 1 {
 		t.Errorf("%d machines go on", n)
 	}
-	if _, err := o.host().Down(soon(t), o.Source, o.Log, func(string) {}); err != nil {
+	if _, err := o.Host().Down(soon(t), o.Source, o.Log, func(string) {}); err != nil {
 		t.Fatal(err)
 	}
 	if left, err := os.ReadDir(o.Root); err != nil || len(left) != 0 {
@@ -230,7 +231,7 @@ func TestAKilledRemovalIsSwept(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(left, recordFile), []byte(`{"format": 1, "name": "Hello"}`), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := o.host().Down(soon(t), "Hello", o.Log, func(string) {}); !errors.Is(err, ErrNone) {
+	if _, err := o.Host().Down(soon(t), "Hello", o.Log, func(string) {}); !errors.Is(err, api.ErrNoDeployment) {
 		t.Errorf("down finds %v", err)
 	}
 	if _, err := os.Stat(left); !errors.Is(err, os.ErrNotExist) {
@@ -270,7 +271,7 @@ func TestOneAtATime(t *testing.T) { // MG-3
 	o := ground(t, "hello")
 	defer clean(t, o)
 	s, _ := up(t, o)
-	if _, err := Open(soon(t), o); !errors.Is(err, ErrHeld) {
+	if _, err := Open(soon(t), o); !errors.Is(err, api.ErrHeld) {
 		t.Errorf("a second up: %v", err)
 	}
 	if err := s.Leave(soon(t)); err != nil {
@@ -285,8 +286,18 @@ func TestOneAtATime(t *testing.T) { // MG-3
 		t.Errorf("MS-90: another broker that refuses: %v", err)
 	}
 	known, err := os.ReadFile(s.path("secrets.json"))
-	f, bad := o.host().Find(o.Source)
+	f, bad := o.Host().Find(o.Source)
 	if err != nil || bad != nil || f.Broker != brokers.Embedded || f.Next != nil || strings.Contains(string(known), "amqp") {
 		t.Errorf("it left %+v, %v, %v", f, err, bad)
 	}
+}
+
+// opened opens a deployment, of which only the broker and the manager run.
+func (o Options) opened(t *testing.T) *Running {
+	t.Helper()
+	s, err := Open(soon(t), o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
 }

@@ -1,3 +1,5 @@
+//go:build unported
+
 package deployment
 
 import (
@@ -19,16 +21,6 @@ func deep(t *testing.T, o Options) Options {
 	return o
 }
 
-// opened opens a deployment, of which only the broker and the manager run.
-func (o Options) opened(t *testing.T) *Running {
-	t.Helper()
-	s, err := Open(soon(t), o)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return s
-}
-
 func TestStateFoldersAreApart(t *testing.T) { // one application, two users or XDG_STATE_HOME
 	o := deep(t, ground(t, "hello"))
 	other := o
@@ -44,7 +36,7 @@ func TestStateFoldersAreApart(t *testing.T) { // one application, two users or X
 		if st, err := ReadStatus(soon(t), s.Current()); err != nil || !st.Running || st.Domain != s.Domain {
 			t.Errorf("the status is of %q, running: %t, %v", st.Domain, st.Running, err)
 		}
-		at, err := s.socket()
+		at, err := s.Socket()
 		if _, there := os.Stat(at); err != nil || there != nil {
 			t.Error(err, there)
 		}
@@ -65,7 +57,7 @@ func TestUpOfEarlierVersionIsFound(t *testing.T) { // it listens at a socket tha
 	o := deep(t, ground(t, "hello"))
 	s := o.opened(t)
 	defer func() { _ = s.Leave(soon(t)) }()
-	s.closeServer()
+	s.closeListener()
 	var err error
 	if s.server, err = api.Listen(s.sharedSocket(), s.routes()); err != nil {
 		t.Fatal(err)
@@ -161,7 +153,7 @@ func TestPlanOfADeploymentThatDisappears(t *testing.T) {
 	if p, err := ReadPlan(soon(t), o); err != nil || !p.New {
 		t.Errorf("the plan is %+v, %v", p, err)
 	}
-	if _, err := ReadStatus(soon(t), f); !errors.Is(err, ErrNone) || !f.vanished(soon(t), err) {
+	if _, err := ReadStatus(soon(t), f); !errors.Is(err, api.ErrNoDeployment) || !f.Vanished(soon(t), err) {
 		t.Errorf("without its lock: %v", err)
 	}
 }

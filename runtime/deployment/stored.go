@@ -15,10 +15,10 @@ import (
 	"github.com/roboconf/workbench/runtime/managerd/store"
 )
 
-// storedStatus returns the status that the last manager stored. The caller holds the lock.
-func (f Record) storedStatus() (api.Status, error) {
-	st := f.recordStatus()
-	app, err := f.storedApp(f.Name)
+// StoredStatus returns the status that the last manager stored. The caller holds the lock.
+func (f Record) StoredStatus() (api.Status, error) {
+	st := f.RecordedStatus()
+	app, err := f.StoredApp(f.Name)
 	if app.Graph != nil {
 		st.Instances = f.instances(app.Graph, app.Statuses)
 		st.Rules, st.Alarms = app.Automation.Rules, app.Automation.Alarms
@@ -26,8 +26,8 @@ func (f Record) storedStatus() (api.Status, error) {
 	return st, err
 }
 
-// storedApp returns an application as the last manager stored it; the zero value if there is none. The caller holds the lock.
-func (f Record) storedApp(name string) (managerd.App, error) {
+// StoredApp returns an application as the last manager stored it; the zero value if there is none. The caller holds the lock.
+func (f Record) StoredApp(name string) (managerd.App, error) {
 	apps, err := managerd.Peek(f.path("manager"), slog.New(slog.DiscardHandler))
 	if err != nil {
 		return managerd.App{}, f.withAdvice(err)
@@ -57,7 +57,7 @@ func (f Record) awaitPendingContainers(ctx context.Context, progress func(string
 	if f.Machines != Containers {
 		return
 	}
-	st, err := f.storedStatus() // a process that was killed before it had a manager created no machine
+	st, err := f.StoredStatus() // a process that was killed before it had a manager created no machine
 	if err != nil {
 		progress("it cannot be read which machines were being made: " + err.Error())
 	}
@@ -87,4 +87,14 @@ func (f Record) awaitPendingContainers(ctx context.Context, progress func(string
 			return // those that are missing were never asked for
 		}
 	}
+}
+
+// StoredHistory returns the history that the last manager stored, the newest first. The caller holds the lock.
+func (f Record) StoredHistory(q store.Query) ([]store.Record, error) {
+	s, err := store.Open(f.path("manager"), store.Options{})
+	if err != nil {
+		return nil, f.withAdvice(err)
+	}
+	all, err := s.History(q)
+	return all, errors.Join(err, s.Close())
 }

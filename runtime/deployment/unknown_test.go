@@ -54,7 +54,7 @@ func TestStoredStatesAreNotKnown(t *testing.T) {
 
 	s := o.opened(t)
 	defer func() { _ = s.Leave(soon(t)) }()
-	if err := AwaitAgents(soon(t), s.Current(), func(string) {}); err != nil {
+	if err := s.Current().Manager().AwaitAgents(soon(t), func(string) {}); err != nil {
 		t.Fatal(err)
 	}
 	if started, all := s.Status().Started(); started != all {
@@ -76,7 +76,7 @@ func TestAgentThatEndsAtItsStartIsReported(t *testing.T) {
 	if started, _ := s.Status().Started(); started != 0 {
 		t.Errorf("before any agent was heard: %+v", s.Status())
 	}
-	if err := s.Started(soon(t)); !errors.Is(err, ErrStuck) {
+	if err := s.Started(soon(t)); !errors.Is(err, api.ErrStuck) {
 		t.Errorf("waiting ends with %v", err)
 	}
 	if machine := s.Status().Instances[0]; !strings.Contains(machine.Problem, "the journal is damaged") {

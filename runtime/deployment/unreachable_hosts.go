@@ -87,7 +87,7 @@ func (f Record) storedOnHosts(here infrastructure) (list []existing, err error) 
 	if f.Machines != Hosts && f.Machines != Cloud {
 		return nil, nil
 	}
-	app, err := f.storedApp(f.Name)
+	app, err := f.StoredApp(f.Name)
 	for _, st := range app.Statuses {
 		if st.MachineID == "" {
 			continue

@@ -2,9 +2,7 @@ package deployment
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
-	"fmt"
 	"strings"
 	"time"
 
@@ -13,14 +11,21 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd/preferences"
 	"github.com/roboconf/workbench/runtime/plan"
 )
 
-// Summary says what the changes will do to an application.
-func (c Plan) Summary(app string) api.Plan {
+// Summary describes the plan for clients.
+func (c Plan) Summary() api.Plan {
 	p := api.Plan{
-		App: app, New: c.New, Empty: c.Empty(), Kept: c.Diff.Unchanged, Steps: []api.Step{}, Refused: []string{}, Lines: c.Lines(), Destroys: c.Diff.Destroys(),
+		Doable: c.Doable(), HostUses: c.Uses, Untrusted: c.untrusted, Secrets: c.secrets, Unused: c.unused,
+		Retargeted: c.retargeted, Settings: c.settings, Version: c.version,
+		App: c.name, New: c.New, Empty: c.Empty(), Kept: c.Diff.Unchanged, Steps: []api.Step{}, Refused: []string{},
+		Lines: c.Lines(), Destroys: c.Diff.Destroys(),
 		Digest: c.Diff.Digest(), Expenses: c.Expenses.total(), Notes: c.Notes, Blockers: c.Blockers, Unknown: c.Unknown,
+	}
+	if p.Destroys > 0 {
+		p.Confirm = c.environment
 	}
 	for _, u := range c.Uses {
 		p.Uses = append(p.Uses, strings.TrimPrefix(u.String(), "! "))
@@ -61,22 +66,24 @@ func (s *Running) Update(ctx context.Context, back, restart bool, agree func(Pla
 		case <-ctx.Done():
 		}
 	}()
-	from, err := s.wanted(back)
-	if err != nil {
-		return err
-	}
-	c, err := s.planFor(ctx, from, restart)
+	c, err := s.planFor(ctx, back, restart)
 	if err == nil {
 		err = agree(c)
 	}
 	if err == nil {
 		err = c.refuse()
 	}
-	began := time.Now()
-	if err == nil {
-		err = errors.Join(s.keepVersion(c, restart, began), s.Current().KeepProtection())
+	if err == nil && !c.Empty() {
+		err = s.checkSecrets(c.secrets)
 	}
-	if err != nil {
+	if err == nil {
+		err = s.Current().KeepProtection()
+	}
+	if err != nil || c.Doable() == 0 && !(c.Empty() && preferences.In(s.Source)) { // preferences are no steps
+		return err
+	}
+	began := time.Now()
+	if err := s.keepVersion(c, restart, began); err != nil {
 		return err
 	}
 	announceRestarts(c.Diff, progress)
@@ -106,56 +113,6 @@ func (s *Running) holdingRules(ctx context.Context, apply func() error) error {
 	return err
 }
 
-// UpdateQuery are the parameters of Update.
-type UpdateQuery struct {
-	Back    bool   `json:"back,omitempty"`    // see Site.Update
-	Restart bool   `json:"restart,omitempty"` // the same
-	Started bool   `json:"started,omitempty"` // wait until everything is started
-	Digest  string `json:"digest,omitempty"`  // of the only plan that is applied; "" for any
-}
-
-// Propose returns the plan that Update applies with these parameters.
-func (q UpdateQuery) Propose(ctx context.Context, f Record) (Proposal, error) {
-	return one[Proposal](ctx, f, getPlan, planQuery{Back: q.Back, Restart: q.Restart})
-}
-
-// updatePart is a part of the answer: one of its fields.
-type updatePart struct {
-	Plan  *api.Plan `json:"plan,omitempty"`
-	Text  string    `json:"text,omitempty"`
-	Stuck bool      `json:"stuck,omitempty"`
-	Other string    `json:"other,omitempty"` // why nothing was applied: the plan is another one
-}
-
-// handleApply answers Update. Once begun, it continues without the client.
-func (s *Running) handleApply(ctx context.Context, q UpdateQuery, send func(any) error) error {
-	ctx = context.WithoutCancel(ctx)
-	progress := func(text string) { _ = send(updatePart{Text: text}) } // the client may have ended
-	err := s.Update(ctx, q.Back, q.Restart, func(c Plan) error {
-		p := c.Summary(s.Name)
-		err := send(updatePart{Plan: &p})
-		switch {
-		case err == nil && p.Is(q.Digest) != nil:
-			return p.Is(q.Digest)
-		case err != nil || c.Empty():
-			return err
-		}
-		return s.checkSecrets(s.Secrets(c))
-	}, progress)
-	if errors.Is(err, api.ErrOtherPlan) {
-		_ = send(updatePart{Other: strings.TrimSuffix(err.Error(), ": "+api.ErrOtherPlan.Error())}) // the error follows
-	}
-	if errors.Is(err, ErrStuck) {
-		progress(err.Error())
-	} else if err == nil && q.Started {
-		err = s.Started(ctx)
-	}
-	if errors.Is(err, ErrStuck) {
-		return send(updatePart{Stuck: true})
-	}
-	return err
-}
-
 // checkSecrets returns an error with the secrets that must be stored before machines can be created.
 func (s *Running) checkSecrets(names []string) error {
 	var missing []string
@@ -164,39 +121,15 @@ func (s *Running) checkSecrets(names []string) error {
 			return errors.New("its machines need secrets, and there is no store of them")
 		}
 		if _, err := s.opt.Secret(name); errors.Is(err, secret.ErrNone) {
-			missing = append(missing, "roboconf secret set "+name)
+			missing = append(missing, name)
 		} else if err != nil {
 			return err
 		}
 	}
 	if len(missing) > 0 {
-		return fmt.Errorf("its machines need secrets that are not kept here; give them first:\n  %s", strings.Join(missing, "\n  "))
+		const command = "\n  roboconf secret set "
+		return api.ErrSecrets.With("names", strings.Join(missing, ",")).Errorf(
+			"its machines need secrets that are not kept here; give them first:%s", command+strings.Join(missing, command))
 	}
 	return nil
-}
-
-// Update asks the manager of a deployment to apply the files, see Site.Update. It returns ErrStuck if not everything is started.
-func Update(ctx context.Context, f Record, q UpdateQuery, show func(api.Plan), progress func(string)) error {
-	stuck, other := false, ""
-	err := f.ask(ctx, postApply, q, func(text json.RawMessage) error {
-		var part updatePart
-		if err := json.Unmarshal(text, &part); err != nil {
-			return err
-		}
-		stuck, other = stuck || part.Stuck, part.Other
-		if part.Plan != nil {
-			show(*part.Plan)
-		}
-		if part.Text != "" {
-			progress(part.Text)
-		}
-		return nil
-	})
-	switch {
-	case err == nil && stuck:
-		return ErrStuck
-	case other != "":
-		return fmt.Errorf("%s: %w", other, api.ErrOtherPlan)
-	}
-	return err
 }

@@ -140,8 +140,11 @@ func HostUses(dir string) (folder string, uses []trust.Use, err error) {
 	return folder, append(Uses(t.App, t.Targets), preferenceUses(dir)...), err
 }
 
-// Trust stores that the user allows the uses of this host in Changes.
-func (s *Running) Trust(c Plan) error { return s.opt.Trust.Allow(s.Source, c.Uses, time.Now()) }
+// Trust stores that the user allows uses of this host, as far as a plan has them.
+func (s *Running) Trust(c Plan, allowed []trust.Use) error {
+	uses := slices.DeleteFunc(slices.Clone(c.Uses), func(u trust.Use) bool { return !slices.Contains(allowed, u) })
+	return s.opt.Trust.Allow(s.Source, uses, time.Now())
+}
 
 // Untrusted returns the uses of this host that the user has not allowed.
 func (s *Running) Untrusted(c Plan) ([]trust.Use, error) {

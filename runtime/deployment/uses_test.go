@@ -101,7 +101,7 @@ func TestUnusedImages(t *testing.T) {
 		want              []string
 	}{{Processes, Run, []string{"redis:7"}}, {Processes, Simulated, nil}, {Containers, Run, nil}} {
 		s := madeUp("", Stored{Machines: tt.machines, Recipes: tt.recipes}, nil)
-		if got := s.Unused(Plan{from: read}); !slices.Equal(got, tt.want) {
+		if got := s.unusedImages(read); !slices.Equal(got, tt.want) {
 			t.Errorf("%+v: %q", tt, got)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd/template"
 )
 
 // The keys with which a target sets an environment variable of its machine, which recipes inherit: in a container, in a
@@ -30,15 +31,15 @@ func machineVariables(own map[string]string, recipes string) map[string]string {
 	return variables
 }
 
-// Secrets returns the names of the secrets that the machines of an application need, sorted.
-func (s *Running) Secrets(c Plan) []string {
+// secrets returns the names of the secrets that the machines of an application need, sorted.
+func (f *Record) secrets(where infrastructure, t *template.Template) []string {
 	names := map[string]bool{}
-	for path, i := range model.Walk(c.from.App.Instances) {
-		if !c.from.App.Graph.IsMachine(c.from.App.Graph.Component(i.Component)) {
+	for path, i := range model.Walk(t.App.Instances) {
+		if !t.App.Graph.IsMachine(t.App.Graph.Component(i.Component)) {
 			continue
 		}
-		m := manager.Machine{Path: path, Component: i.Component, Properties: containerProperties(c.from.Targets, i.Component)}
-		for _, value := range s.infrastructure.properties(s.opt.Agent, s.Recipes, m) {
+		m := manager.Machine{Path: path, Component: i.Component, Properties: containerProperties(t.Targets, i.Component)}
+		for _, value := range where.properties([]string{""}, f.Recipes, m) {
 			for _, r := range secret.References(value) {
 				if r.Kind == secret.Kept {
 					names[r.Name] = true

@@ -27,36 +27,26 @@ const (
 	newVersion     = "new"
 )
 
-// ErrNoVersion reports that there is nothing to return to.
-var ErrNoVersion = errors.New("there are no other files with which everything was started")
-
 // version returns the path of kept files; "" is the folder of all of them.
 func (f *Record) version(name string) string { return f.path(f.own("versions", ""), name) }
 
-// Files returns the folder of the files that the deployment should have: the user's own ones, or with back the last good ones.
-func (f *Record) Files(back bool) string {
-	if back {
-		return f.version(goodVersion)
-	}
-	return f.Source
-}
-
-// wanted is Files. It returns ErrNoVersion if there is nothing to return to.
-func (s *Running) wanted(back bool) (string, error) {
+// wanted returns the folder of the files that the deployment should have: those of the user, or with back the last good
+// ones. It returns api.ErrNoVersion if there is nothing to return to.
+func (f *Record) wanted(back bool) (string, error) {
 	if !back {
-		return s.Source, nil
+		return f.Source, nil
 	}
-	applied, good := s.version(appliedVersion), s.version(goodVersion)
+	applied, good := f.version(appliedVersion), f.version(goodVersion)
 	was, err := filesDigest(good)
 	if errors.Is(err, fs.ErrNotExist) {
-		return "", ErrNoVersion
+		return "", api.ErrNoVersion
 	}
 	now, wrong := filesDigest(applied)
 	if errors.Is(wrong, fs.ErrNotExist) { // a crash
 		wrong = nil
 	}
 	if err = errors.Join(err, wrong); err == nil && was == now {
-		err = ErrNoVersion
+		err = api.ErrNoVersion
 	}
 	return good, err
 }
@@ -65,14 +55,13 @@ func (s *Running) wanted(back bool) (string, error) {
 const planOfAction = ", plan "
 
 // versionIn returns the version in a folder of keepVersion.
-func (s *Running) versionIn(dir string) (*api.AppVersion, error) {
+func (f *Record) versionIn(dir string) (*api.AppVersion, error) {
 	info, err := os.Stat(dir)
 	if err != nil {
 		return nil, err
 	}
 	v := &api.AppVersion{Applied: info.ModTime()}
-	s.actions.Sync()
-	actions, _ := outputlog.Read(s.path(s.actionsName()), "") // without them, the time is still known
+	actions, _ := outputlog.Read(f.path(f.actionsName()), "") // without them, the time is still known
 	for _, a := range actions {
 		if _, digest, applies := strings.Cut(a.Text, planOfAction); applies && a.Time.Equal(v.Applied) {
 			v.By, v.Plan = a.Op, digest

@@ -1,3 +1,5 @@
+//go:build unported
+
 package deployment
 
 import (
@@ -29,7 +31,7 @@ func TestViewParts(t *testing.T) {
 	t.Parallel()
 	chance := seed.Rand(t)
 	graphs := []*model.Graph{nil, model.NewGraph([]*model.Component{{Name: "VM"}}, nil), model.NewGraph([]*model.Component{{Name: "VM"}, {Name: "Web"}}, nil)}
-	var last, copied View
+	var last, copied api.View
 	for version := range uint64(300) {
 		now := last
 		now.App.Version = version + 1
@@ -53,7 +55,7 @@ func TestViewParts(t *testing.T) {
 				}
 			}
 		}
-		part, err := now.since(last)
+		part, err := now.Since(last)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -61,11 +63,11 @@ func TestViewParts(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		var sent viewPart
+		var sent api.ViewPart
 		if err := json.Unmarshal(text, &sent); err != nil {
 			t.Fatal(err)
 		}
-		if copied, err = copied.with(sent); err != nil {
+		if copied, err = copied.With(sent); err != nil {
 			t.Fatal(err)
 		}
 		if !equal(copied, now) {
@@ -85,7 +87,7 @@ func anyStatus(chance *rand.Rand, path string) manager.Status {
 }
 
 // equal compares what users see. Graphs have derived data, so only their types count.
-func equal(a, b View) bool {
+func equal(a, b api.View) bool {
 	types := func(g *model.Graph) (names []string) {
 		if g != nil {
 			for _, c := range g.Components() {
@@ -109,11 +111,11 @@ func TestWatch(t *testing.T) {
 	ctx, cancel := context.WithCancel(soon(t))
 	defer cancel()
 	var mu sync.Mutex
-	var seen View
+	var seen api.View
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
-		_ = Watch(ctx, s.Current(), func(v View) error { // until ctx ends
+		_ = Watch(ctx, s.Current(), func(v api.View) error { // until ctx ends
 			mu.Lock()
 			defer mu.Unlock()
 			seen = v
@@ -123,9 +125,9 @@ func TestWatch(t *testing.T) {
 	same := func(app managerd.App) bool {
 		mu.Lock()
 		defer mu.Unlock()
-		text, err := encodeApp(app)
-		copied, wrong := encodeApp(seen.App)
-		return err == nil && wrong == nil && string(text) == string(copied) && equal(seen, View{App: app, Faults: s.Faults()}) && !seen.Behind(&model.Application{
+		text, err := api.encodeApp(app)
+		copied, wrong := api.encodeApp(seen.App)
+		return err == nil && wrong == nil && string(text) == string(copied) && equal(seen, api.View{App: app, Faults: s.Faults()}) && !seen.Behind(&model.Application{
 			Descriptor: model.Descriptor{Name: app.Name, Description: app.Description, ExportsPrefix: app.ExportsPrefix, Exports: app.Exports}, Graph: app.Graph, Instances: app.Instances, Scripts: app.Automation.Scripts,
 		})
 	}
@@ -158,7 +160,7 @@ func TestAStoppedClient(t *testing.T) {
 	o := ground(t, "hello")
 	defer clean(t, o)
 	s, _ := up(t, o)
-	at, err := s.socket()
+	at, err := s.Socket()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,8 +1,7 @@
 package deployment
 
 import (
-	"context"
-	"encoding/json"
+	"cmp"
 
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/explain"
@@ -10,36 +9,49 @@ import (
 	"github.com/roboconf/workbench/runtime/managerd"
 )
 
-func (f Record) explained(app managerd.App, path string) api.Explanation {
-	now, _ := app.Status(path)
-	e := api.Explanation{Instance: f.instances(nil, []manager.Status{now})[0], Reasons: []string{}, Advice: []string{}}
-	if app.Graph == nil || now.Path == "" {
-		return e
+// Explain says why an instance is in its state.
+func (s *Running) Explain(path string) (api.Explanation, error) {
+	app := s.present()
+	e, err := s.Current().explain(app, path)
+	if e.State.Waits() {
+		e.Advice = append(e.Advice, s.bindings(app.Graph, e.Component)...)
 	}
+	return e, err
+}
+
+// ExplainStored is Running.Explain without a manager. The caller holds the lock.
+func (f Record) ExplainStored(path string) (api.Explanation, error) {
+	app, err := f.StoredApp(f.Name)
+	if err != nil {
+		return api.Explanation{}, err
+	}
+	e, err := f.explain(app, path)
+	if e.Unknown {
+		e.Advice = append(e.Advice, "its manager is not running: "+f.startCommand()+" starts it")
+	}
+	return e, err
+}
+
+func (f Record) explain(app managerd.App, path string) (api.Explanation, error) {
+	now, there := app.Status(path)
+	if !there {
+		return api.Explanation{}, f.NoInstance(path)
+	}
+	e := api.Explanation{Instance: f.instances(nil, []manager.Status{now})[0], Reasons: []string{}, Advice: []string{}}
 	if now.Unknown {
 		e.Reasons = []string{path + " was " + now.State.Word() + " when its agent was last heard"}
-		return e
+		return e, nil
 	}
 	answer := explain.Why(app.Graph, app.Statuses, path)
 	e.Reasons = explain.Answer{Reasons: answer.Reasons}.Lines()
 	for _, a := range answer.Advice {
 		e.Advice = append(e.Advice, a.String())
 	}
-	return e
+	return e, nil
 }
 
-// Why explains an instance: from its manager, otherwise from the stored state.
-func Why(ctx context.Context, f Record, path string) (api.Explanation, error) {
-	var e api.Explanation
-	err := f.askOrRead(ctx, getWhy, pathQuery{path}, func(part json.RawMessage) error { return json.Unmarshal(part, &e) }, func() error {
-		app, err := f.storedApp(f.Name)
-		if app.Name != "" {
-			e = f.explained(app, path)
-		}
-		if e.Unknown {
-			e.Advice = append(e.Advice, "its manager is not running: "+f.startCommand()+" starts it")
-		}
-		return err
-	})
-	return e, err
+// NoInstance returns the error for a path without an instance.
+func (f Record) NoInstance(path string) error {
+	return api.ErrNoInstance.With("path", path).Errorf(
+		"find %s in %s: no such instance; roboconf status lists them", path, cmp.Or(f.Environment, f.Name))
 }

@@ -11,58 +11,15 @@ import (
 	"slices"
 	"time"
 
-	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/eventloop"
 	"github.com/roboconf/workbench/runtime/fsm"
-	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/store"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/target"
 )
-
-// App is a snapshot of an application. Callers must not change what it refers to.
-type App struct {
-	manager.Summary
-	Version   uint64
-	Graph     *model.Graph
-	Instances []*model.Instance
-	Statuses  []manager.Status // parents first
-	Recipes   []manager.Recipe
-	// Automation are the commands and rules.
-	Automation manager.Automation
-	Damaged    string // why it could not be read (MG-53); the other fields are empty then
-}
-
-// Status returns the status of one instance.
-func (a App) Status(path string) (manager.Status, bool) {
-	i := slices.IndexFunc(a.Statuses, func(s manager.Status) bool { return s.Path == path })
-	if i < 0 {
-		return manager.Status{}, false
-	}
-	return a.Statuses[i], true
-}
-
-// All reports whether every instance is in a state. It is true without instances.
-func (a App) All(state lifecycle.State) bool {
-	return !slices.ContainsFunc(a.Statuses, func(s manager.Status) bool { return s.State != state })
-}
-
-// Stored returns the snapshot for a reader that hears no agent: the states on all existing machines are Unknown.
-func (a App) Stored() App {
-	a.Statuses = slices.Clone(a.Statuses)
-	exists := map[string]bool{} // whether the machine of an instance does, by path
-	for i := range a.Statuses {
-		st := &a.Statuses[i]
-		st.Unknown = exists[model.Parent(st.Path)]
-		if st.Machine {
-			st.Unknown = st.State != lifecycle.NotDeployed
-		}
-		exists[st.Path] = st.Unknown
-	}
-	return a
-}
 
 // showStored makes the first snapshots, from the journal alone.
 func (m *Manager) showStored() {
@@ -70,29 +27,6 @@ func (m *Manager) showStored() {
 	for name, a := range m.views {
 		m.views[name] = a.Stored()
 	}
-}
-
-// Info summarizes an application (MG-72): how many instances are in each state, and the worst problem, "" for none.
-func (a App) Info() (count map[lifecycle.State]int, worst string) {
-	count = map[lifecycle.State]int{}
-	rank := 0
-	for _, s := range a.Statuses {
-		count[s.State]++
-		serious := 0
-		switch {
-		case s.State == lifecycle.Problem:
-			serious = 2
-		case s.Failure != nil:
-			serious = 1
-		}
-		if serious > rank {
-			rank, worst = serious, s.Path
-			if s.Failure != nil {
-				worst += ": " + s.Failure.Operation + ": " + s.Failure.Message
-			}
-		}
-	}
-	return count, worst
 }
 
 // show updates the snapshots of changed applications. The event loop calls it after each batch of steps, because only
@@ -313,3 +247,6 @@ func (m *Manager) Templates() []*template.Template { return m.templates.All() }
 
 // Bus returns the connection to the broker, for example to show its state.
 func (m *Manager) Bus() bus.Bus { return m.bus }
+
+// App is a snapshot of an application.
+type App = api.App

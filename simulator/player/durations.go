@@ -16,15 +16,15 @@ import (
 // Durations returns the script with which simulated recipes take as long as the profile in the folder of an
 // application says (docs/simulation.md). Recipes without a line in the profile take no time.
 func Durations(dir string, app *model.Application) (mock.Script, error) {
-	p, err := readProfile(dir)
+	p, err := ReadProfile(dir)
 	if err != nil {
 		return nil, err
 	}
 	return mockScript(p, app), nil
 }
 
-// readProfile reads the profile of the application in a folder. Without the file it is empty.
-func readProfile(dir string) (*profile.Profile, error) {
+// ReadProfile reads the profile of the application in a folder. Without the file it is empty.
+func ReadProfile(dir string) (*profile.Profile, error) {
 	file := filepath.Join(dir, ".roboconf", "profile")
 	text, _, err := textfile.ReadFile(file)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

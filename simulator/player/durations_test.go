@@ -22,7 +22,7 @@ func TestTheProfileIsReadInAnyEncoding(t *testing.T) {
 	if err := os.CopyFS(dir, fstest.MapFS{".roboconf/profile": {Data: data}}); err != nil {
 		t.Fatal(err)
 	}
-	p, err := readProfile(dir)
+	p, err := ReadProfile(dir)
 	if _, found := p.Line("*", "start"); err != nil || !found {
 		t.Errorf("the line is found: %v, %v", found, err)
 	}

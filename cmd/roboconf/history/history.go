@@ -6,26 +6,25 @@ import (
 	"errors"
 
 	"github.com/roboconf/workbench/runtime/api"
-	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/lifecycle"
-	"github.com/roboconf/workbench/runtime/managerd/store"
 	"github.com/roboconf/workbench/simulator/calibrate"
 )
 
 // Events returns the history of the instances that still exist.
-func Events(ctx context.Context, f deployment.Record) ([]calibrate.Event, error) {
-	history, err := deployment.ReadHistory(ctx, f)
+func Events(ctx context.Context, f *client.Client) ([]calibrate.Event, error) {
+	history, err := client.List(ctx, f, api.GetHistory, api.HistoryQuery{})
 	if err != nil {
 		return nil, err
 	}
-	st, err := deployment.ReadStatus(ctx, f)
+	st, err := f.Status(ctx)
 	if err != nil {
 		return nil, err
 	}
 	return eventsOf(history, st.Instances), nil
 }
 
-func eventsOf(history []store.Record, instances []api.Instance) []calibrate.Event {
+func eventsOf(history []api.Record, instances []api.Instance) []calibrate.Event {
 	known := map[string]api.Instance{}
 	for _, i := range instances {
 		known[i.Path] = i

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/roboconf/workbench/runtime/api"
-	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/tui/live"
 )
 
@@ -12,10 +12,10 @@ var _ live.Watched = (*Run)(nil)
 
 // Drifts returns what others changed at the machines of an environment. Those of this host are always compared with what runs.
 func (r *Run) Drifts(ctx context.Context) ([]live.Drift, error) {
-	if r.folder.Environment == "" {
+	if r.status.Environment == "" {
 		return nil, nil
 	}
-	found, err := deployment.ReadDrifts(ctx, r.folder)
+	found, err := client.Get(ctx, r.c, api.GetDrifts, api.None{})
 	list := make([]live.Drift, len(found))
 	for i, d := range found {
 		list[i] = live.Drift{Path: d.Path, What: d.What, Want: d.Want, Has: d.Has, Choices: d.Choices()}
@@ -26,6 +26,6 @@ func (r *Run) Drifts(ctx context.Context) ([]live.Drift, error) {
 // Resolve does something about one of them.
 func (r *Run) Resolve(d live.Drift, choice string) live.Work {
 	return func(ctx context.Context, _ func(string)) error {
-		return deployment.ResolveDrift(ctx, r.folder, api.DriftRequest{Drift: api.Drift{Path: d.Path, What: d.What, Want: d.Want, Has: d.Has}, Choice: choice})
+		return client.Post(ctx, r.c, api.PostDrift, api.DriftRequest{Drift: api.Drift{Path: d.Path, What: d.What, Want: d.Want, Has: d.Has}, Choice: choice})
 	}
 }

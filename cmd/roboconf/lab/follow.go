@@ -2,6 +2,7 @@ package lab
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -11,8 +12,8 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/api/feed"
-	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/message"
@@ -116,7 +117,7 @@ func (r *Run) learn(entries []trace.Entry) {
 func (r *Run) followState(ctx context.Context, first chan struct{}) {
 	begun := sync.OnceFunc(func() { close(first) })
 	defer begun()
-	_ = deployment.Watch(ctx, r.folder, func(v deployment.View) error {
+	_ = r.c.Watch(ctx, func(v api.View) error {
 		r.mu.Lock()
 		r.state = v
 		r.tell()
@@ -132,13 +133,13 @@ func (r *Run) followState(ctx context.Context, first chan struct{}) {
 		return
 	}
 	why := "it was taken down from another terminal"
-	if removed, _ := deployment.WaitExit(ctx, r.folder); !removed {
+	if removed, _ := client.Get(ctx, r.c, api.GetExit, api.None{}); !removed {
 		why = "its manager ended; F5 connects again"
-		if r.folder.Environment != "" {
+		if r.status.Environment != "" {
 			why = "its manager ended; ^K 3 connects again"
 		}
 	}
-	r.end(why, func() { _ = r.release() }) // it has ended
+	r.end(why, func() { _ = r.in.Disconnect() }) // it has ended
 }
 
 // catchUp waits until the copy of the state is as new as the manager's state is now. Otherwise the state from before a
@@ -146,7 +147,7 @@ func (r *Run) followState(ctx context.Context, first chan struct{}) {
 func (r *Run) catchUp(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, pingEvery)
 	defer cancel()
-	_ = deployment.Watch(ctx, r.folder, func(v deployment.View) error { // followManager reports a silent manager
+	_ = r.c.Watch(ctx, func(v api.View) error { // followManager reports a silent manager
 		for r.current().App.Version < v.App.Version && ctx.Err() == nil {
 			select {
 			case <-r.copied:
@@ -164,7 +165,7 @@ const pingEvery = 2 * time.Second
 func (r *Run) followManager(ctx context.Context) {
 	for {
 		// One ping waits for a silent manager. Many would fill the queue of its socket, which then refuses them.
-		for ask := ctx; deployment.Silent(ask, r.folder); ask = api.WithTimeout(ctx, 24*time.Hour) {
+		for ask := ctx; errors.Is(client.Post(ask, r.c, api.GetPing, api.None{}), api.ErrUnresponsive); ask = api.WithTimeout(ctx, 24*time.Hour) {
 			r.setSilent(true)
 		}
 		r.setSilent(false)
@@ -187,7 +188,7 @@ func (r *Run) setSilent(silent bool) {
 
 // followEvents notes what happens.
 func (r *Run) followEvents(ctx context.Context, since uint64) {
-	_ = deployment.Follow(ctx, r.folder, since, true, func(e feed.Event) error { // it ends with the run
+	_ = client.Follow(ctx, r.c, api.GetEvents, api.EventQuery{Since: since, Each: true}, func(e feed.Event) error { // it ends with the run
 		if e.What == feed.Progress {
 			r.report(e.Text)
 		} else if entry, told := EntryOf(e); told {
@@ -199,7 +200,7 @@ func (r *Run) followEvents(ctx context.Context, since uint64) {
 
 // followOutput gathers what recipes print, what was printed earlier too.
 func (r *Run) followOutput(ctx context.Context) {
-	err := deployment.ReadLogs(ctx, r.folder, api.LogQuery{Follow: true}, func(l api.LogLine) error {
+	err := client.Stream(ctx, r.c, api.GetLogs, api.LogQuery{Follow: true}, func(l api.LogLine) error {
 		text := l.Text
 		if l.Cut {
 			text += " (cut)"

@@ -5,11 +5,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/manager/operation"
-	"github.com/roboconf/workbench/runtime/managerd/store"
 	"github.com/roboconf/workbench/simulator/trace"
 )
 
@@ -19,14 +19,14 @@ const historyLimit = 5000
 // loadHistory begins the trace with what happened before the deployment was opened. It returns the revision after
 // which events must be followed.
 func (r *Run) loadHistory(ctx context.Context) (revision uint64, err error) {
-	st, err := deployment.ReadStatus(ctx, r.folder)
-	var records []store.Record
+	st, err := r.c.Status(ctx)
+	var records []api.Record
 	var unread error
 	// Records have no revision. If something happens while they are read, it is not known whether they include it.
 	for try := 0; err == nil && try < 3; try++ {
 		before := st.Revision
-		records, unread = deployment.RecentHistory(ctx, r.folder, historyLimit)
-		if st, err = deployment.ReadStatus(ctx, r.folder); st.Revision == before {
+		records, unread = client.List(ctx, r.c, api.GetHistory, api.HistoryQuery{Limit: historyLimit})
+		if st, err = r.c.Status(ctx); st.Revision == before {
 			break
 		}
 	}
@@ -37,7 +37,7 @@ func (r *Run) loadHistory(ctx context.Context) (revision uint64, err error) {
 		r.note(trace.Entry{Kind: trace.Note, Text: "earlier events cannot be read: " + unread.Error(), Problem: true})
 		return st.Revision, nil
 	}
-	earlier, first := earlierEntries(records, r.folder.Name)
+	earlier, first := earlierEntries(records, r.status.Name)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if n := len(earlier); n > 0 {
@@ -52,7 +52,7 @@ func (r *Run) loadHistory(ctx context.Context) (revision uint64, err error) {
 }
 
 // earlierEntries converts the history of an application to entries. Their times count from first.
-func earlierEntries(records []store.Record, app string) (entries []trace.Entry, first time.Time) {
+func earlierEntries(records []api.Record, app string) (entries []trace.Entry, first time.Time) {
 	var at time.Duration
 	for _, record := range records {
 		e, shown := entryOfRecord(record)
@@ -71,7 +71,7 @@ func earlierEntries(records []store.Record, app string) (entries []trace.Entry, 
 
 // entryOfRecord is EntryOf for a record of the history. A record shows only by its text that an instance was added or
 // removed.
-func entryOfRecord(r store.Record) (trace.Entry, bool) {
+func entryOfRecord(r api.Record) (trace.Entry, bool) {
 	switch r.Kind {
 	case "operation":
 		// The history names an operation that has no words by its type, such as SetRecipes.

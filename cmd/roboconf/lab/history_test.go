@@ -6,18 +6,18 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
-	"github.com/roboconf/workbench/runtime/managerd/store"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/simulator/trace"
 )
 
 func TestEarlierEntries(t *testing.T) {
 	began := time.Date(2026, 1, 1, 9, 0, 0, 0, time.UTC)
-	change := func(after time.Duration, from, to, text string, failed bool) store.Record {
-		return store.Record{
+	change := func(after time.Duration, from, to, text string, failed bool) api.Record {
+		return api.Record{
 			At: began.Add(after), Kind: "change", App: "shop", Instance: "/vm", From: from, To: to, Text: text, Failed: failed,
 		}
 	}
-	got, first := earlierEntries([]store.Record{
+	got, first := earlierEntries([]api.Record{
 		{At: began.Add(-time.Hour), Kind: "operation", App: "another", Text: "resync"},
 		change(0, "A", "A", "added", false),
 		{At: began.Add(time.Minute), Kind: "operation", App: "shop", Text: "deploy and start /vm"},
@@ -50,7 +50,7 @@ func TestEarlierOperationsHaveTheWordsOfLiveOnes(t *testing.T) {
 		"rename /vm to box":                  "rename /vm as box",
 		"execute grow":                       "execute grow",
 	} {
-		e, shown := entryOfRecord(store.Record{Kind: "operation", Text: recorded})
+		e, shown := entryOfRecord(api.Record{Kind: "operation", Text: recorded})
 		if !shown || e.Text != want || i18n.French().Whole(e.Text) == e.Text {
 			t.Errorf("%q is %q, in French %q; want %q", recorded, e.Text, i18n.French().Whole(e.Text), want)
 		}

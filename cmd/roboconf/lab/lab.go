@@ -2,17 +2,16 @@
 package lab
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"log/slog"
 	"os/exec"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -25,11 +24,10 @@ import (
 // Run is a deployment that the terminal shows. Another process may manage it: the run has a copy of its state, so no method of the terminal's event
 // loop waits for that process. View, Compare, Propose, Accept, Do, Break belong to the event loop.
 type Run struct {
-	folder   deployment.Record
-	release  func() error // ends what Manager started in this process
+	c        *client.Client
+	in       Deployment
+	status   api.Status // when it was opened
 	machines infrastructure
-	shell    []string
-	in       Environment
 	began    time.Time
 	cancel   context.CancelFunc
 	work     sync.WaitGroup
@@ -44,7 +42,7 @@ type Run struct {
 	entries  []trace.Entry
 	lines    []live.Line
 	facts    map[string]live.Machine
-	state    deployment.View
+	state    api.View
 	silent   bool              // the manager does not answer, so state may be outdated
 	exports  map[string]string // of the environment, when the last plan was made
 	fresh    bool              // something waits for the next View
@@ -59,42 +57,43 @@ type Run struct {
 
 var _ live.Lab = (*Run)(nil)
 
-// Manager makes sure that a process manages a deployment. leave ends what it started in this process.
-type Manager func(ctx context.Context, progress func(string)) (f deployment.Record, leave func() error, err error)
-
-// Environment is what a run in an environment has in addition. The last three are for managers on another host.
-type Environment struct {
-	Foresee func(ctx context.Context, now deployment.View) []string // simulates a plan
-	Exports func() map[string]string                                // reads the values that it gives to variables
-	Preview func(context.Context) (Pending, error)                  // makes a plan, and changes nothing
-	// Restart opens the deployment again, after its manager got this program and the targets of the files.
-	Restart func(ctx context.Context, progress func(string)) (live.Lab, error)
-
-	Name  string                                                 // of the deployment, for other commands
-	Files func(ctx context.Context, progress func(string)) error // gives the manager the files
-	Down  func(ctx context.Context, progress func(string)) error // removes the deployment
+// Deployment is what a run shows.
+type Deployment struct {
+	Client     *client.Client
+	Disconnect func() error
+	Manager    api.ManagerRequest
+	Shell      []string // the program of roboconf shell, with its arguments before the path
+	// Exports reads the values that the environment gives to variables; nil on this host.
+	Exports func() map[string]string
+	// Reopen opens the deployment again, with another manager.
+	Reopen func(ctx context.Context, q api.ManagerRequest, progress func(string)) (live.Lab, error)
+	Find   func() (deployment.Record, error)
 }
 
-// In says that the run is in an environment. It is called right after Open.
-func (r *Run) In(e Environment) { r.in = e }
-
-// Open connects to the deployment of an application. It changes nothing of the application. shell is the program of roboconf shell, with its first
-// arguments.
-func Open(ctx context.Context, manage Manager, progress func(string), shell ...string) (*Run, error) {
+// Open connects to the deployment of an application. It changes nothing of the application.
+func Open(ctx context.Context, in Deployment, progress func(string)) (*Run, error) {
 	r := &Run{
-		shell: shell, began: time.Now(), news: make(chan struct{}, 1), requests: make(chan func(context.Context) error, 256), reasons: map[string]string{},
-		copied: make(chan struct{}, 1),
+		c: in.Client, in: in, began: time.Now(), reasons: map[string]string{}, news: make(chan struct{}, 1),
+		requests: make(chan func(context.Context) error, 256), copied: make(chan struct{}, 1),
 	}
-	f, leave, err := manage(ctx, func(text string) {
+	leave := in.Disconnect
+	_, err := r.c.Manage(ctx, in.Manager, func(text string) {
 		r.report(text)
 		if progress != nil {
 			progress(text)
 		}
 	})
-	if err != nil {
-		return nil, err
+	if err == nil {
+		r.status, err = r.c.Status(ctx)
 	}
-	r.folder, r.release, r.machines = f, leave, infrastructureOf(f)
+	if err != nil {
+		return nil, errors.Join(err, leave())
+	}
+	r.c.Caller.Confirmed = r.status.Environment // the terminal asks before it requests anything harmful
+	r.machines = hosts{}
+	if f, err := in.Find(); err == nil {
+		r.machines = infrastructureOf(f)
+	}
 	revision, err := r.loadHistory(ctx)
 	if err != nil {
 		return nil, errors.Join(err, leave())
@@ -128,7 +127,7 @@ func (r *Run) View() *live.View {
 		r.log.Add(l)
 	}
 	given := &model.Application{Graph: state.App.Graph, Instances: state.App.Instances, Scripts: state.App.Automation.Scripts}
-	given.Descriptor.Name = r.folder.Name
+	given.Descriptor.Name = r.status.Name
 	if given.Graph == nil {
 		given.Graph = model.NewGraph(nil, nil)
 	}
@@ -141,7 +140,7 @@ func (r *Run) View() *live.View {
 	}
 	r.view = &live.View{
 		Faults: faults, Silent: silent,
-		Place: "LAB", Real: r.folder.Recipes == deployment.Run, Now: time.Since(r.began), Pace: pace, App: given,
+		Place: "LAB", Real: r.status.Recipes == deployment.Run, Now: time.Since(r.began), Pace: pace, App: given,
 		Statuses: state.App.Statuses, Automation: state.App.Automation, Reasons: r.reasons,
 		Trace: &r.trace, Len: r.trace.Len(), Log: &r.log, Printed: r.log.End(), Machines: machines, Behind: r.behind,
 	}
@@ -156,14 +155,14 @@ func (r *Run) pace(statuses []manager.Status) string {
 	switch {
 	case creating && r.progress != "":
 		return r.progress
-	case r.folder.Recipes == deployment.Simulated:
+	case r.status.Recipes == deployment.Simulated:
 		return "pretended"
 	}
 	return ""
 }
 
 // current returns the copy of the state.
-func (r *Run) current() deployment.View {
+func (r *Run) current() api.View {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.state
@@ -183,18 +182,20 @@ func (r *Run) Compare(want *model.Application) {
 // Do requests an operation.
 func (r *Run) Do(op manager.Op) {
 	r.note(trace.Entry{Kind: trace.Operation, Text: operation.Words(op)})
-	r.request(operation.Words(op), func(ctx context.Context) error { return deployment.Operate(ctx, r.folder, op) })
+	r.request(operation.Words(op), func(ctx context.Context) error { return r.c.Operate(ctx, op) })
 }
 
 // Break injects a fault. It is noted when it has happened, see followEvents.
 func (r *Run) Break(f fault.Fault) error {
-	r.request(f.Fault(), func(ctx context.Context) error { return deployment.Break(ctx, r.folder, f) })
+	r.request(f.Fault(), func(ctx context.Context) error {
+		return client.Post(ctx, r.c, api.PostFault, api.FaultRequest{Fault: f.Fault()})
+	})
 	return nil
 }
 
 // Externals returns what the application imports from others.
 func (r *Run) Externals(ctx context.Context) ([]live.External, error) {
-	all, err := deployment.Externals(ctx, r.folder)
+	all, err := client.Get(ctx, r.c, api.GetExternals, api.None{})
 	list := make([]live.External, len(all))
 	for i, e := range all {
 		list[i] = live.External{Prefix: e.Prefix, Bound: e.Bound, Others: e.Others}
@@ -230,29 +231,20 @@ func (r *Run) Shell(path string) (*exec.Cmd, error) {
 	if status, there := r.current().App.Status(path); !there || !status.Machine || status.Gen == 0 {
 		return nil, errors.New(path + " is no machine that runs")
 	}
-	command := append(slices.Clone(r.shell), "--site", cmp.Or(r.in.Name, r.folder.Reference()), path)
+	command := append(slices.Clone(r.in.Shell), path)
 	return exec.Command(command[0], command[1:]...), nil // no context: it ends when the user leaves it
 }
 
 // End removes the deployment.
 func (r *Run) End() live.Work {
 	return func(ctx context.Context, progress func(string)) (err error) {
-		var unclean live.Unclean
-		tell := func(text string) {
-			if line, is := strings.CutPrefix(text, deployment.Unclean); is {
-				unclean = append(unclean, line)
-			}
-			progress(text)
-		}
+		var removal api.Removal
 		r.end("it was taken down", func() {
-			if r.in.Down != nil {
-				err = r.in.Down(ctx, tell)
-				return
-			}
-			_, err = r.folder.OnHost().Down(ctx, r.folder.Reference(), slog.New(slog.DiscardHandler), tell)
+			removal, err = r.c.Remove(ctx, api.RemovalRequest{}, progress)
+			err = errors.Join(err, r.in.Disconnect())
 		})
-		if err == nil && unclean != nil {
-			return unclean
+		if err == nil && removal.Unclean != nil {
+			return live.Unclean(removal.Unclean)
 		}
 		return err
 	}
@@ -261,7 +253,7 @@ func (r *Run) End() live.Work {
 // Leave disconnects from the deployment, which keeps running.
 func (r *Run) Leave() live.Work {
 	return func(context.Context, func(string)) (err error) {
-		r.end("it was left", func() { err = r.release() })
+		r.end("it was left", func() { err = r.in.Disconnect() })
 		return err
 	}
 }

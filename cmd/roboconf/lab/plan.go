@@ -3,31 +3,23 @@ package lab
 import (
 	"context"
 	"errors"
-	"path/filepath"
 	"slices"
-	"time"
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
-	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/tui/live"
 )
 
-// Pending is a plan, with what its manager has to get first.
-type Pending struct {
-	deployment.Forecast
-	Outdated bool `json:"outdated,omitempty"` // the manager is an older program
-}
-
-// restarts reports whether the manager is restarted for the plan. A newer program alone is no reason.
-func (p Pending) restarts() bool { return p.Retargeted || p.Outdated && !p.Empty }
+// restarts reports whether the manager is restarted for a plan. A newer program alone is no reason.
+func restarts(p api.Plan) bool { return p.Retargeted || p.Outdated && !p.Empty }
 
 // firstStep returns the line for what the manager gets; "" if the other steps say enough.
-func (p Pending) firstStep() string {
+func firstStep(p api.Plan) string {
 	switch {
 	case p.Retargeted:
 		return "~ restart the manager  the targets changed"
-	case p.restarts():
+	case restarts(p):
 		return "~ restart the manager  it is an older version"
 	case p.Settings && p.Empty:
 		return "~ copy the settings to the manager  the settings changed"
@@ -38,96 +30,81 @@ func (p Pending) firstStep() string {
 // Propose compares the deployment with its files, which must be saved.
 func (r *Run) Propose(*model.Application) func(context.Context) (live.Plan, error) {
 	return func(ctx context.Context) (live.Plan, error) {
-		if r.in.Preview == nil {
-			return r.askManager(ctx, false)
+		if r.in.Exports != nil {
+			exports := r.in.Exports()
+			r.mu.Lock()
+			r.exports = exports
+			r.mu.Unlock()
 		}
-		exports := r.in.Exports()
-		r.mu.Lock()
-		r.exports = exports
-		r.mu.Unlock()
-		p, err := r.in.Preview(ctx)
-		if err != nil {
-			return live.Plan{}, err
-		}
-		plan, err := r.planOf(p, false)
-		if err == nil && !p.Empty {
-			plan.Rehearsal = r.in.Foresee(ctx, r.current())
-		}
-		return plan, err
+		return r.propose(ctx, false)
 	}
 }
 
 // ProposeBack compares the deployment with its last good files.
-func (r *Run) ProposeBack(ctx context.Context) (live.Plan, error) { return r.askManager(ctx, true) }
+func (r *Run) ProposeBack(ctx context.Context) (live.Plan, error) { return r.propose(ctx, true) }
 
-// updateQuery returns the parameters of a plan. Like roboconf back, a return restarts instances whose recipes differ.
-func updateQuery(back bool, digest string) deployment.UpdateQuery {
-	return deployment.UpdateQuery{Back: back, Restart: back, Digest: digest}
-}
+// planQuery returns the parameters of a plan. Like roboconf back, a return restarts instances whose recipes differ.
+func planQuery(back bool) api.PlanQuery { return api.PlanQuery{Back: back, Restart: back} }
 
-// askManager returns the plan of the manager for the files, or with back for the last good ones.
-func (r *Run) askManager(ctx context.Context, back bool) (live.Plan, error) {
-	p, err := updateQuery(back, "").Propose(ctx, r.folder)
+func (r *Run) propose(ctx context.Context, back bool) (live.Plan, error) {
+	p, err := client.Get(ctx, r.c, api.GetPlan, planQuery(back))
 	if err != nil {
 		return live.Plan{}, err
 	}
-	return r.planOf(Pending{Forecast: deployment.Forecast{Proposal: p}}, back)
+	plan := r.planOf(p, back)
+	if r.status.Environment != "" && !p.Empty && !back {
+		if rehearsal, err := client.Get(ctx, r.c, api.GetRehearsal, api.RehearsalQuery{Digest: p.Digest}); err == nil {
+			plan.Rehearsal = rehearsal.Lines()
+		}
+	}
+	return plan, nil
 }
 
 // planOf converts a plan for the terminal.
-func (r *Run) planOf(p Pending, back bool) (live.Plan, error) {
-	plan := live.Plan{Steps: p.Lines, Doable: p.Doable, Undeploys: p.Destroys > 0, Back: back, Own: p}
-	if first := p.firstStep(); first != "" {
+func (r *Run) planOf(p api.Plan, back bool) live.Plan {
+	plan := live.Plan{
+		Steps: p.Lines, Doable: p.Doable, Undeploys: p.Destroys > 0, Untrusted: len(p.Untrusted) > 0, Back: back, Own: p,
+	}
+	if first := firstStep(p); first != "" {
 		plan.Steps, plan.Doable = slices.Concat([]string{first}, p.Lines), p.Doable+1
 	} else if p.Empty {
-		return live.Plan{}, nil
+		return live.Plan{}
 	}
-	if p.restarts() {
+	if restarts(p) {
 		plan.Restart = func(ctx context.Context, progress func(string)) (live.Lab, error) {
-			if err := r.checkCurrent(ctx, p); err != nil {
-				return nil, err
-			}
-			return r.in.Restart(ctx, progress)
+			return r.restart(ctx, p, back, progress)
 		}
 	}
-	if r.in.Files != nil { // the manager knows what it allows
-		return plan, nil
-	}
-	missing, err := deployment.TrustIn(filepath.Dir(r.folder.Dir)).Missing(r.folder.Source, p.HostUses)
-	plan.Untrusted = len(missing) > 0
-	return plan, err
+	return plan
 }
 
-// checkCurrent refuses a plan that would be another one now. The manager does that too, but keeps what it got before.
-func (r *Run) checkCurrent(ctx context.Context, shown Pending) error {
-	now, err := r.in.Preview(ctx)
-	if err == nil && now.Digest != shown.Digest {
-		return live.ErrOtherPlan
+// restart opens the deployment again, with the manager that a plan needs. The run was left before.
+func (r *Run) restart(ctx context.Context, p api.Plan, back bool, progress func(string)) (live.Lab, error) {
+	q := r.in.Manager
+	q.Keep, q.Known, q.Shown = false, back, p.Digest
+	next, err := r.in.Reopen(api.WithConfirmation(ctx, r.status.Environment), q, progress)
+	if errors.Is(err, api.ErrOtherPlan) {
+		err = live.ErrOtherPlan
 	}
-	return err
+	return next, err
 }
 
 // Accept applies the plan of Propose. If it would be another one now, nothing is changed.
 func (r *Run) Accept(accepted live.Plan) live.Work {
-	return func(ctx context.Context, progress func(string)) (err error) {
-		p := accepted.Own.(Pending)
-		switch {
-		case p.restarts(): // the manager got everything then
-			err = deployment.AwaitAgents(ctx, r.folder, progress)
-		case r.in.Files != nil && !accepted.Back:
-			if err = r.checkCurrent(ctx, p); err == nil {
-				err = r.in.Files(ctx, progress)
+	return func(ctx context.Context, progress func(string)) error {
+		p := accepted.Own.(api.Plan)
+		if restarts(p) {
+			if err := r.c.AwaitAgents(ctx, progress); err != nil {
+				return err
 			}
 		}
-		if err == nil && accepted.Untrusted {
-			err = deployment.TrustIn(filepath.Dir(r.folder.Dir)).Allow(r.folder.Source, p.HostUses, time.Now())
-		}
-		if err != nil {
-			return err
+		q := api.ApplyRequest{PlanQuery: planQuery(accepted.Back), Approval: api.Approval{Shown: p.Digest}}
+		if accepted.Untrusted {
+			q.Trust = p.HostUses
 		}
 		progress("doing " + accepted.Steps[0])
-		err = deployment.Update(ctx, r.folder, updateQuery(accepted.Back, p.Digest), func(api.Plan) {}, progress)
-		if errors.Is(err, api.ErrOtherPlan) && p.restarts() { // the restart was a change
+		err := r.c.Apply(ctx, q, progress)
+		if errors.Is(err, api.ErrOtherPlan) && restarts(p) { // the restart was a change
 			return errors.New("the files or the deployment changed after the plan was shown; look at the new plan")
 		} else if errors.Is(err, api.ErrOtherPlan) {
 			return live.ErrOtherPlan

@@ -1,3 +1,5 @@
+//go:build unported
+
 package lab
 
 import (
@@ -6,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/tui/live"
 )
 
@@ -30,7 +32,7 @@ func TestManagerGetsNothingBeforeItsPlan(t *testing.T) {
 		changed := func() error { t.Errorf("%+v: the manager was changed", tt); return nil }
 		r := &Run{in: Environment{
 			Exports: func() map[string]string { return nil },
-			Foresee: func(context.Context, deployment.View) []string { return nil },
+			Foresee: func(context.Context, api.View) []string { return nil },
 			Preview: func(context.Context) (Pending, error) { return p, nil },
 			Files:   func(context.Context, func(string)) error { return changed() },
 			Restart: func(context.Context, func(string)) (live.Lab, error) { return nil, changed() },

@@ -2,8 +2,14 @@ package remote
 
 import (
 	"bytes"
+	"cmp"
+	"context"
+	"errors"
 	"io"
+	"net"
 	"os/exec"
+	"strings"
+	"sync"
 )
 
 // outputMark is printed by the script before anything else. What comes earlier is from the start-up files of the
@@ -67,4 +73,30 @@ func (w *afterMark) Write(p []byte) (int, error) {
 	}
 	_, err := w.to.Write(rest)
 	return len(p), err
+}
+
+// Dial runs this program on the host, and returns a connection to its input and output. Closing it ends the program.
+// wait returns what the program or ssh complained of, after their end.
+func (c *Connection) Dial(arguments ...string) (conn net.Conn, wait func() error, err error) {
+	near, far := net.Pipe()
+	var complaints bytes.Buffer
+	cmd := c.Run(context.Background(), Stream, arguments...) // it ends with its input
+	cmd.Stdout, cmd.Stderr = far, &complaints
+	in, err := cmd.ssh.StdinPipe() // Run would wait for the end of any other input
+	if err != nil {
+		return nil, nil, err
+	}
+	go func() {
+		_, _ = io.Copy(in, far)
+		_ = in.Close()
+	}()
+	wait = sync.OnceValue(func() error {
+		defer far.Close()
+		if err := cmd.Run(); err != nil && !errors.Is(err, exec.ErrWaitDelay) {
+			return errors.New(cmp.Or(strings.TrimSpace(complaints.String()), err.Error()))
+		}
+		return nil
+	})
+	go func() { _ = wait() }()
+	return near, wait, nil
 }

@@ -175,19 +175,6 @@ func (c *Connection) Run(ctx context.Context, reads Input, arguments ...string) 
 	return &Command{ssh: cmd}
 }
 
-// Forward makes a unix socket of the host available as one of this host, until the connection is closed. It returns its path.
-func (c *Connection) Forward(ctx context.Context, socket string) (string, error) {
-	if c.dir == "" {
-		return "", errors.New("the workbench cannot open managers on other hosts on this system; use the commands")
-	}
-	here := filepath.Join(c.dir, "m")
-	said, err := c.ssh(ctx, "-O", "forward", "-L", here+":"+socket).CombinedOutput()
-	if err != nil {
-		return "", fmt.Errorf("connect to the manager on %s: %w: %s", c.host, err, bytes.TrimSpace(said))
-	}
-	return here, nil
-}
-
 // State is what a host has.
 type State struct {
 	System  string // of uname: "Linux x86_64"

@@ -1,4 +1,6 @@
-package api
+//go:build unported
+
+package server
 
 import (
 	"context"

@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/runtime/managerd/store"
 )
 
 func TestResultOfRequests(t *testing.T) {
@@ -42,9 +42,9 @@ func TestResultOfRequests(t *testing.T) {
 		{"undeploy /vm/server", status{State: absent}, false, true},
 		{"remove /vm/server", status{State: started, Dying: true}, true, false},
 	} {
-		records := []store.Record{{At: asked, Kind: "operation", Operation: "other", Text: "undeploy /vm"}}
+		records := []api.Record{{At: asked, Kind: "operation", Operation: "other", Text: "undeploy /vm"}}
 		for text := range strings.SplitSeq(c.requests, ", ") {
-			records = append(records, store.Record{At: asked, Kind: "operation", Operation: "run", Text: text})
+			records = append(records, api.Record{At: asked, Kind: "operation", Operation: "run", Text: text})
 		}
 		c.server.Path = "/vm/server"
 		list, all := requestsOf(records, "run"), []status{{Path: "/vm", Machine: true, State: started}, c.server}

@@ -3,14 +3,13 @@ package deployment
 import (
 	"context"
 	"errors"
-	"slices"
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
-	"github.com/roboconf/workbench/runtime/managerd/store"
 )
 
 // request is an operation of a command that concerns the state of an instance and of those below it.
@@ -36,7 +35,7 @@ const (
 type requests []request
 
 // requestsOf returns the requests of a run from records, the oldest first.
-func requestsOf(records []store.Record, id string) (list requests) {
+func requestsOf(records []api.Record, id string) (list requests) {
 	verbs := []string{verbStartAll, verbStopAll, verbUndeployAll, verbRemove, verbAdd, verbStart, verbStop, verbUndeploy}
 	for _, r := range records {
 		for _, verb := range verbs {
@@ -111,33 +110,21 @@ func (list requests) decided(statuses []manager.Status) bool {
 	return all
 }
 
-type resultQuery struct {
-	Operation string `json:"operation"` // the id of a run of a command
+// OpenRequests returns the paths of the instances that do not have the states that a run of a command requested.
+// records are the history, the oldest first.
+func OpenRequests(records []api.Record, id string, app api.App) []string {
+	return requestsOf(records, id).open(app.Statuses)
 }
 
-// AwaitResult waits until the instances have the states that a run of a command requested, or until that does not
-// happen any more. It returns the paths of those that do not have them.
-func AwaitResult(ctx context.Context, f Record, id string) ([]string, error) {
-	return one[[]string](ctx, f, getResult, resultQuery{id})
-}
-
-// sendResult answers AwaitResult.
-func (s *Running) sendResult(ctx context.Context, q resultQuery, send func(any) error) error {
-	records, err := s.manager.History(store.Query{App: s.Name, Operation: q.Operation, Limit: everything.Limit})
-	if err != nil {
-		return err
-	}
-	if q.Operation == "" || len(records) == 0 {
-		return errors.New("wait for the result of a command: the history has no such operation")
-	}
-	slices.Reverse(records)
-	list, open := requestsOf(records, q.Operation), []string{}
+// AwaitRequests is OpenRequests after all requests are fulfilled, or when that does not happen any more.
+func (s *Running) AwaitRequests(ctx context.Context, records []api.Record, id string) (open []string, err error) {
+	list := requestsOf(records, id)
 	err = s.await(ctx, func(a managerd.App) bool {
 		open = list.open(a.Statuses)
 		return list.decided(a.Statuses)
 	})
-	if err != nil && !errors.Is(err, ErrStuck) {
-		return err
+	if errors.Is(err, api.ErrStuck) {
+		err = nil
 	}
-	return send(open)
+	return open, err
 }

@@ -1,32 +1,34 @@
-package api
+package server
 
 import (
 	"encoding/json"
 	"fmt"
+	"net/http"
 	"net/url"
 	"reflect"
 	"strings"
 )
 
-// toQuery converts a JSON object with plain fields, or lists of them, to the query of a URL.
-func toQuery(object []byte) string {
-	var fields map[string]json.RawMessage
-	if json.Unmarshal(object, &fields) != nil {
-		return ""
+// longestRequest limits the parameters of a request, in bytes.
+const longestRequest = 1 << 20
+
+// readParameters reads the query of a GET, otherwise the body.
+func readParameters(w http.ResponseWriter, req *http.Request, into any) error {
+	if req.Method == http.MethodGet {
+		return fromQuery(req.URL.Query(), into)
 	}
-	query := url.Values{}
-	for name, value := range fields {
-		var list []json.RawMessage
-		if json.Unmarshal(value, &list) != nil {
-			list = []json.RawMessage{value}
-		}
-		for _, v := range list {
-			text := string(v)
-			_ = json.Unmarshal(v, &text) // numbers and booleans stay as they are written
-			query.Add(name, text)
-		}
+	if req.URL.RawQuery != "" {
+		return fmt.Errorf("read the parameters of %s: put them in the body, as a JSON object", req.URL.Path)
 	}
-	return query.Encode()
+	if req.ContentLength == 0 {
+		return nil
+	}
+	in := json.NewDecoder(http.MaxBytesReader(w, req.Body, longestRequest))
+	in.DisallowUnknownFields() // a parameter of a newer client must not be ignored
+	if err := in.Decode(into); err != nil {
+		return fmt.Errorf("read the parameters of %s: %w", req.URL.Path, err)
+	}
+	return nil
 }
 
 // fromQuery sets the fields of a struct from the query of a URL, by their JSON names.
@@ -57,12 +59,9 @@ func fromQuery(query url.Values, into any) error {
 }
 
 func fieldOf(v reflect.Value, name string) reflect.Value {
-	if v.Kind() != reflect.Struct {
-		return reflect.Value{}
-	}
-	for i := range v.NumField() {
-		if tag, _, _ := strings.Cut(v.Type().Field(i).Tag.Get("json"), ","); tag == name {
-			return v.Field(i)
+	for _, f := range reflect.VisibleFields(v.Type()) {
+		if tag, _, _ := strings.Cut(f.Tag.Get("json"), ","); tag == name && tag != "" {
+			return v.FieldByIndex(f.Index)
 		}
 	}
 	return reflect.Value{}

@@ -1,54 +1,28 @@
-package api
+package client
 
 import (
 	"context"
-	"errors"
 	"io"
 	"net"
 	"time"
+
+	"github.com/roboconf/workbench/runtime/api"
 )
 
-// ErrUnresponsive reports that a program has a socket open but reacts to no request, for example because it is
-// suspended.
-var ErrUnresponsive = errors.New("does not answer")
+const pingEvery = 500 * time.Millisecond
 
-const (
-	// DefaultTimeout is how long a program may not react before a call gives up.
-	DefaultTimeout = 5 * time.Second
-	// Never is the timeout of a call that waits until the program reacts again.
-	Never time.Duration = -1
-
-	pingEvery = 500 * time.Millisecond
-)
-
-type timeoutKey struct{}
-
-// WithTimeout returns a context for calls with another timeout than DefaultTimeout. It does not limit how long a
-// response takes.
-func WithTimeout(ctx context.Context, timeout time.Duration) context.Context {
-	return context.WithValue(ctx, timeoutKey{}, timeout)
-}
-
-// Timeout returns the timeout of calls with a context.
-func Timeout(ctx context.Context) time.Duration {
-	if timeout, ok := ctx.Value(timeoutKey{}).(time.Duration); ok {
-		return timeout
-	}
-	return DefaultTimeout
-}
-
-// Ping returns ErrUnresponsive if the program at a socket does not react within the timeout, see WithTimeout. The
+// Ping returns api.ErrUnresponsive if the program at a socket does not react within the timeout, see api.Caller. The
 // program executes nothing.
 func Ping(ctx context.Context, socket string) error {
 	ctx, reacted := context.WithCancel(ctx)
 	defer reacted()
-	return watch(ctx, Timeout(ctx), func(ctx context.Context) {
+	return watch(ctx, api.Timeout(ctx), func(ctx context.Context) {
 		ping(ctx, socket)
 		reacted()
 	})
 }
 
-// watch calls ping repeatedly until ctx ends. It returns ErrUnresponsive if none returns for the time of limit. It counts
+// watch calls ping repeatedly until ctx ends. It returns api.ErrUnresponsive if none returns for the time of limit. It counts
 // ticks instead of reading the clock, so that the time during which this process is suspended does not count.
 func watch(ctx context.Context, limit time.Duration, ping func(context.Context)) error {
 	ctx, cancel := context.WithCancel(ctx)
@@ -74,7 +48,7 @@ func watch(ctx context.Context, limit time.Duration, ping func(context.Context))
 			}
 		}
 	}
-	return ErrUnresponsive
+	return api.ErrUnresponsive
 }
 
 // ping returns when the program at a socket reacts in any way, or ctx ends. Every server of net/http answers

@@ -1,29 +1,43 @@
-package deployment
+package api
 
 import (
-	"context"
-	"encoding/json"
-	"errors"
 	"fmt"
 	"reflect"
 	"slices"
-	"time"
 
 	"github.com/roboconf/workbench/model"
-	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/runtime/plan"
 )
+
+// Have describes a deployment for the planner.
+func (app App) Have() plan.Have {
+	return plan.Have{
+		Descriptor: model.Descriptor{Name: app.Name, Description: app.Description, ExportsPrefix: app.ExportsPrefix, Exports: app.Exports},
+		Template:   app.Template, Graph: app.Graph, Instances: app.Instances, Statuses: app.Statuses, Recipes: app.Recipes,
+		Scripts: app.Automation.Scripts,
+	}
+}
+
+// Behind reports whether the instances and types of the deployment differ from those of a text, which need not be saved. It ignores files of
+// recipes; Changes compares them.
+func (v View) Behind(text *model.Application) bool {
+	app := v.App
+	if app.Graph == nil {
+		return false
+	}
+	return !plan.Make(plan.Want{App: text, Recipes: app.Recipes, Template: app.Template}, app.Have()).Empty()
+}
 
 // View is the state of a deployment as the manager has it. Callers must not change what it refers to.
 type View struct {
-	App    managerd.App
-	Faults []api.Fault
+	App    App
+	Faults []Fault
 }
 
-// viewPart is what changed in a View: fields that did not change are missing. Its form belongs to one version of the program.
-type viewPart struct {
+// ViewPart is what changed in a View: fields that did not change are missing. Its form belongs to one version of the program.
+type ViewPart struct {
 	Version uint64 `json:"version"`
 	// Application is the operation that would create the application, as the manager stores it.
 	Application []byte              `json:"application,omitempty"`
@@ -32,56 +46,14 @@ type viewPart struct {
 	// Statuses are those of all instances if All is true, otherwise those that changed.
 	Statuses []manager.Status `json:"statuses,omitempty"`
 	All      bool             `json:"all,omitempty"`
-	Faults   *[]api.Fault     `json:"faults,omitempty"`
+	Faults   *[]Fault         `json:"faults,omitempty"`
 	// Automation are the commands and rules, if they changed.
 	Automation *manager.Automation `json:"automation,omitempty"`
 }
 
-const (
-	// mergeInterval is the shortest time between two parts of a view: bursts are merged.
-	mergeInterval = 50 * time.Millisecond
-	// faultsEvery is how often faults are compared, which change without a version.
-	faultsEvery = 300 * time.Millisecond
-)
-
-// sendView sends the view, then its changes until ctx ends.
-func (s *Running) sendView(ctx context.Context, send func(any) error) error {
-	last := View{}
-	for first := true; ; first = false {
-		app, _ := s.manager.App(s.Name)
-		now := View{App: app, Faults: s.faults.List(s.Name)}
-		part, err := now.since(last)
-		if err != nil {
-			return err
-		}
-		if first || part.Version != last.App.Version || part.Faults != nil {
-			if err := send(part); err != nil {
-				return err
-			}
-		}
-		last = now
-		pause := time.NewTimer(mergeInterval)
-		select {
-		case <-pause.C:
-		case <-s.removed:
-			pause.Stop()
-			return nil
-		case <-ctx.Done():
-			pause.Stop()
-			return nil
-		}
-		within, cancel := context.WithTimeout(ctx, faultsEvery)
-		err = s.manager.Wait(within, s.Name, func(a managerd.App) bool { return a.Version != app.Version || a.Name != app.Name })
-		cancel()
-		if err != nil && !errors.Is(err, context.DeadlineExceeded) {
-			return nil // the client or the manager ends
-		}
-	}
-}
-
-// since returns the difference to an earlier view.
-func (v View) since(last View) (viewPart, error) {
-	part := viewPart{Version: v.App.Version}
+// Since returns the difference to an earlier view.
+func (v View) Since(last View) (ViewPart, error) {
+	part := ViewPart{Version: v.App.Version}
 	if v.App.Graph != last.App.Graph || !sameList(v.App.Instances, last.App.Instances) || !sameList(v.App.Recipes, last.App.Recipes) || v.App.Name != last.App.Name || v.App.Damaged != last.App.Damaged {
 		text, err := encodeApp(v.App)
 		if err != nil {
@@ -99,7 +71,7 @@ func (v View) since(last View) (viewPart, error) {
 		part.Automation = &v.App.Automation
 	}
 	if !slices.Equal(v.Faults, last.Faults) {
-		all := append([]api.Fault{}, v.Faults...) // none is an empty list, not null
+		all := append([]Fault{}, v.Faults...) // none is an empty list, not null
 		part.Faults = &all
 	}
 	return part, nil
@@ -108,7 +80,7 @@ func (v View) since(last View) (viewPart, error) {
 // sameList reports whether two snapshots share a list, as those of the manager do until it changes.
 func sameList[T any](a, b []T) bool { return len(a) == len(b) && (len(a) == 0 || &a[0] == &b[0]) }
 
-func encodeApp(a managerd.App) ([]byte, error) {
+func encodeApp(a App) ([]byte, error) {
 	if a.Graph == nil {
 		return manager.EncodeEvent(manager.Do{Op: manager.Create{}})
 	}
@@ -118,8 +90,8 @@ func encodeApp(a managerd.App) ([]byte, error) {
 	}}})
 }
 
-// with returns the view with a part applied.
-func (v View) with(part viewPart) (View, error) {
+// With returns the view with a part applied.
+func (v View) With(part ViewPart) (View, error) {
 	v.App.Version = part.Version
 	if part.Application != nil {
 		app, err := decodeApp(part.Application)
@@ -156,38 +128,22 @@ func (v View) with(part viewPart) (View, error) {
 	return v, nil
 }
 
-func decodeApp(text []byte) (managerd.App, error) {
+func decodeApp(text []byte) (App, error) {
 	event, err := manager.DecodeEvent(text)
 	if err != nil {
-		return managerd.App{}, err
+		return App{}, err
 	}
 	do, _ := event.(manager.Do)
 	create, is := do.Op.(manager.Create)
 	if !is {
-		return managerd.App{}, fmt.Errorf("read the application: it is %T", fsm.Event(event))
+		return App{}, fmt.Errorf("read the application: it is %T", fsm.Event(event))
 	}
 	if create.Template == nil {
-		return managerd.App{}, nil
+		return App{}, nil
 	}
 	d := create.Template.Descriptor
-	return managerd.App{
+	return App{
 		Summary: manager.Summary{Name: d.Name, Description: d.Description, ExportsPrefix: d.ExportsPrefix, Exports: d.Exports},
 		Graph:   create.Template.Graph, Instances: create.Template.Instances, Recipes: create.Recipes,
 	}, nil
-}
-
-// Watch passes the view of a deployment to take, then each new one, until ctx or the manager ends.
-func Watch(ctx context.Context, f Record, take func(View) error) error {
-	var v View
-	return f.subscribe(ctx, getView, nil, func(text json.RawMessage) error {
-		var part viewPart
-		err := json.Unmarshal(text, &part)
-		if err == nil {
-			v, err = v.with(part)
-		}
-		if err != nil {
-			return fmt.Errorf("read the state of the deployment: %w", err)
-		}
-		return take(v)
-	})
 }

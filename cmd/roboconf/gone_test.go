@@ -1,0 +1,36 @@
+//go:build unported
+
+package main
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/roboconf/workbench/runtime/deployment"
+)
+
+// An environment that is deployed stays listed when its file is gone, with what to do.
+func TestEnvironmentWithoutItsFile(t *testing.T) {
+	t.Setenv("XDG_STATE_HOME", t.TempDir())
+	dir := filepath.Join(t.TempDir(), "hello")
+	if err := os.CopyFS(dir, os.DirFS(filepath.Join("..", "..", "samples", "hello"))); err != nil {
+		t.Fatal(err)
+	}
+	m := managing{Source: dir, Environment: "gone", Machines: deployment.Processes, Recipes: deployment.Simulated}
+	run, err := (&labs{attached: true}).connect(t.Context(), m, func(string) {})
+	if err != nil {
+		t.Fatal(err)
+	}
+	out, err := preflight(t.Context(), dir)
+	if err := errors.Join(err, run.End()(t.Context(), func(string) {})); err != nil {
+		t.Fatal(err)
+	}
+	last := out.Destinations[len(out.Destinations)-1]
+	if last.Environment != "gone" || last.Deployed == "" || !strings.Contains(last.Off, "environments/gone.properties") ||
+		!strings.Contains(last.Off, "roboconf down ") {
+		t.Errorf("the last destination is %+v", last)
+	}
+}

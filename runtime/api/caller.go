@@ -1,0 +1,114 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"net/url"
+	"os"
+	"os/user"
+	"sync"
+	"time"
+)
+
+// ByVariable is the variable with the name of the user for whom this program runs, if that user is on another host.
+const ByVariable = "ROBOCONF_BY"
+
+// Caller is what any request says of its client, in headers.
+type Caller struct {
+	// Name is for the log of actions. All clients have the rights of one user, so it is not verified.
+	Name string
+	// Confirmed is the name of the environment as the user gave it, see ErrConfirm.
+	Confirmed string
+	// Interactive is set if the client can ask its user. Every environment then wants a confirmation.
+	Interactive bool
+	// Protected is set if the client knows that the environment is protected, whatever the server has stored.
+	Protected bool
+	// Timeout is how long a manager may not react; DefaultTimeout when zero. It does not limit a response.
+	Timeout time.Duration
+}
+
+// The headers of a Caller.
+const (
+	HeaderBy          = "Roboconf-By"
+	HeaderConfirm     = "Roboconf-Confirm"
+	HeaderInteractive = "Roboconf-Interactive"
+	HeaderProtected   = "Roboconf-Protected"
+	HeaderTimeout     = "Roboconf-Timeout"
+)
+
+const (
+	// DefaultTimeout is how long a manager may not react before a request gives up.
+	DefaultTimeout = 5 * time.Second
+	// Never is the timeout of a request that waits until the manager reacts again.
+	Never time.Duration = -1
+)
+
+// Header returns the headers of a request. Names are escaped, because a header has ASCII only.
+func (c Caller) Header() http.Header {
+	h := http.Header{}
+	set := func(name, value string, has bool) {
+		if has {
+			h.Set(name, value)
+		}
+	}
+	set(HeaderBy, url.QueryEscape(cmp.Or(c.Name, User())), true)
+	set(HeaderConfirm, url.QueryEscape(c.Confirmed), c.Confirmed != "")
+	set(HeaderInteractive, "true", c.Interactive)
+	set(HeaderProtected, "true", c.Protected)
+	set(HeaderTimeout, c.Timeout.String(), c.Timeout != 0)
+	return h
+}
+
+// ReadCaller is the inverse of Caller.Header. A value that cannot be read counts as none.
+func ReadCaller(h http.Header) Caller {
+	c := Caller{Interactive: h.Get(HeaderInteractive) == "true", Protected: h.Get(HeaderProtected) == "true"}
+	c.Name, _ = url.QueryUnescape(h.Get(HeaderBy))
+	c.Confirmed, _ = url.QueryUnescape(h.Get(HeaderConfirm))
+	c.Timeout, _ = time.ParseDuration(h.Get(HeaderTimeout))
+	return c
+}
+
+type callerKey struct{}
+
+// WithCaller returns a context for the requests of a caller. Servers give one to their handlers, so that a request that
+// is passed on keeps its caller.
+func WithCaller(ctx context.Context, c Caller) context.Context {
+	return context.WithValue(ctx, callerKey{}, c)
+}
+
+// CallerOf returns the caller of a context; the zero value if it has none.
+func CallerOf(ctx context.Context) Caller {
+	c, _ := ctx.Value(callerKey{}).(Caller)
+	return c
+}
+
+// WithTimeout returns a context whose caller has another timeout.
+func WithTimeout(ctx context.Context, timeout time.Duration) context.Context {
+	c := CallerOf(ctx)
+	c.Timeout = timeout
+	return WithCaller(ctx, c)
+}
+
+// WithConfirmation returns a context whose caller has given the name of an environment.
+func WithConfirmation(ctx context.Context, environment string) context.Context {
+	c := CallerOf(ctx)
+	c.Confirmed = environment
+	return WithCaller(ctx, c)
+}
+
+// Timeout returns the timeout of requests with a context.
+func Timeout(ctx context.Context) time.Duration { return cmp.Or(CallerOf(ctx).Timeout, DefaultTimeout) }
+
+// User returns for whom this program runs, such as ada@laptop.
+var User = sync.OnceValue(func() string {
+	if by := os.Getenv(ByVariable); by != "" {
+		return by
+	}
+	name := os.Getenv("USER")
+	if own, err := user.Current(); err == nil {
+		name = own.Username
+	}
+	host, _ := os.Hostname() // the name alone says enough
+	return cmp.Or(name, "unknown") + "@" + host
+})

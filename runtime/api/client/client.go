@@ -1,0 +1,138 @@
+// Package client sends the requests of package api.
+//
+// Commands, the terminal and gateways are equal clients. They differ in their Transport.
+package client
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/manager"
+)
+
+// Client asks about one application.
+type Client struct {
+	Transport   Transport
+	Application string     // see Request
+	Caller      api.Caller // for requests whose context has none
+	// Confirm asks the user for the name of the environment after api.ErrConfirm. The request is then sent again.
+	// Without it, that error is returned.
+	Confirm func(ctx context.Context, question error) (string, error)
+}
+
+// Stream sends a request, and passes each value of the response to take. An error of take ends the request.
+func Stream[Q, V any](ctx context.Context, c *Client, route api.Route[Q, V], q Q, take func(V) error) error {
+	given := api.CallerOf(ctx)
+	caller := api.Caller{
+		Name: cmp.Or(given.Name, c.Caller.Name), Confirmed: cmp.Or(given.Confirmed, c.Caller.Confirmed),
+		Interactive: given.Interactive || c.Caller.Interactive, Protected: given.Protected || c.Caller.Protected,
+		Timeout: cmp.Or(given.Timeout, c.Caller.Timeout),
+	}
+	request := Request{route.Endpoint, c.Application, q}
+	decode := func(text json.RawMessage) error {
+		var value V
+		if err := json.Unmarshal(text, &value); err != nil {
+			return fmt.Errorf("read the response to %s: %w", route, err)
+		}
+		return take(value)
+	}
+	err := c.Transport(api.WithCaller(ctx, caller), request, decode)
+	if c.Confirm == nil || !errors.Is(err, api.ErrConfirm) {
+		return err
+	}
+	answer, err := c.Confirm(ctx, err)
+	if err != nil {
+		return err
+	}
+	caller.Confirmed = cmp.Or(answer, " ") // an empty answer is a wrong one, not a missing one
+	return c.Transport(api.WithCaller(ctx, caller), request, decode)
+}
+
+// Get returns the only value of a response.
+func Get[Q, V any](ctx context.Context, c *Client, route api.Route[Q, V], q Q) (value V, err error) {
+	err = Stream(ctx, c, route, q, func(v V) error { value = v; return nil })
+	return value, err
+}
+
+// List returns all values of a response.
+func List[Q, V any](ctx context.Context, c *Client, route api.Route[Q, V], q Q) (list []V, err error) {
+	err = Stream(ctx, c, route, q, func(v V) error { list = append(list, v); return nil })
+	return list, err
+}
+
+// Post sends a request whose response has no values.
+func Post[Q any](ctx context.Context, c *Client, route api.Route[Q, api.None], q Q) error {
+	_, err := Get(ctx, c, route, q)
+	return err
+}
+
+// Follow is Stream for a response without an end. It outlasts a manager that is suspended for a while.
+func Follow[Q, V any](ctx context.Context, c *Client, route api.Route[Q, V], q Q, take func(V) error) error {
+	return Stream(api.WithTimeout(ctx, api.Never), c, route, q, take)
+}
+
+// Status returns the status of the application.
+func (c *Client) Status(ctx context.Context) (api.Status, error) {
+	return Get(ctx, c, api.GetStatus, api.None{})
+}
+
+// Operate sends an operation to the manager.
+func (c *Client) Operate(ctx context.Context, op manager.Op) error {
+	q, err := api.RequestFor(op)
+	if err != nil {
+		return err
+	}
+	return Post(ctx, c, api.PostOperation, q)
+}
+
+// AwaitStarted waits until every instance is started. It returns api.ErrStuck when that does not happen.
+func (c *Client) AwaitStarted(ctx context.Context) error {
+	all, err := Get(ctx, c, api.GetStarted, api.None{})
+	if err == nil && !all {
+		return api.ErrStuck
+	}
+	return err
+}
+
+// Apply applies a plan. It returns api.ErrStuck if not everything is started.
+func (c *Client) Apply(ctx context.Context, q api.ApplyRequest, progress func(string)) error {
+	var stuck error
+	err := Stream(ctx, c, api.PostApply, q, func(part api.ApplyPart) error {
+		if part.Stuck {
+			stuck = api.ErrStuck
+		}
+		if part.Text != "" {
+			progress(part.Text)
+		}
+		return nil
+	})
+	return cmp.Or(err, stuck)
+}
+
+// Manage makes sure that a manager runs, and reports whether one was started for that.
+func (c *Client) Manage(ctx context.Context, q api.ManagerRequest, progress func(string)) (started bool, err error) {
+	err = Stream(ctx, c, api.PostManager, q, func(part api.ManagerPart) error {
+		if started = part.Started; part.Text != "" {
+			progress(part.Text)
+		}
+		return nil
+	})
+	return started, err
+}
+
+// Remove removes the application.
+func (c *Client) Remove(ctx context.Context, q api.RemovalRequest, progress func(string)) (r api.Removal, err error) {
+	err = Stream(ctx, c, api.PostRemoval, q, func(part api.RemovalPart) error {
+		if part.Removed != nil {
+			r = *part.Removed
+		} else {
+			progress(part.Text)
+		}
+		return nil
+	})
+	return r, err
+}

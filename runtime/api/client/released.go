@@ -1,0 +1,63 @@
+package client
+
+import (
+	"bufio"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/api"
+)
+
+// Versions up to 8edc737 exchange lines of JSON instead of HTTP: a question {"do": ..., "with": ...}, then parts of the
+// answer, then {"end": true}. A deployment may still be managed by such a program after roboconf was updated.
+
+// releasedNames are the questions of these versions whose parameters are the same.
+var releasedNames = map[string]string{
+	"GET /v1/status": "status", "GET /v1/logs": "logs", "GET /v1/history": "history", "POST /v1/down": "down",
+}
+
+type releasedLine struct {
+	Part  json.RawMessage `json:"part,omitempty"`
+	End   bool            `json:"end,omitempty"`
+	Error string          `json:"error,omitempty"`
+}
+
+// callReleased asks a program of such a version.
+func callReleased(ctx context.Context, socket string, r Request, take Take) error {
+	do, known := releasedNames[r.String()]
+	if !known {
+		return fmt.Errorf("the program that manages the deployment is an older version of roboconf: %w", api.ErrOldManager)
+	}
+	conn, err := dial(ctx, socket)
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	defer context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })()
+	if err := json.NewEncoder(conn).Encode(map[string]any{"do": do, "with": r.Parameters}); err != nil {
+		return fmt.Errorf("ask for %s: %w", do, err)
+	}
+	in := bufio.NewScanner(conn)
+	in.Buffer(make([]byte, 0, 64<<10), longestLine)
+	for in.Scan() {
+		var l releasedLine
+		switch err := json.Unmarshal(in.Bytes(), &l); {
+		case err != nil:
+			return fmt.Errorf("read the answer: %w", err)
+		case l.Error != "":
+			return errors.New(l.Error)
+		case l.End:
+			return nil
+		}
+		if err := take(l.Part); err != nil {
+			return err
+		}
+	}
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	return errors.New("the program ended before its answer did")
+}

@@ -1,0 +1,161 @@
+package client
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/api"
+)
+
+// Request is a request before it is sent.
+type Request struct {
+	api.Endpoint
+	Application string // "" for the first one of a manager, or for that of a gateway
+	Parameters  any    // of the type that the endpoint names
+}
+
+// Take receives a value of a response. Its error ends the request.
+type Take func(json.RawMessage) error
+
+// Transport sends a request. It returns at the end of the response.
+type Transport func(ctx context.Context, r Request, take Take) error
+
+const (
+	longestLine = 64 << 20 // limits one value of a response
+	dialTimeout = 10 * time.Second
+)
+
+// Socket returns the transport to the manager at a unix socket. A response may be silent for any time, as long as the
+// manager reacts to other requests. Otherwise the error is api.ErrUnresponsive, see api.Caller.
+func Socket(path string) Transport {
+	transport := &http.Transport{
+		DisableKeepAlives: true,
+		DialContext:       func(ctx context.Context, _, _ string) (net.Conn, error) { return dial(ctx, path) },
+	}
+	return func(ctx context.Context, r Request, take Take) error {
+		ctx, cancel := context.WithCancelCause(ctx)
+		var watching sync.WaitGroup
+		defer watching.Wait()
+		defer cancel(nil)
+		if limit := api.Timeout(ctx); limit != api.Never {
+			watching.Go(func() { cancel(watch(ctx, limit, func(ctx context.Context) { ping(ctx, path) })) })
+		}
+		err := send(ctx, transport, r, take)
+		switch {
+		case errors.Is(err, context.Canceled) && errors.Is(context.Cause(ctx), api.ErrUnresponsive):
+			return api.ErrUnresponsive
+		case errors.Is(err, api.ErrEnded) && strings.Contains(err.Error(), "malformed HTTP"): // net/http has no type for it
+			return callReleased(ctx, path, r, take)
+		}
+		return err
+	}
+}
+
+func dial(ctx context.Context, socket string) (net.Conn, error) {
+	conn, err := (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, "unix", socket)
+	if err != nil {
+		return nil, fmt.Errorf("call the program at %s: %w: %w", socket, api.ErrNoManager, err)
+	}
+	return conn, nil
+}
+
+// Over returns the transport to a gateway at the other end of a connection. It speaks HTTP/2, so that all requests
+// share the connection. The caller closes that.
+func Over(conn net.Conn) Transport {
+	var used atomic.Bool
+	transport := &http.Transport{Protocols: new(http.Protocols), MaxConnsPerHost: 1}
+	transport.Protocols.SetUnencryptedHTTP2(true)
+	transport.DialContext = func(context.Context, string, string) (net.Conn, error) {
+		if used.Swap(true) {
+			return nil, net.ErrClosed
+		}
+		return conn, nil
+	}
+	return func(ctx context.Context, r Request, take Take) error { return send(ctx, transport, r, take) }
+}
+
+func send(ctx context.Context, transport http.RoundTripper, r Request, take Take) error {
+	req, err := r.http(ctx)
+	if err != nil {
+		return fmt.Errorf("call %s: %w", r.Path, err)
+	}
+	res, err := transport.RoundTrip(req)
+	switch {
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case errors.Is(err, api.ErrNoManager):
+		return err
+	case err != nil:
+		return fmt.Errorf("call %s: %w before it answered: %w", r.Path, api.ErrEnded, err)
+	}
+	defer res.Body.Close()
+	err = values(res.Body, take)
+	e, coded := errors.AsType[*api.Error](err)
+	missing := res.StatusCode == http.StatusNotFound || res.StatusCode == http.StatusMethodNotAllowed
+	if missing && (!coded || e.Is(api.ErrRefused) || e.Is(api.ErrNoRoute)) {
+		const text = "the program that manages the deployment does not know %q; it is another version of roboconf: %w"
+		return fmt.Errorf(text, r.String(), api.ErrOldManager)
+	}
+	return cmp.Or(ctx.Err(), err)
+}
+
+// http returns the request with its parameters in the query of a GET, otherwise in the body.
+func (r Request) http(ctx context.Context) (*http.Request, error) {
+	text, err := json.Marshal(r.Parameters)
+	if err != nil {
+		return nil, err
+	}
+	path, body := r.Path, io.Reader(nil)
+	if r.Application != "" {
+		path = api.ApplicationPrefix + url.PathEscape(r.Application) + "/" + strings.TrimPrefix(path, api.Prefix)
+	}
+	if r.Method == http.MethodGet {
+		path += "?" + toQuery(text)
+	} else {
+		body = bytes.NewReader(text)
+	}
+	req, err := http.NewRequestWithContext(ctx, r.Method, "http://roboconf"+path, body)
+	if err == nil {
+		req.Header = api.CallerOf(ctx).Header()
+	}
+	return req, err
+}
+
+// values passes the lines of a response to take.
+func values(body io.Reader, take Take) error {
+	in := bufio.NewScanner(body)
+	in.Buffer(make([]byte, 0, 64<<10), longestLine)
+	in.Split(func(data []byte, _ bool) (int, []byte, error) { return bufio.ScanLines(data, false) }) // whole lines only
+	for in.Scan() {
+		line := in.Bytes()
+		if bytes.HasPrefix(line, []byte(`{"error":`)) { // no value begins with this field
+			e := api.Error{Code: api.ErrRefused.Code} // older managers send none
+			if err := json.Unmarshal(line, &e); err != nil {
+				return fmt.Errorf("read the response: %w", err)
+			}
+			return &e
+		}
+		if err := take(bytes.Clone(line)); err != nil {
+			return err
+		}
+	}
+	if err := in.Err(); errors.Is(err, bufio.ErrTooLong) {
+		return fmt.Errorf("read the response: %w", err)
+	} else if err != nil {
+		return fmt.Errorf("read the response: %w before it was complete: %w", api.ErrEnded, err)
+	}
+	return nil
+}

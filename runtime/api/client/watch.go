@@ -1,0 +1,73 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/manager"
+)
+
+// errEnough ends a response that the client has no more use for.
+var errEnough = errors.New("the client has what it needs")
+
+// Watch passes the view of the application to take, then each new one, until ctx or the manager ends.
+func (c *Client) Watch(ctx context.Context, take func(api.View) error) error {
+	return c.watch(api.WithTimeout(ctx, api.Never), take)
+}
+
+func (c *Client) watch(ctx context.Context, take func(api.View) error) error {
+	var v api.View
+	return Stream(ctx, c, api.GetView, api.None{}, func(part api.ViewPart) (err error) {
+		if v, err = v.With(part); err != nil {
+			return fmt.Errorf("read the state of the deployment: %w", err)
+		}
+		return take(v)
+	})
+}
+
+// View returns the present view of the application.
+func (c *Client) View(ctx context.Context) (view api.View, err error) {
+	err = c.watch(ctx, func(v api.View) error { view = v; return errEnough })
+	if errors.Is(err, errEnough) {
+		err = nil
+	}
+	return view, err
+}
+
+const (
+	// agentTimeout is the time in which agents connect again, with a margin.
+	agentTimeout = manager.Returning + 3*time.Second
+	// hintAfter is how long a user waits before the reason is reported.
+	hintAfter = 1500 * time.Millisecond
+)
+
+// AwaitAgents waits until the manager has heard each agent or given it up, so that a plan begins with the present
+// states. It returns at the latest when agents have had the time to connect again.
+func (c *Client) AwaitAgents(ctx context.Context, progress func(string)) error {
+	within, cancel := context.WithTimeout(ctx, agentTimeout)
+	defer cancel()
+	var hint *time.Timer
+	err := c.Watch(within, func(v api.View) error {
+		if !slices.ContainsFunc(v.App.Statuses, func(st manager.Status) bool { return st.Unknown }) {
+			return errEnough
+		}
+		if hint == nil {
+			text := fmt.Sprintf("waiting for the agents of %s; they connect within %s",
+				strings.Join(v.App.SilentMachines(), ", "), manager.Returning)
+			hint = time.AfterFunc(hintAfter, func() { progress(text) })
+		}
+		return nil
+	})
+	if hint != nil {
+		hint.Stop()
+	}
+	if errors.Is(err, errEnough) || within.Err() != nil {
+		return ctx.Err()
+	}
+	return err
+}

@@ -1,0 +1,119 @@
+package api
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+)
+
+// Code is the kind of an error, for programs.
+type Code string
+
+// Error is the last line of a response to a request that failed. For errors.Is, errors with one code are the same.
+type Error struct {
+	Message string            `json:"error"`          // for users, in English
+	Code    Code              `json:"code,omitempty"` // missing if the manager is older than version 2 of the API
+	Args    map[string]string `json:"args,omitempty"` // the parts of the message, for programs
+
+	cause error
+}
+
+// The errors. Callers ask for them with errors.Is.
+var (
+	ErrBadRequest = define("bad_request", http.StatusBadRequest, "the parameters are wrong")
+	ErrUntrusted  = define("untrusted", http.StatusForbidden, "the application may not use this host", "folder")
+
+	ErrNoRoute       = define("no_route", http.StatusNotFound, "there is no such request")
+	ErrNoDeployment  = define("no_deployment", http.StatusNotFound, "no such deployment")
+	ErrNoApplication = define("no_application", http.StatusNotFound, "no such application", "name")
+	ErrNoInstance    = define("no_instance", http.StatusNotFound, "no such instance", "path")
+	ErrNoOperation   = define("no_operation", http.StatusNotFound, "the history has no such operation")
+	ErrNoVersion     = define("no_version", http.StatusNotFound, "there are no other files with which everything was started")
+	ErrMistaken      = define("mistaken", http.StatusNotFound, "nothing was removed")
+	ErrMethod        = define("wrong_method", http.StatusMethodNotAllowed, "the request has another method")
+
+	ErrRefused   = define("refused", http.StatusConflict, "the deployment refuses")
+	ErrOtherPlan = define("other_plan", http.StatusConflict,
+		"the files or the deployment changed since; look at the plan again", "digest")
+	ErrBlocked   = define("blocked", http.StatusConflict, "the plan is refused")
+	ErrStuck     = define("stuck", http.StatusConflict, "not everything is started")
+	ErrSecrets   = define("missing_secrets", http.StatusConflict, "secrets are missing", "names")
+	ErrHostsAway = define("hosts_away", http.StatusConflict, "hosts do not answer", "hosts")
+	ErrRestart   = define("restart_needed", http.StatusConflict, "the manager must be restarted for a plan")
+	ErrMissed    = define("events_missed", http.StatusGone, "the events are not kept any more")
+	ErrFiles     = define("invalid_files", http.StatusUnprocessableEntity, "the files have severe problems")
+	ErrHeld      = define("in_use", http.StatusLocked, "the deployment is in use by another roboconf")
+
+	// ErrConfirm refuses to stop or destroy something in an environment. The same request passes with its name in
+	// Caller.Confirmed.
+	ErrConfirm = define("confirmation_needed", http.StatusPreconditionRequired,
+		"the name of the environment is needed", "environment", "action", "steps", "digest")
+	ErrWrongName = define("wrong_confirmation", http.StatusPreconditionFailed,
+		"that is not the name of the environment", "environment")
+
+	ErrOldManager   = define("old_manager", http.StatusNotImplemented, "end it, then run roboconf up again")
+	ErrEnded        = define("ended", http.StatusBadGateway, "the program ended")
+	ErrManagerEnded = define("manager_ended", http.StatusBadGateway,
+		"the manager of the deployment ended unexpectedly; its log is manager.log in the folder of the deployment")
+	ErrNoManager    = define("no_manager", http.StatusServiceUnavailable, "no manager listens")
+	ErrUnresponsive = define("unresponsive", http.StatusGatewayTimeout, "does not answer")
+)
+
+// ErrorKind describes the errors with one code.
+type ErrorKind struct {
+	Code    Code
+	Status  int // of the response, unless it has values before the error
+	Message string
+	Args    []string // that it may have
+}
+
+var errorKinds []ErrorKind
+
+// ErrorKinds returns all codes.
+func ErrorKinds() []ErrorKind { return slices.Clone(errorKinds) }
+
+func define(code Code, status int, message string, args ...string) *Error {
+	errorKinds = append(errorKinds, ErrorKind{code, status, message, args})
+	return &Error{Message: message, Code: code}
+}
+
+func (e *Error) Error() string { return e.Message }
+func (e *Error) Unwrap() error { return e.cause }
+
+// Is reports whether an error has the same code.
+func (e *Error) Is(target error) bool {
+	other, is := target.(*Error)
+	return is && other.Code == e.Code
+}
+
+// Status returns the status of a response with only this error.
+func (e *Error) Status() int {
+	if at := slices.IndexFunc(errorKinds, func(k ErrorKind) bool { return k.Code == e.Code }); at >= 0 {
+		return errorKinds[at].Status
+	}
+	return http.StatusConflict
+}
+
+// Errorf returns an error with this code and another message.
+func (e *Error) Errorf(format string, args ...any) *Error {
+	cause := fmt.Errorf(format, args...)
+	return &Error{Message: cause.Error(), Code: e.Code, Args: e.Args, cause: cause}
+}
+
+// With returns the error with one more argument.
+func (e *Error) With(name, value string) *Error {
+	with := *e
+	with.Args = map[string]string{name: value}
+	maps.Copy(with.Args, e.Args)
+	return &with
+}
+
+// Arg returns an argument of the Error that an error wraps; "" if it has none.
+func Arg(err error, name string) string {
+	if e, is := errors.AsType[*Error](err); is {
+		return e.Args[name]
+	}
+	return ""
+}

@@ -1,0 +1,138 @@
+// Package api defines the requests about a deployment.
+//
+// They are HTTP. A response has one JSON value per line; that of a request that fails ends with an Error. Package
+// server answers them, package client sends them, and docs/reference/api.md is generated from this package.
+package api
+
+import (
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/runtime/api/feed"
+)
+
+// Version is the version of the API. It is raised when clients need something that earlier managers lack. Managers
+// without one have version 1.
+const Version = 2
+
+// Role is what a client must be allowed to do for a request. The owner of a socket has all roles.
+type Role string
+
+// The roles. Each includes those before it.
+const (
+	Reader   Role = "reader"   // looks
+	Operator Role = "operator" // changes instances and machines
+	Admin    Role = "admin"    // changes the deployment itself, or uses the host of its manager
+)
+
+// Traits say who answers a request, and how.
+type Traits uint8
+
+// The traits. A request with neither of the first two is answered by managers and by gateways.
+const (
+	ManagerOnly Traits = 1 << iota
+	GatewayOnly        // it needs no manager, or begins or ends one
+	Stream             // its response has any number of values
+)
+
+// Endpoint describes a request.
+type Endpoint struct {
+	Method, Path      string
+	Role              Role
+	Traits            Traits
+	Summary           string
+	Request, Response reflect.Type
+}
+
+// String returns method and path, such as "GET /v1/status".
+func (e Endpoint) String() string { return e.Method + " " + e.Path }
+
+// Route is a request with the parameters Q, whose response has values V.
+type Route[Q, V any] struct{ Endpoint }
+
+// None stands for no parameters, or for a response without values.
+type None struct{}
+
+// The routes.
+var (
+	GetStatus = route[None, Status]("GET /v1/status", Reader, 0,
+		"The deployment with its instances")
+	GetApplications = route[None, []Application]("GET /v1/applications", Reader, 0,
+		"The applications of the deployment, the oldest first")
+	GetEvents = route[EventQuery, feed.Event]("GET /v1/events", Reader, Stream,
+		"Events, as they happen")
+	GetView = route[None, ViewPart]("GET /v1/view", Reader, Stream,
+		"The state for terminals, then its changes")
+	GetHistory = route[HistoryQuery, Record]("GET /v1/history", Reader, Stream,
+		"What happened so far, the oldest first")
+	GetLogs = route[LogQuery, LogLine]("GET /v1/logs", Reader, Stream,
+		"Lines that recipes printed, or the actions of users")
+	GetOutput = route[OutputQuery, []string]("GET /v1/output", Reader, 0,
+		"The last lines of the latest run of a recipe")
+	GetWhy = route[PathQuery, Explanation]("GET /v1/why", Reader, 0,
+		"Why an instance is in its state")
+	GetExternals = route[None, []External]("GET /v1/externals", Reader, 0,
+		"What the application imports from others")
+	GetDrifts = route[None, []Drift]("GET /v1/drifts", Reader, 0,
+		"What others changed at the machines")
+	GetStarted = route[None, bool]("GET /v1/started", Reader, 0,
+		"Waits: true when everything is started, false when that does not happen")
+	GetResult = route[ResultQuery, []string]("GET /v1/result", Reader, 0,
+		"Waits for a run of a command: the paths of the instances that do not reach the states that it requested")
+	GetAttend = route[None, bool]("GET /v1/attend", Reader, Stream,
+		"Whether no other client is attached; the response ends with the manager")
+
+	GetPlan = route[PlanQuery, Plan]("GET /v1/plan", Reader, 0,
+		"The steps that bring the deployment to the state of its files")
+	GetRehearsal = route[RehearsalQuery, Rehearsal]("GET /v1/rehearsal", Reader, 0,
+		"A simulation of the plan that was made last")
+	PostApply = route[ApplyRequest, ApplyPart]("POST /v1/apply", Operator, Stream,
+		"Applies a plan; it continues when its client ends")
+
+	PostOperation = route[OperationRequest, None]("POST /v1/operations", Operator, 0,
+		"Starts, stops, adds or removes instances, or runs a command")
+	PostFault = route[FaultRequest, None]("POST /v1/faults", Operator, 0,
+		"Injects or ends a fault")
+	PostDrift = route[DriftRequest, None]("POST /v1/drifts", Operator, 0,
+		"Repairs, replaces or accepts a machine that others changed")
+	PostLetters = route[LetterRequest, Letters]("POST /v1/dead-letters", Operator, 0,
+		"Lists, shows, replays or deletes messages that could not be processed")
+
+	PostApplication = route[JoinRequest, None]("POST /v1/applications", Admin, ManagerOnly,
+		"Adds an application to the deployment")
+	PostBroker = route[BrokerRequest, string]("POST /v1/broker", Admin, ManagerOnly|Stream,
+		"Switches to another broker, with texts about the progress")
+	PostDown = route[None, string]("POST /v1/down", Admin, ManagerOnly|Stream,
+		"Removes the application, with the last one the deployment; it continues when its client ends")
+	PostLeave = route[None, None]("POST /v1/leave", Admin, ManagerOnly,
+		"Ends the manager; machines keep running")
+
+	PostManager = route[ManagerRequest, ManagerPart]("POST /v1/manager", Admin, GatewayOnly|Stream,
+		"Starts a manager unless one runs, or replaces it")
+	GetPing = route[None, None]("GET /v1/ping", Reader, GatewayOnly,
+		"Waits until the manager reacts")
+	GetExit = route[None, bool]("GET /v1/exit", Reader, GatewayOnly,
+		"Waits until the manager has ended: true if the application was removed")
+	PostRemoval = route[RemovalRequest, RemovalPart]("POST /v1/removal", Admin, GatewayOnly|Stream,
+		"Removes the application, also without a manager")
+)
+
+var table []Endpoint
+
+// Routes returns all routes.
+func Routes() []Endpoint { return slices.Clone(table) }
+
+// route adds a route to the table.
+func route[Q, V any](request string, role Role, traits Traits, summary string) Route[Q, V] {
+	method, path, _ := strings.Cut(request, " ")
+	e := Endpoint{method, path, role, traits, summary, reflect.TypeFor[Q](), reflect.TypeFor[V]()}
+	table = append(table, e)
+	return Route[Q, V]{e}
+}
+
+// Paths begin with Prefix. For another application than the first one, ApplicationPrefix and its name replace that.
+const (
+	Prefix            = "/v1/"
+	ApplicationPrefix = "/v1/applications/"
+)

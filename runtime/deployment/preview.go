@@ -1,0 +1,148 @@
+package deployment
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io/fs"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/internal/trust"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/managerd/template"
+)
+
+// Planned returns the deployment of an application, or the one that its first deployment would make.
+// Of the options it uses Root, Source, Domain, Environment, Target, Machines, Recipes and Progress.
+func Planned(ctx context.Context, o Options, name string) (Record, error) {
+	source, err := absolute(o.Source)
+	if err != nil {
+		return Record{}, err
+	}
+	dir, err := folderFor(o.Root, o.Domain, source, o.Environment)
+	if err != nil {
+		return Record{}, err
+	}
+	f, err := o.Host().read(dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		f = Record{Dir: dir, platforms: o.Platforms}
+		f.Domain = domainOf(o.Root, cmp.Or(o.Domain, In(source, o.Environment)))
+		f.Machines, f.Recipes = o.firstChoice(ctx)
+		f.Environment, f.Target = o.Environment, o.Target
+		if f.Machines == Containers {
+			f.Engine = f.Target[EndpointKey]
+		}
+	} else if err != nil {
+		return f, err
+	}
+	f.Application, f.unadmitted = Application{Name: name, Source: source}, o.Unadmitted
+	return f, nil
+}
+
+// Retargets reports whether the options have other targets than a deployment.
+func (o Options) Retargets(f Record) bool { return o.Target != nil && !maps.Equal(o.Target, f.Target) }
+
+// settings returns a text that changes with the files that a manager reads while it runs.
+func (f *Record) settings() string {
+	own, _ := filesDigest(filepath.Join(f.Source, ".roboconf")) // the plan reports files that cannot be read
+	return own + f.context(nil)
+}
+
+// Preview returns the plan that a manager with these options makes, without one. It changes nothing. The options are
+// those of Planned, and Draft.
+func Preview(ctx context.Context, o Options, back, restart bool) (Plan, error) {
+	f, err := o.Host().Find(In(o.Source, o.Environment))
+	if !errors.Is(err, api.ErrNoDeployment) {
+		var c Plan
+		if err == nil {
+			c, err = f.preview(ctx, o, back, restart)
+		}
+		if f.Dir == "" || !f.Vanished(ctx, err) {
+			return c, err
+		}
+	}
+	name, err := nameOf(cmp.Or(o.Draft, o.Source))
+	if err == nil {
+		f, err = Planned(ctx, o, name)
+	}
+	if err != nil {
+		return Plan{}, err
+	}
+	return f.previewFor(ctx, o, api.App{}, back, restart)
+}
+
+// preview is Preview for a deployment that exists.
+func (f Record) preview(ctx context.Context, o Options, back, restart bool) (Plan, error) {
+	if err := f.CheckOptions(o.Machines, o.Recipes); err != nil {
+		return Plan{}, err
+	}
+	app, err := f.App(ctx)
+	if err != nil {
+		return Plan{}, err
+	}
+	next := f
+	next.unadmitted = o.Unadmitted
+	if o.Target != nil {
+		next.Target = o.Target
+	}
+	c, err := next.previewFor(ctx, o, app, back, restart)
+	next.Source = cmp.Or(o.Draft, f.Source)
+	c.retargeted, c.settings = o.Retargets(f), o.Draft != "" && f.settings() != next.settings()
+	now := time.Now()
+	if why := f.earlyRemoval(next, app, now); why != "" {
+		c.Blockers = append(c.Blockers, why)
+	} else if c.Empty() && c.retargeted {
+		notes, _ := next.previewExpiry(now)
+		c.Notes = append(c.Notes, notes...)
+	}
+	return c, err
+}
+
+// previewFor compares an application with the files of the options.
+func (f Record) previewFor(ctx context.Context, o Options, app api.App, back, restart bool) (Plan, error) {
+	source, inspected := f.Source, f
+	if o.Draft != "" { // files that targets name, such as agents, may only be in the draft so far
+		f.Source, inspected.Target = o.Draft, maps.Clone(f.Target)
+		for key, value := range f.Target {
+			if file, below := strings.CutPrefix(value, source+"/"); below {
+				inspected.Target[key] = filepath.Join(o.Draft, file)
+			}
+		}
+	}
+	from, t, err := f.readWanted(back)
+	if err != nil {
+		return Plan{}, err
+	}
+	where := inspected.infrastructure(nil)
+	defer where.close()
+	c, err := f.makePlan(ctx, where, t, app, restart)
+	if err == nil {
+		err = f.complete(&c, o.Trust, source, from)
+	}
+	return c, err
+}
+
+// readWanted reads the files that the deployment should have, see wanted.
+func (f *Record) readWanted(back bool) (dir string, t *template.Template, err error) {
+	if dir, err = f.wanted(back); err == nil {
+		t, err = ReadTemplate(dir, f.Environment)
+	}
+	return dir, t, err
+}
+
+// complete adds what a plan for the files in a folder needs from the user, and the version that it returns to.
+func (f *Record) complete(c *Plan, trusted trust.Store, source, from string) (err error) {
+	if from == f.version(goodVersion) {
+		if c.version, err = f.versionIn(from); err != nil {
+			return err
+		}
+		c.Notes = append(slices.Clip(c.Notes), c.version.Note())
+	}
+	c.Dir = from
+	c.untrusted, err = trusted.Missing(source, c.Uses)
+	return err
+}

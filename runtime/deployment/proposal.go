@@ -1,0 +1,98 @@
+package deployment
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/runtime/managerd/template"
+)
+
+// proposalLife is how long a plan may be applied without checking quotas, prices and hosts again.
+const proposalLife = 5 * time.Minute
+
+// proposal is the plan that was made last for a client, with what it depends on.
+type proposal struct {
+	plan   Plan
+	inputs [sha256.Size]byte
+	made   time.Time
+}
+
+// Propose returns the plan that Update applies with these parameters. It keeps the plan, and changes nothing.
+func (s *Running) Propose(ctx context.Context, back, restart bool) (Plan, error) {
+	f := s.Current()
+	from, t, err := f.readWanted(back)
+	if err != nil {
+		return Plan{}, err
+	}
+	app := s.present()
+	inputs := f.inputsOf(t, app, from, restart)
+	c, err := f.makePlan(ctx, s.infrastructure, t, app, restart)
+	if err != nil {
+		return c, err
+	}
+	s.actions.Sync() // they say who applied a version
+	err = f.complete(&c, s.opt.Trust, f.Source, from)
+	s.proposed.Store(&proposal{c, inputs, time.Now()})
+	return c, err
+}
+
+// Proposed returns the plan that Propose made last; the zero value if there is none.
+func (s *Running) Proposed() Plan {
+	if p := s.proposed.Load(); p != nil {
+		return p.plan
+	}
+	return Plan{}
+}
+
+// Plan reads the folder of the application again and returns the steps that bring the deployment to its state, for
+// Apply. It stores the files and does not change the deployment.
+func (s *Running) Plan(ctx context.Context) (Plan, error) { return s.planFor(ctx, false, false) }
+
+// planFor is Plan with the parameters of Update. It returns the proposed plan if nothing has changed since.
+func (s *Running) planFor(ctx context.Context, back, restart bool) (Plan, error) {
+	f := s.Current()
+	from, err := f.wanted(back)
+	if err != nil {
+		return Plan{}, err
+	}
+	t, err := s.manager.LoadApart(ctx, from, true, s.own("", ""))
+	if err == nil {
+		t, err = withExports(t, from, s.Environment)
+	}
+	if err == nil {
+		err = s.writeDurations(t.App)
+	}
+	if err != nil {
+		return Plan{}, err
+	}
+	app, _ := s.manager.App(s.Name)
+	if p := s.proposed.Swap(nil); p.holds(f.inputsOf(t, app, from, restart)) {
+		c := p.plan
+		c.from = t
+		return c, nil
+	}
+	c, err := f.makePlan(ctx, s.infrastructure, t, app, restart)
+	if err == nil {
+		err = f.complete(&c, s.opt.Trust, f.Source, from)
+	}
+	return c, err
+}
+
+// holds reports whether the plan would be the same now. One that is refused, or assumes states, is made again.
+func (p *proposal) holds(inputs [sha256.Size]byte) bool {
+	return p != nil && p.inputs == inputs && time.Since(p.made) < proposalLife &&
+		p.plan.refuse() == nil && p.plan.Unknown == nil
+}
+
+// inputsOf returns a digest of everything on this host that a plan depends on.
+func (f *Record) inputsOf(t *template.Template, app api.App, from string, restart bool) [sha256.Size]byte {
+	create := manager.Create{Template: t.App, Recipes: managerd.RecipesOf(t)}
+	files, _ := manager.EncodeEvent(manager.Do{Op: create}) // a plan with files that cannot be encoded fails
+	return sha256.Sum256(fmt.Appendf(files, "%q %v %q %d %t %q %q",
+		from, t.ID, app.Name, app.Version, restart, f.context(t.Targets), f.settings()))
+}

@@ -1,0 +1,130 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/fault"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/manager/operation"
+)
+
+// The rules of safety of an environment. A manager holds them for all its clients. A gateway holds them too, because it
+// also acts without a manager, and for older managers that have none.
+
+// checkOperation returns the operation of a request, unless that needs a confirmation which the caller did not give.
+func checkOperation(ctx context.Context, f deployment.Record, q api.OperationRequest) (manager.Op, error) {
+	op, err := q.Op()
+	if err != nil {
+		return nil, api.ErrBadRequest.Errorf("%w", err)
+	}
+	action, harms := operation.Words(op), false
+	switch op := op.(type) {
+	case manager.Request:
+		harms = op.State != lifecycle.DeployedStarted
+	case manager.StopAll, manager.UndeployAll, manager.Restart:
+		harms = true
+	case manager.RunCommand: // it depends on a script of the user, like the next one
+		action, harms = "run the command "+op.Command, isProtected(ctx, f)
+	case manager.Raise:
+		harms = isProtected(ctx, f)
+	}
+	if !harms {
+		return op, nil
+	}
+	return op, confirm(ctx, f, action)
+}
+
+// checkFault is checkOperation for a fault.
+func checkFault(ctx context.Context, f deployment.Record, q api.FaultRequest) (fault.Fault, error) {
+	what, err := fault.Read(q.Fault)
+	if err != nil {
+		return nil, api.ErrBadRequest.Errorf("%w", err)
+	}
+	switch what.(type) {
+	case fault.Heal, fault.StartBroker:
+		return what, nil
+	}
+	return what, confirm(ctx, f, "inject the fault "+q.Fault)
+}
+
+// checkRemoval is checkOperation for the removal of the application. Its question lists what goes.
+func checkRemoval(ctx context.Context, f deployment.Record, volumes bool) error {
+	action := "destroy the application"
+	if volumes {
+		action += " and the volumes of its containers"
+	}
+	err := confirm(ctx, f, action)
+	if question, is := err.(*api.Error); is && question.Is(api.ErrConfirm) {
+		return question.With("steps", removalSteps(ctx, f))
+	}
+	return err
+}
+
+// removalSteps returns the lines of the steps that remove an application, children first.
+func removalSteps(ctx context.Context, f deployment.Record) string {
+	app, err := f.App(ctx)
+	if err != nil {
+		return "its instances cannot be listed: " + err.Error()
+	}
+	lines := []string{fmt.Sprintf("%s in %s: these steps will be done:", f.Name, f.Environment)}
+	for _, st := range slices.Backward(app.Statuses) {
+		step := "undeploy"
+		if st.Machine {
+			step = "remove machine"
+		}
+		if st.State != lifecycle.NotDeployed {
+			text := fmt.Sprintf("- %s %s (%s)  %s", step, st.Path, st.Component, st.Address)
+			lines = append(lines, "  "+strings.TrimSpace(text))
+		}
+	}
+	lines = append(lines, "  undeploy recipes may delete data, and the disks of removed machines are lost")
+	return strings.Join(lines, "\n")
+}
+
+func isProtected(ctx context.Context, f deployment.Record) bool {
+	return api.CallerOf(ctx).Protected || f.Protected()
+}
+
+// confirm returns an error unless an action that stops or destroys something may be done. An environment wants its
+// name if it is protected, or if the client can ask a user. action completes "this will".
+func confirm(ctx context.Context, f deployment.Record, action string) error {
+	caller, question := api.CallerOf(ctx), api.ErrConfirm.With("environment", f.Environment).With("action", action)
+	switch {
+	case f.Environment == "":
+	case caller.Confirmed != "":
+		return checkName(caller.Confirmed, f.Environment)
+	case isProtected(ctx, f):
+		return question.Errorf("%s is protected, and this would %s: nothing was changed", f.Environment, action)
+	case caller.Interactive:
+		return question.Errorf("this would %s in %s: nothing was changed", action, f.Environment)
+	}
+	return nil
+}
+
+func checkName(answer, environment string) error {
+	if answer = strings.TrimSpace(answer); answer == environment {
+		return nil
+	}
+	return api.ErrWrongName.With("environment", environment).Errorf(
+		"%q is not the name of the environment, %s: nothing was changed", answer, environment)
+}
+
+// checkApproval returns an error unless a plan is the one that the user wants, and may be applied.
+func checkApproval(ctx context.Context, p api.Plan, a api.Approval) error {
+	if err := cmp.Or(p.Is(a.Digest), p.Is(a.Shown), p.Blocked()); err != nil || p.Confirm == "" || a.Digest != "" {
+		return err
+	}
+	if answer := api.CallerOf(ctx).Confirmed; answer != "" {
+		return checkName(answer, p.Confirm)
+	}
+	return api.ErrConfirm.With("environment", p.Confirm).With("digest", p.Digest).Errorf(
+		"the plan stops something that runs: if that is right, give its digest %s, or confirm with the name %s",
+		p.Digest, p.Confirm)
+}

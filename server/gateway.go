@@ -1,0 +1,209 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"sync"
+
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/manager/operation"
+)
+
+// Gateway answers for one application of this host, whether it is deployed or not, and whether a manager runs or not.
+type Gateway struct {
+	Program
+	// Reference names the application as deployment.Host.Find takes it. For a first deployment it must be a folder.
+	Reference string
+	// Waiting is a process for the first manager that is needed; nil for none.
+	Waiting *Process
+
+	mu       sync.Mutex
+	previews deployment.Plan // that was made last without the manager
+	attached []func() error  // end the managers that run in this process
+}
+
+// Connect returns a client of the gateway in this process. disconnect ends its requests and the gateway.
+func (g *Gateway) Connect() (c *client.Client, disconnect func() error) {
+	near, far := net.Pipe()
+	ended := make(chan error, 1)
+	go func() { ended <- g.Serve(far) }()
+	return &client.Client{Transport: client.Over(near)}, sync.OnceValue(func() error {
+		_ = near.Close() // closing a pipe does not fail
+		return <-ended
+	})
+}
+
+// Serve answers the requests of a connection until that is closed, see client.Over. Then it ends the managers that run
+// in this process, and returns how they ended.
+func (g *Gateway) Serve(conn net.Conn) (err error) {
+	serveOne(conn, g.routes())
+	if g.Waiting != nil {
+		g.Waiting.Release()
+	}
+	for _, leave := range g.attached {
+		err = errors.Join(err, leave())
+	}
+	return err
+}
+
+func (g *Gateway) find() (deployment.Record, error) { return g.Options.Host().Find(g.Reference) }
+
+func (g *Gateway) routes() router {
+	r := router{}
+	recordRoutes(r, g.find)
+	reply(r, api.GetStatus, with(g.find, status))
+	forward(r, g, api.GetView, func(f deployment.Record, _ api.None, send func(api.ViewPart) error) error {
+		app, err := f.StoredApp(f.Name)
+		if err != nil {
+			return err
+		}
+		part, err := api.View{App: app}.Since(api.View{})
+		return cmp.Or(err, send(part))
+	})
+	forward(r, g, api.GetHistory, func(f deployment.Record, q api.HistoryQuery, send func(api.Record) error) error {
+		return sendHistory(q, f.StoredHistory, send)
+	})
+	reply(r, api.GetWhy, with(g.find, why))
+	stream(r, api.GetLogs, g.logs)
+	reply(r, api.GetOutput, with(g.find, func(_ context.Context, f deployment.Record, q api.OutputQuery) ([]string, error) {
+		return append([]string{}, f.LastOutput(q.Path, q.Op)...), nil
+	}))
+	forward(r, g, api.GetEvents, nil)
+	forward(r, g, api.GetExternals, nil)
+	forward(r, g, api.GetStarted, nil)
+	forward(r, g, api.GetAttend, nil)
+	reply(r, api.GetResult, with(g.find, result))
+
+	reply(r, api.GetPlan, g.plan)
+	reply(r, api.GetRehearsal, g.rehearsal)
+	forward(r, g, api.PostApply, nil)
+
+	reply(r, api.PostLetters, with(g.find, letters))
+	accept(r, api.PostOperation, g.operate)
+	accept(r, api.PostFault, g.inject)
+	forward(r, g, api.PostDrift, nil)
+
+	stream(r, api.PostManager, g.manage)
+	stream(r, api.PostRemoval, g.remove)
+	accept(r, api.GetPing, func(ctx context.Context, _ api.None) error {
+		f, err := g.find()
+		if err != nil {
+			return err
+		}
+		return f.Ping(ctx)
+	})
+	reply(r, api.GetExit, func(ctx context.Context, _ api.None) (removed bool, err error) {
+		f, err := g.find()
+		if err == nil {
+			return f.WaitExit(ctx)
+		}
+		if errors.Is(err, api.ErrNoDeployment) {
+			return true, nil
+		}
+		return false, err
+	})
+	return r
+}
+
+// forward adds a route that the manager answers. Without one, stored does, with the lock of the deployment; if that is
+// nil, the error says how to start a manager.
+func forward[Q, V any](r router, g *Gateway, route api.Route[Q, V], stored func(deployment.Record, Q, func(V) error) error) {
+	stream(r, route, func(ctx context.Context, q Q, send func(V) error) error {
+		f, err := g.find()
+		if err != nil {
+			return err
+		}
+		var read func() error
+		if stored != nil {
+			read = func() error { return stored(f, q, send) }
+		}
+		return f.AskOrRead(ctx, func(c *client.Client) error { return client.Stream(ctx, c, route, q, send) }, read)
+	})
+}
+
+// ask returns the only value of a response of the manager, otherwise that of stored; see forward.
+func ask[Q, V any](ctx context.Context, f deployment.Record, route api.Route[Q, V], q Q, stored func() (V, error)) (V, error) {
+	var value V
+	var read func() error
+	if stored != nil {
+		read = func() (err error) { value, err = stored(); return err }
+	}
+	err := f.AskOrRead(ctx, func(c *client.Client) (err error) {
+		value, err = client.Get(ctx, c, route, q)
+		return err
+	}, read)
+	return value, err
+}
+
+// status adds the published ports, which the manager does not know.
+func status(ctx context.Context, f deployment.Record, q api.None) (api.Status, error) {
+	st, err := ask(ctx, f, api.GetStatus, q, f.StoredStatus)
+	if err != nil {
+		return st, err
+	}
+	ports, err := deployment.Published(ctx, f)
+	for i := range st.Instances {
+		st.Instances[i].Published = ports[st.Instances[i].Path]
+	}
+	return st, err
+}
+
+func why(ctx context.Context, f deployment.Record, q api.PathQuery) (api.Explanation, error) {
+	e, err := ask(ctx, f, api.GetWhy, q, func() (api.Explanation, error) { return f.ExplainStored(q.Path) })
+	if err == nil && e.Component == "" { // the answer of version 1 of the API
+		err = f.NoInstance(q.Path)
+	}
+	return e, err
+}
+
+func result(ctx context.Context, f deployment.Record, q api.ResultQuery) ([]string, error) {
+	open, err := ask(ctx, f, api.GetResult, q, nil)
+	if !q.Now || !errors.Is(err, api.ErrOldManager) {
+		return open, err
+	}
+	records, err := client.List(ctx, f.Manager(), api.GetHistory, api.HistoryQuery{})
+	if err != nil {
+		return nil, err
+	}
+	app, err := f.App(ctx)
+	return deployment.OpenRequests(records, q.Operation, app), err
+}
+
+// letters asks a broker that roboconf did not start directly if no manager runs.
+func letters(ctx context.Context, f deployment.Record, q api.LetterRequest) (api.Letters, error) {
+	return ask(ctx, f, api.PostLetters, q, func() (api.Letters, error) { return f.DeadLetters(ctx, q) })
+}
+
+func (g *Gateway) operate(ctx context.Context, q api.OperationRequest) error {
+	f, err := g.find()
+	if err != nil {
+		return err
+	}
+	op, err := checkOperation(ctx, f, q)
+	if err != nil {
+		return err
+	}
+	if _, err = ask(ctx, f, api.PostOperation, q, nil); errors.Is(err, api.ErrNoManager) {
+		err = fmt.Errorf("%s: %w", operation.Words(op), err)
+	}
+	return err
+}
+
+func (g *Gateway) inject(ctx context.Context, q api.FaultRequest) error {
+	f, err := g.find()
+	if err == nil {
+		_, err = checkFault(ctx, f, q)
+	}
+	if err != nil {
+		return err
+	}
+	if _, err = ask(ctx, f, api.PostFault, q, nil); errors.Is(err, api.ErrNoManager) {
+		err = fmt.Errorf("%s: %w", q.Fault, err)
+	}
+	return err
+}

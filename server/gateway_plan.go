@@ -1,0 +1,222 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/deployment/brokers"
+	"github.com/roboconf/workbench/runtime/environment"
+)
+
+// launchOf describes the manager of a request. That of an environment gets the targets of the files, unless it is known.
+func (g *Gateway) launchOf(q api.ManagerRequest) (launch, error) {
+	l := launch{ManagerRequest: q, Root: g.Options.Root}
+	l.Source, l.Environment = deployment.SplitReference(g.Reference)
+	if f, err := g.find(); err == nil && (q.Known || q.Keep && l.Environment != "") {
+		l.Source, l.Environment, l.Known = f.Source, f.Environment, true
+	}
+	if l.Environment == "" || l.Known {
+		return l, nil
+	}
+	e, err := environment.Read(cmp.Or(g.Options.Draft, l.Source), l.Environment)
+	if err != nil {
+		return l, err
+	}
+	if l.Machines, err = g.MachinesOf(l.Source, e); err != nil {
+		return l, err
+	}
+	l.Target, l.Recipes = e.Target, deployment.Run
+	return l, nil
+}
+
+// isOutdated reports whether a manager is an older program than this one.
+func isOutdated(st api.Status) bool {
+	return st.API < api.Version || st.API == api.Version && st.Background && Built().After(st.Built)
+}
+
+// plan returns the plan of the manager. If none runs, or one that will be replaced, it makes the plan of the next one.
+func (g *Gateway) plan(ctx context.Context, q api.PlanQuery) (api.Plan, error) {
+	l, err := g.launchOf(api.ManagerRequest{Choices: q.Choices, Known: q.Back})
+	if err != nil {
+		return api.Plan{}, err
+	}
+	o := l.options(g.Program, g.Options.Progress)
+	outdated := false
+	if f, err := g.find(); err == nil {
+		st, err := f.Manager().Status(ctx)
+		outdated = err == nil && isOutdated(st)
+		switch {
+		case errors.Is(err, api.ErrUnresponsive):
+			return api.Plan{}, err
+		case err == nil && !outdated && !o.Retargets(f) && o.Draft == "":
+			q.Choices = l.Choices
+			g.keep(deployment.Plan{})
+			if p, err := client.Get(ctx, f.Manager(), api.GetPlan, q); !f.Vanished(ctx, err) {
+				return p, err
+			}
+		}
+	}
+	c, err := deployment.Preview(ctx, o, q.Back, q.Restart)
+	if err != nil {
+		return api.Plan{}, err
+	}
+	g.keep(c)
+	p := c.Summary()
+	p.Outdated = outdated
+	return p, nil
+}
+
+// keep stores the plan that was made last; the zero value if the manager made it.
+func (g *Gateway) keep(c deployment.Plan) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.previews = c
+}
+
+func (g *Gateway) kept() (c deployment.Plan, there bool) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.previews, g.previews.Template() != nil
+}
+
+func (g *Gateway) rehearsal(ctx context.Context, q api.RehearsalQuery) (api.Rehearsal, error) {
+	if c, there := g.kept(); there {
+		return rehearse(ctx, c, q.Digest)
+	}
+	f, err := g.find()
+	if err != nil {
+		return api.Rehearsal{}, err
+	}
+	return ask(ctx, f, api.GetRehearsal, q, nil)
+}
+
+// approveRestart returns an error unless the user has seen and approved the plan for which a manager is replaced. A
+// manager acts on its targets without a plan, and keeps them.
+func (g *Gateway) approveRestart(ctx context.Context, l launch) error {
+	if l.Approval == (api.Approval{}) {
+		return api.ErrRestart
+	}
+	c, err := deployment.Preview(ctx, l.options(g.Program, nil), false, l.Restart)
+	if err != nil {
+		return err
+	}
+	return checkApproval(ctx, c.Summary(), l.Approval)
+}
+
+func (g *Gateway) manage(ctx context.Context, q api.ManagerRequest, send func(api.ManagerPart) error) error {
+	l, err := g.launchOf(q)
+	if err != nil {
+		return err
+	}
+	started, err := g.start(ctx, l, func(text string) { _ = send(api.ManagerPart{Text: text}) })
+	if err != nil || !started {
+		return err
+	}
+	return send(api.ManagerPart{Started: true})
+}
+
+// start makes sure that a process manages the deployment: one that does already, this one, or a new one in the
+// background. It reports whether it started one.
+func (g *Gateway) start(ctx context.Context, l launch, progress func(string)) (started bool, err error) {
+	host, o := g.Options.Host(), l.options(g.Program, progress)
+	f, st, err := host.FindManager(ctx, l.Domain, l.reference())
+	if errors.Is(err, api.ErrUnresponsive) {
+		return false, err
+	}
+	managed := err == nil // otherwise deployment.Open says what is wrong
+	outdated, retargeted := managed && !l.Keep && isOutdated(st), f.Domain != "" && o.Retargets(f)
+	switch {
+	case managed && !st.Background && (outdated || st.Version == ""):
+		return false, fmt.Errorf("%w (process %d), an older version: end it with Ctrl-C or roboconf down, then run this again",
+			api.ErrHeld, st.Pid)
+	case managed && !st.Background, !outdated && !retargeted:
+	default:
+		if err := g.stop(ctx, l, f, managed, progress); err != nil {
+			return false, err
+		}
+		managed = false
+	}
+	if managed {
+		return false, join(ctx, l, f, progress)
+	}
+	if l.Attached {
+		_, leave, err := g.Program.Serve(ctx, o)
+		if err == nil {
+			g.mu.Lock()
+			defer g.mu.Unlock()
+			g.attached = append(g.attached, leave)
+		}
+		return true, err
+	}
+	err = g.spawn(ctx, l, progress)
+	switch f, _, absent := host.FindManager(ctx, l.Domain, l.reference()); {
+	case absent == nil && err != nil: // another command was faster
+		l.Broker = ""
+		return false, join(ctx, l, f, progress)
+	case absent != nil && err == nil:
+		err = errors.New("start the manager: it ended at once")
+	}
+	return true, err
+}
+
+// stop prepares a deployment for a manager of this program, with the targets of a launch.
+func (g *Gateway) stop(ctx context.Context, l launch, f deployment.Record, managed bool, progress func(string)) error {
+	if l.Environment != "" && !l.Known {
+		if err := g.approveRestart(ctx, l); err != nil {
+			return err
+		}
+	}
+	g.keep(deployment.Plan{})
+	if !managed {
+		return nil
+	}
+	if l.options(g.Program, nil).Retargets(f) {
+		progress("the target was changed: starting the manager again")
+	} else {
+		progress("the manager is an older version: starting this one")
+	}
+	if err := client.Post(ctx, f.Manager(), api.PostLeave, api.None{}); err != nil && !errors.Is(err, api.ErrNoManager) {
+		return err
+	}
+	_, err := f.WaitExit(ctx)
+	return err
+}
+
+// join adds the application of a launch to a deployment whose manager runs, and switches to its broker.
+func join(ctx context.Context, l launch, f deployment.Record, progress func(string)) error {
+	if err := f.CheckOptions(l.Machines, l.Recipes); err != nil {
+		return err
+	}
+	source, err := filepath.Abs(l.Source)
+	if _, missing := f.OnHost().Find(l.reference()); err == nil && errors.Is(missing, api.ErrNoDeployment) {
+		err = client.Post(ctx, f.Manager(), api.PostApplication, api.JoinRequest{Source: source})
+	}
+	if err != nil || l.Broker == "" {
+		return err
+	}
+	choice, err := brokers.Choice(l.Broker).Complete() // credentials and files are those of this process
+	if err != nil {
+		return err
+	}
+	q := api.BrokerRequest{Broker: string(choice)}
+	return client.Stream(ctx, f.Manager(), api.PostBroker, q, func(text string) error { progress(text); return nil })
+}
+
+func (g *Gateway) spawn(ctx context.Context, l launch, progress func(string)) (err error) {
+	g.mu.Lock()
+	p := g.Waiting
+	g.Waiting = nil
+	g.mu.Unlock()
+	if p == nil {
+		if p, err = g.StartProcess(); err != nil {
+			return fmt.Errorf("start the manager: %w", err)
+		}
+	}
+	return p.manage(ctx, l, progress)
+}

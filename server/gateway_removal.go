@@ -1,0 +1,74 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"strings"
+
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/deployment"
+)
+
+// remove removes the application, by its manager if one runs or is needed.
+func (g *Gateway) remove(ctx context.Context, q api.RemovalRequest, send func(api.RemovalPart) error) error {
+	var removal api.Removal
+	progress := func(text string) {
+		if line, is := strings.CutPrefix(text, deployment.Unclean); is { // managers send texts only
+			removal.Unclean = append(removal.Unclean, line)
+		}
+		_ = send(api.RemovalPart{Text: text}) // a client that has ended cancels ctx
+	}
+	host, silent := g.Options.Host(), slog.New(slog.DiscardHandler)
+	if f, err := host.Identify(g.Reference); err == nil {
+		if err := checkRemoval(ctx, f, q.Volumes); err != nil {
+			return err
+		}
+		if len(q.Lost) == 0 {
+			g.manageForRecipes(ctx, f, progress)
+		}
+	}
+	f, err := host.Down(ctx, g.Reference, silent, progress, q.Lost...)
+	if errors.Is(err, deployment.ErrShared) {
+		l := g.launchFor(f)
+		l.Attached = true
+		if _, err = g.start(ctx, l, progress); err == nil {
+			f, err = host.Down(ctx, f.Reference(), silent, progress)
+		}
+	}
+	if away, is := errors.AsType[*deployment.HostsAwayError](err); is {
+		return api.ErrHostsAway.With("hosts", strings.Join(away.Hosts, ",")).Errorf("%w", err)
+	}
+	if err != nil {
+		return err
+	}
+	removal.Application, removal.Environment = api.Application{Name: f.Name, Source: f.Source}, f.Environment
+	removal.Volumes, err = g.LeaveVolumes(ctx, f, q.Volumes)
+	return cmp.Or(send(api.RemovalPart{Removed: &removal}), err)
+}
+
+// launchFor describes the manager of a deployment as it is.
+func (g *Gateway) launchFor(f deployment.Record) launch {
+	known := api.ManagerRequest{Known: true}
+	return launch{ManagerRequest: known, Root: g.Options.Root, Source: f.Source, Environment: f.Environment}
+}
+
+// manageForRecipes starts the manager of an environment whose hosts stay, because only with a manager do their stop and
+// undeploy recipes run. If that fails, deployment.Host.Down says that they are skipped.
+func (g *Gateway) manageForRecipes(ctx context.Context, f deployment.Record, progress func(string)) {
+	if f.Environment == "" || f.Machines != deployment.Hosts && f.Machines != deployment.Processes {
+		return
+	}
+	if _, _, err := f.OnHost().FindManager(ctx, "", f.Reference()); !errors.Is(err, api.ErrNoManager) {
+		return
+	}
+	progress("starting its manager, so that the stop and undeploy recipes run")
+	_, err := g.start(ctx, g.launchFor(f), progress)
+	if err == nil {
+		err = f.Manager().AwaitAgents(ctx, progress)
+	}
+	if err != nil {
+		progress(err.Error())
+	}
+}

@@ -1,0 +1,248 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"net/http"
+	"net/url"
+	"path/filepath"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/deployment/brokers"
+	"github.com/roboconf/workbench/runtime/environment"
+	"github.com/roboconf/workbench/runtime/manager/operation"
+	"github.com/roboconf/workbench/runtime/managerd/store"
+)
+
+// Program describes this program to the servers.
+type Program struct {
+	Version string
+	// Options has what all deployments of this host share: its root, platforms, brokers, agent, secrets and trust.
+	Options deployment.Options
+	// Manage is the command that calls RunManager.
+	Manage []string
+	// MachinesOf returns the kind of the machines of an environment.
+	MachinesOf func(dir string, e environment.Environment) (string, error)
+	// LeaveVolumes counts or removes the volumes of an application that was removed.
+	LeaveVolumes func(ctx context.Context, f deployment.Record, remove bool) (kept int, err error)
+}
+
+// Built returns the time of the commit that this program was built from; zero if that is not known. It orders programs
+// with one version of the API.
+var Built = sync.OnceValue(func() (built time.Time) {
+	if info, known := debug.ReadBuildInfo(); known {
+		for _, s := range info.Settings {
+			if s.Key == "vcs.time" { // see debug.BuildSetting
+				built, _ = time.Parse(time.RFC3339, s.Value)
+			}
+		}
+	}
+	return built
+})
+
+// managerServer answers for the deployment that this process manages.
+type managerServer struct {
+	first      *deployment.Running
+	version    string
+	background bool // the process does nothing else
+}
+
+// Handler returns the handler of a manager, whose program has a version.
+func Handler(d *deployment.Running, version string) http.Handler {
+	return managerServer{first: d, version: version}
+}
+
+// ServeHTTP answers for the application that the path names, otherwise for the first one.
+func (m managerServer) ServeHTTP(w http.ResponseWriter, req *http.Request) {
+	name := m.first.Current().Stored.Name
+	if rest, named := strings.CutPrefix(req.URL.EscapedPath(), api.ApplicationPrefix); named {
+		escaped, path, _ := strings.Cut(rest, "/")
+		name, _ = url.PathUnescape(escaped) // net/http has checked it
+		req = req.Clone(req.Context())
+		req.URL.Path, req.URL.RawPath = api.Prefix+path, ""
+	}
+	d, err := m.first.Of(name)
+	if err != nil {
+		newResponse(w, req).fail(err)
+		return
+	}
+	m.routes(managed{d}).ServeHTTP(w, req)
+}
+
+// managed is an application that this process manages.
+type managed struct{ *deployment.Running }
+
+func (m managerServer) routes(d managed) router {
+	r := router{}
+	recordRoutes(r, func() (deployment.Record, error) { return d.Current(), nil })
+	reply(r, api.GetStatus, func(context.Context, api.None) (api.Status, error) {
+		st := d.Status()
+		st.API, st.Version, st.Built, st.Background = api.Version, m.version, Built(), m.background
+		st.Socket, _ = d.Current().Socket() // the manager makes an unreadable one again
+		return st, nil
+	})
+	stream(r, api.GetEvents, d.events)
+	stream(r, api.GetView, d.view)
+	stream(r, api.GetHistory, func(_ context.Context, q api.HistoryQuery, send func(api.Record) error) error {
+		return sendHistory(q, d.Manager().History, send)
+	})
+	stream(r, api.GetLogs, d.ReadLog)
+	reply(r, api.GetOutput, func(_ context.Context, q api.OutputQuery) ([]string, error) {
+		return append([]string{}, d.LastOutput(q.Path, q.Op)...), nil
+	})
+	reply(r, api.GetWhy, func(_ context.Context, q api.PathQuery) (api.Explanation, error) { return d.Explain(q.Path) })
+	reply(r, api.GetExternals, func(context.Context, api.None) ([]api.External, error) { return d.Externals(), nil })
+	reply(r, api.GetStarted, d.started)
+	reply(r, api.GetResult, d.result)
+	stream(r, api.GetAttend, d.attach)
+
+	reply(r, api.GetPlan, d.plan)
+	reply(r, api.GetRehearsal, func(ctx context.Context, q api.RehearsalQuery) (api.Rehearsal, error) {
+		return rehearse(ctx, d.Proposed(), q.Digest)
+	})
+	stream(r, api.PostApply, d.apply)
+
+	accept(r, api.PostOperation, d.operate)
+	accept(r, api.PostFault, d.inject)
+	accept(r, api.PostDrift, d.ResolveDrift)
+	reply(r, api.PostLetters, d.Brokers().Letters)
+	accept(r, api.PostApplication, d.join)
+	stream(r, api.PostBroker, d.switchBroker)
+	stream(r, api.PostDown, d.down)
+	accept(r, api.PostLeave, func(ctx context.Context, _ api.None) error {
+		d.RequestLeave()
+		<-ctx.Done()
+		return nil
+	})
+	return r
+}
+
+// recordRoutes adds the routes that managers and gateways answer in the same way, from the record of a deployment.
+func recordRoutes(r router, find func() (deployment.Record, error)) {
+	reply(r, api.GetApplications, with(find, func(_ context.Context, f deployment.Record, _ api.None) (
+		list []api.Application, _ error,
+	) {
+		for _, a := range f.Applications() {
+			list = append(list, api.Application{Name: a.Name, Source: a.Source})
+		}
+		return list, nil
+	}))
+	reply(r, api.GetDrifts, with(find, func(ctx context.Context, f deployment.Record, _ api.None) ([]api.Drift, error) {
+		list, err := deployment.Drifts(ctx, f)
+		return append([]api.Drift{}, list...), err
+	}))
+}
+
+// with returns a handler that finds the record of the deployment first.
+func with[Q, V any](
+	find func() (deployment.Record, error), answer func(context.Context, deployment.Record, Q) (V, error),
+) func(context.Context, Q) (V, error) {
+	return func(ctx context.Context, q Q) (none V, err error) {
+		f, err := find()
+		if err != nil {
+			return none, err
+		}
+		return answer(ctx, f, q)
+	}
+}
+
+// sendHistory sends the records of a query, the oldest first. read returns the newest first.
+func sendHistory(q api.HistoryQuery, read func(store.Query) ([]store.Record, error), send func(api.Record) error) error {
+	if q.Limit < 0 {
+		return api.ErrBadRequest.Errorf("read the history: the limit is negative")
+	}
+	all, err := read(store.Query{Limit: cmp.Or(q.Limit, math.MaxInt), Before: q.Before})
+	for _, r := range slices.Backward(all) {
+		if err == nil {
+			err = send(api.Record(r))
+		}
+	}
+	return err
+}
+
+func (d managed) started(ctx context.Context, _ api.None) (bool, error) {
+	err := d.Started(ctx)
+	d.Manager().WriteReports() // the client reads them next
+	if errors.Is(err, api.ErrStuck) {
+		return false, nil
+	}
+	return true, err
+}
+
+func (d managed) result(ctx context.Context, q api.ResultQuery) ([]string, error) {
+	found, err := d.Manager().History(store.Query{App: d.Name, Operation: q.Operation, Limit: math.MaxInt})
+	if err != nil {
+		return nil, err
+	}
+	if q.Operation == "" || len(found) == 0 {
+		return nil, fmt.Errorf("wait for the result of a command: %w", api.ErrNoOperation)
+	}
+	var records []api.Record
+	for _, r := range slices.Backward(found) {
+		records = append(records, api.Record(r))
+	}
+	if q.Now {
+		app, _ := d.Manager().App(d.Name)
+		return deployment.OpenRequests(records, q.Operation, app), nil
+	}
+	return d.AwaitRequests(ctx, records, q.Operation)
+}
+
+func (d managed) attach(ctx context.Context, _ api.None, send func(bool) error) error {
+	first, detach := d.Attach()
+	defer detach()
+	if err := send(first); err != nil {
+		return err
+	}
+	select {
+	case <-d.Removed():
+	case <-ctx.Done():
+	}
+	return nil
+}
+
+func (d managed) operate(ctx context.Context, q api.OperationRequest) error {
+	op, err := checkOperation(ctx, d.Current(), q)
+	if err != nil {
+		return err
+	}
+	return d.Audit(ctx, operation.Words(op), func() error { return d.Do(ctx, op) })
+}
+
+func (d managed) inject(ctx context.Context, q api.FaultRequest) error {
+	f, err := checkFault(ctx, d.Current(), q)
+	if err != nil {
+		return err
+	}
+	return d.Audit(ctx, "fault "+q.Fault, func() error { return d.Break(ctx, f) })
+}
+
+func (d managed) join(_ context.Context, q api.JoinRequest) error {
+	if !filepath.IsAbs(q.Source) { // the manager does not know the working directory of its client
+		return api.ErrBadRequest.Errorf("add the application of %q: give the absolute path of its folder", q.Source)
+	}
+	return d.Join(q.Source)
+}
+
+func (d managed) switchBroker(ctx context.Context, q api.BrokerRequest, send func(string) error) error {
+	choice := brokers.Choice(q.Broker)
+	return d.Audit(ctx, "use the broker "+string(choice.Redacted()), func() error {
+		return d.Brokers().Switch(ctx, choice, func(text string) { _ = send(text) }) // it continues without the client
+	})
+}
+
+func (d managed) down(ctx context.Context, _ api.None, send func(string) error) error {
+	if err := checkRemoval(ctx, d.Current(), false); err != nil {
+		return err
+	}
+	return d.RequestDown(ctx, func(text string) { _ = send(text) }) // it continues without the client
+}

@@ -1,0 +1,99 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"os"
+	"sync"
+
+	"github.com/roboconf/workbench/internal/daemon"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/deployment"
+)
+
+// Open starts the broker and the manager of the application in this process, for a caller that drives them itself.
+func (g *Gateway) Open(ctx context.Context, q api.ManagerRequest, progress func(string)) (*deployment.Running, error) {
+	l, err := g.launchOf(q)
+	if err != nil {
+		return nil, err
+	}
+	return g.Program.Open(ctx, l.options(g.Program, progress))
+}
+
+// Open starts the broker and the manager of a deployment in this process, and answers on its socket.
+func (p Program) Open(ctx context.Context, o deployment.Options) (*deployment.Running, error) {
+	return p.open(ctx, o, false)
+}
+
+func (p Program) open(ctx context.Context, o deployment.Options, background bool) (*deployment.Running, error) {
+	daemon.HideInheritedFiles() // agents outlive this process
+	o.Listen = p.listener(o.Log, background)
+	return deployment.Open(ctx, o)
+}
+
+// Listen answers for a deployment on its socket, see deployment.Options.
+func (p Program) Listen(d *deployment.Running) (deployment.Listener, error) {
+	return p.listener(nil, false)(d)
+}
+
+func (p Program) listener(log *slog.Logger, background bool) func(*deployment.Running) (deployment.Listener, error) {
+	return func(d *deployment.Running) (deployment.Listener, error) {
+		at, err := d.Current().MakeSocket()
+		if err != nil {
+			return nil, err
+		}
+		l, err := listen(at, managerServer{d, p.Version, background})
+		return &socket{listener: l, d: d, log: cmp.Or(log, slog.New(slog.DiscardHandler))}, err
+	}
+}
+
+// Serve opens a deployment and manages it in this process, until leave is called or a client requests its end. leave
+// returns how it ended.
+func (p Program) Serve(ctx context.Context, o deployment.Options) (f deployment.Record, leave func() error, err error) {
+	d, err := p.Open(ctx, o)
+	if err != nil {
+		return f, nil, err
+	}
+	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	ended := make(chan error, 1)
+	go func() { ended <- d.Manage(ctx) }()
+	if f, err = o.Host().Find(d.Current().Reference()); err != nil {
+		cancel()
+		return f, nil, errors.Join(err, <-ended)
+	}
+	return f, sync.OnceValue(func() error { cancel(); return <-ended }), nil
+}
+
+// socket is the deployment.Listener of a manager.
+type socket struct {
+	*listener
+	d      *deployment.Running
+	log    *slog.Logger
+	closed sync.Once
+}
+
+func (s *socket) Restore() {
+	f := s.d.Current()
+	at, _ := f.Socket() // an unreadable path is replaced too
+	if _, err := os.Stat(f.Dir); err != nil || s.ListensAt(at) {
+		return
+	}
+	at, err := f.MakeSocket()
+	if err == nil {
+		err = s.Move(at)
+	}
+	if err != nil {
+		s.log.Warn("make the control socket again", "error", err)
+	}
+}
+
+func (s *socket) Close() {
+	s.closed.Do(func() {
+		s.listener.Close()
+		if err := s.d.Current().RemoveSocket(); err != nil {
+			s.log.Warn("remove the control socket", "error", err)
+		}
+	})
+}

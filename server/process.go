@@ -1,0 +1,153 @@
+package server
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime/debug"
+	"sync"
+	"time"
+
+	"github.com/roboconf/workbench/internal/daemon"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/deployment/brokers"
+	"github.com/roboconf/workbench/runtime/managerd"
+)
+
+// hostBeat is the interval between two heartbeats of an agent in an environment. All managers of a deployment need the
+// same, because its agents keep it.
+const hostBeat = 5 * time.Second
+
+// launch describes a deployment to the process that manages it.
+type launch struct {
+	api.ManagerRequest
+	Root, Source, Environment string
+	Target                    map[string]string
+}
+
+func (l launch) reference() string { return deployment.In(l.Source, l.Environment) }
+
+// options returns those of a program, with the deployment.
+func (l launch) options(p Program, progress func(string)) deployment.Options {
+	o := p.Options
+	o.Root, o.Source, o.Environment, o.Target, o.Known = l.Root, l.Source, l.Environment, l.Target, l.Known
+	o.Domain, o.Machines, o.Recipes, o.Broker = l.Domain, l.Machines, l.Recipes, brokers.Choice(l.Broker)
+	o.Beat, o.Grace, o.Progress = l.Beat, l.Grace, progress
+	o.Trust = deployment.TrustIn(l.Root)
+	o.Reports = managerd.Reports{Templates: l.Reports, Output: l.ReportsTo}
+	if l.Environment != "" {
+		o.Beat = hostBeat
+	}
+	return o
+}
+
+// opening is a line of a process in the background, until it manages the deployment.
+type opening struct {
+	Text  string     `json:"text,omitempty"` // progress
+	Ready bool       `json:"ready,omitempty"`
+	Error *api.Error `json:"error,omitempty"`
+}
+
+// RunManager is the main function of a manager in the background. It reads from a gateway which deployment it manages,
+// and returns when that is removed or left.
+func (p Program) RunManager(ctx context.Context, in io.Reader, w io.Writer) error {
+	var l launch
+	if err := json.NewDecoder(in).Decode(&l); errors.Is(err, io.EOF) {
+		return nil // it is not needed
+	} else if err != nil {
+		return fmt.Errorf("read what to manage: %w", err)
+	}
+	out := json.NewEncoder(w)
+	if err := l.leaveWorkingDir(); err != nil {
+		return out.Encode(opening{Error: errorOf(err)})
+	}
+	log, err := deployment.ManagerLog(l.Root, l.Domain, l.reference())
+	if err != nil {
+		return out.Encode(opening{Error: errorOf(err)})
+	}
+	defer log.Close()
+	_ = debug.SetCrashOutput(log, debug.CrashOptions{}) // it only fails for a file that is closed
+	o := l.options(p, func(text string) { _ = out.Encode(opening{Text: text}) })
+	o.Log = slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelWarn}))
+	d, err := p.open(ctx, o, true)
+	if err != nil {
+		return out.Encode(opening{Error: errorOf(err)})
+	}
+	if err := out.Encode(opening{Ready: true}); err != nil { // nothing is written after that: the other end closes
+		o.Log.Warn("the command that started this manager has ended", "error", err)
+	}
+	return d.Manage(ctx)
+}
+
+// leaveWorkingDir lets users remove or unmount the folder in which they started the manager.
+func (l *launch) leaveWorkingDir() (err error) {
+	if _, err := os.Stat(l.Source); err != nil && !filepath.IsAbs(l.Source) {
+		return nil // deployment.Open refuses the folder, as the user wrote it
+	}
+	if l.Source, err = filepath.Abs(l.Source); err != nil {
+		return err
+	}
+	return daemon.LeaveWorkingDir()
+}
+
+// Process waits until a gateway tells it which deployment to manage.
+type Process struct {
+	cmd      *exec.Cmd
+	in       io.WriteCloser
+	out      io.ReadCloser
+	released sync.Once
+}
+
+// StartProcess starts a process that manages a deployment later. The start of the program is most of the time that a
+// manager needs.
+func (p Program) StartProcess() (process *Process, err error) {
+	daemon.HideInheritedFiles()
+	process = &Process{cmd: exec.Command(p.Manage[0], p.Manage[1:]...)} // no context: it outlives this command
+	process.cmd.SysProcAttr = background
+	if process.in, err = process.cmd.StdinPipe(); err != nil {
+		return nil, err
+	}
+	if process.out, err = process.cmd.StdoutPipe(); err != nil {
+		return nil, err
+	}
+	return process, process.cmd.Start()
+}
+
+// Release closes the connection to the process. One that manages nothing ends.
+func (p *Process) Release() {
+	p.released.Do(func() {
+		_ = p.in.Close()                 // it was told everything
+		go func() { _ = p.cmd.Wait() }() // how it ends is in its log
+	})
+}
+
+// manage lets the process manage a deployment. It returns when that does.
+func (p *Process) manage(ctx context.Context, l launch, progress func(string)) error {
+	defer p.Release()
+	if err := json.NewEncoder(p.in).Encode(l); err != nil {
+		return fmt.Errorf("start the manager: %w", err)
+	}
+	defer context.AfterFunc(ctx, func() { _ = p.cmd.Process.Signal(os.Interrupt) })()
+	for lines := bufio.NewScanner(p.out); lines.Scan(); {
+		var line opening
+		switch err := json.Unmarshal(lines.Bytes(), &line); {
+		case err != nil:
+			return fmt.Errorf("start the manager: it says %q", lines.Text())
+		case line.Ready:
+			return nil
+		case line.Error != nil:
+			return line.Error
+		}
+		progress(line.Text)
+	}
+	return cmp.Or(ctx.Err(), fmt.Errorf("start the manager: %w", api.ErrManagerEnded))
+}

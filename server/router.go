@@ -1,0 +1,140 @@
+// Package server answers the requests of package api.
+//
+// It has two handlers for one table of routes. That of a manager listens on the socket of its deployment. A Gateway
+// serves the commands and the terminal, on this host or through a tunnel: it passes requests to the manager, reads the
+// stored files if none runs, and starts managers. Both hold the rules of safety.
+package server
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"time"
+
+	"github.com/roboconf/workbench/internal/trust"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/feed"
+	"github.com/roboconf/workbench/runtime/managerd/template"
+)
+
+// ioTimeout is how long a request may take to arrive, and a line about a change to be read.
+const ioTimeout = 10 * time.Second
+
+// router has the handlers for one application, by api.Endpoint.String.
+type router map[string]http.HandlerFunc
+
+// stream adds a route whose handler calls send for each value of the response. Its context has the api.Caller, and ends
+// when the client is gone or the server closes.
+func stream[Q, V any](r router, route api.Route[Q, V], answer func(ctx context.Context, q Q, send func(V) error) error) {
+	r[route.String()] = func(w http.ResponseWriter, req *http.Request) {
+		out := newResponse(w, req)
+		var q Q
+		if err := readParameters(w, req, &q); err != nil {
+			out.fail(api.ErrBadRequest.Errorf("%w", err))
+			return
+		}
+		if abandoned(req) {
+			return
+		}
+		ctx := api.WithCaller(req.Context(), api.ReadCaller(req.Header))
+		if err := answer(ctx, q, func(v V) error { return out.send(v) }); err != nil {
+			out.fail(err)
+		}
+	}
+}
+
+// reply adds a route whose response has one value.
+func reply[Q, V any](r router, route api.Route[Q, V], answer func(context.Context, Q) (V, error)) {
+	stream(r, route, func(ctx context.Context, q Q, send func(V) error) error {
+		value, err := answer(ctx, q)
+		if err != nil {
+			return err
+		}
+		return send(value)
+	})
+}
+
+// accept adds a route whose response has no values.
+func accept[Q any](r router, route api.Route[Q, api.None], do func(context.Context, Q) error) {
+	stream(r, route, func(ctx context.Context, q Q, _ func(api.None) error) error { return do(ctx, q) })
+}
+
+func (r router) ServeHTTP(w http.ResponseWriter, req *http.Request) {
+	if handler := r[req.Method+" "+req.URL.Path]; handler != nil {
+		handler(w, req)
+		return
+	}
+	refusal := api.ErrNoRoute
+	for _, method := range []string{http.MethodGet, http.MethodPost} {
+		if r[method+" "+req.URL.Path] != nil {
+			refusal = api.ErrMethod
+			w.Header().Add("Allow", method)
+		}
+	}
+	newResponse(w, req).fail(refusal.Errorf("there is no request %s %s", req.Method, req.URL.Path))
+}
+
+// errorOf returns an error with its code. One without a code is a refusal.
+func errorOf(err error) *api.Error {
+	kind, coded := errors.AsType[*api.Error](err)
+	needed, untrusted := errors.AsType[*trust.Needed](err)
+	switch {
+	case coded:
+	case untrusted:
+		kind = api.ErrUntrusted.With("folder", needed.Folder)
+	case errors.As(err, new(*template.Refused)):
+		kind = api.ErrFiles
+	case errors.Is(err, feed.ErrMissed):
+		kind = api.ErrMissed
+	default:
+		kind = api.ErrRefused
+	}
+	return kind.Errorf("%w", err)
+}
+
+// response writes a response.
+type response struct {
+	w       http.ResponseWriter
+	control *http.ResponseController
+	begun   bool
+	// limited is set for requests that change something, because a client that does not read must not block the change.
+	// Other clients may pause for any time.
+	limited bool
+}
+
+func newResponse(w http.ResponseWriter, req *http.Request) *response {
+	return &response{w: w, control: http.NewResponseController(w), limited: req.Method != http.MethodGet}
+}
+
+func (s *response) send(value any) error {
+	if !s.begun {
+		s.begun = true
+		s.w.Header().Set("Content-Type", "application/x-ndjson")
+	}
+	text, err := json.Marshal(value)
+	if err != nil {
+		return fmt.Errorf("write the response: %w", err)
+	}
+	if s.limited {
+		_ = s.control.SetWriteDeadline(time.Now().Add(ioTimeout)) // the write reports a closed connection
+		// The deadline would also apply to the end of the response, which net/http writes after the handler.
+		defer func() { _ = s.control.SetWriteDeadline(time.Time{}) }()
+	}
+	if _, err := s.w.Write(append(text, '\n')); err != nil {
+		return err
+	}
+	return s.control.Flush()
+}
+
+// fail ends the response with an error. The status can only be set before the first value.
+func (s *response) fail(err error) {
+	e := errorOf(err)
+	if !s.begun {
+		s.begun = true
+		s.w.Header().Set("Content-Type", "application/x-ndjson")
+		s.w.WriteHeader(e.Status())
+	}
+	_ = s.send(e) // the client may be gone
+}
