@@ -6,12 +6,14 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/target"
 )
 
 // How long nothing may change while the instances of a machine are undeployed before its end.
@@ -22,11 +24,23 @@ const (
 
 // clearHost stops and undeploys the instances of a machine before it is terminated, if its host outlives it (LC-82).
 // What cannot be done is reported, and does not prevent the termination.
-func (m *Manager) clearHost(ctx context.Context, machine manager.Machine, properties map[string]string) {
-	if m.cfg.HostStays == nil || !m.cfg.HostStays(properties) {
+func (m *Manager) clearHost(ctx context.Context, machine manager.Machine, handler target.Handler, spec target.Spec) {
+	if m.cfg.HostStays == nil || !m.cfg.HostStays(spec.Properties) {
 		return
 	}
-	err := m.undeploySoftware(ctx, machine)
+	exists, cancel := context.WithCancel(ctx)
+	var look sync.WaitGroup
+	look.Go(func() { // a machine that is gone has no agent to wait for
+		if seen, err := handler.Observe(exists, spec); err == nil && seen.Phase == target.Absent {
+			cancel()
+		}
+	})
+	err := m.undeploySoftware(exists, machine)
+	if exists.Err() != nil {
+		err = manager.ErrSilentAgent
+	}
+	cancel()
+	look.Wait()
 	app, _ := m.App(machine.App)
 	left := deployedOn(app, machine.Path)
 	if ctx.Err() != nil || len(left) == 0 {

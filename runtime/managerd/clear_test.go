@@ -1,6 +1,7 @@
 package managerd
 
 import (
+	"maps"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/target"
 )
 
 // LC-82: where the host stays, the instances of a machine are stopped and undeployed before its end, children first.
@@ -59,6 +61,30 @@ func TestInstancesLeaveBeforeTheirMachine(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The end of a machine that is gone does not wait for its agent.
+func TestNoWaitForAMachineThatIsGone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, func(cfg *Config) { cfg.HostStays = func(map[string]string) bool { return true } })
+		w.events.Expect("/app1")
+		w.sample(t, "lamp")
+		w.do(t, "lamp", manager.DeployAndStart{})
+		w.reach(t, "lamp", "everything started", allStarted)
+		w.machines.mu.Lock()
+		keys := slices.Collect(maps.Keys(w.machines.up))
+		w.machines.mu.Unlock()
+		key := keys[slices.IndexFunc(keys, func(k target.Key) bool { return k.Scope == "/app1" })]
+		if err := w.machines.Destroy(t.Context(), target.Spec{Key: key}); err != nil {
+			t.Fatal(err)
+		}
+		began := time.Now()
+		w.do(t, "lamp", manager.UndeployAll{Path: "/app1"})
+		w.awaitState(t, "/app1", lifecycle.NotDeployed)
+		if took := time.Since(began); took >= answerTimeout {
+			t.Errorf("the end took %s", took)
+		}
+	})
 }
 
 // killAgent ends the agent of a machine, which goes on running.

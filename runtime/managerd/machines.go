@@ -51,7 +51,7 @@ type machineWorkers struct {
 	failing func() bool                                        // reports whether the broker cannot be reached
 	silent  func(m manager.Machine) bool                       // reports whether the heartbeats of a machine are awaited
 
-	clearHost func(ctx context.Context, m manager.Machine, properties map[string]string) // nil for nothing
+	clearHost func(ctx context.Context, m manager.Machine, handler target.Handler, spec target.Spec) // nil for nothing
 
 	making chan struct{} // semaphore for creations and queries
 	ending chan struct{} // semaphore for terminations, separate so that a hanging creation cannot block them
@@ -315,7 +315,7 @@ func (w *machineWorkers) terminate(ctx context.Context, m manager.TerminateMachi
 	w.start(ctx, m.Machine, true, func(ctx context.Context) {
 		handler, spec, h, err := w.spec(m.Machine)
 		if err == nil && !m.Stray && w.clearHost != nil {
-			w.clearHost(ctx, m.Machine, spec.Properties)
+			w.clearHost(ctx, m.Machine, handler, spec)
 		}
 		if err == nil && ctx.Err() == nil {
 			_, err = target.Converge(ctx, handler, spec, target.Gone, w.observed(ctx, m.Machine, h))
