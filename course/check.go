@@ -93,18 +93,18 @@ func ParseCheck(line string) (Check, error) {
 	if err != nil {
 		return Check{}, err
 	}
-	var wrong error
+	var problem error
 	for _, f := range forms() {
 		args, err := f.match(words)
 		if err == nil {
 			return Check{Line: line, form: &f, args: args}, nil
 		}
 		if args != nil { // the form matches, but an argument is invalid
-			wrong = err
+			problem = err
 		}
 	}
-	if wrong != nil {
-		return Check{}, wrong
+	if problem != nil {
+		return Check{}, problem
 	}
 	return Check{}, unknown(line, words)
 }

@@ -103,7 +103,7 @@ func Read(name string, folder fs.FS) (*Course, error) {
 	if err != nil {
 		return nil, fmt.Errorf("find exercises: %w", err)
 	}
-	var wrong mistakes
+	var problems mistakes
 	for _, entry := range entries {
 		if _, err := fs.Stat(folder, entry.Name()+"/"+definition); err != nil || !entry.IsDir() {
 			continue
@@ -113,11 +113,11 @@ func Read(name string, folder fs.FS) (*Course, error) {
 			return nil, err
 		}
 		e, err := readExercise(entry.Name()+"/", entry.Name(), below, c.Exercises)
-		wrong.join(err)
+		problems.join(err)
 		c.Exercises = append(c.Exercises, e)
 	}
 	if len(c.Exercises) == 0 {
 		return nil, fmt.Errorf("no exercise found: the folder of an exercise contains a file %q (docs/learn.md)", definition)
 	}
-	return c, wrong.err()
+	return c, problems.err()
 }

@@ -12,9 +12,9 @@ func TestDesk(t *testing.T) {
 	graph := filepath.Join(d.Root, e.Name, "graph", "main.graph")
 	sees := func(step, want string, dir string, err error) {
 		t.Helper()
-		text, wrong := os.ReadFile(graph)
-		if err != nil || wrong != nil || string(text) != want || dir != filepath.Join(d.Root, e.Name) {
-			t.Errorf("%s: %q in %s, %v, %v", step, text, dir, err, wrong)
+		text, problem := os.ReadFile(graph)
+		if err != nil || problem != nil || string(text) != want || dir != filepath.Join(d.Root, e.Name) {
+			t.Errorf("%s: %q in %s, %v, %v", step, text, dir, err, problem)
 		}
 	}
 	start := e.Start["graph/main.graph"]

@@ -26,24 +26,24 @@ func (e *Exercise) Open(n Now) (open []Check) {
 // Prove checks the exercise with several seeds: the start must not be solved, and the solution must be. The error
 // describes what the author must change.
 func (e *Exercise) Prove() error {
-	var wrong mistakes
+	var problems mistakes
 	now, _ := e.try(e.Start, nil, 0)
 	if len(e.Checks) > 0 && len(e.Open(now)) == 0 {
-		wrong.add(e.Name+"/"+definition, 0, "the start already passes all checks")
+		problems.add(e.Name+"/"+definition, 0, "the start already passes all checks")
 	}
 	for seed := range uint64(3) {
 		now, failed := e.try(e.Solution, e.Story, seed)
 		for _, f := range failed {
-			wrong.add(e.Name+"/solution.story", 0, "%s", f)
+			problems.add(e.Name+"/solution.story", 0, "%s", f)
 		}
 		for _, c := range e.Open(now) {
-			wrong.add(e.Name+"/solution", 0, "the solution does not pass %q%s", c.Line, e.why(c, now))
+			problems.add(e.Name+"/solution", 0, "the solution does not pass %q%s", c.Line, e.why(c, now))
 		}
-		if len(wrong) > 0 {
+		if len(problems) > 0 {
 			break
 		}
 	}
-	return wrong.err()
+	return problems.err()
 }
 
 // why explains why the solution does not meet a check, if there is another cause.

@@ -72,9 +72,9 @@ func readExercise(place, name string, folder fs.FS, before []*Exercise) (*Exerci
 	}
 	r.projects()
 	if text, _, err := textfile.Read(folder, "solution.story"); err == nil {
-		var wrong error
-		r.Story, wrong = scenario.Parse(place+"solution.story", text)
-		r.join(wrong)
+		var problem error
+		r.Story, problem = scenario.Parse(place+"solution.story", text)
+		r.join(problem)
 	}
 	return r.Exercise, r.err()
 }

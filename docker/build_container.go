@@ -76,7 +76,7 @@ func (e *Engine) openContainer(ctx context.Context, name, image string, mounts [
 
 // close removes the container and waits until it is gone, even if the context has ended.
 func (w *buildContainer) close(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), patience*6)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), connectTimeout*6)
 	defer cancel()
 	if w.input.Conn != nil {
 		w.input.Close()
@@ -111,9 +111,9 @@ func (e *Engine) awaitGone(ctx context.Context, name string) error {
 	}
 }
 
-// unborn is how long a build container may exist without running. The engine removes a running one when its creator
+// unstartedMaxAge is how long a build container may exist without running. The engine removes a running one when its creator
 // dies, but it keeps one that was never started.
-const unborn = time.Minute
+const unstartedMaxAge = time.Minute
 
 // awaitTurn waits until a build container with a name is gone. It removes one that was not started within the given
 // time.

@@ -61,7 +61,7 @@ func (h *Handler) create(ctx context.Context, s target.Spec) (target.Machine, er
 			return none, err
 		}
 	}
-	tag, err := e.Prepare(ctx, with.image, h.tell)
+	tag, err := e.Prepare(ctx, with.image, h.progress)
 	if err != nil {
 		return none, err
 	}
@@ -107,7 +107,7 @@ func (e *Engine) createContainer(ctx context.Context, o client.ContainerCreateOp
 	}
 	whole, abort := context.WithCancel(context.WithoutCancel(ctx))
 	defer abort()
-	defer context.AfterFunc(ctx, func() { time.AfterFunc(patience*6, abort) })()
+	defer context.AfterFunc(ctx, func() { time.AfterFunc(connectTimeout*6, abort) })()
 	return e.api.ContainerCreate(whole, o)
 }
 
@@ -219,7 +219,7 @@ func (e *Engine) renames(ctx context.Context) bool {
 // look asks the engine once how it accesses the files of this host. If the engine does not answer, files are copied.
 func (e *Engine) look(ctx context.Context) {
 	e.files.Do(func() {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), patience) // the answer is used by later calls too
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), connectTimeout) // the answer is used by later calls too
 		defer cancel()
 		info, err := e.api.Info(ctx, client.InfoOptions{})
 		here, unnamed := os.Hostname()

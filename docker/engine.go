@@ -142,8 +142,8 @@ func (s Discovery) read(name string, v any) {
 	}
 }
 
-// patience limits the time to connect to one address.
-const patience = 5 * time.Second
+// connectTimeout limits the time to connect to one address.
+const connectTimeout = 5 * time.Second
 
 // Connect returns a connection to the first engine that answers. If host is not "", only that address is tried.
 func Connect(ctx context.Context, s Discovery, host string) (*Engine, error) {
@@ -169,7 +169,7 @@ func Connect(ctx context.Context, s Discovery, host string) (*Engine, error) {
 }
 
 func dial(ctx context.Context, host string) (*Engine, error) {
-	options, wait := []client.Opt{client.WithHost(host), client.WithTLSClientConfigFromEnv()}, patience
+	options, wait := []client.Opt{client.WithHost(host), client.WithTLSClientConfigFromEnv()}, connectTimeout
 	if strings.HasPrefix(host, "ssh://") {
 		command, err := sshCommand(host)
 		if err != nil {

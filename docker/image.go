@@ -67,8 +67,8 @@ func (i Image) With(packages []string) Image {
 	return Image{Tag: "roboconf/machine:" + name, Packages: packages, On: &i}
 }
 
-// Silence limits how long a registry may send nothing, because a captive portal would block for ever.
-const Silence = 20 * time.Second
+// RegistryIdleTimeout limits how long a registry may send nothing, because a captive portal would block for ever.
+const RegistryIdleTimeout = 20 * time.Second
 
 // Progress receives the progress of an image as text; it may be nil.
 type Progress func(text string)
@@ -107,7 +107,7 @@ func (e *Engine) prepare(ctx context.Context, i Image, progress Progress, again 
 			if !waited {
 				progress.say("waiting for %s, which another program is building", i.Tag)
 			}
-			if err = e.awaitTurn(ctx, buildContainerName(i.Tag), cmp.Or(e.StartLimit, unborn)); err == nil {
+			if err = e.awaitTurn(ctx, buildContainerName(i.Tag), cmp.Or(e.StartLimit, unstartedMaxAge)); err == nil {
 				continue
 			}
 		}
@@ -224,11 +224,11 @@ func (e *Engine) pull(ctx context.Context, i Image, progress Progress) error {
 	}
 	heard, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	silence := time.AfterFunc(Silence, func() { cancel(fmt.Errorf("the registry sent nothing for %s", Silence)) })
+	silence := time.AfterFunc(RegistryIdleTimeout, func() { cancel(fmt.Errorf("the registry sent nothing for %s", RegistryIdleTimeout)) })
 	defer silence.Stop()
 	got, err := e.api.ImagePull(heard, i.Pull, client.ImagePullOptions{})
 	if err == nil {
-		err = pulled(got.JSONMessages(heard), func() { silence.Reset(Silence) }, func(text string) { progress.say("pulling %s: %s", i.Pull, text) })
+		err = pulled(got.JSONMessages(heard), func() { silence.Reset(RegistryIdleTimeout) }, func(text string) { progress.say("pulling %s: %s", i.Pull, text) })
 	}
 	if heard.Err() != nil {
 		err = context.Cause(heard)

@@ -39,7 +39,7 @@ func (w *buildContainer) install(ctx context.Context, i Image, progress Progress
 	if _, err := w.engine.api.CopyToContainer(ctx, w.id, into); err != nil {
 		return fmt.Errorf("copy the apt settings into a container: %w", err)
 	}
-	out := &aptReader{tell: progress}
+	out := &aptReader{progress: progress}
 	env := append(slices.Clone(way.Env), "RELEASE="+way.Release, "PACKAGES="+strings.Join(i.Packages, " "))
 	if i.ofHost() { // a base made of this host's packages may lack some of these
 		env = append(env, "USUAL="+strings.Join(hostimage.Minimal, " "))
@@ -56,7 +56,7 @@ func (w *buildContainer) install(ctx context.Context, i Image, progress Progress
 	}
 	progress.say("saving %s", i.Tag)
 	fill := func(to io.Writer) error {
-		return w.export(ctx, &counter{to: to, tell: func(mb int64) { progress.say("saving %s: %d MB", i.Tag, mb) }})
+		return w.export(ctx, &counter{to: to, progress: func(mb int64) { progress.say("saving %s: %d MB", i.Tag, mb) }})
 	}
 	if i.ofHost() { // an image of the user may lack programs on purpose
 		fill = checked(fill)
@@ -112,10 +112,10 @@ rm -rf /var/log/apt /var/log/dpkg.log /var/log/alternatives.log /var/cache/debco
 
 // aptReader reads the output of apt: progress for the user, errors for the result.
 type aptReader struct {
-	tell    Progress
-	rest    []byte
-	wrong   []string
-	percent int
+	progress Progress
+	rest     []byte
+	problems []string
+	percent  int
 }
 
 func (a *aptReader) Write(p []byte) (int, error) {
@@ -137,16 +137,16 @@ func (a *aptReader) line(line string) {
 		fields := strings.SplitN(rest, ":", 3)
 		if done, err := strconv.ParseFloat(fields[min(1, len(fields)-1)], 64); err == nil && int(done)/5 != a.percent {
 			a.percent = int(done) / 5
-			a.tell.say("%s: %.0f %%", map[string]string{"dlstatus": "downloading packages", "pmstatus": "installing packages"}[kind], done)
+			a.progress.say("%s: %.0f %%", map[string]string{"dlstatus": "downloading packages", "pmstatus": "installing packages"}[kind], done)
 		}
 	case "E", "Err", "W":
-		a.wrong = append(a.wrong, line)
+		a.problems = append(a.problems, line)
 	default:
 		if strings.HasPrefix(line, "Need to get ") {
-			a.tell.say("n%s", strings.TrimSuffix(line[1:], " of archives."))
+			a.progress.say("n%s", strings.TrimSuffix(line[1:], " of archives."))
 		}
 		if strings.HasPrefix(line, "dpkg: error") || strings.Contains(line, "No space left") {
-			a.wrong = append(a.wrong, line)
+			a.problems = append(a.problems, line)
 		}
 	}
 }
@@ -157,7 +157,7 @@ var missing = regexp.MustCompile(`^E: (?:Unable to locate package (\S+)|Package 
 // trouble returns the errors of apt with advice.
 func (a *aptReader) trouble(err error) error {
 	var unknown []string
-	for _, line := range a.wrong {
+	for _, line := range a.problems {
 		if strings.Contains(line, "Failed to fetch") {
 			return fmt.Errorf("%w: %s; check the network, or copy the image from another host (roboconf image save, load)", ErrUnreachable, line)
 		}
@@ -168,8 +168,8 @@ func (a *aptReader) trouble(err error) error {
 	switch {
 	case unknown != nil:
 		return fmt.Errorf("no mirror has the package %s; correct its name", strings.Join(unknown, ", "))
-	case a.wrong != nil:
-		return errors.New(strings.Join(a.wrong, "; "))
+	case a.problems != nil:
+		return errors.New(strings.Join(a.problems, "; "))
 	}
 	return err
 }

@@ -40,8 +40,8 @@ func TestOptions(t *testing.T) {
 			}
 			continue
 		}
-		text, wrong := json.Marshal(o)
-		if err != nil || wrong != nil || !strings.Contains(string(text), tt.want) {
+		text, problem := json.Marshal(o)
+		if err != nil || problem != nil || !strings.Contains(string(text), tt.want) {
 			t.Errorf("%s = %s: %v\n%s\nhas no %s", tt.name, tt.value, err, text, tt.want)
 		}
 	}

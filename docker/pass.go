@@ -69,7 +69,7 @@ func (e *Engine) Save(ctx context.Context, to io.Writer, tags []string, progress
 	if err != nil {
 		return err
 	}
-	_, err = io.Copy(small, &counter{from: got, tell: func(mb int64) { progress.say("saving: %d MB", mb) }})
+	_, err = io.Copy(small, &counter{from: got, progress: func(mb int64) { progress.say("saving: %d MB", mb) }})
 	if err := errors.Join(err, small.Close()); err != nil {
 		return fmt.Errorf("save images: %w", err)
 	}
@@ -89,7 +89,7 @@ func (e *Engine) Load(ctx context.Context, from io.Reader, progress Progress) ([
 	if head, err := plain.Peek(262); err != nil || string(head[257:]) != "ustar" {
 		return nil, errors.New("read the archive of images: it is not an archive of images; create one with roboconf image save")
 	}
-	got, err := e.api.ImageLoad(ctx, &counter{from: plain, tell: func(mb int64) { progress.say("loading: %d MB", mb) }}, client.ImageLoadWithQuiet(true))
+	got, err := e.api.ImageLoad(ctx, &counter{from: plain, progress: func(mb int64) { progress.say("loading: %d MB", mb) }}, client.ImageLoadWithQuiet(true))
 	if err != nil {
 		return nil, fmt.Errorf("load images: %w", err)
 	}
@@ -108,10 +108,10 @@ func (e *Engine) Load(ctx context.Context, from io.Reader, progress Progress) ([
 
 // counter reports the amount of data every 50 MB.
 type counter struct {
-	from io.Reader
-	to   io.Writer
-	n    int64
-	tell func(mb int64)
+	from     io.Reader
+	to       io.Writer
+	n        int64
+	progress func(mb int64)
 }
 
 func (c *counter) Read(p []byte) (int, error) {
@@ -130,6 +130,6 @@ func (c *counter) count(n int) {
 	const step = 50 << 20
 	before := c.n
 	if c.n += int64(n); c.n/step != before/step {
-		c.tell(c.n >> 20)
+		c.progress(c.n >> 20)
 	}
 }

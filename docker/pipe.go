@@ -18,7 +18,7 @@ type pipe struct {
 	net.Conn
 	session client.HijackedResponse
 	left    int    // remaining bytes of the current chunk
-	wrong   string // standard error of the program
+	problem string // standard error of the program
 }
 
 // pipe starts a program in a container. The program ends when its input ends, at the latest with Close.
@@ -49,7 +49,7 @@ func (p *pipe) Read(b []byte) (int, error) {
 			continue
 		}
 		text, err := io.ReadAll(io.LimitReader(p.session.Reader, int64(size)))
-		p.wrong += string(text)
+		p.problem += string(text)
 		if err != nil {
 			return 0, p.end(err)
 		}
@@ -60,7 +60,7 @@ func (p *pipe) Read(b []byte) (int, error) {
 }
 
 func (p *pipe) end(err error) error {
-	if words := strings.TrimSpace(p.wrong); words != "" {
+	if words := strings.TrimSpace(p.problem); words != "" {
 		return fmt.Errorf("%s: %w", words, err)
 	}
 	return err

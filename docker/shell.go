@@ -58,7 +58,7 @@ func (e *Engine) shell(ctx context.Context, id string, t Terminal, command []str
 	}
 	defer session.Close()
 	defer func() { // it has usually ended already
-		last, cancel := context.WithTimeout(context.WithoutCancel(ctx), patience)
+		last, cancel := context.WithTimeout(context.WithoutCancel(ctx), connectTimeout)
 		defer cancel()
 		_, _ = e.exec(last, id, "", "sh", "-c", shellEnd, "sh", note)
 	}()

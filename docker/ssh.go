@@ -45,7 +45,7 @@ func sshCommand(address string) ([]string, error) {
 type commandConn struct {
 	in, out *os.File // our ends of the pipes for writing and reading
 	program *exec.Cmd
-	wrong   bytes.Buffer // standard error; read it after ended
+	invalid bytes.Buffer // standard error; read it after ended
 	ended   chan struct{}
 	closing sync.Once
 }
@@ -62,7 +62,7 @@ func startCommandConn(_ context.Context, command []string) (net.Conn, error) {
 		return nil, errors.Join(err, in.Close(), theirIn.Close())
 	}
 	c := &commandConn{in: in, out: out, program: exec.Command(command[0], command[1:]...), ended: make(chan struct{})}
-	c.program.Stdin, c.program.Stdout, c.program.Stderr = theirIn, theirOut, &c.wrong
+	c.program.Stdin, c.program.Stdout, c.program.Stderr = theirIn, theirOut, &c.invalid
 	c.program.WaitDelay = time.Second
 	err = c.program.Start()
 	_ = theirIn.Close() // the program has its own copies
@@ -103,7 +103,7 @@ func (c *commandConn) Write(b []byte) (int, error) {
 
 // explain returns the standard error of a program that failed, or err if there is none. The program must have ended.
 func (c *commandConn) explain(err error) error {
-	if words := strings.TrimSpace(c.wrong.String()); words != "" && !c.program.ProcessState.Success() {
+	if words := strings.TrimSpace(c.invalid.String()); words != "" && !c.program.ProcessState.Success() {
 		return fmt.Errorf("%s: %s", c.program.Args[0], words)
 	}
 	return err

@@ -34,13 +34,13 @@ func ParsePublishedPort(text string) (PublishedPort, error) {
 	if !named {
 		host = before
 	}
-	var wrong [3]error
-	p.Machine, wrong[0] = portNumber(machine)
-	p.Host, wrong[1] = portNumber(host)
+	var errs [3]error
+	p.Machine, errs[0] = portNumber(machine)
+	p.Host, errs[1] = portNumber(host)
 	if named {
-		p.Address, wrong[2] = netip.ParseAddr(strings.Trim(address, "[]"))
+		p.Address, errs[2] = netip.ParseAddr(strings.Trim(address, "[]"))
 	}
-	if errors.Join(wrong[:]...) != nil || p.Machine == 0 || !slices.Contains([]string{"tcp", "udp", "sctp"}, p.Protocol) {
+	if errors.Join(errs[:]...) != nil || p.Machine == 0 || !slices.Contains([]string{"tcp", "udp", "sctp"}, p.Protocol) {
 		return PublishedPort{}, errNoPublishedPort
 	}
 	return p, nil

@@ -61,7 +61,7 @@ func BenchmarkFleet(b *testing.B) {
 				heap.Expect(Memory(app))
 				w := New(app, Options{Seed: 1})
 				w.Do(manager.DeployAndStart{})
-				if !w.Settle(longest) {
+				if !w.Settle(settleTimeout) {
 					b.Fatal("it does not settle")
 				}
 				if bad := w.unmet(); len(bad) > 0 {
@@ -99,10 +99,10 @@ func BenchmarkIdleDay(b *testing.B) {
 	app := fleet(b, 1_000)
 	w := New(app, Options{Seed: 1, Heartbeat: time.Minute})
 	w.Do(manager.DeployAndStart{})
-	if !w.Settle(longest) {
+	if !w.Settle(settleTimeout) {
 		b.Fatal("it does not settle")
 	}
 	for b.Loop() {
-		w.Run(w.Now() + longest)
+		w.Run(w.Now() + settleTimeout)
 	}
 }

@@ -62,8 +62,8 @@ func (w *World) said(what string) (n int) {
 func TestABrokerIsStoppedOnce(t *testing.T) {
 	w := New(sampleApp(t, "lamp"), Options{})
 	for _, c := range []struct {
-		f     fault.Fault
-		wrong string
+		f       fault.Fault
+		problem string
 	}{
 		{fault.StartBroker{}, "the broker runs already"},
 		{fault.RestartBroker{Away: time.Minute}, ""},
@@ -72,8 +72,8 @@ func TestABrokerIsStoppedOnce(t *testing.T) {
 		{fault.StopBroker{}, ""},
 	} {
 		err := w.Break(c.f)
-		if (err == nil) != (c.wrong == "") || err != nil && !strings.Contains(err.Error(), c.wrong) {
-			t.Errorf("%s: %v, want %q", c.f.Fault(), err, c.wrong)
+		if (err == nil) != (c.problem == "") || err != nil && !strings.Contains(err.Error(), c.problem) {
+			t.Errorf("%s: %v, want %q", c.f.Fault(), err, c.problem)
 		}
 	}
 	if w.Run(w.Now() + 2*time.Minute); !w.stopped {

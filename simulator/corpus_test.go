@@ -77,7 +77,7 @@ func TestCorpusCommands(t *testing.T) {
 			w.clients[0].mind = m
 			w.Do(manager.SetTarget{Target: manager.Target{ID: "1", Properties: map[string]string{"handler": "in-memory"}}})
 			w.Do(manager.RunCommand{Command: "tried"})
-			if !w.Settle(longest) || len(m.list) == 0 {
+			if !w.Settle(settleTimeout) || len(m.list) == 0 {
 				t.Fatal("it does not end")
 			}
 			for _, c := range m.list {

@@ -80,9 +80,9 @@ func TestWireChangesNothing(t *testing.T) {
 	for _, seed := range fewSeeds(t) {
 		tr := newTrial(t, seed, true, judgeChaos)
 		tr.messages = true
-		plain, _ := tr.tell(tr.steps)
+		plain, _ := tr.play(tr.steps)
 		tr.wire = true
-		wired, broken := tr.tell(tr.steps)
+		wired, broken := tr.play(tr.steps)
 		if plain.Trace().Hash() != wired.Trace().Hash() || len(broken) > 0 {
 			t.Fatalf("seed %d: the wire shows in the trace %v", seed, broken)
 		}

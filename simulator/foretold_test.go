@@ -19,7 +19,7 @@ func TestWaitingIsForetold(t *testing.T) {
 	for _, seed := range seeds(t) {
 		c := luck(seed, "story", "")
 		s := draw(&c)
-		app, told, foretold := foretell(s)
+		app, told, predicted := foretell(s)
 		stuck := map[string]bool{}
 		for _, u := range Run(app, Options{Seed: seed}).Unmet {
 			stuck[u.Path] = true
@@ -29,7 +29,7 @@ func TestWaitingIsForetold(t *testing.T) {
 				t.Errorf("seed %d: %s was said to wait, and it started\n%s%s", seed, path, s.graph, s.instances)
 			}
 		}
-		if foretold {
+		if predicted {
 			continue
 		}
 		sound++
@@ -48,7 +48,7 @@ func TestWaitingIsForetold(t *testing.T) {
 
 // foretell runs the checks on a sketch. It returns the instances that are reported to wait, and whether any problem
 // of imports is reported.
-func foretell(s *sketch) (app *model.Application, told []string, foretold bool) {
+func foretell(s *sketch) (app *model.Application, told []string, predicted bool) {
 	files := fstest.MapFS{
 		"descriptor/application.properties": {Data: []byte("name = random\nversion = 1.0\ndsl-id = roboconf-1.0\n" +
 			"graph-entry-point = main.graph\ninstance-entry-point = main.instances\n")},
@@ -59,10 +59,10 @@ func foretell(s *sketch) (app *model.Application, told []string, foretold bool) 
 	for _, p := range check.All(r, files) {
 		switch p.Code {
 		case diag.XUnsatisfiedImport:
-			told, foretold = append(told, p.On), true
+			told, predicted = append(told, p.On), true
 		case diag.XImportDeadlock, diag.RMComponentImportsExports, diag.RMUnresolvableVariable, diag.RMUnresolvableFacetVariable:
-			foretold = true
+			predicted = true
 		}
 	}
-	return r.App, told, foretold
+	return r.App, told, predicted
 }

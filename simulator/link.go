@@ -10,9 +10,9 @@ import (
 )
 
 const (
-	retry    = time.Second      // time until a lost message is sent again (MS-72)
-	noticed  = 20 * time.Second // time until a cut link is noticed by missing heartbeats of the broker
-	prefetch = 32               // messages delivered at once (MS-74)
+	retry             = time.Second      // time until a lost message is sent again (MS-72)
+	cutDetectionDelay = 20 * time.Second // time until a cut link is noticed by missing heartbeats of the broker
+	prefetch          = 32               // messages delivered at once (MS-74)
 )
 
 // link is the connection between a client and the broker, with the messages in transit. The messages of one client stay
@@ -269,7 +269,7 @@ func (w *World) reopen(c *client) {
 func (w *World) partition(c *client) {
 	w.reopen(c)
 	if c.link.connected && c.mind != nil {
-		w.at(c, onLost, noticed, uint64(c.link.gen))
+		w.at(c, onLost, cutDetectionDelay, uint64(c.link.gen))
 	}
 }
 

@@ -69,8 +69,8 @@ func newTrial(t *testing.T, seed uint64, chaos bool, judge func(w *World) []prop
 	return &trial{seed: seed, sketch: s, app: r.App, steps: plot(&c, s, chaos), judge: judge}
 }
 
-// tell executes steps in a new world, and returns the violated properties at the end.
-func (tr *trial) tell(steps []scenario.Step) (w *World, broken []property.Broken) {
+// play executes steps in a new world, and returns the violated properties at the end.
+func (tr *trial) play(steps []scenario.Step) (w *World, broken []property.Broken) {
 	w = New(tr.app, Options{Seed: tr.seed, Strict: tr.seed%2 == 0, Messages: tr.messages, Wire: tr.wire})
 	if tr.begin != nil {
 		tr.begin(w)
@@ -98,7 +98,7 @@ func (tr *trial) tell(steps []scenario.Step) (w *World, broken []property.Broken
 
 // run executes the scenario. If it fails, the scenario is reduced, saved and logged.
 func (tr *trial) run(t *testing.T) bool {
-	w, broken := tr.tell(tr.steps)
+	w, broken := tr.play(tr.steps)
 	if *stories == 1 {
 		t.Logf("%s%s\n%s", tr.sketch.graph, tr.sketch.instances, linesSince(w, 0))
 	}
@@ -107,10 +107,10 @@ func (tr *trial) run(t *testing.T) bool {
 	}
 	kind := broken[0].Property
 	steps := reduce(tr.steps, func(steps []scenario.Step) bool {
-		_, b := tr.tell(steps)
+		_, b := tr.play(steps)
 		return slices.ContainsFunc(b, func(b property.Broken) bool { return b.Property == kind })
 	})
-	w, broken = tr.tell(steps)
+	w, broken = tr.play(steps)
 	t.Errorf("seed %d breaks a property (replay with %s=%d and -stories=1), reduced to %d steps, saved as %s",
 		tr.seed, seed.Env, tr.seed, len(steps), tr.save(t, steps))
 	for _, b := range broken {
@@ -312,7 +312,7 @@ func tellFound(t *testing.T, file string) {
 	for _, a := range story.Acts {
 		tr.steps = append(tr.steps, a.Step)
 	}
-	w, broken := tr.tell(tr.steps)
+	w, broken := tr.play(tr.steps)
 	for _, b := range broken {
 		t.Error(b)
 	}

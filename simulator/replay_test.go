@@ -26,7 +26,7 @@ func TestReplay(t *testing.T) {
 					first.Run(min(end, first.Now()+time.Duration(i+1)*37*time.Millisecond))
 				}
 			case scenario.Settle:
-				first.Settle(longest)
+				first.Settle(settleTimeout)
 			}
 			first.Step()
 		}
@@ -55,15 +55,15 @@ func TestReplayLeavesOutWhatCameLater(t *testing.T) {
 	app := sampleApp(t, "lamp")
 	first := New(app, Options{Seed: 1})
 	first.Do(manager.DeployAndStart{})
-	first.Settle(longest)
+	first.Settle(settleTimeout)
 	rested := first.Trace().Len() - 1
 	first.Do(manager.UndeployAll{})
-	first.Settle(longest)
+	first.Settle(settleTimeout)
 	again := New(app, Options{Seed: 1})
 	if done := again.Replay(first.Deeds(), rested); done != 1 {
 		t.Errorf("%d deeds are done again", done)
 	}
-	if again.Settle(longest); len(again.unmet()) != 0 || again.Trace().Len() != rested+1 {
+	if again.Settle(settleTimeout); len(again.unmet()) != 0 || again.Trace().Len() != rested+1 {
 		t.Errorf("%d entries, %d instances are not started", again.Trace().Len(), len(again.unmet()))
 	}
 }

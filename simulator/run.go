@@ -13,8 +13,8 @@ import (
 	"github.com/roboconf/workbench/simulator/trace"
 )
 
-// longest is how long a scenario may take to settle, in virtual time, if it sets no limit.
-const longest = 24 * time.Hour
+// settleTimeout is how long a scenario may take to settle, in virtual time, if it sets no limit.
+const settleTimeout = 24 * time.Hour
 
 // Unmet is an instance that is not in the requested state.
 type Unmet struct {
@@ -155,7 +155,7 @@ func (t *scenarioRun) act(a scenario.Act) {
 
 func (t *scenarioRun) settle(last time.Duration) {
 	if last == 0 {
-		last = longest
+		last = settleTimeout
 	}
 	limit := t.limit(last)
 	if !t.Settle(limit) && limit != t.options.Until {
@@ -235,7 +235,7 @@ func (t *scenarioRun) expectQuiet() string {
 
 // report checks the world and builds the report.
 func (t *scenarioRun) report() *Report {
-	if t.settled && t.calm() {
+	if t.settled && t.idle() {
 		t.check()
 	}
 	r := &Report{
@@ -252,9 +252,9 @@ func (t *scenarioRun) report() *Report {
 	return r
 }
 
-// calm reports whether the properties of a world at rest can be checked: nothing is in progress and no link has a
+// idle reports whether the properties of a world at rest can be checked: nothing is in progress and no link has a
 // fault.
-func (w *World) calm() bool {
+func (w *World) idle() bool {
 	if w.queue.busy > 0 || w.travelling() || w.away || w.stopped {
 		return false
 	}

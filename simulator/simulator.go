@@ -198,7 +198,7 @@ func (w *World) Run(until time.Duration) {
 func (w *World) Settle(limit time.Duration) bool {
 	w.active = w.now
 	for {
-		if quiet := w.quiet(); w.queue.busy == 0 && quiet >= 5*w.options.Heartbeat && quiet >= w.patience() {
+		if quiet := w.quiet(); w.queue.busy == 0 && quiet >= 5*w.options.Heartbeat && quiet >= w.quietPeriod() {
 			if !w.travelling() && !w.manager.Undecided() {
 				return true
 			}
@@ -218,27 +218,27 @@ func (w *World) Settle(limit time.Duration) bool {
 
 // AtRest reports whether only heartbeats and checks are left, for so long that nothing else will happen.
 func (w *World) AtRest() bool {
-	return w.queue.busy == 0 && w.quiet() >= w.patience() && !w.travelling() && !w.manager.Undecided()
+	return w.queue.busy == 0 && w.quiet() >= w.quietPeriod() && !w.travelling() && !w.manager.Undecided()
 }
 
 // quiet returns for how long nothing has happened and the manager has not waited for an agent.
 func (w *World) quiet() time.Duration { return w.now - max(w.active, w.waits) }
 
-// steady is for how long nothing must change under a load until the rules have found the right number of instances.
-const steady = 20 * time.Minute
+// steadyPeriod is for how long nothing must change under a load until the rules have found the right number of instances.
+const steadyPeriod = 20 * time.Minute
 
-// patience returns for how long nothing must happen in a settled world: long enough for the manager to miss heartbeats,
+// quietPeriod returns for how long nothing must happen in a settled world: long enough for the manager to miss heartbeats,
 // and for the slowest link to deliver.
-func (w *World) patience() time.Duration {
+func (w *World) quietPeriod() time.Duration {
 	slowest := time.Duration(0)
 	for _, c := range w.clients {
 		slowest = max(slowest, c.link.delay+c.link.jitter)
 	}
-	patient := 5*w.options.Heartbeat + 4*slowest
+	period := 5*w.options.Heartbeat + 4*slowest
 	if len(w.polls) > 0 {
-		patient = max(patient, steady)
+		period = max(period, steadyPeriod)
 	}
-	return patient
+	return period
 }
 
 // travelling reports whether a message other than a heartbeat is on its way to a client that will receive it.

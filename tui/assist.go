@@ -77,7 +77,7 @@ func (lang *language) languageActions() []pane.Action {
 // hover describes the word under the cursor.
 func (lang *language) hover() {
 	at := lang.editor.Place()
-	answer, ok := assist.Of(at.File).Hover(lang.ground(), at.File, at.Span.End)
+	answer, ok := assist.Of(at.File).Hover(lang.querySnapshot(), at.File, at.Span.End)
 	if !ok {
 		lang.message = pane.Tell{Text: "there is no information here"}
 		return
@@ -108,13 +108,13 @@ func readable(markdown string) []overlay.Line {
 // definition jumps to the declaration of the name at the cursor, or lets the user choose between several.
 func (lang *language) definition() {
 	at := lang.editor.Place()
-	lang.goTo("Where it is declared", assist.Definition(lang.ground(), at.File, at.Span.End), "the name under the cursor is declared nowhere")
+	lang.goTo("Where it is declared", assist.Definition(lang.querySnapshot(), at.File, at.Span.End), "the name under the cursor is declared nowhere")
 }
 
 // references shows where the name at the cursor is used.
 func (lang *language) references() {
 	at := lang.editor.Place()
-	lang.goTo("Where it is used", assist.References(lang.ground(), at.File, at.Span.End, true), "the cursor is on no name")
+	lang.goTo("Where it is used", assist.References(lang.querySnapshot(), at.File, at.Span.End, true), "the cursor is on no name")
 }
 
 // goTo jumps to the only place, or lets the user choose.
@@ -135,7 +135,7 @@ func (lang *language) goTo(title string, spots []assist.Spot, none string) {
 
 func (lang *language) spotItem(s assist.Spot) overlay.Item {
 	item := overlay.Item{Title: s.File, Do: func() []pane.Intent { lang.jump(s); return nil }}
-	text, ok := lang.ground().Text(s.File)
+	text, ok := lang.querySnapshot().Text(s.File)
 	if s.Dir != "" || !ok {
 		item.Detail = s.Dir
 		return item
@@ -183,7 +183,7 @@ func (lang *language) rename() { lang.renameAt(lang.editor.Place(), func(string)
 
 // renameAt asks for a new name of the object at a place. It calls then after the change.
 func (lang *language) renameAt(at source.Place, then func(to string)) {
-	span, word, err := refactor.Renamable(lang.ground(), at.File, at.Span.End)
+	span, word, err := refactor.Renamable(lang.querySnapshot(), at.File, at.Span.End)
 	if err != nil {
 		lang.message = pane.Tell{Text: err.Error(), Problem: true}
 		return
@@ -201,7 +201,7 @@ func (lang *language) renameAt(at source.Place, then func(to string)) {
 }
 
 func (lang *language) renameTo(at source.Place, word, to string, then func()) {
-	r, err := refactor.Rename(lang.ground(), at.File, at.Span.Start, to)
+	r, err := refactor.Rename(lang.querySnapshot(), at.File, at.Span.Start, to)
 	if err != nil {
 		lang.message = pane.Tell{Text: err.Error(), Problem: true}
 		return
@@ -226,7 +226,7 @@ func (lang *language) mentions(edits []source.Edit) []string {
 	const most = 8
 	var out []string
 	for _, e := range edits {
-		text, ok := lang.ground().Text(e.Place.File)
+		text, ok := lang.querySnapshot().Text(e.Place.File)
 		if !ok {
 			continue
 		}
@@ -247,7 +247,7 @@ func (lang *language) mentions(edits []source.Edit) []string {
 func (lang *language) changes() {
 	at := lang.editor.Place()
 	var items []overlay.Item
-	for _, a := range refactor.Actions(lang.ground(), at.File, at.Span) {
+	for _, a := range refactor.Actions(lang.querySnapshot(), at.File, at.Span) {
 		title := a.Title.In(lang.cfg.Language)
 		items = append(items, overlay.Item{Title: title, Detail: lang.look.Say(kinds[a.Kind]), Do: func() []pane.Intent { lang.edits.change(title, a.Change); return nil }})
 	}
@@ -267,7 +267,7 @@ var kinds = map[refactor.Kind]string{
 // format formats the current file.
 func (lang *language) format() {
 	file := lang.editor.Place().File
-	text, ok := lang.ground().Text(file)
+	text, ok := lang.querySnapshot().Text(file)
 	if !ok {
 		return
 	}

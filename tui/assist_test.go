@@ -92,7 +92,7 @@ func TestExplainAndChange(t *testing.T) {
 }
 
 // line returns the first line of a file that contains the words, without surrounding blanks.
-func (p *person) line(file, words string) string {
+func (p *driver) line(file, words string) string {
 	for l := range strings.SplitSeq(p.text(file), "\n") {
 		if strings.Contains(l, words) {
 			return strings.TrimSpace(l)

@@ -31,8 +31,8 @@ type draftState struct {
 	parted bool                // the user chose to quit without saving
 }
 
-// soon is the maximum time between an edit and the autosave.
-const soon = time.Second
+// autosaveDelay is the maximum time between an edit and the autosave.
+const autosaveDelay = time.Second
 
 // scheduleAutosave schedules an autosave if there is new unsaved text.
 func (ss *sessions) scheduleAutosave() {
@@ -40,7 +40,7 @@ func (ss *sessions) scheduleAutosave() {
 		return
 	}
 	ss.drafts.set = true
-	ss.later(ss.cfg.After(soon, func(time.Time) tea.Msg { return outcome(ss.autosave) }))
+	ss.later(ss.cfg.After(autosaveDelay, func(time.Time) tea.Msg { return outcome(ss.autosave) }))
 }
 
 // autosave stores unsaved text, outside of the loop.
@@ -77,9 +77,9 @@ func (ss *sessions) switchDrafts(next *workspace.Workspace) {
 		if before != nil {
 			err = shelf.Keep(before)
 		}
-		lost, wrong := shelf.Lost(next)
+		lost, problem := shelf.Lost(next)
 		return outcome(func() {
-			if err = errors.Join(err, wrong); err != nil {
+			if err = errors.Join(err, problem); err != nil {
 				ss.message = pane.Tell{Text: err.Error(), Problem: true}
 			}
 			if ss.ws == next && len(lost) > 0 {

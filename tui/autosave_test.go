@@ -12,10 +12,10 @@ import (
 )
 
 // shelved returns functions that start programs with a common store of unsaved text.
-func shelved(t testing.TB) (open func(dir string) *person, shelf func() *autosave.Store, state string) {
+func shelved(t testing.TB) (open func(dir string) *driver, shelf func() *autosave.Store, state string) {
 	state = filepath.Join(t.TempDir(), "unsaved")
 	var last *autosave.Store
-	return func(dir string) *person {
+	return func(dir string) *driver {
 		last = autosave.Open(state, func() time.Time { return tuitest.Begin })
 		return sitWith(t, dir, 100, 30, last)
 	}, func() *autosave.Store { return last }, state
@@ -74,7 +74,7 @@ func TestLostTextIsDroppedOrMerged(t *testing.T) {
 	open, shelf, state := shelved(t)
 	dir := filepath.Join(t.TempDir(), "lamp")
 	copySample(t, "lamp", dir)
-	lose := func(typed string) *person {
+	lose := func(typed string) *driver {
 		p := open(dir)
 		p.goTo(mainGraph, "# The way in.")
 		p.Type(typed)

@@ -18,7 +18,7 @@ import (
 // Engineering requirement 2.3: at most 3 ms for a frame, at most 8 ms from a key press to the output.
 
 // large returns a program with 200 by 60 cells and a simulation in progress.
-func large(b *testing.B, env ...string) *person {
+func large(b *testing.B, env ...string) *driver {
 	p := sit(b, "lamp", 200, 60, env...)
 	p.Keys("f5")
 	p.Advance(2 * time.Second)

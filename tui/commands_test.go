@@ -11,7 +11,7 @@ import (
 )
 
 // copied returns the text that a key copies in the Commands pane.
-func (p *person) copied(key string) string {
+func (p *driver) copied(key string) string {
 	p.t.Helper()
 	p.Keys("ctrl+k", "k", key)
 	return strings.ReplaceAll(p.Clipboard, p.dir, "DIR")

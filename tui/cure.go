@@ -19,8 +19,8 @@ import (
 	"github.com/roboconf/workbench/tui/pane"
 )
 
-// patience limits the time of the search for a remedy.
-const patience = 10 * time.Second
+// remedyTimeout limits the time of the search for a remedy.
+const remedyTimeout = 10 * time.Second
 
 // remedySearch is a search in progress. It ends when its page is closed.
 type remedySearch struct {
@@ -50,7 +50,7 @@ func (rs *runs) findRemedy(page *overlay.Page, path string) {
 	rs.later(func() tea.Msg {
 		began := now()
 		c, found := whatif.Shortest(func() whatif.World { return trial() }, graph, path, func() bool {
-			return s.over.Load() || now().Sub(began) > patience
+			return s.over.Load() || now().Sub(began) > remedyTimeout
 		})
 		return outcome(func() {
 			if !found {

@@ -24,7 +24,7 @@ func TestCureStory(t *testing.T) {
 	}
 }
 
-func (p *person) startsWhatIsMissing() {
+func (p *driver) startsWhatIsMissing() {
 	p.choose("/back/mysql")
 	p.Keys("t")
 	p.WaitRest()
@@ -45,7 +45,7 @@ func (p *person) startsWhatIsMissing() {
 	p.See("●10/10")
 }
 
-func (p *person) revivesAMachine() {
+func (p *driver) revivesAMachine() {
 	p.choose("/back")
 	p.Keys("!", "k")
 	p.WaitRest()
@@ -58,7 +58,7 @@ func (p *person) revivesAMachine() {
 
 // addsWhatIsMissing removes the database, and applies the remedy that adds one. Undo works as for other changes of
 // the files.
-func (p *person) addsWhatIsMissing() {
+func (p *driver) addsWhatIsMissing() {
 	p.choose("/back")
 	p.Keys("ctrl+k", "v", "r", "d", "y")
 	p.WaitRest()

@@ -22,8 +22,8 @@ import (
 // pictures is the folder for images of the named frames: go test ./tui -run 'Story|Screens' -args -png DIR
 var pictures = flag.String("png", "", "a folder for pictures of the screens that the tests go through")
 
-// person controls a terminal that shows one application.
-type person struct {
+// driver controls a terminal that shows one application.
+type driver struct {
 	*tuitest.Driver
 	t   testing.TB
 	m   *tui.Model
@@ -49,7 +49,7 @@ func getenv(changed ...string) func(string) string {
 }
 
 // sit starts the program with a copy of a sample.
-func sit(t testing.TB, sample string, w, h int, env ...string) *person {
+func sit(t testing.TB, sample string, w, h int, env ...string) *driver {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), sample)
 	copySample(t, sample, dir)
@@ -64,20 +64,20 @@ func copySample(t testing.TB, sample, dir string) {
 }
 
 // sitAt starts the program with a folder.
-func sitAt(t testing.TB, dir string, w, h int, env ...string) *person {
+func sitAt(t testing.TB, dir string, w, h int, env ...string) *driver {
 	t.Helper()
 	return sitWith(t, dir, w, h, nil, env...)
 }
 
 // sitWith starts the program with a folder and a store for unsaved text.
-func sitWith(t testing.TB, dir string, w, h int, shelf *autosave.Store, env ...string) *person {
+func sitWith(t testing.TB, dir string, w, h int, shelf *autosave.Store, env ...string) *driver {
 	t.Helper()
 	group := &workspace.Group{}
 	ws, err := group.Add(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := &person{t: t, dir: dir, ws: ws}
+	p := &driver{t: t, dir: dir, ws: ws}
 	p.Driver = drive(t, w, h, tui.Config{
 		Workspace: ws, Group: group, Seed: 1, Getenv: getenv(env...), Language: diag.ParseLanguage(getenv(env...)("LANG")),
 		Autosave: shelf,
@@ -103,7 +103,7 @@ func drive(t testing.TB, w, h int, cfg tui.Config, m **tui.Model) *tuitest.Drive
 }
 
 // write writes a file like another program.
-func (p *person) write(file, text string) {
+func (p *driver) write(file, text string) {
 	p.t.Helper()
 	path := filepath.Join(p.dir, filepath.FromSlash(file))
 	if err := os.MkdirAll(filepath.Dir(path), 0o777); err != nil {
@@ -116,7 +116,7 @@ func (p *person) write(file, text string) {
 }
 
 // read returns a file as it is on disk.
-func (p *person) read(file string) string {
+func (p *driver) read(file string) string {
 	p.t.Helper()
 	data, err := os.ReadFile(filepath.Join(p.dir, filepath.FromSlash(file)))
 	if err != nil {
@@ -126,7 +126,7 @@ func (p *person) read(file string) string {
 }
 
 // text returns a file as the workspace has it, including unsaved text.
-func (p *person) text(file string) string {
+func (p *driver) text(file string) string {
 	p.t.Helper()
 	doc, err := p.ws.Read(file)
 	if err != nil {
@@ -136,7 +136,7 @@ func (p *person) text(file string) string {
 }
 
 // goTo moves the cursor of the editor to the start of the first line that contains a text.
-func (p *person) goTo(file, text string) {
+func (p *driver) goTo(file, text string) {
 	p.t.Helper()
 	p.command("", file)
 	for i, line := range strings.Split(p.text(file), "\n") {
@@ -152,7 +152,7 @@ func (p *person) goTo(file, text string) {
 }
 
 // command enters words in the palette and runs the first result.
-func (p *person) command(prefix, words string) {
+func (p *driver) command(prefix, words string) {
 	p.t.Helper()
 	p.Keys("ctrl+p")
 	p.Type(prefix + words)
@@ -160,7 +160,7 @@ func (p *person) command(prefix, words string) {
 }
 
 // frame saves an image of the screen if -png is set.
-func (p *person) frame(name string) {
+func (p *driver) frame(name string) {
 	p.t.Helper()
 	if *pictures == "" {
 		return

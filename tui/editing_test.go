@@ -109,7 +109,7 @@ func TestVimInTheFingers(t *testing.T) {
 }
 
 // set changes a setting in the list of settings.
-func (p *person) set(name, value string) {
+func (p *driver) set(name, value string) {
 	p.t.Helper()
 	p.command(">", "Settings")
 	p.Type(name + " =")

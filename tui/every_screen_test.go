@@ -287,12 +287,12 @@ func (c *crawler) options(w *walk, r route) {
 
 // answersFor returns what is typed into an overlay, wrong answers first; nil if it asks for no text.
 func answersFor(top overlay.Overlay, d *desk) []string {
-	wrong := "../" + strings.Repeat("zz ", 30) + "zz"
+	problem := "../" + strings.Repeat("zz ", 30) + "zz"
 	switch top.(type) {
 	case *overlay.Named:
-		return []string{wrong, d.m.runs.option.Environment}
+		return []string{problem, d.m.runs.option.Environment}
 	case *overlay.Prompt:
-		return []string{wrong, "tomcat", "zz"} // the second one is a name of the application
+		return []string{problem, "tomcat", "zz"} // the second one is a name of the application
 	}
 	return nil
 }

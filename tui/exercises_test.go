@@ -19,7 +19,7 @@ func TestExercisesByTheKeysOfTheirTexts(t *testing.T) {
 			t.Run(e.Name+"/"+map[diag.Language]string{diag.English: "en", diag.French: "fr"}[lang], func(t *testing.T) {
 				solved := map[string]bool{}
 				desk := course.Desk{Root: t.TempDir()}
-				p := &person{t: t, dir: desk.Root}
+				p := &driver{t: t, dir: desk.Root}
 				p.Driver = drive(t, 120, 40, tui.Config{
 					Getenv: getenv(), Seed: 1, Language: lang,
 					Course: &tui.Course{Course: course.Own(), Open: desk.Open, Reset: desk.Reset, Back: desk.Back, Solved: solved, Begin: i + 1},
@@ -80,7 +80,7 @@ func namedKeys(text string) []string {
 }
 
 // follows executes one instruction.
-func (p *person) follows(key string) {
+func (p *driver) follows(key string) {
 	p.t.Helper()
 	switch quoted := strings.Trim(key, "`"); {
 	case quoted != key:

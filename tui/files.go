@@ -86,7 +86,7 @@ func (ed *edits) renameFile(m source.Move) {
 		return
 	}
 	title := fmt.Sprintf("renamed %s to %s", m.From, m.To)
-	c, named := refactor.RenameFile(ed.ground(), m)
+	c, named := refactor.RenameFile(ed.querySnapshot(), m)
 	if !named || ed.snap.Free(m.To) != nil || ed.ws.Settled() != nil {
 		ed.moveFile(m, func() {
 			ed.message = pane.Tell{Text: title + "; ^K u undoes it"}

@@ -10,13 +10,13 @@ import (
 )
 
 // exists reports whether a file is on the disk.
-func (p *person) exists(file string) bool {
+func (p *driver) exists(file string) bool {
 	_, err := os.Lstat(filepath.Join(p.dir, file))
 	return err == nil
 }
 
 // inFiles opens a file, and selects it in the pane Files.
-func (p *person) inFiles(file string) {
+func (p *driver) inFiles(file string) {
 	p.command("", file)
 	p.Keys("ctrl+k", "f")
 }

@@ -14,9 +14,9 @@ const inFrench = "LANG=fr_FR.UTF-8"
 // frenchScenes are the screens with the longest texts, in addition to the scenes for all languages.
 var frenchScenes = []struct {
 	name string
-	play func(p *person)
+	play func(p *driver)
 }{
-	{"why", func(p *person) {
+	{"why", func(p *driver) {
 		p.Keys("f5")
 		p.WaitRest()
 		p.choose("/back/mysql")
@@ -26,15 +26,15 @@ var frenchScenes = []struct {
 		p.choose("/app1/tomcat/guestbook")
 		p.Keys("w")
 	}},
-	{"break", func(p *person) {
+	{"break", func(p *driver) {
 		p.Keys("f5")
 		p.WaitRest()
 		p.choose("/back/mysql")
 		p.Keys("!")
 	}},
-	{"disabled", func(p *person) { p.choose("/front"); p.Keys("s") }},
-	{"details", func(p *person) { p.command(">", "go to the picture"); p.Keys("f4", "+") }},
-	{"inspector", func(p *person) {
+	{"disabled", func(p *driver) { p.choose("/front"); p.Keys("s") }},
+	{"details", func(p *driver) { p.command(">", "go to the picture"); p.Keys("f4", "+") }},
+	{"inspector", func(p *driver) {
 		p.Keys("f5")
 		p.WaitRest()
 		p.choose("/app1/tomcat/guestbook")

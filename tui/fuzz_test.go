@@ -22,7 +22,7 @@ ctrl+home ctrl+end ctrl+left ctrl+right ctrl+up ctrl+down shift+left shift+right
 a b c d e f g h i j k l m n o p q r s t u v w x y z 1 2 + - . / : ; { } # @ > é 日`)
 
 // deed executes the action that a byte selects.
-func (p *person) deed(b byte) {
+func (p *driver) deed(b byte) {
 	switch n := int(b); {
 	case n < len(pressed) && pressed[n] == "enter" && strings.Contains(p.Screen(), " folder ─"):
 		p.Keys("esc") // do not open a random folder of this machine
@@ -95,7 +95,7 @@ func play(t *testing.T, deeds []byte) {
 }
 
 // undone undoes the changes of a file until it has its original text.
-func (p *person) undone(name, text string) {
+func (p *driver) undone(name, text string) {
 	p.t.Helper()
 	for range 8 {
 		p.Keys("esc") // close all overlays

@@ -36,7 +36,7 @@ type lastText struct {
 	text string
 }
 
-func (s *lastText) tell(text string) {
+func (s *lastText) set(text string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.text = text
@@ -59,7 +59,7 @@ func (jb *jobs) work(what string, do live.Work, then func(error)) {
 	j := &job{what: what, cancel: cancel, since: jb.cfg.Now()}
 	jb.set(j)
 	jb.later(func() tea.Msg {
-		err := do(ctx, j.progress.tell)
+		err := do(ctx, j.progress.set)
 		cancelled := ctx.Err() != nil
 		cancel()
 		return outcome(func() {

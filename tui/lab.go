@@ -74,7 +74,7 @@ func Listen(lab live.Lab) tea.Cmd {
 	return func() tea.Msg {
 		_, open := <-lab.News()
 		if open {
-			<-time.After(beat)
+			<-time.After(frameInterval)
 		}
 		return News{Lab: lab, Over: !open}
 	}

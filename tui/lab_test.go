@@ -25,7 +25,7 @@ import (
 type labour struct {
 	driftEvery time.Duration // of environments
 	file       string        // of environments
-	*person
+	*driver
 	lab   *tui.Bench
 	opens error
 	uses  string // a use of this host, when the lab is opened
@@ -54,7 +54,7 @@ func sitInLabAt(t testing.TB, dir string, w, h int, options ...func(*labour)) *l
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := &labour{person: &person{t: t, dir: dir, ws: ws}, kept: map[string]string{}}
+	p := &labour{driver: &driver{t: t, dir: dir, ws: ws}, kept: map[string]string{}}
 	p.foresees = func(context.Context, string) (live.Preflight, error) { return live.Preflight{}, nil }
 	p.deployed = func(*labour) []tui.Deployment { return nil }
 	for _, option := range options {

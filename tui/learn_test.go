@@ -9,10 +9,10 @@ import (
 )
 
 // study starts the program with the list of exercises. Their folders are temporary.
-func study(t *testing.T, w, h int, solved map[string]bool) *person {
+func study(t *testing.T, w, h int, solved map[string]bool) *driver {
 	t.Helper()
 	desk := course.Desk{Root: t.TempDir()}
-	p := &person{t: t, dir: desk.Root}
+	p := &driver{t: t, dir: desk.Root}
 	p.Driver = drive(t, w, h, tui.Config{
 		Getenv: getenv(), Seed: 1,
 		Course: &tui.Course{Course: course.Own(), Open: desk.Open, Reset: desk.Reset, Back: desk.Back, Solved: solved, Choose: true},
@@ -50,7 +50,7 @@ func TestStoryOfAnExercise(t *testing.T) {
 }
 
 // declaresWeb types the solution of the first exercise. The next exercise does not start automatically.
-func (p *person) declaresWeb() {
+func (p *driver) declaresWeb() {
 	p.Keys("enter", "ctrl+home", "down", "down", "end", "enter")
 	p.Type("children: Web;")
 	p.See("0 of 3 done") // there is an error: a child without a type
@@ -63,7 +63,7 @@ func (p *person) declaresWeb() {
 }
 
 // beginsAgain resets the exercise, restores the work and shows the solution.
-func (p *person) beginsAgain() {
+func (p *driver) beginsAgain() {
 	p.Keys("ctrl+k", "j", "r")
 	p.See("1 of 3 done", "this is the beginning")
 	p.Keys("u")

@@ -32,7 +32,7 @@ func TestStoryOfANewUser(t *testing.T) {
 	}
 }
 
-func (p *person) writesTheGraph() {
+func (p *driver) writesTheGraph() {
 	p.t.Helper()
 	p.command("", mainGraph)
 	p.Keys("ctrl+a", "delete")
@@ -47,7 +47,7 @@ func (p *person) writesTheGraph() {
 }
 
 // curesMistakes selects each problem with F8 and applies the first quick fix with F7, until only hints are left.
-func (p *person) curesMistakes() {
+func (p *driver) curesMistakes() {
 	p.t.Helper()
 	for range 30 {
 		if !slices.ContainsFunc(p.ws.Snapshot().Problems, func(f diag.Problem) bool { return f.Level() != diag.Hint }) {
@@ -62,7 +62,7 @@ func (p *person) curesMistakes() {
 }
 
 // typesLines types text as a user does: the editor adds indentation and closing brackets.
-func (p *person) typesLines(lines ...string) {
+func (p *driver) typesLines(lines ...string) {
 	p.t.Helper()
 	for i, line := range lines {
 		if i > 0 {
@@ -73,7 +73,7 @@ func (p *person) typesLines(lines ...string) {
 	}
 }
 
-func (p *person) writesTheInstances() {
+func (p *driver) writesTheInstances() {
 	p.t.Helper()
 	p.command("", "instances/model.instances")
 	p.Keys("ctrl+a", "delete")
@@ -85,7 +85,7 @@ func (p *person) writesTheInstances() {
 	p.curesMistakes()
 }
 
-func (p *person) allStarted() {
+func (p *driver) allStarted() {
 	p.t.Helper()
 	p.WaitRest()
 	for _, s := range p.statuses() {
@@ -96,7 +96,7 @@ func (p *person) allStarted() {
 }
 
 // renamesWhileItRuns renames the workers and applies the change to the run.
-func (p *person) renamesWhileItRuns() {
+func (p *driver) renamesWhileItRuns() {
 	p.t.Helper()
 	p.goTo(mainGraph, "Worker {")
 	p.Keys("f2")
@@ -107,7 +107,7 @@ func (p *person) renamesWhileItRuns() {
 }
 
 // applies applies the files to the run. The plan is shown first, and everything is started at the end.
-func (p *person) applies(step string) {
+func (p *driver) applies(step string) {
 	p.t.Helper()
 	p.Keys("f5")
 	p.See("Apply the difference to the run?", step)
@@ -118,7 +118,7 @@ func (p *person) applies(step string) {
 }
 
 // losesTheDatabase crashes its machine, asks why the workers do not run, and heals it.
-func (p *person) losesTheDatabase() {
+func (p *driver) losesTheDatabase() {
 	p.t.Helper()
 	p.choose("/back")
 	p.Keys("!", "k")
@@ -133,7 +133,7 @@ func (p *person) losesTheDatabase() {
 	p.allStarted()
 }
 
-func (p *person) takesTheRenameBack() {
+func (p *driver) takesTheRenameBack() {
 	p.t.Helper()
 	p.Keys("ctrl+k", "u")
 	p.See("undone")

@@ -8,13 +8,13 @@ import (
 	tea "charm.land/bubbletea/v2"
 )
 
-// long is the minimum duration of a job for a notification.
-const long = 10 * time.Second
+// notifyAfter is the minimum duration of a job for a notification.
+const notifyAfter = 10 * time.Second
 
 // alertDone notifies the user that a long job has ended, if another window or the Design lens is active. The settings
 // define how; by default it does nothing.
 func (pf *preferences) alertDone(j *job, err error) {
-	if pf.cfg.Now().Sub(j.since) < long || !pf.away && pf.layout.lens != Design {
+	if pf.cfg.Now().Sub(j.since) < notifyAfter || !pf.away && pf.layout.lens != Design {
 		return
 	}
 	text := "ended: " + j.what // the instances that it starts may still fail

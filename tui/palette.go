@@ -96,7 +96,7 @@ func (m *Model) commandItems() []overlay.Item {
 func (m *Model) symbolItems(query string) []overlay.Item {
 	const most = 200
 	var items []overlay.Item
-	for _, found := range assist.Search(m.ground(), query, most) {
+	for _, found := range assist.Search(m.querySnapshot(), query, most) {
 		at := found.Place
 		items = append(items, overlay.Item{Title: found.Name, Detail: m.look.Say("in " + found.Container), Do: func() []pane.Intent {
 			return []pane.Intent{pane.Open{File: at.File, Span: source.Span{Start: at.Span.Start, End: at.Span.Start}}}

@@ -168,8 +168,8 @@ func (sh *shared) text(file string) (string, bool) {
 	return "", false
 }
 
-// ground returns the snapshot for language queries.
-func (sh *shared) ground() langquery.Snapshot { return sh.snap.Ground(sh.cfg.Language) }
+// querySnapshot returns the snapshot for language queries.
+func (sh *shared) querySnapshot() langquery.Snapshot { return sh.snap.QuerySnapshot(sh.cfg.Language) }
 
 // unsaved lists the files whose changes are lost because the input has ended.
 func (s *speech) unsaved() {

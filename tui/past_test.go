@@ -31,7 +31,7 @@ func TestPastStory(t *testing.T) {
 }
 
 // goesBack shows the time at which the first guest book started to wait for the database.
-func (p *person) goesBack() {
+func (p *driver) goesBack() {
 	p.Keys("ctrl+k", "l", "/", "ctrl+u")
 	p.Type("app1/tomcat/guestbook state:unresolved")
 	p.Keys("enter", "home", "enter")
@@ -54,7 +54,7 @@ func (p *person) goesBack() {
 	}
 }
 
-func (p *person) comparesMoments() {
+func (p *driver) comparesMoments() {
 	p.Keys("ctrl+k", "h", "c")
 	p.See("to now", "instances differ", "◇ unresolved ▸ ● started", "has MySQL from /back/mysql")
 	p.frame("past-2-" + p.String())
@@ -63,7 +63,7 @@ func (p *person) comparesMoments() {
 
 // changesThePast stops the balancer before the database was started. A new run continues from there, and the old one
 // is kept.
-func (p *person) changesThePast() {
+func (p *driver) changesThePast() {
 	p.Keys("ctrl+k", "l", "/", "ctrl+u")
 	p.Type("app1/tomcat/guestbook state:unresolved")
 	p.Keys("enter", "home", "enter", "esc")
@@ -88,7 +88,7 @@ func (p *person) changesThePast() {
 }
 
 // asksWhatIf tries changes in a simulation. The run changes only when the user applies one.
-func (p *person) asksWhatIf() {
+func (p *driver) asksWhatIf() {
 	entries := p.entries().Len()
 	p.choose("/back/mysql")
 	p.Keys("ctrl+k", "v")
@@ -126,7 +126,7 @@ func (p *person) asksWhatIf() {
 	}
 }
 
-func (p *person) returns() {
+func (p *driver) returns() {
 	p.Keys("ctrl+k", "l")
 	moment := func() string { return strings.Fields(p.Screen()[strings.Index(p.Screen(), "PAST"):])[1] }
 	before := moment()

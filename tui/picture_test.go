@@ -10,7 +10,7 @@ import (
 )
 
 // inPicture selects a box of the topology.
-func (p *person) inPicture(path string) {
+func (p *driver) inPicture(path string) {
 	p.t.Helper()
 	p.choose(path)
 	p.Keys("ctrl+k", "t")
@@ -18,7 +18,7 @@ func (p *person) inPicture(path string) {
 }
 
 // selected fails the test unless the topology has this box selected: the line below it starts with its path.
-func (p *person) selected(path string) {
+func (p *driver) selected(path string) {
 	p.t.Helper()
 	for _, line := range strings.Split(p.Screen(), "\n") {
 		for part := range strings.SplitSeq(line, "│") {

@@ -107,7 +107,7 @@ func (p *Plain) Update(msg tea.Msg) tea.Cmd {
 	if p.m.ws != ws {
 		p.opened()
 	}
-	p.tell()
+	p.appendNews()
 	return tea.Batch(cmd, p.after()) // some commands were already answered
 }
 
@@ -184,8 +184,8 @@ func (p *Plain) choose(line string) {
 	p.m.apps.openFolder(line)
 }
 
-// tell adds everything that is new since the last message: results, questions, events of the run.
-func (p *Plain) tell() {
+// appendNews adds everything that is new since the last message: results, questions, events of the run.
+func (p *Plain) appendNews() {
 	m := p.m
 	if m.jobs.job != nil {
 		if text := m.jobs.job.progress.last(); text != "" && text != p.job {

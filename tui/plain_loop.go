@@ -40,7 +40,7 @@ type speech struct {
 	out     io.Writer
 	results chan result
 	pending int // number of running commands, except for those that only wait
-	wrong   error
+	failure error
 }
 
 // Speak runs a terminal without a screen until the user quits, the input ends, or ctx does. If talks is set, the
@@ -70,7 +70,7 @@ func Speak(ctx context.Context, cfg Config, in io.Reader, out io.Writer, talks b
 	defer s.p.m.Abandon()
 	s.do(s.p.Begin())
 	s.run(talks)
-	return s.wrong
+	return s.failure
 }
 
 // run is the event loop. It handles lines and results one at a time.
@@ -79,7 +79,7 @@ func (s *speech) run(talks bool) {
 	defer close(wanted)
 	go read(s.ctx, s.in, wanted, lines)
 	asked, over := false, false
-	for !s.p.Ended && s.wrong == nil {
+	for !s.p.Ended && s.failure == nil {
 		idle := s.pending == 0 && !s.p.Busy()
 		if over && idle {
 			s.unsaved()
@@ -167,7 +167,7 @@ func (s *speech) receive(r result) {
 func (s *speech) print() {
 	for _, line := range s.p.Take() {
 		if _, err := fmt.Fprintln(s.out, line); err != nil {
-			s.wrong = fmt.Errorf("print an answer: %w", err)
+			s.failure = fmt.Errorf("print an answer: %w", err)
 			return
 		}
 	}

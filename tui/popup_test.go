@@ -11,7 +11,7 @@ import (
 )
 
 // after moves the cursor behind a text in a file.
-func (p *person) after(file, text string) {
+func (p *driver) after(file, text string) {
 	p.t.Helper()
 	p.goTo(file, text)
 	p.Keys("end")
@@ -22,7 +22,7 @@ func (p *person) after(file, text string) {
 }
 
 // whole returns the first line of a file that contains the words.
-func (p *person) whole(file, words string) string {
+func (p *driver) whole(file, words string) string {
 	for l := range strings.SplitSeq(p.text(file), "\n") {
 		if strings.Contains(l, words) {
 			return l
@@ -34,24 +34,24 @@ func (p *person) whole(file, words string) string {
 const importsOfProxy = "imports: Tomcat.ip, Tomcat.port"
 
 // listed reports whether the completion list is open and contains a text.
-func (p *person) listed(label string) bool { return strings.Contains(p.Screen(), label) }
+func (p *driver) listed(label string) bool { return strings.Contains(p.Screen(), label) }
 
 // After letters were typed, Enter accepts an item. After punctuation alone, Enter inserts a line break and Tab
 // accepts the item.
 func TestEnterInTheList(t *testing.T) {
 	for _, c := range []struct {
 		name string
-		do   func(p *person)
+		do   func(p *driver)
 		want string // text around the cursor
 	}{
-		{"letters, then Enter", func(p *person) { p.Type(", MySQL.po"); p.Keys("enter") }, "Tomcat.port, MySQL.port;"},
-		{"a sign, then Enter", func(p *person) { p.Type(", MySQL."); p.Keys("enter") }, "Tomcat.port, MySQL.\n\t;"},
-		{"a sign, then Tab", func(p *person) { p.Type(", MySQL."); p.Keys("tab") }, "Tomcat.port, MySQL.*;"},
-		{"a sign, moved, then Enter", func(p *person) { p.Type(", MySQL."); p.Keys("down", "enter") }, "Tomcat.port, MySQL.database;"},
-		{"asked for, then Enter", func(p *person) { p.Type(", "); p.Keys("ctrl+space", "enter") }, "Tomcat.port, "},
-		{"a whole name, then Enter", func(p *person) { p.Type(", MySQL.port"); p.Keys("enter") }, "Tomcat.port, MySQL.port\n\t;"},
-		{"Esc, then Enter", func(p *person) { p.Type(", MySQL.po"); p.Keys("esc", "enter") }, "Tomcat.port, MySQL.po\n\t;"},
-		{"Esc goes no layer back", func(p *person) { p.Keys("f4"); p.Type(", MySQL.po"); p.Keys("esc", "f4") }, "MySQL.po;"},
+		{"letters, then Enter", func(p *driver) { p.Type(", MySQL.po"); p.Keys("enter") }, "Tomcat.port, MySQL.port;"},
+		{"a sign, then Enter", func(p *driver) { p.Type(", MySQL."); p.Keys("enter") }, "Tomcat.port, MySQL.\n\t;"},
+		{"a sign, then Tab", func(p *driver) { p.Type(", MySQL."); p.Keys("tab") }, "Tomcat.port, MySQL.*;"},
+		{"a sign, moved, then Enter", func(p *driver) { p.Type(", MySQL."); p.Keys("down", "enter") }, "Tomcat.port, MySQL.database;"},
+		{"asked for, then Enter", func(p *driver) { p.Type(", "); p.Keys("ctrl+space", "enter") }, "Tomcat.port, "},
+		{"a whole name, then Enter", func(p *driver) { p.Type(", MySQL.port"); p.Keys("enter") }, "Tomcat.port, MySQL.port\n\t;"},
+		{"Esc, then Enter", func(p *driver) { p.Type(", MySQL.po"); p.Keys("esc", "enter") }, "Tomcat.port, MySQL.po\n\t;"},
+		{"Esc goes no layer back", func(p *driver) { p.Keys("f4"); p.Type(", MySQL.po"); p.Keys("esc", "f4") }, "MySQL.po;"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			p := sit(t, "lamp", 120, 40)
@@ -72,23 +72,23 @@ func TestEnterInTheList(t *testing.T) {
 func TestListEnds(t *testing.T) {
 	for _, c := range []struct {
 		name string
-		do   func(p *person)
+		do   func(p *driver)
 	}{
-		{"undo", func(p *person) { p.Keys("ctrl+z") }},
-		{"paste", func(p *person) { p.Paste("x") }},
-		{"move left", func(p *person) { p.Keys("left") }},
-		{"home", func(p *person) { p.Keys("home") }},
-		{"a blank", func(p *person) { p.Type(" ") }},
-		{"the end of a line", func(p *person) { p.Type(";") }},
-		{"close", func(p *person) { p.Keys("ctrl+w") }},
-		{"switch", func(p *person) { p.command("", instances) }},
-		{"another pane, and back", func(p *person) { p.Keys("f6", "shift+f6") }},
-		{"the palette, and back", func(p *person) { p.Keys("ctrl+p", "esc") }},
-		{"hover, and back", func(p *person) { p.Keys("f1", "esc") }},
-		{"find", func(p *person) { p.Keys("ctrl+f", "esc") }},
-		{"a click elsewhere", func(p *person) { p.ClickOn("HAProxy {") }},
-		{"the wheel elsewhere", func(p *person) { p.Wheel(28, 2, 1); p.Wheel(28, 2, -1) }},
-		{"a change on the disk", func(p *person) { p.write(mainGraph, "# new\n"+p.read(mainGraph)) }},
+		{"undo", func(p *driver) { p.Keys("ctrl+z") }},
+		{"paste", func(p *driver) { p.Paste("x") }},
+		{"move left", func(p *driver) { p.Keys("left") }},
+		{"home", func(p *driver) { p.Keys("home") }},
+		{"a blank", func(p *driver) { p.Type(" ") }},
+		{"the end of a line", func(p *driver) { p.Type(";") }},
+		{"close", func(p *driver) { p.Keys("ctrl+w") }},
+		{"switch", func(p *driver) { p.command("", instances) }},
+		{"another pane, and back", func(p *driver) { p.Keys("f6", "shift+f6") }},
+		{"the palette, and back", func(p *driver) { p.Keys("ctrl+p", "esc") }},
+		{"hover, and back", func(p *driver) { p.Keys("f1", "esc") }},
+		{"find", func(p *driver) { p.Keys("ctrl+f", "esc") }},
+		{"a click elsewhere", func(p *driver) { p.ClickOn("HAProxy {") }},
+		{"the wheel elsewhere", func(p *driver) { p.Wheel(28, 2, 1); p.Wheel(28, 2, -1) }},
+		{"a change on the disk", func(p *driver) { p.write(mainGraph, "# new\n"+p.read(mainGraph)) }},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			p := sit(t, "lamp", 120, 40)
@@ -131,7 +131,7 @@ func TestNoListUnasked(t *testing.T) {
 	quiet(p, "closed")
 }
 
-func quiet(p *person, where string) {
+func quiet(p *driver, where string) {
 	p.t.Helper()
 	for _, detail := range []string{"import all the variables", "new component", "set by the platform"} {
 		if p.listed(detail) {

@@ -98,7 +98,7 @@ func TestWrongEnvironmentsInFrench(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	_, wrong := envfile.Read(dir, "recette")
+	_, problem := envfile.Read(dir, "recette")
 	hosts, _ := targetkeys.Find("embedded")
 	about := target.Description{Properties: []target.Property{
 		{Key: hosts.Keys[0].Name, Help: string(hosts.Keys[0].Does), Required: true},
@@ -109,7 +109,7 @@ func TestWrongEnvironmentsInFrench(t *testing.T) {
 		Workspace: sit(t, "lamp", 80, 24).ws, Getenv: getenv(), Language: diag.French,
 		Preflight: func(context.Context, string) (live.Preflight, error) {
 			return live.Preflight{Destinations: []live.Destination{
-				{Lab: "recette", Title: "recette", Off: wrong.Error(), Invalid: wrong},
+				{Lab: "recette", Title: "recette", Off: problem.Error(), Invalid: problem},
 				{Lab: "new", Needs: []api.Requirement{{Name: "target", Problem: lacks, Fix: "check .roboconf/targets"}}},
 			}}, nil
 		},

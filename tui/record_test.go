@@ -34,7 +34,7 @@ func TestRecordStory(t *testing.T) {
 	}
 }
 
-func (p *person) savesTheTrace(file string) {
+func (p *driver) savesTheTrace(file string) {
 	p.Keys("ctrl+k", "h", "s", "ctrl+u")
 	p.Type(file)
 	p.Keys("enter")
@@ -51,7 +51,7 @@ func (p *person) savesTheTrace(file string) {
 	p.See("events in")
 }
 
-func (p *person) opensTheTrace(file string) {
+func (p *driver) opensTheTrace(file string) {
 	p.Keys("ctrl+k", "h", "o", "ctrl+u")
 	p.Type(file + ".old")
 	p.Keys("enter")
@@ -63,7 +63,7 @@ func (p *person) opensTheTrace(file string) {
 	p.frame("record-1-" + p.String())
 }
 
-func (p *person) looksAround() {
+func (p *driver) looksAround() {
 	p.choose("/app1/tomcat/guestbook")
 	p.Keys("w")
 	p.See("Why is /app1/tomcat/guestbook so?", "MySQL", "Start /back/mysql")
@@ -86,7 +86,7 @@ func (p *person) looksAround() {
 }
 
 // goesOnFromTheTrace starts the database again. This continues the recorded run as a simulation.
-func (p *person) goesOnFromTheTrace() {
+func (p *driver) goesOnFromTheTrace() {
 	p.choose("/back/mysql")
 	p.Keys("s")
 	p.See("Go on from", "the file of the trace stays as it is")

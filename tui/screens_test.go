@@ -18,24 +18,24 @@ var sizes = [][2]int{{80, 24}, {120, 40}, {160, 50}}
 // scenes play from a new terminal to a screen that is kept as a golden file.
 var scenes = []struct {
 	name string
-	play func(p *person)
+	play func(p *driver)
 }{
-	{"open", func(*person) {}},
-	{"broken", func(p *person) {
+	{"open", func(*driver) {}},
+	{"broken", func(p *driver) {
 		p.goTo(mainGraph, "imports: Tomcat.ip, Tomcat.port;")
 		p.Keys("end", "left", "backspace")
 	}},
-	{"run", func(p *person) { p.Keys("f5") }},
-	{"started", func(p *person) {
+	{"run", func(p *driver) { p.Keys("f5") }},
+	{"started", func(p *driver) {
 		p.Keys("f5")
 		p.WaitRest()
 	}},
-	{"picture", func(p *person) { p.command(">", "go to the picture"); p.Keys("f4") }},
-	{"help", func(p *person) { p.Keys("f1") }},
-	{"palette", func(p *person) { p.Keys("ctrl+p"); p.Type(">sim") }},
-	{"leader", func(p *person) { p.Keys("ctrl+k") }},
-	{"copy", func(p *person) { p.choose("/app2"); p.Keys("a") }},
-	{"quit", func(p *person) { p.Type("x"); p.Keys("ctrl+q") }},
+	{"picture", func(p *driver) { p.command(">", "go to the picture"); p.Keys("f4") }},
+	{"help", func(p *driver) { p.Keys("f1") }},
+	{"palette", func(p *driver) { p.Keys("ctrl+p"); p.Type(">sim") }},
+	{"leader", func(p *driver) { p.Keys("ctrl+k") }},
+	{"copy", func(p *driver) { p.choose("/app2"); p.Keys("a") }},
+	{"quit", func(p *driver) { p.Type("x"); p.Keys("ctrl+q") }},
 }
 
 func TestScreens(t *testing.T) {
@@ -83,7 +83,7 @@ func TestScreenWithoutColour(t *testing.T) {
 	}
 }
 
-func TestScreensOnBothGrounds(t *testing.T) {
+func TestScreensOnBothBackgrounds(t *testing.T) {
 	for _, dark := range []bool{true, false} {
 		name := map[bool]string{true: "dark", false: "light"}[dark]
 		p := sit(t, "lamp", 80, 24)
@@ -91,8 +91,8 @@ func TestScreensOnBothGrounds(t *testing.T) {
 		scenes[1].play(p)
 		golden.Equal(t, "screens/"+name+"-80x24.txt", []byte(p.Styles()))
 		if *pictures != "" {
-			ground := map[bool]tuitest.Ground{true: tuitest.Dark, false: tuitest.Light}[dark]
-			if err := tuitest.PNG(p.Grid(), ground, filepath.Join(*pictures, name+".png")); err != nil {
+			colours := map[bool]tuitest.Palette{true: tuitest.Dark, false: tuitest.Light}[dark]
+			if err := tuitest.PNG(p.Grid(), colours, filepath.Join(*pictures, name+".png")); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -184,7 +184,7 @@ func TestEverySize(t *testing.T) {
 	}
 }
 
-func (p *person) fits(state string, w, h int) {
+func (p *driver) fits(state string, w, h int) {
 	p.t.Helper()
 	p.Resize(w, h)
 	gw, gh := p.Grid().Size()

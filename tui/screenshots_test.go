@@ -19,7 +19,7 @@ import (
 )
 
 // withoutDatabase plays a run in which the user has stopped the database that other instances need.
-func withoutDatabase(p *person) {
+func withoutDatabase(p *driver) {
 	p.Keys("f5")
 	p.WaitRest()
 	p.choose("/back/mysql")
@@ -30,22 +30,22 @@ func withoutDatabase(p *person) {
 // screenshots are the images in docs/pictures.md, in order, with their captions.
 var screenshots = []struct {
 	name, title, below string
-	play               func(p *person)
+	play               func(p *driver)
 }{
 	{"workbench", "A run: tree, picture, timeline", "F5 simulates the whole deployment. MySQL was stopped: both guest books lost what they import, stopped, and wait.", withoutDatabase},
-	{"mistake", "A mistake with its quick fix", "Mistakes are seen while you type; the list says what helps, F7 does it.", func(p *person) {
+	{"mistake", "A mistake with its quick fix", "Mistakes are seen while you type; the list says what helps, F7 does it.", func(p *driver) {
 		p.goTo(mainGraph, "imports: Tomcat.ip, Tomcat.port;")
 		p.Keys("end", "left")
 		p.Type("t")
 		p.Keys("ctrl+k", "p")
 	}},
-	{"why", "Why an instance waits", "`w` asks why an instance is as it is, and what to do about it.", func(p *person) {
+	{"why", "Why an instance waits", "`w` asks why an instance is as it is, and what to do about it.", func(p *driver) {
 		withoutDatabase(p)
 		p.WaitRest()
 		p.choose("/app1/tomcat/guestbook")
 		p.Keys("w")
 	}},
-	{"past", "A run as it was", "^K h goes back to any moment, with every pane; a change there lets another run begin.", func(p *person) {
+	{"past", "A run as it was", "^K h goes back to any moment, with every pane; a change there lets another run begin.", func(p *driver) {
 		withoutDatabase(p)
 		p.WaitRest()
 		p.Keys("ctrl+k", "l", "/")
@@ -57,7 +57,7 @@ var screenshots = []struct {
 // docs/pictures.md shows the current screens. "make screenshots" updates them.
 func TestFreshScreenshots(t *testing.T) {
 	page := "# In pictures\n\nPainted by `make screenshots` from the screens of a test: do not edit. [The lab](lab.md) has pictures of its own.\n"
-	show := func(name, title, below string, p *person) {
+	show := func(name, title, below string, p *driver) {
 		page += fmt.Sprintf("\n![%s](%s.png)\n\n%s\n", title, name, below)
 		compare(t, filepath.Join("..", "docs", name+".png"), p)
 	}
@@ -69,12 +69,12 @@ func TestFreshScreenshots(t *testing.T) {
 	p := sitInLab(t, 106, 35)
 	p.foresees = func(context.Context, string) (live.Preflight, error) { return looks(), nil }
 	p.Keys("ctrl+k", "3")
-	show("promote", "Where an application can go", "^K 3 shows where an application can go, what lacks there, and the plan. Enter does it.", p.person)
+	show("promote", "Where an application can go", "^K 3 shows where an application can go, what lacks there, and the plan. Enter does it.", p.driver)
 	golden.Equal(t, "../../docs/pictures.md", []byte(page))
 }
 
 // compare compares an image with the screen, pixel by pixel, because the bytes of the file depend on the encoder.
-func compare(t *testing.T, path string, p *person) {
+func compare(t *testing.T, path string, p *driver) {
 	t.Helper()
 	fresh := filepath.Join(t.TempDir(), "fresh.png")
 	if err := tuitest.PNG(p.Grid(), tuitest.Dark, fresh); err != nil {

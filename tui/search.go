@@ -38,7 +38,7 @@ func (lang *language) searchAll() {
 	}
 	s := lang.search
 	at := lang.editor.Place()
-	if text, ok := lang.ground().Text(at.File); ok && at.Span.End <= len(text) {
+	if text, ok := lang.querySnapshot().Text(at.File); ok && at.Span.End <= len(text) {
 		if word := at.Span.Of(text); word != "" && !strings.Contains(word, "\n") {
 			s.what.Text = word
 		}

@@ -10,9 +10,9 @@ import (
 )
 
 // pupil starts the program with an exercise at 80x24.
-func pupil(t *testing.T, number int, lang diag.Language) *person {
+func pupil(t *testing.T, number int, lang diag.Language) *driver {
 	desk := course.Desk{Root: t.TempDir()}
-	p := &person{t: t, dir: desk.Root}
+	p := &driver{t: t, dir: desk.Root}
 	p.Driver = drive(t, 80, 24, tui.Config{
 		Getenv: getenv(), Seed: 1, Language: lang,
 		Course: &tui.Course{Course: course.Own(), Open: desk.Open, Reset: desk.Reset, Back: desk.Back, Begin: number},

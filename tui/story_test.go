@@ -34,14 +34,14 @@ func TestStory(t *testing.T) {
 	p.typesWhileAnotherEditorWrites()
 }
 
-func (p *person) seesTheApplication() {
+func (p *driver) seesTheApplication() {
 	p.See("main.graph", "instances", "# A web application in three tiers", "▾○ front", "guestbook", "┌ front", "No problems found.")
 	p.frame("1-open")
 }
 
 // The frame after the key press lists, underlines and explains the problem. After the line is corrected, the next
 // frame no longer shows it.
-func (p *person) breaksAndMendsALine() {
+func (p *driver) breaksAndMendsALine() {
 	p.goTo(mainGraph, "imports: Tomcat.ip, Tomcat.port;")
 	p.Keys("end", "left", "backspace") // Tomcat.port becomes Tomcat.por
 	p.See("Problems 1", "main.graph:12:", "Tomcat", "port", "E1")
@@ -67,7 +67,7 @@ func (p *person) breaksAndMendsALine() {
 }
 
 // explained returns the line of the only problem in the list.
-func (p *person) explained() string {
+func (p *driver) explained() string {
 	for _, line := range strings.Split(p.Screen(), "\n") {
 		if strings.Contains(line, "main.graph:12:") {
 			return line
@@ -77,7 +77,7 @@ func (p *person) explained() string {
 }
 
 // runsIt presses one key, which starts everything in the order of the dependencies.
-func (p *person) runsIt() {
+func (p *driver) runsIt() {
 	p.Keys("f5")
 	p.See("SIM 0.0s", "deploying")
 	p.Wait("the guest book waits for the database", func(string) bool {
@@ -112,7 +112,7 @@ func (p *person) runsIt() {
 }
 
 // Copying a machine with its contents adds it to the files and to the run, and updates the balancer.
-func (p *person) addsAMachineWhileItRuns() {
+func (p *driver) addsAMachineWhileItRuns() {
 	before := p.recipes("/front/haproxy", "update")
 	p.choose("/app2")
 	p.Keys("a")
@@ -133,7 +133,7 @@ func (p *person) addsAMachineWhileItRuns() {
 }
 
 // Instances that depend on the database stop, wait for it, and explain why.
-func (p *person) stopsTheDatabase() {
+func (p *driver) stopsTheDatabase() {
 	p.choose("/back/mysql")
 	p.Keys("t")
 	p.WaitRest()
@@ -157,7 +157,7 @@ func (p *person) stopsTheDatabase() {
 	p.onTheTimeline("/app1/tomcat/guestbook state:stopping", "MySQL")
 }
 
-func (p *person) startsTheDatabase() {
+func (p *driver) startsTheDatabase() {
 	p.choose("/back/mysql")
 	p.Keys("s")
 	p.WaitRest()
@@ -169,7 +169,7 @@ func (p *person) startsTheDatabase() {
 }
 
 // Another editor changes a different line than the user. Both changes are merged at once, and nothing is lost.
-func (p *person) typesWhileAnotherEditorWrites() {
+func (p *driver) typesWhileAnotherEditorWrites() {
 	p.goTo(mainGraph, "# The way in.")
 	p.Type("# typed here: ")
 	theirs := strings.Replace(p.read(mainGraph), "port = 8080", "port = 9090", 1)
@@ -198,7 +198,7 @@ func (p *person) typesWhileAnotherEditorWrites() {
 }
 
 // statuses returns the statuses of the run; after its end, those of the latest simulation.
-func (p *person) statuses() []manager.Status {
+func (p *driver) statuses() []manager.Status {
 	if v := p.m.Present(); v != nil {
 		return v.Statuses
 	}
@@ -208,7 +208,7 @@ func (p *person) statuses() []manager.Status {
 	return p.worlds[len(p.worlds)-1].Statuses()
 }
 
-func (p *person) state(path string) lifecycle.State {
+func (p *driver) state(path string) lifecycle.State {
 	for _, s := range p.statuses() {
 		if s.Path == path {
 			return s.State
@@ -218,10 +218,10 @@ func (p *person) state(path string) lifecycle.State {
 }
 
 // entries returns the trace of the run.
-func (p *person) entries() *trace.Trace { return p.m.Present().Trace }
+func (p *driver) entries() *trace.Trace { return p.m.Present().Trace }
 
 // moved returns the first entry in which an instance enters a state, -1 if there is none.
-func (p *person) moved(path, state string) int {
+func (p *driver) moved(path, state string) int {
 	for e := range p.entries().Since(0) {
 		if e.Kind == trace.State && e.Path == path && e.To == state {
 			return e.Seq
@@ -231,7 +231,7 @@ func (p *person) moved(path, state string) int {
 }
 
 // recipes returns the number of times that a recipe was started.
-func (p *person) recipes(path, operation string) int {
+func (p *driver) recipes(path, operation string) int {
 	n := 0
 	for e := range p.entries().Since(0) {
 		if e.Kind == trace.Recipe && e.Path == path && e.From == operation && e.To == trace.Began {
@@ -242,13 +242,13 @@ func (p *person) recipes(path, operation string) int {
 }
 
 // choose selects an instance by path.
-func (p *person) choose(path string) {
+func (p *driver) choose(path string) {
 	p.t.Helper()
 	p.command("#", path)
 }
 
 // onTheTimeline sets a filter in the timeline and expects a text in the result.
-func (p *person) onTheTimeline(filter, text string) {
+func (p *driver) onTheTimeline(filter, text string) {
 	p.t.Helper()
 	p.Keys("ctrl+k", "l", "/", "ctrl+u")
 	p.Type(filter)

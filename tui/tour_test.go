@@ -10,8 +10,8 @@ import (
 )
 
 // newcomer starts the program with the welcome screen.
-func newcomer(t *testing.T, w, h int, tour *tui.Tour) (*person, *tui.Model) {
-	p := &person{t: t}
+func newcomer(t *testing.T, w, h int, tour *tui.Tour) (*driver, *tui.Model) {
+	p := &driver{t: t}
 	var m *tui.Model
 	p.Driver = drive(t, w, h, tui.Config{Getenv: getenv(), Seed: 1, Tour: tour, Samples: []tui.Sample{{Name: "lamp", Title: "A guest book in three tiers"}}}, &m)
 	return p, m

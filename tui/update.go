@@ -313,8 +313,8 @@ func shifted(msg tea.MouseMsg, r cell.Rect) tea.Msg {
 	return tea.MouseMotionMsg(at)
 }
 
-// beat is the time between two frames during animations.
-const beat = 33 * time.Millisecond
+// frameInterval is the time between two frames during animations.
+const frameInterval = 33 * time.Millisecond
 
 // tick reports that it is time for the next frame.
 type tick struct{ at time.Time }
@@ -330,7 +330,7 @@ func (m *Model) pulse() {
 		return
 	}
 	m.ticking = true
-	m.later(m.cfg.After(beat, func(t time.Time) tea.Msg { return tick{t} }))
+	m.later(m.cfg.After(frameInterval, func(t time.Time) tea.Msg { return tick{t} }))
 }
 
 // advance passes the real time since the last frame to the simulation, limited to a few frames after a pause.
@@ -341,9 +341,9 @@ func (m *Model) advance(t tick) {
 		m.dirty = false
 		return
 	}
-	passed := beat
+	passed := frameInterval
 	if !m.ticked.IsZero() {
-		passed = max(0, min(t.at.Sub(m.ticked), 4*beat))
+		passed = max(0, min(t.at.Sub(m.ticked), 4*frameInterval))
 	}
 	m.ticked = t.at
 	if m.runs.advancing() {

@@ -12,8 +12,8 @@ import (
 )
 
 // visitor is a person at the welcome screen, whose new applications are copies of a sample.
-func visitor(t *testing.T, w, h int, recent ...tui.Recent) (p *person, remembered *[]string) {
-	p, remembered = &person{t: t, dir: t.TempDir()}, &[]string{}
+func visitor(t *testing.T, w, h int, recent ...tui.Recent) (p *driver, remembered *[]string) {
+	p, remembered = &driver{t: t, dir: t.TempDir()}, &[]string{}
 	cfg := tui.Config{
 		Getenv: getenv("HOME=" + p.dir), Recent: func() []tui.Recent { return recent },
 		Remember: func(dir string) error { *remembered = append(*remembered, dir); return nil },

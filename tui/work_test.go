@@ -12,7 +12,7 @@ import (
 )
 
 // head returns the line of titles above the panes.
-func (p *person) head() string { return strings.Split(p.Screen(), "\n")[1] }
+func (p *driver) head() string { return strings.Split(p.Screen(), "\n")[1] }
 
 func TestPaletteGoesAnywhere(t *testing.T) {
 	p := sit(t, "lamp", 120, 40)
@@ -190,7 +190,7 @@ func TestNothingIsLostAtTheEnd(t *testing.T) {
 // If the user and another program changed the same lines, the user decides. Both texts are available after any
 // choice.
 func TestBothChangedTheSameLine(t *testing.T) {
-	theirs := func(p *person) string { return "# theirs\n" + p.read(mainGraph) }
+	theirs := func(p *driver) string { return "# theirs\n" + p.read(mainGraph) }
 	for _, tt := range []struct {
 		action string
 		want   []string

@@ -43,8 +43,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target/userdata"
 )
 
-// boss plays the manager over the embedded broker.
-type boss struct {
+// fakeManager plays the manager over the embedded broker.
+type fakeManager struct {
 	t        testing.TB
 	settings bus.Settings
 	bus      bus.Bus
@@ -61,7 +61,7 @@ type received struct{ *message.Envelope }
 
 func (r received) String() string { return fmt.Sprintf("%s %+v", r.Type, r.Body) }
 
-func newBoss(t testing.TB) *boss {
+func newBoss(t testing.TB) *fakeManager {
 	t.Helper()
 	server, err := broker.Open(broker.Config{Users: []broker.User{{Name: "u", Password: "p", Configure: ".*", Write: ".*", Read: ".*"}}})
 	if err != nil {
@@ -73,7 +73,7 @@ func newBoss(t testing.TB) *boss {
 	}
 	served := make(chan error, 1)
 	go func() { served <- server.Serve(l) }()
-	b := &boss{
+	b := &fakeManager{
 		t: t, settings: bus.Settings{Addresses: []string{l.Addr().String()}, User: "u", Password: "p"}, ids: message.NewIDs(t.Name(), 0),
 	}
 	if b.bus, err = amqp.Opener(amqp.Config{Settings: b.settings})(bus.Identity{}, b); err != nil {
@@ -92,19 +92,19 @@ func newBoss(t testing.TB) *boss {
 	return b
 }
 
-func (b *boss) Connected()                                 {}
-func (b *boss) Lost(error)                                 {}
-func (b *boss) Confirmed(*message.Envelope)                {}
-func (b *boss) Returned(message.Target, *message.Envelope) {}
-func (b *boss) Blocked(string)                             {}
-func (b *boss) Failed(error)                               {}
+func (b *fakeManager) Connected()                                 {}
+func (b *fakeManager) Lost(error)                                 {}
+func (b *fakeManager) Confirmed(*message.Envelope)                {}
+func (b *fakeManager) Returned(message.Target, *message.Envelope) {}
+func (b *fakeManager) Blocked(string)                             {}
+func (b *fakeManager) Failed(error)                               {}
 
-func (b *boss) Delivered(d bus.Delivery) {
+func (b *fakeManager) Delivered(d bus.Delivery) {
 	b.got.Add(received{d.Msg})
 	d.Ack()
 }
 
-func (b *boss) send(body message.Body) string {
+func (b *fakeManager) send(body message.Body) string {
 	b.mu.Lock()
 	b.seq++
 	e := &message.Envelope{
@@ -119,13 +119,13 @@ func (b *boss) send(body message.Body) string {
 }
 
 // wait returns the first message after a revision that a test is looking for, and its revision.
-func (b *boss) wait(what string, from wait.Revision, is func(*message.Envelope) bool) (*message.Envelope, wait.Revision) {
+func (b *fakeManager) wait(what string, from wait.Revision, is func(*message.Envelope) bool) (*message.Envelope, wait.Revision) {
 	b.t.Helper()
 	found, at := b.got.For(b.t, from, what, func(r received) bool { return is(r.Envelope) })
 	return found.Envelope, at
 }
 
-func (b *boss) result(id string) *message.RequestResult {
+func (b *fakeManager) result(id string) *message.RequestResult {
 	b.t.Helper()
 	m, _ := b.wait("the result of "+id, 0, func(m *message.Envelope) bool {
 		r, ok := m.Body.(*message.RequestResult)
@@ -164,7 +164,7 @@ type agent struct {
 }
 
 // folder returns where an agent works, with its user data.
-func (b *boss) folder(extra map[string]string) string {
+func (b *fakeManager) folder(extra map[string]string) string {
 	b.t.Helper()
 	dir := b.t.TempDir()
 	b.t.Cleanup(func() { testenv.KeepLogs(b.t, dir) })
@@ -176,7 +176,7 @@ func (b *boss) folder(extra map[string]string) string {
 }
 
 // start starts an agent. If it fails without a signal of the test, the waits for its messages end.
-func (b *boss) start(dir string, environ ...string) *agent {
+func (b *fakeManager) start(dir string, environ ...string) *agent {
 	t := b.t
 	t.Helper()
 	a := &agent{t: t, cmd: exec.CommandContext(t.Context(), e2e.Program(t, "roboconf-agent")), exited: make(chan struct{})}
@@ -232,9 +232,9 @@ func TestTerminate(t *testing.T) {
 		t.Errorf("code %d\n%s", code, a.err.String())
 	}
 	b.wait("the goodbye", 0, func(m *message.Envelope) bool { _, ok := m.Body.(*message.AgentGoodbye); return ok })
-	wrong := b.start(dir, "ROBOCONF_AGENT_NONSENSE=1")
-	if code := wrong.code(); code != 2 || !strings.Contains(wrong.err.String(), "ROBOCONF_AGENT_NONSENSE") {
-		t.Errorf("code %d\n%s", code, wrong.err.String())
+	invalid := b.start(dir, "ROBOCONF_AGENT_NONSENSE=1")
+	if code := invalid.code(); code != 2 || !strings.Contains(invalid.err.String(), "ROBOCONF_AGENT_NONSENSE") {
+		t.Errorf("code %d\n%s", code, invalid.err.String())
 	}
 }
 

@@ -61,7 +61,7 @@ func TestAnImageThatCannotBeHad(t *testing.T) {
 func TestPackagesAreInstalledOnce(t *testing.T) {
 	t.Parallel()
 	one, other := connect(t), connect(t)
-	i := docker.Image{Tag: fmt.Sprintf("roboconf/test-machine:%d", os.Getpid()), Packages: []string{"jq"}, On: ground(t, one)}
+	i := docker.Image{Tag: fmt.Sprintf("roboconf/test-machine:%d", os.Getpid()), Packages: []string{"jq"}, On: hostImage(t, one)}
 	forget(t, one, i.Tag)
 	var made atomic.Int32
 	progress := func(text string) {
@@ -100,7 +100,7 @@ func TestPackagesAreInstalledOnce(t *testing.T) {
 func TestAPackageThatNobodyHas(t *testing.T) {
 	t.Parallel()
 	e := connect(t)
-	i := docker.Image{Tag: fmt.Sprintf("roboconf/test-none:%d", os.Getpid()), Packages: []string{"bash", "no-such-package"}, On: ground(t, e)}
+	i := docker.Image{Tag: fmt.Sprintf("roboconf/test-none:%d", os.Getpid()), Packages: []string{"bash", "no-such-package"}, On: hostImage(t, e)}
 	_, err := e.Prepare(t.Context(), i, nil)
 	if err == nil || !strings.Contains(err.Error(), "no-such-package") {
 		t.Errorf("%v", err)
@@ -111,7 +111,7 @@ func TestAPackageThatNobodyHas(t *testing.T) {
 func TestACancelledInstallationLeavesNothing(t *testing.T) {
 	t.Parallel()
 	e := connect(t)
-	i := docker.Image{Tag: fmt.Sprintf("roboconf/test-cancelled:%d", os.Getpid()), Packages: []string{"jq"}, On: ground(t, e)}
+	i := docker.Image{Tag: fmt.Sprintf("roboconf/test-cancelled:%d", os.Getpid()), Packages: []string{"jq"}, On: hostImage(t, e)}
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	if _, err := e.Prepare(ctx, i, func(string) { cancel() }); !errors.Is(err, context.Canceled) {
@@ -126,7 +126,7 @@ func TestAWorkshopThatNobodyStartsIsTakenAway(t *testing.T) {
 	t.Parallel()
 	e := connect(t)
 	e.StartLimit = 100 * time.Millisecond
-	i := docker.Image{Tag: fmt.Sprintf("roboconf/test-unborn:%d", os.Getpid()), Packages: []string{"bash"}, On: ground(t, e)}
+	i := docker.Image{Tag: fmt.Sprintf("roboconf/test-unborn:%d", os.Getpid()), Packages: []string{"bash"}, On: hostImage(t, e)}
 	api := apiOf(t, e)
 	create(t, api, containerOf(i.Tag), i.On.Tag)
 	ctx, cancel := context.WithCancel(t.Context())
@@ -204,7 +204,7 @@ func TestAnIncompleteImageIsNotKept(t *testing.T) {
 func without(t *testing.T, e *docker.Engine, tag, program string) {
 	t.Helper()
 	api := apiOf(t, e)
-	id := create(t, api, "", ground(t, e).Tag, "sh", "-c", "rm $(command -v "+program+")")
+	id := create(t, api, "", hostImage(t, e).Tag, "sh", "-c", "rm $(command -v "+program+")")
 	ended := api.ContainerWait(t.Context(), id, client.ContainerWaitOptions{Condition: container.WaitConditionNextExit})
 	_, err := api.ContainerStart(t.Context(), id, client.ContainerStartOptions{})
 	if err == nil {
@@ -220,8 +220,8 @@ func without(t *testing.T, e *docker.Engine, tag, program string) {
 	forget(t, e, tag)
 }
 
-// ground returns an image of this host's packages.
-func ground(t *testing.T, e *docker.Engine) *docker.Image {
+// hostImage returns an image of this host's packages.
+func hostImage(t *testing.T, e *docker.Engine) *docker.Image {
 	t.Helper()
 	e2e.Debian.Require(t)
 	i := hosttest.LocalImage()

@@ -85,7 +85,7 @@ func Kill() {
 // Restart stops the shared server in an orderly way and starts it again. The test must not be parallel.
 func Restart(t testing.TB) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), Patience)
+	ctx, cancel := context.WithTimeout(t.Context(), StartTimeout)
 	defer cancel()
 	err := Shared(t).Stop(ctx)
 	Kill()
@@ -99,7 +99,7 @@ func Restart(t testing.TB) {
 func Start(t testing.TB, opt rabbit.Options) *rabbit.Server {
 	t.Helper()
 	opt.Program = e2e.RabbitMQ.Require(t)
-	ctx, cancel := context.WithTimeout(t.Context(), Patience)
+	ctx, cancel := context.WithTimeout(t.Context(), StartTimeout)
 	defer cancel()
 	s, err := rabbit.Start(ctx, opt)
 	if err != nil {
@@ -118,8 +118,8 @@ func Settings(s *rabbit.Server) bus.Settings {
 	return bus.Settings{Addresses: []string{e.Address}, User: e.User, Password: e.Password, TLS: e.CA != "", CA: e.CA}
 }
 
-// Patience is how long tests wait for RabbitMQ to start: it takes 4 s, and minutes on a busy machine.
-const Patience = 3 * time.Minute
+// StartTimeout is how long tests wait for RabbitMQ to start: it takes 4 s, and minutes on a busy machine.
+const StartTimeout = 3 * time.Minute
 
 func start(program string) (*rabbit.Server, error) {
 	if shared.dir == "" {
@@ -129,7 +129,7 @@ func start(program string) (*rabbit.Server, error) {
 		}
 		shared.dir = dir
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), Patience)
+	ctx, cancel := context.WithTimeout(context.Background(), StartTimeout)
 	defer cancel()
 	return rabbit.Start(ctx, rabbit.Options{Dir: shared.dir, Program: program})
 }

@@ -169,7 +169,7 @@ func (s *Store) Lost(ws *workspace.Workspace) ([]Draft, error) {
 		return nil, fmt.Errorf("look for unsaved text: %w", err)
 	}
 	var lost []Draft
-	var wrong error
+	var problem error
 	for _, file := range files {
 		me := strings.TrimPrefix(filepath.Ext(strings.TrimSuffix(file, draftEnd)), ".")
 		if me == s.me || runs(filepath.Join(s.dir, me+aliveEnd)) {
@@ -177,7 +177,7 @@ func (s *Store) Lost(ws *workspace.Workspace) ([]Draft, error) {
 		}
 		d, err := read(file)
 		if err != nil {
-			wrong = errors.Join(wrong, err)
+			problem = errors.Join(problem, err)
 			continue
 		}
 		d.Texts = slices.DeleteFunc(d.Texts, func(u workspace.Unsaved) bool {
@@ -192,11 +192,11 @@ func (s *Store) Lost(ws *workspace.Workspace) ([]Draft, error) {
 		if len(d.Texts)+len(d.Moves) > 0 {
 			lost = append(lost, d)
 		} else {
-			wrong = errors.Join(wrong, s.Forget(d))
+			problem = errors.Join(problem, s.Forget(d))
 		}
 	}
 	slices.SortFunc(lost, func(a, b Draft) int { return b.When.Compare(a.When) })
-	return lost, wrong
+	return lost, problem
 }
 
 func read(file string) (Draft, error) {

@@ -287,7 +287,7 @@ func closing(text string) int {
 
 // blame returns the service and key that cause an error. The library often names neither, so each key is read
 // separately.
-func (r *reader) blame(ctx context.Context, wrong error, shown map[string]bool) error {
+func (r *reader) blame(ctx context.Context, problem error, shown map[string]bool) error {
 	names := r.names()
 	fail := func(err error) error { return fmt.Errorf("read %s: %w%s", names, err, r.oddities()) }
 	raw, err := loader.LoadModelWithContext(ctx, r.surrounded(shown), func(o *loader.Options) {
@@ -295,7 +295,7 @@ func (r *reader) blame(ctx context.Context, wrong error, shown map[string]bool) 
 		o.SkipValidation, o.SkipNormalization, o.SkipInterpolation = true, true, true
 	})
 	if err != nil {
-		return fail(clean(wrong))
+		return fail(clean(problem))
 	}
 	services, _ := raw["services"].(map[string]any)
 	for _, name := range sortedKeys(services) {
@@ -320,7 +320,7 @@ func (r *reader) blame(ctx context.Context, wrong error, shown map[string]bool) 
 			}
 		}
 	}
-	return fail(fmt.Errorf("%w%s", clean(wrong), r.without(raw)))
+	return fail(fmt.Errorf("%w%s", clean(problem), r.without(raw)))
 }
 
 func meant(key string) string {

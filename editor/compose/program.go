@@ -97,15 +97,15 @@ func (c *conversion) describeRestart(s *service) {
 // setting adds a line to recipe.properties.
 func (s *service) setting(key, value string) { s.settings = append(s.settings, key+" = "+value) }
 
-// longest is the time limit of a job. Compose has no limit, but recipes have a default of 15 minutes.
-const longest = 24 * time.Hour
+// jobTimeout is the time limit of a job. Compose has no limit, but recipes have a default of 15 minutes.
+const jobTimeout = 24 * time.Hour
 
 // describeLimits sets the timeouts of long recipes.
 func (c *conversion) describeLimits(s *service) {
 	switch {
 	case s.job:
 		s.setting(load.KeyJob, "true")
-		s.setting(load.KeyTimeout+"start", longest.String())
+		s.setting(load.KeyTimeout+"start", jobTimeout.String())
 	case s.health != nil && s.health.Limit > 600:
 		s.setting(load.KeyTimeout+"start", (time.Duration(s.health.Limit+300) * time.Second).String())
 	}

@@ -42,7 +42,7 @@ type offered struct {
 // offered returns the actions for a part of the document.
 func (q *query) offered(in source.Span, only []string) []offered {
 	var list []offered
-	for _, a := range refactor.Actions(q.site.ground, q.file, in) {
+	for _, a := range refactor.Actions(q.site.snapshot, q.file, in) {
 		if len(a.Change.UTF8) > 0 {
 			continue // the client controls the encoding of files
 		}
@@ -58,7 +58,7 @@ func (q *query) offered(in source.Span, only []string) []offered {
 	if wantsKind(only, protocol.SourceFixAll) && len(only) > 0 {
 		list = append(list, offered{
 			idCureFile, q.words("Fix all findings with a single fix"), protocol.SourceFixAll, "", false,
-			func() source.Change { return texts(refactor.Cure(q.site.ground, "", q.file)) },
+			func() source.Change { return texts(refactor.Cure(q.site.snapshot, "", q.file)) },
 		})
 	}
 	return slices.DeleteFunc(list, func(o offered) bool { return !wantsKind(only, o.kind) })

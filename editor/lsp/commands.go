@@ -97,7 +97,7 @@ type shown struct {
 
 // simulate simulates the application and displays the result.
 func (q *query) simulate(run Simulation) (any, error) {
-	text, err := run(q.ctx, q.site.dir, q.site.ground.Result, q.site.ground.Problems)
+	text, err := run(q.ctx, q.site.dir, q.site.snapshot.Result, q.site.snapshot.Problems)
 	if err != nil {
 		return nil, err
 	}
@@ -133,7 +133,7 @@ func (q *query) referencesAt(args []json.RawMessage) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return q.locations(assist.References(q.site.ground, q.file, q.text.Offset(at), false)), nil
+	return q.locations(assist.References(q.site.snapshot, q.file, q.text.Offset(at), false)), nil
 }
 
 // fixAll applies the fixes of all findings with a code, or of all findings with exactly one fix, in the whole
@@ -147,7 +147,7 @@ func (q *query) fixAll(args []json.RawMessage) (any, error) {
 		}
 		code = c
 	}
-	c := texts(refactor.Cure(q.site.ground, code, ""))
+	c := texts(refactor.Cure(q.site.snapshot, code, ""))
 	if c.Empty() {
 		return protocol.ApplyEditResult{FailureReason: q.words("No finding has exactly one fix.")}, nil
 	}

@@ -34,7 +34,7 @@ func complete(q *query, p protocol.TextDocumentPositionParams) (protocol.Complet
 		return list, nil
 	}
 	at := q.text.Offset(p.Position)
-	found := l.Complete(q.site.ground, q.file, at)
+	found := l.Complete(q.site.snapshot, q.file, at)
 	list.IsIncomplete = found.Incomplete
 	for _, item := range found.Items {
 		list.Items = append(list.Items, q.item(item, at))
@@ -75,7 +75,7 @@ func hover(q *query, p protocol.TextDocumentPositionParams) (*protocol.Hover, er
 	if !ok {
 		return nil, nil
 	}
-	h, ok := l.Hover(q.site.ground, q.file, q.text.Offset(p.Position))
+	h, ok := l.Hover(q.site.snapshot, q.file, q.text.Offset(p.Position))
 	if !ok {
 		return nil, nil
 	}

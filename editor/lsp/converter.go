@@ -14,8 +14,8 @@ import (
 
 // site is the state of an application, or of a single file. It is immutable.
 type site struct {
-	dir    string
-	ground langquery.Snapshot
+	dir      string
+	snapshot langquery.Snapshot
 	// file is the single file; "" for an application.
 	file string
 	// version distinguishes snapshots of one folder.
@@ -28,7 +28,7 @@ func (s *site) descriptor() string {
 		return s.file
 	}
 	name := "descriptor/application.properties"
-	if base := s.ground.Result.Base; base != "" {
+	if base := s.snapshot.Result.Base; base != "" {
 		return base + "/" + name
 	}
 	return name
@@ -36,10 +36,10 @@ func (s *site) descriptor() string {
 
 // isFolder reports whether a finding is about a folder.
 func (s *site) isFolder(name string) bool {
-	if s.ground.Result.Files[name] != nil || path.Ext(name) != "" {
+	if s.snapshot.Result.Files[name] != nil || path.Ext(name) != "" {
 		return false
 	}
-	info, err := fs.Stat(s.ground.FS, name)
+	info, err := fs.Stat(s.snapshot.FS, name)
 	return err == nil && info.IsDir()
 }
 
@@ -89,11 +89,11 @@ func (d *converter) textOf(dir, file string) *protocol.Text {
 
 func (d *converter) read(dir, file string) string {
 	if d.site != nil && dir == d.site.dir {
-		text, _ := d.site.ground.Text(file)
+		text, _ := d.site.snapshot.Text(file)
 		return text
 	}
 	if d.site != nil {
-		for _, n := range d.site.ground.Beside {
+		for _, n := range d.site.snapshot.Beside {
 			if f := n.Result.Files[file]; n.Dir == dir && f != nil {
 				return f.Text
 			}

@@ -138,7 +138,7 @@ func TestLanguageOfSentences(t *testing.T) {
 			return ""
 		}
 		english := message(p.change(file, 2, protocol.Range{}, "?\n"))
-		french := message(p.accept(p.tell("workspace/didChangeConfiguration", `{"settings": {"roboconf": {"language": "fr"}}}`)))
+		french := message(p.accept(p.exchange("workspace/didChangeConfiguration", `{"settings": {"roboconf": {"language": "fr"}}}`)))
 		want := diag.Problem{Code: diag.PUnrecognizedBlock}
 		if english != want.Message(diag.English) || french != want.Message(diag.French) {
 			t.Errorf("%q, then %q", english, french)
@@ -174,7 +174,7 @@ func TestFilesThatStandAlone(t *testing.T) {
 			if m, _ := p.ask("textDocument/documentSymbol", document(path)); m.Err != nil {
 				t.Errorf("%s: %v", name, m.Err)
 			}
-			said := p.tell("textDocument/didClose", document(path))
+			said := p.exchange("textDocument/didClose", document(path))
 			if list, told := findings(t, dir, said)[name]; (want != "") != told || len(list) != 0 {
 				t.Errorf("%s, closed: %v", name, findings(t, dir, said))
 			}
@@ -229,7 +229,7 @@ func TestApplicationsSideBySide(t *testing.T) {
 		if len(spots) == 0 || !strings.HasPrefix(string(spots[0].TargetURI), string(protocol.FileURI(pathOf(dir, "giver")))) {
 			t.Errorf("the prefix leads to %+v", spots)
 		}
-		said := p.tell("workspace/didChangeWorkspaceFolders", map[string]any{"event": map[string]any{
+		said := p.exchange("workspace/didChangeWorkspaceFolders", map[string]any{"event": map[string]any{
 			"removed": []map[string]string{{"uri": string(protocol.FileURI(dir))}}, "added": []string{},
 		}})
 		if list, told := findings(t, dir, said)["taker/graph/main.graph"]; len(before["taker/graph/main.graph"]) > 0 && (!told || len(list) > 0) {
@@ -477,7 +477,7 @@ func TestURIsOfOpenDocumentsAreKept(t *testing.T) {
 		p := connect(t, Options{})
 		p.greet(modern, dir)
 		odd := strings.Replace(string(protocol.FileURI(filepath.Join(dir, "graph/main.graph"))), "main", "m%61in", 1)
-		said := p.tell("textDocument/didOpen", map[string]any{"textDocument": map[string]any{"uri": odd, "version": 1, "text": "?\n"}})
+		said := p.exchange("textDocument/didOpen", map[string]any{"textDocument": map[string]any{"uri": odd, "version": 1, "text": "?\n"}})
 		uris := []string{}
 		for _, m := range said {
 			uris = append(uris, string(readAs[protocol.PublishParams](t, m.Params).URI))

@@ -37,13 +37,13 @@ func (s *server) settle() {
 	for _, dir := range slices.Sorted(maps.Keys(s.sites.touched)) {
 		delete(s.sites.touched, dir)
 		if w, _, ok := s.group.Find(pathOf(dir, "descriptor")); ok && w.Dir() == dir {
-			s.tell(s.application(w))
+			s.publishFindings(s.application(w))
 		}
 	}
 	for _, path := range slices.Sorted(maps.Keys(s.sites.alone)) {
 		if _, open := s.docs[path]; open && s.sites.alone[path] == nil {
 			if site, _, ok := s.siteOf(path); ok {
-				s.tell(site)
+				s.publishFindings(site)
 			}
 		}
 	}
@@ -53,8 +53,8 @@ func (s *server) settle() {
 	s.refresh = false
 }
 
-// tell publishes the findings of a site that differ from the published ones.
-func (s *server) tell(at *site) {
+// publishFindings publishes the findings of a site that differ from the published ones.
+func (s *server) publishFindings(at *site) {
 	now := byFile(at)
 	d := s.converter(at)
 	for _, file := range slices.Sorted(maps.Keys(now)) {
@@ -74,7 +74,7 @@ func (s *server) tell(at *site) {
 // descriptor.
 func byFile(at *site) map[string][]diag.Problem {
 	files := map[string][]diag.Problem{}
-	list := at.ground.Problems
+	list := at.snapshot.Problems
 	for i := 0; i < len(list); {
 		file, j := list[i].Place.File, i+1
 		for j < len(list) && list[j].Place.File == file {

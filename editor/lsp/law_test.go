@@ -23,8 +23,8 @@ import (
 	"github.com/roboconf/workbench/samples"
 )
 
-// torn returns a random change: it deletes a part of a text and inserts another one.
-func torn(r *rand.Rand, t *protocol.Text) protocol.ContentChange {
+// randomChange returns a random change: it deletes a part of a text and inserts another one.
+func randomChange(r *rand.Rand, t *protocol.Text) protocol.ContentChange {
 	text := t.String()
 	start := r.IntN(len(text) + 1)
 	end := min(len(text), start+r.IntN(30)*r.IntN(2))
@@ -53,13 +53,13 @@ func TestIncrementalEqualsWhole(t *testing.T) {
 		}
 		mine := protocol.NewText(string(text), protocol.UTF8)
 		for version := int32(2); version < 40; version++ {
-			c := torn(r, mine)
+			c := randomChange(r, mine)
 			mine = change(mine, []protocol.ContentChange{c}, protocol.UTF8)
 			document := func(dir string) protocol.VersionedTextDocumentIdentifier {
 				return protocol.VersionedTextDocumentIdentifier{URI: protocol.FileURI(filepath.Join(dir, name)), Version: version}
 			}
-			typed.tell("textDocument/didChange", protocol.DidChangeParams{TextDocument: document(dir), ContentChanges: []protocol.ContentChange{c}})
-			whole.tell("textDocument/didChange", protocol.DidChangeParams{
+			typed.exchange("textDocument/didChange", protocol.DidChangeParams{TextDocument: document(dir), ContentChanges: []protocol.ContentChange{c}})
+			whole.exchange("textDocument/didChange", protocol.DidChangeParams{
 				TextDocument: document(fresh), ContentChanges: []protocol.ContentChange{{Text: mine.String()}},
 			})
 			ask := func(p *peer, dir string) string {
@@ -124,7 +124,7 @@ func (p *peer) storm(r *rand.Rand, files []string, texts map[string]*protocol.Te
 		uri := protocol.FileURI(file)
 		switch r.IntN(5) {
 		case 0:
-			c := torn(r, texts[file])
+			c := randomChange(r, texts[file])
 			texts[file] = change(texts[file], []protocol.ContentChange{c}, protocol.UTF8)
 			p.send(rpc.Message{Method: "textDocument/didChange", Params: value(p.t, protocol.DidChangeParams{
 				TextDocument:   protocol.VersionedTextDocumentIdentifier{URI: uri, Version: int32(i + 2)},

@@ -203,7 +203,7 @@ func (s *server) progress(title string) *progress {
 	s.call("window/workDoneProgress/create", protocol.ProgressTokenParams{Token: bar.token}, func(_ json.RawMessage, err *rpc.Error) {
 		if err == nil && !bar.over {
 			bar.shown = true
-			bar.tell(protocol.Progress{Kind: "begin", Title: bar.title, Percentage: new(uint32)})
+			bar.send(protocol.Progress{Kind: "begin", Title: bar.title, Percentage: new(uint32)})
 		}
 	})
 	return bar
@@ -212,17 +212,17 @@ func (s *server) progress(title string) *progress {
 func (p *progress) report(message string, percentage int) {
 	if p.shown && !p.over {
 		n := uint32(percentage)
-		p.tell(protocol.Progress{Kind: "report", Message: message, Percentage: &n})
+		p.send(protocol.Progress{Kind: "report", Message: message, Percentage: &n})
 	}
 }
 
 func (p *progress) end() {
 	if p.shown && !p.over {
-		p.tell(protocol.Progress{Kind: "end"})
+		p.send(protocol.Progress{Kind: "end"})
 	}
 	p.over = true
 }
 
-func (p *progress) tell(v protocol.Progress) {
+func (p *progress) send(v protocol.Progress) {
 	p.s.notify("$/progress", protocol.ProgressParams{Token: p.token, Value: v})
 }

@@ -14,13 +14,13 @@ import (
 
 func definition(q *query, p protocol.TextDocumentPositionParams) (any, error) {
 	at := q.text.Offset(p.Position)
-	found := assist.Definition(q.site.ground, q.file, at)
+	found := assist.Definition(q.site.snapshot, q.file, at)
 	if !q.client.TextDocument.Definition.LinkSupport {
 		return q.locations(found), nil
 	}
 	links := []protocol.LocationLink{}
 	var origin *protocol.Range
-	if use, ok := names.At(q.site.ground, q.file, at); ok {
+	if use, ok := names.At(q.site.snapshot, q.file, at); ok {
 		r := q.text.Range(use.Place.Span)
 		origin = &r
 	}
@@ -34,7 +34,7 @@ func definition(q *query, p protocol.TextDocumentPositionParams) (any, error) {
 }
 
 func references(q *query, p protocol.ReferenceParams) ([]protocol.Location, error) {
-	return q.locations(assist.References(q.site.ground, q.file, q.text.Offset(p.Position), p.Context.IncludeDeclaration)), nil
+	return q.locations(assist.References(q.site.snapshot, q.file, q.text.Offset(p.Position), p.Context.IncludeDeclaration)), nil
 }
 
 func (q *query) locations(found []assist.Spot) []protocol.Location {
@@ -47,7 +47,7 @@ func (q *query) locations(found []assist.Spot) []protocol.Location {
 
 func highlights(q *query, p protocol.TextDocumentPositionParams) ([]protocol.DocumentHighlight, error) {
 	list := []protocol.DocumentHighlight{}
-	for _, use := range assist.Highlights(q.site.ground, q.file, q.text.Offset(p.Position)) {
+	for _, use := range assist.Highlights(q.site.snapshot, q.file, q.text.Offset(p.Position)) {
 		h := protocol.DocumentHighlight{Range: q.text.Range(use.Place.Span), Kind: 2}
 		switch use.Role {
 		case names.Declaration:
@@ -63,7 +63,7 @@ func highlights(q *query, p protocol.TextDocumentPositionParams) ([]protocol.Doc
 func outline(q *query, _ protocol.DocumentParams) (any, error) {
 	var symbols []langquery.Symbol
 	if l, ok := q.language(); ok {
-		symbols = l.Outline(q.site.ground, q.file)
+		symbols = l.Outline(q.site.snapshot, q.file)
 	}
 	if q.client.TextDocument.DocumentSymbol.HierarchicalDocumentSymbolSupport {
 		return q.symbols(symbols), nil
@@ -129,7 +129,7 @@ func search(q *query, p protocol.WorkspaceSymbolParams) ([]protocol.SymbolInform
 		}
 		d := q.converter
 		d.site = at
-		for _, f := range assist.Search(at.ground, p.Query, mostSymbols) {
+		for _, f := range assist.Search(at.snapshot, p.Query, mostSymbols) {
 			list = append(list, protocol.SymbolInformation{
 				Name: f.Name, Kind: q.symbolKind(f.Kind), ContainerName: f.Container, Location: d.location("", f.Place),
 			})
@@ -142,7 +142,7 @@ func selections(q *query, p protocol.SelectionRangeParams) ([]protocol.Selection
 	out := []protocol.SelectionRange{}
 	for _, position := range p.Positions {
 		at := q.text.Offset(position)
-		spans := assist.Selections(q.site.ground, q.file, at)
+		spans := assist.Selections(q.site.snapshot, q.file, at)
 		var chain *protocol.SelectionRange
 		for _, s := range slices.Backward(spans) {
 			r := q.text.Range(s)
@@ -160,7 +160,7 @@ func selections(q *query, p protocol.SelectionRangeParams) ([]protocol.Selection
 
 func prepareHierarchy(q *query, p protocol.TextDocumentPositionParams) ([]protocol.CallHierarchyItem, error) {
 	list := []protocol.CallHierarchyItem{}
-	for _, n := range assist.Hierarchy(q.site.ground, q.file, q.text.Offset(p.Position)) {
+	for _, n := range assist.Hierarchy(q.site.snapshot, q.file, q.text.Offset(p.Position)) {
 		list = append(list, q.node(n))
 	}
 	return list, nil
@@ -201,7 +201,7 @@ func itemName(i protocol.CallHierarchyItem) string {
 // importer.
 func incoming(q *query, p protocol.CallHierarchyParams) ([]protocol.IncomingCall, error) {
 	list := []protocol.IncomingCall{}
-	for _, step := range assist.Importers(q.site.ground, itemName(p.Item)) {
+	for _, step := range assist.Importers(q.site.snapshot, itemName(p.Item)) {
 		list = append(list, protocol.IncomingCall{From: q.node(step.Node), FromRanges: q.ranges(step.Node.Header.File, step.From)})
 	}
 	return list, nil
@@ -210,7 +210,7 @@ func incoming(q *query, p protocol.CallHierarchyParams) ([]protocol.IncomingCall
 // outgoing returns the types whose exports a type imports. The places are in the file of the type itself.
 func outgoing(q *query, p protocol.CallHierarchyParams) ([]protocol.OutgoingCall, error) {
 	list := []protocol.OutgoingCall{}
-	for _, step := range assist.Imported(q.site.ground, itemName(p.Item)) {
+	for _, step := range assist.Imported(q.site.snapshot, itemName(p.Item)) {
 		list = append(list, protocol.OutgoingCall{To: q.node(step.Node), FromRanges: q.ranges(q.file, step.From)})
 	}
 	return list, nil

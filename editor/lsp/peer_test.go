@@ -86,8 +86,8 @@ func (p *peer) settled() []rpc.Message {
 	return said
 }
 
-// tell sends a notification and returns the messages that the server sent then.
-func (p *peer) tell(method string, params any) []rpc.Message {
+// exchange sends a notification and returns the messages that the server sent then.
+func (p *peer) exchange(method string, params any) []rpc.Message {
 	p.send(rpc.Message{Method: method, Params: value(p.t, params)})
 	return p.settled()
 }
@@ -139,7 +139,7 @@ func (p *peer) leave() {
 	if answer, _ := p.ask("shutdown", nil); answer.Err != nil {
 		p.t.Error(answer.Err)
 	}
-	p.tell("exit", nil)
+	p.exchange("exit", nil)
 	if code := <-p.code; code != 0 {
 		p.t.Errorf("the server ends with %d", code)
 	}
@@ -181,7 +181,7 @@ func (p *peer) greet(capabilities, dir string) []rpc.Message {
 	if answer, _ := p.ask("initialize", params); answer.Err != nil {
 		p.t.Fatal(answer.Err)
 	}
-	return p.accept(p.tell("initialized", struct{}{}))
+	return p.accept(p.exchange("initialized", struct{}{}))
 }
 
 // accept answers the requests of the server with null until there are no more. It returns all messages.
@@ -263,14 +263,14 @@ func (p *peer) open(path string) []rpc.Message {
 	if err != nil {
 		p.t.Fatal(err)
 	}
-	return p.tell("textDocument/didOpen", protocol.DidOpenParams{
+	return p.exchange("textDocument/didOpen", protocol.DidOpenParams{
 		TextDocument: protocol.TextDocumentItem{URI: protocol.FileURI(path), Version: 1, Text: string(text)},
 	})
 }
 
 // change replaces a range of an open document.
 func (p *peer) change(path string, version int32, r protocol.Range, with string) []rpc.Message {
-	return p.tell("textDocument/didChange", protocol.DidChangeParams{
+	return p.exchange("textDocument/didChange", protocol.DidChangeParams{
 		TextDocument:   protocol.VersionedTextDocumentIdentifier{URI: protocol.FileURI(path), Version: version},
 		ContentChanges: []protocol.ContentChange{{Range: &r, Text: with}},
 	})
@@ -331,7 +331,7 @@ func (p *peer) apply(e protocol.WorkspaceEdit) (undo func()) {
 
 // replace replaces the whole text of an open document.
 func (p *peer) replace(path, text string) {
-	p.accept(p.tell("textDocument/didChange", protocol.DidChangeParams{
+	p.accept(p.exchange("textDocument/didChange", protocol.DidChangeParams{
 		TextDocument:   protocol.VersionedTextDocumentIdentifier{URI: protocol.FileURI(path), Version: 2},
 		ContentChanges: []protocol.ContentChange{{Text: text}},
 	}))

@@ -55,8 +55,8 @@ type way func(*running)
 // whileUnchanged is for answers that are invalid after a change of the text.
 func whileUnchanged(r *running) { r.strict = true }
 
-// patience is the time limit of quick requests, for example when the user saves a file or opens a menu.
-const patience = 3 * time.Second
+// quickTimeout is the time limit of quick requests, for example when the user saves a file or opens a menu.
+const quickTimeout = 3 * time.Second
 
 // quick is for answers that the user waits for. After the time limit the request fails, and the client continues.
 func quick(r *running) { r.quick = true }
@@ -99,7 +99,7 @@ func (s *server) start(m rpc.Message, r *running, answer func(*query) (any, erro
 	r.cancel = cancel
 	s.running[m.ID] = r
 	if r.quick {
-		r.timer = time.AfterFunc(patience, func() { s.post(func() { s.expire(m, r) }) })
+		r.timer = time.AfterFunc(quickTimeout, func() { s.post(func() { s.expire(m, r) }) })
 	}
 	s.whenOpen(r.path, func() {
 		if s.running[m.ID] != r {
@@ -189,7 +189,7 @@ func (s *server) forget(id rpc.ID, r *running) {
 func (s *server) expire(m rpc.Message, r *running) {
 	if s.running[m.ID] == r {
 		s.forget(m.ID, r)
-		s.respond(m.ID, nil, rpc.Errorf(rpc.RequestFailed, "%s: it took longer than %s", m.Method, patience))
+		s.respond(m.ID, nil, rpc.Errorf(rpc.RequestFailed, "%s: it took longer than %s", m.Method, quickTimeout))
 	}
 }
 

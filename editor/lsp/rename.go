@@ -20,7 +20,7 @@ import (
 )
 
 func prepareRename(q *query, p protocol.TextDocumentPositionParams) (*protocol.PrepareRenameResult, error) {
-	span, word, err := refactor.Renamable(q.site.ground, q.file, q.text.Offset(p.Position))
+	span, word, err := refactor.Renamable(q.site.snapshot, q.file, q.text.Offset(p.Position))
 	if err != nil {
 		return nil, err
 	}
@@ -33,7 +33,7 @@ func prepareRename(q *query, p protocol.TextDocumentPositionParams) (*protocol.P
 // rename renames a name. Edits in recipes are separate: the client asks the user to confirm them, or else a code action
 // offers them afterwards.
 func rename(q *query, p protocol.RenameParams) (*protocol.WorkspaceEdit, error) {
-	r, err := refactor.Rename(q.site.ground, q.file, q.text.Offset(p.Position), p.NewName)
+	r, err := refactor.Rename(q.site.snapshot, q.file, q.text.Offset(p.Position), p.NewName)
 	if err != nil {
 		return nil, err
 	}
@@ -203,7 +203,7 @@ func (q *query) accompany(from, to string) *protocol.WorkspaceEdit {
 	if !ok {
 		return nil
 	}
-	r, err := refactor.RenameName(q.site.ground, file, name)
+	r, err := refactor.RenameName(q.site.snapshot, file, name)
 	if err != nil || len(r.Edits) == 0 {
 		return nil
 	}
@@ -225,7 +225,7 @@ func (q *query) meant(from, to string) (names.Name, string, bool) {
 	ext := path.Ext(old)
 	switch {
 	case path.Dir(old) == "graph" && path.Dir(next) == "graph" && ext == "":
-		known := q.site.ground.Result.App.Graph.Component(path.Base(old)) != nil
+		known := q.site.snapshot.Result.App.Graph.Component(path.Base(old)) != nil
 		return names.Name{Kind: names.Component, Text: path.Base(old)}, path.Base(next), known
 	case ext != path.Ext(next):
 		return names.Name{}, "", false
@@ -239,7 +239,7 @@ func (q *query) meant(from, to string) (names.Name, string, bool) {
 
 // prefix returns the path of the project in the folder of the application.
 func (q *query) prefix() string {
-	if base := q.site.ground.Result.Base; base != "" {
+	if base := q.site.snapshot.Result.Base; base != "" {
 		return base + "/"
 	}
 	return ""

@@ -55,8 +55,8 @@ func (o Options) orDefaults() Options {
 	return o
 }
 
-// watchParent is the interval of the checks whether the parent process still runs.
-const watchParent = 10 * time.Second
+// parentCheckInterval is the interval of the checks whether the parent process still runs.
+const parentCheckInterval = 10 * time.Second
 
 // batch is the maximum number of messages that are processed before findings are published, if messages arrive
 // without a pause.
@@ -111,7 +111,7 @@ func read(ctx context.Context, in io.Reader, to chan<- arrival) {
 
 // loop runs the goroutine that owns the state. It returns the exit code.
 func (s *server) loop(ctx context.Context, incoming <-chan arrival) int {
-	parent := time.NewTicker(watchParent)
+	parent := time.NewTicker(parentCheckInterval)
 	defer parent.Stop()
 	for {
 		select {

@@ -36,7 +36,7 @@ func TestOrderOfTheConversation(t *testing.T) {
 		if m, _ := p.ask("textDocument/hover", `{}`); codeOf(m) != rpc.ServerNotInitialized {
 			t.Errorf("before initialize: %v", m.Err)
 		}
-		p.tell("textDocument/didOpen", `{"textDocument": 1}`) // ignored without a message
+		p.exchange("textDocument/didOpen", `{"textDocument": 1}`) // ignored without a message
 		first := result[protocol.InitializeResult](p, "initialize", `{"processId": null, "rootUri": null, "capabilities": {}}`)
 		if first.ServerInfo.Version != "1" || first.Capabilities.PositionEncoding != protocol.UTF16 {
 			t.Errorf("%+v", first)
@@ -63,7 +63,7 @@ func TestOrderOfTheConversation(t *testing.T) {
 		if m, _ := p.ask("textDocument/hover", `{}`); codeOf(m) != rpc.InvalidRequest {
 			t.Errorf("after shutdown: %v", m.Err)
 		}
-		p.tell("exit", nil)
+		p.exchange("exit", nil)
 		if code := <-p.code; code != 0 {
 			t.Errorf("ends with %d", code)
 		}
@@ -77,8 +77,8 @@ func TestWaysToEnd(t *testing.T) {
 		end  func(p *peer)
 		code int
 	}{
-		{"exit without shutdown", func(p *peer) { p.tell("exit", nil) }, 1},
-		{"exit before anything", func(p *peer) { p.tell("exit", nil) }, 1},
+		{"exit without shutdown", func(p *peer) { p.exchange("exit", nil) }, 1},
+		{"exit before anything", func(p *peer) { p.exchange("exit", nil) }, 1},
 		{"the stream ends", func(p *peer) { p.in.Close() }, 0},
 		{"the stream ends inside a message", func(p *peer) { p.raw([]byte("Content-Length: 10\r\n\r\n{")); p.in.Close() }, 0},
 	} {
@@ -157,7 +157,7 @@ func TestPanicInAQuestionIsAnAnswer(t *testing.T) {
 				t.Errorf("%s: %v, with %v", method, m.Err, said)
 			}
 		}
-		if said := p.tell("test/panic", nil); len(said) != 1 || said[0].Method != "window/logMessage" {
+		if said := p.exchange("test/panic", nil); len(said) != 1 || said[0].Method != "window/logMessage" {
 			t.Errorf("a notification: %v", said)
 		}
 		p.leave()
@@ -189,7 +189,7 @@ func TestCancelAnswersAtOnce(t *testing.T) {
 		if said := p.settled(); len(said) != 0 {
 			t.Fatalf("answered before it could: %v", said)
 		}
-		said := p.tell("$/cancelRequest", `{"id": "\u0061"}`)
+		said := p.exchange("$/cancelRequest", `{"id": "\u0061"}`)
 		if len(said) != 1 || said[0].ID != `"a"` || codeOf(said[0]) != rpc.RequestCancelled {
 			t.Errorf("%v", said)
 		}
@@ -197,7 +197,7 @@ func TestCancelAnswersAtOnce(t *testing.T) {
 		if said := p.settled(); len(said) != 0 {
 			t.Errorf("answered twice: %v", said)
 		}
-		p.tell("$/cancelRequest", `{"id": 77}`) // unknown ids are ignored
+		p.exchange("$/cancelRequest", `{"id": 77}`) // unknown ids are ignored
 		p.leave()
 	})
 }
@@ -237,7 +237,7 @@ func TestQuickAnswersExpire(t *testing.T) {
 		p := connect(t, Options{})
 		p.greet(modern, dir)
 		p.send(rpc.Message{ID: "77", Method: "test/slow", Params: value(t, at(t, filepath.Join(dir, "graph/main.graph"), "#", 0))})
-		time.Sleep(2 * patience)
+		time.Sleep(2 * quickTimeout)
 		said := p.settled()
 		if len(said) != 1 || codeOf(said[0]) != rpc.RequestFailed {
 			t.Errorf("%v", said)
@@ -322,7 +322,7 @@ func TestCloseGivesTheTextBack(t *testing.T) {
 		if got := findings(t, dir, p.change(file, 2, protocol.Range{}, "?\n")); len(got) == 0 {
 			t.Error("no findings")
 		}
-		said := p.tell("textDocument/didClose", protocol.DocumentParams{TextDocument: protocol.TextDocumentIdentifier{URI: protocol.FileURI(file)}})
+		said := p.exchange("textDocument/didClose", protocol.DocumentParams{TextDocument: protocol.TextDocumentIdentifier{URI: protocol.FileURI(file)}})
 		if got := findings(t, dir, said); len(got["graph/main.graph"]) != 0 || got["graph/main.graph"] == nil {
 			t.Errorf("%v", got)
 		}
@@ -350,7 +350,7 @@ func TestWatchedFiles(t *testing.T) {
 			t.Fatal(err)
 		}
 		changed := func(path string) []rpc.Message {
-			return p.accept(p.tell("workspace/didChangeWatchedFiles", protocol.WatchedFilesParams{
+			return p.accept(p.exchange("workspace/didChangeWatchedFiles", protocol.WatchedFilesParams{
 				Changes: []protocol.FileEvent{{URI: protocol.FileURI(path), Type: 2}},
 			}))
 		}

@@ -18,7 +18,7 @@ func folds(q *query, _ protocol.DocumentParams) ([]protocol.FoldingRange, error)
 		return list, nil
 	}
 	can := q.client.TextDocument.FoldingRange
-	for _, f := range l.Folds(q.site.ground, q.file) {
+	for _, f := range l.Folds(q.site.snapshot, q.file) {
 		r := q.text.Range(f.Span)
 		if r.End.Character == 0 && r.End.Line > r.Start.Line {
 			r.End = q.text.EndOf(r.End.Line - 1) // a span that includes its last line end
@@ -47,7 +47,7 @@ func hints(q *query, p protocol.RangeParams) ([]protocol.InlayHint, error) {
 	if !ok {
 		return list, nil
 	}
-	for _, h := range l.Hints(q.site.ground, q.file, q.text.Span(p.Range)) {
+	for _, h := range l.Hints(q.site.snapshot, q.file, q.text.Span(p.Range)) {
 		one := protocol.InlayHint{Position: q.text.Position(h.At), Label: h.Text, PaddingLeft: h.Left, PaddingRight: h.Right}
 		if h.Tooltip != "" {
 			tip := markup(h.Tooltip, []string{protocol.Markdown})
@@ -64,7 +64,7 @@ func lenses(q *query, _ protocol.DocumentParams) ([]protocol.CodeLens, error) {
 	if !ok {
 		return list, nil
 	}
-	for _, lens := range l.Lenses(q.site.ground, q.file) {
+	for _, lens := range l.Lenses(q.site.snapshot, q.file) {
 		list = append(list, protocol.CodeLens{Range: q.text.Range(lens.Span), Command: q.lensCommand(lens)})
 	}
 	return list, nil
@@ -102,7 +102,7 @@ func links(q *query, _ protocol.DocumentParams) ([]protocol.DocumentLink, error)
 	if !ok {
 		return list, nil
 	}
-	for _, link := range l.Links(q.site.ground, q.file) {
+	for _, link := range l.Links(q.site.snapshot, q.file) {
 		list = append(list, protocol.DocumentLink{
 			Range: q.text.Range(link.Span), Target: q.uri(pathOf(q.site.dir, link.Target)), Tooltip: link.Title,
 		})

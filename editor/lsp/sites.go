@@ -47,7 +47,7 @@ func (s *server) siteOf(path string) (*site, string, bool) {
 // application returns the current state of a workspace.
 func (s *server) application(w *workspace.Workspace) *site {
 	snap := w.Snapshot()
-	return &site{dir: w.Dir(), ground: snap.Ground(s.client.language), version: snap.Version}
+	return &site{dir: w.Dir(), snapshot: snap.QuerySnapshot(s.client.language), version: snap.Version}
 }
 
 // allSites returns the open applications, sorted by folder.

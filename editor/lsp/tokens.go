@@ -109,7 +109,7 @@ func (q *query) colours(in source.Span) []uint32 {
 	if !ok {
 		return []uint32{}
 	}
-	return q.client.legend.encode(q.text, l.Colors(q.site.ground, q.file), in)
+	return q.client.legend.encode(q.text, l.Colors(q.site.snapshot, q.file), in)
 }
 
 // keep stores the answer for all tokens of an open document.

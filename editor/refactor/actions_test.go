@@ -30,7 +30,7 @@ func severes(list []diag.Problem) (found []string) {
 // offered tries each change that is offered at every few bytes of every file: a sound application stays sound.
 func offered(t *testing.T, name string, files folder, by int) map[string]int {
 	t.Helper()
-	g := ground(files, load.Options{})
+	g := snapshotOf(files, load.Options{})
 	sound := len(severes(g.Problems)) == 0
 	ids := map[string]int{}
 	tried := map[string]bool{}
@@ -58,7 +58,7 @@ func try(t *testing.T, what string, files folder, g langquery.Snapshot, a refact
 		t.Errorf("%s: it does nothing, or says nothing", what)
 	}
 	after := done(t, files, a.Change)
-	now := ground(after, load.Options{}).Problems
+	now := snapshotOf(after, load.Options{}).Problems
 	unharmed(t, what, files, a.Change, g.Problems, now)
 	if left := severes(now); sound && len(left) > 0 {
 		t.Errorf("%s makes\n%s\n%s", what, strings.Join(left, "\n"), excerpt(changed(files, after)))
@@ -140,7 +140,7 @@ func pick(t *testing.T, files folder, file, marked, title string) (refactor.Acti
 	if strings.Contains(rest, "|") {
 		span.End += len(selected)
 	}
-	g := ground(files, load.Options{})
+	g := snapshotOf(files, load.Options{})
 	var titles []string
 	for _, a := range refactor.Actions(g, file, span) {
 		if a.Title.String() == title {
@@ -229,7 +229,7 @@ func TestRefactorings(t *testing.T) {
 					t.Errorf("%s: executable is %v", f.Name, f.Executable)
 				}
 			}
-			if left := severes(ground(after, load.Options{}).Problems); len(left) > 0 {
+			if left := severes(snapshotOf(after, load.Options{}).Problems); len(left) > 0 {
 				t.Errorf("severe: %q", left)
 			}
 		})
@@ -239,9 +239,9 @@ func TestRefactorings(t *testing.T) {
 // The variables of a component keep their values when a facet gives them (MOD-72).
 func TestExtractKeepsValues(t *testing.T) {
 	files := shop()
-	before := ground(files, load.Options{}).Result.App.Graph
+	before := snapshotOf(files, load.Options{}).Result.App.Graph
 	_, after := pick(t, files, "graph/main.graph", "ex|ports: ip, port = 80, host", "Extract the facet WebFacet")
-	now := ground(after, load.Options{}).Result.App.Graph
+	now := snapshotOf(after, load.Options{}).Result.App.Graph
 	for _, v := range before.Exports(before.Component("Web")) {
 		if list := values(now.Exports(now.Component("Web"))); !slices.Contains(list, v.Name+"="+v.Value.Text) {
 			t.Errorf("%s is not among %q", v.Name, list)
@@ -251,7 +251,7 @@ func TestExtractKeepsValues(t *testing.T) {
 
 func TestFixesOfOneFindingAreListedWithThoseOfAll(t *testing.T) {
 	files := messy("A {\n\tinstaller: target\n\texports: ip\n}\n", "instance of A {\n\tname: a\n}\n")
-	g := ground(files, load.Options{})
+	g := snapshotOf(files, load.Options{})
 	at := strings.Index(files["graph/main.graph"], "target")
 	var got []string
 	for _, a := range refactor.Actions(g, "graph/main.graph", source.Span{Start: at, End: at}) {
@@ -279,7 +279,7 @@ func TestInstantiate(t *testing.T) {
 	if got, want := after["instances/main.instances"], "instance of VM {\n\tname: one;\n\tsize: change-me;\n}\n"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	now := ground(after, load.Options{})
+	now := snapshotOf(after, load.Options{})
 	if left := severes(now.Problems); model.Find(now.Result.App.Instances, "/one") == nil || len(left) > 0 {
 		t.Errorf("severe: %q", left)
 	}
@@ -297,13 +297,13 @@ func FuzzActions(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, graph, instances string, start, end int) {
 		files := messy(graph, instances)
-		g := ground(files, load.Options{})
+		g := snapshotOf(files, load.Options{})
 		for file, text := range map[string]string{"graph/main.graph": graph, "instances/main.instances": instances} {
 			from := min(max(0, start), len(text))
 			span := source.Span{Start: from, End: min(max(from, end), len(text))}
 			for _, a := range refactor.Actions(g, file, span) {
 				after := done(t, files, a.Change)
-				unharmed(t, a.ID+" "+a.Title.String(), files, a.Change, g.Problems, ground(after, load.Options{}).Problems)
+				unharmed(t, a.ID+" "+a.Title.String(), files, a.Change, g.Problems, snapshotOf(after, load.Options{}).Problems)
 			}
 		}
 	})

@@ -18,7 +18,7 @@ func BenchmarkActions(b *testing.B) {
 	files := folder(gen.Application(10_000, 9_000))
 	part := "graph/part25.graph"
 	files[part] = strings.Replace(files[part], "Software5002.port", "Software5020.prot", 1)
-	g := ground(files, load.Options{})
+	g := snapshotOf(files, load.Options{})
 	for _, c := range []struct{ name, file, at string }{
 		{"mistake", part, "Software5020.prot"},
 		{"header", part, "Software5007 {"},
@@ -60,7 +60,7 @@ func BenchmarkCure(b *testing.B) {
 		files folder
 	}{{"semicolons", messy(one.String(), "")}, {"mixture", files}} {
 		b.Run(c.name, func(b *testing.B) {
-			g := ground(c.files, load.Options{})
+			g := snapshotOf(c.files, load.Options{})
 			b.ReportAllocs()
 			n := 0
 			for b.Loop() {
@@ -74,7 +74,7 @@ func BenchmarkCure(b *testing.B) {
 		})
 	}
 	b.Run("recipes", func(b *testing.B) {
-		g := ground(folder(gen.Application(2_000, 1_800)), load.Options{})
+		g := snapshotOf(folder(gen.Application(2_000, 1_800)), load.Options{})
 		for b.Loop() {
 			if len(refactor.Cure(g, diag.ProjNoResourceDirectory, "").Files) == 0 {
 				b.Fatal("nothing was made")

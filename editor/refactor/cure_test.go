@@ -50,13 +50,13 @@ func settled(t testing.TB, name string, files folder, o load.Options, code diag.
 	t.Helper()
 	const most = 60
 	for range most {
-		g := ground(files, o)
+		g := snapshotOf(files, o)
 		c := refactor.Cure(g, code, "")
 		if c.Empty() {
 			return files
 		}
 		after := done(t, files, c)
-		unharmed(t, name, files, c, g.Problems, ground(after, o).Problems)
+		unharmed(t, name, files, c, g.Problems, snapshotOf(after, o).Problems)
 		if t.Failed() {
 			t.Fatal(changed(files, after))
 		}
@@ -92,10 +92,10 @@ func TestCureLeavesChoices(t *testing.T) {
 		"descriptor/application.properties": "name = a\nversion = 1.0\ndsl-id = roboconf-1.0\ngraph-entry-point = main.graph\n",
 		"graph/main.graph":                  "VM {\n\tinstaller: target;\n\texports: ip;\n}\nLonely {\n\tinstaller: script;\n}\nfacet orphan {\n}\n",
 	}
-	if c := refactor.Cure(ground(files, load.Options{}), "", ""); !c.Empty() {
+	if c := refactor.Cure(snapshotOf(files, load.Options{}), "", ""); !c.Empty() {
 		t.Errorf("changes %+v", c)
 	}
-	if c := refactor.Cure(ground(files, load.Options{}), diag.ProjNoResourceDirectory, ""); len(c.Files) == 0 {
+	if c := refactor.Cure(snapshotOf(files, load.Options{}), diag.ProjNoResourceDirectory, ""); len(c.Files) == 0 {
 		t.Error("no recipe, although somebody asked for it")
 	}
 }
@@ -108,8 +108,8 @@ func TestMissingFolders(t *testing.T) {
 			"Web {\n\tinstaller: script;\n\timports: Db.ip, Db.port;\n}\n" +
 			"Db {\n\tinstaller: puppet;\n\texports: ip, port = 3306;\n}\nSite {\n\tinstaller: file;\n}\n",
 	}
-	after := done(t, files, refactor.Cure(ground(files, load.Options{}), diag.ProjNoResourceDirectory, ""))
-	for _, p := range ground(after, load.Options{}).Problems {
+	after := done(t, files, refactor.Cure(snapshotOf(files, load.Options{}), diag.ProjNoResourceDirectory, ""))
+	for _, p := range snapshotOf(after, load.Options{}).Problems {
 		if strings.HasPrefix(string(p.Code), "REC_") || p.Code == diag.ProjNoResourceDirectory || p.Code == diag.XMissingScript {
 			t.Errorf("left: %s", p)
 		}
@@ -124,7 +124,7 @@ func TestMissingFolders(t *testing.T) {
 // TestCureOneFile leaves the other files as they are.
 func TestCureOneFile(t *testing.T) {
 	files := messy("A {\n\tinstaller: target\n\texports: ip\n}\n", "instance of A {\n\tname: a\n}\n")
-	g := ground(files, load.Options{})
+	g := snapshotOf(files, load.Options{})
 	c := refactor.Cure(g, diag.PPropertyEndsWithSemiColon, "graph/main.graph")
 	after := done(t, files, c)
 	if len(c.Edits) != 2 || after["instances/main.instances"] != files["instances/main.instances"] {
@@ -175,9 +175,9 @@ func TestConvertLegacy(t *testing.T) {
 		files := messy(strings.ReplaceAll(ancient, "\n", end), strings.ReplaceAll(ancientInstances, "\n", end))
 		files["descriptor/application.properties"] = "application-name = old\napplication-qualifier = 1.2\napplication-namespace = org\n" +
 			"application-dsl-id = roboconf-1.0\ngraph-entry-point = main.graph\ninstance-entry-point = main.instances\n"
-		before := ground(files, load.Options{})
+		before := snapshotOf(files, load.Options{})
 		after := settled(t, "legacy", files, load.Options{}, diag.XLegacySyntax)
-		now := ground(after, load.Options{})
+		now := snapshotOf(after, load.Options{})
 		for _, p := range now.Problems {
 			if p.Code == diag.XLegacySyntax || p.Level() == diag.Severe || p.Code == diag.XMixedLineEnds {
 				t.Errorf("left: %s", p)
@@ -186,7 +186,7 @@ func TestConvertLegacy(t *testing.T) {
 		if was, is := meaning(before.Result.App), meaning(now.Result.App); was != is {
 			t.Errorf("it said\n%s\nit says\n%s", was, is)
 		}
-		if strict := ground(after, load.Options{Options: decl.Options{Strict: true}}); diag.Has(strict.Problems, diag.Severe) {
+		if strict := snapshotOf(after, load.Options{Options: decl.Options{Strict: true}}); diag.Has(strict.Problems, diag.Severe) {
 			t.Errorf("the reference refuses\n%s", changed(files, after))
 		}
 	}

@@ -27,8 +27,8 @@ func TestANewFileHasNoSevereFinding(t *testing.T) {
 			files := messy("Host {\n\tinstaller: target;\n}\n", "instance of Host {\n\tname: h;\n}\n")
 			files["graph/Host/README.md"] = "# Host\n"
 			maps.Copy(files, more)
-			files[file] = refactor.NewFile(ground(files, load.Options{}).Result, file).Text
-			for _, p := range ground(files, load.Options{}).Problems {
+			files[file] = refactor.NewFile(snapshotOf(files, load.Options{}).Result, file).Text
+			for _, p := range snapshotOf(files, load.Options{}).Problems {
 				if p.Level() == diag.Severe {
 					t.Errorf("%s, %s: %s", name, file, p)
 				}
@@ -55,12 +55,12 @@ func TestEveryAcceptedNameGivesAValidExample(t *testing.T) {
 			for kind := range strings.FieldsSeq(kinds) {
 				file := strings.Replace(kind, "*", name, 1)
 				if refactor.Unwritable(file) == "" {
-					files[file] = refactor.NewFile(ground(files, load.Options{}).Result, file).Text
+					files[file] = refactor.NewFile(snapshotOf(files, load.Options{}).Result, file).Text
 				} else if i < len(usual) {
 					t.Errorf("%s is refused", file)
 				}
 			}
-			for _, p := range ground(files, load.Options{}).Problems {
+			for _, p := range snapshotOf(files, load.Options{}).Problems {
 				if p.Level() == diag.Severe {
 					t.Errorf("%q in %s: %s", name, kinds, p)
 				}
@@ -76,7 +76,7 @@ func TestEnvironmentsFollowARenamedTarget(t *testing.T) {
 	maps.Copy(files, folder{
 		from: "handler = embedded\n", a: "# old\ntarget = old\n", b: "target = older\ntarget./h=old\nexport./h.x = old\n",
 	})
-	c, named := refactor.RenameFile(ground(files, load.Options{}), source.Move{From: from, To: to})
+	c, named := refactor.RenameFile(snapshotOf(files, load.Options{}), source.Move{From: from, To: to})
 	now := done(t, files, c)
 	if !named || now[to] == "" || now[a] != "# old\ntarget = new\n" ||
 		now[b] != "target = older\ntarget./h=new\nexport./h.x = old\n" {

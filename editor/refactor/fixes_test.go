@@ -240,7 +240,7 @@ func TestDIA51Fixes(t *testing.T) {
 
 func (c fixable) run(t *testing.T) {
 	files := over(c.files)
-	g := ground(files, load.Options{})
+	g := snapshotOf(files, load.Options{})
 	at := slices.IndexFunc(g.Problems, func(p diag.Problem) bool { return p.Code == c.code })
 	if at < 0 {
 		t.Fatalf("%s is not found among %q", c.code, g.Problems)

@@ -29,7 +29,7 @@ import (
 // folder is an application: texts by name; a name that ends with a slash is an empty folder.
 type folder = page.Folder
 
-func ground(files folder, o load.Options) langquery.Snapshot {
+func snapshotOf(files folder, o load.Options) langquery.Snapshot {
 	r := load.Dir(files, o, nil)
 	return langquery.Snapshot{Result: r, Problems: check.With(r, files, check.Options{Strict: o.Strict}), FS: files}
 }
@@ -176,7 +176,7 @@ func line(files folder, p diag.Problem) string {
 // the text is worse.
 func cured(t testing.TB, name string, files folder, o load.Options, most int) map[diag.Code]int {
 	t.Helper()
-	g := ground(files, o)
+	g := snapshotOf(files, o)
 	fixed := map[diag.Code]int{}
 	tried := map[diag.Code]int{}
 	for _, p := range g.Problems {
@@ -190,7 +190,7 @@ func cured(t testing.TB, name string, files folder, o load.Options, most int) ma
 				t.Errorf("%s: nothing to do", what)
 			}
 			after := done(t, files, f.Change())
-			now := ground(after, o).Problems
+			now := snapshotOf(after, o).Problems
 			if count(now, key(p)) >= count(g.Problems, key(p)) && !fewerErrors(p, g.Problems, now) && !lineMended(p, files, after, g.Problems, now) {
 				t.Errorf("%s: it is still there\n%s", what, changed(files, after))
 			}

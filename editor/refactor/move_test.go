@@ -36,7 +36,7 @@ func TestWhereTheImportOfAMovedTypeStands(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			files := messy(c.text, "")
 			files["graph/x.graph"] = "facet x {\n}\n"
-			g := ground(files, load.Options{})
+			g := snapshotOf(files, load.Options{})
 			at := strings.Index(c.text, "App {")
 			for _, a := range refactor.Actions(g, "graph/main.graph", source.Span{Start: at, End: at}) {
 				if a.Title.String() != "Move App to the new file app.graph" {

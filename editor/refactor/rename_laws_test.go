@@ -67,14 +67,14 @@ func renamedAs(g langquery.Snapshot, n names.Name, to string) names.Name {
 // is nothing.
 func lawful(t *testing.T, files folder, o load.Options, n names.Name) (done bool) {
 	t.Helper()
-	g := ground(files, o)
+	g := snapshotOf(files, o)
 	to := fresh(n)
 	r, err := refactor.RenameName(g, n, to)
 	if err != nil {
 		return false
 	}
 	after := applied(t, files, r)
-	h := ground(after, o)
+	h := snapshotOf(after, o)
 	now := renamedAs(g, n, to)
 	if was, is := len(names.Uses(g, n)), len(names.Uses(h, now)); was != is {
 		t.Errorf("%v: %d occurrences, then %d of %v\n%s", n, was, is, now, strings.Join(differing(files, after), "\n"))
@@ -142,7 +142,7 @@ func TestRenamingIsLawful(t *testing.T) {
 		"hello": readFolder(t, "../../samples/hello"), "generated": gen.Application(60, 40),
 	} {
 		t.Run(name, func(t *testing.T) {
-			g := ground(files, load.Options{})
+			g := snapshotOf(files, load.Options{})
 			all, did := allNames(g, files), 0
 			for _, n := range all {
 				if lawful(t, files, load.Options{}, n) {
@@ -168,7 +168,7 @@ func TestRenamingIsLawfulInExamples(t *testing.T) {
 		t.Run(string(p.Code), func(t *testing.T) {
 			o := load.Options{Recipe: p.Recipe}
 			o.Strict = p.Strict
-			for _, n := range allNames(ground(p.Wrong, o), p.Wrong) {
+			for _, n := range allNames(snapshotOf(p.Wrong, o), p.Wrong) {
 				if lawful(t, p.Wrong, o, n) {
 					did++
 				}
@@ -187,7 +187,7 @@ func TestRenamingIsLawfulInTheCorpus(t *testing.T) {
 	for _, dir := range sampled(projects(t, corpus), 8) {
 		t.Run(strings.TrimPrefix(dir, corpus), func(t *testing.T) {
 			files := readFolder(t, dir)
-			for _, n := range allNames(ground(files, load.Options{}), files) {
+			for _, n := range allNames(snapshotOf(files, load.Options{}), files) {
 				lawful(t, files, load.Options{}, n)
 			}
 		})

@@ -20,7 +20,7 @@ func TestRenameReachesOtherApplications(t *testing.T) {
 		"graph/main.graph":                  "Vault {\n\tinstaller: target;\n\texports: gold = 1;\n}\n",
 	}
 	shop := filesOf(busyShop)
-	b, s := ground(bank, load.Options{}), ground(shop, load.Options{})
+	b, s := snapshotOf(bank, load.Options{}), snapshotOf(shop, load.Options{})
 	b.Beside = []langquery.Neighbour{{Dir: "/shop", Result: s.Result}}
 	s.Beside = []langquery.Neighbour{{Dir: "/bank", Result: b.Result}}
 	for _, n := range []names.Name{{Kind: names.Prefix, Text: "Bank"}, {Kind: names.Alias, Owner: "Bank", Text: "account"}} {
@@ -59,11 +59,11 @@ func TestRenameInsideABuildProject(t *testing.T) {
 		deep[base+name] = text
 	}
 	for _, n := range []names.Name{{Kind: names.Component, Text: "Tomcat"}, {Kind: names.Command, Text: "grow"}, {Kind: names.Rule, Text: "busy"}} {
-		r, err := refactor.RenameName(ground(plain, load.Options{}), n, "Other")
+		r, err := refactor.RenameName(snapshotOf(plain, load.Options{}), n, "Other")
 		if err != nil {
 			t.Fatal(err)
 		}
-		below, err := refactor.RenameName(ground(deep, load.Options{}), n, "Other")
+		below, err := refactor.RenameName(snapshotOf(deep, load.Options{}), n, "Other")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -84,7 +84,7 @@ func TestRenameMovesGraphFilesInRecipes(t *testing.T) {
 		"graph/VM/main.graph":               "import VM/parts/app.graph;\nVM {\n\tinstaller: target;\n\tchildren: App;\n}\n",
 		"graph/VM/parts/app.graph":          "import VM/main.graph;\nApp {\n\tinstaller: script;\n}\n",
 	}
-	r, err := refactor.RenameName(ground(files, load.Options{}), names.Name{Kind: names.Component, Text: "VM"}, "Host")
+	r, err := refactor.RenameName(snapshotOf(files, load.Options{}), names.Name{Kind: names.Component, Text: "VM"}, "Host")
 	if err != nil {
 		t.Fatal(err)
 	}

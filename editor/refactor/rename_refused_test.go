@@ -111,7 +111,7 @@ func TestRenameRefuses(t *testing.T) {
 				fsys[name] = text
 			}
 			file, offset := at(t, fsys, c.where)
-			r, err := refactor.Rename(ground(fsys, load.Options{}), file, offset, c.to)
+			r, err := refactor.Rename(snapshotOf(fsys, load.Options{}), file, offset, c.to)
 			if err == nil {
 				t.Fatalf("it is done: %v", r)
 			}
@@ -128,7 +128,7 @@ func TestRenameRefuses(t *testing.T) {
 // Where no name stands, there is nothing to rename and nothing to say.
 func TestNothingToRename(t *testing.T) {
 	fsys := filesOf(busyShop)
-	g := ground(fsys, load.Options{})
+	g := snapshotOf(fsys, load.Options{})
 	file, offset := at(t, fsys, "graph/main.graph: # The mach¦ines")
 	if span, word, err := refactor.Renamable(g, file, offset); span.Len() != 0 || word != "" || err != nil {
 		t.Errorf("renamable: %v %q %v", span, word, err)

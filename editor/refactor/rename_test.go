@@ -259,7 +259,7 @@ func TestRename(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			fsys := filesOf(busyShop)
 			file, offset := at(t, fsys, c.where)
-			g := ground(fsys, load.Options{})
+			g := snapshotOf(fsys, load.Options{})
 			span, word, err := refactor.Renamable(g, file, offset)
 			if err != nil || !span.Contains(offset) || word != span.Of(fsys[file]) {
 				t.Errorf("renamable: %v %q %v", span, word, err)

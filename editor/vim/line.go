@@ -95,7 +95,7 @@ func (s Swap) Do(b *text.Buffer) int {
 }
 
 // touched reports whether a cursor or a selection is in a line.
-func touched(g ground, cursors []text.Cursor, line int) bool {
+func touched(g motionText, cursors []text.Cursor, line int) bool {
 	for _, c := range cursors {
 		if s := c.Span(); g.LineOf(s.Start) <= line && line <= g.LineOf(max(s.Start, g.Prev(s.End))) {
 			return true

@@ -8,13 +8,13 @@ import (
 	"github.com/roboconf/workbench/editor/text"
 )
 
-// ground is a text in which motions are computed.
-type ground struct {
+// motionText is a text in which motions are computed.
+type motionText struct {
 	text.Text
 	s string // the same text
 }
 
-func groundOf(b *text.Buffer) ground { return ground{b.Text(), b.String()} }
+func groundOf(b *text.Buffer) motionText { return motionText{b.Text(), b.String()} }
 
 // class is a class of characters. Words end where the class changes.
 type class uint8
@@ -27,7 +27,7 @@ const (
 
 // classAt returns the class of the character at an offset. For big words, all characters but blanks have the same
 // class.
-func (g ground) classAt(at int, big bool) class {
+func (g motionText) classAt(at int, big bool) class {
 	r, _ := utf8.DecodeRuneInString(g.s[at:])
 	switch {
 	case at >= len(g.s) || unicode.IsSpace(r):
@@ -39,12 +39,12 @@ func (g ground) classAt(at int, big bool) class {
 }
 
 // emptyLine reports whether an empty line starts at an offset.
-func (g ground) emptyLine(at int) bool {
+func (g motionText) emptyLine(at int) bool {
 	return at < len(g.s) && (at == 0 || g.s[at-1] == '\n') && (g.s[at] == '\n' || strings.HasPrefix(g.s[at:], "\r\n"))
 }
 
 // wordRight returns the start of the next word. An empty line counts as a word.
-func (g ground) wordRight(at int, big bool) int {
+func (g motionText) wordRight(at int, big bool) int {
 	if c := g.classAt(at, big); c != blank {
 		for at < len(g.s) && g.classAt(at, big) == c {
 			at = g.Next(at)
@@ -59,7 +59,7 @@ func (g ground) wordRight(at int, big bool) int {
 }
 
 // wordLeft returns the start of the word, or of the previous one.
-func (g ground) wordLeft(at int, big bool) int {
+func (g motionText) wordLeft(at int, big bool) int {
 	at = g.Prev(at)
 	for at > 0 && g.classAt(at, big) == blank && !g.emptyLine(at) {
 		at = g.Prev(at)
@@ -71,7 +71,7 @@ func (g ground) wordLeft(at int, big bool) int {
 }
 
 // wordEnd returns the last character of the word, or of the next one.
-func (g ground) wordEnd(at int, big bool) int {
+func (g motionText) wordEnd(at int, big bool) int {
 	at = g.Next(at)
 	for at < len(g.s) && g.classAt(at, big) == blank {
 		at = g.Next(at)
@@ -83,15 +83,15 @@ func (g ground) wordEnd(at int, big bool) int {
 }
 
 // lineStart and lineEnd return the ends of the line with an offset.
-func (g ground) lineStart(at int) int { return g.LineStart(g.LineOf(at)) }
-func (g ground) lineEnd(at int) int   { return g.LineSpan(g.LineOf(at)).End }
+func (g motionText) lineStart(at int) int { return g.LineStart(g.LineOf(at)) }
+func (g motionText) lineEnd(at int) int   { return g.LineSpan(g.LineOf(at)).End }
 
 // firstWord returns the offset of the first non-blank character of a line.
-func (g ground) firstWord(line int) int { return g.LineStart(line) + len(g.Indent(line)) }
+func (g motionText) firstWord(line int) int { return g.LineStart(line) + len(g.Indent(line)) }
 
 // search returns the n-th occurrence of a character in the line, from an offset; for t and T, the offset next to it.
 // again means that the search is repeated, so an occurrence directly next to the cursor is skipped.
-func (g ground) search(at int, c command, again bool) (int, bool) {
+func (g motionText) search(at int, c command, again bool) (int, bool) {
 	start, end := g.lineStart(at), g.lineEnd(at)
 	right := c.act == "f" || c.act == "t"
 	beside := c.act == "t" || c.act == "T"
@@ -135,7 +135,7 @@ func after(offset, found int) int {
 const pairs = "(){}[]<>"
 
 // partner returns the matching bracket for the one at an offset.
-func (g ground) partner(at int) (int, bool) {
+func (g motionText) partner(at int) (int, bool) {
 	i := strings.IndexByte(pairs, g.s[at])
 	if i < 0 {
 		return at, false
@@ -156,7 +156,7 @@ func (g ground) partner(at int) (int, bool) {
 }
 
 // match returns the matching bracket for the first bracket of the line from an offset on.
-func (g ground) match(at int) (int, bool) {
+func (g motionText) match(at int) (int, bool) {
 	i := strings.IndexAny(g.s[at:g.lineEnd(at)], "(){}[]")
 	if i < 0 {
 		return at, false
@@ -165,7 +165,7 @@ func (g ground) match(at int) (int, bool) {
 }
 
 // paragraph returns the next or previous empty line after a paragraph.
-func (g ground) paragraph(at, way int) int {
+func (g motionText) paragraph(at, way int) int {
 	line := g.LineOf(at)
 	filled := false
 	for ; line >= 0 && line < g.Lines(); line += way {
@@ -194,7 +194,7 @@ const (
 var extents = map[string]extent{"e": onto, "E": onto, "%": onto, "f": onto, "t": onto, "j": lines, "k": lines, "G": lines, "gg": lines}
 
 // lead returns the target of a motion; false if there is none.
-func (g ground) lead(at int, c command) (int, bool) {
+func (g motionText) lead(at int, c command) (int, bool) {
 	switch c.act {
 	case "0":
 		return g.lineStart(at), true
@@ -225,7 +225,7 @@ func (g ground) lead(at int, c command) (int, bool) {
 }
 
 // step returns the target of one step of a motion that can be repeated.
-func (g ground) step(at int, act string) int {
+func (g motionText) step(at int, act string) int {
 	switch act {
 	case "h":
 		return max(g.Prev(at), g.lineStart(at))

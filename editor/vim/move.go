@@ -5,7 +5,7 @@ import (
 )
 
 // lead is ground.lead with the motions that repeat a character search.
-func (k *Keys) lead(g ground, at int, c command) (int, bool) {
+func (k *Keys) lead(g motionText, at int, c command) (int, bool) {
 	switch c.act {
 	case "f", "F", "t", "T":
 		k.search = c
@@ -56,7 +56,7 @@ func (k *Keys) move(b *text.Buffer, c command) {
 }
 
 // reach moves a cursor to another character. A selection keeps its start.
-func (k *Keys) reach(g ground, c text.Cursor, to int) text.Cursor {
+func (k *Keys) reach(g motionText, c text.Cursor, to int) text.Cursor {
 	if !k.selecting() {
 		c.Anchor, c.Head = to, to
 		return c
@@ -69,7 +69,7 @@ func (k *Keys) reach(g ground, c text.Cursor, to int) text.Cursor {
 }
 
 // spanning selects the text from one character to another, both included, or their lines.
-func (k *Keys) spanning(g ground, c text.Cursor, from, to int) text.Cursor {
+func (k *Keys) spanning(g motionText, c text.Cursor, from, to int) text.Cursor {
 	rows := g.rows(from, to)
 	switch down := to >= from; {
 	case k.mode == Lines && down:

@@ -7,7 +7,7 @@ import (
 )
 
 // object returns the text of an object such as iw or a{ at an offset. whole is true if it consists of whole lines.
-func (g ground) object(at int, act string) (s source.Span, whole, ok bool) {
+func (g motionText) object(at int, act string) (s source.Span, whole, ok bool) {
 	around := act[0] == 'a'
 	switch kind := act[1]; kind {
 	case 'w', 'W':
@@ -26,7 +26,7 @@ func (g ground) object(at int, act string) (s source.Span, whole, ok bool) {
 
 // wordObject returns the word at an offset, or the blanks there. With around, it includes the blanks after it, or
 // before it if there are none.
-func (g ground) wordObject(at int, big, around bool) source.Span {
+func (g motionText) wordObject(at int, big, around bool) source.Span {
 	start, end := g.lineStart(at), g.lineEnd(at)
 	from, to := g.run(min(at, end), start, end, big)
 	if !around {
@@ -42,7 +42,7 @@ func (g ground) wordObject(at int, big, around bool) source.Span {
 }
 
 // run returns the characters of one class around an offset, within a line.
-func (g ground) run(at, start, end int, big bool) (from, to int) {
+func (g motionText) run(at, start, end int, big bool) (from, to int) {
 	c := g.classAt(at, big)
 	for from = at; from > start && g.classAt(g.Prev(from), big) == c; {
 		from = g.Prev(from)
@@ -54,7 +54,7 @@ func (g ground) run(at, start, end int, big bool) (from, to int) {
 }
 
 // quoted returns the string at an offset in the line, otherwise the next one in the line.
-func (g ground) quoted(at int, quote byte, around bool) (source.Span, bool) {
+func (g motionText) quoted(at int, quote byte, around bool) (source.Span, bool) {
 	start, end := g.lineStart(at), g.lineEnd(at)
 	open := -1
 	for i := start; i < end; i++ {
@@ -82,7 +82,7 @@ func (g ground) quoted(at int, quote byte, around bool) (source.Span, bool) {
 
 // bracketed returns the text between the brackets around an offset. If it fills whole lines, the span consists of
 // these.
-func (g ground) bracketed(at int, open byte, around bool) (s source.Span, whole, ok bool) {
+func (g motionText) bracketed(at int, open byte, around bool) (s source.Span, whole, ok bool) {
 	shut := pairs[strings.IndexByte(pairs, open)+1]
 	depth := 0
 	for from := min(at, len(g.s)-1); from >= 0; from-- {

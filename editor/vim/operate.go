@@ -8,7 +8,7 @@ import (
 )
 
 // stretch returns the text that an operator applies to at a cursor. lined is true if it consists of whole lines.
-func (k *Keys) stretch(g ground, cursor text.Cursor, c command) (s source.Span, lined, ok bool) {
+func (k *Keys) stretch(g motionText, cursor text.Cursor, c command) (s source.Span, lined, ok bool) {
 	at := k.On(g.Text, cursor)
 	switch {
 	case c.act == chosen:
@@ -33,13 +33,13 @@ func (k *Keys) stretch(g ground, cursor text.Cursor, c command) (s source.Span, 
 }
 
 // rows returns the span from the line of one offset to the line of the other.
-func (g ground) rows(a, b int) source.Span {
+func (g motionText) rows(a, b int) source.Span {
 	return source.Span{Start: g.lineStart(min(a, b)), End: g.FullLine(g.LineOf(max(a, b))).End}
 }
 
 // trimmed ends a motion by words at the end of its line instead of the next line. To change a word keeps the blanks
 // after it.
-func (g ground) trimmed(at, to int, change bool) int {
+func (g motionText) trimmed(at, to int, change bool) int {
 	if last := strings.LastIndexByte(g.s[at:to], '\n'); last >= 0 && strings.TrimSpace(g.s[at+last:to]) == "" {
 		to = g.lineEnd(at + last)
 	}

@@ -15,9 +15,9 @@ import (
 
 // The intervals between looks at a folder.
 const (
-	quiet = 75 * time.Millisecond
-	limit = 500 * time.Millisecond
-	poll  = 2 * time.Second
+	debounceDelay = 75 * time.Millisecond
+	limit         = 500 * time.Millisecond
+	pollInterval  = 2 * time.Second
 )
 
 // Look means that the folder should be read again. Maybe nothing has changed.
@@ -37,7 +37,7 @@ func Dir(ctx context.Context, dir string, changed func(Look)) error {
 	if err != nil {
 		return fmt.Errorf("watch %s: %w", dir, err)
 	}
-	w := &watcher{dir: abs, changed: changed, open: openSystem, pace: Pace{Quiet: quiet, Limit: limit, Poll: poll}}
+	w := &watcher{dir: abs, changed: changed, open: openSystem, pace: Pace{Quiet: debounceDelay, Limit: limit, Poll: pollInterval}}
 	return w.run(ctx)
 }
 

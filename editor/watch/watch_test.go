@@ -69,7 +69,7 @@ func story(t *testing.T, progress func(dir string, looks *journal), systems ...*
 			}
 		}
 		given := 0
-		w := &watcher{dir: dir, pace: Pace{Quiet: quiet, Limit: limit, Poll: poll}}
+		w := &watcher{dir: dir, pace: Pace{Quiet: debounceDelay, Limit: limit, Poll: pollInterval}}
 		w.open = func() (system, error) {
 			f := systems[min(given, len(systems)-1)]
 			given++

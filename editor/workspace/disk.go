@@ -43,9 +43,9 @@ type file struct {
 	when time.Time // time of the reading
 }
 
-// racy is the minimal age of a file at the time of reading for which an equal stat proves an equal text. Some file
+// mtimePrecision is the minimal age of a file at the time of reading for which an equal stat proves an equal text. Some file
 // systems store times with a precision of two seconds.
-const racy = 2 * time.Second
+const mtimePrecision = 2 * time.Second
 
 // content returns the text of the file. It is read only once.
 func (f *file) content() (string, error) {
@@ -62,7 +62,7 @@ func (f *file) content() (string, error) {
 func (f *file) known() (text string, read, sure bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.text, f.read && f.err == nil, !f.read || f.err == nil && f.when.Sub(f.info.ModTime()) > racy
+	return f.text, f.read && f.err == nil, !f.read || f.err == nil && f.when.Sub(f.info.ModTime()) > mtimePrecision
 }
 
 func sameStat(a, b fs.FileInfo) bool {

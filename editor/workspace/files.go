@@ -142,10 +142,10 @@ func (w *Workspace) Settle(file string, adapt func(name, saved string) string) e
 			changed, texts[name] = append(changed, name), o
 		}
 	}
-	written, left, wrong := w.put(changed, texts, "")
+	written, left, problem := w.put(changed, texts, "")
 	left.names = w.saving.names // what stays unsaved is still saved together
 	_, err := w.end(written, left)
-	return errors.Join(wrong, err)
+	return errors.Join(problem, err)
 }
 
 // exists returns an error unless a name stands for listed files.

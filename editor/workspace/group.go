@@ -188,9 +188,9 @@ func (g *Group) now() int {
 	return g.epoch
 }
 
-// tell stores the latest result of a workspace, which was computed in a given epoch. It returns the epoch up to which
+// publish stores the latest result of a workspace, which was computed in a given epoch. It returns the epoch up to which
 // the workspace is current, so that its own changes do not make it stale.
-func (g *Group) tell(w *Workspace, r *load.Result, epoch int) int {
+func (g *Group) publish(w *Workspace, r *load.Result, epoch int) int {
 	if g == nil {
 		return 0
 	}
@@ -237,8 +237,8 @@ func face(app *model.Application) string {
 	return b.String()
 }
 
-// Ground returns the data for queries about the snapshot. The other applications are in their current state.
-func (s *Snapshot) Ground(lang diag.Language) langquery.Snapshot {
+// QuerySnapshot returns the data for queries about the snapshot. The other applications are in their current state.
+func (s *Snapshot) QuerySnapshot(lang diag.Language) langquery.Snapshot {
 	var others []langquery.Neighbour
 	if s.from != nil {
 		others, _ = s.from.group.beside(s.from)

@@ -126,7 +126,7 @@ func (w *Workspace) renew() *Snapshot {
 		o.Beside = append(o.Beside, other.Result.App)
 	}
 	next.Result, next.Problems = w.analyse(next.FS, prev, o)
-	w.epoch = w.group.tell(w, next.Result, epoch)
+	w.epoch = w.group.publish(w, next.Result, epoch)
 	w.snap = next
 	return next
 }
@@ -359,9 +359,9 @@ func (w *Workspace) Save(file string, force bool) (*Snapshot, error) {
 	if force {
 		forced = file
 	}
-	written, left, wrong := w.put(files, texts, forced)
+	written, left, problem := w.put(files, texts, forced)
 	snap, err := w.end(written, left)
-	return snap, errors.Join(wrong, err)
+	return snap, errors.Join(problem, err)
 }
 
 // write replaces the file, after it has checked that no unseen text is overwritten. It keeps the encoding and the line

@@ -348,10 +348,10 @@ func TestValuesOfContainers(t *testing.T) {
 		files[nodes] = strings.Replace(files[nodes], "name: vm;", fmt.Sprintf("name: vm;\n\tdata.%s: %s;", key, value), 1)
 		_, found := check.Dir(inMemory(files), load.Options{})
 		found = slices.DeleteFunc(found, func(p diag.Problem) bool { return p.Code != diag.XPropertyValue })
-		wrong := func(p diag.Problem) bool {
+		reject := func(p diag.Problem) bool {
 			return p.Level() != diag.Warning || p.Range.Start.Line != 3 || !strings.Contains(notes(p), note)
 		}
-		if len(found) != min(len(note), 2) || slices.ContainsFunc(found, wrong) {
+		if len(found) != min(len(note), 2) || slices.ContainsFunc(found, reject) {
 			t.Errorf("%s: got %v", line, found)
 		}
 	}

@@ -31,8 +31,8 @@ func PricesOf(fsys fs.FS, handler string) (*properties.Values, error) {
 		misnamed := slices.DeleteFunc(strayPrices(fsys), func(p diag.Problem) bool {
 			return !slices.Contains(nearPrices(path.Base(p.Place.File)), path.Base(file))
 		})
-		if wrong := properties.Err(misnamed); wrong != nil {
-			return nil, wrong
+		if problem := properties.Err(misnamed); problem != nil {
+			return nil, problem
 		}
 	}
 	if err != nil {
@@ -50,14 +50,14 @@ func checkPrices(v *properties.Values) {
 	meant := map[string]bool{}
 	for _, e := range v.File.Entries {
 		parts := strings.Split(e.Key, ".")
-		switch _, wrong := properties.Amount(e.Value); {
+		switch _, invalid := properties.Amount(e.Value); {
 		case e.Key == KeyDate, e.Key == KeyCurrency, v.Wrong(e.Key), v.Map[e.Key] != e.Value:
 		case !slices.ContainsFunc(parts, func(part string) bool { return slices.Contains(priceKinds, part) }):
 			names := nearPriceKeys(parts)
 			v.Suggest(v.Add(diag.XPropertyKey, e.KeySpan, detail(diag.KindName, e.Key)), e.Key, names)
 			meant[names[0]] = true
-		case wrong != nil:
-			v.Refuse(e, wrong.Reason)
+		case invalid != nil:
+			v.Refuse(e, invalid.Reason)
 		}
 	}
 	for _, key := range []string{KeyDate, KeyCurrency} {

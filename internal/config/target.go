@@ -201,8 +201,8 @@ func CheckDatum(key, value string) *properties.Invalid {
 		k, known = targetkeys.Known(h.Keys, key)
 	}
 	if check := typeOf(k); check != nil {
-		if _, wrong := check(value); wrong != nil {
-			return wrong
+		if _, invalid := check(value); invalid != nil {
+			return invalid
 		}
 	}
 	for _, m := range h.Mistakes(map[string]string{key: value}) {

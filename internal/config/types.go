@@ -96,10 +96,10 @@ func host(value string) (string, *properties.Invalid) {
 
 func hostPort(value string) (string, *properties.Invalid) {
 	name, number, err := net.SplitHostPort(value)
-	if _, wrong := host(name); err != nil || wrong != nil || strings.Contains(value, "/") {
+	if _, problem := host(name); err != nil || problem != nil || strings.Contains(value, "/") {
 		return invalid(diag.Say("write HOST:PORT, without a protocol"))
 	}
-	if _, wrong := port(number); wrong != nil {
+	if _, problem := port(number); problem != nil {
 		return invalid(diag.Say("a port is a number from 1 to 65535"))
 	}
 	return value, nil
@@ -116,7 +116,7 @@ func manager(value string) (string, *properties.Invalid) {
 	if err != nil {
 		return invalid(diag.Say("write ssh://USER@HOST or ssh://USER@HOST:PORT without a password, or local for this host"))
 	}
-	if _, wrong := port(number); wrong != nil && number != "" {
+	if _, problem := port(number); problem != nil && number != "" {
 		return invalid(diag.Say("a port is a number from 1 to 65535"))
 	}
 	return value, nil

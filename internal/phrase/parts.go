@@ -128,8 +128,8 @@ func (p *phrase) read(text string) (any, *failure) {
 	s.trim()
 	parts := p.parts
 	for len(parts) > 0 && parts[0].single() {
-		if wrong := parts[0].take(value, s, parts[0].fromStart(value, s)); wrong != nil {
-			return nil, wrong
+		if invalid := parts[0].take(value, s, parts[0].fromStart(value, s)); invalid != nil {
+			return nil, invalid
 		}
 		parts = parts[1:]
 	}
@@ -137,13 +137,13 @@ func (p *phrase) read(text string) (any, *failure) {
 		return nil, &failure{s.from, parts[0].kind.Expected, true}
 	}
 	for len(parts) > 0 && parts[len(parts)-1].single() {
-		if wrong := parts[len(parts)-1].take(value, s, fromEnd(parts, value, s)); wrong != nil {
-			return nil, wrong
+		if invalid := parts[len(parts)-1].take(value, s, fromEnd(parts, value, s)); invalid != nil {
+			return nil, invalid
 		}
 		parts = parts[:len(parts)-1]
 	}
-	if wrong := long(parts, value, s); wrong != nil {
-		return nil, wrong
+	if invalid := long(parts, value, s); invalid != nil {
+		return nil, invalid
 	}
 	if s.from != s.to {
 		return nil, &failure{at: s.from, message: "nothing more is expected here"}
@@ -188,8 +188,8 @@ func long(parts []part, value reflect.Value, s *span) *failure {
 		}
 		right := &span{s.text, s.from + at + len(between.word) + 2, s.to}
 		right.trim()
-		if wrong := last.take(value, right, right.all); wrong != nil {
-			return wrong
+		if invalid := last.take(value, right, right.all); invalid != nil {
+			return invalid
 		}
 		s.to = s.from + at
 		s.trim()

@@ -110,7 +110,7 @@ func (t *Table) Read(text string) (any, error) {
 	verb, _, _ := strings.Cut(strings.TrimSpace(strings.ReplaceAll(text, "\t", " ")), " ")
 	var best *phrase
 	var value any
-	var wrong []failure
+	var problems []failure
 	var near []string
 	for i := range t.phrases {
 		p := &t.phrases[i]
@@ -121,7 +121,7 @@ func (t *Table) Read(text string) (any, error) {
 		v, failed := p.read(text)
 		switch {
 		case failed != nil:
-			wrong = append(wrong, *failed)
+			problems = append(problems, *failed)
 		case best == nil || p.words > best.words:
 			best, value = p, v
 		}
@@ -129,17 +129,17 @@ func (t *Table) Read(text string) (any, error) {
 	if best != nil {
 		return value, nil
 	}
-	return nil, explain(verb, text, wrong, slices.Compact(near), t.Verbs())
+	return nil, explain(verb, text, problems, slices.Compact(near), t.Verbs())
 }
 
 // explain selects the mistake that was found last in the text. If it is not clear what was meant, it lists the forms.
-func explain(verb, text string, wrong []failure, near, verbs []string) *Mistake {
-	if len(wrong) == 0 {
+func explain(verb, text string, problems []failure, near, verbs []string) *Mistake {
+	if len(problems) == 0 {
 		return &Mistake{len(text) - len(strings.TrimLeft(text, " \t")), fmt.Sprintf("%q is unknown: write %s", verb, strings.Join(verbs, ", "))}
 	}
-	last := slices.MaxFunc(wrong, func(a, b failure) int { return cmp.Compare(a.at, b.at) }).at
+	last := slices.MaxFunc(problems, func(a, b failure) int { return cmp.Compare(a.at, b.at) }).at
 	var arguments, all []string
-	for _, w := range wrong {
+	for _, w := range problems {
 		if w.at != last {
 			continue
 		}

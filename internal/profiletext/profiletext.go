@@ -83,7 +83,7 @@ type liner struct {
 
 func (l *liner) read() (Line, *Mistake) {
 	if len(l.words) < 3 {
-		return Line{}, l.wrong(len(l.text), diag.Say(`a line is: what, operation, duration, as in "Tomcat start 20s..30s"`))
+		return Line{}, l.mistake(len(l.text), diag.Say(`a line is: what, operation, duration, as in "Tomcat start 20s..30s"`))
 	}
 	rule, err := l.rule(l.words[2:])
 	if err == nil {
@@ -97,13 +97,13 @@ func (l *liner) checkWhat() *Mistake {
 	switch subject, name := l.words[0], l.words[1]; {
 	case subject.text == "network" && !subject.quoted:
 		if name.text != Latency {
-			return l.wrong(name.at, diag.Say("the network has only a latency"))
+			return l.mistake(name.at, diag.Say("the network has only a latency"))
 		}
 	case slices.Contains(acts, name.text):
 	case subject.text == "machine" && !subject.quoted:
-		return l.wrong(name.at, diag.Say("the acts of a machine are %s", strings.Join(acts, ", ")))
+		return l.mistake(name.at, diag.Say("the acts of a machine are %s", strings.Join(acts, ", ")))
 	case !slices.Contains(operations, name.text):
-		return l.wrong(name.at, diag.Say(
+		return l.mistake(name.at, diag.Say(
 			"%s is not an operation: write initialize, deploy, start, update, stop, undeploy or *", strconv.Quote(name.text)))
 	}
 	return nil
@@ -163,7 +163,7 @@ func (l *liner) clause(words []word, r *Rule) ([]word, *Mistake) {
 		r.Exit = n
 		return words[2:], err
 	}
-	return nil, l.wrong(w.at, diag.Say(
+	return nil, l.mistake(w.at, diag.Say(
 		"after the duration, write fails 10%%, fails first 2, exit 3, or the message of the failure in quotes"))
 }
 
@@ -176,7 +176,7 @@ func (l *liner) span(w word) (low, high time.Duration, err *Mistake) {
 		return 0, 0, err
 	}
 	if high < low {
-		return 0, 0, l.wrong(w.at, diag.Say("the longer duration comes last"))
+		return 0, 0, l.mistake(w.at, diag.Say("the longer duration comes last"))
 	}
 	return low, high, nil
 }
@@ -184,7 +184,7 @@ func (l *liner) span(w word) (low, high time.Duration, err *Mistake) {
 func (l *liner) duration(text string, at int) (time.Duration, *Mistake) {
 	d, err := scalar.Duration(text)
 	if err != nil || d > Longest {
-		return 0, l.wrong(at, diag.Say("%s is not a duration: write 300ms, 2s, 1m30s or a range like 1s..4s, up to 24h",
+		return 0, l.mistake(at, diag.Say("%s is not a duration: write 300ms, 2s, 1m30s or a range like 1s..4s, up to 24h",
 			strconv.Quote(text)))
 	}
 	return d.Round(time.Millisecond), nil
@@ -194,7 +194,7 @@ func (l *liner) percent(w word) (float64, *Mistake) {
 	digits, ok := strings.CutSuffix(w.text, "%")
 	rate, err := scalar.Number(digits)
 	if !ok || err != nil || rate < 0 || rate > 100 {
-		return 0, l.wrong(w.at, diag.Say("%s is not a rate: write 0%% to 100%%, with a decimal point", strconv.Quote(w.text)))
+		return 0, l.mistake(w.at, diag.Say("%s is not a rate: write 0%% to 100%%, with a decimal point", strconv.Quote(w.text)))
 	}
 	return rate / 100, nil
 }
@@ -202,7 +202,7 @@ func (l *liner) percent(w word) (float64, *Mistake) {
 func (l *liner) count(w word, most int) (int, *Mistake) {
 	n, err := strconv.Atoi(w.text)
 	if err != nil || n < 1 || n > most {
-		return 0, l.wrong(w.at, diag.Say("%s is not a number from 1 to %s", strconv.Quote(w.text), strconv.Itoa(most)))
+		return 0, l.mistake(w.at, diag.Say("%s is not a number from 1 to %s", strconv.Quote(w.text), strconv.Itoa(most)))
 	}
 	return n, nil
 }
@@ -218,7 +218,7 @@ func (l *liner) split() *Mistake {
 		case c == '"':
 			end := strings.IndexByte(l.text[i+1:], '"')
 			if end < 0 {
-				return l.wrong(i, diag.Say("this quote is not closed"))
+				return l.mistake(i, diag.Say("this quote is not closed"))
 			}
 			l.words = append(l.words, word{l.text[i+1 : i+1+end], i, true})
 			i += end + 2
@@ -234,7 +234,7 @@ func (l *liner) split() *Mistake {
 	return nil
 }
 
-func (l *liner) wrong(at int, reason diag.Phrase) *Mistake {
+func (l *liner) mistake(at int, reason diag.Phrase) *Mistake {
 	at = min(at, len(l.text))
 	return &Mistake{Line: l.number, Column: utf8.RuneCountInString(l.text[:at]) + 1, Reason: reason}
 }

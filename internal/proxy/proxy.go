@@ -21,14 +21,14 @@ type Trouble struct {
 	// Rate is the maximum number of bytes per second in each direction; 0 for no limit.
 	Rate int
 	// Loss is the probability that a piece of data is lost, from 0 to 1. As in TCP, it is then sent again after
-	// Resend.
+	// ResendDelay.
 	Loss float64
 	// Silent blocks everything, including the end of a connection. The data waits, and neither side gets an error.
 	Silent bool
 }
 
-// Resend is the time after which a lost piece is sent again.
-const Resend = time.Second
+// ResendDelay is the time after which a lost piece is sent again.
+const ResendDelay = time.Second
 
 // blocked reports whether all traffic is blocked, because a piece that is always lost never arrives.
 func (t Trouble) blocked() bool { return t.Silent || t.Loss >= 1 }

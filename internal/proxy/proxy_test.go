@@ -86,7 +86,7 @@ func TestTroublesOfALink(t *testing.T) {
 		{"delay", Trouble{Delay: 2 * time.Second}, 2 * time.Second, 2 * time.Second},
 		{"jitter", Trouble{Delay: time.Second, Jitter: time.Second}, time.Second, 2 * time.Second},
 		{"rate", Trouble{Rate: 500}, 2 * time.Second, 2 * time.Second},
-		{"loss", Trouble{Loss: 0.99}, Resend, 24 * time.Hour},
+		{"loss", Trouble{Loss: 0.99}, ResendDelay, 24 * time.Hour},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -153,7 +153,7 @@ func (p *pump) hold(data []byte, t Trouble) {
 		due = due.Add(rand.N(t.Jitter))
 	}
 	for !t.blocked() && rand.Float64() < t.Loss {
-		due = due.Add(Resend)
+		due = due.Add(ResendDelay)
 	}
 	if n := len(p.queue); n > 0 && due.Before(p.queue[n-1].due) {
 		due = p.queue[n-1].due

@@ -21,18 +21,18 @@ var reference = regexp.MustCompile(`\$\{(secret|env|file|exec):([^}]*)\}`)
 // result (TG-161). found contains the secret values, so that the caller can mask them in other output. A nil function
 // means that there is no store of secrets.
 func Resolve(text string, value func(name string) (string, error)) (out string, found []string, err error) {
-	var wrong error
+	var problem error
 	out = reference.ReplaceAllStringFunc(text, func(tag string) string {
 		parts := reference.FindStringSubmatch(tag)
 		known, err := lookUp(parts[1], parts[2], value)
-		wrong = errors.Join(wrong, err)
+		problem = errors.Join(problem, err)
 		if known != "" {
 			found = append(found, known)
 		}
 		return known
 	})
-	if wrong != nil {
-		return "", nil, wrong
+	if problem != nil {
+		return "", nil, problem
 	}
 	return out, found, nil
 }
@@ -93,13 +93,13 @@ func read(name string) (string, error) {
 	return strings.TrimRight(string(text), "\r\n"), nil
 }
 
-// patience is the time limit of a command that returns a secret. It is enough for a service, but not for user input.
-const patience = 30 * time.Second
+// commandTimeout is the time limit of a command that returns a secret. It is enough for a service, but not for user input.
+const commandTimeout = 30 * time.Second
 
 // output returns the output of a command, for instance of a password manager. Errors do not contain its standard
 // error, because that could contain the secret.
 func output(command string) (string, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), commandTimeout)
 	defer cancel()
 	c := exec.CommandContext(ctx, "sh", "-c", command)
 	c.Dir, c.WaitDelay = daemon.Dir(), time.Second

@@ -106,7 +106,7 @@ func (t *target) doubt(key string, reason diag.Phrase, with ...string) {
 
 // parsed reports the error of a parser of this package, if there is one.
 func (t *target) parsed(key string, err error) {
-	if reason, wrong := err.(refusal); wrong {
+	if reason, invalid := err.(refusal); invalid {
 		t.refuse(key, diag.Phrase(reason))
 	}
 }

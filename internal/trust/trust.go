@@ -149,16 +149,16 @@ func (s Store) List() ([]Record, error) {
 		return nil, err
 	}
 	var list []Record
-	var wrong error
+	var problem error
 	for _, file := range files {
 		r, err := read(file)
 		if err == nil {
 			list = append(list, r)
 		}
-		wrong = errors.Join(wrong, err)
+		problem = errors.Join(problem, err)
 	}
 	slices.SortFunc(list, func(x, y Record) int { return strings.Compare(x.Folder, y.Folder) })
-	return list, wrong
+	return list, problem
 }
 
 // ErrNone means that a folder has no permissions.

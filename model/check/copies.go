@@ -15,12 +15,12 @@ import (
 
 // datum warns of an invalid value for a key of a target in the data of the instance at a position.
 func (s *subject) datum(k int, key string, at source.Place) []diag.Problem {
-	wrong := config.CheckDatum(key, s.instances[k].Data[key])
-	if wrong == nil || key == portsKey {
+	invalid := config.CheckDatum(key, s.instances[k].Data[key])
+	if invalid == nil || key == portsKey {
 		return nil
 	}
 	p := onInstance(diag.XPropertyValue, s.path(k), s.instances[k].Instance, detail(diag.KindName, key))
-	p.Place, p.Reason = at, wrong.Reason
+	p.Place, p.Reason = at, invalid.Reason
 	properties.Soften(&p)
 	return []diag.Problem{p}
 }
@@ -39,8 +39,8 @@ func keptData(s *subject) (found []diag.Problem) {
 				continue
 			}
 			if private && name[len("data."):] == portsKey {
-				for _, wrong := range unreadPorts(l.Data[portsKey]) {
-					p := onInstance(diag.XPublishedPort, s.path(k), l.Instance, detail(diag.KindValue, wrong))
+				for _, problem := range unreadPorts(l.Data[portsKey]) {
+					p := onInstance(diag.XPublishedPort, s.path(k), l.Instance, detail(diag.KindValue, problem))
 					p.Place = at
 					found = append(found, p)
 				}

@@ -99,9 +99,9 @@ func takeInventory(project fs.FS, base string) *inventory {
 		return inv // the loader reports a folder that cannot be read
 	}
 	rules, err := recipe.ReadIgnore(fsys)
-	if wrong, ok := errors.AsType[*recipe.PatternError](err); ok {
-		p := diag.Problem{Code: diag.XIgnorePattern, Details: []diag.Detail{detail(diag.KindValue, wrong.Pattern)}}
-		p.Place, p.Range = source.Place{File: path.Join(base, wrong.File), Span: wrong.Span}, wrong.Range
+	if invalid, ok := errors.AsType[*recipe.PatternError](err); ok {
+		p := diag.Problem{Code: diag.XIgnorePattern, Details: []diag.Detail{detail(diag.KindValue, invalid.Pattern)}}
+		p.Place, p.Range = source.Place{File: path.Join(base, invalid.File), Span: invalid.Span}, invalid.Range
 		inv.found = append(inv.found, p)
 		return inv
 	}

@@ -55,12 +55,12 @@ func TestJobFixes(t *testing.T) {
 	} {
 		files := withFiles(map[string]string{"commands/stop-it.commands": stopIt, "scheduler/night.properties": text})
 		_, found := check.Dir(files, load.Options{})
-		wrong := inFolders(found, "scheduler")
-		if len(wrong) != 1 || len(wrong[0].Fixes) != 1 {
-			t.Errorf("%s: got %v", name, wrong)
+		problems := inFolders(found, "scheduler")
+		if len(problems) != 1 || len(problems[0].Fixes) != 1 {
+			t.Errorf("%s: got %v", name, problems)
 			continue
 		}
-		if _, found = check.Dir(fixed(t, files, found, wrong[0].Code), load.Options{}); len(inFolders(found, "scheduler")) > 0 {
+		if _, found = check.Dir(fixed(t, files, found, problems[0].Code), load.Options{}); len(inFolders(found, "scheduler")) > 0 {
 			t.Errorf("%s: after the fix, %v", name, found)
 		}
 	}

@@ -81,9 +81,9 @@ func (s *subject) keep() {
 	}
 }
 
-// calm reports whether the rules about dependencies and numbers of instances can have no new finding: they had none,
+// unchanged reports whether the rules about dependencies and numbers of instances can have no new finding: they had none,
 // and nothing relevant changed.
-func (s *subject) calm(found func(*Memo) bool) bool {
+func (s *subject) unchanged(found func(*Memo) bool) bool {
 	m := s.options.Memo
 	return s.known && !found(m) && s.graph.Alike(m.result.App.Graph) && slices.Equal(s.counts, m.counts)
 }

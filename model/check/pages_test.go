@@ -88,13 +88,13 @@ func TestPages(t *testing.T) {
 				}
 				return
 			}
-			wrong(t, p)
+			checkWrongExample(t, p)
 			right(t, p)
 		})
 	}
 }
 
-func wrong(t *testing.T, p page.Page) {
+func checkWrongExample(t *testing.T, p page.Page) {
 	t.Helper()
 	if len(p.ShownWrong) == 0 {
 		t.Fatal("no example of what is wrong")

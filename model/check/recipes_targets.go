@@ -178,25 +178,25 @@ const portsKey = "docker.ports"
 // publishedPorts reports invalid ports, because the machine cannot be created with them.
 func publishedPorts(f *recipeFile, ports load.Entry) (found []diag.Problem) {
 	whole := ports.ValueSpan
-	for _, wrong := range unreadPorts(ports.Value) {
+	for _, problem := range unreadPorts(ports.Value) {
 		at := whole
-		if i := strings.Index(f.text[whole.Start:whole.End], wrong); i >= 0 { // not possible if it is written with escapes
-			at = source.Span{Start: whole.Start + i, End: whole.Start + i + len(wrong)}
+		if i := strings.Index(f.text[whole.Start:whole.End], problem); i >= 0 { // not possible if it is written with escapes
+			at = source.Span{Start: whole.Start + i, End: whole.Start + i + len(problem)}
 		}
-		found = append(found, diag.Problem{Code: diag.XPublishedPort, Place: f.place(at), Details: []diag.Detail{detail(diag.KindValue, wrong)}})
+		found = append(found, diag.Problem{Code: diag.XPublishedPort, Place: f.place(at), Details: []diag.Detail{detail(diag.KindValue, problem)}})
 	}
 	return found
 }
 
 // unreadPorts returns the invalid items of a list of ports.
-func unreadPorts(list string) (wrong []string) {
+func unreadPorts(list string) (problems []string) {
 	for item := range strings.SplitSeq(list, ",") {
 		item = strings.TrimSpace(item)
 		if _, err := model.ParsePublishedPort(item); err != nil && item != "" && !strings.Contains(item, "${") { // the value of a reference is not known yet
-			wrong = append(wrong, item)
+			problems = append(problems, item)
 		}
 	}
-	return wrong
+	return problems
 }
 
 func isHandler(name string) bool {

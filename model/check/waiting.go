@@ -10,7 +10,7 @@ import (
 // deadlocks reports components that wait for one another and never start (MOD-155, MOD-156). Without instances, one
 // instance of each component is assumed.
 func deadlocks(s *subject) (found []diag.Problem) {
-	if s.calm(func(m *Memo) bool { return m.stuck }) {
+	if s.unchanged(func(m *Memo) bool { return m.stuck }) {
 		return nil
 	}
 	counts := s.counts
@@ -49,7 +49,7 @@ func (s *subject) strangers() bool {
 // unsatisfied reports declared instances that would wait forever, because no other instance exports a mandatory import
 // (MOD-147).
 func unsatisfied(s *subject) (found []diag.Problem) {
-	if len(s.instances) == 0 || s.result.Holes || s.result.Loose || s.strangers() || s.calm(func(m *Memo) bool { return m.open }) {
+	if len(s.instances) == 0 || s.result.Holes || s.result.Loose || s.strangers() || s.unchanged(func(m *Memo) bool { return m.open }) {
 		return nil
 	}
 	missing := s.graph.Unanswered(s.counts)

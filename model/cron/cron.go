@@ -98,9 +98,9 @@ func isRepeated(t time.Time) bool {
 func oneDay(month, week word) *Error {
 	switch {
 	case month.text == "?" && week.text == "?":
-		return week.wrong(diag.Say("only one of the two days can be ?"))
+		return week.invalid(diag.Say("only one of the two days can be ?"))
 	case month.text != "?" && week.text != "?":
-		return week.wrong(diag.Say("the day of the month or the day of the week must be ?, because the other one decides"))
+		return week.invalid(diag.Say("the day of the month or the day of the week must be ?, because the other one decides"))
 	}
 	return nil
 }
@@ -111,7 +111,7 @@ func (n notation) parse(words []word) (*gocron.SpecSchedule, *Error) {
 	for i, w := range words {
 		text, ok := n.translate(n.fields[i], w.text)
 		if !ok {
-			return nil, w.wrong(n.reason(n.fields[i], w.text))
+			return nil, w.invalid(n.reason(n.fields[i], w.text))
 		}
 		texts[i] = text
 		options |= n.fields[i]
@@ -120,7 +120,7 @@ func (n notation) parse(words []word) (*gocron.SpecSchedule, *Error) {
 	result, err := parser.Parse(strings.Join(texts, " "))
 	if err != nil { // each field is valid on its own
 		day := words[slices.Index(n.fields, gocron.Dom)]
-		return nil, day.wrong(diag.Say("no selected month has a day %s", day.text))
+		return nil, day.invalid(diag.Say("no selected month has a day %s", day.text))
 	}
 	return result.(*gocron.SpecSchedule), nil
 }
@@ -131,7 +131,7 @@ type word struct {
 	start int
 }
 
-func (w word) wrong(reason diag.Phrase) *Error {
+func (w word) invalid(reason diag.Phrase) *Error {
 	return &Error{Reason: reason, Start: w.start, End: w.start + len(w.text)}
 }
 

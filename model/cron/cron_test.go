@@ -132,7 +132,7 @@ func TestNextWithoutZone(t *testing.T) {
 
 // Errors name the field, with its position.
 func TestParseErrors(t *testing.T) {
-	for _, test := range []struct{ expression, zone, wrong, reason string }{
+	for _, test := range []struct{ expression, zone, problem, reason string }{
 		{"0 61 * * * ?", "", "61", "61 is not a minute"},
 		{"61 0 * * * ?", "", "61", "61 is not a second"},
 		{"0 0 24 * * ?", "", "24", "24 is not an hour"},
@@ -170,8 +170,8 @@ func TestParseErrors(t *testing.T) {
 		if !strings.Contains(err.Error(), test.reason) {
 			t.Errorf("%q: got %q, want %q", test.expression, err, test.reason)
 		}
-		if got := test.expression[problem.Start:problem.End]; got != test.wrong {
-			t.Errorf("%q: marks %q, want %q", test.expression, got, test.wrong)
+		if got := test.expression[problem.Start:problem.End]; got != test.problem {
+			t.Errorf("%q: marks %q, want %q", test.expression, got, test.problem)
 		}
 	}
 }

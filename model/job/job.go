@@ -140,13 +140,13 @@ func (f *File) schedule(v *properties.Values) {
 	}
 	zone, _ := f.Keys.Find(KeyZone)
 	schedule, err := cron.Parse(expression, zone.Value)
-	if wrong := (*cron.Error)(nil); errors.As(err, &wrong) {
+	if invalid := (*cron.Error)(nil); errors.As(err, &invalid) {
 		at, word := zone.ValueSpan, zone.Value
-		if !wrong.Zone {
+		if !invalid.Zone {
 			e, _ := f.Keys.Find(KeyCron)
-			at, word = e.Span(wrong.Start, wrong.End), expression[wrong.Start:wrong.End]
+			at, word = e.Span(invalid.Start, invalid.End), expression[invalid.Start:invalid.End]
 		}
-		f.Faults = append(f.Faults, Fault{Code: diag.XJobTime, At: at, Word: word, Reason: wrong.Reason})
+		f.Faults = append(f.Faults, Fault{Code: diag.XJobTime, At: at, Word: word, Reason: invalid.Reason})
 		return
 	}
 	f.Schedule = schedule

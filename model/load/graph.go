@@ -50,7 +50,7 @@ func (l *loader) buildGraph(r reading) {
 		t.components = append(t.components, u.components...)
 		t.facets = append(t.facets, u.facets...)
 		l.Broken = l.Broken || u.broken
-		l.torn.addGraph(u.torn)
+		l.unparsed.addGraph(u.unparsed)
 	}
 	l.Holes = r.holes || slices.ContainsFunc(r.units, (*unit).headless)
 	if l.prev != nil {

@@ -53,7 +53,7 @@ func (l *loader) descriptorStart() source.Place {
 // MOD-100).
 func (l *loader) buildInstances(r reading) {
 	for _, u := range r.units {
-		l.torn.addInstances(u.torn)
+		l.unparsed.addInstances(u.unparsed)
 		l.Unsettled = l.Unsettled || slices.ContainsFunc(u.problems, func(p diag.Problem) bool { return unsettles(p.Code) })
 	}
 	l.Loose = r.holes || l.Unsettled

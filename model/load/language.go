@@ -14,10 +14,10 @@ import (
 
 // language is the language of graph files or of instances files.
 type language struct {
-	dir   string // root of its locations (DSL-71)
-	ext   string
-	kind  syntax.FileKind
-	wrong diag.Code
+	dir           string // root of its locations (DSL-71)
+	ext           string
+	kind          syntax.FileKind
+	extensionCode diag.Code
 }
 
 var (
@@ -105,7 +105,7 @@ func (l *loader) fits(u *unit, lang language, from importLine) bool {
 		return true
 	case !u.broken:
 		l.report(diag.Problem{
-			Code:    lang.wrong,
+			Code:    lang.extensionCode,
 			Place:   l.FirstLine(u.file.Name),
 			Details: []diag.Detail{{Kind: diag.KindUnrecognized, Text: kind.String()}},
 			Related: importedHere(from),

@@ -71,12 +71,12 @@ type Result struct {
 	// Resources are the folders directly below graph/, with their files relative to the folder, in the order of All.
 	Resources map[string][]string
 
-	options Options
-	units   map[string]*unit
-	sound   []*unit // the files of the instances if they have no findings, otherwise nil
-	listing *listing
-	words   words // from the last load that needed them
-	torn    unparsed
+	options  Options
+	units    map[string]*unit
+	sound    []*unit // the files of the instances if they have no findings, otherwise nil
+	listing  *listing
+	words    words // from the last load that needed them
+	unparsed unparsed
 }
 
 // Dir loads an application. fsys is its folder, or the build project around it (MOD-11). prev may be nil, or an earlier

@@ -20,7 +20,7 @@ const (
 // to them or not.
 type smallLanguage struct {
 	dir, ext string
-	wrong    diag.Code // for a file with another extension; "" if the rules of the language report it
+	invalid  diag.Code // for a file with another extension; "" if the rules of the language report it
 	unread   diag.Code // for a file that cannot be read
 }
 
@@ -42,8 +42,8 @@ func (l *loader) readScripts() {
 			}
 			err := l.readText(name)
 			switch {
-			case lang.wrong != "" && !strings.HasSuffix(name, lang.ext): // in exactly this letter case (MOD-12)
-				l.report(diag.Problem{Code: lang.wrong, Place: l.FirstLine(name)})
+			case lang.invalid != "" && !strings.HasSuffix(name, lang.ext): // in exactly this letter case (MOD-12)
+				l.report(diag.Problem{Code: lang.invalid, Place: l.FirstLine(name)})
 			case err != nil:
 				l.report(diag.Problem{
 					Code: lang.unread, Place: source.Place{File: name},

@@ -18,7 +18,7 @@ type unit struct {
 	imports    []importLine
 	problems   []diag.Problem // the problems of the text: P_, PM_ and some X_
 	broken     bool           // a severe P_ problem, which may cause other findings (DEV-7)
-	torn       unparsed
+	unparsed   unparsed
 }
 
 // piece is one chunk with its offset, its declaration, and the same declaration with its absolute place.

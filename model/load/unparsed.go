@@ -87,9 +87,9 @@ func (u *unit) tear() {
 		switch {
 		case whole:
 		case p.component != nil:
-			put(&u.torn.types, p.component.Name)
+			put(&u.unparsed.types, p.component.Name)
 		case p.facet != nil:
-			put(&u.torn.types, p.facet.Name)
+			put(&u.unparsed.types, p.facet.Name)
 		}
 	}
 }
@@ -104,11 +104,11 @@ func (u *unit) wordsOf(at source.Span) {
 		end = start + n
 	}
 	for word := range strings.FieldsFuncSeq(text[start:end], func(c rune) bool { return !isNameRune(c) }) {
-		put(&u.torn.words, word)
+		put(&u.unparsed.words, word)
 		prefix, local, dotted := strings.Cut(word, ".")
 		if dotted {
-			put(&u.torn.words, prefix)
-			put(&u.torn.words, local)
+			put(&u.unparsed.words, prefix)
+			put(&u.unparsed.words, local)
 		}
 	}
 }
@@ -118,20 +118,20 @@ func isNameRune(c rune) bool {
 }
 
 // Torn reports whether a part of the type could not be parsed, so its properties are incomplete.
-func (r *Result) Torn(typeName string) bool { return r.torn.types[typeName] }
+func (r *Result) Torn(typeName string) bool { return r.unparsed.types[typeName] }
 
 // TornTypes reports whether there are such types.
-func (r *Result) TornTypes() bool { return len(r.torn.types) > 0 }
+func (r *Result) TornTypes() bool { return len(r.unparsed.types) > 0 }
 
 // UnreadLines reports whether some lines of the graph could not be parsed.
-func (r *Result) UnreadLines() bool { return len(r.torn.words) > 0 }
+func (r *Result) UnreadLines() bool { return len(r.unparsed.words) > 0 }
 
 // Unread reports whether a name is in a line of the graph that could not be parsed. Its declaration or use there is
 // missing.
-func (r *Result) Unread(name string) bool { return r.torn.words[name] }
+func (r *Result) Unread(name string) bool { return r.unparsed.words[name] }
 
 // UnreadOfInstances is Unread for the lines of instances files.
-func (r *Result) UnreadOfInstances(name string) bool { return r.torn.loose[name] }
+func (r *Result) UnreadOfInstances(name string) bool { return r.unparsed.loose[name] }
 
 // LooseWords reports whether some lines of instances files could not be parsed.
-func (r *Result) LooseWords() bool { return len(r.torn.loose) > 0 }
+func (r *Result) LooseWords() bool { return len(r.unparsed.loose) > 0 }

@@ -9,7 +9,7 @@ import (
 
 // PRB-24: each handler needs a number after <, >, <= and >=, also from a parameter. The finding is at the value.
 func TestThresholds(t *testing.T) {
-	const wrong, text = diag.XProbeInvalidContent, diag.XProbeComparesText
+	const invalid, text = diag.XProbeInvalidContent, diag.XProbeComparesText
 	for section, numeric := range map[string]bool{
 		"rest e]\nCheck http://h THAT cpu": false, "nagios e]\nGET hosts\nNotify if state": false,
 		"exec e]\nCheck ./x THAT output": false, "prometheus e]\nCheck http://h THAT up": true,
@@ -19,14 +19,14 @@ func TestThresholds(t *testing.T) {
 	} {
 		word, digits, negative := diag.Code(""), text, diag.Code("")
 		if numeric {
-			word, digits = wrong, wrong
+			word, digits = invalid, invalid
 		}
 		if numeric && !strings.HasPrefix(section, "prometheus") {
 			negative = diag.XProbeRange
 		}
 		for condition, want := range map[string]diag.Code{
-			"> 80%": wrong, "> 1,5": wrong, "< 1,000": wrong, ">= 80 for 2": wrong, "<= 80 # high": wrong,
-			"> NaN": wrong, "> high": wrong,
+			"> 80%": invalid, "> 1,5": invalid, "< 1,000": invalid, ">= 80 for 2": invalid, "<= 80 # high": invalid,
+			"> NaN": invalid, "> high": invalid,
 			"!= 95 # usual": digits, "= 0,5": digits, "== -1ms": digits,
 			"= down": word, "!= OK": word, `= "200 OK"`: word, "< -1.5": negative,
 			"> 80": "", `> "80"`: "", "> 80 for 2m": "", "!= 1e2": "",
@@ -40,7 +40,7 @@ func TestThresholds(t *testing.T) {
 						got, at = p.Code, p.Place.Span.Of(f.Text())
 					}
 				}
-				if got != want || strings.Trim(at, `"`) != strings.Trim(written, `"`) || f.Sections[0].Valid == (want == wrong) {
+				if got != want || strings.Trim(at, `"`) != strings.Trim(written, `"`) || f.Sections[0].Valid == (want == invalid) {
 					t.Errorf("%q with %q: %s at %q, want %s", f.Text(), value, got, at, want)
 				}
 			}

@@ -93,7 +93,7 @@ func (s Schema) Read(name string, f *File) *Values {
 
 // Valid returns the value of a key; "" if it is missing or wrong.
 func (v *Values) Valid(key string) string {
-	if _, wrong := v.errors[key]; wrong {
+	if _, invalid := v.errors[key]; invalid {
 		return ""
 	}
 	return v.Map[key]
@@ -101,8 +101,8 @@ func (v *Values) Valid(key string) string {
 
 // Wrong reports whether the value of a key is invalid or contradicts another line.
 func (v *Values) Wrong(key string) bool {
-	_, wrong := v.errors[key]
-	return wrong
+	_, invalid := v.errors[key]
+	return invalid
 }
 
 // Misspelt reports whether an unknown key of the file probably stands for a key.
@@ -155,24 +155,24 @@ func (s Schema) value(v *Values, k Key, e Entry) string {
 	if k.Type == nil || e.Value == "" && !s.Filled || s.References && strings.Contains(e.Value, "${") {
 		return e.Value
 	}
-	value, wrong := k.Type(e.Value)
-	if wrong == nil {
+	value, invalid := k.Type(e.Value)
+	if invalid == nil {
 		return value
 	}
 	var p *diag.Problem
 	switch {
 	case e.Value == "":
-		p = v.ignored(e.KeySpan, e.Key, wrong.Valid)
+		p = v.ignored(e.KeySpan, e.Key, invalid.Valid)
 	case s.Lenient:
-		p = v.ignored(e.ValueSpan, e.Value, wrong.Valid)
+		p = v.ignored(e.ValueSpan, e.Value, invalid.Valid)
 	default:
-		p = v.Refuse(e, wrong.Reason)
+		p = v.Refuse(e, invalid.Reason)
 	}
 	if p.Code == diag.XSetting {
-		v.Note(p, wrong.Reason)
+		v.Note(p, invalid.Reason)
 	}
 	if e.Value != "" {
-		v.Suggest(p, e.Value, near.Names(e.Value, wrong.Valid))
+		v.Suggest(p, e.Value, near.Names(e.Value, invalid.Valid))
 	}
 	v.errors[e.Key] = *p
 	return e.Value

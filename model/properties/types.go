@@ -102,8 +102,8 @@ func List(item Type) Type {
 		}
 		for text := range strings.SplitSeq(value, ",") {
 			if text = strings.TrimSpace(text); text != "" && item != nil {
-				if _, wrong := item(text); wrong != nil {
-					return "", wrong
+				if _, invalid := item(text); invalid != nil {
+					return "", invalid
 				}
 			}
 		}

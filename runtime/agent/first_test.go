@@ -21,7 +21,7 @@ func TestFirstWords(t *testing.T) {
 		return -1
 	}
 	hello := a.Step(time.Unix(1, 0), fsm.Connected{})
-	ears := at(hello, func(e fsm.Effect) bool { return e == fsm.Effect(fsm.Bind{To: message.Agent("app", "/vm")}) })
+	listener := at(hello, func(e fsm.Effect) bool { return e == fsm.Effect(fsm.Bind{To: message.Agent("app", "/vm")}) })
 	beat := at(hello, func(e fsm.Effect) bool {
 		p, is := e.(fsm.Publish)
 		if !is {
@@ -30,19 +30,19 @@ func TestFirstWords(t *testing.T) {
 		b, is := p.Msg.Body.(*message.AgentHeartbeat)
 		return is && p.To == message.Manager("app") && b.ModelRequired && b.Address == "10.0.0.7" && b.BootID == "b"
 	})
-	if ears < 0 || beat < ears {
-		t.Errorf("it listens at %d, speaks at %d: %v", ears, beat, hello)
+	if listener < 0 || beat < listener {
+		t.Errorf("it listens at %d, speaks at %d: %v", listener, beat, hello)
 	}
 	set := ten()
 	begun := a.Step(time.Unix(2, 0), fsm.Delivered{Msg: &message.Envelope{ID: "m", Type: set.Type(), Domain: "default", Body: set}})
-	ears = at(begun, func(e fsm.Effect) bool {
+	listener = at(begun, func(e fsm.Effect) bool {
 		return e == fsm.Effect(fsm.Bind{To: message.Importers("app", "Db", false)})
 	})
 	asks := at(begun, func(e fsm.Effect) bool {
 		p, is := e.(fsm.Publish)
 		return is && p.To == message.Exporters("app", "Db", false)
 	})
-	if ears < 0 || asks < ears {
-		t.Errorf("it listens for Db at %d, asks for it at %d", ears, asks)
+	if listener < 0 || asks < listener {
+		t.Errorf("it listens for Db at %d, asks for it at %d", listener, asks)
 	}
 }

@@ -125,11 +125,11 @@ func tellTwice(t *testing.T, seed uint64) {
 		twin = New(p.cfg, through(t, twin.Journal()))
 		image, since = through(t, p.a.Image()), nil
 	}
-	p.tell(80)
+	p.generate(80)
 }
 
 // replay applies the events since an image to an agent: the state that survives a crash is the same then.
-func replay(t *testing.T, p *teller, image *Journal, since []noted) {
+func replay(t *testing.T, p *storyGenerator, image *Journal, since []noted) {
 	t.Helper()
 	a := Resume(p.before, image)
 	for _, n := range since {

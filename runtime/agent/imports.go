@@ -17,8 +17,8 @@ type news struct {
 	vars []model.Variable
 }
 
-// tombstones is how long a withdrawal is remembered (MS-60).
-const tombstones = 24 * time.Hour
+// tombstoneTTL is how long a withdrawal is remembered (MS-60).
+const tombstoneTTL = 24 * time.Hour
 
 // importAdded handles a publication. It ignores one that is older than the last one received from the same source
 // (MS-60).
@@ -269,7 +269,7 @@ func (a *Agent) purge() {
 	}
 	a.nextPurge = a.now.Add(time.Hour)
 	for from, h := range a.heard {
-		if h.gone && a.now.Sub(h.at) > tombstones {
+		if h.gone && a.now.Sub(h.at) > tombstoneTTL {
 			delete(a.heard, from)
 			a.dirty = true
 		}

@@ -18,8 +18,8 @@ import (
 
 const prefixes = 4
 
-// teller generates a random story for one agent and checks the effects.
-type teller struct {
+// storyGenerator generates a random story for one agent and checks the effects.
+type storyGenerator struct {
 	t      *testing.T
 	seed   uint64
 	chance *rand.Rand
@@ -44,15 +44,15 @@ type teller struct {
 // LC-50: no instance starts while a mandatory import is missing. States change only along the allowed transitions.
 func TestRandomStories(t *testing.T) {
 	for _, seed := range seed.List(t, 400) {
-		newTeller(t, seed).tell(120)
+		newTeller(t, seed).generate(120)
 		if t.Failed() {
 			return
 		}
 	}
 }
 
-func newTeller(t *testing.T, seed uint64) *teller {
-	p := &teller{
+func newTeller(t *testing.T, seed uint64) *storyGenerator {
+	p := &storyGenerator{
 		t: t, seed: seed, chance: rand.New(rand.NewPCG(seed, 7)), ids: message.NewIDs("story", 0),
 		now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC), states: map[string]lifecycle.State{}, seqs: map[string]uint64{},
 	}
@@ -78,7 +78,7 @@ func newTeller(t *testing.T, seed uint64) *teller {
 }
 
 // world generates a graph of components that import from each other, and a tree of their instances.
-func (p *teller) world() *message.ModelSet {
+func (p *storyGenerator) world() *message.ModelSet {
 	var components []*model.Component
 	all := []model.Ref{}
 	for k := range 6 {
@@ -108,9 +108,9 @@ func (p *teller) world() *message.ModelSet {
 	}
 }
 
-func (p *teller) prefix() string { return fmt.Sprintf("P%d", p.chance.IntN(prefixes)) }
+func (p *storyGenerator) prefix() string { return fmt.Sprintf("P%d", p.chance.IntN(prefixes)) }
 
-func (p *teller) tell(moves int) {
+func (p *storyGenerator) generate(moves int) {
 	for range moves {
 		p.move()
 		if p.t.Failed() {
@@ -120,7 +120,7 @@ func (p *teller) tell(moves int) {
 	}
 }
 
-func (p *teller) move() {
+func (p *storyGenerator) move() {
 	p.now = p.now.Add(time.Second)
 	switch n := p.chance.IntN(20); {
 	case p.a.pause.id != 0 && n < 12:
@@ -143,13 +143,13 @@ func (p *teller) move() {
 	}
 }
 
-func (p *teller) path() string {
+func (p *storyGenerator) path() string {
 	i := p.a.order[p.chance.IntN(len(p.a.order))]
 	return p.a.insts[i].path
 }
 
 // gossip lets an exporter on another machine publish or withdraw, sometimes with a delay.
-func (p *teller) gossip() {
+func (p *storyGenerator) gossip() {
 	prefix, path := p.prefix(), fmt.Sprintf("/other/%d", p.chance.IntN(2))
 	key := prefix + path
 	seq := p.seqs[key] + 1
@@ -165,7 +165,7 @@ func (p *teller) gossip() {
 	p.send(&message.ImportAdd{App: "app", Prefix: prefix, Path: path, Gen: 1, Seq: seq, Vars: []model.Variable{{Name: prefix + ".v", Value: value}}})
 }
 
-func (p *teller) rare() {
+func (p *storyGenerator) rare() {
 	switch p.chance.IntN(12) {
 	case 8:
 		p.step(fsm.Woken{Timer: timerAnswer})
@@ -198,7 +198,7 @@ func (p *teller) rare() {
 }
 
 // files returns the files of a request: none, some, or one with a forbidden name.
-func (p *teller) files() []message.File {
+func (p *storyGenerator) files() []message.File {
 	var list []message.File
 	for k := range p.chance.IntN(3) {
 		list = append(list, message.File{Name: fmt.Sprintf("scripts/%d", k), SHA256: digest(k), Size: 4, Mode: "0755"})
@@ -209,7 +209,7 @@ func (p *teller) files() []message.File {
 func digest(k int) string { return strings.Repeat(fmt.Sprintf("%02x", k), 32) }
 
 // answerPause sends the answer that the current message waits for.
-func (p *teller) answerPause() {
+func (p *storyGenerator) answerPause() {
 	at := p.a.pause
 	switch {
 	case at.what != forFiles:
@@ -238,7 +238,7 @@ func (p *teller) answerPause() {
 }
 
 // copy continues with a copy, which must behave like the original.
-func (p *teller) copy() {
+func (p *storyGenerator) copy() {
 	c := p.a.Clone()
 	ev := fsm.Delivered{Msg: p.wrap(&message.InstancesSend{})}
 	before := p.a.Counts()
@@ -254,7 +254,7 @@ func (p *teller) copy() {
 }
 
 // restart ends the process; sometimes the machine reboots too.
-func (p *teller) restart() {
+func (p *storyGenerator) restart() {
 	j := p.a.Journal()
 	p.cfg.Epoch += "'"
 	if p.chance.IntN(2) == 0 {
@@ -272,19 +272,19 @@ func (p *teller) restart() {
 	p.step(fsm.Woken{Timer: timerResync})
 }
 
-func (p *teller) wrap(b message.Body) *message.Envelope {
+func (p *storyGenerator) wrap(b message.Body) *message.Envelope {
 	return &message.Envelope{ID: p.ids.Next(), Type: b.Type(), Domain: "default", Time: p.now, Body: b}
 }
 
-func (p *teller) send(b message.Body) {
+func (p *storyGenerator) send(b message.Body) {
 	e := p.wrap(b)
 	p.last = append(p.last, e)
 	p.deliver(e)
 }
 
-func (p *teller) deliver(e *message.Envelope) { p.step(fsm.Delivered{Msg: e}) }
+func (p *storyGenerator) deliver(e *message.Envelope) { p.step(fsm.Delivered{Msg: e}) }
 
-func (p *teller) step(ev fsm.Event) {
+func (p *storyGenerator) step(ev fsm.Event) {
 	if d, ok := ev.(fsm.Delivered); ok {
 		p.log = append(p.log, fmt.Sprintf("%s %+v", d.Msg.Body.Type(), d.Msg.Body))
 	} else {
@@ -304,7 +304,7 @@ func (p *teller) step(ev fsm.Event) {
 	}
 }
 
-func (p *teller) watch(e fsm.Effect) {
+func (p *storyGenerator) watch(e fsm.Effect) {
 	switch e := e.(type) {
 	case fsm.Publish:
 		if c, ok := e.Msg.Body.(*message.InstanceChanged); ok {
@@ -323,7 +323,7 @@ func (p *teller) watch(e fsm.Effect) {
 }
 
 // needs returns a mandatory prefix of the model that a recipe got no import for; "" when there is none.
-func (p *teller) needs(v View) string {
+func (p *storyGenerator) needs(v View) string {
 	g := p.a.model.Graph
 	for _, imp := range g.Imports(g.Component(v.Component)) {
 		seen := slices.ContainsFunc(v.Imports, func(i Imports) bool { return i.Prefix == imp.Prefix && len(i.From) > 0 })
@@ -334,7 +334,7 @@ func (p *teller) needs(v View) string {
 	return ""
 }
 
-func (p *teller) moved(c *message.InstanceChanged) {
+func (p *storyGenerator) moved(c *message.InstanceChanged) {
 	from, known := p.states[c.Path]
 	p.states[c.Path] = c.Status
 	if known && from != c.Status && c.Path != "/vm" && !lifecycle.CanMove(from, c.Status) {
@@ -342,7 +342,7 @@ func (p *teller) moved(c *message.InstanceChanged) {
 	}
 }
 
-func (p *teller) invariants() {
+func (p *storyGenerator) invariants() {
 	for _, i := range p.a.order {
 		in := &p.a.insts[i]
 		if in.parent < 0 {

@@ -334,10 +334,10 @@ func (a *Agent) republish(i int32) {
 		a.withdrawAll(i, gone)
 		in.live = len(in.groups) > 0
 	}
-	ears := in.requestBindings
+	listener := in.requestBindings
 	in.requestBindings = nil
 	a.listen(i)
-	for _, to := range ears {
+	for _, to := range listener {
 		a.unbind(to)
 	}
 	a.publish(i, "")

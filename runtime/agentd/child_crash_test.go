@@ -96,7 +96,7 @@ func runChild(text string) error {
 		Plugins: plugin.NewRegistry(mock.New("script", mock.Options{Ran: r.ran})),
 		Log:     slog.New(slog.NewTextHandler(os.Stderr, nil)),
 		Bus: func(id bus.Identity, l bus.Listener) (bus.Bus, error) {
-			return opener(id, ears{l, r})
+			return opener(id, crashListener{l, r})
 		},
 	}
 	if err := c.complete(); err != nil {
@@ -157,12 +157,12 @@ func (m mortal) Do(ctx context.Context, e fsm.Effect) {
 	m.r.at(afterEffect)
 }
 
-type ears struct {
+type crashListener struct {
 	bus.Listener
 	r *reaper
 }
 
-func (e ears) Delivered(d bus.Delivery) {
+func (e crashListener) Delivered(d bus.Delivery) {
 	ack := d.Ack
 	d.Ack = func() {
 		e.r.at(beforeAck)

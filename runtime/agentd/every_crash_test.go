@@ -33,8 +33,8 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// chief plays the manager of one agent whose process is killed and restarted.
-type chief struct {
+// fakeManager plays the manager of one agent whose process is killed and restarted.
+type fakeManager struct {
 	t     *testing.T
 	about string // describes the crashes
 	bus   bus.Bus
@@ -54,14 +54,14 @@ type received struct{ message.Body }
 
 func (r received) String() string { return fmt.Sprintf("%s %+v", r.Type(), r.Body) }
 
-func (c *chief) Connected()                                 {}
-func (c *chief) Lost(error)                                 {}
-func (c *chief) Confirmed(*message.Envelope)                {}
-func (c *chief) Returned(message.Target, *message.Envelope) {}
-func (c *chief) Blocked(string)                             {}
-func (c *chief) Failed(error)                               {}
+func (c *fakeManager) Connected()                                 {}
+func (c *fakeManager) Lost(error)                                 {}
+func (c *fakeManager) Confirmed(*message.Envelope)                {}
+func (c *fakeManager) Returned(message.Target, *message.Envelope) {}
+func (c *fakeManager) Blocked(string)                             {}
+func (c *fakeManager) Failed(error)                               {}
 
-func (c *chief) Delivered(d bus.Delivery) {
+func (c *fakeManager) Delivered(d bus.Delivery) {
 	d.Ack()
 	switch body := d.Msg.Body.(type) {
 	case *message.AgentHeartbeat:
@@ -93,7 +93,7 @@ func machine() *message.ModelSet {
 	}}
 }
 
-func (c *chief) send(body message.Body) (id string) {
+func (c *fakeManager) send(body message.Body) (id string) {
 	c.mu.Lock()
 	c.seq++
 	e := &message.Envelope{
@@ -107,7 +107,7 @@ func (c *chief) send(body message.Body) (id string) {
 	return e.ID
 }
 
-func (c *chief) file(name string, size int) message.File {
+func (c *fakeManager) file(name string, size int) message.File {
 	data := bytes.Repeat([]byte(name), size/len(name))
 	sum := sha256.Sum256(data)
 	digest := hex.EncodeToString(sum[:])
@@ -117,7 +117,7 @@ func (c *chief) file(name string, size int) message.File {
 
 // want requests a state until it is reached. It repeats the request after a crash interrupted the recipe, as users
 // would.
-func (c *chief) want(path string, s lifecycle.State, files ...message.File) {
+func (c *fakeManager) want(path string, s lifecycle.State, files ...message.File) {
 	for range 10 {
 		id := c.send(&message.InstanceRequest{Path: path, Status: s, Files: files})
 		var r *message.RequestResult
@@ -136,7 +136,7 @@ func (c *chief) want(path string, s lifecycle.State, files ...message.File) {
 }
 
 // reached waits until an instance reports one of the states, and returns it.
-func (c *chief) reached(path string, states ...lifecycle.State) lifecycle.State {
+func (c *fakeManager) reached(path string, states ...lifecycle.State) lifecycle.State {
 	var i *message.InstanceChanged
 	c.got.For(c.t, c.from, fmt.Sprintf("%s %v, %s", path, states, c.about), func(m received) (ok bool) {
 		i, ok = m.Body.(*message.InstanceChanged)
@@ -146,7 +146,7 @@ func (c *chief) reached(path string, states ...lifecycle.State) lifecycle.State 
 }
 
 // story runs two instances through all operations: deploy, start, update, stop, undeploy.
-func (c *chief) story() {
+func (c *fakeManager) story() {
 	add := func(path, ip string) {
 		c.send(&message.ImportAdd{App: "app", Prefix: "Db", Path: path, Gen: 1, Seq: 1, Vars: []model.Variable{{Name: "Db.ip", Value: model.Text(ip)}}})
 	}
@@ -252,7 +252,7 @@ func live(t *testing.T, plan []death) (deaths int) {
 		}
 		serving.Wait()
 	}()
-	c := &chief{t: t, about: fmt.Sprint(plan), blobs: map[string][]byte{}, ids: message.NewIDs("chief", 0)}
+	c := &fakeManager{t: t, about: fmt.Sprint(plan), blobs: map[string][]byte{}, ids: message.NewIDs("chief", 0)}
 	line, err := amqp.Open(wired(listener.Addr().String()), bus.Identity{}, c)
 	if err != nil {
 		t.Fatal(err)
@@ -288,7 +288,7 @@ func live(t *testing.T, plan []death) (deaths int) {
 
 // judge compares the lines written by recipes with the story. A crash may come between the journal and the start of a
 // recipe in its goroutine: that recipe counts as started and does not run again by itself.
-func (c *chief) judge(marks string, plan []death, deaths int) {
+func (c *fakeManager) judge(marks string, plan []death, deaths int) {
 	text, err := os.ReadFile(marks)
 	if err != nil {
 		c.t.Errorf("%s: %v", c.about, err)
@@ -323,7 +323,7 @@ func (c *chief) judge(marks string, plan []death, deaths int) {
 // judgeUpdates checks that an update interrupted by a crash is the first recipe of the next process, because its
 // instance would otherwise continue with outdated imports. After crashes outside of recipes it cannot tell which
 // recipe was interrupted.
-func (c *chief) judgeUpdates(recipes []string, deaths []death) {
+func (c *fakeManager) judgeUpdates(recipes []string, deaths []death) {
 	begun := 0
 	for _, d := range deaths {
 		if d.kind != inRecipe {

@@ -120,8 +120,8 @@ func (p *probes) instance(path string) handler.Instance {
 	return on
 }
 
-// giveUp is how long the end of the agent waits for a check.
-const giveUp = 3 * time.Second
+// checkStopTimeout is how long the end of the agent waits for a check.
+const checkStopTimeout = 3 * time.Second
 
 // measure makes a check within its time limit. A check that does not end then blocks only itself.
 func (p *probes) measure(ctx context.Context, r probe.Run, f handler.Func) {
@@ -149,7 +149,7 @@ func (p *probes) measure(ctx context.Context, r probe.Run, f handler.Func) {
 	case <-ctx.Done():
 		select {
 		case <-returned:
-		case <-time.After(giveUp):
+		case <-time.After(checkStopTimeout):
 		}
 	}
 }

@@ -14,8 +14,8 @@ import (
 	"github.com/roboconf/workbench/runtime/broker"
 )
 
-// patience is how long a test waits for an event.
-const patience = 10 * time.Second
+// eventTimeout is how long a test waits for an event.
+const eventTimeout = 10 * time.Second
 
 // served is a broker with a listener.
 type served struct {
@@ -94,7 +94,7 @@ func must[T any](v T, err error) func(testing.TB) T {
 
 func next[T any](t testing.TB, from <-chan T) T {
 	t.Helper()
-	ctx, stop := context.WithTimeout(t.Context(), patience)
+	ctx, stop := context.WithTimeout(t.Context(), eventTimeout)
 	defer stop()
 	select {
 	case v, ok := <-from:

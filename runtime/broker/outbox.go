@@ -56,7 +56,7 @@ type outbox struct {
 	mu     sync.Mutex
 	items  []item
 	size   int           // bytes, including those being sent
-	tell   bool          // deliveries are paused and wait for a small size
+	paused bool          // deliveries are paused and wait for a small size
 	closed bool          // accepts no more items
 	wake   chan struct{} // holds one value
 	room   chan struct{} // holds one value: the size is below stuffed again
@@ -75,7 +75,7 @@ func (o *outbox) push(i item) (full bool) {
 		o.size += i.size()
 	}
 	full = o.size > congested
-	o.tell = o.tell || full
+	o.paused = o.paused || full
 	o.mu.Unlock()
 	if first {
 		o.ring()
@@ -128,8 +128,8 @@ func (o *outbox) sent(bytes int) (relief bool) {
 		default:
 		}
 	}
-	if relief = o.tell && o.size < relieved; relief {
-		o.tell = false
+	if relief = o.paused && o.size < relieved; relief {
+		o.paused = false
 	}
 	return relief
 }

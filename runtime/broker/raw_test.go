@@ -291,7 +291,7 @@ func FuzzConnection(f *testing.F) {
 		}
 		_, _ = r.Write(data) // the broker may have closed the connection
 		_ = tcp.(*net.TCPConn).CloseWrite()
-		if err := tcp.SetReadDeadline(time.Now().Add(patience / 2)); err != nil {
+		if err := tcp.SetReadDeadline(time.Now().Add(eventTimeout / 2)); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := io.Copy(io.Discard, tcp); errors.Is(err, os.ErrDeadlineExceeded) {
@@ -307,7 +307,7 @@ func TestNoiseDoesNotDisturbOthers(t *testing.T) {
 	ch := channel(t, dial(t, s))
 	must(ch.QueueDeclare("q", false, false, false, false, nil))(t)
 	got := must(ch.Consume("q", "", true, false, false, false, nil))(t)
-	ctx, stop := context.WithTimeout(t.Context(), patience)
+	ctx, stop := context.WithTimeout(t.Context(), eventTimeout)
 	defer stop()
 	for i := range 50 {
 		tcp, err := (&net.Dialer{}).DialContext(ctx, "tcp", s.address)

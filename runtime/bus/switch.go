@@ -188,11 +188,11 @@ func (g *transport) mark() (id string, ok bool) {
 	return msg.ID, g.bus.Publish(s.id.Own(), msg) == nil
 }
 
-// patience limits how long To waits for the old transport to confirm its messages, so that few are published twice.
-const patience = 2 * time.Second
+// confirmTimeout limits how long To waits for the old transport to confirm its messages, so that few are published twice.
+const confirmTimeout = 2 * time.Second
 
 func (g *transport) drain(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
 	defer cancel()
 	g.s.mu.Lock()
 	if len(g.pending) == 0 || !g.ready {

@@ -15,12 +15,12 @@ func (s *Switch) PublishEverywhere(to message.Target, msg *message.Envelope) err
 	if s.closed {
 		return ErrClosed
 	}
-	var wrong error
+	var problem error
 	for _, g := range s.transports {
 		own := *msg // each transport confirms its own copy
 		if err := g.publish(to, &own); err != nil {
-			wrong = errors.Join(wrong, err)
+			problem = errors.Join(problem, err)
 		}
 	}
-	return wrong
+	return problem
 }

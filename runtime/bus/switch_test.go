@@ -23,20 +23,20 @@ var quick = reconnect.Backoff{First: 5 * time.Millisecond, Longest: 20 * time.Mi
 // side is one client behind a Switch.
 type side struct {
 	*bus.Switch
-	ears *bustest.Ears
-	from message.From
-	ids  message.IDs
+	listener *bustest.Recorder
+	from     message.From
+	ids      message.IDs
 }
 
 func open(t *testing.T, b *local.Broker, app, scope string) *side {
 	t.Helper()
-	s := &side{ears: bustest.NewEars(t), from: message.From{Kind: message.FromManager, Epoch: t.Name() + scope}}
+	s := &side{listener: bustest.NewRecorder(t), from: message.From{Kind: message.FromManager, Epoch: t.Name() + scope}}
 	if scope != "" {
 		s.from.Kind, s.from.App, s.from.Scope = message.FromAgent, app, scope
 	}
 	s.ids = message.NewIDs(s.from.Epoch, 0)
 	var err error
-	if s.Switch, err = bus.NewSwitch(b.Opener(local.Config{Pace: quick, Retry: 50 * time.Millisecond}), bus.Identity{App: app, Scope: scope}, s.ears); err != nil {
+	if s.Switch, err = bus.NewSwitch(b.Opener(local.Config{Pace: quick, Retry: 50 * time.Millisecond}), bus.Identity{App: app, Scope: scope}, s.listener); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
@@ -46,7 +46,7 @@ func open(t *testing.T, b *local.Broker, app, scope string) *side {
 			t.Error(err)
 		}
 	})
-	s.ears.Wait("the connection", func(h *bustest.Heard) bool { return h.Connected > 0 })
+	s.listener.Wait("the connection", func(h *bustest.Heard) bool { return h.Connected > 0 })
 	return s
 }
 
@@ -133,13 +133,13 @@ func TestSwitchUnderLoadMS90(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	m.ears.Wait("all messages", func(h *bustest.Heard) bool {
+	m.listener.Wait("all messages", func(h *bustest.Heard) bool {
 		return len(h.Delivered) >= len(agents)*(n+extra) && len(h.Texts()) == len(agents)*(n+extra)
 	})
 	for i, a := range agents {
-		inOrder(t, fmt.Sprint("agent ", i), texts(m.ears.Heard(), strconv.Itoa(i)), n+extra)
-		a.ears.Wait("the confirms", func(h *bustest.Heard) bool { return len(h.Confirmed) >= n+extra })
-		if h := a.ears.Heard(); len(h.Confirmed) != n+extra || h.Connected != 2 || h.Lost != 1 {
+		inOrder(t, fmt.Sprint("agent ", i), texts(m.listener.Heard(), strconv.Itoa(i)), n+extra)
+		a.listener.Wait("the confirms", func(h *bustest.Heard) bool { return len(h.Confirmed) >= n+extra })
+		if h := a.listener.Heard(); len(h.Confirmed) != n+extra || h.Connected != 2 || h.Lost != 1 {
 			t.Errorf("agent %d: %d confirms, connected %d times, lost %d times", i, len(h.Confirmed), h.Connected, h.Lost)
 		}
 	}
@@ -148,7 +148,7 @@ func TestSwitchUnderLoadMS90(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, a := range agents {
-		a.ears.Wait("the binding of before", func(h *bustest.Heard) bool { return len(texts(h, "m")) == 1 })
+		a.listener.Wait("the binding of before", func(h *bustest.Heard) bool { return len(texts(h, "m")) == 1 })
 	}
 }
 
@@ -161,7 +161,7 @@ func TestSwitchThatFailsChangesNothingMS90(t *testing.T) {
 	if err := m.say(message.Manager(""), "m 0"); err != nil {
 		t.Fatal(err)
 	}
-	m.ears.Wait("its own message", func(h *bustest.Heard) bool { return len(texts(h, "m")) == 1 })
+	m.listener.Wait("its own message", func(h *bustest.Heard) bool { return len(texts(h, "m")) == 1 })
 	if err := a.say(message.Manager("shop"), "a 0"); err != nil {
 		t.Fatal(err)
 	}
@@ -176,8 +176,8 @@ func TestSwitchThatFailsChangesNothingMS90(t *testing.T) {
 	if err := a.say(message.Manager("shop"), "a 1"); err != nil {
 		t.Fatal(err)
 	}
-	m.ears.Wait("both messages", func(h *bustest.Heard) bool { return len(texts(h, "a")) == 2 })
-	if h := a.ears.Heard(); h.Lost > 0 || h.Connected != 1 {
+	m.listener.Wait("both messages", func(h *bustest.Heard) bool { return len(texts(h, "a")) == 2 })
+	if h := a.listener.Heard(); h.Lost > 0 || h.Connected != 1 {
 		t.Errorf("the agent was told of %d losses, %d connections", h.Lost, h.Connected)
 	}
 }
@@ -189,7 +189,7 @@ func TestSwitchAwayFromADeadBrokerMS90(t *testing.T) {
 	m, a := open(t, there, "", ""), open(t, here, "shop", "/a")
 	m.Bind(message.Manager("shop"))
 	here.SetAway(true)
-	a.ears.Wait("the loss", func(h *bustest.Heard) bool { return h.Lost > 0 })
+	a.listener.Wait("the loss", func(h *bustest.Heard) bool { return h.Lost > 0 })
 	for k := range n {
 		if err := a.say(message.Manager("shop"), fmt.Sprint("a ", k)); err != nil {
 			t.Fatal(err)
@@ -201,8 +201,8 @@ func TestSwitchAwayFromADeadBrokerMS90(t *testing.T) {
 	if err := a.say(message.Manager("shop"), fmt.Sprint("a ", n)); err != nil {
 		t.Fatal(err)
 	}
-	m.ears.Wait("all", func(h *bustest.Heard) bool { return len(texts(h, "a")) > n })
-	inOrder(t, "the agent", texts(m.ears.Heard(), "a"), n+1)
+	m.listener.Wait("all", func(h *bustest.Heard) bool { return len(texts(h, "a")) > n })
+	inOrder(t, "the agent", texts(m.listener.Heard(), "a"), n+1)
 	if err := a.Settle(limited(t, 20*time.Millisecond)); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("the old broker had messages, its end says %v", err)
 	}
@@ -228,8 +228,8 @@ func TestSwitchBackMS90(t *testing.T) {
 	if err := a.say(message.Manager("shop"), "a 1"); err != nil {
 		t.Fatal(err)
 	}
-	m.ears.Wait("both", func(h *bustest.Heard) bool { return len(texts(h, "a")) == 2 })
-	inOrder(t, "the agent", texts(m.ears.Heard(), "a"), 2)
+	m.listener.Wait("both", func(h *bustest.Heard) bool { return len(texts(h, "a")) == 2 })
+	inOrder(t, "the agent", texts(m.listener.Heard(), "a"), 2)
 	if err := a.Settle(limited(t, 2*time.Second)); err != nil {
 		t.Errorf("the end of the new broker: %v", err)
 	}

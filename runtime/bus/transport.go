@@ -97,8 +97,8 @@ func (s *Switch) Close(ctx context.Context) error {
 	return err
 }
 
-// tell calls the listener for a transport if when returns true.
-func (g *transport) tell(when func() bool, call func(Listener)) {
+// notify calls the listener for a transport if when returns true.
+func (g *transport) notify(when func() bool, call func(Listener)) {
 	s := g.s
 	s.telling.Lock()
 	defer s.telling.Unlock()
@@ -114,13 +114,13 @@ func (g *transport) current() bool { return g.s.cur == g }
 
 // Connected implements Listener.
 func (g *transport) Connected() {
-	g.tell(func() bool { g.ready = true; return g.current() || g.s.cur == nil }, Listener.Connected)
+	g.notify(func() bool { g.ready = true; return g.current() || g.s.cur == nil }, Listener.Connected)
 	g.once.Do(func() { close(g.up) })
 }
 
 // Lost implements Listener. Waiting deliveries are released, because a lost transport cannot return a marker.
 func (g *transport) Lost(reason error) {
-	g.tell(func() bool { g.ready = false; return g.current() }, func(l Listener) { l.Lost(reason) })
+	g.notify(func() bool { g.ready = false; return g.current() }, func(l Listener) { l.Lost(reason) })
 	g.s.telling.Lock()
 	defer g.s.telling.Unlock()
 	if g.s.older(g) {
@@ -138,7 +138,7 @@ func (s *Switch) older(g *transport) bool {
 // Confirmed implements Listener. If a message was moved to another transport, only the confirmation of that one
 // counts.
 func (g *transport) Confirmed(msg *message.Envelope) {
-	g.tell(func() bool { return g.answered(msg) }, func(l Listener) { l.Confirmed(msg) })
+	g.notify(func() bool { return g.answered(msg) }, func(l Listener) { l.Confirmed(msg) })
 }
 
 // answered removes a message from pending. mu is held.
@@ -161,7 +161,7 @@ func (g *transport) answered(msg *message.Envelope) bool {
 
 // Returned implements Listener. A message of the manager is no longer pending.
 func (g *transport) Returned(to message.Target, msg *message.Envelope) {
-	g.tell(func() bool {
+	g.notify(func() bool {
 		if g.s.id.Manager() {
 			return g.answered(msg)
 		}
@@ -170,7 +170,9 @@ func (g *transport) Returned(to message.Target, msg *message.Envelope) {
 }
 
 // Blocked implements Listener.
-func (g *transport) Blocked(reason string) { g.tell(g.current, func(l Listener) { l.Blocked(reason) }) }
+func (g *transport) Blocked(reason string) {
+	g.notify(g.current, func(l Listener) { l.Blocked(reason) })
+}
 
 // Failed implements Listener.
 func (g *transport) Failed(err error) {
@@ -178,7 +180,7 @@ func (g *transport) Failed(err error) {
 	case g.bad <- err:
 	default:
 	}
-	g.tell(func() bool { return g.current() || g.s.cur == nil }, func(l Listener) { l.Failed(err) })
+	g.notify(func() bool { return g.current() || g.s.cur == nil }, func(l Listener) { l.Failed(err) })
 }
 
 // Delivered implements Listener. It consumes markers. Deliveries of the newer transport wait for the older one.

@@ -118,9 +118,9 @@ func TestExportsAreHanded(t *testing.T) {
 	if err == nil {
 		err = e.Hand(dir, func(string, map[string]string) error { return nil })
 	}
-	values, wrong := Exports(dir, "demo")
-	if err != nil || wrong != nil || len(values) != 1 || values["/back/mysql.MySQL.port"] != "3307" {
-		t.Errorf("%q, %v, %v", values, err, wrong)
+	values, problem := Exports(dir, "demo")
+	if err != nil || problem != nil || len(values) != 1 || values["/back/mysql.MySQL.port"] != "3307" {
+		t.Errorf("%q, %v, %v", values, err, problem)
 	}
 }
 

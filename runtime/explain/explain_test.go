@@ -85,17 +85,17 @@ func TestWhy(t *testing.T) {
 	for _, s := range stories() {
 		b := fsmtest.New(fsmtest.Lamp())
 		s.make(b)
-		tell(&all, s.name, b.Manager.Graph(fsmtest.App), b.Manager.Statuses(fsmtest.App), s.path)
+		describe(&all, s.name, b.Manager.Graph(fsmtest.App), b.Manager.Statuses(fsmtest.App), s.path)
 	}
 	for _, s := range others() {
 		b := fsmtest.New(s.app)
 		s.make(b)
-		tell(&all, s.name, s.app.Graph, b.Manager.Statuses(fsmtest.App), s.path)
+		describe(&all, s.name, s.app.Graph, b.Manager.Statuses(fsmtest.App), s.path)
 	}
 	golden.Equal(t, "why.txt", []byte(all.String()))
 }
 
-func tell(out *strings.Builder, name string, g *model.Graph, statuses []manager.Status, path string) {
+func describe(out *strings.Builder, name string, g *model.Graph, statuses []manager.Status, path string) {
 	a := Why(g, statuses, path)
 	fmt.Fprintf(out, "# %s\nwhy %s (%s)\n%s\n\n", name, path, a.State, strings.Join(a.Lines(), "\n"))
 }

@@ -98,8 +98,8 @@ func readDelay(f *Delay, text string) bool {
 		most = least
 	}
 	by, err := scalar.Duration(least)
-	to, wrong := scalar.Duration(most)
-	if err != nil || wrong != nil || to < by || to > phrase.Longest {
+	to, problem := scalar.Duration(most)
+	if err != nil || problem != nil || to < by || to > phrase.Longest {
 		return false
 	}
 	f.By, f.Most = by.Round(time.Millisecond), to.Round(time.Millisecond)

@@ -194,7 +194,7 @@ func TestStatesAreUnknownUntilTheAgentIsHeard(t *testing.T) {
 func pendings(b *Harness) int { return len(b.Manager.Pendings(App)) }
 
 // A replay of the saved steps from any snapshot leads to the state of the running manager.
-func TestReplayIsTheLivingMind(t *testing.T) {
+func TestReplayGivesTheLiveState(t *testing.T) {
 	chance := seed.Rand(t)
 	for story := range 60 {
 		b := New([]func() *model.Application{Lamp, levels}[story%2]())

@@ -104,15 +104,15 @@ func runChild(text string) error {
 		return err
 	}
 	s := &story{Manager: m, source: r.Source}
-	if err := s.tell(ctx); err != nil {
+	if err := s.play(ctx); err != nil {
 		return fmt.Errorf("%w\n%s", err, s.now())
 	}
 	s.check()
 	if err := m.Close(ctx); err != nil {
-		s.wrong = append(s.wrong, err.Error())
+		s.problems = append(s.problems, err.Error())
 	}
-	if len(s.wrong) > 0 {
-		return errors.New(strings.Join(s.wrong, "\n"))
+	if len(s.problems) > 0 {
+		return errors.New(strings.Join(s.problems, "\n"))
 	}
 	return nil
 }
@@ -133,7 +133,7 @@ func (r *reaper) open(client *rpc.Client) (*Manager, error) {
 		CheckEvery: 200 * time.Millisecond, Tolerated: 1000, // checks come between the other steps, but lose no machine
 		Log: slog.New(slog.NewTextHandler(os.Stderr, nil)),
 		Bus: func(id bus.Identity, l bus.Listener) (bus.Bus, error) {
-			b, err := open(id, ears{l, r})
+			b, err := open(id, crashListener{l, r})
 			return mouth{b, r}, err
 		},
 	}.filled()
@@ -170,12 +170,12 @@ func (m mouth) Publish(to message.Target, msg *message.Envelope) error {
 	return err
 }
 
-type ears struct {
+type crashListener struct {
 	bus.Listener
 	r *reaper
 }
 
-func (e ears) Delivered(d bus.Delivery) {
+func (e crashListener) Delivered(d bus.Delivery) {
 	ack := d.Ack
 	d.Ack = func() {
 		e.r.at(beforeAck)
@@ -241,8 +241,8 @@ func (h *remote) Remove(ctx context.Context, name string) error {
 // repeated.
 type story struct {
 	*Manager
-	source string
-	wrong  []string
+	source   string
+	problems []string
 }
 
 const theApp = "shop"
@@ -287,7 +287,7 @@ func states(a App, state lifecycle.State, paths ...string) bool {
 	})
 }
 
-func (s *story) tell(ctx context.Context) error {
+func (s *story) play(ctx context.Context) error {
 	if len(s.Templates()) == 0 {
 		if _, err := s.Load(ctx, s.source, false); err != nil {
 			return err
@@ -323,7 +323,7 @@ func (s *story) asked(op manager.Op) bool {
 func (s *story) records(kind string) []store.Record {
 	list, err := s.History(store.Query{Kind: kind, Limit: 10_000})
 	if err != nil {
-		s.wrong = append(s.wrong, err.Error())
+		s.problems = append(s.problems, err.Error())
 	}
 	slices.Reverse(list)
 	return list
@@ -344,7 +344,7 @@ func (s *story) now() string {
 // check compares the history with the story: each operation once, in order, with its result; state changes without
 // gaps; one end for each machine.
 func (s *story) check() {
-	bad := func(format string, a ...any) { s.wrong = append(s.wrong, fmt.Sprintf(format, a...)) }
+	bad := func(format string, a ...any) { s.problems = append(s.problems, fmt.Sprintf(format, a...)) }
 	var want, got []string
 	want = append(want, operationWords(manager.LoadTemplate{}), operationWords(manager.Create{}))
 	for _, c := range chapters() {

@@ -41,7 +41,7 @@ func dieAt(t *testing.T, n int, after bool) (died bool) {
 		w.close(t)
 		w.story(t)
 		w.dying(t, n, after)
-		if err := w.tell(t.Context()); err != nil {
+		if err := w.play(t.Context()); err != nil {
 			if died = errors.Is(err, errDead); !died {
 				t.Fatal(err)
 			}
@@ -49,7 +49,7 @@ func dieAt(t *testing.T, n int, after bool) (died bool) {
 				t.Error(err)
 			}
 			w.open(t)
-			if err := w.tell(t.Context()); err != nil {
+			if err := w.play(t.Context()); err != nil {
 				a, _ := w.App("hello")
 				for _, s := range a.Statuses {
 					t.Log(s.Path, s.State, s.MachineID, s.Failure)
@@ -84,9 +84,9 @@ func (w *world) story(t *testing.T) {
 	w.close(t)
 }
 
-// tell deploys, starts, undeploys and deletes the application. Operations that an earlier process ran are not
+// play deploys, starts, undeploys and deletes the application. Operations that an earlier process ran are not
 // repeated.
-func (w *world) tell(ctx context.Context) error {
+func (w *world) play(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, wait.Limit)
 	defer cancel()
 	for {

@@ -217,7 +217,7 @@ func (o *outside) judge(t *testing.T, words string) {
 			t.Errorf("%s: the queue %s is left, with %d messages", words, q.Name, q.Ready+q.Unacked)
 		}
 	}
-	for _, err := range o.wrong {
+	for _, err := range o.errs {
 		t.Errorf("%s: %v", words, err)
 	}
 	o.dead(t, words)

@@ -40,7 +40,7 @@ type outside struct {
 	made     map[target.Key]int
 	runs     map[string]int // recipes, as "start /app/tomcat of machine 1"
 	users    map[string]bool
-	wrong    []error
+	errs     []error
 }
 
 const (
@@ -141,7 +141,7 @@ func (c *calls) Create(s target.Spec, seen *target.Machine) error {
 	o.made[s.Key]++
 	m, err := o.boot(s)
 	if err != nil {
-		o.wrong = append(o.wrong, err)
+		o.errs = append(o.errs, err)
 		return err
 	}
 	o.machines[s.Key] = m

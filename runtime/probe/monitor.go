@@ -119,8 +119,8 @@ type Result struct {
 	Failed bool // the check itself failed
 }
 
-// repeat is how often a changed value is noted if nothing else changes.
-const repeat = 10 * time.Minute
+// noteInterval is how often a changed value is noted if nothing else changes.
+const noteInterval = 10 * time.Minute
 
 // Measured takes the measurements of a run, or its error.
 func (m *Monitor) Measured(now time.Time, id uint64, all []Measurement, err error) (r Result) {
@@ -151,7 +151,7 @@ func (m *Monitor) Measured(now time.Time, id uint64, all []Measurement, err erro
 
 // note returns a line about a check if its state changed, or its value after some time.
 func (w *monitored) note(now time.Time, said, value string) string {
-	if said == w.said && (value == w.value || now.Sub(w.written) < repeat) {
+	if said == w.said && (value == w.value || now.Sub(w.written) < noteInterval) {
 		return ""
 	}
 	w.said, w.value, w.written = said, value, now

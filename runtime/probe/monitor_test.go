@@ -126,7 +126,7 @@ func TestNotes(t *testing.T) {
 			t.Errorf("%v: %+v, want %q", step.value, r, step.want)
 		}
 	}
-	if r := c.Measured(c.now.Add(repeat), 1, []Measurement{Text("", "2\nmore")}, nil); !strings.Contains(r.Note, "load is 2…,") {
+	if r := c.Measured(c.now.Add(noteInterval), 1, []Measurement{Text("", "2\nmore")}, nil); !strings.Contains(r.Note, "load is 2…,") {
 		t.Errorf("later: %+v", r)
 	}
 }

@@ -101,7 +101,7 @@ func (o Options) filled(s Spec) (Options, error) {
 	if o.Limits == (Limits{}) {
 		o.Limits = DefaultLimits()
 	}
-	limits, wrong := LimitsOf(s.Properties, o.Limits)
+	limits, problems := LimitsOf(s.Properties, o.Limits)
 	o.Limits = limits
 	if o.Now == nil {
 		o.Now = time.Now
@@ -112,10 +112,10 @@ func (o Options) filled(s Spec) (Options, error) {
 	if o.Chance == nil {
 		o.Chance = rand.Float64
 	}
-	if wrong != nil {
+	if problems != nil {
 		return o, &Error{
 			Op: "read the limits of", Scope: s.Key.Scope, Class: Invalid,
-			Err: fmt.Errorf("the property %s %s", wrong[0].Key, wrong[0].Text), Advice: "correct the target's properties",
+			Err: fmt.Errorf("the property %s %s", problems[0].Key, problems[0].Text), Advice: "correct the target's properties",
 		}
 	}
 	return o, nil

@@ -61,7 +61,7 @@ func DefaultLimits() Limits {
 // wait.unknown and wait.finish, in seconds (TG-113). An invalid value is reported as a finding and leaves the limit
 // unchanged.
 func LimitsOf(properties map[string]string, from Limits) (Limits, []Finding) {
-	var wrong []Finding
+	var problems []Finding
 	for _, w := range []struct {
 		name  string
 		limit *time.Duration
@@ -80,10 +80,10 @@ func LimitsOf(properties map[string]string, from Limits) (Limits, []Finding) {
 		if d, err := seconds(text); err == nil {
 			*w.limit = d
 		} else {
-			wrong = append(wrong, Finding{Key: "wait." + w.name, Text: err.Error(), Severe: true})
+			problems = append(problems, Finding{Key: "wait." + w.name, Text: err.Error(), Severe: true})
 		}
 	}
-	return from, wrong
+	return from, problems
 }
 
 // ConvergeState is the state that Decide keeps between calls. If it is lost, only the time limits start again,

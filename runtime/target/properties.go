@@ -41,7 +41,7 @@ func Read(about Description, properties map[string]string) *Reader {
 			continue
 		}
 		if _, given := r.value(p); !given {
-			r.wrong(p.Key, "is required: "+p.Help)
+			r.reject(p.Key, "is required: "+p.Help)
 		}
 	}
 	return r
@@ -55,16 +55,16 @@ func (r *Reader) Findings() []Finding {
 
 // Err returns an Error of class Invalid with all severe findings; nil when there are none.
 func (r *Reader) Err(op, scope string) error {
-	var wrong []string
+	var problems []string
 	for _, f := range r.Findings() {
 		if f.Severe {
-			wrong = append(wrong, "the property "+f.Key+" "+f.Text)
+			problems = append(problems, "the property "+f.Key+" "+f.Text)
 		}
 	}
-	if wrong == nil {
+	if problems == nil {
 		return nil
 	}
-	return &Error{Op: op, Scope: scope, Class: Invalid, Err: errors.New(strings.Join(wrong, "; ")), Advice: "correct the target's properties"}
+	return &Error{Op: op, Scope: scope, Class: Invalid, Err: errors.New(strings.Join(problems, "; ")), Advice: "correct the target's properties"}
 }
 
 // Text returns the value of a key without surrounding spaces, or its default.
@@ -78,7 +78,7 @@ func (r *Reader) Bool(key string) bool {
 	text := r.Text(key)
 	on, err := scalar.Bool(text)
 	if err != nil && text != "" {
-		r.wrong(key, fmt.Sprintf("must be true or false, not %q", text))
+		r.reject(key, fmt.Sprintf("must be true or false, not %q", text))
 	}
 	return on
 }
@@ -88,7 +88,7 @@ func (r *Reader) Int(key string, least int) int {
 	text := r.Text(key)
 	n, err := strconv.Atoi(text)
 	if text != "" && (err != nil || n < least) {
-		r.wrong(key, fmt.Sprintf("must be an integer of at least %d, not %q", least, text))
+		r.reject(key, fmt.Sprintf("must be an integer of at least %d, not %q", least, text))
 	}
 	return max(n, least)
 }
@@ -101,20 +101,20 @@ func (r *Reader) Seconds(key string) time.Duration {
 	}
 	d, err := seconds(text)
 	if err != nil {
-		r.wrong(key, err.Error())
+		r.reject(key, err.Error())
 	}
 	return d
 }
 
-// longest limits durations to one year, so that sums do not overflow.
-const longest = 366 * 24 * time.Hour
+// maxDuration limits durations to one year, so that sums do not overflow.
+const maxDuration = 366 * 24 * time.Hour
 
 func seconds(text string) (time.Duration, error) {
 	d, err := scalar.Seconds(text)
 	if err != nil {
 		return 0, fmt.Errorf("must be a number of seconds, or a duration such as 2m or 500ms, not %q", text)
 	}
-	return min(d, longest), nil
+	return min(d, maxDuration), nil
 }
 
 // List returns the items of a comma-separated value, without empty ones.
@@ -135,7 +135,7 @@ func (r *Reader) OneOf(key string, among ...string) string {
 		return among[i]
 	}
 	if text != "" {
-		r.wrong(key, fmt.Sprintf("must be one of %s, not %q", strings.Join(among, ", "), text))
+		r.reject(key, fmt.Sprintf("must be one of %s, not %q", strings.Join(among, ", "), text))
 	}
 	return among[0]
 }
@@ -169,9 +169,9 @@ func (r *Reader) Unknown() []Finding {
 }
 
 // Wrong adds a finding of the handler about a key.
-func (r *Reader) Wrong(key, text string) { r.wrong(key, text) }
+func (r *Reader) Wrong(key, text string) { r.reject(key, text) }
 
-func (r *Reader) wrong(key, text string) {
+func (r *Reader) reject(key, text string) {
 	f := Finding{Key: key, Text: text, Severe: true}
 	if !slices.Contains(r.findings, f) {
 		r.findings = append(r.findings, f)

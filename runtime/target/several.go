@@ -24,7 +24,7 @@ var (
 	_ VolumeKeeper = Mux{}
 )
 
-// SeveralName is the value of the property "handler" for the targets of a manager that uses Several.
+// SeveralName is the value of the property "handler" for the targets of a manager that uses Mux.
 const SeveralName = "several"
 
 // of returns the handler of properties.
@@ -166,7 +166,7 @@ func (s Mux) Network(properties map[string]string) Network {
 	return Network{Name: properties["handler"]}
 }
 
-// Processor implements Processed.
+// Processor implements ArchReporter.
 func (s Mux) Processor(ctx context.Context, properties map[string]string) (string, error) {
 	h, err := s.of(properties)
 	if processed, is := h.(ArchReporter); is {

@@ -95,9 +95,9 @@ func TestSecretsAreMasked(t *testing.T) {
 
 // TG-113: limits come from properties. A value that is not a duration is reported.
 func TestLimitsOf(t *testing.T) {
-	l, wrong := target.LimitsOf(map[string]string{"wait.creating": "90", "wait.deleting": "2m", "wait.missing": "soon", "wait.unknown": "-1"}, target.DefaultLimits())
-	if l.Creating != 90*time.Second || l.Deleting != 2*time.Minute || l.Missing != target.DefaultLimits().Missing || len(wrong) != 2 {
-		t.Errorf("limits %+v, wrong %+v", l, wrong)
+	l, problems := target.LimitsOf(map[string]string{"wait.creating": "90", "wait.deleting": "2m", "wait.missing": "soon", "wait.unknown": "-1"}, target.DefaultLimits())
+	if l.Creating != 90*time.Second || l.Deleting != 2*time.Minute || l.Missing != target.DefaultLimits().Missing || len(problems) != 2 {
+		t.Errorf("limits %+v, wrong %+v", l, problems)
 	}
 }
 
@@ -253,9 +253,9 @@ func TestConvergeTells(t *testing.T) {
 func TestWaitsAreDescribed(t *testing.T) {
 	var from target.Limits
 	for _, k := range targetkeys.Waits {
-		limits, wrong := target.LimitsOf(map[string]string{k.Name: k.Default}, from)
-		if wrong != nil || limits == from {
-			t.Errorf("%s = %s is not read: %v", k.Name, k.Default, wrong)
+		limits, problems := target.LimitsOf(map[string]string{k.Name: k.Default}, from)
+		if problems != nil || limits == from {
+			t.Errorf("%s = %s is not read: %v", k.Name, k.Default, problems)
 		}
 		from = limits
 	}

@@ -169,8 +169,8 @@ func summary(all []sample) []Line {
 	return lines
 }
 
-// apart is the least difference for which an instance gets its own line.
-const apart = 500 * time.Millisecond
+// minDifference is the least difference for which an instance gets its own line.
+const minDifference = 500 * time.Millisecond
 
 // split returns the line of a component, then the lines of instances that took more than twice or less than half of the
 // median.
@@ -189,7 +189,7 @@ func split(component, what string, all []sample) []Line {
 	var own []Line
 	for _, path := range slices.Sorted(maps.Keys(by)) {
 		m := mean(by[path])
-		if (m > 2*middle || 2*m < middle) && (m-middle).Abs() > apart {
+		if (m > 2*middle || 2*m < middle) && (m-middle).Abs() > minDifference {
 			own = append(own, line(path, what, by[path]))
 			continue
 		}

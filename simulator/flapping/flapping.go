@@ -21,10 +21,10 @@ import (
 )
 
 const (
-	adapts   = 2 * time.Hour // until the rules should have found the right number of instances
-	observed = 2 * time.Hour // in which they must not change it in both directions
-	often    = 2             // additions and removals in that time that count as flapping
-	shared   = 4             // number of instances for which loads are tried
+	adaptPeriod   = 2 * time.Hour // until the rules should have found the right number of instances
+	observePeriod = 2 * time.Hour // in which they must not change it in both directions
+	often         = 2             // additions and removals in that time that count as flapping
+	shared        = 4             // number of instances for which loads are tried
 )
 
 // Report is the result of a search.
@@ -50,9 +50,9 @@ type Case struct {
 
 // Story returns the case as a scenario. It fails until the rules come to rest.
 func (c *Case) Story() *scenario.Story {
-	check := []scenario.Step{scenario.Run{For: adapts}, scenario.ExpectSteady{For: observed}}
+	check := []scenario.Step{scenario.Run{For: adaptPeriod}, scenario.ExpectSteady{For: observePeriod}}
 	if c.Restarted > 0 { // the operation changes nothing; it marks from when it must be quiet
-		check = []scenario.Step{scenario.Run{For: adapts}, steer(manager.Accept), scenario.Run{For: observed}, scenario.ExpectQuiet{}}
+		check = []scenario.Step{scenario.Run{For: adaptPeriod}, steer(manager.Accept), scenario.Run{For: observePeriod}, scenario.ExpectQuiet{}}
 	}
 	s := &scenario.Story{}
 	for _, step := range slices.Concat(begin(), c.Steps, check) {
@@ -144,7 +144,7 @@ func (s *search) play(app *model.Application, steps []scenario.Step) *simulator.
 			}
 		}
 	}
-	w.Run(w.Now() + adapts)
+	w.Run(w.Now() + adaptPeriod)
 	return w
 }
 
@@ -155,7 +155,7 @@ func (s *search) try(app *model.Application, steps []scenario.Step) *Case {
 		return nil
 	}
 	before, from := lastRuns(w), w.Trace().Len()
-	added, removed := w.Steady(observed)
+	added, removed := w.Steady(observePeriod)
 	s.noteFailures(w)
 	c := &Case{Steps: steps, Added: hourly(added), Removed: hourly(removed)}
 	for name, at := range lastRuns(w) {
@@ -188,7 +188,7 @@ func (s *search) noteFailures(w *simulator.World) {
 	}
 }
 
-func hourly(count int) int { return int(float64(count)/observed.Hours() + 0.5) }
+func hourly(count int) int { return int(float64(count)/observePeriod.Hours() + 0.5) }
 
 func lastRuns(w *simulator.World) map[string]time.Time {
 	last := map[string]time.Time{}
@@ -261,7 +261,7 @@ func (s *search) cases() (list [][]scenario.Step) {
 	for _, q := range all { // rules that remove instances run only after others were added
 		if values := levels(q.checks, 1); len(values) > 1 {
 			high, low := values[len(values)-1], values[0]
-			list = append(list, []scenario.Step{s.load(q, high, ""), scenario.Run{For: adapts}, s.load(q, low, "")})
+			list = append(list, []scenario.Step{s.load(q, high, ""), scenario.Run{For: adaptPeriod}, s.load(q, low, "")})
 		}
 	}
 	for _, i := range s.app.Instances {

@@ -93,6 +93,6 @@ func (s *search) restarts(app *model.Application, steps []scenario.Step, all int
 		return 0
 	}
 	from := w.Trace().Len()
-	w.Run(w.Now() + observed)
+	w.Run(w.Now() + observePeriod)
 	return all - starts(w, from)
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // expectation returns a function that reports how the application differs from what a step expects; an error if that cannot be known here.
-func (p *play) expectation(s scenario.Step) (wrong func() error, err error) {
+func (p *play) expectation(s scenario.Step) (check func() error, err error) {
 	switch s := s.(type) {
 	case scenario.Expect:
 		return func() error { return p.inState(s) }, nil

@@ -177,13 +177,13 @@ type final struct{ error }
 const checkEvery = 20 * time.Millisecond
 
 // eventually waits until wrong returns nil, up to a limit.
-func (p *play) eventually(ctx context.Context, limit time.Duration, wrong func() error) error {
+func (p *play) eventually(ctx context.Context, limit time.Duration, check func() error) error {
 	tick := time.NewTicker(checkEvery)
 	defer tick.Stop()
 	for end := time.Now().Add(limit); ; {
 		err := p.upToDate()
 		if err == nil {
-			err = wrong()
+			err = check()
 		}
 		if err == nil || errors.As(err, new(final)) {
 			return err

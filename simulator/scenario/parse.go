@@ -39,7 +39,7 @@ func Parse(file, text string) (*Story, error) {
 		case "----":
 			n := block(lines[i+1:])
 			if len(s.Acts) == 0 || s.Acts[len(s.Acts)-1].HasGolden {
-				problems = append(problems, l.wrong(strings.Index(l.text, "-"), "---- belongs below a step"))
+				problems = append(problems, l.errorAt(strings.Index(l.text, "-"), "---- belongs below a step"))
 			} else {
 				last := &s.Acts[len(s.Acts)-1]
 				last.HasGolden, last.Golden = true, expected(lines[i+1:i+1+n])
@@ -87,14 +87,14 @@ func newLine(file string, number int, text string) line {
 	return line{file, number, text}
 }
 
-func (l line) wrong(offset int, message string) error {
+func (l line) errorAt(offset int, message string) error {
 	return &Error{l.file, l.number, utf8.RuneCountInString(l.text[:offset]) + 1, message}
 }
 
 func (l line) step() (Step, error) {
 	step, err := readStep(l.text)
-	if wrong := (*phrase.Mistake)(nil); errors.As(err, &wrong) {
-		return nil, l.wrong(wrong.Offset, wrong.Message)
+	if invalid := (*phrase.Mistake)(nil); errors.As(err, &invalid) {
+		return nil, l.errorAt(invalid.Offset, invalid.Message)
 	}
 	return step, err
 }

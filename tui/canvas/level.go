@@ -221,7 +221,7 @@ func (l *level) choose() {
 
 // cost returns the cost of a net that runs after layer h: its length, and the ends on the wrong side of their boxes.
 func (l *level) cost(n *lnet, h int) int {
-	wrong, first, last := 0, len(l.layers)+1, -1
+	mistakes, first, last := 0, len(l.layers)+1, -1
 	reach := func(c int) { first, last = min(first, c), max(last, c) }
 	for _, m := range n.members {
 		at := l.layer[m.kid]
@@ -230,7 +230,7 @@ func (l *level) cost(n *lnet, h int) int {
 		}
 		reach(at)
 		if above := l.layer[m.kid] <= h; !m.role.peer() && above != (m.role&imports != 0) {
-			wrong++
+			mistakes++
 		}
 	}
 	if n.leaves() && n.side == start {
@@ -239,5 +239,5 @@ func (l *level) cost(n *lnet, h int) int {
 	if n.leaves() && n.side == end {
 		reach(len(l.layers))
 	}
-	return wrong + 2*(last-first)
+	return mistakes + 2*(last-first)
 }

@@ -23,7 +23,7 @@ func (c *Cures) Of(snap *workspace.Snapshot, p diag.Problem, lang diag.Language)
 		return p.Fixes
 	}
 	if c.snap != snap || !c.about(p) || c.problem.Place != p.Place {
-		*c = Cures{snap, p, refactor.Fixes(snap.Ground(lang), p)}
+		*c = Cures{snap, p, refactor.Fixes(snap.QuerySnapshot(lang), p)}
 	}
 	return c.fixes
 }

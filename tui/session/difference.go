@@ -13,12 +13,12 @@ import (
 
 // doing is an accepted plan in progress. Each step starts when the steps that it depends on are done.
 type doing struct {
-	holds bool               // the rules are held
-	want  *model.Application // the application after the plan
-	plan  plan.Plan
-	next  int   // index of the next step to request
-	wrong error // why the manager rejected a step; the following ones are skipped
-	told  bool  // Applied has returned the result
+	holds   bool               // the rules are held
+	want    *model.Application // the application after the plan
+	plan    plan.Plan
+	next    int   // index of the next step to request
+	failure error // why the manager rejected a step; the following ones are skipped
+	told    bool  // Applied has returned the result
 }
 
 // Difference returns the plan that updates the run to the text, as for a deployment.
@@ -88,7 +88,7 @@ func (s *Session) Apply(want *model.Application, p plan.Plan) {
 // proceed requests the steps whose prerequisites are done.
 func (s *Session) proceed() {
 	d := &s.doing
-	for ; d.wrong == nil && d.next < len(d.plan.Steps); d.next++ {
+	for ; d.failure == nil && d.next < len(d.plan.Steps); d.next++ {
 		step, now := d.plan.Steps[d.next], s.world.Statuses()
 		if slices.ContainsFunc(step.After, func(n int) bool { return !d.plan.Steps[n-1].Reached(now) }) {
 			return
@@ -97,7 +97,7 @@ func (s *Session) proceed() {
 			continue
 		}
 		if refused := s.world.Refused(s.world.Do(step.Op)); len(refused) > 0 {
-			d.wrong = fmt.Errorf("step %d: %w", step.Number, errors.Join(refused...))
+			d.failure = fmt.Errorf("step %d: %w", step.Number, errors.Join(refused...))
 		} else if op, is := step.Op.(manager.Describe); is {
 			s.descriptor.Description = op.Description
 		}
@@ -111,7 +111,7 @@ func (s *Session) proceed() {
 // over reports whether a plan is finished.
 func (s *Session) over() bool {
 	d := &s.doing
-	if d.wrong != nil {
+	if d.failure != nil {
 		return true
 	}
 	now := s.world.Statuses()
@@ -134,13 +134,13 @@ func (s *Session) Applied() (steps int, over bool, err error) {
 		return 0, false, nil
 	}
 	s.doing.told = true
-	return len(s.doing.plan.Steps), true, s.doing.wrong
+	return len(s.doing.plan.Steps), true, s.doing.failure
 }
 
 // follow processes events up to a moment, and requests the steps of a plan in between, so that they occur at the same
 // event at any speed.
 func (s *Session) follow(until time.Duration) {
-	for s.doing.next < len(s.doing.plan.Steps) && s.doing.wrong == nil {
+	for s.doing.next < len(s.doing.plan.Steps) && s.doing.failure == nil {
 		if at, some := s.world.Next(); !some || at > until {
 			return
 		}

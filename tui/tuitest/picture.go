@@ -49,7 +49,7 @@ var faces = sync.OnceValues(func() ([4]font.Face, error) {
 })
 
 // Picture returns an image of a grid, as a terminal with these default colours shows it.
-func Picture(g *cell.Grid, on Ground) (*image.RGBA, error) {
+func Picture(g *cell.Grid, on Palette) (*image.RGBA, error) {
 	faces, err := faces()
 	if err != nil {
 		return nil, err
@@ -66,7 +66,7 @@ func Picture(g *cell.Grid, on Ground) (*image.RGBA, error) {
 }
 
 // PNG writes an image of a grid to a file. It creates the folder of the file.
-func PNG(g *cell.Grid, on Ground, path string) error {
+func PNG(g *cell.Grid, on Palette, path string) error {
 	img, err := Picture(g, on)
 	if err != nil {
 		return err
@@ -121,7 +121,7 @@ func alike(a, b color.RGBA) bool {
 	return r*r+g*g+bl*bl < 200
 }
 
-func paintCell(img *image.RGBA, g *cell.Grid, on Ground, faces [4]font.Face, x, y int) {
+func paintCell(img *image.RGBA, g *cell.Grid, on Palette, faces [4]font.Face, x, y int) {
 	text, style := g.At(x, y)
 	if text == "" {
 		return // the second half of a wide character

@@ -31,7 +31,7 @@ func ink(img *image.RGBA, x, y int, ground color.RGBA) map[color.RGBA]int {
 	return found
 }
 
-func paint(t *testing.T, g *cell.Grid, on Ground) *image.RGBA {
+func paint(t *testing.T, g *cell.Grid, on Palette) *image.RGBA {
 	t.Helper()
 	img, err := Picture(g, on)
 	if err != nil {

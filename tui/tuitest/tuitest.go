@@ -257,13 +257,13 @@ func (d *Driver) fire(until time.Time) bool {
 	return true
 }
 
-// Patience is the maximum time that Wait advances the clock.
-const Patience = 10 * time.Minute
+// MaxWait is the maximum time that Wait advances the clock.
+const MaxWait = 10 * time.Minute
 
 // Wait advances the clock, timer by timer, until a condition holds on the screen; what describes it in the error.
 func (d *Driver) Wait(what string, cond func(screen string) bool) {
 	d.t.Helper()
-	for end := d.now.Add(Patience); ; {
+	for end := d.now.Add(MaxWait); ; {
 		if cond(d.Screen()) {
 			return
 		}
@@ -276,9 +276,9 @@ func (d *Driver) Wait(what string, cond func(screen string) bool) {
 // WaitRest advances the clock until no timer is left.
 func (d *Driver) WaitRest() {
 	d.t.Helper()
-	for end := d.now.Add(Patience); len(d.timers) > 0; {
+	for end := d.now.Add(MaxWait); len(d.timers) > 0; {
 		if !d.fire(end) {
-			d.t.Fatalf("no rest within %v, %d timers left\n%s", Patience, len(d.timers), d.Screen())
+			d.t.Fatalf("no rest within %v, %d timers left\n%s", MaxWait, len(d.timers), d.Screen())
 		}
 	}
 }

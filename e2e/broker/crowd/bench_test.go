@@ -31,9 +31,9 @@ import (
 // importers is the number of machines that are notified of a change.
 const importers = 1000
 
-// patience is how long a measurement waits for an event. It is meant for slow machines: a thousand agents should
+// connectTimeout is how long a measurement waits for an event. It is meant for slow machines: a thousand agents should
 // connect within 60 s.
-const patience = 3 * time.Minute
+const connectTimeout = 3 * time.Minute
 
 func TestMain(m *testing.M) {
 	switch os.Getenv(childEnv) {
@@ -170,7 +170,7 @@ func BenchmarkThousandAgents(b *testing.B) {
 }
 
 func crowd(b *testing.B, c contender) {
-	ctx, cancel := context.WithTimeout(b.Context(), 2*patience)
+	ctx, cancel := context.WithTimeout(b.Context(), 2*connectTimeout)
 	defer cancel()
 	h := &host{child: spawn(b, "agents"), up: map[target.Key]bool{}}
 	targets, err := target.NewRegistry(h)

@@ -20,7 +20,7 @@ import (
 )
 
 // timeout is far longer than anything here takes.
-const timeout = rabbittest.Patience
+const timeout = rabbittest.StartTimeout
 
 func within(t *testing.T) context.Context {
 	t.Helper()

@@ -95,8 +95,8 @@ Delete if exists /tmp/idle
 	"probes/Server.measures.properties": "port = 8080\nmax = 80\nmin = 5\n",
 }
 
-// ground loads the shop with other texts over some of its files.
-func ground(over map[string]string) langquery.Snapshot {
+// snapshotOf loads the shop with other texts over some of its files.
+func snapshotOf(over map[string]string) langquery.Snapshot {
 	fsys := fstest.MapFS{}
 	for name, text := range shop {
 		fsys[name] = &fstest.MapFile{Data: []byte(text)}
@@ -126,7 +126,7 @@ func marked(t *testing.T, file, text string) (langquery.Snapshot, int) {
 	if at < 0 {
 		t.Fatalf("no cursor in %q", text)
 	}
-	return ground(map[string]string{file: text[:at] + text[at+1:]}), at
+	return snapshotOf(map[string]string{file: text[:at] + text[at+1:]}), at
 }
 
 func labels(c langquery.Completion) (out []string) {
@@ -152,7 +152,7 @@ const (
 )
 
 func TestTheShopHasNoFinding(t *testing.T) {
-	for _, p := range ground(nil).Problems {
+	for _, p := range snapshotOf(nil).Problems {
 		if p.Code != diag.ProjNoResourceDirectory && p.Code != diag.XProbeUnusedParameter {
 			t.Error(p)
 		}
@@ -288,12 +288,12 @@ func TestAcceptedItemsAreSound(t *testing.T) {
 // sound accepts each item at one place of a text; it gives their number.
 func sound(t *testing.T, file, text string, at int) int {
 	t.Helper()
-	g := ground(map[string]string{file: text})
+	g := snapshotOf(map[string]string{file: text})
 	before := severe(g, file, at)
 	items := languageOf(file).Complete(g, file, at).Items
 	for _, i := range items {
 		changed := accept(text, i)
-		for code, n := range severe(ground(map[string]string{file: changed}), file, i.Replace.Start) {
+		for code, n := range severe(snapshotOf(map[string]string{file: changed}), file, i.Replace.Start) {
 			if n > before[code] {
 				t.Errorf("%s:%d: %s gives %s\n%s", file, at, i.Label, code, changed)
 			}
@@ -408,7 +408,7 @@ func TestCompleteParameters(t *testing.T) {
 		"execute add |": "execute add with count=value", "execute add with |": "execute add with count=value", "execute add with count=2, |": "execute add with count=2, name=value",
 	} {
 		at := strings.IndexByte(text, '|')
-		g := ground(map[string]string{script: text[:at], "commands/add.commands": "define x = $(UUID)\nwrite $(count) $(x) $(name) $(NANO_TIME) into /f\n"})
+		g := snapshotOf(map[string]string{script: text[:at], "commands/add.commands": "define x = $(UUID)\nwrite $(count) $(x) $(name) $(NANO_TIME) into /f\n"})
 		items := automation.Commands{}.Complete(g, script, at).Items
 		if len(items) == 0 {
 			t.Errorf("%s: nothing", text)
@@ -419,7 +419,7 @@ func TestCompleteParameters(t *testing.T) {
 }
 
 func TestOutlineFoldsHintsLensesLinks(t *testing.T) {
-	g := ground(map[string]string{"rules.autonomic/again.drl": "rule \"again\"\nsleep period is 3661s\nwhen\n\tbusy\nthen\n\tgrow\nend\n"})
+	g := snapshotOf(map[string]string{"rules.autonomic/again.drl": "rule \"again\"\nsleep period is 3661s\nwhen\n\tbusy\nthen\n\tgrow\nend\n"})
 	for _, c := range []struct{ file, outline, folds, hints, lenses, links string }{
 		{
 			"commands/grow.commands", "vm: h $(SMART_INDEX); replicate /h 1 as $(vm); deploy and start all /$(vm); email ops@example.org with Subject: Grown\\nMachine $(vm) was…",

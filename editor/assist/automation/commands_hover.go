@@ -95,7 +95,7 @@ func (h *scriptHover) look() (source.Span, bool) {
 	in := h.line.Instruction
 	type told struct {
 		command.Part
-		tell func(text string)
+		progress func(text string)
 	}
 	var conditions []told
 	for _, path := range in.Exists {
@@ -115,7 +115,7 @@ func (h *scriptHover) look() (source.Span, bool) {
 		{in.File, h.fileName},
 	}...) {
 		if part.Span.Len() > 0 && part.Span.Contains(h.at) {
-			part.tell(part.Text)
+			part.progress(part.Text)
 			return part.Span, true
 		}
 	}

@@ -79,7 +79,7 @@ func FuzzEverything(f *testing.F) {
 		f.Add(text, len(text))
 		f.Add(text, 3)
 	}
-	g := ground(nil)
+	g := snapshotOf(nil)
 	f.Fuzz(func(t *testing.T, text string, at int) {
 		if len(text) > 2000 {
 			return

@@ -81,7 +81,7 @@ func TestAcceptedItemsAreSound(t *testing.T) {
 	all := applications(t)
 	for _, app := range slices.Sorted(maps.Keys(all)) {
 		files := all[app]
-		g := ground(files)
+		g := snapshotOf(files)
 		for _, name := range slices.Sorted(maps.Keys(files)) {
 			text := files[name]
 			if !isOurs(name) {
@@ -107,7 +107,7 @@ func soundTyped(t *testing.T, app string, files map[string]string, name, text st
 		changed[other] = content
 	}
 	changed[name] = text
-	return sound(t, app, ground(changed), name, at)
+	return sound(t, app, snapshotOf(changed), name, at)
 }
 
 // sound holds every item at a place against the text without it.

@@ -14,19 +14,19 @@ import (
 // large are the grounds that budgets speak of: a file of 100,000 lines, a project of 10,000 components with 9,000
 // instances.
 func large(b *testing.B) map[string]struct {
-	ground langquery.Snapshot
-	file   string
+	snapshot langquery.Snapshot
+	file     string
 } {
 	b.Helper()
 	type place = struct {
-		ground langquery.Snapshot
-		file   string
+		snapshot langquery.Snapshot
+		file     string
 	}
 	one := map[string]string{mainGraph: gen.Graph(13000)}
 	return map[string]place{
-		"100k-lines":     {ground(one), mainGraph},
-		"10k-components": {ground(gen.Application(10000, 9000)), "graph/part20.graph"},
-		"9k-instances":   {ground(gen.Application(10000, 9000)), instances},
+		"100k-lines":     {snapshotOf(one), mainGraph},
+		"10k-components": {snapshotOf(gen.Application(10000, 9000)), "graph/part20.graph"},
+		"9k-instances":   {snapshotOf(gen.Application(10000, 9000)), instances},
 	}
 }
 
@@ -65,12 +65,12 @@ var words = map[string][]string{
 
 func BenchmarkComplete(b *testing.B) {
 	for name, place := range large(b) {
-		text, _ := place.ground.Text(place.file)
+		text, _ := place.snapshot.Text(place.file)
 		for _, word := range words[place.file[strings.LastIndexByte(place.file, '.')+1:]] {
 			offsets := spots(text, word, 20)
 			if len(offsets) > 0 {
 				b.Run(name+"/"+strings.TrimSpace(strings.ReplaceAll(word, "\n", "")), func(b *testing.B) {
-					measure(b, offsets, func(at int) { language.Complete(place.ground, place.file, at) })
+					measure(b, offsets, func(at int) { language.Complete(place.snapshot, place.file, at) })
 				})
 			}
 		}
@@ -79,11 +79,11 @@ func BenchmarkComplete(b *testing.B) {
 
 func BenchmarkHover(b *testing.B) {
 	for name, place := range large(b) {
-		text, _ := place.ground.Text(place.file)
+		text, _ := place.snapshot.Text(place.file)
 		for _, word := range []string{"\nSoftw", "imports: Softw", "port", "facet On", "instance of M", "name: so", "\n\tp"} {
 			if offsets := spots(text, word, 20); len(offsets) > 0 {
 				b.Run(name+"/"+strings.TrimSpace(word), func(b *testing.B) {
-					measure(b, offsets, func(at int) { language.Hover(place.ground, place.file, at) })
+					measure(b, offsets, func(at int) { language.Hover(place.snapshot, place.file, at) })
 				})
 			}
 		}
@@ -92,16 +92,16 @@ func BenchmarkHover(b *testing.B) {
 
 func BenchmarkParts(b *testing.B) {
 	for name, place := range large(b) {
-		text, _ := place.ground.Text(place.file)
+		text, _ := place.snapshot.Text(place.file)
 		screen := source.Span{Start: len(text) / 2, End: min(len(text), len(text)/2+2000)}
 		for what, do := range map[string]func(){
-			"colors-screen": func() { language.ColorsIn(place.ground, place.file, screen) },
-			"colors":        func() { language.Colors(place.ground, place.file) },
-			"hints-screen":  func() { language.Hints(place.ground, place.file, screen) },
-			"hints":         func() { language.Hints(place.ground, place.file, source.Span{End: len(text)}) },
-			"outline":       func() { language.Outline(place.ground, place.file) },
-			"folds":         func() { language.Folds(place.ground, place.file) },
-			"lenses":        func() { language.Lenses(place.ground, place.file) },
+			"colors-screen": func() { language.ColorsIn(place.snapshot, place.file, screen) },
+			"colors":        func() { language.Colors(place.snapshot, place.file) },
+			"hints-screen":  func() { language.Hints(place.snapshot, place.file, screen) },
+			"hints":         func() { language.Hints(place.snapshot, place.file, source.Span{End: len(text)}) },
+			"outline":       func() { language.Outline(place.snapshot, place.file) },
+			"folds":         func() { language.Folds(place.snapshot, place.file) },
+			"lenses":        func() { language.Lenses(place.snapshot, place.file) },
 		} {
 			b.Run(name+"/"+what, func(b *testing.B) { measure(b, []int{0}, func(int) { do() }) })
 		}

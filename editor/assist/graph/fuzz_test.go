@@ -29,7 +29,7 @@ func FuzzAsk(f *testing.F) {
 			return // what a million copies cost is the loader's affair
 		}
 		for _, file := range []string{mainGraph, instances} {
-			g := ground(map[string]string{mainGraph: shop[software], file: text, instances: text, "graph/lonely.graph": text})
+			g := snapshotOf(map[string]string{mainGraph: shop[software], file: text, instances: text, "graph/lonely.graph": text})
 			whole(t, g, file, text, at)
 		}
 	})

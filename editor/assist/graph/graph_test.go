@@ -90,7 +90,7 @@ func with(t testing.TB, file, marked string) (g langquery.Snapshot, at int) {
 		files[name] = text
 	}
 	files[file] = marked[:at] + marked[at+1:]
-	return ground(files), at
+	return snapshotOf(files), at
 }
 
 // spliced puts the marked line of a file of the shop in the place of the line that begins like it.
@@ -104,7 +104,7 @@ func spliced(t testing.TB, file, line, marked string) (langquery.Snapshot, int) 
 	return with(t, file, text[:at]+marked+text[at+len(line):])
 }
 
-func ground(files map[string]string) langquery.Snapshot {
+func snapshotOf(files map[string]string) langquery.Snapshot {
 	fsys := fstest.MapFS{}
 	for name, text := range files {
 		fsys[name] = &fstest.MapFile{Data: []byte(text)}

@@ -21,7 +21,7 @@ func writeSymbols(b *strings.Builder, text, indent string, list []langquery.Symb
 // Outlines hold types with their variables, instances as a tree.
 func TestOutline(t *testing.T) {
 	var b strings.Builder
-	g := ground(shop)
+	g := snapshotOf(shop)
 	for _, file := range []string{mainGraph, software, instances} {
 		fmt.Fprintf(&b, "=== %s\n", file)
 		writeSymbols(&b, shop[file], "", language.Outline(g, file))
@@ -32,7 +32,7 @@ func TestOutline(t *testing.T) {
 // Each hint stands in the text where it is shown, between brackets.
 func TestHints(t *testing.T) {
 	var b strings.Builder
-	g := ground(shop)
+	g := snapshotOf(shop)
 	for _, file := range []string{mainGraph, software, instances} {
 		text, at := shop[file], 0
 		fmt.Fprintf(&b, "=== %s\n", file)
@@ -47,7 +47,7 @@ func TestHints(t *testing.T) {
 
 // Hints are those of the span alone.
 func TestHintsOfAPart(t *testing.T) {
-	g := ground(shop)
+	g := snapshotOf(shop)
 	text := shop[software]
 	at := strings.Index(text, "BigSQL {")
 	var got []string
@@ -61,7 +61,7 @@ func TestHintsOfAPart(t *testing.T) {
 
 func TestLenses(t *testing.T) {
 	var b strings.Builder
-	g := ground(shop)
+	g := snapshotOf(shop)
 	for _, file := range []string{mainGraph, software, instances} {
 		fmt.Fprintf(&b, "=== %s\n", file)
 		for _, l := range language.Lenses(g, file) {
@@ -108,7 +108,7 @@ instance of A {
 `
 	files := map[string]string{mainGraph: text}
 	var got []string
-	for _, f := range language.Folds(ground(files), mainGraph) {
+	for _, f := range language.Folds(snapshotOf(files), mainGraph) {
 		part := f.Span.Of(text)
 		first, _, _ := strings.Cut(part, "\n")
 		last := part[strings.LastIndexByte(part, '\n')+1:]
@@ -158,7 +158,7 @@ func TestColors(t *testing.T) {
 		"instance of A {\n\tname: exports;\n\tport: 1;\n}":               "keyword:instance of type:A property:name !name:exports variable:port value:1",
 		"import facet.graph; # why":                                      "keyword:import value:facet.graph comment:# why",
 	} {
-		got := colours(text, language.Colors(ground(map[string]string{mainGraph: text}), mainGraph))
+		got := colours(text, language.Colors(snapshotOf(map[string]string{mainGraph: text}), mainGraph))
 		if got != want {
 			t.Errorf("%q:\ngot  %s\nwant %s", text, got, want)
 		}
@@ -167,7 +167,7 @@ func TestColors(t *testing.T) {
 
 // The colours of a part are those of the whole.
 func TestColorsOfAPart(t *testing.T) {
-	g := ground(shop)
+	g := snapshotOf(shop)
 	whole := language.Colors(g, software)
 	for from := 0; from < len(shop[software]); from += 7 {
 		in := source.Span{Start: from, End: from + 40}
@@ -192,7 +192,7 @@ func TestFormat(t *testing.T) {
 
 // A file that is not there has no answers; nothing is ever asked in vain.
 func TestNoFile(t *testing.T) {
-	g := ground(shop)
+	g := snapshotOf(shop)
 	const file = "graph/none.graph"
 	_, known := language.Hover(g, file, 3)
 	all := len(language.Complete(g, file, 3).Items) + len(language.Outline(g, file)) + len(language.Folds(g, file)) + len(language.Colors(g, file)) +

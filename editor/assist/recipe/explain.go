@@ -48,8 +48,8 @@ var (
 	setHere      i18n.Text = "The script gives it a value itself."
 )
 
-// tell describes the meaning of a name.
-func (p *page) tell(s *render.Sheet, m recipe.Meaning) {
+// describe describes the meaning of a name.
+func (p *page) describe(s *render.Sheet, m recipe.Meaning) {
 	lang := p.Language
 	instance := numberText.In(lang, m.Index)
 	if m.Index == recipe.Any {
@@ -94,7 +94,7 @@ func (p *page) answered(prefix string) string {
 // doc returns a short description of a name for a list.
 func (p *page) doc(name string) string {
 	var s render.Sheet
-	p.tell(&s, p.names.Decode(name))
+	p.describe(&s, p.names.Decode(name))
 	return s.String()
 }
 
@@ -114,7 +114,7 @@ func (Script) Hover(g langquery.Snapshot, file string, at int) (langquery.Hover,
 			continue
 		}
 		var s render.Sheet
-		p.tell(&s, p.names.Decode(u.Name))
+		p.describe(&s, p.names.Decode(u.Name))
 		for _, name := range read.Sets {
 			if name == u.Name {
 				s.Add(setHere.In(g.Language))

@@ -82,7 +82,7 @@ instance of Host {
 	manifest:                             "class roboconf_cache($runningState = undef, $server = undef) {\n}\n",
 }
 
-func ground(over map[string]string) langquery.Snapshot {
+func snapshotOf(over map[string]string) langquery.Snapshot {
 	fsys := fstest.MapFS{}
 	for _, files := range []map[string]string{shop, over} {
 		for name, text := range files {
@@ -98,7 +98,7 @@ func marked(t *testing.T, file, text string) (langquery.Snapshot, int) {
 	if at < 0 {
 		t.Fatalf("no cursor in %q", text)
 	}
-	return ground(map[string]string{file: text[:at] + text[at+1:]}), at
+	return snapshotOf(map[string]string{file: text[:at] + text[at+1:]}), at
 }
 
 func labels(c langquery.Completion) (out []string) {
@@ -191,7 +191,7 @@ func TestHover(t *testing.T) {
 }
 
 func TestOutlineColorsLinks(t *testing.T) {
-	g := ground(nil)
+	g := snapshotOf(nil)
 	text := shop[script]
 	var colors, links []string
 	for _, c := range (recipe.Script{}).Colors(g, script) {
@@ -251,7 +251,7 @@ func FuzzEverything(f *testing.F) {
 	for _, text := range []string{"echo ${", "{{#a}}{{^b}}{{/a}}{{", "class x($a", "if true; then\n# x\n# y\n$port\nfi", "\xff$Server_*_ip", ". ./x\nsource y", "os.environ['", "\"${ROBOCONF_FILES_DIR}\"/x"} {
 		f.Add(text, len(text))
 	}
-	g := ground(nil)
+	g := snapshotOf(nil)
 	f.Fuzz(func(t *testing.T, text string, at int) {
 		for _, file := range []string{script, python, template, manifest, "graph/Nobody/x.sh", "graph/Host/y"} {
 			fsys := fstest.MapFS{}

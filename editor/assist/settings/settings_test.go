@@ -60,7 +60,7 @@ Files {
 	checks:                     "# Ours.\nX_UNUSED_EXPORT = off\n",
 }
 
-func ground(over map[string]string) langquery.Snapshot {
+func snapshotOf(over map[string]string) langquery.Snapshot {
 	fsys := fstest.MapFS{}
 	for _, files := range []map[string]string{shop, over} {
 		for name, text := range files {
@@ -101,7 +101,7 @@ func marked(t *testing.T, file, text string) (langquery.Snapshot, int) {
 	if at < 0 {
 		t.Fatalf("no cursor in %q", text)
 	}
-	return ground(map[string]string{file: text[:at] + text[at+1:]}), at
+	return snapshotOf(map[string]string{file: text[:at] + text[at+1:]}), at
 }
 
 func labels(c langquery.Completion) (out []string) {
@@ -208,7 +208,7 @@ func TestAcceptedItemsAreSound(t *testing.T) {
 		for at := range len(whole) + 1 {
 			rest := render.Line(whole, at).End
 			for _, text := range []string{whole, whole[:at] + whole[rest:]} {
-				g := ground(map[string]string{file: text})
+				g := snapshotOf(map[string]string{file: text})
 				before := severe(g, file)
 				for n, i := range languageOf(file).Complete(g, file, at).Items {
 					if n > 12 && file == checks {
@@ -216,7 +216,7 @@ func TestAcceptedItemsAreSound(t *testing.T) {
 					}
 					offered++
 					changed := accept(text, i)
-					for code, n := range severe(ground(map[string]string{file: changed}), file) {
+					for code, n := range severe(snapshotOf(map[string]string{file: changed}), file) {
 						if n > before[code] {
 							t.Errorf("%s:%d: %s gives %s\n%s", file, at, i.Label, code, changed)
 						}
@@ -282,7 +282,7 @@ func TestHover(t *testing.T) {
 }
 
 func TestOutlineLensesLinks(t *testing.T) {
-	g := ground(nil)
+	g := snapshotOf(nil)
 	for _, c := range []struct{ file, outline, lenses, links string }{
 		{descriptor, "name; version; dsl-id; graph-entry-point; instance-entry-point", "", "main.graph > graph/main.graph; main.instances > instances/main.instances"},
 		{target, "id; handler; name", "makes 1 machine of the application (Host)", ""},
@@ -322,7 +322,7 @@ func FuzzEverything(f *testing.F) {
 	for _, text := range []string{"a\\\n = b \\\r\n  c", "exports = , Server.ip as\\\n x,,", "deploy.\\u0031.copy : a->b->", "! x\n\n# y\n#z", "k", " \f=", "\uFEFFid = \\uZZ", "a = b\r"} {
 		f.Add(text, len(text))
 	}
-	g := ground(nil)
+	g := snapshotOf(nil)
 	f.Fuzz(func(t *testing.T, text string, at int) {
 		for _, file := range []string{descriptor, target, parameters, instructions, recipes, night, checks} {
 			fsys := fstest.MapFS{}

@@ -218,7 +218,7 @@ func reason(r agent.Run) string {
 	return fmt.Sprintf("%s of %s for %s", r.Op, r.View.Path, id)
 }
 
-func (s *story) tell(moves int) {
+func (s *story) generate(moves int) {
 	for range moves {
 		s.move()
 	}
@@ -277,7 +277,7 @@ func TestCutAnywhere(t *testing.T) {
 	for _, seed := range seed.List(t, 3) {
 		o := Options{Compact: []int64{1 << 20, 4 << 10}[seed%2]}
 		s := newStory(t, seed, o)
-		s.tell(40)
+		s.generate(40)
 		for _, w := range s.writes {
 			cuts := []int64{w.from, w.from + 1, w.to - 1, w.to}
 			for range 4 {

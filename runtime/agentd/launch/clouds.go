@@ -25,9 +25,9 @@ func either(first, second place) place {
 		if err == nil {
 			return t, nil
 		}
-		t, wrong := second(ctx)
-		if wrong != nil {
-			return t, fmt.Errorf("%w; %w", err, wrong)
+		t, problem := second(ctx)
+		if problem != nil {
+			return t, fmt.Errorf("%w; %w", err, problem)
 		}
 		return t, nil
 	}

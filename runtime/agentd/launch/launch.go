@@ -70,11 +70,11 @@ func (p *Program) Run(ctx context.Context) int {
 	}
 	for {
 		again, err := p.once(ctx, args)
-		var wrong *settingsError
+		var invalid *settingsError
 		switch {
 		case err != nil && errors.Is(err, ctx.Err()): // stopped before the agent started: there is nothing to finish
 			return Fine
-		case errors.As(err, &wrong):
+		case errors.As(err, &invalid):
 			fmt.Fprintln(p.Err, "roboconf-agent:", err)
 			return Usage
 		case err != nil:

@@ -181,7 +181,7 @@ func (v values) config() (agentd.Config, error) {
 		switch {
 		case pair == "":
 		case !ok || installer == "" || user == "":
-			r.wrong("run-as", "is not a list such as script=app,puppet=root")
+			r.reject("run-as", "is not a list such as script=app,puppet=root")
 		default:
 			if c.RunAs == nil {
 				c.RunAs = map[string]string{}
@@ -203,7 +203,7 @@ type reader struct {
 	errs []error
 }
 
-func (r *reader) wrong(name, why string) {
+func (r *reader) reject(name, why string) {
 	r.errs = append(r.errs, fmt.Errorf("setting %s: %q %s", name, r.v[name], why))
 }
 
@@ -214,7 +214,7 @@ func (r *reader) duration(name string) time.Duration {
 	}
 	d, err := scalar.Seconds(text)
 	if err != nil || d <= 0 {
-		r.wrong(name, "is not a duration such as 60s or 15m")
+		r.reject(name, "is not a duration such as 60s or 15m")
 	}
 	return d
 }
@@ -226,7 +226,7 @@ func (r *reader) number(name string) int64 {
 	}
 	n, err := strconv.ParseInt(text, 10, 64)
 	if err != nil || n <= 0 {
-		r.wrong(name, "is not a positive number")
+		r.reject(name, "is not a positive number")
 	}
 	return n
 }
@@ -234,7 +234,7 @@ func (r *reader) number(name string) int64 {
 func (r *reader) choice(name string, words ...string) string {
 	text := strings.ToLower(r.v[name])
 	if text != "" && !slices.Contains(words, text) {
-		r.wrong(name, "is not one of "+strings.Join(words, ", "))
+		r.reject(name, "is not one of "+strings.Join(words, ", "))
 	}
 	return text
 }
@@ -242,7 +242,7 @@ func (r *reader) choice(name string, words ...string) string {
 func (r *reader) flag(name string) bool {
 	on, err := scalar.Bool(r.v[name])
 	if err != nil && r.v[name] != "" {
-		r.wrong(name, "is not one of false, true")
+		r.reject(name, "is not one of false, true")
 	}
 	return on
 }

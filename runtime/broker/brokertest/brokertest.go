@@ -57,8 +57,8 @@ type Secured struct {
 	Users          Users
 }
 
-// patience is how long a check waits for an immediate reaction. It is long because test machines may be busy.
-const patience = 30 * time.Second
+// replyTimeout is how long a check waits for an immediate reaction. It is long because test machines may be busy.
+const replyTimeout = 30 * time.Second
 
 // check tests one feature of a broker.
 type check struct {
@@ -99,7 +99,7 @@ type bench struct{ Server }
 // within returns a context with the deadline for immediate reactions.
 func within(t testing.TB) context.Context {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), replyTimeout)
 	t.Cleanup(cancel)
 	return ctx
 }
@@ -115,7 +115,7 @@ func (b *bench) dialAs(user, password string) (*amqp.Connection, error) {
 	return amqp.DialConfig("amqp://"+b.Address+"/", amqp.Config{
 		SASL:       []amqp.Authentication{&amqp.PlainAuth{Username: user, Password: password}},
 		Heartbeat:  10 * time.Second,
-		Dial:       amqp.DefaultDial(patience),
+		Dial:       amqp.DefaultDial(replyTimeout),
 		Properties: amqp.Table{"connection_name": "brokertest"},
 	})
 }
@@ -242,7 +242,7 @@ func consume(t testing.TB, ch *amqp.Channel, queue string) <-chan amqp.Delivery 
 // next returns the next delivery.
 func next(t testing.TB, deliveries <-chan amqp.Delivery) amqp.Delivery {
 	t.Helper()
-	late := time.NewTimer(patience)
+	late := time.NewTimer(replyTimeout)
 	defer late.Stop()
 	select {
 	case d, ok := <-deliveries:
@@ -360,7 +360,7 @@ func text(format string, args ...any) string { return fmt.Sprintf(format, args..
 
 // withinCleanup returns a context for cleanup functions, because the context of the test has ended by then.
 func withinCleanup(t testing.TB) context.Context {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), patience)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), replyTimeout)
 	t.Cleanup(cancel)
 	return ctx
 }

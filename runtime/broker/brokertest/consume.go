@@ -93,7 +93,7 @@ func ackUnknown(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	setup := channelOf(t, conn)
 	q := b.queue(t, setup, nil)
-	for what, wrong := range map[string]func(*amqp.Channel) error{
+	for what, reject := range map[string]func(*amqp.Channel) error{
 		"ack 99":           func(ch *amqp.Channel) error { return ch.Ack(99, false) },
 		"ack 99, multiple": func(ch *amqp.Channel) error { return ch.Ack(99, true) },
 		"nack 99":          func(ch *amqp.Channel) error { return ch.Nack(99, false, true) },
@@ -112,7 +112,7 @@ func ackUnknown(t *testing.T, b *bench) {
 	} {
 		ch := plainChannel(t, conn)
 		closed := ch.NotifyClose(make(chan *amqp.Error, 1))
-		if err := wrong(ch); err != nil {
+		if err := reject(ch); err != nil {
 			t.Fatal(err)
 		}
 		closes(t, what, closed, amqp.PreconditionFailed)

@@ -151,7 +151,7 @@ func killed(t *testing.T, b *bench) {
 func publishUntilCut(t *testing.T, ch *amqp.Channel, queue string, proxy *cutter) *amqp.DeferredConfirmation {
 	t.Helper()
 	var last *amqp.DeferredConfirmation
-	deadline := time.Now().Add(patience)
+	deadline := time.Now().Add(replyTimeout)
 	for i := 0; time.Now().Before(deadline); i++ {
 		c, err := ch.PublishWithDeferredConfirmWithContext(t.Context(), "", queue, false, false, amqp.Publishing{Body: []byte(text("%d", i)), DeliveryMode: amqp.Persistent})
 		if err != nil {

@@ -61,12 +61,12 @@ var capabilities = func() table {
 // dialRaw opens a TCP connection without sending anything.
 func (b *bench) dialRaw(t testing.TB) *raw {
 	t.Helper()
-	conn, err := net.DialTimeout("tcp", b.Address, patience)
+	conn, err := net.DialTimeout("tcp", b.Address, replyTimeout)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { conn.Close() })
-	conn.SetDeadline(time.Now().Add(patience))
+	conn.SetDeadline(time.Now().Add(replyTimeout))
 	return &raw{t: t, conn: conn, in: bufio.NewReader(conn)}
 }
 

@@ -51,7 +51,7 @@ func (s *secured) dial(t *testing.T, auth amqp.Authentication, change func(*tls.
 		auth = &amqp.PlainAuth{Username: s.User, Password: s.Password}
 	}
 	conn, err := amqp.DialConfig("amqps://"+s.Address+"/", amqp.Config{
-		SASL: []amqp.Authentication{auth}, TLSClientConfig: config, Heartbeat: 10 * time.Second, Dial: amqp.DefaultDial(patience),
+		SASL: []amqp.Authentication{auth}, TLSClientConfig: config, Heartbeat: 10 * time.Second, Dial: amqp.DefaultDial(replyTimeout),
 	})
 	if err == nil {
 		t.Cleanup(func() { conn.Close() })

@@ -90,8 +90,8 @@ type reply struct {
 	Error string `json:"error,omitempty"`
 }
 
-// longest limits the duration of a request.
-const longest = time.Minute
+// requestTimeout limits the duration of a request.
+const requestTimeout = time.Minute
 
 // handleRequests handles requests for user management until the listener is closed.
 func handleRequests(ctx context.Context, work *sync.WaitGroup, listener net.Listener, b *broker.Broker) {
@@ -102,7 +102,7 @@ func handleRequests(ctx context.Context, work *sync.WaitGroup, listener net.List
 		}
 		work.Go(func() {
 			defer conn.Close()
-			ctx, cancel := context.WithTimeout(ctx, longest)
+			ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 			defer cancel()
 			defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 			var q request
@@ -150,8 +150,8 @@ type Users struct {
 	Start func(ctx context.Context, args []string) (net.Conn, error)
 }
 
-// pace is the pause before a failed request is repeated.
-const pace = 50 * time.Millisecond
+// retryDelay is the pause before a failed request is repeated.
+const retryDelay = 50 * time.Millisecond
 
 // Ensure works like Broker.Ensure. It waits for an unavailable broker as long as ctx allows.
 func (u Users) Ensure(ctx context.Context, user broker.User) error {
@@ -170,7 +170,7 @@ func (u Users) Remove(ctx context.Context, name string) error {
 }
 
 func (u Users) ask(ctx context.Context, q request) error {
-	tick := time.NewTicker(pace)
+	tick := time.NewTicker(retryDelay)
 	defer tick.Stop()
 	for {
 		r, err := u.once(ctx, q)

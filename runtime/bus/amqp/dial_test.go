@@ -19,7 +19,7 @@ func TestWrongSettings(t *testing.T) {
 		"no address":               {},
 		"address without port":     {Addresses: []string{"localhost"}},
 	} {
-		if _, err := Open(Config{Settings: s}, bus.Identity{}, bustest.NewEars(t)); err == nil {
+		if _, err := Open(Config{Settings: s}, bus.Identity{}, bustest.NewRecorder(t)); err == nil {
 			t.Errorf("%s is taken", name)
 		}
 	}

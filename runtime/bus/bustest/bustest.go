@@ -110,7 +110,7 @@ type world struct {
 // client is a bus with its recorded events.
 type client struct {
 	bus.Bus
-	*Ears
+	*Recorder
 	w    *world
 	id   bus.Identity
 	from message.From
@@ -119,28 +119,28 @@ type client struct {
 // limit is the maximum time that a test waits. Normally much less is needed, but the machine may be busy.
 const limit = time.Minute
 
-func (w *world) open(app, scope string, o Options, set ...func(*Ears)) *client {
+func (w *world) open(app, scope string, o Options, set ...func(*Recorder)) *client {
 	w.t.Helper()
-	ears := NewEars(w.t)
+	listener := NewRecorder(w.t)
 	for _, s := range set {
-		s(ears)
+		s(listener)
 	}
-	c := &client{Ears: ears, w: w, id: bus.Identity{Domain: w.domain, App: app, Scope: scope}}
+	c := &client{Recorder: listener, w: w, id: bus.Identity{Domain: w.domain, App: app, Scope: scope}}
 	c.from = message.From{Kind: message.FromManager, Epoch: rand.Text()}
 	if scope != "" {
 		c.from = message.From{Kind: message.FromAgent, App: app, Scope: scope, Epoch: rand.Text()}
 	}
-	c.Bus = w.f.Open(w.t, c.id, ears, o)
+	c.Bus = w.f.Open(w.t, c.id, listener, o)
 	w.t.Cleanup(func() { c.end() })
 	return c
 }
 
-func (w *world) manager(set ...func(*Ears)) *client {
+func (w *world) manager(set ...func(*Recorder)) *client {
 	w.t.Helper()
 	return w.open("", "", Options{}, set...).ready()
 }
 
-func (w *world) agent(app, scope string, set ...func(*Ears)) *client {
+func (w *world) agent(app, scope string, set ...func(*Recorder)) *client {
 	w.t.Helper()
 	return w.open(app, scope, Options{}, set...).ready()
 }

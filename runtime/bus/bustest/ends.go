@@ -118,7 +118,7 @@ func closeEnds(t *testing.T, w *world) {
 func slowConsumer(t *testing.T, w *world) {
 	gate := make(chan struct{})
 	m := w.manager()
-	slow := w.agent("shop", "/slow", func(e *Ears) { e.Keep = func(bus.Delivery) bool { <-gate; return false } })
+	slow := w.agent("shop", "/slow", func(e *Recorder) { e.Keep = func(bus.Delivery) bool { <-gate; return false } })
 	quick := w.agent("shop", "/quick")
 	const n = 600
 	want := []string{"settled"}

@@ -19,7 +19,7 @@ import (
 
 func redelivered(t *testing.T, w *world) {
 	m := w.manager()
-	a := w.agent("shop", "/a", func(e *Ears) { e.Keep = func(d bus.Delivery) bool { return !d.Again } })
+	a := w.agent("shop", "/a", func(e *Recorder) { e.Keep = func(d bus.Delivery) bool { return !d.Again } })
 	m.say(a.id.Own(), "one")
 	m.say(a.id.Own(), "two")
 	a.Wait("the first deliveries", func(h *Heard) bool { return len(h.Delivered) == 2 })
@@ -54,7 +54,7 @@ func anyOrder(_ *testing.T, w *world) {
 	var mu sync.Mutex
 	var out []bus.Delivery
 	m := w.manager()
-	a := w.agent("shop", "/a", func(e *Ears) {
+	a := w.agent("shop", "/a", func(e *Recorder) {
 		e.Keep = func(d bus.Delivery) bool {
 			mu.Lock()
 			defer mu.Unlock()
@@ -145,7 +145,7 @@ func short(t *testing.T, w *world) {
 	var out atomic.Pointer[[]bus.Delivery] // nil: acknowledge immediately
 	out.Store(&[]bus.Delivery{})
 	m := w.manager()
-	a := w.agent("shop", "/a", func(e *Ears) {
+	a := w.agent("shop", "/a", func(e *Recorder) {
 		e.Keep = func(d bus.Delivery) bool {
 			kept := out.Load()
 			if kept != nil {

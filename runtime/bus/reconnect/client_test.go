@@ -14,14 +14,14 @@ import (
 
 // wire is a connection whose broker is the test.
 type wire struct {
-	ear  ConnHandler
-	mu   sync.Mutex
-	sent []Publication
-	gone chan struct{}
-	once sync.Once
+	listener ConnHandler
+	mu       sync.Mutex
+	sent     []Publication
+	gone     chan struct{}
+	once     sync.Once
 }
 
-func newWire(handler ConnHandler) *wire { return &wire{ear: handler, gone: make(chan struct{})} }
+func newWire(handler ConnHandler) *wire { return &wire{listener: handler, gone: make(chan struct{})} }
 
 func (*wire) Configure(context.Context, []message.Target, func(error)) error { return nil }
 func (*wire) Serve()                                                         {}
@@ -45,25 +45,25 @@ func (w *wire) count() int {
 	return len(w.sent)
 }
 
-// ears is a listener that counts its calls.
-type ears struct {
+// countingListener is a listener that counts its calls.
+type countingListener struct {
 	mu                                                     sync.Mutex
 	connected, lost, delivered, confirmed, blocked, failed int
 	reason                                                 string
 }
 
-func (e *ears) add(n *int) {
+func (e *countingListener) add(n *int) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	*n++
 }
-func (e *ears) Connected()                                 { e.add(&e.connected) }
-func (e *ears) Lost(error)                                 { e.add(&e.lost) }
-func (e *ears) Delivered(d bus.Delivery)                   { e.add(&e.delivered); d.Ack() }
-func (e *ears) Confirmed(*message.Envelope)                { e.add(&e.confirmed) }
-func (e *ears) Returned(message.Target, *message.Envelope) {}
-func (e *ears) Blocked(reason string)                      { e.add(&e.blocked); e.reason = reason }
-func (e *ears) Failed(error)                               { e.add(&e.failed) }
+func (e *countingListener) Connected()                                 { e.add(&e.connected) }
+func (e *countingListener) Lost(error)                                 { e.add(&e.lost) }
+func (e *countingListener) Delivered(d bus.Delivery)                   { e.add(&e.delivered); d.Ack() }
+func (e *countingListener) Confirmed(*message.Envelope)                { e.add(&e.confirmed) }
+func (e *countingListener) Returned(message.Target, *message.Envelope) {}
+func (e *countingListener) Blocked(reason string)                      { e.add(&e.blocked); e.reason = reason }
+func (e *countingListener) Failed(error)                               { e.add(&e.failed) }
 
 func ping() *message.Envelope {
 	return &message.Envelope{
@@ -78,7 +78,7 @@ func TestAnHourWithoutABrokerMS76(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		attempts := 0
 		var w *wire
-		l := &ears{}
+		l := &countingListener{}
 		start := time.Now()
 		c, err := Open(Config{Addresses: []string{"a"}}, bus.Identity{}, l, func(_ context.Context, _ string, handler ConnHandler) (Conn, error) {
 			attempts++
@@ -102,7 +102,7 @@ func TestAnHourWithoutABrokerMS76(t *testing.T) {
 		if l.connected != 1 || w.count() != 1 {
 			t.Errorf("connected %d times, sent %d messages", l.connected, w.count())
 		}
-		w.ear.Confirmed(1, true)
+		w.listener.Confirmed(1, true)
 		if err := c.Close(t.Context()); err != nil || l.confirmed != 1 {
 			t.Errorf("close: %v, %d confirms", err, l.confirmed)
 		}
@@ -114,7 +114,7 @@ func TestAnHourWithoutABrokerMS76(t *testing.T) {
 func TestBlockedBrokerMS76(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var w *wire
-		l := &ears{}
+		l := &countingListener{}
 		c, err := Open(Config{Addresses: []string{"a"}}, bus.Identity{}, l, func(_ context.Context, _ string, handler ConnHandler) (Conn, error) {
 			w = newWire(handler)
 			return w, nil
@@ -123,7 +123,7 @@ func TestBlockedBrokerMS76(t *testing.T) {
 			t.Fatal(err)
 		}
 		synctest.Wait()
-		w.ear.Blocked("low on memory")
+		w.listener.Blocked("low on memory")
 		for range 3 {
 			if err := c.Publish(message.Manager(""), ping()); err != nil {
 				t.Fatal(err)
@@ -133,13 +133,13 @@ func TestBlockedBrokerMS76(t *testing.T) {
 		if s := c.State(); s.Blocked != "low on memory" || s.Outbox != 3 || w.count() != 0 || l.reason != s.Blocked {
 			t.Errorf("blocked: %+v, %d sent", s, w.count())
 		}
-		w.ear.Blocked("")
+		w.listener.Blocked("")
 		synctest.Wait()
 		if s := c.State(); s.Blocked != "" || w.count() != 3 || l.blocked != 2 {
 			t.Errorf("after it: %+v, %d sent", s, w.count())
 		}
 		for tag := range uint64(3) {
-			w.ear.Confirmed(tag+1, true)
+			w.listener.Confirmed(tag+1, true)
 		}
 		if err := c.Close(t.Context()); err != nil {
 			t.Error(err)
@@ -151,7 +151,7 @@ func TestBlockedBrokerMS76(t *testing.T) {
 func TestRefusedMessagesAreKeptMS72(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var w *wire
-		c, err := Open(Config{Addresses: []string{"a"}}, bus.Identity{}, &ears{}, func(_ context.Context, _ string, handler ConnHandler) (Conn, error) {
+		c, err := Open(Config{Addresses: []string{"a"}}, bus.Identity{}, &countingListener{}, func(_ context.Context, _ string, handler ConnHandler) (Conn, error) {
 			w = newWire(handler)
 			return w, nil
 		})
@@ -164,8 +164,8 @@ func TestRefusedMessagesAreKeptMS72(t *testing.T) {
 			}
 		}
 		synctest.Wait()
-		w.ear.Confirmed(1, false)
-		w.ear.Confirmed(2, true)
+		w.listener.Confirmed(1, false)
+		w.listener.Confirmed(2, true)
 		synctest.Wait()
 		if n := c.State().Outbox; n != 1 || w.count() != 2 {
 			t.Errorf("%d wait, %d were sent", n, w.count())
@@ -174,7 +174,7 @@ func TestRefusedMessagesAreKeptMS72(t *testing.T) {
 		if w.count() != 3 {
 			t.Errorf("%d were sent after the pause, want 3", w.count())
 		}
-		w.ear.Confirmed(3, true)
+		w.listener.Confirmed(3, true)
 		if err := c.Close(t.Context()); err != nil {
 			t.Error(err)
 		}
@@ -194,7 +194,7 @@ func FuzzIncoming(f *testing.F) {
 	f.Add([]byte(`{"v":1,"id":"0197a1f0-6f3e-7c21-9a57-2f1d0c9be001","type":"odd.type"}`), "", "", "", "")
 	connected := make(chan struct{}, 1)
 	var w *wire
-	l := &ears{}
+	l := &countingListener{}
 	c, err := Open(Config{Addresses: []string{"a"}}, bus.Identity{}, l, func(_ context.Context, _ string, handler ConnHandler) (Conn, error) {
 		w = newWire(handler)
 		connected <- struct{}{}
@@ -215,7 +215,7 @@ func FuzzIncoming(f *testing.F) {
 		delivered := l.delivered
 		l.mu.Unlock()
 		acks := make(chan bool, 2)
-		w.ear.Delivered(Incoming{Body: body, ID: id, Type: kind, Exchange: exchange, Key: key, Ack: func() { acks <- true }})
+		w.listener.Delivered(Incoming{Body: body, ID: id, Type: kind, Exchange: exchange, Key: key, Ack: func() { acks <- true }})
 		after := c.Counts()
 		_, err := message.Decode(body)
 		switch {

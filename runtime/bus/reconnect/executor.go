@@ -14,8 +14,8 @@ type executor struct {
 	session *session
 }
 
-// goodbye limits the time for closing a connection in an orderly way.
-const goodbye = 2 * time.Second
+// closeTimeout limits the time for closing a connection in an orderly way.
+const closeTimeout = 2 * time.Second
 
 // do executes actions and returns the next event: the result of the last action, or whatever happens next.
 func (s *executor) do(ctx context.Context, actions []action) (happening, error) {
@@ -139,7 +139,7 @@ func (s *executor) closeConnection(ctx context.Context) {
 	}
 	close(s.session.over)
 	// When the client closes, its context has ended already, so this needs its own timeout.
-	bye, cancel := context.WithTimeout(context.WithoutCancel(ctx), goodbye)
+	bye, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeTimeout)
 	defer cancel()
 	if ctx.Err() == nil {
 		s.session.line.Abort()

@@ -16,7 +16,7 @@ import (
 
 // Dial opens a connection to the broker at an address. The handler receives its events until it is closed. A
 // PermanentError means that a retry will not help soon.
-type Dial func(ctx context.Context, address string, ear ConnHandler) (Conn, error)
+type Dial func(ctx context.Context, address string, listener ConnHandler) (Conn, error)
 
 // Conn is one open connection to a broker. Only Abort and the Ack functions may be called while another method runs.
 type Conn interface {

@@ -12,10 +12,10 @@ import (
 const (
 	shortestGap = time.Minute // see Rule.gap
 
-	lasting     = 30 * time.Second // how long an event must last before instances are added
-	perMinute   = 2                // that many instances may be added in a minute, or as many as there are
-	newSoftware = time.Minute      // how long an instance counts as new, and how long to wait at most until it is started
-	newMachine  = 5 * time.Minute  // the same for machines
+	minEventDuration = 30 * time.Second // how long an event must last before instances are added
+	perMinute        = 2                // that many instances may be added in a minute, or as many as there are
+	newSoftware      = time.Minute      // how long an instance counts as new, and how long to wait at most until it is started
+	newMachine       = 5 * time.Minute  // the same for machines
 
 	lowSoftware = 5 * time.Minute // how long the need must be low before software is removed
 	lowMachine  = 10 * time.Minute
@@ -115,7 +115,7 @@ func (r *Rule) tooEarly(o Occurrence, w World) bool {
 }
 
 func holdGrowth(r *Rule, rec Record, now time.Time, w World) Hold {
-	if h := until(rec.Since.Add(lasting), now, "its event must last %s", lasting); h.Reason != "" {
+	if h := until(rec.Since.Add(minEventDuration), now, "its event must last %s", minEventDuration); h.Reason != "" {
 		return h
 	}
 	young := newSoftware

@@ -11,21 +11,21 @@ import (
 
 var start = time.Date(2026, time.March, 29, 1, 0, 0, 0, time.UTC)
 
-// calm is a world in which nothing is in progress.
-type calm struct {
+// idleWorld is a world in which nothing is in progress.
+type idleWorld struct {
 	unsettled, vain    bool
 	silent, all, alike int
 	instance, machine  time.Time // when they started
 }
 
-func (c calm) Settled(paths []string) bool                  { return !c.unsettled || len(paths) == 0 }
-func (c calm) Calm() bool                                   { return !c.unsettled }
-func (c calm) Silent() (silent, all int)                    { return c.silent, c.all }
-func (c calm) Alike(string) int                             { return c.alike }
-func (c calm) Count(string) int                             { return c.alike }
-func (c calm) Started(string) (instance, machine time.Time) { return c.instance, c.machine }
-func (c calm) Running(string) bool                          { return false }
-func (c calm) Vain(*Rule) bool                              { return c.vain }
+func (c idleWorld) Settled(paths []string) bool                  { return !c.unsettled || len(paths) == 0 }
+func (c idleWorld) Calm() bool                                   { return !c.unsettled }
+func (c idleWorld) Silent() (silent, all int)                    { return c.silent, c.all }
+func (c idleWorld) Alike(string) int                             { return c.alike }
+func (c idleWorld) Count(string) int                             { return c.alike }
+func (c idleWorld) Started(string) (instance, machine time.Time) { return c.instance, c.machine }
+func (c idleWorld) Running(string) bool                          { return false }
+func (c idleWorld) Vain(*Rule) bool                              { return c.vain }
 
 func parse(t *testing.T, text string, effect Effect) []Rule {
 	t.Helper()
@@ -103,7 +103,7 @@ func TestEvaluation(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			rules := parse(t, "rule \"r\"\n"+tt.attributes+"\nwhen\n"+tt.when+"\nthen\nc\nend\n", Other)
 			s := &State{Accepted: map[string]bool{"r": true}}
-			if got := run(s, rules, calm{}, tt.events); got != tt.want {
+			if got := run(s, rules, idleWorld{}, tt.events); got != tt.want {
 				t.Errorf("it runs at %q, want %q", got, tt.want)
 			}
 		})
@@ -115,27 +115,27 @@ func TestDefaults(t *testing.T) {
 	for _, tt := range []struct {
 		name   string
 		effect Effect
-		world  calm
+		world  idleWorld
 		events string
 		want   string
 	}{
-		{"growth needs an event that lasts", Grows, calm{alike: 2}, "0:on 100:on 200:on", ""},
-		{"two instances in a minute", Grows, calm{alike: 2}, every("on", 10, 0, 120), "30 40 90 100"},
-		{"or as many as there are", Grows, calm{alike: 8}, every("on", 10, 0, 80), "30 40 50 60"},
-		{"not while the last ones start", Grows, calm{alike: 2, unsettled: true}, every("on", 10, 0, 170), "30 90 150"},
-		{"a new instance does not count for a minute", Grows, calm{instance: start}, every("on", 10, 0, 90), "90"},
-		{"a new machine for five", Grows, calm{instance: start, machine: start}, every("on", 10, 0, 330), "330"},
-		{"nor does its low load", Shrinks, calm{machine: start}, every("on", 20, 0, 600), "600"},
-		{"repairs long ago do not count", Repaired, calm{}, every("on", 20, 0, 220) + every("on", 20, 9000, 9040), "40 100 220 9040"},
-		{"software is removed after five minutes", Shrinks, calm{}, every("on", 20, 0, 420), "300 320 340 360 380 400 420"},
-		{"not while the last one is removed", Shrinks, calm{unsettled: true}, every("on", 20, 0, 420), "300"},
-		{"a repair needs three reports", Repaired, calm{all: 4, silent: 1}, every("on", 20, 0, 40), "40"},
+		{"growth needs an event that lasts", Grows, idleWorld{alike: 2}, "0:on 100:on 200:on", ""},
+		{"two instances in a minute", Grows, idleWorld{alike: 2}, every("on", 10, 0, 120), "30 40 90 100"},
+		{"or as many as there are", Grows, idleWorld{alike: 8}, every("on", 10, 0, 80), "30 40 50 60"},
+		{"not while the last ones start", Grows, idleWorld{alike: 2, unsettled: true}, every("on", 10, 0, 170), "30 90 150"},
+		{"a new instance does not count for a minute", Grows, idleWorld{instance: start}, every("on", 10, 0, 90), "90"},
+		{"a new machine for five", Grows, idleWorld{instance: start, machine: start}, every("on", 10, 0, 330), "330"},
+		{"nor does its low load", Shrinks, idleWorld{machine: start}, every("on", 20, 0, 600), "600"},
+		{"repairs long ago do not count", Repaired, idleWorld{}, every("on", 20, 0, 220) + every("on", 20, 9000, 9040), "40 100 220 9040"},
+		{"software is removed after five minutes", Shrinks, idleWorld{}, every("on", 20, 0, 420), "300 320 340 360 380 400 420"},
+		{"not while the last one is removed", Shrinks, idleWorld{unsettled: true}, every("on", 20, 0, 420), "300"},
+		{"a repair needs three reports", Repaired, idleWorld{all: 4, silent: 1}, every("on", 20, 0, 40), "40"},
 		{
 			"repairs have a growing delay, the fourth replaces", Repaired,
-			calm{all: 4, silent: 1},
+			idleWorld{all: 4, silent: 1},
 			every("on", 20, 0, 2400), "40 100 220 460 replace 940 replace 1900 alarm",
 		},
-		{"half of the machines are silent", Repaired, calm{all: 4, silent: 2}, every("on", 20, 0, 400), "0 alarm"},
+		{"half of the machines are silent", Repaired, idleWorld{all: 4, silent: 2}, every("on", 20, 0, 400), "0 alarm"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			rules := parse(t, "rule \"r\"\nwhen\non\nthen\nc\nend\n", tt.effect)
@@ -151,14 +151,14 @@ func TestDefaults(t *testing.T) {
 func TestQuestion(t *testing.T) {
 	rules := parse(t, "rule \"r\"\nwhen\non\nthen\nc\nend\n", Repaired)
 	s := &State{Accepted: map[string]bool{"r": true}}
-	run(s, rules, calm{all: 4}, every("on", 20, 0, 1200))
-	if got := run(s, rules, calm{all: 4}, every("on", 20, 1220, 20_000)); got != "1900 alarm" || len(s.Alarms(calm{})) != 1 {
-		t.Fatalf("it runs at %q, and asks %q", got, s.Alarms(calm{}))
+	run(s, rules, idleWorld{all: 4}, every("on", 20, 0, 1200))
+	if got := run(s, rules, idleWorld{all: 4}, every("on", 20, 1220, 20_000)); got != "1900 alarm" || len(s.Alarms(idleWorld{})) != 1 {
+		t.Fatalf("it runs at %q, and asks %q", got, s.Alarms(idleWorld{}))
 	}
-	if s.Answer("other") || !s.Answer("r") || len(s.Alarms(calm{})) > 0 {
+	if s.Answer("other") || !s.Answer("r") || len(s.Alarms(idleWorld{})) > 0 {
 		t.Error("the answer does not count")
 	}
-	if got := run(s, rules, calm{all: 4}, every("on", 20, 20_020, 20_100)); !strings.HasPrefix(got, "20020") {
+	if got := run(s, rules, idleWorld{all: 4}, every("on", 20, 20_020, 20_100)); !strings.HasPrefix(got, "20020") {
 		t.Errorf("after the answer it runs at %q", got)
 	}
 }
@@ -167,25 +167,25 @@ func TestQuestion(t *testing.T) {
 func TestObservedAndFrozen(t *testing.T) {
 	rules := parse(t, "rule \"r\"\nsleep period is 10s\nwhen\non\nthen\nc\nend\n", Other)
 	s := &State{}
-	fired := s.Occur(rules, Occurrence{Event: "on", At: start}, calm{})
+	fired := s.Occur(rules, Occurrence{Event: "on", At: start}, idleWorld{})
 	if len(fired) != 1 || !fired[0].Observed {
 		t.Errorf("a new rule: %+v", fired)
 	}
 	s.Accept("r")
-	if got := run(s, rules, calm{}, "1:on 2:on"); got != "1" {
+	if got := run(s, rules, idleWorld{}, "1:on 2:on"); got != "1" {
 		t.Errorf("accepted during the pause of an observed run, it runs at %q", got)
 	}
 	delete(s.Accepted, "r")
 	s.Accept("r")
-	if got := run(s, rules, calm{}, "3:on 11:on"); got != "11" {
+	if got := run(s, rules, idleWorld{}, "3:on 11:on"); got != "11" {
 		t.Errorf("accepted during the pause of a real run, it runs at %q", got)
 	}
 	s.Frozen = true
 	now := start.Add(time.Minute)
-	if fired := s.Occur(rules, Occurrence{Event: "on", At: now}, calm{}); len(fired) != 0 {
+	if fired := s.Occur(rules, Occurrence{Event: "on", At: now}, idleWorld{}); len(fired) != 0 {
 		t.Errorf("a frozen rule: %+v", fired)
 	}
-	if h := s.Holds(&rules[0], "", now, calm{}); h.Reason == "" {
+	if h := s.Holds(&rules[0], "", now, idleWorld{}); h.Reason == "" {
 		t.Error("nothing says that it is frozen")
 	}
 }
@@ -194,10 +194,10 @@ func TestObservedAndFrozen(t *testing.T) {
 func TestNothingToRemove(t *testing.T) {
 	rules := parse(t, "rule \"r\"\nsleep period is 100s\nwhen\non\nthen\nc\nend\n", Shrinks)
 	s := &State{Accepted: map[string]bool{"r": true}}
-	if got := run(s, rules, calm{vain: true}, "0:on 10:on"); got != "" {
+	if got := run(s, rules, idleWorld{vain: true}, "0:on 10:on"); got != "" {
 		t.Errorf("without anything to remove it runs at %q", got)
 	}
-	if got := run(s, rules, calm{}, "20:on 30:on"); got != "20" {
+	if got := run(s, rules, idleWorld{}, "20:on 30:on"); got != "20" {
 		t.Errorf("afterwards it runs at %q", got)
 	}
 }
@@ -206,7 +206,7 @@ func TestNothingToRemove(t *testing.T) {
 func TestForget(t *testing.T) {
 	rules := parse(t, "rule \"r\"\nwhen\nfor each instance on\nthen\nc\nend\n", Other)
 	s := &State{Accepted: map[string]bool{"r": true, "old": true}}
-	run(s, rules, calm{}, "0:on/a 1:on/b")
+	run(s, rules, idleWorld{}, "0:on/a 1:on/b")
 	copied := s.Clone()
 	s.Forget(func(name, instance string) bool { return name == "r" && instance != "/b" })
 	if len(s.Records) != 1 || len(s.Accepted) != 1 || len(copied.Records) != 2 || len(copied.Accepted) != 2 {
@@ -219,16 +219,16 @@ func TestPush(t *testing.T) {
 	for _, tt := range []struct {
 		name   string
 		effect Effect
-		world  calm
+		world  idleWorld
 		hangs  bool
 		want   string // the first run; the push ends at 100
 	}{
-		{"growth", Grows, calm{}, false, "140"},
-		{"shrinking", Shrinks, calm{}, false, "410"},
-		{"repair", Repaired, calm{}, false, "130"},
-		{"other rules go on", Other, calm{}, false, "0"},
-		{"instances still start", Repaired, calm{unsettled: true}, false, "420"},
-		{"it never ends", Repaired, calm{}, true, "1820"},
+		{"growth", Grows, idleWorld{}, false, "140"},
+		{"shrinking", Shrinks, idleWorld{}, false, "410"},
+		{"repair", Repaired, idleWorld{}, false, "130"},
+		{"other rules go on", Other, idleWorld{}, false, "0"},
+		{"instances still start", Repaired, idleWorld{unsettled: true}, false, "420"},
+		{"it never ends", Repaired, idleWorld{}, true, "1820"},
 	} {
 		rules := parse(t, "rule \"r\"\nwhen\non\nthen\nc\nend\n", tt.effect)
 		s := &State{Accepted: map[string]bool{"r": true}}

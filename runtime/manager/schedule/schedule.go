@@ -12,8 +12,8 @@ import (
 	"github.com/roboconf/workbench/model/job"
 )
 
-// late is how late a run may begin, because the process was busy or restarted. After that it counts as missed (SCH-5).
-const late = time.Minute
+// maxDelay is how late a run may begin, because the process was busy or restarted. After that it counts as missed (SCH-5).
+const maxDelay = time.Minute
 
 // State is the memory of the jobs of an application. The zero State knows no job.
 type State struct {
@@ -39,7 +39,7 @@ func (s *State) Due(jobs []job.Job, now time.Time, busy func(id string) bool) (r
 			s.decide(j, now)
 		case !since(j, s.Records[j.ID].Until, now):
 		default:
-			missed := !since(j, now.Add(-late), now)
+			missed := !since(j, now.Add(-maxDelay), now)
 			s.decide(j, now)
 			switch {
 			case missed && !j.CatchUp:
@@ -97,7 +97,7 @@ func (s State) Clone() State { return State{Records: maps.Clone(s.Records)} }
 // correction, because the job would not run until the clock shows the old time again.
 func (s *State) knows(j job.Job, now time.Time) bool {
 	r, ok := s.Records[j.ID]
-	return ok && r.Times == j.Schedule.String() && !r.Until.After(now.Add(late))
+	return ok && r.Times == j.Schedule.String() && !r.Until.After(now.Add(maxDelay))
 }
 
 func (s *State) decide(j job.Job, now time.Time) {

@@ -30,7 +30,7 @@ func TestMail(t *testing.T) {
 	for _, test := range []struct {
 		name, text string
 		want       mail.Transport
-		wrong      string
+		problem    string
 	}{
 		{"defaults", "mail.smtp.host = h\nunknown = kept\n", mail.SMTP{Host: "h", Port: "587"}, ""},
 		{"a password", "mail.smtp.host = h\nmail.user = u\nmail.password = ${secret:p}", mail.SMTP{Host: "h", Port: "587", User: "u", Password: "the value of ${secret:p}"}, ""},
@@ -52,7 +52,7 @@ func TestMail(t *testing.T) {
 			}
 			return "the value of " + text, nil
 		})
-		if test.wrong != "" && (err == nil || !strings.Contains(err.Error(), test.wrong)) || test.wrong == "" && (err != nil || by.Transport != test.want) {
+		if test.problem != "" && (err == nil || !strings.Contains(err.Error(), test.problem)) || test.problem == "" && (err != nil || by.Transport != test.want) {
 			t.Errorf("%s: got %+v, %v", test.name, by.Transport, err)
 		}
 	}

@@ -49,10 +49,10 @@ func (f *Folder) Refresh(apps []App) []error {
 	if f.done == nil {
 		f.done, f.apps = map[document]state{}, map[string]bool{}
 	}
-	var wrong []error
+	var errs []error
 	common, err := templates(f.Templates, "")
-	if wrong = f.addError(wrong, document{}, state{}, err); err != nil {
-		return wrong
+	if errs = f.addError(errs, document{}, state{}, err); err != nil {
+		return errs
 	}
 	there := map[string]bool{}
 	for _, app := range apps {
@@ -61,17 +61,17 @@ func (f *Folder) Refresh(apps []App) []error {
 			continue
 		}
 		own, err := templates(f.Templates, app.Name)
-		wrong = f.addError(wrong, document{app: app.Name}, state{}, err)
+		errs = f.addError(errs, document{app: app.Name}, state{}, err)
 		for _, t := range append(own, common...) {
-			wrong = f.one(wrong, app, t)
+			errs = f.one(errs, app, t)
 		}
 	}
 	for name := range f.apps {
 		if !there[name] {
-			wrong = f.drop(wrong, name)
+			errs = f.drop(errs, name)
 		}
 	}
-	return wrong
+	return errs
 }
 
 // template is a template file.
@@ -98,13 +98,13 @@ func templates(dir, below string) (list []template, err error) {
 }
 
 // one writes one document, unless its input is unchanged.
-func (f *Folder) one(wrong []error, app App, t template) []error {
+func (f *Folder) one(errs []error, app App, t template) []error {
 	d := document{app.Name, t.name}
 	now := state{version: app.Version, modified: t.info.ModTime(), size: t.info.Size()}
 	before := f.done[d]
 	now.told = before.told
 	if before == now {
-		return wrong
+		return errs
 	}
 	warnings, err := f.write(app, t.name)
 	for _, w := range warnings {
@@ -113,20 +113,20 @@ func (f *Folder) one(wrong []error, app App, t template) []error {
 	if err != nil {
 		err = fmt.Errorf("report %s for %s: %w", t.name, app.Name, err)
 	}
-	return f.addError(wrong, d, now, err)
+	return f.addError(errs, d, now, err)
 }
 
 // addError adds an error, unless it was returned before. The document is tried again when its input changes.
-func (f *Folder) addError(wrong []error, d document, now state, err error) []error {
+func (f *Folder) addError(errs []error, d document, now state, err error) []error {
 	before := f.done[d].told
 	now.told = ""
 	if err != nil {
 		if now.told = err.Error(); now.told != before {
-			wrong = append(wrong, err)
+			errs = append(errs, err)
 		}
 	}
 	f.done[d] = now
-	return wrong
+	return errs
 }
 
 func (f *Folder) write(app App, name string) (warnings []string, err error) {
@@ -188,9 +188,9 @@ func (f *Folder) replace(name string, data []byte) error {
 }
 
 // drop removes the documents of a deleted application, except those whose template sets the path (MG-83).
-func (f *Folder) drop(wrong []error, app string) []error {
+func (f *Folder) drop(errs []error, app string) []error {
 	if err := os.RemoveAll(filepath.Join(f.Output, app)); err != nil {
-		return f.addError(wrong, document{app: app}, state{}, err)
+		return f.addError(errs, document{app: app}, state{}, err)
 	}
 	delete(f.apps, app)
 	for d := range f.done {
@@ -198,5 +198,5 @@ func (f *Folder) drop(wrong []error, app string) []error {
 			delete(f.done, d)
 		}
 	}
-	return wrong
+	return errs
 }

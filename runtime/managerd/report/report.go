@@ -120,8 +120,8 @@ func (f *filler) all(s mustache.Section) error {
 	if !inside {
 		among, _ = f.root["instances"].([]mustache.Tree)
 	}
-	alternatives, wrong := parseSelector(selector)
-	for _, text := range wrong {
+	alternatives, problems := parseSelector(selector)
+	for _, text := range problems {
 		f.warnings = append(f.warnings, "the selector "+selector+" has an empty element in "+text+", which matches nothing")
 	}
 	var found []mustache.Tree

@@ -124,8 +124,8 @@ func TestFolder(t *testing.T) {
 	}
 	app, other := shop(), shop()
 	other.Name = "other"
-	if wrong := f.Refresh([]App{app}); len(wrong) != 1 {
-		t.Errorf("without templates: %v", wrong)
+	if errs := f.Refresh([]App{app}); len(errs) != 1 {
+		t.Errorf("without templates: %v", errs)
 	}
 	put("name.txt.tpl", "{{name}}")
 	put("notes.txt", "no template")
@@ -134,8 +134,8 @@ func TestFolder(t *testing.T) {
 	put("hosts.tpl", "{{! roboconf-output: all/${app}.hosts }}{{#all VM}}{{ip}} {{/all}}")
 	put("outside.tpl", "{{! roboconf-output: ../${app} }}")
 	put("broken.tpl", "{{#all VM}}")
-	if wrong := f.Refresh([]App{app, other}); len(wrong) != 4 { // two templates for two applications
-		t.Errorf("%v", wrong)
+	if errs := f.Refresh([]App{app, other}); len(errs) != 4 { // two templates for two applications
+		t.Errorf("%v", errs)
 	}
 	out("shop/name.txt", "shop")
 	out("other/name.txt", "other")
@@ -152,15 +152,15 @@ func TestFolder(t *testing.T) {
 	if err := os.Remove(filepath.Join(f.Output, "shop", "db")); err != nil {
 		t.Fatal(err)
 	}
-	if wrong := f.Refresh([]App{app, other}); wrong != nil {
-		t.Errorf("told twice: %v", wrong)
+	if errs := f.Refresh([]App{app, other}); errs != nil {
+		t.Errorf("told twice: %v", errs)
 	}
 	out("shop/db", "") // nothing changed, so nothing is written
 	app.Version++
 	app.Statuses[0].Address = "10.1.1.1"
 	put("name.txt.tpl", "again {{name}}")
-	if wrong := f.Refresh([]App{app}); wrong != nil {
-		t.Errorf("told again: %v", wrong)
+	if errs := f.Refresh([]App{app}); errs != nil {
+		t.Errorf("told again: %v", errs)
 	}
 	out("shop/db", "/db/mysql")
 	out("shop/name.txt", "again shop")

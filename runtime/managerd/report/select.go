@@ -16,7 +16,7 @@ type alternative struct {
 }
 
 // parseSelector parses a selector. wrong lists the alternatives with an empty element, which match nothing.
-func parseSelector(text string) (s selector, wrong []string) {
+func parseSelector(text string) (s selector, problems []string) {
 	if strings.TrimSpace(text) == "" {
 		text = "*"
 	}
@@ -30,12 +30,12 @@ func parseSelector(text string) (s selector, wrong []string) {
 			empty = empty || a.types[k] == ""
 		}
 		if empty {
-			wrong = append(wrong, `"`+part+`"`)
+			problems = append(problems, `"`+part+`"`)
 			continue
 		}
 		s = append(s, a)
 	}
-	return s, wrong
+	return s, problems
 }
 
 func (s selector) match(i mustache.Tree) bool {

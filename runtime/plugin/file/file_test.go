@@ -90,14 +90,14 @@ func TestFailures(t *testing.T) {
 		if !strings.Contains(err, want) || content(t, c, "a") == "none" {
 			t.Errorf("%q: %q; a is %q", text, err, content(t, c, "a"))
 		}
-		wrong := 0
+		mistakes := 0
 		for _, i := range recipe.ReadInstructions(properties.Parse(text)) {
 			if i.Flaw != recipe.Sound {
-				wrong++
+				mistakes++
 			}
 		}
-		if (wrong > 0) != (!strings.Contains(want, "stat ")) {
-			t.Errorf("%q: the editor finds %d", text, wrong)
+		if (mistakes > 0) != (!strings.Contains(want, "stat ")) {
+			t.Errorf("%q: the editor finds %d", text, mistakes)
 		}
 	}
 }

@@ -27,27 +27,27 @@ var actions = []string{"deploy", "start", "update", "stop", "undeploy"}
 func read(entries []settings.Entry, action string) (list []instruction, err error) {
 	taken := map[string]int{} // line numbers by operation and position
 	for _, e := range entries {
-		wrong := func(format string, args ...any) error {
+		reject := func(format string, args ...any) error {
 			return fmt.Errorf("%s, line %d: %s: "+format, append([]any{instructions, e.Line, e.Key}, args...)...)
 		}
 		words := strings.Split(strings.ToLower(e.Key), ".")
 		if len(words) != 3 {
-			return nil, wrong("a key consists of an operation, a position and a verb, such as deploy.1.copy")
+			return nil, reject("a key consists of an operation, a position and a verb, such as deploy.1.copy")
 		}
 		position, bad := strconv.Atoi(words[1])
 		switch {
 		case !slices.Contains(actions, words[0]):
-			return nil, wrong("%q is not an operation; use one of %s", words[0], strings.Join(actions, ", "))
+			return nil, reject("%q is not an operation; use one of %s", words[0], strings.Join(actions, ", "))
 		case bad != nil || position < 1:
-			return nil, wrong("the position %q is not a positive number", words[1])
+			return nil, reject("the position %q is not a positive number", words[1])
 		}
 		i := instruction{position: position, verb: words[2], key: e.Key, line: e.Line}
 		if why := i.parameter(e.Value); why != "" {
-			return nil, wrong("%s", why)
+			return nil, reject("%s", why)
 		}
 		slot := words[0] + " " + strconv.Itoa(position)
 		if other := taken[slot]; other > 0 {
-			return nil, wrong("line %d has the same position", other)
+			return nil, reject("line %d has the same position", other)
 		}
 		taken[slot] = e.Line
 		if words[0] == action {

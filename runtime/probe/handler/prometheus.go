@@ -79,24 +79,24 @@ func (s *sample) has(labels map[string]string) bool {
 }
 
 func parseSample(line string) (s sample, err error) {
-	wrong := fmt.Errorf("not a line of metrics: %.200s", line)
+	problem := fmt.Errorf("not a line of metrics: %.200s", line)
 	end := strings.IndexAny(line, " \t{")
 	if end <= 0 {
-		return s, wrong
+		return s, problem
 	}
 	s.name = line[:end]
 	rest := strings.TrimLeft(line[end:], " \t")
 	if inner, ok := strings.CutPrefix(rest, "{"); ok {
 		if s.labels, rest, ok = parseLabels(inner); !ok {
-			return s, wrong
+			return s, problem
 		}
 	}
 	words := strings.Fields(rest)
 	if len(words) == 0 {
-		return s, wrong
+		return s, problem
 	}
 	if s.value, err = strconv.ParseFloat(words[0], 64); err != nil { // NaN, +Inf and -Inf are valid
-		return s, wrong
+		return s, problem
 	}
 	return s, nil
 }

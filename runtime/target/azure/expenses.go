@@ -104,7 +104,7 @@ func capability(size *armcompute.ResourceSKU, name string) string {
 	return ""
 }
 
-// Processor implements target.Processed.
+// Processor implements target.ArchReporter.
 func (h *Handler) Processor(ctx context.Context, properties map[string]string) (string, error) {
 	const op = "ask for the processor"
 	spec := target.Spec{Properties: properties}

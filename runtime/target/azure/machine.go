@@ -35,7 +35,7 @@ func (h *Handler) site(op string, spec target.Spec) (site, error) {
 		return site{}, &target.Error{Op: op, Target: Name, Scope: spec.Key.Scope, Class: target.Invalid, Err: err, Advice: "correct the target's properties"}
 	}
 	at := site{settings: s, clients: c, spec: spec, group: s.groupOf(spec.Key), name: nameOf(spec.Key)}
-	if id, wrong := arm.ParseResourceID(spec.ID); wrong == nil {
+	if id, problem := arm.ParseResourceID(spec.ID); problem == nil {
 		at.group = id.ResourceGroupName
 	}
 	return at, nil

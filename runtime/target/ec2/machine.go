@@ -16,8 +16,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// poll is a time after which the next state of an instance is likely.
-const poll = 2 * time.Second
+// pollInterval is a time after which the next state of an instance is likely.
+const pollInterval = 2 * time.Second
 
 // phases maps the states of an instance (user guide, "Instance lifecycle"). A terminated one is still listed for an hour.
 var phases = map[types.InstanceStateName]target.Phase{
@@ -197,7 +197,7 @@ func (h *Handler) Advance(ctx context.Context, s target.Spec, seen target.Machin
 		done, err = c.finish(ctx, *i)
 		done = done && seen.Address == c.machine(*i).Address
 	}
-	return done && err == nil, poll, c.failure(err)
+	return done && err == nil, pollInterval, c.failure(err)
 }
 
 // finish makes the next change that a running instance needs. It returns true if there was none.

@@ -47,7 +47,7 @@ func (h *Handler) Network(properties map[string]string) target.Network {
 	return target.Network{Name: "Amazon EC2 " + s.region, Closed: amazon, Far: amazon}
 }
 
-// Processor implements target.Processed.
+// Processor implements target.ArchReporter.
 func (h *Handler) Processor(ctx context.Context, properties map[string]string) (string, error) {
 	c, err := h.open(ctx, "ask for the processor", target.Spec{Properties: properties})
 	if err != nil {

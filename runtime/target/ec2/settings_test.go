@@ -27,7 +27,7 @@ func TestCheck(t *testing.T) {
 	if got := h.Parts(valid); !slices.Equal(got, want) {
 		t.Errorf("%+v", got)
 	}
-	for _, c := range []struct{ key, value, wrong, words string }{
+	for _, c := range []struct{ key, value, problem, words string }{
 		{"ec2.endpoint", "http://127.0.0.1:1", "ec2.region", "does not name the region"},
 		{"ec2.profile", "", "ec2.access.key", "unless ec2.profile"},
 		{"ec2.ebs-mount-point.logs", "", "ec2.ebs-mount-point.logs", "which the volume data has"},
@@ -39,7 +39,9 @@ func TestCheck(t *testing.T) {
 		before := valid[c.key]
 		valid[c.key] = c.value
 		found := h.Check(valid)
-		if !slices.ContainsFunc(found, func(f target.Finding) bool { return f.Key == c.wrong && f.Severe && strings.Contains(f.Text, c.words) }) {
+		if !slices.ContainsFunc(found, func(f target.Finding) bool {
+			return f.Key == c.problem && f.Severe && strings.Contains(f.Text, c.words)
+		}) {
 			t.Errorf("%s = %q: %+v", c.key, c.value, found)
 		}
 		valid[c.key] = before

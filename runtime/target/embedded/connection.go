@@ -22,8 +22,8 @@ import (
 
 const (
 	dialTimeout = 10 * time.Second
-	// alive is how often a host must answer on a connection.
-	alive = 10 * time.Second
+	// keepAliveInterval is how often a host must answer on a connection.
+	keepAliveInterval = 10 * time.Second
 	// most is how many commands run at a time on one connection, besides a reporter and the shell of a user. OpenSSH allows
 	// 10 (sshd_config, MaxSessions).
 	most = 8
@@ -97,7 +97,7 @@ func (p *pool) connect(ctx context.Context, s settings, to host) (*connection, e
 
 // watch closes the connection when the host does not answer. Otherwise a cut network would be noticed after minutes.
 func (c *connection) watch() {
-	tick := time.NewTicker(alive)
+	tick := time.NewTicker(keepAliveInterval)
 	defer tick.Stop()
 	gone := make(chan struct{})
 	go func() { _ = c.client.Wait(); close(gone) }()
@@ -118,7 +118,7 @@ func (c *connection) watch() {
 				c.close()
 				return
 			}
-		case <-time.After(alive):
+		case <-time.After(keepAliveInterval):
 			c.close()
 			return
 		}
@@ -232,9 +232,9 @@ func (s settings) verifier(to host) (ssh.HostKeyCallback, []string, error) {
 	}
 	verify := func(name string, remote net.Addr, key ssh.PublicKey) error {
 		err := known(name, remote, key)
-		if wrong := (*knownhosts.KeyError)(nil); errors.As(err, &wrong) {
-			if len(wrong.Want) > 0 {
-				return fmt.Errorf("%w: it has another key than in %s; if that is right, remove the line with ssh-keygen -R %s", errHostKey, filepath.Base(wrong.Want[0].Filename), to.ID())
+		if invalid := (*knownhosts.KeyError)(nil); errors.As(err, &invalid) {
+			if len(invalid.Want) > 0 {
+				return fmt.Errorf("%w: it has another key than in %s; if that is right, remove the line with ssh-keygen -R %s", errHostKey, filepath.Base(invalid.Want[0].Filename), to.ID())
 			}
 			return fmt.Errorf("%w: connect once with ssh, or set hostkey.%s = %s if that is its fingerprint", errHostKey, to.Name, ssh.FingerprintSHA256(key))
 		}
@@ -246,12 +246,12 @@ func (s settings) verifier(to host) (ssh.HostKeyCallback, []string, error) {
 // knownAlgorithms returns the kinds of keys that are known of a host, because it could present another one; nil for an
 // unknown host.
 func knownAlgorithms(known ssh.HostKeyCallback, to host) []string {
-	var wrong *knownhosts.KeyError
-	if !errors.As(known(to.Address(), &net.TCPAddr{}, noKey{}), &wrong) {
+	var invalid *knownhosts.KeyError
+	if !errors.As(known(to.Address(), &net.TCPAddr{}, noKey{}), &invalid) {
 		return nil
 	}
 	var list []string
-	for _, k := range wrong.Want {
+	for _, k := range invalid.Want {
 		if k.Key.Type() == ssh.KeyAlgoRSA {
 			list = append(list, ssh.KeyAlgoRSASHA512, ssh.KeyAlgoRSASHA256)
 		}

@@ -13,8 +13,8 @@ import (
 const (
 	// leastDisk is the free space, in MB, without which the agent and its journal do not fit. Below littleDisk, packages may not.
 	leastDisk, littleDisk = 50, 500
-	// mostSkew is how much the clock of a host may differ from this one without a warning.
-	mostSkew = time.Minute
+	// maxClockSkew is how much the clock of a host may differ from this one without a warning.
+	maxClockSkew = time.Minute
 )
 
 // facts are what the command probe finds out. What a host does not say is no problem.
@@ -122,7 +122,7 @@ func (s settings) problems(host string, f found, skew time.Duration, noAgent err
 		add(st.portUsed, Warning, "another program uses the port %s, on which the agent reaches the broker", BrokerPort)
 		add(st.unprivileged && !s.pretend, Warning, "the account has no sudo without a password, so recipes cannot install packages")
 	}
-	add(skew > mostSkew, Warning, "its clock differs by %s from that of the manager", skew.Round(time.Minute))
+	add(skew > maxClockSkew, Warning, "its clock differs by %s from that of the manager", skew.Round(time.Minute))
 	return list
 }
 

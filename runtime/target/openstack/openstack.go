@@ -113,15 +113,15 @@ func readVolumes(r *target.Reader) []volume {
 		given := func(values map[string]string, key string) string {
 			return cmp.Or(strings.TrimSpace(values[id]), r.Text(key))
 		}
-		wrong := func(key, text string) { r.Wrong(strings.TrimSuffix(key, "<volume>")+id, text) }
+		reject := func(key, text string) { r.Wrong(strings.TrimSuffix(key, "<volume>")+id, text) }
 		v := volume{name: given(names, keyVolumeName), kind: given(kinds, keyVolumeType), device: given(devices, keyVolumeDevice), deleted: always}
 		size, err := strconv.Atoi(given(sizes, keyVolumeSize))
 		if v.size = size; err != nil || size < 1 {
-			wrong(keyVolumeSize, fmt.Sprintf("must be an integer of at least 1, not %q", given(sizes, keyVolumeSize)))
+			reject(keyVolumeSize, fmt.Sprintf("must be an integer of at least 1, not %q", given(sizes, keyVolumeSize)))
 		}
 		if text := strings.TrimSpace(deleted[id]); text != "" {
 			if v.deleted, err = scalar.Bool(text); err != nil {
-				wrong(keyVolumeDelete, fmt.Sprintf("must be true or false, not %q", text))
+				reject(keyVolumeDelete, fmt.Sprintf("must be true or false, not %q", text))
 			}
 		}
 		all = append(all, v)

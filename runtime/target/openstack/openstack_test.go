@@ -320,24 +320,24 @@ func TestDetachedVolume(t *testing.T) {
 func TestCheck(t *testing.T) {
 	c := openstacktest.Start(t)
 	h := newHandler(t)
-	for _, one := range []struct{ key, value, wrong string }{
+	for _, one := range []struct{ key, value, problem string }{
 		{"openstack.volume-size.data", "many", "openstack.volume-size.data"},
 		{"openstack.delete-volume-on-termination.data", "perhaps", "openstack.delete-volume-on-termination.data"},
 		{keyVolumes, "data, more", "openstack.volume-name.more openstack.volume-mount-point.more"},
 		{keyPool, "", keyAllocate},
 		{keyCredential, "x", keyCredentialSecret},
 	} {
-		var wrong []string
+		var problems []string
 		for _, f := range h.Check(properties(c, map[string]string{one.key: one.value})) {
 			if f.Severe {
-				wrong = append(wrong, f.Key)
+				problems = append(problems, f.Key)
 			}
 		}
-		slices.Sort(wrong)
-		want := strings.Fields(one.wrong)
+		slices.Sort(problems)
+		want := strings.Fields(one.problem)
 		slices.Sort(want)
-		if !slices.Equal(wrong, want) {
-			t.Errorf("%s = %s: %v is wrong, want %v", one.key, one.value, wrong, want)
+		if !slices.Equal(problems, want) {
+			t.Errorf("%s = %s: %v is wrong, want %v", one.key, one.value, problems, want)
 		}
 	}
 	long := specOf(c, nil)

@@ -134,12 +134,12 @@ type bench struct {
 var domain = fmt.Sprintf("contract-%d", os.Getpid())
 
 const (
-	secret  = "s3cret-of-the-user-data"
-	patient = 2 * time.Minute // time limit for operations; a test that exceeds it hangs
+	secret           = "s3cret-of-the-user-data"
+	operationTimeout = 2 * time.Minute // time limit for operations; a test that exceeds it hangs
 )
 
 func (b *bench) ctx() context.Context {
-	ctx, cancel := context.WithTimeout(context.Background(), patient)
+	ctx, cancel := context.WithTimeout(context.Background(), operationTimeout)
 	b.Cleanup(cancel)
 	return ctx
 }

@@ -156,17 +156,17 @@ func (p *parsed) data() Data {
 	}
 	switch {
 	case p.keys[keyType] == "":
-		p.wrong(keyType, "is missing")
+		p.reject(keyType, "is missing")
 	case !strings.EqualFold(p.keys[keyType], RabbitMQ):
-		p.wrong(keyType, "must be rabbitmq")
+		p.reject(keyType, "must be rabbitmq")
 	}
 	if d.App == "" {
-		p.wrong(keyApp, "is missing")
+		p.reject(keyApp, "is missing")
 	}
 	if d.Scope == "" {
-		p.wrong(keyScope, "is missing")
+		p.reject(keyScope, "is missing")
 	} else if d.Scope[0] != '/' || strings.HasSuffix(d.Scope, "/") || strings.Contains(d.Scope, "//") {
-		p.wrong(keyScope, "is not the path of an instance, such as /vm")
+		p.reject(keyScope, "is not the path of an instance, such as /vm")
 	}
 	for address := range strings.SplitSeq(p.keys[keyServer], ",") {
 		if address = strings.TrimSpace(address); address != "" {
@@ -189,7 +189,7 @@ func (p *parsed) data() Data {
 func (p *parsed) stores(s *bus.Settings) {
 	for _, key := range []string{keyTrustAs, keyOwnAs} {
 		if as := p.keys[key]; as != "" && !strings.EqualFold(as, "PEM") {
-			p.wrong(key, "is not PEM: convert the store, for instance with openssl")
+			p.reject(key, "is not PEM: convert the store, for instance with openssl")
 		}
 	}
 	s.CA, s.Cert, s.Key = p.file(keyTrust), p.file(keyOwn), p.file(keyPrivate)
@@ -198,7 +198,7 @@ func (p *parsed) stores(s *bus.Settings) {
 	}
 }
 
-func (p *parsed) wrong(key, why string) { p.errs = append(p.errs, fmt.Errorf("%s %s", key, why)) }
+func (p *parsed) reject(key, why string) { p.errs = append(p.errs, fmt.Errorf("%s %s", key, why)) }
 
 func (p *parsed) flag(key string) bool {
 	on, err := scalar.Bool(p.keys[key])
@@ -211,7 +211,7 @@ func (p *parsed) flag(key string) bool {
 func (p *parsed) choice(key string, choices ...string) string {
 	value := strings.ToLower(p.keys[key])
 	if value != "" && !slices.Contains(choices, value) {
-		p.wrong(key, "is not one of "+strings.Join(choices, ", "))
+		p.reject(key, "is not one of "+strings.Join(choices, ", "))
 	}
 	return value
 }
@@ -234,7 +234,7 @@ func (p *parsed) file(key string) string {
 		err = errors.New("it is not a PEM file")
 	}
 	if err != nil {
-		p.wrong(key, "cannot be read: "+err.Error())
+		p.reject(key, "cannot be read: "+err.Error())
 	}
 	return string(content)
 }

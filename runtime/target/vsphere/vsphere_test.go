@@ -260,8 +260,8 @@ func page(t *testing.T, v *vcenter) {
 		p[key] = v.properties[key]
 	}
 	h := v.handler(t)
-	if wrong := h.Check(p); wrong != nil {
-		t.Errorf("%+v", wrong)
+	if problems := h.Check(p); problems != nil {
+		t.Errorf("%+v", problems)
 	}
 	up(t, h, spec(p))
 }

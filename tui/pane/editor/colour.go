@@ -133,9 +133,9 @@ func (p *Pane) tokens(t *tab) []langquery.Token {
 	if t.look.version == version || p.snap == nil || p.snap.Result == nil {
 		return t.look.tokens
 	}
-	ground := p.snap.Ground(p.options.Language)
-	if text, ok := ground.Text(t.file); ok && text == t.buf.String() {
-		t.look.tokens, t.look.version = assist.Of(t.file).Colors(ground, t.file), version
+	snapshot := p.snap.QuerySnapshot(p.options.Language)
+	if text, ok := snapshot.Text(t.file); ok && text == t.buf.String() {
+		t.look.tokens, t.look.version = assist.Of(t.file).Colors(snapshot, t.file), version
 	}
 	return t.look.tokens
 }

@@ -110,15 +110,15 @@ func (p *Pane) offer() {
 		c.close()
 		return
 	}
-	ground := p.snap.Ground(p.options.Language)
+	snapshot := p.snap.QuerySnapshot(p.options.Language)
 	s := t.buf.String()
-	if text, ok := ground.Text(t.file); !ok || text != s {
+	if text, ok := snapshot.Text(t.file); !ok || text != s {
 		return // wait for the snapshot of this text
 	}
 	now := p.moment()
 	before, _ := utf8.DecodeLastRuneInString(s[:now.head])
 	*c = completer{asked: c.asked, bare: c.bare, made: now}
-	items := language.Complete(ground, t.file, now.head).Items
+	items := language.Complete(snapshot, t.file, now.head).Items
 	c.shown = fitting(items, s, now.head, c.asked || c.bare)
 	named := unicode.IsLetter(before) || unicode.IsDigit(before) || before == '_'
 	c.chosen = c.asked || !c.bare && named && !written(items, s, now.head)

@@ -16,12 +16,12 @@ func (p *Pane) hints(t *tab, window source.Span) map[int][]string {
 	if !p.hinting || p.snap == nil || p.snap.Result.App == nil {
 		return nil
 	}
-	language, ground := assist.Of(t.file), p.snap.Ground(p.options.Language)
-	if text, ok := ground.Text(t.file); language == nil || !ok || text != t.buf.String() {
+	language, snapshot := assist.Of(t.file), p.snap.QuerySnapshot(p.options.Language)
+	if text, ok := snapshot.Text(t.file); language == nil || !ok || text != t.buf.String() {
 		return nil
 	}
 	byLine := map[int][]string{}
-	for _, h := range language.Hints(ground, t.file, window) {
+	for _, h := range language.Hints(snapshot, t.file, window) {
 		line := t.buf.Text().LineOf(h.At)
 		byLine[line] = append(byLine[line], strings.TrimSpace(about(t, line, h.At)+" "+strings.Trim(h.Text, " :")))
 	}

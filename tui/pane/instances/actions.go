@@ -89,7 +89,7 @@ func (p *Pane) fold(closed bool) []pane.Intent {
 	r := p.rows[p.list.At]
 	if closed && (!r.children || p.folded[r.path]) {
 		p.choose(model.Parent(r.path))
-		return p.tell()
+		return p.shareSelection()
 	}
 	if closed {
 		p.folded[r.path] = true

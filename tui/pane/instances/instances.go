@@ -66,7 +66,7 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 		p.list.Scroll(pane.Wheel(msg))
 	case tea.MouseClickMsg:
 		if p.list.Click(msg.Y) {
-			return p.tell()
+			return p.shareSelection()
 		}
 	}
 	return nil
@@ -77,13 +77,13 @@ func (p *Pane) key(key string) []pane.Intent {
 		return intents
 	}
 	if at := p.list.At; p.list.Key(key) && at != p.list.At {
-		return p.tell()
+		return p.shareSelection()
 	}
 	return nil
 }
 
-// tell makes the selected instance the common selection.
-func (p *Pane) tell() []pane.Intent {
+// shareSelection makes the selected instance the common selection.
+func (p *Pane) shareSelection() []pane.Intent {
 	if r, ok := p.Chosen(); ok {
 		return []pane.Intent{pane.Select{Instance: r}}
 	}
@@ -126,7 +126,7 @@ func (p *Pane) rebuild() []pane.Intent {
 	}
 	p.refresh()
 	if was && !slices.ContainsFunc(p.all, func(r row) bool { return r.path == p.sel }) {
-		return p.tell()
+		return p.shareSelection()
 	}
 	return nil
 }

@@ -71,8 +71,8 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 		if f.Cursor != nil {
 			*f.Cursor = pane.Point{X: x + at, Y: h - 1, Show: true}
 		}
-		if p.filter.wrong != "" {
-			g.Put(x+at+3, h-1, f.Theme.Say(p.filter.wrong), f.Theme.Style(theme.Muted))
+		if p.filter.problem != "" {
+			g.Put(x+at+3, h-1, f.Theme.Say(p.filter.problem), f.Theme.Style(theme.Muted))
 		}
 		body = g.Sub(cell.Rect{W: w, H: h - 1})
 	}

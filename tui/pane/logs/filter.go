@@ -9,10 +9,10 @@ import (
 
 // filter selects lines by a regular expression that ignores case; "!" inverts it.
 type filter struct {
-	text  string
-	match func(string) bool // nil matches everything
-	not   bool
-	wrong string // why the regular expression is invalid; the plain text is used then
+	text    string
+	match   func(string) bool // nil matches everything
+	not     bool
+	problem string // why the regular expression is invalid; the plain text is used then
 }
 
 func parse(text string) filter {
@@ -28,7 +28,7 @@ func parse(text string) filter {
 	}
 	expression, err := regexp.Compile("(?i)" + rest)
 	if err != nil {
-		f.wrong = "not a valid regular expression: searching for the plain text"
+		f.problem = "not a valid regular expression: searching for the plain text"
 		f.match = holding(rest)
 		return f
 	}

@@ -114,7 +114,7 @@ func (p *Pane) drawPlaces(g *cell.Grid, f pane.Frame, brief bool) int {
 // listError says why the destinations are not listed. Severe problems are not quoted: their pane has them.
 func (p *Pane) listError() string {
 	why := p.found.Err.Error()
-	if p.wrong {
+	if p.invalid {
 		why = "fix the severe problems first"
 	}
 	return "Cannot list the destinations: " + why
@@ -122,7 +122,7 @@ func (p *Pane) listError() string {
 
 // explains reports whether listError already says why a destination has no plan.
 func (p *Pane) explains(at live.Destination) bool {
-	return p.found.Err != nil && (p.wrong || at.Off == p.found.Err.Error())
+	return p.found.Err != nil && (p.invalid || at.Off == p.found.Err.Error())
 }
 
 // sign draws a glyph that shows whether something is fine.

@@ -70,7 +70,7 @@ type Pane struct {
 	below   []string    // what was simulated before, as lines below the steps; nil when it is beside them
 	view    *live.View
 	doing   []string // the steps being executed; nil before
-	wrong   bool     // the project has errors, so it cannot run
+	invalid bool     // the project has errors, so it cannot run
 	drifted Drifted
 
 	requested bool     // see Requested
@@ -119,7 +119,7 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 	case Busy:
 		p.busy, p.requested = string(msg), false
 	case pane.Snapshot:
-		p.wrong, p.unsaved = check.Blocked(msg.Now.Problems), len(msg.Now.Dirty) > 0
+		p.invalid, p.unsaved = check.Blocked(msg.Now.Problems), len(msg.Now.Dirty) > 0
 	case pane.Running:
 		p.view = msg.View
 	case tea.KeyPressMsg:
@@ -261,7 +261,7 @@ func (p *Pane) deployOff() string {
 	switch {
 	case p.busy != "":
 		return p.busy
-	case p.wrong:
+	case p.invalid:
 		return "fix the severe problems first"
 	case p.atOpen() && (!p.open.Planned || at.Off != "" || p.unsaved || p.silent()): // it is computed again
 		return ""

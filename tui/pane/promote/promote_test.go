@@ -60,7 +60,7 @@ func TestDriftInFrench(t *testing.T) {
 func TestBrokenFilesInFrench(t *testing.T) {
 	err := errors.New("load /app: 6 severe problems, the first: this is neither an import nor the start of a component")
 	p := New()
-	p.wrong = true
+	p.invalid = true
 	p.Update(Opened{Destination: live.Destination{Title: "prod", Off: err.Error()}, Planned: true})
 	p.Update(Looked{Err: err})
 	g := cell.New(80, 20)

@@ -273,9 +273,9 @@ func (p *Pane) askLoad() []pane.Intent {
 				}
 			}
 			// The form of a whole line of a scenario is no help, because only its end is typed here.
-			var wrong *scenario.Error
-			if errors.As(err, &wrong) && !strings.Contains(wrong.Message, "PATH|") {
-				return []pane.Intent{pane.Tell{Text: wrong.Message, Problem: true}}
+			var invalid *scenario.Error
+			if errors.As(err, &invalid) && !strings.Contains(invalid.Message, "PATH|") {
+				return []pane.Intent{pane.Tell{Text: invalid.Message, Problem: true}}
 			}
 			return []pane.Intent{pane.Tell{Text: "write a number, such as 300", Problem: true}}
 		},

@@ -12,10 +12,10 @@ import (
 // Messages move for the time travel. Without animations, their connection is highlighted for the time stay instead.
 // If there are many messages, only the last crowd ones are drawn.
 const (
-	travel = 700 * time.Millisecond
-	stay   = time.Second
-	crowd  = 200
-	tail   = 3 // number of cells behind a message that are highlighted
+	travelTime = 700 * time.Millisecond
+	stayTime   = time.Second
+	crowd      = 200
+	tail       = 3 // number of cells behind a message that are highlighted
 )
 
 // passing is an animated message.
@@ -62,9 +62,9 @@ func (p *Pane) Pass(d time.Duration) {
 
 func (p *Pane) lasting() time.Duration {
 	if p.still {
-		return stay
+		return stayTime
 	}
-	return travel
+	return travelTime
 }
 
 // route returns the path of a message in the current picture.
@@ -108,7 +108,7 @@ func (b *brush) messages() {
 		}
 		at, from := len(way)-1, 0
 		if !b.p.still {
-			at = min(at, int(int64(len(way))*int64(m.age)/int64(travel)))
+			at = min(at, int(int64(len(way))*int64(m.age)/int64(travelTime)))
 			from = max(0, at-tail)
 		}
 		for _, c := range way[from:at] {

@@ -84,11 +84,11 @@ func BadMessagesOfEverySort(t *testing.T, s *Server) {
 
 func badInto(t *testing.T, s *Server, agent bool) {
 	domain := "bad-" + strings.ToLower(rand.Text()[:8])
-	manager, ears := open(t, s.Settings, bus.Identity{Domain: domain})
+	manager, listener := open(t, s.Settings, bus.Identity{Domain: domain})
 	client, id := manager, bus.Identity{Domain: domain}
 	if agent {
 		id.App, id.Scope = "shop", "/vm #1"
-		client, ears = open(t, s.Settings, id)
+		client, listener = open(t, s.Settings, id)
 	}
 	ids := message.NewIDs(rand.Text(), 1)
 	text := func(say string) string {
@@ -114,13 +114,13 @@ func badInto(t *testing.T, s *Server, agent bool) {
 		put(good)
 		heard = append(heard, good)
 	}
-	ears.Wait("every good message", func(h *bustest.Heard) bool { return len(h.Delivered) >= len(heard) })
-	for i, said := range ears.Heard().Texts() {
+	listener.Wait("every good message", func(h *bustest.Heard) bool { return len(h.Delivered) >= len(heard) })
+	for i, said := range listener.Heard().Texts() {
 		if said != heard[i].what {
 			t.Errorf("message %d says %q, want %q", i, said, heard[i].what)
 		}
 	}
-	if h := ears.Heard(); h.Lost > 0 || len(h.Delivered) != len(heard) {
+	if h := listener.Heard(); h.Lost > 0 || len(h.Delivered) != len(heard) {
 		t.Errorf("lost %d times, %d delivered, want %d", h.Lost, len(h.Delivered), len(heard))
 	}
 	if got := client.Counts(); got.Dead != len(died) || got.Unknown != 1 || got.Foreign != 1 || got.Expired != 1 {
@@ -211,7 +211,7 @@ func theyAreLetters(t *testing.T, letters *amqp.DeadLetters, died []bad, id bus.
 func ForgedLettersStayInTheirDomain(t *testing.T, s *Server) {
 	domain := "forged-" + strings.ToLower(rand.Text()[:8])
 	open(t, s.Settings, bus.Identity{Domain: domain})
-	_, ears := open(t, s.Settings, bus.Identity{Domain: domain + "2"})
+	_, listener := open(t, s.Settings, bus.Identity{Domain: domain + "2"})
 	agent := s.account(t, bus.AgentAccount(domain, "shop", "/a"))
 	open(t, agent, bus.Identity{Domain: domain, App: "shop", Scope: "/a"})
 	ch, err := Dial(t, agent).Channel()
@@ -237,7 +237,7 @@ func ForgedLettersStayInTheirDomain(t *testing.T, s *Server) {
 	if n, err := letters.Replay(t.Context()); n != 0 || err == nil {
 		t.Errorf("%d were played again: %v", n, err)
 	}
-	if list, err := letters.List(t.Context(), 9); err != nil || len(list) != 3 || len(ears.Heard().Delivered) > 0 {
-		t.Errorf("%d letters stay (%v), the other domain heard %d", len(list), err, len(ears.Heard().Delivered))
+	if list, err := letters.List(t.Context(), 9); err != nil || len(list) != 3 || len(listener.Heard().Delivered) > 0 {
+		t.Errorf("%d letters stay (%v), the other domain heard %d", len(list), err, len(listener.Heard().Delivered))
 	}
 }

@@ -27,12 +27,12 @@ func DeadLetters(t *testing.T, p *Server) {
 	if list, err := letters.List(t.Context(), 10); err != nil || len(list) > 0 {
 		t.Errorf("before there is a queue: %v, %v", list, err)
 	}
-	mEars, ears := bustest.NewEars(t), bustest.NewEars(t)
+	mEars, listener := bustest.NewRecorder(t), bustest.NewRecorder(t)
 	m := f.openClient(t, bus.Identity{Domain: domain}, mEars, bustest.Options{})
 	defer shut(t, m)
 	agent := bus.Identity{Domain: domain, App: "shop", Scope: "/a"}
-	a := f.openClient(t, agent, ears, bustest.Options{})
-	for _, e := range []*bustest.Ears{mEars, ears} {
+	a := f.openClient(t, agent, listener, bustest.Options{})
+	for _, e := range []*bustest.Recorder{mEars, listener} {
 		e.Wait("the connection", func(h *bustest.Heard) bool { return h.Connected > 0 })
 	}
 	for _, body := range []string{"one", "two", "three"} {
@@ -102,9 +102,9 @@ func ReplayOfLettersWhoseQueueIsGone(t *testing.T, p *Server) {
 	domain := newDomain()
 	f := newFixture(p.Settings)
 	open := func(id bus.Identity) bus.Bus {
-		ears := bustest.NewEars(t)
-		c := f.openClient(t, id, ears, bustest.Options{})
-		ears.Wait("the connection", func(h *bustest.Heard) bool { return h.Connected > 0 })
+		listener := bustest.NewRecorder(t)
+		c := f.openClient(t, id, listener, bustest.Options{})
+		listener.Wait("the connection", func(h *bustest.Heard) bool { return h.Connected > 0 })
 		return c
 	}
 	m := open(bus.Identity{Domain: domain})
@@ -148,10 +148,10 @@ func ReplayOfLettersWhoseQueueIsGone(t *testing.T, p *Server) {
 func ExpiredMessagesAreDeadLetters(t *testing.T, p *Server) {
 	domain := newDomain()
 	f := newFixture(p.Settings)
-	ears, mEars := bustest.NewEars(t), bustest.NewEars(t)
+	listener, mEars := bustest.NewRecorder(t), bustest.NewRecorder(t)
 	agent := bus.Identity{Domain: domain, App: "shop", Scope: "/a"}
-	a := f.openClient(t, agent, ears, bustest.Options{})
-	ears.Wait("the connection", func(h *bustest.Heard) bool { return h.Connected > 0 })
+	a := f.openClient(t, agent, listener, bustest.Options{})
+	listener.Wait("the connection", func(h *bustest.Heard) bool { return h.Connected > 0 })
 	shut(t, a)
 	m := f.openClient(t, bus.Identity{Domain: domain}, mEars, bustest.Options{})
 	defer shut(t, m)
@@ -198,11 +198,11 @@ func expired(t *testing.T, f *brokerFixture, domain string, say func(n int, life
 func ExpiredHeartbeatsAreNoLetters(t *testing.T, p *Server) {
 	domain := newDomain()
 	f := newFixture(p.Settings)
-	ears, mEars := bustest.NewEars(t), bustest.NewEars(t)
+	listener, mEars := bustest.NewRecorder(t), bustest.NewRecorder(t)
 	m := f.openClient(t, bus.Identity{Domain: domain}, mEars, bustest.Options{})
 	m.Bind(message.Manager("shop"))
 	mEars.Wait("the connection", func(h *bustest.Heard) bool { return h.Connected > 0 })
-	a := f.openClient(t, bus.Identity{Domain: domain, App: "shop", Scope: "/a"}, ears, bustest.Options{})
+	a := f.openClient(t, bus.Identity{Domain: domain, App: "shop", Scope: "/a"}, listener, bustest.Options{})
 	defer shut(t, a)
 	say := func(n int, life time.Duration, body message.Body) {
 		now := time.Now()

@@ -25,17 +25,17 @@ import (
 func failure(t *testing.T, cfg amqp.Config, id bus.Identity) string {
 	t.Helper()
 	cfg.Pace = quick
-	ears := bustest.NewEars(t)
-	c, err := amqp.Open(cfg, id, ears)
+	listener := bustest.NewRecorder(t)
+	c, err := amqp.Open(cfg, id, listener)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer shut(t, c)
-	ears.Wait("the failure", func(h *bustest.Heard) bool { return len(h.Failed) > 0 })
-	if h := ears.Heard(); h.Connected > 0 {
+	listener.Wait("the failure", func(h *bustest.Heard) bool { return len(h.Failed) > 0 })
+	if h := listener.Heard(); h.Connected > 0 {
 		t.Error("the client was connected")
 	}
-	return ears.Heard().Failed[0].Error()
+	return listener.Heard().Failed[0].Error()
 }
 
 func shut(t *testing.T, c bus.Bus) {
@@ -67,10 +67,10 @@ func holds(t *testing.T, text string, words ...string) {
 // reports the cause and retries slowly.
 func RefusedLogins(t *testing.T, p *Server) {
 	agent := bus.Identity{Domain: newDomain(), App: "shop", Scope: "/a"}
-	wrong := p.Settings
-	wrong.Password = "hidden"
-	text := failure(t, amqp.Config{Settings: wrong}, agent)
-	holds(t, text, "log in at the broker "+wrong.Addresses[0], "user "+wrong.User, "check the name and the password")
+	invalid := p.Settings
+	invalid.Password = "hidden"
+	text := failure(t, amqp.Config{Settings: invalid}, agent)
+	holds(t, text, "log in at the broker "+invalid.Addresses[0], "user "+invalid.User, "check the name and the password")
 	if strings.Contains(text, "hidden") {
 		t.Errorf("%q tells the password", text)
 	}
@@ -147,8 +147,8 @@ func NameOfTheTokenIsLearned(t *testing.T, p *Server) {
 		}
 		return tokenLogin{conn, cfg.Settings.User, p.Settings.User}, nil
 	}
-	ears := bustest.NewEars(t)
-	c, err := amqp.Open(cfg, id, ears)
+	listener := bustest.NewRecorder(t)
+	c, err := amqp.Open(cfg, id, listener)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -161,8 +161,8 @@ func NameOfTheTokenIsLearned(t *testing.T, p *Server) {
 	if err := c.Publish(id.Own(), msg); err != nil {
 		t.Fatal(err)
 	}
-	ears.Wait("the message", func(h *bustest.Heard) bool { return len(h.Delivered) == 1 && len(h.Confirmed) == 1 })
-	if h := ears.Heard(); len(h.Failed) > 0 || h.Lost != 1 {
+	listener.Wait("the message", func(h *bustest.Heard) bool { return len(h.Delivered) == 1 && len(h.Confirmed) == 1 })
+	if h := listener.Heard(); len(h.Failed) > 0 || h.Lost != 1 {
 		t.Errorf("lost %d times, told %v", h.Lost, h.Failed)
 	}
 }
@@ -182,8 +182,8 @@ func (c tokenLogin) Write(data []byte) (int, error) {
 // behind it arrive. Messages that were lost with the connection are sent again. The broker must allow 200,000 bytes.
 func TooLargeForTheBroker(t *testing.T, s *Server) {
 	id := bus.Identity{App: "shop", Scope: "/a"}
-	ears := bustest.NewEars(t)
-	c, err := amqp.Open(amqp.Config{Settings: s.Settings, Pace: quick}, id, ears)
+	listener := bustest.NewRecorder(t)
+	c, err := amqp.Open(amqp.Config{Settings: s.Settings, Pace: quick}, id, listener)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -203,8 +203,8 @@ func TooLargeForTheBroker(t *testing.T, s *Server) {
 			want = append(want, text)
 		}
 	}
-	ears.Wait("the others", func(h *bustest.Heard) bool { return len(h.Texts()) == len(want) && len(h.Confirmed) == len(sent) })
-	h := ears.Heard()
+	listener.Wait("the others", func(h *bustest.Heard) bool { return len(h.Texts()) == len(want) && len(h.Confirmed) == len(sent) })
+	h := listener.Heard()
 	if got := h.Texts(); !slices.Equal(got, want) || len(h.Failed) != 2 {
 		t.Errorf("%q arrived, want %q; told %v", got, want, h.Failed)
 	}

@@ -18,16 +18,16 @@ import (
 )
 
 // open opens a client with a listener, and waits until it is connected.
-func open(t *testing.T, s bus.Settings, id bus.Identity) (*amqp.Client, *bustest.Ears) {
+func open(t *testing.T, s bus.Settings, id bus.Identity) (*amqp.Client, *bustest.Recorder) {
 	t.Helper()
-	ears := bustest.NewEars(t)
-	c, err := amqp.Open(amqp.Config{Settings: s, Pace: quick, DialTimeout: 10 * time.Second}, id, ears)
+	listener := bustest.NewRecorder(t)
+	c, err := amqp.Open(amqp.Config{Settings: s, Pace: quick, DialTimeout: 10 * time.Second}, id, listener)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { closeSoon(t, c) })
-	ears.Wait("the connection", func(h *bustest.Heard) bool { return h.Connected > 0 })
-	return c, ears
+	listener.Wait("the connection", func(h *bustest.Heard) bool { return h.Connected > 0 })
+	return c, listener
 }
 
 // attempt is an operation that a client tries on a channel of its own.

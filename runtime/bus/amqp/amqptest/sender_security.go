@@ -22,7 +22,7 @@ import (
 func NobodySpeaksForOthers(t *testing.T, s *Server) {
 	domain := "sender-" + strings.ToLower(rand.Text()[:8])
 	managers := s.account(t, bus.ManagerAccount(domain))
-	mEars, ears := bustest.NewEars(t), bustest.NewEars(t)
+	mEars, listener := bustest.NewRecorder(t), bustest.NewRecorder(t)
 	manager, err := amqp.Open(amqp.Config{Settings: managers, Pace: quick, VerifySender: true}, bus.Identity{Domain: domain}, mEars)
 	if err != nil {
 		t.Fatal(err)
@@ -30,23 +30,23 @@ func NobodySpeaksForOthers(t *testing.T, s *Server) {
 	t.Cleanup(func() { closeSoon(t, manager) })
 	manager.Bind(message.Manager("shop"))
 	id := bus.Identity{Domain: domain, App: "shop", Scope: "/victim"}
-	victim, err := amqp.Open(amqp.Config{Settings: s.account(t, bus.AgentAccount(domain, "shop", "/victim")), Pace: quick}, id, ears)
+	victim, err := amqp.Open(amqp.Config{Settings: s.account(t, bus.AgentAccount(domain, "shop", "/victim")), Pace: quick}, id, listener)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { closeSoon(t, victim) })
 	write := encoder(t, domain)
-	boss := message.From{Kind: message.FromManager}
-	ears.Wait("the connection", func(h *bustest.Heard) bool { return h.Connected > 0 })
+	fake := message.From{Kind: message.FromManager}
+	listener.Wait("the connection", func(h *bustest.Heard) bool { return h.Connected > 0 })
 	// The manager publishes after its binding (MS-24): when this message arrives, the manager receives messages,
 	// too.
-	if err := manager.Publish(id.Own(), decoded(t, write(boss, &message.Ping{Text: "begin", Nonce: "n"}))); err != nil {
+	if err := manager.Publish(id.Own(), decoded(t, write(fake, &message.Ping{Text: "begin", Nonce: "n"}))); err != nil {
 		t.Fatal(err)
 	}
-	ears.Wait("the beginning", func(h *bustest.Heard) bool { return len(h.Texts()) == 1 })
+	listener.Wait("the beginning", func(h *bustest.Heard) bool { return len(h.Texts()) == 1 })
 	other := message.From{Kind: message.FromAgent, App: "shop", Scope: "/victim"}
-	forged := sendAsOthers(t, s, id, boss, other)
-	for e, before := range map[*bustest.Ears]int{mEars: 0, ears: 1} {
+	forged := sendAsOthers(t, s, id, fake, other)
+	for e, before := range map[*bustest.Recorder]int{mEars: 0, listener: 1} {
 		e.Wait("what is true", func(h *bustest.Heard) bool { return len(h.Texts()) > before })
 		if h := e.Heard(); len(h.Delivered) != before+1 || h.Texts()[before] != "its own" {
 			t.Errorf("%d messages were handed over, %q", len(h.Delivered), h.Texts())
@@ -57,10 +57,10 @@ func NobodySpeaksForOthers(t *testing.T, s *Server) {
 		t.Fatal(err)
 	}
 	mEars.Wait("what the victim itself says", func(h *bustest.Heard) bool { return len(h.Texts()) == 2 })
-	if err := manager.Publish(id.Own(), decoded(t, write(boss, &message.Ping{Text: "from the manager", Nonce: "n"}))); err != nil {
+	if err := manager.Publish(id.Own(), decoded(t, write(fake, &message.Ping{Text: "from the manager", Nonce: "n"}))); err != nil {
 		t.Fatal(err)
 	}
-	ears.Wait("what the manager itself says", func(h *bustest.Heard) bool { return len(h.Texts()) == 3 })
+	listener.Wait("what the manager itself says", func(h *bustest.Heard) bool { return len(h.Texts()) == 3 })
 }
 
 func decoded(t *testing.T, text []byte) *message.Envelope {

@@ -99,14 +99,14 @@ func secured(t *testing.T, start StartTLS, ca *authority, until time.Time) *Serv
 // outcome opens a client, waits until it is connected or reports a failure, and returns that failure.
 func outcome(t *testing.T, s bus.Settings, id bus.Identity) (*amqp.Client, error) {
 	t.Helper()
-	ears := bustest.NewEars(t)
-	c, err := amqp.Open(amqp.Config{Settings: s, Pace: quick, DialTimeout: 10 * time.Second}, id, ears)
+	listener := bustest.NewRecorder(t)
+	c, err := amqp.Open(amqp.Config{Settings: s, Pace: quick, DialTimeout: 10 * time.Second}, id, listener)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { closeSoon(t, c) })
-	ears.Wait("the connection or a failure", func(h *bustest.Heard) bool { return h.Connected > 0 || len(h.Failed) > 0 })
-	if h := ears.Heard(); h.Connected == 0 {
+	listener.Wait("the connection or a failure", func(h *bustest.Heard) bool { return h.Connected > 0 || len(h.Failed) > 0 })
+	if h := listener.Heard(); h.Connected == 0 {
 		return c, h.Failed[0]
 	}
 	return c, nil
@@ -120,7 +120,7 @@ func TLS(t *testing.T, start StartTLS) {
 	domain := "tls-" + strings.ToLower(rand.Text()[:8])
 	id := bus.Identity{Domain: domain}
 	t.Run("the right authority", func(t *testing.T) {
-		c, ears := open(t, s.Settings, id)
+		c, listener := open(t, s.Settings, id)
 		ids := message.NewIDs("tls", 1)
 		msg := &message.Envelope{
 			ID: ids.Next(), Type: "ping", Time: time.Now(), Domain: domain,
@@ -129,7 +129,7 @@ func TLS(t *testing.T, start StartTLS) {
 		if err := c.Publish(message.Manager(""), msg); err != nil {
 			t.Fatal(err)
 		}
-		ears.Wait("its own message", func(h *bustest.Heard) bool { return len(h.Delivered) == 1 })
+		listener.Wait("its own message", func(h *bustest.Heard) bool { return len(h.Delivered) == 1 })
 	})
 	for _, c := range []struct {
 		what  string
@@ -242,14 +242,14 @@ func insecure(t *testing.T, s *Server, id bus.Identity) {
 	var log bytes.Buffer
 	settings := s.Settings
 	settings.CA, settings.ServerName, settings.Insecure = "", "somebody else", true
-	ears := bustest.NewEars(t)
-	c, err := amqp.Open(amqp.Config{Settings: settings, Pace: quick, DialTimeout: 10 * time.Second, Log: slog.New(slog.NewTextHandler(&log, nil))}, id, ears)
+	listener := bustest.NewRecorder(t)
+	c, err := amqp.Open(amqp.Config{Settings: settings, Pace: quick, DialTimeout: 10 * time.Second, Log: slog.New(slog.NewTextHandler(&log, nil))}, id, listener)
 	if err != nil {
 		t.Fatal(err)
 	}
 	warned := strings.Contains(log.String(), "level=WARN") && strings.Contains(log.String(), "not verified")
 	t.Cleanup(func() { closeSoon(t, c) })
-	ears.Wait("the connection", func(h *bustest.Heard) bool { return h.Connected > 0 })
+	listener.Wait("the connection", func(h *bustest.Heard) bool { return h.Connected > 0 })
 	if st := c.State(); st.Status != bus.Ready || !warned || !strings.Contains(st.Reason, "not verified") {
 		t.Errorf("warned in the log: %v; the state is %+v", warned, st)
 	}

@@ -17,20 +17,20 @@ import (
 
 // pair is a manager that receives the messages of an agent through a broker with faults.
 type pair struct {
-	b          *Broker
-	m, a       *Client
-	mEars, ear *bustest.Ears
-	ids        message.IDs
+	b               *Broker
+	m, a            *Client
+	mEars, listener *bustest.Recorder
+	ids             message.IDs
 }
 
 func newPair(t *testing.T) *pair {
 	t.Helper()
-	p := &pair{b: New(), mEars: bustest.NewEars(t), ear: bustest.NewEars(t), ids: message.NewIDs("e", 0)}
-	p.m, p.a = p.open(t, bus.Identity{}, p.mEars), p.open(t, bus.Identity{App: "shop", Scope: "/a"}, p.ear)
+	p := &pair{b: New(), mEars: bustest.NewRecorder(t), listener: bustest.NewRecorder(t), ids: message.NewIDs("e", 0)}
+	p.m, p.a = p.open(t, bus.Identity{}, p.mEars), p.open(t, bus.Identity{App: "shop", Scope: "/a"}, p.listener)
 	return p
 }
 
-func (p *pair) open(t *testing.T, id bus.Identity, l *bustest.Ears) *Client {
+func (p *pair) open(t *testing.T, id bus.Identity, l *bustest.Recorder) *Client {
 	t.Helper()
 	c, err := p.b.Open(Config{Pace: quick, Retry: 5 * time.Millisecond}, id, l)
 	if err != nil {
@@ -99,7 +99,7 @@ func TestFaultsMS80(t *testing.T) {
 			if slices.Sort(got); !slices.Equal(got, c.want) {
 				t.Errorf("delivered %v, want %v", got, c.want)
 			}
-			p.ear.Wait("the confirms", func(h *bustest.Heard) bool { return len(h.Confirmed) == 3 })
+			p.listener.Wait("the confirms", func(h *bustest.Heard) bool { return len(h.Confirmed) == 3 })
 		})
 	}
 }
@@ -110,7 +110,7 @@ func TestPartitionMS80(t *testing.T) {
 	agent := bus.Identity{Domain: "default", App: "shop", Scope: "/a"}
 	p.b.SetFaults(Faults{Cut: func(id bus.Identity) bool { return id == agent }})
 	p.b.CutOff(agent)
-	p.ear.Wait("the loss", func(h *bustest.Heard) bool { return h.Lost > 0 })
+	p.listener.Wait("the loss", func(h *bustest.Heard) bool { return h.Lost > 0 })
 	p.say(t, "1")
 	if s := p.a.State(); s.Status == bus.Ready || s.Outbox != 1 {
 		t.Errorf("cut off, the agent is %+v", s)
@@ -142,5 +142,5 @@ func TestRandomFaultsLoseNothingMS72(t *testing.T) {
 	if !slices.Equal(p.mEars.Heard().Texts(), want) {
 		t.Error("the first occurrences are out of order")
 	}
-	p.ear.Wait("the confirms", func(h *bustest.Heard) bool { return len(h.Confirmed) == n })
+	p.listener.Wait("the confirms", func(h *bustest.Heard) bool { return len(h.Confirmed) == n })
 }

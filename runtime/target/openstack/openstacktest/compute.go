@@ -49,8 +49,8 @@ type newServer struct {
 	} `json:"os:scheduler_hints"`
 }
 
-// wrong returns what Nova does not accept.
-func (n newServer) wrong() string {
+// problem returns what Nova does not accept.
+func (n newServer) problem() string {
 	s := n.Server
 	image := ""
 	if s.Image != nil {
@@ -191,8 +191,8 @@ func (c *Cloud) createServer(r *http.Request) (int, any) {
 	if !c.read(r, &n) {
 		return badRequest("Invalid input")
 	}
-	if wrong := n.wrong(); wrong != "" {
-		return badRequest("%s", wrong)
+	if problem := n.problem(); problem != "" {
+		return badRequest("%s", problem)
 	}
 	if len(c.servers) >= c.quota {
 		text := fmt.Sprintf("Quota exceeded for instances: Requested 1, but already used %d of %d instances", len(c.servers), c.quota)

@@ -9,13 +9,13 @@ import (
 	"github.com/roboconf/workbench/tui/cell"
 )
 
-// Ground contains the default colours of a terminal.
-type Ground struct{ Fg, Bg color.RGBA }
+// Palette contains the default colours of a terminal.
+type Palette struct{ Fg, Bg color.RGBA }
 
 // The default colours of a dark and of a light terminal.
 var (
-	Dark  = Ground{Fg: rgb(0xd0d7de), Bg: rgb(0x0d1117)}
-	Light = Ground{Fg: rgb(0x1f2328), Bg: rgb(0xffffff)}
+	Dark  = Palette{Fg: rgb(0xd0d7de), Bg: rgb(0x0d1117)}
+	Light = Palette{Fg: rgb(0x1f2328), Bg: rgb(0xffffff)}
 )
 
 func rgb(c uint32) color.RGBA {
@@ -31,7 +31,7 @@ func background(dark bool) tea.BackgroundColorMsg {
 }
 
 // colours returns the colours of a cell: foreground, background and underline.
-func (g Ground) colours(s cell.Style) (fg, bg, line color.RGBA) {
+func (g Palette) colours(s cell.Style) (fg, bg, line color.RGBA) {
 	fg, bg = over(s.Fg, g.Fg), over(s.Bg, g.Bg)
 	if s.Attrs&uv.AttrReverse != 0 {
 		fg, bg = bg, fg

@@ -17,16 +17,16 @@ func (c *counter) Bind(to message.Target)   { c.calls = append(c.calls, "+"+to.P
 func (c *counter) Unbind(to message.Target) { c.calls = append(c.calls, "-"+to.Prefix) }
 
 // MS-11: a subscription that is repeated after a reconnection still ends with one Unbind.
-func TestEarsCountOnce(t *testing.T) {
-	c, ears := &counter{}, Subscriptions{}
+func TestSubscriptionsCountOnce(t *testing.T) {
+	c, listener := &counter{}, Subscriptions{}
 	a, b := message.Importers("app", "A", false), message.Importers("app", "B", false)
-	ears.Unbind(c, a)
-	ears.Bind(c, a)
-	ears.Bind(c, a)
-	ears.Bind(c, b)
-	ears.Unbind(c, a)
-	ears.Unbind(c, a)
-	ears.Bind(c, a)
+	listener.Unbind(c, a)
+	listener.Bind(c, a)
+	listener.Bind(c, a)
+	listener.Bind(c, b)
+	listener.Unbind(c, a)
+	listener.Unbind(c, a)
+	listener.Bind(c, a)
 	if want := []string{"+A", "+B", "-A", "+A"}; !slices.Equal(c.calls, want) {
 		t.Errorf("%q reach the bus, want %q", c.calls, want)
 	}

@@ -13,8 +13,8 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// Ears is a listener that records all events. It acknowledges deliveries immediately, unless Keep returns true.
-type Ears struct {
+// Recorder is a listener that records all events. It acknowledges deliveries immediately, unless Keep returns true.
+type Recorder struct {
 	// Keep, if set, is called for each delivery. If it returns true, the delivery is not acknowledged.
 	Keep func(bus.Delivery) bool
 
@@ -35,10 +35,10 @@ type Heard struct {
 	Failed          []error
 }
 
-var _ bus.Listener = (*Ears)(nil)
+var _ bus.Listener = (*Recorder)(nil)
 
-// NewEars returns a recording listener for a test.
-func NewEars(t testing.TB) *Ears { return &Ears{t: t} }
+// NewRecorder returns a recording listener for a test.
+func NewRecorder(t testing.TB) *Recorder { return &Recorder{t: t} }
 
 // Texts returns the texts of the delivered pings. Repeated deliveries of a message are left out.
 func (h *Heard) Texts() []string {
@@ -54,7 +54,7 @@ func (h *Heard) Texts() []string {
 }
 
 // Heard returns a copy of the recorded events.
-func (e *Ears) Heard() *Heard {
+func (e *Recorder) Heard() *Heard {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	h := e.heard
@@ -64,7 +64,7 @@ func (e *Ears) Heard() *Heard {
 }
 
 // Wait waits until a condition holds. It checks the condition after each event; after the time limit the test fails.
-func (e *Ears) Wait(what string, holds func(*Heard) bool) {
+func (e *Recorder) Wait(what string, holds func(*Heard) bool) {
 	e.t.Helper()
 	e.events.Until(e.t, 0, what, func() error {
 		e.mu.Lock()
@@ -79,14 +79,14 @@ func (e *Ears) Wait(what string, holds func(*Heard) bool) {
 }
 
 // hear records an event.
-func (e *Ears) hear(what string, note func(*Heard)) {
+func (e *Recorder) hear(what string, note func(*Heard)) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	note(&e.heard)
 	e.events.Add(what)
 }
 
-func (e *Ears) enter() {
+func (e *Recorder) enter() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.inside {
@@ -95,20 +95,20 @@ func (e *Ears) enter() {
 	e.inside = true
 }
 
-func (e *Ears) leave() {
+func (e *Recorder) leave() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.inside = false
 }
 
 // Connected implements bus.Listener.
-func (e *Ears) Connected() { e.hear("connected", func(h *Heard) { h.Connected++ }) }
+func (e *Recorder) Connected() { e.hear("connected", func(h *Heard) { h.Connected++ }) }
 
 // Lost implements bus.Listener.
-func (e *Ears) Lost(error) { e.hear("lost", func(h *Heard) { h.Lost++ }) }
+func (e *Recorder) Lost(error) { e.hear("lost", func(h *Heard) { h.Lost++ }) }
 
 // Delivered implements bus.Listener.
-func (e *Ears) Delivered(d bus.Delivery) {
+func (e *Recorder) Delivered(d bus.Delivery) {
 	e.enter()
 	defer e.leave()
 	kept := e.Keep != nil && e.Keep(d)
@@ -119,26 +119,26 @@ func (e *Ears) Delivered(d bus.Delivery) {
 }
 
 // Confirmed implements bus.Listener.
-func (e *Ears) Confirmed(m *message.Envelope) {
+func (e *Recorder) Confirmed(m *message.Envelope) {
 	e.enter()
 	defer e.leave()
 	e.hear("confirmed", func(h *Heard) { h.Confirmed = append(h.Confirmed, m.ID) })
 }
 
 // Returned implements bus.Listener.
-func (e *Ears) Returned(_ message.Target, m *message.Envelope) {
+func (e *Recorder) Returned(_ message.Target, m *message.Envelope) {
 	e.enter()
 	defer e.leave()
 	e.hear("returned", func(h *Heard) { h.Returned = append(h.Returned, m.ID) })
 }
 
 // Blocked implements bus.Listener.
-func (e *Ears) Blocked(reason string) {
+func (e *Recorder) Blocked(reason string) {
 	e.hear("blocked", func(h *Heard) { h.Blocked = append(h.Blocked, reason) })
 }
 
 // Failed implements bus.Listener.
-func (e *Ears) Failed(err error) {
+func (e *Recorder) Failed(err error) {
 	e.hear("failed", func(h *Heard) { h.Failed = append(h.Failed, err) })
 }
 
