@@ -62,7 +62,10 @@ var _ target.Handler = (*Handler)(nil)
 
 // NewHandler returns a handler that finds its engine with from. progress receives the progress of images; it may be nil.
 func NewHandler(from Discovery, progress Progress) *Handler {
-	return &Handler{from: from, progress: progress, step: func(string) {}, engines: map[string]*Engine{}, unplugged: map[string]netip.Addr{}}
+	return &Handler{
+		from: from, progress: progress, step: func(string) {}, engines: map[string]*Engine{},
+		unplugged: map[string]netip.Addr{},
+	}
 }
 
 // WithSharedDir sets the host directory that holds the user data of the agents. Engines on this host mount the files,

@@ -228,7 +228,8 @@ func (e *Engine) pull(ctx context.Context, i Image, progress Progress) error {
 	defer silence.Stop()
 	got, err := e.api.ImagePull(heard, i.Pull, client.ImagePullOptions{})
 	if err == nil {
-		err = pulled(got.JSONMessages(heard), func() { silence.Reset(RegistryIdleTimeout) }, func(text string) { progress.say("pulling %s: %s", i.Pull, text) })
+		err = pulled(got.JSONMessages(heard), func() { silence.Reset(RegistryIdleTimeout) },
+			func(text string) { progress.say("pulling %s: %s", i.Pull, text) })
 	}
 	if heard.Err() != nil {
 		err = context.Cause(heard)

@@ -137,7 +137,8 @@ func (a *aptReader) line(line string) {
 		fields := strings.SplitN(rest, ":", 3)
 		if done, err := strconv.ParseFloat(fields[min(1, len(fields)-1)], 64); err == nil && int(done)/5 != a.percent {
 			a.percent = int(done) / 5
-			a.progress.say("%s: %.0f %%", map[string]string{"dlstatus": "downloading packages", "pmstatus": "installing packages"}[kind], done)
+			a.progress.say("%s: %.0f %%",
+				map[string]string{"dlstatus": "downloading packages", "pmstatus": "installing packages"}[kind], done)
 		}
 	case "E", "Err", "W":
 		a.problems = append(a.problems, line)

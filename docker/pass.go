@@ -89,7 +89,10 @@ func (e *Engine) Load(ctx context.Context, from io.Reader, progress Progress) ([
 	if head, err := plain.Peek(262); err != nil || string(head[257:]) != "ustar" {
 		return nil, errors.New("read the archive of images: it is not an archive of images; create one with roboconf image save")
 	}
-	got, err := e.api.ImageLoad(ctx, &counter{from: plain, progress: func(mb int64) { progress.say("loading: %d MB", mb) }}, client.ImageLoadWithQuiet(true))
+	got, err := e.api.ImageLoad(ctx, &counter{
+		from:     plain,
+		progress: func(mb int64) { progress.say("loading: %d MB", mb) },
+	}, client.ImageLoadWithQuiet(true))
 	if err != nil {
 		return nil, fmt.Errorf("load images: %w", err)
 	}

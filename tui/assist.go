@@ -108,7 +108,8 @@ func readable(markdown string) []overlay.Line {
 // definition jumps to the declaration of the name at the cursor, or lets the user choose between several.
 func (lang *language) definition() {
 	at := lang.editor.Place()
-	lang.goTo("Where it is declared", assist.Definition(lang.querySnapshot(), at.File, at.Span.End), "the name under the cursor is declared nowhere")
+	lang.goTo("Where it is declared", assist.Definition(lang.querySnapshot(), at.File, at.Span.End),
+		"the name under the cursor is declared nowhere")
 }
 
 // references shows where the name at the cursor is used.

@@ -69,7 +69,8 @@ func TestFreshScreenshots(t *testing.T) {
 	p := sitInLab(t, 106, 35)
 	p.foresees = func(context.Context, string) (live.Preflight, error) { return looks(), nil }
 	p.Keys("ctrl+k", "3")
-	show("promote", "Where an application can go", "^K 3 shows where an application can go, what lacks there, and the plan. Enter does it.", p.driver)
+	show("promote", "Where an application can go",
+		"^K 3 shows where an application can go, what lacks there, and the plan. Enter does it.", p.driver)
 	golden.Equal(t, "../../docs/pictures.md", []byte(page))
 }
 

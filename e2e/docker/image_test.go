@@ -100,7 +100,10 @@ func TestPackagesAreInstalledOnce(t *testing.T) {
 func TestAPackageThatNobodyHas(t *testing.T) {
 	t.Parallel()
 	e := connect(t)
-	i := docker.Image{Tag: fmt.Sprintf("roboconf/test-none:%d", os.Getpid()), Packages: []string{"bash", "no-such-package"}, On: hostImage(t, e)}
+	i := docker.Image{
+		Tag:      fmt.Sprintf("roboconf/test-none:%d", os.Getpid()),
+		Packages: []string{"bash", "no-such-package"}, On: hostImage(t, e),
+	}
 	_, err := e.Prepare(t.Context(), i, nil)
 	if err == nil || !strings.Contains(err.Error(), "no-such-package") {
 		t.Errorf("%v", err)

@@ -58,7 +58,8 @@ func TestIncrementalEqualsWhole(t *testing.T) {
 			document := func(dir string) protocol.VersionedTextDocumentIdentifier {
 				return protocol.VersionedTextDocumentIdentifier{URI: protocol.FileURI(filepath.Join(dir, name)), Version: version}
 			}
-			typed.exchange("textDocument/didChange", protocol.DidChangeParams{TextDocument: document(dir), ContentChanges: []protocol.ContentChange{c}})
+			typed.exchange("textDocument/didChange",
+				protocol.DidChangeParams{TextDocument: document(dir), ContentChanges: []protocol.ContentChange{c}})
 			whole.exchange("textDocument/didChange", protocol.DidChangeParams{
 				TextDocument: document(fresh), ContentChanges: []protocol.ContentChange{{Text: mine.String()}},
 			})

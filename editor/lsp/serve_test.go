@@ -322,7 +322,8 @@ func TestCloseGivesTheTextBack(t *testing.T) {
 		if got := findings(t, dir, p.change(file, 2, protocol.Range{}, "?\n")); len(got) == 0 {
 			t.Error("no findings")
 		}
-		said := p.exchange("textDocument/didClose", protocol.DocumentParams{TextDocument: protocol.TextDocumentIdentifier{URI: protocol.FileURI(file)}})
+		said := p.exchange("textDocument/didClose",
+			protocol.DocumentParams{TextDocument: protocol.TextDocumentIdentifier{URI: protocol.FileURI(file)}})
 		if got := findings(t, dir, said); len(got["graph/main.graph"]) != 0 || got["graph/main.graph"] == nil {
 			t.Errorf("%v", got)
 		}

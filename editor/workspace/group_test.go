@@ -104,7 +104,8 @@ func TestExternalImportsAreResolvedAcrossApplications(t *testing.T) {
 	if has(shop.Snapshot(), diag.XUnboundExternalPrefix) {
 		t.Errorf("the lobby is open: %v", shop.Snapshot().Problems)
 	}
-	if beside := shop.Snapshot().QuerySnapshot(diag.English).Beside; len(beside) != 2 || beside[0].Dir != lobby.Dir() || beside[0].Result != lobby.Snapshot().Result {
+	if beside := shop.Snapshot().QuerySnapshot(diag.English).Beside; len(beside) != 2 || beside[0].Dir != lobby.Dir() ||
+		beside[0].Result != lobby.Snapshot().Result {
 		t.Errorf("beside the shop: %v", beside)
 	}
 	if affected() {

@@ -183,7 +183,10 @@ func publishedPorts(f *recipeFile, ports load.Entry) (found []diag.Problem) {
 		if i := strings.Index(f.text[whole.Start:whole.End], problem); i >= 0 { // not possible if it is written with escapes
 			at = source.Span{Start: whole.Start + i, End: whole.Start + i + len(problem)}
 		}
-		found = append(found, diag.Problem{Code: diag.XPublishedPort, Place: f.place(at), Details: []diag.Detail{detail(diag.KindValue, problem)}})
+		found = append(found, diag.Problem{
+			Code: diag.XPublishedPort, Place: f.place(at),
+			Details: []diag.Detail{detail(diag.KindValue, problem)},
+		})
 	}
 	return found
 }

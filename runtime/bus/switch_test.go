@@ -36,7 +36,8 @@ func open(t *testing.T, b *local.Broker, app, scope string) *side {
 	}
 	s.ids = message.NewIDs(s.from.Epoch, 0)
 	var err error
-	if s.Switch, err = bus.NewSwitch(b.Opener(local.Config{Pace: quick, Retry: 50 * time.Millisecond}), bus.Identity{App: app, Scope: scope}, s.listener); err != nil {
+	if s.Switch, err = bus.NewSwitch(b.Opener(local.Config{Pace: quick, Retry: 50 * time.Millisecond}),
+		bus.Identity{App: app, Scope: scope}, s.listener); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {

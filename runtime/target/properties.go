@@ -64,7 +64,10 @@ func (r *Reader) Err(op, scope string) error {
 	if problems == nil {
 		return nil
 	}
-	return &Error{Op: op, Scope: scope, Class: Invalid, Err: errors.New(strings.Join(problems, "; ")), Advice: "correct the target's properties"}
+	return &Error{
+		Op: op, Scope: scope, Class: Invalid, Err: errors.New(strings.Join(problems, "; ")),
+		Advice: "correct the target's properties",
+	}
 }
 
 // Text returns the value of a key without surrounding spaces, or its default.

@@ -95,7 +95,10 @@ func TestSecretsAreMasked(t *testing.T) {
 
 // TG-113: limits come from properties. A value that is not a duration is reported.
 func TestLimitsOf(t *testing.T) {
-	l, problems := target.LimitsOf(map[string]string{"wait.creating": "90", "wait.deleting": "2m", "wait.missing": "soon", "wait.unknown": "-1"}, target.DefaultLimits())
+	l, problems := target.LimitsOf(map[string]string{
+		"wait.creating": "90", "wait.deleting": "2m",
+		"wait.missing": "soon", "wait.unknown": "-1",
+	}, target.DefaultLimits())
 	if l.Creating != 90*time.Second || l.Deleting != 2*time.Minute || l.Missing != target.DefaultLimits().Missing || len(problems) != 2 {
 		t.Errorf("limits %+v, wrong %+v", l, problems)
 	}

@@ -52,7 +52,12 @@ type Case struct {
 func (c *Case) Story() *scenario.Story {
 	check := []scenario.Step{scenario.Run{For: adaptPeriod}, scenario.ExpectSteady{For: observePeriod}}
 	if c.Restarted > 0 { // the operation changes nothing; it marks from when it must be quiet
-		check = []scenario.Step{scenario.Run{For: adaptPeriod}, steer(manager.Accept), scenario.Run{For: observePeriod}, scenario.ExpectQuiet{}}
+		check = []scenario.Step{
+			scenario.Run{For: adaptPeriod},
+			steer(manager.Accept),
+			scenario.Run{For: observePeriod},
+			scenario.ExpectQuiet{},
+		}
 	}
 	s := &scenario.Story{}
 	for _, step := range slices.Concat(begin(), c.Steps, check) {

@@ -20,7 +20,7 @@ const (
 	between       = 15 * time.Millisecond  // minimum time without output before the next key; at most twice as long
 	settled       = 500 * time.Millisecond // time without output before the first key
 	idle          = 2 * time.Second        // time without input, in which the idle load is measured
-	connectTimeout      = time.Minute
+	visitTimeout  = time.Minute
 )
 
 // figures are the measurements of a program, from all visits.
@@ -34,7 +34,7 @@ type figures struct {
 
 // visit starts the program, types keys, measures it while it is idle, and ends it.
 func (r rival) visit(ctx context.Context, seen *figures) (err error) {
-	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
+	ctx, cancel := context.WithTimeout(ctx, visitTimeout)
 	defer cancel()
 	cmd := exec.Command(r.file, r.args...)
 	cmd.Dir = r.dir

@@ -408,7 +408,10 @@ func TestCompleteParameters(t *testing.T) {
 		"execute add |": "execute add with count=value", "execute add with |": "execute add with count=value", "execute add with count=2, |": "execute add with count=2, name=value",
 	} {
 		at := strings.IndexByte(text, '|')
-		g := snapshotOf(map[string]string{script: text[:at], "commands/add.commands": "define x = $(UUID)\nwrite $(count) $(x) $(name) $(NANO_TIME) into /f\n"})
+		g := snapshotOf(map[string]string{
+			script:                  text[:at],
+			"commands/add.commands": "define x = $(UUID)\nwrite $(count) $(x) $(name) $(NANO_TIME) into /f\n",
+		})
 		items := automation.Commands{}.Complete(g, script, at).Items
 		if len(items) == 0 {
 			t.Errorf("%s: nothing", text)
@@ -419,7 +422,8 @@ func TestCompleteParameters(t *testing.T) {
 }
 
 func TestOutlineFoldsHintsLensesLinks(t *testing.T) {
-	g := snapshotOf(map[string]string{"rules.autonomic/again.drl": "rule \"again\"\nsleep period is 3661s\nwhen\n\tbusy\nthen\n\tgrow\nend\n"})
+	g := snapshotOf(map[string]string{"rules.autonomic/again.drl": "rule \"again\"\nsleep period is " +
+		"3661s\nwhen\n\tbusy\nthen\n\tgrow\nend\n"})
 	for _, c := range []struct{ file, outline, folds, hints, lenses, links string }{
 		{
 			"commands/grow.commands", "vm: h $(SMART_INDEX); replicate /h 1 as $(vm); deploy and start all /$(vm); email ops@example.org with Subject: Grown\\nMachine $(vm) was…",

@@ -151,10 +151,11 @@ func TestBlockedBrokerMS76(t *testing.T) {
 func TestRefusedMessagesAreKeptMS72(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var w *wire
-		c, err := Open(Config{Addresses: []string{"a"}}, bus.Identity{}, &countingListener{}, func(_ context.Context, _ string, handler ConnHandler) (Conn, error) {
-			w = newWire(handler)
-			return w, nil
-		})
+		c, err := Open(Config{Addresses: []string{"a"}}, bus.Identity{}, &countingListener{},
+			func(_ context.Context, _ string, handler ConnHandler) (Conn, error) {
+				w = newWire(handler)
+				return w, nil
+			})
 		if err != nil {
 			t.Fatal(err)
 		}

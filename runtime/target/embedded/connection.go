@@ -234,7 +234,8 @@ func (s settings) verifier(to host) (ssh.HostKeyCallback, []string, error) {
 		err := known(name, remote, key)
 		if invalid := (*knownhosts.KeyError)(nil); errors.As(err, &invalid) {
 			if len(invalid.Want) > 0 {
-				return fmt.Errorf("%w: it has another key than in %s; if that is right, remove the line with ssh-keygen -R %s", errHostKey, filepath.Base(invalid.Want[0].Filename), to.ID())
+				return fmt.Errorf("%w: it has another key than in %s; if that is right, remove the line with "+
+					"ssh-keygen -R %s", errHostKey, filepath.Base(invalid.Want[0].Filename), to.ID())
 			}
 			return fmt.Errorf("%w: connect once with ssh, or set hostkey.%s = %s if that is its fingerprint", errHostKey, to.Name, ssh.FingerprintSHA256(key))
 		}

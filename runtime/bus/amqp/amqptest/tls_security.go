@@ -243,7 +243,10 @@ func insecure(t *testing.T, s *Server, id bus.Identity) {
 	settings := s.Settings
 	settings.CA, settings.ServerName, settings.Insecure = "", "somebody else", true
 	listener := bustest.NewRecorder(t)
-	c, err := amqp.Open(amqp.Config{Settings: settings, Pace: quick, DialTimeout: 10 * time.Second, Log: slog.New(slog.NewTextHandler(&log, nil))}, id, listener)
+	c, err := amqp.Open(amqp.Config{
+		Settings: settings, Pace: quick, DialTimeout: 10 * time.Second,
+		Log: slog.New(slog.NewTextHandler(&log, nil)),
+	}, id, listener)
 	if err != nil {
 		t.Fatal(err)
 	}
