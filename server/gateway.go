@@ -53,6 +53,12 @@ func (g *Gateway) Serve(conn net.Conn) (err error) {
 
 func (g *Gateway) find() (deployment.Record, error) { return g.Options.Host().Find(g.Reference) }
 
+// files returns the folder with the files of the application as the client has them, and the name of its environment.
+func (g *Gateway) files() (dir, environment string) {
+	dir, environment = deployment.SplitReference(g.Reference)
+	return cmp.Or(g.Options.Draft, dir), environment
+}
+
 func (g *Gateway) routes() router {
 	r := router{}
 	recordRoutes(r, g.find)

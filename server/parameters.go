@@ -7,6 +7,8 @@ import (
 	"net/url"
 	"reflect"
 	"strings"
+
+	"github.com/roboconf/workbench/runtime/api"
 )
 
 // longestRequest limits the parameters of a request, in bytes.
@@ -14,7 +16,11 @@ const longestRequest = 1 << 20
 
 // readParameters reads the query of a GET, otherwise the body.
 func readParameters(w http.ResponseWriter, req *http.Request, into any) error {
-	if req.Method == http.MethodGet {
+	s, streams := into.(api.Streamer)
+	if streams {
+		*s.Stream() = req.Body
+	}
+	if streams || req.Method == http.MethodGet {
 		return fromQuery(req.URL.Query(), into)
 	}
 	if req.URL.RawQuery != "" {
@@ -60,7 +66,7 @@ func fromQuery(query url.Values, into any) error {
 
 func fieldOf(v reflect.Value, name string) reflect.Value {
 	for _, f := range reflect.VisibleFields(v.Type()) {
-		if tag, _, _ := strings.Cut(f.Tag.Get("json"), ","); tag == name && tag != "" {
+		if tag, _, _ := strings.Cut(f.Tag.Get("json"), ","); tag == name && tag != "" && tag != "-" {
 			return v.FieldByIndex(f.Index)
 		}
 	}

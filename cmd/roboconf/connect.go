@@ -11,6 +11,7 @@ import (
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/server"
+	"github.com/spf13/cobra"
 )
 
 // deployed is an application that a command asks about, on this host or at the other end of a tunnel.
@@ -46,6 +47,12 @@ func connectLocal(ctx context.Context, reference string) (*client.Client, error)
 func connectTo(ctx context.Context, f deployment.Record) (deployed, error) {
 	c, err := connectLocal(ctx, f.Reference())
 	return deployed{c, f.Name, f.Source, f.Environment}, err
+}
+
+// connectFiles returns the application of a folder in an environment, whether it is deployed or not.
+func connectFiles(cmd *cobra.Command, _ streams, dir, environment string) (deployed, error) {
+	c, err := connectLocal(cmd.Context(), deployment.In(dir, environment))
+	return deployed{Client: c, Source: dir, Environment: environment}, err
 }
 
 // chosen returns the deployments selected by the argument or the current folder; otherwise all, with an error for

@@ -5,6 +5,7 @@
 package api
 
 import (
+	"io"
 	"reflect"
 	"slices"
 	"strings"
@@ -53,6 +54,18 @@ type Route[Q, V any] struct{ Endpoint }
 
 // None stands for no parameters, or for a response without values.
 type None struct{}
+
+// Body is embedded by the parameters of a request that has a stream of bytes as its body. The other parameters are then
+// in the query.
+type Body struct {
+	Content io.Reader `json:"-"`
+}
+
+// Stream returns the place of the body, for clients and servers.
+func (b *Body) Stream() *io.Reader { return &b.Content }
+
+// Streamer is a pointer to parameters with a Body.
+type Streamer interface{ Stream() *io.Reader }
 
 // The routes.
 var (

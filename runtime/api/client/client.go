@@ -32,7 +32,7 @@ func Stream[Q, V any](ctx context.Context, c *Client, route api.Route[Q, V], q Q
 		Interactive: given.Interactive || c.Caller.Interactive, Protected: given.Protected || c.Caller.Protected,
 		Timeout: cmp.Or(given.Timeout, c.Caller.Timeout),
 	}
-	request := Request{route.Endpoint, c.Application, q}
+	request := Request{route.Endpoint, c.Application, &q}
 	decode := func(text json.RawMessage) error {
 		var value V
 		if err := json.Unmarshal(text, &value); err != nil {

@@ -24,7 +24,7 @@ import (
 type Request struct {
 	api.Endpoint
 	Application string // "" for the first one of a manager, or for that of a gateway
-	Parameters  any    // of the type that the endpoint names
+	Parameters  any    // points to a value of the type that the endpoint names
 }
 
 // Take receives a value of a response. Its error ends the request.
@@ -122,7 +122,9 @@ func (r Request) http(ctx context.Context) (*http.Request, error) {
 	if r.Application != "" {
 		path = api.ApplicationPrefix + url.PathEscape(r.Application) + "/" + strings.TrimPrefix(path, api.Prefix)
 	}
-	if r.Method == http.MethodGet {
+	if s, streams := r.Parameters.(api.Streamer); streams {
+		path, body = path+"?"+toQuery(text), *s.Stream()
+	} else if r.Method == http.MethodGet {
 		path += "?" + toQuery(text)
 	} else {
 		body = bytes.NewReader(text)
