@@ -1,5 +1,3 @@
-//go:build unported
-
 package server
 
 import (
@@ -14,6 +12,10 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
 )
 
 // query has the kinds of fields that parameters have.
@@ -24,6 +26,30 @@ type query struct {
 	Names []string `json:"names,omitempty"`
 }
 
+// testRoute returns a route that the table does not have.
+func testRoute[Q, V any](request string) api.Route[Q, V] {
+	method, path, _ := strings.Cut(request, " ")
+	return api.Route[Q, V]{Endpoint: api.Endpoint{Method: method, Path: path}}
+}
+
+// call sends a request to a socket. take may be nil.
+func call(ctx context.Context, socket, request string, parameters any, take client.Take) error {
+	if take == nil {
+		take = func(json.RawMessage) error { return nil }
+	}
+	c := &client.Client{Transport: client.Socket(socket)}
+	return client.Stream(ctx, c, testRoute[any, json.RawMessage](request), parameters, take)
+}
+
+// plainClient returns a client of net/http for a socket.
+func plainClient(t testing.TB, socket string) *http.Client {
+	c := &http.Client{Transport: &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
+		return (&net.Dialer{}).DialContext(ctx, "unix", socket)
+	}}}
+	t.Cleanup(c.CloseIdleConnections)
+	return c
+}
+
 // serve answers count, echo and wait.
 func serve(t testing.TB) string {
 	t.Helper()
@@ -32,8 +58,8 @@ func serve(t testing.TB) string {
 		t.Fatal(err)
 	}
 	path := filepath.Join(dir, "s")
-	var routes Routes
-	Handle(&routes, "GET /v1/count", func(_ context.Context, q query, send func(any) error) error {
+	routes := router{}
+	stream(routes, testRoute[query, int]("GET /v1/count"), func(_ context.Context, q query, send func(int) error) error {
 		for i := range q.N {
 			if err := send(i); err != nil {
 				return err
@@ -44,17 +70,18 @@ func serve(t testing.TB) string {
 		}
 		return nil
 	})
-	echo := func(_ context.Context, q query, send func(any) error) error { return send(q) }
-	Handle(&routes, "GET /v1/echo", echo)
-	Handle(&routes, "POST /v1/echo", echo)
-	Handle(&routes, "POST /v1/wait", func(ctx context.Context, _ struct{}, send func(any) error) error {
+	echo := func(_ context.Context, q query) (query, error) { return q, nil }
+	reply(routes, testRoute[query, query]("GET /v1/echo"), echo)
+	reply(routes, testRoute[query, query]("POST /v1/echo"), echo)
+	wait := testRoute[api.None, string]("POST /v1/wait")
+	stream(routes, wait, func(ctx context.Context, _ api.None, send func(string) error) error {
 		if err := send("waiting"); err != nil {
 			return err
 		}
 		<-ctx.Done()
 		return nil
 	})
-	s, err := Listen(path, &routes)
+	s, err := listen(path, routes)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -72,15 +99,18 @@ func TestCall(t *testing.T) {
 	path := serve(t)
 	var got []string
 	take := func(part json.RawMessage) error { got = append(got, string(part)); return nil }
-	if err := Call(t.Context(), path, "GET /v1/count", query{N: 3}, take); err != nil || strings.Join(got, " ") != "0 1 2" {
+	err := call(t.Context(), path, "GET /v1/count", query{N: 3}, take)
+	if err != nil || strings.Join(got, " ") != "0 1 2" {
 		t.Errorf("count: %v, %v", got, err)
 	}
 	got = nil
-	if err := Call(t.Context(), path, "GET /v1/count", query{N: 1, Text: "two\nlines"}, take); err == nil || err.Error() != "two\nlines" || len(got) != 1 {
+	err = call(t.Context(), path, "GET /v1/count", query{N: 1, Text: "two\nlines"}, take)
+	if err == nil || err.Error() != "two\nlines" || len(got) != 1 {
 		t.Errorf("an error after the first value: %q, %v", got, err)
 	}
 	enough := errors.New("enough")
-	if err := Call(t.Context(), path, "GET /v1/count", query{N: 5}, func(json.RawMessage) error { return enough }); !errors.Is(err, enough) {
+	err = call(t.Context(), path, "GET /v1/count", query{N: 5}, func(json.RawMessage) error { return enough })
+	if !errors.Is(err, enough) {
 		t.Errorf("a client that has enough: %v", err)
 	}
 	for route, want := range map[string]string{
@@ -88,37 +118,38 @@ func TestCall(t *testing.T) {
 		"DELETE /v1/echo": `does not know`,
 		"GET /v1/wait":    `does not know`,
 	} {
-		if err := Call(t.Context(), path, route, nil, nil); !errors.Is(err, ErrVersion) || !strings.Contains(err.Error(), want) {
+		err := call(t.Context(), path, route, nil, nil)
+		if !errors.Is(err, api.ErrOldManager) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", route, err)
 		}
 	}
 	if info, err := os.Stat(path); err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("the socket: %v, %v", info.Mode(), err)
 	}
+	if err := client.Ping(api.WithTimeout(t.Context(), time.Hour), path); err != nil {
+		t.Errorf("the ping of a program that reacts ends with %v", err)
+	}
 }
 
 func TestParameters(t *testing.T) {
 	path := serve(t)
-	for _, q := range []query{
-		{},
-		{N: -7, Text: "a b&c=d\n\"é\"", Yes: true, Names: []string{"one", "two, three"}},
-		{Text: "true", Names: []string{"1"}},
-	} {
-		for _, route := range []string{"GET /v1/echo", "POST /v1/echo"} {
+	for _, route := range []string{"GET /v1/echo", "POST /v1/echo"} {
+		for _, q := range []query{
+			{},
+			{N: -7, Text: "a b&c=d\n\"é\"", Yes: true, Names: []string{"one", "two, three"}},
+			{Text: "true", Names: []string{"1"}},
+		} {
 			var got query
-			if err := Call(t.Context(), path, route, q, func(part json.RawMessage) error { return json.Unmarshal(part, &got) }); err != nil || !reflect.DeepEqual(got, q) {
+			err := call(t.Context(), path, route, q, func(part json.RawMessage) error { return json.Unmarshal(part, &got) })
+			if err != nil || !reflect.DeepEqual(got, q) {
 				t.Errorf("%s %+v arrives as %+v, %v", route, q, got, err)
 			}
 		}
-	}
-	for _, route := range []string{"GET /v1/echo", "POST /v1/echo"} {
-		for wrong, want := range map[any]string{struct {
-			N string `json:"n"`
-		}{"many"}: "n", struct {
-			More int `json:"more"`
-		}{5}: "more"} {
-			if err := Call(t.Context(), path, route, wrong, nil); err == nil || !strings.Contains(err.Error(), "read the parameter") || !strings.Contains(err.Error(), want) {
-				t.Errorf("%s %+v: %v", route, wrong, err)
+		for wrong, want := range map[string]string{`{"n":"many"}`: "n", `{"more":5}`: "more"} {
+			err := call(t.Context(), path, route, json.RawMessage(wrong), nil)
+			if !errors.Is(err, api.ErrBadRequest) || !strings.Contains(err.Error(), "read the parameter") ||
+				!strings.Contains(err.Error(), want) {
+				t.Errorf("%s %s: %v", route, wrong, err)
 			}
 		}
 	}
@@ -127,11 +158,10 @@ func TestParameters(t *testing.T) {
 // Programs such as curl see the kind of error in the status, unless a part of the response was sent.
 func TestStatus(t *testing.T) {
 	path := serve(t)
-	client := http.Client{Transport: &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-		return (&net.Dialer{}).DialContext(ctx, "unix", path)
-	}}}
-	defer client.CloseIdleConnections()
-	for url, want := range map[string]int{"count?n=1": 200, "count?text=no": 409, "count?n=1&text=no": 200, "count?n=x": 400, "nothing": 404, "wait": 405} {
+	client := plainClient(t, path)
+	for url, want := range map[string]int{
+		"count?n=1": 200, "count?text=no": 409, "count?n=1&text=no": 200, "count?n=x": 400, "nothing": 404, "wait": 405,
+	} {
 		res, err := client.Get("http://roboconf/v1/" + url)
 		if err != nil {
 			t.Fatal(err)
@@ -146,7 +176,7 @@ func TestStatus(t *testing.T) {
 func TestAClientThatGoesEndsTheResponse(t *testing.T) {
 	path := serve(t)
 	ctx, cancel := context.WithCancel(t.Context())
-	err := Call(ctx, path, "POST /v1/wait", nil, func(json.RawMessage) error { cancel(); return nil })
+	err := call(ctx, path, "POST /v1/wait", nil, func(json.RawMessage) error { cancel(); return nil })
 	if !errors.Is(err, context.Canceled) {
 		t.Errorf("ended with %v", err)
 	} // Close, in the cleanup, would wait for ever for a response that goes on
@@ -154,19 +184,19 @@ func TestAClientThatGoesEndsTheResponse(t *testing.T) {
 
 func TestCloseEndsResponses(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "s")
-	var routes Routes
+	routes := router{}
 	begun := make(chan struct{})
-	Handle(&routes, "POST /v1/wait", func(ctx context.Context, _ struct{}, _ func(any) error) error {
+	accept(routes, testRoute[api.None, api.None]("POST /v1/wait"), func(ctx context.Context, _ api.None) error {
 		close(begun)
 		<-ctx.Done()
 		return nil
 	})
-	s, err := Listen(path, &routes)
+	s, err := listen(path, routes)
 	if err != nil {
 		t.Fatal(err)
 	}
 	ended := make(chan error)
-	go func() { ended <- Call(t.Context(), path, "POST /v1/wait", nil, nil) }()
+	go func() { ended <- call(t.Context(), path, "POST /v1/wait", nil, nil) }()
 	<-begun
 	s.Close()
 	if err := <-ended; err != nil {
@@ -176,7 +206,7 @@ func TestCloseEndsResponses(t *testing.T) {
 
 func TestSocketsOfTheDead(t *testing.T) {
 	path := serve(t)
-	if _, err := Listen(path, &Routes{}); err == nil || !strings.Contains(err.Error(), "another program listens") {
+	if _, err := listen(path, router{}); err == nil || !strings.Contains(err.Error(), "another program listens") {
 		t.Errorf("a second server: %v", err)
 	}
 	dead := filepath.Join(filepath.Dir(path), "dead")
@@ -188,50 +218,14 @@ func TestSocketsOfTheDead(t *testing.T) {
 	if err := l.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if err := Call(t.Context(), dead, "GET /v1/status", nil, nil); !errors.Is(err, ErrNoManager) {
+	if err := call(t.Context(), dead, "GET /v1/status", nil, nil); !errors.Is(err, api.ErrNoManager) {
 		t.Errorf("calling the dead: %v", err)
 	}
-	s, err := Listen(dead, &Routes{})
+	s, err := listen(dead, router{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	s.Close()
-}
-
-// A program of 8edc737 that manages a deployment can be asked for what it has, and ended.
-func TestReleasedServer(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "s")
-	l, err := net.Listen("unix", path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	go func() {
-		for {
-			conn, err := l.Accept()
-			if err != nil {
-				return
-			}
-			line, _ := bufio.NewReader(conn).ReadString('\n')
-			answer := `{"end":true,"error":"read the question: invalid character"}` + "\n"
-			if strings.Contains(line, `"do":"logs","with":{"path":"/vm"`) {
-				answer = `{"part":{"text":"hello"}}` + "\n" + `{"end":true}` + "\n"
-			}
-			_, _ = conn.Write([]byte(answer))
-			_ = conn.Close()
-		}
-	}()
-	got := ""
-	take := func(part json.RawMessage) error { got += string(part); return nil }
-	parameters := struct {
-		Path string `json:"path"`
-	}{"/vm"}
-	if err := Call(t.Context(), path, "GET /v1/logs", parameters, take); err != nil || got != `{"text":"hello"}` {
-		t.Errorf("logs: %s, %v", got, err)
-	}
-	if err := Call(t.Context(), path, "POST /v1/apply", nil, take); !errors.Is(err, ErrVersion) {
-		t.Errorf("apply: %v", err)
-	}
 }
 
 // A program of 8edc737 is told why it gets no answer.
@@ -255,9 +249,7 @@ func FuzzParameters(f *testing.F) {
 	for _, text := range []string{`{"n":2}`, `{`, ``, `null`, `{"names":5}`, "\x00\xff"} {
 		f.Add(text)
 	}
-	client := http.Client{Transport: &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-		return (&net.Dialer{}).DialContext(ctx, "unix", path)
-	}}}
+	client := plainClient(f, path)
 	f.Fuzz(func(t *testing.T, text string) {
 		res, err := client.Post("http://roboconf/v1/echo", "application/json", strings.NewReader(text))
 		if err != nil {

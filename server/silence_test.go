@@ -1,10 +1,7 @@
-//go:build unported
-
 package server
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"io"
 	"net"
@@ -16,6 +13,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/roboconf/workbench/runtime/api"
 )
 
 // pipes is a listener whose connections work in virtual time.
@@ -32,14 +31,15 @@ func (p pipes) Close() error   { close(p); return nil }
 func (p pipes) Addr() net.Addr { return &net.UnixAddr{} }
 
 // request returns the body of a response that arrives through a pipe.
-func request(t *testing.T, routes *Routes, method string) io.Reader {
+func request(t *testing.T, routes router, method string) io.Reader {
 	t.Helper()
 	listener, server := make(pipes, 1), &http.Server{Handler: routes}
 	go func() { _ = server.Serve(listener) }()
 	t.Cleanup(func() { _ = server.Close() })
 	near, far := net.Pipe()
 	listener <- far
-	transport := &http.Transport{DialContext: func(context.Context, string, string) (net.Conn, error) { return near, nil }}
+	dial := func(context.Context, string, string) (net.Conn, error) { return near, nil }
+	transport := &http.Transport{DialContext: dial}
 	res, err := transport.RoundTrip(httptest.NewRequest(method, "http://roboconf/v1/it", nil))
 	if err != nil {
 		t.Fatal(err)
@@ -51,8 +51,9 @@ func request(t *testing.T, routes *Routes, method string) io.Reader {
 func TestResponseMayBeSilentBeforeItsEnd(t *testing.T) {
 	for _, method := range []string{http.MethodGet, http.MethodPost} {
 		synctest.Test(t, func(t *testing.T) {
-			var routes Routes
-			Handle(&routes, method+" /v1/it", func(_ context.Context, _ struct{}, send func(any) error) error {
+			routes := router{}
+			route := testRoute[api.None, any](method + " /v1/it")
+			stream(routes, route, func(_ context.Context, _ api.None, send func(any) error) error {
 				for n := range 2 {
 					if err := send(n); err != nil {
 						return err
@@ -61,63 +62,30 @@ func TestResponseMayBeSilentBeforeItsEnd(t *testing.T) {
 				}
 				return nil
 			})
-			count := 0
-			err := values(request(t, &routes, method), func(json.RawMessage) error { count++; return nil })
-			if err != nil || count != 2 {
-				t.Errorf("%s: %d values, %v", method, count, err)
+			if text, err := io.ReadAll(request(t, routes, method)); err != nil || string(text) != "0\n1\n" {
+				t.Errorf("%s: %q, %v", method, text, err)
 			}
 		})
 	}
 }
 
 func TestOnlyChangesGiveUpOnAReaderThatPauses(t *testing.T) {
-	for method, want := range map[string]error{http.MethodGet: nil, http.MethodPost: ErrEnded} {
+	for method, want := range map[string]error{http.MethodGet: nil, http.MethodPost: io.ErrUnexpectedEOF} {
 		synctest.Test(t, func(t *testing.T) {
-			var routes Routes
-			Handle(&routes, method+" /v1/it", func(_ context.Context, _ struct{}, send func(any) error) (err error) {
+			routes := router{}
+			route := testRoute[api.None, any](method + " /v1/it")
+			stream(routes, route, func(_ context.Context, _ api.None, send func(any) error) (err error) {
 				for n := 0; n < 100 && err == nil; n++ {
 					err = send(strings.Repeat("x", 1000))
 				}
 				return err
 			})
-			body := request(t, &routes, method)
+			body := request(t, routes, method)
 			time.Sleep(time.Hour)
-			if err := values(body, nil); !errors.Is(err, want) {
+			if _, err := io.ReadAll(body); !errors.Is(err, want) {
 				t.Errorf("%s: %v", method, err)
 			}
 		})
-	}
-}
-
-func TestWatch(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		suspended := time.Now().Add(time.Hour)
-		err := watch(t.Context(), DefaultTimeout, func(ctx context.Context) {
-			if !time.Now().Before(suspended) {
-				<-ctx.Done()
-			}
-		})
-		if late := time.Since(suspended); !errors.Is(err, ErrUnresponsive) || late < time.Second || late > DefaultTimeout {
-			t.Errorf("%v after %s", err, late)
-		}
-	})
-}
-
-func TestProgramThatDoesNotReact(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "s")
-	l, err := net.Listen("unix", path) // the system accepts connections for it
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	if err := Call(WithTimeout(t.Context(), pingEvery), path, "GET /v1/status", nil, nil); !errors.Is(err, ErrUnresponsive) {
-		t.Errorf("the call ends with %v", err)
-	}
-	if err := Ping(WithTimeout(t.Context(), pingEvery), path); !errors.Is(err, ErrUnresponsive) {
-		t.Errorf("the ping ends with %v", err)
-	}
-	if err := Ping(WithTimeout(t.Context(), time.Hour), serve(t)); err != nil {
-		t.Errorf("the ping of a program that reacts ends with %v", err)
 	}
 }
 
@@ -141,11 +109,11 @@ func TestAbandonedRequestIsNotExecuted(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer conn.Close()
-		var routes Routes
+		routes := router{}
 		executed := false
-		Handle(&routes, "POST /v1/it", func(context.Context, struct{}, func(any) error) error { executed = true; return nil })
+		accept(routes, api.PostLeave, func(context.Context, api.None) error { executed = true; return nil })
 		ctx := context.WithValue(t.Context(), connKey{}, conn)
-		routes.ServeHTTP(httptest.NewRecorder(), httptest.NewRequestWithContext(ctx, http.MethodPost, "/v1/it", nil))
+		routes.ServeHTTP(httptest.NewRecorder(), httptest.NewRequestWithContext(ctx, http.MethodPost, api.PostLeave.Path, nil))
 		if executed == gone {
 			t.Errorf("the client is gone: %t, executed: %t", gone, executed)
 		}
@@ -153,10 +121,11 @@ func TestAbandonedRequestIsNotExecuted(t *testing.T) {
 }
 
 func TestEveryRefusalHasAnErrorLine(t *testing.T) {
-	var inner, routes Routes
-	Handle(&inner, "POST /v1/it", func(context.Context, query, func(any) error) error { return nil })
-	routes.Nest("/v1/", func(string) (*Routes, error) { return &inner, nil })
-	for line, want := range map[string]int{"GET /v1/it": 405, "GET /v1/other": 404, "GET /v2/it": 404, "POST /v1/it?n=1": 400} {
+	routes := router{}
+	accept(routes, testRoute[query, api.None]("POST /v1/it"), func(context.Context, query) error { return nil })
+	for line, want := range map[string]int{
+		"GET /v1/it": 405, "GET /v1/other": 404, "GET /v2/it": 404, "POST /v1/it?n=1": 400,
+	} {
 		method, path, _ := strings.Cut(line, " ")
 		res := httptest.NewRecorder()
 		routes.ServeHTTP(res, httptest.NewRequest(method, path, nil))
@@ -168,9 +137,9 @@ func TestEveryRefusalHasAnErrorLine(t *testing.T) {
 
 func TestMoveAfterTheSocketWasDeleted(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "s")
-	var routes Routes
-	Handle(&routes, "GET /v1/it", func(context.Context, struct{}, func(any) error) error { return nil })
-	s, err := Listen(path, &routes)
+	routes := router{}
+	accept(routes, api.GetPing, func(context.Context, api.None) error { return nil })
+	s, err := listen(path, routes)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -181,7 +150,7 @@ func TestMoveAfterTheSocketWasDeleted(t *testing.T) {
 	if err := s.Move(path); err != nil || !s.ListensAt(path) {
 		t.Fatal(err)
 	}
-	if err := Call(t.Context(), path, "GET /v1/it", nil, nil); err != nil {
+	if err := call(t.Context(), path, api.GetPing.String(), nil, nil); err != nil {
 		t.Error(err)
 	}
 }

@@ -105,7 +105,7 @@ func send(ctx context.Context, transport http.RoundTripper, r Request, take Take
 	err = values(res.Body, take)
 	e, coded := errors.AsType[*api.Error](err)
 	missing := res.StatusCode == http.StatusNotFound || res.StatusCode == http.StatusMethodNotAllowed
-	if missing && (!coded || e.Is(api.ErrRefused) || e.Is(api.ErrNoRoute)) {
+	if missing && (!coded || e.Is(api.ErrRefused) || e.Is(api.ErrNoRoute) || e.Is(api.ErrMethod)) {
 		const text = "the program that manages the deployment does not know %q; it is another version of roboconf: %w"
 		return fmt.Errorf(text, r.String(), api.ErrOldManager)
 	}
