@@ -44,7 +44,7 @@ func (g *Gateway) remove(ctx context.Context, q api.RemovalRequest, send func(ap
 		return err
 	}
 	removal.Application, removal.Environment = api.Application{Name: f.Name, Source: f.Source}, f.Environment
-	removal.Volumes, err = g.LeaveVolumes(ctx, f, q.Volumes)
+	removal.Volumes, err = f.LeaveVolumes(ctx, q.Volumes)
 	return cmp.Or(send(api.RemovalPart{Removed: &removal}), err)
 }
 
@@ -57,7 +57,7 @@ func (g *Gateway) launchFor(f deployment.Record) launch {
 // manageForRecipes starts the manager of an environment whose hosts stay, because only with a manager do their stop and
 // undeploy recipes run. If that fails, deployment.Host.Down says that they are skipped.
 func (g *Gateway) manageForRecipes(ctx context.Context, f deployment.Record, progress func(string)) {
-	if f.Environment == "" || f.Machines != deployment.Hosts && f.Machines != deployment.Processes {
+	if f.Environment == "" || !f.Platform().HostsStay {
 		return
 	}
 	if _, _, err := f.OnHost().FindManager(ctx, "", f.Reference()); !errors.Is(err, api.ErrNoManager) {

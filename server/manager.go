@@ -21,6 +21,7 @@ import (
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/manager/operation"
 	"github.com/roboconf/workbench/runtime/managerd/store"
+	"github.com/roboconf/workbench/runtime/platform"
 )
 
 // Program describes this program to the servers.
@@ -31,9 +32,7 @@ type Program struct {
 	// Manage is the command that calls RunManager.
 	Manage []string
 	// MachinesOf returns the kind of the machines of an environment.
-	MachinesOf func(dir string, e environment.Environment) (string, error)
-	// LeaveVolumes counts or removes the volumes of an application that was removed.
-	LeaveVolumes func(ctx context.Context, f deployment.Record, remove bool) (kept int, err error)
+	MachinesOf func(dir string, e environment.Environment) (platform.Kind, error)
 }
 
 // Built returns the time of the commit that this program was built from; zero if that is not known. It orders programs

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/platform/process"
 )
 
 // An environment that is deployed stays listed when its file is gone, with what to do.
@@ -19,7 +20,7 @@ func TestEnvironmentWithoutItsFile(t *testing.T) {
 	if err := os.CopyFS(dir, os.DirFS(filepath.Join("..", "..", "samples", "hello"))); err != nil {
 		t.Fatal(err)
 	}
-	m := managing{Source: dir, Environment: "gone", Machines: deployment.Processes, Recipes: deployment.Simulated}
+	m := managing{Source: dir, Environment: "gone", Machines: process.Kind, Recipes: deployment.Simulated}
 	run, err := (&labs{attached: true}).connect(t.Context(), m, func(string) {})
 	if err != nil {
 		t.Fatal(err)

@@ -14,8 +14,9 @@ import (
 	"github.com/roboconf/workbench/internal/atomicfile"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/internal/trust"
-	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/managerd/template"
+	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/platform/container"
 )
 
 func imageCommand(s streams) *cobra.Command {
@@ -110,7 +111,7 @@ func imagesOf(s streams, dir string) ([]docker.Image, error) {
 	if err != nil {
 		return nil, err
 	}
-	list := deployment.Images(app, targets)
+	list := container.Images(app, targets)
 	if len(list) == 0 {
 		return nil, fmt.Errorf("%s has no machines; use --packages", dir)
 	}
@@ -133,7 +134,7 @@ func trustedImages(s streams, dir string) error {
 		return err
 	}
 	folder := folderFrom(dir)
-	missing, err := store.Missing(folder, deployment.ImageUses(app, targets))
+	missing, err := store.Missing(folder, platform.Uses(app, targets, container.ImageUses))
 	if err == nil && len(missing) > 0 {
 		err = fmt.Errorf("%w; roboconf trust add %s allows it", &trust.Needed{Folder: folder, Uses: missing}, shellword.File(dir))
 	}

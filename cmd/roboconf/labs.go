@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,6 +17,7 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment"
+	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/server"
 	"github.com/roboconf/workbench/tui"
 	"github.com/roboconf/workbench/tui/live"
@@ -77,10 +79,14 @@ func (l *labs) take() *server.Process {
 
 // offer returns the kinds of labs on this host.
 func (l *labs) offer() []tui.Lab {
-	all := []tui.Lab{
-		{Name: "containers", Key: "l", Title: "Lab: containers, real recipes", Open: l.opener(deployment.Containers, deployment.Run), Flags: []string{"--machines", "containers"}},
-		{Name: "processes", Key: "p", Title: "Lab: processes of this host, simulated recipes", Open: l.opener(deployment.Processes, deployment.Simulated), Flags: []string{"--machines", "processes"}},
-		{Name: "recipes", Key: "r", Title: "Lab: processes of this host, real recipes", Open: l.opener(deployment.Processes, deployment.Run), Flags: []string{"--machines", "processes", "--recipes", "run"}},
+	var all []tui.Lab
+	for _, k := range labKinds() {
+		flags := []string{"--machines", string(k.machines)}
+		if k.recipes != cmp.Or(platforms().Find(k.machines).Recipes, platform.Simulated) {
+			flags = append(flags, "--recipes", k.recipes)
+		}
+		open := l.opener(k.machines, k.recipes)
+		all = append(all, tui.Lab{Name: k.name, Key: k.key, Title: k.title, Open: open, Flags: flags})
 	}
 	for i := range all {
 		if l.domain != "" {
@@ -100,7 +106,9 @@ func (l *labs) environment(name string) tui.Lab {
 	return e
 }
 
-func (l *labs) opener(machines, recipes string) func(context.Context, string, func(string)) (live.Lab, error) {
+func (l *labs) opener(
+	machines platform.Kind, recipes string,
+) func(context.Context, string, func(string)) (live.Lab, error) {
 	return func(ctx context.Context, dir string, progress func(string)) (live.Lab, error) {
 		choices := api.Choices{Domain: l.domain, Machines: machines, Recipes: recipes}
 		return l.connect(ctx, dir, api.ManagerRequest{Choices: choices}, progress)
@@ -171,14 +179,13 @@ func (l *labs) deployments(ctx context.Context, dir string) (list []tui.Deployme
 
 // labOf returns the kind of lab that a deployment of this host is.
 func (l *labs) labOf(f deployment.Record) tui.Lab {
-	name := "processes"
-	if f.Machines == deployment.Containers {
-		name = "containers"
-	} else if f.Recipes == deployment.Run {
-		name = "recipes"
+	found := -1
+	for i, k := range labKinds() {
+		if k.machines == f.Machines && (found < 0 || k.recipes == f.Recipes) {
+			found = i
+		}
 	}
-	offered := l.offer()
-	return offered[slices.IndexFunc(offered, func(o tui.Lab) bool { return o.Name == name })]
+	return l.offer()[max(found, 0)]
 }
 
 // local returns a deployment of this host as a lab.

@@ -35,7 +35,7 @@ func program(root string) (server.Program, error) {
 		return server.Program{}, fmt.Errorf("find the agent program: %w", err)
 	}
 	return server.Program{
-		Version: version, Manage: []string{self, manageWord}, MachinesOf: allowedMachines, LeaveVolumes: leaveVolumes,
+		Version: version, Manage: []string{self, manageWord}, MachinesOf: allowedMachines,
 		Options: deployment.Options{
 			Root: root, Platforms: platforms(), Brokers: drivers.All(self, brokerWord), Agent: []string{self, agentWord},
 			Durations: player.Durations, Secret: ownSecret,

@@ -1,14 +1,12 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"strings"
 	"testing"
 
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
-	"github.com/roboconf/workbench/runtime/target"
 )
 
 // Mistakes in the arguments are told before anything is looked for.
@@ -53,19 +51,6 @@ func TestSecretsOfListedEnvironment(t *testing.T) {
 		t.Errorf("%+v", needs)
 	}
 	if _, needs := o.reach(t.Context(), true); len(needs) != 1 || !strings.Contains(needs[0].Problem, "scp.keyfile") {
-		t.Errorf("%+v", needs)
-	}
-}
-
-type usages []target.Usage
-
-func (u usages) Usages(context.Context, map[string]string) ([]target.Usage, error) { return u, nil }
-
-func TestQuotaNeeds(t *testing.T) {
-	needs := quotaNeeds(t.Context(), usages{
-		{Name: "cores", Limit: 4, Used: 2, Each: 2}, {Name: "addresses", Limit: -1, Used: 9, Each: 1}, {Name: "memory in MB", Limit: 1000, Used: 900, Each: 256},
-	}, nil)
-	if len(needs) != 2 || needs[0].Problem != "" || needs[1].Problem != "memory in MB: 900 of 1000 are used, a machine needs 256" {
 		t.Errorf("%+v", needs)
 	}
 }

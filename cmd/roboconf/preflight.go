@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,7 +12,6 @@ import (
 
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/internal/config"
-	"github.com/roboconf/workbench/internal/doctor"
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/api"
@@ -21,8 +19,6 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/managerd/template"
-	"github.com/roboconf/workbench/runtime/target"
-	"github.com/roboconf/workbench/runtime/target/embedded"
 	"github.com/roboconf/workbench/tui"
 	"github.com/roboconf/workbench/tui/live"
 )
@@ -41,20 +37,13 @@ func preflight(ctx context.Context, dir string) (live.Preflight, error) {
 		work.Go(func() { environments[i] = inEnvironment(ctx, root, dir, name) })
 	}
 	there, unknown := thereAlready(ctx, root, dir)
-	e, err := docker.Connect(ctx, docker.HostDiscovery(), "")
-	engine := doctor.CheckEngine(e, err)
-	if err == nil {
-		_ = e.Close() // it was only asked
-	}
 	var out live.Preflight
-	for _, p := range []struct {
-		machines string
-		place    live.Destination
-	}{
-		{deployment.Containers, live.Destination{Lab: "containers", Title: "Containers of this host", Needs: []api.Requirement{engine}}},
-		{deployment.Processes, live.Destination{Lab: "processes", Title: "Processes of this host, simulated recipes", Needs: []api.Requirement{{Name: "this host", Found: "nothing else is needed"}}}},
-	} {
-		place := p.place
+	for _, p := range labKinds() {
+		if p.destination == "" {
+			continue
+		}
+		place := live.Destination{Lab: p.name, Title: p.destination}
+		_, place.Needs = platforms().Find(p.machines).Check(ctx, "", nil, false)
 		if place.Ready() {
 			changes, err := deployment.Preview(ctx, deployment.Options{
 				Platforms: platforms(), Root: root, Source: dir, Machines: p.machines,
@@ -186,104 +175,9 @@ func inEnvironment(ctx context.Context, root, dir, name string) live.Destination
 	return place
 }
 
-// reach checks whether the machines of an environment can be created. It returns where they are. Its secrets are only read if the user named it: the
-// files may be those of others.
+// reach checks whether the machines of an environment can be created, see platform.Platform.Check.
 func (o upOptions) reach(ctx context.Context, named bool) (where string, needs []api.Requirement) {
-	switch o.machines {
-	case deployment.Processes:
-		return "processes of this host", []api.Requirement{{Name: "this host", Found: "nothing else is needed"}}
-	case deployment.Containers:
-		where, need := reachEngine(ctx, o.target)
-		return where, []api.Requirement{need}
-	}
-	far := target.Mux{embedded.Name: embedded.New()}
-	defer far.Close()
-	var places []string
-	for element, properties := range target.Each(o.target) {
-		name := strings.ToLower(properties["handler"])
-		if name == docker.Name {
-			place, need := reachEngine(ctx, properties)
-			places, needs = append(places, place), append(needs, need)
-			continue
-		}
-		if open := deployment.Clouds[name]; open != nil && far[name] == nil {
-			far[name] = open()
-		}
-		place := cmp.Or(properties["embedded.ip"], name)
-		need := api.Requirement{Name: strings.TrimSpace("target " + element), Found: place + ": everything answers"}
-		if !named && hasSecrets(properties) {
-			need.Problem, need.Fix = "the target has secrets, which are not read here", "roboconf push --to "+shellword.Join(o.environment)
-		} else if err := probe(ctx, far, properties, named); err != nil {
-			if deployment.Clouds[name] == nil || target.ClassOf(err) != target.Quota { // a full cloud can be used by a plan without new machines
-				need.Problem, need.Fix = err.Error(), "check .roboconf/targets"
-			}
-		}
-		places, needs = append(places, place), append(needs, need)
-		if named && need.Problem == "" {
-			needs = append(needs, quotaNeeds(ctx, far, properties)...)
-		}
-	}
-	return strings.Join(places, ", "), needs
-}
-
-// quotaNeeds returns the quotas of a target. One lacks if it has no room for another machine.
-func quotaNeeds(ctx context.Context, far target.QuotaReporter, properties map[string]string) (needs []api.Requirement) {
-	known, err := deployment.ResolveSecrets(properties)
-	var usages []target.Usage
-	if err == nil {
-		usages, err = far.Usages(ctx, known)
-	}
-	if err != nil {
-		return []api.Requirement{{Name: "quota", Problem: err.Error(), Fix: "check .roboconf/targets"}}
-	}
-	for _, u := range usages {
-		text := fmt.Sprintf("%s: %d of %d are used, a machine needs %d", u.Name, u.Used, u.Limit, u.Each)
-		switch {
-		case u.Limit < 0:
-		case u.Used+u.Each > u.Limit:
-			needs = append(needs, api.Requirement{Name: "quota", Problem: text, Fix: "remove machines, or ask for a higher quota"})
-		default:
-			needs = append(needs, api.Requirement{Name: "quota", Found: text})
-		}
-	}
-	return needs
-}
-
-// reachEngine checks the container engine of a target.
-func reachEngine(ctx context.Context, properties map[string]string) (where string, need api.Requirement) {
-	from := docker.HostDiscovery()
-	from.Known = properties[deployment.EndpointKey]
-	e, err := docker.Connect(ctx, from, "")
-	if err == nil {
-		defer e.Close()
-	}
-	return cmp.Or(from.Known, "containers of this host"), doctor.CheckEngine(e, err)
-}
-
-func hasSecrets(properties map[string]string) bool {
-	for _, value := range properties {
-		if len(secret.References(value)) > 0 {
-			return true
-		}
-	}
-	return false
-}
-
-// probe checks a target. With strict, warnings about hosts count too.
-func probe(ctx context.Context, far target.Mux, properties map[string]string, strict bool) error {
-	known, err := deployment.ResolveSecrets(properties)
-	if err != nil {
-		return err
-	}
-	hosts, is := far[strings.ToLower(known["handler"])].(*embedded.Handler)
-	if !is || !strict {
-		return far.Probe(ctx, known)
-	}
-	problems, err := hosts.Inspect(ctx, known)
-	for _, p := range problems {
-		err = errors.Join(err, p)
-	}
-	return err
+	return platforms().Find(o.machines).Check(ctx, o.environment, o.target, named)
 }
 
 // thereAlready describes the deployment of a folder on this host; "" if there is none. unknown is the reason if that

@@ -4,20 +4,15 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/environment/remote"
-	"github.com/roboconf/workbench/runtime/target"
-	"github.com/roboconf/workbench/runtime/target/embedded"
-	"github.com/roboconf/workbench/runtime/target/local"
+	"github.com/roboconf/workbench/runtime/platform"
 )
 
 func pushCommand(s streams) *cobra.Command {
@@ -135,36 +130,6 @@ func (r *remoteApplication) push(cmd *cobra.Command, s streams, plan bool) error
 	return r.run(cmd.Context(), s, cmd.Name(), append(flags, "--", dir)...)
 }
 
-// machinesOf returns the kind of the machines of an environment. If they are in different kinds of places, all join their manager like those of a cloud.
-func machinesOf(environment map[string]string) (string, error) {
-	kind, clouds, used := "", false, map[string]bool{}
-	for _, properties := range target.Each(environment) {
-		handler := strings.ToLower(properties["handler"])
-		used[handler] = true
-		clouds = clouds || deployment.Clouds[handler] != nil
-	}
-	mixed := clouds || used[embedded.Name] && used[docker.Name]
-	for element, properties := range target.Each(environment) {
-		handler := strings.ToLower(properties["handler"])
-		own, known := map[string]string{embedded.Name: deployment.Hosts, docker.Name: deployment.Containers, local.Name: deployment.Processes}[handler]
-		if deployment.Clouds[handler] != nil || mixed && (own == deployment.Hosts || own == deployment.Containers) {
-			own, known = deployment.Cloud, true
-		}
-		switch {
-		case !known:
-			return "", fmt.Errorf("its target has the handler %q; use %s for hosts, %s for a container engine, %s for processes, %s for clouds", handler,
-				embedded.Name, docker.Name, local.Name, strings.Join(slices.Sorted(maps.Keys(deployment.Clouds)), ", "))
-		case element != "" && own != deployment.Cloud && own != deployment.Hosts:
-			return "", fmt.Errorf("%s has a target of its own; that is only possible for hosts and machines of clouds, and for containers beside those", element)
-		case kind == "":
-			kind = own
-		case own != kind:
-			return "", fmt.Errorf("%s has the handler %s, which cannot be combined with the others", element, handler)
-		}
-	}
-	return kind, nil
-}
-
 func environmentsOf(dir string) string {
 	if list := environment.List(dir); list != nil {
 		return "there are " + strings.Join(list, ", ")
@@ -181,12 +146,12 @@ func exportsIn(dir, name string) func() map[string]string {
 }
 
 // allowedMachines returns the kind of the machines of an environment, if its targets may be used on this host.
-func allowedMachines(dir string, e environment.Environment) (string, error) {
-	machines, err := machinesOf(e.Target)
+func allowedMachines(dir string, e environment.Environment) (platform.Kind, error) {
+	p, err := platforms().ForEnvironment(e.Target)
 	if err != nil {
 		return "", fmt.Errorf("push %s: %w", dir, err)
 	}
-	return machines, checkAllowedHere(dir, e)
+	return p.Kind, checkAllowedHere(dir, e)
 }
 
 // choose sets the environment of an application.

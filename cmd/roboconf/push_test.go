@@ -6,26 +6,31 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/runtime/api"
-	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/platform/cloud"
+	"github.com/roboconf/workbench/runtime/platform/ssh"
 )
 
 // Beside a cloud, machines can be hosts or containers. Without one, an environment has one kind.
 func TestMachinesOfEnvironment(t *testing.T) {
-	supportClouds()
-	for _, tt := range []struct{ first, second, want, wrong string }{
-		{"embedded", "embedded", deployment.Hosts, ""},
-		{"iaas-ec2", "docker", deployment.Cloud, ""},
-		{"docker", "iaas-azure", deployment.Cloud, ""},
-		{"embedded", "iaas-ec2", deployment.Cloud, ""},
-		{"docker", "embedded", deployment.Cloud, ""},
+	for _, tt := range []struct {
+		first, second string
+		want          platform.Kind
+		wrong         string
+	}{
+		{"embedded", "embedded", ssh.Kind, ""},
+		{"iaas-ec2", "docker", cloud.Kind, ""},
+		{"docker", "iaas-azure", cloud.Kind, ""},
+		{"embedded", "iaas-ec2", cloud.Kind, ""},
+		{"docker", "embedded", cloud.Kind, ""},
 		{"local", "embedded", "", "cannot be combined"},
 		{"iaas-ec2", "local", "", "target of its own"},
 		{"docker", "docker", "", "target of its own"},
 		{"nothing", "docker", "", "use embedded for hosts"},
 	} {
-		kind, err := machinesOf(map[string]string{"handler": tt.first, "/vm handler": tt.second})
-		if kind != tt.want || (err == nil) != (tt.wrong == "") || err != nil && !strings.Contains(err.Error(), tt.wrong) {
-			t.Errorf("%s and %s: %q, %v", tt.first, tt.second, kind, err)
+		p, err := platforms().ForEnvironment(map[string]string{"handler": tt.first, "/vm handler": tt.second})
+		if p.Kind != tt.want || (err == nil) != (tt.wrong == "") || err != nil && !strings.Contains(err.Error(), tt.wrong) {
+			t.Errorf("%s and %s: %q, %v", tt.first, tt.second, p.Kind, err)
 		}
 	}
 }

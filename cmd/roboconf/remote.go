@@ -24,7 +24,6 @@ import (
 	"github.com/roboconf/workbench/runtime/platform/price"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/embedded"
-	"github.com/roboconf/workbench/runtime/target/local"
 	"github.com/roboconf/workbench/server"
 )
 
@@ -43,7 +42,7 @@ func remoteIn(dir, name string) (*remoteApplication, error) {
 	if err != nil || e.Manager == (remote.Host{}) {
 		return nil, err
 	}
-	if strings.EqualFold(e.Target["handler"], local.Name) { // recipes of the model would run there
+	if platforms().ForTarget(e.Target).SharesHost { // recipes of the model would run there
 		return nil, fmt.Errorf("%s: its machines would be processes of %s, the host of its manager; use hosts or a container engine", deployment.In(dir, name), e.Manager)
 	}
 	r := &remoteApplication{dir: dir, env: e, name: load.Dir(os.DirFS(dir), load.Options{}, nil).App.Descriptor.Name}

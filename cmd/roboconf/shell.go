@@ -9,8 +9,8 @@ import (
 	"github.com/charmbracelet/x/term"
 	"github.com/spf13/cobra"
 
-	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/platform"
 )
 
 func shellCommand(s streams) *cobra.Command {
@@ -46,7 +46,7 @@ type exitCode int
 func (e exitCode) Error() string { return fmt.Sprintf("exit code %d", int(e)) }
 
 func shell(ctx context.Context, s streams, f deployment.Record, path string, command []string) error {
-	t := docker.Terminal{In: s.in, Out: s.out, Err: s.err}
+	t := platform.Terminal{In: s.in, Out: s.out, Err: s.err}
 	if in, out := terminalOf(s.in), terminalOf(s.out); in != nil && out != nil {
 		t.Size = func() (int, int) {
 			width, height, err := term.GetSize(out.Fd())
@@ -59,7 +59,7 @@ func shell(ctx context.Context, s streams, f deployment.Record, path string, com
 		signal.Notify(resized, resizes...)
 		defer signal.Stop(resized)
 		t.Resized = merged(ctx, resized)
-		if f.Machines == deployment.Processes {
+		if f.Platform().SharesHost {
 			ctx = context.WithoutCancel(ctx) // Ctrl-C is handled by the program in the shell
 		} else { // a container handles every key itself
 			was, err := term.MakeRaw(in.Fd())

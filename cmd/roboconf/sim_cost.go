@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/platform/price"
 	"github.com/roboconf/workbench/simulator"
@@ -17,7 +16,7 @@ func costOf(r *simulator.Report, dir, name string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	rates, err := deployment.ReadRates(dir, e.Target)
+	rates, err := platforms().ReadRates(dir, e.Target)
 	if err != nil {
 		return "", err
 	}

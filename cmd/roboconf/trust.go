@@ -83,7 +83,7 @@ func trustAddCommand(s streams) *cobra.Command {
 			if at != "" {
 				return trustAt(cmd, s, dir, at, func(folder string, uses []trust.Use) error { return allow(s, folder, uses) })
 			}
-			folder, uses, err := deployment.HostUses(dir)
+			folder, uses, err := deployment.Host{Platforms: platforms()}.Uses(dir)
 			if err != nil {
 				return err
 			}

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"log/slog"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -19,25 +20,27 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
 	"github.com/roboconf/workbench/runtime/managerd/template"
+	"github.com/roboconf/workbench/runtime/platform"
 )
 
 type upOptions struct {
-	machines, broker, recipes, until, format, domain string
-	apply                                            string
-	environment                                      string // "" for this host
-	target                                           map[string]string
-	as                                               string   // folder of the user, if this is a copy on the host of the manager
-	draft                                            string   // with plan: other files to use, see remote.Draft
-	flagsOfPlan                                      []string // the flags that the user gave, which roboconf up --apply needs again
-	confirm                                          string   // question before a plan is applied; "" for none
-	plan                                             bool
-	diff                                             bool // with plan: only the steps, and errProblems if there are any
-	orBack                                           bool // return to the last good files if not everything is started
-	back                                             bool // apply the last good files, see roboconf back
-	reports, reportsTo, scenario, trace              string
-	watch, restart, keep, verbose, trust             bool
-	logs, attached                                   bool
-	beat, grace                                      time.Duration
+	machines                               platform.Kind
+	broker, recipes, until, format, domain string
+	apply                                  string
+	environment                            string // "" for this host
+	target                                 map[string]string
+	as                                     string   // folder of the user, if this is a copy on the host of the manager
+	draft                                  string   // with plan: other files to use, see remote.Draft
+	flagsOfPlan                            []string // the flags that the user gave, which roboconf up --apply needs again
+	confirm                                string   // question before a plan is applied; "" for none
+	plan                                   bool
+	diff                                   bool // with plan: only the steps, and errProblems if there are any
+	orBack                                 bool // return to the last good files if not everything is started
+	back                                   bool // apply the last good files, see roboconf back
+	reports, reportsTo, scenario, trace    string
+	watch, restart, keep, verbose, trust   bool
+	logs, attached                         bool
+	beat, grace                            time.Duration
 }
 
 func upCommand(s streams) *cobra.Command {
@@ -84,7 +87,8 @@ func upCommand(s streams) *cobra.Command {
 func (o *upOptions) flags(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&o.broker, "broker", "", "embedded, beside, rabbitmq, container or an address (default: as last time, or embedded)")
 	cmd.Flags().StringVar(&o.domain, "domain", "", "join the deployment with this name, or begin it; its applications can be bound to each other (default: its own)")
-	cmd.Flags().StringVar(&o.machines, "machines", "", "containers or processes (default: as last time, or containers if there is a container engine)")
+	cmd.Flags().StringVar((*string)(&o.machines), "machines", "",
+		"containers or processes (default: as last time, or containers if there is a container engine)")
 	cmd.Flags().StringVar(&o.recipes, "recipes", "", "run, or pretend to simulate them (default: as last time, or run in containers, pretend in processes)")
 	cmd.Flags().StringVar(&o.until, "until", "", "started: exit when everything is started; the machines keep running until roboconf down")
 	cmd.Flags().BoolVar(&o.plan, "plan", false, "show what would be done and its digest, and change nothing")
@@ -105,7 +109,7 @@ func (o *upOptions) flags(cmd *cobra.Command) {
 	durationFlag(cmd, &o.grace, "grace", deployment.Grace, "when undeploying, kill recipes that made no progress for this long")
 	completeWords(cmd, "broker", string(brokers.Embedded), string(brokers.Sidecar), string(brokers.RabbitMQ),
 		string(brokers.Container), "amqp://", "amqps://")
-	completeWords(cmd, "machines", deployment.Containers, deployment.Processes)
+	completeWords(cmd, "machines", platforms().Local()...)
 	completeWords(cmd, "recipes", deployment.Run, deployment.Simulated)
 	completeWords(cmd, "until", "started")
 	completeWords(cmd, "format", "text", "json")
@@ -120,8 +124,9 @@ func (o upOptions) check() error {
 		return fmt.Errorf("unknown value %q for --until: use started", o.until)
 	case o.recipes != "" && o.recipes != deployment.Simulated && o.recipes != deployment.Run:
 		return fmt.Errorf("unknown value %q for --recipes: use pretend or run", o.recipes)
-	case o.environment == "" && o.machines != "" && o.machines != deployment.Containers && o.machines != deployment.Processes:
-		return fmt.Errorf("unknown value %q for --machines: use containers or processes", o.machines)
+	case o.environment == "" && o.machines != "" && !platforms().Find(o.machines).Local:
+		return fmt.Errorf("unknown value %q for --machines: use %s",
+			o.machines, strings.Join(platforms().Local(), " or "))
 	case o.plan && (o.apply != "" || o.until != "" || o.watch || o.scenario != ""):
 		return errors.New("--plan cannot be used with --apply, --until, --watch or --scenario")
 	case o.apply != "" && o.scenario != "":

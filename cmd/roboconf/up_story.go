@@ -56,7 +56,7 @@ func (o *upRun) play(ctx context.Context, g *server.Gateway) error {
 		if err = here.Down(context.WithoutCancel(ctx), deployment.UndeployTimeout, out.say); err == nil {
 			out.say(here.Name + " is undeployed and its machines are removed")
 			var removal api.Removal
-			removal.Volumes, err = leaveVolumes(context.WithoutCancel(ctx), here.Current(), false)
+			removal.Volumes, err = here.Current().LeaveVolumes(context.WithoutCancel(ctx), false)
 			sayVolumes(out.s, out.of, removal)
 		}
 	}

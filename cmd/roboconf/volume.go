@@ -2,19 +2,14 @@ package main
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
-	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
-	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/runtime/api"
-	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment"
-	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/platform"
 )
 
 func volumeCommand(s streams) *cobra.Command {
@@ -34,7 +29,7 @@ func volumeCommand(s streams) *cobra.Command {
 			if format != "text" && format != "json" {
 				return fmt.Errorf("unknown format %q: use one of text, json", format)
 			}
-			return in.withEngine(cmd, s, nil, func(e *docker.Engine) error {
+			return in.withStore(cmd, s, nil, func(e platform.VolumeStore) error {
 				all, err := e.Volumes(cmd.Context(), "")
 				if err != nil || format == "json" {
 					return errors.Join(err, writeJSON(s.out, all, "  "))
@@ -52,7 +47,7 @@ func volumeCommand(s streams) *cobra.Command {
 	cmd.AddCommand(list, &cobra.Command{
 		Use: "remove NAME...", Short: "Remove volumes and their content", Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return in.withEngine(cmd, s, args, func(e *docker.Engine) error {
+			return in.withStore(cmd, s, args, func(e platform.VolumeStore) error {
 				for _, name := range args {
 					if err := e.RemoveVolume(cmd.Context(), name); err != nil {
 						return err
@@ -77,25 +72,24 @@ func volumeCommand(s streams) *cobra.Command {
 // volumePlace chooses the container engine: that of an environment, or that of this host.
 type volumePlace struct{ dir, at string }
 
-// withEngine calls do with the engine. With a manager on another host, the command runs there. Nothing needs to be deployed.
-func (p volumePlace) withEngine(cmd *cobra.Command, s streams, args []string, do func(*docker.Engine) error) error {
+// withStore calls do with the store of the volumes. With a manager on another host, the command runs there. Nothing
+// needs to be deployed.
+func (p volumePlace) withStore(cmd *cobra.Command, s streams, args []string, do func(platform.VolumeStore) error) error {
 	if p.at == "" {
-		return withEngine(cmd.Context(), do)
+		store, release := platforms().VolumeStore(nil)
+		defer release()
+		return do(store)
 	}
 	p.dir = cmp.Or(p.dir, currentFolder())
 	env, err := environment.Read(p.dir, p.at)
 	if err != nil {
 		return err
 	}
-	from, has := docker.HostDiscovery(), false
-	for _, properties := range target.Each(env.Target) {
-		if !has && strings.EqualFold(properties["handler"], docker.Name) {
-			from.Known, has = properties[deployment.EndpointKey], true
-		}
-	}
-	if !has {
+	store, release := platforms().VolumeStore(env.Target)
+	if store == nil {
 		return fmt.Errorf("the environment %s has no containers; for the volumes of clouds, see roboconf orphans", p.at)
 	}
+	defer release()
 	if answer, _ := cmd.Flags().GetString("confirm"); cmd.Name() == "remove" && (env.Protected || answer != "") && answer != p.at {
 		return api.ErrConfirm
 	}
@@ -105,30 +99,5 @@ func (p volumePlace) withEngine(cmd *cobra.Command, s streams, args []string, do
 		defer r.Close()
 		return r.withFiles(cmd, s, false, args...)
 	}
-	e, err := docker.Connect(cmd.Context(), from, "")
-	if err != nil {
-		return err
-	}
-	return errors.Join(do(e), e.Close())
-}
-
-// leaveVolumes counts or removes the volumes of a removed deployment.
-func leaveVolumes(ctx context.Context, f deployment.Record, remove bool) (kept int, err error) {
-	if f.Machines != deployment.Containers {
-		return 0, nil
-	}
-	e, err := docker.Connect(ctx, f.Engines(), "")
-	if err != nil {
-		return 0, err
-	}
-	defer e.Close()
-	all, err := e.Volumes(ctx, f.Domain)
-	all = slices.DeleteFunc(all, func(v docker.Volume) bool { return v.App != f.Name }) // others share its deployment
-	if err != nil || !remove {
-		return len(all), err
-	}
-	for _, v := range all {
-		err = errors.Join(err, e.RemoveVolume(ctx, v.Name))
-	}
-	return 0, err
+	return do(store)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/internal/clitest"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/platform/container"
 	"github.com/roboconf/workbench/tui/tuitest"
 )
 
@@ -22,7 +23,7 @@ var pictures = flag.String("png", "", "a folder for pictures of the lab in conta
 func sitAtContainers(t *testing.T) *person {
 	t.Helper()
 	agent := e2e.Program(t, "roboconf-agent")
-	return sitOn(t, deployment.Options{Machines: deployment.Containers, Recipes: deployment.Run, Agent: []string{agent}, Beat: time.Second})
+	return sitOn(t, deployment.Options{Machines: container.Kind, Recipes: deployment.Run, Agent: []string{agent}, Beat: time.Second})
 }
 
 // frame keeps a picture of the screen, when pictures are wanted.

@@ -23,6 +23,7 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/brokers/drivers"
 	"github.com/roboconf/workbench/runtime/lifecycle"
+	processes "github.com/roboconf/workbench/runtime/platform/process"
 	"github.com/roboconf/workbench/server"
 	"github.com/roboconf/workbench/simulator/player"
 	"github.com/roboconf/workbench/tui"
@@ -44,7 +45,7 @@ type person struct {
 func sit(t *testing.T) *person {
 	t.Helper()
 	agent := []string{e2e.Program(t, "roboconf-agent"), "--drain=2s"}
-	return sitOn(t, deployment.Options{Machines: deployment.Processes, Agent: agent, Beat: time.Second})
+	return sitOn(t, deployment.Options{Machines: processes.Kind, Agent: agent, Beat: time.Second})
 }
 
 func sitOn(t *testing.T, on deployment.Options) *person {

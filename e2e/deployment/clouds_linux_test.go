@@ -16,11 +16,12 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/e2e"
 	"github.com/roboconf/workbench/e2e/hosttest"
 	"github.com/roboconf/workbench/internal/freeport"
 	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/platform/cloud"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/ec2"
 	"github.com/roboconf/workbench/runtime/target/openstack"
@@ -120,7 +121,7 @@ func TestOpenStackOfLamp(t *testing.T) {
 func lampIn(t *testing.T, here string, properties map[string]string) {
 	properties[target.ManagerAddress] = managerAddress(t, here)
 	s := startLab(t, "lamp", func(o *deployment.Options) {
-		o.Machines, o.Environment, o.Target = deployment.Cloud, "cloud", properties
+		o.Machines, o.Environment, o.Target = cloud.Kind, "cloud", properties
 	})
 	s.asForetold(t, "lamp")
 	s.checked(t, "/front")
@@ -154,14 +155,14 @@ func TestContainerBesideCloud(t *testing.T) {
 	t.Parallel()
 	e2e.Docker.Require(t)
 	s := startLab(t, "hello", func(o *deployment.Options) {
-		o.Machines, o.Environment = deployment.Cloud, "mixed"
+		o.Machines, o.Environment = cloud.Kind, "mixed"
 		o.Target = map[string]string{
 			"handler": emptyCloud, "fake.image": "any", "/vm handler": "docker",
 			target.ManagerAddress: managerAddress(t, ownAddress(t)),
 		}
 	})
 	var said strings.Builder
-	if exit, err := deployment.Shell(t.Context(), s.Record, "/vm", docker.Terminal{In: strings.NewReader(""), Out: &said, Err: io.Discard}, "hostname"); exit != 0 || err != nil || !strings.HasPrefix(said.String(), "hello-vm-") {
+	if exit, err := deployment.Shell(t.Context(), s.Record, "/vm", platform.Terminal{In: strings.NewReader(""), Out: &said, Err: io.Discard}, "hostname"); exit != 0 || err != nil || !strings.HasPrefix(said.String(), "hello-vm-") {
 		t.Errorf("the shell says %q: %d, %v", said.String(), exit, err)
 	}
 	s.gone(t)

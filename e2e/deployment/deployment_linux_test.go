@@ -24,6 +24,7 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/runtime/platform/process"
 	"github.com/roboconf/workbench/server"
 	"github.com/roboconf/workbench/simulator/player"
 	"github.com/roboconf/workbench/simulator/simulatortest"
@@ -59,7 +60,7 @@ func newStory(t testing.TB, source string) *story {
 	}
 	s.options = deployment.Options{
 		Platforms: platforms(), Brokers: drivers.All(), Durations: player.Durations,
-		Root: filepath.Join(s.dir, "sites"), Source: source, Machines: deployment.Processes,
+		Root: filepath.Join(s.dir, "sites"), Source: source, Machines: process.Kind,
 		Agent: []string{e2e.Program(t, "roboconf-agent")}, Log: slog.New(slog.NewTextHandler(log, nil)),
 	}
 	t.Cleanup(func() {

@@ -14,6 +14,7 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/runtime/platform/ssh"
 )
 
 // Two of three boards lose their network for a while. The rest goes on, and so do their devices. When they are back, nobody has to do anything,
@@ -23,7 +24,7 @@ func TestDevicesAreAway(t *testing.T) {
 	e2e.Docker.Require(t)
 	hosts := hosttest.Start(t, 4, packagesOf(t, "iot")...)
 	s := startLab(t, "iot", func(o *deployment.Options) {
-		o.Machines, o.Environment, o.Target = deployment.Hosts, "staging", hosts.Target(4)
+		o.Machines, o.Environment, o.Target = ssh.Kind, "staging", hosts.Target(4)
 		recordOnHosts(t, o.Source)
 	})
 	address := map[string]string{}

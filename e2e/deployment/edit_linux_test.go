@@ -15,6 +15,9 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/platform/container"
+	"github.com/roboconf/workbench/runtime/platform/process"
 )
 
 // author edits the recipe of a server that runs.
@@ -47,7 +50,7 @@ func play(t testing.TB, more map[string]string) (dir string) {
 }
 
 // write starts a server whose recipe says something.
-func write(t testing.TB, machines string) *author {
+func write(t testing.TB, machines platform.Kind) *author {
 	t.Helper()
 	a := &author{}
 	dir := play(t, map[string]string{"graph/Server/scripts/start.sh": "#!/bin/bash\necho first\n"})
@@ -93,7 +96,7 @@ func (a *author) edits(t testing.TB, word string) {
 // A recipe that was edited is the next one to run, without a new deployment.
 func TestEditedRecipeRunsNext(t *testing.T) {
 	t.Parallel()
-	a := write(t, deployment.Processes)
+	a := write(t, process.Kind)
 	a.edits(t, "second")
 	a.down(t)
 }
@@ -101,7 +104,7 @@ func TestEditedRecipeRunsNext(t *testing.T) {
 // BenchmarkEditedRecipe is the time from a recipe that is saved until it has run in the container of its instance.
 func BenchmarkEditedRecipe(b *testing.B) {
 	e2e.Docker.Require(b)
-	a := write(b, deployment.Containers)
+	a := write(b, container.Kind)
 	for n := 0; b.Loop(); n++ {
 		a.edits(b, fmt.Sprint("edition ", n))
 	}

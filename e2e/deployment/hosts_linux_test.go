@@ -8,6 +8,7 @@ import (
 	"github.com/roboconf/workbench/e2e"
 	"github.com/roboconf/workbench/e2e/hosttest"
 	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/platform/ssh"
 )
 
 // The lamp runs on four hosts that are reached over SSH, as it does in containers.
@@ -16,7 +17,7 @@ func TestHostsOfLamp(t *testing.T) {
 	e2e.Docker.Require(t)
 	hosts := hosttest.Start(t, 4, packagesOf(t, "lamp")...)
 	s := startLab(t, "lamp", func(o *deployment.Options) {
-		o.Machines, o.Environment, o.Target = deployment.Hosts, "staging", hosts.Target(4)
+		o.Machines, o.Environment, o.Target = ssh.Kind, "staging", hosts.Target(4)
 	})
 	s.asForetold(t, "lamp")
 	s.checked(t, "/front")

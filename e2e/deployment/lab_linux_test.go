@@ -18,6 +18,9 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
 	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/platform/cloud"
+	"github.com/roboconf/workbench/runtime/platform/container"
+	"github.com/roboconf/workbench/runtime/platform/ssh"
 	"github.com/roboconf/workbench/simulator/simulatortest"
 )
 
@@ -42,7 +45,7 @@ func startLab(t *testing.T, name string, more ...func(*deployment.Options)) *sto
 	if name == "hello" { // it publishes nothing
 		edit(t, files[0], "name: vm;", "name: vm;\n\tdata.docker.ports: 0:8000;")
 	}
-	o.Machines = deployment.Containers
+	o.Machines = container.Kind
 	o.Progress = func(text string) { o.Log.Info(text) }
 	for _, change := range more {
 		change(o)
@@ -53,7 +56,7 @@ func startLab(t *testing.T, name string, more ...func(*deployment.Options)) *sto
 		s.reach(t, lifecycle.DeployedStarted, st.Path)
 	}
 	s.started(t)
-	if o.Machines == deployment.Containers && s.Engine == "" {
+	if o.Machines == container.Kind && s.Engine == "" {
 		t.Error("the record does not say which engine has the machines")
 	}
 	return s
@@ -62,7 +65,7 @@ func startLab(t *testing.T, name string, more ...func(*deployment.Options)) *sto
 // url is where this host reaches the port that a machine publishes; for a host, its own address.
 func (s *story) url(t *testing.T, machine string) string {
 	t.Helper()
-	if s.Machines == deployment.Hosts || s.Machines == deployment.Cloud {
+	if s.Machines == ssh.Kind || s.Machines == cloud.Kind {
 		app, _ := s.Manager().App(s.Name)
 		st, _ := app.Status(machine)
 		return "http://" + st.Address
@@ -107,7 +110,7 @@ func (s *story) check(t *testing.T, args ...string) {
 func (s *story) gone(t *testing.T) {
 	t.Helper()
 	s.down(t)
-	engine, err := docker.Connect(t.Context(), s.Engines(), "")
+	engine, err := docker.Connect(t.Context(), container.Engines(s.ForPlatform()), "")
 	if err != nil {
 		t.Fatal(err)
 	}

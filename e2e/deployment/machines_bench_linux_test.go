@@ -20,6 +20,7 @@ import (
 	"github.com/roboconf/workbench/e2e"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/brokers/drivers"
+	containers "github.com/roboconf/workbench/runtime/platform/container"
 	"github.com/roboconf/workbench/server"
 )
 
@@ -64,7 +65,7 @@ func ourMachines(b *testing.B, agent string, n int) (up time.Duration, mib int, 
 	ctx, cancel := context.WithTimeout(b.Context(), 5*time.Minute)
 	defer cancel()
 	s, err := (server.Program{Version: "test"}).Open(ctx, deployment.Options{
-		Platforms: platforms(), Root: filepath.Join(b.TempDir(), "sites"), Source: dir, Machines: deployment.Containers,
+		Platforms: platforms(), Root: filepath.Join(b.TempDir(), "sites"), Source: dir, Machines: containers.Kind,
 		Agent: []string{agent}, Brokers: drivers.All(),
 	})
 	if err != nil {

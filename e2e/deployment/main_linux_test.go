@@ -19,6 +19,10 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/brokers/drivers"
 	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/platform/cloud"
+	"github.com/roboconf/workbench/runtime/platform/container"
+	"github.com/roboconf/workbench/runtime/platform/process"
+	"github.com/roboconf/workbench/runtime/platform/ssh"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/ec2"
 	"github.com/roboconf/workbench/runtime/target/fake"
@@ -41,15 +45,18 @@ func TestMain(m *testing.M) {
 		}
 		return
 	}
-	deployment.Clouds[ec2.Name] = func() target.Handler { return ec2.New(dialHere) }
-	deployment.Clouds[openstack.Name] = func() target.Handler { return openstack.New(dialHere) }
-	deployment.Clouds[emptyCloud] = func() target.Handler { return fake.New(fake.Script{Now: time.Now}).Handler() }
 	m.Run()
 }
 
 // platforms returns the platforms of these tests.
 func platforms() platform.Registry {
-	return platform.Registry{}
+	return platform.Registry{
+		ssh.Platform(), container.Platform(), process.Platform(), cloud.Platform(cloud.Handlers{
+			ec2.Name:       func() target.Handler { return ec2.New(dialHere) },
+			openstack.Name: func() target.Handler { return openstack.New(dialHere) },
+			emptyCloud:     func() target.Handler { return fake.New(fake.Script{Now: time.Now}).Handler() },
+		}),
+	}
 }
 
 func hostAt(root string) deployment.Host {

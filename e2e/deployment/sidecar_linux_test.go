@@ -26,6 +26,7 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
 	"github.com/roboconf/workbench/runtime/deployment/brokers/drivers"
 	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/runtime/platform"
 )
 
 // elsewhere returns the address of an engine that is reached over a network: it sees no file of this host, its containers no program of it.
@@ -107,7 +108,7 @@ func TestLabWhoseMachinesDoNotReachThisHost(t *testing.T) {
 			endpoint, self := engine(t), e2e.Program(t, "roboconf")
 			s := startLab(t, "hello", func(o *deployment.Options) {
 				o.Agent, o.Brokers = []string{self, "__agent"}, drivers.All(self, "__broker")
-				o.Target = map[string]string{deployment.EndpointKey: endpoint}
+				o.Target = map[string]string{platform.EndpointKey: endpoint}
 			})
 			at := s.Address
 			if s.Broker != brokers.Sidecar {

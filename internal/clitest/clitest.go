@@ -21,6 +21,10 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/brokers/drivers"
 	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/platform/cloud"
+	"github.com/roboconf/workbench/runtime/platform/container"
+	"github.com/roboconf/workbench/runtime/platform/process"
+	"github.com/roboconf/workbench/runtime/platform/ssh"
 	"github.com/roboconf/workbench/server"
 )
 
@@ -67,7 +71,10 @@ func Context(t testing.TB) context.Context {
 
 // Host returns the deployments that a test has below root.
 func Host(root string) deployment.Host {
-	return deployment.Host{Root: root, Platforms: platform.Registry{}, Brokers: drivers.All()}
+	platforms := platform.Registry{
+		ssh.Platform(), container.Platform(), process.Platform(), cloud.Platform(nil),
+	}
+	return deployment.Host{Root: root, Platforms: platforms, Brokers: drivers.All()}
 }
 
 // Sweep removes the deployments that a test has left below root. If the test has failed, it first keeps the logs below

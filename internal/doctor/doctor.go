@@ -12,6 +12,8 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/roboconf/workbench/runtime/platform/container"
+
 	"github.com/charmbracelet/x/term"
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/docker/aptconfig"
@@ -60,25 +62,14 @@ func Local(out any, agentArg string) Host {
 // Check checks everything that the workbench uses. It changes nothing.
 func Check(ctx context.Context, h Host) []api.Requirement {
 	e, err := h.engine(ctx)
-	needs := []api.Requirement{h.terminal(), CheckEngine(e, err), h.broker(ctx), h.packages(ctx, e, err == nil), h.disk(), h.agent(ctx)}
+	needs := []api.Requirement{
+		h.terminal(), container.CheckEngine(e, err), h.broker(ctx), h.packages(ctx, e, err == nil), h.disk(),
+		h.agent(ctx),
+	}
 	if err == nil {
 		_ = e.Close() // it was only queried
 	}
 	return needs
-}
-
-// CheckEngine checks whether a container engine answers.
-func CheckEngine(e Engine, err error) api.Requirement {
-	n := api.Requirement{Name: "container engine"}
-	switch {
-	case errors.Is(err, docker.ErrPermission):
-		n.Problem, n.Fix = err.Error(), "add yourself to the group of the socket, then log in again"
-	case err != nil:
-		n.Problem, n.Fix = err.Error(), "install and start Docker or Podman, or set DOCKER_HOST; otherwise, machines are processes"
-	default:
-		n.Found = fmt.Sprintf("%s answers, API %s", e.Host(), e.Version())
-	}
-	return n
 }
 
 // terminal checks the size and the character set of the terminal.

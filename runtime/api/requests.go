@@ -81,9 +81,9 @@ func (q OperationRequest) Op() (manager.Op, error) {
 
 // Choices are made by the first deployment of an application. A later request with others is refused.
 type Choices struct {
-	Domain   string `json:"domain,omitempty"`   // the deployment that it joins or begins; "" for its own one
-	Machines string `json:"machines,omitempty"` // containers or processes; an environment has those of its targets
-	Recipes  string `json:"recipes,omitempty"`  // run or pretend
+	Domain   string      `json:"domain,omitempty"`   // the deployment that it joins or begins; "" for its own one
+	Machines MachineKind `json:"machines,omitempty"` // containers or processes; an environment has those of its targets
+	Recipes  string      `json:"recipes,omitempty"`  // run or pretend
 }
 
 // ManagerRequest describes the manager that a client needs. One that is an older program, or has other targets than the

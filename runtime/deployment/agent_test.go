@@ -11,12 +11,18 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/bus/amqp"
 	"github.com/roboconf/workbench/runtime/eventloop"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/message"
+	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/platform/cloud"
+	"github.com/roboconf/workbench/runtime/platform/container"
+	"github.com/roboconf/workbench/runtime/platform/process"
+	"github.com/roboconf/workbench/runtime/platform/ssh"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/azure"
 	"github.com/roboconf/workbench/runtime/target/ec2"
@@ -32,10 +38,37 @@ func TestMain(m *testing.M) {
 		}
 		return
 	}
-	Clouds[ec2.Name] = func() target.Handler { return testClouds{Handler: newFakeHandler()} }
-	Clouds[azure.Name] = newFakeHandler
-	ownSecret = func(string) (string, error) { return "known", nil }
+	dir, err := os.MkdirTemp("", "secrets")
+	if err == nil {
+		defer os.RemoveAll(dir)
+		err = storeSecret(dir)
+	}
+	if err != nil {
+		panic(err)
+	}
 	m.Run()
+}
+
+// storeSecret gives the user of the tests a store of secrets with the password of the clouds.
+func storeSecret(dir string) error {
+	if err := errors.Join(os.Setenv("XDG_CONFIG_HOME", dir), os.Setenv("XDG_STATE_HOME", dir)); err != nil {
+		return err
+	}
+	store, err := secret.Own(os.Getenv)
+	if err != nil {
+		return err
+	}
+	return store.Set("cloud", "known")
+}
+
+// testPlatforms returns the real platforms, with the clouds of the tests.
+func testPlatforms() platform.Registry {
+	return platform.Registry{
+		ssh.Platform(), container.Platform(), process.Platform(), cloud.Platform(cloud.Handlers{
+			ec2.Name:   func() target.Handler { return testClouds{Handler: newFakeHandler()} },
+			azure.Name: newFakeHandler,
+		}),
+	}
 }
 
 // damagedJournal is a file in the folder of a machine with which its agent ends at its start.

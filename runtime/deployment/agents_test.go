@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// Machines with a processor for which there is no agent are not created. The plan says how to get it; then new machines find it.
+// Machines with a processor for which there is no agent are not created. The plan says how to get it.
 func TestAgentForAnotherProcessor(t *testing.T) {
 	t.Parallel()
 	c, o := inCloud(t)
@@ -21,7 +21,7 @@ func TestAgentForAnotherProcessor(t *testing.T) {
 		t.Fatal(err)
 	}
 	f := Record{Dir: filepath.Join(o.Root, "any")}
-	file := f.agentFile(c.processor)
+	file := f.ForPlatform().AgentFile(c.processor)
 	if err := changes.refuse(); err == nil || !strings.Contains(err.Error(), file) {
 		t.Errorf("machines without an agent: %v", err)
 	}
@@ -33,8 +33,5 @@ func TestAgentForAnotherProcessor(t *testing.T) {
 	}
 	if changes, err = Preview(soon(t), o, false, false); err != nil || changes.refuse() != nil {
 		t.Errorf("with the agent: %v, %v", err, changes.refuse())
-	}
-	if all := f.agents([]byte("own")); string(all[c.processor]) != "other" || string(all[runtime.GOARCH]) != "own" {
-		t.Errorf("machines get %q", all)
 	}
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/plan"
+	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/platform/price"
 	"github.com/roboconf/workbench/runtime/target"
 )
@@ -37,9 +38,9 @@ type Plan struct {
 	// Warnings are the lines for uses of this host that the confirmation of the plan covers.
 	Warnings []string
 
-	Expenses *expenses // nil unless machines come from clouds
-	Notes    []string  // about new machines, restarts, and other deployments of the application
-	Blockers []string  // why they would not work: then nothing is created
+	Expenses *api.Expenses // nil unless machines come from clouds
+	Notes    []string      // about new machines, restarts, and other deployments of the application
+	Blockers []string      // why they would not work: then nothing is created
 	// Unknown are the machines whose agents are not heard. The plan assumes their last known states.
 	Unknown []string
 
@@ -47,6 +48,7 @@ type Plan struct {
 	Before api.App // the application that it changes; the zero value if nothing is deployed
 
 	from              *template.Template
+	bills             map[string]price.Bill // of the new machines, by path
 	name, environment string
 	untrusted         []trust.Use
 	secrets, unused   []string
@@ -89,15 +91,16 @@ func (c Plan) Lines() []string {
 			if c.from.App.Graph.IsMachine(c.from.App.Graph.Component(i.Component)) {
 				what = "create machine"
 			}
-			lines = append(lines, priced(fmt.Sprintf("+ %s %s (%s)  new", what, path, i.Component), c.Expenses.priceOf(plan.Start, path)))
+			line := fmt.Sprintf("+ %s %s (%s)  new", what, path, i.Component)
+			lines = append(lines, priced(line, c.priceOf(plan.Start, path)))
 		}
-		return slices.Concat(lines, c.Expenses.lines(), c.remarks())
+		return slices.Concat(lines, expenseLines(c.Expenses), c.remarks())
 	}
 	steps := c.Diff.Lines()
 	for n, s := range c.Diff.Steps {
-		steps[n] = priced(steps[n], c.Expenses.priceOf(s.Kind, s.Path))
+		steps[n] = priced(steps[n], c.priceOf(s.Kind, s.Path))
 	}
-	return slices.Concat(lines, steps, c.Expenses.lines(), c.remarks())
+	return slices.Concat(lines, steps, expenseLines(c.Expenses), c.remarks())
 }
 
 // remarks returns the notes and barriers for users.
@@ -137,9 +140,11 @@ func nameOf(source string) (string, error) {
 }
 
 // makePlan compares a deployment with a template of its files. app is the zero value if nothing is deployed.
-func (f *Record) makePlan(ctx context.Context, where infrastructure, t *template.Template, app managerd.App, restart bool) (Plan, error) {
+func (f *Record) makePlan(
+	ctx context.Context, where platform.Provider, t *template.Template, app managerd.App, restart bool,
+) (Plan, error) {
 	c := Plan{New: app.Name == "", Before: app, from: t, name: f.Name, environment: f.Environment}
-	c.Uses = append(f.relevantUses(Uses(t.App, t.Targets)), f.mailUses()...)
+	c.Uses = append(hostUses(where, t), f.mailUses()...)
 	if app.Damaged != "" {
 		return c, fmt.Errorf("up %s: the deployment is damaged (%s); roboconf down removes it", f.Source, app.Damaged)
 	}
@@ -155,18 +160,22 @@ func (f *Record) makePlan(ctx context.Context, where infrastructure, t *template
 	has := func(kinds ...plan.Kind) bool {
 		return slices.ContainsFunc(c.Diff.Steps, func(s plan.Step) bool { return slices.Contains(kinds, s.Kind) })
 	}
-	if has(plan.Create, plan.Add) {
-		c.Images, err = where.missing(ctx, t)
+	if maker, is := where.(platform.ImageMaker); is && has(plan.Create, plan.Add) {
+		c.Images, err = maker.MissingImages(ctx, t)
 	}
 	if err == nil && has(plan.Create, plan.Add, plan.Start) { // a machine that was undeployed is created again
-		c.Expenses, err = f.expenses(ctx, where, t.App, app)
+		var e platform.Estimate
+		if estimator, is := where.(platform.Estimator); is {
+			exists := func(path string) bool { st, _ := app.Status(path); return st.MachineID != "" }
+			e, err = estimator.Estimate(ctx, f.Source, t.App, exists)
+		}
+		c.Expenses, c.bills = e.Expenses, e.Created
 		c.Notes, c.Blockers = f.previewExpiry(time.Now())
-		ways := f.reachability(where, t.App)
-		c.Notes, c.Blockers = append(ways.Ways, c.Notes...), append(ways.Blockers, c.Blockers...)
+		c.Notes, c.Blockers = append(e.Reach.Ways, c.Notes...), append(e.Reach.Blockers, c.Blockers...)
 		c.Notes = append(f.volumeNotes(ctx, where, t, app), c.Notes...)
 		f.inspect(ctx, where, &c, app)
 	}
-	c.secrets, c.unused = f.secrets(where, t), f.unusedImages(t)
+	c.secrets, c.unused = secretsOf(where, t), f.unusedImages(t)
 	c.Notes = slices.Concat(c.Notes, deployNotes(t, c.Diff), plan.CopyNotes(t.App, app.Statuses))
 	if len(t.App.Instances) == 0 && c.Diff.Destroys() > 0 {
 		c.Blockers = append(c.Blockers, api.NoInstances)
@@ -188,8 +197,8 @@ func (f *Record) context(targets []template.Target) string {
 		prices, _ := filesDigest(filepath.Join(f.Source, price.Folder)) // there may be none; expenses reports those that cannot be read
 		text += fmt.Sprintf(" %q %x", f.Target, prices)
 		for _, p := range target.Each(f.Target) {
-			b, _, _ := bootOf(f.Source, p) // inspect reports errors
-			text += fmt.Sprintf(" %q", b.Extra)
+			extra, _ := platform.ReadExtra(f.Source, p[target.UserDataExtra]) // inspect reports errors
+			text += fmt.Sprintf(" %q", extra)
 		}
 	}
 	return text
@@ -204,7 +213,7 @@ func want(t *template.Template, restart bool) plan.Want {
 
 // warnings returns the lines that mark an environment whose machines are processes of this host.
 func (f *Record) warnings() []string {
-	if f.Environment == "" || f.Machines != Processes {
+	if f.Environment == "" || !f.Platform().SharesHost {
 		return nil
 	}
 	return []string{"! run the recipes on this host, with your rights  handler = local"}

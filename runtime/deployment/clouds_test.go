@@ -14,15 +14,12 @@ import (
 
 	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/lifecycle"
-	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
-	"github.com/roboconf/workbench/runtime/managerd/preferences"
-	"github.com/roboconf/workbench/runtime/managerd/template"
-	"github.com/roboconf/workbench/runtime/platform/price"
+	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/platform/cloud"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/azure"
 	"github.com/roboconf/workbench/runtime/target/ec2"
-	"github.com/roboconf/workbench/runtime/target/embedded"
 	"github.com/roboconf/workbench/runtime/target/fake"
 )
 
@@ -37,7 +34,7 @@ type cloudOfTest struct {
 	looks     []target.Spec // what was compared
 	left      []target.Leftover
 	different []target.Difference
-	silent    embedded.Unanswered // hosts that its lists lack
+	silent    target.Unanswered // hosts that its lists lack
 
 	setupFails atomic.Bool
 }
@@ -156,10 +153,10 @@ func inCloud(t *testing.T) (*cloudOfTest, Options) {
 	o := ground(t, "hello")
 	t.Cleanup(func() { clean(t, o) })
 	o.Agent = []string{filepath.Join(t.TempDir(), "roboconf")}
-	if err := os.WriteFile(filepath.Join(filepath.Dir(o.Agent[0]), agentProgram), []byte("an agent"), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(filepath.Dir(o.Agent[0]), platform.AgentProgram), []byte("an agent"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	o.Machines, o.Recipes, o.Environment, o.Secret = Cloud, Run, "amazon", ownSecret
+	o.Machines, o.Recipes, o.Environment, o.Secret = cloud.Kind, Run, "amazon", platform.OwnSecret
 	o.Target = map[string]string{
 		"handler": ec2.Name, target.ManagerAddress: "127.0.0.1:0", "ec2.secret.key": "${secret:cloud}", "ec2.instance.type": "t3.small", "ec2.ami": "general",
 		"/vm handler": ec2.Name, "/vm ec2.secret.key": "${secret:cloud}", "/vm ec2.instance.type": "t3.large", "/vm ec2.ami": "own",
@@ -256,7 +253,7 @@ func TestOrphansWithASilentHost(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.left = []target.Leftover{{Key: key, Kind: "volume", ID: "old"}}
-	c.silent = embedded.Unanswered{"a": errors.New("no route")}
+	c.silent = target.Unanswered{"a": errors.New("no route")}
 	list, err := Orphans(soon(t), f)
 	const want = "the host a could not be asked: no route"
 	if len(list) != 2 || !errors.Is(err, ErrIncomplete) || !strings.Contains(err.Error(), want) {
@@ -315,54 +312,6 @@ func TestMovedTarget(t *testing.T) {
 	}
 }
 
-func TestBudget(t *testing.T) {
-	t.Parallel()
-	_, o := inCloud(t)
-	write := func(text string) {
-		t.Helper()
-		file := filepath.Join(o.Source, ".roboconf", "prices", ec2.Name+".properties")
-		if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(file, []byte("date = 2026-01-01\ncurrency = EUR\n"+text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	read, err := template.Read(o.Source)
-	if err != nil {
-		t.Fatal(err)
-	}
-	f := &Record{Application: Application{Source: o.Source}, Stored: Stored{Machines: Cloud, Target: o.Target}}
-	f.Target[target.Budget] = "100"
-	where := &cloud{target: o.Target, machines: target.Mux{ec2.Name: Clouds[ec2.Name]()}}
-	for _, tt := range []struct {
-		prices           string
-		exists           bool
-		refused, warning string
-	}{
-		{"machine.t3.large = 0.1", false, "", ""},
-		{"machine.t3.large = 0.13", false, "", "94.90 of a budget"},
-		{"machine.t3.large = 1", false, "730.00 of a budget of 100.00 EUR", ""},
-		{"machine.t3.large = 1", true, "", "730.00 of a budget of 100.00 EUR"},
-		{"", false, "", "more than 0.00 of a budget"},
-	} {
-		write(tt.prices)
-		now := managerd.App{}
-		if tt.exists {
-			now.Statuses = []manager.Status{{Path: "/vm", Machine: true, MachineID: "i"}}
-		}
-		e, err := f.expenses(t.Context(), where, read.App, now)
-		if err != nil {
-			t.Errorf("%+v: %v", tt, err)
-			continue
-		}
-		refused := strings.Join(e.Refused, "")
-		if (refused != "") != (tt.refused != "") || !strings.Contains(refused, tt.refused) || (e.Warning != "") != (tt.warning != "") || !strings.Contains(e.Warning, tt.warning) {
-			t.Errorf("%+v: refused %q, warning %q", tt, refused, e.Warning)
-		}
-	}
-}
-
 // A manager and the commands that need none read the secrets of a target.
 func TestSecretsOfCloud(t *testing.T) {
 	t.Parallel()
@@ -372,30 +321,5 @@ func TestSecretsOfCloud(t *testing.T) {
 	s.hasMachine(t)
 	if err := s.Down(soon(t), time.Second, func(string) {}); err != nil {
 		t.Error(err)
-	}
-}
-
-// A plan says what rules may add, and what that costs at most.
-func TestElasticCosts(t *testing.T) {
-	t.Parallel()
-	dir := t.TempDir()
-	f := &Record{Application: Application{Source: dir}}
-	one := price.Bill{Month: 14.6, Currency: "EUR", Lines: []price.Line{{}}}
-	for _, tt := range []struct {
-		limit string
-		bill  price.Bill
-		want  string
-	}{
-		{"", one, "without a limit"},
-		{"autonomic.maximum.vm.number = 5\n", one, "up to 5 machines, for at most 73.00 EUR more a month"},
-		{"autonomic.maximum.vm.number = 5\n", price.Bill{Unknown: 1}, "up to 5 machines, whose costs are unknown"},
-	} {
-		file := filepath.Join(dir, filepath.FromSlash(preferences.File))
-		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte(tt.limit), 0o600)); err != nil {
-			t.Fatal(err)
-		}
-		if got, err := f.elastic(tt.bill); err != nil || !strings.Contains(got, tt.want) {
-			t.Errorf("%q: %q, %v", tt.limit, got, err)
-		}
 	}
 }

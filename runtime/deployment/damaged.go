@@ -12,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
+	"github.com/roboconf/workbench/runtime/platform"
 )
 
 // Damaged reports a deployment whose record cannot be read.
@@ -85,27 +86,27 @@ func (d *Damaged) repair(ctx context.Context, h Host, what string, progress func
 	}
 	st, err := f.Manager().Status(ctx)
 	if errors.Is(err, api.ErrNoManager) {
-		st, err = d.guess()
+		st, err = d.guess(h.Platforms)
 	}
 	if err != nil {
 		return f, err
 	}
 	f.Application = Application{Name: st.Name, Source: cmp.Or(st.Source, d.Dir)}
-	f.Stored = Stored{Application: f.Application, Domain: st.Domain, Machines: st.Machines}
+	f.Stored = Stored{Application: f.Application, Domain: st.Domain, Machines: platform.Kind(st.Machines)}
 	f.Broker = brokers.Choice(st.Broker.Kind)
 	return f, nil
 }
 
-// guess describes a deployment from its folder alone. That is only possible if its machines are processes.
-func (d *Damaged) guess() (api.Status, error) {
+// guess describes a deployment from its folder alone. That is only possible if a platform recognizes it.
+func (d *Damaged) guess(platforms platform.Registry) (api.Status, error) {
 	f := Record{Dir: d.Dir}
-	st := api.Status{Name: filepath.Base(d.Dir), Machines: Processes} // without a domain, all machines of the folder count
+	st := api.Status{Name: filepath.Base(d.Dir)} // without a domain, all machines of the folder count
 	if _, err := os.Stat(f.path("rabbitmq")); err == nil {
 		st.Broker.Kind = string(brokers.RabbitMQ)
 	}
-	entries, _ := os.ReadDir(f.MachinesDir()) // other kinds of machines may have no folder
-	for _, e := range entries {
-		if _, err := os.Stat(filepath.Join(f.MachinesDir(), e.Name(), "run.json")); err == nil {
+	for _, p := range platforms {
+		if p.Recognize != nil && p.Recognize(f.ForPlatform()) {
+			st.Machines = string(p.Kind)
 			return st, nil
 		}
 	}

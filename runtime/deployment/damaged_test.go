@@ -14,13 +14,14 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
 	"github.com/roboconf/workbench/runtime/deployment/brokers/drivers"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
+	"github.com/roboconf/workbench/runtime/platform/process"
 )
 
 // recorded stores a deployment that has no machines.
 func recorded(t *testing.T, root, name, source string) Record {
 	t.Helper()
 	f := Record{Dir: filepath.Join(root, folderOf(source)), Application: Application{Name: name, Source: source}}
-	f.Stored = Stored{Application: f.Application, Domain: domainOf(root, source), Machines: Processes}
+	f.Stored = Stored{Application: f.Application, Domain: domainOf(root, source), Machines: process.Kind}
 	f.Broker = brokers.Embedded
 	if err := errors.Join(os.MkdirAll(f.Dir, 0o700), f.save()); err != nil {
 		t.Fatal(err)
@@ -29,7 +30,7 @@ func recorded(t *testing.T, root, name, source string) Record {
 }
 
 func down(t *testing.T, root, what string) error {
-	_, err := Host{Root: root, Brokers: drivers.All()}.Down(
+	_, err := Host{Platforms: testPlatforms(), Root: root, Brokers: drivers.All()}.Down(
 		soon(t), what, slog.New(slog.DiscardHandler), func(text string) { t.Log(text) })
 	return err
 }
@@ -46,16 +47,16 @@ func TestDamagedDeploymentIsNamedAndSkipped(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if list, err := (Host{Root: root}).List(); len(list) != 1 || err == nil || !strings.Contains(err.Error(), "/apps/bad is damaged") {
+		if list, err := (Host{Platforms: testPlatforms(), Root: root}).List(); len(list) != 1 || err == nil || !strings.Contains(err.Error(), "/apps/bad is damaged") {
 			t.Errorf("%q: the list is %v, %v", content, list, err)
 		}
-		if f, err := (Host{Root: root}).Find("Good"); err != nil || f.Dir != good.Dir {
+		if f, err := (Host{Platforms: testPlatforms(), Root: root}).Find("Good"); err != nil || f.Dir != good.Dir {
 			t.Errorf("%q: the healthy one: %v", content, err)
 		}
-		if _, err := (Host{Root: root}).Find("Bad"); !errors.As(err, new(*Damaged)) {
+		if _, err := (Host{Platforms: testPlatforms(), Root: root}).Find("Bad"); !errors.As(err, new(*Damaged)) {
 			t.Errorf("%q: the damaged one: %v", content, err)
 		}
-		if f, err := (Host{Root: root}).Identify("Bad"); err != nil || f.Source != bad.Source {
+		if f, err := (Host{Platforms: testPlatforms(), Root: root}).Identify("Bad"); err != nil || f.Source != bad.Source {
 			t.Errorf("%q: it is identified as %+v, %v", content, f, err)
 		}
 		if err := errors.Join(down(t, root, "Good"), down(t, root, "Bad")); err != nil {
@@ -153,7 +154,7 @@ func TestDownWithAWrongEnvironment(t *testing.T) {
 	f.Application = Application{Name: "Hello", Source: source}
 	f.Stored = Stored{
 		Application: f.Application, Domain: domainOf(root, In(source, "staging")), Environment: "staging",
-		Machines: Processes, State: brokers.State{Broker: brokers.Embedded},
+		Machines: process.Kind, State: brokers.State{Broker: brokers.Embedded},
 	}
 	if err := errors.Join(os.MkdirAll(f.Dir, 0o700), f.save()); err != nil {
 		t.Fatal(err)

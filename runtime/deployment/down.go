@@ -10,10 +10,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -64,15 +64,15 @@ const workers = 8
 
 // removeMachines ends every machine with the label of a deployment; only those of one application unless that is "".
 func removeMachines(ctx context.Context, f Record, application string, progress func(string), lost ...string) error {
-	here := f.infrastructure(progress)
-	defer here.close()
-	if processes, is := here.(*localHost); is && application == "" {
-		if err := processes.machines().DestroyDamaged(ctx, progress); err != nil {
+	here := f.openProvider(progress)
+	defer here.Close()
+	if sweeper, is := here.(platform.Sweeper); is && application == "" {
+		if err := sweeper.RemoveDamaged(ctx, progress); err != nil {
 			return err
 		}
 	}
 	left, wrong := f.removable(ctx, here, lost, progress) // those that can be reached end in any case
-	left = slices.DeleteFunc(left, func(m existing) bool { return application != "" && m.Key.App != application })
+	left = slices.DeleteFunc(left, func(m platform.Machine) bool { return application != "" && m.Key.App != application })
 	if len(left) > 0 {
 		progress(fmt.Sprintf("ending what is left of machines: %d", len(left)))
 	}
@@ -83,7 +83,7 @@ func removeMachines(ctx context.Context, f Record, application string, progress 
 		slots <- struct{}{}
 		work.Go(func() {
 			defer func() { <-slots }()
-			_, err := target.Converge(ctx, here.handler(), target.Spec{Key: m.Key, ID: m.ID, Properties: m.properties}, target.Gone, target.Options{})
+			_, err := target.Converge(ctx, here.Handler(), m.Spec(), target.Gone, target.Options{})
 			mu.Lock()
 			defer mu.Unlock()
 			wrong = errors.Join(wrong, err)
@@ -98,14 +98,12 @@ func removeAll(ctx context.Context, f Record, progress func(string), lost ...str
 	if err := removeMachines(ctx, f, "", progress, lost...); err != nil {
 		return err
 	}
-	here := f.infrastructure(progress)
-	defer here.close()
+	here := f.openProvider(progress)
+	defer here.Close()
 	if err := f.drivers.Remove(ctx, f.forBrokers(), f.State); err != nil {
 		return err
 	}
-	if err := here.remove(ctx); errors.Is(err, docker.ErrNetworkStays) {
-		progress(err.Error())
-	} else if err != nil {
+	if err := here.Remove(ctx); err != nil {
 		return err
 	}
 	if err := f.RemoveSocket(); err != nil {
@@ -156,13 +154,13 @@ func (h Host) Down(
 	if len(f.More) > 0 {
 		return f, fmt.Errorf("remove %s: %w", f.Name, ErrShared)
 	}
-	if _, err := readFolder(f.Dir); err != nil && f.Target == nil && (f.Machines == Hosts || f.Machines == Cloud) {
+	if _, err := readFolder(f.Dir); err != nil && f.Target == nil && f.Platform().Remote {
 		return f, fmt.Errorf("find what is left of the machines: the targets are not known: %w", err)
 	}
 	if errors.Is(asked, api.ErrNoManager) && f.Recipes == Run {
 		progress("no manager runs, so the machines are ended without their stop and undeploy recipes")
 	}
-	f.awaitPendingContainers(ctx, progress)
+	f.awaitPendingMachines(ctx, progress)
 	return f, removeAll(ctx, f, progress, lost...)
 }
 

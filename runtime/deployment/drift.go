@@ -11,6 +11,7 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -23,12 +24,12 @@ func Drifts(ctx context.Context, f Record) ([]api.Drift, error) {
 	if err != nil {
 		return nil, err
 	}
-	here := f.infrastructure(nil)
-	defer here.close()
+	here := f.openProvider(nil)
+	defer here.Close()
 	return f.drifts(ctx, here, app)
 }
 
-func (f Record) drifts(ctx context.Context, here infrastructure, app managerd.App) ([]api.Drift, error) {
+func (f Record) drifts(ctx context.Context, here platform.Provider, app managerd.App) ([]api.Drift, error) {
 	var list []api.Drift
 	for _, st := range app.Statuses {
 		if died(st) {
@@ -52,22 +53,24 @@ func died(st manager.Status) bool {
 }
 
 // specOf returns a machine that exists, for calls to its handler that no manager makes.
-func (f Record) specOf(here infrastructure, app managerd.App, st manager.Status) (target.Spec, error) {
-	own := manager.Machine{Path: st.Path, Component: st.Component, MachineID: st.MachineID}
+func (f Record) specOf(here platform.Provider, app managerd.App, st manager.Status) (target.Spec, error) {
+	own := machineOf(st)
 	if i := model.Find(app.Instances, st.Path); i != nil {
 		own.Properties = i.Data
 	}
-	properties, err := ResolveSecrets(here.properties([]string{""}, f.Recipes, own))
+	properties, err := platform.ResolveSecrets(here.Properties(own, nil))
 	key := target.Key{Domain: f.Domain, App: f.Name, Scope: st.Path, Gen: st.Gen}
 	return target.Spec{Key: key, Origin: f.origin(target.For(f.Target, st.Path, st.Component)), ID: st.MachineID, Component: st.Component, Properties: properties}, err
 }
 
-func (f Record) driftsOf(ctx context.Context, here infrastructure, app managerd.App, st manager.Status) (list []api.Drift, err error) {
+func (f Record) driftsOf(
+	ctx context.Context, here platform.Provider, app managerd.App, st manager.Status,
+) (list []api.Drift, err error) {
 	spec, err := f.specOf(here, app, st)
 	if err != nil {
 		return nil, err
 	}
-	m, err := here.handler().Observe(ctx, spec)
+	m, err := here.Handler().Observe(ctx, spec)
 	switch {
 	case err != nil:
 		return nil, err
@@ -76,10 +79,11 @@ func (f Record) driftsOf(ctx context.Context, here infrastructure, app managerd.
 	case m.Phase != target.Running:
 		list = append(list, api.Drift{st.Path, "machine", target.Running.String(), strings.TrimSpace(m.Phase.String() + " " + m.Reason)})
 	}
-	if now := publicOf(m); now != "" && st.Address != "" && now != st.Address && target.NetworkOf(here.handler(), spec.Properties).Public {
+	now := platform.PublicAddress(m)
+	if now != "" && st.Address != "" && now != st.Address && target.NetworkOf(here.Handler(), spec.Properties).Public {
 		list = append(list, api.Drift{st.Path, "address", st.Address, now})
 	}
-	comparer, compares := here.handler().(target.Comparer)
+	comparer, compares := here.Handler().(target.Comparer)
 	if !compares {
 		return list, nil
 	}
@@ -105,12 +109,12 @@ func (s *Running) ResolveDrift(ctx context.Context, q api.DriftRequest) error {
 		case api.DriftAccept:
 			return s.changeRecord(func(r *Stored) { r.Accepted = append(slices.Clone(r.Accepted), q.Drift) })
 		case api.DriftRepair:
-			spec, err := s.Current().specOf(s.infrastructure, app, st)
-			if relabeler, can := s.infrastructure.handler().(target.Relabeler); err == nil && can && q.IsLabel() {
+			spec, err := s.Current().specOf(s.provider, app, st)
+			if relabeler, can := s.provider.Handler().(target.Relabeler); err == nil && can && q.IsLabel() {
 				return relabeler.Relabel(ctx, spec)
 			}
 			if err == nil {
-				_, err = target.Converge(ctx, s.infrastructure.handler(), spec, target.Up, target.Options{})
+				_, err = target.Converge(ctx, s.provider.Handler(), spec, target.Up, target.Options{})
 			}
 			return err
 		}

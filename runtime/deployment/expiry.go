@@ -216,7 +216,7 @@ func (w *expiryWatch) check(ctx context.Context, s *Running, now time.Time) (ove
 
 // relabel tells everybody who looks at the machines when they expire now.
 func (s *Running) relabel(ctx context.Context) {
-	relabeler, can := s.infrastructure.handler().(target.Relabeler)
+	relabeler, can := s.provider.Handler().(target.Relabeler)
 	if !can {
 		return
 	}
@@ -228,7 +228,7 @@ func (s *Running) relabel(ctx context.Context) {
 			if !st.Machine || st.MachineID == "" {
 				continue
 			}
-			spec, err := f.specOf(s.infrastructure, app, st)
+			spec, err := f.specOf(s.provider, app, st)
 			if err == nil {
 				err = relabeler.Relabel(ctx, spec)
 			}

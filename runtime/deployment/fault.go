@@ -26,8 +26,8 @@ func (s *Running) machines() (list []faults.Machine, err error) {
 		app, _ := s.manager.App(a.Name)
 		for _, st := range app.Statuses {
 			if st.Machine && st.State != lifecycle.NotDeployed && st.MachineID != "" {
-				properties := s.infrastructure.properties(s.opt.Agent, s.Recipes, manager.Machine{Path: st.Path, Component: st.Component, MachineID: st.MachineID})
-				list = append(list, faults.Machine{Handler: s.infrastructure.handler(), Spec: target.Spec{
+				properties := s.provider.Properties(machineOf(st), s.opt.Agent)
+				list = append(list, faults.Machine{Handler: s.provider.Handler(), Spec: target.Spec{
 					Key: target.Key{Domain: s.Domain, App: a.Name, Scope: st.Path, Gen: st.Gen}, ID: st.MachineID, Properties: properties,
 				}, Ending: st.State == lifecycle.Undeploying})
 			}

@@ -32,7 +32,7 @@ type Stored struct {
 	More        []Application `json:"more,omitempty"`   // that joined it
 	Joined      int           `json:"joined,omitempty"` // how many ever did
 	Domain      string        `json:"domain"`           // label of everything outside of the folder; name of the deployment
-	Machines    string        `json:"machines"`
+	Machines    platform.Kind `json:"machines"`
 	// Environment is the name of the environment; "" for this host. Target has the properties of its target.
 	Environment string            `json:"environment,omitempty"`
 	Target      map[string]string `json:"target,omitempty"`
@@ -438,12 +438,9 @@ func lock(file string) (unlock func(), err error) {
 
 // save stores the record atomically.
 func (f Record) save() error {
-	f.Format = 1 // a version without this field can read it
-	switch {
-	case f.Machines == Cloud:
-		f.Format = format
-	case f.Joined > 0 || f.Environment != "":
-		f.Format = 2
+	f.Format = max(f.Format, f.Platform().Format, 1) // a version without this field can read format 1
+	if f.Joined > 0 || f.Environment != "" {
+		f.Format = max(f.Format, 2)
 	}
 	text, err := json.MarshalIndent(f.Stored, "", "  ")
 	if err != nil {
@@ -470,7 +467,7 @@ func (f *Record) path(names ...string) string {
 }
 
 // MachinesDir returns the folder of the local machines.
-func (f Record) MachinesDir() string { return f.path("machines") }
+func (f Record) MachinesDir() string { return f.ForPlatform().MachinesDir() }
 
 // Logs returns the folder for the output of recipes.
 func (f Record) Logs() string { return f.path("logs") }

@@ -12,8 +12,8 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/target"
-	"github.com/roboconf/workbench/runtime/target/embedded"
 )
 
 // Orphan is something in the environment of a deployment that is labelled for its application, but that nobody needs, or that the manager here does not know.
@@ -52,7 +52,7 @@ func (f Record) concerns(others []Record, key target.Key, o target.Origin) bool 
 var ErrIncomplete = errors.New("the list may be incomplete")
 
 // incomplete returns ErrIncomplete with the hosts that could not be asked; nil if there are none.
-func incomplete(silent embedded.Unanswered) error {
+func incomplete(silent target.Unanswered) error {
 	if len(silent) == 0 {
 		return nil
 	}
@@ -75,10 +75,10 @@ func Orphans(ctx context.Context, f Record) ([]Orphan, error) {
 	if f.Environment != "" {
 		domain = ""
 	}
-	here := f.infrastructure(nil)
-	defer here.close()
+	here := f.openProvider(nil)
+	defer here.Close()
 	machines, err := f.labelled(ctx, here, domain)
-	var silent embedded.Unanswered
+	var silent target.Unanswered
 	if err != nil && !errors.As(err, &silent) {
 		return nil, err
 	}
@@ -111,14 +111,16 @@ func Orphans(ctx context.Context, f Record) ([]Orphan, error) {
 func (o Orphan) Expired(now time.Time) bool { return target.Origin{Expires: o.Expires}.Expired(now) }
 
 // leftovers returns what belongs to no machine.
-func (f Record) leftovers(ctx context.Context, here infrastructure, domain string, others []Record) ([]Orphan, error) {
-	cleaner, is := here.handler().(target.Cleaner)
+func (f Record) leftovers(
+	ctx context.Context, here platform.Provider, domain string, others []Record,
+) ([]Orphan, error) {
+	cleaner, is := here.Handler().(target.Cleaner)
 	if !is {
 		return nil, nil
 	}
 	var list []Orphan
-	for _, p := range here.targets(f.Recipes) {
-		p, err := ResolveSecrets(p)
+	for _, p := range here.Targets() {
+		p, err := platform.ResolveSecrets(p)
 		if err != nil {
 			return nil, err
 		}
@@ -134,9 +136,9 @@ func (f Record) leftovers(ctx context.Context, here infrastructure, domain strin
 			o := f.orphan(l.Kind, l.ID, l.Key, l.Origin)
 			o.Created, o.Kept = l.Created, l.Kept
 			o.remove = func(ctx context.Context) error {
-				here := f.infrastructure(nil)
-				defer here.close()
-				return here.handler().(target.Cleaner).Remove(ctx, p, l)
+				here := f.openProvider(nil)
+				defer here.Close()
+				return here.Handler().(target.Cleaner).Remove(ctx, p, l)
 			}
 			list = append(list, o)
 		}
@@ -145,7 +147,7 @@ func (f Record) leftovers(ctx context.Context, here infrastructure, domain strin
 }
 
 // removeMachine removes a machine. If a manager knows it, that one undeploys it, with the recipes that belong to that.
-func (f Record) removeMachine(ctx context.Context, m existing) error {
+func (f Record) removeMachine(ctx context.Context, m platform.Machine) error {
 	app, err := f.App(ctx)
 	if err == nil && m.Key.Domain == f.Domain && f.orphan("machine", m.ID, m.Key, m.Origin).isKnown(app.Statuses) {
 		err := f.Manager().Operate(ctx, manager.UndeployAll{Path: m.Key.Scope})
@@ -153,9 +155,9 @@ func (f Record) removeMachine(ctx context.Context, m existing) error {
 			return err
 		}
 	}
-	here := f.infrastructure(nil)
-	defer here.close()
-	_, err = target.Converge(ctx, here.handler(), target.Spec{Key: m.Key, ID: m.ID, Properties: m.properties}, target.Gone, target.Options{})
+	here := f.openProvider(nil)
+	defer here.Close()
+	_, err = target.Converge(ctx, here.Handler(), m.Spec(), target.Gone, target.Options{})
 	return err
 }
 

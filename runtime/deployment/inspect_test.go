@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/roboconf/workbench/runtime/platform/ssh"
 )
 
 // A plan warns of a host that does not answer, and refuses one that cannot be asked.
@@ -36,7 +38,7 @@ func TestPlanInspectsHosts(t *testing.T) {
 		t.Fatal(err)
 	}
 	o := ground(t, "hello")
-	o.Machines, o.Environment = Hosts, "staging"
+	o.Machines, o.Environment = ssh.Kind, "staging"
 	for _, tt := range []struct {
 		key        string
 		unadmitted bool

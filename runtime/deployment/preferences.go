@@ -14,6 +14,7 @@ import (
 	"github.com/roboconf/workbench/runtime/managerd/preferences"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/plan"
+	"github.com/roboconf/workbench/runtime/platform"
 )
 
 // preferenceUses returns the ways in which the preferences of an application use this host: its network for messages, and
@@ -26,7 +27,7 @@ func preferenceUses(dir string) (list []trust.Use) {
 			list = append(list, trust.Use{What: "send e-mail through " + value, Line: line, Where: preferences.File})
 		}
 		for _, r := range secret.References(value) {
-			list = append(list, trust.Use{What: useTexts[r.Kind] + r.Name, Line: line, Where: preferences.File})
+			list = append(list, trust.Use{What: platform.DescribeUse(r), Line: line, Where: preferences.File})
 		}
 	}
 	slices.SortFunc(list, func(x, y trust.Use) int { return strings.Compare(x.String(), y.String()) })

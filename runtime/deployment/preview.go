@@ -33,9 +33,6 @@ func Planned(ctx context.Context, o Options, name string) (Record, error) {
 		f.Domain = domainOf(o.Root, cmp.Or(o.Domain, In(source, o.Environment)))
 		f.Machines, f.Recipes = o.firstChoice(ctx)
 		f.Environment, f.Target = o.Environment, o.Target
-		if f.Machines == Containers {
-			f.Engine = f.Target[EndpointKey]
-		}
 	} else if err != nil {
 		return f, err
 	}
@@ -117,8 +114,8 @@ func (f Record) previewFor(ctx context.Context, o Options, app api.App, back, re
 	if err != nil {
 		return Plan{}, err
 	}
-	where := inspected.infrastructure(nil)
-	defer where.close()
+	where := inspected.openProvider(nil)
+	defer where.Close()
 	c, err := f.makePlan(ctx, where, t, app, restart)
 	if err == nil {
 		err = f.complete(&c, o.Trust, source, from)

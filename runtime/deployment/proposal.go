@@ -31,7 +31,7 @@ func (s *Running) Propose(ctx context.Context, back, restart bool) (Plan, error)
 	}
 	app := s.present()
 	inputs := f.inputsOf(t, app, from, restart)
-	c, err := f.makePlan(ctx, s.infrastructure, t, app, restart)
+	c, err := f.makePlan(ctx, s.provider, t, app, restart)
 	if err != nil {
 		return c, err
 	}
@@ -76,7 +76,7 @@ func (s *Running) planFor(ctx context.Context, back, restart bool) (Plan, error)
 		c.from = t
 		return c, nil
 	}
-	c, err := f.makePlan(ctx, s.infrastructure, t, app, restart)
+	c, err := f.makePlan(ctx, s.provider, t, app, restart)
 	if err == nil {
 		err = f.complete(&c, s.opt.Trust, f.Source, from)
 	}

@@ -10,7 +10,7 @@ import (
 
 // simulation returns the file with the durations of simulated recipes; "" if agents cannot read it, or if recipes really run.
 func (f Record) simulation() string {
-	if f.Machines != Processes || f.Recipes != Simulated {
+	if !f.Platform().SharesHost || f.Recipes != Simulated {
 		return ""
 	}
 	return f.path(f.own("simulation", ".json"))

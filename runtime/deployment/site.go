@@ -27,7 +27,6 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/platform"
-	"github.com/roboconf/workbench/runtime/platform/join"
 	"github.com/roboconf/workbench/runtime/plugin/mock"
 	"github.com/roboconf/workbench/runtime/target"
 )
@@ -51,8 +50,8 @@ type Options struct {
 	// Broker is the choice of the user; "" for the previous one, initially brokers.Embedded.
 	Broker  brokers.Choice
 	Brokers brokers.Drivers
-	// Machines is Processes or Containers; "" for the previous one, initially Containers if a container engine answers.
-	Machines string
+	// Machines is one of Platforms; "" for the previous one, initially the default of the registry.
+	Machines platform.Kind
 	// Recipes is Pretend or Run; "" for the previous one, initially Run in containers, Pretend on this host.
 	Recipes string
 	// Agent is the program of agents, with its arguments.
@@ -78,8 +77,8 @@ type Options struct {
 
 // How recipes are executed.
 const (
-	Simulated = "pretend"
-	Run       = "run"
+	Simulated = platform.Simulated
+	Run       = platform.Run
 )
 
 // firstMessage is how long the agent of a new machine may take to send its first message.
@@ -98,27 +97,26 @@ type Running struct {
 // shared is what all applications of a deployment share.
 type shared struct {
 	Record
-	opt            Options
-	log            *slog.Logger
-	tell           func(string) // Options.Tell
-	infrastructure infrastructure
-	manager        *managerd.Manager
-	listener       Listener
-	faults         *faults.Injector
-	tunnels        *tunnels     // nil unless machines are hosts
-	joins          *join.Server // nil unless machines come from a cloud
-	unlock         func()
-	ends           chan struct{} // closed when another program requests the end of the deployment
-	closing        sync.Once     // closes ends
-	leaves         chan struct{} // closed when another program requests the end of this manager
-	leaving        sync.Once     // closes leaves
-	opened         atomic.Bool   // Open has returned
-	relabels       bool          // machines that exist expire at another time than their labels say
-	members        sync.Mutex    // held while an application joins or is removed
-	opening        sync.Mutex    // guards apps
-	apps           map[int]*perApp
-	brokers        *brokers.Set
-	mu             sync.Mutex // guards the record and the requests
+	opt        Options
+	log        *slog.Logger
+	tell       func(string) // Options.Tell
+	provider   platform.Provider
+	manager    *managerd.Manager
+	listener   Listener
+	faults     *faults.Injector
+	connection platform.Connection // nil if agents reach the broker directly
+	unlock     func()
+	ends       chan struct{} // closed when another program requests the end of the deployment
+	closing    sync.Once     // closes ends
+	leaves     chan struct{} // closed when another program requests the end of this manager
+	leaving    sync.Once     // closes leaves
+	opened     atomic.Bool   // Open has returned
+	relabels   bool          // machines that exist expire at another time than their labels say
+	members    sync.Mutex    // held while an application joins or is removed
+	opening    sync.Mutex    // guards apps
+	apps       map[int]*perApp
+	brokers    *brokers.Set
+	mu         sync.Mutex // guards the record and the requests
 }
 
 // Open starts the broker and the manager of a deployment. It continues what a killed process left. It does not change the application; Changes and
@@ -127,7 +125,7 @@ func Open(ctx context.Context, o Options) (*Running, error) {
 	if err := checkDomain(o.Domain); err != nil {
 		return nil, err
 	}
-	if err := o.checkHosts(); err != nil {
+	if err := o.checkBroker(); err != nil {
 		return nil, err
 	}
 	source, err := absolute(o.Source)
@@ -201,7 +199,7 @@ func lockFolder(ctx context.Context, o Options, name, source string) (f Record, 
 
 // clear removes a deployment whose broker never ran. The caller holds its lock.
 func (f Record) clear(ctx context.Context) error {
-	if f.Machines == Containers && f.Engine == "" { // no engine was found, so there is nothing to remove
+	if f.Platform().FindEngine != nil && f.Engine == "" { // no engine was found, so there is nothing to remove
 		return f.remove()
 	}
 	return removeAll(ctx, f, func(string) {})
@@ -215,11 +213,12 @@ func (s *Running) start(ctx context.Context) (err error) {
 	if err := s.chooseEngine(ctx); err != nil {
 		return err
 	}
-	s.infrastructure = s.Record.infrastructure(s.opt.Progress)
-	network := brokers.Network{Sidecar: s.Machines == Containers}
-	if network.Here, network.Apart, err = s.infrastructure.open(ctx); err != nil {
+	s.provider = s.openProvider(s.opt.Progress)
+	reached, err := s.provider.Prepare(ctx)
+	if err != nil {
 		return err
 	}
+	network := brokers.Network{Here: reached.Here, Apart: reached.Apart, Sidecar: s.Engine != ""}
 	if err := s.openBrokers(ctx, network); err != nil {
 		return err
 	}
@@ -231,7 +230,8 @@ func (s *Running) start(ctx context.Context) (err error) {
 	if s.faults, err = s.newFaultInjector(); err != nil {
 		return err
 	}
-	if err := s.startJoin(); err != nil {
+	ready := make(chan struct{})
+	if err := s.connect(ctx, ready); err != nil {
 		return err
 	}
 	if err := s.openManager(ctx); err != nil {
@@ -240,7 +240,7 @@ func (s *Running) start(ctx context.Context) (err error) {
 	if err := s.faults.Recover(ctx); err != nil {
 		return err
 	}
-	s.tunnels = s.startTunnels(ctx)
+	close(ready)
 	if s.opt.Listen != nil {
 		l, err := s.opt.Listen(s)
 		if err != nil {
@@ -258,26 +258,13 @@ func (s *Running) openManager(ctx context.Context) error {
 	}
 	managed := make(chan struct{}) // closed when s.manager is set
 	beat := cmp.Or(s.opt.Beat, time.Second)
-	limits, boot, invite := target.DefaultLimits(), firstMessage, (func(target.Key) (string, error))(nil)
-	if s.Machines == Cloud {
-		boot, invite = bootTimeout, func(key target.Key) (string, error) {
-			select { // the creations of an earlier process continue while the manager opens
-			case <-managed:
-			case <-ctx.Done():
-			}
-			select {
-			case <-managed:
-				return s.invite(key)
-			default:
-				return "", ctx.Err()
-			}
-		}
-	} else {
-		limits.Unknown = createTimeout
-	}
+	limits := target.DefaultLimits()
+	limits.Unknown = cmp.Or(s.Platform().CreateTimeout, createTimeout)
 	s.manager, err = s.brokers.OpenManager(ctx, managerd.Config{
 		Dir: s.path("manager"), Domain: s.Domain, Targets: targets, Limits: limits,
-		Agent: func(app string) map[string]string { return s.about(app).agentSettings(beat) }, CheckEvery: beat, Boot: boot, Invite: invite, Output: s.printed, Secret: s.opt.Secret, Reports: s.opt.Reports,
+		Agent:      func(app string) map[string]string { return s.about(app).agentSettings(beat) },
+		CheckEvery: beat, Boot: cmp.Or(s.Platform().BootTimeout, firstMessage), Invite: s.inviter(ctx, managed),
+		Output: s.printed, Secret: s.opt.Secret, Reports: s.opt.Reports,
 		Origin: func(m manager.Machine) target.Origin {
 			f := s.Current()
 			return f.origin(target.For(f.Target, m.Path, m.Component))
@@ -314,24 +301,18 @@ func (s *Running) chooseOptions(ctx context.Context) error {
 		s.relabels = !s.Created.IsZero() && !slices.EqualFunc(s.expiries(), Record{Stored: Stored{Created: s.Created, Target: s.opt.Target}}.expiries(), time.Time.Equal)
 		s.Target = s.opt.Target
 	}
-	if _, err := s.opt.Broker.For(brokers.Network{Sidecar: s.Machines == Containers}); err != nil {
+	if _, err := s.opt.Broker.For(brokers.Network{Sidecar: s.Platform().FindEngine != nil}); err != nil {
 		return err
 	}
 	s.Broker = cmp.Or(s.Broker, s.opt.Broker.Redacted(), brokers.Embedded) // brokers.Set.Resume changes it
 	return s.save()
 }
 
-// firstChoice returns the machines and recipes of a new deployment.
-func (o Options) firstChoice(ctx context.Context) (machines, recipes string) {
-	if machines = o.Machines; machines == "" {
-		machines = defaultMachines(ctx, o.Progress)
-	}
-	return machines, cmp.Or(o.Recipes, map[string]string{Containers: Run, Hosts: Run, Cloud: Run}[machines], Simulated)
-}
-
 // CheckOptions returns an error if a deployment cannot have these machines and recipes, see Options; "" is any.
-func (f Record) CheckOptions(machines, recipes string) error {
-	for _, choice := range []struct{ what, given, kept string }{{"machines", machines, f.Machines}, {"recipes", recipes, f.Recipes}} {
+func (f Record) CheckOptions(machines platform.Kind, recipes string) error {
+	for _, choice := range []struct{ what, given, kept string }{
+		{"machines", string(machines), string(f.Machines)}, {"recipes", recipes, f.Recipes},
+	} {
 		if choice.given != "" && choice.given != choice.kept {
 			return fmt.Errorf("up %s: %s: its machines were made with %s, not with %s; roboconf down first", f.Source, choice.what, choice.kept, choice.given)
 		}
@@ -383,7 +364,8 @@ func (f Record) RecordedStatus() api.Status {
 		expires = all[0]
 	}
 	return api.Status{
-		Expires: expires, Name: f.Name, Source: f.Source, Domain: f.Domain, Environment: f.Environment, Machines: f.Machines, Recipes: f.Recipes,
+		Expires: expires, Name: f.Name, Source: f.Source, Domain: f.Domain, Environment: f.Environment,
+		Machines: string(f.Machines), Recipes: f.Recipes,
 		Broker: api.BrokerInfo{Kind: string(f.Broker), Address: f.Address, State: state, Next: next}, Instances: []api.Instance{},
 	}
 }
@@ -451,15 +433,14 @@ func (s *Running) Leave(ctx context.Context) error {
 		r.actions.Close()
 	}
 	s.opening.Unlock()
-	s.tunnels.close()
-	if s.joins != nil {
-		s.joins.Close()
+	if s.connection != nil {
+		s.connection.Close()
 	}
 	if s.brokers != nil {
 		err = errors.Join(err, s.brokers.Close(ctx))
 	}
-	if s.infrastructure != nil {
-		s.infrastructure.close()
+	if s.provider != nil {
+		s.provider.Close()
 	}
 	s.unlock()
 	return err

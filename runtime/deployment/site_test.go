@@ -16,6 +16,7 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment/brokers/drivers"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
 	"github.com/roboconf/workbench/runtime/managerd/store"
+	"github.com/roboconf/workbench/runtime/platform/process"
 	"github.com/roboconf/workbench/runtime/target/local"
 )
 
@@ -26,8 +27,9 @@ func ground(t *testing.T, name string) Options {
 		t.Fatal(err)
 	}
 	return Options{
-		Root: filepath.Join(t.TempDir(), "sites"), Source: deploymenttest.Sample(t, name), Machines: Processes,
-		Agent: []string{self, "pretending-agent"}, Brokers: drivers.All(), Listen: ListenInTests,
+		Root: filepath.Join(t.TempDir(), "sites"), Source: deploymenttest.Sample(t, name), Machines: process.Kind,
+		Platforms: testPlatforms(),
+		Agent:     []string{self, "pretending-agent"}, Brokers: drivers.All(), Listen: ListenInTests,
 		Log: slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelInfo})),
 	}
 }

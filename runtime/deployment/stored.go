@@ -13,6 +13,7 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/managerd/store"
+	"github.com/roboconf/workbench/runtime/platform"
 )
 
 // StoredStatus returns the status that the last manager stored. The caller holds the lock.
@@ -49,12 +50,11 @@ func (f Record) withAdvice(err error) error {
 		"or end them with all that they hold by roboconf down %s, then roboconf up makes everything anew", err, shellword.File(f.Reference()))
 }
 
-// pendingContainers is how long an engine may continue requests of a killed process.
-const pendingContainers = 20 * time.Second
-
-// awaitPendingContainers waits for the containers that the engine still creates for a killed manager. Nobody would remove them later.
-func (f Record) awaitPendingContainers(ctx context.Context, progress func(string)) {
-	if f.Machines != Containers {
+// awaitPendingMachines waits for the machines that a platform still creates for a killed manager, because they would
+// never be removed.
+func (f Record) awaitPendingMachines(ctx context.Context, progress func(string)) {
+	timeout := f.Platform().PendingTimeout
+	if timeout == 0 {
 		return
 	}
 	st, err := f.StoredStatus() // a process that was killed before it had a manager created no machine
@@ -70,14 +70,19 @@ func (f Record) awaitPendingContainers(ctx context.Context, progress func(string
 	if len(making) == 0 {
 		return
 	}
+	provider := f.openProvider(nil)
+	defer provider.Close()
 	progress("looking for machines that were being made")
-	ctx, cancel := context.WithTimeout(ctx, pendingContainers)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()
 	for {
-		made, err := Published(ctx, f) // it returns every existing machine
-		missing := func(path string) bool { _, there := made[path]; return !there }
+		made, err := f.existing(ctx, provider)
+		missing := func(path string) bool {
+			is := func(m platform.Machine) bool { return m.Key.App == f.Name && m.Key.Scope == path }
+			return !slices.ContainsFunc(made, is)
+		}
 		if err == nil && !slices.ContainsFunc(making, missing) {
 			return
 		}

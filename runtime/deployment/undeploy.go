@@ -15,8 +15,6 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
-	"github.com/roboconf/workbench/runtime/target/embedded"
-	"github.com/roboconf/workbench/runtime/target/local"
 )
 
 // Grace is how long recipes and machines may make no progress while everything is undeployed. Docker gives containers as long to stop.
@@ -50,8 +48,7 @@ func (s *Running) undeployAll(ctx context.Context, wait time.Duration, progress 
 
 // hostStays reports whether recipes of a machine with these properties change a host that outlives the machine.
 func (s *Running) hostStays(properties map[string]string) bool {
-	handler := strings.ToLower(properties["handler"])
-	return s.Current().Recipes == Run && (handler == embedded.Name || handler == local.Name)
+	return s.Current().Recipes == Run && s.opt.Platforms.ForTarget(properties).HostsStay
 }
 
 // endMachines ends the machines of the application, then deletes it.

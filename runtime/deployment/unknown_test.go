@@ -11,6 +11,7 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/local"
 )
 
 // unmanaged returns a deployment whose machines run without a manager.
@@ -27,13 +28,13 @@ func unmanaged(t *testing.T, o Options) Record {
 // onlyMachine returns the folder of the machine of a deployment, and how its handler finds it.
 func onlyMachine(t *testing.T, f Record) (dir string, spec target.Spec) {
 	t.Helper()
-	here := &localHost{dir: f.MachinesDir()}
+	here := f.openProvider(nil)
 	all, err := f.existing(soon(t), here)
 	if err != nil || len(all) != 1 {
 		t.Fatalf("machines: %v, %v", all, err)
 	}
-	spec = target.Spec{Key: all[0].Key, Properties: all[0].properties}
-	return here.machines().Dir(spec), spec
+	spec = target.Spec{Key: all[0].Key, Properties: all[0].Properties}
+	return here.Handler().(*local.Handler).Dir(spec), spec
 }
 
 func TestStoredStatesAreNotKnown(t *testing.T) {
@@ -68,7 +69,7 @@ func TestAgentThatEndsAtItsStartIsReported(t *testing.T) {
 	f := unmanaged(t, o)
 	dir, spec := onlyMachine(t, f)
 	err := os.WriteFile(filepath.Join(dir, damagedJournal), nil, 0o600)
-	if err = errors.Join(err, (&localHost{dir: f.MachinesDir()}).machines().KillAgent(soon(t), spec)); err != nil {
+	if err = errors.Join(err, f.openProvider(nil).Handler().(*local.Handler).KillAgent(soon(t), spec)); err != nil {
 		t.Fatal(err)
 	}
 	s := o.opened(t)

@@ -8,9 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/target"
-	"github.com/roboconf/workbench/runtime/target/embedded"
 )
 
 // HostsAwayError reports that a deployment cannot end, because hosts with its machines do not answer.
@@ -26,19 +25,19 @@ func (e *HostsAwayError) Error() string {
 // removable returns the machines of a deployment that ends. A host that cannot be asked is named. It is an error only
 // if the stored state has a machine there, and the user did not give that host up in lost.
 func (f Record) removable(
-	ctx context.Context, here infrastructure, lost []string, progress func(string),
-) ([]existing, error) {
+	ctx context.Context, here platform.Provider, lost []string, progress func(string),
+) ([]platform.Machine, error) {
 	all, err := f.existing(ctx, here)
-	silent := embedded.Unanswered{}
+	silent := target.Unanswered{}
 	if err != nil && !errors.As(err, &silent) {
 		return nil, err
 	}
 	stored, unread := f.storedOnHosts(here)
 	served := map[string]string{} // by host that cannot be asked: the path of its machine
 	for _, m := range stored {
-		if silent[m.ID] == nil && !slices.ContainsFunc(all, func(e existing) bool { return e.Key == m.Key }) {
+		if silent[m.ID] == nil && !slices.ContainsFunc(all, func(e platform.Machine) bool { return e.Key == m.Key }) {
 			// Its host may have left the environment, and then no list has it.
-			seen, err := here.handler().Observe(ctx, target.Spec{Key: m.Key, ID: m.ID, Properties: m.properties})
+			seen, err := here.Handler().Observe(ctx, m.Spec())
 			if err != nil {
 				silent[m.ID] = err
 			} else if seen.Phase != target.Absent {
@@ -57,7 +56,7 @@ func (f Record) removable(
 // judgeSilentHosts returns what a user must know of hosts that could not be asked, and an error if the deployment
 // cannot end because of them. known is false if it cannot be read which hosts serve a machine.
 func judgeSilentHosts(
-	silent embedded.Unanswered, served map[string]string, known bool, lost []string,
+	silent target.Unanswered, served map[string]string, known bool, lost []string,
 ) (notes []string, err error) {
 	var blocking, reasons []string
 	for _, host := range slices.Sorted(maps.Keys(silent)) {
@@ -83,8 +82,8 @@ func judgeSilentHosts(
 }
 
 // storedOnHosts returns the machines that the last manager had on hosts. The caller holds the lock.
-func (f Record) storedOnHosts(here infrastructure) (list []existing, err error) {
-	if f.Machines != Hosts && f.Machines != Cloud {
+func (f Record) storedOnHosts(here platform.Provider) (list []platform.Machine, err error) {
+	if !f.Platform().Remote {
 		return nil, nil
 	}
 	app, err := f.StoredApp(f.Name)
@@ -92,15 +91,15 @@ func (f Record) storedOnHosts(here infrastructure) (list []existing, err error) 
 		if st.MachineID == "" {
 			continue
 		}
-		own := manager.Machine{Path: st.Path, Component: st.Component, MachineID: st.MachineID}
-		if !strings.EqualFold(here.properties([]string{""}, f.Recipes, own)["handler"], embedded.Name) {
+		if !f.platforms.ForTarget(here.Properties(machineOf(st), nil)).HostsStay {
 			continue
 		}
 		spec, err := f.specOf(here, app, st)
 		if err != nil {
 			return list, err
 		}
-		list = append(list, existing{target.Machine{Key: spec.Key, ID: spec.ID}, spec.Properties})
+		m := target.Machine{Key: spec.Key, ID: spec.ID}
+		list = append(list, platform.Machine{Machine: m, Properties: spec.Properties})
 	}
 	return list, err
 }

@@ -6,12 +6,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/roboconf/workbench/runtime/target/embedded"
+	"github.com/roboconf/workbench/runtime/target"
 )
 
 func TestSilentHostsAtDown(t *testing.T) {
 	t.Parallel()
-	silent := embedded.Unanswered{"a": errors.New("no route"), "b:22": errors.New("refused")}
+	silent := target.Unanswered{"a": errors.New("no route"), "b:22": errors.New("refused")}
 	for name, tt := range map[string]struct {
 		served      map[string]string
 		known       bool

@@ -22,7 +22,7 @@ func (c Plan) Summary() api.Plan {
 		Retargeted: c.retargeted, Settings: c.settings, Version: c.version,
 		App: c.name, New: c.New, Empty: c.Empty(), Kept: c.Diff.Unchanged, Steps: []api.Step{}, Refused: []string{},
 		Lines: c.Lines(), Destroys: c.Diff.Destroys(),
-		Digest: c.Diff.Digest(), Expenses: c.Expenses.total(), Notes: c.Notes, Blockers: c.Blockers, Unknown: c.Unknown,
+		Digest: c.Diff.Digest(), Expenses: c.Expenses, Notes: c.Notes, Blockers: c.Blockers, Unknown: c.Unknown,
 	}
 	if p.Destroys > 0 {
 		p.Confirm = c.environment
@@ -36,12 +36,12 @@ func (c Plan) Summary() api.Plan {
 	for path, component := range c.Created() {
 		p.Steps = append(p.Steps, api.Step{
 			Do: plan.Add.String(), Path: path, Reason: "new: " + component,
-			Price: c.Expenses.priceOf(plan.Start, path),
+			Price: c.priceOf(plan.Start, path),
 		})
 	}
 	for _, s := range c.Diff.Steps {
 		if !c.New { // otherwise each instance was listed
-			p.Steps = append(p.Steps, api.Step{Do: s.Kind.String(), Path: s.Path, Detail: s.Detail, Reason: s.Reason, Destroy: s.Destroy, Price: c.Expenses.priceOf(s.Kind, s.Path)})
+			p.Steps = append(p.Steps, api.Step{Do: s.Kind.String(), Path: s.Path, Detail: s.Detail, Reason: s.Reason, Destroy: s.Destroy, Price: c.priceOf(s.Kind, s.Path)})
 		}
 	}
 	for _, r := range c.Diff.Refused {

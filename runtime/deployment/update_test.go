@@ -10,7 +10,7 @@ import (
 // A second up cannot ask in the terminal of the first one: it says what is missing.
 func TestUpdateNamesMissingSecrets(t *testing.T) {
 	t.Parallel()
-	s := madeUp("", Stored{}, nil)
+	s := madeUp("", Stored{})
 	s.opt.Secret = func(name string) (string, error) {
 		if name == "there" {
 			return "x", nil

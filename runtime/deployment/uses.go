@@ -8,12 +8,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/internal/trust"
-	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/template"
+	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -22,48 +21,19 @@ func TrustIn(root string) trust.Store {
 	return trust.Store{Dir: filepath.Join(filepath.Dir(root), "trusted")}
 }
 
-// useTexts are the descriptions of references in a plan.
-var useTexts = map[string]string{
-	secret.Command: "run on this host: ", secret.File: "read the file of this host ", secret.Variable: "read the variable ", secret.Kept: "read your secret ",
-}
-
-// usesIn returns the ways in which a container with these properties uses this host. where returns the origin of a key.
-func usesIn(properties map[string]string, where func(key string) string) []trust.Use {
-	list := imageUses(properties, where)
-	for key, value := range properties {
-		line := key + " = " + value
-		for _, r := range secret.References(value) {
-			list = append(list, trust.Use{What: useTexts[r.Kind] + r.Name, Line: line, Where: where(key)})
-		}
-		if docker.OpensHost(key, value) {
-			list = append(list, trust.Use{What: "open this host to the machine: " + value, Line: line, Where: where(key)})
-		}
-	}
-	return list
-}
-
 // TargetUses returns the commands and files of the host of the manager that the targets of an environment name.
 func TargetUses(environment map[string]string) (list []trust.Use) {
 	for element, properties := range target.Each(environment) {
 		for _, key := range slices.Sorted(maps.Keys(properties)) {
 			for _, r := range secret.References(properties[key]) {
 				if r.Kind == secret.Command || r.Kind == secret.File {
-					list = append(list, trust.Use{What: useTexts[r.Kind] + r.Name, Line: key + " = " + properties[key], Where: strings.TrimSuffix("target."+element, ".")})
+					line, where := key+" = "+properties[key], strings.TrimSuffix("target."+element, ".")
+					list = append(list, trust.Use{What: platform.DescribeUse(r), Line: line, Where: where})
 				}
 			}
 		}
 	}
 	return list
-}
-
-// imageUses returns the uses by the image itself: packages are installed with the network of this host and its accounts for mirrors.
-func imageUses(properties map[string]string, where func(key string) string) []trust.Use {
-	on := docker.ImageOf(properties).Foreign()
-	if on == "" {
-		return nil
-	}
-	const key = "docker.image"
-	return []trust.Use{{What: "install packages with this host's network, by programs of the image " + on, Line: key + " = " + properties[key], Where: where(key)}}
 }
 
 // withoutAddress returns the properties as the user saw them: before a machine exists, {{ ip }} is empty. Only IPv4 addresses are removed, because
@@ -79,65 +49,28 @@ func withoutAddress(properties map[string]string, address string) map[string]str
 	return asked
 }
 
-// Uses returns the ways in which the machines of an application use this host if they are containers, each once, sorted.
-func Uses(app *model.Application, targets []template.Target) []trust.Use {
-	return gather(app, targets, usesIn)
-}
-
-// ImageUses returns those of Uses that concern images.
-func ImageUses(app *model.Application, targets []template.Target) []trust.Use {
-	return gather(app, targets, imageUses)
-}
-
-func gather(app *model.Application, targets []template.Target, find func(properties map[string]string, where func(key string) string) []trust.Use) []trust.Use {
-	var list []trust.Use
-	eachMachine(app, targets, func(properties map[string]string, where func(key string) string) {
-		for key, value := range properties {
-			if !strings.HasPrefix(where(key), "/") { // it comes from a target: in the data of instances nothing is replaced
-				properties[key] = manager.ExpandIP(value, "")
-			}
-		}
-		list = append(list, find(properties, where)...)
-	})
-	slices.SortFunc(list, func(x, y trust.Use) int { return strings.Compare(x.String(), y.String()) })
-	return slices.Compact(list)
-}
-
-// eachMachine passes the container properties of each machine to do. where returns the file or instance that defines a key.
-func eachMachine(app *model.Application, targets []template.Target, do func(properties map[string]string, where func(key string) string)) {
-	for path, i := range model.Walk(app.Instances) {
-		c := app.Graph.Component(i.Component)
-		if c == nil || !app.Graph.IsMachine(c) {
-			continue
-		}
-		target, _ := containerTarget(targets, c.Name)
-		properties := maps.Collect(containerKeys(target.Properties()))
-		maps.Insert(properties, containerKeys(i.Data))
-		do(properties, func(key string) string {
-			if _, own := i.Data[key]; own {
-				return path
-			}
-			return target.File
-		})
+// hostUses returns the ways in which the machines of an application use this host. Processes of this host only use it if
+// the user wants recipes to run here, where they can do anything.
+func hostUses(p platform.Provider, t *template.Template) []trust.Use {
+	if user, is := p.(platform.HostUser); is {
+		return platform.Uses(t.App, t.Targets, user.Uses)
 	}
+	return nil
 }
 
-// relevantUses returns the uses that happen in this deployment. Variables are resolved only if recipes really run. Processes of this host use
-// nothing else, and only if the user wants recipes to run on this host, where they can do anything.
-func (f *Record) relevantUses(uses []trust.Use) []trust.Use {
-	return slices.DeleteFunc(uses, func(u trust.Use) bool {
-		return !f.hasContainers() || f.Recipes != Run && strings.HasPrefix(u.Key(), containerVariable)
-	})
-}
-
-// HostUses returns how the application in a folder uses this host. It changes nothing.
-func HostUses(dir string) (folder string, uses []trust.Use, err error) {
+// Uses returns how the application in a folder would use this host, on any platform. It changes nothing.
+func (h Host) Uses(dir string) (folder string, uses []trust.Use, err error) {
 	t, err := template.Read(dir)
 	if err != nil {
 		return "", nil, err
 	}
+	for _, p := range h.Platforms {
+		provider := p.Open(platform.Deployment{Recipes: Run})
+		uses = append(uses, hostUses(provider, t)...)
+		provider.Close()
+	}
 	folder, err = absolute(dir)
-	return folder, append(Uses(t.App, t.Targets), preferenceUses(dir)...), err
+	return folder, append(uses, preferenceUses(dir)...), err
 }
 
 // Trust stores that the user allows uses of this host, as far as a plan has them.
@@ -160,19 +93,21 @@ func (s *Running) checkTrust(c Plan) error {
 	return err
 }
 
-// permit returns the properties of a machine: those of the deployment, and those that the model may add. It is the last check before a command
-// runs, or a file or variable is read. So nothing happens without permission, whatever requested the machine.
+// permit returns the properties of a machine: those of the deployment, and those that the model may add. It is the last
+// check before a command runs, or a file or variable is read. So nothing happens without permission, whatever requested
+// the machine.
 func (s *Running) permit(m manager.Machine) (map[string]string, error) {
-	own := maps.Collect(containerKeys(m.Properties))
+	own := map[string]string{}
+	maps.Copy(own, m.Properties)
 	for key, value := range m.Properties {
-		if name, variable := strings.CutPrefix(key, processVariable); variable {
-			own[containerVariable+name] = value // as the model has it
+		if name, variable := strings.CutPrefix(key, platform.ShortVariablePrefix); variable {
+			own[platform.VariablePrefix+name] = value // as the model has it
 		}
 	}
-	if labels := m.Properties[hostLabels]; labels != "" {
-		own[hostLabels] = labels
+	var uses []trust.Use
+	if user, is := s.provider.(platform.HostUser); is {
+		uses = user.Uses(withoutAddress(platform.ModelKeys(own), m.Below), func(string) string { return m.Path })
 	}
-	uses := s.relevantUses(usesIn(withoutAddress(own, m.Below), func(string) string { return m.Path }))
 	missing, err := s.opt.Trust.Missing(s.Source, uses)
 	if err != nil {
 		missing = uses
@@ -183,8 +118,6 @@ func (s *Running) permit(m manager.Machine) (map[string]string, error) {
 	if err == nil && len(missing) > 0 {
 		err = &trust.Needed{Folder: s.Source, Uses: missing}
 	}
-	if s.Machines != Cloud || isContainer(target.For(s.Target, m.Path, m.Component)) { // other handlers choose among all
-		m.Properties = own
-	}
-	return s.infrastructure.properties(s.opt.Agent, s.Recipes, m), err
+	m.Properties = own
+	return s.provider.Properties(m, s.opt.Agent), err
 }

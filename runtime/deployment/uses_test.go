@@ -8,12 +8,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/internal/mail"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/preferences"
 	"github.com/roboconf/workbench/runtime/managerd/template"
+	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/platform/container"
+	"github.com/roboconf/workbench/runtime/platform/process"
 	"github.com/roboconf/workbench/samples"
 )
 
@@ -30,7 +32,7 @@ func greedy(t *testing.T) Options {
 func TestUsesOfThisHost(t *testing.T) { // TG-160
 	t.Parallel()
 	o := greedy(t)
-	folder, uses, err := HostUses(o.Source)
+	folder, uses, err := (Host{Platforms: testPlatforms()}).Uses(o.Source)
 	if err != nil || folder == "" {
 		t.Fatal(err)
 	}
@@ -49,44 +51,6 @@ func TestUsesOfThisHost(t *testing.T) { // TG-160
 	}
 }
 
-// An image that a model names is no reason for a question; to run its programs with this host's network is one.
-func TestImageUses(t *testing.T) {
-	t.Parallel()
-	for _, tt := range []struct{ image, packages, uses string }{
-		{"nginx:1.25", "", ""},
-		{"", "jq", ""},
-		{"debian:bookworm-slim", "jq", ""},
-		{"evil:1", "jq", "! install packages with this host's network, by programs of the image evil:1  docker.image, /vm"},
-	} {
-		uses := imageUses(map[string]string{"docker.image": tt.image, "docker.packages": tt.packages}, func(string) string { return "/vm" })
-		if len(uses) == 0 && tt.uses != "" || len(uses) > 0 && uses[0].String() != tt.uses {
-			t.Errorf("%+v: %v", tt, uses)
-		}
-	}
-}
-
-// What no container can have is told with its place, before any machine is made; what is known only then is not judged.
-func TestWrongPropertiesAreToldFirst(t *testing.T) {
-	t.Parallel()
-	o := ground(t, "hello")
-	target := filepath.Join(o.Source, "graph", "VM", "target.properties")
-	edit(t, target, "docker.packages", "docker.ports = ${env:PORT}:80\ndocker.option.run.tmpfs = /run\ndocker.packages")
-	read, err := template.Read(o.Source)
-	if err == nil {
-		err = checkContainers(read)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	edit(t, target, "tmpfs = /run", "colour = blue")
-	if read, err = template.Read(o.Source); err != nil {
-		t.Fatal(err)
-	}
-	if err := checkContainers(read); err == nil || err.Error() != "graph/VM/target.properties: docker.option.run.colour is not an option of a container" {
-		t.Error(err)
-	}
-}
-
 // Images that a model names are of no use to recipes that run on this very host.
 func TestUnusedImages(t *testing.T) {
 	t.Parallel()
@@ -97,10 +61,11 @@ func TestUnusedImages(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, tt := range []struct {
-		machines, recipes string
-		want              []string
-	}{{Processes, Run, []string{"redis:7"}}, {Processes, Simulated, nil}, {Containers, Run, nil}} {
-		s := madeUp("", Stored{Machines: tt.machines, Recipes: tt.recipes}, nil)
+		machines platform.Kind
+		recipes  string
+		want     []string
+	}{{process.Kind, Run, []string{"redis:7"}}, {process.Kind, Simulated, nil}, {container.Kind, Run, nil}} {
+		s := madeUp("", Stored{Machines: tt.machines, Recipes: tt.recipes})
 		if got := s.unusedImages(read); !slices.Equal(got, tt.want) {
 			t.Errorf("%+v: %q", tt, got)
 		}
@@ -108,8 +73,9 @@ func TestUnusedImages(t *testing.T) {
 }
 
 // madeUp returns a deployment of which nothing runs.
-func madeUp(source string, r Stored, where infrastructure) *Running {
-	return &Running{Application: Application{Source: source}, shared: &shared{Record: Record{Stored: r}, infrastructure: where}}
+func madeUp(source string, r Stored) *Running {
+	f := Record{Stored: r, platforms: testPlatforms()}
+	return &Running{Application: Application{Source: source}, shared: &shared{Record: f, provider: f.openProvider(nil)}}
 }
 
 // Messages are sent only if the user allowed that, and the password is resolved then.
@@ -121,12 +87,12 @@ func TestMailNeedsTrust(t *testing.T) {
 		os.WriteFile(file, []byte("mail.smtp.host = smtp.example.org\nmail.user = u\nmail.password = ${secret:m}\nemail.default.recipients = a@b.org\n"), 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	s := madeUp(o.Source, Stored{}, nil)
+	s := madeUp(o.Source, Stored{})
 	s.opt = Options{Trust: trust.Store{Dir: t.TempDir()}, Secret: func(name string) (string, error) { return "the value of " + name, nil }}
 	if _, err := s.mail(); !errors.As(err, new(*trust.Needed)) {
 		t.Errorf("allowed: %v", err)
 	}
-	_, uses, err := HostUses(o.Source)
+	_, uses, err := (Host{Platforms: testPlatforms()}).Uses(o.Source)
 	if err != nil || len(uses) != 2 || uses[0].What != "read your secret m" || uses[1].What != "send e-mail through smtp.example.org" {
 		t.Fatalf("%v, %v", uses, err)
 	}
@@ -137,12 +103,12 @@ func TestMailNeedsTrust(t *testing.T) {
 	if server, is := by.Transport.(mail.SMTP); err != nil || !is || server.Password != "the value of m" {
 		t.Errorf("got %+v, %v", by, err)
 	}
-	pushed := madeUp(o.Source, Stored{Environment: "staging"}, nil)
+	pushed := madeUp(o.Source, Stored{Environment: "staging"})
 	pushed.opt.Secret = s.opt.Secret
 	if _, err := pushed.mail(); err != nil {
 		t.Errorf("in an environment: %v", err)
 	}
-	if _, err := madeUp("", Stored{}, nil).mail(); err == nil {
+	if _, err := madeUp("", Stored{}).mail(); err == nil {
 		t.Error("a removed application sends messages")
 	}
 }
@@ -155,7 +121,7 @@ func TestSamplesUseNothing(t *testing.T) {
 		if err := os.CopyFS(dir, s.FS); err != nil {
 			t.Fatal(err)
 		}
-		if _, uses, err := HostUses(dir); err != nil || len(uses) > 0 {
+		if _, uses, err := (Host{Platforms: testPlatforms()}).Uses(dir); err != nil || len(uses) > 0 {
 			t.Errorf("%s: %v, %v", s.Name, uses, err)
 		}
 	}
@@ -164,7 +130,7 @@ func TestSamplesUseNothing(t *testing.T) {
 // The last look before a machine is made: what is not trusted is neither looked up nor given to the engine, whatever way the machine came to be wanted.
 func TestPermit(t *testing.T) {
 	t.Parallel()
-	s := madeUp("/app", Stored{Machines: Containers, Recipes: Run}, &containerHost{machines: docker.NewHandler(docker.HostDiscovery(), nil), network: "ours"})
+	s := madeUp("/app", Stored{Machines: container.Kind, Recipes: Run})
 	s.opt = Options{Agent: []string{"roboconf", "agent"}, Trust: trust.Store{Dir: t.TempDir()}}
 	m := manager.Machine{Path: "/vm", Properties: map[string]string{
 		"docker.option.env.A": "${exec:date}", "docker.option.run.privileged": "true", "docker.image": "debian", "docker.agent": "/bin/sh",
@@ -175,14 +141,16 @@ func TestPermit(t *testing.T) {
 		t.Errorf("allowed: %v", err)
 	}
 	for key, want := range map[string]string{
-		"docker.option.env.A": "", "docker.option.run.privileged": "", "docker.image": "debian", "docker.agent": "roboconf", "docker.network": "ours",
+		"docker.option.env.A": "", "docker.option.run.privileged": "", "docker.image": "debian", "docker.agent": "roboconf", "docker.network": "",
 		"docker.endpoint": "", "other": "", "wait.creating": "5",
 	} {
 		if p[key] != want {
 			t.Errorf("%s is %q, want %q", key, p[key], want)
 		}
 	}
-	uses := usesIn(map[string]string{"docker.option.env.A": "${exec:date}", "docker.option.run.privileged": "true"}, func(string) string { return "" })
+	uses := s.provider.(platform.HostUser).Uses(
+		map[string]string{"docker.option.env.A": "${exec:date}", "docker.option.run.privileged": "true"},
+		func(string) string { return "" })
 	if err := s.opt.Trust.Allow("/app", uses, time.Now()); err != nil {
 		t.Fatal(err)
 	}
@@ -197,11 +165,11 @@ func TestTrustedLineWithAddress(t *testing.T) {
 	o := ground(t, "hello")
 	edit(t, filepath.Join(o.Source, "graph", "VM", "target.properties"), "docker.packages", "docker.option.env.A = ${exec:token {{ ip }}}\ndocker.packages")
 	edit(t, filepath.Join(o.Source, "instances", "model.instances"), "name: vm;", "name: vm;\n\tdata.docker.option.env.B: ${exec:id} {{ ip }};")
-	folder, uses, err := HostUses(o.Source)
+	folder, uses, err := (Host{Platforms: testPlatforms()}).Uses(o.Source)
 	if err != nil || len(uses) != 2 {
 		t.Fatal(uses, err)
 	}
-	s := madeUp(folder, Stored{Machines: Containers, Recipes: Run}, &containerHost{})
+	s := madeUp(folder, Stored{Machines: container.Kind, Recipes: Run})
 	s.opt = Options{Agent: []string{"roboconf"}, Trust: trust.Store{Dir: t.TempDir()}}
 	if err := s.opt.Trust.Allow(folder, uses, time.Now()); err != nil {
 		t.Fatal(err)

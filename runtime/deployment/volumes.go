@@ -12,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/managerd/template"
+	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -24,20 +25,20 @@ type machineVolumes struct {
 // volumeNotes says for each volume of the new machines whether it is new, and names kept volumes that a user might
 // expect in its place.
 func (f *Record) volumeNotes(
-	ctx context.Context, where infrastructure, t *template.Template, now managerd.App,
+	ctx context.Context, where platform.Provider, t *template.Template, now managerd.App,
 ) (notes []string) {
-	keeper, keeps := where.handler().(target.VolumeKeeper)
+	keeper, keeps := where.Handler().(target.VolumeKeeper)
 	if !keeps {
 		return nil
 	}
 	app := t.App
 	var machines []machineVolumes
-	for path, i := range model.Walk(app.Instances) {
+	for own := range platform.Machines(app) {
+		path := own.Path
 		st, _ := now.Status(path)
-		if !app.Graph.IsMachine(app.Graph.Component(i.Component)) || st.MachineID != "" && !st.SetupFailed {
+		if st.MachineID != "" && !st.SetupFailed {
 			continue
 		}
-		own := manager.Machine{Path: path, Component: i.Component, Properties: i.Data}
 		properties, err := f.volumeProperties(where, t, own)
 		m := machineVolumes{spec: target.Spec{
 			Key: target.Key{Domain: f.Domain, App: f.Name, Scope: path}, Origin: f.origin(nil), Properties: properties,
@@ -61,13 +62,13 @@ func (f *Record) volumeNotes(
 // volumeProperties returns the properties with which a handler finds the volumes of a machine. References in those of
 // a container stay as they are, because they come from the model, which the user may not have trusted yet.
 func (f *Record) volumeProperties(
-	where infrastructure, t *template.Template, m manager.Machine,
+	where platform.Provider, t *template.Template, m manager.Machine,
 ) (map[string]string, error) {
-	properties := where.properties([]string{""}, f.Recipes, m)
-	if !isContainer(properties) {
-		return ResolveSecrets(properties)
+	properties := where.Properties(m, nil)
+	if !f.platforms.ForTarget(properties).ModelTarget {
+		return platform.ResolveSecrets(properties)
 	}
-	all := maps.Collect(containerKeys(containerProperties(t.Targets, m.Component)))
+	all := platform.ModelKeys(platform.ModelTarget(t.Targets, m.Component).Properties())
 	maps.Copy(all, properties)
 	return all, nil
 }

@@ -14,6 +14,9 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/managerd/template"
+	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/platform/cloud"
+	"github.com/roboconf/workbench/runtime/platform/container"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -106,13 +109,14 @@ func TestVolumePropertiesOfContainers(t *testing.T) {
 	files := &template.Template{Targets: []template.Target{
 		{Component: "VM", Text: "handler = docker\ndocker.volumes = data:/srv\ndocker.endpoint = unix:///model\n"},
 	}}
-	for _, machines := range []string{Containers, Cloud} {
+	for _, machines := range []platform.Kind{container.Kind, cloud.Kind} {
 		f := Record{Stored: Stored{Machines: machines, Recipes: Run, Target: map[string]string{"handler": "docker"}}}
-		where := f.infrastructure(nil)
+		f.platforms = testPlatforms()
+		where := f.openProvider(nil)
 		m := manager.Machine{Path: "/vm", Component: "VM", Properties: map[string]string{variable: reference}}
 		p, err := f.volumeProperties(where, files, m)
-		where.close()
-		if err != nil || p["docker.volumes"] != "data:/srv" || p[variable] != reference || p[EndpointKey] != "" {
+		where.Close()
+		if err != nil || p["docker.volumes"] != "data:/srv" || p[variable] != reference || p[platform.EndpointKey] != "" {
 			t.Errorf("%s: %v, %v", machines, p, err)
 		}
 	}
@@ -122,8 +126,9 @@ func TestVolumePropertiesOfContainers(t *testing.T) {
 func TestPlannedEngine(t *testing.T) {
 	t.Parallel()
 	o := ground(t, "hello")
-	o.Machines, o.Environment, o.Target = Containers, "staging", map[string]string{EndpointKey: "unix:///staging.sock"}
-	if f, err := Planned(soon(t), o, "hello"); err != nil || f.Engines().Known != o.Target[EndpointKey] {
-		t.Errorf("the engine is %q, %v", f.Engines().Known, err)
+	o.Machines, o.Environment, o.Target = container.Kind, "staging", map[string]string{platform.EndpointKey: "unix:///staging.sock"}
+	f, err := Planned(soon(t), o, "hello")
+	if known := container.Engines(f.ForPlatform()).Known; err != nil || known != o.Target[platform.EndpointKey] {
+		t.Errorf("the engine is %q, %v", known, err)
 	}
 }

@@ -1,10 +1,59 @@
 package platform
 
+import (
+	"context"
+	"strings"
+
+	"github.com/roboconf/workbench/internal/secret"
+	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
 // Check asks whether a target can provide machines.
 type Check struct {
-	Element    string // that has the target, see target.Each
-	Properties map[string]string
+	Environment string
+	Element     string // that has the target, see target.Each
+	Properties  map[string]string
 	// Named is set if the user named the environment. Only then secrets are read, because the files may be those of
 	// others. Quotas and warnings count then too.
 	Named bool
+}
+
+// Check checks whether the machines of an environment can be created, and returns where they are. For this host, the
+// environment is "" and has no targets.
+func (p Platform) Check(
+	ctx context.Context, environment string, targets map[string]string, named bool,
+) (where string, needs []api.Requirement) {
+	provider := p.Open(Deployment{Target: targets})
+	defer provider.Close()
+	var places []string
+	for element, properties := range target.Each(targets) {
+		place, more := provider.Check(ctx, Check{environment, element, properties, named})
+		places, needs = append(places, place), append(needs, more...)
+	}
+	return strings.Join(places, ", "), needs
+}
+
+// FixTargets is the advice for a target that does not work.
+const FixTargets = "check .roboconf/targets"
+
+// Probe returns whether a target at a place answers. It passes the properties to probe with their secrets.
+func (c Check) Probe(place string, probe func(properties map[string]string) error) api.Requirement {
+	need := api.Requirement{Name: strings.TrimSpace("target " + c.Element), Found: place + ": everything answers"}
+	for _, value := range c.Properties {
+		if !c.Named && len(secret.References(value)) > 0 {
+			need.Problem = "the target has secrets, which are not read here"
+			need.Fix = "roboconf push --to " + shellword.Join(c.Environment)
+			return need
+		}
+	}
+	known, err := ResolveSecrets(c.Properties)
+	if err == nil {
+		err = probe(known)
+	}
+	if err != nil {
+		need.Problem, need.Fix = err.Error(), FixTargets
+	}
+	return need
 }

@@ -16,8 +16,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Kind names a platform in the record of a deployment, in its status, and in the flag --machines.
-type Kind string
+// Kind names a platform.
+type Kind = api.MachineKind
 
 // How recipes are executed.
 const (
@@ -46,6 +46,8 @@ type Platform struct {
 	HostsStay bool
 	// Publishes is set if ports of machines can be open on this host, see target.Machine.
 	Publishes bool
+	// ModelTarget is set if the target in the model describes the machines, so their properties may be untrusted.
+	ModelTarget bool
 	// Regional is set if a changed target may not find the machines that exist, as in another region.
 	Regional bool
 	// EmbeddedBroker is set if agents can only be connected to the embedded broker.
@@ -78,6 +80,11 @@ type Deployment struct {
 
 // MachinesDir returns the folder for the files that machines have on this host.
 func (d Deployment) MachinesDir() string { return filepath.Join(d.Dir, "machines") }
+
+// Key returns the key of the machine of an instance.
+func (d Deployment) Key(app string, st manager.Status) target.Key {
+	return target.Key{Domain: d.Domain, App: app, Scope: st.Path, Gen: st.Gen}
+}
 
 // Provider makes the machines of one deployment. Further abilities are optional interfaces of this package.
 type Provider interface {

@@ -6,20 +6,22 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
 // Registry lists the platforms of a program. Among the local ones, the first is preferred.
 type Registry []Platform
 
-// Find returns the platform of a kind.
-func (r Registry) Find(kind Kind) (Platform, error) {
+// Find returns the platform of a kind. If there is none, it returns one whose provider fails.
+func (r Registry) Find(kind Kind) Platform {
 	for _, p := range r {
 		if p.Kind == kind {
-			return p, nil
+			return p
 		}
 	}
-	return Platform{}, fmt.Errorf("this roboconf has no machines of the kind %q", kind)
+	return Platform{Kind: kind, Open: func(Deployment) Provider { return unknown(kind) }}
 }
 
 // HandlerOf returns the name of the handler of a target.
@@ -114,4 +116,26 @@ func (r Registry) handlers() string {
 		parts = append(parts, strings.Join(p.Handlers, ", ")+" for "+p.Noun)
 	}
 	return strings.Join(parts, ", ")
+}
+
+// unknown is the provider for a deployment that a program with other platforms made.
+type unknown Kind
+
+func (u unknown) err() error {
+	return fmt.Errorf("this roboconf has no machines of the kind %q", Kind(u))
+}
+
+func (u unknown) Prepare(context.Context) (Network, error) { return Network{}, u.err() }
+func (u unknown) Remove(context.Context) error             { return u.err() }
+func (u unknown) Close()                                   {}
+
+func (u unknown) Handler() target.Handler      { return target.Mux{} } // it refuses every call
+func (u unknown) Targets() []map[string]string { return []map[string]string{{"handler": string(u)}} }
+
+func (u unknown) Properties(manager.Machine, []string) map[string]string { return u.Targets()[0] }
+
+func (u unknown) Shell(context.Context, Machine, Terminal, []string) (int, error) { return 0, u.err() }
+
+func (u unknown) Check(context.Context, Check) (string, []api.Requirement) {
+	return string(u), []api.Requirement{{Name: "machines", Problem: u.err().Error()}}
 }

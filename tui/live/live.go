@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/simulator/trace"
@@ -145,18 +146,10 @@ func (f Fault) About(machine string) bool {
 }
 
 // Machine contains what is known about a machine, in addition to its state.
-type Machine struct {
-	Kind   string // "process 4711", "container 3f2a"
-	Image  string
-	Memory int64 // in bytes
-	Ports  []Port
-}
+type Machine = api.MachineFacts
 
 // Port is a port of a machine that this host can reach.
-type Port struct {
-	Inner int    // port on the machine
-	Outer string // address as host:port for programs on this host
-}
+type Port = api.Port
 
 // Status finds an instance by path.
 func (v *View) Status(path string) (manager.Status, bool) {

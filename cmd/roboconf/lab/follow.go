@@ -223,6 +223,9 @@ const (
 
 // followMachines listens to every machine as long as it is there, and looks at them when something changed.
 func (r *Run) followMachines(ctx context.Context) {
+	if r.record == nil {
+		return
+	}
 	tick := time.NewTicker(readEvery)
 	defer tick.Stop()
 	heard := map[string]context.CancelFunc{}
@@ -254,7 +257,7 @@ func (r *Run) listen(ctx context.Context, heard map[string]context.CancelFunc, a
 		if heard[key] == nil {
 			own, cancel := context.WithCancel(ctx)
 			heard[key] = cancel
-			r.work.Go(func() { r.machines.follow(own, s, r.print) })
+			r.work.Go(func() { r.record.ReadAgentLog(own, s, r.printAgent) })
 		}
 	}
 	for key, cancel := range heard {
@@ -265,9 +268,19 @@ func (r *Run) listen(ctx context.Context, heard map[string]context.CancelFunc, a
 	}
 }
 
+func (r *Run) printAgent(logged ...api.AgentLine) {
+	lines := make([]live.Line, len(logged))
+	for i, l := range logged {
+		if lines[i] = lineOf(l.Path, l.Text); !l.Time.IsZero() {
+			lines[i].Time = l.Time.Local()
+		}
+	}
+	r.print(lines...)
+}
+
 // look notes how machines are, and tells when that differs enough for people.
 func (r *Run) look(ctx context.Context, app managerd.App) {
-	seen := r.machines.look(ctx, app.Statuses)
+	seen := r.record.ReadMachineFacts(ctx, app.Statuses)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	alike := maps.EqualFunc(seen, r.facts, func(a, b live.Machine) bool {

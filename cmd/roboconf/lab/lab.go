@@ -26,8 +26,8 @@ import (
 type Run struct {
 	c        *client.Client
 	in       Deployment
-	status   api.Status // when it was opened
-	machines infrastructure
+	status   api.Status         // when it was opened
+	record   *deployment.Record // nil if the manager is on another host
 	began    time.Time
 	cancel   context.CancelFunc
 	work     sync.WaitGroup
@@ -90,9 +90,8 @@ func Open(ctx context.Context, in Deployment, progress func(string)) (*Run, erro
 		return nil, errors.Join(err, leave())
 	}
 	r.c.Caller.Confirmed = r.status.Environment // the terminal asks before it requests anything harmful
-	r.machines = hosts{}
 	if f, err := in.Find(); err == nil {
-		r.machines = infrastructureOf(f)
+		r.record = &f
 	}
 	revision, err := r.loadHistory(ctx)
 	if err != nil {

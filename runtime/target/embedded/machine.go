@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"runtime"
 	"slices"
 	"strconv"
@@ -229,27 +228,15 @@ func (h *Handler) Destroy(ctx context.Context, spec target.Spec) error {
 	return failure("destroy the machine", spec, err)
 }
 
-// Unanswered is the error of a list that lacks hosts. It has the reason for each, by the id of a machine there.
-type Unanswered map[string]error
-
-func (u Unanswered) Error() string { return errors.Join(u.Unwrap()...).Error() }
-
-// Unwrap returns the reasons, sorted by host.
-func (u Unanswered) Unwrap() (reasons []error) {
-	for _, host := range slices.Sorted(maps.Keys(u)) {
-		reasons = append(reasons, u[host])
-	}
-	return reasons
-}
-
-// List implements target.Handler. With an error that wraps Unanswered, it returns the machines of the other hosts.
+// List implements target.Handler. With an error that wraps target.Unanswered, it returns the machines of the other
+// hosts.
 func (h *Handler) List(ctx context.Context, properties map[string]string, domain string) ([]target.Machine, error) {
 	s, r := h.read(properties)
 	if err := r.Err("list the machines", ""); err != nil {
 		return nil, err
 	}
 	var list []target.Machine
-	silent := Unanswered{}
+	silent := target.Unanswered{}
 	for i, f := range h.all(ctx, s) {
 		if f.err != nil {
 			silent[s.hosts[i].ID()] = f.err

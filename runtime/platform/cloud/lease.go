@@ -1,4 +1,4 @@
-package deployment
+package cloud
 
 import (
 	"cmp"
@@ -11,11 +11,13 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// rivals returns the machines of another deployment of the same application in the same environment, if that one may create machines there and this one
-// may not (TG-121). That is the one that has machines. If both have some, because neither saw the other, it is the one that began first.
+// rivals returns the machines of another deployment of the same application in the same environment, if that one may
+// create machines there and this one may not (TG-121). That is the one that has machines. If both have some, because
+// neither saw the other, it is the one that began first.
 func rivals(all []target.Machine, own target.Key, o target.Origin) []target.Machine {
 	var mine bool
 	others := map[string][]target.Machine{} // by the name of the deployment
@@ -30,11 +32,13 @@ func rivals(all []target.Machine, own target.Key, o target.Origin) []target.Mach
 	}
 	var first []target.Machine
 	for domain, list := range others {
-		earlier := cmp.Or(list[0].Origin.Began.Compare(o.Began), strings.Compare(domain, own.Domain)) < 0
-		if mine && !earlier {
+		before := func(began time.Time, other string) bool {
+			return cmp.Or(list[0].Origin.Began.Compare(began), strings.Compare(domain, other)) < 0
+		}
+		if mine && !before(o.Began, own.Domain) {
 			continue
 		}
-		if first == nil || cmp.Or(list[0].Origin.Began.Compare(first[0].Origin.Began), strings.Compare(domain, first[0].Key.Domain)) < 0 {
+		if first == nil || before(first[0].Origin.Began, first[0].Key.Domain) {
 			first = list
 		}
 	}
@@ -44,18 +48,19 @@ func rivals(all []target.Machine, own target.Key, o target.Origin) []target.Mach
 // errLeased reports that another manager has the machines of the environment.
 var errLeased = errors.New("another manager has the machines of this environment")
 
-// checkRivals returns errLeased, with the name of the other manager and the ways out. has reports whether this deployment has machines there.
-func (f Record) checkRivals(ctx context.Context, here *cloud, app string) (has bool, err error) {
-	all, err := f.inClouds(ctx, here)
+// checkRivals returns errLeased, with the name of the other manager and the ways out. has reports whether this
+// deployment has machines there.
+func (c *provider) checkRivals(ctx context.Context, app string) (has bool, err error) {
+	all, err := c.inClouds(ctx)
 	if err != nil {
 		return false, err
 	}
-	o := f.origin(nil)
+	o := c.Origin
 	if o.Began.IsZero() { // it would begin now
 		o.Began = time.Now()
 	}
-	has = slices.ContainsFunc(all, func(m target.Machine) bool { return m.Key.Domain == f.Domain && m.Key.App == app })
-	other := rivals(all, target.Key{Domain: f.Domain, App: app}, o)
+	has = slices.ContainsFunc(all, func(m target.Machine) bool { return m.Key.Domain == c.Domain && m.Key.App == app })
+	other := rivals(all, target.Key{Domain: c.Domain, App: app}, o)
 	if other == nil {
 		return has, nil
 	}
@@ -65,22 +70,24 @@ func (f Record) checkRivals(ctx context.Context, here *cloud, app string) (has b
 	}
 	slices.Sort(paths)
 	name := other[0].Key.Domain
-	return has, fmt.Errorf("%w: %s on the host %s, with %s; push from there, or to an environment with another name. If that host is gone for good: roboconf clean --at %s --lost %s",
-		errLeased, name, cmp.Or(other[0].Origin.Manager, "unknown"), strings.Join(paths, ", "), shellword.Join(f.Environment), name)
+	return has, fmt.Errorf("%w: %s on the host %s, with %s; push from there, or to an environment with another name. "+
+		"If that host is gone for good: roboconf clean --at %s --lost %s",
+		errLeased, name, cmp.Or(other[0].Origin.Manager, "unknown"), strings.Join(paths, ", "),
+		shellword.Join(o.Environment), name)
 }
 
 // inClouds returns the machines of all deployments in the clouds of the environment.
-func (f Record) inClouds(ctx context.Context, here *cloud) ([]target.Machine, error) {
+func (c *provider) inClouds(ctx context.Context) ([]target.Machine, error) {
 	var all []target.Machine
-	for _, p := range here.targets(f.Recipes) {
-		if Clouds[strings.ToLower(p["handler"])] == nil { // a host serves one manager at a time
+	for _, p := range c.Targets() {
+		if !c.Boots(p) { // a host serves one manager at a time
 			continue
 		}
-		p, err := ResolveSecrets(p)
+		p, err := platform.ResolveSecrets(p)
 		if err != nil {
 			return nil, err
 		}
-		list, err := here.machines.List(ctx, p, "")
+		list, err := c.machines.List(ctx, p, "")
 		if err != nil {
 			return nil, err
 		}
@@ -92,8 +99,8 @@ func (f Record) inClouds(ctx context.Context, here *cloud) ([]target.Machine, er
 // leaseTime is how long a deployment with machines need not look for others.
 const leaseTime = time.Minute
 
-// leased is a handler that creates no machines beside those of another manager. No cloud here has a lock that two managers could take, so each one looks before
-// and after its first creation.
+// leased is a handler that creates no machines beside those of another manager. No cloud here has a lock that two
+// managers could take, so each one looks before and after its first creation.
 type leased struct {
 	target.Handler
 	check func(ctx context.Context, app string) (has bool, err error)
@@ -102,15 +109,9 @@ type leased struct {
 	until map[string]time.Time // by application: the end of its lease
 }
 
-// leased returns the handler for the machines of the deployment.
-func (s *Running) leased() target.Handler {
-	clouds, is := s.infrastructure.(*cloud)
-	if !is {
-		return s.infrastructure.handler()
-	}
-	return &leased{Handler: clouds.handler(), until: map[string]time.Time{}, check: func(ctx context.Context, app string) (bool, error) {
-		return s.Current().checkRivals(ctx, clouds, app)
-	}}
+// Leased implements platform.Leaser.
+func (c *provider) Leased() target.Handler {
+	return &leased{Handler: c.machines, until: map[string]time.Time{}, check: c.checkRivals}
 }
 
 func (l *leased) renew(ctx context.Context, app string) error {

@@ -1,0 +1,317 @@
+package deployment
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/internal/javaprops"
+	"github.com/roboconf/workbench/internal/secret"
+	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/bus"
+	"github.com/roboconf/workbench/runtime/deployment/brokers"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/runtime/managerd/template"
+	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// Platform returns the platform of the machines.
+func (f Record) Platform() platform.Platform { return f.platforms.Find(f.Machines) }
+
+// ForPlatform returns what a platform knows of the deployment.
+func (f Record) ForPlatform() platform.Deployment {
+	return platform.Deployment{
+		Domain: f.Domain, Dir: f.Dir, Target: f.Target, Origin: f.origin(nil), Engine: f.Engine, Recipes: f.Recipes,
+	}
+}
+
+// openProvider returns what makes the machines of the deployment. The caller closes it. progress may be nil.
+func (f Record) openProvider(progress func(string)) platform.Provider {
+	d := f.ForPlatform()
+	d.Progress = progress
+	return f.Platform().Open(d)
+}
+
+// firstChoice returns the machines and recipes of a new deployment.
+func (o Options) firstChoice(ctx context.Context) (machines platform.Kind, recipes string) {
+	p, reason := o.Platforms.Find(o.Machines), error(nil)
+	if o.Machines == "" {
+		p, reason = o.Platforms.Default(ctx)
+	}
+	if reason != nil && o.Progress != nil {
+		o.Progress(fmt.Sprintf("machines are %s of this host: %v", p.Kind, reason))
+	}
+	return p.Kind, cmp.Or(o.Recipes, p.Recipes, Simulated)
+}
+
+// chooseEngine stores which engine has the machines, before it has any, so that other terminals find them there.
+func (s *Running) chooseEngine(ctx context.Context) error {
+	find := s.Platform().FindEngine
+	if find == nil {
+		return nil
+	}
+	address, err := find(ctx, s.ForPlatform())
+	if err != nil {
+		return fmt.Errorf("run machines as containers: %w; --machines processes does without", err)
+	}
+	s.Engine = address
+	return s.save()
+}
+
+// connect starts what links the agents to the broker, unless they reach it directly.
+func (s *Running) connect(ctx context.Context, ready <-chan struct{}) (err error) {
+	connect := s.Platform().Connect
+	if connect == nil {
+		return nil
+	}
+	s.connection, err = connect(ctx, s.provider, platform.Manager{
+		Deployment: s.ForPlatform(), Agent: s.opt.Agent, Log: s.log, Ready: ready,
+		Machines: s.machineKeys, Route: s.faults.Route, Dial: s.dialFor,
+		Source:   func(app string) string { return s.about(app).Source },
+		Settings: func(ctx context.Context, key target.Key) (string, error) { return s.manager.UserData(ctx, key) },
+	})
+	return err
+}
+
+// route returns how an agent reaches the broker.
+func (s *Running) route(key target.Key, to bus.Settings) (bus.Settings, error) {
+	if s.connection == nil {
+		return s.faults.Route(key, to)
+	}
+	return s.connection.Route(key, to)
+}
+
+// dialFor connects a machine to the broker that only this host reaches, through its link for faults.
+func (s *Running) dialFor(ctx context.Context, key target.Key) (net.Conn, error) {
+	to, err := s.faults.Route(key, s.brokers.Agents())
+	if err != nil {
+		return nil, err
+	}
+	return (&net.Dialer{}).DialContext(ctx, "tcp", to.Addresses[0])
+}
+
+// checkBroker refuses a broker that the agents cannot be connected to.
+func (o Options) checkBroker() error {
+	if o.Platforms.Find(o.Machines).EmbeddedBroker && o.Broker != "" && o.Broker != brokers.Embedded {
+		return fmt.Errorf("use the broker %s: hosts are connected to the embedded broker of their manager",
+			o.Broker.Redacted())
+	}
+	return nil
+}
+
+// inviter returns what gives new machines their user data; nil if the manager does. It waits until managed is closed,
+// because the creations of an earlier process continue while the manager opens.
+func (s *Running) inviter(ctx context.Context, managed <-chan struct{}) func(target.Key) (string, error) {
+	inviter, is := s.connection.(platform.Inviter)
+	if !is {
+		return nil
+	}
+	return func(key target.Key) (string, error) {
+		select {
+		case <-managed:
+		case <-ctx.Done():
+		}
+		select {
+		case <-managed:
+			return inviter.Invite(key)
+		default:
+			return "", ctx.Err()
+		}
+	}
+}
+
+// leased returns the handler with which the manager creates machines.
+func (s *Running) leased() target.Handler {
+	if leaser, is := s.provider.(platform.Leaser); is {
+		return leaser.Leased()
+	}
+	return s.provider.Handler()
+}
+
+// machineOf returns the machine of a status, without the properties of the model.
+func machineOf(st manager.Status) manager.Machine {
+	return manager.Machine{Path: st.Path, Component: st.Component, MachineID: st.MachineID}
+}
+
+// machineKeys returns the machines that exist, or are being created.
+func (s *Running) machineKeys() map[target.Key]manager.Machine {
+	keys := map[target.Key]manager.Machine{}
+	for _, a := range s.Current().Applications() {
+		app, _ := s.manager.App(a.Name)
+		for _, st := range app.Statuses {
+			if st.Machine && st.State != lifecycle.NotDeployed && st.Gen > 0 {
+				keys[target.Key{Domain: s.Domain, App: a.Name, Scope: st.Path, Gen: st.Gen}] = machineOf(st)
+			}
+		}
+	}
+	return keys
+}
+
+// checkElements refuses an environment with a target for something that is no machine.
+func (f *Record) checkElements(app *model.Application) error {
+	for _, element := range target.Elements(f.Target)[1:] {
+		component, is := strings.CutPrefix(element, "@")
+		if i := model.Find(app.Instances, element); !is && i != nil {
+			component = i.Component
+		}
+		if !app.Graph.IsMachine(app.Graph.Component(component)) {
+			return fmt.Errorf("the environment %s has target.%s, which is no machine of the application",
+				f.Environment, element)
+		}
+	}
+	return nil
+}
+
+// associate uses the infrastructure of this deployment for all machines, whatever their own targets say.
+func (s *Running) associate(ctx context.Context, t *template.Template) error {
+	var failed error
+	for c, installer := range t.App.Graph.Installers() {
+		if !strings.EqualFold(installer, model.MachineInstaller) {
+			continue
+		}
+		id, err := s.defineTarget(ctx, c.Name, t.Targets)
+		if err == nil {
+			_, err = s.manager.Do(ctx, s.Name, manager.Associate{Element: "@" + c.Name, Target: id})
+		}
+		failed = errors.Join(failed, err)
+	}
+	return failed
+}
+
+// targetID returns the id of the target for the machines of a component. Two applications may have a component of the
+// same name.
+func (s *Running) targetID(component string) string { return s.own("here-"+component, "") }
+
+// textOf returns properties as text, sorted by key.
+func textOf(properties map[string]string) string {
+	var text strings.Builder
+	for _, key := range slices.Sorted(maps.Keys(properties)) {
+		text.WriteString(javaprops.Encode(key, properties[key], ""))
+	}
+	return text.String()
+}
+
+// defineTarget defines the target for the machines of a component. Existing machines do not change.
+func (s *Running) defineTarget(ctx context.Context, component string, brought []template.Target) (string, error) {
+	own := platform.ModelTarget(brought, component).Properties()
+	var p map[string]string
+	if definer, is := s.provider.(platform.Definer); is {
+		p = definer.SharedProperties(own) // permit adds those of the environment
+	} else {
+		p = s.provider.Properties(manager.Machine{Component: component, Properties: own}, s.opt.Agent)
+	}
+	p["name"], p["handler"] = "machines of this host", s.provider.Handler().Describe().Handler
+	op := manager.SetTarget{Target: manager.Target{ID: s.targetID(component), Text: textOf(p), Properties: p}}
+	_, err := s.manager.Do(ctx, "", op)
+	if err != nil {
+		op.Change = true
+		_, err = s.manager.Do(ctx, "", op)
+	}
+	return op.Target.ID, err
+}
+
+// checkMoved refuses targets in which a machine that exists cannot be found, such as those of another region. It would
+// be taken for lost, and never be removed.
+func (s *Running) checkMoved(ctx context.Context) error {
+	if !s.Platform().Regional || s.Target == nil || maps.Equal(s.Target, s.opt.Target) {
+		return nil
+	}
+	next := s.Record
+	next.Target = s.opt.Target
+	old, now := s.openProvider(nil), next.openProvider(nil)
+	defer old.Close()
+	defer now.Close()
+	for _, a := range s.Applications() {
+		app, err := s.StoredApp(a.Name)
+		if err != nil {
+			return err
+		}
+		for _, st := range app.Statuses {
+			if !st.Machine || st.MachineID == "" {
+				continue
+			}
+			is := func(p platform.Provider, absent bool) bool {
+				spec := target.Spec{Key: s.ForPlatform().Key(a.Name, st), ID: st.MachineID, Component: st.Component}
+				if spec.Properties, err = platform.ResolveSecrets(p.Properties(machineOf(st), nil)); err != nil {
+					return false // a manager reports it, and takes no machine for lost then
+				}
+				m, err := p.Handler().Observe(ctx, spec)
+				return err == nil && (m.Phase == target.Absent) == absent
+			}
+			if is(now, true) && is(old, false) {
+				return fmt.Errorf("the machine of %s is where the environment %s had its target before, and cannot be "+
+					"reached by the new one; change the target back, or undeploy the application first: roboconf down %s",
+					st.Path, s.Environment, shellword.File(s.Reference()))
+			}
+		}
+	}
+	return nil
+}
+
+// inspect adds to a plan what is wrong with the targets that have to provide a new machine.
+func (f *Record) inspect(ctx context.Context, provider platform.Provider, c *Plan, now managerd.App) {
+	inspector, is := provider.(platform.Inspector)
+	if !is || f.Environment == "" {
+		return
+	}
+	seen := map[string]bool{}
+	for m := range platform.Machines(c.from.App) {
+		element := target.ElementOf(f.Target, m.Path, m.Component)
+		if st, _ := now.Status(m.Path); st.MachineID != "" || seen[element] {
+			continue
+		}
+		seen[element], m.Properties = true, nil
+		q := platform.Inspection{Source: f.Source, Properties: provider.Properties(m, nil), Unadmitted: f.unadmitted}
+		notes, blockers := inspector.Inspect(ctx, q)
+		c.Notes, c.Blockers = appendNew(c.Notes, notes), appendNew(c.Blockers, blockers)
+	}
+}
+
+// appendNew adds the texts that are not there yet, because targets may share hosts.
+func appendNew(list, texts []string) []string {
+	for _, text := range texts {
+		if !slices.Contains(list, text) {
+			list = append(list, text)
+		}
+	}
+	return list
+}
+
+// unusedImages returns the images that a model names in vain, because its recipes run on this host.
+func (f *Record) unusedImages(t *template.Template) (images []string) {
+	if !f.Platform().SharesHost || f.Recipes != Run {
+		return nil
+	}
+	for m := range platform.Machines(t.App) {
+		if properties, _ := platform.Described(m, t.Targets); properties["docker.image"] != "" {
+			images = append(images, properties["docker.image"])
+		}
+	}
+	slices.Sort(images)
+	return slices.Compact(images)
+}
+
+// secretsOf returns the names of the secrets that the machines of an application need, sorted.
+func secretsOf(p platform.Provider, t *template.Template) []string {
+	names := map[string]bool{}
+	for m := range platform.Machines(t.App) {
+		m.Properties = platform.ModelTarget(t.Targets, m.Component).Properties()
+		for _, value := range p.Properties(m, nil) {
+			for _, r := range secret.References(value) {
+				if r.Kind == secret.Kept {
+					names[r.Name] = true
+				}
+			}
+		}
+	}
+	return slices.Sorted(maps.Keys(names))
+}

@@ -1,0 +1,109 @@
+package platform
+
+import (
+	"context"
+
+	"github.com/roboconf/workbench/internal/trust"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd/template"
+	"github.com/roboconf/workbench/runtime/platform/price"
+	"github.com/roboconf/workbench/runtime/platform/reach"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// ImageMaker is a Provider whose machines need images on this host.
+type ImageMaker interface {
+	// MissingImages returns what must be built or pulled before the machines of an application are created, as text.
+	MissingImages(ctx context.Context, t *template.Template) ([]string, error)
+}
+
+// HostUser is a Provider whose machines may use this host in ways that the user must allow.
+type HostUser interface {
+	// Uses is a UseFinder.
+	Uses(properties map[string]string, where func(key string) string) []trust.Use
+}
+
+// Inspector is a Provider that finds out for a plan whether a target can provide a new machine.
+type Inspector interface {
+	// Inspect only reads. Blockers are reasons why the machine would not work.
+	Inspect(ctx context.Context, q Inspection) (notes, blockers []string)
+}
+
+// Inspection names a target that has to provide a new machine.
+type Inspection struct {
+	Source     string // the folder of the application
+	Properties map[string]string
+	Unadmitted bool // hosts may not know the key of this manager yet
+}
+
+// Estimator is a Provider whose machines cost money, have quotas, and may be in several networks.
+type Estimator interface {
+	// Estimate only reads. exists reports whether the machine of an instance exists.
+	Estimate(ctx context.Context, source string, app *model.Application, exists func(path string) bool) (Estimate, error)
+}
+
+// Estimate says what the machines of an application cost, and how they reach each other.
+type Estimate struct {
+	Expenses *api.Expenses
+	Created  map[string]price.Bill // of each new machine, by path
+	Reach    reach.Answer
+}
+
+// Leaser is a Provider on which the managers of several hosts could create machines for one environment.
+type Leaser interface {
+	// Leased returns a handler that creates no machines beside those of another manager.
+	Leased() target.Handler
+}
+
+// Definer is a Provider whose machines of one component can have different targets.
+type Definer interface {
+	// SharedProperties returns those of the properties of the model that the manager stores for the component.
+	SharedProperties(own map[string]string) map[string]string
+}
+
+// Sweeper is a Provider whose list of machines lacks those with damaged files.
+type Sweeper interface {
+	// RemoveDamaged ends these machines.
+	RemoveDamaged(ctx context.Context, progress func(string)) error
+}
+
+// Observer is a Provider that knows more about machines than their manager.
+type Observer interface {
+	// Facts describes machines of an application, by path. What cannot be seen is left out.
+	Facts(ctx context.Context, app string, machines []manager.Status) map[string]api.MachineFacts
+}
+
+// LogReader is a Provider that can read the logs of agents.
+type LogReader interface {
+	// FollowLog passes on the last lines of the agent of a machine, then new ones until ctx ends. It returns at once if
+	// it cannot read that log.
+	FollowLog(ctx context.Context, app string, machine manager.Status, take func(...api.AgentLine))
+}
+
+// VolumeStore is a Provider whose volumes users list and remove by name.
+type VolumeStore interface {
+	// Volumes returns those of a deployment, or of all when domain is "".
+	Volumes(ctx context.Context, domain string) ([]api.Volume, error)
+	// RemoveVolume removes a volume with its content.
+	RemoveVolume(ctx context.Context, name string) error
+}
+
+// VolumeStore opens the first volume store among the targets of an environment; that of this host if it has none. The
+// store is nil if there is none. Otherwise the caller must call release.
+func (r Registry) VolumeStore(environment map[string]string) (store VolumeStore, release func()) {
+	for _, properties := range target.Each(environment) {
+		for _, p := range r {
+			if len(environment) > 0 && p.Kind != r.ForTarget(properties).Kind {
+				continue
+			}
+			provider := p.Open(Deployment{Target: properties})
+			if store, is := provider.(VolumeStore); is {
+				return store, provider.Close
+			}
+			provider.Close()
+		}
+	}
+	return nil, nil
+}

@@ -1,0 +1,202 @@
+// Package cloud runs each machine on a new machine of a cloud, or on a host or a container of the same environment.
+package cloud
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/internal/secret"
+	"github.com/roboconf/workbench/internal/targetkeys"
+	"github.com/roboconf/workbench/internal/trust"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd/template"
+	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/platform/container"
+	"github.com/roboconf/workbench/runtime/platform/join"
+	"github.com/roboconf/workbench/runtime/platform/ssh"
+	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/embedded"
+)
+
+// Kind is the kind of machines that join their manager by its port: those of clouds, and hosts and containers in an
+// environment with several kinds of places.
+const Kind platform.Kind = "cloud"
+
+// Handlers return new handlers of clouds, by name.
+type Handlers map[string]func() target.Handler
+
+// Platform returns the platform for these clouds. Its agents join by the port of their manager.
+func Platform(clouds Handlers) platform.Platform {
+	return platform.Platform{
+		Kind: Kind, Handlers: slices.Sorted(maps.Keys(clouds)), Noun: "clouds",
+		Includes: []string{embedded.Name, docker.Name}, Remote: true, Regional: true, Recipes: platform.Run, Format: 3,
+		BootTimeout: 10 * time.Minute, CreateTimeout: target.DefaultLimits().Unknown,
+		Open: func(d platform.Deployment) platform.Provider { return open(d, clouds) }, Connect: join.Connect,
+	}
+}
+
+// provider runs each machine on a new machine of a cloud, on a host of its own, or in a container beside the manager.
+type provider struct {
+	platform.Deployment
+	clouds     Handlers
+	machines   target.Mux
+	hosts      *ssh.Provider       // nil if no machine is a host
+	containers *container.Provider // nil if no machine is a container
+}
+
+func open(d platform.Deployment, clouds Handlers) *provider {
+	c := &provider{Deployment: d, clouds: clouds, machines: target.Mux{}}
+	for _, p := range target.Each(d.Target) {
+		switch name := platform.HandlerOf(p); {
+		case c.machines[name] != nil:
+		case clouds[name] != nil:
+			c.machines[name] = clouds[name]()
+		case name == embedded.Name:
+			c.hosts = ssh.Open(d)
+			c.machines[name] = c.hosts.Handler()
+		case name == docker.Name:
+			beside := d
+			beside.Target = p
+			c.containers = container.Open(beside)
+			c.machines[name] = c.containers.Handler()
+		}
+	}
+	return c
+}
+
+// other returns the provider of a target that is no cloud; nil for a cloud.
+func (c *provider) other(properties map[string]string) platform.Provider {
+	switch name := platform.HandlerOf(properties); {
+	case name == embedded.Name && c.hosts != nil:
+		return c.hosts
+	case name == docker.Name && c.containers != nil:
+		return c.containers
+	}
+	return nil
+}
+
+// otherOf is other for the target of an instance.
+func (c *provider) otherOf(path, component string) platform.Provider {
+	return c.other(target.For(c.Target, path, component))
+}
+
+// Boots implements join.Booter.
+func (c *provider) Boots(properties map[string]string) bool {
+	return c.clouds[platform.HandlerOf(properties)] != nil
+}
+
+func (c *provider) Prepare(ctx context.Context) (n platform.Network, err error) {
+	for _, p := range target.Each(c.Target) {
+		if name := platform.HandlerOf(p); c.machines[name] == nil {
+			return n, fmt.Errorf("create machines: this roboconf has no handler %q; it has %s",
+				name, strings.Join(slices.Sorted(maps.Keys(c.clouds)), ", "))
+		}
+	}
+	if c.containers != nil {
+		_, err = c.containers.Prepare(ctx)
+	}
+	return platform.Loopback(), err
+}
+
+func (c *provider) Handler() target.Handler { return c.machines }
+
+func (c *provider) Remove(ctx context.Context) error {
+	if c.containers == nil {
+		return nil
+	}
+	return c.containers.Remove(ctx)
+}
+
+func (c *provider) Close() {
+	c.machines.Close()
+	if c.containers != nil {
+		c.containers.Close()
+	}
+}
+
+func (c *provider) Targets() (list []map[string]string) {
+	for _, p := range target.Each(c.Target) {
+		list = append(list, c.complete(p, manager.Machine{}, nil))
+	}
+	return list
+}
+
+func (c *provider) Properties(m manager.Machine, agent []string) map[string]string {
+	return c.complete(target.For(c.Target, m.Path, m.Component), m, agent)
+}
+
+// complete adds to a target what the model may set for a machine, and what does not depend on the user.
+func (c *provider) complete(p map[string]string, m manager.Machine, agent []string) map[string]string {
+	if c.other(p) == c.containers {
+		return c.containers.Properties(m, agent)
+	}
+	about, _ := targetkeys.Find(p["handler"])
+	for key, value := range m.Properties {
+		if k, _ := targetkeys.Known(about.Keys, key); k.Model && len(secret.References(value)) == 0 {
+			p[key] = value
+		}
+	}
+	if c.other(p) == c.hosts {
+		return c.hosts.Complete(p, agent)
+	}
+	return p
+}
+
+// SharedProperties implements platform.Definer.
+func (c *provider) SharedProperties(own map[string]string) map[string]string {
+	if c.containers == nil {
+		return map[string]string{}
+	}
+	return platform.ModelKeys(own)
+}
+
+func (c *provider) Shell(ctx context.Context, m platform.Machine, t platform.Terminal, command []string) (int, error) {
+	if other := c.other(m.Properties); other != nil {
+		return other.Shell(ctx, m, t, command)
+	}
+	return 0, fmt.Errorf("roboconf has no key for %s: connect with the one that the cloud gave it: ssh USER@%s",
+		m.Key.Scope, m.Address)
+}
+
+// MissingImages implements platform.ImageMaker.
+func (c *provider) MissingImages(ctx context.Context, t *template.Template) ([]string, error) {
+	if c.containers == nil {
+		return nil, nil
+	}
+	isContainer := func(m manager.Machine) bool { return c.otherOf(m.Path, m.Component) == c.containers }
+	return c.containers.MissingFor(ctx, t, isContainer)
+}
+
+// Uses implements platform.HostUser.
+func (c *provider) Uses(properties map[string]string, where func(key string) string) []trust.Use {
+	if c.containers == nil {
+		return nil
+	}
+	return c.containers.Uses(properties, where)
+}
+
+// Facts implements platform.Observer.
+func (c *provider) Facts(ctx context.Context, app string, machines []manager.Status) map[string]api.MachineFacts {
+	facts := map[string]api.MachineFacts{}
+	for _, st := range machines {
+		if other, is := c.otherOf(st.Path, st.Component).(platform.Observer); is {
+			maps.Copy(facts, other.Facts(ctx, app, []manager.Status{st}))
+		} else if st.MachineID != "" {
+			facts[st.Path] = api.MachineFacts{Kind: "machine " + st.MachineID}
+		}
+	}
+	return facts
+}
+
+// FollowLog implements platform.LogReader.
+func (c *provider) FollowLog(ctx context.Context, app string, st manager.Status, take func(...api.AgentLine)) {
+	if other, is := c.otherOf(st.Path, st.Component).(platform.LogReader); is {
+		other.FollowLog(ctx, app, st, take)
+	}
+}

@@ -1,0 +1,193 @@
+package cloud
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"runtime"
+	"slices"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/scalar"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd/preferences"
+	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/platform/price"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// nearly is the part of the budget from which on a plan warns.
+const nearly = 0.8
+
+// Estimate implements platform.Estimator.
+func (c *provider) Estimate(
+	ctx context.Context, source string, app *model.Application, exists func(path string) bool,
+) (platform.Estimate, error) {
+	e := &api.Expenses{}
+	out := platform.Estimate{Expenses: e, Created: map[string]price.Bill{}, Reach: c.reachability(app)}
+	var dearest price.Bill   // of one machine
+	more := map[string]int{} // new machines, by the element that has their target
+	for m := range platform.Machines(app) {
+		p := c.Properties(m, nil)
+		prices, err := price.Read(os.DirFS(source), p["handler"])
+		if err != nil {
+			return platform.Estimate{}, err
+		}
+		if e.Bill.Currency != "" && prices.Currency != "" && e.Bill.Currency != prices.Currency {
+			return platform.Estimate{}, fmt.Errorf(
+				"the prices of %s are in %s, others in %s; write all in the same currency",
+				p["handler"], prices.Currency, e.Bill.Currency)
+		}
+		var one price.Bill
+		one.Add(prices, c.machines.Parts(p))
+		if dearest.Lines == nil || one.Month > dearest.Month {
+			dearest = one
+		}
+		e.Bill.Add(prices, c.machines.Parts(p))
+		if !exists(m.Path) {
+			more[target.ElementOf(c.Target, m.Path, m.Component)]++
+			out.Created[m.Path] = one
+		}
+	}
+	err := c.admit(ctx, e, app.Descriptor.Name, more)
+	if err == nil && manager.RulesAddMachines(app.Scripts) {
+		e.Elastic, err = elastic(source, dearest)
+	}
+	if err != nil {
+		return platform.Estimate{}, err
+	}
+	return out, budget(e, c.Target[target.Budget], len(out.Created))
+}
+
+// admit adds to the expenses why new machines are refused: another manager, a missing agent, quotas. The machines are
+// counted by the element that has their target.
+func (c *provider) admit(ctx context.Context, e *api.Expenses, app string, machines map[string]int) error {
+	if len(machines) == 0 {
+		return nil
+	}
+	if _, err := c.checkRivals(ctx, app); errors.Is(err, errLeased) {
+		e.Refused = append(e.Refused, err.Error())
+	} else if err != nil {
+		return err
+	}
+	var all quotas
+	for element, properties := range target.Each(c.Target) {
+		if machines[element] == 0 {
+			continue
+		}
+		properties, err := platform.ResolveSecrets(properties)
+		if err != nil {
+			return err
+		}
+		processor, err := c.machines.Processor(ctx, properties)
+		if err != nil {
+			return err
+		}
+		if file := c.AgentFile(processor); processor != "" && processor != runtime.GOARCH && !platform.IsFile(file) {
+			if text := target.MissingAgent(processor, file).Error(); !slices.Contains(e.Refused, text) {
+				e.Refused = append(e.Refused, text)
+			}
+		}
+		usages, err := c.machines.Usages(ctx, properties)
+		if err != nil {
+			return fmt.Errorf("read the quotas of %s: %w", properties["handler"], err)
+		}
+		all.add(element, usages, machines[element])
+	}
+	all.report(e)
+	return nil
+}
+
+// quota is a limit, with what new machines take of it.
+type quota struct {
+	target.Usage
+	element string // that has its target; "" if all targets of its account share it
+	needed  int
+}
+
+type quotas []quota
+
+// add counts the new machines of the target of an element.
+func (all *quotas) add(element string, usages []target.Usage, machines int) {
+	for _, u := range usages {
+		q := quota{Usage: u, needed: machines * u.Each}
+		if u.Account == "" {
+			q.element = element
+		}
+		same := func(o quota) bool { return o.Account == q.Account && o.Name == q.Name && o.element == q.element }
+		if i := slices.IndexFunc(*all, same); i < 0 {
+			*all = append(*all, q)
+		} else {
+			q.needed += (*all)[i].needed
+			(*all)[i] = q
+		}
+	}
+}
+
+// report compares the quotas with what new machines take.
+func (all quotas) report(e *api.Expenses) {
+	for _, q := range all {
+		if q.Limit < 0 {
+			continue
+		}
+		text := fmt.Sprintf("%s: %d of %d are used, %d more are needed", q.Name, q.Used, q.Limit, q.needed)
+		if lacks := q.Used + q.needed - q.Limit; lacks > 0 && q.needed > 0 {
+			text += fmt.Sprintf(", %d too many", lacks)
+			e.Refused = append(e.Refused, text)
+		}
+		e.Limits = append(e.Limits, text)
+	}
+}
+
+// elastic says how many machines rules may add, and what these cost at most.
+func elastic(source string, dearest price.Bill) (string, error) {
+	p, err := preferences.Read(source)
+	if err != nil {
+		return "", err
+	}
+	limits, _, err := p.Limits()
+	switch {
+	case err != nil:
+		return "", err
+	case !limits.Limited:
+		return "rules may add machines without a limit; autonomic.maximum.vm.number in " +
+			preferences.File + " sets one", nil
+	case limits.Machines == 1 && dearest.Unknown > 0:
+		return "rules may add up to 1 machine, whose cost is unknown", nil
+	case limits.Machines == 1:
+		return fmt.Sprintf("rules may add up to 1 machine, for at most %.2f %s more a month",
+			dearest.Month, dearest.Currency), nil
+	case dearest.Unknown > 0:
+		return fmt.Sprintf("rules may add up to %d machines, whose costs are unknown", limits.Machines), nil
+	}
+	return fmt.Sprintf("rules may add up to %d machines, for at most %.2f %s more a month",
+		limits.Machines, dearest.Month*float64(limits.Machines), dearest.Currency), nil
+}
+
+// budget compares the costs of a month with a limit; "" for none. A plan without new machines is not refused,
+// because it would not cost less then.
+func budget(e *api.Expenses, text string, machines int) error {
+	if text == "" {
+		return nil
+	}
+	most, err := scalar.Number(text)
+	if err != nil || most < 0 {
+		return fmt.Errorf("the environment has %s = %q; write a number, in the currency of its prices",
+			target.Budget, text)
+	}
+	share := fmt.Sprintf("%.2f of a budget of %.2f %s a month",
+		e.Bill.Month, most, cmp.Or(e.Bill.Currency, "(no prices)"))
+	if e.Bill.Unknown > 0 {
+		share = "more than " + share
+	}
+	switch {
+	case e.Bill.Month > most && machines > 0:
+		e.Refused = append(e.Refused, "the machines cost "+share)
+	case e.Bill.Month > nearly*most, e.Bill.Unknown > 0:
+		e.Warning = "the machines cost " + share
+	}
+	return nil
+}

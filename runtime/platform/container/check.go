@@ -1,0 +1,43 @@
+package container
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/platform"
+)
+
+// Check checks the engine of a target.
+func (p *Provider) Check(ctx context.Context, c platform.Check) (string, []api.Requirement) {
+	from := Engines(platform.Deployment{Target: c.Properties})
+	e, err := docker.Connect(ctx, from, "")
+	if err == nil {
+		defer e.Close()
+	}
+	return cmp.Or(from.Known, "containers of this host"), []api.Requirement{CheckEngine(e, err)}
+}
+
+// Engine is a container engine that has answered.
+type Engine interface {
+	Host() string
+	Version() string
+}
+
+// CheckEngine describes the result of connecting to an engine.
+func CheckEngine(e Engine, err error) api.Requirement {
+	n := api.Requirement{Name: "container engine"}
+	switch {
+	case errors.Is(err, docker.ErrPermission):
+		n.Problem, n.Fix = err.Error(), "add yourself to the group of the socket, then log in again"
+	case err != nil:
+		n.Problem = err.Error()
+		n.Fix = "install and start Docker or Podman, or set DOCKER_HOST; otherwise, machines are processes"
+	default:
+		n.Found = fmt.Sprintf("%s answers, API %s", e.Host(), e.Version())
+	}
+	return n
+}

@@ -1,0 +1,185 @@
+// Package container runs each machine as a container in the network of its deployment.
+package container
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// Kind is the kind of machines that are containers.
+const Kind platform.Kind = "containers"
+
+// Platform returns the platform. Its agents reach the broker directly.
+func Platform() platform.Platform {
+	return platform.Platform{
+		Kind: Kind, Handlers: []string{docker.Name}, Noun: "a container engine",
+		Local: true, Publishes: true, ModelTarget: true, Recipes: platform.Run, PendingTimeout: 20 * time.Second,
+		Open: func(d platform.Deployment) platform.Provider { return Open(d) },
+		FindEngine: func(ctx context.Context, d platform.Deployment) (address string, err error) {
+			err = withEngine(ctx, Engines(d), func(e *docker.Engine) error {
+				address = e.Host()
+				return nil
+			})
+			return address, err
+		},
+	}
+}
+
+// Engines returns where the engine of a deployment is: the one that has its machines, whatever the environment of this
+// process says.
+func Engines(d platform.Deployment) docker.Discovery {
+	from := docker.HostDiscovery()
+	from.Known = cmp.Or(d.Engine, d.Target[platform.EndpointKey])
+	return from
+}
+
+func withEngine(ctx context.Context, from docker.Discovery, do func(*docker.Engine) error) error {
+	e, err := docker.Connect(ctx, from, "")
+	if err != nil {
+		return err
+	}
+	defer e.Close()
+	return do(e)
+}
+
+// Provider makes containers.
+type Provider struct {
+	deployment platform.Deployment
+	engines    docker.Discovery
+	machines   *docker.Handler
+	network    string
+}
+
+// Open returns the provider for a deployment.
+func Open(d platform.Deployment) *Provider {
+	from := Engines(d)
+	return &Provider{
+		deployment: d, engines: from, machines: docker.NewHandler(from, d.Progress).WithSharedDir(d.MachinesDir()),
+	}
+}
+
+// Prepare creates the network of the deployment.
+func (p *Provider) Prepare(ctx context.Context) (n platform.Network, err error) {
+	e, err := docker.Connect(ctx, p.engines, "")
+	if err != nil {
+		return n, fmt.Errorf("make the network of the machines: %w", err)
+	}
+	defer e.Close()
+	shared, err := e.Network(ctx, p.deployment.Domain)
+	if err != nil {
+		return n, err
+	}
+	p.network = shared.Name
+	if n.Apart, err = e.Apart(ctx, shared); n.Apart == "" && err == nil {
+		n.Here = shared.Gateway
+	}
+	return n, err
+}
+
+// Remove removes the network of the deployment. If the engine keeps it, that is only reported.
+func (p *Provider) Remove(ctx context.Context) error {
+	e, err := docker.Connect(ctx, p.engines, "")
+	if err != nil {
+		return fmt.Errorf("remove the network of the machines: %w", err)
+	}
+	defer e.Close()
+	err = e.RemoveNetwork(ctx, p.deployment.Domain)
+	if errors.Is(err, docker.ErrNetworkStays) && p.deployment.Progress != nil {
+		p.deployment.Progress(err.Error())
+		return nil
+	}
+	return err
+}
+
+// Handler implements platform.Provider.
+func (p *Provider) Handler() target.Handler { return p.machines }
+
+// Close implements platform.Provider.
+func (p *Provider) Close() { _ = p.machines.Close() } // there are no pending requests
+
+// Targets implements platform.Provider.
+func (p *Provider) Targets() []map[string]string {
+	return []map[string]string{p.Properties(manager.Machine{}, nil)}
+}
+
+// Properties implements platform.Provider.
+func (p *Provider) Properties(m manager.Machine, agent []string) map[string]string {
+	all := platform.ModelKeys(m.Properties)
+	maps.DeleteFunc(all, func(key, _ string) bool { return strings.HasPrefix(key, platform.VariablePrefix) })
+	for name, value := range platform.Variables(m.Properties, p.deployment.Recipes) {
+		all[platform.VariablePrefix+name] = value
+	}
+	all["handler"], all["docker.network"], all["docker.recipes"] = docker.Name, p.network, p.deployment.Recipes
+	all["docker.agent"], all["docker.agent.args"] = platform.SplitAgent(agent)
+	return all
+}
+
+// Shell implements platform.Provider.
+func (p *Provider) Shell(ctx context.Context, m platform.Machine, t platform.Terminal, command []string) (int, error) {
+	return p.machines.Shell(ctx, target.Spec{Key: m.Key, ID: m.ID}, docker.Terminal(t), command...)
+}
+
+// Volumes implements platform.VolumeStore.
+func (p *Provider) Volumes(ctx context.Context, domain string) (list []api.Volume, err error) {
+	err = withEngine(ctx, p.engines, func(e *docker.Engine) error {
+		all, err := e.Volumes(ctx, domain)
+		list = make([]api.Volume, len(all))
+		for i, v := range all {
+			list[i] = api.Volume{Name: v.Name, Deployment: v.Deployment, App: v.App, Path: v.Path, Folder: v.Folder}
+		}
+		return err
+	})
+	return list, err
+}
+
+// RemoveVolume implements platform.VolumeStore.
+func (p *Provider) RemoveVolume(ctx context.Context, name string) error {
+	return withEngine(ctx, p.engines, func(e *docker.Engine) error { return e.RemoveVolume(ctx, name) })
+}
+
+// FollowLog implements platform.LogReader. The engine stops when the machine does, so it is asked again.
+func (p *Provider) FollowLog(ctx context.Context, app string, st manager.Status, take func(...api.AgentLine)) {
+	spec, last := target.Spec{Key: p.deployment.Key(app, st), ID: st.MachineID}, time.Time{}
+	for {
+		_ = p.machines.FollowLog(ctx, spec, last, func(l docker.LogLine) { // without the engine there is no log
+			last = l.Time
+			take(api.AgentLine{Time: l.Time, Path: st.Path, Text: l.Text})
+		})
+		if target.Pause(ctx, time.Second) != nil {
+			return
+		}
+	}
+}
+
+// Facts implements platform.Observer.
+func (p *Provider) Facts(ctx context.Context, app string, machines []manager.Status) map[string]api.MachineFacts {
+	facts := map[string]api.MachineFacts{}
+	for _, st := range machines {
+		if st.State != lifecycle.DeployedStarted || st.MachineID == "" {
+			continue
+		}
+		seen, err := p.machines.Inspect(ctx, target.Spec{Key: p.deployment.Key(app, st), ID: st.MachineID})
+		if err != nil {
+			continue // it ends, or the engine does not answer: the manager reports that
+		}
+		m := api.MachineFacts{Kind: fmt.Sprintf("container %.12s", st.MachineID), Image: seen.Image, Memory: seen.Memory}
+		for _, inner := range slices.Sorted(maps.Keys(seen.Ports)) {
+			m.Ports = append(m.Ports, api.Port{Inner: inner, Outer: seen.Ports[inner]})
+		}
+		facts[st.Path] = m
+	}
+	return facts
+}

@@ -1,0 +1,118 @@
+package container
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/internal/secret"
+	"github.com/roboconf/workbench/internal/trust"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd/template"
+	"github.com/roboconf/workbench/runtime/platform"
+)
+
+// Images returns the images for the machines of an application: each once, sorted by tag.
+func Images(app *model.Application, targets []template.Target) []docker.Image {
+	return imagesFor(app, targets, func(manager.Machine) bool { return true })
+}
+
+// imagesFor is Images for some machines.
+func imagesFor(app *model.Application, targets []template.Target, concerns func(manager.Machine) bool) []docker.Image {
+	var list []docker.Image
+	for m := range platform.Machines(app) {
+		if concerns(m) {
+			properties, _ := platform.Described(m, targets)
+			list = append(list, docker.ImageOf(properties))
+		}
+	}
+	slices.SortFunc(list, func(x, y docker.Image) int { return strings.Compare(x.Tag, y.Tag) })
+	return slices.CompactFunc(list, func(x, y docker.Image) bool { return x.Tag == y.Tag })
+}
+
+// checkProperties validates the properties of all machines. Otherwise each machine would fail with the same error.
+func checkProperties(t *template.Template) (err error) {
+	told := map[string]bool{}
+	for m := range platform.Machines(t.App) {
+		properties, where := platform.Described(m, t.Targets)
+		for _, f := range new(docker.Handler).Check(properties) {
+			text, value := fmt.Sprintf("%s: %s %s", where(f.Key), f.Key, f.Text), properties[f.Key]
+			later := len(secret.References(value)) > 0 || strings.Contains(value, "{{") // known when it is created
+			if f.Severe && !later && !told[text] {
+				told[text] = true
+				err = errors.Join(err, errors.New(text))
+			}
+		}
+	}
+	return err
+}
+
+// MissingImages implements platform.ImageMaker.
+func (p *Provider) MissingImages(ctx context.Context, t *template.Template) ([]string, error) {
+	return p.MissingFor(ctx, t, func(manager.Machine) bool { return true })
+}
+
+// MissingFor is MissingImages for some machines.
+func (p *Provider) MissingFor(
+	ctx context.Context, t *template.Template, concerns func(manager.Machine) bool,
+) ([]string, error) {
+	e, err := docker.Connect(ctx, p.engines, "")
+	if err != nil {
+		return nil, err
+	}
+	defer e.Close()
+	if err := checkProperties(t); err != nil {
+		return nil, err
+	}
+	var list []string
+	for _, i := range imagesFor(t.App, t.Targets, concerns) {
+		there, err := e.Has(ctx, i.Tag)
+		if err != nil {
+			return nil, err
+		}
+		verb := "make"
+		if i.On == nil {
+			verb = "pull"
+		}
+		if !there {
+			list = append(list, verb+" image "+i.Tag+"  not there; it stays for the next time")
+		}
+	}
+	return list, nil
+}
+
+// Uses implements platform.HostUser. Variables are resolved only if recipes really run.
+func (p *Provider) Uses(properties map[string]string, where func(key string) string) []trust.Use {
+	list := ImageUses(properties, where)
+	for key, value := range properties {
+		if p.deployment.Recipes != platform.Run && strings.HasPrefix(key, platform.VariablePrefix) {
+			continue
+		}
+		line := key + " = " + value
+		for _, r := range secret.References(value) {
+			list = append(list, trust.Use{What: platform.DescribeUse(r), Line: line, Where: where(key)})
+		}
+		if docker.OpensHost(key, value) {
+			list = append(list, trust.Use{What: "open this host to the machine: " + value, Line: line, Where: where(key)})
+		}
+	}
+	return list
+}
+
+// ImageUses returns the uses by the image itself: packages are installed with the network of this host and its
+// accounts for mirrors.
+func ImageUses(properties map[string]string, where func(key string) string) []trust.Use {
+	on := docker.ImageOf(properties).Foreign()
+	if on == "" {
+		return nil
+	}
+	const key = "docker.image"
+	return []trust.Use{{
+		What: "install packages with this host's network, by programs of the image " + on,
+		Line: key + " = " + properties[key], Where: where(key),
+	}}
+}

@@ -1,0 +1,166 @@
+package join
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/internal/targetkeys"
+	"github.com/roboconf/workbench/runtime/bus"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// Booter is a platform.Provider with machines that boot from user data. Others get the invitation as properties.
+type Booter interface {
+	// Boots reports whether the machines of a target boot from user data.
+	Boots(properties map[string]string) bool
+}
+
+var (
+	errNoMachine = errors.New("there is no such machine")
+	errStarting  = errors.New("the manager is starting")
+)
+
+// connection lets the machines of a deployment join by the port of their manager.
+type connection struct {
+	server   *Server
+	manager  platform.Manager
+	provider platform.Provider
+}
+
+// Connect opens the port by which the machines of any provider reach their manager.
+func Connect(_ context.Context, p platform.Provider, m platform.Manager) (platform.Connection, error) {
+	address := m.Target[target.ManagerAddress]
+	_, port, err := net.SplitHostPort(address)
+	if err != nil {
+		return nil, fmt.Errorf("the environment %s needs %s = HOST:PORT, by which its machines reach this manager",
+			m.Origin.Environment, target.ManagerAddress)
+	}
+	agent, err := os.ReadFile(filepath.Join(filepath.Dir(m.Agent[0]), platform.AgentProgram))
+	if err != nil {
+		return nil, fmt.Errorf("new machines download their agent from here: %w; it is a part of every release", err)
+	}
+	c := &connection{manager: m, provider: p}
+	c.server, err = Start(Config{
+		Dir: filepath.Join(m.Dir, "join"), Listen: ":" + port, Address: address, Log: m.Log,
+		Agents: func() map[string][]byte { return agents(m.Deployment, agent) }, Settings: c.settings, Dial: c.dial,
+	})
+	if err != nil {
+		return nil, err
+	}
+	return c, nil
+}
+
+// agents returns the programs for new machines, by processor.
+func agents(d platform.Deployment, own []byte) map[string][]byte {
+	all := map[string][]byte{}
+	for _, processor := range Processors() {
+		if processor == runtime.GOARCH {
+			continue
+		}
+		if text, err := os.ReadFile(d.AgentFile(processor)); err == nil { // a plan says which one is missing
+			all[processor] = text
+		}
+	}
+	all[runtime.GOARCH] = own
+	return all
+}
+
+func (c *connection) Close() { c.server.Close() }
+
+func (c *connection) Route(key target.Key, to bus.Settings) (bus.Settings, error) {
+	return c.server.Route(key, to), nil
+}
+
+// Invite implements platform.Inviter.
+func (c *connection) Invite(key target.Key) (string, error) {
+	j := c.server.Invite(key)
+	p := c.provider.Properties(c.manager.Machines()[key], c.manager.Agent)
+	if booter, is := c.provider.(Booter); !is || !booter.Boots(p) {
+		return j.Format(), nil
+	}
+	b, plain, err := BootOf(c.manager.Source(key.App), p)
+	if err != nil || plain {
+		return j.Format(), err
+	}
+	return c.server.CloudConfig(j, b)
+}
+
+// find returns the machine with a token.
+func (c *connection) find(token string) (target.Key, manager.Machine, error) {
+	select {
+	case <-c.manager.Ready:
+	default:
+		return target.Key{}, manager.Machine{}, errStarting
+	}
+	for key, m := range c.manager.Machines() {
+		if key.Token() == token {
+			return key, m, nil
+		}
+	}
+	return target.Key{}, manager.Machine{}, errNoMachine
+}
+
+func (c *connection) dial(ctx context.Context, token string) (net.Conn, error) {
+	key, _, err := c.find(token)
+	if err != nil {
+		return nil, err
+	}
+	return c.manager.Dial(ctx, key)
+}
+
+// settings returns the settings of an agent, with the address by which machines of other networks reach it, because the
+// machine only knows its private one. A machine whose public address is not there yet asks again.
+func (c *connection) settings(ctx context.Context, token string) (string, error) {
+	key, m, err := c.find(token)
+	if err != nil {
+		return "", err
+	}
+	settings, err := c.manager.Settings(ctx, key)
+	h, p := c.provider.Handler(), c.provider.Properties(m, c.manager.Agent)
+	if err != nil || !target.NetworkOf(h, p).Public {
+		return settings, err
+	}
+	if p, err = platform.ResolveSecrets(p); err != nil {
+		return "", err
+	}
+	seen, err := h.Observe(ctx, target.Spec{Key: key, ID: m.MachineID, Component: m.Component, Properties: p})
+	if err != nil {
+		return "", err
+	}
+	at := platform.PublicAddress(seen)
+	switch {
+	case at == "" && p[target.AddressKey] != target.AddressPublic: // a host that only has a name
+		return settings, nil
+	case at == "":
+		return "", fmt.Errorf("the machine %s has no public address yet", key.Scope)
+	}
+	return settings + "agent.ip-address-of-the-agent = " + at + "\n", nil
+}
+
+// BootOf returns how the machines of a target boot (TG-165). With plain, an agent in their image reads the
+// user data itself.
+func BootOf(source string, p map[string]string) (b Boot, plain bool, err error) {
+	format, install := strings.ToLower(p[target.UserDataFormat]), strings.ToLower(p[target.AgentInstall])
+	extra := p[target.UserDataExtra]
+	b.InImage, plain = install == "image", format == "properties"
+	switch conflicts := targetkeys.BootMistakes(p); {
+	case !slices.Contains([]string{"", "cloud-config", "properties", "multipart"}, format):
+		err = fmt.Errorf("%s must be cloud-config, properties or multipart, not %q", target.UserDataFormat, format)
+	case !slices.Contains([]string{"", "download", "image"}, install):
+		err = fmt.Errorf("%s must be download or image, not %q", target.AgentInstall, install)
+	case conflicts != nil:
+		err = errors.New(conflicts[0].Key + " " + conflicts[0].Text())
+	case extra != "":
+		b.Extra, err = platform.ReadExtra(source, extra)
+	}
+	return b, plain, err
+}

@@ -1,0 +1,114 @@
+package platform
+
+import (
+	"iter"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/internal/secret"
+	"github.com/roboconf/workbench/internal/trust"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd/template"
+)
+
+// A model describes its machines with the target that creates them as containers. Every platform takes from it what it
+// can provide.
+const (
+	modelHandler = "docker"
+	// EndpointKey is the property with the address of a container engine. Only the target of an environment can set it.
+	EndpointKey = "docker.endpoint"
+	// VariablePrefix begins the keys that set an environment variable of a machine, which recipes inherit.
+	VariablePrefix = "docker.option.env."
+	// ShortVariablePrefix is another name of VariablePrefix. The target of a process has it.
+	ShortVariablePrefix = "env."
+)
+
+// ModelKeys returns the properties that a model can set: image, packages, ports, options, time limits.
+func ModelKeys(properties map[string]string) map[string]string {
+	reserved := []string{EndpointKey, "docker.network", "docker.agent", "docker.agent.args", "docker.recipes"}
+	own := map[string]string{}
+	for key, value := range properties {
+		if strings.HasPrefix(key, "docker.") && !slices.Contains(reserved, key) || strings.HasPrefix(key, "wait.") {
+			own[key] = value
+		}
+	}
+	return own
+}
+
+// Variables returns the environment variables that a model sets for a machine. Simulated recipes need no secrets.
+func Variables(own map[string]string, recipes string) map[string]string {
+	variables := map[string]string{}
+	for key, value := range own {
+		name, found := strings.CutPrefix(key, VariablePrefix)
+		if found && (recipes == Run || len(secret.References(value)) == 0) {
+			variables[name] = value
+		}
+	}
+	return variables
+}
+
+// ModelTarget returns the target with which a model describes the machines of a component; the zero value for none.
+func ModelTarget(targets []template.Target, component string) (found template.Target) {
+	for _, t := range targets {
+		if t.Component == component && HandlerOf(t.Properties()) == modelHandler && (found.Component == "" || t.Default) {
+			found = t
+		}
+	}
+	return found
+}
+
+// Machines yields the instances of an application that are machines, with their data as properties.
+func Machines(app *model.Application) iter.Seq[manager.Machine] {
+	return func(yield func(manager.Machine) bool) {
+		for path, i := range model.Walk(app.Instances) {
+			c := app.Graph.Component(i.Component)
+			if c != nil && app.Graph.IsMachine(c) && !yield(manager.Machine{Path: path, Component: c.Name, Properties: i.Data}) {
+				return
+			}
+		}
+	}
+}
+
+// Described returns the properties with which a model describes one of its Machines, and a function that returns the
+// file or the instance that defines a key.
+func Described(m manager.Machine, targets []template.Target) (properties map[string]string, where func(string) string) {
+	t := ModelTarget(targets, m.Component)
+	properties = ModelKeys(t.Properties())
+	maps.Copy(properties, ModelKeys(m.Properties))
+	return properties, func(key string) string {
+		if _, own := m.Properties[key]; own {
+			return m.Path
+		}
+		return t.File
+	}
+}
+
+// UseFinder returns the ways in which a machine with these properties of the model uses this host. where returns the
+// origin of a key.
+type UseFinder func(properties map[string]string, where func(key string) string) []trust.Use
+
+// Uses returns the ways in which the machines of an application use this host, each once, sorted.
+func Uses(app *model.Application, targets []template.Target, find UseFinder) []trust.Use {
+	var list []trust.Use
+	for m := range Machines(app) {
+		properties, where := Described(m, targets)
+		for key, value := range properties {
+			if where(key) != m.Path { // it comes from a target: in the data of instances nothing is replaced
+				properties[key] = manager.ExpandIP(value, "")
+			}
+		}
+		list = append(list, find(properties, where)...)
+	}
+	slices.SortFunc(list, func(x, y trust.Use) int { return strings.Compare(x.String(), y.String()) })
+	return slices.Compact(list)
+}
+
+// DescribeUse returns how a reference uses this host, for a plan.
+func DescribeUse(r secret.Reference) string {
+	return map[string]string{
+		secret.Command: "run on this host: ", secret.File: "read the file of this host ",
+		secret.Variable: "read the variable ", secret.Kept: "read your secret ",
+	}[r.Kind] + r.Name
+}

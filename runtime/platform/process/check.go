@@ -1,0 +1,12 @@
+package process
+
+import (
+	"context"
+
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/platform"
+)
+
+func (p provider) Check(context.Context, platform.Check) (string, []api.Requirement) {
+	return "processes of this host", []api.Requirement{{Name: "this host", Found: "nothing else is needed"}}
+}

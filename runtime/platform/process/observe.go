@@ -1,0 +1,114 @@
+package process
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+const (
+	// runFile is the file in the folder of a machine that names its process.
+	runFile = "run.json"
+	// oldLog is how many bytes of an existing log are of interest.
+	oldLog = 64 << 10
+	// readEvery is how often a log is read.
+	readEvery = 300 * time.Millisecond
+)
+
+// FollowLog implements platform.LogReader.
+func (p provider) FollowLog(ctx context.Context, app string, st manager.Status, take func(...api.AgentLine)) {
+	log := tail{file: filepath.Join(p.dir(p.Key(app, st)), "agent.log"), at: -1}
+	for {
+		var lines []api.AgentLine
+		for _, text := range log.read() {
+			lines = append(lines, api.AgentLine{Path: st.Path, Text: text})
+		}
+		if len(lines) > 0 {
+			take(lines...)
+		}
+		if target.Pause(ctx, readEvery) != nil {
+			return
+		}
+	}
+}
+
+// tail reads a file as it grows.
+type tail struct {
+	file string
+	at   int64  // -1 before the first time
+	rest []byte // a line without its end
+}
+
+// read returns the lines that are new.
+func (e *tail) read() []string {
+	info, err := os.Stat(e.file)
+	if err != nil || info.Size() == e.at {
+		return nil // it has not begun, is gone, or is silent
+	}
+	f, err := os.Open(e.file)
+	if err != nil {
+		return nil
+	}
+	defer f.Close()
+	if e.at < 0 {
+		e.at = max(0, info.Size()-oldLog)
+	}
+	if info.Size() < e.at {
+		e.at, e.rest = 0, nil // it began anew
+	}
+	text, _ := io.ReadAll(io.NewSectionReader(f, e.at, info.Size()-e.at)) // the rest is read the next time
+	e.at += int64(len(text))
+	lines := strings.Split(string(e.rest)+string(text), "\n")
+	e.rest = []byte(lines[len(lines)-1])
+	return lines[:len(lines)-1]
+}
+
+// Facts implements platform.Observer.
+func (p provider) Facts(_ context.Context, app string, machines []manager.Status) map[string]api.MachineFacts {
+	facts, used := map[string]api.MachineFacts{}, memory()
+	for _, st := range machines {
+		var run struct{ Pid int }
+		text, err := os.ReadFile(filepath.Join(p.dir(p.Key(app, st)), runFile))
+		if err == nil && json.Unmarshal(text, &run) == nil && run.Pid != 0 {
+			facts[st.Path] = api.MachineFacts{Kind: fmt.Sprintf("process %d", run.Pid), Memory: used[run.Pid]}
+		}
+	}
+	return facts
+}
+
+// memory returns what the processes of each session hold in memory, by the process that leads it. It is empty
+// where the system does not report that.
+func memory() map[int]int64 {
+	used := map[int]int64{}
+	processes, _ := os.ReadDir("/proc")
+	for _, p := range processes {
+		if _, err := strconv.Atoi(p.Name()); err != nil {
+			continue
+		}
+		text, err := os.ReadFile("/proc/" + p.Name() + "/stat")
+		if err != nil {
+			continue // it ended meanwhile
+		}
+		_, after, _ := strings.Cut(string(text), ") ")
+		const session, resident = 3, 21 // fields after the name of the program
+		if fields := strings.Fields(after); len(fields) > resident {
+			leader, err := strconv.Atoi(fields[session])
+			pages, pagesErr := strconv.ParseInt(fields[resident], 10, 64)
+			if errors.Join(err, pagesErr) == nil {
+				used[leader] += pages * int64(os.Getpagesize())
+			}
+		}
+	}
+	return used
+}

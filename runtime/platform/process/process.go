@@ -1,0 +1,89 @@
+// Package process runs each machine as a process of this host, in its own folder.
+package process
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+
+	"github.com/roboconf/workbench/internal/secret"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/local"
+)
+
+// Kind is the kind of machines that are processes of this host.
+const Kind platform.Kind = "processes"
+
+// Platform returns the platform. Its agents reach the broker directly.
+func Platform() platform.Platform {
+	return platform.Platform{
+		Kind: Kind, Handlers: []string{local.Name}, Noun: "processes", Local: true, SharesHost: true, HostsStay: true,
+		Open: func(d platform.Deployment) platform.Provider { return open(d) },
+		Recognize: func(d platform.Deployment) bool {
+			found, _ := fs.Glob(os.DirFS(d.MachinesDir()), "*/"+runFile) // the pattern is valid
+			return len(found) > 0
+		},
+	}
+}
+
+type provider struct {
+	platform.Deployment
+	machines *local.Handler
+}
+
+func open(d platform.Deployment) provider {
+	resolve := func(text string) (string, []string, error) { return secret.Resolve(text, platform.OwnSecret) }
+	return provider{d, local.New(local.Options{Root: d.MachinesDir(), Resolve: resolve})}
+}
+
+func (p provider) Prepare(context.Context) (platform.Network, error) { return platform.Loopback(), nil }
+func (p provider) Handler() target.Handler                           { return p.machines }
+func (p provider) Remove(context.Context) error                      { return nil }
+func (p provider) Close()                                            {}
+
+func (p provider) Targets() []map[string]string {
+	return []map[string]string{p.Properties(manager.Machine{}, nil)}
+}
+
+func (p provider) Properties(m manager.Machine, agent []string) map[string]string {
+	all := map[string]string{"handler": local.Name, "dir": p.MachinesDir(), "recipes": p.Recipes, "grace": "3"}
+	all["agent"], all["agent.args"] = platform.SplitAgent(agent)
+	if p.Recipes != platform.Run { // a variable such as LD_PRELOAD would be the only part of the model that runs here
+		return all
+	}
+	for name, value := range platform.Variables(m.Properties, p.Recipes) {
+		all[platform.ShortVariablePrefix+name] = value
+	}
+	return all
+}
+
+// RemoveDamaged implements platform.Sweeper.
+func (p provider) RemoveDamaged(ctx context.Context, progress func(string)) error {
+	return p.machines.DestroyDamaged(ctx, progress)
+}
+
+// dir returns the folder of a machine.
+func (p provider) dir(key target.Key) string {
+	return p.machines.Dir(target.Spec{Key: key, Properties: map[string]string{"dir": p.MachinesDir()}})
+}
+
+// Shell runs a program on this host, in the folder of the machine.
+func (p provider) Shell(ctx context.Context, m platform.Machine, t platform.Terminal, command []string) (int, error) {
+	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
+	cmd.Dir = p.dir(m.Key)
+	cmd.Env = append(os.Environ(), "ROBOCONF_MACHINE_ADDRESS="+m.Address)
+	cmd.Stdin, cmd.Stdout, cmd.Stderr = t.In, t.Out, t.Err
+	err := cmd.Run()
+	if ended := (*exec.ExitError)(nil); errors.As(err, &ended) {
+		return ended.ExitCode(), nil
+	}
+	if err != nil {
+		err = fmt.Errorf("open a shell on %s: %w", m.Key.Scope, err)
+	}
+	return 0, err
+}

@@ -1,0 +1,156 @@
+// Package ssh runs each machine on an existing host that it reaches over SSH.
+package ssh
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net"
+	"path/filepath"
+	"runtime"
+
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/embedded"
+)
+
+// Kind is the kind of machines that are hosts of an environment.
+const Kind platform.Kind = "hosts"
+
+// labelsKey is the only property of hosts that a model can set.
+const labelsKey = "embedded.labels"
+
+// Platform returns the platform. Its agents reach the broker through tunnels.
+func Platform() platform.Platform {
+	return platform.Platform{
+		Kind: Kind, Handlers: []string{embedded.Name}, Noun: "hosts",
+		Remote: true, HostsStay: true, EmbeddedBroker: true, Recipes: platform.Run,
+		Open: func(d platform.Deployment) platform.Provider { return Open(d) }, Connect: Connect,
+	}
+}
+
+// Provider puts agents on hosts.
+type Provider struct {
+	deployment platform.Deployment
+	machines   *embedded.Handler
+}
+
+// Open returns the provider for a deployment.
+func Open(d platform.Deployment) *Provider { return &Provider{d, embedded.New()} }
+
+// Prepare implements platform.Provider.
+func (p *Provider) Prepare(context.Context) (platform.Network, error) {
+	return platform.Loopback(), nil
+}
+
+// Handler implements platform.Provider.
+func (p *Provider) Handler() target.Handler { return p.machines }
+
+// Remove implements platform.Provider.
+func (p *Provider) Remove(context.Context) error { return nil }
+
+// Close implements platform.Provider.
+func (p *Provider) Close() { p.machines.Close() }
+
+// Targets implements platform.Provider.
+func (p *Provider) Targets() (list []map[string]string) {
+	for _, properties := range target.Each(p.deployment.Target) {
+		list = append(list, p.Complete(properties, nil))
+	}
+	return list
+}
+
+// Properties implements platform.Provider.
+func (p *Provider) Properties(m manager.Machine, agent []string) map[string]string {
+	own := target.For(p.deployment.Target, m.Path, m.Component)
+	for _, other := range target.Each(p.deployment.Target) { // it may have changed since the machine was created
+		if m.MachineID != "" && !embedded.Has(own, m.MachineID) && embedded.Has(other, m.MachineID) {
+			own = other
+		}
+	}
+	if labels := m.Properties[labelsKey]; labels != "" {
+		own[labelsKey] = labels
+	}
+	return p.Complete(own, agent)
+}
+
+// Complete adds to a target what does not depend on the user.
+func (p *Provider) Complete(own map[string]string, agent []string) map[string]string {
+	own["handler"], own["embedded.recipes"] = embedded.Name, ""
+	if p.deployment.Recipes == platform.Simulated {
+		own["embedded.recipes"] = "pretend"
+	}
+	if program, args := platform.SplitAgent(agent); own["embedded.agent"] == "" && program != "" {
+		if small := filepath.Join(filepath.Dir(program), platform.AgentProgram); platform.IsFile(small) {
+			program, args = small, ""
+		}
+		own["embedded.agent"], own["embedded.agent.args"] = program, args
+	}
+	for _, processor := range []string{"amd64", "arm64", "arm"} {
+		if key := "embedded.agent." + processor; own[key] == "" && processor != runtime.GOARCH {
+			own[key] = p.deployment.AgentFile(processor)
+		}
+	}
+	return own
+}
+
+// Shell implements platform.Provider.
+func (p *Provider) Shell(ctx context.Context, m platform.Machine, t platform.Terminal, command []string) (int, error) {
+	return p.machines.Shell(ctx, m.Spec(), embedded.Terminal(t), command...)
+}
+
+// Tunnel implements Tunneler.
+func (p *Provider) Tunnel(ctx context.Context, s target.Spec, dial func(context.Context) (net.Conn, error)) error {
+	return p.machines.Tunnel(ctx, s, dial)
+}
+
+// Check implements platform.Provider.
+func (p *Provider) Check(ctx context.Context, c platform.Check) (string, []api.Requirement) {
+	place := cmp.Or(c.Properties["embedded.ip"], embedded.Name)
+	return place, []api.Requirement{c.Probe(place, func(properties map[string]string) error {
+		if !c.Named {
+			return p.machines.Probe(ctx, properties)
+		}
+		problems, err := p.machines.Inspect(ctx, properties)
+		for _, problem := range problems {
+			err = errors.Join(err, problem)
+		}
+		return err
+	})}
+}
+
+// Inspect implements platform.Inspector.
+func (p *Provider) Inspect(ctx context.Context, q platform.Inspection) (notes, blockers []string) {
+	properties, err := platform.ResolveSecrets(q.Properties)
+	if err != nil { // the user is asked for secrets after the plan
+		return nil, nil
+	}
+	problems, err := p.machines.Inspect(ctx, properties)
+	if err != nil {
+		blockers = append(blockers, err.Error())
+	}
+	for _, problem := range problems {
+		switch {
+		case problem.Severity == embedded.Denied && q.Unadmitted:
+			notes = append(notes, problem.Host+" is not checked: the manager gets access to it with the push")
+		case problem.Severity == embedded.Denied, problem.Severity == embedded.Unfit:
+			blockers = append(blockers, problem.Error())
+		default:
+			notes = append(notes, "warning: "+problem.Error())
+		}
+	}
+	return notes, blockers
+}
+
+// Facts implements platform.Observer.
+func (p *Provider) Facts(_ context.Context, _ string, machines []manager.Status) map[string]api.MachineFacts {
+	facts := map[string]api.MachineFacts{}
+	for _, st := range machines {
+		if st.MachineID != "" {
+			facts[st.Path] = api.MachineFacts{Kind: "host " + st.MachineID}
+		}
+	}
+	return facts
+}

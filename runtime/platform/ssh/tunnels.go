@@ -1,0 +1,115 @@
+package ssh
+
+import (
+	"context"
+	"errors"
+	"net"
+	"sync"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/bus"
+	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/embedded"
+)
+
+// Tunneler is a platform.Provider that has SSH connections to its machines.
+type Tunneler interface {
+	// Tunnel connects each client of embedded.BrokerPort on a machine to the result of dial, until ctx ends or the
+	// connection is lost. It returns embedded.ErrNoMachine while the machine is being created.
+	Tunnel(ctx context.Context, s target.Spec, dial func(context.Context) (net.Conn, error)) error
+}
+
+const (
+	// compareEvery is how often machines are compared with tunnels.
+	compareEvery = 200 * time.Millisecond
+	// longestPause is the longest pause before a lost tunnel is opened again.
+	longestPause = 15 * time.Second
+)
+
+// tunnels connect agents to the broker of this process, each for as long as its machine exists.
+type tunnels struct {
+	manager  platform.Manager
+	provider platform.Provider
+	tunneler Tunneler
+	work     sync.WaitGroup
+	stop     context.CancelFunc
+}
+
+// Connect links the agents of any provider that is a Tunneler to the broker, through the connections of the manager.
+func Connect(ctx context.Context, p platform.Provider, m platform.Manager) (platform.Connection, error) {
+	tunneler, is := p.(Tunneler)
+	if !is {
+		return nil, errors.New("connect the agents: their machines have no SSH connection")
+	}
+	ctx, stop := context.WithCancel(context.WithoutCancel(ctx))
+	c := &tunnels{manager: m, provider: p, tunneler: tunneler, stop: stop}
+	c.work.Go(func() {
+		select {
+		case <-m.Ready:
+			c.follow(ctx)
+		case <-ctx.Done():
+		}
+	})
+	return c, nil
+}
+
+func (c *tunnels) Close() {
+	c.stop()
+	c.work.Wait()
+}
+
+// Route gives an agent the end of the tunnel on its machine.
+func (c *tunnels) Route(key target.Key, to bus.Settings) (bus.Settings, error) {
+	to, err := c.manager.Route(key, to)
+	to.Addresses = []string{net.JoinHostPort("127.0.0.1", embedded.BrokerPort)}
+	return to, err
+}
+
+// follow opens a tunnel for every machine that exists, and closes those of others.
+func (c *tunnels) follow(ctx context.Context) {
+	open := map[target.Key]context.CancelFunc{}
+	for {
+		wanted := c.manager.Machines()
+		for key, end := range open {
+			if _, there := wanted[key]; !there {
+				end()
+				delete(open, key)
+			}
+		}
+		for key := range wanted {
+			if open[key] == nil {
+				own, end := context.WithCancel(ctx)
+				open[key] = end
+				c.work.Go(func() { c.keep(own, key) })
+			}
+		}
+		if target.Pause(ctx, compareEvery) != nil {
+			return
+		}
+	}
+}
+
+// keep keeps one agent connected. A host may be away for hours.
+func (c *tunnels) keep(ctx context.Context, key target.Key) {
+	dial := func(ctx context.Context) (net.Conn, error) { return c.manager.Dial(ctx, key) }
+	for pause := compareEvery; ; pause = min(2*pause, longestPause) {
+		begun := time.Now()
+		m := c.manager.Machines()[key] // its host may have left the pool
+		spec := target.Spec{Key: key, ID: m.MachineID, Properties: c.provider.Properties(m, c.manager.Agent)}
+		err := c.tunneler.Tunnel(ctx, spec, dial)
+		if ctx.Err() != nil {
+			return
+		}
+		creating := errors.Is(err, embedded.ErrNoMachine)
+		if creating || time.Since(begun) > longestPause {
+			pause = compareEvery
+		}
+		if !creating {
+			c.manager.Log.Warn("the connection to a machine was lost", "instance", key.Scope, "error", err)
+		}
+		if target.Pause(ctx, pause) != nil {
+			return
+		}
+	}
+}
