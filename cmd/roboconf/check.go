@@ -73,7 +73,8 @@ func checkCommand(s streams) *cobra.Command {
 
 func (o *checkOptions) flags(cmd *cobra.Command, s streams) {
 	f := cmd.Flags()
-	f.StringVar(&o.format, "format", "text", "text, json (one line per folder), sarif (2.1.0) or github (annotations)")
+	formatFlag(cmd, &o.format, "text, json (one line per folder), sarif (2.1.0) or github (annotations)",
+		"text", "json", "sarif", "github")
 	f.BoolVar(&o.strict, "strict", false, "reject the syntax of version 0.1, warn about non-portable constructs, fail on warnings")
 	f.BoolVar(&o.recipe, "recipe", false, "check the folders as reusable recipes, even with a descriptor")
 	f.BoolVar(&o.fix, "fix", false, "apply all automatic fixes, then check again; with --code, only fixes for these codes")
@@ -84,7 +85,6 @@ func (o *checkOptions) flags(cmd *cobra.Command, s streams) {
 	f.StringVar(&o.level, "level", diag.Hint.String(), "lowest level to show: severe, warning or hint")
 	f.StringSliceVar(&o.codes, "code", nil, "show only findings with these codes")
 	f.IntVar(&o.max, "max", 0, "show at most this number of findings, the most severe first (0: no limit)")
-	completeWords(cmd, "format", "text", "json", "sarif", "github")
 	completeWords(cmd, "level", "severe", "warning", "hint")
 	err := cmd.RegisterFlagCompletionFunc("code", func(_ *cobra.Command, _ []string, begun string) ([]string, cobra.ShellCompDirective) {
 		return completeCodes(nil, begun, language(s)), cobra.ShellCompDirectiveNoFileComp
@@ -95,9 +95,6 @@ func (o *checkOptions) flags(cmd *cobra.Command, s streams) {
 }
 
 func (o checkOptions) run(ctx context.Context, s streams, dirs []string) error {
-	if !slices.Contains([]string{"text", "json", "sarif", "github"}, o.format) {
-		return fmt.Errorf("unknown format %q: use one of text, json, sarif, github", o.format)
-	}
 	if err := o.validate(); err != nil {
 		return err
 	}

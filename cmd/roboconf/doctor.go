@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"io"
 
 	"github.com/spf13/cobra"
@@ -28,10 +27,7 @@ func doctorCommand(s streams) *cobra.Command {
 		Example: "  roboconf doctor\n  roboconf doctor --format json\n  roboconf doctor --at staging",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			write, known := map[string]func(streams, []api.Requirement) error{"text": writeHealth, "json": writeHealthJSON}[format]
-			if !known {
-				return fmt.Errorf("unknown format %q: use one of text, json", format)
-			}
+			write := map[string]func(streams, []api.Requirement) error{"text": writeHealth, "json": writeHealthJSON}[format]
 			var needs []api.Requirement
 			if at == "" && len(args) > 0 {
 				return errors.New("name the environment to check: roboconf doctor " + shellword.File(args[0]) + " --at NAME; without a folder, this host is checked")
@@ -63,8 +59,7 @@ func doctorCommand(s streams) *cobra.Command {
 			return nil
 		},
 	}
-	cmd.Flags().StringVar(&format, "format", "text", "text or json (one object)")
-	completeWords(cmd, "format", "text", "json")
+	formatFlag(cmd, &format, "text or json (one object)", "text", "json")
 	cmd.Flags().StringVar(&at, "at", "", "the environment to check, see roboconf push")
 	completeEnvironments(cmd, "at")
 	return cmd

@@ -38,16 +38,11 @@ func explainCommand(s streams) *cobra.Command {
 			return completeCodes(given, begun, language(s)), cobra.ShellCompDirectiveNoFileComp
 		},
 	}
-	cmd.Flags().StringVar(&o.format, "format", "text", "text, json (one line per code) or markdown")
-	completeWords(cmd, "format", "text", "json", "markdown")
+	formatFlag(cmd, &o.format, "text, json (one line per code) or markdown", "text", "json", "markdown")
 	return cmd
 }
 
 func (o explainOptions) run(s streams, args []string) error {
-	explain, known := explainers[o.format]
-	if !known {
-		return fmt.Errorf("unknown format %q: use one of text, json, markdown", o.format)
-	}
 	codes := make([]diag.Code, len(args))
 	for i, word := range args {
 		code, err := findCode(word)
@@ -56,7 +51,7 @@ func (o explainOptions) run(s streams, args []string) error {
 		}
 		codes[i] = code
 	}
-	return explain(s, codes)
+	return explainers[o.format](s, codes)
 }
 
 // findCode parses a code in any letter case, with hyphens or underscores.

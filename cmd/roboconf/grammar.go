@@ -161,3 +161,15 @@ func namesApplication(arg string) bool {
 	all, _ := hostAt(root).List() // the command reports damaged ones
 	return slices.ContainsFunc(all, func(f deployment.Record) bool { return f.Name == name || f.Domain == name })
 }
+
+// formatFlag defines --format, whose default is text. The command does not run with a value that is not in formats.
+func formatFlag(cmd *cobra.Command, to *string, usage string, formats ...string) {
+	cmd.Flags().StringVar(to, "format", "text", usage)
+	completeWords(cmd, "format", formats...)
+	cmd.PreRunE = func(*cobra.Command, []string) error {
+		if !slices.Contains(formats, *to) {
+			return fmt.Errorf("unknown format %q: use one of %s", *to, strings.Join(formats, ", "))
+		}
+		return nil
+	}
+}

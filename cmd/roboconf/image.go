@@ -149,13 +149,10 @@ func imageList(s streams) *cobra.Command {
 		Example: "  roboconf image list --format json",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			write, known := map[string]func(io.Writer, []docker.Made) error{
+			write := map[string]func(io.Writer, []docker.Made) error{
 				"text": s.styles().writeImages,
 				"json": func(w io.Writer, list []docker.Made) error { return writeJSON(w, list, "  ") },
 			}[format]
-			if !known {
-				return fmt.Errorf("unknown format %q: use one of text, json", format)
-			}
 			return withEngine(cmd.Context(), func(e *docker.Engine) error {
 				list, err := e.Images(cmd.Context())
 				if err != nil {
@@ -165,8 +162,7 @@ func imageList(s streams) *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().StringVar(&format, "format", "text", "text or json")
-	completeWords(cmd, "format", "text", "json")
+	formatFlag(cmd, &format, "text or json", "text", "json")
 	return cmd
 }
 

@@ -38,8 +38,7 @@ func inspectCommand(s streams) *cobra.Command {
 			return o.run(cmd.Context(), s, folderOf(args))
 		},
 	}
-	cmd.Flags().StringVar(&o.format, "format", "text", "text or json")
-	completeWords(cmd, "format", "text", "json")
+	formatFlag(cmd, &o.format, "text or json", "text", "json")
 	return cmd
 }
 
@@ -48,13 +47,10 @@ func (o inspectOptions) run(ctx context.Context, s streams, dir string) error {
 	if err != nil {
 		return err
 	}
-	switch v := resolved.Of(app); o.format {
-	case "json":
-		return writeJSON(s.out, v, "  ")
-	case "text":
-		return s.styles().writeModel(s.out, v)
+	if o.format == "json" {
+		return writeJSON(s.out, resolved.Of(app), "  ")
 	}
-	return fmt.Errorf("unknown format %q: use one of text, json", o.format)
+	return s.styles().writeModel(s.out, resolved.Of(app))
 }
 
 // readable loads an application as far as possible, and prints the number of severe problems to the standard error.

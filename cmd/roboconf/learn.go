@@ -121,8 +121,7 @@ func learnList(s streams) *cobra.Command {
 			return listCourse(s, c, format)
 		},
 	}
-	cmd.Flags().StringVar(&format, "format", "text", "text or json (one line per exercise)")
-	completeWords(cmd, "format", "text", "json")
+	formatFlag(cmd, &format, "text or json (one line per exercise)", "text", "json")
 	return cmd
 }
 
@@ -137,24 +136,19 @@ type listed struct {
 func listCourse(s streams, c *course.Course, format string) error {
 	kept := withSavedWork(c).Solved
 	var rows [][]string
-	write, known := map[string]func(listed) error{
-		"json": func(l listed) error { return writeJSON(s.out, l, "") },
-		"text": func(l listed) error {
-			solved := ""
-			if l.Solved {
-				solved = "solved"
-			}
-			rows = append(rows, []string{fmt.Sprint(l.Number), l.Name, solved, l.Title})
-			return nil
-		},
-	}[format]
-	if !known {
-		return fmt.Errorf("unknown format %q: use one of text, json", format)
-	}
 	for i, e := range c.Exercises {
-		if err := write(listed{i + 1, e.Name, e.In(language(s)).Title, kept[e.Name]}); err != nil {
-			return err
+		l := listed{i + 1, e.Name, e.In(language(s)).Title, kept[e.Name]}
+		if format == "json" {
+			if err := writeJSON(s.out, l, ""); err != nil {
+				return err
+			}
+			continue
 		}
+		solved := ""
+		if l.Solved {
+			solved = "solved"
+		}
+		rows = append(rows, []string{fmt.Sprint(l.Number), l.Name, solved, l.Title})
 	}
 	return s.styles().write(s.out, nil, rows, nil)
 }
@@ -168,17 +162,17 @@ func learnCheck(s streams) *cobra.Command {
 		Example: "  roboconf learn check workshop",
 		Args:    cobra.MinimumNArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
-			wrong := false
+			failed := false
 			for _, path := range args {
 				c, err := proven(path)
 				if err != nil {
 					fmt.Fprintln(s.out, err)
-					wrong = true
+					failed = true
 					continue
 				}
 				s.say("%s: %s, no problems", path, howMany(c))
 			}
-			if wrong {
+			if failed {
 				return errProblems
 			}
 			return nil
@@ -192,11 +186,10 @@ func proven(path string) (*course.Course, error) {
 	if err != nil {
 		return nil, err
 	}
-	var wrong error
 	for _, e := range c.Exercises {
-		wrong = errors.Join(wrong, e.Prove())
+		err = errors.Join(err, e.Prove())
 	}
-	return c, wrong
+	return c, err
 }
 
 func howMany(c *course.Course) string {

@@ -59,16 +59,12 @@ func simCommand(s streams) *cobra.Command {
 	cmd.Flags().StringVar(&o.save, "save", "", "with --flapping: save what is found as this scenario")
 	cmd.Flags().StringVar(&o.prices, "prices", "", "also tell what the machines of the run would cost in this environment, see roboconf push")
 	completeEnvironments(cmd, "prices")
-	cmd.Flags().StringVar(&o.format, "format", "text", "text or json")
-	completeWords(cmd, "format", "text", "json")
+	formatFlag(cmd, &o.format, "text or json", "text", "json")
 	return cmd
 }
 
 func (o simOptions) run(ctx context.Context, s streams, dir string) error {
-	write, known := map[string]func(streams, *simulator.Report) error{"text": reportRun, "json": reportRunJSON}[o.format]
-	if !known {
-		return fmt.Errorf("unknown format %q: use one of text, json", o.format)
-	}
+	write := map[string]func(streams, *simulator.Report) error{"text": reportRun, "json": reportRunJSON}[o.format]
 	app, settings, err := runnable(s, dir)
 	if err != nil {
 		return err

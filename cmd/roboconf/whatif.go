@@ -31,9 +31,6 @@ func whatIfCommand(s streams) *cobra.Command {
 		Example: "  roboconf what-if samples/lamp stop /back/mysql\n  roboconf what-if samples/lamp load /front/haproxy sessions 500 shared by Tomcat\n  roboconf what-if Lamp crash /app1",
 		Args:    cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if format != "text" && format != "json" {
-				return fmt.Errorf("unknown format %q: use one of text, json", format)
-			}
 			if len(args) == 1 {
 				return fmt.Errorf("name a change, such as stop /back/mysql; usage: roboconf %s", cmd.Use)
 			}
@@ -57,8 +54,7 @@ func whatIfCommand(s streams) *cobra.Command {
 		},
 	}
 	cmd.Flags().Uint64Var(&seed, "seed", 1, "seed of the random numbers")
-	cmd.Flags().StringVar(&format, "format", "text", "text or json")
-	completeWords(cmd, "format", "text", "json")
+	formatFlag(cmd, &format, "text or json", "text", "json")
 	return cmd
 }
 
