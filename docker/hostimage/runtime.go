@@ -2,6 +2,7 @@ package hostimage
 
 import (
 	"archive/tar"
+	"cmp"
 	"errors"
 	"io/fs"
 	"maps"
@@ -29,7 +30,8 @@ func RuntimeFolders(text string) []Folder {
 	unit := map[string]string{}
 	flush := func() {
 		for _, name := range strings.Fields(unit["RuntimeDirectory"]) {
-			list = append(list, folderOf("/run/"+name, or(unit["RuntimeDirectoryMode"], "0755"), unit["User"], or(unit["Group"], unit["User"])))
+			list = append(list, folderOf("/run/"+name, cmp.Or(unit["RuntimeDirectoryMode"], "0755"), unit["User"],
+				cmp.Or(unit["Group"], unit["User"])))
 		}
 		clear(unit)
 	}
@@ -59,15 +61,8 @@ func folderOf(path, mode, user, group string) Folder {
 	if err != nil {
 		bits = 0o755
 	}
-	name := func(text string) string { return or(strings.Trim(text, ":-"), "root") }
+	name := func(text string) string { return cmp.Or(strings.Trim(text, ":-"), "root") }
 	return Folder{path, bits, name(user), name(group)}
-}
-
-func or(text, standard string) string {
-	if text == "" {
-		return standard
-	}
-	return text
 }
 
 // RuntimeFiles are the patterns of the files whose content RuntimeFolders parses.

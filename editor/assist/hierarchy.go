@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/editor/assist/graph"
 	"github.com/roboconf/workbench/editor/langquery"
 	"github.com/roboconf/workbench/editor/names"
 	"github.com/roboconf/workbench/model"
@@ -89,20 +90,10 @@ func node(g langquery.Snapshot, name string) (Node, bool) {
 	n.Header, n.Whole = o.Place(o.Name), o.Place(o.Header)
 	if f := g.Result.Files[o.File]; f != nil && f.Tree != nil {
 		if base, chunk := f.Tree.ChunkAt(o.Base + o.Header.Start); chunk != nil {
-			n.Whole.Span = extent(base, chunk.Item())
+			n.Whole.Span = graph.Extent(base, chunk.Item())
 		}
 	}
 	return n, true
-}
-
-// extent covers a block from its header to its last character.
-func extent(base int, n syntax.Node) source.Span {
-	text := n.Chunk().Text()
-	s := source.Span{Start: n.Head().Start, End: n.Span().End}
-	for s.End > s.Start && text[s.End-1] <= ' ' {
-		s.End--
-	}
-	return s.Shift(base)
 }
 
 // Importers returns the types that import the exports of a type, sorted by name. A component also exports under the

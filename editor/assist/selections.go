@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/editor/assist/graph"
 	"github.com/roboconf/workbench/editor/langquery"
 	"github.com/roboconf/workbench/editor/names"
 	"github.com/roboconf/workbench/model/source"
@@ -95,7 +96,7 @@ func (s *selector) nodes(base int, nodes iter.Seq[syntax.Node]) {
 
 // block adds a block with the comments right above it, then the text between its brackets.
 func (s *selector) block(base int, n syntax.Node) {
-	whole := extent(base, n)
+	whole := graph.Extent(base, n)
 	s.add(whole)
 	above := whole
 	for above.Start > 0 {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"path/filepath"
 	"reflect"
 	"regexp"
@@ -87,15 +88,6 @@ func ReadFrom(ctx context.Context, from Source, name string) (*Application, erro
 			"to give it one, set it there and convert again")
 	}
 	return c.run(r.plain["COMPOSE_PROFILES"])
-}
-
-func sortedKeys[V any](m map[string]V) []string {
-	keys := make([]string, 0, len(m))
-	for k := range m {
-		keys = append(keys, k)
-	}
-	slices.Sort(keys)
-	return keys
 }
 
 // conversion converts one project.
@@ -340,3 +332,5 @@ func (c *conversion) count(profiles []string) {
 		}
 	}
 }
+
+func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }

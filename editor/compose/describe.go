@@ -1,6 +1,7 @@
 package compose
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"reflect"
@@ -135,7 +136,7 @@ func (c *conversion) describeFiles(s *service) {
 	for _, f := range s.Secrets {
 		at := f.Target
 		if !path.IsAbs(at) {
-			at = path.Join("/run/secrets", or(at, f.Source))
+			at = path.Join("/run/secrets", cmp.Or(at, f.Source))
 		}
 		e := c.secretOf(s, f.Source)
 		s.files = append(s.files, secretFile{at, s.quote(c.vault.sign(e))})
@@ -150,7 +151,7 @@ func (c *conversion) describeFiles(s *service) {
 		}
 		at := f.Target
 		if !path.IsAbs(at) {
-			at = "/" + or(at, f.Source)
+			at = "/" + cmp.Or(at, f.Source)
 		}
 		c.note(s.Name, ToDo, "configs", "%s: copy %s into the files folder of the recipe, and let deploy.sh put it to %s",
 			f.Source, from, at)
@@ -160,7 +161,7 @@ func (c *conversion) describeFiles(s *service) {
 // secretOf returns the value of a secret. If Compose reads it from a variable, it has the name of the variable.
 func (c *conversion) secretOf(s *service, name string) entry {
 	declared := c.project.Secrets[name]
-	variable := or(declared.Environment, variableOf(name))
+	variable := cmp.Or(declared.Environment, variableOf(name))
 	for _, e := range c.vault.entries {
 		if e.name == variable && (declared.Environment != "" || e.value == "") {
 			return e
@@ -195,11 +196,4 @@ func (c *conversion) describeNetworks() {
 			}
 		}
 	}
-}
-
-func or(text, otherwise string) string {
-	if text == "" {
-		return otherwise
-	}
-	return text
 }

@@ -1,6 +1,7 @@
 package compose
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"strings"
@@ -55,7 +56,7 @@ func (c *conversion) describeRestart(s *service) {
 	key, condition, limit := "restart", c.vault.spelled(s.Restart), ""
 	if d := s.Deploy; d != nil && d.RestartPolicy != nil {
 		p := d.RestartPolicy
-		key, condition = "deploy.restart_policy", or(p.Condition, "any")
+		key, condition = "deploy.restart_policy", cmp.Or(p.Condition, "any")
 		if p.MaxAttempts != nil {
 			limit = fmt.Sprint(*p.MaxAttempts)
 		}
@@ -114,7 +115,7 @@ func (c *conversion) describeLimits(s *service) {
 // stays reports whether the program of a service should run forever: Compose restarts it after any exit code.
 func (s *service) stays() bool {
 	if s.Deploy != nil && s.Deploy.RestartPolicy != nil {
-		return or(s.Deploy.RestartPolicy.Condition, "any") == "any"
+		return cmp.Or(s.Deploy.RestartPolicy.Condition, "any") == "any"
 	}
 	return s.Restart == types.RestartPolicyAlways || s.Restart == types.RestartPolicyUnlessStopped
 }
@@ -194,7 +195,7 @@ func (c *conversion) describeStop(s *service) {
 
 // signal returns the name of the stop signal, as shells write it.
 func (s *service) signal() string {
-	return strings.TrimPrefix(strings.ToUpper(or(s.vault.spelled(s.StopSignal), "TERM")), "SIG")
+	return strings.TrimPrefix(strings.ToUpper(cmp.Or(s.vault.spelled(s.StopSignal), "TERM")), "SIG")
 }
 
 // grace returns the number of seconds that the program has to end.

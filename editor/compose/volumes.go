@@ -1,6 +1,7 @@
 package compose
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path"
@@ -53,7 +54,7 @@ func (c *conversion) keep(s *service, fate Fate, v types.ServiceVolumeConfig, wh
 		c.note(s.Name, Left, "volumes", "%s is no folder that can be kept", v.Target)
 		return
 	}
-	base := or(strings.Trim(notInNames.ReplaceAllString(path.Base(v.Source), "-"), "-"), "data")
+	base := cmp.Or(strings.Trim(notInNames.ReplaceAllString(path.Base(v.Source), "-"), "-"), "data")
 	name := base
 	for n := 2; s.sources[name] != "" && s.sources[name] != v.Source; n++ {
 		name = fmt.Sprintf("%s-%d", base, n)

@@ -3,6 +3,7 @@ package compose
 import (
 	"archive/zip"
 	"bytes"
+	"cmp"
 	"embed"
 	"fmt"
 	"io/fs"
@@ -58,7 +59,7 @@ func (a *Application) tree() mustache.Tree {
 		heading := ""
 		if n.Service != service {
 			service = n.Service
-			heading = or(service, "The file")
+			heading = cmp.Or(service, "The file")
 		}
 		notes = append(notes, mustache.Tree{"Heading": heading, "Fate": string(n.Fate), "Key": n.Key, "Text": n.Text})
 	}

@@ -29,7 +29,7 @@ func (b *book) rule(file string) {
 	}
 	for _, e := range f.Rule.Events {
 		if !rule.IsPlatform(e.Text) {
-			word(Event, eventName(e.Text), e, Reference)
+			word(Event, rule.BareEvent(e.Text), e, Reference)
 		}
 	}
 	for _, c := range f.Rule.Commands {
@@ -48,14 +48,6 @@ func (b *book) job(file string) {
 	if j.Command != "" && s.Of(text) == j.Command {
 		b.note(Name{Kind: Command, Text: j.Command}, source.Place{File: file, Span: s}, Reference)
 	}
-}
-
-// eventName returns the name of an event without the text in parentheses after it.
-func eventName(event string) string {
-	if name, _, ok := strings.Cut(event, "("); ok && strings.HasSuffix(event, ")") {
-		return name
-	}
-	return event
 }
 
 // probe collects the occurrences in a probe file: the component after which it is named (PRB-1), and its events.

@@ -117,10 +117,10 @@ func probeComponents(s *subject) (found []diag.Problem) {
 // timedEvent returns an example of the event of the platform that has the name of an event and takes a time; "" if
 // there is none.
 func timedEvent(event string) string {
-	switch eventName(event) {
-	case eventName(rule.UnresolvedFor):
+	switch rule.BareEvent(event) {
+	case rule.BareEvent(rule.UnresolvedFor):
 		return rule.UnresolvedFor
-	case eventName(rule.MachineDeadFor), rule.MachineDead:
+	case rule.BareEvent(rule.MachineDeadFor), rule.MachineDead:
 		return rule.MachineDeadFor
 	}
 	return ""
@@ -139,8 +139,8 @@ func events(s *subject) (found []diag.Problem) {
 	for _, f := range rules {
 		for _, e := range f.Rule.Events {
 			awaited[e.Text] = true
-			if rule.Raised(e.Text) || slices.Contains(raised, eventName(e.Text)) {
-				awaited[eventName(e.Text)] = true
+			if rule.Raised(e.Text) || slices.Contains(raised, rule.BareEvent(e.Text)) {
+				awaited[rule.BareEvent(e.Text)] = true
 				continue
 			}
 			p := onRule(diag.XRuleEventWithoutProbe, f, e.Span, detail(diag.KindValue, e.Text))
@@ -164,12 +164,4 @@ func events(s *subject) (found []diag.Problem) {
 		}
 	}
 	return found
-}
-
-// eventName returns the name of an event without the text in parentheses after it.
-func eventName(event string) string {
-	if name, _, ok := strings.Cut(event, "("); ok && strings.HasSuffix(event, ")") {
-		return name
-	}
-	return event
 }

@@ -257,3 +257,11 @@ func (p *parser) after(from int) {
 		p.broken(p.restOfLine(next.Start))
 	}
 }
+
+// BareEvent returns the name of an event without the text in parentheses after it.
+func BareEvent(event string) string {
+	if name, _, ok := strings.Cut(event, "("); ok && strings.HasSuffix(event, ")") {
+		return name
+	}
+	return event
+}

@@ -1,6 +1,9 @@
 package lifecycle
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+)
 
 // Action is the reaction of an agent to a request (LC-10).
 type Action uint8
@@ -71,7 +74,7 @@ var moves = map[State][]State{
 }
 
 // CanMove reports whether a transition is allowed for an instance that is not a machine.
-func CanMove(from, to State) bool { return has(moves[from], to) }
+func CanMove(from, to State) bool { return slices.Contains(moves[from], to) }
 
 // machineMoves are the allowed transitions of machines. A failed operation returns to the previous state (LC-81.6,
 // LC-82.7).
@@ -84,13 +87,4 @@ var machineMoves = map[State][]State{
 }
 
 // CanMoveMachine reports whether a transition is allowed for a machine.
-func CanMoveMachine(from, to State) bool { return has(machineMoves[from], to) }
-
-func has(states []State, s State) bool {
-	for _, one := range states {
-		if one == s {
-			return true
-		}
-	}
-	return false
-}
+func CanMoveMachine(from, to State) bool { return slices.Contains(machineMoves[from], to) }

@@ -198,21 +198,13 @@ func (p *project) awaited() map[string][]*rule.File {
 	out := map[string][]*rule.File{}
 	for _, r := range p.rules() {
 		for _, e := range r.Rule.Events {
-			name := bareEvent(e.Text)
+			name := rule.BareEvent(e.Text)
 			if list := out[name]; len(list) == 0 || list[len(list)-1] != r {
 				out[name] = append(list, r)
 			}
 		}
 	}
 	return out
-}
-
-// bareEvent returns the name of an event without the text in parentheses after it.
-func bareEvent(event string) string {
-	if name, _, ok := strings.Cut(event, "("); ok && strings.HasSuffix(event, ")") {
-		return name
-	}
-	return event
 }
 
 // runners returns the rules, the commands and the jobs that run a command, by name.

@@ -186,7 +186,7 @@ func (Rules) Lenses(g langquery.Snapshot, file string) []langquery.Lens {
 	}
 	raised, probes, ours := p.raised(), 0, 0
 	for _, e := range p.Rule.Events {
-		probes += len(raised[bareEvent(e.Text)])
+		probes += len(raised[rule.BareEvent(e.Text)])
 		if rule.IsPlatform(e.Text) {
 			ours++
 		}

@@ -72,7 +72,7 @@ func (Rules) Hover(g langquery.Snapshot, file string, at int) (langquery.Hover, 
 
 // eventText describes an event: the probes that raise it and the rules that wait for it.
 func (p *project) eventText(event string) string {
-	name := bareEvent(event)
+	name := rule.BareEvent(event)
 	var s render.Sheet
 	s.Add(isEvent.In(p.Language, render.Code(event)))
 	if means, ok := platform[name]; ok {

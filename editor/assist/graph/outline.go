@@ -31,8 +31,8 @@ func (Language) Outline(g langquery.Snapshot, file string) []langquery.Symbol {
 	return out
 }
 
-// extent returns the span of a block from its header to the end of its last line.
-func extent(start int, n syntax.Node) source.Span {
+// Extent returns the span of a block from its header to the end of its last line.
+func Extent(start int, n syntax.Node) source.Span {
 	text := n.Chunk().Text()
 	s := source.Span{Start: n.Head().Start, End: n.Span().End}
 	for s.End > s.Start && text[s.End-1] <= ' ' {
@@ -54,7 +54,7 @@ func named(name string) string {
 func (p *page) typeSymbol(start int, n syntax.Node) langquery.Symbol {
 	s := langquery.Symbol{
 		Name: named(nameOf(n)), Kind: langquery.KindComponent, Detail: p.say("component"),
-		Whole: extent(start, n), Place: n.Name().Shift(start),
+		Whole: Extent(start, n), Place: n.Name().Shift(start),
 	}
 	if n.Kind() == syntax.Facet {
 		s.Kind, s.Detail = langquery.KindFacet, p.say("facet")
@@ -97,7 +97,7 @@ func propertySymbol(start int, n syntax.Node) langquery.Symbol {
 func (p *page) instanceSymbol(start int, n syntax.Node) langquery.Symbol {
 	s := langquery.Symbol{
 		Name: named(nameProperty(n)), Detail: nameOf(n), Kind: langquery.KindInstance,
-		Whole: extent(start, n), Place: n.Name().Shift(start),
+		Whole: Extent(start, n), Place: n.Name().Shift(start),
 	}
 	if at, there := property(n, "name"); there && at.Value().Len() > 0 {
 		s.Place = at.Value().Shift(start)

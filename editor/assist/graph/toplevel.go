@@ -1,6 +1,7 @@
 package graph
 
 import (
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -169,15 +170,6 @@ func makeMissing(want model.Want) func(*writer, candidate) langquery.Item {
 	}
 }
 
-func sortedKeys[T any](m map[string]T) []string {
-	keys := make([]string, 0, len(m))
-	for k := range m {
-		keys = append(keys, k)
-	}
-	slices.Sort(keys)
-	return keys
-}
-
 // locations offers the files that can be imported (DSL-71).
 func (w *writer) locations(from int) {
 	end := w.line.End
@@ -261,3 +253,5 @@ func (p *page) holds(file string) string {
 	add(syntax.Import, "%d import", "%d imports")
 	return strings.Join(parts, ", ")
 }
+
+func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }

@@ -231,9 +231,6 @@ func (j *Journal) Done() error {
 // Confirmed records that the broker has confirmed a message. It may be called from any goroutine.
 func (j *Journal) Confirmed(m *message.Envelope) { j.outbox.confirm(m) }
 
-// Unconfirmed returns the number of publications that the broker has not confirmed.
-func (j *Journal) Unconfirmed() int { return j.outbox.len() }
-
 // Heavy reports whether the log is large enough for a new image: from Options.Compact on if the agent is idle,
 // otherwise from four times that size on.
 func (j *Journal) Heavy(idle bool) bool {

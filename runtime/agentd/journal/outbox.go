@@ -74,12 +74,6 @@ func (o *outbox) confirmed() (through uint64, news bool) {
 	return through, news
 }
 
-func (o *outbox) len() int {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return len(o.open)
-}
-
 // append appends the unconfirmed publications up to a number.
 func (o *outbox) append(b []byte, upTo uint64) (_ []byte, err error) {
 	o.mu.Lock()

@@ -1,6 +1,7 @@
 package editor
 
 import (
+	"cmp"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -162,7 +163,7 @@ func (p *Pane) completeKey(key string) (intents []pane.Intent, done bool) {
 func (p *Pane) typedWhole(it langquery.Item) bool {
 	t := p.tab()
 	word := t.buf.Text().Slice(source.Span{Start: it.Replace.Start, End: t.buf.Cursor().Head})
-	return !it.Snippet && word != "" && word == or(it.Filter, it.Label)
+	return !it.Snippet && word != "" && word == cmp.Or(it.Filter, it.Label)
 }
 
 // completeMouse handles the mouse while the list is open: a click on a row accepts it, the wheel scrolls. A click

@@ -1,6 +1,7 @@
 package editor
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"unicode"
@@ -22,7 +23,7 @@ func fitting(items []langquery.Item, text string, at int, bare bool) []langquery
 			continue
 		}
 		word := text[it.Replace.Start:at]
-		rank := fit(or(it.Filter, it.Label), word)
+		rank := fit(cmp.Or(it.Filter, it.Label), word)
 		if rank == 0 && it.Kind == langquery.KindComponent && it.Label == word+" {…}" {
 			rank = 1 // a template for a new component comes after an existing component
 		}
@@ -36,7 +37,7 @@ func fitting(items []langquery.Item, text string, at int, bare bool) []langquery
 		if a.rank != b.rank {
 			return a.rank - b.rank
 		}
-		return strings.Compare(or(a.Sort, a.Label), or(b.Sort, b.Label))
+		return strings.Compare(cmp.Or(a.Sort, a.Label), cmp.Or(b.Sort, b.Label))
 	})
 	out := make([]langquery.Item, len(found))
 	for i, f := range found {
@@ -50,13 +51,6 @@ func written(items []langquery.Item, text string, at int) bool {
 	return slices.ContainsFunc(items, func(it langquery.Item) bool {
 		return it.Replace.Start >= 0 && it.Replace.Start < at && it.Replace.End <= at && it.Text == text[it.Replace.Start:at]
 	})
-}
-
-func or(s, otherwise string) string {
-	if s == "" {
-		return otherwise
-	}
-	return s
 }
 
 // fit returns how well a typed word matches a name: 0 for its prefix, 1 for its prefix in another case, 2 if it
