@@ -19,7 +19,7 @@ FUZZTIME ?= 20s
 # SAMPLED are the packages in which -short selects a fixed sample of the cases.
 SAMPLED = $(addprefix ./,$(sort $(dir $(shell git grep -l 'testing\.Short()' -- '*_test.go' ':!e2e' ':!internal/archtest'))))
 # DOCUMENTED are the packages whose tests named Fresh hold a generated document.
-DOCUMENTED := ./cmd/roboconf ./editor/compose ./internal/archtest ./internal/targetkeys ./simulator/scenario ./tui
+DOCUMENTED := ./cmd/roboconf ./editor/compose ./internal/archtest ./internal/targetkeys ./runtime/api ./simulator/scenario ./tui
 # CATALOGUE has the table of findings, which the documents are made from.
 CATALOGUE := ./model/diag
 

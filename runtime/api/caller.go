@@ -16,15 +16,16 @@ const ByVariable = "ROBOCONF_BY"
 
 // Caller is what any request says of its client, in headers.
 type Caller struct {
-	// Name is for the log of actions. All clients have the rights of one user, so it is not verified.
+	// Name is the user, for the log of actions; escaped as in a URL. It is not verified, because all clients have the
+	// rights of one user.
 	Name string
-	// Confirmed is the name of the environment as the user gave it, see ErrConfirm.
+	// Confirmed is the name of the environment as the user gave it; escaped as in a URL.
 	Confirmed string
-	// Interactive is set if the client can ask its user. Every environment then wants a confirmation.
+	// Interactive is true if the client can ask its user. Every environment then wants a confirmation.
 	Interactive bool
-	// Protected is set if the client knows that the environment is protected, whatever the server has stored.
+	// Protected is true if the client knows that the environment is protected, whatever the server has stored.
 	Protected bool
-	// Timeout is how long a manager may not react; DefaultTimeout when zero. It does not limit a response.
+	// Timeout is how long a manager may not react to a gateway, such as 30s; 5s by default. It limits no response.
 	Timeout time.Duration
 }
 
