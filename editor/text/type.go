@@ -113,8 +113,6 @@ type Clip struct {
 	Lines bool // whole lines, because nothing was selected
 }
 
-// Clipped returns a clip with a text from elsewhere.
-func Clipped(s string) Clip { return Clip{Parts: []string{s}} }
 
 // String returns the clip as one text.
 func (c Clip) String() string {

@@ -179,14 +179,6 @@ func Known(list []Key, name string) (Key, bool) {
 	return Key{}, false
 }
 
-// Names returns the names of keys.
-func Names(list []Key) []string {
-	names := make([]string, len(list))
-	for i, k := range list {
-		names[i] = k.Name
-	}
-	return names
-}
 
 var yesNo = []string{"true", "false"}
 
