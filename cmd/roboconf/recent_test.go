@@ -14,7 +14,8 @@ import (
 // Deployed applications come first, then the latest opened ones. Folders that are gone and tours are not listed.
 func TestRecentApplications(t *testing.T) {
 	home := t.TempDir()
-	root := filepath.Join(home, "state", "sites")
+	t.Setenv("XDG_STATE_HOME", filepath.Join(home, "state"))
+	root := filepath.Join(home, "state", "roboconf", "sites")
 	p := userconfig.New(func(name string) string { return map[string]string{"HOME": home}[name] }, root)
 	dir := func(name string) string { return filepath.Join(home, name) }
 	for _, name := range []string{"a", "deployed", "b", "gone", "roboconf-tour-1/lamp", "a"} {
