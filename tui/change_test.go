@@ -28,7 +28,7 @@ func TestTakeRenameBack(t *testing.T) {
 	p.Wait("renamed", func(string) bool { return strings.Contains(p.text(mainGraph), "\nCatalina {") })
 	p.See("Catalina {", "Tomcat is now called Catalina: ", "1 moved", "^Z")
 	if at := p.m.Grid().Plain(); !strings.Contains(at, "graph/main.graph") {
-		t.Errorf("the person was led away\n%s", at)
+		t.Errorf("the user was led away\n%s", at)
 	}
 	p.command("", "graph/Catalina/scripts/start.sh")
 	p.Keys("ctrl+k", "u")

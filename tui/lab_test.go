@@ -21,7 +21,7 @@ import (
 	"github.com/roboconf/workbench/tui/session"
 )
 
-// labour is a person with a lab.
+// labour is a driver with a lab.
 type labour struct {
 	driftEvery time.Duration // of environments
 	file       string        // of environments

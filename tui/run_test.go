@@ -41,7 +41,7 @@ func TestTypedTextOutlivesAPanic(t *testing.T) {
 		},
 	}, struct{ io.Reader }{in}, io.Discard) // a plain reader: after a panic, Bubble Tea closes a file while it still reads it
 	if err == nil || !strings.Contains(err.Error(), "open the folder again") {
-		t.Errorf("the person is told %v", err)
+		t.Errorf("the user is told %v", err)
 	}
 	again, err := workspace.Open(dir)
 	if err != nil {

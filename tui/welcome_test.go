@@ -11,7 +11,7 @@ import (
 	"github.com/roboconf/workbench/tui"
 )
 
-// visitor is a person at the welcome screen, whose new applications are copies of a sample.
+// visitor is a driver at the welcome screen, whose new applications are copies of a sample.
 func visitor(t *testing.T, w, h int, recent ...tui.Recent) (p *driver, remembered *[]string) {
 	p, remembered = &driver{t: t, dir: t.TempDir()}, &[]string{}
 	cfg := tui.Config{

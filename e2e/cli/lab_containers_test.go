@@ -20,14 +20,14 @@ import (
 var pictures = flag.String("png", "", "a folder for pictures of the lab in containers")
 
 // sitAtContainers sits at a lab whose servers are really installed and started.
-func sitAtContainers(t *testing.T) *person {
+func sitAtContainers(t *testing.T) *driver {
 	t.Helper()
 	agent := e2e.Program(t, "roboconf-agent")
 	return sitOn(t, deployment.Options{Machines: container.Kind, Recipes: deployment.Run, Agent: []string{agent}, Beat: time.Second})
 }
 
 // frame keeps a picture of the screen, when pictures are wanted.
-func (p *person) frame(name string) {
+func (p *driver) frame(name string) {
 	p.t.Helper()
 	if *pictures == "" {
 		return
@@ -37,7 +37,7 @@ func (p *person) frame(name string) {
 	}
 }
 
-// One person, the keyboard, real servers in containers: from nothing to nothing.
+// One user, the keyboard, real servers in containers: from nothing to nothing.
 func TestContainersByKeys(t *testing.T) {
 	t.Parallel()
 	e2e.Docker.Require(t)
@@ -64,7 +64,7 @@ func TestContainersByKeys(t *testing.T) {
 	p.nothingLeft(t, domain)
 }
 
-func (p *person) readsLogs() {
+func (p *driver) readsLogs() {
 	p.choose("/back/mysql")
 	p.Keys("o")
 	p.until("Logs of /back/mysql", "/back/mysql start")
@@ -73,7 +73,7 @@ func (p *person) readsLogs() {
 	p.frame("lab")
 }
 
-func (p *person) inspects() {
+func (p *driver) inspects() {
 	p.choose("/front")
 	p.Keys("ctrl+k", "n")
 	p.until("runs as", "container ", "roboconf/machine:", "MiB", "serves", "127.0.0.1:")
@@ -81,7 +81,7 @@ func (p *person) inspects() {
 }
 
 // addsMachine writes a copy into the text, and applies the difference alone.
-func (p *person) addsMachine() {
+func (p *driver) addsMachine() {
 	p.choose("/app2")
 	p.Keys("a", "enter")
 	p.See("Do this in the lab? 2 steps", "add instance /app3", "start /app3")
@@ -89,7 +89,7 @@ func (p *person) addsMachine() {
 	p.until("●13/13")
 }
 
-func (p *person) killsAndHeals() {
+func (p *driver) killsAndHeals() {
 	p.choose("/app1")
 	p.events.Expect("/app1")
 	p.causes("/app1", lifecycle.Problem, "!", "k")
@@ -100,7 +100,7 @@ func (p *person) killsAndHeals() {
 	p.Miss("1 fault")
 }
 
-func (p *person) stopsAndStarts() {
+func (p *driver) stopsAndStarts() {
 	p.choose("/back/mysql")
 	p.causes("/back/mysql", lifecycle.DeployedStopped, "t")
 	p.until("■ mysql         stopped", "◇3")
@@ -109,7 +109,7 @@ func (p *person) stopsAndStarts() {
 }
 
 // domain is the label of everything that the lab has in the engine.
-func (p *person) domain() string {
+func (p *driver) domain() string {
 	p.t.Helper()
 	all, err := clitest.Host(p.root).List()
 	if err != nil || len(all) != 1 {

@@ -31,8 +31,8 @@ import (
 	"github.com/roboconf/workbench/tui/tuitest"
 )
 
-// person sits at a terminal whose lab is real.
-type person struct {
+// driver controls a terminal whose lab is real.
+type driver struct {
 	*tuitest.Driver
 	*user
 	t      *testing.T
@@ -42,13 +42,13 @@ type person struct {
 }
 
 // sit opens the sample lamp at a terminal whose machines are processes.
-func sit(t *testing.T) *person {
+func sit(t *testing.T) *driver {
 	t.Helper()
 	agent := []string{e2e.Program(t, "roboconf-agent"), "--drain=2s"}
 	return sitOn(t, deployment.Options{Machines: processes.Kind, Agent: agent, Beat: time.Second})
 }
 
-func sitOn(t *testing.T, on deployment.Options) *person {
+func sitOn(t *testing.T, on deployment.Options) *driver {
 	t.Helper()
 	dir := lampOnAnyPort(t)
 	group := &workspace.Group{}
@@ -56,7 +56,7 @@ func sitOn(t *testing.T, on deployment.Options) *person {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := &person{t: t, on: on, user: newUser(t)}
+	p := &driver{t: t, on: on, user: newUser(t)}
 	t.Cleanup(p.leave)
 	p.Driver = tuitest.New(t, 120, 40, func(d *tuitest.Driver) tuitest.Terminal {
 		return tui.New(tui.Config{
@@ -68,7 +68,7 @@ func sitOn(t *testing.T, on deployment.Options) *person {
 	return p
 }
 
-func (p *person) open(ctx context.Context, dir string, progress func(string)) (live.Lab, error) {
+func (p *driver) open(ctx context.Context, dir string, progress func(string)) (live.Lab, error) {
 	o := p.on
 	o.Root, o.Source, o.Brokers, o.Durations = p.root, dir, drivers.All(), player.Durations
 	o.Platforms = clitest.Host(o.Root).Platforms
@@ -90,7 +90,7 @@ func (p *person) open(ctx context.Context, dir string, progress func(string)) (l
 }
 
 // leave ends the manager of a test that failed.
-func (p *person) leave() {
+func (p *driver) leave() {
 	if p.run != nil {
 		_ = p.run.Leave()(context.Background(), func(string) {}) // it is over already when all went well
 		p.run.Wait()
@@ -98,7 +98,7 @@ func (p *person) leave() {
 }
 
 // until waits until texts are on the screen. A failure in the lab ends the wait, unless the test expects it.
-func (p *person) until(texts ...string) {
+func (p *driver) until(texts ...string) {
 	p.t.Helper()
 	if p.run == nil {
 		p.t.Fatalf("no lab is open\n%s", p.Screen())
@@ -107,7 +107,7 @@ func (p *person) until(texts ...string) {
 }
 
 // shows returns a check that passes the news of the lab to the terminal, then looks for texts on the screen.
-func (p *person) shows(texts ...string) func() error {
+func (p *driver) shows(texts ...string) func() error {
 	return func() error {
 		select {
 		case _, open := <-p.run.News():
@@ -125,20 +125,20 @@ func (p *person) shows(texts ...string) func() error {
 }
 
 // causes presses keys on an instance, and waits for the event in which it gets a state.
-func (p *person) causes(path string, state lifecycle.State, keys ...string) {
+func (p *driver) causes(path string, state lifecycle.State, keys ...string) {
 	p.t.Helper()
 	from := p.events.Revision()
 	p.Keys(keys...)
 	p.events.For(p.t, from, path+" "+state.String(), reaches(path, state))
 }
 
-func (p *person) choose(path string) {
+func (p *driver) choose(path string) {
 	p.Keys("ctrl+p")
 	p.Type("#" + path)
 	p.Keys("enter")
 }
 
-// One person, the keyboard, real agents: what is seen is what happens on this host.
+// One user, the keyboard, real agents: what is seen is what happens on this host.
 func TestRealLabByKeys(t *testing.T) {
 	t.Parallel()
 	p := sit(t)

@@ -162,7 +162,9 @@ func TestContainerBesideCloud(t *testing.T) {
 		}
 	})
 	var said strings.Builder
-	if exit, err := deployment.Shell(t.Context(), s.Record, "/vm", platform.Terminal{In: strings.NewReader(""), Out: &said, Err: io.Discard}, "hostname"); exit != 0 || err != nil || !strings.HasPrefix(said.String(), "hello-vm-") {
+	if exit, err := deployment.Shell(t.Context(), s.Record, "/vm",
+		platform.Terminal{In: strings.NewReader(""), Out: &said, Err: io.Discard}, "hostname"); exit != 0 ||
+		err != nil || !strings.HasPrefix(said.String(), "hello-vm-") {
 		t.Errorf("the shell says %q: %d, %v", said.String(), exit, err)
 	}
 	s.gone(t)

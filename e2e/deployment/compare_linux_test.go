@@ -85,7 +85,7 @@ func compare(t *testing.T, seed uint64) {
 	c.simulated = simulator.New(result.App, simulator.Options{Seed: seed, Profile: lasts})
 	c.real.start(t)
 	c.real.expect("/") // failures are compared, by the states that they cause
-	ctx := soon(t)
+	ctx := testCtx(t)
 	changes, err := c.real.Plan(ctx)
 	if err == nil {
 		err = c.real.Create(ctx, changes)
@@ -173,13 +173,13 @@ func (c *comparison) play(t *testing.T, line string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	foretold := c.simulated.Tell(story).Failed
-	failed, err := player.Play(soon(t), story, c.real.Running, player.Options{Quiet: 1500 * time.Millisecond, Tell: func(string) {}})
+	predicted := c.simulated.Tell(story).Failed
+	failed, err := player.Play(testCtx(t), story, c.real.Running, player.Options{Quiet: 1500 * time.Millisecond, Tell: func(string) {}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(failed) != len(foretold) {
-		t.Fatalf("%s: in vain is %q, simulated %q", line, failed, foretold)
+	if len(failed) != len(predicted) {
+		t.Fatalf("%s: in vain is %q, simulated %q", line, failed, predicted)
 	}
 	want := known(c.simulated.Statuses())
 	// A busy machine may need longer to notice a fault than the player waits.
@@ -207,10 +207,10 @@ func known(all []manager.Status) (lines []string) {
 // sameOrder holds the order in which instances of a machine started. Where one imports something it depends on the other machines too.
 func (c *comparison) sameOrder(t *testing.T) {
 	t.Helper()
-	var foretold []string
+	var predicted []string
 	for e := range c.simulated.Trace().Since(0) {
 		if e.Kind == trace.State && e.To == lifecycle.DeployedStarted.String() {
-			foretold = append(foretold, e.Path)
+			predicted = append(predicted, e.Path)
 		}
 	}
 	c.real.events.Sync(t)
@@ -227,7 +227,7 @@ func (c *comparison) sameOrder(t *testing.T) {
 		if slices.ContainsFunc(on(c.paths), func(path string) bool { return strings.Contains(path, "logic") || strings.Contains(path, "page") }) {
 			continue
 		}
-		if got, want := on(started), on(foretold); !slices.Equal(got, want) {
+		if got, want := on(started), on(predicted); !slices.Equal(got, want) {
 			t.Errorf("on %s start %v, simulated %v", machine, got, want)
 		}
 	}

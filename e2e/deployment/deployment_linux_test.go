@@ -35,8 +35,8 @@ import (
 const lifetime = 10 * time.Minute
 
 var (
-	soon = deploymenttest.Context
-	edit = deploymenttest.Edit
+	testCtx = deploymenttest.Context
+	edit    = deploymenttest.Edit
 )
 
 // story is a deployment with real agents. What is left of it is removed at the end of the test.
@@ -127,9 +127,9 @@ func (s *story) start(t testing.TB) {
 // apply requests what the files of the application say.
 func (s *story) apply(t testing.TB) {
 	t.Helper()
-	c, err := s.Plan(soon(t))
+	c, err := s.Plan(testCtx(t))
 	if err == nil {
-		err = s.Apply(soon(t), c)
+		err = s.Apply(testCtx(t), c)
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -159,7 +159,7 @@ func (s *story) started(t testing.TB) {
 func (s *story) leave(t testing.TB) {
 	t.Helper()
 	s.isOpen = false
-	if err := s.Leave(soon(t)); err != nil {
+	if err := s.Leave(testCtx(t)); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -169,7 +169,7 @@ func (s *story) down(t testing.TB) {
 	t.Helper()
 	s.keepLogs(t)
 	s.isOpen = false
-	if err := s.Down(soon(t), time.Minute, func(text string) { s.options.Log.Info(text) }); err != nil {
+	if err := s.Down(testCtx(t), time.Minute, func(text string) { s.options.Log.Info(text) }); err != nil {
 		t.Error(err)
 	}
 }
@@ -182,7 +182,7 @@ func (s *story) expect(paths ...string) {
 
 func (s *story) do(t testing.TB, op manager.Op) {
 	t.Helper()
-	if err := s.Do(soon(t), op); err != nil {
+	if err := s.Do(testCtx(t), op); err != nil {
 		t.Fatalf("%T: %v", op, err)
 	}
 }
@@ -192,7 +192,7 @@ func (s *story) broken(t testing.TB, line string) {
 	t.Helper()
 	f, err := fault.Read(line)
 	if err == nil {
-		err = s.Break(soon(t), f)
+		err = s.Break(testCtx(t), f)
 	}
 	if err != nil {
 		t.Fatal(err)

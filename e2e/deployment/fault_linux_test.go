@@ -27,7 +27,7 @@ func TestFaultsOfWhatRuns(t *testing.T) {
 		t.Helper()
 		f, err := fault.Read(line)
 		if err == nil {
-			err = client.Post(soon(t), s.Current().Manager(), api.PostFault, api.FaultRequest{Fault: f.Fault()})
+			err = client.Post(testCtx(t), s.Current().Manager(), api.PostFault, api.FaultRequest{Fault: f.Fault()})
 		}
 		if err != nil {
 			t.Fatal(err)
@@ -64,7 +64,7 @@ func TestFaultsOfWhatRuns(t *testing.T) {
 	} {
 		f, err := fault.Read(line)
 		if err == nil {
-			err = client.Post(soon(t), s.Current().Manager(), api.PostFault, api.FaultRequest{Fault: f.Fault()})
+			err = client.Post(testCtx(t), s.Current().Manager(), api.PostFault, api.FaultRequest{Fault: f.Fault()})
 		}
 		if err == nil || !strings.HasPrefix(err.Error(), line+": ") || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", line, err)

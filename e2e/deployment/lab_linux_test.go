@@ -70,7 +70,7 @@ func (s *story) url(t *testing.T, machine string) string {
 		st, _ := app.Status(machine)
 		return "http://" + st.Address
 	}
-	ports, err := deployment.Published(soon(t), s.Record)
+	ports, err := deployment.Published(testCtx(t), s.Record)
 	at, _, published := strings.Cut(ports[machine], "->")
 	if err != nil || !published {
 		t.Fatalf("%s publishes nothing: %v, %v", machine, ports, err)
@@ -97,7 +97,7 @@ func (s *story) check(t *testing.T, args ...string) {
 		args = []string{"-c", `curl --silent --show-error --fail "$0"`, args[1]}
 	}
 	s.events.Until(t, 0, "the check of the sample to pass", func() error {
-		check := exec.CommandContext(soon(t), "bash", args...)
+		check := exec.CommandContext(testCtx(t), "bash", args...)
 		check.WaitDelay = time.Second
 		if said, err := check.CombinedOutput(); err != nil {
 			return fmt.Errorf("%v: %w\n%s", args, err, said)

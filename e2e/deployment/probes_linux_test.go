@@ -34,7 +34,7 @@ func TestProbeAddsMachine(t *testing.T) {
 	s.up(t)
 	update := func(see func(deployment.Plan)) {
 		t.Helper()
-		if err := s.Update(soon(t), false, false, func(c deployment.Plan) error { see(c); return nil }, func(string) {}); err != nil {
+		if err := s.Update(testCtx(t), false, false, func(c deployment.Plan) error { see(c); return nil }, func(string) {}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -52,7 +52,7 @@ func TestProbeAddsMachine(t *testing.T) {
 			t.Errorf("another up does not keep what the rule added:\n%s", strings.Join(c.Lines(), "\n"))
 		}
 	})
-	history, err := client.List(soon(t), s.Current().Manager(), api.GetHistory, api.HistoryQuery{})
+	history, err := client.List(testCtx(t), s.Current().Manager(), api.GetHistory, api.HistoryQuery{})
 	history = slices.DeleteFunc(history, func(r api.Record) bool { return r.Text != "hold rules" && r.Text != "release rules" })
 	if err != nil || len(history) != 2 || history[0].Text != "hold rules" {
 		t.Errorf("the update does not hold the rules: %v, %v", history, err)

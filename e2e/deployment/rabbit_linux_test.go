@@ -34,7 +34,8 @@ func TestWithRabbitMQInAContainer(t *testing.T) {
 	s.options.Broker = brokers.Container
 	s.up(t)
 	at := s.Address
-	if err := client.Post(soon(t), s.Current().Manager(), api.PostFault, api.FaultRequest{Fault: (fault.RestartBroker{}).Fault()}); err != nil {
+	if err := client.Post(testCtx(t), s.Current().Manager(), api.PostFault,
+		api.FaultRequest{Fault: (fault.RestartBroker{}).Fault()}); err != nil {
 		t.Fatal(err)
 	}
 	s.do(t, manager.Request{Path: "/vm/server", State: lifecycle.DeployedStopped})

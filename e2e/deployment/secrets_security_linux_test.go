@@ -58,7 +58,7 @@ func secretsOn(t *testing.T, broker brokers.Choice) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	read, err := clitest.Client(t, s.Current()).Status(soon(t))
+	read, err := clitest.Client(t, s.Current()).Status(testCtx(t))
 	if err != nil {
 		t.Fatal(err)
 	}

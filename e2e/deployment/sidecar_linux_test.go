@@ -115,7 +115,7 @@ func TestLabWhoseMachinesDoNotReachThisHost(t *testing.T) {
 				t.Errorf("the broker is %s at %s", s.Broker, at)
 			}
 			s.checked(t, "/vm")
-			found, err := client.Get(soon(t), s.Current().Manager(), api.PostLetters, api.LetterRequest{Do: "list"})
+			found, err := client.Get(testCtx(t), s.Current().Manager(), api.PostLetters, api.LetterRequest{Do: "list"})
 			if err != nil || len(found.List) > 0 {
 				t.Errorf("dead letters: %v, %v", found.List, err)
 			}

@@ -22,7 +22,7 @@ func (s *story) acts(t *testing.T) (moves []trace.Move) {
 // themselves, each recipe runs as often as without that, what moves is what the simulation says of the same story.
 func TestStoryOfABrokerThatRestarts(t *testing.T) {
 	t.Parallel()
-	broken := slices.Clone(tale)
+	broken := slices.Clone(chapters)
 	broken[0].Restart, broken[5].Restart = true, true
 	eachBroker(t, func(t *testing.T, broker brokers.Choice) { lamp(t, broker, broken) })
 }

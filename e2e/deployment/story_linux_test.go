@@ -21,8 +21,8 @@ import (
 	"github.com/roboconf/workbench/simulator/simulatortest"
 )
 
-// teller is a recipe that appends its action, its path, what it exports and imports to a file, in one write.
-const teller = `#!/bin/bash
+// recordingRecipe is a recipe that appends its action, its path, what it exports and imports to a file, in one write.
+const recordingRecipe = `#!/bin/bash
 line="%s $ROBOCONF_INSTANCE_PATH"
 for name in $(compgen -e); do
 	case $name in
@@ -46,7 +46,7 @@ func recounted(t *testing.T, sample string, broker brokers.Choice) *story {
 	}
 	for _, file := range scripts {
 		action := strings.TrimSuffix(filepath.Base(file), ".sh")
-		if err := os.WriteFile(file, fmt.Appendf(nil, teller, action, s.told()), 0o755); err != nil {
+		if err := os.WriteFile(file, fmt.Appendf(nil, recordingRecipe, action, s.told()), 0o755); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -107,8 +107,8 @@ func (s *story) awaitRuns(t *testing.T, what string, holds func([]run) bool) (li
 	return list
 }
 
-// tale is: start, a third Tomcat, without it, the database stops, starts again.
-var tale = []simulatortest.Chapter{
+// chapters are: start, a third Tomcat, without it, the database stops, starts again.
+var chapters = []simulatortest.Chapter{
 	simulatortest.Start,
 	{
 		Ops:   []manager.Op{manager.Replicate{Path: "/app1", Name: "app3"}, manager.DeployAndStart{Path: "/app3"}},
@@ -131,13 +131,13 @@ var tale = []simulatortest.Chapter{
 // recipe runs once for each operation, with the right words, and what moves is what the simulation says, up to timing (LC-50 to LC-56, PL-35).
 func TestStoryOfLamp(t *testing.T) {
 	t.Parallel()
-	eachBroker(t, func(t *testing.T, broker brokers.Choice) { lamp(t, broker, tale) })
+	eachBroker(t, func(t *testing.T, broker brokers.Choice) { lamp(t, broker, chapters) })
 }
 
-func lamp(t *testing.T, broker brokers.Choice, tale []simulatortest.Chapter) {
+func lamp(t *testing.T, broker brokers.Choice, chapters []simulatortest.Chapter) {
 	s := recounted(t, "lamp", broker)
 	s.open(t)
-	for i, c := range tale {
+	for i, c := range chapters {
 		if i > 0 { // the first is asked for by Apply
 			for _, op := range c.Ops {
 				s.do(t, op)
@@ -159,7 +159,7 @@ func lamp(t *testing.T, broker brokers.Choice, tale []simulatortest.Chapter) {
 	}
 	s.counted(t)
 	moves := s.allMoves(t)
-	forecast := simulatortest.Simulate(t, "lamp", tale...)
+	forecast := simulatortest.Simulate(t, "lamp", chapters...)
 	if forecast.Recipes {
 		moves = s.acts(t)
 	}
@@ -232,7 +232,7 @@ func (s *story) grown(t *testing.T, status lifecycle.State, size int) {
 	}
 }
 
-// counted holds how often each recipe ran in the whole tale.
+// counted holds how often each recipe ran in all chapters.
 func (s *story) counted(t *testing.T) {
 	t.Helper()
 	want := map[string]int{}

@@ -105,7 +105,7 @@ func TestStoryOfAnotherBroker(t *testing.T) {
 	agents, ran := agentsOf(t, s.Record), len(s.runs(t))
 	var words []string
 	progress := func(text string) { words = append(words, text) }
-	if err := s.Brokers().Switch(soon(t), brokers.RabbitMQ, progress); err != nil {
+	if err := s.Brokers().Switch(testCtx(t), brokers.RabbitMQ, progress); err != nil {
 		t.Fatal(err)
 	}
 	s.same(t, agents, ran)
@@ -143,7 +143,7 @@ func killed(t *testing.T, o deployment.Options, when string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	up := exec.CommandContext(soon(t), self, switcher, string(options))
+	up := exec.CommandContext(testCtx(t), self, switcher, string(options))
 	out, err := up.StdoutPipe()
 	up.Stderr = up.Stdout
 	if err == nil {
