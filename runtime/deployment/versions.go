@@ -149,7 +149,8 @@ func (s *Running) keepUnproven(c Plan, restart bool) error {
 			paths = append(paths, step.Path)
 		}
 	}
-	return writePrivate(s.version(unprovenFile), []byte(strings.Join(paths, "\n")))
+	file, now := s.version(unprovenFile), time.Now() // its time is compared with those of the manager
+	return errors.Join(writePrivate(file, []byte(strings.Join(paths, "\n"))), os.Chtimes(file, now, now))
 }
 
 // proven reports whether every recipe of the applied files ran, as far as they changed.

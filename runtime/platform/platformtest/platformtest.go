@@ -1,18 +1,16 @@
 // Package platformtest is a platform whose machines are real agents in the memory of a test.
 //
-// It starts no process and opens no socket, so it works inside testing/synctest. Its recipes are those of package mock.
+// It opens no socket, so it works inside testing/synctest.
 package platformtest
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"path/filepath"
+	"os"
 	"sync"
 	"testing"
 	"time"
 
-	"github.com/roboconf/workbench/runtime/agentd"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -20,7 +18,6 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/mock"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/fake"
-	"github.com/roboconf/workbench/runtime/target/userdata"
 )
 
 // Kind is the kind of these machines.
@@ -29,7 +26,11 @@ const Kind platform.Kind = "fake"
 // Options configure the machines of a test. Only Bus is required.
 type Options struct {
 	// Bus returns how an agent connects to the broker with these settings, such as one of package bustest/local.
-	Bus     func(bus.Settings) bus.Opener
+	Bus func(bus.Settings) bus.Opener
+	// Cut disconnects an agent from all brokers, or lets it connect again. Faults of the network need it.
+	Cut func(agent bus.Identity, cut bool)
+	// Scripts is set if scripts really run, unless the deployment simulates recipes. Otherwise Recipes serves all.
+	Scripts bool
 	Recipes mock.Options
 	Script  fake.Script // its clock is that of the test unless it has one
 }
@@ -41,9 +42,10 @@ type Machines struct {
 	t       testing.TB
 	options Options
 	dir     string
+	held    sync.Map // channels that recipes wait for, by operation and path
 
 	mu     sync.Mutex
-	agents map[target.Key]func() // each ends an agent, and waits for it
+	agents map[target.Key]*agent
 }
 
 // New returns an infrastructure without machines. With testing/synctest, call it inside the bubble.
@@ -51,12 +53,13 @@ func New(t testing.TB, o Options) *Machines {
 	if o.Script.Now == nil {
 		o.Script.Now = time.Now
 	}
-	m := &Machines{Infra: fake.New(o.Script), t: t, options: o, dir: t.TempDir(), agents: map[target.Key]func(){}}
+	if o.Cut == nil {
+		o.Cut = func(bus.Identity, bool) {}
+	}
+	m := &Machines{Infra: fake.New(o.Script), t: t, options: o, dir: t.TempDir(), agents: map[target.Key]*agent{}}
 	t.Cleanup(func() {
-		m.mu.Lock()
-		defer m.mu.Unlock()
-		for _, stop := range m.agents {
-			stop()
+		for key := range m.agents {
+			m.stop(key, true)
 		}
 	})
 	return m
@@ -66,88 +69,51 @@ func New(t testing.TB, o Options) *Machines {
 func (m *Machines) Platform() platform.Platform {
 	return platform.Platform{
 		Kind: Kind, Handlers: []string{fake.Name}, Noun: "tests", Local: true, Recipes: platform.Run,
-		Open: func(platform.Deployment) platform.Provider { return provider{handler{m.Handler(), m}} },
-	}
-}
-
-// StopAgent ends the agent of a machine, if it runs. The machine and the files of the agent stay.
-func (m *Machines) StopAgent(key target.Key) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if stop := m.agents[key]; stop != nil {
-		stop()
-		delete(m.agents, key)
-	}
-}
-
-// startAgent starts the agent of a machine, unless it runs.
-func (m *Machines) startAgent(machine target.Machine) error {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.agents[machine.Key] != nil {
-		return nil
-	}
-	d, err := userdata.Parse(m.UserData(machine.Key), nil)
-	if err != nil {
-		return err
-	}
-	beat, _ := time.ParseDuration(d.Agent["heartbeat"]) // zero is the default of agents
-	c := agentd.Config{
-		Domain: d.Domain, App: d.App, Scope: d.Scope, Address: machine.Address, BootID: "boot", Heartbeat: beat,
-		Dir: filepath.Join(m.dir, machine.Key.Name(40)), NoSync: true, Environ: []string{}, Drain: time.Millisecond,
-		Bus: m.options.Bus(d.Broker), Any: mock.New("any", m.options.Recipes),
-		Switch: func(_ string, settings map[string]string) (bus.Opener, error) {
-			to, err := userdata.Of(settings, nil)
-			if err != nil {
-				return nil, err
-			}
-			return m.options.Bus(to.Broker), nil
+		HostsStay: m.options.Scripts, SharesHost: m.options.Scripts,
+		Open: func(d platform.Deployment) platform.Provider {
+			infra := m.Handler()
+			return provider{handler{infra, infra.(target.Relabeler), m, d.Recipes}}
 		},
 	}
-	ctx, cancel := context.WithCancel(context.Background())
-	var running sync.WaitGroup
-	running.Go(func() {
-		if err := agentd.Run(ctx, c); err != nil && ctx.Err() == nil {
-			m.t.Logf("the agent of %s ended: %v", machine.Key, err)
-		}
-	})
-	m.agents[machine.Key] = func() {
-		cancel()
-		running.Wait()
-	}
-	return nil
 }
 
-// handler gives each machine of the infrastructure an agent.
+// handler starts and ends the agents with their machines.
 type handler struct {
 	target.Handler
+	target.Relabeler
 	machines *Machines
+	recipes  string
 }
 
 func (h handler) Advance(ctx context.Context, s target.Spec, seen target.Machine) (bool, time.Duration, error) {
 	done, again, err := h.Handler.Advance(ctx, s, seen)
-	if done && err == nil {
-		err = h.machines.startAgent(seen)
+	if done {
+		if seen, err = h.Observe(ctx, s); err == nil {
+			err = h.machines.start(seen, h.recipes)
+		}
 	}
 	return done, again, err
 }
 
 func (h handler) Destroy(ctx context.Context, s target.Spec) error {
-	err := h.Handler.Destroy(ctx, s)
-	if err == nil {
-		h.machines.StopAgent(s.Key)
+	if err := h.Handler.Destroy(ctx, s); err != nil {
+		return err
 	}
-	return err
+	h.machines.stop(s.Key, true)
+	h.machines.mu.Lock()
+	defer h.machines.mu.Unlock()
+	delete(h.machines.agents, s.Key)
+	return os.RemoveAll(h.machines.folder(s.Key))
 }
 
-// Harm implements target.FaultInjector for the faults that end an agent.
+// Harm implements target.FaultInjector. A suspended machine is only disconnected.
 func (h handler) Harm(_ context.Context, s target.Spec, what target.FaultKind) error {
-	if what != target.EndAgent && what != target.KillAgent && what != target.PowerOff {
-		return fmt.Errorf("%s: %w", what, errors.ErrUnsupported)
-	}
-	h.machines.StopAgent(s.Key)
-	if what == target.PowerOff {
-		h.machines.Kill(s.Key, target.Stopped, "powered off")
+	switch what {
+	case target.EndAgent, target.KillAgent, target.PowerOff:
+		h.machines.stop(s.Key, what != target.EndAgent)
+		h.machines.Kill(s.Key, target.Stopped, "its agent has ended")
+	default:
+		h.machines.options.Cut(identity(s.Key), what == target.Suspend || what == target.Unplug)
 	}
 	return nil
 }

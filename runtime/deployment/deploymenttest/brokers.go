@@ -1,0 +1,139 @@
+package deploymenttest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"sync"
+
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/bus"
+	"github.com/roboconf/workbench/runtime/bus/bustest/local"
+	"github.com/roboconf/workbench/runtime/deployment/brokers"
+)
+
+// Brokers are the brokers of one deployment, in memory. The zero value has none.
+type Brokers struct {
+	// Starting is called before a broker starts; its error fails the start. It may be nil.
+	Starting func(brokers.Choice) error
+
+	mu      sync.Mutex
+	all     map[string]*local.Broker // by address
+	running map[brokers.Choice]*brokers.Process
+	cut     sync.Map // the identities of the clients that reach no broker
+}
+
+// Drivers returns the drivers for the options of a deployment.
+func (b *Brokers) Drivers() brokers.Drivers {
+	own := map[brokers.Choice]brokers.Driver{}
+	for _, c := range []brokers.Choice{brokers.Embedded, brokers.Sidecar, brokers.RabbitMQ, brokers.Container} {
+		own[c] = driver{b, c}
+	}
+	return brokers.Drivers{Own: own, Client: client{b}}
+}
+
+// At returns the broker at an address. It is unreachable until it is started, or until a test calls SetAway.
+func (b *Brokers) At(address string) *local.Broker {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.all == nil {
+		b.all, b.running = map[string]*local.Broker{}, map[brokers.Choice]*brokers.Process{}
+	}
+	if b.all[address] == nil {
+		created := local.New()
+		created.SetAway(true)
+		created.SetFaults(local.Faults{Cut: func(id bus.Identity) bool { _, cut := b.cut.Load(id); return cut }})
+		b.all[address] = created
+	}
+	return b.all[address]
+}
+
+// Exists reports whether an own broker was started and not removed.
+func (b *Brokers) Exists(c brokers.Choice) bool { return b.process(c) != nil }
+
+// Crash ends an own broker without a request.
+func (b *Brokers) Crash(c brokers.Choice) { _ = b.process(c).Stop(context.Background()) }
+
+func (b *Brokers) process(c brokers.Choice) *brokers.Process {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.running[c]
+}
+
+// Opener returns how a client connects to the broker with these settings.
+func (b *Brokers) Opener(s bus.Settings) bus.Opener {
+	return b.At(s.Addresses[0]).Opener(local.Config{})
+}
+
+// Cut disconnects a client from all brokers, or lets it connect again.
+func (b *Brokers) Cut(id bus.Identity, cut bool) {
+	if !cut {
+		b.cut.Delete(id)
+		return
+	}
+	b.cut.Store(id, true)
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for _, broker := range b.all {
+		broker.CutOff(id)
+	}
+}
+
+type driver struct {
+	*Brokers
+	kind brokers.Choice
+}
+
+func (d driver) address() string { return fmt.Sprintf("%s.invalid:5672", d.kind) }
+
+func (d driver) Start(_ context.Context, s brokers.Spec) (*brokers.Process, error) {
+	if d.Starting != nil {
+		if err := d.Starting(d.kind); err != nil {
+			return nil, err
+		}
+	}
+	broker, ended := d.At(d.address()), make(chan struct{})
+	broker.SetAway(false)
+	stop := sync.OnceFunc(func() { broker.SetAway(true); close(ended) })
+	p := &brokers.Process{
+		Settings: bus.Settings{Addresses: []string{d.address()}, User: s.Manager.Name, Password: s.Manager.Password},
+		Users:    anyUser{}, Ended: ended, Stop: func(context.Context) error { stop(); return nil },
+		// With its own Dial, the deployment opens no links for faults, which are sockets.
+		Dial: func(context.Context, string, string) (net.Conn, error) { return nil, errors.ErrUnsupported },
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.running[d.kind] = p
+	return p, nil
+}
+
+func (d driver) Remove(context.Context, brokers.Deployment) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	delete(d.all, d.address())
+	delete(d.running, d.kind)
+	return nil
+}
+
+// anyUser are the accounts of a broker that asks for no credentials.
+type anyUser struct{}
+
+func (anyUser) Ensure(context.Context, bus.Account) error { return nil }
+func (anyUser) Remove(context.Context, string) error      { return nil }
+
+type client struct{ *Brokers }
+
+func (c client) Opener(to brokers.Connection) bus.Opener      { return c.Brokers.Opener(to.Settings) }
+func (client) ConvertCertificate(*bus.Settings, string) error { return nil }
+
+// DeadLetters lists the dead letters, whatever the request is.
+func (c client) DeadLetters(
+	_ context.Context, to brokers.Connection, domain string, _ api.LetterRequest,
+) (api.Letters, error) {
+	out := api.Letters{List: []api.Letter{}}
+	for _, l := range c.At(to.Settings.Addresses[0]).Dead(domain) {
+		out.List = append(out.List, api.Letter{Reason: l.Reason, Detail: l.Detail, Size: len(l.Body)})
+	}
+	return out, nil
+}

@@ -1,0 +1,156 @@
+package platformtest
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/agentd"
+	"github.com/roboconf/workbench/runtime/bus"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/plugin"
+	"github.com/roboconf/workbench/runtime/plugin/logger"
+	"github.com/roboconf/workbench/runtime/plugin/mock"
+	"github.com/roboconf/workbench/runtime/plugin/script"
+	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/userdata"
+)
+
+// recipeTime is how long a script takes in virtual time, which stands still while its process runs.
+const recipeTime = 50 * time.Millisecond
+
+type agent struct {
+	data   userdata.Data
+	cancel context.CancelFunc // nil while it does not run
+	done   chan struct{}
+	starts int
+}
+
+// Hold makes a script wait before it runs, until release is called. A script itself must not wait, because virtual
+// time could not pass.
+func (m *Machines) Hold(op lifecycle.Operation, path string) (release func()) {
+	released := make(chan struct{})
+	m.held.Store(op.String()+path, released)
+	return sync.OnceFunc(func() { close(released) })
+}
+
+// Starts returns how often the agents of the existing machines were started.
+func (m *Machines) Starts() (n int) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, a := range m.agents {
+		n += a.starts
+	}
+	return n
+}
+
+// Unplug disconnects a machine from all brokers until plug is called, without a fault that its manager knows.
+func (m *Machines) Unplug(path string) (plug func()) {
+	for _, machine := range m.Machines() {
+		if id := identity(machine.Key); id.Scope == path {
+			m.options.Cut(id, true)
+			return func() { m.options.Cut(id, false) }
+		}
+	}
+	m.t.Fatalf("there is no machine at %s", path)
+	return nil
+}
+
+func identity(k target.Key) bus.Identity {
+	return bus.Identity{Domain: k.Domain, App: k.App, Scope: k.Scope}
+}
+
+func (m *Machines) folder(k target.Key) string { return filepath.Join(m.dir, k.Name(60)) }
+
+// start starts the agent of a machine, unless it runs.
+func (m *Machines) start(machine target.Machine, recipes string) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	a := m.agents[machine.Key]
+	if a == nil {
+		data, err := userdata.Parse(m.UserData(machine.Key), nil)
+		if err != nil {
+			return err
+		}
+		a = &agent{data: data}
+		m.agents[machine.Key] = a
+	}
+	if a.cancel != nil {
+		return nil
+	}
+	c := m.config(a, recipes)
+	c.Dir, c.Address = m.folder(machine.Key), machine.Address
+	ctx, cancel := context.WithCancel(context.Background())
+	done := make(chan struct{})
+	a.cancel, a.done, a.starts = cancel, done, a.starts+1
+	m.options.Cut(identity(machine.Key), false)
+	go func() {
+		defer close(done)
+		if err := agentd.Run(ctx, c); err != nil && ctx.Err() == nil {
+			m.t.Errorf("the agent of %s: %v", c.Scope, err)
+		}
+	}()
+	return nil
+}
+
+func (m *Machines) config(a *agent, recipes string) agentd.Config {
+	beat, _ := time.ParseDuration(a.data.Agent["heartbeat"]) // zero is the default
+	c := agentd.Config{
+		Domain: a.data.Domain, App: a.data.App, Scope: a.data.Scope, BootID: "boot", Heartbeat: beat, NoSync: true,
+		Bus: m.options.Bus(a.data.Broker), Drain: time.Millisecond, Environ: []string{"PATH=" + os.Getenv("PATH")},
+		Switch: func(_ string, keys map[string]string) (bus.Opener, error) {
+			next, err := userdata.Of(keys, nil)
+			if err != nil || next.Broker.Equal(a.data.Broker) {
+				return nil, err
+			}
+			return m.options.Bus(next.Broker), nil
+		},
+		Switched: func(_ string, keys map[string]string) { a.data, _ = userdata.Of(keys, nil) }, // Switch read them
+	}
+	if recipes == platform.Run && m.options.Scripts {
+		c.Probes, c.Plugins = true, plugin.NewRegistry(scripts{script.New(), m}, logger.New(nil))
+	} else {
+		o := m.options.Recipes
+		o.File = a.data.Agent["simulation"]
+		c.Any = mock.New("any", o)
+	}
+	return c
+}
+
+// stop ends the agent of a machine. A silent one cannot say goodbye.
+func (m *Machines) stop(k target.Key, silent bool) {
+	m.mu.Lock()
+	var was agent
+	if a := m.agents[k]; a != nil {
+		was.cancel, was.done, a.cancel = a.cancel, a.done, nil
+	}
+	m.mu.Unlock()
+	if was.cancel != nil {
+		m.options.Cut(identity(k), silent)
+		was.cancel()
+		<-was.done
+	}
+}
+
+// scripts runs the scripts of recipes.
+type scripts struct {
+	plugin.Plugin
+	machines *Machines
+}
+
+func (s scripts) Run(ctx context.Context, c *plugin.Call) plugin.Result {
+	began := time.Now()
+	if released, held := s.machines.held.Load(c.Op.String() + c.View.Path); held {
+		select {
+		case <-released.(chan struct{}):
+		case <-ctx.Done():
+		}
+	}
+	if target.Pause(ctx, recipeTime) != nil {
+		return plugin.Result{Error: plugin.Over(ctx, began)}
+	}
+	return s.Plugin.Run(ctx, c)
+}
