@@ -7,28 +7,23 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"slices"
-	"strings"
 	"testing"
 	"time"
 
 	"github.com/roboconf/workbench/e2e"
 	"github.com/roboconf/workbench/internal/testenv"
 	"github.com/roboconf/workbench/internal/wait"
-	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
 	"github.com/roboconf/workbench/runtime/deployment/brokers/drivers"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
+	"github.com/roboconf/workbench/runtime/deployment/deploymenttest/fixture"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/platform/process"
 	"github.com/roboconf/workbench/server"
 	"github.com/roboconf/workbench/simulator/player"
-	"github.com/roboconf/workbench/simulator/simulatortest"
-	"github.com/roboconf/workbench/simulator/trace"
 )
 
 // lifetime limits how long a deployment of a test is open.
@@ -45,6 +40,7 @@ type story struct {
 	options  deployment.Options
 	events   *deploymenttest.Observer // since the last open
 	dir      string                   // has the folder of the deployment and the logs
+	recipes  fixture.Recorder         // see recounted
 	isOpen   bool
 	logsKept bool
 	expected []string // paths whose failures the test causes
@@ -203,59 +199,4 @@ func (s *story) broken(t testing.TB, line string) {
 func (s *story) reach(t testing.TB, state lifecycle.State, paths ...string) {
 	t.Helper()
 	s.events.Reach(t, state, paths...)
-}
-
-// finish waits for the end of a chapter.
-func (s *story) finish(t testing.TB, c simulatortest.Chapter) {
-	t.Helper()
-	if c.Gone == "" {
-		s.reach(t, c.State, c.Paths...)
-		return
-	}
-	s.events.Await(t, "the removal of "+c.Gone, func(a managerd.App) bool { _, there := a.Status(c.Gone); return !there })
-}
-
-// move is a move with its time, which is before the manager hears of it. All clocks are that of this host.
-type move struct {
-	trace.Move
-	at time.Time
-}
-
-// moves returns the recorded moves in the order of the manager. That the application itself appears is no move.
-func (s *story) moves() (list []move) {
-	for _, e := range s.events.Since(0) {
-		switch {
-		case e.Path == "" || e.What == feed.Finished:
-		case e.What == feed.Created && !strings.HasPrefix(e.Path, "/app3"), e.What == feed.Changed && e.From == e.To:
-		default:
-			m := move{trace.Move{Path: e.Path, To: e.To.String()}, e.Reported}
-			if e.What == feed.Deleted {
-				m.To = ""
-			}
-			if m.at.IsZero() { // the manager decided it
-				m.at = e.Time
-			}
-			list = append(list, m)
-		}
-	}
-	return list
-}
-
-// allMoves waits for the moves to the present states, and returns all moves in the order of their times.
-func (s *story) allMoves(t testing.TB) (moves []trace.Move) {
-	t.Helper()
-	var made []move
-	s.events.Await(t, "the events of the present states", func(a managerd.App) bool {
-		made = s.moves()
-		last := map[string]string{}
-		for _, m := range made {
-			last[m.Path] = m.To
-		}
-		return !slices.ContainsFunc(a.Statuses, func(now manager.Status) bool { return last[now.Path] != now.State.String() })
-	})
-	slices.SortStableFunc(made, func(a, b move) int { return a.at.Compare(b.at) })
-	for _, m := range made {
-		moves = append(moves, m.Move)
-	}
-	return moves
 }

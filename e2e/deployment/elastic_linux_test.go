@@ -92,7 +92,7 @@ func TestLabOfElasticLamp(t *testing.T) {
 
 	began = time.Now()
 	leave()
-	s.finish(t, simulatortest.Chapter{Gone: "/app3"})
+	simulatortest.Chapter{Gone: "/app3"}.Await(t, s.events)
 	t.Logf("it is removed after %s", time.Since(began).Round(time.Millisecond))
 	v.misses(t, "/app3")
 	v.leave(t)

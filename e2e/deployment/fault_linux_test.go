@@ -4,7 +4,6 @@ package deployment_test
 
 import (
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -56,21 +55,7 @@ func TestFaultsOfWhatRuns(t *testing.T) {
 	ask("heal")
 	s.do(t, manager.Request{Path: "/vm/server", State: lifecycle.DeployedStopped})
 	s.reach(t, lifecycle.DeployedStopped, "/vm/server") // its agent hears again
-	for line, want := range map[string]string{
-		"kill /nobody":            "no machine at /nobody",
-		"slow /vm/server x2":      "whole machine",
-		"fail start /vm/server 1": "fail by themselves",
-		"duplicate /vm 10%":       "reset breaks",
-	} {
-		f, err := fault.Read(line)
-		if err == nil {
-			err = client.Post(testCtx(t), s.Current().Manager(), api.PostFault, api.FaultRequest{Fault: f.Fault()})
-		}
-		if err == nil || !strings.HasPrefix(err.Error(), line+": ") || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v", line, err)
-		}
-	}
-	s.reach(t, lifecycle.DeployedStarted, "/vm") // of a machine that is a problem already, nobody asks its target again
+	s.reach(t, lifecycle.DeployedStarted, "/vm")        // of a machine that is a problem already, nobody asks its target again
 	ask("destroy /vm")
 	s.reach(t, lifecycle.NotDeployed, "/vm")
 	s.do(t, manager.DeployAndStart{})

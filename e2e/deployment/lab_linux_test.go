@@ -150,7 +150,7 @@ func TestLabOfEachSample(t *testing.T) {
 // asForetold holds the moves of the start against the simulation.
 func (s *story) asForetold(t *testing.T, sample string) {
 	t.Helper()
-	moves := s.allMoves(t)
+	moves := simulatortest.Moves(t, s.events)
 	simulatortest.Simulate(t, sample, simulatortest.Start).Check(t, moves)
 }
 

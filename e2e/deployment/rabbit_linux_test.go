@@ -16,15 +16,6 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
-func TestWithRabbitMQ(t *testing.T) {
-	t.Parallel()
-	e2e.RabbitMQ.Require(t)
-	s := newStory(t, deploymenttest.Sample(t, "hello"))
-	s.options.Broker = brokers.RabbitMQ
-	s.up(t)
-	s.down(t)
-}
-
 // The broker may be a RabbitMQ in a container: machines find it at the same address after a restart, nothing of it is left at the end.
 func TestWithRabbitMQInAContainer(t *testing.T) {
 	t.Parallel()

@@ -7,22 +7,43 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
-	"github.com/roboconf/workbench/simulator/trace"
+	"github.com/roboconf/workbench/runtime/deployment/deploymenttest/fixture"
+	"github.com/roboconf/workbench/simulator/simulatortest"
 )
 
-// acts returns the recipes that ran, as moves.
-func (s *story) acts(t *testing.T) (moves []trace.Move) {
-	for _, r := range s.runs(t) {
-		moves = append(moves, trace.Move{Path: r.path, To: r.action})
-	}
-	return moves
-}
-
-// Conformance scenario 2 of messaging.md 19: the broker is started again while everything starts, and while the database stops. Agents come back by
-// themselves, each recipe runs as often as without that, what moves is what the simulation says of the same story.
+// Conformance scenario 2 of messaging.md 19: the broker restarts while everything starts, and while the database
+// stops. Agents come back by themselves, and each recipe runs as often as without that, in a simulated order.
 func TestStoryOfABrokerThatRestarts(t *testing.T) {
 	t.Parallel()
-	broken := slices.Clone(chapters)
-	broken[0].Restart, broken[5].Restart = true, true
-	eachBroker(t, func(t *testing.T, broker brokers.Choice) { lamp(t, broker, broken) })
+	eachBroker(t, func(t *testing.T, broker brokers.Choice) {
+		s, story := recounted(t, "lamp", broker), simulatortest.Lamp(true)
+		s.open(t)
+		for i, c := range story {
+			if i > 0 { // open has requested the first one
+				for _, op := range c.Ops {
+					s.do(t, op)
+				}
+			}
+			if c.Restart {
+				s.awaitRuns(t, "the first recipe", func(list []fixture.Recipe) bool { return len(list) > 0 })
+				s.broken(t, "broker restart")
+			}
+			c.Await(t, s.events)
+			if size := map[int]string{0: "2", 1: "3", 2: "2"}[i]; size != "" {
+				s.awaitTomcats(t, size)
+			}
+		}
+		simulatortest.CheckLampRecipes(t, s.recipes)
+		simulatortest.Simulate(t, "lamp", story...).Check(t, simulatortest.RecipeMoves(s.recipes))
+		s.down(t)
+	})
+}
+
+// awaitTomcats waits until the last recipe of HAProxy knows a number of Tomcats.
+func (s *story) awaitTomcats(t *testing.T, size string) {
+	t.Helper()
+	s.awaitRuns(t, "HAProxy to know "+size+" Tomcats", func(list []fixture.Recipe) bool {
+		list = slices.DeleteFunc(slices.Clone(list), func(r fixture.Recipe) bool { return r.Path != "/front/haproxy" })
+		return len(list) > 1 && list[len(list)-1].Variables["Tomcat_size"] == size // the first one deploys
+	})
 }

@@ -56,7 +56,7 @@ func killedAgent(t *testing.T, broker brokers.Choice) {
 	}
 	s.do(t, manager.Request{Path: "/vm/server", State: lifecycle.DeployedStarted})
 	s.reach(t, lifecycle.DeployedStarted, "/vm/server")
-	list := s.runs(t)
+	list := s.recipes.Runs()
 	for what, n := range map[string]int{"deploy": 1, "start": 1, "stop": 1} {
 		if ran := find(list, what, "/vm/other"); len(ran) != n {
 			t.Errorf("%s of /vm/other ran %d times, want %d", what, len(ran), n)

@@ -32,7 +32,7 @@ func begins(t *testing.T) *story {
 	s := recounted(t, "lamp", "")
 	s.open(t)
 	s.reach(t, lifecycle.DeployedStarted)
-	s.begun(t)
+	s.awaitTomcats(t, "2")
 	return s
 }
 
@@ -73,7 +73,7 @@ func (s *story) same(t *testing.T, agents map[string]string, ran int) {
 			t.Errorf("the agent of %s was started again: %s, before %s", path, now, agents[path])
 		}
 	}
-	if list := s.runs(t); len(list) != ran {
+	if list := s.recipes.Runs(); len(list) != ran {
 		t.Errorf("recipes ran: %v", list[ran:])
 	}
 	if st := s.Status(); slices.ContainsFunc(st.Instances, func(i api.Instance) bool { return i.State != lifecycle.DeployedStarted }) {
@@ -95,38 +95,6 @@ func (s *story) works(t *testing.T) {
 	s.reach(t, lifecycle.Unresolved, "/app1/tomcat/guestbook", "/app2/tomcat/guestbook")
 	s.do(t, manager.Request{Path: "/back/mysql", State: lifecycle.DeployedStarted})
 	s.reach(t, lifecycle.DeployedStarted)
-}
-
-// MS-90, by a person: from another terminal, then by the next up, a deployment goes to RabbitMQ and back while it works.
-func TestStoryOfAnotherBroker(t *testing.T) {
-	t.Parallel()
-	e2e.RabbitMQ.Require(t)
-	s := begins(t)
-	agents, ran := agentsOf(t, s.Record), len(s.runs(t))
-	var words []string
-	progress := func(text string) { words = append(words, text) }
-	if err := s.Brokers().Switch(testCtx(t), brokers.RabbitMQ, progress); err != nil {
-		t.Fatal(err)
-	}
-	s.same(t, agents, ran)
-	if text := strings.Join(words, "\n"); !strings.Contains(text, "4 of 4 agents") || !strings.Contains(text, "all agents use the broker rabbitmq") {
-		t.Errorf("a person hears: %s", text)
-	}
-	if _, err := os.Stat(filepath.Join(s.Dir, "broker")); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("the embedded broker left its data: %v", err)
-	}
-	s.works(t)
-	ran = len(s.runs(t))
-	s.leave(t)
-	s.options.Broker = brokers.Embedded
-	s.open(t)
-	s.switched(t)
-	s.same(t, agents, ran)
-	if f := s.Current(); f.Broker != brokers.Embedded || f.Next != nil {
-		t.Errorf("it uses %s, then %v", f.Broker, f.Next)
-	}
-	s.works(t)
-	s.down(t)
 }
 
 // killed runs an up that goes to RabbitMQ in a process of its own, and kills that when it says something.
@@ -176,7 +144,7 @@ func TestStoryOfASwitchThatIsKilled(t *testing.T) {
 	t.Parallel()
 	e2e.RabbitMQ.Require(t)
 	s := begins(t)
-	agents, ran := agentsOf(t, s.Record), len(s.runs(t))
+	agents, ran := agentsOf(t, s.Record), len(s.recipes.Runs())
 	s.leave(t)
 	killed(t, s.options, "starting RabbitMQ")
 	s.open(t)
@@ -197,6 +165,17 @@ func TestStoryOfASwitchThatIsKilled(t *testing.T) {
 	if f := s.Current(); f.Broker != brokers.RabbitMQ || f.Next != nil {
 		t.Errorf("it uses %s, then %v", f.Broker, f.Next)
 	}
+	if _, err := os.Stat(filepath.Join(s.Dir, "broker")); !errors.Is(err, os.ErrNotExist) {
+		t.Errorf("the embedded broker left its data: %v", err)
+	}
+	s.works(t)
+
+	ran = len(s.recipes.Runs())
+	if err := s.Brokers().Switch(testCtx(t), brokers.Embedded, func(string) {}); err != nil {
+		t.Fatal(err)
+	}
+	s.switched(t)
+	s.same(t, agents, ran)
 	s.works(t)
 	s.down(t)
 }

@@ -41,6 +41,9 @@ const (
 		runtime/managerd/... runtime/bus runtime/eventloop runtime/plan runtime/plugin/mustache runtime/probe
 		runtime/target/userdata internal/javaprops internal/mail internal/secret github.com/emersion/...
 		go.etcd.io/bbolt golang.org/x/sys `
+	fixtures = `
+		internal/javaprops internal/wait internal/mail internal/secret internal/trust internal/proxy runtime/... samples
+		github.com/emersion/... go.etcd.io/bbolt golang.org/x/sys `
 	apiTypes = scripts + settings + `
 		model/bind internal/jsoncodec runtime/lifecycle runtime/message runtime/fsm runtime/manager runtime/target
 		runtime/platform/price runtime/api runtime/api/feed `
@@ -236,9 +239,7 @@ var mayReach = []importRule{
 		runtime/deployment/brokers runtime/bus/... runtime/broker/... docker/... software.sslmate.com/...
 		golang.org/x/crypto github.com/rabbitmq/amqp091-go`,
 	},
-	{"runtime/deployment/deploymenttest", "it runs deployments for tests", language + machines + `
-		internal/javaprops internal/wait runtime/... samples github.com/emersion/... go.etcd.io/bbolt
-		golang.org/x/sys internal/mail internal/secret`},
+	{"runtime/deployment/deploymenttest/...", "it runs deployments in memory, for tests", language + machines + fixtures},
 	{
 		"runtime/deployment/faults",
 		"it injects faults into machines of any target and links to any broker, which the deployment passes in",
@@ -329,7 +330,7 @@ var mayReach = []importRule{
 	{"simulator/property", inMemory, world},
 	{"simulator/rehearsal", inMemory, world + apiTypes + "runtime/plan"},
 	{"simulator/scenario", inMemory, world},
-	{"simulator/simulatortest", inMemory, world + "internal/seed samples"},
+	{"simulator/simulatortest", "it compares deployments with simulations, for tests", world + fixtures + "internal/seed"},
 	{"simulator/trace", inMemory, world},
 	{"simulator/whatif", inMemory, world},
 	{"tui/...", screen, world + cells + apiTypes + `

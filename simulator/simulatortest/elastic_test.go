@@ -1,6 +1,4 @@
-//go:build e2e
-
-package deployment_test
+package simulatortest_test
 
 import (
 	"os"
@@ -15,39 +13,41 @@ import (
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/api/feed/feedtest"
-	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/deployment/deploymenttest/fixture"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/simulator/scenario"
 	"github.com/roboconf/workbench/simulator/trace"
 )
 
-// A probe lets rules add a machine and remove it, twice. Rules, commands and states come in the same order in the simulation and with
-// processes. No time matters: the probe reports changes only, and the load changes when the last reaction is over.
-func TestElasticAsSimulated(t *testing.T) {
-	t.Parallel()
+// A probe lets rules add a machine and remove it, twice. Rules, commands and states come in the same order in the
+// simulation and in a deployment. The probe reports changes only, and the load changes when the last reaction is over.
+func TestElasticAsSimulated(t *testing.T) { fixture.Run(t, elasticAsSimulated) }
+
+func elasticAsSimulated(t *testing.T) {
 	flag := filepath.Join(t.TempDir(), "flag")
-	dir := play(t, map[string]string{
+	dir := fixture.App(t, "elastic", fixture.Files{
 		"graph/Server/scripts/start.sh": "#!/bin/bash\n",
-		"graph/main.graph":              "VM {\n\tinstaller: target;\n\tchildren: Server, Worker;\n}\nServer {\n\tinstaller: script;\n}\nWorker {\n\tinstaller: script;\n}\n",
+		"graph/main.graph": "VM {\n\tinstaller: target;\n\tchildren: Server, Worker;\n}\n" +
+			"Server {\n\tinstaller: script;\n}\nWorker {\n\tinstaller: script;\n}\n",
 		"graph/Worker/scripts/start.sh": "#!/bin/bash\n",
 		"probes/Server.measures":        "[EVENT file busy every 100ms on change]\n" + flag + "\n",
 		"rules.autonomic/grow.drl":      "rule \"grow\"\ntime window is 3600s\nwhen\n\tbusy\nthen\n\tgrow\nend\n",
 		"rules.autonomic/shrink.drl":    "rule \"shrink\"\ntime window is 3600s\nwhen\n\tbusy-cleared\nthen\n\tshrink\nend\n",
-		"commands/grow.commands":        "define m = more$(SMART_INDEX)\ncreate VM as $(m)\ncreate Worker as worker under /$(m)\ndeploy and start all /$(m)\n",
-		"commands/shrink.commands":      "define m = more$(EXISTING_INDEX MAX)\nundeploy all /$(m)\ndelete /$(m)\n",
+		"commands/grow.commands": "define m = more$(SMART_INDEX)\ncreate VM as $(m)\n" +
+			"create Worker as worker under /$(m)\ndeploy and start all /$(m)\n",
+		"commands/shrink.commands": "define m = more$(EXISTING_INDEX MAX)\nundeploy all /$(m)\ndelete /$(m)\n",
 	})
 	w := simulator.New(load.Dir(os.DirFS(dir), load.Options{}, nil).App, simulator.Options{Seed: 1})
 	w.Do(manager.DeployAndStart{})
 	w.Settle(time.Hour)
 	w.Do(manager.SetRule{Do: manager.Accept})
-	s := newStory(t, dir)
-	s.options.Recipes = deployment.Run
-	s.up(t)
-	s.do(t, manager.SetRule{Do: manager.Accept})
+	s := fixture.Scripted(t, dir)
+	s.Up()
+	s.Send(manager.SetRule{Do: manager.Accept})
 	for _, exists := range []float64{1, 0, 1, 0} {
 		want := simulatedReaction(t, w, scenario.Load{Of: "/vm/server", Name: "exists", Value: exists})
-		from := s.events.Sync(t)
+		from := s.Events.Sync(t)
 		change := os.Remove
 		if exists > 0 {
 			change = func(name string) error { return os.WriteFile(name, nil, 0o600) }
@@ -55,7 +55,7 @@ func TestElasticAsSimulated(t *testing.T) {
 		if err := change(flag); err != nil {
 			t.Fatal(err)
 		}
-		got := s.reaction(t, from, want[len(want)-1])
+		got := reaction(t, s, from, want[len(want)-1])
 		if exists == 0 { // a simulated machine takes its software with it; this host stays, so the recipes run (LC-82)
 			ofWorker := func(line string) bool { return strings.HasPrefix(line, "/more1/worker ") }
 			if !slices.Contains(got, "/more1/worker STOPPING") || !slices.Contains(got, "/more1/worker UNDEPLOYING") {
@@ -67,7 +67,7 @@ func TestElasticAsSimulated(t *testing.T) {
 			t.Fatalf("got\n%s\nsimulated\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 		}
 	}
-	s.down(t)
+	s.Remove()
 }
 
 // simulatedReaction returns the runs of rules and commands and the changes of states that follow a load.
@@ -93,9 +93,9 @@ func simulatedReaction(t *testing.T, w *simulator.World, l scenario.Load) (lines
 }
 
 // reaction returns the same of a deployment, from a revision up to a last line.
-func (s *story) reaction(t *testing.T, from wait.Revision, last string) (lines []string) {
+func reaction(t *testing.T, s *fixture.Deployment, from wait.Revision, last string) (lines []string) {
 	t.Helper()
-	s.events.For(t, from, strconv.Quote(last), func(e feedtest.Event) bool {
+	s.Events.For(t, from, strconv.Quote(last), func(e feedtest.Event) bool {
 		switch {
 		case e.What == feed.Ruled, e.What == feed.Executed:
 			lines = append(lines, e.Text)

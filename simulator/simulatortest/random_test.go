@@ -1,6 +1,4 @@
-//go:build e2e
-
-package deployment_test
+package simulatortest_test
 
 import (
 	"fmt"
@@ -15,8 +13,11 @@ import (
 	"github.com/roboconf/workbench/internal/seed"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/api/feed"
+	"github.com/roboconf/workbench/runtime/bus"
+	"github.com/roboconf/workbench/runtime/deployment/deploymenttest/fixture"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/simulator/player"
 	"github.com/roboconf/workbench/simulator/profile"
@@ -47,14 +48,13 @@ Job {
 }
 `
 
-// TestAsSimulated plays random stories twice: in the simulation, with agents and a broker that really run. After each step the manager knows the same
-// of every instance in both: its state, what it imports. What runs on a machine starts in the same order.
+// TestAsSimulated plays random stories in the simulation and in a deployment. After each step both managers know the
+// same of every instance: its state and its imports. The instances of a machine start in the same order.
 func TestAsSimulated(t *testing.T) {
 	t.Parallel()
-	for _, seed := range seed.List(t, 3) {
+	for _, seed := range seed.List(t, 8) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
-			t.Parallel()
-			compare(t, seed)
+			fixture.Run(t, func(t *testing.T) { compare(t, seed) })
 		})
 	}
 }
@@ -62,7 +62,7 @@ func TestAsSimulated(t *testing.T) {
 // comparison is one story, simulated and real.
 type comparison struct {
 	simulated *simulator.World
-	real      *story
+	real      *fixture.Deployment
 	machines  []string
 	paths     []string // of what runs on them
 }
@@ -70,9 +70,9 @@ type comparison struct {
 func compare(t *testing.T, seed uint64) {
 	chance := rand.New(rand.NewPCG(seed, 0))
 	c := &comparison{}
-	c.real = newStory(t, c.write(t, chance))
-	o := &c.real.options
-	o.Beat = 200 * time.Millisecond // the stories lose machines
+	c.real = fixture.New(t, c.write(t, chance))
+	o := &c.real.Options
+	o.Durations = player.Durations
 	result := load.Dir(os.DirFS(o.Source), load.Options{}, nil)
 	text, err := os.ReadFile(filepath.Join(o.Source, ".roboconf", "profile"))
 	if err != nil {
@@ -83,9 +83,9 @@ func compare(t *testing.T, seed uint64) {
 		t.Fatal(err)
 	}
 	c.simulated = simulator.New(result.App, simulator.Options{Seed: seed, Profile: lasts})
-	c.real.start(t)
-	c.real.expect("/") // failures are compared, by the states that they cause
-	ctx := testCtx(t)
+	c.real.Open()
+	c.real.Expect("/") // failures are compared, by the states that they cause
+	ctx := t.Context()
 	changes, err := c.real.Plan(ctx)
 	if err == nil {
 		err = c.real.Create(ctx, changes)
@@ -108,13 +108,12 @@ func compare(t *testing.T, seed uint64) {
 			c.sameOrder(t)
 		}
 	}
-	c.real.down(t)
+	c.real.Remove()
 }
 
 // write makes an application of two or three machines by chance.
 func (c *comparison) write(t *testing.T, chance *rand.Rand) (dir string) {
 	t.Helper()
-	dir = filepath.Join(t.TempDir(), "app")
 	var text strings.Builder
 	for m := range 2 + chance.IntN(2) {
 		machine := fmt.Sprint("/m", m+1)
@@ -133,20 +132,10 @@ func (c *comparison) write(t *testing.T, chance *rand.Rand) (dir string) {
 		}
 		text.WriteString("}\n")
 	}
-	for name, text := range map[string]string{
-		"descriptor/application.properties": "application-name = Compared\napplication-version = 1.0\ngraph-entry-point = main.graph\ninstance-entry-point = main.instances\n",
-		"graph/main.graph":                  comparedGraph, "instances/main.instances": text.String(),
+	return fixture.App(t, "compared", fixture.Files{
+		fixture.Graph: comparedGraph, fixture.Instances: text.String(),
 		".roboconf/profile": fmt.Sprintf("* * %dms..300ms\nJob start 400ms\n", chance.IntN(200)),
-	} {
-		file := filepath.Join(dir, filepath.FromSlash(name))
-		if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	return dir
+	})
 }
 
 func application(dir string) string {
@@ -156,11 +145,14 @@ func application(dir string) string {
 
 // step draws something to do or to break. What is refused must be refused in both.
 func (c *comparison) step(chance *rand.Rand) string {
-	any := func(list []string) string { return list[chance.IntN(len(list))] }
+	pick := func(list []string) string { return list[chance.IntN(len(list))] }
 	if chance.IntN(2) == 0 {
-		return any([]string{"start ", "stop ", "undeploy "}) + any(c.paths)
+		return pick([]string{"start ", "stop ", "undeploy "}) + pick(c.paths)
 	}
-	return any([]string{"halt ", "kill ", "crash ", "pause ", "partition ", "destroy ", "reset ", "heal ", "undeploy ", "deploy all ", "slow "}) + any(c.machines)
+	return pick([]string{
+		"halt ", "kill ", "crash ", "pause ", "partition ", "destroy ", "reset ", "heal ",
+		"undeploy ", "deploy all ", "slow ",
+	}) + pick(c.machines)
 }
 
 // play plays a step in both, then holds what their managers know against each other.
@@ -174,7 +166,12 @@ func (c *comparison) play(t *testing.T, line string) {
 		t.Fatal(err)
 	}
 	predicted := c.simulated.Tell(story).Failed
-	failed, err := player.Play(testCtx(t), story, c.real.Running, player.Options{Quiet: 1500 * time.Millisecond, Tell: func(string) {}})
+	if path, resets := strings.CutPrefix(line, "reset "); resets && c.hasMachine(path) { // links are sockets
+		c.real.Memory.At(c.real.Address).CutOff(bus.Identity{Domain: c.real.Domain, App: c.real.Name, Scope: path})
+		story, _ = scenario.Parse("", "settle")
+	}
+	options := player.Options{Quiet: 5 * time.Second, Tell: func(string) {}}
+	failed, err := player.Play(t.Context(), story, c.real.Running, options)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -182,8 +179,7 @@ func (c *comparison) play(t *testing.T, line string) {
 		t.Fatalf("%s: in vain is %q, simulated %q", line, failed, predicted)
 	}
 	want := known(c.simulated.Statuses())
-	// A busy machine may need longer to notice a fault than the player waits.
-	c.real.events.Until(t, 0, "the simulated states after "+line, func() error {
+	c.real.Events.Until(t, 0, "the simulated states after "+line, func() error {
 		if got := known(c.real.Statuses()); !slices.Equal(got, want) {
 			return fmt.Errorf("the manager knows\n%s\nsimulated\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 		}
@@ -204,7 +200,7 @@ func known(all []manager.Status) (lines []string) {
 	return lines
 }
 
-// sameOrder holds the order in which instances of a machine started. Where one imports something it depends on the other machines too.
+// sameOrder checks the order in which the instances of a machine started, unless imports make it depend on others.
 func (c *comparison) sameOrder(t *testing.T) {
 	t.Helper()
 	var predicted []string
@@ -213,22 +209,28 @@ func (c *comparison) sameOrder(t *testing.T) {
 			predicted = append(predicted, e.Path)
 		}
 	}
-	c.real.events.Sync(t)
+	c.real.Events.Sync(t)
 	var started []string
-	for _, e := range c.real.events.Since(0) {
+	for _, e := range c.real.Events.Since(0) {
 		if e.What == feed.Changed && e.From != e.To && e.To == lifecycle.DeployedStarted {
 			started = append(started, e.Path)
 		}
 	}
 	for _, machine := range c.machines {
 		on := func(list []string) []string {
-			return slices.DeleteFunc(slices.Clone(list), func(path string) bool { return !strings.HasPrefix(path, machine+"/") })
+			elsewhere := func(path string) bool { return !strings.HasPrefix(path, machine+"/") }
+			return slices.DeleteFunc(slices.Clone(list), elsewhere)
 		}
-		if slices.ContainsFunc(on(c.paths), func(path string) bool { return strings.Contains(path, "logic") || strings.Contains(path, "page") }) {
+		imports := func(path string) bool { return strings.Contains(path, "logic") || strings.Contains(path, "page") }
+		if slices.ContainsFunc(on(c.paths), imports) {
 			continue
 		}
 		if got, want := on(started), on(predicted); !slices.Equal(got, want) {
 			t.Errorf("on %s start %v, simulated %v", machine, got, want)
 		}
 	}
+}
+
+func (c *comparison) hasMachine(path string) bool {
+	return slices.ContainsFunc(c.real.Infra.Machines(), func(m target.Machine) bool { return m.Key.Scope == path })
 }

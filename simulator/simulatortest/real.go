@@ -1,0 +1,138 @@
+package simulatortest
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/api/feed"
+	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
+	"github.com/roboconf/workbench/runtime/deployment/deploymenttest/fixture"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/simulator/trace"
+)
+
+// Await waits for the end of a chapter in a deployment.
+func (c Chapter) Await(t testing.TB, o *deploymenttest.Observer) {
+	t.Helper()
+	if c.Gone == "" {
+		o.Reach(t, c.State, c.Paths...)
+		return
+	}
+	o.Await(t, "the removal of "+c.Gone, func(a managerd.App) bool { _, there := a.Status(c.Gone); return !there })
+}
+
+// move is a move with its time, which is before the manager hears of it. All clocks are that of this host.
+type move struct {
+	trace.Move
+	at time.Time
+}
+
+// recorded returns the recorded moves in the order of the manager. That the application itself appears is no move.
+func recorded(o *deploymenttest.Observer) (list []move) {
+	for _, e := range o.Since(0) {
+		switch {
+		case e.Path == "" || e.What == feed.Finished:
+		case e.What == feed.Created && !strings.HasPrefix(e.Path, "/app3"), e.What == feed.Changed && e.From == e.To:
+		default:
+			m := move{trace.Move{Path: e.Path, To: e.To.String()}, e.Reported}
+			if e.What == feed.Deleted {
+				m.To = ""
+			}
+			if m.at.IsZero() { // the manager decided it
+				m.at = e.Time
+			}
+			list = append(list, m)
+		}
+	}
+	return list
+}
+
+// Moves waits for the moves to the present states, and returns all moves in the order of their times.
+func Moves(t testing.TB, o *deploymenttest.Observer) (moves []trace.Move) {
+	t.Helper()
+	var made []move
+	o.Await(t, "the events of the present states", func(a managerd.App) bool {
+		made = recorded(o)
+		last := map[string]string{}
+		for _, m := range made {
+			last[m.Path] = m.To
+		}
+		differs := func(now manager.Status) bool { return last[now.Path] != now.State.String() }
+		return !slices.ContainsFunc(a.Statuses, differs)
+	})
+	slices.SortStableFunc(made, func(a, b move) int { return a.at.Compare(b.at) })
+	for _, m := range made {
+		moves = append(moves, m.Move)
+	}
+	return moves
+}
+
+// RecipeMoves returns the recipes that ran, as moves.
+func RecipeMoves(recipes fixture.Recorder) (moves []trace.Move) {
+	for _, r := range recipes.Runs() {
+		moves = append(moves, trace.Move{Path: r.Path, To: r.Op})
+	}
+	return moves
+}
+
+// Lamp returns a story of that sample: it starts, a third Tomcat comes and goes, the database stops and starts. With
+// restarts, the broker restarts while everything starts, and while the database stops.
+func Lamp(restarts bool) []Chapter {
+	story := []Chapter{
+		Start,
+		{
+			Ops:   []manager.Op{manager.Replicate{Path: "/app1", Name: "app3"}, manager.DeployAndStart{Path: "/app3"}},
+			State: lifecycle.DeployedStarted,
+		},
+		{
+			Ops:   []manager.Op{manager.Request{Path: "/app3/tomcat", State: lifecycle.NotDeployed}},
+			State: lifecycle.NotDeployed, Paths: []string{"/app3/tomcat", "/app3/tomcat/guestbook"},
+		},
+		{
+			Ops:   []manager.Op{manager.Request{Path: "/app3", State: lifecycle.NotDeployed}},
+			State: lifecycle.NotDeployed, Paths: []string{"/app3"},
+		},
+		{Ops: []manager.Op{manager.Remove{Path: "/app3"}}, Gone: "/app3"},
+		{
+			Ops:   []manager.Op{manager.Request{Path: "/back/mysql", State: lifecycle.DeployedStopped}},
+			State: lifecycle.Unresolved, Paths: []string{"/app1/tomcat/guestbook", "/app2/tomcat/guestbook"},
+		},
+		{
+			Ops:   []manager.Op{manager.Request{Path: "/back/mysql", State: lifecycle.DeployedStarted}},
+			State: lifecycle.DeployedStarted,
+		},
+	}
+	story[0].Restart, story[5].Restart = restarts, restarts
+	return story
+}
+
+// CheckLampRecipes checks how often each recipe ran in the story of Lamp.
+func CheckLampRecipes(t testing.TB, recipes fixture.Recorder) {
+	t.Helper()
+	want := map[string]int{}
+	for _, path := range []string{"/front/haproxy", "/app1/tomcat", "/app2/tomcat", "/app3/tomcat", "/back/mysql"} {
+		want["deploy "+path], want["start "+path] = 1, 1
+	}
+	for _, path := range []string{"/app1/tomcat/guestbook", "/app2/tomcat/guestbook"} {
+		want["deploy "+path], want["start "+path], want["stop "+path] = 1, 2, 1
+	}
+	want["start /back/mysql"], want["stop /back/mysql"] = 2, 1
+	want["stop /app3/tomcat"], want["undeploy /app3/tomcat"] = 1, 1
+	// What is in a server goes with it, without recipes of its own (lifecycle.md 4, step 3 of stop and of undeploy).
+	want["deploy /app3/tomcat/guestbook"], want["start /app3/tomcat/guestbook"] = 1, 1
+	for _, r := range recipes.Runs() {
+		if r.String() == "start /front/haproxy" { // one update for each Tomcat that came or went after that
+			known, _ := strconv.Atoi(r.Variables["Tomcat_size"])
+			want["update /front/haproxy"] = 2 - known + 2
+		}
+	}
+	if got := recipes.Counts(); !maps.Equal(got, want) {
+		t.Errorf("these recipes ran:\n%v\nwant:\n%v", got, want)
+	}
+}
