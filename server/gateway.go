@@ -62,6 +62,7 @@ func (g *Gateway) files() (dir, environment string) {
 func (g *Gateway) routes() router {
 	r := router{}
 	recordRoutes(r, g.find)
+	g.hostRoutes(r)
 	reply(r, api.GetStatus, with(g.find, status))
 	forward(r, g, api.GetView, func(f deployment.Record, _ api.None, send func(api.ViewPart) error) error {
 		app, err := f.StoredApp(f.Name)
@@ -85,7 +86,7 @@ func (g *Gateway) routes() router {
 	forward(r, g, api.GetAttend, nil)
 	reply(r, api.GetResult, with(g.find, result))
 
-	reply(r, api.GetPlan, g.plan)
+	reply(r, api.GetPlan, withMissingSecrets(g.plan))
 	reply(r, api.GetRehearsal, g.rehearsal)
 	forward(r, g, api.PostApply, nil)
 

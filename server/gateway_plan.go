@@ -1,7 +1,6 @@
 package server
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,7 +10,6 @@ import (
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
-	"github.com/roboconf/workbench/runtime/environment"
 )
 
 // launchOf describes the manager of a request. That of an environment gets the targets of the files, unless it is known.
@@ -24,15 +22,9 @@ func (g *Gateway) launchOf(q api.ManagerRequest) (launch, error) {
 	if l.Environment == "" || l.Known {
 		return l, nil
 	}
-	e, err := environment.Read(cmp.Or(g.Options.Draft, l.Source), l.Environment)
-	if err != nil {
-		return l, err
-	}
-	if l.Machines, err = g.MachinesOf(l.Source, e); err != nil {
-		return l, err
-	}
-	l.Target, l.Recipes = e.Target, deployment.Run
-	return l, nil
+	e, p, err := g.environment()
+	l.Machines, l.Target, l.Recipes = p.Kind, e.Target, deployment.Run
+	return l, err
 }
 
 // isOutdated reports whether a manager is an older program than this one.

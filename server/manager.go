@@ -18,10 +18,8 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
-	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/manager/operation"
 	"github.com/roboconf/workbench/runtime/managerd/store"
-	"github.com/roboconf/workbench/runtime/platform"
 )
 
 // Program describes this program to the servers.
@@ -31,8 +29,8 @@ type Program struct {
 	Options deployment.Options
 	// Manage is the command that calls RunManager.
 	Manage []string
-	// MachinesOf returns the kind of the machines of an environment.
-	MachinesOf func(dir string, e environment.Environment) (platform.Kind, error)
+	// CommandLine returns a command about an application as the user of a client would type it.
+	CommandLine func(words, dir, environment string) string
 }
 
 // Built returns the time of the commit that this program was built from; zero if that is not known. It orders programs
@@ -104,7 +102,7 @@ func (m managerServer) routes(d managed) router {
 	reply(r, api.GetResult, d.result)
 	stream(r, api.GetAttend, d.attach)
 
-	reply(r, api.GetPlan, d.plan)
+	reply(r, api.GetPlan, withMissingSecrets(d.plan))
 	reply(r, api.GetRehearsal, func(ctx context.Context, q api.RehearsalQuery) (api.Rehearsal, error) {
 		return rehearse(ctx, d.Proposed(), q.Digest)
 	})
@@ -139,6 +137,13 @@ func recordRoutes(r router, find func() (deployment.Record, error)) {
 		list, err := deployment.Drifts(ctx, f)
 		return append([]api.Drift{}, list...), err
 	}))
+	stream(r, api.PostShell, func(ctx context.Context, q api.ShellRequest, send func(api.ShellOutput) error) error {
+		f, err := find()
+		if err != nil {
+			return err
+		}
+		return shell(ctx, f, q, send)
+	})
 }
 
 // with returns a handler that finds the record of the deployment first.

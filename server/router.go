@@ -35,6 +35,10 @@ func stream[Q, V any](r router, route api.Route[Q, V], answer func(ctx context.C
 			out.fail(api.ErrBadRequest.Errorf("%w", err))
 			return
 		}
+		if _, streams := any(&q).(api.Streamer); streams {
+			out.limited = false                // the output of a program waits for its reader
+			_ = out.control.EnableFullDuplex() // HTTP/2 has that anyway
+		}
 		if abandoned(req) {
 			return
 		}

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"io"
 
+	"github.com/roboconf/workbench/runtime/api/client"
+
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/internal/doctor"
@@ -33,17 +35,15 @@ func doctorCommand(s streams) *cobra.Command {
 				return errors.New("name the environment to check: roboconf doctor " + shellword.File(args[0]) + " --at NAME; without a folder, this host is checked")
 			}
 			if at != "" {
-				var o upOptions
-				if err := o.choose(folderOf(args), at); err != nil {
+				d, err := connectFiles(cmd, s, folderOf(args), at) // that host has the credentials
+				if err != nil {
 					return err
 				}
-				if r, err := remoteIn(folderOf(args), at); err != nil {
+				found, err := client.Get(cmd.Context(), d.Client, api.GetPreflight, api.PreflightQuery{Named: true})
+				if err != nil {
 					return err
-				} else if r != nil {
-					defer r.Close()
-					return r.withFiles(cmd, s, true) // that host has the credentials, and must reach the machines
 				}
-				_, needs = o.reach(cmd.Context(), true)
+				needs = found.Needs
 			} else {
 				needs = doctor.Check(cmd.Context(), doctor.Local(s.out, agentWord))
 			}

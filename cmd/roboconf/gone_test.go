@@ -1,5 +1,3 @@
-//go:build unported
-
 package main
 
 import (
@@ -9,8 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/roboconf/workbench/runtime/deployment"
-	"github.com/roboconf/workbench/runtime/platform/process"
+	"github.com/roboconf/workbench/internal/clitest"
 )
 
 // An environment that is deployed stays listed when its file is gone, with what to do.
@@ -20,8 +17,13 @@ func TestEnvironmentWithoutItsFile(t *testing.T) {
 	if err := os.CopyFS(dir, os.DirFS(filepath.Join("..", "..", "samples", "hello"))); err != nil {
 		t.Fatal(err)
 	}
-	m := managing{Source: dir, Environment: "gone", Machines: process.Kind, Recipes: deployment.Simulated}
-	run, err := (&labs{attached: true}).connect(t.Context(), m, func(string) {})
+	clitest.Write(t, filepath.Join(dir, ".roboconf", "targets", "here.properties"), "handler = local\n")
+	file := filepath.Join(dir, ".roboconf", "environments", "gone.properties")
+	clitest.Write(t, file, "target = here\n")
+	run, err := (&labs{attached: true}).environment("gone").Open(t.Context(), dir, func(string) {})
+	if err == nil {
+		err = os.Remove(file)
+	}
 	if err != nil {
 		t.Fatal(err)
 	}

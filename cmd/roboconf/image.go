@@ -133,7 +133,7 @@ func trustedImages(s streams, dir string) error {
 	if err != nil {
 		return err
 	}
-	folder := folderFrom(dir)
+	folder := trust.Folder(dir)
 	missing, err := store.Missing(folder, platform.Uses(app, targets, container.ImageUses))
 	if err == nil && len(missing) > 0 {
 		err = fmt.Errorf("%w; roboconf trust add %s allows it", &trust.Needed{Folder: folder, Uses: missing}, shellword.File(dir))

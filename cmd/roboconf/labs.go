@@ -163,7 +163,7 @@ func (l *labs) deployments(ctx context.Context, dir string) (list []tui.Deployme
 		if err != nil {
 			continue
 		}
-		within, cancel := context.WithTimeout(ctx, answerTimeout)
+		within, cancel := context.WithTimeout(ctx, api.AnswerTimeout)
 		st, err := readStatus(within, f)
 		cancel()
 		switch {

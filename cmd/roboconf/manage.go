@@ -35,7 +35,8 @@ func program(root string) (server.Program, error) {
 		return server.Program{}, fmt.Errorf("find the agent program: %w", err)
 	}
 	return server.Program{
-		Version: version, Manage: []string{self, manageWord}, MachinesOf: allowedMachines,
+		Version: version, Manage: []string{self, manageWord},
+		CommandLine: func(words, dir, environment string) string { return selectorOf(dir, environment).command(words) },
 		Options: deployment.Options{
 			Root: root, Platforms: platforms(), Brokers: drivers.All(self, brokerWord), Agent: []string{self, agentWord},
 			Durations: player.Durations, Secret: ownSecret,

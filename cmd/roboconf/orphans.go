@@ -6,13 +6,15 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"time"
+
+	"github.com/roboconf/workbench/runtime/api/client"
 
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
-	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 )
@@ -34,7 +36,7 @@ func orphansCommand(s streams) *cobra.Command {
 			if err := checkFormat(format); err != nil {
 				return err
 			}
-			list, err := orphansOf(cmd.Context(), folderOf(args))
+			_, list, err := orphansOf(cmd, s, folderOf(args))
 			if err := writeOrphans(s, format, list, err); err != nil {
 				return err
 			}
@@ -50,7 +52,7 @@ func orphansCommand(s streams) *cobra.Command {
 }
 
 func cleanCommand(s streams) *cobra.Command {
-	yes, kept, lost := false, false, ""
+	yes, q := false, api.CleanRequest{}
 	cmd := &cobra.Command{
 		Use:   "clean [DIR|NAME]",
 		Short: "Remove machines and volumes that no deployment knows",
@@ -59,54 +61,35 @@ func cleanCommand(s streams) *cobra.Command {
 		Example: "  roboconf clean --at staging\n  roboconf clean --at staging --lost shop-1a2b3c4d",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx := cmd.Context()
-			list, wrong := orphansOf(ctx, folderOf(args))
-			var chosen []deployment.Orphan
-			for _, o := range list {
-				if (kept || !o.Kept) && (o.Certain || o.Deployment == lost) {
-					chosen = append(chosen, o)
-				}
+			d, list, listErr := orphansOf(cmd, s, folderOf(args))
+			q.Orphans = slices.DeleteFunc(list, func(o api.Orphan) bool { return !q.Allows(o) })
+			if err := writeOrphans(s, "text", q.Orphans, listErr); err != nil || len(q.Orphans) == 0 {
+				return cmp.Or(err, listErr)
 			}
-			if err := writeOrphans(s, "text", chosen, wrong); err != nil {
-				return err
-			}
-			if !yes && len(chosen) > 0 {
-				if err := confirm(ctx, s, "Remove them?"); err != nil {
+			if !yes {
+				if err := confirm(cmd.Context(), s, "Remove them?"); err != nil {
 					return err
 				}
 			}
-			for _, o := range chosen {
-				wrong = errors.Join(wrong, o.Remove(ctx))
-			}
-			return wrong
+			return client.Post(cmd.Context(), d.Client, api.PostClean, q)
 		},
 	}
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
-	cmd.Flags().StringVar(&lost, "lost", "", "also remove what this deployment made, whose manager is gone for good")
-	cmd.Flags().BoolVar(&kept, "kept", false, "also remove volumes that hold data for the next machine")
+	cmd.Flags().StringVar(&q.Lost, "lost", "", "also remove what this deployment made, whose manager is gone for good")
+	cmd.Flags().BoolVar(&q.Kept, "kept", false, "also remove volumes that hold data for the next machine")
 	return cmd
 }
 
 // orphansOf finds the orphans of a deployment. Without one, it is known by the environment of the application.
-func orphansOf(ctx context.Context, what string) ([]deployment.Orphan, error) {
-	root, err := deployment.Root(os.Getenv)
-	if err != nil {
-		return nil, err
-	}
-	f, err := hostAt(root).Find(deployedAs(root, what))
+func orphansOf(cmd *cobra.Command, s streams, what string) (d deployed, list []api.Orphan, err error) {
+	d, err = findDeployed(cmd.Context(), what)
 	if dir, environment := deployment.SplitReference(what); errors.Is(err, api.ErrNoDeployment) && environment != "" {
-		var o upOptions
-		if err = o.choose(dir, environment); err == nil {
-			name := load.Dir(os.DirFS(dir), load.Options{}, nil).App.Descriptor.Name
-			f, err = deployment.Planned(ctx, deployment.Options{
-				Platforms: platforms(), Root: root, Source: dir, Environment: environment, Target: o.target, Machines: o.machines,
-			}, name)
-		}
+		d, err = connectFiles(cmd, s, dir, environment)
 	}
-	if err != nil {
-		return nil, err
+	if err == nil {
+		list, err = client.List(cmd.Context(), d.Client, api.GetOrphans, api.None{})
 	}
-	return deployment.Orphans(ctx, f)
+	return d, list, err
 }
 
 // checkFormat refuses a format that is neither text nor JSON.
@@ -118,12 +101,12 @@ func checkFormat(format string) error {
 }
 
 // writeOrphans prints the result of orphansOf. It returns listErr unless the list is only incomplete.
-func writeOrphans(s streams, format string, list []deployment.Orphan, listErr error) error {
+func writeOrphans(s streams, format string, list []api.Orphan, listErr error) error {
 	switch {
-	case listErr != nil && !errors.Is(listErr, deployment.ErrIncomplete):
+	case listErr != nil && !errors.Is(listErr, api.ErrIncomplete):
 		return listErr
 	case format == "json":
-		return writeJSON(s.out, append([]deployment.Orphan{}, list...), "")
+		return writeJSON(s.out, append([]api.Orphan{}, list...), "")
 	case len(list) == 0 && listErr == nil:
 		s.tell("there are none")
 	}
@@ -135,7 +118,7 @@ func writeOrphans(s streams, format string, list []deployment.Orphan, listErr er
 	return nil
 }
 
-func describeOrphan(lang diag.Language, o deployment.Orphan) string {
+func describeOrphan(lang diag.Language, o api.Orphan) string {
 	text := i18n.Text("%s %s of %s").In(lang, i18n.Say(lang, o.Kind), o.ID, o.Path)
 	add := func(says bool, more i18n.Text, args ...any) {
 		if says {

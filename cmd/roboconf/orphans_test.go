@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/runtime/api"
-	"github.com/roboconf/workbench/runtime/deployment"
 )
 
 // Mistakes in the arguments are told before anything is looked for.
@@ -23,17 +22,17 @@ func TestWrongArgumentsOfCloudCommands(t *testing.T) {
 
 // An incomplete list is printed, and never called empty.
 func TestIncompleteListOfOrphans(t *testing.T) {
-	found := []deployment.Orphan{{Kind: "machine", ID: "a", Path: "/db", Certain: true}}
+	found := []api.Orphan{{Kind: "machine", ID: "a", Path: "/db", Certain: true}}
 	for _, tt := range []struct {
 		format  string
-		list    []deployment.Orphan
+		list    []api.Orphan
 		listErr error
 		want    string
 		wantErr error
 	}{
-		{"text", found, deployment.ErrIncomplete, "machine a of /db\n", nil},
-		{"text", nil, deployment.ErrIncomplete, "", nil},
-		{"json", nil, deployment.ErrIncomplete, "[]\n", nil},
+		{"text", found, api.ErrIncomplete, "machine a of /db\n", nil},
+		{"text", nil, api.ErrIncomplete, "", nil},
+		{"json", nil, api.ErrIncomplete, "[]\n", nil},
 		{"json", nil, api.ErrNoDeployment, "", api.ErrNoDeployment},
 	} {
 		var said strings.Builder
@@ -41,16 +40,5 @@ func TestIncompleteListOfOrphans(t *testing.T) {
 		if said.String() != tt.want || !errors.Is(err, tt.wantErr) {
 			t.Errorf("%+v: %q, %v", tt, said.String(), err)
 		}
-	}
-}
-
-// The workbench lists environments of any folder, so it must not run commands or send secrets that their targets name.
-func TestSecretsOfListedEnvironment(t *testing.T) {
-	o := upOptions{environment: "staging", target: map[string]string{"handler": "embedded", "embedded.ip": "127.0.0.1:1", "scp.keyfile": "${exec:false}"}}
-	if _, needs := o.reach(t.Context(), false); len(needs) != 1 || !strings.Contains(needs[0].Fix, "push --to staging") {
-		t.Errorf("%+v", needs)
-	}
-	if _, needs := o.reach(t.Context(), true); len(needs) != 1 || !strings.Contains(needs[0].Problem, "scp.keyfile") {
-		t.Errorf("%+v", needs)
 	}
 }

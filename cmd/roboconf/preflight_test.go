@@ -1,18 +1,14 @@
 package main
 
 import (
-	"context"
-	"errors"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/samples"
-	"github.com/roboconf/workbench/tui/live"
 )
 
 // What a target lacks is said before anything is made, with one line that helps.
@@ -27,7 +23,8 @@ func TestTargetsSayWhatTheyLack(t *testing.T) {
 		"handler = docker\ndocker.image =":                      "",
 		"handler = ec2":                                         "on this host, containers or processes replace these machines",
 	} {
-		needs := targetNeeds([]template.Target{{ID: "one", Component: "VM", File: "graph/VM/target.properties", Text: text}}, env)
+		one := template.Target{ID: "one", Component: "VM", File: "graph/VM/target.properties", Text: text}
+		needs := platforms().CheckTargets([]template.Target{one}, env)
 		if len(needs) != 1 || needs[0].Fix != cure || needs[0].Fine() != (cure == "") {
 			t.Errorf("%q: %+v, want the cure %q", text, needs, cure)
 		}
@@ -100,42 +97,5 @@ func TestEnvironmentsInPreflight(t *testing.T) {
 	}
 	if wrong := places[1]; wrong.Environment != "wrong" || !strings.Contains(wrong.Off, "there are away") {
 		t.Errorf("a target that is missing: %+v", wrong)
-	}
-}
-
-// Only an answer of the manager's host shows that an application is not deployed there.
-func TestSilentManagerIsNotAnEmptyEnvironment(t *testing.T) {
-	for _, tt := range []struct {
-		status         api.Status
-		err            error
-		there, unknown string
-	}{
-		{api.Status{Running: true}, nil, "0 of 0 instances started", ""},
-		{api.Status{}, nil, "the states are not known", ""},
-		{api.Status{}, api.ErrNoDeployment, "", ""},
-		{api.Status{}, context.DeadlineExceeded, "", "did not answer in time"},
-		{api.Status{}, errors.New("exit status 255"), "", "exit status 255"},
-	} {
-		there, unknown := describeAnswer(tt.status, tt.err)
-		like := func(got, want string) bool { return strings.Contains(got, want) && (got == "") == (want == "") }
-		if !like(there, tt.there) || !like(unknown, tt.unknown) {
-			t.Errorf("%+v: there %q, unknown %q", tt, there, unknown)
-		}
-	}
-}
-
-// Only the lab that is deployed says so. It is listed even if it is of a kind that Promote does not offer.
-func TestOnlyTheDeployedLabIsThere(t *testing.T) {
-	for _, deployed := range new(labs).offer() {
-		offered := []live.Destination{{Lab: "containers", Steps: []string{"+ a"}}, {Lab: "processes", Steps: []string{"+ a"}}}
-		places := withDeployedLab(offered, deployed, "5 of 5", "")
-		if !slices.ContainsFunc(places, func(d live.Destination) bool { return d.Lab == deployed.Name }) {
-			t.Errorf("%s is missing in %+v", deployed.Name, places)
-		}
-		for _, d := range places {
-			if runs := d.Lab == deployed.Name; (d.Deployed != "") != runs || d.Ready() != runs || d.Steps != nil {
-				t.Errorf("%s is deployed: %+v", deployed.Name, d)
-			}
-		}
 	}
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/environment/remote"
-	"github.com/roboconf/workbench/runtime/platform"
 )
 
 func pushCommand(s streams) *cobra.Command {
@@ -143,23 +142,4 @@ func exportsIn(dir, name string) func() map[string]string {
 		values, _ := environment.Exports(dir, name) // the plan reports errors
 		return values
 	}
-}
-
-// allowedMachines returns the kind of the machines of an environment, if its targets may be used on this host.
-func allowedMachines(dir string, e environment.Environment) (platform.Kind, error) {
-	p, err := platforms().ForEnvironment(e.Target)
-	if err != nil {
-		return "", fmt.Errorf("push %s: %w", dir, err)
-	}
-	return p.Kind, checkAllowedHere(dir, e)
-}
-
-// choose sets the environment of an application.
-func (o *upOptions) choose(dir, name string) error {
-	e, err := environment.Read(dir, name)
-	if err == nil {
-		o.machines, err = allowedMachines(dir, e)
-	}
-	o.environment, o.target, o.recipes = name, e.Target, deployment.Run
-	return err
 }

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -29,18 +28,6 @@ func (r *remoteApplication) withPresentFiles(do func(*remoteApplication) error) 
 	}
 	now.Quiet = true
 	return do(now)
-}
-
-// there describes the deployment for the Promote lens, like thereAlready.
-func (r *remoteApplication) there(ctx context.Context) (there, unknown string) {
-	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
-	defer cancel()
-	r.Quiet = true
-	st, err := r.status(ctx)
-	if err != nil {
-		err = cmp.Or(ctx.Err(), err)
-	}
-	return describeAnswer(st, err)
 }
 
 // absent reports whether the host of the manager says that the application is not deployed. No answer is not enough: files and key are removed then.

@@ -28,7 +28,7 @@ func recent(ctx context.Context, p userconfig.Store, root string) (list []tui.Re
 		if isFolder(f.Source) != nil {
 			continue
 		}
-		ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+		ctx, cancel := context.WithTimeout(ctx, api.AnswerTimeout)
 		st, err := readStatus(ctx, f)
 		cancel()
 		if err == nil && !slices.ContainsFunc(st.Instances, isDeployed) {

@@ -9,6 +9,10 @@ import (
 	"os"
 	"strings"
 
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/runtime/environment"
+
 	"github.com/charmbracelet/x/term"
 	"github.com/spf13/cobra"
 
@@ -27,24 +31,20 @@ func secretCommand(s streams) *cobra.Command {
 		Use: "set NAME", Short: "Store a secret, typed in or read from the standard input", Args: cobra.ExactArgs(1),
 		Example: "  roboconf secret set aws\n  pass show aws | roboconf secret set aws",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			store, err := secret.Own(os.Getenv)
+			c, err := connectHost(cmd, s)
 			if err != nil {
 				return err
 			}
-			value, err := readSecret(cmd.Context(), s, args[0])
-			if err != nil {
-				return err
-			}
-			return store.Set(args[0], value)
+			return storeSecret(cmd.Context(), s, c, args[0])
 		},
 	}, &cobra.Command{
 		Use: "list", Short: "List the names of secrets, without their values", Args: cobra.NoArgs,
-		RunE: func(*cobra.Command, []string) error {
-			store, err := secret.Own(os.Getenv)
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			c, err := connectHost(cmd, s)
 			if err != nil {
 				return err
 			}
-			names, err := store.Names()
+			names, err := client.Get(cmd.Context(), c, api.GetSecrets, api.None{})
 			for _, name := range names {
 				fmt.Fprintln(s.out, name)
 			}
@@ -52,41 +52,49 @@ func secretCommand(s streams) *cobra.Command {
 		},
 	}, &cobra.Command{
 		Use: "remove NAME...", Short: "Delete secrets", Args: cobra.MinimumNArgs(1),
-		RunE: func(_ *cobra.Command, args []string) error {
-			store, err := secret.Own(os.Getenv)
-			for _, name := range args {
-				if err == nil {
-					err = store.Remove(name)
-				}
+		RunE: func(cmd *cobra.Command, args []string) error {
+			c, err := connectHost(cmd, s)
+			if err != nil {
+				return err
 			}
-			return err
+			return client.Post(cmd.Context(), c, api.PostSecretRemoval, api.NamesRequest{Names: args})
 		},
 	})
 	for _, sub := range cmd.Commands() {
-		onManagerHost(s, sub)
+		addHostFlags(sub, "use the secrets of the host on which the manager of this environment runs")
 	}
 	return cmd
 }
 
-// onManagerHost adds --at to a command for secrets, because a manager reads those of its own host.
-func onManagerHost(s streams, cmd *cobra.Command) {
-	at := cmd.Flags().String("at", "", "use the secrets of the host on which the manager of this environment runs")
-	dir, run := cmd.Flags().String("site", "", "with --at, the folder of the application (default: this folder)"), cmd.RunE
+// addHostFlags adds --at and --site to a command about the host of a manager, see connectHost.
+func addHostFlags(cmd *cobra.Command, atUsage string) {
+	cmd.Flags().String("at", "", atUsage)
+	cmd.Flags().String("site", "", "with --at, the folder of the application (default: this folder)")
 	completeEnvironments(cmd, "at")
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if *at == "" {
-			return run(cmd, args)
-		}
-		r, err := remoteIn(cmp.Or(*dir, currentFolder()), *at)
-		switch {
-		case err != nil:
-			return err
-		case r == nil:
-			return run(cmd, args)
-		}
-		defer r.Close()
-		return r.run(cmd.Context(), s, "secret", append([]string{cmd.Name(), "--"}, args...)...)
+}
+
+// connectHost returns a client for the environment that the flags of a command name, otherwise for this host.
+func connectHost(cmd *cobra.Command, s streams) (*client.Client, error) {
+	at := cmd.Flags().Lookup("at").Value.String()
+	if at == "" {
+		return connectLocal(cmd.Context(), "")
 	}
+	dir := cmp.Or(siteFlag(cmd).Value.String(), currentFolder())
+	if _, err := environment.Open(dir, at); err != nil {
+		return nil, err
+	}
+	d, err := connectFiles(cmd, s, dir, at)
+	return d.Client, err
+}
+
+// storeSecret reads a secret from the user, and stores it on the host of a gateway.
+func storeSecret(ctx context.Context, s streams, c *client.Client, name string) error {
+	value, err := readSecret(ctx, s, name)
+	if err != nil {
+		return err
+	}
+	body := api.Body{Content: strings.NewReader(value)}
+	return client.Post(ctx, c, api.PostSecret, api.SecretRequest{Body: body, Name: name})
 }
 
 // ownSecret reads a secret of the user.

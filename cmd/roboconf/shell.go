@@ -6,11 +6,12 @@ import (
 	"os"
 	"os/signal"
 
+	uv "github.com/charmbracelet/ultraviolet"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
+
 	"github.com/charmbracelet/x/term"
 	"github.com/spf13/cobra"
-
-	"github.com/roboconf/workbench/runtime/deployment"
-	"github.com/roboconf/workbench/runtime/platform"
 )
 
 func shellCommand(s streams) *cobra.Command {
@@ -28,12 +29,7 @@ func shellCommand(s streams) *cobra.Command {
 				return err
 			}
 			nameImplied(s, named, d)
-			root, _ := deployment.Root(os.Getenv)
-			f, err := hostAt(root).Find(deployment.In(d.Source, d.Environment))
-			if err != nil {
-				return err
-			}
-			return shell(cmd.Context(), s, f, args[0], args[1:])
+			return shell(cmd.Context(), s, d.Client, api.ShellRequest{Path: args[0], Command: args[1:]})
 		},
 	}
 	cmd.Flags().StringVar(&named, "site", "", "folder or name of the application (default: this folder, or the only deployment)")
@@ -45,54 +41,54 @@ type exitCode int
 
 func (e exitCode) Error() string { return fmt.Sprintf("exit code %d", int(e)) }
 
-func shell(ctx context.Context, s streams, f deployment.Record, path string, command []string) error {
-	t := platform.Terminal{In: s.in, Out: s.out, Err: s.err}
-	if in, out := terminalOf(s.in), terminalOf(s.out); in != nil && out != nil {
-		t.Size = func() (int, int) {
-			width, height, err := term.GetSize(out.Fd())
-			if err != nil {
-				return 80, 24
-			}
-			return width, height
-		}
-		resized := make(chan os.Signal, 1)
-		signal.Notify(resized, resizes...)
-		defer signal.Stop(resized)
-		t.Resized = merged(ctx, resized)
-		if f.Platform().SharesHost {
-			ctx = context.WithoutCancel(ctx) // Ctrl-C is handled by the program in the shell
-		} else { // a container handles every key itself
-			was, err := term.MakeRaw(in.Fd())
-			if err != nil {
-				return fmt.Errorf("use this terminal: %w", err)
-			}
-			defer func() { _ = term.Restore(in.Fd(), was) }() // there is nothing else to try
-		}
+func shell(ctx context.Context, s streams, c *client.Client, q api.ShellRequest) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	t := client.Streams{In: s.in, Out: s.out, Err: s.err}
+	if in, err := uv.NewCancelReader(s.in); err == nil { // a regular file cannot be polled
+		defer in.Cancel() // later input is for others
+		t.In = in
 	}
-	code, err := deployment.Shell(ctx, f, path, t, command...)
+	if in, out := terminalOf(s.in), terminalOf(s.out); in != nil && out != nil {
+		q.TerminalSize, t.Sizes = sizeOf(out), sizesOf(ctx, out)
+		was, err := term.MakeRaw(in.Fd()) // the machine handles every key itself
+		if err != nil {
+			return fmt.Errorf("use this terminal: %w", err)
+		}
+		defer func() { _ = term.Restore(in.Fd(), was) }() // there is nothing else to try
+	}
+	code, err := c.Shell(ctx, q, t)
 	if err == nil && code != 0 {
 		return exitCode(code)
 	}
 	return err
 }
 
-// merged converts signals to values without content, and merges pending ones.
-func merged(ctx context.Context, from <-chan os.Signal) <-chan struct{} {
-	news := make(chan struct{}, 1)
+func sizeOf(terminal *os.File) api.TerminalSize {
+	if width, height, err := term.GetSize(terminal.Fd()); err == nil && width > 0 {
+		return api.TerminalSize{Width: width, Height: height}
+	}
+	return api.TerminalSize{Width: 80, Height: 24}
+}
+
+// sizesOf sends the size of a terminal after each change, until ctx ends.
+func sizesOf(ctx context.Context, terminal *os.File) <-chan api.TerminalSize {
+	resized, sizes := make(chan os.Signal, 1), make(chan api.TerminalSize)
+	signal.Notify(resized, resizes...)
 	go func() {
-		for {
+		defer signal.Stop(resized)
+		for pending := (chan api.TerminalSize)(nil); ; {
 			select {
-			case <-from:
+			case <-resized:
+				pending = sizes
+			case pending <- sizeOf(terminal):
+				pending = nil
 			case <-ctx.Done():
 				return
 			}
-			select {
-			case news <- struct{}{}:
-			default:
-			}
 		}
 	}()
-	return news
+	return sizes
 }
 
 // terminalOf returns the file of a stream if it is a terminal, otherwise nil.

@@ -7,9 +7,10 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"strings"
 	"time"
+
+	"github.com/roboconf/workbench/runtime/api/client"
 
 	"github.com/spf13/cobra"
 
@@ -59,9 +60,11 @@ func trustRemoveCommand(s streams) *cobra.Command {
 				switch {
 				case err != nil:
 				case at == "":
-					err = store.Remove(folderFrom(dir))
+					err = store.Remove(trust.Folder(dir))
 				default:
-					err = trustAt(cmd, s, workspace.ProjectOf(dir), at, func(folder string, _ []trust.Use) error { return store.Remove(folder) })
+					err = trustAt(cmd, s, workspace.ProjectOf(dir), at, func(c *client.Client) error {
+						return client.Post(cmd.Context(), c, api.PostTrustRemoval, api.None{})
+					})
 				}
 			}
 			return err
@@ -81,13 +84,24 @@ func trustAddCommand(s streams) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			dir := workspace.ProjectOf(folderOf(args))
 			if at != "" {
-				return trustAt(cmd, s, dir, at, func(folder string, uses []trust.Use) error { return allow(s, folder, uses) })
+				return trustAt(cmd, s, dir, at, func(c *client.Client) error {
+					p, err := client.Get(cmd.Context(), c, api.PostTrust, api.None{})
+					if err == nil {
+						writeUses(s, p.Folder, p.Uses)
+					}
+					return err
+				})
 			}
 			folder, uses, err := deployment.Host{Platforms: platforms()}.Uses(dir)
 			if err != nil {
 				return err
 			}
-			return allow(s, folder, uses)
+			writeUses(s, folder, uses)
+			store, err := trusted()
+			if err != nil || len(uses) == 0 {
+				return err
+			}
+			return store.Allow(folder, uses, time.Now())
 		},
 	}
 	cmd.Flags().StringVar(&at, "at", "", "allow the targets of this environment to run commands and read files on the host of its manager")
@@ -96,78 +110,38 @@ func trustAddCommand(s streams) *cobra.Command {
 	return cmd
 }
 
-// allow prints the uses of this host, and stores that they are allowed.
-func allow(s streams, folder string, uses []trust.Use) error {
-	store, err := trusted()
-	if err != nil {
-		return err
-	}
+// writeUses prints how the application in a folder uses a host.
+func writeUses(s streams, folder string, uses []trust.Use) {
 	if len(uses) == 0 {
 		s.tell("%s does not use this host: it needs no permission", folder)
-		return nil
 	}
 	for _, u := range uses {
 		fmt.Fprintln(s.out, i18n.Say(language(s), u.String()))
 	}
-	return store.Allow(folder, uses, time.Now())
 }
 
-// trustAt changes what the targets of an environment may use of the host of its manager. The permission is stored there, so change runs there.
-func trustAt(cmd *cobra.Command, s streams, dir, name string, change func(folder string, uses []trust.Use) error) error {
-	e, err := environment.Read(dir, name)
-	if err != nil {
+// trustAt changes what the targets of an environment may use of the host of its manager, which stores the permission.
+func trustAt(cmd *cobra.Command, s streams, dir, name string, change func(*client.Client) error) error {
+	if _, err := environment.Read(dir, name); err != nil {
 		return err
 	}
-	if calledFromElsewhere() {
-		return change(trustedAs(dir, name), deployment.TargetUses(e.Target))
-	}
-	r, err := remoteIn(dir, name)
-	if err != nil {
-		return err
-	}
-	if r == nil {
+	if managerHost(dir, name) == "" {
 		s.say("the manager of %s runs on this host: its targets need no permission", name)
 		return nil
 	}
-	defer r.Close()
-	return r.withFiles(cmd, s, false)
-}
-
-// trustedAs returns the name under which the host of a manager stores permissions. A draft has those of its deployment.
-func trustedAs(dir, environment string) string {
-	return deployment.In(strings.TrimSuffix(folderFrom(dir), remote.Draft), environment)
-}
-
-// calledFromElsewhere reports whether this is the host of a manager, and the user is on another one.
-func calledFromElsewhere() bool { return os.Getenv(api.ByVariable) != "" }
-
-// checkAllowedHere refuses targets that use the host of a manager without a permission there. On their own host, users consent by naming the environment.
-func checkAllowedHere(dir string, e environment.Environment) error {
-	if !calledFromElsewhere() {
-		return nil
-	}
-	store, err := trusted()
+	d, err := connectFiles(cmd, s, dir, name)
 	if err != nil {
 		return err
 	}
-	missing, err := store.Missing(trustedAs(dir, e.Name), deployment.TargetUses(e.Target))
-	if err != nil || len(missing) == 0 {
-		return err
-	}
-	needed := &trust.Needed{Folder: "on the host of its manager, " + e.Name, Uses: missing}
-	return fmt.Errorf("%w; to allow that, run %s", needed, selectorOf(dir, e.Name).command("trust add"))
+	return change(d.Client)
 }
 
-// folderFrom returns the path under which a folder is stored. The folder may no longer exist.
-func folderFrom(dir string) string {
-	abs, err := filepath.Abs(dir)
-	if err != nil {
-		return dir
+// managerHost returns the other host on which the files of an environment put its manager; "" for none.
+func managerHost(dir, name string) string {
+	if e, err := environment.Open(dir, name); err == nil && e.Manager != (remote.Host{}) {
+		return e.Manager.String()
 	}
-	if real, err := filepath.EvalSymlinks(abs); err == nil {
-		return real
-	}
-	return abs
+	return ""
 }
 
 // trusted returns the store of the folders that the user trusts.

@@ -8,6 +8,8 @@ import (
 	"os"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/trust"
+
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment"
@@ -108,10 +110,14 @@ func (u *upRun) send(ctx context.Context, p api.Plan) (err error) {
 	q := api.ApplyRequest{PlanQuery: u.planQuery(), Approval: api.Approval{Digest: u.apply, Shown: p.Digest}}
 	q.OrBack = u.orBack && !u.back
 	if p.Doable > 0 || preferences.In(u.dir) { // the preferences for e-mail are no steps
-		if q.Trust, err = u.askPermission(ctx, u.out.s, folderFrom(u.dir), p, u.ended); err != nil {
+		if q.Trust, err = u.askPermission(ctx, u.out.s, trust.Folder(u.dir), p, u.ended); err != nil {
 			return err
 		}
-		if err := askSecrets(ctx, u.out.s, u.out.of, p.Secrets); err != nil {
+		var of selector // the secrets of this host serve all its deployments
+		if managerHost(u.dir, u.environment) != "" {
+			of = u.out.of
+		}
+		if err := askSecrets(ctx, u.out.s, u.c, of, p.Missing); err != nil {
 			return err
 		}
 	}
@@ -175,7 +181,7 @@ func (u *upRun) reload(ctx context.Context) error {
 		q := api.ApplyRequest{PlanQuery: u.planQuery(), Approval: api.Approval{Shown: p.Digest}}
 		failure = "nothing was changed: "
 		if err = p.Blocked(); err == nil {
-			q.Trust, err = u.askPermission(ctx, u.out.s, folderFrom(u.dir), p, u.ended)
+			q.Trust, err = u.askPermission(ctx, u.out.s, trust.Folder(u.dir), p, u.ended)
 		}
 		if err == nil {
 			failure = "not all changes could be applied: "

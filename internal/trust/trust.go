@@ -175,3 +175,15 @@ func (s Store) Remove(folder string) error {
 	}
 	return nil
 }
+
+// Folder returns the path under which a folder is stored. The folder may no longer exist.
+func Folder(dir string) string {
+	abs, err := filepath.Abs(dir)
+	if err != nil {
+		return dir
+	}
+	if real, err := filepath.EvalSymlinks(abs); err == nil {
+		return real
+	}
+	return abs
+}

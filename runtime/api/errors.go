@@ -57,6 +57,7 @@ var (
 	ErrEnded        = define("ended", http.StatusBadGateway, "the program ended")
 	ErrManagerEnded = define("manager_ended", http.StatusBadGateway,
 		"the manager of the deployment ended unexpectedly; its log is manager.log in the folder of the deployment")
+	ErrIncomplete   = define("incomplete", http.StatusBadGateway, "the list may be incomplete")
 	ErrNoManager    = define("no_manager", http.StatusServiceUnavailable, "no manager listens")
 	ErrUnresponsive = define("unresponsive", http.StatusGatewayTimeout, "does not answer")
 )

@@ -44,6 +44,7 @@ type Plan struct {
 	HostUses  []trust.Use `json:"hostUses,omitempty"`  // of the host of the manager, by its machines
 	Untrusted []trust.Use `json:"untrusted,omitempty"` // those of them that are not allowed yet
 	Secrets   []string    `json:"secrets,omitempty"`   // names of those that its machines need
+	Missing   []string    `json:"missing,omitempty"`   // those of them that the host of the manager lacks
 	Unused    []string    `json:"unused,omitempty"`    // images that its files name, although recipes run on this host
 	Version   *AppVersion `json:"version,omitempty"`   // that it returns to; missing for the files of the user
 }

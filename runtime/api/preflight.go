@@ -1,5 +1,10 @@
 package api
 
+import "time"
+
+// AnswerTimeout is how long hosts and managers may take to answer for an overview.
+const AnswerTimeout = 3 * time.Second
+
 // Requirement is a prerequisite and whether it is met.
 type Requirement struct {
 	Name    string `json:"name"`
@@ -10,3 +15,18 @@ type Requirement struct {
 
 // Fine reports whether it is met.
 func (n Requirement) Fine() bool { return n.Problem == "" }
+
+// PreflightQuery says how the place of the machines is checked.
+type PreflightQuery struct {
+	Machines MachineKind `json:"machines,omitempty"` // without an environment: their kind
+	// Named is set if the user named the environment. Only then its secrets are read, because the files may be those of
+	// others. Quotas and warnings count then too.
+	Named bool `json:"named,omitempty"`
+}
+
+// Preflight says whether the machines of an application can be created.
+type Preflight struct {
+	Where   string        `json:"where"` // they would be
+	Needs   []Requirement `json:"needs"`
+	Targets []Requirement `json:"targets,omitempty"` // without an environment: one for each target of the model
+}

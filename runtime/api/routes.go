@@ -129,6 +129,29 @@ var (
 		"Waits until the manager has ended: true if the application was removed")
 	PostRemoval = route[RemovalRequest, RemovalPart]("POST /v1/removal", Admin, GatewayOnly|Stream,
 		"Removes the application, also without a manager")
+
+	PostShell = route[ShellRequest, ShellOutput]("POST /v1/shell", Admin, Stream,
+		"Runs a program on a machine, with the body as its input")
+	GetPreflight = route[PreflightQuery, Preflight]("GET /v1/preflight", Admin, GatewayOnly,
+		"Where the machines would be, and whether they can be created there")
+	GetOrphans = route[None, Orphan]("GET /v1/orphans", Reader, GatewayOnly|Stream,
+		"Machines and volumes that no deployment knows; an error follows if hosts do not answer")
+	PostClean = route[CleanRequest, None]("POST /v1/clean", Admin, GatewayOnly,
+		"Removes orphans")
+	GetVolumes = route[None, []Volume]("GET /v1/volumes", Reader, GatewayOnly,
+		"The volumes in the container engine of the environment, or of the host")
+	PostVolumeRemoval = route[NamesRequest, string]("POST /v1/volumes/removal", Admin, GatewayOnly|Stream,
+		"Removes volumes with their content, and names each one that is gone")
+	GetSecrets = route[None, []string]("GET /v1/secrets", Admin, GatewayOnly,
+		"The names of the secrets of the host")
+	PostSecret = route[SecretRequest, None]("POST /v1/secrets", Admin, GatewayOnly,
+		"Stores the body as a secret of the host")
+	PostSecretRemoval = route[NamesRequest, None]("POST /v1/secrets/removal", Admin, GatewayOnly,
+		"Deletes secrets of the host")
+	PostTrust = route[None, Permission]("POST /v1/trust", Admin, GatewayOnly,
+		"Allows the targets of the environment to run commands and read files on the host")
+	PostTrustRemoval = route[None, None]("POST /v1/trust/removal", Admin, GatewayOnly,
+		"Takes that permission back")
 )
 
 var table []Endpoint

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/platform"
@@ -256,7 +257,7 @@ func TestOrphansWithASilentHost(t *testing.T) {
 	c.silent = target.Unanswered{"a": errors.New("no route")}
 	list, err := Orphans(soon(t), f)
 	const want = "the host a could not be asked: no route"
-	if len(list) != 2 || !errors.Is(err, ErrIncomplete) || !strings.Contains(err.Error(), want) {
+	if len(list) != 2 || !errors.Is(err, api.ErrIncomplete) || !strings.Contains(err.Error(), want) {
 		t.Errorf("%+v, %v", list, err)
 	}
 }

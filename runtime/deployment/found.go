@@ -16,27 +16,19 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Orphan is something in the environment of a deployment that is labelled for its application, but that nobody needs, or that the manager here does not know.
+// Orphan is an api.Orphan that can be removed.
 type Orphan struct {
-	Kind    string    `json:"kind"` // machine, volume, address
-	Path    string    `json:"path"` // of the machine that it belonged to
-	ID      string    `json:"id"`
-	Created time.Time `json:"created,omitzero"`
-	Kept    bool      `json:"kept,omitempty"` // it holds data for the next machine at its path
-	// Certain is false if another deployment made it and may still need it. A manager that was replaced is such a deployment, too.
-	Certain    bool      `json:"certain"`
-	Deployment string    `json:"deployment"`        // that made it
-	Manager    string    `json:"manager,omitempty"` // the host of its manager
-	Expires    time.Time `json:"expires,omitzero"`
-	key        target.Key
-	remove     func(context.Context) error
+	api.Orphan
+	key    target.Key
+	remove func(context.Context) error
 }
 
 // orphan returns a description without the way to remove it.
 func (f Record) orphan(kind, id string, key target.Key, o target.Origin) Orphan {
-	return Orphan{
-		Kind: kind, Path: key.Scope, ID: id, Certain: key.Domain == f.Domain || o.Expired(time.Now()), Deployment: key.Domain, Manager: o.Manager, Expires: o.Expires, key: key,
-	}
+	return Orphan{key: key, Orphan: api.Orphan{
+		Kind: kind, Path: key.Scope, ID: id, Deployment: key.Domain, Manager: o.Manager, Expires: o.Expires,
+		Certain: key.Domain == f.Domain || o.Expired(time.Now()),
+	}}
 }
 
 // concerns reports whether labels are those of this application in this environment. Other deployments on this host know what they have.
@@ -48,10 +40,7 @@ func (f Record) concerns(others []Record, key target.Key, o target.Origin) bool 
 	return f.Environment != "" && o.Environment == f.Environment && !known
 }
 
-// ErrIncomplete reports that a list lacks what is on hosts that did not answer.
-var ErrIncomplete = errors.New("the list may be incomplete")
-
-// incomplete returns ErrIncomplete with the hosts that could not be asked; nil if there are none.
+// incomplete returns api.ErrIncomplete with the hosts that could not be asked; nil if there are none.
 func incomplete(silent target.Unanswered) error {
 	if len(silent) == 0 {
 		return nil
@@ -60,11 +49,11 @@ func incomplete(silent target.Unanswered) error {
 	for _, host := range slices.Sorted(maps.Keys(silent)) {
 		reasons += fmt.Sprintf("\n  the host %s could not be asked: %v", host, silent[host])
 	}
-	return fmt.Errorf("%w:%s", ErrIncomplete, reasons)
+	return fmt.Errorf("%w:%s", api.ErrIncomplete, reasons)
 }
 
 // Orphans returns what a deployment left, what its manager lost, and what has expired. The deployment need not exist
-// any more, see Planned: then this also finds what another manager made for the environment. With ErrIncomplete, it
+// any more, see Planned: then this also finds what another manager made for the environment. With api.ErrIncomplete, it
 // returns what it found elsewhere.
 func Orphans(ctx context.Context, f Record) ([]Orphan, error) {
 	if err := f.elsewhere(); err != nil {
@@ -106,9 +95,6 @@ func Orphans(ctx context.Context, f Record) ([]Orphan, error) {
 		return o.key.Domain == f.Domain && o.isKnown(app.Statuses) && !expired
 	}), incomplete(silent)
 }
-
-// Expired reports whether the time is over for which it was needed.
-func (o Orphan) Expired(now time.Time) bool { return target.Origin{Expires: o.Expires}.Expired(now) }
 
 // leftovers returns what belongs to no machine.
 func (f Record) leftovers(

@@ -2,7 +2,11 @@ package platform
 
 import (
 	"context"
+	"os"
+	"slices"
 	"strings"
+
+	"github.com/roboconf/workbench/runtime/managerd/template"
 
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/internal/shellword"
@@ -56,4 +60,37 @@ func (c Check) Probe(place string, probe func(properties map[string]string) erro
 		need.Problem, need.Fix = err.Error(), FixTargets
 	}
 	return need
+}
+
+// CheckTargets checks whether this program supports each target of a model, and whether its secrets and variables
+// exist.
+func (r Registry) CheckTargets(targets []template.Target, env func(string) (string, bool)) (needs []api.Requirement) {
+	var known []string
+	if store, err := secret.Own(os.Getenv); err == nil {
+		known, _ = store.Names() // unreadable secrets count as missing
+	}
+	for _, t := range targets {
+		properties := t.Properties()
+		n := api.Requirement{Name: t.Component + " " + t.ID, Found: "handler " + HandlerOf(properties)}
+		for _, r := range secret.References(t.Text) {
+			if r.Kind == secret.Kept && !slices.Contains(known, r.Name) {
+				n.Problem, n.Fix = "the secret "+r.Name+" does not exist", "run: roboconf secret set "+r.Name
+			}
+			if _, set := env(r.Name); r.Kind == secret.Variable && !set {
+				n.Problem, n.Fix = "the variable "+r.Name+" is not set", "export "+r.Name+"=..., then restart roboconf"
+			}
+		}
+		if p := r.ForTarget(properties); HandlerOf(properties) != modelHandler || p.Open == nil {
+			n.Problem = "unsupported handler: " + HandlerOf(properties)
+			n.Fix = "on this host, containers or processes replace these machines"
+		} else {
+			provider := p.Open(Deployment{})
+			if findings := provider.Handler().Check(properties); len(findings) > 0 && findings[0].Severe {
+				n.Problem, n.Fix = findings[0].Key+" "+findings[0].Text, "fix "+t.File
+			}
+			provider.Close()
+		}
+		needs = append(needs, n)
+	}
+	return needs
 }

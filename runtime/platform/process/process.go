@@ -3,11 +3,8 @@ package process
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"io/fs"
 	"os"
-	"os/exec"
 
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -70,20 +67,4 @@ func (p provider) RemoveDamaged(ctx context.Context, progress func(string)) erro
 // dir returns the folder of a machine.
 func (p provider) dir(key target.Key) string {
 	return p.machines.Dir(target.Spec{Key: key, Properties: map[string]string{"dir": p.MachinesDir()}})
-}
-
-// Shell runs a program on this host, in the folder of the machine.
-func (p provider) Shell(ctx context.Context, m platform.Machine, t platform.Terminal, command []string) (int, error) {
-	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
-	cmd.Dir = p.dir(m.Key)
-	cmd.Env = append(os.Environ(), "ROBOCONF_MACHINE_ADDRESS="+m.Address)
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = t.In, t.Out, t.Err
-	err := cmd.Run()
-	if ended := (*exec.ExitError)(nil); errors.As(err, &ended) {
-		return ended.ExitCode(), nil
-	}
-	if err != nil {
-		err = fmt.Errorf("open a shell on %s: %w", m.Key.Scope, err)
-	}
-	return 0, err
 }

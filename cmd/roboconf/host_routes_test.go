@@ -1,0 +1,99 @@
+package main
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/roboconf/workbench/internal/clitest"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/runtime/deployment"
+)
+
+// connectStaging returns a client for the sample hello in an environment, where it is not deployed.
+func connectStaging(t *testing.T, settings, target string) *client.Client {
+	t.Helper()
+	t.Setenv("XDG_STATE_HOME", t.TempDir())
+	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
+	t.Setenv("XDG_DATA_HOME", t.TempDir())
+	dir := filepath.Join(t.TempDir(), "hello")
+	if err := os.CopyFS(dir, os.DirFS(filepath.Join("..", "..", "samples", "hello"))); err != nil {
+		t.Fatal(err)
+	}
+	clitest.Write(t, filepath.Join(dir, ".roboconf", "targets", "one.properties"), target)
+	clitest.Write(t, filepath.Join(dir, ".roboconf", "environments", "staging.properties"), "target = one\n"+settings)
+	c, err := connectLocal(t.Context(), deployment.In(dir, "staging"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return c
+}
+
+// hostsWithKey is a target that cannot be asked without the value of a reference.
+func hostsWithKey(reference string) string {
+	return "handler = embedded\nembedded.ip = 127.0.0.1:1\nscp.keyfile = " + reference + "\n"
+}
+
+// The workbench lists environments of any folder, so it must not run commands or send secrets that their targets name.
+func TestSecretsOfListedEnvironment(t *testing.T) {
+	c := connectStaging(t, "", hostsWithKey("${exec:false}"))
+	p, err := client.Get(t.Context(), c, api.GetPreflight, api.PreflightQuery{})
+	if err != nil || len(p.Needs) != 1 || !strings.Contains(p.Needs[0].Fix, "push --to staging") {
+		t.Errorf("%+v, %v", p, err)
+	}
+	p, err = client.Get(t.Context(), c, api.GetPreflight, api.PreflightQuery{Named: true})
+	if err != nil || len(p.Needs) != 1 || !strings.Contains(p.Needs[0].Problem, "scp.keyfile") {
+		t.Errorf("%+v, %v", p, err)
+	}
+}
+
+func TestTargetsOfAnotherHostNeedPermission(t *testing.T) {
+	t.Setenv(api.ByVariable, "ada@laptop")
+	c := connectStaging(t, "", hostsWithKey("${exec:false}"))
+	isRefused := func() bool {
+		_, err := client.Get(t.Context(), c, api.GetPreflight, api.PreflightQuery{Named: true})
+		return errors.Is(err, api.ErrUntrusted) && strings.HasSuffix(err.Error(), "hello --at staging")
+	}
+	if !isRefused() {
+		t.Error("it needs no permission")
+	}
+	if p, err := client.Get(t.Context(), c, api.PostTrust, api.None{}); err != nil || len(p.Uses) != 1 || isRefused() {
+		t.Errorf("the permission %+v does not count: %v", p, err)
+	}
+	if err := client.Post(t.Context(), c, api.PostTrustRemoval, api.None{}); err != nil || !isRefused() {
+		t.Errorf("the permission stays: %v", err)
+	}
+}
+
+func TestPlanNamesMissingSecrets(t *testing.T) {
+	c := connectStaging(t, "", hostsWithKey("${secret:key}"))
+	if p, err := client.Get(t.Context(), c, api.GetPlan, api.PlanQuery{}); !slices.Equal(p.Missing, []string{"key"}) {
+		t.Errorf("missing are %q: %v", p.Missing, err)
+	}
+	const value = "not \xff UTF-8"
+	if err := storeSecret(t.Context(), streams{in: strings.NewReader(value)}, c, "key"); err != nil {
+		t.Fatal(err)
+	}
+	if stored, err := ownSecret("key"); stored != value {
+		t.Errorf("stored is %q: %v", stored, err)
+	}
+	if p, err := client.Get(t.Context(), c, api.GetPlan, api.PlanQuery{}); err != nil || len(p.Missing) > 0 {
+		t.Errorf("missing are %q: %v", p.Missing, err)
+	}
+}
+
+func TestVolumesOfProtectedEnvironmentNeedItsName(t *testing.T) {
+	engine := filepath.Join(t.TempDir(), "engine.sock")
+	c := connectStaging(t, "protected = true\n", "handler = docker\ndocker.endpoint = unix://"+engine+"\n")
+	for answer, want := range map[string]error{"": api.ErrConfirm, "other": api.ErrWrongName, "staging": api.ErrRefused} {
+		c.Caller.Confirmed = answer
+		_, err := client.List(t.Context(), c, api.PostVolumeRemoval, api.NamesRequest{Names: []string{"data"}})
+		if !errors.Is(err, want) {
+			t.Errorf("%q: %v", answer, err)
+		}
+	}
+}

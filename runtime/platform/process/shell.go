@@ -1,0 +1,104 @@
+package process
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"sync"
+	"time"
+
+	"github.com/creack/pty"
+
+	"github.com/roboconf/workbench/runtime/platform"
+)
+
+// drainTimeout is how long output is awaited after the end of a program, whose children may keep it open.
+const drainTimeout = 200 * time.Millisecond
+
+// Shell runs a program in the folder of a machine.
+func (p provider) Shell(ctx context.Context, m platform.Machine, t platform.Terminal, command []string) (int, error) {
+	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
+	cmd.Dir = p.dir(m.Key)
+	cmd.Env = append(os.Environ(), "ROBOCONF_MACHINE_ADDRESS="+m.Address)
+	run := runWithPipes
+	if t.Size != nil {
+		run = runInTerminal
+	}
+	err := run(cmd, t)
+	if ended, is := errors.AsType[*exec.ExitError](err); is {
+		return ended.ExitCode(), nil
+	}
+	if err != nil {
+		err = fmt.Errorf("open a shell on %s: %w", m.Key.Scope, err)
+	}
+	return 0, err
+}
+
+// runWithPipes returns at the end of the program, even if its input continues.
+func runWithPipes(cmd *exec.Cmd, t platform.Terminal) error {
+	var copying sync.WaitGroup
+	defer copying.Wait()
+	for stream, to := range map[*io.Writer]io.Writer{&cmd.Stdout: t.Out, &cmd.Stderr: t.Err} {
+		r, w, err := os.Pipe()
+		if err != nil {
+			return err
+		}
+		defer func() { _, _ = w.Close(), r.SetReadDeadline(time.Now()) }() // drain may have closed it
+		*stream = w
+		copying.Go(func() { drain(to, r) })
+	}
+	in, err := cmd.StdinPipe()
+	if err != nil {
+		return err
+	}
+	go func() {
+		_, _ = io.Copy(in, t.In) // the program need not read all
+		_ = in.Close()
+	}()
+	return cmd.Run()
+}
+
+// drain copies a pipe until its deadline, then the rest that it holds.
+func drain(to io.Writer, pipe *os.File) {
+	defer pipe.Close()
+	if _, err := io.Copy(to, pipe); errors.Is(err, os.ErrDeadlineExceeded) {
+		const largestPipe = 1 << 20
+		_ = pipe.SetReadDeadline(time.Now().Add(drainTimeout))
+		if rest, _ := io.ReadAll(io.LimitReader(pipe, largestPipe)); len(rest) > 0 {
+			_, _ = to.Write(rest) // the user may be gone
+		}
+	}
+}
+
+// runInTerminal runs a program in a pseudo terminal with the size of that of the user.
+func runInTerminal(cmd *exec.Cmd, t platform.Terminal) error {
+	size := func() *pty.Winsize {
+		width, height := t.Size()
+		return &pty.Winsize{Cols: uint16(width), Rows: uint16(height)}
+	}
+	cmd.Env = append([]string{"TERM=xterm-256color"}, cmd.Env...) // unless this process has one
+	tty, err := pty.StartWithSize(cmd, size())
+	if err != nil {
+		return err
+	}
+	defer tty.Close()
+	copied, ended := make(chan struct{}), make(chan error, 1)
+	go func() { _, _ = io.Copy(tty, t.In) }()
+	go func() { _, _ = io.Copy(t.Out, tty); close(copied) }() // its end is an error on Linux
+	go func() { ended <- cmd.Wait() }()
+	for {
+		select {
+		case <-t.Resized:
+			_ = pty.Setsize(tty, size()) // the program may have ended
+		case err := <-ended:
+			select {
+			case <-copied:
+			case <-time.After(5 * drainTimeout):
+			}
+			return err
+		}
+	}
+}

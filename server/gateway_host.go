@@ -1,0 +1,228 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/internal/secret"
+	"github.com/roboconf/workbench/internal/trust"
+	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/environment"
+	"github.com/roboconf/workbench/runtime/platform"
+)
+
+// hostRoutes adds the routes that also work when nothing is deployed.
+func (g *Gateway) hostRoutes(r router) {
+	reply(r, api.GetPreflight, g.preflight)
+	stream(r, api.GetOrphans, g.listOrphans)
+	accept(r, api.PostClean, g.clean)
+	reply(r, api.GetVolumes, g.listVolumes)
+	stream(r, api.PostVolumeRemoval, g.removeVolumes)
+	reply(r, api.GetSecrets, listSecrets)
+	accept(r, api.PostSecret, setSecret)
+	accept(r, api.PostSecretRemoval, removeSecrets)
+	reply(r, api.PostTrust, g.trust)
+	accept(r, api.PostTrustRemoval, func(context.Context, api.None) error {
+		return deployment.TrustIn(g.Options.Root).Remove(g.trustedAs())
+	})
+}
+
+// environment returns the environment of the files and the platform of its machines, if its targets may use this host.
+// On their own host, users consent by naming the environment.
+func (g *Gateway) environment() (e environment.Environment, p platform.Platform, err error) {
+	dir, name := g.files()
+	if e, err = environment.Read(dir, name); err != nil {
+		return e, p, err
+	}
+	source, _ := deployment.SplitReference(g.Reference)
+	if p, err = g.Options.Platforms.ForEnvironment(e.Target); err != nil {
+		return e, p, fmt.Errorf("push %s: %w", source, err)
+	}
+	if os.Getenv(api.ByVariable) == "" {
+		return e, p, nil
+	}
+	missing, err := deployment.TrustIn(g.Options.Root).Missing(g.trustedAs(), deployment.TargetUses(e.Target))
+	if err == nil && len(missing) > 0 {
+		needed := &trust.Needed{Folder: "on the host of its manager, " + name, Uses: missing}
+		err = fmt.Errorf("%w; to allow that, run %s", needed, g.CommandLine("trust add", source, name))
+	}
+	return e, p, err
+}
+
+// trustedAs returns the name under which this host stores the permissions of the targets.
+func (g *Gateway) trustedAs() string {
+	source, name := deployment.SplitReference(g.Reference)
+	return deployment.In(trust.Folder(source), name)
+}
+
+func (g *Gateway) trust(context.Context, api.None) (api.Permission, error) {
+	e, err := environment.Read(g.files())
+	p := api.Permission{Folder: g.trustedAs(), Uses: deployment.TargetUses(e.Target)}
+	if err != nil || len(p.Uses) == 0 {
+		return p, err
+	}
+	return p, deployment.TrustIn(g.Options.Root).Allow(p.Folder, p.Uses, time.Now())
+}
+
+func (g *Gateway) preflight(ctx context.Context, q api.PreflightQuery) (out api.Preflight, err error) {
+	dir, name := g.files()
+	if name == "" {
+		out.Where, out.Needs = g.Options.Platforms.Find(q.Machines).Check(ctx, "", nil, false)
+		if t, err := deployment.ReadTemplate(dir, ""); err == nil { // the plan reports errors
+			out.Targets = g.Options.Platforms.CheckTargets(t.Targets, os.LookupEnv)
+		}
+		return out, nil
+	}
+	e, p, err := g.environment()
+	if err != nil {
+		return out, err
+	}
+	if !q.Named {
+		var cancel func()
+		ctx, cancel = context.WithTimeout(ctx, api.AnswerTimeout)
+		defer cancel()
+	}
+	out.Where, out.Needs = p.Check(ctx, name, e.Target, q.Named)
+	return out, nil
+}
+
+// orphans finds the orphans of the deployment. Without one, it is known by the environment of the files.
+func (g *Gateway) orphans(ctx context.Context) ([]deployment.Orphan, error) {
+	f, err := g.find()
+	if dir, name := g.files(); errors.Is(err, api.ErrNoDeployment) && name != "" {
+		var l launch
+		if l, err = g.launchOf(api.ManagerRequest{}); err == nil {
+			app := load.Dir(os.DirFS(dir), load.Options{}, nil).App.Descriptor.Name
+			f, err = deployment.Planned(ctx, l.options(g.Program, nil), app)
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	return deployment.Orphans(ctx, f)
+}
+
+func (g *Gateway) listOrphans(ctx context.Context, _ api.None, send func(api.Orphan) error) error {
+	list, err := g.orphans(ctx)
+	for _, o := range list {
+		if err := send(o.Orphan); err != nil {
+			return err
+		}
+	}
+	return err
+}
+
+// clean looks for the orphans again, because a manager may use one by now.
+func (g *Gateway) clean(ctx context.Context, q api.CleanRequest) error {
+	list, err := g.orphans(ctx)
+	for _, o := range list {
+		seen := slices.ContainsFunc(q.Orphans, func(s api.Orphan) bool {
+			return s.Kind == o.Kind && s.ID == o.ID && s.Path == o.Path && s.Deployment == o.Deployment
+		})
+		if seen && q.Allows(o.Orphan) {
+			err = errors.Join(err, o.Remove(ctx))
+		}
+	}
+	return err
+}
+
+// volumes opens the volumes of the environment, otherwise those of this host. The caller must call release.
+func (g *Gateway) volumes() (store platform.VolumeStore, release func(), err error) {
+	var e environment.Environment
+	if dir, name := g.files(); name != "" {
+		if e, err = environment.Read(dir, name); err != nil {
+			return nil, nil, err
+		}
+	}
+	if store, release = g.Options.Platforms.VolumeStore(e.Target); store == nil {
+		const text = "the environment %s has no containers; for the volumes of clouds, see roboconf orphans"
+		return nil, nil, fmt.Errorf(text, e.Name)
+	}
+	return store, release, nil
+}
+
+func (g *Gateway) listVolumes(ctx context.Context, _ api.None) ([]api.Volume, error) {
+	store, release, err := g.volumes()
+	if err != nil {
+		return nil, err
+	}
+	defer release()
+	return store.Volumes(ctx, "")
+}
+
+func (g *Gateway) removeVolumes(ctx context.Context, q api.NamesRequest, send func(string) error) error {
+	store, release, err := g.volumes()
+	if err != nil {
+		return err
+	}
+	defer release()
+	var f deployment.Record // with what protects the environment: nothing needs to be deployed
+	f.Source, f.Environment = g.files()
+	if err := confirm(ctx, f, "remove the volumes "+strings.Join(q.Names, ", ")); err != nil {
+		return err
+	}
+	for _, name := range q.Names {
+		if err := store.RemoveVolume(ctx, name); err != nil {
+			return err
+		}
+		_ = send(name) // a client that has ended cancels ctx
+	}
+	return nil
+}
+
+func listSecrets(context.Context, api.None) ([]string, error) {
+	store, err := secret.Own(os.Getenv)
+	if err != nil {
+		return nil, err
+	}
+	names, err := store.Names()
+	return append([]string{}, names...), err
+}
+
+type planner = func(context.Context, api.PlanQuery) (api.Plan, error)
+
+// withMissingSecrets adds to plans which of their secrets this host lacks.
+func withMissingSecrets(plan planner) planner {
+	return func(ctx context.Context, q api.PlanQuery) (api.Plan, error) {
+		p, err := plan(ctx, q)
+		if len(p.Secrets) > 0 {
+			stored, _ := listSecrets(ctx, api.None{}) // storing one reports the error
+			isStored := func(name string) bool { return slices.Contains(stored, name) }
+			p.Missing = slices.DeleteFunc(slices.Clone(p.Secrets), isStored)
+		}
+		return p, err
+	}
+}
+
+func setSecret(_ context.Context, q api.SecretRequest) error {
+	store, err := secret.Own(os.Getenv)
+	if err != nil {
+		return err
+	}
+	value, err := io.ReadAll(q.Content)
+	if err == nil && len(value) == 0 {
+		err = errors.New("it is empty")
+	}
+	if err != nil {
+		return api.ErrBadRequest.Errorf("read the secret %s: %w", q.Name, err)
+	}
+	return store.Set(q.Name, string(value))
+}
+
+func removeSecrets(_ context.Context, q api.NamesRequest) error {
+	store, err := secret.Own(os.Getenv)
+	for _, name := range q.Names {
+		if err == nil {
+			err = store.Remove(name)
+		}
+	}
+	return err
+}

@@ -1,0 +1,168 @@
+// Package destinations asks servers where an application can be deployed, for the Promote lens.
+package destinations
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/roboconf/workbench/internal/config"
+	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/tui/live"
+)
+
+// Lab is a kind of lab on this host.
+type Lab struct {
+	Name, Title string
+	Machines    api.MachineKind
+}
+
+// Environment is an environment of an application.
+type Environment struct {
+	Name      string
+	Reference string // of the application in it, for commands
+	Manager   string // its host; "" for this one
+	Invalid   error  // what is wrong with its files
+	Lost      bool   // it is deployed, but its file is gone
+}
+
+// Application is what Find asks about. In its functions, the environment "" is this host.
+type Application struct {
+	Labs         []Lab // that are offered
+	Environments []Environment
+	// Deployed is the kind of its deployment on this host; the zero value if it has none, or that is not known.
+	Deployed Lab
+	// Connect returns a client of a gateway on this host, until ctx ends.
+	Connect func(ctx context.Context, environment string) (*client.Client, error)
+	// Status returns the status of a deployment, wherever its manager runs.
+	Status func(ctx context.Context, environment string) (api.Status, error)
+}
+
+// Find checks where the application can be deployed from this host, what is missing, and the plan. It changes nothing.
+func (a Application) Find(ctx context.Context) (out live.Preflight, err error) {
+	var work sync.WaitGroup
+	defer work.Wait()
+	ctx, disconnect := context.WithCancel(ctx)
+	defer disconnect()
+	environments := make([]live.Destination, len(a.Environments))
+	for i, e := range a.Environments { // hosts may take long to answer
+		work.Go(func() { environments[i] = a.inEnvironment(ctx, e) })
+	}
+	c, err := a.Connect(ctx, "")
+	if err != nil {
+		return out, err
+	}
+	for _, l := range a.Labs {
+		found, err := client.Get(ctx, c, api.GetPreflight, api.PreflightQuery{Machines: l.Machines})
+		if err != nil {
+			return live.Preflight{}, err
+		}
+		place := live.Destination{Lab: l.Name, Title: l.Title, Needs: found.Needs}
+		if place.Ready() {
+			if _, err := addPlan(ctx, c, &place, l.Machines); errors.Is(err, api.ErrFiles) {
+				return live.Preflight{}, err
+			}
+		}
+		out.Destinations, out.Targets = append(out.Destinations, place), found.Targets
+	}
+	if there, unknown := a.describe(ctx, ""); there != "" || unknown != "" {
+		out.Destinations = withDeployedLab(out.Destinations, a.Deployed, there, unknown)
+	}
+	work.Wait()
+	out.Destinations = append(out.Destinations, environments...)
+	return out, nil
+}
+
+// addPlan gives a destination its steps, or the reason why it has none.
+func addPlan(ctx context.Context, c *client.Client, to *live.Destination, machines api.MachineKind) (api.Plan, error) {
+	p, err := client.Get(ctx, c, api.GetPlan, api.PlanQuery{Choices: api.Choices{Machines: machines}})
+	if err != nil {
+		to.Off = err.Error()
+	}
+	to.Steps, to.Remarks = p.Lines, len(p.Lines)-p.Doable
+	return p, err
+}
+
+// withDeployedLab returns the labs of an application that has one already. That one is always listed, and gets its plan
+// when it is opened. The others cannot be used. deployed is the zero value if its kind is not known.
+func withDeployedLab(places []live.Destination, deployed Lab, there, unknown string) []live.Destination {
+	isDeployed := func(d live.Destination) bool { return deployed.Name == "" || d.Lab == deployed.Name }
+	if !slices.ContainsFunc(places, isDeployed) {
+		places = append(places, live.Destination{Lab: deployed.Name, Title: deployed.Title})
+	}
+	taken := api.Requirement{Name: "this host", Problem: "the application has another lab", Fix: "destroy that one first"}
+	for i := range places {
+		place := &places[i]
+		place.Steps, place.Remarks = nil, 0
+		if isDeployed(*place) {
+			place.Deployed, place.Unknown = there, unknown
+		} else {
+			place.Needs = append(slices.DeleteFunc(place.Needs, api.Requirement.Fine), taken)
+		}
+	}
+	return places
+}
+
+// inEnvironment checks the hosts of an environment, and returns the plan.
+func (a Application) inEnvironment(ctx context.Context, e Environment) live.Destination {
+	place := live.Destination{Lab: e.Name, Environment: e.Name, Title: e.Name}
+	var manager sync.WaitGroup
+	manager.Go(func() { place.Deployed, place.Unknown = a.describe(ctx, e.Name) })
+	var found api.Preflight
+	c, err := a.Connect(ctx, e.Name)
+	if err = cmp.Or(e.Invalid, err); err == nil && !e.Lost {
+		found, err = client.Get(ctx, c, api.GetPreflight, api.PreflightQuery{})
+	}
+	manager.Wait()
+	switch {
+	case e.Lost:
+		place.Title += ": deployed, but its file is gone"
+		place.Off = fmt.Sprintf("To open it, restore %s. To end it, run: %s",
+			config.Path(config.Environments, e.Name), shellword.Join("roboconf", "down", e.Reference))
+		return place
+	case err != nil:
+		place.Off, place.Invalid = err.Error(), err
+		return place
+	}
+	place.Title, place.Needs = place.Title+": "+found.Where, found.Needs
+	if e.Manager != "" {
+		place.Title += ", managed on " + e.Manager
+	}
+	if !place.Ready() || place.Deployed != "" || place.Unknown != "" { // the plan is computed when it is opened
+		return place
+	}
+	if p, err := addPlan(ctx, c, &place, ""); err == nil {
+		if r, err := client.Get(ctx, c, api.GetRehearsal, api.RehearsalQuery{Digest: p.Digest}); err == nil {
+			place.Rehearsal = r.Lines()
+		}
+	}
+	return place
+}
+
+// describe describes the deployment in an environment; "" if there is none. unknown is the reason if that cannot be
+// found out.
+func (a Application) describe(ctx context.Context, environment string) (there, unknown string) {
+	ctx, cancel := context.WithTimeout(ctx, api.AnswerTimeout)
+	defer cancel()
+	st, err := a.Status(ctx, environment)
+	started, all := st.Started()
+	switch {
+	case errors.Is(err, api.ErrNoDeployment):
+		return "", ""
+	case err != nil && errors.Is(cmp.Or(ctx.Err(), err), context.DeadlineExceeded):
+		return "", "its manager did not answer in time"
+	case err != nil:
+		return "", err.Error()
+	case !st.Running:
+		return "its manager is not running, so the states are not known", ""
+	case st.Unknown() > 0:
+		const text = "the state of %d of %d instances is not known, machines are %s"
+		return fmt.Sprintf(text, st.Unknown(), all, st.Machines), ""
+	}
+	return fmt.Sprintf("%d of %d instances started, machines are %s", started, all, st.Machines), ""
+}
