@@ -16,6 +16,7 @@ import (
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
+	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 )
 
@@ -84,8 +85,11 @@ func (r router) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 func errorOf(err error) *api.Error {
 	kind, coded := errors.AsType[*api.Error](err)
 	needed, untrusted := errors.AsType[*trust.Needed](err)
+	missing, noInstance := errors.AsType[*manager.NoInstanceError](err)
 	switch {
 	case coded:
+	case noInstance:
+		kind = api.ErrNoInstance.With("path", missing.Path)
 	case untrusted:
 		kind = api.ErrUntrusted.With("folder", needed.Folder)
 	case errors.As(err, new(*template.Refused)):

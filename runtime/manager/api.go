@@ -1,6 +1,7 @@
 package manager
 
 import (
+	"fmt"
 	"time"
 
 	"github.com/roboconf/workbench/model"
@@ -80,6 +81,15 @@ type (
 type Answer struct {
 	ID     string
 	Errors []error
+}
+
+// NoInstanceError refuses an operation whose path has no instance of the kind that it needs.
+type NoInstanceError struct{ Path, text string }
+
+func (e *NoInstanceError) Error() string { return e.text }
+
+func noInstance(path, format string, args ...any) error {
+	return &NoInstanceError{path, fmt.Sprintf(format, args...)}
 }
 
 // Finished is an effect: what a Do requested of one instance has ended (LC-13, LC-142). ID is that of the Do.

@@ -267,7 +267,7 @@ func (m *Manager) occur(a *app, o reaction.Occurrence) {
 // raiseByHand takes an event from a user.
 func (m *Manager) raiseByHand(a *app, op Raise) error {
 	if _, ok := a.paths[op.Path]; !ok {
-		return fmt.Errorf("raise %s at %s: %s has no such instance", op.Event, op.Path, a.name)
+		return noInstance(op.Path, "raise %s at %s: %s has no such instance", op.Event, op.Path, a.name)
 	}
 	m.occur(a, reaction.Occurrence{
 		Event: op.Event, Instance: op.Path, Machine: a.machineOf(op.Path), Value: op.Value, At: m.now, ByHand: true,

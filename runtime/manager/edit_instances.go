@@ -165,7 +165,7 @@ func (m *Manager) add(a *app, op Add) []error {
 	if op.Parent != "" {
 		i, ok := a.paths[op.Parent]
 		if !ok {
-			return []error{fmt.Errorf("%s: there is no instance %s", what, op.Parent)}
+			return []error{noInstance(op.Parent, "%s: there is no instance %s", what, op.Parent)}
 		}
 		parent, component = i, a.nodes[i].decl.Component
 	}
@@ -215,7 +215,7 @@ func (m *Manager) touch(a *app) {
 func (m *Manager) remove(a *app, op Remove) error {
 	i, ok := a.paths[op.Path]
 	if !ok {
-		return fmt.Errorf("remove %s: there is no such instance", op.Path)
+		return noInstance(op.Path, "remove %s: there is no such instance", op.Path)
 	}
 	if d, deployed := a.deployedBelow(i); deployed {
 		if !op.Deferred {
@@ -272,7 +272,7 @@ func (m *Manager) erase(a *app, i int32) {
 func (m *Manager) rename(a *app, op Rename) error {
 	i, ok := a.paths[op.Path]
 	if !ok {
-		return fmt.Errorf("rename %s: there is no such instance", op.Path)
+		return noInstance(op.Path, "rename %s: there is no such instance", op.Path)
 	}
 	n := &a.nodes[i]
 	path := n.path[:len(n.path)-len(n.decl.Name)] + op.Name
@@ -343,7 +343,8 @@ func (a *app) redirect(old, path string) {
 func (m *Manager) replicate(a *app, op Replicate) []error {
 	i, ok := a.paths[op.Path]
 	if !ok || a.nodes[i].parent >= 0 {
-		return []error{fmt.Errorf("replicate %s: there is no such root instance; only roots are replicated", op.Path)}
+		const text = "replicate %s: there is no such root instance; only roots are replicated"
+		return []error{noInstance(op.Path, text, op.Path)}
 	}
 	decl := a.replica(i)
 	decl.Name = op.Name

@@ -53,7 +53,7 @@ func (a *app) runningAgent(path string) (int32, error) {
 	i, ok := a.paths[path]
 	switch {
 	case !ok || !a.nodes[i].machine:
-		return 0, fmt.Errorf("there is no such machine")
+		return 0, noInstance(path, "there is no such machine")
 	case a.nodes[i].state != lifecycle.DeployedStarted:
 		return 0, fmt.Errorf("the machine is %s: its agent does not run", a.nodes[i].state)
 	}

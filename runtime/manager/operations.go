@@ -15,7 +15,7 @@ func (m *Manager) request(a *app, path string, wanted lifecycle.State) error {
 	case !wanted.Requestable():
 		return fmt.Errorf("request %s of %s: only NOT_DEPLOYED, DEPLOYED_STOPPED or DEPLOYED_STARTED can be requested", wanted, path)
 	case !ok:
-		return fmt.Errorf("request %s of %s: %s has no such instance", wanted, path, a.name)
+		return noInstance(path, "request %s of %s: %s has no such instance", wanted, path, a.name)
 	case a.nodes[i].machine:
 		a.dropFromDescents(path)
 		return m.requestMachine(a, i, wanted)
@@ -64,7 +64,7 @@ func (m *Manager) requestMachine(a *app, i int32, wanted lifecycle.State) error 
 func (m *Manager) deployAndStart(a *app, path string) []error {
 	from, ok := a.from(path)
 	if !ok {
-		return []error{fmt.Errorf("deploy and start %s: %s has no such instance", path, a.name)}
+		return []error{noInstance(path, "deploy and start %s: %s has no such instance", path, a.name)}
 	}
 	var errs []error
 	for _, i := range a.breadth(from) {
@@ -116,7 +116,7 @@ func (a *app) machineAbove(i int32) int32 {
 func (m *Manager) stopAll(a *app, path string) []error {
 	from, ok := a.from(path)
 	if !ok {
-		return []error{fmt.Errorf("stop %s: %s has no such instance", path, a.name)}
+		return []error{noInstance(path, "stop %s: %s has no such instance", path, a.name)}
 	}
 	return m.descend(a, a.software(from), lifecycle.DeployedStopped)
 }
@@ -140,7 +140,7 @@ func (a *app) software(from []int32) (tops []int32) {
 func (m *Manager) undeployAll(a *app, op UndeployAll) []error {
 	from, ok := a.from(op.Path)
 	if !ok {
-		return []error{fmt.Errorf("undeploy %s: %s has no such instance", op.Path, a.name)}
+		return []error{noInstance(op.Path, "undeploy %s: %s has no such instance", op.Path, a.name)}
 	}
 	if op.Software {
 		return m.descend(a, a.software(from), lifecycle.NotDeployed)

@@ -178,7 +178,7 @@ func (m *Manager) associate(a *app, op Associate) error {
 		i, ok := a.paths[op.Element]
 		switch {
 		case !ok:
-			return fmt.Errorf("%s: there is no such instance", what)
+			return noInstance(op.Element, "%s: there is no such instance", what)
 		case !a.nodes[i].machine:
 			return fmt.Errorf("%s: it is not a machine; only machines have targets", what)
 		case a.nodes[i].state != lifecycle.NotDeployed:

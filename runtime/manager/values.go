@@ -77,7 +77,7 @@ func (a *app) reportValues(i int32, b *message.InstanceChanged) {
 func (m *Manager) setValues(a *app, op SetValues) error {
 	i, ok := a.paths[op.Path]
 	if !ok {
-		return fmt.Errorf("change the values of %s: there is no such instance", op.Path)
+		return noInstance(op.Path, "change the values of %s: there is no such instance", op.Path)
 	}
 	below := a.below(i)
 	mark := a.trackValues(below)
@@ -105,7 +105,7 @@ func (m *Manager) restart(a *app, path string) error {
 	top, ok := a.paths[path]
 	switch {
 	case !ok:
-		return fmt.Errorf("restart %s: there is no such instance", path)
+		return noInstance(path, "restart %s: there is no such instance", path)
 	case a.nodes[top].machine:
 		return fmt.Errorf("restart %s: it is a machine, which is never stopped", path)
 	}

@@ -345,7 +345,7 @@ func (m *Manager) sendNow(a *app, path string, body message.Body) []error {
 		return []error{fmt.Errorf("%s %s of %s: the broker is not reachable; try again later", body.Type(), path, a.name)}
 	}
 	if i, ok := a.paths[path]; path != "" && (!ok || !a.nodes[i].machine) {
-		return []error{fmt.Errorf("%s %s: %s has no such machine", body.Type(), path, a.name)}
+		return []error{noInstance(path, "%s %s: %s has no such machine", body.Type(), path, a.name)}
 	}
 	sent := false
 	for k := range a.hosts {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -35,7 +36,8 @@ func (s *Injector) heal(ctx context.Context, at place) error {
 
 // endFault ends one fault. If that fails, it stays active.
 func (s *Injector) endFault(ctx context.Context, a subject) error {
-	if m, err := s.machine(a.place); a.path != "" && (m.Ending || errors.Is(err, errNone)) { // it is gone or being undeployed
+	m, err := s.machine(a.place)
+	if a.path != "" && (m.Ending || errors.Is(err, api.ErrNoInstance)) { // it is gone or being undeployed
 		s.forgetMachine(a.place)
 		return nil
 	}

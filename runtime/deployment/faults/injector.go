@@ -134,9 +134,6 @@ func (s *Injector) do(ctx context.Context, app string, f fault.Fault) error {
 	return s.changeLinks(ctx, app, f)
 }
 
-// errNone reports that a fault needs a machine that does not exist.
-var errNone = errors.New("there is no machine")
-
 // machines returns the existing machines, outer ones first.
 func (s *Injector) machines() ([]Machine, error) {
 	all, err := s.o.Machines()
@@ -154,7 +151,7 @@ func (s *Injector) machine(at place) (Machine, error) {
 	if i := slices.IndexFunc(all, func(m Machine) bool { return m.at() == at }); i >= 0 {
 		return all[i], nil
 	}
-	return Machine{}, fmt.Errorf("%w at %s now", errNone, at.path)
+	return Machine{}, api.ErrNoInstance.With("path", at.path).Errorf("there is no machine at %s now", at.path)
 }
 
 // withInner calls a function for a machine and the machines in it, inner ones first.
