@@ -110,7 +110,8 @@ func theSite(ctx context.Context, named string) (deployed, error) {
 	case err != nil:
 		return deployed{}, err
 	case len(folders) == 0:
-		return deployed{}, fmt.Errorf("find the deployment: %w: nothing is deployed on this host; start with roboconf up DIR", api.ErrNoDeployment)
+		return deployed{}, fmt.Errorf(
+			"find the deployment: %w: nothing is deployed on this host; start with roboconf up DIR", api.ErrNoDeployment)
 	case len(folders) > 1:
 		return deployed{}, fmt.Errorf("find the deployment: there are %d on this host; choose one with --site", len(folders))
 	}

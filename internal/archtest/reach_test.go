@@ -46,7 +46,8 @@ const (
 		github.com/emersion/... go.etcd.io/bbolt golang.org/x/sys `
 	apiTypes = scripts + settings + `
 		model/bind internal/jsoncodec runtime/lifecycle runtime/message runtime/fsm runtime/manager runtime/target
-		runtime/platform/price runtime/api runtime/api/feed `
+		runtime/platform/price runtime/api runtime/api/feed internal/phrase runtime/manager/operation runtime/plan
+		internal/trust internal/atomicfile `
 )
 
 // Why an arrow must not be there.
@@ -72,7 +73,7 @@ var mayReach = []importRule{
 		cmd/roboconf/history runtime/... docker/... editor/... tui/... samples course internal/...
 		software.sslmate.com/... golang.org/x/crypto golang.org/x/image go.etcd.io/bbolt
 		github.com/rabbitmq/amqp091-go github.com/spf13/... github.com/fsnotify/fsnotify github.com/sahilm/fuzzy
-		github.com/aws/... github.com/Azure/... github.com/gophercloud/... simulator/player`},
+		github.com/aws/... github.com/Azure/... github.com/gophercloud/... simulator/player server/...`},
 	{
 		"cmd/roboconf-agent", "the agent's program has no parser, no terminal and one external module",
 		values + probing + `
@@ -126,7 +127,7 @@ var mayReach = []importRule{
 		github.com/rivo/uniseg`},
 	{"internal/clitest", "it runs the program in tests, and removes what they deployed", world + engine + `
 		internal/... runtime/... docker/... samples tui/tuitest/terminal editor/watch github.com/...
-		golang.org/x/... go.etcd.io/bbolt software.sslmate.com/...`},
+		golang.org/x/... go.etcd.io/bbolt software.sslmate.com/... server simulator/...`},
 	{"internal/clipboard", leaf, ""},
 	{"internal/config", "checks and commands share it, so it only reads files", settings},
 	{"internal/daemon", leaf, ""},
@@ -211,6 +212,7 @@ var mayReach = []importRule{
 		runtime/target/userdata runtime/plugin/... runtime/agentd/... runtime/bus/reconnect
 		github.com/rabbitmq/amqp091-go`},
 	{"runtime/api", "clients import it, so it has values only, nothing of a server", apiTypes},
+	{"runtime/api/client", "a client imports nothing of the server", apiTypes},
 	{"runtime/api/feed", "it passes events to subscribers; managers publish them", values},
 	{"runtime/api/feed/feedtest", "it records events for tests", values + "runtime/api/feed internal/wait"},
 	{"runtime/broker", "the broker does not know agents; it delivers any messages", "runtime/broker/..."},
@@ -266,7 +268,7 @@ var mayReach = []importRule{
 	{"runtime/manager/schedule", "it decides when jobs run; the caller has the clock, and runs the commands", `
 		model/near model model/source model/diag model/textfile model/syntax model/tint model/properties model/cron
 		model/job github.com/netresearch/go-cron`},
-	{"runtime/managerd", "cmd passes brokers and targets in", language + machines + `
+	{"runtime/managerd", "cmd passes brokers and targets in", language + machines + apiTypes + `
 		internal/javaprops runtime/eventloop runtime/bus internal/mail runtime/target/userdata runtime/plan
 		internal/secret runtime/managerd/store runtime/target runtime/managerd/... runtime/plugin/mustache
 		github.com/emersion/... go.etcd.io/bbolt golang.org/x/sys runtime/api/feed`},
@@ -320,6 +322,13 @@ var mayReach = []importRule{
 	{"runtime/target/userdata", seam, values + "runtime/bus"},
 	{"runtime/target/vsphere", "it sends its few requests itself, because the vendor's SDK has 11 MB", clouds},
 	{"samples", leaf, ""},
+	{"server/...", "it answers for deployments; cmd passes the platforms and the brokers in", world + apiTypes + `
+		editor/watch internal/javaprops internal/mail internal/proxy internal/secret runtime/api/client runtime/bus
+		runtime/deployment runtime/deployment/brokers runtime/deployment/faults runtime/deployment/outputlog
+		runtime/environment/... runtime/eventloop runtime/managerd/... runtime/platform runtime/platform/reach
+		runtime/plugin runtime/plugin/mock runtime/plugin/mustache runtime/target/userdata samples server/...
+		simulator/player simulator/rehearsal
+		github.com/emersion/... github.com/fsnotify/fsnotify go.etcd.io/bbolt golang.org/x/sys`},
 	{"simulator", inMemory, world},
 	{"simulator/calibrate", "it measures events that the caller passes in", world},
 	{"simulator/fault", "it has only aliases, for the released import path", values + machines + "runtime/fault"},
@@ -334,6 +343,7 @@ var mayReach = []importRule{
 	{"simulator/trace", inMemory, world},
 	{"simulator/whatif", inMemory, world},
 	{"tui/...", screen, world + cells + apiTypes + `
+		runtime/api/client
 		runtime/plan editor/... tui/... samples course github.com/fsnotify/fsnotify github.com/sahilm/fuzzy
 		golang.org/x/image golang.org/x/text golang.org/x/sys`},
 	{"tui/canvas/export", "documents do not depend on panes", world + cells + `

@@ -47,7 +47,8 @@ func TestDamagedDeploymentIsNamedAndSkipped(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if list, err := (Host{Platforms: testPlatforms(), Root: root}).List(); len(list) != 1 || err == nil || !strings.Contains(err.Error(), "/apps/bad is damaged") {
+		if list, err := (Host{Platforms: testPlatforms(), Root: root}).List(); len(list) != 1 || err == nil ||
+			!strings.Contains(err.Error(), "/apps/bad is damaged") {
 			t.Errorf("%q: the list is %v, %v", content, list, err)
 		}
 		if f, err := (Host{Platforms: testPlatforms(), Root: root}).Find("Good"); err != nil || f.Dir != good.Dir {
@@ -160,7 +161,8 @@ func TestDownWithAWrongEnvironment(t *testing.T) {
 		t.Fatal(err)
 	}
 	for what, want := range map[string]error{
-		"Hello": api.ErrMistaken, source: api.ErrMistaken, "Hello@stagin": api.ErrMistaken, "Hello@prod": api.ErrNoDeployment, "Shop": api.ErrNoDeployment,
+		"Hello": api.ErrMistaken, source: api.ErrMistaken, "Hello@stagin": api.ErrMistaken,
+		"Hello@prod": api.ErrNoDeployment, "Shop": api.ErrNoDeployment,
 	} {
 		if err := down(t, root, what); !errors.Is(err, want) {
 			t.Errorf("down %s: %v; want %v", what, err, want)

@@ -86,7 +86,8 @@ func TestUserDataOfATarget(t *testing.T) {
 			key, value, _ := strings.Cut(one, "=")
 			wrong.Target["/vm "+key] = value
 		}
-		if changes, err := Preview(soon(t), wrong, false, false); err != nil || !strings.Contains(strings.Join(changes.Blockers, ""), want) {
+		if changes, err := Preview(soon(t), wrong, false, false); err != nil ||
+			!strings.Contains(strings.Join(changes.Blockers, ""), want) {
 			t.Errorf("%s: %q, %v", keys, changes.Blockers, err)
 		}
 	}

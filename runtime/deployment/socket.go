@@ -19,8 +19,8 @@ const (
 	longest    = 100 // maximum length of a socket's path in bytes, on the strictest system
 )
 
-// MakeSocket returns a path for the socket that no other deployment has. Its length is limited, so a deep folder gets a new temporary folder, which
-// only this user can enter.
+// MakeSocket returns a path for the socket that no other deployment has. Its length is limited, so a deep folder gets a
+// new temporary folder, which only this user can enter.
 func (f Record) MakeSocket() (string, error) {
 	if near := f.path(socketName); len(near) <= longest {
 		return near, nil

@@ -141,7 +141,8 @@ func TestPermit(t *testing.T) {
 		t.Errorf("allowed: %v", err)
 	}
 	for key, want := range map[string]string{
-		"docker.option.env.A": "", "docker.option.run.privileged": "", "docker.image": "debian", "docker.agent": "roboconf", "docker.network": "",
+		"docker.option.env.A": "", "docker.option.run.privileged": "",
+		"docker.image": "debian", "docker.agent": "roboconf", "docker.network": "",
 		"docker.endpoint": "", "other": "", "wait.creating": "5",
 	} {
 		if p[key] != want {

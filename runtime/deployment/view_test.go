@@ -127,7 +127,8 @@ func TestWatch(t *testing.T) {
 		defer mu.Unlock()
 		text, err := api.encodeApp(app)
 		copied, wrong := api.encodeApp(seen.App)
-		return err == nil && wrong == nil && string(text) == string(copied) && equal(seen, api.View{App: app, Faults: s.Faults()}) && !seen.Behind(&model.Application{
+		return err == nil && wrong == nil && string(text) == string(copied) &&
+			equal(seen, api.View{App: app, Faults: s.Faults()}) && !seen.Behind(&model.Application{
 			Descriptor: model.Descriptor{Name: app.Name, Description: app.Description, ExportsPrefix: app.ExportsPrefix, Exports: app.Exports}, Graph: app.Graph, Instances: app.Instances, Scripts: app.Automation.Scripts,
 		})
 	}
