@@ -45,6 +45,9 @@ func (d managed) apply(ctx context.Context, q api.ApplyRequest, sendPart func(ap
 		if err == nil && len(q.Trust) > 0 {
 			err = d.Trust(c, q.Trust)
 		}
+		if err == nil {
+			err = d.CheckNeeds(c) // before the first value, so that the error has its status
+		}
 		if err != nil {
 			return err
 		}

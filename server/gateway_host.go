@@ -39,8 +39,10 @@ func (g *Gateway) hostRoutes(r router) {
 // On their own host, users consent by naming the environment.
 func (g *Gateway) environment() (e environment.Environment, p platform.Platform, err error) {
 	dir, name := g.files()
-	if e, err = environment.Read(dir, name); err != nil {
+	if e, err = environment.Read(dir, name); errors.Is(err, environment.ErrNone) {
 		return e, p, err
+	} else if err != nil {
+		return e, p, api.ErrFiles.Errorf("%w", err)
 	}
 	source, _ := deployment.SplitReference(g.Reference)
 	if p, err = g.Options.Platforms.ForEnvironment(e.Target); err != nil {

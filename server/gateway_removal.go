@@ -37,9 +37,6 @@ func (g *Gateway) remove(ctx context.Context, q api.RemovalRequest, send func(ap
 			f, err = host.Down(ctx, f.Reference(), silent, progress)
 		}
 	}
-	if away, is := errors.AsType[*deployment.HostsAwayError](err); is {
-		return api.ErrHostsAway.With("hosts", strings.Join(away.Hosts, ",")).Errorf("%w", err)
-	}
 	if err != nil {
 		return err
 	}

@@ -11,11 +11,13 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
+	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 )
@@ -86,7 +88,10 @@ func errorOf(err error) *api.Error {
 	kind, coded := errors.AsType[*api.Error](err)
 	needed, untrusted := errors.AsType[*trust.Needed](err)
 	missing, noInstance := errors.AsType[*manager.NoInstanceError](err)
+	away, hostsAway := errors.AsType[*deployment.HostsAwayError](err)
 	switch {
+	case hostsAway:
+		kind = api.ErrHostsAway.With("hosts", strings.Join(away.Hosts, ","))
 	case coded:
 	case noInstance:
 		kind = api.ErrNoInstance.With("path", missing.Path)

@@ -1,6 +1,7 @@
 package deployment
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strings"
@@ -73,8 +74,8 @@ func (s *Running) Update(ctx context.Context, back, restart bool, agree func(Pla
 	if err == nil {
 		err = c.refuse()
 	}
-	if err == nil && !c.Empty() {
-		err = s.checkSecrets(c.secrets)
+	if err == nil {
+		err = s.CheckNeeds(c)
 	}
 	if err == nil {
 		err = s.Current().KeepProtection()
@@ -111,6 +112,14 @@ func (s *Running) holdingRules(ctx context.Context, apply func() error) error {
 	// This fails only if the manager has ended or the application is gone. The next manager releases the rules.
 	_, _ = s.manager.Do(context.WithoutCancel(ctx), s.Name, manager.SetRule{Do: manager.Release})
 	return err
+}
+
+// CheckNeeds returns an error if a plan needs secrets or trust that the user has not given.
+func (s *Running) CheckNeeds(c Plan) error {
+	if c.Empty() {
+		return nil
+	}
+	return cmp.Or(s.checkSecrets(c.secrets), s.checkTrust(c))
 }
 
 // checkSecrets returns an error with the secrets that must be stored before machines can be created.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/managerd"
@@ -46,7 +47,7 @@ func (s *Set) Resume(ctx context.Context) error {
 // agent has switched, which may be after the return, or in a later process. After an error, the old one stays in use.
 func (s *Set) Switch(ctx context.Context, choice Choice, progress func(string)) error {
 	if err := choice.Check(); err != nil {
-		return err
+		return api.ErrBadRequest.Errorf("%w", err)
 	}
 	name, err := choice.Redacted().For(s.cfg.Network)
 	if err != nil {

@@ -52,7 +52,7 @@ func (client) DeadLetters(
 	case "purge":
 		out.Count, err = dead.Purge(ctx, q.Names...)
 	default:
-		err = fmt.Errorf("do %q with dead letters: there are list, show, replay, purge", q.Do)
+		err = api.ErrBadRequest.Errorf("do %q with dead letters: there are list, show, replay, purge", q.Do)
 	}
 	return out, err
 }
