@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,8 +18,18 @@ import (
 	"github.com/roboconf/workbench/simulator/whatif"
 )
 
+// planning returns the application with the files of a query, and their folder if they are an upload.
+func (d managed) planning(q api.PlanQuery) (with managed, draft string, err error) {
+	if !q.Back {
+		draft, err = d.uploads.folder(q.Files)
+	}
+	d.Running = d.WithFiles(draft, q.Unadmitted)
+	return d, draft, cmp.Or(err, d.Current().CheckOptions(q.Machines, q.Recipes))
+}
+
 func (d managed) plan(ctx context.Context, q api.PlanQuery) (api.Plan, error) {
-	if err := d.Current().CheckOptions(q.Machines, q.Recipes); err != nil {
+	d, _, err := d.planning(q)
+	if err != nil {
 		return api.Plan{}, err
 	}
 	c, err := d.Propose(ctx, q.Back, q.Restart)
@@ -30,12 +41,13 @@ func (d managed) plan(ctx context.Context, q api.PlanQuery) (api.Plan, error) {
 
 // apply applies a plan. Once begun, it continues without the client, and so does the way back.
 func (d managed) apply(ctx context.Context, q api.ApplyRequest, sendPart func(api.ApplyPart) error) error {
-	if err := d.Current().CheckOptions(q.Machines, q.Recipes); err != nil {
+	d, draft, err := d.planning(q.PlanQuery)
+	if err != nil {
 		return err
 	}
 	ctx = context.WithoutCancel(ctx)
 	send := func(part api.ApplyPart) { _ = sendPart(part) } // the client may have ended
-	err := d.update(ctx, q, send, func(c deployment.Plan) error {
+	err = d.update(ctx, q, send, func(c deployment.Plan) error {
 		p := c.Summary()
 		err := checkApproval(ctx, p, q.Approval)
 		if errors.Is(err, api.ErrOtherPlan) { // earlier clients need these values, so the status stays 200
@@ -48,10 +60,13 @@ func (d managed) apply(ctx context.Context, q api.ApplyRequest, sendPart func(ap
 		if err == nil {
 			err = d.CheckNeeds(c) // before the first value, so that the error has its status
 		}
+		if err == nil {
+			err = sendPart(api.ApplyPart{Plan: &p})
+		}
 		if err != nil {
 			return err
 		}
-		return sendPart(api.ApplyPart{Plan: &p})
+		return d.uploads.promote(draft)
 	})
 	switch {
 	case !errors.Is(err, api.ErrStuck):
@@ -84,6 +99,7 @@ func (d managed) update(
 
 // goBack returns to the last good version, if there is one. It needs no confirmation, because the request asked for it.
 func (d managed) goBack(ctx context.Context, send func(api.ApplyPart)) error {
+	d.Running = d.WithFiles("", false)
 	q := api.ApplyRequest{PlanQuery: api.PlanQuery{Back: true, Restart: true}, Started: true}
 	err := d.update(ctx, q, send, func(c deployment.Plan) error {
 		if c.Empty() {

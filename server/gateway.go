@@ -22,9 +22,10 @@ type Gateway struct {
 	// Waiting is a process for the first manager that is needed; nil for none.
 	Waiting *Process
 
-	mu       sync.Mutex
-	previews deployment.Plan // that was made last without the manager
-	attached []func() error  // end the managers that run in this process
+	mu            sync.Mutex
+	previews      deployment.Plan // that was made last without the manager
+	digest, draft string          // see uploaded
+	attached      []func() error  // end the managers that run in this process
 }
 
 // Connect returns a client of the gateway in this process. disconnect ends its requests and the gateway.
@@ -56,7 +57,32 @@ func (g *Gateway) find() (deployment.Record, error) { return g.Options.Host().Fi
 // files returns the folder with the files of the application as the client has them, and the name of its environment.
 func (g *Gateway) files() (dir, environment string) {
 	dir, environment = deployment.SplitReference(g.Reference)
-	return cmp.Or(g.Options.Draft, dir), environment
+	_, draft := g.uploaded()
+	return cmp.Or(draft, dir), environment
+}
+
+// uploaded returns the digest and the folder of the files that the client sent last; "" if it sent none.
+func (g *Gateway) uploaded() (digest, dir string) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.digest, g.draft
+}
+
+func (g *Gateway) uploads() (uploads, error) {
+	source, _ := deployment.SplitReference(g.Reference)
+	return g.uploadsOf(source, g.find)
+}
+
+// added keeps the files of the client. They replace those of the application if nothing depends on these yet.
+func (g *Gateway) added(u uploads, digest string) error {
+	dir, err := u.folder(digest)
+	if _, absent := g.find(); err == nil && errors.Is(absent, api.ErrNoDeployment) {
+		err, digest, dir = u.promote(dir), "", ""
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.digest, g.draft = digest, dir
+	return err
 }
 
 func (g *Gateway) routes() router {
@@ -86,9 +112,10 @@ func (g *Gateway) routes() router {
 	forward(r, g, api.GetAttend, nil)
 	reply(r, api.GetResult, with(g.find, result))
 
+	uploadRoutes(r, g.uploads, g.added)
 	reply(r, api.GetPlan, withMissingSecrets(g.plan))
 	reply(r, api.GetRehearsal, g.rehearsal)
-	forward(r, g, api.PostApply, nil)
+	stream(r, api.PostApply, g.apply)
 
 	reply(r, api.PostLetters, with(g.find, letters))
 	accept(r, api.PostOperation, g.operate)

@@ -54,7 +54,7 @@ func (g *Gateway) environment() (e environment.Environment, p platform.Platform,
 	missing, err := deployment.TrustIn(g.Options.Root).Missing(g.trustedAs(), deployment.TargetUses(e.Target))
 	if err == nil && len(missing) > 0 {
 		needed := &trust.Needed{Folder: "on the host of its manager, " + name, Uses: missing}
-		err = fmt.Errorf("%w; to allow that, run %s", needed, g.CommandLine("trust add", source, name))
+		err = api.ErrUntrusted.With("environment", name).Errorf("%w", needed)
 	}
 	return e, p, err
 }

@@ -39,6 +39,10 @@ func (g *Gateway) plan(ctx context.Context, q api.PlanQuery) (api.Plan, error) {
 		return api.Plan{}, err
 	}
 	o := l.options(g.Program, g.Options.Progress)
+	o.Unadmitted = q.Unadmitted
+	if !q.Back {
+		q.Files, o.Draft = g.uploaded()
+	}
 	outdated := false
 	if f, err := g.find(); err == nil {
 		st, err := f.Manager().Status(ctx)
@@ -46,7 +50,7 @@ func (g *Gateway) plan(ctx context.Context, q api.PlanQuery) (api.Plan, error) {
 		switch {
 		case errors.Is(err, api.ErrUnresponsive):
 			return api.Plan{}, err
-		case err == nil && !outdated && !o.Retargets(f) && o.Draft == "":
+		case err == nil && !outdated && !o.Retargets(f):
 			q.Choices = l.Choices
 			g.keep(deployment.Plan{})
 			if p, err := client.Get(ctx, f.Manager(), api.GetPlan, q); !f.Vanished(ctx, err) {
@@ -62,6 +66,15 @@ func (g *Gateway) plan(ctx context.Context, q api.PlanQuery) (api.Plan, error) {
 	p := c.Summary()
 	p.Outdated = outdated
 	return p, nil
+}
+
+func (g *Gateway) apply(ctx context.Context, q api.ApplyRequest, send func(api.ApplyPart) error) error {
+	f, err := g.find()
+	if err != nil {
+		return err
+	}
+	q.Files, _ = g.uploaded()
+	return f.AskOrRead(ctx, func(c *client.Client) error { return client.Stream(ctx, c, api.PostApply, q, send) }, nil)
 }
 
 // keep stores the plan that was made last; the zero value if the manager made it.
@@ -94,11 +107,20 @@ func (g *Gateway) approveRestart(ctx context.Context, l launch) error {
 	if l.Approval == (api.Approval{}) {
 		return api.ErrRestart
 	}
-	c, err := deployment.Preview(ctx, l.options(g.Program, nil), false, l.Restart)
+	o := l.options(g.Program, nil)
+	_, o.Draft = g.uploaded()
+	c, err := deployment.Preview(ctx, o, false, l.Restart)
+	if err == nil {
+		err = checkApproval(ctx, c.Summary(), l.Approval)
+	}
+	if err != nil || o.Draft == "" {
+		return err
+	}
+	u, err := g.uploads()
 	if err != nil {
 		return err
 	}
-	return checkApproval(ctx, c.Summary(), l.Approval)
+	return u.promote(o.Draft)
 }
 
 func (g *Gateway) manage(ctx context.Context, q api.ManagerRequest, send func(api.ManagerPart) error) error {

@@ -29,8 +29,8 @@ type Program struct {
 	Options deployment.Options
 	// Manage is the command that calls RunManager.
 	Manage []string
-	// CommandLine returns a command about an application as the user of a client would type it.
-	CommandLine func(words, dir, environment string) string
+	// Copies is the folder below which applications are copies of those on other hosts.
+	Copies string
 }
 
 // Built returns the time of the commit that this program was built from; zero if that is not known. It orders programs
@@ -49,13 +49,13 @@ var Built = sync.OnceValue(func() (built time.Time) {
 // managerServer answers for the deployment that this process manages.
 type managerServer struct {
 	first      *deployment.Running
-	version    string
+	program    Program
 	background bool // the process does nothing else
 }
 
 // Handler returns the handler of a manager, whose program has a version.
 func Handler(d *deployment.Running, version string) http.Handler {
-	return managerServer{first: d, version: version}
+	return managerServer{first: d, program: Program{Version: version}}
 }
 
 // ServeHTTP answers for the application that the path names, otherwise for the first one.
@@ -72,18 +72,22 @@ func (m managerServer) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 		newResponse(w, req).fail(err)
 		return
 	}
-	m.routes(managed{d}).ServeHTTP(w, req)
+	u, _ := m.program.uploadsOf(d.Source, func() (deployment.Record, error) { return d.Current(), nil })
+	m.routes(managed{d, u}).ServeHTTP(w, req)
 }
 
 // managed is an application that this process manages.
-type managed struct{ *deployment.Running }
+type managed struct {
+	*deployment.Running
+	uploads uploads
+}
 
 func (m managerServer) routes(d managed) router {
 	r := router{}
 	recordRoutes(r, func() (deployment.Record, error) { return d.Current(), nil })
 	reply(r, api.GetStatus, func(context.Context, api.None) (api.Status, error) {
 		st := d.Status()
-		st.API, st.Version, st.Built, st.Background = api.Version, m.version, Built(), m.background
+		st.API, st.Version, st.Built, st.Background = api.Version, m.program.Version, Built(), m.background
 		st.Socket, _ = d.Current().Socket() // the manager makes an unreadable one again
 		return st, nil
 	})
@@ -102,6 +106,7 @@ func (m managerServer) routes(d managed) router {
 	reply(r, api.GetResult, d.result)
 	stream(r, api.GetAttend, d.attach)
 
+	uploadRoutes(r, func() (uploads, error) { return d.uploads, nil }, func(uploads, string) error { return nil })
 	reply(r, api.GetPlan, withMissingSecrets(d.plan))
 	reply(r, api.GetRehearsal, func(ctx context.Context, q api.RehearsalQuery) (api.Rehearsal, error) {
 		return rehearse(ctx, d.Proposed(), q.Digest)

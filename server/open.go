@@ -44,7 +44,7 @@ func (p Program) listener(log *slog.Logger, background bool) func(*deployment.Ru
 		if err != nil {
 			return nil, err
 		}
-		l, err := listen(at, managerServer{d, p.Version, background})
+		l, err := listen(at, managerServer{d, p, background})
 		return &socket{listener: l, d: d, log: cmp.Or(log, slog.New(slog.DiscardHandler))}, err
 	}
 }

@@ -12,7 +12,7 @@ import (
 )
 
 // longestRequest limits the parameters of a request, in bytes.
-const longestRequest = 1 << 20
+const longestRequest = 16 << 20 // a list of the most files that an application may have
 
 // readParameters reads the query of a GET, otherwise the body.
 func readParameters(w http.ResponseWriter, req *http.Request, into any) error {

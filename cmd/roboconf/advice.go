@@ -1,14 +1,12 @@
 package main
 
 import (
-	"cmp"
 	"os"
 	"path/filepath"
 	"strings"
 
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/api"
-	"github.com/roboconf/workbench/runtime/environment/remote"
 )
 
 // selector names a deployment in the commands that the program advises, so that they work as they are printed.
@@ -17,10 +15,9 @@ type selector struct {
 	environment string
 }
 
-// selectorOf returns the selector of the application in a folder. On the host of a manager, where that folder is a
-// copy, it names the folder of the user.
+// selectorOf returns the selector of the application in a folder.
 func selectorOf(dir, environment string) selector {
-	dir = cmp.Or(os.Getenv(remote.FolderVariable), relativeToCurrent(dir))
+	dir = relativeToCurrent(dir)
 	if dir == "." {
 		return selector{environment: environment}
 	}

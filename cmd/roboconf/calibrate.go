@@ -14,7 +14,6 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/history"
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/model/textfile"
-	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/simulator/calibrate"
 	"github.com/roboconf/workbench/simulator/profile"
@@ -33,14 +32,6 @@ func calibrateCommand(s streams) *cobra.Command {
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			what := folderOf(args)
-			if at != "" {
-				if r, err := remoteIn(what, at); r != nil {
-					defer r.Close()
-					return r.calibrate(cmd.Context(), s)
-				} else if err != nil && isFolder(what) == nil {
-					return err
-				}
-			}
 			f, err := findDeployed(cmd.Context(), deployment.In(what, at))
 			if err != nil {
 				return err
@@ -51,18 +42,6 @@ func calibrateCommand(s streams) *cobra.Command {
 	cmd.Flags().StringVar(&at, "at", "", "the environment of the application, see roboconf push")
 	completeEnvironments(cmd, "at")
 	return cmd
-}
-
-// calibrate asks the manager on the other host, and changes the profile on this one.
-func (r *remoteApplication) calibrate(ctx context.Context, s streams) error {
-	if r.absent(ctx) {
-		return fmt.Errorf("calibrate from %s: %w", r.reference(), api.ErrNoDeployment)
-	}
-	c, err := r.connect(ctx, r.reference(), func(text string) { s.say("%s", text) })
-	if err != nil {
-		return err
-	}
-	return learnFrom(ctx, s, deployed{c, r.name, r.dir, r.env.Name})
 }
 
 // learnFrom updates the profile of an application with the durations of its deployment.

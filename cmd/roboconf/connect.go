@@ -5,11 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/environment"
+	"github.com/roboconf/workbench/runtime/environment/remote"
 	"github.com/roboconf/workbench/server"
 	"github.com/spf13/cobra"
 )
@@ -18,6 +21,7 @@ import (
 type deployed struct {
 	*client.Client
 	Name, Source, Environment string
+	remote                    *remote.Application // nil on this host
 }
 
 func (d deployed) selector() selector { return selectorOf(d.Source, d.Environment) }
@@ -46,13 +50,108 @@ func connectLocal(ctx context.Context, reference string) (*client.Client, error)
 // connectTo is connectLocal for a deployment that was found.
 func connectTo(ctx context.Context, f deployment.Record) (deployed, error) {
 	c, err := connectLocal(ctx, f.Reference())
-	return deployed{c, f.Name, f.Source, f.Environment}, err
+	return deployed{Client: c, Name: f.Name, Source: f.Source, Environment: f.Environment}, err
 }
 
-// connectFiles returns the application of a folder in an environment, whether it is deployed or not.
-func connectFiles(cmd *cobra.Command, _ streams, dir, environment string) (deployed, error) {
-	c, err := connectLocal(cmd.Context(), deployment.In(dir, environment))
-	return deployed{Client: c, Source: dir, Environment: environment}, err
+// remoteOf returns the application of a reference if its environment has the manager on another host; nil otherwise. A
+// deployment of this host is reached whatever its files say by now.
+func remoteOf(reference string, o remote.Options) (*remote.Application, error) {
+	dir, name := deployment.SplitReference(reference)
+	root, err := deployment.Root(os.Getenv)
+	if err != nil || name == "" || isFolder(dir) != nil {
+		return nil, err
+	}
+	if _, err := hostAt(root).Find(reference); err == nil {
+		return nil, nil
+	}
+	e, err := environment.Open(dir, name)
+	if err != nil || e.Manager == (environment.Host{}) {
+		return nil, err
+	}
+	if platforms().ForTarget(e.Target).SharesHost { // recipes of the model would run there
+		return nil, fmt.Errorf("%s: its machines would be processes of %s, the host of its manager; "+
+			"use hosts or a container engine", reference, e.Manager)
+	}
+	o.Dir, o.Serve, o.Built, o.CommandLine = dir, serveWord, server.Built(), selectorOf(dir, name).command
+	return remote.Open(e, o)
+}
+
+// connect returns the application of a reference, wherever its manager runs and whether it is deployed or not. adjust
+// changes a gateway of this host; it may be nil. far is for another host.
+func connect(
+	reference string, far remote.Options, adjust func(*server.Gateway),
+) (d deployed, disconnect func() error, err error) {
+	r, err := remoteOf(reference, far)
+	if err != nil {
+		return d, nil, err
+	}
+	if r != nil {
+		d.Source, d.Environment = deployment.SplitReference(reference)
+		d.Client, d.Name, d.remote = r.Client(), r.Name(), r
+		return d, r.Close, nil
+	}
+	g, err := localGateway(reference)
+	if err != nil {
+		return d, nil, err
+	}
+	if adjust != nil {
+		adjust(g)
+	}
+	d.Source, d.Environment = deployment.SplitReference(g.Reference)
+	if f, err := g.Options.Host().Identify(g.Reference); err == nil { // otherwise requests say what is wrong
+		d.Name, d.Source, d.Environment = f.Name, f.Source, f.Environment
+	}
+	d.Client, disconnect = g.Connect()
+	return d, disconnect, nil
+}
+
+// connections are those of a command, which end with it.
+type connections struct {
+	progress func(string)
+	closers  []func() error
+}
+
+type connectionsKey struct{}
+
+// withConnections returns the context for a command. disconnect ends the connections that it made, the last one first.
+func withConnections(ctx context.Context, s streams) (_ context.Context, disconnect func()) {
+	c := &connections{progress: s.report}
+	return context.WithValue(ctx, connectionsKey{}, c), func() {
+		for _, closer := range slices.Backward(c.closers) {
+			_ = closer() // requests have reported what matters
+		}
+	}
+}
+
+// connectCommand is connect until the end of the command.
+func connectCommand(ctx context.Context, reference string) (deployed, error) {
+	c := ctx.Value(connectionsKey{}).(*connections)
+	d, disconnect, err := connect(reference, remote.Options{Progress: c.progress}, nil)
+	if err == nil {
+		c.closers = append(c.closers, disconnect)
+	}
+	return d, err
+}
+
+// connectFiles is connectCommand for requests that need the files, but no deployment. A manager on another host gets
+// the files for that time, and with admit access to the hosts.
+func connectFiles(cmd *cobra.Command, s streams, dir, environment string) (deployed, error) {
+	ctx := cmd.Context()
+	d, err := connectCommand(ctx, deployment.In(dir, environment))
+	if err != nil || d.remote == nil {
+		return d, err
+	}
+	takeBack, err := d.remote.Lend(ctx, slices.Contains([]string{"orphans", "clean", "doctor"}, cmd.Name()))
+	if takeBack != nil {
+		c := ctx.Value(connectionsKey{}).(*connections)
+		c.closers = append(c.closers, func() error {
+			if err := takeBack(context.WithoutCancel(ctx)); err != nil {
+				s.say("%v", err) // the result of the command counts
+			}
+			return nil
+		})
+	}
+	return d, err
 }
 
 // chosen returns the deployments selected by the argument or the current folder; otherwise all, with an error for
@@ -62,7 +161,15 @@ func chosen(ctx context.Context, args []string) (list []deployed, err error) {
 	if err != nil {
 		return nil, err
 	}
-	f, err := hostAt(root).Find(deployedAs(root, folderOf(args)))
+	what := deployedAs(root, folderOf(args))
+	f, err := hostAt(root).Find(what)
+	if _, environment := deployment.SplitReference(what); environment != "" && errors.Is(err, api.ErrNoDeployment) {
+		if d, err := connectCommand(ctx, what); err != nil {
+			return nil, err
+		} else if d.remote != nil {
+			return []deployed{d}, nil
+		}
+	}
 	records := []deployment.Record{f}
 	if len(args) == 0 && errors.Is(err, api.ErrNoDeployment) {
 		records, err = hostAt(root).List()

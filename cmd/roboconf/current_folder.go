@@ -48,3 +48,8 @@ func isOfCurrentFolder(f deployed) bool {
 	}
 	return false
 }
+
+func isRegular(file string) bool {
+	info, err := os.Stat(file)
+	return err == nil && info.Mode().IsRegular()
+}

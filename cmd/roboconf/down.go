@@ -12,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/environment/remote"
 )
 
 func downCommand(s streams) *cobra.Command {
@@ -50,22 +51,19 @@ func takeDown(cmd *cobra.Command, s streams, args []string, volumes bool) error 
 			return err
 		}
 	}
-	g, err := localGateway(what)
+	d, disconnect, err := connect(what, remote.Options{Progress: s.report}, nil)
 	if err != nil {
 		return err
 	}
-	c, disconnect := g.Connect()
-	f, _ := hostAt(root).Identify(what) // the server reports what is wrong
-	d := deployed{c, f.Name, f.Source, f.Environment}
 	nameImplied(s, what, d)
-	answerQuestions(cmd, s, c)
+	answerQuestions(cmd, s, d.Client)
 	err = d.remove(cmd.Context(), s, api.RemovalRequest{Lost: lostHosts(cmd), Volumes: volumes})
 	return errors.Join(err, disconnect())
 }
 
 // remove removes the application, and says how that went.
 func (d deployed) remove(ctx context.Context, s streams, q api.RemovalRequest) error {
-	removal, err := d.Remove(ctx, q, func(text string) { s.say("%s", text) })
+	removal, err := d.Remove(ctx, q, s.report)
 	switch {
 	case errors.Is(err, api.ErrMistaken):
 		s.say("%v", err)

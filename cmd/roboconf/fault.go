@@ -78,7 +78,7 @@ func (o faultOptions) run(cmd *cobra.Command, s streams, words []string) error {
 	}
 	var rows [][]string
 	for _, a := range st.Faults {
-		rows = append(rows, []string{a.Fault, ago(a.Since), selectorOfStatus(st).commandWith("fault", a.Ends)})
+		rows = append(rows, []string{a.Fault, ago(a.Since), f.selector().commandWith("fault", a.Ends)})
 	}
 	return s.styles().write(s.out, []string{"FAULT", "SINCE", "TO END IT"}, rows, nil)
 }

@@ -40,7 +40,7 @@ func withEngine(ctx context.Context, do func(e *docker.Engine) error) error {
 	return errors.Join(do(e), e.Close())
 }
 
-func (s streams) progress() docker.Progress { return func(text string) { s.say("%s", text) } }
+func (s streams) progress() docker.Progress { return s.report }
 
 func imageBuild(s streams) *cobra.Command {
 	var packages []string

@@ -17,6 +17,7 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment"
+	"github.com/roboconf/workbench/runtime/environment/remote"
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/server"
 	"github.com/roboconf/workbench/tui"
@@ -117,14 +118,22 @@ func (l *labs) opener(
 
 // connect opens the deployment of an application, and keeps it until the terminal ends.
 func (l *labs) connect(ctx context.Context, reference string, q api.ManagerRequest, progress func(string)) (live.Lab, error) {
-	g, err := localGateway(reference)
+	self, err := os.Executable()
+	if err != nil {
+		return nil, fmt.Errorf("find the program for shells: %w", err)
+	}
+	far := remote.Options{Quiet: true, Progress: func(string) {}} // the terminal shows what the gateway reports
+	d, disconnect, err := connect(reference, far, func(g *server.Gateway) { g.Waiting, q.Attached = l.take(), l.attached })
 	if err != nil {
 		return nil, err
 	}
-	g.Waiting, q.Attached = l.take(), l.attached
-	in := lab.Deployment{Manager: q, Shell: []string{g.Manage[0], "shell", "--site", reference}}
-	in.Client, in.Disconnect = g.Connect()
-	in.Find = func() (deployment.Record, error) { return g.Options.Host().Find(g.Reference) }
+	in := lab.Deployment{
+		Client: d.Client, Disconnect: disconnect, Manager: q, Shell: []string{self, "shell", "--site", reference},
+	}
+	in.Find = func() (deployment.Record, error) {
+		root, _ := deployment.Root(os.Getenv)
+		return hostAt(root).Find(reference)
+	}
 	if dir, name := deployment.SplitReference(reference); name != "" {
 		in.Exports = exportsIn(dir, name)
 	}

@@ -31,7 +31,7 @@ func managersCommand(s streams) *cobra.Command {
 				d, err := connectTo(cmd.Context(), f)
 				fresh := false
 				if err == nil {
-					fresh, err = d.Manage(cmd.Context(), api.ManagerRequest{Known: true}, func(text string) { s.say("%s", text) })
+					fresh, err = d.Manage(cmd.Context(), api.ManagerRequest{Known: true}, s.report)
 				}
 				if err != nil {
 					wrong = errors.Join(wrong, fmt.Errorf("%s: %w", deployment.In(f.Name, f.Environment), err))

@@ -11,6 +11,7 @@ import (
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment"
+	"github.com/roboconf/workbench/runtime/environment/remote"
 	"github.com/roboconf/workbench/tui/live"
 )
 
@@ -50,20 +51,12 @@ func preflight(ctx context.Context, dir string) (live.Preflight, error) {
 // statusIn returns the status of an application in an environment. It asks the user nothing, and changes nothing on the
 // host of the manager.
 func statusIn(ctx context.Context, dir, name string) (api.Status, error) {
-	if managerHost(dir, name) != "" {
-		r, err := remoteIn(dir, name)
-		if err != nil {
-			return api.Status{}, err
-		}
-		defer r.Close()
-		r.Quiet = true
-		return r.status(ctx)
-	}
-	c, err := connectLocal(ctx, deployment.In(dir, name))
+	d, disconnect, err := connect(deployment.In(dir, name), remote.Options{Quiet: true, Glance: true}, nil)
 	if err != nil {
 		return api.Status{}, err
 	}
-	return c.Status(ctx)
+	defer disconnect()
+	return d.Status(ctx)
 }
 
 // withoutFile returns the environments in which this host manages an application, but whose files are gone.

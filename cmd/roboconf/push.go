@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"os"
 	"strings"
 	"time"
 
@@ -11,7 +12,6 @@ import (
 
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment"
-	"github.com/roboconf/workbench/runtime/environment/remote"
 )
 
 func pushCommand(s streams) *cobra.Command {
@@ -57,9 +57,8 @@ func pushCommand(s streams) *cobra.Command {
 func (o *upOptions) environmentFlags(cmd *cobra.Command, to *string) {
 	cmd.Flags().StringVar(to, "to", "", "the environment: a file of .roboconf/environments")
 	cmd.Flags().StringVar(&o.as, "as", "", "folder of the user")
-	cmd.Flags().StringVar(&o.draft, "draft", "", "files to plan with")
-	if err := errors.Join(cmd.Flags().MarkHidden("as"), cmd.Flags().MarkHidden("draft")); err != nil {
-		panic(err) // the flags exist
+	if err := cmd.Flags().MarkHidden("as"); err != nil { // 7c6d33f runs push on the host of a manager with it
+		panic(err) // the flag exists
 	}
 	cmd.Flags().StringVar(&o.format, "format", "text", "text or json (one object per line)")
 	completeWords(cmd, "format", "text", "json")
@@ -84,7 +83,8 @@ func (o *upOptions) push(cmd *cobra.Command, s streams, dir, to string, yes bool
 	if to == "" {
 		return fmt.Errorf("%s: name an environment with --to; %s", dir, environmentsOf(dir))
 	}
-	if _, err := environment.Read(cmp.Or(o.draft, dir), to); err != nil {
+	e, err := environment.Read(dir, to)
+	if err != nil {
 		return err
 	}
 	o.environment = to
@@ -94,39 +94,14 @@ func (o *upOptions) push(cmd *cobra.Command, s streams, dir, to string, yes bool
 		}
 		o.confirm = fmt.Sprintf("Do this in %s?", to)
 	}
-	r, err := remoteIn(cmp.Or(o.draft, dir), to)
-	if err != nil {
+	if err := checkManagerMoved(dir, e); err != nil {
 		return err
-	}
-	if r != nil {
-		defer r.Close()
-		return r.push(cmd, s, o.plan)
 	}
 	if o.plan {
 		o.until, o.flagsOfPlan = "", flagsOfPlan(cmd)
 		return o.showPlan(cmd.Context(), s, dir)
 	}
 	return o.run(cmd.Context(), s, dir)
-}
-
-// push lets the manager on the other host do it.
-func (r *remoteApplication) push(cmd *cobra.Command, s streams, plan bool) error {
-	progress, flags := func(text string) { s.say("%s", text) }, append(words(cmd)[1:], "--as="+r.dir)
-	var copied string
-	var err error
-	if plan {
-		copied, err = r.prepare(cmd.Context(), false, progress)
-	} else {
-		copied, err = r.handOver(cmd.Context(), progress)
-	}
-	if err != nil {
-		return fmt.Errorf("push to %s: %w", r.env.Name, err)
-	}
-	dir, isDraft := strings.CutSuffix(copied, remote.Draft)
-	if isDraft {
-		flags = append(flags, "--draft="+copied)
-	}
-	return r.run(cmd.Context(), s, cmd.Name(), append(flags, "--", dir)...)
 }
 
 func environmentsOf(dir string) string {
@@ -142,4 +117,17 @@ func exportsIn(dir, name string) func() map[string]string {
 		values, _ := environment.Exports(dir, name) // the plan reports errors
 		return values
 	}
+}
+
+// checkManagerMoved refuses an environment that names another host for a manager that runs on this one.
+func checkManagerMoved(dir string, e environment.Environment) error {
+	root, err := deployment.Root(os.Getenv)
+	if err != nil || e.Manager == (environment.Host{}) {
+		return err
+	}
+	if f, err := hostAt(root).Find(deployment.In(dir, e.Name)); err == nil {
+		return fmt.Errorf("%s runs with a manager on this host; first end that with roboconf down %s",
+			deployment.In(f.Name, e.Name), f.Domain)
+	}
+	return nil
 }

@@ -50,6 +50,8 @@ func run(args []string, s streams) int {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	context.AfterFunc(ctx, func() { time.AfterFunc(oneSignal, stop) }) // a second Ctrl-C kills the program
+	ctx, disconnect := withConnections(ctx, s)
+	defer disconnect()
 	root := rootCommand(s)
 	root.SetArgs(args)
 	ran, err := root.ExecuteContextC(ctx)

@@ -55,7 +55,7 @@ func (o statusOptions) run(ctx context.Context, s streams, args []string) error 
 	if !known {
 		return fmt.Errorf("unknown format %q: use one of text, json", o.format)
 	}
-	all, unread := o.read(ctx, args, func(text string) { s.say("%s", text) })
+	all, unread := o.read(ctx, args, s.report)
 	if unread != nil && len(all) == 0 {
 		return unread
 	}
@@ -119,6 +119,9 @@ func (o statusOptions) read(ctx context.Context, args []string, progress func(st
 		for _, f := range folders {
 			st, unread := f.Status(api.WithTimeout(ctx, timeout))
 			if err = errors.Join(err, unread); unread == nil {
+				if f.remote != nil && o.format == "text" { // commands need the folder of the user, not its copy
+					st.Source = f.Source
+				}
 				all = append(all, st)
 			}
 			good = good && unread == nil && allStarted(st)

@@ -122,3 +122,6 @@ func terminalWidth(out any) int {
 	}
 	return width
 }
+
+// report prints what takes time.
+func (s streams) report(text string) { s.say("%s", text) }

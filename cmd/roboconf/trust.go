@@ -20,7 +20,6 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment"
-	"github.com/roboconf/workbench/runtime/environment/remote"
 )
 
 func trustCommand(s streams) *cobra.Command {
@@ -138,7 +137,7 @@ func trustAt(cmd *cobra.Command, s streams, dir, name string, change func(*clien
 
 // managerHost returns the other host on which the files of an environment put its manager; "" for none.
 func managerHost(dir, name string) string {
-	if e, err := environment.Open(dir, name); err == nil && e.Manager != (remote.Host{}) {
+	if e, err := environment.Open(dir, name); err == nil && e.Manager != (environment.Host{}) {
 		return e.Manager.String()
 	}
 	return ""

@@ -19,18 +19,18 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
+	"github.com/roboconf/workbench/runtime/environment/remote"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/server"
 )
 
 type upOptions struct {
 	machines                               platform.Kind
 	broker, recipes, until, format, domain string
 	apply                                  string
-	environment                            string // "" for this host
-	target                                 map[string]string
+	environment                            string   // "" for this host
 	as                                     string   // folder of the user, if this is a copy on the host of the manager
-	draft                                  string   // with plan: other files to use, see remote.Draft
 	flagsOfPlan                            []string // the flags that the user gave, which roboconf up --apply needs again
 	confirm                                string   // question before a plan is applied; "" for none
 	plan                                   bool
@@ -147,7 +147,7 @@ func (o upOptions) check() error {
 	return brokers.Choice(o.broker).Check()
 }
 
-func (o upOptions) run(ctx context.Context, s streams, dir string) error {
+func (o upOptions) run(ctx context.Context, s streams, dir string) (err error) {
 	if err := o.check(); err != nil {
 		return err
 	}
@@ -162,15 +162,19 @@ func (o upOptions) run(ctx context.Context, s streams, dir string) error {
 	}
 	ctx, s, detach := attached(ctx, s)
 	defer detach()
-	g, err := localGateway(deployment.In(dir, o.environment))
+	var local *server.Gateway
+	d, disconnect, err := connect(deployment.In(dir, o.environment), remote.Options{Progress: s.report},
+		func(g *server.Gateway) {
+			if local = g; o.verbose {
+				g.Options.Log = slog.New(slog.NewTextHandler(s.err, &slog.HandlerOptions{Level: slog.LevelDebug}))
+			}
+		})
 	if err != nil {
 		return err
 	}
-	dir, _ = deployment.SplitReference(g.Reference)
-	if o.verbose {
-		o.attached, g.Options.Log = true, slog.New(slog.NewTextHandler(s.err, &slog.HandlerOptions{Level: slog.LevelDebug}))
-	}
-	u := &upRun{upOptions: o, dir: dir, out: newUpWriter(s, o.selector(dir), o.format)}
+	defer func() { err = errors.Join(err, disconnect()) }()
+	dir, o.attached = d.Source, o.attached || o.verbose
+	u := &upRun{upOptions: o, dir: dir, c: d.Client, out: newUpWriter(s, o.selector(dir), o.format)}
 	if u.manager, err = o.managerRequest(); err != nil {
 		return err
 	}
@@ -178,11 +182,9 @@ func (o upOptions) run(ctx context.Context, s streams, dir string) error {
 		return err
 	}
 	if o.scenario != "" {
-		return errors.Join(u.play(ctx, g), u.out.record.close())
+		return errors.Join(u.play(ctx, local), u.out.record.close())
 	}
-	var disconnect func() error
-	u.c, disconnect = g.Connect()
-	return errors.Join(u.run(ctx), disconnect(), u.out.record.close())
+	return errors.Join(u.run(ctx), u.out.record.close())
 }
 
 func (o upOptions) choices() api.Choices {

@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -12,6 +11,8 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/environment/remote"
+	"github.com/roboconf/workbench/server"
 )
 
 // showPlan prints what up would do and the digest for --apply. It changes nothing.
@@ -19,20 +20,18 @@ func (o upOptions) showPlan(ctx context.Context, s streams, dir string) error {
 	if err := o.check(); err != nil {
 		return err
 	}
-	g, err := localGateway(deployment.In(dir, o.environment))
+	out := newUpWriter(s, o.selector(dir), o.format)
+	d, disconnect, err := connect(deployment.In(dir, o.environment), remote.Options{Progress: out.say},
+		func(g *server.Gateway) { g.Options.Progress = out.say })
 	if err != nil {
 		return err
 	}
-	g.Options.Draft, g.Options.Unadmitted = o.draft, o.as != ""
-	dir, _ = deployment.SplitReference(g.Reference)
-	out := newUpWriter(s, o.selector(dir), o.format)
-	g.Options.Progress = out.say
-	c, disconnect := g.Connect()
 	defer disconnect()
-	p, err := client.Get(ctx, c, api.GetPlan, o.planQuery())
-	if errors.Is(err, api.ErrFiles) {
-		err = cmp.Or(o.checkFiles(s, cmp.Or(o.draft, dir)), err)
+	if err := o.checkFiles(s, dir); err != nil {
+		return err
 	}
+	c := d.Client
+	p, err := client.Get(ctx, c, api.GetPlan, o.planQuery())
 	if err != nil {
 		return err
 	}
@@ -61,7 +60,7 @@ func (o upOptions) showPlan(ctx context.Context, s streams, dir string) error {
 func flagsOfPlan(cmd *cobra.Command) (flags []string) {
 	cmd.Flags().Visit(func(f *pflag.Flag) {
 		switch {
-		case slices.Contains([]string{"plan", "format", "to", "site", "as", "draft", "lang"}, f.Name):
+		case slices.Contains([]string{"plan", "format", "to", "site", "as", "lang"}, f.Name):
 		case f.Value.Type() != "bool":
 			flags = append(flags, "--"+f.Name, f.Value.String())
 		case f.Value.String() == "true":
@@ -75,7 +74,7 @@ func flagsOfPlan(cmd *cobra.Command) (flags []string) {
 func (o upOptions) selector(dir string) selector { return selectorOf(cmp.Or(o.as, dir), o.environment) }
 
 func (o upOptions) planQuery() api.PlanQuery {
-	return api.PlanQuery{Choices: o.choices(), Back: o.back, Restart: o.restart}
+	return api.PlanQuery{Choices: o.choices(), Back: o.back, Restart: o.restart, Unadmitted: o.plan && o.as != ""}
 }
 
 // rehearse prints what a plan will do. It is no reason to stop when that cannot be said.

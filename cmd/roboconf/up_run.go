@@ -17,6 +17,7 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/api/feed"
+	"github.com/roboconf/workbench/runtime/environment/remote"
 )
 
 // upRun is a roboconf up that is connected to the manager of its deployment.
@@ -173,7 +174,9 @@ func (u *upRun) lost(ctx context.Context, err error) error {
 	defer moment.Stop()
 	select {
 	case <-u.ended:
-		if removed, _ := client.Get(ctx, u.c, api.GetExit, api.None{}); !removed {
+		if removed, err := client.Get(ctx, u.c, api.GetExit, api.None{}); errors.Is(err, remote.ErrConnection) {
+			return err
+		} else if !removed {
 			return api.ErrManagerEnded
 		}
 	case <-moment.C:

@@ -23,7 +23,7 @@ type Error struct {
 // The errors. Callers ask for them with errors.Is.
 var (
 	ErrBadRequest = define("bad_request", http.StatusBadRequest, "the parameters are wrong")
-	ErrUntrusted  = define("untrusted", http.StatusForbidden, "the application may not use this host", "folder")
+	ErrUntrusted  = define("untrusted", http.StatusForbidden, "the application may not use this host", "folder", "environment")
 
 	ErrNoRoute       = define("no_route", http.StatusNotFound, "there is no such request")
 	ErrNoDeployment  = define("no_deployment", http.StatusNotFound, "no such deployment")
@@ -31,6 +31,7 @@ var (
 	ErrNoInstance    = define("no_instance", http.StatusNotFound, "no such instance", "path")
 	ErrNoOperation   = define("no_operation", http.StatusNotFound, "the history has no such operation")
 	ErrNoVersion     = define("no_version", http.StatusNotFound, "there are no other files with which everything was started")
+	ErrNoFiles       = define("no_files", http.StatusNotFound, "the host does not have these files; send them again", "digest")
 	ErrMistaken      = define("mistaken", http.StatusNotFound, "nothing was removed")
 	ErrMethod        = define("wrong_method", http.StatusMethodNotAllowed, "the request has another method")
 

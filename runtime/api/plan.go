@@ -15,6 +15,10 @@ type PlanQuery struct {
 	Choices
 	Back    bool `json:"back,omitempty"`    // for the last files with which everything was started
 	Restart bool `json:"restart,omitempty"` // also restart the instances whose recipes changed
+	// Files is the digest of an Upload, in place of the folder of the application. A gateway takes the last one of its
+	// client.
+	Files      string `json:"files,omitempty"`
+	Unadmitted bool   `json:"unadmitted,omitempty"` // hosts may not know the key of the manager yet
 }
 
 // Plan lists what brings a deployment to the state of its files, and what a user must give or allow for that.

@@ -96,6 +96,10 @@ var (
 	GetAttend = route[None, bool]("GET /v1/attend", Reader, Stream,
 		"Whether no other client is attached; the response ends with the manager")
 
+	PostFiles = route[FileList, Upload]("POST /v1/files", Operator, 0,
+		"Names files for a plan by their digests, and learns which contents the host lacks")
+	PostContents = route[Contents, None]("POST /v1/contents", Operator, 0,
+		"Sends the contents of files")
 	GetPlan = route[PlanQuery, Plan]("GET /v1/plan", Reader, 0,
 		"The steps that bring the deployment to the state of its files")
 	GetRehearsal = route[RehearsalQuery, Rehearsal]("GET /v1/rehearsal", Reader, 0,

@@ -1,6 +1,7 @@
 package deployment
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"fmt"
@@ -22,9 +23,24 @@ type proposal struct {
 	made   time.Time
 }
 
+// WithFiles returns the application for plans with the files in another folder; "" for its own. For unadmitted, see
+// Options.
+func (s *Running) WithFiles(draft string, unadmitted bool) *Running {
+	with := *s
+	with.draft, with.unadmitted = draft, unadmitted
+	return &with
+}
+
+// planning returns the record for plans, see WithFiles.
+func (s *Running) planning() Record {
+	f := s.Current()
+	f.Source, f.unadmitted = cmp.Or(s.draft, f.Source), s.unadmitted
+	return f
+}
+
 // Propose returns the plan that Update applies with these parameters. It keeps the plan, and changes nothing.
 func (s *Running) Propose(ctx context.Context, back, restart bool) (Plan, error) {
-	f := s.Current()
+	f := s.planning()
 	from, t, err := f.readWanted(back)
 	if err != nil {
 		return Plan{}, err
@@ -35,8 +51,10 @@ func (s *Running) Propose(ctx context.Context, back, restart bool) (Plan, error)
 	if err != nil {
 		return c, err
 	}
+	own := s.Current()
+	c.settings = s.draft != "" && own.settings() != f.settings()
 	s.actions.Sync() // they say who applied a version
-	err = f.complete(&c, s.opt.Trust, f.Source, from)
+	err = f.complete(&c, s.opt.Trust, s.Source, from)
 	s.proposed.Store(&proposal{c, inputs, time.Now()})
 	return c, err
 }
@@ -55,7 +73,7 @@ func (s *Running) Plan(ctx context.Context) (Plan, error) { return s.planFor(ctx
 
 // planFor is Plan with the parameters of Update. It returns the proposed plan if nothing has changed since.
 func (s *Running) planFor(ctx context.Context, back, restart bool) (Plan, error) {
-	f := s.Current()
+	f := s.planning()
 	from, err := f.wanted(back)
 	if err != nil {
 		return Plan{}, err
@@ -78,7 +96,7 @@ func (s *Running) planFor(ctx context.Context, back, restart bool) (Plan, error)
 	}
 	c, err := f.makePlan(ctx, s.provider, t, app, restart)
 	if err == nil {
-		err = f.complete(&c, s.opt.Trust, f.Source, from)
+		err = f.complete(&c, s.opt.Trust, s.Source, from)
 	}
 	return c, err
 }
@@ -93,6 +111,6 @@ func (p *proposal) holds(inputs [sha256.Size]byte) bool {
 func (f *Record) inputsOf(t *template.Template, app api.App, from string, restart bool) [sha256.Size]byte {
 	create := manager.Create{Template: t.App, Recipes: managerd.RecipesOf(t)}
 	files, _ := manager.EncodeEvent(manager.Do{Op: create}) // a plan with files that cannot be encoded fails
-	return sha256.Sum256(fmt.Appendf(files, "%q %v %q %d %t %q %q",
-		from, t.ID, app.Name, app.Version, restart, f.context(t.Targets), f.settings()))
+	return sha256.Sum256(fmt.Appendf(files, "%q %v %q %d %t %t %q %q",
+		from, t.ID, app.Name, app.Version, restart, f.unadmitted, f.context(t.Targets), f.settings()))
 }

@@ -92,6 +92,8 @@ type Running struct {
 	Application
 	*perApp
 	*shared
+	draft      string // see WithFiles, as the next one
+	unadmitted bool
 }
 
 // shared is what all applications of a deployment share.

@@ -22,7 +22,6 @@ import (
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/properties"
-	"github.com/roboconf/workbench/runtime/environment/remote"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -30,7 +29,7 @@ import (
 type Environment struct {
 	Name    string
 	Target  map[string]string // the properties of its targets, see target.For
-	Manager remote.Host       // where its manager runs; the zero value for this host
+	Manager Host              // where its manager runs; the zero value for this host
 	// Programs is a folder with the programs for the host of the manager; "" for those of this host.
 	Programs string
 	// Protected means that a command must not destroy the environment without a confirmation by its name.
@@ -65,7 +64,7 @@ func Open(dir, name string) (Environment, error) {
 		return e, properties.Err(file.Problems)
 	}
 	if m := file.Map[config.KeyManager]; m != "" && m != config.LocalManager {
-		if e.Manager, err = remote.Parse(m); err != nil {
+		if e.Manager, err = ParseHost(m); err != nil {
 			return e, fmt.Errorf("read %s: %w", file.Name, err)
 		}
 	}
@@ -73,7 +72,7 @@ func Open(dir, name string) (Environment, error) {
 	e.Programs, e.Protected = file.Map["manager.programs"], isProtected(file)
 	e.invalid = errors.Join(properties.Err(file.Problems), e.readTargets(dir, file.Map[target.Expires]))
 	address := file.Map[target.ManagerAddress]
-	if address == "" && e.Manager != (remote.Host{}) {
+	if address == "" && e.Manager != (Host{}) {
 		address = net.JoinHostPort(e.Manager.Name(), cloudPort)
 	}
 	own := map[string]string{

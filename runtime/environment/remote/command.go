@@ -10,6 +10,8 @@ import (
 	"os/exec"
 	"strings"
 	"sync"
+
+	"github.com/roboconf/workbench/runtime/api"
 )
 
 // outputMark is printed by the script before anything else. What comes earlier is from the start-up files of the
@@ -34,26 +36,10 @@ func (c *Command) Run() error {
 	}
 	c.ssh.Stdout, c.ssh.Stderr = out, c.Stderr
 	err := c.ssh.Run()
-	if !out.begun && c.Stderr != nil { // the script did not run, and a terminal has the reason in its output
+	if !out.begun && c.Stderr != nil { // the script did not run, and its output may have the reason
 		_, _ = c.Stderr.Write(out.before)
 	}
 	return err
-}
-
-// Output runs the call and returns its output.
-func (c *Command) Output() ([]byte, error) {
-	var out bytes.Buffer
-	c.Stdout = &out
-	err := c.Run()
-	return out.Bytes(), err
-}
-
-// CombinedOutput runs the call and returns its output, followed by its error output.
-func (c *Command) CombinedOutput() ([]byte, error) {
-	var complaints bytes.Buffer
-	c.Stderr = &complaints
-	out, err := c.Output()
-	return append(out, complaints.Bytes()...), err
 }
 
 // afterMark passes on what is written after the first outputMark.
@@ -75,12 +61,13 @@ func (w *afterMark) Write(p []byte) (int, error) {
 	return len(p), err
 }
 
-// Dial runs this program on the host, and returns a connection to its input and output. Closing it ends the program.
+// Dial runs an installed program on the host, and returns a connection to its input and output. Closing it ends the program.
 // wait returns what the program or ssh complained of, after their end.
-func (c *Connection) Dial(arguments ...string) (conn net.Conn, wait func() error, err error) {
+func (c *Connection) Dial(program string, arguments ...string) (conn net.Conn, wait func() error, err error) {
 	near, far := net.Pipe()
 	var complaints bytes.Buffer
-	cmd := c.Run(context.Background(), Stream, arguments...) // it ends with its input
+	cmd := Command{ssh: c.ssh(context.Background(), "-T", "-o", "LogLevel=ERROR")} // it ends with its input
+	cmd.ssh.Args = append(cmd.ssh.Args, words(append([]string{"run", program, api.User()}, arguments...)...))
 	cmd.Stdout, cmd.Stderr = far, &complaints
 	in, err := cmd.ssh.StdinPipe() // Run would wait for the end of any other input
 	if err != nil {

@@ -1,16 +1,21 @@
 #!/bin/sh
 # Runs on the host of a manager: sh -c SCRIPT sh COMMAND ARGUMENTS...
 # Its folder has programs, and for each application by ENVIRONMENT/NAME its files and the SSH key of the manager.
-# The link "program" names the programs that start with the host. Files in ENVIRONMENT/NAME%draft are only for plans.
+# The link "program" names the programs that start with the host. ENVIRONMENT/NAME%draft has what clients sent.
 set -u
 umask 077
 root=$HOME/.local/share/roboconf/manager
-roboconf=$root/${ROBOCONF_PROGRAM:-program}/roboconf
 printf '\036roboconf\036' # what start-up files of the account printed ends here
-case $1 in
-run | watch) [ -x "$roboconf" ] || { echo "roboconf is not on this host; run roboconf push" >&2; exit 2; } ;;
-*) mkdir -p "$root" || exit 1 ;;
-esac
+if [ "$1" = inspect ]; then # APPLICATION: says what is there
+	echo "system=$(uname -s) $(uname -m)"
+	echo "root=$root"
+	cd "$root" 2>/dev/null || exit 0
+	echo "hosts=$(cut -d ' ' -f 1 "keys/$2/known_hosts" 2>/dev/null | tr -d '[]' | sort -u | paste -s -d , -)"
+	[ ! -L program ] || echo "program=$(readlink program)"
+	echo "programs=$(echo program-*)"
+	exit 0
+fi
+mkdir -p "$root" || exit 1
 cd "$root" || exit 1
 
 # alone waits until no other call changes the folder.
@@ -63,17 +68,12 @@ prune() {
 command=$1
 shift
 case $command in
-look) # APPLICATION: says what is there, and makes the key
+key) # APPLICATION: makes the key of its manager
 	alone
 	own=keys/$1
 	mkdir -p "$own" && rm -f "$own"/key.new* || exit 1
 	[ -f "$own/key" ] || { ssh-keygen -q -t ed25519 -N '' -C "roboconf@$(uname -n)" -f "$own/key.new" && mv "$own/key.new.pub" "$own/key.pub" && mv "$own/key.new" "$own/key"; } || exit 1
-	echo "system=$(uname -s) $(uname -m)"
-	echo "root=$root"
 	echo "key=$(cat "$own/key.pub")"
-	echo "hosts=$(cut -d ' ' -f 1 "$own/known_hosts" 2>/dev/null | tr -d '[]' | sort -u | paste -s -d , -)"
-	[ ! -L program ] || echo "program=$(readlink program)"
-	echo "programs=$(echo program-*)"
 	;;
 know) # APPLICATION: keys of hosts are the input; they replace older ones of the same hosts
 	alone
@@ -90,23 +90,13 @@ link) # NAME: of installed programs
 	alone
 	[ -d "$1" ] && ln -sfn "$1" program || exit 1
 	prune "$1"
-	;;
-files) # APPLICATION: an archive with its files is the input
-	receive
-	alone
-	at=applications/$1
-	rm -rf "$at.old" && mkdir -p "${at%/*}" || exit 1
-	[ ! -d "$at" ] || mv "$at" "$at.old" || exit 1
-	mv "$new" "$at" || exit 1
-	[ ! -d "$at.old/output" ] || [ -e "$at/output" ] || mv "$at.old/output" "$at" || exit 1 # what commands wrote
-	rm -rf "$at.old"
-	[ "$at" != "${at%\%draft}" ] || boot || echo "the manager will not start with the host" >&2
+	boot || echo "the manager will not start with the host" >&2
 	;;
 forget) # APPLICATION: with the last one, everything goes
 	alone
 	rm -rf "applications/$1" "applications/$1%draft" "keys/$1"
 	rmdir "applications/${1%%/*}" "keys/${1%%/*}" keys 2>/dev/null
-	if rmdir applications 2>/dev/null; then
+	if [ ! -d applications ] || rmdir applications 2>/dev/null; then
 		[ ! -w $unit ] || { systemctl --quiet disable "${unit##*/}"; rm -f $unit; systemctl daemon-reload; }
 		! crontab -l 2>/dev/null | grep -qF "$root/" || jobs | crontab -
 		cd "$HOME" && rm -rf "$root"
@@ -116,22 +106,10 @@ forget) # APPLICATION: with the last one, everything goes
 	fi
 	exit 0
 	;;
-run | watch) # USER ARGUMENTS...: watch is for programs that read nothing; they end with the connection
-	ROBOCONF_BY=$1
-	export ROBOCONF_BY
-	shift
-	[ "$command" = watch ] || exec "$roboconf" "$@"
-	exec 3<&0
-	"$roboconf" "$@" 3<&- </dev/null &
-	program=$!
-	(
-		while read -r _; do :; done <&3
-		kill "$program" 2>/dev/null
-	) >/dev/null 2>&1 &
-	watcher=$!
-	wait "$program"
-	status=$?
-	kill "$watcher" 2>/dev/null
-	exit $status
+run) # NAME USER ARGUMENTS...: runs installed programs for a user
+	roboconf=$root/$1/roboconf
+	export ROBOCONF_BY="$2"
+	shift 2
+	exec "$roboconf" "$@"
 	;;
 esac

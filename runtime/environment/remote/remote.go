@@ -1,7 +1,7 @@
-// Package remote runs this program on the host of a manager.
+// Package remote reaches an application whose manager runs on another host.
 //
-// It uses the program ssh of this system, so the keys, jump hosts and known hosts of the user apply. One connection serves
-// all calls.
+// It starts a gateway there, and tunnels the requests of a client to it. It uses the program ssh of this system, so the
+// keys, jump hosts and known hosts of the user apply. One connection serves all calls.
 package remote
 
 import (
@@ -17,56 +17,25 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
-	"strconv"
 	"strings"
 	"time"
 
-	"github.com/roboconf/workbench/internal/sshurl"
+	"github.com/roboconf/workbench/runtime/environment"
 )
 
 //go:embed host.sh
 var script string
 
-// Host is where a manager runs.
-type Host struct{ user, name, port string }
-
-// Parse reads an address such as ssh://ops@10.0.0.5:2222.
-func Parse(address string) (Host, error) {
-	user, name, port, err := sshurl.Parse(address)
-	return Host{user, name, port}, err
-}
-
-// Name returns the name or address of the host.
-func (h Host) Name() string { return h.name }
-
-// String returns the host for users: ops@10.0.0.5.
-func (h Host) String() string {
-	if h.user == "" {
-		return h.name
-	}
-	return h.user + "@" + h.name
-}
-
 // Connection runs commands on a host. It may be used by several goroutines.
 type Connection struct {
-	By    string // the user, for the log of the manager
-	Quiet bool   // ssh asks nothing: the terminal shows something else
-	// Folder is the application as the user named it, for the commands that the program there advises.
-	Folder string
-	// Confirmed is the environment whose name the user gave, so that the program there does not ask again.
-	Confirmed string
-	// Program is the name of the installed programs that Run calls; "" for the linked ones.
-	Program string
-	// Looks asks the program there to leave a manager as it is, whatever its version and its targets.
-	Looks bool
-
-	host Host
-	dir  string // has the socket that all processes of ssh share; "" if they do not
+	quiet bool // ssh asks nothing, because the terminal shows something else
+	host  environment.Host
+	dir   string // has the socket that all processes of ssh share; "" if they do not
 }
 
 // Connect returns a connection, which is made by the first command. Close must be called.
-func Connect(h Host) (*Connection, error) {
-	c := &Connection{host: h}
+func Connect(h environment.Host, quiet bool) (*Connection, error) {
+	c := &Connection{host: h, quiet: quiet}
 	if runtime.GOOS == "windows" { // its ssh cannot share connections
 		return c, nil
 	}
@@ -89,14 +58,14 @@ func (c *Connection) Close() {
 // ssh returns a call of ssh with more options. What follows the host comes from the caller.
 func (c *Connection) ssh(ctx context.Context, options ...string) *exec.Cmd {
 	args := []string{"-o", "ServerAliveInterval=10", "-o", "Compression=yes"}
-	if c.Quiet {
+	if c.quiet {
 		args = append(args, "-o", "BatchMode=yes")
 	}
 	if c.dir != "" { // a killed client leaves a connection that ends by itself
 		args = append(args, "-o", "ControlMaster=auto", "-o", "ControlPersist=30", "-o", "ControlPath="+filepath.Join(c.dir, "s"))
 	}
-	if c.host.port != "" {
-		args = append(args, "-p", c.host.port)
+	if c.host.Port() != "" {
+		args = append(args, "-p", c.host.Port())
 	}
 	cmd := exec.CommandContext(ctx, "ssh", append(append(args, options...), "--", c.host.String())...)
 	cmd.WaitDelay = time.Second // before version 8.5, the process that keeps the connection keeps the output open too
@@ -133,66 +102,29 @@ func words(arguments ...string) string {
 
 func quote(word string) string { return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'" }
 
-// The variables that pass Connection.Folder, Confirmed and Looks. They are no flags, because an older program on the
-// host would refuse those.
-const (
-	FolderVariable    = "ROBOCONF_CLIENT_FOLDER"
-	ConfirmedVariable = "ROBOCONF_CLIENT_CONFIRMED"
-	LooksVariable     = "ROBOCONF_CLIENT_LOOKS"
-)
-
-// Draft is the suffix of a second folder with the files of an application, which its manager does not read. No escaped
-// name ends like that.
-const Draft = "%draft"
-
-// Input is what a program on the host reads.
-type Input int
-
-// The kinds of input.
-const (
-	Nothing  Input = iota // the program ends with the connection
-	Stream                // it reads what the caller sets as Stdin
-	Terminal              // the same, and it gets a terminal
-)
-
-// Run returns the call of this program on the host. The exit code is that of the program; 255 if the connection failed
-// (ssh(1), EXIT STATUS).
-func (c *Connection) Run(ctx context.Context, reads Input, arguments ...string) *Command {
-	kind, command := "-T", "run"
-	switch reads {
-	case Terminal:
-		kind = "-tt" // also when the output is no terminal
-	case Nothing:
-		command = "watch"
-	}
-	cmd := c.ssh(ctx, kind, "-o", "LogLevel=ERROR")
-	settings := "env " + quote(FolderVariable+"="+c.Folder) + " " + quote(ConfirmedVariable+"="+c.Confirmed) + " "
-	settings += quote("ROBOCONF_PROGRAM="+c.Program) + " " + LooksVariable + "=" + strconv.FormatBool(c.Looks) + " "
-	cmd.Args = append(cmd.Args, settings+words(append([]string{command, c.By}, arguments...)...))
-	if reads == Nothing {
-		_, _ = cmd.StdinPipe() // it stays open until the call or this process ends
-	}
-	return &Command{ssh: cmd}
-}
-
 // State is what a host has.
 type State struct {
 	System  string // of uname: "Linux x86_64"
 	Root    string // folder of everything below
-	Key     string // public key of the manager for the application
-	Hosts   string // where that key was admitted, separated by commas
+	Hosts   string // where the key of the manager was admitted, separated by commas
 	Program string // the name of the linked programs, see Link; "" for none
 	// Programs are the names of all installed programs.
 	Programs []string
 }
 
-// Inspect returns what the host has. It makes the key of the manager.
+// Inspect returns what the host has. It changes nothing.
 func (c *Connection) Inspect(ctx context.Context, application string) (State, error) {
-	said, err := c.call(ctx, nil, "look", application)
+	said, err := c.call(ctx, nil, "inspect", application)
 	return State{
-		System: said["system"], Root: said["root"], Key: said["key"], Hosts: said["hosts"],
+		System: said["system"], Root: said["root"], Hosts: said["hosts"],
 		Program: said["program"], Programs: strings.Fields(said["programs"]),
 	}, err
+}
+
+// Key returns the public key of the manager of an application. It makes one the first time.
+func (c *Connection) Key(ctx context.Context, application string) (string, error) {
+	said, err := c.call(ctx, nil, "key", application)
+	return said["key"], err
 }
 
 // SetKnownHosts tells the manager of an application the keys of hosts, as lines of a known_hosts file.
@@ -213,15 +145,10 @@ func (c *Connection) Install(ctx context.Context, name string, programs ...strin
 	}, "install", name)
 }
 
-// Link makes installed programs those that commands use, and that start the managers with the host.
+// Link makes installed programs those that start the managers with the host.
 func (c *Connection) Link(ctx context.Context, name string) error {
 	_, err := c.call(ctx, nil, "link", name)
 	return err
-}
-
-// Files copies the files of an application to the host.
-func (c *Connection) Files(ctx context.Context, application, dir string) error {
-	return c.send(ctx, func(w *tar.Writer) error { return w.AddFS(os.DirFS(dir)) }, "files", application)
 }
 
 // Uninstall removes everything of an application; with the last one everything of this package.
@@ -249,7 +176,7 @@ func (c *Connection) send(ctx context.Context, write func(*tar.Writer) error, co
 	return err
 }
 
-// add writes one file with its time, by which versions are told apart.
+// add writes one file.
 func add(w *tar.Writer, file string) error {
 	f, err := os.Open(file)
 	if err != nil {

@@ -1,4 +1,4 @@
-package main
+package remote
 
 import (
 	"testing"
@@ -14,7 +14,7 @@ func TestHostsBesideCloud(t *testing.T) {
 	all := map[string]string{}
 	target.Put(all, "", map[string]string{"handler": ec2.Name})
 	target.Put(all, "/back", map[string]string{"handler": embedded.Name, "embedded.ip": "10.0.0.1"})
-	r := &remoteApplication{env: environment.Environment{Target: all}}
+	r := &Application{env: environment.Environment{Target: all}}
 	if list := r.hosts(); len(list) != 1 || list[0]["embedded.ip"] != "10.0.0.1" {
 		t.Errorf("%q", list)
 	}

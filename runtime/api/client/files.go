@@ -1,0 +1,56 @@
+package client
+
+import (
+	"archive/tar"
+	"context"
+	"errors"
+	"io"
+	"io/fs"
+
+	"github.com/roboconf/workbench/runtime/api"
+)
+
+// SendFiles gives the server the files of an application, and returns their digest for a plan. It sends only the
+// contents that the server lacks.
+func (c *Client) SendFiles(ctx context.Context, fsys fs.FS) (digest string, err error) {
+	list, err := api.ListFiles(fsys)
+	if err != nil {
+		return "", err
+	}
+	upload, err := Get(ctx, c, api.PostFiles, list)
+	if err != nil || len(upload.Missing) == 0 {
+		return upload.Digest, err
+	}
+	in, out := io.Pipe()
+	defer in.Close()
+	go func() { out.CloseWithError(writeContents(out, fsys, list, upload.Missing)) }()
+	if err := Post(ctx, c, api.PostContents, api.Contents{Body: api.Body{Content: in}}); err != nil {
+		return "", err
+	}
+	if upload, err = Get(ctx, c, api.PostFiles, list); err == nil && len(upload.Missing) > 0 {
+		err = errors.New("send the files: they changed meanwhile; try again")
+	}
+	return upload.Digest, err
+}
+
+// writeContents writes an archive with one file for each digest.
+func writeContents(w io.Writer, fsys fs.FS, list api.FileList, digests []string) error {
+	paths := map[string]string{}
+	for _, f := range list.Files {
+		paths[f.SHA256] = f.Path
+	}
+	archive := tar.NewWriter(w)
+	for _, digest := range digests {
+		content, err := fs.ReadFile(fsys, paths[digest])
+		if err == nil {
+			err = archive.WriteHeader(&tar.Header{Name: digest, Size: int64(len(content))})
+		}
+		if err == nil {
+			_, err = archive.Write(content)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return archive.Close()
+}

@@ -1,0 +1,219 @@
+package remote
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"os"
+	"path"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/environment"
+	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/embedded"
+)
+
+// Application is an application whose manager runs on another host. There, its files are a copy.
+type Application struct {
+	Options
+	conn  *Connection
+	name  string
+	state State
+
+	mu       sync.Mutex
+	env      environment.Environment // as the files were read last
+	program  string                  // the name of the programs that are used there; "" before the first request
+	tunnel   *tunnel
+	admitted bool // the manager has access to the hosts of env
+}
+
+// Options say which application is reached, and by which program.
+type Options struct {
+	Dir      string    // the folder of the application on this host
+	Serve    string    // the command of the program that starts a gateway
+	Built    time.Time // orders programs with one version of the API
+	Quiet    bool      // ssh asks nothing, because the terminal shows something else
+	Glance   bool      // nothing is installed: a host with an older program cannot be asked
+	Progress func(string)
+	// CommandLine returns a command about the application, as its user would type it.
+	CommandLine func(words string) string
+}
+
+// Open returns an application in an environment with a manager on another host. It connects with the first request.
+func Open(e environment.Environment, o Options) (r *Application, err error) {
+	r = &Application{Options: o, env: e, name: nameOf(o.Dir)}
+	if r.name == "" {
+		return nil, fmt.Errorf("%s has no descriptor with the name of the application", o.Dir)
+	}
+	r.conn, err = Connect(e.Manager, o.Quiet)
+	return r, err
+}
+
+func nameOf(dir string) string {
+	return load.Dir(os.DirFS(dir), load.Options{}, nil).App.Descriptor.Name
+}
+
+// Name returns the name of the application.
+func (r *Application) Name() string { return r.name }
+
+// Close ends the gateway and the connection. The manager goes on.
+func (r *Application) Close() error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	defer r.conn.Close()
+	return r.tunnel.close()
+}
+
+// install makes sure that the host has this program or a newer one, and selects that. Managers there keep theirs.
+func (r *Application) install(ctx context.Context) error {
+	own := fmt.Sprintf("program-v%03d-%010d", api.Version, max(0, r.Built.Unix())) // earlier names have only digits
+	r.program = max(own, r.state.Program)                                          // a newer one is never replaced
+	if slices.Contains(r.state.Programs, r.program) {
+		return nil
+	}
+	if r.Glance {
+		return api.ErrOldManager.Errorf("its manager is an older version")
+	}
+	programs, err := r.programs(r.state.System)
+	if err != nil {
+		return err
+	}
+	r.Progress("copying roboconf to " + r.env.Manager.String())
+	return r.conn.Install(ctx, own, programs...)
+}
+
+// admit gives the manager access to the hosts. One that does not answer may have it already, or is not needed.
+func (r *Application) admit(ctx context.Context) error {
+	if r.hosts() == nil || r.admitted {
+		return nil
+	}
+	key, err := r.conn.Key(ctx, r.folder())
+	if err != nil {
+		return err
+	}
+	hosts := embedded.New()
+	defer hosts.Close()
+	all := ""
+	for _, properties := range r.hosts() {
+		known, err := hosts.Admit(ctx, properties, key)
+		if err != nil {
+			r.Progress(err.Error())
+		}
+		all += known
+	}
+	r.admitted = true
+	return r.conn.SetKnownHosts(ctx, r.folder(), all)
+}
+
+// uninstall removes everything of an application that is not deployed: also its key from hosts that left the
+// environment. A host that does not answer keeps the public key, which opens nothing once the private one is removed.
+func (r *Application) uninstall(ctx context.Context) error {
+	st, err := r.conn.Inspect(ctx, r.folder())
+	if err != nil || st.Program == "" {
+		return err
+	}
+	if r.hosts() != nil && st.Hosts != "" {
+		key, err := r.conn.Key(ctx, r.folder())
+		if err == nil {
+			err = r.dismiss(ctx, st, key)
+		}
+		if err != nil {
+			r.Progress("the key of the manager is deleted; " +
+				"its line stays in authorized_keys on hosts that could not be asked: " + err.Error())
+		}
+	}
+	r.admitted = false
+	return r.conn.Uninstall(ctx, r.folder())
+}
+
+// source returns the folder of its files there.
+func (r *Application) source() string { return path.Join(r.state.Root, "applications", r.folder()) }
+
+// hosts returns the targets whose machines are hosts, which the manager reaches with a key of its own.
+func (r *Application) hosts() (list []map[string]string) {
+	for _, properties := range target.Each(r.env.Target) {
+		if isHosts(properties) {
+			list = append(list, properties)
+		}
+	}
+	return list
+}
+
+func isHosts(properties map[string]string) bool {
+	return strings.EqualFold(properties["handler"], embedded.Name)
+}
+
+// folder is the name of its files there.
+func (r *Application) folder() string { return path.Join(r.env.Name, url.PathEscape(r.name)) }
+
+// systems are the names of uname, by those of Go.
+var systems = map[string]string{"linux/amd64": "Linux x86_64", "linux/arm64": "Linux aarch64"}
+
+// programs returns the files of the programs for a system.
+func (r *Application) programs(system string) ([]string, error) {
+	self, err := os.Executable()
+	if err != nil {
+		return nil, err
+	}
+	own := runtime.GOOS + "/" + runtime.GOARCH
+	dir := cmp.Or(inHome(r.env.Programs), filepath.Dir(self))
+	if r.env.Programs == "" && systems[own] != system {
+		return nil, fmt.Errorf("%s has the system %s, and this program is for %s: unpack the release for that system, and set manager.programs to its folder", r.env.Manager, system, own)
+	}
+	var list []string
+	for _, name := range []string{"roboconf", "roboconf-agent"} {
+		if file := filepath.Join(dir, name); isRegular(file) {
+			list = append(list, file)
+		}
+	}
+	if len(list) == 0 || filepath.Base(list[0]) != "roboconf" {
+		return nil, fmt.Errorf("find the program for %s: %s has no roboconf", r.env.Manager, dir)
+	}
+	return list, nil
+}
+
+func isRegular(file string) bool {
+	info, err := os.Stat(file)
+	return err == nil && info.Mode().IsRegular()
+}
+
+// inHome replaces ~ at the beginning of a path.
+func inHome(file string) string {
+	if rest, found := strings.CutPrefix(file, "~/"); found {
+		if dir, err := os.UserHomeDir(); err == nil {
+			return filepath.Join(dir, rest)
+		}
+	}
+	return file
+}
+
+// dismiss takes the access of the manager back from all hosts. Those that left the environment are reached like the first ones.
+func (r *Application) dismiss(ctx context.Context, st State, key string) (err error) {
+	left := strings.Split(st.Hosts, ",")
+	for _, properties := range r.hosts() {
+		left = slices.DeleteFunc(left, func(host string) bool { return embedded.Has(properties, host) })
+	}
+	hosts := embedded.New()
+	defer hosts.Close()
+	for n, properties := range r.hosts() {
+		if n == 0 {
+			properties["embedded.ip"] = strings.Join(append(left, properties["embedded.ip"]), ", ")
+		}
+		err = errors.Join(err, hosts.Dismiss(ctx, properties, key))
+	}
+	return err
+}
+
+// Copies returns the folder that has the copies of applications on the host of a manager, as host.sh makes it.
+func Copies(home string) string {
+	return filepath.Join(home, ".local", "share", "roboconf", "manager", "applications")
+}

@@ -1,0 +1,146 @@
+package remote
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+
+	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
+)
+
+// ErrConnection reports that the tunnel has ended.
+var ErrConnection = errors.New("the connection failed")
+
+// tunnel is the connection to a gateway on the host.
+type tunnel struct {
+	*client.Client
+	conn net.Conn
+	wait func() error
+}
+
+// close ends the gateway, and returns what that complained of. A nil tunnel is closed.
+func (t *tunnel) close() error {
+	if t == nil {
+		return nil
+	}
+	_ = t.conn.Close() // closing a pipe does not fail
+	return t.wait()
+}
+
+// Client returns a client whose requests go through the tunnel. Before each, the host gets what that needs: this
+// program, the files, access to the hosts.
+func (r *Application) Client() *client.Client {
+	return &client.Client{Transport: r.send, Caller: api.Caller{Protected: r.env.Protected}}
+}
+
+func (r *Application) send(ctx context.Context, request client.Request, take client.Take) error {
+	t, err := r.prepare(ctx, request)
+	if err == nil {
+		err = t.Transport(ctx, request, take)
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	absent := errors.Is(err, api.ErrNoDeployment)
+	if absent {
+		err = r.notDeployed()
+	}
+	if errors.Is(err, api.ErrUntrusted) && api.Arg(err, "environment") != "" {
+		err = fmt.Errorf("%w; to allow that, run %s", err, r.CommandLine("trust add"))
+	}
+	if e, is := errors.AsType[*api.Error](err); is && e == api.ErrEnded && t != nil { // not a line of the gateway
+		return r.failed(t.close())
+	}
+	switch q := request.Parameters.(type) {
+	case *api.RemovalRequest:
+		if err == nil || absent {
+			return cmp.Or(r.uninstall(ctx), err)
+		}
+	case *api.ManagerRequest:
+		if err == nil && q.Approval != (api.Approval{}) {
+			return r.conn.Link(ctx, r.program)
+		}
+	}
+	return err
+}
+
+func (r *Application) failed(reason error) error {
+	return fmt.Errorf("ask %s: %w", r.env.Manager, errors.Join(ErrConnection, reason))
+}
+
+// notDeployed returns api.ErrNoDeployment with the folder of the user, which the gateway does not know.
+func (r *Application) notDeployed() error {
+	return fmt.Errorf("find %q: %w; roboconf push --to %s %s deploys it",
+		r.name+"@"+r.env.Name, api.ErrNoDeployment, shellword.Join(r.env.Name), shellword.File(r.Dir))
+}
+
+// prepare gives the host what a request needs. One that only looks changes nothing of a deployment.
+func (r *Application) prepare(ctx context.Context, request client.Request) (*tunnel, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	plan, plans := request.Parameters.(*api.PlanQuery)
+	manager, manages := request.Parameters.(*api.ManagerRequest)
+	err := r.open(ctx, plans || manages && !manager.Known)
+	switch _, applies := request.Parameters.(*api.ApplyRequest); {
+	case err != nil:
+	case plans && !plan.Back:
+		err = r.sendFiles(ctx, r.tunnel.Client)
+		plan.Unadmitted = !r.admitted
+	case manages && !manager.Known && (!manager.Keep || r.absent(ctx)):
+		err = cmp.Or(r.sendFiles(ctx, r.tunnel.Client), r.admit(ctx))
+	case applies:
+		err = cmp.Or(r.admit(ctx), r.conn.Link(ctx, r.program))
+	}
+	return r.tunnel, err
+}
+
+// open starts the gateway unless it runs. Unless installs is set, a host without any program has no deployment.
+func (r *Application) open(ctx context.Context, installs bool) (err error) {
+	if r.tunnel != nil {
+		return nil
+	}
+	if r.state, err = r.conn.Inspect(ctx, r.folder()); err != nil {
+		return err
+	}
+	if r.state.Program == "" && !installs {
+		return api.ErrNoDeployment
+	}
+	if err := r.install(ctx); err != nil {
+		return err
+	}
+	conn, wait, err := r.conn.Dial(r.program, r.Serve, r.source()+"@"+r.env.Name)
+	if err == nil {
+		r.tunnel = &tunnel{&client.Client{Transport: client.Over(conn)}, conn, wait}
+	}
+	return err
+}
+
+// absent reports whether the gateway says that the application is not deployed. No answer is not enough.
+func (r *Application) absent(ctx context.Context) bool {
+	_, err := client.Get(ctx, r.tunnel.Client, api.GetApplications, api.None{})
+	return errors.Is(err, api.ErrNoDeployment)
+}
+
+// Lend gives the host the files for requests that need no deployment, and with admit access to the hosts. If nothing is
+// deployed, takeBack removes all that again.
+func (r *Application) Lend(ctx context.Context, admit bool) (takeBack func(context.Context) error, err error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if err := r.open(ctx, true); err != nil {
+		return nil, err
+	}
+	if err = r.sendFiles(ctx, r.tunnel.Client); err == nil && admit {
+		err = r.admit(ctx)
+	}
+	return func(ctx context.Context) error {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		if !r.absent(ctx) {
+			return nil
+		}
+		return r.uninstall(ctx)
+	}, err
+}

@@ -1,0 +1,225 @@
+package server
+
+import (
+	"archive/tar"
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/internal/atomicfile"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/managerd/template"
+)
+
+// uploadLife is how long files that a client sent are kept after their last use.
+const uploadLife = time.Hour
+
+// uploads are the files that clients sent for one application. Each list of files is a folder, and each content that is
+// in none yet a file; both have their digest as their name.
+type uploads struct {
+	dir    string
+	source string // the folder of the application
+	copy   bool   // that folder is a copy, which applied files replace; the folder of a user is never changed
+}
+
+// uploadsOf returns the uploads for the application in a folder. Those of a copy go with it, others with the deployment.
+func (p Program) uploadsOf(source string, find func() (deployment.Record, error)) (uploads, error) {
+	resolved, _ := filepath.EvalSymlinks(p.Copies) // records have folders without links
+	below := func(dir string) bool { return dir != "" && strings.HasPrefix(source, dir+string(filepath.Separator)) }
+	if below(p.Copies) || below(resolved) {
+		return uploads{source + "%draft", source, true}, nil // no escaped name ends like that
+	}
+	f, err := find()
+	return uploads{dir: filepath.Join(f.Dir, "uploads"), source: f.Source}, err
+}
+
+var isDigest = regexp.MustCompile(`^[0-9a-f]{64}$`).MatchString
+
+// folder returns the folder of the files with a digest; "" for "".
+func (u uploads) folder(digest string) (string, error) {
+	if digest == "" {
+		return "", nil
+	}
+	dir, now := filepath.Join(u.dir, "files-"+digest), time.Now()
+	if !isDigest(digest) || os.Chtimes(dir, now, now) != nil {
+		return "", api.ErrNoFiles.With("digest", digest)
+	}
+	return dir, nil
+}
+
+// add makes the folder for a list of files, unless contents are missing.
+func (u uploads) add(list api.FileList) (api.Upload, error) {
+	if len(list.Files) > template.MaxEntries {
+		return api.Upload{}, api.ErrBadRequest.Errorf("take the files: there are more than %d", template.MaxEntries)
+	}
+	text, err := json.Marshal(list)
+	upload := api.Upload{Digest: fmt.Sprintf("%x", sha256.Sum256(text))}
+	if _, absent := u.folder(upload.Digest); err != nil || absent == nil {
+		return upload, err
+	}
+	known := u.contents()
+	for _, f := range list.Files {
+		if !fs.ValidPath(f.Path) || !filepath.IsLocal(f.Path) || f.SHA256 != "" && !isDigest(f.SHA256) {
+			return api.Upload{}, api.ErrBadRequest.Errorf("take the file %q: its path or its digest is wrong", f.Path)
+		}
+		if f.SHA256 != "" && known[f.SHA256] == "" {
+			upload.Missing = append(upload.Missing, f.SHA256)
+		}
+	}
+	if upload.Missing != nil {
+		slices.Sort(upload.Missing)
+		return api.Upload{Missing: slices.Compact(upload.Missing)}, nil
+	}
+	defer u.sweep()
+	dir := filepath.Join(u.dir, "files-"+upload.Digest)
+	if err := u.write(dir, func(to string) error { return copyFiles(to, list, known) }); err != nil {
+		if _, absent := u.folder(upload.Digest); absent != nil { // otherwise another client was faster
+			return api.Upload{}, fmt.Errorf("take the files: %w", err)
+		}
+	}
+	return upload, nil
+}
+
+// contents returns a file for each content that the host has, by digest.
+func (u uploads) contents() map[string]string {
+	known := map[string]string{}
+	own, _ := api.ListFiles(os.DirFS(u.source)) // what cannot be read is sent
+	for _, f := range own.Files {
+		known[f.SHA256] = filepath.Join(u.source, f.Path)
+	}
+	entries, _ := os.ReadDir(u.dir) // there may be none
+	for _, e := range entries {
+		known[e.Name()] = filepath.Join(u.dir, e.Name())
+	}
+	return known
+}
+
+// write makes a folder at once, so that a crash leaves a whole one or none.
+func (u uploads) write(dir string, fill func(dir string) error) error {
+	if err := os.MkdirAll(u.dir, 0o700); err != nil {
+		return err
+	}
+	temporary, err := os.MkdirTemp(u.dir, "new-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(temporary)
+	if err := fill(temporary); err != nil {
+		return err
+	}
+	return os.Rename(temporary, dir)
+}
+
+func copyFiles(dir string, list api.FileList, contents map[string]string) error {
+	for _, f := range list.Files {
+		name, mode := filepath.Join(dir, f.Path), fs.FileMode(0o600)
+		if f.SHA256 == "" {
+			if err := os.MkdirAll(name, 0o700); err != nil {
+				return err
+			}
+			continue
+		}
+		if f.Executable {
+			mode = 0o700
+		}
+		content, err := os.ReadFile(contents[f.SHA256])
+		if err == nil && fmt.Sprintf("%x", sha256.Sum256(content)) != f.SHA256 {
+			err = fmt.Errorf("%s changed meanwhile; try again", f.Path)
+		}
+		if err = cmp.Or(err, os.MkdirAll(filepath.Dir(name), 0o700), os.WriteFile(name, content, mode)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// sweep removes what was not used for uploadLife.
+func (u uploads) sweep() {
+	entries, _ := os.ReadDir(u.dir) // the next upload tries again, as for the errors below
+	for _, e := range entries {
+		if info, err := e.Info(); err == nil && time.Since(info.ModTime()) > uploadLife {
+			_ = os.RemoveAll(filepath.Join(u.dir, e.Name()))
+		}
+	}
+}
+
+// receive stores the contents in an archive.
+func (u uploads) receive(body io.Reader) error {
+	if err := os.MkdirAll(u.dir, 0o700); err != nil {
+		return err
+	}
+	archive := tar.NewReader(body)
+	for left := int64(template.MaxUnpacked); ; {
+		header, err := archive.Next()
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		var content []byte
+		if err == nil && header.Size > left {
+			err = fmt.Errorf("they have more than %d MiB", template.MaxUnpacked>>20)
+		} else if err == nil {
+			content, err = io.ReadAll(archive)
+		}
+		if err != nil {
+			return api.ErrBadRequest.Errorf("take the contents of files: %w", err)
+		}
+		left -= header.Size
+		name := filepath.Join(u.dir, fmt.Sprintf("%x", sha256.Sum256(content)))
+		if err := atomicfile.Write(name, content, 0o600); err != nil {
+			return err
+		}
+	}
+}
+
+// promote replaces a copy of the application with the files in a folder. What its commands wrote stays.
+func (u uploads) promote(files string) error {
+	if !u.copy || files == "" {
+		return nil
+	}
+	old := filepath.Join(u.dir, "old")
+	err := u.write(u.source, func(dir string) error {
+		err := cmp.Or(os.CopyFS(dir, os.DirFS(files)), os.RemoveAll(old))
+		if _, absent := os.Stat(u.source); err == nil && absent == nil {
+			err = os.Rename(u.source, old)
+			_ = os.Rename(filepath.Join(old, template.Output), filepath.Join(dir, template.Output)) // there may be none
+		}
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("replace the files of the application: %w", err)
+	}
+	return os.RemoveAll(old)
+}
+
+// uploadRoutes adds the routes by which files arrive. added learns of each complete upload.
+func uploadRoutes(r router, find func() (uploads, error), added func(u uploads, digest string) error) {
+	reply(r, api.PostFiles, func(_ context.Context, list api.FileList) (upload api.Upload, err error) {
+		u, err := find()
+		if err == nil {
+			upload, err = u.add(list)
+		}
+		if err == nil && upload.Digest != "" {
+			err = added(u, upload.Digest)
+		}
+		return upload, err
+	})
+	accept(r, api.PostContents, func(_ context.Context, q api.Contents) error {
+		u, err := find()
+		if err != nil {
+			return err
+		}
+		return u.receive(q.Content)
+	})
+}
