@@ -102,7 +102,9 @@ func TestManagerIsAwayWhileARecipeEnds(t *testing.T) {
 		s.Reach(lifecycle.Starting, "/back/mysql")
 		s.Close()
 		release()
-		wait.True(t, "the database to start without a manager", func() bool { return ran.Counts()["start /back/mysql"] == 1 })
+		wait.True(t, "the database to start without a manager", func() bool {
+			return ran.Counts()["start /back/mysql"] == 1
+		})
 
 		s.Up()
 		counts := ran.Counts()
@@ -202,7 +204,8 @@ func TestOrphanIsFoundAndRemoved(t *testing.T) {
 		s.Up()
 		s.Close()
 		lost := target.Key{Domain: s.Domain, App: s.Name, Scope: "/lost", Gen: 1}
-		_, err := s.Infra.Handler().Create(t.Context(), target.Spec{Key: lost, Properties: targetWith("fake.image", "any")})
+		spec := target.Spec{Key: lost, Properties: targetWith("fake.image", "any")}
+		_, err := s.Infra.Handler().Create(t.Context(), spec)
 		s.Must(err)
 		list, err := deployment.Orphans(t.Context(), s.Current())
 		if err != nil || len(list) != 1 || list[0].Path != "/lost" || !list[0].Certain {

@@ -176,7 +176,8 @@ func switching(t *testing.T) (s story, unchanged func()) {
 		s.Events.Await(t, "the end of the switch", func(managerd.App) bool { return s.Current().Next == nil })
 		s.Reach(lifecycle.DeployedStarted)
 		if s.Infra.Starts() != starts || !maps.Equal(ran.Counts(), runs) {
-			t.Errorf("%d starts of agents, before %d; recipes: %v, before %v", s.Infra.Starts(), starts, ran.Counts(), runs)
+			t.Errorf("%d starts of agents, before %d; recipes: %v, before %v",
+				s.Infra.Starts(), starts, ran.Counts(), runs)
 		}
 		s.Set("/back/mysql", lifecycle.DeployedStopped)
 		s.Reach(lifecycle.Unresolved, "/app1/tomcat/guestbook", "/app2/tomcat/guestbook")

@@ -42,11 +42,12 @@ func TestEditedRecipeRunsNext(t *testing.T) {
 func TestWavesStopAtTheFirstFailure(t *testing.T) {
 	fixture.Run(t, func(t *testing.T) {
 		withPort := func(line string) fixture.Files {
-			return fixture.Files{
-				fixture.Instances: "instance of VM { name: vm; count: 2; instance of Server { name: server; " + line + " } }\n",
-			}
+			server := "instance of Server { name: server; " + line + " }"
+			return fixture.Files{fixture.Instances: "instance of VM { name: vm; count: 2; " + server + " }\n"}
 		}
-		s := shop(t, fixture.Files{startScript: sh(`echo "port $port"`, `[ "$port" != 81 ]`), serverRecipe: "restart = no\n"})
+		s := shop(t, fixture.Files{
+			startScript: sh(`echo "port $port"`, `[ "$port" != 81 ]`), serverRecipe: "restart = no\n",
+		})
 		s.Write(withPort(""))
 		s.Expect("/vm1")
 		s.Up()
@@ -54,7 +55,8 @@ func TestWavesStopAtTheFirstFailure(t *testing.T) {
 		s.Write(withPort("port: 81;"))
 		out := s.update(forward)
 		want(t, out.lines, `5 \[4\] +undeploy /vm2/server`)
-		wantError(t, out.err, "not everything is started: /vm1/server; the steps from 5 on, undeploy /vm2/server, were not")
+		wantError(t, out.err,
+			"not everything is started: /vm1/server; the steps from 5 on, undeploy /vm2/server, were not done")
 		s.wantStarted(3, 4)
 		s.succeed(back, 4)
 		s.Write(withPort("port: 82;"))
@@ -296,7 +298,8 @@ func TestFailedUpdateIsRestarted(t *testing.T) {
 				VM { installer: target; children: Db, Web; }
 				Db { installer: script; exports: port = 1; }
 				Web { installer: script; imports: Db.port (optional); }`,
-			fixture.Instances:             "instance of VM { name: vm; instance of Db { name: db; } instance of Web { name: web; } }",
+			fixture.Instances: `
+				instance of VM { name: vm; instance of Db { name: db; } instance of Web { name: web; } }`,
 			"graph/Web/scripts/update.sh": sh("exit 1"),
 		})
 		s.Expect("/vm/web")
@@ -336,9 +339,12 @@ func TestProbeAddsMachine(t *testing.T) {
 			startScript:                         sh(),
 			"probes/Server.measures":            "[EVENT file busy every 100ms on change]\n{{ flag }}\n",
 			"probes/Server.measures.properties": "flag = " + flag + "\n",
-			"rules.autonomic/grow.drl":          "rule \"grow\"\nsleep period is 3600s\nwhen\n\tbusy\nthen\n\tgrow\nend\n",
-			"commands/grow.commands":            "create VM as more\ncreate Server as server under /more\ndeploy and start all /more\n",
+			"rules.autonomic/grow.drl": "rule \"grow\"\nsleep period is 3600s\n" +
+				"when\n\tbusy\nthen\n\tgrow\nend\n",
+			"commands/grow.commands": "create VM as more\ncreate Server as server under /more\n" +
+				"deploy and start all /more\n",
 		})
+		s.Infra.Probes = true
 		s.Up()
 		s.Send(manager.SetRule{Do: manager.Accept})
 		s.Must(os.WriteFile(flag, nil, 0o600))

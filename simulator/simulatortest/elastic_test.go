@@ -33,7 +33,8 @@ func elasticAsSimulated(t *testing.T) {
 		"graph/Worker/scripts/start.sh": "#!/bin/bash\n",
 		"probes/Server.measures":        "[EVENT file busy every 100ms on change]\n" + flag + "\n",
 		"rules.autonomic/grow.drl":      "rule \"grow\"\ntime window is 3600s\nwhen\n\tbusy\nthen\n\tgrow\nend\n",
-		"rules.autonomic/shrink.drl":    "rule \"shrink\"\ntime window is 3600s\nwhen\n\tbusy-cleared\nthen\n\tshrink\nend\n",
+		"rules.autonomic/shrink.drl": "rule \"shrink\"\ntime window is 3600s\n" +
+			"when\n\tbusy-cleared\nthen\n\tshrink\nend\n",
 		"commands/grow.commands": "define m = more$(SMART_INDEX)\ncreate VM as $(m)\n" +
 			"create Worker as worker under /$(m)\ndeploy and start all /$(m)\n",
 		"commands/shrink.commands": "define m = more$(EXISTING_INDEX MAX)\nundeploy all /$(m)\ndelete /$(m)\n",
@@ -43,6 +44,7 @@ func elasticAsSimulated(t *testing.T) {
 	w.Settle(time.Hour)
 	w.Do(manager.SetRule{Do: manager.Accept})
 	s := fixture.Scripted(t, dir)
+	s.Infra.Probes = true
 	s.Up()
 	s.Send(manager.SetRule{Do: manager.Accept})
 	for _, exists := range []float64{1, 0, 1, 0} {

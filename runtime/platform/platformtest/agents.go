@@ -111,7 +111,7 @@ func (m *Machines) config(a *agent, recipes string) agentd.Config {
 		Switched: func(_ string, keys map[string]string) { a.data, _ = userdata.Of(keys, nil) }, // Switch read them
 	}
 	if recipes == platform.Run && m.options.Scripts {
-		c.Probes, c.Plugins = true, plugin.NewRegistry(scripts{script.New(), m}, logger.New(nil))
+		c.Probes, c.Plugins = m.Probes, plugin.NewRegistry(scripts{script.New(), m}, logger.New(nil))
 	} else {
 		o := m.options.Recipes
 		o.File = a.data.Agent["simulation"]

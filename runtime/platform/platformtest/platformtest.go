@@ -39,6 +39,9 @@ type Options struct {
 type Machines struct {
 	// Infra has the machines. A test can read its calls, and let them fail.
 	*fake.Infra
+	// Probes lets new agents that run scripts also run probes. Only use it for probes of files that the test has made.
+	Probes bool
+
 	t       testing.TB
 	options Options
 	dir     string
@@ -117,6 +120,9 @@ func (h handler) Harm(_ context.Context, s target.Spec, what target.FaultKind) e
 	}
 	return nil
 }
+
+// Slow implements target.CPUThrottler. It has no effect, because work takes no virtual time.
+func (handler) Slow(context.Context, target.Spec, float64) error { return nil }
 
 type provider struct{ handler handler }
 
