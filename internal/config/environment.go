@@ -95,7 +95,7 @@ func handlerOf(fsys fs.FS, target string) string {
 	if err != nil {
 		return ""
 	}
-	return strings.ToLower(f.Value(keyHandler))
+	return strings.ToLower(targetkeys.WithoutAlias(f.Value(keyHandler)))
 }
 
 // checkHandlers reports targets that do not fit each other, or the place of the manager.

@@ -50,7 +50,7 @@ func ReadTarget(fsys fs.FS, name string, instances func() []*model.Instance) (*p
 	if err != nil {
 		return nil, err
 	}
-	handler := strings.ToLower(f.Value(keyHandler))
+	handler := strings.ToLower(targetkeys.WithoutAlias(f.Value(keyHandler)))
 	h, _ := targetkeys.Find(handler)
 	schema := properties.Schema{Keys: keysOf(targetKeys(h)), References: true}
 	switch {

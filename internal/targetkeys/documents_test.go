@@ -28,6 +28,9 @@ func TestFreshTargetKeys(t *testing.T) {
 	table("Every target", "A wait is a number of seconds, or a [duration](values.md) such as `2m`.", append(Common[:len(Common):len(Common)], Waits...))
 	for _, h := range Handlers {
 		text := string(h.Does)
+		if h.Alias != "" {
+			text += " The handler has the alias `" + h.Alias + "`."
+		}
 		if h.Missing && !h.Refused {
 			text += " This version has no handler for them; the editor and the checks know the keys."
 		}

@@ -9,7 +9,7 @@ import (
 )
 
 var embedded = Handler{
-	Name: "embedded", Does: "Machines are hosts that exist already, with SSH and Debian.",
+	Name: "embedded", Alias: "ssh", Does: "Machines are hosts that exist already, with SSH and Debian.",
 	rules: embeddedRules,
 	Keys: []Key{
 		{Name: "embedded.ip", Example: "192.168.1.10, admin@db.example:2222[ssd]", Required: true, Type: List, Does: "The hosts, separated by commas: `[ACCOUNT@]HOST[:PORT]`, with labels in brackets. Each serves one machine."},

@@ -12,8 +12,9 @@ import (
 
 // Handler describes a handler: how the machines of a target are created.
 type Handler struct {
-	Name string // in lower case
-	Does i18n.Text
+	Name  string // in lower case
+	Alias string // another name that users can write; "" for none
+	Does  i18n.Text
 	// Missing is true if this version cannot create such machines.
 	Missing bool
 	// Refused is true if no version will: the reason is in Does.
@@ -83,14 +84,22 @@ func (k Key) TypeName() string {
 	return string(k.Type)
 }
 
-// Find returns a handler by its name. Letter case does not matter (TG-1).
+// Find returns a handler by its name or its alias. Letter case does not matter (TG-1).
 func Find(name string) (Handler, bool) {
 	for _, h := range Handlers {
-		if strings.EqualFold(h.Name, name) {
+		if strings.EqualFold(h.Name, name) || name != "" && strings.EqualFold(h.Alias, name) {
 			return h, true
 		}
 	}
 	return Handler{}, false
+}
+
+// WithoutAlias returns the name of the handler for an alias. Other texts stay as they are.
+func WithoutAlias(name string) string {
+	if h, _ := Find(name); name != "" && strings.EqualFold(h.Alias, name) {
+		return h.Name
+	}
+	return name
 }
 
 // Common are the keys of every target (TG-1).

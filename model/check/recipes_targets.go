@@ -203,7 +203,8 @@ func unreadPorts(list string) (problems []string) {
 }
 
 func isHandler(name string) bool {
-	return slices.ContainsFunc(Handlers, func(h string) bool { return strings.EqualFold(h, name) })
+	_, known := targetkeys.Find(name)
+	return known
 }
 
 // unknownHandler reports a handler that does not exist (TG-1).

@@ -19,6 +19,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/internal/javaprops"
+	"github.com/roboconf/workbench/internal/targetkeys"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/properties"
@@ -101,6 +102,9 @@ func (e Environment) readTargets(dir, expires string) (err error) {
 		err = errors.Join(err, properties.Err(v.Problems))
 		if v.Map[target.Expires] == "" && expires != "" {
 			v.Map[target.Expires] = expires
+		}
+		if handler, has := v.Map["handler"]; has {
+			v.Map["handler"] = targetkeys.WithoutAlias(handler) // so another name is no change of the target
 		}
 		for element, used := range e.files {
 			if used == name {

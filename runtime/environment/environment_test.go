@@ -42,6 +42,7 @@ func TestRead(t *testing.T) {
 	target := "# our hosts\nhandler = embedded\nembedded.ip = one, two\n"
 	for name, texts := range map[string][2]string{
 		"plain":                 {"target = paris\nmanager = local\n", target},
+		"with the alias":        {"target = paris", strings.Replace(target, "= embedded", "= SSH", 1)},
 		"with a mark":           {"\ufefftarget = paris", "\ufeff" + target},
 		"with Windows' lines":   {"target = paris\r\n", strings.ReplaceAll(target, "\n", "\r\n")},
 		"with an old Mac's":     {"target = paris\r", strings.ReplaceAll(target, "\n", "\r")},

@@ -128,6 +128,9 @@ func (Target) Complete(g langquery.Snapshot, file string, at int) langquery.Comp
 			if !h.Refused {
 				items.Word(rank, langquery.KindValue, h.Name, "", h.Does.In(g.Language))
 			}
+			if h.Alias != "" {
+				items.Word(rank, langquery.KindValue, h.Alias, "", h.Does.In(g.Language))
+			}
 		}
 	case k.name == "id":
 		items.Word(0, langquery.KindTarget, s.likelyID(), "", "")
