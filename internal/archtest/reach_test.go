@@ -48,6 +48,9 @@ const (
 		model/bind internal/jsoncodec runtime/lifecycle runtime/message runtime/fsm runtime/manager runtime/target
 		runtime/platform/price runtime/api runtime/api/feed internal/phrase runtime/manager/operation runtime/plan
 		internal/trust internal/atomicfile `
+	platformTypes = language + machines + apiTypes + `
+		internal/javaprops internal/secret internal/trust runtime/bus runtime/managerd/template runtime/plan
+		runtime/platform runtime/platform/reach `
 )
 
 // Why an arrow must not be there.
@@ -286,10 +289,21 @@ var mayReach = []importRule{
 	},
 	{"runtime/message", pure, "model model/source runtime/lifecycle internal/jsoncodec"},
 	{"runtime/plan", pure, machines + "model model/bind"},
-	{"runtime/platform/join", "it serves machines, whose settings the caller knows", values + `
-		runtime/bus internal/proxy runtime/target runtime/target/userdata`},
+	{"runtime/platform", "an interface package imports no adapter", platformTypes},
+	{"runtime/platform/cloud", "cmd passes the clouds in; hosts and containers may stand beside them", platformTypes +
+		engine + `
+		docker/... internal/proxy internal/mail runtime/managerd/preferences runtime/platform/... runtime/target/cloud
+		runtime/target/embedded runtime/target/userdata github.com/emersion/... golang.org/x/crypto golang.org/x/sys`},
+	{"runtime/platform/container", "it adapts the container engine", platformTypes + engine + "docker/..."},
+	{"runtime/platform/join", "it serves the machines of any provider", platformTypes + `
+		internal/proxy runtime/target/userdata`},
+	{"runtime/platform/platformtest", "it runs agents in memory, for tests", platformTypes + probing + `
+		runtime/agentd/... runtime/eventloop runtime/plugin/... runtime/target/fake runtime/target/userdata`},
 	{"runtime/platform/price", "it reads a file and multiplies", settings + "runtime/target"},
+	{"runtime/platform/process", "it adapts the processes of this host", platformTypes + "runtime/target/local"},
 	{"runtime/platform/reach", "it compares the networks of targets", "runtime/target"},
+	{"runtime/platform/ssh", "it adapts the handler of hosts", platformTypes + `
+		internal/proxy runtime/target/embedded golang.org/x/crypto golang.org/x/sys`},
 	{
 		"runtime/plugin/...", "a plugin runs recipes on a machine; it knows only the agent's view of an instance",
 		values + "runtime/fsm runtime/agent runtime/plugin runtime/plugin/...",
