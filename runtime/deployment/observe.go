@@ -15,8 +15,8 @@ func (s *Running) MachineFacts(ctx context.Context) map[string]api.MachineFacts 
 	return factsOf(ctx, s.provider, s.Name, s.Statuses())
 }
 
-// FollowAgentLog passes on the last lines of the agent of a machine, then new ones until ctx ends. It returns at once if
-// the platform cannot read that log.
+// FollowAgentLog passes on the last lines of the agent of a machine, then new ones until ctx ends. It returns at once
+// if the platform cannot read that log.
 func (s *Running) FollowAgentLog(ctx context.Context, machine manager.Status, take func(...api.AgentLine)) {
 	if reader, is := s.provider.(platform.LogReader); is {
 		reader.FollowLog(ctx, s.Name, machine, take)

@@ -249,8 +249,8 @@ func (s *Running) checkMoved(ctx context.Context) error {
 			}
 			if is(now, true) && is(old, false) {
 				return fmt.Errorf("the machine of %s is where the environment %s had its target before, and cannot be "+
-					"reached by the new one; change the target back, or undeploy the application first: roboconf down %s",
-					st.Path, s.Environment, shellword.File(s.Reference()))
+					"reached by the new one; change the target back, or undeploy the application first: "+
+					"roboconf down %s", st.Path, s.Environment, shellword.File(s.Reference()))
 			}
 		}
 	}

@@ -49,8 +49,8 @@ func withoutAddress(properties map[string]string, address string) map[string]str
 	return asked
 }
 
-// hostUses returns the ways in which the machines of an application use this host. Processes of this host only use it if
-// the user wants recipes to run here, where they can do anything.
+// hostUses returns the ways in which the machines of an application use this host. Processes of this host only use it
+// if the user wants recipes to run here, where they can do anything.
 func hostUses(p platform.Provider, t *template.Template) []trust.Use {
 	if user, is := p.(platform.HostUser); is {
 		return platform.Uses(t.App, t.Targets, user.Uses)

@@ -52,7 +52,8 @@ func Variables(own map[string]string, recipes string) map[string]string {
 // ModelTarget returns the target with which a model describes the machines of a component; the zero value for none.
 func ModelTarget(targets []template.Target, component string) (found template.Target) {
 	for _, t := range targets {
-		if t.Component == component && HandlerOf(t.Properties()) == modelHandler && (found.Component == "" || t.Default) {
+		describes := t.Component == component && HandlerOf(t.Properties()) == modelHandler
+		if describes && (found.Component == "" || t.Default) {
 			found = t
 		}
 	}
@@ -64,7 +65,8 @@ func Machines(app *model.Application) iter.Seq[manager.Machine] {
 	return func(yield func(manager.Machine) bool) {
 		for path, i := range model.Walk(app.Instances) {
 			c := app.Graph.Component(i.Component)
-			if c != nil && app.Graph.IsMachine(c) && !yield(manager.Machine{Path: path, Component: c.Name, Properties: i.Data}) {
+			m := manager.Machine{Path: path, Component: i.Component, Properties: i.Data}
+			if c != nil && app.Graph.IsMachine(c) && !yield(m) {
 				return
 			}
 		}

@@ -50,6 +50,18 @@ type provider struct {
 	containers *container.Provider // nil if no machine is a container
 }
 
+var _ interface {
+	platform.ImageMaker
+	platform.HostUser
+	platform.Inspector
+	platform.Estimator
+	platform.Leaser
+	platform.Definer
+	platform.Observer
+	platform.LogReader
+	join.Booter
+} = (*provider)(nil)
+
 func open(d platform.Deployment, clouds Handlers) *provider {
 	c := &provider{Deployment: d, clouds: clouds, machines: target.Mux{}}
 	for _, p := range target.Each(d.Target) {

@@ -63,6 +63,14 @@ type Provider struct {
 	network    string
 }
 
+var _ interface {
+	platform.ImageMaker
+	platform.HostUser
+	platform.Observer
+	platform.LogReader
+	platform.VolumeStore
+} = (*Provider)(nil)
+
 // Open returns the provider for a deployment.
 func Open(d platform.Deployment) *Provider {
 	from := Engines(d)

@@ -97,7 +97,8 @@ func (p *Provider) Uses(properties map[string]string, where func(key string) str
 			list = append(list, trust.Use{What: platform.DescribeUse(r), Line: line, Where: where(key)})
 		}
 		if docker.OpensHost(key, value) {
-			list = append(list, trust.Use{What: "open this host to the machine: " + value, Line: line, Where: where(key)})
+			what := "open this host to the machine: " + value
+			list = append(list, trust.Use{What: what, Line: line, Where: where(key)})
 		}
 	}
 	return list

@@ -33,6 +33,12 @@ type provider struct {
 	machines *local.Handler
 }
 
+var _ interface {
+	platform.Sweeper
+	platform.Observer
+	platform.LogReader
+} = provider{}
+
 func open(d platform.Deployment) provider {
 	resolve := func(text string) (string, []string, error) { return secret.Resolve(text, platform.OwnSecret) }
 	return provider{d, local.New(local.Options{Root: d.MachinesDir(), Resolve: resolve})}

@@ -37,6 +37,12 @@ type Provider struct {
 	machines   *embedded.Handler
 }
 
+var _ interface {
+	platform.Inspector
+	platform.Observer
+	Tunneler
+} = (*Provider)(nil)
+
 // Open returns the provider for a deployment.
 func Open(d platform.Deployment) *Provider { return &Provider{d, embedded.New()} }
 
