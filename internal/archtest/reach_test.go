@@ -300,7 +300,8 @@ var mayReach = []importRule{
 	{"runtime/platform/platformtest", "it runs agents in memory, for tests", platformTypes + probing + `
 		runtime/agentd/... runtime/eventloop runtime/plugin/... runtime/target/fake runtime/target/userdata`},
 	{"runtime/platform/price", "it reads a file and multiplies", settings + "runtime/target"},
-	{"runtime/platform/process", "it adapts the processes of this host", platformTypes + "runtime/target/local"},
+	{"runtime/platform/process", "it adapts the processes of this host", platformTypes + `
+		runtime/target/local github.com/creack/pty`},
 	{"runtime/platform/reach", "it compares the networks of targets", "runtime/target"},
 	{"runtime/platform/ssh", "it adapts the handler of hosts", platformTypes + `
 		internal/proxy runtime/target/embedded golang.org/x/crypto golang.org/x/sys`},
