@@ -29,7 +29,7 @@ func (g *Gateway) launchOf(q api.ManagerRequest) (launch, error) {
 
 // isOutdated reports whether a manager is an older program than this one.
 func isOutdated(st api.Status) bool {
-	return st.API < api.Version || st.API == api.Version && st.Background && Built().After(st.Built)
+	return st.API < api.Version || st.API == api.Version && st.Background && Committed().After(st.Committed)
 }
 
 // plan returns the plan of the manager. If none runs, or one that will be replaced, it makes the plan of the next one.
@@ -129,6 +129,9 @@ func (g *Gateway) manage(ctx context.Context, q api.ManagerRequest, send func(ap
 		return err
 	}
 	started, err := g.start(ctx, l, func(text string) { _ = send(api.ManagerPart{Text: text}) })
+	if f, absent := g.find(); err == nil && absent == nil && !q.Keep {
+		err = f.KeepProtection() // also if the plan is empty
+	}
 	if err != nil || !started {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 	"math"
 	"net/http"
 	"net/url"
+	"os"
 	"path/filepath"
 	"runtime/debug"
 	"slices"
@@ -33,17 +34,27 @@ type Program struct {
 	Copies string
 }
 
-// Built returns the time of the commit that this program was built from; zero if that is not known. It orders programs
+// Committed returns the time of the commit that this program was built from; zero if that is not known. It orders programs
 // with one version of the API.
-var Built = sync.OnceValue(func() (built time.Time) {
+var Committed = sync.OnceValue(func() (at time.Time) {
 	if info, known := debug.ReadBuildInfo(); known {
 		for _, s := range info.Settings {
 			if s.Key == "vcs.time" { // see debug.BuildSetting
-				built, _ = time.Parse(time.RFC3339, s.Value)
+				at, _ = time.Parse(time.RFC3339, s.Value)
 			}
 		}
 	}
-	return built
+	return at
+})
+
+// built is when the file of this program was written. Clients of version 1 of the API replace a manager by it.
+var built = sync.OnceValue(func() time.Time {
+	self, _ := os.Executable() // Stat fails then
+	info, err := os.Stat(self)
+	if err != nil {
+		return time.Time{}
+	}
+	return info.ModTime().UTC().Truncate(time.Second)
 })
 
 // managerServer answers for the deployment that this process manages.
@@ -87,7 +98,8 @@ func (m managerServer) routes(d managed) router {
 	recordRoutes(r, func() (deployment.Record, error) { return d.Current(), nil })
 	reply(r, api.GetStatus, func(context.Context, api.None) (api.Status, error) {
 		st := d.Status()
-		st.API, st.Version, st.Built, st.Background = api.Version, m.program.Version, Built(), m.background
+		st.API, st.Version, st.Background = api.Version, m.program.Version, m.background
+		st.Committed, st.Built = Committed(), built()
 		st.Socket, _ = d.Current().Socket() // the manager makes an unreadable one again
 		return st, nil
 	})

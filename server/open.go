@@ -29,6 +29,7 @@ func (p Program) Open(ctx context.Context, o deployment.Options) (*deployment.Ru
 
 func (p Program) open(ctx context.Context, o deployment.Options, background bool) (*deployment.Running, error) {
 	daemon.HideInheritedFiles() // agents outlive this process
+	built()                     // before another version replaces the file
 	o.Listen = p.listener(o.Log, background)
 	return deployment.Open(ctx, o)
 }

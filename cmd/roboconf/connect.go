@@ -72,7 +72,7 @@ func remoteOf(reference string, o remote.Options) (*remote.Application, error) {
 		return nil, fmt.Errorf("%s: its machines would be processes of %s, the host of its manager; "+
 			"use hosts or a container engine", reference, e.Manager)
 	}
-	o.Dir, o.Serve, o.Built, o.CommandLine = dir, serveWord, server.Built(), selectorOf(dir, name).command
+	o.Dir, o.Serve, o.Committed, o.CommandLine = dir, serveWord, server.Committed(), selectorOf(dir, name).command
 	return remote.Open(e, o)
 }
 

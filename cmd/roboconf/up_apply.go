@@ -109,7 +109,11 @@ func (u *upRun) adviseDigest(err error) error {
 func (u *upRun) send(ctx context.Context, p api.Plan) (err error) {
 	q := api.ApplyRequest{PlanQuery: u.planQuery(), Approval: api.Approval{Digest: u.apply, Shown: p.Digest}}
 	q.OrBack = u.orBack && !u.back
-	if p.Doable > 0 || preferences.In(u.dir) { // the preferences for e-mail are no steps
+	acts := p.Doable > 0 || p.Empty && preferences.In(u.dir) // the preferences for e-mail are no steps
+	if !acts && !p.Settings && !q.OrBack {
+		return nil
+	}
+	if acts {
 		if q.Trust, err = u.askPermission(ctx, u.out.s, trust.Folder(u.dir), p, u.ended); err != nil {
 			return err
 		}

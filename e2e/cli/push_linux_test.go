@@ -3,18 +3,20 @@
 package cli
 
 import (
+	"bytes"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/roboconf/workbench/e2e"
 	"github.com/roboconf/workbench/e2e/hosttest"
+	"github.com/roboconf/workbench/internal/atomicfile"
 	"github.com/roboconf/workbench/internal/clitest"
 	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/api"
@@ -287,10 +289,8 @@ func (p *staging) usesItsEngine(t *testing.T) {
 func (p *staging) upgrades(t *testing.T) {
 	t.Helper()
 	agent := func() string { return p.Run(t, p.Addresses[0], "cat .roboconf/machine/pid") }
-	before, later := agent(), time.Now().Add(time.Minute)
-	if err := os.Chtimes(p.program, later, later); err != nil { // see deployment.Built
-		t.Fatal(err)
-	}
+	before := agent()
+	makeNewer(t, p.program)
 	said := p.roboconf(t, "the manager is an older version: starting this one", "push", "--yes", "--to", "staging", p.dir)
 	if !strings.Contains(said, "copying roboconf") || !strings.Contains(said, "6 of 6 started") || agent() != before {
 		t.Errorf("the agent was process %s, and is %s\n%s", before, agent(), said)
@@ -360,4 +360,19 @@ func writeShop(t *testing.T, dir string) {
 func shopWith(webs int) string {
 	return "instance of VM {\n\tname: db;\n\tinstance of Db {\n\t\tname: data;\n\t}\n}\n\n" +
 		fmt.Sprintf("instance of VM {\n\tname: web;\n\tcount: %d;\n\tinstance of Web {\n\t\tname: site;\n\t}\n}\n", webs)
+}
+
+// makeNewer replaces a program with one from a commit of the next year, see server.Committed.
+func makeNewer(t testing.TB, program string) {
+	t.Helper()
+	text, err := os.ReadFile(program)
+	stamp := regexp.MustCompile(`vcs\.time=(\d{4})`).FindSubmatch(text)
+	if err != nil || stamp == nil {
+		t.Fatalf("%s does not have the time of its commit: %v", program, err)
+	}
+	year, _ := strconv.Atoi(string(stamp[1]))
+	text = bytes.ReplaceAll(text, stamp[0], fmt.Appendf(nil, "vcs.time=%d", year+1))
+	if err := atomicfile.Write(program, text, 0o755); err != nil {
+		t.Fatal(err)
+	}
 }

@@ -3,11 +3,9 @@
 package cli
 
 import (
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/roboconf/workbench/internal/clitest"
 )
@@ -25,14 +23,7 @@ func (p *staging) looksWithoutChange(t *testing.T) {
 		return pid + p.Run(t, p.manager, home+"readlink program; find "+files+" -type f | sort | xargs cksum")
 	}
 	before := state()
-	built, err := os.Stat(p.program)
-	if err != nil {
-		t.Fatal(err)
-	}
-	later := built.ModTime().Add(time.Second)
-	if err := os.Chtimes(p.program, later, later); err != nil { // see site.Built
-		t.Fatal(err)
-	}
+	makeNewer(t, p.program)
 	target := filepath.Join(p.dir, ".roboconf", "targets", "three.properties")
 	clitest.Write(t, target, strings.Replace(p.targetText(3), p.Addresses[2], p.Addresses[2]+"[ssd]", 1))
 	p.roboconf(t, "the targets of the environment changed", "plan", "--to", "staging", p.dir)

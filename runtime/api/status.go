@@ -35,8 +35,9 @@ type Status struct {
 	Socket  string    `json:"socket,omitempty"` // where that process answers, see docs/reference/api.md
 	// Version and Built identify the program of that process. Background is set when it only manages the deployment.
 	Version    string     `json:"version,omitempty"`
-	Built      time.Time  `json:"built,omitzero"`
-	API        int        `json:"api,omitempty"` // the version of the API of that process; missing for 1
+	Built      time.Time  `json:"built,omitzero"`     // when the file of the program was written
+	Committed  time.Time  `json:"committed,omitzero"` // the time of the commit of the program
+	API        int        `json:"api,omitempty"`      // the version of the API of that process; missing for 1
 	Background bool       `json:"background,omitempty"`
 	Revision   uint64     `json:"revision,omitempty"` // of the last event that this status includes
 	Machines   string     `json:"machines"`           // processes or containers

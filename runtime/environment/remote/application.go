@@ -38,12 +38,12 @@ type Application struct {
 
 // Options say which application is reached, and by which program.
 type Options struct {
-	Dir      string    // the folder of the application on this host
-	Serve    string    // the command of the program that starts a gateway
-	Built    time.Time // orders programs with one version of the API
-	Quiet    bool      // ssh asks nothing, because the terminal shows something else
-	Glance   bool      // nothing is installed: a host with an older program cannot be asked
-	Progress func(string)
+	Dir       string    // the folder of the application on this host
+	Serve     string    // the command of the program that starts a gateway
+	Committed time.Time // orders programs with one version of the API
+	Quiet     bool      // ssh asks nothing, because the terminal shows something else
+	Glance    bool      // nothing is installed: a host with an older program cannot be asked
+	Progress  func(string)
 	// CommandLine returns a command about the application, as its user would type it.
 	CommandLine func(words string) string
 }
@@ -75,8 +75,8 @@ func (r *Application) Close() error {
 
 // install makes sure that the host has this program or a newer one, and selects that. Managers there keep theirs.
 func (r *Application) install(ctx context.Context) error {
-	own := fmt.Sprintf("program-v%03d-%010d", api.Version, max(0, r.Built.Unix())) // earlier names have only digits
-	r.program = max(own, r.state.Program)                                          // a newer one is never replaced
+	own := fmt.Sprintf("program-v%03d-%010d", api.Version, max(0, r.Committed.Unix())) // earlier names have only digits
+	r.program = max(own, r.state.Program)                                              // a newer one is never replaced
 	if slices.Contains(r.state.Programs, r.program) {
 		return nil
 	}
