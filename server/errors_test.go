@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"os"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/roboconf/workbench/internal/secret"
@@ -84,6 +85,7 @@ var wrongForManagers = []failure{
 	{`POST /v1/applications {"source": "."}`, 400, "bad_request", nil},
 	{`POST /v1/broker {"broker": "pigeons"}`, 400, "bad_request", nil},
 	{"GET /v1/applications/other/status", 404, "no_application", map[string]string{"name": "other"}},
+	{"GET /v1/plan?files=" + strings.Repeat("0", 64), 404, "no_files", nil},
 	{"GET /v1/applications/shop/dance", 404, "no_route", nil},
 }
 

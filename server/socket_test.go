@@ -141,3 +141,16 @@ func TestPlanOfADeploymentThatDisappears(t *testing.T) {
 		t.Errorf("without its lock: %v", err)
 	}
 }
+
+func TestDownAsksTheManager(t *testing.T) { // by the name of the application, twice
+	t.Parallel()
+	d := running(t)
+	ended := d.manage()
+	_, err := d.Host().Down(soon(t), "shop", d.Options.Log, func(text string) { t.Log(text) })
+	d.Must(err)
+	ended()
+	_, err = d.Host().Down(soon(t), d.Source, d.Options.Log, func(string) {})
+	if left := d.Infra.Left(); !errors.Is(err, api.ErrNoDeployment) || len(left) > 0 {
+		t.Errorf("a second time: %v; %q are left", err, left)
+	}
+}

@@ -209,7 +209,8 @@ func TestTargetOfOneMachine(t *testing.T) {
 		t.Errorf("made with %q", spec.Properties)
 	}
 	s.hasMachine(t)
-	if list, err := Drifts(soon(t), s.Record); err != nil || len(list) > 0 || len(c.looks) != 1 || !maps.Equal(c.looks[0].Properties, spec.Properties) {
+	list, err := Drifts(soon(t), s.Current())
+	if err != nil || len(list) > 0 || len(c.looks) != 1 || !maps.Equal(c.looks[0].Properties, spec.Properties) {
 		t.Errorf("%+v, %v; compared with %+v", list, err, c.looks)
 	}
 	if err := s.Down(soon(t), time.Second, func(string) {}); err != nil {
@@ -227,7 +228,7 @@ func TestOrphansWhileCreating(t *testing.T) {
 	old := spec.Key
 	old.Scope = "/old"
 	c.left = []target.Leftover{{Key: spec.Key, Kind: "volume", ID: "new"}, {Key: other, Kind: "volume", ID: "other"}, {Key: old, Kind: "volume", ID: "old"}}
-	list, err := Orphans(soon(t), s.Record)
+	list, err := Orphans(soon(t), s.Current())
 	if err != nil || len(list) != 1 || list[0].ID != "old" {
 		t.Errorf("%+v, %v", list, err)
 	}

@@ -22,7 +22,7 @@ func TestResolveDrift(t *testing.T) {
 	s.hasMachine(t)
 	look := func() []api.Drift {
 		t.Helper()
-		list, err := ReadDrifts(soon(t), s.Record)
+		list, err := Drifts(soon(t), s.Current())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -30,7 +30,7 @@ func TestResolveDrift(t *testing.T) {
 	}
 	resolve := func(d api.Drift, choice string) {
 		t.Helper()
-		if err := ResolveDrift(soon(t), s.Record, api.DriftRequest{d, choice}); err != nil {
+		if err := s.ResolveDrift(soon(t), api.DriftRequest{Drift: d, Choice: choice}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -39,7 +39,8 @@ func TestResolveDrift(t *testing.T) {
 	if list := look(); !slices.Equal(list, []api.Drift{resized}) {
 		t.Fatalf("others changed %+v", list)
 	}
-	if err := ResolveDrift(soon(t), s.Record, api.DriftRequest{resized, api.DriftRepair}); err == nil || !strings.Contains(err.Error(), "replace, accept") {
+	err := s.ResolveDrift(soon(t), api.DriftRequest{Drift: resized, Choice: api.DriftRepair})
+	if err == nil || !strings.Contains(err.Error(), "replace, accept") {
 		t.Errorf("a size cannot be repaired: %v", err)
 	}
 	resolve(resized, api.DriftAccept)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/testenv"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
 	"github.com/roboconf/workbench/runtime/deployment/brokers/drivers"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
@@ -29,7 +30,7 @@ func ground(t *testing.T, name string) Options {
 	return Options{
 		Root: filepath.Join(t.TempDir(), "sites"), Source: deploymenttest.Sample(t, name), Machines: process.Kind,
 		Platforms: testPlatforms(),
-		Agent:     []string{self, "pretending-agent"}, Brokers: drivers.All(), Listen: ListenInTests,
+		Agent:     []string{self, "pretending-agent"}, Brokers: drivers.All(),
 		Log: slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelInfo})),
 	}
 }
@@ -68,14 +69,14 @@ func (s *Running) observe(t *testing.T) *deploymenttest.Observer {
 	return deploymenttest.Observe(t, s.manager, s.Name)
 }
 
-// downWhenAsked does what an up does when another program requests the end of the deployment.
-func (s *Running) downWhenAsked(ctx context.Context) error {
-	select {
-	case <-s.DownRequested():
-		return s.Down(ctx, time.Minute, func(string) {})
-	case <-ctx.Done():
-		return errors.New("no program asks for the end of the deployment")
-	}
+// storedStatus reads the status of a deployment without a manager.
+func storedStatus(t *testing.T, f Record) (st api.Status, err error) {
+	noManager := func(*client.Client) error { return api.ErrNoManager }
+	err = f.AskOrRead(soon(t), noManager, func() (err error) {
+		st, err = f.StoredStatus()
+		return err
+	})
+	return st, err
 }
 
 func machines(t *testing.T, f Record) int {
@@ -111,13 +112,13 @@ func TestUpAgainDown(t *testing.T) {
 	if n := machines(t, s.Record); n != made+1 {
 		t.Errorf("%d machines, want %d", n, made+1)
 	}
-	if st, err := ReadStatus(soon(t), s.Record); err != nil || !st.Running || st.Pid != os.Getpid() {
-		t.Errorf("another terminal sees the process %d, running: %t, %v", st.Pid, st.Running, err)
+	if st := s.Status(); !st.Running || st.Pid != os.Getpid() {
+		t.Errorf("the status has the process %d, running: %t", st.Pid, st.Running)
 	}
 	if err := s.Leave(soon(t)); err != nil {
 		t.Fatal(err)
 	}
-	st, err := ReadStatus(soon(t), s.Record)
+	st, err := storedStatus(t, s.Record)
 	if started, all := st.Started(); err != nil || st.Running || started != 0 || st.Unknown() != all || all == 0 {
 		t.Errorf("after leaving: %d of %d started, running: %t, %v", started, all, st.Running, err)
 	}
@@ -158,24 +159,11 @@ func TestAnotherVersion(t *testing.T) { // MG-16
 	}
 }
 
-func TestDownFromElsewhere(t *testing.T) { // after a crash, from another folder, twice
+func TestDownFromElsewhere(t *testing.T) { // after a crash, from another folder
 	t.Parallel()
 	o := ground(t, "hello")
 	defer clean(t, o)
 	s, _ := up(t, o)
-	done := make(chan error, 1)
-	go func() { done <- s.downWhenAsked(soon(t)) }()
-	if _, err := o.Host().Down(soon(t), "Hello", o.Log, func(text string) { t.Log(text) }); err != nil {
-		t.Fatal(err)
-	}
-	if err := <-done; err != nil {
-		t.Fatal(err)
-	}
-	if _, err := o.Host().Down(soon(t), o.Source, o.Log, func(string) {}); !errors.Is(err, api.ErrNoDeployment) {
-		t.Errorf("a second time: %v", err)
-	}
-
-	s, _ = up(t, o)
 	if err := s.Leave(soon(t)); err != nil { // as after kill -9: machines run, nobody looks after them
 		t.Fatal(err)
 	}
@@ -258,7 +246,7 @@ func TestUpWaitsForReaders(t *testing.T) {
 		time.AfterFunc(100*time.Millisecond, unlock)
 	}
 	held()
-	if st, err := ReadStatus(soon(t), s.Record); err != nil || len(st.Instances) == 0 {
+	if st, err := storedStatus(t, s.Record); err != nil || len(st.Instances) == 0 {
 		t.Errorf("a second reader gets %v, %v", st, err)
 	}
 	held()

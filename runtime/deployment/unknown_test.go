@@ -4,12 +4,10 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
 	"github.com/roboconf/workbench/runtime/api"
-	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/local"
 )
@@ -35,32 +33,6 @@ func onlyMachine(t *testing.T, f Record) (dir string, spec target.Spec) {
 	}
 	spec = target.Spec{Key: all[0].Key, Properties: all[0].Properties}
 	return here.Handler().(*local.Handler).Dir(spec), spec
-}
-
-func TestStoredStatesAreNotKnown(t *testing.T) {
-	t.Parallel()
-	o := ground(t, "hello")
-	f := unmanaged(t, o)
-	st, err := ReadStatus(soon(t), f)
-	if err != nil || st.Unknown() != 2 || st.Instances[1].State != lifecycle.DeployedStarted || st.Socket != "" {
-		t.Errorf("the status: %+v, %v", st, err)
-	}
-	e, err := Why(soon(t), f, "/vm/server")
-	if word, _ := e.Now(); err != nil || e.Started() || word != api.NotKnown || len(e.Advice) != 1 {
-		t.Errorf("why: %+v, %v", e, err)
-	}
-	if p, err := ReadPlan(soon(t), o); err != nil || !p.Empty || !slices.Equal(p.Unknown, []string{"/vm"}) {
-		t.Errorf("the plan: %+v, %v", p, err)
-	}
-
-	s := o.opened(t)
-	defer func() { _ = s.Leave(soon(t)) }()
-	if err := s.Current().Manager().AwaitAgents(soon(t), func(string) {}); err != nil {
-		t.Fatal(err)
-	}
-	if started, all := s.Status().Started(); started != all {
-		t.Errorf("after its agent was heard: %+v", s.Status())
-	}
 }
 
 func TestAgentThatEndsAtItsStartIsReported(t *testing.T) {
