@@ -83,7 +83,11 @@ func cleanCommand(s streams) *cobra.Command {
 // orphansOf finds the orphans of a deployment. Without one, it is known by the environment of the application.
 func orphansOf(cmd *cobra.Command, s streams, what string) (d deployed, list []api.Orphan, err error) {
 	d, err = findDeployed(cmd.Context(), what)
-	if dir, environment := deployment.SplitReference(what); errors.Is(err, api.ErrNoDeployment) && environment != "" {
+	dir, environment := deployment.SplitReference(what)
+	if err == nil && environment != "" { // only the host of the manager knows whether it is deployed
+		_, err = client.Get(cmd.Context(), d.Client, api.GetApplications, api.None{})
+	}
+	if errors.Is(err, api.ErrNoDeployment) && environment != "" {
 		d, err = connectFiles(cmd, s, dir, environment)
 	}
 	if err == nil {

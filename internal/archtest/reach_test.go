@@ -76,7 +76,8 @@ var mayReach = []importRule{
 		cmd/roboconf/history runtime/... docker/... editor/... tui/... samples course internal/...
 		software.sslmate.com/... golang.org/x/crypto golang.org/x/image go.etcd.io/bbolt
 		github.com/rabbitmq/amqp091-go github.com/spf13/... github.com/fsnotify/fsnotify github.com/sahilm/fuzzy
-		github.com/aws/... github.com/Azure/... github.com/gophercloud/... simulator/player server/...`},
+		github.com/aws/... github.com/Azure/... github.com/gophercloud/... simulator/player server/...
+		github.com/creack/pty`},
 	{
 		"cmd/roboconf-agent", "the agent's program has no parser, no terminal and one external module",
 		values + probing + `
