@@ -25,9 +25,6 @@ func driftCommand(s streams) *cobra.Command {
 		Example: "  roboconf drift --at staging\n  roboconf drift --at staging --replace /vm",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := checkFormat(format); err != nil {
-				return err
-			}
 			f, err := findDeployed(cmd.Context(), folderOf(args))
 			if err != nil {
 				return err
@@ -56,8 +53,7 @@ func driftCommand(s streams) *cobra.Command {
 	cmd.Flags().StringVar(choices[api.DriftReplace], api.DriftReplace, "", "replace the machine with this path by a new one")
 	cmd.Flags().StringVar(choices[api.DriftAccept], api.DriftAccept, "", "accept what was changed at the machine with this path")
 	cmd.MarkFlagsMutuallyExclusive(api.DriftRepair, api.DriftReplace, api.DriftAccept)
-	cmd.Flags().StringVar(&format, "format", "text", "text or json")
-	completeWords(cmd, "format", "text", "json")
+	formatFlag(cmd, &format, "text or json", "text", "json")
 	return cmd
 }
 

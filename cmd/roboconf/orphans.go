@@ -33,9 +33,6 @@ func orphansCommand(s streams) *cobra.Command {
 		Example: "  roboconf orphans --at staging",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := checkFormat(format); err != nil {
-				return err
-			}
 			_, list, err := orphansOf(cmd, s, folderOf(args))
 			if err := writeOrphans(s, format, list, err); err != nil {
 				return err
@@ -46,8 +43,7 @@ func orphansCommand(s streams) *cobra.Command {
 			return err
 		},
 	}
-	cmd.Flags().StringVar(&format, "format", "text", "text or json")
-	completeWords(cmd, "format", "text", "json")
+	formatFlag(cmd, &format, "text or json", "text", "json")
 	return cmd
 }
 
@@ -94,14 +90,6 @@ func orphansOf(cmd *cobra.Command, s streams, what string) (d deployed, list []a
 		list, err = client.List(cmd.Context(), d.Client, api.GetOrphans, api.None{})
 	}
 	return d, list, err
-}
-
-// checkFormat refuses a format that is neither text nor JSON.
-func checkFormat(format string) error {
-	if format != "text" && format != "json" {
-		return fmt.Errorf("unknown format %q: use one of text, json", format)
-	}
-	return nil
 }
 
 // writeOrphans prints the result of orphansOf. It returns listErr unless the list is only incomplete.

@@ -21,9 +21,6 @@ func volumeCommand(s streams) *cobra.Command {
 	list := &cobra.Command{
 		Use: "list", Short: "List the volumes of machines", Args: cobra.NoArgs, Example: "  roboconf volume list --format json\n  roboconf volume list --at staging",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := checkFormat(format); err != nil {
-				return err
-			}
 			c, err := connectHost(cmd, s)
 			if err != nil {
 				return err
@@ -42,8 +39,7 @@ func volumeCommand(s streams) *cobra.Command {
 			return s.styles().write(s.out, nil, rows, nil)
 		},
 	}
-	list.Flags().StringVar(&format, "format", "text", "text or json")
-	completeWords(list, "format", "text", "json")
+	formatFlag(list, &format, "text or json", "text", "json")
 	cmd.AddCommand(list, &cobra.Command{
 		Use: "remove NAME...", Short: "Remove volumes and their content", Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
