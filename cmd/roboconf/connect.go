@@ -72,6 +72,7 @@ func remoteOf(reference string, o remote.Options) (*remote.Application, error) {
 		return nil, fmt.Errorf("%s: its machines would be processes of %s, the host of its manager; "+
 			"use hosts or a container engine", reference, e.Manager)
 	}
+	o.Platforms = platforms()
 	o.Dir, o.Serve, o.Committed, o.CommandLine = dir, serveWord, server.Committed(), selectorOf(dir, name).command
 	return remote.Open(e, o)
 }
@@ -108,6 +109,7 @@ func connect(
 // connections are those of a command, which end with it.
 type connections struct {
 	progress func(string)
+	known    map[string]deployed // by reference
 	closers  []func() error
 }
 
@@ -115,7 +117,7 @@ type connectionsKey struct{}
 
 // withConnections returns the context for a command. disconnect ends the connections that it made, the last one first.
 func withConnections(ctx context.Context, s streams) (_ context.Context, disconnect func()) {
-	c := &connections{progress: s.report}
+	c := &connections{progress: s.report, known: map[string]deployed{}}
 	return context.WithValue(ctx, connectionsKey{}, c), func() {
 		for _, closer := range slices.Backward(c.closers) {
 			_ = closer() // requests have reported what matters
@@ -126,9 +128,12 @@ func withConnections(ctx context.Context, s streams) (_ context.Context, disconn
 // connectCommand is connect until the end of the command.
 func connectCommand(ctx context.Context, reference string) (deployed, error) {
 	c := ctx.Value(connectionsKey{}).(*connections)
+	if d, known := c.known[reference]; known {
+		return d, nil
+	}
 	d, disconnect, err := connect(reference, remote.Options{Progress: c.progress}, nil)
 	if err == nil {
-		c.closers = append(c.closers, disconnect)
+		c.known[reference], c.closers = d, append(c.closers, disconnect)
 	}
 	return d, err
 }
@@ -167,6 +172,9 @@ func chosen(ctx context.Context, args []string) (list []deployed, err error) {
 		if d, err := connectCommand(ctx, what); err != nil {
 			return nil, err
 		} else if d.remote != nil {
+			if _, err := client.Get(ctx, d.Client, api.GetApplications, api.None{}); err != nil {
+				return nil, err
+			}
 			return []deployed{d}, nil
 		}
 	}

@@ -253,8 +253,11 @@ var mayReach = []importRule{
 	},
 	{"runtime/deployment/outputlog", "it stores lines; the deployment passes them in", apiTypes},
 	{"runtime/environment", "it reads a few small files", settings + `
-		model/decl model/load model/bind internal/javaprops runtime/environment/remote runtime/target`},
-	{"runtime/environment/remote", "it runs the program ssh", "internal/sshurl"},
+		model/decl model/load model/bind internal/javaprops runtime/target`},
+	{"runtime/environment/remote", "it is a client; it knows no server and no platform", language + machines + apiTypes + `
+		runtime/api/client runtime/environment runtime/managerd/template runtime/managerd/preferences runtime/platform
+		runtime/platform/reach runtime/bus runtime/target/userdata samples internal/javaprops internal/mail internal/secret
+		github.com/emersion/...`},
 	{"runtime/eventloop", "it runs any state machine", values + "runtime/fsm"},
 	{"runtime/explain", pure, scripts + `
 		model model/bind runtime/lifecycle internal/jsoncodec runtime/message runtime/fsm runtime/manager`},

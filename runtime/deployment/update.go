@@ -42,7 +42,10 @@ func (c Plan) Summary() api.Plan {
 	}
 	for _, s := range c.Diff.Steps {
 		if !c.New { // otherwise each instance was listed
-			p.Steps = append(p.Steps, api.Step{Do: s.Kind.String(), Path: s.Path, Detail: s.Detail, Reason: s.Reason, Destroy: s.Destroy, Price: c.priceOf(s.Kind, s.Path)})
+			p.Steps = append(p.Steps, api.Step{
+				Do: s.Kind.String(), Path: s.Path, Detail: s.Detail, Reason: s.Reason,
+				Destroy: s.Destroy, Price: c.priceOf(s.Kind, s.Path),
+			})
 		}
 	}
 	for _, r := range c.Diff.Refused {

@@ -107,3 +107,15 @@ func (r Registry) VolumeStore(environment map[string]string) (store VolumeStore,
 	}
 	return nil, nil
 }
+
+// Access gives the manager on another host what it needs for targets, with the rights of the user. key is the public SSH
+// key of that manager.
+type Access interface {
+	// Admit lets the key use a target. It returns the identities of its hosts, as lines of a known_hosts file.
+	Admit(ctx context.Context, properties map[string]string, key string) (knownHosts string, err error)
+	// Dismiss takes that back from all targets, and from the admitted hosts that they do not have any more.
+	Dismiss(ctx context.Context, targets []map[string]string, admitted []string, key string) error
+	// Relocate changes the properties that name files of this host. keys is the folder with the files key and
+	// known_hosts there. bring sends a file for a property, and returns its path there.
+	Relocate(properties map[string]string, keys string, bring func(property string, content []byte) (string, error)) error
+}

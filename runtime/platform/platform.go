@@ -60,6 +60,8 @@ type Platform struct {
 	CreateTimeout  time.Duration // limits the attempts to create a machine; two minutes when zero
 	PendingTimeout time.Duration // how long machines may still appear after their manager was killed
 
+	// Access lets a manager on another host use its targets; nil if that needs nothing.
+	Access Access
 	// FindEngine returns the address of the container engine for a deployment; nil if machines need no engine.
 	FindEngine func(ctx context.Context, d Deployment) (address string, err error)
 	// Recognize reports whether a deployment without a record has such machines, from its folder alone; may be nil.

@@ -3,7 +3,6 @@ package remote
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"net/url"
 	"os"
@@ -18,8 +17,8 @@ import (
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/environment"
+	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/target"
-	"github.com/roboconf/workbench/runtime/target/embedded"
 )
 
 // Application is an application whose manager runs on another host. There, its files are a copy.
@@ -42,7 +41,8 @@ type Options struct {
 	Serve     string    // the command of the program that starts a gateway
 	Committed time.Time // orders programs with one version of the API
 	Quiet     bool      // ssh asks nothing, because the terminal shows something else
-	Glance    bool      // nothing is installed: a host with an older program cannot be asked
+	Platforms platform.Registry
+	Glance    bool // nothing is installed: a host with an older program cannot be asked
 	Progress  func(string)
 	// CommandLine returns a command about the application, as its user would type it.
 	CommandLine func(words string) string
@@ -93,22 +93,22 @@ func (r *Application) install(ctx context.Context) error {
 
 // admit gives the manager access to the hosts. One that does not answer may have it already, or is not needed.
 func (r *Application) admit(ctx context.Context) error {
-	if r.hosts() == nil || r.admitted {
+	if len(r.needAccess()) == 0 || r.admitted {
 		return nil
 	}
 	key, err := r.conn.Key(ctx, r.folder())
 	if err != nil {
 		return err
 	}
-	hosts := embedded.New()
-	defer hosts.Close()
 	all := ""
-	for _, properties := range r.hosts() {
-		known, err := hosts.Admit(ctx, properties, key)
-		if err != nil {
-			r.Progress(err.Error())
+	for access, targets := range r.needAccess() {
+		for _, properties := range targets {
+			known, err := access.Admit(ctx, properties, key)
+			if err != nil {
+				r.Progress(err.Error())
+			}
+			all += known
 		}
-		all += known
 	}
 	r.admitted = true
 	return r.conn.SetKnownHosts(ctx, r.folder(), all)
@@ -121,10 +121,13 @@ func (r *Application) uninstall(ctx context.Context) error {
 	if err != nil || st.Program == "" {
 		return err
 	}
-	if r.hosts() != nil && st.Hosts != "" {
+	for access, targets := range r.needAccess() {
+		if st.Hosts == "" {
+			break
+		}
 		key, err := r.conn.Key(ctx, r.folder())
 		if err == nil {
-			err = r.dismiss(ctx, st, key)
+			err = access.Dismiss(ctx, targets, strings.Split(st.Hosts, ","), key)
 		}
 		if err != nil {
 			r.Progress("the key of the manager is deleted; " +
@@ -135,22 +138,19 @@ func (r *Application) uninstall(ctx context.Context) error {
 	return r.conn.Uninstall(ctx, r.folder())
 }
 
-// source returns the folder of its files there.
-func (r *Application) source() string { return path.Join(r.state.Root, "applications", r.folder()) }
-
-// hosts returns the targets whose machines are hosts, which the manager reaches with a key of its own.
-func (r *Application) hosts() (list []map[string]string) {
+// needAccess returns the targets that the manager reaches with a key of its own, by their platform.
+func (r *Application) needAccess() map[platform.Access][]map[string]string {
+	all := map[platform.Access][]map[string]string{}
 	for _, properties := range target.Each(r.env.Target) {
-		if isHosts(properties) {
-			list = append(list, properties)
+		if access := r.Platforms.ForTarget(properties).Access; access != nil {
+			all[access] = append(all[access], properties)
 		}
 	}
-	return list
+	return all
 }
 
-func isHosts(properties map[string]string) bool {
-	return strings.EqualFold(properties["handler"], embedded.Name)
-}
+// source returns the folder of its files there.
+func (r *Application) source() string { return path.Join(r.state.Root, "applications", r.folder()) }
 
 // folder is the name of its files there.
 func (r *Application) folder() string { return path.Join(r.env.Name, url.PathEscape(r.name)) }
@@ -194,23 +194,6 @@ func inHome(file string) string {
 		}
 	}
 	return file
-}
-
-// dismiss takes the access of the manager back from all hosts. Those that left the environment are reached like the first ones.
-func (r *Application) dismiss(ctx context.Context, st State, key string) (err error) {
-	left := strings.Split(st.Hosts, ",")
-	for _, properties := range r.hosts() {
-		left = slices.DeleteFunc(left, func(host string) bool { return embedded.Has(properties, host) })
-	}
-	hosts := embedded.New()
-	defer hosts.Close()
-	for n, properties := range r.hosts() {
-		if n == 0 {
-			properties["embedded.ip"] = strings.Join(append(left, properties["embedded.ip"]), ", ")
-		}
-		err = errors.Join(err, hosts.Dismiss(ctx, properties, key))
-	}
-	return err
 }
 
 // Copies returns the folder that has the copies of applications on the host of a manager, as host.sh makes it.

@@ -1,14 +1,13 @@
 package remote
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"os"
 	"path"
 	"path/filepath"
-	"strings"
 
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/runtime/api/client"
@@ -17,7 +16,6 @@ import (
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/platform/price"
 	"github.com/roboconf/workbench/runtime/target"
-	"github.com/roboconf/workbench/runtime/target/embedded"
 )
 
 // sendFiles gives the gateway the files as they are now. Only contents that the host lacks are sent.
@@ -50,11 +48,15 @@ func (r *Application) copyTo(ctx context.Context, dir string) error {
 	}
 	keys, there := path.Join(r.state.Root, "keys", r.folder()), path.Join(r.source(), ".roboconf")
 	return r.env.Hand(dir, func(name string, properties map[string]string) error {
-		if isHosts(properties) {
-			properties["scp.keyfile"] = path.Join(keys, "key")
-			properties["scp.known.hosts.file"] = path.Join(keys, "known_hosts")
+		access := r.Platforms.ForTarget(properties).Access
+		if access == nil {
+			return nil
 		}
-		return bringAgents(name, properties, filepath.Join(dir, ".roboconf"), there)
+		return access.Relocate(properties, keys, func(property string, content []byte) (string, error) {
+			here, file := filepath.Join(dir, ".roboconf"), name+"."+property
+			err := cmp.Or(os.MkdirAll(here, 0o700), os.WriteFile(filepath.Join(here, file), content, 0o600))
+			return path.Join(there, file), err
+		})
 	})
 }
 
@@ -67,22 +69,4 @@ func (r *Application) settingsFiles() []string {
 		}
 	}
 	return names
-}
-
-// bringAgents copies the agents that a target names to a folder, which is another one later.
-func bringAgents(target string, properties map[string]string, dir, later string) error {
-	for key, file := range properties {
-		if !strings.HasPrefix(key, "embedded.agent") || key == "embedded.agent.args" || file == "" {
-			continue
-		}
-		text, err := embedded.ReadAgent(file)
-		if err == nil {
-			properties[key] = path.Join(later, target+"."+key)
-			err = errors.Join(os.MkdirAll(dir, 0o700), os.WriteFile(filepath.Join(dir, target+"."+key), text, 0o600))
-		}
-		if err != nil {
-			return fmt.Errorf("copy the agent for %s: %w", key, err)
-		}
-	}
-	return nil
 }

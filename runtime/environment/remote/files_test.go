@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/runtime/environment"
+	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/platform/ssh"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/ec2"
 	"github.com/roboconf/workbench/runtime/target/embedded"
@@ -15,7 +17,8 @@ func TestHostsBesideCloud(t *testing.T) {
 	target.Put(all, "", map[string]string{"handler": ec2.Name})
 	target.Put(all, "/back", map[string]string{"handler": embedded.Name, "embedded.ip": "10.0.0.1"})
 	r := &Application{env: environment.Environment{Target: all}}
-	if list := r.hosts(); len(list) != 1 || list[0]["embedded.ip"] != "10.0.0.1" {
+	r.Platforms = platform.Registry{ssh.Platform()}
+	if list := r.needAccess()[ssh.Platform().Access]; len(list) != 1 || list[0]["embedded.ip"] != "10.0.0.1" {
 		t.Errorf("%q", list)
 	}
 }

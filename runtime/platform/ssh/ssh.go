@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"runtime"
 
+	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/platform"
@@ -25,7 +26,8 @@ const labelsKey = "embedded.labels"
 // Platform returns the platform. Its agents reach the broker through tunnels.
 func Platform() platform.Platform {
 	return platform.Platform{
-		Kind: Kind, Handlers: []string{embedded.Name}, Noun: "hosts",
+		Access: access{},
+		Kind:   Kind, Handlers: []string{embedded.Name}, Noun: "hosts",
 		Remote: true, HostsStay: true, EmbeddedBroker: true, Recipes: platform.Run,
 		Open: func(d platform.Deployment) platform.Provider { return Open(d) }, Connect: Connect,
 	}
@@ -76,7 +78,7 @@ func (p *Provider) Properties(m manager.Machine, agent []string) map[string]stri
 			own = other
 		}
 	}
-	if labels := m.Properties[labelsKey]; labels != "" {
+	if labels := m.Properties[labelsKey]; labels != "" && len(secret.References(labels)) == 0 { // a model runs nothing here
 		own[labelsKey] = labels
 	}
 	return p.Complete(own, agent)

@@ -1,0 +1,54 @@
+package ssh
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/runtime/target/embedded"
+)
+
+// access implements platform.Access with the files authorized_keys of the hosts.
+type access struct{}
+
+func (access) Admit(ctx context.Context, properties map[string]string, key string) (string, error) {
+	hosts := embedded.New()
+	defer hosts.Close()
+	return hosts.Admit(ctx, properties, key)
+}
+
+// Dismiss reaches the hosts that left the environment like those of the first target.
+func (access) Dismiss(ctx context.Context, targets []map[string]string, admitted []string, key string) (err error) {
+	for _, properties := range targets {
+		admitted = slices.DeleteFunc(admitted, func(host string) bool { return embedded.Has(properties, host) })
+	}
+	hosts := embedded.New()
+	defer hosts.Close()
+	for n, properties := range targets {
+		if n == 0 {
+			properties["embedded.ip"] = strings.Join(append(admitted, properties["embedded.ip"]), ", ")
+		}
+		err = errors.Join(err, hosts.Dismiss(ctx, properties, key))
+	}
+	return err
+}
+
+func (access) Relocate(properties map[string]string, keys string, bring func(string, []byte) (string, error)) error {
+	properties["scp.keyfile"], properties["scp.known.hosts.file"] = path.Join(keys, "key"), path.Join(keys, "known_hosts")
+	for key, file := range properties {
+		if !strings.HasPrefix(key, "embedded.agent") || key == "embedded.agent.args" || file == "" {
+			continue
+		}
+		content, err := embedded.ReadAgent(file)
+		if err == nil {
+			properties[key], err = bring(key, content)
+		}
+		if err != nil {
+			return fmt.Errorf("copy the agent for %s: %w", key, err)
+		}
+	}
+	return nil
+}
