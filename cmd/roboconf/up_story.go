@@ -39,7 +39,8 @@ func (o *upRun) play(ctx context.Context, g *server.Gateway) error {
 	told := make(chan struct{})
 	go func() {
 		defer close(told)
-		_ = here.Feed().Follow(context.WithoutCancel(ctx), here.Feed().Revision(), feed.Burst, func(e feed.Event) error { out.event(e); return nil }) // until the site ends
+		show := func(e feed.Event) error { out.event(e); return nil }
+		_ = here.Feed().Follow(context.WithoutCancel(ctx), here.Feed().Revision(), feed.Burst, show) // until the manager ends
 	}()
 	p := &scenarioRun{o.scenario, story}
 	asTold, err := p.tell(ctx, here, out, o.beat, func(c deployment.Plan) error {

@@ -70,7 +70,7 @@ type Instance struct {
 	Since     time.Time       `json:"since"`
 	Address   string          `json:"address,omitempty"`
 	MachineID string          `json:"machineId,omitempty"`
-	Published string          `json:"published,omitempty"` // see Published; only ReadStatus sets it
+	Published string          `json:"published,omitempty"` // its ports that are open on this host; only a gateway sets it
 	Problem   string          `json:"problem,omitempty"`   // the last failure
 	Waits     []string        `json:"waits,omitempty"`     // why it is not started
 	Output    []string        `json:"output,omitempty"`    // the last lines of the recipe that failed

@@ -1,4 +1,4 @@
-// Package deployment runs a whole application on this host: broker, manager, machines.
+// Package deployment runs an application with its broker, its manager, its machines.
 //
 // Its state is in a folder of the user, one for each application folder, so that other terminals, and the next process after a crash,
 // find it.
@@ -52,7 +52,7 @@ type Options struct {
 	Brokers brokers.Drivers
 	// Machines is one of Platforms; "" for the previous one, initially the default of the registry.
 	Machines platform.Kind
-	// Recipes is Pretend or Run; "" for the previous one, initially Run in containers, Pretend on this host.
+	// Recipes is Simulated or Run; "" for the previous one, initially that of the platform.
 	Recipes string
 	// Agent is the program of agents, with its arguments.
 	Agent []string
@@ -121,8 +121,8 @@ type shared struct {
 	mu         sync.Mutex // guards the record and the requests
 }
 
-// Open starts the broker and the manager of a deployment. It continues what a killed process left. It does not change the application; Changes and
-// Apply do that.
+// Open starts the broker and the manager of a deployment. It continues what a killed process left. It does not
+// change the application; Plan and Apply do that.
 func Open(ctx context.Context, o Options) (*Running, error) {
 	if err := checkDomain(o.Domain); err != nil {
 		return nil, err
@@ -404,19 +404,19 @@ func (s *Running) announce(text string) { s.Feed().Publish(feed.Event{What: feed
 // Feed returns the events of the manager.
 func (s *Running) Feed() *feed.Feed { return s.manager.Feed() }
 
-// LastOutput is Folder.LastOutput, including output that is not written yet.
+// LastOutput is Record.LastOutput, including output that is not written yet.
 func (s *Running) LastOutput(path, op string) []string {
 	s.output.Sync()
 	return s.Current().LastOutput(path, op)
 }
 
-// Output returns the output of recipes from now on, see outputlog.Book.Follow.
+// Output returns the output of recipes from now on, see outputlog.Log.Follow.
 func (s *Running) Output() (lines <-chan api.LogLine, stop func()) { return s.output.Follow() }
 
 // Manager returns the manager of the deployment.
 func (s *Running) Manager() *managerd.Manager { return s.manager }
 
-// DownRequested is closed when another program requests the end of the deployment. The owner of the Site then calls Down.
+// DownRequested is closed when another program requests the end of the deployment. Its owner then calls Down.
 func (s *Running) DownRequested() <-chan struct{} { return s.ends }
 
 // Leave ends the manager. Machines keep running, and the next manager finds them. It may be called once.

@@ -21,7 +21,7 @@ import (
 const shortAbsence = time.Second
 
 // Down removes the deployment: recipes that really run are stopped and undeployed, then machines, broker and state are removed. What takes
-// longer than patience, or makes no progress for Options.Grace, is killed. It is the end of the Site.
+// longer than timeout, or makes no progress for Options.Grace, is killed. Nothing may be called afterwards.
 func (s *Running) Down(ctx context.Context, timeout time.Duration, progress func(string)) error {
 	wait := shortAbsence
 	if s.faults.BrokerStopped() {

@@ -25,7 +25,7 @@ const (
 )
 
 // Manage keeps the deployment running until another program requests its end, ctx ends, or it is not needed any more: nothing is deployed and no
-// program is connected. Machines keep running unless their end was requested. It is the end of the Site.
+// program is connected. Machines keep running unless their end was requested. Nothing may be called afterwards.
 func (s *Running) Manage(ctx context.Context) error {
 	if s.relabels {
 		var work sync.WaitGroup
@@ -82,7 +82,7 @@ func (s *Running) deployed() (there, deployed bool) {
 	return there, deployed
 }
 
-// progress tells users what takes time: while the site opens by Options.Tell, then as an event.
+// progress tells users what takes time: while the deployment opens by Options.Progress, then as an event.
 func (s *Running) progress(text string) {
 	if s.opened.Load() {
 		s.Feed().Publish(feed.Event{What: feed.Progress, Text: text})

@@ -27,13 +27,13 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Plan are the steps that bring a deployment to the state of its files. They are data; Apply executes them.
+// Plan has the steps that bring a deployment to the state of its files. They are data; Apply executes them.
 type Plan struct {
 	New  bool // nothing is deployed so far: everything is created
 	Diff plan.Plan
 	// Images are those that must be built or pulled first, as text.
 	Images []string
-	// Uses are the ways in which the machines use this host. The user must allow them for the folder, see Site.Trust.
+	// Uses are the ways in which the machines use this host. The user must allow them for the folder, see Running.Trust.
 	Uses []trust.Use
 	// Warnings are the lines for uses of this host that the confirmation of the plan covers.
 	Warnings []string
@@ -219,7 +219,8 @@ func (f *Record) warnings() []string {
 	return []string{"! run the recipes on this host, with your rights  handler = local"}
 }
 
-// Apply executes Changes. It waits for restarts. Other instances may still be starting when it returns; Started waits for them.
+// Apply executes a plan. It waits for restarts. Other instances may still be starting when it returns; Started waits for
+// them.
 func (s *Running) Apply(ctx context.Context, c Plan) error {
 	if err := s.checkTrust(c); err != nil {
 		return err

@@ -1,4 +1,4 @@
-// Package deploymenttest has what the tests of package site share with its end-to-end tests.
+// Package deploymenttest has what the tests of package deployment share with its end-to-end tests.
 //
 // It does not import site, because the tests inside that package use it.
 package deploymenttest

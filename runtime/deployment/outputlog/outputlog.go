@@ -181,7 +181,7 @@ func (b *Log) tell(l api.LogLine) {
 	}
 }
 
-// Follow returns the lines from now on. The channel is closed with the book, or if its reader is too slow. stop ends it.
+// Follow returns the lines from now on. The channel is closed with the log, or if its reader is too slow. stop ends it.
 func (b *Log) Follow() (lines <-chan api.LogLine, stop func()) {
 	to := make(chan api.LogLine, waiting)
 	b.mu.Lock()

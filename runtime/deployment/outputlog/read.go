@@ -21,7 +21,7 @@ func Read(file, path string) ([]api.LogLine, error) {
 	return all, err
 }
 
-// Cursor is the position of a reader in a book.
+// Cursor is the position of a reader in a log.
 type Cursor struct {
 	Path  string // see Line.About
 	After uint64 // Seq of the last line that the reader has seen; 0 before the oldest stored one
@@ -95,8 +95,8 @@ func lastSeq(file string) uint64 {
 // Newest returns the Seq of the newest line; 0 if there is none.
 func (b *Log) Newest() uint64 { return b.last.Load() }
 
-// Stream passes the lines after a cursor to take, then the new ones until ctx ends or the book is closed. take may pause
-// for any time: what the book has dropped by then is counted in Line.Skipped.
+// Stream passes the lines after a cursor to take, then the new ones until ctx ends or the log is closed. take may pause
+// for any time: what the log has dropped by then is counted in LogLine.Skipped.
 func (b *Log) Stream(ctx context.Context, c Cursor, take func(api.LogLine) error) error {
 	for ctx.Err() == nil {
 		b.mu.Lock()

@@ -11,7 +11,7 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 )
 
-// pausedReader streams a book that gets many lines while its reader pauses at the first one. It returns how many the
+// pausedReader streams a log that gets many lines while its reader pauses at the first one. It returns how many the
 // reader got, and how many it was told to have missed.
 func pausedReader(t *testing.T, most int64, count int) (got, skipped uint64) {
 	t.Helper()
