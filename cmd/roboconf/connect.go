@@ -156,6 +156,9 @@ func connectFiles(cmd *cobra.Command, s streams, dir, environment string) (deplo
 			return nil
 		})
 	}
+	if err != nil {
+		err = fmt.Errorf("check %s from %s: %w", environment, managerHost(dir, environment), err)
+	}
 	return d, err
 }
 

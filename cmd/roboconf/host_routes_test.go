@@ -56,7 +56,7 @@ func TestTargetsOfAnotherHostNeedPermission(t *testing.T) {
 	c := connectStaging(t, "", hostsWithKey("${exec:false}"))
 	isRefused := func() bool {
 		_, err := client.Get(t.Context(), c, api.GetPreflight, api.PreflightQuery{Named: true})
-		return errors.Is(err, api.ErrUntrusted) && strings.HasSuffix(err.Error(), "hello --at staging")
+		return errors.Is(err, api.ErrUntrusted) && api.Arg(err, "environment") == "staging"
 	}
 	if !isRefused() {
 		t.Error("it needs no permission")

@@ -199,6 +199,7 @@ func TestPushToAManager(t *testing.T) {
 	p.roboconf(t, "is not checked: the manager gets access", "plan", "--to", "staging", p.dir)
 	p.needsPermission(t)
 	p.usesItsEngine(t)
+	p.keepsSecrets(t)
 	clitest.Write(t, filepath.Join(p.dir, ".env"), "PASSWORD=secret\n")
 	p.Run(t, p.manager, "sed -i '1i printf welcome' .bashrc")
 	p.push(t)
@@ -272,6 +273,24 @@ func (p *staging) needsPermission(t *testing.T) {
 	p.roboconf(t, "", "trust", "remove", "--at", "staging", p.dir)
 	refused()
 	p.serveOn(t, 3)
+}
+
+// keepsSecrets stores a secret on the host of the manager, not on this one.
+func (p *staging) keepsSecrets(t *testing.T) {
+	t.Helper()
+	at := []string{"--at", "staging", "--site", p.dir}
+	set := p.commandIn(t.Context(), append([]string{"secret", "set", "db-password"}, at...)...)
+	set.Stdin = strings.NewReader("s3cret\n")
+	if said, err := set.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, said)
+	}
+	if said := p.roboconf(t, "", "secret", "list"); strings.Contains(said, "db-password") {
+		t.Error("this host has the secret")
+	}
+	p.roboconf(t, "db-password", append([]string{"secret", "list"}, at...)...)
+	p.roboconf(t, "", append([]string{"secret", "remove", "db-password"}, at...)...)
+	// The empty store and its key outlast deployments.
+	p.Run(t, p.manager, "cd && rm .local/state/roboconf/secrets.key && rmdir -p .config/roboconf/secrets")
 }
 
 // usesItsEngine asks for volumes. The manager's host has no container engine, unlike this one.
