@@ -24,14 +24,14 @@ func (o Origin) Place(s source.Span) source.Place {
 
 // Ref is a name in a list, with its place.
 type Ref struct {
-	Name string
-	Span source.Span // relative to the declaration's Origin
+	Name string      `json:"name"`
+	Span source.Span `json:"-"` // relative to the declaration's Origin
 }
 
 // Value is the value of a variable; the zero value is "no value" (null, MOD-80).
 type Value struct {
-	Set  bool
-	Text string
+	Set  bool   `json:"set,omitempty"`
+	Text string `json:"text,omitempty"`
 }
 
 // Text makes a value that is set.
@@ -39,22 +39,22 @@ func Text(s string) Value { return Value{Set: true, Text: s} }
 
 // Variable is an exported variable as its type declares it, or with its full name in computed sets.
 type Variable struct {
-	Name   string
-	Value  Value
-	Random bool   // declared with random[...]
-	Kind   string // the kind of a random variable, as written
-	Span   source.Span
+	Name   string      `json:"name"`
+	Value  Value       `json:"value,omitzero"`
+	Random bool        `json:"random,omitempty"` // declared with random[...]
+	Kind   string      `json:"kind,omitempty"`   // the kind of a random variable, as written
+	Span   source.Span `json:"-"`
 	// ValueSpan covers the default without quotes; empty when there is none.
-	ValueSpan source.Span
+	ValueSpan source.Span `json:"-"`
 }
 
 // Import is one entry of imports.
 type Import struct {
-	Prefix   string // component, facet or external application prefix: before the first dot
-	Name     string // local name, or "*"
-	Optional bool
-	External bool
-	Span     source.Span
+	Prefix   string      `json:"prefix"` // component, facet or external prefix: before the first dot
+	Name     string      `json:"name"`   // local name, or "*"
+	Optional bool        `json:"optional,omitempty"`
+	External bool        `json:"external,omitempty"`
+	Span     source.Span `json:"-"`
 }
 
 // Full is prefix, dot, name.
@@ -62,56 +62,57 @@ func (i Import) Full() string { return i.Prefix + "." + i.Name }
 
 // Component is a concrete type, as declared. What it inherits is computed by Graph.
 type Component struct {
-	Origin
-	Name      string
-	Installer Ref
-	Extends   Ref
-	Facets    []Ref
-	Children  []Ref
-	Exports   []Variable
-	Imports   []Import
-	Label     string // legacy alias (DSL-90)
-	Doc       string // annotation (DSL-80)
+	Origin    `json:"-"`
+	Name      string     `json:"name"`
+	Installer Ref        `json:"installer,omitzero"`
+	Extends   Ref        `json:"extends,omitzero"`
+	Facets    []Ref      `json:"facets,omitempty"`
+	Children  []Ref      `json:"children,omitempty"`
+	Exports   []Variable `json:"exports,omitempty"`
+	Imports   []Import   `json:"imports,omitempty"`
+	Label     string     `json:"label,omitempty"` // legacy alias (DSL-90)
+	Doc       string     `json:"doc,omitempty"`   // annotation (DSL-80)
 }
 
 // Facet is an abstract type, as declared.
 type Facet struct {
-	Origin
-	Name      string
-	Installer Ref // legacy
-	Extends   []Ref
-	Children  []Ref
-	Exports   []Variable
-	Doc       string
+	Origin    `json:"-"`
+	Name      string     `json:"name"`
+	Installer Ref        `json:"installer,omitzero"` // legacy
+	Extends   []Ref      `json:"extends,omitempty"`
+	Children  []Ref      `json:"children,omitempty"`
+	Exports   []Variable `json:"exports,omitempty"`
+	Doc       string     `json:"doc,omitempty"`
 }
 
 // Override is a value that an instance gives to a variable.
 type Override struct {
-	Name      string // local or full, as written
-	Value     string
-	Span      source.Span // the name
-	ValueSpan source.Span
+	Name      string      `json:"name"` // local or full, as written
+	Value     string      `json:"value,omitempty"`
+	Span      source.Span `json:"-"` // the name
+	ValueSpan source.Span `json:"-"`
 }
 
 // Instance is a declared instance, count already replicated. Children are in declaration order.
 type Instance struct {
-	Origin
-	Name      string
-	Component string
-	Count     int // as declared: 0 when absent; copies keep the value of their model
-	Channels  []string
-	Overrides []Override
-	Data      map[string]string
-	State     string // instance-state as written; "" when absent
-	Children  []*Instance
+	Origin    `json:"-"`
+	Name      string            `json:"name"`
+	Component string            `json:"component"`
+	Count     int               `json:"count,omitempty"` // as declared, also in copies; 0 when absent
+	Channels  []string          `json:"channels,omitempty"`
+	Overrides []Override        `json:"overrides,omitempty"`
+	Data      map[string]string `json:"data,omitempty"`
+	State     string            `json:"state,omitempty"` // instance-state as written; "" when absent
+	Children  []*Instance       `json:"children,omitempty"`
 	// NameSpan and CountSpan cover the values of name and count; zero when absent.
-	NameSpan, CountSpan source.Span
+	NameSpan, CountSpan source.Span `json:"-"`
 }
 
 // Export is an external export of the descriptor: a variable of the graph under another name (MOD-130).
 type Export struct {
-	Variable, Alias string
-	Span            source.Span // in the descriptor, absolute
+	Variable string      `json:"variable"`
+	Alias    string      `json:"alias"`
+	Span     source.Span `json:"-"` // in the descriptor, absolute
 }
 
 // Descriptor is descriptor/application.properties.
@@ -134,6 +135,6 @@ type Application struct {
 
 // Script is a file that tells an application how to adapt by itself.
 type Script struct {
-	Name string // in the folder of the application, such as "commands/add-app.commands"
-	Text string
+	Name string `json:"name"` // in the folder of the application, such as "commands/add-app.commands"
+	Text string `json:"text,omitempty"`
 }

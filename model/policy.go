@@ -11,14 +11,14 @@ import (
 // is unreachable. It comes from recipe.properties, beside the scripts of the component.
 type Policy struct {
 	// Job means that the start recipe does its work and ends. No process remains that could be stopped or updated.
-	Job bool
+	Job bool `json:"job,omitempty"`
 	// Retries is the number of times that a failed start is repeated; Unlimited for no limit.
-	Retries int
+	Retries int `json:"retries,omitempty"`
 	// Delay is the time before the first of these tries. It doubles each time, up to MaxDelay.
-	Delay time.Duration
+	Delay time.Duration `json:"delay,omitempty"`
 	// KeepLost means that importers keep the exports while the machine is unreachable. Otherwise the exports are
 	// withdrawn.
-	KeepLost bool
+	KeepLost bool `json:"keepLost,omitempty"`
 }
 
 // Unlimited is the value of Retries for no limit.

@@ -10,29 +10,31 @@ import (
 
 // Status is what the manager knows of an instance. It is immutable.
 type Status struct {
-	Path, Component string
-	Machine         bool
-	State           lifecycle.State
-	Since           time.Time
-	Imports         []Import // sorted by prefix, then in order of arrival
-	Failure         *lifecycle.Failure
-	Address         string // machines
-	MachineID       string
-	Gen             int       // machines: generation at this path, from 1 on (target.Key)
-	Running         time.Time // machines: since when its agent sends heartbeats without interruption; zero when it does not, or when that is not known yet
-	Dying           bool      // it is removed as soon as nothing of it is deployed
-	Job             bool      // its start recipe does its work and ends; started means that it is done
-	Restarting      bool      // its agent has not answered a Restart yet
+	Path      string             `json:"path"`
+	Component string             `json:"component"`
+	Machine   bool               `json:"machine,omitempty"`
+	State     lifecycle.State    `json:"state"`
+	Since     time.Time          `json:"since,omitzero"`
+	Imports   []Import           `json:"imports,omitempty"` // by prefix, then in order of arrival
+	Failure   *lifecycle.Failure `json:"failure,omitempty"`
+	Address   string             `json:"address,omitempty"` // machines
+	MachineID string             `json:"machineId,omitempty"`
+	Gen       int                `json:"gen,omitempty"` // machines: generation at this path, see target.Key
+	// Running is since when the agent of a machine sends heartbeats without interruption; zero if that is not known.
+	Running    time.Time `json:"running,omitzero"`
+	Dying      bool      `json:"dying,omitempty"`      // it is removed once nothing of it is deployed
+	Job        bool      `json:"job,omitempty"`        // started means that its start recipe is done
+	Restarting bool      `json:"restarting,omitempty"` // its agent has not answered a Restart yet
 	// Outdated is the digest of the values that it runs with, if the model has others (LC-63); see message.Values.
-	Outdated string
+	Outdated string `json:"outdated,omitempty"`
 	// Unknown is set until this process has heard the agent of its machine. State is then the stored one.
-	Unknown bool
+	Unknown bool `json:"unknown,omitempty"`
 	// SetupFailed is set for a machine in PROBLEM that lacks a volume or an address. A request to start it tries again.
-	SetupFailed bool
+	SetupFailed bool `json:"setupFailed,omitempty"`
 	// Unreachable is set when the agent of its machine is unreachable. State is then the last known one.
-	Unreachable *Unreachable
+	Unreachable *Unreachable `json:"unreachable,omitempty"`
 	// UsesUnreachable lists the unreachable instances that it imports from.
-	UsesUnreachable []string
+	UsesUnreachable []string `json:"usesUnreachable,omitempty"`
 }
 
 // Import is an import that an instance holds.
