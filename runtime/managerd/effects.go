@@ -21,11 +21,10 @@ type effectHandler struct{ m *Manager }
 // handled (MS-74). The journal comes first so that no acknowledged message is lost.
 func (h effectHandler) Record(steps []eventloop.Step) error {
 	m := h.m
-	if err := m.store.record(steps); err != nil {
+	m.retarget = m.retarget || slices.ContainsFunc(steps, retargets)
+	if err := m.commit(steps); err != nil {
 		return err
 	}
-	m.retarget = m.retarget || slices.ContainsFunc(steps, retargets)
-	m.show()
 	for _, s := range steps {
 		if d, ok := s.Event.(fsm.Delivered); ok {
 			m.mu.Lock()
@@ -40,7 +39,23 @@ func (h effectHandler) Record(steps []eventloop.Step) error {
 	return nil
 }
 
-// Do executes one effect, or passes it to the part that does.
+// commit changes the history, the snapshots and the feed together, see Snapshot.
+func (m *Manager) commit(steps []eventloop.Step) error {
+	m.committing.Lock()
+	defer m.committing.Unlock()
+	if err := m.store.record(steps); err != nil {
+		return err
+	}
+	m.show()
+	for _, s := range steps {
+		for _, e := range s.Effects {
+			m.notice(e)
+		}
+	}
+	return nil
+}
+
+// Do executes one effect, or passes it to the part that does. Record has published the notifications.
 func (h effectHandler) Do(ctx context.Context, e fsm.Effect) {
 	m := h.m
 	switch e := e.(type) {
@@ -64,8 +79,6 @@ func (h effectHandler) Do(ctx context.Context, e fsm.Effect) {
 		m.drop(ctx, e.App)
 	case manager.Outside:
 		m.outside(ctx, e)
-	default:
-		m.notice(e)
 	}
 }
 

@@ -110,6 +110,8 @@ type Manager struct {
 	closed atomic.Bool
 	pieces atomic.Uint64 // chunks of files sent to agents; see Transferred
 
+	committing sync.Mutex // held while history, views and feed do not agree
+
 	mu      sync.Mutex
 	ids     message.IDs // of operations
 	answers map[string]chan []error

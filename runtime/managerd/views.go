@@ -81,6 +81,28 @@ func (m *Manager) App(name string) (App, bool) {
 	return a, ok
 }
 
+// Snapshot returns an application with the revision of the last event that it includes. It includes no later one.
+func (m *Manager) Snapshot(name string) (a App, revision uint64) {
+	m.committing.Lock()
+	defer m.committing.Unlock()
+	a, _ = m.App(name)
+	return a, m.feed.Revision()
+}
+
+// SnapshotWithHistory is Snapshot with a number of the records up to that revision, the newest first.
+func (m *Manager) SnapshotWithHistory(name string, limit int) (a App, revision uint64, h []store.Record, err error) {
+	m.committing.Lock()
+	a, _ = m.App(name)
+	revision = m.feed.Revision()
+	h, err = m.History(store.Query{Limit: 1})
+	m.committing.Unlock() // the event loop does not wait for the other records
+	if limit == 0 || len(h) == 0 {
+		return a, revision, nil, err
+	}
+	h, err = m.History(store.Query{Limit: limit, Before: h[0].Seq + 1})
+	return a, revision, h, err
+}
+
 // Wait waits until a condition holds for an application. For an application that does not exist, the condition gets
 // the zero App. It is evaluated after every change, on the caller's goroutine.
 func (m *Manager) Wait(ctx context.Context, name string, holds func(App) bool) error {
