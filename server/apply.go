@@ -47,6 +47,9 @@ func (d managed) apply(ctx context.Context, q api.ApplyRequest, sendPart func(ap
 	}
 	ctx = context.WithoutCancel(ctx)
 	send := func(part api.ApplyPart) { _ = sendPart(part) } // the client may have ended
+	if q.Revision {
+		defer func() { send(api.ApplyPart{Revision: d.Feed().Revision()}) }()
+	}
 	err = d.update(ctx, q, send, func(c deployment.Plan) error {
 		p := c.Summary()
 		err := checkApproval(ctx, p, q.Approval)

@@ -1,15 +1,38 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
+	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/deployment/updates"
 )
 
-func (d managed) events(ctx context.Context, q api.EventQuery, send func(feed.Event) error) error {
+func (d managed) events(ctx context.Context, q api.EventQuery, send func(api.Update) error) error {
+	if err := q.Check(); err != nil {
+		return err
+	}
+	if !q.State {
+		return d.follow(ctx, q, func(e feed.Event) error { return send(api.Update{Event: e}) })
+	}
+	app, revision, records, err := d.Manager().SnapshotWithHistory(d.Name, q.History)
+	source := updates.Source{
+		First: api.View{App: app, Faults: d.Faults(), Revision: revision}, HistoryErr: err,
+		Views: d.views, Events: d.followOrSkip, Output: d.ReadLog, Facts: d.MachineFacts, AgentLog: d.FollowAgentLog,
+	}
+	for _, r := range slices.Backward(records) {
+		source.History = append(source.History, api.Record(r))
+	}
+	return source.Send(ctx, q, send)
+}
+
+// follow passes on the events of the application.
+func (d managed) follow(ctx context.Context, q api.EventQuery, take func(feed.Event) error) error {
 	merge := feed.Burst
 	if q.Each {
 		merge = 0
@@ -18,33 +41,37 @@ func (d managed) events(ctx context.Context, q api.EventQuery, send func(feed.Ev
 		if e.App != "" && e.App != d.Name { // clients know how far they are
 			e = feed.Event{Rev: e.Rev, Time: e.Time}
 		}
-		return send(e)
+		return take(e)
 	})
 }
 
+// followOrSkip continues in the present if the client was too slow, because the next state has all changes.
+func (d managed) followOrSkip(ctx context.Context, q api.EventQuery, take func(feed.Event) error) error {
+	for {
+		if err := d.follow(ctx, q, take); !errors.Is(err, feed.ErrMissed) {
+			return err
+		}
+		q.Since = d.Feed().Revision()
+		if err := take(feed.Event{Rev: q.Since, Time: time.Now()}); err != nil {
+			return err
+		}
+	}
+}
+
 const (
-	// mergeInterval is the shortest time between two parts of a view: bursts are merged.
+	// mergeInterval is the shortest time between two views: bursts are merged.
 	mergeInterval = 50 * time.Millisecond
 	// faultsEvery is how often faults are compared, which change without a version.
 	faultsEvery = 300 * time.Millisecond
 )
 
-// view sends the view, then its changes until ctx ends.
-func (d managed) view(ctx context.Context, _ api.None, send func(api.ViewPart) error) error {
-	last := api.View{}
-	for first := true; ; first = false {
-		app, _ := d.Manager().App(d.Name)
-		now := api.View{App: app, Faults: d.Faults()}
-		part, err := now.Since(last)
-		if err != nil {
+// views passes on each view that may differ from the one before, until ctx or the manager ends.
+func (d managed) views(ctx context.Context, take func(api.View) error) error {
+	for {
+		app, revision := d.Manager().Snapshot(d.Name)
+		if err := take(api.View{App: app, Faults: d.Faults(), Revision: revision}); err != nil {
 			return err
 		}
-		if first || part.Version != last.App.Version || part.Faults != nil {
-			if err := send(part); err != nil {
-				return err
-			}
-		}
-		last = now
 		select {
 		case <-time.After(mergeInterval):
 		case <-d.Removed():
@@ -53,10 +80,31 @@ func (d managed) view(ctx context.Context, _ api.None, send func(api.ViewPart) e
 			return nil
 		}
 		within, cancel := context.WithTimeout(ctx, faultsEvery)
-		err = d.Manager().Wait(within, d.Name, func(a api.App) bool { return a.Version != app.Version || a.Name != app.Name })
+		err := d.Manager().Wait(within, d.Name, func(a api.App) bool {
+			return a.Version != app.Version || a.Name != app.Name || d.Feed().Revision() != revision
+		})
 		cancel()
 		if err != nil && !errors.Is(err, context.DeadlineExceeded) {
 			return nil // the client or the manager ends
 		}
 	}
+}
+
+// storedState answers a request for events without a manager: the state comes once.
+func storedState(f deployment.Record, q api.EventQuery, send func(api.Update) error) error {
+	if err := q.Check(); err != nil || !q.State {
+		return cmp.Or(err, f.NotRunning())
+	}
+	app, err := f.StoredApp(f.Name)
+	if err != nil {
+		return err
+	}
+	source := updates.Source{First: api.View{App: app}}
+	if q.History > 0 {
+		source.HistoryErr = sendHistory(api.HistoryQuery{Limit: q.History}, f.StoredHistory, func(r api.Record) error {
+			source.History = append(source.History, r)
+			return nil
+		})
+	}
+	return source.SendFirst(q, send)
 }

@@ -90,14 +90,6 @@ func (g *Gateway) routes() router {
 	recordRoutes(r, g.find)
 	g.hostRoutes(r)
 	reply(r, api.GetStatus, with(g.find, status))
-	forward(r, g, api.GetView, func(f deployment.Record, _ api.None, send func(api.ViewPart) error) error {
-		app, err := f.StoredApp(f.Name)
-		if err != nil {
-			return err
-		}
-		part, err := api.View{App: app}.Since(api.View{})
-		return cmp.Or(err, send(part))
-	})
 	forward(r, g, api.GetHistory, func(f deployment.Record, q api.HistoryQuery, send func(api.Record) error) error {
 		return sendHistory(q, f.StoredHistory, send)
 	})
@@ -106,7 +98,7 @@ func (g *Gateway) routes() router {
 	reply(r, api.GetOutput, with(g.find, func(_ context.Context, f deployment.Record, q api.OutputQuery) ([]string, error) {
 		return append([]string{}, f.LastOutput(q.Path, q.Op)...), nil
 	}))
-	forward(r, g, api.GetEvents, nil)
+	forward(r, g, api.GetEvents, storedState)
 	forward(r, g, api.GetExternals, nil)
 	forward(r, g, api.GetStarted, nil)
 	forward(r, g, api.GetAttend, nil)

@@ -104,7 +104,6 @@ func (m managerServer) routes(d managed) router {
 		return st, nil
 	})
 	stream(r, api.GetEvents, d.events)
-	stream(r, api.GetView, d.view)
 	stream(r, api.GetHistory, func(_ context.Context, q api.HistoryQuery, send func(api.Record) error) error {
 		return sendHistory(q, d.Manager().History, send)
 	})

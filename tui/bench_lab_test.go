@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/runtime/api"
+
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -34,6 +36,11 @@ type Bench struct {
 	Fails   error              // the result of applying a plan
 	First   string             // the steps of a new lab, one a line; "" for one that creates everything
 
+	Environment string         // "" on this host
+	Question    *live.Question // of its server
+	Names       []string       // that came with each operation, fault, plan and removal
+	typed       string
+
 	Restart func(context.Context, func(string)) (live.Lab, error) // of its plans
 }
 
@@ -45,14 +52,14 @@ func (b *Bench) rest() {
 
 // Do requests an operation and waits until the simulation is idle.
 func (b *Bench) Do(op manager.Op) {
-	b.Done = append(b.Done, scenario.Words(op))
+	b.Done, b.Names = append(b.Done, scenario.Words(op)), append(b.Names, b.typed)
 	b.Session.Do(op)
 	b.rest()
 }
 
 // Break injects a fault and waits until the simulation is idle.
 func (b *Bench) Break(f fault.Fault) error {
-	b.Done = append(b.Done, f.Fault())
+	b.Done, b.Names = append(b.Done, f.Fault()), append(b.Names, b.typed)
 	err := b.Session.Break(f)
 	b.rest()
 	return err
@@ -62,7 +69,7 @@ func (b *Bench) Break(f fault.Fault) error {
 func (b *Bench) View() *live.View {
 	v := *b.Session.View()
 	v.Place, v.Pace, v.Real, v.Log, v.Printed = "LAB", "", true, &b.Log, b.Log.End()
-	v.Silent = b.Silent
+	v.Silent, v.Question = b.Silent, b.Question
 	return &v
 }
 
@@ -78,7 +85,7 @@ func (b *Bench) Propose(want *model.Application) func(context.Context) (live.Pla
 			p.Steps = append([]string{b.Uses}, p.Steps...)
 		}
 		p.Restart = b.Restart
-		return p, b.Refuses
+		return b.withName(p), b.Refuses
 	}
 }
 
@@ -89,13 +96,24 @@ func (b *Bench) ProposeBack(ctx context.Context) (live.Plan, error) {
 	}
 	p, err := b.Session.Propose(b.Good)(ctx)
 	p.Back = true
-	return p, err
+	return b.withName(p), err
 }
+
+// withName asks for the name of the environment where a server does.
+func (b *Bench) withName(p live.Plan) live.Plan {
+	if p.Undeploys {
+		p.Confirm = b.Environment
+	}
+	return p
+}
+
+// Confirm stores the name for the next requests.
+func (b *Bench) Confirm(typed string) { b.typed = typed }
 
 // Accept applies the plan, starts everything and adds lines to the log.
 func (b *Bench) Accept(p live.Plan) live.Work {
-	return func(_ context.Context, progress func(string)) error {
-		b.Uses = ""
+	return func(ctx context.Context, progress func(string)) error {
+		b.Uses, b.Names = "", append(b.Names, api.CallerOf(ctx).Confirmed)
 		progress("doing it: " + strings.Repeat("a long step, ", 10))
 		if b.During != nil {
 			b.During()
@@ -142,7 +160,10 @@ func (b *Bench) Resolve(d live.Drift, choice string) live.Work {
 }
 
 // End records that the lab was undeployed.
-func (b *Bench) End() live.Work { return b.over("taken down") }
+func (b *Bench) End() live.Work {
+	b.Names = append(b.Names, b.typed)
+	return b.over("taken down")
+}
 
 // Leave records that the lab was left running.
 func (b *Bench) Leave() live.Work { return b.over("left") }

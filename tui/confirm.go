@@ -74,13 +74,28 @@ func (rs *runs) confirmSteps(steps []scenario.Step, then func()) {
 	rs.confirm(c, then)
 }
 
-// confirm asks a question about the open run. The answer has no effect if that run has ended in the meantime.
+// askForServer asks the last question of the server once. It covers the requests whose risk the server rates higher.
+func (rs *runs) askForServer() {
+	if q := rs.run.View().Question; q != nil && q != rs.asked {
+		rs.asked = q
+		title := "Do this in " + rs.option.where() + "?"
+		rs.confirm(pane.Confirm{Title: title, Lines: []string{q.Words}, Name: q.Name}, q.Retry)
+	}
+}
+
+// confirm asks a question about the open run. The answer has no effect if that run has ended in the meantime. A dialog
+// with a name accepts only that text, which goes to the server with the requests of then, and with no others.
 func (rs *runs) confirm(c pane.Confirm, then func()) {
 	run := rs.run
 	c.Then = func() []pane.Intent {
-		if rs.run == run {
-			then()
+		if rs.run != run {
+			return nil
 		}
+		if lab := rs.lab; lab != nil {
+			lab.Confirm(c.Name)
+			defer lab.Confirm("")
+		}
+		then()
 		return nil
 	}
 	rs.do(c)

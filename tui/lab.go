@@ -3,9 +3,12 @@ package tui
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/roboconf/workbench/runtime/api"
 
 	tea "charm.land/bubbletea/v2"
 
@@ -121,17 +124,24 @@ func (rs *runs) inLab(l Lab, then func()) {
 	})
 }
 
-// restartThenAccept opens the lab again with a restarted manager, then executes a plan.
-func (rs *runs) restartThenAccept(p live.Plan) {
-	l, restarted, restart := rs.option, rs.option, p.Restart
-	restarted.Open = func(ctx context.Context, _ string, progress func(string)) (live.Lab, error) {
-		return restart(ctx, progress)
+// restartThenAccept opens the lab again with a restarted manager, then executes a plan. If that is out of date, the
+// manager stays as it is, and the new plan is shown.
+func (rs *runs) restartThenAccept(p live.Plan, typed string) {
+	l, restarted, outdated := rs.option, rs.option, false
+	restarted.Open = func(ctx context.Context, dir string, progress func(string)) (live.Lab, error) {
+		lab, err := p.Restart(api.WithConfirmation(ctx, typed), progress)
+		if outdated = errors.Is(err, live.ErrOtherPlan); outdated {
+			return l.Open(ctx, dir, progress)
+		}
+		return lab, err
 	}
-	p.Restart = nil
 	rs.closeLab(func() {
 		rs.inLab(restarted, func() {
-			rs.option = l
-			rs.accept(p)
+			if rs.option = l; outdated {
+				rs.proposeAgain(p, false)
+			} else {
+				rs.apply(p, typed)
+			}
 		})
 	})
 }
@@ -162,6 +172,7 @@ func (rs *runs) labUpdated(n News) {
 	}
 	rs.run.Compare(rs.snap.Result.App)
 	rs.showRun()
+	rs.askForServer()
 	rs.later(rs.cfg.WaitForUpdate(rs.lab))
 }
 

@@ -80,7 +80,14 @@ func (p *labour) bench() tui.Lab {
 }
 
 func (p *labour) environment(name string) tui.Lab {
-	return tui.Lab{Name: name, Title: name, Environment: name, File: p.file, DriftEvery: p.driftEvery, Open: p.open}
+	open := func(ctx context.Context, dir string, progress func(string)) (live.Lab, error) {
+		lab, err := p.open(ctx, dir, progress)
+		if err == nil {
+			p.lab.Environment = name
+		}
+		return lab, err
+	}
+	return tui.Lab{Name: name, Title: name, Environment: name, File: p.file, DriftEvery: p.driftEvery, Open: open}
 }
 
 func (p *labour) open(_ context.Context, _ string, progress func(string)) (live.Lab, error) {

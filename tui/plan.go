@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/runtime/api"
+
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/pane/promote"
@@ -19,6 +21,7 @@ type consent struct {
 	// unrequested is set if Enter was pressed on a plan that the user had not asked for. The default answer is no.
 	unrequested bool
 	outdated    bool     // the plan replaces one that was accepted, but was out of date by then
+	restarted   bool     // the manager was restarted for that one
 	written     []string // the files that were saved for the plan without a question, so the user has to be told
 }
 
@@ -63,10 +66,12 @@ func (rs *runs) proposeSaved(c consent) {
 }
 
 // proposeAgain replaces a plan that the lab refused because it was out of date, and asks again.
-func (rs *runs) proposeAgain(old live.Plan) {
+func (rs *runs) proposeAgain(old live.Plan, restarted bool) {
 	rs.panes["promote"].Update(promote.Doing(nil))
-	rs.message = pane.Tell{Text: live.ErrOtherPlan.Error(), Problem: true}
-	switch c := (consent{unrequested: true, outdated: true}); {
+	if !restarted {
+		rs.message = pane.Tell{Text: live.ErrOtherPlan.Error(), Problem: true}
+	}
+	switch c := (consent{unrequested: true, outdated: true, restarted: restarted}); {
 	case rs.lab == nil:
 	case old.Back:
 		rs.runPreflight()
@@ -117,20 +122,23 @@ func (rs *runs) proposed(p live.Plan, c consent, err error) {
 	case len(p.Steps) == 0:
 		rs.planEmpty()
 	case agreed && p.Doable > 0 && !p.Untrusted && !p.Undeploys:
-		rs.accept(p)
+		rs.accept(p, "")
 	default:
 		rs.confirmPlan(p, c)
 	}
 }
 
 // confirmPlan shows a plan and executes it after confirmation. The default is no in an environment, and for a plan
-// that is unrequested. In an environment, a plan that stops something needs its name.
+// that is unrequested. The plan says whether it needs the name of the environment.
 func (rs *runs) confirmPlan(p live.Plan, given consent) {
 	lines := p.Steps
 	if len(given.written) > 0 {
 		lines = slices.Concat([]string{"Saved, even if you cancel: " + strings.Join(given.written, ", "), ""}, lines)
 	}
-	if given.outdated {
+	if given.restarted {
+		const text = "Only the manager was restarted: the plan was out of date. This is the new one."
+		lines = slices.Concat([]string{text, ""}, lines)
+	} else if given.outdated {
 		lines = slices.Concat([]string{"Nothing was changed: the plan was out of date. This is the new one.", ""}, lines)
 	}
 	if p.Doable == 0 {
@@ -138,15 +146,12 @@ func (rs *runs) confirmPlan(p live.Plan, given consent) {
 		rs.do(pane.Choose{Title: "This cannot be changed while it runs", Lines: lines, Options: closes})
 		return
 	}
-	c := pane.Confirm{Title: rs.planTitle(p), Lines: lines}
+	c := pane.Confirm{Title: rs.planTitle(p), Lines: lines, Name: p.Confirm}
 	c.Yes = !p.Undeploys && !p.Untrusted && !given.unrequested && !rs.inEnvironment()
 	if p.Rehearsal != nil {
 		c.Lines = slices.Concat(c.Lines, []string{"", "Simulated before:"}, p.Rehearsal)
 	}
-	if p.Undeploys {
-		c.Name = rs.option.Environment
-	}
-	rs.confirm(c, func() { rs.accept(p) })
+	rs.confirm(c, func() { rs.accept(p, c.Name) })
 }
 
 func (rs *runs) planTitle(p live.Plan) string {
@@ -162,18 +167,29 @@ func (rs *runs) planTitle(p live.Plan) string {
 	return "Do this in " + rs.option.where() + "? " + count(p.Doable, "step", "steps")
 }
 
-// accept executes a plan.
-func (rs *runs) accept(p live.Plan) {
+// accept executes a plan, for which the user may have typed the name of the environment.
+func (rs *runs) accept(p live.Plan, typed string) {
 	if p.Restart != nil {
-		rs.restartThenAccept(p)
-		return
+		rs.restartThenAccept(p, typed)
+	} else {
+		rs.apply(p, typed)
 	}
+}
+
+// apply is accept once the lab has the manager that the plan needs.
+func (rs *runs) apply(p live.Plan, typed string) {
 	if rs.lab != nil {
 		rs.panes["promote"].Update(promote.Doing(p.Steps))
 	}
 	r := newRequest(rs.run)
 	rs.request = nil
-	rs.jobs.work("applying the plan", rs.run.Accept(p), func(err error) {
+	work := rs.run.Accept(p)
+	if accept := work; accept != nil {
+		work = func(ctx context.Context, progress func(string)) error {
+			return accept(api.WithConfirmation(ctx, typed), progress)
+		}
+	}
+	rs.jobs.work("applying the plan", work, func(err error) {
 		rs.panes["promote"].Update(promote.Applied{Err: err})
 		rs.showRun()
 		switch {
@@ -182,7 +198,7 @@ func (rs *runs) accept(p live.Plan) {
 			rs.applied()
 			return
 		case errors.Is(err, live.ErrOtherPlan):
-			rs.proposeAgain(p)
+			rs.proposeAgain(p, p.Restart != nil)
 			return
 		case err != nil:
 			rs.failed("all of the plan", err)

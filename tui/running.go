@@ -37,6 +37,7 @@ type runs struct {
 	branches branches         // all runs of the simulation
 	search   *remedySearch    // the last search for a remedy, or nil
 	request  *request         // nil unless the status line waits for its result
+	asked    *live.Question   // the last one of the server that was shown
 
 	deployedIn []Lab // where the application is known to be deployed
 }

@@ -130,10 +130,6 @@ func (l *labs) connect(ctx context.Context, reference string, q api.ManagerReque
 	in := lab.Deployment{
 		Client: d.Client, Disconnect: disconnect, Manager: q, Shell: []string{self, "shell", "--site", reference},
 	}
-	in.Find = func() (deployment.Record, error) {
-		root, _ := deployment.Root(os.Getenv)
-		return hostAt(root).Find(reference)
-	}
 	if dir, name := deployment.SplitReference(reference); name != "" {
 		in.Exports = exportsIn(dir, name)
 	}

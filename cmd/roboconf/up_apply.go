@@ -189,7 +189,7 @@ func (u *upRun) reload(ctx context.Context) error {
 		}
 		if err == nil {
 			failure = "not all changes could be applied: "
-			err = u.c.Apply(ctx, q, u.out.say)
+			_, err = u.c.Apply(ctx, q, u.out.say)
 		}
 	}
 	if err != nil && ctx.Err() == nil {

@@ -127,7 +127,7 @@ func (u *upRun) connected(ctx context.Context) error {
 	following, stop := context.WithCancel(context.WithoutCancel(ctx))
 	var work sync.WaitGroup
 	work.Go(func() {
-		err := client.Follow(following, u.c, api.GetEvents, api.EventQuery{Since: st.Revision}, u.print) // it ends with the manager
+		err := u.c.Events(following, api.EventQuery{Since: st.Revision}, u.print) // it ends with the manager
 		if errors.Is(err, api.ErrMissed) {
 			u.out.say("further changes are not shown, because the output was read too slowly; see roboconf status")
 		}

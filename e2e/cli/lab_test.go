@@ -78,7 +78,6 @@ func (p *driver) open(ctx context.Context, dir string, progress func(string)) (l
 		Choices:  api.Choices{Domain: o.Domain, Machines: o.Machines, Recipes: o.Recipes},
 		Attached: true, Broker: string(o.Broker), Beat: o.Beat, Grace: o.Grace,
 	}
-	in.Find = func() (deployment.Record, error) { return o.Host().Find(dir) }
 	in.Client, in.Disconnect = g.Connect()
 	var err error
 	if p.run, err = lab.Open(ctx, in, progress); err != nil {

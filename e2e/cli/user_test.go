@@ -21,7 +21,6 @@ import (
 	"github.com/roboconf/workbench/internal/clitest"
 	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/api"
-	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/api/feed/feedtest"
 	"github.com/roboconf/workbench/runtime/deployment"
@@ -186,7 +185,7 @@ func (u *user) killManagerOf(t testing.TB, reference string) {
 // follow records the events of a deployment after a revision, until its manager ends.
 func follow(t testing.TB, f deployment.Record, revision uint64) *feedtest.Log {
 	return feedtest.Record(t, func(ctx context.Context, take func(feed.Event) error) error {
-		return client.Follow(ctx, f.Manager(), api.GetEvents, api.EventQuery{Since: revision, Each: true}, take)
+		return f.Manager().Events(ctx, api.EventQuery{Since: revision, Each: true}, take)
 	})
 }
 

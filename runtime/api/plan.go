@@ -100,6 +100,8 @@ type ApplyRequest struct {
 	Trust   []trust.Use `json:"trust,omitempty"`   // those of the hostUses of the plan that the user allows from now on
 	Started bool        `json:"started,omitempty"` // wait until everything is started
 	OrBack  bool        `json:"orBack,omitempty"`  // wait, and return to the last good version if that does not happen
+	// Revision asks for the revision of the last event of the plan, also if that fails.
+	Revision bool `json:"revision,omitempty"`
 }
 
 // ApplyPart is a part of the response to an ApplyRequest.
@@ -111,6 +113,7 @@ type ApplyPart struct {
 	Status    *Status    `json:"status,omitempty"`    // with stuck, if orBack was requested
 	Back      *Plan      `json:"back,omitempty"`      // then the plan of the return, if there is one
 	Rehearsal *Rehearsal `json:"rehearsal,omitempty"` // of that plan
+	Revision  uint64     `json:"revision,omitempty"`  // comes last, if it was requested
 }
 
 // Expenses are what the machines of clouds cost and take.

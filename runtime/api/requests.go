@@ -1,19 +1,18 @@
 package api
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 	"time"
+
+	"github.com/roboconf/workbench/model"
 
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/manager/operation"
 )
-
-// EventQuery selects events.
-type EventQuery struct {
-	Since uint64 `json:"since,omitempty"` // revision of the last event that is known; 0 for those from now on
-	Each  bool   `json:"each,omitempty"`  // do not merge changes of an instance that follow at once
-}
 
 // PathQuery selects an instance.
 type PathQuery struct {
@@ -47,37 +46,58 @@ type FaultRequest struct {
 	Fault string `json:"fault"` // a line of docs/reference/operations.md
 }
 
-// OperationRequest names an operation.
+// OperationRequest names an operation: one of its fields.
 type OperationRequest struct {
-	Operation string `json:"operation,omitempty"` // a line of docs/reference/operations.md
-	Encoded   []byte `json:"encoded,omitempty"`   // instead, for what has no words; its form belongs to one version
+	Operation string     `json:"operation,omitempty"` // a line of docs/reference/operations.md
+	Add       *Addition  `json:"add,omitempty"`
+	Execute   *Execution `json:"execute,omitempty"`
 }
 
-// RequestFor describes an operation as text, if that says all of it.
+// Addition adds an instance with its values and its children.
+type Addition struct {
+	Parent   string          `json:"parent,omitempty"` // its path; "" for a root instance
+	Instance *model.Instance `json:"instance"`
+}
+
+// Execution runs a command of the application.
+type Execution struct {
+	Command string            `json:"command"`
+	By      string            `json:"by,omitempty"`    // the user, for the history
+	Given   map[string]string `json:"given,omitempty"` // the values of its variables
+}
+
+// RequestFor describes an operation, as text if that says all of it.
 func RequestFor(op manager.Op) (OperationRequest, error) {
 	words := operation.Words(op)
-	if same, err := operation.Read(words); err == nil && reflect.DeepEqual(same, op) {
+	same, err := operation.Read(words)
+	if err == nil && reflect.DeepEqual(same, op) {
 		return OperationRequest{Operation: words}, nil
 	}
-	text, err := manager.EncodeEvent(manager.Do{Op: op})
-	return OperationRequest{Encoded: text}, err
+	switch op := op.(type) {
+	case manager.Add:
+		return OperationRequest{Add: new(Addition(op))}, nil
+	case manager.RunCommand:
+		return OperationRequest{Execute: new(Execution(op))}, nil
+	}
+	return OperationRequest{}, cmp.Or(err, fmt.Errorf("%s: the API has no request for this operation", words))
 }
 
 // Op is the inverse of RequestFor.
 func (q OperationRequest) Op() (manager.Op, error) {
-	if q.Encoded == nil {
+	switch {
+	case q.Add == nil && q.Execute == nil:
 		return operation.Read(q.Operation)
+	case q.Operation != "" || q.Add != nil && q.Execute != nil:
+		return nil, errors.New("give only one of operation, add and execute")
+	case q.Execute != nil:
+		return manager.RunCommand(*q.Execute), nil
+	case hasNull(q.Add.Instance):
+		return nil, errors.New("add: an instance is missing")
 	}
-	event, err := manager.DecodeEvent(q.Encoded)
-	if err != nil {
-		return nil, err
-	}
-	do, is := event.(manager.Do)
-	if !is {
-		return nil, fmt.Errorf("%T is not an operation", event)
-	}
-	return do.Op, nil
+	return manager.Add(*q.Add), nil
 }
+
+func hasNull(i *model.Instance) bool { return i == nil || slices.ContainsFunc(i.Children, hasNull) }
 
 // Choices are made by the first deployment of an application. A later request with others is refused.
 type Choices struct {

@@ -9,8 +9,6 @@ import (
 	"reflect"
 	"slices"
 	"strings"
-
-	"github.com/roboconf/workbench/runtime/api/feed"
 )
 
 // Version is the version of the API. It is raised when clients need something that earlier managers lack. Managers
@@ -73,10 +71,8 @@ var (
 		"The deployment with its instances")
 	GetApplications = route[None, []Application]("GET /v1/applications", Reader, 0,
 		"The applications of the deployment, the oldest first")
-	GetEvents = route[EventQuery, feed.Event]("GET /v1/events", Reader, Stream,
-		"Events, as they happen")
-	GetView = route[None, ViewPart]("GET /v1/view", Reader, Stream,
-		"The state for terminals, then its changes")
+	GetEvents = route[EventQuery, Update]("GET /v1/events", Reader, Stream,
+		"Events, as they happen; on request with the state, the output of recipes and facts about machines")
 	GetHistory = route[HistoryQuery, Record]("GET /v1/history", Reader, Stream,
 		"What happened so far, the oldest first")
 	GetLogs = route[LogQuery, LogLine]("GET /v1/logs", Reader, Stream,

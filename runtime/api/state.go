@@ -1,12 +1,10 @@
 package api
 
 import (
-	"fmt"
 	"reflect"
 	"slices"
 
 	"github.com/roboconf/workbench/model"
-	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/plan"
 )
@@ -32,118 +30,101 @@ func (v View) Behind(text *model.Application) bool {
 
 // View is the state of a deployment as the manager has it. Callers must not change what it refers to.
 type View struct {
-	App    App
-	Faults []Fault
+	App      App
+	Faults   []Fault
+	Revision uint64 // of the last event that it includes; 0 for a stored state
 }
 
-// ViewPart is what changed in a View: fields that did not change are missing. Its form belongs to one version of the program.
-type ViewPart struct {
-	Version uint64 `json:"version"`
-	// Application is the operation that would create the application, as the manager stores it.
-	Application []byte              `json:"application,omitempty"`
-	Template    *manager.TemplateID `json:"template,omitempty"`
-	Damaged     string              `json:"damaged,omitempty"`
+// StateChange is what changed in a View. Fields that did not change are missing.
+type StateChange struct {
+	Model *Model `json:"model,omitempty"`
 	// Statuses are those of all instances if All is true, otherwise those that changed.
-	Statuses []manager.Status `json:"statuses,omitempty"`
-	All      bool             `json:"all,omitempty"`
-	Faults   *[]Fault         `json:"faults,omitempty"`
-	// Automation are the commands and rules, if they changed.
-	Automation *manager.Automation `json:"automation,omitempty"`
+	Statuses   []manager.Status    `json:"statuses,omitempty"`
+	All        bool                `json:"all,omitempty"`
+	Automation *manager.Automation `json:"automation,omitempty"` // the commands and rules
+	Faults     *[]Fault            `json:"faults,omitempty"`
+}
+
+// Model is what the files of a deployed application declare. It is empty before the first plan is applied.
+type Model struct {
+	Name          string             `json:"name,omitempty"`
+	Description   string             `json:"description,omitempty"`
+	Template      manager.TemplateID `json:"template,omitzero"`
+	ExportsPrefix string             `json:"exportsPrefix,omitempty"`
+	Exports       []model.Export     `json:"exports,omitempty"`
+	Graph         *Graph             `json:"graph,omitempty"`
+	Instances     []*model.Instance  `json:"instances,omitempty"`
+	Recipes       []manager.Recipe   `json:"recipes,omitempty"`
+	Damaged       string             `json:"damaged,omitempty"` // why the application could not be read
+}
+
+// Graph has the types of an application as they are declared.
+type Graph struct {
+	Components []*model.Component      `json:"components"`
+	Facets     []*model.Facet          `json:"facets,omitempty"`
+	Policies   map[string]model.Policy `json:"policies,omitempty"` // by component
 }
 
 // Since returns the difference to an earlier view.
-func (v View) Since(last View) (ViewPart, error) {
-	part := ViewPart{Version: v.App.Version}
-	if v.App.Graph != last.App.Graph || !sameList(v.App.Instances, last.App.Instances) || !sameList(v.App.Recipes, last.App.Recipes) || v.App.Name != last.App.Name || v.App.Damaged != last.App.Damaged {
-		text, err := encodeApp(v.App)
-		if err != nil {
-			return part, err
+func (v View) Since(last View) (c StateChange) {
+	a, b := v.App, last.App
+	if a.Graph != b.Graph || !sameList(a.Instances, b.Instances) || !sameList(a.Recipes, b.Recipes) ||
+		a.Damaged != b.Damaged || !reflect.DeepEqual(a.Summary, b.Summary) {
+		c.Model = &Model{
+			Name: a.Name, Description: a.Description, Template: a.Template, ExportsPrefix: a.ExportsPrefix,
+			Exports: a.Exports, Instances: a.Instances, Recipes: a.Recipes, Damaged: a.Damaged,
 		}
-		part.Application, part.Template, part.Damaged = text, &v.App.Template, v.App.Damaged
-	}
-	part.All = !slices.EqualFunc(v.App.Statuses, last.App.Statuses, func(a, b manager.Status) bool { return a.Path == b.Path })
-	for i, st := range v.App.Statuses {
-		if part.All || !reflect.DeepEqual(st, last.App.Statuses[i]) {
-			part.Statuses = append(part.Statuses, st)
+		if g := a.Graph; g != nil {
+			c.Model.Graph = &Graph{g.Components(), g.Facets(), g.Policies()}
 		}
 	}
-	if !reflect.DeepEqual(v.App.Automation, last.App.Automation) {
-		part.Automation = &v.App.Automation
+	c.All = !slices.EqualFunc(a.Statuses, b.Statuses, func(x, y manager.Status) bool { return x.Path == y.Path })
+	for i, st := range a.Statuses {
+		if c.All || !reflect.DeepEqual(st, b.Statuses[i]) {
+			c.Statuses = append(c.Statuses, st)
+		}
+	}
+	if !reflect.DeepEqual(a.Automation, b.Automation) {
+		c.Automation = &a.Automation
 	}
 	if !slices.Equal(v.Faults, last.Faults) {
-		all := append([]Fault{}, v.Faults...) // none is an empty list, not null
-		part.Faults = &all
+		c.Faults = new(append([]Fault{}, v.Faults...)) // none is an empty list, not null
 	}
-	return part, nil
+	return c
+}
+
+// With returns the view after a change.
+func (v View) With(c StateChange) View {
+	a := &v.App
+	if m := c.Model; m != nil {
+		a.Name, a.Description, a.ExportsPrefix, a.Exports = m.Name, m.Description, m.ExportsPrefix, m.Exports
+		a.Template, a.Graph, a.Instances, a.Recipes, a.Damaged = m.Template, nil, m.Instances, m.Recipes, m.Damaged
+		if g := m.Graph; g != nil {
+			a.Graph = model.NewGraph(g.Components, g.Facets).WithPolicies(g.Policies)
+		}
+	}
+	if c.All {
+		a.Statuses = c.Statuses
+	} else if len(c.Statuses) > 0 {
+		changed := map[string]manager.Status{}
+		for _, st := range c.Statuses {
+			changed[st.Path] = st
+		}
+		a.Statuses = slices.Clone(a.Statuses)
+		for i, st := range a.Statuses {
+			if now, is := changed[st.Path]; is {
+				a.Statuses[i] = now
+			}
+		}
+	}
+	if c.Automation != nil {
+		a.Automation = *c.Automation
+	}
+	if c.Faults != nil {
+		v.Faults = *c.Faults
+	}
+	return v
 }
 
 // sameList reports whether two snapshots share a list, as those of the manager do until it changes.
 func sameList[T any](a, b []T) bool { return len(a) == len(b) && (len(a) == 0 || &a[0] == &b[0]) }
-
-func encodeApp(a App) ([]byte, error) {
-	if a.Graph == nil {
-		return manager.EncodeEvent(manager.Do{Op: manager.Create{}})
-	}
-	return manager.EncodeEvent(manager.Do{App: a.Name, Op: manager.Create{Recipes: a.Recipes, Template: &model.Application{
-		Descriptor: model.Descriptor{Name: a.Name, Description: a.Description, ExportsPrefix: a.ExportsPrefix, Exports: a.Exports},
-		Graph:      a.Graph, Instances: a.Instances,
-	}}})
-}
-
-// With returns the view with a part applied.
-func (v View) With(part ViewPart) (View, error) {
-	v.App.Version = part.Version
-	if part.Application != nil {
-		app, err := decodeApp(part.Application)
-		if err != nil {
-			return v, err
-		}
-		app.Version, app.Statuses, app.Damaged, app.Automation = part.Version, v.App.Statuses, part.Damaged, v.App.Automation
-		if part.Template != nil {
-			app.Template = *part.Template
-		}
-		v.App = app
-	}
-	if part.Automation != nil {
-		v.App.Automation = *part.Automation
-	}
-	switch {
-	case part.All:
-		v.App.Statuses = part.Statuses
-	case len(part.Statuses) > 0:
-		changed := map[string]manager.Status{}
-		for _, st := range part.Statuses {
-			changed[st.Path] = st
-		}
-		v.App.Statuses = slices.Clone(v.App.Statuses)
-		for i, st := range v.App.Statuses {
-			if now, is := changed[st.Path]; is {
-				v.App.Statuses[i] = now
-			}
-		}
-	}
-	if part.Faults != nil {
-		v.Faults = *part.Faults
-	}
-	return v, nil
-}
-
-func decodeApp(text []byte) (App, error) {
-	event, err := manager.DecodeEvent(text)
-	if err != nil {
-		return App{}, err
-	}
-	do, _ := event.(manager.Do)
-	create, is := do.Op.(manager.Create)
-	if !is {
-		return App{}, fmt.Errorf("read the application: it is %T", fsm.Event(event))
-	}
-	if create.Template == nil {
-		return App{}, nil
-	}
-	d := create.Template.Descriptor
-	return App{
-		Summary: manager.Summary{Name: d.Name, Description: d.Description, ExportsPrefix: d.ExportsPrefix, Exports: d.Exports},
-		Graph:   create.Template.Graph, Instances: create.Template.Instances, Recipes: create.Recipes,
-	}, nil
-}

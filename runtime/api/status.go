@@ -21,6 +21,12 @@ type External struct {
 	Others []string `json:"others"` // applications of the deployment that export it, and are not bound
 }
 
+// How recipes are executed, see Status.Recipes.
+const (
+	Simulated = "pretend"
+	Run       = "run"
+)
+
 // Status describes a deployment.
 type Status struct {
 	Name   string `json:"name"`

@@ -38,7 +38,7 @@ func (h Host) FindManager(ctx context.Context, domain, dir string) (Record, api.
 // Manager returns a client of the manager of the deployment. Without one, its requests return api.ErrNoManager at once.
 func (f Record) Manager() *client.Client {
 	// Requests always have the name, because the first application may be another one when they arrive.
-	return &client.Client{Transport: f.send, Application: f.Name}
+	return &client.Client{Transport: f.sendOrTranslate, Application: f.Name}
 }
 
 func (f Record) send(ctx context.Context, r client.Request, take client.Take) error {

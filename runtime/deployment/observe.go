@@ -11,8 +11,8 @@ import (
 )
 
 // MachineFacts returns what the platform knows about the machines of the application, by path.
-func (s *Running) MachineFacts(ctx context.Context) map[string]api.MachineFacts {
-	return factsOf(ctx, s.provider, s.Name, s.Statuses())
+func (s *Running) MachineFacts(ctx context.Context, statuses []manager.Status) map[string]api.MachineFacts {
+	return factsOf(ctx, s.provider, s.Name, statuses)
 }
 
 // FollowAgentLog passes on the last lines of the agent of a machine, then new ones until ctx ends. It returns at once
@@ -23,15 +23,15 @@ func (s *Running) FollowAgentLog(ctx context.Context, machine manager.Status, ta
 	}
 }
 
-// ReadMachineFacts is Running.MachineFacts for another process than the manager.
-func (f Record) ReadMachineFacts(ctx context.Context, statuses []manager.Status) map[string]api.MachineFacts {
+// readFacts is Running.MachineFacts for another process than the manager.
+func (f Record) readFacts(ctx context.Context, statuses []manager.Status) map[string]api.MachineFacts {
 	provider := f.openProvider(nil)
 	defer provider.Close()
 	return factsOf(ctx, provider, f.Name, statuses)
 }
 
-// ReadAgentLog is Running.FollowAgentLog for another process than the manager.
-func (f Record) ReadAgentLog(ctx context.Context, machine manager.Status, take func(...api.AgentLine)) {
+// readAgentLog is Running.FollowAgentLog for another process than the manager.
+func (f Record) readAgentLog(ctx context.Context, machine manager.Status, take func(...api.AgentLine)) {
 	provider := f.openProvider(nil)
 	defer provider.Close()
 	if reader, is := provider.(platform.LogReader); is {

@@ -21,8 +21,8 @@ type Kind = api.MachineKind
 
 // How recipes are executed.
 const (
-	Simulated = "pretend"
-	Run       = "run"
+	Simulated = api.Simulated
+	Run       = api.Run
 )
 
 // Platform describes a kind of machines. Only Kind and Open are required.

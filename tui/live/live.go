@@ -46,8 +46,17 @@ type Lab interface {
 	// ProposeBack returns the plan that returns to the last version with which everything was started. It changes
 	// nothing, and may take long.
 	ProposeBack(ctx context.Context) (Plan, error)
+	// Confirm sets the name of the environment that the user typed for the next calls of Do, Break and End; "" for none.
+	Confirm(typed string)
 	// Leave closes the lab and keeps its machines running. They are found again when the lab is opened the next time.
 	Leave() Work
+}
+
+// Question is a request that the server refused, because it wants the name of the environment.
+type Question struct {
+	Words string // of the operation or the fault
+	Name  string
+	Retry func() // requests it again, see Lab.Confirm
 }
 
 // External is a prefix under which the application imports variables of others.
@@ -75,6 +84,9 @@ type Plan struct {
 	Doable int
 	// Undeploys reports that the plan undeploys or restarts something that is running.
 	Undeploys bool
+	// Confirm is the name that the server wants for the plan; "" for none. The contexts of Restart and of the work of
+	// Accept have the answer, see api.WithConfirmation.
+	Confirm string
 	// Untrusted reports that the plan uses the user's host in ways that were not allowed before: the steps that begin
 	// with "!". Accepting the plan allows them, so the user must always be asked.
 	Untrusted bool
@@ -110,6 +122,8 @@ type View struct {
 	Behind bool
 	// Silent reports that the manager does not answer. The states on its machines are Unknown then.
 	Silent bool
+	// Question is the last one of the server; nil for none.
+	Question *Question
 	// Record is the trace file that the run was read from; "" for a live run.
 	Record string
 	// Past is set if this is an earlier moment; nil is the present. Then Trace, Len and the log contain later

@@ -1,28 +1,25 @@
 package lab
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"fmt"
-	"io"
 	"maps"
 	"regexp"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/lifecycle"
-	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/message"
 	"github.com/roboconf/workbench/simulator/trace"
 	"github.com/roboconf/workbench/tui/live"
 )
 
-// tell says that something waits for the next view. The caller holds the lock.
-func (r *Run) tell() {
+// notify reports that something waits for the next view. The caller holds the lock.
+func (r *Run) notify() {
 	r.fresh = true
 	if r.over != "" {
 		return // nobody listens any more
@@ -39,18 +36,18 @@ func (r *Run) note(e trace.Entry) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.entries = append(r.entries, e)
-	r.tell()
+	r.notify()
 }
 
-// print keeps lines of the log for the next view. Nobody may look for long: what the log would forget is not kept here either.
-func (r *Run) print(lines ...live.Line) {
+// print keeps a line of the log for the next view. That may take long, so what the log would drop is dropped here too.
+func (r *Run) print(line live.Line) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.lines = append(r.lines, lines...)
+	r.lines = append(r.lines, line)
 	if more := len(r.lines) - live.Most; more > live.Most/4 {
 		r.lines = append([]live.Line(nil), r.lines[more:]...)
 	}
-	r.tell()
+	r.notify()
 }
 
 // report notes a text about something that takes time. A percentage that grows is one entry of the timeline.
@@ -58,7 +55,7 @@ func (r *Run) report(text string) {
 	r.mu.Lock()
 	grows := plain(text) == plain(r.progress)
 	r.progress = text
-	r.tell()
+	r.notify()
 	r.mu.Unlock()
 	if !grows {
 		r.note(trace.Entry{Kind: trace.Note, Text: plain(text)})
@@ -112,23 +109,24 @@ func (r *Run) learn(entries []trace.Entry) {
 	}
 }
 
-// followState keeps the copy of the state up to date. It closes first when there is one. When the process that manages the deployment ends, the run
-// is over.
-func (r *Run) followState(ctx context.Context, first chan struct{}) {
-	begun := sync.OnceFunc(func() { close(first) })
-	defer begun()
-	_ = r.c.Watch(ctx, func(v api.View) error {
-		r.mu.Lock()
-		r.state = v
-		r.tell()
-		r.mu.Unlock()
-		select {
-		case r.copied <- struct{}{}:
-		default:
+// historyLimit is how many records of the manager's history are read when a deployment is opened.
+const historyLimit = 5000
+
+// follow reads the stream of the deployment. opened receives nil with the first state, or the error that came instead.
+// When the manager ends, the run is over.
+func (r *Run) follow(ctx context.Context, opened chan<- error) {
+	q := api.EventQuery{Each: true, State: true, History: historyLimit, Output: true, Machines: true}
+	err := client.Follow(ctx, r.c, api.GetEvents, q, func(u api.Update) error {
+		if r.take(u); u.State != nil && opened != nil {
+			opened <- nil
+			opened = nil
 		}
-		begun()
 		return nil
 	})
+	if opened != nil {
+		opened <- cmp.Or[error](err, api.ErrEnded)
+		return
+	}
 	if ctx.Err() != nil {
 		return
 	}
@@ -142,20 +140,62 @@ func (r *Run) followState(ctx context.Context, first chan struct{}) {
 	r.end(why, func() { _ = r.in.Disconnect() }) // it has ended
 }
 
-// catchUp waits until the copy of the state is as new as the manager's state is now. Otherwise the state from before a
-// plan could be taken for its result. It gives up if the manager does not answer.
-func (r *Run) catchUp(ctx context.Context) {
+// take keeps an update for the next view.
+func (r *Run) take(u api.Update) {
+	switch u.What {
+	case api.StateUpdate:
+		r.setState(r.current().After(u))
+	case api.HistoryUpdate:
+		r.prepend(earlierEntries(u.History, r.status.Name))
+		if u.Text != "" {
+			r.note(trace.Entry{Kind: trace.Note, Text: "earlier events cannot be read: " + u.Text, Problem: true})
+		}
+	case api.OutputUpdate:
+		if u.Line != nil {
+			r.print(outputLine(*u.Line))
+		} else {
+			r.note(trace.Entry{Kind: trace.Note, Text: "the output of recipes cannot be followed: " + u.Text, Problem: true})
+		}
+	case api.AgentUpdate:
+		for _, l := range u.Agent {
+			r.print(agentLine(l))
+		}
+	case api.MachinesUpdate:
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.facts = u.Machines
+		r.notify()
+	case feed.Progress:
+		r.report(u.Text)
+	default:
+		if entry, shown := EntryOf(u.Event); shown {
+			r.note(entry)
+		}
+	}
+}
+
+func (r *Run) setState(v api.View) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.state = v
+	r.notify()
+	select {
+	case r.copied <- struct{}{}:
+	default:
+	}
+}
+
+// awaitState waits until the copy of the state includes a revision. It gives up if the manager does not answer, which
+// followManager reports.
+func (r *Run) awaitState(ctx context.Context, revision uint64) {
 	ctx, cancel := context.WithTimeout(ctx, pingEvery)
 	defer cancel()
-	_ = r.c.Watch(ctx, func(v api.View) error { // followManager reports a silent manager
-		for r.current().App.Version < v.App.Version && ctx.Err() == nil {
-			select {
-			case <-r.copied:
-			case <-ctx.Done():
-			}
+	for r.current().Revision < revision && ctx.Err() == nil {
+		select {
+		case <-r.copied:
+		case <-ctx.Done():
 		}
-		return io.EOF // one view is enough
-	})
+	}
 }
 
 // pingEvery is the pause between two pings of the manager.
@@ -182,114 +222,6 @@ func (r *Run) setSilent(silent bool) {
 	defer r.mu.Unlock()
 	if silent != r.silent {
 		r.silent = silent
-		r.tell()
+		r.notify()
 	}
 }
-
-// followEvents notes what happens.
-func (r *Run) followEvents(ctx context.Context, since uint64) {
-	_ = client.Follow(ctx, r.c, api.GetEvents, api.EventQuery{Since: since, Each: true}, func(e feed.Event) error { // it ends with the run
-		if e.What == feed.Progress {
-			r.report(e.Text)
-		} else if entry, told := EntryOf(e); told {
-			r.note(entry)
-		}
-		return nil
-	})
-}
-
-// followOutput gathers what recipes print, what was printed earlier too.
-func (r *Run) followOutput(ctx context.Context) {
-	err := client.Stream(ctx, r.c, api.GetLogs, api.LogQuery{Follow: true}, func(l api.LogLine) error {
-		text := l.Text
-		if l.Cut {
-			text += " (cut)"
-		}
-		r.print(live.Line{Time: l.Time.Local(), Path: l.Path, Source: l.Op, Text: text, Bad: l.Stream == "err"})
-		return nil
-	})
-	if err != nil && ctx.Err() == nil {
-		r.note(trace.Entry{Kind: trace.Note, Text: "the output of recipes cannot be followed: " + err.Error(), Problem: true})
-	}
-}
-
-// How often the logs of agents are looked at; how often the machines themselves, while something changes and at rest: that is dear on a
-// host with many processes.
-const (
-	readEvery = 300 * time.Millisecond
-	lookEvery = 2 * time.Second
-	restEvery = 30 * time.Second
-)
-
-// followMachines listens to every machine as long as it is there, and looks at them when something changed.
-func (r *Run) followMachines(ctx context.Context) {
-	if r.record == nil {
-		return
-	}
-	tick := time.NewTicker(readEvery)
-	defer tick.Stop()
-	heard := map[string]context.CancelFunc{}
-	looked, version := time.Time{}, uint64(0)
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case now := <-tick.C:
-			app := r.current().App
-			r.listen(ctx, heard, app)
-			if since := now.Sub(looked); since >= restEvery || app.Version != version && since >= lookEvery {
-				looked, version = now, app.Version
-				r.look(ctx, app)
-			}
-		}
-	}
-}
-
-// listen begins to follow machines that are new, and leaves those that are gone.
-func (r *Run) listen(ctx context.Context, heard map[string]context.CancelFunc, app managerd.App) {
-	there := map[string]bool{}
-	for _, s := range app.Statuses {
-		if !s.Machine || s.Gen == 0 || s.State == lifecycle.NotDeployed {
-			continue
-		}
-		key := fmt.Sprintf("%s#%d", s.Path, s.Gen)
-		there[key] = true
-		if heard[key] == nil {
-			own, cancel := context.WithCancel(ctx)
-			heard[key] = cancel
-			r.work.Go(func() { r.record.ReadAgentLog(own, s, r.printAgent) })
-		}
-	}
-	for key, cancel := range heard {
-		if !there[key] {
-			cancel()
-			delete(heard, key)
-		}
-	}
-}
-
-func (r *Run) printAgent(logged ...api.AgentLine) {
-	lines := make([]live.Line, len(logged))
-	for i, l := range logged {
-		if lines[i] = lineOf(l.Path, l.Text); !l.Time.IsZero() {
-			lines[i].Time = l.Time.Local()
-		}
-	}
-	r.print(lines...)
-}
-
-// look notes how machines are, and tells when that differs enough for people.
-func (r *Run) look(ctx context.Context, app managerd.App) {
-	seen := r.record.ReadMachineFacts(ctx, app.Statuses)
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	alike := maps.EqualFunc(seen, r.facts, func(a, b live.Machine) bool {
-		return a.Kind == b.Kind && a.Image == b.Image && len(a.Ports) == len(b.Ports) && abs(a.Memory-b.Memory) < b.Memory/10+1<<20
-	})
-	if !alike {
-		r.facts = seen
-		r.tell()
-	}
-}
-
-func abs(n int64) int64 { return max(n, -n) }

@@ -1,43 +1,18 @@
 package lab
 
 import (
-	"context"
 	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/runtime/api"
-	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/manager/operation"
 	"github.com/roboconf/workbench/simulator/trace"
 )
 
-// historyLimit is how many records of the manager's history are read when a deployment is opened.
-const historyLimit = 5000
-
-// loadHistory begins the trace with what happened before the deployment was opened. It returns the revision after
-// which events must be followed.
-func (r *Run) loadHistory(ctx context.Context) (revision uint64, err error) {
-	st, err := r.c.Status(ctx)
-	var records []api.Record
-	var unread error
-	// Records have no revision. If something happens while they are read, it is not known whether they include it.
-	for try := 0; err == nil && try < 3; try++ {
-		before := st.Revision
-		records, unread = client.List(ctx, r.c, api.GetHistory, api.HistoryQuery{Limit: historyLimit})
-		if st, err = r.c.Status(ctx); st.Revision == before {
-			break
-		}
-	}
-	if err != nil {
-		return 0, err
-	}
-	if unread != nil {
-		r.note(trace.Entry{Kind: trace.Note, Text: "earlier events cannot be read: " + unread.Error(), Problem: true})
-		return st.Revision, nil
-	}
-	earlier, first := earlierEntries(records, r.status.Name)
+// prepend begins the trace with what happened before the deployment was opened. The times count from first.
+func (r *Run) prepend(earlier []trace.Entry, first time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if n := len(earlier); n > 0 {
@@ -48,7 +23,6 @@ func (r *Run) loadHistory(ctx context.Context) (revision uint64, err error) {
 		}
 		r.began, r.entries = r.began.Add(-shift), append(earlier, r.entries...)
 	}
-	return st.Revision, nil
 }
 
 // earlierEntries converts the history of an application to entries. Their times count from first.

@@ -12,7 +12,6 @@ import (
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
-	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -21,13 +20,12 @@ import (
 	"github.com/roboconf/workbench/tui/live"
 )
 
-// Run is a deployment that the terminal shows. Another process may manage it: the run has a copy of its state, so no method of the terminal's event
-// loop waits for that process. View, Compare, Propose, Accept, Do, Break belong to the event loop.
+// Run is a deployment that the terminal shows. It has a copy of the state of the manager, so that no method of the
+// terminal's event loop waits for that. View, Compare, Propose, Accept, Confirm, Do, Break and End belong to that loop.
 type Run struct {
 	c        *client.Client
 	in       Deployment
-	status   api.Status         // when it was opened
-	record   *deployment.Record // nil if the manager is on another host
+	status   api.Status // when it was opened
 	began    time.Time
 	cancel   context.CancelFunc
 	work     sync.WaitGroup
@@ -43,16 +41,18 @@ type Run struct {
 	lines    []live.Line
 	facts    map[string]live.Machine
 	state    api.View
+	question *live.Question    // the last one of the server
 	silent   bool              // the manager does not answer, so state may be outdated
 	exports  map[string]string // of the environment, when the last plan was made
 	fresh    bool              // something waits for the next View
 
 	// These belong to the event loop.
-	trace   trace.Trace
-	log     live.Log
-	reasons map[string]string
-	view    *live.View
-	behind  bool
+	trace     trace.Trace
+	log       live.Log
+	reasons   map[string]string
+	view      *live.View
+	behind    bool
+	confirmed string // see Confirm
 }
 
 var _ live.Lab = (*Run)(nil)
@@ -67,7 +67,6 @@ type Deployment struct {
 	Exports func() map[string]string
 	// Reopen opens the deployment again, with another manager.
 	Reopen func(ctx context.Context, q api.ManagerRequest, progress func(string)) (live.Lab, error)
-	Find   func() (deployment.Record, error)
 }
 
 // Open connects to the deployment of an application. It changes nothing of the application.
@@ -76,7 +75,6 @@ func Open(ctx context.Context, in Deployment, progress func(string)) (*Run, erro
 		c: in.Client, in: in, began: time.Now(), reasons: map[string]string{}, news: make(chan struct{}, 1),
 		requests: make(chan func(context.Context) error, 256), copied: make(chan struct{}, 1),
 	}
-	leave := in.Disconnect
 	_, err := r.c.Manage(ctx, in.Manager, func(text string) {
 		r.report(text)
 		if progress != nil {
@@ -87,24 +85,24 @@ func Open(ctx context.Context, in Deployment, progress func(string)) (*Run, erro
 		r.status, err = r.c.Status(ctx)
 	}
 	if err != nil {
-		return nil, errors.Join(err, leave())
+		return nil, errors.Join(err, in.Disconnect())
 	}
-	r.c.Caller.Confirmed = r.status.Environment // the terminal asks before it requests anything harmful
-	if f, err := in.Find(); err == nil {
-		r.record = &f
+	following, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	r.cancel = cancel
+	opened := make(chan error, 1)
+	r.work.Go(func() { r.follow(following, opened) })
+	select {
+	case err = <-opened:
+	case <-ctx.Done():
+		err = ctx.Err()
 	}
-	revision, err := r.loadHistory(ctx)
 	if err != nil {
-		return nil, errors.Join(err, leave())
+		cancel()
+		r.Wait()
+		return nil, errors.Join(err, in.Disconnect())
 	}
-	ctx, r.cancel = context.WithCancel(context.WithoutCancel(ctx))
-	first := make(chan struct{})
-	r.work.Go(func() { r.followState(ctx, first) })
-	r.work.Go(func() { r.followEvents(ctx, revision) })
-	for _, follow := range []func(context.Context){r.operate, r.followOutput, r.followMachines, r.followManager} {
-		r.work.Go(func() { follow(ctx) })
-	}
-	<-first
+	r.work.Go(func() { r.operate(following) })
+	r.work.Go(func() { r.followManager(following) })
 	return r, nil
 }
 
@@ -112,7 +110,7 @@ func Open(ctx context.Context, in Deployment, progress func(string)) (*Run, erro
 func (r *Run) View() *live.View {
 	r.mu.Lock()
 	entries, lines, machines, fresh, pace, state := r.entries, r.lines, r.facts, r.fresh, r.over, r.state
-	silent := r.silent
+	silent, question := r.silent, r.question
 	r.entries, r.lines, r.fresh = nil, nil, false
 	r.mu.Unlock()
 	if r.view != nil && !fresh {
@@ -138,8 +136,8 @@ func (r *Run) View() *live.View {
 		faults = append(faults, live.Fault{Text: f.Fault, Ends: f.Ends})
 	}
 	r.view = &live.View{
-		Faults: faults, Silent: silent,
-		Place: "LAB", Real: r.status.Recipes == deployment.Run, Now: time.Since(r.began), Pace: pace, App: given,
+		Faults: faults, Silent: silent, Question: question,
+		Place: "LAB", Real: r.status.Recipes == api.Run, Now: time.Since(r.began), Pace: pace, App: given,
 		Statuses: state.App.Statuses, Automation: state.App.Automation, Reasons: r.reasons,
 		Trace: &r.trace, Len: r.trace.Len(), Log: &r.log, Printed: r.log.End(), Machines: machines, Behind: r.behind,
 	}
@@ -154,7 +152,7 @@ func (r *Run) pace(statuses []manager.Status) string {
 	switch {
 	case creating && r.progress != "":
 		return r.progress
-	case r.status.Recipes == deployment.Simulated:
+	case r.status.Recipes == api.Simulated:
 		return "pretended"
 	}
 	return ""
@@ -178,13 +176,16 @@ func (r *Run) Compare(want *model.Application) {
 	}
 }
 
+// Confirm sets the name that the next calls of Do, Break and End send.
+func (r *Run) Confirm(typed string) { r.confirmed = typed }
+
 // Do requests an operation.
 func (r *Run) Do(op manager.Op) {
 	r.note(trace.Entry{Kind: trace.Operation, Text: operation.Words(op)})
 	r.request(operation.Words(op), func(ctx context.Context) error { return r.c.Operate(ctx, op) })
 }
 
-// Break injects a fault. It is noted when it has happened, see followEvents.
+// Break injects a fault. It is noted when it has happened, see take.
 func (r *Run) Break(f fault.Fault) error {
 	r.request(f.Fault(), func(ctx context.Context) error {
 		return client.Post(ctx, r.c, api.PostFault, api.FaultRequest{Fault: f.Fault()})
@@ -204,11 +205,27 @@ func (r *Run) Externals(ctx context.Context) ([]live.External, error) {
 
 // request lets do run after the earlier requests.
 func (r *Run) request(words string, do func(context.Context) error) {
+	confirmed := r.confirmed
+	send := func(ctx context.Context) error {
+		err := do(api.WithConfirmation(ctx, confirmed))
+		if errors.Is(err, api.ErrConfirm) {
+			r.ask(&live.Question{Words: words, Name: api.Arg(err, "environment"), Retry: func() { r.request(words, do) }})
+		}
+		return err
+	}
 	select {
-	case r.requests <- do:
+	case r.requests <- send:
 	default:
 		r.note(trace.Entry{Kind: trace.Operation, Text: words + ": refused, too much waits already", Problem: true})
 	}
+}
+
+// ask keeps a question for the next view.
+func (r *Run) ask(q *live.Question) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.question = q
+	r.notify()
 }
 
 // operate executes requests, one after the other.
@@ -236,10 +253,11 @@ func (r *Run) Shell(path string) (*exec.Cmd, error) {
 
 // End removes the deployment.
 func (r *Run) End() live.Work {
+	confirmed := r.confirmed
 	return func(ctx context.Context, progress func(string)) (err error) {
 		var removal api.Removal
 		r.end("it was taken down", func() {
-			removal, err = r.c.Remove(ctx, api.RemovalRequest{}, progress)
+			removal, err = r.c.Remove(api.WithConfirmation(ctx, confirmed), api.RemovalRequest{}, progress)
 			err = errors.Join(err, r.in.Disconnect())
 		})
 		if err == nil && removal.Unclean != nil {

@@ -5,8 +5,25 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/runtime/api"
+
 	"github.com/roboconf/workbench/tui/live"
 )
+
+func outputLine(l api.LogLine) live.Line {
+	if l.Cut {
+		l.Text += " (cut)"
+	}
+	return live.Line{Time: l.Time.Local(), Path: l.Path, Source: l.Op, Text: l.Text, Bad: l.Stream == "err"}
+}
+
+func agentLine(l api.AgentLine) live.Line {
+	line := lineOf(l.Path, l.Text)
+	if !l.Time.IsZero() {
+		line.Time = l.Time.Local()
+	}
+	return line
+}
 
 // lineOf reads a line of an agent's log, time=... level=... msg=... and more, as people want to see it: the message first. What is
 // about an instance counts as said of that instance. Any other text stays as it is.

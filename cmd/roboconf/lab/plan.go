@@ -12,7 +12,7 @@ import (
 )
 
 // restarts reports whether the manager is restarted for a plan. A newer program alone is no reason.
-func restarts(p api.Plan) bool { return p.Retargeted || p.Outdated && !p.Empty }
+func restarts(p api.Plan) bool { return p.Retargeted || p.Outdated && (!p.Empty || p.Settings) }
 
 // firstStep returns the line for what the manager gets; "" if the other steps say enough.
 func firstStep(p api.Plan) string {
@@ -63,7 +63,8 @@ func (r *Run) propose(ctx context.Context, back bool) (live.Plan, error) {
 // planOf converts a plan for the terminal.
 func (r *Run) planOf(p api.Plan, back bool) live.Plan {
 	plan := live.Plan{
-		Steps: p.Lines, Doable: p.Doable, Undeploys: p.Destroys > 0, Untrusted: len(p.Untrusted) > 0, Back: back, Own: p,
+		Steps: p.Lines, Doable: p.Doable, Undeploys: p.Destroys > 0, Untrusted: len(p.Untrusted) > 0, Back: back,
+		Confirm: p.Confirm, Own: p,
 	}
 	if first := firstStep(p); first != "" {
 		plan.Steps, plan.Doable = slices.Concat([]string{first}, p.Lines), p.Doable+1
@@ -82,7 +83,7 @@ func (r *Run) planOf(p api.Plan, back bool) live.Plan {
 func (r *Run) restart(ctx context.Context, p api.Plan, back bool, progress func(string)) (live.Lab, error) {
 	q := r.in.Manager
 	q.Keep, q.Known, q.Shown = false, back, p.Digest
-	next, err := r.in.Reopen(api.WithConfirmation(ctx, r.status.Environment), q, progress)
+	next, err := r.in.Reopen(ctx, q, progress)
 	if errors.Is(err, api.ErrOtherPlan) {
 		err = live.ErrOtherPlan
 	}
@@ -98,18 +99,16 @@ func (r *Run) Accept(accepted live.Plan) live.Work {
 				return err
 			}
 		}
-		q := api.ApplyRequest{PlanQuery: planQuery(accepted.Back), Approval: api.Approval{Shown: p.Digest}}
+		q := api.ApplyRequest{PlanQuery: planQuery(accepted.Back), Approval: api.Approval{Shown: p.Digest}, Revision: true}
 		if accepted.Untrusted {
 			q.Trust = p.HostUses
 		}
 		progress("doing " + accepted.Steps[0])
-		err := r.c.Apply(ctx, q, progress)
-		if errors.Is(err, api.ErrOtherPlan) && restarts(p) { // the restart was a change
-			return errors.New("the files or the deployment changed after the plan was shown; look at the new plan")
-		} else if errors.Is(err, api.ErrOtherPlan) {
+		revision, err := r.c.Apply(ctx, q, progress)
+		if errors.Is(err, api.ErrOtherPlan) {
 			return live.ErrOtherPlan
 		}
-		r.catchUp(ctx)
+		r.awaitState(ctx, revision) // otherwise the state from before the plan could be taken for its result
 		return err
 	}
 }

@@ -98,11 +98,11 @@ func (c *Client) AwaitStarted(ctx context.Context) error {
 	return err
 }
 
-// Apply applies a plan. It returns api.ErrStuck if not everything is started.
-func (c *Client) Apply(ctx context.Context, q api.ApplyRequest, progress func(string)) error {
+// Apply applies a plan, and returns the revision if q asks for it. If not everything starts, the error is api.ErrStuck.
+func (c *Client) Apply(ctx context.Context, q api.ApplyRequest, progress func(string)) (revision uint64, err error) {
 	var stuck error
-	err := Stream(ctx, c, api.PostApply, q, func(part api.ApplyPart) error {
-		if part.Stuck {
+	err = Stream(ctx, c, api.PostApply, q, func(part api.ApplyPart) error {
+		if revision = part.Revision; part.Stuck {
 			stuck = api.ErrStuck
 		}
 		if part.Text != "" {
@@ -110,7 +110,7 @@ func (c *Client) Apply(ctx context.Context, q api.ApplyRequest, progress func(st
 		}
 		return nil
 	})
-	return cmp.Or(err, stuck)
+	return revision, cmp.Or(err, stuck)
 }
 
 // Manage makes sure that a manager runs, and reports whether one was started for that.

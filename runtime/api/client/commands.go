@@ -45,7 +45,7 @@ func (c *Client) RunCommand(ctx context.Context, op manager.RunCommand) (run Com
 	if err := c.Operate(ctx, op); err != nil {
 		return run, err
 	}
-	err = Follow(ctx, c, api.GetEvents, api.EventQuery{Since: st.Revision, Each: true}, func(e feed.Event) error {
+	err = c.Events(ctx, api.EventQuery{Since: st.Revision, Each: true}, func(e feed.Event) error {
 		if e.What == feed.Executed && strings.HasPrefix(e.Text, "command "+op.Command+", run by "+manager.FromUser.String()) {
 			run.ID = e.Op
 			return errEnough

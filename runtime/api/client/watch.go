@@ -8,12 +8,19 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/runtime/api/feed"
+
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
 // errEnough ends a response that the client has no more use for.
 var errEnough = errors.New("the client has what it needs")
+
+// Events passes the events after a revision to take, until ctx or the manager ends.
+func (c *Client) Events(ctx context.Context, q api.EventQuery, take func(feed.Event) error) error {
+	return Follow(ctx, c, api.GetEvents, q, func(u api.Update) error { return take(u.Event) })
+}
 
 // Watch passes the view of the application to take, then each new one, until ctx or the manager ends.
 func (c *Client) Watch(ctx context.Context, take func(api.View) error) error {
@@ -22,9 +29,9 @@ func (c *Client) Watch(ctx context.Context, take func(api.View) error) error {
 
 func (c *Client) watch(ctx context.Context, take func(api.View) error) error {
 	var v api.View
-	return Stream(ctx, c, api.GetView, api.None{}, func(part api.ViewPart) (err error) {
-		if v, err = v.With(part); err != nil {
-			return fmt.Errorf("read the state of the deployment: %w", err)
+	return Stream(ctx, c, api.GetEvents, api.EventQuery{State: true}, func(u api.Update) error {
+		if v = v.After(u); u.State == nil {
+			return nil
 		}
 		return take(v)
 	})

@@ -1,0 +1,199 @@
+// Package updates merges what is known about a deployment into one stream with revisions, see api.EventQuery.
+package updates
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/feed"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+)
+
+// Source is what a stream is made of. Its functions that have a take follow until their context ends.
+type Source struct {
+	First      api.View
+	History    []api.Record // up to the revision of First, the oldest first
+	HistoryErr error
+
+	// Views passes on the views after First. The stream ends with it. A view without a revision gets the last one.
+	Views    func(ctx context.Context, take func(api.View) error) error
+	Events   func(ctx context.Context, q api.EventQuery, take func(feed.Event) error) error
+	Output   func(ctx context.Context, q api.LogQuery, take func(api.LogLine) error) error
+	AgentLog func(ctx context.Context, machine manager.Status, take func(...api.AgentLine))
+	Facts    func(ctx context.Context, statuses []manager.Status) map[string]api.MachineFacts
+}
+
+// SendFirst sends the history and the whole state. It calls no function of the source.
+func (s Source) SendFirst(q api.EventQuery, send func(api.Update) error) error {
+	if q.History > 0 {
+		u := api.Update{Event: header(api.HistoryUpdate, s.First.Revision), History: s.History}
+		if s.HistoryErr != nil {
+			u.Text = s.HistoryErr.Error()
+		}
+		if err := send(u); err != nil {
+			return err
+		}
+	}
+	return send(api.Update{Event: header(api.StateUpdate, s.First.Revision), State: new(s.First.Since(api.View{}))})
+}
+
+// Send sends the stream of a query with the state. It makes one call of send at a time.
+func (s Source) Send(ctx context.Context, q api.EventQuery, send func(api.Update) error) error {
+	if err := s.SendFirst(q, send); err != nil {
+		return err
+	}
+	out := &stream{Source: s, send: send, view: s.First, revision: s.First.Revision}
+	defer out.work.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	events := api.EventQuery{Since: s.First.Revision, Each: q.Each}
+	out.work.Go(func() { _ = s.Events(ctx, events, out.sendEvent) }) // they end with the manager, like the views
+	if q.Output {
+		out.work.Go(func() { out.followOutput(ctx) })
+	}
+	if q.Machines {
+		out.work.Go(func() { out.followMachines(ctx) })
+	}
+	return s.Views(ctx, out.sendView)
+}
+
+func header(what feed.What, revision uint64) feed.Event {
+	return feed.Event{What: what, Rev: revision, Time: time.Now()}
+}
+
+// stream is one response. If send fails, the client is gone, which also ends the context.
+type stream struct {
+	Source
+	work sync.WaitGroup
+
+	mu       sync.Mutex
+	send     func(api.Update) error
+	revision uint64     // of the last event that was sent
+	view     api.View   // that the client has
+	waiting  []api.View // for their events
+}
+
+// sendView sends the changes up to a view as soon as its events are sent.
+func (s *stream) sendView(v api.View) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if v.Revision == 0 {
+		v.Revision = s.revision
+	}
+	s.waiting = append(s.waiting, v)
+	return s.flush()
+}
+
+// flush sends the newest view whose events are sent. The caller holds the lock.
+func (s *stream) flush() error {
+	last := s.view
+	for len(s.waiting) > 0 && s.waiting[0].Revision <= s.revision {
+		s.view, s.waiting = s.waiting[0], s.waiting[1:]
+	}
+	if s.view.Revision == last.Revision && s.view.App.Version == last.App.Version &&
+		s.view.App.Name == last.App.Name && slices.Equal(s.view.Faults, last.Faults) {
+		return nil
+	}
+	return s.send(api.Update{Event: header(api.StateUpdate, s.view.Revision), State: new(s.view.Since(last))})
+}
+
+func (s *stream) sendEvent(e feed.Event) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.revision = e.Rev
+	if err := s.send(api.Update{Event: e}); err != nil {
+		return err
+	}
+	return s.flush()
+}
+
+// sendOther sends an update that changes no revision.
+func (s *stream) sendOther(what feed.What, u api.Update) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	u.What, u.Rev, u.Time = what, s.revision, time.Now()
+	return s.send(u)
+}
+
+func (s *stream) followOutput(ctx context.Context) {
+	err := s.Output(ctx, api.LogQuery{Follow: true}, func(l api.LogLine) error {
+		return s.sendOther(api.OutputUpdate, api.Update{Line: &l})
+	})
+	if err != nil && ctx.Err() == nil {
+		_ = s.sendOther(api.OutputUpdate, api.Update{Event: feed.Event{Text: err.Error()}})
+	}
+}
+
+const (
+	// listEvery is how often new machines are looked for.
+	listEvery = 300 * time.Millisecond
+	// Facts are read while something changes, and at rest. That is expensive on a host with many processes.
+	factsEvery  = 2 * time.Second
+	factsAtRest = 30 * time.Second
+)
+
+// followMachines follows the agent of each machine as long as that exists, and sends facts when they have changed.
+func (s *stream) followMachines(ctx context.Context) {
+	tick := time.NewTicker(listEvery)
+	defer tick.Stop()
+	var facts map[string]api.MachineFacts
+	followed, read, version := map[machine]context.CancelFunc{}, time.Time{}, uint64(0)
+	for {
+		s.mu.Lock()
+		app := s.view.App
+		s.mu.Unlock()
+		followed = s.followAgents(ctx, followed, app.Statuses)
+		if since := time.Since(read); since >= factsAtRest || app.Version != version && since >= factsEvery {
+			read, version = time.Now(), app.Version
+			if now := s.Facts(ctx, app.Statuses); !maps.EqualFunc(now, facts, alike) {
+				facts = now
+				_ = s.sendOther(api.MachinesUpdate, api.Update{Machines: facts})
+			}
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		}
+	}
+}
+
+// alike reports whether a user would not notice the difference.
+func alike(a, b api.MachineFacts) bool {
+	return a.Kind == b.Kind && a.Image == b.Image && slices.Equal(a.Ports, b.Ports) &&
+		max(a.Memory-b.Memory, b.Memory-a.Memory) < b.Memory/10+1<<20
+}
+
+type machine struct {
+	path       string
+	generation int
+}
+
+// followAgents begins to follow the machines that are new, and stops for those that are gone.
+func (s *stream) followAgents(
+	ctx context.Context, before map[machine]context.CancelFunc, statuses []manager.Status,
+) map[machine]context.CancelFunc {
+	now := map[machine]context.CancelFunc{}
+	take := func(lines ...api.AgentLine) { _ = s.sendOther(api.AgentUpdate, api.Update{Agent: lines}) }
+	for _, st := range statuses {
+		if !st.Machine || st.Gen == 0 || st.State == lifecycle.NotDeployed {
+			continue
+		}
+		key := machine{st.Path, st.Gen}
+		if now[key] = before[key]; now[key] == nil {
+			own, cancel := context.WithCancel(ctx)
+			now[key] = cancel
+			s.work.Go(func() { s.AgentLog(own, st, take) })
+		}
+		delete(before, key)
+	}
+	for _, cancel := range before {
+		cancel()
+	}
+	return now
+}
