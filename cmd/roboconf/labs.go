@@ -12,7 +12,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/roboconf/workbench/cmd/roboconf/lab"
 	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
@@ -21,6 +20,7 @@ import (
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/server"
 	"github.com/roboconf/workbench/tui"
+	"github.com/roboconf/workbench/tui/lab"
 	"github.com/roboconf/workbench/tui/live"
 )
 

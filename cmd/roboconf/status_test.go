@@ -5,11 +5,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/roboconf/workbench/cmd/roboconf/lab"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/tui/lab"
 )
 
 // What stands on a machine that nobody hears is told to be unreachable, and who uses it; a job that succeeded is done.

@@ -5,11 +5,11 @@ import (
 	"os"
 	"time"
 
-	"github.com/roboconf/workbench/cmd/roboconf/lab"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/simulator/trace"
+	"github.com/roboconf/workbench/tui/lab"
 )
 
 // recorder writes events to a file, in the format of roboconf sim --trace. A nil recorder writes nothing.

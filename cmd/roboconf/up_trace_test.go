@@ -3,9 +3,9 @@ package main
 import (
 	"testing"
 
-	"github.com/roboconf/workbench/cmd/roboconf/lab"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/tui/lab"
 )
 
 // A trace has what a user would read of a run; imports alone, operations that went well are not in it.

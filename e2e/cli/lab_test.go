@@ -13,7 +13,6 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
-	"github.com/roboconf/workbench/cmd/roboconf/lab"
 	"github.com/roboconf/workbench/e2e"
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/clitest"
@@ -27,6 +26,7 @@ import (
 	"github.com/roboconf/workbench/server"
 	"github.com/roboconf/workbench/simulator/player"
 	"github.com/roboconf/workbench/tui"
+	"github.com/roboconf/workbench/tui/lab"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/tuitest"
 )

@@ -72,7 +72,7 @@ type importRule struct{ pkg, why, reach string }
 // library and model/scalar are in reach of all; the packages of system are in reach of all that may use files.
 var mayReach = []importRule{
 	{"cmd/roboconf", "cmd connects everything", world + engine + yaml + cells + `
-		github.com/emersion/... simulator/calibrate simulator/flapping simulator/rehearsal cmd/roboconf/lab
+		github.com/emersion/... simulator/calibrate simulator/flapping simulator/rehearsal
 		cmd/roboconf/history runtime/... docker/... editor/... tui/... samples course internal/...
 		software.sslmate.com/... golang.org/x/crypto golang.org/x/image go.etcd.io/bbolt
 		github.com/rabbitmq/amqp091-go github.com/spf13/... github.com/fsnotify/fsnotify github.com/sahilm/fuzzy
@@ -91,11 +91,6 @@ var mayReach = []importRule{
 		simulator/calibrate internal/... runtime/... docker/... samples editor/watch github.com/... golang.org/x/...
 		go.etcd.io/bbolt software.sslmate.com/...`,
 	},
-	{"cmd/roboconf/lab", "cmd passes it to the terminal, which imports no adapter; it knows no pane", world + engine + `
-		github.com/emersion/... internal/javaprops runtime/... docker/... tui/live tui/sanitize
-		github.com/charmbracelet/x/ansi tui/session editor/watch samples software.sslmate.com/...
-		golang.org/x/crypto go.etcd.io/bbolt github.com/rabbitmq/amqp091-go github.com/fsnotify/fsnotify
-		golang.org/x/sys internal/mail internal/proxy internal/secret internal/trust`},
 	{"course", "exercises are values; checking and packing them needs no terminal", world + "samples"},
 	{"docker", "it creates containers; the caller decides what runs in them", values + engine + `
 		runtime/bus runtime/target docker/hostimage docker/aptconfig model/diag internal/i18n internal/targetkeys`},
@@ -368,6 +363,8 @@ var mayReach = []importRule{
 	{"tui/canvas/export", "documents do not depend on panes", world + cells + `
 		tui/canvas tui/canvas/scene tui/cell golang.org/x/image golang.org/x/text`},
 	{"tui/cell", screen, cells},
+	{"tui/lab", "it shows a deployment through the client only; it knows no pane", world + apiTypes + `
+		runtime/api/client runtime/plan tui/live tui/sanitize github.com/charmbracelet/x/ansi`},
 	{"tui/theme", screen, cells + "tui/cell internal/i18n model/source model/diag"},
 	{"tui/tuitest", "it sends keys and reads screens, independent of the panes", cells + "tui/cell golang.org/x/image"},
 	{"tui/tuitest/terminal", "it runs whole programs", cells + `

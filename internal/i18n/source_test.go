@@ -21,7 +21,6 @@ var spoken = []string{
 	"cmd/roboconf/platforms.go",
 	"cmd/roboconf/preflight.go",
 	"internal/doctor",
-	"cmd/roboconf/lab",
 	"samples/samples.go",
 	"editor/workspace",
 	"runtime/deployment/expenses.go",
