@@ -3,6 +3,7 @@ package tui_test
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 
@@ -284,4 +285,44 @@ func TestDestroyNamesRecipesThatFailed(t *testing.T) {
 	p.See("Removed, but not every recipe succeeded", "/vm/db: undeploy: exit code 4")
 	p.Keys("esc")
 	p.Miss("is deployed")
+}
+
+// A plan that restarts the manager may be out of date before or after that. Both show the new plan.
+func TestOutdatedRestartShowsTheNewPlan(t *testing.T) {
+	for want, before := range map[string]bool{"Nothing was changed": true, "Only the manager was restarted": false} {
+		p := push(t, 120, 40)
+		p.lab.Restart = func(ctx context.Context, progress func(string)) (live.Lab, error) {
+			if before {
+				return nil, live.ErrOtherPlan
+			}
+			lab, err := p.open(ctx, p.dir, progress)
+			p.lab.Fails = live.ErrOtherPlan
+			return lab, err
+		}
+		p.countApps("2", "3")
+		p.Keys("f5", "f5", "y")
+		p.See("Do this in staging?", want, "This is the new one.")
+		p.Miss("Not done")
+	}
+}
+
+// The server gets the name of the environment only with the request for which the user typed it.
+func TestOnlyTypedNamesAreSent(t *testing.T) {
+	p := push(t, 120, 40)
+	lab := p.lab
+	lab.Names = nil
+	lab.Question = &live.Question{Words: "stop all", Name: "staging", Retry: func() { lab.Do(manager.StopAll{}) }}
+	p.untouched(func() {
+		p.hear()
+		p.See("Do this in staging?", "stop all", "To confirm, type staging")
+	})
+	p.Type("staging\n")
+	p.hear()
+	p.Miss("To confirm")
+	lab.Do(manager.Resync{})
+	p.Keys("x")
+	p.Type("staging\n")
+	if want := []string{"staging", "", "staging"}; !slices.Equal(lab.Names, want) {
+		t.Errorf("the server got %q, want %q", lab.Names, want)
+	}
 }

@@ -28,54 +28,17 @@ import (
 type labs struct {
 	domain   string // of the deployments; "" for one for each application
 	attached bool   // this process manages the deployments, not one in the background
+	standby  server.Standby
 
-	mu      sync.Mutex
-	open    []*lab.Run
-	waiting *server.Process // nil unless a lab is about to be chosen
+	mu   sync.Mutex
+	open []*lab.Run
 }
-
-// choiceTimeout is how long a manager waits for the choice of a lab.
-const choiceTimeout = 20 * time.Second
 
 // prepare starts a manager while the user chooses a lab.
 func (l *labs) prepare() {
-	if l.attached {
-		return
+	if own, err := program(""); err == nil && !l.attached { // the lab reports an error
+		l.standby.Start(own)
 	}
-	if p := l.take(); p != nil { // of an earlier menu
-		p.Release()
-	}
-	own, err := program("")
-	var p *server.Process
-	if err == nil {
-		p, err = own.StartProcess()
-	}
-	if err != nil {
-		return // the lab reports it
-	}
-	l.mu.Lock()
-	l.waiting = p
-	l.mu.Unlock()
-	time.AfterFunc(choiceTimeout, func() { l.dismiss(p) })
-}
-
-// dismiss ends a waiting manager, unless a lab took it.
-func (l *labs) dismiss(p *server.Process) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.waiting == p {
-		l.waiting = nil
-		p.Release()
-	}
-}
-
-// take returns the waiting manager; nil if there is none.
-func (l *labs) take() *server.Process {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	p := l.waiting
-	l.waiting = nil
-	return p
 }
 
 // offer returns the kinds of labs on this host.
@@ -123,7 +86,7 @@ func (l *labs) connect(ctx context.Context, reference string, q api.ManagerReque
 		return nil, fmt.Errorf("find the program for shells: %w", err)
 	}
 	far := remote.Options{Quiet: true, Progress: func(string) {}} // the terminal shows what the gateway reports
-	d, disconnect, err := connect(reference, far, func(g *server.Gateway) { g.Waiting, q.Attached = l.take(), l.attached })
+	d, disconnect, err := connect(reference, far, func(g *server.Gateway) { g.Waiting, q.Attached = l.standby.Take(), l.attached })
 	if err != nil {
 		return nil, err
 	}

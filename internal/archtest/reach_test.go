@@ -247,6 +247,7 @@ var mayReach = []importRule{
 		values + machines + apiTypes + "runtime/bus internal/proxy runtime/fault",
 	},
 	{"runtime/deployment/outputlog", "it stores lines; the deployment passes them in", apiTypes},
+	{"runtime/deployment/updates", "it merges streams; their sources are passed in", apiTypes + "runtime/plan"},
 	{"runtime/environment", "it reads a few small files", settings + `
 		model/decl model/load model/bind internal/javaprops runtime/target`},
 	{"runtime/environment/remote", "it is a client; it knows no server and no platform", language + machines + apiTypes + `
@@ -339,6 +340,7 @@ var mayReach = []importRule{
 	{"server/...", "it answers for deployments; cmd passes the platforms and the brokers in", world + apiTypes + `
 		editor/watch internal/javaprops internal/mail internal/proxy internal/secret runtime/api/client runtime/bus
 		runtime/deployment runtime/deployment/brokers runtime/deployment/faults runtime/deployment/outputlog
+		runtime/deployment/updates
 		runtime/environment/... runtime/eventloop runtime/managerd/... runtime/platform runtime/platform/reach
 		runtime/plugin runtime/plugin/mock runtime/plugin/mustache runtime/target/userdata samples server/...
 		simulator/player simulator/rehearsal

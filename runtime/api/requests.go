@@ -68,6 +68,9 @@ type Execution struct {
 
 // RequestFor describes an operation, as text if that says all of it.
 func RequestFor(op manager.Op) (OperationRequest, error) {
+	if bind, is := op.(manager.Bind); is && len(bind.Apps) == 0 {
+		op = manager.Bind{Prefix: bind.Prefix}
+	}
 	words := operation.Words(op)
 	same, err := operation.Read(words)
 	if err == nil && reflect.DeepEqual(same, op) {

@@ -1,7 +1,12 @@
 package lab
 
 import (
+	"context"
+	"slices"
 	"testing"
+
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
 
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -22,5 +27,29 @@ func TestStatesAreUnknownWhileTheManagerIsSilent(t *testing.T) {
 		if v := r.View(); v.Silent != silent || v.Statuses[0].Unknown != silent || v.Statuses[1].Unknown != silent {
 			t.Errorf("silent %t: %+v", silent, v)
 		}
+	}
+}
+
+// A request has the name that was typed for it, and no other one has. A refusal for the name becomes a question.
+func TestRequestsHaveTheTypedName(t *testing.T) {
+	var names []string
+	r := &Run{news: make(chan struct{}, 1), requests: make(chan func(context.Context) error, 1)}
+	r.c = &client.Client{Transport: func(ctx context.Context, _ client.Request, _ client.Take) error {
+		if names = append(names, api.CallerOf(ctx).Confirmed); api.CallerOf(ctx).Confirmed == "" {
+			return api.ErrConfirm.With("environment", "prod")
+		}
+		return nil
+	}}
+	r.Do(manager.StopAll{})
+	_ = (<-r.requests)(t.Context())
+	q := r.View().Question
+	if q == nil || q.Name != "prod" || q.Words != "stop all" {
+		t.Fatalf("the question is %+v", q)
+	}
+	r.Confirm("prod")
+	q.Retry()
+	r.Confirm("")
+	if err := (<-r.requests)(t.Context()); err != nil || !slices.Equal(names, []string{"", "prod"}) {
+		t.Errorf("the server got %q: %v", names, err)
 	}
 }

@@ -1,12 +1,13 @@
-//go:build unported
-
 package lab
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"strings"
 	"testing"
+
+	"github.com/roboconf/workbench/runtime/api/client"
 
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/tui/live"
@@ -23,20 +24,32 @@ func TestManagerGetsNothingBeforeItsPlan(t *testing.T) {
 		{first: "~ copy the settings", empty: true, settings: true},
 		{first: "~ restart the manager  the targets changed", empty: true, retargeted: true},
 		{first: "~ restart the manager  it is an older version", outdated: true},
+		{first: "~ restart the manager  it is an older version", outdated: true, empty: true, settings: true},
 	} {
-		p := Pending{Outdated: tt.outdated}
+		p := api.Plan{Outdated: tt.outdated, Digest: "shown"}
 		p.Empty, p.Retargeted, p.Settings = tt.empty, tt.retargeted, tt.settings
 		if !tt.empty {
 			p.Lines, p.Doable = []string{"+ add"}, 1
 		}
-		changed := func() error { t.Errorf("%+v: the manager was changed", tt); return nil }
-		r := &Run{in: Environment{
-			Exports: func() map[string]string { return nil },
-			Foresee: func(context.Context, api.View) []string { return nil },
-			Preview: func(context.Context) (Pending, error) { return p, nil },
-			Files:   func(context.Context, func(string)) error { return changed() },
-			Restart: func(context.Context, func(string)) (live.Lab, error) { return nil, changed() },
-		}}
+		approve := func(a api.Approval) error { // as the server does
+			err := p.Is(a.Shown)
+			if err == nil {
+				t.Errorf("%+v: the manager was changed", tt)
+			}
+			return err
+		}
+		r := &Run{c: &client.Client{Transport: func(_ context.Context, r client.Request, take client.Take) error {
+			if q, is := r.Parameters.(api.ApplyRequest); is {
+				return approve(q.Approval)
+			} else if r.Endpoint != api.GetPlan.Endpoint {
+				t.Errorf("%+v: the manager got %s", tt, r)
+			}
+			text, _ := json.Marshal(p)
+			return take(text)
+		}}}
+		r.in.Reopen = func(_ context.Context, q api.ManagerRequest, _ func(string)) (live.Lab, error) {
+			return nil, approve(q.Approval)
+		}
 		plan, err := r.Propose(nil)(t.Context())
 		lines := strings.Join(plan.Steps, "\n")
 		if err != nil || !strings.HasPrefix(lines, tt.first) || (lines == "") != (tt.first == "") ||
@@ -49,7 +62,7 @@ func TestManagerGetsNothingBeforeItsPlan(t *testing.T) {
 		case plan.Restart != nil:
 			_, err = plan.Restart(t.Context(), nil)
 		default:
-			err = r.Accept(plan)(t.Context(), nil)
+			err = r.Accept(plan)(t.Context(), func(string) {})
 		}
 		if !errors.Is(err, live.ErrOtherPlan) {
 			t.Errorf("%+v: an outdated plan ends with %v", tt, err)

@@ -2,6 +2,7 @@
 package updates
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -47,10 +48,18 @@ func (s Source) Send(ctx context.Context, q api.EventQuery, send func(api.Update
 	if err := s.SendFirst(q, send); err != nil {
 		return err
 	}
-	out := &stream{Source: s, send: send, view: s.First, revision: s.First.Revision}
-	defer out.work.Wait()
 	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
+	out := &stream{Source: s, view: s.First, revision: s.First.Revision}
+	var failed error // of send, which ends the stream
+	out.send = func(u api.Update) error {
+		if failed == nil {
+			failed = send(u)
+		}
+		if failed != nil {
+			cancel()
+		}
+		return failed
+	}
 	events := api.EventQuery{Since: s.First.Revision, Each: q.Each}
 	out.work.Go(func() { _ = s.Events(ctx, events, out.sendEvent) }) // they end with the manager, like the views
 	if q.Output {
@@ -59,14 +68,17 @@ func (s Source) Send(ctx context.Context, q api.EventQuery, send func(api.Update
 	if q.Machines {
 		out.work.Go(func() { out.followMachines(ctx) })
 	}
-	return s.Views(ctx, out.sendView)
+	err := s.Views(ctx, out.sendView)
+	cancel()
+	out.work.Wait()
+	return cmp.Or(failed, err)
 }
 
 func header(what feed.What, revision uint64) feed.Event {
 	return feed.Event{What: what, Rev: revision, Time: time.Now()}
 }
 
-// stream is one response. If send fails, the client is gone, which also ends the context.
+// stream is one response.
 type stream struct {
 	Source
 	work sync.WaitGroup
