@@ -246,7 +246,7 @@ func TestSlowReaderKeepsTheState(t *testing.T) { withClient(t, "hello", testSlow
 
 func testSlowReaderKeepsTheState(t *testing.T, d *fixture.Deployment, _ *client.Client) {
 	var v api.View
-	err := managed{d.Running}.events(deploymenttest.Context(t), api.EventQuery{State: true}, func(u api.Update) error {
+	err := managed{Running: d.Running}.events(deploymenttest.Context(t), api.EventQuery{State: true}, func(u api.Update) error {
 		if v.Revision == 0 {
 			for range feed.Ring + 1 {
 				d.Feed().Publish(feed.Event{What: feed.Said})

@@ -117,7 +117,7 @@ func TestRefusalsOfTheManager(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "absolute path") {
 		t.Errorf("a relative folder: %v", err)
 	}
-	err = c.Apply(soon(t), api.ApplyRequest{Approval: api.Approval{Digest: "0123456789abcdef"}}, func(string) {})
+	_, err = c.Apply(soon(t), api.ApplyRequest{Approval: api.Approval{Digest: "0123456789abcdef"}}, func(string) {})
 	if !errors.Is(err, api.ErrOtherPlan) || !strings.Contains(err.Error(), api.ErrOtherPlan.Error()) {
 		t.Errorf("another digest: %v", err)
 	}
