@@ -42,7 +42,8 @@ func (d *served) ownPlan() deployment.Plan {
 
 func (d *served) applyDigest(digest string) error {
 	q := api.ApplyRequest{Approval: api.Approval{Digest: digest}, Started: true}
-	return d.client().Apply(soon(d.t), q, func(string) {})
+	_, err := d.client().Apply(soon(d.t), q, func(string) {})
+	return err
 }
 
 // A gateway returns the plan that the next up applies: for a new deployment, with a manager, and without one.
