@@ -35,7 +35,7 @@ func startProcesses(t *testing.T) *client.Client {
 	})
 	q := api.ManagerRequest{Choices: api.Choices{Machines: process.Kind}, Attached: true}
 	if _, err = c.Manage(t.Context(), q, func(string) {}); err == nil {
-		err = c.Apply(t.Context(), api.ApplyRequest{Started: true}, func(string) {})
+		_, err = c.Apply(t.Context(), api.ApplyRequest{Started: true}, func(string) {})
 	}
 	if err != nil {
 		t.Fatal(err)
