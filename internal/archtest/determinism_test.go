@@ -110,7 +110,7 @@ const orderWord = "order"
 
 // The state machines are deterministic, because they use no clock, no random numbers, no goroutines and no map order.
 func TestStateMachinesAreDeterministic(t *testing.T) {
-	exports := exportData(t)
+	exports := exportsOf(t, "./model/...", "./runtime/...", "./simulator/...")
 	for _, p := range ours(t) {
 		if slices.Contains(deterministic, p.Name) {
 			inspect(t, p, exports)
@@ -279,10 +279,10 @@ func orderLines(fset *token.FileSet, f *ast.File) map[int]bool {
 	return lines
 }
 
-// exportData lets the type checker read the packages that the go command built.
-func exportData(t *testing.T) types.Importer {
+// exportsOf lets the type checker read the packages that the go command built.
+func exportsOf(t *testing.T, patterns ...string) types.Importer {
 	t.Helper()
-	all, err := goList("-export", "-deps", "./model/...", "./runtime/...", "./simulator/...")
+	all, err := goList(append([]string{"-export", "-deps"}, patterns...)...)
 	if err != nil {
 		t.Fatal(err)
 	}
