@@ -4,10 +4,10 @@ import "strings"
 
 // Drift is how a machine differs from what the manager made.
 type Drift struct {
-	Path string `json:"path"`
-	What string `json:"what"` // machine, size, labels
-	Want string `json:"want"`
-	Has  string `json:"has"`
+	Path string `json:"path"` // the path of the machine
+	What string `json:"what"` // what differs: machine, size, public address, a volume or a label
+	Want string `json:"want"` // what the manager made
+	Has  string `json:"has"`  // what is there now
 }
 
 // Gone is what a machine is that does not exist any more.
@@ -37,5 +37,5 @@ const (
 // DriftRequest says what is done about a Drift.
 type DriftRequest struct {
 	Drift
-	Choice string `json:"choice"`
+	Choice string `json:"choice"` // repair, replace or accept
 }

@@ -11,10 +11,10 @@ import (
 // Code is the kind of an error, for programs.
 type Code string
 
-// Error is the last line of a response to a request that failed. For errors.Is, errors with one code are the same.
+// Error is the last line of a response to a request that failed.
 type Error struct {
-	Message string            `json:"error"`          // for users, in English
-	Code    Code              `json:"code,omitempty"` // missing if the manager is older than version 2 of the API
+	Message string            `json:"error"`          // the text for users, in English
+	Code    Code              `json:"code,omitempty"` // the kind, for programs; missing in version 1 of the API
 	Args    map[string]string `json:"args,omitempty"` // the parts of the message, for programs
 
 	cause error

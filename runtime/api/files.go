@@ -14,14 +14,14 @@ type FileList struct {
 
 // File is a file or a folder.
 type File struct {
-	Path       string `json:"path"`                 // relative, with slashes
-	SHA256     string `json:"sha256,omitempty"`     // of its content, in hexadecimal; missing for a folder
+	Path       string `json:"path"`                 // the path in the application, with slashes
+	SHA256     string `json:"sha256,omitempty"`     // the digest of its content, in hexadecimal; missing for a folder
 	Executable bool   `json:"executable,omitempty"` // it is a program
 }
 
 // Upload says what the host has of a FileList.
 type Upload struct {
-	Digest  string   `json:"digest,omitempty"`  // names the files in a PlanQuery for an hour, if nothing is missing
+	Digest  string   `json:"digest,omitempty"`  // names the files in a plan for an hour, if nothing is missing
 	Missing []string `json:"missing,omitempty"` // the digests of the contents that must be sent first
 }
 

@@ -9,14 +9,14 @@ import (
 // Orphan is a resource in the environment of a deployment that is labelled for its application, but that nobody needs
 // or that the manager does not know.
 type Orphan struct {
-	Kind    string    `json:"kind"` // machine, volume, address
-	Path    string    `json:"path"` // of the machine that it belonged to
-	ID      string    `json:"id"`
+	Kind    string    `json:"kind"` // machine, volume or address
+	Path    string    `json:"path"` // the path of the machine that it belonged to
+	ID      string    `json:"id"`   // its id at the provider
 	Created time.Time `json:"created,omitzero"`
 	Kept    bool      `json:"kept,omitempty"` // it holds data for the next machine at its path
 	// Certain is false if another deployment made it and may still need it, such as one whose manager was replaced.
 	Certain    bool      `json:"certain"`
-	Deployment string    `json:"deployment"`        // that made it
+	Deployment string    `json:"deployment"`        // the deployment that made it
 	Manager    string    `json:"manager,omitempty"` // the host of its manager
 	Expires    time.Time `json:"expires,omitzero"`
 }
@@ -26,9 +26,9 @@ func (o Orphan) Expired(now time.Time) bool { return !o.Expires.IsZero() && !now
 
 // CleanRequest says which orphans are removed. Those that are none any more stay.
 type CleanRequest struct {
-	Orphans []Orphan `json:"orphans"`        // that the user has seen
-	Kept    bool     `json:"kept,omitempty"` // also those with data for the next machine
-	Lost    string   `json:"lost,omitempty"` // also those of this deployment, whose manager is gone for good
+	Orphans []Orphan `json:"orphans"`        // the orphans that the user has seen
+	Kept    bool     `json:"kept,omitempty"` // also remove those with data for the next machine
+	Lost    string   `json:"lost,omitempty"` // also remove those of this deployment, whose manager is gone
 }
 
 // Allows reports whether an orphan is of a sort that the request may remove.
@@ -49,7 +49,7 @@ type SecretRequest struct {
 
 // Permission lists what the targets of an environment may use of the host of its manager.
 type Permission struct {
-	Folder string      `json:"folder"` // under which it is stored
+	Folder string      `json:"folder"` // the folder for which the uses are allowed
 	Uses   []trust.Use `json:"uses,omitempty"`
 }
 
@@ -64,7 +64,7 @@ type TerminalSize struct {
 type ShellRequest struct {
 	Body
 	TerminalSize
-	Path    string   `json:"path"`              // of an instance on the machine
+	Path    string   `json:"path"`              // the path of an instance on the machine
 	Command []string `json:"command,omitempty"` // the program and its arguments; the shell of the machine if missing
 }
 
@@ -78,5 +78,5 @@ type ShellInput struct {
 type ShellOutput struct {
 	Stdout []byte `json:"stdout,omitempty"`
 	Stderr []byte `json:"stderr,omitempty"`
-	Exit   *int   `json:"exit,omitempty"` // comes last
+	Exit   *int   `json:"exit,omitempty"` // the exit code, in the last value
 }

@@ -2,17 +2,17 @@ package api
 
 import "time"
 
-// LetterRequest says what to do with dead letters (messaging.md 15.4).
+// LetterRequest says what to do with dead letters.
 type LetterRequest struct {
-	Do    string   `json:"do"` // list, show, replay or purge
-	Names []string `json:"names,omitempty"`
-	Most  int      `json:"most,omitempty"` // of a list
+	Do    string   `json:"do"`              // list, show, replay or purge
+	Names []string `json:"names,omitempty"` // the letters to show, replay or purge
+	Most  int      `json:"most,omitempty"`  // the longest list that is wanted
 }
 
-// Letters is what came of it: the letters of list and show, how many were replayed or purged.
+// Letters is the response to a LetterRequest.
 type Letters struct {
-	List  []Letter `json:"letters"`
-	Count int      `json:"count"`
+	List  []Letter `json:"letters"` // the letters, for list and show
+	Count int      `json:"count"`   // how many were replayed or purged
 }
 
 // Letter is a message that could not be processed.

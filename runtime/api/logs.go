@@ -7,9 +7,9 @@ import (
 
 // LogLine is a line that a recipe printed.
 type LogLine struct {
-	Time   time.Time `json:"time"` // when the manager received it
-	Path   string    `json:"path"`
-	Op     string    `json:"op"`
+	Time   time.Time `json:"time"`   // when the manager received it
+	Path   string    `json:"path"`   // the path of the instance
+	Op     string    `json:"op"`     // the operation of the recipe, such as start
 	Stream string    `json:"stream"` // out or err
 	Text   string    `json:"text"`
 	Cut    bool      `json:"cut,omitempty"` // output is missing after it
@@ -18,18 +18,18 @@ type LogLine struct {
 	Seq uint64 `json:"seq,omitempty"`
 	// Skipped is how many lines before it left the log before its reader got them.
 	Skipped uint64 `json:"skipped,omitempty"`
-	// Note says why no lines can come for a while, see LogQuery.Stay. The other fields are empty then.
+	// Note says why no lines can come for a while, if stay was requested. The other fields are empty then.
 	Note string `json:"note,omitempty"`
 }
 
 // LogQuery selects lines of a log.
 type LogQuery struct {
-	Path   string `json:"path"`
-	Follow bool   `json:"follow"`
+	Path   string `json:"path"`            // only the lines of this instance and of those below it
+	Follow bool   `json:"follow"`          // wait for further lines
 	Stay   bool   `json:"stay,omitempty"`  // with follow, for a gateway: end with the deployment, not with its manager
 	New    bool   `json:"new,omitempty"`   // only what is printed from now on
-	After  uint64 `json:"after,omitempty"` // only the lines after the one with this Seq
-	// Actions asks for what users did instead: Op of a line is who, Text is what. Path is ignored.
+	After  uint64 `json:"after,omitempty"` // only the lines with a higher seq
+	// Actions asks for what users did instead: a line has the user in op, and the action in text. Path is ignored.
 	Actions bool `json:"actions,omitempty"`
 }
 
@@ -41,8 +41,8 @@ func (l LogLine) About(path string) bool {
 
 // OutputQuery selects a recipe of an instance.
 type OutputQuery struct {
-	Path string `json:"path"`
-	Op   string `json:"op"` // such as start
+	Path string `json:"path"` // the path of the instance
+	Op   string `json:"op"`   // the operation of the recipe, such as start
 }
 
 // HistoryQuery selects records of the history.
@@ -56,10 +56,10 @@ type Record struct {
 	At        time.Time `json:"at"`
 	Kind      string    `json:"kind"` // operation, change, result, probe, machine, rule, command, instruction ...
 	App       string    `json:"app,omitempty"`
-	Instance  string    `json:"instance,omitempty"`  // "" if it is not about an instance
+	Instance  string    `json:"instance,omitempty"`  // the path of the instance that it is about, if any
 	Operation string    `json:"operation,omitempty"` // the id of the operation that caused it
-	From      string    `json:"from,omitempty"`      // of a change of state, as the next one
-	To        string    `json:"to,omitempty"`
+	From      string    `json:"from,omitempty"`      // the state before a change
+	To        string    `json:"to,omitempty"`        // the state after a change
 	Text      string    `json:"text,omitempty"`
 	Failed    bool      `json:"failed,omitempty"` // the instance has a failure after this change
 	Seq       uint64    `json:"seq,omitempty"`    // newer records have higher numbers

@@ -7,9 +7,9 @@ type MachineKind string
 
 // MachineFacts is what the platform of a machine knows about it, in addition to its state.
 type MachineFacts struct {
-	Kind   string `json:"kind"` // "process 4711", "container 3f2a"
+	Kind   string `json:"kind"` // what it is, such as "process 4711" or "container 3f2a"
 	Image  string `json:"image,omitempty"`
-	Memory int64  `json:"memory,omitempty"` // in bytes
+	Memory int64  `json:"memory,omitempty"` // its memory in bytes
 	Ports  []Port `json:"ports,omitempty"`
 }
 
@@ -22,7 +22,7 @@ type Port struct {
 // AgentLine is a line of the log of an agent.
 type AgentLine struct {
 	Time time.Time `json:"time,omitzero"` // zero if the platform does not know it
-	Path string    `json:"path"`          // of its machine
+	Path string    `json:"path"`          // the path of its machine
 	Text string    `json:"text"`
 }
 
@@ -31,6 +31,6 @@ type Volume struct {
 	Name       string `json:"name"`
 	Deployment string `json:"deployment"`
 	App        string `json:"app"`
-	Path       string `json:"path"`   // of the machine
-	Folder     string `json:"folder"` // on the machine
+	Path       string `json:"path"`   // the path of the machine
+	Folder     string `json:"folder"` // where it is mounted on the machine
 }

@@ -13,7 +13,7 @@ import (
 // PlanQuery says which plan is wanted.
 type PlanQuery struct {
 	Choices
-	Back    bool `json:"back,omitempty"`    // for the last files with which everything was started
+	Back    bool `json:"back,omitempty"`    // return to the last files with which everything was started
 	Restart bool `json:"restart,omitempty"` // also restart the instances whose recipes changed
 	// Files is the digest of an Upload, in place of the folder of the application. A gateway takes the last one of its
 	// client.
@@ -23,18 +23,18 @@ type PlanQuery struct {
 
 // Plan lists what brings a deployment to the state of its files, and what a user must give or allow for that.
 type Plan struct {
-	App      string    `json:"app"`
+	App      string    `json:"app"`   // the name of the application
 	New      bool      `json:"new"`   // nothing is deployed so far
 	Empty    bool      `json:"empty"` // the deployment is up to date
 	Kept     int       `json:"kept"`  // how many instances do not change
 	Steps    []Step    `json:"steps"`
 	Refused  []string  `json:"refused"`            // changes of the files that cannot be applied
-	Uses     []string  `json:"uses,omitempty"`     // of the host of the manager, as text
+	Uses     []string  `json:"uses,omitempty"`     // how the files use the host of the manager, as text
 	Lines    []string  `json:"lines,omitempty"`    // the steps and notes for users
 	Destroys int       `json:"destroys,omitempty"` // how many steps stop something that runs
 	Digest   string    `json:"digest,omitempty"`   // identifies the steps and the files
-	Expenses *Expenses `json:"expenses,omitempty"` // of machines of clouds
-	Notes    []string  `json:"notes,omitempty"`    // about new machines, restarts, and other deployments
+	Expenses *Expenses `json:"expenses,omitempty"` // what the machines of clouds cost
+	Notes    []string  `json:"notes,omitempty"`    // remarks about new machines, restarts and other deployments
 	Blockers []string  `json:"barriers,omitempty"` // why the steps would not work; then none is done
 	Unknown  []string  `json:"unknown,omitempty"`  // the machines of which it assumes the last known state
 
@@ -44,13 +44,13 @@ type Plan struct {
 	Settings   bool `json:"settings,omitempty"` // the files have other settings than those that the manager reads
 
 	Doable    int         `json:"doable"`              // how many of its lines are steps that can be done
-	Confirm   string      `json:"confirm,omitempty"`   // the name that the user must give, see Approval
-	HostUses  []trust.Use `json:"hostUses,omitempty"`  // of the host of the manager, by its machines
-	Untrusted []trust.Use `json:"untrusted,omitempty"` // those of them that are not allowed yet
-	Secrets   []string    `json:"secrets,omitempty"`   // names of those that its machines need
-	Missing   []string    `json:"missing,omitempty"`   // those of them that the host of the manager lacks
+	Confirm   string      `json:"confirm,omitempty"`   // the name of the environment, if the plan needs a confirmation
+	HostUses  []trust.Use `json:"hostUses,omitempty"`  // how its machines use the host of the manager
+	Untrusted []trust.Use `json:"untrusted,omitempty"` // the uses of the host that are not allowed yet
+	Secrets   []string    `json:"secrets,omitempty"`   // the names of the secrets that its machines need
+	Missing   []string    `json:"missing,omitempty"`   // the secrets that the host of the manager lacks
 	Unused    []string    `json:"unused,omitempty"`    // images that its files name, although recipes run on this host
-	Version   *AppVersion `json:"version,omitempty"`   // that it returns to; missing for the files of the user
+	Version   *AppVersion `json:"version,omitempty"`   // the version that it returns to, if any
 }
 
 // Is returns ErrOtherPlan if the plan has another digest. "" stands for any plan.
@@ -84,20 +84,20 @@ func (p Plan) Blocked() error {
 // Approval says which plan a user wants. One that stops something in an environment needs Digest, or the name of the
 // environment in Caller.Confirmed.
 type Approval struct {
-	Digest string `json:"digest,omitempty"` // of the only plan that is applied, which the user chose by it
-	Shown  string `json:"shown,omitempty"`  // the same, if the user only saw the plan; it confirms nothing
+	Digest string `json:"digest,omitempty"` // the only plan to apply; it confirms that plan
+	Shown  string `json:"shown,omitempty"`  // the only plan to apply; it confirms nothing
 }
 
 // RehearsalQuery selects a plan.
 type RehearsalQuery struct {
-	Digest string `json:"digest"`
+	Digest string `json:"digest"` // the digest of the plan
 }
 
 // ApplyRequest says which plan is applied, and how.
 type ApplyRequest struct {
 	PlanQuery
 	Approval
-	Trust   []trust.Use `json:"trust,omitempty"`   // those of the hostUses of the plan that the user allows from now on
+	Trust   []trust.Use `json:"trust,omitempty"`   // the hostUses of the plan that the user allows from now on
 	Started bool        `json:"started,omitempty"` // wait until everything is started
 	OrBack  bool        `json:"orBack,omitempty"`  // wait, and return to the last good version if that does not happen
 	// Revision asks for the revision of the last event of the plan, also if that fails.
@@ -106,13 +106,13 @@ type ApplyRequest struct {
 
 // ApplyPart is a part of the response to an ApplyRequest.
 type ApplyPart struct {
-	Plan      *Plan      `json:"plan,omitempty"`      // comes first
-	Text      string     `json:"text,omitempty"`      // progress
-	Other     string     `json:"other,omitempty"`     // comes before the error for another digest
+	Plan      *Plan      `json:"plan,omitempty"`      // the plan, in the first value
+	Text      string     `json:"text,omitempty"`      // a text about the progress
+	Other     string     `json:"other,omitempty"`     // a text before the error for another digest
 	Stuck     bool       `json:"stuck,omitempty"`     // not everything is started
-	Status    *Status    `json:"status,omitempty"`    // with stuck, if orBack was requested
-	Back      *Plan      `json:"back,omitempty"`      // then the plan of the return, if there is one
-	Rehearsal *Rehearsal `json:"rehearsal,omitempty"` // of that plan
+	Status    *Status    `json:"status,omitempty"`    // the status when it is stuck, if orBack was requested
+	Back      *Plan      `json:"back,omitempty"`      // the plan of the way back, if there is one
+	Rehearsal *Rehearsal `json:"rehearsal,omitempty"` // the simulation of the way back
 	Revision  uint64     `json:"revision,omitempty"`  // comes last, if it was requested
 }
 
@@ -130,20 +130,20 @@ type Expenses struct {
 
 // Step is one step.
 type Step struct {
-	Do      string `json:"do"`
-	Path    string `json:"path,omitempty"`
+	Do      string `json:"do"`             // the kind of the step, such as start
+	Path    string `json:"path,omitempty"` // the path of its instance
 	Detail  string `json:"detail,omitempty"`
-	Reason  string `json:"reason"`
-	Destroy bool   `json:"destroy,omitempty"`
+	Reason  string `json:"reason"`            // why it is needed
+	Destroy bool   `json:"destroy,omitempty"` // it stops something that runs
 	// Price is that of the machine of a cloud that the step creates.
 	Price *price.Bill `json:"price,omitempty"`
 }
 
 // AppVersion identifies kept files by the action that applied them, as roboconf logs --actions shows it.
 type AppVersion struct {
-	Applied time.Time `json:"applied"`
-	By      string    `json:"by,omitempty"`   // "" if the actions do not have it, as Plan
-	Plan    string    `json:"plan,omitempty"` // the digest
+	Applied time.Time `json:"applied"`        // when the files were applied
+	By      string    `json:"by,omitempty"`   // the user, if the log of actions still has that
+	Plan    string    `json:"plan,omitempty"` // the digest of the plan, if the log of actions still has that
 }
 
 // Time returns when the files were applied, for users.

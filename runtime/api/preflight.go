@@ -18,7 +18,7 @@ func (n Requirement) Fine() bool { return n.Problem == "" }
 
 // PreflightQuery says how the place of the machines is checked.
 type PreflightQuery struct {
-	Machines MachineKind `json:"machines,omitempty"` // without an environment: their kind
+	Machines MachineKind `json:"machines,omitempty"` // the kind of the machines, without an environment
 	// Named is set if the user named the environment. Only then its secrets are read, because the files may be those of
 	// others. Quotas and warnings count then too.
 	Named bool `json:"named,omitempty"`
@@ -26,7 +26,7 @@ type PreflightQuery struct {
 
 // Preflight says whether the machines of an application can be created.
 type Preflight struct {
-	Where   string        `json:"where"` // they would be
+	Where   string        `json:"where"` // where the machines would be
 	Needs   []Requirement `json:"needs"`
 	Targets []Requirement `json:"targets,omitempty"` // without an environment: one for each target of the model
 }

@@ -8,13 +8,13 @@ import (
 
 // Rehearsal is what a plan will do.
 type Rehearsal struct {
-	Lasts   Span            `json:"lasts"`   // until the last step had its effect
-	Started int             `json:"started"` // instances at the end
-	Of      int             `json:"of"`
+	Lasts   Span            `json:"lasts"`   // the time until the last step has its effect
+	Started int             `json:"started"` // how many instances are started at the end
+	Of      int             `json:"of"`      // how many instances there are at the end
 	Steps   []RehearsedStep `json:"steps"`
-	Cuts    int             `json:"cuts"`              // how many steps were tried, with each Fault
-	Safe    int             `json:"safe"`              // those of them after which nothing is different at the end
-	Unsafe  []UnsafeStep    `json:"unsafe,omitempty"`  // the other ones, once for each fault
+	Cuts    int             `json:"cuts"`              // how many steps were tried with each fault
+	Safe    int             `json:"safe"`              // how many of the tried steps change nothing at the end
+	Unsafe  []UnsafeStep    `json:"unsafe,omitempty"`  // the other tried steps, once for each fault
 	Untried int             `json:"untried,omitempty"` // steps that were not tried because that took too long
 	// Back is how long the way back takes from the end; 0 if there is none, or nothing to return to.
 	Back Span `json:"back,omitempty"`
@@ -45,7 +45,7 @@ type RehearsedStep struct {
 	// Healthy is how many of the Kept instances are started at the worst moment: those that are started before and after the plan.
 	Healthy int      `json:"healthy"`
 	Kept    int      `json:"kept"`
-	Waiting []string `json:"waiting,omitempty"` // those of them that wait for an import meanwhile
+	Waiting []string `json:"waiting,omitempty"` // the kept instances that wait for an import meanwhile
 }
 
 // UnsafeStep is a step at which a fault has consequences.

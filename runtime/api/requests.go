@@ -16,12 +16,12 @@ import (
 
 // PathQuery selects an instance.
 type PathQuery struct {
-	Path string `json:"path"`
+	Path string `json:"path"` // the path of the instance, such as /vm/server
 }
 
 // ResultQuery selects a run of a command.
 type ResultQuery struct {
-	Operation string `json:"operation"`     // its id, as in its records of the history
+	Operation string `json:"operation"`     // the id of the run, as in its records of the history
 	Now       bool   `json:"now,omitempty"` // do not wait
 }
 
@@ -38,7 +38,7 @@ type JoinRequest struct {
 
 // BrokerRequest names a broker.
 type BrokerRequest struct {
-	Broker string `json:"broker"` // as for roboconf up --broker
+	Broker string `json:"broker"` // the broker, as for roboconf up --broker
 }
 
 // FaultRequest names a fault.
@@ -105,21 +105,21 @@ func hasNull(i *model.Instance) bool { return i == nil || slices.ContainsFunc(i.
 // Choices are made by the first deployment of an application. A later request with others is refused.
 type Choices struct {
 	Domain   string      `json:"domain,omitempty"`   // the deployment that it joins or begins; "" for its own one
-	Machines MachineKind `json:"machines,omitempty"` // containers or processes; an environment has those of its targets
-	Recipes  string      `json:"recipes,omitempty"`  // run or pretend
+	Machines MachineKind `json:"machines,omitempty"` // the kind of machines, such as containers; not for an environment
+	Recipes  string      `json:"recipes,omitempty"`  // how recipes are executed: run or pretend
 }
 
 // ManagerRequest describes the manager that a client needs. One that is an older program, or has other targets than the
-// files of its environment, is replaced. In an environment that needs an Approval of its plan, see ErrRestart.
+// files of its environment, is replaced. In an environment, that needs the digest of its plan.
 type ManagerRequest struct {
 	Choices
 	Approval
-	Restart   bool          `json:"restart,omitempty"`   // of the approved plan, see PlanQuery
+	Restart   bool          `json:"restart,omitempty"`   // the approved plan was made with restart
 	Keep      bool          `json:"keep,omitempty"`      // a deployment keeps its manager and its targets
 	Known     bool          `json:"known,omitempty"`     // it is deployed; its files are not read
 	Attached  bool          `json:"attached,omitempty"`  // a new manager runs in the gateway, and ends with it
-	Broker    string        `json:"broker,omitempty"`    // as for roboconf up --broker
-	Beat      time.Duration `json:"beat,omitempty"`      // between two heartbeats of an agent, in nanoseconds
+	Broker    string        `json:"broker,omitempty"`    // the broker, as for roboconf up --broker
+	Beat      time.Duration `json:"beat,omitempty"`      // nanoseconds between two heartbeats of an agent
 	Grace     time.Duration `json:"grace,omitempty"`     // as for roboconf up --grace, in nanoseconds
 	Reports   string        `json:"reports,omitempty"`   // the folder with templates of reports
 	ReportsTo string        `json:"reportsTo,omitempty"` // the folder for the reports
@@ -127,7 +127,7 @@ type ManagerRequest struct {
 
 // ManagerPart is a part of the response to a ManagerRequest: one of its fields.
 type ManagerPart struct {
-	Text    string `json:"text,omitempty"`    // progress
+	Text    string `json:"text,omitempty"`    // a text about the progress
 	Started bool   `json:"started,omitempty"` // a manager was started for this request
 }
 
@@ -139,8 +139,8 @@ type RemovalRequest struct {
 
 // RemovalPart is a part of the response to a RemovalRequest: one of its fields.
 type RemovalPart struct {
-	Text    string   `json:"text,omitempty"` // progress
-	Removed *Removal `json:"removed,omitempty"`
+	Text    string   `json:"text,omitempty"`    // a text about the progress
+	Removed *Removal `json:"removed,omitempty"` // what was removed, in the last value
 }
 
 // Removal describes an application that was removed.
@@ -148,5 +148,5 @@ type Removal struct {
 	Application
 	Environment string   `json:"environment,omitempty"`
 	Unclean     []string `json:"unclean,omitempty"` // the recipes that failed or were killed
-	Volumes     int      `json:"volumes,omitempty"` // how many are kept
+	Volumes     int      `json:"volumes,omitempty"` // how many volumes are kept
 }

@@ -9,7 +9,7 @@ import (
 
 // Fault is an active fault.
 type Fault struct {
-	Fault string    `json:"fault"` // as in a scenario
+	Fault string    `json:"fault"` // the line of a scenario that injects it
 	Since time.Time `json:"since"`
 	Ends  string    `json:"ends"` // the line of a scenario that ends it
 }
@@ -29,25 +29,25 @@ const (
 
 // Status describes a deployment.
 type Status struct {
-	Name   string `json:"name"`
-	Source string `json:"source"`
-	Domain string `json:"domain"`
+	Name   string `json:"name"`   // the name of the application
+	Source string `json:"source"` // its folder on the host of the manager
+	Domain string `json:"domain"` // the name of the deployment
 	// Environment is the name of the environment; "" for this host.
 	Environment string `json:"environment,omitempty"`
 	// Expires is when the first machines of the environment are not needed any more.
 	Expires time.Time `json:"expires,omitzero"`
-	Running bool      `json:"running"` // a process manages it; otherwise this is the stored status
-	Pid     int       `json:"pid,omitempty"`
-	Socket  string    `json:"socket,omitempty"` // where that process answers, see docs/reference/api.md
+	Running bool      `json:"running"`          // a process manages it; otherwise this is the stored status
+	Pid     int       `json:"pid,omitempty"`    // the process of the manager
+	Socket  string    `json:"socket,omitempty"` // the unix socket of the manager
 	// Version and Built identify the program of that process. Background is set when it only manages the deployment.
 	Version    string     `json:"version,omitempty"`
 	Built      time.Time  `json:"built,omitzero"`     // when the file of the program was written
 	Committed  time.Time  `json:"committed,omitzero"` // the time of the commit of the program
-	API        int        `json:"api,omitempty"`      // the version of the API of that process; missing for 1
+	API        int        `json:"api,omitempty"`      // the version of the API of the manager; missing for 1
 	Background bool       `json:"background,omitempty"`
-	Revision   uint64     `json:"revision,omitempty"` // of the last event that this status includes
-	Machines   string     `json:"machines"`           // processes or containers
-	Recipes    string     `json:"recipes"`            // pretend or run
+	Revision   uint64     `json:"revision,omitempty"` // the revision of the last event that it includes
+	Machines   string     `json:"machines"`           // the kind of machines, such as containers
+	Recipes    string     `json:"recipes"`            // how recipes are executed: run or pretend
 	Broker     BrokerInfo `json:"broker"`
 	Instances  []Instance `json:"instances"`
 	// Rules is what the application does by itself.
@@ -62,21 +62,21 @@ type Status struct {
 type BrokerInfo struct {
 	Kind    string `json:"kind"` // embedded, rabbitmq, or an address
 	Address string `json:"address,omitempty"`
-	State   string `json:"state"`            // for users
-	Reason  string `json:"reason,omitempty"` // of the last problem
-	Next    string `json:"next,omitempty"`   // to which agents are switching, as Kind
+	State   string `json:"state"`            // the state of the connection, for users
+	Reason  string `json:"reason,omitempty"` // the reason of the last problem
+	Next    string `json:"next,omitempty"`   // the broker to which agents are switching
 }
 
 // Instance is one instance of the application.
 type Instance struct {
 	Path      string          `json:"path"`
 	Component string          `json:"component"`
-	Machine   bool            `json:"machine"`
+	Machine   bool            `json:"machine"` // it is a machine
 	State     lifecycle.State `json:"state"`
-	Since     time.Time       `json:"since"`
+	Since     time.Time       `json:"since"` // when it got its state
 	Address   string          `json:"address,omitempty"`
-	MachineID string          `json:"machineId,omitempty"`
-	Published string          `json:"published,omitempty"` // its ports that are open on this host; only a gateway sets it
+	MachineID string          `json:"machineId,omitempty"` // the id of a machine at its provider
+	Published string          `json:"published,omitempty"` // its ports on the host; only gateways know them
 	Problem   string          `json:"problem,omitempty"`   // the last failure
 	Waits     []string        `json:"waits,omitempty"`     // why it is not started
 	Output    []string        `json:"output,omitempty"`    // the last lines of the recipe that failed
@@ -146,6 +146,6 @@ func (s Status) Unknown() (count int) {
 // Explanation says why an instance is in its state.
 type Explanation struct {
 	Instance          // Component is "" if there is no such instance
-	Reasons  []string `json:"reasons"`
-	Advice   []string `json:"advice"`
+	Reasons  []string `json:"reasons"` // why it is in its state
+	Advice   []string `json:"advice"`  // commands that give it what it waits for
 }

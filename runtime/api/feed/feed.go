@@ -32,12 +32,12 @@ const (
 	Progress What = "PROGRESS" // a text about something that takes time, which a later one replaces
 )
 
-// Event is one notification. Its subject is Template, Target, App, App with Path, or none when there is only Text.
+// Event is one notification. Its subject is a template, a target, an application, an instance, or none.
 type Event struct {
-	Rev      uint64    `json:"rev"` // from 1, increasing by 1
+	Rev      uint64    `json:"rev"` // the revision; it increases by 1
 	Time     time.Time `json:"time"`
-	What     What      `json:"event"`
-	Template string    `json:"tpl,omitempty"` // name and version
+	What     What      `json:"event"`         // its kind, such as CHANGED
+	Template string    `json:"tpl,omitempty"` // the name and version of a template
 	Target   string    `json:"target,omitempty"`
 	Machine  string    `json:"machine,omitempty"` // the machine whose agent sent the text
 	App      string    `json:"app,omitempty"`
