@@ -14,6 +14,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/roboconf/workbench/runtime/api/client"
@@ -175,7 +176,7 @@ func testStreamHasNoGapAndNoDouble(t *testing.T, d *fixture.Deployment, c *clien
 				}
 				delay := time.Duration(chance.IntN(2)*chance.IntN(3000)) * time.Millisecond
 				work.Go(func() {
-					<-time.After(delay)
+					time.Sleep(delay)
 					r := replay{states: map[string]string{}, at: map[uint64]map[string]string{}}
 					q := api.EventQuery{State: true, History: 100_000, Each: true}
 					err := client.Follow(ctx, c, api.GetEvents, q, func(u api.Update) error {
@@ -195,6 +196,7 @@ func testStreamHasNoGapAndNoDouble(t *testing.T, d *fixture.Deployment, c *clien
 		}
 		d.Reach(lifecycle.DeployedStarted)
 	}
+	synctest.Wait()
 	d.Send(manager.Describe{Description: last})
 	work.Wait()
 }
@@ -246,7 +248,8 @@ func TestSlowReaderKeepsTheState(t *testing.T) { withClient(t, "hello", testSlow
 
 func testSlowReaderKeepsTheState(t *testing.T, d *fixture.Deployment, _ *client.Client) {
 	var v api.View
-	err := managed{Running: d.Running}.events(deploymenttest.Context(t), api.EventQuery{State: true}, func(u api.Update) error {
+	ctx := deploymenttest.Context(t)
+	err := managed{Running: d.Running}.events(ctx, api.EventQuery{State: true}, func(u api.Update) error {
 		if v.Revision == 0 {
 			for range feed.Ring + 1 {
 				d.Feed().Publish(feed.Event{What: feed.Said})

@@ -86,7 +86,8 @@ func (l *labs) connect(ctx context.Context, reference string, q api.ManagerReque
 		return nil, fmt.Errorf("find the program for shells: %w", err)
 	}
 	far := remote.Options{Quiet: true, Progress: func(string) {}} // the terminal shows what the gateway reports
-	d, disconnect, err := connect(reference, far, func(g *server.Gateway) { g.Waiting, q.Attached = l.standby.Take(), l.attached })
+	here := func(g *server.Gateway) { g.Waiting, q.Attached = l.standby.Take(), l.attached }
+	d, disconnect, err := connect(reference, far, here)
 	if err != nil {
 		return nil, err
 	}

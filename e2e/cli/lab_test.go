@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/runtime/manager"
+
 	tea "charm.land/bubbletea/v2"
 
 	"github.com/roboconf/workbench/e2e"
@@ -225,5 +227,34 @@ func TestLeftAndTakenDownFromElsewhere(t *testing.T) {
 	wait.Until(t, "the end of the lab", p.shows("the lab is over: it was taken down from another terminal"))
 	if err := <-done; err != nil {
 		t.Error(err)
+	}
+}
+
+// The terminal shows the deployment of a released manager, and sends it an operation that has no words.
+func TestLabOfAReleasedManager(t *testing.T) {
+	t.Parallel()
+	u := newUser(t)
+	dir := u.released(t).upShop(t)
+	pid := u.managerPid(t, dir)
+	o := deployment.Options{Root: u.root, Platforms: clitest.Host(u.root).Platforms}
+	in := lab.Deployment{Manager: api.ManagerRequest{Keep: true, Known: true}}
+	in.Client, in.Disconnect = (&server.Gateway{Program: server.Program{Options: o}, Reference: dir}).Connect()
+	run, err := lab.Open(clitest.Context(t), in, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer run.Wait()
+	defer run.Leave()(t.Context(), nil)
+	if v := run.View(); len(v.Statuses) != 6 || v.App.Graph.Component("Web") == nil || v.Len == 0 {
+		t.Fatalf("the first view lacks states, model or history: %+v", v)
+	}
+	run.Do(manager.RunCommand{Command: "grow", By: "ada"})
+	wait.True(t, "the new instance, its event, output and facts", func() bool {
+		v := run.View()
+		_, added := v.Status("/spare")
+		return added && v.Reasons["/spare"] != "" && v.Printed > 0 && len(v.Machines) == 3
+	})
+	if st, err := in.Client.Status(t.Context()); err != nil || st.Pid != pid {
+		t.Errorf("the manager was process %d, and is %d: %v", pid, st.Pid, err)
 	}
 }

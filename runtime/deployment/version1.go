@@ -20,36 +20,46 @@ import (
 // sendOrTranslate sends a request. If such a manager refuses it, it sends what that manager understands.
 func (f Record) sendOrTranslate(ctx context.Context, r client.Request, take client.Take) error {
 	err := f.send(ctx, r, take)
-	events, _ := r.Parameters.(api.EventQuery)
-	op, _ := r.Parameters.(api.OperationRequest)
-	if !errors.Is(err, api.ErrRefused) || !events.State && op.Add == nil && op.Execute == nil {
+	if !errors.Is(err, api.ErrRefused) {
 		return err
 	}
-	st, unknown := f.Manager().Status(ctx)
-	switch {
-	case unknown != nil || st.API > 1:
-		return err
-	case events.State:
-		return f.eventsOfVersion1(ctx, events, st.Revision, func(u api.Update) error {
-			text, err := json.Marshal(u)
-			if err != nil {
-				return err
+	switch q := r.Parameters.(type) {
+	case *api.EventQuery:
+		if !q.State { // a refusal may then be the end of the manager
+			break
+		}
+		if st, old := f.hasVersion1(ctx); old {
+			return f.eventsOfVersion1(ctx, *q, st.Revision, func(u api.Update) error {
+				text, err := json.Marshal(u)
+				if err != nil {
+					return err
+				}
+				return take(text)
+			})
+		}
+	case *api.OperationRequest:
+		if _, old := f.hasVersion1(ctx); old && q.Operation == "" {
+			if r.Parameters, err = encodeOperation(*q); err == nil {
+				return f.send(ctx, r, take)
 			}
-			return take(text)
-		})
+		}
 	}
-	var q struct {
-		Encoded []byte `json:"encoded"`
-	}
-	do, err := op.Op()
-	if err == nil {
-		q.Encoded, err = manager.EncodeEvent(manager.Do{Op: do})
-	}
+	return err
+}
+
+func (f Record) hasVersion1(ctx context.Context) (api.Status, bool) {
+	st, err := f.Manager().Status(ctx)
+	return st, err == nil && st.API <= 1
+}
+
+// encodeOperation returns the body for an operation without words.
+func encodeOperation(q api.OperationRequest) (map[string][]byte, error) {
+	op, err := q.Op()
 	if err != nil {
-		return err
+		return nil, err
 	}
-	r.Parameters = q
-	return f.send(ctx, r, take)
+	text, err := manager.EncodeEvent(manager.Do{Op: op})
+	return map[string][]byte{"encoded": text}, err
 }
 
 // eventsOfVersion1 makes the stream with the state from several responses. The manager is at a revision.

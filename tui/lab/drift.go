@@ -26,6 +26,7 @@ func (r *Run) Drifts(ctx context.Context) ([]live.Drift, error) {
 // Resolve does something about one of them.
 func (r *Run) Resolve(d live.Drift, choice string) live.Work {
 	return func(ctx context.Context, _ func(string)) error {
-		return client.Post(ctx, r.c, api.PostDrift, api.DriftRequest{Drift: api.Drift{Path: d.Path, What: d.What, Want: d.Want, Has: d.Has}, Choice: choice})
+		drift := api.Drift{Path: d.Path, What: d.What, Want: d.Want, Has: d.Has}
+		return client.Post(ctx, r.c, api.PostDrift, api.DriftRequest{Drift: drift, Choice: choice})
 	}
 }

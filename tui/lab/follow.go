@@ -205,8 +205,9 @@ const pingEvery = 2 * time.Second
 func (r *Run) followManager(ctx context.Context) {
 	for {
 		// One ping waits for a silent manager. Many would fill the queue of its socket, which then refuses them.
-		for ask := ctx; errors.Is(client.Post(ask, r.c, api.GetPing, api.None{}), api.ErrUnresponsive); ask = api.WithTimeout(ctx, 24*time.Hour) {
+		for ask := ctx; errors.Is(client.Post(ask, r.c, api.GetPing, api.None{}), api.ErrUnresponsive); {
 			r.setSilent(true)
+			ask = api.WithTimeout(ctx, 24*time.Hour)
 		}
 		r.setSilent(false)
 		select {

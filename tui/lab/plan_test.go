@@ -39,7 +39,7 @@ func TestManagerGetsNothingBeforeItsPlan(t *testing.T) {
 			return err
 		}
 		r := &Run{c: &client.Client{Transport: func(_ context.Context, r client.Request, take client.Take) error {
-			if q, is := r.Parameters.(api.ApplyRequest); is {
+			if q, is := r.Parameters.(*api.ApplyRequest); is {
 				return approve(q.Approval)
 			} else if r.Endpoint != api.GetPlan.Endpoint {
 				t.Errorf("%+v: the manager got %s", tt, r)
