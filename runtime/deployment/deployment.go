@@ -410,9 +410,6 @@ func (s *Running) LastOutput(path, op string) []string {
 	return s.Current().LastOutput(path, op)
 }
 
-// Output returns the output of recipes from now on, see outputlog.Log.Follow.
-func (s *Running) Output() (lines <-chan api.LogLine, stop func()) { return s.output.Follow() }
-
 // Manager returns the manager of the deployment.
 func (s *Running) Manager() *managerd.Manager { return s.manager }
 

@@ -3,10 +3,7 @@ package deployment
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"io/fs"
-	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -62,28 +59,8 @@ func (f Record) removesExpired() bool {
 // shortestNotice is the least time between a change of the targets and a removal that it causes.
 const shortestNotice = 10 * time.Minute
 
-// CheckExpiry returns an error if other targets would make the manager remove machines at once, or within
-// shortestNotice. Otherwise it returns the notes about their new end. It is for the time before a manager gets the
-// targets, because a manager acts on them without a plan.
-func (f Record) CheckExpiry(ctx context.Context, targets map[string]string) (notes []string, err error) {
-	next := f
-	next.Target = targets
-	if maps.Equal(f.Target, targets) || !next.removesExpired() {
-		return nil, nil
-	}
-	app, err := f.App(ctx)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, err
-	}
-	now := time.Now()
-	if why := f.earlyRemoval(next, app, now); why != "" {
-		return nil, errors.New(why)
-	}
-	notes, _ = next.previewExpiry(now)
-	return notes, nil
-}
-
-// earlyRemoval returns why the targets of next are refused, see CheckExpiry; "" if they are not.
+// earlyRemoval returns why the targets of next are refused; "" if they are not. They must not make the manager remove
+// machines within shortestNotice, because a manager acts on its targets without a plan.
 func (f Record) earlyRemoval(next Record, app managerd.App, now time.Time) string {
 	if !next.removesExpired() {
 		return ""

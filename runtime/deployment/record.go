@@ -468,6 +468,3 @@ func (f *Record) path(names ...string) string {
 
 // MachinesDir returns the folder of the local machines.
 func (f Record) MachinesDir() string { return f.ForPlatform().MachinesDir() }
-
-// Logs returns the folder for the output of recipes.
-func (f Record) Logs() string { return f.path("logs") }
