@@ -54,6 +54,14 @@ func checkFault(ctx context.Context, f deployment.Record, q api.FaultRequest) (f
 	return what, confirm(ctx, f, "inject the fault "+q.Fault)
 }
 
+// checkDrift is checkOperation for what is done about a machine that others changed.
+func checkDrift(ctx context.Context, f deployment.Record, q api.DriftRequest) error {
+	if q.Choice != api.DriftReplace {
+		return nil
+	}
+	return confirm(ctx, f, "replace the machine "+q.Path)
+}
+
 // checkRemoval is checkOperation for the removal of the application. Its question lists what goes.
 func checkRemoval(ctx context.Context, f deployment.Record, volumes bool) error {
 	action := "destroy the application"

@@ -112,7 +112,7 @@ func (g *Gateway) routes() router {
 	reply(r, api.PostLetters, with(g.find, letters))
 	accept(r, api.PostOperation, g.operate)
 	accept(r, api.PostFault, g.inject)
-	forward(r, g, api.PostDrift, nil)
+	accept(r, api.PostDrift, g.resolveDrift)
 
 	stream(r, api.PostManager, g.manage)
 	stream(r, api.PostRemoval, g.remove)
@@ -230,6 +230,17 @@ func (g *Gateway) inject(ctx context.Context, q api.FaultRequest) error {
 	}
 	if _, err = ask(ctx, f, api.PostFault, q, nil); errors.Is(err, api.ErrNoManager) {
 		err = fmt.Errorf("%s: %w", q.Fault, err)
+	}
+	return err
+}
+
+func (g *Gateway) resolveDrift(ctx context.Context, q api.DriftRequest) error {
+	f, err := g.find()
+	if err == nil {
+		err = checkDrift(ctx, f, q)
+	}
+	if err == nil {
+		_, err = ask(ctx, f, api.PostDrift, q, nil)
 	}
 	return err
 }

@@ -126,7 +126,12 @@ func (m managerServer) routes(d managed) router {
 
 	accept(r, api.PostOperation, d.operate)
 	accept(r, api.PostFault, d.inject)
-	accept(r, api.PostDrift, d.ResolveDrift)
+	accept(r, api.PostDrift, func(ctx context.Context, q api.DriftRequest) error {
+		if err := checkDrift(ctx, d.Current(), q); err != nil {
+			return err
+		}
+		return d.ResolveDrift(ctx, q)
+	})
 	reply(r, api.PostLetters, d.Brokers().Letters)
 	accept(r, api.PostApplication, d.join)
 	stream(r, api.PostBroker, d.switchBroker)

@@ -116,6 +116,7 @@ var acts = []struct {
 	{operating("deploy all"), never},
 	{`POST /v1/faults {"fault": "heal"}`, never},
 	{`POST /v1/faults {"fault": "kill /vm"}`, ifProtectedOrInteractive},
+	{`POST /v1/drifts {"path": "/vm", "what": "machine", "has": "gone", "choice": "replace"}`, ifProtectedOrInteractive},
 	{"POST /v1/down", ifProtectedOrInteractive}, // the last one
 }
 

@@ -118,6 +118,8 @@ func (rs *runs) resolveDrift(r promote.Resolve) {
 	}
 	what := map[string]string{live.Repair: "repairing ", live.Replace: "replacing ", live.Accept: "accepting the change of "}[r.Choice] + r.Path
 	deployed := rs.deployed()
+	rs.lab.Confirm(r.Typed)
+	defer rs.lab.Confirm("")
 	rs.jobs.work(what, watched.Resolve(r.Drift, r.Choice), func(err error) {
 		if err != nil {
 			rs.failed(what, err)

@@ -21,6 +21,7 @@ func driftCommand(s streams) *cobra.Command {
 		Long: "Compares the machines of a deployment with what its manager created: machines that are gone or stopped, another size, lost labels.\n" +
 			"With a path it does something: --repair starts a machine again, and returns its address and its volumes; --replace undeploys it with\n" +
 			"everything on it, then creates a new one; --accept does not report the differences any more.\n" +
+			"Replacing a machine interrupts the application.\n" + confirmHelp +
 			"Exit code: 0 nothing was changed, 1 there are differences.",
 		Example: "  roboconf drift --at staging\n  roboconf drift --at staging --replace /vm",
 		Args:    cobra.MaximumNArgs(1),
@@ -29,6 +30,7 @@ func driftCommand(s streams) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			answerQuestions(cmd, s, f.Client)
 			list, err := client.Get(cmd.Context(), f.Client, api.GetDrifts, api.None{})
 			if err != nil {
 				return err
@@ -52,6 +54,7 @@ func driftCommand(s streams) *cobra.Command {
 	cmd.Flags().StringVar(choices[api.DriftRepair], api.DriftRepair, "", "repair the machine with this path")
 	cmd.Flags().StringVar(choices[api.DriftReplace], api.DriftReplace, "", "replace the machine with this path by a new one")
 	cmd.Flags().StringVar(choices[api.DriftAccept], api.DriftAccept, "", "accept what was changed at the machine with this path")
+	addConfirm(cmd)
 	cmd.MarkFlagsMutuallyExclusive(api.DriftRepair, api.DriftReplace, api.DriftAccept)
 	formatFlag(cmd, &format, "text or json", "text", "json")
 	return cmd

@@ -25,7 +25,9 @@ func (r *Run) Drifts(ctx context.Context) ([]live.Drift, error) {
 
 // Resolve does something about one of them.
 func (r *Run) Resolve(d live.Drift, choice string) live.Work {
+	confirmed := r.confirmed
 	return func(ctx context.Context, _ func(string)) error {
+		ctx = api.WithConfirmation(ctx, confirmed)
 		drift := api.Drift{Path: d.Path, What: d.What, Want: d.Want, Has: d.Has}
 		return client.Post(ctx, r.c, api.PostDrift, api.DriftRequest{Drift: drift, Choice: choice})
 	}

@@ -176,7 +176,7 @@ func (r *Run) Compare(want *model.Application) {
 	}
 }
 
-// Confirm sets the name that the next calls of Do, Break and End send.
+// Confirm sets the name that the next calls of Do, Break, Resolve and End send.
 func (r *Run) Confirm(typed string) { r.confirmed = typed }
 
 // Do requests an operation.

@@ -46,7 +46,8 @@ type Lab interface {
 	// ProposeBack returns the plan that returns to the last version with which everything was started. It changes
 	// nothing, and may take long.
 	ProposeBack(ctx context.Context) (Plan, error)
-	// Confirm sets the name of the environment that the user typed for the next calls of Do, Break and End; "" for none.
+	// Confirm sets the name of the environment that the user typed for the next calls of Do, Break, Resolve and End;
+	// "" for none.
 	Confirm(typed string)
 	// Leave closes the lab and keeps its machines running. They are found again when the lab is opened the next time.
 	Leave() Work

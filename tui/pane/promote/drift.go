@@ -19,6 +19,7 @@ type (
 	Resolve struct {
 		live.Drift
 		Choice string
+		Typed  string // the name of the environment, if the user was asked for it
 	}
 )
 
@@ -68,7 +69,7 @@ func (p *Pane) driftAction() pane.Action {
 // resolve asks what to do about one change.
 func (p *Pane) resolve(d live.Drift) []pane.Intent {
 	c := pane.Choose{Title: "What about this change?", Lines: []string{describe(d)}}
-	do := func(choice string) []pane.Intent { return []pane.Intent{Resolve{d, choice}} }
+	do := func(choice string) []pane.Intent { return []pane.Intent{Resolve{Drift: d, Choice: choice}} }
 	for _, choice := range d.Choices {
 		a := pane.Action{ID: "drift." + choice, Do: func() []pane.Intent { return do(choice) }}
 		switch choice {
@@ -82,7 +83,8 @@ func (p *Pane) resolve(d live.Drift) []pane.Intent {
 				return []pane.Intent{pane.Confirm{
 					Title: "Replace the machine " + d.Path + "?",
 					Lines: []string{"Everything on it is undeployed, then deployed on a new machine."},
-					Name:  p.open.Lab, Then: func() []pane.Intent { return do(choice) },
+					Name:  p.open.Lab,
+					Then:  func() []pane.Intent { return []pane.Intent{Resolve{d, choice, p.open.Lab}} },
 				}}
 			}
 		}
