@@ -75,7 +75,7 @@ func (p *driver) open(ctx context.Context, dir string, progress func(string)) (l
 	o.Root, o.Source, o.Brokers, o.Durations = p.root, dir, drivers.All(), player.Durations
 	o.Platforms = clitest.Host(o.Root).Platforms
 	g := &server.Gateway{Program: server.Program{Version: "test", Options: o}, Reference: dir}
-	in := lab.Deployment{Shell: []string{"roboconf", "shell"}}
+	in := lab.Deployment{Shell: []string{"roboconf", "shell", "--site", dir}}
 	in.Manager = api.ManagerRequest{
 		Choices:  api.Choices{Domain: o.Domain, Machines: o.Machines, Recipes: o.Recipes},
 		Attached: true, Broker: string(o.Broker), Beat: o.Beat, Grace: o.Grace,
@@ -249,10 +249,12 @@ func TestLabOfAReleasedManager(t *testing.T) {
 		t.Fatalf("the first view lacks states, model or history: %+v", v)
 	}
 	run.Do(manager.RunCommand{Command: "grow", By: "ada"})
-	wait.True(t, "the new instance, its event, output and facts", func() bool {
+	wait.Until(t, "the new instance, its event, output and facts", func() error {
 		v := run.View()
-		_, added := v.Status("/spare")
-		return added && v.Reasons["/spare"] != "" && v.Printed > 0 && len(v.Machines) == 3
+		if _, added := v.Status("/spare"); added && v.Reasons["/spare"] != "" && v.Printed > 0 && len(v.Machines) == 3 {
+			return nil
+		}
+		return fmt.Errorf("last entry %v; %d lines; machines %v", v.Trace.At(v.Len-1), v.Printed, v.Machines)
 	})
 	if st, err := in.Client.Status(t.Context()); err != nil || st.Pid != pid {
 		t.Errorf("the manager was process %d, and is %d: %v", pid, st.Pid, err)

@@ -58,7 +58,8 @@ func encodeOperation(q api.OperationRequest) (map[string][]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	text, err := manager.EncodeEvent(manager.Do{Op: op})
+	const format = 4 // of the store of 7c6d33f
+	text, err := manager.EncodeEventAs(manager.Do{Op: op}, format)
 	return map[string][]byte{"encoded": text}, err
 }
 

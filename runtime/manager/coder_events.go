@@ -32,9 +32,11 @@ const (
 )
 
 // EncodeEvent encodes an event of the manager for the journal.
-func EncodeEvent(ev fsm.Event) ([]byte, error) {
-	c := &coder{format: eventFormat}
-	format := uint64(eventFormat)
+func EncodeEvent(ev fsm.Event) ([]byte, error) { return EncodeEventAs(ev, eventFormat) }
+
+// EncodeEventAs is EncodeEvent for the program of an earlier format. What that format lacks is left out.
+func EncodeEventAs(ev fsm.Event, format uint64) ([]byte, error) {
+	c := &coder{format: int(format)}
 	c.uint(&format)
 	c.event(&ev)
 	if c.err != nil {
