@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
@@ -53,7 +54,11 @@ func TestReleasedEnvironment(t *testing.T) {
 // releasedScripts returns the parameters for scripts that begin with a copy of the folder home of a released version.
 // $RELEASED is the folder of that version.
 func releasedScripts(t *testing.T, dir, released, home string) testscript.Params {
+	// All copies have the same ids of machines, by which processes are found, so one would end the agents of another.
+	var alone sync.Mutex
 	params := clitest.Scripts(t, dir, func(e *testscript.Env) error {
+		alone.Lock()
+		e.T().(testing.TB).Cleanup(alone.Unlock) // after the removal of what the script left
 		files, err := filepath.Abs(released)
 		e.Setenv("RELEASED", files)
 		e.Setenv("DOCKER_HOST", noEngine)
