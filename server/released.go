@@ -4,6 +4,10 @@ import (
 	"encoding/json"
 	"io"
 	"net"
+	"net/http"
+	"strings"
+
+	"github.com/roboconf/workbench/runtime/api"
 )
 
 // released is a listener that tells programs of 8edc737, which do not speak HTTP, that they cannot use this server.
@@ -31,4 +35,14 @@ func (c *firstByte) Read(p []byte) (int, error) {
 	}
 	c.read = c.read || n > 0
 	return n, err
+}
+
+// statusFor returns the status of an error for a client. Programs with version 1 of the API take any 404 for a route
+// that the manager lacks, and drop its text. They are known by the default agent of Go on a connection that they close.
+func statusFor(req *http.Request, e *api.Error) int {
+	older := req.Close && req.Host == "roboconf" && strings.HasPrefix(req.UserAgent(), "Go-http-client/")
+	if older && e.Status() == http.StatusNotFound && !e.Is(api.ErrNoRoute) {
+		return http.StatusConflict
+	}
+	return e.Status()
 }

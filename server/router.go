@@ -110,6 +110,7 @@ func errorOf(err error) *api.Error {
 // response writes a response.
 type response struct {
 	w       http.ResponseWriter
+	req     *http.Request
 	control *http.ResponseController
 	begun   bool
 	// limited is set for requests that change something, because a client that does not read must not block the change.
@@ -118,7 +119,7 @@ type response struct {
 }
 
 func newResponse(w http.ResponseWriter, req *http.Request) *response {
-	return &response{w: w, control: http.NewResponseController(w), limited: req.Method != http.MethodGet}
+	return &response{w: w, req: req, control: http.NewResponseController(w), limited: req.Method != http.MethodGet}
 }
 
 func (s *response) send(value any) error {
@@ -147,7 +148,7 @@ func (s *response) fail(err error) {
 	if !s.begun {
 		s.begun = true
 		s.w.Header().Set("Content-Type", "application/x-ndjson")
-		s.w.WriteHeader(e.Status())
+		s.w.WriteHeader(statusFor(s.req, e))
 	}
 	_ = s.send(e) // the client may be gone
 }

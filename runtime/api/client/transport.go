@@ -132,6 +132,7 @@ func (r Request) http(ctx context.Context) (*http.Request, error) {
 	req, err := http.NewRequestWithContext(ctx, r.Method, "http://roboconf"+path, body)
 	if err == nil {
 		req.Header = api.CallerOf(ctx).Header()
+		req.Header.Set("User-Agent", fmt.Sprint("roboconf/", api.Version))
 	}
 	return req, err
 }
