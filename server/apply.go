@@ -118,6 +118,9 @@ func (d managed) goBack(ctx context.Context, send func(api.ApplyPart)) error {
 	if errors.Is(err, api.ErrNoVersion) {
 		return nil
 	}
+	if err == nil {
+		send(api.ApplyPart{Returned: true})
+	}
 	return err
 }
 
@@ -127,6 +130,9 @@ const rehearsalTimeout = 2 * time.Second
 // rehearse simulates the steps of a plan, which must have a digest; see package rehearsal.
 func rehearse(ctx context.Context, c deployment.Plan, digest string) (api.Rehearsal, error) {
 	t := c.Template()
+	if digest == "" {
+		return api.Rehearsal{}, api.ErrBadRequest.Errorf("simulate a plan: give its digest")
+	}
 	if t == nil || c.Diff.Digest() != digest {
 		return api.Rehearsal{}, fmt.Errorf("simulate the plan %s: %w", digest, api.ErrOtherPlan)
 	}

@@ -11,6 +11,9 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment"
 )
 
+// mostRestarts is how many managers may die during one removal.
+const mostRestarts = 3
+
 // remove removes the application, by its manager if one runs or is needed.
 func (g *Gateway) remove(ctx context.Context, q api.RemovalRequest, send func(api.RemovalPart) error) error {
 	var removal api.Removal
@@ -30,6 +33,13 @@ func (g *Gateway) remove(ctx context.Context, q api.RemovalRequest, send func(ap
 		}
 	}
 	f, err := host.Down(ctx, g.Reference, silent, progress, q.Lost...)
+	for left := mostRestarts; errors.Is(err, api.ErrManagerEnded) && left > 0; left-- {
+		progress("the manager ended unexpectedly")
+		if len(q.Lost) == 0 {
+			g.manageForRecipes(ctx, f, progress)
+		}
+		f, err = host.Down(ctx, g.Reference, silent, progress, q.Lost...)
+	}
 	if errors.Is(err, deployment.ErrShared) {
 		l := g.launchFor(f)
 		l.Attached = true

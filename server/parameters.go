@@ -1,7 +1,9 @@
 package server
 
 import (
+	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -32,6 +34,9 @@ func readParameters(w http.ResponseWriter, req *http.Request, into any) error {
 	in := json.NewDecoder(http.MaxBytesReader(w, req.Body, longestRequest))
 	in.DisallowUnknownFields() // a parameter of a newer client must not be ignored
 	if err := in.Decode(into); err != nil {
+		if e, is := errors.AsType[*json.UnmarshalTypeError](err); is { // its text has the names of Go
+			err = fmt.Errorf("%s cannot be a JSON %s; see openapi.json", cmp.Or(e.Field, "the body"), e.Value)
+		}
 		return fmt.Errorf("read the parameters of %s: %w", req.URL.Path, err)
 	}
 	return nil

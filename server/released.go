@@ -38,10 +38,12 @@ func (c *firstByte) Read(p []byte) (int, error) {
 }
 
 // statusFor returns the status of an error for a client. Programs with version 1 of the API take any 404 for a route
-// that the manager lacks, and drop its text. They are known by the default agent of Go on a connection that they close.
+// that the manager lacks, and drop its text. They name their application, have the default agent of Go, and close
+// each connection.
 func statusFor(req *http.Request, e *api.Error) int {
-	older := req.Close && req.Host == "roboconf" && strings.HasPrefix(req.UserAgent(), "Go-http-client/")
-	if older && e.Status() == http.StatusNotFound && !e.Is(api.ErrNoRoute) {
+	older := strings.HasPrefix(req.RequestURI, api.ApplicationPrefix) && req.Close &&
+		strings.HasPrefix(req.UserAgent(), "Go-http-client/")
+	if older && e.Status() == http.StatusNotFound && !e.Is(api.ErrNoRoute) && !e.Is(api.ErrNoApplication) {
 		return http.StatusConflict
 	}
 	return e.Status()

@@ -268,6 +268,17 @@ func TestWayBackDoesNotNeedTheClient(t *testing.T) {
 	})
 }
 
+func TestWayBackReportsItsEnd(t *testing.T) {
+	fixture.Run(t, func(t *testing.T) {
+		d := started(t, protected)
+		d.addStuckInstance()
+		lines := d.ok(`POST /v1/apply {"orBack": true}`).lines
+		if last := lines[len(lines)-1]; !strings.Contains(last, `"returned":true`) {
+			t.Errorf("the last line is %s", last)
+		}
+	})
+}
+
 func TestPlanThatWasShownIsNotMadeAgain(t *testing.T) {
 	const more = "\ninstance of Server {\nname: more;\n}"
 	for name, c := range map[string]struct {

@@ -28,7 +28,10 @@ func (u *upRun) bring(ctx context.Context) error {
 		var err error
 		if u.agreed != nil {
 			p, u.agreed = *u.agreed, nil
-		} else if p, err = u.propose(ctx); err != nil {
+		} else if p, err = u.propose(ctx); u.applying && u.environment != "" && errors.Is(err, api.ErrOtherPlan) {
+			return fmt.Errorf("the manager ended while it applied the plan %s, so only some steps may be done: "+
+				"apply the plan above with --apply %s, or return with %s", u.apply, p.Digest, u.out.of.command("back"))
+		} else if err != nil {
 			return err
 		}
 		switch err = u.send(ctx, p); {
@@ -128,6 +131,8 @@ func (u *upRun) send(ctx context.Context, p api.Plan) (err error) {
 	var stuck *api.ApplyPart
 	err = client.Stream(u.answered(ctx), u.c, api.PostApply, q, func(part api.ApplyPart) error {
 		switch {
+		case part.Plan != nil && part.Plan.Digest == p.Digest:
+			u.applying = true
 		case part.Text != "":
 			u.out.say(part.Text)
 		case part.Stuck:
@@ -143,6 +148,10 @@ func (u *upRun) send(ctx context.Context, p api.Plan) (err error) {
 		}
 		return nil
 	})
+	u.applying = u.applying && (ctx.Err() != nil || errors.Is(err, api.ErrEnded))
+	if u.applying && ctx.Err() != nil && u.until != "" {
+		u.out.say("the manager continues with the plan; see " + u.out.of.command("status"))
+	}
 	if err != nil && stuck != nil {
 		u.out.say(err.Error())
 		return errProblems

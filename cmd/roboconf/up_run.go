@@ -38,6 +38,7 @@ type upRun struct {
 	done      bool          // the files are applied; after the end of a manager they are not applied again, because users may have stopped instances since
 	ended     chan struct{} // closed when the manager ends
 
+	applying  bool     // a manager has begun a plan, and the end of that was not seen
 	returned  bool     // the manager has returned to the last good version
 	existed   bool     // it was deployed before this command
 	unapplied []string // the changes of the files that the plan refuses

@@ -113,6 +113,7 @@ type ApplyPart struct {
 	Status    *Status    `json:"status,omitempty"`    // the status when it is stuck, if orBack was requested
 	Back      *Plan      `json:"back,omitempty"`      // the plan of the way back, if there is one
 	Rehearsal *Rehearsal `json:"rehearsal,omitempty"` // the simulation of the way back
+	Returned  bool       `json:"returned,omitempty"`  // everything is started with the last good version
 	Revision  uint64     `json:"revision,omitempty"`  // comes last, if it was requested
 }
 

@@ -114,7 +114,7 @@ func removeAll(ctx context.Context, f Record, progress func(string), lost ...str
 
 // Down removes an application and, with the last one, its deployment. If a manager runs, it does that; otherwise everything is found by its label. It
 // returns api.ErrNoDeployment or api.ErrMistaken if there is no such deployment, ErrShared if only a manager can do it.
-// lost are hosts that are gone for good.
+// In an environment it returns api.ErrManagerEnded if the manager died meanwhile. lost are hosts that are gone for good.
 func (h Host) Down(
 	ctx context.Context, what string, log *slog.Logger, progress func(string), lost ...string,
 ) (Record, error) {
@@ -151,13 +151,17 @@ func (h Host) Down(
 		return f, err
 	}
 	defer unlock()
+	died := errors.Is(asked, api.ErrEnded)
+	if died && f.Environment != "" { // the next manager may run the remaining recipes
+		return f, fmt.Errorf("remove %s: %w", f.Name, api.ErrManagerEnded)
+	}
 	if len(f.More) > 0 {
 		return f, fmt.Errorf("remove %s: %w", f.Name, ErrShared)
 	}
 	if _, err := readFolder(f.Dir); err != nil && f.Target == nil && f.Platform().Remote {
 		return f, fmt.Errorf("find what is left of the machines: the targets are not known: %w", err)
 	}
-	if errors.Is(asked, api.ErrNoManager) && f.Recipes == Run {
+	if (died || errors.Is(asked, api.ErrNoManager)) && f.Recipes == Run {
 		progress("no manager runs, so the machines are ended without their stop and undeploy recipes")
 	}
 	f.awaitPendingMachines(ctx, progress)
