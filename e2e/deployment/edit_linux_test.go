@@ -11,6 +11,7 @@ import (
 
 	"github.com/roboconf/workbench/e2e"
 	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest/fixture"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -35,13 +36,9 @@ func write(t testing.TB, machines platform.Kind) *author {
 	a.story = newStory(t, dir)
 	a.options.Machines, a.options.Recipes = machines, deployment.Run
 	a.start(t)
-	lines, stop := a.Output()
-	t.Cleanup(stop)
 	go func() {
-		for l := range lines {
-			a.said.Add(l.Text)
-		}
-		a.said.End(errors.New("the output of recipes has ended"))
+		err := a.ReadLog(t.Context(), api.LogQuery{Follow: true}, func(l api.LogLine) error { a.said.Add(l.Text); return nil })
+		a.said.End(errors.Join(errors.New("the output of recipes has ended"), err))
 	}()
 	a.apply(t)
 	a.started(t)

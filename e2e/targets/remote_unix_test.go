@@ -3,14 +3,14 @@
 package targets_test
 
 import (
-	"errors"
+	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/roboconf/workbench/e2e"
+	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/environment/remote"
 )
 
@@ -25,11 +25,11 @@ func hostHere(t *testing.T, filter string) (c *remote.Connection, home string) {
 		t.Fatal(err)
 	}
 	t.Setenv("PATH", tools+string(os.PathListSeparator)+os.Getenv("PATH"))
-	h, err := remote.Parse("ssh://me@there")
+	h, err := environment.ParseHost("ssh://me@there")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if c, err = remote.Connect(h); err != nil {
+	if c, err = remote.Connect(h, true); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(c.Close)
@@ -46,13 +46,14 @@ func write(t *testing.T, file, text string) {
 // A host gets a program and applications. With the last one, nothing is left.
 func TestHost(t *testing.T) {
 	c, home := hostHere(t, "printf 'a greeting of .bashrc'; ")
-	if said, err := c.Run(t.Context(), remote.Stream, "version").CombinedOutput(); err == nil || !strings.Contains(string(said), "run roboconf push") {
-		t.Errorf("without a program: %v, %s", err, said)
+	first, err := c.Inspect(t.Context(), "staging/shop")
+	if err != nil || first.Program != "" || first.System == "" {
+		t.Fatalf("%+v, %v", first, err)
 	}
 	wantEmpty(t, home)
-	first, err := c.Inspect(t.Context(), "staging/shop")
-	if err != nil || first.Program != "" || !strings.HasPrefix(first.Key, "ssh-ed25519 ") || first.System == "" {
-		t.Fatalf("%+v, %v", first, err)
+	key, err := c.Key(t.Context(), "staging/shop")
+	if err != nil || !strings.HasPrefix(key, "ssh-ed25519 ") {
+		t.Fatalf("the key is %q, %v", key, err)
 	}
 
 	if err := os.Mkdir(filepath.Join(home, ".local", "share", "roboconf", "exercises"), 0o700); err != nil { // of the user
@@ -61,7 +62,7 @@ func TestHost(t *testing.T) {
 	dir := t.TempDir()
 	program := filepath.Join(dir, "roboconf")
 	for _, name := range []string{"program-1", "program-2"} {
-		write(t, program, "#!/bin/sh\necho "+name+"; printf '%s|' \"$@\"; exit 3\n")
+		write(t, program, "#!/bin/sh\necho "+name+"; printf '%s|' \"$@\"; head -c 4; echo complaint >&2; exit 3\n")
 		if err := c.Install(t.Context(), name, program); err != nil {
 			t.Fatal(err)
 		}
@@ -74,24 +75,22 @@ func TestHost(t *testing.T) {
 		t.Fatal(err)
 	}
 	st, err = c.Inspect(t.Context(), "staging/shop")
-	if err != nil || len(st.Programs) != 1 || st.Program != "program-2" || st.Key != first.Key {
+	if err != nil || len(st.Programs) != 1 || st.Program != "program-2" {
 		t.Errorf("%+v, %v", st, err)
 	}
-	said, err := c.Run(t.Context(), remote.Nothing, "status", "it's $HOME", "").CombinedOutput()
-	if ended := (*exec.ExitError)(nil); string(said) != "program-2\nstatus|it's $HOME||" || !errors.As(err, &ended) || ended.ExitCode() != 3 {
+	if again, err := c.Key(t.Context(), "staging/shop"); again != key {
+		t.Errorf("the key is %q now, %v", again, err)
+	}
+	conn, ended, err := c.Dial("program-2", "status", "it's $HOME", "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	go func() { _, _ = io.WriteString(conn, "ping") }()
+	said, _ := io.ReadAll(conn)
+	if err := ended(); string(said) != "program-2\nstatus|it's $HOME||ping" || err == nil || err.Error() != "complaint" {
 		t.Errorf("%v: %s", err, said)
 	}
 
-	for _, text := range []string{"one", "two"} {
-		write(t, filepath.Join(dir, "file"), text)
-		if err := c.Files(t.Context(), "staging/shop", dir); err != nil {
-			t.Fatal(err)
-		}
-	}
-	text, err := os.ReadFile(filepath.Join(st.Root, "applications", "staging", "shop", "file"))
-	if string(text) != "two" {
-		t.Errorf("%q, %v", text, err)
-	}
 	for _, hosts := range []string{"one ssh-rsa A\n[two]:22 ssh-rsa B\n", "one ssh-rsa C\n"} {
 		if err := c.SetKnownHosts(t.Context(), "staging/shop", hosts); err != nil {
 			t.Fatal(err)
@@ -104,12 +103,7 @@ func TestHost(t *testing.T) {
 	if st, err = c.Inspect(t.Context(), "staging/shop"); err != nil || st.Hosts != "one,two:22" {
 		t.Errorf("%+v, %v", st, err)
 	}
-	if err := c.Files(t.Context(), "staging/shop", filepath.Join(dir, "none")); err == nil {
-		t.Error("a folder that does not exist is copied")
-	}
-	if err := c.Files(t.Context(), "live/shop", dir); err != nil {
-		t.Fatal(err)
-	}
+	addFiles(t, home, "staging/shop", "staging/shop%draft", "live/shop")
 	for _, application := range []string{"staging/shop", "live/shop"} {
 		if _, err := os.Stat(st.Root); err != nil {
 			t.Errorf("before %s is forgotten: %v", application, err)
@@ -123,6 +117,16 @@ func TestHost(t *testing.T) {
 	}
 }
 
+// addFiles makes the folders of applications, as a gateway does.
+func addFiles(t *testing.T, home string, applications ...string) {
+	t.Helper()
+	for _, name := range applications {
+		if err := os.MkdirAll(filepath.Join(remote.Copies(home), name), 0o700); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
 func wantEmpty(t *testing.T, home string) {
 	t.Helper()
 	if left, err := os.ReadDir(home); err != nil || len(left) > 0 {
@@ -133,17 +137,15 @@ func wantEmpty(t *testing.T, home string) {
 // The folders of the manager's state go with the last application, and a later command makes none.
 func TestNothingStaysOnHost(t *testing.T) {
 	c, home := hostHere(t, "")
-	if err := c.Files(t.Context(), "staging/shop", t.TempDir()); err != nil {
-		t.Fatal(err)
-	}
+	addFiles(t, home, "staging/shop")
 	if err := os.MkdirAll(filepath.Join(home, ".local", "state", "roboconf", "sites"), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	if err := c.Uninstall(t.Context(), "staging/shop"); err != nil {
 		t.Fatal(err)
 	}
-	if err := c.Run(t.Context(), remote.Nothing, "status").Run(); err == nil {
-		t.Error("a host without the program runs it")
+	if st, err := c.Inspect(t.Context(), "staging/shop"); err != nil || st.Program != "" {
+		t.Errorf("%+v, %v", st, err)
 	}
 	wantEmpty(t, home)
 }
@@ -156,11 +158,8 @@ func TestArchiveThatIsCutShort(t *testing.T) {
 	if err := c.Install(t.Context(), "program-1", filepath.Join(dir, "roboconf")); err == nil {
 		t.Error("install takes half of an archive")
 	}
-	if err := c.Files(t.Context(), "staging/shop", dir); err == nil {
-		t.Error("files takes half of an archive")
-	}
 	st, err := c.Inspect(t.Context(), "staging/shop")
-	if left, _ := os.ReadDir(st.Root); err != nil || len(left) != 1 || left[0].Name() != "keys" {
+	if left, _ := os.ReadDir(st.Root); err != nil || len(left) > 0 {
 		t.Errorf("left are %v, %v", left, err)
 	}
 }
