@@ -19,6 +19,8 @@ type Gateway struct {
 	Program
 	// Reference names the application as deployment.Host.Find takes it. For a first deployment it must be a folder.
 	Reference string
+	// Folder is set if Reference is never taken for the name of an application, which another folder may have.
+	Folder bool
 	// Waiting is a process for the first manager that is needed; nil for none.
 	Waiting *Process
 
@@ -52,7 +54,12 @@ func (g *Gateway) Serve(conn net.Conn) (err error) {
 	return err
 }
 
-func (g *Gateway) find() (deployment.Record, error) { return g.Options.Host().Find(g.Reference) }
+func (g *Gateway) find() (deployment.Record, error) {
+	if g.Folder {
+		return g.Options.Host().FindFolder(deployment.SplitReference(g.Reference))
+	}
+	return g.Options.Host().Find(g.Reference)
+}
 
 // files returns the folder with the files of the application as the client has them, and the name of its environment.
 func (g *Gateway) files() (dir, environment string) {

@@ -211,7 +211,7 @@ func join(ctx context.Context, l launch, f deployment.Record, progress func(stri
 		return err
 	}
 	source, err := filepath.Abs(l.Source)
-	if _, missing := f.OnHost().Find(l.reference()); err == nil && errors.Is(missing, api.ErrNoDeployment) {
+	if _, missing := f.OnHost().FindFolder(l.Source, l.Environment); err == nil && errors.Is(missing, api.ErrNoDeployment) {
 		err = client.Post(ctx, f.Manager(), api.PostApplication, api.JoinRequest{Source: source})
 	}
 	if err != nil || l.Broker == "" {

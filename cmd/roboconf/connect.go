@@ -99,7 +99,7 @@ func connect(
 		adjust(g)
 	}
 	d.Source, d.Environment = deployment.SplitReference(g.Reference)
-	if f, err := g.Options.Host().Identify(g.Reference); err == nil { // otherwise requests say what is wrong
+	if f, err := g.Options.Host().Identify(g.Reference); err == nil && !g.Folder { // requests say what is wrong
 		d.Name, d.Source, d.Environment = f.Name, f.Source, f.Environment
 	}
 	d.Client, disconnect = g.Connect()

@@ -86,7 +86,7 @@ func (l *labs) connect(ctx context.Context, reference string, q api.ManagerReque
 		return nil, fmt.Errorf("find the program for shells: %w", err)
 	}
 	far := remote.Options{Quiet: true, Progress: func(string) {}} // the terminal shows what the gateway reports
-	here := func(g *server.Gateway) { g.Waiting, q.Attached = l.standby.Take(), l.attached }
+	here := func(g *server.Gateway) { g.Waiting, g.Folder, q.Attached = l.standby.Take(), true, l.attached }
 	d, disconnect, err := connect(reference, far, here)
 	if err != nil {
 		return nil, err

@@ -165,7 +165,7 @@ func (o upOptions) run(ctx context.Context, s streams, dir string) (err error) {
 	var local *server.Gateway
 	d, disconnect, err := connect(deployment.In(dir, o.environment), remote.Options{Progress: s.report},
 		func(g *server.Gateway) {
-			if local = g; o.verbose {
+			if local, g.Folder = g, true; o.verbose {
 				g.Options.Log = slog.New(slog.NewTextHandler(s.err, &slog.HandlerOptions{Level: slog.LevelDebug}))
 			}
 		})

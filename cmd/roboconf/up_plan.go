@@ -22,7 +22,7 @@ func (o upOptions) showPlan(ctx context.Context, s streams, dir string) error {
 	}
 	out := newUpWriter(s, o.selector(dir), o.format)
 	d, disconnect, err := connect(deployment.In(dir, o.environment), remote.Options{Progress: out.say},
-		func(g *server.Gateway) { g.Options.Progress = out.say })
+		func(g *server.Gateway) { g.Options.Progress, g.Folder = out.say, true })
 	if err != nil {
 		return err
 	}

@@ -52,7 +52,7 @@ func (f *Record) settings() string {
 // Preview returns the plan that a manager with these options makes, without one. It changes nothing. The options are
 // those of Planned, and Draft.
 func Preview(ctx context.Context, o Options, back, restart bool) (Plan, error) {
-	f, err := o.Host().Find(In(o.Source, o.Environment))
+	f, err := o.Host().FindFolder(o.Source, o.Environment)
 	if !errors.Is(err, api.ErrNoDeployment) {
 		var c Plan
 		if err == nil {

@@ -316,6 +316,15 @@ func (h Host) Find(what string) (Record, error) {
 	return f, err
 }
 
+// FindFolder is Find for the folder of an application only.
+func (h Host) FindFolder(dir, environment string) (Record, error) {
+	source, err := absolute(dir)
+	if err != nil {
+		return Record{}, err
+	}
+	return h.Find(In(source, environment))
+}
+
 func findIn(list []Record, what string) (Record, error) {
 	what, environment := SplitReference(what)
 	all := slices.Clone(list)
