@@ -113,7 +113,6 @@ type Clip struct {
 	Lines bool // whole lines, because nothing was selected
 }
 
-
 // String returns the clip as one text.
 func (c Clip) String() string {
 	if c.Lines {

@@ -188,7 +188,6 @@ func Known(list []Key, name string) (Key, bool) {
 	return Key{}, false
 }
 
-
 var yesNo = []string{"true", "false"}
 
 const (

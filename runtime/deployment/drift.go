@@ -33,7 +33,7 @@ func (f Record) drifts(ctx context.Context, here platform.Provider, app managerd
 	var list []api.Drift
 	for _, st := range app.Statuses {
 		if died(st) {
-			list = append(list, api.Drift{st.Path, "machine", target.Running.String(), api.Gone})
+			list = append(list, api.Drift{Path: st.Path, What: "machine", Want: target.Running.String(), Has: api.Gone})
 		}
 		if !st.Machine || st.MachineID == "" {
 			continue
@@ -75,13 +75,14 @@ func (f Record) driftsOf(
 	case err != nil:
 		return nil, err
 	case m.Phase == target.Absent:
-		return []api.Drift{{st.Path, "machine", target.Running.String(), api.Gone}}, nil
+		return []api.Drift{{Path: st.Path, What: "machine", Want: target.Running.String(), Has: api.Gone}}, nil
 	case m.Phase != target.Running:
-		list = append(list, api.Drift{st.Path, "machine", target.Running.String(), strings.TrimSpace(m.Phase.String() + " " + m.Reason)})
+		has := strings.TrimSpace(m.Phase.String() + " " + m.Reason)
+		list = append(list, api.Drift{Path: st.Path, What: "machine", Want: target.Running.String(), Has: has})
 	}
 	now := platform.PublicAddress(m)
 	if now != "" && st.Address != "" && now != st.Address && target.NetworkOf(here.Handler(), spec.Properties).Public {
-		list = append(list, api.Drift{st.Path, "address", st.Address, now})
+		list = append(list, api.Drift{Path: st.Path, What: "address", Want: st.Address, Has: now})
 	}
 	comparer, compares := here.Handler().(target.Comparer)
 	if !compares {
@@ -89,7 +90,7 @@ func (f Record) driftsOf(
 	}
 	found, err := comparer.Compare(ctx, spec)
 	for _, d := range found {
-		list = append(list, api.Drift{st.Path, d.What, d.Want, d.Has})
+		list = append(list, api.Drift{Path: st.Path, What: d.What, Want: d.Want, Has: d.Has})
 	}
 	return list, err
 }

@@ -35,7 +35,7 @@ func TestResolveDrift(t *testing.T) {
 		}
 	}
 	c.different = []target.Difference{{What: "size", Want: "t3.large", Has: "t3.nano"}}
-	resized := api.Drift{"/vm", "size", "t3.large", "t3.nano"}
+	resized := api.Drift{Path: "/vm", What: "size", Want: "t3.large", Has: "t3.nano"}
 	if list := look(); !slices.Equal(list, []api.Drift{resized}) {
 		t.Fatalf("others changed %+v", list)
 	}
@@ -83,7 +83,7 @@ func TestDriftOfADeadMachine(t *testing.T) {
 		{Path: "/dead", Machine: true, State: lifecycle.NotDeployed, Failure: &lifecycle.Failure{Operation: "heartbeat"}},
 		{Path: "/undeployed", Machine: true, State: lifecycle.NotDeployed},
 	}})
-	if err != nil || !slices.Equal(list, []api.Drift{{"/dead", "machine", "running", api.Gone}}) {
+	if err != nil || !slices.Equal(list, []api.Drift{{Path: "/dead", What: "machine", Want: "running", Has: api.Gone}}) {
 		t.Errorf("%+v, %v", list, err)
 	}
 }

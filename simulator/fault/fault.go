@@ -10,24 +10,24 @@ import (
 
 // The faults. Each is described where it is defined.
 type (
-	Fault = fault.Fault
-	Stop = fault.Stop
-	Kill = fault.Kill
-	Crash = fault.Crash
-	Destroy = fault.Destroy
-	Pause = fault.Pause
-	Drop = fault.Drop
-	Delay = fault.Delay
-	Limit = fault.Limit
-	Duplicate = fault.Duplicate
-	Partition = fault.Partition
-	Reset = fault.Reset
-	Heal = fault.Heal
-	StopBroker = fault.StopBroker
-	StartBroker = fault.StartBroker
+	Fault         = fault.Fault
+	Stop          = fault.Stop
+	Kill          = fault.Kill
+	Crash         = fault.Crash
+	Destroy       = fault.Destroy
+	Pause         = fault.Pause
+	Drop          = fault.Drop
+	Delay         = fault.Delay
+	Limit         = fault.Limit
+	Duplicate     = fault.Duplicate
+	Partition     = fault.Partition
+	Reset         = fault.Reset
+	Heal          = fault.Heal
+	StopBroker    = fault.StopBroker
+	StartBroker   = fault.StartBroker
 	RestartBroker = fault.RestartBroker
-	Fail = fault.Fail
-	Slow = fault.Slow
+	Fail          = fault.Fail
+	Slow          = fault.Slow
 )
 
 // Table has the words of each fault.

@@ -178,7 +178,8 @@ func TestFaultsOfTrials(t *testing.T) {
 func TestJSON(t *testing.T) {
 	got, err := json.Marshal(api.Rehearsal{
 		Lasts: 1500e6, Started: 2, Of: 3, Steps: []api.RehearsedStep{{Number: 1, Lasts: 1500e6, Healthy: 1, Kept: 2, Waiting: []string{"/a/b"}}},
-		Cuts: 2, Safe: 1, Unsafe: []api.UnsafeStep{{1, api.AgentFault, []string{"/a"}}}, Untried: 1, Back: 2e9, Lost: 1,
+		Cuts: 2, Safe: 1, Unsafe: []api.UnsafeStep{{Number: 1, Fault: api.AgentFault, Other: []string{"/a"}}},
+		Untried: 1, Back: 2e9, Lost: 1,
 	})
 	const want = `{"lasts":"1.500s","started":2,"of":3,"steps":[{"number":1,"begins":"0.000s","lasts":"1.500s","healthy":1,"kept":2,"waiting":["/a/b"]}],` +
 		`"cuts":2,"safe":1,"unsafe":[{"number":1,"fault":"agent","other":["/a"]}],"untried":1,"back":"2.000s","lost":1}`

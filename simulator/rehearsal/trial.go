@@ -36,7 +36,7 @@ func try(r *api.Rehearsal, s Scene, after []manager.Status) {
 			w := s.Fresh()
 			perform(w, s.Steps, trial{r.Steps[i], f})
 			if paths := differences(after, w.Statuses()); len(paths) > 0 {
-				r.Unsafe = append(r.Unsafe, api.UnsafeStep{step.Number, f, paths})
+				r.Unsafe = append(r.Unsafe, api.UnsafeStep{Number: step.Number, Fault: f, Other: paths})
 			}
 		}
 		if len(r.Unsafe) == before {
