@@ -108,8 +108,10 @@ func (g *Gateway) approveRestart(ctx context.Context, l launch) error {
 		return api.ErrRestart
 	}
 	o := l.options(g.Program, nil)
-	_, o.Draft = g.uploaded()
-	c, err := deployment.Preview(ctx, o, false, l.Restart)
+	if !l.Back {
+		_, o.Draft = g.uploaded()
+	}
+	c, err := deployment.Preview(ctx, o, l.Back, l.Restart)
 	if err == nil {
 		err = checkApproval(ctx, c.Summary(), l.Approval)
 	}
@@ -184,7 +186,7 @@ func (g *Gateway) start(ctx context.Context, l launch, progress func(string)) (s
 
 // stop prepares a deployment for a manager of this program, with the targets of a launch.
 func (g *Gateway) stop(ctx context.Context, l launch, f deployment.Record, managed bool, progress func(string)) error {
-	if l.Environment != "" && !l.Known {
+	if l.Environment != "" && (!l.Known || l.Back) {
 		if err := g.approveRestart(ctx, l); err != nil {
 			return err
 		}

@@ -194,7 +194,7 @@ func (o upOptions) choices() api.Choices {
 // managerRequest describes the manager that the options need. Its folders do not depend on the working directory.
 func (o upOptions) managerRequest() (q api.ManagerRequest, err error) {
 	q = api.ManagerRequest{
-		Choices: o.choices(), Known: o.back, Restart: o.restart, Attached: o.attached,
+		Choices: o.choices(), Known: o.back, Back: o.back, Restart: o.restart, Attached: o.attached,
 		Broker: o.broker, Beat: o.beat, Grace: o.grace,
 	}
 	if o.reports == "" {

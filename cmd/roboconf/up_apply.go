@@ -13,6 +13,7 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/environment/remote"
 	"github.com/roboconf/workbench/runtime/managerd/preferences"
 )
 
@@ -148,8 +149,9 @@ func (u *upRun) send(ctx context.Context, p api.Plan) (err error) {
 		}
 		return nil
 	})
-	u.applying = u.applying && (ctx.Err() != nil || errors.Is(err, api.ErrEnded))
-	if u.applying && ctx.Err() != nil && u.until != "" {
+	left := ctx.Err() != nil || errors.Is(err, remote.ErrConnection)
+	u.applying = u.applying && (left || errors.Is(err, api.ErrEnded))
+	if u.applying && left && u.until != "" {
 		u.out.say("the manager continues with the plan; see " + u.out.of.command("status"))
 	}
 	if err != nil && stuck != nil {

@@ -168,7 +168,7 @@ func (u *upRun) connected(ctx context.Context) error {
 
 // lost returns api.ErrManagerEnded if an error was caused by the end of the manager.
 func (u *upRun) lost(ctx context.Context, err error) error {
-	if err == nil || ctx.Err() != nil || errors.Is(err, api.ErrManagerEnded) {
+	if err == nil || ctx.Err() != nil || errors.Is(err, api.ErrManagerEnded) || errors.Is(err, remote.ErrConnection) {
 		return err
 	}
 	moment := time.NewTimer(gathered)

@@ -94,6 +94,7 @@ func TestPush(t *testing.T) {
 	p.roboconf(t, "the database is "+database[1], "logs", "--site", on, "/web1")
 	p.roboconf(t, "root", "shell", "--site", p.dir, "--at", "staging", "/db", "whoami")
 
+	p.refusesAWrongAccount(t)
 	p.fails(t)
 	p.killManagerOf(t, on)
 	p.roboconf(t, "nothing to do", "push", "--yes", "--to", "staging", p.dir)
@@ -302,6 +303,23 @@ func (p *staging) usesItsEngine(t *testing.T) {
 		t.Errorf("%v\n%s", err, said)
 	}
 	p.serveOn(t, 3)
+}
+
+// refusesAWrongAccount changes a target so that the manager would lose the machines that exist.
+func (p *staging) refusesAWrongAccount(t *testing.T) {
+	t.Helper()
+	file := filepath.Join(p.dir, ".roboconf", "targets", "three.properties")
+	right, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	before := p.managerPid(t, "--at", "staging", p.dir)
+	clitest.Write(t, file, regexp.MustCompile(`scp.user = .*`).ReplaceAllString(string(right), "scp.user = rot"))
+	said, err := p.try(t, "push", "--yes", "--to", "staging", p.dir)
+	if now := p.managerPid(t, "--at", "staging", p.dir); err == nil || !strings.Contains(said, "refused: ") || now != before {
+		t.Errorf("the manager was process %d, and is %d: %v\n%s", before, now, err, said)
+	}
+	clitest.Write(t, file, string(right))
 }
 
 // upgrades pushes with a newer program. It replaces the manager, and the agents keep running.

@@ -82,7 +82,7 @@ func (f Record) preview(ctx context.Context, o Options, back, restart bool) (Pla
 		return Plan{}, err
 	}
 	next := f
-	next.unadmitted = o.Unadmitted
+	next.unadmitted, next.retargeted = o.Unadmitted, o.Retargets(f)
 	if o.Target != nil {
 		next.Target = o.Target
 	}
@@ -117,6 +117,9 @@ func (f Record) previewFor(ctx context.Context, o Options, app api.App, back, re
 	where := inspected.openProvider(nil)
 	defer where.Close()
 	c, err := f.makePlan(ctx, where, t, app, restart)
+	if err == nil && f.retargeted { // the manager reaches the machines that exist by the new targets too
+		f.inspect(ctx, where, &c, api.App{})
+	}
 	if err == nil {
 		err = f.complete(&c, o.Trust, source, from)
 	}

@@ -72,6 +72,7 @@ type Record struct {
 	drivers    brokers.Drivers
 	live       *managerd.Manager // nil unless this process manages it
 	unadmitted bool              // see Options
+	retargeted bool              // for a plan: Target is not the stored one
 }
 
 // Root returns the folder for the deployments of a user: $XDG_STATE_HOME/roboconf/sites.

@@ -82,7 +82,7 @@ func (r *Run) planOf(p api.Plan, back bool) live.Plan {
 // restart opens the deployment again, with the manager that a plan needs. The run was left before.
 func (r *Run) restart(ctx context.Context, p api.Plan, back bool, progress func(string)) (live.Lab, error) {
 	q := r.in.Manager
-	q.Keep, q.Known, q.Shown = false, back, p.Digest
+	q.Keep, q.Known, q.Back, q.Restart, q.Shown = false, back, back, back, p.Digest
 	next, err := r.in.Reopen(ctx, q, progress)
 	if errors.Is(err, api.ErrOtherPlan) {
 		err = live.ErrOtherPlan

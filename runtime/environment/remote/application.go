@@ -32,6 +32,7 @@ type Application struct {
 	env      environment.Environment // as the files were read last
 	program  string                  // the name of the programs that are used there; "" before the first request
 	tunnel   *tunnel
+	broken   bool // a request has reported the end of the tunnel
 	admitted bool // the manager has access to the hosts of env
 }
 
@@ -70,7 +71,10 @@ func (r *Application) Close() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	defer r.conn.Close()
-	return r.tunnel.close()
+	if err := r.tunnel.close(); !r.broken {
+		return err
+	}
+	return nil
 }
 
 // install makes sure that the host has this program or a newer one, and selects that. Managers there keep theirs.

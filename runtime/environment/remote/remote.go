@@ -57,7 +57,8 @@ func (c *Connection) Close() {
 
 // ssh returns a call of ssh with more options. What follows the host comes from the caller.
 func (c *Connection) ssh(ctx context.Context, options ...string) *exec.Cmd {
-	args := []string{"-o", "ServerAliveInterval=10", "-o", "Compression=yes"}
+	// ConnectTimeout includes the first exchange with the server, see ssh_config(5).
+	args := []string{"-o", "ServerAliveInterval=10", "-o", "ConnectTimeout=20", "-o", "Compression=yes"}
 	if c.quiet {
 		args = append(args, "-o", "BatchMode=yes")
 	}

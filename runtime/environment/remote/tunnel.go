@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 
 	"github.com/roboconf/workbench/internal/shellword"
@@ -52,7 +53,8 @@ func (r *Application) send(ctx context.Context, request client.Request, take cli
 		err = fmt.Errorf("%w; to allow that, run %s", err, r.CommandLine("trust add"))
 	}
 	if e, is := errors.AsType[*api.Error](err); is && e == api.ErrEnded && t != nil { // not a line of the gateway
-		return r.failed(t.close())
+		r.broken = true
+		return fmt.Errorf("ask %s: %w: %v", r.env.Manager, ErrConnection, cmp.Or(t.close(), io.EOF))
 	}
 	switch q := request.Parameters.(type) {
 	case *api.RemovalRequest:
@@ -65,10 +67,6 @@ func (r *Application) send(ctx context.Context, request client.Request, take cli
 		}
 	}
 	return err
-}
-
-func (r *Application) failed(reason error) error {
-	return fmt.Errorf("ask %s: %w", r.env.Manager, errors.Join(ErrConnection, reason))
 }
 
 // notDeployed returns api.ErrNoDeployment with the folder of the user, which the gateway does not know.
