@@ -34,9 +34,12 @@ status() {
 	fi
 	echo "processor=$(uname -m)"
 	[ ! -d "$root/agents" ] || for program in "$root/agents"/*; do echo "has=${program##*/}"; done
-	if [ -f "$machine/pid" ]; then
-		echo "agent=stopped"
-		echo "reason=$(tail -n 1 "$machine/agent.log" 2>/dev/null | tr -cd '[:print:]' | cut -c 1-200)"
+	[ -f "$machine/pid" ] || return 0
+	reason=$(tail -n 1 "$machine/agent.log" 2>/dev/null | tr -cd '[:print:]' | cut -c 1-200)
+	if runs "$token"; then # its launcher was still starting at the first look
+		echo "agent=running"
+	else
+		printf 'agent=stopped\nreason=%s\n' "$reason"
 	fi
 }
 
