@@ -17,14 +17,13 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/roboconf/workbench/runtime/api/client"
-	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
-	"github.com/roboconf/workbench/runtime/deployment/deploymenttest/fixture"
-
 	"github.com/roboconf/workbench/internal/seed"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/api/feed"
+	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
+	"github.com/roboconf/workbench/runtime/deployment/deploymenttest/fixture"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/message"

@@ -9,9 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/roboconf/workbench/runtime/api"
-
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/simulator/scenario"

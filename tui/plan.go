@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/runtime/api"
-
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/pane/promote"

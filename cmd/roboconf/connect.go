@@ -7,6 +7,8 @@ import (
 	"os"
 	"slices"
 
+	"github.com/spf13/cobra"
+
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
@@ -14,7 +16,6 @@ import (
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/environment/remote"
 	"github.com/roboconf/workbench/server"
-	"github.com/spf13/cobra"
 )
 
 // deployed is an application that a command asks about, on this host or at the other end of a tunnel.

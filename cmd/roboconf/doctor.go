@@ -5,14 +5,13 @@ import (
 	"errors"
 	"io"
 
-	"github.com/roboconf/workbench/runtime/api/client"
-
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/internal/doctor"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/tui/theme"
 )
 

@@ -8,12 +8,13 @@ import (
 	"os/signal"
 	"syscall"
 
+	"github.com/spf13/cobra"
+
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/brokers/drivers"
 	"github.com/roboconf/workbench/runtime/environment/remote"
 	"github.com/roboconf/workbench/server"
 	"github.com/roboconf/workbench/simulator/player"
-	"github.com/spf13/cobra"
 )
 
 // manageWord starts this program as the manager of a deployment, in the background.

@@ -9,13 +9,12 @@ import (
 	"slices"
 	"time"
 
-	"github.com/roboconf/workbench/runtime/api/client"
-
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment"
 )
 

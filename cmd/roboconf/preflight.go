@@ -5,13 +5,12 @@ import (
 	"os"
 	"slices"
 
-	"github.com/roboconf/workbench/tui/destinations"
-
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/environment/remote"
+	"github.com/roboconf/workbench/tui/destinations"
 	"github.com/roboconf/workbench/tui/live"
 )
 

@@ -9,14 +9,13 @@ import (
 	"os"
 	"strings"
 
-	"github.com/roboconf/workbench/runtime/api"
-	"github.com/roboconf/workbench/runtime/api/client"
-	"github.com/roboconf/workbench/runtime/environment"
-
 	"github.com/charmbracelet/x/term"
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/internal/secret"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/runtime/environment"
 )
 
 func secretCommand(s streams) *cobra.Command {

@@ -7,11 +7,11 @@ import (
 	"os/signal"
 
 	uv "github.com/charmbracelet/ultraviolet"
-	"github.com/roboconf/workbench/runtime/api"
-	"github.com/roboconf/workbench/runtime/api/client"
-
 	"github.com/charmbracelet/x/term"
 	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
 )
 
 func shellCommand(s streams) *cobra.Command {

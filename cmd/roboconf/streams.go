@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/charmbracelet/x/term"
+
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/tui/sanitize"
 )

@@ -10,14 +10,13 @@ import (
 	"strings"
 	"time"
 
-	"github.com/roboconf/workbench/runtime/api/client"
-
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment"
 )

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/internal/trust"
-
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment"

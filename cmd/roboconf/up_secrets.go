@@ -5,9 +5,8 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/roboconf/workbench/runtime/api/client"
-
 	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/runtime/api/client"
 )
 
 // askSecrets asks for the secrets that the host of the manager lacks. Without a terminal it returns how to store them,

@@ -1,11 +1,10 @@
 package main
 
 import (
-	"github.com/roboconf/workbench/runtime/api/client"
-
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
 )
 
 func volumeCommand(s streams) *cobra.Command {

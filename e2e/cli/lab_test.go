@@ -11,8 +11,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/roboconf/workbench/runtime/manager"
-
 	tea "charm.land/bubbletea/v2"
 
 	"github.com/roboconf/workbench/e2e"
@@ -24,6 +22,7 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/brokers/drivers"
 	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
 	processes "github.com/roboconf/workbench/runtime/platform/process"
 	"github.com/roboconf/workbench/server"
 	"github.com/roboconf/workbench/simulator/player"

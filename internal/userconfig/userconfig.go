@@ -15,6 +15,7 @@ import (
 	"time"
 
 	tea "charm.land/bubbletea/v2"
+
 	"github.com/roboconf/workbench/editor/autosave"
 	"github.com/roboconf/workbench/editor/watch"
 	"github.com/roboconf/workbench/internal/atomicfile"

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/model"
-
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/manager/operation"
 )

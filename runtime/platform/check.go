@@ -6,11 +6,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/roboconf/workbench/runtime/managerd/template"
-
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/target"
 )
 

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/runtime/api"
-
 	"github.com/roboconf/workbench/tui/live"
 )
 

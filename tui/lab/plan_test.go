@@ -7,9 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/roboconf/workbench/runtime/api/client"
-
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/tui/live"
 )
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/rivo/uniseg"
+
 	"github.com/roboconf/workbench/internal/checker"
 	"github.com/roboconf/workbench/internal/excerpt"
 	"github.com/roboconf/workbench/model/diag"

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
 	"github.com/roboconf/workbench/internal/checker"
 	"github.com/roboconf/workbench/model/diag"
 )

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
 	"github.com/roboconf/workbench/internal/checker"
 	"github.com/roboconf/workbench/internal/clitest"
 	"github.com/roboconf/workbench/model/diag"

@@ -8,9 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/roboconf/workbench/runtime/api/feed"
-
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/manager"
 )
 

@@ -15,8 +15,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/roboconf/workbench/runtime/deployment/brokers"
 	"software.sslmate.com/src/go-pkcs12"
+
+	"github.com/roboconf/workbench/runtime/deployment/brokers"
 )
 
 // messaging.md 15.6: the certificate of a client may be a PKCS#12 file; its passphrase may be a reference (MG-55).
