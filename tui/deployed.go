@@ -17,9 +17,9 @@ type Deployment struct {
 	Attach func(ctx context.Context) (live.Lab, error)
 }
 
-// findDeployments looks for the deployments of the application, outside of the loop. It attaches to the first one that
-// allows it; the title names the others.
-func (rs *runs) findDeployments() {
+// findDeployments looks for the deployments of the application, outside of the loop. It attaches to the one in an
+// environment ("" for the lab) if that allows it; the title names the others.
+func (rs *runs) findDeployments(environment string) {
 	ws, find := rs.ws, rs.cfg.Deployments
 	if find == nil {
 		return
@@ -33,7 +33,8 @@ func (rs *runs) findDeployments() {
 			for _, d := range found {
 				rs.noteDeployed(d.Lab, true)
 			}
-			if at := slices.IndexFunc(found, func(d Deployment) bool { return d.Attach != nil }); at >= 0 {
+			attaches := func(d Deployment) bool { return d.Attach != nil && d.Lab.Environment == environment }
+			if at := slices.IndexFunc(found, attaches); at >= 0 {
 				rs.attach(found[at])
 			} else if len(found) > 0 && rs.run == nil && rs.message.Text == "" {
 				l := found[0].Lab

@@ -136,6 +136,15 @@ func TestAnswerAfterTheEnd(t *testing.T) {
 	}
 }
 
+// When an environment ends, a lab that also runs does not take its place on the screen.
+func TestLabDoesNotReplaceAnEnvironment(t *testing.T) {
+	p := push(t, 80, 24)
+	p.deployed = runningLab(nil)
+	p.Send(tui.News{Lab: p.lab, Over: true})
+	p.See("staging is over", "the lab is deployed")
+	p.Miss("●10/10")
+}
+
 // While an environment is open, what others change is found without a key, and told once.
 func TestDriftIsWatched(t *testing.T) {
 	p := sitInLab(t, 120, 40)

@@ -8,12 +8,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/roboconf/workbench/runtime/api"
-
 	tea "charm.land/bubbletea/v2"
 
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/model/properties"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -164,9 +163,10 @@ func (rs *runs) labUpdated(n News) {
 	}
 	if n.Over {
 		if rs.jobs.job == nil {
-			rs.noteDeployed(rs.option, false)
-			rs.runEnded(rs.option.where() + " is over: " + rs.lab.View().Pace)
-			rs.findDeployments() // its machines may have outlived its manager
+			ended := rs.option
+			rs.noteDeployed(ended, false)
+			rs.runEnded(ended.where() + " is over: " + rs.lab.View().Pace)
+			rs.findDeployments(ended.Environment) // its machines may have outlived its manager
 		}
 		return
 	}

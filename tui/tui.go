@@ -216,7 +216,7 @@ func (m *Model) open(ws *workspace.Workspace) {
 	if first := m.firstFile(); first != "" {
 		m.do(pane.Open{File: first})
 	}
-	m.runs.findDeployments()
+	m.runs.findDeployments("")
 	m.rearrange()
 }
 
