@@ -318,7 +318,8 @@ func (u *upRun) stay(ctx context.Context, looks <-chan watch.Look) error {
 	}
 }
 
-// end removes the deployment after Ctrl-C, unless it should stay. A second Ctrl-C exits at once, while the manager continues. why is the error so far.
+// end removes the deployment after Ctrl-C, unless it should stay. A second Ctrl-C exits at once, while the manager
+// continues. why is the error so far.
 func (u *upRun) end(ctx context.Context, why error) error {
 	if errors.Is(context.Cause(ctx), errTerminalGone) {
 		return nil
@@ -333,11 +334,12 @@ func (u *upRun) end(ctx context.Context, why error) error {
 	defer stop()
 	var removal api.Removal
 	down := func() (err error) {
-		confirmed := api.WithConfirmation(last, u.environment)                      // an environment is only removed while it is empty
+		// An environment is only removed while it is empty.
+		confirmed := api.WithConfirmation(last, u.environment)
 		removal, err = u.c.Remove(confirmed, api.RemovalRequest{}, func(string) {}) // its progress comes as events
 		return err
 	}
-	if why != nil && ctx.Err() == nil {
+	if why != nil && (ctx.Err() == nil || u.until != "" && !u.applying) { // a failure, or Ctrl-C at a question
 		if st, err := u.c.Status(last); err == nil && len(st.Instances) == 0 && u.fresh { // only the broker was started
 			return errors.Join(why, down())
 		}

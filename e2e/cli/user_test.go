@@ -131,7 +131,12 @@ const exited = "(the command has exited)"
 // start starts a command, which is killed at the end of the test.
 func (u *user) start(t testing.TB, args ...string) *process {
 	t.Helper()
-	p := &process{cmd: u.commandIn(t.Context(), args...)}
+	return startCommand(t, u.commandIn(t.Context(), args...))
+}
+
+func startCommand(t testing.TB, cmd *exec.Cmd) *process {
+	t.Helper()
+	p := &process{cmd: cmd}
 	p.cmd.Stdout, p.cmd.Stderr = &p.Lines, &p.Lines
 	p.Unexpected = func(line string) error {
 		if strings.Contains(line, "no more progress") { // up goes on running after that
@@ -146,7 +151,7 @@ func (u *user) start(t testing.TB, args ...string) *process {
 	running.Go(func() {
 		p.err = p.cmd.Wait()
 		p.Add(exited)
-		p.End(fmt.Errorf("roboconf %s has ended: %s", args[0], p.cmd.ProcessState))
+		p.End(fmt.Errorf("roboconf %s has ended: %s", cmd.Args[1], p.cmd.ProcessState))
 	})
 	t.Cleanup(running.Wait)
 	return p
