@@ -93,7 +93,7 @@ func (p *driver) killsAndHeals() {
 	p.choose("/app1")
 	p.events.Expect("/app1")
 	p.causes("/app1", lifecycle.Problem, "!", "k")
-	p.until("1 fault", "its agent missed")
+	p.until("1 fault", "crash /app1 (injected fault)", "the agent of /app1 does not answer")
 	p.frame("lab-killed")
 	p.causes("/app1/tomcat", lifecycle.DeployedStarted, "!", "h")
 	p.until("●13/13")
