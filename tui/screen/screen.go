@@ -6,6 +6,7 @@ package screen
 
 import (
 	"bytes"
+	"errors"
 	"io"
 	"sync"
 
@@ -32,7 +33,8 @@ type Screen struct {
 	whole bool       // the terminal supports synchronized output: it shows a frame when it is complete
 	point point
 
-	suspended bool // between Suspend and Resume
+	suspended bool     // between Suspend and Resume
+	held      [][]byte // what Bubble Tea wrote meanwhile
 }
 
 // point is the style of the cursor: 0 for hidden, otherwise the number that terminals use.
@@ -66,6 +68,26 @@ func (f file) Write(p []byte) (int, error) { return f.to.Write(p) }
 func (s *Screen) Write(p []byte) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if s.suspended { // the shell would get these modes
+		s.held = append(s.held, bytes.Clone(p))
+		return len(p), nil
+	}
+	return s.forward(p)
+}
+
+// forwardHeld ends the suspension, and writes the output that was held back.
+func (s *Screen) forwardHeld() error {
+	held := s.held
+	s.suspended, s.held = false, nil
+	for _, p := range held {
+		if _, err := s.forward(p); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *Screen) forward(p []byte) (int, error) {
 	if bytes.Contains(p, []byte(ansi.SetModeBracketedPaste)) {
 		s.lent = false
 		if err := s.enter(); err != nil {
@@ -114,7 +136,7 @@ func (s *Screen) flush() error {
 func (s *Screen) Leave() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	_ = s.leave(nil)
+	_ = s.leave(s.forwardHeld())
 }
 
 // Suspend releases the terminal before the process stops, and shows no frame until Resume. restore sets the modes of
@@ -148,9 +170,8 @@ func (s *Screen) Resume(in io.Reader, v tea.View) error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.suspended = false
-	if s.lent || !s.pen.Fullscreen() { // Bubble Tea is about to set the modes
-		return nil
+	if s.lent || !s.pen.Fullscreen() { // Bubble Tea sets the modes
+		return s.forwardHeld()
 	}
 	modes := ansi.SetModeAltScreenSaveCursor + ansi.SetModeBracketedPaste + ansi.SetModifyOtherKeys2
 	if v.MouseMode == tea.MouseModeCellMotion {
@@ -161,7 +182,7 @@ func (s *Screen) Resume(in io.Reader, v tea.View) error {
 	}
 	s.torn = true
 	_, err := io.WriteString(s.out, modes)
-	return err
+	return errors.Join(err, s.forwardHeld())
 }
 
 // Invalidate makes the next frame replace everything on the terminal.

@@ -152,6 +152,24 @@ func TestSuspendReleasesTheTerminal(t *testing.T) {
 	}
 }
 
+// Bubble Tea may set its modes after the first frame, so also after a stop that follows it at once.
+func TestModesWaitForTheEndOfASuspension(t *testing.T) {
+	for name, end := range map[string]func(*Screen) error{
+		"resume": func(s *Screen) error { return s.Resume(nil, tea.View{}) },
+		"leave":  func(s *Screen) error { s.Leave(); return nil },
+	} {
+		var out strings.Builder
+		s := Over(&out, nil, func() {})
+		s.Suspend(func() {})
+		if _, err := s.Write([]byte(ansi.SetModeMouseButtonEvent)); err != nil || out.Len() > 0 {
+			t.Errorf("the shell gets %q, %v", out.String(), err)
+		}
+		if err := end(s); err != nil || out.String() != ansi.SetModeMouseButtonEvent {
+			t.Errorf("%s writes %q, %v", name, out.String(), err)
+		}
+	}
+}
+
 // Showing the same frame again writes nothing.
 func TestTheSameFrameWritesNothing(t *testing.T) {
 	var out strings.Builder
