@@ -5,7 +5,8 @@ VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo unve
 # One set of flags for programs, tests and checks, so that they share the build cache, also between clones.
 export CGO_ENABLED := 0
 export GOFLAGS := $(filter-out -trimpath,$(shell go env GOFLAGS)) -trimpath
-BUILD   := go build -ldflags '-s -w -X main.version=$(VERSION)'
+# Programs have the time of their commit, whatever go env says: it decides which one replaces a manager.
+BUILD   := go build -buildvcs=$(if $(filter unversioned,$(VERSION)),false,auto) -ldflags '-s -w -X main.version=$(VERSION)'
 TESTRUN := go run ./internal/testrun
 # PACKAGES and TESTFLAGS select tests: make test PACKAGES=./model/... TESTFLAGS='-run Format -v'
 PACKAGES ?=
