@@ -10,8 +10,10 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/roboconf/workbench/internal/trust"
@@ -28,11 +30,12 @@ const ioTimeout = 10 * time.Second
 // router has the handlers for one application, by api.Endpoint.String.
 type router map[string]http.HandlerFunc
 
-// stream adds a route whose handler calls send for each value of the response. Its context has the api.Caller, and ends
-// when the client is gone or the server closes.
+// stream adds a route whose handler calls send for each value of the response, from any goroutine. Its context has the
+// api.Caller, and ends when the client is gone or the server closes.
 func stream[Q, V any](r router, route api.Route[Q, V], answer func(ctx context.Context, q Q, send func(V) error) error) {
 	r[route.String()] = func(w http.ResponseWriter, req *http.Request) {
 		out := newResponse(w, req)
+		defer out.end()
 		var q Q
 		if err := readParameters(w, req, &q); err != nil {
 			out.fail(api.ErrBadRequest.Errorf("%w", err))
@@ -112,24 +115,35 @@ type response struct {
 	w       http.ResponseWriter
 	req     *http.Request
 	control *http.ResponseController
-	begun   bool
 	// limited is set for requests that change something, because a client that does not read must not block the change.
 	// Other clients may pause for any time.
 	limited bool
+
+	mu           sync.Mutex
+	begun, ended bool
 }
 
 func newResponse(w http.ResponseWriter, req *http.Request) *response {
 	return &response{w: w, req: req, control: http.NewResponseController(w), limited: req.Method != http.MethodGet}
 }
 
-func (s *response) send(value any) error {
-	if !s.begun {
-		s.begun = true
-		s.w.Header().Set("Content-Type", "application/x-ndjson")
-	}
+func (s *response) send(value any) error { return s.write(http.StatusOK, value) }
+
+// write writes a value. The status counts only with the first one.
+func (s *response) write(status int, value any) error {
 	text, err := json.Marshal(value)
 	if err != nil {
 		return fmt.Errorf("write the response: %w", err)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.ended {
+		return io.ErrClosedPipe
+	}
+	if !s.begun {
+		s.begun = true
+		s.w.Header().Set("Content-Type", "application/x-ndjson")
+		s.w.WriteHeader(status)
 	}
 	if s.limited {
 		_ = s.control.SetWriteDeadline(time.Now().Add(ioTimeout)) // the write reports a closed connection
@@ -142,13 +156,16 @@ func (s *response) send(value any) error {
 	return s.control.Flush()
 }
 
-// fail ends the response with an error. The status can only be set before the first value.
+// fail writes an error as the last value.
 func (s *response) fail(err error) {
 	e := errorOf(err)
-	if !s.begun {
-		s.begun = true
-		s.w.Header().Set("Content-Type", "application/x-ndjson")
-		s.w.WriteHeader(statusFor(s.req, e))
-	}
-	_ = s.send(e) // the client may be gone
+	_ = s.write(statusFor(s.req, e), e) // the client may be gone
+}
+
+// end refuses further values: an http.ResponseWriter must not be used after its handler has returned, but work that
+// continues without its client may still report progress.
+func (s *response) end() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.ended = true
 }

@@ -7,10 +7,12 @@ import (
 	"errors"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"reflect"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -261,4 +263,25 @@ func FuzzParameters(f *testing.F) {
 			t.Errorf("%q is answered by %s %v, %v", text, res.Status, answer, err)
 		}
 	})
+}
+
+// Progress comes from timers and workers, and may still come when the handler has returned.
+func TestValuesFromOtherGoroutines(t *testing.T) {
+	const workers = 8
+	var late func(int) error
+	r := router{}
+	stream(r, testRoute[api.None, int]("GET /n"), func(_ context.Context, _ api.None, send func(int) error) error {
+		var work sync.WaitGroup
+		for range workers {
+			work.Go(func() { _ = send(1) }) // the body shows an error
+		}
+		work.Wait()
+		late = send
+		return nil
+	})
+	w := httptest.NewRecorder()
+	r.ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/n", nil))
+	if err := late(2); err == nil || w.Body.String() != strings.Repeat("1\n", workers) {
+		t.Errorf("the body is %q, and a late value returns %v", w.Body, err)
+	}
 }

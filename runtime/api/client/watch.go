@@ -58,6 +58,7 @@ func (c *Client) AwaitAgents(ctx context.Context, progress func(string)) error {
 	within, cancel := context.WithTimeout(ctx, agentTimeout)
 	defer cancel()
 	var hint *time.Timer
+	hinted := make(chan struct{})
 	err := c.Watch(within, func(v api.View) error {
 		if !slices.ContainsFunc(v.App.Statuses, func(st manager.Status) bool { return st.Unknown }) {
 			return errEnough
@@ -65,12 +66,15 @@ func (c *Client) AwaitAgents(ctx context.Context, progress func(string)) error {
 		if hint == nil {
 			text := fmt.Sprintf("waiting for the agents of %s; they connect within %s",
 				strings.Join(v.App.SilentMachines(), ", "), manager.Returning)
-			hint = time.AfterFunc(hintAfter, func() { progress(text) })
+			hint = time.AfterFunc(hintAfter, func() {
+				defer close(hinted)
+				progress(text)
+			})
 		}
 		return nil
 	})
-	if hint != nil {
-		hint.Stop()
+	if hint != nil && !hint.Stop() {
+		<-hinted
 	}
 	if errors.Is(err, errEnough) || within.Err() != nil {
 		return ctx.Err()
