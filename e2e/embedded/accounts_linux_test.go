@@ -29,7 +29,7 @@ exec sleep 1000
 	}
 	f, h := newFarm(t, 1), embedded.New()
 	defer h.Close()
-	spec := target.Spec{Key: target.Key{Domain: "d", App: "a", Scope: "/vm", Gen: 1}, Properties: f.properties(agent), UserData: "x"}
+	spec := target.Spec{Key: keyOf(t, "/vm"), Properties: f.properties(agent), UserData: "x"}
 	m, err := target.Converge(t.Context(), h, spec, target.Up, target.Options{})
 	if err != nil {
 		t.Fatal(err)

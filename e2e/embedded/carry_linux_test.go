@@ -22,7 +22,7 @@ import (
 // It does not run in parallel, because there is one such port.
 func TestTheNewestConnectionCarries(t *testing.T) {
 	f := newFarm(t, 1)
-	spec := target.Spec{Key: target.Key{Domain: "d", App: "a", Scope: "/vm", Gen: 1}, Properties: f.properties(targettest.AgentScript(t)), UserData: "x"}
+	spec := target.Spec{Key: keyOf(t, "/vm"), Properties: f.properties(targettest.AgentScript(t)), UserData: "x"}
 	first := embedded.New()
 	defer first.Close()
 	m, err := target.Converge(t.Context(), first, spec, target.Up, target.Options{})
@@ -73,7 +73,7 @@ func TestStartUpFilesThatPrint(t *testing.T) {
 	t.Parallel()
 	f := newFarm(t, 1)
 	f.intercept(t, "status", `printf 'welcome\n\nagent=running\nno end'; exec sh -c "$SSH_ORIGINAL_COMMAND"`)
-	spec := target.Spec{Key: target.Key{Domain: "d", App: "a", Scope: "/vm", Gen: 1}, Properties: f.properties(targettest.AgentScript(t)), UserData: "x"}
+	spec := target.Spec{Key: keyOf(t, "/vm"), Properties: f.properties(targettest.AgentScript(t)), UserData: "x"}
 	for _, goal := range []target.Goal{target.Up, target.Gone} {
 		h := embedded.New()
 		defer h.Close()

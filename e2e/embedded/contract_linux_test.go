@@ -30,6 +30,12 @@ import (
 // hosts is how many hosts the tests have at most. All are loopback addresses of one SSH server; each has its own home folder.
 const hosts = 6
 
+// keyOf returns the key of a machine that no other test has. The end of a machine kills the processes with its key, and
+// the hosts of a farm see those of all tests, also in containers.
+func keyOf(t *testing.T, scope string) target.Key {
+	return target.Key{Domain: t.Name(), App: "a", Scope: scope, Gen: 1}
+}
+
 // farm is an SSH server for the tests.
 type farm struct {
 	size                   int // how many of its hosts are used
@@ -225,7 +231,7 @@ func TestAHostThatLeftThePool(t *testing.T) {
 	f := newFarm(t, 2)
 	h := embedded.New()
 	defer h.Close()
-	spec := target.Spec{Key: target.Key{Domain: "d", App: "a", Scope: "/vm", Gen: 1}, Properties: f.properties(targettest.AgentScript(t)), UserData: "x"}
+	spec := target.Spec{Key: keyOf(t, "/vm"), Properties: f.properties(targettest.AgentScript(t)), UserData: "x"}
 	m, err := target.Converge(t.Context(), h, spec, target.Up, target.Options{})
 	if err != nil {
 		t.Fatal(err)
@@ -249,7 +255,7 @@ func TestUserDataThatAreCutShort(t *testing.T) {
 	f := newFarm(t, 1)
 	h := embedded.New()
 	defer h.Close()
-	spec := target.Spec{Key: target.Key{Domain: "d", App: "a", Scope: "/vm", Gen: 1}, Properties: f.properties(targettest.AgentScript(t)), UserData: "a = 1\nb = 2\n"}
+	spec := target.Spec{Key: keyOf(t, "/vm"), Properties: f.properties(targettest.AgentScript(t)), UserData: "a = 1\nb = 2\n"}
 	for _, part := range []string{"", "a = 1\n"} {
 		f.intercept(t, "take", fmt.Sprintf(`head -c %d | sh -c "$SSH_ORIGINAL_COMMAND"`, len(part)))
 		_, err := h.Create(t.Context(), spec)

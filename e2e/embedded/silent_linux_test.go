@@ -42,7 +42,7 @@ func TestSilentHost(t *testing.T) {
 	properties := joined(t, targettest.AgentScript(t), first, second)
 	h := embedded.New()
 	defer h.Close()
-	one := target.Spec{Key: target.Key{Domain: "d", App: "a", Scope: "/one", Gen: 1}, Properties: properties, UserData: "x"}
+	one := target.Spec{Key: keyOf(t, "/one"), Properties: properties, UserData: "x"}
 	two := one
 	two.Key.Scope = "/two"
 
@@ -95,7 +95,7 @@ func TestLeaseWithoutAgentExpires(t *testing.T) {
 	t.Parallel()
 	f, h := newFarm(t, 1), embedded.New()
 	defer h.Close()
-	one := target.Spec{Key: target.Key{Domain: "d", App: "a", Scope: "/one", Gen: 1}, Properties: f.properties(targettest.AgentScript(t)), UserData: "x"}
+	one := target.Spec{Key: keyOf(t, "/one"), Properties: f.properties(targettest.AgentScript(t)), UserData: "x"}
 	two := one
 	two.Key.Scope = "/two"
 	age := func() {

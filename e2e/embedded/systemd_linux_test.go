@@ -3,6 +3,7 @@
 package embedded_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -23,7 +24,7 @@ func TestAgentIsAService(t *testing.T) {
 	properties := hosts.Target(1)
 	properties["scp.user"] = "admin"
 	properties["embedded.agent"] = targettest.AgentScript(t)
-	spec := target.Spec{Key: target.Key{Domain: "d", App: "a", Scope: "/vm", Gen: 1}, Properties: properties, UserData: "x"}
+	spec := target.Spec{Key: keyOf(t, "/vm"), Properties: properties, UserData: "x"}
 	h := embedded.New()
 	defer h.Close()
 	m, err := target.Converge(t.Context(), h, spec, target.Up, target.Options{})
@@ -38,9 +39,11 @@ func TestAgentIsAService(t *testing.T) {
 	const pid = "cat /root/.roboconf/machine/pid"
 	first := run(pid)
 	var child string // as a recipe would start it
-	wait.True(t, "the moment when the agent has started a process", func() bool {
-		child = run("pgrep -x -P " + first + " sleep")
-		return child != ""
+	wait.Until(t, "a process that the agent has started", func() error {
+		if child = run("pgrep -x -P " + first + " sleep"); child == "" {
+			return fmt.Errorf("the agent was %q:\n%s", first, run("ps -ef; cat /root/.roboconf/machine/agent.log; journalctl -u roboconf-agent"))
+		}
+		return nil
 	})
 	run("kill -9 " + first)
 	runs := func() bool { // it only looks
