@@ -131,7 +131,12 @@ type Application struct {
 	Instances  []*Instance // roots
 	// Scripts are the files of commands, rules, jobs and probes: by folder, then by name.
 	Scripts []Script
+	// Rollout means that RolloutFile exists: changes of all components are rolled out in place.
+	Rollout bool
 }
+
+// RolloutFile turns rollouts on.
+const RolloutFile = "descriptor/application.rollout"
 
 // Script is a file that tells an application how to adapt by itself.
 type Script struct {

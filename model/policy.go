@@ -2,6 +2,8 @@ package model
 
 import (
 	"maps"
+	"path"
+	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/model/scalar"
@@ -19,6 +21,43 @@ type Policy struct {
 	// KeepLost means that importers keep the exports while the machine is unreachable. Otherwise the exports are
 	// withdrawn.
 	KeepLost bool `json:"keepLost,omitempty"`
+	// Drain is how long a stop waits for the importers to drop the instance: DefaultDrain when 0, see also NoDrain.
+	Drain time.Duration `json:"drain,omitempty"`
+
+	// Run is the shell command of a service, which stays in the foreground, or RunScript; "" for scripts alone.
+	Run   string `json:"run,omitempty"`
+	Ready Ready  `json:"ready,omitzero"`
+	// Reload applies changed imports and templates to a service: a signal such as "SIGHUP", or a shell command.
+	Reload string `json:"reload,omitempty"`
+	// Packages are the Debian packages that the recipe needs, sorted and separated by blanks.
+	Packages string `json:"packages,omitempty"`
+	// User is the account of the service; "" for that of the agent.
+	User string `json:"user,omitempty"`
+	// Sync are patterns of files that the program reloads by itself, separated by blanks; see Synced.
+	Sync string `json:"sync,omitempty"`
+}
+
+// Values of Policy.Drain.
+const (
+	DefaultDrain               = time.Minute
+	NoDrain      time.Duration = -1 // stops do not wait for importers
+)
+
+// Synced reports whether a file of the recipe, such as "files/static/app.css", matches a pattern of Sync. A pattern
+// with a slash is matched against the path and its folders, with or without "files/". Others are matched against each
+// name in the path.
+func (p Policy) Synced(file string) bool {
+	for pattern := range strings.FieldsSeq(p.Sync) {
+		pattern = strings.TrimSuffix(strings.TrimSuffix(pattern, "/**"), "/")
+		for at := file; at != "." && at != "/"; at = path.Dir(at) {
+			for _, name := range [...]string{at, strings.TrimPrefix(at, "files/"), path.Base(at)} {
+				if matches, _ := path.Match(pattern, name); matches { // check reports a wrong pattern
+					return true
+				}
+			}
+		}
+	}
+	return false
 }
 
 // Unlimited is the value of Retries for no limit.

@@ -271,6 +271,9 @@ func (w *World) Graph() *model.Graph { return w.manager.Graph(w.app) }
 // Automation returns the commands and rules of the manager.
 func (w *World) Automation() manager.Automation { return w.manager.Automation(w.app) }
 
+// Rollout returns the last rollout of the application.
+func (w *World) Rollout() manager.RolloutStatus { return w.manager.Rollout(w.app) }
+
 // Instances returns the root instances of the manager.
 func (w *World) Instances() []*model.Instance { return w.manager.Instances(w.app) }
 

@@ -119,9 +119,10 @@ func (r Run) Timeout() time.Duration {
 	return 0
 }
 
-// Files returns the files to write into the emptied directory of the instance before Initialize (LC-20, PL-13).
+// Files returns the files to write into the emptied directory of the instance before Initialize (LC-20, PL-13),
+// or those of Replace.
 func (r Run) Files() []message.File {
-	if b := r.request(); b != nil && r.Op == lifecycle.Initialize {
+	if b := r.request(); b != nil && (r.Op == lifecycle.Initialize || r.Replace) {
 		return b.Files
 	}
 	return nil

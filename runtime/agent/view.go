@@ -15,6 +15,7 @@ type View struct {
 	Exports                          []model.Variable // final values
 	Imports                          []Imports        // sorted by prefix, one entry for each declared prefix
 	Data                             map[string]string
+	Policy                           model.Policy // of the version that the instance has
 }
 
 // Ancestor is a parent, direct or not, whose data recipes get in ANCESTOR_ variables.
@@ -48,6 +49,11 @@ type Run struct {
 	For    *message.Envelope // the current message; nil when the agent acts on its own initiative
 	// Remove lists the instances whose directories are deleted after a successful undeployment, before Ended (LC-23).
 	Remove []InstanceDir
+	// Replace means that Files replaces the files of the recipe before the operation. The directory is not emptied:
+	// only files of the former version are deleted. If CopyOnly is set too, nothing else is done.
+	Replace, CopyOnly bool
+	// Drained is set for a stop whose importers have dropped the instance. It first waits for open connections.
+	Drained bool
 }
 
 // Ended is an event: a recipe has ended.
@@ -56,6 +62,7 @@ type Ended struct {
 	ExitCode int    // 0 is a success
 	Error    string // why it failed, "" after a success
 	Took     time.Duration
+	Cause    lifecycle.Cause `json:",omitzero"` // of a failure
 }
 
 // Failed reports whether the recipe failed.
@@ -78,7 +85,7 @@ func (a *Agent) view(i int32) View {
 	in := &a.insts[i]
 	v := View{
 		Path: in.path, Name: in.decl.Name, Component: in.decl.Component, Installer: in.kind.installer,
-		Exports: a.final(i), Data: in.decl.Data, Ancestors: a.ancestors(i),
+		Exports: a.final(i), Data: in.decl.Data, Ancestors: a.ancestors(i), Policy: a.policy(i),
 	}
 	if n := len(in.kind.prefixes); n > 0 {
 		v.Imports = make([]Imports, n)

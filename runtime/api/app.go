@@ -18,7 +18,8 @@ type App struct {
 	Recipes   []manager.Recipe
 	// Automation are the commands and rules.
 	Automation manager.Automation
-	Damaged    string // why it could not be read (MG-53); the other fields are empty then
+	Rollout    manager.RolloutStatus // the last one
+	Damaged    string                // why it could not be read (MG-53); the other fields are empty then
 }
 
 // Status returns the status of one instance.

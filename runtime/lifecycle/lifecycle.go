@@ -181,6 +181,21 @@ type Failure struct {
 	Tries int       // number of failed starts in a row, including this one
 	Most  int       // maximum number of tries; 0 for no limit
 	Next  time.Time // time of the next try; zero for none
+
+	Cause Cause `json:",omitzero"`
+}
+
+// Operations of the failures of a service that had been ready. One that never was has failed its start.
+const (
+	Crashed = "run"   // its process ended
+	Unready = "ready" // its process runs, but does not pass its check
+)
+
+// Cause is what the output of a recipe or of a service tells about its failure.
+type Cause struct {
+	Output string `json:"output,omitempty"` // the last line that is not empty, with secrets masked
+	File   string `json:"file,omitempty"`   // relative to the folder of the recipe, such as "scripts/start.sh"
+	Line   int    `json:"line,omitempty"`   // from 1; 0 if it is not known
 }
 
 // String returns the operation and the reason, and the number of tries if no other one follows.

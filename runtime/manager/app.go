@@ -30,7 +30,8 @@ type app struct {
 	descents   []descent               // ordered stops in progress, oldest first
 	parts      map[string]*model.Graph // the part of the graph that an agent needs, by component of its machine; replaced, never changed
 
-	auto automation
+	auto    automation
+	rollout rollout
 
 	statuses  []Status // valid for version shown
 	shown     uint64

@@ -27,6 +27,18 @@ type Status struct {
 	Restarting bool      `json:"restarting,omitempty"` // its agent has not answered a Restart yet
 	// Outdated is the digest of the values that it runs with, if the model has others (LC-63); see message.Values.
 	Outdated string `json:"outdated,omitempty"`
+	// Version is what a deployed instance runs, and Upgrade what it needs to have the version and the values of the model.
+	Version message.InstanceVersion `json:"version,omitzero"`
+	Upgrade message.Upgrade         `json:"upgrade,omitempty"`
+	// Service is set if the agent keeps a process running for it. Crashes counts how often that ended by itself.
+	Service bool `json:"service,omitempty"`
+	Crashes int  `json:"crashes,omitempty"`
+	// Draining lists the importers that its stop waits for. Its exports are withdrawn.
+	Draining []string `json:"draining,omitempty"`
+	// CopyOf is the root instance that this one is a copy of.
+	CopyOf string `json:"copyOf,omitempty"`
+	// Protocol is message.Protocol of the agent of a machine.
+	Protocol int `json:"protocol,omitempty"`
 	// Unknown is set until this process has heard the agent of its machine. State is then the stored one.
 	Unknown bool `json:"unknown,omitempty"`
 	// SetupFailed is set for a machine in PROBLEM that lacks a volume or an address. A request to start it tries again.

@@ -45,6 +45,9 @@ type (
 		// KeepValues makes started instances keep their values until they stop (LC-63). Older managers, which restart
 		// nothing, do not set it. So the journal of an older agent is replayed as it was written.
 		KeepValues bool
+		// KeepVersions makes all deployed instances keep their values, imports and policy until they are upgraded, also
+		// while they are not started. Instances that are or become services always do.
+		KeepVersions bool
 	}
 	// Binding lists the applications that an external prefix can be imported from.
 	Binding struct {
@@ -69,6 +72,19 @@ type (
 		Files   []File
 		DryRun  bool
 		Timeout time.Duration // of each recipe; 0 for the default
+		// Version is that of Files and of the last model. An instance that is deployed by this request gets it.
+		Version InstanceVersion
+		// Upgrade brings a deployed instance to Version before it is started, without emptying its directory. It stops
+		// nothing: an instance that runs is only upgraded by Copy or Reload. From is the version that the manager
+		// assumes, for an instance whose version the agent does not know.
+		Upgrade bool
+		From    InstanceVersion
+	}
+	// InstanceDrain withdraws the exports of an instance and of those below it, which keep running. They are published
+	// again by Undo, or by the next start after a stop. A RequestResult follows the withdrawals.
+	InstanceDrain struct {
+		Path string
+		Undo bool
 	}
 	// OperationCancel removes a queued request or kills the recipe of the current one (LC-132).
 	OperationCancel struct{ Request string }
@@ -98,6 +114,7 @@ type (
 		ModelDigest   string
 		BootID        string
 		Version       string
+		Protocol      int // see Protocol
 		Queue         int
 		Busy          *Busy
 	}
@@ -118,6 +135,8 @@ type (
 		StateSeq uint64
 		Why      Why
 		Outdated string // digest of the Values that it was started with, if the model has others (LC-63)
+		Version  InstanceVersion
+		Crashes  int // how often its service ended by itself since it was last requested to start
 	}
 	// InstanceRemoved confirms a removal.
 	InstanceRemoved struct{ Path string }
@@ -140,6 +159,7 @@ type (
 		Text          string
 		Truncated     bool
 		Probe         bool // the text is about a probe of a started instance; no recipe printed it
+		Service       bool // the process of a service printed the text
 	}
 	// Pong answers a Ping, with Busy when a recipe runs.
 	Pong struct {
@@ -191,6 +211,7 @@ func (*ModelSet) Type() string        { return "model.set" }
 func (*InstanceAdd) Type() string     { return "instance.add" }
 func (*InstanceRemove) Type() string  { return "instance.remove" }
 func (*InstanceRequest) Type() string { return "instance.request" }
+func (*InstanceDrain) Type() string   { return "instance.drain" }
 func (*OperationCancel) Type() string { return "operation.cancel" }
 func (*InstancesSend) Type() string   { return "instances.send" }
 func (*ExportsResync) Type() string   { return "exports.resync" }

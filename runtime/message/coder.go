@@ -79,3 +79,14 @@ func (c *coder) state(name string, s *lifecycle.State) {
 func (c *coder) operation(name string, o *lifecycle.Operation) {
 	jsoncodec.Word(&c.Coder, name, o, lifecycle.ParseOperation, "a recipe")
 }
+
+func (c *coder) version(name string, v *InstanceVersion) {
+	text := v.String()
+	if c.Opt(name, &text); !c.Reading {
+		return
+	}
+	var err error
+	if *v, err = ParseInstanceVersion(text); err != nil {
+		c.Fail(name, "%q is not a version", text)
+	}
+}

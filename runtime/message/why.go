@@ -29,6 +29,10 @@ const (
 	WhyReboot        WhyKind = "reboot"         // the machine rebooted
 	WhyReset         WhyKind = "reset"          // the machine is recycled
 	WhyReport        WhyKind = "report"         // the manager requested the status
+	WhyCrashed       WhyKind = "crashed"        // its service ended by itself, as Detail says
+	WhyUnready       WhyKind = "unready"        // its service fails its check, as Detail says
+	WhyReady         WhyKind = "ready"          // its service passes its check
+	WhyUpgrade       WhyKind = "upgrade"        // it got another version, by the Upgrade in Detail
 	WhyRetry         WhyKind = "retry"          // a failed start is tried again
 )
 
@@ -68,6 +72,15 @@ func (w Why) rare() string {
 	switch w.Kind {
 	case WhyInterrupted:
 		return w.Detail + " was interrupted"
+	case WhyCrashed:
+		if w.Then != "" {
+			return "crashed: " + w.Detail + ", " + w.Then
+		}
+		return "crashed: " + w.Detail
+	case WhyUnready:
+		return "not ready: " + w.Detail
+	case WhyUpgrade:
+		return "upgraded: " + w.Detail
 	case WhyReboot:
 		return "the machine was restarted"
 	case WhyReset:

@@ -22,6 +22,14 @@ func (b *InstanceRequest) walk(c *coder) {
 			c.millis("timeout", &b.Timeout)
 		})
 	}
+	c.version("version", &b.Version)
+	c.Flag("upgrade", &b.Upgrade, omitempty)
+	c.version("from", &b.From)
+}
+
+func (b *InstanceDrain) walk(c *coder) {
+	c.path("path", &b.Path)
+	c.Flag("undo", &b.Undo, omitempty)
 }
 
 func (b *OperationCancel) walk(c *coder) { c.id("request", &b.Request) }
@@ -52,6 +60,7 @@ func (b *AgentHeartbeat) walk(c *coder) {
 	c.Opt("modelDigest", &b.ModelDigest)
 	c.Opt("bootId", &b.BootID)
 	c.Opt("version", &b.Version)
+	number(c, "protocol", &b.Protocol, omitempty)
 	number(c, "queue", &b.Queue, optional)
 	c.busy(&b.Busy)
 }
@@ -94,6 +103,8 @@ func (b *InstanceChanged) walk(c *coder) {
 		})
 	}
 	c.Opt("outdated", &b.Outdated)
+	c.version("version", &b.Version)
+	number(c, "crashes", &b.Crashes, omitempty)
 }
 
 func (c *coder) problem(f **lifecycle.Failure) {
@@ -108,6 +119,9 @@ func (c *coder) problem(f **lifecycle.Failure) {
 		number(c, "most", &p.Most, optional)
 	}
 	c.Time("next", &p.Next, omitempty)
+	c.Opt("output", &p.Cause.Output)
+	c.Opt("file", &p.Cause.File)
+	number(c, "line", &p.Cause.Line, omitempty)
 }
 
 func (b *InstanceRemoved) walk(c *coder) { c.path("path", &b.Path) }
@@ -131,6 +145,7 @@ func (b *RecipeOutput) walk(c *coder) {
 	c.String("text", &b.Text, optional)
 	c.Flag("truncated", &b.Truncated, optional)
 	c.Flag("probe", &b.Probe, omitempty)
+	c.Flag("service", &b.Service, omitempty)
 }
 
 func (b *Pong) walk(c *coder) {

@@ -44,6 +44,7 @@ func (b *ModelSet) walk(c *coder) {
 	})
 	c.files("scripts", &b.Scripts, optional)
 	c.Flag("keepValues", &b.KeepValues, omitempty)
+	c.Flag("keepVersions", &b.KeepVersions, omitempty)
 }
 
 func (b *InstanceAdd) walk(c *coder) {
@@ -150,7 +151,8 @@ func (c *coder) graph(g **model.Graph) {
 	}
 }
 
-// policies codes the policies that differ from the default. Older agents ignore them.
+// policies codes the policies that differ from the default. Older agents ignore them. Drain and Sync are left out,
+// because only the manager uses them.
 func (c *coder) policies(set *map[string]model.Policy) {
 	names := slices.Sorted(maps.Keys(*set))
 	list(c, "policies", &names, omitempty, func(component *string) {
@@ -160,6 +162,12 @@ func (c *coder) policies(set *map[string]model.Policy) {
 		number(c, "retries", &p.Retries, required)
 		c.millis("delay", &p.Delay)
 		c.Flag("keepLost", &p.KeepLost, optional)
+		c.Opt("run", &p.Run)
+		c.Opt("ready", (*string)(&p.Ready.Kind))
+		c.Opt("readyArg", &p.Ready.Arg)
+		c.Opt("reload", &p.Reload)
+		c.Opt("packages", &p.Packages)
+		c.Opt("user", &p.User)
 		if !c.Reading {
 			return
 		}

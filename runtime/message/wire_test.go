@@ -93,6 +93,22 @@ func samples() []Body {
 		&ModelSet{Revision: 3, Gen: 2, Root: sampleTree(), Graph: sampleGraph().WithPolicies(map[string]model.Policy{
 			"MySQL": {Job: true, Retries: 3, Delay: 1500 * time.Millisecond, KeepLost: true},
 		})},
+		&ModelSet{Revision: 3, Gen: 2, Root: sampleTree(), KeepVersions: true, Graph: sampleGraph().WithPolicies(
+			map[string]model.Policy{"MySQL": {
+				Run: "mariadbd", Ready: model.Ready{Kind: model.ReadyTCP, Arg: "3306"}, Reload: "SIGHUP",
+				Packages: "mariadb-server", User: "mysql",
+			}})},
+		&InstanceDrain{Path: "/vm 1/mysql", Undo: true},
+		&InstanceRequest{
+			Path: "/vm 1/mysql", Status: lifecycle.DeployedStarted, Upgrade: true,
+			Version: InstanceVersion{1, 2, 3, 4, 5, 6}, From: InstanceVersion{Files: 1 << 31},
+		},
+		&InstanceChanged{
+			Path: "/vm 1/mysql", Status: lifecycle.Unresolved, Imports: []Import{one}, Version: InstanceVersion{Files: 2}, Crashes: 3,
+			Problem: &lifecycle.Failure{
+				Time: at, Operation: lifecycle.Crashed, Cause: lifecycle.Cause{Output: "no", File: "files/a.py", Line: 3},
+			},
+		},
 	}
 }
 

@@ -20,6 +20,7 @@ const (
 func (b *ProbesSet) walk(c *coder) {
 	c.path("path", &b.Path)
 	c.files("files", &b.Files, optional)
+	c.version("version", &b.Version)
 }
 
 func (b *LogLevel) walk(c *coder) {

@@ -1,0 +1,26 @@
+package model
+
+// RunScript is the file of a recipe that can stand for the key run. Policy.Run is then this name.
+const RunScript = "scripts/run.sh"
+
+// Ready is the check that tells whether a service serves.
+type Ready struct {
+	Kind ReadyKind `json:"kind,omitempty"`
+	// Arg is the port of ReadyTCP ("" for the exported one), the path of ReadyHTTP, or the command of ReadyExec.
+	Arg string `json:"arg,omitempty"`
+}
+
+// ReadyKind is a kind of check.
+type ReadyKind string
+
+// The kinds of checks.
+const (
+	ReadyDefault ReadyKind = "" // ReadyTCP if the instance exports port; else the process is alive for a moment
+	ReadyTCP     ReadyKind = "tcp"
+	ReadyHTTP    ReadyKind = "http"
+	ReadyExec    ReadyKind = "exec"
+	ReadyNone    ReadyKind = "none" // ready as soon as the process exists
+)
+
+// Service reports whether the agent keeps a process running for each instance.
+func (p Policy) Service() bool { return p.Run != "" }

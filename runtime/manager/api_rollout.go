@@ -1,0 +1,74 @@
+package manager
+
+import "time"
+
+// Operations on rollouts.
+type (
+	// Rollout executes the steps of a plan, and replaces a rollout that has not ended. It is stored, so it goes on
+	// without its client and after a restart of the manager.
+	Rollout struct {
+		Release int // the number of the release that it brings; 0 for none
+		Steps   []RolloutStep
+		// InPlace makes all instances keep their files, values and imports until their Restart, as services always do.
+		InPlace bool
+		OrBack  bool // see RolloutStatus.Back
+	}
+	// PauseRollout lets the rollout begin no further step.
+	PauseRollout struct{}
+	// ContinueRollout continues a paused rollout, and repeats the step that failed.
+	ContinueRollout struct{}
+	// AbortRollout drops the remaining steps, and asks for the former release.
+	AbortRollout struct{}
+)
+
+func (Rollout) op()         {}
+func (PauseRollout) op()    {}
+func (ContinueRollout) op() {}
+func (AbortRollout) op()    {}
+
+// RolloutStep is a step of a rollout. Steps begin in their order.
+type RolloutStep struct {
+	Op    Op    // nil for none
+	After []int // numbers of the earlier steps that must have had their effect, from 1
+	Gate  bool  // a DeployAndStart has its effect when everything is started and its importers have it
+}
+
+// RolloutState is the state of a rollout.
+type RolloutState string
+
+// The states of a rollout.
+const (
+	RolloutRunning RolloutState = "running"
+	RolloutStalled RolloutState = "stalled" // nothing happens; it goes on by itself when Reason no longer holds
+	RolloutPaused  RolloutState = "paused"  // on request, or after a failure
+	RolloutDone    RolloutState = "done"
+	RolloutAborted RolloutState = "aborted"
+)
+
+// RolloutStatus describes the last rollout of an application. The zero value means that there was none.
+type RolloutStatus struct {
+	ID      int          `json:"id"` // counted for each application, from 1
+	Release int          `json:"release,omitempty"`
+	State   RolloutState `json:"state"`
+	Began   time.Time    `json:"began"`
+	Ended   time.Time    `json:"ended,omitzero"`
+	// Done of the Steps have had their effect, and Upgraded of the Upgrades among them.
+	Done     int `json:"done"`
+	Steps    int `json:"steps"`
+	Upgraded int `json:"upgraded"`
+	Upgrades int `json:"upgrades"`
+	// Reason is what it waits for, or why it is paused, such as "/web1/worker: start: exit code 1".
+	Reason string `json:"reason,omitempty"`
+	Failed bool   `json:"failed,omitempty"` // it was paused by a failure
+	// Back means that the former release is wanted: it was aborted, or has OrBack and failed or stalled. The manager
+	// keeps no former files, so its owner has to begin that rollout.
+	Back bool `json:"back,omitempty"`
+	// Waiting are the instances whose upgrade has not begun, Leaving those that it has not removed yet.
+	Waiting []string `json:"waiting,omitempty"`
+	Leaving []string `json:"leaving,omitempty"`
+}
+
+// Open reports whether steps remain.
+func (r RolloutStatus) Open() bool {
+	return r.State == RolloutRunning || r.State == RolloutStalled || r.State == RolloutPaused
+}
