@@ -39,10 +39,11 @@ type View struct {
 type StateChange struct {
 	Model *Model `json:"model,omitempty"`
 	// Statuses are those of all instances if All is true, otherwise those that changed.
-	Statuses   []manager.Status    `json:"statuses,omitempty"`
-	All        bool                `json:"all,omitempty"`
-	Automation *manager.Automation `json:"automation,omitempty"` // the commands and rules
-	Faults     *[]Fault            `json:"faults,omitempty"`
+	Statuses   []manager.Status       `json:"statuses,omitempty"`
+	All        bool                   `json:"all,omitempty"`
+	Automation *manager.Automation    `json:"automation,omitempty"` // the commands and rules
+	Faults     *[]Fault               `json:"faults,omitempty"`
+	Rollout    *manager.RolloutStatus `json:"rollout,omitempty"`
 }
 
 // Model is what the files of a deployed application declare. It is empty before the first plan is applied.
@@ -87,6 +88,9 @@ func (v View) Since(last View) (c StateChange) {
 	if !reflect.DeepEqual(a.Automation, b.Automation) {
 		c.Automation = &a.Automation
 	}
+	if !reflect.DeepEqual(a.Rollout, b.Rollout) {
+		c.Rollout = &a.Rollout
+	}
 	if !slices.Equal(v.Faults, last.Faults) {
 		c.Faults = new(append([]Fault{}, v.Faults...)) // none is an empty list, not null
 	}
@@ -119,6 +123,9 @@ func (v View) With(c StateChange) View {
 	}
 	if c.Automation != nil {
 		a.Automation = *c.Automation
+	}
+	if c.Rollout != nil {
+		a.Rollout = *c.Rollout
 	}
 	if c.Faults != nil {
 		v.Faults = *c.Faults

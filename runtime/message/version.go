@@ -16,7 +16,8 @@ const Protocol = 1
 // the least that an upgrade has to do. The manager computes it; agents only compare and report it. The zero value is
 // an unknown version.
 type InstanceVersion struct {
-	Deploy  uint32 // packages, the user, and what a deploy recipe may read: files and values
+	Deploy  uint32 // packages, the user, and the files that a deploy recipe may read
+	Values  uint32 // the values that a deploy recipe got; 0 without such a recipe
 	Start   uint32 // the other files that a program may read when it starts
 	Run     uint32 // the command of a service with its settings; 0 without one
 	Imports uint32 // the declared imports
@@ -59,7 +60,7 @@ func (v InstanceVersion) To(next InstanceVersion) Upgrade {
 	switch {
 	case v == next || v.IsZero() || next.IsZero():
 		return UpToDate
-	case v.Deploy != next.Deploy:
+	case v.Deploy != next.Deploy || v.Values != next.Values:
 		return Redeploy
 	case v.Start != next.Start || v.Run != next.Run || v.Imports != next.Imports:
 		return Restart

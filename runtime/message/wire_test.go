@@ -101,7 +101,7 @@ func samples() []Body {
 		&InstanceDrain{Path: "/vm 1/mysql", Undo: true},
 		&InstanceRequest{
 			Path: "/vm 1/mysql", Status: lifecycle.DeployedStarted, Upgrade: true,
-			Version: InstanceVersion{1, 2, 3, 4, 5, 6}, From: InstanceVersion{Files: 1 << 31},
+			Version: InstanceVersion{1, 2, 3, 4, 5, 6, 7}, From: InstanceVersion{Files: 1 << 31},
 		},
 		&InstanceChanged{
 			Path: "/vm 1/mysql", Status: lifecycle.Unresolved, Imports: []Import{one}, Version: InstanceVersion{Files: 2}, Crashes: 3,
