@@ -1,5 +1,10 @@
 package model
 
+import (
+	"strings"
+	"time"
+)
+
 // RunScript is the file of a recipe that can stand for the key run. Policy.Run is then this name.
 const RunScript = "scripts/run.sh"
 
@@ -24,3 +29,11 @@ const (
 
 // Service reports whether the agent keeps a process running for each instance.
 func (p Policy) Service() bool { return p.Run != "" }
+
+// ServicePolicy holds the defaults of a service: it is started again without limit.
+var ServicePolicy = Policy{Retries: Unlimited, Delay: 250 * time.Millisecond}
+
+// RunsServices reports whether the components of an installer can have a service.
+func RunsServices(installer string) bool {
+	return strings.EqualFold(installer, "script")
+}

@@ -2,6 +2,24 @@ package diag
 
 // frenchPhrases holds the phrases in French, by their English text.
 var frenchPhrases = map[string]string{
+	// Services.
+	"write tcp, tcp PORT, http PATH, exec COMMAND or none": "écrivez tcp, tcp PORT, http CHEMIN, exec COMMANDE ou none",
+
+	"a port is a number from 1 to 65535, or a variable such as $port": "un port est un nombre entre 1 et 65535, " +
+		"ou une variable comme $port",
+	"write only the path, such as http /health; the request goes to the exported port": "écrivez seulement le " +
+		"chemin, comme http /health ; la requête est envoyée au port exporté",
+	"write a command after exec":                "écrivez une commande après exec",
+	"write a command, or one of the signals %s": "écrivez une commande, ou l'un des signaux %s",
+	"%s is not the name of a Debian package, such as redis-server": "%s n'est pas un nom de paquet Debian, " +
+		"comme redis-server",
+	"write the name of an account in lower case, such as www-data": "écrivez le nom d'un compte en minuscules, " +
+		"comme www-data",
+	"%s is not a pattern such as *.css or static/":     "%s n'est pas un motif comme *.css ou static/",
+	"%s is not a path inside the folder of the recipe": "%s n'est pas un chemin dans le dossier de la recette",
+	"write a folder or a name without **: both match at any depth": "écrivez un dossier ou un nom sans ** : " +
+		"ils s'appliquent à toute profondeur",
+
 	// Values of properties files.
 	"%s is always a number: write one, without unit or comment":      "%s est toujours un nombre : écrivez-en un, sans unité ni commentaire",
 	"%s is a percentage, from 0 to 100":                              "%s est un pourcentage, de 0 à 100",

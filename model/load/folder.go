@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/textfile"
 )
 
@@ -117,8 +118,8 @@ type listing struct {
 	inside map[string][]string
 	// models are the graph and instances files of all, scripts the files of the small languages.
 	models, scripts []string
-	// settings are the files recipe.properties of all.
-	settings []string
+	// configured are the folders of graph/ that have a recipe.properties or a run script, sorted.
+	configured []string
 	// folded maps each name in lower case to the first file with it.
 	folded func() map[string]string
 }
@@ -142,6 +143,12 @@ func (f folder) list(old *listing) *listing {
 	}
 	sortByFileName(n.all)
 	n.inside = f.resources(n.all)
+	for dir, files := range n.inside { // sorted below
+		if slices.Contains(files, RecipeFile) || slices.Contains(files, model.RunScript) {
+			n.configured = append(n.configured, dir)
+		}
+	}
+	slices.Sort(n.configured)
 	n.folded = sync.OnceValue(n.fold)
 	var folders []string
 	for _, l := range smallLanguages {
@@ -150,9 +157,6 @@ func (f folder) list(old *listing) *listing {
 	for _, name := range n.all {
 		if slices.ContainsFunc(folders, func(dir string) bool { return strings.HasPrefix(name, dir) }) {
 			n.scripts = append(n.scripts, name)
-		}
-		if strings.HasSuffix(name, "/"+RecipeFile) && path.Dir(path.Dir(name)) == f.path(graphDir) {
-			n.settings = append(n.settings, name)
 		}
 		if hasExt(name, graphLanguage.ext) || hasExt(name, instancesLanguage.ext) {
 			n.models = append(n.models, name)

@@ -89,6 +89,7 @@ func Dir(fsys fs.FS, o Options, prev *Result) *Result {
 		l.describeRecipe()
 	} else {
 		l.describe()
+		l.App.Rollout = l.Has(l.folder.path(model.RolloutFile))
 	}
 	l.readGraph()
 	l.readPolicies()

@@ -1,10 +1,8 @@
 package load
 
 import (
+	"cmp"
 	"fmt"
-	"maps"
-	"path"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -26,6 +24,13 @@ const (
 	KeyRestart      = "restart"
 	KeyRestartDelay = "restart.delay"
 	KeyOnLost       = "on-lost"
+	KeyRun          = "run"
+	KeyReady        = "ready"
+	KeyReload       = "reload"
+	KeyPackages     = "packages"
+	KeyUser         = "user"
+	KeySync         = "sync"
+	KeyDrain        = KeyTimeout + "drain"
 )
 
 // The values of KeyRestart and KeyOnLost.
@@ -41,8 +46,9 @@ const maxRetries = 1000
 
 // RecipeKeys are all keys of recipe.properties, in the order of completions.
 var RecipeKeys = []string{
-	KeyRestart, KeyRestartDelay, KeyJob, KeyOnLost, KeyTimeout + "start", KeyTimeout + "deploy", KeyTimeout + "update", KeyTimeout + "stop",
-	KeyTimeout + "undeploy", KeyTimeout + "initialize",
+	KeyRun, KeyReady, KeyReload, KeyPackages, KeyUser, KeySync, KeyRestart, KeyRestartDelay, KeyJob, KeyOnLost,
+	KeyTimeout + "start", KeyTimeout + "deploy", KeyTimeout + "update", KeyTimeout + "stop", KeyTimeout + "undeploy",
+	KeyTimeout + "initialize", KeyDrain,
 }
 
 // RecipeFault is an invalid key or value of recipe.properties. It is ignored.
@@ -58,14 +64,23 @@ func newRecipeSchema() properties.Schema {
 	duration := func(examples ...string) properties.Type {
 		return properties.Duration(scalar.Seconds, time.Nanosecond, model.MaxDuration, examples...)
 	}
-	types := map[string]properties.Type{
-		KeyRestart: restartType, KeyRestartDelay: duration(model.DefaultPolicy.Delay.String()),
-		KeyJob: properties.Bool, KeyOnLost: properties.Choice(Withdraw, Keep),
+	known := map[string]properties.Key{
+		KeyRun:          {Command: true, Misnomers: []string{"command", "cmd", "exec"}},
+		KeyReady:        {Type: readyType, Command: true, Strict: true, Misnomers: []string{"health", "readiness"}},
+		KeyReload:       {Type: reloadType, Command: true, Strict: true},
+		KeyPackages:     {Type: packagesType, Strict: true},
+		KeyUser:         {Type: userType, Strict: true},
+		KeySync:         {Type: syncType, Strict: true},
+		KeyRestart:      {Type: restartType},
+		KeyRestartDelay: {Type: duration(model.DefaultPolicy.Delay.String())},
+		KeyJob:          {Type: properties.Bool},
+		KeyOnLost:       {Type: properties.Choice(Withdraw, Keep)},
+		KeyDrain:        {Type: properties.Duration(scalar.Seconds, 0, model.MaxDuration, "60s", "0")},
 	}
 	s := properties.Schema{Lenient: true, Filled: true, AnyCase: KeyTimeout}
 	for _, name := range RecipeKeys {
-		k := properties.Key{Name: name, Type: types[name]}
-		if k.Type == nil {
+		k, ok := known[name]
+		if k.Name = name; !ok {
 			k.Type = duration("90s", "15m")
 		}
 		s.Keys = append(s.Keys, k)
@@ -86,7 +101,7 @@ func restartType(value string) (string, *properties.Invalid) {
 func ReadPolicy(f *properties.File) (p model.Policy, faults []RecipeFault) {
 	p, problems := CheckPolicy(RecipeFile, f)
 	for _, problem := range problems {
-		if problem.Code != diag.XPropertyRepeated {
+		if problem.Code != diag.XPropertyRepeated && len(problem.Details) > 0 {
 			faults = append(faults, RecipeFault{problem.Place.Span, problem.Details[0].Text, problem.Expected()})
 		}
 	}
@@ -95,15 +110,32 @@ func ReadPolicy(f *properties.File) (p model.Policy, faults []RecipeFault) {
 
 // CheckPolicy is ReadPolicy with findings, for the file with a name.
 func CheckPolicy(name string, f *properties.File) (model.Policy, []diag.Problem) {
-	v, p := recipeSchema.Read(name, f), model.DefaultPolicy
-	p.Job, p.KeepLost = v.Valid(KeyJob) == "true", v.Valid(KeyOnLost) == Keep
+	v := recipeSchema.Read(name, f)
+	return policyOf(v, v.Valid(KeyRun)), v.Problems
+}
+
+// policyOf returns the policy of the valid values. run is the command of the service, or "". A job has no service.
+func policyOf(v *properties.Values, run string) model.Policy {
+	p := model.DefaultPolicy
+	job := v.Valid(KeyJob) == "true"
+	if run != "" && !job {
+		p = model.ServicePolicy
+		p.Run, p.Ready, p.Reload, p.User = run, readyOf(v.Valid(KeyReady)), v.Valid(KeyReload), v.Valid(KeyUser)
+	}
+	p.Job, p.KeepLost = job, v.Valid(KeyOnLost) == Keep
+	p.Packages, p.Sync = v.Valid(KeyPackages), v.Valid(KeySync)
+	for _, e := range v.File.Entries { // the keys of timeouts have any letter case
+		if d, err := scalar.Seconds(v.Valid(e.Key)); err == nil && strings.EqualFold(e.Key, KeyDrain) {
+			p.Drain = cmp.Or(d, model.NoDrain)
+		}
+	}
 	if n, ok := retries(v.Valid(KeyRestart)); ok {
 		p.Retries = n
 	}
 	if d, ok := model.ParseDuration(v.Valid(KeyRestartDelay)); ok {
 		p.Delay = min(d, model.MaxDelay)
 	}
-	return p, v.Problems
+	return p
 }
 
 // retries reads a value of KeyRestart.
@@ -130,37 +162,39 @@ func RestartValue(retries int) string {
 	return fmt.Sprintf("%s:%d", RestartOnFailure, retries)
 }
 
-// readPolicies returns the policy of each component from the recipe.properties of its recipe: that of its first super
-// component that has a folder (MOD-55).
+// readPolicies returns the policy of each component from its recipe: that of its first super component that has a
+// folder (MOD-55).
 func (l *loader) readPolicies() {
 	var policies map[string]model.Policy
-	if len(l.listing.settings) > 0 {
+	if len(l.listing.configured) > 0 {
 		policies = l.policies()
 	}
 	l.App.Graph = l.App.Graph.WithPolicies(policies)
 }
 
 func (l *loader) policies() map[string]model.Policy {
-	byFolder := make(map[string]model.Policy, len(l.listing.settings))
-	for _, name := range l.listing.settings {
-		text, err := l.folder.read(name)
-		if err != nil {
-			continue // the file was just deleted: the next load reports it
-		}
-		if p, _ := ReadPolicy(properties.Parse(text)); p != model.DefaultPolicy {
-			byFolder[path.Base(path.Dir(name))] = p
-		}
-	}
 	g := l.App.Graph
-	policies := make(map[string]model.Policy, len(byFolder))
-	for _, folder := range slices.Sorted(maps.Keys(byFolder)) {
+	policies := make(map[string]model.Policy, len(l.listing.configured))
+	for _, folder := range l.listing.configured {
 		owner := g.Component(folder)
 		if owner == nil {
 			continue
 		}
+		// A missing file sets nothing. The check reports one that cannot be read.
+		text, _ := l.folder.read(l.folder.path(graphDir, folder, RecipeFile))
+		v := recipeSchema.Read(RecipeFile, properties.Parse(text))
+		run := v.Valid(KeyRun)
+		if run == "" && l.runsScript(folder) {
+			run = model.RunScript
+		}
+		service, plain := policyOf(v, run), policyOf(v, "")
 		for _, c := range append(g.Subs(owner), owner) {
-			if l.recipeFolder(c) == folder && !g.IsMachine(c) {
-				policies[c.Name] = byFolder[folder]
+			p := plain
+			if model.RunsServices(g.Installer(c)) {
+				p = service
+			}
+			if p != model.DefaultPolicy && l.recipeFolder(c) == folder && !g.IsMachine(c) {
+				policies[c.Name] = p
 			}
 		}
 	}

@@ -22,6 +22,10 @@ type Key struct {
 	Prose bool
 	// Switch means that the key turns something off. It is an error to repeat it with another value.
 	Switch bool
+	// Command means that the value is for a shell, which gives quotes, # and semicolons their meaning.
+	Command bool
+	// Strict means that an invalid value is an error also in a lenient schema.
+	Strict bool
 }
 
 // Schema is the table of the keys of one kind of file.
@@ -77,7 +81,7 @@ func (s Schema) Read(name string, f *File) *Values {
 				v.errors[e.Key] = *p
 			}
 		case known:
-			if v.Map[e.Key] = s.value(v, k, e); !v.Wrong(e.Key) {
+			if v.Map[e.Key] = s.value(v, k, e); !v.Wrong(e.Key) && !k.Command {
 				v.Suspicious(e)
 			}
 		default:
@@ -145,12 +149,18 @@ func (s Schema) names() []string {
 
 // value checks the value of a known key, and returns it in the spelling of its type.
 func (s Schema) value(v *Values, k Key, e Entry) string {
-	if p := v.Punctuation(e, k.Prose); p != nil && (p.Level() == diag.Severe || k.Type != nil) {
-		if !s.Lenient {
-			p.Set = 0 // also for #1, because no type has such values
+	if k.Strict && s.Lenient {
+		s.Lenient, v.lenient = false, false
+		defer func() { v.lenient = true }()
+	}
+	if !k.Command {
+		if p := v.Punctuation(e, k.Prose); p != nil && (p.Level() == diag.Severe || k.Type != nil) {
+			if !s.Lenient {
+				p.Set = 0 // also for #1, because no type has such values
+			}
+			v.errors[e.Key] = *p
+			return e.Value
 		}
-		v.errors[e.Key] = *p
-		return e.Value
 	}
 	if k.Type == nil || e.Value == "" && !s.Filled || s.References && strings.Contains(e.Value, "${") {
 		return e.Value
