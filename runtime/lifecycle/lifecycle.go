@@ -181,6 +181,8 @@ type Failure struct {
 	Tries int       // number of failed starts in a row, including this one
 	Most  int       // maximum number of tries; 0 for no limit
 	Next  time.Time // time of the next try; zero for none
+	// Persistent means that a service has been failing for so long that callers should not wait for its next tries.
+	Persistent bool `json:",omitempty"`
 
 	Cause Cause `json:",omitzero"`
 }
@@ -201,6 +203,12 @@ type Cause struct {
 // String returns the operation and the reason, and the number of tries if no other one follows.
 func (f *Failure) String() string {
 	text := f.Operation + ": " + f.Message
+	switch f.Operation {
+	case Crashed:
+		text = "crashed: " + f.Message
+	case Unready:
+		text = "not ready: " + f.Message
+	}
 	if f.Next.IsZero() && f.Tries > 1 {
 		text += ", " + f.Again(time.Time{})
 	}
@@ -223,9 +231,9 @@ func (f *Failure) Again(now time.Time) string {
 	return ""
 }
 
-// Retried reports whether another try follows soon. After 8 failures, an instance with unlimited retries counts as
-// failed, so that callers do not wait for it forever.
+// Retried reports whether another try follows soon. After 8 failures or a persistent one, an instance with unlimited
+// retries counts as failed, so that callers do not wait for it forever.
 func (f *Failure) Retried() bool {
 	const often = 8
-	return f != nil && !f.Next.IsZero() && (f.Most > 0 || f.Tries <= often)
+	return f != nil && !f.Next.IsZero() && (f.Most > 0 || f.Tries <= often && !f.Persistent)
 }

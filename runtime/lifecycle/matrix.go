@@ -61,6 +61,7 @@ func Decide(current, requested State) Action {
 }
 
 // moves are the allowed transitions of instances other than machines. Some of them happen because a parent changes.
+// Services and upgrades add others, see docs/reference/lifecycle.md.
 var moves = map[State][]State{
 	NotDeployed:        {Deploying},
 	Deploying:          {DeployedStopped, NotDeployed},

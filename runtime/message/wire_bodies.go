@@ -119,6 +119,7 @@ func (c *coder) problem(f **lifecycle.Failure) {
 		number(c, "most", &p.Most, optional)
 	}
 	c.Time("next", &p.Next, omitempty)
+	c.Flag("persistent", &p.Persistent, omitempty)
 	c.Opt("output", &p.Cause.Output)
 	c.Opt("file", &p.Cause.File)
 	number(c, "line", &p.Cause.Line, omitempty)
