@@ -66,6 +66,7 @@ const (
 	timerAnswer    = "answer"
 	timerFiles     = "files"
 	timerOffline   = "offline"
+	timerSupersede = "supersede"
 	timerRetry     = "retry"
 	timerEndless   = "retry-endless" // replaces timerRetry when all pending retries are unlimited
 )
@@ -83,6 +84,8 @@ type Agent struct {
 	leaving   bool // shutdown requested: no new work is started
 	gone      bool // the goodbye message was sent
 	resetting bool // no heartbeats during a reset (LC-90)
+	// firstRules is set while the log of an agent of protocol 0 is replayed. That agent ended no recipe by itself.
+	firstRules bool
 
 	work    []step // remaining steps of the current message; the next one is last
 	running running
@@ -128,13 +131,19 @@ func New(c Config, journal *Journal) *Agent {
 	return a
 }
 
-// Start returns the initial effects: timers. The bus reports the connection later, with fsm.Connected.
+// Start returns the initial effects: timers, and Adopt for the services of an earlier process. The bus reports the
+// connection later, with fsm.Connected.
 func (a *Agent) Start(now time.Time) []fsm.Effect {
-	timers := []fsm.Effect{fsm.Wait{Timer: timerHeartbeat, After: a.cfg.Heartbeat}}
-	if a.awaitsBroker() {
-		timers = append(timers, fsm.Wait{Timer: timerOffline, After: brokerWait})
+	effects := []fsm.Effect{fsm.Wait{Timer: timerHeartbeat, After: a.cfg.Heartbeat}}
+	if a.worksOffline() {
+		effects = append(effects, fsm.Wait{Timer: timerOffline, After: brokerWait})
 	}
-	return timers
+	for _, i := range a.order {
+		if a.insts[i].process != noProcess && a.policy(i).Service() {
+			effects = append(effects, Adopt{View: a.view(i)})
+		}
+	}
+	return effects
 }
 
 // Step applies one event and returns the effects to execute. Messages are handled one at a time, each to completion,
@@ -145,8 +154,14 @@ func (a *Agent) Step(now time.Time, ev fsm.Event) []fsm.Effect {
 	}
 	clear(a.out)
 	a.now, a.dirty, a.out = now, false, append(a.out[:0], fsm.Save{})
+	runs := a.runs
 	a.take(ev)
-	a.drain()
+	if a.proceed(); a.runs != runs {
+		a.supersedeByQueue()
+	}
+	if !a.restored && !a.gone {
+		a.answerAwaited()
+	}
 	if !a.dirty {
 		return a.out[1:]
 	}
@@ -190,6 +205,10 @@ func (a *Agent) takeRare(ev fsm.Event) {
 		a.probed(ev)
 	case ProbeNote:
 		a.noted(ev)
+	case ServiceChanged:
+		a.serviceChanged(ev)
+	case ServiceOutput:
+		a.servicePrinted(ev)
 	}
 }
 
@@ -226,6 +245,8 @@ func (a *Agent) woken(timer string) {
 		a.answerAll()
 	case timerFiles:
 		a.filesTimedOut()
+	case timerSupersede:
+		a.supersedeByQueue()
 	}
 }
 
@@ -280,7 +301,7 @@ func (a *Agent) heartbeat() {
 	}
 	b := message.AgentHeartbeat{
 		Address: a.cfg.Address, ModelRequired: a.model == nil, ModelRevision: a.revision, ModelDigest: a.modelDigest(),
-		BootID: a.cfg.BootID, Version: a.cfg.Version, Queue: len(a.queue), Busy: a.busy(),
+		BootID: a.cfg.BootID, Version: a.cfg.Version, Protocol: message.Protocol, Queue: len(a.queue), Busy: a.busy(),
 	}
 	if a.beat == nil || b.Busy != nil || *a.beat != b {
 		changed := b
@@ -368,7 +389,7 @@ func (a *Agent) notify(i int32, why message.Why) {
 		b message.InstanceChanged
 	}{b: message.InstanceChanged{
 		Path: in.path, Status: in.state, Imports: in.flat(), Problem: in.problem, StateSeq: in.stateSeq, Why: why,
-		Outdated: a.outdatedDigest(i),
+		Outdated: a.outdatedDigest(i), Version: in.version, Crashes: in.crashes,
 	}}
 	a.post(&p.e, &p.b)
 	if a.cfg.Probes {

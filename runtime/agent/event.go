@@ -15,7 +15,7 @@ func Volatile(ev fsm.Event, saves bool) bool {
 		return false
 	}
 	switch ev := ev.(type) {
-	case nil, Output, LogPart, ProbeNote, fsm.Returned:
+	case nil, Output, ServiceOutput, LogPart, ProbeNote, fsm.Returned:
 		return true
 	case fsm.Woken:
 		return ev.Timer == timerHeartbeat
@@ -50,6 +50,8 @@ func AppendEvent(b []byte, ev fsm.Event, raw []byte) ([]byte, error) {
 		return appendForm(b, 'w', ev)
 	case Probed:
 		return appendForm(b, 'p', ev)
+	case ServiceChanged:
+		return appendForm(b, 'v', ev)
 	case Switched:
 		form := switchedForm{Error: ev.Error}
 		var err error
@@ -107,6 +109,8 @@ func DecodeEvent(data []byte) (fsm.Event, error) {
 		return fromForm[Written](rest)
 	case 'p':
 		return fromForm[Probed](rest)
+	case 'v':
+		return fromForm[ServiceChanged](rest)
 	case 's':
 		form, err := fromForm[switchedForm](rest)
 		if err != nil {

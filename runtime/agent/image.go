@@ -14,8 +14,9 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// imageFormat is the version written by EncodeJournal. DecodeJournal also reads older versions.
-const imageFormat = 1
+// imageFormat is the version written by EncodeJournal. DecodeJournal also reads older versions. Version 2 adds
+// services, versions and draining, and the log after it follows the rules of protocol 1.
+const imageFormat = 2
 
 // ErrNewer is returned for a journal that a later version of the program wrote.
 var ErrNewer = errors.New("the journal was written by a newer version of the program")
@@ -39,10 +40,10 @@ func (a *Agent) Image() *Journal {
 // that came after the image.
 func Resume(c Config, j *Journal) *Agent {
 	a := New(c, nil)
-	a.memory = j.kept.clone()
+	a.memory, a.firstRules = j.kept.clone(), j.firstRules
 	if m := j.mid; m != nil {
 		from := m.Clone()
-		from.cfg, from.unicast, from.memory = a.cfg, a.unicast, a.memory
+		from.cfg, from.unicast, from.memory, from.firstRules = a.cfg, a.unicast, a.memory, j.firstRules
 		from.ids = message.NewIDs(a.cfg.Epoch, from.ids.Given())
 		return from
 	}
@@ -97,6 +98,7 @@ func DecodeJournal(data []byte) (*Journal, error) {
 	if jsoncodec.Int(&r, "Format", &format, jsoncodec.Optional); format > imageFormat {
 		return nil, fmt.Errorf("%w: format %d, this version reads up to %d", ErrNewer, format, imageFormat)
 	}
+	j.firstRules = format < 2
 	j.kept.walk(&r)
 	r.Object("Mid", jsoncodec.Optional, func() {
 		j.mid = &Agent{}
@@ -134,6 +136,7 @@ func (m *memory) walk(c *jsoncodec.Coder) {
 	c.Flag("Fetching", &m.fetching, omitempty)
 	c.Flag("Restored", &m.restored, omitempty)
 	c.Any("Again", &m.again)
+	c.Any("Awaited", &m.awaited)
 }
 
 func (m *memory) walkModel(c *jsoncodec.Coder) {
@@ -333,13 +336,42 @@ func (in *instance) walk(c *jsoncodec.Coder, kinds []*kind) {
 		})
 	}
 	if c.Reading || in.owed != nil {
-		c.Object("Owed", omitempty, func() {
-			owed := jsoncodec.New(c, &in.owed)
-			walkImport(c, &owed.Import.Prefix, &owed.App, &owed.Path, &owed.Vars)
-			if walkState(c, "Status", &owed.Status); c.Reading {
-				owed.Prefix = owed.Import.Prefix
-			}
-		})
+		c.Object("Owed", omitempty, func() { jsoncodec.New(c, &in.owed).walk(c) })
+	}
+	in.service.walk(c)
+	walkVersion(c, "Version", &in.version)
+	walkVersion(c, "Next", &in.next)
+	c.Flag("HalfUpgraded", &in.halfUpgraded, omitempty)
+	c.Flag("Drained", &in.drained, omitempty)
+	c.Any("Policy", &in.policy)
+}
+
+func (change *Change) walk(c *jsoncodec.Coder) {
+	walkImport(c, &change.Import.Prefix, &change.App, &change.Path, &change.Vars)
+	if walkState(c, "Status", &change.Status); c.Reading {
+		change.Prefix = change.Import.Prefix
+	}
+}
+
+func (s *service) walk(c *jsoncodec.Coder) {
+	if jsoncodec.Int(c, "Process", &s.process, omitempty); s.process > processLeft {
+		c.Fail("Process", "state %d is unknown", s.process)
+	}
+	c.Flag("FollowUp", &s.followUp, omitempty)
+	c.Flag("Resumes", &s.resumes, omitempty)
+	jsoncodec.Int(c, "Crashes", &s.crashes, omitempty)
+	c.Time("Since", &s.since, omitempty)
+	c.Time("Failing", &s.failing, omitempty)
+	jsoncodec.List(c, "Missed", &s.missed, omitempty, func(change *Change) { change.walk(c) })
+}
+
+func walkVersion(c *jsoncodec.Coder, name string, v *message.InstanceVersion) {
+	text := v.String()
+	if c.Opt(name, &text); c.Reading {
+		var err error
+		if *v, err = message.ParseInstanceVersion(text); err != nil {
+			c.Fail(name, "%w", err)
+		}
 	}
 }
 

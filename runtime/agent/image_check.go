@@ -20,8 +20,9 @@ func (m *memory) coherent() error {
 		used++
 		m.paths[in.path] = int32(i)
 		if in.parent < 0 {
-			root, in.former = int32(i), nil // a machine has no start recipe
+			root, in.former, in.service = int32(i), nil, service{} // a machine has no start recipe
 		}
+		m.followUps = m.followUps || in.followUp
 		if at := in.retry; !at.IsZero() && (m.nextRetry.IsZero() || at.Before(m.nextRetry)) {
 			m.nextRetry = at
 		}

@@ -36,6 +36,8 @@ func (a *Agent) walk(c *jsoncodec.Coder) {
 			jsoncodec.Int(c, "Op", &r.op, omitempty)
 			walkState(c, "Back", &r.back)
 			c.Flag("Cancelled", &r.cancelled, omitempty)
+			jsoncodec.Int(c, "Superseded", &r.superseded, omitempty)
+			jsoncodec.Int(c, "Upgrade", &r.upgrade, omitempty)
 			c.Time("Since", &r.since, omitempty)
 			jsoncodec.Int(c, "Told", &r.outputBytes, omitempty)
 		})
@@ -92,7 +94,7 @@ func (a *Agent) coherentWith(m *memory) error {
 		}
 	}
 	if r := a.running; r.id != 0 {
-		if r.op > lifecycle.Undeploy {
+		if r.op > lifecycle.Undeploy || r.upgrade > message.Redeploy || r.superseded > byUpgrade {
 			return fmt.Errorf("recipe type %d is unknown", r.op)
 		}
 		if err := m.checkSlots([]int32{r.inst}); err != nil {
@@ -124,7 +126,7 @@ func (m *memory) checkStep(s step) error {
 		}
 		return nil
 	}
-	if s.what > stepOwed || s.op > lifecycle.Undeploy {
+	if s.what > stepUpgrade || s.op > lifecycle.Undeploy {
 		return fmt.Errorf("step type %d is unknown", s.what)
 	}
 	return m.checkSlots([]int32{s.inst})

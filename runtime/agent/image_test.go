@@ -190,7 +190,7 @@ func TestEventForms(t *testing.T) {
 
 // A journal of a later version is kept as it is; an inconsistent one is rejected.
 func TestJournalRefused(t *testing.T) {
-	if _, err := DecodeJournal([]byte(`{"Format":2}`)); !errors.Is(err, ErrNewer) {
+	if _, err := DecodeJournal([]byte(`{"Format":3}`)); !errors.Is(err, ErrNewer) {
 		t.Errorf("a newer journal: %v", err)
 	}
 	for _, form := range []string{

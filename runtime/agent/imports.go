@@ -127,7 +127,7 @@ func (a *Agent) reacts(i int32) bool {
 	if in.kind.machine || a.done(i) {
 		return false
 	}
-	return in.state == lifecycle.DeployedStarted || in.state == lifecycle.Unresolved && a.missing(i) == ""
+	return in.active() || in.state == lifecycle.Unresolved && a.missing(i) == "" && !in.pausing()
 }
 
 // react starts, updates or stops an instance because of a changed import (LC-58).
@@ -140,6 +140,10 @@ func (a *Agent) react(i int32, n *news, change message.Import, why message.Why) 
 		c := &Change{Prefix: n.prefix, Import: change, Status: lifecycle.DeployedStarted}
 		if n.lost {
 			c.Status = lifecycle.DeployedStopped
+		}
+		if in.process == processStarting || len(in.missed) > 0 {
+			in.miss(*c)
+			return
 		}
 		in.owed = c
 		a.run(i, lifecycle.Update, c)
@@ -181,7 +185,10 @@ func (a *Agent) record(i int32, n *news) (change message.Import, why message.Why
 		}
 	}
 	in.imports[k], in.listed = list, nil
-	in.tried, in.fails = false, 0 // its own imports changed: it may be started again
+	in.tried = false // its own imports changed: it may be started again
+	if in.process == noProcess && !in.pausing() {
+		in.fails = 0
+	}
 	return change, why, true
 }
 

@@ -13,6 +13,8 @@ import (
 type Journal struct {
 	kept memory
 	mid  *Agent // set by Image only; its own memory field is not used
+	// firstRules means that an agent of protocol 0 wrote it.
+	firstRules bool
 }
 
 // Journal returns the state that must survive a crash.
@@ -31,9 +33,6 @@ func (a *Agent) restore(j *Journal) {
 		a.queue = append([]item{{msg: a.current}}, a.queue...)
 		a.current, a.fetching = nil, false
 	}
-	if a.current != nil {
-		a.result.Outcome, a.result.Reason = message.Failed, "interrupted: the agent process ended"
-	}
 	if len(a.order) > 0 {
 		a.settleMachine()
 	}
@@ -41,9 +40,13 @@ func (a *Agent) restore(j *Journal) {
 	for _, i := range a.order {
 		in := &a.insts[i]
 		in.requestBindings, in.known, in.above = nil, false, nil // the address may have changed
-		if a.normalise(i, reboot); in.state != lifecycle.DeployedStarted {
+		if a.normalise(i, reboot); !in.active() {
 			in.owed = nil // the next start uses the current imports
 		}
+		a.normaliseProcess(i, reboot)
+	}
+	if a.current != nil && !a.postponeResult() {
+		a.result.Outcome, a.result.Reason = message.Failed, "interrupted: the agent process ended"
 	}
 	if reboot && !a.awaitsBroker() {
 		a.dropImports()
@@ -85,21 +88,48 @@ func (a *Agent) normalise(i int32, reboot bool) {
 	if in.parent < 0 {
 		return
 	}
-	if in.state.Transitive() {
+	switch {
+	case in.state == lifecycle.Starting && in.process != noProcess: // a service, which does not end with the agent
+	case in.state == lifecycle.Stopping && in.resumes:
+		in.state, in.resumes = lifecycle.WaitingForAncestor, false
+	case in.halfUpgraded && in.problem == nil:
+		in.problem = &lifecycle.Failure{Operation: lifecycle.Deploy.String(), Message: "interrupted"}
+		in.state = lifecycle.DeployedStopped
+		return
+	case in.state.Transitive():
 		in.problem = &lifecycle.Failure{Operation: interruptedOperation(in.state), Message: "interrupted"}
-		in.state = in.state.Settled()
+		if in.state = in.state.Settled(); in.state == lifecycle.NotDeployed {
+			in.version = message.InstanceVersion{}
+		}
 		return
 	}
 	job := a.done(i) && a.insts[in.parent].state == lifecycle.DeployedStarted // a job that has succeeded is not run again
-	if reboot && !job && (in.state == lifecycle.DeployedStarted || in.state.Waits()) {
+	if reboot && !job && (in.active() || in.state.Waits()) {
 		in.state = lifecycle.DeployedStopped
 		a.again = append(a.again, i)
 		return
 	}
-	p := a.insts[in.parent].state
-	if (in.state == lifecycle.Unresolved || in.state == lifecycle.DeployedStarted) && p != lifecycle.DeployedStarted ||
-		in.state == lifecycle.WaitingForAncestor && !p.Waits() && p != lifecycle.DeployedStarted {
+	p := &a.insts[in.parent]
+	if p.followUp && !reboot {
+		return // followUp stops the children
+	}
+	if (in.state == lifecycle.Unresolved || in.active()) && p.state != lifecycle.DeployedStarted ||
+		in.state == lifecycle.WaitingForAncestor && !p.state.Waits() && !p.active() {
 		in.state = lifecycle.DeployedStopped // LC-43: an instance does not wait below a stopped parent
+	}
+}
+
+// normaliseProcess records what became of the process of an instance, after normalise.
+func (a *Agent) normaliseProcess(i int32, reboot bool) {
+	in := &a.insts[i]
+	switch {
+	case reboot:
+		if in.service = (service{crashes: in.crashes, failing: in.failing}); in.failedIn(lifecycle.Unready) {
+			in.problem = nil
+		}
+	case in.process != noProcess && !in.active():
+		in.process = processLeft
+		a.needFollowUp(i)
 	}
 }
 
@@ -156,7 +186,7 @@ func (a *Agent) unfinished() []step {
 	}
 	a.again = nil
 	for _, i := range a.order {
-		if in := &a.insts[i]; in.state == lifecycle.Unresolved && (in.problem == nil || in.problem.Operation != lifecycle.Start.String()) {
+		if in := &a.insts[i]; in.state == lifecycle.Unresolved && !in.failedIn(lifecycle.Start.String()) && !in.pausing() {
 			steps = append(steps, step{what: stepArmed, inst: i})
 		}
 	}

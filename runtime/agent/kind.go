@@ -59,6 +59,11 @@ func (k *kind) index(name string) int {
 	return -1
 }
 
+func (p prefix) equal(o prefix) bool {
+	return p.name == o.name && p.external == o.external && p.mandatory == o.mandatory && p.all == o.all &&
+		slices.Equal(p.names, o.names)
+}
+
 // tailor returns the variables that the component imports (LC-52). It returns vars itself when none is left out.
 func (p *prefix) tailor(vars []model.Variable) []model.Variable {
 	if p.all || !slices.ContainsFunc(vars, p.drops) {

@@ -38,6 +38,8 @@ type memory struct {
 	began      time.Time
 	fetching   bool // the current message waits for its files: no work was done for it yet
 
+	awaited   []awaited // replaced, never changed
+	followUps bool      // an instance may need followUp
 	nextRetry time.Time // time of the earliest pending retry; zero for none
 
 	restored bool    // restored by New, not announced yet
@@ -83,8 +85,15 @@ type instance struct {
 	stateSeq uint64
 	imports  [][]message.Import // by index of the prefix in kind.prefixes
 	listed   []message.Import   // the same as one list
+	service
 
-	former          *message.Values  // those that it was started with, while the model has others; immutable
+	version      message.InstanceVersion
+	next         message.InstanceVersion // of files that were written since its last start; zero for none
+	halfUpgraded bool                    // an upgrade began while it did not run, and has not succeeded
+	drained      bool                    // its exports stay withdrawn until it is stopped
+
+	policy          *model.Policy    // set while it keeps the policy and kind of an earlier model; immutable
+	former          *message.Values  // those that it keeps, while the model has others; immutable
 	vars            []model.Variable // effective exports
 	groups          []group          // the same by prefix, plus the variables for other applications
 	known           bool             // vars and groups are up to date
@@ -94,6 +103,11 @@ type instance struct {
 	sent            []publication    // the last publication, one entry for each group
 	owed            *Change          // an unfinished update, repeated by the next process; immutable
 	requestBindings []message.Target // bindings for export requests
+}
+
+// failedIn reports whether the last failure of an instance is one of some operations.
+func (in *instance) failedIn(operations ...string) bool {
+	return in.problem != nil && slices.Contains(operations, in.problem.Operation)
 }
 
 // publication is the message sent for one group.

@@ -23,9 +23,16 @@ const (
 // awaitsBroker reports whether instances wait for a connection to be started again after a reboot.
 func (a *Agent) awaitsBroker() bool { return a.restored && len(a.again) > 0 }
 
-// startOffline starts the instances that ran before the reboot, with the imports of that time.
+// worksOffline reports whether a restored agent has work that must not wait for a broker for ever: starts after a
+// reboot, or services to restart.
+func (a *Agent) worksOffline() bool {
+	service := func(i int32) bool { return a.insts[i].state != lifecycle.NotDeployed && a.policy(i).Service() }
+	return a.awaitsBroker() || a.restored && slices.ContainsFunc(a.order, service)
+}
+
+// startOffline goes on without a broker. Instances that ran before a reboot start with the imports of that time.
 func (a *Agent) startOffline() {
-	if a.awaitsBroker() && !a.leaving {
+	if a.worksOffline() && !a.leaving {
 		a.again = a.exportersFirst(a.again)
 		a.announceRestored()
 	}

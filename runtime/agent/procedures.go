@@ -50,24 +50,48 @@ func (a *Agent) served(i int32) bool {
 
 func (a *Agent) act(i int32, r *message.InstanceRequest) {
 	in := &a.insts[i]
-	action := lifecycle.Decide(in.state, r.Status)
-	if deploys := action == lifecycle.DoDeploy || action == lifecycle.DoDeployStart; deploys && !r.DryRun && a.await(r.Files) {
-		return
+	state := in.state
+	if state == lifecycle.Starting { // a service that is not ready: it has a process to stop
+		state = lifecycle.DeployedStarted
 	}
-	if r.DryRun && action != lifecycle.Reject {
+	action := lifecycle.Decide(state, r.Status)
+	switch {
+	case action == lifecycle.Reject:
+		a.refuse(in.path + " is " + in.state.String() + ": it cannot become " + r.Status.String())
+	case r.DryRun:
 		a.settle(message.Noop, "dry run: "+in.path+" is "+in.state.String()+", the agent would "+action.String())
-		return
+	case in.upgrades(r):
+		a.requestUpgrade(i, r)
+	case (action == lifecycle.DoDeploy || action == lifecycle.DoDeployStart) && a.await(r.Files):
+	case action == lifecycle.Noop && in.process == processUnready:
+		a.settle(message.Failed, in.path+" runs, but is not ready")
+	case action == lifecycle.Noop && in.process == processStarting: // the result waits for it
+	default:
+		a.execute(i, r, action)
 	}
-	a.cancelRetries(i, r.Status != lifecycle.DeployedStarted)
+}
+
+// execute begins the action for a request.
+func (a *Agent) execute(i int32, r *message.InstanceRequest, action lifecycle.Action) {
+	in := &a.insts[i]
+	stops := r.Status != lifecycle.DeployedStarted
+	if stops {
+		a.forgetCrashes(i)
+	}
+	a.cancelRetries(i, stops)
+	if stops && !in.active() {
+		a.endDrain(i)
+	}
 	switch action {
 	case lifecycle.Noop:
 		a.settle(message.Noop, in.path+" is "+in.state.String()+" already")
 	case lifecycle.DoDeploy:
-		a.deploy(i)
+		a.deploy(i, r.Version)
 	case lifecycle.DoDeployStart:
 		a.push(step{what: stepThenStart, inst: i, why: onRequest})
-		a.deploy(i)
+		a.deploy(i, r.Version)
 	case lifecycle.DoStart, lifecycle.DoRetry:
+		in.crashes, in.drained = 0, false
 		a.start(i, onRequest)
 	case lifecycle.DoStop:
 		a.stop(i, onRequest)
@@ -78,18 +102,30 @@ func (a *Agent) act(i int32, r *message.InstanceRequest) {
 	case lifecycle.DoStopUndeploy:
 		a.push(step{what: stepThenRemove, inst: i, why: onRequest})
 		a.stop(i, onRequest)
-	default:
-		a.refuse(in.path + " is " + in.state.String() + ": it cannot become " + r.Status.String())
+	}
+}
+
+// forgetCrashes clears the failures of processes in a tree that is requested to stop, because none is expected to run.
+func (a *Agent) forgetCrashes(i int32) {
+	in := &a.insts[i]
+	if in.failedIn(lifecycle.Crashed, lifecycle.Unready) {
+		if in.problem = nil; in.state == lifecycle.DeployedStopped {
+			a.notify(i, onRequest)
+		}
+	}
+	for _, c := range in.children {
+		a.forgetCrashes(c)
 	}
 }
 
 // deploy starts a deployment (LC-20).
-func (a *Agent) deploy(i int32) {
-	if p := a.insts[i].parent; !a.insts[p].state.Deployed() {
+func (a *Agent) deploy(i int32, version message.InstanceVersion) {
+	if p := a.insts[i].parent; !a.insts[p].state.Deployed() && !a.insts[p].active() {
 		a.refuse(a.insts[i].path + " cannot be deployed: " + a.insts[p].path + ", above it, is " + a.insts[p].state.String() +
 			"; deploy that first")
 		return
 	}
+	a.insts[i].version = version
 	a.move(i, lifecycle.Deploying, onRequest)
 	a.run(i, lifecycle.Initialize, nil)
 }
@@ -97,6 +133,7 @@ func (a *Agent) deploy(i int32) {
 func (a *Agent) deployed(r running, e Ended) {
 	switch {
 	case e.Failed():
+		a.forgetVersion(r.inst)
 		a.move(r.inst, lifecycle.NotDeployed, outcome(r.op, e))
 	case r.op == lifecycle.Initialize:
 		a.run(r.inst, lifecycle.Deploy, nil)
@@ -110,6 +147,11 @@ func (a *Agent) start(i int32, why message.Why) {
 	in := &a.insts[i]
 	back := in.state
 	if back != lifecycle.DeployedStopped && !back.Waits() {
+		return
+	}
+	if in.followUp { // what its last process left is stopped first
+		a.push(step{what: stepStart, inst: i, why: why})
+		a.followUp(i)
 		return
 	}
 	if p := &a.insts[in.parent]; p.state != lifecycle.DeployedStarted {
@@ -128,6 +170,11 @@ func (a *Agent) start(i int32, why message.Why) {
 		in.retry = time.Time{}
 		a.setRetryTimer()
 	}
+	in.takeWrittenFiles()
+	in.owed, in.missed, in.halfUpgraded = nil, nil, false
+	if a.policy(i).Service() {
+		in.process, in.since = processStarting, a.now
+	}
 	a.move(i, lifecycle.Starting, why)
 	a.run(i, lifecycle.Start, nil)
 	a.running.back = back
@@ -137,8 +184,9 @@ func (a *Agent) start(i int32, why message.Why) {
 func (a *Agent) waitForParent(i int32, p *instance) {
 	in := &a.insts[i]
 	switch {
-	case !p.state.Waits():
+	case !p.state.Waits() && p.state != lifecycle.Starting:
 		a.refuse(in.path + " cannot be started: " + p.path + ", above it, is " + p.state.String() + "; start that first")
+	case in.state == lifecycle.WaitingForAncestor && a.comesUp(in.parent): // the result waits for it
 	case in.state == lifecycle.WaitingForAncestor:
 		a.settle(message.Noop, in.path+" waits for its parent "+p.path+" already")
 	default:
@@ -168,8 +216,7 @@ func (a *Agent) missing(i int32) string {
 func (a *Agent) started(r running, e Ended) {
 	i := r.inst
 	if e.Failed() {
-		a.insts[i].tried = r.back == lifecycle.WaitingForAncestor
-		a.move(i, r.back, a.scheduleRetry(r))
+		a.startFailed(r)
 		return
 	}
 	a.insts[i].tried, a.insts[i].fails = false, 0
@@ -177,6 +224,24 @@ func (a *Agent) started(r running, e Ended) {
 	a.listen(i)
 	a.publish(i, "")
 	a.push(step{what: stepChildren, inst: i})
+}
+
+func (a *Agent) startFailed(r running) {
+	in := &a.insts[r.inst]
+	why := message.Why{Kind: message.WhyFailed, Detail: r.op.String(), Then: a.scheduleRetry(r.inst, !r.cancelled)}
+	if why.Then != "" && a.result.Outcome == message.Failed {
+		a.result.Reason += "; " + why.Then
+	}
+	if in.process != noProcess {
+		in.process = noProcess
+		a.serviceDown(r.inst, why)
+		return
+	}
+	in.tried = r.back == lifecycle.WaitingForAncestor
+	a.move(r.inst, r.back, why)
+	if r.back == lifecycle.DeployedStopped && !a.firstRules {
+		a.suspended(r.inst) // children may wait since before an upgrade
+	}
 }
 
 // startChildren starts the waiting children of a started instance. Their own children follow later (LC-21, step 6).
@@ -200,38 +265,40 @@ func (a *Agent) startChildren(p int32) {
 
 // stop stops an instance (LC-22). why is a request or a lost import.
 func (a *Agent) stop(i int32, why message.Why) {
-	below := a.deepestFirst(i)
-	stopping := below[:0:0]
-	above := why
-	for _, d := range below {
-		if a.insts[d].state != lifecycle.DeployedStarted {
+	var steps []step
+	for _, d := range a.deepestFirst(i) {
+		in := &a.insts[d]
+		if !in.active() {
 			continue
 		}
-		stopping = append(stopping, d)
-		if d != i {
-			above = message.Why{Kind: message.WhyAncestor, Path: a.insts[i].path}
+		in.resumes = why.Kind == message.WhyImportLost && (in.process != noProcess || a.insts[i].process != noProcess)
+		if d == i {
+			a.beginStop(d, why)
 		} else {
-			above = why
+			a.beginStop(d, message.Why{Kind: message.WhyAncestor, Path: a.insts[i].path})
 		}
-		a.move(d, lifecycle.Stopping, above)
-		a.unlisten(d)
-		a.withdraw(d)
+		if d == i || a.stopsAlone(d) {
+			steps = append(steps, step{what: stepRun, inst: d, op: lifecycle.Stop})
+		}
 	}
 	a.push(step{what: stepStopped, inst: i, why: why})
-	a.runRecipes(i, stopping, lifecycle.Stop)
+	a.push(steps...)
 }
 
-// runRecipes runs the recipe of i only, or those of all affected instances (LC-45).
-func (a *Agent) runRecipes(i int32, affected []int32, op lifecycle.Operation) {
-	if a.cfg.Cascade == ParentOnly {
-		a.run(i, op, nil)
-		return
+// beginStop announces the stop of an instance.
+func (a *Agent) beginStop(i int32, why message.Why) {
+	if in := &a.insts[i]; in.failedIn(lifecycle.Unready) {
+		in.problem = nil
 	}
-	steps := make([]step, len(affected))
-	for k, d := range affected {
-		steps[k] = step{what: stepRun, inst: d, op: op}
-	}
-	a.push(steps...)
+	a.move(i, lifecycle.Stopping, why)
+	a.unlisten(i)
+	a.withdraw(i)
+}
+
+// stopsAlone reports whether the stop recipe of an instance runs when its parent stops (LC-45). That of a service
+// always does, because no recipe of the parent knows its process.
+func (a *Agent) stopsAlone(i int32) bool {
+	return a.cfg.Cascade == DeepestFirst || a.insts[i].process != noProcess
 }
 
 // stopped sets the final states after a stop (LC-22, step 5).
@@ -248,6 +315,7 @@ func (a *Agent) stopped(i int32, why message.Why) {
 		}
 		return lifecycle.WaitingForAncestor
 	})
+	a.endDrain(i)
 	a.notifyBelow(i, changed, why)
 }
 
@@ -257,7 +325,7 @@ func (a *Agent) rewrite(i int32, next func(d int32, s lifecycle.State) lifecycle
 	for _, d := range a.below(i) {
 		in := &a.insts[d]
 		if s := next(d, in.state); s != in.state {
-			in.state, in.tried = s, false
+			in.state, in.tried, in.resumes = s, false, false
 			changed = append(changed, d)
 		}
 	}
@@ -294,7 +362,14 @@ func (a *Agent) undeploy(i int32, why message.Why) {
 		a.withdraw(d)
 	}
 	a.push(step{what: stepUndeployed, inst: i, why: why})
-	a.runRecipes(i, affected, lifecycle.Undeploy)
+	for _, d := range slices.Backward(affected) {
+		if d == i || a.cfg.Cascade == DeepestFirst { // LC-45
+			a.push(step{what: stepRun, inst: d, op: lifecycle.Undeploy})
+		}
+	}
+	for _, d := range slices.Backward(affected) {
+		a.cleanUp(d)
+	}
 }
 
 // undeployed sets the final states after an undeployment (LC-23, step 4).
@@ -309,6 +384,11 @@ func (a *Agent) undeployed(i int32, why message.Why) {
 		}
 		return s
 	})
+	for _, d := range changed {
+		if end == lifecycle.NotDeployed {
+			a.forgetVersion(d)
+		}
+	}
 	a.notifyBelow(i, changed, why)
 }
 

@@ -85,7 +85,7 @@ func (a *Agent) address() string {
 func (a *Agent) publish(i int32, only string) {
 	a.computeExports(i)
 	in := &a.insts[i]
-	if len(in.groups) == 0 || !in.live && a.stopsSoon(i) {
+	if len(in.groups) == 0 || !in.live && (a.hidden(i) || a.stopsSoon(i)) {
 		return
 	}
 	if !in.live || !sameGroups(in.sent, in.groups) {

@@ -1,45 +1,57 @@
 package agent
 
 import (
-	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/lifecycle"
-	"github.com/roboconf/workbench/runtime/message"
 )
 
-// policy returns the settings in recipe.properties for an instance.
-func (a *Agent) policy(i int32) model.Policy { return a.model.Graph.Policy(a.insts[i].decl.Component) }
+// Limits for the tries of a service.
+const (
+	maxServicePause = 30 * time.Second // unless its first pause is longer
+	// persistentAfter is how long a service fails until callers stop waiting for it. With the default pauses, that is
+	// its sixth failure.
+	persistentAfter = 7 * time.Second
+)
 
 // done reports whether an instance is a job that has succeeded. Changes of its imports are then ignored.
 func (a *Agent) done(i int32) bool {
 	return a.insts[i].state == lifecycle.DeployedStarted && a.policy(i).Job
 }
 
-// scheduleRetry records a failed start and schedules the next try, if there is one.
-func (a *Agent) scheduleRetry(r running) message.Why {
-	in, p := &a.insts[r.inst], a.policy(r.inst)
+// scheduleRetry counts the last failure of an instance, and schedules the next try if it is wanted and one is left. It
+// returns a description of what follows.
+func (a *Agent) scheduleRetry(i int32, wanted bool) string {
+	in, p := &a.insts[i], a.policy(i)
 	in.fails++
 	f := *in.problem
 	f.Tries = in.fails
 	if p.Retries < model.Unlimited {
 		f.Most = p.Retries + 1
 	}
+	wait := p.Wait(in.fails)
+	if p.Service() {
+		if in.fails == 1 {
+			in.failing = in.since
+		}
+		wait = min(wait, max(p.Delay, maxServicePause))
+		f.Persistent = f.Most == 0 && a.now.Sub(in.failing) >= persistentAfter
+	}
 	in.retry = time.Time{}
-	if in.fails <= p.Retries && !r.cancelled {
-		in.retry = a.now.Add(p.Wait(in.fails))
+	if in.fails <= p.Retries && wanted {
+		in.retry = a.now.Add(wait)
 	}
 	f.Next = in.retry
 	in.problem = &f
 	a.setRetryTimer()
-	why := message.Why{Kind: message.WhyFailed, Detail: r.op.String(), Then: f.Again(a.now)}
-	if why.Then != "" && a.result.Outcome == message.Failed {
-		a.result.Reason += "; " + why.Then
-	}
-	return why
+	return f.Again(a.now)
 }
+
+// pausing reports whether a service waits for its next try after a crash. Changes of its imports do not shorten that
+// pause, because two services that import from each other would then restart each other without any.
+func (in *instance) pausing() bool { return !in.retry.IsZero() && in.failedIn(lifecycle.Crashed) }
 
 // setRetryTimer sets the timer for the earliest pending retry.
 func (a *Agent) setRetryTimer() {
@@ -86,12 +98,15 @@ func (a *Agent) due() (i int32, found bool) {
 	return 0, false
 }
 
-// cancelRetries cancels the retries of an instance and of its descendants. tell is false when a start follows: the manager
-// is then notified by that start.
-func (a *Agent) cancelRetries(i int32, progress bool) {
+// cancelRetries cancels the retries of an instance and of its descendants. stops is false when a start follows: the
+// manager is then notified by that start, and services below it go on trying.
+func (a *Agent) cancelRetries(i int32, stops bool) {
 	changed := false
 	for _, d := range a.below(i) {
 		in := &a.insts[d]
+		if !stops && (d != i || in.active()) && a.policy(d).Service() {
+			continue
+		}
 		in.fails = 0
 		if in.retry.IsZero() {
 			continue
@@ -102,7 +117,7 @@ func (a *Agent) cancelRetries(i int32, progress bool) {
 			f.Next = time.Time{}
 			in.problem = &f
 		}
-		if progress {
+		if stops {
 			a.notify(d, onRequest)
 		}
 	}
@@ -112,18 +127,10 @@ func (a *Agent) cancelRetries(i int32, progress bool) {
 }
 
 // resetTries allows a new start after a failed one, because files of the recipe changed.
-func (a *Agent) resetTries(i int32, files []message.File) {
+func (a *Agent) resetTries(i int32) {
 	in := &a.insts[i]
-	failed := in.problem != nil && in.problem.Operation == lifecycle.Start.String() && (in.fails > 0 || in.state.Waits())
-	if !failed || in.state == lifecycle.DeployedStarted {
-		return
-	}
-	for _, f := range files {
-		name := strings.TrimSuffix(strings.TrimSuffix(f.Name, ".properties"), ".json")
-		if !strings.HasSuffix(name, ".measures") { // probe files do not affect a start
-			in.fails, in.retry, in.tried = 0, a.now, false
-			a.setRetryTimer()
-			return
-		}
+	if in.failedIn(lifecycle.Start.String(), lifecycle.Crashed) && (in.fails > 0 || in.state.Waits()) && !in.active() {
+		in.fails, in.retry, in.tried = 0, a.now, false
+		a.setRetryTimer()
 	}
 }

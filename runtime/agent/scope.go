@@ -251,13 +251,13 @@ func (a *Agent) removeTree(i int32, below []int32) {
 	a.index()
 }
 
-// reconcile applies a newer model. It keeps all states, and the values of started instances.
+// reconcile applies a newer model. It keeps all states, and what instances keep of their versions.
 func (a *Agent) reconcile(m *message.ModelSet) {
 	fresh := m.Gen != a.gen
-	before, started := a.bindings, a.startValues()
+	before, values := a.bindings, a.keepVersions(m)
 	a.adopt(m)
 	a.redeclare(m.Root, a.cfg.Scope)
-	a.keepValues(started)
+	a.keepValues(values)
 	added := a.addTree(m.Root, -1, a.cfg.Scope)
 	a.index()
 	a.bindImports(added)
@@ -270,7 +270,7 @@ func (a *Agent) reconcile(m *message.ModelSet) {
 	a.requestAll(a.order)
 	a.reportUnknown(m)
 	for _, i := range a.order {
-		if in := &a.insts[i]; in.state == lifecycle.Unresolved && a.missing(i) == "" {
+		if in := &a.insts[i]; in.state == lifecycle.Unresolved && a.missing(i) == "" && !in.pausing() {
 			a.push(step{what: stepStart, inst: i, why: message.Why{Kind: message.WhyModel}})
 		}
 	}
@@ -296,8 +296,10 @@ func (a *Agent) redeclare(node *model.Instance, path string) {
 	if !ok || k == nil {
 		return
 	}
-	a.rekind(i, k)
-	a.insts[i].decl = node
+	in := &a.insts[i]
+	if in.decl = node; in.policy == nil {
+		a.rekind(i, k)
+	}
 	for _, child := range node.Children {
 		a.redeclare(child, path+"/"+child.Name)
 	}
@@ -373,7 +375,7 @@ func (a *Agent) reset(m *message.AgentReset) {
 func (a *Agent) clear(s step) {
 	switch a.insts[s.inst].state {
 	case lifecycle.NotDeployed: // removed together with its parent
-	case lifecycle.DeployedStarted:
+	case lifecycle.DeployedStarted, lifecycle.Starting:
 		a.push(s)
 		a.stop(s.inst, s.why)
 	default:

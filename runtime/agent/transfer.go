@@ -196,7 +196,7 @@ func (a *Agent) setProbes(m *message.ProbesSet) {
 	case reason != "":
 		a.refuse(reason)
 	case !a.cfg.Transfer:
-		a.resetTries(i, m.Files)
+		a.filesWritten(i, m)
 	case a.await(m.Files):
 	default:
 		a.hold(forProbes)
@@ -230,8 +230,10 @@ func (a *Agent) written(e Written) {
 	case e.Error != "":
 		a.settle(message.Failed, "files of "+a.result.Path+": "+e.Error)
 	default:
-		if i, known := a.paths[a.result.Path]; known {
-			a.resetTries(i, a.files())
+		if i, known := a.paths[a.result.Path]; known && a.current != nil {
+			if m, ok := a.current.Body.(*message.ProbesSet); ok {
+				a.filesWritten(i, m)
+			}
 		}
 	}
 }

@@ -15,54 +15,120 @@ func (a *Agent) modelValues(i int32) *message.Values {
 	return &message.Values{Own: bare(v.Own), Machine: bare(v.Machine)}
 }
 
-// startValues returns the values that each started instance was started with, by slot.
-func (a *Agent) startValues() []*message.Values {
+// modelPolicy returns the settings in recipe.properties that the current model has for an instance.
+func (a *Agent) modelPolicy(i int32) model.Policy {
+	return a.model.Graph.Policy(a.insts[i].decl.Component)
+}
+
+// policy returns the settings of the version that an instance has.
+func (a *Agent) policy(i int32) model.Policy {
+	if kept := a.insts[i].policy; kept != nil {
+		return *kept
+	}
+	return a.modelPolicy(i)
+}
+
+// keeps reports whether an instance keeps its values, imports and policy under a model, until it is upgraded.
+func (a *Agent) keeps(i int32, m *message.ModelSet) bool {
+	in := &a.insts[i]
+	return in.parent >= 0 && in.state != lifecycle.NotDeployed &&
+		(m.KeepVersions || a.policy(i).Service() || m.Graph.Policy(in.decl.Component).Service())
+}
+
+// keepVersions is called before a new model is adopted. It gives the instances that keep their version a copy of their
+// policy. It returns the present values of these and of the started instances, by slot.
+func (a *Agent) keepVersions(m *message.ModelSet) []*message.Values {
 	list := make([]*message.Values, len(a.insts))
 	for _, i := range a.order[1:] {
-		switch in := &a.insts[i]; {
+		in, keeps := &a.insts[i], a.keeps(i, m)
+		switch {
 		case in.former != nil:
 			list[i] = in.former
-		case in.state == lifecycle.DeployedStarted:
+		case keeps, in.state == lifecycle.DeployedStarted:
 			list[i] = a.modelValues(i)
+		}
+		if !keeps {
+			in.policy = nil
+		} else if in.policy == nil {
+			p := a.modelPolicy(i)
+			in.policy = &p
 		}
 	}
 	return list
 }
 
-// keepValues lets started instances keep their values after a new model, until they are stopped (LC-63). It notifies
-// the manager of those that become outdated, or up to date again.
+// takeModel gives an instance that does not run the values, imports and policy of the current model.
+func (a *Agent) takeModel(i int32) {
+	in := &a.insts[i]
+	if in.former != nil {
+		a.dropValues(i)
+	}
+	in.policy, a.dirty = nil, true
+	k := a.kindOf(in.decl.Component)
+	if k == nil || k == in.kind || a.firstRules {
+		return
+	}
+	same := slices.EqualFunc(k.prefixes, in.kind.prefixes, prefix.equal)
+	if a.rekind(i, k); same {
+		return
+	}
+	for at := range k.prefixes {
+		in.imports[at] = slices.Clone(in.imports[at])
+		for n, held := range in.imports[at] {
+			if h, ok := a.heard[source{held.App, held.Prefix, held.Path}]; ok && !h.gone {
+				in.imports[at][n].Vars = k.prefixes[at].tailor(h.vars)
+			}
+		}
+	}
+	a.index()
+	a.requestAll([]int32{i})
+}
+
+// keepValues lets instances keep their values after a new model, until they are stopped or upgraded (LC-63). It
+// notifies the manager of those that become outdated, or up to date again.
 func (a *Agent) keepValues(started []*message.Values) {
 	for slot, values := range started {
 		if values == nil {
 			continue
 		}
 		i := int32(slot)
-		if !a.model.KeepValues || values.Digest() == a.modelValues(i).Digest() {
+		in := &a.insts[i]
+		if in.policy == nil && !a.model.KeepValues || values.Digest() == a.modelValues(i).Digest() {
 			values = nil
 		}
-		if in := &a.insts[i]; in.former != values {
+		if in.former != values || values != nil && !a.holdsValues(i) {
 			in.former = values
 			a.notify(i, message.Why{Kind: message.WhyModel})
 		}
 	}
 }
 
-// outdatedDigest returns the digest of the former values of an instance; "" if it has those of the model. An instance
-// that has stopped gets those of the model, unless its stop recipe failed: its program may still run.
+// outdatedDigest returns the digest of the former values of an instance; "" if it has those of the model.
 func (a *Agent) outdatedDigest(i int32) string {
 	in := &a.insts[i]
 	switch {
 	case in.former == nil:
 		return ""
-	case in.state == lifecycle.DeployedStarted, in.state == lifecycle.Stopping,
-		in.state != lifecycle.NotDeployed && in.problem != nil && in.problem.Operation == lifecycle.Stop.String():
+	case a.holdsValues(i):
 		return in.former.Digest()
 	}
-	in.former, in.known = nil, false
+	a.dropValues(i)
+	return ""
+}
+
+// holdsValues reports whether an instance still needs its former values. One that has stopped gets those of the model,
+// unless it keeps its version or its stop recipe failed: its program may still run.
+func (a *Agent) holdsValues(i int32) bool {
+	in := &a.insts[i]
+	return in.state == lifecycle.DeployedStarted || in.state == lifecycle.Stopping ||
+		in.state != lifecycle.NotDeployed && (in.failedIn(lifecycle.Stop.String()) || a.keeps(i, a.model))
+}
+
+func (a *Agent) dropValues(i int32) {
+	a.insts[i].former, a.insts[i].known = nil, false
 	for _, d := range a.below(i) {
 		a.insts[d].above = nil
 	}
-	return ""
 }
 
 // useFormerValues replaces the exports of the model by those that an instance was started with. Prefixes that left the

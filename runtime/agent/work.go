@@ -38,6 +38,8 @@ const (
 	stepScripts                // run the scripts of the target
 	stepReady                  // the machine is started
 	stepOwed                   // repeat the interrupted update of inst
+	stepSuspended              // final states of the descendants of a service that does not serve
+	stepUpgrade                // upgrade inst, which does not run, then start it
 )
 
 // running describes the recipe that runs. Its id is 0 when none runs.
@@ -46,7 +48,9 @@ type running struct {
 	inst        int32
 	op          lifecycle.Operation
 	back        lifecycle.State // state to return to when a start fails
+	upgrade     message.Upgrade // the upgrade that the recipe is a part of
 	cancelled   bool
+	superseded  supersession // why it was cancelled
 	since       time.Time
 	outputBytes int // bytes of output sent to the manager
 }
@@ -57,8 +61,8 @@ func (a *Agent) push(steps ...step) {
 	a.work = append(a.work, steps...)
 }
 
-// drain performs steps until a recipe runs, a pause begins or nothing is left.
-func (a *Agent) drain() {
+// proceed performs steps until a recipe runs, a pause begins or nothing is left.
+func (a *Agent) proceed() {
 	for a.running.id == 0 && a.pause.id == 0 && !a.gone {
 		if a.restored { // the restored state must be announced first, which needs a connection
 			if a.leaving {
@@ -76,6 +80,10 @@ func (a *Agent) drain() {
 		if a.leaving {
 			a.leave(message.Shutdown)
 			return
+		}
+		if i, found := a.nextFollowUp(); found {
+			a.followUp(i)
+			continue
 		}
 		if i, found := a.due(); found {
 			a.push(step{what: stepStart, inst: i, why: message.Why{Kind: message.WhyRetry}})
@@ -97,7 +105,7 @@ func (a *Agent) perform(s step) {
 	case stepStart:
 		a.start(s.inst, s.why)
 	case stepThenStart:
-		if a.insts[s.inst].state == lifecycle.DeployedStopped {
+		if in := &a.insts[s.inst]; in.state == lifecycle.DeployedStopped && !in.halfUpgraded {
 			a.start(s.inst, s.why)
 		}
 	case stepArmed:
@@ -129,9 +137,13 @@ func (a *Agent) perform(s step) {
 	case stepReady:
 		a.ready()
 	case stepOwed:
-		if c := a.insts[s.inst].owed; c != nil {
-			a.run(s.inst, lifecycle.Update, c)
+		if in := &a.insts[s.inst]; in.owed != nil && in.active() {
+			a.run(s.inst, lifecycle.Update, in.owed)
 		}
+	case stepSuspended:
+		a.suspended(s.inst)
+	case stepUpgrade:
+		a.upgrade(s.inst)
 	}
 }
 
@@ -158,7 +170,11 @@ func (a *Agent) delivered(m *message.Envelope) {
 		}
 		return
 	}
+	if a.firstRules {
+		m = firstProtocol(m)
+	}
 	a.queue = append(a.queue, item{msg: m})
+	a.supersedeBy(m)
 }
 
 // begin starts to handle a queued item.
@@ -200,6 +216,9 @@ func (a *Agent) dispatchRare(m *message.Envelope) {
 	case *message.InstanceRemove:
 		a.result.Path = b.Path
 		a.remove(b)
+	case *message.InstanceDrain:
+		a.result.Path = b.Path
+		a.drainInstance(b)
 	case *message.BindingChange:
 		a.changeBinding(b)
 	case *message.InstancesSend:
@@ -229,7 +248,7 @@ func (a *Agent) finish() {
 	if m == nil {
 		return
 	}
-	if a.reports(m) {
+	if a.reports(m) && !a.postponeResult() {
 		r := a.result
 		r.Took = a.now.Sub(a.began)
 		a.conclude(m.ID, &r)
@@ -241,7 +260,7 @@ func (a *Agent) finish() {
 // reports reports whether the manager gets the result of the current message.
 func (a *Agent) reports(m *message.Envelope) bool {
 	switch m.Body.(type) {
-	case *message.InstanceRequest:
+	case *message.InstanceRequest, *message.InstanceDrain:
 		return true
 	case *message.ModelSet, *message.ProbesSet:
 		return a.result.Outcome == message.Rejected || a.result.Outcome == message.Failed
@@ -251,9 +270,15 @@ func (a *Agent) reports(m *message.Envelope) bool {
 
 // run starts a recipe.
 func (a *Agent) run(i int32, op lifecycle.Operation, change *Change) {
+	a.launch(i, Run{Op: op, Change: change, Remove: a.removes(i, op), Drained: op == lifecycle.Stop && a.insts[i].drained})
+}
+
+// launch completes a Run and starts it.
+func (a *Agent) launch(i int32, r Run) {
 	a.runs++
-	a.running = running{id: a.runs, inst: i, op: op, since: a.now}
-	a.do(Run{ID: a.runs, Op: op, View: a.view(i), Change: change, For: a.current, Remove: a.removes(i, op)})
+	a.running = running{id: a.runs, inst: i, op: r.Op, since: a.now}
+	r.ID, r.View, r.For = a.runs, a.view(i), a.current
+	a.do(r)
 }
 
 // removes returns the directories to delete with the last recipe of an undeployment. It is nil if a recipe failed
@@ -278,16 +303,47 @@ func (a *Agent) ended(e Ended) {
 		return // a recipe of an earlier process
 	}
 	a.running = running{}
+	in := &a.insts[r.inst]
+	if r.op == lifecycle.Stop && in.process != noProcess {
+		left := in.process == processLeft
+		in.process, a.dirty = noProcess, true
+		if e.Failed() && a.leaving { // the shutdown may have interrupted the recipe
+			in.process = processLeft
+			a.needFollowUp(r.inst)
+		}
+		if left {
+			return // a script may fail because there was nothing to stop
+		}
+	}
+	switch {
+	case r.op == lifecycle.Start && !e.Failed() && in.process == processStarting:
+		a.dirty = true // ServiceChanged follows
+	case r.superseded != notSuperseded && e.Failed() && r.op < lifecycle.Stop && r.upgrade == message.UpToDate:
+		a.superseded(r)
+	default:
+		a.recipeEnded(r, e)
+	}
+}
+
+// recipeEnded records the result of a recipe, and sets the state that follows.
+func (a *Agent) recipeEnded(r running, e Ended) {
+	in := &a.insts[r.inst]
+	before := in.problem
 	cleared := a.updateFailure(r, e)
+	if r.op == lifecycle.Update && in.state != lifecycle.DeployedStarted {
+		in.problem = before // the failure of the process tells more
+	}
 	a.dirty = a.dirty || cleared || e.Failed() || !a.forgettable(r)
-	switch r.op {
-	case lifecycle.Initialize, lifecycle.Deploy:
+	switch {
+	case r.upgrade != message.UpToDate:
+		a.upgraded(r, e)
+	case r.op == lifecycle.Initialize, r.op == lifecycle.Deploy:
 		a.deployed(r, e)
-	case lifecycle.Start:
+	case r.op == lifecycle.Start:
 		a.started(r, e)
-	case lifecycle.Update:
+	case r.op == lifecycle.Update:
 		if !e.Failed() || !a.leaving { // the shutdown may have interrupted the recipe
-			a.insts[r.inst].owed = nil
+			in.owed = nil
 		}
 		if e.Failed() || cleared {
 			a.notify(r.inst, outcome(r.op, e))
@@ -314,6 +370,9 @@ func (a *Agent) updateFailure(r running, e Ended) (cleared bool) {
 	in := &a.insts[r.inst]
 	if !e.Failed() {
 		p := in.problem
+		if p != nil && r.upgrade == message.Copy && p.Request == "" {
+			return false // a copy does not repeat the update for an import
+		}
 		restarted := p != nil && p.Operation == lifecycle.Update.String() && r.op == lifecycle.Start // with all imports
 		if restarted || p != nil && sameKind(p.Operation, r.op) {
 			in.problem = nil
@@ -321,7 +380,7 @@ func (a *Agent) updateFailure(r running, e Ended) (cleared bool) {
 		}
 		return false
 	}
-	f := &lifecycle.Failure{Time: a.now, Operation: r.op.String(), ExitCode: e.ExitCode, Message: words(r, e)}
+	f := &lifecycle.Failure{Time: a.now, Operation: r.op.String(), ExitCode: e.ExitCode, Message: words(r, e), Cause: e.Cause}
 	if a.current != nil {
 		if _, asked := a.current.Body.(*message.InstanceRequest); asked {
 			f.Request = a.current.ID
@@ -358,7 +417,7 @@ func sameKind(failed string, op lifecycle.Operation) bool {
 func words(r running, e Ended) string {
 	switch {
 	case r.cancelled:
-		return "cancelled"
+		return supersessionWords[r.superseded]
 	case e.Error != "":
 		return e.Error
 	}
@@ -376,28 +435,36 @@ func outcome(op lifecycle.Operation, e Ended) message.Why {
 // cancel removes a queued request, or kills the recipe of the current one (LC-132).
 func (a *Agent) cancel(request string) {
 	if a.current != nil && a.current.ID == request && a.running.id != 0 && !a.running.cancelled {
-		a.running.cancelled = true
-		a.do(Cancel{ID: a.running.id})
+		a.cancelRecipe(notSuperseded)
 		return
 	}
 	if a.current != nil && a.current.ID == request && a.pause.id != 0 && a.pause.what == forFiles {
 		a.abandon(message.Cancelled, "cancelled while its files were being transferred")
 		return
 	}
-	for k, waiting := range a.queue {
-		if waiting.msg == nil || waiting.msg.ID != request {
-			continue
-		}
-		a.dirty = true
-		a.queue = slices.Delete(slices.Clone(a.queue), k, k+1)
-		r := &message.RequestResult{Request: request, Outcome: message.Cancelled, Reason: "cancelled before it began"}
-		if b, ok := waiting.msg.Body.(*message.InstanceRequest); ok {
-			r.Path = b.Path
-		}
-		a.conclude(request, r)
-		a.reply(waiting.msg, r)
+	if k := slices.IndexFunc(a.queue, func(it item) bool { return it.msg != nil && it.msg.ID == request }); k >= 0 {
+		a.dequeue(k, message.Cancelled, "cancelled before it began")
 		return
 	}
+	a.cancelAwaited(request)
+}
+
+// cancelRecipe kills the running recipe.
+func (a *Agent) cancelRecipe(by supersession) {
+	a.running.cancelled, a.running.superseded = true, by
+	a.do(Cancel{ID: a.running.id})
+}
+
+// dequeue answers the message at a position of the queue without handling it.
+func (a *Agent) dequeue(k int, o message.Outcome, reason string) {
+	m := a.queue[k].msg
+	a.queue, a.dirty = slices.Delete(slices.Clone(a.queue), k, k+1), true
+	r := &message.RequestResult{Request: m.ID, Outcome: o, Reason: reason}
+	if b, ok := m.Body.(*message.InstanceRequest); ok {
+		r.Path = b.Path
+	}
+	a.conclude(m.ID, r)
+	a.reply(m, r)
 }
 
 var _ fsm.StateMachine = (*Agent)(nil)

@@ -39,10 +39,10 @@ func nextFrame(b []byte) (kind byte, payload, rest []byte, err error) {
 }
 
 // The headers of the two files; the last byte is the version of the format. Since version 2, steps can contain events of
-// probes.
+// probes; since version 3, events of services.
 const (
 	headLen  = 8
-	version  = 2
+	version  = 3
 	logHead  = "rbwlog\x00"
 	snapHead = "rbwmem\x00"
 )

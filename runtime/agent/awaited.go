@@ -1,0 +1,121 @@
+package agent
+
+import (
+	"slices"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/message"
+)
+
+// awaited is a start request that has left the queue, and whose result waits until a service is ready.
+type awaited struct {
+	Path, ID    string
+	Corr, Trace string `json:",omitempty"`
+	Began       time.Time
+}
+
+func (w awaited) envelope() *message.Envelope {
+	return &message.Envelope{ID: w.ID, Corr: w.Corr, Trace: w.Trace}
+}
+
+// currentRequest returns the current message if it is a request for an instance, else nil.
+func (a *Agent) currentRequest(i int32) *message.InstanceRequest {
+	if a.current != nil {
+		if r, ok := a.current.Body.(*message.InstanceRequest); ok && r.Path == a.insts[i].path && !r.DryRun {
+			return r
+		}
+	}
+	return nil
+}
+
+// requestedToStart reports whether the current message is a start request for an instance that has not failed so far.
+func (a *Agent) requestedToStart(i int32) bool {
+	r := a.currentRequest(i)
+	return r != nil && r.Status == lifecycle.DeployedStarted && a.result.Outcome == message.Done
+}
+
+// comesUp reports whether an instance is starting, or waits only for a parent that is.
+func (a *Agent) comesUp(i int32) bool {
+	in := &a.insts[i]
+	if in.state == lifecycle.WaitingForAncestor && !in.tried {
+		return a.insts[in.parent].state == lifecycle.DeployedStarted || a.comesUp(in.parent)
+	}
+	return in.state == lifecycle.Starting && in.process != processUnready
+}
+
+// postponeResult ends the current message without a result if it is a start request whose instance still comes up.
+func (a *Agent) postponeResult() bool {
+	i, known := a.paths[a.result.Path]
+	if !known || !a.requestedToStart(i) || !a.comesUp(i) {
+		return false
+	}
+	m := a.current
+	w := awaited{Path: a.result.Path, ID: m.ID, Corr: m.Corr, Trace: m.Trace, Began: a.began}
+	a.awaited, a.current, a.dirty = append(slices.Clip(a.awaited), w), nil, true
+	return true
+}
+
+// startRequest returns the header of the last request that waits for an instance; nil if there is none.
+func (a *Agent) startRequest(path string) *message.Envelope {
+	for _, w := range slices.Backward(a.awaited) {
+		if w.Path == path {
+			return w.envelope()
+		}
+	}
+	return nil
+}
+
+// answerAwaited sends the results of the requests whose instances no longer come up.
+func (a *Agent) answerAwaited() {
+	for k := 0; k < len(a.awaited); {
+		if i, known := a.paths[a.awaited[k].Path]; known && a.comesUp(i) {
+			k++
+			continue
+		}
+		w := a.awaited[k]
+		a.awaited, a.dirty = slices.Delete(slices.Clone(a.awaited), k, k+1), true
+		r := a.startResult(w)
+		a.conclude(w.ID, r)
+		a.reply(w.envelope(), r)
+	}
+}
+
+// startResult returns the result of a request from the present state of its instance.
+func (a *Agent) startResult(w awaited) *message.RequestResult {
+	r := &message.RequestResult{Request: w.ID, Path: w.Path, Outcome: message.Done, Took: a.now.Sub(w.Began)}
+	in := &instance{}
+	if i, known := a.paths[w.Path]; known {
+		in = &a.insts[i]
+	}
+	switch f := in.problem; {
+	case in.state == lifecycle.DeployedStarted:
+	case in.failedIn(lifecycle.Start.String()) && f.Time.Equal(a.now):
+		r.Outcome, r.ExitCode, r.Reason = message.Failed, f.ExitCode, "start of "+w.Path+": "+f.Message
+		if then := f.Again(a.now); then != "" {
+			r.Reason += "; " + then
+		}
+	case in.state.Waits(), in.resumes:
+		r.Reason = w.Path + " waits for its parent or its imports"
+	default:
+		r.Outcome, r.Reason = message.Cancelled, w.Path+" was stopped before it was ready"
+	}
+	return r
+}
+
+// cancelAwaited stops an instance whose start request is cancelled while it comes up (LC-132).
+func (a *Agent) cancelAwaited(request string) {
+	at := slices.IndexFunc(a.awaited, func(w awaited) bool { return w.ID == request })
+	if at < 0 {
+		return
+	}
+	switch i, known := a.paths[a.awaited[at].Path]; {
+	case !known:
+	case a.runsRecipe(i, lifecycle.Start):
+		a.cancelRecipe(notSuperseded)
+	case a.insts[i].state == lifecycle.Starting:
+		a.abort(i)
+	case a.insts[i].state == lifecycle.WaitingForAncestor:
+		a.unarm(i)
+	}
+}

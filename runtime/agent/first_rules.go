@@ -1,0 +1,28 @@
+package agent
+
+import (
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/message"
+)
+
+// firstProtocol returns a message as agents of protocol 0 read it. Their journals contain the bytes that they received,
+// also from a newer manager, and a replay must not act on fields that they ignored.
+func firstProtocol(m *message.Envelope) *message.Envelope {
+	read := *m
+	switch b := m.Body.(type) {
+	case *message.ModelSet:
+		set, policies := *b, map[string]model.Policy{}
+		for component, p := range b.Graph.Policies() {
+			policies[component] = model.Policy{Job: p.Job, Retries: p.Retries, Delay: p.Delay, KeepLost: p.KeepLost}
+		}
+		set.KeepVersions, set.Graph = false, b.Graph.WithPolicies(policies)
+		read.Body = &set
+	case *message.InstanceRequest:
+		read.Body = &message.InstanceRequest{
+			Path: b.Path, Status: b.Status, Files: b.Files, DryRun: b.DryRun, Timeout: b.Timeout,
+		}
+	case *message.ProbesSet:
+		read.Body = &message.ProbesSet{Path: b.Path, Files: b.Files}
+	}
+	return &read
+}

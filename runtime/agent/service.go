@@ -1,0 +1,244 @@
+package agent
+
+import (
+	"slices"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/message"
+)
+
+// The process of a service changes at any time, also while a recipe of another instance runs. State and exports follow
+// at once. What needs a recipe is done by followUp, before the next message.
+
+// process is what the agent knows about the process of an instance.
+type process uint8
+
+const (
+	noProcess       process = iota
+	processStarting         // it has not been ready yet; the instance is STARTING
+	processReady            // the instance is DEPLOYED_STARTED
+	processUnready          // it has been ready; the instance is STARTING
+	processLeft             // it may exist although the instance does not run: the stop recipe must end it
+)
+
+// service is the state of the process of an instance.
+type service struct {
+	process  process
+	followUp bool      // followUp has work to do
+	resumes  bool      // it is stopping by itself, and starts again as soon as it can
+	crashes  int       // number of exits since the last requested start
+	since    time.Time // when the process was started, or when it first was ready
+	failing  time.Time // when the failures in a row began
+	missed   []Change  // imports that changed before it was ready
+}
+
+// stableAfter is how long a service must have run for its earlier failures to be forgotten.
+const stableAfter = time.Minute
+
+// active reports whether an instance has to be stopped before it can be undeployed.
+func (in *instance) active() bool {
+	return in.state == lifecycle.DeployedStarted || in.state == lifecycle.Starting
+}
+
+// serviceChanged handles a change of a process. It ignores one of a process that is being stopped or replaced.
+func (a *Agent) serviceChanged(e ServiceChanged) {
+	i, known := a.paths[e.Path]
+	if !known || a.runsRecipe(i, lifecycle.Start) {
+		return
+	}
+	in := &a.insts[i]
+	if !in.active() || in.process == noProcess {
+		return
+	}
+	inHand := a.current
+	a.current = a.startRequest(in.path)
+	switch {
+	case e.State == ServiceReady && in.process != processReady:
+		a.serviceReady(i)
+	case e.State == ServiceExited, e.State == ServiceUnready && in.process == processStarting:
+		a.serviceFailed(i, e)
+	case e.State == ServiceUnready && in.process == processReady:
+		in.process, in.problem = processUnready, a.serviceFailure(lifecycle.Unready, e)
+		a.stopServing(i)
+		a.move(i, lifecycle.Starting, message.Why{Kind: message.WhyUnready, Detail: in.problem.Message})
+	}
+	a.current = inHand
+}
+
+func (a *Agent) runsRecipe(i int32, op lifecycle.Operation) bool {
+	return a.running.id != 0 && a.running.inst == i && a.running.op == op
+}
+
+func (a *Agent) serviceReady(i int32) {
+	in := &a.insts[i]
+	if in.process == processStarting {
+		in.since = a.now
+	}
+	if in.failedIn(lifecycle.Start.String(), lifecycle.Update.String(), lifecycle.Crashed, lifecycle.Unready) {
+		in.problem = nil
+	}
+	in.process, in.tried = processReady, false
+	a.move(i, lifecycle.DeployedStarted, message.Why{Kind: message.WhyReady})
+	a.listen(i)
+	a.publishBelow(i) // children are still started if it was unready only during another recipe
+	a.needFollowUp(i)
+}
+
+// serviceFailed handles the exit of a process, or the timeout of its start.
+func (a *Agent) serviceFailed(i int32, e ServiceChanged) {
+	in := &a.insts[i]
+	operation := lifecycle.Start.String()
+	if in.process != processStarting {
+		if a.now.Sub(in.since) >= stableAfter {
+			in.fails = 0
+		}
+		operation, in.since = lifecycle.Crashed, a.now
+	}
+	in.process, in.problem = processLeft, a.serviceFailure(operation, e)
+	if e.State == ServiceExited {
+		in.crashes++
+		if !a.runsRecipe(i, lifecycle.Update) { // an update may start another process
+			in.process = noProcess
+		}
+	}
+	why := message.Why{Kind: message.WhyFailed, Detail: operation, Then: a.scheduleRetry(i, true)}
+	if operation == lifecycle.Crashed {
+		why.Kind, why.Detail = message.WhyCrashed, in.problem.Message
+	}
+	a.serviceDown(i, why)
+}
+
+func (a *Agent) serviceFailure(operation string, e ServiceChanged) *lifecycle.Failure {
+	f := &lifecycle.Failure{Time: a.now, Operation: operation, ExitCode: e.ExitCode, Message: e.Error, Cause: e.Cause}
+	if f.Message == "" {
+		f.Message = "exit " + itoa(e.ExitCode)
+	}
+	if a.current != nil {
+		f.Request = a.current.ID
+	}
+	return f
+}
+
+// serviceDown sets the state of a service that has failed. While a try follows it is UNRESOLVED, because it then
+// starts by itself, and its children wait for it.
+func (a *Agent) serviceDown(i int32, why message.Why) {
+	a.stopServing(i)
+	if a.insts[i].retry.IsZero() {
+		a.move(i, lifecycle.DeployedStopped, why)
+	} else {
+		a.move(i, lifecycle.Unresolved, why)
+	}
+}
+
+// stopServing withdraws the exports of a service and of its descendants, which followUp then stops.
+func (a *Agent) stopServing(i int32) {
+	a.unlisten(i)
+	for _, d := range a.deepestFirst(i) {
+		a.withdraw(d)
+	}
+	a.needFollowUp(i)
+}
+
+// abort gives up the start of a service. Its children go on waiting until followUp.
+func (a *Agent) abort(i int32) {
+	a.insts[i].process = processLeft
+	a.stopServing(i)
+	a.move(i, lifecycle.DeployedStopped, onRequest)
+}
+
+func (a *Agent) needFollowUp(i int32) { a.insts[i].followUp, a.followUps, a.dirty = true, true, true }
+
+// nextFollowUp returns an instance that needs followUp, parents first.
+func (a *Agent) nextFollowUp() (i int32, found bool) {
+	if !a.followUps {
+		return 0, false
+	}
+	for _, i := range a.order {
+		if a.insts[i].followUp {
+			return i, true
+		}
+	}
+	a.followUps = false
+	return 0, false
+}
+
+// followUp runs the recipes that the present state of a process calls for.
+func (a *Agent) followUp(i int32) {
+	in := &a.insts[i]
+	a.dirty = true
+	switch {
+	case in.state != lifecycle.DeployedStarted:
+		in.followUp = false
+		a.push(step{what: stepSuspended, inst: i})
+		a.cleanUp(i)
+		a.suspendChildren(i)
+	case len(in.missed) > 0:
+		c := in.missed[0]
+		in.owed, in.missed = &c, in.missed[1:]
+		a.run(i, lifecycle.Update, &c)
+	default:
+		in.followUp = false
+		a.startChildren(i)
+	}
+}
+
+// cleanUp schedules the stop recipe for a process that is left.
+func (a *Agent) cleanUp(i int32) {
+	if a.insts[i].process == processLeft {
+		a.push(step{what: stepRun, inst: i, op: lifecycle.Stop})
+	}
+}
+
+// suspendChildren stops the descendants of a service that does not serve. Scripts of children are left out as in a stop
+// of the parent (LC-45), unless its process goes on.
+func (a *Agent) suspendChildren(i int32) {
+	why := message.Why{Kind: message.WhyAncestor, Path: a.insts[i].path}
+	var steps []step
+	for _, d := range a.deepestFirst(i) {
+		in := &a.insts[d]
+		switch {
+		case d == i:
+		case in.state == lifecycle.Unresolved:
+			a.move(d, lifecycle.WaitingForAncestor, why)
+		case in.active():
+			in.resumes = true
+			a.beginStop(d, why)
+			if a.stopsAlone(d) || in.parent == i && a.insts[i].process == processUnready {
+				steps = append(steps, step{what: stepRun, inst: d, op: lifecycle.Stop})
+			}
+		}
+	}
+	a.push(steps...)
+}
+
+// suspended sets the final states after suspendChildren. The descendants wait, unless the service stays stopped.
+func (a *Agent) suspended(i int32) {
+	end := lifecycle.WaitingForAncestor
+	if in := &a.insts[i]; in.state == lifecycle.DeployedStopped && !a.requestedToStart(i) {
+		end = lifecycle.DeployedStopped
+	}
+	changed := a.rewrite(i, func(d int32, s lifecycle.State) lifecycle.State {
+		if d != i && (s == lifecycle.Stopping || s == lifecycle.WaitingForAncestor) {
+			return end
+		}
+		return s
+	})
+	a.notifyBelow(i, changed, message.Why{})
+}
+
+// miss keeps a changed import for a service that is not ready yet. Only the last change of each exporter counts.
+func (in *instance) miss(c Change) {
+	same := func(o Change) bool { return o.Prefix == c.Prefix && o.App == c.App && o.Path == c.Path }
+	in.missed = append(slices.DeleteFunc(slices.Clone(in.missed), same), c)
+}
+
+// servicePrinted sends the output of a service to the manager. Without a connection it is dropped.
+func (a *Agent) servicePrinted(e ServiceOutput) {
+	if _, known := a.paths[e.Path]; known && a.online {
+		a.reply(nil, &message.RecipeOutput{
+			Path: e.Path, Run: e.Run, Operation: lifecycle.Start, Stream: "out", Offset: e.Offset, Text: e.Text,
+			Truncated: e.Truncated, Service: true,
+		})
+	}
+}

@@ -1,0 +1,155 @@
+package agent
+
+import (
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/message"
+)
+
+// upgrades reports whether a request upgrades a deployed instance. Any start completes an upgrade that has failed.
+func (in *instance) upgrades(r *message.InstanceRequest) bool {
+	return r.Status == lifecycle.DeployedStarted && in.state != lifecycle.NotDeployed &&
+		(r.Upgrade || in.halfUpgraded && !r.Version.IsZero())
+}
+
+// need returns the version that an instance has, and what brings it to that of a request.
+func (in *instance) need(r *message.InstanceRequest) (from message.InstanceVersion, need message.Upgrade) {
+	if from = in.version; from.IsZero() {
+		from = r.From
+	}
+	if from.IsZero() && !r.Version.IsZero() && in.state != lifecycle.DeployedStarted {
+		return from, message.Copy // nothing is known about its files
+	}
+	return from, from.To(r.Version)
+}
+
+// requestUpgrade handles a start request that upgrades. A service that is not ready is stopped first, because it
+// serves no importer and may never do so.
+func (a *Agent) requestUpgrade(i int32, r *message.InstanceRequest) {
+	in := &a.insts[i]
+	_, need := in.need(r)
+	switch started := in.state == lifecycle.DeployedStarted; {
+	case started && need == message.UpToDate:
+		a.settle(message.Noop, in.path+" is "+in.state.String()+" already")
+	case started && need > message.Reload:
+		a.settle(message.Noop, in.path+" is "+in.state.String()+": it must be stopped for a "+need.String())
+	case need != message.UpToDate && a.await(r.Files):
+	case started:
+		a.upgradeStarted(i, r)
+	case in.process == processStarting && need == message.UpToDate && in.former == nil: // the result waits for it
+	default:
+		a.cancelRetries(i, false)
+		in.crashes, in.drained = 0, false
+		if in.state == lifecycle.Starting {
+			a.abort(i)
+		}
+		a.push(step{what: stepUpgrade, inst: i})
+		if in.followUp {
+			a.followUp(i)
+		}
+	}
+}
+
+// upgradeStarted copies the files of a started instance, and reloads it if that is needed.
+func (a *Agent) upgradeStarted(i int32, r *message.InstanceRequest) {
+	in := &a.insts[i]
+	from, need := in.need(r)
+	if a.modelPolicy(i).Service() == a.policy(i).Service() {
+		in.policy = nil
+	}
+	in.version, a.dirty = from.Interrupted(need), true
+	a.launch(i, Run{Op: lifecycle.Update, Replace: true, CopyOnly: need == message.Copy})
+	a.running.upgrade = need
+}
+
+// upgrade brings an instance that does not run to the version of the current request, then starts it. It is stopped
+// or deploying meanwhile, so that nothing starts it with a part of the files.
+func (a *Agent) upgrade(i int32) {
+	in, r := &a.insts[i], a.currentRequest(i)
+	if r == nil {
+		return
+	}
+	from, need := in.need(r)
+	outdated := in.former != nil
+	a.takeModel(i)
+	if need == message.UpToDate {
+		if !r.Version.IsZero() {
+			in.version, in.next = r.Version, message.InstanceVersion{}
+		}
+		if outdated {
+			a.notify(i, message.Why{Kind: message.WhyModel})
+		}
+		a.start(i, onRequest)
+		return
+	}
+	in.version, in.halfUpgraded, in.problem = from.Interrupted(need), true, nil
+	if need == message.Redeploy {
+		a.move(i, lifecycle.Deploying, onRequest)
+		a.launch(i, Run{Op: lifecycle.Initialize, Replace: true})
+	} else {
+		a.move(i, lifecycle.DeployedStopped, onRequest)
+		a.launch(i, Run{Op: lifecycle.Deploy, Replace: true, CopyOnly: true})
+	}
+	a.running.upgrade = need
+}
+
+// upgraded continues after a recipe of an upgrade.
+func (a *Agent) upgraded(r running, e Ended) {
+	i, in := r.inst, &a.insts[r.inst]
+	request := a.currentRequest(i)
+	switch {
+	case e.Failed() && r.op == lifecycle.Update:
+		a.notify(i, outcome(r.op, e))
+	case e.Failed(), request == nil:
+		in.state = lifecycle.DeployedStopped
+		a.notify(i, outcome(r.op, e))
+		a.suspended(i)
+	case r.op == lifecycle.Initialize:
+		a.run(i, lifecycle.Deploy, nil)
+		a.running.upgrade = r.upgrade
+	default:
+		in.version, in.next, in.halfUpgraded = request.Version, message.InstanceVersion{}, false
+		why := message.Why{Kind: message.WhyUpgrade, Detail: r.upgrade.String()}
+		if r.op == lifecycle.Update {
+			a.notify(i, why)
+			a.push(step{what: stepOwed, inst: i})
+			return
+		}
+		a.move(i, lifecycle.DeployedStopped, why)
+		a.start(i, onRequest)
+		if in.state == lifecycle.DeployedStopped { // its parent is stopped
+			a.suspended(i)
+		}
+	}
+}
+
+// filesWritten records the version of files that were written without an upgrade. What a program reads at its start
+// counts from the next start.
+func (a *Agent) filesWritten(i int32, m *message.ProbesSet) {
+	in := &a.insts[i]
+	if !m.Version.IsZero() && !in.version.IsZero() && !in.halfUpgraded {
+		before := in.version
+		in.version.Files, in.version.Imports, in.next, a.dirty = m.Version.Files, m.Version.Imports, m.Version, true
+		if in.version != before {
+			a.notify(i, message.Why{Kind: message.WhyUpgrade, Detail: message.Copy.String()})
+		}
+	}
+	if changesRecipe(m.Files, nil) {
+		a.resetTries(i)
+		a.push(step{what: stepOwed, inst: i})
+	}
+}
+
+// takeWrittenFiles completes the version of filesWritten at a start.
+func (in *instance) takeWrittenFiles() {
+	if !in.next.IsZero() {
+		in.version.Start, in.version.Config, in.next = in.next.Start, in.next.Config, message.InstanceVersion{}
+	}
+}
+
+// forgetVersion clears what an instance had while it was deployed.
+func (a *Agent) forgetVersion(i int32) {
+	in := &a.insts[i]
+	in.version, in.next, in.halfUpgraded = message.InstanceVersion{}, message.InstanceVersion{}, false
+	in.service, in.drained = service{}, false
+	a.takeModel(i)
+}
