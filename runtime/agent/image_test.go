@@ -307,7 +307,8 @@ func dump(a *Agent) string {
 		if in.owed != nil {
 			fmt.Fprintf(&b, " owes %+v", *in.owed)
 		}
-		in.decl, in.kind, in.problem, in.owed = nil, nil, nil, nil
+		fmt.Fprintf(&b, " keeps %+v %+v", in.policy, in.former)
+		in.decl, in.kind, in.problem, in.owed, in.policy, in.former = nil, nil, nil, nil, nil, nil
 		in.sent, in.listed, in.vars, in.groups, in.above, in.known = nil, nil, nil, nil, nil, false
 		for k := range in.imports {
 			in.imports[k] = slices.Clone(in.imports[k])
@@ -340,7 +341,7 @@ func dump(a *Agent) string {
 	}
 	fmt.Fprintln(&b, c.ids.Given(), len(c.seen), len(c.past), slices.Sorted(maps.Keys(c.kinds)), c.byPref)
 	c.ids, c.model, c.kinds, c.insts, c.queue, c.current, c.seen, c.past, c.byPref, c.digest = message.IDs{}, nil, nil, nil, nil, nil, nil, nil, nil, ""
-	c.out, c.beat, c.now, c.dirty = nil, nil, time.Time{}, false
+	c.out, c.beat, c.now, c.dirty, c.followUps = nil, nil, time.Time{}, false, false
 	fmt.Fprintf(&b, "%+v", *c)
 	return b.String()
 }

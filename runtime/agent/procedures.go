@@ -62,6 +62,8 @@ func (a *Agent) act(i int32, r *message.InstanceRequest) {
 		a.settle(message.Noop, "dry run: "+in.path+" is "+in.state.String()+", the agent would "+action.String())
 	case in.upgrades(r):
 		a.requestUpgrade(i, r)
+	case in.halfUpgraded && action == lifecycle.DoStart:
+		a.refuse(in.path + " cannot be started: its upgrade has failed; restart it")
 	case (action == lifecycle.DoDeploy || action == lifecycle.DoDeployStart) && a.await(r.Files):
 	case action == lifecycle.Noop && in.process == processUnready:
 		a.settle(message.Failed, in.path+" runs, but is not ready")
@@ -171,7 +173,7 @@ func (a *Agent) start(i int32, why message.Why) {
 		a.setRetryTimer()
 	}
 	in.takeWrittenFiles()
-	in.owed, in.missed, in.halfUpgraded = nil, nil, false
+	in.owed, in.missed = nil, nil
 	if a.policy(i).Service() {
 		in.process, in.since = processStarting, a.now
 	}

@@ -33,6 +33,8 @@ type storyGenerator struct {
 	added  int
 	log    []string
 
+	services *serviceStory // nil in a story of scripts without versions
+
 	// Hooks for other tests: each step, each new process, the saved journal, its configuration.
 	each   func(before Counts, ev fsm.Event, effects []fsm.Effect)
 	again  func()
@@ -64,6 +66,9 @@ func newTeller(t *testing.T, seed uint64) *storyGenerator {
 		p.cfg.AnswerEvery = 5 * time.Second
 	}
 	p.cfg.Transfer = p.chance.IntN(2) == 0
+	if seed%2 == 1 {
+		p.services = &serviceStory{processes: map[string]bool{}, open: map[string]bool{}}
+	}
 	p.a, p.before = New(p.cfg, nil), p.cfg
 	p.step(fsm.Connected{})
 	p.send(p.world())
@@ -103,9 +108,8 @@ func (p *storyGenerator) world() *message.ModelSet {
 		parent.Children = append(parent.Children, i)
 		places = append(places, i)
 	}
-	return &message.ModelSet{
-		Revision: 1, Gen: 1, Graph: model.NewGraph(append(components, vm), nil), Root: root, Scripts: p.files(),
-	}
+	graph := model.NewGraph(append(components, vm), nil).WithPolicies(p.policies())
+	return &message.ModelSet{Revision: 1, Gen: 1, Graph: graph, Root: root, Scripts: p.files()}
 }
 
 func (p *storyGenerator) prefix() string { return fmt.Sprintf("P%d", p.chance.IntN(prefixes)) }
@@ -123,6 +127,8 @@ func (p *storyGenerator) generate(moves int) {
 func (p *storyGenerator) move() {
 	p.now = p.now.Add(time.Second)
 	switch n := p.chance.IntN(20); {
+	case p.services != nil && p.chance.IntN(3) == 0:
+		p.serviceMove()
 	case p.a.pause.id != 0 && n < 12:
 		p.answerPause()
 	case p.a.running.id != 0 && n < 10:
@@ -259,6 +265,9 @@ func (p *storyGenerator) restart() {
 	p.cfg.Epoch += "'"
 	if p.chance.IntN(2) == 0 {
 		p.cfg.BootID += "'"
+		if p.services != nil {
+			clear(p.services.processes)
+		}
 	}
 	p.log = append(p.log, "restart, boot "+p.cfg.BootID)
 	p.left = j
@@ -268,6 +277,7 @@ func (p *storyGenerator) restart() {
 	}
 	p.before = p.cfg
 	clear(p.states)
+	p.adopt()
 	p.step(fsm.Connected{})
 	p.step(fsm.Woken{Timer: timerResync})
 }
@@ -291,16 +301,19 @@ func (p *storyGenerator) step(ev fsm.Event) {
 		p.log = append(p.log, fmt.Sprintf("%T%+v", ev, ev))
 	}
 	before := p.a.Counts()
+	p.services.before(p.a, ev)
 	effects := slices.Clone(p.a.Step(p.now, ev))
 	for _, e := range effects {
 		p.watch(e)
+		p.watchService(e)
 	}
 	if p.each != nil {
 		p.left = p.a.Journal()
 		p.each(before, ev, effects)
 	}
-	if p.a.running.id == 0 && p.a.pause.id == 0 {
+	if p.a.running.id == 0 && p.a.pause.id == 0 && !p.a.restored {
 		p.invariants()
+		p.serviceInvariants()
 	}
 }
 
@@ -313,6 +326,9 @@ func (p *storyGenerator) watch(e fsm.Effect) {
 		}
 	case Run:
 		p.log = append(p.log, "    run "+e.Op.String()+" "+e.View.Path)
+		if p.services != nil {
+			return // see watchService
+		}
 		if without := p.needs(e.View); (e.Op == lifecycle.Start || e.Op == lifecycle.Update) && without != "" {
 			p.t.Errorf("LC-50, LC-25: %s of %s without %s", e.Op, e.View.Path, without)
 		}
@@ -337,7 +353,8 @@ func (p *storyGenerator) needs(v View) string {
 func (p *storyGenerator) moved(c *message.InstanceChanged) {
 	from, known := p.states[c.Path]
 	p.states[c.Path] = c.Status
-	if known && from != c.Status && c.Path != "/vm" && !lifecycle.CanMove(from, c.Status) {
+	if known && from != c.Status && c.Path != "/vm" && !lifecycle.CanMove(from, c.Status) &&
+		(p.services == nil || !serviceMoves[[2]lifecycle.State{from, c.Status}]) {
 		p.t.Errorf("%s went from %s to %s", c.Path, from, c.Status)
 	}
 }
@@ -350,15 +367,16 @@ func (p *storyGenerator) invariants() {
 		}
 		up := p.a.insts[in.parent].state
 		switch s := in.state; {
-		case s.Transitive() || s == lifecycle.Problem:
+		case s.Transitive() && (s != lifecycle.Starting || in.process == noProcess) || s == lifecycle.Problem:
 			p.t.Errorf("LC-5: %s rests in %s", in.path, s)
-		case (s == lifecycle.DeployedStarted || s == lifecycle.Unresolved) && up != lifecycle.DeployedStarted:
+		case (in.active() || s == lifecycle.Unresolved) && up != lifecycle.DeployedStarted:
 			p.t.Errorf("LC-43: %s is %s under %s", in.path, s, up)
-		case s == lifecycle.WaitingForAncestor && !up.Waits() && !(up == lifecycle.DeployedStarted && in.tried):
+		case s == lifecycle.WaitingForAncestor && !up.Waits() && up != lifecycle.Starting &&
+			!(up == lifecycle.DeployedStarted && in.tried):
 			p.t.Errorf("LC-43: %s is %s under %s", in.path, s, up)
 		case up == lifecycle.NotDeployed && s != lifecycle.NotDeployed:
 			p.t.Errorf("LC-43: %s is %s under %s", in.path, s, up)
-		case in.live != (s == lifecycle.DeployedStarted && len(in.groups) > 0):
+		case in.live != (s == lifecycle.DeployedStarted && len(in.groups) > 0 && !in.drained):
 			p.t.Errorf("LC-62: %s is %s, and published: %v", in.path, s, in.live)
 		}
 		if known := p.states[in.path]; known != in.state && p.a.stateSeqOf(i) > 0 {

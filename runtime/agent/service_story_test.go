@@ -1,0 +1,163 @@
+package agent
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/fsm"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/message"
+)
+
+// serviceStory adds services, upgrades, drains and new models to a random story.
+type serviceStory struct {
+	processes map[string]bool // by path: whether it is ready
+	open      map[string]bool // requests without a result
+}
+
+// serviceMoves are the transitions that services and upgrades add.
+var serviceMoves = map[[2]lifecycle.State]bool{
+	{lifecycle.Starting, lifecycle.Stopping}:               true,
+	{lifecycle.DeployedStarted, lifecycle.Starting}:        true,
+	{lifecycle.DeployedStarted, lifecycle.Unresolved}:      true,
+	{lifecycle.DeployedStarted, lifecycle.DeployedStopped}: true,
+	{lifecycle.DeployedStopped, lifecycle.Deploying}:       true,
+	{lifecycle.Unresolved, lifecycle.Deploying}:            true,
+	{lifecycle.WaitingForAncestor, lifecycle.Deploying}:    true,
+}
+
+// policies makes most components services, some of them with few retries.
+func (p *storyGenerator) policies() map[string]model.Policy {
+	if p.services == nil {
+		return nil
+	}
+	all := map[string]model.Policy{}
+	for k := range 6 {
+		policy := model.ServicePolicy
+		policy.Run, policy.Retries = "serve", []int{0, 2, model.Unlimited}[p.chance.IntN(3)]
+		if p.chance.IntN(3) > 0 {
+			all[fmt.Sprintf("C%d", k)] = policy
+		}
+	}
+	return all
+}
+
+func (p *storyGenerator) serviceMove() {
+	paths := slices.Sorted(maps.Keys(p.services.processes))
+	switch n := p.chance.IntN(16); {
+	case n < 9 && len(paths) > 0:
+		state := []ServiceState{ServiceReady, ServiceReady, ServiceReady, ServiceUnready, ServiceExited}[p.chance.IntN(5)]
+		p.step(ServiceChanged{Path: paths[p.chance.IntN(len(paths))], State: state, Error: "why"})
+	case n < 12:
+		part := func() uint32 { return 2 + uint32(p.chance.IntN(4)/3) }
+		p.send(&message.InstanceRequest{
+			Path: p.path(), Status: lifecycle.DeployedStarted, Files: p.files(), Upgrade: true,
+			Version: message.InstanceVersion{Deploy: part(), Start: part(), Run: 2, Config: part(), Files: part()},
+		})
+	case n == 12:
+		p.send(&message.InstanceDrain{Path: p.path(), Undo: p.chance.IntN(3) == 0})
+	case n == 13:
+		next := *p.a.model
+		next.Graph, next.Revision = p.world().Graph, p.a.revision+1
+		next.KeepValues, next.KeepVersions = true, true
+		p.send(&next)
+	case n == 14 && len(p.a.awaited) > 0:
+		p.send(&message.OperationCancel{Request: p.a.awaited[0].ID})
+	default:
+		p.step(fsm.Woken{Timer: timerSupersede})
+	}
+}
+
+// before applies an event to the processes and requests, before the agent gets it.
+func (s *serviceStory) before(a *Agent, ev fsm.Event) {
+	if s == nil {
+		return
+	}
+	switch ev := ev.(type) {
+	case Ended:
+		switch path := a.insts[a.running.inst].path; {
+		case a.running.op == lifecycle.Stop:
+			delete(s.processes, path)
+		case a.running.op == lifecycle.Start && !ev.Failed() && a.policy(a.running.inst).Service():
+			s.processes[path] = false
+		}
+	case ServiceChanged:
+		if s.processes[ev.Path] = ev.State == ServiceReady; ev.State == ServiceExited {
+			delete(s.processes, ev.Path)
+		}
+	case fsm.Delivered:
+		switch ev.Msg.Body.(type) {
+		case *message.InstanceRequest, *message.InstanceDrain:
+			s.open[ev.Msg.ID] = s.open[ev.Msg.ID] || !a.Knows(ev.Msg.ID)
+		}
+	}
+}
+
+// adopt reports the processes that a new agent asks for and that do not exist.
+func (p *storyGenerator) adopt() {
+	if p.services == nil {
+		return
+	}
+	unwatched := maps.Clone(p.services.processes)
+	for _, e := range p.a.Start(p.now) {
+		if e, ok := e.(Adopt); ok {
+			if _, exists := unwatched[e.View.Path]; !exists {
+				p.step(ServiceChanged{Path: e.View.Path, State: ServiceExited})
+			}
+			delete(unwatched, e.View.Path)
+		}
+	}
+	if len(unwatched) > 0 {
+		p.t.Errorf("processes are not adopted: %v", unwatched)
+	}
+}
+
+func (p *storyGenerator) watchService(e fsm.Effect) {
+	if p.services == nil {
+		return
+	}
+	switch e := e.(type) {
+	case fsm.Publish:
+		if r, ok := e.Msg.Body.(*message.RequestResult); ok {
+			delete(p.services.open, r.Request)
+		}
+	case Run:
+		i := p.a.paths[e.View.Path]
+		in := &p.a.insts[i]
+		_, exists := p.services.processes[in.path]
+		switch {
+		case exists && e.Op != lifecycle.Update && e.Op != lifecycle.Stop:
+			p.t.Errorf("%s of %s while its process runs", e.Op, in.path)
+		case e.Op == lifecycle.Update && !in.active():
+			p.t.Errorf("LC-25: update of %s, which is %s", in.path, in.state)
+		case (e.Op == lifecycle.Start || e.Op == lifecycle.Update) && p.a.missing(i) != "":
+			p.t.Errorf("LC-50: %s of %s without %s", e.Op, in.path, p.a.missing(i))
+		case e.Op == lifecycle.Start && (in.version.Deploy == 1 || in.version.Start == 1): // see Interrupted
+			p.t.Errorf("%s starts half upgraded", in.path)
+		}
+	}
+}
+
+// serviceInvariants checks an agent that has nothing to do.
+func (p *storyGenerator) serviceInvariants() {
+	if p.services == nil {
+		return
+	}
+	for _, i := range p.a.order {
+		in := &p.a.insts[i]
+		ready, exists := p.services.processes[in.path]
+		if exists != (in.active() && p.a.policy(i).Service()) || exists && ready != (in.state == lifecycle.DeployedStarted) {
+			p.t.Errorf("%s is %s; its process exists: %v, is ready: %v", in.path, in.state, exists, ready)
+		}
+		if in.state == lifecycle.NotDeployed && !in.version.IsZero() {
+			p.t.Errorf("%s is not deployed and has a version", in.path)
+		}
+	}
+	for id, open := range p.services.open {
+		if open && !slices.ContainsFunc(p.a.awaited, func(w awaited) bool { return w.ID == id }) {
+			p.t.Errorf("LC-13: request %s has no result", id)
+		}
+	}
+}
