@@ -106,6 +106,8 @@ func (w *World) apply(c *client, effects []fsm.Effect) {
 			w.begin(c, e)
 		case agent.Cancel:
 			w.cancel(c, e)
+		case agent.Adopt:
+			w.adopt(c, e)
 		case agent.Exit:
 			w.exit(c)
 		case fsm.Save, manager.Probed: // a probe repeats its event while the condition holds

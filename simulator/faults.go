@@ -26,6 +26,9 @@ func (w *World) Break(f fault.Fault) error {
 	case fault.Kill:
 		return w.onProcess(f, f.Machine, w.kill)
 	case fault.Crash:
+		if i := w.known(f.Machine); i != nil && !i.Machine {
+			return w.crashService(f, i)
+		}
 		return w.onMachine(f, f.Machine, func(c *client) { w.withInner(c, w.crash) })
 	case fault.Destroy:
 		return w.onMachine(f, f.Machine, func(c *client) { w.withInner(c, w.raze) })
@@ -119,7 +122,7 @@ func (w *World) thaw(c *client) {
 func (w *World) crash(c *client) {
 	w.kill(c)
 	c.paused, c.frozen = false, nil
-	c.box.power = off
+	c.box.power, c.box.services = off, nil
 	c.box.life++
 }
 

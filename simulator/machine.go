@@ -35,6 +35,8 @@ type box struct {
 	journal       *agent.Journal // contents of its disk
 	starts, boots int
 	touched       []*instance // instances that changed since the properties were checked
+	services      []*service
+	spawned       uint64 // last serial of a service
 }
 
 // rule returns the duration and the failures of a target's act for a machine.
@@ -222,6 +224,9 @@ func (c *client) end() {
 	c.frozen = nil
 	c.mind, c.agent, c.run = nil, nil, running{}
 	c.box.life++
+	for _, s := range c.box.services {
+		s.watched = false
+	}
 	c.silence()
 }
 
@@ -246,7 +251,7 @@ func (w *World) raze(c *client) {
 		w.used = append(w.used, w.usage(c))
 	}
 	c.paused, c.frozen = false, nil
-	c.box.power, c.box.journal = gone, nil
+	c.box.power, c.box.journal, c.box.services = gone, nil, nil
 	c.box.life++
 	if i := w.truth.known[c.path]; i != nil {
 		i.slow = 0

@@ -147,8 +147,10 @@ func (w *World) moved(c *client, b *message.InstanceChanged) {
 	if i.Machine || i.State == b.Status {
 		return
 	}
+	w.checkAdoption(c, i, b)
 	e := trace.Entry{Kind: trace.State, Path: b.Path, From: i.State.String(), To: b.Status.String(), Text: b.Why.String()}
-	e.Problem = b.Why.Kind == message.WhyFailed || b.Why.Kind == message.WhyInterrupted
+	e.Problem = b.Why.Kind == message.WhyFailed || b.Why.Kind == message.WhyInterrupted ||
+		b.Why.Kind == message.WhyCrashed || b.Why.Kind == message.WhyUnready
 	w.note(e)
 	i.State = b.Status
 }
@@ -214,14 +216,19 @@ func (w *World) appeared(e manager.Changed) {
 // owned reports whether the agent of an instance runs or may restart. Its state is then more recent than that of the
 // manager.
 func (w *World) owned(i *property.Instance) bool {
+	c := w.agentOf(i)
+	return c != nil && c.box.power != gone && (c.mind != nil || c.box.journal != nil)
+}
+
+// agentOf returns the client of the machine of an instance, or nil.
+func (w *World) agentOf(i *property.Instance) *client {
 	for i != nil && !i.Machine {
 		i = i.Parent
 	}
 	if i == nil {
-		return false
+		return nil
 	}
-	c := w.agents[i.Path]
-	return c != nil && c.box.power != gone && (c.mind != nil || c.box.journal != nil)
+	return w.agents[i.Path]
 }
 
 // inspect checks the instances that an agent changed, after it has finished its work (LC-43).
@@ -261,7 +268,7 @@ func (w *World) System() *property.System {
 		w.refresh()
 	}
 	return &property.System{
-		Graph: w.graph, App: w.app, Instances: w.truth.order,
+		Graph: w.graph, App: w.app, Instances: w.truth.order, Process: w.runsProcess,
 		Reachable: func(m *property.Instance) bool {
 			c := w.agents[m.Path]
 			return c != nil && c.mind != nil && c.link.open

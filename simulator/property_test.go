@@ -57,12 +57,18 @@ type trial struct {
 func newTrial(t *testing.T, seed uint64, chaos bool, judge func(w *World) []property.Broken) *trial {
 	c := luck(seed, "story", "")
 	s := draw(&c)
-	r := load.Dir(fstest.MapFS{
+	other := luck(seed, "services", "")
+	s.drawServices(&other)
+	files := fstest.MapFS{
 		"descriptor/application.properties": {Data: []byte(
 			"application-name = random\ngraph-entry-point = main.graph\ninstance-entry-point = main.instances\n")},
 		"graph/main.graph":         {Data: []byte(s.graph)},
 		"instances/main.instances": {Data: []byte(s.instances)},
-	}, load.Options{}, nil)
+	}
+	for _, f := range s.recipes() {
+		files[f.Name] = &fstest.MapFile{Data: f.Data}
+	}
+	r := load.Dir(files, load.Options{}, nil)
 	if !r.HasGraph || len(r.App.Instances) == 0 {
 		t.Fatalf("seed %d: no application: %v\n%s%s", seed, r.Problems, s.graph, s.instances)
 	}
@@ -116,7 +122,8 @@ func (tr *trial) run(t *testing.T) bool {
 	for _, b := range broken {
 		t.Error(b)
 	}
-	t.Logf("%s%s\n%s\n%s", tr.sketch.graph, tr.sketch.instances, texts(steps), linesSince(w, max(0, w.Trace().Len()-50)))
+	t.Logf("%s%sservices: %v\n%s\n%s", tr.sketch.graph, tr.sketch.instances, tr.sketch.services, texts(steps),
+		linesSince(w, max(0, w.Trace().Len()-50)))
 	return false
 }
 
@@ -134,11 +141,11 @@ func (tr *trial) save(t *testing.T, steps []scenario.Step) string {
 	for _, s := range steps {
 		story.Acts = append(story.Acts, scenario.Act{Step: s})
 	}
-	data := txtar.Format(&txtar.Archive{Comment: []byte(fmt.Sprintf("Seed %d.\n", tr.seed)), Files: []txtar.File{
+	data := txtar.Format(&txtar.Archive{Comment: []byte(fmt.Sprintf("Seed %d.\n", tr.seed)), Files: append([]txtar.File{
 		{Name: "graph/main.graph", Data: []byte(tr.sketch.graph)},
 		{Name: "instances/main.instances", Data: []byte(tr.sketch.instances)},
 		{Name: "story", Data: []byte(story.String())},
-	}})
+	}, tr.sketch.recipes()...)})
 	file := filepath.Join(os.TempDir(), fmt.Sprintf("%s-%d.txtar", strings.ReplaceAll(t.Name(), "/", "-"), tr.seed))
 	if err := os.WriteFile(file, data, 0o644); err != nil {
 		t.Error(err)

@@ -10,6 +10,7 @@ const (
 	onUp                     // a message of a client reaches the broker
 	onDown                   // a message in the queue of a client reaches it
 	onEnded                  // a recipe ends
+	onService                // a service is ready, or has ended
 	onConnect                // a client connects to the broker
 	onLost                   // a client notices that the broker is unreachable
 	onCreated                // a target has created a machine
@@ -24,7 +25,9 @@ const (
 )
 
 // inside reports whether the event happens on a machine, so that it waits while the machine is paused.
-func (k kind) inside() bool { return k == onTimer || k == onEnded || k == onBoot || k == onLost }
+func (k kind) inside() bool {
+	return k == onTimer || k == onEnded || k == onService || k == onBoot || k == onLost
+}
 
 // event is a scheduled event of one client. It is small and has no pointer, so a queue of millions is cheap.
 type event struct {

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/rogpeppe/go-internal/txtar"
+
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -19,6 +21,22 @@ type sketch struct {
 	paths            []string // of its instances
 	machines, roots  []string
 	software         []string // components
+	services         []string // those of them that are services
+}
+
+// recipes returns the files that make components services.
+func (s *sketch) recipes() (files []txtar.File) {
+	for _, component := range s.services {
+		files = append(files, txtar.File{Name: "graph/" + component + "/recipe.properties", Data: []byte("run = serve\n")})
+	}
+	return files
+}
+
+// drawServices makes most components services in every other sketch.
+func (s *sketch) drawServices(c *chance) {
+	if c.hits(0.5) {
+		s.services = slices.DeleteFunc(slices.Clone(s.software), func(string) bool { return c.hits(0.3) })
+	}
 }
 
 // types are the components of a sketch: instances of kinds[i] can run on those in hosts[i].
@@ -242,6 +260,9 @@ func (p *plotter) insert() manager.Op {
 
 func (p *plotter) fault() fault.Fault {
 	m := p.of(p.machines)
+	if len(p.services) > 0 && p.hits(0.3) {
+		return fault.Crash{Machine: p.of(p.paths)}
+	}
 	switch p.below(13) {
 	case 12:
 		return fault.Pause{Machine: m}

@@ -40,7 +40,13 @@ type running struct {
 
 // begin simulates the start of a recipe.
 func (w *World) begin(c *client, r agent.Run) {
+	if r.CopyOnly { // it takes no time
+		c.run = running{id: r.ID, path: r.View.Path, op: r.Op, began: w.now}
+		w.endIn(c, 0)
+		return
+	}
 	w.readiness(r)
+	w.checkProcess(c, r)
 	rule := w.options.Profile.Recipe(r.View.Path, w.kindsOf(r.View.Component), r.Op)
 	i := w.knownTo(c, r.View.Path)
 	if i == nil {
@@ -59,14 +65,23 @@ func (w *World) begin(c *client, r agent.Run) {
 	if took > 0 {
 		w.note(trace.Entry{Kind: trace.Recipe, Path: r.View.Path, From: r.Op.String(), To: trace.Began, Text: about(r)})
 	}
-	w.at(c, onEnded, took, r.ID<<16|uint64(c.box.starts)&0xffff)
+	if r.Op == lifecycle.Start && i.Service {
+		w.spawn(c, c.run, took)
+		c.run.fails, took = false, 0
+	}
+	w.endIn(c, took)
+}
+
+// endIn schedules the end of the recipe of an agent.
+func (w *World) endIn(c *client, took time.Duration) {
+	w.at(c, onEnded, took, c.run.id<<16|uint64(c.box.starts)&0xffff)
 }
 
 // checkValues records the values of a start. It checks that updates and the stop get the same ones (LC-63).
 func (w *World) checkValues(i *instance, r agent.Run) {
 	switch r.Op {
 	case lifecycle.Start:
-		i.StartedWith = r.View.Exports
+		i.StartedWith, i.Service = r.View.Exports, r.View.Policy.Service()
 	case lifecycle.Update, lifecycle.Stop:
 		if b, broken := property.Recipe(&i.Instance, r.View.Exports); broken {
 			w.failed(b)
@@ -95,7 +110,7 @@ func (w *World) readiness(r agent.Run) {
 				return len(i.From) > 0
 			}
 		}
-		return false
+		return true // the version that the instance keeps does not import it
 	}
 	if missing := property.Missing(w.graph, r.View.Component, has); len(missing) > 0 {
 		w.fail("LC-50", r.View.Path, fmt.Sprintf("runs %s without %v", r.Op, missing))
@@ -119,41 +134,47 @@ func (w *World) ended(c *client, arg uint64) {
 	if c.mind == nil || r.id != arg>>16 || uint64(c.box.starts)&0xffff != arg&0xffff {
 		return
 	}
-	if !r.fails {
-		w.conclude(c, 0, "")
-		return
+	c.run = running{}
+	if r.op == lifecycle.Stop {
+		c.box.removeService(r.path)
 	}
-	words := r.rule.Message
-	if words == "" {
-		words = "the recipe failed, as it was told to"
-	}
-	w.conclude(c, max(r.rule.Exit, 1), words)
+	exit, reason := r.result()
+	w.noteEnd(r, exit, reason)
+	w.step(c, agent.Ended{ID: r.id, ExitCode: exit, Error: reason, Took: w.now - r.began})
 }
 
-// conclude informs the state machine of the result of its recipe.
-func (w *World) conclude(c *client, exit int, words string) {
-	r := c.run
-	c.run = running{}
+// result returns the exit code of a recipe, and the reason of a failure.
+func (r running) result() (exit int, reason string) {
+	if !r.fails {
+		return 0, ""
+	}
+	return max(r.rule.Exit, 1), words(r.rule, "the recipe failed, as it was told to")
+}
+
+// noteEnd adds the end of a recipe to the trace.
+func (w *World) noteEnd(r running, exit int, reason string) {
 	took := w.now - r.began
 	e := trace.Entry{Kind: trace.Recipe, Path: r.path, From: r.op.String(), To: trace.Ended}
 	switch {
 	case exit != 0:
 		e.To, e.Problem = trace.Failed, true
-		e.Text = fmt.Sprintf("exit code %d after %s: %s", exit, took, words)
+		e.Text = fmt.Sprintf("exit code %d after %s: %s", exit, took, reason)
 		w.note(e)
 	case took > 0:
 		e.Text = "after " + took.String()
 		w.note(e)
 	}
-	w.step(c, agent.Ended{ID: r.id, ExitCode: exit, Error: words, Took: took})
 }
 
 // cancel ends a recipe early. The state machine gets the same event as for a failure (LC-132).
 func (w *World) cancel(c *client, e agent.Cancel) {
 	if c.run.id == e.ID {
+		if c.run.op == lifecycle.Start {
+			c.box.removeService(c.run.path)
+		}
 		c.run.fails = true
 		c.run.rule.Message, c.run.rule.Exit = "killed", 137
-		w.at(c, onEnded, 0, e.ID<<16|uint64(c.box.starts)&0xffff)
+		w.endIn(c, 0)
 	}
 }
 

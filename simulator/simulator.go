@@ -296,6 +296,8 @@ func (w *World) handle(e event) {
 		w.down(c, e.arg)
 	case onEnded:
 		w.ended(c, e.arg)
+	case onService:
+		w.serviceDue(c, e.arg)
 	case onConnect:
 		w.connect(c, e.arg)
 	case onLost:

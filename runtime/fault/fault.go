@@ -17,7 +17,8 @@ type (
 	Stop struct{ Machine string }
 	// Kill ends an agent at once. The machine stays, and so does its boot id.
 	Kill struct{ Machine string }
-	// Crash stops a machine; its disk stays. Its target cannot report whether it runs.
+	// Crash stops a machine; its disk stays. Its target cannot report whether it runs. With the path of a service, it
+	// kills that process only.
 	Crash struct{ Machine string }
 	// Destroy removes a machine with its disk, from outside. It cannot be restored, and its target knows this (LC-96).
 	Destroy struct{ Machine string }

@@ -24,6 +24,7 @@ type Instance struct {
 	Children []*Instance
 	// StartedWith are the exports that its start recipe got last, sorted by name; nil if that is not known.
 	StartedWith []model.Variable
+	Service     bool // it was last started as a service
 }
 
 // Broken is a violated property.
@@ -45,7 +46,7 @@ func Hierarchy(i *Instance) (Broken, bool) {
 	s, above := i.State, p.State
 	switch {
 	case (s == lifecycle.DeployedStarted || s == lifecycle.Unresolved) && above != lifecycle.DeployedStarted,
-		s == lifecycle.WaitingForAncestor && !above.Waits() && above != lifecycle.DeployedStarted,
+		s == lifecycle.WaitingForAncestor && !above.Waits() && !p.started() && above != lifecycle.Starting,
 		above == lifecycle.NotDeployed && s != lifecycle.NotDeployed:
 		return Broken{"LC-43", i.Path, fmt.Sprintf("is %s below %s, which is %s", s, p.Path, above)}, true
 	}

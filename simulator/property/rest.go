@@ -16,9 +16,14 @@ type System struct {
 	Instances []*Instance // parents first
 	// Reachable reports whether the agent of a machine runs and gets messages; nil means that all do.
 	Reachable func(machine *Instance) bool
+	// Process reports whether the process of a service exists; nil if that is not known.
+	Process func(i *Instance) bool
 
 	byPath map[string]*Instance
 }
+
+// ProcessMatchesState is the property that a service has a process exactly while it is started.
+const ProcessMatchesState = "a process exactly while started"
 
 // AtRest checks the properties that must hold when all faults are over and only heartbeats are left.
 func (s *System) AtRest() []Broken {
@@ -30,6 +35,10 @@ func (s *System) AtRest() []Broken {
 		}
 		if i.State.Transitive() && s.reached(i) {
 			all = append(all, Broken{"LC-5", i.Path, "rests in " + i.State.String()})
+		}
+		if i.Service && s.Process != nil && s.reached(i) && s.Process(i) != i.started() {
+			text := fmt.Sprintf("is %s, has a process: %v", i.State, !i.started())
+			all = append(all, Broken{ProcessMatchesState, i.Path, text})
 		}
 		if !i.Machine && s.reached(i) {
 			all = append(all, s.exchanged(i, published)...)

@@ -1,0 +1,127 @@
+package simulator
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/agent"
+	"github.com/roboconf/workbench/runtime/fault"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/message"
+	"github.com/roboconf/workbench/simulator/property"
+)
+
+// service is the simulated process of an instance. It belongs to the machine, so it outlives the agent.
+type service struct {
+	serial  uint64        // identifies it in events
+	start   running       // the start that the profile drew for it
+	due     time.Duration // when that start ends
+	state   agent.ServiceState
+	exit    int
+	reason  string
+	watched bool // the present agent process started or adopted it
+}
+
+// alive reports whether the process exists.
+func (s *service) alive() bool { return s != nil && s.state != agent.ServiceExited }
+
+// service returns the process of an instance, or nil. One that has ended is kept until its agent knows.
+func (b *box) service(path string) *service {
+	for _, s := range b.services {
+		if s.start.path == path {
+			return s
+		}
+	}
+	return nil
+}
+
+func (b *box) removeService(path string) {
+	b.services = slices.DeleteFunc(b.services, func(s *service) bool { return s.start.path == path })
+}
+
+func (w *World) addService(c *client, s *service) {
+	c.box.removeService(s.start.path)
+	c.box.spawned++
+	s.serial, s.watched = c.box.spawned, true
+	c.box.services = append(c.box.services, s)
+}
+
+// spawn starts the process of a service. It is ready, or fails, when its start would have ended as a script.
+func (w *World) spawn(c *client, start running, took time.Duration) {
+	s := &service{start: start, due: w.now + took}
+	w.addService(c, s)
+	w.at(c, onService, took, s.serial)
+}
+
+// adopt lets a new agent process watch a service.
+func (w *World) adopt(c *client, e agent.Adopt) {
+	s := c.box.service(e.View.Path)
+	if s == nil {
+		s = &service{start: running{path: e.View.Path}, state: agent.ServiceExited, exit: -1, reason: "it is gone"}
+	}
+	w.addService(c, s)
+	w.at(c, onService, s.due-w.now, s.serial)
+}
+
+// serviceDue ends the start of a service if its time has come, and reports its state to the agent that watches it.
+func (w *World) serviceDue(c *client, serial uint64) {
+	at := slices.IndexFunc(c.box.services, func(s *service) bool { return s.serial == serial })
+	if at < 0 {
+		return
+	}
+	s := c.box.services[at]
+	w.active = w.now
+	if s.state == 0 {
+		s.state = agent.ServiceReady
+		if s.exit, s.reason = s.start.result(); s.exit != 0 {
+			s.state = agent.ServiceExited
+		}
+		w.noteEnd(s.start, s.exit, s.reason)
+	}
+	if !s.watched {
+		return
+	}
+	if !s.alive() {
+		c.box.removeService(s.start.path)
+	}
+	w.step(c, agent.ServiceChanged{Path: s.start.path, State: s.state, ExitCode: s.exit, Error: s.reason})
+}
+
+// crashService kills the process of an instance.
+func (w *World) crashService(f fault.Crash, i *instance) error {
+	if c := w.agentOf(&i.Instance); c != nil {
+		if s := c.box.service(i.Path); s.alive() {
+			s.state, s.exit, s.reason, s.due = agent.ServiceExited, 137, "killed by SIGKILL", w.now
+			w.at(c, onService, 0, s.serial)
+			return nil
+		}
+	}
+	return fmt.Errorf("%s: no service runs at %s now", f.Fault(), i.Path)
+}
+
+// checkProcess checks a recipe against the process that its instance has.
+func (w *World) checkProcess(c *client, r agent.Run) {
+	switch s := c.box.service(r.View.Path); {
+	case !s.alive():
+	case r.Op == lifecycle.Start:
+		w.fail("no process twice", r.View.Path, "is started while its process runs")
+	case r.Op != lifecycle.Update && r.Op != lifecycle.Stop:
+		w.fail(property.ProcessMatchesState, r.View.Path, "runs "+r.Op.String()+" while its process runs")
+	}
+}
+
+// checkAdoption checks a report of a new agent process: an instance whose process lives must still run.
+func (w *World) checkAdoption(c *client, i *instance, b *message.InstanceChanged) {
+	restored := b.Why.Kind == message.WhyReport || b.Why.Kind == message.WhyInterrupted || b.Why.Kind == message.WhyReboot
+	ran := i.State == lifecycle.DeployedStarted || i.State == lifecycle.Starting
+	if restored && ran && c.box.service(b.Path).alive() {
+		w.fail("no service ends with its agent", b.Path, "is "+b.Status.String()+" although its process runs")
+	}
+}
+
+// runsProcess reports whether an instance has a process.
+func (w *World) runsProcess(i *property.Instance) bool {
+	c := w.agentOf(i)
+	return c != nil && c.box.service(i.Path).alive()
+}
