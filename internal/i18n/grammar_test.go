@@ -11,7 +11,7 @@ import (
 var neverOne = []string{
 	"and %d lines more", "%s, in %d files", "fix %d problems first: %s", "tried %d times", "%d cursors", "in %d steps",
 	"its agent missed %d heartbeats", "building %s from %d packages of this host", "%s to %s, %d copies",
-	"%s, tried %d times",
+	"%s, tried %d times", "%d crashes",
 	"allow %d machines of rules", // the syntax of an operation
 }
 

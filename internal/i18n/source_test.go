@@ -34,6 +34,7 @@ var spoken = []string{
 	"runtime/platform/price/price.go",
 	"runtime/platform/reach/reach.go",
 	"runtime/target/agents.go",
+	"runtime/explain/summary_words.go",
 	"runtime/explain/words.go",
 	"runtime/manager/machines.go",
 	"runtime/manager/messages.go",

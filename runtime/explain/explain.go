@@ -3,10 +3,12 @@ package explain
 
 import (
 	"slices"
+	"time"
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/message"
 )
 
 // Code is a kind of reason. Each code has a sentence in words.go.
@@ -37,6 +39,14 @@ const (
 	Withdrawn       Code = "withdrawn"        // the exports of Path are withdrawn while it is unreachable
 	UsesUnreachable Code = "uses-unreachable" // Path uses Other, which is unreachable
 	More            Code = "more"             // Count more instances can export Prefix
+	Printed         Code = "printed"          // the last line of output of the failure Fail
+	Crashes         Code = "crashes"          // the service at Path has ended by itself Count times
+	Awaited         Code = "awaited"          // the process of a service runs, but has not been ready yet
+	MustReturn      Code = "must-return"      // the start recipe of Path runs for long
+	Requested       Code = "requested"        // the agent has not begun the request for the state Wanted
+	Queued          Code = "queued"           // the request for Path waits for the Recipe of Other
+	Draining        Code = "draining"         // the stop of Path waits for the importers in Other
+	Outdated        Code = "outdated"         // Path needs Upgrade to run what the model says
 )
 
 // Reason is a reason, with the reasons that cause it.
@@ -51,6 +61,12 @@ type Reason struct {
 	Count  int
 	Fail   *lifecycle.Failure
 	Behind []Reason
+
+	Word    string        // for the state of Path, if it says more than State; see Word
+	Recipe  string        // the operation that runs
+	Lasted  time.Duration // how long that has run; 0 if it is not known
+	Wanted  lifecycle.State
+	Upgrade message.Upgrade
 }
 
 // Verb is a kind of action for the user.
@@ -66,6 +82,7 @@ const (
 	Loosen   Verb = "loosen"    // make an import of Prefix by Component optional
 	LookInto Verb = "look-into" // find out what failed at Path
 	Revive   Verb = "revive"    // find out why the agent of Path does not answer
+	UseRun   Verb = "use-run"   // give the command of a server as run in the recipe of Component
 )
 
 // Advice is an action that the user can take.
@@ -85,28 +102,27 @@ type Answer struct {
 // shown is the maximum number of exporting instances that are listed for a prefix.
 const shown = 5
 
-// Why explains why an instance is not started, or that it is. statuses must contain all instances of the application.
+// patience is how long a start recipe runs before it is suspected to stay in the foreground.
+const patience = 10 * time.Second
+
+// Why is Present.Why without durations.
 func Why(g *model.Graph, statuses []manager.Status, path string) Answer {
-	w := &why{graph: g, statuses: statuses, at: make(map[string]int, len(statuses)), explained: map[string]bool{}}
-	for i := range statuses {
-		w.at[statuses[i].Path] = i
+	return At(time.Time{}, g, statuses).Why(path)
+}
+
+// Why explains why an instance is not started, or that it is.
+func (p *Present) Why(path string) Answer {
+	s := p.status(path)
+	if s == nil {
+		return Answer{Path: path, Reasons: []Reason{{Code: Unknown, Path: path}}}
 	}
-	a := Answer{Path: path}
-	i, ok := w.at[path]
-	if !ok {
-		a.Reasons = []Reason{{Code: Unknown, Path: path}}
-		return a
-	}
-	a.State = statuses[i].State
-	a.Reasons = w.reasons(&statuses[i])
-	a.Advice = w.advice
-	return a
+	w := &why{Present: p, explained: map[string]bool{}}
+	reasons := w.reasons(s)
+	return Answer{Path: path, State: s.State, Reasons: reasons, Advice: w.advice}
 }
 
 type why struct {
-	graph     *model.Graph
-	statuses  []manager.Status
-	at        map[string]int
+	*Present
 	above     []string        // the instances being explained, the outermost first
 	explained map[string]bool // instances already explained
 	advice    []Advice
@@ -116,13 +132,6 @@ func (w *why) advise(a Advice) {
 	if !slices.Contains(w.advice, a) {
 		w.advice = append(w.advice, a)
 	}
-}
-
-func (w *why) status(path string) *manager.Status {
-	if i, ok := w.at[path]; ok {
-		return &w.statuses[i]
-	}
-	return nil
 }
 
 // reasons explains one instance.
@@ -148,7 +157,7 @@ func (w *why) reasons(s *manager.Status) []Reason {
 		if s.Job {
 			r.Code = Done
 		}
-		return slices.Concat([]Reason{r}, below, w.uses(s), w.failure(s))
+		return slices.Concat([]Reason{r}, below, w.uses(s), w.failure(s), w.changes(s))
 	case s.Machine:
 		return w.machine(s)
 	case below != nil:
@@ -190,17 +199,12 @@ func (w *why) machine(s *manager.Status) []Reason {
 		w.advise(Advice{Verb: Revive, Path: s.Path})
 		return append([]Reason{{Code: MachineSilent, Path: s.Path, State: s.State, Other: s.Path}}, w.failure(s)...)
 	}
-	return append([]Reason{{Code: Busy, Path: s.Path, State: s.State}}, w.failure(s)...)
+	return w.working(s)
 }
 
 // machineOf explains how the machine of an instance prevents its start; nil when the machine is started.
 func (w *why) machineOf(s *manager.Status) []Reason {
-	var machine *manager.Status
-	for p := model.Parent(s.Path); p != "" && machine == nil; p = model.Parent(p) {
-		if above := w.status(p); above != nil && above.Machine {
-			machine = above
-		}
-	}
+	machine := w.machineAbove(s)
 	if machine == nil || machine.State == lifecycle.DeployedStarted {
 		return nil
 	}
@@ -224,6 +228,9 @@ func (w *why) machineOf(s *manager.Status) []Reason {
 func (w *why) software(s *manager.Status) []Reason {
 	parent := w.status(model.Parent(s.Path))
 	blocked := parent != nil && parent.State != lifecycle.DeployedStarted
+	if Pending(*s) && (!blocked || *s.Requested != lifecycle.DeployedStarted) {
+		return w.requested(s)
+	}
 	switch s.State {
 	case lifecycle.Unresolved:
 		return w.unresolved(s)
@@ -237,7 +244,56 @@ func (w *why) software(s *manager.Status) []Reason {
 		}
 		return w.idle(s)
 	}
-	return append([]Reason{{Code: Busy, Path: s.Path, State: s.State}}, w.failure(s)...)
+	return w.working(s)
+}
+
+// working explains an instance in a transitive state.
+func (w *why) working(s *manager.Status) []Reason {
+	r := Reason{Code: Busy, Path: s.Path, State: s.State, Lasted: w.lasted(s)}
+	switch {
+	case !s.Machine && Failing(*s):
+		return w.failure(s)
+	case s.Service && s.State == lifecycle.Starting:
+		r.Code = Awaited
+	case w.stuck(s):
+		r.Behind = []Reason{{Code: MustReturn, Path: s.Path, State: s.State}}
+		w.advise(Advice{Verb: UseRun, Path: s.Path, Component: s.Component})
+	}
+	return slices.Concat([]Reason{r}, w.failure(s), w.changes(s))
+}
+
+// stuck reports whether a start recipe runs for so long that it may be a server in the foreground.
+func (p *Present) stuck(s *manager.Status) bool {
+	return recipeOf(s) == lifecycle.Start.String() && !s.Job && p.lasted(s) >= patience
+}
+
+// requested explains a request that the agent has not begun.
+func (w *why) requested(s *manager.Status) []Reason {
+	r := Reason{Code: Requested, Path: s.Path, State: s.State, Wanted: *s.Requested}
+	if o := w.ahead(s); o != nil {
+		r.Code, r.Other, r.Recipe, r.Lasted = Queued, o.Path, recipeOf(o), w.lasted(o)
+		if w.stuck(o) && !w.explained[o.Path] {
+			r.Behind = w.reasons(o)
+		}
+	}
+	return []Reason{r}
+}
+
+// changes describes the crashes of an instance that runs, and what is about to happen to it.
+func (w *why) changes(s *manager.Status) (list []Reason) {
+	if s.Crashes > 0 && !Failing(*s) {
+		list = append(list, Reason{Code: Crashes, Path: s.Path, State: s.State, Count: s.Crashes})
+	}
+	if u := Needs(*s); u != message.UpToDate && s.State == lifecycle.DeployedStarted {
+		list = append(list, Reason{Code: Outdated, Path: s.Path, State: s.State, Upgrade: u})
+	}
+	switch {
+	case len(s.Draining) > 0:
+		list = append(list, Reason{Code: Draining, Path: s.Path, State: s.State, Other: pathWords(s.Draining)})
+	case Pending(*s):
+		list = append(list, w.requested(s)...)
+	}
+	return list
 }
 
 // idle explains an instance that waits for a request. It also returns the imports that would be missing.
@@ -249,7 +305,10 @@ func (w *why) idle(s *manager.Status) []Reason {
 	if s.Failure != nil && !s.Failure.Next.IsZero() { // it does not need a request
 		return append(w.failure(s), w.gaps(s)...)
 	}
-	list := append([]Reason{r}, w.failure(s)...)
+	list := w.failure(s)
+	if len(list) == 0 || s.State != lifecycle.NotDeployed { // otherwise a deployment was requested
+		list = append([]Reason{r}, list...)
+	}
 	list = append(list, w.gaps(s)...)
 	w.advise(Advice{Verb: Start, Path: s.Path})
 	return list
@@ -258,7 +317,7 @@ func (w *why) idle(s *manager.Status) []Reason {
 func (w *why) unresolved(s *manager.Status) []Reason {
 	list := w.gaps(s)
 	failed := w.failure(s)
-	if len(list) == 0 && len(failed) > 0 {
+	if len(list) == 0 && len(failed) > 0 && s.Failure.Next.IsZero() {
 		w.advise(Advice{Verb: Start, Path: s.Path})
 	}
 	return append(list, failed...)
@@ -290,15 +349,21 @@ func (w *why) uses(s *manager.Status) []Reason {
 	return list
 }
 
-// failure describes the last failure.
+// failure describes the present failure.
 func (w *why) failure(s *manager.Status) []Reason {
-	if s.Failure == nil {
+	if s.Failure == nil || !Failing(*s) {
 		return nil
 	}
 	if s.State != lifecycle.Problem { // in PROBLEM, the agent must answer first
 		w.advise(Advice{Verb: LookInto, Path: s.Path})
 	}
 	list := []Reason{{Code: Failed, Path: s.Path, State: s.State, Fail: s.Failure}}
+	if s.Failure.Cause.Output != "" {
+		list[0].Behind = []Reason{{Code: Printed, Path: s.Path, State: s.State, Fail: s.Failure}}
+	}
+	if s.Crashes > 1 {
+		list = append(list, Reason{Code: Crashes, Path: s.Path, State: s.State, Count: s.Crashes})
+	}
 	if !s.Failure.Next.IsZero() {
 		list = append(list, Reason{Code: Retried, Path: s.Path, State: s.State, Count: s.Failure.Tries + 1})
 	}

@@ -15,13 +15,16 @@ type gap struct {
 	external bool
 }
 
-func (w *why) missing(s *manager.Status) []gap {
-	c := w.graph.Component(s.Component)
+func (p *Present) missing(s *manager.Status) []gap {
+	if p.graph == nil {
+		return nil
+	}
+	c := p.graph.Component(s.Component)
 	if c == nil {
 		return nil
 	}
 	var list []gap
-	for _, i := range w.graph.Imports(c) {
+	for _, i := range p.graph.Imports(c) {
 		held := slices.ContainsFunc(s.Imports, func(h manager.Import) bool { return h.Prefix == i.Prefix })
 		known := slices.ContainsFunc(list, func(g gap) bool { return g.name == i.Prefix })
 		if !i.Optional && !held && !known {
@@ -82,10 +85,15 @@ func (w *why) exporting(s *manager.Status, types []string, prefix string) []Reas
 			continue
 		}
 		r := Reason{Code: Gives, Path: o.Path, State: o.State, Prefix: prefix}
-		if o.State == lifecycle.DeployedStarted && o.Unreachable == nil {
+		switch {
+		case len(o.Draining) > 0:
+			r.Word = Word(*o)
+		case o.State == lifecycle.DeployedStarted && o.Unreachable == nil:
 			r.Code = OnItsWay
-		} else {
-			r.Behind = w.reasons(o)
+		default:
+			if r.Behind = w.reasons(o); !o.Machine && Failing(*o) {
+				r.Word = failingWord
+			}
 		}
 		list = append(list, r)
 	}

@@ -1,8 +1,11 @@
 package explain
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
+
+	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 
 // sentences returns one sentence for each code. The words in braces are replaced by data of the reason.
@@ -31,8 +34,19 @@ func sentences() map[Code]string {
 		Withdrawn:       "the exports of {path} are withdrawn until it is reachable again",
 		UsesUnreachable: "{path} uses {other}, which is unreachable",
 		More:            "{count} more could give {prefix}",
+		Printed:         "its last output: {output}",
+		Crashes:         "crashes since its last requested start: {count}",
+		Awaited:         "{path} is starting: its service is not ready yet",
+		MustReturn:      "a start recipe must return: a server that stays in the foreground blocks its machine",
+		Requested:       "{request} for {path}: its agent has not answered yet",
+		Queued:          "{path} waits for the {recipe} recipe of {other}",
+		Draining:        "{path} is draining: it stops when {other} no longer uses it",
+		Outdated:        "{path} is outdated: {upgrade}",
 	}
 }
+
+// failingWord stands for any failure in a sentence.
+const failingWord = "failing"
 
 func advices() map[Verb]string {
 	return map[Verb]string{
@@ -44,23 +58,28 @@ func advices() map[Verb]string {
 		Loosen:   "make the import of {prefix} by {component} optional",
 		LookInto: "look into what failed at {path}",
 		Revive:   "see whether the machine {path} runs and reaches the broker",
+		UseRun:   "if it is a server, write its command as run = ... in recipe.properties of {component}",
 	}
 }
 
 // String returns the reason as one sentence.
 func (r Reason) String() string {
-	s := strings.NewReplacer(
-		"{path}", r.Path, "{state}", r.State.Word(), "{other}", r.Other, "{prefix}", r.Prefix,
-		"{cycle}", strings.Join(r.Cycle, " → "), "{count}", fmt.Sprint(r.Count), "{failure}", r.failed(),
-	).Replace(sentences()[r.Code])
-	return s
-}
-
-func (r Reason) failed() string {
-	if r.Fail == nil {
-		return ""
+	failure, output := "", ""
+	if f := r.Fail; f != nil {
+		failure, output = f.String(), f.Cause.Output
+		if r.Code == Failed && (f.Operation == lifecycle.Crashed || f.Operation == lifecycle.Unready) {
+			return failure // it was no try
+		}
 	}
-	return r.Fail.String()
+	s := strings.NewReplacer(
+		"{path}", r.Path, "{state}", cmp.Or(r.Word, r.State.Word()), "{other}", r.Other, "{prefix}", r.Prefix,
+		"{cycle}", strings.Join(r.Cycle, " → "), "{count}", fmt.Sprint(r.Count), "{failure}", failure,
+		"{output}", output, "{recipe}", r.Recipe, "{request}", requestWords(r.Wanted), "{upgrade}", upgradeWords(r.Upgrade),
+	).Replace(sentences()[r.Code])
+	if lasted := durationWords(r.Lasted); lasted != "" {
+		s += "  (" + lasted + ")" // two blanks end a sentence for its translation
+	}
+	return s
 }
 
 // String returns the advice as a short text.
@@ -68,20 +87,38 @@ func (a Advice) String() string {
 	return strings.NewReplacer("{path}", a.Path, "{component}", a.Component, "{prefix}", a.Prefix).Replace(advices()[a.Verb])
 }
 
+// Line is a line of an answer.
+type Line struct {
+	Text string
+	// Failed is the path of the instance whose failure the line describes; "" for other lines.
+	Failed string
+}
+
 // Lines returns the answer as text: the reasons, indented below the reasons that they cause, then the advice.
-func (a Answer) Lines() []string {
-	var lines []string
+func (a Answer) Lines() (texts []string) {
+	for _, l := range a.Outline() {
+		texts = append(texts, l.Text)
+	}
+	return texts
+}
+
+// Outline returns the lines of Lines with what they are about.
+func (a Answer) Outline() (lines []Line) {
 	for _, r := range a.Reasons {
 		lines = r.lines(lines, "")
 	}
 	for _, advice := range a.Advice {
-		lines = append(lines, "→ "+advice.String())
+		lines = append(lines, Line{Text: "→ " + advice.String()})
 	}
 	return lines
 }
 
-func (r Reason) lines(lines []string, indent string) []string {
-	lines = append(lines, indent+r.String())
+func (r Reason) lines(lines []Line, indent string) []Line {
+	line := Line{Text: indent + r.String()}
+	if r.Fail != nil {
+		line.Failed = r.Path
+	}
+	lines = append(lines, line)
 	for _, b := range r.Behind {
 		lines = b.lines(lines, indent+"  ")
 	}

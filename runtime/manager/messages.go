@@ -204,6 +204,7 @@ func (m *Manager) result(a *app, b *message.RequestResult) {
 		return // the request arrived twice, and so does its result
 	}
 	delete(a.asked, b.Request)
+	a.version++ // see Status.Requested
 	m.endRestart(a, b.Path)
 	if i, ok := a.paths[b.Path]; ok && b.Outcome == message.Rejected && b.Request == a.nodes[i].removal {
 		a.nodes[i].removing = false // the removal may be requested again

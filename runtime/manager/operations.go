@@ -32,6 +32,7 @@ func (m *Manager) want(a *app, i int32, wanted lifecycle.State) {
 
 // sendWanted sends a request to the agent of an instance. If the agent is not ready, the request waits (LC-83).
 func (m *Manager) sendWanted(a *app, i int32, wanted lifecycle.State) {
+	m.touch(a)
 	m.sendRequest(a, a.nodes[i].host, &message.InstanceRequest{Path: a.nodes[i].path, Status: wanted}, m.corr)
 }
 

@@ -25,6 +25,8 @@ type Status struct {
 	Dying      bool      `json:"dying,omitempty"`      // it is removed once nothing of it is deployed
 	Job        bool      `json:"job,omitempty"`        // started means that its start recipe is done
 	Restarting bool      `json:"restarting,omitempty"` // its agent has not answered a Restart yet
+	// Requested is the state of the last request that its agent has not answered; nil for none. Only Statuses sets it.
+	Requested *lifecycle.State `json:"requested,omitempty"`
 	// Outdated is the digest of the values that it runs with, if the model has others (LC-63); see message.Values.
 	Outdated string `json:"outdated,omitempty"`
 	// Version is what a deployed instance runs, and Upgrade what it needs to have the version and the values of the model.
@@ -74,6 +76,7 @@ func (m *Manager) Statuses(app string) []Status {
 		for _, r := range a.roots {
 			m.list(a, r, troubled)
 		}
+		a.markRequested(a.statuses)
 		a.shown = a.version
 	}
 	return a.statuses

@@ -257,6 +257,7 @@ func (m *Manager) cancel(a *app, op Cancel) error {
 	if !found {
 		return fmt.Errorf("cancel %s: nothing of it is left to do", op.ID)
 	}
+	m.touch(a)
 	return nil
 }
 

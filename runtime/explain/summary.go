@@ -1,0 +1,172 @@
+package explain
+
+import (
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/message"
+)
+
+// Present explains the instances of an application at one moment. It is not safe for concurrent use.
+type Present struct {
+	now      time.Time
+	graph    *model.Graph
+	statuses []manager.Status
+	at       map[string]int             // built on first use
+	busy     map[string]*manager.Status // by machine: the instance whose recipe runs; built on first use
+}
+
+// At returns the explanations for a moment on the clock of the manager. With a zero time they have no durations.
+// statuses must contain all instances of the application.
+func At(now time.Time, g *model.Graph, statuses []manager.Status) *Present {
+	return &Present{now: now, graph: g, statuses: statuses}
+}
+
+func (p *Present) status(path string) *manager.Status {
+	if p.at == nil {
+		p.at = make(map[string]int, len(p.statuses))
+		for i := range p.statuses {
+			p.at[p.statuses[i].Path] = i
+		}
+	}
+	if i, ok := p.at[path]; ok {
+		return &p.statuses[i]
+	}
+	return nil
+}
+
+// machineAbove returns the machine that an instance runs on; nil for none.
+func (p *Present) machineAbove(s *manager.Status) *manager.Status {
+	for path := model.Parent(s.Path); path != ""; path = model.Parent(path) {
+		if above := p.status(path); above != nil && above.Machine {
+			return above
+		}
+	}
+	return nil
+}
+
+// ahead returns the instance whose recipe keeps the agent from handling the open request of s; nil for none.
+func (p *Present) ahead(s *manager.Status) *manager.Status {
+	if p.busy == nil {
+		p.busy = map[string]*manager.Status{}
+		for i := range p.statuses {
+			if o := &p.statuses[i]; recipeOf(o) != "" {
+				if machine := p.machineAbove(o); machine != nil {
+					p.busy[machine.Path] = o
+				}
+			}
+		}
+	}
+	if machine := p.machineAbove(s); machine != nil && p.busy[machine.Path] != s {
+		return p.busy[machine.Path]
+	}
+	return nil
+}
+
+// recipeOf returns the name of the recipe that runs for an instance; "" for none. A service that starts does not
+// occupy its agent.
+func recipeOf(s *manager.Status) string {
+	switch {
+	case s.Machine:
+	case s.State == lifecycle.Deploying:
+		return lifecycle.Deploy.String()
+	case s.State == lifecycle.Starting && !s.Service:
+		return lifecycle.Start.String()
+	case s.State == lifecycle.Stopping:
+		return lifecycle.Stop.String()
+	case s.State == lifecycle.Undeploying:
+		return lifecycle.Undeploy.String()
+	}
+	return ""
+}
+
+// lasted returns how long an instance has been in its state, in whole seconds; 0 if that is not known.
+func (p *Present) lasted(s *manager.Status) time.Duration {
+	if p.now.IsZero() || s.Since.IsZero() {
+		return 0
+	}
+	return max(0, p.now.Sub(s.Since).Truncate(time.Second))
+}
+
+// Failing reports whether the failure of an instance describes its present state. A status also keeps that of an
+// earlier try while the next one runs, and that of a stop after the next start.
+func Failing(s manager.Status) bool {
+	f := s.Failure
+	switch {
+	case f == nil:
+		return s.State == lifecycle.Problem
+	case s.Machine:
+		return true
+	case f.Operation == lifecycle.Unready:
+		return s.State == lifecycle.Starting
+	case s.State.Transitive(), f.Message == "cancelled":
+		return false
+	case s.State == lifecycle.DeployedStarted:
+		return f.Operation == lifecycle.Update.String() || f.Operation == lifecycle.Deploy.String()
+	}
+	return true
+}
+
+// Needs returns what an outdated instance needs to run what the model says; UpToDate if it is not outdated.
+func Needs(s manager.Status) message.Upgrade {
+	if s.Outdated != "" {
+		return max(s.Upgrade, message.Restart)
+	}
+	return s.Upgrade
+}
+
+// Pending reports whether an instance has not begun to follow its last request.
+func Pending(s manager.Status) bool {
+	r := s.Requested
+	return r != nil && *r != s.State && s.State.Stable() && !(*r == lifecycle.DeployedStarted && s.State.Waits())
+}
+
+// Summary is the state of an instance in one line.
+type Summary struct {
+	Word string // see Word
+	// Reasons are short English sentences, the most important first.
+	Reasons []string
+	// Output is the last line that a failed recipe or service printed.
+	Output string
+}
+
+// Reason returns the reasons and the output. say translates a sentence, such as i18n.Book.Say; nil is English.
+func (s Summary) Reason(say func(string) string) string {
+	parts := make([]string, 0, len(s.Reasons)+1)
+	for _, r := range s.Reasons {
+		if say != nil {
+			r = say(r)
+		}
+		parts = append(parts, r)
+	}
+	if s.Output != "" { // it says more than the counts that follow the first reason
+		at := min(1, len(parts))
+		parts = append(parts[:at:at], append([]string{s.Output}, parts[at:]...)...)
+	}
+	return strings.Join(parts, ", ")
+}
+
+// String returns the word and the reason, such as "crashed: exit 1, no such table, next try in 4s".
+func (s Summary) String() string {
+	if reason := s.Reason(nil); reason != "" {
+		return s.Word + ": " + reason
+	}
+	return s.Word
+}
+
+// Summary returns the word for the state of an instance, and why it is so now.
+func (p *Present) Summary(s manager.Status) Summary {
+	sum := Summary{Word: Word(s)}
+	switch {
+	case s.Unknown || s.Unreachable != nil && !s.Machine:
+		sum.Reasons = []string{Doubt(s)}
+	case Failing(s) && s.Failure != nil:
+		sum.Reasons, sum.Output = p.failureWords(s), s.Failure.Cause.Output
+	default:
+		sum.Reasons = p.progressWords(&s)
+	}
+	return sum
+}

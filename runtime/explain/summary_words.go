@@ -1,0 +1,190 @@
+package explain
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/message"
+)
+
+// Word returns the short name of the present state of an instance, such as "started", "start failed" or "outdated".
+func Word(s manager.Status) string {
+	switch {
+	case s.Unknown:
+		return "not known"
+	case s.Unreachable != nil && !s.Machine:
+		return "unreachable"
+	case !s.Machine && s.Failure != nil && Failing(s):
+		return failedWord(s.Failure.Operation)
+	case len(s.Draining) > 0:
+		return "draining"
+	case s.State != lifecycle.DeployedStarted:
+	case Needs(s) != message.UpToDate:
+		return "outdated"
+	case s.Job:
+		return "done"
+	}
+	return s.State.Word()
+}
+
+func failedWord(operation string) string {
+	switch operation {
+	case lifecycle.Crashed:
+		return "crashed"
+	case lifecycle.Unready:
+		return "not ready"
+	case lifecycle.Initialize.String(), lifecycle.Deploy.String():
+		return "deploy failed"
+	case lifecycle.Start.String():
+		return "start failed"
+	case lifecycle.Update.String():
+		return "update failed"
+	case lifecycle.Stop.String():
+		return "stop failed"
+	case lifecycle.Undeploy.String():
+		return "undeploy failed"
+	}
+	return "failed"
+}
+
+// Doubt explains why a started instance may not work; "" if nothing indicates this.
+func Doubt(s manager.Status) string {
+	switch {
+	case s.Unknown:
+		return "its agent or the manager has not answered"
+	case s.Unreachable != nil && !s.Machine:
+		return "its machine " + s.Unreachable.Machine + " does not answer"
+	case len(s.UsesUnreachable) > 0:
+		return "uses an unreachable " + strings.Join(s.UsesUnreachable, ", ")
+	}
+	return ""
+}
+
+// failureWords describes a present failure: what happened, how often, and what follows.
+func (p *Present) failureWords(s manager.Status) []string {
+	f := s.Failure
+	list := []string{f.Message}
+	if s.Crashes > 1 {
+		list = append(list, crashWords(s.Crashes))
+	}
+	switch again := f.Again(p.now); {
+	case !f.Next.IsZero() && p.now.IsZero():
+		list = append(list, "it is tried again")
+	case again != "":
+		list = append(list, again)
+	}
+	if waits := p.importWords(&s); waits != "" && s.State == lifecycle.Unresolved {
+		list = append(list, waits)
+	}
+	return list
+}
+
+func crashWords(n int) string {
+	if n == 1 {
+		return "1 crash"
+	}
+	return fmt.Sprintf("%d crashes", n)
+}
+
+// progressWords describes an instance that has no present failure.
+func (p *Present) progressWords(s *manager.Status) []string {
+	list := []string{Doubt(*s)}
+	switch {
+	case len(s.Draining) > 0:
+		list = append(list, "waits for "+pathWords(s.Draining))
+	case Pending(*s):
+		list = append(list, p.queueWords(s)...)
+	case s.State.Transitive():
+		list = append(list, p.busyWords(s)...)
+	case s.State == lifecycle.Unresolved:
+		list = append(list, p.importWords(s))
+	case s.State == lifecycle.WaitingForAncestor:
+		list = append(list, "waits for "+model.Parent(s.Path))
+	}
+	list = append(list, upgradeWords(Needs(*s)))
+	if s.Crashes > 0 {
+		list = append(list, crashWords(s.Crashes))
+	}
+	return slices.DeleteFunc(list, func(text string) bool { return text == "" })
+}
+
+// queueWords describes what a request waits for.
+func (p *Present) queueWords(s *manager.Status) []string {
+	if o := p.ahead(s); o != nil {
+		return []string{"waits for the " + recipeOf(o) + " recipe of " + o.Path, durationWords(p.lasted(o))}
+	}
+	if machine := p.machineAbove(s); machine != nil && machine.State != lifecycle.DeployedStarted {
+		return []string{"waits for its machine"}
+	}
+	return []string{requestWords(*s.Requested)}
+}
+
+func requestWords(wanted lifecycle.State) string {
+	switch wanted {
+	case lifecycle.DeployedStarted:
+		return "start requested"
+	case lifecycle.DeployedStopped:
+		return "stop requested"
+	}
+	return "undeployment requested"
+}
+
+// busyWords describes an operation in progress.
+func (p *Present) busyWords(s *manager.Status) []string {
+	list := []string{durationWords(p.lasted(s))}
+	if f := s.Failure; f != nil && f.Tries > 0 && s.State == lifecycle.Starting {
+		list = append(list, fmt.Sprintf("try %d", f.Tries+1))
+	}
+	if p.stuck(s) {
+		list = append(list, "a start recipe must return")
+	}
+	return list
+}
+
+// importWords names the mandatory imports that are missing now; "" for none.
+func (p *Present) importWords(s *manager.Status) string {
+	var names []string
+	for _, g := range p.missing(s) {
+		names = append(names, g.name)
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return "waits for " + strings.Join(names, ", ")
+}
+
+func upgradeWords(u message.Upgrade) string {
+	return [...]string{
+		message.Copy:     "needs its new files",
+		message.Reload:   "needs a reload",
+		message.Restart:  "needs a restart",
+		message.Redeploy: "needs to be deployed again",
+	}[u]
+}
+
+// pathWords lists the first paths.
+func pathWords(paths []string) string {
+	const most = 3
+	if len(paths) <= most {
+		return strings.Join(paths, ", ")
+	}
+	return fmt.Sprintf("%s (+%d)", strings.Join(paths[:most], ", "), len(paths)-most)
+}
+
+// durationWords returns a duration that reads alike in English and French; "" below a second.
+func durationWords(d time.Duration) string {
+	switch {
+	case d < time.Second:
+		return ""
+	case d < 2*time.Minute:
+		return fmt.Sprintf("%d s", int(d.Seconds()))
+	case d < 2*time.Hour:
+		return fmt.Sprintf("%d min", int(d.Minutes()))
+	}
+	return fmt.Sprintf("%d h", int(d.Hours()))
+}
