@@ -35,7 +35,7 @@ const (
 	clouds = "runtime/target runtime/target/cloud internal/targetkeys internal/i18n model/diag model/source "
 	system = `
 		internal/atomicfile internal/boot internal/daemon internal/filelock internal/freeport internal/secretenv
-		internal/shellword internal/wal `
+		internal/procmark internal/shellword internal/wal `
 	cells    = "charm.land/... github.com/charmbracelet/... github.com/rivo/uniseg "
 	managing = language + machines + `
 		runtime/managerd/... runtime/bus runtime/eventloop runtime/plan runtime/plugin/mustache runtime/probe
@@ -145,6 +145,7 @@ var mayReach = []importRule{
 	{"internal/mail", "it sends messages; the caller knows who asked for them", "github.com/emersion/..."},
 	{"internal/parallel", leaf, ""},
 	{"internal/phrase", leaf, ""},
+	{"internal/procmark", leaf, ""},
 	{"internal/profiletext", "checks and the simulator share it", "model/source model/diag model/textfile"},
 	{"internal/proxy", "it forwards bytes of any protocol", ""},
 	{"internal/resolved", "it reads a model", "model model/source"},
@@ -311,6 +312,8 @@ var mayReach = []importRule{
 	},
 	{"runtime/plugin/plugintest", "it tests any plugin", values + `
 		runtime/fsm runtime/agent runtime/plugin runtime/plugin/... internal/wait`},
+	{"runtime/plugin/service", "it checks services with the handlers of probes", values + probing + `
+		runtime/fsm runtime/agent runtime/plugin runtime/plugin/...`},
 	{
 		"runtime/probe",
 		"it decides about events from values; handlers on agents and load curves of the simulator measure them",

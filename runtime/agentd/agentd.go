@@ -5,6 +5,7 @@
 package agentd
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -17,6 +18,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/roboconf/workbench/internal/procmark"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/agentd/journal"
 	"github.com/roboconf/workbench/runtime/bus"
@@ -25,7 +27,10 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 	"github.com/roboconf/workbench/runtime/plugin"
 	"github.com/roboconf/workbench/runtime/plugin/files"
+	"github.com/roboconf/workbench/runtime/plugin/mock"
 	"github.com/roboconf/workbench/runtime/plugin/process"
+	"github.com/roboconf/workbench/runtime/plugin/script"
+	"github.com/roboconf/workbench/runtime/plugin/service"
 )
 
 // Config contains the identity of an agent and everything that it works with.
@@ -44,6 +49,12 @@ type Config struct {
 	// Plugins serve installers. Any serves all other installers, nil for none (LC-12, PL-6).
 	Plugins plugin.Registry
 	Any     plugin.Plugin
+	// Services simulates the processes of services. When nil, they really run, unless a mock serves the scripts.
+	Services *mock.Services
+	// SharedHost means that the machine uses the system of the user's host, which gets no packages and no accounts.
+	SharedHost bool
+	// Machine is the id with which the target marks the processes of the machine; "" for none.
+	Machine string
 
 	Heartbeat        time.Duration // 60 s when zero (LC-90)
 	ResyncGrace      time.Duration // two heartbeats when zero (LC-104)
@@ -210,7 +221,22 @@ func open(c Config) (*effectHandler, journal.Recovered, error) {
 	}
 	h.probes = &probes{tasks: newTasks(), h: h}
 	h.loop = eventloop.New(h.watched, h, eventloop.Options{Start: a.Start})
+	h.services = h.supervisor()
 	return h, left, nil
+}
+
+// supervisor returns what runs the processes of services.
+func (h *effectHandler) supervisor() plugin.Supervisor {
+	c := &h.c
+	scripts, _ := c.find(script.Name)
+	if _, simulated := scripts.(*mock.Plugin); simulated || c.Services != nil {
+		return cmp.Or(c.Services, &mock.Services{}).Supervisor(h.loop.Post)
+	}
+	return service.New(service.Options{
+		Dir: c.Dir, Boot: c.BootID, Address: c.Address, Mark: procmark.Machine(cmp.Or(c.Machine, c.Dir)),
+		SharedHost: c.SharedHost, Post: h.loop.Post,
+		Online: func() bool { return h.online.Load() && !h.blocked.Load() && !h.full.Load() },
+	})
 }
 
 // serve runs the agent until it ends.
@@ -220,7 +246,7 @@ func (h *effectHandler) serve(ctx context.Context, left journal.Recovered) (err 
 	defer func() {
 		stop()
 		h.all.Wait()
-		err = errors.Join(err, h.shutDown())
+		err = errors.Join(err, h.services.Close(h.released), h.shutDown())
 	}()
 	for _, m := range left.Inbox { // before new messages from the bus
 		h.loop.Post(fsm.Delivered{Msg: m})
@@ -301,7 +327,7 @@ func (h *effectHandler) shutDown() error {
 		return h.journal.Close()
 	}
 	err = h.journal.Wipe()
-	for _, name := range []string{"blobs", "instances", "logs", "running", "journal", "user-data"} {
+	for name := range strings.FieldsSeq("blobs instances services config data logs running journal user-data") {
 		err = errors.Join(err, os.RemoveAll(h.c.path(name)))
 	}
 	return err

@@ -15,6 +15,7 @@ import (
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
+	"github.com/roboconf/workbench/runtime/plugin"
 	"github.com/roboconf/workbench/runtime/plugin/files"
 )
 
@@ -31,6 +32,8 @@ type effectHandler struct {
 	loop    *eventloop.Loop
 	bus     bus.Bus
 	full    atomic.Bool        // the outbox of the bus reached its limit
+	online  atomic.Bool        // the broker is connected
+	blocked atomic.Bool        // the broker accepts no messages
 	stop    context.CancelFunc // ends the loop
 	all     sync.WaitGroup     // every goroutine of the agent
 
@@ -49,8 +52,9 @@ type effectHandler struct {
 	cancelled  error                             // reason of a cancellation before that start
 	left       leaving                           // the last change of the broker
 
-	disk   *tasks // reads and writes files
-	probes *probes
+	disk     *tasks // reads and writes files
+	probes   *probes
+	services plugin.Supervisor
 }
 
 // journaledAgent is the state machine plus the data about each step that the journal needs.
@@ -189,6 +193,8 @@ func (h *effectHandler) doRare(ctx context.Context, e fsm.Effect) {
 		}
 	case retry:
 		h.sendBacklog()
+	case agent.Adopt:
+		h.services.Adopt(h.newCall(agent.Run{Op: lifecycle.Start, View: e.View}))
 	case agent.CheckFiles:
 		h.disk.add(func(context.Context) { h.checkFiles(e) })
 	case agent.StoreChunk:

@@ -13,10 +13,13 @@ func (l listener) Connected() {
 	l.h.c.Log.Info("connected to the broker")
 	l.h.loop.Post(retry{})
 	l.h.loop.Post(fsm.Connected{})
+	l.h.blocked.Store(false)
+	l.h.online.Store(true)
 }
 
 func (l listener) Lost(reason error) {
 	l.h.c.Log.Warn("lost the connection to the broker", "error", reason)
+	l.h.online.Store(false)
 	l.h.loop.Post(fsm.Lost{Reason: reason.Error()})
 }
 
@@ -41,6 +44,7 @@ func (l listener) Returned(_ message.Target, m *message.Envelope) {
 }
 
 func (l listener) Blocked(reason string) {
+	l.h.blocked.Store(reason != "")
 	if reason == "" {
 		l.h.c.Log.Info("the broker accepts messages again")
 		return

@@ -9,6 +9,7 @@ import (
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/plugin"
+	"github.com/roboconf/workbench/runtime/plugin/cause"
 	"github.com/roboconf/workbench/runtime/plugin/logfile"
 )
 
@@ -111,6 +112,7 @@ type lateLog struct {
 	mu   sync.Mutex
 	file *logfile.File
 	err  error
+	last cause.Output // read it after close
 }
 
 func (l *lateLog) line(line plugin.Line) {
@@ -119,6 +121,7 @@ func (l *lateLog) line(line plugin.Line) {
 		l.file, l.err = l.folder.Create(l.view.Path, l.op, time.Now())
 	}
 	file := l.file
+	l.last.Add(line.Text)
 	l.mu.Unlock()
 	if file != nil {
 		file.Line(line)

@@ -1,15 +1,22 @@
 package agentd
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/plugin"
+	"github.com/roboconf/workbench/runtime/plugin/cause"
 	"github.com/roboconf/workbench/runtime/plugin/files"
 	"github.com/roboconf/workbench/runtime/plugin/logfile"
+	"github.com/roboconf/workbench/runtime/plugin/script"
+	"github.com/roboconf/workbench/runtime/plugin/service"
 	"github.com/roboconf/workbench/runtime/plugin/settings"
 )
 
@@ -56,7 +63,10 @@ func (h *effectHandler) one(ctx context.Context, r agent.Run) {
 	h.mu.Lock()
 	h.cancel, h.running = nil, 0
 	h.mu.Unlock()
-	h.loop.Post(agent.Ended{ID: r.ID, ExitCode: result.ExitCode, Error: result.Error, Took: time.Since(begun)})
+	h.loop.Post(agent.Ended{
+		ID: r.ID, ExitCode: result.ExitCode, Error: result.Error, Took: time.Since(begun), Cause: result.Cause,
+	})
+	h.services.Resume(r.View.Path)
 }
 
 // cancelRun kills a recipe (LC-132), unless it has already ended.
@@ -94,36 +104,59 @@ func (h *effectHandler) recipe(ctx context.Context, r agent.Run) plugin.Result {
 	if err := h.keepTempDir(); err != nil {
 		return plugin.Result{Error: err.Error()}
 	}
-	dir := files.Dir(h.c.Dir, r.View.Installer, r.View.Path)
-	if r.Op == lifecycle.Initialize {
-		if err := h.prepareDir(ctx, p, dir, r); err != nil {
-			return plugin.Result{Error: err.Error()}
-		}
+	c := h.newCall(r)
+	if err := h.writeFiles(ctx, p, c, r); err != nil || r.CopyOnly {
+		return failure(err)
 	}
-	limit, err := h.limit(dir, r)
-	if err != nil {
-		return plugin.Result{Error: err.Error()}
-	}
-	// The cause names the whole limit: what is left of it when the plugin begins is shorter.
-	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("timeout after %v", limit))
-	defer cancel()
-	result := h.call(ctx, p, dir, r)
+	result := h.call(ctx, p, c, r)
 	if r.Op == lifecycle.Undeploy && !result.Failed() {
 		for _, place := range r.Remove {
-			if err := files.Remove(files.Dir(h.c.Dir, place.Installer, place.Path)); err != nil {
-				return plugin.Result{Error: err.Error()}
+			dir := files.Dir(h.c.Dir, place.Installer, place.Path)
+			if err := errors.Join(files.Remove(dir), service.Remove(h.c.Dir, place.Path)); err != nil {
+				return failure(err)
 			}
 		}
 	}
 	return result
 }
 
-// prepareDir creates the directory of an instance with the files of its recipe (LC-20, step 3).
-func (h *effectHandler) prepareDir(ctx context.Context, p plugin.Plugin, dir string, r agent.Run) error {
-	if err := p.Preflight(ctx); err != nil {
-		return fmt.Errorf("this machine cannot serve the installer %s: %w", r.View.Installer, err)
+func failure(err error) plugin.Result {
+	if err == nil {
+		return plugin.Result{}
 	}
-	return files.Write(dir, r.Files(), h.c.MaxRecipeBytes, h.blobs.Open)
+	return plugin.Result{Error: err.Error()}
+}
+
+// newCall returns the call for a recipe, without functions for its output.
+func (h *effectHandler) newCall(r agent.Run) *plugin.Call {
+	c, path := &h.c, r.View.Path
+	return &plugin.Call{
+		Op: r.Op, View: r.View, Change: r.Change, Dir: files.Dir(c.Dir, r.View.Installer, path),
+		DataDir: files.DataDir(c.Dir, path), ConfigDir: files.ConfigDir(c.Dir, path),
+		Environ: c.Environ, Secrets: c.Secrets, RunAs: c.RunAs[r.View.Installer], Group: c.group(),
+		Who: plugin.Who{Domain: c.Domain, App: c.App, Scope: c.Scope, Request: r.Request(), Trace: r.Trace()},
+	}
+}
+
+// writeFiles creates the directory of an instance with the files of its recipe (LC-20, step 3), or replaces them.
+func (h *effectHandler) writeFiles(ctx context.Context, p plugin.Plugin, c *plugin.Call, r agent.Run) error {
+	if r.Op == lifecycle.Initialize {
+		if err := p.Preflight(ctx); err != nil {
+			return fmt.Errorf("this machine cannot serve the installer %s: %w", r.View.Installer, err)
+		}
+	}
+	switch {
+	case r.Replace:
+		defer h.probes.add(func(context.Context) { h.probes.reload(r.View.Path) })
+		err := files.Replace(c.Dir, r.Files(), h.c.MaxRecipeBytes, h.blobs.Open)
+		if err == nil && strings.EqualFold(r.View.Installer, script.Name) {
+			err = script.New().Initialize(ctx, c) // scripts call each other, so all must be executable
+		}
+		return err
+	case r.Op == lifecycle.Initialize:
+		return files.Write(c.Dir, r.Files(), h.c.MaxRecipeBytes, h.blobs.Open)
+	}
+	return nil
 }
 
 // limit returns the time limit of a recipe: that of the request, else of the recipe itself, else of the agent
@@ -139,32 +172,20 @@ func (h *effectHandler) limit(dir string, r agent.Run) (time.Duration, error) {
 	return d, err
 }
 
-// call runs the operation through the plugin.
-func (h *effectHandler) call(ctx context.Context, p plugin.Plugin, dir string, r agent.Run) plugin.Result {
+// call runs the operation, and passes its output on.
+func (h *effectHandler) call(ctx context.Context, p plugin.Plugin, c *plugin.Call, r agent.Run) plugin.Result {
 	log := h.c.Log.With("path", r.View.Path, "operation", r.Op.String())
 	out := newOutputSender(r.ID, h.loop.Post)
-	c := &plugin.Call{
-		Op: r.Op, View: r.View, Change: r.Change, Dir: dir, Environ: h.c.Environ, Secrets: h.c.Secrets, RunAs: h.c.RunAs[r.View.Installer],
-		Who:    plugin.Who{Domain: h.c.Domain, App: h.c.App, Scope: h.c.Scope, Request: r.Request(), Trace: r.Trace()},
-		Output: out.line, Group: h.c.group(),
-		Warn: func(text string) { log.Warn(text) },
-	}
 	file := &lateLog{folder: logfile.Folder{Path: h.c.path("logs")}, view: r.View, op: r.Op}
-	c.Log = file.line
-	result := plugin.Result{}
-	if r.Op == lifecycle.Initialize {
-		if err := p.Initialize(ctx, c); err != nil {
-			result.Error = err.Error()
-		}
-	} else {
-		result = p.Run(ctx, c)
-	}
+	c.Output, c.Log, c.Warn = out.line, file.line, func(text string) { log.Warn(text) }
+	result := h.execute(ctx, p, c, r)
 	out.end()
 	if err := file.close(result); err != nil {
 		log.Warn("save the output of a recipe", "error", err)
 	}
 	if result.Failed() {
 		log.Warn("recipe failed", "exitCode", result.ExitCode, "error", result.Error)
+		result.Cause = explain(c, result, &file.last)
 		if result.Error == "" {
 			result.Error = fmt.Sprintf("exit code %d", result.ExitCode)
 		}
@@ -172,4 +193,37 @@ func (h *effectHandler) call(ctx context.Context, p plugin.Plugin, dir string, r
 		log.Debug("recipe succeeded")
 	}
 	return result
+}
+
+// execute runs the operation within its time limit. Waiting for connections does not count.
+func (h *effectHandler) execute(ctx context.Context, p plugin.Plugin, c *plugin.Call, r agent.Run) plugin.Result {
+	limit, err := h.limit(c.Dir, r)
+	if err != nil && (r.Op != lifecycle.Stop || !r.View.Policy.Service()) { // a service ends in any case
+		return failure(err)
+	}
+	if r.Drained {
+		h.services.Drain(ctx, c)
+	}
+	// The cause names the whole limit: what is left of it when the plugin begins is shorter.
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("timeout after %v", limit))
+	defer cancel()
+	if r.Op == lifecycle.Initialize {
+		return failure(p.Initialize(ctx, c))
+	}
+	return h.services.Run(ctx, p, c)
+}
+
+// explain returns the cause of a failure: the last line, and the place that the output names, else the script.
+func explain(c *plugin.Call, r plugin.Result, output *cause.Output) lifecycle.Cause {
+	if r.Cause.File != "" {
+		r.Cause.Output = cmp.Or(r.Cause.Output, output.Last())
+		return r.Cause
+	}
+	found := output.Cause(cause.Folders{Recipe: c.Dir, Config: c.ConfigDir, Work: filepath.Join(c.Dir, "scripts")})
+	if found.File == "" && strings.EqualFold(c.View.Installer, script.Name) {
+		if found.File = script.File(c.Dir, c.Op); strings.HasPrefix(r.Error, "template ") {
+			found.Line = cause.TemplateLine(r.Error)
+		}
+	}
+	return found
 }

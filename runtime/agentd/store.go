@@ -165,10 +165,10 @@ type logFile struct {
 	time int64
 }
 
-// logs lists the agent's log files, then those of recipes, the newest first.
+// logs lists the agent's log files, then those of recipes and services, the newest first.
 func (h *effectHandler) logs(e agent.GatherLogs) (list []logFile) {
 	root := os.DirFS(h.c.Dir)
-	for _, pattern := range []string{"agent.log*", "logs/*/*.log"} {
+	for _, pattern := range []string{"agent.log*", "logs/*/*.log", "services/*/*.log"} {
 		names, err := fs.Glob(root, pattern)
 		if err != nil {
 			h.c.Log.Warn("gather logs", "error", fmt.Errorf("list %s: %w", pattern, err))

@@ -28,6 +28,22 @@ type Plugin interface {
 	Run(ctx context.Context, c *Call) Result
 }
 
+// Supervisor keeps the processes of services running, as package agent describes it. Only Close must wait for the
+// other calls.
+type Supervisor interface {
+	// Run executes one operation other than Initialize: the recipe with a plugin, and what the service of the instance
+	// needs before and after it. It reports no change of that service until Resume.
+	Run(ctx context.Context, p Plugin, c *Call) Result
+	// Resume reports the changes of a service again, after the end of Run was reported.
+	Resume(path string)
+	// Adopt watches the service that an earlier agent process started, and reports its state.
+	Adopt(c *Call)
+	// Drain waits for the open connections of an instance that its importers have dropped, for some seconds at most.
+	Drain(ctx context.Context, c *Call)
+	// Close stops watching. The services keep running, unless end is set.
+	Close(end bool) error
+}
+
 // Call is one operation on one instance. Its functions may be nil; use Print and Warning to call them.
 type Call struct {
 	Op     lifecycle.Operation
@@ -35,6 +51,8 @@ type Call struct {
 	Change *agent.Change // updates only
 	Dir    string        // absolute path of the instance's directory, which exists
 	Who    Who
+	// DataDir is the folder of the instance that nothing empties, and ConfigDir that of its rendered templates.
+	DataDir, ConfigDir string
 	// Environ is the environment of the agent without its secrets (PL-35), as "KEY=value".
 	Environ []string
 	// Output gets the output of the recipe (PL-72) in complete lines, from several goroutines; nil discards it.
@@ -73,6 +91,8 @@ type Line struct {
 type Result struct {
 	ExitCode int    // of the program; 0 after a success and when no program ran
 	Error    string // reason of a failure: "exit code 3", "killed by SIGKILL", "timeout after 15m0s", "interpreter not found: ..."; "" after a success
+	// Cause is set for a failure that no script explains, such as that of a template.
+	Cause lifecycle.Cause
 }
 
 // Failed reports whether the operation failed.

@@ -96,6 +96,9 @@ type Measurement struct {
 	value value
 }
 
+// Float returns the value of a measurement that is a number.
+func (m Measurement) Float() float64 { return m.value.number }
+
 // Number returns a measured number.
 func Number(name string, n float64) Measurement {
 	return Measurement{Name: name, value: value{number: n, numeric: !math.IsNaN(n)}}

@@ -18,6 +18,7 @@ import (
 	"sync/atomic"
 
 	"github.com/roboconf/workbench/internal/atomicfile"
+	"github.com/roboconf/workbench/internal/procmark"
 	"github.com/roboconf/workbench/internal/secretenv"
 	"github.com/roboconf/workbench/model/scalar"
 	"github.com/roboconf/workbench/runtime/agentd"
@@ -339,7 +340,13 @@ func (p *Program) agent(r *resolved) (c agentd.Config, end func(), err error) {
 			c.Log.Error("save the settings of the other broker", "error", err)
 		}
 	}
-	c.Probes = true
+	c.Probes, c.SharedHost = true, slices.Contains(p.Environ, "ROBOCONF_SHARED_HOST=true")
+	for _, v := range p.Environ {
+		if id, found := strings.CutPrefix(v, "ROBOCONF_MACHINE="); found {
+			c.Machine = id
+			procmark.Set(procmark.Machine(id))
+		}
+	}
 	c.Plugins = plugin.NewRegistry(script.New(), puppet.New(puppet.Options{}), file.New(file.Options{}), logger.New(c.Log))
 	if on, _ := scalar.Bool(r.values["simulate-plugins"]); on { // config reports an invalid value
 		c.Probes = false // they would look at what no recipe has started

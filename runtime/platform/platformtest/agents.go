@@ -101,6 +101,7 @@ func (m *Machines) config(a *agent, recipes string) agentd.Config {
 	c := agentd.Config{
 		Domain: a.data.Domain, App: a.data.App, Scope: a.data.Scope, BootID: "boot", Heartbeat: beat, NoSync: true,
 		Bus: m.options.Bus(a.data.Broker), Drain: time.Millisecond, Environ: []string{"PATH=" + os.Getenv("PATH")},
+		Services: &m.Services,
 		Switch: func(_ string, keys map[string]string) (bus.Opener, error) {
 			next, err := userdata.Of(keys, nil)
 			if err != nil || next.Broker.Equal(a.data.Broker) {

@@ -41,6 +41,8 @@ type Machines struct {
 	*fake.Infra
 	// Probes lets new agents that run scripts also run probes. Only use it for probes of files that the test has made.
 	Probes bool
+	// Services are the processes of services, which are always simulated. A test can look at them and end them.
+	Services mock.Services
 
 	t       testing.TB
 	options Options
@@ -103,6 +105,7 @@ func (h handler) Destroy(ctx context.Context, s target.Spec) error {
 		return err
 	}
 	h.machines.stop(s.Key, true)
+	h.machines.Services.End(s.Key.Scope)
 	h.machines.mu.Lock()
 	defer h.machines.mu.Unlock()
 	delete(h.machines.agents, s.Key)
@@ -114,6 +117,9 @@ func (h handler) Harm(_ context.Context, s target.Spec, what target.FaultKind) e
 	switch what {
 	case target.EndAgent, target.KillAgent, target.PowerOff:
 		h.machines.stop(s.Key, what != target.EndAgent)
+		if what == target.PowerOff {
+			h.machines.Services.End(s.Key.Scope)
+		}
 		h.machines.Kill(s.Key, target.Stopped, "its agent has ended")
 	default:
 		h.machines.options.Cut(identity(s.Key), what == target.Suspend || what == target.Unplug)

@@ -5,9 +5,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/agent"
@@ -39,6 +41,40 @@ func Context(c *plugin.Call) Tree {
 		t["update"] = Tree{"status": ch.Status.String(), "prefix": ch.Prefix, "instancePath": ch.Path, "vars": byLocalName(ch.Vars)}
 	}
 	return t
+}
+
+// Config returns the data for the files in templates/: the variables of an environment, the exports and the first
+// imports by their full names, a list for each imported prefix, and the names of Context.
+func Config(c *plugin.Call, env Environ) Tree {
+	t := Context(c)
+	for _, v := range env.Vars {
+		name, value, _ := strings.Cut(v, "=")
+		if _, taken := t[name]; !taken {
+			t[name] = value
+		}
+	}
+	for _, p := range c.View.Imports {
+		list := make([]Tree, len(p.From))
+		for i, imp := range p.From {
+			list[i] = Tree{
+				"instancePath": imp.Path, "instanceName": lastName(imp.Path), "cleanPath": Clean(imp.Path), "index": i,
+				"first": i == 0, "last": i == len(p.From)-1,
+			}
+			maps.Copy(list[i], byLocalName(imp.Vars))
+			setFullNames(list[i], imp.Vars)
+		}
+		if t[p.Prefix] = list; len(list) > 0 {
+			setFullNames(t, p.From[0].Vars)
+		}
+	}
+	setFullNames(t, c.View.Exports)
+	return t
+}
+
+func setFullNames(t Tree, vars []model.Variable) {
+	for _, v := range imported(vars) {
+		t[v.Name] = v.Value.Text
+	}
 }
 
 // variables returns the variables that have a value.

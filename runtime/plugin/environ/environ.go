@@ -34,7 +34,9 @@ const (
 	sizeEnd = "_size"
 	nameEnd = "_name"
 
-	filesDir = "ROBOCONF_FILES_DIR"
+	filesDir  = "ROBOCONF_FILES_DIR"
+	dataDir   = "ROBOCONF_DATA_DIR"
+	configDir = "ROBOCONF_CONFIG_DIR"
 
 	updateStatus     = "ROBOCONF_UPDATE_STATUS"
 	changedStart     = "ROBOCONF_IMPORT_CHANGED_"
@@ -83,6 +85,10 @@ func Of(c *plugin.Call, context string) (Environ, error) {
 	b.imports(c.View.Imports)
 	b.line++
 	b.setPlain(filesDir, filepath.Join(c.Dir, "files"))
+	if c.DataDir != "" {
+		b.setPlain(dataDir, c.DataDir)
+		b.setPlain(configDir, c.ConfigDir)
+	}
 	if c.Op == lifecycle.Update && c.Change != nil {
 		b.change(c.Change)
 	}

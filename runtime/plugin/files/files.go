@@ -145,6 +145,16 @@ func Write(dir string, list []message.File, limit int64, open Opener) error {
 
 // Add writes files like Write, but keeps the existing ones. A file with the same name is replaced atomically.
 func Add(dir string, list []message.File, limit int64, open Opener) error {
+	return add(dir, list, limit, open, false)
+}
+
+// Replace is Add for another version of the recipe. It deletes the files of the former version that this one lacks,
+// and keeps those that recipes wrote.
+func Replace(dir string, list []message.File, limit int64, open Opener) error {
+	return add(dir, list, limit, open, true)
+}
+
+func add(dir string, list []message.File, limit int64, open Opener, replace bool) error {
 	if err := Check(list, limit); err != nil {
 		return err
 	}
@@ -161,7 +171,13 @@ func Add(dir string, list []message.File, limit int64, open Opener) error {
 		return fmt.Errorf("open the directory of the instance: %w", err)
 	}
 	defer root.Close()
+	if err := updateIndex(root, dir, list, replace); err != nil {
+		return fmt.Errorf("replace the files of the recipe: %w", err)
+	}
 	for _, f := range list {
+		if replace && unchanged(root, f) {
+			continue // a program may watch its files
+		}
 		if err := write(root, f, open); err != nil {
 			return fmt.Errorf("write %s of the recipe: %w", f.Name, err)
 		}
@@ -189,7 +205,7 @@ func openOwn(dir string) (*os.Root, error) {
 
 // Remove deletes the directory of an instance after its undeployment (PL-21). A missing directory is not an error.
 func Remove(dir string) error {
-	if err := os.RemoveAll(dir); err != nil {
+	if err := errors.Join(os.RemoveAll(dir), os.RemoveAll(index(dir))); err != nil {
 		return fmt.Errorf("delete the directory of the instance: %w", err)
 	}
 	return nil
@@ -223,6 +239,7 @@ func write(root *os.Root, f message.File, open Opener) error {
 	}
 	err = errors.Join(err, to.Chmod(mode), to.Close()) // the umask may have removed bits
 	if err == nil {
+		postdate(root, f.Name)
 		err = root.Rename(unfinished, f.Name)
 	}
 	if err != nil {
@@ -262,6 +279,14 @@ func content(f message.File, open Opener) (io.ReadCloser, error) {
 // are encoded so that each instance has its own directory.
 func Dir(data, installer, instance string) string {
 	return filepath.Join(data, "instances", Encode(strings.ToLower(installer)), EncodePath(instance))
+}
+
+// DataDir returns the folder of an instance that lasts as long as its machine.
+func DataDir(data, instance string) string { return filepath.Join(data, "data", EncodePath(instance)) }
+
+// ConfigDir returns the folder of the rendered templates of an instance.
+func ConfigDir(data, instance string) string {
+	return filepath.Join(data, "config", EncodePath(instance))
 }
 
 // EncodePath encodes a path as one file name: its encoded names joined by "+". The result has at most 200 bytes.

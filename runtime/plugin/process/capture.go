@@ -266,7 +266,36 @@ func (l *lines) forward(line plugin.Line) {
 	if l.log != nil {
 		l.log(line)
 	}
-	l.limit.add(line)
+	if l.output != nil {
+		l.limit.add(line)
+	}
+}
+
+// Lines turns a stream of any length into masked lines, like the output of a program.
+type Lines struct{ lines *lines }
+
+// NewLines returns Lines that pass each line to a function.
+func NewLines(secrets []string, take func(plugin.Line)) Lines {
+	return Lines{newLines(&Command{Secrets: secrets, Log: take})}
+}
+
+// Add adds the next bytes.
+func (l Lines) Add(data []byte) { l.lines.add(0, data) }
+
+// Skip tells that bytes are left out. The lines around them are dropped, because they may contain half a secret.
+func (l Lines) Skip(lost int64) {
+	lost += int64(l.Pending())
+	l.lines.part[0] = l.lines.part[0][:0]
+	l.lines.skip(lost)
+}
+
+// Pending returns the length of the incomplete line.
+func (l Lines) Pending() int { return len(l.lines.part[0]) }
+
+// Flush passes the incomplete line on.
+func (l Lines) Flush() {
+	l.lines.close()
+	l.lines.drop[0] = false
 }
 
 // skip handles bytes that were left out: the lines around them are incomplete.

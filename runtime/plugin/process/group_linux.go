@@ -1,38 +1,58 @@
 package process
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
+	"iter"
 	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/roboconf/workbench/internal/boot"
 )
 
-// member is an entry of the process table.
+// member is an entry of the process table (proc_pid_stat(5)).
 type member struct {
-	pid, group, session int
-	state               byte
-	started             string // clock ticks since the boot
+	pid, parent, group, session int
+	name                        string
+	state                       byte
+	threads                     int
+	started                     string // clock ticks since the boot
+	caught                      int    // a bit for each signal with a handler
+	status                      int    // of a zombie, as wait(2) has it
+}
+
+// runs reports whether a process has not ended. Its first thread is a zombie already while the others end, and they
+// still have its sockets.
+func (m member) runs() bool { return m.state != 'Z' && m.state != 'X' || m.threads > 1 }
+
+// table yields all running processes.
+func table() iter.Seq[member] {
+	return func(yield func(member) bool) {
+		dir, err := os.Open("/proc")
+		if err != nil {
+			return
+		}
+		defer dir.Close()
+		names, _ := dir.Readdirnames(-1) // after an error, it has those before
+		for _, name := range names {
+			if pid, err := strconv.Atoi(name); err == nil {
+				if m, ok := lookup(pid); ok && m.runs() && !yield(m) {
+					return
+				}
+			}
+		}
+	}
 }
 
 // members returns the running processes of a session in all groups, because a shell with job control starts its jobs
-// in their own groups. Zombies do not count.
+// in their own groups.
 func members(session int) (list []member) {
-	entries, err := os.ReadDir("/proc")
-	if err != nil {
-		return nil
-	}
-	for _, e := range entries {
-		pid, err := strconv.Atoi(e.Name())
-		if err != nil {
-			continue
-		}
-		if m, ok := lookup(pid); ok && (m.session == session || m.group == session) && m.state != 'Z' && m.state != 'X' {
+	for m := range table() {
+		if m.session == session || m.group == session {
 			list = append(list, m)
 		}
 	}
@@ -40,20 +60,31 @@ func members(session int) (list []member) {
 }
 
 // lookup reads /proc/PID/stat. The fields are counted from the last parenthesis, because the program name before it
-// may contain anything.
+// may contain anything. It avoids os.File, which needs twice the time for each process of the table.
 func lookup(pid int) (member, bool) {
-	text, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
+	fd, err := syscall.Open("/proc/"+strconv.Itoa(pid)+"/stat", syscall.O_RDONLY|syscall.O_CLOEXEC, 0)
 	if err != nil {
 		return member{}, false
 	}
-	fields := strings.Fields(string(text[bytes.LastIndexByte(text, ')')+1:]))
+	defer syscall.Close(fd)
+	var buffer [1024]byte
+	n, _ := syscall.Read(fd, buffer[:]) // it fails if the process has just ended
+	text := string(buffer[:max(n, 0)])
+	begin, end := strings.IndexByte(text, '('), strings.LastIndexByte(text, ')')
+	fields := strings.Fields(text[end+1:])
 	if len(fields) < 20 {
 		return member{}, false
 	}
-	m := member{pid: pid, state: fields[0][0], started: fields[19]}
-	m.group, _ = strconv.Atoi(fields[2]) // the kernel writes valid numbers
-	m.session, _ = strconv.Atoi(fields[3])
-	return m, true
+	number := func(field int) (n int) {
+		if field-3 < len(fields) {
+			n, _ = strconv.Atoi(fields[field-3]) // the kernel writes valid numbers
+		}
+		return n
+	}
+	return member{
+		pid: pid, name: text[begin+1 : end], state: fields[0][0], parent: number(4), group: number(5),
+		session: number(6), threads: number(20), started: fields[19], caught: number(34), status: number(52),
+	}, true
 }
 
 // strays returns the processes of a session that are not in its first group.

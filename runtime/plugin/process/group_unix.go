@@ -3,6 +3,7 @@
 package process
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -72,6 +73,15 @@ func Own(path, runAs string) error {
 	return nil
 }
 
+// Owner returns the ids of a user for files; -1, which changes nothing, for "" and for the user of this process.
+func Owner(runAs string) (uid, gid int, err error) {
+	cred, err := credential(runAs)
+	if cred == nil {
+		return -1, -1, err
+	}
+	return int(cred.Uid), int(cred.Gid), nil
+}
+
 // terminate asks all processes of a group to end. It also continues stopped processes, because they would not handle
 // the signal.
 func terminate(group int) {
@@ -94,11 +104,11 @@ func bySignal(state *os.ProcessState) (name string, number int, killed bool) {
 	if !ok || !status.Signaled() {
 		return "", 0, false
 	}
-	number = int(status.Signal())
-	if name = signalNames[status.Signal()]; name == "" {
-		name = "signal " + strconv.Itoa(number)
-	}
-	return name, number, true
+	return signalName(status.Signal()), int(status.Signal()), true
+}
+
+func signalName(s syscall.Signal) string {
+	return cmp.Or(signalNames[s], "signal "+strconv.Itoa(int(s)))
 }
 
 var signalNames = map[syscall.Signal]string{
@@ -106,6 +116,7 @@ var signalNames = map[syscall.Signal]string{
 	syscall.SIGILL: "SIGILL", syscall.SIGINT: "SIGINT", syscall.SIGKILL: "SIGKILL", syscall.SIGPIPE: "SIGPIPE", syscall.SIGQUIT: "SIGQUIT",
 	syscall.SIGSEGV: "SIGSEGV", syscall.SIGSYS: "SIGSYS", syscall.SIGTERM: "SIGTERM", syscall.SIGTRAP: "SIGTRAP", syscall.SIGUSR1: "SIGUSR1",
 	syscall.SIGUSR2: "SIGUSR2", syscall.SIGXCPU: "SIGXCPU", syscall.SIGXFSZ: "SIGXFSZ",
+	syscall.SIGWINCH: "SIGWINCH", syscall.SIGTTIN: "SIGTTIN", syscall.SIGTTOU: "SIGTTOU", syscall.SIGCONT: "SIGCONT",
 }
 
 func isBusy(err error) bool      { return errors.Is(err, syscall.ETXTBSY) }

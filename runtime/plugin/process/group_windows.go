@@ -18,6 +18,9 @@ func isolate(_ *exec.Cmd, runAs string) error {
 // Own does nothing, because isolate rejects other users.
 func Own(path, runAs string) error { return nil }
 
+// Owner returns ids that change nothing.
+func Owner(string) (uid, gid int, err error) { return -1, -1, nil }
+
 func terminate(group int) { kill(group) }
 
 func kill(group int) {

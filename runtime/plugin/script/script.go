@@ -14,11 +14,15 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/plugin"
 	"github.com/roboconf/workbench/runtime/plugin/environ"
 	"github.com/roboconf/workbench/runtime/plugin/mustache"
 	"github.com/roboconf/workbench/runtime/plugin/process"
 )
+
+// Name is the name of the installer.
+const Name = "script"
 
 // The folders of a recipe.
 const (
@@ -33,7 +37,7 @@ type Plugin struct{}
 func New() Plugin { return Plugin{} }
 
 // Installer returns "script".
-func (Plugin) Installer() string { return "script" }
+func (Plugin) Installer() string { return Name }
 
 // Preflight always succeeds, because only the first line of each script says which program it needs.
 func (Plugin) Preflight(context.Context) error { return nil }
@@ -108,6 +112,12 @@ func (p Plugin) Run(ctx context.Context, c *plugin.Call) plugin.Result {
 	return r
 }
 
+// File returns the script or the template of an operation in the directory of an instance; "" for none.
+func File(dir string, op lifecycle.Operation) string {
+	file, _, _ := choose(os.DirFS(dir), op.String()) // Run reports errors
+	return file
+}
+
 func failure(err error) plugin.Result { return plugin.Result{Error: err.Error()} }
 
 // choose returns the file for an operation, and all files that match it (PL-30).
@@ -170,7 +180,7 @@ func generate(c *plugin.Call, root *os.Root, template string) (file string, err 
 		return "", err
 	}
 	defer folder.Close()
-	made, err := mustache.Render(string(text), environ.Context(c), func(name string) (string, error) { return partial(folder, name) })
+	made, err := mustache.Render(string(text), environ.Context(c), func(name string) (string, error) { return Partial(folder, name) })
 	if err != nil {
 		return "", err
 	}
@@ -192,9 +202,9 @@ func generate(c *plugin.Call, root *os.Root, template string) (file string, err 
 	return file, process.Own(filepath.Join(c.Dir, scripts), c.RunAs)
 }
 
-// partial reads a file from the folder of the template: with its exact name, else with the suffix of a template.
+// Partial reads a file from the folder of the template: with its exact name, else with the suffix of a template.
 // Names cannot leave the folder.
-func partial(folder *os.Root, name string) (string, error) {
+func Partial(folder *os.Root, name string) (string, error) {
 	var first error
 	for _, ending := range [...]string{"", ".template", ".mustache"} {
 		info, err := folder.Lstat(name + ending)

@@ -57,10 +57,24 @@ func Parse(text string) []Entry {
 	return entries
 }
 
+// File is the name of the settings of a recipe.
+const File = "recipe.properties"
+
+// Line returns the line of a key in the settings in the directory of an instance; 0 if it is not there.
+func Line(dir, key string) (line int) {
+	entries, _, _ := Read(filepath.Join(dir, File)) // Timeout reports errors
+	for _, e := range entries {
+		if strings.EqualFold(e.Key, key) {
+			line = e.Line
+		}
+	}
+	return line
+}
+
 // Timeout returns the time limit of an operation from the file recipe.properties in the directory of the instance
 // (PL-70). set is false when the file contains none. A number without a unit means seconds.
 func Timeout(dir string, op lifecycle.Operation) (limit time.Duration, set bool, err error) {
-	entries, _, err := Read(filepath.Join(dir, "recipe.properties"))
+	entries, _, err := Read(filepath.Join(dir, File))
 	if err != nil {
 		return 0, false, err
 	}

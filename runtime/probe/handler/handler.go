@@ -18,6 +18,7 @@ type Instance struct {
 	Environ         []string // of the programs that are run, as "KEY=value"
 	RunAs           string   // the user that runs them; "" for the user of this process
 	Deletable       []string // the folders in which checks may delete files, besides Dir
+	Direct          bool     // requests use no proxy and follow no redirection
 }
 
 // path returns the absolute path of a file.

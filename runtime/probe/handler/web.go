@@ -61,8 +61,12 @@ func client(insecure bool) *http.Client {
 }
 
 // rest requests an address and measures a value of the answer, its status, or its duration (AU-6).
-func rest(c *probe.Check, _ *Instance) Func {
+func rest(c *probe.Check, on *Instance) Func {
 	web := client(c.Insecure)
+	if on.Direct {
+		web.Transport = &http.Transport{DisableKeepAlives: true}
+		web.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+	}
 	return func(ctx context.Context) ([]probe.Measurement, error) {
 		a, err := get(ctx, web, c.Source)
 		switch {

@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+
+	"github.com/roboconf/workbench/internal/procmark"
 )
 
 // inspect returns one process without its environment.
@@ -64,7 +66,7 @@ func fromStat(pid int, text []byte) (process, error) {
 
 // table returns all processes of the host. Those with the marker in their environment are marked and include their
 // command line. It does not read the environment of processes that started before oldest, which saves half of the
-// time. Environments of other accounts are not readable; their processes cannot belong to a machine.
+// time. Environments of other accounts are not readable.
 func table(id, oldest string) ([]process, error) {
 	dir, err := os.Open("/proc")
 	if err != nil {
@@ -74,7 +76,7 @@ func table(id, oldest string) ([]process, error) {
 	if err = errors.Join(err, dir.Close()); err != nil {
 		return nil, err
 	}
-	marker := markerOf(id)
+	marker, mark := markerOf(id), procmark.Machine(id)
 	all, buffer := make([]process, 0, len(names)), make([]byte, 16<<10)
 	for _, name := range names {
 		pid := number(name)
@@ -97,6 +99,8 @@ func table(id, oldest string) ([]process, error) {
 			}
 			if hasMarker(env, marker) {
 				p.marked, p.words = true, words(pid)
+			} else if procmark.Of(pid).Machine() == mark { // it has overwritten its environment, or has another account
+				p.marked = true
 			}
 		}
 		all = append(all, p)

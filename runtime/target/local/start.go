@@ -191,6 +191,7 @@ func environment(f folder, rec record) []string {
 			env[name] = value
 		}
 	}
+	env["ROBOCONF_SHARED_HOST"] = "true" // no setting of the agent, because earlier ones refuse unknown settings
 	env["TMPDIR"] = f.path("tmp")
 	env["ROBOCONF_AGENT_PARAMETERS"] = fileURL(f.path("user-data"))
 	env["ROBOCONF_AGENT_DATA"] = f.path("data")

@@ -1,0 +1,43 @@
+// Package procmark marks processes with a number that their descendants inherit.
+//
+// A variable of the environment is not enough, because servers such as Redis and nginx overwrite it with their title.
+// The mark is the soft limit RLIMIT_LOCKS. Linux has not enforced it since 2.4.25, keeps it across fork and exec
+// (getrlimit(2)), and shows it to everyone in /proc/PID/limits. Other systems and 32-bit processors have no marks.
+package procmark
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"os"
+	"strconv"
+	"strings"
+)
+
+// Mark has 18 digits: 11 for a machine, then 7 for one of its services. 0 is no mark.
+type Mark uint64
+
+const services = 10_000_000 // more than the highest pid (proc_sys_kernel(5))
+
+// Machine returns the mark of the machine with an id. machine.sh of the target embedded computes the same.
+func Machine(id string) Mark {
+	sum := sha256.Sum256([]byte(id))
+	return (1e10 + Mark(binary.BigEndian.Uint32(sum[:]))) * services
+}
+
+// Service returns the mark of the service of a machine whose first process has a pid.
+func (m Mark) Service(pid int) Mark { return m.Machine() + Mark(pid) }
+
+// Machine returns the mark without its service.
+func (m Mark) Machine() Mark { return m - m%services }
+
+// Of returns the mark of a process.
+func Of(pid int) Mark {
+	text, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/limits") // an ended process has none
+	_, line, _ := strings.Cut(string(text), "Max file locks")
+	soft, _, _ := strings.Cut(strings.TrimSpace(line), " ")
+	n, err := strconv.ParseUint(soft, 10, 64)
+	if err != nil {
+		return 0 // "unlimited"
+	}
+	return Mark(n)
+}

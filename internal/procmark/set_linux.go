@@ -1,0 +1,17 @@
+package procmark
+
+import (
+	"strconv"
+	"syscall"
+)
+
+const rlimitLocks = 10 // asm-generic/resource.h
+
+// Set marks this process, unless a hard limit forbids it.
+func Set(m Mark) {
+	var limit syscall.Rlimit
+	if strconv.IntSize == 64 && syscall.Getrlimit(rlimitLocks, &limit) == nil {
+		limit.Cur = uint64(m)
+		_ = syscall.Setrlimit(rlimitLocks, &limit) // the environment still has a marker
+	}
+}

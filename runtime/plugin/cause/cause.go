@@ -1,0 +1,181 @@
+// Package cause finds the reason of a failure in the output of a recipe.
+package cause
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	"github.com/roboconf/workbench/runtime/lifecycle"
+)
+
+// Limits of what is examined.
+const (
+	maxLines = 60
+	maxLine  = 1000 // bytes
+)
+
+// Output keeps the last lines of a program. The zero value is empty. It is for one goroutine at a time.
+type Output struct{ lines []string }
+
+// colours matches the sequences that select colours (ECMA-48, SGR).
+var colours = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile("\x1b\\[[0-9;]*m") })
+
+// Add adds a line whose secrets are masked.
+func (o *Output) Add(line string) {
+	if strings.TrimSpace(line) == "" {
+		return
+	}
+	if len(o.lines) == maxLines {
+		o.lines = slices.Delete(o.lines, 0, 1)
+	}
+	if len(line) > maxLine {
+		line = strings.ToValidUTF8(line[:maxLine], "") + "…"
+	}
+	o.lines = append(o.lines, line)
+}
+
+// Last returns the last line. For Node.js it is the message of the error, because its version comes last.
+func (o *Output) Last() string {
+	if len(o.lines) == 0 {
+		return ""
+	}
+	last := len(o.lines) - 1
+	if strings.HasPrefix(o.lines[last], "Node.js v") {
+		if frame := slices.IndexFunc(o.lines, isFrame); frame > 0 {
+			last = frame - 1
+		}
+		for i, line := range o.lines {
+			if kind, _, _ := strings.Cut(line, " "); strings.HasSuffix(strings.TrimSuffix(kind, ":"), "Error") {
+				last = i
+			}
+		}
+	}
+	return strings.ReplaceAll(strings.TrimSpace(colours().ReplaceAllString(o.lines[last], "")), "\x00", "\ufffd")
+}
+
+// Folders are the absolute paths of a recipe, of its rendered templates, and of the working directory of a program.
+type Folders struct{ Recipe, Config, Work string }
+
+// places match a file and a line.
+var places = sync.OnceValue(func() []*regexp.Regexp {
+	return []*regexp.Regexp{
+		regexp.MustCompile(`File "([^"]+)", line (\d+)`),         // Python
+		regexp.MustCompile(`^([^:]+): (?:line )?(\d+): `),        // bash, dash
+		regexp.MustCompile(`([^\s:"'(\[]+):(\d+)`),               // Node.js, Ruby, Go, nginx, HAProxy
+		regexp.MustCompile(`(\S+) (?:on |at )?line (\d+)`),       // PHP, Perl
+		regexp.MustCompile(`on line (?P<line>\d+) of ([^\s:]+)`), // Apache
+	}
+})
+
+// Cause returns the last line, and the last place in the recipe that the output names. File is "" if it names none.
+func (o *Output) Cause(in Folders) lifecycle.Cause {
+	c := lifecycle.Cause{Output: o.Last()}
+	for _, line := range slices.Backward(o.lines) {
+		if c.File != "" && !isFrame(line) {
+			break
+		}
+		if file, n := in.place(colours().ReplaceAllString(line, "")); file != "" {
+			if c.File, c.Line = file, n; !isFrame(line) {
+				break
+			}
+		}
+	}
+	return c
+}
+
+// isFrame reports whether a line is part of a stack that begins with the innermost call, as in Node.js and Ruby.
+func isFrame(line string) bool {
+	text := strings.TrimLeft(line, " \t")
+	return text != line && (strings.HasPrefix(text, "at ") || strings.HasPrefix(text, "from "))
+}
+
+// place returns the file of the recipe that a line names.
+func (in Folders) place(line string) (file string, n int) {
+	for _, pattern := range places() {
+		for _, found := range pattern.FindAllStringSubmatch(line, -1) {
+			name, digits := found[1], found[2]
+			if pattern.SubexpIndex("line") == 1 {
+				name, digits = digits, name
+			}
+			n, _ = strconv.Atoi(digits) // too large a number is no line
+			if file, n = in.source(name, n); file != "" {
+				return file, n
+			}
+		}
+	}
+	return "", 0
+}
+
+// source returns the file of the recipe that a path is, was rendered from, or is a copy of.
+func (in Folders) source(path string, line int) (string, int) {
+	if !filepath.IsAbs(path) {
+		path = filepath.Join(in.Work, path)
+	}
+	text, ok := read(path)
+	if !ok {
+		return "", 0
+	}
+	if name, ok := below(in.Recipe, path); ok && !strings.HasPrefix(filepath.Base(name), ".generated-") {
+		return name, line
+	}
+	if name, ok := below(in.Config, path); ok {
+		if template, ok := read(filepath.Join(in.Recipe, "templates", name)); ok {
+			return "templates/" + name, sameLine(template, text, line)
+		}
+	}
+	name := "files/" + filepath.Base(path)
+	if original, ok := read(filepath.Join(in.Recipe, name)); ok && bytes.Equal(original, text) {
+		return name, line
+	}
+	return "", 0
+}
+
+// read returns the content of a small regular file.
+func read(path string) ([]byte, bool) {
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || info.Size() > 1<<20 {
+		return nil, false
+	}
+	text, err := os.ReadFile(path)
+	return text, err == nil
+}
+
+func below(dir, path string) (string, bool) {
+	dir, _ = filepath.EvalSymlinks(dir) // some programs print resolved paths; "" after an error
+	path, _ = filepath.EvalSymlinks(path)
+	name, err := filepath.Rel(dir, path)
+	return filepath.ToSlash(name), dir != "" && err == nil && filepath.IsLocal(name)
+}
+
+// sameLine returns the line of a template that a rendered line comes from: the nearest of those with the longest
+// common beginning. It returns 0 if none has one.
+func sameLine(template, rendered []byte, line int) (found int) {
+	lines := bytes.Split(rendered, []byte("\n"))
+	if line < 1 || line > len(lines) {
+		return 0
+	}
+	want, longest := bytes.TrimSpace(lines[line-1]), 0
+	for i, text := range bytes.Split(template, []byte("\n")) {
+		n, text := 0, bytes.TrimSpace(text)
+		for n < len(text) && n < len(want) && text[n] == want[n] {
+			n++
+		}
+		if n > longest || n == longest && n > 0 && i+1-line < line-found {
+			found, longest = i+1, n
+		}
+	}
+	return found
+}
+
+// TemplateLine returns the line that an error of package mustache names; 0 for none.
+func TemplateLine(message string) int {
+	_, rest, _ := strings.Cut(message, "line ")
+	digits, _, _ := strings.Cut(rest, ":")
+	n, _ := strconv.Atoi(digits)
+	return n
+}

@@ -1,0 +1,107 @@
+// Package packages installs the Debian packages of a recipe.
+package packages
+
+import (
+	"bufio"
+	"context"
+	_ "embed"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/runtime/plugin"
+	"github.com/roboconf/workbench/runtime/plugin/process"
+)
+
+// System is the system that gets the packages.
+type System struct {
+	// Shared means that it is not the agent's own, so nothing is installed.
+	Shared bool
+	// Root is the folder that stands for "/" in a test, with its own apt-get in the PATH of the call.
+	Root string
+}
+
+//go:embed install.sh
+var installScript string
+
+// Install installs the packages of the policy that are missing.
+func (s System) Install(ctx context.Context, c *plugin.Call) plugin.Result {
+	wanted := strings.Fields(c.View.Policy.Packages)
+	if len(wanted) == 0 {
+		return plugin.Result{}
+	}
+	missing, err := s.missing(wanted)
+	names := strings.Join(missing, " ")
+	switch {
+	case errors.Is(err, fs.ErrNotExist) && s.Shared:
+		c.Print("this host has no Debian packages; it must have the programs of: " + names)
+		return plugin.Result{}
+	case errors.Is(err, fs.ErrNotExist):
+		err = errors.New("this system has no apt; use Debian or Ubuntu, or install them in a deploy script instead")
+	case err != nil:
+	case len(missing) == 0:
+		return plugin.Result{}
+	case s.Shared:
+		return plugin.Result{Error: "this host lacks packages, and nothing is installed on it for a machine; " +
+			"use containers, or run: sudo apt-get install " + names}
+	case os.Getuid() != 0 && s.Root == "":
+		err = errors.New("only root can do that; start the agent as root, or run there: sudo apt-get install " + names)
+	default:
+		c.Print("installing " + names)
+		err = s.install(ctx, c, missing)
+	}
+	if err != nil {
+		return plugin.Result{Error: fmt.Sprintf("install the packages %s: %v", names, err)}
+	}
+	return plugin.Result{}
+}
+
+func (s System) install(ctx context.Context, c *plugin.Call, names []string) (err error) {
+	cmd := process.Of(c)
+	if cmd.Path, err = exec.LookPath("sh"); err != nil {
+		return err
+	}
+	cmd.Args, cmd.RunAs = append([]string{"-c", installScript, "packages", s.Root}, names...), ""
+	if r := process.Run(ctx, cmd); r.Failed() {
+		return errors.New("apt-get: " + r.Error)
+	}
+	return nil
+}
+
+// missing returns the packages that are neither installed nor provided by an installed one; all after an error.
+func (s System) missing(wanted []string) ([]string, error) {
+	f, err := os.Open(s.Root + "/var/lib/dpkg/status")
+	if err != nil {
+		return wanted, err
+	}
+	defer f.Close()
+	return lacks(f, wanted)
+}
+
+// lacks reads the status file of dpkg, in which Package and Status come first (deb-control(5), dpkg(1)).
+func lacks(status io.Reader, wanted []string) ([]string, error) {
+	missing, name, installed := slices.Clone(wanted), "", false
+	found := func(name string) { missing = slices.DeleteFunc(missing, func(p string) bool { return p == name }) }
+	lines := bufio.NewScanner(status)
+	lines.Buffer(nil, 1<<20)
+	for lines.Scan() && len(missing) > 0 {
+		switch key, value, _ := strings.Cut(lines.Text(), ": "); {
+		case key == "Package":
+			name, installed = value, false
+		case key == "Status" && strings.HasSuffix(value, " installed"):
+			installed = true
+			found(name)
+		case key == "Provides" && installed:
+			for provided := range strings.SplitSeq(value, ", ") {
+				provided, _, _ = strings.Cut(provided, " ")
+				found(provided)
+			}
+		}
+	}
+	return missing, lines.Err()
+}

@@ -1,0 +1,123 @@
+package process
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"syscall"
+	"unsafe"
+
+	"github.com/roboconf/workbench/internal/procmark"
+	"github.com/roboconf/workbench/runtime/plugin"
+)
+
+// startTime returns when a process began; "" if there is none. A zombie does not run.
+func startTime(pid int) (started string, runs bool) {
+	m, ok := lookup(pid)
+	return m.started, ok && m.runs()
+}
+
+// zombieResult returns the result of a process that its parent has not reaped. The kernel shows 0 to readers that may
+// not trace the process (proc_pid_stat(5)), so 0 tells nothing.
+func zombieResult(pid int) plugin.Result {
+	if m, ok := lookup(pid); ok && m.status != 0 {
+		return statusResult(syscall.WaitStatus(m.status))
+	}
+	return unknownStatus
+}
+
+// wait waits for the end of the first process. A pidfd needs no thread, and works for the children of others
+// (pidfd_open(2), Linux 5.3).
+func (id ID) wait(ctx context.Context) plugin.Result {
+	const sysPidfdOpen = 434
+	fd, _, errno := syscall.Syscall(sysPidfdOpen, uintptr(id.PID), 0, 0)
+	if errno != 0 {
+		return id.poll(ctx)
+	}
+	_ = syscall.SetNonblock(int(fd), true) // otherwise Read fails below
+	f := os.NewFile(fd, "pidfd")
+	defer f.Close()
+	defer context.AfterFunc(ctx, func() { _ = f.Close() })()
+	if id.replaced() {
+		return unknownStatus
+	}
+	raw, err := f.SyscallConn()
+	if err != nil || raw.Read(func(uintptr) bool { return !id.Alive() }) != nil {
+		return id.poll(ctx)
+	}
+	result := id.reap()
+	if result == unknownStatus {
+		_ = raw.Control(func(fd uintptr) { result = reapedResult(fd) }) // it fails after a release
+	}
+	return result
+}
+
+// reapedResult returns the result of a process that another one has reaped. Linux 6.15 keeps it for pidfds: see
+// PIDFD_GET_INFO and struct pidfd_info in linux/pidfd.h.
+func reapedResult(pidfd uintptr) plugin.Result {
+	const getInfo, infoExit = 0xC040FF0B, 1 << 3
+	info := struct {
+		mask   uint64
+		_      [52]byte
+		status int32
+	}{mask: infoExit}
+	_, _, errno := syscall.Syscall(syscall.SYS_IOCTL, pidfd, getInfo, uintptr(unsafe.Pointer(&info)))
+	if errno != 0 || info.mask&infoExit == 0 {
+		return unknownStatus
+	}
+	return statusResult(syscall.WaitStatus(info.status))
+}
+
+// Members returns the running processes of the daemon: those of its session, and those with its mark.
+func (id ID) Members() (pids []int) {
+	if id.replaced() {
+		return nil
+	}
+	for m := range table() {
+		older := len(m.started) < len(id.Started) || len(m.started) == len(id.Started) && m.started < id.Started
+		if m.session == id.PID || !older && id.Mark != 0 && procmark.Of(m.pid) == id.Mark {
+			pids = append(pids, m.pid)
+		}
+	}
+	return pids
+}
+
+// Main returns the process that gets a signal such as "SIGHUP", and its children in the same session. That is the
+// first process, unless this is a shell that waits for its only child and does not trap the signal.
+func (id ID) Main(signal string) (pid int, workers []int) {
+	all := members(id.PID)
+	for pid = id.PID; ; pid = workers[0] {
+		workers = nil
+		for _, m := range all {
+			if m.parent == pid {
+				workers = append(workers, m.pid)
+			}
+		}
+		if len(workers) != 1 || !isShell(pid) || traps(pid, signal) {
+			return pid, workers
+		}
+	}
+}
+
+// Busy reports whether a process computes or waits for a disk.
+func Busy(pid int) bool {
+	m, ok := lookup(pid)
+	return ok && (m.state == 'R' || m.state == 'D')
+}
+
+func isShell(pid int) bool {
+	program, _ := os.Readlink("/proc/" + strconv.Itoa(pid) + "/exe") // that of another account may be hidden
+	m, _ := lookup(pid)
+	return slices.ContainsFunc([]string{"sh", "bash", "dash", "busybox"}, func(shell string) bool {
+		return m.name == shell || filepath.Base(program) == shell
+	}) || program == "" && m.name == "run.sh"
+}
+
+// traps reports whether a process has a handler for a signal.
+func traps(pid int, signal string) bool {
+	m, _ := lookup(pid)
+	s, known := signalNamed(signal)
+	return known && m.caught&(1<<(s-1)) != 0
+}

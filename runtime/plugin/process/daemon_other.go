@@ -1,0 +1,39 @@
+//go:build unix && !linux
+
+package process
+
+import (
+	"context"
+	"os/exec"
+	"strconv"
+	"strings"
+
+	"github.com/roboconf/workbench/runtime/plugin"
+)
+
+// startTime returns when a process began; "" if there is none. A zombie does not run.
+func startTime(pid int) (started string, runs bool) {
+	cmd := exec.Command("/bin/ps", "-o", "state=,lstart=", "-p", strconv.Itoa(pid))
+	cmd.Env = []string{"LC_ALL=C", "TZ=UTC"}
+	out, _ := cmd.Output() // it fails without such a process
+	state, started, found := strings.Cut(strings.TrimSpace(string(out)), " ")
+	return strings.TrimSpace(started), found && state[0] != 'Z'
+}
+
+func zombieResult(int) plugin.Result { return unknownStatus }
+
+func (id ID) wait(ctx context.Context) plugin.Result { return id.poll(ctx) }
+
+// Members returns the pid of the first process while its group has processes, because the others need /proc.
+func (id ID) Members() []int {
+	if id.replaced() || !alive(id.PID) {
+		return nil
+	}
+	return []int{id.PID}
+}
+
+// Main returns the first process.
+func (id ID) Main(string) (pid int, workers []int) { return id.PID, nil }
+
+// Busy returns false, because it needs /proc.
+func Busy(int) bool { return false }

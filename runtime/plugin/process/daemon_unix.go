@@ -1,0 +1,147 @@
+//go:build unix
+
+package process
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/roboconf/workbench/internal/boot"
+	"github.com/roboconf/workbench/internal/procmark"
+	"github.com/roboconf/workbench/runtime/plugin"
+)
+
+// gate runs its arguments after it has read its mark, so not at all if its parent dies before. The option of ulimit
+// for RLIMIT_LOCKS is -x in bash and BusyBox, -w in dash.
+const gate = `read -r m <&3 || exit; { ulimit -S -x "$m" || ulimit -S -w "$m"; } 2>/dev/null; exec "$@" 3<&-`
+
+// Spawn starts a daemon of a machine in its own session, with both streams in a file. Its program runs only after
+// record has succeeded, so no crash leaves a daemon that is not recorded.
+func Spawn(c Command, output *os.File, machine procmark.Mark, record func(ID) error) (*Daemon, error) {
+	if line := shebang(c.Path); strings.HasSuffix(line, "\r") {
+		return nil, errors.New("interpreter not found: " + crlf(c.Path, line))
+	}
+	closed, open, err := os.Pipe()
+	if err != nil {
+		return nil, fmt.Errorf("create a pipe: %w", err)
+	}
+	defer closed.Close()
+	defer open.Close()
+	shell, args := Shell(gate)
+	cmd := &exec.Cmd{
+		Path: shell, Args: slices.Concat([]string{shell}, args, []string{"run", c.Path}, c.Args), Dir: c.Dir,
+		Env: append([]string{}, c.Env...), Stdout: output, Stderr: output, ExtraFiles: []*os.File{closed},
+	}
+	if err := isolate(cmd, c.RunAs); err != nil {
+		return nil, err
+	}
+	if err := cmd.Start(); err != nil {
+		c.Path = shell
+		return nil, errors.New(c.explain(err))
+	}
+	pid := cmd.Process.Pid
+	id := ID{PID: pid, Boot: boot.ID(), Mark: machine.Service(pid)}
+	id.Started, _ = startTime(pid)
+	if err = record(id); err == nil {
+		_, err = fmt.Fprintln(open, id.Mark)
+	}
+	if err != nil {
+		_ = open.Close()
+		_ = cmd.Wait() // it ends at the gate
+		return nil, err
+	}
+	_ = cmd.Process.Release() // ID.wait reaps it
+	return Watch(id), nil
+}
+
+// Alive reports whether the first process runs.
+func (id ID) Alive() bool {
+	started, runs := startTime(id.PID)
+	return runs && started == id.Started && id.Boot == boot.ID()
+}
+
+// replaced reports whether the pid is that of another process now.
+func (id ID) replaced() bool {
+	started, _ := startTime(id.PID)
+	return id.PID <= 1 || id.Boot != boot.ID() || started != "" && started != id.Started
+}
+
+// poll waits for the end of the first process without the help of the system.
+func (id ID) poll(ctx context.Context) plugin.Result {
+	for id.Alive() {
+		select {
+		case <-time.After(200 * time.Millisecond):
+		case <-ctx.Done():
+			return unknownStatus
+		}
+	}
+	return id.reap()
+}
+
+// reap returns the result of the ended first process, if it is a child of this one or still a zombie.
+func (id ID) reap() plugin.Result {
+	if id.replaced() {
+		return unknownStatus
+	}
+	var status syscall.WaitStatus
+	if pid, _ := syscall.Wait4(id.PID, &status, syscall.WNOHANG, nil); pid == id.PID {
+		return statusResult(status)
+	}
+	return zombieResult(id.PID)
+}
+
+func statusResult(status syscall.WaitStatus) plugin.Result {
+	if status.Signaled() {
+		return plugin.Result{ExitCode: 128 + int(status.Signal()), Error: "killed by " + signalName(status.Signal())}
+	}
+	return plugin.Result{ExitCode: status.ExitStatus(), Error: fmt.Sprintf("exit %d", status.ExitStatus())}
+}
+
+// terminate asks all processes to end, also stopped ones. It reports whether there were any.
+func (id ID) terminate() bool { return id.signalAll(syscall.SIGTERM, syscall.SIGCONT) }
+
+// Kill kills all processes without waiting. It reports whether there were any.
+func (id ID) Kill() bool { return id.signalAll(syscall.SIGKILL) }
+
+func (id ID) signalAll(signals ...syscall.Signal) bool {
+	members := id.Members()
+	if len(members) == 0 {
+		return false
+	}
+	others := slices.DeleteFunc(members, func(pid int) bool {
+		group, _ := syscall.Getpgid(pid) // an error means that it has ended
+		return group == id.PID
+	})
+	for _, s := range signals { // once for each process, because many take a second SIGTERM as "end at once"
+		_ = syscall.Kill(-id.PID, s)
+		for _, pid := range others {
+			_ = syscall.Kill(pid, s)
+		}
+	}
+	return true
+}
+
+// Signal sends a signal such as "SIGHUP" to one process.
+func Signal(pid int, name string) error {
+	s, known := signalNamed(name)
+	if !known {
+		return fmt.Errorf("unknown signal %s", name)
+	}
+	return syscall.Kill(pid, s)
+}
+
+func signalNamed(name string) (syscall.Signal, bool) {
+	for s, known := range signalNames {
+		if known == name {
+			return s, true
+		}
+	}
+	return 0, false
+}

@@ -1,0 +1,38 @@
+package process
+
+import (
+	"context"
+	"errors"
+	"os"
+
+	"github.com/roboconf/workbench/internal/procmark"
+	"github.com/roboconf/workbench/runtime/plugin"
+)
+
+var errNoDaemons = errors.New("Windows has no services of recipes; use scripts instead of run")
+
+// Spawn fails, so the other functions find no process.
+func Spawn(Command, *os.File, procmark.Mark, func(ID) error) (*Daemon, error) {
+	return nil, errNoDaemons
+}
+
+// Signal fails.
+func Signal(int, string) error { return errNoDaemons }
+
+// Busy returns false.
+func Busy(int) bool { return false }
+
+// Alive returns false.
+func (ID) Alive() bool { return false }
+
+// Kill returns false.
+func (ID) Kill() bool { return false }
+
+// Members returns nothing.
+func (ID) Members() []int { return nil }
+
+// Main returns the first process.
+func (id ID) Main(string) (pid int, workers []int) { return id.PID, nil }
+
+func (ID) terminate() bool                    { return false }
+func (ID) wait(context.Context) plugin.Result { return unknownStatus }

@@ -1,0 +1,127 @@
+package service
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"os/user"
+	"path/filepath"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/plugin"
+	"github.com/roboconf/workbench/runtime/plugin/process"
+)
+
+// prepare creates the folders and the account of an instance.
+func (s *Supervisor) prepare(ctx context.Context, c *plugin.Call) plugin.Result {
+	if name := c.View.Policy.User; name != "" {
+		if err := s.makeAccount(ctx, c, name); err != nil {
+			return at(failure(fmt.Errorf("user %s: %w", name, err)), c, "user")
+		}
+	}
+	if err := s.makeFolders(c); err != nil {
+		return failure(fmt.Errorf("create the folders of the instance: %w", err))
+	}
+	if !c.View.Policy.Service() {
+		return plugin.Result{}
+	}
+	if err := s.share(c); err != nil {
+		return at(failure(err), c, "user")
+	}
+	return plugin.Result{}
+}
+
+// makeAccount creates a system account if it is missing.
+func (s *Supervisor) makeAccount(ctx context.Context, c *plugin.Call, name string) error {
+	_, err := user.Lookup(name)
+	switch _, unknown := errors.AsType[user.UnknownUserError](err); {
+	case err == nil:
+		_, _, err = process.Owner(name) // fails for another account than that of an agent that is not root
+		return err
+	case !unknown:
+		return err
+	case s.o.SharedHost:
+		return errors.New("this host has no such account, and none is created on it for a machine; " +
+			"use containers, or run: sudo useradd --system " + name)
+	case os.Getuid() != 0:
+		return errors.New("the account is missing, and only root can create it; start the agent as root")
+	}
+	cmd := process.Of(c)
+	if cmd.Path, err = exec.LookPath("useradd"); err != nil {
+		return errors.New("the account is missing, and so is useradd; install the package passwd")
+	}
+	group := []string{"--user-group"}
+	if _, err := user.LookupGroup(name); err == nil {
+		group = []string{"--gid", name}
+	}
+	cmd.RunAs = ""
+	cmd.Args = append(group, "--system", "--no-create-home", "--home-dir", "/nonexistent",
+		"--shell", "/usr/sbin/nologin", "--", name)
+	if r := process.Run(ctx, cmd); r.Failed() {
+		return errors.New("useradd: " + r.Error)
+	}
+	return nil
+}
+
+// makeFolders creates the folders for data and configuration, for the account of the service. Others can pass them
+// but not list them, because servers such as nginx give their workers another account.
+func (s *Supervisor) makeFolders(c *plugin.Call) error {
+	if c.DataDir == "" {
+		return nil
+	}
+	uid, _, err := process.Owner(account(c))
+	for _, dir := range [...]string{c.DataDir, c.ConfigDir} {
+		if err == nil {
+			err = os.MkdirAll(dir, 0o711)
+		}
+		if err == nil && uid >= 0 && !ownedBy(dir, uid) {
+			err = process.Own(dir, account(c))
+		}
+	}
+	return err
+}
+
+// share lets other accounts read the folder files/ of a recipe, and that of the service read its scripts. The files
+// keep their owner, because the agent runs the other scripts.
+func (s *Supervisor) share(c *plugin.Call) error {
+	folder := s.folder(c.View.Path)
+	if err := os.MkdirAll(folder, 0o711); err != nil {
+		return err
+	}
+	for _, dir := range [...]string{c.Dir, filepath.Dir(c.DataDir), filepath.Dir(c.ConfigDir), folder} {
+		for ; len(dir) >= len(s.o.Dir); dir = filepath.Dir(dir) {
+			if info, err := os.Stat(dir); err == nil && info.Mode()&0o011 != 0o011 && os.Getuid() == 0 {
+				_ = os.Chmod(dir, info.Mode()|0o011) // reachable reports what follows
+			}
+		}
+	}
+	uid, gid, err := process.Owner(account(c))
+	if err != nil || uid < 0 || c.Op == lifecycle.Update {
+		return err
+	}
+	if err := reachable(c.Dir, account(c), uid); err != nil || c.View.Policy.Run != model.RunScript {
+		return err
+	}
+	return filepath.WalkDir(filepath.Join(c.Dir, "scripts"), func(path string, d fs.DirEntry, err error) error {
+		if err != nil || !d.IsDir() && !d.Type().IsRegular() {
+			return err
+		}
+		return errors.Join(os.Chown(path, -1, gid), os.Chmod(path, 0o750))
+	})
+}
+
+// reachable returns an error if an account cannot pass the folders above a path.
+func reachable(path, name string, uid int) error {
+	path, err := filepath.EvalSymlinks(path)
+	for ; err == nil && path != filepath.Dir(path); path = filepath.Dir(path) {
+		if info, err := os.Stat(path); err == nil && info.Mode()&0o011 == 0 && !ownedBy(path, uid) {
+			return fmt.Errorf("user %s cannot reach the files of the instance, because %s is private; "+
+				"use containers, or run: chmod go+x %[2]s", name, path)
+		}
+	}
+	return err
+}

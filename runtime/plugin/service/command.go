@@ -1,0 +1,134 @@
+package service
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"os"
+	"os/user"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/plugin"
+	"github.com/roboconf/workbench/runtime/plugin/environ"
+	"github.com/roboconf/workbench/runtime/plugin/process"
+	"github.com/roboconf/workbench/runtime/plugin/script"
+)
+
+// command is the program of a service with all that it gets.
+type command struct {
+	process.Command
+	call   *plugin.Call // without what belongs to one operation
+	digest string       // of the variables of the instance and the rendered files
+}
+
+// account returns the user of the service; "" for that of the agent.
+func account(c *plugin.Call) string { return cmp.Or(c.View.Policy.User, c.RunAs) }
+
+// command returns the command of the service of an instance, without a digest.
+func (s *Supervisor) command(of *plugin.Call) (command, error) {
+	c := &plugin.Call{
+		Op: lifecycle.Start, View: of.View, Dir: of.Dir, DataDir: of.DataDir, ConfigDir: of.ConfigDir,
+		Who:     plugin.Who{Domain: of.Who.Domain, App: of.Who.App, Scope: of.Who.Scope},
+		Environ: inherited(of), Secrets: of.Secrets, RunAs: of.RunAs,
+		Context: filepath.Join(s.folder(of.View.Path), contextFile),
+	}
+	want := command{call: c, Command: process.Command{Dir: c.Dir, RunAs: account(c)}}
+	if info, err := os.Stat(filepath.Join(c.Dir, "files")); err == nil && info.IsDir() {
+		want.Dir = filepath.Join(c.Dir, "files")
+	}
+	if want.Path, want.Args = process.Shell(c.View.Policy.Run); c.View.Policy.Run == model.RunScript {
+		want.Path, want.Args = filepath.Join(c.Dir, filepath.FromSlash(model.RunScript)), nil
+	}
+	env, err := environ.Of(c, c.Context)
+	want.Env = env.Vars
+	return want, err
+}
+
+// inherited returns the variables that a service gets besides those of its instance. Later ones win.
+func inherited(c *plugin.Call) []string {
+	vars := map[string]string{"PYTHONUNBUFFERED": "1"} // Python keeps 8 KiB of output for a file (python(1))
+	for _, v := range c.Environ {
+		name, value, _ := strings.Cut(v, "=")
+		vars[name] = value
+	}
+	if u, err := user.Lookup(account(c)); err == nil && account(c) != "" && u.Uid != fmt.Sprint(os.Getuid()) {
+		vars["USER"], vars["LOGNAME"], vars["HOME"] = u.Username, u.Username, u.HomeDir
+		if _, err := os.Stat(u.HomeDir); err != nil {
+			vars["HOME"] = c.DataDir
+		}
+	}
+	list := make([]string, 0, len(vars))
+	for name, value := range vars {
+		list = append(list, name+"="+value)
+	}
+	slices.Sort(list)
+	return list
+}
+
+// configure renders the templates of an instance, and returns the command of its service. A recipe without a service
+// may have a folder templates for its own use, so errors are only warnings then.
+func (s *Supervisor) configure(c *plugin.Call) (command, plugin.Result) {
+	serves := c.View.Policy.Service()
+	if !serves && !strings.EqualFold(c.View.Installer, script.Name) {
+		return command{}, plugin.Result{}
+	}
+	if _, err := os.Stat(filepath.Join(c.Dir, templates)); !serves && err != nil {
+		return command{}, plugin.Result{}
+	}
+	want, err := s.command(c)
+	sum := sha256.New()
+	r := failure(err)
+	if err == nil {
+		r = render(want, sum)
+	}
+	if !serves {
+		if r.Failed() {
+			c.Print("warning: " + r.Error)
+		}
+		return want, plugin.Result{}
+	}
+	if r.Failed() {
+		return want, r
+	}
+	own := *want.call
+	own.Environ = nil              // that of the agent differs for each of its processes
+	env, _ := environ.Of(&own, "") // it is a part of the valid one
+	fmt.Fprintf(sum, "%q", env.Vars)
+	want.digest = hex.EncodeToString(sum.Sum(nil))
+	return want, failure(want.writeContext())
+}
+
+// writeContext writes the file of ROBOCONF_CONTEXT_FILE, which stays while the service runs.
+func (want command) writeContext() error {
+	next := *want.call
+	next.Context += ".new"
+	path, _, err := environ.Write(&next)
+	if err == nil {
+		err = process.Own(path, want.RunAs)
+	}
+	if err != nil {
+		return err
+	}
+	return os.Rename(path, want.call.Context)
+}
+
+// locate gives a failure without a place that of the command.
+func (want command) locate(r plugin.Result) plugin.Result {
+	if r.Cause.File == "" && want.call.View.Policy.Run == model.RunScript {
+		r.Cause.File = model.RunScript
+	}
+	return at(r, want.call, "run")
+}
+
+// expand replaces the variables in a text.
+func (want command) expand(text string) string {
+	return os.Expand(text, func(name string) string {
+		value, _ := environ.Environ{Vars: want.Env}.Lookup(name)
+		return value
+	})
+}

@@ -1,0 +1,61 @@
+package service
+
+import (
+	"context"
+	"fmt"
+	"net/netip"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/plugin"
+)
+
+// The times of draining. An importer may still send requests after its update has ended: "systemctl reload nginx"
+// returns before nginx has read its files, and its old workers go on for another 100 ms (ngx_process_cycle.c).
+const (
+	quietTime  = 300 * time.Millisecond // without a new connection
+	unusedTime = 50 * time.Millisecond  // the same for a port that shows no connection of the last minute
+	drainTime  = 5 * time.Second        // in all, because clients may keep idle connections or not be importers
+	drainPause = 10 * time.Millisecond
+)
+
+// Drain implements plugin.Supervisor. It waits until the exported port has no open connection, and has got no new one
+// for a moment. A short connection is seen afterwards too, in the state TIME_WAIT.
+func (s *Supervisor) Drain(ctx context.Context, c *plugin.Call) {
+	port := exportedPort(&c.View)
+	if port == 0 {
+		return
+	}
+	machine, _ := netip.ParseAddr(s.o.Address) // only a loopback address matters
+	known, began, used := map[string]bool{}, time.Now(), false
+	for active := began; ; {
+		all, ok := sockets(int(port), false)
+		open, listens := 0, false
+		for _, k := range all {
+			switch {
+			case k.state == listening:
+				listens = true
+				continue
+			case machine.IsLoopback() && k.local != machine:
+				continue // another machine on this host has the same port
+			case k.state == established || k.state == synReceived || k.state == closeWait:
+				open++
+			}
+			if !known[k.remote] {
+				known[k.remote], active, used = true, time.Now(), true
+			}
+		}
+		quiet := time.Since(active)
+		if open == 0 && (ok && !listens || quiet >= quietTime || ok && !used && quiet >= unusedTime) {
+			return
+		}
+		if time.Since(began) >= drainTime {
+			c.Print(fmt.Sprintf("port %d is still in use after %v; open connections: %d", port, drainTime, open))
+			return
+		}
+		select {
+		case <-time.After(drainPause):
+		case <-ctx.Done():
+			return
+		}
+	}
+}

@@ -1,0 +1,13 @@
+//go:build unix
+
+package service
+
+import (
+	"os"
+	"syscall"
+)
+
+func ownedBy(path string, uid int) bool {
+	info, err := os.Lstat(path)
+	return err == nil && int(info.Sys().(*syscall.Stat_t).Uid) == uid
+}

@@ -1,0 +1,222 @@
+package service
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/measure"
+	"github.com/roboconf/workbench/runtime/agent"
+	"github.com/roboconf/workbench/runtime/plugin/environ"
+	"github.com/roboconf/workbench/runtime/probe"
+	"github.com/roboconf/workbench/runtime/probe/handler"
+)
+
+const (
+	moment       = 500 * time.Millisecond // that a service without a check must stay alive
+	checkTimeout = 5 * time.Second
+)
+
+// checker checks one service. It is for one goroutine.
+type checker struct {
+	v         *service
+	addresses []netip.Addr   // where it may listen
+	own       netip.AddrPort // where it was found to listen
+	socket    descriptor     // of that address, if it can be seen
+}
+
+// check returns why the service is not ready.
+func (k *checker) check(ctx context.Context) error {
+	want, rec := k.v.current()
+	ready := want.call.View.Policy.Ready
+	port, err := want.port()
+	switch {
+	case err != nil:
+		return err
+	case ready.Kind == model.ReadyNone:
+		return nil
+	case ready.Kind == model.ReadyExec:
+		return want.exec(ctx, ready.Arg)
+	case port == 0:
+		select {
+		case <-time.After(time.Until(rec.Began.Add(moment))):
+		case <-ctx.Done():
+		}
+		return ctx.Err()
+	}
+	if err := k.listens(ctx, port, rec.Foreign); err != nil || ready.Kind != model.ReadyHTTP {
+		return err
+	}
+	path := "/" + strings.TrimPrefix(want.expand(ready.Arg), "/")
+	status, err := want.measure(ctx, "rest", "http://"+k.own.String()+path, "status")
+	switch code := int(status.Float()); {
+	case err != nil:
+		return fmt.Errorf("GET %s: %w", path, err)
+	case code == 0:
+		return fmt.Errorf("GET %s: %s", path, reason(status.Info))
+	case code >= 400:
+		return fmt.Errorf("GET %s: status %d", path, code)
+	}
+	return nil
+}
+
+// listens returns an error unless the service itself accepts connections. While it has the socket that did so, no
+// further connection is made, because servers such as MariaDB log each one as a problem.
+func (k *checker) listens(ctx context.Context, port uint16, foreign []string) error {
+	if k.socket.open() {
+		return nil
+	}
+	if k.addresses == nil {
+		k.addresses = addresses(k.v.o.Address)
+	}
+	why := ""
+	for _, address := range k.addresses {
+		at := netip.AddrPortFrom(address, port)
+		switch err := connect(ctx, at); {
+		case err != nil && why == "":
+			why = err.Error()
+		case err != nil:
+		case at == k.own && k.socket.path == "" || k.owns(at, foreign):
+			k.own = at
+			return nil
+		default:
+			why = "another process listens on it"
+		}
+	}
+	return fmt.Errorf("port %d: %s", port, why)
+}
+
+// owns reports whether the service has the socket of an address that accepts connections.
+func (k *checker) owns(at netip.AddrPort, foreign []string) bool {
+	inodes := listeners(at)
+	if len(inodes) == 0 {
+		return true // the system does not tell
+	}
+	found, hidden := holder([]int{k.v.daemon.PID}, inodes)
+	if found.path == "" {
+		found, hidden = holder(k.v.daemon.Members(), inodes)
+	}
+	if found.path != "" {
+		k.socket = found
+		return true
+	}
+	return hidden && slices.ContainsFunc(inodes, func(inode string) bool { return !slices.Contains(foreign, inode) })
+}
+
+// foreign returns the sockets that listen on the port of a service before it starts.
+func (want command) foreign(ctx context.Context, machine string) (inodes []string) {
+	port, _ := want.port() // the check reports a wrong one
+	if port == 0 || want.call.View.Policy.Ready.Kind == model.ReadyNone {
+		return nil
+	}
+	for _, address := range addresses(machine) {
+		if at := netip.AddrPortFrom(address, port); connect(ctx, at) == nil {
+			inodes = append(inodes, listeners(at)...)
+		}
+	}
+	return inodes
+}
+
+// addresses returns where a service may listen: the address of the machine, then those of the loopback interface.
+// In a cloud, the first may be that of a gateway; the addresses of the interfaces replace it then.
+func addresses(machine string) []netip.Addr {
+	loopback := []netip.Addr{netip.AddrFrom4([4]byte{127, 0, 0, 1}), netip.IPv6Loopback()}
+	own, _ := netip.ParseAddr(machine) // a name is no address of an interface
+	if slices.Contains(loopback, own) {
+		return loopback
+	}
+	var local []netip.Addr
+	all, _ := net.InterfaceAddrs() // the loopback addresses remain
+	for _, a := range all {
+		if p, err := netip.ParsePrefix(a.String()); err == nil && p.Addr().IsGlobalUnicast() {
+			local = append(local, p.Addr())
+		}
+	}
+	if own.IsLoopback() || slices.Contains(local, own) {
+		local = []netip.Addr{own}
+	}
+	return append(local, loopback...)
+}
+
+// exportedPort returns the port that an instance exports; 0 for none.
+func exportedPort(v *agent.View) uint16 {
+	for _, e := range environ.Locals(v.Component, v.Exports) {
+		if _, local := model.SplitName(e.Name); local == "port" {
+			if port, err := strconv.ParseUint(e.Value.Text, 10, 16); err == nil {
+				return uint16(port)
+			}
+		}
+	}
+	return 0
+}
+
+// port returns the port that is checked; 0 if the check needs none.
+func (want command) port() (uint16, error) {
+	ready, port := want.call.View.Policy.Ready, exportedPort(&want.call.View)
+	switch {
+	case ready.Kind == model.ReadyTCP && ready.Arg != "":
+		text := want.expand(ready.Arg)
+		n, err := strconv.ParseUint(text, 10, 16)
+		if err != nil || n == 0 {
+			return 0, fmt.Errorf("ready = tcp %s: %q is not a port", ready.Arg, text)
+		}
+		return uint16(n), nil
+	case port == 0 && (ready.Kind == model.ReadyTCP || ready.Kind == model.ReadyHTTP):
+		return 0, fmt.Errorf("ready = %s needs the export port, with a number from 1 to 65535", ready.Kind)
+	}
+	return port, nil
+}
+
+func (want command) exec(ctx context.Context, line string) error {
+	m, err := want.measure(ctx, "exec", line, "exit")
+	if err == nil && m.Float() != 0 {
+		err = fmt.Errorf("exit %d", int(m.Float()))
+	}
+	if err != nil {
+		return fmt.Errorf("%s: %w", line, err)
+	}
+	return nil
+}
+
+func connect(ctx context.Context, at netip.AddrPort) error {
+	m, err := measureOnce(ctx, "tcp", at.String(), "connects", handler.Instance{})
+	if err == nil && m.Float() == 0 {
+		err = errors.New(reason(m.Info))
+	}
+	return err
+}
+
+// reason returns the last part of the text of a network error.
+func reason(text string) string {
+	return strings.TrimSpace(text[strings.LastIndex(text, ": ")+1:])
+}
+
+// measure runs the handler of a probe like a program of the service.
+func (want command) measure(ctx context.Context, kind, source, name string) (probe.Measurement, error) {
+	v := &want.call.View
+	return measureOnce(ctx, kind, source, name, handler.Instance{
+		Path: v.Path, Component: v.Component, Dir: want.Dir, Environ: want.Env, RunAs: want.RunAs, Direct: true,
+	})
+}
+
+func measureOnce(ctx context.Context, kind, source, name string, on handler.Instance) (probe.Measurement, error) {
+	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
+	defer cancel()
+	c := measure.Check{Handler: kind, Measure: measure.Measure{Source: source, Timeout: checkTimeout}}
+	c.Name = name
+	all, err := handler.New(probe.Check{Check: c}, on)(ctx)
+	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		err = fmt.Errorf("no answer within %v", checkTimeout)
+	}
+	if err != nil {
+		return probe.Measurement{}, err
+	}
+	return all[0], nil
+}

@@ -1,0 +1,139 @@
+package service
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/agent"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/plugin"
+	"github.com/roboconf/workbench/runtime/plugin/process"
+)
+
+// The files in the folder of a service.
+const (
+	recordFile  = "service.json" // exists from before the program runs until the service is stopped
+	outputFile  = "output.log"
+	offsetFile  = "output.sent" // how much of the output was sent
+	contextFile = "context.json"
+)
+
+// record is what a later agent process needs to adopt or end a service. It is not synced, because no process survives
+// a power failure.
+type record struct {
+	Format  int           `json:"format"` // 1; later ones only add fields
+	Path    string        `json:"path"`
+	Process process.ID    `json:"process"`
+	Boot    string        `json:"boot"`   // of the machine, which may be a container
+	Digest  string        `json:"digest"` // of the command that the process has
+	Grace   time.Duration `json:"grace"`
+	Began   time.Time     `json:"began"`
+	Ready   bool          `json:"ready,omitempty"` // it has been ready
+	// Foreign are the inodes of the sockets that listened on its port before it began.
+	Foreign []string `json:"foreign,omitempty"`
+}
+
+func (r record) write(folder string) error {
+	text, err := json.Marshal(r)
+	name := filepath.Join(folder, recordFile)
+	if err == nil {
+		err = os.WriteFile(name+".new", text, 0o600)
+	}
+	if err == nil {
+		err = os.Rename(name+".new", name)
+	}
+	if err != nil {
+		return fmt.Errorf("record the service: %w", err)
+	}
+	return nil
+}
+
+func readRecord(folder string) (r record, ok bool) {
+	text, err := os.ReadFile(filepath.Join(folder, recordFile))
+	return r, err == nil && json.Unmarshal(text, &r) == nil
+}
+
+func (v *service) removeRecord() error {
+	if err := os.Remove(filepath.Join(v.folder, recordFile)); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
+}
+
+// recorded returns the instances below a path that have a record, children before their parents.
+func (s *Supervisor) recorded(below string) (paths []string) {
+	dir := filepath.Join(s.o.Dir, "services")
+	entries, _ := os.ReadDir(dir) // it is missing before the first service
+	for _, e := range entries {
+		if r, ok := readRecord(filepath.Join(dir, e.Name())); ok && strings.HasPrefix(r.Path, below+"/") {
+			paths = append(paths, r.Path)
+		}
+	}
+	slices.Sort(paths)
+	slices.Reverse(paths)
+	return paths
+}
+
+// load returns the service of a record; nil without one, or after a reboot.
+func (s *Supervisor) load(path string, want command) *service {
+	v := newService(s, path, want)
+	var ok bool
+	if v.record, ok = readRecord(v.folder); !ok {
+		return nil
+	}
+	if v.record.Boot != s.o.Boot && !v.record.Process.Alive() {
+		_ = v.removeRecord() // the next call tries again
+		return nil
+	}
+	v.daemon = process.Watch(v.record.Process)
+	v.follow()
+	return v
+}
+
+// spawn starts the process of a service and watches it. reported is the state that the state machine assumes.
+func (s *Supervisor) spawn(ctx context.Context, want command, reported agent.ServiceState) (*service, plugin.Result) {
+	c := want.call
+	if ctx.Err() != nil {
+		return nil, plugin.Result{Error: plugin.Over(ctx, time.Now())}
+	}
+	v := newService(s, c.View.Path, want)
+	v.reported = reported
+	v.record = record{
+		Format: 1, Path: v.path, Boot: s.o.Boot, Digest: want.digest, Grace: limit(c.Dir, lifecycle.Stop, stopTimeout),
+		Began: time.Now(), Foreign: want.foreign(ctx, s.o.Address),
+	}
+	output, err := createOutput(v.folder, want.RunAs)
+	if err != nil {
+		return nil, failure(fmt.Errorf("create the file for the output of the service: %w", err))
+	}
+	defer output.Close()
+	v.daemon, err = process.Spawn(want.Command, output, s.o.Mark, func(id process.ID) error {
+		v.record.Process = id
+		return v.record.write(v.folder)
+	})
+	if err != nil {
+		return nil, want.locate(failure(err))
+	}
+	v.follow()
+	s.watch(v)
+	return v, plugin.Result{}
+}
+
+// follow begins to send the output.
+func (v *service) follow() {
+	out := agent.ServiceOutput{Path: v.path, Run: rand.Text()}
+	v.tail = follow(v.folder, v.want.call.Secrets, v.o.Online, func(text string, truncated bool) {
+		out.Offset += int64(len(out.Text))
+		out.Text, out.Truncated = text, truncated
+		v.o.Post(out)
+	})
+}

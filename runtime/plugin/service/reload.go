@@ -1,0 +1,93 @@
+package service
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/plugin"
+	"github.com/roboconf/workbench/runtime/plugin/process"
+)
+
+// How long a reload waits.
+const (
+	handleTime  = 30 * time.Millisecond  // for a program without workers to be idle again
+	replaceTime = 500 * time.Millisecond // for an idle program to begin to replace its workers
+	workersTime = 10 * time.Second       // in all, because old workers keep connections such as WebSockets
+)
+
+// reload makes the service apply its new configuration, and waits until it has done that and is ready.
+func (v *service) reload(ctx context.Context, c *plugin.Call, want command) plugin.Result {
+	how := c.View.Policy.Reload
+	main, workers := v.daemon.Main(how)
+	if strings.HasPrefix(how, "SIG") && !strings.ContainsAny(how, " \t") {
+		if err := process.Signal(main, how); err != nil {
+			return failure(fmt.Errorf("reload with %s: %w", how, err))
+		}
+	} else {
+		cmd := process.Of(c)
+		cmd.Path, cmd.Args = process.Shell(how)
+		cmd.Dir, cmd.RunAs = want.Dir, want.RunAs
+		cmd.Env = append(slices.Clip(want.Env), "MAINPID="+strconv.Itoa(main)) // the name that systemd uses
+		if r := process.Run(ctx, cmd); r.Failed() {
+			r.Error = "reload: " + r.Error
+			return r
+		}
+	}
+	v.awaitWorkers(ctx, how, main, workers)
+	return v.readyAgain(ctx, c, how)
+}
+
+// awaitWorkers waits until the workers from before a reload have ended, if the program replaces them. nginx and
+// HAProxy start the new workers first, and the old ones end after their open requests (nginx, "Controlling nginx";
+// HAProxy, management.txt, section 4).
+func (v *service) awaitWorkers(ctx context.Context, how string, main int, old []int) {
+	ctx, cancel := context.WithTimeout(ctx, workersTime)
+	defer cancel()
+	began := time.Now()
+	patience, busy, replacing := replaceTime, began, false
+	if len(old) == 0 {
+		patience = handleTime
+	}
+	var left []int
+	process.Until(ctx, func() bool {
+		_, now := v.daemon.Main(how)
+		left = slices.DeleteFunc(slices.Clone(now), func(pid int) bool { return !slices.Contains(old, pid) })
+		if replacing = replacing || len(old) > 0 && len(now) > len(left); replacing {
+			return !slices.ContainsFunc(left, func(pid int) bool { return !slices.Contains(v.lingering, pid) })
+		}
+		if process.Busy(main) {
+			busy = time.Now()
+		}
+		return v.exited() || time.Since(busy) > patience || len(old) == 0 && time.Since(began) > replaceTime
+	})
+	if replacing {
+		v.lingering = left
+	}
+}
+
+// readyAgain waits until the service passes its check after a reload.
+func (v *service) readyAgain(ctx context.Context, c *plugin.Call, how string) plugin.Result {
+	ctx, cancel := context.WithTimeout(ctx, limit(c.Dir, lifecycle.Start, startTimeout))
+	defer cancel()
+	k := &checker{v: v}
+	var err error
+	process.Until(ctx, func() bool {
+		err = k.check(ctx)
+		return err == nil || v.exited()
+	})
+	if !v.daemon.Alive() {
+		<-v.daemon.Done()
+		r := v.result()
+		r.Error = fmt.Sprintf("the service ended after reload = %s: %s", how, r.Error)
+		return r
+	}
+	if err != nil {
+		return plugin.Result{Error: "not ready after the reload: " + process.Mask(err.Error(), c.Secrets)}
+	}
+	return plugin.Result{}
+}

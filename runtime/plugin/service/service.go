@@ -1,0 +1,258 @@
+package service
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/agent"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/plugin"
+	"github.com/roboconf/workbench/runtime/plugin/cause"
+	"github.com/roboconf/workbench/runtime/plugin/process"
+)
+
+const (
+	failures  = 3               // checks in a row that make a service unready
+	hintAfter = 5 * time.Second // before the output says what a start waits for
+)
+
+// service is one process of an instance, from its start until it is stopped.
+type service struct {
+	o            *Options
+	path, folder string
+	daemon       *process.Daemon // nil for a service that is gone
+	tail         *tail
+	endChecks    func()
+	settled      chan struct{} // closed with the first state
+	lingering    []int         // workers that the last reload did not end
+
+	mu       sync.Mutex
+	want     command
+	record   record
+	state    agent.ServiceChanged // zero until the first check succeeds or the time is over
+	reported agent.ServiceState
+	held     bool // a recipe runs, so nothing is reported
+}
+
+func newService(s *Supervisor, path string, want command) *service {
+	return &service{
+		o: &s.o, path: path, folder: s.folder(path), want: want, held: true, endChecks: func() {},
+		settled: make(chan struct{}),
+	}
+}
+
+// gone returns a service without a process, which reports its end.
+func gone(s *Supervisor, path string, why plugin.Result) *service {
+	v := newService(s, path, command{})
+	v.set(exit(path, why))
+	return v
+}
+
+func (v *service) hold() {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.held = true
+}
+
+func (v *service) resume() {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.held = false
+	v.report()
+}
+
+// set changes the state.
+func (v *service) set(state agent.ServiceChanged) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if v.state.State == 0 {
+		close(v.settled)
+	}
+	v.state = state
+	v.report()
+	if state.State == agent.ServiceReady && !v.record.Ready {
+		v.record.Ready = true
+		_ = v.record.write(v.folder) // otherwise a later agent process treats it as starting
+	}
+}
+
+// report posts a new state. The caller holds mu.
+func (v *service) report() {
+	if !v.held && v.state.State != 0 && v.state.State != v.reported {
+		v.reported = v.state.State
+		v.o.Post(v.state)
+	}
+}
+
+func (v *service) exited() bool {
+	if v.daemon == nil {
+		return true
+	}
+	_, ended := v.daemon.Ended()
+	return ended
+}
+
+// applied notes that the process has got the values of another command without a restart.
+func (v *service) applied(want command) error {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.want, v.record.Digest = want, want.digest
+	return v.record.write(v.folder)
+}
+
+func (v *service) current() (command, record) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	return v.want, v.record
+}
+
+// awaitReady waits for the first state of a new process, and returns it as the result of an update.
+func (v *service) awaitReady(ctx context.Context) plugin.Result {
+	began := time.Now()
+	select {
+	case <-v.settled:
+	case <-ctx.Done():
+		return plugin.Result{Error: plugin.Over(ctx, began)}
+	}
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	return plugin.Result{ExitCode: v.state.ExitCode, Error: v.state.Error, Cause: v.state.Cause}
+}
+
+// begin starts the goroutine that checks the service and notices its end.
+func (v *service) begin() {
+	if v.daemon == nil {
+		return
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	var all sync.WaitGroup
+	v.endChecks = func() {
+		cancel()
+		all.Wait()
+	}
+	all.Go(func() {
+		running, ended := context.WithCancel(ctx)
+		var checks sync.WaitGroup
+		checks.Go(func() { v.check(running) })
+		select {
+		case <-ctx.Done():
+		case <-v.daemon.Done():
+		}
+		ended()
+		checks.Wait()
+		if ctx.Err() == nil {
+			v.ended(ctx)
+		}
+	})
+}
+
+// check checks the service until the context ends: often until it is ready, then at longer intervals.
+func (v *service) check(ctx context.Context) {
+	k := &checker{v: v}
+	_, rec := v.current()
+	if !rec.Ready && !v.starting(ctx, k) {
+		return
+	}
+	for failed, pause := 0, !rec.Ready; ; pause = true {
+		if pause {
+			select {
+			case <-time.After(v.o.Every):
+			case <-ctx.Done():
+				return
+			}
+		}
+		switch err := k.check(ctx); {
+		case ctx.Err() != nil || !v.daemon.Alive():
+			return
+		case err == nil:
+			failed = 0
+			v.set(agent.ServiceChanged{Path: v.path, State: agent.ServiceReady})
+		default:
+			if failed++; failed == failures {
+				v.unready(err)
+			}
+		}
+	}
+}
+
+// starting waits until the service is ready for the first time, or timeout.start is over. It returns false if the
+// context ends before.
+func (v *service) starting(ctx context.Context, k *checker) bool {
+	want, rec := v.current()
+	most := limit(want.call.Dir, lifecycle.Start, startTimeout)
+	limited, cancel := context.WithDeadline(ctx, rec.Began.Add(most))
+	defer cancel()
+	var err error
+	hinted := false
+	process.Until(limited, func() bool {
+		if err = k.check(ctx); err != nil && ctx.Err() == nil && !hinted && time.Since(rec.Began) > hintAfter {
+			hinted = true
+			v.tail.note("not ready yet: " + err.Error())
+		}
+		return err == nil
+	})
+	switch {
+	case ctx.Err() != nil || !v.daemon.Alive():
+		return false
+	case err != nil:
+		v.unready(fmt.Errorf("not ready after %v: %w", most, err))
+	default:
+		v.set(agent.ServiceChanged{Path: v.path, State: agent.ServiceReady})
+	}
+	return true
+}
+
+func (v *service) unready(err error) {
+	want, _ := v.current()
+	r := plugin.Result{Cause: lifecycle.Cause{Output: v.tail.recent().Last()}}
+	v.set(agent.ServiceChanged{
+		Path: v.path, State: agent.ServiceUnready, Error: process.Mask(err.Error(), want.call.Secrets),
+		Cause: want.locate(at(r, want.call, "ready")).Cause,
+	})
+}
+
+// ended ends what the first process has left, then reports its end.
+func (v *service) ended(ctx context.Context) {
+	r := v.result()
+	if r.Error == "exit 0" && len(v.daemon.Members()) > 0 {
+		r.Error += ": it went to the background, but the command of run must stay in the foreground"
+	}
+	_, rec := v.current()
+	if _, err := v.daemon.Stop(ctx, rec.Grace); err != nil {
+		r.Error += "; " + err.Error()
+	}
+	v.tail.close(true)
+	v.set(exit(v.path, r))
+}
+
+// result returns how the first process has ended, with the cause.
+func (v *service) result() plugin.Result {
+	want, _ := v.current()
+	r, _ := v.daemon.Ended()
+	output := v.tail.recent()
+	if r.ExitCode > 128 { // after a signal, a place in the output is that of an earlier problem
+		r.Cause.Output = output.Last()
+	} else {
+		r.Cause = output.Cause(cause.Folders{Recipe: want.call.Dir, Config: want.call.ConfigDir, Work: want.Dir})
+	}
+	return want.locate(r)
+}
+
+// stop ends all processes, and sends their last output.
+func (v *service) stop(ctx context.Context) (killed bool, err error) {
+	if v.daemon == nil {
+		return false, nil
+	}
+	defer v.tail.close(true)
+	return v.daemon.Stop(ctx, v.record.Grace)
+}
+
+// release frees the resources of this process. The service may keep running.
+func (v *service) release() {
+	if v.daemon != nil {
+		v.tail.close(false)
+		v.daemon.Release()
+	}
+}

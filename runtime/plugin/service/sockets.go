@@ -1,0 +1,104 @@
+package service
+
+import (
+	"bufio"
+	"encoding/binary"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net/netip"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// socket is a line of /proc/net/tcp (Linux, Documentation/networking/proc_net_tcp.rst).
+type socket struct {
+	local  netip.Addr
+	remote string
+	state  string
+	inode  string
+}
+
+// States of sockets (include/net/tcp_states.h).
+const (
+	established = "01"
+	synReceived = "03"
+	closeWait   = "08" // the client has closed its side, and may still read
+	listening   = "0A"
+)
+
+// sockets returns the TCP sockets with a local port, or only the listening ones. Those come first in the tables, and
+// reading the rest takes milliseconds. ok is false on systems without the tables.
+func sockets(port int, onlyListening bool) (list []socket, ok bool) {
+	suffix := fmt.Sprintf(":%04X", port)
+	for _, name := range [...]string{"/proc/net/tcp", "/proc/net/tcp6"} {
+		f, err := os.Open(name)
+		if err != nil {
+			continue
+		}
+		ok = true
+		lines := bufio.NewScanner(f)
+		for lines.Scan(); lines.Scan(); { // after the titles
+			w := strings.Fields(lines.Text())
+			if len(w) < 10 || onlyListening && w[3] != listening {
+				break
+			}
+			if local, found := strings.CutSuffix(w[1], suffix); found {
+				list = append(list, socket{local: parseAddress(local), remote: w[2], state: w[3], inode: w[9]})
+			}
+		}
+		_ = f.Close() // it was only read
+	}
+	return list, ok
+}
+
+// parseAddress parses an address that is printed as words of 32 bits in the order of the processor.
+func parseAddress(text string) netip.Addr {
+	data, _ := hex.DecodeString(text) // the kernel writes valid digits
+	for word := range slices.Chunk(data[:len(data)/4*4], 4) {
+		binary.NativeEndian.PutUint32(word, binary.BigEndian.Uint32(word))
+	}
+	address, _ := netip.AddrFromSlice(data)
+	return address.Unmap()
+}
+
+// listeners returns the inodes of the sockets that accept connections to an address.
+func listeners(at netip.AddrPort) (inodes []string) {
+	all, _ := sockets(int(at.Port()), true)
+	for _, s := range all {
+		if s.local == at.Addr() || s.local.IsUnspecified() {
+			inodes = append(inodes, s.inode)
+		}
+	}
+	return inodes
+}
+
+// descriptor is a link in /proc/PID/fd with its target.
+type descriptor struct{ path, target string }
+
+func (d descriptor) open() bool {
+	target, err := os.Readlink(d.path)
+	return err == nil && target == d.target
+}
+
+// holder returns the descriptor with which one of the processes has one of the sockets. hidden means that those of a
+// process cannot be read, as for other accounts in a container.
+func holder(pids []int, inodes []string) (found descriptor, hidden bool) {
+	for _, pid := range pids {
+		dir := "/proc/" + strconv.Itoa(pid) + "/fd/"
+		entries, err := os.ReadDir(dir)
+		hidden = hidden || errors.Is(err, fs.ErrPermission)
+		for _, e := range entries {
+			target, err := os.Readlink(dir + e.Name())
+			hidden = hidden || errors.Is(err, fs.ErrPermission)
+			inode, isSocket := strings.CutPrefix(strings.TrimSuffix(target, "]"), "socket:[")
+			if isSocket && slices.Contains(inodes, inode) {
+				return descriptor{dir + e.Name(), target}, false
+			}
+		}
+	}
+	return descriptor{}, hidden
+}

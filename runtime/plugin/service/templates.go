@@ -1,0 +1,146 @@
+package service
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/plugin"
+	"github.com/roboconf/workbench/runtime/plugin/cause"
+	"github.com/roboconf/workbench/runtime/plugin/environ"
+	"github.com/roboconf/workbench/runtime/plugin/mustache"
+	"github.com/roboconf/workbench/runtime/plugin/process"
+	"github.com/roboconf/workbench/runtime/plugin/script"
+)
+
+// templates is the folder of a recipe whose files are rendered.
+const templates = "templates"
+
+// rendered is the result of a template.
+type rendered struct {
+	name string
+	text []byte
+	mode fs.FileMode
+}
+
+// render renders the templates into the folder of the configuration, and writes the results to sum too. If one
+// template is wrong, no file changes.
+func render(want command, sum io.Writer) plugin.Result {
+	list, r := renderAll(want)
+	if r.Failed() {
+		return r
+	}
+	for _, f := range list {
+		fmt.Fprintf(sum, "%q %d %s", f.name, len(f.text), f.text)
+	}
+	if err := store(want.call.ConfigDir, list, want.RunAs); err != nil {
+		return failure(fmt.Errorf("write the rendered templates: %w", err))
+	}
+	return r
+}
+
+func renderAll(want command) (list []rendered, r plugin.Result) {
+	root, err := os.OpenRoot(filepath.Join(want.call.Dir, templates))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, r
+	}
+	if err != nil {
+		return nil, failure(err)
+	}
+	defer root.Close()
+	data := environ.Config(want.call, environ.Environ{Vars: want.Env})
+	partial := func(name string) (string, error) { return script.Partial(root, name) }
+	err = fs.WalkDir(root.FS(), ".", func(name string, d fs.DirEntry, err error) error {
+		if err != nil || !d.Type().IsRegular() {
+			return err
+		}
+		f, err := renderOne(root, name, data, partial)
+		if err != nil {
+			r.Cause = lifecycle.Cause{File: path.Join(templates, name), Line: cause.TemplateLine(err.Error())}
+			return fmt.Errorf("template %s: %w", r.Cause.File, err)
+		}
+		list = append(list, f)
+		return nil
+	})
+	r.Error = failure(err).Error
+	return list, r
+}
+
+// renderOne renders a template. A file that is no text stays as it is.
+func renderOne(root *os.Root, name string, data mustache.Tree, partial mustache.Partial) (rendered, error) {
+	info, err := root.Stat(name)
+	if err != nil {
+		return rendered{}, err
+	}
+	f := rendered{name: name, mode: 0o600 | info.Mode()&0o100}
+	if f.text, err = root.ReadFile(name); err != nil || !utf8.Valid(f.text) && bytes.IndexByte(f.text, 0) >= 0 {
+		return f, err
+	}
+	text, err := mustache.Render(string(f.text), data, partial)
+	f.text = []byte(text)
+	return f, err
+}
+
+// store replaces the files of the former templates in a folder, each at once. Files that the service wrote stay. The
+// folder belongs to the service, so links in it must not lead outside.
+func store(dir string, list []rendered, owner string) error {
+	uid, gid, err := process.Owner(owner)
+	if err != nil {
+		return err
+	}
+	root, err := os.OpenRoot(dir)
+	if err != nil {
+		return err
+	}
+	defer root.Close()
+	var names []string
+	for _, f := range list {
+		names = append(names, f.name)
+	}
+	index := dir + ".files"         // files.Remove deletes it with the folder
+	former, _ := os.ReadFile(index) // missing at first
+	for name := range strings.SplitSeq(string(former), "\n") {
+		if name != "" && !slices.Contains(names, name) {
+			_ = root.Remove(name) // the service may have removed it
+		}
+	}
+	if now := strings.Join(names, "\n"); now != string(former) {
+		err = os.WriteFile(index, []byte(now), 0o600)
+	}
+	for _, f := range list {
+		err = errors.Join(err, f.write(root, uid, gid))
+	}
+	return err
+}
+
+func (f rendered) write(root *os.Root, uid, gid int) error {
+	const draft = ".unfinished"
+	if info, err := root.Lstat(f.name); err == nil && info.Mode() == f.mode {
+		if old, err := root.ReadFile(f.name); err == nil && bytes.Equal(old, f.text) {
+			return nil // the service may watch its files
+		}
+	}
+	if err := errors.Join(root.MkdirAll(path.Dir(f.name), 0o755), root.RemoveAll(draft)); err != nil {
+		return err
+	}
+	file, err := root.OpenFile(draft, os.O_WRONLY|os.O_CREATE|os.O_EXCL, f.mode)
+	if err != nil {
+		return err
+	}
+	if _, err = file.Write(f.text); err == nil && uid >= 0 {
+		err = file.Chown(uid, gid)
+	}
+	if err := errors.Join(err, file.Close()); err != nil {
+		return err
+	}
+	return root.Rename(draft, f.name)
+}
