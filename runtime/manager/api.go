@@ -42,10 +42,12 @@ type (
 	// StopAll stops everything but machines. Instances that import stop before those that they import from.
 	StopAll struct{ Path string }
 	// UndeployAll undeploys Path, or every root, in the same order. With Software the machines stay and only the
-	// software on them is undeployed.
+	// software on them is undeployed. With Now nothing is drained, and machines are terminated without stopping their
+	// software, because that is done already or their agents are gone.
 	UndeployAll struct {
 		Path     string
 		Software bool
+		Now      bool
 	}
 	// Add inserts an instance with its children below Parent ("" for a root).
 	Add struct {

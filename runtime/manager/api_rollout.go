@@ -1,6 +1,9 @@
 package manager
 
-import "time"
+import (
+	"fmt"
+	"time"
+)
 
 // Operations on rollouts.
 type (
@@ -9,6 +12,7 @@ type (
 	Rollout struct {
 		Release int // the number of the release that it brings; 0 for none
 		Steps   []RolloutStep
+		Targets map[string]string // the ids of the targets of machine components, also of those that a step adds
 		// InPlace makes all instances keep their files, values and imports until their Restart, as services always do.
 		InPlace bool
 		OrBack  bool // see RolloutStatus.Back
@@ -52,6 +56,7 @@ type RolloutStatus struct {
 	State   RolloutState `json:"state"`
 	Began   time.Time    `json:"began"`
 	Ended   time.Time    `json:"ended,omitzero"`
+	Begun   int          `json:"begun"` // number of the steps that were requested
 	// Done of the Steps have had their effect, and Upgraded of the Upgrades among them.
 	Done     int `json:"done"`
 	Steps    int `json:"steps"`
@@ -60,15 +65,31 @@ type RolloutStatus struct {
 	// Reason is what it waits for, or why it is paused, such as "/web1/worker: start: exit code 1".
 	Reason string `json:"reason,omitempty"`
 	Failed bool   `json:"failed,omitempty"` // it was paused by a failure
+	// Refused means that the failure is the refusal of an operation, not that of a recipe or a machine.
+	Refused bool `json:"refused,omitempty"`
 	// Back means that the former release is wanted: it was aborted, or has OrBack and failed or stalled. The manager
 	// keeps no former files, so its owner has to begin that rollout.
 	Back bool `json:"back,omitempty"`
-	// Waiting are the instances whose upgrade has not begun, Leaving those that it has not removed yet.
+	// Waiting are the instances whose upgrade has not begun.
 	Waiting []string `json:"waiting,omitempty"`
-	Leaving []string `json:"leaving,omitempty"`
 }
 
 // Open reports whether steps remain.
 func (r RolloutStatus) Open() bool {
 	return r.State == RolloutRunning || r.State == RolloutStalled || r.State == RolloutPaused
+}
+
+// RolloutChanged is an effect: a rollout got another state. ID is that of the Do that began it.
+type RolloutChanged struct {
+	App, ID string
+	Rollout RolloutStatus
+}
+
+// Words describes the change for users.
+func (e RolloutChanged) Words() string {
+	text := fmt.Sprintf("rollout %d is %s", e.Rollout.ID, e.Rollout.State)
+	if e.Rollout.Reason != "" {
+		text += ": " + e.Rollout.Reason
+	}
+	return text
 }

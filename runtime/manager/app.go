@@ -1,6 +1,7 @@
 package manager
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -32,6 +33,9 @@ type app struct {
 
 	auto    automation
 	rollout rollout
+	inPlace bool // see Rollout
+
+	versions *Versions // cache; nil when out of date
 
 	statuses  []Status // valid for version shown
 	shown     uint64
@@ -60,6 +64,10 @@ type node struct {
 
 	outdated   string // see Status
 	restarting bool   // its agent has not answered a Restart
+	crashes    int32
+	version    message.InstanceVersion // what it runs; zero for the wanted one
+	wanted     message.InstanceVersion // cache of wantedVersion; zero when out of date
+	copyOf     string                  // the path of the root that Replicate copied
 }
 
 // host is the state of a machine.
@@ -91,7 +99,10 @@ type host struct {
 	corr       string // the id of the Do that it executes
 	running    time.Time
 	waiting    []waiting
-	spoken     int32 // the node of the last message of its agent
+	drain      *drain // what the first waiting message, or the termination, waits for
+	protocol   int    // of its agent
+	pace       pace   // of its undeployment
+	spoken     int32  // the node of the last message of its agent
 }
 
 // choice holds the settings of a machine's target, copied when the machine was requested.
@@ -108,7 +119,7 @@ func newApp(name string, t *model.Application) *app {
 	return &app{
 		name: name, descriptor: t.Descriptor, graph: t.Graph, template: TemplateID{t.Descriptor.Name, t.Descriptor.Version},
 		nodes: make([]node, 0, n), paths: make(map[string]int32, n), bindings: map[string][]string{}, asked: map[string]asked{}, version: 1,
-		auto: automation{scripts: t.Scripts},
+		auto: automation{scripts: t.Scripts}, inPlace: t.Rollout,
 	}
 }
 
@@ -117,7 +128,7 @@ func (a *app) clone() *app {
 	c.nodes, c.free, c.roots = slices.Clone(a.nodes), slices.Clone(a.free), slices.Clone(a.roots)
 	c.paths, c.bindings = maps.Clone(a.paths), maps.Clone(a.bindings)
 	c.asked, c.descents = maps.Clone(a.asked), slices.Clone(a.descents)
-	c.auto = a.auto.clone()
+	c.auto, c.rollout, c.versions = a.auto.clone(), a.rollout.clone(), nil
 	c.hosts = slices.Clone(a.hosts)
 	for i := range c.hosts {
 		c.hosts[i].waiting = slices.Clone(a.hosts[i].waiting)
@@ -314,16 +325,25 @@ func (a *app) prefixes(i int32) (list []string, outside bool) {
 	return list, outside && a.descriptor.ExportsPrefix != ""
 }
 
-// forgetAsked drops the requests that the agent of a machine will never answer.
-func (a *app) forgetAsked(k int32) {
-	maps.DeleteFunc(a.asked, func(_ string, r asked) bool { return r.host == k })
+// forgetAsked drops the requests that the agent of a machine will never answer. It returns the drains that waited.
+func (a *app) forgetAsked(k int32) (waiters []waiter) {
+	maps.DeleteFunc(a.asked, func(_ string, r asked) bool {
+		if r.host == k && r.waiter != (waiter{}) {
+			waiters = append(waiters, r.waiter)
+		}
+		return r.host == k
+	})
+	slices.SortFunc(waiters, func(x, y waiter) int {
+		return cmp.Or(strings.Compare(x.app, y.app), int(x.host-y.host))
+	})
+	return waiters
 }
 
 // pending returns the paths with requests that are not answered yet.
 func (a *app) pending() map[string]bool {
 	paths := map[string]bool{}
 	for _, r := range a.asked {
-		if b, ok := r.body.(*message.InstanceRequest); ok {
+		if b, ok := r.body.(*message.InstanceRequest); ok && !b.DryRun {
 			paths[b.Path] = true
 		}
 	}

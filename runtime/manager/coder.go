@@ -15,6 +15,7 @@ import (
 // Encoding does not modify the value, because the running state machine shares parts of it. Numbers are varints,
 // texts have a length prefix. The first error is kept; after it, everything decodes as zero.
 type coder struct {
+	inSteps bool   // the steps of a rollout are being coded
 	b       []byte // the output, or the rest of the input
 	reading bool
 	format  int               // format version of the input

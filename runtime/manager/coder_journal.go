@@ -12,7 +12,7 @@ import (
 )
 
 // journalFormat is the current format version of journals. Older ones can be decoded.
-const journalFormat = 5
+const journalFormat = 6
 
 // ErrNewer reports that a later version of the program wrote the data (MG-52).
 var ErrNewer = errors.New("a later version wrote it")
@@ -220,6 +220,11 @@ func (c *coder) app(a *app) {
 		number(c, &r.host)
 		c.text(&r.corr)
 		c.message(&r.body)
+		if c.format >= 6 {
+			c.flags(&r.own)
+			c.word(&r.waiter.app)
+			number(c, &r.waiter.host)
+		}
 	})
 	number(c, &a.gens)
 	if c.format >= 2 {
@@ -229,10 +234,17 @@ func (c *coder) app(a *app) {
 			c.texts(&d.asked)
 			list(c, &d.waves, c.texts)
 			c.time(&d.until)
+			if c.format >= 6 {
+				small(c, &d.pace, int(drained)+1)
+			}
 		})
 	}
 	if c.format >= 3 {
 		c.automation(&a.auto)
+	}
+	if c.format >= 6 {
+		c.flags(&a.inPlace)
+		c.rollout(&a.rollout)
 	}
 }
 
@@ -263,6 +275,11 @@ func (c *coder) node(n *node) {
 		c.word(&n.outdated)
 		c.flags(&n.restarting)
 	}
+	if c.format >= 6 {
+		c.version(&n.version)
+		number(c, &n.crashes)
+		c.word(&n.copyOf)
+	}
 }
 
 func (c *coder) host(h *host) {
@@ -280,6 +297,11 @@ func (c *coder) host(h *host) {
 		c.flags(&h.withdrawn)
 		number(c, &h.losses)
 		c.uint(&h.renewed)
+	}
+	if c.format >= 6 {
+		number(c, &h.protocol)
+		small(c, &h.pace, int(drained)+1)
+		c.drain(&h.drain)
 	}
 	c.texts(&h.dead)
 	c.state(&h.before)
@@ -410,10 +432,10 @@ func (a *app) soundRest(queued uint64) error {
 			return errors.New("an open request has no machine")
 		}
 		switch r.body.(type) {
-		case *message.InstanceRequest, *message.InstanceRemove:
+		case *message.InstanceRequest, *message.InstanceRemove, *message.InstanceDrain:
 		default:
 			return errors.New("an open request has the wrong type")
 		}
 	}
-	return nil
+	return a.soundRollout()
 }

@@ -55,6 +55,12 @@ func (c *coder) policy(p *model.Policy) {
 	c.flags(&p.Job, &p.KeepLost)
 	number(c, &p.Retries)
 	number(c, &p.Delay)
+	if c.format >= 6 {
+		number(c, &p.Drain)
+		for _, s := range []*string{&p.Run, (*string)(&p.Ready.Kind), &p.Ready.Arg, &p.Reload, &p.Packages, &p.User, &p.Sync} {
+			c.text(s)
+		}
+	}
 }
 
 func twice(components []*model.Component, facets []*model.Facet) bool {
@@ -168,6 +174,9 @@ func (c *coder) application(p **model.Application) {
 		if c.format >= 3 {
 			c.scripts(&t.Scripts)
 		}
+		if c.format >= 6 {
+			c.flags(&t.Rollout)
+		}
 	})
 }
 
@@ -194,6 +203,11 @@ func (c *coder) failure(p **lifecycle.Failure) {
 			number(c, &f.Tries)
 			number(c, &f.Most)
 			c.time(&f.Next)
+		}
+		if c.format >= 6 {
+			c.text(&f.Cause.Output)
+			c.text(&f.Cause.File)
+			number(c, &f.Cause.Line)
 		}
 	})
 }

@@ -45,6 +45,11 @@ func emptyOps() []Op {
 		SetValues{},
 		Restart{},
 		ResetAgent{},
+		Reload{},
+		Rollout{},
+		PauseRollout{},
+		ContinueRollout{},
+		AbortRollout{},
 	}
 }
 
@@ -83,7 +88,7 @@ func (c *coder) operation(p *Op) {
 	case UndeployAll:
 		c.text(&op.Path)
 		if c.format >= 2 {
-			c.flags(&op.Software)
+			c.flags(&op.Software, &op.Now)
 		}
 		*p = op
 	case Add:
@@ -112,6 +117,10 @@ func (c *coder) operationOnModel(p *Op) {
 	case SetValues:
 		c.text(&op.Path)
 		c.overrides(&op.Overrides)
+		if c.format >= 6 {
+			table(c, &op.Data, c.text)
+			c.flags(&op.WithData)
+		}
 		*p = op
 	case Restart:
 		c.text(&op.Path)
@@ -212,7 +221,7 @@ func (c *coder) operationOnAgents(p *Op) {
 		c.text(&op.Path)
 		*p = op
 	default:
-		c.operationOnRules(p)
+		c.operationOnRollouts(p)
 	}
 }
 

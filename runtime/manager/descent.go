@@ -14,17 +14,27 @@ import (
 type descent struct {
 	corr   string
 	wanted lifecycle.State // DeployedStopped or NotDeployed
-	asked  []string        // paths that were requested; the next wave waits for them
-	waves  [][]string      // paths that are still to be requested
-	until  time.Time       // when the next wave is requested even if these did not stop
+	pace   pace
+	asked  []string   // paths that were requested; the next wave waits for them
+	waves  [][]string // paths that are still to be requested
+	until  time.Time  // when the next wave is requested even if these did not stop
 }
+
+// pace is what precedes the end of an instance.
+type pace uint8
+
+const (
+	abrupt  pace = iota // nothing: a machine is terminated at once
+	ordered             // the software of a machine is stopped
+	drained             // before that, the importers drop the exports
+)
 
 // waveLimit is how long to wait for the instances of a wave to stop.
 const waveLimit = time.Minute
 
 // descend requests a state of instances in order. Errors do not stop the rest.
-func (m *Manager) descend(a *app, tops []int32, wanted lifecycle.State) []error {
-	d := descent{corr: m.corr, wanted: wanted}
+func (m *Manager) descend(a *app, tops []int32, wanted lifecycle.State, how pace) []error {
+	d := descent{corr: m.corr, wanted: wanted, pace: how}
 	for _, wave := range a.waves(tops) {
 		paths := make([]string, len(wave))
 		for k, i := range wave {
@@ -53,9 +63,9 @@ func (m *Manager) nextWave(a *app, d *descent) (errs []error) {
 		switch {
 		case !ok:
 		case !a.nodes[i].machine:
-			m.sendWanted(a, i, d.wanted)
+			m.sendWanted(a, i, d.wanted, d.pace)
 		case a.nodes[i].state != lifecycle.NotDeployed && a.nodes[i].state != lifecycle.Undeploying:
-			if err := m.requestMachine(a, i, d.wanted); err != nil {
+			if err := m.requestMachine(a, i, d.wanted, d.pace); err != nil {
 				errs = append(errs, err)
 			}
 		}

@@ -1,6 +1,7 @@
 package manager
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -348,7 +349,11 @@ func (m *Manager) replicate(a *app, op Replicate) []error {
 	}
 	decl := a.replica(i)
 	decl.Name = op.Name
+	original := cmp.Or(a.nodes[i].copyOf, op.Path)
 	errs := m.add(a, Add{Instance: decl})
+	if errs == nil {
+		a.nodes[a.paths["/"+op.Name]].copyOf = original
+	}
 	if id := m.associations[place{owner{app: a.name}, op.Path}]; errs == nil && id != "" {
 		m.associations[place{owner{app: a.name}, "/" + op.Name}] = id
 	}
@@ -387,6 +392,7 @@ func (m *Manager) setGraph(a *app, g *model.Graph) []error {
 	}
 	all := a.breadth(a.roots)
 	markOutdated := a.trackValues(all)
+	a.pinVersions(all)
 	a.graph, a.parts, a.instances = g, nil, nil
 	err := a.drawPorts(all, m.settings.forbidden)
 	if markOutdated(); err != nil {

@@ -28,6 +28,13 @@ func Restore(c Config, j *Journal) *Manager {
 		m.memory = j.kept.clone()
 	}
 	m.whole()
+	for _, a := range m.apps { // a sum, so the order does not matter
+		for k := range a.hosts {
+			if a.hosts[k].drain != nil {
+				m.drains++
+			}
+		}
+	}
 	return m
 }
 

@@ -132,7 +132,7 @@ func (m *Manager) delayed(a *app, k int32, text string) {
 }
 
 // undeployMachine starts to terminate a machine (LC-82).
-func (m *Manager) undeployMachine(a *app, i int32) {
+func (m *Manager) undeployMachine(a *app, i int32, how pace) {
 	k := a.nodes[i].host
 	h := &a.hosts[k]
 	if h.corr != "" {
@@ -140,7 +140,8 @@ func (m *Manager) undeployMachine(a *app, i int32) {
 	}
 	h.before, h.corr, h.ending = a.nodes[i].state, m.corr, false
 	m.moveMachine(a, i, lifecycle.Undeploying, "on request", nil)
-	m.withdrawExports(a, k)
+	h.pace = how
+	m.retire(a, k)
 	m.advance(a, k)
 }
 
@@ -159,15 +160,16 @@ func (m *Manager) advance(a *app, k int32) {
 	if inner := a.deepestMachine(k); inner >= 0 {
 		if n := &a.nodes[a.hosts[inner].node]; n.state != lifecycle.Undeploying {
 			in := &a.hosts[inner]
-			in.before, in.ending = n.state, false
+			in.before, in.ending, in.pace = n.state, false, h.pace
 			m.moveMachine(a, in.node, lifecycle.Undeploying, "the machine that it runs on, "+a.nodes[h.node].path+", is undeployed", nil)
-			m.withdrawExports(a, inner)
+			m.retire(a, inner)
 			m.advance(a, inner)
 		}
 		return
 	}
 	switch {
 	case h.creating || h.ending: // wait for the event of the target
+	case h.drain != nil:
 	case h.machineID == "":
 		m.release(a, k, "its machine is gone")
 	default:
@@ -229,7 +231,8 @@ func (m *Manager) release(a *app, k int32, why string) {
 	h.machineID, h.address, h.epoch, h.model = "", "", "", ""
 	h.acquired, h.creating, h.ending, h.looking, h.unsure, h.ready = false, false, false, false, false, false
 	h.choice, h.missed, h.running, h.withdrawn, h.losses = nil, 0, time.Time{}, false, 0
-	h.needsSetup = false
+	h.needsSetup, h.protocol = false, 0
+	m.setDrain(a, k, nil)
 	m.clear(a, a.scope(k), why)
 	m.dropWaiting(a, k, "the machine "+a.nodes[h.node].path+" is gone")
 	m.finished(a, k, message.Done, "")
@@ -253,7 +256,7 @@ func (m *Manager) clear(a *app, list []int32, why string) {
 	for _, i := range list {
 		n := &a.nodes[i]
 		n.imports, n.stateSeq, n.removing = nil, 0, false
-		n.outdated, n.restarting = "", false
+		n.outdated, n.restarting, n.version, n.crashes = "", false, message.InstanceVersion{}, 0
 		if n.state == lifecycle.NotDeployed {
 			continue
 		}
@@ -317,6 +320,14 @@ func (m *Manager) withdraw(app, prefix, path string, gen int, external bool) {
 // dropWaiting drops the messages that waited for an agent (LC-82.6) and reports that to the clients that requested
 // them.
 func (m *Manager) dropWaiting(a *app, k int32, why string) {
+	m.rejectWaiting(a, k, why)
+	for _, w := range a.forgetAsked(k) {
+		m.wakeWaiter(w)
+	}
+}
+
+// rejectWaiting is dropWaiting for the messages that were not sent.
+func (m *Manager) rejectWaiting(a *app, k int32, why string) {
 	h := &a.hosts[k]
 	later := h.later()
 	for _, w := range h.waiting[:len(h.waiting)-len(later)] {
@@ -325,7 +336,6 @@ func (m *Manager) dropWaiting(a *app, k int32, why string) {
 		}
 	}
 	h.waiting = later
-	a.forgetAsked(k)
 }
 
 // check looks for missed heartbeats (LC-94). The journal contains no heartbeats, so it stores the result of the check

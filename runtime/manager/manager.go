@@ -46,6 +46,8 @@ type settings struct {
 	guarded bool
 	// awaitSetup is false only during the replay of steps of a version that started a machine at its first heartbeat.
 	awaitSetup bool
+	// drains is false only during the replay of steps of a version that terminated machines without a wait.
+	drains bool
 }
 
 const (
@@ -55,6 +57,10 @@ const (
 	timerDescent = "descent"
 	// timerReact fires when a rule or a command that waits for a time may continue.
 	timerReact = "react"
+	// timerDrain fires when a stop has waited long enough for importers.
+	timerDrain = "drain"
+	// timerStall precedes the name of an application. It fires when its rollout has waited long enough.
+	timerStall = "stall "
 )
 
 // remembered is the number of message ids that each of the two generations holds (MS-60).
@@ -66,6 +72,9 @@ type Manager struct {
 	cfg  Config
 	ids  message.IDs // for messages that need no recognition after a restart
 	seqs map[message.Target]uint64
+
+	drains    int       // number of machines with a drain
+	drainWake time.Time // when timerDrain fires; zero while it does not run
 
 	behind  bool // messages arrived late since the last check
 	blocked bool // the broker accepts no messages, so no heartbeats arrive either
@@ -137,7 +146,7 @@ func (c Config) filled() Config {
 func (c Config) settings() settings {
 	return settings{
 		domain: c.Domain, adopt: c.Adopt, pretend: c.Pretend, forbidden: slices.Clone(c.ForbiddenPorts),
-		guarded: true, awaitSetup: true,
+		guarded: true, awaitSetup: true, drains: true,
 	}
 }
 
@@ -175,6 +184,9 @@ func (m *Manager) Step(now time.Time, ev fsm.Event) []fsm.Effect {
 	clear(m.out)
 	m.out = append(m.out[:0], fsm.Save{})
 	m.take(ev)
+	if m.dirty {
+		m.rollAll()
+	}
 	m.react()
 	m.cause = nil
 	if !m.dirty {
@@ -246,6 +258,12 @@ func (m *Manager) timerFired(timer string) {
 		}
 	case timerReact:
 		m.reactTimer()
+	case timerDrain:
+		m.drainTimer()
+	default:
+		if name, is := strings.CutPrefix(timer, timerStall); is {
+			m.stallTimer(name)
+		}
 	}
 }
 
@@ -380,6 +398,12 @@ func (m *Manager) operate(d Do) []error {
 		return one(m.setValues(a, op))
 	case Restart:
 		return one(m.restart(a, op.Path))
+	case Reload:
+		return one(m.reload(a, op.Path))
+	case Rollout:
+		return one(m.beginRollout(a, op))
+	case PauseRollout, ContinueRollout, AbortRollout:
+		return one(m.steerRollout(a, op))
 	}
 	return m.operateRare(a, d.Op)
 }

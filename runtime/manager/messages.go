@@ -85,11 +85,20 @@ func (m *Manager) heartbeat(a *app, k int32, epoch string, b *message.AgentHeart
 	n := &a.nodes[h.node]
 	switch {
 	case n.state == lifecycle.Undeploying:
+		if h.drain != nil && h.unsure { // after a restart of the manager
+			h.unsure, m.dirty = false, true
+			m.askAgain(a, k)
+		}
 		return
 	case slices.Contains(h.dead, epoch), n.state == lifecycle.NotDeployed && h.machineID == "" && !m.settings.adopt:
 		m.publish(a.agent(k), &message.AgentReset{Reason: "the manager does not know this machine any more", Epoch: epoch}, "")
 		return
-	case h.needsSetup:
+	}
+	if h.protocol != b.Protocol {
+		h.protocol = b.Protocol
+		m.touch(a)
+	}
+	if h.needsSetup {
 		m.earlyHeartbeat(a, k, epoch, b)
 		return
 	}
@@ -185,6 +194,7 @@ func (m *Manager) changed(a *app, root int32, b *message.InstanceChanged) {
 	}
 	from := n.state
 	a.reportValues(i, b)
+	a.reportVersion(i, b)
 	n.state, n.imports, n.failure = b.Status, b.Imports, b.Problem
 	if from != b.Status {
 		n.since = m.now
@@ -203,8 +213,15 @@ func (m *Manager) result(a *app, b *message.RequestResult) {
 	if m.known(b.Request) {
 		return // the request arrived twice, and so does its result
 	}
+	request := a.asked[b.Request]
 	delete(a.asked, b.Request)
 	a.version++ // see Status.Requested
+	if request.own {
+		m.touch(a)
+		m.wakeWaiter(request.waiter)
+		return
+	}
+	a.noteResult(request.corr, b)
 	m.endRestart(a, b.Path)
 	if i, ok := a.paths[b.Path]; ok && b.Outcome == message.Rejected && b.Request == a.nodes[i].removal {
 		a.nodes[i].removing = false // the removal may be requested again
@@ -270,7 +287,7 @@ func (m *Manager) modelSet(a *app, k int32) *message.ModelSet {
 	set := &message.ModelSet{
 		Revision: h.revision, Gen: h.gen, Graph: a.partFor(n.decl.Component), Root: a.tree(h.node, true),
 		Ancestors: a.ancestors(n.parent), ExternalPrefix: a.descriptor.ExportsPrefix,
-		ExternalExports: bareExports(a.descriptor.Exports), KeepValues: true,
+		ExternalExports: bareExports(a.descriptor.Exports), KeepValues: true, KeepVersions: a.inPlace,
 	}
 	for _, prefix := range sortedKeys(a.bindings) {
 		set.Bindings = append(set.Bindings, message.Binding{Prefix: prefix, Apps: a.bindings[prefix]})

@@ -18,7 +18,7 @@ func (m *Manager) request(a *app, path string, wanted lifecycle.State) error {
 		return noInstance(path, "request %s of %s: %s has no such instance", wanted, path, a.name)
 	case a.nodes[i].machine:
 		a.dropFromDescents(path)
-		return m.requestMachine(a, i, wanted)
+		return m.requestMachine(a, i, wanted, drained)
 	}
 	m.want(a, i, wanted)
 	return nil
@@ -27,17 +27,17 @@ func (m *Manager) request(a *app, path string, wanted lifecycle.State) error {
 // want requests a state of an instance, which replaces what a descent would request of it later.
 func (m *Manager) want(a *app, i int32, wanted lifecycle.State) {
 	a.dropFromDescents(a.nodes[i].path)
-	m.sendWanted(a, i, wanted)
+	m.sendWanted(a, i, wanted, drained)
 }
 
 // sendWanted sends a request to the agent of an instance. If the agent is not ready, the request waits (LC-83).
-func (m *Manager) sendWanted(a *app, i int32, wanted lifecycle.State) {
+func (m *Manager) sendWanted(a *app, i int32, wanted lifecycle.State, how pace) {
 	m.touch(a)
-	m.sendRequest(a, a.nodes[i].host, &message.InstanceRequest{Path: a.nodes[i].path, Status: wanted}, m.corr)
+	m.sendRequest(a, a.nodes[i].host, &message.InstanceRequest{Path: a.nodes[i].path, Status: wanted}, how)
 }
 
 // requestMachine requests a state of a machine (LC-80). A repeated request creates no second machine (LC-81, LC-135).
-func (m *Manager) requestMachine(a *app, i int32, wanted lifecycle.State) error {
+func (m *Manager) requestMachine(a *app, i int32, wanted lifecycle.State, how pace) error {
 	n := &a.nodes[i]
 	switch {
 	case wanted == lifecycle.DeployedStarted && n.state == lifecycle.NotDeployed:
@@ -49,7 +49,7 @@ func (m *Manager) requestMachine(a *app, i int32, wanted lifecycle.State) error 
 		m.do(Finished{ID: m.corr, App: a.name, Path: n.path, Outcome: message.Noop, Reason: n.path + " is " + n.state.String() + " already"})
 		return nil
 	case wanted == lifecycle.NotDeployed && (n.state == lifecycle.Deploying || n.state == lifecycle.DeployedStarted || n.state == lifecycle.Problem):
-		m.undeployMachine(a, i)
+		m.undeployMachine(a, i, how)
 		return nil
 	case wanted == lifecycle.NotDeployed && n.state == lifecycle.NotDeployed:
 		return fmt.Errorf("undeploy %s: it is NOT_DEPLOYED already", n.path)
@@ -119,7 +119,7 @@ func (m *Manager) stopAll(a *app, path string) []error {
 	if !ok {
 		return []error{noInstance(path, "stop %s: %s has no such instance", path, a.name)}
 	}
-	return m.descend(a, a.software(from), lifecycle.DeployedStopped)
+	return m.descend(a, a.software(from), lifecycle.DeployedStopped, m.paceOf(a, path))
 }
 
 // software returns the topmost software instances below some instances; their descendants follow them. Instances that
@@ -143,8 +143,12 @@ func (m *Manager) undeployAll(a *app, op UndeployAll) []error {
 	if !ok {
 		return []error{noInstance(op.Path, "undeploy %s: %s has no such instance", op.Path, a.name)}
 	}
+	how := m.paceOf(a, op.Path)
+	if op.Now {
+		how = abrupt
+	}
 	if op.Software {
-		return m.descend(a, a.software(from), lifecycle.NotDeployed)
+		return m.descend(a, a.software(from), lifecycle.NotDeployed, how)
 	}
 	var tops []int32
 	for _, i := range from {
@@ -152,11 +156,28 @@ func (m *Manager) undeployAll(a *app, op UndeployAll) []error {
 		switch {
 		case n.machine && n.state == lifecycle.Undeploying:
 			m.cancelNextMachine(a, n.host, "replaced by a later request for "+lifecycle.NotDeployed.String())
+			if op.Now && a.hostOf(i).drain != nil {
+				m.setDrain(a, n.host, nil)
+				m.advance(a, n.host)
+			}
 		case !n.machine || n.state != lifecycle.NotDeployed:
 			tops = append(tops, i)
 		}
 	}
-	return m.descend(a, tops, lifecycle.NotDeployed)
+	return m.descend(a, tops, lifecycle.NotDeployed, how)
+}
+
+// paceOf returns how the instances from a path down are stopped. If that is the whole application, its rollout ends,
+// and only other applications can have importers that still run.
+func (m *Manager) paceOf(a *app, path string) pace {
+	if path != "" {
+		return drained
+	}
+	m.dropRollout(a, "the application was stopped")
+	if a.descriptor.ExportsPrefix != "" {
+		return drained
+	}
+	return ordered
 }
 
 // resync asks every running agent to publish its exports again (LC-107).

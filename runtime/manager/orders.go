@@ -256,7 +256,7 @@ func (m *Manager) restoreCommands() {
 	m.woken, m.rewake, m.resuming = time.Time{}, true, true
 	for _, name := range m.names() {
 		a := m.apps[name]
-		if a.auto.rules.Push.Running { // the previous process applied that plan
+		if a.auto.rules.Push.Running && !a.rollout.active() { // nobody would release them
 			a.auto.rules.Push.End(m.now)
 			m.touch(a)
 		}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
 )
@@ -19,19 +20,28 @@ func (a *app) setRecipes(list []Recipe) error {
 		case recipes[r.Component] != nil:
 			return fmt.Errorf("recipe of %s: it is given twice", r.Component)
 		}
-		files := slices.Clone(r.Files)
-		slices.SortFunc(files, func(x, y message.File) int { return strings.Compare(x.Name, y.Name) })
-		recipes[r.Component] = files
+		recipes[r.Component] = sortedFiles(r.Files)
 	}
+	a.pinVersions(a.breadth(a.roots))
 	a.recipes = recipes
 	return nil
+}
+
+func sortedFiles(files []message.File) []message.File {
+	files = slices.Clone(files)
+	slices.SortFunc(files, func(x, y message.File) int { return strings.Compare(x.Name, y.Name) })
+	return files
 }
 
 // files returns the recipe files of a component. If it has none, those of the component that it extends are used, and
 // so on (PL-10).
 func (a *app) files(component string) []message.File {
-	for _, c := range a.graph.Supers(a.graph.Component(component)) {
-		if files := a.recipes[c.Name]; files != nil {
+	return inherited(a.graph, a.recipes, a.graph.Component(component))
+}
+
+func inherited(g *model.Graph, recipes map[string][]message.File, of *model.Component) []message.File {
+	for _, c := range g.Supers(of) {
+		if files := recipes[c.Name]; files != nil {
 			return files
 		}
 	}
@@ -55,33 +65,58 @@ func (a *app) probes(component string) []message.File {
 }
 
 // setRecipes replaces the recipe files of an application. Later requests refer to them. Changed probe files are sent
-// to all instances (MG-62), other changed files to deployed instances, so that they run the new recipe next time.
+// to all instances (MG-62). Other changed files are sent to deployed instances, so that they run the new recipe next
+// time, unless they keep their version or the rollout is going to remove them.
 func (m *Manager) setRecipes(a *app, list []Recipe) error {
-	before := a.recipes
+	old := app{recipes: a.recipes, graph: a.graph}
 	if err := a.setRecipes(list); err != nil {
 		return fmt.Errorf("change the recipes of %s: %w", a.name, err)
 	}
 	m.touch(a)
 	m.do(AppChanged{App: a.name, Kind: Edited, ID: m.corr})
-	old := app{recipes: before, graph: a.graph}
+	former, leaving := &Versions{graph: a.graph, recipes: old.recipes}, map[string]bool{}
+	for _, path := range a.rollout.leaving() {
+		if top, ok := a.paths[path]; ok {
+			for _, i := range a.below(top) {
+				leaving[a.nodes[i].path] = true
+			}
+		}
+	}
 	for k := range a.hosts {
 		if a.hosts[k].node < 0 || a.hosts[k].model == "" {
 			continue
 		}
 		for _, i := range a.scope(int32(k)) {
-			component := a.nodes[i].decl.Component
-			now := a.probes(component)
-			send := !sameFiles(now, old.probes(component))
-			if a.holds(i) {
-				fresh := changedFiles(a.files(component), old.files(component), now)
-				now, send = slices.Concat(now, fresh), send || len(fresh) > 0
+			n := &a.nodes[i]
+			set := &message.ProbesSet{Path: n.path, Files: a.probes(n.decl.Component)}
+			send := !sameFiles(set.Files, old.probes(n.decl.Component))
+			if a.holds(i) && !a.keepsVersion(i) && !leaving[n.path] {
+				send = a.addChangedFiles(set, i, old.files(n.decl.Component), former) || send
 			}
 			if send {
-				m.send(a, int32(k), &message.ProbesSet{Path: a.nodes[i].path, Files: now}, m.corr)
+				m.send(a, int32(k), set, m.corr)
 			}
 		}
 	}
 	return nil
+}
+
+// addChangedFiles adds the files that an instance lacks to a message. It reports whether there is a change.
+func (a *app) addChangedFiles(set *message.ProbesSet, i int32, before []message.File, former *Versions) bool {
+	n := &a.nodes[i]
+	versioned := !n.machine && !n.version.IsZero()
+	if versioned && n.version.Files != former.Of(n.path, n.decl, a.nodes[n.parent].decl).Files {
+		before = nil // it has kept even earlier files
+	}
+	fresh := changedFiles(a.files(n.decl.Component), before, set.Files)
+	set.Files = slices.Concat(set.Files, fresh)
+	if n.machine || versioned && n.version.Files == a.wantedVersion(i).Files {
+		return len(fresh) > 0
+	}
+	if set.Version = a.wantedVersion(i); versioned {
+		n.version.Files = set.Version.Files
+	}
+	return len(fresh) > 0 || versioned && a.hostOf(i).protocol > 0
 }
 
 // holds reports whether the agent of an instance has recipe files, or is about to receive some.
@@ -90,7 +125,7 @@ func (a *app) holds(i int32) bool {
 		return true
 	}
 	for _, q := range a.asked { // the result does not depend on the order
-		if r, ok := q.body.(*message.InstanceRequest); ok && r.Path == a.nodes[i].path && r.Status != lifecycle.NotDeployed {
+		if r, ok := q.body.(*message.InstanceRequest); ok && !q.own && r.Path == a.nodes[i].path && r.Status != lifecycle.NotDeployed {
 			return true
 		}
 	}
@@ -154,7 +189,13 @@ func (m *Manager) Recipes(name string) []Recipe {
 func (m *Manager) Wanted() map[string]bool {
 	wanted := map[string]bool{}
 	for _, name := range m.names() {
-		for _, r := range m.Recipes(name) {
+		recipes := m.Recipes(name)
+		for _, step := range m.apps[name].rollout.steps {
+			if op, is := step.Op.(SetRecipes); is {
+				recipes = append(recipes, op.Recipes...)
+			}
+		}
+		for _, r := range recipes {
 			for _, f := range r.Files {
 				wanted[f.SHA256] = true
 			}

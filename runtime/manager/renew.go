@@ -18,7 +18,7 @@ func (m *Manager) cancelNextMachine(a *app, k int32, why string) {
 		return
 	}
 	h.renewed = 0
-	m.dropWaiting(a, k, why)
+	m.rejectWaiting(a, k, why)
 }
 
 // createNextMachine creates the next machine if it was requested while the earlier one was undeployed.

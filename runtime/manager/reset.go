@@ -3,6 +3,7 @@ package manager
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
@@ -26,12 +27,22 @@ func (m *Manager) resetAgent(a *app, path string) error {
 	if a.hosts[k].before == lifecycle.Problem {
 		return ErrSilentAgent
 	}
-	for _, id := range a.open() { // a start that hangs must not hold up the reset
-		r, is := a.asked[id].body.(*message.InstanceRequest)
-		if is && a.asked[id].host == k && r.Status == lifecycle.DeployedStarted {
-			m.publish(a.agent(k), &message.OperationCancel{Request: id}, m.corr)
-		}
-	}
+	m.cancelStarts(a, k)
 	m.publish(a.agent(k), &message.AgentReset{Reason: "its machine is undeployed", Epoch: a.hosts[k].epoch}, m.corr)
 	return nil
+}
+
+// cancelStarts cancels the open starts on a machine that is being undeployed, because one that hangs would hold that up.
+func (m *Manager) cancelStarts(a *app, k int32) {
+	var ids []string
+	for id, r := range a.asked {
+		b, is := r.body.(*message.InstanceRequest)
+		if r.host == k && is && !r.own && b.Status == lifecycle.DeployedStarted {
+			ids = append(ids, id)
+		}
+	}
+	slices.Sort(ids)
+	for _, id := range ids {
+		m.publish(a.agent(k), &message.OperationCancel{Request: id}, m.corr)
+	}
 }

@@ -61,7 +61,10 @@ func (m *Manager) restored(ev Restored) {
 				m.restoreHost(a, int32(k))
 			}
 		}
+		m.restoreRollout(a)
 	}
+	m.drainWake = time.Time{}
+	m.eachDrain(m.extendDrain)
 	for i := range m.strays {
 		m.strays[i].made, m.strays[i].requested = true, false // it may exist; the target finds it by its key
 	}

@@ -31,7 +31,7 @@ func (m *Manager) configured(a *app, k int32, text string) {
 		m.moveMachine(a, h.node, lifecycle.Problem, "its machine could not be configured", failure)
 		m.finished(a, k, message.Failed, text)
 	case connected:
-		m.heartbeat(a, k, h.epoch, &message.AgentHeartbeat{Address: h.address, ModelRequired: true})
+		m.heartbeat(a, k, h.epoch, &message.AgentHeartbeat{Address: h.address, ModelRequired: true, Protocol: h.protocol})
 	}
 }
 

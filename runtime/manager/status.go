@@ -96,14 +96,16 @@ func (m *Manager) status(a *app, i int32, troubled bool) Status {
 		Path: n.path, Component: n.decl.Component, Machine: n.machine, State: n.state, Since: n.since,
 		Imports: n.imports, Failure: n.failure, Dying: n.dying,
 		Job: a.graph.Policy(n.decl.Component).Job, Restarting: a.restarting(i), Outdated: n.outdated,
-		Unknown: a.unheard(n.host),
+		Unknown: a.unheard(n.host), Crashes: int(n.crashes), CopyOf: n.copyOf, Draining: m.draining(a, i),
 	}
+	s.Version, s.Upgrade = a.upgradeOf(i)
+	s.Service = s.Version.Run != 0 || s.Version.IsZero() && a.graph.Policy(n.decl.Component).Service()
 	if troubled {
 		s.Unreachable, s.UsesUnreachable = a.unreachable(i), m.usesUnreachable(a, i)
 	}
 	if n.machine {
 		h := &a.hosts[n.host]
-		s.Address, s.MachineID, s.Gen = h.address, h.machineID, h.made
+		s.Address, s.MachineID, s.Gen, s.Protocol = h.address, h.machineID, h.made, h.protocol
 		s.SetupFailed = n.state == lifecycle.Problem && h.setupFailed()
 		if !h.unsure {
 			s.Running = h.running

@@ -86,7 +86,7 @@ func (a *app) keepsAllLost(k int32) bool {
 // count it as dead, or continue an ordered stop or a command.
 func (m *Manager) Undecided() bool {
 	for _, a := range m.apps { // whether there is one does not depend on the order
-		if len(a.descents) > 0 || len(a.auto.runs) > 0 || !m.nextDeath(a).IsZero() {
+		if len(a.descents) > 0 || m.drains > 0 || len(a.auto.runs) > 0 || !m.nextDeath(a).IsZero() {
 			return true
 		}
 		for k := range a.hosts {

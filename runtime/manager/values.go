@@ -16,18 +16,30 @@ type (
 	SetValues struct {
 		Path      string
 		Overrides []model.Override
+		// Data replaces the data of the instance too, if WithData is set.
+		Data     map[string]string
+		WithData bool
 	}
 	// Restart stops an instance and the software on it, children first, then starts them again. It leaves out those
-	// that neither run nor are about to start. Status.Restarting is set until their agent has answered.
+	// that a user has stopped. Those that keep their version are upgraded in between. Status.Restarting is set until their
+	// agent has answered.
 	Restart struct{ Path string }
+	// Reload brings changed templates and synced files to a started instance that keeps its version, without a stop.
+	Reload struct{ Path string }
 )
 
 func (SetValues) op() {}
 func (Restart) op()   {}
+func (Reload) op()    {}
 
 // running reports whether an instance in this state has got its values.
 func running(s lifecycle.State) bool {
 	return s == lifecycle.Starting || s == lifecycle.DeployedStarted
+}
+
+// holdsValues reports whether an instance in a state keeps its values when the model gets others.
+func (a *app) holdsValues(i int32, s lifecycle.State) bool {
+	return running(s) || s != lifecycle.NotDeployed && a.keepsVersion(i)
 }
 
 // valuesDigest returns the digest of the values that the model gives to an instance that is no machine.
@@ -41,7 +53,7 @@ func (a *app) valuesDigest(i int32) string {
 func (a *app) trackValues(list []int32) (mark func()) {
 	before := make([]string, len(list))
 	for k, i := range list {
-		if n := &a.nodes[i]; !n.machine && running(n.state) {
+		if n := &a.nodes[i]; !n.machine && a.holdsValues(i, n.state) {
 			if before[k] = n.outdated; before[k] == "" {
 				before[k] = a.valuesDigest(i)
 			}
@@ -67,7 +79,7 @@ func (a *app) setStartValues(i int32, digest string) {
 func (a *app) reportValues(i int32, b *message.InstanceChanged) {
 	n := &a.nodes[i]
 	switch {
-	case running(b.Status) && b.Outdated != "":
+	case b.Outdated != "" && a.holdsValues(i, b.Status):
 		a.setStartValues(i, b.Outdated)
 	case !running(b.Status), b.Status == lifecycle.Starting && n.state != lifecycle.Starting:
 		n.outdated = ""
@@ -81,9 +93,13 @@ func (m *Manager) setValues(a *app, op SetValues) error {
 	}
 	below := a.below(i)
 	mark := a.trackValues(below)
+	a.pinVersions(below)
 	n := &a.nodes[i]
 	decl := *n.decl
 	decl.Overrides = op.Overrides
+	if op.WithData {
+		decl.Data = op.Data
+	}
 	n.drawn = slices.DeleteFunc(slices.Clone(n.drawn), func(name string) bool {
 		return override(&decl, name) != override(n.decl, name)
 	})
@@ -109,16 +125,50 @@ func (m *Manager) restart(a *app, path string) error {
 	case a.nodes[top].machine:
 		return fmt.Errorf("restart %s: it is a machine, which is never stopped", path)
 	}
-	host := a.nodes[top].host
-	list := slices.DeleteFunc(a.below(top), func(i int32) bool { return a.nodes[i].host != host || !a.meantToRun(i) })
+	host, list := a.nodes[top].host, a.restarted(top)
+	drain := path
 	for _, i := range slices.Backward(list) {
 		a.nodes[i].restarting = true
-		m.send(a, host, &message.InstanceRequest{Path: a.nodes[i].path, Status: lifecycle.DeployedStopped}, m.corr)
+		if a.nodes[i].state != lifecycle.NotDeployed { // the request would deploy it
+			stop := &message.InstanceRequest{Path: a.nodes[i].path, Status: lifecycle.DeployedStopped}
+			m.enqueue(&a.hosts[host], waiting{body: stop, corr: m.corr, path: drain})
+			drain = ""
+		}
 	}
 	for _, i := range list {
 		m.send(a, host, &message.InstanceRequest{Path: a.nodes[i].path, Status: lifecycle.DeployedStarted}, m.corr)
 	}
 	m.touch(a)
+	return nil
+}
+
+// restarted returns the instances that a restart stops and starts, parents first: those on the same machine that are
+// meant to run, or failed to.
+func (a *app) restarted(top int32) []int32 {
+	return slices.DeleteFunc(a.below(top), func(i int32) bool {
+		n := &a.nodes[i]
+		_, open := a.requested(i)
+		return n.host != a.nodes[top].host || !a.meantToRun(i) && (open || !Broken(n.state, n.failure))
+	})
+}
+
+// Broken reports whether a deployed instance does not run because of a failure.
+func Broken(s lifecycle.State, f *lifecycle.Failure) bool {
+	stable := s == lifecycle.DeployedStopped || s.Waits()
+	return stable && f != nil && !failedAt(f, lifecycle.Stop) && !failedAt(f, lifecycle.Undeploy) &&
+		!failedAt(f, lifecycle.Update)
+}
+
+func (m *Manager) reload(a *app, path string) error {
+	i, ok := a.paths[path]
+	switch {
+	case !ok:
+		return noInstance(path, "reload %s: there is no such instance", path)
+	case a.nodes[i].machine:
+		return fmt.Errorf("reload %s: it is a machine", path)
+	case a.meantToRun(i):
+		m.send(a, a.nodes[i].host, &message.InstanceRequest{Path: path, Status: lifecycle.DeployedStarted}, m.corr)
+	}
 	return nil
 }
 
@@ -134,7 +184,7 @@ func (a *app) meantToRun(i int32) bool {
 func (a *app) requested(i int32) (state lifecycle.State, open bool) {
 	var last uint64
 	take := func(order uint64, body message.Body) {
-		if r, ok := body.(*message.InstanceRequest); ok && r.Path == a.nodes[i].path && order > last {
+		if r, ok := body.(*message.InstanceRequest); ok && !r.DryRun && r.Path == a.nodes[i].path && order > last {
 			state, last = r.Status, order
 		}
 	}

@@ -26,16 +26,18 @@ type waiting struct {
 	what  waitingFor
 	body  message.Body
 	corr  string
-	path  string // of the machine to create
+	path  string // of the machine to create; for a request, of the instance to drain first
 }
 
 // asked is a request or removal that an agent has not answered. After a restart the manager sends it again with the
 // same id (LC-113).
 type asked struct {
-	order uint64
-	host  int32
-	corr  string
-	body  message.Body // *message.InstanceRequest without its files, or *message.InstanceRemove
+	order  uint64
+	host   int32
+	corr   string
+	body   message.Body // *message.InstanceRequest without its files, *message.InstanceRemove, *message.InstanceDrain
+	own    bool         // see askAhead
+	waiter waiter
 }
 
 // askIDs generates message ids that continue over all processes of a manager. It is a plain value.
@@ -70,9 +72,15 @@ func (m *Manager) enqueue(h *host, w waiting) {
 // sendRequest sends a request like send. It replaces a waiting request for the same instance, because only the last
 // requested state counts (MG-62). It takes the position of the replaced request, unless a message between them
 // concerns an ancestor or a descendant.
-func (m *Manager) sendRequest(a *app, k int32, r *message.InstanceRequest, corr string) {
+//
+// Behind a drain nothing is replaced, because the agent would have executed all requests.
+func (m *Manager) sendRequest(a *app, k int32, r *message.InstanceRequest, how pace) {
 	h := &a.hosts[k]
-	for at := len(h.waiting) - 1; at >= 0; at-- {
+	next := waiting{body: r, corr: m.corr}
+	if how == drained && r.Status != lifecycle.DeployedStarted {
+		next.path = r.Path
+	}
+	for at := len(h.waiting) - 1; at >= 0 && h.drain == nil; at-- {
 		w := &h.waiting[at]
 		if w.order < h.renewed {
 			break // it is for the machine that is being undeployed
@@ -80,14 +88,15 @@ func (m *Manager) sendRequest(a *app, k int32, r *message.InstanceRequest, corr 
 		if old, ok := w.body.(*message.InstanceRequest); ok && old.Path == r.Path {
 			m.dirty = true
 			m.tellFinished(w.corr, a, r.Path, message.Cancelled, fmt.Sprintf("replaced by a later request for %s", r.Status))
-			w.body, w.corr = r, corr
+			w.body, w.corr, w.path = r, next.corr, next.path
 			return
 		}
 		if related(w.about(), r.Path) {
 			break
 		}
 	}
-	m.send(a, k, r, corr)
+	m.enqueue(h, next)
+	m.flush(a, k)
 }
 
 // related reports whether two paths are equal or one is an ancestor of the other.
@@ -104,16 +113,23 @@ func (m *Manager) tellFinished(corr string, a *app, path string, o message.Outco
 	}
 }
 
-// flush sends the waiting messages in order.
+// flush sends the waiting messages in order, up to a stop that has to wait for importers.
 func (m *Manager) flush(a *app, k int32) {
 	h := &a.hosts[k]
-	if len(h.waiting) == 0 || !m.ready(a, k) {
+	if len(h.waiting) == 0 || h.drain != nil || !m.ready(a, k) {
 		return
 	}
 	m.dirty = true
 	list := h.waiting
 	h.waiting = nil
-	for _, w := range list {
+	if at := slices.IndexFunc(list, func(w waiting) bool { return w.what == waitingModel }); at > 0 && h.protocol > 0 {
+		list = slices.Concat(list[at:at+1], list[:at], list[at+1:]) // the versions in requests refer to it
+	}
+	for at, w := range list {
+		if w.what == waitingBody && w.path != "" && m.beginDrain(a, k, w) {
+			h.waiting = slices.Concat(list[at:], h.waiting)
+			return
+		}
 		switch w.what {
 		case waitingMachine:
 			m.createNested(a, w)
@@ -151,18 +167,21 @@ func (m *Manager) ask(a *app, k int32, w waiting) string {
 	return id
 }
 
-// complete adds the current recipe files to a request that may need them (PL-13, MG-62).
+// complete adds the current recipe files and their version to a request that may need them (PL-13, MG-62).
 func (a *app) complete(b message.Body) message.Body {
 	r, ok := b.(*message.InstanceRequest)
-	if !ok || r.Status == lifecycle.NotDeployed || len(a.recipes) == 0 {
+	if !ok || r.Status == lifecycle.NotDeployed || r.DryRun {
 		return b
 	}
 	i, ok := a.paths[r.Path]
-	if !ok {
+	if !ok || len(a.recipes) == 0 && !a.keepsVersion(i) {
 		return b
 	}
 	full := *r
-	full.Files = a.files(a.nodes[i].decl.Component)
+	full.Files, full.Version = a.files(a.nodes[i].decl.Component), a.wantedVersion(i)
+	if r.Status == lifecycle.DeployedStarted && a.keepsVersion(i) {
+		full.Upgrade, full.From = true, a.nodes[i].version
+	}
 	return &full
 }
 
@@ -194,10 +213,15 @@ func (m *Manager) returned(ev fsm.Returned) {
 	}
 	h := &a.hosts[a.nodes[i].host]
 	switch b := ev.Msg.Body.(type) {
-	case *message.InstanceRequest, *message.InstanceRemove:
+	case *message.InstanceRequest, *message.InstanceRemove, *message.InstanceDrain:
 		r, open := a.asked[ev.Msg.ID]
 		if !open {
 			return
+		}
+		if r.own || h.drain != nil { // askAgain repeats it; the stop that is drained stays the first to wait
+			h.unsure = true
+			a.version++
+			break
 		}
 		delete(a.asked, ev.Msg.ID)
 		h.put(waiting{order: r.order, body: r.body, corr: r.corr})
@@ -231,6 +255,10 @@ func (m *Manager) cancel(a *app, op Cancel) error {
 		a.descents = slices.DeleteFunc(slices.Clone(a.descents), func(d descent) bool { return d.corr == op.ID })
 	}
 	found := len(a.descents) < count
+	if op.Path == "" && a.rollout.status.Open() && a.rollout.corr == op.ID {
+		found = true
+		m.dropRollout(a, "it was cancelled")
+	}
 	if op.Path == "" && m.cancelCommands(a, op.ID) {
 		found = true
 	}
@@ -245,11 +273,15 @@ func (m *Manager) cancel(a *app, op Cancel) error {
 			found = true
 			m.do(Finished{ID: op.ID, App: a.name, Path: w.about(), Outcome: message.Cancelled, Reason: "cancelled before it was sent"})
 		}
-		h.waiting = kept
+		stopGone := h.drain != nil && a.nodes[h.node].state != lifecycle.Undeploying &&
+			(len(kept) == 0 || kept[0].order != h.waiting[0].order)
+		if h.waiting = kept; stopGone {
+			m.undoDrain(a, int32(k))
+		}
 	}
 	for _, id := range a.open() {
 		r := a.asked[id]
-		if b, ok := r.body.(*message.InstanceRequest); ok && r.corr == op.ID && (op.Path == "" || op.Path == b.Path) {
+		if b, ok := r.body.(*message.InstanceRequest); ok && !r.own && r.corr == op.ID && (op.Path == "" || op.Path == b.Path) {
 			found = true
 			m.publish(a.agent(r.host), &message.OperationCancel{Request: id}, m.corr)
 		}
@@ -280,6 +312,8 @@ func (w waiting) about() string {
 	case *message.InstanceRequest:
 		return b.Path
 	case *message.InstanceRemove:
+		return b.Path
+	case *message.InstanceDrain:
 		return b.Path
 	case *message.InstanceAdd:
 		return b.Parent + "/" + b.Node.Name
@@ -312,7 +346,7 @@ func (m *Manager) Pendings(name string) []Pending {
 		}
 		at := a.nodes[h.node].path
 		for _, id := range sent {
-			if r := a.asked[id]; r.host == int32(k) {
+			if r := a.asked[id]; r.host == int32(k) && !r.own {
 				list = append(list, pending(at, waiting{body: r.body, corr: r.corr}, true))
 			}
 		}

@@ -154,6 +154,8 @@ func history(s eventloop.Step) []store.Record {
 			add("machine", e.App, e.Path, "", fmt.Sprintf("end, generation %d", e.Gen))
 		case manager.Requested:
 			add("operation", e.App, "", e.ID, operationWords(e.Op))
+		case manager.RolloutChanged:
+			add("rollout", e.App, "", e.ID, e.Words())
 		case manager.RuleRan:
 			add("rule", e.App, e.Instance, e.ID, e.Words())
 		case manager.Alarm:
@@ -200,6 +202,10 @@ func operationWords(op manager.Op) string {
 		return "replicate " + op.Path + " as " + op.Name
 	case manager.Upgrade:
 		return "move to " + op.Template.String()
+	case manager.Restart:
+		return "restart " + op.Path
+	case manager.Reload:
+		return "reload " + op.Path
 	case manager.RunCommand:
 		return "execute " + op.Command
 	case manager.SetRule:

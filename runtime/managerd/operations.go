@@ -128,9 +128,9 @@ func (m *Manager) Create(ctx context.Context, app string, id template.ID, descri
 	return err
 }
 
-// Shutdown undeploys every root instance (MG-23). Use Wait to wait for the end.
+// Shutdown undeploys every root instance at once (MG-23). Use Wait to wait for the end.
 func (m *Manager) Shutdown(ctx context.Context, app string) error {
-	_, err := m.Do(ctx, app, manager.UndeployAll{})
+	_, err := m.Do(ctx, app, manager.UndeployAll{Now: true})
 	return err
 }
 

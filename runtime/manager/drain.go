@@ -1,0 +1,365 @@
+package manager
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/fsm"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/message"
+)
+
+// A requested stop first withdraws the exports, and waits until the importers have applied that. The manager waits, not
+// the agent, because importer and exporter may share one (LC-130). Meanwhile the stop and all later messages for that
+// machine stay in its queue, so their order is kept.
+//
+// An agent handles one message at a time. So a dry run that the manager sends after the withdrawal is answered when the
+// update or the stop of the importers has ended. That also works with agents of earlier releases.
+
+// drain is the wait before the stop of an instance, or before the termination of a machine. It is immutable.
+type drain struct {
+	path   string
+	phase  drainPhase
+	checks []check   // the open messages of this phase
+	until  time.Time // the end of the wait for them
+}
+
+type drainPhase uint8
+
+const (
+	withdrawing drainPhase = iota // the agent withdraws the exports
+	updating                      // the importers drop them
+	stopping                      // machines only: the software stops
+)
+
+// check is a message whose answer is awaited. It concerns the instance at path.
+type check struct{ app, id, path string }
+
+// waiter identifies the machine whose drain waits for an answer. The zero value is none.
+type waiter struct {
+	app  string
+	host int32
+}
+
+// importer is an instance that may import from another one.
+type importer struct {
+	app  *app
+	node int32
+}
+
+// importers returns the started instances outside of a subtree that declare an import of what the started instances in
+// it export. It does not use the actual imports, because the journal does not contain them. Instances on unreachable
+// machines are left out.
+func (m *Manager) importers(a *app, top int32) (list []importer) {
+	var exported []string
+	outside := false
+	for _, i := range a.below(top) {
+		n := &a.nodes[i]
+		if running(n.state) && a.graph.Policy(n.decl.Component).Drain != model.NoDrain || i == top && n.machine {
+			prefixes, external := a.prefixes(i)
+			exported, outside = append(exported, prefixes...), outside || external
+		}
+	}
+	own := func(imp model.Import) bool { return !imp.External && slices.Contains(exported, imp.Prefix) }
+	list = a.appendImporters(list, own, a.nodes[top].path)
+	if !outside {
+		return list
+	}
+	prefix := a.descriptor.ExportsPrefix
+	external := func(imp model.Import) bool { return imp.External && imp.Prefix == prefix }
+	for _, name := range m.names() {
+		if other := m.apps[name]; other != a && slices.Contains(other.bindings[prefix], a.name) {
+			list = other.appendImporters(list, external, "")
+		}
+	}
+	return list
+}
+
+// appendImporters appends the started instances with a matching import, except those at a path or below it.
+func (a *app) appendImporters(list []importer, matches func(model.Import) bool, except string) []importer {
+	var components []string
+	for _, c := range a.graph.Components() {
+		if !a.graph.IsMachine(c) && !a.graph.Policy(c.Name).Job && slices.ContainsFunc(a.graph.Imports(c), matches) {
+			components = append(components, c.Name)
+		}
+	}
+	if components == nil {
+		return list
+	}
+	for i := range a.nodes {
+		n := &a.nodes[i]
+		if n.used && n.state == lifecycle.DeployedStarted && slices.Contains(components, n.decl.Component) &&
+			a.reachable(n.host) && (except == "" || !within(n.path, except)) {
+			list = append(list, importer{a, int32(i)})
+		}
+	}
+	return list
+}
+
+// reachable reports whether a machine has an agent that is not known to be silent.
+func (a *app) reachable(k int32) bool {
+	return a.hosts[k].model != "" && a.nodes[a.hosts[k].node].state == lifecycle.DeployedStarted
+}
+
+// within reports whether a path is another one, or below it.
+func within(path, above string) bool {
+	return strings.HasPrefix(path, above) && (len(path) == len(above) || path[len(above)] == '/')
+}
+
+// askImporters sends a dry run to the agent of each importer. It returns a check for each importer.
+func (m *Manager) askImporters(list []importer, by waiter) (checks []check) {
+	sent := map[waiter]string{}
+	for _, imp := range list {
+		n := &imp.app.nodes[imp.node]
+		agent := waiter{imp.app.name, n.host}
+		if sent[agent] == "" {
+			dryRun := &message.InstanceRequest{Path: n.path, Status: lifecycle.DeployedStarted, DryRun: true}
+			sent[agent] = m.askAhead(imp.app, n.host, dryRun, "", by).id
+		}
+		checks = append(checks, check{imp.app.name, sent[agent], n.path})
+	}
+	return checks
+}
+
+// askAhead sends a message of the manager's own, ahead of those that wait. No client hears of its result.
+func (m *Manager) askAhead(a *app, k int32, body message.Body, corr string, by waiter) check {
+	m.queued++
+	m.dirty = true
+	w := waiting{order: m.queued, body: body, corr: corr}
+	id := m.asking.next()
+	a.asked[id] = asked{order: w.order, host: k, corr: corr, body: body, own: true, waiter: by}
+	m.publishAs(id, a.agent(k), body, corr)
+	return check{a.name, id, w.about()}
+}
+
+// unansweredOf returns the paths of the checks that are open.
+func (m *Manager) unansweredOf(checks []check) (paths []string) {
+	for _, c := range checks {
+		if a := m.apps[c.app]; a != nil && a.asked[c.id].own {
+			paths = append(paths, c.path)
+		}
+	}
+	return paths
+}
+
+// failedUpdate describes an importer that could not apply the last change of its imports; "" for none.
+func (m *Manager) failedUpdate(checks []check) string {
+	for _, c := range checks {
+		a := m.apps[c.app]
+		if a == nil {
+			continue
+		}
+		if i, ok := a.paths[c.path]; ok && a.nodes[i].state == lifecycle.DeployedStarted &&
+			failedAt(a.nodes[i].failure, lifecycle.Update) {
+			return c.path + ": " + a.nodes[i].failure.String()
+		}
+	}
+	return ""
+}
+
+func failedAt(f *lifecycle.Failure, op lifecycle.Operation) bool {
+	return f != nil && f.Operation == op.String()
+}
+
+// beginDrain withdraws the exports that the first waiting request of a machine would end. It reports whether that
+// request has to wait.
+func (m *Manager) beginDrain(a *app, k int32, w waiting) bool {
+	i, ok := a.paths[w.path]
+	if !ok || a.hosts[k].protocol == 0 || len(m.importers(a, i)) == 0 {
+		return false
+	}
+	asked := m.askAhead(a, k, &message.InstanceDrain{Path: w.path}, w.corr, waiter{a.name, k})
+	m.setDrain(a, k, &drain{path: w.path, checks: []check{asked}, until: m.now.Add(a.drainLimit(i))})
+	return true
+}
+
+// retire withdraws the exports of a machine that is being undeployed. If its agent answers, the termination waits until
+// the importers have dropped them and the software has stopped (LC-82).
+func (m *Manager) retire(a *app, k int32) {
+	h := &a.hosts[k]
+	m.setDrain(a, k, nil) // the waiting requests are dropped with the machine
+	m.withdrawExports(a, k)
+	if h.pace == abrupt || !m.settings.drains || !m.online || h.before != lifecycle.DeployedStarted || h.model == "" {
+		return
+	}
+	d := &drain{path: a.nodes[h.node].path, phase: updating, until: m.now.Add(a.drainLimit(h.node))}
+	if h.pace == drained {
+		d.checks = m.askImporters(m.importers(a, h.node), waiter{a.name, k})
+	}
+	if len(d.checks) == 0 {
+		d = m.stopSoftware(a, k, false)
+	}
+	m.setDrain(a, k, d)
+}
+
+// stopSoftware requests the stop of all that runs on a machine, the deepest first. It returns nil if nothing runs.
+func (m *Manager) stopSoftware(a *app, k int32, hadImporters bool) *drain {
+	h := &a.hosts[k]
+	d := &drain{path: a.nodes[h.node].path, phase: stopping, until: m.now.Add(waveLimit)}
+	list := slices.DeleteFunc(a.scope(k)[1:], func(i int32) bool {
+		return !running(a.nodes[i].state) && a.nodes[i].state != lifecycle.Stopping
+	})
+	if len(list) == 0 {
+		return nil
+	}
+	m.cancelStarts(a, k)
+	for _, i := range list {
+		if hadImporters && h.protocol > 0 && a.nodes[i].parent == h.node { // then its open connections may end
+			m.askAhead(a, k, &message.InstanceDrain{Path: a.nodes[i].path}, h.corr, waiter{})
+		}
+	}
+	for _, i := range a.deepestFirst(list) {
+		stop := &message.InstanceRequest{Path: a.nodes[i].path, Status: lifecycle.DeployedStopped}
+		d.checks = append(d.checks, m.askAhead(a, k, stop, h.corr, waiter{a.name, k}))
+	}
+	return d
+}
+
+// drainLimit returns the longest timeout.drain in a subtree.
+func (a *app) drainLimit(top int32) (limit time.Duration) {
+	for _, i := range a.below(top) {
+		if n := &a.nodes[i]; !n.machine {
+			if prefixes, _ := a.prefixes(i); len(prefixes) > 0 {
+				limit = max(limit, cmp.Or(a.graph.Policy(n.decl.Component).Drain, model.DefaultDrain))
+			}
+		}
+	}
+	return cmp.Or(limit, model.DefaultDrain)
+}
+
+// setDrain replaces the drain of a machine, and keeps the timer.
+func (m *Manager) setDrain(a *app, k int32, d *drain) {
+	h := &a.hosts[k]
+	switch {
+	case h.drain == nil && d == nil:
+		return
+	case h.drain == nil:
+		m.drains++
+	case d == nil:
+		m.drains--
+	}
+	h.drain = d
+	m.touch(a)
+	switch {
+	case m.drains == 0:
+		m.drainWake = time.Time{}
+		m.do(fsm.Wait{Timer: timerDrain, After: -1})
+	case d != nil:
+		m.wakeDrain(d.until)
+	}
+}
+
+func (m *Manager) wakeDrain(at time.Time) {
+	if m.drainWake.IsZero() || at.Before(m.drainWake) {
+		m.drainWake = at
+		m.do(fsm.Wait{Timer: timerDrain, After: max(0, at.Sub(m.now))})
+	}
+}
+
+// wakeWaiter continues the drain that waited for an answer.
+func (m *Manager) wakeWaiter(w waiter) {
+	if a := m.apps[w.app]; a != nil && w.host >= 0 && int(w.host) < len(a.hosts) {
+		m.continueDrain(a, w.host)
+	}
+}
+
+// continueDrain begins the next phase if all messages of this one are answered.
+func (m *Manager) continueDrain(a *app, k int32) {
+	d := a.hosts[k].drain
+	if d == nil || m.unansweredOf(d.checks) != nil {
+		return
+	}
+	if i, ok := a.paths[d.path]; ok && d.phase == withdrawing {
+		if checks := m.askImporters(m.importers(a, i), waiter{a.name, k}); checks != nil {
+			m.setDrain(a, k, &drain{path: d.path, phase: updating, checks: checks, until: d.until})
+			return
+		}
+	}
+	problem := ""
+	if d.phase == updating {
+		problem = m.failedUpdate(d.checks)
+	}
+	m.endDrain(a, k, problem)
+}
+
+// endDrain does what the drain of a machine held back. If there is a problem, a rollout pauses instead.
+func (m *Manager) endDrain(a *app, k int32, problem string) {
+	h := &a.hosts[k]
+	d, corr := h.drain, m.corr
+	defer func() { m.corr = corr }()
+	if a.nodes[h.node].state != lifecycle.Undeploying {
+		if problem == "" || !m.holdStop(a, k, problem) {
+			m.setDrain(a, k, nil)
+			h.waiting[0].path = ""
+			m.flush(a, k)
+		}
+		return
+	}
+	m.corr = h.corr
+	if d.phase == stopping {
+		d = nil
+	} else {
+		d = m.stopSoftware(a, k, true)
+	}
+	m.setDrain(a, k, d)
+	m.advance(a, k)
+}
+
+// undoDrain publishes the exports again, after the request that waited for the drain was removed from the queue.
+func (m *Manager) undoDrain(a *app, k int32) {
+	m.askAhead(a, k, &message.InstanceDrain{Path: a.hosts[k].drain.path, Undo: true}, "", waiter{})
+	m.setDrain(a, k, nil)
+	m.flush(a, k)
+}
+
+// eachDrain calls f for the machines that have a drain.
+func (m *Manager) eachDrain(f func(a *app, k int32)) {
+	if m.drains == 0 {
+		return
+	}
+	for _, name := range m.names() {
+		for a, k := m.apps[name], 0; k < len(a.hosts); k++ {
+			if a.hosts[k].drain != nil {
+				f(a, int32(k))
+			}
+		}
+	}
+}
+
+// drainTimer ends the drains whose time is over. Without a broker, only machines do not wait longer.
+func (m *Manager) drainTimer() {
+	m.drainWake = time.Time{}
+	m.eachDrain(func(a *app, k int32) {
+		switch d := a.hosts[k].drain; {
+		case m.now.Before(d.until):
+			m.wakeDrain(d.until)
+		case !m.online && a.nodes[a.hosts[k].node].state != lifecycle.Undeploying:
+			m.extendDrain(a, k)
+		default:
+			const text = "timeout while %s was drained: no answer for %s"
+			m.endDrain(a, k, fmt.Sprintf(text, d.path, strings.Join(m.unansweredOf(d.checks), ", ")))
+		}
+	})
+}
+
+// extendDrain gives a drain its whole time again, after a time in which no answer could arrive.
+func (m *Manager) extendDrain(a *app, k int32) {
+	d := *a.hosts[k].drain
+	if i, ok := a.paths[d.path]; ok {
+		d.until = m.now.Add(a.drainLimit(i))
+	}
+	m.setDrain(a, k, &d)
+}
+
+// draining returns the importers that the stop of an instance waits for.
+func (m *Manager) draining(a *app, i int32) []string {
+	d := a.hostOf(i).drain
+	if d == nil || d.phase != updating || !within(a.nodes[i].path, d.path) || !running(a.nodes[i].state) {
+		return nil
+	}
+	return m.unansweredOf(d.checks)
+}

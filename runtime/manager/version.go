@@ -1,0 +1,206 @@
+package manager
+
+import (
+	"fmt"
+	"hash/fnv"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/recipe"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/message"
+)
+
+// Versions computes the versions of instances. It is not safe for concurrent use.
+type Versions struct {
+	graph   *model.Graph
+	recipes map[string][]message.File
+	known   map[string]message.InstanceVersion // by component; Values is only 0 or not
+}
+
+// NewVersions returns the versions that a graph and its recipes give to instances.
+func NewVersions(g *model.Graph, list []Recipe) *Versions {
+	recipes := make(map[string][]message.File, len(list))
+	for _, r := range list {
+		if len(r.Files) > 0 {
+			recipes[r.Component] = sortedFiles(r.Files)
+		}
+	}
+	return &Versions{graph: g, recipes: recipes}
+}
+
+// Of returns the version of the instance at a path, which is no machine. Addresses and imported values do not count.
+func (vs *Versions) Of(path string, i, parent *model.Instance) message.InstanceVersion {
+	v, known := vs.known[i.Component]
+	if !known {
+		if vs.known == nil {
+			vs.known = map[string]message.InstanceVersion{}
+		}
+		v = vs.ofComponent(vs.graph.Component(i.Component))
+		vs.known[i.Component] = v
+	}
+	if v.Values != 0 {
+		v.Values = checksum(message.ValuesOf(vs.graph, path, i, parent).Digest())
+	}
+	if len(i.Data) > 0 {
+		for _, key := range slices.Sorted(maps.Keys(i.Data)) {
+			if key != ByRule {
+				v.Start = checksum(fmt.Sprint(v.Start), key, i.Data[key])
+			}
+		}
+	}
+	return v
+}
+
+func (vs *Versions) ofComponent(c *model.Component) message.InstanceVersion {
+	policy, files := vs.graph.Policy(c.Name), inherited(vs.graph, vs.recipes, c)
+	deploys, later := deployRecipe(vs.graph.Installer(c), files)
+	deploy := []string{policy.Packages, policy.User}
+	var start, config, all, imports []string
+	for _, f := range files {
+		if IsProbeFile(f.Name) {
+			continue
+		}
+		entry := f.Name + " " + f.Mode + " " + f.SHA256
+		all = append(all, entry)
+		switch {
+		case f.Name == recipeSettings, policy.Synced(f.Name): // the settings that matter are in the policy
+		case strings.HasPrefix(f.Name, templatesFolder) && (policy.Service() || !deploys):
+			config = append(config, entry)
+		case deploys && !slices.Contains(later, f.Name):
+			deploy = append(deploy, entry)
+		default:
+			start = append(start, entry)
+		}
+	}
+	for _, imp := range vs.graph.Imports(c) {
+		imports = append(imports, fmt.Sprint(imp.Full(), imp.Optional, imp.External))
+	}
+	slices.Sort(imports)
+	v := message.InstanceVersion{
+		Deploy: checksum(deploy...), Start: checksum(start...), Imports: checksum(imports...),
+		Config: checksum(config...), Files: checksum(all...),
+	}
+	if deploys {
+		v.Values = 1
+	}
+	if policy.Service() {
+		v.Run = checksum(policy.Run, string(policy.Ready.Kind), policy.Ready.Arg)
+	}
+	return v
+}
+
+// Files of a recipe with a meaning for upgrades.
+const (
+	recipeSettings  = "recipe.properties"
+	templatesFolder = "templates/"
+)
+
+// deployRecipe reports whether a deployment runs something that may read files and values. later are the scripts of
+// the other operations, which it is taken not to read.
+func deployRecipe(installer string, files []message.File) (deploys bool, later []string) {
+	if !strings.EqualFold(installer, "script") {
+		return len(files) > 0, nil
+	}
+	names := make([]string, len(files))
+	for k, f := range files {
+		names[k] = f.Name
+	}
+	script := recipe.Choose(names, lifecycle.Deploy.String()).File
+	later = []string{model.RunScript}
+	for _, op := range []lifecycle.Operation{lifecycle.Start, lifecycle.Update, lifecycle.Stop, lifecycle.Undeploy} {
+		if other := recipe.Choose(names, op.String()).File; other != script {
+			later = append(later, other)
+		}
+	}
+	return script != "", later
+}
+
+// IsProbeFile reports whether a file of a recipe has probes, their parameters or their parsed form. No recipe reads it.
+func IsProbeFile(name string) bool {
+	return strings.HasSuffix(strings.TrimSuffix(name, ".properties"), ".measures") ||
+		strings.HasSuffix(name, message.ParsedProbes)
+}
+
+// checksum returns a part of a version. It is at least 2, because 0 and 1 have a meaning of their own.
+func checksum(texts ...string) uint32 {
+	h := fnv.New32a()
+	for _, text := range texts {
+		_, _ = h.Write(append([]byte(text), 0)) // a hash never fails
+	}
+	return max(h.Sum32(), 2)
+}
+
+// UpgradeOf returns what an instance needs to get from one version to another. Unless it is upgraded in place, it gets
+// other imports at once, and other values without a deployment.
+func UpgradeOf(from, to message.InstanceVersion, inPlace bool) message.Upgrade {
+	if !inPlace {
+		from.Imports, from.Values = to.Imports, to.Values
+	}
+	return from.To(to)
+}
+
+// wantedVersion returns the version that the model gives to an instance that is no machine.
+func (a *app) wantedVersion(i int32) message.InstanceVersion {
+	n := &a.nodes[i]
+	if n.wanted.IsZero() {
+		if a.versions == nil {
+			a.versions = &Versions{graph: a.graph, recipes: a.recipes}
+		}
+		n.wanted = a.versions.Of(n.path, n.decl, a.nodes[n.parent].decl)
+	}
+	return n.wanted
+}
+
+// pinVersions is called before a change of the model. Deployed instances whose agent tells no version are taken to have
+// the present one, so that the change shows.
+func (a *app) pinVersions(list []int32) {
+	for _, i := range list {
+		n := &a.nodes[i]
+		if !n.machine && n.state != lifecycle.NotDeployed && n.version.IsZero() {
+			n.version = a.wantedVersion(i)
+		}
+		n.wanted = message.InstanceVersion{}
+	}
+	a.versions = nil
+}
+
+// reportVersion takes the version from the message of an agent, before the state changes. Without one, an instance that
+// starts has the present files, unless it keeps its own.
+func (a *app) reportVersion(i int32, b *message.InstanceChanged) {
+	n := &a.nodes[i]
+	starts := b.Status == lifecycle.Starting && n.state != lifecycle.Starting
+	if !b.Version.IsZero() || b.Status == lifecycle.NotDeployed || starts && !a.keepsVersion(i) {
+		n.version = b.Version
+	}
+	n.crashes = int32(min(b.Crashes, model.Unlimited))
+}
+
+// keepsVersion reports whether an instance keeps its files, values and imports until it is upgraded.
+func (a *app) keepsVersion(i int32) bool {
+	n := &a.nodes[i]
+	return !n.machine && a.hostOf(i).protocol > 0 &&
+		(a.inPlace || n.version.Run != 0 || a.graph.Policy(n.decl.Component).Service())
+}
+
+// upgradeOf returns the version of a deployed instance, and what it needs to be as the model says.
+func (a *app) upgradeOf(i int32) (message.InstanceVersion, message.Upgrade) {
+	n := &a.nodes[i]
+	if n.machine || n.state == lifecycle.NotDeployed {
+		return message.InstanceVersion{}, message.UpToDate
+	}
+	version, wanted, keeps := n.version, a.wantedVersion(i), a.keepsVersion(i)
+	if version.IsZero() {
+		version = wanted
+	}
+	need := UpgradeOf(version, wanted, keeps)
+	switch {
+	case n.outdated != "":
+		need = max(need, message.Restart)
+	case need < message.Redeploy && !keeps && !running(n.state): // its next start uses the files that it has got
+		need = message.UpToDate
+	}
+	return version, need
+}
