@@ -117,3 +117,39 @@ func otherNames(i *model.Instance) []string {
 	}
 	return names
 }
+
+// originalOf returns the root instance in the files that an existing one is a copy of; nil for none.
+func (m *maker) originalOf(path string, i *model.Instance, files map[string]*model.Instance) *model.Instance {
+	s := m.status[path]
+	if s == nil || s.CopyOf == "" {
+		return nil
+	}
+	if original := files[s.CopyOf[1:]]; original != nil && original.Component == i.Component {
+		return original
+	}
+	return nil
+}
+
+// asCopy returns what the files want of a copy: the values and children of its original. Its name and data stay, because
+// the manager copies no data.
+func asCopy(original, old *model.Instance) *model.Instance {
+	c := &model.Instance{
+		Name: old.Name, Component: original.Component, Channels: original.Channels, Overrides: original.Overrides, Data: old.Data,
+	}
+	there := byName(old.Children)
+	for _, child := range original.Children {
+		was := there[child.Name]
+		if was == nil {
+			was = &model.Instance{Name: child.Name}
+		}
+		c.Children = append(c.Children, asCopy(child, was))
+	}
+	return c
+}
+
+// inCopy reports whether the instance at a path is a copy of a root, or below one.
+func (m *maker) inCopy(path string) bool {
+	root, _, _ := strings.Cut(strings.TrimPrefix(path, "/"), "/")
+	s := m.status["/"+root]
+	return s != nil && s.CopyOf != ""
+}

@@ -17,7 +17,7 @@ const digestBytes = 8
 // each refusal its kind and path. Texts for users, instances that stay, and positions in files do not count.
 func (p Plan) Digest() string {
 	h := sha256.New()
-	fmt.Fprintf(h, "%q\n", p.context)
+	fmt.Fprintf(h, "%q %t\n", p.context, p.inPlace)
 	for _, s := range p.Steps {
 		fmt.Fprintf(h, "%d %q %v %t %x\n", s.Kind, s.Path, s.After, s.Gate, encoded(s.Op))
 	}

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -13,29 +14,37 @@ import (
 
 // Make returns the steps that bring a running application to the state of its files. It is a pure function.
 func Make(want Want, have Have) Plan {
-	m := &maker{want: want, have: have, state: map[string]lifecycle.State{}, busy: map[string]bool{}, removed: map[string]int{}, failed: map[string]bool{}}
+	m := &maker{
+		want: want, have: have, state: map[string]lifecycle.State{}, busy: map[string]bool{}, removed: map[string]int{},
+		failed: map[string]bool{}, status: map[string]*manager.Status{}, leaving: map[string]bool{},
+		restartAt: map[string]bool{}, upgraded: map[string]bool{},
+	}
 	if have.Graph == nil {
 		m.create()
 		return Plan{Steps: m.steps, context: want.Context}
 	}
-	for _, s := range have.Statuses {
-		m.state[s.Path] = s.State
+	for k, s := range have.Statuses {
+		m.state[s.Path], m.status[s.Path] = s.State, &have.Statuses[k]
 		m.failed[s.Path] = s.State != lifecycle.DeployedStarted && s.Failure != nil && s.Failure.Operation == lifecycle.Start.String()
 		for at := len(s.Path); s.State != lifecycle.NotDeployed && at > 0; at = strings.LastIndexByte(s.Path[:at], '/') {
 			m.busy[s.Path[:at]] = true
 		}
 	}
-	m.graphChanges, m.changedFiles, m.restartAt = changes(have.Graph, want.App.Graph), changedFiles(have, want), map[string]bool{}
+	m.graphChanges, m.changedFiles = changes(have.Graph, want.App.Graph), changedFiles(have, want)
 	m.descriptor()
 	m.level("", nil, have.Instances, want.App.Instances, have.Files)
 	m.rename()
+	for _, g := range m.gone {
+		m.leaving[g.path] = true
+	}
 	m.findRestarts()
-	waves, late := m.waves(), m.lateAdditions()
+	last, bridge := m.lastRemovals()
+	waves, late := m.waves(), m.lateAdditions(last)
 	for _, g := range m.gone {
 		m.remove(g)
 	}
 	m.setValues()
-	m.graph()
+	m.graph(bridge)
 	m.recipes()
 	m.scripts()
 	m.upgrade()
@@ -44,17 +53,29 @@ func Make(want Want, have Have) Plan {
 	}
 	m.replace(waves)
 	unchanged := m.resume()
-	m.before = append(m.before, m.restartInTurn()...)
-	for _, n := range late {
-		m.add(n)
+	m.upgradeInTurn(late)
+	m.removeLast(last, bridge)
+	return Plan{
+		Steps: m.steps, Refused: m.refused, Kept: m.kept, Unchanged: unchanged, Outdated: m.outdated, Replaced: m.replaced,
+		inPlace: m.allInPlace(), context: want.Context,
 	}
-	return Plan{Steps: m.steps, Refused: m.refused, Kept: m.kept, Unchanged: unchanged, context: want.Context}
+}
+
+// allInPlace reports whether all components are upgraded in place.
+func (m *maker) allInPlace() bool { return m.want.Restart || m.want.App.Rollout }
+
+// inPlace reports whether the instances of a component keep their version until their turn, and are never undeployed for
+// a change.
+func (m *maker) inPlace(component string) bool {
+	return m.allInPlace() || m.want.App.Graph.Policy(component).Service() || m.have.Graph.Policy(component).Service()
 }
 
 type maker struct {
 	want    Want
 	have    Have
 	state   map[string]lifecycle.State
+	status  map[string]*manager.Status
+	leaving map[string]bool // the paths of all instances that are removed
 	gone    []gone
 	new     []added
 	kept    []string
@@ -63,12 +84,15 @@ type maker struct {
 	busy    map[string]bool // paths with a deployed instance, at the path or below
 	failed  map[string]bool // paths whose last start failed
 
-	graphChanges string              // see changes
-	changedFiles map[string][]string // see changedFiles
-	revalued     []revalued
-	restarts     []restart
-	restartAt    map[string]bool // their paths
-	machines     map[string]bool // paths; nil until machineOf needs them
+	graphChanges       string              // see changes
+	changedFiles       map[string][]string // see changedFiles
+	revalued           []revalued
+	restarts           []restart
+	restartAt          map[string]bool // their paths
+	reloads            []restart
+	upgraded           map[string]bool // the paths that one of both brings up to date
+	outdated, replaced []string        // see Plan
+	machines           map[string]bool // paths; nil until machineOf needs them
 
 	misfits []int          // numbers of the removals that must precede the change of the graph
 	removed map[string]int // numbers of the removals by path
@@ -141,11 +165,16 @@ func (m *maker) level(above string, parent *model.Component, have, want, files [
 	for _, old := range have {
 		path := above + "/" + old.Name
 		now, said := wanted[old.Name], filed[old.Name]
+		original := m.originalOf(path, old, wanted)
+		copied := said != nil && said.Data[manager.ByRule] == "" && m.inCopy(above)
 		switch {
-		case now == nil && (m.have.Files == nil || said != nil) && old.Data[manager.ByRule] == "":
+		case now == nil && (copied || (m.have.Files == nil || said != nil) && old.Data[manager.ByRule] == ""):
 			m.gone = append(m.gone, gone{path, "not in the files", old, parent})
 		case now == nil && !m.fits(parent, old):
 			m.gone = append(m.gone, gone{path, "added while the application ran; the new graph does not allow it at this place", old, parent})
+		case now == nil && original != nil:
+			m.kept = append(m.kept, path)
+			m.both(path, parent, old, asCopy(original, old), cmp.Or(filed[original.Name], there[original.Name]))
 		case now == nil:
 			m.kept = append(m.kept, path)
 			m.revalue(path, old, m.withoutFormerPorts(old))
@@ -173,12 +202,19 @@ func (m *maker) both(path string, parent *model.Component, old, now, said *model
 	}
 	machine := m.want.App.Graph.IsMachine(m.want.App.Graph.Component(now.Component))
 	switch {
+	case another == "" && settings != "" && !machine && m.staysInPlace(path, old):
+		decl = m.withDrawnPorts(path, old, now)
+		decl.Data = now.Data
+		m.revalue(path, old, decl)
 	case another == "" && settings != "" && machine && m.deployed(path):
 		m.refuse(Add, path, "change", settings+"; the settings of a deployed machine cannot change: undeploy it first")
 	case another != "" || settings != "":
 		reason := another
 		if reason == "" {
 			reason = settings
+			if m.deployed(path) {
+				m.replaced = append(m.replaced, path)
+			}
 		}
 		if extra := m.extra(path, old, now, said); extra != "" {
 			reason += "; " + extra + " is removed too"
@@ -195,6 +231,16 @@ func (m *maker) both(path string, parent *model.Component, old, now, said *model
 		below = said.Children
 	}
 	m.level(path, m.want.App.Graph.Component(now.Component), old.Children, now.Children, below)
+}
+
+// staysInPlace reports whether an instance, or a deployed one below it, must not be undeployed for other settings.
+func (m *maker) staysInPlace(path string, old *model.Instance) bool {
+	for below, i := range model.Walk([]*model.Instance{old}) {
+		if m.inPlace(i.Component) && (i == old || m.deployed(model.Parent(path)+below)) {
+			return true
+		}
+	}
+	return false
 }
 
 // extra returns the path of an instance that was added below another one while the application ran, and would be

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/model"
-	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/message"
 )
 
 // Have describes the application as known to the manager.
@@ -35,7 +35,9 @@ type Want struct {
 	Recipes  []manager.Recipe
 	Start    bool // also start new instances if their machine is deployed or new too
 	Resume   bool // also start the other instances that are not started, see Unstarted
-	Restart  bool // also restart started instances whose recipes changed
+	Restart  bool // upgrade all components in place, as model.Application.Rollout does
+	// FixedHosts means that machines come from a list, so a new one may need the host of one that is removed.
+	FixedHosts bool
 	// Context identifies the application, and contains what the caller uses to execute the steps, such as targets. Plans
 	// with different contexts have different digests.
 	Context string
@@ -60,31 +62,32 @@ const (
 	Start                // start an instance that was started before, or is new
 	Values               // change the overrides of an instance that stays
 	Restart              // stop an instance and the software on it, then start them again; nothing is undeployed
+	Reload               // bring templates or synced files to an instance that keeps running
 )
 
 // String returns the kind as text for users.
 func (k Kind) String() string {
 	return [...]string{
 		"create application", "change description", "undeploy", "remove instance", "rename instance", "change graph", "change recipes", "change commands and rules", "update files", "move to",
-		"add instance", "start", "change values", "restart",
+		"add instance", "start", "change values", "restart", "reload",
 	}[k]
 }
 
 // Step is a step of a plan.
 type Step struct {
 	Number  int   // from 1
-	After   []int // numbers of the steps that must be Reached first
+	After   []int // numbers of the steps that must have had their effect
 	Kind    Kind
 	Path    string // of the instance; "" for the application
 	Detail  string // more text for users, such as the new name or the files
 	Reason  string
 	Destroy bool       // the step ends something that runs, so it is counted separately (TG-131)
-	Gate    bool       // the step is Reached when the instance and everything below it is started
+	Gate    bool       // the step has its effect when the instance and everything below it is started
 	Op      manager.Op // the operation for the manager; nil for none
 	// Changed are the variables that a Restart changes, as far as they are known.
 	Changed []Variable
-
-	running []string // the paths that a Restart has to bring back
+	// Upgrade is what a Restart or a Reload does to an instance that keeps its version; UpToDate for others.
+	Upgrade message.Upgrade
 }
 
 // Variable names a variable of the instances of a component.
@@ -103,7 +106,12 @@ type Plan struct {
 	Refused   []Refusal
 	Kept      []string // paths of instances that are not in the files, because they were added while the application ran
 	Unchanged int      // number of instances that no step concerns
+	// Outdated are the paths of the started instances that keep an earlier recipe, because they are not upgraded in place.
+	Outdated []string
+	// Replaced are the paths of the deployed instances that are undeployed only because their values changed.
+	Replaced []string
 
+	inPlace bool   // see manager.Rollout
 	context string // see Want
 }
 
@@ -121,22 +129,26 @@ func (p Plan) Destroys() int {
 	return n
 }
 
-// Reached reports whether a step had its effect, so that the steps after it can begin: an undeployed instance is no
-// longer deployed, a removed one no longer exists, one with a Gate is started, a restarted one runs again. Other steps
-// are reached as soon as the manager has accepted them.
-func (s Step) Reached(now []manager.Status) bool {
-	for _, i := range now {
-		switch {
-		case !within(i.Path, s.Path):
-		case s.Kind == Restart:
-			if !s.restarted(i) {
-				return false
-			}
-		case s.Kind == Remove, s.Kind == Undeploy && i.State != lifecycle.NotDeployed, s.Gate && i.State != lifecycle.DeployedStarted:
-			return false
-		}
+// Rollout returns the operation that executes the steps. A first plan has none: its application must be created.
+func (p Plan) Rollout() manager.Rollout {
+	r := manager.Rollout{Steps: make([]manager.RolloutStep, len(p.Steps)), InPlace: p.inPlace}
+	for k, s := range p.Steps {
+		r.Steps[k] = manager.RolloutStep{Op: s.Op, After: s.After, Gate: s.Gate}
 	}
-	return true
+	return r
+}
+
+// Notes returns what a plan loses or leaves outdated because the application has no rollout file.
+func (p Plan) Notes() (notes []string) {
+	if len(p.Replaced) > 0 {
+		notes = append(notes, "! the undeploy recipe may delete the data of "+some(p.Replaced, "instance")+
+			"; with the file "+model.RolloutFile+", changed values are applied in place")
+	}
+	if len(p.Outdated) > 0 {
+		notes = append(notes, "! outdated after this: "+some(p.Outdated, "instance")+
+			"; --restart upgrades in place, and so does an empty file "+model.RolloutFile)
+	}
+	return notes
 }
 
 // Lines returns the plan as text: number, dependencies, step, reason.

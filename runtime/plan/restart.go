@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -13,22 +14,26 @@ import (
 
 // The details of a Restart.
 const (
-	withValues  = "with new values"
-	withRecipes = "with new recipes"
-	withImports = "with its present imports"
+	withValues    = "with new values"
+	withRecipes   = "with new recipes"
+	withImports   = "with its present imports"
+	withDeploy    = "and deploy it again"
+	withTemplates = "with new templates"
+	withFiles     = "with new files"
 )
 
 // restart is an instance that is stopped and started in place, with the software on it.
 type restart struct {
 	path, detail, reason string
 	old                  *model.Instance
-	changed              []Variable // see Step
+	changed              []Variable      // see Step
+	upgrade              message.Upgrade // see Step
 }
 
 // restartFinder finds the instances that stay, but run with other values or recipes than the files have.
 type restartFinder struct {
 	*maker
-	leaving  map[string]bool
+	was, is  *manager.Versions
 	decls    map[string]*model.Instance // where overrides change
 	outdated map[string]string          // see manager.Status
 	behind   map[string]bool            // instances whose last update failed
@@ -38,16 +43,16 @@ type restartFinder struct {
 // findRestarts fills m.restarts. It needs the complete list of the instances that leave.
 func (m *maker) findRestarts() {
 	f := restartFinder{
-		maker: m, leaving: map[string]bool{}, decls: map[string]*model.Instance{}, outdated: map[string]string{},
+		maker: m, was: manager.NewVersions(m.have.Graph, m.have.Recipes), is: manager.NewVersions(m.want.App.Graph, m.want.Recipes),
+		decls: map[string]*model.Instance{}, outdated: map[string]string{},
 		behind: map[string]bool{}, working: map[string]bool{},
-	}
-	for _, g := range m.gone {
-		f.leaving[g.path] = true
 	}
 	for _, r := range m.revalued {
 		f.decls[r.path] = r.decl
 	}
+	changes := m.graphChanges != "" || m.allInPlace() || len(m.changedFiles) > 0
 	for _, s := range m.have.Statuses {
+		changes = changes || s.Upgrade != message.UpToDate
 		if s.Outdated != "" {
 			f.outdated[s.Path] = s.Outdated
 		}
@@ -58,7 +63,7 @@ func (m *maker) findRestarts() {
 			f.working[m.machineOf(s.Path)] = true
 		}
 	}
-	if m.graphChanges != "" || m.want.Restart || len(f.decls)+len(f.outdated)+len(f.behind) > 0 {
+	if changes || len(f.decls)+len(f.outdated)+len(f.behind) > 0 {
 		f.visit("", "", nil, m.have.Instances, false)
 	}
 }
@@ -73,32 +78,109 @@ func (f restartFinder) visit(above, machine string, parent *model.Instance, chil
 			f.visit(path, path, i, i.Children, false)
 		default:
 			r, needed := f.check(path, machine, parent, i)
-			if needed && covered {
+			stops := needed && (r.upgrade == message.UpToDate || r.upgrade >= message.Restart)
+			f.upgraded[path] = needed
+			switch {
+			case needed && covered:
 				top := &f.restarts[slices.IndexFunc(f.restarts, func(r restart) bool { return f.covers(r.path, path) })]
 				top.changed = append(top.changed, r.changed...)
-			} else if needed {
+				if r.upgrade == message.Redeploy {
+					top.reason += "; " + path + " is deployed again"
+				}
+			case stops:
 				f.restarts, f.restartAt[path] = append(f.restarts, r), true
+			case needed:
+				f.reloads = append(f.reloads, r)
 			}
-			f.visit(path, machine, i, i.Children, covered || needed)
+			f.visit(path, machine, i, i.Children, covered || stops)
 		}
 	}
 }
 
-// check reports whether an instance needs a restart. One that is not started gets the new values when it starts,
-// unless its agent is busy: then its start may come before the new model.
+// check reports whether an instance needs a restart or a reload. Unless it keeps its version, one that is not started
+// gets the new values when it starts, except if its agent is busy: then its start may come before the new model.
 func (f restartFinder) check(path, machine string, parent, i *model.Instance) (r restart, needed bool) {
 	r = restart{path: path, old: i, detail: withValues}
-	started := f.state[path] == lifecycle.DeployedStarted
-	if started || f.working[machine] || f.state[path].Waits() && len(f.working) > 0 {
+	state, inPlace := f.state[path], f.inPlace(i.Component)
+	started, active := state == lifecycle.DeployedStarted, f.active(path)
+	if started || inPlace && active || f.working[machine] || state.Waits() && len(f.working) > 0 {
 		r.reason, r.changed = f.otherValues(path, parent, i)
 	}
-	if files := f.changedFiles[i.Component]; r.reason == "" && f.want.Restart && started && !onlyProbes(files) {
-		r.detail, r.reason = withRecipes, list(files)+" changed"
+	need := message.UpToDate
+	if active {
+		need = f.need(path, parent, i, inPlace)
+	}
+	switch {
+	case inPlace && (need != message.UpToDate || r.reason != ""):
+		f.describe(&r, need, started && !f.behind[path])
+	case state == lifecycle.Deploying && !onlyProbes(f.changedFiles[i.Component]): // the new files end its recipe
+		r.detail, r.reason = withRecipes, list(f.changedFiles[i.Component])+" changed"
+	case started && (need == message.Redeploy || need == message.Restart && r.reason == "" && !f.behind[path]):
+		f.maker.outdated = append(f.maker.outdated, path)
 	}
 	if r.reason == "" && f.behind[path] {
 		r.detail, r.reason = withImports, "its update failed"
 	}
 	return r, r.reason != ""
+}
+
+// active reports whether an instance is deployed or being deployed, and no user has stopped it.
+func (m *maker) active(path string) bool {
+	s := m.status[path]
+	if s == nil {
+		return false
+	}
+	switch s.State {
+	case lifecycle.NotDeployed, lifecycle.Undeploying:
+		return false
+	case lifecycle.DeployedStopped, lifecycle.Stopping:
+		return s.Restarting || manager.Broken(s.State, s.Failure)
+	}
+	return true
+}
+
+// need returns what brings a deployed instance to the version of the files. One whose upgrade is under way has its own
+// version or that of the former files, whichever needs more.
+func (f restartFinder) need(path string, parent, i *model.Instance, inPlace bool) message.Upgrade {
+	s := f.status[path]
+	wanted := f.is.Of(path, f.declOf(path, i), f.declOf(model.Parent(path), parent))
+	need := manager.UpgradeOf(s.Version, wanted, inPlace)
+	if s.Version.IsZero() || s.Restarting {
+		need = max(need, manager.UpgradeOf(f.was.Of(path, i, parent), wanted, inPlace))
+	}
+	return need
+}
+
+// describe completes the upgrade of an instance in place. Only one that serves can be reloaded.
+func (f restartFinder) describe(r *restart, need message.Upgrade, serves bool) {
+	values := r.reason != ""
+	if r.upgrade = need; values || !serves {
+		r.upgrade = max(need, message.Restart)
+	}
+	switch {
+	case r.upgrade == message.Redeploy:
+		r.detail, r.changed = withDeploy, nil
+	case r.upgrade == message.Reload:
+		r.detail = withTemplates
+	case r.upgrade == message.Copy:
+		r.detail = withFiles
+	case !values:
+		r.detail = withRecipes
+	}
+	files := slices.DeleteFunc(slices.Clone(f.changedFiles[r.old.Component]), manager.IsProbeFile)
+	switch {
+	case len(files) > 0 && values:
+		r.reason = list(files) + " changed; " + r.reason
+	case len(files) > 0:
+		r.reason = list(files) + " changed"
+	case values:
+	case f.decls[r.path] != nil:
+		r.detail, r.reason = withValues, cmp.Or(otherData(r.old, f.decls[r.path]), "its values changed")
+	case f.status[r.path].Upgrade == message.UpToDate && f.graphChanges != "":
+		r.reason = "the definition of " + r.old.Component + " changed"
+	default:
+		r.reason = "it runs an earlier version"
+	}
 }
 
 // otherValues describes how the values of an instance differ from those that it was started with; "" if they do not.
@@ -161,164 +243,6 @@ func (m *maker) restarted(path string) bool {
 		}
 	}
 	return false
-}
-
-// prefixes returns what some instances and those below them export and import in the new graph.
-func (m *maker) prefixes(list ...*model.Instance) (exported, imported map[string]bool) {
-	exported, imported = map[string]bool{}, map[string]bool{}
-	g, seen := m.want.App.Graph, map[string]bool{}
-	for _, i := range model.Walk(list) {
-		c := g.Component(i.Component)
-		if c == nil || seen[c.Name] {
-			continue
-		}
-		seen[c.Name] = true
-		for _, v := range g.Exports(c) {
-			prefix, _ := model.SplitName(v.Name)
-			exported[prefix] = true
-		}
-		for _, imp := range g.Imports(c) {
-			imported[imp.Prefix] = imported[imp.Prefix] || !imp.External
-		}
-	}
-	return exported, imported
-}
-
-// uses reports whether one of the imported prefixes is exported.
-func uses(imported, exported map[string]bool) bool {
-	both := func(prefix string) bool { return imported[prefix] && exported[prefix] }
-	return slices.ContainsFunc(slices.Sorted(maps.Keys(imported)), both)
-}
-
-func instancesOf(list []restart) []*model.Instance {
-	all := make([]*model.Instance, len(list))
-	for k, r := range list {
-		all[k] = r.old
-	}
-	return all
-}
-
-// lateAdditions takes those new instances out of the list that stand on a restarted one or import from it. They are
-// added after the restarts, because they may need a variable that only the new graph has.
-func (m *maker) lateAdditions() (late []added) {
-	if len(m.restarts) == 0 {
-		return nil
-	}
-	exported, _ := m.prefixes(instancesOf(m.restarts)...)
-	m.new = slices.DeleteFunc(m.new, func(n added) bool {
-		_, imported := m.prefixes(n.decl)
-		waits := !n.takes && (uses(imported, exported) || m.restarted(n.parent))
-		if waits {
-			late = append(late, n)
-		}
-		return waits
-	})
-	return late
-}
-
-// restartGroups returns the restarts by component, exporters before their importers.
-func (m *maker) restartGroups(list []restart) (groups [][]restart) {
-	var components []string
-	all := map[string][]restart{}
-	for _, r := range list {
-		if all[r.old.Component] == nil {
-			components = append(components, r.old.Component)
-		}
-		all[r.old.Component] = append(all[r.old.Component], r)
-	}
-	exported, imported := map[string]map[string]bool{}, map[string]map[string]bool{}
-	for _, c := range components {
-		exported[c], imported[c] = m.prefixes(instancesOf(all[c])...)
-	}
-	seen := map[string]bool{}
-	var visit func(c string)
-	visit = func(c string) {
-		if seen[c] {
-			return
-		}
-		seen[c] = true
-		for _, other := range components {
-			if uses(imported[c], exported[other]) {
-				visit(other)
-			}
-		}
-		groups = append(groups, all[c])
-	}
-	for _, c := range components {
-		visit(c)
-	}
-	return groups
-}
-
-// restartInTurn adds the restarts wave by wave, and returns the steps of the last wave. Instances on unreachable
-// machines come last, so that they do not hold up the others.
-func (m *maker) restartInTurn() (gates []int) {
-	if len(m.restarts) == 0 {
-		return nil
-	}
-	var reachable, unreachable []restart
-	for _, r := range m.restarts {
-		if m.state[m.machineOf(r.path)] == lifecycle.Problem {
-			unreachable = append(unreachable, r)
-		} else {
-			reachable = append(reachable, r)
-		}
-	}
-	gates = slices.Concat(m.before, m.repairs())
-	for _, group := range slices.Concat(m.restartGroups(reachable), m.restartGroups(unreachable)) {
-		size := max(1, len(group)/share)
-		if slices.ContainsFunc(group, func(r restart) bool { return r.detail == withRecipes }) {
-			size = 1
-		}
-		for wave := range slices.Chunk(group, size) {
-			var next []int
-			for _, r := range wave {
-				next = append(next, m.step(Step{
-					Kind: Restart, Path: r.path, Detail: r.detail, Reason: r.reason, Destroy: true, Gate: true,
-					Op: manager.Restart{Path: r.path}, Changed: r.changed, running: m.runningOn(r),
-				}, gates...))
-			}
-			gates = next
-		}
-	}
-	return gates
-}
-
-// repairs makes gates of the steps that repeat a failed start of a restarted component, and returns them. Values that
-// broke one instance then do not reach the next one before that one runs again.
-func (m *maker) repairs() (gates []int) {
-	components := map[string]bool{}
-	for _, i := range model.Walk(instancesOf(m.restarts)) {
-		components[i.Component] = true
-	}
-	for k := range m.steps {
-		s := &m.steps[k]
-		if s.Kind != Start || !m.failed[s.Path] {
-			continue
-		}
-		if i := model.Find(m.have.Instances, s.Path); i != nil && components[i.Component] {
-			s.Gate, gates = true, append(gates, s.Number)
-		}
-	}
-	return gates
-}
-
-// runningOn returns the paths that a restart stops and that have to run afterwards.
-func (m *maker) runningOn(r restart) (paths []string) {
-	for below := range model.Walk([]*model.Instance{r.old}) {
-		path := model.Parent(r.path) + below
-		if m.state[path] == lifecycle.DeployedStarted && !m.goes(path) && m.covers(r.path, path) {
-			paths = append(paths, path)
-		}
-	}
-	return paths
-}
-
-// restarted reports whether an instance has come through a Restart: it runs again, or only waits for others.
-func (s Step) restarted(i manager.Status) bool {
-	failed := i.Failure != nil && i.Failure.Operation == lifecycle.Start.String()
-	runs := i.State == lifecycle.DeployedStarted || i.State.Waits() && !failed
-	return !i.Restarting && (runs || !slices.Contains(s.running, i.Path))
 }
 
 // within reports whether a path is another one, or below it.

@@ -163,7 +163,11 @@ func (m *maker) machinesBelow(path string, i *model.Instance) []string {
 
 // fits reports whether the new graph allows an existing instance at its place (MOD-93 to MOD-96).
 func (m *maker) fits(parent *model.Component, i *model.Instance) bool {
-	g, before := m.want.App.Graph, m.have.Graph
+	return m.fitsIn(m.want.App.Graph, parent, i)
+}
+
+func (m *maker) fitsIn(g *model.Graph, parent *model.Component, i *model.Instance) bool {
+	before := m.have.Graph
 	c := g.Component(i.Component)
 	if c == nil || g.IsMachine(c) != before.IsMachine(before.Component(i.Component)) {
 		return false
@@ -175,17 +179,22 @@ func (m *maker) fits(parent *model.Component, i *model.Instance) bool {
 }
 
 func (m *maker) fitsBelow(parent *model.Component, i *model.Instance) bool {
-	if !m.fits(parent, i) {
-		return false
-	}
-	c := m.want.App.Graph.Component(i.Component)
-	return !slices.ContainsFunc(i.Children, func(child *model.Instance) bool { return !m.fitsBelow(c, child) })
+	return m.allFitIn(m.want.App.Graph, parent, i)
 }
 
-// graph changes the graph after the removal of instances that do not fit it.
-func (m *maker) graph() {
-	if m.graphChanges != "" {
-		s := Step{Kind: Graph, Reason: m.graphChanges, Op: manager.SetGraph{Graph: m.want.App.Graph}}
+// allFitIn reports whether a graph allows an existing instance and those below it. parent is a component of that graph.
+func (m *maker) allFitIn(g *model.Graph, parent *model.Component, i *model.Instance) bool {
+	if !m.fitsIn(g, parent, i) {
+		return false
+	}
+	c := g.Component(i.Component)
+	return !slices.ContainsFunc(i.Children, func(child *model.Instance) bool { return !m.allFitIn(g, c, child) })
+}
+
+// graph changes the graph after the removal of instances that do not fit it. g is the new one, or a bridge to it.
+func (m *maker) graph(g *model.Graph) {
+	if reason := changes(m.have.Graph, g); reason != "" {
+		s := Step{Kind: Graph, Reason: reason, Op: manager.SetGraph{Graph: g}}
 		m.before = []int{m.step(s, slices.Concat(m.misfits, m.before)...)}
 	}
 }
@@ -210,6 +219,8 @@ func (m *maker) recipes() {
 		}
 		what := ": used by its next recipe, without a restart"
 		switch {
+		case m.inPlace(i.Component) && (!onlyProbes(files) || m.upgraded[path]):
+			continue // it gets them with its upgrade
 		case m.failed[path]:
 			what = ": its failed start is tried again"
 		case m.restarted(path):
@@ -223,12 +234,7 @@ func (m *maker) recipes() {
 
 // onlyProbes reports whether none of the files is used by a recipe.
 func onlyProbes(files []string) bool {
-	return !slices.ContainsFunc(files, func(name string) bool { return !isProbe(name) })
-}
-
-// isProbe reports whether a file contains probes or their parameters.
-func isProbe(name string) bool {
-	return strings.HasSuffix(strings.TrimSuffix(name, ".properties"), ".measures")
+	return !slices.ContainsFunc(files, func(name string) bool { return !manager.IsProbeFile(name) })
 }
 
 // scripts changes the files of commands, rules, jobs and probes.
@@ -272,20 +278,23 @@ func (m *maker) upgrade() {
 // goes reports whether an instance or one of its parents is removed.
 func (m *maker) goes(path string) bool {
 	for at := len(path); at > 0; at = strings.LastIndexByte(path[:at], '/') {
-		if _, is := m.removed[path[:at]]; is {
+		if m.leaving[path[:at]] {
 			return true
 		}
 	}
 	return false
 }
 
-func list(names []string) string {
+func list(files []string) string { return some(files, "file") }
+
+// some returns the first names, and how many more things there are.
+func some(names []string, thing string) string {
 	const shown = 3
 	if len(names) == shown+1 {
-		return strings.Join(names[:shown], ", ") + ", 1 more file"
+		return strings.Join(names[:shown], ", ") + ", 1 more " + thing
 	}
 	if len(names) > shown {
-		return strings.Join(names[:shown], ", ") + ", " + strconv.Itoa(len(names)-shown) + " more files"
+		return strings.Join(names[:shown], ", ") + ", " + strconv.Itoa(len(names)-shown) + " more " + thing + "s"
 	}
 	return strings.Join(names, ", ")
 }
@@ -311,6 +320,7 @@ func (m *maker) add(n added) {
 		m.steps[len(m.steps)-1].Gate = n.gate
 	case !n.takes && m.want.Start && (n.parent == "" || m.hosted(n.parent)):
 		m.start(n.path(), "new instances are started", k)
+		m.steps[len(m.steps)-1].Gate = n.gate
 	}
 }
 

@@ -38,7 +38,7 @@ func Unstarted(s manager.Status) string {
 // resume starts the instances that are not started, if that is wanted and no other step does it. It returns the number
 // of instances that no step concerns.
 func (m *maker) resume() (unchanged int) {
-	steps := map[string][Restart + 1]int{} // by path and kind: the number of the step
+	steps := map[string][Reload + 1]int{} // by path and kind: the number of the step
 	for _, s := range m.steps {
 		numbers := steps[s.Path]
 		numbers[s.Kind] = s.Number
@@ -61,9 +61,10 @@ func (m *maker) resume() (unchanged int) {
 		reason := Unstarted(s)
 		switch {
 		case started, concerned && added == nil: // a replaced instance gets back its state: none, after a failure
+		case m.restartAt[s.Path] && manager.Broken(s.State, s.Failure): // its restart mends it
 		case m.want.Resume && reason != "":
 			m.start(s.Path, reason, added...)
-		case !m.restarted(s.Path):
+		case !m.restarted(s.Path) && !m.upgraded[s.Path]:
 			unchanged++
 		}
 	}

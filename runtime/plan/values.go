@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strconv"
@@ -13,6 +14,7 @@ import (
 type revalued struct {
 	path, reason string
 	decl         *model.Instance
+	withData     bool
 }
 
 // ownValues compares the overrides of an instance with those in the files. If they change what the instance ends up
@@ -126,11 +128,12 @@ func byVariable(vars []model.Variable) map[string]string {
 
 // revalue records the declaration of an instance that stays, if its overrides change.
 func (m *maker) revalue(path string, old, decl *model.Instance) {
-	if len(old.Overrides)+len(decl.Overrides) == 0 {
+	if old == decl {
 		return
 	}
-	if reason := difference("the value of ", values(old), values(decl)); reason != "" {
-		m.revalued = append(m.revalued, revalued{path, reason, decl})
+	data := otherData(old, decl)
+	if reason := cmp.Or(difference("the value of ", values(old), values(decl)), data); reason != "" {
+		m.revalued = append(m.revalued, revalued{path, reason, decl, data != ""})
 	}
 }
 
@@ -139,6 +142,9 @@ func (m *maker) revalue(path string, old, decl *model.Instance) {
 func (m *maker) setValues() {
 	for _, r := range m.revalued {
 		op := manager.SetValues{Path: r.path, Overrides: r.decl.Overrides}
+		if r.withData {
+			op.Data, op.WithData = r.decl.Data, true
+		}
 		m.before = append(m.before, m.step(Step{Kind: Values, Path: r.path, Reason: r.reason, Op: op}))
 	}
 }

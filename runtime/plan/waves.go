@@ -17,8 +17,7 @@ type replacement struct {
 }
 
 // waves takes the replacements that need not happen at once out of the lists of removed and added instances, when a component
-// has several: the others go on meanwhile. An instance is undeployed with its old recipes and must fit the graph until then,
-// so both must stay.
+// has several: the others go on meanwhile. An instance must fit the graph until its turn.
 func (m *maker) waves() (waves [][]replacement) {
 	var components []string
 	all := map[string][]replacement{}
@@ -53,8 +52,8 @@ func (m *maker) keeps(g gone, n added) bool {
 	if g.old.Component != n.decl.Component || !m.fitsBelow(g.parent, g.old) {
 		return false
 	}
-	for path, i := range model.Walk([]*model.Instance{g.old}) {
-		if m.state[model.Parent(g.path)+path] != lifecycle.DeployedStarted || len(m.changedFiles[i.Component]) > 0 {
+	for path := range model.Walk([]*model.Instance{g.old}) {
+		if m.state[model.Parent(g.path)+path] != lifecycle.DeployedStarted {
 			return false
 		}
 	}
