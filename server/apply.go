@@ -11,6 +11,7 @@ import (
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/managerd/preferences"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/simulator/player"
@@ -142,7 +143,7 @@ func rehearse(ctx context.Context, c deployment.Plan, digest string) (api.Rehear
 	}
 	begun := time.Now()
 	scene := rehearsal.Scene{
-		New: t.App, Steps: c.Diff.Steps,
+		New: t.App, Plan: c.Diff, NewRecipes: managerd.RecipesOf(t), OldRecipes: c.Before.Recipes,
 		Enough: func() bool { return ctx.Err() != nil || time.Since(begun) > rehearsalTimeout },
 		Fresh:  func() rehearsal.World { return simulator.New(t.App, settings) },
 	}
@@ -152,6 +153,7 @@ func rehearse(ctx context.Context, c deployment.Plan, digest string) (api.Rehear
 			Graph:      now.Graph, Instances: now.Instances, Scripts: now.Automation.Scripts,
 		}
 		scene.Fresh = func() rehearsal.World {
+			settings.Recipes = now.Recipes
 			w := simulator.New(scene.Old, settings)
 			whatif.Bring(w, now.Statuses, nil)
 			return w

@@ -23,7 +23,9 @@ func (w *World) react(e fsm.Effect) {
 	case manager.CommandEnded:
 		w.note(trace.Entry{Kind: trace.Operation, Text: e.Words(), Problem: e.Error != ""})
 	case manager.Requested:
-		w.want(e.Op)
+		w.requested(e.Op)
+	case manager.RolloutChanged:
+		w.note(trace.Entry{Kind: trace.Operation, Text: e.Words(), Problem: e.Rollout.Failed})
 	case manager.Outside:
 		w.errands = append(w.errands, e)
 		at := w.now + errandTime

@@ -34,6 +34,8 @@ type Options struct {
 	Strict bool
 	// Limits are the limits of rules at the start, as the preferences of the application set them.
 	Limits manager.SetLimits
+	// Recipes are the files of the application. They only decide what an upgrade does; nothing of them runs.
+	Recipes []manager.Recipe
 
 	// Scenario is the scenario that Run executes; nil for scenario.Default. New ignores it.
 	Scenario *scenario.Story
@@ -98,7 +100,7 @@ func New(app *model.Application, o Options) *World {
 	c.link.connected, c.link.open = true, true
 	c.queue = w.declare(c)
 	w.step(c, fsm.Connected{})
-	w.ask(manager.Create{Template: app})
+	w.ask(manager.Create{Template: app, Recipes: o.Recipes})
 	if o.Limits.Limited {
 		w.ask(o.Limits)
 	}
@@ -141,13 +143,18 @@ func (w *World) Do(op manager.Op) string {
 	if len(w.answers[id]) > 0 {
 		return id
 	}
+	w.requested(op)
+	return id
+}
+
+// requested follows an operation that the manager accepted.
+func (w *World) requested(op manager.Op) {
 	w.want(op)
 	if _, changed := op.(manager.SetScripts); changed {
 		for _, l := range w.demands {
 			w.watch(l)
 		}
 	}
-	return id
 }
 
 func (w *World) ask(op manager.Op) string {

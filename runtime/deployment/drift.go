@@ -130,7 +130,7 @@ func (s *Running) replaceMachine(ctx context.Context, path string) error {
 	}); err != nil {
 		return err
 	}
-	if _, err := s.manager.Do(ctx, s.Name, manager.UndeployAll{Path: path}); err != nil {
+	if _, err := s.manager.Do(ctx, s.Name, manager.UndeployAll{Path: path, Now: true}); err != nil {
 		return err
 	}
 	if err := s.manager.Wait(ctx, s.Name, func(a managerd.App) bool {

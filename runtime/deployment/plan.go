@@ -153,7 +153,7 @@ func (f *Record) makePlan(
 		return c, err
 	}
 	w := want(t, restart)
-	w.Context = f.context(t.Targets)
+	w.Context, w.FixedHosts = f.context(t.Targets), f.Platform().HostsStay
 	c.Diff, c.Warnings = plan.Make(w, app.Have()), f.warnings()
 	f.planLimits(&c, app)
 	var err error
@@ -176,7 +176,8 @@ func (f *Record) makePlan(
 		f.inspect(ctx, where, &c, app)
 	}
 	c.secrets, c.unused = secretsOf(where, t), f.unusedImages(t)
-	c.Notes = slices.Concat(c.Notes, deployNotes(t, c.Diff), plan.CopyNotes(t.App, app.Statuses))
+	c.Notes = slices.Concat(c.Notes, deployNotes(t, c.Diff), c.Diff.Notes(), plan.CopyNotes(t.App, app.Statuses))
+	checkAgents(&c, app)
 	if len(t.App.Instances) == 0 && c.Diff.Destroys() > 0 {
 		c.Blockers = append(c.Blockers, api.NoInstances)
 	}
@@ -219,34 +220,6 @@ func (f *Record) warnings() []string {
 	return []string{"! run the recipes on this host, with your rights  handler = local"}
 }
 
-// Apply executes a plan. It waits for restarts. Other instances may still be starting when it returns; Started waits for
-// them.
-func (s *Running) Apply(ctx context.Context, c Plan) error {
-	if err := s.checkTrust(c); err != nil {
-		return err
-	}
-	if err := s.limit(ctx); err != nil {
-		return err
-	}
-	if err := s.associate(ctx, c.from); err != nil { // the types may be new; then it is done again later
-		s.log.Debug("associate", "error", err)
-	}
-	var wrong error
-	earlier, _ := s.manager.App(s.Name)
-	restarts := restartWatch{site: s, steps: c.Diff.Steps}
-	for _, step := range c.Diff.Steps {
-		if err := restarts.before(ctx, step); err != nil {
-			return errors.Join(wrong, err)
-		}
-		err := s.step(ctx, c, step, earlier)
-		wrong = errors.Join(wrong, err)
-		if err != nil && (step.Kind != plan.Start || ctx.Err() != nil) { // other instances start although one cannot
-			return wrong
-		}
-	}
-	return errors.Join(wrong, restarts.wait(ctx))
-}
-
 // Create creates a new deployment without deploying any of its instances.
 func (s *Running) Create(ctx context.Context, c Plan) error {
 	if err := s.checkTrust(c); err != nil {
@@ -256,46 +229,6 @@ func (s *Running) Create(ctx context.Context, c Plan) error {
 		return err
 	}
 	return s.associate(ctx, c.from)
-}
-
-// step executes one step of a plan after the steps that it depends on. earlier is the application before the plan.
-func (s *Running) step(ctx context.Context, c Plan, step plan.Step, earlier managerd.App) error {
-	if step.Op == nil {
-		return nil
-	}
-	var missing []string // instances that others wait for
-	var failed error     // of an undeployment that others wait for
-	gated := slices.ContainsFunc(step.After, func(n int) bool { return c.Diff.Steps[n-1].Gate })
-	reached := func(a managerd.App) bool {
-		missing = nil
-		for _, n := range step.After {
-			if before := c.Diff.Steps[n-1]; !before.Reached(a.Statuses) {
-				missing = append(missing, before.Path)
-				if st, _ := a.Status(before.Path); before.Kind == plan.Undeploy && undeployFailed(earlier, st) {
-					failed = stuckError(st.Path + ": " + st.Failure.String())
-				}
-			}
-		}
-		return missing == nil || failed != nil
-	}
-	wait := func() error { return s.manager.Wait(ctx, s.Name, reached) }
-	if gated {
-		wait = func() error { return s.await(ctx, reached) }
-	}
-	switch err := wait(); {
-	case failed != nil:
-		return fmt.Errorf("%w; the steps from %d on, %s %s, were not done", failed, step.Number, step.Kind, step.Path)
-	case errors.Is(err, api.ErrStuck):
-		return fmt.Errorf("%w: %s; the steps from %d on, %s %s, were not done", err, strings.Join(missing, ", "), step.Number, step.Kind, step.Path)
-	case err != nil:
-		return fmt.Errorf("wait before step %d, %s %s: %w", step.Number, step.Kind, step.Path, err)
-	}
-	if step.Kind == plan.Add || step.Kind == plan.Start && len(step.After) > 0 {
-		if err := s.associate(ctx, c.from); err != nil {
-			return err
-		}
-	}
-	return s.request(ctx, step.Op)
 }
 
 // stuckAfter is how long nothing may happen before instances that are not started count as stuck.
@@ -381,5 +314,5 @@ func allStarted(a managerd.App) bool {
 	behind := func(st manager.Status) bool {
 		return st.Restarting || st.Outdated != "" || st.Unknown || st.UpdateFailed()
 	}
-	return a.Version != 0 && a.All(lifecycle.DeployedStarted) && !slices.ContainsFunc(a.Statuses, behind)
+	return a.Version != 0 && a.Rollout.State != manager.RolloutRunning && a.All(lifecycle.DeployedStarted) && !slices.ContainsFunc(a.Statuses, behind)
 }

@@ -173,18 +173,27 @@ func (f *Record) checkElements(app *model.Application) error {
 
 // associate uses the infrastructure of this deployment for all machines, whatever their own targets say.
 func (s *Running) associate(ctx context.Context, t *template.Template) error {
-	var failed error
+	ids, err := s.defineTargets(ctx, t)
+	for _, component := range slices.Sorted(maps.Keys(ids)) {
+		_, failed := s.manager.Do(ctx, s.Name, manager.Associate{Element: "@" + component, Target: ids[component]})
+		err = errors.Join(err, failed)
+	}
+	return err
+}
+
+// defineTargets defines a target for each machine component, and returns their ids by component.
+func (s *Running) defineTargets(ctx context.Context, t *template.Template) (ids map[string]string, err error) {
+	ids = map[string]string{}
 	for c, installer := range t.App.Graph.Installers() {
 		if !strings.EqualFold(installer, model.MachineInstaller) {
 			continue
 		}
-		id, err := s.defineTarget(ctx, c.Name, t.Targets)
-		if err == nil {
-			_, err = s.manager.Do(ctx, s.Name, manager.Associate{Element: "@" + c.Name, Target: id})
+		id, failed := s.defineTarget(ctx, c.Name, t.Targets)
+		if err = errors.Join(err, failed); failed == nil {
+			ids[c.Name] = id
 		}
-		failed = errors.Join(failed, err)
 	}
-	return failed
+	return ids, err
 }
 
 // targetID returns the id of the target for the machines of a component. Two applications may have a component of the

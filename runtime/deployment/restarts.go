@@ -1,8 +1,6 @@
 package deployment
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -13,8 +11,6 @@ import (
 	"github.com/roboconf/workbench/model/recipe"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
-	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/plan"
 )
@@ -35,80 +31,6 @@ func announceRestarts(p plan.Plan, progress func(string)) {
 	for _, detail := range details {
 		progress("start again " + detail + ": " + strings.Join(paths[detail], ", "))
 	}
-}
-
-// restartWatch follows the restarts of a plan, so that the first recipe that fails ends the plan.
-type restartWatch struct {
-	site    *Running
-	steps   []plan.Step
-	open    []plan.Step  // requested, not yet over
-	earlier managerd.App // before the first of them
-}
-
-// before waits for the restarts that a step depends on. The caller executes the step next.
-func (w *restartWatch) before(ctx context.Context, step plan.Step) error {
-	if slices.ContainsFunc(w.open, func(s plan.Step) bool { return slices.Contains(step.After, s.Number) }) {
-		if err := w.wait(ctx); err != nil {
-			return err
-		}
-	}
-	if step.Kind == plan.Restart {
-		if len(w.open) == 0 {
-			w.earlier, _ = w.site.manager.App(w.site.Name)
-		}
-		w.open = append(w.open, step)
-	}
-	return nil
-}
-
-// wait waits for the open restarts. The error is an api.ErrStuck if an instance does not start.
-func (w *restartWatch) wait(ctx context.Context) error {
-	for _, step := range w.open {
-		var failed *lifecycle.Failure
-		err := w.site.await(ctx, func(a managerd.App) bool {
-			failed = w.failure(step, a.Statuses)
-			return failed != nil || step.Reached(a.Statuses)
-		})
-		switch {
-		case failed != nil && failed.Operation == lifecycle.Stop.String(): // it may still run with its former values
-			err = errors.New(failed.Operation + ": " + failed.Message)
-		case failed != nil:
-			err = stuckError(failed.Operation + ": " + failed.Message)
-		}
-		if err != nil {
-			return fmt.Errorf("start %s again: %w%s", step.Path, err, w.skipped())
-		}
-	}
-	w.open = nil
-	return nil
-}
-
-// failure returns a stop or start that failed during a restart and is not tried again; nil for none.
-func (w *restartWatch) failure(step plan.Step, now []manager.Status) *lifecycle.Failure {
-	for _, st := range now {
-		f := newFailure(w.earlier, st)
-		if f == nil || st.Restarting || f.Retried() || !strings.HasPrefix(st.Path+"/", step.Path+"/") {
-			continue
-		}
-		if f.Operation == lifecycle.Start.String() || f.Operation == lifecycle.Stop.String() {
-			return f
-		}
-	}
-	return nil
-}
-
-// skipped names the restarts after the open ones, as the end of an error.
-func (w *restartWatch) skipped() string {
-	var paths []string
-	for _, step := range w.steps[w.open[len(w.open)-1].Number:] {
-		if step.Kind == plan.Restart {
-			paths = append(paths, step.Path)
-		}
-	}
-	if paths == nil {
-		return ""
-	}
-	return "; these were not started again: " + strings.Join(paths, ", ")
 }
 
 // stuckError is an api.ErrStuck with a text of its own.

@@ -11,7 +11,6 @@ import (
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/runtime/api"
-	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/preferences"
 	"github.com/roboconf/workbench/runtime/plan"
 )
@@ -100,21 +99,7 @@ func (s *Running) Update(ctx context.Context, back, restart bool, agree func(Pla
 	if back {
 		what = "return to the last good version: " + what
 	}
-	return s.recordAt(ctx, began, what, func() error { return s.holdingRules(ctx, apply) })
-}
-
-// holdingRules applies a plan while the rules are held, so that they do not take it for load or for a failure.
-func (s *Running) holdingRules(ctx context.Context, apply func() error) error {
-	if app, _ := s.manager.App(s.Name); !app.Automation.Acts() {
-		return apply()
-	}
-	_, err := s.manager.Do(ctx, s.Name, manager.SetRule{Do: manager.Hold})
-	if err == nil {
-		err = apply()
-	}
-	// This fails only if the manager has ended or the application is gone. The next manager releases the rules.
-	_, _ = s.manager.Do(context.WithoutCancel(ctx), s.Name, manager.SetRule{Do: manager.Release})
-	return err
+	return s.recordAt(ctx, began, what, apply)
 }
 
 // CheckNeeds returns an error if a plan needs secrets or trust that the user has not given.

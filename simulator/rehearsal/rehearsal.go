@@ -24,16 +24,19 @@ type World interface {
 	whatif.World
 	Step() bool
 	RestartManager()
+	Rollout() manager.RolloutStatus
 	Graph() *model.Graph
 	Instances() []*model.Instance
 }
 
 // Scene is the situation in which a plan is executed.
 type Scene struct {
-	Fresh func() World       // the application as it is now, a new world with each call
-	Steps []plan.Step        // of the plan
+	Fresh func() World // the application as it is now, a new world with each call
+	Plan  plan.Plan
 	Old   *model.Application // what runs now; nil if nothing is deployed
 	New   *model.Application
+	// OldRecipes and NewRecipes are their files; see simulator.Options.
+	OldRecipes, NewRecipes []manager.Recipe
 	// Enough ends the trials with faults early; nil for never.
 	Enough func() bool
 }
@@ -42,7 +45,7 @@ type Scene struct {
 func Rehearse(s Scene) api.Rehearsal {
 	w := s.Fresh()
 	before, from, begun := w.Statuses(), w.Trace().Len(), w.Now()
-	begins := perform(w, s.Steps, trial{})
+	begins := perform(w, s.Plan, trial{})
 	after := w.Statuses()
 	h := history{before: before, after: after, entries: slices.Collect(w.Trace().Since(from))}
 	r := api.Rehearsal{Of: len(after)}
@@ -51,7 +54,7 @@ func Rehearse(s Scene) api.Rehearsal {
 			r.Started++
 		}
 	}
-	for i, step := range s.Steps {
+	for i, step := range s.Plan.Steps {
 		one := h.during(step, begins[i])
 		one.Begins = api.Span(begins[i] - begun)
 		r.Steps = append(r.Steps, one)
@@ -67,25 +70,29 @@ func Rehearse(s Scene) api.Rehearsal {
 	return r
 }
 
-// simulated reports whether a step is an operation of the simulation: there, the application exists, and recipes are durations.
+// simulated reports whether a step is an operation of the simulation, where the application exists without a template.
 func simulated(s plan.Step) bool {
-	return s.Op != nil && s.Kind != plan.Create && s.Kind != plan.Recipes && s.Kind != plan.Upgrade
+	return s.Op != nil && s.Kind != plan.Create && s.Kind != plan.Upgrade
 }
 
-// perform executes steps, each when those that it depends on had their effect, then lets the world settle. During one step, a trial
-// injects its fault. It returns when each step began.
-func perform(w World, steps []plan.Step, t trial) (begins []time.Duration) {
-	limit := w.Now() + whatif.Longest
-	for _, s := range steps {
-		reached := func(n int) bool { return steps[n-1].Reached(w.Statuses()) }
-		for w.Now() < limit && slices.ContainsFunc(s.After, func(n int) bool { return !reached(n) }) && w.Step() {
-			continue
+// perform gives the rollout of a plan to the manager of the world, then lets it settle. During one step, a trial injects
+// its fault. It returns when each step began; for those that never do, the end.
+func perform(w World, p plan.Plan, t trial) (begins []time.Duration) {
+	limit, r := w.Now()+whatif.Longest, p.Rollout()
+	for k, s := range p.Steps {
+		if !simulated(s) {
+			r.Steps[k].Op = nil
 		}
+	}
+	w.Do(r)
+	for _, s := range p.Steps {
+		var now manager.RolloutStatus
+		runUntil(w, limit, func() bool {
+			now = w.Rollout()
+			return now.Begun >= s.Number || now.State != manager.RolloutRunning
+		})
 		begins = append(begins, w.Now())
-		if simulated(s) {
-			w.Do(s.Op)
-		}
-		if s.Number == t.step.Number {
+		if s.Number == t.step.Number && now.Begun >= s.Number {
 			t.inject(w, s)
 		}
 	}
@@ -115,14 +122,15 @@ func differences(want, got []manager.Status) (paths []string) {
 
 // back returns how long it takes to return to the old application; 0 if not everything is started again.
 func back(w World, s Scene, before []manager.Status) time.Duration {
-	p := plan.Make(plan.Want{App: s.Old, Start: true, Resume: true}, plan.Have{
+	p := plan.Make(plan.Want{App: s.Old, Recipes: s.OldRecipes, Start: true, Resume: true, Restart: true}, plan.Have{
+		Recipes:    s.NewRecipes,
 		Descriptor: s.New.Descriptor, Graph: w.Graph(), Instances: w.Instances(), Statuses: w.Statuses(), Files: s.New.Instances, Scripts: s.New.Scripts,
 	})
 	if len(p.Refused) > 0 || len(p.Steps) == 0 {
 		return 0
 	}
 	from, begun := w.Trace().Len(), w.Now()
-	perform(w, p.Steps, trial{})
+	perform(w, p, trial{})
 	now := map[string]lifecycle.State{}
 	for _, st := range w.Statuses() {
 		now[st.Path] = st.State

@@ -22,8 +22,8 @@ type trial struct {
 
 // try executes the plan again for each step and each fault. after is how it ends without one.
 func try(r *api.Rehearsal, s Scene, after []manager.Status) {
-	for i, step := range s.Steps {
-		if !simulated(step) {
+	for i, step := range s.Plan.Steps {
+		if !simulated(step) || step.Kind == plan.Recipes {
 			continue
 		}
 		if s.Enough != nil && s.Enough() {
@@ -34,7 +34,7 @@ func try(r *api.Rehearsal, s Scene, after []manager.Status) {
 		before := len(r.Unsafe)
 		for _, f := range []api.TrialFault{api.NetworkFault, api.AgentFault, api.ManagerFault} {
 			w := s.Fresh()
-			perform(w, s.Steps, trial{r.Steps[i], f})
+			perform(w, s.Plan, trial{r.Steps[i], f})
 			if paths := differences(after, w.Statuses()); len(paths) > 0 {
 				r.Unsafe = append(r.Unsafe, api.UnsafeStep{Number: step.Number, Fault: f, Other: paths})
 			}

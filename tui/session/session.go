@@ -48,6 +48,7 @@ type World interface {
 	Statuses() []manager.Status
 	Graph() *model.Graph
 	Automation() manager.Automation
+	Rollout() manager.RolloutStatus
 	Instances() []*model.Instance
 	Deeds() []simulator.Deed
 	Replay(deeds []simulator.Deed, entry int) int
@@ -154,12 +155,10 @@ func (s *Session) Advance(real time.Duration) {
 	}
 	s.view = nil
 	if s.speed == 0 {
-		s.follow(s.world.Now() + Leap)
 		s.rest = s.world.Settle(s.world.Now()+Leap) && s.world.Now() >= s.vigil
 		return
 	}
 	s.target = max(s.target, s.world.Now()) + time.Duration(float64(real)*float64(s.speed))
-	s.follow(s.target)
 	s.world.Run(s.target)
 	s.rest = s.world.Now() >= s.vigil && s.world.AtRest()
 }
@@ -167,9 +166,7 @@ func (s *Session) Advance(real time.Duration) {
 // Step processes the next event, regardless of the speed; false if there is none.
 func (s *Session) Step() bool {
 	s.view = nil
-	some := s.world.Step()
-	s.proceed()
-	return some
+	return s.world.Step()
 }
 
 // Pause pauses or resumes virtual time.

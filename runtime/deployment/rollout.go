@@ -1,0 +1,125 @@
+package deployment
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/runtime/plan"
+)
+
+// ErrReplaced reports that a later plan has taken over what a rollout had not done.
+var ErrReplaced = errors.New("a later rollout has replaced this one")
+
+// Apply executes a plan and waits for its rollout. Instances may still be starting when it returns; Started waits for them.
+func (s *Running) Apply(ctx context.Context, c Plan) error {
+	id, err := s.Begin(ctx, c, 0, false)
+	if err != nil {
+		return err
+	}
+	return s.Follow(ctx, id, func(string) {})
+}
+
+// Begin gives a plan to the manager, and returns the id of its rollout once that is stored. A first deployment and an
+// empty plan have none.
+func (s *Running) Begin(ctx context.Context, c Plan, release int, orBack bool) (rolloutID int, err error) {
+	if c.New {
+		err := s.Create(ctx, c)
+		for _, step := range c.Diff.Steps[1:] {
+			if err == nil {
+				err = s.request(ctx, step.Op)
+			}
+		}
+		return 0, err
+	}
+	if err := s.checkTrust(c); err != nil {
+		return 0, err
+	}
+	if err := s.limit(ctx); err != nil {
+		return 0, err
+	}
+	op := c.Diff.Rollout()
+	op.Release, op.OrBack = release, orBack
+	if op.Targets, err = s.defineTargets(ctx, c.from); err != nil || len(op.Steps) == 0 {
+		return 0, err
+	}
+	before, _ := s.manager.App(s.Name)
+	if err := s.request(ctx, op); err != nil {
+		return 0, err
+	}
+	err = s.manager.Wait(ctx, s.Name, func(a managerd.App) bool {
+		rolloutID = a.Rollout.ID
+		return rolloutID > before.Rollout.ID || a.Name == ""
+	})
+	return rolloutID, err
+}
+
+// Follow waits until a rollout is done. It returns an api.ErrStuck if it is paused, stalled or aborted instead. progress
+// hears of each batch of upgrades.
+func (s *Running) Follow(ctx context.Context, rolloutID int, progress func(string)) error {
+	if rolloutID == 0 {
+		return nil
+	}
+	var r manager.RolloutStatus
+	told := 0
+	err := s.manager.Wait(ctx, s.Name, func(a managerd.App) bool {
+		if r = a.Rollout; r.ID == rolloutID && r.Upgraded > told && r.Upgrades > 1 {
+			told = r.Upgraded
+			progress(fmt.Sprintf("rollout %d: upgraded %d of %d", r.ID, r.Upgraded, r.Upgrades))
+		}
+		return r.ID != rolloutID || r.State != manager.RolloutRunning
+	})
+	switch {
+	case err != nil:
+		return err
+	case r.ID != rolloutID:
+		return ErrReplaced
+	case r.State == manager.RolloutDone:
+		return nil
+	case r.Refused:
+		return errors.New(r.Reason)
+	}
+	text := manager.RolloutChanged{Rollout: r}.Words()
+	if len(r.Waiting) > 0 {
+		text += "; not upgraded: " + strings.Join(r.Waiting, ", ")
+	}
+	return stuckError(text)
+}
+
+// checkAgents adds to a plan what the agents of an earlier release cannot do. It is refused if one would get a service.
+func checkAgents(c *Plan, app api.App) {
+	var old []string
+	machine, isOld := map[string]string{}, map[string]bool{}
+	for _, st := range app.Statuses {
+		if machine[st.Path] = machine[model.Parent(st.Path)]; st.Machine {
+			machine[st.Path] = st.Path
+			isOld[st.Path] = st.State == lifecycle.DeployedStarted && !st.Unknown && st.Protocol == 0
+		}
+	}
+	g, refused := c.from.App.Graph, map[string]bool{}
+	for path, i := range model.Walk(c.from.App.Instances) {
+		if machine[path] == "" && !g.IsMachine(g.Component(i.Component)) {
+			machine[path] = machine[model.Parent(path)]
+		}
+		if at, p := machine[path], g.Policy(i.Component); isOld[at] && !refused[at] && (p.Service() || p.Packages != "") {
+			refused[at] = true
+			c.Blockers = append(c.Blockers, fmt.Sprintf("%s needs the keys run or packages, which the agent of %s does not know: "+
+				"it is of an earlier release; undeploy that machine first", path, at))
+		}
+	}
+	for _, step := range c.Diff.Steps {
+		if step.Kind == plan.Restart && isOld[machine[step.Path]] && !refused[machine[step.Path]] {
+			old = append(old, step.Path)
+		}
+	}
+	if old != nil {
+		c.Notes = append(c.Notes, "! agents of an earlier release only stop and start, without draining or deploying again: "+
+			strings.Join(old, ", "))
+	}
+}
