@@ -205,6 +205,7 @@ func (c *coder) failure(p **lifecycle.Failure) {
 			c.time(&f.Next)
 		}
 		if c.format >= 6 {
+			c.flags(&f.Persistent)
 			c.text(&f.Cause.Output)
 			c.text(&f.Cause.File)
 			number(c, &f.Cause.Line)

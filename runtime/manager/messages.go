@@ -96,6 +96,9 @@ func (m *Manager) heartbeat(a *app, k int32, epoch string, b *message.AgentHeart
 	}
 	if h.protocol != b.Protocol {
 		h.protocol = b.Protocol
+		if h.model != "" { // an agent that was upgraded has stored a model without the newer fields
+			h.revision++
+		}
 		m.touch(a)
 	}
 	if h.needsSetup {

@@ -362,13 +362,15 @@ func (m *Manager) progressOfInstance(a *app, i int32, serves bool) progress {
 	n := &a.nodes[i]
 	f := n.failure
 	switch {
+	case n.state == lifecycle.Starting && f != nil && (f.Operation == lifecycle.Unready || f.Persistent):
+		return progress{failure: n.path + ": " + f.String()}
 	case n.machine && n.state == lifecycle.Problem && !a.hostOf(i).setupFailed(), n.state.Transitive():
 		return m.waitsFor(a, i, "starts")
 	case n.state == lifecycle.DeployedStarted && (!serves || !failedAt(f, lifecycle.Stop) || interrupted(f.Message)):
 		return progress{} // after a failed stop, the former program may be the one that runs
 	case f.Retried():
 		return m.waitsFor(a, i, "failed, and is tried again")
-	case f != nil && (!n.state.Waits() || f.Tries > 0 || f.Operation == lifecycle.Unready):
+	case f != nil && (!n.state.Waits() || f.Tries > 0 || f.Operation == lifecycle.Crashed):
 		return progress{failure: n.path + ": " + f.String(), again: interrupted(f.Message)}
 	case !n.state.Waits() || !serves:
 		return progress{}

@@ -26,27 +26,25 @@ func have(b *fsmtest.Harness, files []*model.Instance) plan.Have {
 	}
 }
 
-// apply executes a plan. Each step waits until the steps that it depends on are reached.
+// apply executes the rollout of a plan, which must not fail.
 func apply(t *testing.T, b *fsmtest.Harness, p plan.Plan) {
 	t.Helper()
-	for _, s := range p.Steps {
-		for _, n := range s.After {
-			if n >= s.Number {
-				t.Fatalf("step %d waits for a later one:\n%s", s.Number, p)
-			}
-			settle(b)
-			if !p.Steps[n-1].Reached(b.Manager.Statuses(fsmtest.App)) {
-				t.Fatalf("step %d is never reached:\n%s\nstates: %s", n, p, b.States())
+	if len(p.Steps) > 0 && p.Steps[0].Kind == plan.Create {
+		for _, s := range p.Steps {
+			if errs := b.Do(s.Op); errs != nil {
+				t.Fatalf("step %d: %v", s.Number, errs)
 			}
 		}
-		if s.Op == nil {
-			continue
-		}
-		if errs := b.Do(s.Op); errs != nil {
-			t.Fatalf("step %d: %v\n%s\nstates: %s", s.Number, errs, p, b.States())
-		}
+		settle(b)
+		return
+	}
+	if errs := b.Do(p.Rollout()); errs != nil {
+		t.Fatalf("%v\n%s", errs, p)
 	}
 	settle(b)
+	if r := b.Manager.Rollout(fsmtest.App); r.State != manager.RolloutDone {
+		t.Fatalf("the rollout is %+v\n%s\nstates: %s", r, p, b.States())
+	}
 }
 
 func settle(b *fsmtest.Harness) {
