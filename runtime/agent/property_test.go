@@ -253,6 +253,10 @@ func (p *storyGenerator) copy() {
 		p.t.Errorf("a copy does something else: %v, %v", one, two)
 	}
 	p.a = c
+	for _, e := range two { // a retry may have been due
+		p.watch(e)
+		p.watchService(e)
+	}
 	if p.each != nil {
 		p.left = c.Journal()
 		p.each(before, ev, two)

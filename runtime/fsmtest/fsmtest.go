@@ -32,6 +32,9 @@ type Harness struct {
 	Next func(n int) int
 	// Recipe returns the result of a recipe; success when nil.
 	Recipe func(r agent.Run) agent.Ended
+	// Ready reports whether a service is ready as soon as it is started; nil means that all are. The test can Inject a
+	// ServiceChanged later.
+	Ready func(path string) bool
 	// Hold keeps recipes running until the test calls End.
 	Hold bool
 	// Create, Setup and Terminate return why a machine cannot be created, set up or terminated; "" when it can. Nil
@@ -209,6 +212,9 @@ func (b *Harness) End(path string, e agent.Ended) bool {
 	}
 	delete(b.held, key)
 	e.ID = id
+	if r := b.heldOp[key]; r.Op == lifecycle.Start && !e.Failed() {
+		b.ready(key, r.View)
+	}
 	b.deliver(event{key, e})
 	return true
 }
@@ -297,6 +303,8 @@ func (b *Harness) apply(from string, effects []fsm.Effect) {
 		case agent.Cancel:
 			delete(b.held, from)
 			b.later(from, from, agent.Ended{ID: e.ID, ExitCode: -1, Error: "killed"})
+		case agent.Adopt:
+			b.ready(from, e.View)
 		case agent.Exit:
 			b.forget(from)
 		default:
@@ -406,4 +414,14 @@ func (b *Harness) run(from string, r agent.Run) {
 	}
 	ended.ID = r.ID
 	b.later(from, from, ended)
+	if r.Op == lifecycle.Start && !ended.Failed() {
+		b.ready(from, r.View)
+	}
+}
+
+// ready reports to an agent that a service is ready, if it is.
+func (b *Harness) ready(key string, v agent.View) {
+	if v.Policy.Service() && (b.Ready == nil || b.Ready(v.Path)) {
+		b.later(key, key, agent.ServiceChanged{Path: v.Path, State: agent.ServiceReady})
+	}
 }
