@@ -220,7 +220,11 @@ func (f *Failure) String() string {
 func (f *Failure) Again(now time.Time) string {
 	switch {
 	case !f.Next.IsZero():
-		text := "next try in " + max(0, f.Next.Sub(now)).Round(time.Second).String()
+		wait := max(0, f.Next.Sub(now))
+		if wait > 0 {
+			wait = max(wait.Round(time.Second), time.Second)
+		}
+		text := "next try in " + wait.String()
 		if f.Most > 0 {
 			text += fmt.Sprintf(", %d of %d", f.Tries+1, f.Most)
 		}
