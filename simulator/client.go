@@ -74,7 +74,7 @@ func (w *World) step(c *client, ev fsm.Event) {
 		c.keep(effects)
 	}
 	w.apply(c, effects)
-	if c.box != nil && c.run.id == 0 {
+	if c.box != nil && c.run.id == 0 && (c.agent == nil || c.agent.Idle()) {
 		w.inspect(c)
 	}
 }

@@ -58,7 +58,7 @@ func (a *Agent) Knows(id string) bool {
 
 // Idle reports whether the agent has no work, neither current nor queued.
 func (a *Agent) Idle() bool {
-	return a.running.id == 0 && a.pause.id == 0 && len(a.work) == 0 && len(a.queue) == 0
+	return a.running.id == 0 && a.pause.id == 0 && len(a.work) == 0 && len(a.queue) == 0 && !a.followUps
 }
 
 // Counts are the counters that number messages: IDs used, messages sent to the manager.

@@ -30,6 +30,7 @@ func (x *carrier) cancelled() bool {
 // LC-133: a later message ends a recipe that hangs. No try follows but the one that the message asks for.
 func TestRecipeIsEnded(t *testing.T) {
 	stop := &message.InstanceRequest{Path: server, Status: lifecycle.DeployedStopped}
+	start, drain, undeploy := lifecycle.Start, &message.InstanceDrain{Path: server}, &message.InstanceRequest{Path: server}
 	files := &message.ProbesSet{Path: server, Files: recipe("scripts/a.sh")}
 	upgrade := &message.InstanceRequest{
 		Path: server, Status: lifecycle.DeployedStarted, Upgrade: true, Version: after(message.Restart),
@@ -41,16 +42,17 @@ func TestRecipeIsEnded(t *testing.T) {
 		state   lifecycle.State
 		outcome message.Outcome
 	}{
-		"stop":  {lifecycle.Start, stop, "stop /vm/s", lifecycle.DeployedStopped, message.Cancelled},
-		"drain": {lifecycle.Start, &message.InstanceDrain{Path: server}, "stop /vm/s", lifecycle.DeployedStopped, message.Cancelled},
-		"undeploy": {
-			lifecycle.Start, &message.InstanceRequest{Path: server}, "stop /vm/s, undeploy /vm/s", lifecycle.NotDeployed, message.Cancelled,
+		"stop":     {start, stop, "stop /vm/s", lifecycle.DeployedStopped, message.Cancelled},
+		"drain":    {start, drain, "stop /vm/s", lifecycle.DeployedStopped, message.Cancelled},
+		"undeploy": {start, undeploy, "stop /vm/s, undeploy /vm/s", lifecycle.NotDeployed, message.Cancelled},
+		"reset":    {start, &message.AgentReset{}, "stop /vm/s, undeploy /vm/s", lifecycle.NotDeployed, message.Cancelled},
+		"files":    {start, files, "stop /vm/s, start /vm/s", lifecycle.DeployedStarted, message.Done},
+		"upgrade":  {start, upgrade, "stop /vm/s, deploy /vm/s, start /vm/s", lifecycle.DeployedStarted, message.Cancelled},
+
+		"stop of deploy": {lifecycle.Deploy, stop, "", lifecycle.NotDeployed, message.Cancelled},
+		"files of deploy": {
+			lifecycle.Deploy, files, "initialize /vm/s, deploy /vm/s, start /vm/s", lifecycle.DeployedStarted, message.Done,
 		},
-		"reset":           {lifecycle.Start, &message.AgentReset{}, "stop /vm/s, undeploy /vm/s", lifecycle.NotDeployed, message.Cancelled},
-		"files":           {lifecycle.Start, files, "stop /vm/s, start /vm/s", lifecycle.DeployedStarted, message.Done},
-		"upgrade":         {lifecycle.Start, upgrade, "stop /vm/s, deploy /vm/s, start /vm/s", lifecycle.DeployedStarted, message.Cancelled},
-		"stop of deploy":  {lifecycle.Deploy, stop, "", lifecycle.NotDeployed, message.Cancelled},
-		"files of deploy": {lifecycle.Deploy, files, "initialize /vm/s, deploy /vm/s, start /vm/s", lifecycle.DeployedStarted, message.Done},
 	} {
 		t.Run(name, func(t *testing.T) {
 			x, id := hanging(t, c.op)

@@ -17,7 +17,10 @@ var Table = sync.OnceValue(func() *phrase.Table {
 	return phrase.New(kinds(),
 		phrase.Form{Text: "halt {Machine}", Value: Stop{}, Does: "the agent stops: it finishes its work and says goodbye"},
 		phrase.Form{Text: "kill {Machine}", Value: Kill{}, Does: "the agent dies; the machine goes on"},
-		phrase.Form{Text: "crash {Machine}", Value: Crash{}, Does: "the machine dies; its disk stays. The target cannot tell. With the path of a service: its process is killed"},
+		phrase.Form{
+			Text: "crash {Machine}", Value: Crash{},
+			Does: "the machine dies; its disk stays. The target cannot tell. For a service: its process is killed",
+		},
 		phrase.Form{Text: "pause {Machine}", Value: Pause{}, Does: "everything on the machine is suspended"},
 		phrase.Form{Text: "destroy {Machine}", Value: Destroy{}, Does: "the machine and its disk are lost. The target knows when asked"},
 		phrase.Form{Text: "partition [{Machine}]", Value: Partition{}, Does: "no message passes; all wait. Without a machine: the broker is unreachable"},
