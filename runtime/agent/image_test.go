@@ -163,7 +163,7 @@ func TestEventForms(t *testing.T) {
 	}
 	for _, ev := range []fsm.Event{
 		fsm.Delivered{Msg: asked},
-		ServiceChanged{Path: "/vm/a", State: ServiceExited, ExitCode: 1, Error: "exit 1", Cause: lifecycle.Cause{Output: "no"}},
+		ServiceChanged{Path: "/vm/a", State: ServiceExited, Error: "exit 0", Cause: lifecycle.Cause{Output: "no"}},
 		fsm.Connected{},
 		fsm.Lost{Reason: "gone"},
 		fsm.Woken{Timer: timerAnswer},

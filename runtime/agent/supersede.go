@@ -50,7 +50,7 @@ func (a *Agent) supersedeByQueue() {
 	}
 }
 
-// supersedeBy ends the running recipe, now or after recipeGrace, if a message supersedes it. It reports whether it does.
+// supersedeBy reports whether a message supersedes the running recipe. If so, it ends that now or after recipeGrace.
 func (a *Agent) supersedeBy(m *message.Envelope) bool {
 	r := &a.running
 	if r.id == 0 || r.cancelled || a.firstRules {

@@ -77,7 +77,8 @@ func TestRepeatedDeploymentHasTheNewFiles(t *testing.T) {
 	x.ask(&message.ProbesSet{Path: server, Files: []message.File{mended}, Version: after(message.Redeploy)})
 	x.fail()
 	v := x.status(server, lifecycle.Deploying).Version
-	if files := effect[Run](x).Files(); len(files) != 1 || files[0].SHA256 != mended.SHA256 || v != after(message.Redeploy) {
+	files := effect[Run](x).Files()
+	if len(files) != 1 || files[0].SHA256 != mended.SHA256 || v != after(message.Redeploy) {
 		t.Errorf("it gets %v as version %v", files, v)
 	}
 }
@@ -102,12 +103,14 @@ func TestEndedUpdateIsRepeated(t *testing.T) {
 // LC-133: what does not make a recipe pointless waits for it.
 func TestRecipeIsNotEnded(t *testing.T) {
 	for name, b := range map[string]message.Body{
-		"dry run":      &message.InstanceRequest{Path: server, Status: lifecycle.DeployedStopped, DryRun: true},
-		"neighbour":    &message.InstanceRequest{Path: other},
-		"child":        &message.InstanceRequest{Path: page},
-		"same version": &message.InstanceRequest{Path: server, Status: lifecycle.DeployedStarted, Upgrade: true, Version: version1},
-		"probes":       &message.ProbesSet{Path: server, Files: recipe("Server.measures")},
-		"other epoch":  &message.AgentReset{Epoch: "earlier"},
+		"dry run":   &message.InstanceRequest{Path: server, Status: lifecycle.DeployedStopped, DryRun: true},
+		"neighbour": &message.InstanceRequest{Path: other},
+		"child":     &message.InstanceRequest{Path: page},
+		"same version": &message.InstanceRequest{
+			Path: server, Status: lifecycle.DeployedStarted, Upgrade: true, Version: version1,
+		},
+		"probes":      &message.ProbesSet{Path: server, Files: recipe("Server.measures")},
+		"other epoch": &message.AgentReset{Epoch: "earlier"},
 	} {
 		x, _ := hanging(t, lifecycle.Start)
 		if x.ask(b); x.cancelled() {

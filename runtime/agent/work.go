@@ -380,7 +380,9 @@ func (a *Agent) updateFailure(r running, e Ended) (cleared bool) {
 		}
 		return false
 	}
-	f := &lifecycle.Failure{Time: a.now, Operation: r.op.String(), ExitCode: e.ExitCode, Message: words(r, e), Cause: e.Cause}
+	f := &lifecycle.Failure{
+		Time: a.now, Operation: r.op.String(), ExitCode: e.ExitCode, Message: words(r, e), Cause: e.Cause,
+	}
 	if a.current != nil {
 		if _, asked := a.current.Body.(*message.InstanceRequest); asked {
 			f.Request = a.current.ID
