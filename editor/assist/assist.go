@@ -31,6 +31,9 @@ func Of(file string) langquery.Language {
 	if file == ".roboconf/check" {
 		return settings.Check{}
 	}
+	if words := strings.SplitN(file, "/", 4); len(words) == 4 && words[0] == "graph" && words[2] == "templates" {
+		return recipe.Script{}
+	}
 	switch strings.ToLower(path.Ext(file)) {
 	case ".graph", ".instances":
 		return graph.Language{}
@@ -73,7 +76,7 @@ func properties(file string) langquery.Language {
 	case name == instructions:
 		return settings.Instructions{}
 	case name == load.RecipeFile:
-		return settings.Recipe{}
+		return recipe.Settings{}
 	case name == modules:
 		return nil // names of Puppet modules, which are not supported
 	}

@@ -11,6 +11,8 @@ import (
 	"github.com/roboconf/workbench/model/decl"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/job"
+	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/model/recipe"
 	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/model/syntax"
 )
@@ -285,6 +287,9 @@ func (b *book) sortOfResource(file string) sortOf {
 	}
 	if _, known := b.Result.Resources[folder]; !known {
 		return otherFile
+	}
+	if rest == load.RecipeFile && !b.ofMachine(folder) || recipe.IsConfig(rest) {
+		return recipeFile
 	}
 	if strings.EqualFold(path.Ext(rest), ".properties") {
 		if !strings.Contains(rest, "/") && b.ofMachine(folder) {

@@ -6,6 +6,9 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/check"
+	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/model/properties"
 	"github.com/roboconf/workbench/model/recipe"
 	"github.com/roboconf/workbench/model/source"
 )
@@ -94,29 +97,9 @@ func (b *book) namesFor(c *model.Component) recipe.Names {
 	if n, known := r.told[c]; known {
 		return n
 	}
-	n := recipe.Names{Own: locals(b.types.Exports(c), ""), Imports: make(map[string][]string), Ancestors: make(map[string][]string)}
-	for _, i := range b.types.Imports(c) {
-		n.Imports[i.Prefix] = append(n.Imports[i.Prefix], b.imported(i)...)
-	}
-	b.above(c, n.Ancestors)
+	n := check.RecipeNames(b.types, c, b.aliases)
 	r.told[c] = n
 	return n
-}
-
-// imported returns the local names of the variables of one import.
-func (b *book) imported(i model.Import) []string {
-	if i.Name != "*" {
-		return []string{i.Name}
-	}
-	switch {
-	case i.External:
-		return b.aliases(i.Prefix)
-	case b.types.Component(i.Prefix) != nil:
-		return locals(b.types.Exports(b.types.Component(i.Prefix)), i.Prefix)
-	case b.types.Facet(i.Prefix) != nil:
-		return locals(b.types.FacetExports(b.types.Facet(i.Prefix)), i.Prefix)
-	}
-	return nil
 }
 
 // aliases returns the names that the known applications export under a prefix.
@@ -137,41 +120,29 @@ func (b *book) aliases(prefix string) (list []string) {
 	return list
 }
 
-// above adds the exports of the components on which a component may run, up to the roots.
-func (b *book) above(c *model.Component, to map[string][]string) {
-	for _, a := range b.types.Ancestors(c) {
-		if _, known := to[a.Name]; !known {
-			to[a.Name] = locals(b.types.Exports(a), "")
-			b.above(a, to)
-		}
-	}
-}
-
-// locals returns the local names of variables without duplicates; with a prefix, only of those under it.
-func locals(exports []model.Variable, prefix string) (list []string) {
-	for _, v := range exports {
-		if p, local := model.SplitName(v.Name); (prefix == "" || p == prefix) && !slices.Contains(list, local) {
-			list = append(list, local)
-		}
-	}
-	return list
-}
-
 // recipe collects the mentions in one recipe file. Variables that the file itself sets are skipped.
 func (b *book) recipe(file string) {
 	rest := strings.TrimPrefix(file, b.inProject("graph")+"/")
-	folder, _, _ := strings.Cut(rest, "/")
+	folder, inside, _ := strings.Cut(rest, "/")
 	users := b.folders().users[folder]
 	if len(users) == 0 {
 		return
 	}
 	text, ok := b.Text(file)
-	if !ok || b.only && !strings.Contains(strings.ToLower(text), strings.ToLower(recipe.Mangle(b.name.Text))) {
+	has := func(word string) bool { return strings.Contains(strings.ToLower(text), strings.ToLower(word)) }
+	if !ok || b.only && !has(recipe.Mangle(b.name.Text)) && !has(b.name.Text) {
 		return
 	}
 	m := mentions{b, file, text, users}
 	lang := recipe.LanguageOf(path.Base(file), text)
-	if lang == recipe.Manifest {
+	switch {
+	case inside == load.RecipeFile:
+		m.commands()
+		return
+	case recipe.IsConfig(inside):
+		m.config()
+		return
+	case lang == recipe.Manifest:
 		m.manifest()
 		return
 	}
@@ -193,6 +164,46 @@ type mentions struct {
 	*book
 	file, text string
 	users      []*model.Component
+}
+
+// commands adds the variables in the commands of recipe.properties.
+func (m mentions) commands() {
+	for _, c := range load.Commands(properties.Parse(m.text)) {
+		s := recipe.Read(recipe.Shell, c.Text)
+		for _, u := range s.Uses {
+			if !slices.Contains(s.Sets, u.Name) {
+				m.variable(recipe.Use{Name: u.Name, Span: c.Place(u.Span)})
+			}
+		}
+	}
+}
+
+// config adds the names in the tags of a file of templates/.
+func (m mentions) config() {
+	tags, _ := recipe.Tags(m.text)
+	for _, t := range tags {
+		known := func(c *model.Component) bool { return m.namesFor(c).DecodeTag(t.Name, t.Inside).Known }
+		i := slices.IndexFunc(m.users, known)
+		if i < 0 || !t.Reads() && t.Kind != recipe.TagClose {
+			continue
+		}
+		c := m.users[i]
+		means := m.namesFor(c).DecodeTag(t.Name, t.Inside)
+		add := func(n Name, start int, word string) {
+			at := source.Span{Start: start, End: start + len(word)}
+			m.note(n, source.Place{File: m.file, Span: at}, Recipe)
+		}
+		full := t.Name == means.Prefix+"."+means.Local
+		if full || means.Role == recipe.Section {
+			add(m.prefix(c, means.Prefix), t.NameSpan.Start, means.Prefix)
+		}
+		switch {
+		case full || means.Role == recipe.Imported && t.Name == means.Local:
+			add(m.local(c, means.Prefix, means.Local), t.NameSpan.End-len(means.Local), means.Local)
+		case means.Role != recipe.Section && means.Role != recipe.Context:
+			m.variable(recipe.Use{Name: t.Name, Span: t.NameSpan})
+		}
+	}
 }
 
 // meaning returns the meaning of a name for the first component that knows it.
@@ -243,7 +254,7 @@ func (m mentions) variable(u recipe.Use) {
 func (m mentions) anyImport(local string, at source.Span) {
 	for _, c := range m.users {
 		for _, i := range m.types.Imports(c) {
-			if i.Name == local || i.Name == "*" && slices.Contains(m.imported(i), local) {
+			if i.Name == local || i.Name == "*" && slices.Contains(m.namesFor(c).Imports[i.Prefix], local) {
 				m.mention(m.local(c, i.Prefix, local), at, local)
 				return
 			}

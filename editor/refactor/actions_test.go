@@ -202,8 +202,8 @@ func TestRefactorings(t *testing.T) {
 			nil,
 		},
 		{
-			"a recipe of scripts", graph, "We|b {", "Create the recipe of Web",
-			map[string]string{"graph/Web/scripts/update.sh": "$App_size", "graph/Web/scripts/start.sh": "# Given: $host, $ip, $port\n"},
+			"a service", graph, "We|b {", "Create the recipe of Web",
+			map[string]string{"graph/Web/recipe.properties": "# Given: $host, $ip, $port\n# Given: $App_size"},
 			nil,
 		},
 		{

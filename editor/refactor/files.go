@@ -130,7 +130,7 @@ func newRecipeFile(r *load.Result, name string) (source.File, bool) {
 		slices.Contains(recipe.Actions, action) {
 		return recipe.ScriptFor(s, action), true
 	}
-	for _, s.Installer = range []string{"target", "file", "puppet"} {
+	for _, s.Installer = range []string{"target", "file", "puppet", "script"} {
 		if f := recipe.Skeleton(s)[0]; f.Name == parts[2] {
 			return f, true
 		}

@@ -20,18 +20,20 @@ func recipeFiles(c *cure) {
 	}
 }
 
-// noScripts creates the folder for scripts. Other files stay where they are.
+// noScripts gives a recipe a service, or a start script if it has settings already. Other files stay where they are.
 func noScripts(c *cure) {
 	t := c.component()
 	if t == nil {
 		return
 	}
-	dir, _ := resourceDir(c.Result, t)
-	files := recipe.Skeleton(sketch(c.graph, t))
-	for i := range files {
-		files[i].Name = path.Join(dir, files[i].Name)
+	files := c.notes.skeleton(c.Result, t)
+	if len(files) == 0 {
+		dir, _ := resourceDir(c.Result, t)
+		start := recipe.ScriptFor(sketch(c.graph, t), "start")
+		start.Name = path.Join(dir, start.Name)
+		files = []source.File{start}
 	}
-	c.offerFiles(diag.Say("Create the scripts"), files)
+	c.offerFiles(diag.Say("Create the recipe of %s", t.Name), files)
 }
 
 // targetKey adds a key to a target definition.

@@ -40,10 +40,10 @@ func (n *notes) skeleton(r *load.Result, t *model.Component) (files []source.Fil
 
 // served reports whether a recipe already has a file with the same purpose.
 func served(inside []string, file string) bool {
-	in, name := path.Split(file)
+	name := path.Base(file)
 	switch {
-	case in == recipe.Scripts+"/":
-		return recipe.Choose(inside, strings.TrimSuffix(name, path.Ext(name))).File != ""
+	case name == load.RecipeFile:
+		return slices.Contains(inside, name) || slices.ContainsFunc(inside, recipe.IsScript)
 	case path.Ext(name) == ".pp":
 		return len(recipe.Modules(inside)) > 0 && slices.ContainsFunc(inside, func(f string) bool { return path.Ext(f) == ".pp" })
 	case name == targetFile:

@@ -92,7 +92,7 @@ var descriptorRules = []question{
 // projectRules check the folder, with or without a graph.
 var projectRules = slices.Concat(descriptorRules, []question{
 	descriptorKeys, unknownDSL, entryFiles, importedFiles, recipeFolder, texts, configuration, profileLines,
-	rulesAlone, ruleCommands, ruleNames, scheduled, commandTwins, probesAlone, probeExtensions, events,
+	rulesAlone, ruleCommands, ruleNames, scheduled, commandTwins, probesAlone, probeExtensions, events, rolloutLines,
 })
 
 // nameRules check only the names of types and files. If no name changed, only the rules with findings run again.

@@ -33,7 +33,8 @@ type recipeFile struct {
 	// names are possible names of imported variables; see recipe.Scan.
 	names      []recipe.Use
 	script     *recipe.Script
-	required   func() []recipe.Use // see recipe.Required
+	required   func() []recipe.Use     // see recipe.Required
+	commands   func() []recipe.Command // of a shell script
 	lines      *source.Lines
 	properties *properties.File
 }
@@ -46,6 +47,12 @@ func (m *recipeMemo) file(fsys fs.FS, name string) *recipeFile {
 	}
 	f := &recipeFile{name: name, text: text, form: form, err: err}
 	f.required = sync.OnceValue(func() []recipe.Use { return recipe.Required(text) })
+	f.commands = sync.OnceValue(func() []recipe.Command {
+		if f.language() != recipe.Shell || !recipe.MayServe(text) {
+			return nil
+		}
+		return recipe.Commands(text)
+	})
 	m.files[name] = f
 	return f
 }

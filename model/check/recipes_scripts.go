@@ -19,7 +19,9 @@ import (
 func (r *recipes) scripts(c *model.Component, dir string) (found []diag.Problem) {
 	files := r.files[dir]
 	inFolder := func(file string) bool { return strings.HasPrefix(file, recipe.Scripts+"/") }
-	if len(files) > 0 && !slices.ContainsFunc(files, inFolder) && !r.hasScriptsFolder(dir) {
+	policy := r.graph.Policy(c.Name)
+	if len(files) > 0 && !slices.ContainsFunc(files, inFolder) && !r.hasScriptsFolder(dir) && !policy.Service() &&
+		policy.Packages == "" {
 		return []diag.Problem{onType(diag.RecScriptNoScriptsDir, c.Name, c.Origin, detail(diag.KindComponent, c.Name))}
 	}
 	heir := r.toldAbove(c, dir)
@@ -29,7 +31,7 @@ func (r *recipes) scripts(c *model.Component, dir string) (found []diag.Problem)
 		case choice.File == "" && action == "update":
 			found = append(found, r.missingUpdate(c, dir)...)
 		case heir:
-		case choice.File == "" && (action == "start" || action == "stop"):
+		case choice.File == "" && (action == "start" || action == "stop") && !policy.Service():
 			p := onType(diag.XMissingScript, c.Name, c.Origin, detail(diag.KindName, action))
 			p.Fixes = r.addScript(c, dir, action)
 			found = append(found, p)
@@ -42,7 +44,10 @@ func (r *recipes) scripts(c *model.Component, dir string) (found []diag.Problem)
 			found = append(found, r.script(c, dir, file)...)
 		}
 	}
-	return found
+	if !heir {
+		found = append(found, r.processes(c, dir)...)
+	}
+	return append(found, r.templates(c, dir)...)
 }
 
 // toldAbove reports whether a super component with the same recipe and installer exists. A missing file is then only
@@ -70,9 +75,10 @@ func (r *recipes) addScript(c *model.Component, dir, action string) []diag.Fix {
 }
 
 // missingUpdate reports a component with imports but without an update script, because it would not notice changes.
-// Jobs do not need one. If the recipe belongs to a super component, the fix adds the script there.
+// Jobs and services do not need one. If the recipe belongs to a super component, the fix adds the script there.
 func (r *recipes) missingUpdate(c *model.Component, dir string) []diag.Problem {
-	if len(r.graph.Imports(c)) == 0 || r.graph.Policy(c.Name).Job || r.toldAbove(c, dir) && len(r.graph.Imports(r.super(c))) > 0 {
+	if policy := r.graph.Policy(c.Name); len(r.graph.Imports(c)) == 0 || policy.Job || policy.Service() ||
+		r.toldAbove(c, dir) && len(r.graph.Imports(r.super(c))) > 0 {
 		return nil
 	}
 	p := onType(diag.XMissingUpdateRecipe, c.Name, c.Origin, detail(diag.KindComponent, c.Name))
@@ -207,7 +213,8 @@ func (r *recipes) typeOf(imports []model.Import, name string) (prefix, local str
 // nor while imports may be unread.
 func (r *recipes) fails(c *model.Component, dir string, f *recipeFile, u recipe.Use) bool {
 	runs := func(action string) bool { return r.path(dir, recipe.Choose(r.files[dir], action).File) == f.name }
-	return f.language() == recipe.Shell && len(r.graph.Subs(c)) == 0 && slices.ContainsFunc(recipe.Actions, runs) &&
+	return f.language() == recipe.Shell && len(r.graph.Subs(c)) == 0 &&
+		(slices.ContainsFunc(recipe.Actions, runs) || r.path(dir, r.graph.Policy(c.Name).Run) == f.name) &&
 		!diag.Has(r.result.Problems, diag.Severe) && slices.Contains(f.required(), u)
 }
 
@@ -266,18 +273,14 @@ func (r *recipes) exported(prefix string) (names []string) {
 // meant reports whether a name that the search found is really used in the parsed script, and is not set by a script of
 // the recipe.
 func (r *recipes) meant(dir string, f *recipeFile, u recipe.Use) bool {
-	if !slices.Contains(f.parsed().Uses, u) {
-		return false
-	}
-	for _, other := range r.files[dir] {
-		if !recipe.IsScript(other) {
-			continue
-		}
-		if _, sets := slices.BinarySearch(r.open(dir, other).parsed().Sets, u.Name); sets {
-			return false
-		}
-	}
-	return true
+	return slices.Contains(f.parsed().Uses, u) && !r.setByScript(dir, u.Name)
+}
+
+// setByScript reports whether a script of a recipe sets a variable.
+func (r *recipes) setByScript(dir, name string) bool {
+	return slices.ContainsFunc(r.files[dir], func(file string) bool {
+		return recipe.IsScript(file) && slices.Contains(r.open(dir, file).parsed().Sets, name)
+	})
 }
 
 // unknownVariable reports a variable, with similar names or a fix that imports it.

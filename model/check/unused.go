@@ -112,7 +112,8 @@ func (s *subject) usedByRecipes(family []*model.Component, local string) bool {
 		if !ok {
 			continue
 		}
-		if s.speaksOf(r, dir, s.graph.Installer(c), local, false) {
+		checked := local == "port" && s.graph.Policy(c.Name).Service() // by the check of readiness
+		if checked || s.speaksOf(r, dir, s.graph.Installer(c), local, false) {
 			return true
 		}
 	}
@@ -187,6 +188,9 @@ func (s *subject) usesPrefix(c *model.Component, prefix string) bool {
 		installer := s.graph.Installer(member)
 		if !ok || len(r.files[dir]) == 0 || strings.EqualFold(installer, model.MachineInstaller) || strings.EqualFold(installer, "logger") {
 			continue
+		}
+		if s.graph.Policy(member.Name).Service() {
+			return true // its program gets the environment, and may not be a file of the recipe
 		}
 		looked = true
 		if s.speaksOf(r, dir, installer, prefix, true) ||

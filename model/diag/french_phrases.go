@@ -20,6 +20,26 @@ var frenchPhrases = map[string]string{
 	"write a folder or a name without **: both match at any depth": "écrivez un dossier ou un nom sans ** : " +
 		"ils s'appliquent à toute profondeur",
 
+	"a job has no service; write its command into scripts/start.sh, or remove job": "une tâche n'a pas de service ; " +
+		"écrivez sa commande dans scripts/start.sh, ou supprimez job",
+	"only the installer script runs services, and this one is %s": "seul l'installateur script exécute des services, " +
+		"or celui-ci est %s",
+	"the shell does not get this backslash; write \\\\ for one": "le shell ne reçoit pas cette barre oblique inverse ; " +
+		"écrivez \\\\ pour en obtenir une",
+	"Make it a service: move it to run in recipe.properties": "En faire un service : la déplacer vers run dans " +
+		"recipe.properties",
+	"Make it a service: rename it to run.sh":  "En faire un service : le renommer en run.sh",
+	"the key run takes its place":             "la clé run le remplace",
+	"a shell cannot read it: %s":              "un shell ne peut pas la lire : %s",
+	"Keep it in the foreground":               "Le garder au premier plan",
+	"Make it a comment":                       "En faire un commentaire",
+	"the recipe has no file %s":               "la recette n'a pas de fichier %s",
+	"the section %s is not closed":            "la section %s n'est pas fermée",
+	"the tag is not closed with %s":           "la balise n'est pas fermée par %s",
+	"the tag has no name":                     "la balise n'a pas de nom",
+	"write two delimiters, as in %s":          "écrivez deux délimiteurs, comme dans %s",
+	"%s is not the section that is open here": "%s n'est pas la section ouverte ici",
+
 	// Values of properties files.
 	"%s is always a number: write one, without unit or comment":      "%s est toujours un nombre : écrivez-en un, sans unité ni commentaire",
 	"%s is a percentage, from 0 to 100":                              "%s est un pourcentage, de 0 à 100",
@@ -121,7 +141,6 @@ var frenchPhrases = map[string]string{
 	"Create the command %s":                        "Créer la commande %s",
 	"Create the recipe folder of %s":               "Créer le dossier de recette du composant %s",
 	"Create the recipe of %s":                      "Créer la recette du composant %s",
-	"Create the scripts":                           "Créer les scripts",
 	"Fix all findings of this kind in the file":    "Corriger tous les constats de ce genre dans le fichier",
 	"Fix all findings of this kind in the project": "Corriger tous les constats de ce genre dans le projet",
 	"Declare it here as well":                      "Le déclarer ici aussi",

@@ -12,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/properties"
+	"github.com/roboconf/workbench/model/source"
 )
 
 // Signals are the values of KeyReload that are not commands. Each can also be written with SIG before it.
@@ -137,6 +138,38 @@ func syncType(value string) (string, *properties.Invalid) {
 	return strings.Join(patterns, " "), nil
 }
 
+// Command is a value of recipe.properties, or its end, in which variables are expanded.
+type Command struct {
+	properties.Entry
+	Text string
+}
+
+// Place returns the span in the file of a part of Text.
+func (c Command) Place(s source.Span) source.Span {
+	skipped := len(c.Value) - len(c.Text)
+	return c.Span(skipped+s.Start, skipped+s.End)
+}
+
+// Commands returns the values of KeyRun, KeyReady and KeyReload, without the kind of check.
+func Commands(f *properties.File) (list []Command) {
+	for _, key := range []string{KeyRun, KeyReady, KeyReload} {
+		e, _ := f.Find(key)
+		c := Command{e, e.Value}
+		if key == KeyReady {
+			c.Text = readyOf(e.Value).Arg
+		}
+		if c.Text != "" && strings.HasSuffix(e.Value, c.Text) {
+			list = append(list, c)
+		}
+	}
+	return list
+}
+
+// CallsRunScript reports whether a text names model.RunScript outside of its comments.
+func CallsRunScript(text string) bool {
+	return strings.Contains(text, "run.sh") && runScriptName.MatchString(text)
+}
+
 // maxCallerSize is the size above which a file is not searched for a call of model.RunScript.
 const maxCallerSize = 256 << 10
 
@@ -156,7 +189,7 @@ func (l *loader) runsScript(folder string) bool {
 			continue
 		}
 		// A file that is not a text calls nothing.
-		if text, _ := l.folder.read(name); strings.Contains(text, "run.sh") && runScriptName.MatchString(text) {
+		if text, _ := l.folder.read(name); CallsRunScript(text) {
 			return false
 		}
 	}

@@ -81,7 +81,9 @@ func (s Schema) Read(name string, f *File) *Values {
 				v.errors[e.Key] = *p
 			}
 		case known:
-			if v.Map[e.Key] = s.value(v, k, e); !v.Wrong(e.Key) && !k.Command {
+			if v.Map[e.Key] = s.value(v, k, e); k.Command {
+				v.suspiciousCommand(e)
+			} else if !v.Wrong(e.Key) {
 				v.Suspicious(e)
 			}
 		default:

@@ -61,6 +61,27 @@ func (r *Report) Suspicious(e Entry) {
 	}
 }
 
+// suspiciousCommand warns of what a properties file does to a shell command: it removes single backslashes, and keeps
+// quotes around the whole value.
+func (r *Report) suspiciousCommand(e Entry) {
+	written, start := e.rest.Of(r.File.text), e.rest.Start
+	for at := 0; at < len(written)-1; at++ {
+		if written[at] != '\\' {
+			continue
+		}
+		at++
+		if c := written[at]; c != '\\' && c != 'u' && !isLineEnd(c) {
+			p := r.Add(diag.XSuspiciousValue, source.Span{Start: start + at - 1, End: start + at}, detail(diag.KindName, e.Key))
+			p.Reason = diag.Say("the shell does not get this backslash; write \\\\ for one")
+			p.Fixes = fix(diag.Say("Double the backslashes"), source.Edit{Place: p.Place, With: `\\`})
+		}
+	}
+	value := e.ValueSpan.Of(r.File.text)
+	if open, _ := quotesOf(value); open > 0 && strings.Contains(value, " ") && commentIn(value) < 0 {
+		r.Punctuation(e, false)
+	}
+}
+
 // endsStatement reports whether a value ends with its only semicolon. With several, it is a list such as a=1;b=2;.
 func endsStatement(written string) bool {
 	rest, ends := strings.CutSuffix(written, ";")

@@ -39,6 +39,8 @@ const (
 	Imported             // an exported variable of an imported instance
 	Constant             // set for every recipe: the instance, the request, the change
 	Changed              // a variable of the changed import
+	Section              // in a template, an imported prefix: the section is repeated for each instance
+	Context              // in a template, a name that no script has, such as instancePath
 )
 
 // Meaning is the meaning of the name of a variable.
@@ -61,6 +63,8 @@ const Any = "*"
 type Names struct {
 	// Own are the local names of the exports.
 	Own []string
+	// Prefixes are the names under which the component exports.
+	Prefixes []string
 	// Imports maps prefixes to the exported local names; a prefix without an exporter has none.
 	Imports map[string][]string
 	// Ancestors maps components to the local names of their exports.

@@ -24,6 +24,7 @@ const (
 	Ruby
 	Template // Mustache, in a script
 	Manifest // Puppet
+	Config   // Mustache, in a file of ConfigTemplates
 )
 
 // LanguageOf returns the language by the first line of a script, else by the name of the file. A script without

@@ -200,15 +200,18 @@ func TestAddingParameters(t *testing.T) {
 // The files of a skeleton are those that the checks require.
 func TestSkeleton(t *testing.T) {
 	s := recipe.Sketch{Component: "web-app", Installer: "Script", Exports: []string{"ip", "web-port"}, Imports: []string{"MySQL"}}
-	var got []string
-	for _, f := range recipe.Skeleton(s) {
-		got = append(got, f.Name)
+	if got := recipe.Skeleton(s); len(got) != 1 || got[0].Name != "recipe.properties" ||
+		!strings.Contains(got[0].Text, "\nrun = ") {
+		t.Errorf("got %+v, want a service", got)
+	}
+	for _, action := range recipe.Actions {
+		f := recipe.ScriptFor(s, action)
 		if script := recipe.Read(recipe.Shell, f.Text); script.Guessed || !f.Executable || len(script.Uses) > 0 {
 			t.Errorf("%s: %+v", f.Name, script)
 		}
-	}
-	if want := []string{"scripts/deploy.sh", "scripts/start.sh", "scripts/update.sh", "scripts/stop.sh", "scripts/undeploy.sh"}; !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
+		if strings.Contains(f.Text, "must return") != (action == "start") {
+			t.Errorf("%s:\n%s", f.Name, f.Text)
+		}
 	}
 	s.Installer = "puppet"
 	f := recipe.Skeleton(s)[0]

@@ -23,11 +23,7 @@ type Sketch struct {
 func Skeleton(s Sketch) (files []source.File) {
 	switch strings.ToLower(s.Installer) {
 	case "script":
-		for _, action := range Actions {
-			if action != "update" || len(s.Imports) > 0 {
-				files = append(files, ScriptFor(s, action))
-			}
-		}
+		files = []source.File{serviceFor(s)}
 	case "puppet":
 		module := ModulePrefix + strings.ToLower(Mangle(s.Component))
 		files = []source.File{{Name: module + "/manifests/init.pp", Text: manifestOf(s, module)}}
@@ -53,18 +49,44 @@ const (
 	Templates    = "roboconf-templates"
 )
 
+// serviceFor returns the recipe.properties of a service that does nothing yet.
+func serviceFor(s Sketch) source.File {
+	var b strings.Builder
+	fmt.Fprintf(&b, "# Replace the command by the one that runs %s in the foreground. The agent keeps it running.\n",
+		s.Component)
+	given(&b, s.Exports, s.Imports)
+	b.WriteString("run = sleep infinity\n")
+	if slices.Contains(s.Exports, "port") {
+		b.WriteString("# Remove this line when the command listens on $port.\nready = none\n")
+	}
+	b.WriteString("# Debian packages to install first:\n# packages = python3, curl\n")
+	return source.File{Name: "recipe.properties", Text: b.String()}
+}
+
+// given writes comments with the variables of some exports and imports.
+func given(b *strings.Builder, exports, imports []string) {
+	if len(exports) > 0 {
+		fmt.Fprintf(b, "# Given: %s\n", strings.Join(withDollars(exports), ", "))
+	}
+	for _, prefix := range imports {
+		p := Mangle(prefix)
+		fmt.Fprintf(b, "# Given: $%s_size, then $%s_0_name and what %s exports, $%s_1_name ...\n", p, p, prefix, p)
+	}
+}
+
 // ScriptFor returns a script for one action that does nothing yet.
 func ScriptFor(s Sketch, action string) source.File {
 	var b strings.Builder
 	fmt.Fprintf(&b, "#!/bin/sh\n# %s\nset -eu\n", sentences[action](s.Component))
-	if len(s.Exports) > 0 && action != "update" {
-		fmt.Fprintf(&b, "# Given: %s\n", strings.Join(withDollars(s.Exports), ", "))
-	}
-	if action == "start" || action == "update" {
-		for _, prefix := range s.Imports {
-			p := Mangle(prefix)
-			fmt.Fprintf(&b, "# Given: $%s_size, then $%s_0_name and what %s exports, $%s_1_name ...\n", p, p, prefix, p)
-		}
+	switch action {
+	case "start":
+		b.WriteString("# This script must return. A server that stays in the foreground belongs in recipe.properties:\n" +
+			"# run = COMMAND\n")
+		given(&b, s.Exports, s.Imports)
+	case "update":
+		given(&b, nil, s.Imports)
+	default:
+		given(&b, s.Exports, nil)
 	}
 	return source.File{Name: Scripts + "/" + action + ".sh", Text: b.String(), Executable: true}
 }

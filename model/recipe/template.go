@@ -1,8 +1,10 @@
 package recipe
 
 import (
+	"cmp"
 	"strings"
 
+	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/source"
 )
 
@@ -30,16 +32,37 @@ type Tag struct {
 	Inside []string
 }
 
+// Reads reports whether the name of the tag is looked up.
+func (t Tag) Reads() bool {
+	return t.Kind == TagVariable || t.Kind == TagSection || t.Kind == TagInverted
+}
+
+// TemplateFault is a syntax error of a template.
+type TemplateFault struct {
+	Span   source.Span
+	Reason diag.Phrase
+}
+
 // Tags parses a template. ok is false if a tag or a section is not closed; the tags before the error are returned
 // anyway.
 func Tags(text string) (tags []Tag, ok bool) {
+	tags, fault := ParseTemplate(text)
+	return tags, fault == nil
+}
+
+// ParseTemplate is Tags with the first error; nil if there is none.
+func ParseTemplate(text string) (tags []Tag, fault *TemplateFault) {
 	open, shut := "{{", "}}"
 	var inside []string
-	ok = true
+	var opened []source.Span
+	fail := func(at source.Span, reason diag.Phrase) { fault = cmp.Or(fault, &TemplateFault{at, reason}) }
 	for at := 0; ; {
 		n := strings.Index(text[at:], open)
 		if n < 0 {
-			return tags, ok && len(inside) == 0
+			if last := len(inside) - 1; last >= 0 {
+				fail(opened[last], diag.Say("the section %s is not closed", inside[last]))
+			}
+			return tags, fault
 		}
 		start := at + n
 		close := shut
@@ -47,27 +70,35 @@ func Tags(text string) (tags []Tag, ok bool) {
 			close = "}}}"
 		}
 		length := strings.Index(text[start+len(open):], close)
+		opening := source.Span{Start: start, End: start + len(open)}
 		if length < 0 {
-			return tags, false
+			fail(opening, diag.Say("the tag is not closed with %s", close))
+			return tags, fault
 		}
 		end := start + len(open) + length + len(close)
 		t := tagOf(text, source.Span{Start: start, End: end}, len(open), len(close))
-		switch t.Kind {
-		case TagClose:
-			if len(inside) == 0 || inside[len(inside)-1] != t.Name {
-				ok = false
-			} else {
-				inside = inside[:len(inside)-1]
-			}
-		case TagDelimiters:
+		switch last := len(inside) - 1; {
+		case t.Kind == TagComment:
+		case t.Kind == TagDelimiters:
 			if words := strings.Fields(strings.Trim(t.Name, "=")); len(words) == 2 {
 				open, shut = words[0], words[1]
+			} else {
+				fail(t.Span, diag.Say("write two delimiters, as in %s", "{{=<% %>=}}"))
 			}
+		case strings.Contains(t.Name, open):
+			fail(opening, diag.Say("the tag is not closed with %s", close))
+		case t.Name == "":
+			fail(t.Span, diag.Say("the tag has no name"))
+		case t.Kind != TagClose:
+		case last < 0 || inside[last] != t.Name:
+			fail(t.Span, diag.Say("%s is not the section that is open here", t.Name))
+		default:
+			inside, opened = inside[:last], opened[:last]
 		}
 		t.Inside = append([]string(nil), inside...)
 		tags = append(tags, t)
 		if t.Kind == TagSection || t.Kind == TagInverted {
-			inside = append(inside, t.Name)
+			inside, opened = append(inside, t.Name), append(opened, t.Span)
 		}
 		at = end
 	}
@@ -102,7 +133,7 @@ func tagOf(text string, whole source.Span, open, shut int) Tag {
 func ImportedNames(text string) (uses []Use) {
 	tags, _ := Tags(text)
 	for _, t := range tags {
-		if t.Kind != TagVariable && t.Kind != TagSection && t.Kind != TagInverted {
+		if !t.Reads() {
 			continue
 		}
 		scope := strings.Join(append(append([]string{""}, t.Inside...), ""), ".")

@@ -20,7 +20,7 @@ func (Script) Complete(g langquery.Snapshot, file string, at int) langquery.Comp
 	switch p.lang {
 	case recipe.Manifest:
 		return p.parameters(at)
-	case recipe.Template:
+	case recipe.Template, recipe.Config:
 		if c, inside := p.inTag(at); inside {
 			return c
 		}
@@ -177,6 +177,8 @@ func (p *page) inTag(at int) (langquery.Completion, bool) {
 	case sigil == "/" && scope != "":
 		items.Word(0, langquery.KindProperty, scope, "", tags[scope].In(p.Language))
 	case sigil == "/" || sigil == ">":
+	case p.lang == recipe.Config && inside[scope] == nil, p.lang == recipe.Config && scope == "":
+		p.configNames(items, around, sigil)
 	default:
 		p.namesIn(items, scope, sigil)
 	}

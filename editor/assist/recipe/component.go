@@ -9,6 +9,7 @@ import (
 	"github.com/roboconf/workbench/editor/langquery"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/bind"
+	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/recipe"
 )
 
@@ -38,8 +39,11 @@ func open(g langquery.Snapshot, file string) (*page, bool) {
 	if below && deeper {
 		p.component = p.servedBy(folder)
 	}
+	if recipe.IsConfig(p.relative()) {
+		p.lang = recipe.Config
+	}
 	if p.component != nil {
-		p.names = p.told()
+		p.names = check.RecipeNames(p.graph, p.component, p.aliases)
 	}
 	for _, action := range recipe.Actions {
 		if strings.HasPrefix(path.Base(file), action) {
@@ -65,36 +69,6 @@ func (p *page) servedBy(folder string) *model.Component {
 	return nil
 }
 
-// told returns the variables that the recipe gets (PL-35).
-func (p *page) told() recipe.Names {
-	n := recipe.Names{Own: locals(p.graph.Exports(p.component)), Imports: map[string][]string{}, Ancestors: map[string][]string{}}
-	for _, i := range p.graph.Imports(p.component) {
-		n.Imports[i.Prefix] = append(n.Imports[i.Prefix], p.brought(i)...)
-	}
-	for todo := p.graph.Ancestors(p.component); len(todo) > 0; todo = todo[1:] {
-		if _, known := n.Ancestors[todo[0].Name]; !known {
-			n.Ancestors[todo[0].Name] = locals(p.graph.Exports(todo[0]))
-			todo = append(todo, p.graph.Ancestors(todo[0])...)
-		}
-	}
-	return n
-}
-
-// brought returns the local names of the variables of an import, sorted.
-func (p *page) brought(i model.Import) []string {
-	switch {
-	case i.Name != "*":
-		return []string{i.Name}
-	case i.External:
-		return p.aliases(i.Prefix)
-	case p.graph.Component(i.Prefix) != nil:
-		return under(p.graph.Exports(p.graph.Component(i.Prefix)), i.Prefix)
-	case p.graph.Facet(i.Prefix) != nil:
-		return under(p.graph.FacetExports(p.graph.Facet(i.Prefix)), i.Prefix)
-	}
-	return nil
-}
-
 // aliases returns the names that other applications export under a prefix.
 func (p *page) aliases(prefix string) (list []string) {
 	for _, other := range p.Beside {
@@ -107,26 +81,6 @@ func (p *page) aliases(prefix string) (list []string) {
 	}
 	slices.Sort(list)
 	return slices.Compact(list)
-}
-
-// locals returns the local names of variables, sorted, without duplicates.
-func locals(exports []model.Variable) (list []string) {
-	for _, v := range exports {
-		_, local := model.SplitName(v.Name)
-		list = append(list, local)
-	}
-	slices.Sort(list)
-	return slices.Compact(list)
-}
-
-// under returns the local names of the variables with a prefix.
-func under(exports []model.Variable, prefix string) (list []string) {
-	for _, v := range exports {
-		if p, local := model.SplitName(v.Name); p == prefix {
-			list = append(list, local)
-		}
-	}
-	return list
 }
 
 // prefixes returns those of the imports, sorted.

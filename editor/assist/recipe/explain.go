@@ -16,6 +16,8 @@ var constants = map[string]i18n.Text{
 	"ROBOCONF_CLEAN_INSTANCE_PATH":          "The path of the instance as one word, from its root: for names of files.",
 	"ROBOCONF_CLEAN_REVERSED_INSTANCE_PATH": "The path of the instance as one word, from its end.",
 	"ROBOCONF_COMPONENT_NAME":               "The component of the instance.",
+	"ROBOCONF_CONFIG_DIR":                   "The folder with the files of `templates`, rendered before each start and update.",
+	"ROBOCONF_DATA_DIR":                     "A folder of the instance that no deploy, upgrade or undeploy empties.",
 	"ROBOCONF_CONTEXT_FILE":                 "A file with all that is told here, as JSON; it is deleted afterwards.",
 	"ROBOCONF_DOMAIN":                       "The domain of the manager.",
 	"ROBOCONF_FILES_DIR":                    "The folder `files` of the recipe, absolute.",
@@ -70,6 +72,13 @@ func (p *page) describe(s *render.Sheet, m recipe.Meaning) {
 		s.Add(changedText.In(lang, m.Local))
 	case recipe.Constant:
 		s.Add(render.Named(lang, m.Local, constants[m.Local]))
+	case recipe.Section:
+		s.Add(sectionText.In(lang, render.Code(m.Prefix)))
+		s.Add(p.answered(m.Prefix))
+	case recipe.Context:
+		if name, _, _ := strings.Cut(m.Local, "."); tags[name] != "" {
+			s.Add(render.Named(lang, name, tags[name]))
+		}
 	}
 	if !m.Known && (m.Role == recipe.Imported || m.Role == recipe.Ancestor) {
 		s.Add(notExported.In(lang))
@@ -108,6 +117,9 @@ func (Script) Hover(g langquery.Snapshot, file string, at int) (langquery.Hover,
 	if p.lang == recipe.Manifest {
 		return p.parameterHover(at)
 	}
+	if p.lang == recipe.Config {
+		return p.configHover(at)
+	}
 	read := recipe.Read(p.lang, p.text)
 	for _, u := range read.Uses {
 		if !u.Span.Contains(at) {
@@ -142,6 +154,7 @@ var tags = map[string]i18n.Text{
 	"ancestors":    "What the instance runs on: `component`, `name`, `path`, `exports`.",
 	"instancePath": "The path of the instance that answers.",
 	"instanceName": "The name of the instance that answers.",
+	"cleanPath":    "The path of the instance that answers, as one word.",
 	"index":        "The number of the import, from 0 on.",
 	"first":        "Holds for the first one.",
 	"last":         "Holds for the last one.",

@@ -70,7 +70,7 @@ func (Script) Colors(g langquery.Snapshot, file string) []langquery.Token {
 	for _, u := range p.uses() {
 		add(u.Span, syntax.ClassVariable, false)
 	}
-	if p.lang == recipe.Template {
+	if p.lang == recipe.Template || p.lang == recipe.Config {
 		found, _ := recipe.Tags(p.text)
 		for _, t := range found {
 			add(t.Span, syntax.ClassKeyword, false)
@@ -163,7 +163,7 @@ func (Script) Outline(g langquery.Snapshot, file string) (out []langquery.Symbol
 			s.Children = append(s.Children, langquery.Symbol{Name: x.Name, Kind: langquery.KindVariable, Whole: x.Span, Place: x.Span})
 		}
 		return []langquery.Symbol{s}
-	case recipe.Template:
+	case recipe.Template, recipe.Config:
 		found, _ := recipe.Tags(p.text)
 		for _, t := range found {
 			if t.Kind == recipe.TagSection || t.Kind == recipe.TagInverted {

@@ -1,6 +1,7 @@
 package settings
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/roboconf/workbench/editor/langquery"
@@ -17,8 +18,41 @@ var _ langquery.Language = Recipe{}
 func recipeKeys() []key {
 	usual := load.RestartValue(model.DefaultPolicy.Retries)
 	known := map[string]key{
-		load.KeyRestart:      {value: "${1:" + usual + "}", fallback: usual, values: []string{load.RestartNo, load.RestartOnFailure, usual}, does: "Whether a start that failed is tried again: `no`, `on-failure` without end, `on-failure:N` N times. A request to stop ends the tries, a corrected recipe begins them anew."},
-		load.KeyRestartDelay: {value: "${1:10s}", fallback: model.DefaultPolicy.Delay.String(), does: "The time before a failed start is tried again. It doubles with each try, up to 5 minutes."},
+		load.KeyRun: {
+			value: "${1:command}",
+			does: "A shell command that stays in the foreground, with the variables of a script. The agent keeps it " +
+				"running, and shows its output in the logs.",
+		},
+		load.KeyReady: {
+			value: "${1:http /}", offered: []string{"tcp", "http /", "exec true", "none"},
+			does: "When the service counts as started: `tcp`, `tcp PORT`, `http PATH`, `exec COMMAND` or `none`. By " +
+				"default `tcp` if the component exports `port`, else when the process has been alive for a moment.",
+		},
+		load.KeyReload: {
+			value: "${1:HUP}", offered: load.Signals,
+			does: "A signal such as `HUP`, or a command, that applies changed imports and templates. Without it, the " +
+				"service is restarted.",
+		},
+		load.KeyPackages: {
+			value: "${1:curl}",
+			does: "The Debian packages that the recipe needs. In containers they are part of the image; elsewhere the " +
+				"agent installs them.",
+		},
+		load.KeyUser: {
+			value: "${1:www-data}",
+			does:  "The account of the service. It is created if it is missing. By default, that of the agent.",
+		},
+		load.KeySync: {
+			value: "${1:static/}",
+			does: "Patterns of files that the program reloads by itself, such as `*.css` or `static/`. Changes of them " +
+				"are copied without a restart.",
+		},
+		load.KeyDrain: {
+			value: "${1:90s}", fallback: "60s",
+			does: "How long a stop waits until the importers have dropped the instance. With `0` it does not wait.",
+		},
+		load.KeyRestart:      {value: "${1:" + usual + "}", fallback: usual, values: []string{load.RestartNo, load.RestartOnFailure, usual}, does: "Whether a start that failed is tried again: `no`, `on-failure` without end, `on-failure:N` N times. A request to stop ends the tries, a corrected recipe begins them anew. A service that ends is started again too, by default without limit."},
+		load.KeyRestartDelay: {value: "${1:10s}", fallback: model.DefaultPolicy.Delay.String(), does: "The time before a failed start is tried again. It doubles with each try, up to 5 minutes. For a service, the default is 250ms."},
 		load.KeyJob:          {value: "true", fallback: "false", values: []string{"true", "false"}, does: "`true`: the start recipe does its work and ends, such as a migration of a database. Exit code 0 is success, and those that import from it start then. It is not run again when its imports change or the machine restarts."},
 		load.KeyOnLost:       {value: "${1|" + load.Withdraw + "," + load.Keep + "|}", fallback: load.Withdraw, values: []string{load.Withdraw, load.Keep}, does: "What becomes of the exports when the machine cannot be reached: `withdraw` takes them from those that import them until it is back, `keep` leaves them."},
 	}
@@ -46,7 +80,7 @@ func (Recipe) Complete(g langquery.Snapshot, file string, at int) langquery.Comp
 		return items.Completion()
 	}
 	k, _ := find(recipeKeys(), s.entry.Key)
-	for rank, v := range k.values {
+	for rank, v := range slices.Concat(k.values, k.offered) {
 		items.Word(rank, langquery.KindValue, v, "", "")
 	}
 	return items.Completion()

@@ -31,6 +31,8 @@ type key struct {
 	secret bool
 	// values are the valid values, if there is a fixed set.
 	values []string
+	// offered are usual values, if others are valid too.
+	offered []string
 }
 
 // text returns the description of the key.

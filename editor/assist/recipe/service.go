@@ -1,0 +1,84 @@
+package recipe
+
+import (
+	"slices"
+
+	"github.com/roboconf/workbench/editor/assist/render"
+	"github.com/roboconf/workbench/editor/assist/settings"
+	"github.com/roboconf/workbench/editor/langquery"
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/model/properties"
+	"github.com/roboconf/workbench/model/recipe"
+)
+
+// Settings is the language of recipe.properties, with the variables in its commands.
+type Settings struct{ settings.Recipe }
+
+var _ langquery.Language = Settings{}
+
+// inCommand opens a recipe.properties as a shell script; false if the place is not in a command.
+func inCommand(g langquery.Snapshot, file string, at int) (*page, load.Command, bool) {
+	if p, ok := open(g, file); ok && p.component != nil {
+		p.lang = recipe.Shell
+		for _, c := range load.Commands(properties.Parse(p.text)) {
+			if c.ValueSpan.Contains(at) {
+				return p, c, true
+			}
+		}
+	}
+	return nil, load.Command{}, false
+}
+
+// Complete returns the variables after a dollar sign in a command, else keys or values.
+func (s Settings) Complete(g langquery.Snapshot, file string, at int) langquery.Completion {
+	if p, _, ok := inCommand(g, file, at); ok {
+		if c := p.variables(at); len(c.Items) > 0 {
+			return c
+		}
+	}
+	return s.Recipe.Complete(g, file, at)
+}
+
+// Hover describes a variable in a command, else the key.
+func (s Settings) Hover(g langquery.Snapshot, file string, at int) (langquery.Hover, bool) {
+	if p, c, ok := inCommand(g, file, at); ok {
+		for _, u := range recipe.Read(recipe.Shell, c.Text).Uses {
+			if m := p.names.Decode(u.Name); c.Place(u.Span).Contains(at) && m.Role != recipe.Foreign {
+				var sheet render.Sheet
+				p.describe(&sheet, m)
+				return sheet.Hover(c.Place(u.Span))
+			}
+		}
+	}
+	return s.Recipe.Hover(g, file, at)
+}
+
+var sectionText i18n.Text = "The section is repeated for each instance that answers the import %s."
+
+// configNames offers the names in a file of templates/; after the sigil of a section only those that open one.
+func (p *page) configNames(items *render.Items, around []string, sigil string) {
+	for i, name := range p.names.TagNames(around) {
+		m := p.names.DecodeTag(name, around)
+		opens := m.Role == recipe.Section || m.Role == recipe.Context && slices.Contains(sections, name)
+		if opens != (sigil == "#" || sigil == "^") {
+			continue
+		}
+		var s render.Sheet
+		p.describe(&s, m)
+		items.Word(min(i, 90), langquery.KindVariable, name, m.Prefix, s.String())
+	}
+}
+
+// configHover describes the tag at a place in a file of templates/.
+func (p *page) configHover(at int) (langquery.Hover, bool) {
+	found, _ := recipe.Tags(p.text)
+	for _, t := range found {
+		if t.Span.Contains(at) && (t.Reads() || t.Kind == recipe.TagClose) {
+			var s render.Sheet
+			p.describe(&s, p.names.DecodeTag(t.Name, t.Inside))
+			return s.Hover(t.Span)
+		}
+	}
+	return langquery.Hover{}, false
+}
