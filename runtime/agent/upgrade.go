@@ -37,11 +37,11 @@ func (a *Agent) requestUpgrade(i int32, r *message.InstanceRequest) {
 		a.upgradeStarted(i, r)
 	case in.process == processStarting && need == message.UpToDate && in.former == nil: // the result waits for it
 	default:
-		a.cancelRetries(i, false)
-		in.crashes, in.drained = 0, false
 		if in.state == lifecycle.Starting {
 			a.abort(i)
 		}
+		a.cancelRetries(i, false)
+		in.crashes, in.drained = 0, false
 		a.push(step{what: stepUpgrade, inst: i})
 		if in.followUp {
 			a.followUp(i)

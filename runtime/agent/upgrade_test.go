@@ -100,6 +100,22 @@ func TestUpgradeFails(t *testing.T) {
 	}
 }
 
+// LC-171: an upgrade replaces a service that is not ready. The new version does not inherit its failures.
+func TestUpgradeOfAFailingService(t *testing.T) {
+	x := newSite(t, site(1, "serve", "80")).started(server)
+	for range 8 {
+		x.report(server, ServiceExited)
+		x.wait(maxServicePause)
+		x.finish()
+	}
+	x.upgrade(after(message.Restart))
+	x.wantRuns("stop /vm/s, deploy /vm/s, start /vm/s")
+	x.report(server, ServiceExited)
+	if s := x.status(server, lifecycle.Unresolved); s.Problem.Tries != 1 || !s.Problem.Retried() || s.Crashes != 1 {
+		t.Errorf("the first failure of the new version is %+v, count %d", s.Problem, s.Crashes)
+	}
+}
+
 // LC-172: after a failed reload the service goes on, and the next upgrade reloads it.
 func TestReloadFails(t *testing.T) {
 	x := newSite(t, site(1, "serve", "80")).started(server)
