@@ -22,7 +22,8 @@ func TestTheShopBecomesAnApplication(t *testing.T) {
 	}
 	var b strings.Builder
 	for _, f := range app.Files {
-		if strings.HasSuffix(f.Name, ".sh") && !strings.HasPrefix(f.Name, "graph/Api/") && !strings.HasSuffix(f.Name, "/start.sh") {
+		if strings.HasSuffix(f.Name, ".sh") && !strings.HasPrefix(f.Name, "graph/Api/") &&
+			strings.HasSuffix(f.Name, "/environment.sh") {
 			continue // the scripts of the other components are similar
 		}
 		fmt.Fprintf(&b, "-- %s --\n%s", f.Name, f.Text)

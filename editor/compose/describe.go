@@ -140,7 +140,7 @@ func (c *conversion) describeFiles(s *service) {
 		}
 		e := c.secretOf(s, f.Source)
 		s.files = append(s.files, secretFile{at, s.quote(c.vault.sign(e))})
-		c.note(s.Name, ToDo, "secrets", "%s is asked for by roboconf secret set %s; start.sh writes it to %s",
+		c.note(s.Name, ToDo, "secrets", "%s is asked for by roboconf secret set %s; run.sh writes it to %s",
 			f.Source, c.vault.key(e), at)
 	}
 	for _, f := range s.Configs {

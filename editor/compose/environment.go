@@ -150,7 +150,7 @@ func (c *conversion) readVariable(s *service, key string) {
 	text := s.shell(*value, c.mentions(s, key, *value))
 	if !shellName.MatchString(key) || shellVariables[key] {
 		s.assignments = append(s.assignments, joinQuoted(s.quote(key+"="), text))
-		c.note(s.Name, Kept, "environment", "%s is not exported by the shell: start.sh passes it with env", key)
+		c.note(s.Name, Kept, "environment", "%s is not exported by the shell: run.sh passes it with env", key)
 		return
 	}
 	// The machine already sets a variable with the same name, if that is needed.

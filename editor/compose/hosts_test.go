@@ -111,7 +111,7 @@ services:
     command: [/opt/shop/work, shop, -h, db, -U, shop, --dir=/shop, "psql --host db -d shop; nc -z search 9200"]
     healthcheck: {test: "curl http://index:9200/shop"}
 `})
-	script := readable(app.text("graph/Web/scripts/start.sh"))
+	script := readable(app.text("graph/Web/scripts/run.sh") + app.text("graph/Web/scripts/health.sh"))
 	for _, want := range []string{
 		"exec /opt/shop/work shop -h <Db> -U shop --dir=/shop psql --host <Db> -d shop; nc -z search 9200\n",
 		"curl http://<Index>/shop",

@@ -121,7 +121,7 @@ func (c *conversion) depend(s, on *service, d types.ServiceDependency) {
 		c.note(s.Name, Changed, "depends_on", "it waits until %s is started: the file has no healthcheck for it", on.Name)
 	}
 	if d.Restart {
-		c.note(s.Name, Kept, "depends_on", "when %s restarts, update.sh starts it again", on.Name)
+		c.note(s.Name, Kept, "depends_on", "when %s stops, it stops too, and starts again with it", on.Name)
 	}
 }
 

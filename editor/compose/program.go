@@ -9,6 +9,7 @@ import (
 
 	"github.com/compose-spec/compose-go/v2/types"
 
+	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
 )
 
@@ -18,26 +19,26 @@ func (c *conversion) describeProgram(s *service) {
 	argv := s.argv()
 	switch {
 	case len(argv) == 0:
-		c.note(s.Name, ToDo, "command", "what the image starts by itself is not in the file: write it into start.sh")
+		c.note(s.Name, ToDo, "command", "what the image starts by itself is not in the file: write it into %s", s.script())
 	case len(s.Entrypoint) == 0 && strings.HasPrefix(argv[0], "-"):
 		s.arguments = c.words(s, argv)
 		c.note(s.Name, ToDo, "command", "%s are arguments of the entry point of the image, which is not in the file: "+
-			"write that into start.sh", strings.Join(argv, " "))
+			"write that into %s", strings.Join(argv, " "), s.script())
 	default:
 		s.program = s.env() + c.words(s, argv)
 		if s.Entrypoint == nil && !s.job {
-			c.note(s.Name, Changed, "command", "start.sh runs it, without the entry point that the image may have")
+			c.note(s.Name, Changed, "command", "run.sh runs it, without the entry point that the image may have")
 		} else if s.Entrypoint == nil {
 			c.note(s.Name, Changed, "command", "start.sh runs it to its end, without the entry point that the image may have")
 		} else if len(s.Command) > 0 {
-			c.note(s.Name, Kept, "command", "start.sh runs it")
+			c.note(s.Name, Kept, "command", "%s runs it", s.script())
 		}
 	}
 	if len(s.Entrypoint) > 0 {
-		c.note(s.Name, Kept, "entrypoint", "start.sh runs it")
+		c.note(s.Name, Kept, "entrypoint", "%s runs it", s.script())
 	}
 	if s.WorkingDir != "" {
-		c.note(s.Name, Kept, "working_dir", "start.sh runs the program in %s", s.WorkingDir)
+		c.note(s.Name, Kept, "working_dir", "%s runs the program in %s", s.script(), s.WorkingDir)
 	}
 	for _, e := range c.entries(s.WorkingDir) {
 		c.ask(s, "working_dir", "it", e)
@@ -51,7 +52,7 @@ func (c *conversion) describeProgram(s *service) {
 }
 
 // describeRestart converts restart policies to settings of the recipe (compose-spec, 05-services.md: restart;
-// deploy.md: restart_policy). They apply only to failed starts, because a running program is not monitored.
+// deploy.md: restart_policy).
 func (c *conversion) describeRestart(s *service) {
 	key, condition, limit := "restart", c.vault.spelled(s.Restart), ""
 	if d := s.Deploy; d != nil && d.RestartPolicy != nil {
@@ -64,7 +65,7 @@ func (c *conversion) describeRestart(s *service) {
 			s.setting(load.KeyRestartDelay, delay.String())
 		}
 		if p.Window != nil {
-			c.note(s.Name, Left, key+".window", "a start has succeeded when start.sh ends")
+			c.note(s.Name, Left, key+".window", "a start has succeeded when the service is ready")
 		}
 	}
 	if policy, tries, found := strings.Cut(condition, ":"); found {
@@ -84,15 +85,17 @@ func (c *conversion) describeRestart(s *service) {
 		value = load.RestartNo
 	}
 	s.setting(load.KeyRestart, value)
-	if condition == "" {
-		return
-	}
-	if s.stays() {
-		c.note(s.Name, Changed, key, "a start that fails is tried again (%s); "+
-			"a program that ends later is not noticed", load.RecipeFile)
-	} else {
+	if condition != "" {
 		c.note(s.Name, Kept, key, "restart = %s in %s", value, load.RecipeFile)
 	}
+}
+
+// script returns the name of the script that runs the program.
+func (s *service) script() string {
+	if s.job {
+		return "start.sh"
+	}
+	return "run.sh"
 }
 
 // setting adds a line to recipe.properties.
@@ -101,14 +104,17 @@ func (s *service) setting(key, value string) { s.settings = append(s.settings, k
 // jobTimeout is the time limit of a job. Compose has no limit, but recipes have a default of 15 minutes.
 const jobTimeout = 24 * time.Hour
 
-// describeLimits sets the timeouts of long recipes.
+// describeLimits sets when a start has succeeded, and the time that it may take.
 func (c *conversion) describeLimits(s *service) {
 	switch {
 	case s.job:
 		s.setting(load.KeyJob, "true")
 		s.setting(load.KeyTimeout+"start", jobTimeout.String())
-	case s.health != nil && s.health.Limit > 600:
-		s.setting(load.KeyTimeout+"start", (time.Duration(s.health.Limit+300) * time.Second).String())
+	case s.health != nil:
+		s.setting(load.KeyReady, `exec sh "${ROBOCONF_FILES_DIR%/*}/scripts/health.sh"`)
+		s.setting(load.KeyTimeout+"start", min(time.Duration(s.health.Limit)*time.Second, model.MaxDuration).String())
+	case len(s.ports) > 0 && s.program != "":
+		s.setting(load.KeyReady, string(model.ReadyNone)) // Compose does not wait for a port, which may also be UDP
 	}
 }
 
@@ -129,7 +135,7 @@ func (s *service) test() []string {
 	return h.Test
 }
 
-// health is the condition for which start.sh waits.
+// health is the condition under which a service is ready.
 type health struct {
 	Test  string // for a shell
 	Limit int    // seconds until the start fails
@@ -143,7 +149,7 @@ const (
 	healthRetries  = 3
 )
 
-// describeHealth lets start.sh wait as long as Compose waits until a service is unhealthy.
+// describeHealth lets a start wait as long as Compose waits until a service is unhealthy.
 func (c *conversion) describeHealth(s *service) {
 	test := s.test()
 	switch {
@@ -170,7 +176,7 @@ func (c *conversion) describeHealth(s *service) {
 	limit := duration(h.StartPeriod, 0) + time.Duration(min(retries, 1000))*duration(h.Interval, healthInterval)
 	each := duration(h.Timeout, healthTimeout)
 	s.health = &health{Test: s.env() + c.words(s, command), Limit: seconds(limit), Each: seconds(each)}
-	c.note(s.Name, Kept, "healthcheck", "start.sh waits until it succeeds, at most %d s: "+
+	c.note(s.Name, Kept, "healthcheck", "it is ready when health.sh succeeds, within %d s: "+
 		"services that depend on it start after that", s.health.Limit)
 }
 
@@ -185,17 +191,22 @@ func seconds(d time.Duration) int { return int(max(1, math.Ceil(d.Seconds()))) }
 
 // describeStop adds a note about the way in which the program is stopped.
 func (c *conversion) describeStop(s *service) {
-	if s.StopSignal != "" {
-		c.note(s.Name, Kept, "stop_signal", "stop.sh sends %s", s.signal())
+	if s.StopSignal != "" && !s.job {
+		c.note(s.Name, Kept, "stop_signal", "the program gets SIG%s", cmp.Or(s.signal(), "TERM"))
 	}
-	if s.StopGracePeriod != nil {
-		c.note(s.Name, Kept, "stop_grace_period", "stop.sh kills the program after %d s", s.grace())
+	if s.StopGracePeriod != nil && !s.job {
+		s.setting(load.KeyTimeout+"stop", min(time.Duration(s.grace())*time.Second, model.MaxDuration).String())
+		c.note(s.Name, Kept, "stop_grace_period", "the program is killed after %d s", s.grace())
 	}
 }
 
-// signal returns the name of the stop signal, as shells write it.
+// signal returns the name of the stop signal, as shells write it; "" for that of the agent, and for a job.
 func (s *service) signal() string {
-	return strings.TrimPrefix(strings.ToUpper(cmp.Or(s.vault.spelled(s.StopSignal), "TERM")), "SIG")
+	name := strings.TrimPrefix(strings.ToUpper(s.vault.spelled(s.StopSignal)), "SIG")
+	if name == "TERM" || s.job {
+		return ""
+	}
+	return name
 }
 
 // grace returns the number of seconds that the program has to end.

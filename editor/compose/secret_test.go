@@ -92,9 +92,9 @@ services:
 			"docker.image = registry.example/db:7b1c9d2", "docker.ports = 8080:80", "docker.option.env.DB_PASS = ${secret:demo.DB_PASS}",
 			"docker.option.env.ROOT_ACCESS = ${secret:demo.ROOT_ACCESS}",
 		},
-		"graph/Db/scripts/start.sh":        {`'check --password '"${DB_PASS:-}"`},
+		"graph/Db/scripts/health.sh":       {`'check --password '"${DB_PASS:-}"`},
 		"graph/Api/scripts/environment.sh": {`export DATABASE_URL='postgres://shop:'"${DB_PASS:-}"'@'"${Db_0_ip:-}:${Db_0_port_5432:-}"'/shop'`},
-		"graph/Api/scripts/start.sh":       {`'--key' "${KEY:-}"`, `'postgres://shop:'"${DB_PASS:-}"'@'"${Db_0_ip:-}:`},
+		"graph/Api/scripts/run.sh":         {`'--key' "${KEY:-}"`, `'postgres://shop:'"${DB_PASS:-}"'@'"${Db_0_ip:-}:`},
 	} {
 		for _, line := range want {
 			if !strings.Contains(app.text(file), line) {
@@ -158,7 +158,8 @@ services:
       {DB_NAME: %, DB_USER: %, DB_PASSWORD: %, DATA: /var/%/x, MAIL: %@example.org, NEO4J_AUTH: %/%, AUTH_USER: %,
        URL: "mysql://%:%@example.org/%", DSN: "%:%@tcp(x)/%", PAIRS: "user=% password=% dbname=%"}
 `)})
-		got := readable(app.text("graph/Db/scripts/environment.sh") + app.text("graph/Db/scripts/start.sh"))
+		got := readable(app.text("graph/Db/scripts/environment.sh") + app.text("graph/Db/scripts/run.sh") +
+			app.text("graph/Db/scripts/health.sh"))
 		for _, want := range []string{
 			"AUTH_USER=%", "DB_NAME=%", "DB_USER=%", "DATA=/var/%/x", "MAIL=%@example.org", "NEO4J_AUTH=%/#", "DSN=%:#@tcp(x)/%",
 			"URL=mysql://%:#@example.org/%", "PAIRS=user=% password=# dbname=%",

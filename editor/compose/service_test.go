@@ -49,11 +49,14 @@ func TestServices(t *testing.T) {
 		},
 		"what is healthy is waited for": {
 			compose: `{db: {image: x, entrypoint: run, healthcheck: {test: "is it $$HOME", interval: 5s, retries: 4, start_period: 1m, timeout: 3s}}}`,
-			holds:   map[string]string{"graph/Db/scripts/start.sh": "until $each 'sh' '-c' 'is it $HOME' >"}, silent: true,
+			holds: map[string]string{
+				"graph/Db/scripts/health.sh": "exec $each 'sh' '-c' 'is it $HOME'\n",
+				"graph/Db/recipe.properties": "health.sh\"\ntimeout.start = 1m20s\n",
+			}, silent: true,
 		},
 		"arguments belong to the entry point of the image": {
 			compose: `{db: {image: x, command: ["--data", "/x"]}}`,
-			holds:   map[string]string{"graph/Db/scripts/start.sh": "Write here: exec PROGRAM '--data' '/x'\n"},
+			holds:   map[string]string{"graph/Db/scripts/run.sh": "Write here: exec PROGRAM '--data' '/x'\n"},
 			says:    []Note{{"db", ToDo, "command", "--data /x are arguments of the entry point"}},
 		},
 		"aliases are names of a service": {
@@ -63,8 +66,8 @@ func TestServices(t *testing.T) {
 		"addresses in commands": {
 			compose: `{db: {image: x}, web: {image: x, entrypoint: [wait, "db:5432", db, "--name=db", "--", "serve", "http://u@db/x", "web:1"]}}`,
 			holds: map[string]string{
-				"graph/Web/scripts/start.sh": `exec 'wait' "${Db_0_ip:-}:${Db_0_port:-}" 'db' '--name=db' '--' 'serve' 'http://u@'"${Db_0_ip:-}"'/x' 'web:1'`,
-				"graph/main.graph":           "imports: Db.ip, Db.port;",
+				"graph/Web/scripts/run.sh": `exec 'wait' "${Db_0_ip:-}:${Db_0_port:-}" 'db' '--name=db' '--' 'serve' 'http://u@'"${Db_0_ip:-}"'/x' 'web:1'`,
+				"graph/main.graph":         "imports: Db.ip, Db.port;",
 			},
 		},
 		"nothing waits for a service without machines": {
@@ -79,11 +82,12 @@ func TestServices(t *testing.T) {
 		"policies of restart": {
 			compose: `{a: {image: x, restart: "on-failure:3"}, b: {image: x, deploy: {restart_policy: {condition: on-failure, delay: 5s}}}, c: {image: x, restart: always}}`,
 			holds:   map[string]string{"graph/A/recipe.properties": "restart = on-failure:3\n", "graph/B/recipe.properties": "restart.delay = 5s\nrestart = on-failure\n"},
-			says:    []Note{{"c", Changed, "restart", "a start that fails is tried again"}},
+			says:    []Note{{"c", Kept, "restart", "restart = on-failure in"}},
 		},
 		"how a program is stopped": {
 			compose: `{a: {image: x, stop_signal: SIGINT, stop_grace_period: 1m}}`,
-			holds:   map[string]string{"graph/A/scripts/stop.sh": "[ $tries -lt 300 ]; do\n\t[ $tries -ne 0 ] || kill -s INT "},
+			holds: map[string]string{"graph/A/scripts/stop.sh": "[ $tries -lt 300 ]; do\n\t[ $tries -ne 0 ] || kill -s INT ",
+				"graph/A/recipe.properties": "timeout.stop = 1m0s\n"},
 		},
 		"options of containers": {
 			compose: `{a: {image: x, entrypoint: run, mem_limit: 512m, cpus: 0.1, cap_add: [NET_ADMIN, SYS_TIME], extra_hosts: ["b:1.2.3.4", "a:1.2.3.4"]}}`,
@@ -102,10 +106,10 @@ func TestServices(t *testing.T) {
 		"secrets that are files": {
 			compose: "{a: {image: x, secrets: [pass, {source: other, target: /etc/other}]}}\nsecrets: {pass: {file: ./pass.txt}, other: {environment: OTHER}}",
 			holds: map[string]string{
-				"graph/A/scripts/start.sh":         "(umask 077 && printf %s \"${OTHER:-}\" >'/etc/other')",
+				"graph/A/scripts/run.sh":           "(umask 077 && printf %s \"${OTHER:-}\" >'/etc/other')",
 				"graph/AMachine/target.properties": "docker.option.env.PASS = ${secret:demo.PASS}\n",
 			},
-			says: []Note{{"a", ToDo, "secrets", "pass is asked for by roboconf secret set demo.PASS; start.sh writes it to /run/secrets/pass"}},
+			says: []Note{{"a", ToDo, "secrets", "pass is asked for by roboconf secret set demo.PASS; run.sh writes it to /run/secrets/pass"}},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -183,7 +187,7 @@ func TestSeveralFilesAndAPipe(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if app.Name != "piped" || !strings.Contains(app.text("graph/WebMachine/target.properties"), "docker.image = b:2\n") || !strings.Contains(app.text("graph/Web/scripts/start.sh"), "exec 'run'") {
+	if app.Name != "piped" || !strings.Contains(app.text("graph/WebMachine/target.properties"), "docker.image = b:2\n") || !strings.Contains(app.text("graph/Web/scripts/run.sh"), "exec 'run'") {
 		t.Errorf("%s:\n%s", app.Name, app.text("graph/WebMachine/target.properties"))
 	}
 }

@@ -19,8 +19,9 @@ services:
 	env := `env '1st=' 'a-b=it'\''s' 'db.host='"${Db_0_ip:-}" 'db.password='"${DB_PASSWORD:-}" ` +
 		`${FROM_HOST+'from.host='"$FROM_HOST"} 'log=debug' `
 	for file, wants := range map[string][]string{
-		"graph/Web/scripts/start.sh": {"exec " + env + "'serve'\n", "$each " + env + "'ping'"},
-		"graph/Db/scripts/start.sh":  {"exec env 'discovery.type=single-node' PROGRAM '--x' 'a\n\t# b'\n"},
+		"graph/Web/scripts/run.sh":    {"exec " + env + "'serve'\n"},
+		"graph/Web/scripts/health.sh": {"$each " + env + "'ping'"},
+		"graph/Db/scripts/run.sh":     {"exec env 'discovery.type=single-node' PROGRAM '--x' 'a\n\t# b'\n"},
 	} {
 		for _, want := range wants {
 			if !strings.Contains(app.text(file), want) {
@@ -104,7 +105,7 @@ func TestNullIsNotEmpty(t *testing.T) {
 	app := folder(t, map[string]string{
 		"compose.yaml": `services: {web: {image: x, entrypoint: run, environment: {A_NULL: , a.b: , SAME: "${SAME}"}}}`,
 	})
-	environment, start := app.text("graph/Web/scripts/environment.sh"), app.text("graph/Web/scripts/start.sh")
+	environment, start := app.text("graph/Web/scripts/environment.sh"), app.text("graph/Web/scripts/run.sh")
 	if strings.Contains(environment, "A_NULL") || !strings.Contains(environment, `export SAME="${SAME:-}"`) ||
 		!strings.Contains(start, `exec env ${A_B+'a.b='"$A_B"} 'run'`) {
 		t.Errorf("got\n%s\n%s", environment, start)

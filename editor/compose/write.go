@@ -22,6 +22,7 @@ var templates embed.FS
 // write generates the files of the application.
 func (c *conversion) write() {
 	c.file("descriptor/application.properties", c.text("application.properties", mustache.Tree{"Name": c.app.Name}))
+	c.file(model.RolloutFile, "# With this file, changes are rolled out: instances are drained and upgraded in turn.\n")
 	var services []mustache.Tree
 	for _, s := range c.services {
 		services = append(services, s.tree(c.app.Name))
@@ -34,17 +35,20 @@ func (c *conversion) write() {
 			c.app.Secrets = append(c.app.Secrets, c.vault.key(e))
 		}
 		c.file("graph/"+s.machine+"/target.properties", c.text("target.properties", services[i]))
-		scripts := []string{"environment.sh", "deploy.sh", "start.sh", "stop.sh", "undeploy.sh"}
 		if len(s.settings) > 0 {
-			text := "# How its recipes are run: docs/recipes.md of the workbench.\n" + strings.Join(s.settings, "\n") + "\n"
+			text := "# How its recipe is run: docs/recipes.md of the workbench.\n" + strings.Join(s.settings, "\n") + "\n"
 			c.file("graph/"+s.component+"/"+load.RecipeFile, text)
 		}
-		if len(s.imports) > 0 && !s.job {
-			scripts = append(scripts, "update.sh")
+		script := func(name, template string, needed bool) {
+			if needed {
+				c.file("graph/"+s.component+"/scripts/"+name, c.text(template+".sh.tmpl", services[i]))
+			}
 		}
-		for _, name := range scripts {
-			c.file("graph/"+s.component+"/scripts/"+name, c.text(name+".tmpl", services[i]))
-		}
+		script("environment.sh", "environment", true)
+		script(s.script(), "run", true)
+		script("health.sh", "health", s.health != nil)
+		script("stop.sh", "stop", s.signal() != "")
+		script("undeploy.sh", "undeploy", len(s.files) > 0)
 	}
 	slices.Sort(c.app.Secrets)
 	c.app.Secrets = slices.Compact(c.app.Secrets)
@@ -74,7 +78,7 @@ func (s *service) tree(application string) mustache.Tree {
 	}
 	t := mustache.Tree{
 		"Name": application, "Component": s.component, "Machine": s.machine, "Instance": s.instance, "Copies": s.copies > 0, "Count": count,
-		"Job": s.job, "Stays": s.stays(), "Bare": s.Entrypoint == nil && s.program != "", // it may be the arguments of an entry point that the file does not name
+		"Job": s.job, "Script": s.script(), "MayEnd": !s.job && !s.stays() && s.signal() == "",
 		"Grace": s.grace(), "GraceTries": 5 * s.grace(), "Signal": s.signal(), // stop.sh looks five times a second
 		"WorkFolder": s.quote(s.WorkingDir), "Program": s.program, "Example": s.example(), "Image": s.Image, "MachineImage": s.image,
 		"Keeps": strings.Join(s.volumes, ", "), "Published": strings.Join(s.published, ", "), "Exported": s.exported(), "Imported": s.imported(),
@@ -82,7 +86,7 @@ func (s *service) tree(application string) mustache.Tree {
 	}
 	t["TargetID"] = model.TargetID(application + "-" + s.instance)
 	if h := s.health; h != nil {
-		t["Health"] = mustache.Tree{"Test": h.Test, "Limit": h.Limit, "Each": h.Each}
+		t["Health"] = mustache.Tree{"Test": h.Test, "Each": h.Each}
 	}
 	for name, list := range map[string][]string{"Needed": s.needed(), "Given": s.given(), "Ungiven": s.ungiven(), "Variables": s.exports()} {
 		t[name], t["Has"+name] = anyOf(list), len(list) > 0
@@ -90,7 +94,7 @@ func (s *service) tree(application string) mustache.Tree {
 	return t
 }
 
-// example returns the command that users complete in start.sh, for a comment.
+// example returns the command that users complete in run.sh, for a comment.
 func (s *service) example() string {
 	return strings.ReplaceAll(strings.TrimSpace(s.env()+"PROGRAM "+s.arguments), "\n", "\n\t# ")
 }
@@ -168,7 +172,7 @@ func (s *service) optionLines() (lines []string) {
 	return lines
 }
 
-// secretFiles returns the files that start.sh writes.
+// secretFiles returns the files that run.sh writes.
 func (s *service) secretFiles() (files []mustache.Tree) {
 	for _, f := range s.files {
 		files = append(files, mustache.Tree{

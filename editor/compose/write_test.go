@@ -26,13 +26,11 @@ func TestTargetIDsAreValid(t *testing.T) {
 
 // Deployments on one host share /tmp and the paths of their instances, but not the directory of an instance.
 func TestFilesOfAProgramAreInTheDirectoryOfItsInstance(t *testing.T) {
-	app := folder(t, map[string]string{"compose.yaml": "services: {db: {image: a, command: sleep 9}}"})
+	app := folder(t, map[string]string{"compose.yaml": "services: {db: {image: a, command: sleep 9, stop_signal: INT}}"})
 	if files := app.holds("/tmp"); len(files) > 0 {
 		t.Errorf("/tmp is in %v", files)
 	}
-	for _, name := range []string{"pid_file", "log"} {
-		if len(app.holds("\n"+name+"=${ROBOCONF_FILES_DIR%/*}/")) != 1 {
-			t.Errorf("%s is not in the directory of the instance", name)
-		}
+	if files := app.holds(`"$ROBOCONF_DATA_DIR/program.pid"`); len(files) != 2 {
+		t.Errorf("run.sh and stop.sh must share a pid file in the directory of the instance, got %v", files)
 	}
 }
