@@ -135,8 +135,11 @@ func (s settings) container(m target.Spec, tag string, near bool) client.Contain
 	}
 	if s.agent != "" {
 		o.Config.Entrypoint, o.Config.Cmd = append([]string{s.inside()}, s.args...), nil
-		if s.alone {
+		switch {
+		case s.alone:
 			o.Config.Entrypoint = append([]string{"sh", "-c", parent, "sh"}, o.Config.Entrypoint...)
+		case s.recipes == really && s.image.ofHost(): // it has bash, which keeps variables with any name
+			o.Config.Entrypoint = append([]string{"bash", "--norc", "-c", parent, "bash"}, o.Config.Entrypoint...)
 		}
 		if near {
 			host.Mounts = append(slices.Clip(host.Mounts), mount.Mount{Type: mount.TypeBind, Source: s.agent, Target: s.inside(), ReadOnly: true})
@@ -156,14 +159,18 @@ func (s settings) container(m target.Spec, tag string, near bool) client.Contain
 
 // parent is the init process of a machine if the engine has none. It forwards the signal to end and reaps ended
 // processes. Otherwise a stopped server would stay in the process list as a zombie, and its recipe would wait for
-// ever.
+// ever. While the machine has services, it starts a failed agent again, because they would end with the container.
 const parent = `trap 'over=1; test -z "$agent" || kill -TERM $agent' TERM
+while :; do
 "$@" & agent=$!
 test -z "$over" || kill -TERM $agent # the signal came before the agent had a number
 while wait $agent; code=$?; kill -0 $agent 2>/dev/null; do :; done
 wait $agent; last=$? # a signal may have ended the first wait just when the agent ended: then its exit code is still there
 test $last = 127 || code=$last
-exit $code`
+test -z "$over" && test $code != 0 && ls ` + agentData + `/services/*/service.json >/dev/null 2>&1 || exit $code
+agent=; sleep 1
+test -z "$over" || exit $code
+done`
 
 // lacksInit reports whether an engine has no init process for containers. Podman's is in a separate package.
 func lacksInit(err error) bool {
@@ -189,6 +196,9 @@ func (s settings) environment(k target.Key, secrets []string) []string {
 		"AGENT_PARAMETERS=file:" + userDataPath,
 		"ROBOCONF_AGENT_PARAMETERS=file://" + userDataPath, "ROBOCONF_AGENT_DATA=" + agentData,
 		fmt.Sprintf("ROBOCONF_AGENT_SIMULATE_PLUGINS=%t", s.recipes != really),
+	}
+	if s.borrows { // no package can be installed
+		list = append(list, "ROBOCONF_SHARED_HOST=true")
 	}
 	own := map[string]string{}
 	for name, value := range s.env {

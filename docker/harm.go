@@ -51,6 +51,18 @@ func (h *Handler) Harm(ctx context.Context, s target.Spec, what target.FaultKind
 	}))
 }
 
+// KillService implements target.ServiceKiller.
+func (h *Handler) KillService(ctx context.Context, s target.Spec, path string) error {
+	return h.there(ctx, s, func(c inspected, _ settings) error {
+		command := target.KillServiceCommand(agentData, path)
+		_, err := c.engine.exec(ctx, c.ID, "", command...)
+		if _, failed := errors.AsType[exitError](err); failed {
+			return target.ErrNoService
+		}
+		return err
+	})
+}
+
 // there calls do with the container of a machine.
 func (h *Handler) there(ctx context.Context, s target.Spec, do func(inspected, settings) error) error {
 	with, _ := h.read(s.Properties) // only the endpoint and the network are needed

@@ -188,7 +188,7 @@ func (s *Running) defineTargets(ctx context.Context, t *template.Template) (ids 
 		if !strings.EqualFold(installer, model.MachineInstaller) {
 			continue
 		}
-		id, failed := s.defineTarget(ctx, c.Name, t.Targets)
+		id, failed := s.defineTarget(ctx, c.Name, t)
 		if err = errors.Join(err, failed); failed == nil {
 			ids[c.Name] = id
 		}
@@ -210,8 +210,8 @@ func textOf(properties map[string]string) string {
 }
 
 // defineTarget defines the target for the machines of a component. Existing machines do not change.
-func (s *Running) defineTarget(ctx context.Context, component string, brought []template.Target) (string, error) {
-	own := platform.ModelTarget(brought, component).Properties()
+func (s *Running) defineTarget(ctx context.Context, component string, t *template.Template) (string, error) {
+	own := platform.ModelProperties(t.App.Graph, t.Targets, component)
 	var p map[string]string
 	if definer, is := s.provider.(platform.Definer); is {
 		p = definer.SharedProperties(own) // permit adds those of the environment
@@ -301,7 +301,7 @@ func (f *Record) unusedImages(t *template.Template) (images []string) {
 		return nil
 	}
 	for m := range platform.Machines(t.App) {
-		if properties, _ := platform.Described(m, t.Targets); properties["docker.image"] != "" {
+		if properties, _ := platform.Described(t.App.Graph, m, t.Targets); properties["docker.image"] != "" {
 			images = append(images, properties["docker.image"])
 		}
 	}

@@ -60,6 +60,33 @@ func ModelTarget(targets []template.Target, component string) (found template.Ta
 	return found
 }
 
+// packagesKey is the property with the packages of the image of a container.
+const packagesKey = "docker.packages"
+
+// ModelProperties returns the properties of ModelTarget. The packages of the recipes that such a machine may get are
+// added to those of its image, so that machines which rules add have them too.
+func ModelProperties(g *model.Graph, targets []template.Target, component string) map[string]string {
+	properties := ModelTarget(targets, component).Properties()
+	var packages []string
+	seen := []*model.Component{g.Component(component)}
+	for i := 0; i < len(seen) && seen[0] != nil; i++ {
+		for _, child := range g.Children(seen[i]) {
+			if !g.IsMachine(child) && !slices.Contains(seen, child) {
+				seen = append(seen, child)
+				packages = append(packages, strings.Fields(g.Policy(child.Name).Packages)...)
+			}
+		}
+	}
+	if len(packages) == 0 {
+		return properties
+	}
+	all := map[string]string{}
+	maps.Copy(all, properties)
+	packages = append(packages, strings.Fields(strings.ReplaceAll(all[packagesKey], ",", " "))...)
+	all[packagesKey] = strings.Join(slices.Compact(slices.Sorted(slices.Values(packages))), ", ")
+	return all
+}
+
 // Machines yields the instances of an application that are machines, with their data as properties.
 func Machines(app *model.Application) iter.Seq[manager.Machine] {
 	return func(yield func(manager.Machine) bool) {
@@ -75,9 +102,11 @@ func Machines(app *model.Application) iter.Seq[manager.Machine] {
 
 // Described returns the properties with which a model describes one of its Machines, and a function that returns the
 // file or the instance that defines a key.
-func Described(m manager.Machine, targets []template.Target) (properties map[string]string, where func(string) string) {
+func Described(
+	g *model.Graph, m manager.Machine, targets []template.Target,
+) (properties map[string]string, where func(string) string) {
 	t := ModelTarget(targets, m.Component)
-	properties = ModelKeys(t.Properties())
+	properties = ModelKeys(ModelProperties(g, targets, m.Component))
 	maps.Copy(properties, ModelKeys(m.Properties))
 	return properties, func(key string) string {
 		if _, own := m.Properties[key]; own {
@@ -95,7 +124,7 @@ type UseFinder func(properties map[string]string, where func(key string) string)
 func Uses(app *model.Application, targets []template.Target, find UseFinder) []trust.Use {
 	var list []trust.Use
 	for m := range Machines(app) {
-		properties, where := Described(m, targets)
+		properties, where := Described(app.Graph, m, targets)
 		for key, value := range properties {
 			if where(key) != m.Path { // it comes from a target: in the data of instances nothing is replaced
 				properties[key] = manager.ExpandIP(value, "")

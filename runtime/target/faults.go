@@ -1,6 +1,10 @@
 package target
 
-import "context"
+import (
+	"context"
+	"encoding/json"
+	"errors"
+)
 
 // FaultInjector is a Handler that can inject faults into machines, to test how an application reacts. No data is
 // lost: the disk stays, and Advance starts what does not run.
@@ -16,6 +20,25 @@ type CPUThrottler interface {
 	// Slow divides the processor speed of a machine by factor; 1 restores it. It returns an error that wraps
 	// errors.ErrUnsupported if this infrastructure cannot do that.
 	Slow(ctx context.Context, s Spec, factor float64) error
+}
+
+// ServiceKiller is a FaultInjector that can kill one service.
+type ServiceKiller interface {
+	// KillService kills the processes of the service of an instance on a machine, or returns ErrNoService.
+	KillService(ctx context.Context, s Spec, path string) error
+}
+
+// ErrNoService means that an instance has no process to kill.
+var ErrNoService = errors.New("no process of a service runs there: it is not started, has no run, or is simulated")
+
+// KillServiceCommand returns a command that kills the service of an instance, and fails if none runs. It reads the
+// records of the package service in the folder of an agent.
+func KillServiceCommand(folder, path string) []string {
+	const script = `record=$(grep -shF "\"path\":$2," "$1"/services/*/service.json) || exit 1
+pid=${record##*\"pid\":} started=${record##*\"started\":\"}
+grep -qs " ${started%%\"*} " "/proc/${pid%%,*}/stat" && kill -s KILL -- "-${pid%%,*}"`
+	quoted, _ := json.Marshal(path) // every string has a JSON form
+	return []string{"sh", "-c", script, "sh", folder, string(quoted)}
 }
 
 // Suspended is the Reason that Observe returns for a running machine whose processes are suspended.

@@ -115,6 +115,9 @@ func (s *Injector) do(ctx context.Context, app string, f fault.Fault) error {
 	case fault.Kill:
 		return s.endAgent(ctx, place{app, f.Machine}, "kill", target.KillAgent)
 	case fault.Crash:
+		if m, found := s.hostOf(place{app, f.Machine}); found {
+			return killService(ctx, m, f.Machine)
+		}
 		return s.withInner(place{app, f.Machine}, func(m Machine) error { return s.end(ctx, m.at(), "crash", target.PowerOff) })
 	case fault.Destroy:
 		return s.withInner(place{app, f.Machine}, func(m Machine) error { return s.destroy(ctx, m) })
@@ -152,6 +155,25 @@ func (s *Injector) machine(at place) (Machine, error) {
 		return all[i], nil
 	}
 	return Machine{}, api.ErrNoInstance.With("path", at.path).Errorf("there is no machine at %s now", at.path)
+}
+
+// hostOf returns the machine that an instance is on. found is false for a machine itself.
+func (s *Injector) hostOf(at place) (m Machine, found bool) {
+	all, _ := s.machines() // the fault of a machine reports the error
+	for _, m := range slices.Backward(all) {
+		if at.in(m.at()) {
+			return m, at != m.at()
+		}
+	}
+	return m, false
+}
+
+func killService(ctx context.Context, m Machine, path string) error {
+	k, can := m.Handler.(target.ServiceKiller)
+	if !can {
+		return fmt.Errorf("the target %s cannot kill a service: %w", m.Describe().Handler, errors.ErrUnsupported)
+	}
+	return k.KillService(ctx, m.Spec, path)
 }
 
 // withInner calls a function for a machine and the machines in it, inner ones first.

@@ -26,7 +26,7 @@ func imagesFor(app *model.Application, targets []template.Target, concerns func(
 	var list []docker.Image
 	for m := range platform.Machines(app) {
 		if concerns(m) {
-			properties, _ := platform.Described(m, targets)
+			properties, _ := platform.Described(app.Graph, m, targets)
 			list = append(list, docker.ImageOf(properties))
 		}
 	}
@@ -38,7 +38,7 @@ func imagesFor(app *model.Application, targets []template.Target, concerns func(
 func checkProperties(t *template.Template) (err error) {
 	told := map[string]bool{}
 	for m := range platform.Machines(t.App) {
-		properties, where := platform.Described(m, t.Targets)
+		properties, where := platform.Described(t.App.Graph, m, t.Targets)
 		for _, f := range new(docker.Handler).Check(properties) {
 			text, value := fmt.Sprintf("%s: %s %s", where(f.Key), f.Key, f.Text), properties[f.Key]
 			later := len(secret.References(value)) > 0 || strings.Contains(value, "{{") // known when it is created

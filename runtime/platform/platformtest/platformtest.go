@@ -127,6 +127,14 @@ func (h handler) Harm(_ context.Context, s target.Spec, what target.FaultKind) e
 	return nil
 }
 
+// KillService implements target.ServiceKiller.
+func (h handler) KillService(_ context.Context, _ target.Spec, path string) error {
+	if !h.machines.Services.Kill(path) {
+		return target.ErrNoService
+	}
+	return nil
+}
+
 // Slow implements target.CPUThrottler. It has no effect, because work takes no virtual time.
 func (handler) Slow(context.Context, target.Spec, float64) error { return nil }
 

@@ -268,12 +268,6 @@ func (s *Supervisor) Adopt(c *plugin.Call) {
 	v.resume()
 }
 
-// Kill kills the processes of a service, as a fault. It reports whether there were any.
-func (s *Supervisor) Kill(path string) bool {
-	v := s.find(path)
-	return v != nil && v.daemon != nil && v.daemon.Kill()
-}
-
 // Close implements plugin.Supervisor.
 func (s *Supervisor) Close(end bool) (err error) {
 	if end {

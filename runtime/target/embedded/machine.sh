@@ -13,6 +13,26 @@ unit=
 # marked lists the processes of the machine: the agent, and what its recipes left running.
 marked() { grep -lzx "ROBOCONF_MACHINE=$1" /proc/[0-9]*/environ 2>/dev/null | cut -d / -f 3; }
 
+# remaining is marked, with the processes that have overwritten their environment, as Redis and nginx do with their
+# title. They have the mark of the package procmark, and are in the control group of the unit.
+remaining() {
+	marked "$1"
+	mark=$((10000000000 + 0x$(printf %s "$1" | sha256sum | cut -c 1-8)))
+	grep -lE "^Max file locks +${mark}[0-9]{7} " /proc/[0-9]*/limits 2>/dev/null | cut -d / -f 3
+	group=system.slice/${unit##*/}/cgroup.procs
+	[ -z "$unit" ] || cat "/sys/fs/cgroup/$group" "/sys/fs/cgroup/systemd/$group" 2>/dev/null | grep -vx 0
+}
+
+# folders creates the folder of the agent. That of root is outside of /root, which the accounts of services cannot pass.
+folders() {
+	[ ! -d "$machine/data" ] || return 0
+	if [ "$HOME" = /root ] && data=$(mktemp -d /var/lib/roboconf.XXXXXXXXXX 2>/dev/null); then
+		ln -sfn "$data" "$machine/data"
+	else
+		mkdir -p "$machine/data"
+	fi
+}
+
 # lease reads whose machine it is. The shell does that itself: every host is asked often.
 lease() {
 	token='' key=''
@@ -71,7 +91,7 @@ fi
 echo $$ >pid || exit 1
 umask 022 # recipes create files for other accounts, which cannot reach this folder; the agent protects its own files
 export PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
-export TMPDIR="$(readlink -f tmp)" ROBOCONF_AGENT_DATA="$PWD/data" ROBOCONF_AGENT_PARAMETERS="file://$PWD/user-data"
+export TMPDIR="$(readlink -f tmp)" ROBOCONF_AGENT_DATA="$(readlink -f data)" ROBOCONF_AGENT_PARAMETERS="file://$PWD/user-data"
 export ROBOCONF_AGENT_IP_ADDRESS_OF_THE_AGENT="$address" ROBOCONF_AGENT_SIMULATE_PLUGINS="$simulate"
 exec "${PWD%/*}/agents/$digest" "$@" 9>&-
 END
@@ -128,7 +148,7 @@ take) # TOKEN KEY DIGEST: the user data are the input
 	if [ "$token" = "$1" ]; then
 		touch "$root/lease"
 	elif [ -n "$token" ] && expired; then
-		rm -rf "$(readlink "$machine/tmp")" "$root/lease"
+		rm -rf "$(readlink "$machine/tmp")" "$(readlink "$machine/data")" "$root/lease"
 	fi
 	if [ ! -f "$root/lease" ]; then
 		rm -rf "$machine" && mkdir -p "$machine" || exit 1
@@ -143,7 +163,7 @@ store) # DIGEST: the agent is the input
 start) # TOKEN DIGEST SIMULATE ARGUMENTS: quoted, as one word
 	only "$1"
 	if ! runs "$1"; then
-		mkdir -p "$machine/data" && launcher "$@" >"$machine/launch.new" && mv "$machine/launch.new" "$machine/launch" || exit 1
+		folders && launcher "$@" >"$machine/launch.new" && mv "$machine/launch.new" "$machine/launch" || exit 1
 		if [ -n "$unit" ]; then
 			service "$1" >"$unit.new" && mv "$unit.new" "$unit" && systemctl --quiet enable --now "${unit##*/}" || exit 1
 		else # it keeps the lock until its pid is known
@@ -178,7 +198,7 @@ end) # TOKEN TENTHS
 		n=$((n + 1))
 	done
 	for n in 1 2 3; do # a process may start another one meanwhile
-		left=$(marked "$1")
+		left=$(remaining "$1")
 		[ -n "$left" ] || break
 		echo "$left" | xargs kill -9 2>/dev/null
 	done
@@ -186,7 +206,8 @@ end) # TOKEN TENTHS
 		rm -f "$unit" && systemctl daemon-reload || exit 1
 		systemctl reset-failed "${unit##*/}" 2>/dev/null # if it was killed
 	fi
-	rm -rf "$(readlink "$machine/tmp")" "$machine" "$root/agents" && rm -rf "$root" || exit 1
+	rm -rf "$(readlink "$machine/tmp")" "$(readlink "$machine/data")" || exit 1
+	rm -rf "$machine" "$root/agents" && rm -rf "$root" || exit 1
 	;;
 esac
 status

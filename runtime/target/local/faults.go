@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"slices"
 
 	"github.com/roboconf/workbench/runtime/target"
@@ -50,6 +51,17 @@ func (h *Handler) KillAgent(ctx context.Context, s target.Spec) error {
 // Kill kills all processes of a machine, as in a power failure. The folder stays; Advance starts the agent again.
 func (h *Handler) Kill(ctx context.Context, s target.Spec) error {
 	return h.fault(ctx, "kill the machine", s, os.Kill, false)
+}
+
+// KillService implements target.ServiceKiller.
+func (h *Handler) KillService(ctx context.Context, s target.Spec, path string) error {
+	with, _ := h.read(s.Properties) // only the folder is needed
+	command := target.KillServiceCommand(with.folder(s.Key).path("data"), path)
+	err := exec.CommandContext(ctx, command[0], command[1:]...).Run()
+	if _, failed := errors.AsType[*exec.ExitError](err); failed {
+		return target.ErrNoService
+	}
+	return err
 }
 
 // tookEffect reports whether a signal has taken effect. That takes a moment for a program with many threads.
