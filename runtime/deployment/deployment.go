@@ -329,8 +329,11 @@ func (s *Running) printed(o manager.Output) {
 		return
 	}
 	op := o.Operation.String()
-	if o.Probe {
+	switch {
+	case o.Probe:
 		op = "probe"
+	case o.Service:
+		op = outputlog.Service
 	}
 	of.output.Add(outputlog.Piece{Offset: o.Offset, LogLine: api.LogLine{
 		Time: time.Now().UTC(), Path: o.Path, Op: op, Run: cmp.Or(o.Run, o.Request), Stream: o.Stream, Text: o.Text, Cut: o.Truncated,

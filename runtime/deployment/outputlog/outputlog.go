@@ -223,11 +223,16 @@ func (b *Log) Close() {
 // recent is how many bytes at the end of a file Last reads.
 const recent = 256 << 10
 
-// Last returns the last lines, at most n, of the latest run of a recipe, if that was not long ago. Empty lines do not count.
+// Service is the operation of the lines that the process of a service printed.
+const Service = "run"
+
+// Last returns the last lines, at most n, of the latest run of a recipe, if that was not long ago. Empty lines do not
+// count. Those of a service also belong to its start and to its check.
 func Last(file, path, op string, n int) []api.LogLine {
 	var last []api.LogLine
 	for l := range tail(file) {
-		if l.Path != path || l.Op != op || strings.TrimSpace(l.Text) == "" {
+		belongs := l.Op == op || l.Op == Service && (op == "start" || op == "ready")
+		if l.Path != path || !belongs || strings.TrimSpace(l.Text) == "" {
 			continue
 		}
 		if len(last) > 0 && last[0].Run != l.Run {
