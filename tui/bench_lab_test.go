@@ -35,6 +35,11 @@ type Bench struct {
 	Fails   error              // the result of applying a plan
 	First   string             // the steps of a new lab, one a line; "" for one that creates everything
 
+	Saved    func() *model.Application // the files
+	Outdated []string                  // instances that a reload restarts
+	Reloads  int                       // how many were planned
+	Alter    func(*live.View)          // changes each view
+
 	Environment string         // "" on this host
 	Question    *live.Question // of its server
 	Names       []string       // that came with each operation, fault, plan and removal
@@ -69,6 +74,10 @@ func (b *Bench) View() *live.View {
 	v := *b.Session.View()
 	v.Place, v.Pace, v.Real, v.Log, v.Printed = "LAB", "", true, &b.Log, b.Log.End()
 	v.Silent, v.Question = b.Silent, b.Question
+	if b.Alter != nil {
+		v.Statuses = slices.Clone(v.Statuses)
+		b.Alter(&v)
+	}
 	return &v
 }
 
@@ -86,6 +95,16 @@ func (b *Bench) Propose(want *model.Application) func(context.Context) (live.Pla
 		p.Restart = b.Restart
 		return b.withName(p), b.Refuses
 	}
+}
+
+// ProposeReload returns the plan to the saved files, with a step for each instance of Outdated.
+func (b *Bench) ProposeReload(ctx context.Context) (live.Plan, error) {
+	b.Reloads++
+	p, err := b.Propose(b.Saved())(ctx)
+	for _, path := range b.Outdated {
+		p.Steps, p.Doable = append(p.Steps, "~ restart "+path), p.Doable+1
+	}
+	return p, err
 }
 
 // ProposeBack returns the plan to the last good version.

@@ -127,7 +127,7 @@ func (rs *runs) chooseBranch() {
 	for i := len(rs.branches.rest) - 1; i >= 0; i-- {
 		f := rs.branches.rest[i]
 		v := f.sim.View()
-		started, _, _ := summary(v)
+		started := tallyOf(v).started
 		title := fmt.Sprintf("%s: %s, %d of %d started", f.name, pane.Clock(v.Now), started, len(v.Statuses))
 		options = append(options, act(fmt.Sprintf("fork.%d", i), "", title, "", func() { rs.switchBranch(i) }))
 	}

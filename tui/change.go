@@ -220,7 +220,7 @@ func (ed *edits) showPlace(o pane.Open) {
 	if ed.layout.focus != "topology" {
 		ed.texts.openFile(o)
 	} else {
-		ed.beside(source.Place(o))
+		ed.beside(source.Place{File: o.File, Span: o.Span})
 	}
 }
 

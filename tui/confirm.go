@@ -35,7 +35,7 @@ func riskOf(step scenario.Step, v *live.View) risk {
 		case manager.Ping, manager.GatherLogs:
 			return reads
 		case manager.DeployAndStart, manager.Add, manager.Replicate, manager.Describe, manager.Resync,
-			manager.Recheck, manager.SetLogLevel:
+			manager.Recheck, manager.SetLogLevel, manager.PauseRollout:
 			return changes
 		case manager.Request:
 			if now, _ := v.Status(op.Path); op.State == lifecycle.DeployedStarted || now.State == lifecycle.NotDeployed {

@@ -25,7 +25,6 @@ func (p *labour) untouched(do func()) {
 // Edits reach an environment only through a plan that the user asked for, whatever the setting for the lab says.
 func TestEditsStayOutOfAnEnvironment(t *testing.T) {
 	p := sitInLab(t, 120, 40)
-	p.command("", "saved at once")
 	p.pushes().untouched(func() {
 		p.countApps("2", "3")
 		p.goTo(instances, "count: 3")

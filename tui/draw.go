@@ -10,7 +10,8 @@ import (
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
-	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/explain"
+	"github.com/roboconf/workbench/runtime/message"
 	"github.com/roboconf/workbench/tui/cell"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/overlay"
@@ -173,6 +174,8 @@ func (m *Model) drawRun(left int) int {
 			run += t.Say("  F5 shows the plan")
 		} else if v.Behind {
 			run += t.Say("  F5 applies the text")
+		} else if m.runs.offersReload(v) {
+			run += t.Say("  Ctrl+F5 reloads")
 		}
 		text = strings.TrimLeft(run+"  "+text, " ")
 	} else if deployed := m.runs.deployedTitle(); deployed != "" {
@@ -205,13 +208,21 @@ func (m *Model) runSummary(v *live.View, paceWidth int) string {
 	if v.Pace != "" && paceWidth > 0 {
 		run += " " + cell.Cut(t.Say(v.Pace), paceWidth, g.Ellipsis)
 	}
-	started, waiting, failed := summary(v)
-	run += fmt.Sprintf("  %s%d/%d", g.Started, started, len(v.Statuses))
-	if waiting > 0 {
-		run += fmt.Sprintf(" %s%d", g.Unresolved, waiting)
+	if reload := m.runs.reloadTitle(); reload != "" && paceWidth > 0 {
+		run += " " + t.Say(reload)
 	}
-	if failed > 0 {
-		run += fmt.Sprintf(" %s%d", g.Problem, failed)
+	n := tallyOf(v)
+	run += fmt.Sprintf("  %s%d/%d", g.Started, n.started, len(v.Statuses)-n.unknown)
+	for _, c := range []struct {
+		sign string
+		n    int
+	}{{g.Unresolved, n.waiting}, {g.Problem, n.failed}, {g.Outdated, n.outdated}, {"?", n.unknown}} {
+		if c.n > 0 {
+			run += fmt.Sprintf(" %s%d", c.sign, c.n)
+		}
+	}
+	if v.Rollout.Open() {
+		run += "  " + pane.RolloutProgress(t, v.Rollout)
 	}
 	if n := len(v.Faults); n > 0 {
 		run += "  " + t.Say(count(n, "fault", "faults"))
@@ -283,6 +294,9 @@ func (m *Model) drawStatus() {
 	if text == "" {
 		text = m.state()
 	}
+	if m.message.Cause != nil && m.top() == nil {
+		text += "  " + m.causeHint()
+	}
 	room := m.layout.w - 2
 	keys := m.hints()
 	if m.message.Text == "" {
@@ -306,6 +320,14 @@ func (m *Model) drawStatus() {
 		x = m.grid.Put(x+1, y, a.Title, t.Style(theme.Status)) + 2
 		m.clickAreas = append(m.clickAreas, clickArea{y, from, x - 1, a.Do})
 	}
+}
+
+// causeHint names the key that opens the cause of the problem in the status line; see opensCause.
+func (m *Model) causeHint() string {
+	if types(m.panes[m.layout.focus]) {
+		return "(F8 opens it)"
+	}
+	return "(Enter opens it)"
 }
 
 // drawAboveStatus draws the first lines of an error over the panes, because its reason is at its end. It returns the
@@ -424,20 +446,26 @@ func (m *Model) drawLayers() {
 	}
 }
 
-// summary counts the instances of a run by state, for the title bar.
-func summary(v *live.View) (started, waiting, failed int) {
+// tally counts the instances of a run by state. Each counts once, but an outdated one also counts as started.
+type tally struct{ started, waiting, failed, outdated, unknown int }
+
+func tallyOf(v *live.View) (n tally) {
 	for _, s := range v.Statuses {
-		if s.Failure != nil {
-			failed++
-		}
 		switch {
+		case s.Unknown:
+			n.unknown++
+		case explain.Failing(s):
+			n.failed++
 		case pane.Works(s):
-			started++
-		case s.State == lifecycle.Unresolved, s.State == lifecycle.WaitingForAncestor:
-			waiting++
+			n.started++
+			if explain.Needs(s) != message.UpToDate {
+				n.outdated++
+			}
+		case s.State.Waits():
+			n.waiting++
 		}
 	}
-	return started, waiting, failed
+	return n
 }
 
 // The action that draws the whole screen again, and its default key.

@@ -28,6 +28,7 @@ type job struct {
 	cancel   context.CancelFunc
 	since    time.Time
 	progress lastText
+	replaced bool // its result is ignored
 }
 
 // lastText is the progress of a job. The job writes it, and the loop reads it for each frame.
@@ -63,6 +64,9 @@ func (jb *jobs) work(what string, do live.Work, then func(error)) {
 		cancelled := ctx.Err() != nil
 		cancel()
 		return outcome(func() {
+			if j.replaced {
+				return
+			}
 			if jb.job == j {
 				jb.set(nil)
 				jb.prefs.alertDone(j, err)
@@ -74,6 +78,15 @@ func (jb *jobs) work(what string, do live.Work, then func(error)) {
 			then(err)
 		})
 	})
+}
+
+// abandon cancels the job that runs, if any, and ignores its result.
+func (jb *jobs) abandon() {
+	if j := jb.job; j != nil {
+		j.replaced = true
+		j.cancel()
+		jb.set(nil)
+	}
 }
 
 // set notes the job that runs; nil for none.

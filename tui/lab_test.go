@@ -13,6 +13,7 @@ import (
 
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/golden"
+	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/simulator"
@@ -99,6 +100,7 @@ func (p *labour) open(_ context.Context, _ string, progress func(string)) (live.
 	world := simulator.New(app, simulator.Options{Seed: 1})
 	p.worlds = append(p.worlds, world)
 	p.lab = &tui.Bench{Session: session.New(world, app, 0), Uses: p.uses, First: p.first}
+	p.lab.Saved = func() *model.Application { return p.ws.Snapshot().Result.App }
 	return p.lab, nil
 }
 
@@ -227,9 +229,8 @@ func (p *labour) changesTheTextOfTheLab() {
 	p.See("●10/10")
 }
 
-// If the user enables it, saving a file applies the change. Changes that remove something still need a confirmation.
+// Saving a file applies the change. Changes that remove something still need a confirmation.
 func (p *labour) savesIntoTheLab() {
-	p.command(">", "saved at once")
 	p.write(instances, strings.Replace(p.read(instances), "count: 2", "count: 3", 1))
 	p.hear()
 	p.See("●13/13")
@@ -238,7 +239,6 @@ func (p *labour) savesIntoTheLab() {
 	p.Keys("y")
 	p.hear()
 	p.See("●10/10")
-	p.command(">", "only what f5")
 }
 
 // "What if?" questions about a lab are answered by a simulation with the same states. The machines are not affected.
@@ -333,7 +333,6 @@ func TestLabThatNeedsTrust(t *testing.T) {
 	p.See("●10/10")
 	// saved changes are applied at once, except for this one
 	p.lab.Uses = "! read your secret s  docker.option.env.X, /app3"
-	p.command(">", "give the lab what is saved at once")
 	p.choose("/app2")
 	p.Keys("a", "enter")
 	p.See(question, "add instance /app3")

@@ -73,7 +73,8 @@ func (rs *runs) pastOff() string {
 
 // pastTitle returns the text at the right end of the first line: the time that is shown, and the key to leave it.
 func (rs *runs) pastTitle(v *live.View) string {
-	started, waiting, failed := summary(v)
+	n := tallyOf(v)
+	started, waiting, failed := n.started, n.waiting, n.failed
 	g := rs.look.Glyphs()
 	text := fmt.Sprintf(" PAST %s of %s  %s%d/%d", pane.Clock(v.Now), pane.Clock(v.Past.Of), g.Started, started, len(v.Statuses))
 	if v.Record != "" {

@@ -289,7 +289,8 @@ func (p *Plain) happened() {
 func (p *Plain) rested(v *live.View) {
 	rest := p.m.runs.sim != nil && !p.m.runs.sim.Awake() && !p.m.runs.sim.Paused()
 	if rest && !p.still {
-		started, waiting, failed := summary(v)
+		n := tallyOf(v)
+		started, waiting, failed := n.started, n.waiting, n.failed
 		p.say(fmt.Sprintf("At rest after %s: %d of %d started, %d waiting, %d failed.", pane.Clock(v.Now), started, len(v.Statuses), waiting, failed))
 	}
 	p.still = rest

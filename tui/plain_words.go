@@ -11,7 +11,6 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/near"
 	"github.com/roboconf/workbench/model/source"
-	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/tui/cell"
 	"github.com/roboconf/workbench/tui/overlay"
 	"github.com/roboconf/workbench/tui/pane"
@@ -291,14 +290,17 @@ func (p *Plain) status() {
 		return
 	}
 	v := p.m.runs.run.View()
+	present := v.Present()
 	for _, s := range v.Statuses {
 		line := pane.LookAt(p.look, s).Word
-		if doubt := pane.Doubt(s); doubt != "" {
-			line += ": " + p.look.Say(doubt)
-		} else if reason := v.Reasons[s.Path]; reason != "" && (s.State.Waits() || s.State == lifecycle.Problem) {
-			line += ", " + p.look.Say(reason)
+		if reason := pane.Reason(p.look, present, s); reason != "" {
+			line += ", " + reason
 		}
 		p.pair(s.Path, line)
+	}
+	if v.Rollout.Open() {
+		line, _ := pane.RolloutLine(p.look, v.Rollout)
+		p.say(line)
 	}
 }
 

@@ -10,13 +10,11 @@ import (
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/pane/promote"
-	"github.com/roboconf/workbench/tui/session"
 )
 
 // consent is what the user has agreed to before a plan is computed. The zero value is nothing.
 type consent struct {
-	seen  []string // the steps that the user accepted in Promote
-	saved bool     // the setting that applies saved changes
+	seen []string // the steps that the user accepted in Promote
 	// unrequested is set if Enter was pressed on a plan that the user had not asked for. The default answer is no.
 	unrequested bool
 	outdated    bool     // the plan replaces one that was accepted, but was out of date by then
@@ -53,6 +51,9 @@ func (rs *runs) proposeSaved(c consent) {
 	var plan live.Plan
 	lab := rs.lab
 	find := lab.Propose(rs.snap.Result.App)
+	if rs.liveReload() && c.seen == nil {
+		find = lab.ProposeReload
+	}
 	rs.jobs.work("looking at the difference", func(ctx context.Context, _ func(string)) (err error) {
 		plan, err = find(ctx)
 		return err
@@ -80,42 +81,14 @@ func (rs *runs) proposeAgain(old live.Plan, restarted bool) {
 	}
 }
 
-// applySaved applies saved changes to the lab of this host, if the settings say so. Text with severe problems waits.
-func (rs *runs) applySaved() {
-	idle := rs.lab != nil && !rs.inEnvironment() && rs.jobs.job == nil
-	if idle && rs.applyOnSave() && len(rs.snap.Dirty) == 0 && session.Refusal(rs.snap.Problems) == nil {
-		rs.propose(consent{saved: true})
-	}
-}
-
-// applyOnSave reports whether saved changes are applied to the lab at once, unless something would be lost.
-func (rs *runs) applyOnSave() bool { return rs.cfg.Preferences["apply"] == "saved" }
-
-func (rs *runs) nextApply() {
-	next := "saved"
-	if rs.applyOnSave() {
-		next = "asked"
-	}
-	rs.prefs.keep("apply", next)
-	rs.applySaved()
-}
-
-func (rs *runs) applyTitle() string {
-	if rs.applyOnSave() {
-		return "Give the lab only what F5 applies"
-	}
-	return "Give the lab what is saved at once, when nothing is lost by it"
-}
-
 // proposed shows a plan and executes it after confirmation. It executes the plan at once if the user has accepted the
-// same steps, and in a simulation or after saving into the lab. A plan that undeploys something or has untrusted steps
+// same steps, and in a simulation. A plan that undeploys something or has untrusted steps
 // always needs a confirmation.
 func (rs *runs) proposed(p live.Plan, c consent, err error) {
-	agreed := slices.Equal(c.seen, p.Steps) || c.saved || rs.sim != nil
+	agreed := slices.Equal(c.seen, p.Steps) || rs.sim != nil
 	switch {
 	case err != nil:
 		rs.failed("looking at the difference", err)
-	case len(p.Steps) == 0 && c.saved:
 	case len(p.Steps) == 0 && len(c.written) > 0:
 		rs.message = pane.Tell{Text: "saved " + count(len(c.written), "file", "files") + "; nothing to apply"}
 	case len(p.Steps) == 0:

@@ -4,11 +4,13 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/simulator/trace"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
+	"github.com/roboconf/workbench/tui/sanitize"
 )
 
 // request is the last plan or operation of the user. A manager accepts it long before its result is known, so the
@@ -29,66 +31,88 @@ func newRequest(run live.Run) *request {
 	v := run.View()
 	r := &request{run: run, entries: v.Len, failures: map[string]time.Time{}}
 	for _, s := range v.Statuses {
-		if at, text := failureOf(s); text != "" {
+		if at, failed := failureOf(s); failed || s.Failure != nil {
 			r.failures[s.Path] = at
 		}
 	}
 	return r
 }
 
-// failureOf returns when and how an instance failed; "" if it did not.
-func failureOf(s manager.Status) (at time.Time, text string) {
-	switch {
-	case s.Failure != nil:
-		return s.Failure.Time, fmt.Sprintf("%s of %s failed: %s", s.Failure.Operation, s.Path, s.Failure.Message)
-	case s.State == lifecycle.Problem:
-		return s.Since, s.Path + " has a problem."
+// failureOf returns when an instance failed, if that is its present state.
+func failureOf(s manager.Status) (at time.Time, failed bool) {
+	if s.Failure != nil {
+		return s.Failure.Time, explain.Failing(s)
 	}
-	return at, ""
+	return s.Since, s.State == lifecycle.Problem
 }
 
-// failure returns a refusal or a failure that came after the request; "" for none.
-func (r *request) failure(v *live.View) string {
+// failureMessage describes the failure of an instance for the status line.
+func failureMessage(s manager.Status) pane.Tell {
+	f, tell := s.Failure, pane.Tell{Problem: true}
+	switch {
+	case f == nil:
+		return pane.Tell{Text: s.Path + " has a problem.", Problem: true}
+	case f.Operation == lifecycle.Crashed || f.Operation == lifecycle.Unready:
+		tell.Text = s.Path + "  " + explain.Word(s) + ": " + f.Message
+	default:
+		tell.Text = fmt.Sprintf("%s of %s failed: %s", f.Operation, s.Path, f.Message)
+	}
+	if f.Cause.Output != "" {
+		tell.Text += "  " + sanitize.Plain(f.Cause.Output)
+	}
+	if pane.RecipeFailed(s) {
+		tell.Cause = pane.ShowCause{Path: s.Path}
+	}
+	return tell
+}
+
+// failure returns a refusal or a failure that came after the request.
+func (r *request) failure(v *live.View) (tell pane.Tell, found bool) {
 	for ; r.entries < v.Len; r.entries++ {
 		if e := v.Trace.At(r.entries); e.Problem && e.Kind == trace.Operation {
-			return e.Text
+			return pane.Tell{Text: e.Text, Problem: true}, true
 		}
 	}
 	if r.expected {
-		return ""
+		return tell, false
 	}
 	for _, s := range v.Statuses {
 		before, known := r.failures[s.Path]
-		if at, text := failureOf(s); text != "" && (!known || !at.Equal(before)) {
-			return text
+		if at, failed := failureOf(s); failed && (!known || !at.Equal(before)) {
+			return failureMessage(s), true
 		}
 	}
-	return ""
+	return tell, false
 }
 
 // next returns the message for a view, given the one that is shown, and whether the request is over. The first failure
 // replaces any message. Progress only replaces a message about the request.
 func (r *request) next(v *live.View, shown pane.Tell) (message pane.Tell, over bool) {
 	if !r.failed {
-		if text := r.failure(v); text != "" {
-			r.failed, r.shown = true, text
-			return pane.Tell{Text: text, Problem: true}, false
+		if tell, found := r.failure(v); found {
+			r.failed, r.shown = true, tell.Text
+			return tell, false
 		}
 	}
 	if r.steps == 0 && !r.empty {
 		return shown, false
 	}
 	started, steps := countStarted(v), count(r.steps, "step", "steps")
-	over = started == len(v.Statuses)
+	over = started == len(v.Statuses) && !v.Rollout.Open()
+	old := tallyOf(v).outdated
 	switch {
 	case shown.Text != r.shown:
 		return shown, over
+	case over && old > 0:
+		r.shown = count(old, "instance is still outdated", "instances are still outdated")
 	case over && r.empty:
 		r.shown = "everything is as the text says"
 	case over:
 		r.shown = "applied " + steps
 	case r.failed:
 		return shown, false
+	case v.Rollout.Open():
+		r.shown = fmt.Sprintf("rolling out; %d of %d done", v.Rollout.Done, v.Rollout.Steps)
 	case r.empty:
 		r.shown = fmt.Sprintf("nothing to apply; %d of %d started", started, len(v.Statuses))
 	default:

@@ -39,6 +39,9 @@ type runs struct {
 	request  *request         // nil unless the status line waits for its result
 	asked    *live.Question   // the last one of the server that was shown
 
+	reloadDue bool // a reload begins as soon as it can
+	reloading *job // the last reload
+
 	deployedIn []Lab // where the application is known to be deployed
 }
 
@@ -46,8 +49,6 @@ func (rs *runs) carryOut(intent pane.Intent) bool {
 	switch i := intent.(type) {
 	case pane.Operate:
 		rs.operate(i.Op)
-	case pane.Sequence:
-		rs.operate(i.Ops...)
 	case pane.Break:
 		rs.injectFault(i)
 	case pane.Load:
@@ -60,6 +61,8 @@ func (rs *runs) carryOut(intent pane.Intent) bool {
 		rs.shell(i.Path)
 	case pane.Explain:
 		rs.explain(i.Path)
+	case pane.ShowCause:
+		rs.showCause(i.Path)
 	case pane.Travel:
 		rs.goToMoment(i.Entry)
 	case pane.Compare:
@@ -88,7 +91,7 @@ func (rs *runs) forget() {
 // clear removes the open run.
 func (rs *runs) clear() {
 	rs.run, rs.sim, rs.lab, rs.option, rs.past, rs.branches = nil, nil, nil, Lab{}, pastView{}, branches{}
-	rs.attached, rs.request = false, nil
+	rs.attached, rs.request, rs.reloadDue = false, nil, false
 }
 
 // firstSpeed is the speed of a new simulation. At this speed, deploying a small application takes a few seconds.
@@ -340,7 +343,6 @@ func (rs *runs) runActions() []pane.Action {
 		act("run.step", "", "Next event", still, func() { rs.sim.Step(); rs.showRun() }),
 		act("run.faster", "", "Faster", virtual, func() { rs.pace(1) }),
 		act("run.slower", "", "Slower", virtual, func() { rs.pace(-1) }),
-		act("run.eager", "", rs.applyTitle(), "", rs.nextApply),
 		wish("run.broker", "", "Faults of the broker", none, pane.BreakBroker()),
 		wish("run.operation", "", "Ask the manager for any operation", none, rs.askOperation()),
 		act("run.bind", "", "Bind to other applications", rs.unbindable(), rs.bind),

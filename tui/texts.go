@@ -50,7 +50,7 @@ func (tx *texts) forget() { tx.watched = tx.cfg.Watch != nil }
 // read-only, are read outside of the loop.
 func (tx *texts) openFile(o pane.Open) {
 	if f := tx.snap.Result.Files[o.File]; f != nil && utf8.ValidString(f.Text) && !strings.Contains(f.Text, "\x00") {
-		tx.show(pane.Show{File: o.File, Text: f.Text, Span: o.Span})
+		tx.show(pane.Show{File: o.File, Text: f.Text, Span: spanIn(f.Text, o)})
 		return
 	}
 	ws := tx.ws
@@ -66,9 +66,18 @@ func (tx *texts) openFile(o pane.Open) {
 				tx.message = pane.Tell{Text: err.Error(), Problem: true}
 				return
 			}
-			tx.show(pane.Show{File: o.File, Text: doc.Text, Span: o.Span, ReadOnly: doc.ReadOnly})
+			tx.show(pane.Show{File: o.File, Text: doc.Text, Span: spanIn(doc.Text, o), ReadOnly: doc.ReadOnly})
 		})
 	})
+}
+
+// spanIn returns the place in a text that o asks for.
+func spanIn(text string, o pane.Open) source.Span {
+	if o.Line == 0 {
+		return o.Span
+	}
+	at := source.NewLines(text).Offset(source.Position{Line: o.Line, Column: 1})
+	return source.Span{Start: at, End: at}
 }
 
 func (tx *texts) show(s pane.Show) {

@@ -25,6 +25,7 @@ func (m *Model) Init() tea.Cmd {
 // Update handles a message. It returns the commands that must run outside of the loop.
 func (m *Model) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 	m.handle(msg)
+	m.runs.reloadIfDue()
 	m.lessons.checkTourStep()
 	m.rearrange()
 	m.pulse()
@@ -46,7 +47,11 @@ func (m *Model) handle(msg tea.Msg) {
 		m.prefs.colors = msg.Profile
 		m.prefs.retheme()
 	case tea.KeyPressMsg:
-		m.message = pane.Tell{}
+		cause := m.message.Cause
+		if m.message = (pane.Tell{}); cause != nil && m.opensCause(msg.String()) {
+			m.do(cause)
+			return
+		}
 		m.key(msg)
 	case tea.PasteMsg:
 		m.paste(msg)
@@ -69,6 +74,13 @@ func (m *Model) handle(msg tea.Msg) {
 	default:
 		m.dirty = false
 	}
+}
+
+// opensCause reports whether a key opens the cause of the problem in the status line: the key of the next problem, or
+// Enter where it types nothing.
+func (m *Model) opensCause(key string) bool {
+	return m.top() == nil && (key == m.prefs.keys.Of("problems.next", "f8") ||
+		key == "enter" && !types(m.panes[m.layout.focus]))
 }
 
 // resize changes the size of the screen. The explorer opens when the screen becomes wide; on smaller ones it opens on

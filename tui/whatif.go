@@ -180,7 +180,7 @@ func (rs *runs) outcome(v *live.View, o whatif.Outcome) []string {
 	if len(o.Effects) == 0 {
 		return []string{"It has no effect."}
 	}
-	started, _, _ := summary(v)
+	started := tallyOf(v).started
 	lines := []string{fmt.Sprintf("Now %d of %d are started, then %d of %d; it is over after %s.", started, len(v.Statuses), o.Started, o.Of, span(o.Lasts))}
 	if !o.Settled {
 		lines[0] = fmt.Sprintf("Now %d of %d are started, then %d of %d; it still goes on after %s.", started, len(v.Statuses), o.Started, o.Of, span(whatif.Longest))

@@ -5,7 +5,7 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/tui/overlay"
 	"github.com/roboconf/workbench/tui/pane"
-	"github.com/roboconf/workbench/tui/theme"
+	"github.com/roboconf/workbench/tui/sanitize"
 )
 
 // explain shows why an instance is in its state.
@@ -16,6 +16,9 @@ func (rs *runs) explain(path string) {
 	}
 	rs.ran("asked why", "why", rs.deployed(), path)
 	page := overlay.NewPage("Why is "+path+" so?", rs.why(path))
+	if failed := rs.failedBehind(path); failed != "" {
+		page.OnEnter(wish("why.open", "", "open the recipe", "", pane.ShowCause{Path: failed}))
+	}
 	rs.push(page)
 	rs.findRemedy(page, path)
 }
@@ -27,16 +30,43 @@ func (rs *runs) why(path string) []overlay.Line {
 	if !ok {
 		return []overlay.Line{{Text: path + " is not in the run."}}
 	}
-	answer := explain.Why(v.App.Graph, v.Statuses, path)
-	heading := path + " is " + pane.LookAt(theme.Plain(), s).Word + "."
-	if s.State == lifecycle.Problem {
+	heading := path + " is " + explain.Word(s) + "."
+	switch {
+	case pane.RecipeFailed(s):
+		heading = path + ": " + explain.Word(s)
+	case s.State == lifecycle.Problem:
 		heading = path + " has a problem."
 	}
 	lines := []overlay.Line{{Text: heading, Heading: true}}
-	for _, l := range answer.Lines() {
+	for _, l := range v.Present().Why(path).Lines() {
 		if l+"." != heading {
-			lines = append(lines, overlay.Line{Text: l})
+			lines = append(lines, overlay.Line{Text: sanitize.Plain(l)})
 		}
 	}
 	return lines
+}
+
+// failedBehind returns the first instance with a failed recipe in the explanation of an instance; "" for none.
+func (rs *runs) failedBehind(path string) string {
+	v := rs.current()
+	for _, l := range v.Present().Why(path).Outline() {
+		if s, _ := v.Status(l.Failed); pane.RecipeFailed(s) {
+			return s.Path
+		}
+	}
+	return ""
+}
+
+// showCause opens the recipe of a failed instance where it failed.
+func (rs *runs) showCause(path string) {
+	s, _ := rs.current().Status(path)
+	if s.Failure != nil {
+		if at, found := pane.RecipeOf(rs.snap, s.Component).Cause(s.Failure); found {
+			rs.do(at)
+			rs.message = failureMessage(s)
+			rs.message.Cause = nil
+			return
+		}
+	}
+	rs.message = pane.Tell{Text: "no file of its recipe belongs to this failure"}
 }

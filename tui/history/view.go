@@ -3,6 +3,7 @@ package history
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -25,6 +26,7 @@ func (t *Recording) At(entry int) *live.View {
 	g := t.given(entry)
 	v := *t.last
 	v.Now, v.Pace, v.Behind, v.Faults, v.App = t.trace.At(entry).At, "", false, nil, g.app
+	v.Time, v.Rollout = time.Time{}, manager.RolloutStatus{}
 	v.Past = &live.Past{Entry: entry, Of: t.last.Now}
 	v.Statuses, v.Reasons = t.statuses(entry)
 	hold(g, v.Statuses)
@@ -116,9 +118,15 @@ func failure(e trace.Entry) *lifecycle.Failure {
 		return &lifecycle.Failure{Operation: e.From, Message: words}
 	}
 	if operation, words, told := strings.Cut(e.Text, ": "); told {
+		switch operation { // see lifecycle.Failure.String
+		case "crashed":
+			operation = lifecycle.Crashed
+		case "not ready":
+			operation = lifecycle.Unready
+		}
 		return &lifecycle.Failure{Operation: operation, Message: words}
 	}
-	return &lifecycle.Failure{Operation: "run", Message: e.Text}
+	return &lifecycle.Failure{Operation: "recipe", Message: e.Text}
 }
 
 // published contains the exports of started instances by prefix, in the order of the instances' paths.

@@ -12,7 +12,9 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/api/feed"
+	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/message"
 	"github.com/roboconf/workbench/simulator/trace"
 	"github.com/roboconf/workbench/tui/live"
@@ -88,11 +90,23 @@ func EntryOf(e feed.Event) (trace.Entry, bool) {
 	case e.What == feed.Deleted:
 		entry.To = ""
 		return entry, true
-	case e.Failure != nil:
-		entry.Text = e.Failure.Operation + ": " + e.Failure.Message
 	}
-	entry.Problem = e.Failure != nil || e.To == lifecycle.Problem
-	return entry, e.From != e.To || e.Failure != nil // otherwise only the imports changed
+	failed := isFailure(e)
+	if failed {
+		entry.Text = (&lifecycle.Failure{Operation: e.Failure.Operation, Message: e.Failure.Message}).String()
+	}
+	entry.Problem = failed || e.To == lifecycle.Problem
+	return entry, e.From != e.To || failed // otherwise only the imports changed
+}
+
+// isFailure reports whether an event has a failure that is not left from an earlier try.
+func isFailure(e feed.Event) bool {
+	if e.Failure == nil {
+		return false
+	}
+	_, err := lifecycle.ParseOperation(e.Failure.Operation)
+	software := err == nil || e.Failure.Operation == lifecycle.Crashed || e.Failure.Operation == lifecycle.Unready
+	return explain.Failing(manager.Status{State: e.To, Failure: e.Failure, Machine: !software})
 }
 
 // learn appends entries to the trace; the reasons of earlier views stay as they were.

@@ -16,6 +16,7 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/manager/operation"
+	"github.com/roboconf/workbench/runtime/message"
 	"github.com/roboconf/workbench/simulator/trace"
 	"github.com/roboconf/workbench/tui/live"
 )
@@ -45,6 +46,9 @@ type Run struct {
 	silent   bool              // the manager does not answer, so state may be outdated
 	exports  map[string]string // of the environment, when the last plan was made
 	fresh    bool              // something waits for the next View
+	// unapplied are the upgrades that the saved files need, as long as the manager has the files of unappliedTo.
+	unapplied   map[string]message.Upgrade
+	unappliedTo api.App
 
 	// These belong to the event loop.
 	trace     trace.Trace
@@ -103,6 +107,7 @@ func Open(ctx context.Context, in Deployment, progress func(string)) (*Run, erro
 	}
 	r.work.Go(func() { r.operate(following) })
 	r.work.Go(func() { r.followManager(following) })
+	r.work.Go(func() { r.followClock(following) })
 	return r, nil
 }
 
@@ -111,6 +116,9 @@ func (r *Run) View() *live.View {
 	r.mu.Lock()
 	entries, lines, machines, fresh, pace, state := r.entries, r.lines, r.facts, r.fresh, r.over, r.state
 	silent, question := r.silent, r.question
+	if fresh || r.view == nil {
+		state.App.Statuses = r.marked(state.App)
+	}
 	r.entries, r.lines, r.fresh = nil, nil, false
 	r.mu.Unlock()
 	if r.view != nil && !fresh {
@@ -136,7 +144,7 @@ func (r *Run) View() *live.View {
 		faults = append(faults, live.Fault{Text: f.Fault, Ends: f.Ends})
 	}
 	r.view = &live.View{
-		Faults: faults, Silent: silent, Question: question,
+		Faults: faults, Silent: silent, Question: question, Time: time.Now(), Rollout: state.App.Rollout,
 		Place: "LAB", Real: r.status.Recipes == api.Run, Now: time.Since(r.began), Pace: pace, App: given,
 		Statuses: state.App.Statuses, Automation: state.App.Automation, Reasons: r.reasons,
 		Trace: &r.trace, Len: r.trace.Len(), Log: &r.log, Printed: r.log.End(), Machines: machines, Behind: r.behind,

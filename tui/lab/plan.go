@@ -51,7 +51,7 @@ func (r *Run) propose(ctx context.Context, back bool) (live.Plan, error) {
 	if err != nil {
 		return live.Plan{}, err
 	}
-	plan := r.planOf(p, back)
+	plan := r.planOf(p, planQuery(back))
 	if r.status.Environment != "" && !p.Empty && !back {
 		if rehearsal, err := client.Get(ctx, r.c, api.GetRehearsal, api.RehearsalQuery{Digest: p.Digest}); err == nil {
 			plan.Rehearsal = rehearsal.Lines()
@@ -60,11 +60,17 @@ func (r *Run) propose(ctx context.Context, back bool) (live.Plan, error) {
 	return plan, nil
 }
 
+// proposal is a plan with the query that it answers.
+type proposal struct {
+	api.Plan
+	query api.PlanQuery
+}
+
 // planOf converts a plan for the terminal.
-func (r *Run) planOf(p api.Plan, back bool) live.Plan {
+func (r *Run) planOf(p api.Plan, q api.PlanQuery) live.Plan {
 	plan := live.Plan{
-		Steps: p.Lines, Doable: p.Doable, Undeploys: p.Destroys > 0, Untrusted: len(p.Untrusted) > 0, Back: back,
-		Confirm: p.Confirm, Own: p,
+		Steps: p.Lines, Doable: p.Doable, Undeploys: p.Destroys > 0, Untrusted: len(p.Untrusted) > 0, Back: q.Back,
+		Confirm: p.Confirm, Own: proposal{p, q},
 	}
 	if first := firstStep(p); first != "" {
 		plan.Steps, plan.Doable = slices.Concat([]string{first}, p.Lines), p.Doable+1
@@ -73,16 +79,16 @@ func (r *Run) planOf(p api.Plan, back bool) live.Plan {
 	}
 	if restarts(p) {
 		plan.Restart = func(ctx context.Context, progress func(string)) (live.Lab, error) {
-			return r.restart(ctx, p, back, progress)
+			return r.restart(ctx, proposal{p, q}, progress)
 		}
 	}
 	return plan
 }
 
 // restart opens the deployment again, with the manager that a plan needs. The run was left before.
-func (r *Run) restart(ctx context.Context, p api.Plan, back bool, progress func(string)) (live.Lab, error) {
+func (r *Run) restart(ctx context.Context, p proposal, progress func(string)) (live.Lab, error) {
 	q := r.in.Manager
-	q.Keep, q.Known, q.Back, q.Restart, q.Shown = false, back, back, back, p.Digest
+	q.Keep, q.Known, q.Back, q.Restart, q.Shown = false, p.query.Back, p.query.Back, p.query.Restart, p.Digest
 	next, err := r.in.Reopen(ctx, q, progress)
 	if errors.Is(err, api.ErrOtherPlan) {
 		err = live.ErrOtherPlan
@@ -93,13 +99,13 @@ func (r *Run) restart(ctx context.Context, p api.Plan, back bool, progress func(
 // Accept applies the plan of Propose. If it would be another one now, nothing is changed.
 func (r *Run) Accept(accepted live.Plan) live.Work {
 	return func(ctx context.Context, progress func(string)) error {
-		p := accepted.Own.(api.Plan)
-		if restarts(p) {
+		p := accepted.Own.(proposal)
+		if restarts(p.Plan) {
 			if err := r.c.AwaitAgents(ctx, progress); err != nil {
 				return err
 			}
 		}
-		q := api.ApplyRequest{PlanQuery: planQuery(accepted.Back), Approval: api.Approval{Shown: p.Digest}, Revision: true}
+		q := api.ApplyRequest{PlanQuery: p.query, Approval: api.Approval{Shown: p.Digest}, Revision: true}
 		if accepted.Untrusted {
 			q.Trust = p.HostUses
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/simulator/trace"
@@ -46,6 +47,10 @@ type Lab interface {
 	// ProposeBack returns the plan that returns to the last version with which everything was started. It changes
 	// nothing, and may take long.
 	ProposeBack(ctx context.Context) (Plan, error)
+	// ProposeReload returns the plan of the saved files that also upgrades all outdated instances in place. Its
+	// Undeploys leaves out these upgrades. Later views mark the instances. It may take long, and so may the Accept of
+	// its plan: both can be called outside of the loop.
+	ProposeReload(ctx context.Context) (Plan, error)
 	// Confirm sets the name of the environment that the user typed for the next calls of Do, Break, Resolve and End;
 	// "" for none.
 	Confirm(typed string)
@@ -107,6 +112,7 @@ type View struct {
 	Real     bool               // recipes are executed, so servers can be reached
 	Now      time.Duration      // time since the start of the run; virtual time in a simulation
 	Epoch    time.Time          // in a simulation: what the clock of the manager shows when Now is 0
+	Time     time.Time          // what the clock of the manager shows; zero if that is not known
 	Pace     string             // short status such as "x5" or "paused"; for an ended run, the reason; may be ""
 	App      *model.Application // the version that was last applied
 	Statuses []manager.Status   // parents precede their children
@@ -119,6 +125,7 @@ type View struct {
 	Faults   []Fault            // active injected faults
 	// Automation are the rules and the commands that run.
 	Automation manager.Automation
+	Rollout    manager.RolloutStatus // the last one
 	// Behind reports that the text has changed since it was last applied: F5 applies the changes.
 	Behind bool
 	// Silent reports that the manager does not answer. The states on its machines are Unknown then.
@@ -177,6 +184,14 @@ func (v *View) Status(path string) (manager.Status, bool) {
 		}
 	}
 	return manager.Status{}, false
+}
+
+// Present returns the explanations of the states.
+func (v *View) Present() *explain.Present {
+	if v.App == nil {
+		return explain.At(v.Time, nil, v.Statuses)
+	}
+	return explain.At(v.Time, v.App.Graph, v.Statuses)
 }
 
 // Simulated reports whether everything is simulated, so that there are no logs and no shells.

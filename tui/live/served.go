@@ -2,6 +2,7 @@ package live
 
 import (
 	"net"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -18,7 +19,28 @@ func (v *View) Exports(path string) []model.Variable {
 		return nil
 	}
 	machine, _ := v.Status(v.MachineOf(path))
-	return model.EffectiveExports(v.App.Graph, path, i, machine.Address)
+	exports := slices.Clone(model.EffectiveExports(v.App.Graph, path, i, machine.Address))
+	for k, e := range exports {
+		if e.Value.Text == "" {
+			exports[k].Value = v.imported(path, e)
+		}
+	}
+	return exports
+}
+
+// imported returns the value that importers have for a variable of an instance, such as a port that the manager drew.
+func (v *View) imported(path string, e model.Variable) model.Value {
+	for _, s := range v.Statuses {
+		for _, i := range s.Imports {
+			if i.Path != path || i.App != "" && i.App != v.App.Descriptor.Name {
+				continue
+			}
+			if at := slices.IndexFunc(i.Vars, func(o model.Variable) bool { return o.Name == e.Name }); at >= 0 {
+				return i.Vars[at].Value
+			}
+		}
+	}
+	return e.Value
 }
 
 // Served returns the addresses, as host:port, at which this host can reach an instance; for a machine, those of

@@ -18,6 +18,7 @@ type Page struct {
 	lines []Line
 	own   int           // number of initial lines; Amend replaces the others
 	more  []pane.Action // actions for the lines that Amend added
+	enter []pane.Action // see OnEnter
 	say   func(string) string
 	list  widget.List
 	width int
@@ -44,7 +45,13 @@ func (p *Page) Amend(lines []Line, actions ...pane.Action) {
 		say(p.say, lines)
 	}
 	p.lines = append(p.lines[:p.own:p.own], lines...)
-	p.more = actions
+	p.more = slices.Concat(p.enter, actions)
+}
+
+// OnEnter gives Enter an action. The page closes with it.
+func (p *Page) OnEnter(a pane.Action) {
+	a.Key = "enter"
+	p.enter, p.more = []pane.Action{a}, append([]pane.Action{a}, p.more...)
 }
 
 // Help returns a page with the actions of each context, and why some are disabled.
@@ -80,7 +87,10 @@ func (p *Page) Update(msg tea.Msg) ([]pane.Intent, bool) {
 	switch msg := msg.(type) {
 	case tea.KeyPressMsg:
 		switch key := msg.String(); key {
-		case "esc", "q", "Q", "enter", "f1":
+		case "enter":
+			intents, _ := pane.Press(p.enter, key)
+			return intents, true
+		case "esc", "q", "Q", "f1":
 			return nil, true
 		case "c", "C":
 			return p.copy(), true

@@ -12,7 +12,7 @@ func breaking(key, title string, f fault.Fault) Action {
 }
 
 // BreakMachine asks for a fault of a machine or of the broker.
-func BreakMachine(path string) Intent {
+func BreakMachine(path string) Choose {
 	return Choose{Title: "Faults of " + path, Options: []Action{
 		breaking("k", "Crash it, as in a power failure", fault.Crash{Machine: path}),
 		breaking("p", "Pause it, with everything on it", fault.Pause{Machine: path}),

@@ -66,6 +66,7 @@ type (
 	Open struct {
 		File string
 		Span source.Span
+		Line int // from 1, in place of Span; 0 for none
 	}
 	// Select selects an object in all panes: an instance path or a type name.
 	Select struct{ Instance, Type string }
@@ -90,8 +91,6 @@ type (
 	Save struct{ File string }
 	// Operate requests an operation from the run.
 	Operate struct{ Op manager.Op }
-	// Sequence requests several operations, in order and with one confirmation.
-	Sequence struct{ Ops []manager.Op }
 	// Break injects a fault into the run, or ends one.
 	Break struct{ Fault fault.Fault }
 	// Load sets what the probes of a simulation measure.
@@ -132,6 +131,7 @@ type (
 	Tell struct {
 		Text    string
 		Problem bool
+		Cause   Intent // opens the place of the problem; nil for none
 	}
 	// Taken reports that the pane handled a key without any request. The root then does not handle Esc itself.
 	Taken struct{}

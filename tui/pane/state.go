@@ -1,10 +1,11 @@
 package pane
 
 import (
-	"strings"
-
+	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/message"
+	"github.com/roboconf/workbench/tui/sanitize"
 	"github.com/roboconf/workbench/tui/theme"
 )
 
@@ -37,36 +38,33 @@ func LookOf(t *theme.Theme, s lifecycle.State) Look {
 
 // LookAt returns the look of an instance. If its machine is unreachable, the last known state is not shown.
 func LookAt(t *theme.Theme, s manager.Status) Look {
-	look := LookOf(t, s.State)
-	switch {
+	look, g := LookOf(t, s.State), t.Glyphs()
+	look.Word = t.Say(explain.Word(s))
+	switch started := s.State == lifecycle.DeployedStarted; {
 	case s.Unknown:
-		return Look{t.Glyphs().Unsure, t.Say("not known"), theme.StateUnresolved}
+		look.Glyph, look.Role = g.Unsure, theme.StateUnresolved
 	case s.Unreachable != nil && !s.Machine:
-		return Look{t.Glyphs().Unreachable, t.Say("unreachable"), theme.StateProblem}
-	case s.Job && s.State == lifecycle.DeployedStarted:
-		look.Word = t.Say("done")
-	case len(s.UsesUnreachable) > 0 && s.State == lifecycle.DeployedStarted:
-		look.Glyph, look.Role = t.Glyphs().Unsure, theme.StateUnresolved
+		look.Glyph, look.Role = g.Unreachable, theme.StateProblem
+	case explain.Failing(s) && !s.State.Transitive(), RecipeFailed(s):
+		look.Glyph, look.Role = g.Problem, theme.StateProblem
+	case len(s.Draining) > 0:
+		look.Glyph, look.Role = g.Moving, theme.StateMoving
+	case started && explain.Needs(s) != message.UpToDate:
+		look.Glyph, look.Role = g.Outdated, theme.Warning
+	case started && len(s.UsesUnreachable) > 0:
+		look.Glyph, look.Role = g.Unsure, theme.StateUnresolved
 	}
 	return look
 }
 
-// Doubt explains why a started instance may not work; "" if nothing indicates this.
-func Doubt(s manager.Status) string {
-	switch {
-	case s.Unknown:
-		return "its agent or the manager has not answered"
-	case s.Unreachable != nil && !s.Machine:
-		return "its machine " + s.Unreachable.Machine + " does not answer"
-	case len(s.UsesUnreachable) > 0:
-		return "uses an unreachable " + strings.Join(s.UsesUnreachable, ", ")
-	}
-	return ""
+// Reason returns why an instance is in its state now, in the language of a theme; "" if there is nothing to say.
+func Reason(t *theme.Theme, p *explain.Present, s manager.Status) string {
+	return sanitize.Plain(p.Summary(s).Reason(t.Say))
 }
 
-// Works reports whether an instance is started and reachable.
+// Works reports whether an instance is started and reachable, and has not failed.
 func Works(s manager.Status) bool {
-	return s.State == lifecycle.DeployedStarted && s.Unreachable == nil && !s.Unknown
+	return s.State == lifecycle.DeployedStarted && s.Unreachable == nil && !s.Unknown && !explain.Failing(s)
 }
 
 // LookNamed returns the look of a state by its name in a trace; "" is a removed instance.

@@ -1,6 +1,7 @@
 package pane
 
 import (
+	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/tui/live"
@@ -31,28 +32,30 @@ func (t Target) Actions(id string) []Action {
 		wish("stop", "t", "Stop", NotStoppable(s.State, s.Machine), request(lifecycle.DeployedStopped)),
 		wish("deploy", "d", "Deploy and start all below", "", Operate{Op: manager.DeployAndStart{Path: t.Path}}),
 		wish("undeploy", "u", "Undeploy", NotDeployed(s.State), undeploy),
-		wish("restart", "S", "Restart", First(t.over(), NotStoppable(s.State, s.Machine)), t.again()),
+		wish("restart", "S", "Restart", NotStoppable(s.State, s.Machine), Operate{Op: manager.Restart{Path: t.Path}}),
 		wish("log", "o", "Show its logs", t.silent(), ReadLog{Path: t.Path}),
 		wish("shell", "x", "Shell on its machine", t.closed(), Shell{Path: t.Path}),
 		wish("browse", "b", "Open in the browser", t.mute(), Browse{Path: t.Path}),
-		wish("break", "!", "Faults of its machine", t.unmade(), BreakMachine(t.View.MachineOf(t.Path))),
+		wish("break", "!", "Faults of its machine", t.unmade(), t.faults(s)),
 	}
 }
 
-// again returns the operations that restart the instance and everything on it.
-func (t Target) again() (s Sequence) {
-	if t.View != nil {
-		s.Ops = manager.RestartOps(t.View.Statuses, t.Path)
+// OrCause returns an action that opens the cause of a failed recipe. Without such a failure it returns usual.
+func (t Target) OrCause(usual Action) Action {
+	if s, _ := t.View.Status(t.Path); t.Off == "" && RecipeFailed(s) {
+		usual.Title, usual.Off, usual.Main = CauseTitle, "", true
+		usual.Do = func() []Intent { return []Intent{ShowCause{Path: t.Path}} }
 	}
-	return s
+	return usual
 }
 
-// over explains why two operations in sequence are not possible.
-func (t Target) over() string {
-	if t.View != nil && t.View.Past != nil {
-		return "this is the past: only one operation at a time is possible"
+// faults returns the menu of faults: those of its machine, and the crash of its service.
+func (t Target) faults(s manager.Status) Intent {
+	menu := BreakMachine(t.View.MachineOf(t.Path))
+	if s.Service {
+		menu.Options = append(menu.Options, breaking("x", "Kill the service "+t.Path, fault.Crash{Machine: t.Path}))
 	}
-	return ""
+	return menu
 }
 
 // silent explains why an instance has no logs.

@@ -2,8 +2,11 @@ package session
 
 import (
 	"context"
+	"slices"
 
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/explain"
+	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/plan"
 	"github.com/roboconf/workbench/tui/live"
 )
@@ -33,11 +36,16 @@ func (s *Session) Accept(p live.Plan) live.Work {
 // End does nothing, because a simulation has no resources.
 func (s *Session) End() live.Work { return nil }
 
+// waits reports whether a request for an instance has not had its effect.
+func waits(s manager.Status) bool { return explain.Pending(s) || len(s.Draining) > 0 }
+
 // pace describes the speed of virtual time.
 func (s *Session) pace() string {
 	switch {
 	case s.paused:
 		return "paused"
+	case s.rest && slices.ContainsFunc(s.world.Statuses(), waits):
+		return "a request waits"
 	case s.rest:
 		return "at rest"
 	case s.speed == 0:

@@ -49,6 +49,7 @@ type World interface {
 	Graph() *model.Graph
 	Automation() manager.Automation
 	Rollout() manager.RolloutStatus
+	Faults() []fault.Fault
 	Instances() []*model.Instance
 	Deeds() []simulator.Deed
 	Replay(deeds []simulator.Deed, entry int) int
@@ -204,6 +205,8 @@ func (s *Session) View() *live.View {
 		s.view = &live.View{
 			Place: "SIM", Now: s.world.Now(), Epoch: simulator.Epoch, Pace: s.pace(), App: s.app, Behind: s.behind,
 			Statuses: s.world.Statuses(), Automation: s.world.Automation(), Reasons: s.reasons, Trace: s.world.Trace(), Len: s.read,
+			Time: simulator.Epoch.Add(s.world.Now()), Faults: s.faults(),
+			Rollout: s.world.Rollout(),
 		}
 	}
 	return s.view

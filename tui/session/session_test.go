@@ -69,6 +69,7 @@ func (w *pretended) Statuses() []manager.Status       { return w.statuses }
 func (w *pretended) Refused(string) []error           { return nil }
 func (w *pretended) Next() (time.Duration, bool)      { return 0, false }
 func (w *pretended) Automation() manager.Automation   { return manager.Automation{} }
+func (w *pretended) Faults() []fault.Fault            { return nil }
 func (w *pretended) Graph() *model.Graph              { return &model.Graph{} }
 func (w *pretended) Instances() []*model.Instance     { return nil }
 

@@ -59,10 +59,14 @@ var All = []Setting{
 		{"processes", "lab with processes, simulated recipes"},
 		{"recipes", "lab with processes, real recipes"},
 	}, "what F5 proposes first; the workbench saves your last choice here"},
+	{LiveReloadName, []Value{
+		{"on", "saved files reach the lab at once; what would undeploy something is asked first"},
+		{"off", "saved files mark their instances as outdated; Ctrl+F5 reloads them"},
+	}, "live reload in the lab of this host; never in an environment"},
 	{"apply", []Value{
-		{"asked", "changes are applied when you press F5"},
-		{"saved", "saved changes are applied at once, unless they destroy something"},
-	}, "when changes are applied to the lab of this host; never to an environment"},
+		{"saved", "the same as live-reload = on"},
+		{"asked", "the same as live-reload = off"},
+	}, "the former name of live-reload, which counts only without it"},
 	{"session", []Value{
 		{"restore", "restore the last session: files, cursor, selection, layout"},
 		{"fresh", "show the graph"},
@@ -85,6 +89,17 @@ var All = []Setting{
 		{"osc9", "desktop notification in iTerm2, kitty, Windows Terminal, WezTerm"},
 		{"osc777", "desktop notification in urxvt, foot, Ghostty, GNOME terminals"},
 	}, "how to notify you that a long task has ended while you work elsewhere"},
+}
+
+// LiveReloadName is the name of the setting for live reload.
+const LiveReloadName = "live-reload"
+
+// LiveReload reports whether the values of settings turn live reload on.
+func LiveReload(values map[string]string) bool {
+	if value := values[LiveReloadName]; value != "" {
+		return value == "on"
+	}
+	return values["apply"] != "asked"
 }
 
 // The prefixes of settings for keys; the ID of an action follows.

@@ -169,3 +169,15 @@ func TestValuesInAnyLetterCase(t *testing.T) {
 		t.Errorf("got %v, %v", s.Values, problems)
 	}
 }
+
+// Live reload is on by default, and the former setting counts without the new one.
+func TestLiveReload(t *testing.T) {
+	for text, want := range map[string]bool{
+		"": true, "apply = saved": true, "apply = asked": false, "live-reload = no": false,
+		"apply = asked\nlive-reload = on": true,
+	} {
+		if s, problems := Read(text); len(problems) > 0 || LiveReload(s.Values) != want {
+			t.Errorf("%q gives %v, %v", text, s.Values, problems)
+		}
+	}
+}

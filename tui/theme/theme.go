@@ -132,6 +132,7 @@ type Glyphs struct {
 	NotDeployed, Moving, Stopped, Unresolved, Waiting, Started, Problem string
 	// the machine is unreachable; the instance uses an unreachable instance
 	Unreachable, Unsure   string
+	Outdated              string // it runs an older version
 	Severe, Warning, Hint string // gutter
 	Thumb, Track          string // scroll bar
 }
@@ -147,7 +148,7 @@ func Unicode() *Glyphs {
 		ArrowL: "◂", ArrowR: "▸", ArrowU: "▴", ArrowD: "▾",
 		Open: "▾", Closed: "▸", Dirty: "●", Ellipsis: "…",
 		NotDeployed: "○", Moving: "◐", Stopped: "■", Unresolved: "◇", Waiting: "◌", Started: "●", Problem: "✗",
-		Unreachable: "⊘", Unsure: "◉",
+		Unreachable: "⊘", Unsure: "◉", Outdated: "↻",
 		Severe: "E", Warning: "W", Hint: "H", Thumb: "┃", Track: "│",
 	}
 }
@@ -160,7 +161,7 @@ func Basic() *Glyphs {
 		ArrowL: "<", ArrowR: ">", ArrowU: "^", ArrowD: "v",
 		Open: "v", Closed: ">", Dirty: "*", Ellipsis: "~",
 		NotDeployed: ".", Moving: "~", Stopped: "-", Unresolved: "?", Waiting: "w", Started: "*", Problem: "!",
-		Unreachable: "x", Unsure: "%",
+		Unreachable: "x", Unsure: "%", Outdated: "o",
 		Severe: "E", Warning: "W", Hint: "H", Thumb: "#", Track: ":",
 	}
 }

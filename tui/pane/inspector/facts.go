@@ -6,9 +6,9 @@ import (
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/explain"
-	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/tui/pane"
+	"github.com/roboconf/workbench/tui/sanitize"
 	"github.com/roboconf/workbench/tui/theme"
 )
 
@@ -42,20 +42,22 @@ func (p *Pane) running(s manager.Status) {
 	look := pane.LookAt(theme.Plain(), s)
 	p.facts = append(p.facts, row{name: "state", text: look.Word, role: look.Role, state: true})
 	p.broken(p.view.MachineOf(p.path))
-	answer := explain.Why(p.view.App.Graph, p.view.Statuses, p.path)
-	if s.State != lifecycle.DeployedStarted || pane.Doubt(s) != "" {
-		for i, line := range answer.Lines() {
-			name, text := "why", strings.TrimSpace(line)
-			if i > 0 {
-				name = ""
-			}
-			p.facts = append(p.facts, row{name: name, text: text, role: theme.Text, copy: text, long: true})
+	name := "why"
+	for _, line := range p.view.Present().Why(p.path).Outline() {
+		text := sanitize.Plain(strings.TrimSpace(line.Text))
+		if text == (explain.Reason{Code: explain.Started, Path: p.path}).String() ||
+			text == (explain.Reason{Code: explain.Done, Path: p.path}).String() {
+			continue // the state says so
 		}
+		role := theme.Text
+		if line.Failed != "" {
+			role = theme.Severe
+		}
+		p.facts = append(p.facts, row{name: name, text: text, role: role, copy: text, long: true, failed: line.Failed})
+		name = ""
 	}
-	// otherwise it is one of the reasons
-	if s.Failure != nil && s.State == lifecycle.DeployedStarted && pane.Doubt(s) == "" {
-		text := s.Failure.Operation + ": " + s.Failure.Message
-		p.facts = append(p.facts, row{name: "failed", text: text, role: theme.Severe, copy: text, long: true})
+	if version := s.Version.Short(); version != "" && p.view.Real {
+		p.fact("version", version, theme.Text)
 	}
 	p.imports(s)
 	p.exports(p.view.Exports(p.path))

@@ -38,6 +38,7 @@ type row struct {
 	named      bool   // name was chosen by a user, so it is not translated
 	copy       string // text for the clipboard
 	jump       string // path of the instance that the row refers to
+	failed     string // path of the instance whose failure the row describes
 }
 
 // New returns an empty inspector.
@@ -91,10 +92,13 @@ func (p *Pane) Actions() []pane.Action {
 	if r.copy == "" {
 		copied = "this line has no value"
 	}
+	enter := pane.Action{ID: "inspector.go", Key: "enter", Title: "Go to the instance in this line", Off: jump}
+	enter.Do = func() []pane.Intent { return []pane.Intent{pane.Select{Instance: r.jump}} }
+	if r.jump == "" {
+		enter = pane.Target{Path: pane.First(r.failed, p.path), View: p.view}.OrCause(enter)
+	}
 	return append([]pane.Action{
-		{ID: "inspector.go", Key: "enter", Title: "Go to the instance in this line", Off: jump, Do: func() []pane.Intent {
-			return []pane.Intent{pane.Select{Instance: r.jump}}
-		}},
+		enter,
 		{ID: "inspector.copy", Key: "c", Title: "Copy the value", Off: copied, Do: func() []pane.Intent { return []pane.Intent{pane.Copy{Text: r.copy}} }},
 	}, p.target().Actions("inspector")...)
 }

@@ -24,7 +24,9 @@ func (p *Pane) Actions() []pane.Action {
 		{ID: "instances.unfold", Key: "right", Title: "Expand", Off: text, Do: func() []pane.Intent { return p.fold(false) }},
 		{ID: "instances.fold", Key: "left", Title: "Collapse", Off: text, Do: func() []pane.Intent { return p.fold(true) }},
 	}
-	return slices.Insert(own, 1, pane.Target{Path: r.path, View: p.view, Off: why}.Actions("instances")...)
+	target := pane.Target{Path: r.path, View: p.view, Off: why}
+	own[0] = target.OrCause(own[0])
+	return slices.Insert(own, 1, target.Actions("instances")...)
 }
 
 // target returns the selected row, and the reason why it has no operations.

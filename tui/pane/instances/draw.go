@@ -13,6 +13,7 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 		widget.Empty(g, f.Theme, "There are no instances.", "Declare one in a file in instances/: instance of NAME { name: one; }")
 		return
 	}
+	g = p.drawRollout(g, f.Theme)
 	_, h := g.Size()
 	from, to := p.list.Fit(h)
 	column := p.column(from, to)
@@ -23,6 +24,21 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 		}
 	}
 	p.list.Bar(g, f.Theme)
+}
+
+// drawRollout draws an open rollout in the last lines, and returns the area above them.
+func (p *Pane) drawRollout(g *cell.Grid, t *theme.Theme) *cell.Grid {
+	if p.view == nil || !p.view.Rollout.Open() {
+		return g
+	}
+	w, h := g.Size()
+	text, role := pane.RolloutLine(t, p.view.Rollout)
+	lines := cell.Wrap(text, max(w-2, 1))
+	lines = lines[:min(len(lines), 2, h/2)]
+	for i, line := range lines {
+		g.Put(1, h-len(lines)+i, line, t.Style(role))
+	}
+	return g.Sub(cell.Rect{W: w, H: h - len(lines)})
 }
 
 // column returns the column of the states, after the longest visible name.
@@ -75,7 +91,7 @@ func (p *Pane) drawRow(g *cell.Grid, y int, r row, column int, t *theme.Theme) {
 	} else {
 		x = g.Put(at, y, cell.Cut(r.component, w-at, t.Glyphs().Ellipsis), t.Style(theme.SynType))
 	}
-	if x = max(x+2, column+wordRoom); w-x >= reasonRoom && r.reason != "" {
-		g.Put(x, y, cell.Cut(t.Say(r.reason), w-x, t.Glyphs().Ellipsis), t.Style(theme.Muted))
+	if x = max(x+2, column+wordRoom); w-x >= reasonRoom && p.view != nil && !r.missing {
+		g.Put(x, y, cell.Cut(pane.Reason(t, p.present, r.status), w-x, t.Glyphs().Ellipsis), t.Style(theme.Muted))
 	}
 }

@@ -8,7 +8,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"github.com/roboconf/workbench/model"
-	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/plan"
 	"github.com/roboconf/workbench/tui/live"
@@ -18,13 +18,14 @@ import (
 
 // Pane is the tree. Create it with New.
 type Pane struct {
-	app    *model.Application
-	view   *live.View
-	all    []row
-	rows   []row // visible rows
-	folded map[string]bool
-	list   widget.List
-	sel    string // the common selection, even if there is no row for it yet
+	app     *model.Application
+	view    *live.View
+	present *explain.Present // of view
+	all     []row
+	rows    []row // visible rows
+	folded  map[string]bool
+	list    widget.List
+	sel     string // the common selection, even if there is no row for it yet
 }
 
 // row is one instance.
@@ -35,7 +36,6 @@ type row struct {
 	machine               bool
 	missing               bool // exists in the files, not in the run
 	status                manager.Status
-	reason                string
 }
 
 // New returns an empty tree.
@@ -97,11 +97,12 @@ func (p *Pane) rebuild() []pane.Intent {
 	p.all = p.all[:0]
 	known := map[string]bool{}
 	if p.view != nil {
+		p.present = p.view.Present()
 		for _, s := range p.view.Statuses {
 			known[s.Path] = true
 			p.all = append(p.all, row{
 				path: s.Path, name: last(s.Path), component: s.Component, depth: strings.Count(s.Path, "/") - 1,
-				machine: s.Machine, status: s, reason: reason(p.view, s),
+				machine: s.Machine, status: s,
 			})
 		}
 	}
@@ -129,24 +130,6 @@ func (p *Pane) rebuild() []pane.Intent {
 		return p.shareSelection()
 	}
 	return nil
-}
-
-// reason explains why an instance is not started; "" if it is.
-func reason(v *live.View, s manager.Status) string {
-	if doubt := pane.Doubt(s); doubt != "" {
-		return doubt
-	}
-	switch s.State {
-	case lifecycle.DeployedStarted, lifecycle.NotDeployed:
-		if s.Failure != nil {
-			return s.Failure.Message
-		}
-		return ""
-	}
-	if s.Failure != nil {
-		return s.Failure.Message
-	}
-	return v.Reasons[s.Path]
 }
 
 // refresh computes the visible rows and keeps the selection.

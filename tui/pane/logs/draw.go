@@ -1,6 +1,8 @@
 package logs
 
 import (
+	"strings"
+
 	"github.com/roboconf/workbench/tui/cell"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
@@ -34,10 +36,15 @@ func (p *Pane) Actions() []pane.Action {
 	if p.only {
 		only = "All instances"
 	}
+	full := pane.Action{ID: "logs.full", Key: "v", Title: "Show the full line", Off: line, Do: func() []pane.Intent {
+		return []pane.Intent{pane.Read{Title: l.Path + " " + l.Source + " " + l.Time.Format("15:04:05.000"), Text: l.Text}}
+	}}
+	enter := pane.Action{ID: "logs.read", Key: "enter", Title: "Open the line", Off: line, Do: full.Do}
+	if cause := p.cause(l); cause != nil {
+		enter.Title, enter.Main, enter.Do = pane.CauseTitle, true, func() []pane.Intent { return []pane.Intent{cause} }
+	}
 	actions := []pane.Action{
-		{ID: "logs.read", Key: "enter", Title: "Show the full line", Off: line, Do: func() []pane.Intent {
-			return []pane.Intent{pane.Read{Title: l.Path + " " + l.Source + " " + l.Time.Format("15:04:05.000"), Text: l.Text}}
-		}},
+		enter,
 		{ID: "logs.filter", Key: "/", Title: "Filter by regular expression, ! to exclude", Off: none, Do: func() []pane.Intent {
 			p.typing, p.anchor = true, p.line()
 			p.input.Set(p.filter.text)
@@ -47,11 +54,25 @@ func (p *Pane) Actions() []pane.Action {
 		{ID: "logs.follow", Key: "f", Title: "Follow new lines", Off: none, Do: func() []pane.Intent { p.follow = true; p.take(p.view); return nil }},
 		{ID: "logs.select", Key: "s", Title: "Select its instance", Off: line, Do: func() []pane.Intent { return []pane.Intent{pane.Select{Instance: l.Path}} }},
 		{ID: "logs.copy", Key: "c", Title: "Copy the line", Off: line, Do: func() []pane.Intent { return []pane.Intent{pane.Copy{Text: l.Text}} }},
+		full,
 	}
 	if p.filter.text != "" || p.only {
 		actions = append(actions, pane.Action{ID: "logs.drop-filter", Key: "esc", Title: "Show everything", Do: p.drop})
 	}
 	return actions
+}
+
+// cause returns the intent that opens the recipe for a line that names one of its files, or that is the last output of
+// a failed instance; nil for other lines.
+func (p *Pane) cause(l live.Line) pane.Intent {
+	s, _ := p.view.Status(l.Path)
+	if at, named := pane.RecipeOf(p.snap, s.Component).Named(l.Text); named {
+		return at
+	}
+	if pane.RecipeFailed(s) && (l.Bad || strings.TrimSpace(l.Text) == s.Failure.Cause.Output) {
+		return pane.ShowCause{Path: l.Path}
+	}
+	return nil
 }
 
 func (p *Pane) drop() []pane.Intent {

@@ -1,4 +1,4 @@
-// Package logs implements the pane with the output of recipes.
+// Package logs implements the pane with the output of recipes and services.
 package logs
 
 import (
@@ -7,6 +7,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
+	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/widget"
@@ -14,6 +15,7 @@ import (
 
 // Pane lists the lines. Create it with New.
 type Pane struct {
+	snap *workspace.Snapshot
 	view *live.View
 	log  *live.Log // the log of the rows
 	read int       // index of the next line to filter
@@ -65,6 +67,8 @@ func (p *Pane) Note() string {
 // Update handles keys, the mouse, pasted text, new views of the run and the selection.
 func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 	switch msg := msg.(type) {
+	case pane.Snapshot:
+		p.snap = msg.Now
 	case pane.Running:
 		p.take(msg.View)
 	case pane.Selected:

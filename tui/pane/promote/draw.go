@@ -6,8 +6,9 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/runtime/api"
-	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/message"
 	"github.com/roboconf/workbench/tui/cell"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
@@ -94,6 +95,10 @@ func (p *Pane) drawPlaces(g *cell.Grid, f pane.Frame, brief bool) int {
 	}
 	if p.atOpen() && p.silent() {
 		y = paragraph(g, t, 1, y, "Its manager does not answer, so the states are not known.", theme.Warning)
+	}
+	if p.atOpen() && p.view != nil && p.view.Rollout.Open() {
+		text, role := pane.RolloutLine(t, p.view.Rollout)
+		y = paragraph(g, t, 1, y, text, role)
 	}
 	if p.atOpen() {
 		y = p.drawDrifts(g, t, y)
@@ -262,9 +267,10 @@ const inProgress = "In progress"
 
 // result returns the heading of executed steps. Instances may still be starting when all steps were applied.
 func (p *Pane) result() string {
-	failed := func(s manager.Status) bool { return s.Failure != nil || s.State == lifecycle.Problem }
 	switch started, all := p.progress(); {
-	case p.applied == nil && p.busy != "":
+	case p.view != nil && p.view.Rollout.State == manager.RolloutPaused:
+		return "Paused: steps remain"
+	case p.applied == nil && p.busy != "", p.view != nil && p.view.Rollout.Open():
 		return inProgress
 	case p.applied == nil:
 		return "Cancelled: not all steps were applied"
@@ -272,18 +278,25 @@ func (p *Pane) result() string {
 		return "Failed: not all steps were applied"
 	case p.silent():
 		return "The result is not known"
+	case started == all && p.view != nil && slices.ContainsFunc(p.view.Statuses, outdated):
+		return "Done, but some instances are outdated"
 	case started == all:
 		return "Done: everything is started"
-	case slices.ContainsFunc(p.view.Statuses, failed):
+	case slices.ContainsFunc(p.view.Statuses, explain.Failing):
 		return "Failed: not everything is started"
 	}
 	return inProgress
 }
 
-// progress returns the number of started instances and of all instances.
+func outdated(s manager.Status) bool { return explain.Needs(s) != message.UpToDate }
+
+// progress returns the number of started instances and of all instances; for an open rollout, those of its steps.
 func (p *Pane) progress() (started, all int) {
 	if p.view == nil {
 		return 0, 0
+	}
+	if r := p.view.Rollout; r.Open() {
+		return r.Done, r.Steps
 	}
 	for _, s := range p.view.Statuses {
 		if pane.Works(s) {

@@ -8,6 +8,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
+	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/simulator/trace"
 	"github.com/roboconf/workbench/tui/cell"
 	"github.com/roboconf/workbench/tui/live"
@@ -379,6 +380,8 @@ func (p *Pane) drawRow(g *cell.Grid, y int, e trace.Entry, c columns, t *theme.T
 // happened returns the glyph, the word and the colour of an entry: those of its state, or of a failure.
 func happened(t *theme.Theme, e trace.Entry) (sign, word string, role theme.Role) {
 	switch {
+	case e.Kind == trace.State && e.Problem && e.To != lifecycle.Problem.String():
+		return t.Glyphs().Problem, t.Say("failed"), theme.StateProblem
 	case e.Kind == trace.State:
 		look := pane.LookNamed(t, e.To)
 		return look.Glyph, look.Word, look.Role

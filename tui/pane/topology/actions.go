@@ -15,9 +15,9 @@ func (p *Pane) Actions() []pane.Action {
 
 // objectActions returns the actions for the selected box.
 func (p *Pane) objectActions() []pane.Action {
-	return append([]pane.Action{
-		{ID: "topology.open", Key: "enter", Title: "Go to its declaration", Off: p.noText(), Do: p.open},
-	}, pane.Target{Path: p.sel, View: p.view, Off: p.target()}.Actions("topology")...)
+	target := pane.Target{Path: p.sel, View: p.view, Off: p.target()}
+	open := pane.Action{ID: "topology.open", Key: "enter", Title: "Go to its declaration", Off: p.noText(), Do: p.open}
+	return append([]pane.Action{target.OrCause(open)}, target.Actions("topology")...)
 }
 
 // viewActions returns the actions that change what is shown.

@@ -244,8 +244,8 @@ func (p *Pane) facts(t *theme.Theme) []fact {
 	if s, ok := p.statuses[p.sel]; ok && p.subject == instances {
 		look := pane.LookAt(t, s)
 		out = append(out, fact{look.Glyph + " " + look.Word, look.Role})
-		if reason := p.reason(s); reason != "" {
-			out = append(out, fact{t.Say(reason), theme.Muted})
+		if reason := pane.Reason(t, p.view.Present(), s); reason != "" {
+			out = append(out, fact{reason, theme.Muted})
 		}
 	}
 	if needs := p.neighbours(p.sel, importsFrom); needs != "" {
@@ -268,20 +268,6 @@ func (p *Pane) tally() string {
 		return fmt.Sprintf("%d of %d %s", shown, n, word)
 	}
 	return fmt.Sprintf("%d %s", n, word)
-}
-
-// reason explains why the selected instance is not started.
-func (p *Pane) reason(s manager.Status) string {
-	if doubt := pane.Doubt(s); doubt != "" {
-		return doubt
-	}
-	if f := s.Failure; f != nil && s.State != lifecycle.DeployedStarted {
-		return f.Message
-	}
-	if p.view == nil || s.State == lifecycle.DeployedStarted || s.State == lifecycle.NotDeployed {
-		return ""
-	}
-	return p.view.Reasons[p.sel]
 }
 
 // The two directions in which an edge is read.

@@ -1,0 +1,134 @@
+package pane
+
+import (
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/explain"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+)
+
+// ShowCause is an intent: open the recipe of a failed instance where it failed.
+type ShowCause struct{ Path string }
+
+// CauseTitle is the title of the actions that return ShowCause.
+const CauseTitle = "Open the recipe where it failed"
+
+// RecipeFailed reports whether the present state of an instance is a failure of its recipe or service.
+func RecipeFailed(s manager.Status) bool {
+	return !s.Machine && s.Failure != nil && explain.Failing(s) && !s.Unknown && s.Unreachable == nil
+}
+
+// Recipe lists the files of the recipe of a component.
+type Recipe struct {
+	snap  *workspace.Snapshot
+	dir   string   // with a slash at its end
+	files []string // relative to dir
+}
+
+// RecipeOf returns the recipe of a component. It is in the first folder that exists among those of the component and
+// of the components that it extends (PL-10).
+func RecipeOf(snap *workspace.Snapshot, component string) Recipe {
+	if snap == nil || snap.Result.App.Graph.Component(component) == nil {
+		return Recipe{}
+	}
+	g := snap.Result.App.Graph
+	for _, c := range g.Supers(g.Component(component)) {
+		r := Recipe{snap: snap, dir: "graph/" + c.Name + "/"}
+		first, _ := slices.BinarySearch(snap.All, r.dir)
+		for _, name := range snap.All[first:] {
+			file, inside := strings.CutPrefix(name, r.dir)
+			if !inside {
+				break
+			}
+			r.files = append(r.files, file)
+		}
+		if r.files != nil {
+			return r
+		}
+	}
+	return Recipe{}
+}
+
+// Cause returns the place of a failure: the one that its output names, else the script of the operation, else the line
+// of recipe.properties that defines the service.
+func (r Recipe) Cause(f *lifecycle.Failure) (at Open, found bool) {
+	if slices.Contains(r.files, f.Cause.File) {
+		return Open{File: r.dir + f.Cause.File, Line: f.Cause.Line}, true
+	}
+	if at, found = r.Named(f.Cause.Output); found {
+		return at, true
+	}
+	for _, file := range r.files {
+		if dir, name := path.Split(file); dir == "scripts/" && strings.TrimSuffix(name, path.Ext(name)) == f.Operation {
+			return Open{File: r.dir + file}, true
+		}
+	}
+	keys := []string{"run"}
+	switch f.Operation {
+	case lifecycle.Unready:
+		keys = []string{"ready", "run"}
+	case lifecycle.Update.String():
+		keys = []string{"reload", "run"}
+	case lifecycle.Initialize.String(), lifecycle.Deploy.String():
+		keys = []string{"packages", "user"}
+	}
+	return r.setting(keys)
+}
+
+// setting returns the place of the first of some keys that recipe.properties has.
+func (r Recipe) setting(keys []string) (Open, bool) {
+	const name = "recipe.properties"
+	if !slices.Contains(r.files, name) && !slices.Contains(r.files, model.RunScript) {
+		return Open{}, false
+	}
+	var lines []string
+	if file := r.snap.Result.Files[r.dir+name]; file != nil {
+		lines = strings.Split(file.Text, "\n")
+	}
+	for _, key := range keys {
+		for i, line := range lines {
+			if words := strings.Fields(strings.NewReplacer("=", " ", ":", " ").Replace(line)); len(words) > 0 && words[0] == key {
+				return Open{File: r.dir + name, Line: i + 1}, true
+			}
+		}
+	}
+	if slices.Contains(r.files, model.RunScript) {
+		return Open{File: r.dir + model.RunScript}, true
+	}
+	return Open{File: r.dir + name}, true
+}
+
+// fileAndLine matches the places in messages: "a.sh: line 7" (bash), "a.sh: 7" (dash), `"a.py", line 7` (Python),
+// "a.js:7" (most others).
+var fileAndLine = regexp.MustCompile(`([^\s"'(:]+)(?:: line |: |", line |:)(\d+)`)
+
+// Named returns the first place in the recipe that a line of output names. A rendered template has no line, because
+// loops move the lines.
+func (r Recipe) Named(output string) (Open, bool) {
+	for _, m := range fileAndLine.FindAllStringSubmatch(output, -1) {
+		named, best := path.Clean("/"+m[1]), ""
+		for _, file := range r.files {
+			_, inner, _ := strings.Cut(file, "/") // services run in files/, and templates are rendered elsewhere
+			if strings.HasSuffix(named, "/"+file) || named == "/"+inner ||
+				strings.HasPrefix(file, "templates/") && strings.HasSuffix(named, "/"+inner) {
+				best = file
+			}
+		}
+		if best == "" {
+			continue
+		}
+		line, _ := strconv.Atoi(m[2]) // 0 if it is too large
+		if strings.HasPrefix(best, "templates/") && !strings.HasSuffix(named, "/"+best) {
+			line = 0
+		}
+		return Open{File: r.dir + best, Line: line}, true
+	}
+	return Open{}, false
+}

@@ -1,0 +1,163 @@
+package tui
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	tea "charm.land/bubbletea/v2"
+
+	"github.com/roboconf/workbench/model/check"
+	"github.com/roboconf/workbench/model/properties"
+	"github.com/roboconf/workbench/runtime/explain"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/message"
+	"github.com/roboconf/workbench/tui/live"
+	"github.com/roboconf/workbench/tui/pane"
+	"github.com/roboconf/workbench/tui/session"
+	"github.com/roboconf/workbench/tui/settings"
+)
+
+// reloadActions returns the actions of live reload.
+func (rs *runs) reloadActions() []pane.Action {
+	title, never := "Turn live reload on: saved files reach the lab at once", ""
+	if settings.LiveReload(rs.cfg.Preferences) {
+		title = "Turn live reload off: the lab changes only on request"
+	}
+	if rs.inEnvironment() {
+		never = "an environment is never reloaded: F5 shows the plan"
+	}
+	now := never
+	if rs.lab == nil {
+		now = "no lab is open"
+	}
+	return []pane.Action{
+		act("run.reload", "ctrl+f5", "Reload now: save, then upgrade the outdated instances", now, func() {
+			rs.texts.savedAll(func() { rs.reloadDue = true })
+		}),
+		act("run.eager", "f10", title, never, rs.toggleLiveReload),
+	}
+}
+
+// inLocalLab reports whether the open run is a lab of this host.
+func (rs *runs) inLocalLab() bool { return rs.lab != nil && !rs.inEnvironment() }
+
+// liveReload reports whether saved files are applied to the open run at once.
+func (rs *runs) liveReload() bool { return rs.inLocalLab() && settings.LiveReload(rs.cfg.Preferences) }
+
+func (rs *runs) toggleLiveReload() {
+	if settings.LiveReload(rs.cfg.Preferences) {
+		rs.prefs.keep(settings.LiveReloadName, "off")
+		rs.reloadDue, rs.message = false, pane.Tell{Text: "live reload is off"}
+		return
+	}
+	rs.prefs.keep(settings.LiveReloadName, "on")
+	rs.message = pane.Tell{Text: "live reload is on"}
+	rs.applySaved()
+}
+
+// reloadTitle returns what the title says about live reload; "" outside of a lab of this host.
+func (rs *runs) reloadTitle() string {
+	switch {
+	case rs.liveReload():
+		return "live reload"
+	case rs.inLocalLab():
+		return "reload off"
+	}
+	return ""
+}
+
+// offersReload reports whether the lab has outdated instances that nothing is about to upgrade.
+func (rs *runs) offersReload(v *live.View) bool {
+	return rs.inLocalLab() && !v.Rollout.Open() && slices.ContainsFunc(v.Statuses, func(s manager.Status) bool {
+		return explain.Needs(s) != message.UpToDate
+	})
+}
+
+// applySaved follows a change of the saved files in a lab of this host: it reloads, or marks the instances that a
+// reload would upgrade. It waits for unsaved text, which may belong to the same change, and never makes the first
+// deployment.
+func (rs *runs) applySaved() {
+	deployed := func(s manager.Status) bool { return s.State != lifecycle.NotDeployed || s.Failure != nil }
+	switch lab := rs.lab; {
+	case !rs.inLocalLab() || len(rs.snap.Dirty) > 0:
+	case rs.jobs.job == nil && !slices.ContainsFunc(lab.View().Statuses, deployed):
+	case rs.liveReload():
+		rs.reloadDue = true
+	default:
+		rs.later(func() tea.Msg {
+			_, _ = lab.ProposeReload(context.Background()) // the next plan that the user asks for reports an error
+			return nil
+		})
+	}
+}
+
+// reloadIfDue begins the reload that was asked for. It replaces an earlier one, and waits for any other job.
+func (rs *runs) reloadIfDue() {
+	if !rs.reloadDue || rs.jobs.job != nil && rs.jobs.job != rs.reloading {
+		return
+	}
+	rs.reloadDue = false
+	if !rs.inLocalLab() {
+		return
+	}
+	if err := session.Refusal(rs.snap.Problems); err != nil {
+		rs.message = pane.Tell{Text: "not reloaded: " + err.Error(), Problem: true}
+		if at := rs.snap.Problems[slices.IndexFunc(rs.snap.Problems, check.Blocks)].Place; !at.IsZero() {
+			rs.message.Cause = pane.Open{File: at.File, Span: at.Span}
+		}
+		return
+	}
+	rs.jobs.abandon()
+	rs.reload()
+}
+
+// reloadTries is how often a reload is planned while the lab changes between the plan and its execution.
+const reloadTries = 3
+
+// reload applies the saved files to the lab and upgrades its instances. A plan that needs a confirmation is shown
+// instead.
+func (rs *runs) reload() {
+	var plan live.Plan
+	lab, r, applied := rs.lab, newRequest(rs.run), false
+	rs.request = nil
+	rs.jobs.work("reloading", func(ctx context.Context, progress func(string)) (err error) {
+		for range reloadTries {
+			plan, err = lab.ProposeReload(ctx)
+			applied = err == nil && plan.Doable > 0 && !plan.Untrusted && !plan.Undeploys && plan.Restart == nil
+			if !applied {
+				break
+			}
+			if err = lab.Accept(plan)(ctx, progress); !errors.Is(err, live.ErrOtherPlan) {
+				break
+			}
+		}
+		return err
+	}, func(err error) {
+		if rs.lab != lab {
+			return
+		}
+		switch {
+		case applied:
+			rs.reloaded(r, plan, err)
+		case err != nil:
+			rs.message = pane.Tell{Text: "not reloaded: " + properties.Message(err, rs.cfg.Language), Problem: true}
+		case len(plan.Steps) > 0 && !rs.reloadDue:
+			rs.confirmPlan(plan, consent{unrequested: true})
+		}
+	})
+	rs.reloading = rs.jobs.job
+}
+
+// reloaded reports the result of a reload in the status line, because a dialog would take the keys of a user who types.
+func (rs *runs) reloaded(r *request, p live.Plan, err error) {
+	rs.ran("reloaded the lab", append(rs.option.command(rs.ws.Dir()), "--restart")...)
+	rs.request = r
+	if err != nil {
+		rs.message = pane.Tell{Text: "not reloaded: " + properties.Message(err, rs.cfg.Language), Problem: true}
+	} else {
+		rs.planAccepted(p.Doable)
+	}
+	rs.showRun() // a failed instance replaces the message
+}

@@ -1,0 +1,173 @@
+package tui_test
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/message"
+	"github.com/roboconf/workbench/tui/live"
+)
+
+const (
+	webProgram  = "graph/Base/files/app.py"
+	webSettings = "graph/Base/recipe.properties"
+)
+
+// sitWithService starts a lab whose service has the recipe of its super component.
+func sitWithService(t *testing.T) *labour {
+	dir := t.TempDir()
+	for name, text := range map[string]string{
+		"descriptor/application.properties": "name = Shop\nversion = 1.0\ngraph-entry-point = main.graph\n" +
+			"instance-entry-point = main.instances\n",
+		"graph/main.graph": "VM { installer: target; children: Web; }\nBase { installer: script; }\n" +
+			"Web { extends: Base; }\n",
+		"instances/main.instances": "instance of VM { name: vm; instance of Web { name: web; } }\n",
+		webSettings:                "# the server\nrun = python3 app.py\n",
+		webProgram:                 "import os\n\nport = os.environ['prot']\n",
+	} {
+		file := filepath.Join(dir, name)
+		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o777), os.WriteFile(file, []byte(text), 0o666)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	p := sitInLabAt(t, dir, 160, 40)
+	p.Keys("f5", "l", "enter")
+	p.See("LAB live reload", "●2/2")
+	return p
+}
+
+// shows lets the lab report another status of the service.
+func (p *labour) shows(change func(*manager.Status)) {
+	p.lab.Alter = func(v *live.View) { change(&v.Statuses[1]) }
+	p.hear()
+}
+
+func crashed(cause lifecycle.Cause) func(*manager.Status) {
+	return func(s *manager.Status) {
+		s.State = lifecycle.Unresolved
+		s.Failure = &lifecycle.Failure{Operation: lifecycle.Crashed, Message: "exit 1", Cause: cause}
+	}
+}
+
+// A failed instance is red and counted once. Enter opens its recipe from the list, the explanation and the log.
+func TestFromRedToTheCause(t *testing.T) {
+	p := sitWithService(t)
+	p.shows(crashed(lifecycle.Cause{Output: "\x1b[2JKeyError: 'prot'", File: "files/app.py", Line: 3}))
+	p.See("✗ web", "crashed", "exit 1, KeyError: 'prot'", "●1/2 ✗1")
+	p.Miss("◇1")
+	opens := func(file string, line int, keys ...string) {
+		t.Helper()
+		p.command("", "main.graph")
+		p.choose("/vm/web")
+		p.Keys(keys...)
+		p.Keys("right", "left") // removes the message
+		p.See(filepath.Base(file), "Ln "+string(rune('0'+line))+" Col 1")
+	}
+	opens(webProgram, 3, "enter")
+	opens(webProgram, 3, "w", "enter")
+	p.lab.Log.Add(live.Line{Path: "/vm/web", Source: "run", Text: `  File "/var/lib/x/files/app.py", line 1, in <module>`})
+	p.hear()
+	opens(webProgram, 1, "o", "enter")
+	p.shows(crashed(lifecycle.Cause{Output: "Killed"}))
+	opens(webSettings, 2, "enter")
+}
+
+// Saving reloads without a key. A broken save changes nothing, and the next good one recovers.
+func TestLiveReload(t *testing.T) {
+	p := sitWithService(t)
+	p.lab.Outdated = []string{"/vm/web"}
+	applied := len(p.lab.Names)
+	good := p.read("graph/main.graph")
+	p.write("graph/main.graph", good+"Db { installer script; }\n")
+	p.See("not reloaded: fix", "main.graph:4", "Enter opens it")
+	if p.Keys("enter", "right", "left"); len(p.lab.Names) != applied {
+		t.Fatal("a broken save reached the lab")
+	}
+	p.See("Ln 4")
+	p.write("graph/main.graph", good)
+	p.See("applied 1 step")
+
+	p.lab.Fails = errors.New("the disk is full")
+	p.write(webProgram, "1\n")
+	p.See("not reloaded: the disk is full")
+	p.Miss("Not done")
+
+	p.lab.Fails, p.lab.During = nil, func() { p.lab.Alter = func(v *live.View) { crashed(lifecycle.Cause{Output: "oops"})(&v.Statuses[1]) } }
+	p.write(webProgram, "2\n")
+	p.See("/vm/web  crashed: exit 1  oops", "F8 opens it")
+	p.Keys("f8")
+	p.See("run = python3 app.py")
+}
+
+// Without live reload, a save only asks what is outdated, and one key reloads.
+func TestLiveReloadOff(t *testing.T) {
+	p := sitWithService(t)
+	p.lab.Outdated = []string{"/vm/web"}
+	p.Keys("f10")
+	p.See("LAB reload off")
+	applied, planned := len(p.lab.Names), p.lab.Reloads
+	p.write(webProgram, "1\n")
+	if len(p.lab.Names) != applied || p.lab.Reloads != planned+1 || p.kept["live-reload"] != "off" {
+		t.Fatalf("%d requests, %d plans, settings %v", len(p.lab.Names)-applied, p.lab.Reloads-planned, p.kept)
+	}
+	p.shows(func(s *manager.Status) { s.Upgrade = message.Restart })
+	p.See("↻ web", "outdated", "needs a restart", "↻1", "Ctrl+F5 reloads")
+	p.lab.Alter = nil
+	p.Keys("ctrl+f5")
+	p.See("applied 1 step")
+	p.Keys("ctrl+p")
+	p.Type("reload")
+	p.See("Turn live reload on", "Reload now")
+}
+
+// No key reloads an environment.
+func TestEnvironmentIsNeverReloaded(t *testing.T) {
+	p := push(t, 120, 40)
+	p.lab.Outdated = []string{"/back/mysql"}
+	p.untouched(func() {
+		p.write("graph/MySQL/files/new", "1\n")
+		p.Keys("f10", "ctrl+f5")
+	})
+	p.See("an environment is never reloaded")
+	if p.Miss("live reload"); p.lab.Reloads != 0 {
+		t.Errorf("%d reloads were planned", p.lab.Reloads)
+	}
+}
+
+// An open rollout is shown with its reason, and the palette controls it.
+func TestOpenRollout(t *testing.T) {
+	p := sitWithService(t)
+	r := manager.RolloutStatus{ID: 2, State: manager.RolloutRunning, Done: 1, Steps: 4, Reason: "waits for /vm/web"}
+	p.lab.Alter = func(v *live.View) { v.Rollout = r }
+	p.hear()
+	p.See("●2/2  rollout 1/4", "rollout 1/4: waits for /vm/web")
+	p.command(">", "pause the rollout")
+	r.State = manager.RolloutPaused
+	p.hear()
+	p.See("rollout paused 1/4")
+	p.command(">", "continue the rollout")
+	p.command(">", "abort the rollout")
+	want := []string{"pause rollout", "continue rollout", "abort rollout"}
+	if got := p.lab.Done[len(p.lab.Done)-3:]; !slices.Equal(got, want) {
+		t.Errorf("the lab got %q", got)
+	}
+}
+
+// A simulation names its faults, and is not at rest while a request waits.
+func TestSimulationWithoutBroker(t *testing.T) {
+	p := sit(t, "lamp", 160, 40)
+	p.Keys("f5")
+	p.WaitRest()
+	p.command(">", "the broker")
+	p.Keys("t")
+	p.choose("/front/haproxy")
+	p.Keys("t")
+	p.Wait("time stands still", func(screen string) bool { return strings.Contains(screen, "a request waits") })
+	p.See("1 fault", "stop requested")
+}
