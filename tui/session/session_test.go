@@ -70,6 +70,7 @@ func (w *pretended) Refused(string) []error           { return nil }
 func (w *pretended) Next() (time.Duration, bool)      { return 0, false }
 func (w *pretended) Automation() manager.Automation   { return manager.Automation{} }
 func (w *pretended) Faults() []fault.Fault            { return nil }
+func (w *pretended) Rollout() manager.RolloutStatus   { return manager.RolloutStatus{} }
 func (w *pretended) Graph() *model.Graph              { return &model.Graph{} }
 func (w *pretended) Instances() []*model.Instance     { return nil }
 

@@ -129,7 +129,7 @@ func TestKeysAskTheRun(t *testing.T) {
 		{"/front/haproxy", "t", "Stop: it is not started"},
 		{"/app1", "t", "Stop: a machine cannot be stopped, only undeployed"},
 		{"/app1", "d", "manager.DeployAndStart{Path:/app1}"},
-		{"/app1", "u", "manager.UndeployAll{Path:/app1 Software:false}"},
+		{"/app1", "u", "manager.UndeployAll{Path:/app1 Software:false Now:false}"},
 		{"/app1/tomcat", "u", "manager.Request{Path:/app1/tomcat State:NOT_DEPLOYED}"},
 		{"/app2/tomcat/guestbook", "u", "Undeploy: it is not deployed"},
 		{"/app1/tomcat/guestbook", "w", "why /app1/tomcat/guestbook"},
