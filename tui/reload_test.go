@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -25,9 +26,9 @@ func sitWithService(t *testing.T) *labour {
 	for name, text := range map[string]string{
 		"descriptor/application.properties": "name = Shop\nversion = 1.0\ngraph-entry-point = main.graph\n" +
 			"instance-entry-point = main.instances\n",
-		"graph/main.graph": "VM { installer: target; children: Web; }\nBase { installer: script; }\n" +
-			"Web { extends: Base; }\n",
-		"instances/main.instances": "instance of VM { name: vm; instance of Web { name: web; } }\n",
+		"graph/main.graph": "VM {\ninstaller: target;\nchildren: Web;\n}\nBase {\ninstaller: script;\n}\n" +
+			"Web {\nextends: Base;\n}\n",
+		"instances/main.instances": "instance of VM {\nname: vm;\ninstance of Web {\nname: web;\n}\n}\n",
 		webSettings:                "# the server\nrun = python3 app.py\n",
 		webProgram:                 "import os\n\nport = os.environ['prot']\n",
 	} {
@@ -67,7 +68,7 @@ func TestFromRedToTheCause(t *testing.T) {
 		p.choose("/vm/web")
 		p.Keys(keys...)
 		p.Keys("right", "left") // removes the message
-		p.See(filepath.Base(file), "Ln "+string(rune('0'+line))+" Col 1")
+		p.See(filepath.Base(file), "Ln "+strconv.Itoa(line)+" Col 1")
 	}
 	opens(webProgram, 3, "enter")
 	opens(webProgram, 3, "w", "enter")
@@ -84,12 +85,12 @@ func TestLiveReload(t *testing.T) {
 	p.lab.Outdated = []string{"/vm/web"}
 	applied := len(p.lab.Names)
 	good := p.read("graph/main.graph")
-	p.write("graph/main.graph", good+"Db { installer script; }\n")
-	p.See("not reloaded: fix", "main.graph:4", "Enter opens it")
+	p.write("graph/main.graph", good+"Db { installer: script;\n}\n")
+	p.See("not reloaded: fix", "main.graph:11", "Enter opens it")
 	if p.Keys("enter", "right", "left"); len(p.lab.Names) != applied {
 		t.Fatal("a broken save reached the lab")
 	}
-	p.See("Ln 4")
+	p.See("Ln 11")
 	p.write("graph/main.graph", good)
 	p.See("applied 1 step")
 

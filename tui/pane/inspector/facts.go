@@ -56,9 +56,6 @@ func (p *Pane) running(s manager.Status) {
 		p.facts = append(p.facts, row{name: name, text: text, role: role, copy: text, long: true, failed: line.Failed})
 		name = ""
 	}
-	if version := s.Version.Short(); version != "" && p.view.Real {
-		p.fact("version", version, theme.Text)
-	}
 	p.imports(s)
 	p.exports(p.view.Exports(p.path))
 	p.machine(s)
@@ -88,6 +85,9 @@ func (p *Pane) machine(s manager.Status) {
 	}
 	if at.Address != "" {
 		p.fact("address", at.Address, theme.Text)
+	}
+	if version := s.Version.Short(); version != "" && p.view.Real {
+		p.fact("version", version, theme.Text)
 	}
 	m := p.view.Machines[path]
 	for _, f := range [][2]string{{"runs as", m.Kind}, {"image", m.Image}, {"memory", size(m.Memory)}} {

@@ -30,7 +30,7 @@ func lamp(t testing.TB) *workspace.Snapshot {
 
 // run returns a view that contains each state.
 func run() *live.View {
-	v := &live.View{Reasons: map[string]string{"/app1/tomcat/guestbook": "waits for MySQL", "/back/mysql": "on request", "/app2/tomcat": "waits for its machine"}}
+	v := &live.View{App: load.Dir(os.DirFS("../../../samples/lamp"), load.Options{}, nil).App}
 	for _, s := range []struct {
 		path, component string
 		state           lifecycle.State
@@ -49,7 +49,7 @@ func run() *live.View {
 	} {
 		status := manager.Status{Path: s.path, Component: s.component, State: s.state, Machine: s.component == "VM"}
 		if s.failed != "" {
-			status.Failure = &lifecycle.Failure{Message: s.failed}
+			status.Failure = &lifecycle.Failure{Operation: "deploy", Message: s.failed}
 		}
 		v.Statuses = append(v.Statuses, status)
 	}
