@@ -35,10 +35,10 @@ type Bench struct {
 	Fails   error              // the result of applying a plan
 	First   string             // the steps of a new lab, one a line; "" for one that creates everything
 
-	Saved    func() *model.Application // the files
-	Outdated []string                  // instances that a reload restarts
-	Reloads  int                       // how many were planned
-	Alter    func(*live.View)          // changes each view
+	text     *model.Application // the newest one
+	Outdated []string           // instances that a reload restarts
+	Reloads  int                // how many were planned
+	Alter    func(*live.View)   // changes each view
 
 	Environment string         // "" on this host
 	Question    *live.Question // of its server
@@ -97,10 +97,16 @@ func (b *Bench) Propose(want *model.Application) func(context.Context) (live.Pla
 	}
 }
 
+// Compare notes the newest text.
+func (b *Bench) Compare(want *model.Application) {
+	b.text = want
+	b.Session.Compare(want)
+}
+
 // ProposeReload returns the plan to the saved files, with a step for each instance of Outdated.
 func (b *Bench) ProposeReload(ctx context.Context) (live.Plan, error) {
 	b.Reloads++
-	p, err := b.Propose(b.Saved())(ctx)
+	p, err := b.Propose(b.text)(ctx)
 	for _, path := range b.Outdated {
 		p.Steps, p.Doable = append(p.Steps, "~ restart "+path), p.Doable+1
 	}

@@ -13,7 +13,6 @@ import (
 
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/golden"
-	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/simulator"
@@ -100,7 +99,6 @@ func (p *labour) open(_ context.Context, _ string, progress func(string)) (live.
 	world := simulator.New(app, simulator.Options{Seed: 1})
 	p.worlds = append(p.worlds, world)
 	p.lab = &tui.Bench{Session: session.New(world, app, 0), Uses: p.uses, First: p.first}
-	p.lab.Saved = func() *model.Application { return p.ws.Snapshot().Result.App }
 	return p.lab, nil
 }
 
