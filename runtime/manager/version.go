@@ -35,6 +35,9 @@ func NewVersions(g *model.Graph, list []Recipe) *Versions {
 func (vs *Versions) Of(path string, i, parent *model.Instance) message.InstanceVersion {
 	v, known := vs.known[i.Component]
 	if !known {
+		if vs.graph.Component(i.Component) == nil { // in a text that is being edited
+			return v
+		}
 		if vs.known == nil {
 			vs.known = map[string]message.InstanceVersion{}
 		}
