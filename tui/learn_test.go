@@ -57,7 +57,7 @@ func (p *driver) declaresWeb() {
 	p.Keys("esc", "ctrl+end")
 	p.Type("Web {")
 	p.Keys("enter")
-	p.Type("installer: logger;")
+	p.Type("installer: script;")
 	p.Keys("esc", "enter")
 	p.Type("}")
 }
