@@ -324,20 +324,22 @@ func TestNestedMachines(t *testing.T) {
 	}
 }
 
-// LC-82.7: a machine that cannot be terminated keeps its previous state.
+// LC-82.7: a machine that cannot be terminated keeps its previous state. Its software stays stopped.
 func TestTerminationFails(t *testing.T) {
 	b := New(nested())
 	do(t, b, manager.DeployAndStart{})
 	b.Terminate = func(string) string { return "the cloud is closed" }
 	do(t, b, undeploy("/vm"))
-	b.Advance(5 * time.Second) // its exports return with the next heartbeat
+	outcome(t, b, message.Failed, "closed")
+	b.Advance(5 * time.Second) // it can export again after the next heartbeat
+	want(t, b, "ST ST S ST U")
+	do(t, b, start("/vm/box/db"))
 	want(t, b, "ST ST ST ST ST")
 	for _, path := range []string{"/vm", "/vm/box"} {
 		if s, _ := b.Manager.Status(App, path); s.Failure == nil || s.Failure.Message != "the cloud is closed" || s.MachineID == "" {
 			t.Errorf("LC-82: %+v", s)
 		}
 	}
-	outcome(t, b, message.Failed, "closed")
 }
 
 // Conformance 14, LC-81, LC-135: fifty requests create one machine.

@@ -22,7 +22,8 @@ func TestUsersGoDownFirst(t *testing.T) {
 		{manager.StopAll{}, "stop /lb-vm/apache, stop /tc-vm-1/tomcat, stop /db-vm/mysql", "ST S ST S ST S"},
 		{manager.UndeployAll{Software: true}, "stop /lb-vm/apache, undeploy /lb-vm/apache, stop /tc-vm-1/tomcat, undeploy /tc-vm-1/tomcat, " +
 			"stop /db-vm/mysql, undeploy /db-vm/mysql", "ST N ST N ST N"},
-		{manager.UndeployAll{}, "", "N N N N N N"},
+		{manager.UndeployAll{}, "stop /lb-vm/apache, stop /tc-vm-1/tomcat, stop /db-vm/mysql", "N N N N N N"},
+		{manager.UndeployAll{Now: true}, "", "N N N N N N"},
 	} {
 		b := lamp(t)
 		from := len(b.Runs)

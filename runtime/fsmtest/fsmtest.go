@@ -269,6 +269,9 @@ func address(path string) string {
 // Inject delivers an event to an agent.
 func (b *Harness) Inject(path string, ev fsm.Event) { b.deliver(event{Key(App, path), ev}) }
 
+// InjectManager applies an event to the manager.
+func (b *Harness) InjectManager(ev fsm.Event) { b.step(ev) }
+
 // State returns the state of an instance as known to the manager.
 func (b *Harness) State(path string) lifecycle.State {
 	s, _ := b.Manager.Status(App, path)

@@ -106,7 +106,7 @@ func TestLampAddAndRemoveTomcat(t *testing.T) {
 		do(t, b, manager.Remove{Path: "/tc-vm-2", Deferred: true})
 		do(t, b, manager.UndeployAll{Path: "/tc-vm-2"})
 		want(t, b, "ST ST ST ST ST ST")
-		runs(t, b, from, "update /lb-vm/apache")
+		runs(t, b, from, "update /lb-vm/apache, stop /tc-vm-2/tomcat")
 	})
 }
 
@@ -119,9 +119,9 @@ func TestLampLoses(t *testing.T) {
 		states string
 		runs   string
 	}{
-		{tc, lifecycle.DeployedStopped, "ST ST ST S ST U", "stop /tc-vm-1/tomcat, stop /lb-vm/apache"},
+		{tc, lifecycle.DeployedStopped, "ST ST ST S ST U", "stop /lb-vm/apache, stop /tc-vm-1/tomcat"},
 		{tc, lifecycle.DeployedStarted, "ST ST ST ST ST ST", "start /tc-vm-1/tomcat, start /lb-vm/apache"},
-		{my, lifecycle.DeployedStopped, "ST S ST U ST U", "stop /db-vm/mysql, stop /tc-vm-1/tomcat, stop /lb-vm/apache"},
+		{my, lifecycle.DeployedStopped, "ST S ST U ST U", "stop /tc-vm-1/tomcat, stop /lb-vm/apache, stop /db-vm/mysql"},
 		{my, lifecycle.DeployedStarted, "ST ST ST ST ST ST", "start /db-vm/mysql, start /tc-vm-1/tomcat, start /lb-vm/apache"},
 	}
 	for _, s := range steps {

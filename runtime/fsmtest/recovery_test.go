@@ -43,13 +43,13 @@ func TestKilledDuringRecipe(t *testing.T) {
 			b.Hold = true
 			b.Do(test.op)
 			b.Settle()
-			if !b.State(my).Transitive() {
-				t.Fatalf("mysql is %s", b.State(my))
-			}
 			for b.Running(vmTC) != "" || b.Running(vmLB) != "" {
 				b.End(vmTC, agent.Ended{})
 				b.End(vmLB, agent.Ended{})
 				b.Settle()
+			}
+			if !b.State(my).Transitive() {
+				t.Fatalf("mysql is %s", b.State(my))
 			}
 			b.Hold = false
 			reborn(b, vmDB, "boot-1")

@@ -67,6 +67,17 @@ func everyEvent() []fsm.Event {
 		manager.SetGraph{},
 		manager.SetValues{Path: "/vm", Overrides: tree.Overrides},
 		manager.Restart{Path: "/vm/db"},
+		manager.Reload{Path: "/vm/db"},
+		manager.SetValues{Path: "/vm", Data: tree.Data, WithData: true},
+		manager.UndeployAll{Software: true, Now: true},
+		manager.Create{Template: &model.Application{Rollout: true}},
+		manager.Rollout{
+			Release: 3, Targets: map[string]string{"VM": "t"}, InPlace: true, OrBack: true,
+			Steps: []manager.RolloutStep{{}, {Op: manager.Add{Instance: tree}, After: []int{1}, Gate: true}},
+		},
+		manager.PauseRollout{},
+		manager.ContinueRollout{},
+		manager.AbortRollout{},
 		manager.Bind{Prefix: "p", Apps: []string{"a"}},
 		manager.Cancel{ID: "do", Path: "/vm"},
 		manager.LoadTemplate{ID: template, Prefix: "p", Targets: []manager.Brought{{Target: target, Component: "VM"}}, Again: true},
@@ -121,7 +132,10 @@ func TestEveryEventComesBack(t *testing.T) {
 
 // After a graph is decoded, everything that is derived from it is there.
 func TestGraphComesBack(t *testing.T) {
-	policies := map[string]model.Policy{"MySQL": {Job: true, Retries: 3, Delay: time.Second, KeepLost: true}}
+	policies := map[string]model.Policy{"MySQL": {Job: true, Retries: 3, Delay: time.Second, KeepLost: true}, "Tomcat": {
+		Drain: model.NoDrain, Run: "r", Ready: model.Ready{Kind: model.ReadyHTTP, Arg: "/"}, Reload: "SIGHUP", Packages: "a b",
+		User: "u", Sync: "*.css",
+	}}
 	for _, app := range []*model.Application{fsmtest.Lamp(), {Graph: fsmtest.Lamp().Graph.WithPolicies(policies)}} {
 		data, err := manager.EncodeEvent(manager.Do{Op: manager.SetGraph{Graph: app.Graph}})
 		if err != nil {

@@ -59,7 +59,7 @@ func (m *Manager) importers(a *app, top int32) (list []importer) {
 	outside := false
 	for _, i := range a.below(top) {
 		n := &a.nodes[i]
-		if running(n.state) && a.graph.Policy(n.decl.Component).Drain != model.NoDrain || i == top && n.machine {
+		if a.mayExport(i) && a.graph.Policy(n.decl.Component).Drain != model.NoDrain || i == top && n.machine {
 			prefixes, external := a.prefixes(i)
 			exported, outside = append(exported, prefixes...), outside || external
 		}
@@ -77,6 +77,15 @@ func (m *Manager) importers(a *app, top int32) (list []importer) {
 		}
 	}
 	return list
+}
+
+// mayExport reports whether an instance has published its exports, or may have before its agent gets the next message.
+func (a *app) mayExport(i int32) bool {
+	if running(a.nodes[i].state) {
+		return true
+	}
+	state, open := a.requested(i)
+	return open && state == lifecycle.DeployedStarted
 }
 
 // appendImporters appends the started instances with a matching import, except those at a path or below it.
@@ -291,7 +300,12 @@ func (m *Manager) endDrain(a *app, k int32, problem string) {
 	h := &a.hosts[k]
 	d, corr := h.drain, m.corr
 	defer func() { m.corr = corr }()
-	if a.nodes[h.node].state != lifecycle.Undeploying {
+	switch {
+	case a.nodes[h.node].state == lifecycle.Undeploying:
+	case !a.reachable(k): // it is drained again when its agent is back
+		m.undoDrain(a, k)
+		return
+	default:
 		if problem == "" || !m.holdStop(a, k, problem) {
 			m.setDrain(a, k, nil)
 			h.waiting[0].path = ""
@@ -309,7 +323,7 @@ func (m *Manager) endDrain(a *app, k int32, problem string) {
 	m.advance(a, k)
 }
 
-// undoDrain publishes the exports again, after the request that waited for the drain was removed from the queue.
+// undoDrain ends a drain without its stop, and has the exports published again.
 func (m *Manager) undoDrain(a *app, k int32) {
 	m.askAhead(a, k, &message.InstanceDrain{Path: a.hosts[k].drain.path, Undo: true}, "", waiter{})
 	m.setDrain(a, k, nil)

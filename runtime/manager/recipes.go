@@ -113,10 +113,14 @@ func (a *app) addChangedFiles(set *message.ProbesSet, i int32, before []message.
 	if n.machine || versioned && n.version.Files == a.wantedVersion(i).Files {
 		return len(fresh) > 0
 	}
-	if set.Version = a.wantedVersion(i); versioned {
-		n.version.Files = set.Version.Files
+	if versioned {
+		n.version.Files = a.wantedVersion(i).Files
 	}
-	return len(fresh) > 0 || versioned && a.hostOf(i).protocol > 0
+	if a.hostOf(i).protocol == 0 {
+		return len(fresh) > 0
+	}
+	set.Version = a.wantedVersion(i)
+	return len(fresh) > 0 || versioned
 }
 
 // holds reports whether the agent of an instance has recipe files, or is about to receive some.

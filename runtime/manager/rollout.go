@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/runtime/fsm"
+	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
 )
 
@@ -200,7 +201,8 @@ func (m *Manager) dropRollout(a *app, reason string) {
 // drainsForRollout reports whether a stop of the open rollout waits for the drain of a machine.
 func (a *app) drainsForRollout(k int32) bool {
 	h := &a.hosts[k]
-	return h.drain != nil && a.reachable(k) && a.rollout.status.Open() && h.waiting[0].corr == a.rollout.corr
+	return h.drain != nil && a.nodes[h.node].state != lifecycle.Undeploying && a.rollout.status.Open() &&
+		h.waiting[0].corr == a.rollout.corr
 }
 
 // revokeStop takes back the requests that wait for the drain of a machine, and ends that drain.

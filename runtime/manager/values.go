@@ -129,11 +129,9 @@ func (m *Manager) restart(a *app, path string) error {
 	drain := path
 	for _, i := range slices.Backward(list) {
 		a.nodes[i].restarting = true
-		if a.nodes[i].state != lifecycle.NotDeployed { // the request would deploy it
-			stop := &message.InstanceRequest{Path: a.nodes[i].path, Status: lifecycle.DeployedStopped}
-			m.enqueue(&a.hosts[host], waiting{body: stop, corr: m.corr, path: drain})
-			drain = ""
-		}
+		stop := &message.InstanceRequest{Path: a.nodes[i].path, Status: lifecycle.DeployedStopped}
+		m.enqueue(&a.hosts[host], waiting{body: stop, corr: m.corr, path: drain})
+		drain = ""
 	}
 	for _, i := range list {
 		m.send(a, host, &message.InstanceRequest{Path: a.nodes[i].path, Status: lifecycle.DeployedStarted}, m.corr)

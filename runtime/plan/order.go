@@ -124,7 +124,7 @@ func (m *maker) upgradeInTurn(late []added) {
 		switch s := m.status[r.path]; {
 		case m.state[m.machineOf(r.path)] == lifecycle.Problem:
 			unreachable = append(unreachable, r)
-		case s != nil && (s.State != lifecycle.DeployedStarted || s.UpdateFailed()):
+		case s != nil && (s.State != lifecycle.DeployedStarted || s.Restarting || s.UpdateFailed()):
 			broken = append(broken, r)
 		default:
 			serving = append(serving, r)

@@ -1,7 +1,6 @@
 package plan_test
 
 import (
-	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -171,13 +170,7 @@ func TestRestartsStopAtTheFirstFailure(t *testing.T) {
 	}
 	for range 2 {
 		p := plan.Make(w, have(b, nil))
-		for _, s := range p.Steps {
-			b.Settle()
-			if slices.ContainsFunc(s.After, func(n int) bool { return !p.Steps[n-1].Reached(have(b, nil).Statuses) }) {
-				break
-			}
-			b.Do(s.Op)
-		}
+		b.Do(p.Rollout())
 		b.Advance(time.Hour) // all tries
 		if got := strings.Count(b.States(), "web DEPLOYED_STARTED"); got != 6 {
 			t.Fatalf("%d of 8 run after\n%s", got, p)
@@ -194,9 +187,7 @@ func TestRestartsForRecipes(t *testing.T) {
 	p := plan.Make(w, h)
 	want := `1 [-] change recipes of Db, Schema, Web files changed
 2 [1] update files /front/web Web.measures changed: its probes change, without a restart
-3 [1] update files /back/db start.sh changed: used by its restart
-4 [1] update files /back/db/schema start.sh changed: used by its restart
-5 [1] restart /back/db with new recipes start.sh changed`
+3 [1] restart /back/db with new recipes start.sh changed`
 	if words(p.String()) != want || p.Destroys() != 1 || p.Unchanged != 3 || p.Digest() == without.Digest() {
 		t.Errorf("the plan is\n%s\nit stops %d and leaves %d", p, p.Destroys(), p.Unchanged)
 	}

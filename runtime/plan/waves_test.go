@@ -9,6 +9,7 @@ import (
 	"github.com/roboconf/workbench/runtime/fsmtest"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/message"
 	"github.com/roboconf/workbench/runtime/plan"
 )
 
@@ -52,14 +53,8 @@ func TestWaves(t *testing.T) {
 			t.Errorf("the plan is\n%s", p)
 		}
 		fewest := c.tomcats
-		for _, s := range p.Steps {
-			for _, n := range s.After {
-				settle(b)
-				if !p.Steps[n-1].Reached(b.Manager.Statuses(fsmtest.App)) {
-					t.Fatalf("step %d is never reached:\n%s\nstates: %s", n, p, b.States())
-				}
-			}
-			b.Do(s.Op)
+		b.Do(p.Rollout())
+		for b.Move() {
 			started := -1 // the database
 			for _, st := range b.Manager.Statuses(fsmtest.App) {
 				if !st.Machine && st.State == lifecycle.DeployedStarted {
@@ -74,13 +69,17 @@ func TestWaves(t *testing.T) {
 	}
 }
 
-// What cannot stay until its turn is replaced at once: the new recipes must not undeploy it.
-func TestNoWaves(t *testing.T) {
-	b := fsmtest.New(many(2, ""))
-	b.Do(manager.DeployAndStart{})
-	settle(b)
+// P5: with other recipes too, instances are replaced in turn. Each is undeployed with the files that it has.
+func TestWavesWithOtherRecipes(t *testing.T) {
+	b := started(many(2, ""))
 	p := plan.Make(plan.Want{App: many(2, "8010"), Recipes: files("Tomcat/undeploy.sh=a")}, have(b, nil))
-	if kinds := []plan.Kind{p.Steps[0].Kind, p.Steps[2].Kind, p.Steps[4].Kind}; fmt.Sprint(kinds) != "[undeploy undeploy change recipes]" {
+	if got := outline(p); !strings.Contains(got, "start /db-vm/tomcat1; undeploy /db-vm/tomcat2") || len(p.Replaced) != 2 {
 		t.Errorf("the plan is\n%s", p)
+	}
+	apply(t, b, p)
+	for _, e := range b.Sent {
+		if set, is := e.Body.(*message.ProbesSet); is {
+			t.Errorf("%s got the new files", set.Path)
+		}
 	}
 }

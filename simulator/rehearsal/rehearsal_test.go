@@ -52,7 +52,7 @@ func from(old, now *model.Application) Scene {
 	s := Scene{Old: old, New: now}
 	if old == nil {
 		s.Fresh = func() World { return simulator.New(now, simulator.Options{Seed: 1}) }
-		s.Steps = plan.Make(plan.Want{App: now, Start: true, Resume: true}, plan.Have{}).Steps
+		s.Plan = plan.Make(plan.Want{App: now, Start: true, Resume: true}, plan.Have{})
 		return s
 	}
 	s.Fresh = func() World {
@@ -62,9 +62,9 @@ func from(old, now *model.Application) Scene {
 		return w
 	}
 	w := s.Fresh()
-	s.Steps = plan.Make(plan.Want{App: now, Start: true, Resume: true}, plan.Have{
+	s.Plan = plan.Make(plan.Want{App: now, Start: true, Resume: true}, plan.Have{
 		Descriptor: old.Descriptor, Graph: w.Graph(), Instances: w.Instances(), Statuses: w.Statuses(), Files: old.Instances, Scripts: old.Scripts,
-	}).Steps
+	})
 	return s
 }
 
@@ -113,7 +113,7 @@ step 1 removes what was stored there; no way back restores that`},
 		t.Run(name, func(t *testing.T) {
 			r := Rehearse(c.scene)
 			if got := strings.Join(r.Lines(), "\n"); got != c.want {
-				t.Errorf("got\n%s\nwant\n%s\nplan\n%s", got, c.want, plan.Plan{Steps: c.scene.Steps})
+				t.Errorf("got\n%s\nwant\n%s\nplan\n%s", got, c.want, c.scene.Plan)
 			}
 		})
 	}
@@ -136,9 +136,9 @@ func TestUnsafeSteps(t *testing.T) {
 		return w
 	}
 	w := s.Fresh()
-	s.Steps = plan.Make(plan.Want{App: app, Start: true, Resume: true}, plan.Have{
+	s.Plan = plan.Make(plan.Want{App: app, Start: true, Resume: true}, plan.Have{
 		Descriptor: app.Descriptor, Graph: w.Graph(), Instances: w.Instances(), Statuses: w.Statuses(), Files: app.Instances, Scripts: app.Scripts,
-	}).Steps
+	})
 	r := Rehearse(s)
 	if text := strings.Join(r.Lines(), "\n"); !strings.Contains(text,
 		"safe at 0 of 1 step if network, agents or manager fail for a minute\n"+

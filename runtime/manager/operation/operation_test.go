@@ -70,7 +70,7 @@ func TestReadAndWords(t *testing.T) {
 
 func TestMistakes(t *testing.T) {
 	for line, want := range map[string]string{
-		"":                    `"" is unknown: write accept, add, `,
+		"":                    `"" is unknown: write abort, accept, add, `,
 		"create the shop":     `"create" is unknown`,
 		"bind Shop to a,,b":   "names of applications are needed",
 		"associate VM with x": "@COMPONENT",
