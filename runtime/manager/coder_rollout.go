@@ -83,7 +83,7 @@ func (c *coder) checks(l *[]check) {
 func (c *coder) drain(p **drain) {
 	optional(c, p, func(d *drain) {
 		c.text(&d.path)
-		small(c, &d.phase, int(stopping)+1)
+		small(c, &d.phase, int(overdue)+1)
 		c.checks(&d.checks)
 		c.time(&d.until)
 	})

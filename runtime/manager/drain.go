@@ -34,6 +34,13 @@ const (
 	withdrawing drainPhase = iota // the agent withdraws the exports
 	updating                      // the importers drop them
 	stopping                      // machines only: the software stops
+	overdue                       // that takes longer than waveLimit, but a stop recipe runs
+)
+
+// How long the termination of a machine waits for its software.
+const (
+	stopSilence = 5 * time.Second // until the target is asked whether the machine exists, if no recipe runs
+	longestStop = 5 * time.Minute
 )
 
 // check is a message whose answer is awaited. It concerns the instance at path.
@@ -257,6 +264,8 @@ func (m *Manager) setDrain(a *app, k int32, d *drain) {
 	case m.drains == 0:
 		m.drainWake = time.Time{}
 		m.do(fsm.Wait{Timer: timerDrain, After: -1})
+	case d != nil && d.phase == stopping:
+		m.wakeDrain(m.now.Add(stopSilence))
 	case d != nil:
 		m.wakeDrain(d.until)
 	}
@@ -314,7 +323,7 @@ func (m *Manager) endDrain(a *app, k int32, problem string) {
 		return
 	}
 	m.corr = h.corr
-	if d.phase == stopping {
+	if d.phase >= stopping {
 		d = nil
 	} else {
 		d = m.stopSoftware(a, k, true)
@@ -348,9 +357,16 @@ func (m *Manager) eachDrain(f func(a *app, k int32)) {
 func (m *Manager) drainTimer() {
 	m.drainWake = time.Time{}
 	m.eachDrain(func(a *app, k int32) {
-		switch d := a.hosts[k].drain; {
+		d := a.hosts[k].drain
+		stops := func(i int32) bool { return a.nodes[i].state == lifecycle.Stopping }
+		working := d.phase == stopping && slices.ContainsFunc(a.scope(k), stops)
+		switch {
 		case m.now.Before(d.until):
-			m.wakeDrain(d.until)
+			if m.wakeDrain(d.until); d.phase == stopping && !working {
+				m.do(QueryMachine{a.machine(k)})
+			}
+		case working:
+			m.setDrain(a, k, &drain{path: d.path, phase: overdue, checks: d.checks, until: m.now.Add(longestStop - waveLimit)})
 		case !m.online && a.nodes[a.hosts[k].node].state != lifecycle.Undeploying:
 			m.extendDrain(a, k)
 		default:

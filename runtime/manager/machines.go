@@ -435,6 +435,9 @@ func (m *Manager) seenMachine(a *app, k int32, r Running) {
 	h := &a.hosts[k]
 	state := a.nodes[h.node].state
 	switch {
+	case state == lifecycle.Undeploying && h.drain != nil && r == NotRunning: // nothing is left to stop
+		m.setDrain(a, k, nil)
+		m.advance(a, k)
 	case state == lifecycle.NotDeployed || state == lifecycle.Undeploying:
 	case r == NotRunning && (state == lifecycle.Problem || h.looking):
 		m.dirty = true

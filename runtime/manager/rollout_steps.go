@@ -289,7 +289,7 @@ func (m *Manager) waitsFor(a *app, i int32, what string) progress {
 		return progress{waits: "the broker is not reachable", patience: silentPatience}
 	case machine.state == lifecycle.Problem, a.unheard(n.host):
 		return progress{waits: "the agent of " + machine.path + " does not answer", patience: silentPatience}
-	case a.hostOf(i).drain != nil && a.hostOf(i).drain.phase != stopping:
+	case a.hostOf(i).drain != nil && a.hostOf(i).drain.phase < stopping:
 		what = "is drained"
 	case n.state.Transitive():
 		what = "is " + n.state.Word()

@@ -12,10 +12,10 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// LC-82: where the host stays, the instances of a machine are stopped and undeployed before its end, children first.
+// LC-82: the instances of a machine are stopped before its end, children first. Where the host stays, they are undeployed too.
 func TestInstancesLeaveBeforeTheirMachine(t *testing.T) {
 	const child, parent = "/app1/tomcat/guestbook", "/app1/tomcat"
-	all := []string{"stop " + child, "undeploy " + child, "stop " + parent, "undeploy " + parent}
+	all := []string{"stop " + child, "stop " + parent, "undeploy " + child, "undeploy " + parent}
 	for _, c := range []struct {
 		name       string
 		stays      bool
@@ -25,7 +25,7 @@ func TestInstancesLeaveBeforeTheirMachine(t *testing.T) {
 		said       string
 		checkEvery time.Duration
 	}{
-		{name: "the host ends too"},
+		{name: "the host ends too", recipes: all[:2]},
 		{name: "the host stays", stays: true, recipes: all},
 		{name: "a stop fails", stays: true, fails: all[0], recipes: all},
 		{name: "an undeploy fails", stays: true, fails: all[3], recipes: all, said: "may still have " + parent},

@@ -58,6 +58,7 @@ func words(s Step) string {
 func readStep(text string) (Step, error) {
 	verb, _, _ := strings.Cut(strings.ReplaceAll(strings.TrimSpace(text), "\t", " "), " ")
 	var verbs []string
+	var mistake error // of the last table with the verb: "pause" is both an operation and a fault
 	for _, t := range []*phrase.Table{operation.Table(), fault.Table(), others()} {
 		if !slices.Contains(t.Verbs(), verb) {
 			verbs = append(verbs, t.Verbs()...)
@@ -72,8 +73,11 @@ func readStep(text string) (Step, error) {
 		case Step:
 			return v, nil
 		}
-		return nil, err
+		mistake = err
 	}
-	slices.Sort(verbs)
+	if mistake != nil {
+		return nil, mistake
+	}
+	verbs = slices.Compact(slices.Sorted(slices.Values(verbs)))
 	return nil, &phrase.Mistake{Offset: strings.Index(text, verb), Message: fmt.Sprintf("%q is not a step: write %s", verb, strings.Join(verbs, ", "))}
 }
