@@ -3,6 +3,7 @@ package platform_test
 import (
 	"testing"
 
+	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/platform/container"
@@ -30,6 +31,23 @@ func TestMachinesAreGivenVariables(t *testing.T) {
 		p := c.place.Open(platform.Deployment{Recipes: c.recipes}).Properties(manager.Machine{Properties: own}, nil)
 		if _, has := p[c.secret]; (p[c.plain] == "x") != c.wantsItsPlain || has != c.wantsItsSecret {
 			t.Errorf("%s, recipes %s: %v", c.place.Kind, c.recipes, p)
+		}
+	}
+}
+
+func TestImagesHaveThePackagesOfRecipes(t *testing.T) {
+	g := model.NewGraph([]*model.Component{
+		{Name: "VM", Installer: model.Ref{Name: "target"}, Children: []model.Ref{{Name: "Web"}, {Name: "Inner"}}},
+		{Name: "Inner", Installer: model.Ref{Name: "target"}, Children: []model.Ref{{Name: "Db"}}},
+		{Name: "Web", Installer: model.Ref{Name: "script"}, Children: []model.Ref{{Name: "Page"}}},
+		{Name: "Page", Installer: model.Ref{Name: "script"}},
+		{Name: "Db", Installer: model.Ref{Name: "script"}},
+	}, nil).WithPolicies(map[string]model.Policy{
+		"Web": {Packages: "curl nginx"}, "Page": {Packages: "curl php"}, "Db": {Packages: "redis"},
+	})
+	for component, want := range map[string]string{"VM": "curl, nginx, php", "Inner": "redis", "Unknown": ""} {
+		if got := platform.ModelProperties(g, nil, component)["docker.packages"]; got != want {
+			t.Errorf("%s has the packages %q, want %q", component, got, want)
 		}
 	}
 }

@@ -55,7 +55,9 @@ func (s *Services) Report(change agent.ServiceChanged) (ran bool) {
 
 // Kill kills a running service. It reports whether the service ran.
 func (s *Services) Kill(path string) bool {
-	return s.Report(agent.ServiceChanged{Path: path, State: agent.ServiceExited, ExitCode: 137, Error: "killed by SIGKILL"})
+	return s.Report(agent.ServiceChanged{
+		Path: path, State: agent.ServiceExited, ExitCode: 137, Error: "killed by SIGKILL",
+	})
 }
 
 // End ends the services of an instance and of those below it without a report.

@@ -180,7 +180,8 @@ func generate(c *plugin.Call, root *os.Root, template string) (file string, err 
 		return "", err
 	}
 	defer folder.Close()
-	made, err := mustache.Render(string(text), environ.Context(c), func(name string) (string, error) { return Partial(folder, name) })
+	partial := func(name string) (string, error) { return Partial(folder, name) }
+	made, err := mustache.Render(string(text), environ.Context(c), partial)
 	if err != nil {
 		return "", err
 	}

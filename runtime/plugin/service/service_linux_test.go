@@ -152,7 +152,8 @@ var atOnce = model.Ready{Kind: model.ReadyNone}
 func TestStopReachesEverything(t *testing.T) {
 	m := newMachine(t, model.Policy{Run: model.RunScript, Ready: atOnce}, map[string]string{
 		"recipe.properties": "timeout.stop = 1s", "scripts/stop.sh": "#!/bin/sh\nexit 1\n",
-		"scripts/run.sh": "#!/bin/sh\ntrap '' TERM\n(setsid env -i sleep 999 &)\necho up s3cret\nwhile sleep 9; do :; done\n",
+		"scripts/run.sh": "#!/bin/sh\ntrap '' TERM\n(setsid env -i sleep 999 &)\n" +
+			"echo up s3cret\nwhile sleep 9; do :; done\n",
 	})
 	m.run(lifecycle.Start)
 	m.next(agent.ServiceReady)
@@ -262,7 +263,8 @@ func TestUpdateRestartsOnlyForChanges(t *testing.T) {
 	m.run(lifecycle.Update)
 	m.printed("2 x: x, y\n")
 	m.write("templates/a/conf", "\n{{#Worker}}")
-	if r := m.try(lifecycle.Update); r.Cause != (lifecycle.Cause{File: "templates/a/conf", Line: 2}) || !m.id().Alive() {
+	want := lifecycle.Cause{File: "templates/a/conf", Line: 2}
+	if r := m.try(lifecycle.Update); r.Cause != want || !m.id().Alive() {
 		t.Errorf("a wrong template gives %+v", r)
 	}
 	m.call.View.Policy = model.Policy{}
@@ -287,7 +289,8 @@ while :; do wait; done
 }
 
 func TestFloodIsLimited(t *testing.T) {
-	m := newMachine(t, model.Policy{Run: "yes line s3cret | head -n 2000000; echo the end; sleep 999", Ready: atOnce}, nil)
+	const flood = "yes line s3cret | head -n 2000000; echo the end; sleep 999"
+	m := newMachine(t, model.Policy{Run: flood, Ready: atOnce}, nil)
 	m.run(lifecycle.Start)
 	m.printed("bytes left out")
 	file := filepath.Join(m.folder(instance), outputFile)
