@@ -159,6 +159,8 @@ var leaders = []struct{ key, id string }{
 	{"k", "focus.commands"},
 	{"j", "learn"},
 	{"r", "run.start"},
+	{"F", "run.reload"},
+	{"A", "run.eager"},
 	{"x", "run.stop"},
 	{"space", "run.pause"},
 	{".", "run.step"},

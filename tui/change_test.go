@@ -160,15 +160,15 @@ func TestTakeNewFilesBack(t *testing.T) {
 	p.See("Redis")
 	p.frame("skeleton")
 	p.Keys("enter")
-	script := filepath.Join(p.dir, "graph", "Redis", "scripts", "start.sh")
-	p.See("4 made")
+	script := filepath.Join(p.dir, "graph", "Redis", "recipe.properties")
+	p.See("1 made")
 	p.frame("skeleton-made")
 	if _, err := os.Stat(script); err == nil {
 		t.Error("it is on the disk before it was saved")
 	}
 	p.Keys("ctrl+s")
-	if info, err := os.Stat(script); err != nil || info.Mode()&0o100 == 0 {
-		t.Errorf("no program was saved: %v", err)
+	if text, err := os.ReadFile(script); err != nil || !strings.Contains(string(text), "run = ") {
+		t.Errorf("no recipe was saved: %q, %v", text, err)
 	}
 	p.Keys("ctrl+k", "u")
 	p.See("graph/main.graph", "Redis {", "undone")

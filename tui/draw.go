@@ -175,7 +175,7 @@ func (m *Model) drawRun(left int) int {
 		} else if v.Behind {
 			run += t.Say("  F5 applies the text")
 		} else if m.runs.offersReload(v) {
-			run += t.Say("  Ctrl+F5 reloads")
+			run += t.Say("  Shift+F4 reloads")
 		}
 		text = strings.TrimLeft(run+"  "+text, " ")
 	} else if deployed := m.runs.deployedTitle(); deployed != "" {

@@ -75,7 +75,7 @@ func TestEnvironmentHasItsName(t *testing.T) {
 	p.Type("staging\n")
 	p.See("staging is undeployed; ^K 3 runs it again")
 	p.Keys("f5", "l")
-	p.See("Do this in the lab?", " LAB  ")
+	p.See("Do this in the lab?", " LAB live reload ")
 }
 
 // The commands that do the same name the environment: without it, roboconf why answers from a simulation.

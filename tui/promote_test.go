@@ -274,6 +274,7 @@ func TestRefusedPlanInFrench(t *testing.T) {
 
 func TestAttachedLabOffersItsPlan(t *testing.T) {
 	p := returnTo(t, runningLab(nil))
+	p.Keys("shift+f2") // without live reload
 	p.countApps("2", "3")
 	p.See("F5 shows the plan")
 	p.Keys("f5")

@@ -33,10 +33,10 @@ func (rs *runs) reloadActions() []pane.Action {
 		now = "no lab is open"
 	}
 	return []pane.Action{
-		act("run.reload", "ctrl+f5", "Reload now: save, then upgrade the outdated instances", now, func() {
+		act("run.reload", "shift+f4", "Reload now: save, then upgrade the outdated instances", now, func() {
 			rs.texts.savedAll(func() { rs.reloadDue = true })
 		}),
-		act("run.eager", "f10", title, never, rs.toggleLiveReload),
+		act("run.eager", "shift+f2", title, never, rs.toggleLiveReload),
 	}
 }
 

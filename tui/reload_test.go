@@ -26,7 +26,7 @@ func sitWithService(t *testing.T) *labour {
 	for name, text := range map[string]string{
 		"descriptor/application.properties": "name = Shop\nversion = 1.0\ngraph-entry-point = main.graph\n" +
 			"instance-entry-point = main.instances\n",
-		"graph/main.graph": "VM {\ninstaller: target;\nchildren: Web;\n}\nBase {\ninstaller: script;\n}\n" +
+		"graph/main.graph": "VM {\ninstaller: target;\nchildren: Base;\n}\nBase {\ninstaller: script;\n}\n" +
 			"Web {\nextends: Base;\n}\n",
 		"instances/main.instances": "instance of VM {\nname: vm;\ninstance of Web {\nname: web;\n}\n}\n",
 		webSettings:                "# the server\nrun = python3 app.py\n",
@@ -110,7 +110,7 @@ func TestLiveReload(t *testing.T) {
 func TestLiveReloadOff(t *testing.T) {
 	p := sitWithService(t)
 	p.lab.Outdated = []string{"/vm/web"}
-	p.Keys("f10")
+	p.Keys("shift+f2")
 	p.See("LAB reload off")
 	applied, planned := len(p.lab.Names), p.lab.Reloads
 	p.write(webProgram, "1\n")
@@ -118,9 +118,9 @@ func TestLiveReloadOff(t *testing.T) {
 		t.Fatalf("%d requests, %d plans, settings %v", len(p.lab.Names)-applied, p.lab.Reloads-planned, p.kept)
 	}
 	p.shows(func(s *manager.Status) { s.Upgrade = message.Restart })
-	p.See("↻ web", "outdated", "needs a restart", "↻1", "Ctrl+F5 reloads")
+	p.See("↻ web", "outdated", "needs a restart", "↻1", "Shift+F4 reloads")
 	p.lab.Alter = nil
-	p.Keys("ctrl+f5")
+	p.Keys("shift+f4")
 	p.See("applied 1 step")
 	p.Keys("ctrl+p")
 	p.Type("reload")
@@ -133,7 +133,7 @@ func TestEnvironmentIsNeverReloaded(t *testing.T) {
 	p.lab.Outdated = []string{"/back/mysql"}
 	p.untouched(func() {
 		p.write("graph/MySQL/files/new", "1\n")
-		p.Keys("f10", "ctrl+f5")
+		p.Keys("shift+f2", "shift+f4")
 	})
 	p.See("an environment is never reloaded")
 	if p.Miss("live reload"); p.lab.Reloads != 0 {

@@ -96,6 +96,7 @@ func TestSavingForALabIsTold(t *testing.T) {
 	p.Type("# two ")
 	p.Keys("f5")
 	p.See("saved 1 file; nothing to apply")
+	p.Keys("shift+f2") // without live reload
 	p.countApps("2", "3")
 	p.Keys("f5")
 	p.Miss("Saved, even")

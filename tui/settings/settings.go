@@ -61,7 +61,7 @@ var All = []Setting{
 	}, "what F5 proposes first; the workbench saves your last choice here"},
 	{LiveReloadName, []Value{
 		{"on", "saved files reach the lab at once; what would undeploy something is asked first"},
-		{"off", "saved files mark their instances as outdated; Ctrl+F5 reloads them"},
+		{"off", "saved files mark their instances as outdated; Shift+F4 reloads them"},
 	}, "live reload in the lab of this host; never in an environment"},
 	{"apply", []Value{
 		{"saved", "the same as live-reload = on"},
