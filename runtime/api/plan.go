@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/trust"
+	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/platform/price"
 )
 
@@ -14,7 +15,9 @@ import (
 type PlanQuery struct {
 	Choices
 	Back    bool `json:"back,omitempty"`    // return to the last files with which everything was started
-	Restart bool `json:"restart,omitempty"` // also restart the instances whose recipes changed
+	Release int  `json:"release,omitempty"` // with back: return to the files of this release instead
+	Restart bool `json:"restart,omitempty"` // upgrade all outdated instances in place, also without a rollout file
+	Live    bool `json:"live,omitempty"`    // a saved file causes it, not a user who reads it; environments refuse that
 	// Files is the digest of an Upload, in place of the folder of the application. A gateway takes the last one of its
 	// client.
 	Files      string `json:"files,omitempty"`
@@ -51,6 +54,12 @@ type Plan struct {
 	Missing   []string    `json:"missing,omitempty"`   // the secrets that the host of the manager lacks
 	Unused    []string    `json:"unused,omitempty"`    // images that its files name, although recipes run on this host
 	Version   *AppVersion `json:"version,omitempty"`   // the version that it returns to, if any
+
+	Same bool `json:"same,omitempty"` // the files are those of the current release
+	// Behind are the paths of the instances that still run older files or values after the steps.
+	Behind []string `json:"behind,omitempty"`
+	// Rollout is the open rollout of these files. Applying the plan continues and follows it.
+	Rollout *manager.RolloutStatus `json:"rollout,omitempty"`
 }
 
 // Is returns ErrOtherPlan if the plan has another digest. "" stands for any plan.
@@ -100,6 +109,8 @@ type ApplyRequest struct {
 	Trust   []trust.Use `json:"trust,omitempty"`   // the hostUses of the plan that the user allows from now on
 	Started bool        `json:"started,omitempty"` // wait until everything is started
 	OrBack  bool        `json:"orBack,omitempty"`  // wait, and return to the last good version if that does not happen
+	// Detach ends the response as soon as the manager has stored the rollout. GET /v1/rollout has the rest.
+	Detach bool `json:"detach,omitempty"`
 	// Revision asks for the revision of the last event of the plan, also if that fails.
 	Revision bool `json:"revision,omitempty"`
 }
@@ -107,10 +118,11 @@ type ApplyRequest struct {
 // ApplyPart is a part of the response to an ApplyRequest.
 type ApplyPart struct {
 	Plan      *Plan      `json:"plan,omitempty"`      // the plan, in the first value
+	Release   int        `json:"release,omitempty"`   // the number of the release, once its rollout is stored
 	Text      string     `json:"text,omitempty"`      // a text about the progress
 	Other     string     `json:"other,omitempty"`     // a text before the error for another digest
-	Stuck     bool       `json:"stuck,omitempty"`     // not everything is started
-	Status    *Status    `json:"status,omitempty"`    // the status when it is stuck, if orBack was requested
+	Stuck     bool       `json:"stuck,omitempty"`     // the rollout cannot go on, or not everything is started
+	Status    *Status    `json:"status,omitempty"`    // the status when it is stuck, if the way back follows
 	Back      *Plan      `json:"back,omitempty"`      // the plan of the way back, if there is one
 	Rehearsal *Rehearsal `json:"rehearsal,omitempty"` // the simulation of the way back
 	Returned  bool       `json:"returned,omitempty"`  // everything is started with the last good version
@@ -140,11 +152,12 @@ type Step struct {
 	Price *price.Bill `json:"price,omitempty"`
 }
 
-// AppVersion identifies kept files by the action that applied them, as roboconf logs --actions shows it.
+// AppVersion identifies the release that a plan returns to.
 type AppVersion struct {
-	Applied time.Time `json:"applied"`        // when the files were applied
-	By      string    `json:"by,omitempty"`   // the user, if the log of actions still has that
-	Plan    string    `json:"plan,omitempty"` // the digest of the plan, if the log of actions still has that
+	Release int       `json:"release,omitempty"` // its number
+	Applied time.Time `json:"applied"`           // when the files were applied
+	By      string    `json:"by,omitempty"`      // the user, if that is known
+	Plan    string    `json:"plan,omitempty"`    // the digest of the plan, if that is known
 }
 
 // Time returns when the files were applied, for users.
@@ -152,8 +165,9 @@ func (v AppVersion) Time() string { return v.Applied.Local().Format(time.DateTim
 
 // Note returns the line of a plan that returns to the version.
 func (v AppVersion) Note() string {
+	text := fmt.Sprintf("this returns to release %d, the version of %s", v.Release, v.Time())
 	if v.Plan == "" {
-		return "this returns to the version of " + v.Time()
+		return text
 	}
-	return fmt.Sprintf("this returns to the version of %s, applied by %s with the plan %s", v.Time(), v.By, v.Plan)
+	return fmt.Sprintf("%s, applied by %s with the plan %s", text, v.By, v.Plan)
 }

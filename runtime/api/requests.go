@@ -115,6 +115,7 @@ type ManagerRequest struct {
 	Approval
 	Restart   bool          `json:"restart,omitempty"`   // the approved plan was made with restart
 	Back      bool          `json:"back,omitempty"`      // the approved plan returns to the last good version; it needs known
+	Release   int           `json:"release,omitempty"`   // with back: it returns to this release instead
 	Keep      bool          `json:"keep,omitempty"`      // a deployment keeps its manager and its targets
 	Known     bool          `json:"known,omitempty"`     // it is deployed; its files are not read
 	Attached  bool          `json:"attached,omitempty"`  // a new manager runs in the gateway, and ends with it

@@ -13,7 +13,7 @@ import (
 
 // Version is the version of the API. It is raised when clients need something that earlier managers lack. Managers
 // without one have version 1.
-const Version = 2
+const Version = 3
 
 // Role is what a client must be allowed to do for a request. The owner of a socket has all roles.
 type Role string
@@ -75,8 +75,10 @@ var (
 		"Events, as they happen; on request with the state, the output of recipes and facts about machines")
 	GetHistory = route[HistoryQuery, Record]("GET /v1/history", Reader, Stream,
 		"What happened so far, the oldest first")
+	GetReleases = route[None, []Release]("GET /v1/releases", Reader, 0,
+		"The releases that are kept, the oldest first")
 	GetLogs = route[LogQuery, LogLine]("GET /v1/logs", Reader, Stream,
-		"Lines that recipes printed, or the actions of users")
+		"Lines that recipes and services printed, or the actions of users")
 	GetOutput = route[OutputQuery, []string]("GET /v1/output", Reader, 0,
 		"The last lines of the latest run of a recipe")
 	GetWhy = route[PathQuery, Explanation]("GET /v1/why", Reader, 0,
@@ -102,6 +104,8 @@ var (
 		"A simulation of the plan that was made last")
 	PostApply = route[ApplyRequest, ApplyPart]("POST /v1/apply", Operator, Stream,
 		"Applies a plan; it continues when its client ends")
+	GetRollout = route[RolloutQuery, ApplyPart]("GET /v1/rollout", Reader, Stream,
+		"Follows the rollout of a release to its end, then the way back if there is one")
 
 	PostOperation = route[OperationRequest, None]("POST /v1/operations", Operator, 0,
 		"Starts, stops, adds or removes instances, or runs a command")

@@ -50,6 +50,10 @@ type Status struct {
 	Recipes    string     `json:"recipes"`            // how recipes are executed: run or pretend
 	Broker     BrokerInfo `json:"broker"`
 	Instances  []Instance `json:"instances"`
+	// Release is the one that the deployment should run.
+	Release ReleaseName `json:"release,omitzero"`
+	// Rollout is the last rollout.
+	Rollout manager.RolloutStatus `json:"rollout,omitzero"`
 	// Rules is what the application does by itself.
 	Rules []manager.RuleStatus `json:"rules,omitempty"`
 	// Alarms say why rules do not do their work.
@@ -91,6 +95,21 @@ type Instance struct {
 	Unreachable *Unreachable `json:"unreachable,omitempty"`
 	// UsesUnreachable are the paths of the unreachable instances that it imports from.
 	UsesUnreachable []string `json:"usesUnreachable,omitempty"`
+
+	// Release is the one that a deployed instance runs, and Digest identifies its recipe and its values.
+	Release ReleaseName `json:"release,omitzero"`
+	Digest  string      `json:"digest,omitempty"`
+	// Upgrade is what an outdated instance needs to run the current release: copy, reload, restart or redeploy.
+	Upgrade string `json:"upgrade,omitempty"`
+	Service bool   `json:"service,omitempty"` // its agent keeps a process running for it
+	Crashes int    `json:"crashes,omitempty"` // how often that process ended by itself
+	// Condition is set if it says more than the state, such as crashed, start failed, draining or outdated.
+	Condition string `json:"condition,omitempty"`
+	Details   string `json:"details,omitempty"` // why it is in that condition, for users
+	// Cause is the last line of output of the failure, and the line of the recipe that it names.
+	Cause lifecycle.Cause `json:"cause,omitzero"`
+	// Draining are the paths of the importers that its stop waits for.
+	Draining []string `json:"draining,omitempty"`
 }
 
 // Unreachable describes a machine that does not answer.
@@ -131,6 +150,16 @@ func (s Status) Started() (started, all int) {
 		}
 	}
 	return started, len(s.Instances)
+}
+
+// Outdated returns the number of instances that run older files or values.
+func (s Status) Outdated() (count int) {
+	for _, i := range s.Instances {
+		if i.Upgrade != "" {
+			count++
+		}
+	}
+	return count
 }
 
 // Unknown returns the number of instances whose state is only stored.

@@ -1,0 +1,62 @@
+package api
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/manager"
+)
+
+// Release is a set of files that was applied to a deployment. Releases are numbered from 1.
+type Release struct {
+	Number  int       `json:"number"`
+	Applied time.Time `json:"applied"`           // when its files were applied first
+	By      string    `json:"by,omitempty"`      // the user who applied it
+	Plan    string    `json:"plan,omitempty"`    // the digest of the plan that applied it last
+	Version string    `json:"version,omitempty"` // the version in the descriptor of the application
+	// Changes are the first files that differ from the release before it, and Changed is the number of all.
+	Changes []string `json:"changes,omitempty"`
+	Changed int      `json:"changed,omitempty"`
+	Returns int      `json:"returns,omitempty"` // the release whose files it returns to
+	Result  Result   `json:"result"`            // pending, good, applied, failed, aborted or replaced
+	Reason  string   `json:"reason,omitempty"`  // why it failed
+	Current bool     `json:"current,omitempty"` // it is the last one, which the deployment should run
+	// Rollout is its rollout, while that is open.
+	Rollout *manager.RolloutStatus `json:"rollout,omitempty"`
+}
+
+// Result is what became of a release.
+type Result string
+
+// The results of releases. That of the current one can still become ReleaseGood.
+const (
+	ReleasePending  Result = "pending"  // it is being rolled out, or its instances are starting
+	ReleaseGood     Result = "good"     // every instance ran it
+	ReleaseApplied  Result = "applied"  // everything was started, but some instances ran older files
+	ReleaseFailed   Result = "failed"   // its rollout failed, or not everything started
+	ReleaseAborted  Result = "aborted"  // a user aborted its rollout
+	ReleaseReplaced Result = "replaced" // the next release came while it was pending
+)
+
+// ReleaseName identifies a release for users.
+type ReleaseName struct {
+	Number  int    `json:"number"`
+	Version string `json:"version,omitempty"` // the version in the descriptor of the application
+}
+
+// String returns a text such as "release 3 (1.2)".
+func (n ReleaseName) String() string {
+	if n.Version == "" {
+		return fmt.Sprintf("release %d", n.Number)
+	}
+	return fmt.Sprintf("release %d (%s)", n.Number, n.Version)
+}
+
+// Name returns the name of the release.
+func (r Release) Name() ReleaseName { return ReleaseName{r.Number, r.Version} }
+
+// RolloutQuery selects the release whose rollout a client follows.
+type RolloutQuery struct {
+	Release int  `json:"release,omitempty"` // its number; 0 for the current one
+	Started bool `json:"started,omitempty"` // after the rollout, wait until everything is started
+}
