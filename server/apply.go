@@ -21,6 +21,9 @@ import (
 
 // planning returns the application with the files of a query, and their folder if they are an upload.
 func (d managed) planning(q api.PlanQuery) (with managed, draft string, err error) {
+	if err := checkQuery(q, d.Environment); err != nil {
+		return d, "", err
+	}
 	if !q.Back {
 		draft, err = d.uploads.folder(q.Files)
 	}
@@ -28,12 +31,27 @@ func (d managed) planning(q api.PlanQuery) (with managed, draft string, err erro
 	return d, draft, cmp.Or(err, d.Current().CheckOptions(q.Machines, q.Recipes))
 }
 
+// checkQuery refuses parameters that do not go together, and live reload for an environment.
+func checkQuery(q api.PlanQuery, environment string) error {
+	switch {
+	case q.Release != 0 && !q.Back:
+		return api.ErrBadRequest.Errorf("a plan can only return to a release: add back=true")
+	case q.Live && environment != "":
+		return api.ErrRefused.Errorf("saved files are never applied to the environment %s; use roboconf push", environment)
+	}
+	return nil
+}
+
+func wantedBy(q api.PlanQuery) deployment.Wanted {
+	return deployment.Wanted{Back: q.Back, Release: q.Release, Restart: q.Restart}
+}
+
 func (d managed) plan(ctx context.Context, q api.PlanQuery) (api.Plan, error) {
 	d, _, err := d.planning(q)
 	if err != nil {
 		return api.Plan{}, err
 	}
-	c, err := d.Propose(ctx, q.Back, q.Restart)
+	c, err := d.Propose(ctx, wantedBy(q))
 	if err != nil {
 		return api.Plan{}, err
 	}
@@ -51,7 +69,9 @@ func (d managed) apply(ctx context.Context, q api.ApplyRequest, sendPart func(ap
 	if q.Revision {
 		defer func() { send(api.ApplyPart{Revision: d.Feed().Revision()}) }()
 	}
-	err = d.update(ctx, q, send, func(c deployment.Plan) error {
+	w := wantedBy(q.PlanQuery)
+	w.OrBack = q.OrBack && !q.Back
+	release, err := d.StartRelease(ctx, w, func(c deployment.Plan) error {
 		p := c.Summary()
 		err := checkApproval(ctx, p, q.Approval)
 		if errors.Is(err, api.ErrOtherPlan) { // earlier clients need these values, so the status stays 200
@@ -72,53 +92,83 @@ func (d managed) apply(ctx context.Context, q api.ApplyRequest, sendPart func(ap
 		}
 		return d.uploads.promote(draft)
 	})
-	switch {
-	case !errors.Is(err, api.ErrStuck):
+	if err != nil {
 		return err
-	case !q.OrBack || q.Back:
-		return sendPart(api.ApplyPart{Stuck: true})
 	}
-	st := d.Status()
-	send(api.ApplyPart{Stuck: true, Status: &st})
-	if err := d.goBack(ctx, send); err != nil {
+	if release != 0 {
+		send(api.ApplyPart{Release: release})
+	}
+	if q.Detach {
+		return nil
+	}
+	return d.report(ctx, release, q.Started || q.OrBack, send)
+}
+
+// rollout follows the rollout of a release. Nothing depends on its client.
+func (d managed) rollout(ctx context.Context, q api.RolloutQuery, sendPart func(api.ApplyPart) error) error {
+	send := func(part api.ApplyPart) { _ = sendPart(part) } // ctx ends with the client
+	return d.report(ctx, cmp.Or(q.Release, d.Status().Release.Number), q.Started, send)
+}
+
+// report sends the progress of the rollout of a release, then the way back if one follows. With the release 0, nothing was begun.
+func (d managed) report(ctx context.Context, release int, started bool, send func(api.ApplyPart)) error {
+	failed := d.await(ctx, release, started, send)
+	stuck := errors.Is(failed, api.ErrStuck)
+	if !stuck && !errors.Is(failed, api.ErrReplaced) {
+		return failed
+	}
+	way, err := d.WayBack(ctx, release, stuck)
+	switch {
+	case err != nil:
+		return err
+	case way == nil && !stuck:
+		return failed
+	case way == nil:
+		send(api.ApplyPart{Stuck: true})
+		return nil
+	case !stuck: // the way back was faster than this response
+		send(api.ApplyPart{Text: way.Cause})
+	}
+	send(api.ApplyPart{Stuck: true, Status: &way.Stuck})
+	if errors.Is(way.Err, api.ErrNoVersion) {
+		return nil
+	}
+	if err = way.Err; err == nil {
+		err = d.followBack(ctx, way, send)
+	}
+	if err != nil {
 		return fmt.Errorf("the way back failed: %w", err)
 	}
 	return nil
 }
 
-// update applies the plan of a request if approve accepts it, then waits if the request wants that.
-func (d managed) update(
-	ctx context.Context, q api.ApplyRequest, send func(api.ApplyPart), approve func(deployment.Plan) error,
-) error {
+// await waits for the rollout of a release, and on request until everything is started.
+func (d managed) await(ctx context.Context, release int, started bool, send func(api.ApplyPart)) (err error) {
 	progress := func(text string) { send(api.ApplyPart{Text: text}) }
-	err := d.Update(ctx, q.Back, q.Restart, approve, progress)
-	if errors.Is(err, api.ErrStuck) {
-		progress(err.Error())
+	if release != 0 {
+		if err = d.AwaitRelease(ctx, release, progress); errors.Is(err, api.ErrStuck) {
+			progress(err.Error())
+		}
 	}
-	if q.OrBack && errors.Is(err, api.ErrStuck) || err == nil && (q.Started || q.OrBack) {
-		err = d.Started(ctx)
+	if err != nil || !started {
+		return err
+	}
+	if err = d.Started(ctx); err == nil && release != 0 { // it may be the next release that has started
+		err = d.AwaitRelease(ctx, release, func(string) {})
 	}
 	return err
 }
 
-// goBack returns to the last good version, if there is one. It needs no confirmation, because the request asked for it.
-func (d managed) goBack(ctx context.Context, send func(api.ApplyPart)) error {
-	d.Running = d.WithFiles("", false)
-	q := api.ApplyRequest{PlanQuery: api.PlanQuery{Back: true, Restart: true}, Started: true}
-	err := d.update(ctx, q, send, func(c deployment.Plan) error {
-		if c.Empty() {
-			return api.ErrNoVersion
-		}
+// followBack reports a way back. It needs no confirmation, because a user has asked for it.
+func (d managed) followBack(ctx context.Context, way *deployment.WayBack, send func(api.ApplyPart)) error {
+	if c := way.Plan; c != nil {
 		p := c.Summary()
 		send(api.ApplyPart{Back: &p})
-		if r, err := rehearse(ctx, c, p.Digest); err == nil { // the return does not depend on it
+		if r, err := rehearse(ctx, *c, p.Digest); err == nil { // the return does not depend on it
 			send(api.ApplyPart{Rehearsal: &r})
 		}
-		return nil
-	})
-	if errors.Is(err, api.ErrNoVersion) {
-		return nil
 	}
+	err := d.await(ctx, way.To, true, send)
 	if err == nil {
 		send(api.ApplyPart{Returned: true})
 	}
@@ -134,7 +184,7 @@ func rehearse(ctx context.Context, c deployment.Plan, digest string) (api.Rehear
 	if digest == "" {
 		return api.Rehearsal{}, api.ErrBadRequest.Errorf("simulate a plan: give its digest")
 	}
-	if t == nil || c.Diff.Digest() != digest {
+	if t == nil || c.Digest() != digest {
 		return api.Rehearsal{}, fmt.Errorf("simulate the plan %s: %w", digest, api.ErrOtherPlan)
 	}
 	settings, err := simulatorOptions(c.Dir)

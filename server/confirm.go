@@ -28,7 +28,9 @@ func checkOperation(ctx context.Context, f deployment.Record, q api.OperationReq
 	switch op := op.(type) {
 	case manager.Request:
 		harms = op.State != lifecycle.DeployedStarted
-	case manager.StopAll, manager.UndeployAll, manager.Restart:
+	case manager.Rollout:
+		return nil, api.ErrBadRequest.Errorf("a rollout begins with a plan: use POST /v1/apply")
+	case manager.StopAll, manager.UndeployAll, manager.Restart, manager.ContinueRollout, manager.AbortRollout:
 		harms = true
 	case manager.RunCommand: // it depends on a script of the user, like the next one
 		action, harms = "run the command "+op.Command, isProtected(ctx, f)

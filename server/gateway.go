@@ -115,6 +115,7 @@ func (g *Gateway) routes() router {
 	reply(r, api.GetPlan, withMissingSecrets(g.plan))
 	reply(r, api.GetRehearsal, g.rehearsal)
 	stream(r, api.PostApply, g.apply)
+	forward(r, g, api.GetRollout, nil)
 
 	reply(r, api.PostLetters, with(g.find, letters))
 	accept(r, api.PostOperation, g.operate)

@@ -38,6 +38,9 @@ func (g *Gateway) plan(ctx context.Context, q api.PlanQuery) (api.Plan, error) {
 	if err != nil {
 		return api.Plan{}, err
 	}
+	if err := checkQuery(q, l.Environment); err != nil {
+		return api.Plan{}, err
+	}
 	o := l.options(g.Program, g.Options.Progress)
 	o.Unadmitted = q.Unadmitted
 	if !q.Back {
@@ -58,7 +61,7 @@ func (g *Gateway) plan(ctx context.Context, q api.PlanQuery) (api.Plan, error) {
 			}
 		}
 	}
-	c, err := deployment.Preview(ctx, o, q.Back, q.Restart)
+	c, err := deployment.Preview(ctx, o, wantedBy(q))
 	if err != nil {
 		return api.Plan{}, err
 	}
@@ -111,7 +114,7 @@ func (g *Gateway) approveRestart(ctx context.Context, l launch) error {
 	if !l.Back {
 		_, o.Draft = g.uploaded()
 	}
-	c, err := deployment.Preview(ctx, o, l.Back, l.Restart)
+	c, err := deployment.Preview(ctx, o, deployment.Wanted{Back: l.Back, Release: l.Release, Restart: l.Restart})
 	if err == nil {
 		err = checkApproval(ctx, c.Summary(), l.Approval)
 	}

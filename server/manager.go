@@ -123,6 +123,7 @@ func (m managerServer) routes(d managed) router {
 		return rehearse(ctx, d.Proposed(), q.Digest)
 	})
 	stream(r, api.PostApply, d.apply)
+	stream(r, api.GetRollout, d.rollout)
 
 	accept(r, api.PostOperation, d.operate)
 	accept(r, api.PostFault, d.inject)
@@ -153,6 +154,11 @@ func recordRoutes(r router, find func() (deployment.Record, error)) {
 			list = append(list, api.Application{Name: a.Name, Source: a.Source})
 		}
 		return list, nil
+	}))
+	reply(r, api.GetReleases, with(find, func(ctx context.Context, f deployment.Record, _ api.None) (
+		[]api.Release, error,
+	) {
+		return f.Releases(ctx)
 	}))
 	reply(r, api.GetDrifts, with(find, func(ctx context.Context, f deployment.Record, _ api.None) ([]api.Drift, error) {
 		list, err := deployment.Drifts(ctx, f)

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
@@ -133,11 +132,14 @@ func TestPlanOfBackNamesTheVersion(t *testing.T) {
 	if !strings.Contains(last, p.Version.Time()) || !strings.HasSuffix(last, digests[1]) {
 		t.Errorf("the plan ends with %q", last)
 	}
-	former := time.Date(2026, 3, 2, 8, 30, 5, 0, time.Local) // the actions do not reach back that far
-	d.Must(os.Chtimes(d.Proposed().Dir, former, former))
-	p = d.gatewayPlan(api.PlanQuery{Back: true})
-	if !slices.Contains(p.Lines, "this returns to the version of 2026-03-02 08:30:05") {
-		t.Errorf("without its action: %q", p.Lines)
+	p = d.gatewayPlan(api.PlanQuery{Back: true, Release: 1})
+	if p.Version == nil || p.Version.Release != 1 || p.Version.Plan != digests[0] {
+		t.Errorf("with a release, the version is %+v; the plans were %q", p.Version, digests)
+	}
+	d.Close()
+	list, err := client.Get(soon(t), d.client(), api.GetReleases, api.None{})
+	if err != nil || len(list) != 3 || list[2].Plan != digests[2] || list[2].Result != api.ReleaseGood {
+		t.Errorf("without a manager, the releases are %+v: %v", list, err)
 	}
 }
 
@@ -148,7 +150,7 @@ func TestPlanOfADraft(t *testing.T) {
 	d.Options.Draft = filepath.Join(t.TempDir(), "draft")
 	d.Must(os.CopyFS(d.Options.Draft, os.DirFS(d.Source)))
 	preview := func() api.Plan {
-		c, err := deployment.Preview(soon(t), d.Options, false, false)
+		c, err := deployment.Preview(soon(t), d.Options, deployment.Wanted{})
 		d.Must(err)
 		return c.Summary()
 	}

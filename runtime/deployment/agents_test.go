@@ -16,7 +16,7 @@ func TestAgentForAnotherProcessor(t *testing.T) {
 	if runtime.GOARCH == c.processor {
 		c.processor = "amd64"
 	}
-	changes, err := Preview(soon(t), o, false, false)
+	changes, err := Preview(soon(t), o, Wanted{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -31,7 +31,7 @@ func TestAgentForAnotherProcessor(t *testing.T) {
 	if err := os.WriteFile(file, []byte("other"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if changes, err = Preview(soon(t), o, false, false); err != nil || changes.refuse() != nil {
+	if changes, err = Preview(soon(t), o, Wanted{}); err != nil || changes.refuse() != nil {
 		t.Errorf("with the agent: %v, %v", err, changes.refuse())
 	}
 }

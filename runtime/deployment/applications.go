@@ -42,12 +42,15 @@ type perApp struct {
 	output    *outputlog.Log
 	actions   *outputlog.Log // what users asked for
 	proposed  atomic.Pointer[proposal]
-	updating  sync.Mutex    // held while files are compared and changes are made
-	requests  []string      // ids of requested operations; guarded by shared.mu
-	attending atomic.Int32  // clients, see Attach
-	downs     chan struct{} // closed when its end is requested
-	ending    sync.Once     // closes downs
-	removed   chan struct{} // closed when it is removed while others stay
+	releases  releaseStore
+	wayBack   atomic.Pointer[WayBack] // the last one that this process began, or could not begin
+	updating  chan struct{}           // has a value while files are compared and a rollout is begun, see lockUpdates
+	watched   sync.Once               // starts watchReleases
+	requests  []string                // ids of requested operations; guarded by shared.mu
+	attending atomic.Int32            // clients, see Attach
+	downs     chan struct{}           // closed when its end is requested
+	ending    sync.Once               // closes downs
+	removed   chan struct{}           // closed when it is removed while others stay
 }
 
 // Applications returns all applications of the deployment, the oldest first.
@@ -128,7 +131,10 @@ func (s *Running) choose(a Application) (*Running, error) {
 			output.Close()
 			return nil, err
 		}
-		r = &perApp{output: output, actions: actions, downs: make(chan struct{}), removed: make(chan struct{})}
+		r = &perApp{
+			output: output, actions: actions,
+			updating: make(chan struct{}, 1), downs: make(chan struct{}), removed: make(chan struct{}),
+		}
 		s.apps[a.Number] = r
 	}
 	return &Running{Application: a, perApp: r, shared: s.shared}, nil
@@ -171,7 +177,10 @@ func (s *Running) Join(dir string) error {
 		err = s.keepMembers(f)
 	}
 	if err == nil {
-		_, err = s.choose(f.Application)
+		s, err = s.choose(f.Application)
+	}
+	if err == nil {
+		s.watchReleases()
 	}
 	return err
 }
@@ -183,8 +192,8 @@ func (s *Running) keepMembers(f Record) error {
 
 // remove undeploys one of several applications and removes its machines. Options.Grace limits how long recipes may take without progress.
 func (s *Running) remove(ctx context.Context, progress func(string)) error {
-	s.updating.Lock() // an update ended when the end was requested
-	defer s.updating.Unlock()
+	s.updating <- struct{}{} // an update ended when the end was requested
+	defer s.unlockUpdates()
 	defer s.forget()
 	app, there := s.manager.App(s.Name)
 	if there {
@@ -203,7 +212,7 @@ func (s *Running) remove(ctx context.Context, progress func(string)) error {
 			s.log.Debug("delete the template", "error", err)
 		}
 	}
-	if err := os.RemoveAll(s.version("")); err != nil {
+	if err := os.RemoveAll(s.releasesDir()); err != nil {
 		s.log.Warn("remove the kept files", "error", err)
 	}
 	return s.keepMembers(s.Current().without())

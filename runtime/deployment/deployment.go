@@ -108,14 +108,15 @@ type shared struct {
 	faults     *faults.Injector
 	connection platform.Connection // nil if agents reach the broker directly
 	unlock     func()
-	ends       chan struct{} // closed when another program requests the end of the deployment
-	closing    sync.Once     // closes ends
-	leaves     chan struct{} // closed when another program requests the end of this manager
-	leaving    sync.Once     // closes leaves
-	opened     atomic.Bool   // Open has returned
-	relabels   bool          // machines that exist expire at another time than their labels say
-	members    sync.Mutex    // held while an application joins or is removed
-	opening    sync.Mutex    // guards apps
+	ends       chan struct{}  // closed when another program requests the end of the deployment
+	closing    sync.Once      // closes ends
+	leaves     chan struct{}  // closed when another program requests the end of this manager
+	leaving    sync.Once      // closes leaves
+	opened     atomic.Bool    // Open has returned
+	relabels   bool           // machines that exist expire at another time than their labels say
+	watchers   sync.WaitGroup // see watchReleases
+	members    sync.Mutex     // held while an application joins or is removed
+	opening    sync.Mutex     // guards apps
 	apps       map[int]*perApp
 	brokers    *brokers.Set
 	mu         sync.Mutex // guards the record and the requests
@@ -161,6 +162,9 @@ func Open(ctx context.Context, o Options) (*Running, error) {
 		return nil, err
 	}
 	s.opened.Store(true)
+	for _, of := range s.each() {
+		of.watchReleases()
+	}
 	return s, nil
 }
 
@@ -352,6 +356,7 @@ func (s *Running) Status() api.Status {
 	st.Instances, st.Faults = s.Current().instances(app.Graph, app.Statuses), s.faults.List(s.Name)
 	st.Rules, st.Alarms = app.Automation.Rules, app.Automation.Alarms
 	s.adviseBindings(app.Graph, st.Instances)
+	s.Current().addReleases(&st, app)
 	return st
 }
 
@@ -382,7 +387,7 @@ func (s *Running) Current() Record {
 	f := s.Record
 	f.Application = s.Application
 	if s.opened.Load() {
-		f.live = s.manager
+		f.live, f.index = s.manager, &s.releases
 	}
 	return f
 }
@@ -423,6 +428,7 @@ func (s *Running) DownRequested() <-chan struct{} { return s.ends }
 func (s *Running) Leave(ctx context.Context) error {
 	var err error
 	s.closeListener()
+	s.watchers.Wait()
 	if s.manager != nil {
 		err = errors.Join(s.faults.EndAll(ctx), s.manager.Close(ctx))
 	}

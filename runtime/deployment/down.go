@@ -23,6 +23,10 @@ const shortAbsence = time.Second
 // Down removes the deployment: recipes that really run are stopped and undeployed, then machines, broker and state are removed. What takes
 // longer than timeout, or makes no progress for Options.Grace, is killed. Nothing may be called afterwards.
 func (s *Running) Down(ctx context.Context, timeout time.Duration, progress func(string)) error {
+	for _, of := range s.each() { // no way back may begin meanwhile
+		of.ending.Do(func() { close(of.downs) })
+	}
+	s.watchers.Wait()
 	wait := shortAbsence
 	if s.faults.BrokerStopped() {
 		progress("starting the broker, which was stopped on purpose")

@@ -50,7 +50,7 @@ func TestPlanInspectsHosts(t *testing.T) {
 	} {
 		o.Unadmitted = tt.unadmitted
 		o.Target = map[string]string{"handler": "embedded", "embedded.ip": host, "scp.keyfile": tt.key, "scp.disable.host.validation": "true"}
-		c, err := Preview(soon(t), o, false, false)
+		c, err := Preview(soon(t), o, Wanted{})
 		if said := strings.Join(c.remarks(), "\n"); err != nil || !strings.HasPrefix(said, tt.want) || (c.refuse() != nil) != strings.HasPrefix(tt.want, "refused") {
 			t.Errorf("%+v: %q, %v", tt, said, err)
 		}
@@ -86,7 +86,7 @@ func TestUserDataOfATarget(t *testing.T) {
 			key, value, _ := strings.Cut(one, "=")
 			wrong.Target["/vm "+key] = value
 		}
-		if changes, err := Preview(soon(t), wrong, false, false); err != nil ||
+		if changes, err := Preview(soon(t), wrong, Wanted{}); err != nil ||
 			!strings.Contains(strings.Join(changes.Blockers, ""), want) {
 			t.Errorf("%s: %q, %v", keys, changes.Blockers, err)
 		}

@@ -33,7 +33,7 @@ func TestSecondManager(t *testing.T) {
 	}
 	second := o
 	second.Root = filepath.Join(t.TempDir(), "sites")
-	changes, err := Preview(soon(t), second, false, false)
+	changes, err := Preview(soon(t), second, Wanted{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -51,7 +51,7 @@ func TestSecondManager(t *testing.T) {
 	if err := list[0].Remove(soon(t)); err != nil {
 		t.Fatal(err)
 	}
-	if changes, err = Preview(soon(t), second, false, false); err != nil || changes.refuse() != nil {
+	if changes, err = Preview(soon(t), second, Wanted{}); err != nil || changes.refuse() != nil {
 		t.Errorf("the way is free: %v, %v", err, changes.refuse())
 	}
 	_ = os.RemoveAll(s.Dir)

@@ -53,8 +53,9 @@ type Plan struct {
 	untrusted         []trust.Use
 	secrets, unused   []string
 	version           *api.AppVersion // that it returns to; nil for the files of the user
-	retargeted        bool            // it has other targets than the deployment
-	settings          bool            // it has other settings than those that the manager reads while it runs
+	release           releasePlan
+	retargeted        bool // it has other targets than the deployment
+	settings          bool // it has other settings than those that the manager reads while it runs
 }
 
 // Template returns the files of the plan.

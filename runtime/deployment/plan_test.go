@@ -14,7 +14,7 @@ func TestPlanOfARenamedFolder(t *testing.T) {
 	first := recorded(t, o.Root, "Hello", o.Source)
 	notes := func() string {
 		t.Helper()
-		p, err := Preview(soon(t), o, false, false)
+		p, err := Preview(soon(t), o, Wanted{})
 		if err != nil {
 			t.Fatal(err)
 		}

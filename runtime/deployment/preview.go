@@ -51,12 +51,12 @@ func (f *Record) settings() string {
 
 // Preview returns the plan that a manager with these options makes, without one. It changes nothing. The options are
 // those of Planned, and Draft.
-func Preview(ctx context.Context, o Options, back, restart bool) (Plan, error) {
+func Preview(ctx context.Context, o Options, w Wanted) (Plan, error) {
 	f, err := o.Host().FindFolder(o.Source, o.Environment)
 	if !errors.Is(err, api.ErrNoDeployment) {
 		var c Plan
 		if err == nil {
-			c, err = f.preview(ctx, o, back, restart)
+			c, err = f.preview(ctx, o, w)
 		}
 		if f.Dir == "" || !f.Vanished(ctx, err) {
 			return c, err
@@ -69,11 +69,11 @@ func Preview(ctx context.Context, o Options, back, restart bool) (Plan, error) {
 	if err != nil {
 		return Plan{}, err
 	}
-	return f.previewFor(ctx, o, api.App{}, back, restart)
+	return f.previewFor(ctx, o, api.App{}, w)
 }
 
 // preview is Preview for a deployment that exists.
-func (f Record) preview(ctx context.Context, o Options, back, restart bool) (Plan, error) {
+func (f Record) preview(ctx context.Context, o Options, w Wanted) (Plan, error) {
 	if err := f.CheckOptions(o.Machines, o.Recipes); err != nil {
 		return Plan{}, err
 	}
@@ -86,7 +86,7 @@ func (f Record) preview(ctx context.Context, o Options, back, restart bool) (Pla
 	if o.Target != nil {
 		next.Target = o.Target
 	}
-	c, err := next.previewFor(ctx, o, app, back, restart)
+	c, err := next.previewFor(ctx, o, app, w)
 	next.Source = cmp.Or(o.Draft, f.Source)
 	c.retargeted, c.settings = o.Retargets(f), o.Draft != "" && f.settings() != next.settings()
 	now := time.Now()
@@ -100,7 +100,7 @@ func (f Record) preview(ctx context.Context, o Options, back, restart bool) (Pla
 }
 
 // previewFor compares an application with the files of the options.
-func (f Record) previewFor(ctx context.Context, o Options, app api.App, back, restart bool) (Plan, error) {
+func (f Record) previewFor(ctx context.Context, o Options, app api.App, w Wanted) (Plan, error) {
 	source, inspected := f.Source, f
 	if o.Draft != "" { // files that targets name, such as agents, may only be in the draft so far
 		f.Source, inspected.Target = o.Draft, maps.Clone(f.Target)
@@ -110,39 +110,43 @@ func (f Record) previewFor(ctx context.Context, o Options, app api.App, back, re
 			}
 		}
 	}
-	from, t, err := f.readWanted(back)
+	files, t, err := f.readWanted(w, app)
 	if err != nil {
 		return Plan{}, err
 	}
 	where := inspected.openProvider(nil)
 	defer where.Close()
-	c, err := f.makePlan(ctx, where, t, app, restart)
+	c, err := f.makePlan(ctx, where, t, app, files.Restart)
 	if err == nil && f.retargeted { // the manager reaches the machines that exist by the new targets too
 		f.inspect(ctx, where, &c, api.App{})
 	}
 	if err == nil {
-		err = f.complete(&c, o.Trust, source, from)
+		err = f.complete(&c, o.Trust, source, files)
 	}
 	return c, err
 }
 
-// readWanted reads the files that the deployment should have, see wanted.
-func (f *Record) readWanted(back bool) (dir string, t *template.Template, err error) {
-	if dir, err = f.wanted(back); err == nil {
-		t, err = ReadTemplate(dir, f.Environment)
+// readWanted reads the files that the deployment should have.
+func (f *Record) readWanted(w Wanted, app api.App) (files releasePlan, t *template.Template, err error) {
+	if files, err = f.locate(w, app); err == nil {
+		t, err = ReadTemplate(files.dir, f.Environment)
 	}
-	return dir, t, err
+	if err == nil {
+		files.compare(t, app)
+	}
+	return files, t, err
 }
 
-// complete adds what a plan for the files in a folder needs from the user, and the version that it returns to.
-func (f *Record) complete(c *Plan, trusted trust.Store, source, from string) (err error) {
-	if from == f.version(goodVersion) {
-		if c.version, err = f.versionIn(from); err != nil {
-			return err
-		}
+// complete adds what a plan needs from the user, and how its files relate to the releases.
+func (f *Record) complete(c *Plan, trusted trust.Store, source string, files releasePlan) (err error) {
+	c.Dir, c.release = files.dir, files
+	if r := files.target; r != nil {
+		c.version = &api.AppVersion{Release: r.Number, Applied: r.Applied, By: r.By, Plan: r.Plan}
 		c.Notes = append(slices.Clip(c.Notes), c.version.Note())
 	}
-	c.Dir = from
+	if note := files.note(c.Before.Rollout, c.Empty()); note != "" {
+		c.Notes = append(slices.Clip(c.Notes), note)
+	}
 	c.untrusted, err = trusted.Missing(source, c.Uses)
 	return err
 }

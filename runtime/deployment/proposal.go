@@ -8,8 +8,6 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/runtime/api"
-	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 )
 
@@ -39,22 +37,21 @@ func (s *Running) planning() Record {
 }
 
 // Propose returns the plan that Update applies with these parameters. It keeps the plan, and changes nothing.
-func (s *Running) Propose(ctx context.Context, back, restart bool) (Plan, error) {
+func (s *Running) Propose(ctx context.Context, w Wanted) (Plan, error) {
 	f := s.planning()
-	from, t, err := f.readWanted(back)
+	app := s.present()
+	files, t, err := f.readWanted(w, app)
 	if err != nil {
 		return Plan{}, err
 	}
-	app := s.present()
-	inputs := f.inputsOf(t, app, from, restart)
-	c, err := f.makePlan(ctx, s.provider, t, app, restart)
+	inputs := f.inputsOf(t, app, files)
+	c, err := f.makePlan(ctx, s.provider, t, app, files.Restart)
 	if err != nil {
 		return c, err
 	}
 	own := s.Current()
 	c.settings = s.draft != "" && own.settings() != f.settings()
-	s.actions.Sync() // they say who applied a version
-	err = f.complete(&c, s.opt.Trust, s.Source, from)
+	err = f.complete(&c, s.opt.Trust, s.Source, files)
 	s.proposed.Store(&proposal{c, inputs, time.Now()})
 	return c, err
 }
@@ -69,18 +66,18 @@ func (s *Running) Proposed() Plan {
 
 // Plan reads the folder of the application again and returns the steps that bring the deployment to its state, for
 // Apply. It stores the files and does not change the deployment.
-func (s *Running) Plan(ctx context.Context) (Plan, error) { return s.planFor(ctx, false, false) }
+func (s *Running) Plan(ctx context.Context) (Plan, error) { return s.planFor(ctx, Wanted{}) }
 
 // planFor is Plan with the parameters of Update. It returns the proposed plan if nothing has changed since.
-func (s *Running) planFor(ctx context.Context, back, restart bool) (Plan, error) {
+func (s *Running) planFor(ctx context.Context, w Wanted) (Plan, error) {
 	f := s.planning()
-	from, err := f.wanted(back)
+	files, err := f.locate(w, s.present())
 	if err != nil {
 		return Plan{}, err
 	}
-	t, err := s.manager.LoadApart(ctx, from, true, s.own("", ""))
+	t, err := s.manager.LoadApart(ctx, files.dir, true, s.own("", ""))
 	if err == nil {
-		t, err = withExports(t, from, s.Environment)
+		t, err = withExports(t, files.dir, s.Environment)
 	}
 	if err == nil {
 		err = s.writeDurations(t.App)
@@ -89,14 +86,15 @@ func (s *Running) planFor(ctx context.Context, back, restart bool) (Plan, error)
 		return Plan{}, err
 	}
 	app, _ := s.manager.App(s.Name)
-	if p := s.proposed.Swap(nil); p.holds(f.inputsOf(t, app, from, restart)) {
+	files.compare(t, app)
+	if p := s.proposed.Swap(nil); p.holds(f.inputsOf(t, app, files)) {
 		c := p.plan
-		c.from = t
+		c.from, c.release = t, files
 		return c, nil
 	}
-	c, err := f.makePlan(ctx, s.provider, t, app, restart)
+	c, err := f.makePlan(ctx, s.provider, t, app, files.Restart)
 	if err == nil {
-		err = f.complete(&c, s.opt.Trust, s.Source, from)
+		err = f.complete(&c, s.opt.Trust, s.Source, files)
 	}
 	return c, err
 }
@@ -108,9 +106,7 @@ func (p *proposal) holds(inputs [sha256.Size]byte) bool {
 }
 
 // inputsOf returns a digest of everything on this host that a plan depends on.
-func (f *Record) inputsOf(t *template.Template, app api.App, from string, restart bool) [sha256.Size]byte {
-	create := manager.Create{Template: t.App, Recipes: managerd.RecipesOf(t)}
-	files, _ := manager.EncodeEvent(manager.Do{Op: create}) // a plan with files that cannot be encoded fails
-	return sha256.Sum256(fmt.Appendf(files, "%q %v %q %d %t %t %q %q",
-		from, t.ID, app.Name, app.Version, restart, f.unadmitted, f.context(t.Targets), f.settings()))
+func (f *Record) inputsOf(t *template.Template, app api.App, files releasePlan) [sha256.Size]byte {
+	return sha256.Sum256(fmt.Appendf(nil, "%q %q %d %q %d %t %t %q %q", files.content, files.dir, files.Release,
+		app.Name, app.Version, files.Restart, f.unadmitted, f.context(t.Targets), f.settings()))
 }

@@ -71,6 +71,7 @@ type Record struct {
 	platforms  platform.Registry // see Host
 	drivers    brokers.Drivers
 	live       *managerd.Manager // nil unless this process manages it
+	index      *releaseStore     // the same
 	unadmitted bool              // see Options
 	retargeted bool              // for a plan: Target is not the stored one
 }

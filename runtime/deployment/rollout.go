@@ -26,8 +26,8 @@ func (s *Running) Apply(ctx context.Context, c Plan) error {
 	return s.Follow(ctx, id, func(string) {})
 }
 
-// Begin gives a plan to the manager, and returns the id of its rollout once that is stored. A first deployment and an
-// empty plan have none.
+// Begin gives a plan to the manager, and returns the id of its rollout once that is stored. A first deployment, and
+// an empty plan without a release, have none.
 func (s *Running) Begin(ctx context.Context, c Plan, release int, orBack bool) (rolloutID int, err error) {
 	if c.New {
 		err := s.Create(ctx, c)
@@ -46,7 +46,7 @@ func (s *Running) Begin(ctx context.Context, c Plan, release int, orBack bool) (
 	}
 	op := c.Diff.Rollout()
 	op.Release, op.OrBack = release, orBack
-	if op.Targets, err = s.defineTargets(ctx, c.from); err != nil || len(op.Steps) == 0 {
+	if op.Targets, err = s.defineTargets(ctx, c.from); err != nil || len(op.Steps) == 0 && release == 0 {
 		return 0, err
 	}
 	before, _ := s.manager.App(s.Name)
@@ -61,20 +61,33 @@ func (s *Running) Begin(ctx context.Context, c Plan, release int, orBack bool) (
 }
 
 // Follow waits until a rollout is done. It returns an api.ErrStuck if it is paused, stalled or aborted instead. progress
-// hears of each batch of upgrades.
+// hears of each batch of upgrades, and of what the rollout waits for when that takes a while.
 func (s *Running) Follow(ctx context.Context, rolloutID int, progress func(string)) error {
 	if rolloutID == 0 {
 		return nil
 	}
 	var r manager.RolloutStatus
-	told := 0
-	err := s.manager.Wait(ctx, s.Name, func(a managerd.App) bool {
+	told, waited := -1, ""
+	ended := func(a managerd.App) bool {
 		if r = a.Rollout; r.ID == rolloutID && r.Upgraded > told && r.Upgrades > 1 {
 			told = r.Upgraded
 			progress(fmt.Sprintf("rollout %d: upgraded %d of %d", r.ID, r.Upgraded, r.Upgrades))
 		}
 		return r.ID != rolloutID || r.State != manager.RolloutRunning
-	})
+	}
+	err := context.DeadlineExceeded
+	for errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
+		if r.Reason != waited && r.Reason != "" {
+			progress(fmt.Sprintf("rollout %d: %s", r.ID, r.Reason))
+		}
+		waited = r.Reason
+		within, cancel := context.WithTimeout(ctx, stuckAfter)
+		err = s.manager.Wait(within, s.Name, ended)
+		cancel()
+	}
+	if err != nil && ctx.Err() != nil {
+		err = ctx.Err()
+	}
 	switch {
 	case err != nil:
 		return err

@@ -22,25 +22,44 @@ func (f Record) LastOutput(path, op string) []string {
 
 // instances converts the statuses of the manager.
 func (f Record) instances(g *model.Graph, list []manager.Status) []api.Instance {
-	out := make([]api.Instance, len(list))
+	out, present := make([]api.Instance, len(list)), explain.At(time.Now(), g, list)
 	for i, s := range list {
-		out[i] = api.Instance{
-			Path: s.Path, Component: s.Component, Machine: s.Machine, State: s.State, Since: s.Since, Address: s.Address, MachineID: s.MachineID,
-			Job: s.Job, UpdateFailed: s.UpdateFailed(), Unknown: s.Unknown, UsesUnreachable: s.UsesUnreachable,
-		}
-		if u := s.Unreachable; u != nil {
-			out[i].Unreachable = &api.Unreachable{Machine: u.Machine, Since: u.Since, Reason: u.Why, Withdrawn: u.Withdrawn}
-		}
-		if s.Failure != nil {
-			out[i].Problem = s.Failure.String()
-			if !s.Failure.Next.IsZero() {
-				out[i].Problem += "; " + s.Failure.Again(time.Now())
-			}
-			out[i].Output = f.LastOutput(s.Path, s.Failure.Operation)
-		}
-		if g != nil && s.State.Waits() {
-			out[i].Waits = explain.Answer{Reasons: explain.Why(g, list, s.Path).Reasons}.Lines()
+		if out[i] = f.instance(present, s); g != nil && s.State.Waits() {
+			out[i].Waits = explain.Answer{Reasons: present.Why(s.Path).Reasons}.Lines()
 		}
 	}
 	return out
+}
+
+// instance converts one status.
+func (f Record) instance(present *explain.Present, s manager.Status) api.Instance {
+	i := api.Instance{
+		Path: s.Path, Component: s.Component, Machine: s.Machine, State: s.State, Since: s.Since, Address: s.Address,
+		MachineID: s.MachineID, Job: s.Job, UpdateFailed: s.UpdateFailed(), Unknown: s.Unknown,
+		UsesUnreachable: s.UsesUnreachable,
+	}
+	if u := s.Unreachable; u != nil {
+		i.Unreachable = &api.Unreachable{Machine: u.Machine, Since: u.Since, Reason: u.Why, Withdrawn: u.Withdrawn}
+	}
+	if s.Failure != nil {
+		i.Problem = s.Failure.String()
+		if !s.Failure.Next.IsZero() {
+			i.Problem += "; " + s.Failure.Again(time.Now())
+		}
+		i.Output = f.LastOutput(s.Path, s.Failure.Operation)
+	}
+	describe(&i, s, present.Summary(s))
+	return i
+}
+
+// describe adds what an instance runs, and its condition if that says more than its state.
+func describe(i *api.Instance, s manager.Status, sum explain.Summary) {
+	i.Digest, i.Upgrade = s.Version.Short(), explain.Needs(s).String()
+	i.Service, i.Crashes, i.Draining = s.Service, s.Crashes, s.Draining
+	if word, _ := i.Now(); word != sum.Word && s.Unreachable == nil {
+		i.Condition, i.Details = sum.Word, sum.Reason(nil)
+	}
+	if s.Failure != nil && explain.Failing(s) {
+		i.Cause = s.Failure.Cause
+	}
 }

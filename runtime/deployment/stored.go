@@ -23,6 +23,7 @@ func (f Record) StoredStatus() (api.Status, error) {
 	if app.Graph != nil {
 		st.Instances = f.instances(app.Graph, app.Statuses)
 		st.Rules, st.Alarms = app.Automation.Rules, app.Automation.Alarms
+		f.addReleases(&st, app)
 	}
 	return st, err
 }

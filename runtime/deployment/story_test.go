@@ -72,7 +72,7 @@ type outcome struct {
 	err      error
 }
 
-type updateOptions struct{ back, restart bool }
+type updateOptions = deployment.Wanted
 
 // update applies the files, and waits until everything is started or nothing happens any more.
 func (s story) update(o updateOptions) (out outcome) {
@@ -81,7 +81,7 @@ func (s story) update(o updateOptions) (out outcome) {
 		return nil
 	}
 	ctx := deploymenttest.Context(s.t)
-	out.err = s.Update(ctx, o.back, o.restart, show, func(text string) { out.progress += text + "\n" })
+	out.err = s.Update(ctx, o, show, func(text string) { out.progress += text + "\n" })
 	if out.err == nil {
 		out.err = s.Started(ctx)
 	}
@@ -106,7 +106,7 @@ func (s story) wantStarted(started, all int) {
 
 func (s story) plan(o updateOptions) deployment.Plan {
 	s.t.Helper()
-	p, err := s.Propose(s.t.Context(), o.back, o.restart)
+	p, err := s.Propose(s.t.Context(), o)
 	s.Must(err)
 	return p
 }

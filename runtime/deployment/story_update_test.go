@@ -14,13 +14,12 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
-	"github.com/roboconf/workbench/runtime/managerd/store"
 )
 
 var (
 	forward     = updateOptions{}
-	back        = updateOptions{back: true, restart: true} // as roboconf back
-	withRestart = updateOptions{restart: true}
+	back        = updateOptions{Back: true, Restart: true} // as roboconf back
+	withRestart = updateOptions{Restart: true}
 )
 
 func TestEditedRecipeRunsNext(t *testing.T) {
@@ -55,8 +54,7 @@ func TestWavesStopAtTheFirstFailure(t *testing.T) {
 		s.Write(withPort("port: 81;"))
 		out := s.update(forward)
 		want(t, out.lines, `5 \[4\] +undeploy /vm2/server`)
-		wantError(t, out.err,
-			"not everything is started: /vm1/server; the steps from 5 on, undeploy /vm2/server, were not done")
+		wantError(t, out.err, "rollout 1 is paused: /vm1/server: start: exit code 1")
 		s.wantStarted(3, 4)
 		s.succeed(back, 4)
 		s.Write(withPort("port: 82;"))
@@ -91,7 +89,7 @@ func TestBackFromAVersionThatDoesNotStart(t *testing.T) {
 		wantError(t, s.update(back).err, "there are no other files")
 		want(t, s.planLines(), "vm2")
 		want(t, s.log(api.LogQuery{Actions: true}),
-			`\A.* plan `+first+`$`, `\| return to the last good version: apply 5 steps, plan [0-9a-f]+$`)
+			`\A.* plan `+first+`$`, `\| return to the last good version: apply 4 steps, plan [0-9a-f]+$`)
 	})
 }
 
@@ -190,7 +188,6 @@ func TestRestartsForRecipesAreSteps(t *testing.T) {
 		without := s.plan(forward).Diff.Digest()
 		out := s.succeed(withRestart, 6)
 		want(t, out.lines, `restart /back/server with new recipes +scripts/start.sh changed`)
-		want(t, out.progress, `^start again with new recipes: /back/server$`)
 		if out.plan.Diff.Destroys() == 0 || out.plan.Diff.Digest() == without {
 			t.Errorf("%d steps stop something, and the digest is %s", out.plan.Diff.Destroys(), without)
 		}
@@ -204,7 +201,7 @@ func TestFailedRestartSkipsTheOthers(t *testing.T) {
 		s.Up()
 		s.Write(fixture.Files{startScript: sh("echo no licence here", "exit 3")})
 		wantError(t, s.update(withRestart).err,
-			"start /vm/server again: start: exit code 3; these were not started again: /vm2/server")
+			"rollout 1 is paused: /vm/server: start: exit code 3, tried 5 times; not upgraded: /vm2/server")
 		s.wantStarted(3, 4)
 		want(t, strings.Join(s.LastOutput("/vm/server", "start"), "\n"), `\Ano licence here\z`)
 	})
@@ -228,7 +225,7 @@ func TestFailedStopKeepsTheFormerValue(t *testing.T) {
 		s := clients(t)
 		s.Write(fixture.Files{stopScript: sh("exit 2")})
 		s.Edit(fixture.Graph, "8000", "8009")
-		wantError(t, s.update(forward).err, "start /back/server again: stop: exit code 2")
+		wantError(t, s.update(forward).err, "rollout 1 is paused: /back/server: stop: exit code 2")
 		want(t, s.planLines(), `restart /back/server with new values +it still runs with former values`)
 		wantNot(t, s.output(""), "8009")
 	})
@@ -241,8 +238,8 @@ func TestFailedUndeployEndsAnUpdate(t *testing.T) {
 		s.Write(fixture.Files{undeployScript: sh("exit 4")})
 		s.succeed(forward, 6)
 		s.Edit(fixture.Instances, "name: server;", "name: other;")
-		wantError(t, s.update(forward).err,
-			"/back/server: undeploy: exit code 4; the steps from 2 on, remove instance /back/server, were not done")
+		wantError(t, s.update(forward).err, "rollout 2 is paused: /back/server: undeploy: exit code 4")
+		want(t, s.planLines(), "remove instance /back/server")
 		want(t, strings.Join(s.Remove(), "\n"), `^not undeployed cleanly: /back/server: undeploy: exit code 4$`)
 	})
 }
@@ -251,7 +248,7 @@ func TestBackFromAValueThatDoesNotStart(t *testing.T) {
 	fixture.Run(t, func(t *testing.T) {
 		s := clients(t)
 		s.Edit(fixture.Graph, "8000", "13")
-		wantError(t, s.update(forward).err, "start /back/server again: start: exit code 3")
+		wantError(t, s.update(forward).err, "rollout 1 is paused: /back/server: start: exit code 3")
 		s.succeed(back, 6)
 	})
 }
@@ -266,7 +263,7 @@ func TestBackAfterAnInstanceStopped(t *testing.T) {
 		s.Edit(fixture.Graph, "8001", "13")
 		wantIs(t, s.update(forward).err, api.ErrStuck)
 		s.succeed(back, 6)
-		want(t, s.output("/back/server"), `stop on 8001\n.*start on 8001\n\z`)
+		want(t, s.output("/back/server"), `stop on 8001\n.*deploy on 8001\n.*start on 8001\n\z`)
 	})
 }
 
@@ -368,14 +365,6 @@ func TestProbeAddsMachine(t *testing.T) {
 		}
 		if !slices.Equal(paths, []string{"/vm", "/vm/server", "/more", "/more/server"}) || len(app.Automation.Runs) > 0 {
 			t.Errorf("%q, %+v", paths, app.Automation.Runs)
-		}
-		s.Close()
-		history, err := s.Current().StoredHistory(store.Query{App: s.Name})
-		history = slices.DeleteFunc(history, func(r store.Record) bool {
-			return r.Text != "hold rules" && r.Text != "release rules"
-		})
-		if err != nil || len(history) != 2 || history[1].Text != "hold rules" { // the newest is first
-			t.Errorf("the update does not hold the rules: %v, %v", history, err)
 		}
 	})
 }

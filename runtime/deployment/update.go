@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/preferences"
 	"github.com/roboconf/workbench/runtime/plan"
 )
@@ -22,10 +24,16 @@ func (c Plan) Summary() api.Plan {
 		Retargeted: c.retargeted, Settings: c.settings, Version: c.version,
 		App: c.name, New: c.New, Empty: c.Empty(), Kept: c.Diff.Unchanged, Steps: []api.Step{}, Refused: []string{},
 		Lines: c.Lines(), Destroys: c.Diff.Destroys(),
-		Digest: c.Diff.Digest(), Expenses: c.Expenses, Notes: c.Notes, Blockers: c.Blockers, Unknown: c.Unknown,
+		Digest: c.Digest(), Expenses: c.Expenses, Notes: c.Notes, Blockers: c.Blockers, Unknown: c.Unknown,
 	}
-	if p.Destroys > 0 {
+	p.Same, p.Behind = c.release.same, c.Diff.Outdated
+	if c.release.resumes { // its steps were confirmed when it began
+		p.Rollout = &c.Before.Rollout
+	} else if p.Destroys > 0 {
 		p.Confirm = c.environment
+	}
+	if c.Before.Rollout.Open() && (p.Rollout != nil || !p.Same) { // continuing or ending it is a step
+		p.Empty, p.Doable = false, max(p.Doable, 1)
 	}
 	for _, u := range c.Uses {
 		p.Uses = append(p.Uses, strings.TrimPrefix(u.String(), "! "))
@@ -53,23 +61,42 @@ func (c Plan) Summary() api.Plan {
 	return p
 }
 
-// Update brings the deployment to the state of its files; with back to that of the last good ones, see wanted. agree receives the plan first; its error
-// ends the update. With restart, the plan also restarts the running instances whose recipes changed.
-func (s *Running) Update(ctx context.Context, back, restart bool, agree func(Plan) error, progress func(string)) error {
-	s.updating.Lock() // two clients may update at the same time
-	defer s.updating.Unlock()
-	ctx, cancel := context.WithCancel(ctx)
+// Digest identifies the steps and the files. For an open rollout it is that of the plan that began it.
+func (c Plan) Digest() string {
+	if c.release.resumes {
+		return c.release.kept.current().Plan
+	}
+	return c.Diff.Digest()
+}
+
+// Update is StartRelease, then AwaitRelease.
+func (s *Running) Update(ctx context.Context, w Wanted, agree func(Plan) error, progress func(string)) error {
+	number, err := s.StartRelease(ctx, w, agree)
+	if err != nil || number == 0 {
+		return err
+	}
+	return s.AwaitRelease(ctx, number, progress)
+}
+
+// StartRelease begins to bring the deployment to the wanted files. agree receives the plan first; its error ends the
+// update. It returns the number of the release as soon as the manager has stored its rollout; 0 if there is nothing to
+// do. An open rollout is replaced, or continued if it has the same files.
+func (s *Running) StartRelease(ctx context.Context, w Wanted, agree func(Plan) error) (number int, err error) {
+	ctx, cancel := s.untilEnd(ctx)
 	defer cancel()
-	go func() { // a hanging recipe must not delay the end of the deployment
-		select {
-		case <-s.downs:
-			cancel()
-		case <-s.leaves:
-			cancel()
-		case <-ctx.Done():
-		}
-	}()
-	c, err := s.planFor(ctx, back, restart)
+	if err := s.lockUpdates(ctx); err != nil {
+		return 0, err
+	}
+	defer s.unlockUpdates()
+	if _, err := s.review(false); err != nil {
+		return 0, err
+	}
+	return s.startRelease(ctx, w, agree)
+}
+
+// startRelease is StartRelease for a caller that holds the lock.
+func (s *Running) startRelease(ctx context.Context, w Wanted, agree func(Plan) error) (number int, err error) {
+	c, err := s.planFor(ctx, w)
 	if err == nil {
 		err = agree(c)
 	}
@@ -82,25 +109,113 @@ func (s *Running) Update(ctx context.Context, back, restart bool, agree func(Pla
 	if err == nil {
 		err = s.Current().KeepProtection()
 	}
-	if err != nil || c.Doable() == 0 && !(c.Empty() && preferences.In(s.Source)) { // preferences are no steps
-		return err
+	switch {
+	case err != nil:
+		return 0, err
+	case c.release.resumes:
+		return s.resume(ctx, c)
+	case c.Doable() == 0 && (c.release.same || !c.Before.Rollout.Open() && w.undoes == 0):
+		return s.applyNothing(ctx, c)
 	}
-	began := time.Now()
-	if err := s.keepVersion(c, restart, began); err != nil {
-		return err
+	r, err := s.keepRelease(c, api.CallerOf(ctx).Name)
+	if err != nil {
+		return 0, err
 	}
-	announceRestarts(c.Diff, progress)
-	apply := func() error { return s.Apply(ctx, c) }
-	if c.Empty() {
-		return apply()
-	}
-	steps := i18n.Count(diag.English, len(c.Diff.Steps), "%d step", "%d steps")
-	what := "apply " + steps + planOfAction + c.Diff.Digest()
-	if back {
+	what := "apply " + i18n.Count(diag.English, len(c.Diff.Steps), "%d step", "%d steps") + planOfAction + c.Digest()
+	if w.Release != 0 {
+		what = fmt.Sprintf("return to release %d: %s", w.Release, what)
+	} else if w.Back {
 		what = "return to the last good version: " + what
 	}
-	return s.recordAt(ctx, began, what, apply)
+	began := r.Applied
+	if c.release.same {
+		began = time.Now()
+	}
+	return r.Number, s.recordAt(ctx, began, what, func() error {
+		_, err := s.Begin(ctx, c, r.Number, w.OrBack)
+		return err
+	})
 }
+
+// resume continues the open rollout of the current release.
+func (s *Running) resume(ctx context.Context, c Plan) (number int, err error) {
+	if c.Before.Rollout.State == manager.RolloutPaused {
+		op := manager.ContinueRollout{}
+		if err := s.Audit(ctx, "continue rollout", func() error { return s.Do(ctx, op) }); err != nil {
+			return 0, err
+		}
+	}
+	return s.reopenRelease(c.release.OrBack)
+}
+
+// applyNothing applies a plan without steps. With OrBack, the current release gets another chance to start.
+func (s *Running) applyNothing(ctx context.Context, c Plan) (number int, err error) {
+	if c.Empty() && preferences.In(s.Source) { // preferences are no steps
+		if err = s.checkTrust(c); err == nil {
+			err = s.limit(ctx)
+		}
+	}
+	if err != nil || !c.release.OrBack {
+		return 0, err
+	}
+	return s.reopenRelease(true)
+}
+
+// AwaitRelease waits until the rollout of a release is done; 0 is the current one. It returns api.ErrStuck if that
+// cannot go on, and api.ErrReplaced after another release has begun. WayBack tells what follows from an error.
+func (s *Running) AwaitRelease(ctx context.Context, number int, progress func(string)) error {
+	ctx, cancel := s.untilEnd(ctx)
+	defer cancel()
+	for {
+		app := s.present()
+		kept, err := s.keptReleases(app)
+		if err != nil {
+			return err
+		}
+		now := kept.current().Number
+		switch number = cmp.Or(number, now); {
+		case number > now || number < 0:
+			return kept.noRelease(number)
+		case number < now:
+			return api.ErrReplaced.Errorf("release %d was replaced by release %d", number, now)
+		case app.Rollout.ID == 0 || app.Rollout.Release != number: // a first deployment has no rollout
+			return nil
+		}
+		err = s.Follow(ctx, app.Rollout.ID, progress)
+		if err == nil {
+			s.markStarted()
+		}
+		if !errors.Is(err, ErrReplaced) { // otherwise the next rollout may bring the same release
+			return err
+		}
+	}
+}
+
+// untilEnd returns a context that also ends with the application, so that a hanging recipe does not delay that.
+func (s *Running) untilEnd(ctx context.Context) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancel(ctx)
+	go func() {
+		select {
+		case <-s.downs:
+		case <-s.leaves:
+		case <-ctx.Done():
+		}
+		cancel()
+	}()
+	return ctx, cancel
+}
+
+// lockUpdates waits until no other plan is being made or begun. Nothing holds the lock while a rollout runs.
+func (s *Running) lockUpdates(ctx context.Context) error {
+	select {
+	case s.updating <- struct{}{}:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+func (s *Running) unlockUpdates() { <-s.updating }
 
 // CheckNeeds returns an error if a plan needs secrets or trust that the user has not given.
 func (s *Running) CheckNeeds(c Plan) error {

@@ -68,7 +68,7 @@ func TestPushAfterFailedSetup(t *testing.T) {
 	o.Target["/vm ec2.use-block-storage"] = "data"
 	s, err := Open(soon(t), o)
 	if err == nil {
-		err = s.Update(soon(t), false, false, func(Plan) error { return nil }, func(string) {})
+		err = s.Update(soon(t), Wanted{}, func(Plan) error { return nil }, func(string) {})
 	}
 	if err != nil {
 		t.Fatal(err)

@@ -2,10 +2,10 @@ package deployment
 
 import (
 	"cmp"
+	"time"
 
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/explain"
-	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
 )
 
@@ -37,12 +37,15 @@ func (f Record) explain(app managerd.App, path string) (api.Explanation, error) 
 	if !there {
 		return api.Explanation{}, f.NoInstance(path)
 	}
-	e := api.Explanation{Instance: f.instances(nil, []manager.Status{now})[0], Reasons: []string{}, Advice: []string{}}
-	if now.Unknown {
+	present := explain.At(time.Now(), app.Graph, app.Statuses)
+	e := api.Explanation{Instance: f.instance(present, now), Reasons: []string{}, Advice: []string{}}
+	kept, _ := f.keptReleases(app) // plans report a damaged index
+	runs, _ := kept.find(kept.runBy(now))
+	if e.Release = runs.Name(); now.Unknown {
 		e.Reasons = []string{path + " was " + now.State.Word() + " when its agent was last heard"}
 		return e, nil
 	}
-	answer := explain.Why(app.Graph, app.Statuses, path)
+	answer := present.Why(path)
 	e.Reasons = explain.Answer{Reasons: answer.Reasons}.Lines()
 	for _, a := range answer.Advice {
 		e.Advice = append(e.Advice, a.String())

@@ -1,0 +1,97 @@
+package deployment
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/model/textfile"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/runtime/managerd/preferences"
+	"github.com/roboconf/workbench/runtime/managerd/template"
+)
+
+// linkAll makes a copy of a folder whose files never change. Where the file system can, it shares their content with the original.
+func linkAll(from, to string) error {
+	return filepath.WalkDir(from, func(name string, d fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		copied := filepath.Join(to, strings.TrimPrefix(name, from))
+		if d.IsDir() {
+			return os.MkdirAll(copied, 0o700)
+		}
+		if os.Link(name, copied) == nil {
+			return nil
+		}
+		text, err := os.ReadFile(name)
+		if err == nil {
+			err = os.WriteFile(copied, text, 0o700) // recipes may be programs
+		}
+		return err
+	})
+}
+
+// walkDigests passes the name and the digest of each file in a folder to take.
+func walkDigests(dir string, take func(name string, digest []byte)) error {
+	files := os.DirFS(dir)
+	return fs.WalkDir(files, ".", func(name string, d fs.DirEntry, err error) error {
+		if err != nil || d.IsDir() || textfile.IsStray(d.Name()) {
+			return err
+		}
+		f, err := files.Open(name)
+		if err != nil {
+			return err
+		}
+		defer f.Close()
+		own := sha256.New()
+		if _, err := io.Copy(own, f); err != nil {
+			return fmt.Errorf("read %s: %w", filepath.Join(dir, name), err)
+		}
+		take(name, own.Sum(nil))
+		return nil
+	})
+}
+
+// filesDigest returns the digest of the names and contents of all files in a folder.
+func filesDigest(dir string) (string, error) {
+	sum := sha256.New()
+	if err := walkDigests(dir, func(name string, own []byte) { fmt.Fprintf(sum, "%q %x\n", name, own) }); err != nil {
+		return "", err
+	}
+	return string(sum.Sum(nil)), nil
+}
+
+// changedFiles returns the names of the files that differ between two folders, sorted. They only inform users, so a
+// file that cannot be read counts as missing.
+func changedFiles(old, next string) []string {
+	differ := map[string]string{}
+	_ = walkDigests(old, func(name string, digest []byte) { differ[name] = string(digest) })
+	_ = walkDigests(next, func(name string, digest []byte) {
+		if differ[name] == string(digest) {
+			delete(differ, name)
+		} else {
+			differ[name] = ""
+		}
+	})
+	return slices.Sorted(maps.Keys(differ))
+}
+
+// contentOf returns the digest of what a deployment gets from a template. Other files in its folder do not count.
+func contentOf(t *template.Template) string {
+	create := manager.Create{Template: t.App, Recipes: managerd.RecipesOf(t)}
+	text, _ := manager.EncodeEvent(manager.Do{Op: create}) // a plan with files that cannot be encoded fails
+	p, _ := preferences.Read(t.Dir)                        // applying the plan reports errors
+	text = fmt.Appendf(text, "%q %t %q", t.ID, t.App.Rollout, p.All())
+	for _, target := range t.Targets {
+		text = fmt.Appendf(text, " %q %q", target.Component, target.Text)
+	}
+	return fmt.Sprintf("%x", sha256.Sum256(text))
+}

@@ -1,0 +1,76 @@
+package deployment
+
+import (
+	"fmt"
+
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd/template"
+)
+
+// Wanted says which files a deployment should get, and how. The zero value stands for the files of the user.
+type Wanted struct {
+	Back    bool // the files of the last good release before the current one
+	Release int  // with Back: the files of this release instead
+	Restart bool // upgrade all outdated instances in place, also without a rollout file
+	OrBack  bool // return to the last good release if this one fails
+
+	undoes int // see release
+}
+
+// releasePlan says how the files of a plan relate to the releases.
+type releasePlan struct {
+	Wanted
+	kept    releases
+	target  *release // that it returns to; nil for the files of the user
+	dir     string
+	content string // see contentOf
+	same    bool   // the current release has these files
+	resumes bool   // the open rollout does all that the plan would do
+}
+
+// locate finds the wanted files. It returns api.ErrNoVersion or api.ErrNoRelease if there is nothing to return to.
+func (f *Record) locate(w Wanted, app api.App) (releasePlan, error) {
+	kept, err := f.keptReleases(app)
+	p := releasePlan{Wanted: w, kept: kept, dir: f.Source}
+	if err != nil || !w.Back {
+		return p, err
+	}
+	target, there := kept.formerGood()
+	now := kept.current()
+	if w.Release != 0 {
+		if target, there = kept.find(w.Release); !there {
+			return p, kept.noRelease(w.Release)
+		}
+	} else if !there || target.sameFiles(now) && (now.Result == api.ReleaseGood || now.runsIn(app)) {
+		return p, api.ErrNoVersion
+	}
+	p.target, p.dir = &target, f.releasesDir(target.Folder)
+	return p, nil
+}
+
+// compare completes the plan with the files that were read.
+func (p *releasePlan) compare(t *template.Template, app api.App) {
+	now, rollout := p.kept.current(), app.Rollout
+	p.content = contentOf(t)
+	p.same = p.content == now.Content || p.target != nil && p.target.sameFiles(now)
+	if !p.same || !rollout.Open() || rollout.Release != now.Number {
+		return
+	}
+	// A stalled rollout gets a new plan, which also starts what it waits for.
+	p.resumes = rollout.State != manager.RolloutStalled && (now.Restart || !p.Restart)
+	p.Restart = p.Restart || now.Restart
+}
+
+// note returns the line of a plan that says what becomes of an open rollout; "" for nothing.
+func (p releasePlan) note(r manager.RolloutStatus, empty bool) string {
+	switch {
+	case p.resumes && r.State == manager.RolloutPaused:
+		return fmt.Sprintf("this continues rollout %d, which has these files and is paused", r.ID)
+	case p.resumes:
+		return fmt.Sprintf("this follows rollout %d, which has these files and is running", r.ID)
+	case r.Open() && (!p.same || !empty):
+		return fmt.Sprintf("this replaces rollout %d, which is %s", r.ID, r.State)
+	}
+	return ""
+}
