@@ -14,14 +14,19 @@ func backCommand(s streams) *cobra.Command {
 	yes := false
 	cmd := &cobra.Command{
 		Use:   "back [DIR|NAME]",
-		Short: "Return to the last good version of a deployment",
-		Long: "Brings a deployment back to the last files with which everything was started. Shows the plan and asks first. Your files stay as they\n" +
-			"are: the next roboconf up or push applies them again. Instances whose recipes differ are restarted, one after another.\n" +
+		Short: "Return to the last good release of a deployment, or to another one",
+		Long: "Brings a deployment back to the last other files that all instances ran, or with --release to those of any\n" +
+			"release that roboconf history lists. That makes a new release. Shows the plan and asks first. Your files stay\n" +
+			"as they are: the next roboconf up or push applies them again. Instances that run other files are upgraded in\n" +
+			"place, one after another, the broken ones first.\n" +
 			"In an environment the plan is simulated first; if it stops something that runs, it needs the name of the environment, or --apply.\n" +
 			"Exit code: 0 everything is started, 1 it is not, 2 there is nothing to return to, or the command could not run.",
-		Example: "  roboconf back samples/lamp\n  roboconf back --at staging",
+		Example: "  roboconf back samples/lamp\n  roboconf back --at staging\n  roboconf back --release 3",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if o.release < 1 && cmd.Flags().Changed("release") {
+				return errors.New("--release needs a number from 1 on; roboconf history lists them")
+			}
 			if !yes && o.apply == "" {
 				if !isTerminal(s.in) {
 					return errors.New("this is no terminal; add --yes")
@@ -38,5 +43,6 @@ func backCommand(s streams) *cobra.Command {
 	}
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask, unless the plan stops something that runs in an environment")
 	cmd.Flags().StringVar(&o.apply, "apply", "", "apply only the plan with this digest, which --yes prints when it refuses")
+	cmd.Flags().IntVar(&o.release, "release", 0, "return to this release instead of the last good one")
 	return cmd
 }

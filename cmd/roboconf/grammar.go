@@ -25,7 +25,7 @@ var helpGroups = []struct{ title, commands string }{
 	{"Simulate it:", "sim what-if calibrate"},
 	{"Run it on this host:", "up down bind image volume"},
 	{"Run it in an environment, on hosts or in a cloud:", "push plan diff back destroy secret trust"},
-	{"Look at what runs, here or with --at ENVIRONMENT:", "status why logs rules shell drift"},
+	{"Look at what runs, here or with --at ENVIRONMENT:", "status why logs history rules shell drift"},
 	{"Operate and repair it:", "do run fault doctor orphans clean dead-letters manage"},
 }
 

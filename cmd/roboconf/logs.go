@@ -24,9 +24,10 @@ type logsOptions struct {
 func logsCommand(s streams) *cobra.Command {
 	o := logsOptions{}
 	cmd := &cobra.Command{
-		Use:     "logs [DIR|NAME] [PATH]",
-		Short:   "Show the output of recipes",
-		Long:    "Shows the output of recipes in a deployment: of the instance at PATH and everything below it, or of all instances.\nLines with \"probe\" say what the probes of started instances measure.",
+		Use:   "logs [DIR|NAME] [PATH]",
+		Short: "Show the output of recipes and services",
+		Long: "Shows the output of recipes and services: of the instance at PATH and everything below it, or of all\n" +
+			"instances. Lines with \"run\" are those of a service. Lines with \"probe\" say what its probes measure.",
 		Example: "  roboconf logs --site samples/hello /vm/server\n  roboconf logs --follow",
 		Args:    cobra.MaximumNArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {

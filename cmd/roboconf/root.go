@@ -132,7 +132,7 @@ func commands(s streams) []*cobra.Command {
 	why, whatIf, logs, shell := whyCommand(s), whatIfCommand(s), logsCommand(s), shellCommand(s)
 	deployed := []*cobra.Command{
 		downCommand(s), destroyCommand(s), backCommand(s), statusCommand(s), rulesCommand(s), driftCommand(s),
-		orphansCommand(s), cleanCommand(s),
+		historyCommand(s), orphansCommand(s), cleanCommand(s),
 	}
 	operating := []*cobra.Command{
 		why, whatIf, logs, shell, lettersCommand(s), faultCommand(s), doCommand(s), runCommand(s),

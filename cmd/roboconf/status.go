@@ -32,9 +32,11 @@ func statusCommand(s streams) *cobra.Command {
 		Use:   "status [DIR|NAME]",
 		Short: "Show the state of each instance",
 		Long: "Shows the instances of a deployment, here or in an environment: states, addresses, and why an instance is not started.\n" +
+			"Also shows the release, the open rollout, and the instances that are outdated, with what they need.\n" +
 			"Without an argument, in a folder that is not deployed, lists all deployments.\n" +
 			"A state is \"not known\" while no manager runs, and until the manager has heard the agent of the machine.\n" +
-			"Exit code: 0 everything is started, 1 something is not or is not known, 2 there is no such deployment, or it cannot be read.",
+			"Exit code: 0 everything is started, 1 something is not, is not known, or a rollout is open,\n" +
+			"2 there is no such deployment, or it cannot be read.",
 		Example: "  roboconf status samples/lamp\n  roboconf status --format json Lamp",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -83,10 +85,11 @@ func (o statusOptions) run(ctx context.Context, s streams, args []string) error 
 
 func updateFailed(i api.Instance) bool { return i.UpdateFailed }
 
-// allStarted reports whether all instances are started and have applied their imports; false if there are none.
+// allStarted reports whether all instances are started and have applied their imports, and no rollout is open; false
+// if there are no instances.
 func allStarted(st api.Status) bool {
 	started, all := st.Started()
-	return all > 0 && started == all && !slices.ContainsFunc(st.Instances, updateFailed)
+	return all > 0 && started == all && !slices.ContainsFunc(st.Instances, updateFailed) && !st.Rollout.Open()
 }
 
 // pollTimeout is how long a manager may take to react to one request of --wait, which keeps its time that way.
@@ -154,6 +157,7 @@ func (s styles) writeStatus(w io.Writer, st api.Status) error {
 	}
 	fmt.Fprintf(w, "%s of %s: %s; %s\nbroker %s: %s%s; recipes: %s\n", st.Name, deployment.In(st.Source, st.Environment), startedCount(st), by,
 		broker, st.Broker.State, reasonOf(st.Broker.Reason), map[string]string{deployment.Simulated: "simulated", deployment.Run: "executed"}[st.Recipes])
+	writeRelease(w, st)
 	if !st.Expires.IsZero() {
 		fmt.Fprintf(w, "machines expire at %s\n", st.Expires.Local().Format("2006-01-02 15:04"))
 	}
@@ -177,7 +181,7 @@ func (s styles) writeStatus(w io.Writer, st api.Status) error {
 		} else if i.Unreachable != nil {
 			return theme.StateProblem
 		}
-		return stateRole(st.Instances[row].State)
+		return conditionRole(st.Instances[row])
 	})
 	if err != nil {
 		return err
@@ -199,6 +203,8 @@ func startedCount(st api.Status) string {
 	switch unknown := st.Unknown(); {
 	case unknown == 0 && slices.ContainsFunc(st.Instances, updateFailed):
 		return fmt.Sprintf("%d of %d started, but an update failed", started, all)
+	case unknown == 0 && st.Outdated() > 0:
+		return fmt.Sprintf("%d of %d started, %d outdated", started, all, st.Outdated())
 	case unknown == 0:
 		return fmt.Sprintf("%d of %d started", started, all)
 	case unknown < all:
@@ -233,9 +239,7 @@ func statusRow(i api.Instance) []string {
 	for _, a := range addresses(i.Published) {
 		details += " (" + a + ")"
 	}
-	if i.Problem != "" {
-		details = strings.TrimSpace(details + " " + i.Problem)
-	}
+	details = strings.TrimSpace(details + " " + conditionDetails(i))
 	if i.State != lifecycle.DeployedStarted && len(i.Waits) > 0 && i.Problem == "" {
 		details = strings.TrimSpace(details + " " + strings.TrimSpace(i.Waits[0]))
 	}
@@ -248,7 +252,35 @@ func statusRow(i api.Instance) []string {
 	if len(i.UsesUnreachable) > 0 {
 		details = strings.TrimSpace(details + " uses an unreachable " + strings.Join(i.UsesUnreachable, ", "))
 	}
-	return []string{i.Path, i.Component, state, ago(since), cmp.Or(details, "-")}
+	return []string{i.Path, i.Component, cmp.Or(i.Condition, state), ago(since), cmp.Or(details, "-")}
+}
+
+// conditionDetails says why an instance has failed, drains or is outdated.
+func conditionDetails(i api.Instance) string {
+	var parts []string
+	switch {
+	case i.Problem == "":
+		parts = append(parts, i.Details)
+	case i.Crashes > 1:
+		parts = append(parts, fmt.Sprintf("%s; %d crashes", i.Problem, i.Crashes), i.Cause.Output)
+	default:
+		parts = append(parts, i.Problem, i.Cause.Output)
+	}
+	if i.Upgrade != "" && i.Release.Number != 0 {
+		parts = append(parts, "runs "+i.Release.String())
+	}
+	return strings.Join(slices.DeleteFunc(parts, func(text string) bool { return text == "" }), "; ")
+}
+
+// conditionRole returns the look of the state of an instance.
+func conditionRole(i api.Instance) theme.Role {
+	switch {
+	case i.Condition == "":
+		return stateRole(i.State)
+	case i.Problem != "":
+		return theme.StateProblem
+	}
+	return theme.Warning
 }
 
 // lastOutput formats the last output of a failed recipe; "" if there is none.

@@ -37,11 +37,14 @@ type upOptions struct {
 	diff                                   bool // with plan: only the steps, and errProblems if there are any
 	orBack                                 bool // return to the last good files if not everything is started
 	back                                   bool // apply the last good files, see roboconf back
+	release                                int  // with back: those of this release instead
 	reports, reportsTo, scenario, trace    string
 	watch, restart, keep, verbose, trust   bool
 	logs, attached                         bool
 	beat, grace                            time.Duration
 }
+
+const restartHelp = "upgrade all outdated instances in place, one after another, also without a rollout file"
 
 func upCommand(s streams) *cobra.Command {
 	o := upOptions{}
@@ -57,6 +60,9 @@ func upCommand(s streams) *cobra.Command {
 			"The manager of the deployment runs in the background, so nothing changes when the terminal is closed. It ends with the deployment.\n" +
 			"roboconf status, logs and down work from other terminals, and after a crash.\n" +
 			"\n" +
+			"With --watch, each saved file is applied, and the instances that it changes are upgraded at once (live\n" +
+			"reload). With --restart=false, only services are, and all components if there is a rollout file.\n" +
+			"\n" +
 			"With --plan, the command only shows the plan and its digest. --apply DIGEST then applies exactly this plan: if the files or the\n" +
 			"deployment changed since, it refuses.\n" +
 			"\n" +
@@ -68,11 +74,12 @@ func upCommand(s streams) *cobra.Command {
 			"  amqp://HOST, amqps://HOST    an existing broker, with ROBOCONF_BROKER_USER and ROBOCONF_BROKER_PASSWORD\n" +
 			"An existing deployment switches to this broker while its machines keep running.\n" +
 			"\n" +
-			"Exit code: 0 success; 1 not everything is started (--until), or the scenario failed (--scenario);\n" +
+			"Exit code: 0 success; 1 the rollout did not finish, not everything is started (--until), or the scenario failed (--scenario);\n" +
 			"2 the command could not run, also because the application has severe problems.",
 		Example: "  roboconf up samples/lamp\n  roboconf up --watch samples/hello\n  roboconf up --machines processes samples/lamp\n  roboconf up --until started samples/lamp\n  roboconf up --plan samples/lamp",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			o.restart = o.restart || o.watch && !cmd.Flags().Changed("restart")
 			if o.plan {
 				o.flagsOfPlan = flagsOfPlan(cmd)
 				return o.showPlan(cmd.Context(), s, folderOf(args))
@@ -96,8 +103,8 @@ func (o *upOptions) flags(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&o.format, "format", "text", "text or json (one object per line)")
 	cmd.Flags().StringVar(&o.reports, "reports", "", "folder with templates (*.tpl) for reports about the deployment, kept up to date")
 	cmd.Flags().StringVar(&o.reportsTo, "reports-to", "", "output folder of the reports")
-	cmd.Flags().BoolVar(&o.watch, "watch", false, "when files change, show the plan, then apply it")
-	cmd.Flags().BoolVar(&o.restart, "restart", false, "restart the instances whose recipes changed, one after another")
+	cmd.Flags().BoolVar(&o.watch, "watch", false, "apply files when they are saved, with live reload")
+	cmd.Flags().BoolVar(&o.restart, "restart", false, restartHelp+" (default with --watch)")
 	cmd.Flags().StringVar(&o.scenario, "scenario", "", "play a scenario, as in roboconf sim, instead of starting everything, then undeploy")
 	cmd.Flags().StringVar(&o.trace, "trace", "", "also save a trace to this file; roboconf --trace FILE DIR shows it")
 	cmd.Flags().BoolVar(&o.keep, "keep", false, "keep the machines running when this command ends")
@@ -173,6 +180,9 @@ func (o upOptions) run(ctx context.Context, s streams, dir string) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, disconnect()) }()
+	if o.watch && d.Environment != "" {
+		return fmt.Errorf("--watch never applies files to the environment %s; use roboconf push", d.Environment)
+	}
 	dir, o.attached = d.Source, o.attached || o.verbose
 	u := &upRun{upOptions: o, dir: dir, c: d.Client, out: newUpWriter(s, o.selector(dir), o.format)}
 	if u.manager, err = o.managerRequest(); err != nil {
@@ -194,7 +204,7 @@ func (o upOptions) choices() api.Choices {
 // managerRequest describes the manager that the options need. Its folders do not depend on the working directory.
 func (o upOptions) managerRequest() (q api.ManagerRequest, err error) {
 	q = api.ManagerRequest{
-		Choices: o.choices(), Known: o.back, Back: o.back, Restart: o.restart, Attached: o.attached,
+		Choices: o.choices(), Known: o.back, Back: o.back, Release: o.release, Restart: o.restart, Attached: o.attached,
 		Broker: o.broker, Beat: o.beat, Grace: o.grace,
 	}
 	if o.reports == "" {

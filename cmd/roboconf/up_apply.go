@@ -12,7 +12,7 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment"
-	"github.com/roboconf/workbench/runtime/environment/remote"
+	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/preferences"
 )
 
@@ -21,7 +21,8 @@ var errRefused = errors.New("nothing was changed")
 
 const newPlan = "the files or the deployment changed after the plan was shown; this is the new plan:"
 
-// bring prints the plan, asks for what it needs, then applies it. If the plan is another one by then, it begins again.
+// bring prints the plan, asks for what it needs, then lets the manager begin it. If the plan is another one by then, it
+// begins again.
 func (u *upRun) bring(ctx context.Context) error {
 	for {
 		var p api.Plan
@@ -34,12 +35,7 @@ func (u *upRun) bring(ctx context.Context) error {
 		} else if err != nil {
 			return err
 		}
-		switch err = u.send(ctx, p); {
-		case errors.Is(err, api.ErrStuck) && u.until == "" && !u.alone: // it neither waits nor stays
-			return errProblems
-		case errors.Is(err, api.ErrStuck): // it was reported; work looks at what is started
-			return nil
-		case !errors.Is(err, api.ErrOtherPlan) || u.apply != "":
+		if err = u.send(ctx, p); !errors.Is(err, api.ErrOtherPlan) || u.apply != "" {
 			return u.adviseDigest(err)
 		}
 		u.out.say(newPlan)
@@ -56,6 +52,9 @@ func (u *upRun) propose(ctx context.Context) (api.Plan, error) {
 	u.existed, u.unapplied, u.confirmed = !p.New, p.Refused, ""
 	if err := cmp.Or(p.Is(u.apply), p.Blocked()); err != nil || p.Doable == 0 && !p.Retargeted {
 		return p, err
+	}
+	if p.Rollout != nil && p.Rollout.State == manager.RolloutRunning && !p.Retargeted { // following changes nothing
+		return p, nil
 	}
 	if u.environment != "" {
 		u.out.rehearse(ctx, u.c, p)
@@ -108,10 +107,10 @@ func (u *upRun) adviseDigest(err error) error {
 		api.Arg(err, "digest"))
 }
 
-// send asks for the permissions and the secrets that a plan needs, then applies it.
+// send asks for the permissions and the secrets that a plan needs, then lets the manager begin it.
 func (u *upRun) send(ctx context.Context, p api.Plan) (err error) {
 	q := api.ApplyRequest{PlanQuery: u.planQuery(), Approval: api.Approval{Digest: u.apply, Shown: p.Digest}}
-	q.OrBack = u.orBack && !u.back
+	q.OrBack, q.Detach = u.orBack && !u.back, true
 	acts := p.Doable > 0 || p.Empty && preferences.In(u.dir) // the preferences for e-mail are no steps
 	if !acts && !p.Settings && !q.OrBack {
 		return nil
@@ -128,37 +127,15 @@ func (u *upRun) send(ctx context.Context, p api.Plan) (err error) {
 			return err
 		}
 	}
-	var stuck *api.ApplyPart
 	err = client.Stream(u.answered(ctx), u.c, api.PostApply, q, func(part api.ApplyPart) error {
-		switch {
-		case part.Plan != nil && part.Plan.Digest == p.Digest:
-			u.applying = true
-		case part.Text != "":
-			u.out.say(part.Text)
-		case part.Stuck:
-			stuck = &part
-		case part.Back != nil:
-			u.awaitPrinted(ctx, stuck.Status.Revision)
-			u.sayStuck(*stuck.Status)
-			u.out.stuck(*stuck.Status)
-			u.out.plan(*part.Back)
-			u.returned = true
-		case part.Rehearsal != nil:
-			u.out.rehearsal(*part.Rehearsal)
-		}
+		u.applying = u.applying || part.Plan != nil && part.Plan.Digest == p.Digest
+		u.begun = cmp.Or(part.Release, u.begun)
 		return nil
 	})
-	left := ctx.Err() != nil || errors.Is(err, remote.ErrConnection)
-	u.applying = u.applying && (left || errors.Is(err, api.ErrEnded))
-	if u.applying && left && u.until != "" {
-		u.out.say("the manager continues with the plan; see " + u.out.of.command("status"))
+	if u.begun != 0 { // the manager has stored it, whatever happened to the response
+		return nil
 	}
-	if err != nil && stuck != nil {
-		u.out.say(err.Error())
-		return errProblems
-	} else if stuck != nil {
-		return api.ErrStuck
-	}
+	u.sayDetached(ctx, err)
 	return err
 }
 
@@ -176,7 +153,11 @@ func (u *upRun) offerBack(ctx context.Context) error {
 	if p, err := client.Get(ctx, u.c, api.GetPlan, u.planQuery()); err != nil || p.Empty { // there is none
 		return nil
 	}
+	u.begun = 0
 	err := u.bring(ctx)
+	if err == nil {
+		err = u.follow(ctx, u.begun, true)
+	}
 	if errors.Is(err, errRefused) {
 		u.out.say("to return to the last good version later, run " + u.out.of.command("back"))
 		return nil
@@ -186,26 +167,38 @@ func (u *upRun) offerBack(ctx context.Context) error {
 	return u.reportStarted(ctx)
 }
 
-// reload applies changed files. Invalid files change nothing.
-func (u *upRun) reload(ctx context.Context) error {
-	failure := "invalid files, nothing was changed: "
+// reload lets the manager begin to apply changed files, and returns the number of their release. It returns 0 for
+// files that are invalid or equal to those that were applied last.
+func (u *upRun) reload(ctx context.Context) (release int) {
 	p, err := client.Get(ctx, u.c, api.GetPlan, u.planQuery())
-	if err == nil && !p.Empty {
+	failure, mended := "invalid files, nothing was changed: ", u.invalid != "" && err == nil
+	switch {
+	case err == nil && (p.Empty || p.Same) && mended:
+		u.out.say("the files are valid again, and equal to those that run")
+	case err == nil && !p.Empty && !p.Same:
 		u.out.plan(p)
-		q := api.ApplyRequest{PlanQuery: u.planQuery(), Approval: api.Approval{Shown: p.Digest}}
+		q := api.ApplyRequest{PlanQuery: u.planQuery(), Detach: true}
 		failure = "nothing was changed: "
 		if err = p.Blocked(); err == nil {
 			q.Trust, err = u.askPermission(ctx, u.out.s, trust.Folder(u.dir), p, u.ended)
 		}
 		if err == nil {
-			failure = "not all changes could be applied: "
-			_, err = u.c.Apply(ctx, q, u.out.say)
+			failure, q.Shown = "not all changes could be applied: ", p.Digest
+			err = client.Stream(ctx, u.c, api.PostApply, q, func(part api.ApplyPart) error {
+				release = cmp.Or(part.Release, release)
+				return nil
+			})
 		}
 	}
-	if err != nil && ctx.Err() == nil {
-		u.out.say(failure + err.Error())
+	said := u.invalid
+	if u.invalid = ""; errors.Is(err, api.ErrOtherPlan) { // instances or files have changed meanwhile
+		return u.reload(ctx)
+	} else if err != nil && ctx.Err() == nil {
+		if u.invalid = failure + err.Error(); u.invalid != said { // one save may cause two looks
+			u.out.say(u.invalid)
+		}
 	}
-	return ctx.Err()
+	return release
 }
 
 // question returns the question about a plan. For a return, it names the version.
@@ -213,5 +206,5 @@ func (o upOptions) question(p api.Plan) string {
 	if p.Version == nil {
 		return o.confirm
 	}
-	return "Return to the version of " + p.Version.Time() + "?"
+	return fmt.Sprintf("Return to release %d, the version of %s?", p.Version.Release, p.Version.Time())
 }

@@ -37,7 +37,7 @@ func (o upOptions) showPlan(ctx context.Context, s streams, dir string) error {
 	}
 	out.plan(p)
 	if o.diff {
-		if !p.Empty || p.Retargeted || len(p.Unknown) > 0 {
+		if !p.Empty || p.Retargeted || len(p.Unknown) > 0 || len(p.Behind) > 0 {
 			return errProblems
 		}
 		return nil
@@ -74,7 +74,10 @@ func flagsOfPlan(cmd *cobra.Command) (flags []string) {
 func (o upOptions) selector(dir string) selector { return selectorOf(cmp.Or(o.as, dir), o.environment) }
 
 func (o upOptions) planQuery() api.PlanQuery {
-	return api.PlanQuery{Choices: o.choices(), Back: o.back, Restart: o.restart, Unadmitted: o.plan && o.as != ""}
+	return api.PlanQuery{
+		Choices: o.choices(), Back: o.back, Release: o.release, Restart: o.restart, Live: o.watch,
+		Unadmitted: o.plan && o.as != "",
+	}
 }
 
 // rehearse prints what a plan will do. It is no reason to stop when that cannot be said.

@@ -39,7 +39,9 @@ type upRun struct {
 	ended     chan struct{} // closed when the manager ends
 
 	applying  bool     // a manager has begun a plan, and the end of that was not seen
-	returned  bool     // the manager has returned to the last good version
+	begun     int      // the release that the manager has stored for this command; 0 for none
+	returned  bool     // the manager has left that release for the last good one
+	invalid   string   // what was said last about saved files that could not be applied
 	existed   bool     // it was deployed before this command
 	unapplied []string // the changes of the files that the plan refuses
 
@@ -55,6 +57,11 @@ const (
 
 func (u *upRun) run(ctx context.Context) (err error) {
 	u.output = logPrinter{out: u.out, begun: time.Now()}
+	if u.watch && u.restart {
+		u.out.say("live reload is on: saving a file upgrades the instances that it changes; --restart=false turns it off")
+	} else if u.watch {
+		u.out.say("live reload is off: saved files are applied, but only rollouts and services restart instances")
+	}
 	for ended := 0; ended < mostBrief; ended++ {
 		begun := time.Now()
 		if err = u.start(ctx); err == nil {
@@ -203,40 +210,31 @@ func (u *upRun) work(ctx context.Context) error {
 		}
 		u.done = true
 	}
-	if u.returned { // the manager went back by itself, and that was shown
-		return cmp.Or(u.reportStarted(ctx), errProblems)
+	if u.alone && u.until == "" {
+		if u.existed && !u.keep {
+			u.out.say("Ctrl-C removes " + u.name + " with its machines; to leave it running, close this terminal")
+		}
+		return u.stay(ctx, looks)
 	}
-	if u.until != "" {
-		err := u.reportStarted(ctx)
-		if err == nil && len(u.unapplied) > 0 {
-			u.out.say("the deployment still differs from the files; cannot " + strings.Join(u.unapplied, "; cannot "))
-			return errProblems
-		}
-		if !errors.Is(err, api.ErrStuck) {
-			return err
-		}
-		st, err := u.c.Status(ctx)
-		if err != nil {
-			return err
-		}
-		u.out.stuck(st)
-		if err := u.offerBack(ctx); err != nil {
-			u.out.say("the way back failed: " + err.Error())
-		}
+	err := u.follow(ctx, u.begun, u.until != "")
+	switch {
+	case u.returned && errors.Is(err, api.ErrStuck): // the manager went back by itself, and that was shown
+		return cmp.Or(u.reportStarted(ctx), errProblems)
+	case errors.Is(err, api.ErrStuck) && u.until != "":
+		return u.reportStuck(ctx)
+	case errors.Is(err, api.ErrStuck):
+		return errProblems
+	case err != nil || u.until == "":
+		return err
+	}
+	if err = u.reportStarted(ctx); errors.Is(err, api.ErrStuck) {
+		return u.explainStuck(ctx)
+	}
+	if err == nil && len(u.unapplied) > 0 {
+		u.out.say("the deployment still differs from the files; cannot " + strings.Join(u.unapplied, "; cannot "))
 		return errProblems
 	}
-	if !u.alone {
-		return nil
-	}
-	if u.existed && !u.keep {
-		u.out.say("Ctrl-C removes " + u.name + " with its machines; to leave it running, close this terminal")
-	}
-	reporting, stop := context.WithCancel(ctx)
-	var work sync.WaitGroup
-	defer work.Wait()
-	defer stop()
-	work.Go(func() { _ = u.reportStarted(reporting) })
-	return u.stay(ctx, looks)
+	return err
 }
 
 // gathered is how long changes of an instance are merged into one event, with a margin.
@@ -286,6 +284,9 @@ func (u *upRun) reportStarted(ctx context.Context) error {
 		return err
 	}
 	u.out.say(u.name + ": " + startedCount(st))
+	if st.Outdated() > 0 && !st.Rollout.Open() {
+		u.out.say(adviseUpgrade(u.out.of))
+	}
 	for _, i := range st.Instances {
 		for _, a := range addresses(i.Published) {
 			u.out.say("  " + i.Path + " " + a)
@@ -297,6 +298,8 @@ func (u *upRun) reportStarted(ctx context.Context) error {
 // stay waits for Ctrl-C, or for the end of the manager. It applies the files at each look.
 func (u *upRun) stay(ctx context.Context, looks <-chan watch.Look) error {
 	u.trust = false // --trust is only valid for the first plan
+	stop := u.report(ctx, u.begun)
+	defer func() { stop() }()
 	for {
 		select {
 		case <-ctx.Done():
@@ -311,8 +314,9 @@ func (u *upRun) stay(ctx context.Context, looks <-chan watch.Look) error {
 				looks = nil
 				continue
 			}
-			if err := u.reload(ctx); err != nil {
-				return err
+			if release := u.reload(ctx); release != 0 {
+				stop()
+				u.begun, stop = release, u.report(ctx, release)
 			}
 		}
 	}

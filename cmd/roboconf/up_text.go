@@ -94,6 +94,10 @@ func (w *upWriter) plan(p api.Plan) {
 		w.print("%s: the files do not differ from it; roboconf status says why it is not known", p.App)
 		return
 	case p.Empty && p.Retargeted: // only its notes follow
+	case p.Rollout != nil:
+		w.print("%s: %s; this is left to do:", p.App, rolloutLine(*p.Rollout))
+	case p.Empty && len(p.Behind) > 0:
+		w.print("%s: nothing to do, but instances run older files:", p.App)
 	case p.Empty:
 		w.print("%s: nothing to do, the deployment is up to date", p.App)
 		return
@@ -165,6 +169,9 @@ func (w *upWriter) change(at string, e feed.Event) {
 		printed := ""
 		if w.output != nil {
 			printed = strings.TrimSuffix("\n"+lastOutput(w.of, e.Path, w.output(e.Path, e.Failure.Operation)), "\n")
+		}
+		if c := e.Failure.Cause; c.File != "" {
+			printed += "\n" + causeLine(c)
 		}
 		if printed != w.told[e.Path].printed { // a retry often fails with the same output
 			text += printed
@@ -241,4 +248,13 @@ func notStarted(of selector, i api.Instance) string {
 		text += "\n  → " + command
 	}
 	return text + "\n" + lastOutput(of, i.Path, i.Output)
+}
+
+// causeLine returns the line of a recipe that the output of a failure names.
+func causeLine(c lifecycle.Cause) string {
+	at := c.File
+	if c.Line > 0 {
+		at += fmt.Sprintf(":%d", c.Line)
+	}
+	return "  " + at + ": " + c.Output
 }

@@ -108,6 +108,7 @@ func whyThere(ctx context.Context, what, path string) (v whyView, there bool, er
 	return whyView{
 		Path: path, Component: e.Component, Parent: model.Parent(path), Needs: []needView{}, Deployed: f.Name, State: state,
 		Since: &since, Started: e.Started(), Reasons: e.Reasons, Advice: e.Advice,
+		Condition: e.Condition, Upgrade: e.Upgrade, Release: e.Release,
 	}, true, nil
 }
 
@@ -144,6 +145,10 @@ type whyView struct {
 	Deployed string     `json:"deployed,omitempty"`
 	State    string     `json:"state,omitempty"`
 	Since    *time.Time `json:"since,omitempty"`
+	// Condition, Upgrade and Release are those of api.Instance.
+	Condition string          `json:"condition,omitempty"`
+	Upgrade   string          `json:"upgrade,omitempty"`
+	Release   api.ReleaseName `json:"release,omitzero"`
 }
 
 // needView is an imported prefix with the instances that export it.
@@ -238,6 +243,9 @@ func (s styles) writeWhy(w io.Writer, v whyView) error {
 			is = "has a problem"
 		}
 		fmt.Fprintf(&b, "In the deployment %s it %s since %s.\n", v.Deployed, is, v.Since.Local().Format(time.DateTime))
+		if v.Upgrade != "" && v.Release.Number != 0 {
+			fmt.Fprintf(&b, "It is outdated: it runs %s.\n", v.Release)
+		}
 	case v.Started:
 		fmt.Fprintf(&b, "In a simulation it is started after %s.\n", strings.TrimSpace(v.After))
 	default:

@@ -1,0 +1,93 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/manager"
+)
+
+func historyCommand(s streams) *cobra.Command {
+	var format string
+	cmd := &cobra.Command{
+		Use:   "history [DIR|NAME]",
+		Short: "List the releases of a deployment",
+		Long: "Lists the releases, the oldest first. Each up, push or back that applies other files makes one.\n" +
+			fmt.Sprintf("The last %d are kept, the last good one, and those that instances still run.\n",
+				deployment.KeptReleases) +
+			"roboconf back --release N returns to one. roboconf logs --actions shows everything that users did.\n" +
+			"\n" +
+			"Results: good (every instance ran it), applied (some instances kept older files), failed, aborted,\n" +
+			"replaced (by the next one, before it had a result).",
+		Example: "  roboconf history samples/lamp\n  roboconf history --at staging --format json",
+		Args:    cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			f, err := findDeployed(cmd.Context(), folderOf(args))
+			if err != nil {
+				return err
+			}
+			list, err := client.Get(cmd.Context(), f.Client, api.GetReleases, api.None{})
+			switch {
+			case err != nil:
+				return err
+			case format == "json":
+				return writeJSON(s.out, list, "")
+			case len(list) == 0:
+				s.say("no release yet; the next change of the files makes the first one")
+				return nil
+			}
+			var rows [][]string
+			for _, r := range list {
+				rows = append(rows, []string{
+					strconv.Itoa(r.Number), r.Applied.Local().Format(time.DateTime), cmp.Or(r.By, "-"),
+					cmp.Or(r.Version, "-"), resultOf(r), changesOf(r),
+				})
+			}
+			head := []string{"RELEASE", "APPLIED", "BY", "VERSION", "RESULT", "CHANGES"}
+			return s.styles().write(s.cleaned().out, head, rows, nil)
+		},
+	}
+	formatFlag(cmd, &format, "text or json", "text", "json")
+	return cmd
+}
+
+// resultOf says what became of a release, or how far its rollout is.
+func resultOf(r api.Release) string {
+	text := string(r.Result)
+	if r.Rollout != nil {
+		switch text = string(r.Rollout.State); {
+		case r.Rollout.Failed:
+			text = string(api.ReleaseFailed)
+		case r.Rollout.State == manager.RolloutRunning:
+			text = "rolling out"
+		}
+		done, all := rolloutProgress(*r.Rollout)
+		text += fmt.Sprintf(" %d/%d", done, all)
+	} else if r.Result == api.ReleasePending {
+		text = "starting"
+	}
+	if r.Current {
+		text += ", current"
+	}
+	return text
+}
+
+// changesOf says how a release differs from the one before it.
+func changesOf(r api.Release) string {
+	const most = 2
+	switch {
+	case r.Returns != 0:
+		return fmt.Sprintf("back to release %d", r.Returns)
+	case r.Changed > most:
+		return fmt.Sprintf("%s (+%d)", strings.Join(r.Changes[:min(most, len(r.Changes))], ", "), r.Changed-most)
+	}
+	return cmp.Or(strings.Join(r.Changes, ", "), "-")
+}

@@ -1,0 +1,171 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"sync"
+
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/runtime/environment/remote"
+	"github.com/roboconf/workbench/runtime/manager"
+)
+
+// follow prints the progress of the rollout of a release until it is done, and with started until everything is
+// started. It returns api.ErrStuck if that does not happen, also after a way back. The next manager can be asked again.
+func (u *upRun) follow(ctx context.Context, release int, started bool) error {
+	if release == 0 {
+		return nil
+	}
+	returned, err := u.printRollout(ctx, api.RolloutQuery{Release: release, Started: started})
+	u.returned = returned
+	u.sayDetached(ctx, err)
+	return err
+}
+
+// printRollout is follow without a change of u. returned reports whether the manager has left the release.
+func (u *upRun) printRollout(ctx context.Context, q api.RolloutQuery) (returned bool, err error) {
+	var stuck *api.ApplyPart
+	err = client.Stream(ctx, u.c, api.GetRollout, q, func(part api.ApplyPart) error {
+		switch {
+		case part.Text != "":
+			u.out.say(u.out.of.complete(part.Text))
+		case part.Stuck:
+			stuck = &part
+		case part.Back != nil:
+			u.awaitPrinted(ctx, stuck.Status.Revision)
+			u.sayStuck(*stuck.Status)
+			u.out.stuck(*stuck.Status)
+			u.out.plan(*part.Back)
+		case part.Rehearsal != nil:
+			u.out.rehearsal(*part.Rehearsal)
+		}
+		returned = returned || part.Back != nil || part.Returned
+		return nil
+	})
+	switch interrupted := ctx.Err() != nil || errors.Is(err, api.ErrEnded) || errors.Is(err, remote.ErrConnection); {
+	case err == nil && stuck != nil:
+		return returned, api.ErrStuck
+	case err != nil && !interrupted && (stuck != nil || errors.Is(err, api.ErrReplaced)):
+		u.out.say(err.Error())
+		return returned, errProblems
+	}
+	return returned, err
+}
+
+// sayDetached says after the end of a response whether the manager goes on without this command.
+func (u *upRun) sayDetached(ctx context.Context, err error) {
+	left := ctx.Err() != nil || errors.Is(err, remote.ErrConnection)
+	u.applying = u.applying && (left || errors.Is(err, api.ErrEnded))
+	if u.applying && left && u.until != "" {
+		text := "the manager continues with the plan; see " + u.out.of.command("status")
+		if u.existed { // a first deployment has no rollout
+			text += "; while its rollout is open, " + u.out.of.commandWith("do", "abort rollout") + " undoes it"
+		}
+		u.out.say(text)
+	}
+}
+
+// report prints the rollout of a release and its result in the background, until stop is called.
+func (u *upRun) report(ctx context.Context, release int) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var work sync.WaitGroup
+	work.Go(func() {
+		var err error
+		if release != 0 {
+			_, err = u.printRollout(ctx, api.RolloutQuery{Release: release})
+		}
+		if err == nil {
+			_ = u.reportStarted(ctx) // it prints the result; stay notices the end of the manager
+		}
+	})
+	return func() { cancel(); work.Wait() }
+}
+
+// reportStuck says that the rollout or the instances make no progress, and why.
+func (u *upRun) reportStuck(ctx context.Context) error {
+	st, err := u.c.Status(ctx)
+	if err != nil {
+		return err
+	}
+	u.awaitPrinted(ctx, st.Revision)
+	u.sayStuck(st)
+	return u.explainStuck(ctx)
+}
+
+// explainStuck lists the instances that are not started, and offers the way back.
+func (u *upRun) explainStuck(ctx context.Context) error {
+	st, err := u.c.Status(ctx)
+	if err != nil {
+		return err
+	}
+	u.out.stuck(st)
+	if advice := adviseRollout(u.out.of, st.Rollout); advice != "" {
+		u.out.say(advice)
+	}
+	if st.Rollout.State == manager.RolloutPaused && !st.Rollout.Failed { // a user wants it so
+		return errProblems
+	}
+	if err := u.offerBack(ctx); err != nil {
+		u.out.say("the way back failed: " + err.Error())
+	}
+	return errProblems
+}
+
+// rolloutProgress counts the upgrades of a rollout, or its steps if it has none.
+func rolloutProgress(r manager.RolloutStatus) (done, all int) {
+	if r.Upgrades > 0 {
+		return r.Upgraded, r.Upgrades
+	}
+	return r.Done, r.Steps
+}
+
+// rolloutLine describes an open rollout.
+func rolloutLine(r manager.RolloutStatus) string {
+	state, progress := "is "+string(r.State), "upgraded %d of %d"
+	if r.Failed {
+		state = "failed"
+	}
+	if r.Upgrades == 0 {
+		progress = "%d of %d steps done"
+	}
+	done, all := rolloutProgress(r)
+	return fmt.Sprintf("rollout %d %s, "+progress+"%s", r.ID, state, done, all, reasonOf(r.Reason))
+}
+
+// adviseRollout names the commands for a rollout that does not go on by itself; "" for another one.
+func adviseRollout(of selector, r manager.RolloutStatus) string {
+	abort := of.commandWith("do", "abort rollout") + " returns to the last good release"
+	switch r.State {
+	case manager.RolloutPaused:
+		return of.commandWith("do", "continue rollout") + " goes on; " + abort
+	case manager.RolloutStalled:
+		return abort
+	}
+	return ""
+}
+
+func adviseUpgrade(of selector) string {
+	return "outdated instances run older files; to upgrade them, run " + of.apply("--restart")
+}
+
+// writeRelease writes which release a deployment should run, and what keeps it from that.
+func writeRelease(w io.Writer, st api.Status) {
+	of := selectorOfStatus(st)
+	name := "no release"
+	if st.Release.Number != 0 {
+		name = st.Release.String()
+	}
+	switch advice := adviseRollout(of, st.Rollout); {
+	case st.Rollout.Open() && advice != "":
+		fmt.Fprintf(w, "%s: %s\n  %s\n", name, rolloutLine(st.Rollout), advice)
+	case st.Rollout.Open():
+		fmt.Fprintf(w, "%s: %s\n", name, rolloutLine(st.Rollout))
+	case st.Outdated() > 0:
+		fmt.Fprintf(w, "%s: %s\n", name, adviseUpgrade(of))
+	case st.Release.Number != 0:
+		fmt.Fprintln(w, name)
+	}
+}
