@@ -27,7 +27,7 @@ func TestCause(t *testing.T) {
 		"File \"@/r/files/a.py\", line 9\n" +
 			"File \"@/opt/a.py\", line 4\nFile \"@/opt/lib.py\", line 1\nE": "{E files/a.py 4}",
 		"TypeError: x\n at f (@/r/files/b.js:2:1)\n" +
-			" at g (@/r/files/b.js:8:1)\nNode.js v18":              "{TypeError: x files/b.js 2}",
+			" at g (@/r/files/b.js:8:1)\nNode.js v18": "{TypeError: x files/b.js 2}",
 	} {
 		var o Output
 		for line := range strings.SplitSeq(strings.ReplaceAll(output, "@", dir), "\n") {
