@@ -1,6 +1,7 @@
 package simulator
 
 import (
+	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/runtime/agent"
@@ -38,10 +39,10 @@ type timer struct {
 // have no effect.
 func periodic(timer string) bool {
 	switch timer {
-	case "heartbeat", "check", "flush", "retry-endless", "descent", "react":
+	case "heartbeat", "check", "flush", "retry-endless", "descent", "react", "drain":
 		return true
 	}
-	return false
+	return strings.HasPrefix(timer, "stall ") // Manager.Undecided tells whether the last ones still count
 }
 
 func (w *World) client(path string, m fsm.StateMachine) *client {

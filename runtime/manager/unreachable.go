@@ -83,10 +83,11 @@ func (a *app) keepsAllLost(k int32) bool {
 }
 
 // Undecided reports whether the manager will act by itself later: it will withdraw the exports of a silent machine,
-// count it as dead, or continue an ordered stop or a command.
+// count it as dead, or continue an ordered stop, a drain, a rollout or a command.
 func (m *Manager) Undecided() bool {
 	for _, a := range m.apps { // whether there is one does not depend on the order
-		if len(a.descents) > 0 || m.drains > 0 || len(a.auto.runs) > 0 || !m.nextDeath(a).IsZero() {
+		if len(a.descents) > 0 || m.drains > 0 || !a.rollout.until.IsZero() ||
+			len(a.auto.runs) > 0 || !m.nextDeath(a).IsZero() {
 			return true
 		}
 		for k := range a.hosts {

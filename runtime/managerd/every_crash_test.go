@@ -74,15 +74,18 @@ instance of VM {
 `,
 }
 
-// recipesOf is how often each recipe runs in a story, wherever a process is killed. Software is not stopped when its
-// machine is ended (LC-82).
-var recipesOf = map[string]int{
-	"initialize /db/mysql of machine 1": 1, "deploy /db/mysql of machine 1": 1, "start /db/mysql of machine 1": 2, "stop /db/mysql of machine 1": 1,
-	"initialize /app/tomcat of machine 1": 1, "deploy /app/tomcat of machine 1": 1, "start /app/tomcat of machine 1": 1,
-	"initialize /app/tomcat/web of machine 1": 1, "deploy /app/tomcat/web of machine 1": 1, "start /app/tomcat/web of machine 1": 2, "stop /app/tomcat/web of machine 1": 1,
-	"initialize /vm3/tomcat of machine 1": 1, "deploy /vm3/tomcat of machine 1": 1, "start /vm3/tomcat of machine 1": 1,
-	"initialize /vm3/tomcat/web of machine 1": 1, "deploy /vm3/tomcat/web of machine 1": 1, "start /vm3/tomcat/web of machine 1": 2, "stop /vm3/tomcat/web of machine 1": 1,
-}
+// recipesOf is how often each recipe runs in a story, wherever a process is killed.
+var recipesOf = func() map[string]int {
+	runs := map[string]int{}
+	for path, starts := range map[string]int{
+		"/db/mysql": 2, "/app/tomcat": 1, "/app/tomcat/web": 2, "/vm3/tomcat": 1, "/vm3/tomcat/web": 2,
+	} {
+		for op, n := range map[string]int{"initialize": 1, "deploy": 1, "start": starts, "stop": starts} {
+			runs[op+" "+path+" of machine 1"] = n
+		}
+	}
+	return runs
+}()
 
 // TestTheProcessIsKilledAtEveryMoment kills the process of a manager with SIGKILL before and after each record that
 // it writes, each call of a target or of the broker's accounts, each publication, and every fifth acknowledgement.
@@ -197,12 +200,8 @@ func (o *outside) judge(t *testing.T, words string) {
 	if want := map[string]int{"/db": 1, "/app": 1, "/vm3": 1}; !maps.Equal(scopes, want) {
 		t.Errorf("%s: machines made: %v, want %v", words, scopes, want)
 	}
-	runs := maps.Clone(o.runs)
-	if k := "stop /app/tomcat/web of machine 1"; runs[k] == 2 {
-		runs[k] = 1 // this machine may run a moment longer than that of the database
-	}
-	if !maps.Equal(runs, recipesOf) {
-		t.Errorf("%s: recipes run: %v", words, difference(runs, recipesOf))
+	if !maps.Equal(o.runs, recipesOf) {
+		t.Errorf("%s: recipes run: %v", words, difference(o.runs, recipesOf))
 	}
 	if len(o.users) != 0 {
 		t.Errorf("%s: accounts of agents are left: %v", words, o.users)

@@ -118,7 +118,7 @@ func TestBlocks(t *testing.T) {
 
 func TestMistakesHaveAPlace(t *testing.T) {
 	for _, tt := range []struct{ line, want string }{
-		{"destruct /vm", `s:1:1: "destruct" is not a step: write accept, add, `},
+		{"destruct /vm", `s:1:1: "destruct" is not a step: write abort, accept, add, `},
 		{"  start vm", "s:1:9: an instance path is needed"},
 		{"start /vm//x", "s:1:7: an instance path is needed"},
 		{"deploy /vm", "s:1:8: write \"deploy all [PATH]\""},
