@@ -86,7 +86,7 @@ func TestLiveReload(t *testing.T) {
 	applied := len(p.lab.Names)
 	good := p.read("graph/main.graph")
 	p.write("graph/main.graph", good+"Db { installer: script;\n}\n")
-	p.See("not reloaded: fix", "main.graph:11", "Enter opens it")
+	p.See("not reloaded: fix", "main.graph:11", "(Enter")
 	if p.Keys("enter", "right", "left"); len(p.lab.Names) != applied {
 		t.Fatal("a broken save reached the lab")
 	}

@@ -77,6 +77,9 @@ func spanIn(text string, o pane.Open) source.Span {
 		return o.Span
 	}
 	at := source.NewLines(text).Offset(source.Position{Line: o.Line, Column: 1})
+	if at == 0 { // a zero span would leave the cursor where it is
+		return source.Span{End: min(1, len(text))}
+	}
 	return source.Span{Start: at, End: at}
 }
 
