@@ -37,8 +37,10 @@ type Bench struct {
 
 	text     *model.Application // the newest one
 	Outdated []string           // instances that a reload restarts
-	Reloads  int                // how many were planned
-	Alter    func(*live.View)   // changes each view
+	Same     bool               // it has the saved files
+	Kept     []api.Release
+	Reloads  int              // how many were planned
+	Alter    func(*live.View) // changes each view
 
 	Environment string         // "" on this host
 	Question    *live.Question // of its server
@@ -107,11 +109,15 @@ func (b *Bench) Compare(want *model.Application) {
 func (b *Bench) ProposeReload(ctx context.Context) (live.Plan, error) {
 	b.Reloads++
 	p, err := b.Propose(b.text)(ctx)
+	p.Same = b.Same
 	for _, path := range b.Outdated {
 		p.Steps, p.Doable = append(p.Steps, "~ restart "+path), p.Doable+1
 	}
 	return p, err
 }
+
+// Releases returns those of the test.
+func (b *Bench) Releases(context.Context) ([]api.Release, error) { return b.Kept, nil }
 
 // ProposeBack returns the plan to the last good version.
 func (b *Bench) ProposeBack(ctx context.Context) (live.Plan, error) {

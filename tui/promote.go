@@ -10,6 +10,7 @@ import (
 
 	"github.com/roboconf/workbench/model/properties"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/pane/promote"
@@ -47,6 +48,7 @@ func (rs *runs) runPreflight() {
 	if lab := rs.lab; lab != nil {
 		rs.showOpen()
 		rs.lookForDrift()
+		rs.lookForReleases()
 		find := lab.Propose(rs.snap.Result.App)
 		rs.later(func() tea.Msg {
 			plan, err := find(context.Background())
@@ -57,6 +59,39 @@ func (rs *runs) runPreflight() {
 			})
 		})
 	}
+}
+
+// lookForReleases asks for the releases of the open lab.
+func (rs *runs) lookForReleases() {
+	lab := rs.lab
+	versioned, is := lab.(live.Versioned)
+	if !is {
+		return
+	}
+	rs.later(func() tea.Msg {
+		list, _ := versioned.Releases(context.Background()) // older managers have none
+		return outcome(func() {
+			if rs.lab == lab {
+				rs.panes["promote"].Update(promote.Released(list))
+			}
+		})
+	})
+}
+
+// followReleases asks for the releases again if Promote shows them and their results may have changed.
+func (rs *runs) followReleases(v *live.View) {
+	now := releaseKey{v.Rollout.ID, v.Rollout.State, countStarted(v) == len(v.Statuses)}
+	if now != rs.released && rs.layout.lens == Promote {
+		rs.released = now
+		rs.lookForReleases()
+	}
+}
+
+// releaseKey is what the result of the current release depends on.
+type releaseKey struct {
+	rollout int
+	state   manager.RolloutState
+	started bool
 }
 
 // lookForDrift asks what others changed at the machines of the open lab. The plan does not wait for it.

@@ -19,6 +19,15 @@ import (
 	"github.com/roboconf/workbench/tui/settings"
 )
 
+// reloadCause is why a reload is due.
+type reloadCause int
+
+const (
+	noReload     reloadCause = iota
+	reloadSaved              // a file was saved; nothing happens if the lab has the same files
+	reloadWanted             // the user asked for it
+)
+
 // reloadActions returns the actions of live reload.
 func (rs *runs) reloadActions() []pane.Action {
 	title, never := "Turn live reload on: saved files reach the lab at once", ""
@@ -34,7 +43,7 @@ func (rs *runs) reloadActions() []pane.Action {
 	}
 	return []pane.Action{
 		act("run.reload", "shift+f4", "Reload now: save, then upgrade the outdated instances", now, func() {
-			rs.texts.savedAll(func() { rs.reloadDue = true })
+			rs.texts.savedAll(func() { rs.reloadDue = reloadWanted })
 		}),
 		act("run.eager", "shift+f2", title, never, rs.toggleLiveReload),
 	}
@@ -49,12 +58,14 @@ func (rs *runs) liveReload() bool { return rs.inLocalLab() && settings.LiveReloa
 func (rs *runs) toggleLiveReload() {
 	if settings.LiveReload(rs.cfg.Preferences) {
 		rs.prefs.keep(settings.LiveReloadName, "off")
-		rs.reloadDue, rs.message = false, pane.Tell{Text: "live reload is off"}
+		rs.reloadDue, rs.message = noReload, pane.Tell{Text: "live reload is off"}
 		return
 	}
 	rs.prefs.keep(settings.LiveReloadName, "on")
 	rs.message = pane.Tell{Text: "live reload is on"}
-	rs.applySaved()
+	if rs.applySaved(); rs.reloadDue == reloadSaved {
+		rs.reloadDue = reloadWanted
+	}
 }
 
 // reloadTitle returns what the title says about live reload; "" outside of a lab of this host.
@@ -84,7 +95,7 @@ func (rs *runs) applySaved() {
 	case !rs.inLocalLab() || len(rs.snap.Dirty) > 0:
 	case rs.jobs.job == nil && !slices.ContainsFunc(lab.View().Statuses, deployed):
 	case rs.liveReload():
-		rs.reloadDue = true
+		rs.reloadDue = max(rs.reloadDue, reloadSaved)
 	default:
 		rs.later(func() tea.Msg {
 			_, _ = lab.ProposeReload(context.Background()) // the next plan that the user asks for reports an error
@@ -95,10 +106,11 @@ func (rs *runs) applySaved() {
 
 // reloadIfDue begins the reload that was asked for. It replaces an earlier one, and waits for any other job.
 func (rs *runs) reloadIfDue() {
-	if !rs.reloadDue || rs.jobs.job != nil && rs.jobs.job != rs.reloading {
+	cause := rs.reloadDue
+	if cause == noReload || rs.jobs.job != nil && rs.jobs.job != rs.reloading {
 		return
 	}
-	rs.reloadDue = false
+	rs.reloadDue = noReload
 	if !rs.inLocalLab() {
 		return
 	}
@@ -110,7 +122,7 @@ func (rs *runs) reloadIfDue() {
 		return
 	}
 	rs.jobs.abandon()
-	rs.reload()
+	rs.reload(cause)
 }
 
 // reloadTries is how often a reload is planned while the lab changes between the plan and its execution.
@@ -118,13 +130,17 @@ const reloadTries = 3
 
 // reload applies the saved files to the lab and upgrades its instances. A plan that needs a confirmation is shown
 // instead.
-func (rs *runs) reload() {
+func (rs *runs) reload(cause reloadCause) {
 	var plan live.Plan
 	lab, r, applied := rs.lab, newRequest(rs.run), false
-	rs.request = nil
+	if rs.request = r; rs.message.Problem {
+		rs.message = pane.Tell{}
+	}
 	rs.jobs.work("reloading", func(ctx context.Context, progress func(string)) (err error) {
 		for range reloadTries {
-			plan, err = lab.ProposeReload(ctx)
+			if plan, err = lab.ProposeReload(ctx); plan.Same && cause == reloadSaved {
+				plan = live.Plan{}
+			}
 			applied = err == nil && plan.Doable > 0 && !plan.Untrusted && !plan.Undeploys && plan.Restart == nil
 			if !applied {
 				break
@@ -143,7 +159,7 @@ func (rs *runs) reload() {
 			rs.reloaded(r, plan, err)
 		case err != nil:
 			rs.message = pane.Tell{Text: "not reloaded: " + properties.Message(err, rs.cfg.Language), Problem: true}
-		case len(plan.Steps) > 0 && !rs.reloadDue:
+		case len(plan.Steps) > 0:
 			rs.confirmPlan(plan, consent{unrequested: true})
 		}
 	})
@@ -154,10 +170,11 @@ func (rs *runs) reload() {
 func (rs *runs) reloaded(r *request, p live.Plan, err error) {
 	rs.ran("reloaded the lab", append(rs.option.command(rs.ws.Dir()), "--restart")...)
 	rs.request = r
-	if err != nil {
-		rs.message = pane.Tell{Text: "not reloaded: " + properties.Message(err, rs.cfg.Language), Problem: true}
-	} else {
+	switch {
+	case err == nil:
 		rs.planAccepted(p.Doable)
+	case !r.failed:
+		rs.message = pane.Tell{Text: "not reloaded: " + properties.Message(err, rs.cfg.Language), Problem: true}
 	}
 	rs.showRun() // a failed instance replaces the message
 }

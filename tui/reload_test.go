@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/message"
@@ -94,6 +95,12 @@ func TestLiveReload(t *testing.T) {
 	p.write("graph/main.graph", good)
 	p.See("applied 1 step")
 
+	p.lab.Same, applied = true, len(p.lab.Names)
+	if p.write(webProgram, "0\n"); len(p.lab.Names) != applied {
+		t.Fatal("files that the lab has were applied again")
+	}
+	p.lab.Same = false
+
 	p.lab.Fails = errors.New("the disk is full")
 	p.write(webProgram, "1\n")
 	p.See("not reloaded: the disk is full")
@@ -152,6 +159,9 @@ func TestOpenRollout(t *testing.T) {
 	r.State = manager.RolloutPaused
 	p.hear()
 	p.See("rollout paused 1/4")
+	p.lab.Kept = []api.Release{{Number: 1, Result: api.ReleaseGood}, {Number: 2, Result: api.ReleasePending}}
+	p.Keys("ctrl+k", "3")
+	p.See("rollout paused 1/4: waits for /vm/web", "2  not complete", "1  ran everywhere")
 	p.command(">", "continue the rollout")
 	p.command(">", "abort the rollout")
 	want := []string{"pause rollout", "continue rollout", "abort rollout"}

@@ -39,8 +39,9 @@ type runs struct {
 	request  *request         // nil unless the status line waits for its result
 	asked    *live.Question   // the last one of the server that was shown
 
-	reloadDue bool // a reload begins as soon as it can
-	reloading *job // the last reload
+	reloadDue reloadCause // of the reload that begins as soon as it can
+	released  releaseKey  // when the releases were read
+	reloading *job        // the last reload
 
 	deployedIn []Lab // where the application is known to be deployed
 }
@@ -91,7 +92,7 @@ func (rs *runs) forget() {
 // clear removes the open run.
 func (rs *runs) clear() {
 	rs.run, rs.sim, rs.lab, rs.option, rs.past, rs.branches = nil, nil, nil, Lab{}, pastView{}, branches{}
-	rs.attached, rs.request, rs.reloadDue = false, nil, false
+	rs.attached, rs.request, rs.reloadDue = false, nil, noReload
 }
 
 // firstSpeed is the speed of a new simulation. At this speed, deploying a small application takes a few seconds.

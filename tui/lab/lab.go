@@ -211,6 +211,11 @@ func (r *Run) Externals(ctx context.Context) ([]live.External, error) {
 	return list, err
 }
 
+// Releases returns the releases that the deployment keeps.
+func (r *Run) Releases(ctx context.Context) ([]api.Release, error) {
+	return client.Get(ctx, r.c, api.GetReleases, api.None{})
+}
+
 // request lets do run after the earlier requests.
 func (r *Run) request(words string, do func(context.Context) error) {
 	confirmed := r.confirmed

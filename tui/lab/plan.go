@@ -106,6 +106,7 @@ func (r *Run) Accept(accepted live.Plan) live.Work {
 			}
 		}
 		q := api.ApplyRequest{PlanQuery: p.query, Approval: api.Approval{Shown: p.Digest}, Revision: true}
+		q.Detach = q.Live // views show the rollout, and the next save replaces it
 		if accepted.Untrusted {
 			q.Trust = p.HostUses
 		}

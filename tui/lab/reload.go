@@ -16,12 +16,14 @@ import (
 
 // ProposeReload compares the deployment with its saved files, and notes which instances the plan upgrades.
 func (r *Run) ProposeReload(ctx context.Context) (live.Plan, error) {
-	p, err := client.Get(ctx, r.c, api.GetPlan, api.PlanQuery{Restart: true})
+	q := api.PlanQuery{Restart: true, Live: true}
+	p, err := client.Get(ctx, r.c, api.GetPlan, q)
 	if err != nil {
 		return live.Plan{}, err
 	}
 	r.setUnapplied(upgradesOf(p))
-	reload := r.planOf(p, api.PlanQuery{Restart: true})
+	reload := r.planOf(p, q)
+	reload.Same = p.Same
 	reload.Undeploys = slices.ContainsFunc(p.Steps, func(s api.Step) bool {
 		return s.Destroy && upgradeOf(s) == message.UpToDate
 	})

@@ -58,6 +58,12 @@ type Lab interface {
 	Leave() Work
 }
 
+// Versioned is a Lab that keeps its releases.
+type Versioned interface {
+	// Releases returns them, the oldest first. It may take long.
+	Releases(ctx context.Context) ([]api.Release, error)
+}
+
 // Question is a request that the server refused, because it wants the name of the environment.
 type Question struct {
 	Words string // of the operation or the fault
@@ -98,6 +104,8 @@ type Plan struct {
 	Untrusted bool
 	// Back reports that the plan returns to the last good version.
 	Back bool
+	// Same reports that the saved files are those that were applied last.
+	Same bool
 	// Restart is set if the manager must be restarted before the plan is applied. The caller leaves the lab, calls
 	// Restart, and gives the plan to the lab that it returns.
 	Restart func(ctx context.Context, progress func(string)) (Lab, error)

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/io/fs"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -88,13 +89,12 @@ func (r Recipe) setting(keys []string) (Open, bool) {
 	if !slices.Contains(r.files, name) && !slices.Contains(r.files, model.RunScript) {
 		return Open{}, false
 	}
-	var lines []string
-	if file := r.snap.Result.Files[r.dir+name]; file != nil {
-		lines = strings.Split(file.Text, "\n")
-	}
+	text, _ := fs.ReadFile(r.snap.FS, r.dir+name) // without it, there is no line
+	lines := strings.Split(string(text), "\n")
 	for _, key := range keys {
 		for i, line := range lines {
-			if words := strings.Fields(strings.NewReplacer("=", " ", ":", " ").Replace(line)); len(words) > 0 && words[0] == key {
+			words := strings.Fields(strings.NewReplacer("=", " ", ":", " ").Replace(line))
+			if len(words) > 0 && words[0] == key {
 				return Open{File: r.dir + name, Line: i + 1}, true
 			}
 		}

@@ -102,6 +102,11 @@ func (p *Pane) drawPlaces(g *cell.Grid, f pane.Frame, brief bool) int {
 	}
 	if p.atOpen() {
 		y = p.drawDrifts(g, t, y)
+		most := 5
+		if brief {
+			most = 1
+		}
+		y = p.drawReleases(g, t, y, most)
 	}
 	if p.unsaved {
 		y = paragraph(g, t, 1, y, "Unsaved text is not in the plan.", theme.Warning)

@@ -73,6 +73,8 @@ type Pane struct {
 	invalid bool     // the project has errors, so it cannot run
 	drifted Drifted
 
+	releases Released
+
 	requested bool     // see Requested
 	unsaved   bool     // some text is not saved, so it is in no plan
 	busy      string   // see Busy
@@ -107,7 +109,10 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 		}
 	case Closed:
 		p.open, p.doing, p.drifted, p.requested = nil, nil, Drifted{}, false
+		p.releases = nil
 		p.merge()
+	case Released:
+		p.releases = msg
 	case Drifted:
 		p.drifted = msg
 	case Doing:
