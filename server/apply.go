@@ -37,7 +37,7 @@ func checkQuery(q api.PlanQuery, environment string) error {
 	case q.Release != 0 && !q.Back:
 		return api.ErrBadRequest.Errorf("a plan can only return to a release: add back=true")
 	case q.Live && environment != "":
-		return api.ErrRefused.Errorf("saved files are never applied to the environment %s; use roboconf push", environment)
+		return api.ErrRefused.Errorf("saved files are never applied to the environment %s; push them", environment)
 	}
 	return nil
 }
@@ -110,7 +110,8 @@ func (d managed) rollout(ctx context.Context, q api.RolloutQuery, sendPart func(
 	return d.report(ctx, cmp.Or(q.Release, d.Status().Release.Number), q.Started, send)
 }
 
-// report sends the progress of the rollout of a release, then the way back if one follows. With the release 0, nothing was begun.
+// report sends the progress of the rollout of a release, then the way back if one follows. With the release 0,
+// nothing was begun.
 func (d managed) report(ctx context.Context, release int, started bool, send func(api.ApplyPart)) error {
 	failed := d.await(ctx, release, started, send)
 	stuck := errors.Is(failed, api.ErrStuck)

@@ -52,6 +52,7 @@ var wrongRequests = []failure{
 	{`POST /v1/faults {"fault": "flood /vm"}`, 400, "bad_request", nil},
 	{`POST /v1/drifts {"path": "/vm", "what": "size", "choice": "repair"}`, 400, "bad_request", nil},
 
+	{"GET /v1/plan?back=true&release=9", 404, "no_release", nil},
 	{"GET /v1/dance", 404, "no_route", nil},
 	{"GET /v2/status", 404, "no_route", nil},
 	{"GET /v1/why?path=/nowhere", 404, "no_instance", nowhere},
@@ -182,6 +183,7 @@ func TestSituationsThatFailARequest(t *testing.T) {
 // These errors come after other values or need real hosts, so no request of these tests shows their status.
 var lateErrors = map[api.Code]error{
 	"stuck":      fmt.Errorf("the way back failed: %w", api.ErrStuck),
+	"replaced":   api.ErrReplaced.Errorf("release 1 was replaced by release 2"),
 	"incomplete": fmt.Errorf("%w: the host one could not be asked", api.ErrIncomplete),
 	"hosts_away": &deployment.HostsAwayError{Hosts: []string{"one"}},
 }

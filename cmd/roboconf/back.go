@@ -15,10 +15,10 @@ func backCommand(s streams) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "back [DIR|NAME]",
 		Short: "Return to the last good release of a deployment, or to another one",
-		Long: "Brings a deployment back to the last other files that all instances ran, or with --release to those of any\n" +
-			"release that roboconf history lists. That makes a new release. Shows the plan and asks first. Your files stay\n" +
-			"as they are: the next roboconf up or push applies them again. Instances that run other files are upgraded in\n" +
-			"place, one after another, the broken ones first.\n" +
+		Long: "Brings a deployment back to the last other files that all instances ran, or with --release to those\n" +
+			"of any release that roboconf history lists. That makes a new release. Shows the plan and asks first.\n" +
+			"Your files stay as they are: the next roboconf up or push applies them again. Instances that run other\n" +
+			"files are upgraded in place, one after another, the broken ones first.\n" +
 			"In an environment the plan is simulated first; if it stops something that runs, it needs the name of the environment, or --apply.\n" +
 			"Exit code: 0 everything is started, 1 it is not, 2 there is nothing to return to, or the command could not run.",
 		Example: "  roboconf back samples/lamp\n  roboconf back --at staging\n  roboconf back --release 3",

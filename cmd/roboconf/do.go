@@ -18,8 +18,9 @@ func doCommand(s streams) *cobra.Command {
 			"\n" +
 			operation.Table().Help() +
 			"\n" +
-			"Abort rollout also returns to the last good release. Without an open rollout, it is refused (exit code 2).\n" +
-			"Stop, restart, undeploy, continue rollout and abort rollout may interrupt the application.\n" + confirmHelp +
+			"Abort rollout returns to the last good release. Without an open rollout it is refused: exit code 2.\n" +
+			"Stop, restart, undeploy, continue rollout and abort rollout may interrupt the application.\n" +
+			confirmHelp +
 			"The command ends when the manager has accepted the operation; roboconf status shows the progress.",
 		Example: "  roboconf do stop /back/mysql\n  roboconf do --site Lamp deploy all",
 		Args:    cobra.MinimumNArgs(1),

@@ -22,8 +22,8 @@ func pushCommand(s streams) *cobra.Command {
 		Short: "Deploy to an environment: SSH hosts, a cloud, a container engine",
 		Long: "Runs the application on hosts that have SSH and Debian, on machines of Amazon EC2, Azure, OpenStack or vSphere, or in a\n" +
 			"container engine. Shows the plan, asks, brings an agent to each machine and starts everything there.\n" +
-			"If it runs there already, only the differences are applied. The manager rolls them out by itself: Ctrl-C\n" +
-			"only ends this command, and another push of the same files follows or continues that rollout.\n" +
+			"If it runs there already, only the differences are applied. The manager rolls them out by itself:\n" +
+			"Ctrl-C only ends this command, and another push of the same files follows or continues that rollout.\n" +
 			"\n" +
 			"An environment is a file of the application, .roboconf/environments/NAME.properties, that names a target:\n" +
 			"  target = paris\n" +
@@ -36,7 +36,8 @@ func pushCommand(s streams) *cobra.Command {
 			"The manager runs on this host, in the background; without it, the hosts go on. With the line manager = ssh://USER@HOST in the\n" +
 			"environment, it runs on that host: roboconf is copied there.\n" +
 			"For other commands, add --at ENVIRONMENT: roboconf status --at staging, shell --at staging /db, down --at staging.\n" +
-			"Exit code: 0 the rollout is done and everything is started; 1 not so; 2 the command could not run, also because of severe problems.",
+			"Exit code: 0 the rollout is done and everything is started; 1 it is not;\n" +
+			"2 the command could not run, also because of severe problems.",
 		Example: "  roboconf push samples/lamp --to staging",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -45,7 +46,8 @@ func pushCommand(s streams) *cobra.Command {
 	}
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask, unless the plan stops something that runs")
 	cmd.Flags().BoolVar(&o.plan, "plan", false, "show what would be done and its digest, and change nothing")
-	cmd.Flags().BoolVar(&o.orBack, "or-back", false, "if the rollout fails or not everything starts, return to the last good release; without it, push asks")
+	cmd.Flags().BoolVar(&o.orBack, "or-back", false,
+		"if the rollout fails or not everything starts, return to the last good release; without it, push asks")
 	cmd.Flags().StringVar(&o.apply, "apply", "", "apply only the plan with this digest, from --plan")
 	cmd.Flags().BoolVar(&o.restart, "restart", false, restartHelp)
 	cmd.Flags().BoolVar(&o.logs, "logs", false, "also show the output of recipes; without it, only the last lines of failed recipes")

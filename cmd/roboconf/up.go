@@ -74,8 +74,8 @@ func upCommand(s streams) *cobra.Command {
 			"  amqp://HOST, amqps://HOST    an existing broker, with ROBOCONF_BROKER_USER and ROBOCONF_BROKER_PASSWORD\n" +
 			"An existing deployment switches to this broker while its machines keep running.\n" +
 			"\n" +
-			"Exit code: 0 success; 1 the rollout did not finish, not everything is started (--until), or the scenario failed (--scenario);\n" +
-			"2 the command could not run, also because the application has severe problems.",
+			"Exit code: 0 success; 1 the rollout did not finish, not everything is started (--until), or the\n" +
+			"scenario failed (--scenario); 2 the command could not run, also because the application has severe problems.",
 		Example: "  roboconf up samples/lamp\n  roboconf up --watch samples/hello\n  roboconf up --machines processes samples/lamp\n  roboconf up --until started samples/lamp\n  roboconf up --plan samples/lamp",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -58,7 +58,7 @@ const (
 func (u *upRun) run(ctx context.Context) (err error) {
 	u.output = logPrinter{out: u.out, begun: time.Now()}
 	if u.watch && u.restart {
-		u.out.say("live reload is on: saving a file upgrades the instances that it changes; --restart=false turns it off")
+		u.out.say("live reload is on: a save upgrades the instances that it changes; --restart=false turns it off")
 	} else if u.watch {
 		u.out.say("live reload is off: saved files are applied, but only rollouts and services restart instances")
 	}

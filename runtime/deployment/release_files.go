@@ -18,7 +18,8 @@ import (
 	"github.com/roboconf/workbench/runtime/managerd/template"
 )
 
-// linkAll makes a copy of a folder whose files never change. Where the file system can, it shares their content with the original.
+// linkAll makes a copy of a folder whose files never change. Where the file system can, it shares their content
+// with the original.
 func linkAll(from, to string) error {
 	return filepath.WalkDir(from, func(name string, d fs.DirEntry, err error) error {
 		if err != nil {

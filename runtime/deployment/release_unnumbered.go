@@ -13,7 +13,8 @@ const planOfAction = ", plan "
 
 // unnumberedReleases returns the files that versions without an index kept, such as 7c6d33f. The folder "applied" has
 // the last ones, and "good" the last other ones with which everything was started. Both stay where they are. The file
-// "started" has the digest of the applied files if they were good, and "unproven" lists instances that did not run them.
+// "started" has the digest of the applied files if they were good, and "unproven" lists the instances that did
+// not run them.
 func (f *Record) unnumberedReleases() (list releases) {
 	actions, _ := outputlog.Read(f.path(f.actionsName()), "") // without them, the time is still known
 	for _, folder := range []string{"good", "applied"} {

@@ -17,7 +17,8 @@ import (
 // ErrReplaced reports that a later plan has taken over what a rollout had not done.
 var ErrReplaced = errors.New("a later rollout has replaced this one")
 
-// Apply executes a plan and waits for its rollout. Instances may still be starting when it returns; Started waits for them.
+// Apply executes a plan and waits for its rollout. Instances may still be starting when it returns; Started waits
+// for them.
 func (s *Running) Apply(ctx context.Context, c Plan) error {
 	id, err := s.Begin(ctx, c, 0, false)
 	if err != nil {
@@ -60,8 +61,8 @@ func (s *Running) Begin(ctx context.Context, c Plan, release int, orBack bool) (
 	return rolloutID, err
 }
 
-// Follow waits until a rollout is done. It returns an api.ErrStuck if it is paused, stalled or aborted instead. progress
-// hears of each batch of upgrades, and of what the rollout waits for when that takes a while.
+// Follow waits until a rollout is done. It returns an api.ErrStuck if it is paused, stalled or aborted instead.
+// progress hears of each batch of upgrades, and of what the rollout waits for when that takes a while.
 func (s *Running) Follow(ctx context.Context, rolloutID int, progress func(string)) error {
 	if rolloutID == 0 {
 		return nil
@@ -120,10 +121,11 @@ func checkAgents(c *Plan, app api.App) {
 		if machine[path] == "" && !g.IsMachine(g.Component(i.Component)) {
 			machine[path] = machine[model.Parent(path)]
 		}
-		if at, p := machine[path], g.Policy(i.Component); isOld[at] && !refused[at] && (p.Service() || p.Packages != "") {
+		at, p := machine[path], g.Policy(i.Component)
+		if isOld[at] && !refused[at] && (p.Service() || p.Packages != "") {
 			refused[at] = true
-			c.Blockers = append(c.Blockers, fmt.Sprintf("%s needs the keys run or packages, which the agent of %s does not know: "+
-				"it is of an earlier release; undeploy that machine first", path, at))
+			c.Blockers = append(c.Blockers, fmt.Sprintf("%s needs the keys run or packages, which the agent of %s "+
+				"does not know: it is of an earlier release; undeploy that machine first", path, at))
 		}
 	}
 	for _, step := range c.Diff.Steps {
@@ -132,7 +134,7 @@ func checkAgents(c *Plan, app api.App) {
 		}
 	}
 	if old != nil {
-		c.Notes = append(c.Notes, "! agents of an earlier release only stop and start, without draining or deploying again: "+
-			strings.Join(old, ", "))
+		c.Notes = append(c.Notes, "! agents of an earlier release only stop and start, "+
+			"without draining or deploying again: "+strings.Join(old, ", "))
 	}
 }
