@@ -1,6 +1,7 @@
 package pane
 
 import (
+	"io/fs"
 	"path"
 	"regexp"
 	"slices"
@@ -8,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/editor/workspace"
-	"github.com/roboconf/workbench/io/fs"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/lifecycle"
