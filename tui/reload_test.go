@@ -106,7 +106,9 @@ func TestLiveReload(t *testing.T) {
 	p.See("not reloaded: the disk is full")
 	p.Miss("Not done")
 
-	p.lab.Fails, p.lab.During = nil, func() { p.lab.Alter = func(v *live.View) { crashed(lifecycle.Cause{Output: "oops"})(&v.Statuses[1]) } }
+	p.lab.Fails, p.lab.During = nil, func() {
+		p.lab.Alter = func(v *live.View) { crashed(lifecycle.Cause{Output: "oops"})(&v.Statuses[1]) }
+	}
 	p.write(webProgram, "2\n")
 	p.See("/vm/web  crashed: exit 1  oops", "F8 opens it")
 	p.Keys("f8")
