@@ -64,7 +64,7 @@ func TestSamplesStart(t *testing.T) {
 	})
 }
 
-// A user can follow: a README, a comment in the graph, recipes for every action that is needed.
+// A user can follow: a README, and a service or a script for every action that is needed.
 func TestSamplesAreWhole(t *testing.T) {
 	each(t, func(t *testing.T, s Sample) {
 		all := texts(t, s)
@@ -74,6 +74,9 @@ func TestSamplesAreWhole(t *testing.T) {
 		}
 		for _, c := range app.Graph.Components() {
 			if app.Graph.IsMachine(c) {
+				continue
+			}
+			if app.Graph.Policy(c.Name).Service() {
 				continue
 			}
 			wanted := []lifecycle.Operation{lifecycle.Deploy, lifecycle.Start, lifecycle.Stop, lifecycle.Undeploy}

@@ -4,6 +4,7 @@ package deployment_test
 
 import (
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -68,13 +69,17 @@ func TestDevicesAreAway(t *testing.T) {
 // recordOnHosts lets each recipe write that it ran to a file of its host.
 func recordOnHosts(t *testing.T, source string) {
 	t.Helper()
-	recipes, err := filepath.Glob(filepath.Join(source, "graph", "*", "scripts", "*.sh"))
-	if err != nil || len(recipes) == 0 {
-		t.Fatalf("%d recipes, %v", len(recipes), err)
-	}
-	for _, file := range recipes {
-		if name := strings.TrimSuffix(filepath.Base(file), ".sh"); name != "settings" {
-			edit(t, file, "set -eu\n", "set -eu\necho "+name+" $ROBOCONF_INSTANCE_PATH >>/tmp/ran\n")
+	for _, component := range []string{"Broker", "Collector", "Device"} {
+		scripts := filepath.Join(source, "graph", component, "scripts")
+		if err := os.MkdirAll(scripts, 0o755); err != nil {
+			t.Fatal(err)
+		}
+		// A service runs its start script before each process, and its stop script before each signal.
+		for _, name := range []string{"deploy", "start", "stop"} {
+			text := "#!/bin/sh\necho " + name + " $ROBOCONF_INSTANCE_PATH >>/tmp/ran\n"
+			if err := os.WriteFile(filepath.Join(scripts, name+".sh"), []byte(text), 0o755); err != nil {
+				t.Fatal(err)
+			}
 		}
 	}
 }

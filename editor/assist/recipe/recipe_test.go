@@ -224,6 +224,12 @@ func TestSamplesAreExplained(t *testing.T) {
 		g := langquery.Snapshot{Result: load.Dir(s.FS, load.Options{}, nil), FS: s.FS}
 		told := 0
 		for _, file := range g.Result.All {
+			if text, _ := g.Text(file); strings.HasSuffix(file, load.RecipeFile) && strings.Contains(text, "$port") {
+				h, _ := recipe.Settings{}.Hover(g, file, strings.Index(text, "$port")+2)
+				if told++; !strings.Contains(h.Markdown, "**port**") {
+					t.Errorf("%s: $port is %q", file, h.Markdown)
+				}
+			}
 			if !strings.HasSuffix(file, ".sh") {
 				continue
 			}

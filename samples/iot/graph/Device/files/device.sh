@@ -2,7 +2,8 @@
 # A device publishes one measurement per second over one connection. When the connection breaks for any reason,
 # the broker publishes the last will of the device: "gone".
 set -eu
-. "$(dirname "$0")/../scripts/settings.sh"
+
+topic=devices$ROBOCONF_INSTANCE_PATH
 
 # measure prints the number of processes that are ready to run, or the free memory in MiB.
 measure() {
@@ -20,4 +21,5 @@ measure() {
 }
 
 while measure; do sleep 1; done |
-	broker mosquitto_pub --stdin-line --retain --keepalive 5 --will-retain --will-topic "$topic" --will-payload gone
+	mosquitto_pub --host "$Broker_0_ip" --port "$Broker_0_port" --topic "$topic" \
+		--stdin-line --retain --keepalive 5 --will-retain --will-topic "$topic" --will-payload gone

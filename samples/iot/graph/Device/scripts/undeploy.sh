@@ -1,10 +1,8 @@
 #!/bin/bash
-# Removes the device, and its retained message from the broker.
+# Removes the retained message of the device from the broker.
 set -eu
-. ./settings.sh
 
-./stop.sh
 if [ "${Broker_size:-0}" -gt 0 ]; then
-	broker mosquitto_pub --retain --null-message || echo "the broker is not there: it keeps the last word"
+	mosquitto_pub --host "$Broker_0_ip" --port "$Broker_0_port" --topic "devices$ROBOCONF_INSTANCE_PATH" \
+		--retain --null-message || echo "the broker does not answer: it keeps the last message"
 fi
-rm -rf "$base"

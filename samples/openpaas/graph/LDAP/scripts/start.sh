@@ -1,12 +1,11 @@
 #!/bin/bash
-# Starts the directory server; waits until it listens.
+# Runs before the server, and adds the users of templates/people.ldif the first time.
 set -eu
-. ./settings.sh
 
-if ! running; then
-	ulimit -n 1024 # it reserves memory for as many connections as it may open
-	setsid slapd -d 0 -u openldap -g openldap -f "$base/slapd.conf" -h "ldap://0.0.0.0:$port" </dev/null >"$base/log" 2>&1 &
-	echo $! >"$pid_file"
+cd "$ROBOCONF_DATA_DIR"
+if [ ! -e loaded ]; then
+	rm -f ./*.mdb # of a start that was interrupted
+	slapadd -q -f "$ROBOCONF_CONFIG_DIR/slapd.conf" -l "$ROBOCONF_CONFIG_DIR/people.ldif"
+	chown openldap: ./*.mdb
+	touch loaded
 fi
-wait_for listens
-echo "listens on port $port, knows the people of $organization"

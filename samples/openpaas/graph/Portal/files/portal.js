@@ -8,7 +8,7 @@ const redis = require('redis');
 
 let settings, store;
 
-// configure reads the settings that the recipes wrote, at the start and at each SIGHUP.
+// configure reads the settings that the agent rendered, at the start and at each SIGHUP.
 function configure() {
 	settings = JSON.parse(fs.readFileSync(process.argv[2], 'utf8'));
 	const old = store;
@@ -79,7 +79,7 @@ async function answer(request, response) {
 		response.writeHead(status, { 'Content-Type': 'text/html; charset=UTF-8' }).end(text);
 	};
 	switch (`${request.method} ${request.url}`) {
-	case 'GET /health': // for the balancer and the recipes: not counted
+	case 'GET /health': // for the balancer and the agent: not counted
 		return response.writeHead(200).end(await store.ping());
 	case 'GET /':
 		return show(200);
@@ -101,10 +101,11 @@ async function answer(request, response) {
 
 configure();
 process.on('SIGHUP', configure);
-http.createServer((request, response) => {
+const server = http.createServer((request, response) => {
 	answer(request, response).catch((err) => {
 		console.error(`${request.method} ${request.url}:`, err.message);
 		if (!response.headersSent) response.writeHead(503);
 		response.end('The portal cannot answer now: see its log.\n');
 	});
 }).listen(settings.port, () => console.log('listens on port', settings.port));
+process.on('SIGTERM', () => server.close(() => process.exit())); // open requests are answered first
