@@ -19,7 +19,8 @@ func (c *conversion) describeProgram(s *service) {
 	argv := s.argv()
 	switch {
 	case len(argv) == 0:
-		c.note(s.Name, ToDo, "command", "what the image starts by itself is not in the file: write it into %s", s.script())
+		c.note(s.Name, ToDo, "command", "what the image starts by itself is not in the file: write it into %s",
+			s.script())
 	case len(s.Entrypoint) == 0 && strings.HasPrefix(argv[0], "-"):
 		s.arguments = c.words(s, argv)
 		c.note(s.Name, ToDo, "command", "%s are arguments of the entry point of the image, which is not in the file: "+

@@ -66,8 +66,9 @@ func TestServices(t *testing.T) {
 		"addresses in commands": {
 			compose: `{db: {image: x}, web: {image: x, entrypoint: [wait, "db:5432", db, "--name=db", "--", "serve", "http://u@db/x", "web:1"]}}`,
 			holds: map[string]string{
-				"graph/Web/scripts/run.sh": `exec 'wait' "${Db_0_ip:-}:${Db_0_port:-}" 'db' '--name=db' '--' 'serve' 'http://u@'"${Db_0_ip:-}"'/x' 'web:1'`,
-				"graph/main.graph":         "imports: Db.ip, Db.port;",
+				"graph/Web/scripts/run.sh": `exec 'wait' "${Db_0_ip:-}:${Db_0_port:-}" 'db' '--name=db' ` +
+					`'--' 'serve' 'http://u@'"${Db_0_ip:-}"'/x' 'web:1'`,
+				"graph/main.graph": "imports: Db.ip, Db.port;",
 			},
 		},
 		"nothing waits for a service without machines": {
@@ -86,8 +87,10 @@ func TestServices(t *testing.T) {
 		},
 		"how a program is stopped": {
 			compose: `{a: {image: x, stop_signal: SIGINT, stop_grace_period: 1m}}`,
-			holds: map[string]string{"graph/A/scripts/stop.sh": "[ $tries -lt 300 ]; do\n\t[ $tries -ne 0 ] || kill -s INT ",
-				"graph/A/recipe.properties": "timeout.stop = 1m0s\n"},
+			holds: map[string]string{
+				"graph/A/scripts/stop.sh":   "[ $tries -lt 300 ]; do\n\t[ $tries -ne 0 ] || kill -s INT ",
+				"graph/A/recipe.properties": "timeout.stop = 1m0s\n",
+			},
 		},
 		"options of containers": {
 			compose: `{a: {image: x, entrypoint: run, mem_limit: 512m, cpus: 0.1, cap_add: [NET_ADMIN, SYS_TIME], extra_hosts: ["b:1.2.3.4", "a:1.2.3.4"]}}`,
@@ -109,7 +112,8 @@ func TestServices(t *testing.T) {
 				"graph/A/scripts/run.sh":           "(umask 077 && printf %s \"${OTHER:-}\" >'/etc/other')",
 				"graph/AMachine/target.properties": "docker.option.env.PASS = ${secret:demo.PASS}\n",
 			},
-			says: []Note{{"a", ToDo, "secrets", "pass is asked for by roboconf secret set demo.PASS; run.sh writes it to /run/secrets/pass"}},
+			says: []Note{{"a", ToDo, "secrets", "pass is asked for by roboconf secret set demo.PASS; " +
+				"run.sh writes it to /run/secrets/pass"}},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -187,7 +191,9 @@ func TestSeveralFilesAndAPipe(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if app.Name != "piped" || !strings.Contains(app.text("graph/WebMachine/target.properties"), "docker.image = b:2\n") || !strings.Contains(app.text("graph/Web/scripts/run.sh"), "exec 'run'") {
+	if app.Name != "piped" ||
+		!strings.Contains(app.text("graph/WebMachine/target.properties"), "docker.image = b:2\n") ||
+		!strings.Contains(app.text("graph/Web/scripts/run.sh"), "exec 'run'") {
 		t.Errorf("%s:\n%s", app.Name, app.text("graph/WebMachine/target.properties"))
 	}
 }

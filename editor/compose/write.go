@@ -36,7 +36,8 @@ func (c *conversion) write() {
 		}
 		c.file("graph/"+s.machine+"/target.properties", c.text("target.properties", services[i]))
 		if len(s.settings) > 0 {
-			text := "# How its recipe is run: docs/recipes.md of the workbench.\n" + strings.Join(s.settings, "\n") + "\n"
+			text := "# How its recipe is run: docs/recipes.md of the workbench.\n" +
+				strings.Join(s.settings, "\n") + "\n"
 			c.file("graph/"+s.component+"/"+load.RecipeFile, text)
 		}
 		script := func(name, template string, needed bool) {

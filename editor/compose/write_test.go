@@ -26,7 +26,7 @@ func TestTargetIDsAreValid(t *testing.T) {
 
 // Deployments on one host share /tmp and the paths of their instances, but not the directory of an instance.
 func TestFilesOfAProgramAreInTheDirectoryOfItsInstance(t *testing.T) {
-	app := folder(t, map[string]string{"compose.yaml": "services: {db: {image: a, command: sleep 9, stop_signal: INT}}"})
+	app := folder(t, map[string]string{"compose.yaml": "services: {db: {image: a, command: db, stop_signal: INT}}"})
 	if files := app.holds("/tmp"); len(files) > 0 {
 		t.Errorf("/tmp is in %v", files)
 	}

@@ -114,7 +114,10 @@ func TestMissingFolders(t *testing.T) {
 			t.Errorf("left: %s", p)
 		}
 	}
-	for _, name := range []string{"VM/target.properties", "Web/recipe.properties", "Db/roboconf_db/manifests/init.pp", "Site/instructions.properties"} {
+	for _, name := range []string{
+		"VM/target.properties", "Web/recipe.properties", "Db/roboconf_db/manifests/init.pp",
+		"Site/instructions.properties",
+	} {
 		if after["graph/"+name] == "" {
 			t.Errorf("%s was not made", name)
 		}

@@ -55,8 +55,8 @@ func locals(exports []model.Variable, prefix string) (list []string) {
 	return slices.Compact(list)
 }
 
-// variablesOf returns the names of a recipe. It returns false if the names that its files use cannot be judged: the graph
-// has errors, or other components extend this one and may be those that run the recipe.
+// variablesOf returns the names of a recipe. It returns false if the names that its files use cannot be judged: the
+// graph has errors, or other components extend this one and may be those that run the recipe.
 func (r *recipes) variablesOf(c *model.Component) (recipe.Names, bool) {
 	r.again = true // the names depend on other components
 	unresolved := func(i model.Import) bool { return !i.External && !r.graph.Exported(i) }

@@ -81,7 +81,8 @@ func (r *recipes) serviceVariables(c *model.Component, dir string, f *recipeFile
 		return nil
 	}
 	ready := policy.Ready
-	if (ready.Kind == model.ReadyHTTP || ready == model.Ready{Kind: model.ReadyTCP}) && !slices.Contains(names.Own, "port") {
+	if (ready.Kind == model.ReadyHTTP || ready == model.Ready{Kind: model.ReadyTCP}) &&
+		!slices.Contains(names.Own, "port") {
 		e, _ := f.keys().Find(load.KeyReady)
 		found = append(found, diag.Problem{Code: diag.XReadyWithoutPort, Place: f.place(e.ValueSpan), On: c.Name})
 	}
@@ -108,7 +109,9 @@ var (
 )
 
 // background reports a service whose last command leaves its server behind, so that it seems to crash at once.
-func (r *recipes) background(c *model.Component, dir, text string, place func(source.Span) source.Place) []diag.Problem {
+func (r *recipes) background(
+	c *model.Component, dir, text string, place func(source.Span) source.Place,
+) []diag.Problem {
 	commands := recipe.Commands(text)
 	if len(commands) == 0 {
 		return nil

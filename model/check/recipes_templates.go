@@ -30,7 +30,8 @@ func (r *recipes) templates(c *model.Component, dir string) (found []diag.Proble
 		files = append(files, f)
 		malformed := func(at source.Span, reason diag.Phrase) {
 			if !r.toldAbove(c, dir) {
-				found = append(found, diag.Problem{Code: diag.XTemplateSyntax, Place: f.place(at), On: dir, Reason: reason})
+				p := diag.Problem{Code: diag.XTemplateSyntax, Place: f.place(at), On: dir, Reason: reason}
+				found = append(found, p)
 			}
 		}
 		tags, fault := recipe.ParseTemplate(f.text)

@@ -27,7 +27,8 @@ func rolloutLines(s *subject) (found []diag.Problem) {
 		span := source.Span{Start: at, End: at + len(line)}.Trim(f.text)
 		if at += len(line); span.Len() > 0 && f.text[span.Start] != '#' {
 			p := diag.Problem{Code: diag.XRolloutLine, Place: f.place(span)}
-			p.Fixes = replace(diag.Say("Make it a comment"), f.place(source.Span{Start: span.Start, End: span.Start}), "# ")
+			p.Fixes = replace(diag.Say("Make it a comment"),
+				f.place(source.Span{Start: span.Start, End: span.Start}), "# ")
 			found = append(found, p)
 		}
 	}

@@ -59,8 +59,9 @@ func TestServicesWithoutFindings(t *testing.T) {
 		{webSettings: "run = nginx -c a.conf", webTemplate: "daemon off;"},
 		{webSettings: "run = bash ../scripts/run.sh", "web/scripts/run.sh": "serve"},
 		{webSettings: "run = serve", webStart: "nginx -t\nredis-server --version\ngunicorn -D a\ntail -f a &\n"},
-		{webSettings: "run = serve", webTemplate: "$host {{port}} {{web.port}} {{db.ip}} {{db_size}} {{instance.name}}" +
-			"{{#db}}{{ip}} {{cleanPath}}{{^last}},{{/last}}{{/db}}{{#exports}}{{value}}{{/exports}}{{! x }}"},
+		{webSettings: "run = serve", webTemplate: "$host {{port}} {{web.port}} {{db.ip}} {{db_size}}" +
+			"{{instance.name}}{{#db}}{{ip}} {{cleanPath}}{{^last}},{{/last}}{{/db}}" +
+			"{{#exports}}{{value}}{{/exports}}{{! x }}"},
 	} {
 		if _, found := checkWeb(files); len(found) > 0 {
 			t.Errorf("%q: %v", files, found)

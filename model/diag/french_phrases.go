@@ -3,7 +3,8 @@ package diag
 // frenchPhrases holds the phrases in French, by their English text.
 var frenchPhrases = map[string]string{
 	// Services.
-	"write tcp, tcp PORT, http PATH, exec COMMAND or none": "écrivez tcp, tcp PORT, http CHEMIN, exec COMMANDE ou none",
+	"write tcp, tcp PORT, http PATH, exec COMMAND or none": "écrivez tcp, tcp PORT, " +
+		"http CHEMIN, exec COMMANDE ou none",
 
 	"a port is a number from 1 to 65535, or a variable such as $port": "un port est un nombre entre 1 et 65535, " +
 		"ou une variable comme $port",
@@ -22,10 +23,10 @@ var frenchPhrases = map[string]string{
 
 	"a job has no service; write its command into scripts/start.sh, or remove job": "une tâche n'a pas de service ; " +
 		"écrivez sa commande dans scripts/start.sh, ou supprimez job",
-	"only the installer script runs services, and this one is %s": "seul l'installateur script exécute des services, " +
-		"or celui-ci est %s",
-	"the shell does not get this backslash; write \\\\ for one": "le shell ne reçoit pas cette barre oblique inverse ; " +
-		"écrivez \\\\ pour en obtenir une",
+	"only the installer script runs services, and this one is %s": "seul l'installateur script " +
+		"exécute des services, or celui-ci est %s",
+	"the shell does not get this backslash; write \\\\ for one": "le shell ne reçoit pas cette " +
+		"barre oblique inverse ; écrivez \\\\ pour en obtenir une",
 	"Make it a service: move it to run in recipe.properties": "En faire un service : la déplacer vers run dans " +
 		"recipe.properties",
 	"Make it a service: rename it to run.sh":  "En faire un service : le renommer en run.sh",

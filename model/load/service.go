@@ -131,7 +131,9 @@ func syncType(value string) (string, *properties.Invalid) {
 				Reason: diag.Say("%s is not a path inside the folder of the recipe", patterns[i]),
 			}
 		case strings.Contains(inner, "**") && inner != "**":
-			return "", &properties.Invalid{Reason: diag.Say("write a folder or a name without **: both match at any depth")}
+			return "", &properties.Invalid{
+				Reason: diag.Say("write a folder or a name without **: both match at any depth"),
+			}
 		}
 		patterns[i] = pattern
 	}

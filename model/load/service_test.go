@@ -68,7 +68,8 @@ func TestInvalidServiceKeysAreErrors(t *testing.T) {
 func application(files map[string]string) fstest.MapFS {
 	fsys := fstest.MapFS{
 		"descriptor/application.properties": {Data: []byte("name = x\ngraph-entry-point = main.graph\n")},
-		"graph/main.graph":                  {Data: []byte("A {\n installer: script;\n}\nB {\n installer: puppet;\n}\n")},
+		"graph/main.graph": {Data: []byte("A {\n installer: script;\n}\n" +
+			"B {\n installer: puppet;\n}\n")},
 	}
 	for name, text := range files {
 		fsys[name] = &fstest.MapFile{Data: []byte(text)}
@@ -106,7 +107,8 @@ func TestRolloutFile(t *testing.T) {
 	fsys[model.RolloutFile] = &fstest.MapFile{}
 	with := load.Dir(fsys, load.Options{}, without)
 	delete(fsys, model.RolloutFile)
-	if removed := load.Dir(fsys, load.Options{}, with); without.App.Rollout || !with.App.Rollout || removed.App.Rollout {
+	if removed := load.Dir(fsys, load.Options{}, with); without.App.Rollout || !with.App.Rollout ||
+		removed.App.Rollout {
 		t.Errorf("without: %v, with: %v, removed: %v", without.App.Rollout, with.App.Rollout, removed.App.Rollout)
 	}
 }

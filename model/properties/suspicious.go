@@ -71,7 +71,8 @@ func (r *Report) suspiciousCommand(e Entry) {
 		}
 		at++
 		if c := written[at]; c != '\\' && c != 'u' && !isLineEnd(c) {
-			p := r.Add(diag.XSuspiciousValue, source.Span{Start: start + at - 1, End: start + at}, detail(diag.KindName, e.Key))
+			p := r.Add(diag.XSuspiciousValue, source.Span{Start: start + at - 1, End: start + at},
+				detail(diag.KindName, e.Key))
 			p.Reason = diag.Say("the shell does not get this backslash; write \\\\ for one")
 			p.Fixes = fix(diag.Say("Double the backslashes"), source.Edit{Place: p.Place, With: `\\`})
 		}

@@ -15,7 +15,7 @@ func IsConfig(file string) bool { return strings.HasPrefix(file, ConfigTemplates
 // LoopNames are the names that the section of an imported prefix has beside the imported variables.
 var LoopNames = []string{"instancePath", "instanceName", "cleanPath", "index", "first", "last"}
 
-// contextNames are the names at the top of the templates of scripts (PL-45). Templates of ConfigTemplates have them too.
+// contextNames are the names at the top of the templates of scripts (PL-45). ConfigTemplates have them too.
 var contextNames = []string{"importLists", "instance", "exports", "ancestors", "update"}
 
 // Loop returns the imported prefix of the innermost section that has one; "" if there is none.

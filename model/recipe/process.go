@@ -123,8 +123,8 @@ func (c Command) Blocks() bool {
 
 // serverWords are parts of every command for which Blocks is true or Source has a result.
 var serverWords = []string{
-	"python", "node", "corn", "flask", "php", "redis-server", "mysqld", "mariadbd", "postgres", "memcached", "mosquitto",
-	"etcd", "npm", "yarn", "catalina", "haproxy", "tail", "sleep", "nginx", "apache2", "httpd",
+	"python", "node", "corn", "flask", "php", "redis-server", "mysqld", "mariadbd", "postgres", "memcached",
+	"mosquitto", "etcd", "npm", "yarn", "catalina", "haproxy", "tail", "sleep", "nginx", "apache2", "httpd",
 }
 
 // MayServe is a fast test without a parser. It is false if no command of a script is a server.

@@ -80,8 +80,8 @@ func ScriptFor(s Sketch, action string) source.File {
 	fmt.Fprintf(&b, "#!/bin/sh\n# %s\nset -eu\n", sentences[action](s.Component))
 	switch action {
 	case "start":
-		b.WriteString("# This script must return. A server that stays in the foreground belongs in recipe.properties:\n" +
-			"# run = COMMAND\n")
+		b.WriteString("# This script must return. " +
+			"A server that stays in the foreground belongs in recipe.properties:\n# run = COMMAND\n")
 		given(&b, s.Exports, s.Imports)
 	case "update":
 		given(&b, nil, s.Imports)

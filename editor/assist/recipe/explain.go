@@ -16,7 +16,8 @@ var constants = map[string]i18n.Text{
 	"ROBOCONF_CLEAN_INSTANCE_PATH":          "The path of the instance as one word, from its root: for names of files.",
 	"ROBOCONF_CLEAN_REVERSED_INSTANCE_PATH": "The path of the instance as one word, from its end.",
 	"ROBOCONF_COMPONENT_NAME":               "The component of the instance.",
-	"ROBOCONF_CONFIG_DIR":                   "The folder with the files of `templates`, rendered before each start and update.",
+	"ROBOCONF_CONFIG_DIR": "The folder with the files of `templates`, " +
+		"rendered before each start and update.",
 	"ROBOCONF_DATA_DIR":                     "A folder of the instance that no deploy, upgrade or undeploy empties.",
 	"ROBOCONF_CONTEXT_FILE":                 "A file with all that is told here, as JSON; it is deleted afterwards.",
 	"ROBOCONF_DOMAIN":                       "The domain of the manager.",

@@ -35,8 +35,8 @@ func recipeKeys() []key {
 		},
 		load.KeyPackages: {
 			value: "${1:curl}",
-			does: "The Debian packages that the recipe needs. In containers they are part of the image; elsewhere the " +
-				"agent installs them.",
+			does: "The Debian packages that the recipe needs. In containers they are part of the image; " +
+				"elsewhere the agent installs them.",
 		},
 		load.KeyUser: {
 			value: "${1:www-data}",
@@ -44,17 +44,27 @@ func recipeKeys() []key {
 		},
 		load.KeySync: {
 			value: "${1:static/}",
-			does: "Patterns of files that the program reloads by itself, such as `*.css` or `static/`. Changes of them " +
-				"are copied without a restart.",
+			does: "Patterns of files that the program reloads by itself, such as `*.css` or `static/`. " +
+				"Changes of them are copied without a restart.",
 		},
 		load.KeyDrain: {
 			value: "${1:90s}", fallback: "60s",
 			does: "How long a stop waits until the importers have dropped the instance. With `0` it does not wait.",
 		},
-		load.KeyRestart:      {value: "${1:" + usual + "}", fallback: usual, values: []string{load.RestartNo, load.RestartOnFailure, usual}, does: "Whether a start that failed is tried again: `no`, `on-failure` without end, `on-failure:N` N times. A request to stop ends the tries, a corrected recipe begins them anew. A service that ends is started again too, by default without limit."},
-		load.KeyRestartDelay: {value: "${1:10s}", fallback: model.DefaultPolicy.Delay.String(), does: "The time before a failed start is tried again. It doubles with each try, up to 5 minutes. For a service, the default is 250ms."},
-		load.KeyJob:          {value: "true", fallback: "false", values: []string{"true", "false"}, does: "`true`: the start recipe does its work and ends, such as a migration of a database. Exit code 0 is success, and those that import from it start then. It is not run again when its imports change or the machine restarts."},
-		load.KeyOnLost:       {value: "${1|" + load.Withdraw + "," + load.Keep + "|}", fallback: load.Withdraw, values: []string{load.Withdraw, load.Keep}, does: "What becomes of the exports when the machine cannot be reached: `withdraw` takes them from those that import them until it is back, `keep` leaves them."},
+		load.KeyRestart: {
+			value: "${1:" + usual + "}", fallback: usual,
+			values: []string{load.RestartNo, load.RestartOnFailure, usual},
+			does: "Whether a start that failed is tried again: `no`, `on-failure` without end, " +
+				"`on-failure:N` N times. A request to stop ends the tries, a corrected recipe begins them anew. " +
+				"A service that ends is started again too, by default without limit.",
+		},
+		load.KeyRestartDelay: {
+			value: "${1:10s}", fallback: model.DefaultPolicy.Delay.String(),
+			does: "The time before a failed start is tried again. It doubles with each try, up to 5 minutes. " +
+				"For a service, the default is 250ms.",
+		},
+		load.KeyJob:    {value: "true", fallback: "false", values: []string{"true", "false"}, does: "`true`: the start recipe does its work and ends, such as a migration of a database. Exit code 0 is success, and those that import from it start then. It is not run again when its imports change or the machine restarts."},
+		load.KeyOnLost: {value: "${1|" + load.Withdraw + "," + load.Keep + "|}", fallback: load.Withdraw, values: []string{load.Withdraw, load.Keep}, does: "What becomes of the exports when the machine cannot be reached: `withdraw` takes them from those that import them until it is back, `keep` leaves them."},
 	}
 	list := make([]key, 0, len(load.RecipeKeys))
 	for _, name := range load.RecipeKeys {
