@@ -448,21 +448,21 @@ func TestApplyBringsTheRunToTheText(t *testing.T) {
 // A step that the manager rejects ends the plan, and the plan is not reported as applied.
 func TestARefusedStepIsTold(t *testing.T) {
 	app, without := application(t, ""), application(t, instances, "count: 2;", "")
-	s := New(simulator.New(app, simulator.Options{Seed: 1}), app, 0)
-	stale := s.Difference(without)
-	s.Apply(without, stale)
+	s := New(simulator.New(without, simulator.Options{Seed: 1}), without, 0)
+	stale := s.Difference(app)
+	s.Apply(app, stale)
 	rest(t, s)
 	if _, over, err := s.Applied(); !over || err != nil {
 		t.Fatalf("over %v: %v", over, err)
 	}
-	s.Apply(without, stale) // the machines were already removed
+	s.Apply(app, stale) // the machines were already added
 	if _, over, err := s.Applied(); !over || err == nil || !strings.Contains(err.Error(), "/app2") {
 		t.Errorf("over %v: %v", over, err)
 	}
 	if _, over, _ := s.Applied(); over {
 		t.Error("it is told twice")
 	}
-	s.Compare(app)
+	s.Compare(without)
 	if !s.View().Behind {
 		t.Error("the run counts as it is in the text")
 	}
