@@ -315,6 +315,7 @@ func allStarted(a managerd.App) bool {
 	behind := func(st manager.Status) bool {
 		return st.Restarting || st.Outdated != "" || st.Unknown || st.UpdateFailed()
 	}
-	return a.Version != 0 && a.Rollout.State != manager.RolloutRunning && a.All(lifecycle.DeployedStarted) &&
+	return a.Version != 0 && a.Rollout.State != manager.RolloutRunning &&
+		a.All(lifecycle.DeployedStarted) &&
 		!slices.ContainsFunc(a.Statuses, behind)
 }

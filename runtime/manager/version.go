@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/model"
-	"github.com/roboconf/workbench/model/recipe"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
 )
@@ -59,7 +58,10 @@ func (vs *Versions) Of(path string, i, parent *model.Instance) message.InstanceV
 
 func (vs *Versions) ofComponent(c *model.Component) message.InstanceVersion {
 	policy, files := vs.graph.Policy(c.Name), inherited(vs.graph, vs.recipes, c)
-	deploys, later := deployRecipe(vs.graph.Installer(c), files)
+	scripts := strings.EqualFold(vs.graph.Installer(c), "script")
+	deploys := slices.ContainsFunc(files, func(f message.File) bool { // whether something runs that may read files and values
+		return !scripts || serves(f.Name, lifecycle.Deploy) || f.Name == defaultScript
+	})
 	deploy := []string{policy.Packages, policy.User}
 	var start, config, all, imports []string
 	for _, f := range files {
@@ -72,7 +74,7 @@ func (vs *Versions) ofComponent(c *model.Component) message.InstanceVersion {
 		case f.Name == recipeSettings, policy.Synced(f.Name): // the settings that matter are in the policy
 		case strings.HasPrefix(f.Name, templatesFolder) && (policy.Service() || !deploys):
 			config = append(config, entry)
-		case deploys && !slices.Contains(later, f.Name):
+		case deploys && !(scripts && runsLater(f.Name)):
 			deploy = append(deploy, entry)
 		default:
 			start = append(start, entry)
@@ -99,26 +101,19 @@ func (vs *Versions) ofComponent(c *model.Component) message.InstanceVersion {
 const (
 	recipeSettings  = "recipe.properties"
 	templatesFolder = "templates/"
+	defaultScript   = "roboconf-templates/default.template"
 )
 
-// deployRecipe reports whether a deployment runs something that may read files and values. later are the scripts of
-// the other operations, which it is taken not to read.
-func deployRecipe(installer string, files []message.File) (deploys bool, later []string) {
-	if !strings.EqualFold(installer, "script") {
-		return len(files) > 0, nil
-	}
-	names := make([]string, len(files))
-	for k, f := range files {
-		names[k] = f.Name
-	}
-	script := recipe.Choose(names, lifecycle.Deploy.String()).File
-	later = []string{model.RunScript}
-	for _, op := range []lifecycle.Operation{lifecycle.Start, lifecycle.Update, lifecycle.Stop, lifecycle.Undeploy} {
-		if other := recipe.Choose(names, op.String()).File; other != script {
-			later = append(later, other)
-		}
-	}
-	return script != "", later
+// serves reports whether a file may be the script of an operation (PL-30).
+func serves(file string, op lifecycle.Operation) bool {
+	name, is := strings.CutPrefix(file, "scripts/"+op.String())
+	return is && !strings.Contains(name, "/") || file == "roboconf-templates/"+op.String()+".template"
+}
+
+// runsLater reports whether a file is a script of another operation than deploy, which is taken not to read it.
+func runsLater(file string) bool {
+	return file == model.RunScript || serves(file, lifecycle.Start) || serves(file, lifecycle.Update) ||
+		serves(file, lifecycle.Stop) || serves(file, lifecycle.Undeploy)
 }
 
 // IsProbeFile reports whether a file of a recipe has probes, their parameters or their parsed form. No recipe reads it.

@@ -102,7 +102,8 @@ func (s *site) expect(state manager.RolloutState, code string) {
 		got += s.serves[path]
 	}
 	if r := s.rollout(); r.State != state || got != code || s.lost != nil {
-		s.t.Fatalf("the workers serve %q, not %q; failed requests: %q\nrollout %+v\nrecipes %q\n%s", got, code, s.lost, r, s.Runs, s.States())
+		s.t.Fatalf("the workers serve %q, not %q; failed requests: %q\nrollout %+v\nrecipes %q\n%s",
+			got, code, s.lost, r, s.Runs, s.States())
 	}
 }
 

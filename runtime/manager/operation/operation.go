@@ -16,7 +16,7 @@ import (
 
 // Table returns the table of operations. Its values are operations of the manager.
 var Table = sync.OnceValue(func() *phrase.Table {
-	return phrase.New(Kinds, slices.Concat(forms(), formsOfRules())...)
+	return phrase.New(Kinds, slices.Concat(forms(), formsOfRollouts(), formsOfRules())...)
 })
 
 func forms() []phrase.Form {
@@ -26,7 +26,6 @@ func forms() []phrase.Form {
 		{Text: "stop {Path}", Value: manager.Request{State: lifecycle.DeployedStopped}, Does: "stop an instance; deploy it if it is not deployed"},
 		{Text: "stop all [{Path}]", Value: manager.StopAll{}, Does: "stop everything but machines, or everything from an instance down"},
 		{Text: "restart {Path}", Value: manager.Restart{}, Does: "stop an instance and what runs on it, then start them again"},
-		{Text: "reload {Path}", Value: manager.Reload{}, Does: "bring changed templates and synced files to an instance"},
 		{Text: "undeploy {Path}", Value: manager.Request{State: lifecycle.NotDeployed}, Does: "undeploy an instance and everything below it"},
 		{Text: "undeploy all [{Path}]", Value: manager.UndeployAll{}, Does: "undeploy everything, or everything from an instance down"},
 		{Text: "undeploy at once [{Path}]", Value: manager.UndeployAll{Now: true}, Does: "the same, without draining or stopping first"},
@@ -34,11 +33,6 @@ func forms() []phrase.Form {
 		{Text: "request {State} {Path}", Value: manager.Request{}, Does: "request any state; states that cannot be requested are refused"},
 		{Text: "cancel {ID:word} [{Path}]", Value: manager.Cancel{}, Does: "cancel what an operation has not finished"},
 		{Text: "resync", Value: manager.Resync{}, Does: "every agent publishes its exports again"},
-
-		{Text: "begin a rollout", Value: manager.Rollout{}, WriteOnly: true},
-		{Text: "pause rollout", Value: manager.PauseRollout{}, Does: "let the rollout begin no further step"},
-		{Text: "continue rollout", Value: manager.ContinueRollout{}, Does: "continue it; a step that failed is repeated"},
-		{Text: "abort rollout", Value: manager.AbortRollout{}, Does: "end it; a deployment returns to its last good release"},
 
 		{Text: "add {:instance}", Value: manager.Add{}, Does: "add an instance"},
 		{Text: "insert {:contents} with its contents", Value: manager.Add{}, WriteOnly: true},
@@ -84,6 +78,16 @@ func forms() []phrase.Form {
 		{Text: "move agent {Path}", Value: manager.MoveAgent{}, WriteOnly: true},
 		{Text: "reset agent {Path}", Value: manager.ResetAgent{}, WriteOnly: true},
 		{Text: "lose agent {Path}", Value: manager.LoseAgent{}, WriteOnly: true},
+	}
+}
+
+func formsOfRollouts() []phrase.Form {
+	return []phrase.Form{
+		{Text: "reload {Path}", Value: manager.Reload{}, Does: "bring changed templates and synced files to an instance"},
+		{Text: "begin a rollout", Value: manager.Rollout{}, WriteOnly: true},
+		{Text: "pause rollout", Value: manager.PauseRollout{}, Does: "let the rollout begin no further step"},
+		{Text: "continue rollout", Value: manager.ContinueRollout{}, Does: "continue it; a step that failed is repeated"},
+		{Text: "abort rollout", Value: manager.AbortRollout{}, Does: "end it; a deployment returns to its last good release"},
 	}
 }
 

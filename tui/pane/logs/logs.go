@@ -1,4 +1,4 @@
-// Package logs implements the pane with the output of recipes and services.
+// Package logs implements the pane with the output of instances.
 package logs
 
 import (
