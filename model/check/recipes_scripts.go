@@ -31,7 +31,7 @@ func (r *recipes) scripts(c *model.Component, dir string) (found []diag.Problem)
 		case choice.File == "" && action == "update":
 			found = append(found, r.missingUpdate(c, dir)...)
 		case heir:
-		case choice.File == "" && (action == "start" || action == "stop") && !policy.Service():
+		case choice.File == "" && (action == "start" || action == "stop" && !policy.Job) && !policy.Service():
 			p := onType(diag.XMissingScript, c.Name, c.Origin, detail(diag.KindName, action))
 			p.Fixes = r.addScript(c, dir, action)
 			found = append(found, p)

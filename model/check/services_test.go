@@ -53,6 +53,7 @@ func afterFix(t *testing.T, fsys fstest.MapFS, p diag.Problem, file string) stri
 func TestServicesWithoutFindings(t *testing.T) {
 	for _, files := range []map[string]string{
 		{webSettings: "run = serve"},
+		{webSettings: "job = true", webStart: "migrate $db_0_ip $port"},
 		{"web/scripts/run.sh": "#!/bin/sh\nhelper &\nexec serve\n"},
 		{webSettings: `run = x=1; nohup serve $x ${other:-2} $PATH $db_0_ip "$ROBOCONF_DATA_DIR" \\; # comment`},
 		{webSettings: "run = a & b & wait\nready = tcp $port\nreload = kill -HUP $MAINPID"},

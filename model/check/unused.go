@@ -112,7 +112,7 @@ func (s *subject) usedByRecipes(family []*model.Component, local string) bool {
 		if !ok {
 			continue
 		}
-		checked := local == "port" && s.graph.Policy(c.Name).Service() // by the check of readiness
+		checked := (local == "ip" || local == "port") && s.graph.Policy(c.Name).Service() // by the check of readiness
 		if checked || s.speaksOf(r, dir, s.graph.Installer(c), local, false) {
 			return true
 		}
