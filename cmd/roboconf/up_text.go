@@ -183,7 +183,8 @@ func (w *upWriter) change(at string, e feed.Event) {
 
 func failureOf(f *lifecycle.Failure) string {
 	text := " (" + f.String()
-	if code := fmt.Sprintf("exit code %d", f.ExitCode); f.ExitCode != 0 && !strings.Contains(f.Message, code) {
+	code, short := fmt.Sprintf("exit code %d", f.ExitCode), fmt.Sprintf("exit %d", f.ExitCode)
+	if f.ExitCode != 0 && !strings.Contains(f.Message, code) && f.Message != short {
 		text += ", " + code
 	}
 	return text + ")"

@@ -70,7 +70,7 @@ func (s *Running) Follow(ctx context.Context, rolloutID int, progress func(strin
 	var r manager.RolloutStatus
 	told, waited := -1, ""
 	ended := func(a managerd.App) bool {
-		if r = a.Rollout; r.ID == rolloutID && r.Upgraded > told && r.Upgrades > 1 {
+		if r = a.Rollout; r.ID == rolloutID && r.Upgraded > told && r.Upgrades > 0 {
 			told = r.Upgraded
 			progress(fmt.Sprintf("rollout %d: upgraded %d of %d", r.ID, r.Upgraded, r.Upgrades))
 		}
