@@ -173,7 +173,7 @@ func TestValuesInAnyLetterCase(t *testing.T) {
 // Live reload is on by default, and the former setting counts without the new one.
 func TestLiveReload(t *testing.T) {
 	for text, want := range map[string]bool{
-		"": true, "apply = saved": true, "apply = asked": false, "live-reload = no": false,
+		"": true, "apply = saved": true, "apply = asked": false, "live-reload = false": false,
 		"apply = asked\nlive-reload = on": true,
 	} {
 		if s, problems := Read(text); len(problems) > 0 || LiveReload(s.Values) != want {
