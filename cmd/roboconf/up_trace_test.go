@@ -11,6 +11,7 @@ import (
 // A trace has what a user would read of a run; imports alone, operations that went well are not in it.
 func TestEntryOf(t *testing.T) {
 	started, starting := lifecycle.DeployedStarted, lifecycle.Starting
+	failure := &lifecycle.Failure{Operation: "start", Message: "no license"}
 	for _, tt := range []struct {
 		event feed.Event
 		want  string
@@ -22,9 +23,10 @@ func TestEntryOf(t *testing.T) {
 		{feed.Event{Path: "/a", What: feed.Changed, From: started, To: started, Cause: "MySQL appeared"}, ""},
 		{feed.Event{Path: "/a", What: feed.Changed, From: started, To: lifecycle.Problem, Cause: "silent"}, "state started -> problem silent!"},
 		{
-			feed.Event{Path: "/a", What: feed.Changed, From: starting, To: starting, Failure: &lifecycle.Failure{Operation: "start", Message: "no license"}},
-			"state starting -> starting start: no license!",
+			feed.Event{Path: "/a", What: feed.Changed, From: starting, To: lifecycle.Unresolved, Failure: failure},
+			"state starting -> unresolved start: no license!",
 		},
+		{feed.Event{Path: "/a", What: feed.Changed, From: starting, To: starting, Failure: failure}, ""}, // left over
 		{feed.Event{Path: "/a", What: feed.Created}, "state  -> not deployed "},
 		{feed.Event{Path: "/a", What: feed.Deleted}, "state not deployed ->  "},
 		{feed.Event{Path: "/a", What: feed.Finished, Cause: "done"}, ""},

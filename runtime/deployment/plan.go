@@ -154,7 +154,7 @@ func (f *Record) makePlan(
 		return c, err
 	}
 	w := want(t, restart)
-	w.Context, w.FixedHosts = f.context(t.Targets), f.Platform().HostsStay
+	w.Context, w.FixedHosts = f.context(t.Targets)+f.limitsText(), f.Platform().HostsStay
 	c.Diff, c.Warnings = plan.Make(w, app.Have()), f.warnings()
 	f.planLimits(&c, app)
 	var err error

@@ -3,6 +3,7 @@ package deployment
 import (
 	"context"
 	"errors"
+	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -81,12 +82,22 @@ func (s *Running) limit(ctx context.Context) error {
 	return err
 }
 
-// planLimits adds a step if the preferences have other limits than the manager. Apply reports invalid ones.
+// limitsText returns the limits of the preferences for the digest of a plan; "" if they set none.
+func (f *Record) limitsText() string {
+	p, _ := preferences.Read(f.Source)
+	if limits, set, _ := p.Limits(); set {
+		return fmt.Sprintf(" %v", limits)
+	}
+	return ""
+}
+
+// planLimits adds a step if the preferences have other limits than the manager. The step has no operation, because
+// limits concern all applications: Begin sets them before the rollout, and reports invalid ones.
 func (f *Record) planLimits(c *Plan, app managerd.App) {
 	p, _ := preferences.Read(f.Source)
 	if limits, set, _ := p.Limits(); set && !c.New && limits != app.Automation.Limits {
 		c.Diff.Steps = append(c.Diff.Steps, plan.Step{
-			Number: len(c.Diff.Steps) + 1, Kind: plan.Scripts, Reason: preferences.File + " changed", Op: limits,
+			Number: len(c.Diff.Steps) + 1, Kind: plan.Scripts, Reason: preferences.File + " changed",
 		})
 	}
 }
