@@ -93,20 +93,8 @@ func (p *Pane) drawPlaces(g *cell.Grid, f pane.Frame, brief bool) int {
 	if at.Deployed != "" {
 		y = paragraph(g, t, 1, y, "Already deployed: "+at.Deployed, theme.Text)
 	}
-	if p.atOpen() && p.silent() {
-		y = paragraph(g, t, 1, y, "Its manager does not answer, so the states are not known.", theme.Warning)
-	}
-	if p.atOpen() && p.view != nil && p.view.Rollout.Open() {
-		text, role := pane.RolloutLine(t, p.view.Rollout)
-		y = paragraph(g, t, 1, y, text, role)
-	}
 	if p.atOpen() {
-		y = p.drawDrifts(g, t, y)
-		most := 5
-		if brief {
-			most = 1
-		}
-		y = p.drawReleases(g, t, y, most)
+		y = p.drawOpen(g, t, y, brief)
 	}
 	if p.unsaved {
 		y = paragraph(g, t, 1, y, "Unsaved text is not in the plan.", theme.Warning)
@@ -119,6 +107,22 @@ func (p *Pane) drawPlaces(g *cell.Grid, f pane.Frame, brief bool) int {
 		}
 	}
 	return drawNeeds(g, t, y, "Targets of the project", p.found.Targets, brief)
+}
+
+// drawOpen draws what is known of the open deployment, and returns the next free line.
+func (p *Pane) drawOpen(g *cell.Grid, t *theme.Theme, y int, brief bool) int {
+	if p.silent() {
+		y = paragraph(g, t, 1, y, "Its manager does not answer, so the states are not known.", theme.Warning)
+	}
+	if p.view != nil && p.view.Rollout.Open() {
+		text, role := pane.RolloutLine(t, p.view.Rollout)
+		y = paragraph(g, t, 1, y, text, role)
+	}
+	most := 5
+	if brief {
+		most = 1
+	}
+	return p.drawReleases(g, t, p.drawDrifts(g, t, y), most)
 }
 
 // listError says why the destinations are not listed. Severe problems are not quoted: their pane has them.
