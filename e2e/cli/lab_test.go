@@ -145,7 +145,7 @@ func TestRealLabByKeys(t *testing.T) {
 	p.Keys("f5", "l")
 	p.See("Do this in the lab? 10 steps", "create machine /front (VM)")
 	p.Keys("enter")
-	p.until("LAB pretended  ●10/10")
+	p.until("LAB pretended live reload  ●10/10")
 
 	p.choose("/back/mysql")
 	p.causes("/back/mysql", lifecycle.DeployedStopped, "t")

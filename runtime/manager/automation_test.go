@@ -137,6 +137,20 @@ func TestHoldEndsWithItsProcess(t *testing.T) {
 	}
 }
 
+// MG-92: a rollout holds the rules while it runs, also in the next process, and releases them when it is paused.
+func TestRolloutHoldsRules(t *testing.T) {
+	d := deployed(t, elastic(growAndShrink...))
+	held := func() bool { return d.m.Automation("app").Rules[0].Hold == "a plan is being applied" }
+	d.must(t, manager.Rollout{Steps: []manager.RolloutStep{{Op: manager.Restart{Path: "/lb-vm/apache"}}}})
+	begun := held()
+	d.m = manager.Restore(manager.Config{Epoch: "n"}, d.m.Journal())
+	d.step(d.m.Restored())
+	restored := held()
+	if d.must(t, manager.PauseRollout{}); !begun || !restored || held() {
+		t.Errorf("held at first: %v, after a restart: %v, during the pause: %v", begun, restored, held())
+	}
+}
+
 // AU-30, AU-51: the first machine is never removed, and rules stay below the limit of machines.
 func TestLimits(t *testing.T) {
 	d := deployed(t, elastic(growAndShrink...))

@@ -16,7 +16,8 @@ import (
 
 // MG-52: data in earlier formats can still be read: the journal of busy, then everyEvent, as written by that version.
 func TestEarlierFormatsAreRead(t *testing.T) {
-	for _, file := range []string{"testdata/format1.txt", "testdata/format2.txt", "testdata/format3.txt", "testdata/format4.txt"} {
+	for format := 1; format <= 5; format++ {
+		file := fmt.Sprintf("testdata/format%d.txt", format)
 		t.Run(file, func(t *testing.T) { formatIsRead(t, file) })
 	}
 }

@@ -79,35 +79,32 @@ if an agent is killed at step 2, check /app1/tomcat, /app1/tomcat/guestbook`},
 		"one Tomcat more": {from(lamp(t), lamp(t, "count: 2", "count: 3")), `about 17s; then 13 of 13 instances are started
 safe at 1 of 2 steps if network, agents or manager fail for a minute
 if an agent is killed at step 2, check /app3/tomcat, /app3/tomcat/guestbook
-the way back takes about 2.2s`},
-		"one Tomcat less": {from(lamp(t), lamp(t, "count: 2", "count: 1")), `about 2.3s; then 7 of 7 instances are started
+the way back takes about 4s`},
+		"one Tomcat less": {from(lamp(t), lamp(t, "count: 2", "count: 1")), `about 5.7s; then 7 of 7 instances are started
 safe at 2 of 2 steps if network, agents or manager fail for a minute
 the way back takes about 17s
 step 1 removes what was stored there; no way back restores that`},
-		"another database": {from(lamp(t), lamp(t, "name: mysql", "name: mariadb")), `about 8.5s; then 10 of 10 instances are started
-during step 1, for 3.6s, 7 of the 9 instances that run stay started; without an import: /app2/tomcat/guestbook, /app1/tomcat/guestbook
+		"another database": {from(lamp(t), lamp(t, "name: mysql", "name: mariadb")), `about 10s; then 10 of 10 instances are started
+during step 1, for 5.3s, 7 of the 9 instances that run stay started; without an import: /app2/tomcat/guestbook, /app1/tomcat/guestbook
 during step 4, for 4.9s, 7 of the 9 instances that run stay started
-safe at 2 of 4 steps if network, agents or manager fail for a minute
-if an agent is killed at step 1, check /app1/tomcat/guestbook, /app2/tomcat/guestbook, /back/mariadb, /back/mysql
+safe at 3 of 4 steps if network, agents or manager fail for a minute
 if an agent is killed at step 4, check /app1/tomcat/guestbook, /app2/tomcat/guestbook, /back/mariadb
-the way back takes about 8.3s
+the way back takes about 9.8s
 step 1 removes what was stored there; no way back restores that`},
-		"another default of the Tomcats": {from(lamp(t), lamp(t, "port = 8080", "port = 8081")), `about 12s; then 10 of 10 instances are started
-during step 2, for 6.8s, 8 of the 10 instances that run stay started
-during step 3, for 5.1s, 8 of the 10 instances that run stay started
+		"another default of the Tomcats": {from(lamp(t), lamp(t, "port = 8080", "port = 8081")), `about 13s; then 10 of 10 instances are started
+during step 2, for 7.8s, 8 of the 10 instances that run stay started
+during step 3, for 5.5s, 8 of the 10 instances that run stay started
 safe at 3 of 3 steps if network, agents or manager fail for a minute
-the way back takes about 10s`},
-		"another port of both Tomcats": {from(lamp(t), lamp(t, "name: tomcat;", "name: tomcat;\n\t\tTomcat.port: 8081;")), `about 23s; then 10 of 10 instances are started
-during step 1, for 3s, 8 of the 10 instances that run stay started
+the way back takes about 12s`},
+		"another port of both Tomcats": {from(lamp(t), lamp(t, "name: tomcat;", "name: tomcat;\n\t\tTomcat.port: 8081;")), `about 25s; then 10 of 10 instances are started
+during step 1, for 4s, 8 of the 10 instances that run stay started
 during step 4, for 9.5s, 8 of the 10 instances that run stay started; without an import: /app1/tomcat/guestbook
-during step 5, for 2.5s, 8 of the 10 instances that run stay started
+during step 5, for 3s, 8 of the 10 instances that run stay started
 during step 8, for 8.4s, 8 of the 10 instances that run stay started; without an import: /app2/tomcat/guestbook
-safe at 4 of 8 steps if network, agents or manager fail for a minute
-if an agent is killed at step 1, check /app1/tomcat, /app1/tomcat/guestbook
-if an agent is killed at step 4, check /app1/tomcat, /app1/tomcat/guestbook
-if an agent is killed at step 5, check /app2/tomcat, /app2/tomcat/guestbook
-if an agent is killed at step 8, check /app2/tomcat, /app2/tomcat/guestbook
-the way back takes about 23s
+safe at 6 of 8 steps if network, agents or manager fail for a minute
+if an agent is killed at step 4, check /app1/tomcat/guestbook
+if an agent is killed at step 8, check /app2/tomcat/guestbook
+the way back takes about 11s
 step 1 removes what was stored there; no way back restores that`},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -14,10 +14,10 @@ type Recipe struct{ kept }
 
 var _ langquery.Language = Recipe{}
 
-// recipeKeys returns the keys of load.RecipeKeys, in their order.
-func recipeKeys() []key {
+// describedKeys returns the keys of recipe.properties that have a text of their own, by name.
+func describedKeys() map[string]key {
 	usual := load.RestartValue(model.DefaultPolicy.Retries)
-	known := map[string]key{
+	return map[string]key{
 		load.KeyRun: {
 			value: "${1:command}",
 			does: "A shell command that stays in the foreground, with the variables of a script. The agent keeps it " +
@@ -66,6 +66,11 @@ func recipeKeys() []key {
 		load.KeyJob:    {value: "true", fallback: "false", values: []string{"true", "false"}, does: "`true`: the start recipe does its work and ends, such as a migration of a database. Exit code 0 is success, and those that import from it start then. It is not run again when its imports change or the machine restarts."},
 		load.KeyOnLost: {value: "${1|" + load.Withdraw + "," + load.Keep + "|}", fallback: load.Withdraw, values: []string{load.Withdraw, load.Keep}, does: "What becomes of the exports when the machine cannot be reached: `withdraw` takes them from those that import them until it is back, `keep` leaves them."},
 	}
+}
+
+// recipeKeys returns the keys of load.RecipeKeys, in their order.
+func recipeKeys() []key {
+	known := describedKeys()
 	list := make([]key, 0, len(load.RecipeKeys))
 	for _, name := range load.RecipeKeys {
 		k, ok := known[name]

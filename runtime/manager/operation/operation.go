@@ -25,7 +25,6 @@ func forms() []phrase.Form {
 		{Text: "start {Path}", Value: manager.Request{State: lifecycle.DeployedStarted}, Does: "deploy and start an instance"},
 		{Text: "stop {Path}", Value: manager.Request{State: lifecycle.DeployedStopped}, Does: "stop an instance; deploy it if it is not deployed"},
 		{Text: "stop all [{Path}]", Value: manager.StopAll{}, Does: "stop everything but machines, or everything from an instance down"},
-		{Text: "restart {Path}", Value: manager.Restart{}, Does: "stop an instance and what runs on it, then start them again"},
 		{Text: "undeploy {Path}", Value: manager.Request{State: lifecycle.NotDeployed}, Does: "undeploy an instance and everything below it"},
 		{Text: "undeploy all [{Path}]", Value: manager.UndeployAll{}, Does: "undeploy everything, or everything from an instance down"},
 		{Text: "undeploy at once [{Path}]", Value: manager.UndeployAll{Now: true}, Does: "the same, without draining or stopping first"},
@@ -83,6 +82,7 @@ func forms() []phrase.Form {
 
 func formsOfRollouts() []phrase.Form {
 	return []phrase.Form{
+		{Text: "restart {Path}", Value: manager.Restart{}, Does: "stop an instance and what runs on it, then start them again"},
 		{Text: "reload {Path}", Value: manager.Reload{}, Does: "bring changed templates and synced files to an instance"},
 		{Text: "begin a rollout", Value: manager.Rollout{}, WriteOnly: true},
 		{Text: "pause rollout", Value: manager.PauseRollout{}, Does: "let the rollout begin no further step"},

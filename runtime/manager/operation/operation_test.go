@@ -105,7 +105,7 @@ func TestEveryOperationIsInTheTable(t *testing.T) {
 		t.Fatal(err)
 	}
 	known := map[string]bool{}
-	for _, f := range slices.Concat(forms(), formsOfRules()) {
+	for _, f := range slices.Concat(forms(), formsOfRollouts(), formsOfRules()) {
 		known[reflect.TypeOf(f.Value).Name()] = true
 	}
 	found := 0
