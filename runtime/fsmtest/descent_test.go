@@ -82,3 +82,17 @@ func TestDescentIsBounded(t *testing.T) {
 		t.Errorf("mysql, which was asked to start, is %s", got)
 	}
 }
+
+// LC-82.7: a machine whose software is still stopping stays when the one inside it cannot be terminated.
+func TestTerminationFailsDuringAStop(t *testing.T) {
+	b := New(&model.Application{
+		Graph:     Graph("VM target", "Box < VM target", "Web < VM"),
+		Instances: Tree("/vm VM", "/vm/box Box", "/vm/web Web"),
+	})
+	do(t, b, manager.DeployAndStart{})
+	b.Hold, b.Terminate = true, func(string) string { return "the cloud is closed" }
+	do(t, b, undeploy("/vm"))
+	b.End("/vm", agent.Ended{})
+	b.Advance(10 * time.Minute)
+	want(t, b, "ST ST S")
+}

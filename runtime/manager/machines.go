@@ -209,6 +209,7 @@ func (m *Manager) terminated(a *app, k int32, text string) {
 		if a.nodes[outer.node].state != lifecycle.Undeploying {
 			break
 		}
+		m.setDrain(a, r, nil)
 		outer.renewed = 0     // new requests go to the machine that still exists
 		if outer.needsSetup { // the termination cancelled its set-up
 			outer.ready, outer.before = true, lifecycle.Problem

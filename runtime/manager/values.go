@@ -164,6 +164,7 @@ func (m *Manager) reload(a *app, path string) error {
 	case a.nodes[i].machine:
 		return fmt.Errorf("reload %s: it is a machine", path)
 	case a.meantToRun(i):
+		m.touch(a)
 		m.send(a, a.nodes[i].host, &message.InstanceRequest{Path: path, Status: lifecycle.DeployedStarted}, m.corr)
 	}
 	return nil
