@@ -151,7 +151,7 @@ func (p *staging) shrinks(t *testing.T) {
 	wait.True(t, "the release of the host", func() bool {
 		return p.Run(t, host[1], "test -e .roboconf/machine || echo free") == "free\n"
 	})
-	if got := p.Run(t, host[1], "cat "+endsFile); got != "stop Page\nundeploy Page\nstop Web\nundeploy Web\n" {
+	if got := p.Run(t, host[1], "cat "+endsFile); got != "stop Page\nstop Web\nundeploy Page\nundeploy Web\n" {
 		t.Errorf("these recipes ran on the host of /web2:\n%s", got)
 	}
 }
