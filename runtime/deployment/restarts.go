@@ -5,7 +5,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/recipe"
@@ -14,24 +13,6 @@ import (
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/plan"
 )
-
-// announceRestarts says which instances a plan restarts, and why.
-func announceRestarts(p plan.Plan, progress func(string)) {
-	var details []string
-	paths := map[string][]string{}
-	for _, step := range p.Steps {
-		if step.Kind != plan.Restart {
-			continue
-		}
-		if paths[step.Detail] == nil {
-			details = append(details, step.Detail)
-		}
-		paths[step.Detail] = append(paths[step.Detail], step.Path)
-	}
-	for _, detail := range details {
-		progress("start again " + detail + ": " + strings.Join(paths[detail], ", "))
-	}
-}
 
 // stuckError is an api.ErrStuck with a text of its own.
 type stuckError string
