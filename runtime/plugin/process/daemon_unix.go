@@ -8,8 +8,10 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	ossignal "os/signal"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
@@ -22,12 +24,23 @@ import (
 // for RLIMIT_LOCKS is -x in bash and BusyBox, -w in dash.
 const gate = `read -r m <&3 || exit; { ulimit -S -x "$m" || ulimit -S -w "$m"; } 2>/dev/null; exec "$@" 3<&-`
 
+// catchIgnored keeps daemons from inheriting ignored signals, as after nohup, because a shell cannot trap those (POSIX,
+// trap). A signal with a handler gets its default action in a new program. This process still does nothing on it.
+var catchIgnored = sync.OnceFunc(func() {
+	for _, s := range []os.Signal{syscall.SIGHUP, syscall.SIGINT} {
+		if ossignal.Ignored(s) {
+			ossignal.Notify(make(chan os.Signal, 1), s)
+		}
+	}
+})
+
 // Spawn starts a daemon of a machine in its own session, with both streams in a file. Its program runs only after
 // record has succeeded, so no crash leaves a daemon that is not recorded.
 func Spawn(c Command, output *os.File, machine procmark.Mark, record func(ID) error) (*Daemon, error) {
 	if line := shebang(c.Path); strings.HasSuffix(line, "\r") {
 		return nil, errors.New("interpreter not found: " + crlf(c.Path, line))
 	}
+	catchIgnored()
 	closed, open, err := os.Pipe()
 	if err != nil {
 		return nil, fmt.Errorf("create a pipe: %w", err)
