@@ -15,3 +15,6 @@ func open(path string) (*os.File, error) {
 	}
 	return os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
 }
+
+// Close unlocks a file and closes it.
+func Close(f *os.File) error { return f.Close() }

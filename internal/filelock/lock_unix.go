@@ -27,6 +27,13 @@ func TryLock(f *os.File) error {
 	}
 }
 
+// Close unlocks a file and closes it. Closing alone keeps the lock while a child process between fork and exec has a copy
+// of the descriptor, see flock(2).
+func Close(f *os.File) error {
+	_ = syscall.Flock(int(f.Fd()), syscall.LOCK_UN) // closing unlocks it at the latest
+	return f.Close()
+}
+
 func open(path string) (*os.File, error) {
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {

@@ -91,12 +91,17 @@ safe at 3 of 4 steps if network, agents or manager fail for a minute
 if an agent is killed at step 4, check /app1/tomcat/guestbook, /app2/tomcat/guestbook, /back/mariadb
 the way back takes about 9.8s
 step 1 removes what was stored there; no way back restores that`},
-		"another default of the Tomcats": {from(lamp(t), lamp(t, "port = 8080", "port = 8081")), `about 13s; then 10 of 10 instances are started
+		"another default of the Tomcats": {
+			from(lamp(t), lamp(t, "port = 8080", "port = 8081")),
+			`about 13s; then 10 of 10 instances are started
 during step 2, for 7.8s, 8 of the 10 instances that run stay started
 during step 3, for 5.5s, 8 of the 10 instances that run stay started
 safe at 3 of 3 steps if network, agents or manager fail for a minute
-the way back takes about 12s`},
-		"another port of both Tomcats": {from(lamp(t), lamp(t, "name: tomcat;", "name: tomcat;\n\t\tTomcat.port: 8081;")), `about 25s; then 10 of 10 instances are started
+the way back takes about 12s`,
+		},
+		"another port of both Tomcats": {
+			from(lamp(t), lamp(t, "name: tomcat;", "name: tomcat;\n\t\tTomcat.port: 8081;")),
+			`about 25s; then 10 of 10 instances are started
 during step 1, for 4s, 8 of the 10 instances that run stay started
 during step 4, for 9.5s, 8 of the 10 instances that run stay started; without an import: /app1/tomcat/guestbook
 during step 5, for 3s, 8 of the 10 instances that run stay started
@@ -105,7 +110,8 @@ safe at 6 of 8 steps if network, agents or manager fail for a minute
 if an agent is killed at step 4, check /app1/tomcat/guestbook
 if an agent is killed at step 8, check /app2/tomcat/guestbook
 the way back takes about 11s
-step 1 removes what was stored there; no way back restores that`},
+step 1 removes what was stored there; no way back restores that`,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := Rehearse(c.scene)

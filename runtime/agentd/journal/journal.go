@@ -370,7 +370,7 @@ func (j *Journal) Close() error {
 		errs = append(errs, j.log.Close())
 		j.log = nil
 	}
-	return errors.Join(append(errs, j.lock.Close())...)
+	return errors.Join(append(errs, filelock.Close(j.lock))...)
 }
 
 // Wipe deletes the content of the journal and closes it (LC-106).

@@ -84,11 +84,14 @@ func (m *Machines) start(machine target.Machine, recipes string) error {
 	c := m.config(a, recipes)
 	c.Dir, c.Address = m.folder(machine.Key), machine.Address
 	ctx, cancel := context.WithCancel(context.Background())
-	done := make(chan struct{})
+	done, previous := make(chan struct{}), a.done
 	a.cancel, a.done, a.starts = cancel, done, a.starts+1
 	m.options.Cut(identity(machine.Key), false)
 	go func() {
 		defer close(done)
+		if previous != nil {
+			<-previous // after its goodbye, that agent still has the folder
+		}
 		if err := agentd.Run(ctx, c); err != nil && ctx.Err() == nil {
 			m.t.Errorf("the agent of %s: %v", c.Scope, err)
 		}
