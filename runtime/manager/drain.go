@@ -199,7 +199,7 @@ func (m *Manager) retire(a *app, k int32) {
 	h := &a.hosts[k]
 	m.setDrain(a, k, nil) // the waiting requests are dropped with the machine
 	m.withdrawExports(a, k)
-	if h.pace == abrupt || !m.settings.drains || !m.online || h.before != lifecycle.DeployedStarted || h.model == "" {
+	if h.pace == abrupt || !m.settings.drains || h.before != lifecycle.DeployedStarted || h.model == "" {
 		return
 	}
 	d := &drain{path: a.nodes[h.node].path, phase: updating, until: m.now.Add(a.drainLimit(h.node))}
