@@ -14,7 +14,6 @@ import (
 	"github.com/roboconf/workbench/internal/clitest"
 	"github.com/roboconf/workbench/internal/seed"
 	"github.com/roboconf/workbench/internal/wait"
-	"github.com/roboconf/workbench/runtime/deployment/deploymenttest/fixture"
 )
 
 // Whatever is killed while an instance is stopped and started again, a terminal or the manager: each recipe runs once.
@@ -22,7 +21,7 @@ func TestClientsAndManagersAreKilled(t *testing.T) {
 	t.Parallel()
 	chance := seed.Rand(t)
 	u := newUser(t)
-	dir, told := recorded(t)
+	dir, told := u.recorded(t)
 	up := u.startUp(t, dir)
 	const (
 		rounds                  = 6
@@ -83,15 +82,20 @@ func TestClientsAndManagersAreKilled(t *testing.T) {
 }
 
 // recorded returns an application whose recipes append their action to a file.
-func recorded(t *testing.T) (dir, told string) {
+func (u *user) recorded(t *testing.T) (dir, told string) {
 	t.Helper()
-	dir, told = fixture.App(t, "trial", nil), filepath.Join(t.TempDir(), "told")
+	dir = filepath.Join(t.TempDir(), "trial")
+	told = filepath.Join(t.TempDir(), "told")
+	u.roboconf(t, "", "new", dir, "--from", "hello")
+	scripts := filepath.Join(dir, "graph", "Server", "scripts")
 	for _, action := range []string{"deploy", "start", "stop", "undeploy", "update"} {
 		text := "#!/bin/sh\n"
 		if action == "start" || action == "stop" {
 			text += "echo " + action + " >>'" + told + "'\n"
 		}
-		fixture.Write(t, dir, fixture.Files{"graph/Server/scripts/" + action + ".sh": text})
+		if err := os.WriteFile(filepath.Join(scripts, action+".sh"), []byte(text), 0o755); err != nil {
+			t.Fatal(err)
+		}
 	}
 	return dir, told
 }

@@ -27,15 +27,6 @@ func (s *Store) blobPath(digest string) (string, error) {
 	return filepath.Join(s.dir, blobFolder, digest[:2], digest), nil
 }
 
-// HasBlob reports whether the store has the file with a digest.
-func (s *Store) HasBlob(digest string) bool {
-	path, err := s.blobPath(digest)
-	if err == nil {
-		_, err = os.Stat(path)
-	}
-	return err == nil
-}
-
 // PutBlob stores the content of a recipe file under its digest (MS-65). It does not write an existing one again.
 func (s *Store) PutBlob(content io.Reader) (digest string, size int64, err error) {
 	dir := filepath.Join(s.dir, blobFolder)
@@ -56,7 +47,7 @@ func (s *Store) PutBlob(content io.Reader) (digest string, size int64, err error
 	if err != nil {
 		return "", 0, err
 	}
-	if s.HasBlob(digest) {
+	if _, err := os.Stat(path); err == nil {
 		return digest, size, nil
 	}
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {

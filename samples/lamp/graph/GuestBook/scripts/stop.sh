@@ -1,7 +1,6 @@
 #!/bin/bash
-# Unloads the application; waits until Tomcat has done it, so that the next start does not see the old page.
+# Unloads the application from Tomcat; its files stay.
 set -eu
 . ./settings.sh
 
 rm -f "$context"
-until [[ $(status) =~ ^(404)?$ ]]; do sleep 0.1; done

@@ -3,4 +3,5 @@
 set -eu
 . ./settings.sh
 
+./stop.sh
 rm -rf "$app"

@@ -1,5 +1,7 @@
 #!/bin/bash
-# Removes the folder of this Tomcat.
+# Removes the folder of this instance. The packages stay, because another instance may use them.
 set -eu
+. ./settings.sh
 
-rm -rf "$base-$ROBOCONF_DOMAIN"
+./stop.sh
+rm -rf "$CATALINA_BASE"
