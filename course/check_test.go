@@ -67,9 +67,9 @@ func TestChecks(t *testing.T) {
 		{still, "HAProxy exports port", true},
 		{still, "HAProxy exports HAProxy.port", true},
 		{still, "HAProxy exports prot", false},
-		{still, "HAProxy imports Tomcat.port", true},
+		{still, "HAProxy imports GuestBook.port", true},
 		{still, "HAProxy imports Tomcat.base", false},
-		{still, "HAProxy needs Tomcat.port", true},
+		{still, "HAProxy needs GuestBook.port", true},
 		{still, "nobody needs Tomcat.port", false},
 		{still, "instance /app2/tomcat", true}, // by count
 		{still, "instance /app3/tomcat", false},
@@ -99,7 +99,7 @@ func TestChecks(t *testing.T) {
 		{started, "/back was problem", false},
 		{broken, "fault crash /back", true},
 		{broken, "fault heal /back", false},
-		{healed, "/front/haproxy survived", true},
+		{healed, "/app1/tomcat survived", true},
 		{started, "/front/haproxy survived", false}, // there was no fault
 		{healed, "/back/mysql survived", false},
 		{healed, "/back recovered", true},

@@ -12,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/model/command"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/probe"
+	"github.com/roboconf/workbench/model/properties"
 	"github.com/roboconf/workbench/model/rule"
 	"github.com/roboconf/workbench/model/syntax"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -38,6 +39,7 @@ func TestSamplesHaveNoFinding(t *testing.T) {
 // layouts are the formatters of the languages, by extension.
 var layouts = map[string]func(string) string{
 	".graph": syntax.Format, ".instances": syntax.Format, ".commands": command.Format, ".drl": rule.Format, ".measures": probe.Format,
+	".properties": properties.Format,
 }
 
 func TestSamplesAreLaidOut(t *testing.T) {
@@ -64,13 +66,16 @@ func TestSamplesStart(t *testing.T) {
 	})
 }
 
-// A user can follow: a README, and a service or a script for every action that is needed.
+// A user can follow: a README, the rollout file, and a service or a script for every action that is needed.
 func TestSamplesAreWhole(t *testing.T) {
 	each(t, func(t *testing.T, s Sample) {
 		all := texts(t, s)
 		app := load.Dir(s.FS, load.Options{}, nil).App
 		if !strings.HasPrefix(all["README.md"], "# "+s.Name+"\n") {
 			t.Error("README.md is missing, or has another title")
+		}
+		if !app.Rollout {
+			t.Errorf("%s is missing", model.RolloutFile)
 		}
 		for _, c := range app.Graph.Components() {
 			if app.Graph.IsMachine(c) {
@@ -112,6 +117,25 @@ func TestRecipesAreStrict(t *testing.T) {
 			}
 		}
 	})
+}
+
+// The commands of recipe.properties count as shell. Comments and empty lines do not.
+func TestLampNeedsLittleShell(t *testing.T) {
+	lamp, lines := All()[0], 0
+	for name, text := range texts(t, lamp) {
+		if path.Base(name) == load.RecipeFile {
+			for _, key := range []string{load.KeyRun, load.KeyReady, load.KeyReload} {
+				if e, ok := properties.Parse(text).Find(key); ok {
+					lines += 1 + strings.Count(e.ValueSpan.Of(text), "\n")
+				}
+			}
+		} else if strings.HasPrefix(name, "graph/") && path.Ext(name) == ".sh" {
+			lines += len(regexp.MustCompile(`(?m)^[ \t]*[^#\s]`).FindAllString(text, -1))
+		}
+	}
+	if t.Logf("%d lines", lines); lines == 0 || lines > 100 {
+		t.Errorf("the recipes of %s have %d lines of shell, want at most 100", lamp.Name, lines)
+	}
 }
 
 // Samples run side by side: each publishes ports of this host that no other one takes.

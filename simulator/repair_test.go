@@ -75,11 +75,12 @@ func TestTwoReplacementsAnHour(t *testing.T) {
 
 // Each event of the platform reaches its rule, with the instance.
 func TestEventsOfThePlatform(t *testing.T) {
+	const book = "/app1/tomcat/guestbook" // it has scripts, so its tries end
 	for _, tt := range []struct{ event, before, cause, instance string }{
 		{"@problem", "run 1h", "pause /app1\nrun 5m", "/app1"},
 		{"@recovered", "pause /app1\nrun 5m", "heal\nrun 5m", "/app1"},
-		{"@start-failed", "stop /front/haproxy\nrun 1m", "fail start /front/haproxy 1000\nstart /front/haproxy\nrun 1h", "/front/haproxy"},
-		{"@unresolved-for(10m)", "undeploy /app2\nstop /back/mysql\nrun 9m", "run 2m", "/app1/tomcat/guestbook"},
+		{"@start-failed", "stop " + book + "\nrun 1m", "fail start " + book + " 1000\nstart " + book + "\nrun 1h", book},
+		{"@unresolved-for(10m)", "undeploy /front\nundeploy /app2\nstop /back/mysql\nrun 9m", "run 2m", book},
 	} {
 		t.Run(tt.event, func(t *testing.T) {
 			w := lampWith(t, "rules.autonomic/note.drl", drl("note", tt.event, "note"),

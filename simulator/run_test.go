@@ -27,16 +27,16 @@ func TestReportOfWhatIsNotReached(t *testing.T) {
 	r := Run(sampleApp(t, "lamp"), Options{Seed: 3, Scenario: story(t, `
 deploy all
 settle
-stop /back/mysql
-fail start /app1/tomcat 5
-stop /app1/tomcat
+fail start /app1/tomcat/guestbook 5
+stop /app1/tomcat/guestbook
+stop /app2/tomcat/guestbook
 settle
-start /app1/tomcat
+start /app1/tomcat/guestbook
 settle
-expect /app1/tomcat started
+expect /app1/tomcat/guestbook started
 expect /front/haproxy gone
 expect start /front/haproxy 2
-expect imports /front/haproxy Tomcat 9
+expect imports /app1/tomcat/guestbook MySQL 9
 expect quiet
 expect refused
 `)})
@@ -47,14 +47,15 @@ expect refused
 	for _, u := range r.Unmet {
 		why[u.Path] = u.Why
 	}
-	if len(why) != 2 || why["/app2/tomcat/guestbook"] != "waits for MySQL" || !strings.HasPrefix(why["/app1/tomcat"], "failed to start: ") {
+	if len(why) != 2 || why["/front/haproxy"] != "waits for GuestBook" ||
+		!strings.HasPrefix(why["/app1/tomcat/guestbook"], "failed to start: ") {
 		t.Errorf("unmet: %q", why)
 	}
 	want := []string{
-		"line 10: expect /app1/tomcat started: it is stopped",
+		"line 10: expect /app1/tomcat/guestbook started: it is stopped",
 		"line 11: expect /front/haproxy gone: it is still there",
 		"line 12: expect start /front/haproxy 2: it ran 0 times",
-		"line 13: expect imports /front/haproxy Tomcat 9: it holds 1",
+		"line 13: expect imports /app1/tomcat/guestbook MySQL 9: it holds 1",
 		"line 14: expect quiet: something happened: ",
 		"line 15: expect refused: nothing was refused",
 	}

@@ -8,13 +8,13 @@ import (
 // Completion works in each language of the application.
 func TestCompletion(t *testing.T) {
 	p := sit(t, "lamp", 120, 40)
-	p.goTo(mainGraph, "imports: Tomcat.ip, Tomcat.port;")
+	p.goTo(mainGraph, "imports: GuestBook.ip, GuestBook.port;")
 	p.Keys("end", "left")
 	p.Type(", My")
 	p.See("MySQL.port")
 	p.frame("completion")
 	p.Keys("tab")
-	if line := p.line(mainGraph, "imports: Tomcat.ip"); !strings.HasPrefix(line, "imports: Tomcat.ip, Tomcat.port, MySQL.") {
+	if line := p.line(mainGraph, "imports: GuestBook.ip"); !strings.HasPrefix(line, "imports: GuestBook.ip, GuestBook.port, MySQL.") {
 		t.Errorf("completed: %s", line)
 	}
 	p.Keys("ctrl+z", "ctrl+z")
@@ -63,7 +63,7 @@ func TestRename(t *testing.T) {
 	}
 	p.See("No problems found.")
 	p.Keys("ctrl+s") // the folder is renamed when the files are saved
-	p.read("graph/HAProxy2/scripts/start.sh")
+	p.read("graph/HAProxy2/scripts/update.sh")
 }
 
 func TestHover(t *testing.T) {

@@ -19,8 +19,8 @@ func TestTakeRenameBack(t *testing.T) {
 	p.Keys("f2")
 	p.Type("Catalina")
 	p.Keys("enter")
-	p.See("Recipes mention it too", "settings.sh:13")
-	if n := strings.Count(p.Screen(), "settings.sh:13"); n != 1 {
+	p.See("Recipes mention it too", "settings.sh:5")
+	if n := strings.Count(p.Screen(), "settings.sh:5"); n != 1 {
 		t.Errorf("a line is shown %d times", n)
 	}
 	p.frame("mentions")
@@ -30,7 +30,7 @@ func TestTakeRenameBack(t *testing.T) {
 	if at := p.m.Grid().Plain(); !strings.Contains(at, "graph/main.graph") {
 		t.Errorf("the user was led away\n%s", at)
 	}
-	p.command("", "graph/Catalina/scripts/start.sh")
+	p.command("", "graph/Catalina/scripts/run.sh")
 	p.Keys("ctrl+k", "u")
 	p.Wait("taken back", func(string) bool { return len(p.ws.Snapshot().Dirty) == 0 })
 	p.See("undone: Tomcat is now called Catalina")
@@ -39,7 +39,7 @@ func TestTakeRenameBack(t *testing.T) {
 			t.Errorf("%s is not as it was", name)
 		}
 	}
-	p.See("graph/Tomcat/scripts/start.sh") // the open file has its old name again
+	p.See("graph/Tomcat/scripts/run.sh") // the open file has its old name again
 	p.Keys("ctrl+k", "u")
 	p.See("there is nothing to undo")
 }
@@ -127,7 +127,7 @@ func TestRenameIsOneAct(t *testing.T) {
 	if dirty := p.ws.Snapshot().Dirty; len(dirty) > 0 || !strings.Contains(p.read(mainGraph), "\nCatalina {") {
 		t.Fatalf("not all was saved: %v", dirty)
 	}
-	p.read("graph/Catalina/scripts/start.sh")
+	p.read("graph/Catalina/scripts/run.sh")
 	p.Keys("ctrl+z")
 	p.command(">", "Save everything, then quit")
 	same("taken back and saved")
@@ -143,7 +143,7 @@ func TestRenameIsGivenUp(t *testing.T) {
 	p.Keys("f2")
 	p.Type("Catalina")
 	p.Keys("enter", "m", "ctrl+q", "d")
-	if p.read("graph/Tomcat/scripts/start.sh"); !p.Ended || !strings.Contains(p.read(mainGraph), "\nTomcat {") {
+	if p.read("graph/Tomcat/scripts/run.sh"); !p.Ended || !strings.Contains(p.read(mainGraph), "\nTomcat {") {
 		t.Error("something of the rename is on the disk")
 	}
 }

@@ -86,7 +86,7 @@ func TestVimInTheFingers(t *testing.T) {
 		p.See("INSERT", "children")
 		p.frame(fmt.Sprintf("vim-list-%d", size[0]))
 		p.Keys("esc")
-		p.Type("dd/Tomcat.ip")
+		p.Type("dd/GuestBook.ip")
 		p.Keys("enter")
 		p.Type("viw")
 		p.See("VISUAL")

@@ -178,13 +178,13 @@ func TestRenameCorrectsThePlacesThatNameTheFile(t *testing.T) {
 }
 
 func TestDeleteAsksAndIsUndone(t *testing.T) {
-	const script = "graph/MySQL/scripts/start.sh"
+	const script = "graph/MySQL/scripts/deploy.sh"
 	p := sit(t, "lamp", 80, 24)
 	saved := p.read(script)
 	p.command("", script)
 	p.Type("# unsaved\n")
 	p.Keys("ctrl+k", "f", "left", "delete")
-	p.See("Delete graph/MySQL/scripts?", "unsaved text is deleted too", "start.sh")
+	p.See("Delete graph/MySQL/scripts?", "unsaved text is deleted too", "deploy.sh")
 	if p.Keys("enter"); !p.exists(script) {
 		t.Fatal("the default deletes")
 	}
@@ -232,7 +232,7 @@ func TestSavedFileBesideUnsavedOnes(t *testing.T) {
 
 // A deleted file comes back beside the file that took its name. Earlier steps follow it, and are not blocked.
 func TestRestoreBesideANewerFile(t *testing.T) {
-	const script = "graph/MySQL/scripts/start.sh"
+	const script = "graph/MySQL/scripts/deploy.sh"
 	p := sit(t, "lamp", 80, 24)
 	saved := p.read("README.md")
 	p.inFiles(script)
@@ -251,7 +251,7 @@ func TestRestoreBesideANewerFile(t *testing.T) {
 
 // A rename whose old name is used again stays as it is, and does not block earlier steps.
 func TestUndoSkipsARenameWhoseOldNameIsTaken(t *testing.T) {
-	const script = "graph/MySQL/scripts/start.sh"
+	const script = "graph/MySQL/scripts/deploy.sh"
 	for from, to := range map[string]string{"README.md": "NOTES.md", "commands/add-app.commands": "commands/a.commands"} {
 		p := sit(t, "lamp", 80, 24)
 		p.inFiles(script)

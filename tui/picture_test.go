@@ -99,8 +99,8 @@ func TestComponentsAreJoinedInThePicture(t *testing.T) {
 	p.frame("picture-import")
 	p.Type("MySQL.*")
 	p.Keys("enter")
-	p.See("needs /app1/tomcat, /app2/tomcat, /back/my", "imports: Tomcat.ip, Tomcat.port, MySQL")
-	if got := p.text(mainGraph); !strings.Contains(got, "imports: Tomcat.ip, Tomcat.port, MySQL.*;") {
+	p.See("needs /app1/tomcat, /app2/tomcat, /back/my", "imports: GuestBook.ip, GuestBook.port, MySQL")
+	if got := p.text(mainGraph); !strings.Contains(got, "imports: GuestBook.ip, GuestBook.port, MySQL.*;") {
 		t.Errorf("the text:\n%s", got)
 	}
 	p.Keys("ctrl+z", "c")

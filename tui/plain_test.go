@@ -95,8 +95,8 @@ func TestPlainNamesWhatIsLost(t *testing.T) {
 
 // Every text file can be changed, also those that are not part of the model, such as recipes.
 func TestPlainChangesRecipes(t *testing.T) {
-	said, dir := speak(t, "lamp", "en", "open graph/HAProxy/scripts/start.sh", "line 3 set -eux", "save", "quit")
-	text, err := os.ReadFile(filepath.Join(dir, "graph", "HAProxy", "scripts", "start.sh"))
+	said, dir := speak(t, "lamp", "en", "open graph/GuestBook/scripts/start.sh", "line 3 set -eux", "save", "quit")
+	text, err := os.ReadFile(filepath.Join(dir, "graph", "GuestBook", "scripts", "start.sh"))
 	if err != nil || !strings.Contains(string(text), "\nset -eux\n. ./settings.sh\n") {
 		t.Errorf("%v, the file says:\n%s\nthe terminal:\n%s", err, text, said)
 	}
@@ -105,7 +105,7 @@ func TestPlainChangesRecipes(t *testing.T) {
 // The topology is described in words, because boxes and lines are useless in a screen reader.
 func TestPlainTellsThePicture(t *testing.T) {
 	said, _ := speak(t, "lamp", "en", "read topology")
-	if !strings.Contains(said, "/front/haproxy; needs /app1/tomcat, /app2/tomcat\n") || strings.ContainsAny(said, "┌│") {
+	if !strings.Contains(said, "/front/haproxy; needs /app1/tomcat/guestbook, /app2/tomcat/guestbook\n") || strings.ContainsAny(said, "┌│") {
 		t.Errorf("it says:\n%s", said)
 	}
 }

@@ -31,7 +31,7 @@ func (p *driver) whole(file, words string) string {
 	return ""
 }
 
-const importsOfProxy = "imports: Tomcat.ip, Tomcat.port"
+const importsOfProxy = "imports: GuestBook.ip, GuestBook.port"
 
 // listed reports whether the completion list is open and contains a text.
 func (p *driver) listed(label string) bool { return strings.Contains(p.Screen(), label) }
@@ -44,13 +44,13 @@ func TestEnterInTheList(t *testing.T) {
 		do   func(p *driver)
 		want string // text around the cursor
 	}{
-		{"letters, then Enter", func(p *driver) { p.Type(", MySQL.po"); p.Keys("enter") }, "Tomcat.port, MySQL.port;"},
-		{"a sign, then Enter", func(p *driver) { p.Type(", MySQL."); p.Keys("enter") }, "Tomcat.port, MySQL.\n\t;"},
-		{"a sign, then Tab", func(p *driver) { p.Type(", MySQL."); p.Keys("tab") }, "Tomcat.port, MySQL.*;"},
-		{"a sign, moved, then Enter", func(p *driver) { p.Type(", MySQL."); p.Keys("down", "enter") }, "Tomcat.port, MySQL.database;"},
-		{"asked for, then Enter", func(p *driver) { p.Type(", "); p.Keys("ctrl+space", "enter") }, "Tomcat.port, "},
-		{"a whole name, then Enter", func(p *driver) { p.Type(", MySQL.port"); p.Keys("enter") }, "Tomcat.port, MySQL.port\n\t;"},
-		{"Esc, then Enter", func(p *driver) { p.Type(", MySQL.po"); p.Keys("esc", "enter") }, "Tomcat.port, MySQL.po\n\t;"},
+		{"letters, then Enter", func(p *driver) { p.Type(", MySQL.po"); p.Keys("enter") }, "GuestBook.port, MySQL.port;"},
+		{"a sign, then Enter", func(p *driver) { p.Type(", MySQL."); p.Keys("enter") }, "GuestBook.port, MySQL.\n\t;"},
+		{"a sign, then Tab", func(p *driver) { p.Type(", MySQL."); p.Keys("tab") }, "GuestBook.port, MySQL.*;"},
+		{"a sign, moved, then Enter", func(p *driver) { p.Type(", MySQL."); p.Keys("down", "enter") }, "GuestBook.port, MySQL.database;"},
+		{"asked for, then Enter", func(p *driver) { p.Type(", "); p.Keys("ctrl+space", "enter") }, "GuestBook.port, "},
+		{"a whole name, then Enter", func(p *driver) { p.Type(", MySQL.port"); p.Keys("enter") }, "GuestBook.port, MySQL.port\n\t;"},
+		{"Esc, then Enter", func(p *driver) { p.Type(", MySQL.po"); p.Keys("esc", "enter") }, "GuestBook.port, MySQL.po\n\t;"},
 		{"Esc goes no layer back", func(p *driver) { p.Keys("f4"); p.Type(", MySQL.po"); p.Keys("esc", "f4") }, "MySQL.po;"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

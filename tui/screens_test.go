@@ -22,7 +22,7 @@ var scenes = []struct {
 }{
 	{"open", func(*driver) {}},
 	{"broken", func(p *driver) {
-		p.goTo(mainGraph, "imports: Tomcat.ip, Tomcat.port;")
+		p.goTo(mainGraph, "imports: GuestBook.ip, GuestBook.port;")
 		p.Keys("end", "left", "backspace")
 	}},
 	{"run", func(p *driver) { p.Keys("f5") }},

@@ -42,13 +42,13 @@ func (p *driver) seesTheApplication() {
 // The frame after the key press lists, underlines and explains the problem. After the line is corrected, the next
 // frame no longer shows it.
 func (p *driver) breaksAndMendsALine() {
-	p.goTo(mainGraph, "imports: Tomcat.ip, Tomcat.port;")
-	p.Keys("end", "left", "backspace") // Tomcat.port becomes Tomcat.por
-	p.See("Problems 1", "main.graph:12:", "Tomcat", "port", "E1")
-	if !strings.Contains(p.Screen(), "Tomcat.por") || !strings.Contains(p.explained(), "Tomcat.por") {
+	p.goTo(mainGraph, "imports: GuestBook.ip, GuestBook.port;")
+	p.Keys("end", "left", "backspace") // GuestBook.port becomes GuestBook.por
+	p.See("Problems 1", "main.graph:12:", "GuestBook", "port", "E1")
+	if !strings.Contains(p.Screen(), "GuestBook.por") || !strings.Contains(p.explained(), "GuestBook.por") {
 		p.t.Fatalf("the sentence does not name what is wrong: %s\n%s", p.explained(), p.Screen())
 	}
-	x, y, ok := p.Find("Tomcat.por;")
+	x, y, ok := p.Find("GuestBook.por;")
 	if _, style := p.Grid().At(x, y); !ok || style.Underline == 0 {
 		p.t.Fatalf("the wrong name is not underlined\n%s\n%s", p.Screen(), p.Styles())
 	}
@@ -60,7 +60,7 @@ func (p *driver) breaksAndMendsALine() {
 	}
 	p.command("", mainGraph)
 	p.Keys("ctrl+z")
-	p.See("No problems found.", "imports: Tomcat.ip, Tomcat.port;", "saved")
+	p.See("No problems found.", "imports: GuestBook.ip, GuestBook.port;", "saved")
 	if p.text(mainGraph) != p.read(mainGraph) {
 		p.t.Fatal("the text is not the one before")
 	}

@@ -48,7 +48,7 @@ func TestProblemsAreWalked(t *testing.T) {
 	p := sit(t, "lamp", 120, 40)
 	p.Keys("f8")
 	p.See("there is no problem")
-	p.goTo(mainGraph, "imports: Tomcat.ip, Tomcat.port;")
+	p.goTo(mainGraph, "imports: GuestBook.ip, GuestBook.port;")
 	p.Keys("end", "left", "backspace", "ctrl+home")
 	p.goTo(instances, "name: haproxy;")
 	p.Keys("end", "backspace")
@@ -64,7 +64,7 @@ func TestProblemsAreWalked(t *testing.T) {
 		t.Errorf("F8 does not go round: %q, then %q", first, p.head())
 	}
 	p.Keys("ctrl+k", "p", "home", "enter")
-	p.See("Ln 12 Col 22")
+	p.See("Ln 12 Col 25")
 }
 
 // One key applies a quick fix, another one undoes it.

@@ -14,6 +14,7 @@ import (
 	"github.com/roboconf/workbench/internal/clitest"
 	"github.com/roboconf/workbench/internal/seed"
 	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/runtime/deployment/deploymenttest/fixture"
 )
 
 // Whatever is killed while an instance is stopped and started again, a terminal or the manager: each recipe runs once.
@@ -21,7 +22,7 @@ func TestClientsAndManagersAreKilled(t *testing.T) {
 	t.Parallel()
 	chance := seed.Rand(t)
 	u := newUser(t)
-	dir, told := u.recorded(t)
+	dir, told := recorded(t)
 	up := u.startUp(t, dir)
 	const (
 		rounds                  = 6
@@ -82,20 +83,15 @@ func TestClientsAndManagersAreKilled(t *testing.T) {
 }
 
 // recorded returns an application whose recipes append their action to a file.
-func (u *user) recorded(t *testing.T) (dir, told string) {
+func recorded(t *testing.T) (dir, told string) {
 	t.Helper()
-	dir = filepath.Join(t.TempDir(), "trial")
-	told = filepath.Join(t.TempDir(), "told")
-	u.roboconf(t, "", "new", dir, "--from", "hello")
-	scripts := filepath.Join(dir, "graph", "Server", "scripts")
+	dir, told = fixture.App(t, "trial", nil), filepath.Join(t.TempDir(), "told")
 	for _, action := range []string{"deploy", "start", "stop", "undeploy", "update"} {
 		text := "#!/bin/sh\n"
 		if action == "start" || action == "stop" {
 			text += "echo " + action + " >>'" + told + "'\n"
 		}
-		if err := os.WriteFile(filepath.Join(scripts, action+".sh"), []byte(text), 0o755); err != nil {
-			t.Fatal(err)
-		}
+		fixture.Write(t, dir, fixture.Files{"graph/Server/scripts/" + action + ".sh": text})
 	}
 	return dir, told
 }

@@ -149,7 +149,7 @@ func TestRealLabByKeys(t *testing.T) {
 
 	p.choose("/back/mysql")
 	p.causes("/back/mysql", lifecycle.DeployedStopped, "t")
-	p.until("◇2", "MySQL disappeared, from /back/mysql", "■ mysql") // the agents of its importers may report first
+	p.until("◇3", "MySQL disappeared, from /back/mysql", "■ mysql") // the agents of its importers may report first
 	p.causes("/back/mysql", lifecycle.DeployedStarted, "s")
 	p.until("●10/10")
 

@@ -19,7 +19,7 @@ import (
 	"github.com/roboconf/workbench/internal/clitest"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
-	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
+	"github.com/roboconf/workbench/runtime/deployment/deploymenttest/fixture"
 	"github.com/roboconf/workbench/runtime/target/userdata"
 )
 
@@ -31,12 +31,11 @@ func TestSecretsStaySecret(t *testing.T) {
 }
 
 func secretsOn(t *testing.T, broker brokers.Choice) {
-	s := newStory(t, deploymenttest.Sample(t, "hello"))
+	s := newStory(t, fixture.App(t, "hello", nil))
 	o := &s.options
 	var log bytes.Buffer
 	o.Broker, o.Recipes = broker, deployment.Run
 	o.Log = slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelDebug}))
-	scripts := filepath.Join(o.Source, "graph", "Server", "scripts")
 	told := filepath.Join(t.TempDir(), "told")
 	for name, text := range map[string]string{
 		"deploy.sh": "", "stop.sh": "", "undeploy.sh": "",
@@ -44,9 +43,7 @@ func secretsOn(t *testing.T, broker brokers.Choice) {
 		"start.sh": "env >" + told + "\ncat /proc/$$/cmdline /proc/$PPID/cmdline /proc/$PPID/environ >>" + told +
 			"\ncat \"${PWD%/instances/*}\"/user-data \"${PWD%/instances/*}\"/../user-data || true\n",
 	} {
-		if err := os.WriteFile(filepath.Join(scripts, name), []byte("#!/bin/bash\n"+text), 0o755); err != nil {
-			t.Fatal(err)
-		}
+		fixture.Write(t, o.Source, fixture.Files{"graph/Server/scripts/" + name: "#!/bin/bash\n" + text})
 	}
 	s.up(t)
 	passwords := passwordsOf(t, s)

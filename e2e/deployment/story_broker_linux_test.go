@@ -29,8 +29,8 @@ func TestStoryOfABrokerThatRestarts(t *testing.T) {
 				s.broken(t, "broker restart")
 			}
 			c.Await(t, s.events)
-			if size := map[int]string{0: "2", 1: "3", 2: "2"}[i]; size != "" {
-				s.awaitTomcats(t, size)
+			if size := map[int]string{0: "2", 1: "3", 2: "2", 6: "2"}[i]; size != "" {
+				s.awaitGuestBooks(t, size)
 			}
 		}
 		simulatortest.CheckLampRecipes(t, s.recipes)
@@ -39,11 +39,11 @@ func TestStoryOfABrokerThatRestarts(t *testing.T) {
 	})
 }
 
-// awaitTomcats waits until the last recipe of HAProxy knows a number of Tomcats.
-func (s *story) awaitTomcats(t *testing.T, size string) {
+// awaitGuestBooks waits until the last recipe of HAProxy knows a number of guest books.
+func (s *story) awaitGuestBooks(t *testing.T, size string) {
 	t.Helper()
-	s.awaitRuns(t, "HAProxy to know "+size+" Tomcats", func(list []fixture.Recipe) bool {
+	s.awaitRuns(t, "HAProxy to know "+size+" guest books", func(list []fixture.Recipe) bool {
 		list = slices.DeleteFunc(slices.Clone(list), func(r fixture.Recipe) bool { return r.Path != "/front/haproxy" })
-		return len(list) > 1 && list[len(list)-1].Variables["Tomcat_size"] == size // the first one deploys
+		return len(list) > 1 && list[len(list)-1].Variables["GuestBook_size"] == size // the first one deploys
 	})
 }

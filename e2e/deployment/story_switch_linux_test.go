@@ -32,7 +32,7 @@ func begins(t *testing.T) *story {
 	s := recounted(t, "lamp", "")
 	s.open(t)
 	s.reach(t, lifecycle.DeployedStarted)
-	s.awaitTomcats(t, "2")
+	s.awaitGuestBooks(t, "2")
 	return s
 }
 

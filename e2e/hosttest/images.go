@@ -16,6 +16,9 @@ func HostImage(packages ...string) docker.Image {
 	return docker.MachineImage("", packages).With([]string{"openssh-server"})
 }
 
+// ShopPackages returns the packages of hosts that boot with systemd, for an application with nginx, Python and Redis.
+func ShopPackages() []string { return []string{"systemd", "nginx-light", "python3", "redis-server"} }
+
 // CloudImage returns the image that [NewCloud] uses for machines with some packages.
 func CloudImage(packages ...string) docker.Image {
 	return docker.MachineImage("", packages).With([]string{"cloud-init"})

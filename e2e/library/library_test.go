@@ -16,7 +16,7 @@ import (
 // A program that was written for the released packages does the same. make e2e compiles it from
 // testdata/released/library.
 func TestReleasedProgram(t *testing.T) {
-	cmd := exec.CommandContext(t.Context(), e2e.Program(t, "library"), "samples/lamp")
+	cmd := exec.CommandContext(t.Context(), e2e.Program(t, "library"), "testdata/released/library/lamp")
 	cmd.Dir = testenv.Path(t)
 	var problems strings.Builder
 	cmd.Stderr = &problems

@@ -31,7 +31,7 @@ func images(missing []string) ([]docker.Image, error) {
 	list = append(list, hosttest.HostImage(packages["lamp"]...), hosttest.HostImage(packages["iot"]...))
 	list = append(list, hosttest.CloudImage(packages["lamp"]...))
 	if !slices.Contains(missing, e2e.Cgroups.Name) {
-		list = append(list, hosttest.HostImage("systemd", "sudo"))
+		list = append(list, hosttest.HostImage("systemd", "sudo"), hosttest.HostImage(hosttest.ShopPackages()...))
 	}
 	if !slices.Contains(missing, e2e.Debian.Name) {
 		list = append(list, hosttest.LocalImage())

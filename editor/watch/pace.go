@@ -19,10 +19,12 @@ const (
 // Pace decides when to read a folder again. The zero value reacts to every event. It reads no clock.
 type Pace struct {
 	Quiet time.Duration // time without events before a look
+	Brief time.Duration // the same after a save
 	Limit time.Duration // maximum delay of a look; the second look follows after the same time
 	Poll  time.Duration // time between looks if the system reports no changes
 
 	polling     bool
+	saved       bool
 	dirty       bool
 	second      bool
 	first, last time.Time // of the events since the last look
@@ -31,6 +33,9 @@ type Pace struct {
 
 // Polling sets whether the system reports no changes, so that looks must be made at regular intervals.
 func (p *Pace) Polling(yes bool) { p.polling = yes }
+
+// Saved sets whether the events since the last look are the complete save of one file, so that no more are expected.
+func (p *Pace) Saved(yes bool) { p.saved = yes }
 
 // Step processes an event. look is true if the folder should be read now. Otherwise wait is the time until the next
 // step if nothing happens, 0 for no limit.
@@ -50,7 +55,7 @@ func (p *Pace) Step(now time.Time, k Kind) (look bool, wait time.Duration) {
 		return false, due.Sub(now)
 	}
 	p.second = p.second && p.dirty // there is no third look
-	p.dirty = false
+	p.dirty, p.saved = false, false
 	p.looked = now
 	return true, 0
 }
@@ -61,6 +66,9 @@ func (p *Pace) due() (at time.Time, some bool) {
 		if !some || t.Before(at) {
 			at, some = t, true
 		}
+	}
+	if p.dirty && p.saved {
+		next(p.last.Add(p.Brief))
 	}
 	if p.dirty {
 		next(p.last.Add(p.Quiet))

@@ -49,7 +49,7 @@ func TestPace(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			start := time.Unix(1000, 0)
-			p := Pace{Quiet: debounceDelay, Limit: limit, Poll: pollInterval}
+			p := usualPace
 			for i, s := range steps {
 				look, wait := p.Step(start.Add(s.at), s.kind)
 				if look != s.look || wait != s.wait {
@@ -62,7 +62,7 @@ func TestPace(t *testing.T) {
 
 func TestPacePolls(t *testing.T) {
 	now := time.Unix(1000, 0)
-	p := Pace{Quiet: debounceDelay, Limit: limit, Poll: pollInterval}
+	p := usualPace
 	p.Polling(true)
 	looks := 0
 	for range 10_000 {

@@ -16,6 +16,7 @@ type notifier struct {
 
 	mu   sync.Mutex
 	kind Kind
+	path string
 	lost bool
 }
 
@@ -33,12 +34,12 @@ func (n *notifier) add(dir string) error { return n.fs.Add(dir) }
 
 func (n *notifier) happened() <-chan struct{} { return n.wake }
 
-func (n *notifier) take() (Kind, bool) {
+func (n *notifier) take() (Kind, string, bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	k := n.kind
 	n.kind = Nothing
-	return k, n.lost
+	return k, n.path, n.lost
 }
 
 func (n *notifier) close() {
@@ -52,25 +53,25 @@ func (n *notifier) drain() {
 		select {
 		case e, ok := <-n.fs.Events:
 			if !ok {
-				n.note(Moved, true)
+				n.note(Moved, "", true)
 				return
 			}
 			if k := kindOf(e); k != Nothing {
-				n.note(k, false)
+				n.note(k, e.Name, false)
 			}
 		case err, ok := <-n.fs.Errors:
 			if !ok {
-				n.note(Moved, true)
+				n.note(Moved, "", true)
 				return
 			}
-			n.note(Moved, !errors.Is(err, fsnotify.ErrEventOverflow))
+			n.note(Moved, "", !errors.Is(err, fsnotify.ErrEventOverflow))
 		}
 	}
 }
 
-func (n *notifier) note(k Kind, lost bool) {
+func (n *notifier) note(k Kind, path string, lost bool) {
 	n.mu.Lock()
-	n.kind = max(n.kind, k)
+	n.kind, n.path = max(n.kind, k), path
 	n.lost = n.lost || lost
 	n.mu.Unlock()
 	select {

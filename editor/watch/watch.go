@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"time"
 
@@ -16,9 +17,12 @@ import (
 // The intervals between looks at a folder.
 const (
 	debounceDelay = 75 * time.Millisecond
+	saveDelay     = 2 * time.Millisecond
 	limit         = 500 * time.Millisecond
 	pollInterval  = 2 * time.Second
 )
+
+var usualPace = Pace{Quiet: debounceDelay, Brief: saveDelay, Limit: limit, Poll: pollInterval}
 
 // Look means that the folder should be read again. Maybe nothing has changed.
 type Look struct {
@@ -37,7 +41,7 @@ func Dir(ctx context.Context, dir string, changed func(Look)) error {
 	if err != nil {
 		return fmt.Errorf("watch %s: %w", dir, err)
 	}
-	w := &watcher{dir: abs, changed: changed, open: openSystem, pace: Pace{Quiet: debounceDelay, Limit: limit, Poll: pollInterval}}
+	w := &watcher{dir: abs, changed: changed, open: openSystem, pace: usualPace}
 	return w.run(ctx)
 }
 
@@ -67,8 +71,9 @@ type system interface {
 	add(dir string) error
 	// happened is readable if take has an event.
 	happened() <-chan struct{}
-	// take returns the events since the last call. lost is true if the system will report no more.
-	take() (k Kind, lost bool)
+	// take returns the events since the last call, and the path of the last one. lost is true if the system will
+	// report no more.
+	take() (k Kind, path string, lost bool)
 	// close ends the watch and waits for its goroutines.
 	close()
 }
@@ -79,6 +84,9 @@ type watcher struct {
 	open    func() (system, error)
 	sys     system // nil if there is none
 	pace    Pace
+
+	known   map[string]bool // the files at the last look
+	touched map[string]bool // those of them that have changed since
 }
 
 func (w *watcher) run(ctx context.Context) error {
@@ -119,18 +127,35 @@ func (w *watcher) run(ctx context.Context) error {
 }
 
 func (w *watcher) take() Kind {
-	k, lost := w.sys.take()
+	k, path, lost := w.sys.take()
 	if lost {
 		w.sys.close()
 		w.sys = nil
 		return Moved // the last events are unknown
 	}
+	w.pace.Saved(w.saved(path))
 	return k
 }
+
+// saved reports whether an event ends the save of one file of a recipe. Editors empty a file and write it, or replace
+// it by a new one. So a file that is missing, empty or new is not the end, and a second file means that more may follow.
+// Files of the model never count: half of a list of instances would remove the others, while half of a recipe only
+// fails until the next look.
+func (w *watcher) saved(path string) bool {
+	if !w.known[path] {
+		return false
+	}
+	w.touched[path] = true
+	info, err := os.Stat(path)
+	return len(w.touched) == 1 && err == nil && info.Size() > 0 && inRecipe.MatchString(filepath.ToSlash(path[len(w.dir):]))
+}
+
+var inRecipe = regexp.MustCompile(`/graph/[^/]+/(files|scripts|templates)/`)
 
 // look watches all current folders, then calls changed. Watches come first, so that every later change is reported by
 // the system, and every earlier one is seen by the caller.
 func (w *watcher) look() {
+	w.known, w.touched = map[string]bool{}, map[string]bool{}
 	why := w.watch()
 	w.pace.Polling(why != "")
 	w.changed(Look{Polling: why})
@@ -154,6 +179,7 @@ func (w *watcher) watch() string {
 		case err != nil:
 			return nil // deleted in the meantime, or not readable
 		case !d.IsDir():
+			w.known[path] = true
 			return nil
 		case path != w.dir && hidden(d.Name()):
 			return fs.SkipDir

@@ -24,6 +24,7 @@ type fake struct {
 	mu     sync.Mutex
 	wake   chan struct{}
 	kind   Kind
+	path   string
 	lost   bool
 	dirs   []string
 	refuse error
@@ -38,12 +39,12 @@ func (f *fake) add(dir string) error {
 }
 func (f *fake) happened() <-chan struct{} { return f.wake }
 func (f *fake) close()                    { f.closed = true }
-func (f *fake) take() (Kind, bool) {
+func (f *fake) take() (Kind, string, bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	k := f.kind
 	f.kind = Nothing
-	return k, f.lost
+	return k, f.path, f.lost
 }
 
 func (f *fake) say(k Kind, lost bool) {
@@ -69,7 +70,7 @@ func story(t *testing.T, progress func(dir string, looks *journal), systems ...*
 			}
 		}
 		given := 0
-		w := &watcher{dir: dir, pace: Pace{Quiet: debounceDelay, Limit: limit, Poll: pollInterval}}
+		w := &watcher{dir: dir, pace: usualPace}
 		w.open = func() (system, error) {
 			f := systems[min(given, len(systems)-1)]
 			given++
@@ -134,6 +135,45 @@ func TestBurstsAreToldOnce(t *testing.T) {
 			t.Errorf("an idle hour has looks %q", got)
 		}
 	}, f)
+}
+
+func TestOnlyACompleteSaveOfARecipeIsToldAtOnce(t *testing.T) {
+	const app, page, model = "graph/Web/files/app.py", "graph/Web/files/page", "instances/main.instances"
+	type write struct{ name, text string }
+	for name, c := range map[string]struct {
+		writes []write
+		want   string
+	}{
+		"emptied, then written": {[]write{{app, ""}, {app, "new"}}, "2.002s "},
+		"replaced":              {[]write{{app + ".tmp", "new"}, {app, "new"}}, "2.002s "},
+		"only emptied":          {[]write{{app, ""}}, "2.075s "},
+		"a temporary file":      {[]write{{app + ".tmp", "new"}}, "2.075s "},
+		"two files":             {[]write{{page, "new"}, {app, "new"}}, "2.075s "},
+		"a file of the model":   {[]write{{model, "new"}}, "2.075s "},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := &fake{}
+			story(t, func(dir string, looks *journal) {
+				save := func(writes ...write) []string {
+					for _, w := range writes {
+						path := filepath.Join(dir, w.name)
+						if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(w.text), 0o600)); err != nil {
+							t.Fatal(err)
+						}
+						f.path = path
+						f.say(Touched, false)
+						synctest.Wait()
+					}
+					return pass(time.Second, looks)
+				}
+				pass(time.Second, looks)
+				save(write{app, "old"}, write{page, "old"}, write{model, "old"})
+				if got := save(c.writes...); !slices.Equal(got, []string{c.want}) {
+					t.Errorf("looks %q, want %q", got, c.want)
+				}
+			}, f)
+		})
+	}
 }
 
 func TestALostSystemIsReplaced(t *testing.T) {

@@ -290,7 +290,7 @@ func FuzzRead(f *testing.F) {
 }
 
 func BenchmarkRead(b *testing.B) {
-	text, err := os.ReadFile("../../samples/lamp/graph/HAProxy/scripts/settings.sh")
+	text, err := os.ReadFile("../../samples/replicas/graph/Member/scripts/cluster.sh")
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -97,8 +97,8 @@ func TestManagerIsAwayWhileARecipeEnds(t *testing.T) {
 		release := s.Infra.Hold(lifecycle.Start, "/back/mysql")
 		guestbooks := []string{"/app1/tomcat/guestbook", "/app2/tomcat/guestbook"}
 		s.Request()
-		s.Reach(lifecycle.DeployedStarted, "/front/haproxy", "/app1/tomcat", "/app2/tomcat")
-		s.Reach(lifecycle.Unresolved, guestbooks...)
+		s.Reach(lifecycle.DeployedStarted, "/app1/tomcat", "/app2/tomcat")
+		s.Reach(lifecycle.Unresolved, guestbooks[0], guestbooks[1], "/front/haproxy")
 		s.Reach(lifecycle.Starting, "/back/mysql")
 		s.Close()
 		release()

@@ -62,6 +62,9 @@ func (m *Manager) keep(ctx context.Context, t *template.Template, apart string) 
 	files := os.DirFS(t.Dir)
 	for _, r := range t.Recipes {
 		for i, f := range r.Files {
+			if m.store.HasBlob(f.SHA256) {
+				continue
+			}
 			content, err := r.Open(files, i)
 			if err == nil {
 				err = m.putBlob(content, f.SHA256)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/api/feed/feedtest"
@@ -22,6 +23,7 @@ import (
 	"github.com/roboconf/workbench/runtime/bus/memory"
 	"github.com/roboconf/workbench/runtime/eventloop"
 	"github.com/roboconf/workbench/runtime/fsm"
+	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/message"
 	"github.com/roboconf/workbench/runtime/target"
@@ -252,6 +254,9 @@ func (h *hosted) Do(_ context.Context, e fsm.Effect) {
 		}
 		h.m.mu.Unlock()
 		h.loop.Post(agent.Ended{ID: e.ID, ExitCode: code})
+		if e.Op == lifecycle.Start && code == 0 && e.View.Policy.Service() {
+			h.loop.Post(agent.ServiceChanged{Path: e.View.Path, State: agent.ServiceReady})
+		}
 	}
 }
 
@@ -363,6 +368,9 @@ func (w *world) sample(t testing.TB, name string) *model.Application {
 	}
 	files, _ := filepath.Glob(filepath.Join(dir, "graph", "*", "*.properties"))
 	for _, f := range files {
+		if filepath.Base(f) == load.RecipeFile {
+			continue
+		}
 		text := "id = " + name + "-" + strings.TrimSuffix(filepath.Base(f), ".properties") + "\nname = of the test\nhandler = goroutine\n"
 		if err := os.WriteFile(f, []byte(text), 0o600); err != nil {
 			t.Fatal(err)

@@ -91,7 +91,8 @@ func withRule(t *testing.T, when, then string) *model.Application {
 // A rule adds machines as long as one is dead, and another one removes them under low load. Neither the crash nor the load does that alone.
 func TestCrashUnderLoad(t *testing.T) {
 	r := Search(withRule(t, "@machine-dead", "add-app"), simulator.Options{}, nil)
-	if r.Found == nil || fmt.Sprint(r.Found.Rules, r.Found.Steps) != "[own remove-app] [load /front/haproxy sessions 19 shared by Tomcat crash /app1]" {
+	const want = "[own remove-app] [load /front/haproxy sessions 19 shared by GuestBook crash /app1]"
+	if r.Found == nil || fmt.Sprint(r.Found.Rules, r.Found.Steps) != want {
 		t.Errorf("found %v", r.Found)
 	}
 }
@@ -101,7 +102,7 @@ func TestPushUnderLoad(t *testing.T) {
 	app := lamp(t)
 	all := (&search{app: app}).cases()
 	i := slices.IndexFunc(all, func(steps []scenario.Step) bool {
-		return strings.Contains(fmt.Sprint(steps), "840 shared by Tomcat run 1m0s hold rules stop all /app1")
+		return strings.Contains(fmt.Sprint(steps), "840 shared by GuestBook run 1m0s hold rules stop all /app1")
 	})
 	if i < 0 {
 		t.Fatalf("no push in %v", all)

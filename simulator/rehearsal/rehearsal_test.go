@@ -47,6 +47,12 @@ func lamp(t testing.TB, change ...string) *model.Application {
 	return r.App
 }
 
+// scripted makes an application of the lamp without services and without a rollout file.
+func scripted(app *model.Application) *model.Application {
+	app.Graph, app.Rollout = app.Graph.WithPolicies(nil), false
+	return app
+}
+
 // from returns the scene in which an application that runs gets new files; old is nil for none.
 func from(old, now *model.Application) Scene {
 	s := Scene{Old: old, New: now}
@@ -76,31 +82,32 @@ func TestRehearse(t *testing.T) {
 		"a first deployment": {from(nil, lamp(t)), `about 17s; then 10 of 10 instances are started
 safe at 0 of 1 step if network, agents or manager fail for a minute
 if an agent is killed at step 2, check /app1/tomcat, /app1/tomcat/guestbook`},
-		"one Tomcat more": {from(lamp(t), lamp(t, "count: 2", "count: 3")), `about 17s; then 13 of 13 instances are started
+		"one Tomcat more": {from(lamp(t), lamp(t, "count: 2", "count: 3")), `about 15s; then 13 of 13 instances are started
 safe at 1 of 2 steps if network, agents or manager fail for a minute
 if an agent is killed at step 2, check /app3/tomcat, /app3/tomcat/guestbook
 the way back takes about 4s`},
 		"one Tomcat less": {from(lamp(t), lamp(t, "count: 2", "count: 1")), `about 5.7s; then 7 of 7 instances are started
 safe at 2 of 2 steps if network, agents or manager fail for a minute
-the way back takes about 17s
+the way back takes about 15s
 step 1 removes what was stored there; no way back restores that`},
 		"another database": {from(lamp(t), lamp(t, "name: mysql", "name: mariadb")), `about 10s; then 10 of 10 instances are started
-during step 1, for 5.3s, 7 of the 9 instances that run stay started; without an import: /app2/tomcat/guestbook, /app1/tomcat/guestbook
-during step 4, for 4.9s, 7 of the 9 instances that run stay started
+during step 1, for 5.3s, 6 of the 9 instances that run stay started; without an import: ` +
+			`/app2/tomcat/guestbook, /app1/tomcat/guestbook, /front/haproxy
+during step 4, for 4.9s, 6 of the 9 instances that run stay started
 safe at 3 of 4 steps if network, agents or manager fail for a minute
-if an agent is killed at step 4, check /app1/tomcat/guestbook, /app2/tomcat/guestbook, /back/mariadb
-the way back takes about 9.8s
+if an agent is killed at step 4, check /front/haproxy, /app1/tomcat/guestbook, /app2/tomcat/guestbook, /back/mariadb
+the way back takes about 11s
 step 1 removes what was stored there; no way back restores that`},
 		"another default of the Tomcats": {
 			from(lamp(t), lamp(t, "port = 8080", "port = 8081")),
-			`about 13s; then 10 of 10 instances are started
+			`about 14s; then 10 of 10 instances are started
 during step 2, for 7.8s, 8 of the 10 instances that run stay started
 during step 3, for 5.5s, 8 of the 10 instances that run stay started
 safe at 3 of 3 steps if network, agents or manager fail for a minute
 the way back takes about 12s`,
 		},
-		"another port of both Tomcats": {
-			from(lamp(t), lamp(t, "name: tomcat;", "name: tomcat;\n\t\tTomcat.port: 8081;")),
+		"another port of both Tomcats, which are replaced": {
+			from(scripted(lamp(t)), scripted(lamp(t, "name: tomcat;", "name: tomcat;\n\t\tTomcat.port: 8081;"))),
 			`about 25s; then 10 of 10 instances are started
 during step 1, for 4s, 8 of the 10 instances that run stay started
 during step 4, for 9.5s, 8 of the 10 instances that run stay started; without an import: /app1/tomcat/guestbook
@@ -109,7 +116,7 @@ during step 8, for 8.4s, 8 of the 10 instances that run stay started; without an
 safe at 6 of 8 steps if network, agents or manager fail for a minute
 if an agent is killed at step 4, check /app1/tomcat/guestbook
 if an agent is killed at step 8, check /app2/tomcat/guestbook
-the way back takes about 11s
+the way back takes about 12s
 step 1 removes what was stored there; no way back restores that`,
 		},
 	} {

@@ -76,6 +76,10 @@ func lamp(t *testing.T, chapters []simulatortest.Chapter) {
 			s.grown(t, lifecycle.DeployedStopped, 2)
 		}
 	}
+	s.awaitRuns(t, "HAProxy to have both guest books back", func(list []fixture.Recipe) bool {
+		list = slices.DeleteFunc(list, func(r fixture.Recipe) bool { return r.Path != "/front/haproxy" })
+		return len(guestBooks(list[len(list)-1])) == 2
+	})
 	simulatortest.CheckLampRecipes(t, s.recipes)
 	moves := simulatortest.Moves(t, s.Events)
 	forecast := simulatortest.Simulate(t, "lamp", chapters...)
@@ -86,23 +90,23 @@ func lamp(t *testing.T, chapters []simulatortest.Chapter) {
 	s.Remove()
 }
 
-// tomcats gives, by path, the addresses that a recipe of HAProxy was told.
-func tomcats(r fixture.Recipe) map[string]string {
+// guestBooks returns, by path, the addresses that a recipe of HAProxy was told.
+func guestBooks(r fixture.Recipe) map[string]string {
 	all := map[string]string{}
 	for i := range 10 {
-		if path, ok := r.Variables[fmt.Sprintf("Tomcat_%d_name", i)]; ok {
-			all[path] = r.Variables[fmt.Sprintf("Tomcat_%d_ip", i)]
+		if path, ok := r.Variables[fmt.Sprintf("GuestBook_%d_name", i)]; ok {
+			all[path] = r.Variables[fmt.Sprintf("GuestBook_%d_ip", i)]
 		}
 	}
 	return all
 }
 
-// begun checks the variables of the first recipes: HAProxy hears of each Tomcat, by its start or by an update.
+// begun checks the variables of the first recipes: HAProxy hears of each guest book, by its start or by an update.
 func (s *story) begun(t *testing.T) {
 	t.Helper()
-	list := s.awaitRuns(t, "HAProxy to know two Tomcats", func(list []fixture.Recipe) bool {
+	list := s.awaitRuns(t, "HAProxy to know two guest books", func(list []fixture.Recipe) bool {
 		return slices.ContainsFunc(list, func(r fixture.Recipe) bool {
-			return r.Path == "/front/haproxy" && r.Variables["Tomcat_size"] == "2"
+			return r.Path == "/front/haproxy" && r.Variables["GuestBook_size"] == "2"
 		})
 	})
 	starts := map[string]int{}
@@ -114,7 +118,7 @@ func (s *story) begun(t *testing.T) {
 	if len(starts) != 6 {
 		t.Fatalf("started: %v", starts)
 	}
-	first := tomcats(list[starts["/front/haproxy"]])
+	first := guestBooks(list[starts["/front/haproxy"]])
 	if updates := find(list, "update", "/front/haproxy"); len(first)+len(updates) != 2 {
 		t.Errorf("HAProxy started with %v, then %d updates", first, len(updates))
 	}
@@ -134,27 +138,27 @@ func (s *story) begun(t *testing.T) {
 	}
 }
 
-// grown holds the update of HAProxy when the third Tomcat came or went.
+// grown holds the update of HAProxy when the third guest book came or went.
 func (s *story) grown(t *testing.T, status lifecycle.State, size int) {
 	t.Helper()
 	about := func(r fixture.Recipe) bool {
 		return r.String() == "update /front/haproxy" &&
-			r.Variables["ROBOCONF_IMPORT_CHANGED_INSTANCE_PATH"] == "/app3/tomcat" &&
+			r.Variables["ROBOCONF_IMPORT_CHANGED_INSTANCE_PATH"] == "/app3/tomcat/guestbook" &&
 			r.Variables["ROBOCONF_UPDATE_STATUS"] == status.String()
 	}
-	list := s.awaitRuns(t, "the update for the third Tomcat", func(list []fixture.Recipe) bool {
+	list := s.awaitRuns(t, "the update for the third guest book", func(list []fixture.Recipe) bool {
 		return slices.ContainsFunc(list, about)
 	})
 	update := list[slices.IndexFunc(list, about)]
-	third := list[find(list, "start", "/app3/tomcat")[0]].Variables["ip"]
-	known := tomcats(update)
-	if update.Variables["Tomcat_size"] != fmt.Sprint(size) || len(known) != size ||
-		update.Variables["ROBOCONF_IMPORT_CHANGED_COMPONENT"] != "Tomcat" ||
+	third := list[find(list, "start", "/app3/tomcat/guestbook")[0]].Variables["ip"]
+	known := guestBooks(update)
+	if update.Variables["GuestBook_size"] != fmt.Sprint(size) || len(known) != size ||
+		update.Variables["ROBOCONF_IMPORT_CHANGED_COMPONENT"] != "GuestBook" ||
 		update.Variables["ROBOCONF_IMPORT_CHANGED_ip"] != third ||
 		update.Variables["ROBOCONF_IMPORT_CHANGED_port"] != "8080" {
 		t.Errorf("HAProxy is told of %s %s: %v", third, status, update.Variables)
 	}
-	if ip, there := known["/app3/tomcat"]; there != (size == 3) || there && ip != third {
+	if ip, there := known["/app3/tomcat/guestbook"]; there != (size == 3) || there && ip != third {
 		t.Errorf("HAProxy knows %v after %s", known, status)
 	}
 }

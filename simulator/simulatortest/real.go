@@ -101,7 +101,7 @@ func Lamp(restarts bool) []Chapter {
 		{Ops: []manager.Op{manager.Remove{Path: "/app3"}}, Gone: "/app3"},
 		{
 			Ops:   []manager.Op{manager.Request{Path: "/back/mysql", State: lifecycle.DeployedStopped}},
-			State: lifecycle.Unresolved, Paths: []string{"/app1/tomcat/guestbook", "/app2/tomcat/guestbook"},
+			State: lifecycle.Unresolved, Paths: []string{"/app1/tomcat/guestbook", "/app2/tomcat/guestbook", "/front/haproxy"},
 		},
 		{
 			Ops:   []manager.Op{manager.Request{Path: "/back/mysql", State: lifecycle.DeployedStarted}},
@@ -126,10 +126,20 @@ func CheckLampRecipes(t testing.TB, recipes fixture.Recorder) {
 	want["stop /app3/tomcat"], want["undeploy /app3/tomcat"] = 1, 1
 	// What is in a server goes with it, without recipes of its own (lifecycle.md 4, step 3 of stop and of undeploy).
 	want["deploy /app3/tomcat/guestbook"], want["start /app3/tomcat/guestbook"] = 1, 1
+	want["start /front/haproxy"], want["stop /front/haproxy"] = 2, 1
+	// The number of updates depends on the guest books that start or stop together. Each update is about one more or less.
+	known := 0
 	for _, r := range recipes.Runs() {
-		if r.String() == "start /front/haproxy" { // one update for each Tomcat that came or went after that
-			known, _ := strconv.Atoi(r.Variables["Tomcat_size"])
-			want["update /front/haproxy"] = 2 - known + 2
+		size, _ := strconv.Atoi(r.Variables["GuestBook_size"])
+		switch r.String() {
+		case "update /front/haproxy":
+			if size != known+1 && size != known-1 {
+				t.Errorf("HAProxy knew %d guest books, and is updated with %d", known, size)
+			}
+			want[r.String()]++
+			known = size
+		case "start /front/haproxy":
+			known = size
 		}
 	}
 	if got := recipes.Counts(); !maps.Equal(got, want) {

@@ -22,7 +22,10 @@ func TestShortest(t *testing.T) {
 		{"nobody gives it", "deploy all\nundeploy all /back\nremove /back", "/app1/tomcat/guestbook", "add /front/mysql as MySQL"},
 		{"its machine cannot be heard", "deploy all\nstop /back/mysql\npartition /back", "/back/mysql", "heal /back, then start /back/mysql"},
 		{"nobody can be heard", "deploy all\nstop /back/mysql\npartition", "/back/mysql", "heal, then start /back/mysql"},
-		{"its recipe failed", "fail start /back/mysql 5\ndeploy all", "/app1/tomcat/guestbook", "start /back/mysql"},
+		{
+			"its recipe failed", "remove /app2\nfail start /app1/tomcat/guestbook 5\ndeploy all",
+			"/front/haproxy", "start /app1/tomcat/guestbook",
+		},
 		{"no such instance", "deploy all", "/nowhere", ""},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

@@ -65,11 +65,13 @@ func TestTry(t *testing.T) {
 		{"a machine is killed", "deploy all", "crash /back", `
 stops /back problem
 lost /back/mysql started
+waits /front/haproxy unresolved
 waits /app1/tomcat/guestbook unresolved
 waits /app2/tomcat/guestbook unresolved
 `},
 		{"a database is stopped", "deploy all", "stop /back/mysql", `
 stops /back/mysql stopped
+waits /front/haproxy unresolved
 waits /app1/tomcat/guestbook unresolved
 waits /app2/tomcat/guestbook unresolved
 `},
@@ -86,11 +88,13 @@ goes /app2/tomcat/guestbook not deployed
 hears /front/haproxy started
 `},
 		{"the database comes back", "deploy all\nstop /back/mysql", "start /back/mysql", `
+starts /front/haproxy started
 starts /app1/tomcat/guestbook started
 starts /app2/tomcat/guestbook started
 starts /back/mysql started
 `},
 		{"it is started again", "deploy all", "slow /back/mysql x10\nstop /back/mysql\nstart /back/mysql", `
+recovers /front/haproxy started
 recovers /app1/tomcat/guestbook started
 recovers /app2/tomcat/guestbook started
 recovers /back/mysql started

@@ -102,9 +102,9 @@ local function story()
   tell("cured")
 
   -- What can be imported.
-  local imports = number_of("imports: Tomcat.ip, Tomcat.port;")
-  change(imports, "\timports: Tomcat.ip, MySQL.po;")
-  local column = #"\timports: Tomcat.ip, MySQL.po"
+  local imports = number_of("imports: GuestBook.ip, GuestBook.port;")
+  change(imports, "\timports: GuestBook.ip, MySQL.po;")
+  local column = #"\timports: GuestBook.ip, MySQL.po"
   vim.api.nvim_win_set_cursor(0, { imports, column })
   local completions = ask("textDocument/completion", vim.lsp.util.make_position_params(0, client.offset_encoding))
   local chosen
@@ -115,25 +115,25 @@ local function story()
   end
   assert(chosen, "nothing completes MySQL.po: " .. vim.inspect(completions))
   vim.lsp.util.apply_text_edits({ chosen.textEdit }, main, client.offset_encoding)
-  equal("the completed line", line(imports), "\timports: Tomcat.ip, MySQL.port;")
+  equal("the completed line", line(imports), "\timports: GuestBook.ip, MySQL.port;")
   tell("completed %s", chosen.label)
-  change(imports, "\timports: Tomcat.ip, Tomcat.port;")
+  change(imports, "\timports: GuestBook.ip, GuestBook.port;")
 
   -- What is it.
-  vim.api.nvim_win_set_cursor(0, { imports, #"\timports: Tom" })
+  vim.api.nvim_win_set_cursor(0, { imports, #"\timports: Gue" })
   local about = ask("textDocument/hover", vim.lsp.util.make_position_params(0, client.offset_encoding))
-  assert(about and #about.contents.value > 0, "nothing is known of Tomcat")
+  assert(about and #about.contents.value > 0, "nothing is known of GuestBook")
 
   -- Another name, in all files; the folder of the recipes goes along.
-  local tomcat = number_of("Tomcat {")
-  vim.api.nvim_win_set_cursor(0, { tomcat, 1 })
-  vim.lsp.buf.rename("AppServer")
+  local book = number_of("GuestBook {")
+  vim.api.nvim_win_set_cursor(0, { book, 1 })
+  vim.lsp.buf.rename("Diary")
   wait("the new name", function()
-    return line(tomcat) == "AppServer {"
+    return line(book) == "Diary {"
   end)
-  equal("the importer", line(imports), "\timports: AppServer.ip, AppServer.port;")
+  equal("the importer", line(imports), "\timports: Diary.ip, Diary.port;")
   wait("the folder of recipes", function()
-    return vim.fn.isdirectory(app .. "/graph/AppServer") == 1 and vim.fn.isdirectory(app .. "/graph/Tomcat") == 0
+    return vim.fn.isdirectory(app .. "/graph/Diary") == 1 and vim.fn.isdirectory(app .. "/graph/GuestBook") == 0
   end)
   -- Mentions in scripts were left for a person to decide: an action of their own.
   vim.ui.select = function(items, _, choose)
@@ -145,14 +145,14 @@ local function story()
     error("nothing renames inside recipes")
   end
   vim.lsp.buf.code_action()
-  local script = vim.fn.bufadd(app .. "/graph/HAProxy/scripts/start.sh")
+  local script = vim.fn.bufadd(app .. "/graph/HAProxy/scripts/update.sh")
   wait("the new name in a script", function()
     return vim.api.nvim_buf_is_loaded(script)
-      and table.concat(vim.api.nvim_buf_get_lines(script, 0, -1, true), "\n"):find("AppServer", 1, true) ~= nil
+      and table.concat(vim.api.nvim_buf_get_lines(script, 0, -1, true), "\n"):find("Diary", 1, true) ~= nil
   end)
   vim.cmd("silent wall")
   vim.cmd("edit " .. app .. "/instances/main.instances")
-  number_of("instance of AppServer {")
+  number_of("instance of Diary {")
   vim.cmd("buffer " .. main)
   tell("renamed")
 

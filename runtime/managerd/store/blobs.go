@@ -27,6 +27,15 @@ func (s *Store) blobPath(digest string) (string, error) {
 	return filepath.Join(s.dir, blobFolder, digest[:2], digest), nil
 }
 
+// HasBlob reports whether the store has the file with a digest.
+func (s *Store) HasBlob(digest string) bool {
+	path, err := s.blobPath(digest)
+	if err == nil {
+		_, err = os.Stat(path)
+	}
+	return err == nil
+}
+
 // PutBlob stores the content of a recipe file under its digest (MS-65). It does not write an existing one again.
 func (s *Store) PutBlob(content io.Reader) (digest string, size int64, err error) {
 	dir := filepath.Join(s.dir, blobFolder)
@@ -47,7 +56,7 @@ func (s *Store) PutBlob(content io.Reader) (digest string, size int64, err error
 	if err != nil {
 		return "", 0, err
 	}
-	if _, err := os.Stat(path); err == nil {
+	if s.HasBlob(digest) {
 		return digest, size, nil
 	}
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {

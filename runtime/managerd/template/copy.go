@@ -25,8 +25,9 @@ const projectFile = "pom.xml"
 const Output = recipe.Output
 
 // copyApplication copies the folder base of a source. From a Maven project around it, it adds the file of the project.
-func copyApplication(ctx context.Context, source, base, to string) error {
-	if err := Copy(ctx, filepath.Join(source, filepath.FromSlash(base)), to); err != nil || base == "" {
+// Unchanged files are shared with the former copy, so that a save writes only one file.
+func copyApplication(ctx context.Context, source, base, to, former string) error {
+	if err := copyOnly(ctx, filepath.Join(source, filepath.FromSlash(base)), to, former, everything); err != nil || base == "" {
 		return err
 	}
 	text, _, err := textfile.ReadFile(filepath.Join(source, projectFile))
@@ -42,14 +43,16 @@ func copyApplication(ctx context.Context, source, base, to string) error {
 // Copy copies an application without its Output, the files of version control, editors and systems, and those that
 // .rbcignore excludes (PL-11). It refuses symbolic links, because they may point outside.
 func Copy(ctx context.Context, from, to string) error {
-	return copyOnly(ctx, from, to, func(string) bool { return true })
+	return copyOnly(ctx, from, to, "", everything)
 }
+
+func everything(string) bool { return true }
 
 // CopyModel is Copy for the folders of the model and some more files and folders. Everything else stays, such as a
 // file .env, and so do hidden files unless they belong to a recipe.
 func CopyModel(ctx context.Context, from, to string, more ...string) error {
 	folders := load.Folders(os.DirFS(from))
-	return copyOnly(ctx, from, to, func(name string) bool {
+	return copyOnly(ctx, from, to, "", func(name string) bool {
 		within := func(other string) bool {
 			above, below := strings.HasPrefix(other, name+"/"), strings.HasPrefix(name, other+"/")
 			return name == other || above || below && !hidden(other, name)
@@ -66,7 +69,7 @@ func hidden(folder, name string) bool {
 }
 
 // copyOnly copies the names that are wanted. Nothing below a folder that is not wanted is read.
-func copyOnly(ctx context.Context, from, to string, wanted func(name string) bool) error {
+func copyOnly(ctx context.Context, from, to, former string, wanted func(name string) bool) error {
 	source := os.DirFS(from)
 	rules, err := recipe.ReadIgnore(source)
 	if err != nil {
@@ -99,10 +102,27 @@ func copyOnly(ctx context.Context, from, to string, wanted func(name string) boo
 		case !d.Type().IsRegular():
 			return fmt.Errorf("%s is not a regular file: remove it", name)
 		}
-		n, err := copyFile(source, name, root, left)
+		n, shared := shareFile(source, name, former, to, left)
+		if !shared {
+			n, err = copyFile(source, name, root, left)
+		}
 		left -= n
 		return err
 	})
+}
+
+// shareFile links a file of the former copy, which never changes, if it equals that of the source. It returns its size.
+func shareFile(source fs.FS, name, former, to string, left int64) (n int64, shared bool) {
+	if former == "" {
+		return 0, false
+	}
+	old, err := digest(os.DirFS(former), name, name)
+	if info, _ := fs.Stat(source, name); err != nil || info == nil || info.Size() != old.Size || old.Size > left {
+		return 0, false
+	}
+	now, err := digest(source, name, name)
+	equal := err == nil && now.SHA256 == old.SHA256 && now.Mode == old.Mode
+	return old.Size, equal && os.Link(filepath.Join(former, name), filepath.Join(to, name)) == nil
 }
 
 func copyFile(source fs.FS, name string, root *os.Root, left int64) (n int64, err error) {

@@ -46,3 +46,32 @@ func TestCopyModel(t *testing.T) {
 		}
 	}
 }
+
+func TestAReplacementWritesOnlyWhatHasChanged(t *testing.T) {
+	const same, edited, program = "graph/Server/files/same", "graph/Server/files/edited", "graph/Server/files/program"
+	s, _ := shelf(t)
+	source := sample(t, "hello", map[string]string{same: "same", edited: "old", program: "true"})
+	load := func() map[string]os.FileInfo {
+		loaded, err := s.Load(t.Context(), source, Loading{Replace: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		files := map[string]os.FileInfo{}
+		for _, name := range []string{same, edited, program} {
+			if files[name], err = os.Stat(filepath.Join(loaded.Dir, name)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		return files
+	}
+	before := load()
+	write(t, source, map[string]string{edited: "new"})
+	if err := os.Chmod(filepath.Join(source, program), before[program].Mode()^0o111); err != nil {
+		t.Fatal(err)
+	}
+	for name, now := range load() {
+		if shared := os.SameFile(before[name], now); shared != (name == same) {
+			t.Errorf("%s is shared with the former copy: %t", name, shared)
+		}
+	}
+}

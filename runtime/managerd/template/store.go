@@ -210,7 +210,7 @@ func (s *Store) Load(ctx context.Context, source string, o Loading) (*Template, 
 		return nil, fmt.Errorf("load %s: %w", source, err)
 	}
 	defer os.RemoveAll(copied)
-	if err := copyApplication(ctx, source, result.Base, copied); err != nil {
+	if err := copyApplication(ctx, source, result.Base, copied, filepath.Join(s.dir, id.String())); err != nil {
 		return nil, fmt.Errorf("load %s: %w", source, err)
 	}
 	t, err := Read(copied) // the original may have changed since the check

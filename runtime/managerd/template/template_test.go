@@ -140,7 +140,7 @@ func TestLoadMavenProject(t *testing.T) {
 
 func TestLoadRefuses(t *testing.T) { // MG-10, MG-11, PL-11, MG-14
 	link := func(t *testing.T, dir string) {
-		if err := os.Symlink("/etc/passwd", filepath.Join(dir, "graph/Server/scripts/passwd")); err != nil {
+		if err := os.Symlink("/etc/passwd", filepath.Join(dir, "graph/Server/files/passwd")); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -189,11 +189,11 @@ func TestLoadTwice(t *testing.T) { // MG-10, MG-11 step 2
 	if _, err := s.Load(t.Context(), source, Loading{Replace: true, Keep: func(*Template) error { return failing }}); !errors.Is(err, failing) {
 		t.Errorf("when a part cannot be kept: %v", err)
 	}
-	if old, _ := s.Find(ID{"Hello", "1.0"}); len(old.Recipes) != 1 || len(old.Recipes[0].Files) != 4 {
+	if old, _ := s.Find(ID{"Hello", "1.0"}); len(old.Recipes) != 1 || len(old.Recipes[0].Files) != 2 {
 		t.Errorf("a failed replacement left %+v", old.Recipes)
 	}
 	replaced, err := s.Load(t.Context(), source, Loading{Replace: true})
-	if err != nil || len(replaced.Recipes[0].Files) != 5 || len(names(t, dir)) != 1 {
+	if err != nil || len(replaced.Recipes[0].Files) != 3 || len(names(t, dir)) != 1 {
 		t.Errorf("replaced: %v, %v, %v", replaced, err, names(t, dir))
 	}
 }
@@ -372,7 +372,7 @@ func TestArchivesThatAttack(t *testing.T) { // MG-14
 
 func TestLoadArchive(t *testing.T) { // MG-14
 	source := sample(t, "hello", nil)
-	if err := os.Chmod(filepath.Join(source, "graph/Server/scripts/deploy.sh"), 0o755); err != nil {
+	if err := os.Chmod(filepath.Join(source, "graph/Server/files/index.html"), 0o755); err != nil {
 		t.Fatal(err)
 	}
 	var b bytes.Buffer

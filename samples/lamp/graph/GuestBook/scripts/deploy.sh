@@ -1,15 +1,9 @@
 #!/bin/bash
-# Copies the application and the database driver to Tomcat. Start loads them.
+# Copies the application and the database driver to Tomcat, and removes the pages that Tomcat has compiled.
 set -eu
 . ./settings.sh
 
-driver=/usr/share/java/mariadb-java-client.jar
-if [ ! -e "$driver" ]; then
-	apt-get update -q
-	DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends libmariadb-java
-fi
-rm -rf "$app"
-mkdir -p "$app/WEB-INF/lib"
-cp -r "$ROBOCONF_FILES_DIR/guestbook/." "$app/"
-cp -L "$driver" "$app/WEB-INF/lib/"
+rm -rf "$app" "$tomcat/work/Catalina/localhost/ROOT"
+cp -r "$ROBOCONF_FILES_DIR/guestbook" "$app"
+install -D -t "$app/WEB-INF/lib" /usr/share/java/mariadb-java-client.jar
 chmod -R a+rX "$app"

@@ -3,5 +3,4 @@
 set -eu
 . ./settings.sh
 
-./stop.sh
 rm -rf "$app"

@@ -1,7 +1,5 @@
 #!/bin/bash
-# Removes the folder of this instance. The packages stay, because another instance may use them.
+# Removes the folder of this Tomcat.
 set -eu
-. ./settings.sh
 
-./stop.sh
-rm -rf "$CATALINA_BASE"
+rm -rf "$base-$ROBOCONF_DOMAIN"
