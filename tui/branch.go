@@ -57,6 +57,9 @@ func (rs *runs) perform(steps []scenario.Step) {
 	for _, s := range steps {
 		switch s := s.(type) {
 		case scenario.Do:
+			if len(steps) == 1 {
+				r.path = pathOf(s.Op)
+			}
 			rs.run.Do(s.Op)
 			rs.ranOp(s.Op)
 		case scenario.Break:

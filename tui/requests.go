@@ -2,6 +2,7 @@ package tui
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/runtime/explain"
@@ -21,6 +22,7 @@ type request struct {
 	empty    bool                 // it is a plan without steps
 	entries  int                  // of the trace that were read
 	failures map[string]time.Time // by path: those from before the request
+	path     string               // of the instance that an operation is about; "" for any
 	expected bool                 // it is a fault, so instances that fail are no news
 	failed   bool                 // a failure was reported
 	shown    string               // the last message about it
@@ -36,6 +38,21 @@ func newRequest(run live.Run) *request {
 		}
 	}
 	return r
+}
+
+// pathOf returns the instance that an operation of a key is about; "" for other operations.
+func pathOf(op manager.Op) string {
+	switch op := op.(type) {
+	case manager.Request:
+		return op.Path
+	case manager.Restart:
+		return op.Path
+	case manager.DeployAndStart:
+		return op.Path
+	case manager.UndeployAll:
+		return op.Path
+	}
+	return ""
 }
 
 // failureOf returns when an instance failed, if that is its present state.
@@ -78,7 +95,8 @@ func (r *request) failure(v *live.View) (tell pane.Tell, found bool) {
 	}
 	for _, s := range v.Statuses {
 		before, known := r.failures[s.Path]
-		if at, failed := failureOf(s); failed && (!known || !at.Equal(before)) {
+		about := strings.HasPrefix(s.Path+"/", r.path+"/") // the next try of another instance is no result of the request
+		if at, failed := failureOf(s); failed && (!known || about && !at.Equal(before)) {
 			return failureMessage(s), true
 		}
 	}
