@@ -37,7 +37,7 @@ func (p *driver) startsWhatIsMissing() {
 	p.See("●10/10")
 	p.Keys("ctrl+k", "u")
 	p.WaitRest()
-	p.See("●7/10", "◇2")
+	p.See("●6/10", "◇3")
 	if p.state("/back/mysql") != lifecycle.DeployedStopped {
 		p.t.Errorf("taken back, the database is %v", p.state("/back/mysql"))
 	}

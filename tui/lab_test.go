@@ -159,7 +159,7 @@ func (p *labour) stopsAndStartsInTheLab() {
 	p.choose("/back/mysql")
 	p.Keys("t")
 	p.hear()
-	p.See("◇2", "unresolved")
+	p.See("◇3", "unresolved")
 	p.choose("/app1/tomcat/guestbook")
 	p.See("/app1/tomcat/guestbook  GuestBook", "missing: it cannot start")
 	p.frame("lab-5-stopped")
@@ -244,7 +244,7 @@ func (p *labour) asksWhatIf() {
 	entries := p.entries().Len()
 	p.choose("/back/mysql")
 	p.Keys("ctrl+k", "v", "t")
-	p.See("What if? /back/mysql is stopped", "Now 10 of 10 are started, then 7 of 10", "/app2/tomcat/guestbook", "MySQL disappeared")
+	p.See("What if? /back/mysql is stopped", "Now 10 of 10 are started, then 6 of 10", "/app2/tomcat/guestbook", "MySQL disappeared")
 	p.frame("lab-whatif")
 	p.Keys("n")
 	if p.entries().Len() != entries {

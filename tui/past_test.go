@@ -17,7 +17,7 @@ func TestPastStory(t *testing.T) {
 			p.write(".roboconf/profile", slowDatabase)
 			p.Keys("f5")
 			p.Wait("the guest book waits", func(string) bool {
-				return p.state("/app1/tomcat/guestbook") == lifecycle.Unresolved && p.state("/front/haproxy") == lifecycle.DeployedStarted
+				return p.state("/app1/tomcat/guestbook") == lifecycle.Unresolved && p.state("/app1/tomcat") == lifecycle.DeployedStarted
 			})
 			p.WaitRest()
 			p.See("●10/10")
@@ -43,7 +43,7 @@ func (p *driver) goesBack() {
 	p.Keys("ctrl+k", "i")
 	p.See("unresolved")
 	p.Keys("ctrl+k", "n")
-	p.See("missing: it cannot start")
+	p.See("missing: it cannot")
 	p.Keys("w")
 	p.See("Why is /app1/tomcat/guestbook so?", "/back/mysql could give MySQL")
 	p.Keys("esc")

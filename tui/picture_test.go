@@ -95,14 +95,17 @@ func TestComponentsAreJoinedInThePicture(t *testing.T) {
 	p.inPicture("/front/haproxy")
 	p.Keys("m")
 	p.See("What should HAProxy also import?", "Tomcat.base", "MySQL.*", "database, ip, port, user")
-	p.Miss("Tomcat.*", "Tomcat.ip ")
+	p.Miss("GuestBook.*", "GuestBook.ip ")
 	p.frame("picture-import")
 	p.Type("MySQL.*")
 	p.Keys("enter")
-	p.See("needs /app1/tomcat, /app2/tomcat, /back/my", "imports: GuestBook.ip, GuestBook.port, MySQL")
+	p.See("MySQL.* is among the imports of HAProxy now", "imports: GuestBook.ip, GuestBook.port, MySQL")
 	if got := p.text(mainGraph); !strings.Contains(got, "imports: GuestBook.ip, GuestBook.port, MySQL.*;") {
 		t.Errorf("the text:\n%s", got)
 	}
+	p.Resize(260, 50)
+	p.See("needs /app1/tomcat/guestbook, /app2/tomcat/guestbook, /back/mysql")
+	p.Resize(160, 50)
 	p.Keys("ctrl+z", "c")
 	p.selected("HAProxy")
 	p.Keys("a")
@@ -156,10 +159,12 @@ func TestHowOneDependsOnAnother(t *testing.T) {
 	p.Type("/app2/tomcat/guestbook")
 	p.Keys("enter")
 	p.See("/app2/tomcat/guestbook depends on /back/mysql", "it is the other way round")
+	p.Keys("esc")
+	p.inPicture("/app1/tomcat/guestbook")
 	p.Keys("r")
-	p.Type("/front/haproxy")
+	p.Type("/app2/tomcat/guestbook")
 	p.Keys("enter")
-	p.See("neither /back/mysql nor /front/haproxy depends on the other")
+	p.See("neither /app1/tomcat/guestbook nor /app2/tomcat/guestbook depends on the other")
 }
 
 // The topology is saved as it is shown. An existing file is replaced only after confirmation.

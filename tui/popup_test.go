@@ -86,7 +86,7 @@ func TestListEnds(t *testing.T) {
 		{"the palette, and back", func(p *driver) { p.Keys("ctrl+p", "esc") }},
 		{"hover, and back", func(p *driver) { p.Keys("f1", "esc") }},
 		{"find", func(p *driver) { p.Keys("ctrl+f", "esc") }},
-		{"a click elsewhere", func(p *driver) { p.ClickOn("HAProxy {") }},
+		{"a click elsewhere", func(p *driver) { p.ClickOn("installer: script") }},
 		{"the wheel elsewhere", func(p *driver) { p.Wheel(28, 2, 1); p.Wheel(28, 2, -1) }},
 		{"a change on the disk", func(p *driver) { p.write(mainGraph, "# new\n"+p.read(mainGraph)) }},
 	} {

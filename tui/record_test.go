@@ -59,7 +59,7 @@ func (p *driver) opensTheTrace(file string) {
 	p.Keys("ctrl+k", "h", "o", "ctrl+u")
 	p.Type(file)
 	p.Keys("enter")
-	p.See("run.jsonl:", "events", "TRACE", "●7/10", "◇2")
+	p.See("run.jsonl:", "events", "TRACE", "●6/10", "◇3")
 	p.frame("record-1-" + p.String())
 }
 

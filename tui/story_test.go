@@ -81,7 +81,7 @@ func (p *driver) runsIt() {
 	p.Keys("f5")
 	p.See("SIM 0.0s", "deploying")
 	p.Wait("the guest book waits for the database", func(string) bool {
-		return p.state("/app1/tomcat/guestbook") == lifecycle.Unresolved && p.state("/front/haproxy") == lifecycle.DeployedStarted
+		return p.state("/app1/tomcat/guestbook") == lifecycle.Unresolved && p.state("/app1/tomcat") == lifecycle.DeployedStarted
 	})
 	p.See("◇ unresolved", "waits for MySQL")
 	p.frame("3-waiting")
@@ -101,12 +101,12 @@ func (p *driver) runsIt() {
 			p.t.Errorf("%s starts before %s is started: entries %d, %d", order[1], order[0], then, first)
 		}
 	}
-	tomcat := min(p.moved("/app1/tomcat", "DEPLOYED_STARTED"), p.moved("/app2/tomcat", "DEPLOYED_STARTED"))
-	if start := p.moved("/front/haproxy", "STARTING"); start <= tomcat {
-		p.t.Errorf("the balancer starts (%d) before the first Tomcat is started (%d)", start, tomcat)
+	book := min(p.moved("/app1/tomcat/guestbook", "DEPLOYED_STARTED"), p.moved("/app2/tomcat/guestbook", "DEPLOYED_STARTED"))
+	if start := p.moved("/front/haproxy", "STARTING"); start <= book {
+		p.t.Errorf("the balancer starts (%d) before the first guest book is started (%d)", start, book)
 	}
-	p.onTheTimeline("/front/haproxy state:unresolved", "waits for Tomcat")
-	p.onTheTimeline("/front/haproxy state:starting", "Tomcat appeared")
+	p.onTheTimeline("/front/haproxy state:unresolved", "waits for GuestBook")
+	p.onTheTimeline("/front/haproxy state:starting", "GuestBook appeared")
 	p.onTheTimeline("/app2/tomcat/guestbook state:unresolved", "waits for MySQL")
 	p.onTheTimeline("/app2/tomcat/guestbook state:starting", "MySQL appeared, from /back/mysql")
 }
@@ -145,8 +145,11 @@ func (p *driver) stopsTheDatabase() {
 			p.t.Errorf("%s is %v", path, p.state(path))
 		}
 	}
-	if p.state("/front/haproxy") != lifecycle.DeployedStarted {
-		p.t.Errorf("the balancer does not need the database, yet it is %v", p.state("/front/haproxy"))
+	if p.state("/front/haproxy") != lifecycle.Unresolved {
+		p.t.Errorf("the balancer has no guest book, yet it is %v", p.state("/front/haproxy"))
+	}
+	if p.state("/app1/tomcat") != lifecycle.DeployedStarted {
+		p.t.Errorf("Tomcat does not need the database, yet it is %v", p.state("/app1/tomcat"))
 	}
 	p.choose("/app1/tomcat/guestbook")
 	p.Keys("w")

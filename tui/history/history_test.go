@@ -193,13 +193,17 @@ func TestCompare(t *testing.T) {
 	for _, want := range []string{
 		"/back/mysql started>stopped came false went false heard 0 lost 0: ",
 		"/app1/tomcat/guestbook started>unresolved came false went false heard 0 lost 1: ",
-		"/front/haproxy started>started came false went false heard 0 lost 1: ",
+		"/front/haproxy started>unresolved came false went false heard 0 lost 2: ",
 		"/side not deployed>not deployed came true went false",
 		"/app2/tomcat started>not deployed came false went true",
 	} {
 		if !strings.Contains(strings.Join(got, "\n"), want) {
 			t.Errorf("%q is not told:\n%s", want, strings.Join(got, "\n"))
 		}
+	}
+	s.Do(manager.Request{Path: "/back/mysql", State: lifecycle.DeployedStarted})
+	if d := Compare(before, rest())[0]; d.Path != "/front/haproxy" || d.From != d.To || len(d.Lost) != 1 {
+		t.Errorf("the balancer has only lost an import: %+v", d)
 	}
 	if same := Compare(before, before); len(same) != 0 {
 		t.Errorf("a moment differs from itself: %v", same)

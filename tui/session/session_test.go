@@ -319,7 +319,12 @@ var changed = []struct {
 	{"a comment", "graph/main.graph", []string{"# The way in.", "# The door."}, "", ""},
 	{"layout", "graph/main.graph", []string{"\tinstaller: script;", "    installer :  script ;"}, "", ""},
 	{"another port", "graph/main.graph", []string{"port = 80;", "port = 8000;"}, "change graph", "change graph; restart /front/haproxy (!)"},
-	{"an optional import", "graph/main.graph", []string{"MySQL.user;", "MySQL.user (optional);"}, "change graph", "change graph"},
+	{
+		"an optional import", "graph/main.graph",
+		[]string{"MySQL.user;", "MySQL.user (optional);"},
+		"change graph",
+		"change graph; restart /app1/tomcat/guestbook (!); restart /app2/tomcat/guestbook (!)",
+	},
 	{
 		"a third machine", instances,
 		[]string{"count: 2", "count: 3"},
@@ -347,8 +352,8 @@ var changed = []struct {
 	{
 		"a value of an instance", instances,
 		[]string{"name: haproxy;", "name: haproxy;\n\t\tport: 8080;"},
-		"remove instance /front/haproxy; add instance /front/haproxy",
-		"undeploy /front/haproxy (!); remove instance /front/haproxy (!); add instance /front/haproxy; start /front/haproxy",
+		"change values /front/haproxy",
+		"change values /front/haproxy; restart /front/haproxy (!)",
 	},
 	{
 		"a type in use gets another name", everywhere,

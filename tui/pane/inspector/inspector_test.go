@@ -43,8 +43,8 @@ func run(snap *workspace.Snapshot) *live.View {
 		case "/front":
 			s.Address = "10.0.0.1"
 		case "/front/haproxy":
-			s.Imports = []manager.Import{{Prefix: "Tomcat", Path: "/app1/tomcat", Vars: []model.Variable{
-				{Name: "Tomcat.ip", Value: model.Text("10.0.0.2")}, {Name: "Tomcat.port", Value: model.Text("8080")},
+			s.Imports = []manager.Import{{Prefix: "GuestBook", Path: "/app1/tomcat/guestbook", Vars: []model.Variable{
+				{Name: "GuestBook.ip", Value: model.Text("10.0.0.2")}, {Name: "GuestBook.port", Value: model.Text("8080")},
 			}}}
 		case "/back/mysql":
 			s.State, s.Failure = lifecycle.DeployedStopped, &lifecycle.Failure{Operation: "start", Message: "exit 1: the port is taken by another program of this machine"}
@@ -96,8 +96,8 @@ func TestLinesLeadOn(t *testing.T) {
 		t.Fatalf("no line is called %q", name)
 	}
 	p.lay(60)
-	at("Tomcat")
-	if got := tuitest.PressAll(p.Update, "enter"); len(got) != 1 || got[0] != (pane.Select{Instance: "/app1/tomcat"}) {
+	at("GuestBook")
+	if got := tuitest.PressAll(p.Update, "enter"); len(got) != 1 || got[0] != (pane.Select{Instance: "/app1/tomcat/guestbook"}) {
 		t.Errorf("enter: %v", got)
 	}
 	at("HAProxy.port")
