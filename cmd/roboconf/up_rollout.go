@@ -5,11 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"sync"
 
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/environment/remote"
+	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
@@ -82,6 +84,23 @@ func (u *upRun) report(ctx context.Context, release int) (stop func()) {
 		}
 	})
 	return func() { cancel(); work.Wait() }
+}
+
+// failedStop returns an error if a stop recipe has paused a requested restart, because released programs exit with 2 then.
+func (u *upRun) failedStop(ctx context.Context) error {
+	if !u.restart {
+		return nil
+	}
+	st, err := u.c.Status(ctx)
+	if err != nil {
+		return err
+	}
+	for _, i := range st.Instances {
+		if strings.HasPrefix(st.Rollout.Reason, i.Path+": "+lifecycle.Stop.String()+": ") {
+			return fmt.Errorf("restart %s", st.Rollout.Reason)
+		}
+	}
+	return nil
 }
 
 // reportStuck says that the rollout or the instances make no progress, and why.

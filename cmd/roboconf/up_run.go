@@ -221,9 +221,9 @@ func (u *upRun) work(ctx context.Context) error {
 	case u.returned && errors.Is(err, api.ErrStuck): // the manager went back by itself, and that was shown
 		return cmp.Or(u.reportStarted(ctx), errProblems)
 	case errors.Is(err, api.ErrStuck) && u.until != "":
-		return u.reportStuck(ctx)
+		return cmp.Or(u.failedStop(ctx), u.reportStuck(ctx))
 	case errors.Is(err, api.ErrStuck):
-		return errProblems
+		return cmp.Or(u.failedStop(ctx), errProblems)
 	case err != nil || u.until == "":
 		return err
 	}

@@ -81,7 +81,10 @@ func (a *Agent) upgrade(i int32) {
 		a.start(i, onRequest)
 		return
 	}
-	in.version, in.halfUpgraded, in.problem = from.Interrupted(need), true, nil
+	in.version, in.halfUpgraded = from.Interrupted(need), true
+	if !in.failedIn(lifecycle.Stop.String()) { // after a failed stop, the former program may still run
+		in.problem = nil
+	}
 	if need == message.Redeploy {
 		a.move(i, lifecycle.Deploying, onRequest)
 		a.launch(i, Run{Op: lifecycle.Initialize, Replace: true})

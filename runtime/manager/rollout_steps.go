@@ -325,7 +325,10 @@ func interrupted(reason string) bool { return strings.HasPrefix(reason, "interru
 
 // progressOfStart returns how far the instances of a step are started.
 func (m *Manager) progressOfStart(a *app, o *openStep) (first progress) {
-	pending := a.pending()
+	pending, stops := a.pending(), false
+	if o.number > 0 {
+		_, stops = a.rollout.steps[o.number-1].Op.(Restart)
+	}
 	for k, path := range slices.Concat(o.serving, o.mended) {
 		i, ok := a.paths[path]
 		if !ok {
@@ -333,7 +336,10 @@ func (m *Manager) progressOfStart(a *app, o *openStep) (first progress) {
 		}
 		now := m.waitsFor(a, i, "is upgraded")
 		if !pending[path] {
-			now = m.progressOfInstance(a, i, k < len(o.serving))
+			serves := k < len(o.serving)
+			if now = m.progressOfInstance(a, i, serves); now == (progress{}) && serves && stops {
+				now.failure = a.failedStop(i)
+			}
 		}
 		if now.failure != "" && first.waits == "" {
 			return now
@@ -356,6 +362,16 @@ func (m *Manager) progressOfStart(a *app, o *openStep) (first progress) {
 	return first
 }
 
+// failedStop describes the failed stop of an instance that is started again; "" for none. The former program may then
+// be the one that runs.
+func (a *app) failedStop(i int32) string {
+	n := &a.nodes[i]
+	if n.state != lifecycle.DeployedStarted || !failedAt(n.failure, lifecycle.Stop) || interrupted(n.failure.Message) {
+		return ""
+	}
+	return n.path + ": " + n.failure.String()
+}
+
 // progressOfInstance returns how far an instance without open requests is started. Unless it has to serve, it may wait
 // for others. One that a user has stopped meanwhile is not waited for.
 func (m *Manager) progressOfInstance(a *app, i int32, serves bool) progress {
@@ -366,8 +382,8 @@ func (m *Manager) progressOfInstance(a *app, i int32, serves bool) progress {
 		return progress{failure: n.path + ": " + f.String()}
 	case n.machine && n.state == lifecycle.Problem && !a.hostOf(i).setupFailed(), n.state.Transitive():
 		return m.waitsFor(a, i, "starts")
-	case n.state == lifecycle.DeployedStarted && (!serves || !failedAt(f, lifecycle.Stop) || interrupted(f.Message)):
-		return progress{} // after a failed stop, the former program may be the one that runs
+	case n.state == lifecycle.DeployedStarted:
+		return progress{}
 	case f.Retried():
 		return m.waitsFor(a, i, "failed, and is tried again")
 	case f != nil && (!n.state.Waits() || f.Tries > 0 || f.Operation == lifecycle.Crashed):

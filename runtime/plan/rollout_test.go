@@ -425,3 +425,18 @@ func TestLeastUpgrade(t *testing.T) {
 		t.Errorf("another package needs %q", got)
 	}
 }
+
+// After a failed stop the former program may still run, so the other instances wait until a stop has succeeded.
+func TestFailedStopPausesTheRollout(t *testing.T) {
+	s := newSite(t, release("a", 80, 2))
+	s.fails = func(r agent.Run) bool { return r.Op == lifecycle.Stop }
+	s.push(release("b", 80, 2))
+	s.expect(manager.RolloutPaused, "ba")
+	if got, want := s.rollout().Reason, "/web1/worker: stop: exit code 1"; got != want {
+		t.Errorf("the reason is %q, not %q", got, want)
+	}
+	s.fails = nil
+	s.Do(manager.ContinueRollout{})
+	s.expect(manager.RolloutDone, "bb")
+	s.expectUpToDate(release("b", 80, 2))
+}
