@@ -92,7 +92,8 @@ func (p *Present) lasted(s *manager.Status) time.Duration {
 }
 
 // Failing reports whether the failure of an instance describes its present state. A status also keeps that of an
-// earlier try while the next one runs, and that of a stop after the next start.
+// earlier try while the next one runs, and that of a stop after the next start. A service whose process ended fails
+// until it is ready again, because its tries may follow each other within a second.
 func Failing(s manager.Status) bool {
 	f := s.Failure
 	switch {
@@ -102,12 +103,21 @@ func Failing(s manager.Status) bool {
 		return true
 	case f.Operation == lifecycle.Unready:
 		return s.State == lifecycle.Starting
+	case restarts(s):
+		return true
 	case s.State.Transitive(), f.Message == "cancelled":
 		return false
 	case s.State == lifecycle.DeployedStarted:
 		return f.Operation == lifecycle.Update.String() || f.Operation == lifecycle.Deploy.String()
 	}
 	return true
+}
+
+// restarts reports whether a service is starting by itself after its process ended. A requested start resets Crashes.
+func restarts(s manager.Status) bool {
+	f := s.Failure
+	return s.Service && s.State == lifecycle.Starting && s.Crashes > 0 && !f.Next.IsZero() &&
+		(f.Operation == lifecycle.Crashed || f.Operation == lifecycle.Start.String())
 }
 
 // Needs returns what an outdated instance needs to run what the model says; UpToDate if it is not outdated.

@@ -38,6 +38,8 @@ func TestPresent(t *testing.T) {
 		{"start failed", status{State: unresolved, Imports: both, Failure: failed}, up},
 		{"deploy failed", status{Imports: both, Failure: &lifecycle.Failure{Operation: "deploy", Message: "exit code 1"}}, up},
 		{"crashed", status{State: unresolved, Service: true, Crashes: 3, Imports: both, Failure: crashed}, up},
+		{"the try after a crash", status{State: starting, Service: true, Crashes: 3, Imports: both, Failure: crashed}, up},
+		{"a requested start after a crash", status{State: starting, Service: true, Imports: both, Failure: crashed}, up},
 		{"back after a crash", status{State: started, Service: true, Crashes: 1, Failure: crashed}, up},
 		{"not ready", status{State: starting, Service: true, Failure: &lifecycle.Failure{
 			Operation: lifecycle.Unready, Message: "port 80: connection refused",

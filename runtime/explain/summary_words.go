@@ -73,6 +73,8 @@ func (p *Present) failureWords(s manager.Status) []string {
 		list = append(list, crashWords(s.Crashes))
 	}
 	switch again := f.Again(p.now); {
+	case restarts(s):
+		list = append(list, "starting again")
 	case !f.Next.IsZero() && p.now.IsZero():
 		list = append(list, "it is tried again")
 	case again != "":

@@ -47,7 +47,7 @@ func TestRunInFrench(t *testing.T) {
 		"load @HAProxy sessions 300 shared by Tomcat over 1m", "run 10m", "load @HAProxy sessions 0",
 		"run 20m", "freeze rules",
 		"stop /back/mysql", "settle", "start /back/mysql", "crash /app1", "run 2m", "heal /app1",
-		"broker restart 10s", "run 2m",
+		"broker restart 10s", "run 2m", "crash /back/mysql", "run 2m",
 		"delay /back 500ms", "partition /back", "run 2m", "heal", "destroy /app2", "recheck machines", "run 2m",
 		"undeploy all", "settle", "remove /app2",
 	}, "\n"))
@@ -59,7 +59,7 @@ func TestRunInFrench(t *testing.T) {
 	told := map[string]bool{"": true}
 	for i := range w.Trace().Len() {
 		text := w.Trace().At(i).Text
-		if !told[text] && strings.Contains(text, " ") && i18n.French().Whole(text) == text {
+		if !told[text] && (strings.Contains(text, " ") || w.Trace().At(i).Kind == trace.State) && i18n.French().Whole(text) == text {
 			t.Errorf("%q is not in French", text)
 		}
 		told[text] = true
