@@ -131,6 +131,8 @@ type View struct {
 	Printed  int
 	Machines map[string]Machine // by path; contains only known machines
 	Faults   []Fault            // active injected faults
+	// Instances are those of the manager, with the ports that it drew and the copies that commands made; nil if App has them.
+	Instances []*model.Instance
 	// Automation are the rules and the commands that run.
 	Automation manager.Automation
 	Rollout    manager.RolloutStatus // the last one

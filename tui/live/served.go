@@ -1,6 +1,7 @@
 package live
 
 import (
+	"cmp"
 	"net"
 	"slices"
 	"strconv"
@@ -14,33 +15,22 @@ func (v *View) Exports(path string) []model.Variable {
 	if v == nil || v.App == nil {
 		return nil
 	}
-	i := model.Find(v.App.Instances, path)
+	managed := model.Find(v.Instances, path)
+	i := cmp.Or(model.Find(v.App.Instances, path), managed)
 	if i == nil || v.App.Graph.Component(i.Component) == nil {
 		return nil
 	}
 	machine, _ := v.Status(v.MachineOf(path))
 	exports := slices.Clone(model.EffectiveExports(v.App.Graph, path, i, machine.Address))
-	for k, e := range exports {
-		if e.Value.Text == "" {
-			exports[k].Value = v.imported(path, e)
+	if managed == nil || managed.Component != i.Component {
+		return exports
+	}
+	for _, drawn := range model.EffectiveExports(v.App.Graph, path, managed, machine.Address) {
+		if k := slices.IndexFunc(exports, func(e model.Variable) bool { return e.Name == drawn.Name && e.Value.Text == "" }); k >= 0 {
+			exports[k].Value = drawn.Value
 		}
 	}
 	return exports
-}
-
-// imported returns the value that importers have for a variable of an instance, such as a port that the manager drew.
-func (v *View) imported(path string, e model.Variable) model.Value {
-	for _, s := range v.Statuses {
-		for _, i := range s.Imports {
-			if i.Path != path || i.App != "" && i.App != v.App.Descriptor.Name {
-				continue
-			}
-			if at := slices.IndexFunc(i.Vars, func(o model.Variable) bool { return o.Name == e.Name }); at >= 0 {
-				return i.Vars[at].Value
-			}
-		}
-	}
-	return e.Value
 }
 
 // Served returns the addresses, as host:port, at which this host can reach an instance; for a machine, those of

@@ -206,7 +206,7 @@ func (s *Session) View() *live.View {
 			Place: "SIM", Now: s.world.Now(), Epoch: simulator.Epoch, Pace: s.pace(), App: s.app, Behind: s.behind,
 			Statuses: s.world.Statuses(), Automation: s.world.Automation(), Reasons: s.reasons, Trace: s.world.Trace(), Len: s.read,
 			Time: simulator.Epoch.Add(s.world.Now()), Faults: s.faults(),
-			Rollout: s.world.Rollout(),
+			Rollout: s.world.Rollout(), Instances: s.world.Instances(),
 		}
 	}
 	return s.view
