@@ -21,19 +21,20 @@ import (
 // Bench is a lab for tests. Its machines are simulated, and each call returns when the simulation is idle.
 type Bench struct {
 	*session.Session
-	Log     live.Log
-	Refuses error              // the result of each piece of work
-	Left    string             // how the lab ended
-	Uses    string             // a use of this host that is not trusted yet
-	Changed []live.Drift       // by others
-	Choices []string           // what was done about it
-	Good    *model.Application // the last good version; nil for none
-	Done    []string           // the operations and faults that reached it
-	Silent  bool               // its manager does not answer
-	Slow    bool               // nothing has happened yet when a plan was accepted
-	During  func()             // is called while a plan is applied
-	Fails   error              // the result of applying a plan
-	First   string             // the steps of a new lab, one a line; "" for one that creates everything
+	Log      live.Log
+	Refuses  error              // the result of each piece of work
+	Left     string             // how the lab ended
+	Uses     string             // a use of this host that is not trusted yet
+	Changed  []live.Drift       // by others
+	Choices  []string           // what was done about it
+	Good     *model.Application // the last good version; nil for none
+	Done     []string           // the operations and faults that reached it
+	Silent   bool               // its manager does not answer
+	Slow     bool               // nothing has happened yet when a plan was accepted
+	During   func()             // is called while a plan is applied
+	Applying context.Context    // of the last plan
+	Fails    error              // the result of applying a plan
+	First    string             // the steps of a new lab, one a line; "" for one that creates everything
 
 	text     *model.Application // the newest one
 	Outdated []string           // instances that a reload restarts
@@ -145,7 +146,7 @@ func (b *Bench) Accept(p live.Plan) live.Work {
 	return func(ctx context.Context, progress func(string)) error {
 		b.Uses, b.Names = "", append(b.Names, api.CallerOf(ctx).Confirmed)
 		progress("doing it: " + strings.Repeat("a long step, ", 10))
-		if b.During != nil {
+		if b.Applying = ctx; b.During != nil {
 			b.During()
 		}
 		if b.Fails != nil {

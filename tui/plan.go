@@ -50,6 +50,7 @@ func (rs *runs) propose(c consent) {
 func (rs *runs) proposeSaved(c consent) {
 	var plan live.Plan
 	lab := rs.lab
+	rs.reloadDue = noReload // this plan has the saved files
 	find := lab.Propose(rs.snap.Result.App)
 	if rs.liveReload() && c.seen == nil {
 		find = lab.ProposeReload

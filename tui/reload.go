@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 
 	tea "charm.land/bubbletea/v2"
 
@@ -71,12 +72,22 @@ func (rs *runs) toggleLiveReload() {
 // reloadTitle returns what the title says about live reload; "" outside of a lab of this host.
 func (rs *runs) reloadTitle() string {
 	switch {
+	case rs.reloadWaits():
+		return "reload waits"
 	case rs.liveReload():
 		return "live reload"
 	case rs.inLocalLab():
 		return "reload off"
 	}
 	return ""
+}
+
+// waitsForText begins the message of a reload that waits.
+const waitsForText = "the reload waits for unsaved text; ^K s saves it: "
+
+// reloadWaits reports whether a reload waits for unsaved text, which may belong to the same change.
+func (rs *runs) reloadWaits() bool {
+	return rs.reloadDue != noReload && rs.inLocalLab() && len(rs.snap.Dirty) > 0
 }
 
 // offersReload reports whether the lab has outdated instances that nothing is about to upgrade.
@@ -87,15 +98,16 @@ func (rs *runs) offersReload(v *live.View) bool {
 }
 
 // applySaved follows a change of the saved files in a lab of this host: it reloads, or marks the instances that a
-// reload would upgrade. It waits for unsaved text, which may belong to the same change, and never makes the first
-// deployment.
+// reload would upgrade. It never makes the first deployment.
 func (rs *runs) applySaved() {
 	deployed := func(s manager.Status) bool { return s.State != lifecycle.NotDeployed || s.Failure != nil }
 	switch lab := rs.lab; {
-	case !rs.inLocalLab() || len(rs.snap.Dirty) > 0:
+	case !rs.inLocalLab():
 	case rs.jobs.job == nil && !slices.ContainsFunc(lab.View().Statuses, deployed):
 	case rs.liveReload():
-		rs.reloadDue = max(rs.reloadDue, reloadSaved)
+		if rs.reloadDue = max(rs.reloadDue, reloadSaved); rs.reloadWaits() && !rs.message.Problem {
+			rs.message = pane.Tell{Text: waitsForText + strings.Join(rs.unsaved(), ", ")}
+		}
 	default:
 		rs.later(func() tea.Msg {
 			_, _ = lab.ProposeReload(context.Background()) // the next plan that the user asks for reports an error
@@ -104,10 +116,11 @@ func (rs *runs) applySaved() {
 	}
 }
 
-// reloadIfDue begins the reload that was asked for. It replaces an earlier one, and waits for any other job.
+// reloadIfDue begins the reload that was asked for. It replaces an earlier one, and waits for any other job and
+// for unsaved text.
 func (rs *runs) reloadIfDue() {
 	cause := rs.reloadDue
-	if cause == noReload || rs.jobs.job != nil && rs.jobs.job != rs.reloading {
+	if cause == noReload || rs.reloadWaits() || rs.jobs.job != nil && rs.jobs.job != rs.reloading {
 		return
 	}
 	rs.reloadDue = noReload
@@ -133,7 +146,7 @@ const reloadTries = 3
 func (rs *runs) reload(cause reloadCause) {
 	var plan live.Plan
 	lab, r, applied := rs.lab, newRequest(rs.run), false
-	if rs.request = r; rs.message.Problem {
+	if rs.request = r; rs.message.Problem || strings.HasPrefix(rs.message.Text, waitsForText) {
 		rs.message = pane.Tell{}
 	}
 	rs.jobs.work("reloading", func(ctx context.Context, progress func(string)) (err error) {

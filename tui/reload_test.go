@@ -14,6 +14,7 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/message"
 	"github.com/roboconf/workbench/tui/live"
+	"github.com/roboconf/workbench/tui/tuitest"
 )
 
 const (
@@ -21,8 +22,8 @@ const (
 	webSettings = "graph/Base/recipe.properties"
 )
 
-// sitWithService starts a lab whose service has the recipe of its super component.
-func sitWithService(t *testing.T) *labour {
+// shopWithService returns the folder of an application whose service has the recipe of its super component.
+func shopWithService(t *testing.T) string {
 	dir := t.TempDir()
 	for name, text := range map[string]string{
 		"descriptor/application.properties": "name = Shop\nversion = 1.0\ngraph-entry-point = main.graph\n" +
@@ -38,7 +39,12 @@ func sitWithService(t *testing.T) *labour {
 			t.Fatal(err)
 		}
 	}
-	p := sitInLabAt(t, dir, 160, 40)
+	return dir
+}
+
+// sitWithService starts a lab of shopWithService.
+func sitWithService(t *testing.T) *labour {
+	p := sitInLabAt(t, shopWithService(t), 160, 40)
 	p.Keys("f5", "l", "enter")
 	p.See("LAB live reload", "●2/2")
 	return p
@@ -113,6 +119,70 @@ func TestLiveReload(t *testing.T) {
 	p.See("/vm/web  crashed: exit 1  oops", "F8 opens it")
 	p.Keys("f8")
 	p.See("run = python3 app.py")
+}
+
+// A reload says that it waits for unsaved text, and begins when that is saved or undone.
+func TestLiveReloadWaitsForUnsavedText(t *testing.T) {
+	for _, key := range []string{"ctrl+s", "ctrl+z"} {
+		p := sitWithService(t)
+		p.lab.Outdated = []string{"/vm/web"}
+		p.command("", webSettings)
+		p.Type("#")
+		p.Miss("reload waits")
+		planned := p.lab.Reloads
+		p.write(webProgram, "1\n")
+		p.See("LAB reload waits", "the reload waits for unsaved text; ^K s saves it: "+webSettings)
+		if p.lab.Reloads != planned {
+			t.Fatal("half of a change was reloaded")
+		}
+		p.Keys(key)
+		p.See("LAB live reload", "applied 1 step")
+	}
+}
+
+// A save during a reload cancels it and begins another one at once. The result of the first one is not shown.
+func TestSaveReplacesAReload(t *testing.T) {
+	p := sitWithService(t)
+	p.lab.Outdated = []string{"/vm/web"}
+	planned := p.lab.Reloads
+	p.lab.During = func() {
+		first := p.lab.Applying
+		p.See("reloading")
+		p.lab.During = nil
+		if p.write(webProgram, "2\n"); first.Err() == nil || p.lab.Reloads != planned+2 {
+			t.Errorf("the first reload has the error %v, %d were planned", first.Err(), p.lab.Reloads-planned)
+		}
+		p.lab.Fails = errors.New("too late")
+	}
+	p.write(webProgram, "1\n")
+	p.See("applied 1 step")
+	p.Miss("too late", "cancel")
+}
+
+// A service in a crash loop is red, with its count and its last line, until it is ready again.
+func TestCrashLoopIsSteady(t *testing.T) {
+	p := sitWithService(t)
+	failure := &lifecycle.Failure{
+		Operation: lifecycle.Crashed, Message: "exit 1", Tries: 3, Next: tuitest.Begin, Cause: lifecycle.Cause{Output: "oops"},
+	}
+	for _, state := range []lifecycle.State{lifecycle.Unresolved, lifecycle.Starting} {
+		p.shows(func(s *manager.Status) { s.State, s.Crashes, s.Failure = state, 3, failure })
+		p.See("✗ web", "crashed", "exit 1, oops, 3 crashes", "●1/2 ✗1")
+	}
+	p.shows(func(s *manager.Status) { s.Crashes = 3 })
+	p.See("● web", "3 crashes", "●2/2")
+}
+
+// The inspector shows a port that the manager drew, also if no instance imports it.
+func TestDrawnPortWithoutImporter(t *testing.T) {
+	p := sitAt(t, shopWithService(t), 160, 40)
+	p.write(mainGraph, strings.Replace(p.read(mainGraph), "extends: Base;", "extends: Base;\nexports: random[port] port;", 1))
+	p.Keys("f5")
+	p.WaitRest()
+	p.choose("/vm/web")
+	p.command(">", "inspector")
+	p.See("Web.port", "10000")
+	p.Miss("not known yet")
 }
 
 // Without live reload, a save only asks what is outdated, and one key reloads.
