@@ -3,6 +3,7 @@
 package cli
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"net/http"
@@ -23,6 +24,7 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
+	"github.com/roboconf/workbench/runtime/plugin/process"
 )
 
 // BenchmarkLiveReload is the time from saving the file of a Python server until its new page is served. It is compared
@@ -126,7 +128,7 @@ func composedLamp(b *testing.B, lamp string) *compose {
 func BenchmarkChangedFile(b *testing.B) {
 	const n = 10
 	ansible := peer(b, "ansible-playbook", "ansible-core")
-	hosts := hosttest.Start(b, n, "systemd", "python3")
+	hosts := hosttest.Start(b, n, hosttest.ShopPackages()...)
 	p := &staging{user: newUser(b), dir: pythonApp(b, n), Hosts: hosts}
 	clitest.Write(b, filepath.Join(p.dir, ".roboconf", "targets", "all.properties"), p.targetText(n))
 	clitest.Write(b, filepath.Join(p.dir, ".roboconf", "environments", "staging.properties"), "target = all\n")
@@ -186,24 +188,24 @@ socketserver.TCPServer(("", int(sys.argv[1])), Page).serve_forever()
 `, word)
 }
 
-// awaitPage asks for a page until it has a word. It asks often, because it is measured.
+// awaitPage asks for a page until it has a word. It is measured, so it asks more often than package wait would.
 func awaitPage(b *testing.B, address, word string) {
 	b.Helper()
 	web := &http.Client{Timeout: wait.Limit, Transport: &http.Transport{DisableKeepAlives: true}}
-	tick := time.NewTicker(2 * time.Millisecond)
-	defer tick.Stop()
-	for began := time.Now(); ; <-tick.C {
-		var page []byte
-		answer, err := web.Get("http://" + address)
-		if err == nil {
+	ctx, cancel := context.WithTimeout(b.Context(), wait.Limit)
+	defer cancel()
+	var page []byte
+	var err error
+	served := process.Until(ctx, func() bool {
+		var answer *http.Response
+		if answer, err = web.Get("http://" + address); err == nil {
 			page, err = io.ReadAll(answer.Body)
 			_ = answer.Body.Close()
 		}
-		if strings.Contains(string(page), word) {
-			return
-		} else if time.Since(began) > wait.Limit {
-			b.Fatalf("%s does not serve %q: %v, %s", address, word, err, page)
-		}
+		return strings.Contains(string(page), word)
+	})
+	if !served {
+		b.Fatalf("%s does not serve %q: %v, %s", address, word, err, page)
 	}
 }
 

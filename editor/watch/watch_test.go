@@ -157,7 +157,8 @@ func TestOnlyACompleteSaveOfARecipeIsToldAtOnce(t *testing.T) {
 				save := func(writes ...write) []string {
 					for _, w := range writes {
 						path := filepath.Join(dir, w.name)
-						if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(w.text), 0o600)); err != nil {
+						err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(w.text), 0o600))
+						if err != nil {
 							t.Fatal(err)
 						}
 						f.path = path
