@@ -170,9 +170,10 @@ func (m *Model) drawRun(left int) int {
 		text, role = t.Say(m.runs.pastTitle(v)), theme.Match
 	} else if v != nil {
 		run := m.runSummary(v, max(m.layout.w/2-left, 16))
-		if v.Behind && m.runs.choosesFirst() {
+		behind := v.Behind && (!v.Rollout.Open() || len(m.snap.Dirty) > 0) // until a rollout is done, the run differs from its files
+		if behind && m.runs.choosesFirst() {
 			run += t.Say("  F5 shows the plan")
-		} else if v.Behind {
+		} else if behind {
 			run += t.Say("  F5 applies the text")
 		} else if m.runs.offersReload(v) {
 			run += t.Say("  Shift+F4 reloads")

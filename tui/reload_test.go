@@ -69,6 +69,11 @@ func TestFromRedToTheCause(t *testing.T) {
 	p.shows(crashed(lifecycle.Cause{Output: "\x1b[2JKeyError: 'prot'", File: "files/app.py", Line: 3}))
 	p.See("✗ web", "crashed", "exit 1, KeyError: 'prot'", "●1/2 ✗1")
 	p.Miss("◇1")
+	p.choose("/vm/web")
+	p.Keys("w")
+	p.See("its last output: KeyError: 'prot'")
+	p.Miss("The smallest fix")
+	p.Keys("esc")
 	opens := func(file string, line int, keys ...string) {
 		t.Helper()
 		p.command("", "main.graph")
@@ -169,6 +174,8 @@ func TestCrashLoopIsSteady(t *testing.T) {
 		p.shows(func(s *manager.Status) { s.State, s.Crashes, s.Failure = state, 3, failure })
 		p.See("✗ web", "crashed", "exit 1, oops, 3 crashes", "●1/2 ✗1")
 	}
+	p.Resize(80, 24) // the row is too short
+	p.See("/vm/web: exit 1, oops, 3 crashes,")
 	p.shows(func(s *manager.Status) { s.Crashes = 3 })
 	p.See("● web", "3 crashes", "●2/2")
 }
@@ -198,8 +205,11 @@ func TestLiveReloadOff(t *testing.T) {
 	}
 	p.shows(func(s *manager.Status) { s.Upgrade = message.Restart })
 	p.See("↻ web", "outdated", "needs a restart", "↻1", "Shift+F4 reloads")
+	p.choose("/vm/web")
+	p.Keys("w")
+	p.See("is outdated: needs a restart", "→ Shift+F4 reloads")
 	p.lab.Alter = nil
-	p.Keys("shift+f4")
+	p.Keys("esc", "shift+f4")
 	p.See("applied 1 step")
 	p.Keys("ctrl+p")
 	p.Type("reload")
@@ -224,8 +234,9 @@ func TestEnvironmentIsNeverReloaded(t *testing.T) {
 func TestOpenRollout(t *testing.T) {
 	p := sitWithService(t)
 	r := manager.RolloutStatus{ID: 2, State: manager.RolloutRunning, Done: 1, Steps: 4, Reason: "waits for /vm/web"}
-	p.lab.Alter = func(v *live.View) { v.Rollout = r }
+	p.lab.Alter = func(v *live.View) { v.Rollout, v.Behind = r, true }
 	p.hear()
+	p.Miss("F5 applies the text")
 	p.See("●2/2  rollout 1/4", "rollout 1/4: waits for /vm/web")
 	p.command(">", "pause the rollout")
 	r.State = manager.RolloutPaused

@@ -3,6 +3,7 @@ package tui
 import (
 	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/message"
 	"github.com/roboconf/workbench/tui/overlay"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/sanitize"
@@ -16,11 +17,14 @@ func (rs *runs) explain(path string) {
 	}
 	rs.ran("asked why", "why", rs.deployed(), path)
 	page := overlay.NewPage("Why is "+path+" so?", rs.why(path))
-	if failed := rs.failedBehind(path); failed != "" {
+	failed := rs.failedBehind(path)
+	if failed != "" {
 		page.OnEnter(wish("why.open", "", "open the recipe", "", pane.ShowCause{Path: failed}))
 	}
 	rs.push(page)
-	rs.findRemedy(page, path)
+	if failed == "" || !rs.current().Real { // a simulation does not know why a real recipe fails
+		rs.findRemedy(page, path)
+	}
 }
 
 // why returns the explanation: the state of the instance, what it waits for, and what to do.
@@ -42,6 +46,9 @@ func (rs *runs) why(path string) []overlay.Line {
 		if l+"." != heading {
 			lines = append(lines, overlay.Line{Text: sanitize.Plain(l)})
 		}
+	}
+	if explain.Needs(s) != message.UpToDate && rs.offersReload(v) {
+		lines = append(lines, overlay.Line{Text: "→ " + rs.prefs.withKeyNames(rs.look.Say("Shift+F4 reloads"))})
 	}
 	return lines
 }

@@ -182,10 +182,24 @@ func (r *Run) take(u api.Update) {
 	case feed.Progress:
 		r.report(u.Text)
 	default:
-		if entry, shown := EntryOf(u.Event); shown {
+		if entry, shown := EntryOf(r.withoutKnownFailure(u.Event)); shown {
 			r.note(entry)
 		}
 	}
+}
+
+// withoutKnownFailure removes a failure from an event if an earlier event had it, because an instance keeps its failure
+// through the next changes, such as those of an upgrade.
+func (r *Run) withoutKnownFailure(e feed.Event) feed.Event {
+	if !isFailure(e) || e.Failure.Time.IsZero() {
+		return e
+	}
+	if at := e.Failure.Time; at.Equal(r.failedAt[e.Path]) {
+		e.Failure = nil
+	} else {
+		r.failedAt[e.Path] = at
+	}
+	return e
 }
 
 func (r *Run) setState(v api.View) {

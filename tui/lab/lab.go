@@ -33,6 +33,7 @@ type Run struct {
 	requests chan func(context.Context) error // of the event loop, executed in order
 	copied   chan struct{}                    // has a value after state was replaced
 	ending   sync.Once
+	failedAt map[string]time.Time // by path: the last failure in the timeline; it belongs to follow
 
 	mu       sync.Mutex
 	news     chan struct{}
@@ -77,7 +78,7 @@ type Deployment struct {
 func Open(ctx context.Context, in Deployment, progress func(string)) (*Run, error) {
 	r := &Run{
 		c: in.Client, in: in, began: time.Now(), reasons: map[string]string{}, news: make(chan struct{}, 1),
-		requests: make(chan func(context.Context) error, 256), copied: make(chan struct{}, 1),
+		requests: make(chan func(context.Context) error, 256), copied: make(chan struct{}, 1), failedAt: map[string]time.Time{},
 	}
 	_, err := r.c.Manage(ctx, in.Manager, func(text string) {
 		r.report(text)

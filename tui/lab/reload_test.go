@@ -1,10 +1,14 @@
 package lab
 
 import (
+	"slices"
 	"testing"
+	"time"
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/feed"
+	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/message"
 )
@@ -21,5 +25,28 @@ func TestSavedFilesMarkInstances(t *testing.T) {
 	applied.App.Recipes = []manager.Recipe{{Component: "Web"}}
 	if r.setState(applied); r.View().Statuses[0].Upgrade != message.UpToDate {
 		t.Errorf("after the reload: %+v", r.View().Statuses)
+	}
+}
+
+// An upgrade of a failed instance does not repeat its failure in the timeline.
+func TestFailureIsNotedOnce(t *testing.T) {
+	r := &Run{failedAt: map[string]time.Time{}}
+	state := lifecycle.Starting
+	changes := func(to lifecycle.State, failedAt int64) {
+		f := &lifecycle.Failure{Time: time.Unix(failedAt, 0), Operation: "start", Message: "exit 1"}
+		r.take(api.Update{Event: feed.Event{Path: "/vm/web", From: state, To: to, Failure: f}})
+		state = to
+	}
+	changes(lifecycle.Unresolved, 1)
+	changes(lifecycle.Unresolved, 1)
+	changes(lifecycle.DeployedStopped, 1)
+	changes(lifecycle.Starting, 1)
+	changes(lifecycle.Unresolved, 2)
+	var problems []bool
+	for _, e := range r.entries {
+		problems = append(problems, e.Problem)
+	}
+	if !slices.Equal(problems, []bool{true, false, false, true}) {
+		t.Errorf("the timeline: %+v", r.entries)
 	}
 }

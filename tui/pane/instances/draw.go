@@ -1,6 +1,9 @@
 package instances
 
 import (
+	"slices"
+	"strings"
+
 	"github.com/roboconf/workbench/tui/cell"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/theme"
@@ -13,7 +16,7 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 		widget.Empty(g, f.Theme, "There are no instances.", "Declare one in a file in instances/: instance of NAME { name: one; }")
 		return
 	}
-	g = p.drawRollout(g, f.Theme)
+	g = p.drawFailure(p.drawRollout(g, f.Theme), f.Theme)
 	_, h := g.Size()
 	from, to := p.list.Fit(h)
 	column := p.column(from, to)
@@ -31,10 +34,39 @@ func (p *Pane) drawRollout(g *cell.Grid, t *theme.Theme) *cell.Grid {
 	if p.view == nil || !p.view.Rollout.Open() {
 		return g
 	}
-	w, h := g.Size()
+	_, h := g.Size()
 	text, role := pane.RolloutLine(t, p.view.Rollout)
-	lines := cell.Wrap(text, max(w-2, 1))
-	lines = lines[:min(len(lines), 2, h/2)]
+	return drawBelow(g, text, min(2, h/2), t, role)
+}
+
+// drawFailure draws the whole reason of the selected instance in the last lines if its recipe has failed, because rows
+// cut the last line of output. For another instance it draws the first failure. It only takes lines that rows leave free.
+func (p *Pane) drawFailure(g *cell.Grid, t *theme.Theme) *cell.Grid {
+	_, h := g.Size()
+	free := h - len(p.rows)
+	if free <= 0 || p.view == nil {
+		return g
+	}
+	at := slices.IndexFunc(p.rows, func(r row) bool { return pane.RecipeFailed(r.status) })
+	if at < 0 {
+		return g
+	}
+	if pane.RecipeFailed(p.rows[p.list.At].status) {
+		at = p.list.At
+	}
+	r := p.rows[at]
+	return drawBelow(g, r.path+t.Colon()+pane.Reason(t, p.present, r.status), min(free, 4), t, theme.StateProblem)
+}
+
+// drawBelow wraps a text in at most n last lines of an area, and returns the area above them.
+func drawBelow(g *cell.Grid, text string, n int, t *theme.Theme, role theme.Role) *cell.Grid {
+	w, h := g.Size()
+	width := max(w-2, 1)
+	lines := cell.Wrap(text, width)
+	if n > 0 && len(lines) > n {
+		lines[n-1] = cell.Cut(strings.Join(lines[n-1:], " "), width, t.Glyphs().Ellipsis)
+	}
+	lines = lines[:min(len(lines), n)]
 	for i, line := range lines {
 		g.Put(1, h-len(lines)+i, line, t.Style(role))
 	}
