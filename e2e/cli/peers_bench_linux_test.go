@@ -24,7 +24,7 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
-	"github.com/roboconf/workbench/runtime/plugin/process"
+	daemon "github.com/roboconf/workbench/runtime/plugin/process"
 )
 
 // BenchmarkLiveReload is the time from saving the file of a Python server until its new page is served. It is compared
@@ -32,7 +32,6 @@ import (
 func BenchmarkLiveReload(b *testing.B) {
 	e2e.Docker.Require(b)
 	u, dir := newUser(b), pythonApp(b, 1)
-	clitest.Write(b, filepath.Join(dir, "graph", "VM", "target.properties"), "id = bench\nhandler = docker\ndocker.packages = python3\n")
 	up := u.start(b, "up", "--watch", dir)
 	up.Containing(b, 0, "2 of 2 started")
 	_, st := u.managed(b, dir)
@@ -196,7 +195,7 @@ func awaitPage(b *testing.B, address, word string) {
 	defer cancel()
 	var page []byte
 	var err error
-	served := process.Until(ctx, func() bool {
+	served := daemon.Until(ctx, func() bool {
 		var answer *http.Response
 		if answer, err = web.Get("http://" + address); err == nil {
 			page, err = io.ReadAll(answer.Body)
