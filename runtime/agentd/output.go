@@ -121,7 +121,7 @@ func (l *lateLog) line(line plugin.Line) {
 		l.file, l.err = l.folder.Create(l.view.Path, l.op, time.Now())
 	}
 	file := l.file
-	l.last.Add(line.Text)
+	l.last.AddFrom(line.Stream == "err", line.Text, time.Now())
 	l.mu.Unlock()
 	if file != nil {
 		file.Line(line)

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
@@ -21,7 +22,13 @@ const (
 )
 
 // Output keeps the last lines of a program. The zero value is empty. It is for one goroutine at a time.
-type Output struct{ lines []string }
+type Output struct {
+	lines   []string
+	lastErr time.Time // when the last line arrived, if it is of the standard error
+}
+
+// sameMoment is the time within which the order of lines from two pipes is not known.
+const sameMoment = 50 * time.Millisecond
 
 // colours matches the sequences that select colours (ECMA-48, SGR).
 var colours = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile("\x1b\\[[0-9;]*m") })
@@ -38,6 +45,21 @@ func (o *Output) Add(line string) {
 		line = strings.ToValidUTF8(line[:maxLine], "") + "…"
 	}
 	o.lines = append(o.lines, line)
+}
+
+// AddFrom is Add for a program with two pipes. Of lines that arrive at the same moment, those of the standard error count
+// as the last ones, because they usually tell the failure.
+func (o *Output) AddFrom(stderr bool, line string, at time.Time) {
+	if strings.TrimSpace(line) == "" {
+		return
+	}
+	o.Add(line)
+	switch n := len(o.lines); {
+	case stderr:
+		o.lastErr = at
+	case at.Sub(o.lastErr) < sameMoment:
+		o.lines[n-2], o.lines[n-1] = o.lines[n-1], o.lines[n-2]
+	}
 }
 
 // Last returns the last line. For Node.js it is the message of the error, because its version comes last.
@@ -74,8 +96,14 @@ var places = sync.OnceValue(func() []*regexp.Regexp {
 })
 
 // Cause returns the last line, and the last place in the recipe that the output names. File is "" if it names none.
+// Paths in the line are relative to the recipe or its rendered templates, because these folders would fill a row.
 func (o *Output) Cause(in Folders) lifecycle.Cause {
 	c := lifecycle.Cause{Output: o.Last()}
+	for _, dir := range []string{in.Config, in.Recipe} {
+		if filepath.IsAbs(dir) {
+			c.Output = strings.ReplaceAll(c.Output, dir+"/", "")
+		}
+	}
 	for _, line := range slices.Backward(o.lines) {
 		if c.File != "" && !isFrame(line) {
 			break

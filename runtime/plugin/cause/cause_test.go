@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
+	"time"
 )
 
 func TestCause(t *testing.T) {
@@ -21,6 +22,8 @@ func TestCause(t *testing.T) {
 	for output, want := range map[string]string{
 		"./x.sh: line 7: no\n\n":  "{./x.sh: line 7: no scripts/x.sh 7}",
 		"./x.sh: 2: no\nfailed\n": "{failed scripts/x.sh 2}",
+		"@/r/scripts/x.sh: 4: no": "{scripts/x.sh: 4: no scripts/x.sh 4}",
+		"bad in @/c/n.conf:3":     "{bad in n.conf:3 templates/n.conf 5}",
 		"refused by 10.0.0.1:80":  "{refused by 10.0.0.1:80  0}",
 		"bad in @/c/n.conf:3\nno": "{no templates/n.conf 5}",
 
@@ -36,5 +39,19 @@ func TestCause(t *testing.T) {
 		if got := fmt.Sprint(o.Cause(Folders{dir + "/r", dir + "/c", dir + "/r/scripts"})); got != want {
 			t.Errorf("%q gives %s, want %s", output, got, want)
 		}
+	}
+}
+
+// An earlier line of the standard output can be read after the error that ended a script.
+func TestErrorIsLastOfItsMoment(t *testing.T) {
+	var o Output
+	at := time.Unix(1, 0)
+	o.AddFrom(true, "not found", at)
+	o.AddFrom(false, "hello", at)
+	if o.AddFrom(false, "world", at.Add(time.Millisecond)); o.Last() != "not found" {
+		t.Errorf("at the same moment: %q", o.lines)
+	}
+	if o.AddFrom(false, "later", at.Add(time.Second)); o.Last() != "later" {
+		t.Errorf("a second later: %q", o.lines)
 	}
 }
