@@ -170,15 +170,10 @@ func (m *Model) drawRun(left int) int {
 		text, role = t.Say(m.runs.pastTitle(v)), theme.Match
 	} else if v != nil {
 		run := m.runSummary(v, max(m.layout.w/2-left, 16))
-		behind := v.Behind && (!v.Rollout.Open() || len(m.snap.Dirty) > 0) // until a rollout is done, the run differs from its files
-		if behind && m.runs.choosesFirst() {
-			run += t.Say("  F5 shows the plan")
-		} else if behind {
-			run += t.Say("  F5 applies the text")
-		} else if m.runs.offersReload(v) {
-			run += t.Say("  Shift+F4 reloads")
+		text = strings.TrimLeft(run+t.Say(m.runHint(v))+"  "+text, " ")
+		if reload := " " + t.Say(m.runs.reloadTitle()); reload != " " && cell.Width(strings.TrimSpace(text)) >= m.layout.w-left {
+			text = strings.Replace(text, reload, "", 1) // the rollout and the hint are news, the setting is not
 		}
-		text = strings.TrimLeft(run+"  "+text, " ")
 	} else if deployed := m.runs.deployedTitle(); deployed != "" {
 		text = strings.TrimRight(cell.Cut(t.Say(deployed), m.layout.w/3, t.Glyphs().Ellipsis)+"  "+text, " ")
 	}
@@ -187,10 +182,26 @@ func (m *Model) drawRun(left int) int {
 	if role == theme.Match {
 		style = t.Style(role) // highlight that the past is shown
 	}
-	text = cell.Cut(text, max(m.layout.w-left-1, 0), t.Glyphs().Ellipsis)
+	if cell.Width(text) >= m.layout.w-left {
+		text = cell.Cut(strings.TrimRight(text, " "), max(m.layout.w-left-1, 0), t.Glyphs().Ellipsis)
+	}
 	at := m.layout.w - cell.Width(text) - 1
 	m.grid.Put(at, 0, text, style)
 	return at
+}
+
+// runHint names the key that brings the run up to date; "" if there is no need.
+func (m *Model) runHint(v *live.View) string {
+	behind := v.Behind && (!v.Rollout.Open() || len(m.snap.Dirty) > 0) // until a rollout is done, the run differs from its files
+	switch {
+	case behind && m.runs.choosesFirst():
+		return "  F5 shows the plan"
+	case behind:
+		return "  F5 applies the text"
+	case m.runs.offersReload(v):
+		return "  Shift+F4 reloads"
+	}
+	return ""
 }
 
 // runSummary returns the name of a run, its pace within a number of columns, and the counts of its instances.

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -264,4 +265,26 @@ func TestSimulationWithoutBroker(t *testing.T) {
 	p.Keys("t")
 	p.Wait("time stands still", func(screen string) bool { return strings.Contains(screen, "a request waits") })
 	p.See("1 fault", "stop requested")
+}
+
+// The title and the reasons of a rollout are in French, and fit in 80 columns.
+func TestRolloutInFrench(t *testing.T) {
+	p := sitInLabAt(t, shopWithService(t), 80, 24, func(p *labour) { p.language = diag.French })
+	p.Keys("f5", "l", "enter")
+	for english, french := range map[string]string{
+		"/vm/web is starting": "démarre", "/vm/web is drained": "importateurs", "/a takes /vm/web back": "reprend",
+		"/vm/web waits for Db": "attend Db", "/vm/web: start: exit 1": "de sortie 1", "the agent of /vm does not answer": "répond",
+	} {
+		p.lab.Alter = func(v *live.View) {
+			v.Rollout = manager.RolloutStatus{ID: 2, State: manager.RolloutPaused, Done: 1, Steps: 4, Reason: english}
+		}
+		p.hear()
+		p.See("●2/2  déploiement en pause 1/4", french)
+	}
+	p.shows(func(s *manager.Status) {
+		s.State, s.Failure = lifecycle.Unresolved, &lifecycle.Failure{Operation: "start"}
+	})
+	p.choose("/vm/web")
+	p.Keys("w")
+	p.See(": échec du démarrage", "Entrée ouvrir la recette")
 }

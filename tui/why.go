@@ -22,7 +22,8 @@ func (rs *runs) explain(path string) {
 		page.OnEnter(wish("why.open", "", "open the recipe", "", pane.ShowCause{Path: failed}))
 	}
 	rs.push(page)
-	if failed == "" || !rs.current().Real { // a simulation does not know why a real recipe fails
+	// A simulation does not know why a real recipe fails, or takes long.
+	if s, _ := rs.current().Status(path); !rs.current().Real || failed == "" && !s.State.Transitive() {
 		rs.findRemedy(page, path)
 	}
 }
@@ -37,7 +38,7 @@ func (rs *runs) why(path string) []overlay.Line {
 	heading := path + " is " + explain.Word(s) + "."
 	switch {
 	case pane.RecipeFailed(s):
-		heading = path + ": " + explain.Word(s)
+		heading = path + rs.look.Colon() + rs.look.Say(explain.Word(s))
 	case s.State == lifecycle.Problem:
 		heading = path + " has a problem."
 	}

@@ -145,7 +145,7 @@ const pageKeys = "Esc: close, c: copy"
 func (p *Page) keysWidth() int {
 	lines := []Line{{Text: pageKeys}}
 	for _, a := range p.more {
-		lines = append(lines, Line{Text: "   " + KeyName(a.Key) + " "}, Line{Text: a.Title})
+		lines = append(lines, Line{Text: "    "}, Line{Text: KeyName(a.Key)}, Line{Text: a.Title})
 	}
 	if p.say != nil {
 		say(p.say, lines)
@@ -213,7 +213,7 @@ func (p *Page) Draw(g *cell.Grid, f pane.Frame) {
 	p.list.Bar(body, t)
 	x := in.Put(2, h-1, t.Say(pageKeys), t.Style(theme.Muted))
 	for _, a := range p.more {
-		x = in.Put(x+3, h-1, KeyName(a.Key), t.Style(theme.Link))
+		x = in.Put(x+3, h-1, t.Say(KeyName(a.Key)), t.Style(theme.Link))
 		x = in.Put(x+1, h-1, t.Say(a.Title), t.Style(theme.Muted))
 	}
 }
