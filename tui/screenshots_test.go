@@ -32,7 +32,11 @@ var screenshots = []struct {
 	name, title, below string
 	play               func(p *driver)
 }{
-	{"workbench", "A run: tree, picture, timeline", "F5 simulates the whole deployment. MySQL was stopped: the guest books and HAProxy lost what they import, and wait.", withoutDatabase},
+	{
+		"workbench", "A run: tree, picture, timeline",
+		"F5 simulates the whole deployment. MySQL was stopped: the guest books and HAProxy lost what they import, and wait.",
+		withoutDatabase,
+	},
 	{"mistake", "A mistake with its quick fix", "Mistakes are seen while you type; the list says what helps, F7 does it.", func(p *driver) {
 		p.goTo(mainGraph, "imports: GuestBook.ip, GuestBook.port;")
 		p.Keys("end", "left")
