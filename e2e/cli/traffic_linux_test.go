@@ -3,6 +3,7 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -15,18 +16,23 @@ import (
 	"github.com/roboconf/workbench/e2e/hosttest"
 	"github.com/roboconf/workbench/internal/clitest"
 	"github.com/roboconf/workbench/internal/wait"
-	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
 )
 
-// balanced is a running application with workers on /app1 and /app2, behind a balancer that repeats no request.
+// holdFile makes a recipe wait for as long as it exists on its machine.
+const holdFile = "/tmp/hold"
+
+// balanced is a running application with workers on /app1 and /app2, behind a balancer on /front that repeats no request.
 type balanced struct {
+	*user
 	*traffic
-	dir   string
-	page  string // the file with the version of the recipe, below graph/
-	apply func() // applies the files
-	back  func()
+	dir          string
+	at           []string        // the flags that select its environment
+	begin        func() *process // begins to apply the files
+	back         func()
+	worker, page string  // the folder of the workers' recipe, and the file in it that has its number
+	files        version // what the files say
 }
 
 func (b *balanced) edit(t *testing.T, file, old, text string) {
@@ -34,125 +40,189 @@ func (b *balanced) edit(t *testing.T, file, old, text string) {
 	deploymenttest.Edit(t, filepath.Join(b.dir, file), old, text)
 }
 
-// changePort changes the port of the workers, in all components that have it.
-func (b *balanced) changePort(t *testing.T, from, to int) {
+// write changes the files to a version. The port changes in all components that have it.
+func (b *balanced) write(t *testing.T, v version) version {
 	t.Helper()
-	file := filepath.Join(b.dir, "graph", "main.graph")
-	text, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
+	for file, format := range map[string]func(version) string{
+		filepath.Join(b.worker, b.page): func(v version) string { return fmt.Sprintf(" v%d on ", v.recipe) },
+		"graph/main.graph":              func(v version) string { return fmt.Sprint("port = ", v.port) },
+	} {
+		text, err := os.ReadFile(filepath.Join(b.dir, file))
+		if err != nil {
+			t.Fatal(err)
+		}
+		clitest.Write(t, filepath.Join(b.dir, file), strings.ReplaceAll(string(text), format(b.files), format(v)))
 	}
-	clitest.Write(t, file, strings.ReplaceAll(string(text), fmt.Sprint("port = ", from), fmt.Sprint("port = ", to)))
+	b.files = v
+	return v
 }
 
-// upgrades changes the recipe of the workers, their port, then both, and returns from that last release.
-func (b *balanced) upgrades(t *testing.T, port int) {
+// writeRecipe changes the recipe of the workers.
+func (b *balanced) writeRecipe(t *testing.T) version {
 	t.Helper()
-	version := func(recipe, port int) string { return fmt.Sprintf("v%d on %d", recipe, port) }
-	b.edit(t, b.page, " v1 on ", " v2 on ")
-	b.survives(t, "a recipe changes", b.apply, version(2, port), "/app1", "/app2")
-	b.changePort(t, port, port+1)
-	b.survives(t, "a value changes", b.apply, version(2, port+1), "/app1", "/app2")
-	b.edit(t, b.page, " v2 on ", " v3 on ")
-	b.changePort(t, port+1, port+2)
-	b.survives(t, "both change", b.apply, version(3, port+2), "/app1", "/app2")
-	b.survives(t, "back", b.back, version(2, port+1), "/app1", "/app2")
+	return b.write(t, version{b.files.recipe + 1, b.files.port})
 }
 
-// The lamp in containers loses no request while it is changed, although its balancer has no retries.
+// on runs a shell command on a machine.
+func (b *balanced) on(t *testing.T, machine, command string) {
+	t.Helper()
+	b.roboconf(t, "", slices.Concat([]string{"shell", "--site", b.dir}, b.at, []string{machine, "--", "sh", "-c", command})...)
+}
+
+func (b *balanced) status(t *testing.T, flags ...string) (string, error) {
+	return b.try(t, slices.Concat([]string{"status"}, flags, b.at, []string{b.dir})...)
+}
+
+// finish waits for a command, which must succeed.
+func finish(t *testing.T, p *process) {
+	t.Helper()
+	if said, err := p.result(t); err != nil {
+		t.Fatalf("roboconf %s: %v\n%s", p.cmd.Args[1], err, said)
+	}
+}
+
+// beginHeld begins to apply the files while the update of the balancer is held, so that no result depends on its speed.
+// It returns when the first worker is draining, or when a request has failed.
+func (b *balanced) beginHeld(t *testing.T) *process {
+	t.Helper()
+	b.on(t, "/front", "touch "+holdFile)
+	apply := b.begin()
+	apply.Until(t, 0, "a draining worker or a failed request", func() error {
+		if said, _ := b.status(t); !strings.Contains(said, " draining ") && b.failures() == nil { // a rollout makes it exit with 1
+			return errors.New(said)
+		}
+		return nil
+	})
+	return apply
+}
+
+// release lets the held balancer go on, after both workers have served more requests.
+func (b *balanced) release(t *testing.T, old version) {
+	t.Helper()
+	b.serves(t, "the balancer is held", old, "/app1", "/app2")
+	b.on(t, "/front", "rm "+holdFile)
+}
+
+// survivesUpgrades changes the recipe of the workers, their port, then both, and goes back from that last release.
+func (b *balanced) survivesUpgrades(t *testing.T) {
+	t.Helper()
+	apply, old := func() { finish(t, b.begin()) }, b.files
+	b.survives(t, "a recipe changes", func() {
+		held := b.beginHeld(t)
+		b.release(t, old)
+		finish(t, held)
+	}, b.writeRecipe(t), "/app1", "/app2")
+	good := b.write(t, version{b.files.recipe, b.files.port + 1})
+	b.survives(t, "a value changes", apply, good, "/app1", "/app2")
+	b.survives(t, "both change", apply, b.write(t, version{good.recipe + 1, good.port + 1}), "/app1", "/app2")
+	b.survives(t, "back", b.back, good, "/app1", "/app2")
+	b.write(t, good)
+}
+
+// survivesRemoval removes the machine /app2.
+func (b *balanced) survivesRemoval(t *testing.T) {
+	t.Helper()
+	b.edit(t, "instances/main.instances", "count: 2", "count: 1")
+	b.survives(t, "a worker is removed", func() { finish(t, b.begin()) }, b.files, "/app1")
+}
+
+// survivesReturn goes back from that removal.
+func (b *balanced) survivesReturn(t *testing.T) {
+	t.Helper()
+	b.survives(t, "back adds the worker", b.back, b.files, "/app1", "/app2")
+	b.edit(t, "instances/main.instances", "count: 1", "count: 2")
+}
+
+// losesWithoutDraining repeats the first change of survivesUpgrades with timeout.drain = 0.
+func (b *balanced) losesWithoutDraining(t *testing.T) {
+	t.Helper()
+	b.edit(t, filepath.Join(b.worker, "recipe.properties"), "packages =", "timeout.drain = 0\npackages =")
+	b.writeRecipe(t)
+	b.loses(t, "a recipe changes without draining", func() { b.beginHeld(t) })
+	b.on(t, "/front", "rm "+holdFile)
+}
+
+// The lamp in containers loses no request while it is changed. Without draining it does.
 func TestLampLosesNoRequest(t *testing.T) {
 	t.Parallel()
 	e2e.Docker.Require(t)
-	u := newUser(t)
-	b := &balanced{dir: lampOnAnyPort(t), page: "graph/GuestBook/files/guestbook/index.jsp"}
-	b.apply = func() { u.roboconf(t, " started", "up", "--machines", "containers", "--until", "started", b.dir) }
-	b.back = func() { u.roboconf(t, " started", "back", "--yes", b.dir) }
-	const config = "graph/HAProxy/templates/haproxy.cfg"
-	b.edit(t, config, "retries 5\n\toption redispatch 1\n\tretry-on ", "retries 0\n\t# retry-on ")
-	b.edit(t, b.page, `"where")) %>`, `"where")) %> v1 on <%= request.getLocalPort() %>`)
-	b.edit(t, b.page, "\tClass.forName", "\tThread.sleep(200);\n\tClass.forName")
-	b.apply()
-	f, _ := u.managed(t, b.dir)
+	b := &balanced{
+		user: newUser(t), dir: lampOnAnyPort(t), worker: "graph/GuestBook", page: "files/guestbook/index.jsp", files: version{1, 8080},
+	}
+	b.begin = func() *process { return b.start(t, "up", "--machines", "containers", "--until", "started", b.dir) }
+	b.back = func() { b.roboconf(t, " started", "back", "--yes", b.dir) }
+	b.edit(t, "graph/HAProxy/templates/haproxy.cfg", "retries 5\n\toption redispatch 1\n\tretry-on ", "retries 0\n\t# retry-on ")
+	b.edit(t, "graph/HAProxy/scripts/update.sh", "set -eu\n", "set -eu\nwhile [ -e "+holdFile+" ]; do sleep 0.1; done\n")
+	page := filepath.Join(b.worker, b.page)
+	b.edit(t, page, `"where")) %>`, `"where")) %> v1 on <%= request.getLocalPort() %>`)
+	b.edit(t, page, "\tClass.forName", "\tif (request.getParameter(\"slow\") != null) Thread.sleep(400);\n\tClass.forName")
+	finish(t, b.begin())
+	f, _ := b.managed(t, b.dir)
 	ports, err := deployment.Published(clitest.Context(t), f)
 	front, _, published := strings.Cut(ports["/front"], "->")
 	if err != nil || !published {
 		t.Fatalf("/front publishes nothing: %v, %v", ports, err)
 	}
-	b.traffic = startTraffic(t, "http://"+front)
-	b.upgrades(t, 8080)
-
-	b.edit(t, b.page, " v3 on ", " v2 on ") // as after back
-	b.changePort(t, 8082, 8081)
-	b.edit(t, "instances/main.instances", "name: app;\n\tcount: 2;", "name: app1;") // its commands name /app1
-	b.survives(t, "a worker is removed", b.apply, "v2 on 8081", "/app1")
-	b.stop()
-	b.noneFailed(t, "at the end")
+	b.traffic = startTraffic(t, "http://"+front+"/?slow")
+	b.survivesUpgrades(t)
+	b.survivesRemoval(t)
+	b.survivesReturn(t)
+	b.losesWithoutDraining(t)
 }
 
-// shop is testdata/shop on hosts with SSH and systemd.
+// shop is testdata/shop on four hosts with SSH and systemd. Its manager is on a fifth one.
 type shop struct {
-	*staging
-	hosts map[string]string // addresses by machine
+	*balanced
+	hosts *staging
 }
 
-// The shop on hosts loses no request while it is changed, and while its manager and its agents are killed. Without
+// The shop on hosts loses no request while it is changed, and while push, the manager and the agents are killed. Without
 // draining it does.
 func TestShopLosesNoRequest(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
-	b := &balanced{dir: s.dir, page: "graph/Worker/files/worker.py"}
-	b.apply = func() { s.apply(t, "push") }
-	b.back = func() { s.apply(t, "back") }
-	b.traffic = startTraffic(t, "http://"+s.hosts["/front"]+":8080")
-	b.upgrades(t, 9000)
-
-	b.survives(t, "push and manager are killed", func() { s.killHalfWay(t, "v2 on 9001", "v3 on 9002") }, "v3 on 9002", "/app1", "/app2")
-	b.survives(t, "the agents are killed", func() { s.killAgents(t) }, "v3 on 9002", "/app1", "/app2")
-	b.edit(t, "instances/main.instances", "count: 2", "count: 1")
-	b.survives(t, "a worker is removed", b.apply, "v3 on 9002", "/app1")
-	if left := s.Run(t, s.hosts["/app2"], listServices); left != "" {
-		t.Errorf("this still runs on the host of /app2:\n%s", left)
+	s.survivesUpgrades(t)
+	s.survivesRemoval(t)
+	if left := s.hosts.everywhere(t, listServices); strings.Count(left, "worker.py") != 1 {
+		t.Fatalf("after the removal of a worker, the hosts run:\n%s", left)
 	}
-	b.survives(t, "back adds it again", b.back, "v3 on 9002", "/app1", "/app2")
-
-	b.edit(t, "instances/main.instances", "count: 1", "count: 2")
-	b.edit(t, "graph/Worker/recipe.properties", "run =", "timeout.drain = 0\nrun =")
-	b.edit(t, b.page, " v3 on ", " v4 on ")
-	b.loses(t, "a recipe changes without draining", b.apply)
+	s.survivesReturn(t)
+	s.survivesKill(t, "push is killed", s.killPush)
+	s.survivesKill(t, "the manager is killed", s.killManager)
+	s.survivesKill(t, "push and manager are killed", s.killPushAndManager)
+	s.survives(t, "the agents are killed", func() { s.killAgents(t) }, s.files, "/app1", "/app2")
+	s.losesWithoutDraining(t)
 }
 
-func newShop(t *testing.T) *shop {
+func newShop(t *testing.T) shop {
 	t.Helper()
-	p := &staging{dir: filepath.Join(t.TempDir(), "shop"), Hosts: hosttest.Start(t, 4, hosttest.ShopPackages()...)}
+	p := &staging{dir: filepath.Join(t.TempDir(), "shop"), Hosts: hosttest.Start(t, 5, hosttest.ShopPackages()...)}
 	p.user = newUser(t) // after the hosts, because its cleanup needs them
 	if err := os.CopyFS(p.dir, os.DirFS("testdata/shop")); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { p.explain(t) })
 	p.serveOn(t, 4)
-	clitest.Write(t, filepath.Join(p.dir, ".roboconf", "environments", "staging.properties"), "target = three\n")
+	p.manageOn(t, p.Addresses[4])
+	status := func() string { return p.roboconf(t, "8 of 8 started", "status", "--at", "staging", p.dir) }
 	p.roboconf(t, "8 of 8 started", "push", "--yes", "--to", "staging", p.dir)
-	s := &shop{staging: p, hosts: map[string]string{}}
-	for _, i := range s.status(t).Instances {
-		if i.Machine {
-			s.hosts[i.Path] = i.Address
+	front := regexp.MustCompile(`/front +VM .* ([0-9.]+)\n`).FindStringSubmatch(status())
+	if front == nil {
+		t.Fatalf("/front has no address:\n%s", status())
+	}
+	b := &balanced{
+		user: p.user, traffic: startTraffic(t, "http://"+front[1]+":8080"), dir: p.dir, at: []string{"--at", "staging"},
+		worker: "graph/Worker", page: "files/worker.py", files: version{1, 9000},
+	}
+	b.begin = func() *process {
+		return p.start(t, "push", "--apply", digestIn(t, p.roboconf(t, "", "plan", "--to", "staging", p.dir)), "--to", "staging", p.dir)
+	}
+	b.back = func() {
+		if said, err := p.try(t, "back", "--yes", "--at", "staging", p.dir); err != nil { // a plan that stops something needs its digest
+			p.roboconf(t, " started", "back", "--apply", digestIn(t, said), "--at", "staging", p.dir)
 		}
 	}
-	return s
-}
-
-func (s *shop) status(t *testing.T) api.Status {
-	t.Helper()
-	_, st := s.managed(t, deployment.In(s.dir, "staging"))
-	return st
-}
-
-// apply runs push or back, and confirms a plan that stops something.
-func (s *shop) apply(t *testing.T, command string) {
-	t.Helper()
-	if said, err := s.try(t, command, "--yes", "--at", "staging", s.dir); err != nil {
-		s.roboconf(t, " started", command, "--apply", digestIn(t, said), "--at", "staging", s.dir)
-	}
+	return shop{b, p}
 }
 
 // digestIn returns the digest of the plan that a command has shown.
@@ -165,50 +235,90 @@ func digestIn(t *testing.T, said string) string {
 	return digest[1]
 }
 
-// killHalfWay kills a push and its manager while the first worker starts. The next manager upgrades the other one,
-// without a client.
-func (s *shop) killHalfWay(t *testing.T, old, next string) {
-	t.Helper()
-	s.Run(t, s.hosts["/app1"], "touch /tmp/hold")
-	digest := digestIn(t, s.roboconf(t, "", "plan", "--to", "staging", s.dir))
-	push := s.start(t, "push", "--apply", digest, "--to", "staging", s.dir)
-	starts := regexp.MustCompile(`/app1/worker .*-> starting`)
-	push.For(t, 0, "the start of the first worker", starts.MatchString)
-	push.kill() // first, because it would start another manager
-	_, _ = push.result(t)
-	s.killManager(t)
-	s.Run(t, s.hosts["/app1"], "rm /tmp/hold")
-	for machine, version := range map[string]string{"/app1": next, "/app2": old} {
-		_, port, _ := strings.Cut(version, " on ")
-		wait.Until(t, version+" of "+machine, func() error {
-			if r := request(t.Context(), "http://"+s.hosts[machine]+":"+port); r.version != version {
-				return fmt.Errorf("it serves %q: %v", r.version, r.err)
-			}
-			return nil
-		})
-	}
-	s.roboconf(t, "", "manage")
-	s.roboconf(t, "8 of 8 started", "status", "--wait", "120s", "--at", "staging", s.dir)
-	s.roboconf(t, "nothing to do", "diff", "--to", "staging", s.dir)
-}
-
 // listServices prints the pid and the command of each service of the shop on a host.
 const listServices = `pgrep -af '^(python3 worker.py|nginx: master .*nginx.conf|redis-server .*:6380)'`
 
-// killAgents kills all agents, and waits until the next ones are connected. Each host has the same one service afterwards.
-func (s *shop) killAgents(t *testing.T) {
+// services returns the services of each host. Each machine must have exactly one.
+func (s shop) services(t *testing.T) []string {
+	t.Helper()
+	lists := s.hosts.onEach(t, listServices)[:4]
+	if slices.ContainsFunc(lists, func(list string) bool { return strings.Count(list, "\n") != 1 }) {
+		t.Fatalf("not each machine has one service: %q", lists)
+	}
+	return lists
+}
+
+// survivesKill changes the recipe of the workers, with a rollout during which something is killed. The end must be that
+// of any rollout: the files are applied, and each worker was started once.
+func (s shop) survivesKill(t *testing.T, what string, rollOut func(t *testing.T, old version)) {
+	t.Helper()
+	old := s.files
+	s.hosts.everywhere(t, "rm -f /tmp/starts")
+	s.survives(t, what, func() { rollOut(t, old) }, s.writeRecipe(t), "/app1", "/app2")
+	s.roboconf(t, "nothing to do", "diff", "--to", "staging", s.dir)
+	s.services(t)
+	starts := strings.Fields(s.hosts.everywhere(t, "cat /tmp/starts 2>/dev/null"))
+	if slices.Sort(starts); !slices.Equal(starts, []string{"/app1/worker", "/app2/worker"}) {
+		t.Fatalf("%s: the starts were %q", what, starts)
+	}
+}
+
+// killPushAtStart kills a push when the start of the first worker is held.
+func (s shop) killPushAtStart(t *testing.T) {
+	t.Helper()
+	s.on(t, "/app1", "touch "+holdFile)
+	push := s.begin()
+	push.For(t, 0, "the start of the first worker", regexp.MustCompile(`/app1/worker .*-> starting`).MatchString)
+	push.kill()
+	_, _ = push.result(t) // it says that it was killed
+}
+
+// killPush closes the laptop half way. The manager upgrades the second worker without a client.
+func (s shop) killPush(t *testing.T, _ version) {
+	t.Helper()
+	s.killPushAtStart(t)
+	s.on(t, "/app1", "rm "+holdFile)
+	s.For(t, s.Revision(), "the new page of /app2", func(r response) bool { return r.worker == worker{"/app2", s.files} })
+	s.awaitRest(t)
+}
+
+// killManager kills the manager while the first worker is draining. push starts another one.
+func (s shop) killManager(t *testing.T, old version) {
+	t.Helper()
+	push := s.beginHeld(t)
+	s.hosts.killManager(t)
+	s.release(t, old)
+	finish(t, push)
+}
+
+// killPushAndManager leaves a rollout without a manager. The first worker starts and serves, and the next push goes on.
+func (s shop) killPushAndManager(t *testing.T, _ version) {
+	t.Helper()
+	s.killPushAtStart(t)
+	s.hosts.killManager(t)
+	s.hosts.everywhere(t, "rm -f "+holdFile)
+	s.roboconf(t, "8 of 8 started", "push", "--yes", "--to", "staging", s.dir)
+}
+
+// awaitRest waits until everything is started and no rollout is open.
+func (s shop) awaitRest(t *testing.T) {
+	t.Helper()
+	if said, err := s.status(t, "--wait", wait.Limit.String()); err != nil {
+		t.Fatalf("roboconf status: %v\n%s", err, said)
+	}
+}
+
+// killAgents kills all agents, and waits until the next ones are connected. The services must be the same processes.
+func (s shop) killAgents(t *testing.T) {
 	t.Helper()
 	const connections = "grep -c 'connected to the broker' .roboconf/machine/agent.log"
-	services, before := s.onEach(t, listServices), s.onEach(t, connections)
-	if slices.ContainsFunc(services, func(list string) bool { return strings.Count(list, "\n") != 1 }) {
-		t.Fatalf("not each host has one service: %q", services)
+	services, before := s.services(t), s.hosts.onEach(t, connections)
+	s.hosts.everywhere(t, killAgent)
+	for n, address := range s.hosts.Addresses[:4] {
+		wait.True(t, "a new agent on "+address, func() bool { return s.hosts.Run(t, address, connections) != before[n] })
 	}
-	s.everywhere(t, killAgent)
-	for n, address := range s.Addresses {
-		wait.True(t, "a new agent on "+address, func() bool { return s.Run(t, address, connections) != before[n] })
-	}
-	s.roboconf(t, "8 of 8 started", "status", "--wait", "120s", "--at", "staging", s.dir)
-	if now := s.onEach(t, listServices); !slices.Equal(now, services) {
+	s.awaitRest(t)
+	if now := s.services(t); !slices.Equal(now, services) {
 		t.Errorf("the services were %q, and are %q", services, now)
 	}
 }

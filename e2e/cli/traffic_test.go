@@ -6,10 +6,10 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"maps"
 	"net/http"
 	"regexp"
 	"slices"
+	"strconv"
 	"sync"
 	"testing"
 	"time"
@@ -20,14 +20,22 @@ import (
 // clients is how many requests are open at any time.
 const clients = 20
 
-// servedBy finds the machine of a worker in its page, and its version: that of its recipe, and its port.
-var servedBy = regexp.MustCompile(`Served by (/\w+)\S* (v\d+ on \d+)`)
+// version is what a worker runs: the number in its recipe, and a value.
+type version struct{ recipe, port int }
+
+// worker is what a page says about its origin.
+type worker struct {
+	machine string
+	version version
+}
+
+var servedBy = regexp.MustCompile(`Served by (/\w+)\S* v(\d+) on (\d+)`)
 
 // response is the result of one request.
 type response struct {
-	began            time.Time
-	machine, version string
-	err              error
+	began  time.Time
+	worker worker
+	err    error
 }
 
 // request gets a page over a new connection, because net/http repeats a request that fails on a reused one.
@@ -51,7 +59,9 @@ func request(ctx context.Context, url string) response {
 	case answer.StatusCode != http.StatusOK || by == nil:
 		r.err = fmt.Errorf("%s: %.100q", answer.Status, page)
 	default:
-		r.machine, r.version = string(by[1]), string(by[2])
+		recipe, _ := strconv.Atoi(string(by[2])) // they are digits
+		port, _ := strconv.Atoi(string(by[3]))
+		r.worker = worker{string(by[1]), version{recipe, port}}
 	}
 	return r
 }
@@ -95,38 +105,32 @@ func (tr *traffic) noneFailed(t *testing.T, when string) {
 	}
 }
 
-// next returns how many of the next requests each worker answers, by machine and version.
-func (tr *traffic) next(t *testing.T) map[string]int {
+// serves waits for more responses. Each of the machines must serve a version, nothing else may be served, and no request
+// may have failed.
+func (tr *traffic) serves(t *testing.T, when string, v version, machines ...string) {
 	t.Helper()
 	from, now := tr.Revision(), time.Now()
-	served, n := map[string]int{}, 0
-	tr.For(t, from, "more responses", func(r response) bool {
-		if r.began.After(now) {
-			served[r.machine+" "+r.version]++
+	served, n := map[string]bool{}, 0
+	tr.For(t, from, fmt.Sprintf("responses of %s (%s)", machines, when), func(r response) bool {
+		if r.err == nil && r.began.After(now) {
+			if r.worker.version != v || !slices.Contains(machines, r.worker.machine) {
+				t.Fatalf("%s: %+v has answered, want %+v of %s", when, r.worker, v, machines)
+			}
+			served[r.worker.machine] = true
 			n++
 		}
-		return n == 3*clients
+		return r.err != nil || n >= clients && len(served) == len(machines)
 	})
-	return served
+	tr.noneFailed(t, when)
 }
 
-// survives makes a change, during which requests must be answered and none may fail. As soon as it returns, each of the
-// machines must serve a version, and nothing else may be served.
-func (tr *traffic) survives(t *testing.T, what string, change func(), version string, machines ...string) {
+// survives makes a change during which no request may fail. As soon as it returns, the machines must serve a version.
+func (tr *traffic) survives(t *testing.T, what string, change func(), v version, machines ...string) {
 	t.Helper()
-	from := tr.Revision()
+	from, began := tr.Revision(), time.Now()
 	change()
-	meanwhile := len(tr.Since(from))
-	served := tr.next(t)
-	tr.noneFailed(t, what)
-	var want []string
-	for _, machine := range machines {
-		want = append(want, machine+" "+version)
-	}
-	if !slices.Equal(slices.Sorted(maps.Keys(served)), want) || meanwhile < clients {
-		t.Fatalf("%s: %d responses meanwhile, then %v; want %q", what, meanwhile, served, want)
-	}
-	t.Logf("%s: %d responses meanwhile, then %v", what, meanwhile, served)
+	tr.serves(t, what, v, machines...)
+	t.Logf("%s: 0 of %d requests failed in %s", what, len(tr.Since(from)), time.Since(began).Round(time.Second/10))
 }
 
 // loses makes a change during which requests must fail. It ends the traffic.

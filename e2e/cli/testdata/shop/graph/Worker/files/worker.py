@@ -1,4 +1,4 @@
-"""Counts each request in Redis and answers it after 200 ms. SIGTERM ends it at once, with its open requests."""
+"""Counts each request in Redis and answers it after 400 ms. SIGTERM ends it at once, with its open requests."""
 import socket
 import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -7,7 +7,7 @@ from os import environ
 
 class Page(BaseHTTPRequestHandler):
     def do_GET(self):
-        time.sleep(0.2)
+        time.sleep(0.4)
         with socket.create_connection((environ["Redis_0_ip"], environ["Redis_0_port"])) as redis:
             redis.sendall(b"INCR visits\r\n")
             visit = int(redis.makefile().readline()[1:])
