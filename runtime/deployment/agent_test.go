@@ -17,6 +17,7 @@ import (
 	"github.com/roboconf/workbench/runtime/bus/amqp"
 	"github.com/roboconf/workbench/runtime/eventloop"
 	"github.com/roboconf/workbench/runtime/fsm"
+	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/platform/cloud"
@@ -121,6 +122,9 @@ func (a *testAgent) Do(_ context.Context, e fsm.Effect) {
 		a.bus.Unbind(e.To)
 	case agent.Run:
 		a.loop.Post(agent.Ended{ID: e.ID})
+		if e.Op == lifecycle.Start && e.View.Policy.Service() {
+			a.loop.Post(agent.ServiceChanged{Path: e.View.Path, State: agent.ServiceReady})
+		}
 	}
 }
 

@@ -183,6 +183,7 @@ func switching(t *testing.T) (s story, unchanged func()) {
 		s.Reach(lifecycle.Unresolved, "/app1/tomcat/guestbook", "/app2/tomcat/guestbook")
 		s.Set("/back/mysql", lifecycle.DeployedStarted)
 		s.Reach(lifecycle.DeployedStarted)
+		time.Sleep(time.Second) // HAProxy has started with one guest book, and is updated with the other
 		runs = ran.Counts()
 	}
 }

@@ -108,18 +108,23 @@ func TestTemplatesAreRefusedWhole(t *testing.T) { // MG-11, MG-13, MG-15
 }
 
 func TestAFailureIsSeen(t *testing.T) { // LC-140, LC-142
-	w := newWorld(t, nil)
-	w.machines.fail["start /vm/server"] = true
-	w.events.Expect("/vm/server")
-	w.sample(t, "hello")
-	w.do(t, "hello", manager.DeployAndStart{})
-	w.reach(t, "hello", "the failure", func(a App) bool {
-		s, _ := a.Status("/vm/server")
-		return s.State == lifecycle.DeployedStopped && s.Failure != nil && s.Failure.ExitCode == 3
-	})
-	a, _ := w.App("hello")
-	if count, worst := a.Info(); count[lifecycle.DeployedStarted] != 1 || !strings.Contains(worst, "/vm/server: start") {
-		t.Errorf("the summary: %v, %q", count, worst)
+	for restart, state := range map[string]lifecycle.State{"no": lifecycle.DeployedStopped, "on-failure": lifecycle.Unresolved} {
+		t.Run("restart = "+restart, func(t *testing.T) {
+			w := newWorld(t, nil)
+			w.machines.fail["start /vm/server"] = true
+			w.events.Expect("/vm/server")
+			w.sample(t, "hello", "restart = "+restart)
+			w.do(t, "hello", manager.DeployAndStart{})
+			var seen App
+			w.reach(t, "hello", "the failure", func(a App) bool {
+				seen = a
+				s, _ := a.Status("/vm/server")
+				return s.State == state && s.Failure != nil && s.Failure.ExitCode == 3
+			})
+			if count, worst := seen.Info(); count[lifecycle.DeployedStarted] != 1 || !strings.Contains(worst, "/vm/server: start") {
+				t.Errorf("the summary: %v, %q", count, worst)
+			}
+		})
 	}
 }
 

@@ -355,8 +355,9 @@ func (w *world) close(t testing.TB) {
 	}
 }
 
-// sample loads a sample as a template. Every machine comes from the target of the test.
-func (w *world) sample(t testing.TB, name string) *model.Application {
+// sample loads a sample as a template. Every machine comes from the target of the test, and every recipe gets
+// the lines of settings.
+func (w *world) sample(t testing.TB, name string, settings ...string) *model.Application {
 	t.Helper()
 	s, err := samples.Find(name)
 	if err != nil {
@@ -368,10 +369,14 @@ func (w *world) sample(t testing.TB, name string) *model.Application {
 	}
 	files, _ := filepath.Glob(filepath.Join(dir, "graph", "*", "*.properties"))
 	for _, f := range files {
-		if filepath.Base(f) == load.RecipeFile {
-			continue
-		}
 		text := "id = " + name + "-" + strings.TrimSuffix(filepath.Base(f), ".properties") + "\nname = of the test\nhandler = goroutine\n"
+		if filepath.Base(f) == load.RecipeFile {
+			was, err := os.ReadFile(f)
+			if err != nil {
+				t.Fatal(err)
+			}
+			text = string(was) + strings.Join(settings, "\n")
+		}
 		if err := os.WriteFile(f, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
