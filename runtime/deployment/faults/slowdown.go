@@ -34,6 +34,9 @@ func (s *Injector) slowDown(ctx context.Context, at place, factor float64) error
 			return err
 		}
 	}
+	if _, suspends := m.Handler.(target.FaultInjector); !has && !suspends && factor > 1 {
+		return fmt.Errorf("the target %s cannot slow down a machine: %w", m.Describe().Handler, errors.ErrUnsupported)
+	}
 	s.endSlowdown(at)
 	if factor <= 1 {
 		return nil

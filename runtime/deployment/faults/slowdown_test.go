@@ -45,3 +45,23 @@ func TestAMachineIsSlowedDownWithoutItsEngine(t *testing.T) {
 		t.Errorf("at full speed: %v, %v", err, s.List(app))
 	}
 }
+
+// plainHost is a machine that its target can neither slow down nor suspend.
+type plainHost struct{ target.Handler }
+
+func (plainHost) Describe() target.Description { return target.Description{Handler: "hosts"} }
+
+func TestSlowdownOfAHostIsRefused(t *testing.T) {
+	vm := Machine{Handler: plainHost{}, Spec: target.Spec{Key: target.Key{App: app, Scope: "/vm"}}}
+	s, err := Open(Options{
+		File: filepath.Join(t.TempDir(), "links.json"), Tell: func(string) {},
+		Machines: func() ([]Machine, error) { return []Machine{vm}, nil },
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close()
+	if err := s.Do(t.Context(), app, fault.Slow{Path: "/vm", Factor: 2}); !errors.Is(err, errors.ErrUnsupported) || len(s.List(app)) > 0 {
+		t.Errorf("%v, %v", err, s.List(app))
+	}
+}
