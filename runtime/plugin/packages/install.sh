@@ -4,8 +4,6 @@ set -u
 root=$1
 shift
 work=$(mktemp -d) || exit 1
-trap 'rm -rf "$work"' EXIT
-trap 'exit 143' TERM
 
 # Maintainer scripts ask policy-rc.d before they start a service (README.policy-rc.d of init-system-helpers). Ours
 # refuses only for this script. Where the system has its own, SYSTEMD_OFFLINE still stops systemctl (systemd,
@@ -36,14 +34,21 @@ install() {
 		--no-install-recommends install -- "$@"
 }
 
+# finish also runs when the deployment is cancelled. An enabled unit would take the port of the service after the next boot.
+finish() {
+	! grep -qs ROBOCONF_INSTALLS "$policy" || rm -f "$policy"
+	if [ -f "$work/before" ]; then
+		[ -f "$work/after" ] || eval "$units" >"$work/after" 2>/dev/null
+		grep -vxFf "$work/before" "$work/after" | while read -r link; do rm -f "$link"; done
+	fi
+	rm -rf "$work"
+}
+trap finish EXIT
+trap 'exit 143' TERM
+
 # The lists of packages may be old or missing, and an earlier installation may have been interrupted.
 install "$@" || {
 	! grep -q 'dpkg was interrupted' "$work/output" || dpkg --force-confdef --force-confold --configure -a
 	run update
 	install "$@"
 }
-status=$?
-! grep -qs ROBOCONF_INSTALLS "$policy" || rm -f "$policy"
-# An enabled unit would take the port of the service after the next boot.
-[ ! -f "$work/after" ] || grep -vxFf "$work/before" "$work/after" | while read -r link; do rm -f "$link"; done
-exit "$status"

@@ -9,12 +9,13 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin"
 )
 
-// aptGet stands for apt-get. It needs an update, runs the hooks, and enables a unit.
+// aptGet stands for apt-get. It needs an update, runs the hooks, and enables a unit. It is ended while it installs "cancelled".
 const aptGet = `#!/bin/sh
 case "$*" in *update) exec touch updated ;; esac
 [ -e updated ] || exit 100
 for a; do case $a in DPkg::Pre-Invoke*) sh -c "${a#*=}" ;; esac; done
-touch etc/systemd/system/multi-user.target.wants/new.service
+touch "etc/systemd/system/multi-user.target.wants/$a.service"
+[ "$a" != cancelled ] || kill 0
 for a; do case $a in DPkg::Post-Invoke*) sh -c "${a#*=}" ;; esac; done
 usr/sbin/policy-rc.d
 echo "policy $? for $a"
@@ -39,6 +40,7 @@ func TestInstall(t *testing.T) {
 		{System{Root: root, Shared: true}, "a d", "sudo apt-get install d"},
 		{System{Root: root + "/usr"}, "a", "install them in a deploy script instead"},
 		{System{Root: root}, "a d", "policy 101 for d"},
+		{System{Root: root}, "cancelled", "exit code 143"},
 	} {
 		last := ""
 		call := &plugin.Call{Dir: root, Environ: []string{"PATH=" + root + "/usr/sbin:/usr/bin:/bin"}}
