@@ -164,9 +164,9 @@ func (in Folders) source(path string, line int) (string, int) {
 	return "", 0
 }
 
-// read returns the content of a small regular file.
+// read returns the content of a small regular file. Those of /proc have the size 0, and reading some of them blocks.
 func read(path string) ([]byte, bool) {
-	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || info.Size() > 1<<20 {
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || info.Size() == 0 || info.Size() > 1<<20 {
 		return nil, false
 	}
 	text, err := os.ReadFile(path)
