@@ -61,16 +61,47 @@ func Own(path, runAs string) error {
 	if cred == nil || err != nil {
 		return err
 	}
-	err = filepath.WalkDir(path, func(path string, _ fs.DirEntry, err error) error {
-		if err != nil {
-			return err
-		}
-		return os.Lchown(path, int(cred.Uid), int(cred.Gid))
-	})
-	if err != nil {
-		return fmt.Errorf("change the owner of the recipe to %s: %w", runAs, err)
+	if err := chownAll(path, int(cred.Uid), int(cred.Gid)); err != nil {
+		return fmt.Errorf("change the owner of %s to %s: %w", path, runAs, err)
 	}
 	return nil
+}
+
+// chownAll stays inside a folder, because processes of its owner may delete files or replace them by links meanwhile.
+func chownAll(path string, uid, gid int) error {
+	if info, err := os.Lstat(path); err != nil || !info.IsDir() {
+		return os.Lchown(path, uid, gid)
+	}
+	root, err := os.OpenRoot(path)
+	if err != nil {
+		return err
+	}
+	defer root.Close()
+	return chownBelow(root, ".", uid, gid)
+}
+
+// chownBelow does not use fs.WalkDir, which refuses names that are not UTF-8.
+func chownBelow(root *os.Root, name string, uid, gid int) error {
+	dir, err := root.OpenFile(name, os.O_RDONLY|syscall.O_DIRECTORY, 0)
+	if err != nil {
+		return err
+	}
+	entries, err := dir.ReadDir(-1)
+	err = errors.Join(err, dir.Chown(uid, gid), dir.Close())
+	for _, e := range entries {
+		if err != nil {
+			break
+		}
+		if e.IsDir() {
+			err = chownBelow(root, filepath.Join(name, e.Name()), uid, gid)
+		} else {
+			err = root.Lchown(filepath.Join(name, e.Name()), uid, gid)
+		}
+		if errors.Is(err, fs.ErrNotExist) {
+			err = nil
+		}
+	}
+	return err
 }
 
 // Owner returns the ids of a user for files; -1, which changes nothing, for "" and for the user of this process.

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -258,5 +259,25 @@ func TestReap(t *testing.T) {
 	}
 	if found, err := Reap(file, 0); found || err != nil {
 		t.Errorf("a second time: %v, %v", found, err)
+	}
+}
+
+// Own changes files with any name, and nothing that a link points to.
+func TestOwn(t *testing.T) {
+	dir := t.TempDir()
+	uid, gid := os.Getuid(), os.Getgid()
+	if uid == 0 {
+		uid = 65534
+	}
+	data, outside := filepath.Join(dir, "data"), filepath.Join(dir, "outside")
+	inner := filepath.Join(data, "\xff", "file")
+	if err := errors.Join(os.MkdirAll(filepath.Dir(inner), 0o700), os.WriteFile(inner, nil, 0o600), os.Mkdir(outside, 0o700),
+		os.Symlink(outside, filepath.Join(data, "link")), chownAll(data, uid, gid)); err != nil {
+		t.Fatal(err)
+	}
+	for path, want := range map[string]int{data: uid, inner: uid, outside: os.Getuid()} {
+		if info, err := os.Stat(path); err != nil || int(info.Sys().(*syscall.Stat_t).Uid) != want {
+			t.Errorf("%q does not belong to %d: %v", path, want, err)
+		}
 	}
 }
