@@ -34,12 +34,21 @@ install() {
 		--no-install-recommends install -- "$@"
 }
 
+# disable removes a link that enables a unit, and the aliases of that unit. With one of those, systemd calls it enabled,
+# so the next upgrade of its package would start it (deb-systemd-invoke(1)).
+disable() {
+	for alias in "$root"/etc/systemd/system/*.service; do
+		[ ! -L "$alias" ] || [ "$(readlink "$alias")" != "$(readlink "$1")" ] || rm -f "$alias"
+	done
+	rm -f "$1"
+}
+
 # finish also runs when the deployment is cancelled. An enabled unit would take the port of the service after the next boot.
 finish() {
 	! grep -qs ROBOCONF_INSTALLS "$policy" || rm -f "$policy"
 	if [ -f "$work/before" ]; then
 		[ -f "$work/after" ] || eval "$units" >"$work/after" 2>/dev/null
-		grep -vxFf "$work/before" "$work/after" | while read -r link; do rm -f "$link"; done
+		grep -vxFf "$work/before" "$work/after" | while read -r link; do disable "$link"; done
 	fi
 	rm -rf "$work"
 }
