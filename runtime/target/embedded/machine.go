@@ -199,17 +199,7 @@ func (h *Handler) advance(ctx context.Context, spec target.Spec) (done bool, aga
 	if err != nil || !st.leased || st.agent == "running" {
 		return err == nil && st.leased, 0, err
 	}
-	agent, err := s.program(st.processor)
-	if err != nil {
-		return false, 0, err
-	}
-	if !slices.Contains(st.has, agent.digest) {
-		if _, err = h.ask(ctx, s, on, agent.reader(), "store", agent.digest); err != nil {
-			return false, 0, err
-		}
-	}
-	_, err = h.ask(ctx, s, on, nil, "start", spec.Key.Token(), agent.digest, strconv.FormatBool(s.pretend), quote(s.args...))
-	return false, startTime, err
+	return false, startTime, h.launch(ctx, s, on, st, spec.Key, "start")
 }
 
 // startTime is how long an agent may take to end because of wrong settings.

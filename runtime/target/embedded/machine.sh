@@ -33,6 +33,14 @@ folders() {
 	fi
 }
 
+# move_data moves the folder that an earlier release made in /root. Programs keep their open files, because it stays on
+# its file system, and its former path is a link.
+move_data() {
+	[ "$HOME" = /root ] && [ ! -L "$machine/data" ] && [ "$(stat -c %d "$machine/data")" = "$(stat -c %d /var/lib)" ] || return 0
+	data=$(mktemp -d /var/lib/roboconf.XXXXXXXXXX) || return 0
+	if mv -T "$machine/data" "$data"; then ln -s "$data" "$machine/data" || exit 1; else rmdir "$data"; fi
+}
+
 # lease reads whose machine it is. The shell does that itself: every host is asked often.
 lease() {
 	token='' key=''
@@ -41,6 +49,12 @@ lease() {
 
 runs() {
 	[ -f "$machine/pid" ] && read -r pid <"$machine/pid" && grep -qzx "ROBOCONF_MACHINE=$1" "/proc/$pid/environ" 2>/dev/null
+}
+
+# agents prints what decides which program has to be copied.
+agents() {
+	echo "processor=$(uname -m)"
+	[ ! -d "$root/agents" ] || for program in "$root/agents"/*; do echo "has=${program##*/}"; done
 }
 
 status() {
@@ -52,8 +66,7 @@ status() {
 		echo "agent=running"
 		return
 	fi
-	echo "processor=$(uname -m)"
-	[ ! -d "$root/agents" ] || for program in "$root/agents"/*; do echo "has=${program##*/}"; done
+	agents
 	[ -f "$machine/pid" ] || return 0
 	reason=$(tail -n 1 "$machine/agent.log" 2>/dev/null | tr -cd '[:print:]' | cut -c 1-200)
 	if runs "$token"; then # its launcher was still starting at the first look
@@ -126,6 +139,30 @@ WantedBy=multi-user.target
 END
 }
 
+# start starts the agent. The arguments are those of the command.
+start() {
+	folders && launcher "$@" >"$machine/launch.new" && mv "$machine/launch.new" "$machine/launch" || exit 1
+	if [ -n "$unit" ]; then
+		service "$1" >"$unit.new" && mv "$unit.new" "$unit" && systemctl --quiet enable --now "${unit##*/}" || exit 1
+	else # it keeps the lock until its pid is known
+		ROBOCONF_MACHINE=$1 setsid sh "$machine/launch" </dev/null >/dev/null 2>&1 &
+	fi
+}
+
+# stop asks the agent of a token to end, and waits at most some tenths of a second for that.
+stop() {
+	if [ -f "$unit" ]; then
+		systemctl --quiet --no-block stop "${unit##*/}" || exit 1
+	elif runs "$1"; then
+		kill "$pid" 2>/dev/null
+	fi
+	n=0
+	while [ $n -lt "$2" ] && runs "$1"; do
+		sleep 0.1
+		n=$((n + 1))
+	done
+}
+
 echo roboconf-output # what start-up files of the account printed ends here
 command=$1 address=$2
 shift 2
@@ -162,14 +199,23 @@ store) # DIGEST: the agent is the input
 	;;
 start) # TOKEN DIGEST SIMULATE ARGUMENTS: quoted, as one word
 	only "$1"
-	if ! runs "$1"; then
-		folders && launcher "$@" >"$machine/launch.new" && mv "$machine/launch.new" "$machine/launch" || exit 1
-		if [ -n "$unit" ]; then
-			service "$1" >"$unit.new" && mv "$unit.new" "$unit" && systemctl --quiet enable --now "${unit##*/}" || exit 1
-		else # it keeps the lock until its pid is known
-			ROBOCONF_MACHINE=$1 setsid sh "$machine/launch" </dev/null >/dev/null 2>&1 &
-		fi
+	runs "$1" || start "$@"
+	;;
+agents) agents ;;
+upgrade) # as for start
+	only "$1"
+	if ! runs "$1" || ! grep -qs " digest=$2 " "$machine/launch"; then
+		stop "$1" 900
+		! runs "$1" || { echo "the agent does not end" >&2; exit 1; }
+		move_data
+		start "$@"
+		find "$root/agents" -type f ! -name "$2" -delete
 	fi
+	;;
+run) # TOKEN PROGRAM ARGUMENTS...: in the folder of the machine
+	only "$1"
+	shift
+	(cd "$machine" && "$@") || echo failed=yes
 	;;
 carry) # TOKEN: only the newest connection forwards the port of the broker; a cut one would keep it for hours
 	only "$1"
@@ -187,16 +233,8 @@ carry) # TOKEN: only the newest connection forwards the port of the broker; a cu
 	;;
 end) # TOKEN TENTHS
 	only "$1"
-	if [ -f "$unit" ]; then
-		systemctl --quiet --no-block disable --now "${unit##*/}" || exit 1
-	elif runs "$1"; then
-		kill "$pid" 2>/dev/null
-	fi
-	n=0
-	while [ $n -lt "$2" ] && runs "$1"; do
-		sleep 0.1
-		n=$((n + 1))
-	done
+	[ ! -f "$unit" ] || systemctl --quiet disable "${unit##*/}" || exit 1
+	stop "$1" "$2"
 	for n in 1 2 3; do # a process may start another one meanwhile
 		left=$(remaining "$1")
 		[ -n "$left" ] || break

@@ -45,6 +45,7 @@ type state struct {
 	reason    string   // the last line that a stopped agent printed
 	has       []string // digests of agents that are stored there
 	other     bool     // the command was for another machine
+	failed    bool     // the program of the command run
 	facts              // only of the command probe
 }
 
@@ -108,6 +109,8 @@ func parseState(text string) (st state, err error) {
 			st.has = append(st.has, value)
 		case "other":
 			st.other = true
+		case "failed":
+			st.failed = true
 		default:
 			st.facts.read(name, value)
 		}
