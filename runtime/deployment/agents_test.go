@@ -6,6 +6,12 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+	"testing/fstest"
+
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/plan"
 )
 
 // Machines with a processor for which there is no agent are not created. The plan says how to get it.
@@ -33,5 +39,57 @@ func TestAgentForAnotherProcessor(t *testing.T) {
 	}
 	if changes, err = Preview(soon(t), o, Wanted{}); err != nil || changes.refuse() != nil {
 		t.Errorf("with the agent: %v, %v", err, changes.refuse())
+	}
+}
+
+// A plan upgrades an agent of an earlier release if the recipes need that. Where that is not possible, it says so.
+func TestPlanWithOldAgents(t *testing.T) {
+	t.Parallel()
+	const started, run, script = lifecycle.DeployedStarted, "run = sleep 9\n", "#!/bin/sh\ntrue\n"
+	old := manager.Status{State: started, Address: "10.0.0.1"}
+	restart, add := []plan.Step{{Kind: plan.Restart, Path: "/vm/app"}}, []plan.Step{{Kind: plan.Add, Path: "/vm/app"}}
+	for name, tt := range map[string]struct {
+		settings, start   string
+		machine           manager.Status
+		steps             []plan.Step
+		upgrades, refuses string // parts of the remarks on platforms that can upgrade agents, and on others
+	}{
+		"scripts":  {"", script, old, add, "", ""},
+		"no steps": {run, script, old, nil, "", ""},
+		"run":      {run, script, old, add, "/vm/app needs the key run", "undeploy /vm first"},
+		"packages": {"packages = curl\n", script, old, add, "the key packages", "refused: /vm/app needs the key packages"},
+		"folder":   {"", script + "ls $ROBOCONF_DATA_DIR\n", old, add, "$ROBOCONF_DATA_DIR", "refused: /vm/app needs $ROBOCONF_DATA_DIR"},
+		"restart":  {"", script, old, restart, "needs draining", "! agents of an earlier release only stop and start"},
+		"unknown":  {run, script, manager.Status{State: started, Unknown: true}, add, "the key run", "refused: "},
+		"silent":   {run, script, manager.Status{State: lifecycle.Problem, Address: "10.0.0.1"}, add, "the key run", "refused: "},
+		"unheard":  {run, script, manager.Status{State: lifecycle.Problem}, add, "", ""},
+		"absent":   {run, script, manager.Status{State: lifecycle.NotDeployed}, add, "", ""},
+		"new":      {run, script, manager.Status{State: started, Protocol: 1}, restart, "", ""},
+	} {
+		dir := t.TempDir()
+		if err := os.CopyFS(dir, fstest.MapFS{
+			"descriptor/application.properties": {Data: []byte("name = a\nversion = 1.0\ndsl-id = roboconf-1.0\n" +
+				"graph-entry-point = main.graph\ninstance-entry-point = main.instances\n")},
+			"graph/main.graph":            {Data: []byte("VM {\ninstaller: target;\nchildren: App;\n}\nApp {\ninstaller: script;\n}\n")},
+			"graph/App/recipe.properties": {Data: []byte(tt.settings)},
+			"graph/App/scripts/start.sh":  {Data: []byte(tt.start)},
+			"instances/main.instances":    {Data: []byte("instance of VM {\nname: vm;\ninstance of App {\nname: app;\n}\n}\n")},
+		}); err != nil {
+			t.Fatal(err)
+		}
+		files, err := ReadTemplate(dir, "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		tt.machine.Path, tt.machine.Machine = "/vm", true
+		for canUpgrade, want := range map[bool]string{true: tt.upgrades, false: tt.refuses} {
+			c := Plan{from: files, Diff: plan.Plan{Steps: tt.steps}}
+			checkAgents(&c, api.App{Statuses: []manager.Status{tt.machine}}, canUpgrade)
+			said := strings.Join(c.remarks(), "\n")
+			if !strings.Contains(said, want) || want == "" && said != "" || canUpgrade && c.refuse() != nil ||
+				(len(c.oldAgents) == 1) != (canUpgrade && want != "") {
+				t.Errorf("%s, can upgrade %t: %q, upgrades %q; want %q", name, canUpgrade, said, c.oldAgents, want)
+			}
+		}
 	}
 }

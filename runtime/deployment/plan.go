@@ -52,6 +52,7 @@ type Plan struct {
 	name, environment string
 	untrusted         []trust.Use
 	secrets, unused   []string
+	oldAgents         []string        // the machines whose agents are upgraded first
 	version           *api.AppVersion // that it returns to; nil for the files of the user
 	release           releasePlan
 	retargeted        bool // it has other targets than the deployment
@@ -178,7 +179,8 @@ func (f *Record) makePlan(
 	}
 	c.secrets, c.unused = secretsOf(where, t), f.unusedImages(t)
 	c.Notes = slices.Concat(c.Notes, deployNotes(t, c.Diff), c.Diff.Notes(), plan.CopyNotes(t.App, app.Statuses))
-	checkAgents(&c, app)
+	_, upgrades := where.(platform.AgentUpgrader)
+	checkAgents(&c, app, upgrades)
 	if len(t.App.Instances) == 0 && c.Diff.Destroys() > 0 {
 		c.Blockers = append(c.Blockers, api.NoInstances)
 	}

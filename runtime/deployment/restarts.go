@@ -38,30 +38,35 @@ func deployNotes(t *template.Template, p plan.Plan) (notes []string) {
 	return notes
 }
 
+// recipeOf returns the recipe of a component: the first one with files among those that it extends (PL-10). It is the
+// zero value if there is none.
+func recipeOf(t *template.Template, component string) template.Recipe {
+	g := t.App.Graph
+	for _, c := range g.Supers(g.Component(component)) {
+		if at := slices.IndexFunc(t.Recipes, func(r template.Recipe) bool { return r.Component == c.Name && len(r.Files) > 0 }); at >= 0 {
+			return t.Recipes[at]
+		}
+	}
+	return template.Recipe{}
+}
+
 // deployScriptReading returns the deploy script of a component if it reads a variable; otherwise "".
 func deployScriptReading(t *template.Template, v plan.Variable) string {
-	g := t.App.Graph
-	for _, c := range g.Supers(g.Component(v.Component)) { // the first one with files has the recipe (PL-10)
-		at := slices.IndexFunc(t.Recipes, func(r template.Recipe) bool { return r.Component == c.Name && len(r.Files) > 0 })
-		if at < 0 {
-			continue
-		}
-		var names []string
-		for _, f := range t.Recipes[at].Files {
-			names = append(names, f.Name)
-		}
-		file := recipe.Choose(names, lifecycle.Deploy.String()).File
-		if file == "" || file == recipe.Choose(names, lifecycle.Start.String()).File {
-			return ""
-		}
-		file = "graph/" + c.Name + "/" + file
-		text, _ := os.ReadFile(filepath.Join(t.Dir, filepath.FromSlash(file))) // without a text there is no note
-		_, local := model.SplitName(v.Name)
-		reads := func(u recipe.Use) bool { return u.Name == recipe.Mangle(local) || u.Name == recipe.Mangle(v.Name) }
-		if slices.ContainsFunc(recipe.Read(recipe.LanguageOf(file, string(text)), string(text)).Uses, reads) {
-			return file
-		}
+	r := recipeOf(t, v.Component)
+	var names []string
+	for _, f := range r.Files {
+		names = append(names, f.Name)
+	}
+	file := recipe.Choose(names, lifecycle.Deploy.String()).File
+	if file == "" || file == recipe.Choose(names, lifecycle.Start.String()).File {
 		return ""
+	}
+	file = "graph/" + r.Component + "/" + file
+	text, _ := os.ReadFile(filepath.Join(t.Dir, filepath.FromSlash(file))) // without a text there is no note
+	_, local := model.SplitName(v.Name)
+	reads := func(u recipe.Use) bool { return u.Name == recipe.Mangle(local) || u.Name == recipe.Mangle(v.Name) }
+	if slices.ContainsFunc(recipe.Read(recipe.LanguageOf(file, string(text)), string(text)).Uses, reads) {
+		return file
 	}
 	return ""
 }

@@ -6,12 +6,8 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/roboconf/workbench/model"
-	"github.com/roboconf/workbench/runtime/api"
-	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
-	"github.com/roboconf/workbench/runtime/plan"
 )
 
 // ErrReplaced reports that a later plan has taken over what a rollout had not done.
@@ -104,37 +100,4 @@ func (s *Running) Follow(ctx context.Context, rolloutID int, progress func(strin
 		text += "; not upgraded: " + strings.Join(r.Waiting, ", ")
 	}
 	return stuckError(text)
-}
-
-// checkAgents adds to a plan what the agents of an earlier release cannot do. It is refused if one would get a service.
-func checkAgents(c *Plan, app api.App) {
-	var old []string
-	machine, isOld := map[string]string{}, map[string]bool{}
-	for _, st := range app.Statuses {
-		if machine[st.Path] = machine[model.Parent(st.Path)]; st.Machine {
-			machine[st.Path] = st.Path
-			isOld[st.Path] = st.State == lifecycle.DeployedStarted && !st.Unknown && st.Protocol == 0
-		}
-	}
-	g, refused := c.from.App.Graph, map[string]bool{}
-	for path, i := range model.Walk(c.from.App.Instances) {
-		if machine[path] == "" && !g.IsMachine(g.Component(i.Component)) {
-			machine[path] = machine[model.Parent(path)]
-		}
-		at, p := machine[path], g.Policy(i.Component)
-		if isOld[at] && !refused[at] && (p.Service() || p.Packages != "") {
-			refused[at] = true
-			c.Blockers = append(c.Blockers, fmt.Sprintf("%s needs the keys run or packages, which the agent of %s "+
-				"does not know: it is of an earlier release; undeploy that machine first", path, at))
-		}
-	}
-	for _, step := range c.Diff.Steps {
-		if step.Kind == plan.Restart && isOld[machine[step.Path]] && !refused[machine[step.Path]] {
-			old = append(old, step.Path)
-		}
-	}
-	if old != nil {
-		c.Notes = append(c.Notes, "! agents of an earlier release only stop and start, "+
-			"without draining or deploying again: "+strings.Join(old, ", "))
-	}
 }

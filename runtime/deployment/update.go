@@ -117,6 +117,9 @@ func (s *Running) startRelease(ctx context.Context, w Wanted, agree func(Plan) e
 	case c.Doable() == 0 && (c.release.same || !c.Before.Rollout.Open() && w.undoes == 0):
 		return s.applyNothing(ctx, c)
 	}
+	if err := s.upgradeAgents(ctx, c); err != nil {
+		return 0, err
+	}
 	r, err := s.keepRelease(c, api.CallerOf(ctx).Name)
 	if err != nil {
 		return 0, err

@@ -38,6 +38,12 @@ type Inspection struct {
 	Unadmitted bool // hosts may not know the key of this manager yet
 }
 
+// AgentUpgrader is a Provider that can replace the agent of a machine while its software keeps running.
+type AgentUpgrader interface {
+	// UpgradeAgent ends the agent, and starts the program that the properties name. It may be repeated.
+	UpgradeAgent(ctx context.Context, s target.Spec) error
+}
+
 // Estimator is a Provider whose machines cost money, have quotas, and may be in several networks.
 type Estimator interface {
 	// Estimate only reads. exists reports whether the machine of an instance exists.

@@ -40,6 +40,7 @@ type Provider struct {
 }
 
 var _ interface {
+	platform.AgentUpgrader
 	platform.Inspector
 	platform.Observer
 	Tunneler
@@ -107,6 +108,11 @@ func (p *Provider) Complete(own map[string]string, agent []string) map[string]st
 // Shell implements platform.Provider.
 func (p *Provider) Shell(ctx context.Context, m platform.Machine, t platform.Terminal, command []string) (int, error) {
 	return p.machines.Shell(ctx, m.Spec(), embedded.Terminal(t), command...)
+}
+
+// UpgradeAgent implements platform.AgentUpgrader.
+func (p *Provider) UpgradeAgent(ctx context.Context, s target.Spec) error {
+	return p.machines.UpgradeAgent(ctx, s)
 }
 
 // Tunnel implements Tunneler.

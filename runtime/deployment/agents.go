@@ -1,0 +1,147 @@
+package deployment
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/runtime/managerd/template"
+	"github.com/roboconf/workbench/runtime/plan"
+	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// hasOldAgent reports whether the agent that was heard last from a machine is of an earlier release.
+func hasOldAgent(st manager.Status) bool {
+	heard := st.State == lifecycle.DeployedStarted || st.State == lifecycle.Problem && st.Address != ""
+	return st.Machine && heard && st.Protocol == 0
+}
+
+// checkAgents adds to a plan what the agents of an earlier release cannot do. They are upgraded if the platform can do
+// that. Otherwise the plan is refused if it needs a newer agent.
+func checkAgents(c *Plan, app api.App, canUpgrade bool) {
+	if len(c.Diff.Steps) == 0 || !slices.ContainsFunc(app.Statuses, hasOldAgent) {
+		return
+	}
+	restarted := map[string]bool{}
+	for _, step := range c.Diff.Steps {
+		restarted[step.Path] = restarted[step.Path] || step.Kind == plan.Restart
+	}
+	g, machineAt, decided := c.from.App.Graph, map[string]string{}, map[string]bool{}
+	needs := map[string]string{} // by component
+	var undrained []string
+	for path, i := range model.Walk(c.from.App.Instances) {
+		if g.IsMachine(g.Component(i.Component)) {
+			machineAt[path] = path
+			continue
+		}
+		at := machineAt[model.Parent(path)]
+		machineAt[path] = at
+		machine, _ := app.Status(at)
+		if !hasOldAgent(machine) || decided[at] {
+			continue
+		}
+		need, known := needs[i.Component]
+		if !known {
+			need = newFeature(c.from, i.Component)
+			needs[i.Component] = need
+		}
+		if need == "" && restarted[path] && canUpgrade && machine.State == lifecycle.DeployedStarted {
+			need = "draining"
+		}
+		switch decided[at] = need != ""; {
+		case need != "" && canUpgrade:
+			c.oldAgents = append(c.oldAgents, at)
+			c.Notes = append(c.Notes, fmt.Sprintf("~ upgrade the agent of %s first, which stops nothing: %s needs %s", at, path, need))
+		case need != "":
+			c.Blockers = append(c.Blockers, fmt.Sprintf("%s needs %s, which the agent of %s does not know, because it is of an earlier "+
+				"release; undeploy %[3]s first, then this plan creates it with a new agent", path, need, at))
+		case restarted[path]:
+			undrained = append(undrained, path)
+		}
+	}
+	if undrained != nil {
+		c.Notes = append(c.Notes, "! agents of an earlier release only stop and start, "+
+			"without draining or deploying again: "+strings.Join(undrained, ", "))
+	}
+}
+
+// newFeature returns what the recipe of a component uses that agents of an earlier release lack; "" for nothing.
+func newFeature(t *template.Template, component string) string {
+	g := t.App.Graph
+	switch p := g.Policy(component); {
+	case p.Service():
+		return "the key run"
+	case p.Packages != "":
+		return "the key packages"
+	case p.User != "":
+		return "the key user"
+	}
+	r := recipeOf(t, component)
+	for n, f := range r.Files {
+		if !strings.HasPrefix(f.Name, "scripts/") && !strings.HasPrefix(f.Name, "roboconf-templates/") {
+			continue
+		}
+		text, _ := os.ReadFile(filepath.Join(t.Dir, filepath.FromSlash(r.Sources[n]))) // the template was just read
+		for _, name := range [...]string{"ROBOCONF_DATA_DIR", "ROBOCONF_CONFIG_DIR"} {
+			if bytes.Contains(text, []byte(name)) {
+				return "$" + name
+			}
+		}
+	}
+	return ""
+}
+
+// upgradeTimeout is how long the upgrade of an agent may take. The former one has a minute to finish its recipe.
+const upgradeTimeout = 3 * time.Minute
+
+// upgradeAgents upgrades the agents that a plan names, and waits until the manager has heard the new ones.
+func (s *Running) upgradeAgents(ctx context.Context, c Plan) error {
+	ctx, cancel := context.WithTimeout(ctx, upgradeTimeout)
+	defer cancel()
+	errs := make([]error, len(c.oldAgents))
+	var all sync.WaitGroup
+	for n, path := range c.oldAgents {
+		all.Go(func() { errs[n] = s.upgradeAgent(ctx, path) })
+	}
+	all.Wait()
+	return errors.Join(errs...)
+}
+
+func (s *Running) upgradeAgent(ctx context.Context, path string) error {
+	st, _ := s.present().Status(path)
+	upgrader, can := s.provider.(platform.AgentUpgrader)
+	if !can || !hasOldAgent(st) {
+		return nil
+	}
+	properties, err := platform.ResolveSecrets(s.provider.Properties(machineOf(st), s.opt.Agent))
+	if err != nil {
+		return err
+	}
+	s.announce("upgrading the agent of " + path)
+	spec := target.Spec{Key: s.ForPlatform().Key(s.Name, st), ID: st.MachineID, Properties: properties}
+	if err := upgrader.UpgradeAgent(ctx, spec); err != nil {
+		return err
+	}
+	err = s.manager.Wait(ctx, s.Name, func(a managerd.App) bool {
+		st, _ := a.Status(path)
+		return st.State == lifecycle.DeployedStarted && !hasOldAgent(st)
+	})
+	if errors.Is(err, context.DeadlineExceeded) {
+		return fmt.Errorf("upgrade the agent of %s: no agent of this release has answered after %v; "+
+			"check that the target names no older program", path, upgradeTimeout)
+	}
+	return err
+}
