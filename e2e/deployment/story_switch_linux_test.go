@@ -95,6 +95,7 @@ func (s *story) works(t *testing.T) {
 	s.reach(t, lifecycle.Unresolved, "/app1/tomcat/guestbook", "/app2/tomcat/guestbook")
 	s.do(t, manager.Request{Path: "/back/mysql", State: lifecycle.DeployedStarted})
 	s.reach(t, lifecycle.DeployedStarted)
+	s.awaitGuestBooks(t, "2")
 }
 
 // killed runs an up that goes to RabbitMQ in a process of its own, and kills that when it says something.
