@@ -65,11 +65,13 @@ func TestContainersByKeys(t *testing.T) {
 }
 
 func (p *driver) readsLogs() {
-	p.choose("/back/mysql")
-	p.Keys("o")
-	p.until("Logs of /back/mysql", "/back/mysql start")
-	p.Keys("esc")
-	p.See("/app1/tomcat start")
+	for _, service := range []string{"/app1/tomcat", "/back/mysql"} {
+		p.choose(service)
+		p.Keys("o")
+		p.until("Logs of "+service, service+" run")
+		p.Keys("esc")
+		p.Miss("Logs of")
+	}
 	p.frame("lab")
 }
 
