@@ -170,6 +170,11 @@ var outlines = map[rune]outline{
 		p.polygon(0, -2.7, -2.7, 0, 0, 2.7, 2.7, 0)
 	},
 	'⊘': func(p *path) { p.ring(3.9, 1.1); p.stroke(-2.6, 2.6, 2.6, -2.6, 1.2) },
+	'↻': func(p *path) {
+		p.arc(3.7, 0, 0.8)
+		p.arc(-2.5, 0, 0.8)
+		p.polygon(0, -5.5, 3.8, -3, 0, -0.5)
+	},
 	'◉': func(p *path) { p.ring(3.9, 1); p.arc(1.9, 0, 1) },
 	'✗': func(p *path) { p.stroke(-3, -3.5, 3, 3.5, 1.6); p.stroke(-3, 3.5, 3, -3.5, 1.6) },
 	'✓': func(p *path) { p.stroke(-3.5, 0, -1, 3, 1.6); p.stroke(-1, 3, 3.5, -4, 1.6) },
