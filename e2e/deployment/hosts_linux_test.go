@@ -23,8 +23,10 @@ func TestHostsOfLamp(t *testing.T) {
 	s.checked(t, "/front")
 	s.gone(t)
 	hosts.Clean(t)
+	// Only the hosts of the Tomcats have that folder.
+	const list = "test ! -d /var/lib/lamp || ls -A /var/lib/lamp; ps -e -o args | grep -E '[h]aproxy|[m]ariadbd|[t]omcat'"
 	for _, address := range hosts.Addresses {
-		if left := hosts.Run(t, address, "ls -A /var/lib/lamp; ps -e -o args | grep -E '[h]aproxy|[m]ariadbd|[t]omcat'"); left != "" {
+		if left := hosts.Run(t, address, list); left != "" {
 			t.Errorf("the recipes left on %s:\n%s", address, left)
 		}
 	}
