@@ -31,6 +31,7 @@ type balanced struct {
 	at           []string        // the flags that select its environment
 	begin        func() *process // begins to apply the files
 	back         func()
+	onFront      func(command string)
 	worker, page string  // the folder of the workers' recipe, and the file in it that has its number
 	files        version // what the files say
 }
@@ -63,12 +64,6 @@ func (b *balanced) writeRecipe(t *testing.T) version {
 	return b.write(t, version{b.files.recipe + 1, b.files.port})
 }
 
-// on runs a shell command on a machine.
-func (b *balanced) on(t *testing.T, machine, command string) {
-	t.Helper()
-	b.roboconf(t, "", slices.Concat([]string{"shell", "--site", b.dir}, b.at, []string{machine, "--", "sh", "-c", command})...)
-}
-
 func (b *balanced) status(t *testing.T, flags ...string) (string, error) {
 	return b.try(t, slices.Concat([]string{"status"}, flags, b.at, []string{b.dir})...)
 }
@@ -85,7 +80,7 @@ func finish(t *testing.T, p *process) {
 // It returns when the first worker is draining, or when a request has failed.
 func (b *balanced) beginHeld(t *testing.T) *process {
 	t.Helper()
-	b.on(t, "/front", "touch "+holdFile)
+	b.onFront("touch " + holdFile)
 	apply := b.begin()
 	apply.Until(t, 0, "a draining worker or a failed request", func() error {
 		if said, _ := b.status(t); !strings.Contains(said, " draining ") && b.failures() == nil { // a rollout makes it exit with 1
@@ -100,7 +95,7 @@ func (b *balanced) beginHeld(t *testing.T) *process {
 func (b *balanced) release(t *testing.T, old version) {
 	t.Helper()
 	b.serves(t, "the balancer is held", old, "/app1", "/app2")
-	b.on(t, "/front", "rm "+holdFile)
+	b.onFront("rm " + holdFile)
 }
 
 // survivesUpgrades changes the recipe of the workers, their port, then both, and goes back from that last release.
@@ -119,10 +114,16 @@ func (b *balanced) survivesUpgrades(t *testing.T) {
 	b.write(t, good)
 }
 
+// The machines of the workers in the file of instances.
+const (
+	twoWorkers = "name: app;\n\tcount: 2;"
+	oneWorker  = "name: app1;"
+)
+
 // survivesRemoval removes the machine /app2.
 func (b *balanced) survivesRemoval(t *testing.T) {
 	t.Helper()
-	b.edit(t, "instances/main.instances", "count: 2", "count: 1")
+	b.edit(t, "instances/main.instances", twoWorkers, oneWorker)
 	b.survives(t, "a worker is removed", func() { finish(t, b.begin()) }, b.files, "/app1")
 }
 
@@ -130,7 +131,7 @@ func (b *balanced) survivesRemoval(t *testing.T) {
 func (b *balanced) survivesReturn(t *testing.T) {
 	t.Helper()
 	b.survives(t, "back adds the worker", b.back, b.files, "/app1", "/app2")
-	b.edit(t, "instances/main.instances", "count: 1", "count: 2")
+	b.edit(t, "instances/main.instances", oneWorker, twoWorkers)
 }
 
 // losesWithoutDraining repeats the first change of survivesUpgrades with timeout.drain = 0.
@@ -139,7 +140,7 @@ func (b *balanced) losesWithoutDraining(t *testing.T) {
 	b.edit(t, filepath.Join(b.worker, "recipe.properties"), "packages =", "timeout.drain = 0\npackages =")
 	b.writeRecipe(t)
 	b.loses(t, "a recipe changes without draining", func() { b.beginHeld(t) })
-	b.on(t, "/front", "rm "+holdFile)
+	b.onFront("rm " + holdFile)
 }
 
 // The lamp in containers loses no request while it is changed. Without draining it does.
@@ -151,6 +152,7 @@ func TestLampLosesNoRequest(t *testing.T) {
 	}
 	b.begin = func() *process { return b.start(t, "up", "--machines", "containers", "--until", "started", b.dir) }
 	b.back = func() { b.roboconf(t, " started", "back", "--yes", b.dir) }
+	b.onFront = func(command string) { b.roboconf(t, "", "shell", "--site", b.dir, "/front", "--", "sh", "-c", command) }
 	b.edit(t, "graph/HAProxy/templates/haproxy.cfg", "retries 5\n\toption redispatch 1\n\tretry-on ", "retries 0\n\t# retry-on ")
 	b.edit(t, "graph/HAProxy/scripts/update.sh", "set -eu\n", "set -eu\nwhile [ -e "+holdFile+" ]; do sleep 0.1; done\n")
 	page := filepath.Join(b.worker, b.page)
@@ -204,16 +206,17 @@ func newShop(t *testing.T) shop {
 	t.Cleanup(func() { p.explain(t) })
 	p.serveOn(t, 4)
 	p.manageOn(t, p.Addresses[4])
-	status := func() string { return p.roboconf(t, "8 of 8 started", "status", "--at", "staging", p.dir) }
 	p.roboconf(t, "8 of 8 started", "push", "--yes", "--to", "staging", p.dir)
-	front := regexp.MustCompile(`/front +VM .* ([0-9.]+)\n`).FindStringSubmatch(status())
+	status := p.roboconf(t, "8 of 8 started", "status", "--at", "staging", p.dir)
+	front := regexp.MustCompile(`/front +VM .* ([0-9.]+)\n`).FindStringSubmatch(status)
 	if front == nil {
-		t.Fatalf("/front has no address:\n%s", status())
+		t.Fatalf("/front has no address:\n%s", status)
 	}
 	b := &balanced{
 		user: p.user, traffic: startTraffic(t, "http://"+front[1]+":8080"), dir: p.dir, at: []string{"--at", "staging"},
 		worker: "graph/Worker", page: "files/worker.py", files: version{1, 9000},
 	}
+	b.onFront = func(command string) { p.Run(t, front[1], command) }
 	b.begin = func() *process {
 		return p.start(t, "push", "--apply", digestIn(t, p.roboconf(t, "", "plan", "--to", "staging", p.dir)), "--to", "staging", p.dir)
 	}
@@ -266,7 +269,7 @@ func (s shop) survivesKill(t *testing.T, what string, rollOut func(t *testing.T,
 // killPushAtStart kills a push when the start of the first worker is held.
 func (s shop) killPushAtStart(t *testing.T) {
 	t.Helper()
-	s.on(t, "/app1", "touch "+holdFile)
+	s.hosts.everywhere(t, "if pgrep -f '^python3 worker.py'; then touch "+holdFile+"; fi")
 	push := s.begin()
 	push.For(t, 0, "the start of the first worker", regexp.MustCompile(`/app1/worker .*-> starting`).MatchString)
 	push.kill()
@@ -277,7 +280,7 @@ func (s shop) killPushAtStart(t *testing.T) {
 func (s shop) killPush(t *testing.T, _ version) {
 	t.Helper()
 	s.killPushAtStart(t)
-	s.on(t, "/app1", "rm "+holdFile)
+	s.hosts.everywhere(t, "rm -f "+holdFile)
 	s.For(t, s.Revision(), "the new page of /app2", func(r response) bool { return r.worker == worker{"/app2", s.files} })
 	s.awaitRest(t)
 }
@@ -291,7 +294,7 @@ func (s shop) killManager(t *testing.T, old version) {
 	finish(t, push)
 }
 
-// killPushAndManager leaves a rollout without a manager. The first worker starts and serves, and the next push goes on.
+// killPushAndManager leaves a rollout without a manager. The next push starts one, which goes on.
 func (s shop) killPushAndManager(t *testing.T, _ version) {
 	t.Helper()
 	s.killPushAtStart(t)
