@@ -19,8 +19,10 @@ remaining() {
 	marked "$1"
 	mark=$((10000000000 + 0x$(printf %s "$1" | sha256sum | cut -c 1-8)))
 	grep -lE "^Max file locks +${mark}[0-9]{7} " /proc/[0-9]*/limits 2>/dev/null | cut -d / -f 3
-	group=system.slice/${unit##*/}/cgroup.procs
-	[ -z "$unit" ] || cat "/sys/fs/cgroup/$group" "/sys/fs/cgroup/systemd/$group" 2>/dev/null | grep -vx 0
+	[ -n "$unit" ] || return 0
+	# The group of the unit is beside that of systemd, which is not at the top in a container (cgroups(7)).
+	group=$(sed -n "s,/init.scope\$,/system.slice/${unit##*/},p" /proc/1/cgroup)
+	[ -z "$group" ] || grep -lxF "$group" /proc/[0-9]*/cgroup 2>/dev/null | cut -d / -f 3
 }
 
 # folders creates the folder of the agent. That of root is outside of /root, which the accounts of services cannot pass.
