@@ -14,6 +14,7 @@ import (
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/plugin"
+	"github.com/roboconf/workbench/runtime/plugin/cause"
 	"github.com/roboconf/workbench/runtime/plugin/environ"
 	"github.com/roboconf/workbench/runtime/plugin/process"
 	"github.com/roboconf/workbench/runtime/plugin/script"
@@ -123,6 +124,11 @@ func (want command) locate(r plugin.Result) plugin.Result {
 		r.Cause.File = model.RunScript
 	}
 	return at(r, want.call, "run")
+}
+
+// folders returns those in which the output of the command may name files.
+func (want command) folders() cause.Folders {
+	return cause.Folders{Recipe: want.call.Dir, Config: want.call.ConfigDir, Work: want.Dir}
 }
 
 // expand replaces the variables in a text.

@@ -24,6 +24,7 @@ const (
 func (v *service) reload(ctx context.Context, c *plugin.Call, want command) plugin.Result {
 	how := c.View.Policy.Reload
 	main, workers := v.daemon.Main(how)
+	printed := v.tail.size()
 	if strings.HasPrefix(how, "SIG") && !strings.ContainsAny(how, " \t") {
 		if err := process.Signal(main, how); err != nil {
 			return failure(fmt.Errorf("reload with %s: %w", how, err))
@@ -38,18 +39,27 @@ func (v *service) reload(ctx context.Context, c *plugin.Call, want command) plug
 			return r
 		}
 	}
-	v.awaitWorkers(ctx, how, main, workers)
+	if !v.awaitWorkers(ctx, how, main, workers) && v.daemon.Alive() {
+		if found := v.tail.since(printed, isRefusal).Cause(want.folders()); found.Output != "" {
+			return plugin.Result{Error: "the service refused the new configuration and keeps the old one", Cause: found}
+		}
+	}
 	return v.readyAgain(ctx, c, how)
 }
 
-// awaitWorkers waits until the workers from before a reload have ended, if the program replaces them. nginx and
-// HAProxy start the new workers first, and the old ones end after their open requests (nginx, "Controlling nginx";
-// HAProxy, management.txt, section 4).
-func (v *service) awaitWorkers(ctx context.Context, how string, main int, old []int) {
+// isRefusal reports whether a line says that a configuration is invalid. A signal has no result, so nginx and HAProxy
+// only log that, and keep their workers (nginx, "Controlling nginx"; HAProxy, management.txt, section 4).
+func isRefusal(line string) bool {
+	return strings.Contains(line, "[emerg]") || strings.Contains(line, "[ALERT]") && strings.Contains(line, "config")
+}
+
+// awaitWorkers waits until the workers from before a reload have ended, and reports whether the program replaces
+// them. nginx and HAProxy start the new workers first, and the old ones end after their open requests.
+func (v *service) awaitWorkers(ctx context.Context, how string, main int, old []int) (replacing bool) {
 	ctx, cancel := context.WithTimeout(ctx, workersTime)
 	defer cancel()
 	began := time.Now()
-	patience, busy, replacing := replaceTime, began, false
+	patience, busy := replaceTime, began
 	if len(old) == 0 {
 		patience = handleTime
 	}
@@ -57,7 +67,7 @@ func (v *service) awaitWorkers(ctx context.Context, how string, main int, old []
 	process.Until(ctx, func() bool {
 		_, now := v.daemon.Main(how)
 		left = slices.DeleteFunc(slices.Clone(now), func(pid int) bool { return !slices.Contains(old, pid) })
-		if replacing = replacing || len(old) > 0 && len(now) > len(left); replacing {
+		if replacing = len(old) > 0 && len(now) > len(left); replacing { // a new child may be a short command
 			return !slices.ContainsFunc(left, func(pid int) bool { return !slices.Contains(v.lingering, pid) })
 		}
 		if process.Busy(main) {
@@ -68,6 +78,7 @@ func (v *service) awaitWorkers(ctx context.Context, how string, main int, old []
 	if replacing {
 		v.lingering = left
 	}
+	return replacing
 }
 
 // readyAgain waits until the service passes its check after a reload.

@@ -9,7 +9,6 @@ import (
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/plugin"
-	"github.com/roboconf/workbench/runtime/plugin/cause"
 	"github.com/roboconf/workbench/runtime/plugin/process"
 )
 
@@ -235,7 +234,7 @@ func (v *service) result() plugin.Result {
 	if r.ExitCode > 128 { // after a signal, a place in the output is that of an earlier problem
 		r.Cause.Output = output.Last()
 	} else {
-		r.Cause = output.Cause(cause.Folders{Recipe: want.call.Dir, Config: want.call.ConfigDir, Work: want.Dir})
+		r.Cause = output.Cause(want.folders())
 	}
 	return want.locate(r)
 }

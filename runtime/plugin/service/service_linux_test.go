@@ -288,6 +288,27 @@ while :; do wait; done
 	m.must(err)
 }
 
+func TestRefusedReloadFails(t *testing.T) {
+	const server = `#!/bin/bash
+trap 'grep -q wrong "$ROBOCONF_CONFIG_DIR/conf" && echo "[emerg] unknown directive in $ROBOCONF_CONFIG_DIR/conf:2"; echo GET' HUP
+sleep 999 &
+: >up
+while :; do wait; done
+`
+	ready := model.Ready{Kind: model.ReadyExec, Arg: "test -e up"}
+	m := newMachine(t, model.Policy{Run: "./server", Reload: "SIGHUP", Ready: ready},
+		map[string]string{"files/server": server, "templates/conf": "first\nright\n"})
+	m.run(lifecycle.Start)
+	m.next(agent.ServiceReady)
+	m.write("templates/conf", "first\nwrong\n")
+	want := lifecycle.Cause{Output: "[emerg] unknown directive in conf:2", File: "templates/conf", Line: 2}
+	if r := m.try(lifecycle.Update); !r.Failed() || r.Cause != want {
+		t.Errorf("got %+v, want a failure with %+v", r, want)
+	}
+	m.write("templates/conf", "first\nright again\n")
+	m.run(lifecycle.Update) // the earlier line does not count
+}
+
 func TestFloodIsLimited(t *testing.T) {
 	const flood = "yes line s3cret | head -n 2000000; echo the end; sleep 999"
 	m := newMachine(t, model.Policy{Run: flood, Ready: atOnce}, nil)

@@ -245,8 +245,19 @@ func (t *tail) save() {
 	}
 }
 
+// size returns that of the file; 0 if it is missing.
+func (t *tail) size() int64 {
+	if info, err := os.Stat(filepath.Join(t.folder, outputFile)); err == nil {
+		return info.Size()
+	}
+	return 0
+}
+
 // recent returns the last lines of the file, sent or not.
-func (t *tail) recent() *cause.Output {
+func (t *tail) recent() *cause.Output { return t.since(0, func(string) bool { return true }) }
+
+// since is recent for the wanted lines that were written after the file had a size.
+func (t *tail) since(size int64, wanted func(line string) bool) *cause.Output {
 	var out cause.Output
 	f, err := os.Open(filepath.Join(t.folder, outputFile))
 	if err != nil {
@@ -254,17 +265,18 @@ func (t *tail) recent() *cause.Output {
 	}
 	defer f.Close()
 	lines := process.NewLines(t.secrets, func(l plugin.Line) {
-		if l.Left == 0 {
+		if l.Left == 0 && wanted(l.Text) {
 			out.Add(l.Text)
 		}
 	})
-	if info, err := f.Stat(); err == nil {
-		from := max(info.Size()-lastPart, 0)
-		data := make([]byte, info.Size()-from)
-		n, _ := f.ReadAt(data, from) // less if it was shortened meanwhile
+	end := t.size()
+	from := max(end-lastPart, min(size, end))
+	data := make([]byte, end-from)
+	n, _ := f.ReadAt(data, from) // less if it was shortened meanwhile
+	if from > size {
 		lines.Skip(from)
-		lines.Add(data[:n])
-		lines.Flush()
 	}
+	lines.Add(data[:n])
+	lines.Flush()
 	return &out
 }
