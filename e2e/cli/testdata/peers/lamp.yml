@@ -27,6 +27,7 @@ services:
     <<: *machine
     command:
       - |
+        useradd --system mysql
         install -d -o mysql /data
         install -m 644 /rendered/guestbook.sql /data/
         ROBOCONF_DATA_DIR=/data bash /graph/MySQL/scripts/deploy.sh
