@@ -40,6 +40,9 @@ func (a *Agent) restore(j *Journal) {
 	for _, i := range a.order {
 		in := &a.insts[i]
 		in.requestBindings, in.known, in.above = nil, false, nil // the address may have changed
+		if in.state == lifecycle.Stopping && in.parent >= 0 && a.stopsAgain(i) {
+			in.process = processLeft
+		}
 		if a.normalise(i, reboot); !in.active() {
 			in.owed = nil // the next start uses the current imports
 		}
@@ -51,6 +54,12 @@ func (a *Agent) restore(j *Journal) {
 	if reboot && !a.awaitsBroker() {
 		a.dropImports()
 	}
+}
+
+// stopsAgain reports whether the interrupted stop script of an instance is repeated, as for a service. That is so for an
+// instance that is drained or upgraded in place, because its former program would keep running beside the next one.
+func (a *Agent) stopsAgain(i int32) bool {
+	return a.insts[i].drained || a.model.KeepVersions
 }
 
 // distrustImports marks the exports received by the earlier process as unconfirmed.
@@ -92,7 +101,7 @@ func (a *Agent) normalise(i int32, reboot bool) {
 	case in.state == lifecycle.Starting && in.process != noProcess: // a service, which does not end with the agent
 	case in.state == lifecycle.Stopping && in.resumes:
 		in.state, in.resumes = lifecycle.WaitingForAncestor, false
-	case in.halfUpgraded && in.problem == nil:
+	case in.halfUpgraded && (in.problem == nil || in.failedIn(lifecycle.Stop.String())):
 		in.problem = &lifecycle.Failure{Operation: lifecycle.Deploy.String(), Message: "interrupted"}
 		in.state = lifecycle.DeployedStopped
 		return

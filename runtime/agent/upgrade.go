@@ -82,7 +82,7 @@ func (a *Agent) upgrade(i int32) {
 		return
 	}
 	in.version, in.halfUpgraded = from.Interrupted(need), true
-	if !in.failedIn(lifecycle.Stop.String()) { // after a failed stop, the former program may still run
+	if !in.failedIn(lifecycle.Stop.String()) || in.problem.Message == "interrupted" { // after a failed stop, the former program may still run
 		in.problem = nil
 	}
 	if need == message.Redeploy {

@@ -440,3 +440,24 @@ func TestFailedStopPausesTheRollout(t *testing.T) {
 	s.expect(manager.RolloutDone, "bb")
 	s.expectUpToDate(release("b", 80, 2))
 }
+
+// P3: a stop script that the end of its agent has interrupted runs again, before the files are replaced.
+func TestInterruptedStopIsRepeated(t *testing.T) {
+	s, next := newSite(t, release("a", 80, 2)), release("b", 80, 2)
+	s.Hold = true
+	s.push(next)
+	s.Advance(time.Second)
+	s.backends = []string{"/web2/worker"} // what the held update does
+	s.End("/front", agent.Ended{})
+	s.Advance(time.Second)
+	if got := s.Running("/web1"); got != "stop /web1/worker" {
+		t.Fatalf("%q runs", got)
+	}
+	s.Hold, s.Runs = false, nil
+	s.Boot(fsmtest.App, "/web1", "boot-1", s.Kill("/web1"))
+	s.expect(manager.RolloutDone, "bb")
+	s.expectUpToDate(next)
+	if want := []string{"stop /web1/worker", "initialize /web1/worker"}; !slices.Equal(s.Runs[:2], want) {
+		t.Errorf("the recipes after the kill are %q, and do not begin with %q", s.Runs, want)
+	}
+}
