@@ -91,9 +91,7 @@ func (s *Running) undeploySoftware(ctx context.Context, progress func(string)) e
 	if _, err := s.manager.Do(ctx, s.Name, manager.UndeployAll{Software: true}); err != nil {
 		return err
 	}
-	err := s.awaitProgress(ctx, progress, func(st manager.Status) bool {
-		return slices.Contains(tops, st.Path) && st.State != lifecycle.NotDeployed && !undeployFailed(app, st)
-	})
+	err := s.awaitProgress(ctx, progress, func(st manager.Status) bool { return undeployPending(app, tops, st) })
 	for _, st := range s.Statuses() {
 		switch f := newFailure(app, st); {
 		case leaves(st):
@@ -103,6 +101,15 @@ func (s *Running) undeploySoftware(ctx context.Context, progress func(string)) e
 		}
 	}
 	return err
+}
+
+// undeployPending reports whether the undeployment of tops still waits for an instance. Those below them count too,
+// because their last change may be reported after that of their parent.
+func undeployPending(earlier managerd.App, tops []string, st manager.Status) bool {
+	if slices.Contains(tops, st.Path) {
+		return st.State != lifecycle.NotDeployed && !undeployFailed(earlier, st)
+	}
+	return leaves(st) && slices.ContainsFunc(tops, func(top string) bool { return strings.HasPrefix(st.Path, top+"/") })
 }
 
 // newFailure returns the failure of an instance unless it had that one earlier.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd"
 )
 
 // A silent stop recipe is not killed after seconds in an environment, unless its agent is gone.
@@ -25,6 +26,26 @@ func TestGrace(t *testing.T) {
 	} {
 		if got := graceOf(c.environment, []manager.Status{c.status}, Grace); got != c.want {
 			t.Errorf("%s: %v, want %v", name, got, c.want)
+		}
+	}
+}
+
+// A child whose last change has not arrived yet is waited for, so down does not take it for a recipe that was killed.
+func TestUndeploymentWaitsForChildren(t *testing.T) {
+	for _, c := range []struct {
+		path    string
+		state   lifecycle.State
+		pending bool
+	}{
+		{"/vm/tomcat", lifecycle.DeployedStopped, true},
+		{"/vm/tomcat", lifecycle.NotDeployed, false},
+		{"/vm/tomcat/app", lifecycle.Undeploying, true},
+		{"/vm/tomcat/app", lifecycle.DeployedStopped, false}, // the recipe of its parent has failed
+		{"/silent/tomcat/app", lifecycle.Undeploying, false},
+	} {
+		st := manager.Status{Path: c.path, State: c.state}
+		if got := undeployPending(managerd.App{}, []string{"/vm/tomcat"}, st); got != c.pending {
+			t.Errorf("%s is %s: pending is %v", c.path, c.state, got)
 		}
 	}
 }
