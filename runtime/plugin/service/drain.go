@@ -16,6 +16,9 @@ const (
 	unusedTime = 50 * time.Millisecond  // the same for a port that shows no connection of the last minute
 	drainTime  = 5 * time.Second        // in all, because clients may keep idle connections or not be importers
 	drainPause = 10 * time.Millisecond
+	// A connection that found the listen queue full shows nowhere until its SYN is sent again: after 1 s, then after 2 s
+	// (RFC 6298).
+	overflowTime = 2200 * time.Millisecond
 )
 
 // Drain implements plugin.Supervisor. It waits until the exported port has no open connection, and has got no new one
@@ -27,6 +30,8 @@ func (s *Supervisor) Drain(ctx context.Context, c *plugin.Call) {
 	}
 	machine, _ := netip.ParseAddr(s.o.Address) // only a loopback address matters
 	known, began, used := map[string]bool{}, time.Now(), false
+	overflows := s.overflows.Load()
+	defer func() { s.overflows.Store(listenOverflows()) }()
 	for active := began; ; {
 		all, ok := sockets(int(port), false)
 		open, listens := 0, false
@@ -45,7 +50,8 @@ func (s *Supervisor) Drain(ctx context.Context, c *plugin.Call) {
 			}
 		}
 		quiet := time.Since(active)
-		if open == 0 && (ok && !listens || quiet >= quietTime || ok && !used && quiet >= unusedTime) {
+		calm := quiet >= quietTime || ok && !used && quiet >= unusedTime
+		if open == 0 && (ok && !listens || quiet >= overflowTime || calm && listenOverflows() == overflows) {
 			return
 		}
 		if time.Since(began) >= drainTime {

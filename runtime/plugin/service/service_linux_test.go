@@ -353,6 +353,35 @@ func TestDrainWaitsForConnections(t *testing.T) {
 	m.Drain(t.Context(), &m.call)
 }
 
+// A client that found the listen queue full connects a second later, when the port looks unused.
+func TestDrainWaitsForRepeatedConnections(t *testing.T) {
+	m := newMachine(t, model.Policy{}, nil)
+	l := m.listen()
+	raw, err := l.(*net.TCPListener).SyscallConn()
+	m.must(err)
+	m.must(raw.Control(func(fd uintptr) { m.must(syscall.Listen(int(fd), 0)) })) // a queue for one connection
+	before := listenOverflows()
+	var connected wait.Log[error]
+	connect := func() {
+		c, err := net.Dial("tcp", l.Addr().String())
+		if connected.Add(err); err == nil {
+			_ = c.Close() // nothing was written
+		}
+	}
+	connect()
+	go connect()
+	wait.True(t, "an overflow", func() bool { return listenOverflows() > before })
+	go func() {
+		for c, err := l.Accept(); err == nil; c, err = l.Accept() {
+			_ = c.Close()
+		}
+	}()
+	m.Drain(t.Context(), &m.call)
+	if got := connected.Since(0); len(got) != 2 || got[1] != nil {
+		t.Errorf("the drain has ended after these connections: %v", got)
+	}
+}
+
 func TestSharedHostGetsNothing(t *testing.T) {
 	m := newMachine(t, model.Policy{Run: "true", User: "roboconf-nobody"}, nil)
 	if r := m.try(lifecycle.Deploy); !strings.HasSuffix(r.Error, "sudo useradd --system roboconf-nobody") {

@@ -55,6 +55,18 @@ func sockets(port int, onlyListening bool) (list []socket, ok bool) {
 	return list, ok
 }
 
+// listenOverflows returns how many connections have found a listen queue of this system full; 0 if that is not known.
+func listenOverflows() int64 {
+	text, _ := os.ReadFile("/proc/net/netstat") // a line of names, then one of values, for TcpExt first
+	names, values, _ := strings.Cut(string(text), "\n")
+	at, counts := slices.Index(strings.Fields(names), "ListenOverflows"), strings.Fields(values)
+	if at < 0 || at >= len(counts) {
+		return 0
+	}
+	n, _ := strconv.ParseInt(counts[at], 10, 64) // the kernel writes a number
+	return n
+}
+
 // parseAddress parses an address that is printed as words of 32 bits in the order of the processor.
 func parseAddress(text string) netip.Addr {
 	data, _ := hex.DecodeString(text) // the kernel writes valid digits

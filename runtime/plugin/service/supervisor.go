@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/roboconf/workbench/internal/procmark"
@@ -51,7 +52,8 @@ type Options struct {
 
 // Supervisor implements plugin.Supervisor with real processes.
 type Supervisor struct {
-	o Options
+	o         Options
+	overflows atomic.Int64 // of listen queues, at the end of the last drain
 
 	mu      sync.Mutex
 	watched map[string]*service // by path
@@ -60,7 +62,9 @@ type Supervisor struct {
 // New returns a supervisor that watches no service yet.
 func New(o Options) *Supervisor {
 	o.Every = cmp.Or(o.Every, 2*time.Second)
-	return &Supervisor{o: o, watched: map[string]*service{}}
+	s := &Supervisor{o: o, watched: map[string]*service{}}
+	s.overflows.Store(listenOverflows())
+	return s
 }
 
 // folder returns where the record and the output of a service are.
