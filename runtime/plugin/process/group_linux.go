@@ -29,23 +29,43 @@ type member struct {
 // still have its sockets.
 func (m member) runs() bool { return m.state != 'Z' && m.state != 'X' || m.threads > 1 }
 
-// table yields all running processes.
+// table yields all running processes. One that has ended since the listing may have started another one, so the list
+// is read again then.
 func table() iter.Seq[member] {
+	const mostListings = 10
 	return func(yield func(member) bool) {
-		dir, err := os.Open("/proc")
-		if err != nil {
-			return
-		}
-		defer dir.Close()
-		names, _ := dir.Readdirnames(-1) // after an error, it has those before
-		for _, name := range names {
-			if pid, err := strconv.Atoi(name); err == nil {
-				if m, ok := lookup(pid); ok && m.runs() && !yield(m) {
+		seen := map[int]bool{}
+		for n, again := 0, true; again && n < mostListings; n++ {
+			again = false
+			for _, pid := range listed() {
+				if seen[pid] {
+					continue
+				}
+				seen[pid] = true
+				if m, ok := lookup(pid); !ok || !m.runs() {
+					again = true
+				} else if !yield(m) {
 					return
 				}
 			}
 		}
 	}
+}
+
+// listed returns the pids in /proc.
+func listed() (pids []int) {
+	dir, err := os.Open("/proc")
+	if err != nil {
+		return nil
+	}
+	defer dir.Close()
+	names, _ := dir.Readdirnames(-1) // after an error, it has those before
+	for _, name := range names {
+		if pid, err := strconv.Atoi(name); err == nil {
+			pids = append(pids, pid)
+		}
+	}
+	return pids
 }
 
 // members returns the running processes of a session in all groups, because a shell with job control starts its jobs
