@@ -13,10 +13,12 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/process"
 )
 
-// How long a reload waits.
+// How long an update waits.
 const (
 	handleTime  = 30 * time.Millisecond  // for a program without workers to be idle again
 	replaceTime = 500 * time.Millisecond // for an idle program to begin to replace its workers
+	answerTime  = time.Second            // after a changed import, for a service that listens to pass its check
+	listenTime  = 10 * time.Second       // the same for one that does not listen
 	workersTime = 10 * time.Second       // in all, because old workers keep connections such as WebSockets
 )
 
@@ -81,23 +83,32 @@ func (v *service) awaitWorkers(ctx context.Context, how string, main int, old []
 	return replacing
 }
 
-// readyAgain waits until the service passes its check after a reload.
-func (v *service) readyAgain(ctx context.Context, c *plugin.Call, how string) plugin.Result {
+// awaitCheck waits until the service passes its check within an update, and returns why it does not. After a changed
+// import it gives up early: a proxy may fail for lack of the very instance that its agent would start or drop next.
+func (v *service) awaitCheck(ctx context.Context, c *plugin.Call) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, limit(c.Dir, lifecycle.Start, startTimeout))
 	defer cancel()
-	k := &checker{v: v}
-	var err error
+	k, began := &checker{v: v}, time.Now()
+	silent := began // when it last did not listen
 	process.Until(ctx, func() bool {
-		err = k.check(ctx)
-		return err == nil || v.exited()
+		if err = k.check(ctx); !k.own.IsValid() {
+			silent = time.Now()
+		}
+		return err == nil || v.exited() || c.Change != nil && (time.Since(silent) > answerTime || time.Since(began) > listenTime)
 	})
+	return err
+}
+
+// readyAgain returns the result of a reload. After a changed import, the usual checks decide whether it is unready.
+func (v *service) readyAgain(ctx context.Context, c *plugin.Call, how string) plugin.Result {
+	err := v.awaitCheck(ctx, c)
 	if !v.daemon.Alive() {
 		<-v.daemon.Done()
 		r := v.result()
 		r.Error = fmt.Sprintf("the service ended after reload = %s: %s", how, r.Error)
 		return r
 	}
-	if err != nil {
+	if err != nil && c.Change == nil {
 		return plugin.Result{Error: "not ready after the reload: " + process.Mask(err.Error(), c.Secrets)}
 	}
 	return plugin.Result{}

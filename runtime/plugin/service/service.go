@@ -66,6 +66,11 @@ func (v *service) resume() {
 func (v *service) set(state agent.ServiceChanged) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
+	v.change(state)
+}
+
+// change is set for a caller that holds mu.
+func (v *service) change(state agent.ServiceChanged) {
 	if v.state.State == 0 {
 		close(v.settled)
 	}
@@ -170,7 +175,7 @@ func (v *service) check(ctx context.Context) {
 			v.set(agent.ServiceChanged{Path: v.path, State: agent.ServiceReady})
 		default:
 			if failed++; failed == failures {
-				v.unready(err)
+				v.set(v.unready(err))
 			}
 		}
 	}
@@ -196,20 +201,31 @@ func (v *service) starting(ctx context.Context, k *checker) bool {
 	case ctx.Err() != nil || !v.daemon.Alive():
 		return false
 	case err != nil:
-		v.unready(fmt.Errorf("not ready after %v: %w", most, err))
+		v.set(v.unready(fmt.Errorf("not ready after %v: %w", most, err)))
 	default:
 		v.set(agent.ServiceChanged{Path: v.path, State: agent.ServiceReady})
 	}
 	return true
 }
 
-func (v *service) unready(err error) {
+// notYet makes a new process unready, unless it has got its first state meanwhile.
+func (v *service) notYet(err error) {
+	state := v.unready(err)
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if v.state.State == 0 {
+		v.change(state)
+	}
+}
+
+// unready returns the state after a failed check.
+func (v *service) unready(err error) agent.ServiceChanged {
 	want, _ := v.current()
 	r := plugin.Result{Cause: lifecycle.Cause{Output: v.tail.recent().Last()}}
-	v.set(agent.ServiceChanged{
+	return agent.ServiceChanged{
 		Path: v.path, State: agent.ServiceUnready, Error: process.Mask(err.Error(), want.call.Secrets),
 		Cause: want.locate(at(r, want.call, "ready")).Cause,
-	})
+	}
 }
 
 // ended ends what the first process has left, then reports its end.

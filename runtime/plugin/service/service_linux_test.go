@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -27,7 +28,12 @@ import (
 )
 
 // TestMain lets the program of the tests be a server, which closes its socket when its input file appears.
+// As a proxy, it serves the file page.
 func TestMain(m *testing.M) {
+	if len(os.Args) == 2 && os.Args[1] == "proxy" {
+		page := func(w http.ResponseWriter, r *http.Request) { http.ServeFile(w, r, "page") }
+		panic(http.ListenAndServe("127.0.0.1:"+os.Getenv("port"), http.HandlerFunc(page)))
+	}
 	if len(os.Args) < 2 || os.Args[1] != "serve" {
 		os.Exit(m.Run())
 	}
@@ -286,6 +292,29 @@ while :; do wait; done
 	m.run(lifecycle.Update)
 	_, err := os.Stat(filepath.Join(m.call.Dir, "files/replaced"))
 	m.must(err)
+}
+
+// A proxy fails its check while its workers are away. Its update must end, because its agent may have to start them.
+func TestChangedImportDoesNotWaitForReadiness(t *testing.T) {
+	for name, reload := range map[string]string{"reload": "true", "restart": ""} {
+		t.Run(name, func(t *testing.T) {
+			ready := model.Ready{Kind: model.ReadyHTTP, Arg: "/"}
+			m := newMachine(t, model.Policy{Run: `"$SERVER" proxy`, Reload: reload, Ready: ready},
+				map[string]string{"files/page": "up"})
+			m.must(m.listen().Close())
+			m.run(lifecycle.Start)
+			m.next(agent.ServiceReady)
+			m.must(os.Remove(filepath.Join(m.call.Dir, "files/page")))
+			m.imports("10.0.0.1")
+			m.call.Change = &agent.Change{Prefix: "Worker"}
+			m.run(lifecycle.Update)
+			if c := m.next(agent.ServiceUnready); c.Error != "GET /: status 404" {
+				t.Errorf("got %+v", c)
+			}
+			m.write("files/page", "up again")
+			m.next(agent.ServiceReady)
+		})
+	}
 }
 
 func TestRefusedReloadFails(t *testing.T) {

@@ -169,6 +169,12 @@ func (s *Supervisor) restart(ctx context.Context, c *plugin.Call, old *service, 
 		s.watch(gone(s, c.View.Path, r))
 		return r
 	}
+	if c.Change != nil {
+		if err := v.awaitCheck(ctx, c); err != nil && ctx.Err() == nil && !v.exited() {
+			v.notYet(err)
+			return plugin.Result{}
+		}
+	}
 	return v.awaitReady(ctx)
 }
 
