@@ -59,7 +59,9 @@ func Write(w io.Writer, p diag.Problem, o Options) error {
 			where += ": "
 		}
 		e.note("see:", where+r.Message.In(o.Language))
-		e.lines(r.Place, r.Range, diag.Hint)
+		if r.Place != p.Place || r.Range != p.Range {
+			e.lines(r.Place, r.Range, diag.Hint)
+		}
 	}
 	_, err := io.WriteString(w, e.b.String())
 	return err
