@@ -7,6 +7,7 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment/outputlog"
 	"github.com/roboconf/workbench/runtime/explain"
+	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
@@ -46,7 +47,9 @@ func (f Record) instance(present *explain.Present, s manager.Status) api.Instanc
 		if !s.Failure.Next.IsZero() {
 			i.Problem += "; " + s.Failure.Again(time.Now())
 		}
-		i.Output = f.LastOutput(s.Path, s.Failure.Operation)
+		if !s.Service || s.Failure.Cause.Output != "" { // otherwise the last lines are those of an earlier process
+			i.Output = f.LastOutput(s.Path, s.Failure.Operation)
+		}
 	}
 	describe(&i, s, present.Summary(s))
 	return i
@@ -58,6 +61,8 @@ func describe(i *api.Instance, s manager.Status, sum explain.Summary) {
 	i.Service, i.Crashes, i.Draining = s.Service, s.Crashes, s.Draining
 	if word, _ := i.Now(); word != sum.Word && s.Unreachable == nil {
 		i.Condition, i.Details = sum.Word, sum.Reason(nil)
+	} else if s.Service && s.State == lifecycle.Starting {
+		i.Details = sum.Reason(nil)
 	}
 	if s.Failure != nil && explain.Failing(s) {
 		i.Cause = s.Failure.Cause

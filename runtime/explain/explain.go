@@ -42,6 +42,7 @@ const (
 	Printed         Code = "printed"          // the last line of output of the failure Fail
 	Crashes         Code = "crashes"          // the service at Path has ended by itself Count times
 	Awaited         Code = "awaited"          // the process of a service runs, but has not been ready yet
+	ReadyWhen       Code = "ready-when"       // Other describes the check that such a service has to pass
 	MustReturn      Code = "must-return"      // the start recipe of Path runs for long
 	Requested       Code = "requested"        // the agent has not begun the request for the state Wanted
 	Queued          Code = "queued"           // the request for Path waits for the Recipe of Other
@@ -255,6 +256,9 @@ func (w *why) working(s *manager.Status) []Reason {
 		return w.failure(s)
 	case s.Service && s.State == lifecycle.Starting:
 		r.Code = Awaited
+		if check := w.readyWords(s); check != "" {
+			r.Behind = []Reason{{Code: ReadyWhen, Path: s.Path, State: s.State, Other: check}}
+		}
 	case w.stuck(s):
 		r.Behind = []Reason{{Code: MustReturn, Path: s.Path, State: s.State}}
 		w.advise(Advice{Verb: UseRun, Path: s.Path, Component: s.Component})

@@ -195,7 +195,7 @@ func TestCatalogue(t *testing.T) {
 	codes := []Code{
 		Unknown, Started, Busy, NotAsked, Stopped, ParentFirst, MachineDown, MachineBusy, MachineSilent, Missing, Gives, OnItsWay,
 		NobodyGives, External, Deadlock, Failed, More, Retried, Done, Unreachable, Withdrawn, UsesUnreachable, SetupFailed,
-		Printed, Crashes, Awaited, MustReturn, Requested, Queued, Draining, Outdated,
+		Printed, Crashes, Awaited, ReadyWhen, MustReturn, Requested, Queued, Draining, Outdated,
 	}
 	for _, c := range codes {
 		if sentences()[c] == "" {

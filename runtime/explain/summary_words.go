@@ -145,7 +145,24 @@ func (p *Present) busyWords(s *manager.Status) []string {
 	if p.stuck(s) {
 		list = append(list, "a start recipe must return")
 	}
-	return list
+	return append(list, p.readyWords(s))
+}
+
+// readyWords names the check of a service that has been starting for a while; "" for other instances.
+func (p *Present) readyWords(s *manager.Status) string {
+	const slow = 3 * time.Second
+	if !s.Service || s.State != lifecycle.Starting || p.graph == nil || p.lasted(s) < slow {
+		return ""
+	}
+	switch ready := p.graph.Policy(s.Component).Ready; ready.Kind {
+	case model.ReadyNone:
+		return ""
+	case model.ReadyExec:
+		return "ready when its check succeeds"
+	case model.ReadyHTTP:
+		return "ready when its port answers GET " + ready.Arg
+	}
+	return "ready when it listens on its port"
 }
 
 // importWords names the mandatory imports that are missing now; "" for none.

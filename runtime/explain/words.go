@@ -37,6 +37,7 @@ func sentences() map[Code]string {
 		Printed:         "its last output: {output}",
 		Crashes:         "crashes since its last requested start: {count}",
 		Awaited:         "{path} is starting: its service is not ready yet",
+		ReadyWhen:       "{other}",
 		MustReturn:      "a start recipe must return: a server that stays in the foreground blocks its machine",
 		Requested:       "{request} for {path}: its agent has not answered yet",
 		Queued:          "{path} waits for the {recipe} recipe of {other}",
