@@ -130,7 +130,8 @@ func (r *request) next(v *live.View, shown pane.Tell) (message pane.Tell, over b
 	case r.failed:
 		return shown, false
 	case v.Rollout.Open():
-		r.shown = fmt.Sprintf("rolling out; %d of %d done", v.Rollout.Done, v.Rollout.Steps)
+		done, all := v.Rollout.Progress()
+		r.shown = fmt.Sprintf("rolling out; %d of %d done", done, all)
 	case r.empty:
 		r.shown = fmt.Sprintf("nothing to apply; %d of %d started", started, len(v.Statuses))
 	default:

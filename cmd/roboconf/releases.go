@@ -69,7 +69,7 @@ func resultOf(r api.Release) string {
 		case r.Rollout.State == manager.RolloutRunning:
 			text = "rolling out"
 		}
-		done, all := rolloutProgress(*r.Rollout)
+		done, all := r.Rollout.Progress()
 		text += fmt.Sprintf(" %d/%d", done, all)
 	} else if r.Result == api.ReleasePending {
 		text = "starting"

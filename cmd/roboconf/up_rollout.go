@@ -133,14 +133,6 @@ func (u *upRun) explainStuck(ctx context.Context) error {
 	return errProblems
 }
 
-// rolloutProgress counts the upgrades of a rollout, or its steps if it has none.
-func rolloutProgress(r manager.RolloutStatus) (done, all int) {
-	if r.Upgrades > 0 {
-		return r.Upgraded, r.Upgrades
-	}
-	return r.Done, r.Steps
-}
-
 // rolloutLine describes an open rollout.
 func rolloutLine(r manager.RolloutStatus) string {
 	state, progress := "is "+string(r.State), "upgraded %d of %d"
@@ -150,7 +142,7 @@ func rolloutLine(r manager.RolloutStatus) string {
 	if r.Upgrades == 0 {
 		progress = "%d of %d steps done"
 	}
-	done, all := rolloutProgress(r)
+	done, all := r.Progress()
 	return fmt.Sprintf("rollout %d %s, "+progress+"%s", r.ID, state, done, all, reasonOf(r.Reason))
 }
 

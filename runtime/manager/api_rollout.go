@@ -79,6 +79,14 @@ func (r RolloutStatus) Open() bool {
 	return r.State == RolloutRunning || r.State == RolloutStalled || r.State == RolloutPaused
 }
 
+// Progress counts the upgrades, or the steps if there are none.
+func (r RolloutStatus) Progress() (done, all int) {
+	if r.Upgrades > 0 {
+		return r.Upgraded, r.Upgrades
+	}
+	return r.Done, r.Steps
+}
+
 // RolloutChanged is an effect: a rollout got another state. ID is that of the Do that began it.
 type RolloutChanged struct {
 	App, ID string

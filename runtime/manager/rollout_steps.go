@@ -334,7 +334,7 @@ func (m *Manager) progressOfStart(a *app, o *openStep) (first progress) {
 		if !ok {
 			continue
 		}
-		now := m.waitsFor(a, i, "is upgraded")
+		now := m.waitsFor(a, i, "is being upgraded")
 		if !pending[path] {
 			serves := k < len(o.serving)
 			if now = m.progressOfInstance(a, i, serves); now == (progress{}) && serves && stops {

@@ -17,7 +17,8 @@ func RolloutProgress(t *theme.Theme, r manager.RolloutStatus) string {
 	case manager.RolloutStalled:
 		word = t.Say("rollout stalled")
 	}
-	return fmt.Sprintf("%s %d/%d", word, r.Done, r.Steps)
+	done, all := r.Progress()
+	return fmt.Sprintf("%s %d/%d", word, done, all)
 }
 
 // RolloutLine returns the progress of an open rollout with its reason, and its colour.

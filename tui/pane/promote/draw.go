@@ -299,13 +299,13 @@ func (p *Pane) result() string {
 
 func outdated(s manager.Status) bool { return explain.Needs(s) != message.UpToDate }
 
-// progress returns the number of started instances and of all instances; for an open rollout, those of its steps.
+// progress returns the number of started instances and of all instances; for an open rollout, its progress.
 func (p *Pane) progress() (started, all int) {
 	if p.view == nil {
 		return 0, 0
 	}
 	if r := p.view.Rollout; r.Open() {
-		return r.Done, r.Steps
+		return r.Progress()
 	}
 	for _, s := range p.view.Statuses {
 		if pane.Works(s) {
