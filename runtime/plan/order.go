@@ -216,6 +216,12 @@ func (m *maker) gates() (gates []int) {
 	for _, i := range model.Walk(instancesOf(m.restarts)) {
 		components[i.Component] = true
 	}
+	for _, st := range m.have.Statuses {
+		if components[st.Component] && m.want.Resume && retrying(st) && !m.goes(st.Path) && !m.restarted(st.Path) &&
+			!slices.ContainsFunc(m.steps, func(s Step) bool { return s.Kind == Start && s.Path == st.Path }) {
+			m.start(st.Path, "it keeps failing; the others of "+st.Component+" wait until it runs")
+		}
+	}
 	for k := range m.steps {
 		s := &m.steps[k]
 		if st := m.status[s.Path]; s.Kind == Start && st != nil && st.Failure != nil && !m.goes(s.Path) {
@@ -226,4 +232,9 @@ func (m *maker) gates() (gates []int) {
 		}
 	}
 	return gates
+}
+
+// retrying reports whether an instance has failed, and its agent keeps trying to start it.
+func retrying(s manager.Status) bool {
+	return s.Failure != nil && (s.State == lifecycle.Starting || manager.Broken(s.State, s.Failure) && !s.Failure.Next.IsZero())
 }

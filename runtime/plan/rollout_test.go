@@ -251,6 +251,27 @@ func TestBadVersionAndWayBack(t *testing.T) {
 	s.expectUpToDate(good)
 }
 
+// After a version has failed, a push of other changes does not bring it to the workers that still serve. That also holds
+// while the broken worker is tried again without a limit, as a service is.
+func TestBadVersionStaysWithOneWorker(t *testing.T) {
+	retried := func(code string) plan.Want {
+		w := release(code, 80, 2)
+		w.App.Graph = w.App.Graph.WithPolicies(map[string]model.Policy{"Worker": model.ServicePolicy})
+		return w
+	}
+	s := newSite(t, retried("a"))
+	s.fails = func(r agent.Run) bool { return r.Op == lifecycle.Start && s.code[r.View.Path] == "b" }
+	s.push(retried("b"))
+	s.expect(manager.RolloutPaused, "a")
+	if p := s.push(retried("b")); outline(p) != "start /web1/worker; restart /web2/worker" {
+		t.Errorf("the plan is\n%s", p)
+	}
+	s.expect(manager.RolloutPaused, "a")
+	s.fails = nil // such as a full disk
+	s.push(retried("b"))
+	s.expect(manager.RolloutDone, "bb")
+}
+
 // An instance that is broken is upgraded before those that serve.
 func TestBrokenInstancesGoFirst(t *testing.T) {
 	s := newSite(t, release("a", 80, 3))
