@@ -158,6 +158,9 @@ func (w *upWriter) change(at string, e feed.Event) {
 		return
 	}
 	to := w.s.styles().paint(stateRole(e.To), e.To.Word())
+	if f := e.Failure; fresh && e.To == lifecycle.Unresolved && f.Most == 0 && !f.Next.IsZero() { // a service between its tries
+		to = w.s.styles().paint(theme.StateProblem, "failed")
+	}
 	text := fmt.Sprintf("%s %s %s -> %s  %s", at, e.Path, e.From.Word(), to, e.Cause)
 	if e.From == e.To {
 		text = fmt.Sprintf("%s %s is still %s  %s", at, e.Path, to, e.Cause)
@@ -239,6 +242,9 @@ func briefly(reasons []string, list []api.Instance) []string {
 func notStarted(of selector, i api.Instance) string {
 	state, _ := i.Now()
 	text := fmt.Sprintf("%s is %s", i.Path, state)
+	if i.Service && i.Problem != "" && i.Condition != "" { // between its tries it is unresolved, but waits for no import
+		text = i.Path + " has failed"
+	}
 	if i.Problem != "" {
 		text += ": " + i.Problem
 	}

@@ -143,6 +143,9 @@ func (f *Record) complete(c *Plan, trusted trust.Store, source string, files rel
 	if r := files.target; r != nil {
 		c.version = &api.AppVersion{Release: r.Number, Applied: r.Applied, By: r.By, Plan: r.Plan}
 		c.Notes = append(slices.Clip(c.Notes), c.version.Note())
+		if r.Result == api.ReleaseFailed || r.Result == api.ReleaseAborted {
+			c.Notes = append(c.Notes, "! "+r.outcome())
+		}
 	}
 	if note := files.note(c.Before.Rollout, c.Empty()); note != "" {
 		c.Notes = append(slices.Clip(c.Notes), note)

@@ -171,6 +171,7 @@ func TestOrBackReturnsWithoutAClient(t *testing.T) {
 		s.awaitRolloutOf(s.begin(updateOptions{OrBack: true}, "exit 3") + 1)
 		s.wantReleases("1 good, 2 failed, 3=1 good")
 		want(t, s.output("/vm2/server"), `\A.*first\n\z`)
+		want(t, s.update(updateOptions{Back: true, Restart: true, Release: 2}).lines, "! release 2 failed: /vm")
 	})
 }
 
