@@ -119,8 +119,8 @@ func (p *Pane) drawOpen(g *cell.Grid, t *theme.Theme, y int, brief bool) int {
 		y = paragraph(g, t, 1, y, text, role)
 	}
 	most := 5
-	if brief {
-		most = 1
+	if _, h := g.Size(); brief { // the steps are below them
+		most = min(most, max(1, (h-y)/3))
 	}
 	return p.drawReleases(g, t, p.drawDrifts(g, t, y), most)
 }
