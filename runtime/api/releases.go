@@ -28,12 +28,12 @@ type Release struct {
 // Result is what became of a release.
 type Result string
 
-// The results of releases. That of the current one can still become ReleaseGood.
+// The results of releases. That of the current one can still change.
 const (
 	ReleasePending  Result = "pending"  // it is being rolled out, or its instances are starting
 	ReleaseGood     Result = "good"     // every instance ran it
 	ReleaseApplied  Result = "applied"  // everything was started, but some instances ran older files
-	ReleaseFailed   Result = "failed"   // its rollout failed, or not everything started
+	ReleaseFailed   Result = "failed"   // its rollout failed, not everything started, or a service kept crashing
 	ReleaseAborted  Result = "aborted"  // a user aborted its rollout
 	ReleaseReplaced Result = "replaced" // the next release came while it was pending
 )

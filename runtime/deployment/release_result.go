@@ -9,6 +9,7 @@ import (
 
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment/outputlog"
+	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
@@ -25,11 +26,28 @@ func (r release) abortedIn(app api.App) bool {
 	return app.Rollout.Release == r.Number && app.Rollout.State == manager.RolloutAborted
 }
 
+// relapse describes a service that keeps crashing right after the last rollout; "" for none.
+func relapse(app api.App) string {
+	const crashes, probation = 3, time.Minute
+	for _, st := range app.Statuses {
+		f := st.Failure
+		if st.Crashes >= crashes && f != nil && f.Operation == lifecycle.Crashed &&
+			f.Time.After(app.Rollout.Began) && f.Time.Sub(app.Rollout.Ended) < probation {
+			return fmt.Sprintf("%s crashed %d times: %s", st.Path, st.Crashes, f.Message)
+		}
+	}
+	return ""
+}
+
 // resultIn returns the result that the current release has now. stuck means that no more instances will start.
 func (r release) resultIn(app api.App, stuck bool) (result api.Result, reason string) {
 	rollout := app.Rollout
 	switch own := rollout.Release == r.Number; {
-	case r.Number == 0 || r.Result == api.ReleaseGood:
+	case r.Number == 0 || r.Relapsed:
+	case r.Result == api.ReleaseGood:
+		if why := relapse(app); own && why != "" {
+			return api.ReleaseFailed, why
+		}
 	case r.abortedIn(app):
 		return api.ReleaseAborted, r.Reason
 	case own && rollout.Open() && (rollout.Failed || rollout.Back || rollout.State == manager.RolloutStalled):
@@ -71,7 +89,7 @@ func (s *Running) review(stuck bool) (now release, err error) {
 	if err != nil || result == now.Result {
 		return now, err
 	}
-	list = list.withCurrent(func(r *release) { r.Result, r.Reason = result, reason })
+	list = list.withCurrent(func(r *release) { r.Relapsed, r.Result, r.Reason = r.Result == api.ReleaseGood, result, reason })
 	if result == api.ReleaseFailed {
 		text := list.current().outcome()
 		s.actions.Add(outputlog.Piece{LogLine: api.LogLine{Time: time.Now(), Op: now.By, Stream: "err", Text: text}})

@@ -42,6 +42,8 @@ type release struct {
 	Restart bool `json:"restart,omitempty"` // see Wanted, as the next one
 	OrBack  bool `json:"orBack,omitempty"`
 	Undoes  int  `json:"undoes,omitempty"` // the failed or aborted release from which it returned by itself
+	// Relapsed means that it was good, then failed. Only another rollout makes it good again.
+	Relapsed bool `json:"relapsed,omitempty"`
 	// Older has the releases of the instances that were outdated already when it began, by path.
 	Older map[string]int `json:"older,omitempty"`
 	// Unproven are the instances without a version that got new files, but no restart.
@@ -243,7 +245,7 @@ func (s *Running) keepRelease(c Plan, by string) (release, error) {
 func (r *release) reopen(orBack bool) {
 	if r.Result != api.ReleaseGood {
 		r.OrBack = orBack || r.OrBack && r.Result == api.ReleasePending
-		r.Result, r.Reason = api.ReleasePending, ""
+		r.Result, r.Reason, r.Relapsed = api.ReleasePending, "", false
 	}
 }
 

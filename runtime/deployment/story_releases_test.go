@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
@@ -72,6 +73,31 @@ func TestReleaseBecomesGoodWithoutAClient(t *testing.T) {
 		if r := list[1]; !r.Current || r.Changed != 1 || r.Changes[0] != startScript || list[0].Current {
 			t.Errorf("%+v", list)
 		}
+	})
+}
+
+// A release whose service keeps crashing right after its rollout is not good. Later crashes are not its fault.
+func TestReleaseThatKeepsCrashingHasFailed(t *testing.T) {
+	fixture.Run(t, func(t *testing.T) {
+		s := shop(t, fixture.Files{startScript: sh(), serverRecipe: "run = serve\n"})
+		s.Expect("/vm", "/vm/server")
+		s.Up()
+		crashThrice := func() {
+			for range 3 {
+				s.Infra.Services.Kill("/vm/server")
+				time.Sleep(3 * time.Second)
+			}
+		}
+		s.awaitRolloutOf(s.begin(updateOptions{OrBack: true}, "echo second"))
+		time.Sleep(2 * time.Minute)
+		crashThrice()
+		s.wantReleases("1 good, 2 good")
+		s.awaitRolloutOf(s.begin(forward, "echo third"))
+		crashThrice()
+		s.wantReleases("1 good, 2 good, 3 failed") // although it runs again
+		s.awaitRolloutOf(s.begin(updateOptions{OrBack: true}, "echo fourth"))
+		crashThrice()
+		s.wantReleases("1 good, 2 good, 3 failed, 4 failed, 5=2 good")
 	})
 }
 
