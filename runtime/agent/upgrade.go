@@ -82,7 +82,8 @@ func (a *Agent) upgrade(i int32) {
 		return
 	}
 	in.version, in.halfUpgraded = from.Interrupted(need), true
-	if !in.failedIn(lifecycle.Stop.String()) || in.problem.Message == "interrupted" { // after a failed stop, the former program may still run
+	// After a failed stop, the former program may still run. An interrupted one was repeated.
+	if !in.failedIn(lifecycle.Stop.String()) || in.problem.Message == "interrupted" {
 		in.problem = nil
 	}
 	if need == message.Redeploy {
