@@ -132,7 +132,11 @@ func BenchmarkChangedFile(b *testing.B) {
 	clitest.Write(b, filepath.Join(p.dir, ".roboconf", "targets", "all.properties"), p.targetText(n))
 	clitest.Write(b, filepath.Join(p.dir, ".roboconf", "environments", "staging.properties"), "target = all\n")
 	app := filepath.Join(p.dir, "graph", "Server", "files", "app.py")
-	push := func() { p.roboconf(b, "20 of 20 started", "push", "--yes", "--restart", "--to", "staging", p.dir) }
+	push := func() { // with its plan, the rehearsal and the question
+		cmd := p.command(b, "push", "--restart", "--to", "staging", p.dir)
+		cmd.Stdin = terminalWith(b, "staging\n")
+		succeeds(b, "20 of 20 started", cmd)
+	}
 	control := b.TempDir()
 	play := func(tag string) {
 		cmd := exec.CommandContext(b.Context(), ansible, "--inventory", strings.Join(hosts.Addresses, ",")+",", "--tags", tag,
@@ -142,8 +146,9 @@ func BenchmarkChangedFile(b *testing.B) {
 			"ANSIBLE_HOST_KEY_CHECKING=false", "ANSIBLE_SSH_COMMON_ARGS=-o UserKnownHostsFile=/dev/null", "LC_ALL=C.UTF-8")
 		succeeds(b, "PLAY RECAP", cmd)
 	}
-	push()
+	p.roboconf(b, "20 of 20 started", "push", "--yes", "--to", "staging", p.dir)
 	play("unit")
+	play("change")
 	var ours, theirs []time.Duration
 	for edition := 0; b.Loop(); edition++ {
 		word := fmt.Sprint("edition ", edition)

@@ -75,7 +75,7 @@ func (u *user) typed(t *testing.T, dir, lines, answer string) string {
 }
 
 // terminalWith returns a terminal in which some keys were typed.
-func terminalWith(t *testing.T, keys string) *os.File {
+func terminalWith(t testing.TB, keys string) *os.File {
 	t.Helper()
 	keyboard, terminal, err := pty.Open()
 	if err != nil {
