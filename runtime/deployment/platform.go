@@ -173,7 +173,7 @@ func (f *Record) checkElements(app *model.Application) error {
 
 // associate uses the infrastructure of this deployment for all machines, whatever their own targets say.
 func (s *Running) associate(ctx context.Context, t *template.Template) error {
-	ids, err := s.defineTargets(ctx, t)
+	ids, err := s.defineTargets(ctx, t, false)
 	for _, component := range slices.Sorted(maps.Keys(ids)) {
 		_, failed := s.manager.Do(ctx, s.Name, manager.Associate{Element: "@" + component, Target: ids[component]})
 		err = errors.Join(err, failed)
@@ -181,14 +181,15 @@ func (s *Running) associate(ctx context.Context, t *template.Template) error {
 	return err
 }
 
-// defineTargets defines a target for each machine component, and returns their ids by component.
-func (s *Running) defineTargets(ctx context.Context, t *template.Template) (ids map[string]string, err error) {
+// defineTargets defines a target for each machine component, and returns their ids by component. again means that they
+// probably exist, which saves a record of the journal for each.
+func (s *Running) defineTargets(ctx context.Context, t *template.Template, again bool) (ids map[string]string, err error) {
 	ids = map[string]string{}
 	for c, installer := range t.App.Graph.Installers() {
 		if !strings.EqualFold(installer, model.MachineInstaller) {
 			continue
 		}
-		id, failed := s.defineTarget(ctx, c.Name, t)
+		id, failed := s.defineTarget(ctx, c.Name, t, again)
 		if err = errors.Join(err, failed); failed == nil {
 			ids[c.Name] = id
 		}
@@ -210,7 +211,7 @@ func textOf(properties map[string]string) string {
 }
 
 // defineTarget defines the target for the machines of a component. Existing machines do not change.
-func (s *Running) defineTarget(ctx context.Context, component string, t *template.Template) (string, error) {
+func (s *Running) defineTarget(ctx context.Context, component string, t *template.Template, again bool) (string, error) {
 	own := platform.ModelProperties(t.App.Graph, t.Targets, component)
 	var p map[string]string
 	if definer, is := s.provider.(platform.Definer); is {
@@ -219,10 +220,10 @@ func (s *Running) defineTarget(ctx context.Context, component string, t *templat
 		p = s.provider.Properties(manager.Machine{Component: component, Properties: own}, s.opt.Agent)
 	}
 	p["name"], p["handler"] = "machines of this host", s.provider.Handler().Describe().Handler
-	op := manager.SetTarget{Target: manager.Target{ID: s.targetID(component), Text: textOf(p), Properties: p}}
+	op := manager.SetTarget{Target: manager.Target{ID: s.targetID(component), Text: textOf(p), Properties: p}, Change: again}
 	_, err := s.manager.Do(ctx, "", op)
 	if err != nil {
-		op.Change = true
+		op.Change = !again
 		_, err = s.manager.Do(ctx, "", op)
 	}
 	return op.Target.ID, err

@@ -43,7 +43,7 @@ func (s *Running) Begin(ctx context.Context, c Plan, release int, orBack bool) (
 	}
 	op := c.Diff.Rollout()
 	op.Release, op.OrBack = release, orBack
-	if op.Targets, err = s.defineTargets(ctx, c.from); err != nil || len(op.Steps) == 0 && release == 0 {
+	if op.Targets, err = s.defineTargets(ctx, c.from, true); err != nil || len(op.Steps) == 0 && release == 0 {
 		return 0, err
 	}
 	before, _ := s.manager.App(s.Name)
