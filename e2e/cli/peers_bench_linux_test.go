@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -52,25 +53,34 @@ func BenchmarkLiveReload(b *testing.B) {
 	for n := 0; b.Loop(); n++ {
 		word := fmt.Sprint("edition ", n)
 		from := up.Revision()
-		ours = append(ours, timed(func() {
+		ours = append(ours, replaced(b, machine.Address+":8000", word, func() {
 			clitest.Write(b, filepath.Join(dir, "graph", "Server", "files", "app.py"), pythonServer(word))
-			awaitPage(b, machine.Address+":8000", word)
 		}))
 		up.Containing(b, from, "2 of 2 started")
-		hand = append(hand, timed(func() {
-			fmt.Fprintf(typed, byHand, pythonServer(word))
-			awaitPage(b, machine.Address+":8001", word)
-		}))
-		compose = append(compose, timed(func() {
+		hand = append(hand, replaced(b, machine.Address+":8001", word, func() { fmt.Fprintf(typed, byHand, pythonServer(word)) }))
+		compose = append(compose, replaced(b, composed, word, func() {
 			clitest.Write(b, filepath.Join(c.dir, "app.py"), pythonServer(word))
 			c.run(b, "restart")
-			awaitPage(b, composed, word)
 		}))
 	}
 	b.ReportMetric(0, "ns/op")
 	b.ReportMetric(median(ours)*1000, "ms")
 	b.ReportMetric(median(ours)/median(hand), "ours/hand")
 	b.ReportMetric(median(ours)/median(compose), "ours/compose")
+}
+
+// replaced returns the time from a change until another process serves a word. An idle connection tells when the old one
+// has ended, because asking it for pages would take one of two cores.
+func replaced(b *testing.B, address, word string, change func()) time.Duration {
+	old, err := net.Dial("tcp", address) // it fails before the first start
+	return timed(func() {
+		if change(); err == nil {
+			_ = old.SetDeadline(time.Now().Add(wait.Limit))
+			_, _ = io.Copy(io.Discard, old) // it ends with a reset or a close
+			_ = old.Close()
+		}
+		awaitPage(b, address, word)
+	})
 }
 
 // BenchmarkLampUp is the time from the command until both guest books answer through HAProxy, with the image at hand
