@@ -73,6 +73,7 @@ type Manager struct {
 	ids  message.IDs // for messages that need no recognition after a restart
 	seqs map[message.Target]uint64
 
+	noRollout bool      // it is known that none is open
 	drains    int       // number of machines with a drain
 	drainWake time.Time // when timerDrain fires; zero while it does not run
 

@@ -102,7 +102,7 @@ func (m *Manager) beginRollout(a *app, op Rollout) error {
 		}
 	}
 	a.rollout = rollout{status: s, corr: m.corr, steps: op.Steps, targets: op.Targets, orBack: op.OrBack}
-	a.inPlace = op.InPlace
+	a.inPlace, m.noRollout = op.InPlace, false
 	m.associateTargets(a)
 	m.setRollout(a, RolloutRunning, "")
 	return nil
@@ -233,17 +233,14 @@ func (m *Manager) holdStop(a *app, k int32, problem string) bool {
 
 // rollAll continues the open rollouts, after a step that changed something.
 func (m *Manager) rollAll() {
-	some := false
-	for _, a := range m.apps { // whether there is one does not depend on the order
-		some = some || a.rollout.status.Open()
-	}
-	if !some {
+	if m.noRollout {
 		return
 	}
+	m.noRollout = true
 	corr := m.corr
 	for _, name := range m.names() {
 		if a := m.apps[name]; a.rollout.status.Open() {
-			m.corr = a.rollout.corr
+			m.corr, m.noRollout = a.rollout.corr, false
 			m.roll(a)
 		}
 	}
