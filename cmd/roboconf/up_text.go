@@ -242,7 +242,7 @@ func briefly(reasons []string, list []api.Instance) []string {
 func notStarted(of selector, i api.Instance) string {
 	state, _ := i.Now()
 	text := fmt.Sprintf("%s is %s", i.Path, state)
-	if i.Service && i.Problem != "" && i.Condition != "" { // between its tries it is unresolved, but waits for no import
+	if i.Service && i.Problem != "" && i.State == lifecycle.Unresolved && i.Condition != "" { // between two tries
 		text = i.Path + " has failed"
 	}
 	if i.Problem != "" {
