@@ -67,8 +67,8 @@ type Trace struct {
 
 // Add appends an entry and sets its number.
 func (t *Trace) Add(e Entry) {
-	if t.n%chunk == 0 {
-		t.chunks = append(t.chunks, make([]record, 0, chunk))
+	if t.n%chunk == 0 { // the first one begins small, because most traces are short
+		t.chunks = append(t.chunks, make([]record, 0, max(min(t.n, chunk), chunk/4)))
 	}
 	last := len(t.chunks) - 1
 	t.chunks[last] = append(t.chunks[last], record{e.At, e.Path, e.Text, t.shared(class{e.Kind, e.From, e.To, e.Problem})})
