@@ -25,3 +25,19 @@ func File(path string) string {
 	}
 	return Join(path)
 }
+
+// Between single quotes, tcsh reads line ends and ! differently from sh, and fish reads \ differently.
+var octal = strings.NewReplacer("\n", `\0012`, "!", `\0041`, `\`, `\0134`, "'", `\0047`)
+
+// Remote returns a command for an SSH server, which the login shell of any account splits into these words.
+func Remote(words ...string) string {
+	quoted := make([]string, len(words))
+	for i, word := range words {
+		quoted[i] = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+	}
+	line := strings.Join(quoted, " ")
+	if !strings.ContainsAny(strings.Join(words, ""), "\n!\\") {
+		return line
+	}
+	return `exec sh -c 'eval "exec $(printf %b "$0")"' '` + octal.Replace(line) + "'"
+}
