@@ -1,7 +1,9 @@
 package model
 
 import (
+	"cmp"
 	"errors"
+	"fmt"
 	"net/netip"
 	"slices"
 	"strconv"
@@ -58,4 +60,25 @@ func cutLast(text string, sign byte) (before, after string, found bool) {
 func portNumber(text string) (uint16, error) {
 	n, err := strconv.ParseUint(text, 10, 16)
 	return uint16(n), err
+}
+
+// OpenPorts returns the ports of a list that other hosts may reach: those that are not published at a loopback address.
+// Each port of the machine comes once, in ascending order.
+func OpenPorts(list string) (open []PublishedPort, err error) {
+	for item := range strings.SplitSeq(list, ",") {
+		if item = strings.TrimSpace(item); item == "" {
+			continue
+		}
+		p, err := ParsePublishedPort(item)
+		if err != nil {
+			return nil, fmt.Errorf("has %q, which %w", item, err)
+		}
+		if !p.Address.IsLoopback() {
+			open = append(open, PublishedPort{Machine: p.Machine, Protocol: p.Protocol})
+		}
+	}
+	slices.SortFunc(open, func(a, b PublishedPort) int {
+		return cmp.Or(cmp.Compare(a.Machine, b.Machine), strings.Compare(a.Protocol, b.Protocol))
+	})
+	return slices.Compact(open), nil
 }

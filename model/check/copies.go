@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/internal/config"
+	"github.com/roboconf/workbench/internal/targetkeys"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/properties"
@@ -15,8 +16,15 @@ import (
 
 // datum warns of an invalid value for a key of a target in the data of the instance at a position.
 func (s *subject) datum(k int, key string, at source.Place) []diag.Problem {
-	invalid := config.CheckDatum(key, s.instances[k].Data[key])
-	if invalid == nil || key == portsKey {
+	data, other := s.instances[k].Data, model.DockerName(key)
+	invalid := config.CheckDatum(key, data[key])
+	if other == model.DockerPorts { // keptData reports each port
+		invalid = nil
+	}
+	if _, twice := data[other]; twice && other != key {
+		invalid = &properties.Invalid{Reason: targetkeys.NamedTwice("data." + other)}
+	}
+	if invalid == nil {
 		return nil
 	}
 	p := onInstance(diag.XPropertyValue, s.path(k), s.instances[k].Instance, detail(diag.KindName, key))
@@ -38,8 +46,8 @@ func keptData(s *subject) (found []diag.Problem) {
 			if !private && name != "instance-data" && name != "instance-state" {
 				continue
 			}
-			if private && name[len("data."):] == portsKey {
-				for _, problem := range unreadPorts(l.Data[portsKey]) {
+			if key := strings.TrimPrefix(name, "data."); private && model.DockerName(key) == model.DockerPorts {
+				for _, problem := range unreadPorts(l.Data[key]) {
 					p := onInstance(diag.XPublishedPort, s.path(k), l.Instance, detail(diag.KindValue, problem))
 					p.Place = at
 					found = append(found, p)

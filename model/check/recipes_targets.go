@@ -118,8 +118,10 @@ func (r *recipes) target(c *model.Component, dir, file string, ids map[string]so
 	} else if !isHandler(handler.Value) {
 		found = append(found, unknownHandler(f, handler))
 	}
-	if ports, there := keys.Find(portsKey); there {
-		found = append(found, publishedPorts(f, ports)...)
+	for _, key := range [...]string{"machine.ports", model.DockerPorts} {
+		if ports, there := keys.Find(key); there {
+			found = append(found, publishedPorts(f, ports)...)
+		}
 	}
 	if keys.Value("name") == "" {
 		p := report(diag.RecTargetNoName, detail(diag.KindFile, file), f.firstLine(), here)
@@ -171,9 +173,6 @@ func sharedTargetIDs(s *subject) (found []diag.Problem) {
 	}
 	return r.locate(found)
 }
-
-// portsKey is the property of a target, and of the data of an instance, that lists the published ports of a machine.
-const portsKey = "docker.ports"
 
 // publishedPorts reports invalid ports, because the machine cannot be created with them.
 func publishedPorts(f *recipeFile, ports load.Entry) (found []diag.Problem) {

@@ -18,6 +18,15 @@ var frenchPhrases = map[string]string{
 		"comme www-data",
 	"%s is not a pattern such as *.css or static/":     "%s n'est pas un motif comme *.css ou static/",
 	"%s is not a path inside the folder of the recipe": "%s n'est pas un chemin dans le dossier de la recette",
+	"it is another name of %s, which is ignored then; keep one of them": "c'est un autre nom de %s, qui est alors " +
+		"ignoré ; n'en gardez qu'un",
+	"it must contain IPv4 addresses or networks such as 203.0.113.0/24, not %s": "il faut des adresses ou des " +
+		"réseaux IPv4 comme 203.0.113.0/24, pas %s",
+	"it must follow the path of a machine, as in embedded.host./db": "il faut le chemin d'une machine, comme dans " +
+		"embedded.host./db",
+	"it must be an IP address or a host name": "il faut une adresse IP ou un nom d'hôte",
+	"it must be at most 4095, the limit of Azure for a system disk": "Azure limite la taille d'un disque " +
+		"système à 4095 Go",
 	"write a folder or a name without **: both match at any depth": "écrivez un dossier ou un nom sans ** : " +
 		"ils s'appliquent à toute profondeur",
 
@@ -340,10 +349,13 @@ var frenchPhrases = map[string]string{
 	"it must be a number of GB from 1 to 32767, not %s":      "écrivez un nombre de Go entre 1 et 32767, et non %s",
 	"it has two volumes with the name %s":                    "deux volumes ont le nom %s",
 	"it must name a file in the folder of the application":   "indiquez un fichier du dossier de l'application",
+	"it is set for machines without cloud-init, but %s needs cloud-init": "" +
+		"ce réglage vaut pour des machines sans cloud-init, or %s nécessite cloud-init",
+	"it cannot be image with connect = ssh: the manager copies its agent": "" +
+		"image est impossible avec connect = ssh : le gestionnaire copie son agent",
 	"it is properties, so a machine runs nothing: it can neither use %s nor download its agent": "" +
 		"avec properties, une machine n'exécute rien : elle ne peut ni utiliser %s ni télécharger son agent",
-	"it has %s where a comma is expected; write IPv6 addresses without brackets": "" +
-		"une virgule est attendue à la place de %s ; écrivez les adresses IPv6 sans crochets",
+	"it has %s where a comma is expected": "une virgule est attendue à la place de %s",
 	"it must be NAME=VALUE, separated by commas, not %s": "" +
 		"écrivez des paires NOM=VALEUR séparées par des virgules, et non %s",
 	"it must be no, always, unless-stopped or on-failure[:TIMES], not %s": "" +
@@ -354,6 +366,7 @@ var frenchPhrases = map[string]string{
 		"écrivez une empreinte telle que l'affiche ssh-keygen -l : SHA256:…, ou 16 paires de chiffres",
 	"it must contain names of Debian packages such as python3, not %s": "" +
 		"écrivez des noms de paquets Debian comme python3, et non %s",
+	"it is required, unless %s names the region": "cette clé est obligatoire, sauf si %s indique la région",
 	"it is required, because the address of the service does not name the region": "" +
 		"cette clé est obligatoire, car l'adresse du service n'indique pas la région",
 	"it must contain names of at most 32 letters, digits, - and _, not %s": "" +

@@ -1,0 +1,38 @@
+package model
+
+import "maps"
+
+// The properties that describe a machine for every target, in its target.properties or in the data of its instance.
+// Each has a second name that starts with "machine." instead, see DockerName.
+const (
+	DockerPackages = "docker.packages"
+	DockerPorts    = "docker.ports"
+	DockerVolumes  = "docker.volumes"
+)
+
+var neutralNames = [...]struct{ neutral, docker string }{
+	{"machine.packages", DockerPackages}, {"machine.ports", DockerPorts}, {"machine.volumes", DockerVolumes},
+}
+
+// DockerName returns docker.ports for machine.ports, and so on. Other keys stay as they are.
+func DockerName(key string) string {
+	for _, names := range neutralNames {
+		if key == names.neutral {
+			return names.docker
+		}
+	}
+	return key
+}
+
+// WithDockerNames returns properties with the DockerName of each key; the same map if that changes nothing. Stored
+// deployments have these names, so properties are compared in this form. Of two names, the neutral one counts.
+func WithDockerNames(properties map[string]string) map[string]string {
+	for _, names := range neutralNames {
+		if value, has := properties[names.neutral]; has {
+			properties = maps.Clone(properties)
+			delete(properties, names.neutral)
+			properties[names.docker] = value
+		}
+	}
+	return properties
+}
