@@ -180,7 +180,7 @@ var mistakes = []struct {
 	{hosts, "embedded.ip = one:70000", diag.XPropertyValue, "65535"},
 	{hosts, "embedded.ip = one, one:22", diag.XPropertyValue, "twice"},
 	{hosts, "embedded.ip = one[ssd", diag.XPropertyValue, "without ]"},
-	{hosts, "embedded.ip = [::1]:22", diag.XPropertyValue, "without brackets"},
+	{hosts, "embedded.ip = [::1]22", diag.XPropertyValue, "no host"},
 	{hosts, "embedded.ip = @one", diag.XPropertyValue, "empty account"},
 	{hosts, "embedded.install = false", diag.XPropertyValue, "must be true"},
 	{hosts, "hostkey.one = ssh-ed25519 AAAA", diag.XPropertyValue, "fingerprint"},
@@ -334,6 +334,10 @@ func TestValuesOfContainers(t *testing.T) {
 	for line, note := range map[string]string{
 		"docker.packages = -y":                         "Debian packages",
 		"docker.volumes = ./data:/data":                "NAME:FOLDER",
+		"machine.packages = -y":                        "Debian packages",
+		"machine.volumes = ./data:/data":               "NAME:FOLDER",
+		"machine.volumes = data:/data":                 "",
+		"machine.volume-size.data = 0":                 "at least 1",
 		"docker.option.run.colour = blue":              "not an option",
 		"docker.option.run.mounts = /data":             "cannot be set",
 		"docker.option.run.memory = 1.5g":              "an integer",
@@ -372,6 +376,31 @@ func TestAnInstanceCanNameAVolume(t *testing.T) {
 	files[nodes] = strings.Replace(files[nodes], "name: vm;", "name: vm;\n\tdata.ec2.use-block-storage: logs;", 1)
 	if found, err := findings(files), plan(onDisk(t, files)); len(found) > 0 || err != nil {
 		t.Errorf("got %v, %v", found, err)
+	}
+}
+
+func TestTheModelCanNameAVolume(t *testing.T) {
+	files := with(amazon, "ec2.ebs-type.logs = gp2\nec2.ebs-type.data = gp2\nmachine.volume-size.data = 50")
+	files[vm] = "id = a\nname = a\nhandler = docker\ndocker.volumes = data:/srv\n"
+	files[nodes] = strings.Replace(files[nodes], "name: vm;", "name: vm;\n\tdata.machine.volumes: logs:/var/log/a;", 1)
+	if found, err := findings(files), plan(onDisk(t, files)); len(found) > 0 || err != nil {
+		t.Errorf("got %v, %v", found, err)
+	}
+}
+
+func TestBothNamesOfAKey(t *testing.T) {
+	files := with(vm, "id = a\nhandler = docker\nmachine.ports = 0:80\ndocker.ports = 0:81\nname = a")
+	files[nodes] = strings.Replace(files[nodes], "name: vm;",
+		"name: vm;\n\tdata.machine.packages: sed;\n\tdata.docker.packages: curl;\n\tdata.docker.ports: 0:82;", 1)
+	_, found := check.Dir(inMemory(files), load.Options{})
+	found = slices.DeleteFunc(found, func(p diag.Problem) bool { return p.Code != diag.XPropertyValue })
+	for _, p := range found {
+		if p.Level() != diag.Warning || p.Range.Start.Line != 3 || !strings.Contains(notes(p), "another name of") {
+			t.Errorf("got %v", p)
+		}
+	}
+	if len(found) != 2 {
+		t.Errorf("got %v, want one finding in each file", found)
 	}
 }
 

@@ -48,13 +48,13 @@ func ReadEnvironment(fsys fs.FS, name string) (Environment, error) {
 		properties.Soften(e.Refuse(entry, diag.Say("it has no effect, because the environment is protected")))
 	}
 	entries := e.findTargets(Names(fsys, Targets))
-	handlers := map[string]string{} // by target
+	handlers, joining := map[string]string{}, map[string]bool{} // by target
 	for _, entry := range entries {
 		if _, read := handlers[entry.Value]; !read {
-			handlers[entry.Value] = handlerOf(fsys, entry.Value)
+			handlers[entry.Value], joining[entry.Value] = handlerOf(fsys, entry.Value)
 		}
 	}
-	e.checkHandlers(entries, handlers)
+	e.checkHandlers(entries, handlers, joining)
 	return e, nil
 }
 
@@ -89,17 +89,20 @@ func (e Environment) findTargets(known []string) (entries []properties.Entry) {
 	return entries
 }
 
-// handlerOf returns the handler of a target in lower case; "" if it cannot be read, which ReadTarget reports.
-func handlerOf(fsys fs.FS, target string) string {
+// handlerOf returns the handler of a target in lower case; "" if it cannot be read, which ReadTarget reports. joins is
+// set for a cloud whose machines connect to their manager.
+func handlerOf(fsys fs.FS, target string) (handler string, joins bool) {
 	f, err := parse(fsys, Path(Targets, target))
 	if err != nil {
-		return ""
+		return "", false
 	}
-	return strings.ToLower(targetkeys.WithoutAlias(f.Value(keyHandler)))
+	h, _ := targetkeys.Find(f.Value(keyHandler))
+	joins = h.IsCloud() && !strings.EqualFold(f.Value("connect"), "ssh")
+	return strings.ToLower(targetkeys.WithoutAlias(f.Value(keyHandler))), joins
 }
 
 // checkHandlers reports targets that do not fit each other, or the place of the manager.
-func (e Environment) checkHandlers(entries []properties.Entry, handlers map[string]string) {
+func (e Environment) checkHandlers(entries []properties.Entry, handlers map[string]string, joining map[string]bool) {
 	uses := func(is func(handler string) bool) bool {
 		return slices.ContainsFunc(entries, func(entry properties.Entry) bool { return is(handlers[entry.Value]) })
 	}
@@ -116,8 +119,8 @@ func (e Environment) checkHandlers(entries []properties.Entry, handlers map[stri
 		}
 		e.Refuse(entry, reason)
 	}
-	cloud := uses(func(name string) bool { h, _ := targetkeys.Find(name); return h.IsCloud() })
-	if cloud && !remote && !e.Wrong(KeyManager) && e.Map[keyAddress] == "" && !e.Misspelt(keyAddress) {
+	joins := slices.ContainsFunc(entries, func(entry properties.Entry) bool { return joining[entry.Value] })
+	if joins && !remote && !e.Wrong(KeyManager) && e.Map[keyAddress] == "" && !e.Misspelt(keyAddress) {
 		properties.Soften(e.Missing(keyAddress)) // a simulation with prices does not need it
 	}
 }

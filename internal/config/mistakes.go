@@ -1,7 +1,6 @@
 package config
 
 import (
-	"bytes"
 	"errors"
 	"io/fs"
 	"path"
@@ -76,7 +75,7 @@ func checkExtra(fsys fs.FS, v *properties.Values) {
 	switch text, err := fs.ReadFile(fsys, path.Clean(v.Map[key])); {
 	case errors.Is(err, fs.ErrNotExist), errors.Is(err, fs.ErrInvalid):
 		m.Reason = diag.Say("it must name a file in the folder of the application")
-	case err == nil && !bytes.HasPrefix(text, []byte("#")):
+	case err == nil && targetkeys.UserDataHeader(string(text)) == "":
 		m.Reason = diag.Say("it names a file that cloud-init ignores; start that with #cloud-config or #!/bin/sh")
 	default:
 		return

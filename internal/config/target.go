@@ -37,7 +37,7 @@ func Handlers() []string {
 func targetKeys(h targetkeys.Handler) []targetkeys.Key {
 	keys := slices.Concat(targetkeys.Common, targetkeys.Waits, targetkeys.Elsewhere, h.Keys)
 	if h.IsCloud() {
-		keys = append(keys, targetkeys.Boot...)
+		keys = append(append(keys, targetkeys.Boot...), targetkeys.VolumeSize)
 	}
 	return keys
 }
@@ -69,7 +69,7 @@ func ReadTarget(fsys fs.FS, name string, instances func() []*model.Instance) (*p
 		explainUnknown(v, docker())
 	} else if !schema.Open {
 		checkRequired(v, h)
-		checkVolumes(v, h, instances)
+		checkVolumes(fsys, v, h, instances)
 	}
 	for _, m := range mistakesOf(v, h) {
 		if m.Kind == targetkeys.Invalid && dataCanCure(m, h, instances) {
@@ -128,8 +128,8 @@ func checkRequired(v *properties.Values, h targetkeys.Handler) {
 	}
 }
 
-// checkVolumes reports the keys of volumes that neither the file nor an instance names.
-func checkVolumes(v *properties.Values, h targetkeys.Handler, instances func() []*model.Instance) {
+// checkVolumes reports the keys of volumes that neither the file nor the model names.
+func checkVolumes(fsys fs.FS, v *properties.Values, h targetkeys.Handler, instances func() []*model.Instance) {
 	i := slices.IndexFunc(h.Keys, func(k targetkeys.Key) bool { return strings.HasSuffix(k.Name, volumesSuffix) })
 	if i < 0 {
 		return
@@ -147,7 +147,7 @@ func checkVolumes(v *properties.Values, h targetkeys.Handler, instances func() [
 			continue
 		}
 		if !complete {
-			volumes, complete = append(volumes, namedBy(instances(), list)...), true
+			volumes, complete = slices.Concat(volumes, namedBy(instances(), list), modelVolumes(fsys, instances())), true
 			if slices.Contains(volumes, volume) {
 				continue
 			}
@@ -159,6 +159,23 @@ func checkVolumes(v *properties.Values, h targetkeys.Handler, instances func() [
 		p := v.Add(diag.XUnknownVolume, e.KeySpan, detail(diag.KindName, volume), detail(diag.KindExpected, list))
 		v.Suggest(p, e.Key, names)
 	}
+}
+
+// modelVolumes returns the names of the volumes that the model has for every target.
+func modelVolumes(fsys fs.FS, instances []*model.Instance) (names []string) {
+	for _, i := range model.Walk(instances) {
+		names = append(names, targetkeys.VolumeNames(model.WithDockerNames(i.Data)[model.DockerVolumes])...)
+	}
+	for _, pattern := range []string{"graph/*/*.properties", "src/main/model/graph/*/*.properties"} {
+		files, _ := fs.Glob(fsys, pattern) // the pattern is valid
+		for _, file := range files {
+			if f, err := parse(fsys, file); err == nil { // the checks of the model report errors
+				list := f.Value("machine.volumes") + "," + f.Value(model.DockerVolumes)
+				names = append(names, targetkeys.VolumeNames(list)...)
+			}
+		}
+	}
+	return names
 }
 
 // namedBy returns the items that the data of instances have for a key, each once.

@@ -11,8 +11,9 @@ import (
 var neverOne = []string{
 	"and %d lines more", "%s, in %d files", "fix %d problems first: %s", "tried %d times", "%d cursors", "in %d steps",
 	"its agent missed %d heartbeats", "building %s from %d packages of this host", "%s to %s, %d copies",
-	"%s, tried %d times", "%d crashes",
-	"allow %d machines of rules", // the syntax of an operation
+	"%s, tried %d times", "%d crashes", "The model has %d machines, and each needs a host of its own.",
+	"step %d stops %d of %d instances for about %s", // "stops" is a verb
+	"allow %d machines of rules",                    // the syntax of an operation
 }
 
 var (

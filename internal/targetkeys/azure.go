@@ -23,12 +23,32 @@ var azure = Handler{
 		{Name: "azure.client.secret", Example: "azure", Secret: true, Does: passwordText},
 		{Name: "azure.credentials", Example: "cli", Values: []string{"cli", "managed"}, Does: "Where the account comes from, in place of a secret."},
 		{Name: "azure.resource.group", Example: "rbc-app", Default: "rbc-<app>", Does: "The group that holds all that is made."},
-		{Name: "azure.network", Example: "network", Does: "The network: its name in the group, or its id. Without it, the application gets its own."},
+		{
+			Name: "azure.network", Example: "network",
+			Does: "The network: its name in the group, or its id. " +
+				"Without it, each environment gets its own in each location.",
+		},
 		{Name: "azure.subnet", Default: "default", Does: "The subnet."},
-		{Name: "azure.security.group", Example: "group", Does: "The security group: its name in the group, or its id. Without it, nothing outside reaches the machines."},
-		{Name: "azure.public.ip", Example: "true", Values: yesNo, Does: "Whether the machines get a public address. They always do in a network of the application."},
+		{
+			Name: "azure.security.group", Example: "group",
+			Does: "The security group: its name in the group, or its id. " +
+				"Without it, each machine gets its own with `connect = ssh`; " +
+				"otherwise nothing outside reaches the machines.",
+		},
+		{
+			Name: "azure.public.ip", Example: "true", Values: yesNo,
+			Does: "Whether the machines get a public address. " +
+				"They always do without `azure.network`, and by default with `connect = ssh`.",
+		},
 		{Name: "azure.admin.user", Default: "roboconf", Does: "The account on the machines."},
-		{Name: "azure.ssh.public.key", Type: Prose, Example: "ssh-ed25519 …", Does: "The public key of that account. Without it, nobody can log in."},
+		{
+			Name: "azure.ssh.public.key", Type: Prose, Example: "ssh-ed25519 …",
+			Does: "The public key of that account. Without it, only a manager with `connect = ssh` can log in.",
+		},
+		{
+			Name: "azure.os-disk-size", Type: Size, Example: "64", Model: true,
+			Does: "The size of the disk of the system, in GB. Without it, that of the image.",
+		},
 		{Name: "azure.use-block-storage", Type: Words, Example: "data", Model: true, Does: volumesText},
 		{Name: "azure.volume-name.<volume>", Example: "roboconf-%APP%-%NAME%", Model: true, Does: "The name of a disk of your own in the group, in place of a new one."},
 		{Name: "azure.volume-size.<volume>", Type: Size, Default: "4", Model: true, Does: sizeText},
@@ -45,6 +65,10 @@ var azureClassic = [][2]string{
 	{"azure.create.deployment.template", "azure.vm.template, azure.vm.size"},
 }
 
+// azureReserved are the names that Azure refuses for an account (OSProfile.AdminUsername of armcompute).
+const azureReserved = `1 123 a actuser adm admin admin1 admin2 administrator aspnet backup console david guest john
+	owner root server sql support support_388945a0 sys test test1 test2 test3 user user1 user2 user3 user4 user5`
+
 func azureRules(t *target) {
 	const credentials, network, public = "azure.credentials", "azure.network", "azure.public.ip"
 	if !t.has(credentials) {
@@ -58,12 +82,16 @@ func azureRules(t *target) {
 		t.refuse(public, reason, network)
 	}
 	const user, image = "azure.admin.user", "azure.vm.template"
-	if name := t.text(user); strings.EqualFold(name, "root") || strings.EqualFold(name, "admin") {
+	if name := t.text(user); slices.Contains(strings.Fields(azureReserved), strings.ToLower(name)) {
 		t.refuse(user, diag.Say("it must not be %s, which Azure reserves", strconv.Quote(name)))
 	}
 	if text := t.text(image); text != "" && !strings.HasPrefix(text, "/") && AzureImage(text) == nil {
 		t.refuse(image, diag.Say("it must be the id of an image, or publisher:offer:sku:version, not %s",
 			strconv.Quote(text)))
+	}
+	const system = "azure.os-disk-size"
+	if n, _ := strconv.Atoi(t.text(system)); n > 4095 { // Azure, "Managed disks overview"
+		t.refuse(system, diag.Say("it must be at most 4095, the limit of Azure for a system disk"))
 	}
 	for _, classic := range azureClassic {
 		if _, there := t.properties[classic[0]]; there {

@@ -3,6 +3,7 @@ package targetkeys
 import (
 	"path"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -12,12 +13,12 @@ import (
 var docker = Handler{
 	Name: "docker", Does: "Machines are containers of a Docker engine.",
 	rules: dockerRules,
-	Keys: []Key{
+	Keys: slices.Concat(Machine, []Key{
 		{Name: "docker.endpoint", Example: "unix:///var/run/docker.sock", Does: "The address of the engine: `unix://`, `tcp://` or `ssh://`. Without it, the engine that the `docker` command uses."},
 		{Name: "docker.image", Example: "debian:bookworm-slim", Does: "The image of the containers, by its id or its tag. Without it, a small Debian."},
-		{Name: "docker.packages", Type: Words, Example: "python3", Does: "Debian packages that the machine needs, separated by commas. They are installed into its image once."},
-		{Name: "docker.ports", Example: "8080:80", Type: List, Does: "Ports of the machine that the host publishes, separated by commas: `HOST:CONTAINER`, `0:CONTAINER` for a free port, `ADDRESS:HOST:CONTAINER`."},
-		{Name: "docker.volumes", Example: "data:/var/lib/mysql", Type: List, Does: "Folders that outlive the machine, separated by commas: `NAME:FOLDER`. The next machine at its path finds them again."},
+		{Name: "docker.packages", Type: Words, Example: "python3", Does: "The same as `machine.packages`."},
+		{Name: "docker.ports", Type: List, Example: "8080:80", Does: "The same as `machine.ports`."},
+		{Name: "docker.volumes", Type: List, Example: "data:/var/lib/mysql", Does: "The same as `machine.volumes`."},
 		{Name: "docker.network", Example: "lab", Default: "bridge", Does: "The network that the containers join."},
 		{Name: "docker.generate.image", Default: "false", Example: "true", Values: yesNo, Does: "Whether an image that the engine lacks is made of a small Debian instead of being pulled."},
 		{Name: "docker.option.run.<option>", Type: Prose, Example: "512m", Does: "An option of `docker run`: `docker.option.run.memory = 512m`."},
@@ -25,7 +26,37 @@ var docker = Handler{
 		{Name: "docker.agent", Example: "/usr/local/bin/roboconf-agent", Type: Path, Does: "The program of this host that is the agent. Without it, the image must start one."},
 		{Name: "docker.agent.args", Type: Prose, Example: "--verbose", Does: "Arguments of the agent, separated by spaces."},
 		{Name: "docker.recipes", Default: "run", Values: []string{"run", "pretend"}, Does: "Whether recipes really run in the container, or are simulated."},
+	}),
+}
+
+// Machine are the keys with which a model describes a machine for every target.
+var Machine = []Key{
+	{
+		Name: "machine.packages", Type: Words, Example: "python3",
+		Does: "Debian packages that the machine needs besides those of its recipes, separated by commas.",
 	},
+	{
+		Name: "machine.ports", Type: List, Example: "8080:80",
+		Does: "Published ports, separated by commas: `HOST:MACHINE`, `0:MACHINE` for a free port, " +
+			"`ADDRESS:HOST:MACHINE`. A cloud opens the port of the machine, unless the address is a loopback one.",
+	},
+	{
+		Name: "machine.volumes", Type: List, Example: "data:/var/lib/mysql",
+		Does: "Folders that outlive the machine, separated by commas: `NAME:FOLDER`. " +
+			"The next machine at its path finds them again.",
+	},
+	VolumeSize,
+}
+
+// VolumeSize is the key of Machine that the target of a cloud can have too.
+var VolumeSize = Key{
+	Name: "machine.volume-size.<NAME>", Type: Size, Default: "10", Example: "20",
+	Does: "The size of a new volume of `machine.volumes` in a cloud, in GB. The target of the cloud overrides the model.",
+}
+
+// NamedTwice returns the reason against a key of Machine whose other name is set too.
+func NamedTwice(other string) diag.Phrase {
+	return diag.Say("it is another name of %s, which is ignored then; keep one of them", other)
 }
 
 var (
@@ -36,23 +67,14 @@ var (
 	dockerVolume = regexp.MustCompile(`^[a-zA-Z0-9][a-zA-Z0-9_.-]*$`)
 )
 
-// dockerRules leaves out docker.ports, which model.ParsePublishedPort parses.
+// dockerRules leaves out the ports, which model.ParsePublishedPort parses.
 func dockerRules(t *target) {
-	const packages, volumes, run, env = "docker.packages", "docker.volumes", "docker.option.run.", "docker.option.env."
+	const run, env = "docker.option.run.", "docker.option.env."
 	const endpoint = "docker.endpoint"
 	if _, address, _ := strings.Cut(t.text(endpoint), "://"); t.has(endpoint) && address == "" {
 		t.doubt(endpoint, diag.Say("it must start with unix://, tcp:// or ssh://")) // DOCKER_HOST is tried next
 	}
-	for _, name := range Items(t.text(packages)) {
-		if !packageName.MatchString(name) { // apt would interpret it as an option
-			t.refuse(packages, diag.Say("it must contain names of Debian packages such as python3, not %s",
-				strconv.Quote(name)))
-		}
-	}
-	for _, item := range Items(t.text(volumes)) {
-		_, _, err := ParseVolume(item)
-		t.parsed(volumes, err)
-	}
+	machineRules(t)
 	for _, key := range t.family(run) {
 		_, err := ParseOption(key[len(run):], t.properties[key])
 		t.parsed(key, err)
@@ -64,7 +86,36 @@ func dockerRules(t *target) {
 	}
 }
 
-// ParseVolume parses an item of docker.volumes.
+func machineRules(t *target) {
+	for _, key := range []string{"machine.packages", "docker.packages"} {
+		for _, name := range Items(t.text(key)) {
+			t.parsed(key, CheckPackage(name))
+		}
+	}
+	for _, key := range []string{"machine.volumes", "docker.volumes"} {
+		for _, item := range Items(t.text(key)) {
+			_, _, err := ParseVolume(item)
+			t.parsed(key, err)
+		}
+	}
+	for _, name := range []string{"packages", "ports", "volumes"} {
+		if _, neutral := t.properties["machine."+name]; neutral && t.has("docker."+name) {
+			t.doubt("machine."+name, NamedTwice("docker."+name), "docker."+name)
+		}
+	}
+}
+
+// VolumeNames returns the names in a value of machine.volumes.
+func VolumeNames(list string) (names []string) {
+	for _, item := range Items(list) {
+		if name, _, err := ParseVolume(item); err == nil && !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// ParseVolume parses an item of machine.volumes.
 func ParseVolume(text string) (name, folder string, err error) {
 	name, folder, _ = strings.Cut(text, ":")
 	if !dockerVolume.MatchString(name) || !path.IsAbs(folder) || path.Clean(folder) != folder || folder == "/" ||
@@ -72,4 +123,21 @@ func ParseVolume(text string) (name, folder string, err error) {
 		return "", "", notOfForm("NAME:FOLDER", "data:/var/lib/mysql", text)
 	}
 	return name, folder, nil
+}
+
+// CheckPackage refuses an item of machine.packages that is not a package, because apt might take it for an option.
+func CheckPackage(name string) error {
+	if packageName.MatchString(name) {
+		return nil
+	}
+	return refusal(diag.Say("it must contain names of Debian packages such as python3, not %s", strconv.Quote(name)))
+}
+
+// ParseVolumeSize parses the size of a volume, in GB.
+func ParseVolumeSize(text string) (int, error) {
+	gb, err := strconv.Atoi(strings.TrimSpace(text))
+	if err != nil || gb < 1 {
+		return 0, notOfForm("GB", "20", text)
+	}
+	return gb, nil
 }

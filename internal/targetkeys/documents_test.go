@@ -2,6 +2,7 @@ package targetkeys
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -26,6 +27,8 @@ func TestFreshTargetKeys(t *testing.T) {
 	table("Environments", "What can stand in `.roboconf/environments/NAME.properties`, see [Running an application on your hosts](../push.md).", Environment)
 	table("Preferences", "What can stand in `.roboconf/preferences.properties`, see [E-mail and limits](commands.md#e-mail-and-limits).", Preferences)
 	table("Every target", "A wait is a number of seconds, or a [duration](values.md) such as `2m`.", append(Common[:len(Common):len(Common)], Waits...))
+	table("Every machine", "In a definition with `handler = docker`, these describe the machine for "+
+		"[every target](../running.md#packages-ports-and-volumes).", Machine)
 	for _, h := range Handlers {
 		text := string(h.Does)
 		if h.Alias != "" {
@@ -34,7 +37,9 @@ func TestFreshTargetKeys(t *testing.T) {
 		if h.Missing && !h.Refused {
 			text += " This version has no handler for them; the editor and the checks know the keys."
 		}
-		table(h.Name, text, h.Keys)
+		table(h.Name, text, slices.DeleteFunc(slices.Clone(h.Keys), func(k Key) bool {
+			return strings.HasPrefix(k.Name, "machine.")
+		}))
 	}
 	table("All handlers except docker", "How long machines are needed, and how they are reached.", Elsewhere)
 	table("All clouds", "How a machine gets its user data and its agent.", Boot)

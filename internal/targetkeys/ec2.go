@@ -13,13 +13,16 @@ var ec2 = Handler{
 	Name: "iaas-ec2", Does: "Machines of Amazon EC2.",
 	rules: ec2Rules,
 	Keys: []Key{
-		{Name: "ec2.endpoint", Example: "ec2.eu-west-1.amazonaws.com", Required: true, Does: "The address of the region's service."},
+		{Name: "ec2.region", Example: "eu-west-1", Does: "The region, if the address of the service does not name it."},
 		{Name: "ec2.ami", Example: "ami-0123456789abcdef0", Required: true, Model: true, Does: "The image of the machines."},
 		{Name: "ec2.instance.type", Example: "t3.small", Required: true, Model: true, Does: "The size of the machines."},
 		{Name: "ec2.access.key", Example: "ec2-access", Secret: true, Does: "The identity of the account."},
 		{Name: "ec2.secret.key", Example: "ec2-secret", Secret: true, Does: "The secret of the account."},
 		{Name: "ec2.profile", Example: "default", Does: "A profile of the provider's own configuration, in place of keys."},
-		{Name: "ec2.region", Example: "eu-west-1", Does: "The region, if the address of the service does not name it."},
+		{
+			Name: "ec2.endpoint", Example: "ec2.eu-west-1.amazonaws.com",
+			Does: "The address of the region's service. Without it, the one that the `aws` command uses.",
+		},
 		{Name: "ec2.ssh.key", Example: "my-key", Does: "The name of the key pair."},
 		{Name: "ec2.security.group", Example: "default", Does: "The name of the security group."},
 		{Name: "ec2.security.group.id", Type: Words, Example: "sg-0123", Does: "The ids of security groups, separated by commas, in place of a name."},
@@ -30,6 +33,10 @@ var ec2 = Handler{
 		{Name: "ec2.spot", Default: "false", Example: "true", Values: []string{"false", "true", "only"}, Does: "Whether machines use spare capacity, which is cheaper and can end at any time. With `true` they are created on demand where there is none."},
 		{Name: "ec2.launch.template", Example: "web:3", Does: "A launch template for all other settings of the machines: its name or id, then `:` and a version."},
 		{Name: "ec2.metadata.tokens", Default: "required", Values: []string{"required", "optional"}, Does: "Whether programs on the machines need a session token for the metadata service."},
+		{
+			Name: "ec2.system-disk-size", Type: Size, Example: "20", Model: true,
+			Does: "The size of the system disk, in GB. Without it, that of the image.",
+		},
 		{Name: "ec2.use-block-storage", Type: Words, Example: "data", Model: true, Does: volumesText},
 		{Name: "ec2.ebs-snapshot-id.<volume>", Default: "roboconf-%APP%-%NAME%", Model: true, Does: "The volume: its id, its name, or a snapshot to start from."},
 		{Name: "ec2.ebs-size.<volume>", Type: Size, Default: "2", Model: true, Does: sizeText},
@@ -52,11 +59,31 @@ func EC2Region(endpoint string) string {
 	return ec2Region.FindString(endpoint)
 }
 
+// EBSLimits returns the least and the most GB of a type of volumes (API reference of EC2, CreateVolume, Size).
+func EBSLimits(kind string) (least, most int) {
+	switch kind {
+	case "standard":
+		return 1, 1024
+	case "gp2":
+		return 1, 16384
+	case "io1":
+		return 4, 16384
+	case "io2":
+		return 4, 65536
+	case "st1", "sc1":
+		return 125, 16384
+	}
+	return 1, 65536
+}
+
 func ec2Rules(t *target) {
 	const endpoint, profile, list = "ec2.endpoint", "ec2.profile", "ec2.use-block-storage"
 	if t.has(endpoint) && EC2Region(t.text(endpoint)) == "" {
 		reason := diag.Say("it is required, because the address of the service does not name the region")
 		t.require([]string{"ec2.region"}, reason, endpoint)
+	}
+	if !t.has(endpoint) {
+		t.require([]string{"ec2.region"}, diag.Say("it is required, unless %s names the region", endpoint), endpoint)
 	}
 	if !t.has(profile) {
 		reason := diag.Say("it is required, unless %s names a profile", profile)

@@ -1,6 +1,7 @@
 package targetkeys
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 
@@ -13,14 +14,37 @@ var embedded = Handler{
 	rules: embeddedRules,
 	Keys: []Key{
 		{Name: "embedded.ip", Example: "192.168.1.10, admin@db.example:2222[ssd]", Required: true, Type: List, Does: "The hosts, separated by commas: `[ACCOUNT@]HOST[:PORT]`, with labels in brackets. Each serves one machine."},
-		{Name: "embedded.labels", Example: "ssd", Type: List, Does: "Labels that the host of a machine must have, separated by commas."},
+		{
+			Name: "embedded.labels", Example: "ssd", Type: List, Model: true,
+			Does: "Labels that the host of a machine must have, separated by commas.",
+		},
+		{
+			Name: "embedded.host", Example: "10.0.0.11", Model: true,
+			Does: "The host of a machine. The data of an instance can set it.",
+		},
+		{
+			Name: "embedded.host.<machine>", Example: "10.0.0.11",
+			Does: "The host of one machine, by its path: `embedded.host./db = HOST`. It serves no other machine.",
+		},
+		{
+			Name: "embedded.route.<host>", Example: "admin@10.0.0.11:22",
+			Does: "Where the SSH server of an alias is. `push` sets it for a manager on another host.",
+		},
+		{
+			Name: "embedded.sudo.password", Example: "sudo", Secret: true,
+			Does: "The password that `sudo` asks for on the hosts.",
+		},
+		{Name: "embedded.address.<host>", Example: "10.0.0.11", Does: "The address that the agent of a host announces to others."},
 		{Name: "embedded.install", Default: "true", Values: yesNo, Does: "The agent is copied to the hosts and started there."},
 		{Name: "embedded.agent", Example: "/usr/local/bin/roboconf-agent", Type: Path, Does: "The agent for hosts with the processor of this one."},
 		{Name: "embedded.agent.<processor>", Example: "/opt/agents/arm64", Does: "The agent for another processor: `arm64`, `arm`, `amd64`."},
 		{Name: "embedded.agent.args", Type: Prose, Example: "--verbose", Does: "Arguments of the agent, separated by spaces."},
 		{Name: "embedded.recipes", Default: "run", Values: []string{"run", "pretend"}, Does: "Whether recipes really run on the hosts, or are simulated."},
 		{Name: "embedded.grace", Default: "5", Type: Seconds, Does: "How long the agent may take to end when its machine is destroyed."},
-		{Name: "scp.user", Default: "ubuntu", Does: "The account on the hosts."},
+		{
+			Name: "scp.user", Example: "ubuntu",
+			Does: "The account on the hosts. Without it, `ubuntu` and the account that `ssh` would use are tried.",
+		},
 		{Name: "scp.keyfile", Example: "~/.ssh/id_ed25519", Type: Path, Does: "The private key of the account. Without it, those of the SSH agent and of `~/.ssh`."},
 		{Name: "scp.known.hosts.file", Example: "~/.ssh/known_hosts", Type: List, Does: "Files with trusted hosts, besides those of this account."},
 		{Name: "scp.disable.host.validation", Default: "false", Values: yesNo, Does: "Accepts any host without checking its identity."},
@@ -28,6 +52,12 @@ var embedded = Handler{
 		{Name: "hostkey.<host>", Example: "SHA256:…", Does: "The fingerprint that a host must have: `hostkey.HOST = SHA256:…`."},
 	},
 }
+
+// publicKey matches a line of a file such as ssh_host_ed25519_key.pub. The shortest key has 68 characters.
+var publicKey = regexp.MustCompile(`^[a-z0-9@.-]+ AAAA[A-Za-z0-9+/=]{64,}( |$)`)
+
+// addressOrName matches IP addresses and host names without a port.
+var addressOrName = regexp.MustCompile(`^(\w[\w.-]*|[0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:.]*)$`)
 
 func embeddedRules(t *target) {
 	const list, labels, install = "embedded.ip", "embedded.labels", "embedded.install"
@@ -39,8 +69,29 @@ func embeddedRules(t *target) {
 	if on, err := scalar.Bool(t.text(install)); err == nil && !on {
 		t.refuse(install, diag.Say("it must be true: agents that are started by hand are not supported"))
 	}
+	for _, key := range t.family("embedded.host.") {
+		isNamed := func(h SSHHost) bool { return h.IsNamed(t.text(key)) }
+		switch {
+		case !strings.HasPrefix(key, "embedded.host./"):
+			t.refuse(key, diag.Say("it must follow the path of a machine, as in embedded.host./db"))
+		case hosts != nil && t.text(key) != "" && !slices.ContainsFunc(hosts, isNamed):
+			t.doubt(key, diag.Say("it fits no host of %s", list), list)
+		}
+	}
+	for _, key := range t.family("embedded.route.") {
+		if value := t.text(key); value != "" {
+			_, err := ParseHost(value)
+			t.parsed(key, err)
+		}
+	}
+	for _, key := range t.family("embedded.address.") {
+		if value := t.text(key); value != "" && !addressOrName.MatchString(value) {
+			t.refuse(key, diag.Say("it must be an IP address or a host name"))
+		}
+	}
 	for _, key := range t.family("hostkey.") {
-		if value := t.properties[key]; !strings.HasPrefix(value, "SHA256:") && strings.Count(value, ":") != 15 {
+		value := t.properties[key]
+		if whole := publicKey.MatchString(value); !whole && !strings.HasPrefix(value, "SHA256:") && strings.Count(value, ":") != 15 {
 			t.refuse(key, diag.Say("it must be a fingerprint as ssh-keygen -l prints it: SHA256:…, or 16 pairs of digits"))
 		}
 	}

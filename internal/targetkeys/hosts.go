@@ -2,6 +2,7 @@ package targetkeys
 
 import (
 	"net"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,10 +12,11 @@ import (
 
 // SSHHost is an item of embedded.ip.
 type SSHHost struct {
-	User   string // "" for the one of the target
-	Name   string // host name or address
-	Port   string
-	Labels []string
+	User    string // "" for the one of the target
+	Name    string // host name or address
+	Port    string
+	HasPort bool // it is written; otherwise the configuration of ssh may have another one
+	Labels  []string
 }
 
 const sshPort = "22"
@@ -30,20 +32,30 @@ func (h SSHHost) ID() string {
 	return h.Address()
 }
 
+// IsNamed reports whether a text names the host: its item of the list, with or without the account.
+func (h SSHHost) IsNamed(text string) bool {
+	named, err := ParseHost(text)
+	return err == nil && named.Address() == h.Address()
+}
+
 // Serves reports whether the host has all labels that a machine needs.
 func (h SSHHost) Serves(labels []string) bool {
 	return !slices.ContainsFunc(labels, func(l string) bool { return !slices.Contains(h.Labels, l) })
 }
 
+// bracketed matches the beginning of a host whose IPv6 address is in brackets.
+var bracketed = regexp.MustCompile(`^([^@,\[]*@)?\[[^\],:]*:[^\],:]*:[^\],]*\]`)
+
 // ParseHosts parses a list such as "10.0.0.1, admin@db.example:2222[ssd,large]".
 func ParseHosts(text string) ([]SSHHost, error) {
 	var list []SSHHost
 	for rest := strings.TrimSpace(text); rest != ""; {
-		end := strings.IndexAny(rest, ",[")
+		address := len(bracketed.FindString(rest))
+		end := strings.IndexAny(rest[address:], ",[")
 		h, after := rest, ""
 		var labels []string
 		if end >= 0 {
-			h, after = strings.TrimSpace(rest[:end]), rest[end:]
+			h, after = strings.TrimSpace(rest[:address+end]), rest[address+end:]
 		}
 		if inner, found := strings.CutPrefix(after, "["); found && h != "" {
 			names, tail, closed := strings.Cut(inner, "]")
@@ -53,8 +65,7 @@ func ParseHosts(text string) ([]SSHHost, error) {
 			labels, after = Items(names), strings.TrimSpace(tail)
 		}
 		if after != "" && after[0] != ',' {
-			return nil, refusal(diag.Say("it has %s where a comma is expected; write IPv6 addresses without brackets",
-				strconv.Quote(after)))
+			return nil, refusal(diag.Say("it has %s where a comma is expected", strconv.Quote(after)))
 		}
 		rest = strings.TrimSpace(strings.TrimPrefix(after, ","))
 		if h == "" {
@@ -73,18 +84,26 @@ func ParseHosts(text string) ([]SSHHost, error) {
 	return list, nil
 }
 
-// ParseHost parses "[user@]name[:port]". An IPv6 address has no port.
+// ParseHost parses "[user@]name[:port]". An IPv6 address needs brackets before a port.
 func ParseHost(text string) (SSHHost, error) {
 	h := SSHHost{Name: text, Port: sshPort}
 	if user, rest, found := strings.Cut(text, "@"); found {
 		h.User, h.Name = user, rest
 	}
-	if name, port, found := strings.Cut(h.Name, ":"); found && !strings.Contains(port, ":") {
+	name, port, found := strings.Cut(h.Name, ":")
+	found = found && !strings.Contains(port, ":")
+	if address := bracketed.FindString(h.Name); strings.HasPrefix(address, "[") {
+		name = address[1 : len(address)-1]
+		if port, found = strings.CutPrefix(h.Name[len(address):], ":"); !found && port == "" {
+			h.Name = name
+		}
+	}
+	if found {
 		n, err := strconv.Atoi(port)
 		if err != nil || n < 1 || n > 65535 {
 			return h, refusal(diag.Say("it has the port %s, which is no number from 1 to 65535", strconv.Quote(port)))
 		}
-		h.Name, h.Port = name, strconv.Itoa(n)
+		h.Name, h.Port, h.HasPort = name, strconv.Itoa(n), true
 	}
 	bad := func(r rune) bool { return r <= ' ' || r == 0x7f || strings.ContainsRune("@[]/\\'\"", r) }
 	if h.Name == "" || strings.HasPrefix(h.Name, "-") || strings.ContainsFunc(h.Name+h.User, bad) {

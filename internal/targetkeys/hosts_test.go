@@ -8,12 +8,15 @@ import (
 
 func TestHosts(t *testing.T) {
 	for text, want := range map[string][]SSHHost{
-		"":                        nil,
-		" , ":                     nil,
-		"10.0.0.1":                {{Name: "10.0.0.1", Port: "22"}},
-		"one,two":                 {{Name: "one", Port: "22"}, {Name: "two", Port: "22"}},
-		"me@db.example:2222":      {{User: "me", Name: "db.example", Port: "2222"}},
-		"fe80::1, one:022":        {{Name: "fe80::1", Port: "22"}, {Name: "one", Port: "22"}},
+		"":                   nil,
+		" , ":                nil,
+		"10.0.0.1":           {{Name: "10.0.0.1", Port: "22"}},
+		"one,two":            {{Name: "one", Port: "22"}, {Name: "two", Port: "22"}},
+		"me@db.example:2222": {{User: "me", Name: "db.example", Port: "2222", HasPort: true}},
+		"me@[::1]:2222[ssd], [::2]": {
+			{User: "me", Name: "::1", Port: "2222", HasPort: true, Labels: []string{"ssd"}}, {Name: "::2", Port: "22"},
+		},
+		"fe80::1, one:022":        {{Name: "fe80::1", Port: "22"}, {Name: "one", Port: "22", HasPort: true}},
 		"one[ssd, large] , two[]": {{Name: "one", Port: "22", Labels: []string{"ssd", "large"}}, {Name: "two", Port: "22"}},
 	} {
 		if got, err := ParseHosts(text); err != nil || !reflect.DeepEqual(got, want) {
@@ -23,7 +26,8 @@ func TestHosts(t *testing.T) {
 	for text, want := range map[string]string{
 		"one one": "no host", "@one": "empty account", "one:port": "no number", "one:70000": "no number",
 		"one[a": "without ]", "one[a]two": "comma is expected",
-		"one, one:22": "twice", "-oProxyCommand=x": "no host", "[::1]:22": "", "a/b": "no host",
+		"one, one:22": "twice", "-oProxyCommand=x": "no host",
+		"[::1]22": "no host", "[ssd]": "comma is expected", "a/b": "no host",
 	} {
 		if got, err := ParseHosts(text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %+v, %v", text, got, err)
@@ -43,9 +47,9 @@ func FuzzHosts(f *testing.F) {
 		}
 		var words []string
 		for _, h := range list {
-			word := h.ID()
-			if strings.Contains(h.Name, ":") { // an IPv6 address
-				word = h.Name
+			word := h.Name
+			if h.HasPort {
+				word = h.Address()
 			}
 			if h.User != "" {
 				word = h.User + "@" + word

@@ -60,21 +60,6 @@ func Refusals(handler string, properties map[string]string) iter.Seq2[string, st
 	}
 }
 
-// BootMistakes returns the keys of Boot that contradict each other.
-func BootMistakes(properties map[string]string) []Mistake {
-	const format, extra, install = "userdata.format", "userdata.extra", "agent.install"
-	t := target{keys: Boot, properties: properties}
-	switch {
-	case strings.EqualFold(t.text(format), "multipart") && !t.has(extra):
-		t.refuse(format, diag.Say("it is multipart, which needs a file in %s", extra), extra)
-	case !strings.EqualFold(t.text(format), "properties"):
-	case t.has(extra), strings.EqualFold(properties[install], "download"):
-		reason := diag.Say("it is properties, so a machine runs nothing: it can neither use %s nor download its agent", extra)
-		t.refuse(format, reason, extra, install)
-	}
-	return t.mistakes
-}
-
 // target gives rules the properties of a target, and collects their mistakes.
 type target struct {
 	keys       []Key

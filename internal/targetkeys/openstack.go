@@ -1,6 +1,10 @@
 package targetkeys
 
 import (
+	"net/netip"
+	"slices"
+	"strings"
+
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/scalar"
 )
@@ -12,6 +16,10 @@ var openStack = Handler{
 		{Name: "openstack.cloud", Example: "cloud", Does: "A cloud of `clouds.yaml`, in place of an account."},
 		{Name: "openstack.keystone-url", Example: "https://cloud.example.org:5000/v3", Does: "The address of the identity service."},
 		{Name: "openstack.tenant-name", Example: "project", Does: "The project."},
+		{
+			Name: "openstack.project-id", Example: "6f70656e737461636b20342065766572",
+			Does: "The project by its id, in place of its name.",
+		},
 		{Name: "openstack.user", Example: "user", Does: userText},
 		{Name: "openstack.password", Example: "openstack", Secret: true, Does: passwordText},
 		{Name: "openstack.domain", Default: "Default", Does: "The domain of the account and the project."},
@@ -20,11 +28,21 @@ var openStack = Handler{
 		{Name: "openstack.region-name", Example: "RegionOne", Does: "The region; without it the first one."},
 		{Name: "openstack.image-name", Example: "debian-12", Required: true, Model: true, Does: "The image of the machines, by its name."},
 		{Name: "openstack.flavor-name", Example: "small", Required: true, Model: true, Does: "The size of the machines, by its name."},
-		{Name: "openstack.security-group", Example: "default", Required: true, Does: "The security group."},
-		{Name: "openstack.key-pair", Example: "my-key", Required: true, Does: "The key pair."},
+		{
+			Name: "openstack.security-group", Example: "default",
+			Does: "The security group. With `connect = ssh` and without it, the deployment creates its own.",
+		},
+		{Name: "openstack.key-pair", Example: "my-key", Does: "The key pair. With `connect = ssh` none is needed."},
 		{Name: "openstack.network-id", Example: "network", Does: "The network that the machines join."},
+		{
+			Name: "openstack.name-servers", Type: List, Example: "192.0.2.53",
+			Does: "The name servers of a network that the deployment creates, separated by commas.",
+		},
 		{Name: "openstack.floating-ip-pool", Example: "public", Does: "The pool from which each machine gets a public address."},
-		{Name: "openstack.floating-ip-allocate", Default: "false", Example: "true", Values: yesNo, Does: "Whether an address is allocated where none is free."},
+		{
+			Name: "openstack.floating-ip-allocate", Example: "true", Values: yesNo,
+			Does: "Whether addresses are allocated. By default they are with `connect = ssh` only.",
+		},
 		{Name: "openstack.server-group", Example: "apart", Does: "An existing server group, which can keep machines on different hosts."},
 		{Name: "openstack.boot-volume-size", Type: Count, Example: "20", Does: "The size in GB of a volume that the machine starts from, in place of the disk of its host. It is deleted with the machine."},
 		{Name: "openstack.obj-storage", Example: "container", Type: List, Does: "Containers of objects, made where they are missing."},
@@ -41,14 +59,28 @@ func openStackRules(t *target) {
 	const cloud, address, credential = "openstack.cloud", "openstack.keystone-url", "openstack.credential-id"
 	if !t.has(cloud) {
 		needed := []string{address, "openstack.tenant-name", "openstack.user", "openstack.password"}
+		if t.has("openstack.project-id") {
+			needed = slices.Delete(needed, 1, 2)
+		}
 		if t.has(credential) {
 			needed = []string{address, "openstack.credential-secret"}
 		}
 		t.require(needed, diag.Say("it is required without %s", cloud), cloud, credential)
 		t.webAddress(address, cloud)
 	}
+	ssh := strings.EqualFold(t.text("connect"), "ssh")
+	if !ssh {
+		reason := diag.Say("it is required without %s", "connect = ssh")
+		t.require([]string{"openstack.security-group", "openstack.key-pair"}, reason, "connect")
+	}
+	const resolvers = "openstack.name-servers"
+	for _, item := range Items(t.text(resolvers)) {
+		if a, err := netip.ParseAddr(item); err != nil || !a.Is4() {
+			t.refuse(resolvers, diag.Say("it must be an address such as %s", "192.0.2.53"))
+		}
+	}
 	const allocate, pool = "openstack.floating-ip-allocate", "openstack.floating-ip-pool"
-	if on, _ := scalar.Bool(t.text(allocate)); on && !t.has(pool) {
+	if on, _ := scalar.Bool(t.text(allocate)); on && !ssh && !t.has(pool) {
 		t.refuse(allocate, diag.Say("it needs %s, the pool of the addresses", pool), pool)
 	}
 	const list, name, device = "openstack.use-block-storage", "openstack.volume-name.", "openstack.volume-mount-point."

@@ -129,7 +129,19 @@ var Elsewhere = []Key{
 
 // Boot are the keys of clouds: how a machine gets its user data and its agent (TG-165).
 var Boot = []Key{
-	{Name: "userdata.format", Default: "cloud-config", Values: []string{"cloud-config", "properties", "multipart"}, Does: "What a machine gets: `cloud-config` for cloud-init, `multipart` for that with `userdata.extra`, `properties` for an agent of the image that reads them itself."},
+	{
+		Name: "connect", Default: "join", Example: "ssh", Values: []string{"ssh", "join"},
+		Does: "`ssh`: the manager connects to the machines. `join`: they connect to it, at `manager.address`.",
+	},
+	{
+		Name: "allow", Type: Words, Default: Anywhere, Example: "203.0.113.0/24",
+		Does: "The addresses and networks that reach SSH and the published ports, separated by commas.",
+	},
+	{
+		Name: "userdata.format", Default: "cloud-config", Values: []string{"cloud-config", "properties", "multipart"},
+		Does: "Who reads the user data: cloud-init with `cloud-config`, and with `multipart`, " +
+			"which demands `userdata.extra`; an agent of the image with `properties`.",
+	},
 	{Name: "userdata.extra", Type: Path, Example: "extra.yaml", Does: "A file of the application that cloud-init gets too: cloud-config or a script. Its path begins at the folder of the application."},
 	{Name: "agent.install", Default: "download", Example: "image", Values: []string{"download", "image"}, Does: "Where cloud-init finds the agent: `download` from the manager, or `roboconf-agent` in the `image`."},
 }

@@ -16,8 +16,15 @@ var vSphere = Handler{
 		{Name: "vmware.ignorecert", Default: "false", Values: yesNo, Does: "Accepts any certificate without checking it."},
 		{Name: "vmware.datacenter", Example: "default", Required: true, Does: "The data center, with its folders: `FOLDER/NAME`."},
 		{Name: "vmware.cluster", Example: "cluster", Required: true, Does: "What runs the machines: a cluster, a host, or a pool of one: `CLUSTER/Resources/POOL`."},
-		{Name: "vmware.template", Example: "debian-12", Required: true, Model: true, Does: "What is cloned: a template or a machine with cloud-init, guest tools and the agent."},
-		{Name: "vmware.vmuser", Example: "root", Does: "The account inside the machines, for a template without cloud-init: user data are copied through the guest tools."},
+		{
+			Name: "vmware.template", Example: "debian-12", Required: true, Model: true,
+			Does: "What is cloned: a template or a machine with cloud-init and the guest tools, whose network has DHCP.",
+		},
+		{
+			Name: "vmware.vmuser", Example: "root",
+			Does: "The account inside the machines, for a template with the agent and without cloud-init: " +
+				"the guest tools copy the user data, in the format `properties`.",
+		},
 		{Name: "vmware.vmpassword", Example: "vmware-guest", Secret: true, Does: passwordText},
 		{Name: "vmware.linkedclone", Default: "false", Values: yesNo, Does: "Shares the disks of the template's last snapshot instead of copying them."},
 		{Name: "vmware.folder", Example: "roboconf", Does: "The folder of machines that receives the clones; without it the top one."},

@@ -24,8 +24,8 @@ func Demanded(list, need string) bool {
 
 // words are the valid words of Env. docs/testing.md explains them.
 var words = []string{
-	"all", "cgroups", "corpus", "curl", "debian", "docker", "history", "mirror", "neovim", "node", "openstack", "patch",
-	"podman", "prlimit", "puppet", "rabbitmq", "root", "sarif", "ssh", "ssh-keygen",
+	"all", "cgroups", "corpus", "curl", "debian", "docker", "history", "ip", "iptables", "loop", "mirror", "neovim",
+	"node", "openstack", "patch", "podman", "prlimit", "puppet", "rabbitmq", "root", "sarif", "ssh", "ssh-keygen",
 }
 
 // CheckNeeds returns an error if a list such as "docker,rabbitmq" has an unknown word.

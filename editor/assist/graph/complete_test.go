@@ -110,6 +110,7 @@ func TestComplete(t *testing.T) {
 		"MOD-95 who is waited for":       {instances, "	instance of MySQL {", "	instance of |\n	instance of MySQL {", "BigSQL,MySQL,Tomcat", "WebApp"},
 		"properties of an instance":      {instances, "		port: 9090;\n", "		|\n", "port,count,data.,instance of WebApp,instance-state,instance-data", "name,channels,ip,Tomcat.port"},
 		"MOD-110 local when inherited":   {instances, "		secret: \"a;b\";", "		|", "zone,MySQL.zone,server.zone", "ip,MySQL.ip"},
+		"data of a machine":              {instances, "	count: 2;", "	data.m|", "data.machine.packages,data.machine.ports", "port"},
 		"states":                         {instances, "	count: 2;", "	instance-state: |;", "not_deployed,deployed_started", ""},
 		"count has no values":            {instances, "	count: 2;", "	count: |;", "", "2"},
 		"names":                          {instances, "		name: tomcat;", "		name: |;", "tomcat", ""},

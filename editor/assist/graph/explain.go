@@ -3,6 +3,7 @@ package graph
 import (
 	"strings"
 
+	"github.com/roboconf/workbench/internal/targetkeys"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/syntax"
 )
@@ -52,6 +53,10 @@ func (p *page) explainInInstance(name string) string {
 		return p.say("What the platform remembers of this instance, as `key = value` pairs. A model rarely holds any.")
 	}
 	if syntax.IsData(name) {
+		docker, _ := targetkeys.Find("docker")
+		if k, known := targetkeys.Known(docker.Keys, name[len("data."):]); known {
+			return p.say(k.Does)
+		}
 		return p.say("Private data of this instance, under the key behind the dot. No component imports it, and `count` does not copy it.")
 	}
 	return ""

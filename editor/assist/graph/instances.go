@@ -8,6 +8,7 @@ import (
 
 	"github.com/roboconf/workbench/editor/assist/render"
 	"github.com/roboconf/workbench/editor/langquery"
+	"github.com/roboconf/workbench/internal/targetkeys"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/bind"
 	"github.com/roboconf/workbench/model/source"
@@ -195,6 +196,13 @@ func (w *writer) instanceProperties(owner syntax.Node) {
 	own(4, "count", "${1:2}")
 	own(5, "channels", "${1:label}")
 	w.snippet(6, langquery.KindProperty, "data.", "", w.explainInInstance("data."), w.dataText(there))
+	if c := w.types.Component(nameOf(owner)); c != nil && w.types.IsMachine(c) {
+		for _, k := range targetkeys.Machine {
+			if _, open := k.Prefix(); !open && !there["data."+model.DockerName(k.Name)] {
+				own(7, "data."+k.Name, stop(1, k.Example))
+			}
+		}
+	}
 	own(40, "instance-state", "${1:not_deployed}")
 	own(41, "instance-data", "${1:key} = ${2:value}")
 	w.overrides(owner, there)

@@ -133,7 +133,14 @@ func TestComplete(t *testing.T) {
 		{"nothing in comments", descriptor, "# na|", "", "name", ""},
 
 		{"handlers", target, "handler = |", "docker,iaas-ec2,kubernetes", "jclouds", "handler = docker"},
-		{"keys of the handler, required ones first", target, "id = a\nhandler = iaas-ec2\nname = b\n|", "ec2.endpoint,ec2.ami,ec2.secret.key,description", "docker.image,id", "ec2.endpoint = ec2.eu-west-1.amazonaws.com"},
+		{
+			"keys of the handler, required ones first", target, "id = a\nhandler = iaas-ec2\nname = b\n|",
+			"ec2.ami,ec2.endpoint,ec2.secret.key,description", "docker.image,id", "ec2.ami = ami-0123456789abcdef0",
+		},
+		{
+			"keys of every machine", target, "handler = docker\nmachine.volumes = data:/srv\nmachine.|",
+			"machine.packages,machine.ports,machine.volume-size.data", "machine.volumes", "machine.packages = python3",
+		},
 		{"keys of containers", target, "handler = docker\ndocker.p|", "docker.packages,docker.ports", "docker.volumes", "docker.packages = python3"},
 		{"TG-22 keys of volumes", target, "handler = iaas-ec2\nec2.use-block-storage = data, logs\nec2.ebs-size|", "ec2.ebs-size.data,ec2.ebs-size.logs", "ec2.ebs-size.", "ec2.ebs-size.data = 2"},
 		{"values", target, "handler = embedded\nscp.disable.host.validation = |", "true,false", "", ""},
@@ -245,7 +252,10 @@ func TestHover(t *testing.T) {
 		{"a key", descriptor, "na|me = x\n", "name", "identifier|required", "obligatoire"},
 		{"a legacy key", descriptor, "application-na|me = x\n", "application-name", "older name of `name`", "ancien nom"},
 		{"an export", descriptor, "name = x\ngraph-entry-point = main.graph\nexports-prefix = P\nexports = Server.po|rt as port\n", "Server.port as port", "imported by other applications as `P.port`|`8080`|answers people", "sous le nom `P.port`"},
-		{"a handler", target, "id = x\nhandler = iaas-|ec2\nec2.ami = y\n", "iaas-ec2", "Amazon EC2|Still missing: `ec2.endpoint`", "Il manque encore"},
+		{
+			"a handler", target, "id = x\nhandler = iaas-|ec2\nec2.ami = y\n", "iaas-ec2",
+			"Amazon EC2|Still missing: `ec2.instance.type`", "Il manque encore",
+		},
 		{"a key of it", target, "handler = iaas-ec2\nec2.ebs-si|ze.data = 3\n", "ec2.ebs-size.data", "size of the volume|`2`", "taille du volume"},
 		{"a key of another one", target, "handler = docker\nec2.a|mi = 3\n", "ec2.ami", "`docker` ignores it", "n'en tient pas compte"},
 		{"a secret", target, "handler = iaas-ec2\nec2.secret.k|ey = 3\n", "ec2.secret.key", "never the value itself", "jamais la valeur"},

@@ -45,7 +45,7 @@ func keysOf(handler string) []key {
 		list = append(list, keysFrom(targetkeys.Elsewhere)...)
 	}
 	if h.IsCloud() {
-		list = append(list, keysFrom(targetkeys.Boot)...)
+		list = append(list, keysFrom(append(slices.Clip(targetkeys.Boot), targetkeys.VolumeSize))...)
 	}
 	return list
 }
@@ -95,6 +95,8 @@ func (s *sheet) continuations(start string) (ends []string) {
 		list = s.Value("ec2.use-block-storage")
 	case strings.HasPrefix(start, "openstack."):
 		list = s.Value("openstack.use-block-storage")
+	case start == "machine.volume-size.":
+		return targetkeys.VolumeNames(s.Value("machine.volumes") + "," + s.Value(model.DockerVolumes))
 	case start == "hostkey.":
 		list = s.Value("embedded.ip")
 	case start == "docker.option.env.":
