@@ -55,6 +55,7 @@ type Config struct {
 	SharedHost bool
 	// Machine is the id with which the target marks the processes of the machine; "" for none.
 	Machine string
+	Setup   Setup
 
 	Heartbeat        time.Duration // 60 s when zero (LC-90)
 	ResyncGrace      time.Duration // two heartbeats when zero (LC-104)
@@ -218,6 +219,7 @@ func open(c Config) (*effectHandler, journal.Recovered, error) {
 	h := &effectHandler{
 		c: c, journal: j, blobs: blobs, watched: &journaledAgent{a: a}, deliveries: map[*messageEnvelope]bus.Delivery{},
 		disk: newTasks(), runs: make(chan agent.Run, 1), keepTempDir: tempDirKeeper(c.Environ),
+		setup: setupState{deadline: time.Now().Add(deviceTimeout)},
 	}
 	h.probes = &probes{tasks: newTasks(), h: h}
 	h.loop = eventloop.New(h.watched, h, eventloop.Options{Start: a.Start})

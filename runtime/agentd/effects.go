@@ -55,6 +55,7 @@ type effectHandler struct {
 	disk     *tasks // reads and writes files
 	probes   *probes
 	services plugin.Supervisor
+	setup    setupState
 }
 
 // journaledAgent is the state machine plus the data about each step that the journal needs.

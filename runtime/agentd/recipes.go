@@ -104,7 +104,13 @@ func (h *effectHandler) recipe(ctx context.Context, r agent.Run) plugin.Result {
 	if err := h.keepTempDir(); err != nil {
 		return plugin.Result{Error: err.Error()}
 	}
+	out := newOutputSender(r.ID, h.loop.Post)
+	defer out.end()
+	if result := h.setUp(ctx, r, out); result.Failed() {
+		return result
+	}
 	c := h.newCall(r)
+	c.Output = out.line
 	if err := h.writeFiles(ctx, p, c, r); err != nil || r.CopyOnly {
 		return failure(err)
 	}
@@ -175,11 +181,9 @@ func (h *effectHandler) limit(dir string, r agent.Run) (time.Duration, error) {
 // call runs the operation, and passes its output on.
 func (h *effectHandler) call(ctx context.Context, p plugin.Plugin, c *plugin.Call, r agent.Run) plugin.Result {
 	log := h.c.Log.With("path", r.View.Path, "operation", r.Op.String())
-	out := newOutputSender(r.ID, h.loop.Post)
 	file := &lateLog{folder: logfile.Folder{Path: h.c.path("logs")}, view: r.View, op: r.Op}
-	c.Output, c.Log, c.Warn = out.line, file.line, func(text string) { log.Warn(text) }
+	c.Log, c.Warn = file.line, func(text string) { log.Warn(text) }
 	result := h.execute(ctx, p, c, r)
-	out.end()
 	if err := file.close(result); err != nil {
 		log.Warn("save the output of a recipe", "error", err)
 	}

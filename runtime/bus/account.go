@@ -19,6 +19,9 @@ type Accounts interface {
 	Remove(ctx context.Context, name string) error
 }
 
+// TunnelAddress is where an agent reaches its broker through the SSH connection of its manager.
+const TunnelAddress = "127.0.0.1:28567"
+
 // Settings says how to connect to a broker. Agents get them in their user data (MS-43). Password and Key must not be
 // printed.
 type Settings struct {

@@ -13,6 +13,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+
+	"github.com/roboconf/workbench/runtime/target/userdata"
 )
 
 // place tries once to read the user data.
@@ -103,7 +105,11 @@ func (s *source) service(ctx context.Context) (machineData, error) {
 		return machineData{}, err
 	}
 	t := machineData{text: plain(text)}
-	for _, name := range []string{"public-ipv4", "local-ipv4"} {
+	names := []string{"public-ipv4", "local-ipv4"}
+	if _, joins, _ := userdata.ParseJoin(t.text); joins { // its manager names the public address if that is wanted
+		names = names[1:]
+	}
+	for _, name := range names {
 		if address, err := s.get(ctx, "/latest/meta-data/"+name, header); err == nil && strings.TrimSpace(address) != "" {
 			t.address = strings.TrimSpace(address)
 			break

@@ -35,11 +35,11 @@ func (s *source) join(ctx context.Context, j userdata.Join, dir string) (string,
 	defer client.CloseIdleConnections()
 	form := url.Values{"token": {j.Token}, "secret": {secret}}.Encode()
 	for n := 1; ; n++ {
-		text, refused, err := s.ask(ctx, client, j.URL+"/join", form)
+		text, err := s.ask(ctx, client, j.URL+"/join", form)
 		if err == nil {
 			return text, nil
 		}
-		if refused || n >= s.tries || ctx.Err() != nil {
+		if errors.Is(err, errRefused) || n >= s.tries || ctx.Err() != nil {
 			return "", fmt.Errorf("join the manager: %w", err)
 		}
 		select {
@@ -49,23 +49,68 @@ func (s *source) join(ctx context.Context, j userdata.Join, dir string) (string,
 	}
 }
 
-// ask sends one request. refused is true if another one would have the same answer.
-func (s *source) ask(ctx context.Context, client *http.Client, address, form string) (text string, refused bool, err error) {
+// keyAddress is the key of user data with the address that the agent announces.
+const keyAddress = userdata.AgentSetting + "ip-address-of-the-agent"
+
+// The pauses between the questions of a running agent for its address. They double.
+const firstRejoin, longestRejoin = time.Second, time.Minute
+
+// refreshAddress asks the manager for the address to announce, and returns the stored user data with it. A public
+// address changes when a machine stops. The agent starts without an answer too, because instances must come back after
+// a reboot while the manager is away.
+func (r *resolved) refreshAddress(ctx context.Context, from source, j userdata.Join) (string, error) {
+	from.tries = 1
+	answer, failure := from.join(ctx, j, r.values["data"])
+	stored, err := os.ReadFile(r.kept()) // only now, because a running agent stores a change of broker there
+	if err != nil || failure != nil {
+		r.unconfirmed = !errors.Is(failure, errRefused)
+		return string(stored), err
+	}
+	told, err := userdata.Keys(answer)
+	if err != nil {
+		return "", err
+	}
+	keys, err := userdata.Keys(string(stored))
+	if err != nil || keys[keyAddress] == told[keyAddress] {
+		return string(stored), err
+	}
+	var text strings.Builder
+	for line := range strings.Lines(string(stored)) {
+		if !strings.HasPrefix(line, keyAddress) {
+			text.WriteString(line)
+		}
+	}
+	for line := range strings.Lines(answer) {
+		if strings.HasPrefix(line, keyAddress) {
+			text.WriteString(line)
+		}
+	}
+	return text.String(), keepPrivate(r.kept(), text.String())
+}
+
+// errRefused is the answer of a manager that does not accept the token, now or later.
+var errRefused = errors.New("403 Forbidden")
+
+// ask sends one request.
+func (s *source) ask(ctx context.Context, client *http.Client, address, form string) (string, error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, address, strings.NewReader(form))
 	if err != nil {
-		return "", true, err
+		return "", err
 	}
 	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	answer, err := client.Do(r)
 	if err != nil {
-		return "", false, err
+		return "", err
 	}
 	defer answer.Body.Close()
-	text, err = limited(answer.Body)
-	if err == nil && answer.StatusCode != http.StatusOK {
-		err = fmt.Errorf("%s: %s", answer.Status, strings.TrimSpace(text))
+	text, err := limited(answer.Body)
+	switch {
+	case answer.StatusCode == http.StatusForbidden:
+		return "", fmt.Errorf("%w: %s", errRefused, strings.TrimSpace(text))
+	case err == nil && answer.StatusCode != http.StatusOK:
+		return "", fmt.Errorf("%s: %s", answer.Status, strings.TrimSpace(text))
 	}
-	return text, answer.StatusCode == http.StatusForbidden, err
+	return text, err
 }
 
 // ownSecret returns the secret by which the manager knows this machine again. It is stored before it is used.

@@ -16,6 +16,7 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	"github.com/roboconf/workbench/internal/atomicfile"
 	"github.com/roboconf/workbench/internal/procmark"
@@ -116,13 +117,19 @@ func (p *Program) once(ctx context.Context, args arguments) (again bool, err err
 	return <-changed && ctx.Err() == nil, err
 }
 
-// watch stops the agent if its settings have changed after a request to reload them. It reports whether they have.
+// watch stops the agent if its settings have changed after a request to reload them, or when the manager confirms its
+// address late. It reports whether they have.
 func (p *Program) watch(ctx context.Context, stop context.CancelFunc, args arguments, now *resolved) bool {
-	for {
+	for unconfirmed, pause := now.unconfirmed, firstRejoin; ; pause = min(2*pause, longestRejoin) {
+		var retry <-chan time.Time
+		if unconfirmed {
+			retry = time.After(pause)
+		}
 		select {
 		case <-ctx.Done():
 			return false
 		case <-p.Again:
+		case <-retry:
 		}
 		next, err := p.resolve(ctx, args)
 		if err != nil {
@@ -133,6 +140,7 @@ func (p *Program) watch(ctx context.Context, stop context.CancelFunc, args argum
 			stop()
 			return true
 		}
+		unconfirmed = next.unconfirmed
 	}
 }
 
@@ -144,6 +152,8 @@ type resolved struct {
 	reset  bool
 	file   string // the settings file; "" for none
 	source string // first line of the stored user data after a change of broker, see movedFrom
+	// unconfirmed is set if the manager could not be asked for the address of this machine.
+	unconfirmed bool
 
 	used atomic.Pointer[bus.Settings] // the broker after a change; nil while the agent uses that of data
 }
@@ -254,15 +264,20 @@ func (r *resolved) userData(ctx context.Context) (map[string]string, error) {
 }
 
 // keep stores a copy of the user data for times when the source cannot be read. If the agent has joined its manager, or changed
-// its broker, since this user data was first read, the stored copy stays.
+// its broker, since this user data was first read, the stored copy stays, except for the address.
 func (r *resolved) keep(ctx context.Context, from *source, text string) (string, error) {
 	r.source = movedFrom(text)
+	j, joins, err := userdata.ParseJoin(text)
+	if err != nil {
+		return "", err
+	}
 	if before, err := os.ReadFile(r.kept()); err == nil && strings.HasPrefix(string(before), r.source) {
+		if joins {
+			return r.refreshAddress(ctx, *from, j)
+		}
 		return string(before), nil
 	}
-	if j, is, err := userdata.ParseJoin(text); err != nil {
-		return "", err
-	} else if is {
+	if joins {
 		if text, err = from.join(ctx, j, r.values["data"]); err != nil {
 			return "", err
 		}
@@ -297,6 +312,7 @@ func keepPrivate(path, text string) error {
 func (r *resolved) identity() error {
 	c := &r.config
 	c.Domain, c.App, c.Scope = r.data.Domain, r.data.App, r.data.Scope
+	c.Setup.Packages, c.Setup.Folders = r.data.Packages, r.data.Folders
 	if len(r.data.Broker.Addresses) == 0 {
 		return errors.New("the broker is missing: use the setting --broker or user data")
 	}
@@ -350,6 +366,7 @@ func (p *Program) agent(r *resolved) (c agentd.Config, end func(), err error) {
 	c.Plugins = plugin.NewRegistry(script.New(), puppet.New(puppet.Options{}), file.New(file.Options{}), logger.New(c.Log))
 	if on, _ := scalar.Bool(r.values["simulate-plugins"]); on { // config reports an invalid value
 		c.Probes = false // they would look at what no recipe has started
+		c.Setup = agentd.Setup{}
 		c.Plugins, c.Any = nil, mock.New("any", mock.Options{File: r.values["simulation"], Log: c.Log})
 	}
 	return c, func() { _ = out.Close() }, nil

@@ -12,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/model/scalar"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/agentd"
+	"github.com/roboconf/workbench/runtime/plugin/mounts"
 	"github.com/roboconf/workbench/runtime/target/userdata"
 )
 
@@ -39,6 +40,7 @@ func settings() []setting {
 		{name: "data", value: "/var/lib/roboconf-agent", help: "folder of the agent"},
 		{name: "ip-address-of-the-agent", help: "address of this machine for other machines; detected when empty"},
 		{name: "network-interface", help: "network interface with that address; when empty or unknown, the one that reaches the broker"},
+		{name: userdata.VolumesSetting, help: "devices to mount before recipes: NAME:FOLDER:DEVICE, separated by commas"},
 		{name: "simulate-plugins", value: "false", help: "simulate recipes instead of running them"},
 		{name: "simulation", help: "file with the durations and failures of simulated recipes; roboconf up writes it"},
 		{name: "heartbeat", value: "60s", help: "period of heartbeats"},
@@ -188,6 +190,10 @@ func (v values) config() (agentd.Config, error) {
 			}
 			c.RunAs[strings.ToLower(installer)] = user
 		}
+	}
+	var err error
+	if c.Setup.Volumes, err = mounts.Parse(v[userdata.VolumesSetting]); err != nil {
+		r.reject(userdata.VolumesSetting, err.Error())
 	}
 	r.flag("simulate-plugins")
 	r.flag("override-properties-with-user-data")

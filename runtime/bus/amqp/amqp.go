@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"slices"
 	"time"
 
 	"github.com/roboconf/workbench/runtime/bus"
@@ -47,6 +48,10 @@ type Config struct {
 	Log    *slog.Logger // nil disables logging
 }
 
+// tunnelPause is the longest pause between two attempts to connect to a tunnel. They never leave the machine while the
+// manager is away, and a user waits for the first one after its return.
+const tunnelPause = 2 * time.Second
+
 // Client is a bus.Bus over AMQP.
 type Client = reconnect.Client
 
@@ -55,6 +60,9 @@ func Open(cfg Config, id bus.Identity, l bus.Listener) (*Client, error) {
 	d, err := newDialer(cfg, id)
 	if err != nil {
 		return nil, fmt.Errorf("open the bus of %s: %w", clientName(id), err)
+	}
+	if cfg.Pace.Longest == 0 && slices.Equal(cfg.Settings.Addresses, []string{bus.TunnelAddress}) {
+		cfg.Pace.Longest = tunnelPause
 	}
 	warning := ""
 	if cfg.Settings.TLS && cfg.Settings.Insecure {

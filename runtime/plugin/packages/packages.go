@@ -1,4 +1,4 @@
-// Package packages installs the Debian packages of a recipe.
+// Package packages installs the Debian packages of a recipe or a machine.
 package packages
 
 import (
@@ -50,9 +50,9 @@ func (s System) Install(ctx context.Context, c *plugin.Call) plugin.Result {
 		return plugin.Result{Error: "this host lacks packages, and nothing is installed on it for a machine; " +
 			"use containers, or run: sudo apt-get install " + names}
 	case os.Getuid() != 0 && s.Root == "":
-		err = errors.New("only root can do that; start the agent as root, or run there: sudo apt-get install " + names)
+		err = errors.New("only root can do that; give its account sudo (embedded.sudo.password, if that asks for one), " +
+			"or run there: sudo apt-get install " + names)
 	default:
-		c.Print("installing " + names)
 		err = s.install(ctx, c, missing)
 	}
 	if err != nil {
@@ -61,7 +61,31 @@ func (s System) Install(ctx context.Context, c *plugin.Call) plugin.Result {
 	return plugin.Result{}
 }
 
+// InstallForMachine installs those packages of a machine that are missing. Where that is impossible it only warns,
+// because the system may have the programs from elsewhere.
+func (s System) InstallForMachine(ctx context.Context, c *plugin.Call, wanted []string) error {
+	missing, err := s.missing(wanted)
+	names := strings.Join(missing, " ")
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		c.Warning("this system has no apt; it must have the programs of: " + names)
+		return nil
+	case err != nil:
+	case len(missing) == 0:
+	case s.Shared, os.Getuid() != 0 && s.Root == "":
+		c.Warning("the agent may not install packages; run there: sudo apt-get install " + names)
+	default:
+		err = s.install(ctx, c, missing)
+	}
+	if err != nil {
+		return fmt.Errorf("install the packages of the machine, %s: %w", names, err)
+	}
+	return nil
+}
+
+// install runs apt-get.
 func (s System) install(ctx context.Context, c *plugin.Call, names []string) (err error) {
+	c.Print("installing " + strings.Join(names, " "))
 	cmd := process.Of(c)
 	if cmd.Path, err = exec.LookPath("sh"); err != nil {
 		return err

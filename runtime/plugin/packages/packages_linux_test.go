@@ -50,9 +50,34 @@ func TestInstall(t *testing.T) {
 			t.Errorf("%+v gives %q", c, got)
 		}
 	}
+	testInstallForMachine(t, root)
 	enabled, _ := os.ReadDir(root + "/" + units)
 	programs, _ := os.ReadDir(root + "/usr/sbin")
 	if len(enabled) != 1 || enabled[0].Name() != "old.service" || len(programs) != 1 {
 		t.Errorf("left %v and %v", enabled, programs)
+	}
+}
+
+func testInstallForMachine(t *testing.T, root string) {
+	for _, c := range []struct {
+		system         System
+		packages, want string
+	}{
+		{System{Root: root}, "a b", ""},
+		{System{Root: root}, "a d", "policy 101 for d"},
+		{System{Root: root, Shared: true}, "d", "warning: the agent may not install packages; run there: " +
+			"sudo apt-get install d"},
+		{System{Root: root + "/usr"}, "a", "warning: this system has no apt; it must have the programs of: a"},
+		{System{Root: root}, "cancelled", "install the packages of the machine, cancelled: apt-get: exit code 143"},
+	} {
+		got := ""
+		call := &plugin.Call{Dir: root, Environ: []string{"PATH=" + root + "/usr/sbin:/usr/bin:/bin"}}
+		call.Output, call.Warn = func(l plugin.Line) { got = l.Text }, func(text string) { got = "warning: " + text }
+		if err := c.system.InstallForMachine(t.Context(), call, strings.Fields(c.packages)); err != nil {
+			got = err.Error()
+		}
+		if got != c.want {
+			t.Errorf("%+v gives %q", c, got)
+		}
 	}
 }

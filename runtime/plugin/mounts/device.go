@@ -1,0 +1,114 @@
+package mounts
+
+import (
+	"cmp"
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+)
+
+const (
+	// otherNames is how long only the first name of a device counts. The kernel gives a later one to any disk.
+	otherNames = 10 * time.Second
+	pause      = 250 * time.Millisecond
+)
+
+// await returns the device of a volume, without links. It waits until the device appears, at most for patience.
+func await(ctx context.Context, names []string, patience time.Duration) (string, error) {
+	for begun := time.Now(); ; {
+		waited, candidates := time.Since(begun), names[:1]
+		if waited >= otherNames {
+			candidates = names
+		}
+		for _, name := range candidates {
+			if device, err := filepath.EvalSymlinks(name); err == nil {
+				return device, nil
+			}
+		}
+		if waited >= max(patience, otherNames) {
+			return "", fmt.Errorf("the machine has no device %s; see in its cloud that the volume is attached, "+
+				"then push again", strings.Join(names, " or "))
+		}
+		select {
+		case <-ctx.Done():
+			return "", context.Cause(ctx)
+		case <-time.After(pause):
+		}
+	}
+}
+
+// nothingFound is the exit code of blkid for a device without a signature, and for one that it cannot read (blkid(8)).
+const nothingFound = 2
+
+// isBlank decides from the result of "blkid -p -o export" whether a device has no signature. It returns an error unless
+// the device is blank or holds exactly one file system.
+func isBlank(exitCode int, output string) (bool, error) {
+	if output = strings.TrimSpace(output); exitCode == nothingFound && output == "" {
+		return true, nil
+	}
+	if exitCode != 0 {
+		return false, fmt.Errorf("what it holds is not known: blkid ends with exit code %d: %s", exitCode, output)
+	}
+	found := map[string]string{}
+	for line := range strings.Lines(output) {
+		key, value, _ := strings.Cut(strings.TrimSpace(line), "=")
+		found[key] = value
+	}
+	switch {
+	case found["USAGE"] == "filesystem":
+		return false, nil
+	case found["PTTYPE"] != "":
+		return false, errors.New("it holds a partition table, not a file system")
+	}
+	return false, fmt.Errorf("it holds %s, not a file system", cmp.Or(found["TYPE"], "something unknown"))
+}
+
+// The first copy of the superblock of ext4 with blocks of 4 KiB, and two of its fields: s_magic and s_block_group_nr
+// (Linux, Documentation/filesystems/ext4/super.rst).
+const (
+	backupSuperblock         = 128 << 20
+	magicOffset, groupOffset = 0x38, 0x5a
+	ext4Magic                = 0xef53
+)
+
+// confirmBlank returns an error if blkid may have missed something: the device cannot be read, or its file system has
+// lost its first block. A new volume need not consist of zeros, because an encrypted one reads as random data.
+func confirmBlank(device io.ReaderAt, size int64) error {
+	block := make([]byte, 1<<20)
+	for _, offset := range []int64{0, max(0, size-int64(len(block)))} { // signatures are at both ends
+		if _, err := device.ReadAt(block, offset); err != nil {
+			return fmt.Errorf("it cannot be read: %w", err)
+		}
+	}
+	if size < backupSuperblock+int64(len(block)) {
+		return nil
+	}
+	if _, err := device.ReadAt(block, backupSuperblock); err != nil {
+		return fmt.Errorf("it cannot be read: %w", err)
+	}
+	field := binary.LittleEndian.Uint16
+	if field(block[magicOffset:]) == ext4Magic && field(block[groupOffset:]) == 1 {
+		return errors.New("it holds a damaged file system; repair that with e2fsck, or remove the volume")
+	}
+	return nil
+}
+
+// confirmBlankFile is confirmBlank for a path.
+func confirmBlankFile(device string) error {
+	f, err := os.Open(device)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	size, err := f.Seek(0, io.SeekEnd)
+	if err != nil {
+		return err
+	}
+	return confirmBlank(f, size)
+}

@@ -1,0 +1,185 @@
+package mounts
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+)
+
+// stagingDir holds a volume while it is filled. It is outside of the agent's folder, which is removed with all in it.
+const stagingDir = "/run/roboconf-volume"
+
+// Mount mounts the volumes that are not mounted yet, in the order of Parse. It waits for each device at most for
+// patience, and formats only blank ones. It may be repeated, also after an interruption.
+func Mount(ctx context.Context, volumes []Volume, patience time.Duration, progress func(string)) error {
+	for i, v := range volumes {
+		err := checkFolder(v, volumes[:i])
+		if err == nil {
+			err = mount(ctx, v, volumes, patience, progress)
+		}
+		if err != nil {
+			return fmt.Errorf("mount the volume %s at %s: %w", v.Name, v.Folder, err)
+		}
+	}
+	return nil
+}
+
+// checkFolder refuses a volume that would hide another one.
+func checkFolder(v Volume, earlier []Volume) error {
+	for _, other := range earlier {
+		if other.Folder == v.Folder && other.Name != v.Name {
+			return fmt.Errorf("the volume %s has that folder too", other.Name)
+		}
+	}
+	return nil
+}
+
+func mount(ctx context.Context, v Volume, all []Volume, patience time.Duration, progress func(string)) error {
+	if _, err := os.Stat(v.Devices[0]); err != nil {
+		progress("waiting for the device of the volume " + v.Name)
+	}
+	device, err := await(ctx, v.Devices, patience)
+	if err != nil {
+		return err
+	}
+	table, err := os.ReadFile("/proc/self/mounts")
+	if err != nil {
+		return err
+	}
+	at := foldersOf(string(table), device, resolve)
+	if slices.Contains(at, resolve(v.Folder)) {
+		return nil
+	}
+	for _, folder := range at {
+		own := func(other Volume) bool { return other.Name == v.Name && resolve(other.Folder) == folder }
+		if folder == resolve(stagingDir) {
+			err = run(ctx, "umount", stagingDir)
+		} else if !slices.ContainsFunc(all, own) {
+			err = fmt.Errorf("%s is in use at %s", device, folder)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if err := format(ctx, device, progress); err != nil {
+		return err
+	}
+	if err := fill(ctx, device, v.Folder); err != nil {
+		return err
+	}
+	progress(fmt.Sprintf("mounting the volume %s (%s) at %s", v.Name, device, v.Folder))
+	return run(ctx, "mount", device, v.Folder)
+}
+
+// resolve returns a path without links, or as it is if it does not exist.
+func resolve(name string) string {
+	if resolved, err := filepath.EvalSymlinks(name); err == nil {
+		return resolved
+	}
+	return name
+}
+
+// foldersOf returns where a device is mounted, from a table in the format of fstab(5).
+func foldersOf(table, device string, resolve func(string) string) (folders []string) {
+	unescape := strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`).Replace
+	for line := range strings.Lines(table) {
+		fields := strings.Fields(line)
+		if len(fields) > 1 && filepath.IsAbs(fields[0]) && resolve(unescape(fields[0])) == device {
+			folders = append(folders, unescape(fields[1]))
+		}
+	}
+	return folders
+}
+
+// format makes a file system on a blank device. It returns an error if the device has anything but a file system.
+func format(ctx context.Context, device string, progress func(string)) error {
+	output, err := command(ctx, "blkid", "-p", "-o", "export", device).CombinedOutput()
+	exitCode := 0
+	if exit, ran := errors.AsType[*exec.ExitError](err); ran {
+		exitCode = exit.ExitCode()
+	} else if err != nil {
+		return err
+	}
+	blank, err := isBlank(exitCode, string(output))
+	if blank {
+		err = confirmBlankFile(device)
+	}
+	if err != nil {
+		return fmt.Errorf("%s is left as it is, because %w", device, err)
+	}
+	if !blank {
+		return nil
+	}
+	progress("formatting " + device + ", which is blank")
+	// It is not cancelled, because half a file system would look like a damaged one.
+	return run(context.WithoutCancel(ctx), "mkfs.ext4", "-q", "-b", "4096", "-m", "0", device)
+}
+
+// fill gives an empty volume the content, the owner and the mode of its folder, as container engines do.
+func fill(ctx context.Context, device, folder string) (err error) {
+	if err := errors.Join(os.MkdirAll(folder, 0o755), os.MkdirAll(stagingDir, 0o700)); err != nil {
+		return err
+	}
+	if err := run(ctx, "mount", device, stagingDir); err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, run(context.WithoutCancel(ctx), "umount", stagingDir)) }()
+	return copyIfEmpty(ctx, folder, stagingDir)
+}
+
+// incomplete is the file that marks a volume while it is filled. No recipe has used such a volume.
+const incomplete = ".roboconf-incomplete"
+
+// copyIfEmpty copies a folder to the root of a volume, unless that has data.
+func copyIfEmpty(ctx context.Context, folder, root string) error {
+	// Databases refuse a folder that is not empty. e2fsck makes this one again when it has something for it.
+	if lost := filepath.Join(root, "lost+found"); isEmptyDir(lost) {
+		if err := os.Remove(lost); err != nil {
+			return err
+		}
+	}
+	mark := filepath.Join(root, incomplete)
+	if _, err := os.Lstat(mark); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	} else if err != nil && !isEmptyDir(root) {
+		return nil
+	}
+	if err := os.WriteFile(mark, nil, 0o600); err != nil {
+		return err
+	}
+	for _, step := range [][]string{{"sync", "-f", root}, {"cp", "-afx", folder + "/.", root}, {"sync", "-f", root}} {
+		if err := run(ctx, step[0], step[1:]...); err != nil {
+			return err
+		}
+	}
+	return os.Remove(mark)
+}
+
+func isEmptyDir(name string) bool {
+	entries, err := os.ReadDir(name)
+	return err == nil && len(entries) == 0
+}
+
+func command(ctx context.Context, program string, arguments ...string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, program, arguments...)
+	cmd.Env = []string{"LC_ALL=C", "PATH=" + os.Getenv("PATH")}
+	return cmd
+}
+
+// run runs a program. Its error has the output.
+func run(ctx context.Context, program string, arguments ...string) error {
+	output, err := command(ctx, program, arguments...).CombinedOutput()
+	if text := strings.Join(strings.Fields(string(output)), " "); err != nil && text != "" {
+		return fmt.Errorf("%s: %s", program, strings.TrimPrefix(text, program+": "))
+	} else if err != nil {
+		return fmt.Errorf("%s: %w", program, err)
+	}
+	return nil
+}

@@ -1,0 +1,44 @@
+// Package mounts mounts the block volumes of a machine at their folders.
+package mounts
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+)
+
+// Volume is a block device that holds a folder.
+type Volume struct {
+	Name, Folder string
+	Devices      []string // the paths at which it may appear, the most certain first
+}
+
+// Format returns volumes as the value of a setting: "NAME:FOLDER:DEVICE DEVICE, ...".
+func Format(volumes []Volume) string {
+	items := make([]string, len(volumes))
+	for i, v := range volumes {
+		items[i] = v.Name + ":" + v.Folder + ":" + strings.Join(v.Devices, " ")
+	}
+	return strings.Join(items, ", ")
+}
+
+// Parse is the inverse of Format. It sorts the volumes so that one inside the folder of another comes after that.
+func Parse(text string) (volumes []Volume, err error) {
+	relative := func(name string) bool { return !path.IsAbs(name) || path.Clean(name) != name || name == "/" }
+	for item := range strings.SplitSeq(text, ",") {
+		if item = strings.TrimSpace(item); item == "" {
+			continue
+		}
+		name, rest, _ := strings.Cut(item, ":")
+		folder, devices, _ := strings.Cut(rest, ":")
+		v := Volume{name, folder, strings.Fields(devices)}
+		if name == "" || strings.Contains(name, "/") || relative(folder) || len(v.Devices) == 0 ||
+			slices.ContainsFunc(v.Devices, relative) {
+			return nil, fmt.Errorf("has %q, which is not NAME:FOLDER:DEVICE", item)
+		}
+		volumes = append(volumes, v)
+	}
+	slices.SortStableFunc(volumes, func(a, b Volume) int { return strings.Compare(a.Folder, b.Folder) })
+	return volumes, nil
+}
