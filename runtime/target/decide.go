@@ -213,6 +213,9 @@ func (d *decider) look() {
 // waits returns an act, or gives up if the phase exceeded its limit.
 func (d *decider) waits(a Act, after, limit time.Duration, what string) Decision {
 	if lasted := d.now.Sub(d.c.Since); lasted > limit {
+		if activity := d.c.Seen.Activity; activity != "" {
+			what += "; it was still " + activity
+		}
 		return d.giveUp(Timeout, fmt.Sprintf("waited %s, the limit, for %s", short(limit), what), nil)
 	}
 	return d.next(a, after, "waits for "+what)
@@ -242,7 +245,11 @@ func (d *decider) up() Decision {
 		}
 		return d.waits(ActAdvance, 0, d.l.Stopped, what)
 	case Running:
-		return d.waits(ActAdvance, 0, d.l.Finish, "the machine to be ready")
+		what := "the machine to be ready"
+		if m.Activity != "" {
+			what += " (" + m.Activity + ")"
+		}
+		return d.waits(ActAdvance, 0, d.l.Finish, what)
 	case Failing:
 		return d.giveUp(Other, "the machine cannot run: "+reason(m), nil)
 	default: // Deleting

@@ -11,12 +11,30 @@ type Priced interface {
 	Parts(properties map[string]string) []Part
 }
 
+// PartsReader is implemented by handlers that have to ask for some parts, such as the size of the disk of an image.
+type PartsReader interface {
+	// ReadParts returns what Parts does, with the sizes that it does not know. It only reads.
+	ReadParts(ctx context.Context, properties map[string]string) ([]Part, error)
+}
+
+// PriceFetcher is implemented by handlers whose provider publishes its prices.
+type PriceFetcher interface {
+	// FetchPrices returns today's prices of some parts. With an error, it returns those that it could read.
+	FetchPrices(ctx context.Context, properties map[string]string, parts []Part) (Prices, error)
+}
+
+// Prices are what a provider charges: for a volume by GB and month, for other parts by the hour.
+type Prices struct {
+	Currency string
+	Of       map[Part]float64
+}
+
 // Part is something with a price.
 type Part struct {
 	Kind  PartKind
 	Name  string // as in price lists: "t3.small", "gp3"
 	Place string // the region
-	GB    int    // of a volume
+	GB    int    // of a volume; 0 if it is not known
 }
 
 // PartKind is what a part is.
@@ -43,7 +61,8 @@ type Usage struct {
 	Limit, Used, Each int // Each is what one machine takes; a negative Limit is none
 }
 
-// Cleaner is implemented by handlers that create more than machines: volumes, addresses, network cards (TG-143).
+// Cleaner is implemented by handlers that create more than machines: volumes, addresses, network cards, security
+// groups, networks (TG-143). The key of what several machines share has no Scope.
 type Cleaner interface {
 	// Leftovers returns what has the labels of a domain, or of any when domain is "", but belongs to no machine that exists, the last one of each kind
 	// to be removed last.
@@ -71,6 +90,7 @@ type Comparer interface {
 // Relabeler is implemented by handlers that can change the labels of a machine.
 type Relabeler interface {
 	// Relabel gives a machine that exists the labels of its Spec: somebody removed them, or it expires at another time.
+	// It also brings its own firewall and the effect of EndsItself in line with the Spec.
 	Relabel(ctx context.Context, s Spec) error
 }
 

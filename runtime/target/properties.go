@@ -162,8 +162,8 @@ func (r *Reader) Unknown() []Finding {
 	for _, key := range slices.Sorted(maps.Keys(r.properties)) {
 		switch {
 		case slices.Contains([]string{"id", "handler", "name", "description", "machine.id", "ip.address", "target.acquired", "running.from", "last.problem", Expires, AddressKey, NetworkKey}, key):
-		case r.about.UserData > 0 && slices.Contains([]string{UserDataFormat, UserDataExtra, AgentInstall}, key):
-		case strings.HasPrefix(key, "wait."), strings.HasPrefix(key, "application."):
+		case r.about.UserData > 0 && slices.Contains([]string{UserDataFormat, UserDataExtra, AgentInstall, ConnectKey, AllowKey}, key):
+		case strings.HasPrefix(key, "wait."), strings.HasPrefix(key, "application."), strings.HasPrefix(key, "machine."):
 		case !r.about.knows(key):
 			all = append(all, Finding{Key: key, Text: "is not read by " + r.about.Handler})
 		}

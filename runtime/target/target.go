@@ -50,6 +50,10 @@ type Spec struct {
 	// their values in Properties. Secrets are the values of the references.
 	References map[string]string
 	Secrets    []string
+	// PublicKey is the SSH key of the manager, for clouds that demand one; "" unless OverSSH. UserData install it too.
+	PublicKey string
+	// EndsItself is set if the machine powers off at its end, so the cloud should remove it then if it can.
+	EndsItself bool
 }
 
 // Phase is the state of a machine.
@@ -76,12 +80,14 @@ type Machine struct {
 	Key     Key
 	ID      string
 	Phase   Phase
-	Address string // "" when not known
+	Address string // the public one if there is one; "" when not known
 	Reason  string // why it failed, stopped or is gone, as the infrastructure reports it
 	Origin  Origin // only known of machines that List returns
 	// Published lists ports that are also open on the host of the machine, such as 127.0.0.1:8080->80, separated by
 	// spaces.
 	Published string
+	// Activity says what a machine that is not ready is waiting for, for users: "booting"; "" if Phase says it all.
+	Activity string
 }
 
 // Description describes a handler and its properties.
@@ -91,6 +97,8 @@ type Description struct {
 	Nested     bool // machines may contain machines (TG-35)
 	Properties []Property
 	UserData   int // the most bytes of user data, which may be compressed; 0 if machines do not boot from them
+	// AfterPowerOff says what becomes of a machine with Spec.EndsItself, and what still costs. It follows "machines".
+	AfterPowerOff string
 }
 
 // Property is one key that a handler reads.

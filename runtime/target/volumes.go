@@ -85,3 +85,13 @@ func (s Spec) ChooseVolume(named []Volume, kept bool) *Volume {
 	}
 	return nil
 }
+
+// VolumeAttacher is implemented by handlers that can provide the volumes of a model, see VolumesKey.
+type VolumeAttacher interface {
+	// AddVolume adds the keys of a kept volume to the properties of a machine, with a name and a device of its own.
+	// Keys that the properties have for a volume of that name stay. It needs no network.
+	AddVolume(properties map[string]string, name string, gb int)
+	// Devices returns the paths at which that volume may appear in the machine, the most certain first; nil while it
+	// is not attached.
+	Devices(ctx context.Context, s Spec, name string) ([]string, error)
+}

@@ -7,6 +7,9 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
+// tooManySteps ends a test whose operation never does.
+const tooManySteps = 120
+
 // restarts uses a new handler for each call, to prove that handlers keep no state (TG-111).
 func restarts(b *bench) {
 	s := b.spec("/vm", 1)
@@ -25,7 +28,6 @@ func restarts(b *bench) {
 // cuts kills a process before each step of each operation. Another process must then create or destroy the machine
 // completely.
 func cuts(b *bench) {
-	const tooMany = 60
 	for _, c := range []struct {
 		op   Op
 		goal target.Goal
@@ -33,8 +35,8 @@ func cuts(b *bench) {
 		b.Run(fmt.Sprintf("%s, then %s", c.op, c.goal), func(t *testing.T) {
 			in := &bench{T: t, Fixture: b.Fixture}
 			for n := 0; ; n++ {
-				if n == tooMany {
-					t.Fatalf("%s has more than %d steps", c.op, tooMany)
+				if n == tooManySteps {
+					t.Fatalf("%s has more than %d steps", c.op, tooManySteps)
 				}
 				if !in.cut(n, c.op, c.goal) {
 					return

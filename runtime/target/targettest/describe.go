@@ -32,7 +32,8 @@ func describes(b *bench) {
 		}
 	}
 	for key := range b.Properties {
-		if !slices.ContainsFunc(d.Properties, func(p target.Property) bool { return covers(p, key) }) {
+		common := key == target.ConnectKey || key == target.AllowKey || strings.HasPrefix(key, "machine.")
+		if !common && !slices.ContainsFunc(d.Properties, func(p target.Property) bool { return covers(p, key) }) {
 			b.Errorf("a machine needs the property %s, which is not described", key)
 		}
 	}

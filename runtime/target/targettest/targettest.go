@@ -43,6 +43,9 @@ type Fixture struct {
 	KeptVolume map[string]string
 	// DropFilters makes the lists of the infrastructure ignore their filters. It is nil if they have none.
 	DropFilters func(t *testing.T)
+	// Open returns what the firewall of a machine lets in from outside its deployment, in any order, such as
+	// "22 from 192.0.2.0/24" and "53/udp from 0.0.0.0/0". It is nil if the handler creates no firewall.
+	Open func(t *testing.T, m target.Machine) []string
 }
 
 // Op is an operation that Dying interrupts.
@@ -53,6 +56,8 @@ const (
 	OpCreate  Op = "create"
 	OpAdvance Op = "advance"
 	OpDestroy Op = "destroy"
+	OpRelabel Op = "relabel"
+	OpClean   Op = "clean" // removes the leftovers of the deployment that are not kept
 )
 
 // Do executes an operation. The process of Dying calls it.
@@ -68,8 +73,26 @@ func Do(ctx context.Context, h target.Handler, op Op, s target.Spec) error {
 		}
 	case OpDestroy:
 		err = h.Destroy(ctx, s)
+	case OpRelabel:
+		err = h.(target.Relabeler).Relabel(ctx, s)
+	case OpClean:
+		err = clean(ctx, h.(target.Cleaner), s)
 	default:
 		err = fmt.Errorf("unknown operation %q", op)
+	}
+	return err
+}
+
+// clean tries to remove each leftover once. What is still in use stays.
+func clean(ctx context.Context, cleaner target.Cleaner, s target.Spec) error {
+	all, err := cleaner.Leftovers(ctx, s.Properties, s.Key.Domain)
+	for _, l := range all {
+		if err != nil || l.Kept {
+			continue
+		}
+		if err = cleaner.Remove(ctx, s.Properties, l); target.ClassOf(err) == target.Conflict && target.MayRetry(err) {
+			err = nil
+		}
 	}
 	return err
 }
@@ -112,6 +135,8 @@ func Run(t *testing.T, fresh func(t *testing.T) Fixture) {
 		{"TG-143 machines of others stay", sparesMachines},
 		{"TG-143 volumes of others stay", only(f.KeptVolume != nil, sparesVolumes)},
 		{"TG-22 a kept volume has one owner", only(f.KeptVolume != nil, keepsVolumes)},
+		{"only SSH and published ports are open", only(f.Open != nil, firewalls)},
+		{"TG-120 cut while a firewall changes", only(f.Open != nil && f.Dying != nil, firewallCuts)},
 	} {
 		if part.test == nil {
 			t.Logf("does not apply: %s", part.name)
@@ -218,6 +243,7 @@ func (b *bench) nothingLeft() {
 	b.Helper()
 	b.list(0)
 	b.until("deleted resources to disappear", func() error {
+		b.removeShared()
 		if left := b.Left(b.T); len(left) > 0 {
 			return fmt.Errorf("left behind: %s", strings.Join(left, ", "))
 		}

@@ -37,6 +37,9 @@ const (
 	keyInsecure = rabbit + "ssl.insecure"
 	keyQueues   = rabbit + "queue.type" // quorum or classic
 
+	keyPackages = "machine.packages" // separated by commas
+	keyFolders  = "machine.folders"  // separated by commas
+
 	// The prefix of agent settings.
 	agentPrefix = "agent."
 	// The prefix of the keys that contain embedded files as base64.
@@ -85,6 +88,8 @@ func Format(d Data) string {
 	if s.Quorum {
 		put(keyQueues, "quorum")
 	}
+	put(keyPackages, strings.Join(d.Packages, ","))
+	put(keyFolders, strings.Join(d.Folders, ","))
 	for _, key := range slices.Sorted(maps.Keys(d.Agent)) {
 		if key != "" {
 			b.WriteString(property(agentPrefix+key, d.Agent[key]))
@@ -168,11 +173,7 @@ func (p *parsed) data() Data {
 	} else if d.Scope[0] != '/' || strings.HasSuffix(d.Scope, "/") || strings.Contains(d.Scope, "//") {
 		p.reject(keyScope, "is not the path of an instance, such as /vm")
 	}
-	for address := range strings.SplitSeq(p.keys[keyServer], ",") {
-		if address = strings.TrimSpace(address); address != "" {
-			d.Broker.Addresses = append(d.Broker.Addresses, address)
-		}
-	}
+	d.Broker.Addresses, d.Packages, d.Folders = p.list(keyServer), p.list(keyPackages), p.list(keyFolders)
 	p.stores(&d.Broker)
 	for _, key := range slices.Sorted(maps.Keys(p.keys)) {
 		if name, ours := strings.CutPrefix(key, agentPrefix); ours && name != "" {
@@ -183,6 +184,16 @@ func (p *parsed) data() Data {
 		}
 	}
 	return d
+}
+
+// list returns the items of a value with commas.
+func (p *parsed) list(key string) (items []string) {
+	for item := range strings.SplitSeq(p.keys[key], ",") {
+		if item = strings.TrimSpace(item); item != "" {
+			items = append(items, item)
+		}
+	}
+	return items
 }
 
 // stores reads certificates and keys.

@@ -9,4 +9,10 @@ type Data struct {
 	Broker             bus.Settings
 	// Agent contains settings of the agent by name, such as ip-address-of-the-agent.
 	Agent map[string]string
+	// Packages are installed, and Folders are created, before the first recipe. Earlier agents ignore them.
+	Packages, Folders []string
 }
+
+// VolumesSetting is the setting of the agent with the block devices that it mounts. Earlier agents refuse it, so their
+// recipes do not write to a disk that ends with the machine.
+const VolumesSetting = "volumes"

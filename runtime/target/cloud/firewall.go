@@ -1,0 +1,59 @@
+package cloud
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/internal/targetkeys"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// Port is a port of a machine.
+type Port struct {
+	Number   uint16
+	Protocol string // tcp, udp or sctp
+}
+
+// SSHPort is the port by which a manager connects.
+var SSHPort = Port{22, "tcp"}
+
+// String returns the port for users: "80", "53/udp".
+func (p Port) String() string {
+	return strings.TrimSuffix(fmt.Sprintf("%d/%s", p.Number, p.Protocol), "/tcp")
+}
+
+// Firewall says what may reach one machine from outside. The machines of a deployment reach each other on all ports.
+type Firewall struct {
+	SSH   bool           // SSHPort is open
+	Ports []Port         // those that the model publishes for this machine, sorted
+	Allow []netip.Prefix // the sources, sorted; never empty
+}
+
+// Open returns all ports that are open.
+func (f Firewall) Open() []Port {
+	if !f.SSH || slices.Contains(f.Ports, SSHPort) {
+		return f.Ports
+	}
+	return append([]Port{SSHPort}, f.Ports...)
+}
+
+// FirewallOf returns the firewall for a machine with these properties. A port that the model publishes at a loopback
+// address stays closed.
+func FirewallOf(properties map[string]string) (Firewall, error) {
+	f := Firewall{SSH: target.OverSSH(properties)}
+	var err error
+	if f.Allow, err = targetkeys.ParseAllow(properties[target.AllowKey]); err != nil {
+		return f, fmt.Errorf("%s %w", target.AllowKey, err)
+	}
+	ports, err := model.OpenPorts(properties[target.PortsKey])
+	if err != nil {
+		return f, fmt.Errorf("%s %w", target.PortsKey, err)
+	}
+	for _, p := range ports {
+		f.Ports = append(f.Ports, Port{p.Machine, p.Protocol})
+	}
+	return f, nil
+}

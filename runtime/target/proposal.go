@@ -1,0 +1,61 @@
+package target
+
+import "context"
+
+// Proposer is implemented by handlers that can derive a target from the account of the user.
+type Proposer interface {
+	// Propose returns the target for some answers. The other questions get the defaults of the account. It only reads,
+	// and is called again when an answer changes. With an error, the proposal has the questions up to the one that
+	// failed, so that the user can correct them.
+	Propose(ctx context.Context, answers Answers) (Proposal, error)
+}
+
+// Topic is what a question asks for. It is also the name of its flag.
+type Topic string
+
+// The topics.
+const (
+	TopicProfile       Topic = "profile" // a login in the files of the provider's own tools
+	TopicEndpoint      Topic = "endpoint"
+	TopicUser          Topic = "user"
+	TopicPassword      Topic = "password" // the answer is the password itself
+	TopicSubscription  Topic = "subscription"
+	TopicRegion        Topic = "region"
+	TopicDatacenter    Topic = "datacenter"
+	TopicCluster       Topic = "cluster"
+	TopicSize          Topic = "size"
+	TopicImage         Topic = "image"
+	TopicPublicNetwork Topic = "public-network" // from which machines get their public addresses
+	TopicHosts         Topic = "hosts"
+)
+
+// Answers are what the user has chosen.
+type Answers map[Topic]string
+
+// Proposal is a target for a user to confirm.
+type Proposal struct {
+	Questions []Question
+	// Settings are the keys of the handler, in the order for a file. They are complete if no question lacks its value.
+	Settings []Setting
+}
+
+// Question is one choice of a user.
+type Question struct {
+	Topic    Topic
+	Value    string   // the answer, or the default; "" if the user has to give it
+	Optional bool     // Value may stay empty
+	Choices  []Choice // what the account offers, the usual ones first; other answers may be valid too
+}
+
+// Choice is one possible answer.
+type Choice struct {
+	Value  string
+	Detail string // names and figures, no sentence: "2 vCPU, 2 GiB"
+}
+
+// Setting is one line of a target.
+type Setting struct {
+	Key, Value string
+	Comment    string // explains an id, such as the name of the image
+	Secret     bool   // the value is stored as a secret, and the file refers to that
+}

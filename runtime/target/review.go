@@ -1,0 +1,39 @@
+package target
+
+import "context"
+
+// Reviewer is implemented by handlers that create or check the network and the firewall of their machines.
+type Reviewer interface {
+	// Review says what a new machine would get, and what is wrong with the network and the firewall that its
+	// properties name, see cloud.FirewallOf. It only reads.
+	Review(ctx context.Context, s Spec) (Review, error)
+}
+
+// Review has the lines of a plan about a network and a firewall.
+type Review struct {
+	// Creates are the shared resources that the deployment creates and removes again: "a network", "security groups".
+	Creates []string
+	// OwnFirewall is set if the handler opens exactly the ports of cloud.FirewallOf.
+	OwnFirewall bool
+	// PublicMembers is set if that firewall also knows the public addresses of its members.
+	PublicMembers bool
+	Warnings      []string // such as a rule that a given group lacks, written so that users can add it
+	Blockers      []string // why the machine would not work, such as a group that keeps the manager out
+}
+
+// ConsoleReader is implemented by handlers that can read what a machine printed while it booted.
+type ConsoleReader interface {
+	// Console returns the end of that output, which may contain any bytes; "" if there is none yet.
+	Console(ctx context.Context, s Spec) (string, error)
+}
+
+// As returns the handler for some properties as an optional interface. It looks into a Mux.
+func As[T any](h Handler, properties map[string]string) (T, bool) {
+	if mux, is := h.(interface {
+		of(map[string]string) (Handler, error)
+	}); is {
+		h, _ = mux.of(properties) // an unknown handler has no interface
+	}
+	optional, is := h.(T)
+	return optional, is
+}

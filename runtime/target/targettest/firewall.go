@@ -1,0 +1,110 @@
+package targettest
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// unusedShared returns what the machines of the tests shared, and what none of them uses any more.
+func (b *bench) unusedShared() []target.Leftover {
+	b.Helper()
+	cleaner, is := b.New(b.T).(target.Cleaner)
+	if !is || !target.OverSSH(b.Properties) {
+		return nil
+	}
+	all, err := cleaner.Leftovers(b.ctx(), b.Properties, "")
+	if err != nil {
+		b.Fatalf("list the leftovers: %v", err)
+	}
+	return slices.DeleteFunc(all, func(l target.Leftover) bool {
+		return l.Key.Scope != "" || !strings.HasPrefix(l.Key.Domain, domain)
+	})
+}
+
+// removeShared removes that once, as "roboconf down" does repeatedly.
+func (b *bench) removeShared() {
+	b.Helper()
+	for _, l := range b.unusedShared() {
+		if err := b.New(b.T).(target.Cleaner).Remove(b.ctx(), b.Properties, l); err != nil && !target.MayRetry(err) {
+			b.Fatalf("remove %+v: %v", l, err)
+		}
+	}
+}
+
+// publishing returns a machine with ports that are open to some sources.
+func (b *bench) publishing(scope, ports, allow string) target.Spec {
+	s := b.spec(scope, 1)
+	s.Properties = maps.Clone(s.Properties)
+	s.Properties[target.PortsKey], s.Properties[target.AllowKey] = ports, allow
+	return s
+}
+
+func (b *bench) wantOpen(m target.Machine, want ...string) {
+	b.Helper()
+	slices.Sort(want)
+	b.until("the firewall of "+m.Key.Scope, func() error {
+		if got := slices.Sorted(slices.Values(b.Open(b.T, m))); !slices.Equal(got, want) {
+			return fmt.Errorf("it opens %q, not %q", got, want)
+		}
+		return nil
+	})
+}
+
+func firewalls(b *bench) {
+	web, db := b.publishing("/web", "80:80, 53:53/udp", "192.0.2.0/24"), b.publishing("/db", "", "192.0.2.0/24")
+	first, second := b.up(web), b.up(db)
+	b.wantOpen(first, "22 from 192.0.2.0/24", "53/udp from 192.0.2.0/24", "80 from 192.0.2.0/24")
+	b.wantOpen(second, "22 from 192.0.2.0/24")
+	b.down(db)
+	if unused := b.unusedShared(); slices.ContainsFunc(unused, func(l target.Leftover) bool { return l.Kept }) {
+		b.Errorf("what machines share is kept: %+v", unused)
+	}
+	b.removeShared()
+	b.wantOpen(first, "22 from 192.0.2.0/24", "53/udp from 192.0.2.0/24", "80 from 192.0.2.0/24")
+	b.down(web)
+	b.nothingLeft()
+}
+
+// eachCut calls try for 0, 1, 2 steps and so on, until the process has not died.
+func (b *bench) eachCut(op Op, try func(b *bench, n int) (died bool)) {
+	b.Run(string(op), func(t *testing.T) {
+		in := &bench{T: t, Fixture: b.Fixture}
+		for n := 0; try(in, n); n++ {
+			if t.Failed() || n == tooManySteps {
+				t.Fatalf("cut %d of %s", n, op)
+			}
+		}
+	})
+}
+
+// firewallCuts kills a process before each step of a change and of the removal of a firewall.
+func firewallCuts(b *bench) {
+	b.eachCut(OpRelabel, func(b *bench, n int) bool {
+		m := b.up(b.publishing("/web", "80:80", "192.0.2.0/24"))
+		before := len(b.Left(b.T))
+		changed := b.publishing("/web", "443:443", "198.51.100.7")
+		changed.ID = m.ID
+		died := b.Dying(b.T, n, OpRelabel, changed)
+		b.until("the change", func() error { return Do(b.ctx(), b.New(b.T), OpRelabel, changed) })
+		b.wantOpen(m, "22 from 198.51.100.7/32", "443 from 198.51.100.7/32")
+		if left := b.Left(b.T); len(left) > before {
+			b.Errorf("there were %d resources, now there are %q", before, left)
+		}
+		b.down(changed)
+		b.nothingLeft()
+		return died
+	})
+	b.eachCut(OpClean, func(b *bench, n int) bool {
+		s := b.publishing("/web", "80:80", "192.0.2.0/24")
+		b.up(s)
+		b.down(s)
+		died := b.Dying(b.T, n, OpClean, s)
+		b.nothingLeft()
+		return died
+	})
+}
