@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"strings"
 
+	"golang.org/x/crypto/ssh"
 	"golang.org/x/crypto/ssh/knownhosts"
 
+	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -58,8 +60,18 @@ func (h *Handler) onEach(ctx context.Context, properties map[string]string, op, 
 		if err != nil {
 			return result{err: err}
 		}
-		_, err = c.run(ctx, quote("sh", "-c", script, "sh", argument), nil)
-		return result{knownhosts.Line([]string{knownhosts.Normalize(to.Address())}, c.key), err}
+		_, err = c.run(ctx, shellword.Remote("sh", "-c", script, "sh", argument), nil)
+		if err != nil || script == dismiss {
+			return result{err: err}
+		}
+		key, err := c.hostKey(ctx)
+		if err != nil {
+			return result{err: err}
+		}
+		if certificate, is := key.(*ssh.Certificate); is {
+			key = certificate.Key
+		}
+		return result{line: knownhosts.Line([]string{knownhosts.Normalize(to.Address())}, key)}
 	}) {
 		if got.err != nil {
 			err = errors.Join(err, fmt.Errorf("%s: %w", s.hosts[i].ID(), got.err))

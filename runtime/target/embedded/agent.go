@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -14,12 +15,17 @@ var _ target.ServiceKiller = (*Handler)(nil)
 // former agent finishes its recipe first. Services and what recipes started keep running.
 func (h *Handler) UpgradeAgent(ctx context.Context, spec target.Spec) error {
 	return h.onHost(ctx, "upgrade the agent", spec, func(s settings, on host) error {
-		st, err := h.ask(ctx, s, on, nil, "agents")
-		if err != nil {
-			return err
-		}
-		return h.launch(ctx, s, on, st, spec.Key, "upgrade")
+		return h.replaceAgent(ctx, s, on, spec.Key)
 	})
+}
+
+// replaceAgent restarts an agent whose program or address is not that of the target.
+func (h *Handler) replaceAgent(ctx context.Context, s settings, on host, key target.Key) error {
+	st, err := h.ask(ctx, s, on, nil, "agents")
+	if err != nil {
+		return err
+	}
+	return h.launch(ctx, s, on, st, key, "upgrade")
 }
 
 // KillService implements target.ServiceKiller.
@@ -63,6 +69,7 @@ func (h *Handler) launch(ctx context.Context, s settings, on host, st state, key
 			return err
 		}
 	}
-	_, err = h.ask(ctx, s, on, nil, command, key.Token(), agent.digest, strconv.FormatBool(s.pretend), quote(s.args...))
+	pretend, args := strconv.FormatBool(s.pretend), shellword.Join(s.args...)
+	_, err = h.ask(ctx, s, on, nil, command, key.Token(), agent.digest, pretend, args, s.announced(on))
 	return err
 }

@@ -30,6 +30,11 @@ func (h *Handler) Tunnel(ctx context.Context, spec target.Spec, dial func(contex
 	if !st.leased || st.Key != spec.Key {
 		return ErrNoMachine
 	}
+	if st.agent == "running" && st.given != s.announced(on) { // a manager does not look at a machine that it hears
+		if err := h.replaceAgent(ctx, s, on, spec.Key); err != nil {
+			return failure(op, spec, err)
+		}
+	}
 	if _, err = h.ask(ctx, s, on, nil, "carry", spec.Key.Token()); err != nil {
 		return failure(op, spec, err)
 	}
@@ -37,11 +42,20 @@ func (h *Handler) Tunnel(ctx context.Context, spec target.Spec, dial func(contex
 	if err != nil {
 		return failure(op, spec, err)
 	}
-	l, err := c.client.Listen("tcp", net.JoinHostPort("127.0.0.1", BrokerPort))
+	l, err := c.listen(ctx, net.JoinHostPort("127.0.0.1", BrokerPort))
 	if err != nil {
 		return failure(op, spec, fmt.Errorf("forward the port %s of %s: %w; its SSH server must allow that (AllowTcpForwarding), and no other program may use the port", BrokerPort, on.ID(), err))
 	}
-	defer context.AfterFunc(ctx, func() { _ = l.Close() })()
+	ended := make(chan struct{})
+	defer close(ended)
+	go func() {
+		select {
+		case <-ctx.Done():
+		case <-c.lost:
+		case <-ended:
+		}
+		_ = l.Close()
+	}()
 	var work sync.WaitGroup
 	defer work.Wait()
 	defer l.Close()
@@ -60,4 +74,19 @@ func (h *Handler) Tunnel(ctx context.Context, spec target.Spec, dial func(contex
 			proxy.Join(ctx, agent, broker)
 		})
 	}
+}
+
+// forbidsForwarding reports whether the server refuses to forward ports. A port that is in use is refused in the same
+// way, so a free one is tried too.
+func (c *connection) forbidsForwarding(ctx context.Context) bool {
+	for _, port := range []string{BrokerPort, "0"} {
+		l, err := c.listen(ctx, net.JoinHostPort("127.0.0.1", port))
+		if err == nil {
+			_ = l.Close() // the connection may be lost
+		}
+		if err == nil || (found{err: err}).silent() {
+			return false
+		}
+	}
+	return true
 }

@@ -5,7 +5,7 @@
 package embedded
 
 import (
-	_ "embed"
+	"cmp"
 	"os"
 	"path/filepath"
 	"strings"
@@ -24,6 +24,10 @@ const Name = "embedded"
 const (
 	keyHosts      = "embedded.ip"
 	keyLabels     = "embedded.labels"
+	keyHost       = "embedded.host"
+	keyHostOf     = "embedded.host.<machine>"
+	keyRoute      = "embedded.route.<host>"
+	keyAddress    = "embedded.address.<host>"
 	keyInstall    = "embedded.install"
 	keyAgent      = "embedded.agent"
 	keyAgentFor   = "embedded.agent.<processor>"
@@ -38,6 +42,9 @@ const (
 	keyConfigDir  = "scp.agent.configdir"
 )
 
+// PasswordKey is the property with the password of sudo.
+const PasswordKey = "embedded.sudo.password"
+
 // BrokerPort is the port of the host's loopback address on which its agent reaches the broker, see Carry. Linux gives outgoing
 // connections ports from 32768 on (ip_local_port_range), which would be in the way.
 const BrokerPort = "28567"
@@ -51,9 +58,37 @@ type Handler struct {
 
 var _ target.Handler = (*Handler)(nil)
 
+// Options give a handler what its deployment knows. The functions may be nil, and are called concurrently.
+type Options struct {
+	// SSHAgent returns the socket of the SSH agent that the user had last; "" if it is not known.
+	SSHAgent func() string
+	// Planned returns the hosts that the last plan has chosen, by the scopes of machines, see Place.
+	Planned func() map[string]string
+}
+
+func (o Options) userAgent() string {
+	if o.SSHAgent == nil {
+		return ""
+	}
+	return o.SSHAgent()
+}
+
+func (o Options) plannedHosts() map[string]string {
+	if o.Planned == nil {
+		return nil
+	}
+	return o.Planned()
+}
+
 // New returns a handler.
-func New() *Handler {
-	return &Handler{pool: &pool{conns: map[string]*connection{}, scans: map[string]*scan{}, turns: map[string]*sync.Mutex{}, silent: map[string]bool{}}, step: func(string) {}}
+func New() *Handler { return NewWith(Options{}) }
+
+// NewWith returns a handler for a deployment.
+func NewWith(o Options) *Handler {
+	return &Handler{step: func(string) {}, pool: &pool{
+		Options: o, conns: map[string]*connection{}, accounts: map[string]string{}, scans: map[string]*scan{},
+		turns: map[string]*sync.Mutex{}, silent: map[string]bool{},
+	}}
 }
 
 // WithStep returns a handler with the same connections that calls step before each command on a host. Tests end an
@@ -69,6 +104,7 @@ func (h *Handler) Describe() target.Description {
 	for _, k := range about.Keys {
 		d.Properties = append(d.Properties, target.Property{
 			Key: k.Name, Type: k.TypeName(), Default: k.Default, Help: string(k.Does), Required: k.Required,
+			Secret: k.Secret,
 		})
 	}
 	return d
@@ -76,18 +112,28 @@ func (h *Handler) Describe() target.Description {
 
 // settings are the parsed properties.
 type settings struct {
-	hosts    []host
-	labels   []string
-	agent    string            // for the processor of this program
-	agents   map[string]string // for others, by the name of Go for the processor
-	args     []string
-	pretend  bool
-	grace    time.Duration
-	user     string
-	identity string
-	known    []string
-	anyHost  bool
-	hostKeys map[string]string // fingerprints by host
+	hosts     []host
+	labels    []string
+	agent     string            // for the processor of this program
+	agents    map[string]string // for others, by the name of Go for the processor
+	args      []string
+	pretend   bool
+	grace     time.Duration
+	user      string
+	identity  string
+	known     []string
+	anyHost   bool
+	hostKeys  map[string]string // fingerprints by host
+	addresses map[string]string // that agents announce, by host
+	routes    map[string]string // by host, see Routes
+	host      string            // that an instance names
+	hostsOf   map[string]string // that the target names, by machine
+	password  string            // of sudo
+}
+
+// announced returns the address that the target gives to the agent of a host; "" if it gives none.
+func (s settings) announced(on host) string {
+	return strings.TrimSpace(cmp.Or(s.addresses[on.ID()], s.addresses[on.Name]))
 }
 
 // read parses the properties. The reader contains the errors.
@@ -97,6 +143,11 @@ func (h *Handler) read(properties map[string]string) (settings, *target.Reader) 
 		labels: r.List(keyLabels), agent: r.Text(keyAgent), agents: r.Family(keyAgentFor), args: strings.Fields(r.Text(keyArgs)),
 		pretend: r.OneOf(keyRecipes, "run", "pretend") == "pretend", grace: r.Seconds(keyGrace), user: r.Text(keyUser),
 		identity: home(r.Text(keyIdentity)), anyHost: r.Bool(keyAnyHost), hostKeys: r.Family(keyHostKey),
+		addresses: r.Family(keyAddress), routes: r.Family(keyRoute), host: r.Text(keyHost),
+		hostsOf: r.Family(keyHostOf), password: r.Text(PasswordKey),
+	}
+	if strings.ContainsAny(s.password, "\r\n") {
+		r.Wrong(PasswordKey, "must be one line")
 	}
 	delete(s.agents, "args") // it looks like a processor
 	for key, text := range targetkeys.Refusals(Name, properties) {

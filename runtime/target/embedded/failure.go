@@ -23,10 +23,12 @@ func failure(op string, s target.Spec, err error) error {
 	text := err.Error()
 	var network net.Error
 	switch {
-	case errors.Is(err, errHostKey):
+	case errors.Is(err, errHostKey), errors.Is(err, errDenied):
 		e.Class = target.Credentials
-	case strings.Contains(text, "unable to authenticate"): // x/crypto/ssh has no type for it
-		e.Class, e.Advice = target.Credentials, "add the public key of this account to ~/.ssh/authorized_keys there, or set "+keyUser+" and "+keyIdentity
+	case errors.Is(err, errPassword):
+		e.Class, e.Advice = target.Credentials, "if it is a secret, store the right one with roboconf secret set NAME"
+	case errors.Is(err, ErrHidden):
+		e.Class, e.Advice = target.Credentials, "allow sudo again, or set "+PasswordKey
 	case errors.Is(err, errNoHost):
 		e.Class, e.Retry, e.Advice = target.Quota, true, "add a host to "+keyHosts+", or undeploy what uses one"
 	case errors.Is(err, errBusy):
@@ -41,6 +43,8 @@ func failure(op string, s target.Spec, err error) error {
 		e.Class, e.Retry = target.Timeout, true
 	case errors.As(err, new(*fs.PathError)): // of this host, such as a key; its number would pass for a net.Error
 		e.Class = target.Invalid
+	case errors.Is(err, errUnreachable), errors.Is(err, errNoSession):
+		e.Class, e.Retry = target.Unavailable, true
 	case errors.Is(err, errLost), errors.Is(err, io.EOF), errors.As(err, &network): // an SSH server with too many logins hangs up
 		e.Class, e.Retry = target.Unavailable, true
 	}

@@ -18,12 +18,15 @@ func TestProblemsOfAHost(t *testing.T) {
 		"free=204800\n":                               "0 h: only 200 MB",
 		"free=0\n":                                    "3 h: only 0 MB",
 		"lacks=flock\n":                               "3 h: it lacks flock",
+		"noexec=/home/a\n":                            "3 h: no program runs in /home/a",
+		"readonly=/home/a\n":                          "3 h: no file can be created in /home/a",
 		"port=used\n":                                 "0 h: another program uses the port 28567",
 		"port=used\nfree=0\nlease={}\n":               "",
 	} {
 		st, err := parseState(said)
 		got := ""
-		for _, p := range (settings{}).problems("h", found{st, err}, skew(st.clock, now, now.Add(time.Second)), nil) {
+		on := host{Name: "h", Port: "22"}
+		for _, p := range (settings{}).problems(on, found{st, err}, skew(st.clock, now, now.Add(time.Second)), nil) {
 			got += fmt.Sprintln(p.Severity, p)
 		}
 		if !strings.HasPrefix(got, want) || strings.Count(got, "\n") != min(len(want), 1) {

@@ -1,12 +1,12 @@
 package embedded
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"runtime"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -46,7 +46,7 @@ func (h *Handler) create(ctx context.Context, spec target.Spec) (target.Machine,
 	if err != nil {
 		return none, err
 	}
-	return machine(spec.Key, to, st), nil
+	return s.machine(spec.Key, to, st), nil
 }
 
 // find returns the host of a machine whose id is not known, with its state, which has no lease if there is none.
@@ -74,25 +74,6 @@ func (s settings) find(answers []found, key target.Key) (host, state, error) {
 	return host{}, state{}, err
 }
 
-// candidates returns the hosts that may serve a new machine: the one that it has leased already, then free ones, then
-// those with a lease that may have expired.
-func (s settings) candidates(answers []found, key target.Key) []host {
-	var own, free, leased []host
-	for i, f := range answers {
-		switch on := s.hosts[i]; {
-		case f.err != nil || f.state.agent != "":
-		case f.state.leased && f.state.Key == key:
-			own = append(own, on)
-		case !on.Serves(s.labels):
-		case !f.state.leased:
-			free = append(free, on)
-		default:
-			leased = append(leased, on)
-		}
-	}
-	return slices.Concat(own, free, leased)
-}
-
 // take leases the first host that is free and has the labels. If another process leases another host for the same machine
 // at the same time, both give theirs back.
 func (h *Handler) take(ctx context.Context, s settings, answers []found, spec target.Spec) (host, state, error) {
@@ -100,7 +81,7 @@ func (h *Handler) take(ctx context.Context, s settings, answers []found, spec ta
 	if err != nil {
 		return host{}, state{}, err
 	}
-	for _, to := range s.candidates(answers, spec.Key) {
+	for _, to := range s.candidates(answers, spec.Key, h.plannedHosts()) {
 		st, err := h.ask(ctx, s, to, strings.NewReader(spec.UserData), "take", spec.Key.Token(), string(key), digestOf([]byte(spec.UserData)))
 		if err != nil {
 			return to, st, err
@@ -109,18 +90,22 @@ func (h *Handler) take(ctx context.Context, s settings, answers []found, spec ta
 			continue
 		}
 		for i, f := range h.all(ctx, s) {
-			if s.hosts[i].Address() != to.Address() && f.state.leased && f.state.Key == spec.Key {
+			elsewhere := s.hosts[i].Address() != to.Address() && f.state.identity != st.identity
+			if elsewhere && f.state.leased && f.state.Key == spec.Key {
 				_, err := h.ask(ctx, s, to, nil, "end", spec.Key.Token(), "0")
 				return to, st, errors.Join(errBusy, err)
 			}
 		}
 		return to, st, nil
 	}
-	return host{}, state{}, s.noHost(answers)
+	return host{}, state{}, s.noHost(answers, spec.Key.Scope)
 }
 
 // noHost says why no host can serve a machine.
-func (s settings) noHost(answers []found) error {
+func (s settings) noHost(answers []found, scope string) error {
+	if name := s.namedHost(scope); name != "" {
+		return fmt.Errorf("%w: its host %s serves a machine already, does not answer, or is not listed", errNoHost, name)
+	}
 	var silent []string
 	for i, f := range answers {
 		if f.silent() && s.hosts[i].Serves(s.labels) {
@@ -138,15 +123,17 @@ func (s settings) noHost(answers []found) error {
 }
 
 // machine converts the state of a host.
-func machine(k target.Key, on host, st state) target.Machine {
+func (s settings) machine(k target.Key, on host, st state) target.Machine {
 	if !st.leased || st.Key != k {
 		return target.Machine{Key: k, Phase: target.Absent}
 	}
-	m := target.Machine{Key: k, ID: on.ID(), Address: st.address, Phase: target.Creating}
-	switch st.agent {
-	case "running":
+	m := target.Machine{Key: k, ID: on.ID(), Address: cmp.Or(s.announced(on), st.address), Phase: target.Creating}
+	switch {
+	case st.agent == "running" && st.given != s.announced(on):
+		m.Phase, m.Reason = target.Stopped, "its address has changed to "+m.Address
+	case st.agent == "running":
 		m.Phase = target.Running
-	case "stopped":
+	case st.agent == "stopped":
 		m.Phase, m.Reason = target.Stopped, st.reason
 	}
 	return m
@@ -163,7 +150,7 @@ func (h *Handler) Observe(ctx context.Context, spec target.Spec) (target.Machine
 	if err != nil {
 		return unknown, failure("look at the machine", spec, err)
 	}
-	return machine(spec.Key, on, st), nil
+	return s.machine(spec.Key, on, st), nil
 }
 
 // locate is find, which asks only the host that is known. That may have left the pool: its machine stays there.
@@ -184,7 +171,8 @@ func (h *Handler) locate(ctx context.Context, s settings, spec target.Spec) (hos
 	return on, st, err
 }
 
-// Advance copies the agent to the host and starts it.
+// Advance copies the agent to the host and starts it. It restarts an agent that announces another address than the
+// target gives it; services keep running.
 func (h *Handler) Advance(ctx context.Context, spec target.Spec, _ target.Machine) (done bool, again time.Duration, err error) {
 	done, again, err = h.advance(ctx, spec)
 	return done, again, failure("start the machine", spec, err)
@@ -196,10 +184,15 @@ func (h *Handler) advance(ctx context.Context, spec target.Spec) (done bool, aga
 		return false, 0, err
 	}
 	on, st, err := h.locate(ctx, s, spec)
-	if err != nil || !st.leased || st.agent == "running" {
-		return err == nil && st.leased, 0, err
+	switch {
+	case err != nil || !st.leased:
+		return false, 0, err
+	case st.agent != "running":
+		return false, startTime, h.launch(ctx, s, on, st, spec.Key, "start")
+	case st.given != s.announced(on):
+		return false, startTime, h.replaceAgent(ctx, s, on, spec.Key)
 	}
-	return false, startTime, h.launch(ctx, s, on, st, spec.Key, "start")
+	return true, 0, nil
 }
 
 // startTime is how long an agent may take to end because of wrong settings.
@@ -231,7 +224,7 @@ func (h *Handler) List(ctx context.Context, properties map[string]string, domain
 		if f.err != nil {
 			silent[s.hosts[i].ID()] = f.err
 		} else if f.state.leased && (domain == "" || f.state.Key.Domain == domain) {
-			m := machine(f.state.Key, s.hosts[i], f.state)
+			m := s.machine(f.state.Key, s.hosts[i], f.state)
 			m.Origin = f.state.Origin
 			list = append(list, m)
 		}

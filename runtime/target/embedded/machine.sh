@@ -7,8 +7,11 @@ root=$HOME/.roboconf
 machine=$root/machine
 
 # A host has one service for its agent, so only the account root uses it, not one with another home folder.
-unit=
-[ "$HOME" != /root ] || [ ! -d /run/systemd/system ] || unit=/etc/systemd/system/roboconf-agent.service
+unit='' root_unit=/etc/systemd/system/roboconf-agent.service
+[ "$HOME" != /root ] || [ ! -d /run/systemd/system ] || unit=$root_unit
+
+# Copies of an image share their keys and their machine id, and containers share the boot (random(4), namespaces(7)).
+identity="$(cat /proc/sys/kernel/random/boot_id 2>/dev/null) $(readlink /proc/self/ns/pid) $HOME"
 
 # marked lists the processes of the machine: the agent, and what its recipes left running.
 marked() { grep -lzx "ROBOCONF_MACHINE=$1" /proc/[0-9]*/environ 2>/dev/null | cut -d / -f 3; }
@@ -59,16 +62,30 @@ agents() {
 	[ ! -d "$root/agents" ] || for program in "$root/agents"/*; do echo "has=${program##*/}"; done
 }
 
+# hidden reports whether root has a machine here, whose lease this account cannot read.
+hidden() { [ ! -O / ] && set -- /var/lib/roboconf.?????????? && { [ -d "$1" ] || [ -f "$root_unit" ]; }; }
+
+# given prints the address that the target gave to the agent; nothing if it announces that of the SSH server.
+given() {
+	IFS= read -r line <"$machine/launch" && case $line in *' given='*) echo "${line##* given=}" ;; esac
+} 2>/dev/null
+
 status() {
 	lease
 	echo "address=$address"
-	[ -n "$token" ] || return 0
+	echo "identity=$identity"
+	if [ -z "$token" ]; then
+		! hidden || echo hidden=yes
+		return 0
+	fi
 	echo "lease=$key"
+	echo "given=$(given)"
 	if runs "$token"; then
 		echo "agent=running"
 		return
 	fi
 	agents
+	! expired || echo expired=yes
 	[ -f "$machine/pid" ] || return 0
 	reason=$(tail -n 1 "$machine/agent.log" 2>/dev/null | tr -cd '[:print:]' | cut -c 1-200)
 	if runs "$token"; then # its launcher was still starting at the first look
@@ -96,7 +113,7 @@ receive() { cat >"$1.new" && echo "$2  $1.new" | sha256sum -c - >/dev/null && ch
 
 # launcher prints the script that becomes the agent. The arguments are those of start.
 launcher() {
-	echo "address=$address digest=$2 simulate=$3"
+	echo "address=${5:-$address} digest=$2 simulate=$3 given=$5"
 	echo "set -- $4"
 	cat <<'END'
 cd "${0%/*}" && exec >>agent.log 2>&1 || exit 1
@@ -118,6 +135,7 @@ END
 # when the kernel ends such a process (OOMPolicy, systemd.service(5)), and there may be many (TasksMax,
 # systemd.resource-control(5)). User sets HOME, as logins do (systemd.exec(5)). Without StartLimitIntervalSec, systemd would
 # give up after some crashes (systemd.unit(5)). Recipes start at boot, and need the network (systemd.special(7)).
+# SELinux does not let systemd run a file of a home folder. It may run the shell, whose domain is not confined.
 service() {
 	cat <<END
 [Unit]
@@ -178,12 +196,19 @@ probe) # PORT: that of the broker
 	df -Pk "$HOME" | { read -r _ && read -r _ _ _ free _ && echo "free=$free"; }
 	# A socket that listens (state 0A) on the loopback address or on all addresses, see proc_net(5).
 	! grep -qsE "^ *[0-9]+: (0100007F|0+):$(printf %04X "$1") [0-9A-F:]+ 0A " /proc/net/tcp /proc/net/tcp6 || echo "port=used"
+	if file=$(mktemp "$HOME/.roboconf-probe.XXXXXX" 2>/dev/null) && echo '#!/bin/sh' >"$file"; then
+		{ chmod 700 "$file" && "$file"; } 2>/dev/null || echo "noexec=$HOME"
+	else
+		echo "readonly=$HOME"
+	fi
+	rm -f "$file"
 	for program in flock setsid sha256sum; do
 		command -v $program >/dev/null || echo "lacks=$program"
 	done
 	;;
 take) # TOKEN KEY DIGEST: the user data are the input
 	lease
+	[ -n "$token" ] || ! hidden || { status; exit 0; }
 	if [ "$token" = "$1" ]; then
 		touch "$root/lease"
 	elif [ -n "$token" ] && expired; then
@@ -199,14 +224,14 @@ take) # TOKEN KEY DIGEST: the user data are the input
 store) # DIGEST: the agent is the input
 	mkdir -p "$root/agents" && receive "$root/agents/$1" "$1" 700 || exit 1
 	;;
-start) # TOKEN DIGEST SIMULATE ARGUMENTS: quoted, as one word
+start) # TOKEN DIGEST SIMULATE ARGUMENTS ADDRESS: the arguments are quoted, as one word; the address may be empty
 	only "$1"
 	runs "$1" || start "$@"
 	;;
 agents) agents ;;
 upgrade) # as for start
 	only "$1"
-	if ! runs "$1" || ! grep -qs " digest=$2 " "$machine/launch"; then
+	if ! runs "$1" || ! grep -qs " digest=$2 " "$machine/launch" || [ "$(given)" != "$5" ]; then
 		stop "$1" 900
 		! runs "$1" || { echo "the agent does not end" >&2; exit 1; }
 		move_data

@@ -25,19 +25,13 @@ import (
 //go:embed machine.sh
 var script string
 
-// root runs a script as root if the account may do that without a password, because recipes install packages. The first
-// argument of the script's command is followed by the address of the host: the third word of SSH_CONNECTION (ssh(1)).
-const root = `address=${SSH_CONNECTION#* * }
-script=$1 command=$2
-shift 2
-set -- sh -c "$script" sh "$command" "${address%% *}" "$@"
-[ -O / ] || ! sudo -n true 2>/dev/null || exec sudo -n -H "$@"
-exec "$@"`
-
 // state is what a host says about itself.
 type state struct {
 	processor string // uname -m
-	address   string
+	address   string // at which its SSH server was reached
+	given     string // the address that the target gave to its agent
+	identity  string // the same for all addresses of a host
+	expired   bool   // another machine may replace the lease
 	lacks     string // a program that it needs
 	leased    bool
 	lease              // of its machine
@@ -62,23 +56,33 @@ func (h *Handler) ask(ctx context.Context, s settings, to host, in io.Reader, co
 	if err != nil {
 		return state{}, err
 	}
-	text := ""
 	if command == "status" {
-		text, err = c.report(ctx)
+		if err := c.checkPassword(ctx, s.password); err != nil {
+			return state{}, fmt.Errorf("%s on %s: %w", command, to.ID(), err)
+		}
+		if text, _ := c.report(ctx, s); text != "" { // otherwise a new session says why
+			if st, err := parseState(text); !errors.Is(err, ErrHidden) {
+				return st, err
+			}
+			c.endReporter(ctx) // the account may have got sudo since
+		}
 	}
-	if text == "" { // a new session says why there was no report
-		text, err = c.run(ctx, call(script, command, arguments...), in)
+	text, err := c.runScript(ctx, s, in, script, command, arguments...)
+	if command == "take" || command == "end" { // the lease decides which account runs the script
+		c.endReporter(ctx)
+	}
+	var st state
+	if err == nil {
+		st, err = parseState(text)
 	}
 	if err != nil {
 		return state{}, fmt.Errorf("%s on %s: %w", command, to.ID(), err)
 	}
-	return parseState(text)
+	return st, nil
 }
 
-// call returns the command that runs a command of a script on a host.
-func call(script, command string, arguments ...string) string {
-	return quote(append([]string{"sh", "-c", root, "sh", script, command}, arguments...)...)
-}
+// ErrHidden reports a machine that cannot be seen. It must not be taken for absent.
+var ErrHidden = errors.New("it has a machine of root, and the account has no sudo")
 
 // outputMark is the first line that the script prints.
 const outputMark = "roboconf-output\n"
@@ -94,6 +98,14 @@ func parseState(text string) (st state, err error) {
 			st.processor = value
 		case "address":
 			st.address = value
+		case "given":
+			st.given = value
+		case "identity":
+			st.identity = value
+		case "expired":
+			st.expired = true
+		case "hidden":
+			return st, ErrHidden
 		case "lacks":
 			st.lacks = value
 		case "lease":
@@ -142,7 +154,7 @@ type scan struct {
 // all returns the state of every host, in the order of the hosts. The answers are never older than the call. Callers that
 // wait for the same hosts share them: otherwise n machines would ask n hosts n times.
 func (h *Handler) all(ctx context.Context, s settings) []found {
-	key := fmt.Sprint(s.hosts, s.user, s.identity)
+	key := fmt.Sprint(s.hosts, s.user, s.identity, digestOf([]byte(s.password)))
 	h.mu.Lock()
 	next := h.scans[key]
 	if next == nil { // none that has not begun

@@ -18,8 +18,8 @@ type reporter struct {
 	out     *bufio.Reader
 }
 
-// report returns what the command status of the script prints.
-func (c *connection) report(ctx context.Context) (text string, err error) {
+// report returns what the command status of the script prints; "" if the server has no session to spare.
+func (c *connection) report(ctx context.Context, s settings) (text string, err error) {
 	r := &c.reporter
 	select {
 	case r.turn <- struct{}{}:
@@ -29,10 +29,14 @@ func (c *connection) report(ctx context.Context) (text string, err error) {
 	}
 	question, begun := "status; echo\n", r.session != nil
 	if r.session == nil {
-		if err := r.open(c.client); err != nil {
+		if c.scarce.Load() {
+			return "", nil
+		}
+		line, prefix := s.call(`exec sh -s "$@"`, "status")
+		if err := r.open(c.client, line); err != nil {
 			return "", err
 		}
-		question = script + "echo\n" // the script ends with a status
+		question = prefix + script + "echo\n" // the script ends with a status
 	}
 	defer func() {
 		if err != nil {
@@ -61,8 +65,23 @@ func (c *connection) report(ctx context.Context) (text string, err error) {
 	}
 }
 
+// endReporter ends the shell, after its present answer. The next question starts another one.
+func (c *connection) endReporter(ctx context.Context) {
+	r := &c.reporter
+	select {
+	case r.turn <- struct{}{}:
+		defer func() { <-r.turn }()
+	case <-ctx.Done():
+		return
+	}
+	if r.session != nil {
+		_ = r.session.Close() // it may be lost
+		r.session = nil
+	}
+}
+
 // open starts the shell. It reads the script from its input, because processes with long arguments hide others in lists.
-func (r *reporter) open(client *ssh.Client) error {
+func (r *reporter) open(client *ssh.Client, command string) error {
 	session, err := client.NewSession()
 	if err != nil {
 		return err
@@ -73,7 +92,7 @@ func (r *reporter) open(client *ssh.Client) error {
 		out, err = session.StdoutPipe()
 	}
 	if err == nil {
-		err = session.Start(call(`exec sh -s "$@"`, "status"))
+		err = session.Start(command)
 	}
 	if err != nil {
 		_ = session.Close()

@@ -7,6 +7,7 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
+	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -35,9 +36,9 @@ func (h *Handler) Shell(ctx context.Context, spec target.Spec, t Terminal, comma
 	if err != nil {
 		return 0, failure(op, spec, err)
 	}
-	session, err := c.client.NewSession()
+	session, err := c.session(ctx)
 	if err != nil {
-		return 0, failure(op, spec, errors.Join(errLost, err))
+		return 0, failure(op, spec, err)
 	}
 	defer session.Close()
 	defer context.AfterFunc(ctx, func() { _ = session.Close() })()
@@ -59,7 +60,7 @@ func (h *Handler) Shell(ctx context.Context, spec target.Spec, t Terminal, comma
 		defer close(ended)
 		go resize(session, t, ended)
 	}
-	err = session.Run(quote(command...))
+	err = session.Run(shellword.Remote(command...))
 	if code := (*ssh.ExitError)(nil); errors.As(err, &code) {
 		return code.ExitStatus(), nil
 	}
