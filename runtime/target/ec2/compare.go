@@ -14,7 +14,7 @@ import (
 
 // Compare implements target.Comparer (TG-150).
 func (h *Handler) Compare(ctx context.Context, s target.Spec) ([]target.Difference, error) {
-	c, err := h.open(ctx, "compare the machine", s)
+	c, err := h.openRetrying(ctx, "compare the machine", s)
 	if err != nil {
 		return nil, err
 	}
@@ -68,7 +68,7 @@ func list(names []string) string {
 
 // Relabel implements target.Relabeler. The volumes that end with the machine get the labels, too.
 func (h *Handler) Relabel(ctx context.Context, s target.Spec) error {
-	c, err := h.open(ctx, "label the machine", s)
+	c, err := h.openRetrying(ctx, "label the machine", s)
 	if err != nil {
 		return err
 	}
@@ -79,13 +79,48 @@ func (h *Handler) Relabel(ctx context.Context, s target.Spec) error {
 	if err != nil {
 		return c.failure(err)
 	}
+	var groups []string
+	if c.overSSH {
+		groups, err = c.updateFirewall(ctx, *i)
+	}
+	if err == nil && (c.overSSH || s.EndsItself) && !isSpot(*i) { // a spot machine always terminates
+		err = c.setShutdown(ctx, i.InstanceId)
+	}
+	if err == nil && groups != nil {
+		err = c.label(ctx, groups, c.deployment(), *i)
+	}
+	if err != nil {
+		return c.failure(err)
+	}
 	ids := []string{*i.InstanceId}
 	disks, err := c.own(ctx)
 	for _, d := range disks {
 		ids = append(ids, aws.ToString(d.VolumeId))
 	}
 	if err == nil {
-		_, err = c.api.CreateTags(ctx, &ec2.CreateTagsInput{Resources: ids, Tags: tagged(types.ResourceTypeInstance, s.Labels()).Tags})
+		err = c.label(ctx, ids, s, *i)
 	}
 	return c.failure(err)
+}
+
+// label writes the labels of a Spec. If the instance has an end and the Spec has none, that label becomes empty.
+func (c *session) label(ctx context.Context, ids []string, s target.Spec, i types.Instance) error {
+	all := s.Labels()
+	if labels(i.Tags)[target.LabelExpires] != "" && s.Origin.Expires.IsZero() && !s.Origin.Began.IsZero() {
+		all[target.LabelExpires] = ""
+	}
+	_, err := c.api.CreateTags(ctx, &ec2.CreateTagsInput{Resources: ids, Tags: tagged("", all).Tags})
+	return err
+}
+
+// setShutdown says what becomes of an instance that powers off.
+func (c *session) setShutdown(ctx context.Context, id *string) error {
+	behavior := types.ShutdownBehaviorStop
+	if c.spec.EndsItself {
+		behavior = types.ShutdownBehaviorTerminate
+	}
+	_, err := c.api.ModifyInstanceAttribute(ctx, &ec2.ModifyInstanceAttributeInput{
+		InstanceId: id, InstanceInitiatedShutdownBehavior: &types.AttributeValue{Value: aws.String(string(behavior))},
+	})
+	return err
 }

@@ -41,6 +41,7 @@ const (
 	keyTokens     = "ec2.metadata.tokens"
 	keySpot       = "ec2.spot"
 	keyTemplate   = "ec2.launch.template"
+	keySystemDisk = "ec2.system-disk-size"
 	keyVolumes    = "ec2.use-block-storage"
 	keyVolume     = "ec2.ebs-snapshot-id.<volume>"
 	keyVolumeSize = "ec2.ebs-size.<volume>"
@@ -69,7 +70,14 @@ var (
 	_ target.Cleaner       = (*Handler)(nil)
 	_ target.Comparer      = (*Handler)(nil)
 
-	_ target.VolumeKeeper = (*Handler)(nil)
+	_ target.VolumeKeeper   = (*Handler)(nil)
+	_ target.VolumeAttacher = (*Handler)(nil)
+	_ target.Relabeler      = (*Handler)(nil)
+	_ target.Reviewer       = (*Handler)(nil)
+	_ target.Proposer       = (*Handler)(nil)
+	_ target.ConsoleReader  = (*Handler)(nil)
+	_ target.PartsReader    = (*Handler)(nil)
+	_ target.PriceFetcher   = (*Handler)(nil)
 )
 
 // New returns a handler. dial is nil for the network.
@@ -87,7 +95,11 @@ func (h *Handler) WithSettle(settle time.Duration) *Handler {
 func (h *Handler) Client() *http.Client { return h.http }
 
 // Describe implements target.Handler (TG-110).
-func (h *Handler) Describe() target.Description { return cloud.Describe(Name, userDataLimit) }
+func (h *Handler) Describe() target.Description {
+	d := cloud.Describe(Name, userDataLimit)
+	d.AfterPowerOff = "terminate; kept volumes still cost"
+	return d
+}
 
 // settings are the parsed properties.
 type settings struct {
@@ -98,6 +110,8 @@ type settings struct {
 	subnet, zone, role, elastic string
 	tokens, spot                string
 	volumes                     []volume
+	systemDisk                  int // in GB; 0 for the size of the image
+	overSSH, announcePublic     bool
 }
 
 // volume is a logical volume of the properties.
@@ -106,7 +120,7 @@ type volume struct {
 	source string // an id, a snapshot, or a pattern for the name
 	kind   string
 	device string
-	size   int
+	size   int  // in GB; 0 for that of its snapshot
 	ends   bool // with the machine
 }
 
@@ -114,16 +128,18 @@ type volume struct {
 func (h *Handler) read(properties map[string]string) (settings, *target.Reader) {
 	r := cloud.Read(h.Describe(), properties)
 	s := settings{
-		endpoint: strings.TrimSuffix(r.Text(keyEndpoint), "/"), region: r.Text(keyRegion), access: r.Text(keyAccess), secret: r.Text(keySecret),
+		endpoint: withScheme(r.Text(keyEndpoint)), region: r.Text(keyRegion),
+		access: r.Text(keyAccess), secret: r.Text(keySecret),
 		profile: r.Text(keyProfile), image: r.Text(keyImage), size: r.Text(keySize), pair: r.Text(keyPair), template: r.Text(keyTemplate),
 		groupIDs: r.List(keyGroupID), subnet: r.Text(keySubnet), zone: r.Text(keyZone), role: r.Text(keyRole), elastic: r.Text(keyElastic),
 		tokens: r.OneOf(keyTokens, "required", "optional"), spot: r.OneOf(keySpot, "false", "true", "only"),
+		overSSH: target.OverSSH(properties), announcePublic: target.AnnouncesPublic(properties),
 	}
 	if name := r.Text(keyGroup); name != "" && s.groupIDs == nil {
 		s.groups = []string{name}
 	}
-	if !strings.Contains(s.endpoint, "://") {
-		s.endpoint = "https://" + s.endpoint
+	if r.Text(keySystemDisk) != "" {
+		s.systemDisk = r.Int(keySystemDisk, 1)
 	}
 	if s.region == "" {
 		s.region = targetkeys.EC2Region(s.endpoint)
@@ -132,9 +148,20 @@ func (h *Handler) read(properties map[string]string) (settings, *target.Reader) 
 	return s, r
 }
 
+func withScheme(endpoint string) string {
+	if endpoint != "" && !strings.Contains(endpoint, "://") {
+		endpoint = "https://" + endpoint
+	}
+	return strings.TrimSuffix(endpoint, "/")
+}
+
+// keyFor returns the key of a family for one volume.
+func keyFor(family, volume string) string { return strings.TrimSuffix(family, "<volume>") + volume }
+
+func isSnapshot(source string) bool { return strings.HasPrefix(source, "snap-") }
+
 func readVolumes(r *target.Reader) []volume {
 	var all []volume
-	about := func(key, name string) string { return strings.TrimSuffix(key, "<volume>") + name }
 	sources, sizes, kinds, devices, ends := r.Family(keyVolume), r.Family(keyVolumeSize), r.Family(keyVolumeType), r.Family(keyDevice), r.Family(keyEnds)
 	given := func(values map[string]string, key, name string) string {
 		if value := strings.TrimSpace(values[name]); value != "" {
@@ -144,7 +171,7 @@ func readVolumes(r *target.Reader) []volume {
 	}
 	for name, text := range ends {
 		if _, err := scalar.Bool(text); err != nil && strings.TrimSpace(text) != "" {
-			r.Wrong(about(keyEnds, name), "must be true or false")
+			r.Wrong(keyFor(keyEnds, name), "must be true or false")
 		}
 	}
 	for _, name := range r.List(keyVolumes) {
@@ -153,7 +180,13 @@ func readVolumes(r *target.Reader) []volume {
 		}
 		var err error
 		if v.size, err = strconv.Atoi(given(sizes, keyVolumeSize, name)); err != nil || v.size <= 0 {
-			r.Wrong(about(keyVolumeSize, name), "must be a number of GB")
+			r.Wrong(keyFor(keyVolumeSize, name), "must be a number of GB")
+		}
+		if least, _ := targetkeys.EBSLimits(v.kind); strings.TrimSpace(sizes[name]) == "" {
+			v.size = max(v.size, least)
+			if isSnapshot(v.source) {
+				v.size = 0
+			}
 		}
 		v.ends, _ = scalar.Bool(given(ends, keyEnds, name)) // an invalid value is reported above
 		all = append(all, v)

@@ -3,6 +3,7 @@ package ec2
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"strings"
 
@@ -21,6 +22,16 @@ var (
 	errMissing  = errors.New("there is no")
 	errNested   = errors.New("an instance cannot be a machine on another machine")
 	errZone     = errors.New("the volume cannot be attached")
+
+	errNoDefaultNetwork = errors.New("the region has no default network")
+)
+
+// Error codes that change what is done next.
+const (
+	dryRunPassed  = "DryRunOperation"
+	groupNotFound = "InvalidGroup.NotFound"
+	tokenMismatch = "IdempotentParameterMismatch"
+	unauthorized  = "UnauthorizedOperation"
 )
 
 // noSpot are the errors after which a machine is requested on demand.
@@ -37,7 +48,15 @@ const (
 	keysAdvice   = "check " + keyAccess + " and " + keySecret + ", or " + keyProfile
 	rightsAdvice = "the account needs more rights, see docs/clouds/ec2.md"
 	quotaAdvice  = "end other machines, or ask Amazon for a higher quota (Service Quotas)"
+	subnetAdvice = "set ec2.subnet, or run: aws ec2 create-default-vpc --region %s"
 )
+
+func loginAdvice(profile string) string {
+	if profile == "default" {
+		return "run aws configure, or aws sso login"
+	}
+	return fmt.Sprintf("run aws configure --profile %s, or aws sso login --profile %s", profile, profile)
+}
 
 // codes are those of the developer guide, "Error codes for the Amazon EC2 API". The ends of the others tell their class, see
 // kindOf.
@@ -46,8 +65,9 @@ var codes = map[string]kind{
 	"MissingAuthenticationToken": {target.Credentials, false, keysAdvice}, "IncompleteSignature": {target.Credentials, false, keysAdvice},
 	"SignatureDoesNotMatch": {target.Credentials, false, keysAdvice},
 	"RequestExpired":        {target.Credentials, false, "log in again if the credentials are temporary, or correct the clock of this host"},
-	"UnauthorizedOperation": {target.Credentials, false, rightsAdvice}, "OptInRequired": {target.Credentials, false, rightsAdvice},
-	"Blocked": {target.Credentials, false, "ask the support of Amazon"}, "PendingVerification": {target.Credentials, false, "wait for the mail of Amazon"},
+	unauthorized:            {target.Credentials, false, rightsAdvice},
+	"OptInRequired":         {target.Credentials, false, rightsAdvice},
+	"Blocked":               {target.Credentials, false, "ask the support of Amazon"}, "PendingVerification": {target.Credentials, false, "wait for the mail of Amazon"},
 
 	// These are those of other services, which are asked for quotas and temporary credentials.
 	"AccessDeniedException": {target.Credentials, false, rightsAdvice}, "AccessDenied": {target.Credentials, false, rightsAdvice},
@@ -56,16 +76,21 @@ var codes = map[string]kind{
 
 	"RequestLimitExceeded": {target.Throttled, true, ""}, "Throttling": {target.Throttled, true, ""}, "EC2ThrottledException": {target.Throttled, true, ""},
 
+	"ThrottlingException": {target.Throttled, true, ""},
+
+	"RulesPerSecurityGroupLimitExceeded": {target.Quota, false, "name fewer addresses in allow, or fewer ports"},
+
 	"InsufficientInstanceCapacity":      {target.Unavailable, true, "use another " + keySize + " or another " + keyZone + " if it lasts"},
 	"InsufficientFreeAddressesInSubnet": {target.Quota, false, "use another " + keySubnet},
 	"MaxSpotInstanceCountExceeded":      {target.Quota, false, quotaAdvice}, "InvalidAMIID.Unavailable": {target.NotFound, false, ""},
 
 	// What was just created may be unknown to other requests for a while ("Eventual consistency").
 	"InvalidInstanceID.NotFound": {target.Conflict, true, ""}, "InvalidVolume.NotFound": {target.Conflict, true, ""},
-	"IdempotentParameterMismatch": {target.Conflict, true, "the machine was requested with other properties before"},
-	"IncorrectInstanceState":      {target.Conflict, true, ""}, "IncorrectState": {target.Conflict, true, ""}, "VolumeInUse": {target.Conflict, true, ""},
+	tokenMismatch:            {target.Conflict, true, "the machine was requested with other properties before"},
+	"IncorrectInstanceState": {target.Conflict, true, ""}, "IncorrectState": {target.Conflict, true, ""}, "VolumeInUse": {target.Conflict, true, ""},
 	"ConcurrentTagAccess": {target.Conflict, true, ""}, "InvalidInstanceAttributeValue": {target.Conflict, true, ""},
 	"Resource.AlreadyAssociated": {target.Conflict, true, "free the address, or give this machine another " + keyElastic},
+	"DependencyViolation":        {target.Conflict, true, ""},
 	"OperationNotPermitted":      {target.Conflict, false, "allow the termination of the instance"},
 }
 
@@ -102,6 +127,9 @@ func (c *session) failure(err error) error {
 	if known := (*target.Error)(nil); errors.As(err, &known) {
 		return err
 	}
+	if codeOf(err) == "VPCIdNotSpecified" {
+		err = errNoDefaultNetwork
+	}
 	e := &target.Error{Op: c.op, Target: Name, Scope: c.spec.Key.Scope, Err: err}
 	var api smithy.APIError
 	var answer *awshttp.ResponseError
@@ -115,6 +143,9 @@ func (c *session) failure(err error) error {
 		k := kindOf(api, status)
 		e.Code, e.Class, e.Retry, e.Advice = api.ErrorCode(), k.class, k.retry, k.advice
 		said, _, _ := strings.Cut(api.ErrorMessage(), " Encoded authorization failure message:")
+		if op := (*smithy.OperationError)(nil); e.Code == unauthorized && errors.As(err, &op) {
+			e.Advice = "the account needs more rights for ec2:" + op.OperationName + ", see docs/clouds/ec2.md"
+		}
 		e.Err = short{said + " (" + e.Code + ")", err}
 	case errors.Is(err, errNested):
 		e.Class, e.Advice = target.Invalid, "use another target for it"
@@ -122,6 +153,8 @@ func (c *session) failure(err error) error {
 		e.Class = target.Invalid
 	case errors.Is(err, errMissing), errors.Is(err, errGone):
 		e.Class = target.NotFound
+	case errors.Is(err, errNoDefaultNetwork):
+		e.Class, e.Advice = target.NotFound, fmt.Sprintf(subnetAdvice, c.region)
 	case errors.Is(err, errZone):
 		e.Class, e.Advice = target.Conflict, "set "+keyZone+" to the zone of the volume, and create the machine again"
 	case errors.Is(err, errBusy), errors.Is(err, errDeleting):
@@ -135,6 +168,9 @@ func (c *session) failure(err error) error {
 	}
 	if e.Class == target.Credentials && c.profile != "" {
 		c.forget()
+		if e.Advice == keysAdvice {
+			e.Advice = "check " + keyProfile + "; " + loginAdvice(c.profile)
+		}
 	}
 	return e
 }

@@ -94,31 +94,63 @@ func (c *session) lookAgain(ctx context.Context) (found *types.Instance, ended [
 	}
 }
 
-// launch requests the instance. Its client token makes sure that there is only one (developer guide, "Ensuring idempotency"). The
-// token of an instance that ended cannot be used again for a day, so the next one of a fixed series is taken.
+// launch requests the instance. Its client token makes sure that there is only one (developer guide, "Ensuring
+// idempotency"). A token stays used for a day, long after its instance has left the lists. So it belongs to one
+// deployment, and the next one of a fixed series is taken when its instance has ended.
 func (c *session) launch(ctx context.Context, ended []types.Instance) (*types.Instance, error) {
-	in, err := c.request(ctx)
+	in, err := c.request(ctx, false)
 	if err != nil {
 		return nil, err
 	}
+	series := c.spec.Key.Token()
+	if began := c.spec.Origin.Began; !began.IsZero() {
+		series += fmt.Sprintf("-%d", began.Unix())
+	}
 	for n := range 100 {
-		token := fmt.Sprintf("%s-%d", c.spec.Key.Token(), n)
+		token := fmt.Sprintf("%s-%d", series, n)
 		if slices.ContainsFunc(ended, func(i types.Instance) bool { return aws.ToString(i.ClientToken) == token }) {
 			continue
 		}
 		in.ClientToken = aws.String(token)
-		out, err := c.run(ctx, in)
-		if codeOf(err) == "IdempotentInstanceTerminated" {
-			continue
-		}
-		if err != nil {
-			return nil, err
-		}
-		if len(out.Instances) == 1 && phaseOf(out.Instances[0]) != target.Absent {
-			return &out.Instances[0], nil
+		if found, err := c.launchWith(ctx, in); err != nil || found != nil {
+			return found, err
 		}
 	}
 	return nil, errors.New("too many instances of this machine ended")
+}
+
+// launchWith returns the instance of a request; nil if that of its token has ended.
+func (c *session) launchWith(ctx context.Context, in *ec2.RunInstancesInput) (*types.Instance, error) {
+	var out *ec2.RunInstancesOutput
+	run := func() (err error) {
+		out, err = c.run(ctx, in)
+		return err
+	}
+	var err error
+	if c.ownsFirewall() {
+		err = c.whileSettling(ctx, run)
+	} else {
+		err = run()
+	}
+	switch {
+	case codeOf(err) == tokenMismatch:
+		return c.awaitEarlier(ctx)
+	case codeOf(err) == "IdempotentInstanceTerminated":
+		return nil, nil
+	case err != nil || len(out.Instances) != 1 || phaseOf(out.Instances[0]) == target.Absent:
+		return nil, err
+	}
+	return &out.Instances[0], nil
+}
+
+// awaitEarlier returns the instance of an earlier request with other user data; nil if it does not appear. It is too
+// new to be listed, or has ended long ago. The wait is long, because a mistake would double the machine.
+func (c *session) awaitEarlier(ctx context.Context) (found *types.Instance, err error) {
+	const rounds = 12
+	for n := 0; n < rounds && found == nil && err == nil; n++ {
+		found, _, err = c.lookAgain(ctx)
+	}
+	return found, err
 }
 
 // run starts an instance, on demand if there is no spare capacity for a cheaper one. Both attempts have the same token, because
@@ -243,7 +275,7 @@ func (h *Handler) Destroy(ctx context.Context, s target.Spec) error {
 
 // List implements target.Handler (TG-140).
 func (h *Handler) List(ctx context.Context, properties map[string]string, domain string) ([]target.Machine, error) {
-	c, err := h.open(ctx, "list the machines", target.Spec{Properties: properties})
+	c, err := h.openRetrying(ctx, "list the machines", target.Spec{Properties: properties})
 	if err != nil {
 		return nil, err
 	}

@@ -2,8 +2,8 @@ package ec2
 
 import (
 	"context"
+	"fmt"
 	"net/url"
-	"slices"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -13,54 +13,83 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Probe implements target.Handler. It asks for the image, the size and the key pair, and for the right to create a machine.
+// Probe implements target.Handler. It asks for the image, the size, the key pair and the snapshots, and for the right
+// to create a machine.
 func (h *Handler) Probe(ctx context.Context, properties map[string]string) error {
-	c, err := h.open(ctx, "probe the account", target.Spec{Properties: properties})
-	if err == nil {
-		_, err = c.api.DescribeImages(ctx, &ec2.DescribeImagesInput{ImageIds: []string{c.image}})
+	c, err := h.openRetrying(ctx, "probe the account", target.Spec{Properties: properties})
+	if err != nil {
+		return err
 	}
+	return c.failure(c.probe(ctx))
+}
+
+func (c *session) probe(ctx context.Context) error {
+	image, err := c.describeImage(ctx)
+	if err != nil {
+		return err
+	}
+	size, err := c.describeSize(ctx)
 	if err == nil {
-		_, err = c.api.DescribeInstanceTypes(ctx, &ec2.DescribeInstanceTypesInput{InstanceTypes: []types.InstanceType{types.InstanceType(c.size)}})
+		err = c.checkProcessor(image, size.processor)
 	}
 	if err == nil && c.pair != "" {
 		_, err = c.api.DescribeKeyPairs(ctx, &ec2.DescribeKeyPairsInput{KeyNames: []string{c.pair}})
 	}
-	if err != nil {
-		return c.failure(err)
+	for _, v := range c.volumes {
+		if err == nil && !strings.HasPrefix(v.source, "vol-") {
+			err = c.checkNewVolume(ctx, v)
+		}
 	}
-	in, err := c.request(ctx)
+	if err != nil {
+		return err
+	}
+	in, err := c.request(ctx, true)
 	if err == nil {
-		in.DryRun = aws.Bool(true)
 		_, err = c.api.RunInstances(ctx, in)
 	}
-	if codeOf(err) == "DryRunOperation" { // it would have succeeded
+	return dryRunError(err)
+}
+
+// dryRunError returns nil for a request that would have succeeded.
+func dryRunError(err error) error {
+	if codeOf(err) == dryRunPassed {
 		return nil
 	}
-	return c.failure(err)
+	return err
+}
+
+func (c *session) checkProcessor(image types.Image, processor string) error {
+	if has := processorOf(image); (has == "amd64" || has == "arm64") && has != processor {
+		return fmt.Errorf("%w: the image %s is for %s, the size %s for %s", errInvalid, c.image, has, c.size, processor)
+	}
+	return nil
+}
+
+// probeFirewall asks for the right to create a group.
+func (c *session) probeFirewall(ctx context.Context, vpc string) error {
+	wanted, err := c.ownGroups()
+	if err == nil {
+		in := c.groupRequest(vpc, wanted[0])
+		in.DryRun = aws.Bool(true)
+		_, err = c.api.CreateSecurityGroup(ctx, in)
+	}
+	return dryRunError(err)
 }
 
 // Network implements target.Networked. A service with another address than Amazon's may be in the network of the user.
 func (h *Handler) Network(properties map[string]string) target.Network {
 	s, _ := h.read(properties) // Check reports errors
 	at, _ := url.Parse(s.endpoint)
-	amazon := at != nil && (strings.HasSuffix(at.Hostname(), ".amazonaws.com") || strings.HasSuffix(at.Hostname(), ".amazonaws.com.cn"))
+	amazon := s.endpoint == "" || at != nil && isAmazon(at)
 	return target.Network{Name: "Amazon EC2 " + s.region, Closed: amazon, Far: amazon}
 }
 
 // Processor implements target.ArchReporter.
 func (h *Handler) Processor(ctx context.Context, properties map[string]string) (string, error) {
-	c, err := h.open(ctx, "ask for the processor", target.Spec{Properties: properties})
+	c, err := h.openRetrying(ctx, "ask for the processor", target.Spec{Properties: properties})
 	if err != nil {
 		return "", err
 	}
-	sizes, err := c.api.DescribeInstanceTypes(ctx, &ec2.DescribeInstanceTypesInput{InstanceTypes: []types.InstanceType{types.InstanceType(c.size)}})
-	if err != nil {
-		return "", c.failure(err)
-	}
-	for _, size := range sizes.InstanceTypes {
-		if size.ProcessorInfo != nil && slices.Contains(size.ProcessorInfo.SupportedArchitectures, types.ArchitectureTypeArm64) {
-			return "arm64", nil
-		}
-	}
-	return "amd64", nil
+	size, err := c.describeSize(ctx)
+	return size.processor, c.failure(err)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/base64"
 	"fmt"
+	"math"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -17,7 +18,7 @@ import (
 const nameLimit = 63
 
 // request returns the request for the instance of the machine.
-func (c *session) request(ctx context.Context) (*ec2.RunInstancesInput, error) {
+func (c *session) request(ctx context.Context, dryRun bool) (*ec2.RunInstancesInput, error) {
 	data, err := cloud.UserData(c.spec.UserData, userDataLimit)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errInvalid, err)
@@ -26,9 +27,15 @@ func (c *session) request(ctx context.Context) (*ec2.RunInstancesInput, error) {
 	own["Name"] = c.spec.Key.Name(nameLimit)
 	in := &ec2.RunInstancesInput{
 		MinCount: aws.Int32(1), MaxCount: aws.Int32(1), ImageId: optional(c.image), InstanceType: types.InstanceType(c.size), KeyName: optional(c.pair),
-		SubnetId: optional(c.subnet), SecurityGroups: c.groups, SecurityGroupIds: c.groupIDs, UserData: optional(base64.StdEncoding.EncodeToString(data)),
+		UserData:          optional(base64.StdEncoding.EncodeToString(data)),
 		MetadataOptions:   &types.InstanceMetadataOptionsRequest{HttpTokens: types.HttpTokensState(c.tokens)},
 		TagSpecifications: []types.TagSpecification{tagged(types.ResourceTypeInstance, own), tagged(types.ResourceTypeVolume, c.volumeLabels("", true))},
+	}
+	if dryRun {
+		in.DryRun = &dryRun
+	}
+	if c.spec.EndsItself {
+		in.InstanceInitiatedShutdownBehavior = types.ShutdownBehaviorTerminate
 	}
 	if strings.HasPrefix(c.role, "arn:") {
 		in.IamInstanceProfile = &types.IamInstanceProfileSpecification{Arn: &c.role}
@@ -45,11 +52,24 @@ func (c *session) request(ctx context.Context) (*ec2.RunInstancesInput, error) {
 	if err == nil && zone != "" {
 		in.Placement = &types.Placement{AvailabilityZone: &zone}
 	}
-	if err == nil && c.subnet != "" && len(c.groups) > 0 {
-		in.SecurityGroups, in.SecurityGroupIds, err = nil, nil, nil
-		in.SecurityGroupIds, err = c.groupsOf(ctx)
+	if err == nil && c.systemDisk > 0 {
+		in.BlockDeviceMappings, err = c.resizedDisk(ctx)
+	}
+	if err == nil {
+		err = c.connect(ctx, in)
 	}
 	return in, err
+}
+
+// resizedDisk returns the system disk with the size of the properties. Only the image knows its device.
+func (c *session) resizedDisk(ctx context.Context) ([]types.BlockDeviceMapping, error) {
+	image, err := c.describeImage(ctx)
+	if least := systemDiskOf(image).gb; c.systemDisk < least {
+		err = fmt.Errorf("%w: %s is %d, but the image has %d GB", errInvalid, keySystemDisk, c.systemDisk, least)
+	}
+	gb := int32(min(c.systemDisk, math.MaxInt32))
+	ebs := &types.EbsBlockDevice{VolumeSize: &gb, DeleteOnTermination: aws.Bool(true)}
+	return []types.BlockDeviceMapping{{DeviceName: image.RootDeviceName, Ebs: ebs}}, err
 }
 
 // place returns the zone for the instance. Where the user does not care, it is the one of a volume that was kept for it.
@@ -66,28 +86,6 @@ func (c *session) place(ctx context.Context) (string, error) {
 		}
 	}
 	return "", nil
-}
-
-// groupsOf returns the ids of the security groups in the network of the subnet, because only the default network knows names (API
-// reference, RunInstances, SecurityGroup).
-func (c *session) groupsOf(ctx context.Context) ([]string, error) {
-	subnets, err := c.api.DescribeSubnets(ctx, &ec2.DescribeSubnetsInput{SubnetIds: []string{c.subnet}})
-	if err != nil {
-		return nil, err
-	}
-	if len(subnets.Subnets) == 0 {
-		return nil, fmt.Errorf("%w subnet %s", errMissing, c.subnet)
-	}
-	found, err := c.api.DescribeSecurityGroups(ctx, &ec2.DescribeSecurityGroupsInput{Filters: []types.Filter{
-		with("vpc-id", aws.ToString(subnets.Subnets[0].VpcId)), with("group-name", c.groups...),
-	}})
-	if err != nil {
-		return nil, err
-	}
-	if len(found.SecurityGroups) == 0 {
-		return nil, fmt.Errorf("%w security group %s in the network of the subnet %s", errMissing, c.groups[0], c.subnet)
-	}
-	return []string{aws.ToString(found.SecurityGroups[0].GroupId)}, nil
 }
 
 // optional returns nil for an empty text, because the service refuses empty parameters.

@@ -1,6 +1,7 @@
 package ec2
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -26,39 +27,59 @@ type session struct {
 	spec    target.Spec
 	account aws.Config
 	api     *ec2.Client
+	retryer aws.Retryer
 }
 
-// open reads the properties and the credentials.
+// open reads the properties and the credentials. The SDK must not try again: that is decided in one place, which tells
+// users about it (target.Decide).
 func (h *Handler) open(ctx context.Context, op string, s target.Spec) (*session, error) {
+	return h.openWith(ctx, op, s, noRetries())
+}
+
+// openRetrying is open for calls outside a convergence. Those that are throttled are repeated.
+func (h *Handler) openRetrying(ctx context.Context, op string, s target.Spec) (*session, error) {
+	return h.openWith(ctx, op, s, h.whenThrottled())
+}
+
+func (h *Handler) openWith(ctx context.Context, op string, s target.Spec, retryer aws.Retryer) (*session, error) {
 	read, r := h.read(s.Properties)
-	c := &session{settings: read, h: h, op: op, spec: s}
+	c := &session{settings: read, h: h, op: op, spec: s, retryer: retryer}
 	if err := r.Err(op, s.Key.Scope); err != nil {
 		return c, err
 	}
-	err := c.login(ctx)
-	c.api = ec2.NewFromConfig(c.account, func(o *ec2.Options) { o.BaseEndpoint = aws.String(c.endpoint) })
-	return c, c.failure(err)
+	return c, c.failure(c.login(ctx))
 }
 
-// login finds the account. The SDK must not try again: that is decided in one place, which tells users about it (target.Decide).
-func (c *session) login(ctx context.Context) error {
-	c.account = aws.Config{Region: c.region, HTTPClient: client{c.h.http}, Retryer: noRetries}
-	if c.profile == "" {
-		c.account.Credentials = credentials.NewStaticCredentialsProvider(c.access, c.secret, "")
-		return nil
-	}
-	c.h.mu.Lock()
-	defer c.h.mu.Unlock()
-	known, found := c.h.accounts[c.profile+" "+c.region]
-	if !found {
-		var err error
-		if known, err = c.h.load(ctx, c.profile, c.region); err != nil {
+// login finds the account and the address of the service. Without one in the properties, that is what the aws command
+// uses.
+func (c *session) login(ctx context.Context) (err error) {
+	c.account = aws.Config{Region: c.region, HTTPClient: client{c.h.http}}
+	if c.profile != "" || c.endpoint == "" {
+		if c.account, err = c.h.account(ctx, c.profile, c.region); err != nil {
 			return fmt.Errorf("%w: %w", errAccount, err)
 		}
-		c.h.accounts[c.profile+" "+c.region] = known
 	}
-	c.account = known
+	if c.profile == "" {
+		c.account.Credentials = credentials.NewStaticCredentialsProvider(c.access, c.secret, "")
+	}
+	c.api = ec2.NewFromConfig(c.account, func(o *ec2.Options) {
+		o.Retryer, o.RetryMaxAttempts, o.BaseEndpoint = c.retryer, 0, cmp.Or(optional(c.endpoint), o.BaseEndpoint)
+	})
 	return nil
+}
+
+// account returns the configuration of a profile, which is read once.
+func (h *Handler) account(ctx context.Context, profile, region string) (aws.Config, error) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if known, found := h.accounts[profile+" "+region]; found {
+		return known, nil
+	}
+	loaded, err := h.load(ctx, profile, region)
+	if err == nil {
+		h.accounts[profile+" "+region] = loaded
+	}
+	return loaded, err
 }
 
 // load reads a profile of the provider's own configuration.
@@ -70,7 +91,7 @@ func (h *Handler) load(ctx context.Context, profile, region string) (aws.Config,
 		}
 	})
 	options := []func(*config.LoadOptions) error{config.WithRegion(region), config.WithHTTPClient(base), config.WithRetryer(noRetries)}
-	if profile != "default" { // that is the whole chain: environment, files, the role of this host
+	if profile != "default" && profile != "" { // that is the whole chain: environment, files, the role of this host
 		options = append(options, config.WithSharedConfigProfile(profile))
 	}
 	account, err := config.LoadDefaultConfig(ctx, options...)
@@ -95,8 +116,6 @@ func (c client) Do(r *http.Request) (*http.Response, error) {
 	}
 	return c.Client.Do(r)
 }
-
-func noRetries() aws.Retryer { return aws.NopRetryer{} }
 
 // forget makes the next call read the profile again, because its keys may have changed.
 func (c *session) forget() {

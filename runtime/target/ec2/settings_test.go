@@ -20,6 +20,7 @@ func TestCheck(t *testing.T) {
 	}
 	want := []target.Part{
 		{Kind: target.PartMachine, Name: "t3.small", Place: "eu-west-1"},
+		{Kind: target.PartVolume, Name: "gp3", Place: "eu-west-1"},
 		{Kind: target.PartVolume, Name: "standard", Place: "eu-west-1", GB: 2},
 		{Kind: target.PartVolume, Name: "standard", Place: "eu-west-1", GB: 2},
 		{Kind: target.PartAddress, Name: "elastic", Place: "eu-west-1"},
@@ -29,6 +30,8 @@ func TestCheck(t *testing.T) {
 	}
 	for _, c := range []struct{ key, value, problem, words string }{
 		{"ec2.endpoint", "http://127.0.0.1:1", "ec2.region", "does not name the region"},
+		{"ec2.endpoint", "", "ec2.region", "unless ec2.endpoint"},
+		{"ec2.system-disk-size", "0", "ec2.system-disk-size", "at least 1"},
 		{"ec2.profile", "", "ec2.access.key", "unless ec2.profile"},
 		{"ec2.ebs-mount-point.logs", "", "ec2.ebs-mount-point.logs", "which the volume data has"},
 		{"ec2.ebs-snapshot-id.logs", "", "ec2.ebs-snapshot-id.logs", "must differ"},
@@ -51,10 +54,12 @@ func TestCheck(t *testing.T) {
 func TestQuotaOfASize(t *testing.T) {
 	t.Parallel()
 	for size, want := range map[string]string{
-		"t3.small": standardQuota, "m7i-flex.large": standardQuota, "g5.xlarge": "L-DB2E81BA", "p4d.24xlarge": "L-417A185B", "u-6tb1.metal": "L-43DA4232",
-		"x2idn.16xlarge": "L-7295265B", "inf2.xlarge": "L-1945791B", "vt1.3xlarge": "L-DB2E81BA", "f1.2xlarge": "L-74FC7D96", "": standardQuota,
+		"t3.small": standardQuotas.onDemand, "m7i-flex.large": standardQuotas.onDemand, "g5.xlarge": "L-DB2E81BA",
+		"p4d.24xlarge": "L-417A185B", "u-6tb1.metal": "L-43DA4232",
+		"x2idn.16xlarge": "L-7295265B", "inf2.xlarge": "L-1945791B", "vt1.3xlarge": "L-DB2E81BA",
+		"f1.2xlarge": "L-74FC7D96", "": standardQuotas.onDemand,
 	} {
-		if got := quotaOf(size); got != want {
+		if got := quotaOf(size, false); got != want {
 			t.Errorf("%s counts for %s, want %s", size, got, want)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ec2"
 	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
 
+	"github.com/roboconf/workbench/internal/targetkeys"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cloud"
 )
@@ -21,6 +22,9 @@ const (
 	labelKeep   = "rbc.keep"   // whether it stays when its machine ends
 )
 
+// ownName, followed by the name of a volume in the properties, is a pattern that no other volume has.
+const ownName = "roboconf-%APP%-%NAME%-"
+
 func (c *session) volumeLabels(name string, ends bool) map[string]string {
 	own := c.spec.Labels()
 	own[labelVolume], own[labelKeep] = name, fmt.Sprint(!ends)
@@ -30,8 +34,8 @@ func (c *session) volumeLabels(name string, ends bool) map[string]string {
 // nameOf returns the name by which a volume is found again. One from a snapshot has none in the properties.
 func (c *session) nameOf(v volume) string {
 	pattern := v.source
-	if strings.HasPrefix(pattern, "snap-") {
-		pattern = "roboconf-%APP%-%NAME%-" + v.name
+	if isSnapshot(pattern) {
+		pattern = ownName + v.name
 	}
 	return cloud.VolumeName(pattern, c.spec.Key)
 }
@@ -91,13 +95,16 @@ func (c *session) findByID(ctx context.Context, id string) (*types.Volume, error
 
 // Volumes implements target.VolumeKeeper.
 func (h *Handler) Volumes(ctx context.Context, s target.Spec) (plan target.VolumePlan, err error) {
-	c, err := h.open(ctx, "look for the volumes", s)
+	c, err := h.openRetrying(ctx, "look for the volumes", s)
 	if err != nil || len(c.volumes) == 0 {
 		return plan, err
 	}
 	var names []string
 	for _, v := range c.volumes {
 		found, err := c.find(ctx, v)
+		if err == nil && found == nil {
+			err = c.checkNewVolume(ctx, v)
+		}
 		if err != nil {
 			return plan, c.failure(err)
 		}
@@ -168,19 +175,41 @@ func (c *session) setEnd(ctx context.Context, instance string, attached types.Eb
 	return false, c.endWith(ctx, instance, v.device, v.ends)
 }
 
+// checkNewVolume returns why the service would refuse to create a volume, before a machine is paid for.
+func (c *session) checkNewVolume(ctx context.Context, v volume) (err error) {
+	snapshot := 0
+	if isSnapshot(v.source) {
+		if snapshot, err = c.snapshotSize(ctx, v.source); err != nil {
+			return err
+		}
+	}
+	least, most := targetkeys.EBSLimits(v.kind)
+	switch gb, key := cmp.Or(v.size, snapshot), keyFor(keyVolumeSize, v.name); {
+	case gb < snapshot:
+		return fmt.Errorf("%w: %s is %d, but the snapshot %s has %d GB", errInvalid, key, gb, v.source, snapshot)
+	case gb > 0 && (gb < least || gb > most):
+		return fmt.Errorf("%w: %s must be from %d to %d for the type %s, not %d",
+			errInvalid, key, least, most, v.kind, gb)
+	}
+	return nil
+}
+
 // make creates the storage of a volume.
 func (c *session) make(ctx context.Context, i types.Instance, v volume) error {
 	own := c.volumeLabels(v.name, v.ends)
 	own["Name"] = c.nameOf(v)
 	in := &ec2.CreateVolumeInput{
-		AvailabilityZone: i.Placement.AvailabilityZone, Size: aws.Int32(int32(v.size)), VolumeType: types.VolumeType(v.kind),
+		AvailabilityZone: i.Placement.AvailabilityZone, VolumeType: types.VolumeType(v.kind),
 		ClientToken: aws.String(*i.InstanceId + "-" + v.name), TagSpecifications: []types.TagSpecification{tagged(types.ResourceTypeVolume, own)},
 	}
-	if strings.HasPrefix(v.source, "snap-") {
+	if v.size > 0 {
+		in.Size = aws.Int32(int32(v.size))
+	}
+	if isSnapshot(v.source) {
 		in.SnapshotId = aws.String(v.source)
 	}
-	if v.kind == "io1" {
-		in.Iops = aws.Int32(100) // required for this kind; more cost more
+	if v.kind == "io1" || v.kind == "io2" {
+		in.Iops = aws.Int32(100) // required for these kinds; more cost more
 	}
 	_, err := c.api.CreateVolume(ctx, in)
 	return err

@@ -1,0 +1,35 @@
+package ec2
+
+import (
+	"context"
+	"encoding/base64"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/ec2"
+
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// Console implements target.ConsoleReader. Only sizes of the Nitro system have their latest output; the others have
+// that of a moment after their start (user guide, "Instance console output").
+func (h *Handler) Console(ctx context.Context, s target.Spec) (string, error) {
+	c, err := h.openRetrying(ctx, "read the console", s)
+	if err != nil {
+		return "", err
+	}
+	i, _, err := c.look(ctx)
+	if err != nil || i == nil {
+		return "", c.failure(err)
+	}
+	in := &ec2.GetConsoleOutputInput{InstanceId: i.InstanceId, Latest: aws.Bool(true)}
+	out, err := c.api.GetConsoleOutput(ctx, in)
+	if codeOf(err) == "UnsupportedOperation" {
+		in.Latest = nil
+		out, err = c.api.GetConsoleOutput(ctx, in)
+	}
+	if err != nil {
+		return "", c.failure(err)
+	}
+	text, err := base64.StdEncoding.DecodeString(aws.ToString(out.Output))
+	return string(text), c.failure(err)
+}

@@ -1,0 +1,190 @@
+package ec2
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/ec2"
+	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
+
+	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/cloud"
+)
+
+// kindGroup is the kind of a Leftover.
+const kindGroup = "security group"
+
+// ownGroup is a security group that the deployment creates. It has the labels of the deployment, because it cannot be
+// deleted together with an instance.
+type ownGroup struct {
+	name, description string
+	rules             func(id string) []rule
+}
+
+// ownsFirewall reports whether the deployment creates the security groups of its machines.
+func (s settings) ownsFirewall() bool { return s.overSSH && len(s.groups)+len(s.groupIDs) == 0 }
+
+// deployment returns the Spec of what all machines share.
+func (c *session) deployment() target.Spec {
+	return target.Spec{Key: target.Key{Domain: c.spec.Key.Domain, App: c.spec.Key.App}, Origin: c.spec.Origin}
+}
+
+// deploymentOf returns the key in the labels of what all machines share.
+func deploymentOf(labels map[string]string) (target.Key, bool) {
+	k := target.Key{Domain: labels[target.LabelDomain], App: labels[target.LabelApp]}
+	return k, k.App != "" && labels[target.LabelToken] == k.Token()
+}
+
+func (c *session) firewall() (cloud.Firewall, error) {
+	f, err := cloud.FirewallOf(c.spec.Properties)
+	if err != nil {
+		err = fmt.Errorf("%w: %w", errInvalid, err)
+	}
+	return f, err
+}
+
+// ownGroups returns the two groups of the machine. All machines are members of the first. The second has the ports of
+// one instance of the model, and serves its next machine too.
+func (c *session) ownGroups() ([]ownGroup, error) {
+	const prefix = "roboconf-" // a name must not begin with sg-
+	f, err := c.firewall()
+	shared := c.deployment().Key
+	instance := shared
+	instance.Scope = c.spec.Key.Scope
+	return []ownGroup{
+		{prefix + shared.Name(nameLimit), "Roboconf: the machines of a deployment", func(id string) []rule {
+			return []rule{{protocol: allProtocols, source: id}}
+		}},
+		{prefix + instance.Name(nameLimit), "Roboconf: SSH and the published ports of a machine", func(string) []rule {
+			return outsideRules(f)
+		}},
+	}, err
+}
+
+// makeFirewall creates the groups of the machine in a network, or completes them. It returns their ids.
+func (c *session) makeFirewall(ctx context.Context, vpc string) ([]string, error) {
+	wanted, err := c.ownGroups()
+	ids := make([]string, len(wanted))
+	for n, own := range wanted {
+		if err == nil {
+			err = c.whileSettling(ctx, func() (err error) {
+				ids[n], err = c.makeGroup(ctx, vpc, own)
+				return err
+			})
+		}
+	}
+	return ids, err
+}
+
+// makeGroup cannot create a group twice, because names are unique in a network (API reference, CreateSecurityGroup).
+func (c *session) makeGroup(ctx context.Context, vpc string, own ownGroup) (string, error) {
+	found, err := c.securityGroups(ctx, with("vpc-id", vpc), with("group-name", own.name))
+	if err != nil {
+		return "", err
+	}
+	if len(found) == 0 {
+		out, err := c.api.CreateSecurityGroup(ctx, c.groupRequest(vpc, own))
+		if err != nil {
+			return "", err
+		}
+		return *out.GroupId, c.setRules(ctx, types.SecurityGroup{GroupId: out.GroupId}, own)
+	}
+	if !c.isOwn(found[0]) {
+		return "", fmt.Errorf("%w: the security group %s lacks the labels of this deployment; delete it",
+			errInvalid, own.name)
+	}
+	return *found[0].GroupId, c.setRules(ctx, found[0], own)
+}
+
+func (c *session) groupRequest(vpc string, own ownGroup) *ec2.CreateSecurityGroupInput {
+	return &ec2.CreateSecurityGroupInput{
+		GroupName: &own.name, Description: &own.description, VpcId: &vpc,
+		TagSpecifications: []types.TagSpecification{tagged(types.ResourceTypeSecurityGroup, c.deployment().Labels())},
+	}
+}
+
+func (c *session) isOwn(g types.SecurityGroup) bool {
+	key, labelled := deploymentOf(labels(g.Tags))
+	return labelled && key == c.deployment().Key
+}
+
+// setRules gives a group exactly its rules. Stale ones go first, because the number of rules is limited.
+func (c *session) setRules(ctx context.Context, g types.SecurityGroup, own ownGroup) (err error) {
+	has, want := rulesOf(g.IpPermissions), own.rules(*g.GroupId)
+	if stale := without(has, want); len(stale) > 0 {
+		_, err = c.api.RevokeSecurityGroupIngress(ctx, &ec2.RevokeSecurityGroupIngressInput{
+			GroupId: g.GroupId, IpPermissions: permissionsOf(stale),
+		})
+	}
+	if missing := without(want, has); len(missing) > 0 && err == nil {
+		_, err = c.api.AuthorizeSecurityGroupIngress(ctx, &ec2.AuthorizeSecurityGroupIngressInput{
+			GroupId: g.GroupId, IpPermissions: permissionsOf(missing),
+		})
+	}
+	return err
+}
+
+// updateFirewall brings the rules of the groups that were created for an instance in line with its properties. It
+// returns their ids.
+func (c *session) updateFirewall(ctx context.Context, i types.Instance) ([]string, error) {
+	wanted, err := c.ownGroups()
+	has := func(own ownGroup) bool {
+		return slices.ContainsFunc(i.SecurityGroups, func(g types.GroupIdentifier) bool {
+			return aws.ToString(g.GroupName) == own.name
+		})
+	}
+	if err != nil || !slices.ContainsFunc(wanted, has) {
+		return nil, err
+	}
+	return c.makeFirewall(ctx, aws.ToString(i.VpcId))
+}
+
+// unusedGroups returns the groups of deployments that have none of some machines.
+func (c *session) unusedGroups(
+	ctx context.Context, domain string, machines []target.Machine,
+) ([]target.Leftover, error) {
+	found, err := c.securityGroups(ctx, of(domain))
+	var all []target.Leftover
+	for _, g := range found {
+		own := labels(g.Tags)
+		key, ours := deploymentOf(own)
+		uses := func(m target.Machine) bool { return m.Key.Domain == key.Domain && m.Key.App == key.App }
+		if ours && !slices.ContainsFunc(machines, uses) {
+			all = append(all, target.Leftover{Key: key, Origin: target.OriginOf(own), Kind: kindGroup, ID: *g.GroupId})
+		}
+	}
+	return all, err
+}
+
+func (c *session) removeGroup(ctx context.Context, id string) error {
+	found, err := c.securityGroups(ctx, with("group-id", id))
+	if err != nil || len(found) == 0 || !c.isOwn(found[0]) {
+		return err
+	}
+	_, err = c.api.DeleteSecurityGroup(ctx, &ec2.DeleteSecurityGroupInput{GroupId: &id})
+	if codeOf(err) == groupNotFound {
+		return nil
+	}
+	return err
+}
+
+// securityGroups returns the groups that fit all filters.
+func (c *session) securityGroups(ctx context.Context, filters ...types.Filter) ([]types.SecurityGroup, error) {
+	var all []types.SecurityGroup
+	in := &ec2.DescribeSecurityGroupsInput{Filters: filters, MaxResults: aws.Int32(1000)}
+	for pages := ec2.NewDescribeSecurityGroupsPaginator(c.api, in); pages.HasMorePages(); {
+		page, err := pages.NextPage(ctx)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, page.SecurityGroups...)
+	}
+	return slices.DeleteFunc(all, func(g types.SecurityGroup) bool {
+		return !fits(filters, g.Tags, map[string]string{
+			"group-id": aws.ToString(g.GroupId), "group-name": aws.ToString(g.GroupName),
+			"vpc-id": aws.ToString(g.VpcId),
+		})
+	}), nil
+}

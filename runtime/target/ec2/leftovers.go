@@ -1,0 +1,55 @@
+package ec2
+
+import (
+	"context"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
+
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// Leftovers implements target.Cleaner (TG-143).
+func (h *Handler) Leftovers(ctx context.Context, properties map[string]string, domain string) ([]target.Leftover, error) {
+	c, err := h.openRetrying(ctx, "look for leftovers", target.Spec{Properties: properties})
+	if err != nil {
+		return nil, err
+	}
+	disks, err := c.disks(ctx, of(domain), with("status", string(types.VolumeStateAvailable)))
+	if err != nil {
+		return nil, c.failure(err)
+	}
+	machines, err := h.List(ctx, properties, domain)
+	if err != nil {
+		return nil, err
+	}
+	used := map[target.Key]bool{}
+	for _, m := range machines {
+		used[m.Key] = true
+	}
+	var all []target.Leftover
+	for _, d := range disks {
+		own := labels(d.Tags)
+		if key, ours := target.KeyOf(own); ours && !used[key] {
+			all = append(all, target.Leftover{Key: key, Origin: target.OriginOf(own), Kind: "volume", ID: aws.ToString(d.VolumeId), Created: aws.ToTime(d.CreateTime), Kept: own[labelKeep] == "true"})
+		}
+	}
+	groups, err := c.unusedGroups(ctx, domain, machines)
+	return append(all, groups...), c.failure(err)
+}
+
+// Remove implements target.Cleaner. What has no labels of its key is not touched.
+func (h *Handler) Remove(ctx context.Context, properties map[string]string, l target.Leftover) error {
+	c, err := h.open(ctx, "remove the "+l.Kind+" "+l.ID, target.Spec{Key: l.Key, Properties: properties})
+	if err != nil {
+		return err
+	}
+	if l.Kind == kindGroup {
+		return c.failure(c.removeGroup(ctx, l.ID))
+	}
+	found, err := c.disks(ctx, with("volume-id", l.ID), with("tag:"+target.LabelToken, l.Key.Token()))
+	if err == nil && len(found) > 0 {
+		err = c.remove(ctx, l.ID)
+	}
+	return c.failure(err)
+}

@@ -1,0 +1,160 @@
+package ec2
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/ec2"
+	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
+)
+
+// exit is how a subnet reaches what is outside its network.
+type exit uint8
+
+const (
+	noExit       exit = iota // it has only local routes
+	privateExit              // it has routes to other networks, but no default route
+	indirectExit             // the default route leads to a NAT gateway or the like, so public addresses do not work
+	internetExit             // the default route leads to an internet gateway
+)
+
+// exitOf returns the exit of a subnet. One without a route table of its own has the main table of its network (VPC user
+// guide, "Subnet route tables").
+func exitOf(s types.Subnet, tables []types.RouteTable) exit {
+	var routes []types.Route
+	own := false
+	for _, t := range tables {
+		for _, a := range t.Associations {
+			isMain := aws.ToBool(a.Main) && aws.ToString(t.VpcId) == aws.ToString(s.VpcId)
+			if named := aws.ToString(a.SubnetId) == aws.ToString(s.SubnetId); named || isMain && !own {
+				routes, own = t.Routes, named
+			}
+		}
+	}
+	best := noExit
+	for _, r := range routes {
+		switch gateway := aws.ToString(r.GatewayId); {
+		case gateway == "local" || r.State == types.RouteStateBlackhole:
+		case aws.ToString(r.DestinationCidrBlock) != "0.0.0.0/0":
+			best = max(best, privateExit)
+		case strings.HasPrefix(gateway, "igw-"):
+			best = internetExit
+		default:
+			best = max(best, indirectExit)
+		}
+	}
+	return best
+}
+
+// routeTables returns the tables that fit all filters.
+func (c *session) routeTables(ctx context.Context, filters ...types.Filter) ([]types.RouteTable, error) {
+	var all []types.RouteTable
+	in := &ec2.DescribeRouteTablesInput{Filters: filters}
+	for pages := ec2.NewDescribeRouteTablesPaginator(c.api, in); pages.HasMorePages(); {
+		page, err := pages.NextPage(ctx)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, page.RouteTables...)
+	}
+	return all, nil
+}
+
+func (c *session) exit(ctx context.Context, s types.Subnet) (exit, error) {
+	tables, err := c.routeTables(ctx, with("vpc-id", aws.ToString(s.VpcId)))
+	return exitOf(s, tables), err
+}
+
+// findSubnet returns the subnet of the machine. Without a given one, Amazon chooses among those of the default network,
+// so one of them stands for all.
+func (c *session) findSubnet(ctx context.Context) (types.Subnet, error) {
+	in := &ec2.DescribeSubnetsInput{Filters: []types.Filter{with("default-for-az", "true")}}
+	missing := errNoDefaultNetwork
+	if c.subnet != "" {
+		in = &ec2.DescribeSubnetsInput{SubnetIds: []string{c.subnet}}
+		missing = fmt.Errorf("%w subnet %s", errMissing, c.subnet)
+	}
+	out, err := c.api.DescribeSubnets(ctx, in)
+	if err != nil {
+		return types.Subnet{}, err
+	}
+	at := slices.IndexFunc(out.Subnets, func(s types.Subnet) bool {
+		return aws.ToString(s.SubnetId) == c.subnet || c.subnet == "" && aws.ToBool(s.DefaultForAz)
+	})
+	if at < 0 {
+		return types.Subnet{}, missing
+	}
+	return out.Subnets[at], nil
+}
+
+// mayAskForAddress reports whether the request may have to ask for a public address, which only default subnets give by
+// themselves. That needs a network card in the request, which the settings of a launch template can contradict.
+func (s settings) mayAskForAddress() bool {
+	return s.template == "" && (s.overSSH || s.announcePublic && s.subnet != "")
+}
+
+// asksForAddress reports whether the request asks for a public address. In a subnet where that would not work, the
+// manager connects to the private one.
+func (c *session) asksForAddress(ctx context.Context, s types.Subnet) (bool, error) {
+	if !c.mayAskForAddress() || c.announcePublic || c.subnet == "" {
+		return c.mayAskForAddress(), nil
+	}
+	way, err := c.exit(ctx, s)
+	return way == internetExit, err
+}
+
+// givenGroups returns the groups that the properties name, or else the default one, in the network of a subnet.
+func (c *session) givenGroups(ctx context.Context, s types.Subnet) ([]types.SecurityGroup, error) {
+	filter := with("group-name", "default")
+	if c.groupIDs != nil {
+		filter = with("group-id", c.groupIDs...)
+	} else if c.groups != nil {
+		filter = with("group-name", c.groups...)
+	}
+	found, err := c.securityGroups(ctx, with("vpc-id", aws.ToString(s.VpcId)), filter)
+	for _, name := range filter.Values {
+		is := func(g types.SecurityGroup) bool { return *g.GroupId == name || aws.ToString(g.GroupName) == name }
+		if err == nil && !slices.ContainsFunc(found, is) {
+			err = fmt.Errorf("%w security group %s in the network of the subnet %s", errMissing, name, *s.SubnetId)
+		}
+	}
+	return found, err
+}
+
+// connect puts the network into a request. Unless that is a dry run, it creates the groups of the deployment.
+func (c *session) connect(ctx context.Context, in *ec2.RunInstancesInput) error {
+	if !c.overSSH && !c.mayAskForAddress() && (c.subnet == "" || c.groups == nil) {
+		in.SubnetId, in.SecurityGroups, in.SecurityGroupIds = optional(c.subnet), c.groups, c.groupIDs
+		return nil
+	}
+	s, err := c.findSubnet(ctx)
+	if err != nil {
+		return err
+	}
+	public, err := c.asksForAddress(ctx, s)
+	ids := c.groupIDs
+	switch {
+	case err != nil:
+	case c.groups != nil: // only the default network knows names (API reference, RunInstances, SecurityGroup)
+		var found []types.SecurityGroup
+		if found, err = c.givenGroups(ctx, s); err == nil {
+			ids = []string{*found[0].GroupId}
+		}
+	case c.ownsFirewall() && aws.ToBool(in.DryRun):
+		err = c.probeFirewall(ctx, *s.VpcId)
+	case c.ownsFirewall():
+		ids, err = c.makeFirewall(ctx, *s.VpcId)
+	}
+	if !public {
+		in.SubnetId, in.SecurityGroupIds = optional(c.subnet), ids
+		return err
+	}
+	in.NetworkInterfaces = []types.InstanceNetworkInterfaceSpecification{{
+		DeviceIndex: aws.Int32(0), SubnetId: optional(c.subnet), Groups: ids, AssociatePublicIpAddress: aws.Bool(true),
+		DeleteOnTermination: aws.Bool(true),
+	}}
+	return err
+}

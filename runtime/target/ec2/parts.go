@@ -1,0 +1,80 @@
+package ec2
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
+
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// Parts implements target.Priced. Only the service knows the size of an image or a snapshot, and whether a given subnet
+// assigns public addresses, so that is assumed.
+func (h *Handler) Parts(properties map[string]string) []target.Part {
+	s, _ := h.read(properties) // Check reports errors
+	return s.parts(disk{kind: string(types.VolumeTypeGp3)}, true)
+}
+
+// parts returns the parts of a machine from an image with a disk. Amazon charges for every public IPv4 address.
+func (s settings) parts(image disk, public bool) []target.Part {
+	all := []target.Part{
+		{Kind: target.PartMachine, Name: s.size, Place: s.region},
+		{Kind: target.PartVolume, Name: image.kind, Place: s.region, GB: cmp.Or(s.systemDisk, image.gb)},
+	}
+	for _, v := range s.volumes {
+		all = append(all, target.Part{Kind: target.PartVolume, Name: v.kind, Place: s.region, GB: v.size})
+	}
+	if s.elastic != "" {
+		all = append(all, target.Part{Kind: target.PartAddress, Name: "elastic", Place: s.region})
+	} else if public {
+		all = append(all, target.Part{Kind: target.PartAddress, Name: "public", Place: s.region})
+	}
+	return slices.DeleteFunc(all, func(p target.Part) bool { return p.Kind == target.PartVolume && p.Name == "" })
+}
+
+// ReadParts implements target.PartsReader.
+func (h *Handler) ReadParts(ctx context.Context, properties map[string]string) ([]target.Part, error) {
+	c, err := h.openRetrying(ctx, "ask for the disks and the address", target.Spec{Properties: properties})
+	if err != nil {
+		return nil, err
+	}
+	image, err := c.describeImage(ctx)
+	for n, v := range c.volumes {
+		if err == nil {
+			c.volumes[n], err = c.measured(ctx, v)
+		}
+	}
+	public := true
+	if err == nil && c.subnet != "" {
+		public, err = c.getsAddress(ctx)
+	}
+	if err != nil {
+		return nil, c.failure(err)
+	}
+	return c.parts(systemDiskOf(image), public), nil
+}
+
+// measured returns a volume with the size of its snapshot, or with the size and the type of the one that it names.
+func (c *session) measured(ctx context.Context, v volume) (_ volume, err error) {
+	if v.size == 0 {
+		v.size, err = c.snapshotSize(ctx, v.source)
+	} else if strings.HasPrefix(v.source, "vol-") {
+		var found []types.Volume
+		if found, err = c.usable(ctx, with("volume-id", v.source)); len(found) > 0 {
+			v.size, v.kind = int(aws.ToInt32(found[0].Size)), string(found[0].VolumeType)
+		}
+	}
+	return v, err
+}
+
+func (c *session) getsAddress(ctx context.Context) (bool, error) {
+	s, err := c.findSubnet(ctx)
+	if err != nil || aws.ToBool(s.MapPublicIpOnLaunch) {
+		return true, err
+	}
+	return c.asksForAddress(ctx, s)
+}

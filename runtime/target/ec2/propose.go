@@ -1,0 +1,266 @@
+package ec2
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/config"
+	"github.com/aws/aws-sdk-go-v2/service/ec2"
+	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
+
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// Debian's own account, and the names of its images (wiki.debian.org/Cloud/AmazonEC2Image/Bookworm).
+const (
+	debianOwner  = "136693071363"
+	debianPrefix = "debian-12-"
+)
+
+// usualFamilies are the sizes that are listed, in this order. Amazon has about a thousand.
+var usualFamilies = []string{"t3", "t3a", "t4g", "m7i-flex", "m7i", "m6i", "m7g"}
+
+// leastMiB is the memory of the default size.
+const leastMiB = 2048
+
+// proposer asks the questions of a proposal, each after the answers to those before.
+type proposer struct {
+	*session
+	target.Proposal
+	answers   target.Answers
+	processor string
+}
+
+// Propose implements target.Proposer.
+func (h *Handler) Propose(ctx context.Context, answers target.Answers) (target.Proposal, error) {
+	p := &proposer{session: &session{h: h, op: "read the account", retryer: h.whenThrottled()}, answers: answers}
+	if given := answers[target.TopicEndpoint]; given != "" {
+		p.endpoint = withScheme(p.ask(target.TopicEndpoint, given))
+		p.set(keyEndpoint, given, "")
+	}
+	for _, step := range []func(context.Context) error{p.askProfile, p.askRegion, p.askSize, p.askImage, p.askSubnet} {
+		if err := step(ctx); err != nil || p.last().Value == "" {
+			return p.Proposal, p.failure(err)
+		}
+	}
+	return p.Proposal, nil
+}
+
+// ask adds a question, and returns its answer or the default.
+func (p *proposer) ask(topic target.Topic, fallback string, choices ...target.Choice) string {
+	value := cmp.Or(strings.TrimSpace(p.answers[topic]), fallback)
+	p.Questions = append(p.Questions, target.Question{Topic: topic, Value: value, Choices: choices})
+	return value
+}
+
+func (p *proposer) last() target.Question { return p.Questions[len(p.Questions)-1] }
+
+func (p *proposer) set(key, value, comment string) {
+	p.Settings = append(p.Settings, target.Setting{Key: key, Value: value, Comment: comment})
+}
+
+func choicesOf(values []string) (all []target.Choice) {
+	for _, v := range values {
+		all = append(all, target.Choice{Value: v})
+	}
+	return all
+}
+
+// The sections that are profiles, in the two files of the aws command. The SDK cannot list them.
+var (
+	configSection = regexp.MustCompile(`(?m)^\s*\[\s*(?:profile\s+([^\]\s]+)|(default))\s*\]`)
+	keysSection   = regexp.MustCompile(`(?m)^\s*\[\s*([^\]\s]+)()\s*\]`)
+)
+
+// profiles returns the names of the profiles, sorted.
+func profiles() (names []string) {
+	read := func(file string, section *regexp.Regexp) {
+		text, _ := os.ReadFile(file) // a missing file has no profiles
+		for _, match := range section.FindAllStringSubmatch(string(text), -1) {
+			names = append(names, match[1]+match[2])
+		}
+	}
+	read(cmp.Or(os.Getenv("AWS_CONFIG_FILE"), config.DefaultSharedConfigFilename()), configSection)
+	read(cmp.Or(os.Getenv("AWS_SHARED_CREDENTIALS_FILE"), config.DefaultSharedCredentialsFilename()), keysSection)
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+func (p *proposer) askProfile(ctx context.Context) error {
+	names, fallback := profiles(), "default"
+	if len(names) > 0 && !slices.Contains(names, fallback) && os.Getenv("AWS_ACCESS_KEY_ID") == "" {
+		fallback = "" // the user chooses the account that pays, unless there is only one
+		if len(names) == 1 {
+			fallback = names[0]
+		}
+	}
+	p.profile = p.ask(target.TopicProfile, cmp.Or(os.Getenv("AWS_PROFILE"), fallback), choicesOf(names)...)
+	if p.profile == "" {
+		return nil
+	}
+	p.set(keyProfile, p.profile, "")
+	p.forget() // the user may have logged in since the last proposal
+	err := p.login(ctx)
+	if err == nil {
+		_, err = p.account.Credentials.Retrieve(ctx)
+	}
+	if err == nil {
+		return nil
+	}
+	reason := short{fmt.Sprintf("there is no valid login for the profile %s", p.profile), err}
+	if slices.Contains(names, p.profile) {
+		reason.text += ": " + err.Error()
+	}
+	return &target.Error{Op: p.op, Target: Name, Class: target.Credentials, Err: reason, Advice: loginAdvice(p.profile)}
+}
+
+func (p *proposer) askRegion(ctx context.Context) error {
+	home := p.account.Region
+	out, err := p.api.DescribeRegions(ctx, &ec2.DescribeRegionsInput{}, func(o *ec2.Options) {
+		o.Region = cmp.Or(home, p.answers[target.TopicRegion], "us-east-1")
+	})
+	var names []string
+	if err == nil {
+		for _, r := range out.Regions {
+			names = append(names, aws.ToString(r.RegionName))
+		}
+	}
+	slices.Sort(names)
+	switch p.region = p.ask(target.TopicRegion, home, choicesOf(names)...); {
+	case err != nil && codeOf(err) != unauthorized:
+		return err
+	case p.region == "":
+		return nil
+	case names != nil && !slices.Contains(names, p.region):
+		return fmt.Errorf("%w region %s in this account; it has %s", errMissing, p.region, strings.Join(names, ", "))
+	}
+	p.set(keyRegion, p.region, "")
+	p.forget()
+	return p.login(ctx)
+}
+
+func (p *proposer) askSize(ctx context.Context) error {
+	var patterns []string
+	for _, family := range usualFamilies {
+		patterns = append(patterns, family+".*")
+	}
+	filters := []types.Filter{with("instance-type", patterns...)}
+	usual, err := p.sizes(ctx, &ec2.DescribeInstanceTypesInput{Filters: filters})
+	rank := func(s size) int {
+		family, _, _ := strings.Cut(s.name, ".")
+		return slices.Index(usualFamilies, family)
+	}
+	slices.SortFunc(usual, func(a, b size) int {
+		return cmp.Or(rank(a)-rank(b), a.mib-b.mib, strings.Compare(a.name, b.name))
+	})
+	var choices []target.Choice
+	fallback := ""
+	for _, s := range usual {
+		if fallback == "" && s.mib >= leastMiB {
+			fallback = s.name
+		}
+		choices = append(choices, target.Choice{Value: s.name, Detail: s.detail()})
+	}
+	if p.size = p.ask(target.TopicSize, fallback, choices...); err != nil || p.size == "" {
+		return err
+	}
+	chosen, err := p.describeSize(ctx)
+	p.processor = chosen.processor
+	p.set(keySize, p.size, "")
+	return err
+}
+
+func (s size) detail() string {
+	text := fmt.Sprintf("%d vCPU, %g GiB", s.cores, float64(s.mib)/1024)
+	if s.processor != "amd64" {
+		text += ", " + s.processor
+	}
+	return text
+}
+
+// debianImages returns the latest official images for the processor, the newest first.
+func (p *proposer) debianImages(ctx context.Context) ([]target.Choice, error) {
+	const listed = 5
+	prefix := debianPrefix + p.processor + "-"
+	out, err := p.api.DescribeImages(ctx, &ec2.DescribeImagesInput{
+		Owners: []string{debianOwner}, Filters: []types.Filter{with("name", prefix+"*"), with("state", "available")},
+	})
+	if err != nil {
+		return nil, err
+	}
+	slices.SortFunc(out.Images, func(a, b types.Image) int {
+		return strings.Compare(aws.ToString(b.CreationDate), aws.ToString(a.CreationDate))
+	})
+	var all []target.Choice
+	for _, i := range out.Images { // anybody can publish an image with such a name
+		if name := aws.ToString(i.Name); aws.ToString(i.OwnerId) == debianOwner && strings.HasPrefix(name, prefix) {
+			all = append(all, target.Choice{Value: aws.ToString(i.ImageId), Detail: name})
+		}
+	}
+	return all[:min(listed, len(all))], nil
+}
+
+func first(choices []target.Choice) string {
+	if len(choices) == 0 {
+		return ""
+	}
+	return choices[0].Value
+}
+
+func (p *proposer) askImage(ctx context.Context) error {
+	choices, err := p.debianImages(ctx)
+	if p.image = p.ask(target.TopicImage, first(choices), choices...); err != nil || p.image == "" {
+		return err
+	}
+	image, err := p.describeImage(ctx)
+	if err != nil {
+		return err
+	}
+	p.set(keyImage, p.image, aws.ToString(image.Name))
+	return p.checkProcessor(image, p.processor)
+}
+
+// askSubnet asks only if the region has no default network, or the user has named a subnet.
+func (p *proposer) askSubnet(ctx context.Context) error {
+	if p.answers[target.TopicPublicNetwork] == "" {
+		if _, err := p.findSubnet(ctx); !errors.Is(err, errNoDefaultNetwork) {
+			return err
+		}
+	}
+	choices, err := p.publicSubnets(ctx)
+	if p.subnet = p.ask(target.TopicPublicNetwork, first(choices), choices...); err != nil || p.subnet == "" {
+		return cmp.Or(err, errNoDefaultNetwork)
+	}
+	p.set(keySubnet, p.subnet, "")
+	_, err = p.findSubnet(ctx)
+	return err
+}
+
+// publicSubnets returns the subnets with a route to an internet gateway.
+func (p *proposer) publicSubnets(ctx context.Context) ([]target.Choice, error) {
+	tables, err := p.routeTables(ctx)
+	if err != nil {
+		return nil, err
+	}
+	out, err := p.api.DescribeSubnets(ctx, &ec2.DescribeSubnetsInput{})
+	if err != nil {
+		return nil, err
+	}
+	var all []target.Choice
+	for _, s := range out.Subnets {
+		if exitOf(s, tables) == internetExit {
+			name := cmp.Or(labels(s.Tags)["Name"], *s.VpcId)
+			facts := []string{name, aws.ToString(s.AvailabilityZone), aws.ToString(s.CidrBlock)}
+			all = append(all, target.Choice{Value: *s.SubnetId, Detail: strings.Join(facts, ", ")})
+		}
+	}
+	slices.SortFunc(all, func(a, b target.Choice) int { return strings.Compare(a.Detail, b.Detail) })
+	return all, nil
+}

@@ -1,0 +1,96 @@
+package ec2
+
+import (
+	"cmp"
+	"context"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
+
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// quotas are the codes that Service Quotas has for the virtual processors of a family of sizes.
+type quotas struct{ onDemand, spot string }
+
+// familyQuotas are by the first letters of sizes (user guide, "On-Demand Instance quotas" and "Spot Instance quotas").
+// All other sizes share standardQuotas.
+var familyQuotas = map[string]quotas{
+	"g": {"L-DB2E81BA", "L-3819A6DF"}, "vt": {"L-DB2E81BA", "L-3819A6DF"}, "p": {"L-417A185B", "L-7212CCBC"},
+	"f": {"L-74FC7D96", "L-88CF9481"}, "x": {"L-7295265B", "L-E3A00192"}, "inf": {"L-1945791B", "L-B5D1601B"},
+	"trn": {"L-2C3B7624", "L-6B0D517C"}, "dl": {"L-6E869C2A", "L-85EED4F7"},
+	"u": {"L-43DA4232", ""}, "hpc": {"L-F7808C92", ""},
+}
+
+var standardQuotas = quotas{"L-1216C47A", "L-34B43A08"}
+
+// quotaOf returns the quota that a machine counts for; "" if there are no spot machines of its size.
+func quotaOf(size string, spot bool) string {
+	end := strings.IndexFunc(size+".", func(r rune) bool { return r < 'a' || r > 'z' })
+	q := cmp.Or(familyQuotas[size[:end]], standardQuotas)
+	if spot {
+		return q.spot
+	}
+	return q.onDemand
+}
+
+// Usages implements target.QuotaReporter: how many virtual processors may run. Machines that may be of either kind
+// have both quotas together.
+func (h *Handler) Usages(ctx context.Context, properties map[string]string) ([]target.Usage, error) {
+	c, err := h.openRetrying(ctx, "ask for the quota", target.Spec{Properties: properties})
+	if err != nil {
+		return nil, err
+	}
+	size, err := c.describeSize(ctx)
+	if err != nil {
+		return nil, c.failure(err)
+	}
+	running, err := c.instances(ctx, with("instance-state-name", "pending", "running"))
+	if err != nil {
+		return nil, c.failure(err)
+	}
+	names := map[string]string{
+		"true": "virtual processors, spot or on demand", "only": "virtual processors of spot machines",
+	}
+	u := target.Usage{Name: cmp.Or(names[c.spot], "virtual processors"), Each: size.cores}
+	var accounts []string
+	for _, spot := range map[string][]bool{"false": {false}, "true": {false, true}, "only": {true}}[c.spot] {
+		code := quotaOf(c.size, spot)
+		if code == "" {
+			continue
+		}
+		limit, account, err := c.quota(ctx, code)
+		if err != nil {
+			return nil, c.failure(err)
+		}
+		u.Limit, u.Used, accounts = u.Limit+limit, u.Used+used(running, code), append(accounts, account)
+	}
+	u.Account = strings.Join(accounts, " ")
+	return []target.Usage{u}, nil
+}
+
+// used returns the virtual processors of the instances that count for a quota.
+func used(running []types.Instance, code string) (cores int) {
+	for _, i := range running {
+		if quotaOf(string(i.InstanceType), isSpot(i)) == code && i.CpuOptions != nil {
+			cores += int(aws.ToInt32(i.CpuOptions.CoreCount) * aws.ToInt32(i.CpuOptions.ThreadsPerCore))
+		}
+	}
+	return cores
+}
+
+func isSpot(i types.Instance) bool { return i.InstanceLifecycle == types.InstanceLifecycleTypeSpot }
+
+// quota returns a limit and its ARN, which contains the region and the account (API reference of Service Quotas).
+func (c *session) quota(ctx context.Context, code string) (most int, name string, err error) {
+	var out struct {
+		Quota struct {
+			Value    float64
+			QuotaArn string
+		}
+	}
+	s := service{"Service Quotas", "servicequotas", "servicequotas", "ServiceQuotasV20190624", c.region}
+	err = c.ask(ctx, s, "GetServiceQuota", map[string]string{"ServiceCode": "ec2", "QuotaCode": code}, &out)
+	return int(out.Quota.Value), out.Quota.QuotaArn, err
+}

@@ -1,0 +1,149 @@
+package ec2
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
+
+	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/cloud"
+)
+
+// review collects the findings about the network of a machine.
+type review struct {
+	target.Review
+	settings
+	firewall cloud.Firewall
+	place    types.Subnet
+}
+
+func (r *review) warn(format string, args ...any) {
+	r.Warnings = append(r.Warnings, fmt.Sprintf(format, args...))
+}
+
+func (r *review) block(format string, args ...any) {
+	r.Blockers = append(r.Blockers, fmt.Sprintf(format, args...))
+}
+
+// Review implements target.Reviewer. It reads neither network ACLs nor what a launch template says.
+func (h *Handler) Review(ctx context.Context, s target.Spec) (target.Review, error) {
+	c, err := h.openRetrying(ctx, "check the network", s)
+	if err != nil || c.template != "" && !c.overSSH && c.subnet == "" {
+		return target.Review{}, err
+	}
+	r := &review{settings: c.settings}
+	err = c.review(ctx, r)
+	if failed := (*target.Error)(nil); errors.As(c.failure(err), &failed) && failed.Class == target.NotFound {
+		r.block("%s", failed.Reason())
+		return r.Review, nil
+	}
+	return r.Review, c.failure(err)
+}
+
+func (c *session) review(ctx context.Context, r *review) (err error) {
+	if r.firewall, err = c.firewall(); err != nil {
+		return err
+	}
+	if c.ownsFirewall() {
+		r.checkOwnGroups()
+	}
+	if r.place, err = c.findSubnet(ctx); err != nil {
+		return err
+	}
+	if !c.ownsFirewall() && (c.template == "" || len(c.groups)+len(c.groupIDs) > 0) {
+		groups, err := c.givenGroups(ctx, r.place)
+		if err != nil {
+			return err
+		}
+		r.checkGivenGroups(groups)
+	}
+	way, err := c.exit(ctx, r.place)
+	switch {
+	case codeOf(err) == unauthorized:
+		r.warn("the routes of the subnet %s are unknown without the right ec2:DescribeRouteTables", *r.place.SubnetId)
+	case err != nil:
+		return err
+	default:
+		r.checkExit(way)
+	}
+	return nil
+}
+
+func (r *review) checkOwnGroups() {
+	r.Creates, r.OwnFirewall = []string{"security groups"}, true
+	for _, p := range r.firewall.Ports {
+		if p.Protocol == "sctp" {
+			r.warn("%s opens all ports of SCTP, because security groups cannot tell them apart", p)
+		}
+	}
+	if r.announcePublic {
+		r.warn("with address = public, machines reach only each other's published ports, if allow includes them")
+	}
+}
+
+func (r *review) checkGivenGroups(groups []types.SecurityGroup) {
+	var has []rule
+	leaves := false
+	for _, g := range groups {
+		has = append(has, rulesOf(g.IpPermissions)...)
+		leaves = leaves || len(g.IpPermissionsEgress) > 0
+	}
+	id, name := *groups[0].GroupId, aws.ToString(groups[0].GroupName)
+	covered := func(want rule) bool { return slices.ContainsFunc(has, func(r rule) bool { return r.covers(want) }) }
+	allTCP := func(source *string) bool { return covered(rule{"tcp", 1, 65535, aws.ToString(source)}) }
+	members := slices.ContainsFunc(groups, func(g types.SecurityGroup) bool { return allTCP(g.GroupId) })
+	if !members && !allTCP(r.place.CidrBlock) {
+		r.warn("members of the security group %s do not reach each other on all ports; add the rule: %s",
+			name, rule{protocol: allProtocols, source: id}.command(r.region, id))
+	}
+	if !leaves {
+		r.warn("the security group %s lets nothing out, so machines cannot install packages", name)
+	}
+	for _, port := range r.firewall.Open() {
+		// A rule for a group of other machines counts, because a load balancer or the manager may be among them.
+		open := slices.ContainsFunc(has, func(h rule) bool {
+			own := slices.ContainsFunc(groups, func(g types.SecurityGroup) bool { return *g.GroupId == h.source })
+			return !own && h.opens(portRule(port, ""))
+		})
+		for _, from := range r.firewall.Allow {
+			want := portRule(port, from.String())
+			switch {
+			case covered(want), open && from.Bits() == 0: // the user has chosen the sources in the group
+			case !open && r.overSSH && port == cloud.SSHPort:
+				r.block("the security group %s keeps the manager out; add the rule: %s",
+					name, want.command(r.region, id))
+			default:
+				r.warn("the security group %s does not open port %s to %s; add the rule: %s",
+					name, port, from, want.command(r.region, id))
+			}
+		}
+	}
+}
+
+func (r *review) checkExit(way exit) {
+	id := *r.place.SubnetId
+	const advice = "give it a route to an internet gateway, or set ec2.subnet to another subnet"
+	hasPublic := r.mayAskForAddress() || r.elastic != "" || aws.ToBool(r.place.MapPublicIpOnLaunch)
+	switch {
+	case way == noExit && r.overSSH:
+		r.block("the subnet %s has no route out of its network, so the manager cannot reach its machines; %s",
+			id, advice)
+	case way <= privateExit:
+		r.warn("the subnet %s has no route to the internet, so machines cannot install packages from there; %s",
+			id, advice)
+	case way == internetExit && !hasPublic:
+		r.warn("the subnet %s gives no public addresses, so machines do not reach the internet; let it assign them", id)
+	}
+	switch {
+	case way == internetExit || way == noExit:
+	case r.announcePublic || r.elastic != "":
+		r.warn("public addresses do not work in the subnet %s; %s", id, advice)
+	case r.overSSH:
+		r.warn("the subnet %s has no route to an internet gateway, so the manager needs a VPN to its private addresses",
+			id)
+	}
+}

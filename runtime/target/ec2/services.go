@@ -1,0 +1,106 @@
+package ec2
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
+	"github.com/aws/smithy-go"
+)
+
+// service is another service of Amazon, which speaks JSON. A module of the SDK for a single question would be too much.
+type service struct {
+	// These are in the metadata of its model: serviceId, endpointPrefix, signingName and targetPrefix.
+	id, host, signing, prefix string
+	region                    string
+}
+
+func (c *session) inChina() bool { return strings.HasPrefix(c.region, "cn-") }
+
+// addressOf returns the address of a service. One that the user has configured wins, as in the SDK.
+func (c *session) addressOf(ctx context.Context, s service) string {
+	domain := ".amazonaws.com"
+	if c.inChina() {
+		domain += ".cn"
+	}
+	public := "https://" + s.host + "." + s.region + domain
+	if at, err := url.Parse(c.endpoint); c.endpoint != "" && err == nil {
+		if isAmazon(at) {
+			return public
+		}
+		if rest, found := strings.CutPrefix(at.Host, "ec2."); found {
+			at.Host = s.host + "." + rest
+		}
+		return at.Scheme + "://" + at.Host
+	}
+	type endpoints interface {
+		GetServiceBaseEndpoint(ctx context.Context, id string) (string, bool, error)
+	}
+	for _, source := range c.account.ConfigSources {
+		if e, has := source.(endpoints); has {
+			if address, found, _ := e.GetServiceBaseEndpoint(ctx, s.id); found { // an error finds nothing
+				return address
+			}
+		}
+	}
+	return cmp.Or(aws.ToString(c.account.BaseEndpoint), public)
+}
+
+func isAmazon(at *url.URL) bool {
+	return strings.HasSuffix(at.Hostname(), ".amazonaws.com") || strings.HasSuffix(at.Hostname(), ".amazonaws.com.cn")
+}
+
+// ask calls an operation that only reads, again if it is throttled.
+func (c *session) ask(ctx context.Context, s service, operation string, in, out any) error {
+	body, err := json.Marshal(in)
+	if err != nil {
+		return err
+	}
+	return c.h.repeat(ctx, isThrottled, func() error { return c.askOnce(ctx, s, operation, body, out) })
+}
+
+func (c *session) askOnce(ctx context.Context, s service, operation string, body []byte, out any) error {
+	address := strings.TrimSuffix(c.addressOf(ctx, s), "/") + "/"
+	r, err := http.NewRequestWithContext(ctx, http.MethodPost, address, bytes.NewReader(body))
+	if err != nil {
+		return err
+	}
+	r.Header.Set("Content-Type", "application/x-amz-json-1.1")
+	r.Header.Set("X-Amz-Target", s.prefix+"."+operation)
+	keys, err := c.account.Credentials.Retrieve(ctx)
+	if err != nil {
+		return fmt.Errorf("%w: %w", errAccount, err)
+	}
+	sum := sha256.Sum256(body)
+	err = v4.NewSigner().SignHTTP(ctx, keys, r, hex.EncodeToString(sum[:]), s.signing, s.region, time.Now())
+	if err != nil {
+		return err
+	}
+	answer, err := c.account.HTTPClient.Do(r)
+	if err != nil {
+		return err
+	}
+	defer answer.Body.Close()
+	decoder := json.NewDecoder(io.LimitReader(answer.Body, 8<<20))
+	if answer.StatusCode == http.StatusOK {
+		return decoder.Decode(out)
+	}
+	var refusal struct {
+		Kind    string `json:"__type"`
+		Message string
+	}
+	_ = decoder.Decode(&refusal) // without a body, the status says enough
+	code := refusal.Kind[strings.Index(refusal.Kind, "#")+1:]
+	return &smithy.GenericAPIError{Code: cmp.Or(code, answer.Status), Message: refusal.Message}
+}
