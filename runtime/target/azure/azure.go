@@ -35,7 +35,14 @@ var (
 	_ target.Cleaner       = (*Handler)(nil)
 	_ target.Comparer      = (*Handler)(nil)
 
-	_ target.VolumeKeeper = (*Handler)(nil)
+	_ target.VolumeKeeper   = (*Handler)(nil)
+	_ target.VolumeAttacher = (*Handler)(nil)
+	_ target.Relabeler      = (*Handler)(nil)
+	_ target.Reviewer       = (*Handler)(nil)
+	_ target.Proposer       = (*Handler)(nil)
+	_ target.ConsoleReader  = (*Handler)(nil)
+	_ target.PartsReader    = (*Handler)(nil)
+	_ target.PriceFetcher   = (*Handler)(nil)
 )
 
 // New returns a handler. dial is nil for the network.
@@ -44,7 +51,12 @@ func New(dial cloud.Dial) *Handler {
 }
 
 // Describe implements target.Handler (TG-110).
-func (h *Handler) Describe() target.Description { return cloud.Describe(Name, mostData) }
+func (h *Handler) Describe() target.Description {
+	d := cloud.Describe(Name, mostData)
+	// Only Resource Manager deallocates a machine (Azure, "States and billing status of Azure Virtual Machines").
+	d.AfterPowerOff = "power off, but stay allocated and cost the full price until they are removed"
+	return d
+}
 
 // Check implements target.Handler (TG-110). It needs no network.
 func (h *Handler) Check(properties map[string]string) []target.Finding {

@@ -10,15 +10,15 @@ import (
 	"net"
 	"net/http"
 	"runtime"
-	"strings"
+	"slices"
 	"testing"
-	"time"
 
 	azcloud "github.com/Azure/azure-sdk-for-go/sdk/azcore/cloud"
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/policy"
 	"github.com/Azure/azure-sdk-for-go/sdk/resourcemanager/compute/armcompute/v7"
 
 	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/azure/azuretest"
 	"github.com/roboconf/workbench/runtime/target/targettest"
 )
 
@@ -29,7 +29,7 @@ func handler(t *testing.T, to policy.Transporter) *Handler {
 		t.Errorf("a connection to %s is opened", address)
 		return nil, errors.New("tests open no connection")
 	})
-	h.transport, h.cloud = to, services(loginHost, serviceHost)
+	h.transport = to
 	return h
 }
 
@@ -45,7 +45,8 @@ func services(login, service string) azcloud.Configuration {
 
 func properties(more ...string) map[string]string {
 	p := map[string]string{
-		keySubscription: subscription, keyLocation: "westeurope", keySize: "Standard_B2s", keyImage: "debian:debian-12:12:latest",
+		keySubscription: azuretest.Subscription, keyLocation: "westeurope", keySize: "Standard_B2s",
+		keyImage:  "debian:debian-12:12:latest",
 		keyTenant: "tenant", keyClient: "client", keySecret: "a secret of the account",
 	}
 	for i := 0; i < len(more); i += 2 {
@@ -54,53 +55,46 @@ func properties(more ...string) map[string]string {
 	return p
 }
 
-// options move the clock of the world instead of waiting.
-func (w *world) options() target.Options {
-	return target.Options{
-		Now: func() time.Time {
-			w.mu.Lock()
-			defer w.mu.Unlock()
-			return w.now
-		},
-		Pause: func(ctx context.Context, d time.Duration) error {
-			w.wait(d)
-			return ctx.Err()
-		},
-		Chance: func() float64 { return 0 },
+func TestContract(t *testing.T) {
+	for _, connect := range []string{"join", target.ConnectSSH} {
+		t.Run(connect, func(t *testing.T) {
+			targettest.Run(t, func(*testing.T) targettest.Fixture { return fixture(connect) })
+		})
 	}
 }
 
-func TestContract(t *testing.T) {
-	targettest.Run(t, func(*testing.T) targettest.Fixture {
-		w := newWorld()
-		return targettest.Fixture{
-			New:        func(t *testing.T) target.Handler { return handler(t, w) },
-			Properties: properties(keyVolumes, "data", "azure.delete-volume-on-termination.data", "true"),
-			Options:    w.options(), UserData: w.userData, Left: w.left, Sources: ".",
-			Blind: func(*testing.T) (map[string]string, func()) {
-				return nil, w.refusing(func(*http.Request) (*http.Response, error) {
-					return nil, &net.OpError{Op: "dial", Err: errors.New("the network is unreachable")}
-				})
-			},
-			Failures: w.failures(), KeptVolume: properties(keyVolumes, "data"),
-			Dying: func(t *testing.T, n int, op targettest.Op, s target.Spec) bool {
-				return w.dying(t, n, func(h *Handler) error { return targettest.Do(t.Context(), h, op, s) })
-			},
-			Stop: func(_ *testing.T, s target.Spec) {
-				w.mu.Lock()
-				defer w.mu.Unlock()
-				r, _ := w.find("rbc-lamp", typeMachine, nameOf(s.Key))
-				r.power = "deallocated"
-			},
-		}
-	})
+func fixture(connect string) targettest.Fixture {
+	w := azuretest.New()
+	f := targettest.Fixture{
+		New: func(t *testing.T) target.Handler { return handler(t, w) },
+		Properties: properties(target.ConnectKey, connect,
+			keyVolumes, "data", "azure.delete-volume-on-termination.data", "true"),
+		KeptVolume: properties(target.ConnectKey, connect, keyVolumes, "data"),
+		Options:    w.Options(), Sources: ".", Failures: failures(w),
+		UserData: func(t *testing.T, m target.Machine) string { return userData(t, w, m) },
+		Left:     func(*testing.T) []string { return left(w) },
+		Blind: func(*testing.T) (map[string]string, func()) {
+			return nil, w.Intercept(func(*http.Request) (*http.Response, error) {
+				return nil, &net.OpError{Op: "dial", Err: errors.New("the network is unreachable")}
+			})
+		},
+		Dying: func(t *testing.T, n int, op targettest.Op, s target.Spec) bool {
+			return dying(t, w, n, func(h *Handler) error { return targettest.Do(t.Context(), h, op, s) })
+		},
+		Stop: func(t *testing.T, s target.Spec) {
+			w.Deallocate(t, azuretest.ID("rbc-lamp", typeMachine, nameOf(s.Key)))
+		},
+	}
+	if connect == target.ConnectSSH {
+		f.Left = func(*testing.T) []string { return w.IDs("") }
+		f.Open = func(_ *testing.T, m target.Machine) []string { return w.Open(m.ID) }
+	}
+	return f
 }
 
 // userData returns what cloud-init reads on the machine.
-func (w *world) userData(t *testing.T, m target.Machine) string {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	vm := w.all[strings.ToLower(m.ID)].body.(armcompute.VirtualMachine)
+func userData(t *testing.T, w *azuretest.Cloud, m target.Machine) string {
+	vm := azuretest.Sent[armcompute.VirtualMachine](t, w, m.ID)
 	data, err := base64.StdEncoding.DecodeString(*vm.Properties.OSProfile.CustomData)
 	if err != nil {
 		t.Fatal(err)
@@ -113,38 +107,21 @@ func (w *world) userData(t *testing.T, m target.Machine) string {
 	return string(data)
 }
 
-// left returns all resources but the group of the application with its network. They stay, see Leftovers.
-func (w *world) left(*testing.T) (list []string) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	for _, r := range w.all {
-		if r.kind != typeGroup && r.kind != typeNetwork {
-			list = append(list, r.id+" "+r.state)
-		}
-	}
-	return list
-}
-
-// refusing answers all requests until the result is called.
-func (w *world) refusing(with func(*http.Request) (*http.Response, error)) (undo func()) {
-	set := func(f func(*http.Request) (*http.Response, error)) {
-		w.mu.Lock()
-		defer w.mu.Unlock()
-		w.refuse = f
-	}
-	set(with)
-	return func() { set(nil) }
+// left returns all resources but groups and networks, which stay until Remove.
+func left(w *azuretest.Cloud) []string {
+	shared := append(w.IDs(azuretest.Group), w.IDs(typeNetwork)...)
+	return slices.DeleteFunc(w.IDs(""), func(id string) bool { return slices.Contains(shared, id) })
 }
 
 // dying runs something in a goroutine that ends before its n-th change, as a killed process does.
-func (w *world) dying(t *testing.T, n int, do func(h *Handler) error) bool {
+func dying(t *testing.T, w *azuretest.Cloud, n int, do func(h *Handler) error) bool {
 	died := make(chan bool, 1)
 	go func() {
 		ended := false
 		defer func() { died <- !ended }()
 		changes := 0
 		h := handler(t, transport(func(r *http.Request) (*http.Response, error) {
-			if r.Method != http.MethodGet && r.URL.Host != loginHost {
+			if r.Method != http.MethodGet && r.URL.Host != azuretest.LoginHost {
 				if changes == n {
 					runtime.Goexit()
 				}
@@ -165,7 +142,7 @@ type transport func(*http.Request) (*http.Response, error)
 func (f transport) Do(r *http.Request) (*http.Response, error) { return f(r) }
 
 // failures are answers of the service at a creation.
-func (w *world) failures() map[target.Class]func(*testing.T) (map[string]string, func()) {
+func failures(w *azuretest.Cloud) map[target.Class]func(*testing.T) (map[string]string, func()) {
 	all := map[target.Class]func(*testing.T) (map[string]string, func()){}
 	for class, a := range map[target.Class]struct {
 		status        int
@@ -180,11 +157,11 @@ func (w *world) failures() map[target.Class]func(*testing.T) (map[string]string,
 		target.Unavailable: {http.StatusServiceUnavailable, "ServerTimeout", "The request timed out. Please try again."},
 	} {
 		all[class] = func(*testing.T) (map[string]string, func()) {
-			return nil, w.refusing(func(r *http.Request) (*http.Response, error) {
-				if r.URL.Host == loginHost {
+			return nil, w.Intercept(func(r *http.Request) (*http.Response, error) {
+				if r.URL.Host == azuretest.LoginHost {
 					return nil, nil
 				}
-				return answer(r, a.status, a.code, a.message), nil
+				return azuretest.Refusal(r, a.status, a.code, a.message), nil
 			})
 		}
 	}

@@ -5,11 +5,15 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
 	"strings"
+	"sync"
+	"time"
 
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore"
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/arm"
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/policy"
+	"github.com/Azure/azure-sdk-for-go/sdk/azcore/runtime"
 	"github.com/Azure/azure-sdk-for-go/sdk/azidentity"
 	"github.com/Azure/azure-sdk-for-go/sdk/resourcemanager/compute/armcompute/v7"
 	"github.com/Azure/azure-sdk-for-go/sdk/resourcemanager/network/armnetwork/v7"
@@ -21,6 +25,7 @@ type clients struct {
 	compute   *armcompute.ClientFactory
 	network   *armnetwork.ClientFactory
 	resources *armresources.ClientFactory
+	generic   *arm.Client
 }
 
 // connect returns the clients of an account. It sends nothing.
@@ -37,7 +42,57 @@ func (h *Handler) connect(s settings) (c clients, err error) {
 	if err == nil {
 		c.resources, err = armresources.NewClientFactory(s.subscription, from, o)
 	}
+	if err == nil {
+		c.generic, err = arm.NewClient(Name, "v1.0.0", from, o)
+	}
 	return c, err
+}
+
+// The versions of the API for clients.get. The first two are those of the SDK.
+const (
+	computeVersion   = "2025-04-01"
+	networkVersion   = "2025-01-01"
+	locationsVersion = "2022-12-01"
+)
+
+// get reads a resource by its id, which may be in another subscription, or have fields that the SDK lacks.
+func (c clients) get(ctx context.Context, id, version string, resource any) error {
+	path := url.URL{Path: id, RawQuery: "api-version=" + version}
+	answer, err := fetch(ctx, c.generic.Pipeline(), strings.TrimSuffix(c.generic.Endpoint(), "/")+path.RequestURI())
+	if err != nil {
+		return err
+	}
+	return runtime.UnmarshalAsJSON(answer, resource)
+}
+
+// fetch returns the answer to a GET. Its body is read already.
+func fetch(ctx context.Context, by runtime.Pipeline, link string) (*http.Response, error) {
+	request, err := runtime.NewRequest(ctx, http.MethodGet, link)
+	if err != nil {
+		return nil, err
+	}
+	answer, err := by.Do(request)
+	if err == nil && answer.StatusCode != http.StatusOK {
+		return nil, runtime.NewResponseError(answer)
+	}
+	return answer, err
+}
+
+// anonymous returns a pipeline that sends no token.
+func (h *Handler) anonymous() runtime.Pipeline {
+	o := h.options()
+	return runtime.NewPipeline(Name, "v1.0.0", runtime.PipelineOptions{}, &o)
+}
+
+// patient returns a context in which requests are repeated while the service is throttled or unavailable. It is for
+// calls outside of a convergence. The SDK waits as long as Retry-After says, up to a minute.
+func patient(ctx context.Context) context.Context {
+	return policy.WithRetryOptions(ctx, policy.RetryOptions{
+		MaxRetries: 3,
+		ShouldRetry: func(r *http.Response, _ error) bool {
+			return r != nil && runtime.HasStatusCode(r, http.StatusTooManyRequests, http.StatusServiceUnavailable)
+		},
+	})
 }
 
 func (h *Handler) options() policy.ClientOptions {
@@ -73,22 +128,34 @@ func (h *Handler) account(l login) (azcore.TokenCredential, error) {
 		return nil, err
 	}
 	if l.from != "" {
-		from = provided{from}
+		from = &provided{from: from}
 	}
 	h.accounts[l] = from
 	return from, nil
 }
 
 // provided is an account of the host. Its errors come from a program or the host, so they say nothing about the service.
-type provided struct{ azcore.TokenCredential }
+// It keeps its token, because az takes a second to print one, and the SDK runs it for each new client.
+type provided struct {
+	from azcore.TokenCredential
+
+	mu    sync.Mutex
+	token azcore.AccessToken // all requests have the same scope
+}
 
 // GetToken implements azcore.TokenCredential.
-func (p provided) GetToken(ctx context.Context, o policy.TokenRequestOptions) (azcore.AccessToken, error) {
-	token, err := p.TokenCredential.GetToken(ctx, o)
-	if err != nil && ctx.Err() == nil {
+func (p *provided) GetToken(ctx context.Context, o policy.TokenRequestOptions) (azcore.AccessToken, error) {
+	const margin = 5 * time.Minute // az renews a token from then on
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if o.Claims == "" && time.Until(p.token.ExpiresOn) > margin {
+		return p.token, nil
+	}
+	var err error
+	if p.token, err = p.from.GetToken(ctx, o); err != nil && ctx.Err() == nil {
 		err = fmt.Errorf("%w: %w", errLogin, err)
 	}
-	return token, err
+	return p.token, err
 }
 
 // found returns nil for a resource that certainly does not exist. An answer 404 without a known code can come from a proxy, so it
@@ -117,10 +184,12 @@ func isAbsent(err error) bool {
 	return false
 }
 
-// isForbidden reports whether the account lacks a right.
-func isForbidden(err error) bool {
-	var e *azcore.ResponseError
-	return errors.As(err, &e) && e.StatusCode == http.StatusForbidden
+// unlessForbidden returns an error, or nil if it says that the account lacks a right.
+func unlessForbidden(err error) error {
+	if e, ok := errors.AsType[*azcore.ResponseError](err); ok && e.StatusCode == http.StatusForbidden {
+		return nil
+	}
+	return err
 }
 
 // begun drops the poller of a long operation: Observe sees from the state of the resource how it goes on.
@@ -134,9 +203,9 @@ func is[T ~string](has *T, want string) bool {
 }
 
 // text returns the value of an optional text.
-func text(s *string) string {
+func text[T ~string](s *T) string {
 	if s == nil {
 		return ""
 	}
-	return *s
+	return string(*s)
 }

@@ -24,12 +24,19 @@ var (
 	errTaken   = errors.New("another machine uses the volume")
 	errOthers  = errors.New("a disk with the name of the volume belongs to something else")
 	errForeign = errors.New("a resource with the name of the machine does not have its tags")
+	errNoCLI   = errors.New("az, the command of Azure, is not installed")
 	errLogin   = errors.New("this host has no account of Azure")
 	errUsed    = errors.New("it is not empty any more")
 	errQuota   = errors.New("the quota is exhausted")
 	errSize    = errors.New("the size is not available")
 	errImage   = errors.New("the image does not exist")
 	errSubnet  = errors.New("the subnet does not exist")
+
+	errElsewhere    = errors.New("in another location")
+	errUnfit        = errors.New("the machine would be refused")
+	errUnregistered = errors.New("the subscription is not registered for")
+	errSubscription = errors.New("az does not know the subscription")
+	errLocation     = errors.New("the subscription has no such location")
 )
 
 // failure converts an error to an Error with its class (TG-114); nil stays nil.
@@ -55,10 +62,17 @@ func failure(op string, s target.Spec, err error) error {
 		e.Class, e.Retry = target.Conflict, true
 	case errors.Is(err, errSize):
 		e.Class, e.Advice = target.NotFound, "choose another "+keySize+" or "+keyLocation
-	case errors.Is(err, errImage), errors.Is(err, errSubnet):
+	case errors.Is(err, errElsewhere), errors.Is(err, errUnfit):
+		e.Class, e.Advice = target.Invalid, "correct the target's properties"
+	case errors.Is(err, errUnregistered):
+		e.Class, e.Advice = target.Invalid, register
+	case errors.Is(err, errImage), errors.Is(err, errSubnet), errors.Is(err, errSubscription),
+		errors.Is(err, errLocation):
 		e.Class = target.NotFound
 	case errors.Is(err, errQuota):
 		e.Class, e.Advice = target.Quota, moreQuota
+	case errors.Is(err, errNoCLI):
+		e.Class, e.Advice = target.Credentials, "install the Azure CLI first, then run az login"
 	case errors.Is(err, errLogin):
 		e.Class, e.Advice = target.Credentials, "run az login, or give the account with "+keySecret
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
@@ -78,6 +92,8 @@ func failure(op string, s target.Spec, err error) error {
 	}
 	return e
 }
+
+const register = "run az provider register --namespace Microsoft.Compute, and the same for Microsoft.Network"
 
 const moreQuota = "ask Azure for more, remove machines, or choose another " + keySize + " or " + keyLocation
 
@@ -129,7 +145,7 @@ func answered(e *target.Error, answer *azcore.ResponseError) {
 	case busyCode.MatchString(e.Code):
 		e.Class, e.Retry = target.Conflict, true
 	case e.Code == "MissingSubscriptionRegistration":
-		e.Class, e.Advice = target.Invalid, "run az provider register --namespace Microsoft.Compute, and the same for Microsoft.Network"
+		e.Class, e.Advice = target.Invalid, register
 	case status == http.StatusUnauthorized, status == http.StatusForbidden:
 		e.Class, e.Advice = target.Credentials, "check the account and its rights: docs/clouds/azure.md"
 	case status == http.StatusTooManyRequests:

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/azure/azuretest"
 )
 
 func spec(properties map[string]string) target.Spec {
@@ -25,17 +26,17 @@ func TestRefusals(t *testing.T) {
 			if !strings.HasSuffix(r.URL.Path, "/token") {
 				return nil, nil
 			}
-			a := answer(r, status, "", "")
+			a := azuretest.Refusal(r, status, "", "")
 			a.Body = io.NopCloser(strings.NewReader(text))
 			return a, nil
 		}
 	}
 	service := func(status int, code, message string, headers ...string) func(*http.Request) (*http.Response, error) {
 		return func(r *http.Request) (*http.Response, error) {
-			if r.URL.Host == loginHost {
+			if r.URL.Host == azuretest.LoginHost {
 				return nil, nil
 			}
-			return answer(r, status, code, message, headers...), nil
+			return azuretest.Refusal(r, status, code, message, headers...), nil
 		}
 	}
 	for _, c := range []struct {
@@ -64,8 +65,8 @@ func TestRefusals(t *testing.T) {
 		}, target.Unavailable, true, 0, "Azure answered 404 Not Found"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			w := newWorld()
-			w.refuse = c.answer
+			w := azuretest.New()
+			w.Intercept(c.answer)
 			m, err := handler(t, w).Observe(t.Context(), spec(properties()))
 			var e *target.Error
 			if !errors.As(err, &e) || m.Phase != target.Unknown {
@@ -83,7 +84,8 @@ func TestRefusals(t *testing.T) {
 
 // What the SDK refuses before it sends anything is a wrong setting.
 func TestWrongTenant(t *testing.T) {
-	if _, err := handler(t, newWorld()).Observe(t.Context(), spec(properties(keyTenant, "my company"))); target.ClassOf(err) != target.Invalid {
+	_, err := handler(t, azuretest.New()).Observe(t.Context(), spec(properties(keyTenant, "my company")))
+	if target.ClassOf(err) != target.Invalid {
 		t.Errorf("%s: %v", target.ClassOf(err), err)
 	}
 }

@@ -1,13 +1,10 @@
 package azure
 
 import (
-	"cmp"
 	"context"
 	"slices"
 
-	"github.com/Azure/azure-sdk-for-go/sdk/azcore/arm"
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/runtime"
-	"github.com/Azure/azure-sdk-for-go/sdk/azcore/to"
 	"github.com/Azure/azure-sdk-for-go/sdk/resourcemanager/compute/armcompute/v7"
 	"github.com/Azure/azure-sdk-for-go/sdk/resourcemanager/network/armnetwork/v7"
 	"github.com/Azure/azure-sdk-for-go/sdk/resourcemanager/resources/armresources"
@@ -18,7 +15,7 @@ import (
 // List implements target.Handler. It reads each resource group, because an account may have no right to list the whole subscription.
 func (h *Handler) List(ctx context.Context, properties map[string]string, domain string) ([]target.Machine, error) {
 	const op = "list the machines"
-	spec := target.Spec{Properties: properties}
+	ctx, spec := patient(ctx), target.Spec{Properties: properties}
 	at, err := h.site(op, spec)
 	if err != nil {
 		return nil, failure(op, spec, err)
@@ -52,17 +49,22 @@ func (at site) of(k target.Key) site {
 
 // groups returns the resource groups that can hold machines: the one of the properties, or those with our tags.
 func (at site) groups(ctx context.Context) ([]*armresources.ResourceGroup, error) {
-	groups := at.resources.NewResourceGroupsClient()
 	if at.settings.group != "" {
-		one, err := found(groups.Get(ctx, at.settings.group, nil))
+		one, err := found(at.resources.NewResourceGroupsClient().Get(ctx, at.settings.group, nil))
 		if one == nil {
 			return nil, err
 		}
 		return []*armresources.ResourceGroup{&one.ResourceGroup}, nil
 	}
-	all, err := collect(ctx, groups.NewListPager(nil),
+	list, err := at.allGroups(ctx)
+	return slices.DeleteFunc(list, func(g *armresources.ResourceGroup) bool {
+		return g.Name == nil || g.Tags[target.LabelDomain] == nil
+	}), err
+}
+
+func (at site) allGroups(ctx context.Context) ([]*armresources.ResourceGroup, error) {
+	return collect(ctx, at.resources.NewResourceGroupsClient().NewListPager(nil),
 		func(p armresources.ResourceGroupsClientListResponse) []*armresources.ResourceGroup { return p.Value })
-	return slices.DeleteFunc(all, func(g *armresources.ResourceGroup) bool { return g.Name == nil || g.Tags[target.LabelDomain] == nil }), err
 }
 
 // machines returns the machines of the group. One that is not complete has no virtual machine yet.
@@ -73,7 +75,7 @@ func (at site) machines(ctx context.Context, domain string) ([]target.Machine, e
 	}
 	var list []target.Machine
 	for _, k := range keysOf(all) {
-		if domain != "" && k.Domain != domain {
+		if k == (target.Key{}) || domain != "" && k.Domain != domain {
 			continue
 		}
 		p := all[k]
@@ -98,13 +100,13 @@ func (p parts) origin() target.Origin {
 	return target.Origin{}
 }
 
-// parts returns the resources in the group, by machine.
+// parts returns the resources in the group, by machine. Those of others are under the zero key.
 func (at site) parts(ctx context.Context) (map[target.Key]*parts, error) {
 	all := map[target.Key]*parts{}
 	of := func(tags map[string]*string) *parts {
 		k, ours := keyOf(tags)
 		if !ours {
-			return &parts{} // of somebody else
+			k = target.Key{}
 		}
 		if all[k] == nil {
 			all[k] = &parts{}
@@ -129,8 +131,16 @@ func (at site) parts(ctx context.Context) (map[target.Key]*parts, error) {
 	}
 	addresses, err := collect(ctx, at.network.NewPublicIPAddressesClient().NewListPager(at.group, nil),
 		func(p armnetwork.PublicIPAddressesClientListResponse) []*armnetwork.PublicIPAddress { return p.Value })
+	if err != nil {
+		return nil, err
+	}
 	for _, address := range addresses {
 		of(address.Tags).address = address
+	}
+	groups, err := collect(ctx, at.network.NewSecurityGroupsClient().NewListPager(at.group, nil),
+		func(p armnetwork.SecurityGroupsClientListResponse) []*armnetwork.SecurityGroup { return p.Value })
+	for _, group := range groups {
+		of(group.Tags).firewall = group
 	}
 	return all, err
 }
@@ -149,123 +159,4 @@ func collect[P, T any](ctx context.Context, pages *runtime.Pager[P], items func(
 		all = append(all, items(page)...)
 	}
 	return all, nil
-}
-
-// Leftovers implements target.Cleaner: volumes that no machine uses, then resource groups without anything else. Azure has no
-// request that removes a group only if it is empty, so Destroy leaves the group: another machine may begin there at that moment.
-func (h *Handler) Leftovers(ctx context.Context, properties map[string]string, domain string) ([]target.Leftover, error) {
-	const op = "list what machines left"
-	spec := target.Spec{Properties: properties}
-	at, err := h.site(op, spec)
-	if err != nil {
-		return nil, failure(op, spec, err)
-	}
-	groups, err := at.groups(ctx)
-	var volumes, empty []target.Leftover
-	for _, group := range groups {
-		in := at.in(*group.Name)
-		var found []target.Leftover
-		if found, err = in.volumesLeft(ctx, domain); err != nil {
-			break
-		}
-		volumes = append(volumes, found...)
-		var used bool
-		if used, err = in.used(ctx, found); err != nil {
-			break
-		}
-		k := target.Key{Domain: text(group.Tags[target.LabelDomain]), App: text(group.Tags[target.LabelApp])}
-		if !used && k.Domain != "" && (domain == "" || k.Domain == domain) {
-			empty = append(empty, target.Leftover{Key: k, Origin: target.OriginOf(labels(group.Tags)), Kind: "resource group", ID: text(group.ID)})
-		}
-	}
-	if err != nil {
-		return nil, failure(op, spec, err)
-	}
-	return append(volumes, empty...), nil
-}
-
-// volumesLeft returns the volumes of the group that are not attached, and whose machine does not exist.
-func (at site) volumesLeft(ctx context.Context, domain string) ([]target.Leftover, error) {
-	disks, err := at.disks(ctx)
-	if err != nil || len(disks) == 0 {
-		return nil, err
-	}
-	machines, err := at.parts(ctx)
-	if err != nil {
-		return nil, err
-	}
-	var list []target.Leftover
-	for _, d := range disks {
-		k, ours := keyOf(d.Tags)
-		if !ours || domain != "" && k.Domain != domain || text(d.ManagedBy) != "" || machines[k] != nil {
-			continue
-		}
-		v := volumeOf(d)
-		list = append(list, target.Leftover{
-			Key: k, Origin: target.OriginOf(v.Labels), Kind: "volume", ID: v.ID, Created: v.Created, Kept: v.Kept,
-		})
-	}
-	return list, nil
-}
-
-// used reports whether the group holds something besides its own network and what is known to be left. The list of all resources is
-// late (github.com/cloudfoundry/bosh-azure-cpi-release, issue 765), so new machines are looked for at their services.
-func (at site) used(ctx context.Context, left []target.Leftover) (bool, error) {
-	if machines, err := at.parts(ctx); err != nil || len(machines) > 0 {
-		return true, err
-	}
-	all, err := collect(ctx, at.resources.NewClient().NewListByResourceGroupPager(at.group, nil),
-		func(p armresources.ClientListByResourceGroupResponse) []*armresources.GenericResourceExpanded {
-			return p.ResourceListResult.Value
-		})
-	return slices.ContainsFunc(all, func(r *armresources.GenericResourceExpanded) bool {
-		own := text(r.Name) == ownNetwork && is(r.Type, typeNetwork)
-		return !own && !slices.ContainsFunc(left, func(l target.Leftover) bool { return is(r.ID, l.ID) })
-	}), err
-}
-
-// Remove implements target.Cleaner.
-func (h *Handler) Remove(ctx context.Context, properties map[string]string, l target.Leftover) error {
-	op := "remove the " + l.Kind
-	spec := target.Spec{Key: l.Key, ID: l.ID, Properties: properties}
-	at, err := h.site(op, spec)
-	if err != nil {
-		return failure(op, spec, err)
-	}
-	id, err := arm.ParseResourceID(l.ID)
-	switch {
-	case err != nil:
-	case is(to.Ptr(id.ResourceType.String()), typeDisk):
-		err = at.removeDisk(ctx, id.Name)
-	case is(to.Ptr(id.ResourceType.String()), arm.ResourceGroupResourceType.String()):
-		err = at.removeGroup(ctx)
-	}
-	if isAbsent(err) {
-		err = nil
-	}
-	return failure(op, spec, err)
-}
-
-// removeDisk removes a disk if it has the tags of the machine.
-func (at site) removeDisk(ctx context.Context, name string) error {
-	disks := at.compute.NewDisksClient()
-	one, err := disks.Get(ctx, at.group, name, nil)
-	if k, ours := keyOf(one.Tags); err != nil || !ours || k != at.spec.Key {
-		return err
-	}
-	return begun(disks.BeginDelete(ctx, at.group, name, nil))
-}
-
-// removeGroup removes the group if it has the tags of the application, and nothing in it is needed.
-func (at site) removeGroup(ctx context.Context) error {
-	groups := at.resources.NewResourceGroupsClient()
-	group, err := groups.Get(ctx, at.group, nil)
-	k := target.Key{Domain: text(group.Tags[target.LabelDomain]), App: text(group.Tags[target.LabelApp])}
-	if err != nil || k.Domain == "" || k != at.spec.Key {
-		return err
-	}
-	if used, err := at.used(ctx, nil); err != nil || used {
-		return cmp.Or(err, errUsed)
-	}
-	return begun(groups.BeginDelete(ctx, at.group, nil))
 }

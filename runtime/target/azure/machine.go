@@ -64,6 +64,14 @@ type parts struct {
 	vm      *armcompute.VirtualMachine
 	card    *armnetwork.Interface
 	address *armnetwork.PublicIPAddress
+	// firewall is the security group that was made for the machine.
+	firewall *armnetwork.SecurityGroup
+}
+
+// exists reports whether there is a machine, complete or not. p may be nil.
+func (p *parts) exists() bool {
+	return p != nil &&
+		(p.vm != nil || p.card != nil || p.address != nil || p.firewall != nil && p.firewall.Tags[tagEnding] != nil)
 }
 
 // tags returns the tags of each resource that exists, first those of the virtual machine.
@@ -76,6 +84,9 @@ func (p parts) tags() (all []map[string]*string) {
 	}
 	if p.address != nil {
 		all = append(all, p.address.Tags)
+	}
+	if p.firewall != nil {
+		all = append(all, p.firewall.Tags)
 	}
 	return all
 }
@@ -103,8 +114,7 @@ func (p parts) addressState() string {
 	return string(*p.address.Properties.ProvisioningState)
 }
 
-// look reads the resources of the machine. The first one that Create makes is the last one that Destroy removes, so a machine without
-// any of these does not exist.
+// look reads the resources of the machine.
 func (at site) look(ctx context.Context) (p parts, err error) {
 	if p.vm, err = at.vm(ctx); err != nil {
 		return p, err
@@ -119,6 +129,13 @@ func (at site) look(ctx context.Context) (p parts, err error) {
 	address, err := found(at.network.NewPublicIPAddressesClient().Get(ctx, at.group, at.name, nil))
 	if address != nil {
 		p.address = &address.PublicIPAddress
+	}
+	if err != nil {
+		return p, err
+	}
+	group, err := found(at.network.NewSecurityGroupsClient().Get(ctx, at.group, at.name, nil))
+	if group != nil {
+		p.firewall = &group.SecurityGroup
 	}
 	return p, err
 }
@@ -155,11 +172,11 @@ func (h *Handler) create(ctx context.Context, spec target.Spec) (target.Machine,
 	if err != nil {
 		return none, err
 	}
-	if p == (parts{}) {
+	if !p.exists() {
 		if err = at.makeGroup(ctx); err == nil && at.public {
 			err = at.makeAddress(ctx)
 		} else if err == nil {
-			err = at.makeCard(ctx)
+			_, err = at.next(ctx) // the card, in the network of the user
 		}
 		if err != nil {
 			return none, notYet(err)
@@ -208,7 +225,7 @@ func (h *Handler) Observe(ctx context.Context, spec target.Spec) (target.Machine
 // machine converts the resources of a machine. The id is that of the virtual machine, also before it exists.
 func (at site) machine(p parts) target.Machine {
 	m := target.Machine{Key: at.spec.Key, Phase: target.Absent}
-	if p == (parts{}) {
+	if !p.exists() {
 		return m
 	}
 	m.ID, m.Phase = at.id(typeMachine, at.name), target.Creating
@@ -222,7 +239,7 @@ func (at site) machine(p parts) target.Machine {
 	if p.address != nil && p.address.Properties != nil && p.address.Properties.IPAddress != nil {
 		m.Address = *p.address.Properties.IPAddress
 	}
-	if p.cardState() == deleting || p.addressState() == deleting {
+	if p.cardState() == deleting || p.addressState() == deleting || p.firewallState() == deleting {
 		m.Phase = target.Deleting
 	}
 	if p.vm != nil {
@@ -323,11 +340,20 @@ func (at site) next(ctx context.Context) (again time.Duration, err error) {
 		return partTime, at.makeAddress(ctx)
 	case at.public && p.addressState() != succeeded:
 		return partTime, nil
+	case at.ownsFirewall() && (p.firewall == nil || p.firewallState() == failed):
+		return partTime, at.putFirewall(ctx, p.firewall)
+	case at.ownsFirewall() && p.firewallState() != succeeded:
+		return partTime, nil
+	case at.ownsFirewall() && !at.spec.Identifies(at.spec.ID, labels(p.firewall.Tags)):
+		return 0, fmt.Errorf("%w: %s", errForeign, at.name)
+	case at.hasStaleRules(p):
+		return partTime, at.putFirewall(ctx, p.firewall)
 	case p.card == nil || p.cardState() == failed:
-		if ready, err := at.networkReady(ctx); !ready {
+		subnet, err := at.subnetID(ctx)
+		if subnet == "" {
 			return partTime, err
 		}
-		return partTime, at.makeCard(ctx)
+		return partTime, at.makeCard(ctx, subnet)
 	case p.cardState() != succeeded:
 		return partTime, nil
 	}
@@ -339,7 +365,7 @@ func (at site) next(ctx context.Context) (again time.Duration, err error) {
 }
 
 // Destroy removes one resource after the other: each call begins with what the others depend on. Azure removes the card, the address and
-// the disks with the machine (its delete options), unless the machine was never made.
+// the disks with the machine (its delete options), unless the machine was never made. The security group is last.
 func (h *Handler) Destroy(ctx context.Context, spec target.Spec) error {
 	const op = "destroy the machine"
 	at, err := h.site(op, spec)
@@ -359,6 +385,9 @@ func (at site) remove(ctx context.Context, p parts) error {
 			return fmt.Errorf("%w: %s", errForeign, at.name)
 		}
 	}
+	if err := at.markEnding(ctx, p.firewall); err != nil {
+		return err
+	}
 	if p.vm != nil {
 		return begun(at.compute.NewVirtualMachinesClient().BeginDelete(ctx, at.group, at.name, nil))
 	}
@@ -368,21 +397,30 @@ func (at site) remove(ctx context.Context, p parts) error {
 	if p.card != nil {
 		return begun(at.network.NewInterfacesClient().BeginDelete(ctx, at.group, at.name, nil))
 	}
-	return begun(at.network.NewPublicIPAddressesClient().BeginDelete(ctx, at.group, at.name, nil))
+	if p.address != nil {
+		return begun(at.network.NewPublicIPAddressesClient().BeginDelete(ctx, at.group, at.name, nil))
+	}
+	return begun(at.network.NewSecurityGroupsClient().BeginDelete(ctx, at.group, at.name, nil))
 }
 
-// Relabel implements target.Relabeler. The tags of others stay.
+// Relabel implements target.Relabeler. The tags of others stay. It sends only what differs.
 func (h *Handler) Relabel(ctx context.Context, spec target.Spec) error {
 	const op = "label the machine"
 	at, err := h.site(op, spec)
 	if err != nil {
 		return failure(op, spec, err)
 	}
-	vm, err := at.vm(ctx)
-	if err == nil && vm != nil {
-		tags := labels(vm.Tags)
-		maps.Copy(tags, spec.Labels())
-		err = begun(at.compute.NewVirtualMachinesClient().BeginUpdate(ctx, at.group, at.name, armcompute.VirtualMachineUpdate{Tags: texts(tags)}, nil))
+	ctx = patient(ctx)
+	p, err := at.look(ctx)
+	if err == nil && at.hasStaleRules(p) && at.spec.Identifies(at.spec.ID, labels(p.firewall.Tags)) {
+		err = at.putFirewall(ctx, p.firewall)
+	}
+	if err != nil || p.vm == nil {
+		return failure(op, spec, err)
+	}
+	if tags := withTags(p.vm.Tags, spec.Labels()); !maps.Equal(labels(tags), labels(p.vm.Tags)) {
+		change := armcompute.VirtualMachineUpdate{Tags: tags}
+		err = begun(at.compute.NewVirtualMachinesClient().BeginUpdate(ctx, at.group, at.name, change, nil))
 	}
 	return failure(op, spec, err)
 }

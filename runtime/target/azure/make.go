@@ -1,6 +1,7 @@
 package azure
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/base64"
@@ -16,9 +17,6 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cloud"
 )
-
-// ownNetwork is the name of the network that is made for an application without azure.network.
-const ownNetwork = "rbc-network"
 
 // tags returns the tags of a resource of the machine.
 func (at site) tags() map[string]*string { return texts(at.spec.Labels()) }
@@ -43,35 +41,11 @@ func (at site) makeAddress(ctx context.Context) error {
 	}, nil))
 }
 
-// networkReady makes the network of the application, unless the user has one.
-func (at site) networkReady(ctx context.Context) (bool, error) {
-	if at.vnet != "" {
-		return true, nil
-	}
-	networks := at.network.NewVirtualNetworksClient()
-	one, err := found(networks.Get(ctx, at.group, ownNetwork, nil))
-	if err != nil || one != nil {
-		return err == nil && one.Properties != nil && is(one.Properties.ProvisioningState, succeeded), err
-	}
-	const addresses = "10.80.0.0/16"
-	return false, begun(networks.BeginCreateOrUpdate(ctx, at.group, ownNetwork, armnetwork.VirtualNetwork{
-		Location: &at.location, Tags: at.shared(),
-		Properties: &armnetwork.VirtualNetworkPropertiesFormat{
-			AddressSpace: &armnetwork.AddressSpace{AddressPrefixes: []*string{to.Ptr(addresses)}},
-			Subnets:      []*armnetwork.Subnet{{Name: &at.subnet, Properties: &armnetwork.SubnetPropertiesFormat{AddressPrefix: to.Ptr(addresses)}}},
-		},
-	}, nil))
-}
-
 // makeCard makes the network card.
-func (at site) makeCard(ctx context.Context) error {
-	network := at.refer(typeNetwork, at.vnet)
-	if network == nil {
-		network = to.Ptr(at.id(typeNetwork, ownNetwork))
-	}
+func (at site) makeCard(ctx context.Context, subnet string) error {
 	ip := &armnetwork.InterfaceIPConfigurationPropertiesFormat{
 		PrivateIPAllocationMethod: to.Ptr(armnetwork.IPAllocationMethodDynamic),
-		Subnet:                    &armnetwork.Subnet{ID: to.Ptr(*network + "/subnets/" + at.subnet)},
+		Subnet:                    &armnetwork.Subnet{ID: &subnet},
 	}
 	if at.public {
 		ip.PublicIPAddress = &armnetwork.PublicIPAddress{
@@ -83,7 +57,7 @@ func (at site) makeCard(ctx context.Context) error {
 		Location: &at.location, Tags: at.tags(),
 		Properties: &armnetwork.InterfacePropertiesFormat{IPConfigurations: []*armnetwork.InterfaceIPConfiguration{{Name: to.Ptr("main"), Properties: ip}}},
 	}
-	if id := at.refer(typeSecurityGroup, at.securityGroup); id != nil {
+	if id := at.securityGroupID(); id != nil {
 		card.Properties.NetworkSecurityGroup = &armnetwork.SecurityGroup{ID: id}
 	}
 	return begun(at.network.NewInterfacesClient().BeginCreateOrUpdate(ctx, at.group, at.name, card, nil))
@@ -136,13 +110,19 @@ func (at site) makeMachine(ctx context.Context, disks []*armcompute.DataDisk) er
 			Properties: &armcompute.NetworkInterfaceReferenceProperties{DeleteOption: to.Ptr(armcompute.DeleteOptionsDelete), Primary: to.Ptr(true)},
 		}}},
 	}}
+	console := &armcompute.BootDiagnostics{Enabled: to.Ptr(true)} // without a storage account, Azure uses its own
+	vm.Properties.DiagnosticsProfile = &armcompute.DiagnosticsProfile{BootDiagnostics: console}
+	if at.systemGB > 0 {
+		vm.Properties.StorageProfile.OSDisk.DiskSizeGB = to.Ptr(int32(at.systemGB))
+	}
 	return begun(at.compute.NewVirtualMachinesClient().BeginCreateOrUpdate(ctx, at.group, at.name, vm, nil))
 }
 
-// publicKey returns the key of the user. Azure wants one for a machine without password. If the user has none, nobody has the private part.
+// publicKey returns the key of the user, otherwise that of the manager. Azure wants one for a machine without
+// password. Without either, it returns one whose private part does not exist.
 func (at site) publicKey() string {
-	if at.sshKey != "" {
-		return at.sshKey
+	if key := cmp.Or(at.sshKey, strings.TrimSpace(at.spec.PublicKey)); key != "" {
+		return key
 	}
 	const kind = "ssh-ed25519"
 	point := make([]byte, 32)

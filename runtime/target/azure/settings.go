@@ -31,6 +31,7 @@ const (
 	keyPublic        = "azure.public.ip"
 	keyUser          = "azure.admin.user"
 	keySSH           = "azure.ssh.public.key"
+	keySystemSize    = "azure.os-disk-size"
 	keyVolumes       = "azure.use-block-storage"
 	keyVolumeName    = "azure.volume-name.<volume>"
 	keyVolumeSize    = "azure.volume-size.<volume>"
@@ -56,7 +57,9 @@ type settings struct {
 	securityGroup  string // name or id
 	public         bool
 	user, sshKey   string
+	systemGB       int // 0 for that of the image
 	volumes        []volume
+	firewall       cloud.Firewall
 }
 
 // volume is a disk for data.
@@ -83,7 +86,16 @@ func (h *Handler) read(properties map[string]string) (settings, *target.Reader) 
 	if s.login.from != "" {
 		s.login.from = r.OneOf(keyCredentials, "cli", "managed")
 	}
-	s.public = s.public || s.vnet == "" // a network made for the application has no other way out
+	if r.Text(keySystemSize) != "" {
+		s.systemGB = r.Int(keySystemSize, 1)
+	}
+	var err error
+	if s.firewall, err = cloud.FirewallOf(properties); err != nil {
+		key, reason, _ := strings.Cut(err.Error(), " ")
+		r.Wrong(key, reason)
+	}
+	// A network made for the deployment has no other way out, and the manager is outside unless the user says otherwise.
+	s.public = s.public || s.vnet == "" || s.firewall.SSH && r.Text(keyPublic) == ""
 	s.image, s.volumes = imageOf(r.Text(keyImage)), volumesOf(r)
 	return s, r
 }

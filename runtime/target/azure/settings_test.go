@@ -2,13 +2,13 @@ package azure
 
 import (
 	"fmt"
-	"net/http"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/azure/azuretest"
 )
 
 func TestCheck(t *testing.T) {
@@ -27,11 +27,14 @@ func TestCheck(t *testing.T) {
 		{[]string{keyPublic, "false"}, "can only be false with azure.network"},
 		{[]string{keyPublic, "false", keyNetwork, "shop"}, ""},
 		{[]string{keyUser, "Admin"}, "which Azure reserves"},
+		{[]string{keyUser, "test"}, "which Azure reserves"},
+		{[]string{keySystemSize, "5000"}, "at most 4095"},
+		{[]string{target.AllowKey, "the office"}, "allow "},
 		{[]string{keyVolumes, "data, data"}, "two volumes with the name \"data\""},
 		{[]string{keyVolumes, "data", "azure.volume-size.data", "big"}, "azure.volume-size.data must be a number of GB"},
 	} {
 		var severe []string
-		for _, f := range handler(t, newWorld()).Check(properties(c.more...)) {
+		for _, f := range handler(t, azuretest.New()).Check(properties(c.more...)) {
 			if f.Severe {
 				severe = append(severe, f.Key+" "+f.Text)
 			}
@@ -43,18 +46,20 @@ func TestCheck(t *testing.T) {
 }
 
 func TestExpenses(t *testing.T) {
-	w := newWorld()
+	w := azuretest.New()
+	w.Cores = 4
 	h, p := handler(t, w), properties(keyVolumes, "data", "azure.volume-size.data", "50", "azure.volume-type.data", "Premium_LRS")
 	want := []target.Part{
 		{Kind: target.PartMachine, Name: "Standard_B2s", Place: "westeurope"},
 		{Kind: target.PartVolume, Name: "StandardSSD_LRS", Place: "westeurope", GB: 32},
-		{Kind: target.PartVolume, Name: "Premium_LRS", Place: "westeurope", GB: 50},
+		{Kind: target.PartVolume, Name: "Premium_LRS", Place: "westeurope", GB: 64},
 		{Kind: target.PartAddress, Name: "Standard", Place: "westeurope"},
 	}
 	if diff := cmp.Diff(want, h.Parts(p)); diff != "" {
 		t.Error(diff)
 	}
-	if processor, err := h.Processor(t.Context(), p); err != nil || processor != "arm64" {
+	if processor, err := h.Processor(t.Context(), properties(keySize, "Standard_B2pls_v2")); err != nil ||
+		processor != "arm64" {
 		t.Errorf("the processor is %q, %v", processor, err)
 	}
 	usages, err := h.Usages(t.Context(), p)
@@ -63,14 +68,14 @@ func TestExpenses(t *testing.T) {
 		{Account: account, Name: "Total Regional vCPUs", Limit: 4, Each: 2},
 		{Account: account, Name: "Virtual Machines", Limit: 25000, Each: 1},
 		{Account: account, Name: "Standard BS Family vCPUs", Limit: 10, Each: 2},
-		{Account: account, Name: "Public IPv4 Addresses - Standard", Limit: 20, Used: 3, Each: 1},
+		{Account: account, Name: "Public IPv4 Addresses - Standard", Limit: 20, Each: 1},
 	}, usages); err != nil || diff != "" {
 		t.Error(err, diff)
 	}
 	for i := range 2 {
 		s := spec(p)
 		s.Key.Scope = fmt.Sprint("/vm", i)
-		if _, err := target.Converge(t.Context(), h, s, target.Up, w.options()); err != nil {
+		if _, err := target.Converge(t.Context(), h, s, target.Up, w.Options()); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -80,7 +85,11 @@ func TestExpenses(t *testing.T) {
 		reason string
 	}{
 		{nil, target.Quota, "Total Regional vCPUs: 4 of 4 are used, a machine needs 2"},
-		{[]string{keySize, "Standard_B8ms"}, target.NotFound, "in westeurope for this subscription: Standard_B8ms; choose another"},
+		{
+			[]string{keySize, "Standard_B1ms"},
+			target.NotFound,
+			"in westeurope for this subscription: Standard_B1ms; choose another",
+		},
 		{[]string{keySize, "Enormous"}, target.NotFound, "in westeurope: Enormous"},
 	} {
 		err := h.Probe(t.Context(), properties(c.more...))
@@ -88,7 +97,7 @@ func TestExpenses(t *testing.T) {
 			t.Errorf("%q: %s, %v", c.more, target.ClassOf(err), err)
 		}
 	}
-	empty := handler(t, newWorld())
+	empty := handler(t, azuretest.New())
 	for _, c := range []struct {
 		more   []string
 		reason string
@@ -101,15 +110,13 @@ func TestExpenses(t *testing.T) {
 			t.Errorf("%q: %s, %v", c.more, target.ClassOf(err), err)
 		}
 	}
-	limited := newWorld()
-	limited.refuse = func(r *http.Request) (*http.Response, error) {
-		if r.URL.Host == loginHost || strings.Contains(strings.ToLower(r.URL.Path), "/resourcegroups/shops") {
-			return nil, nil
-		}
-		return answer(r, http.StatusForbidden, "AuthorizationFailed", "over scope '/subscriptions/…'"), nil
-	}
+	limited := azuretest.New()
+	limited.OnlyGroup = "shops"
 	if err := handler(t, limited).Probe(t.Context(), properties(keyGroup, "shops")); err != nil {
 		t.Errorf("with rights on a group: %v", err)
+	}
+	if list, err := handler(t, limited).Usages(t.Context(), properties(keyGroup, "shops")); err == nil {
+		t.Errorf("quotas that cannot be read are %+v", list)
 	}
 	if err := handler(t, limited).Probe(t.Context(), properties()); target.ClassOf(err) != target.Credentials {
 		t.Errorf("without rights: %v", err)

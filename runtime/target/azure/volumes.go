@@ -3,7 +3,10 @@ package azure
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/to"
 	"github.com/Azure/azure-sdk-for-go/sdk/resourcemanager/compute/armcompute/v7"
@@ -18,8 +21,19 @@ const tagKept = "rbc.kept"
 // diskNameLimit is the limit of Azure.
 const diskNameLimit = 80
 
-// volumeName returns the name of a new disk. One that is kept has the same name for all machines of the instance.
+// volumeName returns the name of a new disk. One that is kept has the same name for all machines of the instance. If
+// an earlier volume of the machine has that name, because names are shortened and simplified, it ends with a hash.
 func (at site) volumeName(v volume) string {
+	name := at.plainVolumeName(v)
+	first := slices.IndexFunc(at.volumes, func(o volume) bool { return strings.EqualFold(at.plainVolumeName(o), name) })
+	if first < 0 || at.volumes[first].key == v.key {
+		return name
+	}
+	suffix := "-" + target.Key{Scope: v.key}.Token()[:8]
+	return name[:min(len(name), diskNameLimit-len(suffix))] + suffix
+}
+
+func (at site) plainVolumeName(v volume) string {
 	k, name := at.spec.Key, v.name
 	if name == "" {
 		if !v.deleted {
@@ -81,7 +95,9 @@ func (at site) findDisk(ctx context.Context, v volume) (name string, disk *armco
 			return !ours || !is(d.Name, at.of(k).volumeName(v))
 		})
 	}
-	if disk = at.chooseDisk(named); disk != nil {
+	if disk = at.chooseDisk(named); disk != nil && !at.isHere(disk.Location) {
+		return "", nil, at.elsewhere("the volume "+text(disk.Name), disk.Location)
+	} else if disk != nil {
 		return text(disk.Name), disk, nil
 	}
 	if name == "" {
@@ -164,6 +180,7 @@ func (at site) removeVolumes(ctx context.Context) error {
 // Volumes implements target.VolumeKeeper.
 func (h *Handler) Volumes(ctx context.Context, spec target.Spec) (plan target.VolumePlan, err error) {
 	const op = "look for the volumes"
+	ctx = patient(ctx)
 	at, err := h.site(op, spec)
 	if err != nil || len(at.volumes) == 0 {
 		return plan, failure(op, spec, err)
@@ -184,4 +201,50 @@ func (h *Handler) Volumes(ctx context.Context, spec target.Spec) (plan target.Vo
 		plan.Stored = append(plan.Stored, volumeOf(d))
 	}
 	return plan, failure(op, spec, err)
+}
+
+// AddVolume implements target.VolumeAttacher.
+func (h *Handler) AddVolume(properties map[string]string, name string, gb int) {
+	r, more := target.Read(h.Describe(), properties), map[string]string{}
+	if names := r.List(keyVolumes); !slices.Contains(names, name) {
+		more[keyVolumes] = strings.Join(append(names, name), ", ")
+	}
+	if strings.TrimSpace(r.Family(keyVolumeSize)[name]) == "" && gb > 0 {
+		more[strings.Replace(keyVolumeSize, "<volume>", name, 1)] = strconv.Itoa(gb)
+	}
+	maps.Copy(properties, more)
+}
+
+// Devices implements target.VolumeAttacher. The rules of udev in the images name a disk by its number: under scsi1,
+// or under data/by-lun, which also serves sizes with NVMe (Azure, "Convert Linux and Windows VMs from SCSI to NVMe").
+func (h *Handler) Devices(ctx context.Context, spec target.Spec, name string) ([]string, error) {
+	const op = "look for the device of a volume"
+	at, err := h.site(op, spec)
+	if err != nil {
+		return nil, failure(op, spec, err)
+	}
+	i := slices.IndexFunc(at.volumes, func(v volume) bool { return v.key == name })
+	vm, err := at.vm(ctx)
+	if i < 0 || vm == nil || vm.Properties == nil {
+		return nil, failure(op, spec, err)
+	}
+	diskName, _, err := at.findDisk(ctx, at.volumes[i])
+	disk := attached(vm.Properties.StorageProfile, at.id(typeDisk, diskName))
+	if err != nil || disk == nil || disk.Lun == nil {
+		return nil, failure(op, spec, err)
+	}
+	lun := strconv.Itoa(int(*disk.Lun))
+	return []string{"/dev/disk/azure/scsi1/lun" + lun, "/dev/disk/azure/data/by-lun/" + lun}, nil
+}
+
+// attached returns the disk with an id among those of a machine; nil if it is not attached.
+func attached(storage *armcompute.StorageProfile, id string) *armcompute.DataDisk {
+	if storage != nil {
+		for _, d := range storage.DataDisks {
+			if d.ManagedDisk != nil && is(d.ManagedDisk.ID, id) {
+				return d
+			}
+		}
+	}
+	return nil
 }

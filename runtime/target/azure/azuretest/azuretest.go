@@ -1,0 +1,192 @@
+// Package azuretest is a fake of one subscription of Microsoft Azure.
+//
+// It answers for Resource Manager, the login service, the price list and the storage of boot diagnostics. Names,
+// states, references and refusals are those of the documentation. A handler reaches it in the same process by
+// [Cloud.Do], a program by [Cloud.Serve].
+package azuretest
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/cloud/cloudtest"
+)
+
+// The account.
+const (
+	Subscription = "00000000-0000-0000-0000-000000000001"
+	Tenant       = "tenant"
+	token        = "token"
+)
+
+// The hosts of the services.
+const (
+	LoginHost   = "login.microsoftonline.com"
+	managerHost = "management.azure.com"
+	priceHost   = "prices.azure.com"
+	blobHost    = "diagnostics.blob.core.windows.net"
+)
+
+// Cloud is the subscription. Set its fields before the first request, or between requests.
+type Cloud struct {
+	// Hypervisor runs the virtual machines; with nil they are only records.
+	Hypervisor cloudtest.Hypervisor
+	// OnlyGroup limits the rights of the account to one resource group.
+	OnlyGroup string
+	// Unregistered is the namespace of a service that the subscription may not use yet.
+	Unregistered string
+	// Cores is the quota of each location.
+	Cores int
+
+	mu       sync.Mutex
+	now      time.Time
+	realTime time.Time            // of the last request, if the clock moves by itself
+	all      map[string]*resource // by id in lower case
+	removed  []*resource
+	serial   int
+	refuse   Interceptor
+	changes  []string
+	actions  map[string]bool
+	booting  sync.WaitGroup
+	failures []error // of the hypervisor
+}
+
+// Interceptor answers in place of the service. With two nils it lets the request through.
+type Interceptor func(*http.Request) (*http.Response, error)
+
+// New returns an empty subscription. Its clock only moves by [Cloud.Wait].
+func New() *Cloud {
+	return &Cloud{
+		Cores: 20, now: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC),
+		all: map[string]*resource{}, actions: map[string]bool{},
+	}
+}
+
+// Do implements policy.Transporter of the SDK. No request leaves the process.
+func (c *Cloud) Do(r *http.Request) (*http.Response, error) {
+	if err := r.Context().Err(); err != nil {
+		return nil, err
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.settle()
+	if c.refuse != nil {
+		if answer, err := c.refuse(r); answer != nil || err != nil {
+			return answer, err
+		}
+	}
+	switch r.URL.Hostname() {
+	case LoginHost:
+		return login(r), nil
+	case managerHost:
+		return c.manage(r), nil
+	case priceHost:
+		return prices(r), nil
+	case blobHost:
+		return c.serialLog(r), nil
+	}
+	return nil, fmt.Errorf("%s is no service of the fake", r.URL.Host)
+}
+
+// Intercept installs an interceptor until undo is called.
+func (c *Cloud) Intercept(with Interceptor) (undo func()) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.refuse = with
+	return func() { c.Intercept(nil) }
+}
+
+// Wait moves the clock.
+func (c *Cloud) Wait(d time.Duration) {
+	c.booting.Wait()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.now = c.now.Add(d)
+	c.settle()
+}
+
+// Options returns options of a convergence that move the clock instead of waiting.
+func (c *Cloud) Options() target.Options {
+	return target.Options{
+		Now: func() time.Time {
+			c.mu.Lock()
+			defer c.mu.Unlock()
+			return c.now
+		},
+		Pause: func(ctx context.Context, d time.Duration) error {
+			c.Wait(d)
+			return ctx.Err()
+		},
+		Chance: func() float64 { return 0 },
+	}
+}
+
+// Changes returns method and path of the requests so far that do not only read.
+func (c *Cloud) Changes() []string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.Clone(c.changes)
+}
+
+// Actions returns the rights that the requests so far needed, sorted, as a role names them.
+func (c *Cloud) Actions() []string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.Sorted(maps.Keys(c.actions))
+}
+
+// Refusal returns an error as Resource Manager sends it. headers are pairs of names and values.
+func Refusal(r *http.Request, status int, code, message string, headers ...string) *http.Response {
+	a := respond(r, status, object{"error": object{"code": code, "message": message}})
+	for pair := range slices.Chunk(headers, 2) {
+		a.Header.Set(pair[0], pair[1])
+	}
+	return a
+}
+
+// object is a JSON object.
+type object = map[string]any
+
+// respond returns an answer. Bytes are sent as they are, other bodies as JSON.
+func respond(r *http.Request, status int, body any) *http.Response {
+	w := httptest.NewRecorder()
+	w.Header().Set("X-Ms-Request-Id", "request-1")
+	w.WriteHeader(status)
+	if data, raw := body.([]byte); raw {
+		w.Body.Write(data)
+	} else if body != nil {
+		w.Body.Write(marshal(body))
+	}
+	a := w.Result()
+	a.Request = r
+	return a
+}
+
+func marshal(v any) []byte {
+	data, err := json.Marshal(v)
+	if err != nil {
+		panic(err) // all values are plain data
+	}
+	return data
+}
+
+// login answers for Microsoft Entra. It accepts every secret.
+func login(r *http.Request) *http.Response {
+	if strings.HasSuffix(r.URL.Path, "/token") {
+		return respond(r, http.StatusOK, object{"token_type": "Bearer", "expires_in": 3600, "access_token": token})
+	}
+	base := "https://" + LoginHost + "/" + Tenant
+	return respond(r, http.StatusOK, object{
+		"token_endpoint": base + "/oauth2/v2.0/token", "authorization_endpoint": base + "/oauth2/v2.0/authorize",
+		"issuer": base + "/v2.0",
+	})
+}

@@ -1,0 +1,186 @@
+package azuretest
+
+import (
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+)
+
+func locations() []string { return []string{"eastus", "northeurope", "westeurope"} }
+
+// size is a size of virtual machines.
+type size struct {
+	name, family, architecture, generations string
+	cores, disks                            int
+	gib, price                              float64
+	premium, restricted                     bool
+}
+
+// noQuota is a family of which a new subscription may use nothing.
+const noQuota = "standardBasv2Family"
+
+func sizes() []size {
+	const b = "standardBSFamily"
+	return []size{
+		{"Standard_A2_v2", "standardAv2Family", "x64", "V1", 2, 4, 4, 0.087, false, false},
+		{"Standard_B1ms", b, "x64", "V1,V2", 1, 2, 2, 0.024, true, true},
+		{"Standard_B1s", b, "x64", "V1,V2", 1, 2, 1, 0.012, true, false},
+		{"Standard_B2als_v2", noQuota, "x64", "V1,V2", 2, 4, 4, 0.0432, true, false},
+		{"Standard_B2pls_v2", "standardBpsv2Family", "Arm64", "V2", 2, 4, 4, 0.0384, true, false},
+		{"Standard_B2s", b, "x64", "V1,V2", 2, 4, 4, 0.048, true, false},
+		{"Standard_B4ms", b, "x64", "V1,V2", 4, 8, 16, 0.192, true, false},
+		{"Standard_D2s_v6", "StandardDsv6Family", "x64", "V2", 2, 8, 8, 0.121, true, false},
+	}
+}
+
+func findSize(name string) (size, bool) {
+	for _, s := range sizes() {
+		if strings.EqualFold(s.name, name) {
+			return s, true
+		}
+	}
+	return size{}, false
+}
+
+// image is an image of the marketplace or of the user.
+type image struct {
+	architecture, generation string
+	gb                       int
+	plan                     bool // it has to be bought
+}
+
+// images returns those of the marketplace, by publisher:offer:sku in lower case.
+func images() map[string]image {
+	return map[string]image{
+		"debian:debian-12:12":       {"x64", "V1", 30, false},
+		"debian:debian-12:12-gen2":  {"x64", "V2", 30, false},
+		"debian:debian-12:12-arm64": {"Arm64", "V2", 30, false},
+		"redhat:rhel:9-lvm-gen2":    {"x64", "V2", 64, false},
+		"vendor:appliance:paid":     {"x64", "V2", 30, true},
+	}
+}
+
+// versions are those of each image. The service sorts them as texts, so the latest is not the last.
+func versions() []string { return []string{"0.20251112.2294", "0.20260101.10", "0.20260101.9"} }
+
+func (c *Cloud) imageOf(reference object, in string) (image, bool) {
+	if id := field[string](reference, "id"); id != "" {
+		r := c.get(id)
+		if r == nil || location(r.body) != in {
+			return image{}, false
+		}
+		gb := field[float64](r.body, "properties.storageProfile.osDisk.diskSizeGB")
+		return image{"x64", field[string](r.body, "properties.hyperVGeneration"), int(gb), false}, true
+	}
+	name := fmt.Sprint(reference["publisher"], ":", reference["offer"], ":", reference["sku"])
+	i, known := images()[strings.ToLower(name)]
+	return i, known && slices.Contains(append(versions(), "latest"), field[string](reference, "version"))
+}
+
+// catalog answers for what belongs to the subscription. path follows its id.
+func (c *Cloud) catalog(r *http.Request, path []string) (any, *refusal) {
+	list := []any{}
+	switch n := len(path); {
+	case n == 1 && path[0] == "locations":
+		list = append(list,
+			object{"name": "europe", "displayName": "Europe", "metadata": object{"regionType": "Logical"}})
+		for _, name := range locations() {
+			about := object{"regionType": "Physical", "regionCategory": "Recommended"}
+			list = append(list, object{"name": name, "displayName": strings.ToUpper(name), "metadata": about})
+		}
+		return object{"value": list}, nil
+	case n == 1:
+		for _, group := range c.sorted(Group) {
+			list = append(list, c.show(group, false))
+		}
+		return list, nil
+	case n == 2 && path[1] == c.Unregistered:
+		return object{"namespace": path[1], "registrationState": "NotRegistered"}, nil
+	case n == 2:
+		return object{"namespace": path[1], "registrationState": "Registered"}, nil
+	case n == 3:
+		return skus(r.URL.Query().Get("$filter")), nil
+	case !slices.Contains(locations(), strings.ToLower(path[3])):
+		return nil, refuse(http.StatusBadRequest, "NoRegisteredProviderFound", "There is no location %q.", path[3])
+	case n == 5:
+		return c.usages(path[1], strings.ToLower(path[3])), nil
+	}
+	return marketplace(path[3], path[5]+":"+path[9]+":"+path[11], r.URL.Path, path[13:])
+}
+
+func skus(filter string) []any {
+	list := []any{}
+	if !slices.Contains(locations(), strings.ToLower(strings.Trim(strings.TrimPrefix(filter, "location eq "), "'"))) {
+		return list
+	}
+	for _, s := range sizes() {
+		var capabilities, restrictions []any
+		for name, value := range (object{
+			"vCPUs": s.cores, "MemoryGB": s.gib, "MaxDataDiskCount": s.disks, "CpuArchitectureType": s.architecture,
+			"HyperVGenerations": s.generations, "PremiumIO": map[bool]string{true: "True", false: "False"}[s.premium],
+		}) {
+			capabilities = append(capabilities, object{"name": name, "value": fmt.Sprint(value)})
+		}
+		if s.restricted {
+			restrictions = []any{object{"type": "Location", "reasonCode": "NotAvailableForSubscription"}}
+		}
+		list = append(list, object{
+			"resourceType": "virtualMachines", "name": s.name, "family": s.family,
+			"capabilities": capabilities, "restrictions": restrictions,
+		})
+	}
+	return append(list, object{"resourceType": "disks", "name": "Premium_LRS"})
+}
+
+func (c *Cloud) usages(namespace, in string) []any {
+	one := func(value, name string, limit, used int) any {
+		return object{"name": object{"value": value, "localizedValue": name}, "limit": limit, "currentValue": used}
+	}
+	here := func(kind string) []*resource {
+		return slices.DeleteFunc(c.sorted(kind), func(r *resource) bool { return location(r.body) != in })
+	}
+	if namespace == "Microsoft.Network" {
+		return []any{one("IPv4StandardSkuPublicIpAddresses", "Public IPv4 Addresses - Standard", 20,
+			len(here(Address)))}
+	}
+	cores := map[string]int{}
+	for _, vm := range here(Machine) {
+		s, _ := findSize(field[string](vm.body, "properties.hardwareProfile.vmSize"))
+		cores[s.family] += s.cores
+		cores[""] += s.cores
+	}
+	return []any{
+		one("availabilitySets", "Availability Sets", 2500, 0),
+		one("cores", "Total Regional vCPUs", c.Cores, cores[""]),
+		one("virtualMachines", "Virtual Machines", 25000, len(here(Machine))),
+		one("standardBSFamily", "Standard BS Family vCPUs", 10, cores["standardBSFamily"]),
+		one(noQuota, "Standard Basv2 Family vCPUs", 0, cores[noQuota]),
+	}
+}
+
+// marketplace returns the versions of an image, or one of them.
+func marketplace(in, name, path string, version []string) (any, *refusal) {
+	i, known := images()[strings.ToLower(name)]
+	if !known || len(version) > 0 && !slices.Contains(versions(), version[0]) {
+		return nil, refuse(http.StatusNotFound, "NotFound", "Artifact: VMImage was not found.")
+	}
+	if len(version) == 0 {
+		var list []object // not in pages
+		for _, v := range versions() {
+			list = append(list, object{"name": v, "location": in, "id": path + "/" + v})
+		}
+		return list, nil
+	}
+	p := object{
+		"architecture": i.architecture, "hyperVGeneration": i.generation,
+		"osDiskImage": object{"operatingSystem": "Linux", "sizeInGb": i.gb},
+	}
+	if i.gb == 30 { // the service leaves the size out for some images
+		delete(field[object](p, "osDiskImage"), "sizeInGb")
+	}
+	if i.plan {
+		p["plan"] = object{"name": "paid"}
+	}
+	return object{"name": version[0], "location": in, "properties": p}, nil
+}

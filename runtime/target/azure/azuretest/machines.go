@@ -1,0 +1,182 @@
+package azuretest
+
+import (
+	"encoding/base64"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/roboconf/workbench/runtime/target/cloud/cloudtest"
+)
+
+func invalid(format string, a ...any) *refusal {
+	return refuse(http.StatusBadRequest, "InvalidParameter", format, a...)
+}
+
+func customData(vm *resource) ([]byte, error) {
+	return base64.StdEncoding.DecodeString(field[string](vm.body, "properties.osProfile.customData"))
+}
+
+func (c *Cloud) validateMachine(r *resource) *refusal {
+	p := field[object](r.body, "properties")
+	if data, err := customData(r); err != nil || len(data) > 65535 {
+		return invalid("customData must be Base64 of at most 65535 bytes.")
+	} else if c.Hypervisor == nil && cloudtest.IsDialed(data) {
+		return invalid("%s", cloudtest.NoHypervisor)
+	}
+	if slices.Contains([]string{"", "root", "admin", "user", "test"}, field[string](p, "osProfile.adminUsername")) {
+		return invalid("The adminUsername is not allowed.")
+	}
+	keys := field[[]any](p, "osProfile.linuxConfiguration.ssh.publicKeys")
+	if len(keys) == 0 || slices.ContainsFunc(keys, func(k any) bool { return !isKey(field[string](k, "keyData")) }) {
+		return invalid("The value of linuxConfiguration.ssh.publicKeys.keyData is invalid.")
+	}
+	for _, card := range field[[]any](p, "networkProfile.networkInterfaces") {
+		ends := field[string](card, "properties.deleteOption") == "Delete"
+		r.uses = append(r.uses, use{id: field[string](card, "id"), ends: ends})
+	}
+	for _, disk := range field[[]any](p, "storageProfile.dataDisks") {
+		u := use{id: field[string](disk, "managedDisk.id"), ends: field[string](disk, "deleteOption") == "Delete"}
+		if slices.Contains(r.uses, u) {
+			return invalid("The disk %s is attached twice.", u.id)
+		}
+		r.uses = append(r.uses, u)
+	}
+	return c.validateHardware(r, p)
+}
+
+func isKey(line string) bool {
+	kind, rest, _ := strings.Cut(line, " ")
+	text, _, _ := strings.Cut(rest, " ")
+	key, err := base64.StdEncoding.DecodeString(text)
+	return err == nil && (kind == "ssh-ed25519" && len(key) == 51 || kind == "ssh-rsa" && len(key) > 256)
+}
+
+// validateHardware refuses a size, an image and disks that do not fit each other.
+func (c *Cloud) validateHardware(r *resource, p object) *refusal {
+	s, known := findSize(field[string](p, "hardwareProfile.vmSize"))
+	if !known || s.restricted {
+		return refuse(http.StatusConflict, "SkuNotAvailable", "The size is not available in this location.")
+	}
+	i, known := c.imageOf(field[object](p, "storageProfile.imageReference"), location(r.body))
+	gb, disks := field[float64](p, "storageProfile.osDisk.diskSizeGB"), field[[]any](p, "storageProfile.dataDisks")
+	switch {
+	case !known:
+		return refuse(http.StatusNotFound, "PlatformImageNotFound", "The image is not available.")
+	case i.architecture != s.architecture || !strings.Contains(s.generations, i.generation):
+		return refuse(http.StatusBadRequest, "BadRequest", "The size %s cannot boot this image.", s.name)
+	case i.plan:
+		return refuse(http.StatusBadRequest, "VMMarketplaceInvalidInput", "The request needs plan information.")
+	case gb != 0 && int(gb) < i.gb:
+		return refuse(http.StatusConflict, "OperationNotAllowed", "The disk is smaller than that of the image.")
+	case len(disks) > s.disks:
+		return refuse(http.StatusConflict, "OperationNotAllowed", "The size has at most %d data disks.", s.disks)
+	}
+	for _, d := range disks {
+		if disk := c.get(field[string](d, "managedDisk.id")); disk != nil {
+			kind := field[string](disk.body, "sku.name")
+			if kind == "UltraSSD_LRS" || strings.HasPrefix(kind, "Premium") && !s.premium {
+				return invalid("The machine does not support disks of the type %s.", kind)
+			}
+		}
+	}
+	return nil
+}
+
+// boot makes the disk of the system, and starts the guest.
+func (c *Cloud) boot(vm *resource) {
+	system := field[object](vm.body, "properties.storageProfile.osDisk")
+	name := field[string](system, "name")
+	disk := &resource{
+		id: ID(vm.group, Disk, name), group: vm.group, kind: Disk, name: name, created: c.now,
+		body: object{"location": vm.body["location"]},
+	}
+	c.add(disk)
+	vm.uses = append(vm.uses, use{id: disk.id, ends: field[string](system, "deleteOption") == "Delete"})
+	if c.Hypervisor == nil {
+		return
+	}
+	data, _ := customData(vm) // they are valid
+	vm.booting = true
+	c.booting.Go(func() {
+		guest, err := c.Hypervisor.Boot(data)
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		if vm.booting = false; err != nil {
+			c.check(err)
+			return
+		}
+		vm.guest = guest
+		c.adoptAddresses(vm)
+		c.admit()
+	})
+}
+
+// check notes a failure of the hypervisor.
+func (c *Cloud) check(err error) {
+	if err != nil {
+		c.failures = append(c.failures, err)
+	}
+}
+
+// instanceView returns the state of the power. A guest that powered off is stopped, not deallocated (Azure, "States
+// and billing status of Azure Virtual Machines").
+func (c *Cloud) instanceView(vm *resource) object {
+	if vm.power == "running" && vm.guest != nil && !vm.guest.Running() {
+		vm.power = "stopped"
+	}
+	statuses := []any{object{"code": "ProvisioningState/" + strings.ToLower(vm.state)}}
+	if vm.power != "" {
+		statuses = append(statuses, object{"code": "PowerState/" + vm.power})
+	}
+	return object{"statuses": statuses}
+}
+
+// operate executes an action of a virtual machine.
+func (c *Cloud) operate(vm *resource, action string) (status int, body any, no *refusal) {
+	switch {
+	case vm.state == deleting:
+		return 0, nil, refuse(http.StatusConflict, "OperationNotAllowed", "%s is being deleted.", vm.id)
+	case action == "start":
+		vm.state, vm.power, vm.until = updating, "starting", c.now.Add(duration(Machine)/2)
+		if vm.guest != nil && !vm.guest.Running() {
+			c.check(vm.guest.Start(false)) // the address is static
+		}
+		return http.StatusAccepted, nil, nil
+	case action != "retrieveBootDiagnosticsData":
+		return 0, nil, refuse(http.StatusNotFound, "NotFound", "There is no action %s.", action)
+	case !field[bool](vm.body, "properties.diagnosticsProfile.bootDiagnostics.enabled"):
+		return 0, nil, refuse(http.StatusConflict, "OperationNotAllowed", "Boot diagnostics are not enabled.")
+	}
+	link := url.URL{Scheme: "https", Host: blobHost, Path: vm.id, RawQuery: "sig=signature"}
+	return http.StatusOK, object{"serialConsoleLogBlobUri": link.String()}, nil
+}
+
+// serialLog answers for the storage of boot diagnostics. The log is a page blob, so zeros fill its last page.
+func (c *Cloud) serialLog(r *http.Request) *http.Response {
+	const pageSize = 512
+	vm := c.get(r.URL.Path)
+	switch {
+	case r.URL.Query().Get("sig") != "signature" || r.Header.Get("Authorization") != "":
+		return respond(r, http.StatusForbidden, nil)
+	case vm == nil || vm.guest == nil:
+		return respond(r, http.StatusNotFound, nil)
+	}
+	log := []byte(vm.guest.Console())
+	return respond(r, http.StatusOK, append(log, make([]byte, pageSize-len(log)%pageSize)...))
+}
+
+// Deallocate stops a virtual machine, as a user of the portal does.
+func (c *Cloud) Deallocate(t testing.TB, id string) {
+	t.Helper()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	vm := c.get(id)
+	if vm.power = "deallocated"; vm.guest != nil {
+		if err := vm.guest.Stop(); err != nil {
+			t.Fatal(err)
+		}
+	}
+}

@@ -1,0 +1,182 @@
+package azuretest
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// refusal is an error answer.
+type refusal struct {
+	status        int
+	code, message string
+}
+
+func (e *refusal) Error() string { return e.code + ": " + e.message }
+
+func refuse(status int, code, format string, a ...any) *refusal {
+	return &refusal{status, code, fmt.Sprintf(format, a...)}
+}
+
+// address is a parsed path of Resource Manager.
+type address struct {
+	group, kind, name string   // kind is Group for a group itself
+	rest              []string // what follows the name, or the subscription
+}
+
+func parse(path string) (a address, subscription string) {
+	p := strings.Split(strings.Trim(path, "/"), "/")
+	if len(p) < 3 {
+		return a, ""
+	}
+	subscription, p = p[1], p[2:]
+	switch {
+	case !strings.EqualFold(p[0], "resourceGroups") || len(p) == 1:
+		a.rest = p
+	case len(p) < 5:
+		a.group, a.kind, a.rest = p[1], Group, p[2:]
+	case len(p) == 5:
+		a.group, a.kind = p[1], p[3]+"/"+p[4]
+	default:
+		a.group, a.kind, a.name, a.rest = p[1], p[3]+"/"+p[4], p[5], p[6:]
+	}
+	return a, subscription
+}
+
+// action returns the right that a request needs (Azure, "Azure permissions").
+func (a address) action(method string) string {
+	verb := map[string]string{"GET": "read", "PUT": "write", "PATCH": "write", "DELETE": "delete", "POST": "action"}
+	what := a.kind
+	switch n := len(a.rest); {
+	case a.kind != "" && n > 0:
+		what += "/" + a.rest[0]
+	case a.kind != "":
+	case n == 1:
+		what = "Microsoft.Resources/subscriptions/" + strings.Replace(a.rest[0], "groups", "Groups", 1)
+	case n == 2:
+		what = "Microsoft.Resources/subscriptions/providers"
+	case n == 3:
+		what = a.rest[1] + "/" + a.rest[2]
+	case n == 5:
+		what = a.rest[1] + "/locations/" + a.rest[4]
+	default:
+		what = "Microsoft.Compute/locations/publishers/artifacttypes/offers/skus/versions"
+	}
+	return what + "/" + verb[method]
+}
+
+// manage answers for Resource Manager. One request at a time is in the state, as if the service were linearizable.
+func (c *Cloud) manage(r *http.Request) *http.Response {
+	a, subscription := parse(r.URL.Path)
+	status, body, no := http.StatusOK, any(nil), c.authorize(r, a, subscription)
+	if no == nil {
+		status, body, no = c.route(r, a)
+	}
+	if no != nil {
+		return Refusal(r, no.status, no.code, no.message)
+	}
+	if list, is := body.([]any); is {
+		body = page(r, list)
+	}
+	answer := respond(r, status, body)
+	if status == http.StatusAccepted {
+		answer.Header.Set("Location", r.URL.String())
+	}
+	return answer
+}
+
+func (c *Cloud) authorize(r *http.Request, a address, subscription string) *refusal {
+	switch {
+	case r.Header.Get("Authorization") != "Bearer "+token:
+		return refuse(http.StatusUnauthorized, "InvalidAuthenticationToken", "The access token is invalid.")
+	case r.URL.Query().Get("api-version") == "":
+		return refuse(http.StatusBadRequest, "MissingApiVersionParameter", "The parameter api-version is required.")
+	case subscription != Subscription:
+		return refuse(http.StatusNotFound, "SubscriptionNotFound", "There is no subscription %q.", subscription)
+	}
+	action := a.action(r.Method)
+	c.actions[action] = true
+	if c.OnlyGroup != "" && !strings.EqualFold(a.group, c.OnlyGroup) {
+		return refuse(http.StatusForbidden, "AuthorizationFailed", "The client may not perform %s here.", action)
+	}
+	if r.Method == http.MethodPut && c.Unregistered != "" && strings.HasPrefix(a.kind, c.Unregistered) {
+		return refuse(http.StatusConflict, "MissingSubscriptionRegistration", "%s is not registered.", c.Unregistered)
+	}
+	return nil
+}
+
+// page returns one page of a list. Pages are short, so that a client has to follow their links.
+func page(r *http.Request, list []any) object {
+	const size = 2
+	query := r.URL.Query()
+	from, _ := strconv.Atoi(query.Get("skip")) // 0 without one
+	list = list[min(from, len(list)):]
+	if len(list) <= size {
+		return object{"value": list}
+	}
+	query.Set("skip", strconv.Itoa(from+size))
+	next := *r.URL
+	next.RawQuery = query.Encode()
+	return object{"value": list[:size], "nextLink": next.String()}
+}
+
+// route returns the answer to a request. A body of type []any is sent in pages.
+func (c *Cloud) route(r *http.Request, a address) (status int, body any, no *refusal) {
+	if a.kind == "" {
+		body, no = c.catalog(r, a.rest)
+		return http.StatusOK, body, no
+	}
+	var sent []byte
+	if r.Body != nil {
+		sent, _ = io.ReadAll(r.Body) // half a body is no JSON
+	}
+	if r.Method != http.MethodGet && !slices.Contains(a.rest, "retrieveBootDiagnosticsData") {
+		c.changes = append(c.changes, r.Method+" "+r.URL.Path)
+		defer c.admit()
+	}
+	switch {
+	case r.Method == http.MethodPut:
+		made, no := c.put(a, sent)
+		if no != nil {
+			return 0, nil, no
+		}
+		return http.StatusOK, c.show(made, false), nil
+	case r.Method == http.MethodDelete:
+		return c.remove(a)
+	case a.kind == Group && len(a.rest) > 0, a.kind != Group && a.name == "":
+		body, no = c.list(a)
+		return http.StatusOK, body, no
+	}
+	one, no := c.find(a)
+	switch {
+	case no != nil:
+		return 0, nil, no
+	case r.Method == http.MethodPost:
+		return c.operate(one, a.rest[0])
+	case r.Method == http.MethodPatch:
+		no = c.retag(one, sent)
+	}
+	return http.StatusOK, c.show(one, r.URL.Query().Get("$expand") == "instanceView"), no
+}
+
+// list returns the resources of a group. The list of all kinds is late, also for removed resources
+// (github.com/cloudfoundry/bosh-azure-cpi-release, issue 765).
+func (c *Cloud) list(a address) ([]any, *refusal) {
+	if _, no := c.find(address{group: a.group, kind: Group}); no != nil {
+		return nil, no
+	}
+	list := []any{}
+	for _, r := range slices.Concat(c.sorted(""), c.removed) {
+		switch live := c.get(r.id) == r; {
+		case r.kind == Group || !strings.EqualFold(r.group, a.group):
+		case a.kind == r.kind && live:
+			list = append(list, c.show(r, false))
+		case a.kind == Group && (live || c.now.Sub(r.until) < listDelay):
+			list = append(list, object{"id": r.id, "name": r.name, "type": r.kind, "tags": r.body["tags"]})
+		}
+	}
+	return list, nil
+}

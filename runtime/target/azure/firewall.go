@@ -1,0 +1,152 @@
+package azure
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/Azure/azure-sdk-for-go/sdk/azcore/to"
+	"github.com/Azure/azure-sdk-for-go/sdk/resourcemanager/network/armnetwork/v7"
+
+	"github.com/roboconf/workbench/runtime/target/cloud"
+)
+
+// tagEnding marks the security group of a machine that Destroy is removing. No delete option removes a group, so the
+// machine exists as long as a group with this tag does. Without it, a machine that a user deleted is absent.
+const tagEnding = "rbc.ending"
+
+// ownsFirewall reports whether each machine gets a security group of its own. Without a public address it needs none,
+// because only its network reaches it.
+func (s settings) ownsFirewall() bool { return s.firewall.SSH && s.public && s.securityGroup == "" }
+
+// securityGroupID returns the security group of the card; nil for none.
+func (at site) securityGroupID() *string {
+	if at.ownsFirewall() {
+		return to.Ptr(at.id(typeSecurityGroup, at.name))
+	}
+	return at.refer(typeSecurityGroup, at.securityGroup)
+}
+
+// rulesFor returns the rules that open the ports of a firewall. The default rules of every group let the machines of
+// the network in, and nothing else (Azure, "Network security groups"). Rules cannot name SCTP.
+func rulesFor(f cloud.Firewall) []*armnetwork.SecurityRule {
+	var sources []*string
+	for _, p := range f.Allow { // overlapping sources are refused: OverlappingSubnetsNotPermittedInSecurityRule
+		if !slices.ContainsFunc(f.Allow, func(wider netip.Prefix) bool { return wider != p && contains(wider, p) }) {
+			sources = append(sources, to.Ptr(p.String()))
+		}
+	}
+	rules := []*armnetwork.SecurityRule{}
+	protocols := []armnetwork.SecurityRuleProtocol{
+		armnetwork.SecurityRuleProtocolTCP,
+		armnetwork.SecurityRuleProtocolUDP,
+	}
+	for i, protocol := range protocols {
+		var ports []*string
+		for _, p := range f.Open() {
+			if is(&protocol, p.Protocol) {
+				ports = append(ports, to.Ptr(strconv.Itoa(int(p.Number))))
+			}
+		}
+		if ports == nil {
+			continue
+		}
+		rules = append(rules, &armnetwork.SecurityRule{
+			Name: to.Ptr("rbc-" + strings.ToLower(string(protocol))),
+			Properties: &armnetwork.SecurityRulePropertiesFormat{
+				Priority: to.Ptr(int32(1000 + i)), Direction: to.Ptr(armnetwork.SecurityRuleDirectionInbound),
+				Access: to.Ptr(armnetwork.SecurityRuleAccessAllow), Protocol: &protocol,
+				SourceAddressPrefixes: sources, SourcePortRange: to.Ptr("*"),
+				DestinationAddressPrefix: to.Ptr("*"), DestinationPortRanges: ports,
+			},
+		})
+	}
+	return rules
+}
+
+func contains(outer, inner netip.Prefix) bool {
+	return outer.Bits() <= inner.Bits() && outer.Contains(inner.Addr())
+}
+
+// values returns the values of a field of a rule, which has a singular and a plural form.
+func values(one *string, many []*string) (list []string) {
+	for _, v := range append([]*string{one}, many...) {
+		if text(v) != "" {
+			list = append(list, *v)
+		}
+	}
+	slices.Sort(list)
+	return list
+}
+
+// rulesOf returns the rules of a group, without the default ones.
+func rulesOf(group *armnetwork.SecurityGroup) []*armnetwork.SecurityRule {
+	if group.Properties == nil {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(group.Properties.SecurityRules), func(r *armnetwork.SecurityRule) bool {
+		return r == nil || r.Properties == nil || r.Properties.Priority == nil
+	})
+}
+
+// describeRules returns rules in one line, which is the same for the same rules.
+func describeRules(rules []*armnetwork.SecurityRule) string {
+	var lines []string
+	for _, r := range rules {
+		p := r.Properties
+		lines = append(lines, strings.ToLower(fmt.Sprintf("%s %s %s %s from %s",
+			text(p.Access), text(p.Direction), text(p.Protocol),
+			strings.Join(values(p.DestinationPortRange, p.DestinationPortRanges), ","),
+			strings.Join(values(p.SourceAddressPrefix, p.SourceAddressPrefixes), ","))))
+	}
+	slices.Sort(lines)
+	return strings.Join(lines, "; ")
+}
+
+// putFirewall makes the security group of the machine, or replaces all its rules. The tags of others stay.
+func (at site) putFirewall(ctx context.Context, old *armnetwork.SecurityGroup) error {
+	tags := at.tags()
+	if old != nil {
+		tags = withTags(old.Tags, at.spec.Labels())
+	}
+	group := armnetwork.SecurityGroup{
+		Location: &at.location, Tags: tags,
+		Properties: &armnetwork.SecurityGroupPropertiesFormat{SecurityRules: rulesFor(at.firewall)},
+	}
+	return begun(at.network.NewSecurityGroupsClient().BeginCreateOrUpdate(ctx, at.group, at.name, group, nil))
+}
+
+// withTags returns tags with some added or replaced.
+func withTags(tags map[string]*string, more map[string]string) map[string]*string {
+	all := labels(tags)
+	maps.Copy(all, more)
+	return texts(all)
+}
+
+// firewallState returns the state of the security group; "" if there is none.
+func (p parts) firewallState() string {
+	if p.firewall == nil || p.firewall.Properties == nil {
+		return ""
+	}
+	return text(p.firewall.Properties.ProvisioningState)
+}
+
+// hasStaleRules reports whether the machine has a group of its own whose rules are not those of its properties.
+func (at site) hasStaleRules(p parts) bool {
+	return at.ownsFirewall() && p.firewall != nil &&
+		describeRules(rulesOf(p.firewall)) != describeRules(rulesFor(at.firewall))
+}
+
+// markEnding gives the security group tagEnding, if there is one.
+func (at site) markEnding(ctx context.Context, group *armnetwork.SecurityGroup) error {
+	if group == nil || group.Tags[tagEnding] != nil {
+		return nil
+	}
+	tags := armnetwork.TagsObject{Tags: withTags(group.Tags, map[string]string{tagEnding: "true"})}
+	_, err := at.network.NewSecurityGroupsClient().UpdateTags(ctx, at.group, at.name, tags, nil)
+	return err
+}

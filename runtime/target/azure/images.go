@@ -1,0 +1,96 @@
+package azure
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/Azure/azure-sdk-for-go/sdk/resourcemanager/compute/armcompute/v7"
+)
+
+// imageFacts describe an image. What Azure does not say is zero.
+type imageFacts struct {
+	version    string // of an image of the marketplace; never "latest"
+	processor  string // as Go names it
+	generation string // V1 or V2
+	gb         int    // of its disk
+	plan       bool   // it has to be bought
+}
+
+// readImage describes the image of the machines. Nothing is known of an image in a gallery.
+func (at site) readImage(ctx context.Context) (imageFacts, error) {
+	var facts imageFacts
+	id := text(at.image.ID)
+	switch {
+	case id == "":
+		version, err := at.findVersion(ctx)
+		if err != nil {
+			return facts, err
+		}
+		facts.version, id = text(version.Name), text(version.ID)
+	case !strings.Contains(strings.ToLower(id), "/providers/microsoft.compute/images/"):
+		return facts, nil
+	}
+	var image struct { // the type of the SDK lacks sizeInGb, which the marketplace sends for some images
+		Location   *string
+		Properties struct {
+			Architecture, HyperVGeneration string
+			Plan                           any
+			OSDiskImage                    struct{ SizeInGB int }
+			StorageProfile                 struct{ OSDisk struct{ DiskSizeGB int } }
+		}
+	}
+	if err := at.get(ctx, id, computeVersion, &image); err != nil {
+		return facts, err
+	}
+	if at.image.ID != nil && !at.isHere(image.Location) {
+		return facts, at.elsewhere("the image", image.Location)
+	}
+	p := image.Properties
+	facts.processor, facts.generation, facts.plan = processorOf(p.Architecture), p.HyperVGeneration, p.Plan != nil
+	facts.gb = max(p.OSDiskImage.SizeInGB, p.StorageProfile.OSDisk.DiskSizeGB, usualGB(at.image))
+	return facts, nil
+}
+
+// findVersion returns the version of an image of the marketplace.
+func (at site) findVersion(ctx context.Context) (*armcompute.VirtualMachineImageResource, error) {
+	type version = *armcompute.VirtualMachineImageResource
+	i, images := at.image, at.compute.NewVirtualMachineImagesClient()
+	answer, err := images.List(ctx, regionName(at.location), *i.Publisher, *i.Offer, *i.SKU, nil)
+	if err != nil && !isAbsent(err) {
+		return nil, err
+	}
+	list := slices.DeleteFunc(answer.VirtualMachineImageResourceArray, func(v version) bool {
+		return !is(i.Version, "latest") && !is(v.Name, *i.Version)
+	})
+	if len(list) == 0 {
+		return nil, fmt.Errorf("%w in %s: %s", errImage, at.location, nameOfImage(i))
+	}
+	numbers := func(v version) (parts []int) {
+		for part := range strings.SplitSeq(text(v.Name), ".") {
+			n, _ := strconv.Atoi(part) // a version is three numbers (ImageReference.Version of armcompute)
+			parts = append(parts, n)
+		}
+		return parts
+	}
+	return slices.MaxFunc(list, func(a, b version) int { return slices.Compare(numbers(a), numbers(b)) }), nil
+}
+
+// usualGB returns the size of the disk of an image of Debian or Ubuntu (Azure, "Expand virtual hard disks on a Linux
+// VM"); 0 for others.
+func usualGB(i *armcompute.ImageReference) int {
+	if i != nil && (is(i.Publisher, "Debian") || is(i.Publisher, "Canonical")) {
+		return 30
+	}
+	return 0
+}
+
+// nameOfImage is the reverse of imageOf.
+func nameOfImage(i *armcompute.ImageReference) string {
+	if i.ID != nil {
+		return *i.ID
+	}
+	return strings.Join([]string{text(i.Publisher), text(i.Offer), text(i.SKU), text(i.Version)}, ":")
+}

@@ -1,0 +1,88 @@
+package azure
+
+import (
+	"context"
+	"fmt"
+	"net/url"
+	"regexp"
+	"strings"
+
+	"github.com/Azure/azure-sdk-for-go/sdk/azcore/runtime"
+
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// priceList is the address of the Azure Retail Prices API. It needs no account, and answers in US dollars.
+const priceList = "https://prices.azure.com/api/retail/prices"
+
+// meter is a line of the price list.
+type meter struct {
+	CurrencyCode, ProductName, SkuName, UnitOfMeasure string
+	RetailPrice                                       float64
+}
+
+// otherOffer matches the meters of a size that are not for Linux on demand.
+var otherOffer = regexp.MustCompile(`Windows|Cloud ?Services|Spot|Low Priority`)
+
+// FetchPrices implements target.PriceFetcher. A part that the list does not have gets no price.
+func (h *Handler) FetchPrices(ctx context.Context, _ map[string]string, parts []target.Part) (target.Prices, error) {
+	prices := target.Prices{Currency: "USD", Of: map[target.Part]float64{}}
+	for _, p := range parts {
+		filter, unit, divisor := priceQuery(p)
+		if _, known := prices.Of[p]; known || filter == "" {
+			continue
+		}
+		meters, err := h.meters(patient(ctx), filter)
+		if err != nil {
+			return prices, failure("fetch the prices", target.Spec{}, err)
+		}
+		for _, m := range meters {
+			if m.CurrencyCode == prices.Currency && m.UnitOfMeasure == unit && m.RetailPrice > 0 &&
+				!otherOffer.MatchString(m.ProductName+" "+m.SkuName) {
+				prices.Of[p] = max(prices.Of[p], m.RetailPrice/divisor)
+			}
+		}
+	}
+	return prices, nil
+}
+
+// priceQuery returns the filter for the meters of a part, their unit, and how many units of the part one meter covers.
+// The filter is "" for a part without a simple price.
+func priceQuery(p target.Part) (filter, unit string, divisor float64) {
+	equal := func(name, value string) string { return name + " eq '" + strings.ReplaceAll(value, "'", "''") + "'" }
+	where := func(more ...string) string {
+		more = append(more, equal("armRegionName", regionName(p.Place)), equal("priceType", "Consumption"))
+		return strings.Join(more, " and ")
+	}
+	switch t, tiered := tierOf(p.Name, p.GB); {
+	case p.Kind == target.PartMachine:
+		return where(equal("serviceName", "Virtual Machines"), equal("armSkuName", p.Name)), "1 Hour", 1
+	case p.Kind == target.PartAddress:
+		name := p.Name + " IPv4 Static Public IP"
+		return where(equal("productName", "IP Addresses"), equal("meterName", name)), "1 Hour", 1
+	case tiered:
+		return where(equal("productName", t.product), equal("meterName", t.meter)), "1/Month", float64(p.GB)
+	}
+	return "", "", 0
+}
+
+// meters returns all pages of the price list for a filter.
+func (h *Handler) meters(ctx context.Context, filter string) (list []meter, err error) {
+	const mostPages = 20
+	next := priceList + "?$filter=" + strings.ReplaceAll(url.QueryEscape(filter), "+", "%20")
+	for range mostPages {
+		var page struct {
+			Items        []meter
+			NextPageLink string
+		}
+		answer, err := fetch(ctx, h.anonymous(), next)
+		if err == nil {
+			err = runtime.UnmarshalAsJSON(answer, &page)
+		}
+		if list = append(list, page.Items...); err != nil || page.NextPageLink == "" {
+			return list, err
+		}
+		next = page.NextPageLink
+	}
+	return nil, fmt.Errorf("the price list has more than %d pages for one part", mostPages)
+}

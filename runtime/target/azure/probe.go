@@ -1,0 +1,103 @@
+package azure
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/Azure/azure-sdk-for-go/sdk/resourcemanager/compute/armcompute/v7"
+
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// Probe checks the account, the network, the size, the image and the quotas. It only reads. An account with rights on
+// one resource group cannot read what belongs to the subscription; its machines come up all the same.
+func (h *Handler) Probe(ctx context.Context, properties map[string]string) error {
+	const op = "probe Azure"
+	ctx, spec := patient(ctx), target.Spec{Properties: properties}
+	at, err := h.site(op, spec)
+	if err == nil {
+		_, err = at.groups(ctx)
+	}
+	// The quotas are last, because callers go on after an exhausted one.
+	for _, check := range []func(context.Context) error{at.probeServices, at.probeNetwork, at.probeMachine} {
+		if err == nil {
+			err = unlessForbidden(check(ctx))
+		}
+	}
+	return failure(op, spec, err)
+}
+
+// probeServices checks that the subscription is registered for the services, which a new one is not.
+func (at site) probeServices(ctx context.Context) error {
+	for _, namespace := range []string{"Microsoft.Compute", "Microsoft.Network"} {
+		p, err := at.resources.NewProvidersClient().Get(ctx, namespace, nil)
+		if err != nil {
+			return err
+		}
+		if is(p.RegistrationState, "NotRegistered") || is(p.RegistrationState, "Unregistered") {
+			return fmt.Errorf("%w %s", errUnregistered, namespace)
+		}
+	}
+	return nil
+}
+
+// probeNetwork checks the network and the security group of the user. Names in the group of an application are left
+// to Review, which knows the application.
+func (at site) probeNetwork(ctx context.Context) error {
+	for _, name := range []*string{&at.vnet, &at.securityGroup} {
+		if at.settings.group == "" && !strings.HasPrefix(*name, "/") {
+			*name = ""
+		}
+	}
+	_, err := at.readGiven(ctx)
+	return err
+}
+
+func (at site) probeMachine(ctx context.Context) error {
+	s, err := at.readSize(ctx)
+	if unlessForbidden(err) != nil {
+		return err
+	}
+	image, err := at.readImage(ctx)
+	if unlessForbidden(err) != nil {
+		return err
+	}
+	if err := at.checkFit(s, image); err != nil {
+		return err
+	}
+	quotas, err := at.quotas(ctx)
+	if err != nil {
+		return err
+	}
+	return checkRoom(quotas, s)
+}
+
+// checkFit returns an error if Azure would refuse the virtual machine, when its address and volumes are paid for.
+func (s settings) checkFit(z size, i imageFacts) error {
+	unfit := func(format string, a ...any) error {
+		return fmt.Errorf("%w: "+format, append([]any{errUnfit}, a...)...)
+	}
+	switch {
+	case z.processor != "" && i.processor != "" && z.processor != i.processor:
+		return unfit("%s has the processor %s, and %s is for %s", s.size, z.processor, keyImage, i.processor)
+	case z.generations != "" && !strings.Contains(z.generations, i.generation):
+		return unfit("%s boots images of the generation %s, and %s is of %s", s.size, z.generations, keyImage,
+			i.generation)
+	case i.plan:
+		return unfit("%s needs a purchase plan, which is not supported", keyImage)
+	case s.systemGB > 0 && s.systemGB < i.gb:
+		return unfit("%s is %d, and the image needs %d GB", keySystemSize, s.systemGB, i.gb)
+	case z.disks > 0 && len(s.volumes) > z.disks:
+		return unfit("%s takes %d volumes, not %d", s.size, z.disks, len(s.volumes))
+	}
+	for _, v := range s.volumes {
+		switch {
+		case strings.EqualFold(v.kind, string(armcompute.DiskStorageAccountTypesUltraSSDLRS)):
+			return unfit("the volume %s is of the type %s, which machines are not enabled for", v.key, v.kind)
+		case z.noPremium && strings.HasPrefix(strings.ToLower(v.kind), "premium"):
+			return unfit("%s takes no premium storage, and the volume %s is of the type %s", s.size, v.key, v.kind)
+		}
+	}
+	return nil
+}

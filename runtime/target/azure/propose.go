@@ -1,0 +1,195 @@
+package azure
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+const (
+	leastGiB        = 2            // of a proposed size
+	defaultLocation = "westeurope" // for an account that prefers none
+	debian          = "Debian:debian-12:"
+)
+
+// proposer asks one question after the other. The site has the answers so far.
+type proposer struct {
+	site
+	handler  *Handler
+	answers  target.Answers
+	proposal target.Proposal
+	chosen   size
+}
+
+// Propose implements target.Proposer, for the account of az login.
+func (h *Handler) Propose(ctx context.Context, answers target.Answers) (target.Proposal, error) {
+	p := &proposer{handler: h, answers: answers}
+	for _, step := range []func(context.Context) error{p.askSubscription, p.askLocation, p.askSize, p.askImage} {
+		if err := step(patient(ctx)); err != nil {
+			return p.proposal, failure("read the account of Azure", target.Spec{}, err)
+		}
+	}
+	return p.proposal, nil
+}
+
+// ask adds a question, and returns it for its choices. Its value is the answer, if there is one.
+func (p *proposer) ask(topic target.Topic) *target.Question {
+	q := target.Question{Topic: topic, Value: strings.TrimSpace(p.answers[topic])}
+	p.proposal.Questions = append(p.proposal.Questions, q)
+	return &p.proposal.Questions[len(p.proposal.Questions)-1]
+}
+
+func (p *proposer) set(key, value, comment string) {
+	p.proposal.Settings = append(p.proposal.Settings, target.Setting{Key: key, Value: value, Comment: comment})
+}
+
+func (p *proposer) askSubscription(ctx context.Context) error {
+	q := p.ask(target.TopicSubscription)
+	list, err := subscriptions(ctx)
+	if err != nil {
+		return err
+	}
+	for _, s := range list {
+		q.Choices = append(q.Choices, target.Choice{Value: s.ID, Detail: s.Name})
+	}
+	i := slices.IndexFunc(list, func(s subscription) bool {
+		return q.Value == "" || strings.EqualFold(s.ID, q.Value) || strings.EqualFold(s.Name, q.Value)
+	})
+	if i < 0 {
+		return fmt.Errorf("%w: %s", errSubscription, q.Value)
+	}
+	s := list[i]
+	q.Value, p.subscription, p.login, p.public = s.ID, s.ID, login{from: "cli", tenant: s.TenantID}, true
+	p.set(keyCredentials, p.login.from, "")
+	p.set(keyTenant, s.TenantID, "")
+	p.set(keySubscription, s.ID, s.Name)
+	p.clients, err = p.handler.connect(p.settings)
+	return err
+}
+
+func (p *proposer) askLocation(ctx context.Context) error {
+	q := p.ask(target.TopicRegion)
+	type location struct {
+		Name, DisplayName string
+		Metadata          struct{ RegionType, RegionCategory string }
+	}
+	var answer struct{ Value []location }
+	if err := p.get(ctx, "/subscriptions/"+p.subscription+"/locations", locationsVersion, &answer); err != nil {
+		return err
+	}
+	slices.SortFunc(answer.Value, func(a, b location) int { // Recommended before Other
+		return cmp.Or(cmp.Compare(b.Metadata.RegionCategory, a.Metadata.RegionCategory), cmp.Compare(a.Name, b.Name))
+	})
+	for _, l := range answer.Value {
+		if l.Metadata.RegionType == "Physical" {
+			q.Choices = append(q.Choices, target.Choice{Value: l.Name, Detail: l.DisplayName})
+		}
+	}
+	if q.Value == "" {
+		q.Value = configuredLocation(ctx)
+	}
+	if q.Value == "" {
+		q.Value = p.usualLocation(ctx)
+	}
+	q.Value = regionName(q.Value)
+	if !slices.ContainsFunc(q.Choices, func(c target.Choice) bool { return c.Value == q.Value }) {
+		return fmt.Errorf("%w: %s", errLocation, q.Value)
+	}
+	p.location = q.Value
+	p.set(keyLocation, p.location, "")
+	return nil
+}
+
+// usualLocation returns the location with the most resource groups.
+func (p *proposer) usualLocation(ctx context.Context) string {
+	groups, _ := p.allGroups(ctx) // without them, the default serves
+	usual, count := defaultLocation, map[string]int{}
+	for _, g := range groups {
+		location := text(g.Location)
+		if count[location]++; count[location] > count[usual] {
+			usual = location
+		}
+	}
+	return usual
+}
+
+func (p *proposer) askSize(ctx context.Context) error {
+	q := p.ask(target.TopicSize)
+	sizes, err := p.sizes(ctx)
+	if err != nil {
+		return err
+	}
+	quotas, _ := p.quotas(ctx) // without them, no size is preferred for its quota
+	for _, s := range offeredSizes(sizes, quotas) {
+		detail := fmt.Sprintf("%d vCPU, %g GiB", s.cores, s.gib)
+		if s.processor == "arm64" {
+			detail += ", arm64"
+		}
+		q.Choices = append(q.Choices, target.Choice{Value: s.name, Detail: detail})
+		q.Value = cmp.Or(q.Value, s.name)
+	}
+	p.size = cmp.Or(q.Value, "any")
+	if p.chosen, err = p.sizeAmong(sizes); err != nil {
+		return err
+	}
+	q.Value = p.chosen.name
+	p.set(keySize, q.Value, "")
+	return nil
+}
+
+// offeredSizes returns the sizes with enough memory that the subscription can use. The usual ones are first: those
+// with room in their quota, with the most common processor, burstable, small.
+func offeredSizes(sizes []size, quotas []quota) []size {
+	list := slices.DeleteFunc(slices.Clone(sizes), func(s size) bool {
+		return s.restricted || s.confidential || s.gib < leastGiB
+	})
+	rank := map[string]int{}
+	for _, s := range list {
+		for _, unusual := range []bool{
+			checkRoom(quotas, s) != nil, s.processor == "arm64", !strings.HasPrefix(s.name, "Standard_B"),
+		} {
+			if rank[s.name] *= 2; unusual {
+				rank[s.name]++
+			}
+		}
+	}
+	slices.SortFunc(list, func(a, b size) int {
+		return cmp.Or(cmp.Compare(rank[a.name], rank[b.name]), cmp.Compare(a.gib, b.gib),
+			cmp.Compare(a.cores, b.cores), cmp.Compare(a.name, b.name))
+	})
+	return list
+}
+
+// askImage proposes the image of Debian for the size (Debian Wiki, "Cloud/MicrosoftAzure"). Its version is written
+// out, so that all machines get the same one.
+func (p *proposer) askImage(ctx context.Context) error {
+	q := p.ask(target.TopicImage)
+	sku := "12-gen2"
+	if p.chosen.processor == "arm64" {
+		sku = "12-arm64"
+	} else if p.chosen.generations == "V1" {
+		sku = "12"
+	}
+	name := cmp.Or(q.Value, debian+sku+":latest")
+	if p.image = imageOf(name); p.image == nil {
+		return fmt.Errorf("%w: %q is neither an id nor publisher:offer:sku:version", errImage, name)
+	}
+	facts, err := p.readImage(ctx)
+	if err != nil {
+		return err
+	}
+	if q.Value == "" {
+		p.image.Version = &facts.version
+		q.Value = nameOfImage(p.image)
+		q.Choices = []target.Choice{{Value: q.Value, Detail: "Debian 12"}}
+	}
+	if err := p.checkFit(p.chosen, facts); err != nil {
+		return err
+	}
+	p.set(keyImage, q.Value, "")
+	return nil
+}

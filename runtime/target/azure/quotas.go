@@ -1,0 +1,94 @@
+package azure
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/Azure/azure-sdk-for-go/sdk/resourcemanager/compute/armcompute/v7"
+	"github.com/Azure/azure-sdk-for-go/sdk/resourcemanager/network/armnetwork/v7"
+
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// Usages implements target.QuotaReporter: cores of the location and of the family of sizes, machines, public
+// addresses. An account with rights on one resource group cannot read them, and gets an error.
+func (h *Handler) Usages(ctx context.Context, properties map[string]string) ([]target.Usage, error) {
+	const op = "read the quotas"
+	ctx, spec := patient(ctx), target.Spec{Properties: properties}
+	at, err := h.site(op, spec)
+	if err != nil {
+		return nil, failure(op, spec, err)
+	}
+	s, err := at.readSize(ctx)
+	if err != nil {
+		return nil, failure(op, spec, err)
+	}
+	quotas, err := at.quotas(ctx)
+	if err != nil {
+		return nil, failure(op, spec, err)
+	}
+	return usagesOf(quotas, s), nil
+}
+
+// quota is a limit of the location, with the name that programs use for it, in lower case.
+type quota struct {
+	key string
+	target.Usage
+}
+
+// addressQuota is the end of a key. It has had a prefix since addresses of IPv6 are counted apart.
+const addressQuota = "standardskupublicipaddresses"
+
+func (at site) quotas(ctx context.Context) (list []quota, err error) {
+	add := func(key, name *string, limit, used int64) {
+		account := strings.ToLower(at.subscription + " " + regionName(at.location))
+		u := target.Usage{Account: account, Name: text(name), Limit: int(limit), Used: int(used)}
+		list = append(list, quota{strings.ToLower(text(key)), u})
+	}
+	compute, err := collect(ctx, at.compute.NewUsageClient().NewListPager(regionName(at.location), nil),
+		func(p armcompute.UsageClientListResponse) []*armcompute.Usage { return p.Value })
+	for _, u := range compute {
+		if u.Name != nil && u.Limit != nil && u.CurrentValue != nil {
+			add(u.Name.Value, u.Name.LocalizedValue, *u.Limit, int64(*u.CurrentValue))
+		}
+	}
+	if err != nil || !at.public {
+		return list, err
+	}
+	network, err := collect(ctx, at.network.NewUsagesClient().NewListPager(regionName(at.location), nil),
+		func(p armnetwork.UsagesClientListResponse) []*armnetwork.Usage { return p.Value })
+	for _, u := range network {
+		if u.Name != nil && u.Limit != nil && u.CurrentValue != nil {
+			add(u.Name.Value, u.Name.LocalizedValue, *u.Limit, *u.CurrentValue)
+		}
+	}
+	return list, err
+}
+
+// usagesOf returns the quotas that a machine of a size counts against.
+func usagesOf(quotas []quota, s size) (list []target.Usage) {
+	for _, q := range quotas {
+		switch {
+		case q.key == "cores", strings.EqualFold(q.key, s.family):
+			q.Each = s.cores
+		case q.key == "virtualmachines", strings.HasSuffix(q.key, addressQuota):
+			q.Each = 1
+		}
+		if q.Each > 0 {
+			list = append(list, q.Usage)
+		}
+	}
+	return list
+}
+
+// checkRoom returns an error unless the quotas have room for one more machine of a size.
+func checkRoom(quotas []quota, s size) error {
+	for _, u := range usagesOf(quotas, s) {
+		if u.Limit >= 0 && u.Used+u.Each > u.Limit {
+			return fmt.Errorf("%w: %s: %d of %d are used, a machine needs %d", errQuota, u.Name, u.Used, u.Limit,
+				u.Each)
+		}
+	}
+	return nil
+}

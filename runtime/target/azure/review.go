@@ -1,0 +1,213 @@
+package azure
+
+import (
+	"context"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/Azure/azure-sdk-for-go/sdk/azcore/arm"
+	"github.com/Azure/azure-sdk-for-go/sdk/resourcemanager/network/armnetwork/v7"
+
+	"github.com/roboconf/workbench/internal/targetkeys"
+	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/cloud"
+)
+
+// given is what the user has for new machines.
+type given struct {
+	subnet *armnetwork.SubnetPropertiesFormat // nil in the network of the deployment
+	groups []*armnetwork.SecurityGroup        // of the card and of the subnet; a connection has to pass both
+}
+
+// readGiven reads the subnet and the security groups of the user. They must be in the location of the machines.
+func (at site) readGiven(ctx context.Context) (g given, err error) {
+	ids := values(at.refer(typeSecurityGroup, at.securityGroup), nil)
+	if at.vnet != "" {
+		if g.subnet, err = at.givenSubnet(ctx); err != nil {
+			return g, err
+		}
+		if group := g.subnet.NetworkSecurityGroup; group != nil {
+			ids = append(ids, text(group.ID))
+		}
+	}
+	for _, id := range slices.CompactFunc(ids, strings.EqualFold) {
+		group := &armnetwork.SecurityGroup{}
+		if err := at.get(ctx, id, networkVersion, group); err != nil {
+			return g, err
+		}
+		if !at.isHere(group.Location) {
+			return g, at.elsewhere("the security group "+text(group.Name), group.Location)
+		}
+		g.groups = append(g.groups, group)
+	}
+	return g, nil
+}
+
+func (at site) givenSubnet(ctx context.Context) (*armnetwork.SubnetPropertiesFormat, error) {
+	var network armnetwork.VirtualNetwork
+	if err := at.get(ctx, text(at.refer(typeNetwork, at.vnet)), networkVersion, &network); err != nil {
+		return nil, err
+	}
+	if !at.isHere(network.Location) {
+		return nil, at.elsewhere("the network "+text(network.Name), network.Location)
+	}
+	if network.Properties != nil {
+		for _, s := range network.Properties.Subnets {
+			if is(s.Name, at.subnet) && s.Properties != nil {
+				return s.Properties, nil
+			}
+		}
+	}
+	return nil, fmt.Errorf("%w in the network %s: %s", errSubnet, text(network.Name), at.subnet)
+}
+
+// elsewhere returns the error for a resource that machines cannot use because of its location.
+func (at site) elsewhere(what string, location *string) error {
+	return fmt.Errorf("%s is %w: %s, not %s", what, errElsewhere, text(location), at.location)
+}
+
+// Review implements target.Reviewer.
+func (h *Handler) Review(ctx context.Context, spec target.Spec) (target.Review, error) {
+	const op = "check the network"
+	at, err := h.site(op, spec)
+	if err != nil {
+		return target.Review{}, failure(op, spec, err)
+	}
+	r := target.Review{OwnFirewall: at.ownsFirewall()}
+	if at.settings.group == "" {
+		r.Creates = append(r.Creates, "a resource group")
+	}
+	if at.vnet == "" {
+		r.Creates = append(r.Creates, "a network")
+	}
+	if r.OwnFirewall {
+		r.Creates = append(r.Creates, "security groups")
+	}
+	g, err := at.readGiven(patient(ctx))
+	err = failure(op, spec, err)
+	switch class := target.ClassOf(err); {
+	case err == nil:
+		at.reviewRoutes(&r, g)
+		for _, group := range g.groups {
+			at.reviewGroup(&r, group, g.addresses())
+		}
+	case class == target.NotFound, class == target.Invalid:
+		r.Blockers, err = []string{err.Error()}, nil
+	}
+	return r, err
+}
+
+// addresses returns those of the subnet.
+func (g given) addresses() netip.Prefix {
+	if g.subnet != nil {
+		for _, text := range values(g.subnet.AddressPrefix, g.subnet.AddressPrefixes) {
+			if p, err := netip.ParsePrefix(text); err == nil && p.Addr().Is4() {
+				return p
+			}
+		}
+	}
+	return netip.MustParsePrefix(ownAddresses)
+}
+
+// reviewRoutes adds what keeps connections from machines whatever the rules of their groups are.
+func (at site) reviewRoutes(r *target.Review, g given) {
+	warn := func(format string, a ...any) { r.Warnings = append(r.Warnings, fmt.Sprintf(format, a...)) }
+	// A subnet without that field is older than private subnets (Azure, "Default outbound access").
+	if s := g.subnet; !at.public && s != nil && s.NatGateway == nil && s.RouteTable == nil &&
+		s.DefaultOutboundAccess != nil && !*s.DefaultOutboundAccess {
+		warn("the subnet %s has no way out, so machines cannot install packages; give it a NAT gateway, "+
+			"or set %s = true", at.subnet, keyPublic)
+	}
+	if !at.public && len(at.firewall.Open()) > 0 {
+		warn("machines have no public address, so only the network %s and those connected to it reach port %s; "+
+			"otherwise set %s = true", at.vnet, joinPorts(at.firewall.Open()), keyPublic)
+	}
+	if at.public && !at.ownsFirewall() && g.groups == nil && len(at.firewall.Open()) > 0 {
+		warn("port %s is closed from outside, because machines have no security group; set %s = %s, or %s",
+			joinPorts(at.firewall.Open()), target.ConnectKey, target.ConnectSSH, keySecurityGroup)
+	}
+	for _, p := range at.firewall.Ports {
+		if p.Protocol == "sctp" && at.ownsFirewall() {
+			warn("port %s stays closed, because security groups of Azure have no rules for SCTP", p)
+		}
+	}
+}
+
+func joinPorts(ports []cloud.Port) string {
+	names := make([]string, len(ports))
+	for i, p := range ports {
+		names[i] = p.String()
+	}
+	return strings.Join(names, ", ")
+}
+
+// reviewGroup adds the rules that a security group of the user lacks.
+func (at site) reviewGroup(r *target.Review, group *armnetwork.SecurityGroup, subnet netip.Prefix) {
+	anywhere := netip.MustParsePrefix(targetkeys.Anywhere)
+	members := flow{subnet: subnet, peer: subnet, inside: true, first: 1, last: 65535}
+	for _, members.outbound = range []bool{false, true} {
+		if v := judge(group, members); v.passes != extentAll {
+			text := "keeps machines from reaching each other on all ports"
+			r.Warnings = append(r.Warnings, missingRule(group, v, text, members, []string{subnet.String()}))
+		}
+	}
+	for _, port := range []int{80, 443} {
+		out := flow{outbound: true, subnet: subnet, peer: anywhere, protocol: "tcp", first: port, last: port}
+		if v := judge(group, out); v.passes == extentNone {
+			text := fmt.Sprintf("keeps machines from downloading packages by port %d", port)
+			r.Warnings = append(r.Warnings, missingRule(group, v, text, out, []string{"Internet"}))
+		}
+	}
+	for _, port := range at.firewall.Open() {
+		in := flow{subnet: subnet, inside: !at.public, protocol: port.Protocol}
+		in.first, in.last = int(port.Number), int(port.Number)
+		var lacking []string
+		var worst verdict
+		best := extentNone
+		for _, in.peer = range at.firewall.Allow {
+			v := judge(group, in)
+			if best = max(best, v.passes); v.passes != extentAll {
+				lacking, worst = append(lacking, in.peer.String()), v
+			}
+		}
+		if lacking == nil || port.Protocol == "sctp" {
+			continue
+		}
+		text := fmt.Sprintf("does not open port %s to %s", port, strings.Join(lacking, ", "))
+		text = missingRule(group, worst, text, in, lacking)
+		if best == extentNone && at.firewall.SSH && port == cloud.SSHPort {
+			r.Blockers = append(r.Blockers, text)
+		} else {
+			r.Warnings = append(r.Warnings, text)
+		}
+	}
+}
+
+// missingRule says what a group does, and returns the command that allows a flow with some peers. The group then has
+// the priority of that rule as taken, so that the next command gets another one.
+func missingRule(group *armnetwork.SecurityGroup, v verdict, does string, f flow, peers []string) string {
+	priority := v.freePriority(group)
+	if group.Properties == nil {
+		group.Properties = &armnetwork.SecurityGroupPropertiesFormat{}
+	}
+	group.Properties.SecurityRules = append(group.Properties.SecurityRules,
+		&armnetwork.SecurityRule{Properties: &armnetwork.SecurityRulePropertiesFormat{Priority: &priority}})
+	in := ""
+	if id, err := arm.ParseResourceID(text(group.ID)); err == nil {
+		in = id.ResourceGroupName
+	}
+	direction, side, protocol, ports := "Inbound", "source", "*", "*"
+	if f.outbound {
+		direction, side = "Outbound", "destination"
+	}
+	if f.protocol != "" {
+		protocol, ports = strings.ToUpper(f.protocol[:1])+f.protocol[1:], fmt.Sprint(f.first)
+	}
+	// Names of groups have no quotes (Azure, "Naming rules and restrictions for Azure resources").
+	return fmt.Sprintf("the security group %[1]s %[2]s; add the rule: az network nsg rule create -g '%[3]s' "+
+		"--nsg-name %[1]s -n roboconf-%[4]d --priority %[4]d --direction %[5]s --protocol '%[6]s' "+
+		"--%[7]s-address-prefixes %[8]s --destination-port-ranges '%[9]s'",
+		text(group.Name), does, in, priority, direction, protocol, side, strings.Join(peers, " "), ports)
+}

@@ -1,0 +1,128 @@
+package azure
+
+import (
+	"cmp"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/Azure/azure-sdk-for-go/sdk/resourcemanager/network/armnetwork/v7"
+)
+
+// flow describes connections of new machines.
+type flow struct {
+	outbound    bool
+	subnet      netip.Prefix // of the machines
+	peer        netip.Prefix // the other end
+	inside      bool         // the peer is in the network, or in one that is connected to it
+	protocol    string       // "" for all
+	first, last int          // the ports
+}
+
+// extent is how much of a flow a rule matches, or a group lets through.
+type extent int
+
+const (
+	extentNone extent = iota
+	extentSome
+	extentAll
+)
+
+// verdict is what a security group does to a flow.
+type verdict struct {
+	passes extent
+	denial *armnetwork.SecurityRule // the first rule that stops a part; nil if only a default rule does
+}
+
+// judge evaluates the rules of a group as Azure does: by priority, the first match decides. The default rules come
+// last: they allow what is outbound or inside (Azure, "Network security groups").
+func judge(group *armnetwork.SecurityGroup, f flow) (v verdict) {
+	rules := rulesOf(group)
+	slices.SortFunc(rules, func(a, b *armnetwork.SecurityRule) int {
+		return cmp.Compare(*a.Properties.Priority, *b.Properties.Priority)
+	})
+	rest := f.outbound || f.inside // whether what is left passes
+	for _, r := range rules {
+		matched, allows := f.match(r.Properties), is(r.Properties.Access, "Allow")
+		if matched != extentNone && allows {
+			v.passes = extentSome
+		} else if matched != extentNone {
+			v.denial = cmp.Or(v.denial, r)
+		}
+		if matched == extentAll {
+			rest = allows
+			break
+		}
+	}
+	if rest && v.denial == nil {
+		v.passes = extentAll
+	} else if rest {
+		v.passes = extentSome
+	}
+	return v
+}
+
+func (f flow) match(r *armnetwork.SecurityRulePropertiesFormat) extent {
+	local := values(r.DestinationAddressPrefix, r.DestinationAddressPrefixes)
+	remote := values(r.SourceAddressPrefix, r.SourceAddressPrefixes)
+	if f.outbound {
+		local, remote = remote, local
+	}
+	protocol := extentNone
+	switch {
+	case is(r.Direction, "Outbound") != f.outbound:
+	case is(r.Protocol, "*"), is(r.Protocol, f.protocol):
+		protocol = extentAll
+	case f.protocol == "" && (is(r.Protocol, "tcp") || is(r.Protocol, "udp")):
+		protocol = extentSome
+	}
+	return min(protocol, matchAddresses(local, f.subnet, true), matchAddresses(remote, f.peer, f.inside),
+		matchPorts(values(r.DestinationPortRange, r.DestinationPortRanges), f.first, f.last))
+}
+
+// matchAddresses returns how much of a network the addresses of a rule match. Other tags than these are services.
+func matchAddresses(list []string, network netip.Prefix, inside bool) (most extent) {
+	for _, item := range list {
+		p, err := netip.ParsePrefix(item)
+		if err != nil {
+			p, _ = netip.ParsePrefix(item + "/32") // a tag overlaps nothing
+		}
+		switch {
+		case item == "*", is(&item, "VirtualNetwork") && inside, is(&item, "Internet") && !inside, contains(p, network):
+			return extentAll
+		case p.Overlaps(network) && (inside || network.Bits() > 0 || !p.Addr().IsPrivate()):
+			most = extentSome
+		}
+	}
+	return most
+}
+
+func matchPorts(list []string, first, last int) (most extent) {
+	for _, item := range list {
+		from, to, _ := strings.Cut(item, "-")
+		low, _ := strconv.Atoi(from) // Azure has checked the numbers
+		high, _ := strconv.Atoi(cmp.Or(to, from))
+		switch {
+		case item == "*", low <= first && last <= high:
+			return extentAll
+		case low <= last && first <= high:
+			most = extentSome
+		}
+	}
+	return most
+}
+
+// freePriority returns the priority for a new rule that comes before the denial of a verdict.
+func (v verdict) freePriority(group *armnetwork.SecurityGroup) int32 {
+	const lowest, highest = 100, 4096
+	priority := int32(highest)
+	if v.denial != nil {
+		priority = *v.denial.Properties.Priority - 1
+	}
+	taken := func(r *armnetwork.SecurityRule) bool { return *r.Properties.Priority == priority }
+	for priority > lowest && slices.ContainsFunc(rulesOf(group), taken) {
+		priority--
+	}
+	return max(priority, lowest)
+}
