@@ -1,4 +1,4 @@
-"""Starts the services of OpenStack on the loopback addresses of this network namespace, and fills them with one project.
+"""Starts the services of OpenStack on the loopback addresses of this network namespace, and fills them with two projects.
 
 It runs in the tree of tree.sh. It creates the file /run/ready when everything answers, then waits for ever. Logs are in /var/log/openstack.
 """
@@ -142,6 +142,7 @@ def answers(address):
 
 
 def start_databases():
+    shutil.rmtree("/var/lib/glance/images", ignore_errors=True)  # of an earlier run: Glance overwrites none
     for folder in ("/run/mysqld", "/var/lib/mysql"):
         shutil.rmtree(folder, ignore_errors=True)
         os.makedirs(folder)
@@ -231,9 +232,9 @@ def create_endpoints(admin):
         admin.send("POST", IDENTITY + "/endpoints", {"endpoint": {"interface": "public", "service_id": service, "region_id": "RegionOne", "url": address}})
 
 
-def create_project(admin):
-    project = admin.send("POST", IDENTITY + "/projects", {"project": {"name": "demo", "domain_id": "default"}})["project"]["id"]
-    user = admin.send("POST", IDENTITY + "/users", {"user": {"name": "demo", "password": PASSWORD, "domain_id": "default"}})["user"]["id"]
+def create_project(admin, name):
+    project = admin.send("POST", IDENTITY + "/projects", {"project": {"name": name, "domain_id": "default"}})["project"]["id"]
+    user = admin.send("POST", IDENTITY + "/users", {"user": {"name": name, "password": PASSWORD, "domain_id": "default"}})["user"]["id"]
     roles = {r["name"]: r["id"] for r in admin.send("GET", IDENTITY + "/roles")["roles"]}
     me = admin.send("GET", IDENTITY + "/users?name=admin")["users"][0]["id"]
     for who, role in ((user, "member"), (me, "admin")):
@@ -242,11 +243,16 @@ def create_project(admin):
 
 
 def fill(admin):
-    for n, (name, cores) in enumerate({"small": 2, "huge": 500}.items()):
-        admin.send("POST", COMPUTE + "/flavors", {"flavor": {"id": str(n + 1), "name": name, "vcpus": cores, "ram": 512, "disk": 1}})
-    image = {"name": "Debian-12", "container_format": "bare", "disk_format": "raw", "visibility": "public"}
-    image = admin.send("POST", IMAGE + "/v2/images", image)["id"]
-    admin.send("PUT", f"{IMAGE}/v2/images/{image}/file", b"disk" * 100, kind="application/octet-stream")
+    flavors = {"small": (2, 512, 1), "huge": (500, 512, 1), "medium": (1, 2048, 1), "diskless": (1, 2048, 0)}
+    for n, (name, (cores, ram, disk)) in enumerate(flavors.items()):
+        admin.send("POST", COMPUTE + "/flavors", {"flavor": {"id": str(n + 1), "name": name, "vcpus": cores, "ram": ram, "disk": disk}})
+    for n, image in enumerate([
+        {"name": "Debian-12", "visibility": "public"}, {"name": "Debian-12-old", "visibility": "public", "os_hidden": True},
+        {"name": "debian-12-fast", "visibility": "community"},
+    ]):
+        image.update(id=f"22222222-0000-4000-8000-00000000000{n + 1}", container_format="bare", disk_format="raw")  # as in openstacktest
+        admin.send("POST", IMAGE + "/v2/images", image)
+        admin.send("PUT", f"{IMAGE}/v2/images/{image['id']}/file", b"disk" * 100, kind="application/octet-stream")
 
     network = NETWORK + "/v2.0/"
     public = {"name": "public", "router:external": True, "provider:network_type": "flat", "provider:physical_network": "outside"}
@@ -273,7 +279,8 @@ def main():
     start_keystone()
     admin = Client("admin", "admin")
     create_endpoints(admin)  # nova-compute ends without them
-    create_project(admin)
+    create_project(admin, "demo")
+    create_project(admin, "empty")  # its deployments create their own networks
     start_services()
     fill(admin)
     until("nova-compute", lambda: python("discover", "nova.cmd.manage", "cell_v2", "discover_hosts").wait() == 0

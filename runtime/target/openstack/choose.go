@@ -2,25 +2,24 @@ package openstack
 
 import (
 	"context"
-	"errors"
 	"fmt"
+	"net/url"
+	"regexp"
 	"strings"
 
 	"github.com/gophercloud/gophercloud/v2/openstack"
 	"github.com/gophercloud/gophercloud/v2/openstack/compute/v2/flavors"
-	"github.com/gophercloud/gophercloud/v2/openstack/compute/v2/keypairs"
 	"github.com/gophercloud/gophercloud/v2/openstack/compute/v2/servergroups"
 	"github.com/gophercloud/gophercloud/v2/openstack/image/v2/images"
-	"github.com/gophercloud/gophercloud/v2/openstack/networking/v2/extensions/security/groups"
-	"github.com/gophercloud/gophercloud/v2/openstack/networking/v2/networks"
 
 	"github.com/roboconf/workbench/runtime/target"
 )
 
 // choice is what a server is created from.
 type choice struct {
-	image, serverGroup string // ids
-	flavor             flavors.Flavor
+	image       images.Image
+	flavor      flavors.Flavor
+	serverGroup string // an id
 }
 
 // choose finds what the properties name.
@@ -42,91 +41,104 @@ func (p *project) choose(ctx context.Context, s settings) (use choice, err error
 			return use, err
 		}
 	}
-	store, err := p.service("image", openstack.NewImageV2)
-	if err != nil {
-		return use, err
-	}
-	// Glance returns 25 images a page unless it is asked for more, the latest first.
-	all, err := list(ctx, images.List(store, images.ListOpts{Status: images.ImageStatusActive, Limit: 1000}), images.ExtractImages)
-	if err != nil {
-		return use, err
-	}
-	i, err := named(all, keyImage, s.image, func(i images.Image) (id, name string) { return i.ID, i.Name })
-	use.image = i.ID
+	use.image, err = p.image(ctx, s.image)
 	return use, err
 }
 
-func (p *project) flavor(ctx context.Context, name string) (flavors.Flavor, error) {
-	c, err := p.compute()
+// images returns the images that Glance lists, the latest first. Hidden ones and those of the community are not among
+// them.
+func (p *project) images(ctx context.Context) ([]images.Image, error) {
+	c, err := p.service("image", openstack.NewImageV2)
 	if err != nil {
-		return flavors.Flavor{}, err
+		return nil, err
 	}
-	all, err := list(ctx, flavors.ListDetail(c, nil), flavors.ExtractFlavors)
-	if err != nil {
-		return flavors.Flavor{}, err
-	}
-	return named(all, keyFlavor, name, func(f flavors.Flavor) (id, name string) { return f.ID, f.Name })
+	// A page has 25 images unless more are asked for.
+	return list(ctx, images.List(c, images.ListOpts{Status: images.ImageStatusActive, Limit: 1000}), images.ExtractImages)
 }
 
-// named returns the first one with a name or an id. Letter case matters only if several have the name.
+var uuid = regexp.MustCompile(`(?i)^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
+
+// image finds an image by its id or its name. Images of the community are found by id alone, because anybody can
+// publish one under any name.
+func (p *project) image(ctx context.Context, want string) (images.Image, error) {
+	c, err := p.service("image", openstack.NewImageV2)
+	if err != nil {
+		return images.Image{}, err
+	}
+	if uuid.MatchString(want) {
+		found, err := images.Get(ctx, c, strings.ToLower(want)).Extract()
+		switch {
+		case gone(err) != nil:
+			return images.Image{}, err
+		case err != nil: // it may be a name
+		case found.Status != images.ImageStatusActive:
+			return *found, invalid(fmt.Sprintf("the image %s is %s", found.Name, found.Status), "correct "+keyImage)
+		default:
+			return *found, nil
+		}
+	}
+	all, err := p.images(ctx)
+	if err != nil {
+		return images.Image{}, err
+	}
+	found, err := named(all, keyImage, want, func(i images.Image) (id, name string) { return i.ID, i.Name })
+	if err != nil && !uuid.MatchString(want) {
+		absent := missing(keyImage, want)
+		absent.Advice += " (a hidden image or one of the community needs its id)"
+		return found, absent
+	}
+	return found, err
+}
+
+func (p *project) flavors(ctx context.Context) ([]flavors.Flavor, error) {
+	c, err := p.compute()
+	if err != nil {
+		return nil, err
+	}
+	return list(ctx, flavors.ListDetail(c, nil), flavors.ExtractFlavors)
+}
+
+func (p *project) flavor(ctx context.Context, want string) (flavors.Flavor, error) {
+	all, err := p.flavors(ctx)
+	if err != nil {
+		return flavors.Flavor{}, err
+	}
+	return p.flavorAmong(ctx, all, want)
+}
+
+// flavorAmong finds a flavor in the list of the project, or else by its id.
+func (p *project) flavorAmong(ctx context.Context, all []flavors.Flavor, want string) (flavors.Flavor, error) {
+	found, absent := named(all, keyFlavor, want, func(f flavors.Flavor) (id, name string) { return f.ID, f.Name })
+	c, err := p.compute()
+	if absent == nil || err != nil {
+		return found, err
+	}
+	if unlisted, err := flavors.Get(ctx, c, url.PathEscape(want)).Extract(); err == nil && unlisted != nil {
+		return *unlisted, nil
+	}
+	return found, absent
+}
+
+// named returns the first one with an id, or else with a name. Letter case matters only if several have the name.
 func named[T any](all []T, key, want string, of func(T) (id, name string)) (T, error) {
-	for _, same := range []func(a, b string) bool{func(a, b string) bool { return a == b }, strings.EqualFold} {
+	for _, matches := range []func(id, name string) bool{
+		func(id, _ string) bool { return id == want },
+		func(_, name string) bool { return name == want },
+		func(id, name string) bool { return strings.EqualFold(name, want) || strings.EqualFold(id, want) },
+	} {
 		for _, one := range all {
-			if id, name := of(one); id == want || same(name, want) {
+			if matches(of(one)) {
 				return one, nil
 			}
 		}
 	}
 	var none T
-	return none, &target.Error{Class: target.NotFound, Err: fmt.Errorf("the project has no %s", want), Advice: "correct the property " + key}
+	return none, missing(key, want)
 }
 
-// probe checks that everything exists which the properties name.
-func (p *project) probe(ctx context.Context, s settings) error {
-	if _, err := p.choose(ctx, s); err != nil {
-		return err
+// missing returns the error for a property that names something which does not exist.
+func missing(key, what string) *target.Error {
+	return &target.Error{
+		Class: target.NotFound, Err: fmt.Errorf("the project has no %s", what), Advice: "correct the property " + key,
 	}
-	c, err := p.compute()
-	if err != nil {
-		return err
-	}
-	if err := keypairs.Get(ctx, c, s.keyPair, nil).Err; err != nil {
-		return fmt.Errorf("find the key pair: %w", err)
-	}
-	if s.pool != "" {
-		if _, err := p.pool(ctx, s.pool); err != nil {
-			return err
-		}
-	}
-	n, err := p.networking()
-	if err != nil {
-		return err
-	}
-	if s.network != "" {
-		if err := networks.Get(ctx, n, s.network).Err; err != nil {
-			return fmt.Errorf("find the network: %w", err)
-		}
-	}
-	all, err := list(ctx, groups.List(n, groups.ListOpts{ProjectID: p.id}), groups.ExtractGroups)
-	if err == nil {
-		_, err = named(all, keySecurityGroup, s.securityGroup, func(g groups.SecGroup) (id, name string) { return g.ID, g.Name })
-	}
-	if err != nil {
-		return err
-	}
-	return p.probeQuota(ctx, s)
-}
-
-func (p *project) probeQuota(ctx context.Context, s settings) error {
-	all, err := p.usages(ctx, s)
-	var lacks []string
-	for _, u := range all {
-		if u.Limit >= 0 && u.Used+u.Each > u.Limit {
-			lacks = append(lacks, fmt.Sprintf("%d of %d %s are used, a machine needs %d", u.Used, u.Limit, u.Name, u.Each))
-		}
-	}
-	if lacks != nil {
-		err = &target.Error{Class: target.Quota, Err: errors.New(strings.Join(lacks, "; ")), Advice: moreQuota}
-	}
-	return err
 }

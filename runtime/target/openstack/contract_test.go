@@ -35,7 +35,21 @@ var fast = target.Options{Limits: target.Limits{
 	First: 100 * time.Microsecond, Longest: time.Millisecond,
 }}
 
-func TestContract(t *testing.T) {
+// overSSH returns the properties of a machine whose deployment creates what it needs, and more ones.
+func overSSH(c *openstacktest.Cloud, more map[string]string) map[string]string {
+	all := properties(c, map[string]string{target.ConnectKey: target.ConnectSSH})
+	for _, key := range []string{keySecurityGroup, keyKeyPair, keyNetwork, keyPool, keyAllocate} {
+		delete(all, key)
+	}
+	maps.Copy(all, more)
+	return all
+}
+
+func TestContract(t *testing.T) { runContract(t, properties) }
+
+func TestContractOverSSH(t *testing.T) { runContract(t, overSSH) }
+
+func runContract(t *testing.T, properties func(*openstacktest.Cloud, map[string]string) map[string]string) {
 	targettest.Run(t, func(t *testing.T) targettest.Fixture {
 		c := openstacktest.Start(t)
 		refuse := func(status int, header map[string]string) func(t *testing.T) (map[string]string, func()) {
@@ -51,7 +65,7 @@ func TestContract(t *testing.T) {
 				return properties(c, map[string]string{key: value}), func() {}
 			}
 		}
-		return targettest.Fixture{
+		f := targettest.Fixture{
 			New:        func(t *testing.T) target.Handler { return newHandler(t) },
 			Properties: properties(c, nil), Options: fast, Sources: ".",
 			UserData: func(_ *testing.T, m target.Machine) (text string) {
@@ -80,6 +94,10 @@ func TestContract(t *testing.T) {
 				c.Change(m.ID, func(s *openstacktest.Server) { s.Status = "SHUTOFF" })
 			},
 		}
+		if target.OverSSH(f.Properties) {
+			f.Open = func(_ *testing.T, m target.Machine) []string { return c.Open(m.ID) }
+		}
+		return f
 	})
 }
 

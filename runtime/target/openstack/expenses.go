@@ -15,13 +15,13 @@ import (
 	"github.com/gophercloud/gophercloud/v2/openstack/compute/v2/limits"
 	"github.com/gophercloud/gophercloud/v2/openstack/compute/v2/servers"
 	"github.com/gophercloud/gophercloud/v2/openstack/image/v2/images"
-	"github.com/gophercloud/gophercloud/v2/openstack/networking/v2/extensions/layer3/floatingips"
 
 	"github.com/roboconf/workbench/runtime/target"
 )
 
 var (
 	_ target.Priced        = (*Handler)(nil)
+	_ target.PartsReader   = (*Handler)(nil)
 	_ target.QuotaReporter = (*Handler)(nil)
 	_ target.Cleaner       = (*Handler)(nil)
 	_ target.Comparer      = (*Handler)(nil)
@@ -32,6 +32,27 @@ var (
 // Parts implements target.Priced.
 func (h *Handler) Parts(properties map[string]string) []target.Part {
 	s, _ := h.read(properties)
+	return parts(s, s.pool != "" || s.ssh && s.allocate && s.network == "")
+}
+
+// ReadParts implements target.PartsReader. The networks of the project decide whether a machine gets an address.
+func (h *Handler) ReadParts(ctx context.Context, properties map[string]string) ([]target.Part, error) {
+	all := h.Parts(properties)
+	if s, _ := h.read(properties); s.pool != "" || !s.ssh {
+		return all, nil
+	}
+	err := h.inspect(ctx, "look at the network", properties, func(ctx context.Context, p *project, s settings) error {
+		pool, err := p.poolOf(ctx, s)
+		if err == nil {
+			all = parts(s, pool.ID != "")
+		}
+		return err
+	})
+	return all, err
+}
+
+// parts returns what a machine consists of. The disk of a flavor is in its price.
+func parts(s settings, address bool) []target.Part {
 	place := s.account.region
 	all := []target.Part{{Kind: target.PartMachine, Name: s.flavor, Place: place}}
 	if s.bootVolume > 0 {
@@ -40,31 +61,62 @@ func (h *Handler) Parts(properties map[string]string) []target.Part {
 	for _, v := range s.volumes {
 		all = append(all, target.Part{Kind: target.PartVolume, Name: v.kind, Place: place, GB: v.size})
 	}
-	if s.pool != "" {
+	if address {
 		all = append(all, target.Part{Kind: target.PartAddress, Name: s.pool, Place: place})
 	}
 	return all
 }
 
-// Usages implements target.Limited.
-func (h *Handler) Usages(ctx context.Context, properties map[string]string) ([]target.Usage, error) {
-	const op = "read the quota"
-	s, r := h.read(properties)
-	if err := r.Err(op, ""); err != nil {
-		return nil, err
-	}
-	p, err := h.open(ctx, s.account)
-	if err != nil {
-		return nil, failure(op, "", err)
-	}
-	all, err := p.usages(ctx, s)
-	for i := range all {
-		all[i].Account = p.id + " " + p.endpoint.Region
-	}
-	return all, failure(op, "", err)
+// Usages implements target.QuotaReporter. With an error, it returns those that it could read.
+func (h *Handler) Usages(ctx context.Context, properties map[string]string) (all []target.Usage, err error) {
+	err = h.inspect(ctx, "read the quota", properties, func(ctx context.Context, p *project, s settings) (err error) {
+		all, err = p.usages(ctx, s)
+		for i := range all {
+			all[i].Account = p.id + " " + p.endpoint.Region
+		}
+		return err
+	})
+	return all, err
 }
 
-func (p *project) usages(ctx context.Context, s settings) ([]target.Usage, error) {
+func (p *project) usages(ctx context.Context, s settings) (all []target.Usage, err error) {
+	for _, read := range []func(context.Context, settings) ([]target.Usage, error){
+		p.computeUsages, p.storageUsages, p.addressUsages,
+	} {
+		more, failed := read(ctx, s)
+		all, err = append(all, more...), cmp.Or(err, failed)
+	}
+	return all, err
+}
+
+// networkQuota returns the quotas of Neutron by resource.
+func (p *project) networkQuota(ctx context.Context) (map[string]struct{ Used, Limit int }, error) {
+	var answer struct {
+		Quota map[string]struct{ Used, Limit int }
+	}
+	c, err := p.networking()
+	if err == nil {
+		_, err = c.Get(ctx, c.ServiceURL("quotas", p.id, "details.json"), &answer, nil)
+	}
+	return answer.Quota, err
+}
+
+// addressUsages returns the quota of floating addresses, if each machine allocates one.
+func (p *project) addressUsages(ctx context.Context, s settings) ([]target.Usage, error) {
+	if !s.ssh || !s.allocate {
+		return nil, nil
+	}
+	if pool, err := p.poolOf(ctx, s); err != nil || pool.ID == "" {
+		return nil, err
+	}
+	quota, err := p.networkQuota(ctx)
+	if q, known := quota["floatingip"]; known {
+		return []target.Usage{{Name: "floating addresses", Limit: q.Limit, Used: q.Used, Each: 1}}, nil
+	}
+	return nil, err
+}
+
+func (p *project) computeUsages(ctx context.Context, s settings) ([]target.Usage, error) {
 	c, err := p.compute()
 	if err != nil {
 		return nil, err
@@ -77,11 +129,14 @@ func (p *project) usages(ctx context.Context, s settings) ([]target.Usage, error
 	if err != nil {
 		return nil, err
 	}
-	all := []target.Usage{
+	return []target.Usage{
 		{Name: "machines", Limit: l.Absolute.MaxTotalInstances, Used: l.Absolute.TotalInstancesUsed, Each: 1},
 		{Name: "cores", Limit: l.Absolute.MaxTotalCores, Used: l.Absolute.TotalCoresUsed, Each: size.VCPUs},
 		{Name: "MB of memory", Limit: l.Absolute.MaxTotalRAMSize, Used: l.Absolute.TotalRAMUsed, Each: size.RAM},
-	}
+	}, nil
+}
+
+func (p *project) storageUsages(ctx context.Context, s settings) ([]target.Usage, error) {
 	number, gb := len(s.volumes), s.bootVolume
 	for _, v := range s.volumes {
 		gb += v.size
@@ -90,19 +145,20 @@ func (p *project) usages(ctx context.Context, s settings) ([]target.Usage, error
 		number++
 	}
 	if number == 0 {
-		return all, nil
+		return nil, nil
 	}
-	if c, err = p.storage(); err != nil {
+	c, err := p.storage()
+	if err != nil {
 		return nil, err
 	}
 	v, err := storagelimits.Get(ctx, c).Extract()
 	if err != nil {
 		return nil, err
 	}
-	return append(
-		all, target.Usage{Name: "volumes", Limit: v.Absolute.MaxTotalVolumes, Used: v.Absolute.TotalVolumesUsed, Each: number},
-		target.Usage{Name: "GB of volumes", Limit: v.Absolute.MaxTotalVolumeGigabytes, Used: v.Absolute.TotalGigabytesUsed, Each: gb},
-	), nil
+	return []target.Usage{
+		{Name: "volumes", Limit: v.Absolute.MaxTotalVolumes, Used: v.Absolute.TotalVolumesUsed, Each: number},
+		{Name: "GB of volumes", Limit: v.Absolute.MaxTotalVolumeGigabytes, Used: v.Absolute.TotalGigabytesUsed, Each: gb},
+	}, nil
 }
 
 // The kinds of leftovers.
@@ -123,6 +179,8 @@ func (h *Handler) Leftovers(ctx context.Context, properties map[string]string, d
 	if err != nil {
 		return nil, failure(op, "", err)
 	}
+	// What waits for a server that is being deleted is listed, so that callers do not stop too early.
+	staying := slices.DeleteFunc(slices.Clone(machines), func(s servers.Server) bool { return s.TaskState == "deleting" })
 	var left []target.Leftover
 	add := func(l target.Leftover) {
 		used := slices.ContainsFunc(machines, func(s servers.Server) bool {
@@ -131,12 +189,15 @@ func (h *Handler) Leftovers(ctx context.Context, properties map[string]string, d
 				other.Gen = l.Key.Gen
 			}
 			return other == l.Key
-		})
+		}) || l.Key.Scope == "" && len(members(staying, l.Key)) > 0
 		if !used && (domain == "" || domain == l.Key.Domain) {
 			left = append(left, l)
 		}
 	}
-	for _, look := range []func(context.Context, func(target.Leftover)) error{p.labelledVolumes, p.labelledAddresses} {
+	shared := func(ctx context.Context, add func(target.Leftover)) error { return p.labelledShared(ctx, s, add) }
+	for _, look := range []func(context.Context, func(target.Leftover)) error{
+		p.labelledVolumes, p.labelledAddresses, shared,
+	} {
 		var noService *gophercloud.ErrEndpointNotFound
 		if err := look(ctx, add); err != nil && !errors.As(err, &noService) {
 			return nil, failure(op, "", err)
@@ -158,11 +219,7 @@ func (p *project) labelledVolumes(ctx context.Context, add func(target.Leftover)
 }
 
 func (p *project) labelledAddresses(ctx context.Context, add func(target.Leftover)) error {
-	c, err := p.networking()
-	if err != nil {
-		return err
-	}
-	all, err := list(ctx, floatingips.List(c, floatingips.ListOpts{ProjectID: p.id}), floatingips.ExtractFloatingIPs)
+	all, err := p.floating(ctx)
 	for _, a := range all {
 		if k, o, ours := labelled(a.Description); ours && a.PortID == "" {
 			add(target.Leftover{Key: k, Origin: o, Kind: kindAddress, ID: a.ID, Created: a.CreatedAt})
@@ -183,6 +240,11 @@ func (h *Handler) Remove(ctx context.Context, properties map[string]string, l ta
 		err = p.release(ctx, l.Key, l.ID)
 	default:
 		err = &target.Error{Class: target.Invalid, Err: fmt.Errorf("machines leave no %s", l.Kind)}
+		for collection, kind := range sharedKinds {
+			if kind == l.Kind {
+				err = p.removeShared(ctx, collection, l)
+			}
+		}
 	}
 	return failure("remove the "+l.Kind, l.Key.Scope, err)
 }
@@ -219,41 +281,56 @@ func (h *Handler) compare(ctx context.Context, spec target.Spec) (different []ta
 	if err != nil || len(ours) == 0 {
 		return nil, cmp.Or(err, error(&target.Error{Class: target.NotFound, Err: errors.New("it does not exist")}))
 	}
-	differ := func(what, want, has string) {
-		if !strings.EqualFold(want, has) {
-			different = append(different, target.Difference{What: what, Want: want, Has: has})
-		}
-	}
 	server := ours[0]
-	size, _ := server.Flavor["original_name"].(string)
-	differ("size", s.flavor, size)
-	if id, _ := server.Image["id"].(string); id != "" && id != s.image { // a machine with a boot volume has none
-		c, err := p.service("image", openstack.NewImageV2)
-		if err != nil {
-			return nil, err
-		}
-		image, err := images.Get(ctx, c, id).Extract()
-		if err == nil {
-			differ("image", s.image, image.Name)
-		} else if gone(err) != nil { // images can be deleted while they are used
-			return nil, err
-		}
+	if different, err = p.compareSource(ctx, s, server); err != nil {
+		return nil, err
 	}
-	var groups []string
-	for _, g := range server.SecurityGroups {
-		name, _ := g["name"].(string)
-		groups = append(groups, name)
+	groups, err := p.compareGroups(ctx, s, spec.Key, server)
+	if err != nil {
+		return nil, err
 	}
-	if !slices.Contains(groups, s.securityGroup) {
-		differ("security group", s.securityGroup, strings.Join(groups, ", "))
-	}
+	different = append(different, groups...)
 	for label, want := range spec.Key.Labels() {
-		differ("label "+label, want, server.Metadata[label])
+		if has := server.Metadata[label]; !strings.EqualFold(want, has) {
+			different = append(different, target.Difference{What: "label " + label, Want: want, Has: has})
+		}
 	}
 	detached, err := p.detached(ctx, s, spec.Key, server)
 	different = append(different, detached...)
 	slices.SortFunc(different, func(a, b target.Difference) int { return strings.Compare(a.What, b.What) })
 	return different, err
+}
+
+// compareSource returns how the flavor and the image of a server differ from those of its target.
+func (p *project) compareSource(
+	ctx context.Context, s settings, server servers.Server,
+) (different []target.Difference, err error) {
+	if has, _ := server.Flavor["original_name"].(string); !strings.EqualFold(has, s.flavor) {
+		// Nova shows no id of the flavor since 2.47, so an id in the target is translated to its name.
+		want, err := p.flavor(ctx, s.flavor)
+		if err != nil && target.ClassOf(err) != target.NotFound {
+			return nil, err
+		}
+		if want.Name != has {
+			different = append(different, target.Difference{What: "size", Want: cmp.Or(want.Name, s.flavor), Has: has})
+		}
+	}
+	has, _ := server.Image["id"].(string)
+	if has == "" || strings.EqualFold(has, s.image) { // a machine with a boot volume has none
+		return different, nil
+	}
+	if !uuid.MatchString(s.image) {
+		c, err := p.service("image", openstack.NewImageV2)
+		if err != nil {
+			return nil, err
+		}
+		image, err := images.Get(ctx, c, has).Extract()
+		if err != nil || strings.EqualFold(image.Name, s.image) {
+			return different, gone(err) // images can be deleted while they are used
+		}
+		has = image.Name
+	}
+	return append(different, target.Difference{What: "image", Want: s.image, Has: has}), nil
 }
 
 // Network implements target.Networked. A private cloud may be in the network of the user.
@@ -264,7 +341,7 @@ func (h *Handler) Network(properties map[string]string) target.Network {
 
 // Relabel implements target.Relabeler.
 func (h *Handler) Relabel(ctx context.Context, spec target.Spec) error {
-	s, _ := h.read(spec.Properties)
+	s, r := h.read(spec.Properties)
 	p, err := h.open(ctx, s.account)
 	var ours []servers.Server
 	if err == nil {
@@ -277,6 +354,14 @@ func (h *Handler) Relabel(ctx context.Context, spec target.Spec) error {
 		var c *gophercloud.ServiceClient
 		if c, err = p.compute(); err == nil {
 			_, err = servers.UpdateMetadata(ctx, c, ours[0].ID, servers.MetadataOpts(spec.Labels())).Extract()
+		}
+	}
+	if err == nil && s.ownsGroups() {
+		if err = r.Err("label the machine", spec.Key.Scope); err == nil {
+			err = p.protect(ctx, s, spec, ours[0])
+		}
+		if err == nil {
+			err = p.admitMembers(ctx, s, spec.Key, false)
 		}
 	}
 	return failure("label the machine", spec.Key.Scope, err)

@@ -3,6 +3,7 @@ package openstack
 import (
 	"cmp"
 	"context"
+	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -42,11 +43,14 @@ func classify(e *target.Error, err error) {
 	var network net.Error
 	var noEndpoint *gophercloud.ErrEndpointNotFound
 	var noJSON *json.SyntaxError
+	var unknownAuthority x509.UnknownAuthorityError
 	switch {
 	case errors.As(err, &answer):
 		refused(e, err, answer)
 	case errors.As(err, &noEndpoint):
 		e.Class, e.Advice = target.NotFound, "see whether the cloud has this service, and correct "+keyRegion
+	case errors.As(err, &unknownAuthority):
+		e.Class, e.Advice = target.Invalid, "name its authority with cacert in clouds.yaml, or with SSL_CERT_FILE"
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled), errors.As(err, &network) && network.Timeout():
 		e.Class, e.Retry = target.Timeout, true
 	case errors.As(err, &network), errors.Is(err, io.ErrUnexpectedEOF), errors.As(err, &noJSON):
@@ -91,7 +95,45 @@ func refused(e *target.Error, err error, answer gophercloud.ErrUnexpectedRespons
 			e.Class, e.Retry = target.Unavailable, true
 		}
 	}
+	for _, m := range mistakes {
+		if strings.Contains(text, m.text) {
+			e.Class, e.Retry, e.Advice = target.Invalid, false, m.advice
+		}
+	}
 }
+
+// mistakes are answers that look like a lack of rights or a passing conflict, but need another target. The texts are
+// those of nova/exception.py, nova/network/neutron.py and the exceptions of neutron_lib.
+var mistakes = []struct{ text, advice string }{
+	{"flavors with zero disk", useBootVolume},
+	{"Multiple possible networks found", nameNetwork},
+	{"No tenant network is available", "the cloud creates no networks: " + nameNetwork},
+	{"No project network is available", "the cloud creates no networks: " + nameNetwork},
+	{"is not reachable from subnet", "connect the network with the pool by a router"},
+}
+
+// invalid returns the error for a target that cannot work.
+func invalid(reason, advice string) error {
+	return &target.Error{Class: target.Invalid, Err: errors.New(reason), Advice: advice}
+}
+
+// gone returns nil for what does not exist.
+func gone(err error) error {
+	if gophercloud.ResponseCodeIs(err, http.StatusNotFound) {
+		return nil
+	}
+	return err
+}
+
+// late returns nil for what a service does not know yet. Neutron also answers 404 if no router leads to a pool.
+func late(err error) error {
+	if target.ClassOf(failure("", "", err)) == target.NotFound {
+		return nil
+	}
+	return err
+}
+
+func forbidden(err error) bool { return gophercloud.ResponseCodeIs(err, http.StatusForbidden) }
 
 const moreQuota = "remove what is not needed, or ask for a larger quota"
 

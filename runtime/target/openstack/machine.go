@@ -3,8 +3,10 @@ package openstack
 import (
 	"context"
 	"errors"
+	"net/http"
 	"time"
 
+	"github.com/gophercloud/gophercloud/v2"
 	"github.com/gophercloud/gophercloud/v2/openstack/compute/v2/servers"
 
 	"github.com/roboconf/workbench/runtime/target"
@@ -121,7 +123,8 @@ func (h *Handler) destroy(ctx context.Context, spec target.Spec) error {
 	if err != nil {
 		return err
 	}
-	if s.pool != "" {
+	// The rule goes first, because anybody may get the address next.
+	if err = p.admitMembers(ctx, s, spec.Key, true); err == nil && (s.pool != "" || s.ssh) {
 		err = p.release(ctx, spec.Key, "")
 	}
 	if err == nil && len(s.volumes) > 0 {
@@ -159,4 +162,24 @@ func (h *Handler) List(ctx context.Context, properties map[string]string, domain
 		}
 	}
 	return machines, nil
+}
+
+// Console implements target.ConsoleReader.
+func (h *Handler) Console(ctx context.Context, spec target.Spec) (text string, err error) {
+	err = h.inspect(ctx, "read the console", spec.Properties, func(ctx context.Context, p *project, _ settings) error {
+		c, err := p.compute()
+		if err != nil {
+			return err
+		}
+		ours, err := p.find(ctx, spec)
+		if err != nil || len(ours) == 0 {
+			return err
+		}
+		text, err = servers.ShowConsoleOutput(ctx, c, ours[0].ID, servers.ShowConsoleOutputOpts{Length: 200}).Extract()
+		if gophercloud.ResponseCodeIs(err, http.StatusConflict) { // it has no host yet
+			return nil
+		}
+		return gone(err)
+	})
+	return text, err
 }

@@ -1,137 +1,310 @@
 package openstack
 
 import (
+	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"net/http"
+	"net/netip"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/gophercloud/gophercloud/v2"
-	"github.com/gophercloud/gophercloud/v2/openstack/compute/v2/servers"
-	"github.com/gophercloud/gophercloud/v2/openstack/networking/v2/extensions/external"
-	"github.com/gophercloud/gophercloud/v2/openstack/networking/v2/extensions/layer3/floatingips"
-	"github.com/gophercloud/gophercloud/v2/openstack/networking/v2/networks"
+	"github.com/gophercloud/gophercloud/v2/openstack/networking/v2/extensions/layer3/routers"
 	"github.com/gophercloud/gophercloud/v2/openstack/networking/v2/ports"
+	"github.com/gophercloud/gophercloud/v2/openstack/networking/v2/subnets"
 
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// allocated begins the description of the addresses that were allocated for a machine.
-const allocated = "roboconf "
+// layout says how machines are connected.
+type layout struct {
+	own     bool     // the deployment creates a network, and a router to the pool
+	network resource // otherwise the one that they join; without an id if Nova creates one for the project
+	pool    resource // the external network of their floating addresses; without an id if they get none
 
-// label is the form of the rest of the description.
-type label struct {
-	target.Key
-	Origin *target.Origin `json:",omitempty"`
+	networks, routers []resource // all that the project sees; routers only with connections by SSH
 }
 
-// describe returns the description of the address of a machine. It is part of the creation call; tags would need a second one. Neutron
-// accepts 255 characters: of a longer one the origin is left out, then everything but the token.
-func describe(s target.Spec) string {
-	for _, l := range []label{{s.Key, &s.Origin}, {Key: s.Key}} {
-		text, _ := json.Marshal(l) // it has texts, times and a number
-		if len(allocated)+utf8.RuneCount(text) <= 255 {
-			return allocated + string(text)
+// layout chooses the networks for a target.
+func (p *project) layout(ctx context.Context, s settings) (l layout, err error) {
+	if l.networks, err = p.resources(ctx, ofNetworks); err != nil {
+		return l, err
+	}
+	if s.pool != "" {
+		if l.pool, err = named(external(l.networks), keyPool, s.pool, resource.names); err != nil {
+			return l, err
 		}
 	}
-	return allocated + s.Key.Token()
-}
-
-// labelled returns the key in a description, and the origin if it has one; false if it has no key.
-func labelled(description string) (k target.Key, o target.Origin, ours bool) {
-	text, ours := strings.CutPrefix(description, allocated)
-	l := label{Origin: &o}
-	ours = ours && json.Unmarshal([]byte(text), &l) == nil
-	return l.Key, o, ours
-}
-
-// isFor reports whether a description is that of the address of a machine.
-func isFor(description string, k target.Key) bool {
-	other, _, ours := labelled(description)
-	return ours && other == k || description == allocated+k.Token()
-}
-
-// associate gives a server a floating address of the pool.
-func (p *project) associate(ctx context.Context, s settings, spec target.Spec, server servers.Server) (ready bool, err error) {
-	if floating, _ := addresses(server); s.pool == "" || floating != "" {
-		return true, nil
+	floats := s.ssh && (s.pool != "" || s.allocate)
+	if floats {
+		// A cloud with provider networks alone has no routers (Neutron, install guide, "Networking Option 1").
+		if l.routers, err = p.resources(ctx, ofRouters); gone(err) != nil {
+			return l, err
+		}
+		if floats = err == nil; !floats && s.pool != "" {
+			return l, invalid("the cloud has no routers and no floating addresses", "remove "+keyPool)
+		}
 	}
+	switch {
+	case s.network != "":
+		at := slices.IndexFunc(l.networks, func(n resource) bool { return strings.EqualFold(n.ID, s.network) })
+		if at < 0 {
+			return l, missing(keyNetwork, "network "+s.network)
+		}
+		l.network = l.networks[at]
+	case floats && len(external(l.networks)) > 0:
+		if l.own = true; s.pool == "" {
+			l.pool, err = defaultPool(external(l.networks))
+		}
+		return l, err
+	default:
+		if l.network, err = p.onlyNetwork(l.networks, s.ssh); err != nil {
+			return l, err
+		}
+	}
+	if floats && s.pool == "" && !l.network.External {
+		gateways, _, err := p.gateways(ctx, l)
+		if at := slices.IndexFunc(l.networks, func(n resource) bool { return slices.Contains(gateways, n.ID) }); at >= 0 {
+			l.pool = l.networks[at]
+		}
+		return l, err
+	}
+	return l, nil
+}
+
+func external(networks []resource) []resource {
+	return slices.DeleteFunc(slices.Clone(networks), func(n resource) bool { return !n.External })
+}
+
+// defaultPool returns the external network that the operator has marked as the default, or the only one.
+func defaultPool(pools []resource) (resource, error) {
+	if at := slices.IndexFunc(pools, func(n resource) bool { return n.Default }); at >= 0 || len(pools) == 1 {
+		return pools[max(at, 0)], nil
+	}
+	return resource{}, invalid("the cloud has several external networks: "+listed(pools), "name one in "+keyPool)
+}
+
+// joinable returns the networks among which Nova chooses: the project's own and the shared ones
+// (nova/network/neutron.py, _get_available_networks). It only counts those of deployments.
+func (p *project) joinable(networks []resource) (free []resource, ofDeployments int) {
+	for _, n := range networks {
+		switch {
+		case !n.Shared && !(p.owns(n) && n.Up):
+		case strings.HasPrefix(n.Description, allocated):
+			ofDeployments++
+		default:
+			free = append(free, n)
+		}
+	}
+	return free, ofDeployments
+}
+
+// onlyNetwork returns the network for a target that names none. If there is none at all and none is needed, Nova may
+// create one.
+func (p *project) onlyNetwork(networks []resource, needed bool) (resource, error) {
+	free, ofDeployments := p.joinable(networks)
+	switch {
+	case len(free) == 1:
+		return free[0], nil
+	case len(free) > 1:
+		return resource{}, invalid("the project has several networks: "+listed(free), nameNetwork)
+	case needed || ofDeployments > 0:
+		return resource{}, invalid("the project has no network that machines can join",
+			"create one or ask the operator of the cloud for one, then "+nameNetwork)
+	}
+	return resource{}, nil
+}
+
+const nameNetwork = "write the id of one in " + keyNetwork
+
+// listed returns names and ids for a message.
+func listed(all []resource) string {
+	var names []string
+	for _, r := range all {
+		names = append(names, fmt.Sprintf("%s (%s)", r.Name, r.ID))
+	}
+	return strings.Join(names, ", ")
+}
+
+// isInterface reports whether a port connects a router with a subnet (neutron_lib/constants.py,
+// ROUTER_INTERFACE_OWNERS).
+func isInterface(end ports.Port) bool {
+	return strings.HasPrefix(end.DeviceOwner, "network:router_interface") ||
+		end.DeviceOwner == "network:ha_router_replicated_interface"
+}
+
+// gateways returns the external networks to which routers connect the network of a layout. hidden is set if a router of
+// another project is connected with it.
+func (p *project) gateways(ctx context.Context, l layout) (ids []string, hidden bool, err error) {
+	all, err := p.ports(ctx, ports.ListOpts{NetworkID: l.network.ID})
+	for _, end := range all {
+		at := slices.IndexFunc(l.routers, func(r resource) bool { return r.ID == end.DeviceID })
+		switch {
+		case !isInterface(end):
+		case at < 0:
+			hidden = true
+		case l.routers[at].Gateway.Network != "":
+			ids = append(ids, l.routers[at].Gateway.Network)
+		}
+	}
+	return ids, hidden, err
+}
+
+// makeNetwork creates what is missing of the network of a deployment, of its subnet and of its router. It returns the
+// id of the network.
+func (p *project) makeNetwork(ctx context.Context, s settings, spec target.Spec, l layout) (string, error) {
 	c, err := p.networking()
 	if err != nil {
-		return false, err
+		return "", err
 	}
-	pool, err := p.pool(ctx, s.pool)
+	if err := p.checkPool(spec.Key, l); err != nil {
+		return "", err
+	}
+	name := sharedKey(spec.Key).Name(48)
+	network, err := p.ensure(ctx, ofNetworks, l.networks, spec, name, map[string]any{},
+		func(n resource) bool { return len(n.Subnets) > 0 })
 	if err != nil {
-		return false, err
+		return "", err
 	}
-	ends, err := list(ctx, ports.List(c, ports.ListOpts{DeviceID: server.ID}), ports.ExtractPorts)
-	ends = slices.DeleteFunc(ends, func(end ports.Port) bool { return end.DeviceID != server.ID })
-	if err != nil || len(ends) == 0 {
-		return false, err
+	ends, err := p.ports(ctx, ports.ListOpts{NetworkID: network.ID})
+	if err != nil {
+		return "", err
 	}
-	port := ends[0].ID
-	// An administrator sees the addresses of all projects.
-	all, err := list(ctx, floatingips.List(c, floatingips.ListOpts{FloatingNetworkID: pool, ProjectID: p.id}), floatingips.ExtractFloatingIPs)
-	if err != nil || slices.ContainsFunc(all, func(a floatingips.FloatingIP) bool { return a.PortID == port }) {
-		return false, err // Nova knows it soon
+	connected := func(r resource) bool {
+		return slices.ContainsFunc(ends, func(end ports.Port) bool { return end.DeviceID == r.ID })
 	}
-	for _, a := range all {
-		elsewhere := a.FloatingNetworkID != pool || p.id != "" && a.ProjectID != p.id // the filters are not relied on
-		if elsewhere || a.PortID != "" || strings.HasPrefix(a.Description, allocated) && !isFor(a.Description, spec.Key) {
-			continue
+	gateway := map[string]any{"external_gateway_info": map[string]string{"network_id": l.pool.ID}}
+	router, err := p.ensure(ctx, ofRouters, l.routers, spec, name, gateway, connected)
+	if err != nil || connected(router) {
+		return network.ID, err
+	}
+	if len(network.Subnets) == 0 {
+		id, err := p.makeSubnet(ctx, s, network, router)
+		if err != nil {
+			return "", fmt.Errorf("create the subnet: %w", err)
 		}
-		o := floatingips.UpdateOpts{PortID: &port}
-		if a.RevisionNumber > 0 { // Neutron would take the address from another machine that got it meanwhile
-			o.RevisionNumber = &a.RevisionNumber
-		}
-		return false, gone(floatingips.Update(ctx, c, a.ID, o).Err) // what is missing is looked for again
+		network.Subnets = []string{id}
 	}
-	if !s.allocate {
-		return false, &target.Error{
-			Class: target.Quota, Err: fmt.Errorf("no address of the pool %s is free", s.pool), Advice: "allocate one, or set " + keyAllocate + " = true",
-		}
-	}
-	return false, floatingips.Create(ctx, c, floatingips.CreateOpts{FloatingNetworkID: pool, PortID: port, Description: describe(spec)}).Err
+	return network.ID, routers.AddInterface(ctx, c, router.ID, routers.AddInterfaceOpts{SubnetID: network.Subnets[0]}).Err
 }
 
-// release deletes the addresses that were allocated for a machine; only one of them unless id is "".
-func (p *project) release(ctx context.Context, k target.Key, id string) error {
+// checkPool returns an error if the router of a deployment leads to another external network than that of a layout.
+func (p *project) checkPool(machine target.Key, l layout) error {
+	for _, r := range p.own(l.routers, sharedKey(machine)) {
+		if r.Gateway.Network != l.pool.ID {
+			return invalid(fmt.Sprintf("the router %s of the deployment does not lead to %s", r.Name, l.pool.Name),
+				"keep "+keyPool+" as it was until the deployment is removed")
+		}
+	}
+	return nil
+}
+
+func (p *project) makeSubnet(ctx context.Context, s settings, network, router resource) (id string, err error) {
+	c, err := p.networking()
+	if err != nil {
+		return "", err
+	}
+	resolvers, err := p.nameServers(ctx, s, router.Gateway.Network)
+	if err != nil {
+		return "", err
+	}
+	made, err := subnets.Create(ctx, c, subnets.CreateOpts{
+		NetworkID: network.ID, Name: network.Name, Description: network.Description, IPVersion: gophercloud.IPv4,
+		CIDR: addressRange(router.Gateway.Addresses, resolvers), DNSNameservers: resolvers,
+	}).Extract()
+	if err != nil {
+		return "", err
+	}
+	return made.ID, nil
+}
+
+// addressRange returns private addresses for a subnet. Neutron refuses those that overlap with the subnet of the
+// gateway, whose size a project may not see. A name server among them could not be reached.
+func addressRange(gateway []ports.IP, nameServers []string) string {
+	candidates := []string{"10.213.0.0/22", "192.168.212.0/22", "172.29.212.0/22"}
+	for _, text := range candidates {
+		first, _, _ := strings.Cut(text, ".")
+		near := func(ip ports.IP) bool { return strings.HasPrefix(ip.IPAddress, first+".") }
+		inside := func(server string) bool { return contains(text, server) }
+		if !slices.ContainsFunc(gateway, near) && !slices.ContainsFunc(nameServers, inside) {
+			return text
+		}
+	}
+	return candidates[0]
+}
+
+// contains reports whether an address is in a network.
+func contains(network, address string) bool {
+	prefix, _ := netip.ParsePrefix(network) // an invalid one contains nothing
+	a, _ := netip.ParseAddr(address)
+	return prefix.Contains(a)
+}
+
+// publicNameServers are those of Quad9 and Cloudflare. A subnet needs some, because the DHCP agent of Neutron resolves
+// no outside names by default (networking guide, "Name resolution for instances").
+var publicNameServers = []string{"9.9.9.9", "1.1.1.1"}
+
+// nameServers returns those of the target, or else of the pool, or else of another subnet, or else public ones. Those
+// inside a private network are left out, because a new network has no route to them.
+func (p *project) nameServers(ctx context.Context, s settings, pool string) ([]string, error) {
+	if len(s.nameServers) > 0 {
+		return s.nameServers, nil
+	}
+	all, err := p.subnets(ctx)
+	slices.SortFunc(all, func(a, b subnets.Subnet) int {
+		return cmp.Or(order(a.NetworkID != pool, b.NetworkID != pool), strings.Compare(a.ID, b.ID))
+	})
+	for _, subnet := range all {
+		reached := slices.DeleteFunc(slices.Clone(subnet.DNSNameservers), func(server string) bool {
+			return slices.ContainsFunc(all, func(o subnets.Subnet) bool {
+				return o.NetworkID != pool && contains(o.CIDR, server)
+			})
+		})
+		if len(reached) > 0 && !strings.HasPrefix(subnet.Description, allocated) {
+			return reached, err
+		}
+	}
+	return publicNameServers, err
+}
+
+// subnets returns the IPv4 subnets that the project sees.
+func (p *project) subnets(ctx context.Context) ([]subnets.Subnet, error) {
+	c, err := p.networking()
+	if err != nil {
+		return nil, err
+	}
+	all, err := list(ctx, subnets.List(c, nil), subnets.ExtractSubnets)
+	return slices.DeleteFunc(all, func(s subnets.Subnet) bool { return s.IPVersion != 4 }), err
+}
+
+// disconnect takes a router out of the networks of its deployment, unless a server of somebody else needs it there.
+func (p *project) disconnect(ctx context.Context, router target.Leftover) error {
 	c, err := p.networking()
 	if err != nil {
 		return err
 	}
-	all, err := list(ctx, floatingips.List(c, floatingips.ListOpts{ProjectID: p.id}), floatingips.ExtractFloatingIPs)
-	for _, a := range all {
-		if isFor(a.Description, k) && (id == "" || id == a.ID) {
-			err = errors.Join(err, gone(floatingips.Delete(ctx, c, a.ID).ExtractErr()))
+	networks, err := p.resources(ctx, ofNetworks)
+	for _, n := range p.own(networks, router.Key) {
+		ends, err := p.ports(ctx, ports.ListOpts{NetworkID: n.ID})
+		if err != nil {
+			return err
+		}
+		if at := slices.IndexFunc(ends, isServer); at >= 0 {
+			reason := fmt.Errorf("the server %s is still in its network", ends[at].DeviceID)
+			return &target.Error{Class: target.Conflict, Retry: true, Err: reason}
+		}
+		for _, end := range ends {
+			if end.DeviceID == router.ID && isInterface(end) {
+				removed := routers.RemoveInterface(ctx, c, router.ID, routers.RemoveInterfaceOpts{PortID: end.ID})
+				err = errors.Join(err, gone(removed.Err))
+			}
+		}
+		if err != nil {
+			return err
 		}
 	}
 	return err
 }
 
-// gone returns nil for what does not exist.
-func gone(err error) error {
-	if gophercloud.ResponseCodeIs(err, http.StatusNotFound) {
-		return nil
-	}
-	return err
-}
-
-// pool returns the id of an external network.
-func (p *project) pool(ctx context.Context, name string) (string, error) {
-	c, err := p.networking()
-	if err != nil {
-		return "", err
-	}
-	yes := true
-	all, err := list(ctx, networks.List(c, external.ListOptsExt{ListOptsBuilder: networks.ListOpts{}, External: &yes}), networks.ExtractNetworks)
-	if err != nil {
-		return "", err
-	}
-	n, err := named(all, keyPool, name, func(n networks.Network) (id, name string) { return n.ID, n.Name })
-	return n.ID, err
-}
+func isServer(end ports.Port) bool { return strings.HasPrefix(end.DeviceOwner, "compute:") }

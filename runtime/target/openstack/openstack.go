@@ -26,6 +26,7 @@ const (
 	keyCloud            = "openstack.cloud"
 	keyURL              = "openstack.keystone-url"
 	keyProject          = "openstack.tenant-name"
+	keyProjectID        = "openstack.project-id"
 	keyUser             = "openstack.user"
 	keyPassword         = "openstack.password"
 	keyDomain           = "openstack.domain"
@@ -37,6 +38,7 @@ const (
 	keySecurityGroup    = "openstack.security-group"
 	keyKeyPair          = "openstack.key-pair"
 	keyNetwork          = "openstack.network-id"
+	keyNameServers      = "openstack.name-servers"
 	keyPool             = "openstack.floating-ip-pool"
 	keyAllocate         = "openstack.floating-ip-allocate"
 	keyServerGroup      = "openstack.server-group"
@@ -58,7 +60,13 @@ type Handler struct {
 	projects map[string]*project // by account
 }
 
-var _ target.Handler = (*Handler)(nil)
+var (
+	_ target.Handler        = (*Handler)(nil)
+	_ target.Proposer       = (*Handler)(nil)
+	_ target.Reviewer       = (*Handler)(nil)
+	_ target.ConsoleReader  = (*Handler)(nil)
+	_ target.VolumeAttacher = (*Handler)(nil)
+)
 
 // New returns a handler. dial is nil for the network.
 func New(dial cloud.Dial) *Handler {
@@ -69,7 +77,11 @@ func New(dial cloud.Dial) *Handler {
 func (h *Handler) Client() *http.Client { return h.client }
 
 // Describe implements target.Handler (TG-110).
-func (h *Handler) Describe() target.Description { return cloud.Describe(Name, mostUserData) }
+func (h *Handler) Describe() target.Description {
+	d := cloud.Describe(Name, mostUserData)
+	d.AfterPowerOff = "power off; most providers still charge for them and their disks and addresses"
+	return d
+}
 
 // settings are the parsed properties.
 type settings struct {
@@ -84,10 +96,19 @@ type settings struct {
 	bootVolume    int // GB; 0 for the disk of the host
 	containers    []string
 	volumes       []volume
+	nameServers   []string
+
+	ssh      bool // the manager connects to the machines
+	public   bool // they announce their public addresses
+	firewall cloud.Firewall
 }
+
+// ownsGroups reports whether the deployment creates the security groups.
+func (s settings) ownsGroups() bool { return s.ssh && s.securityGroup == "" }
 
 // volume is a volume that is attached to the running machine.
 type volume struct {
+	id                 string // in the keys
 	name, kind, device string // the name can have %APP% and %NAME%
 	size               int
 	deleted            bool // with the machine
@@ -100,9 +121,19 @@ func (h *Handler) read(properties map[string]string) (settings, *target.Reader) 
 		account: readAccount(r), image: r.Text(keyImage), flavor: r.Text(keyFlavor), securityGroup: r.Text(keySecurityGroup), keyPair: r.Text(keyKeyPair),
 		network: r.Text(keyNetwork), pool: r.Text(keyPool), allocate: r.Bool(keyAllocate), serverGroup: r.Text(keyServerGroup),
 		bootVolume: r.Int(keyBootVolume, 0), containers: r.List(keyContainers), volumes: readVolumes(r),
+		nameServers: r.List(keyNameServers), ssh: target.OverSSH(properties), public: target.AnnouncesPublic(properties),
+	}
+	s.allocate = s.allocate || s.ssh && r.Text(keyAllocate) == ""
+	var err error
+	if s.firewall, err = cloud.FirewallOf(properties); err != nil && s.ssh {
+		key, text, _ := strings.Cut(err.Error(), " ")
+		r.Wrong(key, text)
 	}
 	return s, r
 }
+
+// keyOf returns the key of a family for one volume.
+func keyOf(family, volume string) string { return strings.TrimSuffix(family, "<volume>") + volume }
 
 func readVolumes(r *target.Reader) []volume {
 	names, sizes, kinds := r.Family(keyVolumeName), r.Family(keyVolumeSize), r.Family(keyVolumeType)
@@ -113,8 +144,11 @@ func readVolumes(r *target.Reader) []volume {
 		given := func(values map[string]string, key string) string {
 			return cmp.Or(strings.TrimSpace(values[id]), r.Text(key))
 		}
-		reject := func(key, text string) { r.Wrong(strings.TrimSuffix(key, "<volume>")+id, text) }
-		v := volume{name: given(names, keyVolumeName), kind: given(kinds, keyVolumeType), device: given(devices, keyVolumeDevice), deleted: always}
+		reject := func(key, text string) { r.Wrong(keyOf(key, id), text) }
+		v := volume{
+			id: id, name: given(names, keyVolumeName), kind: given(kinds, keyVolumeType),
+			device: given(devices, keyVolumeDevice), deleted: always,
+		}
 		size, err := strconv.Atoi(given(sizes, keyVolumeSize))
 		if v.size = size; err != nil || size < 1 {
 			reject(keyVolumeSize, fmt.Sprintf("must be an integer of at least 1, not %q", given(sizes, keyVolumeSize)))
@@ -136,16 +170,18 @@ func (h *Handler) Check(properties map[string]string) []target.Finding {
 	return append(append(r.Findings(), waits...), r.Unknown()...)
 }
 
-// Probe implements target.Handler: it finds everything that the properties name, and checks the quota.
-func (h *Handler) Probe(ctx context.Context, properties map[string]string) error {
-	const op = "look at the OpenStack project"
+// inspect checks the properties, logs in, and lets look read from the project. Throttled requests are repeated.
+func (h *Handler) inspect(
+	ctx context.Context, op string, properties map[string]string, look func(context.Context, *project, settings) error,
+) error {
 	s, r := h.read(properties)
 	if err := r.Err(op, ""); err != nil {
 		return err
 	}
+	ctx = patient(ctx)
 	p, err := h.open(ctx, s.account)
 	if err == nil {
-		err = p.probe(ctx, s)
+		err = look(ctx, p, s)
 	}
 	return failure(op, "", err)
 }

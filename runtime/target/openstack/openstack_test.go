@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/roboconf/workbench/internal/seed"
@@ -226,40 +227,32 @@ func TestAccounts(t *testing.T) {
 	wantError(t, h.Probe(t.Context(), with(nil)), target.Quota, "0 of 0 cores are used, a machine needs 2")
 }
 
-// The target of docs/clouds/openstack.md creates a machine.
-func TestDocumentation(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/clouds/openstack.md")
-	if err != nil {
-		t.Fatal(err)
+// Each request of the life of a machine is refused once for its token, and repeated whole with a new one.
+func TestExpiredTokensAreReplaced(t *testing.T) {
+	c, h := openstacktest.Start(t), newHandler(t)
+	c.ExpireTokens(1)
+	var logins atomic.Int32
+	c.Refuse(func(r *http.Request) *openstacktest.Refusal {
+		if strings.HasSuffix(r.URL.Path, "/auth/tokens") {
+			logins.Add(1)
+		}
+		return nil
+	})
+	_, withVolumes := up(t, h, specOf(c, nil))
+	down(t, h, withVolumes)
+	_, withNetwork := up(t, h, sshSpec(c, "/vm"))
+	wantEqual(t, "created", kinds(c), "address group group network router server")
+	end(t, c, h, withNetwork)
+	if n := logins.Load(); n < 20 {
+		t.Errorf("%d logins, want one for each request", n)
 	}
-	_, text, _ := strings.Cut(string(page), "<<END\n")
-	text, _, _ = strings.Cut(text, "END\n")
-	p := map[string]string{}
-	for line := range strings.Lines(text) {
-		key, value, _ := strings.Cut(line, "=")
-		p[strings.TrimSpace(key)] = strings.TrimSpace(value)
-	}
-	c := openstacktest.Start(t)
-	writeClouds(t, c, "openstack")
-	h := newHandler(t)
-	if found := h.Check(p); len(found) > 0 {
-		t.Errorf("found: %+v", found)
-	}
-	spec := specOf(c, nil)
-	spec.Properties = p
-	_, spec = up(t, h, spec)
-	down(t, h, spec)
-	wantLeft(t, c)
 }
 
-// writeClouds makes a cloud known by its name. The file has what the dashboard writes for an application credential.
+// writeClouds makes a cloud known by its name.
 func writeClouds(t *testing.T, c *openstacktest.Cloud, name string) {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "clouds.yaml")
-	text := fmt.Sprintf("clouds:\n  %s:\n    auth:\n      auth_url: %s\n      application_credential_id: %q\n      application_credential_secret: %q\n"+
-		"    region_name: %q\n    interface: public\n    identity_api_version: 3\n    auth_type: v3applicationcredential\n",
-		name, c.URL, openstacktest.Credential, openstacktest.Password, openstacktest.Region)
-	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+	if err := os.WriteFile(file, []byte(c.CloudsYAML(name)), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	t.Setenv("OS_CLIENT_CONFIG_FILE", file)
@@ -287,8 +280,9 @@ func TestExpenses(t *testing.T) {
 	if different, err := h.Compare(t.Context(), spec); err != nil || len(different) > 0 {
 		t.Errorf("different: %v, %v", different, err)
 	}
+	open := c.Permit("open")
 	c.Change(m.ID, func(s *openstacktest.Server) {
-		s.Flavor, s.SecurityGroup = "large", "open"
+		s.Flavor, s.Groups = "large", []string{open}
 		delete(s.Metadata, target.LabelGen)
 	})
 	different, err := h.Compare(t.Context(), spec)

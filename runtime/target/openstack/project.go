@@ -6,12 +6,12 @@ import (
 	"crypto/tls"
 	"fmt"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/gophercloud/gophercloud/v2"
 	"github.com/gophercloud/gophercloud/v2/openstack"
-	"github.com/gophercloud/gophercloud/v2/openstack/config/clouds"
 	"github.com/gophercloud/gophercloud/v2/openstack/identity/v3/tokens"
 	"github.com/gophercloud/gophercloud/v2/pagination"
 
@@ -35,6 +35,9 @@ func readAccount(r *target.Reader) account {
 	}
 	if a.ApplicationCredentialID == "" {
 		a.TenantName, a.Username, a.Password, a.DomainName = r.Text(keyProject), r.Text(keyUser), r.Text(keyPassword), r.Text(keyDomain)
+		if id := r.Text(keyProjectID); id != "" {
+			a.TenantName, a.Scope = "", &gophercloud.AuthScope{ProjectID: id}
+		}
 	}
 	return a
 }
@@ -44,6 +47,8 @@ type project struct {
 	provider *gophercloud.ProviderClient
 	id       string
 	endpoint gophercloud.EndpointOpts
+	regions  []string // those with servers
+	admin    bool     // the account has that role
 
 	mu       sync.Mutex
 	services map[string]*gophercloud.ServiceClient
@@ -54,8 +59,8 @@ func (h *Handler) open(ctx context.Context, a account) (*project, error) {
 	options, endpoint, config := a.AuthOptions, gophercloud.EndpointOpts{}, (*tls.Config)(nil)
 	if a.cloud != "" {
 		var err error
-		if options, endpoint, config, err = clouds.Parse(clouds.WithCloudName(a.cloud)); err != nil {
-			return nil, &target.Error{Class: target.Invalid, Err: fmt.Errorf("read clouds.yaml: %w", err), Advice: "correct the file or " + keyCloud}
+		if options, endpoint, config, err = readCloud(a.cloud); err != nil {
+			return nil, err
 		}
 	}
 	if a.region != "" {
@@ -98,6 +103,7 @@ func (h *Handler) login(ctx context.Context, options gophercloud.AuthOptions, en
 		transport.TLSClientConfig = config
 		provider.HTTPClient.Transport = transport
 	}
+	provider.RetryFunc = repeatThrottled
 	options.AllowReauth = options.TokenID == "" // a token cannot get another one
 	// A token that ends during a long operation of a service makes that fail, so it is replaced before.
 	provider.ReauthBeforeTokenExpiration = time.Minute
@@ -107,25 +113,50 @@ func (h *Handler) login(ctx context.Context, options gophercloud.AuthOptions, en
 	p := &project{provider: provider, endpoint: endpoint, services: map[string]*gophercloud.ServiceClient{}}
 	result, _ := provider.GetAuthResult().(interface {
 		ExtractProject() (*tokens.Project, error)
+		ExtractRoles() ([]tokens.Role, error)
 		ExtractServiceCatalog() (*tokens.ServiceCatalog, error)
 	})
 	if in, err := result.ExtractProject(); err == nil && in != nil {
 		p.id = in.ID
 	}
-	if list, err := result.ExtractServiceCatalog(); err == nil && p.endpoint.Region == "" {
-		p.endpoint.Region = firstRegion(list)
+	roles, _ := result.ExtractRoles() // without them, it is no administrator
+	p.admin = slices.ContainsFunc(roles, func(r tokens.Role) bool { return r.Name == "admin" })
+	if list, err := result.ExtractServiceCatalog(); err == nil {
+		p.regions = regionsOf(list)
+	}
+	if p.endpoint.Region == "" && len(p.regions) > 0 { // the network and the volumes must be in the same one
+		p.endpoint.Region = p.regions[0]
 	}
 	return p, nil
 }
 
-// firstRegion returns the first region with servers. The network and the volumes must be in the same one.
-func firstRegion(list *tokens.ServiceCatalog) string {
+// regionsOf returns the regions with servers.
+func regionsOf(list *tokens.ServiceCatalog) (regions []string) {
 	for _, service := range list.Entries {
-		if service.Type == "compute" && len(service.Endpoints) > 0 {
-			return service.Endpoints[0].Region
+		for _, end := range service.Endpoints {
+			if service.Type == "compute" && !slices.Contains(regions, end.Region) {
+				regions = append(regions, end.Region)
+			}
 		}
 	}
-	return ""
+	return regions
+}
+
+type patience struct{}
+
+// patient returns a context whose throttled requests are repeated. It is for plans; target.Converge repeats the calls
+// for a machine itself.
+func patient(ctx context.Context) context.Context { return context.WithValue(ctx, patience{}, true) }
+
+// repeatThrottled waits and returns nil if a failed request is to be sent again.
+func repeatThrottled(ctx context.Context, _, _ string, _ *gophercloud.RequestOpts, err error, failures uint) error {
+	const most, longest = 4, 10 * time.Second
+	var e target.Error
+	classify(&e, err)
+	if ctx.Value(patience{}) == nil || e.Class != target.Throttled || failures > most || e.Wait > longest {
+		return err
+	}
+	return target.Pause(ctx, max(e.Wait, 100*time.Millisecond<<failures))
 }
 
 // novaVersion is the first one whose volumes can be deleted with their server (microversion history of Nova, 2.79, Train). Since 2.69

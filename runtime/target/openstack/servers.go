@@ -138,8 +138,8 @@ func (p *project) server(ctx context.Context, id string) (*servers.Server, error
 // mostUserData is the limit of Nova, 65535 characters of base64, as bytes.
 const mostUserData = 65535 / 4 * 3
 
-// creating has the tokens of the machines that this process creates now. Nova has no idempotency token, so that two callers who find no
-// server would both get one.
+// creating has the keys of the machines that this process creates now. Nova has no idempotency token, so that two
+// callers who find no server would both get one.
 var creating sync.Map
 
 var errBusy = &target.Error{Class: target.Conflict, Retry: true, Err: errors.New("it is being created already")}
@@ -159,10 +159,10 @@ func (h *Handler) create(ctx context.Context, spec target.Spec) (target.Machine,
 	if strings.Count(spec.Key.Scope, "/") > 1 {
 		return none, &target.Error{Class: target.Invalid, Err: errors.New("a server cannot hold a machine inside another one"), Advice: "use another target for it"}
 	}
-	if _, busy := creating.LoadOrStore(spec.Key.Token(), true); busy {
+	if _, busy := creating.LoadOrStore(spec.Key, true); busy {
 		return none, errBusy
 	}
-	defer creating.Delete(spec.Key.Token())
+	defer creating.Delete(spec.Key)
 	p, err := h.open(ctx, s.account)
 	if err != nil {
 		return none, err
@@ -204,17 +204,22 @@ func (p *project) create(ctx context.Context, s settings, spec target.Spec) (str
 	if err != nil {
 		return "", &target.Error{Class: target.Invalid, Err: err}
 	}
-	o := servers.CreateOpts{
-		Name: spec.Key.Name(63), ImageRef: use.image, FlavorRef: use.flavor.ID, SecurityGroups: []string{s.securityGroup}, Metadata: spec.Labels(),
-		UserData: []byte(base64.StdEncoding.EncodeToString(data)), Networks: "auto",
+	network, groups, err := p.connect(ctx, s, spec)
+	if err != nil {
+		return "", err
 	}
-	if s.network != "" {
-		o.Networks = []servers.Network{{UUID: s.network}}
+	o := servers.CreateOpts{
+		Name: spec.Key.Name(63), ImageRef: use.image.ID, FlavorRef: use.flavor.ID, SecurityGroups: groups,
+		Metadata: spec.Labels(), UserData: []byte(base64.StdEncoding.EncodeToString(data)), Networks: "auto",
+	}
+	if network != "" {
+		o.Networks = []servers.Network{{UUID: network}}
 	}
 	if s.bootVolume > 0 {
 		o.ImageRef = ""
 		o.BlockDevice = []servers.BlockDevice{{
-			SourceType: servers.SourceImage, UUID: use.image, DestinationType: servers.DestinationVolume, VolumeSize: s.bootVolume, DeleteOnTermination: true,
+			SourceType: servers.SourceImage, UUID: use.image.ID, DestinationType: servers.DestinationVolume,
+			VolumeSize: s.bootVolume, DeleteOnTermination: true,
 		}}
 	}
 	made, err := servers.Create(ctx, c, keypairs.CreateOptsExt{CreateOptsBuilder: o, KeyName: s.keyPair}, servers.SchedulerHintOpts{Group: use.serverGroup}).Extract()
@@ -222,6 +227,39 @@ func (p *project) create(ctx context.Context, s settings, spec target.Spec) (str
 		return "", err
 	}
 	return made.ID, nil
+}
+
+// connect returns the network and the security groups of a new server, and creates those of the deployment. Without a
+// network, Nova chooses.
+func (p *project) connect(
+	ctx context.Context, s settings, spec target.Spec,
+) (network string, groups []string, err error) {
+	groups = []string{s.securityGroup}
+	if !s.ssh && s.network != "" {
+		return s.network, groups, nil
+	}
+	unlock, err := lock(ctx, sharedKey(spec.Key))
+	if err != nil {
+		return "", nil, err
+	}
+	defer unlock()
+	l, err := p.layout(ctx, s) // Nova would also choose the network of another deployment
+	if err != nil && (s.ssh || !forbidden(err)) {
+		return "", nil, err
+	}
+	if network = l.network.ID; l.own {
+		if network, err = p.makeNetwork(ctx, s, spec, l); err != nil {
+			return "", nil, err
+		}
+	}
+	if !s.ownsGroups() {
+		return network, groups, nil
+	}
+	existing, err := p.resources(ctx, ofGroups)
+	if err == nil {
+		groups, err = p.makeGroups(ctx, s, spec, existing)
+	}
+	return network, groups, err
 }
 
 // remove deletes a server and the volumes that belong to it. It succeeds if it does not exist.

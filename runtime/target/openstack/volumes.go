@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/gophercloud/gophercloud/v2/openstack"
 	"github.com/gophercloud/gophercloud/v2/openstack/blockstorage/v3/volumes"
@@ -100,6 +102,7 @@ func (h *Handler) Volumes(ctx context.Context, spec target.Spec) (plan target.Vo
 	if err := r.Err(op, spec.Key.Scope); err != nil || len(s.volumes) == 0 {
 		return plan, err
 	}
+	ctx = patient(ctx)
 	p, err := h.open(ctx, s.account)
 	if err != nil {
 		return plan, failure(op, spec.Key.Scope, err)
@@ -112,6 +115,56 @@ func (h *Handler) Volumes(ctx context.Context, spec target.Spec) (plan target.Vo
 		plan.Wanted = append(plan.Wanted, target.WantedVolume{Name: name, Existing: spec.ChooseVolume(named, !v.deleted)})
 	}
 	return plan, failure(op, spec.Key.Scope, err)
+}
+
+// AddVolume implements target.VolumeAttacher.
+func (h *Handler) AddVolume(to map[string]string, name string, gb int) {
+	s, r := h.read(to)
+	add := func(family, value string) {
+		if key := keyOf(family, name); strings.TrimSpace(to[key]) == "" {
+			to[key] = value
+		}
+	}
+	if gb > 0 {
+		add(keyVolumeSize, strconv.Itoa(gb))
+	}
+	if slices.Contains(r.List(keyVolumes), name) {
+		return // its data are found by the name that it has
+	}
+	to[keyVolumes] = strings.Join(append(r.List(keyVolumes), name), ", ")
+	add(keyVolumeName, r.Text(keyVolumeName)+"-"+name)
+	for letter := 'b'; letter <= 'z'; letter++ {
+		device := "/dev/vd" + string(letter)
+		if !slices.ContainsFunc(s.volumes, func(v volume) bool { return v.device == device }) {
+			add(keyVolumeDevice, device)
+			return
+		}
+	}
+}
+
+// Devices implements target.VolumeAttacher. The id of a volume is the serial number of its disk, of which virtio keeps
+// 20 characters. The device that Nova reports is left out, because the machine may have given that name to another disk
+// (API of Nova, "Attach a volume to an instance").
+func (h *Handler) Devices(ctx context.Context, spec target.Spec, name string) (paths []string, err error) {
+	err = h.inspect(ctx, "look for the volume", spec.Properties, func(ctx context.Context, p *project, s settings) error {
+		at := slices.IndexFunc(s.volumes, func(v volume) bool { return v.id == name })
+		if at < 0 {
+			return invalid("the machine has no volume "+name, "add it to "+keyVolumes)
+		}
+		ours, err := p.find(ctx, spec)
+		if err != nil || len(ours) == 0 {
+			return err
+		}
+		all, err := p.volumes(ctx, volumes.ListOpts{Name: cloud.VolumeName(s.volumes[at].name, spec.Key)})
+		for _, v := range all {
+			if short := v.ID[:min(20, len(v.ID))]; v.Status == "in-use" && attachedTo(v, ours[0]) {
+				const scsi = "/dev/disk/by-id/scsi-0QEMU_QEMU_HARDDISK_"
+				paths = []string{"/dev/disk/by-id/virtio-" + short, scsi + v.ID, scsi + short}
+			}
+		}
+		return err
+	})
+	return paths, err
 }
 
 // use attaches a volume when it is available (API of Cinder, "Volumes", status).

@@ -17,26 +17,36 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/roboconf/workbench/runtime/target/cloud/cloudtest"
 )
 
 // Cloud is an OpenStack cloud with one project.
 type Cloud struct {
 	URL string // of the identity service
-	// Hypervisor starts a server, and returns its address and what ends it. Without it, nothing runs. It must be set before the first request.
-	Hypervisor func(userData string) (address string, end func())
+	// Hypervisor runs the servers. Without it, nothing runs. It must be set before the first request.
+	Hypervisor cloudtest.Hypervisor
 
-	t      testing.TB
-	mux    *http.ServeMux
-	server *httptest.Server
+	t       testing.TB
+	mux     *http.ServeMux
+	server  *httptest.Server
+	booting sync.WaitGroup
 
 	mu         sync.Mutex
 	clock      int
 	events     []event
-	tokens     map[string]int // the end of each
+	tokens     map[string]int // how often each was used
+	tokenUses  int            // after which a token has expired; never if 0
 	refuse     func(*http.Request) *Refusal
 	quota      int
 	repeat     bool
 	unfiltered bool
+	noRouting  bool
+	limits     map[string]int
+	rights     map[string]bool
+	networks   map[string]*Net
+	routers    map[string]*router
+	groups     map[string]*group
 	servers    map[string]*Server
 	floating   map[string]*address
 	volumes    map[string]*volume
@@ -71,25 +81,29 @@ const (
 	Pool       = "public"
 	KeyPair    = "my-key"
 	Group      = "apart"
-	projectID  = "6f70656e737461636b20342065766572"
-	imageID    = "22222222-0000-4000-8000-000000000001"
+	ProjectID  = "6f70656e737461636b20342065766572"
+	operatorID = "6f70657261746f72206f6620636c6f75"
 	poolID     = "11111111-0000-4000-8000-000000000002"
 	groupID    = "33333333-0000-4000-8000-000000000001"
-	tokenLife  = 40 // requests
 )
 
 // Start starts a cloud, which ends with the test.
 func Start(t testing.TB) *Cloud {
 	c := &Cloud{
 		t: t, mux: http.NewServeMux(), tokens: map[string]int{}, quota: 50, servers: map[string]*Server{}, floating: map[string]*address{},
-		volumes: map[string]*volume{}, stores: map[string]bool{},
+		volumes: map[string]*volume{}, stores: map[string]bool{}, limits: map[string]int{}, rights: map[string]bool{},
+		networks: map[string]*Net{}, routers: map[string]*router{}, groups: map[string]*group{},
 	}
 	c.identity()
 	c.compute()
-	c.network()
+	c.serveCatalog()
+	c.serveNetworks()
+	c.serveGroups()
+	c.serveAddresses()
 	c.storage()
 	c.server = httptest.NewServer(c)
 	c.URL = c.server.URL + "/identity/v3"
+	t.Cleanup(c.booting.Wait)
 	t.Cleanup(c.server.Close)
 	return c
 }
@@ -101,7 +115,7 @@ func (c *Cloud) Refuse(with func(*http.Request) *Refusal) {
 	c.refuse = with
 }
 
-// Left names everything in the project.
+// Left names everything in the project that its clients have created.
 func (c *Cloud) Left() []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -116,8 +130,30 @@ func (c *Cloud) Left() []string {
 	for _, v := range c.volumes {
 		all = append(all, "volume "+v.Name)
 	}
+	add := func(kind string, r resource) {
+		if !r.given {
+			all = append(all, kind+" "+r.Name)
+		}
+	}
+	for _, n := range c.networks {
+		add("network", n.resource)
+	}
+	for _, r := range c.routers {
+		add("router", r.resource)
+	}
+	for _, g := range c.groups {
+		add("group", g.resource)
+	}
 	slices.Sort(all)
 	return all
+}
+
+// Rights returns the policies that the requests since its last call were checked against, sorted.
+func (c *Cloud) Rights() []string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	defer clear(c.rights)
+	return slices.Sorted(maps.Keys(c.rights))
 }
 
 // tick advances the clock.
@@ -142,6 +178,7 @@ func (c *Cloud) after(requests int, do func()) {
 func (c *Cloud) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	defer c.admit()
 	c.tick()
 	if c.refuse != nil {
 		if no := c.refuse(r); no != nil {
@@ -152,7 +189,7 @@ func (c *Cloud) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if _, pattern := c.mux.Handler(r); pattern == "" {
 		c.t.Errorf("no service has %s %s", r.Method, r.URL)
 	}
-	if end := c.tokens[r.Header.Get("X-Auth-Token")]; r.URL.Path != "/identity/v3/auth/tokens" && end < c.clock {
+	if r.URL.Path != "/identity/v3/auth/tokens" && !c.useToken(r.Header.Get("X-Auth-Token")) {
 		write(w, &Refusal{Status: http.StatusUnauthorized, Kind: "error", Text: "The request you have made requires authentication."})
 		return
 	}
@@ -162,9 +199,12 @@ func (c *Cloud) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // answer is what a service returns: a status with a body, or a refusal.
 type answer func(r *http.Request) (status int, body any)
 
-// handle adds a path. Only the given parameters are valid.
-func (c *Cloud) handle(pattern string, do answer, parameters ...string) {
+// handle adds a path. rights are its policies, separated by spaces. Only the given parameters are valid.
+func (c *Cloud) handle(pattern, rights string, do answer, parameters ...string) {
 	c.mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
+		for right := range strings.FieldsSeq(rights) {
+			c.rights[right] = true
+		}
 		for name := range r.URL.Query() {
 			if !slices.Contains(parameters, name) {
 				c.t.Errorf("%s has no parameter %s", pattern, name)
@@ -243,6 +283,23 @@ func sorted[T any](all map[string]T) []T {
 	return list
 }
 
+// shown returns the entries of a list.
+func shown[T any](all map[string]T, show func(T) map[string]any) []map[string]any {
+	list := []map[string]any{}
+	for _, one := range sorted(all) {
+		list = append(list, show(one))
+	}
+	return list
+}
+
+// orNull returns nil for a zero value.
+func orNull[T comparable](value T) any {
+	if value == *new(T) {
+		return nil
+	}
+	return value
+}
+
 // SetQuota limits servers, addresses and volumes.
 func (c *Cloud) SetQuota(most int) {
 	c.mu.Lock()
@@ -250,7 +307,7 @@ func (c *Cloud) SetQuota(most int) {
 	c.quota = most
 }
 
-// DropFilters makes lists of volumes, ports and addresses ignore their filters. Cinder does that with those that its
+// DropFilters makes lists of volumes and ports ignore their filters. Cinder does that with those that its
 // operator does not allow.
 func (c *Cloud) DropFilters() {
 	c.mu.Lock()

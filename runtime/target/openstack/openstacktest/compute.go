@@ -7,8 +7,11 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 	"unicode/utf8"
+
+	"github.com/roboconf/workbench/runtime/target/cloud/cloudtest"
 )
 
 // Server is a server of Nova.
@@ -17,11 +20,15 @@ type Server struct {
 	Metadata               map[string]string
 	Created                time.Time
 	UserData, Port, IP     string
-	Flavor, SecurityGroup  string
+	Flavor, Image          string // a name and an id
+	Network                string
+	Groups                 []string // ids
+	Console                string   // of a server without a guest
 	Fault                  string
 	Hidden                 bool // its part of the cloud does not answer
 	attached               map[string]bool
-	end                    func() // see Cloud.Hypervisor
+	guest                  cloudtest.Guest
+	admitted               []cloudtest.Rule
 }
 
 // newServer is the body of a creation (API of Nova, "Create server"), as far as the handler needs it.
@@ -49,31 +56,35 @@ type newServer struct {
 	} `json:"os:scheduler_hints"`
 }
 
+// image returns the id of the image, and the size of the disk for it.
+func (n newServer) image() (id string, gb int) {
+	s := n.Server
+	if s.Image != nil && *s.Image != "" {
+		return *s.Image, flavorWith(s.Flavor).Disk
+	}
+	if len(s.Disks) == 1 && s.Disks[0].Source == "image" && s.Disks[0].Destination == "volume" && s.Disks[0].Size > 0 {
+		return s.Disks[0].ID, s.Disks[0].Size
+	}
+	return "", 0
+}
+
 // problem returns what Nova does not accept.
 func (n newServer) problem() string {
 	s := n.Server
-	image := ""
-	if s.Image != nil {
-		image = *s.Image
+	if flavorWith(s.Flavor) == nil {
+		return "Flavor " + s.Flavor + " could not be found."
 	}
-	if len(s.Disks) == 1 && s.Disks[0].Source == "image" && s.Disks[0].Destination == "volume" && s.Disks[0].Size > 0 && image == "" {
-		image = s.Disks[0].ID
-	}
-	networks := fmt.Sprint(s.Networks)
+	image, gb := n.image()
 	data, err := base64.StdEncoding.DecodeString(s.UserData)
 	switch {
 	case s.Name == "" || len(s.Name) > 255:
 		return "Invalid input for field/attribute name."
-	case image != imageID:
+	case imageWith(image) == nil:
 		return "Can not find requested image"
-	case s.Flavor != "1":
-		return "Flavor " + s.Flavor + " could not be found."
-	case s.KeyPair != KeyPair:
+	case gb > 0 && gb < imageWith(image)["min_disk"].(int):
+		return "Flavor's disk is smaller than the minimum size specified in image metadata."
+	case s.KeyPair != "" && s.KeyPair != KeyPair:
 		return "Invalid key_name provided."
-	case networks != "auto" && networks != "[map[uuid:"+Network+"]]":
-		return "Network " + networks + " could not be found."
-	case len(s.Groups) != 1 || s.Groups[0].Name != "default":
-		return "Security group not found."
 	case err != nil || len(s.UserData) > 65535 || len(data) == 0:
 		return "Invalid input for field/attribute user_data."
 	case n.Hints.Group != "" && n.Hints.Group != groupID:
@@ -87,17 +98,22 @@ func (n newServer) problem() string {
 	return ""
 }
 
+const (
+	nova   = "/compute/v2.1/"
+	policy = "os_compute_api:"
+)
+
 func (c *Cloud) compute() {
-	const at = "/compute/v2.1/"
-	c.handle("GET "+at+"servers/detail", c.listServers, "marker")
-	c.handle("POST "+at+"servers", c.createServer)
-	c.handle("GET "+at+"servers/{id}", func(r *http.Request) (int, any) {
+	const at = nova
+	c.handle("GET "+at+"servers/detail", policy+"servers:detail", c.listServers, "marker")
+	c.handle("POST "+at+"servers", policy+"servers:create", c.createServer)
+	c.handle("GET "+at+"servers/{id}", policy+"servers:show", func(r *http.Request) (int, any) {
 		if s := c.servers[r.PathValue("id")]; s != nil {
 			return http.StatusOK, map[string]any{"server": c.show(s)}
 		}
 		return notFound("Instance " + r.PathValue("id"))
 	})
-	c.handle("DELETE "+at+"servers/{id}", func(r *http.Request) (int, any) {
+	c.handle("DELETE "+at+"servers/{id}", policy+"servers:delete", func(r *http.Request) (int, any) {
 		s := c.servers[r.PathValue("id")]
 		if s == nil {
 			return notFound("Instance " + r.PathValue("id"))
@@ -105,7 +121,8 @@ func (c *Cloud) compute() {
 		c.end(s)
 		return http.StatusNoContent, nil
 	})
-	c.handle("POST "+at+"servers/{id}/metadata", func(r *http.Request) (int, any) { // it adds to what is there
+	c.handle("POST "+at+"servers/{id}/metadata", policy+"server-metadata:create", func(r *http.Request) (int, any) {
+		// It adds to what is there.
 		s := c.servers[r.PathValue("id")]
 		var in struct{ Metadata map[string]string }
 		if err := json.NewDecoder(r.Body).Decode(&in); s == nil || err != nil {
@@ -115,24 +132,18 @@ func (c *Cloud) compute() {
 		maps.Copy(s.Metadata, in.Metadata)
 		return http.StatusOK, map[string]any{"metadata": s.Metadata}
 	})
-	c.handle("POST "+at+"servers/{id}/action", c.act)
-	c.handle("POST "+at+"servers/{id}/os-volume_attachments", c.attach)
-	c.handle("GET "+at+"flavors/detail", func(*http.Request) (int, any) {
-		return http.StatusOK, map[string]any{"flavors": []any{
-			map[string]any{"id": "2", "name": "large", "vcpus": 8, "ram": 16384, "disk": 80, "swap": 0},
-			map[string]any{"id": "1", "name": Flavor, "vcpus": 2, "ram": 4096, "disk": 20, "swap": 0},
-		}}
-	})
-	c.handle("GET "+at+"os-keypairs/{name}", func(r *http.Request) (int, any) {
+	c.handle("POST "+at+"servers/{id}/action", "", c.act)
+	c.handle("POST "+at+"servers/{id}/os-volume_attachments", policy+"os-volumes-attachments:create", c.attach)
+	c.handle("GET "+at+"os-keypairs/{name}", policy+"os-keypairs:show", func(r *http.Request) (int, any) {
 		if r.PathValue("name") != KeyPair {
 			return notFound("Keypair " + r.PathValue("name"))
 		}
 		return http.StatusOK, map[string]any{"keypair": map[string]any{"name": KeyPair}}
 	})
-	c.handle("GET "+at+"os-server-groups", func(*http.Request) (int, any) {
+	c.handle("GET "+at+"os-server-groups", policy+"os-server-groups:index", func(*http.Request) (int, any) {
 		return http.StatusOK, map[string]any{"server_groups": []any{map[string]any{"id": groupID, "name": Group, "policy": "anti-affinity"}}}
 	})
-	c.handle("GET "+at+"limits", func(*http.Request) (int, any) {
+	c.handle("GET "+at+"limits", policy+"limits", func(*http.Request) (int, any) {
 		n := len(c.servers)
 		return http.StatusOK, map[string]any{"limits": map[string]any{"rate": []any{}, "absolute": map[string]any{
 			"maxTotalInstances": c.quota, "totalInstancesUsed": n, "maxTotalCores": 2 * c.quota, "totalCoresUsed": 2 * n, "maxTotalRAMSize": -1, "totalRAMUsed": 4096 * n,
@@ -161,10 +172,16 @@ func (c *Cloud) listServers(r *http.Request) (int, any) {
 func (c *Cloud) show(s *Server) map[string]any {
 	created := s.Created.UTC().Format("2006-01-02T15:04:05Z")
 	if s.Hidden {
-		return map[string]any{"id": s.ID, "status": "UNKNOWN", "created": created, "tenant_id": projectID}
+		return map[string]any{"id": s.ID, "status": "UNKNOWN", "created": created, "tenant_id": ProjectID}
 	}
-	addresses := []any{}
+	s.notice()
+	addresses, groups := []any{}, []any{}
 	if s.Status != "BUILD" {
+		for _, id := range s.Groups {
+			if g := c.groups[id]; g != nil {
+				groups = append(groups, map[string]any{"name": g.Name})
+			}
+		}
 		addresses = append(addresses, map[string]any{"addr": s.IP, "version": 4, "OS-EXT-IPS:type": "fixed"})
 	}
 	for _, a := range sorted(c.floating) {
@@ -174,8 +191,8 @@ func (c *Cloud) show(s *Server) map[string]any {
 	}
 	shown := map[string]any{
 		"id": s.ID, "name": s.Name, "status": s.Status, "created": created, "metadata": s.Metadata, "addresses": map[string]any{"private": addresses},
-		"accessIPv4": "", "OS-EXT-STS:task_state": nil, "key_name": KeyPair, "image": map[string]any{"id": imageID},
-		"flavor": map[string]any{"original_name": s.Flavor, "vcpus": 2}, "security_groups": []any{map[string]any{"name": s.SecurityGroup}},
+		"accessIPv4": "", "OS-EXT-STS:task_state": nil, "key_name": KeyPair, "image": map[string]any{"id": s.Image},
+		"flavor": map[string]any{"original_name": s.Flavor, "vcpus": 2}, "security_groups": groups,
 	}
 	if s.Task != "" {
 		shown["OS-EXT-STS:task_state"] = s.Task
@@ -194,14 +211,29 @@ func (c *Cloud) createServer(r *http.Request) (int, any) {
 	if problem := n.problem(); problem != "" {
 		return badRequest("%s", problem)
 	}
+	image, gb := n.image()
+	if gb == 0 {
+		text := "Only volume-backed servers are allowed for flavors with zero disk."
+		return 0, &Refusal{Status: http.StatusForbidden, Kind: "forbidden", Text: text}
+	}
+	if len(n.Server.Disks) > 0 {
+		c.rights[policy+"servers:create:attach_volume"], c.rights["volume:create_from_image"] = true, true
+	}
 	if len(c.servers) >= c.quota {
 		text := fmt.Sprintf("Quota exceeded for instances: Requested 1, but already used %d of %d instances", len(c.servers), c.quota)
 		return 0, &Refusal{Status: http.StatusForbidden, Kind: "forbidden", Text: text}
 	}
 	data, _ := base64.StdEncoding.DecodeString(n.Server.UserData) // it was checked
+	if c.Hypervisor == nil && cloudtest.IsDialed(data) {
+		return badRequest("%s", cloudtest.NoHypervisor)
+	}
 	s := &Server{
 		ID: newID(), Name: n.Server.Name, Status: "BUILD", Task: "spawning", Metadata: n.Server.Metadata, Created: time.Now(), UserData: string(data),
-		Port: newID(), IP: fmt.Sprintf("10.0.%d.%d", c.clock/250%250, c.clock%250+2), Flavor: Flavor, SecurityGroup: "default", attached: map[string]bool{},
+		Port: newID(), IP: fmt.Sprintf("10.0.%d.%d", c.clock/250%250, c.clock%250+2), attached: map[string]bool{},
+		Flavor: flavorWith(n.Server.Flavor).Name, Image: image,
+	}
+	if _, no := c.plug(s, n); no != nil {
+		return 0, no
 	}
 	c.build(s)
 	if c.repeat {
@@ -212,16 +244,52 @@ func (c *Cloud) createServer(r *http.Request) (int, any) {
 	return http.StatusAccepted, map[string]any{"server": map[string]any{"id": s.ID, "adminPass": "zPnp2GseTqG4"}}
 }
 
+// plug gives a server its network and its groups, or returns a refusal (nova/network/neutron.py, validate_networks).
+func (c *Cloud) plug(s *Server, n newServer) (int, any) {
+	c.rights[policy+"servers:create:attach_network"] = true
+	usable := slices.DeleteFunc(sorted(c.networks), func(o *Net) bool {
+		wanted := fmt.Sprint(n.Server.Networks)
+		return o.External && !o.Shared || wanted != "auto" && wanted != "[map[uuid:"+o.ID+"]]"
+	})
+	switch {
+	case len(usable) == 0:
+		return badRequest("Network %v could not be found.", n.Server.Networks)
+	case len(usable) > 1:
+		text := "Multiple possible networks found, use a Network ID to be more specific."
+		return 0, &Refusal{Status: http.StatusConflict, Kind: "conflictingRequest", Text: text}
+	case usable[0].subnet == "":
+		return badRequest("Network %s requires a subnet in order to boot instances on.", usable[0].ID)
+	}
+	s.Network = usable[0].ID
+	for _, wanted := range n.Server.Groups {
+		g := c.groupNamed(wanted.Name)
+		if g == nil {
+			return badRequest("Security group %s not found.", wanted.Name)
+		}
+		s.Groups = append(s.Groups, g.ID)
+	}
+	return 0, nil
+}
+
 func (c *Cloud) build(s *Server) {
 	c.servers[s.ID] = s
 	if c.Hypervisor != nil {
-		s.IP, s.end = c.Hypervisor(s.UserData)
+		c.boot(s)
+		return
 	}
 	c.after(3, func() {
 		if s.Task == "spawning" {
-			s.Status, s.Task = "ACTIVE", ""
+			c.activate(s)
 		}
 	})
+}
+
+// activate ends the build of a server. That fails if its network or a group has been deleted meanwhile.
+func (c *Cloud) activate(s *Server) {
+	s.Status, s.Task = "ACTIVE", ""
+	if c.networks[s.Network] == nil || slices.ContainsFunc(s.Groups, func(id string) bool { return c.groups[id] == nil }) {
+		s.Status, s.Fault = "ERROR", "Failed to allocate the network(s), not rescheduling."
+	}
 }
 
 // end deletes a server after a while, with what belongs to it.
@@ -229,15 +297,14 @@ func (c *Cloud) end(s *Server) {
 	s.Task = "deleting"
 	c.after(3, func() {
 		delete(c.servers, s.ID)
-		if s.end != nil {
-			s.end()
-		}
+		c.removeGuest(s)
 		for _, a := range c.floating {
 			if a.Port == s.Port {
 				a.Port, a.known = "", false
 			}
 		}
 		for id, deleted := range s.attached {
+			c.rights["volume:attachment_delete"] = true
 			c.volumes[id].Status, c.volumes[id].Server = "available", ""
 			if deleted {
 				delete(c.volumes, id)
@@ -258,7 +325,15 @@ func (c *Cloud) act(r *http.Request) (int, any) {
 	if !c.read(r, &action) || len(action) != 1 {
 		return badRequest("There is no such action")
 	}
+	policies := map[string]string{
+		"os-start": "servers:start", "unpause": "os-pause-server:unpause", "resume": "os-suspend-server:resume",
+		"unshelve": "os-shelve:unshelve", "forceDelete": "os-deferred-delete:force",
+		"os-getConsoleOutput": "os-console-output",
+	}
 	for name := range action {
+		if c.rights[policy+policies[name]] = true; name == "os-getConsoleOutput" {
+			return s.console(action[name])
+		}
 		if !slices.Contains(from[name], s.Status) || s.Task != "" {
 			text := fmt.Sprintf("Cannot '%s' instance %s while it is in vm_state %s", name, s.ID, s.Status)
 			return 0, &Refusal{Status: http.StatusConflict, Kind: "conflictingRequest", Text: text}
@@ -268,9 +343,28 @@ func (c *Cloud) act(r *http.Request) (int, any) {
 			return http.StatusAccepted, nil
 		}
 	}
-	s.Task = "powering-on"
+	if s.Task = "powering-on"; s.guest != nil && !s.guest.Running() {
+		c.report(s.guest.Start(false))
+	}
 	c.after(2, func() { s.Status, s.Task = "ACTIVE", "" })
 	return http.StatusAccepted, nil
+}
+
+// console returns the last lines that a server has printed.
+func (s *Server) console(options any) (int, any) {
+	if s.Status == "BUILD" {
+		return 0, &Refusal{Status: http.StatusConflict, Kind: "conflictingRequest", Text: "Instance is not ready"}
+	}
+	text := s.Console
+	if s.guest != nil {
+		text = s.guest.Console()
+	}
+	lines := strings.Split(text, "\n")
+	given, _ := options.(map[string]any)
+	if length, limited := given["length"].(float64); limited {
+		lines = lines[max(0, len(lines)-int(length)):]
+	}
+	return http.StatusOK, map[string]any{"output": strings.Join(lines, "\n")}
 }
 
 func (c *Cloud) attach(r *http.Request) (int, any) {
@@ -284,6 +378,9 @@ func (c *Cloud) attach(r *http.Request) (int, any) {
 	s := c.servers[r.PathValue("id")]
 	if !c.read(r, &n) || s == nil {
 		return notFound("Instance " + r.PathValue("id"))
+	}
+	for _, right := range []string{"get", "attachment_create", "attachment_update", "attachment_complete"} {
+		c.rights["volume:"+right] = true // Nova asks Cinder with the token of the user
 	}
 	v := c.volumes[n.Attachment.Volume]
 	if v == nil {

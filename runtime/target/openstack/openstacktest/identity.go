@@ -2,6 +2,7 @@ package openstacktest
 
 import (
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"time"
 )
@@ -30,6 +31,7 @@ type login struct {
 		} `json:"identity"`
 		Scope *struct {
 			Project struct {
+				ID     string `json:"id"`
 				Name   string `json:"name"`
 				Domain domain `json:"domain"`
 			} `json:"project"`
@@ -45,7 +47,26 @@ func (l login) valid() bool {
 		return l.Auth.Identity.Credential.ID == Credential && l.Auth.Identity.Credential.Secret == Password && l.Auth.Scope == nil
 	}
 	u, s := l.Auth.Identity.Password.User, l.Auth.Scope
-	return u.Name == User && u.Password == Password && u.Domain.Name == "Default" && s != nil && s.Project.Name == Project && s.Project.Domain.Name == "Default"
+	return u.Name == User && u.Password == Password && u.Domain.Name == "Default" && s != nil &&
+		(s.Project.ID == ProjectID || s.Project.Name == Project && s.Project.Domain.Name == "Default")
+}
+
+// ExpireTokens lets each token expire after some requests. It is for a client that sends one request at a time: the
+// requests of others could use up a new token before the refused one is repeated, which the hour of a real token rules out.
+func (c *Cloud) ExpireTokens(uses int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.tokenUses = uses
+}
+
+// useToken reports whether a token is valid, and counts its use.
+func (c *Cloud) useToken(token string) bool {
+	used, known := c.tokens[token]
+	if !known || c.tokenUses > 0 && used >= c.tokenUses {
+		return false
+	}
+	c.tokens[token]++
+	return true
 }
 
 func (c *Cloud) identity() {
@@ -56,7 +77,7 @@ func (c *Cloud) identity() {
 			return
 		}
 		token := newID()
-		c.tokens[token] = c.clock + tokenLife
+		c.tokens[token] = 0
 		w.Header().Set("X-Subject-Token", token)
 		w.WriteHeader(http.StatusCreated)
 		service := func(kind, path string) map[string]any {
@@ -72,11 +93,31 @@ func (c *Cloud) identity() {
 		}
 		_ = json.NewEncoder(w).Encode(map[string]any{"token": map[string]any{
 			"methods": l.Auth.Identity.Methods, "expires_at": time.Now().Add(time.Hour).UTC().Format("2006-01-02T15:04:05.000000Z"),
-			"project": map[string]any{"id": projectID, "name": Project, "domain": map[string]any{"id": "default", "name": "Default"}},
+			"project": map[string]any{
+				"id": ProjectID, "name": Project, "domain": map[string]any{"id": "default", "name": "Default"},
+			},
+			"roles": []any{map[string]any{"name": "member"}},
 			"catalog": []any{
-				service("compute", "/compute/v2.1"), service("network", "/networking"), service("volumev3", "/volume/v3/"+projectID),
-				service("image", "/image"), service("object-store", "/object/v1/AUTH_"+projectID),
+				service("compute", "/compute/v2.1"), service("network", "/networking"),
+				service("volumev3", "/volume/v3/"+ProjectID),
+				service("image", "/image"), service("object-store", "/object/v1/AUTH_"+ProjectID),
 			},
 		}})
 	})
+}
+
+// CloudsYAML returns a clouds.yaml in which the cloud has a name. It has the fields that the dashboard writes for an
+// application credential.
+func (c *Cloud) CloudsYAML(name string) string {
+	return fmt.Sprintf(`clouds:
+  %s:
+    auth:
+      auth_url: %s
+      application_credential_id: %q
+      application_credential_secret: %q
+    region_name: %q
+    interface: public
+    identity_api_version: 3
+    auth_type: v3applicationcredential
+`, name, c.URL, Credential, Password, Region)
 }

@@ -27,8 +27,8 @@ func (v *volume) show() map[string]any {
 }
 
 func (c *Cloud) storage() {
-	const at = "/volume/v3/" + projectID + "/"
-	c.handle("GET "+at+"volumes/detail", func(r *http.Request) (int, any) {
+	const at = "/volume/v3/" + ProjectID + "/"
+	c.handle("GET "+at+"volumes/detail", "volume:get_all", func(r *http.Request) (int, any) {
 		all, with := []any{}, map[string]string{}
 		if text := r.URL.Query().Get("metadata"); text != "" { // it is written as in Python
 			if err := json.Unmarshal([]byte(strings.ReplaceAll(text, "'", `"`)), &with); err != nil {
@@ -46,8 +46,8 @@ func (c *Cloud) storage() {
 		}
 		return http.StatusOK, map[string]any{"volumes": all}
 	}, "name", "metadata")
-	c.handle("POST "+at+"volumes", c.createVolume)
-	c.handle("DELETE "+at+"volumes/{id}", func(r *http.Request) (int, any) {
+	c.handle("POST "+at+"volumes", "volume:create", c.createVolume)
+	c.handle("DELETE "+at+"volumes/{id}", "volume:get volume:delete", func(r *http.Request) (int, any) {
 		v := c.volumes[r.PathValue("id")]
 		if v == nil {
 			return notFound("Volume " + r.PathValue("id"))
@@ -59,21 +59,15 @@ func (c *Cloud) storage() {
 		c.after(2, func() { delete(c.volumes, v.ID) })
 		return http.StatusAccepted, nil
 	})
-	c.handle("GET "+at+"limits", func(*http.Request) (int, any) {
+	c.handle("GET "+at+"limits", "limits_extension:used_limits", func(*http.Request) (int, any) {
 		return http.StatusOK, map[string]any{"limits": map[string]any{"rate": []any{}, "absolute": map[string]any{
 			"maxTotalVolumes": c.quota, "totalVolumesUsed": len(c.volumes), "maxTotalVolumeGigabytes": 1000, "totalGigabytesUsed": 5 * len(c.volumes),
 		}}}
 	})
-	c.handle("GET /image/{$}", func(*http.Request) (int, any) {
-		return http.StatusMultipleChoices, map[string]any{"versions": []any{map[string]any{"id": "v2.9", "status": "CURRENT"}}}
-	})
-	c.handle("GET /image/v2/images", func(*http.Request) (int, any) {
-		return http.StatusOK, map[string]any{"images": []any{map[string]any{"id": imageID, "name": Image, "status": "active"}}}
-	}, "status", "limit")
-	c.handle("GET /image/v2/images/{id}", func(*http.Request) (int, any) {
-		return http.StatusOK, map[string]any{"id": imageID, "name": Image, "status": "active"}
-	})
-	c.handle("PUT /object/v1/AUTH_"+projectID+"/{name}", func(r *http.Request) (int, any) {
+	c.handle("GET "+at+"types", "volume_extension:type_get_all", func(*http.Request) (int, any) {
+		return http.StatusOK, map[string]any{"volume_types": []any{map[string]any{"id": newID(), "name": "ssd"}}}
+	}, "is_public")
+	c.handle("PUT /object/v1/AUTH_"+ProjectID+"/{name}", "", func(r *http.Request) (int, any) {
 		c.stores[r.PathValue("name")] = true
 		return http.StatusCreated, nil
 	})
@@ -90,6 +84,9 @@ func (c *Cloud) createVolume(r *http.Request) (int, any) {
 	}
 	if !c.read(r, &n) || n.Volume.Size < 1 {
 		return badRequest("Invalid input for field/attribute size.")
+	}
+	if n.Volume.Type != "" && n.Volume.Type != "ssd" {
+		return notFound("Volume type with name " + n.Volume.Type)
 	}
 	if len(c.volumes) >= c.quota {
 		text := "VolumeLimitExceeded: Maximum number of volumes allowed exceeded for quota 'volumes'."

@@ -1,0 +1,109 @@
+package openstack
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/gophercloud/gophercloud/v2/openstack/compute/v2/servers"
+	"github.com/gophercloud/gophercloud/v2/openstack/networking/v2/extensions/layer3/floatingips"
+	"github.com/gophercloud/gophercloud/v2/openstack/networking/v2/ports"
+
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// floating returns the floating addresses of the project; none in a cloud without routers. An administrator would see
+// those of all projects.
+func (p *project) floating(ctx context.Context) ([]floatingips.FloatingIP, error) {
+	c, err := p.networking()
+	if err != nil {
+		return nil, err
+	}
+	all, err := list(ctx, floatingips.List(c, floatingips.ListOpts{ProjectID: p.id}), floatingips.ExtractFloatingIPs)
+	foreign := func(a floatingips.FloatingIP) bool { return p.id != "" && a.ProjectID != p.id }
+	return slices.DeleteFunc(all, foreign), gone(err)
+}
+
+// isFree reports whether a machine may take an address of a pool.
+func isFree(a floatingips.FloatingIP, pool string, k target.Key) bool {
+	return a.FloatingNetworkID == pool && a.PortID == "" &&
+		(!strings.HasPrefix(a.Description, allocated) || isFor(a.Description, k))
+}
+
+func noAddress(pool string) *target.Error {
+	return &target.Error{
+		Class: target.Quota, Err: fmt.Errorf("no address of the pool %s is free", pool),
+		Advice: "allocate one, or set " + keyAllocate + " = true",
+	}
+}
+
+// poolOf returns the external network of the floating addresses of a target; it has no id if there is none.
+func (p *project) poolOf(ctx context.Context, s settings) (resource, error) {
+	if s.pool == "" {
+		l, err := p.layout(ctx, s)
+		return l.pool, err
+	}
+	all, err := p.resources(ctx, ofNetworks)
+	if err != nil {
+		return resource{}, err
+	}
+	return named(external(all), keyPool, s.pool, resource.names)
+}
+
+// associate gives a server a floating address.
+func (p *project) associate(
+	ctx context.Context, s settings, spec target.Spec, server servers.Server,
+) (ready bool, err error) {
+	if floating, _ := addresses(server); floating != "" {
+		return true, p.admitMembers(ctx, s, spec.Key, false)
+	}
+	if s.pool == "" && !(s.ssh && s.allocate) {
+		return true, nil
+	}
+	c, err := p.networking()
+	if err != nil {
+		return false, err
+	}
+	pool, err := p.poolOf(ctx, s)
+	if err != nil || pool.ID == "" {
+		return err == nil, err
+	}
+	ends, err := p.ports(ctx, ports.ListOpts{DeviceID: server.ID})
+	if err != nil || len(ends) == 0 {
+		return false, err
+	}
+	port := ends[0].ID
+	all, err := p.floating(ctx)
+	if err != nil || slices.ContainsFunc(all, func(a floatingips.FloatingIP) bool { return a.PortID == port }) {
+		return false, err // Nova knows it soon
+	}
+	for _, a := range all {
+		// A deployment that makes what it needs leaves the addresses alone that the user has reserved.
+		if !isFree(a, pool.ID, spec.Key) || s.ssh && s.allocate && !isFor(a.Description, spec.Key) {
+			continue
+		}
+		o := floatingips.UpdateOpts{PortID: &port}
+		if a.RevisionNumber > 0 { // Neutron would take the address from another machine that got it meanwhile
+			o.RevisionNumber = &a.RevisionNumber
+		}
+		return false, late(floatingips.Update(ctx, c, a.ID, o).Err)
+	}
+	if !s.allocate {
+		return false, noAddress(pool.Name)
+	}
+	o := floatingips.CreateOpts{FloatingNetworkID: pool.ID, PortID: port, Description: describe(spec.Key, spec.Origin)}
+	return false, floatingips.Create(ctx, c, o).Err
+}
+
+// release deletes the addresses that were allocated for a machine; only one of them unless id is "".
+func (p *project) release(ctx context.Context, k target.Key, id string) error {
+	all, err := p.floating(ctx)
+	for _, a := range all {
+		if isFor(a.Description, k) && (id == "" || id == a.ID) {
+			err = errors.Join(err, p.delete(ctx, "floatingips", a.ID))
+		}
+	}
+	return err
+}

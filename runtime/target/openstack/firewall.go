@@ -1,0 +1,230 @@
+package openstack
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/gophercloud/gophercloud/v2/openstack/compute/v2/servers"
+	"github.com/gophercloud/gophercloud/v2/openstack/networking/v2/ports"
+
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// A machine is in two groups of its deployment. That of the members lets them reach each other. The other opens ports
+// to the outside. Machines with the same ports and sources share it, because a project may have only ten groups by
+// default. Its name ends with the fingerprint of its rules, so other rules mean another group.
+
+func membersName(machine target.Key) string { return sharedKey(machine).Name(48) + "-members" }
+
+func outsideName(machine target.Key, rules []rule) string {
+	return sharedKey(machine).Name(48) + "-open-" + fingerprint(rules)
+}
+
+// publicMember is the description of a rule that lets the floating address of a member in.
+const publicMember = allocated + "member"
+
+// makeGroups creates what is missing of the groups of a machine, corrects their rules, and returns their ids. existing
+// are the groups of the project.
+func (p *project) makeGroups(ctx context.Context, s settings, spec target.Spec, existing []resource) ([]string, error) {
+	filled := func(g resource) bool { return incoming(rulesOf(g)) != "" }
+	inner, err := p.ensure(ctx, ofGroups, existing, spec, membersName(spec.Key), map[string]any{}, filled)
+	if err != nil {
+		return nil, err
+	}
+	wanted := []rule{
+		{Direction: ingress, Family: ipv4, Group: inner.ID},
+		{Direction: egress, Family: ipv4, Prefix: anywhere}, // an operator can take it from the defaults
+	}
+	if err := p.setRules(ctx, inner, "", wanted); err != nil {
+		return nil, err
+	}
+	wanted = outsideRules(s.firewall)
+	outer, err := p.ensure(ctx, ofGroups, existing, spec, outsideName(spec.Key, wanted), map[string]any{}, filled)
+	if err != nil {
+		return nil, err
+	}
+	return []string{inner.ID, outer.ID}, p.setRules(ctx, outer, "", wanted)
+}
+
+// setRules adds the wanted rules to a group, and deletes the other incoming ones. With the description publicMember it
+// changes only such rules; otherwise it leaves these alone.
+func (p *project) setRules(ctx context.Context, group resource, description string, wanted []rule) error {
+	c, err := p.networking()
+	if err != nil {
+		return err
+	}
+	for _, r := range group.Rules {
+		ours := r.Direction == ingress && (r.Description == publicMember) == (description == publicMember)
+		if ours && !slices.Contains(wanted, r.normal()) {
+			if err := p.delete(ctx, "security-group-rules", r.ID); err != nil {
+				return err
+			}
+		}
+	}
+	type newRule struct {
+		rule
+		In          string `json:"security_group_id"`
+		Description string `json:"description,omitempty"`
+	}
+	var added []newRule
+	for _, r := range wanted {
+		if !slices.Contains(rulesOf(group), r) {
+			added = append(added, newRule{r, group.ID, description})
+		}
+	}
+	if added == nil {
+		return nil
+	}
+	body := map[string]any{"security_group_rules": added}
+	if _, err := c.Post(ctx, c.ServiceURL("security-group-rules"), body, nil, nil); err != nil {
+		return fmt.Errorf("add rules to the security group: %w", err)
+	}
+	return nil
+}
+
+// admitMembers lets the floating addresses of a deployment in, once one of its machines announces its public address.
+// Connections to that come from floating addresses, which a rule that names a group does not match. The address of a
+// machine that is leaving is taken out.
+func (p *project) admitMembers(ctx context.Context, s settings, machine target.Key, leaving bool) error {
+	if !s.ownsGroups() {
+		return nil
+	}
+	k := sharedKey(machine)
+	unlock, err := lock(ctx, k)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	groups, err := p.resources(ctx, ofGroups)
+	groups = slices.DeleteFunc(p.own(groups, k), func(g resource) bool {
+		begun := slices.ContainsFunc(g.Rules, func(r storedRule) bool { return r.Description == publicMember })
+		return g.Name != membersName(machine) || !begun && !s.public
+	})
+	if err != nil || len(groups) == 0 {
+		return err
+	}
+	all, err := p.floating(ctx)
+	if err != nil {
+		return err
+	}
+	ends, err := p.ports(ctx, ports.ListOpts{ProjectID: p.id})
+	if err != nil {
+		return err
+	}
+	var wanted []rule
+	for _, a := range all {
+		inside := func(end ports.Port) bool {
+			return end.ID == a.PortID && slices.Contains(end.SecurityGroups, groups[0].ID)
+		}
+		if slices.ContainsFunc(ends, inside) && !(leaving && isFor(a.Description, machine)) {
+			wanted = append(wanted, rule{Direction: ingress, Family: ipv4, Prefix: a.FloatingIP + "/32"})
+		}
+	}
+	return p.setRules(ctx, groups[0], publicMember, wanted)
+}
+
+// protect moves a server into the groups that its target asks for now. Groups of the user stay as they are.
+func (p *project) protect(ctx context.Context, s settings, spec target.Spec, server servers.Server) error {
+	c, err := p.networking()
+	if err != nil {
+		return err
+	}
+	k := sharedKey(spec.Key)
+	unlock, err := lock(ctx, k)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	groups, err := p.resources(ctx, ofGroups)
+	if err != nil {
+		return err
+	}
+	wanted, err := p.makeGroups(ctx, s, spec, groups)
+	if err != nil {
+		return err
+	}
+	ends, err := p.ports(ctx, ports.ListOpts{DeviceID: server.ID})
+	if err != nil {
+		return err
+	}
+	if len(ends) == 0 && machine(spec.Key, server).Phase == target.Creating {
+		return &target.Error{Class: target.Conflict, Retry: true, Err: errors.New("it has no network port yet")}
+	}
+	stale := slices.DeleteFunc(p.own(groups, k), func(g resource) bool { return slices.Contains(wanted, g.ID) })
+	for _, end := range ends {
+		next := slices.DeleteFunc(slices.Concat(end.SecurityGroups, wanted), func(id string) bool {
+			return slices.ContainsFunc(stale, func(g resource) bool { return g.ID == id })
+		})
+		next = slices.Compact(slices.Sorted(slices.Values(next)))
+		if !slices.Equal(next, slices.Sorted(slices.Values(end.SecurityGroups))) {
+			if err := ports.Update(ctx, c, end.ID, ports.UpdateOpts{SecurityGroups: &next}).Err; err != nil {
+				return err
+			}
+		}
+	}
+	return p.prune(ctx, k, stale)
+}
+
+// prune deletes those of some groups that no port uses. It does nothing while a server of the deployment is being
+// created, because that has no port yet. The caller holds the lock.
+func (p *project) prune(ctx context.Context, shared target.Key, groups []resource) error {
+	if len(groups) == 0 || isCreating(shared) {
+		return nil
+	}
+	all, err := p.servers(ctx)
+	building := func(s servers.Server) bool { return s.Status == "BUILD" }
+	if err != nil || slices.ContainsFunc(members(all, shared), building) {
+		return err
+	}
+	for _, g := range groups {
+		if !slices.ContainsFunc(all, func(s servers.Server) bool { return slices.Contains(groupNames(s), g.Name) }) {
+			err = errors.Join(err, unlessUsed(p.delete(ctx, ofGroups, g.ID)))
+		}
+	}
+	return err
+}
+
+// groupNames returns the names of the groups of a server. Nova does not show their ids.
+func groupNames(s servers.Server) (names []string) {
+	for _, g := range s.SecurityGroups {
+		name, _ := g["name"].(string)
+		names = append(names, name)
+	}
+	return names
+}
+
+// compareGroups returns how the groups of a server differ from those that it got.
+func (p *project) compareGroups(
+	ctx context.Context, s settings, k target.Key, server servers.Server,
+) ([]target.Difference, error) {
+	has, want := groupNames(server), s.securityGroup
+	if s.ownsGroups() {
+		want = membersName(k)
+	} else if slices.Contains(has, want) {
+		return nil, nil
+	}
+	groups, err := p.resources(ctx, ofGroups)
+	if g, err := named(groups, keySecurityGroup, want, resource.names); err == nil {
+		want = g.Name
+	}
+	if !slices.Contains(has, want) {
+		return []target.Difference{{What: "security group", Want: want, Has: strings.Join(has, ", ")}}, nil
+	}
+	if !s.ownsGroups() || err != nil {
+		return nil, err
+	}
+	var open []rule
+	intact := false
+	for _, g := range p.own(groups, sharedKey(k)) {
+		if g.Name != want && slices.Contains(has, g.Name) {
+			open, intact = rulesOf(g), g.Name == outsideName(k, rulesOf(g))
+		}
+	}
+	if intact {
+		return nil, nil
+	}
+	return []target.Difference{{What: "firewall", Want: incoming(outsideRules(s.firewall)), Has: incoming(open)}}, nil
+}

@@ -1,0 +1,135 @@
+package openstacktest
+
+import (
+	"fmt"
+	"net/http"
+	"slices"
+)
+
+// address is a floating address of Neutron.
+type address struct {
+	ID, IP, Pool, Port, Description string
+	Revision                        int
+	known                           bool // to Nova
+}
+
+func (a *address) show() map[string]any {
+	return map[string]any{
+		"id": a.ID, "floating_ip_address": a.IP, "floating_network_id": a.Pool, "port_id": orNull(a.Port),
+		"description": a.Description, "project_id": ProjectID, "revision_number": a.Revision,
+		"created_at": "2026-01-02T03:04:05Z", "updated_at": "2026-01-02T03:04:05Z",
+	}
+}
+
+// AddAddress adds an address of the pool to the project.
+func (c *Cloud) AddAddress() string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.newAddress(poolID).IP
+}
+
+// FloatingAddress returns the address of the server of an instance such as /vm; "" if it has none.
+func (c *Cloud) FloatingAddress(instance string) string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, a := range c.floating {
+		if s := c.serverAt(a.Port); s != nil && s.Metadata["rbc.scope"] == instance {
+			return a.IP
+		}
+	}
+	return ""
+}
+
+func (c *Cloud) newAddress(pool string) *address {
+	a := &address{ID: newID(), Pool: pool, Revision: 1}
+	taken := func(o *address) bool { return o.IP == a.IP }
+	for n := len(c.floating) + 1; a.IP == "" || slices.ContainsFunc(sorted(c.floating), taken); n++ {
+		a.IP = fmt.Sprintf("203.0.113.%d", n)
+	}
+	c.floating[a.ID] = a
+	return a
+}
+
+func (c *Cloud) serveAddresses() {
+	c.handle("GET "+neutron+"floatingips", "get_floatingip", c.routed(func(*http.Request) (int, any) {
+		return http.StatusOK, map[string]any{"floatingips": shown(c.floating, (*address).show)}
+	}), "project_id")
+	c.handle("POST "+neutron+"floatingips", "create_floatingip", c.routed(c.allocate))
+	c.handle("PUT "+neutron+"floatingips/{id}", "update_floatingip", c.associate)
+	c.handle("DELETE "+neutron+"floatingips/{id}", "delete_floatingip", func(r *http.Request) (int, any) {
+		if c.floating[r.PathValue("id")] == nil {
+			return refusal(http.StatusNotFound, "FloatingIPNotFound", "Floating IP could not be found")
+		}
+		delete(c.floating, r.PathValue("id"))
+		return http.StatusNoContent, nil
+	})
+}
+
+// reaches reports whether a router connects the server of a port with a pool.
+func (c *Cloud) reaches(port, pool string) bool {
+	s := c.serverAt(port)
+	return s != nil && slices.ContainsFunc(sorted(c.routers), func(r *router) bool {
+		return r.Gateway == pool && r.Interfaces[s.Network] != ""
+	})
+}
+
+func unreachable(pool string) (int, any) {
+	return refusal(http.StatusNotFound, "ExternalGatewayForFloatingIPNotFound",
+		"External network "+pool+" is not reachable from subnet of the port.")
+}
+
+func (c *Cloud) allocate(r *http.Request) (int, any) {
+	var n struct {
+		Address struct {
+			Pool        string `json:"floating_network_id"`
+			Port        string `json:"port_id"`
+			Description string `json:"description"`
+		} `json:"floatingip"`
+	}
+	switch {
+	case !c.read(r, &n) || tooLong(n.Address.Description):
+		return badRequest("Invalid input for operation")
+	case c.serverAt(n.Address.Port) == nil:
+		return refusal(http.StatusNotFound, "PortNotFound", "Port could not be found.")
+	case !c.reaches(n.Address.Port, n.Address.Pool):
+		return unreachable(n.Address.Pool)
+	case slices.ContainsFunc(sorted(c.floating), func(a *address) bool { return a.Port == n.Address.Port }):
+		return refusal(http.StatusConflict, "FloatingIPPortAlreadyAssociated", "The port has an address")
+	case c.full("floatingip", 1):
+		return overQuota("floatingip")
+	}
+	a := c.newAddress(n.Address.Pool)
+	a.Description = n.Address.Description
+	c.connect(a, n.Address.Port)
+	return http.StatusCreated, map[string]any{"floatingip": a.show()}
+}
+
+func (c *Cloud) associate(r *http.Request) (int, any) {
+	var n struct {
+		Address struct {
+			Port string `json:"port_id"`
+		} `json:"floatingip"`
+	}
+	a := c.floating[r.PathValue("id")]
+	switch {
+	case !c.read(r, &n) || a == nil:
+		return notFound("Floating IP")
+	case r.Header.Get("If-Match") != fmt.Sprintf("revision_number=%d", a.Revision):
+		return refusal(http.StatusPreconditionFailed, "RevisionNumberConstraintFailed", "Constrained to another revision")
+	case !c.reaches(n.Address.Port, a.Pool):
+		return unreachable(a.Pool)
+	}
+	c.connect(a, n.Address.Port)
+	return http.StatusOK, map[string]any{"floatingip": a.show()}
+}
+
+// connect gives an address to a port. Nova hears of it later. A guest has only one public address.
+func (c *Cloud) connect(a *address, port string) {
+	if guest := c.serverAt(port).guest; guest != nil {
+		_, public := guest.Addresses()
+		a.IP = public.String()
+	}
+	a.Port, a.known = port, false
+	a.Revision++
+	c.after(2, func() { a.known = true })
+}

@@ -1,0 +1,84 @@
+package openstacktest
+
+import (
+	"net/netip"
+	"slices"
+
+	"github.com/roboconf/workbench/runtime/target/cloud/cloudtest"
+)
+
+// boot starts the guest of a server without holding the lock, because that takes seconds.
+func (c *Cloud) boot(s *Server) {
+	data := []byte(s.UserData)
+	c.booting.Go(func() {
+		guest, err := c.Hypervisor.Boot(data)
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		if err != nil {
+			s.Status, s.Task, s.Fault = "ERROR", "", err.Error()
+			return
+		}
+		if s.guest = guest; s.Task != "spawning" {
+			c.removeGuest(s)
+			return
+		}
+		private, public := guest.Addresses()
+		if s.IP = private.String(); c.networks[s.Network].Shared { // a provider network translates nothing
+			s.IP = public.String()
+		}
+		c.activate(s)
+		c.admit()
+	})
+}
+
+func (c *Cloud) removeGuest(s *Server) {
+	if s.guest != nil {
+		c.report(s.guest.Remove())
+		s.guest = nil
+	}
+}
+
+func (c *Cloud) report(err error) {
+	if err != nil {
+		c.t.Errorf("a guest of the cloud: %v", err)
+	}
+}
+
+// admit gives the guests the rules of their groups.
+func (c *Cloud) admit() {
+	for _, s := range c.servers {
+		if s.guest == nil {
+			continue
+		}
+		var rules []cloudtest.Rule
+		for _, r := range c.incoming(s) {
+			for _, from := range c.sources(r, s.Network) {
+				rules = append(rules, cloudtest.Rule{From: from, Protocol: r.Protocol, First: r.First, Last: r.Last})
+			}
+		}
+		if !slices.Equal(rules, s.admitted) {
+			s.admitted = rules
+			c.report(s.guest.Admit(rules))
+		}
+	}
+}
+
+// sources returns the addresses that a rule lets into a network.
+func (c *Cloud) sources(r Rule, network string) (all []netip.Prefix) {
+	if r.Remote == "" {
+		return []netip.Prefix{netip.MustParsePrefix(r.source())}
+	}
+	for _, member := range sorted(c.servers) {
+		if member.guest != nil && member.Network == network && slices.Contains(member.Groups, r.Remote) {
+			all = append(all, netip.PrefixFrom(netip.MustParseAddr(member.IP), 32))
+		}
+	}
+	return all
+}
+
+// notice shows a guest that has powered off as Nova does (nova/compute/manager.py, _sync_instance_power_state).
+func (s *Server) notice() {
+	if s.guest != nil && s.Status == "ACTIVE" && s.Task == "" && !s.guest.Running() {
+		s.Status = "SHUTOFF"
+	}
+}

@@ -1,0 +1,383 @@
+package openstacktest
+
+import (
+	"maps"
+	"net/http"
+	"net/netip"
+	"slices"
+	"time"
+	"unicode/utf8"
+)
+
+const neutron = "/networking/v2.0/"
+
+// resource has what networks, routers and groups have in common.
+type resource struct {
+	ID, Name, Description string
+	created               time.Time
+	given                 bool // by the operator or the user, before the test
+}
+
+// newResource is that part of the body of a creation.
+type newResource struct {
+	Name        string `json:"name"`
+	Description string `json:"description"`
+}
+
+func (n newResource) create() resource {
+	return resource{ID: newID(), Name: n.Name, Description: n.Description, created: time.Now()}
+}
+
+func (r resource) show(more map[string]any) map[string]any {
+	all := map[string]any{
+		"id": r.ID, "name": r.Name, "description": r.Description, "project_id": ProjectID,
+		"created_at": r.created.UTC().Format("2006-01-02T15:04:05Z"),
+	}
+	maps.Copy(all, more)
+	return all
+}
+
+// Net is a network with at most one subnet. An external or shared one belongs to the operator.
+type Net struct {
+	resource
+	External, Shared, Default bool
+	Unprotected               bool // it has no port security
+	Range                     string
+	NameServers               []string
+	subnet                    string
+}
+
+func (n *Net) show() map[string]any {
+	all := n.resource.show(map[string]any{
+		"router:external": n.External, "shared": n.Shared, "is_default": n.Default, "admin_state_up": true,
+		"port_security_enabled": !n.Unprotected, "status": "ACTIVE", "subnets": []string{},
+	})
+	if n.External || n.Shared {
+		all["project_id"] = operatorID
+	}
+	if n.subnet != "" {
+		all["subnets"] = []string{n.subnet}
+	}
+	return all
+}
+
+func (n *Net) showSubnet() map[string]any {
+	return n.resource.show(map[string]any{
+		"id": n.subnet, "network_id": n.ID, "ip_version": 4, "cidr": n.Range, "dns_nameservers": n.NameServers,
+	})
+}
+
+// router is a router of the project.
+type router struct {
+	resource
+	Gateway    string            // an external network
+	Interfaces map[string]string // ports by network
+}
+
+// AddNetwork adds a network without a router, and returns its id.
+func (c *Cloud) AddNetwork(name string, n Net) string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.addNetwork(newID(), name, n)
+}
+
+func (c *Cloud) addNetwork(id, name string, n Net) string {
+	if n.resource = (resource{ID: id, Name: name, given: true}); n.Range != "" {
+		n.subnet = newID()
+	}
+	c.networks[id] = &n
+	return id
+}
+
+// RemoveNetworks removes all networks and routers. Unless routing is set, the cloud also loses the extension for
+// routers and floating addresses.
+func (c *Cloud) RemoveNetworks(routing bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	clear(c.networks)
+	clear(c.routers)
+	c.noRouting = !routing
+}
+
+// routed returns an answer that only clouds with routers have.
+func (c *Cloud) routed(do answer) answer {
+	return func(r *http.Request) (int, any) {
+		if c.noRouting {
+			return refusal(http.StatusNotFound, "HTTPNotFound", "The resource could not be found.")
+		}
+		return do(r)
+	}
+}
+
+func refusal(status int, kind, text string) (int, any) {
+	return 0, &Refusal{Status: status, Kind: "NeutronError", Type: kind, Text: text}
+}
+
+func tooLong(description string) bool { return utf8.RuneCountInString(description) > 255 }
+
+func (c *Cloud) serveNetworks() {
+	c.addNetwork(poolID, Pool, Net{External: true, Range: "203.0.113.0/24"})
+	c.addNetwork(Network, "private", Net{Range: "10.0.0.0/16"})
+	id := newID()
+	c.routers[id] = &router{resource{ID: id, Name: "router", given: true}, poolID, map[string]string{Network: newID()}}
+
+	c.handle("GET /networking/{$}", "", func(*http.Request) (int, any) {
+		return http.StatusOK, map[string]any{"versions": []any{map[string]any{"id": "v2.0", "status": "CURRENT"}}}
+	})
+	c.handle("GET "+neutron+"networks", "get_network get_network:router:external", func(r *http.Request) (int, any) {
+		return c.page(r, "networks", shown(c.networks, (*Net).show))
+	}, "marker")
+	c.handle("POST "+neutron+"networks", "create_network", c.createNetwork)
+	c.handle("DELETE "+neutron+"networks/{id}", "delete_network", c.deleteNetwork)
+	c.handle("GET "+neutron+"subnets", "get_subnet", func(*http.Request) (int, any) {
+		all := []any{}
+		for _, n := range sorted(c.networks) {
+			if n.subnet != "" && (!n.External || n.Shared) {
+				all = append(all, n.showSubnet())
+			}
+		}
+		return http.StatusOK, map[string]any{"subnets": all}
+	})
+	c.handle("POST "+neutron+"subnets", "create_subnet", c.createSubnet)
+	c.handle("GET "+neutron+"routers", "get_router", c.routed(func(r *http.Request) (int, any) {
+		return c.page(r, "routers", shown(c.routers, c.showRouter))
+	}), "project_id", "marker")
+	c.handle("POST "+neutron+"routers",
+		"create_router create_router:external_gateway_info create_router:external_gateway_info:network_id",
+		c.routed(c.createRouter))
+	c.handle("PUT "+neutron+"routers/{id}/add_router_interface", "add_router_interface", c.addInterface)
+	c.handle("PUT "+neutron+"routers/{id}/remove_router_interface", "remove_router_interface", c.removeInterface)
+	c.handle("DELETE "+neutron+"routers/{id}", "delete_router", c.deleteRouter)
+	c.handle("GET "+neutron+"ports", "get_port", c.listPorts, "device_id", "network_id", "project_id")
+	c.handle("GET "+neutron+"quotas/"+ProjectID+"/details.json", "", func(*http.Request) (int, any) { // it has no policy
+		all := map[string]any{}
+		for kind, used := range c.used() {
+			all[kind] = map[string]int{"used": used, "limit": c.limit(kind), "reserved": 0}
+		}
+		return http.StatusOK, map[string]any{"quota": all}
+	})
+}
+
+// page returns three entries of a list at a time.
+func (c *Cloud) page(r *http.Request, field string, all []map[string]any) (int, any) {
+	const most = 3
+	all = slices.DeleteFunc(all, func(e map[string]any) bool { return e["id"].(string) <= r.URL.Query().Get("marker") })
+	if len(all) <= most {
+		return http.StatusOK, map[string]any{field: all}
+	}
+	next := c.server.URL + r.URL.Path + "?marker=" + all[most-1]["id"].(string)
+	links := []any{map[string]any{"rel": "next", "href": next}}
+	return http.StatusOK, map[string]any{field: all[:most], field + "_links": links}
+}
+
+// used returns what counts for the quotas of Neutron.
+func (c *Cloud) used() map[string]int {
+	own := slices.DeleteFunc(sorted(c.networks), func(n *Net) bool { return n.External || n.Shared })
+	return map[string]int{
+		"network": len(own), "router": len(c.routers), "security_group": len(c.groups), "floatingip": len(c.floating),
+	}
+}
+
+// limit returns a quota of Neutron. Ten is its default for groups and routers (neutron/conf/quota.py).
+func (c *Cloud) limit(kind string) int {
+	if most, set := c.limits[kind]; set {
+		return most
+	}
+	return map[string]int{"network": 100, "router": 10, "security_group": 10, "floatingip": c.quota}[kind]
+}
+
+// Limit sets a quota of Neutron, such as "router".
+func (c *Cloud) Limit(kind string, most int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.limits[kind] = most
+}
+
+func (c *Cloud) full(kind string, more int) bool { return c.used()[kind]+more > c.limit(kind) }
+
+func overQuota(kind string) (int, any) {
+	return refusal(http.StatusConflict, "OverQuota", "Quota exceeded for resources: ['"+kind+"'].")
+}
+
+func (c *Cloud) createNetwork(r *http.Request) (int, any) {
+	var in struct {
+		Network newResource `json:"network"`
+	}
+	if !c.read(r, &in) || tooLong(in.Network.Description) {
+		return badRequest("Invalid input for description.")
+	}
+	if c.full("network", 1) {
+		return overQuota("network")
+	}
+	n := &Net{resource: in.Network.create()}
+	c.networks[n.ID] = n
+	return http.StatusCreated, map[string]any{"network": n.show()}
+}
+
+func (c *Cloud) deleteNetwork(r *http.Request) (int, any) {
+	id := r.PathValue("id")
+	if c.networks[id] == nil {
+		return refusal(http.StatusNotFound, "NetworkNotFound", "Network could not be found.")
+	}
+	if slices.ContainsFunc(c.ports(), func(p map[string]any) bool { return p["network_id"] == id }) {
+		return refusal(http.StatusConflict, "NetworkInUse", "There are one or more ports still in use on the network.")
+	}
+	delete(c.networks, id)
+	return http.StatusNoContent, nil
+}
+
+func overlap(a, b string) bool {
+	first, _ := netip.ParsePrefix(a)
+	second, _ := netip.ParsePrefix(b)
+	return first.Overlaps(second)
+}
+
+func (c *Cloud) createSubnet(r *http.Request) (int, any) {
+	var in struct {
+		Subnet struct {
+			newResource
+			Network     string   `json:"network_id"`
+			Version     int      `json:"ip_version"`
+			Range       string   `json:"cidr"`
+			NameServers []string `json:"dns_nameservers"`
+		} `json:"subnet"`
+	}
+	if !c.read(r, &in) || in.Subnet.Version != 4 || !overlap(in.Subnet.Range, "0.0.0.0/0") {
+		return badRequest("Invalid input for operation")
+	}
+	n := c.networks[in.Subnet.Network]
+	if n == nil {
+		return refusal(http.StatusNotFound, "NetworkNotFound", "Network could not be found.")
+	}
+	if n.subnet != "" {
+		return badRequest("Requested subnet with cidr: %s overlaps with another subnet.", in.Subnet.Range)
+	}
+	n.subnet, n.Range, n.NameServers = newID(), in.Subnet.Range, in.Subnet.NameServers
+	return http.StatusCreated, map[string]any{"subnet": n.showSubnet()}
+}
+
+func (c *Cloud) showRouter(r *router) map[string]any {
+	ip := netip.MustParsePrefix(c.networks[r.Gateway].Range).Addr().Next().Next()
+	return r.show(map[string]any{"external_gateway_info": map[string]any{
+		"network_id": r.Gateway, "external_fixed_ips": []any{map[string]any{"ip_address": ip}},
+	}})
+}
+
+func (c *Cloud) createRouter(r *http.Request) (int, any) {
+	var in struct {
+		Router struct {
+			newResource
+			Gateway struct {
+				Network string `json:"network_id"`
+			} `json:"external_gateway_info"`
+		} `json:"router"`
+	}
+	if !c.read(r, &in) || tooLong(in.Router.Description) {
+		return badRequest("Invalid input for description.")
+	}
+	pool := c.networks[in.Router.Gateway.Network]
+	if pool == nil || !pool.External {
+		return badRequest("Network %s is not an external network.", in.Router.Gateway.Network)
+	}
+	if c.full("router", 1) {
+		return overQuota("router")
+	}
+	made := &router{in.Router.create(), pool.ID, map[string]string{}}
+	c.routers[made.ID] = made
+	return http.StatusCreated, map[string]any{"router": c.showRouter(made)}
+}
+
+func (c *Cloud) addInterface(r *http.Request) (int, any) {
+	var in struct {
+		Subnet string `json:"subnet_id"`
+	}
+	to, all := c.routers[r.PathValue("id")], sorted(c.networks)
+	c.read(r, &in)
+	at := slices.IndexFunc(all, func(n *Net) bool { return n.subnet == in.Subnet })
+	switch {
+	case to == nil || at < 0:
+		return refusal(http.StatusNotFound, "RouterNotFound", "Router or subnet could not be found")
+	case to.Interfaces[all[at].ID] != "":
+		return badRequest("Bad router request: Router already has a port on subnet %s.", in.Subnet)
+	case slices.ContainsFunc(sorted(c.routers), func(o *router) bool { return o.Interfaces[all[at].ID] != "" }):
+		return refusal(http.StatusConflict, "IpAddressAlreadyAllocated", "IP address already allocated in subnet")
+	case overlap(all[at].Range, c.networks[to.Gateway].Range):
+		return badRequest("Bad router request: Cidr %s overlaps with cidr of the gateway.", all[at].Range)
+	}
+	to.Interfaces[all[at].ID] = newID()
+	return http.StatusOK, map[string]any{"id": to.ID, "subnet_id": in.Subnet, "port_id": to.Interfaces[all[at].ID]}
+}
+
+func (c *Cloud) removeInterface(r *http.Request) (int, any) {
+	var in struct {
+		Port string `json:"port_id"`
+	}
+	if from := c.routers[r.PathValue("id")]; c.read(r, &in) && from != nil {
+		for network, port := range from.Interfaces {
+			needs := func(a *address) bool { return a.Port != "" && c.serverAt(a.Port).Network == network }
+			if port == in.Port && slices.ContainsFunc(sorted(c.floating), needs) {
+				return refusal(http.StatusConflict, "RouterInterfaceInUseByFloatingIP", "It is required by floating IPs.")
+			} else if port == in.Port {
+				delete(from.Interfaces, network)
+				return http.StatusOK, map[string]any{"id": from.ID, "port_id": port}
+			}
+		}
+	}
+	return refusal(http.StatusNotFound, "RouterInterfaceNotFound", "Router does not have an interface with this id")
+}
+
+func (c *Cloud) deleteRouter(r *http.Request) (int, any) {
+	switch found := c.routers[r.PathValue("id")]; {
+	case found == nil:
+		return refusal(http.StatusNotFound, "RouterNotFound", "Router could not be found")
+	case len(found.Interfaces) > 0:
+		return refusal(http.StatusConflict, "RouterInUse", "Router still has ports")
+	}
+	delete(c.routers, r.PathValue("id"))
+	return http.StatusNoContent, nil
+}
+
+// ports returns those of servers and routers. A server gets its port while it is built.
+func (c *Cloud) ports() []map[string]any {
+	all := []map[string]any{}
+	for _, s := range sorted(c.servers) {
+		if s.Status != "BUILD" {
+			all = append(all, map[string]any{
+				"id": s.Port, "device_id": s.ID, "device_owner": "compute:nova", "network_id": s.Network,
+				"security_groups": s.Groups,
+			})
+		}
+	}
+	for _, r := range sorted(c.routers) {
+		for network, port := range r.Interfaces {
+			all = append(all, map[string]any{
+				"id": port, "device_id": r.ID, "device_owner": "network:router_interface", "network_id": network,
+			})
+		}
+	}
+	return all
+}
+
+func (c *Cloud) listPorts(r *http.Request) (int, any) {
+	return http.StatusOK, map[string]any{"ports": slices.DeleteFunc(c.ports(), func(p map[string]any) bool {
+		return !c.unfiltered && slices.ContainsFunc([]string{"device_id", "network_id"}, func(field string) bool {
+			return r.URL.Query().Has(field) && p[field] != r.URL.Query().Get(field)
+		})
+	})}
+}
+
+// serverAt returns the server of a port; nil if there is none.
+func (c *Cloud) serverAt(port string) *Server {
+	for _, s := range c.servers {
+		if s.Port == port && s.Status != "BUILD" {
+			return s
+		}
+	}
+	return nil
+}
+
+// NetworkOf returns the network of a server.
+func (c *Cloud) NetworkOf(server string) (n Net) {
+	c.Change(server, func(s *Server) { n = *c.networks[s.Network] })
+	return n
+}

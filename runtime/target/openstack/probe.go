@@ -1,0 +1,138 @@
+package openstack
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/gophercloud/gophercloud/v2/openstack"
+	"github.com/gophercloud/gophercloud/v2/openstack/blockstorage/v3/volumetypes"
+	"github.com/gophercloud/gophercloud/v2/openstack/compute/v2/keypairs"
+	"github.com/gophercloud/gophercloud/v2/openstack/image/v2/images"
+
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+const opProject = "look at the OpenStack project"
+
+// Probe implements target.Handler: it finds everything that the properties name, and checks sizes and quota.
+func (h *Handler) Probe(ctx context.Context, properties map[string]string) error {
+	return h.inspect(ctx, opProject, properties, func(ctx context.Context, p *project, s settings) error {
+		use, err := p.choose(ctx, s)
+		if err == nil {
+			err = p.checkSizes(s, use)
+		}
+		for _, step := range []func(context.Context, settings) error{p.probeAccess, p.probeStorage, p.probeQuota} {
+			if err == nil {
+				err = step(ctx, s)
+			}
+		}
+		return err
+	})
+}
+
+// leastDisk returns the GB that an image needs.
+func leastDisk(i images.Image) int {
+	const gb = 1 << 30
+	return max(i.MinDiskGigabytes, int((max(i.SizeBytes, i.VirtualSize)+gb-1)/gb))
+}
+
+const useBootVolume = "set " + keyBootVolume + ", or choose another flavor"
+
+// checkSizes applies the rules of Nova for a flavor and an image (nova/compute/api.py, _validate_flavor_image_nopci).
+// Its default policy lets only administrators use a flavor without a disk.
+func (p *project) checkSizes(s settings, use choice) error {
+	f, i, need := use.flavor, use.image, leastDisk(use.image)
+	switch {
+	case f.RAM < i.MinRAMMegabytes:
+		return invalid(fmt.Sprintf("the image %s needs %d MB of memory, the flavor %s has %d",
+			i.Name, i.MinRAMMegabytes, f.Name, f.RAM), "choose another flavor in "+keyFlavor)
+	case s.bootVolume > 0 && s.bootVolume < need:
+		return invalid(fmt.Sprintf("the image %s needs a disk of %d GB", i.Name, need), "raise "+keyBootVolume)
+	case s.bootVolume > 0:
+	case f.Disk == 0 && !p.admin:
+		return invalid(fmt.Sprintf("the flavor %s has no disk", f.Name), useBootVolume)
+	case f.Disk > 0 && f.Disk < need:
+		return invalid(fmt.Sprintf("the image %s needs a disk of %d GB, the flavor %s has %d",
+			i.Name, need, f.Name, f.Disk), useBootVolume)
+	}
+	return nil
+}
+
+// probeAccess finds the key pair, the networks and the security group. A machine can use those of the user
+// without the right to look at them.
+func (p *project) probeAccess(ctx context.Context, s settings) error {
+	c, err := p.compute()
+	if err != nil {
+		return err
+	}
+	if s.keyPair != "" {
+		if err := keypairs.Get(ctx, c, s.keyPair, nil).Err; err != nil && !forbidden(err) {
+			return fmt.Errorf("find the key pair: %w", err)
+		}
+	}
+	if _, err := p.layout(ctx, s); err != nil && (s.ssh || s.pool != "" || !forbidden(err)) {
+		return err
+	}
+	if s.ownsGroups() {
+		return nil
+	}
+	all, err := p.resources(ctx, ofGroups)
+	if err == nil {
+		_, err = named(all, keySecurityGroup, s.securityGroup, resource.names)
+	} else if forbidden(err) {
+		return nil
+	}
+	return err
+}
+
+// device matches what Nova accepts for an attachment (nova/api/openstack/compute/schemas/volumes.py).
+var device = regexp.MustCompile(`^/dev/x?[a-z]?d?[a-z]+[0-9]*$`)
+
+// probeStorage checks what would otherwise be refused when the machine runs already.
+func (p *project) probeStorage(ctx context.Context, s settings) error {
+	if len(s.containers) > 0 {
+		if _, err := p.service("object", openstack.NewObjectStorageV1); err != nil {
+			return err
+		}
+	}
+	if len(s.volumes) == 0 && s.bootVolume == 0 {
+		return nil
+	}
+	c, err := p.storage()
+	if err != nil {
+		return err
+	}
+	var kinds []volumetypes.VolumeType
+	if slices.ContainsFunc(s.volumes, func(v volume) bool { return v.kind != "" }) {
+		kinds, _ = list(ctx, volumetypes.List(c, nil), volumetypes.ExtractVolumeTypes) // without them, Cinder decides
+	}
+	for _, v := range s.volumes {
+		if !device.MatchString(v.device) {
+			return invalid(v.device+" is no device such as /dev/vdb", "correct the property "+keyOf(keyVolumeDevice, v.id))
+		}
+		is := func(t volumetypes.VolumeType) bool { return t.ID == v.kind || strings.EqualFold(t.Name, v.kind) }
+		if v.kind != "" && len(kinds) > 0 && !slices.ContainsFunc(kinds, is) {
+			return missing(keyOf(keyVolumeType, v.id), "volume type "+v.kind)
+		}
+	}
+	return nil
+}
+
+// probeQuota checks the quotas that can be read. Usages reports the others.
+func (p *project) probeQuota(ctx context.Context, s settings) error {
+	all, _ := p.usages(ctx, s)
+	var lacks []string
+	for _, u := range all {
+		if u.Limit >= 0 && u.Used+u.Each > u.Limit {
+			lacks = append(lacks, fmt.Sprintf("%d of %d %s are used, a machine needs %d", u.Used, u.Limit, u.Name, u.Each))
+		}
+	}
+	if lacks != nil {
+		return &target.Error{Class: target.Quota, Err: errors.New(strings.Join(lacks, "; ")), Advice: moreQuota}
+	}
+	return ctx.Err()
+}

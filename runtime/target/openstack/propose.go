@@ -1,0 +1,292 @@
+package openstack
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/gophercloud/gophercloud/v2/openstack/compute/v2/flavors"
+	"github.com/gophercloud/gophercloud/v2/openstack/image/v2/images"
+
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+const (
+	leastMemory     = 2048 // MiB of a proposed flavor
+	usualBootVolume = 20   // GB, for a flavor without a disk that holds the image
+)
+
+// Propose implements target.Proposer.
+func (h *Handler) Propose(ctx context.Context, answers target.Answers) (target.Proposal, error) {
+	p := proposer{handler: h, answers: answers}
+	ctx = patient(ctx)
+	var err error
+	for _, step := range []func(context.Context) error{p.account, p.region, p.machine, p.network} {
+		if err = step(ctx); err != nil || slices.ContainsFunc(p.Questions, unanswered) {
+			break
+		}
+	}
+	return p.Proposal, failure(opProject, "", err)
+}
+
+func unanswered(q target.Question) bool { return q.Value == "" && !q.Optional }
+
+// proposer builds a proposal, one question after another.
+type proposer struct {
+	target.Proposal
+	handler *Handler
+	answers target.Answers
+	project *project
+}
+
+// ask adds a question, and returns its value.
+func (p *proposer) ask(topic target.Topic, usual string, choices []target.Choice) string {
+	value := cmp.Or(p.answers[topic], usual)
+	p.Questions = append(p.Questions, target.Question{Topic: topic, Value: value, Choices: choices})
+	return value
+}
+
+func (p *proposer) set(key, value, comment string) {
+	p.Settings = append(p.Settings, target.Setting{Key: key, Value: value, Comment: comment})
+}
+
+// open logs in with the settings so far, as a manager will.
+func (p *proposer) open(ctx context.Context) (err error) {
+	written := map[string]string{}
+	for _, s := range p.Settings {
+		written[s.Key] = s.Value
+	}
+	s, _ := p.handler.read(written) // only the account is needed
+	p.project, err = p.handler.open(ctx, s.account)
+	return err
+}
+
+// account chooses the login in the order of the openstack command: a named cloud, then the variables of an openrc file.
+func (p *proposer) account(ctx context.Context) error {
+	name := cmp.Or(p.answers[target.TopicProfile], os.Getenv("OS_CLOUD"))
+	if name == "" && os.Getenv("OS_AUTH_URL") != "" {
+		var err error
+		if p.Settings, err = openrcSettings(); err != nil {
+			return err
+		}
+		return p.open(ctx)
+	}
+	names, err := cloudNames()
+	if err != nil {
+		return err
+	}
+	if len(names) == 0 {
+		return &target.Error{Class: target.Credentials, Err: errors.New("there is no login"), Advice: logIn}
+	}
+	var choices []target.Choice
+	for _, one := range names {
+		choices = append(choices, target.Choice{Value: one})
+	}
+	p.set(keyCloud, p.ask(target.TopicProfile, cmp.Or(name, names[0]), choices), "")
+	return p.open(ctx)
+}
+
+func (p *proposer) region(ctx context.Context) error {
+	var choices []target.Choice
+	for _, name := range p.project.regions {
+		choices = append(choices, target.Choice{Value: name})
+	}
+	usual := cmp.Or(os.Getenv("OS_REGION_NAME"), p.project.endpoint.Region)
+	if usual == "" && p.answers[target.TopicRegion] == "" {
+		return nil // the catalog has no regions
+	}
+	region := p.ask(target.TopicRegion, usual, choices)
+	if !slices.Contains(p.project.regions, region) {
+		return &target.Error{
+			Class: target.NotFound, Err: fmt.Errorf("the cloud has no servers in the region %s", region),
+			Advice: "choose one of " + strings.Join(p.project.regions, ", "),
+		}
+	}
+	p.set(keyRegion, region, "")
+	if region == p.project.endpoint.Region {
+		return nil
+	}
+	return p.open(ctx)
+}
+
+// machine chooses the flavor and the image.
+func (p *proposer) machine(ctx context.Context) error {
+	sizes, err := p.project.flavors(ctx)
+	if err != nil {
+		return err
+	}
+	all, err := p.project.images(ctx)
+	if err != nil {
+		return err
+	}
+	usualImage := func(f flavors.Flavor) images.Image { return debianFor(all, processorOfFlavor(f), p.project.id) }
+	slices.SortStableFunc(sizes, func(a, b flavors.Flavor) int {
+		fits := func(f flavors.Flavor) bool { return f.RAM >= max(leastMemory, usualImage(f).MinRAMMegabytes) }
+		return cmp.Or(order(!fits(a), !fits(b)), order(usualImage(a).ID == "", usualImage(b).ID == ""),
+			cmp.Compare(a.RAM, b.RAM), cmp.Compare(a.VCPUs, b.VCPUs),
+			order(!holds(a, usualImage(a)), !holds(b, usualImage(b))), cmp.Compare(a.Disk, b.Disk))
+	})
+	usual, choices := "", []target.Choice(nil)
+	for _, f := range sizes {
+		detail := fmt.Sprintf("%d vCPU, %.4g GiB, %d GB", f.VCPUs, float64(f.RAM)/1024, f.Disk)
+		choices = append(choices, target.Choice{Value: f.Name, Detail: detail})
+		if usual == "" && f.RAM >= leastMemory {
+			usual = f.Name
+		}
+	}
+	name := p.ask(target.TopicSize, usual, choices)
+	if name == "" {
+		return nil
+	}
+	size, err := p.project.flavorAmong(ctx, sizes, name)
+	if err != nil {
+		return err
+	}
+	p.set(keyFlavor, size.Name, "")
+	return p.image(ctx, size, all, usualImage(size))
+}
+
+func (p *proposer) image(ctx context.Context, size flavors.Flavor, all []images.Image, usual images.Image) error {
+	processor := processorOfFlavor(size)
+	all = slices.DeleteFunc(slices.Clone(all), func(i images.Image) bool { return processorOf(i) != processor })
+	slices.SortStableFunc(all, func(a, b images.Image) int {
+		return cmp.Or(order(a.ID != usual.ID, b.ID != usual.ID), order(!isDebian(a), !isDebian(b)))
+	})
+	var choices []target.Choice
+	for _, i := range all {
+		choices = append(choices, target.Choice{Value: i.ID, Detail: i.Name})
+	}
+	name := p.ask(target.TopicImage, usual.ID, choices)
+	if name == "" {
+		return nil
+	}
+	image, err := p.project.image(ctx, name)
+	if err != nil {
+		return err
+	}
+	p.set(keyImage, image.ID, image.Name)
+	s := settings{}
+	if !holds(size, image) {
+		s.bootVolume = max(usualBootVolume, leastDisk(image))
+		p.set(keyBootVolume, strconv.Itoa(s.bootVolume), "the flavor has no disk for the image")
+	}
+	return p.project.checkSizes(s, choice{flavor: size, image: image})
+}
+
+// holds reports whether the disk of a flavor has room for an image.
+func holds(f flavors.Flavor, i images.Image) bool { return f.Disk >= max(1, leastDisk(i)) }
+
+// network chooses the external network, or a provider network in a cloud without routers.
+func (p *proposer) network(ctx context.Context) error {
+	all, err := p.project.resources(ctx, ofNetworks)
+	if err != nil {
+		return err
+	}
+	pools := external(all)
+	if _, err := p.project.resources(ctx, ofRouters); gone(err) != nil {
+		return err
+	} else if err != nil {
+		pools = nil
+	}
+	slices.SortStableFunc(pools, func(a, b resource) int { return order(!a.Default, !b.Default) })
+	offered := pools
+	if len(pools) == 0 {
+		offered, _ = p.project.joinable(all)
+		slices.SortStableFunc(offered, func(a, b resource) int { return order(!a.Shared, !b.Shared) })
+	}
+	if len(offered) == 0 {
+		_, err := p.project.onlyNetwork(all, true)
+		return err
+	}
+	var choices []target.Choice
+	for _, n := range offered {
+		choices = append(choices, target.Choice{Value: uniqueName(all, n)})
+	}
+	answer := p.ask(target.TopicPublicNetwork, choices[0].Value, choices)
+	chosen, err := named(offered, keyPool, answer, resource.names)
+	switch {
+	case err != nil:
+		return &target.Error{
+			Class: target.NotFound, Err: fmt.Errorf("machines cannot get addresses from a network %s", answer),
+			Advice: "choose one of " + listed(offered),
+		}
+	case len(pools) == 0:
+		p.set(keyNetwork, chosen.ID, chosen.Name)
+	default:
+		p.set(keyPool, uniqueName(all, chosen), "")
+	}
+	return nil
+}
+
+// uniqueName returns the name of a resource, or its id if the name does not identify it.
+func uniqueName(all []resource, r resource) string {
+	if r.Name == "" || slices.ContainsFunc(all, func(o resource) bool { return o.Name == r.Name && o.ID != r.ID }) {
+		return r.ID
+	}
+	return r.Name
+}
+
+var (
+	debianName = regexp.MustCompile(`(?i)debian[^a-z0-9]*(gnu/linux *)?12([^0-9]|$)|bookworm`)
+	// plainWords are the parts of a name that say nothing about added software.
+	plainWords = regexp.MustCompile(`(?i)debian|bookworm|gnu|linux|generic|cloud|amd64|x86|arm64|aarch64|latest|[^a-z]`)
+	armName    = regexp.MustCompile(`(?i)arm64|aarch64`)
+)
+
+// isDebian reports whether an image is Debian 12, by its properties (Glance, "Useful image properties") or its name.
+func isDebian(i images.Image) bool {
+	version, _, _ := strings.Cut(property(i, "os_version"), ".")
+	return property(i, "os_distro") == "debian" && version == "12" || debianName.MatchString(i.Name)
+}
+
+// debianFor returns the latest plain Debian image for a processor; it has no id if there is none. Only operators can
+// make an image public. One that another project shares is never chosen.
+func debianFor(all []images.Image, processor, project string) images.Image {
+	public := func(i images.Image) bool { return i.Visibility == images.ImageVisibilityPublic }
+	var found []images.Image
+	for _, i := range all {
+		if (public(i) || i.Owner == project) && isDebian(i) && processorOf(i) == processor {
+			found = append(found, i)
+		}
+	}
+	if len(found) == 0 {
+		return images.Image{}
+	}
+	extra := func(i images.Image) int { return len(plainWords.ReplaceAllString(i.Name, "")) }
+	return slices.MinFunc(found, func(a, b images.Image) int {
+		return cmp.Or(order(!public(a), !public(b)), cmp.Compare(extra(a), extra(b)), b.CreatedAt.Compare(a.CreatedAt))
+	})
+}
+
+func property(i images.Image, name string) string {
+	metadata := i.Properties
+	text, _ := metadata[name].(string)
+	return strings.ToLower(text)
+}
+
+// processorOf returns the processor of an image, as Nova names it.
+func processorOf(i images.Image) string {
+	named := cmp.Or(property(i, "hw_architecture"), property(i, "architecture"))
+	switch {
+	case armName.MatchString(cmp.Or(named, i.Name)):
+		return "aarch64"
+	case named == "" || named == "amd64":
+		return "x86_64"
+	}
+	return named
+}
+
+// processorOfFlavor returns the processor that a flavor asks for (Nova, "Extra Specs"), or that its name has.
+func processorOfFlavor(f flavors.Flavor) string {
+	if armName.MatchString(f.ExtraSpecs["capabilities:cpu_info:arch"]+f.ExtraSpecs["capabilities:cpu_arch"]+f.Name) ||
+		f.ExtraSpecs["trait:HW_ARCH_AARCH64"] == "required" {
+		return "aarch64"
+	}
+	return "x86_64"
+}

@@ -1,0 +1,224 @@
+package openstack
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/gophercloud/gophercloud/v2/openstack/networking/v2/extensions/layer3/floatingips"
+
+	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/cloud"
+)
+
+// Review implements target.Reviewer.
+func (h *Handler) Review(ctx context.Context, spec target.Spec) (review target.Review, err error) {
+	err = h.inspect(ctx, "look at the network", spec.Properties, func(ctx context.Context, p *project, s settings) error {
+		r := reviewer{project: p, settings: s, key: spec.Key, Review: &review}
+		return r.review(ctx)
+	})
+	return review, err
+}
+
+// reviewer collects the findings about one target.
+type reviewer struct {
+	*target.Review
+	project  *project
+	settings settings
+	key      target.Key
+	layout   layout
+	ranges   []netip.Prefix // of a network that exists
+}
+
+func (r *reviewer) warn(format string, args ...any) {
+	r.Warnings = append(r.Warnings, fmt.Sprintf(format, args...))
+}
+
+func (r *reviewer) block(format string, args ...any) {
+	r.Blockers = append(r.Blockers, fmt.Sprintf(format, args...))
+}
+
+// blocks records an error that names a mistake in the target, and returns any other one.
+func (r *reviewer) blocks(err error) error {
+	if e := (*target.Error)(nil); errors.As(err, &e) {
+		r.block("%s", e.Reason())
+		return nil
+	}
+	return err
+}
+
+func (r *reviewer) review(ctx context.Context) (err error) {
+	p, s := r.project, r.settings
+	r.OwnFirewall, r.PublicMembers = s.ownsGroups(), true
+	if r.layout, err = p.layout(ctx, s); err != nil {
+		return r.blocks(err)
+	}
+	if r.layout.own {
+		err = r.ownNetwork(ctx)
+	} else if r.layout.network.ID != "" {
+		err = r.givenNetwork(ctx)
+	}
+	if err == nil && r.layout.pool.ID != "" && !s.allocate {
+		err = r.freeAddresses(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	groups, err := p.resources(ctx, ofGroups)
+	if err != nil {
+		return err
+	}
+	if secured := r.layout.network.PortSecurity; secured != nil && !*secured {
+		r.unprotected()
+		return nil
+	}
+	if s.ownsGroups() {
+		r.Creates = append(r.Creates, "security groups")
+		return r.room(ctx, groups)
+	}
+	group, err := named(groups, keySecurityGroup, s.securityGroup, resource.names)
+	if err != nil {
+		return r.blocks(err)
+	}
+	r.givenGroup(group)
+	return r.room(ctx, groups)
+}
+
+func (r *reviewer) ownNetwork(ctx context.Context) error {
+	resolvers, err := r.project.nameServers(ctx, r.settings, r.layout.pool.ID)
+	if err != nil {
+		return err
+	}
+	r.Creates = append(r.Creates,
+		fmt.Sprintf("a network (DNS %s)", strings.Join(resolvers, " ")), "a router to "+r.layout.pool.Name)
+	return r.blocks(r.project.checkPool(r.key, r.layout))
+}
+
+// givenNetwork checks the way into a network and out of it.
+func (r *reviewer) givenNetwork(ctx context.Context) error {
+	p, l := r.project, r.layout
+	all, err := p.subnets(ctx)
+	if err != nil {
+		return err
+	}
+	for _, subnet := range all {
+		if prefix, err := netip.ParsePrefix(subnet.CIDR); err == nil && subnet.NetworkID == l.network.ID {
+			r.ranges = append(r.ranges, prefix)
+		}
+	}
+	if len(l.network.Subnets) == 0 {
+		r.block("the network %s has no subnet; create one, or name another network in %s", l.network.Name, keyNetwork)
+		return nil
+	}
+	if r.settings.ssh && l.pool.ID == "" && len(r.ranges) > 0 && r.ranges[0].Addr().IsPrivate() {
+		r.warn("machines get no public address, so the manager must reach %s in the network %s", r.ranges[0], l.network.Name)
+	}
+	if l.network.External || l.network.Shared || !p.owns(l.network) {
+		return nil // the project does not see how it is connected
+	}
+	if l.routers, err = p.resources(ctx, ofRouters); err != nil {
+		return gone(err)
+	}
+	gateways, hidden, err := p.gateways(ctx, l)
+	switch connect := "openstack router add subnet ROUTER " + shellword.Join(l.network.Subnets[0]); {
+	case err != nil || hidden:
+	case l.pool.ID != "" && !slices.Contains(gateways, l.pool.ID):
+		r.block("no router connects the network %s with %s, so machines cannot get a floating address: %s",
+			l.network.Name, l.pool.Name, connect)
+	case len(gateways) == 0:
+		r.warn("no router leads out of the network %s, so machines may reach neither packages nor a manager outside: %s",
+			l.network.Name, connect)
+	}
+	return err
+}
+
+func (r *reviewer) freeAddresses(ctx context.Context) error {
+	all, err := r.project.floating(ctx)
+	free := func(a floatingips.FloatingIP) bool { return isFree(a, r.layout.pool.ID, r.key) }
+	if err == nil && !slices.ContainsFunc(all, free) { // a machine that ends may free one
+		r.warn("%s", noAddress(r.layout.pool.Name).Reason())
+	}
+	return err
+}
+
+// unprotected reports a network without port security. There Nova accepts only the name "default", and applies no group
+// (nova/network/neutron.py, _clean_security_groups and _create_ports_for_instance).
+func (r *reviewer) unprotected() {
+	r.OwnFirewall = false
+	if r.settings.securityGroup == "default" {
+		r.warn("the network %s has no port security, so all ports of the machines are open", r.layout.network.Name)
+		return
+	}
+	r.block("the network %s has no port security, so it takes no security group; "+
+		"to run with all ports open, set %s = default", r.layout.network.Name, keySecurityGroup)
+}
+
+// givenGroup checks the rules of a group of the user.
+func (r *reviewer) givenGroup(g resource) {
+	rules, f := rulesOf(g), r.settings.firewall
+	add := func(options string, args ...any) string {
+		return "openstack security group rule create " + fmt.Sprintf(options, args...) + " " + shellword.Join(g.ID)
+	}
+	admitsMembers := func(one rule) bool {
+		inside := one.Group == g.ID || one.Prefix == anywhere || slices.ContainsFunc(r.ranges, one.covers)
+		return inside && one.First == 0 && one.opens(cloud.SSHPort)
+	}
+	if !slices.ContainsFunc(rules, admitsMembers) {
+		r.warn("members of the security group %s do not reach each other on all ports; add the rule: %s",
+			g.Name, add("--protocol any --remote-group %s", shellword.Join(g.ID)))
+	} else if r.settings.public && r.layout.pool.ID != "" {
+		r.warn("machines announce floating addresses, which the security group %s must let in; "+
+			"a rule that names a group does not match them", g.Name)
+	}
+	if !slices.ContainsFunc(rules, func(one rule) bool { return one.Direction == egress && one.Family == ipv4 }) {
+		r.warn("the security group %s lets nothing out; add the rule: %s", g.Name, add("--egress --protocol any"))
+	}
+	for _, port := range f.Open() {
+		open := slices.DeleteFunc(slices.Clone(rules), func(one rule) bool { return !one.opens(port) })
+		for _, from := range f.Allow {
+			if slices.ContainsFunc(open, func(one rule) bool { return one.covers(from) }) {
+				continue
+			}
+			command := add("--protocol %s --dst-port %d --remote-ip %s", port.Protocol, port.Number, from)
+			// The manager may be at another address, or in another group.
+			if f.SSH && port == cloud.SSHPort && !slices.ContainsFunc(open, func(one rule) bool { return one.Group != g.ID }) {
+				r.block("the security group %s keeps the manager out; add the rule: %s", g.Name, command)
+			} else {
+				r.warn("the security group %s does not open port %s to %s; add the rule: %s", g.Name, port, from, command)
+			}
+		}
+	}
+}
+
+// room checks the quota for what the deployment has yet to create. Usages reports a quota that cannot be read.
+func (r *reviewer) room(ctx context.Context, groups []resource) error {
+	p, k := r.project, sharedKey(r.key)
+	if len(r.Creates) == 0 {
+		return nil
+	}
+	quota, err := p.networkQuota(ctx)
+	if err != nil {
+		return ctx.Err()
+	}
+	for _, need := range []struct {
+		collection string
+		wanted     bool
+		count      int
+		existing   []resource
+	}{
+		{ofNetworks, r.layout.own, 1, r.layout.networks},
+		{ofRouters, r.layout.own, 1, r.layout.routers},
+		{ofGroups, r.OwnFirewall, 2, groups},
+	} {
+		kind, lacking := sharedKinds[need.collection], need.count-len(p.own(need.existing, k))
+		q, known := quota[strings.ReplaceAll(kind, " ", "_")]
+		if known && need.wanted && lacking > 0 && q.Limit >= 0 && q.Used+lacking > q.Limit {
+			r.block("%d of %d %ss are used, the deployment needs %d more; %s", q.Used, q.Limit, kind, lacking, moreQuota)
+		}
+	}
+	return nil
+}

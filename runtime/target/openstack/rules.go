@@ -1,0 +1,116 @@
+package openstack
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/runtime/target/cloud"
+)
+
+// rule is a rule of a security group, in the form in which it is created. Empty fields match everything.
+type rule struct {
+	Direction    string `json:"direction"`
+	Family       string `json:"ethertype"`
+	Protocol     string `json:"protocol,omitempty"`
+	First        int    `json:"port_range_min,omitempty"`
+	Last         int    `json:"port_range_max,omitempty"`
+	Prefix       string `json:"remote_ip_prefix,omitempty"`
+	Group        string `json:"remote_group_id,omitempty"`
+	AddressGroup string `json:"remote_address_group_id,omitempty"`
+}
+
+// storedRule is a rule that exists.
+type storedRule struct {
+	rule
+	ID, Description string
+}
+
+const (
+	ingress  = "ingress"
+	egress   = "egress"
+	ipv4     = "IPv4"
+	anywhere = "0.0.0.0/0"
+)
+
+var protocolNames = map[string]string{"6": "tcp", "17": "udp", "132": "sctp", "0": "", "any": ""}
+
+// normal returns one form for the rules that Neutron takes for the same (neutron/db/securitygroups_db.py,
+// _rule_to_key).
+func (r rule) normal() rule {
+	r.Protocol = strings.ToLower(r.Protocol)
+	if name, known := protocolNames[r.Protocol]; known {
+		r.Protocol = name
+	}
+	if r.First <= 1 && r.Last == 65535 {
+		r.First, r.Last = 0, 0
+	}
+	if r.Prefix == "" && r.Group == "" && r.AddressGroup == "" && r.Family == ipv4 {
+		r.Prefix = anywhere
+	}
+	return r
+}
+
+// String returns an incoming rule for users.
+func (r rule) String() string {
+	ports := "all"
+	if r.First > 0 {
+		ports = strings.TrimSuffix(fmt.Sprintf("%d-%d", r.First, r.Last), fmt.Sprintf("-%d", r.First))
+	}
+	source := cmp.Or(r.Prefix, r.Group, r.AddressGroup, "::/0")
+	return fmt.Sprintf("%s/%s from %s", ports, cmp.Or(r.Protocol, "any"), source)
+}
+
+// opens reports whether a rule lets some IPv4 address reach a port.
+func (r rule) opens(port cloud.Port) bool {
+	return r.Direction == ingress && r.Family == ipv4 && (r.Protocol == "" || r.Protocol == port.Protocol) &&
+		(r.First == 0 || r.First <= int(port.Number) && int(port.Number) <= r.Last)
+}
+
+// covers reports whether the source of a rule includes a whole network.
+func (r rule) covers(network netip.Prefix) bool {
+	source, err := netip.ParsePrefix(r.Prefix)
+	return err == nil && source.Bits() <= network.Bits() && source.Contains(network.Addr())
+}
+
+// rulesOf returns the rules of a group in their normal form.
+func rulesOf(group resource) (all []rule) {
+	for _, r := range group.Rules {
+		all = append(all, r.normal())
+	}
+	return all
+}
+
+// outsideRules returns the rules that open a firewall.
+func outsideRules(f cloud.Firewall) (all []rule) {
+	for _, port := range f.Open() {
+		for _, from := range f.Allow {
+			all = append(all, rule{
+				Direction: ingress, Family: ipv4, Protocol: port.Protocol,
+				First: int(port.Number), Last: int(port.Number), Prefix: from.String(),
+			})
+		}
+	}
+	return all
+}
+
+// incoming returns the incoming rules for users, sorted.
+func incoming(rules []rule) string {
+	var texts []string
+	for _, r := range rules {
+		if r.Direction == ingress {
+			texts = append(texts, r.String())
+		}
+	}
+	slices.Sort(texts)
+	return strings.Join(texts, ", ")
+}
+
+// fingerprint returns a short text that differs between sets of incoming rules.
+func fingerprint(rules []rule) string {
+	sum := sha256.Sum256([]byte(incoming(rules)))
+	return fmt.Sprintf("%x", sum[:6])
+}

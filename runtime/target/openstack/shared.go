@@ -1,0 +1,245 @@
+package openstack
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/gophercloud/gophercloud/v2"
+	"github.com/gophercloud/gophercloud/v2/openstack/compute/v2/servers"
+	"github.com/gophercloud/gophercloud/v2/openstack/networking/v2/ports"
+
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// The collections of Neutron that the machines of a deployment share.
+const (
+	ofRouters  = "routers"
+	ofNetworks = "networks"
+	ofGroups   = "security-groups"
+)
+
+// resource is a router, a network or a security group.
+type resource struct {
+	ID, Name, Description string
+	Project               string    `json:"project_id"`
+	Created               timestamp `json:"created_at"`
+
+	Gateway struct {
+		Network   string     `json:"network_id"`
+		Addresses []ports.IP `json:"external_fixed_ips"`
+	} `json:"external_gateway_info"` // of a router
+
+	Rules []storedRule `json:"security_group_rules"` // of a group
+
+	// Of a network.
+	Subnets      []string
+	Shared       bool
+	Up           bool  `json:"admin_state_up"`
+	External     bool  `json:"router:external"`
+	Default      bool  `json:"is_default"`
+	PortSecurity *bool `json:"port_security_enabled"`
+}
+
+// timestamp is a time of Neutron, which some of its plugins write without a zone.
+type timestamp struct{ time.Time }
+
+// UnmarshalJSON implements json.Unmarshaler. A time that cannot be read is zero.
+func (t *timestamp) UnmarshalJSON(text []byte) error {
+	t.Time, _ = time.Parse("2006-01-02T15:04:05", strings.Trim(string(text), `"Z`))
+	return nil
+}
+
+func (r resource) names() (id, name string) { return r.ID, r.Name }
+
+// resources returns a collection, the oldest first. It has all networks that the project sees, and its own routers and
+// groups; an administrator would see those of all projects.
+func (p *project) resources(ctx context.Context, collection string) (all []resource, err error) {
+	c, err := p.networking()
+	if err != nil {
+		return nil, err
+	}
+	address := c.ServiceURL(collection)
+	if collection != ofNetworks && p.id != "" {
+		address += "?project_id=" + p.id
+	}
+	field := strings.ReplaceAll(collection, "-", "_")
+	for address != "" {
+		var page map[string][]struct {
+			resource
+			gophercloud.Link
+		}
+		if _, err := c.Get(ctx, address, &page, nil); err != nil {
+			return nil, err
+		}
+		for _, entry := range page[field] {
+			all = append(all, entry.resource)
+		}
+		address = ""
+		for _, link := range page[field+"_links"] {
+			if link.Rel == "next" && len(page[field]) > 0 {
+				address = link.Href
+			}
+		}
+	}
+	slices.SortFunc(all, func(a, b resource) int {
+		return cmp.Or(a.Created.Compare(b.Created.Time), strings.Compare(a.ID, b.ID))
+	})
+	return slices.DeleteFunc(all, func(r resource) bool { return collection != ofNetworks && !p.owns(r) }), nil
+}
+
+func (p *project) owns(r resource) bool { return p.id == "" || r.Project == p.id }
+
+// own returns the resources of the project that have the labels of a key.
+func (p *project) own(all []resource, k target.Key) []resource {
+	return slices.DeleteFunc(slices.Clone(all), func(r resource) bool { return !p.owns(r) || !isFor(r.Description, k) })
+}
+
+// ensure returns the resource of a deployment that has a name, and creates it with more fields if it is missing.
+// existing is its collection. Neutron has no idempotency token, so the late request of a process that died leaves a
+// second one. The one that is in use is kept, and the other is deleted.
+func (p *project) ensure(
+	ctx context.Context, collection string, existing []resource, spec target.Spec, name string,
+	fields map[string]any, used func(resource) bool,
+) (resource, error) {
+	c, err := p.networking()
+	if err != nil {
+		return resource{}, err
+	}
+	k := sharedKey(spec.Key)
+	found := slices.DeleteFunc(p.own(existing, k), func(r resource) bool {
+		return collection == ofGroups && r.Name != name // a deployment has one of the others, whatever it is called
+	})
+	if len(found) == 0 {
+		field := strings.ReplaceAll(strings.TrimSuffix(collection, "s"), "-", "_")
+		fields["name"], fields["description"] = name, describe(k, spec.Origin)
+		var made map[string]resource
+		_, err := c.Post(ctx, c.ServiceURL(collection), map[string]any{field: fields}, &made, nil)
+		if err != nil {
+			err = fmt.Errorf("create the %s: %w", sharedKinds[collection], err)
+		}
+		return made[field], err
+	}
+	slices.SortStableFunc(found, func(a, b resource) int { return order(!used(a), !used(b)) })
+	for _, twin := range found[1:] {
+		if !used(twin) {
+			err = errors.Join(err, unlessUsed(p.delete(ctx, collection, twin.ID)))
+		}
+	}
+	return found[0], err
+}
+
+// delete deletes a resource. It succeeds if that does not exist.
+func (p *project) delete(ctx context.Context, collection, id string) error {
+	c, err := p.networking()
+	if err == nil {
+		_, err = c.Delete(ctx, c.ServiceURL(collection, id), nil)
+	}
+	return gone(err)
+}
+
+// unlessUsed returns nil for the refusal to delete something that is in use.
+func unlessUsed(err error) error {
+	if gophercloud.ResponseCodeIs(err, http.StatusConflict) {
+		return nil
+	}
+	return err
+}
+
+// ports returns the ports of a server or a router, or those in a network.
+func (p *project) ports(ctx context.Context, with ports.ListOpts) ([]ports.Port, error) {
+	c, err := p.networking()
+	if err != nil {
+		return nil, err
+	}
+	all, err := list(ctx, ports.List(c, with), ports.ExtractPorts)
+	return slices.DeleteFunc(all, func(end ports.Port) bool { // the filters are not relied on
+		return with.DeviceID != "" && end.DeviceID != with.DeviceID || with.NetworkID != "" && end.NetworkID != with.NetworkID
+	}), err
+}
+
+// locks has a channel with room for one value for each shared key.
+var locks sync.Map
+
+// lock waits until nothing else in this process changes what a deployment shares.
+func lock(ctx context.Context, shared target.Key) (unlock func(), err error) {
+	stored, _ := locks.LoadOrStore(shared, make(chan struct{}, 1))
+	held := stored.(chan struct{})
+	select {
+	case held <- struct{}{}:
+		return func() { <-held }, nil
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+}
+
+// isCreating reports whether this process is about to request a server for a deployment.
+func isCreating(shared target.Key) bool {
+	for k := range creating.Range {
+		if sharedKey(k.(target.Key)) == shared {
+			return true
+		}
+	}
+	return false
+}
+
+// members returns the servers of a deployment.
+func members(all []servers.Server, shared target.Key) []servers.Server {
+	return slices.DeleteFunc(slices.Clone(all), func(s servers.Server) bool {
+		k, ours := target.KeyOf(s.Metadata)
+		return !ours || sharedKey(k) != shared
+	})
+}
+
+// sharedKinds are the kinds of leftovers, by collection.
+var sharedKinds = map[string]string{ofRouters: "router", ofNetworks: "network", ofGroups: "security group"}
+
+// labelledShared reports the routers, networks and groups of deployments, in the order of their removal. Only a target
+// that creates them needs the right to list them.
+func (p *project) labelledShared(ctx context.Context, s settings, add func(target.Leftover)) error {
+	for _, collection := range []string{ofRouters, ofNetworks, ofGroups} {
+		all, err := p.resources(ctx, collection)
+		if gone(err) != nil && (s.ssh || !forbidden(err)) {
+			return err
+		}
+		for _, r := range all {
+			if k, o, ours := labelled(r.Description); ours && k.Scope == "" && p.owns(r) {
+				add(target.Leftover{Key: k, Origin: o, Kind: sharedKinds[collection], ID: r.ID, Created: r.Created.Time})
+			}
+		}
+	}
+	return nil
+}
+
+// removeShared deletes a resource if it has the labels of its deployment, and that has no machine.
+func (p *project) removeShared(ctx context.Context, collection string, l target.Leftover) error {
+	unlock, err := lock(ctx, l.Key)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	all, err := p.resources(ctx, collection)
+	if err != nil || !slices.ContainsFunc(p.own(all, l.Key), func(r resource) bool { return r.ID == l.ID }) {
+		return err
+	}
+	busy := isCreating(l.Key)
+	machines, err := p.servers(ctx)
+	if err != nil {
+		return err
+	}
+	if busy || len(members(machines, l.Key)) > 0 { // Neutron does not know of a server that has no port yet
+		return &target.Error{Class: target.Conflict, Retry: true, Err: errors.New("a machine still uses it")}
+	}
+	if collection == ofRouters {
+		if err := p.disconnect(ctx, l); err != nil {
+			return err
+		}
+	}
+	return p.delete(ctx, collection, l.ID) // the subnet ends with its network
+}
