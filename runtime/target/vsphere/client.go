@@ -3,6 +3,7 @@ package vsphere
 import (
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/http/cookiejar"
@@ -84,6 +85,16 @@ func login(ctx context.Context, a account, dial cloud.Dial) (*client, error) {
 
 func (c *client) manager(name string) ref { return c.content.get(name).asRef() }
 
+var errSingleHost = errors.New("this server is a single host, which cannot clone machines")
+
+// checkVCenter refuses a host of ESXi (API reference, AboutInfo.apiType).
+func (c *client) checkVCenter() error {
+	if c.content.get("about", "apiType").text == "HostAgent" {
+		return errSingleHost
+	}
+	return nil
+}
+
 // Close ends the sessions. Machines keep running.
 func (h *Handler) Close() {
 	h.mu.Lock()
@@ -121,8 +132,13 @@ func (c *client) get(ctx context.Context, on ref, paths ...string) (object, erro
 
 // machines returns properties of all virtual machines in a folder and the folders below it.
 func (c *client) machines(ctx context.Context, folder ref, paths ...string) ([]object, error) {
+	return c.below(ctx, folder, "VirtualMachine", paths...)
+}
+
+// below returns properties of all objects of a kind in a folder and the folders below it.
+func (c *client) below(ctx context.Context, folder ref, kind string, paths ...string) ([]object, error) {
 	// The selection refers to itself by name, so it goes down any number of levels (API reference, SelectionSpec).
-	return c.retrieve(ctx, "VirtualMachine", paths, el("objectSet", folder.as("obj"), yes("skip"), el("selectSet",
+	return c.retrieve(ctx, kind, paths, el("objectSet", folder.as("obj"), yes("skip"), el("selectSet",
 		text("name", "down"), text("type", "Folder"), text("path", "childEntity"), el("selectSet", text("name", "down")).of("SelectionSpec"),
 	).of("TraversalSpec")))
 }

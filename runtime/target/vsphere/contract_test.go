@@ -20,8 +20,18 @@ func quick() target.Options {
 	return target.Options{Limits: limits}
 }
 
+// No two simulators run in parallel, because they change the same variables of their package.
 func TestContract(t *testing.T) {
+	contract(t, start(t, false))
+}
+
+func TestContractOverSSH(t *testing.T) {
 	v := start(t, false)
+	v.properties[target.ConnectKey] = target.ConnectSSH
+	contract(t, v)
+}
+
+func contract(t *testing.T, v *vcenter) {
 	silent, err := net.Listen("tcp", "127.0.0.1:0") // it accepts connections and never answers
 	if err != nil {
 		t.Fatal(err)

@@ -30,6 +30,10 @@ func failure(op string, s target.Spec, err error) error {
 		e.Class, e.Advice = target.NotFound, "names are those of the inventory, with their folders: FOLDER/NAME"
 	case errors.Is(err, errNested), errors.Is(err, errUserData):
 		e.Class = target.Invalid
+	case errors.Is(err, errSingleHost):
+		e.Class, e.Advice = target.Invalid, "give the address of its vCenter"
+	case errors.Is(err, errNoTemplate):
+		e.Class, e.Advice = target.NotFound, "make one with Debian 12, cloud-init and open-vm-tools"
 	case errors.Is(err, errOtherLabels):
 		e.Class, e.Advice = target.Conflict, "remove it yourself if it is not needed"
 	case errors.As(err, &untrusted):

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"path"
+	"net/netip"
 	"time"
 
 	"github.com/roboconf/workbench/runtime/target"
@@ -35,7 +35,7 @@ var observed = []string{propState, propConnection, propAddress, propID}
 
 // machine returns the state of a virtual machine.
 func machine(k target.Key, o object) target.Machine {
-	m := target.Machine{Key: k, ID: instanceID(k), Address: o.text(propAddress)}
+	m := target.Machine{Key: k, ID: instanceID(k)}
 	switch c := o.text(propConnection); c {
 	case "disconnected", "inaccessible":
 		m.Phase, m.Reason = target.Unknown, "its host or its files cannot be reached"
@@ -48,11 +48,25 @@ func machine(k target.Key, o object) target.Machine {
 	case o.text(propID) == "": // there is no configuration while it is cloned
 		m.Phase = target.Creating
 	case o.text(propState) == poweredOn:
-		m.Phase = target.Running
+		m.Phase, m.Address = target.Running, usableAddress(o.text(propAddress))
+		if m.Address == "" {
+			m.Activity = awaitingAddress
+		}
 	default: // also before it runs for the first time
 		m.Phase = target.Stopped
 	}
 	return m
+}
+
+// awaitingAddress is the activity of a machine that runs, but whose guest tools have not reported an address.
+const awaitingAddress = "waiting for an address from DHCP and the guest tools"
+
+// usableAddress returns "" for the link-local address that guest tools report before DHCP has answered.
+func usableAddress(text string) string {
+	if address, err := netip.ParseAddr(text); err != nil || !address.IsGlobalUnicast() {
+		return ""
+	}
+	return text
 }
 
 // locate returns the virtual machine of a key, or the task that clones it; nil if there is neither. A machine that is off
@@ -196,13 +210,14 @@ func (h *Handler) Observe(ctx context.Context, m target.Spec) (target.Machine, e
 	return machine(m.Key, *o), nil
 }
 
-// Advance switches a machine on. Without cloud-init, it then copies the user data.
+// Advance switches a machine on. Without cloud-init, it then copies the user data. If the manager connects to the
+// machine, it waits for its address.
 func (h *Handler) Advance(ctx context.Context, m target.Spec, seen target.Machine) (done bool, again time.Duration, err error) {
 	const op = "start the machine"
 	s, err := h.spec(op, m)
 	copies := seen.Phase == target.Running && s.guestUser != "" && m.UserData != ""
 	if err != nil || seen.Phase != target.Stopped && !copies {
-		return seen.Phase == target.Running, 0, err
+		return seen.Phase == target.Running && (seen.Address != "" || !target.OverSSH(m.Properties)), 0, err
 	}
 	err = h.with(ctx, s, func(c *client) error {
 		o, err := c.byID(ctx, m.Key)
@@ -291,10 +306,7 @@ func (h *Handler) List(ctx context.Context, properties map[string]string, domain
 	}
 	var found []object
 	err := h.with(ctx, s, func(c *client) error {
-		folder, err := c.find(ctx, path.Join(s.datacenter, "vm"))
-		if err == nil && folder == (ref{}) {
-			err = notFound{keyDatacenter, s.datacenter}
-		}
+		folder, err := c.folder(ctx, s.datacenter, "vm")
 		if err == nil {
 			found, err = c.machines(ctx, folder, append(labelPaths(), observed...)...)
 		}

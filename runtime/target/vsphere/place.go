@@ -13,6 +13,9 @@ type notFound struct{ key, path string }
 
 func (e notFound) Error() string { return fmt.Sprintf("there is no %q (%s)", e.path, e.key) }
 
+// poolKinds are the kinds of objects that can run machines.
+const poolKinds = "ComputeResource ClusterComputeResource ResourcePool"
+
 // place is where a machine is created, and from what.
 type place struct {
 	datacenter, folder, pool, template ref
@@ -21,6 +24,9 @@ type place struct {
 
 // place finds everything that the settings name.
 func (c *client) place(ctx context.Context, s settings) (p place, err error) {
+	if err := c.checkVCenter(); err != nil {
+		return p, err
+	}
 	var cluster ref
 	for _, w := range []struct {
 		key, path, kinds string
@@ -28,7 +34,7 @@ func (c *client) place(ctx context.Context, s settings) (p place, err error) {
 	}{
 		{keyDatacenter, s.datacenter, "Datacenter", &p.datacenter},
 		{keyFolder, s.folder, "Folder", &p.folder},
-		{keyCluster, s.cluster, "ComputeResource ClusterComputeResource ResourcePool", &cluster},
+		{keyCluster, s.cluster, poolKinds, &cluster},
 		{keyDatastore, s.datastore, "Datastore", &p.datastore},
 	} {
 		if w.path == "" {

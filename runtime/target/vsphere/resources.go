@@ -100,7 +100,7 @@ func (h *Handler) Network(properties map[string]string) target.Network {
 	return target.Network{Name: "vSphere " + s.datacenter}
 }
 
-// Relabel implements target.Relabeler.
+// Relabel implements target.Relabeler. It starts no task if the labels are right.
 func (h *Handler) Relabel(ctx context.Context, m target.Spec) error {
 	const op = "label the machine"
 	s, err := h.spec(op, m)
@@ -108,13 +108,18 @@ func (h *Handler) Relabel(ctx context.Context, m target.Spec) error {
 		return err
 	}
 	return failure(op, m, h.with(ctx, s, func(c *client) error {
-		o, err := c.byID(ctx, m.Key)
+		o, err := c.byID(ctx, m.Key, labelPaths()...)
 		if err != nil || o == nil {
 			return err
 		}
-		config := el("spec")
-		for key, value := range m.Labels() {
-			config.children = append(config.children, option("extraConfig", key, value))
+		config, want := el("spec"), m.Labels()
+		for key, has := range labelsOf(*o) {
+			if has != want[key] { // an option without a value is removed (API reference, ConfigSpec.extraConfig)
+				config.children = append(config.children, option("extraConfig", key, want[key]))
+			}
+		}
+		if config.children == nil {
+			return nil
 		}
 		_, err = c.run(ctx, o.ref, "ReconfigVM_Task", config)
 		return err

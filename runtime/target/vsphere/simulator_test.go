@@ -2,10 +2,7 @@ package vsphere
 
 import (
 	"bytes"
-	"compress/gzip"
 	"context"
-	"crypto/tls"
-	"encoding/base64"
 	"encoding/json"
 	stdxml "encoding/xml"
 	"errors"
@@ -13,7 +10,6 @@ import (
 	"maps"
 	"net"
 	"net/http"
-	"net/url"
 	"reflect"
 	"strconv"
 	"strings"
@@ -33,50 +29,39 @@ import (
 
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cloud"
+	"github.com/roboconf/workbench/runtime/target/vsphere/vspheretest"
 )
 
 // vcenter is the simulator of the vendor, with one template.
 type vcenter struct {
-	*simulator.Model
+	*vspheretest.VCenter
 	properties map[string]string
-	admin      *vim25.Client                         // without any connection
-	first      map[types.ManagedObjectReference]bool // the machines that it starts with
+	admin      *vim25.Client // without any connection
 
 	blind   atomic.Bool
 	changes atomic.Int64 // requests that change something, before the next ones are refused
 	refused atomic.Bool
 	hurried atomic.Bool // connections end soon
 	cloned  atomic.Pointer[types.CloneVM_Task]
+	watch   atomic.Pointer[func(*simulator.Method)] // gets the calls of handlers
 }
 
 // start starts the simulator, with HTTPS and a certificate of its own if it is secure.
 func start(t *testing.T, secure bool) *vcenter {
 	t.Helper()
-	v := &vcenter{Model: simulator.VPX(), first: map[types.ManagedObjectReference]bool{}}
-	v.Machine, v.Host, v.ClusterHost, v.Autostart = 1, 0, 1, false
-	if err := v.Create(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(v.Remove)
-	v.Service.Listen = &url.URL{Host: "127.0.0.1:0", User: url.UserPassword("roboconf", "right")}
-	if secure {
-		v.Service.TLS = new(tls.Config)
-	}
+	v := new(vcenter)
 	v.changes.Store(-1)
-	v.Map().Handler = v.handle
-	server := v.Service.NewServer()
-	server.Config.Handler = sameAsSDK(t, server.Config.Handler)
-	t.Cleanup(server.Close)
+	v.VCenter = vspheretest.Start(t, vspheretest.Options{
+		Secure: secure, Refuse: v.handle, Wrap: func(next http.Handler) http.Handler { return v.sameAsSDK(t, next) },
+	})
 	v.properties = map[string]string{
-		keyURL: server.URL.Scheme + "://" + server.URL.Host, keyIgnoreCert: strconv.FormatBool(secure), keyUser: "roboconf", keyPassword: "right",
-		keyDatacenter: "DC0", keyCluster: "DC0_C0", keyTemplate: "DC0_C0_RP0_VM0",
+		keyURL: v.URL, keyIgnoreCert: strconv.FormatBool(secure),
+		keyUser: vspheretest.User, keyPassword: vspheretest.Password,
+		keyDatacenter: vspheretest.Datacenter, keyCluster: vspheretest.Cluster, keyTemplate: vspheretest.Template,
 	}
 	var err error
 	if v.admin, err = vim25.NewClient(t.Context(), v.Service); err != nil {
 		t.Fatal(err)
-	}
-	for _, m := range v.Map().All("VirtualMachine") {
-		v.first[m.Reference()] = true
 	}
 	return v
 }
@@ -107,31 +92,22 @@ func (v *vcenter) dial(t *testing.T) cloud.Dial {
 }
 
 // handle refuses all requests after some changes, like the end of the process that sends them.
-func (v *vcenter) handle(_ *simulator.Context, m *simulator.Method) (mo.Reference, types.BaseMethodFault) {
+func (v *vcenter) handle(m *simulator.Method) types.BaseMethodFault {
 	if clone, is := m.Body.(*types.CloneVM_Task); is {
 		v.cloned.Store(clone)
 	}
 	left := v.changes.Load()
 	if left == 0 {
 		v.refused.Store(true)
-		return nil, &types.SystemError{Reason: "the process ended"}
+		return &types.SystemError{Reason: "the process ended"}
 	}
 	if left > 0 && strings.HasSuffix(m.Name, "_Task") {
 		v.changes.Add(-1)
 	}
-	return nil, nil
+	return nil
 }
 
-// left names all machines except for the first ones.
-func (v *vcenter) left(*testing.T) []string {
-	var all []string
-	for _, m := range v.Map().All("VirtualMachine") {
-		if !v.first[m.Reference()] {
-			all = append(all, m.Reference().Value)
-		}
-	}
-	return all
-}
+func (v *vcenter) left(*testing.T) []string { return v.Clones() }
 
 func (v *vcenter) find(t *testing.T, id string) types.ManagedObjectReference {
 	t.Helper()
@@ -192,16 +168,7 @@ func (v *vcenter) label(t *testing.T, id string, labels map[string]string) {
 // userData does what cloud-init does, and returns the file for the agent.
 func (v *vcenter) userData(t *testing.T, m target.Machine) string {
 	t.Helper()
-	options := sdk.OptionValueList(v.machine(t, m.ID).Config.ExtraConfig)
-	encoded, _ := options.GetString("guestinfo.userdata")
-	encoding, _ := options.GetString("guestinfo.userdata.encoding")
-	text, err := base64.StdEncoding.DecodeString(encoded)
-	if err == nil && encoding == "gzip+base64" {
-		var r io.Reader
-		if r, err = gzip.NewReader(bytes.NewReader(text)); err == nil {
-			text, err = io.ReadAll(r)
-		}
-	}
+	text, err := vspheretest.UserData(v.machine(t, m.ID).Config)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -217,7 +184,7 @@ func (v *vcenter) userData(t *testing.T, m target.Machine) string {
 
 // sameAsSDK checks that each request is the one that the vendor's SDK would send. Servers refuse elements in a wrong order,
 // but the simulator does not.
-func sameAsSDK(t *testing.T, next http.Handler) http.Handler {
+func (v *vcenter) sameAsSDK(t *testing.T, next http.Handler) http.Handler {
 	body := func(text []byte) node {
 		var n node
 		if err := stdxml.Unmarshal(text, &n); err != nil {
@@ -234,6 +201,9 @@ func sameAsSDK(t *testing.T, next http.Handler) http.Handler {
 		if method, err := simulator.UnmarshalBody(types.TypeFunc(), sent); err != nil {
 			t.Error(err)
 		} else {
+			if watch := v.watch.Load(); watch != nil {
+				(*watch)(method)
+			}
 			var again bytes.Buffer
 			if err := xml.NewEncoder(&again).EncodeElement(method.Body, xml.StartElement{Name: xml.Name{Local: method.Name}}); err != nil {
 				t.Error(err)

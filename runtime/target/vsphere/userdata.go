@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/targetkeys"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cloud"
 )
@@ -15,33 +16,11 @@ import (
 // mostUserData is what fits into a value of guestinfo, 64 KB, in base64 and with the frame of the guest tools.
 const mostUserData = 48_000
 
-// userDataPath is the file of the user data on the machine. unitPath is that of the service that starts the agent.
-const (
-	userDataPath = "/etc/roboconf-agent/user-data"
-	unitPath     = "/etc/systemd/system/roboconf-agent.service"
-)
+// userDataPath is the file of the user data on the machine.
+const userDataPath = "/etc/roboconf-agent/user-data"
 
 // forAgent is the value that agents with the setting @iaas-vmware ask for (TG-41).
 const forAgent = "guestinfo.roboconf.userdata"
-
-// unit goes on with what recipes started when the agent ends (systemd.kill(5), KillMode).
-const unit = `[Unit]
-Description=Agent of Roboconf
-Wants=network-online.target
-After=network-online.target
-StartLimitIntervalSec=0
-
-[Service]
-ExecStart=roboconf-agent --parameters file:` + userDataPath + `
-Restart=always
-RestartSec=1
-KillMode=process
-OOMPolicy=continue
-TasksMax=infinity
-
-[Install]
-WantedBy=multi-user.target
-`
 
 var errUserData = errors.New("the user data are too long")
 
@@ -56,15 +35,20 @@ type file struct {
 // cloudConfig makes cloud-init write the user data, and start the agent of the template as a service. JSON is valid YAML. User data that are for
 // cloud-init already stay as they are.
 func cloudConfig(userData string) string {
-	if strings.HasPrefix(userData, "#cloud-config\n") || strings.HasPrefix(userData, "Content-Type: multipart/") {
+	if targetkeys.UserDataHeader(userData) != "" || strings.HasPrefix(userData, "Content-Type: multipart/") {
 		return userData
 	}
+	unit := cloud.AgentUnit("roboconf-agent --parameters file:" + userDataPath)
 	config := struct {
 		Files    []file     `json:"write_files"`
 		Commands [][]string `json:"runcmd"`
 	}{
-		[]file{{userDataPath, "0600", "b64", []byte(userData)}, {unitPath, "0644", "b64", []byte(unit)}},
-		[][]string{{"systemctl", "daemon-reload"}, {"systemctl", "enable", "--now", "roboconf-agent"}},
+		[]file{{userDataPath, "0600", "b64", []byte(userData)}, {cloud.AgentUnitPath, "0644", "b64", []byte(unit)}},
+		[][]string{
+			{"sh", "-c", cloud.AptWaits},
+			{"systemctl", "daemon-reload"},
+			{"systemctl", "enable", "--now", "roboconf-agent"},
+		},
 	}
 	text, _ := json.Marshal(config) // it has strings only
 	return "#cloud-config\n" + string(text) + "\n"

@@ -54,7 +54,11 @@ func New(dial cloud.Dial) *Handler {
 }
 
 // Describe implements target.Handler (TG-110).
-func (h *Handler) Describe() target.Description { return cloud.Describe(Name, mostUserData) }
+func (h *Handler) Describe() target.Description {
+	d := cloud.Describe(Name, mostUserData)
+	d.AfterPowerOff = "power off, and their disks stay on the datastore"
+	return d
+}
 
 // settings are the parsed properties. The paths are those of the inventory.
 type settings struct {

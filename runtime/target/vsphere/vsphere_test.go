@@ -1,6 +1,7 @@
 package vsphere
 
 import (
+	"cmp"
 	"context"
 	"encoding/base64"
 	"errors"
@@ -10,6 +11,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/vmware/govmomi/find"
 	sdk "github.com/vmware/govmomi/object"
@@ -49,6 +51,8 @@ func TestWithOneSimulator(t *testing.T) {
 		"the keys of a machine apply": keysApply, "a session that ended is replaced": sessionEnds, "copies of a machine are not listed": copies,
 		"templates without cloud-init get user data": guestTools, "errors say what to do": reasons, "resources and changes": resources, "the page is right": page,
 		"a machine with other labels stays": otherLabels, "a machine that is missing for a moment is waited for": missing,
+		"an address is waited for": awaitsAddress, "labels follow the spec": relabels,
+		"the template is reviewed": reviews,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, v) })
 	}
@@ -130,6 +134,82 @@ func missing(t *testing.T, v *vcenter) {
 	}
 }
 
+func awaitsAddress(t *testing.T, v *vcenter) {
+	h, s := v.handler(t), spec(v.with(target.ConnectKey, target.ConnectSSH))
+	if m := up(t, h, s); m.Address != "192.0.2.10" || m.Activity != "" {
+		t.Errorf("with DHCP: %+v", m)
+	}
+	v.stop(t, s)
+	if m, err := h.Observe(t.Context(), s); err != nil || m.Address != "" {
+		t.Errorf("switched off: %+v, %v", m, err)
+	}
+	v.NoDHCP.Store(true)
+	defer v.NoDHCP.Store(false)
+	joining := spec(v.properties)
+	joining.Key.Gen++
+	up(t, h, joining) // its agent reports its address
+	s.Key = joining.Key
+	o := quick()
+	o.Limits.Finish = 100 * time.Millisecond
+	m, err := target.Converge(t.Context(), h, s, target.Up, o)
+	if m.Address != "" || m.Activity != awaitingAddress || err == nil || !strings.Contains(err.Error(), "DHCP") {
+		t.Errorf("without DHCP: %+v, %v", m, err)
+	}
+}
+
+// The process dies before each step, then another one finishes.
+func relabels(t *testing.T, v *vcenter) {
+	s := spec(v.properties)
+	s.Origin = target.Origin{Environment: "staging", Expires: time.Date(2026, 12, 1, 8, 0, 0, 0, time.UTC)}
+	up(t, v.handler(t), s)
+	for steps, end := range []time.Time{s.Origin.Expires.Add(time.Hour), {}} {
+		s.Origin.Expires = end
+		v.changes.Store(int64(steps))
+		err := v.handler(t).Relabel(t.Context(), s)
+		v.changes.Store(-1)
+		if err == nil {
+			t.Errorf("it has more than %d steps, and did not die", steps)
+		}
+		h := v.handler(t)
+		if err := h.Relabel(t.Context(), s); err != nil {
+			t.Fatal(err)
+		}
+		if all, err := h.List(t.Context(), v.properties, ""); err != nil || len(all) != 1 || all[0].Origin != s.Origin {
+			t.Errorf("the end is %v: %+v, %v", end, all, err)
+		}
+	}
+	v.changes.Store(1)
+	defer v.changes.Store(-1)
+	if err := v.handler(t).Relabel(t.Context(), s); err != nil || v.changes.Load() != 1 {
+		t.Errorf("labels that are right were written again: %v", err)
+	}
+}
+
+func reviews(t *testing.T, v *vcenter) {
+	review := func(pairs ...string) (warnings, blockers string) {
+		r, err := v.handler(t).Review(t.Context(), spec(v.with(pairs...)))
+		if err != nil || r.OwnFirewall || r.Creates != nil {
+			t.Errorf("%+v, %v", r, err)
+		}
+		return strings.Join(r.Warnings, "\n"), strings.Join(r.Blockers, "\n")
+	}
+	usual, blockers := review(target.ConnectKey, target.ConnectSSH, target.AllowKey, "0.0.0.0/0")
+	if !strings.HasPrefix(usual, "no firewall is made") || strings.Contains(usual, "allow") || blockers != "" {
+		t.Errorf("%q, %q", usual, blockers)
+	}
+	if warnings, _ := review(target.AllowKey, "10.0.0.0/8"); warnings != usual+"; allow has no effect" {
+		t.Error(warnings)
+	}
+	template := v.Original()
+	tools, cards := template.Guest.ToolsVersionStatus2, template.Summary.Config.NumEthernetCards
+	defer func() { template.Guest.ToolsVersionStatus2, template.Summary.Config.NumEthernetCards = tools, cards }()
+	template.Guest.ToolsVersionStatus2, template.Summary.Config.NumEthernetCards = "guestToolsNotInstalled", 0
+	warnings, blockers := review()
+	if !strings.Contains(warnings, "open-vm-tools") || !strings.Contains(blockers, "card") {
+		t.Errorf("%q, %q", warnings, blockers)
+	}
+}
+
 func copies(t *testing.T, v *vcenter) {
 	h, s := v.handler(t), spec(v.properties)
 	m := up(t, h, s)
@@ -162,10 +242,12 @@ func (g *guestFiles) InitiateFileTransferToGuest(_ *simulator.Context, r *types.
 	return body
 }
 
-func guestTools(t *testing.T, v *vcenter) {
-	var written []byte
-	host := httptest.NewTLSServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { written, _ = io.ReadAll(r.Body) }))
-	defer host.Close()
+// addGuestFiles lets the guest tools of all machines write to a variable.
+func (v *vcenter) addGuestFiles(t *testing.T, written *[]byte) *guestFiles {
+	host := httptest.NewTLSServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		*written, _ = io.ReadAll(r.Body)
+	}))
+	t.Cleanup(host.Close)
 	var manager mo.GuestOperationsManager
 	if err := property.DefaultCollector(v.admin).RetrieveOne(t.Context(), *v.admin.ServiceContent.GuestOperationsManager, nil, &manager); err != nil {
 		t.Fatal(err)
@@ -173,6 +255,12 @@ func guestTools(t *testing.T, v *vcenter) {
 	files := &guestFiles{url: host.URL}
 	files.Self = *manager.FileManager
 	v.Map().Put(files)
+	return files
+}
+
+func guestTools(t *testing.T, v *vcenter) {
+	var written []byte
+	files := v.addGuestFiles(t, &written)
 	s := spec(v.with(keyGuestUser, "root", keyGuestPass, "toor"))
 	up(t, v.handler(t), s)
 	if string(written) != s.UserData || len(files.asked) != 2 {
@@ -253,11 +341,11 @@ func page(t *testing.T, v *vcenter) {
 		t.Fatal(err)
 	}
 	_, example, _ := strings.Cut(string(text), "handler = "+Name+"\n")
-	example, _, _ = strings.Cut(example, "END\n")
+	example, _, _ = strings.Cut(example, "```")
 	p := map[string]string{keyIgnoreCert: "true"} // for the certificate of the simulator
 	for line := range strings.Lines(example) {
-		key, _, _ := strings.Cut(line, " = ")
-		p[key] = v.properties[key]
+		key, value, _ := strings.Cut(strings.TrimSpace(line), " = ")
+		p[key] = cmp.Or(v.properties[key], value)
 	}
 	h := v.handler(t)
 	if problems := h.Check(p); problems != nil {

@@ -1,0 +1,106 @@
+package vsphere
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// pathsBelow returns the paths of everything in a folder and in the folders below it, beginning at that folder.
+func (c *client) pathsBelow(ctx context.Context, folder ref) (map[ref]string, error) {
+	all, err := c.below(ctx, folder, "ManagedEntity", "name", "parent")
+	byRef := map[ref]object{}
+	for _, o := range all {
+		byRef[o.ref] = o
+	}
+	paths := map[ref]string{}
+	for _, o := range all {
+		for at, known := o, true; known && at.ref != folder; at, known = byRef[at.values["parent"].asRef()] {
+			paths[o.ref] = path.Join(at.text("name"), paths[o.ref]) // a slash in a name is %2f, as in paths
+		}
+	}
+	return paths, err
+}
+
+// choices returns the objects of some kinds below a folder, sorted by path.
+func (c *client) choices(ctx context.Context, folder ref, kinds ...string) (list []target.Choice, err error) {
+	paths, err := c.pathsBelow(ctx, folder)
+	for found, name := range paths {
+		if slices.Contains(kinds, found.kind) {
+			list = append(list, target.Choice{Value: name})
+		}
+	}
+	slices.SortFunc(list, func(a, b target.Choice) int { return strings.Compare(a.Value, b.Value) })
+	return list, err
+}
+
+// folder returns a folder that each data center has: vm or host.
+func (c *client) folder(ctx context.Context, datacenter, name string) (ref, error) {
+	folder, err := c.find(ctx, path.Join(datacenter, name))
+	if err == nil && folder.kind != "Folder" {
+		err = notFound{keyDatacenter, datacenter}
+	}
+	return folder, err
+}
+
+// original is a template or a machine that can be cloned.
+type original struct {
+	path, system     string
+	template, debian bool // debian is set for the release that the samples need
+	cpus, memory     int
+}
+
+// originals returns the templates of a data center and the machines that are switched off, except for ours. Templates
+// come first, and among them those of Debian 12.
+func (c *client) originals(ctx context.Context, datacenter string) (list []original, err error) {
+	const propTemplate, propGuest, propSystem = "config.template", "config.guestId", "config.guestFullName"
+	folder, err := c.folder(ctx, datacenter, "vm")
+	if err != nil {
+		return nil, err
+	}
+	paths, err := c.pathsBelow(ctx, folder)
+	if err != nil {
+		return nil, err
+	}
+	all, err := c.machines(ctx, folder,
+		append(labelPaths(), propTemplate, propGuest, propSystem, propCPUs, propMemory, propState)...)
+	for _, o := range all {
+		template := o.text(propTemplate) == "true"
+		if _, ours := keyOf(o); paths[o.ref] == "" || !template && (ours || o.text(propState) != poweredOff) {
+			continue
+		}
+		list = append(list, original{
+			path: paths[o.ref], system: o.text(propSystem), template: template,
+			debian: isDebian12(o.text(propGuest), paths[o.ref]),
+			cpus:   o.values[propCPUs].asInt(), memory: o.values[propMemory].asInt(),
+		})
+	}
+	slices.SortFunc(list, func(a, b original) int {
+		return cmp.Or(cmp.Compare(a.rank(), b.rank()), strings.Compare(a.path, b.path))
+	})
+	return list, err
+}
+
+// isDebian12 also reads the name of a template, because vSphere 7 has no id for that release.
+func isDebian12(guestID, name string) bool {
+	name = strings.NewReplacer("-", "", "_", "", " ", "").Replace(strings.ToLower(path.Base(name)))
+	return strings.HasPrefix(guestID, "debian12") ||
+		strings.Contains(name, "debian12") || strings.Contains(name, "bookworm")
+}
+
+func (o original) rank() int {
+	return slices.Index([]bool{o.template && o.debian, o.template, o.debian, true}, true)
+}
+
+func (o original) choice() target.Choice {
+	detail := fmt.Sprintf("%d vCPU, %d GiB", o.cpus, o.memory/1024)
+	if o.memory%1024 != 0 {
+		detail = fmt.Sprintf("%d vCPU, %d MiB", o.cpus, o.memory)
+	}
+	return target.Choice{Value: o.path, Detail: strings.TrimPrefix(o.system+", "+detail, ", ")}
+}

@@ -1,0 +1,199 @@
+package vsphere
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+var _ target.Proposer = (*Handler)(nil)
+
+// leastMemory is the memory in MB that a proposed machine has, also if its template has less.
+const leastMemory = 2048
+
+var errNoTemplate = errors.New("the account sees no template in this data center")
+
+// Propose implements target.Proposer. The variables of govc give the defaults. Of several data centers or clusters it
+// chooses none, because nothing says which one is meant for tests.
+func (h *Handler) Propose(ctx context.Context, answers target.Answers) (target.Proposal, error) {
+	const op = "read the inventory of vSphere"
+	login, err := accountOf(answers)
+	p := target.Proposal{Questions: []target.Question{
+		{Topic: target.TopicEndpoint, Value: cmp.Or(login.url, answers[target.TopicEndpoint])},
+		{Topic: target.TopicUser, Value: login.user},
+		{Topic: target.TopicPassword, Value: login.password},
+	}}
+	if err != nil {
+		return target.Proposal{Questions: p.Questions[:1]}, err
+	}
+	if login.url == "" || login.user == "" || login.password == "" {
+		return p, nil
+	}
+	p.Settings = []target.Setting{
+		{Key: keyURL, Value: login.url},
+		{Key: keyUser, Value: login.user},
+		{Key: keyPassword, Value: login.password, Secret: true},
+	}
+	if login.anyCertificate {
+		p.Settings = append(p.Settings, target.Setting{Key: keyIgnoreCert, Value: "true", Comment: "from GOVC_INSECURE"})
+	}
+	var rest proposer
+	err = h.with(ctx, settings{account: login.account}, func(c *client) error {
+		rest = proposer{client: c, answers: answers, login: login}
+		return rest.run(ctx)
+	})
+	if _, answered := errors.AsType[*fault](err); err != nil && !answered && rest.Questions == nil {
+		p.Questions = p.Questions[:1] // the address is at fault, not the account
+	}
+	p.Questions, p.Settings = append(p.Questions, rest.Questions...), append(p.Settings, rest.Settings...)
+	return p, forProposal(failure(op, target.Spec{}, err))
+}
+
+// forProposal replaces advice that names keys, because there is no file yet.
+func forProposal(err error) error {
+	e, is := errors.AsType[*target.Error](err)
+	switch _, untrusted := errors.AsType[*tls.CertificateVerificationError](err); {
+	case !is:
+	case untrusted:
+		e.Advice = "install the certificate of its authority on this host, or set GOVC_INSECURE=true"
+	case isFault(err, "InvalidLogin"):
+		e.Advice = "check the password, and write the user with its domain: roboconf@vsphere.local"
+	case strings.Contains(e.Advice, keyURL):
+		e.Advice = "check the address"
+	}
+	return err
+}
+
+// proposer asks the questions that need a session.
+type proposer struct {
+	target.Proposal
+	*client
+	answers target.Answers
+	login   govc
+}
+
+// ask adds a question and its setting, and returns the value. Without an answer that is the default, or else the only
+// choice.
+func (p *proposer) ask(topic target.Topic, key, usual string, choices []target.Choice) string {
+	value := cmp.Or(strings.Trim(p.answers[topic], " /"), usual)
+	if value == "" && len(choices) == 1 {
+		value = choices[0].Value
+	}
+	p.Questions = append(p.Questions, target.Question{Topic: topic, Value: value, Choices: choices})
+	if value != "" {
+		p.Settings = append(p.Settings, target.Setting{Key: key, Value: value})
+	}
+	return value
+}
+
+func (p *proposer) run(ctx context.Context) error {
+	if err := p.checkVCenter(); err != nil {
+		return err
+	}
+	choices, err := p.choices(ctx, p.manager("rootFolder"), "Datacenter")
+	if err != nil {
+		return err
+	}
+	datacenter := p.ask(target.TopicDatacenter, keyDatacenter, pathOf(p.login.datacenter, "", choices), choices)
+	if datacenter == "" {
+		return noChoice(choices, "data center")
+	}
+	if err := p.askCluster(ctx, datacenter); err != nil {
+		return err
+	}
+	if err := p.askTemplate(ctx, datacenter); err != nil {
+		return err
+	}
+	if datacenter == pathOf(p.login.datacenter, "", choices) || len(choices) == 1 {
+		if name := pathOf(p.login.datastore, path.Join(datacenter, "datastore"), nil); name != "" {
+			store := target.Setting{Key: keyDatastore, Value: name, Comment: "from GOVC_DATASTORE"}
+			p.Settings = append(p.Settings, store)
+		}
+	}
+	return nil
+}
+
+// noChoice returns an error if the user has nothing to choose from.
+func noChoice(choices []target.Choice, what string) error {
+	if len(choices) > 0 {
+		return nil
+	}
+	return fmt.Errorf("the account sees no %s; give it the role Read-only there", what)
+}
+
+// pathOf returns the path within a folder of what a variable of govc names, by its whole path or by its last name.
+func pathOf(variable, folder string, choices []target.Choice) string {
+	name := strings.TrimPrefix(strings.Trim(variable, "/"), folder+"/")
+	found := slices.DeleteFunc(slices.Clone(choices), func(c target.Choice) bool { return path.Base(c.Value) != name })
+	if len(found) == 1 {
+		return found[0].Value
+	}
+	return name
+}
+
+func (p *proposer) askCluster(ctx context.Context, datacenter string) error {
+	folder, err := p.folder(ctx, datacenter, "host")
+	if err != nil {
+		return err
+	}
+	choices, err := p.choices(ctx, folder, "ClusterComputeResource", "ComputeResource")
+	if err != nil {
+		return err
+	}
+	root := path.Join(datacenter, "host")
+	usual := pathOf(p.login.cluster, root, choices)
+	if !slices.Contains(choices, target.Choice{Value: usual}) { // it is in another data center
+		usual = ""
+	}
+	cluster := p.ask(target.TopicCluster, keyCluster, usual, choices)
+	if cluster == "" {
+		return noChoice(choices, "cluster")
+	}
+	found, err := p.find(ctx, path.Join(root, cluster))
+	if err == nil && !slices.Contains(strings.Fields(poolKinds), found.kind) {
+		return notFound{keyCluster, path.Join(root, cluster)}
+	}
+	return err
+}
+
+func (p *proposer) askTemplate(ctx context.Context, datacenter string) error {
+	all, err := p.originals(ctx, datacenter)
+	if err != nil {
+		return err
+	}
+	var choices []target.Choice
+	for _, o := range all {
+		choices = append(choices, o.choice())
+	}
+	usual := ""
+	if len(all) > 0 && all[0].template && (all[0].debian || len(all) == 1 || !all[1].template) {
+		usual = all[0].path
+	}
+	if usual == "" && p.answers[target.TopicImage] == "" { // a machine that is switched off may hold anything
+		p.Questions = append(p.Questions, target.Question{Topic: target.TopicImage, Choices: choices})
+		if len(all) == 0 {
+			return errNoTemplate
+		}
+		return nil
+	}
+	var chosen place
+	s := settings{datacenter: datacenter, template: p.ask(target.TopicImage, keyTemplate, usual, choices)}
+	if err := p.source(ctx, s, &chosen); err != nil {
+		return err
+	}
+	o, err := p.get(ctx, chosen.template, propMemory)
+	if memory := o.values[propMemory].asInt(); err == nil && memory < leastMemory {
+		p.Settings = append(p.Settings, target.Setting{
+			Key: keyMemory, Value: strconv.Itoa(leastMemory), Comment: fmt.Sprintf("the template has %d MB", memory),
+		})
+	}
+	return err
+}

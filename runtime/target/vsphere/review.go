@@ -1,0 +1,52 @@
+package vsphere
+
+import (
+	"context"
+	"net/netip"
+	"slices"
+
+	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/cloud"
+)
+
+var _ target.Reviewer = (*Handler)(nil)
+
+// The properties of a template that say whether its clones can be reached.
+const (
+	propCards = "summary.config.numEthernetCards"
+	propTools = "guest.toolsVersionStatus2"
+)
+
+// Review says that no firewall is made, and what keeps the clones of the template from getting an address.
+func (h *Handler) Review(ctx context.Context, m target.Spec) (review target.Review, err error) {
+	const op = "review the template"
+	s, err := h.spec(op, m)
+	if err != nil {
+		return review, err
+	}
+	firewall, err := cloud.FirewallOf(m.Properties)
+	if err != nil {
+		return review, failure(op, m, err)
+	}
+	open := "no firewall is made in vSphere: the machines are in the networks of their template, with its open ports"
+	if !slices.ContainsFunc(firewall.Allow, func(from netip.Prefix) bool { return from.Bits() == 0 }) {
+		open += "; " + target.AllowKey + " has no effect"
+	}
+	review.Warnings = []string{open}
+	var template object
+	err = h.with(ctx, s, func(c *client) error {
+		var p place
+		if err = c.source(ctx, s, &p); err == nil {
+			template, err = c.get(ctx, p.template, propCards, propTools)
+		}
+		return err
+	})
+	if template.text(propCards) == "0" {
+		review.Blockers = []string{"the template " + s.template + " has no network card; add one in a network with DHCP"}
+	}
+	if template.text(propTools) == "guestToolsNotInstalled" { // also if it has not run since its import
+		review.Warnings = append(review.Warnings, "vSphere has seen no guest tools in the template "+s.template+
+			"; without open-vm-tools, machines get no user data and report no address")
+	}
+	return review, failure(op, m, err)
+}

@@ -1,0 +1,119 @@
+// Package vspheretest runs the vendor's simulator of vCenter for tests.
+package vspheretest
+
+import (
+	"crypto/tls"
+	"net/http"
+	"net/url"
+	"sync"
+	"testing"
+
+	"github.com/vmware/govmomi/simulator"
+	"github.com/vmware/govmomi/vim25/mo"
+	"github.com/vmware/govmomi/vim25/types"
+
+	"github.com/roboconf/workbench/runtime/target/cloud/cloudtest"
+)
+
+// The account and the inventory of a VCenter.
+const (
+	User, Password = "roboconf", "right"
+	Datacenter     = "DC0"
+	Cluster        = "DC0_C0"
+	Template       = "DC0_C0_RP0_VM0" // a machine with Debian 12 that is switched off
+)
+
+// Options configure a VCenter. All may be left out.
+type Options struct {
+	Secure bool // it has HTTPS, with a certificate of its own
+	// Machines runs the machines that are switched on. Without it, they only get an address.
+	Machines cloudtest.Hypervisor
+	// Refuse may answer a call with a fault.
+	Refuse func(*simulator.Method) types.BaseMethodFault
+	// Wrap returns the handler for the requests that arrive over the network.
+	Wrap func(http.Handler) http.Handler
+}
+
+// VCenter is a simulator that runs.
+type VCenter struct {
+	*simulator.Model
+	*guests
+	Server *simulator.Server
+	URL    string // without an account
+}
+
+// Start starts a simulator, which ends with the test.
+func Start(t testing.TB, o Options) *VCenter {
+	t.Helper()
+	v := &VCenter{Model: simulator.VPX()}
+	v.Machine, v.Host, v.ClusterHost, v.Autostart = 1, 0, 1, false
+	if err := v.Create(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(v.Remove)
+	template := v.Original()
+	template.Config.GuestId, template.Config.GuestFullName = "debian12_64Guest", "Debian GNU/Linux 12 (64-bit)"
+	template.Guest.ToolsVersionStatus2 = string(types.VirtualMachineToolsVersionStatusGuestToolsUnmanaged)
+	for _, pool := range v.Map().All("ResourcePool") {
+		pool.(*simulator.ResourcePool).Runtime.Memory.MaxUsage = 64 << 30
+	}
+	v.guests = watchGuests(t, v.Map(), o.Machines)
+	v.Map().Handler = func(_ *simulator.Context, m *simulator.Method) (mo.Reference, types.BaseMethodFault) {
+		if m.Name == "FindByUuid" {
+			v.noticePowerOff()
+		}
+		if o.Refuse == nil {
+			return nil, nil
+		}
+		return nil, o.Refuse(m)
+	}
+	v.Service.Listen = &url.URL{Host: "127.0.0.1:0", User: url.UserPassword(User, Password)}
+	if o.Secure {
+		v.Service.TLS = new(tls.Config)
+	}
+	v.Server = v.Service.NewServer()
+	if o.Machines != nil {
+		v.Server.Config.Handler = v.inTurn(v.Server.Config.Handler)
+	}
+	if o.Wrap != nil {
+		v.Server.Config.Handler = o.Wrap(v.Server.Config.Handler)
+	}
+	t.Cleanup(v.Server.Close)
+	v.URL = v.Server.URL.Scheme + "://" + v.Server.URL.Host
+	return v
+}
+
+// Original returns the machine with the name Template. Tests may change it while no call runs.
+func (v *VCenter) Original() *simulator.VirtualMachine {
+	for _, m := range v.Map().All("VirtualMachine") {
+		if m.Entity().Name == Template {
+			return m.(*simulator.VirtualMachine)
+		}
+	}
+	return nil
+}
+
+// Clones returns the ids of all other machines.
+func (v *VCenter) Clones() (ids []string) {
+	original := v.Original().Self
+	for _, m := range v.Map().All("VirtualMachine") {
+		if m.Reference() != original {
+			ids = append(ids, m.Reference().Value)
+		}
+	}
+	return ids
+}
+
+// inTurn serves one request at a time, with the tasks that it begins. A manager destroys machines at the same time, and
+// the simulator changes their datastore without a lock then.
+func (v *VCenter) inTurn(next http.Handler) http.Handler {
+	var turn sync.Mutex
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		turn.Lock()
+		defer turn.Unlock()
+		next.ServeHTTP(w, r)
+		for _, task := range v.Map().AllReference("Task") {
+			task.(*simulator.Task).Wait()
+		}
+	})
+}
