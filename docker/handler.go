@@ -16,6 +16,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/roboconf/workbench/internal/targetkeys"
+	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -111,6 +112,9 @@ func (h *Handler) Describe() target.Description {
 	about, _ := targetkeys.Find(Name)
 	d := target.Description{Handler: Name, Help: string(about.Does), Nested: true, Properties: []target.Property{target.Waits()}}
 	for _, k := range about.Keys {
+		if k.Name == targetkeys.VolumeSize.Name { // a model has it for clouds; volumes of an engine have no size
+			continue
+		}
 		d.Properties = append(d.Properties, target.Property{Key: k.Name, Type: k.TypeName(), Default: k.Default, Help: string(k.Does)})
 	}
 	return d
@@ -141,7 +145,7 @@ type published struct {
 
 // read parses the properties. The reader contains the errors.
 func (h *Handler) read(properties map[string]string) (settings, *target.Reader) {
-	r := target.Read(h.Describe(), properties)
+	r := target.Read(h.Describe(), model.WithDockerNames(properties))
 	s := settings{
 		endpoint: r.Text(keyEndpoint), network: r.Text(keyNetwork), agent: r.Text(keyAgent), args: strings.Fields(r.Text(keyArgs)),
 		recipes: r.OneOf(keyRecipes, really, pretend), env: r.Family(keyEnv),
