@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"github.com/roboconf/workbench/internal/trust"
-	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/template"
@@ -34,6 +33,8 @@ type Inspector interface {
 // Inspection names a target that has to provide a new machine.
 type Inspection struct {
 	Source     string // the folder of the application
+	Template   *template.Template
+	Element    string // that has the target, see target.Each
 	Properties map[string]string
 	Unadmitted bool // hosts may not know the key of this manager yet
 }
@@ -47,7 +48,7 @@ type AgentUpgrader interface {
 // Estimator is a Provider whose machines cost money, have quotas, and may be in several networks.
 type Estimator interface {
 	// Estimate only reads. exists reports whether the machine of an instance exists.
-	Estimate(ctx context.Context, source string, app *model.Application, exists func(path string) bool) (Estimate, error)
+	Estimate(ctx context.Context, source string, t *template.Template, exists func(path string) bool) (Estimate, error)
 }
 
 // Estimate says what the machines of an application cost, and how they reach each other.

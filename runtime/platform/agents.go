@@ -1,10 +1,6 @@
 package platform
 
 import (
-	"bytes"
-	"errors"
-	"fmt"
-	"io"
 	"net"
 	"net/netip"
 	"os"
@@ -34,26 +30,6 @@ func SplitAgent(agent []string) (program, args string) {
 func IsFile(path string) bool {
 	info, err := os.Stat(path)
 	return err == nil && info.Mode().IsRegular()
-}
-
-// ReadExtra reads a file for cloud-init. It must be one of the application, because it leaves
-// the host of the manager.
-func ReadExtra(source, name string) (string, error) {
-	file, err := os.OpenInRoot(source, filepath.FromSlash(name))
-	if err != nil {
-		return "", fmt.Errorf("read %s: %w; name a file in the folder of the application",
-			target.UserDataExtra, err)
-	}
-	defer file.Close()
-	text, err := io.ReadAll(file)
-	if err == nil && !bytes.HasPrefix(text, []byte("#")) {
-		err = errors.New("cloud-init ignores it unless its first line says what it is, " +
-			"such as #cloud-config or #!/bin/sh")
-	}
-	if err != nil {
-		return "", fmt.Errorf("read %s, %s: %w", target.UserDataExtra, name, err)
-	}
-	return string(text), nil
 }
 
 // PublicAddress returns the public address of a machine; "" if there is none. The id of a host is the address by

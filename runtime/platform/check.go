@@ -33,7 +33,9 @@ func (p Platform) Check(
 	var places []string
 	for element, properties := range target.Each(targets) {
 		place, more := provider.Check(ctx, Check{environment, element, properties, named})
-		places, needs = append(places, place), append(needs, more...)
+		if needs = append(needs, more...); !slices.Contains(places, place) {
+			places = append(places, place)
+		}
 	}
 	return strings.Join(places, ", "), needs
 }
@@ -46,7 +48,7 @@ func (c Check) Probe(place string, probe func(properties map[string]string) erro
 	need := api.Requirement{Name: strings.TrimSpace("target " + c.Element), Found: place + ": everything answers"}
 	for _, value := range c.Properties {
 		if !c.Named && len(secret.References(value)) > 0 {
-			need.Problem = "the target has secrets, which are not read here"
+			need.Problem = api.NotChecked
 			need.Fix = "roboconf push --to " + shellword.Join(c.Environment)
 			return need
 		}

@@ -42,4 +42,8 @@ type Manager struct {
 	Route func(key target.Key, to bus.Settings) (bus.Settings, error)
 	// Dial connects to the broker for a machine, through its link for faults.
 	Dial func(ctx context.Context, key target.Key) (net.Conn, error)
+	// Report tells users what keeps the agent of a machine away; a nil problem is mended. The zero key stands for a
+	// machine that is not identified. The text must hold no secret, and should not name the machine, because one reason
+	// is told once for all machines. It returns at once.
+	Report func(key target.Key, problem error)
 }

@@ -25,11 +25,15 @@ const (
 	ShortVariablePrefix = "env."
 )
 
-// ModelKeys returns the properties that a model can set: image, packages, ports, options, time limits.
+// ModelKeys returns the properties that a model can set: image, packages, ports, options, time limits. Keys
+// with two names have that of docker.
 func ModelKeys(properties map[string]string) map[string]string {
 	reserved := []string{EndpointKey, "docker.network", "docker.agent", "docker.agent.args", "docker.recipes"}
 	own := map[string]string{}
-	for key, value := range properties {
+	if packages, has := properties[imageKey]; has {
+		own[model.DockerPackages] = packages
+	}
+	for key, value := range model.WithDockerNames(properties) {
 		if strings.HasPrefix(key, "docker.") && !slices.Contains(reserved, key) || strings.HasPrefix(key, "wait.") {
 			own[key] = value
 		}
@@ -60,13 +64,11 @@ func ModelTarget(targets []template.Target, component string) (found template.Ta
 	return found
 }
 
-// packagesKey is the property with the packages of the image of a container.
-const packagesKey = "docker.packages"
-
 // ModelProperties returns the properties of ModelTarget. The packages of the recipes that such a machine may get are
 // added to those of its image, so that machines which rules add have them too.
 func ModelProperties(g *model.Graph, targets []template.Target, component string) map[string]string {
-	properties := ModelTarget(targets, component).Properties()
+	properties := model.WithDockerNames(ModelTarget(targets, component).Properties())
+	properties[declaredKey] = properties[model.DockerPackages]
 	var packages []string
 	seen := []*model.Component{g.Component(component)}
 	for i := 0; i < len(seen) && seen[0] != nil; i++ {
@@ -80,11 +82,9 @@ func ModelProperties(g *model.Graph, targets []template.Target, component string
 	if len(packages) == 0 {
 		return properties
 	}
-	all := map[string]string{}
-	maps.Copy(all, properties)
-	packages = append(packages, strings.Fields(strings.ReplaceAll(all[packagesKey], ",", " "))...)
-	all[packagesKey] = strings.Join(slices.Compact(slices.Sorted(slices.Values(packages))), ", ")
-	return all
+	packages = append(packages, strings.Fields(strings.ReplaceAll(properties[declaredKey], ",", " "))...)
+	properties[model.DockerPackages] = strings.Join(slices.Compact(slices.Sorted(slices.Values(packages))), ", ")
+	return properties
 }
 
 // Machines yields the instances of an application that are machines, with their data as properties.
@@ -100,6 +100,26 @@ func Machines(app *model.Application) iter.Seq[manager.Machine] {
 	}
 }
 
+// ModelMachines is Machines for clouds and hosts: each also has the packages, ports and volumes of the target of its
+// component, as the manager passes them to Provider.Properties for a new machine.
+func ModelMachines(t *template.Template) iter.Seq[manager.Machine] {
+	return func(yield func(manager.Machine) bool) {
+		shared := map[string]map[string]string{} // by component
+		for m := range Machines(t.App) {
+			if shared[m.Component] == nil {
+				shared[m.Component] = map[string]string{}
+				ShareDescription(shared[m.Component], ModelProperties(t.App.Graph, t.Targets, m.Component))
+			}
+			data := m.Properties
+			m.Properties = maps.Clone(shared[m.Component])
+			maps.Copy(m.Properties, data)
+			if !yield(m) {
+				return
+			}
+		}
+	}
+}
+
 // Described returns the properties with which a model describes one of its Machines, and a function that returns the
 // file or the instance that defines a key.
 func Described(
@@ -109,7 +129,7 @@ func Described(
 	properties = ModelKeys(ModelProperties(g, targets, m.Component))
 	maps.Copy(properties, ModelKeys(m.Properties))
 	return properties, func(key string) string {
-		if _, own := m.Properties[key]; own {
+		if _, own := model.WithDockerNames(m.Properties)[key]; own {
 			return m.Path
 		}
 		return t.File

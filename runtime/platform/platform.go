@@ -78,6 +78,16 @@ type Deployment struct {
 	Recipes string            // Run or Simulated
 
 	Progress func(string) // may be nil
+	// End returns when the manager removes the machines of a target; zero for never. It may be nil.
+	End func(properties map[string]string) time.Time
+}
+
+// EndOf calls End, if there is one.
+func (d Deployment) EndOf(properties map[string]string) time.Time {
+	if d.End == nil {
+		return time.Time{}
+	}
+	return d.End(properties)
 }
 
 // MachinesDir returns the folder for the files that machines have on this host.

@@ -4,16 +4,18 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"net"
+	"net/netip"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/bind"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/platform"
-	"github.com/roboconf/workbench/runtime/platform/join"
 	"github.com/roboconf/workbench/runtime/platform/reach"
 	"github.com/roboconf/workbench/runtime/target"
-	"github.com/roboconf/workbench/runtime/target/cloud"
 )
 
 func (c *provider) Check(ctx context.Context, q platform.Check) (string, []api.Requirement) {
@@ -21,7 +23,7 @@ func (c *provider) Check(ctx context.Context, q platform.Check) (string, []api.R
 		return other.Check(ctx, q)
 	}
 	var quotas []api.Requirement
-	place := platform.HandlerOf(q.Properties)
+	place := strings.TrimSpace(c.machines.Network(q.Properties).Name)
 	need := q.Probe(place, func(properties map[string]string) error {
 		err := c.machines.Probe(ctx, properties)
 		if err != nil && target.ClassOf(err) != target.Quota { // a plan without new machines can use a full cloud
@@ -39,7 +41,7 @@ func (c *provider) Check(ctx context.Context, q platform.Check) (string, []api.R
 func (c *provider) checkQuotas(ctx context.Context, properties map[string]string) (needs []api.Requirement) {
 	usages, err := c.machines.Usages(ctx, properties)
 	if err != nil {
-		return []api.Requirement{{Name: "quota", Problem: err.Error(), Fix: platform.FixTargets}}
+		return []api.Requirement{{Name: "quota", Found: "the quotas are unknown: " + err.Error()}}
 	}
 	for _, u := range usages {
 		text := fmt.Sprintf("%s: %d of %d are used, a machine needs %d", u.Name, u.Used, u.Limit, u.Each)
@@ -55,51 +57,53 @@ func (c *provider) checkQuotas(ctx context.Context, properties map[string]string
 	return needs
 }
 
-// Inspect implements platform.Inspector.
-func (c *provider) Inspect(ctx context.Context, q platform.Inspection) (notes, blockers []string) {
-	if other, is := c.other(q.Properties).(platform.Inspector); is {
-		return other.Inspect(ctx, q)
-	}
-	if err := c.checkUserData(q); err != nil {
-		blockers = append(blockers, err.Error())
-	}
-	return nil, blockers
-}
-
-// checkUserData returns an error if the machines of a target cannot get their user data (TG-166).
-func (c *provider) checkUserData(q platform.Inspection) error {
-	if !c.Boots(q.Properties) {
-		return nil
-	}
-	limit := c.machines[platform.HandlerOf(q.Properties)].Describe().UserData
-	b, plain, err := join.BootOf(q.Source, q.Properties)
-	if err != nil || plain || limit == 0 {
-		return err
-	}
-	text, err := b.Sample(c.Target[target.ManagerAddress])
-	if err == nil {
-		_, err = cloud.UserData(text, limit)
-	}
-	return err
-}
-
 // reachability says how the machines of an application reach each other and their broker.
 func (c *provider) reachability(app *model.Application) reach.Answer {
 	var machines []reach.Machine
+	for m := range platform.Machines(app) {
+		p := c.Properties(m, nil)
+		machines = append(machines, reach.Machine{Path: m.Path, Network: target.NetworkOf(c.machines, p), Joins: c.joins(p)})
+	}
+	return reach.Check(machines, linksOf(app), c.Target[target.ManagerAddress])
+}
+
+// linksOf returns which machines of an application need which others.
+func linksOf(app *model.Application) (links []reach.Link) {
 	on := map[string]string{} // the machine of each instance
 	for m := range platform.Machines(app) {
 		on[m.Path] = m.Path
-		network := target.NetworkOf(c.machines, c.Properties(m, nil))
-		machines = append(machines, reach.Machine{Path: m.Path, Network: network})
 	}
 	for path := range model.Walk(app.Instances) {
 		on[path] = cmp.Or(on[path], on[path[:strings.LastIndexByte(path, '/')]])
 	}
-	var links []reach.Link
 	for _, l := range bind.Links(app) {
 		if !l.Optional {
 			links = append(links, reach.Link{From: on[l.From], To: on[l.To]})
 		}
 	}
-	return reach.Check(machines, links, c.Target[target.ManagerAddress])
+	return links
+}
+
+// foreignAddress warns if the address of a manager is none of this host. A router may forward it all the same.
+func foreignAddress(ctx context.Context, address string) []string {
+	host, port, err := net.SplitHostPort(address)
+	if err != nil {
+		return nil
+	}
+	const lookupTimeout = 3 * time.Second
+	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
+	defer cancel()
+	named, err := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
+	if err != nil {
+		return []string{fmt.Sprintf("warning: this host does not know the name %s of manager.address", host)}
+	}
+	own, _ := net.InterfaceAddrs() // without them, it warns
+	for _, a := range own {
+		at, err := netip.ParsePrefix(a.String())
+		if err == nil && slices.ContainsFunc(named, func(n netip.Addr) bool { return n.Unmap() == at.Addr() || n.IsLoopback() }) {
+			return nil
+		}
+	}
+	return []string{fmt.Sprintf("warning: %s is no address of this host, so a router must forward the port %s; "+
+		"with connect = ssh in the target, nothing has to reach this host", host, port)}
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -13,7 +14,6 @@ import (
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/internal/targetkeys"
 	"github.com/roboconf/workbench/internal/trust"
-	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/platform"
@@ -24,20 +24,19 @@ import (
 	"github.com/roboconf/workbench/runtime/target/embedded"
 )
 
-// Kind is the kind of machines that join their manager by its port: those of clouds, and hosts and containers in an
-// environment with several kinds of places.
+// Kind is the kind of the machines of clouds, and of hosts and containers in an environment with several kinds of places.
 const Kind platform.Kind = "cloud"
 
 // Handlers return new handlers of clouds, by name.
 type Handlers map[string]func() target.Handler
 
-// Platform returns the platform for these clouds. Its agents join by the port of their manager.
+// Platform returns the platform for these clouds.
 func Platform(clouds Handlers) platform.Platform {
 	return platform.Platform{
 		Kind: Kind, Handlers: slices.Sorted(maps.Keys(clouds)), Noun: "clouds",
 		Includes: []string{embedded.Name, docker.Name}, Remote: true, Regional: true, Recipes: platform.Run, Format: 3,
 		BootTimeout: 10 * time.Minute, CreateTimeout: target.DefaultLimits().Unknown,
-		Open: func(d platform.Deployment) platform.Provider { return open(d, clouds) }, Connect: join.Connect,
+		Open: func(d platform.Deployment) platform.Provider { return open(d, clouds) }, Connect: connect,
 	}
 }
 
@@ -45,8 +44,8 @@ func Platform(clouds Handlers) platform.Platform {
 type provider struct {
 	platform.Deployment
 	clouds     Handlers
-	machines   target.Mux
-	hosts      *ssh.Provider       // nil if no machine is a host
+	machines   *machines
+	hosts      *ssh.Provider       // also for the machines of clouds with connect = ssh
 	containers *container.Provider // nil if no machine is a container
 }
 
@@ -60,23 +59,26 @@ var _ interface {
 	platform.Observer
 	platform.LogReader
 	join.Booter
+	ssh.Tunneler
 } = (*provider)(nil)
 
 func open(d platform.Deployment, clouds Handlers) *provider {
-	c := &provider{Deployment: d, clouds: clouds, machines: target.Mux{}}
+	c := &provider{Deployment: d, clouds: clouds, hosts: ssh.Open(d)}
+	all := target.Mux{embedded.Name: c.hosts.Handler()}
+	c.machines = &machines{
+		Mux: all, hosts: c.hosts.Handler().(hostHandler), keys: &keyStore{dir: filepath.Join(d.Dir, "ssh")}, end: d.EndOf,
+		seen: map[target.Key]sighting{},
+	}
 	for _, p := range target.Each(d.Target) {
 		switch name := platform.HandlerOf(p); {
-		case c.machines[name] != nil:
+		case all[name] != nil:
 		case clouds[name] != nil:
-			c.machines[name] = clouds[name]()
-		case name == embedded.Name:
-			c.hosts = ssh.Open(d)
-			c.machines[name] = c.hosts.Handler()
+			all[name] = clouds[name]()
 		case name == docker.Name:
 			beside := d
 			beside.Target = p
 			c.containers = container.Open(beside)
-			c.machines[name] = c.containers.Handler()
+			all[name] = c.containers.Handler()
 		}
 	}
 	return c
@@ -85,7 +87,7 @@ func open(d platform.Deployment, clouds Handlers) *provider {
 // other returns the provider of a target that is no cloud; nil for a cloud.
 func (c *provider) other(properties map[string]string) platform.Provider {
 	switch name := platform.HandlerOf(properties); {
-	case name == embedded.Name && c.hosts != nil:
+	case name == embedded.Name:
 		return c.hosts
 	case name == docker.Name && c.containers != nil:
 		return c.containers
@@ -105,7 +107,7 @@ func (c *provider) Boots(properties map[string]string) bool {
 
 func (c *provider) Prepare(ctx context.Context) (n platform.Network, err error) {
 	for _, p := range target.Each(c.Target) {
-		if name := platform.HandlerOf(p); c.machines[name] == nil {
+		if name := platform.HandlerOf(p); c.machines.Mux[name] == nil {
 			return n, fmt.Errorf("create machines: this roboconf has no handler %q; it has %s",
 				name, strings.Join(slices.Sorted(maps.Keys(c.clouds)), ", "))
 		}
@@ -117,13 +119,6 @@ func (c *provider) Prepare(ctx context.Context) (n platform.Network, err error) 
 }
 
 func (c *provider) Handler() target.Handler { return c.machines }
-
-func (c *provider) Remove(ctx context.Context) error {
-	if c.containers == nil {
-		return nil
-	}
-	return c.containers.Remove(ctx)
-}
 
 func (c *provider) Close() {
 	c.machines.Close()
@@ -155,25 +150,18 @@ func (c *provider) complete(p map[string]string, m manager.Machine, agent []stri
 		}
 	}
 	if c.other(p) == c.hosts {
+		platform.AddDescription(p, m.Properties)
 		return c.hosts.Complete(p, agent)
 	}
+	c.addModel(p, m)
+	if target.OverSSH(p) && agent != nil {
+		for key, value := range c.hosts.Complete(map[string]string{}, agent) {
+			if isAgentKey(key) {
+				p[key] = value
+			}
+		}
+	}
 	return p
-}
-
-// SharedProperties implements platform.Definer.
-func (c *provider) SharedProperties(own map[string]string) map[string]string {
-	if c.containers == nil {
-		return map[string]string{}
-	}
-	return platform.ModelKeys(own)
-}
-
-func (c *provider) Shell(ctx context.Context, m platform.Machine, t platform.Terminal, command []string) (int, error) {
-	if other := c.other(m.Properties); other != nil {
-		return other.Shell(ctx, m, t, command)
-	}
-	return 0, fmt.Errorf("roboconf has no key for %s: connect with the one that the cloud gave it: ssh USER@%s",
-		m.Key.Scope, m.Address)
 }
 
 // MissingImages implements platform.ImageMaker.
@@ -191,24 +179,4 @@ func (c *provider) Uses(properties map[string]string, where func(key string) str
 		return nil
 	}
 	return c.containers.Uses(properties, where)
-}
-
-// Facts implements platform.Observer.
-func (c *provider) Facts(ctx context.Context, app string, machines []manager.Status) map[string]api.MachineFacts {
-	facts := map[string]api.MachineFacts{}
-	for _, st := range machines {
-		if other, is := c.otherOf(st.Path, st.Component).(platform.Observer); is {
-			maps.Copy(facts, other.Facts(ctx, app, []manager.Status{st}))
-		} else if st.MachineID != "" {
-			facts[st.Path] = api.MachineFacts{Kind: "machine " + st.MachineID}
-		}
-	}
-	return facts
-}
-
-// FollowLog implements platform.LogReader.
-func (c *provider) FollowLog(ctx context.Context, app string, st manager.Status, take func(...api.AgentLine)) {
-	if other, is := c.otherOf(st.Path, st.Component).(platform.LogReader); is {
-		other.FollowLog(ctx, app, st, take)
-	}
 }

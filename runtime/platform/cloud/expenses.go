@@ -9,28 +9,28 @@ import (
 	"runtime"
 	"slices"
 
-	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/scalar"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/preferences"
+	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/platform/price"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// nearly is the part of the budget from which on a plan warns.
+// nearly is the part of the budget or of a quota from which on a plan warns.
 const nearly = 0.8
 
 // Estimate implements platform.Estimator.
 func (c *provider) Estimate(
-	ctx context.Context, source string, app *model.Application, exists func(path string) bool,
+	ctx context.Context, source string, t *template.Template, exists func(path string) bool,
 ) (platform.Estimate, error) {
-	e := &api.Expenses{}
+	app, e, partsOf := t.App, &api.Expenses{}, c.partsReader(ctx)
 	out := platform.Estimate{Expenses: e, Created: map[string]price.Bill{}, Reach: c.reachability(app)}
 	var dearest price.Bill   // of one machine
 	more := map[string]int{} // new machines, by the element that has their target
-	for m := range platform.Machines(app) {
+	for m := range platform.ModelMachines(t) {
 		p := c.Properties(m, nil)
 		prices, err := price.Read(os.DirFS(source), p["handler"])
 		if err != nil {
@@ -42,11 +42,11 @@ func (c *provider) Estimate(
 				p["handler"], prices.Currency, e.Bill.Currency)
 		}
 		var one price.Bill
-		one.Add(prices, c.machines.Parts(p))
+		one.Add(prices, partsOf(p))
 		if dearest.Lines == nil || one.Month > dearest.Month {
 			dearest = one
 		}
-		e.Bill.Add(prices, c.machines.Parts(p))
+		e.Bill.Add(prices, partsOf(p))
 		if !exists(m.Path) {
 			more[target.ElementOf(c.Target, m.Path, m.Component)]++
 			out.Created[m.Path] = one
@@ -60,6 +60,26 @@ func (c *provider) Estimate(
 		return platform.Estimate{}, err
 	}
 	return out, budget(e, c.Target[target.Budget], len(out.Created))
+}
+
+// partsReader returns a function for the parts of a machine, which asks its cloud once for each kind. Sizes that cannot
+// be read stay unknown.
+func (c *provider) partsReader(ctx context.Context) func(properties map[string]string) []target.Part {
+	read := map[string][]target.Part{}
+	return func(p map[string]string) []target.Part {
+		kind := fmt.Sprint(p)
+		if parts, known := read[kind]; known {
+			return parts
+		}
+		read[kind] = c.machines.Parts(p)
+		resolved, err := platform.ResolveSecrets(p)
+		if reader, reads := target.As[target.PartsReader](c.machines, p); reads && err == nil {
+			if parts, err := reader.ReadParts(ctx, resolved); err == nil {
+				read[kind] = parts
+			}
+		}
+		return read[kind]
+	}
 }
 
 // admit adds to the expenses why new machines are refused: another manager, a missing agent, quotas. The machines are
@@ -82,10 +102,7 @@ func (c *provider) admit(ctx context.Context, e *api.Expenses, app string, machi
 		if err != nil {
 			return err
 		}
-		processor, err := c.machines.Processor(ctx, properties)
-		if err != nil {
-			return err
-		}
+		processor, _ := c.machines.Processor(ctx, properties) // Inspect reports a size that does not exist
 		if file := c.AgentFile(processor); processor != "" && processor != runtime.GOARCH && !platform.IsFile(file) {
 			if text := target.MissingAgent(processor, file).Error(); !slices.Contains(e.Refused, text) {
 				e.Refused = append(e.Refused, text)
@@ -93,7 +110,7 @@ func (c *provider) admit(ctx context.Context, e *api.Expenses, app string, machi
 		}
 		usages, err := c.machines.Usages(ctx, properties)
 		if err != nil {
-			return fmt.Errorf("read the quotas of %s: %w", properties["handler"], err)
+			e.Unread = append(e.Unread, "warning: the quotas are unknown: "+err.Error())
 		}
 		all.add(element, usages, machines[element])
 	}
@@ -137,6 +154,8 @@ func (all quotas) report(e *api.Expenses) {
 		if lacks := q.Used + q.needed - q.Limit; lacks > 0 && q.needed > 0 {
 			text += fmt.Sprintf(", %d too many", lacks)
 			e.Refused = append(e.Refused, text)
+		} else if float64(q.Used+q.needed) <= nearly*float64(q.Limit) {
+			e.Ample = append(e.Ample, text)
 		}
 		e.Limits = append(e.Limits, text)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/managerd/preferences"
+	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/platform/price"
 	"github.com/roboconf/workbench/runtime/target"
@@ -75,7 +76,7 @@ func TestBudget(t *testing.T) {
 		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, text, 0o600)); err != nil {
 			t.Fatal(err)
 		}
-		e, err := withQuotas().Estimate(t.Context(), dir, app, func(string) bool { return tt.exists })
+		e, err := withQuotas().Estimate(t.Context(), dir, &template.Template{App: app}, func(string) bool { return tt.exists })
 		if err != nil {
 			t.Fatalf("%+v: %v", tt, err)
 		}

@@ -24,6 +24,12 @@ type Booter interface {
 	Boots(properties map[string]string) bool
 }
 
+// Configurer is a platform.Provider whose agents need settings that are only known when their machine runs.
+type Configurer interface {
+	// AgentSettings returns them as properties. The references in the properties of the machine are not resolved.
+	AgentSettings(ctx context.Context, s target.Spec) (string, error)
+}
+
 var (
 	errNoMachine = errors.New("there is no such machine")
 	errStarting  = errors.New("the manager is starting")
@@ -52,6 +58,7 @@ func Connect(_ context.Context, p platform.Provider, m platform.Manager) (platfo
 	c.server, err = Start(Config{
 		Dir: filepath.Join(m.Dir, "join"), Listen: ":" + port, Address: address, Log: m.Log,
 		Agents: func() map[string][]byte { return agents(m.Deployment, agent) }, Settings: c.settings, Dial: c.dial,
+		Awaits: c.awaits, Report: c.report,
 	})
 	if err != nil {
 		return nil, err
@@ -91,7 +98,7 @@ func (c *connection) Invite(key target.Key) (string, error) {
 	if err != nil || plain {
 		return j.Format(), err
 	}
-	return c.server.CloudConfig(j, b)
+	return c.server.UserData(j, b), nil
 }
 
 // find returns the machine with a token.
@@ -109,6 +116,22 @@ func (c *connection) find(token string) (target.Key, manager.Machine, error) {
 	return target.Key{}, manager.Machine{}, errNoMachine
 }
 
+// awaits reports whether the manager has a machine, or is creating it.
+func (c *connection) awaits(token string) (bool, error) {
+	_, _, err := c.find(token)
+	if errors.Is(err, errNoMachine) {
+		return false, nil
+	}
+	return err == nil, err
+}
+
+// report shows users why a machine cannot join.
+func (c *connection) report(token string, problem error) {
+	if key, _, err := c.find(token); err == nil {
+		c.manager.Report(key, problem)
+	}
+}
+
 func (c *connection) dial(ctx context.Context, token string) (net.Conn, error) {
 	key, _, err := c.find(token)
 	if err != nil {
@@ -118,7 +141,7 @@ func (c *connection) dial(ctx context.Context, token string) (net.Conn, error) {
 }
 
 // settings returns the settings of an agent, with the address by which machines of other networks reach it, because the
-// machine only knows its private one. A machine whose public address is not there yet asks again.
+// machine only knows its private one. An agent asks at each start, and again while the public address is not there yet.
 func (c *connection) settings(ctx context.Context, token string) (string, error) {
 	key, m, err := c.find(token)
 	if err != nil {
@@ -126,6 +149,13 @@ func (c *connection) settings(ctx context.Context, token string) (string, error)
 	}
 	settings, err := c.manager.Settings(ctx, key)
 	h, p := c.provider.Handler(), c.provider.Properties(m, c.manager.Agent)
+	if configurer, is := c.provider.(Configurer); is && err == nil {
+		var more string
+		more, err = configurer.AgentSettings(ctx, target.Spec{
+			Key: key, Origin: c.manager.Origin, ID: m.MachineID, Component: m.Component, Properties: p,
+		})
+		settings += more
+	}
 	if err != nil || !target.NetworkOf(h, p).Public {
 		return settings, err
 	}
@@ -141,7 +171,7 @@ func (c *connection) settings(ctx context.Context, token string) (string, error)
 	case at == "" && p[target.AddressKey] != target.AddressPublic: // a host that only has a name
 		return settings, nil
 	case at == "":
-		return "", fmt.Errorf("the machine %s has no public address yet", key.Scope)
+		return "", errors.New("it has no public address yet")
 	}
 	return settings + "agent.ip-address-of-the-agent = " + at + "\n", nil
 }
@@ -151,7 +181,7 @@ func (c *connection) settings(ctx context.Context, token string) (string, error)
 func BootOf(source string, p map[string]string) (b Boot, plain bool, err error) {
 	format, install := strings.ToLower(p[target.UserDataFormat]), strings.ToLower(p[target.AgentInstall])
 	extra := p[target.UserDataExtra]
-	b.InImage, plain = install == "image", format == "properties"
+	b.InImage, plain = install == "image", targetkeys.AgentReadsUserData(p)
 	switch conflicts := targetkeys.BootMistakes(p); {
 	case !slices.Contains([]string{"", "cloud-config", "properties", "multipart"}, format):
 		err = fmt.Errorf("%s must be cloud-config, properties or multipart, not %q", target.UserDataFormat, format)

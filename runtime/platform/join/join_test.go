@@ -38,6 +38,8 @@ func open(t *testing.T, dir string, change ...func(*Config)) *Server {
 	c := Config{
 		Dir: dir, Listen: at, Address: at, Agents: agentOf("#!/bin/sh\necho \"started $*\"\n"), Log: slog.New(slog.DiscardHandler),
 		Settings: func(_ context.Context, machine string) (string, error) { return "of " + machine, nil },
+		Awaits:   func(machine string) (bool, error) { return machine == web.Token(), nil },
+		Report:   func(string, error) {},
 		Dial: func(_ context.Context, machine string) (net.Conn, error) {
 			here, there := net.Pipe()
 			go func() {
@@ -124,11 +126,76 @@ func TestJoinAgain(t *testing.T) {
 	now := time.Now()
 	for n, token := range []string{s.token(web.Token(), now), s.token(web.Token(), now.Add(time.Minute))} {
 		secret := fmt.Sprint("of machine ", n)
-		if _, err := s.admit(token, secret, now); err != nil {
+		if err := admit(s, token, secret, now); err != nil {
 			t.Errorf("machine %d: %v", n, err)
 		}
-		if _, err := s.admit(token, "another", now); !errors.Is(err, errTaken) {
+		if err := admit(s, token, "another", now); !errors.Is(err, errTaken) {
 			t.Errorf("after machine %d: %v", n, err)
+		}
+	}
+}
+
+func admit(s *Server, token, secret string, now time.Time) error {
+	i, err := s.read(token)
+	if err != nil {
+		return err
+	}
+	return s.admit(i, secret, now)
+}
+
+func TestTokenHoldsWhileTheManagerWaits(t *testing.T) {
+	starting := true
+	s := open(t, t.TempDir(), func(c *Config) {
+		known := c.Awaits
+		c.Awaits = func(machine string) (bool, error) {
+			if starting {
+				return false, errStarting
+			}
+			return known(machine)
+		}
+	})
+	now := time.Now()
+	issued := func(machine string, hours time.Duration) string { return s.token(machine, now.Add(-hours*time.Hour)) }
+	if err := admit(s, issued(web.Token(), 3), "mine", now); !errors.Is(err, errStarting) {
+		t.Errorf("before the manager knows its machines: %v", err)
+	}
+	starting = false
+	for _, c := range []struct {
+		what, token string
+		want        error
+	}{
+		{"a slow machine", issued(web.Token(), 3), nil},
+		{"a slow machine of the next deployment", issued(web.Token(), 1), nil},
+		{"a machine of a deployment between them", issued(web.Token(), 2), errExpired},
+		{"a machine that was undeployed", issued("gone", 1), errExpired},
+	} {
+		if err := admit(s, c.token, "mine", now); !errors.Is(err, c.want) {
+			t.Errorf("%s: %v, want %v", c.what, err, c.want)
+		}
+	}
+}
+
+func TestRefusalsAreReported(t *testing.T) {
+	reports, failures := make(chan string, 1), make(chan error, 1)
+	s := open(t, t.TempDir(), func(c *Config) {
+		c.Report = func(machine string, problem error) { reports <- fmt.Sprint(machine, " ", problem) }
+		c.Settings = func(context.Context, string) (string, error) { return "", <-failures }
+	})
+	j := s.Invite(web)
+	for _, c := range []struct {
+		secret   string
+		settings error
+		code     int
+		want     string
+	}{
+		{"mine", errors.New("no address"), 503, "its agent cannot join: no address"},
+		{"mine", nil, 200, "<nil>"},
+		{"other", nil, 403, "its agent cannot join: " + errTaken.Error()},
+	} {
+		failures <- c.settings
+		code, _ := ask(t, j, j.Token, c.secret)
+		if got := <-reports; code != c.code || got != web.Token()+" "+c.want {
+			t.Errorf("%+v: %d, %s", c, code, got)
 		}
 	}
 }
@@ -142,8 +209,7 @@ func TestImpatientMachine(t *testing.T) {
 	const requests = 20
 	for range requests {
 		go func() {
-			_, err := s.admit(token, "mine", now)
-			results <- err
+			results <- admit(s, token, "mine", now)
 		}()
 	}
 	for range requests {

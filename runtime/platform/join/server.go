@@ -38,6 +38,10 @@ type Config struct {
 	Agents func() map[string][]byte
 	// Settings returns the user data of a machine by its token, see target.Key.Token.
 	Settings func(ctx context.Context, machine string) (string, error)
+	// Awaits reports whether the manager has a machine. Its token holds for that long.
+	Awaits func(machine string) (bool, error)
+	// Report tells users why a machine does not get its settings; nil when it has them.
+	Report func(machine string, problem error)
 	// Dial connects a machine to the broker.
 	Dial func(ctx context.Context, machine string) (net.Conn, error)
 	Log  *slog.Logger
@@ -233,30 +237,37 @@ func (s *Server) routes() http.Handler {
 		w.Header().Set("Content-Type", "application/octet-stream")
 		_, _ = w.Write(program.([]byte)) // the machine tries again
 	})
-	mux.HandleFunc("POST /join", func(w http.ResponseWriter, r *http.Request) {
-		r.Body = http.MaxBytesReader(w, r.Body, mostBytes)
-		machine, err := s.admit(r.PostFormValue("token"), r.PostFormValue("secret"), time.Now())
-		if err != nil {
-			level := slog.LevelWarn
-			if errors.Is(err, errWrong) { // a stranger, who could fill the log
-				level = slog.LevelDebug
-			}
-			s.Log.Log(r.Context(), level, "a machine may not join", "from", r.RemoteAddr, "error", err)
-			code := http.StatusForbidden
-			if !errors.Is(err, errWrong) && !errors.Is(err, errExpired) && !errors.Is(err, errTaken) {
-				code = http.StatusInternalServerError
-			}
-			http.Error(w, err.Error(), code)
-			return
-		}
-		text, err := s.Settings(r.Context(), machine)
-		if err != nil {
-			http.Error(w, err.Error(), http.StatusServiceUnavailable)
-			return
-		}
-		_, _ = io.WriteString(w, text) // the machine asks again
-	})
+	mux.HandleFunc("POST /join", s.join)
 	return mux
+}
+
+// join answers a token with the settings of its machine.
+func (s *Server) join(w http.ResponseWriter, r *http.Request) {
+	r.Body = http.MaxBytesReader(w, r.Body, mostBytes)
+	i, err := s.read(r.PostFormValue("token"))
+	if err != nil { // a stranger, who could fill the log
+		s.Log.Debug("a machine may not join", "from", r.RemoteAddr, "error", err)
+		http.Error(w, err.Error(), http.StatusForbidden)
+		return
+	}
+	var text string
+	if err = s.admit(i, r.PostFormValue("secret"), time.Now()); err == nil {
+		text, err = s.Settings(r.Context(), i.machine)
+	}
+	if err == nil {
+		s.Report(i.machine, nil)
+		_, _ = io.WriteString(w, text) // the machine asks again
+		return
+	}
+	code, level := http.StatusServiceUnavailable, slog.LevelInfo
+	if errors.Is(err, errExpired) || errors.Is(err, errTaken) {
+		code, level = http.StatusForbidden, slog.LevelWarn
+	}
+	if !errors.Is(err, errExpired) { // such a token is not that of the present machine
+		s.Report(i.machine, fmt.Errorf("its agent cannot join: %w", err))
+	}
+	s.Log.Log(r.Context(), level, "a machine may not join", "from", r.RemoteAddr, "error", err)
+	http.Error(w, err.Error(), code)
 }
 
 // Invite returns the user data of a new machine.

@@ -17,7 +17,7 @@ import (
 	"github.com/roboconf/workbench/internal/atomicfile"
 )
 
-// valid is how long a token may be used for the first time: machines need some minutes until they run.
+// valid is how long a token may be used for the first time, also if the manager does not wait for its machine.
 const valid = 15 * time.Minute
 
 // The reasons to refuse a token. They say nothing about other machines.
@@ -52,17 +52,17 @@ func (s *Server) read(token string) (i invitation, err error) {
 	if at < 0 || subtle.ConstantTimeCompare([]byte(s.sign(token[:at])), []byte(token[at+1:])) != 1 {
 		return i, errWrong
 	}
-	machine, end, _ := strings.Cut(token[:at], ".")
+	return parseInvitation(token[:at])
+}
+
+func parseInvitation(name string) (invitation, error) {
+	machine, end, _ := strings.Cut(name, ".")
 	seconds, err := strconv.ParseInt(end, 10, 64)
-	return invitation{token[:at], machine, time.Unix(seconds, 0)}, err
+	return invitation{name, machine, time.Unix(seconds, 0)}, err
 }
 
 // admit binds a token to the first secret that comes with it. The same one may come again.
-func (s *Server) admit(token, secret string, now time.Time) (machine string, err error) {
-	i, err := s.read(token)
-	if err != nil {
-		return "", err
-	}
+func (s *Server) admit(i invitation, secret string, now time.Time) error {
 	sum := sha256.Sum256([]byte(secret))
 	mark, file := hex.EncodeToString(sum[:]), filepath.Join(s.Dir, joined, i.name)
 	s.admitting.Lock()
@@ -70,16 +70,38 @@ func (s *Server) admit(token, secret string, now time.Time) (machine string, err
 	was, err := os.ReadFile(file)
 	switch {
 	case err == nil && subtle.ConstantTimeCompare(was, []byte(mark)) == 1:
-		return i.machine, nil
+		return nil
 	case err == nil:
-		return "", errTaken
+		return errTaken
 	case !errors.Is(err, fs.ErrNotExist):
-		return "", err
+		return err
 	case now.After(i.until):
-		return "", errExpired
+		if err := s.checkLate(i); err != nil {
+			return err
+		}
 	}
 	if err := atomicfile.Write(file, []byte(mark), 0o600); err != nil {
-		return "", fmt.Errorf("store who joined: %w", err)
+		return fmt.Errorf("store who joined: %w", err)
 	}
-	return i.machine, nil
+	return nil
+}
+
+// checkLate returns errExpired unless the manager still waits for the machine of a token. A clone or the upgrades of a
+// first boot can take any time. The wait is over when the machine is gone, or has joined with a later token.
+func (s *Server) checkLate(i invitation) error {
+	used, err := os.ReadDir(filepath.Join(s.Dir, joined))
+	if err != nil {
+		return err
+	}
+	for _, file := range used {
+		other, err := parseInvitation(file.Name())
+		if err == nil && other.machine == i.machine && other.until.After(i.until) {
+			return errExpired
+		}
+	}
+	awaited, err := s.Awaits(i.machine)
+	if err == nil && !awaited {
+		return errExpired
+	}
+	return err
 }

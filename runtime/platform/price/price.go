@@ -1,9 +1,11 @@
 // Package price computes what the machines of clouds cost.
 //
-// Prices are in files that users write, because every account has its own. What has no price is unknown, never free.
+// Prices are in files of the application, because every account has its own. Users write them, or fetch them from the
+// provider. What has no price is unknown, never free.
 package price
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -28,6 +30,7 @@ type Table struct {
 	Date     string // of the prices: 2026-12-01
 	Currency string
 	prices   map[string]float64
+	fetched  map[string]string // the dates of the prices that Store wrote, by key
 }
 
 // Read reads the prices of a handler from the files of an application. Without a file, every price is unknown.
@@ -48,30 +51,42 @@ func Read(files fs.FS, handler string) (Table, error) {
 			t.prices[key] = price
 		}
 	}
+	t.fetched = map[string]string{}
+	for key, f := range fetchedIn(v.File) {
+		t.fetched[key] = f.date
+	}
 	return t, nil
 }
 
-// month returns what a part costs in a month.
-func (t Table) month(p target.Part) (cost float64, known bool) {
+// find returns the most precise key that has a price for a part.
+func (t Table) find(p target.Part) (key string, known bool) {
 	kind := string(p.Kind)
 	for _, key := range []string{p.Place + "." + kind + "." + p.Name, kind + "." + p.Name, p.Place + "." + kind, kind} {
-		price, there := t.prices[key]
-		switch {
-		case !there:
-		case p.Kind == target.PartVolume:
-			return price * float64(p.GB), true
-		default:
-			return price * hours, true
+		if _, known := t.prices[key]; known {
+			return key, true
 		}
 	}
-	return 0, false
+	return "", false
+}
+
+// month returns what a part costs in a month, and the date of that price; "" if the cost is unknown.
+func (t Table) month(p target.Part) (cost float64, date string) {
+	key, known := t.find(p)
+	amount := hours
+	if p.Kind == target.PartVolume {
+		amount = p.GB
+	}
+	if !known || amount == 0 {
+		return 0, ""
+	}
+	return t.prices[key] * float64(amount), cmp.Or(t.fetched[key], t.Date)
 }
 
 // Bill is what an application costs in a month.
 type Bill struct {
 	Month    float64 `json:"month"`
 	Currency string  `json:"currency,omitempty"`
-	Date     string  `json:"date,omitempty"` // of the prices
+	Date     string  `json:"date,omitempty"` // of its oldest price
 	Unknown  int     `json:"unknown"`        // how many parts have no price
 	Lines    []Line  `json:"lines"`
 }
@@ -90,16 +105,19 @@ func (b Bill) During(t time.Duration) float64 { return b.Month * t.Hours() / hou
 // Add adds the parts of a machine.
 func (b *Bill) Add(t Table, parts []target.Part) {
 	if t.Date != "" {
-		b.Currency, b.Date = t.Currency, t.Date
+		b.Currency, b.Date = t.Currency, cmp.Or(b.Date, t.Date)
 	}
 	for _, p := range parts {
 		what := strings.TrimSpace(string(p.Kind) + " " + p.Name)
 		if p.GB > 0 {
 			what += fmt.Sprintf(", %d GB", p.GB)
 		}
-		cost, known := t.month(p)
+		cost, date := t.month(p)
+		known, first := date != "", !slices.ContainsFunc(b.Lines, func(l Line) bool { return !l.Unknown })
 		if !known {
 			b.Unknown++
+		} else if first || date < b.Date {
+			b.Date = date
 		}
 		b.Month += cost
 		at := slices.IndexFunc(b.Lines, func(l Line) bool { return l.What == what && l.Unknown != known })
@@ -112,23 +130,52 @@ func (b *Bill) Add(t Table, parts []target.Part) {
 	}
 }
 
-// String describes the bill in one line; "" if nothing costs money.
-func (b Bill) String() string {
-	if len(b.Lines) == 0 {
+// String says what all parts cost in an hour and in a month; "" if nothing costs money.
+func (b Bill) String() string { return b.Until(0) }
+
+// Until is String, and adds what they cost until their end, unless the time that is left is 0.
+func (b Bill) Until(left time.Duration) string {
+	hour, month, rest := amount(b.During(time.Hour)), fmt.Sprintf("%.2f", b.Month), amount(b.During(left))
+	switch { // whole sentences, because they are translated
+	case len(b.Lines) == 0:
 		return ""
+	case b.Date == "" || b.Unknown > 0 && b.Month == 0:
+		return "costs are unknown"
+	case b.Unknown > 0 && left > 0:
+		return fmt.Sprintf("costs more than %v %v an hour, %v a month, %v until its end", hour, b.Currency, month, rest)
+	case b.Unknown > 0:
+		return fmt.Sprintf("costs more than %v %v an hour, %v a month", hour, b.Currency, month)
+	case left > 0:
+		return fmt.Sprintf("costs %v %v an hour, %v a month, %v until its end", hour, b.Currency, month, rest)
 	}
-	var parts []string
+	return fmt.Sprintf("costs %v %v an hour, %v a month", hour, b.Currency, month)
+}
+
+// amount formats money. A small amount gets a third decimal, so that it does not look free.
+func amount(money float64) string {
+	if money > 0 && money < 0.1 {
+		return fmt.Sprintf("%.3f", max(money, 0.001))
+	}
+	return fmt.Sprintf("%.2f", money)
+}
+
+// Details lists the parts that have a price with the date of the prices, then the other parts.
+func (b Bill) Details() (lines []string) {
+	var priced, unknown []string
 	for _, l := range b.Lines {
-		text := fmt.Sprintf("%d × %s %.2f", l.Count, l.What, l.Month)
-		if l.Unknown {
-			text = fmt.Sprintf("%d × %s unknown", l.Count, l.What)
+		if text := fmt.Sprintf("%d × %s", l.Count, l.What); l.Unknown {
+			unknown = append(unknown, text)
+		} else {
+			priced = append(priced, text)
 		}
-		parts = append(parts, text)
 	}
-	if b.Date == "" {
-		return "costs are unknown: " + strings.Join(parts, ", ")
+	if priced != nil {
+		lines = append(lines, fmt.Sprintf("prices of %s: %s", b.Date, strings.Join(priced, "; ")))
 	}
-	return fmt.Sprintf("costs %s with the prices of %s: %s", b.Sum(), b.Date, strings.Join(parts, ", "))
+	if unknown != nil {
+		lines = append(lines, "without a price: "+strings.Join(unknown, "; "))
+	}
+	return lines
 }
 
 // Sum says what all parts cost together.

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
+	"time"
 
 	"github.com/roboconf/workbench/runtime/target"
 )
@@ -21,14 +22,16 @@ var small = []target.Part{
 // What has no price is never free.
 func TestBill(t *testing.T) {
 	for _, c := range []struct{ text, want string }{
-		{"", "costs are unknown: 2 × machine t3.small unknown, 2 × volume gp3, 20 GB unknown, 2 × address unknown"},
+		{"", "costs are unknown\nwithout a price: 2 × machine t3.small; 2 × volume gp3, 20 GB; 2 × address"},
 		{
 			"date = 2026-12-01\ncurrency = EUR\nmachine.t3.small = 1\neu-west-1.machine.t3.small = 0.02\nvolume.gp3 = 0.1\naddress = 0.005",
-			"costs 40.50 EUR a month with the prices of 2026-12-01: 2 × machine t3.small 29.20, 2 × volume gp3, 20 GB 4.00, 2 × address 7.30",
+			"costs 0.055 EUR an hour, 40.50 a month, 0.44 until its end\n" +
+				"prices of 2026-12-01: 2 × machine t3.small; 2 × volume gp3, 20 GB; 2 × address",
 		},
 		{
 			"date = 2026-12-01\ncurrency = EUR\neu-west-2.machine.t3.small = 0.02\nvolume = 0.1",
-			"costs more than 4.00 EUR a month with the prices of 2026-12-01: 2 × machine t3.small unknown, 2 × volume gp3, 20 GB 4.00, 2 × address unknown",
+			"costs more than 0.005 EUR an hour, 4.00 a month, 0.044 until its end\n" +
+				"prices of 2026-12-01: 2 × volume gp3, 20 GB\nwithout a price: 2 × machine t3.small; 2 × address",
 		},
 	} {
 		fsys := files(c.text)
@@ -42,8 +45,8 @@ func TestBill(t *testing.T) {
 		var b Bill
 		b.Add(table, small)
 		b.Add(table, small)
-		if b.String() != c.want {
-			t.Errorf("%q\n%s\nwant\n%s", c.text, b, c.want)
+		if got := b.Until(8*time.Hour) + "\n" + strings.Join(b.Details(), "\n"); got != c.want {
+			t.Errorf("%q\n%s\nwant\n%s", c.text, got, c.want)
 		}
 	}
 }

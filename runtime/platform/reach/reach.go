@@ -16,6 +16,7 @@ import (
 type Machine struct {
 	Path    string
 	Network target.Network
+	Joins   bool // it connects to its manager
 }
 
 // Link says that something on the machine From imports what the machine To exports. Both are paths.
@@ -32,8 +33,8 @@ const (
 	cureInner = "put it elsewhere, or write the same network = NAME into both targets if a router connects them"
 )
 
-// Check returns an answer for the machines of an environment. manager is the address HOST:PORT by which they reach their manager and its broker; "" if the
-// manager reaches them.
+// Check returns an answer for the machines of an environment. manager is the address HOST:PORT by which those that
+// join reach their manager and its broker.
 func Check(machines []Machine, links []Link, manager string) Answer {
 	var a Answer
 	networks := map[string]target.Network{}
@@ -73,16 +74,17 @@ func (a *Answer) broker(machines []Machine, manager string) {
 	}
 	var names []string
 	for _, m := range machines {
-		if !slices.Contains(names, m.Network.Name) {
+		if m.Joins && !slices.Contains(names, m.Network.Name) {
 			names = append(names, m.Network.Name)
 			if m.Network.Far && isPrivate(manager) {
 				a.Blockers = append(a.Blockers, fmt.Sprintf(
-					"%s cannot reach its manager at %s, a private address: set manager.address to a public one, or use a manager on a host that the machines reach", m.Network.Name, manager))
+					"%s cannot reach its manager at %s, a private address: "+
+						"write connect = ssh into its target, or set manager.address to a public one", m.Network.Name, manager))
 			}
 		}
 	}
 	if len(names) > 0 && a.Blockers == nil {
-		a.Ways = append(a.Ways, fmt.Sprintf("%s: manager and broker are reached at %s", strings.Join(names, ", "), manager))
+		a.Ways = append(a.Ways, fmt.Sprintf("%s: machines must reach their manager at %s", strings.Join(names, ", "), manager))
 	}
 }
 

@@ -34,7 +34,8 @@ func TestCheck(t *testing.T) {
 		{"from the laptop into a cloud", laptop, ireland, "", "address = public"},
 		{"a VPN", joined, joinedTo, "", ""},
 	} {
-		a := Check([]Machine{{"/a", tt.from}, {"/b", tt.to}}, []Link{{"/a", "/b"}, {"/a", "/b"}, {"/a", "/a"}, {"/a", "/unknown"}}, "")
+		machines := []Machine{{"/a", tt.from, true}, {"/b", tt.to, true}}
+		a := Check(machines, []Link{{"/a", "/b"}, {"/a", "/b"}, {"/a", "/a"}, {"/a", "/unknown"}}, "")
 		for _, got := range [][2]string{{strings.Join(a.Ways, "|"), tt.ways}, {strings.Join(a.Blockers, "|"), tt.barrier}} {
 			if !strings.Contains(got[0], got[1]) || (got[0] == "") != (got[1] == "") || strings.Contains(got[0], "|") {
 				t.Errorf("%s: %q, want %q", tt.name, got[0], got[1])
@@ -44,10 +45,11 @@ func TestCheck(t *testing.T) {
 }
 
 func TestManager(t *testing.T) {
-	machines := []Machine{{"/a", ireland}, {"/b", ireland}, {"/c", laptop}}
+	machines := []Machine{{"/a", ireland, true}, {"/b", ireland, true}, {"/c", laptop, true}, {"/d", public, false}}
+	const way = "Amazon eu-west-1, containers: machines must reach their manager at "
 	for manager, want := range map[string]Answer{
-		"manager.example.org:28568": {Ways: []string{"Amazon eu-west-1, containers: manager and broker are reached at manager.example.org:28568"}},
-		"203.0.113.7:28568":         {Ways: []string{"Amazon eu-west-1, containers: manager and broker are reached at 203.0.113.7:28568"}},
+		"manager.example.org:28568": {Ways: []string{way + "manager.example.org:28568"}},
+		"203.0.113.7:28568":         {Ways: []string{way + "203.0.113.7:28568"}},
 		"":                          {},
 	} {
 		if a := Check(machines, nil, manager); !slices.Equal(a.Ways, want.Ways) || a.Blockers != nil {
@@ -59,7 +61,7 @@ func TestManager(t *testing.T) {
 			t.Errorf("%s: %+v", manager, a)
 		}
 	}
-	if a := Check([]Machine{{"/c", laptop}}, nil, "192.168.1.5:28568"); a.Blockers != nil {
-		t.Errorf("containers reach this host: %+v", a)
+	if a := Check([]Machine{{"/c", laptop, true}, {"/a", ireland, false}}, nil, "192.168.1.5:28568"); a.Blockers != nil {
+		t.Errorf("containers reach this host, and it reaches the cloud: %+v", a)
 	}
 }

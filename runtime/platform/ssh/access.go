@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -37,6 +38,7 @@ func (access) Dismiss(ctx context.Context, targets []map[string]string, admitted
 }
 
 func (access) Relocate(properties map[string]string, keys string, bring func(string, []byte) (string, error)) error {
+	maps.Copy(properties, embedded.Routes(context.Background(), properties))
 	properties["scp.keyfile"], properties["scp.known.hosts.file"] = path.Join(keys, "key"), path.Join(keys, "known_hosts")
 	for key, file := range properties {
 		if !strings.HasPrefix(key, "embedded.agent") || key == "embedded.agent.args" || file == "" {

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"net"
 	"path/filepath"
 	"runtime"
@@ -20,8 +21,8 @@ import (
 // Kind is the kind of machines that are hosts of an environment.
 const Kind platform.Kind = "hosts"
 
-// labelsKey is the only property of hosts that a model can set.
-const labelsKey = "embedded.labels"
+// The only properties of hosts that a model can set.
+const labelsKey, hostKey = "embedded.labels", "embedded.host"
 
 // Platform returns the platform. Its agents reach the broker through tunnels.
 func Platform() platform.Platform {
@@ -43,11 +44,14 @@ var _ interface {
 	platform.AgentUpgrader
 	platform.Inspector
 	platform.Observer
+	platform.Placer
 	Tunneler
 } = (*Provider)(nil)
 
 // Open returns the provider for a deployment.
-func Open(d platform.Deployment) *Provider { return &Provider{d, embedded.New()} }
+func Open(d platform.Deployment) *Provider {
+	return &Provider{d, embedded.NewWith(embedded.Options{SSHAgent: d.SSHAgent, Planned: d.PlannedHosts})}
+}
 
 // Prepare implements platform.Provider.
 func (p *Provider) Prepare(context.Context) (platform.Network, error) {
@@ -79,9 +83,12 @@ func (p *Provider) Properties(m manager.Machine, agent []string) map[string]stri
 			own = other
 		}
 	}
-	if labels := m.Properties[labelsKey]; labels != "" && len(secret.References(labels)) == 0 { // a model runs nothing here
-		own[labelsKey] = labels
+	for _, key := range []string{labelsKey, hostKey} {
+		if value := m.Properties[key]; value != "" && len(secret.References(value)) == 0 { // a model runs nothing here
+			own[key] = value
+		}
 	}
+	platform.AddDescription(own, m.Properties)
 	return p.Complete(own, agent)
 }
 
@@ -117,6 +124,10 @@ func (p *Provider) UpgradeAgent(ctx context.Context, s target.Spec) error {
 
 // Tunnel implements Tunneler.
 func (p *Provider) Tunnel(ctx context.Context, s target.Spec, dial func(context.Context) (net.Conn, error)) error {
+	var err error
+	if s.Properties, err = platform.ResolveSecrets(s.Properties); err != nil {
+		return err
+	}
 	return p.machines.Tunnel(ctx, s, dial)
 }
 
@@ -137,16 +148,18 @@ func (p *Provider) Check(ctx context.Context, c platform.Check) (string, []api.R
 
 // Inspect implements platform.Inspector.
 func (p *Provider) Inspect(ctx context.Context, q platform.Inspection) (notes, blockers []string) {
-	properties, err := platform.ResolveSecrets(q.Properties)
-	if err != nil { // the user is asked for secrets after the plan
+	properties := maps.Clone(q.Properties)
+	if !resolve(properties, map[string]string{}) { // the user is asked for secrets after the plan
 		return nil, nil
 	}
+	asksPassword := q.Properties[embedded.PasswordKey] != "" && properties[embedded.PasswordKey] == ""
 	problems, err := p.machines.Inspect(ctx, properties)
 	if err != nil {
 		blockers = append(blockers, err.Error())
 	}
 	for _, problem := range problems {
 		switch {
+		case asksPassword && (errors.Is(problem, embedded.ErrNoSudo) || errors.Is(problem, embedded.ErrHidden)):
 		case problem.Severity == embedded.Denied && q.Unadmitted:
 			notes = append(notes, problem.Host+" is not checked: the manager gets access to it with the push")
 		case problem.Severity == embedded.Denied, problem.Severity == embedded.Unfit:

@@ -62,7 +62,7 @@ func (c *tunnels) Close() {
 // Route gives an agent the end of the tunnel on its machine.
 func (c *tunnels) Route(key target.Key, to bus.Settings) (bus.Settings, error) {
 	to, err := c.manager.Route(key, to)
-	to.Addresses = []string{net.JoinHostPort("127.0.0.1", embedded.BrokerPort)}
+	to.Addresses = []string{bus.TunnelAddress}
 	return to, err
 }
 
@@ -92,7 +92,11 @@ func (c *tunnels) follow(ctx context.Context) {
 
 // keep keeps one agent connected. A host may be away for hours.
 func (c *tunnels) keep(ctx context.Context, key target.Key) {
-	dial := func(ctx context.Context) (net.Conn, error) { return c.manager.Dial(ctx, key) }
+	defer c.manager.Report(key, nil)
+	dial := func(ctx context.Context) (net.Conn, error) {
+		c.manager.Report(key, nil) // its agent has come through
+		return c.manager.Dial(ctx, key)
+	}
 	for pause := compareEvery; ; pause = min(2*pause, longestPause) {
 		begun := time.Now()
 		m := c.manager.Machines()[key] // its host may have left the pool
@@ -107,9 +111,18 @@ func (c *tunnels) keep(ctx context.Context, key target.Key) {
 		}
 		if !creating {
 			c.manager.Log.Warn("the connection to a machine was lost", "instance", key.Scope, "error", err)
+			c.manager.Report(key, reasonOf(err))
 		}
 		if target.Pause(ctx, pause) != nil {
 			return
 		}
 	}
+}
+
+// reasonOf returns an error without the name of its machine.
+func reasonOf(err error) error {
+	if known := (*target.Error)(nil); errors.As(err, &known) {
+		return errors.New(known.Reason())
+	}
+	return err
 }

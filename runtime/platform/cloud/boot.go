@@ -1,0 +1,71 @@
+package cloud
+
+import (
+	"crypto/ed25519"
+	_ "embed"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/cloud"
+)
+
+var (
+	//go:embed access.sh
+	accessScript string
+	//go:embed timer.sh
+	timerScript string
+)
+
+const (
+	// login is the account of a manager on its machines.
+	login = "roboconf"
+	// keyOptions are what the key of a manager may do besides running commands (sshd(8), AUTHORIZED_KEYS FILE FORMAT).
+	keyOptions = "restrict,port-forwarding,pty "
+	// headStart is how long after its end a machine powers off, so that a manager that is awake can run stop recipes.
+	headStart = 2 * time.Minute
+)
+
+// firstBoot returns the user data of a machine that its manager connects to. end is zero if it does not end by itself.
+func firstBoot(source string, properties map[string]string, keys machineKeys, end time.Time) (string, error) {
+	extra := ""
+	if name := properties[target.UserDataExtra]; name != "" {
+		var err error
+		if extra, err = platform.ReadExtra(source, name); err != nil {
+			return "", err
+		}
+	}
+	// cloud-init runs scripts in the order of their names. A script of the user that hangs must not delay the timer.
+	var scripts []cloud.Script
+	if !end.IsZero() {
+		scripts = append(scripts, script("00-roboconf-timer", timerScript, timerArgument(end)))
+	}
+	access := script("zz-roboconf-access", accessScript, "open", login, keyOptions+keys.manager, keys.hostPrivate)
+	return cloud.Multipart(extra, append(scripts, access)...), nil
+}
+
+// sampleBoot returns user data as long as those of a machine. It creates no key.
+func sampleBoot(source string, properties map[string]string) (string, error) {
+	keys, err := deriveKeys(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)), target.Key{})
+	if err != nil {
+		return "", err
+	}
+	return firstBoot(source, properties, keys, time.Now())
+}
+
+// script returns a script with its arguments in its second line.
+func script(name, text string, arguments ...string) cloud.Script {
+	interpreter, rest, _ := strings.Cut(text, "\n")
+	return cloud.Script{Name: name, Text: interpreter + "\nset -- " + shellword.Join(arguments...) + "\n" + rest}
+}
+
+// timerArgument returns the argument of the timer script.
+func timerArgument(end time.Time) string {
+	if end.IsZero() {
+		return "0"
+	}
+	return strconv.FormatInt(end.Add(headStart).Unix(), 10)
+}

@@ -1,0 +1,45 @@
+package cloud
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// isAgentKey reports whether a key of hosts says which agent they get, see ssh.Provider.Complete.
+func isAgentKey(key string) bool {
+	return strings.HasPrefix(key, "embedded.agent") || key == "embedded.recipes"
+}
+
+// errJoins reports that a machine connects to its manager, which therefore cannot log in.
+var errJoins = errors.New("roboconf has no key for it, because its target lacks connect = ssh")
+
+// hostOf returns a machine as a host. The properties may have references to secrets.
+func (c *provider) hostOf(ctx context.Context, s target.Spec) (host target.Spec, err error) {
+	if !target.OverSSH(s.Properties) {
+		return s, fmt.Errorf("connect to %s: %w", s.Key.Scope, errJoins)
+	}
+	if s.Properties, err = platform.ResolveSecrets(s.Properties); err != nil {
+		return s, err
+	}
+	return c.machines.locate(ctx, s)
+}
+
+func (c *provider) Shell(ctx context.Context, m platform.Machine, t platform.Terminal, command []string) (int, error) {
+	if other := c.other(m.Properties); other != nil {
+		return other.Shell(ctx, m, t, command)
+	}
+	host, err := c.hostOf(ctx, m.Spec())
+	if errors.Is(err, errJoins) {
+		err = fmt.Errorf("%w; connect with the key that the cloud gave it: ssh USER@%s", err, m.Address)
+	}
+	if err != nil {
+		return 0, err
+	}
+	m.ID, m.Properties = host.ID, host.Properties
+	return c.hosts.Shell(ctx, m, t, command)
+}

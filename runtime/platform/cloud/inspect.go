@@ -1,0 +1,208 @@
+package cloud
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/internal/targetkeys"
+	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/platform/join"
+	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/cloud"
+)
+
+// inspection collects the lines of a plan about one target of a cloud.
+type inspection struct {
+	*provider
+	platform.Inspection
+	paths           []string                     // of its machines
+	properties      map[string]map[string]string // by path
+	notes, blockers []string
+}
+
+// Inspect implements platform.Inspector.
+func (c *provider) Inspect(ctx context.Context, q platform.Inspection) (notes, blockers []string) {
+	if other, is := c.other(q.Properties).(platform.Inspector); is {
+		return other.Inspect(ctx, q)
+	}
+	if !c.Boots(q.Properties) {
+		return nil, nil
+	}
+	i := &inspection{provider: c, Inspection: q, properties: map[string]map[string]string{}}
+	for m := range platform.ModelMachines(q.Template) {
+		if target.ElementOf(c.Target, m.Path, m.Component) == q.Element {
+			i.paths, i.properties[m.Path] = append(i.paths, m.Path), c.Properties(m, nil)
+		}
+	}
+	if err := i.checkUserData(); err != nil {
+		i.blockers = append(i.blockers, err.Error())
+	}
+	if i.probe(ctx) {
+		i.review(ctx)
+	}
+	i.describeManager(ctx)
+	return i.notes, i.blockers
+}
+
+// checkUserData returns an error if the machines cannot get their user data (TG-166).
+func (i *inspection) checkUserData() error {
+	p := i.Inspection.Properties
+	limit := i.machines.Mux[platform.HandlerOf(p)].Describe().UserData
+	b, plain, err := join.BootOf(i.Source, p)
+	if err != nil || plain || limit == 0 {
+		return err
+	}
+	text := b.Sample(i.Target[target.ManagerAddress])
+	if target.OverSSH(p) {
+		text, err = sampleBoot(i.Source, p)
+	}
+	if err == nil {
+		_, err = cloud.UserData(text, limit)
+	}
+	return err
+}
+
+// probe asks the cloud once for each kind of machine. It reports whether all answers were good.
+func (i *inspection) probe(ctx context.Context) bool {
+	asked := map[string]bool{}
+	for _, path := range i.paths {
+		kind := maps.Clone(i.properties[path])
+		delete(kind, target.PortsKey)
+		delete(kind, target.PackagesKey)
+		if asked[fmt.Sprint(kind)] {
+			continue
+		}
+		asked[fmt.Sprint(kind)] = true
+		p, err := platform.ResolveSecrets(kind)
+		if err != nil { // the user is asked for secrets after the plan
+			return false
+		}
+		switch err := i.machines.Probe(ctx, p); {
+		case err == nil, target.ClassOf(err) == target.Quota: // Estimate compares the quotas with all new machines
+		case target.MayRetry(err):
+			i.notes = append(i.notes, "warning: the target could not be checked: "+err.Error())
+			return false
+		default:
+			i.blockers = append(i.blockers, err.Error())
+			return false
+		}
+	}
+	return true
+}
+
+// review adds what the machines get of network and firewall.
+func (i *inspection) review(ctx context.Context) {
+	p, err := platform.ResolveSecrets(i.Inspection.Properties)
+	reviewer, reviews := target.As[target.Reviewer](i.machines, p)
+	if err != nil || !reviews || len(i.paths) == 0 {
+		return
+	}
+	var ports []string
+	for _, path := range i.paths {
+		ports = append(ports, targetkeys.Items(i.properties[path][target.PortsKey])...)
+	}
+	p[target.PortsKey] = strings.Join(ports, ", ")
+	key := target.Key{Domain: i.Domain, App: i.Template.App.Descriptor.Name, Scope: i.paths[0]}
+	r, err := reviewer.Review(ctx, target.Spec{Key: key, Origin: i.Origin, Properties: p})
+	if err != nil {
+		i.notes = append(i.notes, "warning: network and firewall could not be checked: "+err.Error())
+		return
+	}
+	if r.OwnFirewall {
+		i.notes = append(i.notes, i.openPorts())
+		if allow := p[target.AllowKey]; allow != "" && allow != targetkeys.Anywhere {
+			i.notes = append(i.notes, "the manager only gets in if its public address is in allow")
+		}
+		i.checkOutsiders(r.PublicMembers)
+	}
+	if len(r.Creates) > 0 {
+		i.notes = append(i.notes, "also created, and removed with the machines: "+strings.Join(r.Creates, ", "))
+	}
+	for _, text := range r.Warnings {
+		i.notes = append(i.notes, "warning: "+text)
+	}
+	i.blockers = append(i.blockers, r.Blockers...)
+}
+
+// openPorts says what the firewall of the deployment lets in.
+func (i *inspection) openPorts() string {
+	var order []string
+	machines := map[string][]string{} // by their ports
+	for _, path := range i.paths {
+		f, _ := cloud.FirewallOf(i.properties[path]) // Review has reported errors
+		if len(f.Ports) == 0 {
+			continue
+		}
+		ports := "port " + strings.Trim(fmt.Sprint(f.Ports), "[]")
+		if machines[ports] == nil {
+			order = append(order, ports)
+		}
+		machines[ports] = append(machines[ports], path)
+	}
+	open := []string{"SSH"}
+	for _, ports := range order {
+		open = append(open, ports+" of "+some(machines[ports]))
+	}
+	f, _ := cloud.FirewallOf(i.Inspection.Properties)
+	to := strings.ReplaceAll(strings.Trim(fmt.Sprint(f.Allow), "[]"), " ", ", ")
+	if slices.ContainsFunc(f.Allow, func(p netip.Prefix) bool { return p.Bits() == 0 }) {
+		to = "the whole internet"
+	}
+	return "open to " + to + ": " + strings.Join(open, "; ")
+}
+
+// some names the first machines of a list.
+func some(paths []string) string {
+	const most = 4
+	if len(paths) > most {
+		return fmt.Sprintf("%s and %d more", strings.Join(paths[:most-1], ", "), len(paths)-most+1)
+	}
+	return strings.Join(paths, ", ")
+}
+
+// checkOutsiders refuses imports that the firewall of the deployment would keep out. publicMembers is that of
+// target.Review.
+func (i *inspection) checkOutsiders(publicMembers bool) {
+	others := map[string]map[string]string{}
+	for m := range platform.Machines(i.Template.App) {
+		others[m.Path] = i.provider.Properties(m, nil)
+	}
+	place := func(p map[string]string) string { return i.machines.Network(p).Name }
+	for _, l := range linksOf(i.Template.App) {
+		to := i.properties[l.To]
+		if to == nil || l.From == l.To || to[target.PortsKey] != "" {
+			continue
+		}
+		if to[target.AddressKey] == target.AddressPublic && !publicMembers || place(others[l.From]) != place(to) {
+			i.blockers = append(i.blockers, fmt.Sprintf("%s imports from %s, but does not come from a private address "+
+				"of its network, so the firewall keeps it out: publish the port with %s, or name a security group of your own",
+				l.From, l.To, target.PortsKey))
+			return
+		}
+	}
+}
+
+// describeManager says what holds while the manager is away.
+func (i *inspection) describeManager(ctx context.Context) {
+	p, address := i.Inspection.Properties, i.Target[target.ManagerAddress]
+	if !target.OverSSH(p) {
+		i.notes = append(i.notes, foreignAddress(ctx, address)...)
+		if !i.EndOf(p).IsZero() {
+			i.notes = append(i.notes,
+				"if the manager is off at the end, machines go on and cost; with connect = ssh they end by themselves")
+		}
+		return
+	}
+	if !i.EndOf(p).IsZero() {
+		after := cmp.Or(i.machines.Mux[platform.HandlerOf(p)].Describe().AfterPowerOff, "power off")
+		i.notes = append(i.notes, "if the manager is off at the end, machines "+after)
+	}
+	if address == "" { // a manager on a host of its own has one
+		i.notes = append(i.notes, "while this host sleeps, no rule acts; manager = ssh://HOST avoids that")
+	}
+}

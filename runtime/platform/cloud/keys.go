@@ -1,0 +1,144 @@
+package cloud
+
+import (
+	"crypto/ecdsa"
+	"crypto/ed25519"
+	"crypto/elliptic"
+	"crypto/hkdf"
+	"crypto/sha256"
+	"crypto/x509"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+
+	"golang.org/x/crypto/ssh"
+
+	"github.com/roboconf/workbench/internal/atomicfile"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// keyStore keeps the SSH key of a manager and the host keys of its machines, as files of OpenSSH. They are removed with
+// the folder of the deployment.
+type keyStore struct {
+	dir string
+	mu  sync.Mutex // for creating the key
+}
+
+// file returns the path of the private key of the manager.
+func (k *keyStore) file() string { return filepath.Join(k.dir, "key") }
+
+// private returns the key of the manager. The first call creates it.
+func (k *keyStore) private() (ed25519.PrivateKey, error) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	text, err := os.ReadFile(k.file())
+	if errors.Is(err, fs.ErrNotExist) {
+		return k.create()
+	}
+	var parsed any
+	if err == nil {
+		parsed, err = ssh.ParseRawPrivateKey(text)
+	}
+	key, is := parsed.(*ed25519.PrivateKey)
+	if err == nil && !is {
+		err = errors.New("it is no ED25519 key")
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read the SSH key of the deployment, %s: %w", k.file(), err)
+	}
+	return *key, nil
+}
+
+func (k *keyStore) create() (ed25519.PrivateKey, error) {
+	_, key, err := ed25519.GenerateKey(nil)
+	var block *pem.Block
+	if err == nil {
+		block, err = ssh.MarshalPrivateKey(key, "roboconf")
+	}
+	if err == nil {
+		err = k.write(k.file(), pem.EncodeToMemory(block))
+	}
+	if err != nil {
+		return nil, fmt.Errorf("create the SSH key of the deployment: %w", err)
+	}
+	return key, nil
+}
+
+func (k *keyStore) write(file string, text []byte) error {
+	if err := os.MkdirAll(k.dir, 0o700); err != nil {
+		return err
+	}
+	return errors.Join(atomicfile.Write(file, text, 0o600), atomicfile.SyncFolder(filepath.Dir(k.dir)))
+}
+
+// machineKeys are the keys in the user data of one machine. Public keys are lines of authorized_keys.
+type machineKeys struct {
+	manager                 string
+	hostPublic, hostPrivate string // for the first connection only
+}
+
+// of returns the keys for a new machine.
+func (k *keyStore) of(machine target.Key) (machineKeys, error) {
+	key, err := k.private()
+	if err != nil {
+		return machineKeys{}, err
+	}
+	return deriveKeys(key, machine)
+}
+
+// deriveKeys returns the same keys for the same machine, because a repeated request must have the same user data. The
+// host key has another type than the one that replaces it, so a server offers both meanwhile.
+func deriveKeys(manager ed25519.PrivateKey, machine target.Key) (machineKeys, error) {
+	scalar, err := hkdf.Key(sha256.New, manager.Seed(), nil, "first host key "+machine.Token(), 32)
+	if err != nil {
+		return machineKeys{}, err
+	}
+	scalar[0] &= 0x7f // below the order of the curve
+	host, err := ecdsa.ParseRawPrivateKey(elliptic.P256(), scalar)
+	if err != nil {
+		return machineKeys{}, err
+	}
+	der, errDER := x509.MarshalECPrivateKey(host) // the format of OpenSSH has random bytes; sshd reads PEM too
+	own, errOwn := ssh.NewPublicKey(manager.Public())
+	public, errPublic := ssh.NewPublicKey(host.Public())
+	if err := errors.Join(errDER, errOwn, errPublic); err != nil {
+		return machineKeys{}, err
+	}
+	private := pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: der})
+	return machineKeys{manager: keyLine(own), hostPublic: keyLine(public), hostPrivate: string(private)}, nil
+}
+
+func keyLine(key ssh.PublicKey) string {
+	return strings.TrimSpace(string(ssh.MarshalAuthorizedKey(key)))
+}
+
+// hostFile returns the file with the host key of a machine. A cloud may have made several for one key, one after another.
+func (k *keyStore) hostFile(machine target.Key, id string) string {
+	return filepath.Join(k.dir, fmt.Sprintf("%s-%.8x.pub", machine.Token(), sha256.Sum256([]byte(id))))
+}
+
+// host returns the host key of a machine; "" before the first connection.
+func (k *keyStore) host(machine target.Key, id string) (string, error) {
+	text, err := os.ReadFile(k.hostFile(machine, id))
+	if errors.Is(err, fs.ErrNotExist) {
+		return "", nil
+	}
+	return strings.TrimSpace(string(text)), err
+}
+
+// keepHost stores the host key that a machine printed.
+func (k *keyStore) keepHost(machine target.Key, id, printed string) error {
+	key, _, _, _, err := ssh.ParseAuthorizedKey([]byte(printed))
+	if err == nil {
+		err = k.write(k.hostFile(machine, id), ssh.MarshalAuthorizedKey(key))
+	}
+	if err != nil {
+		return fmt.Errorf("keep the host key: %w", err)
+	}
+	return nil
+}

@@ -1,0 +1,267 @@
+package cloud
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"sync"
+	"time"
+
+	"github.com/roboconf/workbench/internal/targetkeys"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// hostHandler puts agents on hosts, see embedded.Handler.
+type hostHandler interface {
+	target.Handler
+	Run(ctx context.Context, properties map[string]string, script string, arguments ...string) (string, error)
+}
+
+// machines combines the handlers of clouds with that of hosts. For a target with connect = ssh, the cloud provides a
+// machine, which then is a host. Other targets are only passed on.
+type machines struct {
+	target.Mux
+	hosts hostHandler
+	keys  *keyStore
+	// end returns when the machines of a target end by themselves; zero for never.
+	end func(properties map[string]string) time.Time
+	// settings returns those of the agent of a machine. It is nil in other processes than the manager, which do not ask
+	// machines how their agents are.
+	settings func(context.Context, target.Spec) (string, error)
+
+	mu   sync.Mutex
+	seen map[target.Key]sighting
+}
+
+// sighting is what the last calls have found out about a machine.
+type sighting struct {
+	target.Machine           // as its cloud reported it
+	waiting        string    // what the last attempt to connect waits for
+	stopped        time.Time // when its cloud last reported it as stopped
+}
+
+// connectPause is the time between two attempts to connect to a machine that boots. A server of OpenSSH 9.8 or later
+// locks out a client that hangs up more than once a second (sshd_config(5), PerSourcePenalties).
+const connectPause = 2 * time.Second
+
+func (h *machines) last(key target.Key) sighting {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.seen[key]
+}
+
+func (h *machines) note(key target.Key, change func(*sighting)) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	s := h.seen[key]
+	if change(&s); s == (sighting{}) {
+		delete(h.seen, key)
+	} else {
+		h.seen[key] = s
+	}
+}
+
+// Create implements target.Handler. The user data are those of firstBoot.
+func (h *machines) Create(ctx context.Context, s target.Spec) (target.Machine, error) {
+	if target.OverSSH(s.Properties) {
+		keys, err := h.keys.of(s.Key)
+		if err != nil {
+			return target.Machine{Key: s.Key}, err
+		}
+		s.PublicKey, s.EndsItself = keys.manager, !h.end(s.Properties).IsZero()
+	}
+	return h.Mux.Create(ctx, s)
+}
+
+// inCloud returns a machine as its cloud sees it.
+func (h *machines) inCloud(ctx context.Context, s target.Spec) (target.Machine, error) {
+	m, err := h.Mux.Observe(ctx, s)
+	if err == nil {
+		h.note(s.Key, func(seen *sighting) {
+			if seen.Machine = m; m.Phase == target.Absent {
+				*seen = sighting{}
+			} else if m.Phase == target.Stopped {
+				seen.stopped = time.Now()
+			}
+		})
+	}
+	return m, err
+}
+
+// Observe implements target.Handler. For a manager, a machine only runs when its agent does.
+func (h *machines) Observe(ctx context.Context, s target.Spec) (target.Machine, error) {
+	if !target.OverSSH(s.Properties) || h.settings == nil {
+		return h.Mux.Observe(ctx, s)
+	}
+	m, err := h.inCloud(ctx, s)
+	if err != nil || m.Phase != target.Running {
+		return m, err
+	}
+	host, err := h.host(s, m)
+	if errors.Is(err, errNotConnected) {
+		m.Phase, m.Activity = target.Creating, h.last(s.Key).waiting
+		return m, nil
+	}
+	if err != nil {
+		return m, err
+	}
+	switch on, err := h.hosts.Observe(ctx, host); {
+	case err != nil: // its tunnel reports the reason
+		m.Activity = waitingForSSH(s.Properties, m.Address, err)
+	case on.Phase == target.Stopped:
+		m.Phase, m.Reason, m.Activity = on.Phase, on.Reason, "starting its agent"
+	case on.Phase != target.Running:
+		m.Phase, m.Activity = target.Creating, "copying the agent"
+	}
+	return m, nil
+}
+
+// Advance implements target.Handler.
+func (h *machines) Advance(ctx context.Context, s target.Spec, seen target.Machine) (bool, time.Duration, error) {
+	if !target.OverSSH(s.Properties) || h.settings == nil {
+		return h.Mux.Advance(ctx, s, seen)
+	}
+	m, end := h.last(s.Key).Machine, h.end(s.Properties)
+	if s.EndsItself = !end.IsZero(); s.EndsItself && m.Phase == target.Stopped && !time.Now().Before(end) {
+		return false, 0, &target.Error{Op: "start the machine", Scope: s.Key.Scope, Class: target.Invalid, Err: errEnded}
+	}
+	if done, again, err := h.Mux.Advance(ctx, s, m); !done || err != nil || m.Phase != target.Running {
+		return false, again, err
+	}
+	host, err := h.host(s, m)
+	if errors.Is(err, errNotConnected) {
+		err = h.connect(ctx, s, m)
+		if class := target.ClassOf(err); class == target.Credentials || class == target.Unavailable || class == target.Timeout {
+			h.note(s.Key, func(seen *sighting) { seen.waiting = waitingForSSH(s.Properties, m.Address, err) })
+			return false, connectPause, nil
+		}
+		if err == nil {
+			host, err = h.host(s, m)
+		}
+	}
+	if err != nil {
+		return false, 0, err
+	}
+	done, again, err := h.startAgent(ctx, s, host)
+	if target.MayRetry(err) && time.Since(h.last(s.Key).stopped) < sshDelay { // it boots
+		return false, connectPause, nil
+	}
+	return done, again, err
+}
+
+// sshDelay is how long a machine may need from its start until its SSH server answers.
+const sshDelay = 2 * time.Minute
+
+var errEnded = errors.New("the time of its environment is over")
+
+// waitingForSSH says what a machine waits for after a failed attempt to connect.
+func waitingForSSH(properties map[string]string, address string, err error) string {
+	switch allow := properties[target.AllowKey]; {
+	case target.ClassOf(err) == target.Credentials: // the server runs, but has not got the keys yet
+		return "waiting for cloud-init"
+	case allow != "" && allow != targetkeys.Anywhere:
+		return fmt.Sprintf("waiting for SSH at %s, which is only open to %s", address, allow)
+	}
+	return "waiting for SSH at " + address
+}
+
+// startAgent makes the next change that a machine needs which the manager knows.
+func (h *machines) startAgent(ctx context.Context, s, host target.Spec) (done bool, again time.Duration, err error) {
+	on, err := h.hosts.Observe(ctx, host)
+	if err == nil && on.Phase == target.Absent {
+		if err = h.settle(ctx, s, host); err == nil {
+			host.UserData, err = h.settings(ctx, s)
+		}
+		if err == nil {
+			on, err = h.hosts.Create(ctx, host)
+		}
+	}
+	if err != nil || on.Phase == target.Running {
+		return err == nil, 0, err
+	}
+	return h.hosts.Advance(ctx, host, on)
+}
+
+// connect learns the host key of a machine, by the key of its user data.
+func (h *machines) connect(ctx context.Context, s target.Spec, m target.Machine) error {
+	keys, err := h.keys.of(s.Key)
+	if err != nil {
+		return err
+	}
+	if m.Address == "" {
+		return &target.Error{Op: "connect to the machine", Class: target.Unavailable, Err: errNoAddress}
+	}
+	printed, err := h.hosts.Run(ctx, h.hostSpec(s, m, keys.hostPublic).Properties, accessScript, "show")
+	if err != nil {
+		return err
+	}
+	return h.keys.keepHost(s.Key, m.ID, printed)
+}
+
+// settle replaces the host key of the user data, and sets the timer. It may be repeated, also at the same time.
+func (h *machines) settle(ctx context.Context, s, host target.Spec) error {
+	keys, err := h.keys.of(s.Key)
+	if err == nil {
+		const both = `flock -o /etc/ssh sh -c "$1" sh replace "$2" && flock -o /etc/ssh sh -c "$3" sh "$4"`
+		_, err = h.hosts.Run(ctx, host.Properties, both,
+			accessScript, keys.hostPublic, timerScript, timerArgument(h.end(s.Properties)))
+	}
+	return err
+}
+
+// Relabel implements target.Relabeler. It also moves the timer of the machine.
+func (h *machines) Relabel(ctx context.Context, s target.Spec) error {
+	if !target.OverSSH(s.Properties) {
+		return h.Mux.Relabel(ctx, s)
+	}
+	s.EndsItself = !h.end(s.Properties).IsZero()
+	inCloud := h.Mux.Relabel(ctx, s) // first, because the firewall may keep this host out
+	host, err := h.locate(ctx, s)
+	if err == nil {
+		err = h.settle(ctx, s, host)
+	}
+	if errors.Is(err, errNotConnected) || errors.Is(err, errNotRunning) { // the next connection does it
+		err = nil
+	}
+	return errors.Join(inCloud, err)
+}
+
+var (
+	errNotConnected = errors.New("the machine is still booting")
+	errNotRunning   = errors.New("the machine does not run")
+	errNoAddress    = errors.New("the machine has no address")
+)
+
+// locate returns a machine as a host, at the address that its cloud reports now.
+func (h *machines) locate(ctx context.Context, s target.Spec) (target.Spec, error) {
+	m, err := h.inCloud(ctx, s)
+	if err != nil {
+		return s, err
+	}
+	if m.Phase != target.Running || m.Address == "" {
+		return s, fmt.Errorf("%w: it is %s", errNotRunning, m.Phase)
+	}
+	return h.host(s, m)
+}
+
+// host returns a machine as a host with its own key, or errNotConnected.
+func (h *machines) host(s target.Spec, m target.Machine) (target.Spec, error) {
+	key, err := h.keys.host(s.Key, m.ID)
+	if err == nil && key == "" {
+		err = errNotConnected
+	}
+	return h.hostSpec(s, m, key), err
+}
+
+// hostSpec returns a machine as a host that must have a key.
+func (h *machines) hostSpec(s target.Spec, m target.Machine, hostKey string) target.Spec {
+	p := maps.Clone(s.Properties)
+	maps.DeleteFunc(p, func(key, _ string) bool { return !isAgentKey(key) })
+	p["handler"], p["embedded.ip"] = "embedded", login+"@"+m.Address+":22" // whatever ~/.ssh/config says
+	p["scp.keyfile"], p["hostkey."+m.Address] = h.keys.file(), hostKey
+	if s.Properties[target.AddressKey] == target.AddressPublic {
+		p["embedded.address."+m.Address] = m.Address
+	}
+	return target.Spec{Key: s.Key, Origin: s.Origin, Component: s.Component, ID: m.Address, Properties: p}
+}

@@ -1,0 +1,79 @@
+package cloud
+
+import (
+	"context"
+	"errors"
+
+	"github.com/roboconf/workbench/internal/javaprops"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/platform/join"
+	"github.com/roboconf/workbench/runtime/plugin/mounts"
+	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/userdata"
+)
+
+var _ join.Configurer = (*provider)(nil)
+
+// SharedProperties implements platform.Definer.
+func (c *provider) SharedProperties(own map[string]string) map[string]string {
+	shared := map[string]string{}
+	if c.containers != nil {
+		shared = platform.ModelKeys(own)
+	}
+	platform.ShareDescription(shared, own)
+	return shared
+}
+
+// addModel adds to the target of a cloud what the model says of a machine.
+func (c *provider) addModel(p map[string]string, m manager.Machine) {
+	platform.AddDescription(p, m.Properties)
+	attacher, attaches := target.As[target.VolumeAttacher](c.machines, p)
+	if !attaches {
+		return
+	}
+	added := map[string]bool{} // a volume may have several folders
+	for _, v := range platform.VolumesOf(p) {
+		if !added[v.Name] {
+			attacher.AddVolume(p, v.Name, v.GB)
+		}
+		added[v.Name] = true
+	}
+}
+
+// AgentSettings implements join.Configurer.
+func (c *provider) AgentSettings(ctx context.Context, s target.Spec) (string, error) {
+	if len(platform.VolumesOf(s.Properties)) == 0 || !c.Boots(s.Properties) {
+		return "", nil
+	}
+	var err error
+	if s.Properties, err = platform.ResolveSecrets(s.Properties); err != nil {
+		return "", err
+	}
+	return c.agentSettings(ctx, s)
+}
+
+// agentSettings returns the settings that the agent of a machine of a cloud gets for the volumes of the model, as
+// properties. The machine runs. An error that may be retried says that they are not known yet.
+func (c *provider) agentSettings(ctx context.Context, s target.Spec) (string, error) {
+	attacher, attaches := target.As[target.VolumeAttacher](c.machines, s.Properties)
+	wanted := platform.VolumesOf(s.Properties)
+	if !attaches || len(wanted) == 0 {
+		return "", nil
+	}
+	var volumes []mounts.Volume
+	for _, v := range wanted {
+		devices, err := attacher.Devices(ctx, s, v.Name)
+		if err != nil {
+			return "", err
+		}
+		if len(devices) == 0 {
+			return "", &target.Error{
+				Op: "find the volume " + v.Name, Scope: s.Key.Scope,
+				Class: target.Unavailable, Retry: true, Err: errors.New("it is not attached yet"),
+			}
+		}
+		volumes = append(volumes, mounts.Volume{Name: v.Name, Folder: v.Folder, Devices: devices})
+	}
+	return javaprops.Encode(userdata.AgentSetting+userdata.VolumesSetting, mounts.Format(volumes), ":"), nil
+}

@@ -1,0 +1,30 @@
+package cloud
+
+import (
+	"context"
+	"maps"
+
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/platform"
+)
+
+// Facts implements platform.Observer.
+func (c *provider) Facts(ctx context.Context, app string, machines []manager.Status) map[string]api.MachineFacts {
+	facts := map[string]api.MachineFacts{}
+	for _, st := range machines {
+		if other, is := c.otherOf(st.Path, st.Component).(platform.Observer); is {
+			maps.Copy(facts, other.Facts(ctx, app, []manager.Status{st}))
+		} else if st.MachineID != "" {
+			facts[st.Path] = api.MachineFacts{Kind: "machine " + st.MachineID}
+		}
+	}
+	return facts
+}
+
+// FollowLog implements platform.LogReader.
+func (c *provider) FollowLog(ctx context.Context, app string, st manager.Status, take func(...api.AgentLine)) {
+	if other, is := c.otherOf(st.Path, st.Component).(platform.LogReader); is {
+		other.FollowLog(ctx, app, st, take)
+	}
+}

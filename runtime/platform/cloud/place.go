@@ -1,0 +1,22 @@
+package cloud
+
+import (
+	"context"
+	"slices"
+
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/embedded"
+)
+
+// Place implements platform.Placer for the machines that are hosts.
+func (c *provider) Place(ctx context.Context, q platform.Placement) platform.Places {
+	q.Machines = slices.DeleteFunc(slices.Clone(q.Machines), func(m manager.Machine) bool {
+		return platform.HandlerOf(target.For(c.Target, m.Path, m.Component)) != embedded.Name
+	})
+	if len(q.Machines) == 0 {
+		return platform.Places{}
+	}
+	return c.hosts.Place(ctx, q)
+}

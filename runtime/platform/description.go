@@ -1,0 +1,143 @@
+package platform
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/internal/secret"
+	"github.com/roboconf/workbench/internal/targetkeys"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// The manager stores the packages of a component under these keys, so that those in the data of an instance can be told
+// from them.
+const (
+	// declaredKey has the packages that the target of the model names. It is missing for machines that an earlier
+	// release requested: they got no packages and no volumes, and get none later.
+	declaredKey = "model.packages"
+	// imageKey has these and the packages of all recipes that the machine may get.
+	imageKey = "model.image-packages"
+)
+
+// describes reports whether a key describes a machine for every target.
+func describes(key string) bool {
+	return slices.Contains([]string{model.DockerPackages, model.DockerPorts, model.DockerVolumes, declaredKey}, key) ||
+		strings.HasPrefix(key, target.VolumeSizePrefix)
+}
+
+// ShareDescription puts the packages, ports and volumes of ModelProperties into the properties that the manager stores
+// for a component, in a form that the data of an instance override under either name.
+func ShareDescription(shared, own map[string]string) {
+	maps.DeleteFunc(shared, func(key, _ string) bool { return describes(model.DockerName(key)) })
+	for key, value := range own {
+		switch {
+		case key == model.DockerPackages:
+			shared[imageKey] = value
+		case describes(key):
+			shared[key] = value
+		}
+	}
+}
+
+// Description returns those properties of a machine that describe it for clouds and hosts, and says which items it
+// leaves out: invalid ones, and those with a reference, which would run or read something on this host.
+func Description(properties map[string]string) (description map[string]string, unused []string) {
+	description, properties = map[string]string{}, model.WithDockerNames(properties)
+	_, overridden := properties[model.DockerPackages]
+	for _, key := range slices.Sorted(maps.Keys(properties)) {
+		if !describes(key) {
+			continue
+		}
+		var kept []string
+		for _, item := range targetkeys.Items(properties[key]) {
+			if usable, err := usableItem(key, item); err == nil {
+				kept = append(kept, usable)
+			} else if key != declaredKey || !overridden {
+				unused = append(unused, fmt.Sprintf("%s is not used: it %v", item, err))
+			}
+		}
+		description[key] = strings.Join(kept, ", ")
+	}
+	return description, unused
+}
+
+// hostPort matches a reference in place of the port of the host, which only containers have.
+var hostPort = regexp.MustCompile(`\$\{[^{}]*\}:([^:{}]+)$`)
+
+// usableItem returns an item of the list of a key as clouds and hosts get it.
+func usableItem(key, item string) (_ string, err error) {
+	if key == model.DockerPorts {
+		item = hostPort.ReplaceAllString(item, "0:$1")
+	}
+	switch {
+	case len(secret.References(item)) > 0:
+		err = errReference
+	case key == model.DockerPorts:
+		_, err = model.ParsePublishedPort(item)
+	case key == model.DockerVolumes:
+		_, _, err = targetkeys.ParseVolume(item)
+	case key == model.DockerPackages, key == declaredKey:
+		err = targetkeys.CheckPackage(item)
+	default:
+		_, err = targetkeys.ParseVolumeSize(item)
+	}
+	return item, err
+}
+
+var errReference = errors.New("has a reference, which is only resolved for containers")
+
+// AddDescription adds the Description of a machine to the properties of its target in an environment, under the neutral
+// names. A size that this target has for a volume stays.
+func AddDescription(p, machine map[string]string) {
+	d, _ := Description(machine)
+	add := func(key, value string) {
+		if value != "" {
+			p[key] = value
+		}
+	}
+	add(target.PortsKey, d[model.DockerPorts])
+	packages, current := d[declaredKey]
+	if !current {
+		return
+	}
+	if own, overridden := d[model.DockerPackages]; overridden {
+		packages = own
+	}
+	add(target.PackagesKey, packages)
+	add(target.VolumesKey, d[model.DockerVolumes])
+	for key, value := range d {
+		if strings.HasPrefix(key, target.VolumeSizePrefix) && p[key] == "" {
+			add(key, value)
+		}
+	}
+}
+
+// defaultVolumeSize is the size of a volume for which neither the model nor the target has one, in GB.
+const defaultVolumeSize = 10
+
+// Volume is a folder of a machine whose content should outlive it.
+type Volume struct {
+	Name, Folder string
+	GB           int
+}
+
+// VolumesOf returns the volumes in the result of AddDescription.
+func VolumesOf(p map[string]string) (list []Volume) {
+	for _, item := range targetkeys.Items(p[target.VolumesKey]) {
+		name, folder, err := targetkeys.ParseVolume(item)
+		if err != nil {
+			continue
+		}
+		gb, err := targetkeys.ParseVolumeSize(p[target.VolumeSizePrefix+name])
+		if err != nil {
+			gb = defaultVolumeSize
+		}
+		list = append(list, Volume{name, folder, gb})
+	}
+	return list
+}

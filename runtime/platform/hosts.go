@@ -1,0 +1,76 @@
+package platform
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/roboconf/workbench/internal/atomicfile"
+	"github.com/roboconf/workbench/runtime/manager"
+)
+
+// Placer is a Provider that puts machines on hosts that exist.
+type Placer interface {
+	// Place chooses the hosts of new machines for a plan. It only reads.
+	Place(ctx context.Context, q Placement) Places
+}
+
+// Placement has the machines that an application should have.
+type Placement struct {
+	App      string
+	Machines []manager.Machine // those that exist have their MachineID
+	Leaving  []string          // the paths of machines that the plan removes
+}
+
+// Places say which machine gets which host.
+type Places struct {
+	Hosts           map[string]string // by path, also of the machines that exist
+	Notes, Blockers []string
+}
+
+// Files in the folder of a deployment. They are hints: without them, any free host and the agent of the process serve.
+const (
+	plannedHostsFile = "planned-hosts.json"
+	sshAgentFile     = "ssh-agent"
+)
+
+// KeepPlannedHosts stores Places.Hosts of the plan that is applied.
+func (d Deployment) KeepPlannedHosts(hosts map[string]string) error {
+	text, err := json.Marshal(hosts)
+	if err == nil {
+		err = atomicfile.Write(filepath.Join(d.Dir, plannedHostsFile), text, 0o600)
+	}
+	if err != nil {
+		return fmt.Errorf("store the hosts of the plan: %w", err)
+	}
+	return nil
+}
+
+// PlannedHosts returns what KeepPlannedHosts has stored; nil if nothing can be read.
+func (d Deployment) PlannedHosts() (hosts map[string]string) {
+	if json.Unmarshal(d.hint(plannedHostsFile), &hosts) != nil {
+		return nil
+	}
+	return hosts
+}
+
+// OfferSSHAgent gives the SSH agent of this process to the manager, which outlives the terminal that started it.
+func OfferSSHAgent(dir string) {
+	socket := os.Getenv("SSH_AUTH_SOCK")
+	if _, err := os.Stat(socket); err == nil && socket != (Deployment{Dir: dir}).SSHAgent() {
+		_ = atomicfile.Write(filepath.Join(dir, sshAgentFile), []byte(socket), 0o600) // the folder may be gone
+	}
+}
+
+// SSHAgent returns the socket that was offered last; "" if there is none.
+func (d Deployment) SSHAgent() string { return string(d.hint(sshAgentFile)) }
+
+func (d Deployment) hint(name string) []byte {
+	if d.Dir == "" {
+		return nil
+	}
+	text, _ := os.ReadFile(filepath.Join(d.Dir, name)) // it may not exist
+	return text
+}

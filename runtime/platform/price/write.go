@@ -1,0 +1,158 @@
+package price
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/internal/atomicfile"
+	"github.com/roboconf/workbench/internal/config"
+	"github.com/roboconf/workbench/model/properties"
+	"github.com/roboconf/workbench/model/source"
+	"github.com/roboconf/workbench/model/textfile"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// fetchedComment matches the comment above a price that Store wrote. It repeats the price, so that a price that the
+// user has changed since is recognised.
+var fetchedComment = regexp.MustCompile(`^# fetched (\d{4}-\d\d-\d\d): (\S+)\s*$`)
+
+// plainKey matches keys that need no escapes, as the names of all regions and sizes of providers do.
+var plainKey = regexp.MustCompile(`^[\w.-]+$`)
+
+// fetched is a price that Store wrote, and that the user has not changed.
+type fetched struct {
+	date  string
+	lines source.Span // the comment and the price
+}
+
+// fetchedIn returns the fetched prices of a file, by key.
+func fetchedIn(f *properties.File) map[string]fetched {
+	all := map[string]fetched{}
+	for i, l := range f.Lines {
+		if l.Kind != properties.Property {
+			continue
+		}
+		delete(all, l.Entry.Key) // the last line of a key counts
+		if i == 0 {
+			continue
+		}
+		above := f.Lines[i-1].Span
+		if m := fetchedComment.FindStringSubmatch(above.Of(f.Text())); m != nil && m[2] == l.Entry.Value {
+			all[l.Entry.Key] = fetched{m[1], source.Span{Start: above.Start, End: l.Span.End}}
+		}
+	}
+	return all
+}
+
+// OtherCurrency is the error for prices that are not in the currency of their file.
+type OtherCurrency struct{ File, Fetched string }
+
+func (e OtherCurrency) Error() string {
+	return fmt.Sprintf("the prices of the file are in %s, those of the provider in %s", e.File, e.Fetched)
+}
+
+// With returns the table with fetched prices, as Store would write them.
+func (t Table) With(p target.Prices, now time.Time) (Table, error) {
+	if len(p.Of) == 0 {
+		return t, nil
+	}
+	if len(t.prices) > 0 && !strings.EqualFold(t.Currency, p.Currency) {
+		return t, OtherCurrency{t.Currency, p.Currency}
+	}
+	today := now.Format(time.DateOnly)
+	next := Table{Date: t.Date, Currency: t.Currency, prices: map[string]float64{}, fetched: map[string]string{}}
+	if len(t.prices) == len(t.fetched) { // otherwise the date is that of the user's prices
+		next.Date = today
+	}
+	if len(t.prices) == 0 {
+		next.Currency = p.Currency
+	}
+	maps.Copy(next.prices, t.prices)
+	maps.Copy(next.fetched, t.fetched)
+	for part, price := range p.Of {
+		key := strings.Trim(part.Place+"."+string(part.Kind)+"."+part.Name, ".")
+		if plainKey.MatchString(key) && price >= 0 && !t.IsUsers(part) {
+			next.prices[key], next.fetched[key] = price, today
+		}
+	}
+	return next, nil
+}
+
+// IsUsers reports whether the price of a part is one that the user wrote.
+func (t Table) IsUsers(p target.Part) bool {
+	key, known := t.find(p)
+	return known && t.fetched[key] == ""
+}
+
+// Store writes fetched prices into the file of a handler, in the folder of an application. A part keeps a price that
+// the user wrote, and all other lines stay. header begins a new file.
+func Store(dir, handler string, p target.Prices, now time.Time, header string) error {
+	fsys, name := os.DirFS(dir), config.Path(Folder, handler)
+	old, err := Read(fsys, handler)
+	if err != nil || len(p.Of) == 0 {
+		return err
+	}
+	next, err := old.With(p, now)
+	if err != nil {
+		return err
+	}
+	file, mode := filepath.Join(dir, filepath.FromSlash(name)), fs.FileMode(0o666)
+	text, form, err := textfile.Read(fsys, name)
+	if errors.Is(err, fs.ErrNotExist) {
+		text = header + config.KeyDate + " =\n" + config.KeyCurrency + " =\n\n"
+		err = os.MkdirAll(filepath.Dir(file), 0o777)
+	} else if err == nil {
+		file, mode, err = behind(file)
+	}
+	if err != nil {
+		return err
+	}
+	data, _ := form.Encode(next.into(text, old))
+	return atomicfile.Write(file, data, mode)
+}
+
+// behind returns the file that a link leads to, with its permissions.
+func behind(link string) (file string, mode fs.FileMode, err error) {
+	info, err := os.Stat(link)
+	if err != nil {
+		return "", 0, err
+	}
+	file, err = filepath.EvalSymlinks(link)
+	return file, info.Mode().Perm(), err
+}
+
+// into changes the text of an older table to this one.
+func (t Table) into(text string, old Table) string {
+	if t.Date != old.Date {
+		text = properties.Set(text, config.KeyDate, t.Date)
+	}
+	if t.Currency != old.Currency {
+		text = properties.Set(text, config.KeyCurrency, t.Currency)
+	}
+	end := "\n"
+	if strings.Contains(text, "\r\n") {
+		end = "\r\n"
+	}
+	if !strings.HasSuffix(text, "\n") {
+		text += end
+	}
+	for _, key := range slices.Sorted(maps.Keys(t.fetched)) {
+		price := strconv.FormatFloat(t.prices[key], 'f', -1, 64)
+		lines := fmt.Sprintf("# fetched %s: %s\n%s = %[2]s\n", t.fetched[key], price, key)
+		at := source.Span{Start: len(text), End: len(text)}
+		if before, there := fetchedIn(properties.Parse(text))[key]; there {
+			at = before.lines
+		}
+		text = text[:at.Start] + strings.ReplaceAll(lines, "\n", end) + text[at.End:]
+	}
+	return text
+}

@@ -1,0 +1,69 @@
+package ssh
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/target/embedded"
+)
+
+// Place implements platform.Placer.
+func (p *Provider) Place(ctx context.Context, q platform.Placement) platform.Places {
+	places := platform.Places{Hosts: map[string]string{}}
+	wanted := embedded.Placement{
+		Domain: p.deployment.Domain, App: q.App, Leaving: q.Leaving, Machines: map[string]map[string]string{},
+	}
+	resolved := map[string]string{} // by the text with references, because each may run a command
+	for _, m := range q.Machines {
+		properties := p.Properties(m, nil)
+		if m.MachineID == "" {
+			if resolve(properties, resolved) {
+				wanted.Machines[m.Path] = properties
+			}
+			continue
+		}
+		places.Hosts[m.Path] = m.MachineID
+		if named := embedded.NamedHost(properties, m.Path); named != "" && named != m.MachineID {
+			places.Notes = append(places.Notes, fmt.Sprintf(
+				"warning: %s stays on %s; it moves to %s when it is undeployed and pushed again",
+				m.Path, m.MachineID, named))
+		}
+	}
+	places.Notes = append(places.Notes, p.warnWithoutSudo(ctx, q, resolved)...)
+	choices, shortages := p.machines.Place(ctx, wanted)
+	lists := map[bool][]string{} // by whether the hosts have answered
+	for _, m := range q.Machines {
+		if choice, has := choices[m.Path]; has {
+			places.Hosts[m.Path] = choice.Host
+			lists[choice.Certain] = append(lists[choice.Certain], m.Path+" = "+choice.Host)
+		}
+	}
+	if places.Blockers = shortages; shortages != nil {
+		return places
+	}
+	if lists[true] != nil {
+		places.Notes = append(places.Notes, "hosts: "+strings.Join(lists[true], ", "))
+	}
+	if lists[false] != nil {
+		places.Notes = append(places.Notes, "hosts, if they are free: "+strings.Join(lists[false], ", "))
+	}
+	return places
+}
+
+// resolve replaces the secrets in properties, and reports whether the hosts can be asked with them. A password of sudo
+// that the user has not given yet is left out. known has the values so far.
+func resolve(properties, known map[string]string) bool {
+	for key, text := range properties {
+		if _, has := known[text]; !has {
+			one, err := platform.ResolveSecrets(map[string]string{key: text})
+			if err != nil && key != embedded.PasswordKey {
+				return false
+			}
+			known[text] = one[key]
+		}
+		properties[key] = known[text]
+	}
+	return true
+}

@@ -1,0 +1,40 @@
+package ssh
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"sync"
+
+	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/target/embedded"
+)
+
+// warnWithoutSudo returns a warning if machines were created without sudo, which new ones would have. resolved is as
+// for resolve.
+func (p *Provider) warnWithoutSudo(ctx context.Context, q platform.Placement, resolved map[string]string) []string {
+	misses := make([]bool, len(q.Machines))
+	var work sync.WaitGroup
+	for i, m := range q.Machines {
+		properties := p.Properties(m, nil)
+		hasPassword := properties[embedded.PasswordKey] != ""
+		delete(properties, embedded.PasswordKey)
+		if m.MachineID != "" && resolve(properties, resolved) {
+			work.Go(func() { misses[i] = p.machines.MissesSudo(ctx, properties, m.MachineID, hasPassword) })
+		}
+	}
+	work.Wait()
+	var paths []string
+	for i, m := range q.Machines {
+		if misses[i] {
+			paths = append(paths, m.Path)
+		}
+	}
+	if paths == nil {
+		return nil
+	}
+	return []string{fmt.Sprintf("warning: these machines were created without sudo, and stay without it: %s; "+
+		"to use sudo, remove all machines with %s, then push again", strings.Join(paths, ", "),
+		shellword.Join("roboconf", "destroy", q.App, "--at", p.deployment.Origin.Environment))}
+}
