@@ -62,3 +62,30 @@ func TestNewAddressOfTheMachineBelow(t *testing.T) {
 		t.Errorf("the recipe gets the address %q for /host", got)
 	}
 }
+
+// An importer that keeps running gets the new address of an agent, whether its machine or only its process restarted.
+func TestRunningImporterGetsNewAddress(t *testing.T) {
+	for _, reboot := range []bool{true, false} {
+		b := lamp(t)
+		b.Boot(App, vmDB, "first", b.Kill(vmDB))
+		b.Settle()
+		got := ""
+		b.Recipe = func(r agent.Run) agent.Ended {
+			for _, group := range r.View.Imports {
+				for _, imp := range group.From {
+					if model.Parent(imp.Path) == vmDB {
+						got = imp.Vars[0].Value.Text
+					}
+				}
+			}
+			return agent.Ended{}
+		}
+		b.Configure = func(c *agent.Config) { c.Address = "203.0.113.9" }
+		b.Boot(App, vmDB, map[bool]string{true: "second", false: "first"}[reboot], b.Kill(vmDB))
+		b.Settle()
+		if got != "203.0.113.9" {
+			t.Errorf("reboot %t: the last recipe of the importer got the address %q", reboot, got)
+		}
+		want(t, b, "ST ST ST ST ST ST")
+	}
+}

@@ -342,6 +342,10 @@ func (m *Manager) rejectWaiting(a *app, k int32, why string) {
 // check looks for missed heartbeats (LC-94). The journal contains no heartbeats, so it stores the result of the check
 // (JournalEvent).
 func (m *Manager) check() {
+	was := m.cutOff
+	if m.cutOff = m.hearsNone(); was && !m.cutOff {
+		m.allowReconnect()
+	}
 	var found []MissedHeartbeats
 	for _, name := range m.names() {
 		a := m.apps[name]
@@ -395,7 +399,7 @@ func (m *Manager) silent(a *app, h *host) bool {
 	if h.machineID != "" && h.missed&(h.missed-1) == 0 { // at growing intervals, because the machine may have ended after its agent said goodbye
 		m.do(QueryMachine{a.machine(a.nodes[h.node].host)})
 	}
-	return h.withdrawable() && h.missed > tolerated+m.grace(h)
+	return !m.cutOff && h.withdrawable() && h.missed > tolerated+m.grace(h)
 }
 
 // heartbeatsMissed puts silent machines in PROBLEM and withdraws the exports of those that were silent for too long.

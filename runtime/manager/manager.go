@@ -77,6 +77,7 @@ type Manager struct {
 	drains    int       // number of machines with a drain
 	drainWake time.Time // when timerDrain fires; zero while it does not run
 
+	cutOff  bool // it heard no machine at the last check, see hearsNone
 	behind  bool // messages arrived late since the last check
 	blocked bool // the broker accepts no messages, so no heartbeats arrive either
 

@@ -34,6 +34,23 @@ func (m *Manager) block(on bool) {
 // withdrawable reports whether a silent machine has exports to withdraw.
 func (h *host) withdrawable() bool { return !h.withdrawn && h.model != "" }
 
+// hearsNone reports whether several machines run, and all are unreachable. Then it is probably the manager that is cut
+// off. A withdrawal would reach no importer, until it stopped those that come back first.
+func (m *Manager) hearsNone() bool {
+	silent := 0
+	for _, a := range m.apps { // the result does not depend on the order
+		for k := range a.hosts {
+			if h := &a.hosts[k]; h.node >= 0 && h.model != "" {
+				if a.nodes[h.node].state != lifecycle.Problem {
+					return false
+				}
+				silent++
+			}
+		}
+	}
+	return silent > 1
+}
+
 // grace returns how many more checks a machine may miss before its exports are withdrawn. It doubles each time, so
 // that an unstable machine does not restart its importers again and again.
 func (m *Manager) grace(h *host) int {
@@ -91,7 +108,7 @@ func (m *Manager) Undecided() bool {
 			return true
 		}
 		for k := range a.hosts {
-			if h := &a.hosts[k]; m.online && h.node >= 0 && a.nodes[h.node].state == lifecycle.Problem && h.withdrawable() {
+			if h := &a.hosts[k]; m.online && !m.cutOff && h.node >= 0 && a.nodes[h.node].state == lifecycle.Problem && h.withdrawable() {
 				return true
 			}
 		}

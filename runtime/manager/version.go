@@ -46,10 +46,10 @@ func (vs *Versions) Of(path string, i, parent *model.Instance) message.InstanceV
 	if v.Values != 0 {
 		v.Values = checksum(message.ValuesOf(vs.graph, path, i, parent).Digest())
 	}
-	if len(i.Data) > 0 {
-		for _, key := range slices.Sorted(maps.Keys(i.Data)) {
+	if data := model.WithDockerNames(i.Data); len(data) > 0 {
+		for _, key := range slices.Sorted(maps.Keys(data)) {
 			if key != ByRule {
-				v.Start = checksum(fmt.Sprint(v.Start), key, i.Data[key])
+				v.Start = checksum(fmt.Sprint(v.Start), key, data[key])
 			}
 		}
 	}

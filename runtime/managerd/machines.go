@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/secret"
+	"github.com/roboconf/workbench/internal/targetkeys"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -51,7 +52,12 @@ type machineWorkers struct {
 	failing func() bool                                        // reports whether the broker cannot be reached
 	silent  func(m manager.Machine) bool                       // reports whether the heartbeats of a machine are awaited
 
+	properties func(target.Key) map[string]string // returns those that the handler of a machine gets
+
 	clearHost func(ctx context.Context, m manager.Machine, handler target.Handler, spec target.Spec) // nil for nothing
+
+	console func(context.Context, target.Spec) (string, error) // see Config
+	seen    sightings
 
 	making chan struct{} // semaphore for creations and queries
 	ending chan struct{} // semaphore for terminations, separate so that a hanging creation cannot block them
@@ -161,6 +167,8 @@ func (w *machineWorkers) create(life context.Context, m manager.Machine) {
 		o.Made = known
 		o.Created = func(made target.Machine) error {
 			progress(made.ID, nil)
+			m.MachineID = made.ID
+			w.watchConsole(life, m)
 			return nil
 		}
 		made, err := target.Converge(ctx, handler, spec, target.Up, o)
@@ -188,6 +196,7 @@ func (w *machineWorkers) observed(ctx context.Context, m manager.Machine, h hidd
 		if advanced && p.Act == target.ActAdvance && ctx.Err() == nil {
 			w.reportEnded(m, p.Machine, h)
 		}
+		w.seen.advance(w.key(m), p, time.Now())
 		advanced = advanced || p.Act == target.ActAdvance
 		w.log.Debug("machine", "app", m.App, "instance", m.Path, "act", p.Act.String(), "phase", p.Machine.Phase.String(), "why", h.mask(p.Why))
 		if p.Failed != nil && ctx.Err() == nil {
@@ -264,6 +273,13 @@ func (w *machineWorkers) settings(ctx context.Context, key target.Key) (string, 
 		return "", err
 	}
 	d, err := w.data(to, key)
+	properties := w.properties(key)
+	d.Packages = targetkeys.Items(properties[target.PackagesKey])
+	for _, item := range targetkeys.Items(properties[target.VolumesKey]) {
+		if _, folder, invalid := targetkeys.ParseVolume(item); invalid == nil {
+			d.Folders = append(d.Folders, folder)
+		}
+	}
 	return userdata.Format(d), err
 }
 
@@ -324,6 +340,7 @@ func (w *machineWorkers) terminate(ctx context.Context, m manager.TerminateMachi
 			return // the manager stops and repeats this after its restart
 		}
 		if err == nil {
+			w.seen.forget(spec.Key)
 			w.forget(ctx, spec.Key, m.Stray)
 		}
 		w.post(manager.MachineTerminated{App: m.App, Path: m.Path, Gen: m.Gen, Error: h.mask(words(err))})
@@ -357,6 +374,7 @@ func (w *machineWorkers) forget(ctx context.Context, key target.Key, stray bool)
 // query checks whether a machine runs (LC-96, LC-112). Only a machine that certainly does not exist counts as dead,
 // not a stopped one and not a failed query (TG-112). A stopped machine is started again if the handler can do that.
 func (w *machineWorkers) query(ctx context.Context, m manager.Machine) {
+	w.watchConsole(ctx, m)
 	w.look(ctx, m, lookPause, false)
 }
 
@@ -386,6 +404,9 @@ func (w *machineWorkers) look(life context.Context, m manager.Machine, pause tim
 			answer = manager.NotRunning
 		case seen.Phase == target.Running:
 			answer = manager.IsRunning
+		}
+		if err == nil {
+			w.seen.locate(spec.Key, seen)
 		}
 		w.post(manager.MachineSeen{App: m.App, Path: m.Path, Gen: m.Gen, Running: answer})
 		if err == nil && (started || seen.Phase == target.Failing) {

@@ -68,8 +68,11 @@ func newBench(t testing.TB, infra *fake.Infra) *bench {
 		domain: "d", targets: targets, broker: brokerAccess{accounts: b}, seed: []byte("seed"), log: slog.New(slog.DiscardHandler),
 		scripts: func(manager.Machine) string { return "" },
 		failing: func() bool { return false },
-		silent:  func(manager.Machine) bool { return b.missed.Load() },
-		making:  make(chan struct{}, 4), ending: make(chan struct{}, 4), jobs: map[target.Key]*job{},
+
+		properties: func(target.Key) map[string]string { return nil },
+
+		silent: func(manager.Machine) bool { return b.missed.Load() },
+		making: make(chan struct{}, 4), ending: make(chan struct{}, 4), jobs: map[target.Key]*job{},
 		queue: func(_ context.Context, app, scope string) error {
 			b.mu.Lock()
 			defer b.mu.Unlock()
@@ -401,5 +404,50 @@ func TestAScriptThatHangsIsEnded(t *testing.T) { // PL-71
 	wait.True(t, "the end of its child", func() bool {
 		stat, err := os.ReadFile(proc)
 		return err != nil || strings.Contains(string(stat), ") Z ")
+	})
+}
+
+// A machine that is silent for two minutes shows the end of its console as plain text, until its agent answers.
+func TestConsoleOfASilentMachine(t *testing.T) {
+	within(t, fake.Script{}, func(ctx context.Context, b *bench, _ *fake.Infra) {
+		var reads atomic.Int32
+		b.console = func(context.Context, target.Spec) (string, error) {
+			reads.Add(1)
+			return "1\n2\n3\r\n\n4\n5\n\x1b]0;title\a\x1b[1;31mFAILED\x1b[0m\tapt\xff\x07\n" + "key hunter2\n \n", nil
+		}
+		b.secret = func(string) (string, error) { return "hunter2", nil }
+		b.missed.Store(true)
+		m := vm("/a", 1)
+		m.Properties["fake.image"] = "${secret:image}"
+		b.create(ctx, m)
+		time.Sleep(SilentAfter - time.Second)
+		if seen := b.seen.of(b.key(m)); seen.Activity != AwaitingAgent || seen.Address == "" || reads.Load() != 0 {
+			t.Errorf("before two minutes: %+v, %d reads", seen, reads.Load())
+		}
+		settle()
+		want := "2|3|4|5|FAILED apt|key " + target.Masked
+		if got := strings.Join(b.seen.of(b.key(m)).Console, "|"); got != want || reads.Load() > 6 {
+			t.Errorf("the console is %q after %d reads", got, reads.Load())
+		}
+		b.missed.Store(false)
+		settle()
+		if seen := b.seen.of(b.key(m)); seen.Console != nil {
+			t.Errorf("its agent answers: %+v", seen)
+		}
+	})
+}
+
+// A new manager learns the address of a machine from its first query.
+func TestAddressAfterARestart(t *testing.T) {
+	within(t, fake.Script{}, func(ctx context.Context, b *bench, infra *fake.Infra) {
+		m := vm("/a", 1)
+		b.create(ctx, m)
+		settle()
+		next := newBench(t, infra)
+		next.query(ctx, m)
+		settle()
+		if was, is := b.seen.of(b.key(m)), next.seen.of(b.key(m)); is.Address == "" || is.Address != was.Address {
+			t.Errorf("it was %+v, and is %+v", was, is)
+		}
 	})
 }

@@ -55,6 +55,8 @@ type Config struct {
 	// HostStays reports whether the host of a machine with these properties outlives it. Its instances are then stopped
 	// and undeployed before it is terminated. When nil, no host does.
 	HostStays func(properties map[string]string) bool
+	// Console returns what a machine printed while it booted, see target.ConsoleReader. When nil, none has a console.
+	Console func(ctx context.Context, s target.Spec) (string, error)
 	// NoScripts disables the scripts that templates contain for their targets, which would run on this host.
 	NoScripts bool
 

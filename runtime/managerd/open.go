@@ -123,8 +123,22 @@ func (m *Manager) newMachineWorkers(seed []byte) *machineWorkers {
 		domain: c.Domain, targets: c.Targets, broker: brokerAccess{c.Broker, c.Accounts}, route: c.Route, agent: c.Agent, invite: c.Invite, seed: seed, secret: c.Secret, permit: c.Permit, origin: c.Origin,
 		scripts: m.scriptsOf, options: target.Options{Limits: c.Limits}, log: c.Log, post: m.loop.Post, queue: m.bus.DeleteAgent, failing: m.failing, silent: m.silent,
 		making: make(chan struct{}, c.Workers), ending: make(chan struct{}, c.Workers), jobs: map[target.Key]*job{},
-		clearHost: m.clearHost,
+		clearHost: m.clearHost, console: c.Console, properties: m.propertiesOf,
 	}
+}
+
+// propertiesOf returns the properties that the handler of a machine gets, with their references; nil if the deployment
+// does not decide them.
+func (m *Manager) propertiesOf(key target.Key) map[string]string {
+	app, _ := m.App(key.App)
+	st, exists := app.Status(key.Scope)
+	if !exists || m.cfg.Permit == nil {
+		return nil
+	}
+	properties, _ := m.cfg.Permit(manager.Machine{ // the creation reports what is refused
+		App: key.App, Path: st.Path, Component: st.Component, MachineID: st.MachineID, Properties: app.Requested[st.Path],
+	})
+	return properties
 }
 
 // silent reports whether the agent of a machine misses heartbeats, or has not sent its first one.

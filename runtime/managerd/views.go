@@ -46,6 +46,7 @@ func (m *Manager) show() {
 				Statuses: m.store.state.Statuses(name), Recipes: m.store.state.Recipes(name), Automation: m.store.state.Automation(name),
 				Rollout: m.store.state.Rollout(name),
 			}
+			old.Requested = m.requested(name, old.Statuses)
 		}
 		next[name] = old
 	}
@@ -61,6 +62,22 @@ func (m *Manager) show() {
 		m.mu.Unlock()
 	}
 	m.offer()
+}
+
+// requested returns the properties of the machines of an application, by path; nil if it has none.
+func (m *Manager) requested(name string, statuses []manager.Status) (all map[string]map[string]string) {
+	for i := range statuses {
+		if !statuses[i].Machine {
+			continue
+		}
+		if machine, exists := m.store.state.MachineOf(name, statuses[i].Path); exists {
+			if all == nil {
+				all = map[string]map[string]string{}
+			}
+			all[machine.Path] = machine.Properties
+		}
+	}
+	return all
 }
 
 // Apps returns all applications, sorted by name, including damaged ones.

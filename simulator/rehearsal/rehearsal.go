@@ -5,6 +5,7 @@
 package rehearsal
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -48,7 +49,7 @@ func Rehearse(s Scene) api.Rehearsal {
 	begins := perform(w, s.Plan, trial{})
 	after := w.Statuses()
 	h := history{before: before, after: after, entries: slices.Collect(w.Trace().Since(from))}
-	r := api.Rehearsal{Of: len(after)}
+	r := api.Rehearsal{Of: len(after), New: s.Old == nil, Outages: h.outages()}
 	for _, st := range after {
 		if st.State == lifecycle.DeployedStarted {
 			r.Started++
@@ -59,8 +60,14 @@ func Rehearse(s Scene) api.Rehearsal {
 		one.Begins = api.Span(begins[i] - begun)
 		r.Steps = append(r.Steps, one)
 		r.Lasts = max(r.Lasts, one.Begins+one.Lasts)
-		if r.Lost == 0 && step.Kind == plan.Undeploy && step.Destroy {
-			r.Lost = step.Number
+		if step.Kind == plan.Undeploy && step.Destroy {
+			r.Losses = append(r.Losses, api.Loss{Number: step.Number, Path: step.Path})
+			r.Lost = r.Losses[0].Number
+		}
+	}
+	for _, e := range h.entries { // importers may start again after the last step
+		if e.Kind == trace.State {
+			r.Lasts = max(r.Lasts, api.Span(e.At-begun))
 		}
 	}
 	try(&r, s, after)
@@ -155,23 +162,65 @@ type history struct {
 	entries       []trace.Entry
 }
 
+// kept returns the instances that are started before and after the plan, each with true.
+func (h history) kept() map[string]bool {
+	kept := map[string]bool{}
+	for _, st := range h.before {
+		if st.State == lifecycle.DeployedStarted {
+			kept[st.Path] = false
+		}
+	}
+	for _, st := range h.after {
+		if _, was := kept[st.Path]; was && st.State == lifecycle.DeployedStarted {
+			kept[st.Path] = true
+		}
+	}
+	maps.DeleteFunc(kept, func(_ string, is bool) bool { return !is })
+	return kept
+}
+
+// outages returns how long the kept instances are not started, the longest first. An instance on another one that
+// stops counts for that one.
+func (h history) outages() (list []api.Outage) {
+	kept, since, sum := h.kept(), map[string]time.Duration{}, map[string]time.Duration{}
+	for _, e := range h.entries {
+		began, stopped := since[e.Path]
+		switch started := e.To == lifecycle.DeployedStarted.String(); {
+		case e.Kind != trace.State || !kept[e.Path]:
+		case started && stopped:
+			sum[e.Path] += e.At - began
+			delete(since, e.Path)
+		case !started && !stopped:
+			since[e.Path] = e.At
+		}
+	}
+	for _, st := range h.after { // parents come first
+		lasts, stops := sum[st.Path]
+		switch last := len(list) - 1; {
+		case !stops:
+		case last >= 0 && within(st.Path, list[last].Path):
+			list[last].Lasts = max(list[last].Lasts, api.Span(lasts))
+		default:
+			list = append(list, api.Outage{Path: st.Path, Lasts: api.Span(lasts)})
+		}
+	}
+	slices.SortStableFunc(list, func(a, b api.Outage) int { return cmp.Compare(b.Lasts, a.Lasts) })
+	return list
+}
+
+// losesImport reports whether an instance that ran has to wait for an import. One that is starting also passes that
+// state.
+func losesImport(e trace.Entry) bool {
+	return e.To == lifecycle.Unresolved.String() &&
+		(e.From == lifecycle.DeployedStarted.String() || e.From == lifecycle.Stopping.String())
+}
+
 // during describes a step that began at a time.
 func (h history) during(s plan.Step, begins time.Duration) api.RehearsedStep {
 	out := api.RehearsedStep{Number: s.Number}
 	end := h.end(s, begins)
 	out.Lasts = api.Span(end - begins)
-	healthy := map[string]bool{} // whether each kept instance is started
-	for _, st := range h.before {
-		if st.State == lifecycle.DeployedStarted {
-			healthy[st.Path] = false
-		}
-	}
-	for _, st := range h.after {
-		if _, was := healthy[st.Path]; was && st.State == lifecycle.DeployedStarted {
-			healthy[st.Path] = true
-		}
-	}
-	maps.DeleteFunc(healthy, func(_ string, kept bool) bool { return !kept })
+	healthy := h.kept() // whether each is started
 	out.Kept, out.Healthy = len(healthy), len(healthy)
 	started := out.Kept
 	for _, e := range h.entries {
@@ -191,7 +240,7 @@ func (h history) during(s plan.Step, begins time.Duration) api.RehearsedStep {
 		}
 		if e.At >= begins {
 			out.Healthy = min(out.Healthy, started)
-			if _, kept := healthy[e.Path]; kept && e.To == lifecycle.Unresolved.String() && !slices.Contains(out.Waiting, e.Path) {
+			if _, kept := healthy[e.Path]; kept && losesImport(e) && !slices.Contains(out.Waiting, e.Path) {
 				out.Waiting = append(out.Waiting, e.Path)
 			}
 		}

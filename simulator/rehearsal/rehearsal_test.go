@@ -79,53 +79,63 @@ func TestRehearse(t *testing.T) {
 		scene Scene
 		want  string
 	}{
-		"a first deployment": {from(nil, lamp(t)), `about 17s; then 10 of 10 instances are started
-safe at 0 of 1 step if network, agents or manager fail for a minute
-if an agent is killed at step 2, check /app1/tomcat, /app1/tomcat/guestbook`},
-		"one Tomcat more": {from(lamp(t), lamp(t, "count: 2", "count: 3")), `about 15s; then 13 of 13 instances are started
-safe at 1 of 2 steps if network, agents or manager fail for a minute
-if an agent is killed at step 2, check /app3/tomcat, /app3/tomcat/guestbook
-the way back takes about 4s`},
-		"one Tomcat less": {from(lamp(t), lamp(t, "count: 2", "count: 1")), `about 5.7s; then 7 of 7 instances are started
-safe at 2 of 2 steps if network, agents or manager fail for a minute
-the way back takes about 15s
-step 1 removes what was stored there; no way back restores that`},
-		"another database": {from(lamp(t), lamp(t, "name: mysql", "name: mariadb")), `about 10s; then 10 of 10 instances are started
-during step 1, for 5.3s, 6 of the 9 instances that run stay started; without an import: ` +
-			`/app2/tomcat/guestbook, /app1/tomcat/guestbook, /front/haproxy
-during step 4, for 4.9s, 6 of the 9 instances that run stay started
-safe at 3 of 4 steps if network, agents or manager fail for a minute
-if an agent is killed at step 4, check /front/haproxy, /app1/tomcat/guestbook, /app2/tomcat/guestbook, /back/mariadb
-the way back takes about 11s
-step 1 removes what was stored there; no way back restores that`},
+		"a first deployment": {from(nil, lamp(t)), `if an agent is killed, check /app1/tomcat, /app1/tomcat/guestbook`},
+		"one Tomcat more": {from(lamp(t), lamp(t, "count: 2", "count: 3")), `nothing that runs is stopped
+takes about 15s, the way back 4s; times are guesses, see roboconf calibrate
+if an agent is killed at step 2, check /app3/tomcat, /app3/tomcat/guestbook`},
+		"one Tomcat less": {from(lamp(t), lamp(t, "count: 2", "count: 1")), `! step 1 may lose the data of /app2 for good
+takes about 6s, the way back 15s; times are guesses, see roboconf calibrate
+if network, agents or manager fail for a minute, the result is the same`},
+		"another database": {
+			from(lamp(t), lamp(t, "name: mysql", "name: mariadb")), `stops for about 13s: /app1/tomcat/guestbook
+stops for about 12s: /front/haproxy
+stops for about 11s: /app2/tomcat/guestbook
+! step 1 may lose the data of /back/mysql for good
+takes about 13s, the way back 11s; times are guesses, see roboconf calibrate
+if an agent is killed at step 4, check /front/haproxy, /app1/tomcat/guestbook, /app2/tomcat/guestbook, /back/mariadb`,
+		},
 		"another default of the Tomcats": {
-			from(lamp(t), lamp(t, "port = 8080", "port = 8081")),
-			`about 14s; then 10 of 10 instances are started
-during step 2, for 7.8s, 8 of the 10 instances that run stay started
-during step 3, for 5.5s, 8 of the 10 instances that run stay started
-safe at 3 of 3 steps if network, agents or manager fail for a minute
-the way back takes about 12s`,
+			from(lamp(t), lamp(t, "port = 8080", "port = 8081")), `stops for about 7s: /app1/tomcat
+stops for about 5s: /app2/tomcat
+takes about 14s, the way back 12s; times are guesses, see roboconf calibrate
+if network, agents or manager fail for a minute, the result is the same`,
 		},
 		"another port of both Tomcats, which are replaced": {
-			from(scripted(lamp(t)), scripted(lamp(t, "name: tomcat;", "name: tomcat;\n\t\tTomcat.port: 8081;"))),
-			`about 25s; then 10 of 10 instances are started
-during step 1, for 4s, 8 of the 10 instances that run stay started
-during step 4, for 9.5s, 8 of the 10 instances that run stay started; without an import: /app1/tomcat/guestbook
-during step 5, for 3s, 8 of the 10 instances that run stay started
-during step 8, for 8.4s, 8 of the 10 instances that run stay started; without an import: /app2/tomcat/guestbook
-safe at 6 of 8 steps if network, agents or manager fail for a minute
+			replacedTomcats(t), `stops for about 12s: /app1/tomcat
+stops for about 11s: /app2/tomcat
+! step 1 may lose the data of /app1/tomcat for good
+! step 5 may lose the data of /app2/tomcat for good
+takes about 25s, the way back 12s; times are guesses, see roboconf calibrate
 if an agent is killed at step 4, check /app1/tomcat/guestbook
-if an agent is killed at step 8, check /app2/tomcat/guestbook
-the way back takes about 12s
-step 1 removes what was stored there; no way back restores that`,
+if an agent is killed at step 8, check /app2/tomcat/guestbook`,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := Rehearse(c.scene)
-			if got := strings.Join(r.Lines(), "\n"); got != c.want {
+			if got := strings.Join(append(r.Lines(), r.FaultLines()...), "\n"); got != c.want {
 				t.Errorf("got\n%s\nwant\n%s\nplan\n%s", got, c.want, c.scene.Plan)
 			}
+			if r.Started != r.Of || r.Cuts == 0 {
+				t.Errorf("%d of %d are started, %d steps were tried", r.Started, r.Of, r.Cuts)
+			}
 		})
+	}
+}
+
+func replacedTomcats(t *testing.T) Scene {
+	return from(scripted(lamp(t)), scripted(lamp(t, "name: tomcat;", "name: tomcat;\n\t\tTomcat.port: 8081;")))
+}
+
+// Only an instance that ran can lose an import. One that is starting has not got it yet.
+func TestWaitingForImports(t *testing.T) {
+	for _, s := range Rehearse(replacedTomcats(t)).Steps {
+		if s.Waiting != nil {
+			t.Errorf("step %d: %q", s.Number, s.Waiting)
+		}
+	}
+	r := Rehearse(from(lamp(t), lamp(t, "name: mysql", "name: mariadb")))
+	if !slices.Contains(r.Steps[0].Waiting, "/front/haproxy") {
+		t.Errorf("without a database: %+v", r.Steps[0])
 	}
 }
 
@@ -150,9 +160,8 @@ func TestUnsafeSteps(t *testing.T) {
 		Descriptor: app.Descriptor, Graph: w.Graph(), Instances: w.Instances(), Statuses: w.Statuses(), Files: app.Instances, Scripts: app.Scripts,
 	})
 	r := Rehearse(s)
-	if text := strings.Join(r.Lines(), "\n"); !strings.Contains(text,
-		"safe at 0 of 1 step if network, agents or manager fail for a minute\n"+
-			"if the network is cut at step 1, check /app1, ") {
+	text := strings.Join(r.FaultLines(), "\n")
+	if r.Safe != 0 || r.Cuts != 1 || !strings.HasPrefix(text, "if the network is cut at step 1, check /app1, ") {
 		t.Error(text)
 	}
 }

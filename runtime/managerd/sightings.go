@@ -1,0 +1,171 @@
+package managerd
+
+import (
+	"context"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+	"unicode"
+
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// SilentAfter is how long a machine may be silent before users see why that may be.
+const SilentAfter = 2 * time.Minute
+
+const (
+	consolePause        = 30 * time.Second // before a console is read again; it doubles
+	longestConsolePause = 10 * time.Minute
+	consoleLines        = 6   // that are kept
+	consoleColumns      = 200 // of each
+)
+
+// AwaitingAgent is the activity of a machine that is set up.
+const AwaitingAgent = "waiting for its agent"
+
+// BeingStarted is the activity of a machine that was stopped.
+const BeingStarted = "being started"
+
+// Sighting is what this process last saw of a machine. It is not stored, because a new manager queries all machines.
+type Sighting struct {
+	ID, Address string    // see target.Machine
+	Activity    string    // what its creation waits for, for users
+	Since       time.Time // when the activity began
+	PoweredOn   time.Time // when its target last started it after a stop
+	Console     []string  // its last lines, once the machine is silent for SilentAfter
+}
+
+// Sighting returns what was last seen of a machine, without a call to its target; the zero value for nothing.
+func (m *Manager) Sighting(key target.Key) Sighting { return m.machines.seen.of(key) }
+
+// sightings are those of all machines. The zero value is ready.
+type sightings struct {
+	mu      sync.Mutex
+	all     map[target.Key]Sighting
+	watched sync.Map // the keys of the machines for which watchConsole runs
+}
+
+func (s *sightings) of(key target.Key) Sighting {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.all[key]
+}
+
+func (s *sightings) change(key target.Key, change func(*Sighting)) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.all == nil {
+		s.all = map[target.Key]Sighting{}
+	}
+	one := s.all[key]
+	change(&one)
+	s.all[key] = one
+}
+
+func (s *sightings) forget(key target.Key) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.all, key)
+}
+
+// locate records where a machine is.
+func (s *sightings) locate(key target.Key, seen target.Machine) {
+	if seen.Phase != target.Unknown {
+		s.change(key, func(one *Sighting) { one.ID, one.Address = seen.ID, seen.Address })
+	}
+}
+
+// advance records a step of the creation of a machine.
+func (s *sightings) advance(key target.Key, p target.Progress, now time.Time) {
+	s.locate(key, p.Machine)
+	s.change(key, func(one *Sighting) {
+		if activity := activityOf(p); activity != one.Activity {
+			one.Activity, one.Since = activity, now
+		}
+		if p.Act == target.ActAdvance && one.Activity == BeingStarted {
+			one.PoweredOn = one.Since
+		}
+	})
+}
+
+// activityOf returns what the creation of a machine waits for.
+func activityOf(p target.Progress) string {
+	switch m := p.Machine; {
+	case p.Act == target.ActDone:
+		return AwaitingAgent
+	case m.Activity != "":
+		return m.Activity
+	case m.Phase == target.Running:
+		return "being set up"
+	case m.Phase == target.Stopped:
+		return BeingStarted
+	}
+	return "being created"
+}
+
+// watchConsole reads the console of a machine after SilentAfter, and again for as long as its agent is silent.
+func (w *machineWorkers) watchConsole(life context.Context, m manager.Machine) {
+	key := w.key(m)
+	if w.console == nil {
+		return
+	}
+	if _, watched := w.seen.watched.LoadOrStore(key, true); watched {
+		return
+	}
+	w.work.Go(func() {
+		defer w.seen.watched.Delete(key)
+		for pause, next := SilentAfter, consolePause; target.Pause(life, pause) == nil && w.silent(m); {
+			pause, next = next, min(2*next, longestConsolePause)
+			if lines := w.readConsole(life, m); lines != nil {
+				w.seen.change(key, func(one *Sighting) { one.Console = lines })
+			}
+		}
+		if w.seen.of(key).Console != nil {
+			w.seen.change(key, func(one *Sighting) { one.Console = nil })
+		}
+	})
+}
+
+// readConsole returns the last lines of the console of a machine, without its secrets; nil if there are none.
+func (w *machineWorkers) readConsole(ctx context.Context, m manager.Machine) []string {
+	ctx, cancel := context.WithTimeout(ctx, lookLimit)
+	defer cancel()
+	_, spec, h, err := w.spec(m)
+	text := ""
+	if err == nil {
+		text, err = w.console(ctx, spec)
+	}
+	if err != nil {
+		w.log.Warn("read the console of a machine", "app", m.App, "instance", m.Path, "error", h.mask(words(err)))
+	}
+	return lastLines(h.mask(text))
+}
+
+// escapes matches the control sequences and the operating system commands of ECMA-48.
+var escapes = regexp.MustCompile(`\x1b(\[[0-?]*[ -/]*[@-~]|\][^\a\x1b\n]*(\a|\x1b\\)?)`)
+
+// lastLines returns the last lines of a console that are not blank, as plain text.
+func lastLines(console string) (lines []string) {
+	printable := func(r rune) rune {
+		if r == '\t' {
+			return ' '
+		} else if !unicode.IsPrint(r) {
+			return -1
+		}
+		return r
+	}
+	plain := escapes.ReplaceAllString(strings.ToValidUTF8(console, ""), "")
+	for _, line := range slices.Backward(strings.FieldsFunc(plain, func(r rune) bool { return r == '\n' || r == '\r' })) {
+		if text := []rune(strings.TrimSpace(strings.Map(printable, line))); len(text) > 0 {
+			lines = append(lines, string(text[:min(len(text), consoleColumns)]))
+		}
+		if len(lines) == consoleLines {
+			break
+		}
+	}
+	slices.Reverse(lines)
+	return lines
+}
