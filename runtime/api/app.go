@@ -16,6 +16,8 @@ type App struct {
 	Instances []*model.Instance
 	Statuses  []manager.Status // parents first
 	Recipes   []manager.Recipe
+	// Requested has the properties that each machine was requested with, by path. Only the manager knows them.
+	Requested map[string]map[string]string `json:"-"`
 	// Automation are the commands and rules.
 	Automation manager.Automation
 	Rollout    manager.RolloutStatus // the last one

@@ -11,6 +11,19 @@ type MachineFacts struct {
 	Image  string `json:"image,omitempty"`
 	Memory int64  `json:"memory,omitempty"` // its memory in bytes
 	Ports  []Port `json:"ports,omitempty"`
+	Outlook
+}
+
+// Outlook is what the manager of an environment has seen of a machine. It is empty while no manager runs.
+type Outlook struct {
+	// PublicAddress is the address at which users reach a host or a machine of a cloud.
+	PublicAddress string `json:"publicAddress,omitempty"`
+	// Endpoints say how users reach the ports that the model publishes, such as http://203.0.113.7/.
+	Endpoints []string  `json:"endpoints,omitempty"`
+	Billed    bool      `json:"billed,omitempty"`   // it exists in a cloud that charges for it
+	Progress  *Progress `json:"progress,omitempty"` // what it is doing, unless it is ready and idle
+	// KeepsVolume is set if the model gives it a volume of a cloud, which outlives it.
+	KeepsVolume bool `json:"keepsVolume,omitempty"`
 }
 
 // Port is a port of a machine that the host of its manager can reach.
@@ -32,5 +45,9 @@ type Volume struct {
 	Deployment string `json:"deployment"`
 	App        string `json:"app"`
 	Path       string `json:"path"`   // the path of the machine
-	Folder     string `json:"folder"` // where it is mounted on the machine
+	Folder     string `json:"folder"` // where it is mounted on the machine; not known for a cloud
+	// Cloud is set for a volume of a cloud. Its name is the id that the cloud gave it.
+	Cloud bool `json:"cloud,omitempty"`
+	// Own is set in the list of an environment, if the deployment in that environment has made the volume.
+	Own bool `json:"own,omitempty"`
 }

@@ -2,6 +2,7 @@ package api
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -62,6 +63,15 @@ type Plan struct {
 	Rollout *manager.RolloutStatus `json:"rollout,omitempty"`
 }
 
+// Refusal begins the lines of a plan that say why none of its steps is done.
+const Refusal = "refused: "
+
+// stepLine matches the sign or the number of a step. Earlier managers follow the number by "[".
+var stepLine = regexp.MustCompile(`^([-+~] |\d+ [ \[])`)
+
+// IsStep reports whether a line of a plan is a step that can be done.
+func IsStep(line string) bool { return stepLine.MatchString(line) }
+
 // Is returns ErrOtherPlan if the plan has another digest. "" stands for any plan.
 func (p Plan) Is(digest string) error {
 	if digest == "" || digest == p.Digest {
@@ -87,7 +97,7 @@ func (p Plan) Blocked() error {
 	if len(why) == 0 {
 		return nil
 	}
-	return ErrBlocked.Errorf("no machine was created: %s", strings.Join(why, "; "))
+	return ErrBlocked.Errorf("the plan is refused: %s", strings.Join(why, "; "))
 }
 
 // Approval says which plan a user wants. One that stops something in an environment needs Digest, or the name of the
@@ -121,6 +131,7 @@ type ApplyPart struct {
 	Release   int        `json:"release,omitempty"`   // the number of the release, once its rollout is stored
 	Text      string     `json:"text,omitempty"`      // a text about the progress
 	Other     string     `json:"other,omitempty"`     // a text before the error for another digest
+	Waiting   *Waiting   `json:"waiting,omitempty"`   // what the machines of an environment wait for, each second
 	Stuck     bool       `json:"stuck,omitempty"`     // the rollout cannot go on, or not everything is started
 	Status    *Status    `json:"status,omitempty"`    // the status when it is stuck, if the way back follows
 	Back      *Plan      `json:"back,omitempty"`      // the plan of the way back, if there is one
@@ -134,8 +145,11 @@ type Expenses struct {
 	Bill price.Bill `json:"bill"`
 	// Limits says how much of each quota is used and needed.
 	Limits []string `json:"limits,omitempty"`
+	// Ample are those of Limits that stay far from their limit. The lines of a plan leave them out.
+	Ample []string `json:"ample,omitempty"`
 	// Refused says why the machines cannot be created: a quota or the budget.
 	Refused []string `json:"refused,omitempty"`
+	Unread  []string `json:"unread,omitempty"`  // warnings about quotas that could not be read
 	Warning string   `json:"warning,omitempty"` // the budget is nearly used, or may be
 	// Elastic is the worst case of the rules that add machines.
 	Elastic string `json:"elastic,omitempty"`
@@ -171,3 +185,6 @@ func (v AppVersion) Note() string {
 	}
 	return fmt.Sprintf("%s, applied by %s with the plan %s", text, v.By, v.Plan)
 }
+
+// KeepsDescription follows the path of a machine in the line of a plan that says that it differs from the files.
+const KeepsDescription = " keeps the packages and volumes that it was created with"

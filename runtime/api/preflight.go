@@ -16,6 +16,12 @@ type Requirement struct {
 // Fine reports whether it is met.
 func (n Requirement) Fine() bool { return n.Problem == "" }
 
+// NotChecked is the Problem of a target whose secrets are only read once the user has named its environment.
+const NotChecked = "not checked, because its secrets are not read here"
+
+// Failed reports whether it was checked, and is not met.
+func (n Requirement) Failed() bool { return !n.Fine() && n.Problem != NotChecked }
+
 // PreflightQuery says how the place of the machines is checked.
 type PreflightQuery struct {
 	Machines MachineKind `json:"machines,omitempty"` // the kind of the machines, without an environment

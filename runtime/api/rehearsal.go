@@ -2,7 +2,7 @@ package api
 
 import (
 	"fmt"
-	"strings"
+	"slices"
 	"time"
 )
 
@@ -20,6 +20,26 @@ type Rehearsal struct {
 	Back Span `json:"back,omitempty"`
 	// Lost is the number of the first step after which something stored is lost, even with a way back; 0 for none.
 	Lost int `json:"lost,omitempty"`
+	// Losses are all steps that undeploy something.
+	Losses []Loss `json:"losses,omitempty"`
+	// Outages are the instances that run before and after the plan, and stop meanwhile; the longest first.
+	Outages []Outage `json:"outages,omitempty"`
+	// New is set for a first deployment. Its plan lists instances, so the numbers of steps mean nothing to users.
+	New bool `json:"new,omitempty"`
+	// Profiled is set if the profile of the application has the durations of its recipes. Otherwise they are guesses.
+	Profiled bool `json:"profiled,omitempty"`
+}
+
+// Loss is a step after which what an instance has stored may be lost.
+type Loss struct {
+	Number int    `json:"number"`
+	Path   string `json:"path"` // the path of the instance
+}
+
+// Outage is how long an instance is not started. It includes the instances on it.
+type Outage struct {
+	Path  string `json:"path"`
+	Lasts Span   `json:"lasts"`
 }
 
 // Span is a duration. In JSON it is text, such as "12.345s".
@@ -55,64 +75,90 @@ type UnsafeStep struct {
 	Other  []string   `json:"other"` // instances with another state at the end
 }
 
-// Lines describes a result for users: first the whole, then what is worth knowing about single steps.
-func (r Rehearsal) Lines() []string {
-	lines := []string{fmt.Sprintf("about %s; then %d of %d instances are started", span(r.Lasts), r.Started, r.Of)}
-	for _, s := range r.Steps {
-		if s.Lasts == 0 || s.Healthy == s.Kept {
-			continue
-		}
-		line := fmt.Sprintf("during step %d, for %s, %d of the %d instances that run stay started", s.Number, span(s.Lasts), s.Healthy, s.Kept)
-		if s.Kept == 1 {
-			line = fmt.Sprintf("during step %d, for %s, the one instance that runs is not started", s.Number, span(s.Lasts))
-		}
-		if len(s.Waiting) > 0 {
-			line += "; without an import: " + few(s.Waiting)
-		}
-		lines = append(lines, line)
+// Lines returns what users will notice: what does not start, what stops, what is lost, how long it takes.
+func (r Rehearsal) Lines() (lines []string) {
+	if r.Started < r.Of {
+		lines = append(lines, fmt.Sprintf("! at the end only %d of %d instances are started", r.Started, r.Of))
 	}
-	if all := r.Cuts + r.Untried; all > 0 {
-		line := fmt.Sprintf("safe at %d of %d steps if network, agents or manager fail for a minute", r.Safe, all)
-		if all == 1 {
-			line = fmt.Sprintf("safe at %d of 1 step if network, agents or manager fail for a minute", r.Safe)
-		}
-		lines = append(lines, line)
+	lines = append(lines, r.outageLines()...)
+	for _, l := range r.Losses {
+		lines = append(lines, fmt.Sprintf("! step %d may lose the data of %s for good", l.Number, l.Path))
 	}
-	for _, u := range r.Unsafe {
-		format := map[TrialFault]string{
-			NetworkFault: "if the network is cut at step %d, check %s",
-			AgentFault:   "if an agent is killed at step %d, check %s",
-			ManagerFault: "if the manager is killed at step %d, check %s",
-		}[u.Fault]
-		lines = append(lines, fmt.Sprintf(format, u.Number, few(u.Other)))
+	if r.Losses == nil && r.Lost > 0 { // an earlier manager knows only the first one
+		lines = append(lines, fmt.Sprintf("! from step %d on, data may be lost for good", r.Lost))
 	}
-	if r.Untried > 0 {
-		lines = append(lines, fmt.Sprintf("steps that were not tried, to save time: %d", r.Untried))
+	if lines == nil && !r.New {
+		lines = []string{"nothing that runs is stopped"}
 	}
+	takes := "takes about " + span(r.Lasts)
 	if r.Back > 0 {
-		lines = append(lines, "the way back takes about "+span(r.Back))
+		takes += ", the way back " + span(r.Back)
 	}
-	if r.Lost > 0 {
-		lines = append(lines, fmt.Sprintf("step %d removes what was stored there; no way back restores that", r.Lost))
+	switch {
+	case r.Lasts == 0:
+		return lines
+	case r.Profiled:
+		return append(lines, takes+"; times are those of the profile")
+	case r.New: // machines and packages take minutes, where a guess has seconds
+		return lines
+	}
+	return append(lines, takes+"; times are guesses, see roboconf calibrate")
+}
+
+// outageLines returns a line for each length of an outage. The shortest ones share a line.
+func (r Rehearsal) outageLines() (lines []string) {
+	const most = 4
+	for rest := r.Outages; len(rest) > 0; {
+		lasts, format := span(rest[0].Lasts), "stops for about %s: %s"
+		n := slices.IndexFunc(rest, func(o Outage) bool { return span(o.Lasts) != lasts })
+		if n > 0 && len(lines) == most-1 {
+			n, format = -1, "stops for up to %s: %s"
+		}
+		if n < 0 {
+			n = len(rest)
+		}
+		var paths []string
+		for _, o := range rest[:n] {
+			paths = append(paths, o.Path)
+		}
+		lines, rest = append(lines, fmt.Sprintf(format, lasts, Few(paths))), rest[n:]
+	}
+	for _, s := range r.Steps {
+		if r.Outages == nil && s.Lasts > 0 && s.Healthy < s.Kept { // an earlier manager only counts them
+			const format = "step %d stops %d of %d instances for about %s"
+			lines = append(lines, fmt.Sprintf(format, s.Number, s.Kept-s.Healthy, s.Kept, span(s.Lasts)))
+		}
 	}
 	return lines
 }
 
-// few shortens a list of paths.
-func few(paths []string) string {
-	const most = 4
-	if len(paths) > most {
-		return fmt.Sprintf("%s and %d more", strings.Join(paths[:most], ", "), len(paths)-most)
+// FaultLines says what to check if the network, an agent or the manager fails during the plan.
+func (r Rehearsal) FaultLines() (lines []string) {
+	for _, u := range r.Unsafe {
+		fault := map[TrialFault]string{
+			NetworkFault: "the network is cut", AgentFault: "an agent is killed", ManagerFault: "the manager is killed",
+		}[u.Fault]
+		if !r.New {
+			fault += fmt.Sprintf(" at step %d", u.Number)
+		}
+		lines = append(lines, fmt.Sprintf("if %s, check %s", fault, Few(u.Other)))
 	}
-	return strings.Join(paths, ", ")
+	switch {
+	case r.Untried > 0:
+		return append(lines, fmt.Sprintf("steps that were not tried, to save time: %d", r.Untried))
+	case lines == nil:
+		return []string{"if network, agents or manager fail for a minute, the result is the same"}
+	}
+	return lines
 }
 
+// span formats a simulated duration no more exactly than it is known.
 func span(s Span) string {
-	d := time.Duration(s)
-	if d < 10*time.Second {
-		return d.Round(100 * time.Millisecond).String()
+	d := max(time.Duration(s), time.Second)
+	if d < 2*time.Minute {
+		return fmt.Sprintf("%.0fs", d.Seconds())
 	}
-	return d.Round(time.Second).String()
+	return fmt.Sprintf("%.0f min", d.Minutes())
 }
 
 // TrialFault is what goes wrong during a step.

@@ -135,7 +135,7 @@ type ManagerPart struct {
 // RemovalRequest says how an application is removed.
 type RemovalRequest struct {
 	Lost    []string `json:"lost,omitempty"`    // hosts that are given up if they do not answer
-	Volumes bool     `json:"volumes,omitempty"` // remove the volumes of its containers too
+	Volumes bool     `json:"volumes,omitempty"` // remove the volumes of its machines too
 }
 
 // RemovalPart is a part of the response to a RemovalRequest: one of its fields.
@@ -149,5 +149,12 @@ type Removal struct {
 	Application
 	Environment string   `json:"environment,omitempty"`
 	Unclean     []string `json:"unclean,omitempty"` // the recipes that failed or were killed
-	Volumes     int      `json:"volumes,omitempty"` // how many volumes are kept
+	KeptVolumes
+}
+
+// KeptVolumes says which volumes stay after a removal.
+type KeptVolumes struct {
+	Volumes        int      `json:"volumes,omitempty"`        // how many volumes are kept
+	CloudVolumes   []Volume `json:"cloudVolumes,omitempty"`   // those of them that a cloud charges for
+	VolumesUnknown string   `json:"volumesUnknown,omitempty"` // why it is not known which volumes a cloud keeps
 }

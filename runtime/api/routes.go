@@ -143,7 +143,7 @@ var (
 	PostClean = route[CleanRequest, None]("POST /v1/clean", Admin, GatewayOnly,
 		"Removes orphans")
 	GetVolumes = route[None, []Volume]("GET /v1/volumes", Reader, GatewayOnly,
-		"The volumes in the container engine of the environment, or of the host")
+		"The volumes in the container engine of the environment or of the host, and the free ones in its clouds")
 	PostVolumeRemoval = route[NamesRequest, string]("POST /v1/volumes/removal", Admin, GatewayOnly|Stream,
 		"Removes volumes with their content, and names each one that is gone")
 	GetSecrets = route[None, []string]("GET /v1/secrets", Admin, GatewayOnly,

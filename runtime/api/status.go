@@ -50,6 +50,8 @@ type Status struct {
 	Recipes    string     `json:"recipes"`            // how recipes are executed: run or pretend
 	Broker     BrokerInfo `json:"broker"`
 	Instances  []Instance `json:"instances"`
+	// Endpoint is the address of the application: the first URL among the endpoints of its machines, or else the first.
+	Endpoint string `json:"endpoint,omitempty"`
 	// Release is the one that the deployment should run.
 	Release ReleaseName `json:"release,omitzero"`
 	// Rollout is the last rollout.
@@ -110,6 +112,8 @@ type Instance struct {
 	Cause lifecycle.Cause `json:"cause,omitzero"`
 	// Draining are the paths of the importers that its stop waits for.
 	Draining []string `json:"draining,omitempty"`
+
+	Outlook // of a machine
 }
 
 // Unreachable describes a machine that does not answer.

@@ -74,6 +74,27 @@ func RenamedCopies(files []*model.Instance, statuses []manager.Status) map[strin
 	return renamed
 }
 
+// AsDeployed returns the instances of the files, each under the name that it has in a deployment.
+func AsDeployed(files []*model.Instance, statuses []manager.Status) []*model.Instance {
+	renamed := RenamedCopies(files, statuses)
+	if len(renamed) == 0 {
+		return files
+	}
+	var rename func(above string, list []*model.Instance) []*model.Instance
+	rename = func(above string, list []*model.Instance) (named []*model.Instance) {
+		for _, i := range list {
+			same, inFiles := *i, above+"/"+i.Name
+			if run := renamed[inFiles]; run != "" {
+				same.Name = run[len(model.Parent(run))+1:]
+			}
+			same.Children = rename(inFiles, i.Children)
+			named = append(named, &same)
+		}
+		return named
+	}
+	return rename("", files)
+}
+
 // CopyNotes warns of commands, rules and jobs that name a copy as the files do while it runs under another name,
 // because they will not find it.
 func CopyNotes(app *model.Application, statuses []manager.Status) (notes []string) {

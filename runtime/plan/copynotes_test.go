@@ -34,3 +34,17 @@ func TestCommandsThatNameACopyOfAnotherCount(t *testing.T) {
 		t.Errorf("with the names of the files: %q", got)
 	}
 }
+
+func TestCopiesHaveTheirDeployedNames(t *testing.T) {
+	api := []*model.Instance{{Name: "api", Component: "Api"}}
+	files := []*model.Instance{
+		{Name: "web1", Component: "VM", Count: 2, Children: api}, {Name: "web2", Component: "VM", Count: 2, Children: api},
+	}
+	var paths []string
+	for path := range model.Walk(plan.AsDeployed(files, []manager.Status{{Path: "/web", Component: "VM"}})) {
+		paths = append(paths, path)
+	}
+	if !slices.Equal(paths, []string{"/web", "/web/api", "/web2", "/web2/api"}) || files[0].Name != "web1" {
+		t.Errorf("got %q, and the files have %s", paths, files[0].Name)
+	}
+}

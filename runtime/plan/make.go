@@ -127,7 +127,7 @@ func (m *maker) step(s Step, after ...int) int {
 }
 
 func (m *maker) refuse(kind Kind, path, text, reason string) {
-	m.refused = append(m.refused, Refusal{kind, path, text, reason})
+	m.refused = append(m.refused, Refusal{Kind: kind, Path: path, Text: text, Reason: reason})
 }
 
 // create creates the application and starts it.
@@ -208,6 +208,7 @@ func (m *maker) both(path string, parent *model.Component, old, now, said *model
 		m.revalue(path, old, decl)
 	case another == "" && settings != "" && machine && m.deployed(path):
 		m.refuse(Add, path, "change", settings+"; the settings of a deployed machine cannot change: undeploy it first")
+		m.refused[len(m.refused)-1].Ports = publishedPorts(old) != publishedPorts(now)
 	case another != "" || settings != "":
 		reason := another
 		if reason == "" {
@@ -297,7 +298,34 @@ func (m *maker) sameSettings(old, now *model.Instance) bool {
 
 // otherData describes how the data of an instance changed; "" if they did not. Channels do not count, because they have
 // no meaning for the manager.
-func otherData(old, now *model.Instance) string { return difference("the data ", old.Data, now.Data) }
+func otherData(old, now *model.Instance) string {
+	before, after := model.WithDockerNames(old.Data), model.WithDockerNames(now.Data)
+	if maps.Equal(before, after) {
+		return ""
+	}
+	return difference("the data ", namedLike(before, now.Data, old.Data), namedLike(after, now.Data, old.Data))
+}
+
+// publishedPorts returns the ports that the data of a machine publish.
+func publishedPorts(i *model.Instance) string {
+	return model.WithDockerNames(i.Data)[model.DockerPorts]
+}
+
+// namedLike returns data with the keys that the first of some examples has for them.
+func namedLike(data map[string]string, examples ...map[string]string) map[string]string {
+	data = maps.Clone(data)
+	named := map[string]bool{}
+	for _, example := range examples {
+		for _, key := range slices.Sorted(maps.Keys(example)) {
+			stored := model.DockerName(key)
+			if value, has := data[stored]; has && !named[stored] {
+				delete(data, stored)
+				data[key], named[stored] = value, true
+			}
+		}
+	}
+	return data
+}
 
 // randoms returns the full and the local names of the random variables of an instance.
 func (m *maker) randoms(i *model.Instance) (names []string) {

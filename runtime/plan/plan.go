@@ -6,6 +6,8 @@ package plan
 
 import (
 	"fmt"
+	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/roboconf/workbench/model"
@@ -98,6 +100,7 @@ type Variable struct{ Component, Name string }
 type Refusal struct {
 	Kind               Kind
 	Path, Text, Reason string
+	Ports              bool // the change includes the published ports of a machine
 }
 
 // Plan contains the steps for a change. The zero value means that nothing changed.
@@ -151,23 +154,20 @@ func (p Plan) Notes() (notes []string) {
 	return notes
 }
 
-// Lines returns the plan as text: number, dependencies, step, reason.
+// Lines returns the plan as text: number, the steps that it waits for, step, reason.
 func (p Plan) Lines() []string {
-	var rows [][3]string
+	var rows [][4]string
 	for _, s := range p.Steps {
-		after := "-"
-		if len(s.After) > 0 {
-			after = strings.Trim(strings.Join(strings.Fields(fmt.Sprint(s.After)), ","), "[]")
-		}
-		rows = append(rows, [3]string{fmt.Sprintf("%d [%s]", s.Number, after), s.what(), s.Reason})
+		rows = append(rows, [4]string{strconv.Itoa(s.Number), s.after(), s.what(), s.Reason})
 	}
 	for _, r := range p.Refused {
-		rows = append(rows, [3]string{"! [-]", strings.TrimSpace("cannot " + r.Text + " " + r.Path), r.Reason})
+		rows = append(rows, [4]string{"!", "", strings.TrimSpace("cannot " + r.Text + " " + r.Path), r.Reason})
 	}
 	for _, path := range p.Kept {
-		rows = append(rows, [3]string{"= [-]", "keep instance " + path, "added while the application ran, not in its files"})
+		const reason = "added while the application ran, not in its files"
+		rows = append(rows, [4]string{"=", "", "keep instance " + path, reason})
 	}
-	var wide [2]int
+	var wide [3]int
 	for _, r := range rows {
 		for c := range wide {
 			wide[c] = max(wide[c], len([]rune(r[c])))
@@ -175,7 +175,12 @@ func (p Plan) Lines() []string {
 	}
 	lines := make([]string, len(rows))
 	for n, r := range rows {
-		lines[n] = strings.TrimRight(fmt.Sprintf("%-*s  %-*s  %s", wide[0], r[0], wide[1], r[1], r[2]), " ")
+		for c, width := range wide {
+			if width > 0 {
+				lines[n] += fmt.Sprintf("%-*s  ", width, r[c])
+			}
+		}
+		lines[n] = strings.TrimRight(lines[n]+r[3], " ")
 	}
 	return lines
 }
@@ -192,4 +197,23 @@ func (s Step) what() string {
 		words += " " + s.Detail
 	}
 	return words
+}
+
+// after returns the steps that a step waits for: "after 2 and 3", "after 1 to 5"; "" for none.
+func (s Step) after() string {
+	numbers := slices.Compact(slices.Sorted(slices.Values(s.After)))
+	last := len(numbers) - 1
+	switch {
+	case last < 0:
+		return ""
+	case last == 0:
+		return fmt.Sprintf("after %d", numbers[0])
+	case last > 1 && numbers[last]-numbers[0] == last:
+		return fmt.Sprintf("after %d to %d", numbers[0], numbers[last])
+	}
+	others := make([]string, last)
+	for k, n := range numbers[:last] {
+		others[k] = strconv.Itoa(n)
+	}
+	return fmt.Sprintf("after %s and %d", strings.Join(others, ", "), numbers[last])
 }

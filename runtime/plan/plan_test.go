@@ -122,112 +122,113 @@ func TestPlans(t *testing.T) {
 			w.Start = true
 			w.App.Instances = fsmtest.Tree(append(everything, "/tc-vm-2 VM", "/tc-vm-2/tomcat Tomcat", "/db-vm/tomcat Tomcat")...)
 		}, `
-1 [-]  add instance /db-vm/tomcat  new
-2 [1]  start /db-vm/tomcat         new instances are started
-3 [-]  add instance /tc-vm-2       new
-4 [3]  start /tc-vm-2              new instances are started`},
+1           add instance /db-vm/tomcat  new
+2  after 1  start /db-vm/tomcat         new instances are started
+3           add instance /tc-vm-2       new
+4  after 3  start /tc-vm-2              new instances are started`},
 		{"one less", func(w *plan.Want, _ *plan.Have) { w.App.Instances = fsmtest.Tree(everything[:4]...) }, `
-1 [-]  undeploy /lb-vm         not in the files
-2 [1]  remove instance /lb-vm  not in the files`},
+1           undeploy /lb-vm         not in the files
+2  after 1  remove instance /lb-vm  not in the files`},
 		{"another name", func(w *plan.Want, _ *plan.Have) {
 			w.App.Instances = fsmtest.Tree("/db-vm VM", "/db-vm/mysql MySQL", "/tc-vm-1 VM", "/tc-vm-1/tc Tomcat", "/lb-vm VM", "/lb-vm/apache Apache")
 		}, `
-1 [-]  undeploy /tc-vm-1/tomcat         renamed to tc: a name cannot change while its machine is deployed
-2 [1]  remove instance /tc-vm-1/tomcat  renamed to tc: a name cannot change while its machine is deployed
-3 [-]  add instance /tc-vm-1/tc         was /tc-vm-1/tomcat
-4 [3]  start /tc-vm-1/tc                it was started before`},
+1           undeploy /tc-vm-1/tomcat         renamed to tc: a name cannot change while its machine is deployed
+2  after 1  remove instance /tc-vm-1/tomcat  renamed to tc: a name cannot change while its machine is deployed
+3           add instance /tc-vm-1/tc         was /tc-vm-1/tomcat
+4  after 3  start /tc-vm-1/tc                it was started before`},
 		{"another component", func(w *plan.Want, _ *plan.Have) {
 			w.App.Instances = fsmtest.Tree("/db-vm VM", "/db-vm/mysql Tomcat", "/tc-vm-1 VM", "/tc-vm-1/tomcat Tomcat", "/lb-vm VM", "/lb-vm/apache Apache")
 		}, `
-1 [-]  undeploy /db-vm/mysql         was MySQL, is Tomcat
-2 [1]  remove instance /db-vm/mysql  was MySQL, is Tomcat
-3 [2]  add instance /db-vm/mysql     was MySQL, is Tomcat
-4 [3]  start /db-vm/mysql            it was started before`},
+1           undeploy /db-vm/mysql         was MySQL, is Tomcat
+2  after 1  remove instance /db-vm/mysql  was MySQL, is Tomcat
+3  after 2  add instance /db-vm/mysql     was MySQL, is Tomcat
+4  after 3  start /db-vm/mysql            it was started before`},
 		{"a component is gone, one is new", func(w *plan.Want, _ *plan.Have) {
 			w.App.Graph = graph(mysql, tomcat, "Nginx < VM imports Tomcat.ip")
 			w.App.Instances = fsmtest.Tree(append(everything[:5:5], "/lb-vm/nginx Nginx")...)
 		}, `
-1 [-]  undeploy /lb-vm/apache         not in the files
-2 [1]  remove instance /lb-vm/apache  not in the files
-3 [2]  change graph                   Apache was removed; Nginx is new; VM: children
-4 [3]  add instance /lb-vm/nginx      new`},
+1           undeploy /lb-vm/apache         not in the files
+2  after 1  remove instance /lb-vm/apache  not in the files
+3  after 2  change graph                   Apache was removed; Nginx is new; VM: children
+4  after 3  add instance /lb-vm/nginx      new`},
 		{"another installer", func(w *plan.Want, _ *plan.Have) {
 			w.App.Graph = graph(mysql, tomcat, apache)
 			*w.App.Graph.Component("Apache") = func(c model.Component) model.Component { c.Installer.Name = "puppet"; return c }(*w.App.Graph.Component("Apache"))
 			w.App.Graph = model.NewGraph(w.App.Graph.Components(), nil)
 		}, `
-1 [-]    undeploy /lb-vm/apache         the installer of Apache was script, is puppet
-2 [1]    remove instance /lb-vm/apache  the installer of Apache was script, is puppet
-3 [-]    change graph                   Apache: installer
-4 [2,3]  add instance /lb-vm/apache     the installer of Apache was script, is puppet
-5 [4]    start /lb-vm/apache            it was started before`},
+1                 undeploy /lb-vm/apache         the installer of Apache was script, is puppet
+2  after 1        remove instance /lb-vm/apache  the installer of Apache was script, is puppet
+3                 change graph                   Apache: installer
+4  after 2 and 3  add instance /lb-vm/apache     the installer of Apache was script, is puppet
+5  after 4        start /lb-vm/apache            it was started before`},
 		{"an import", func(w *plan.Want, _ *plan.Have) {
 			w.App.Graph = graph(mysql, tomcat, "Apache < VM imports Tomcat.ip")
 		}, `
-1 [-]  change graph  Apache: imports`},
+1  change graph  Apache: imports`},
 		{"a value of a machine, of what is on it", func(w *plan.Want, _ *plan.Have) {
 			w.App.Instances = fsmtest.Tree(everything...)
 			w.App.Instances[0].Data = map[string]string{"ec2.elastic.ip": "1.2.3.4"}
 			w.App.Instances[0].Children[0].Overrides = []model.Override{{Name: "port", Value: "3307"}}
 		}, `
-1 [-]  undeploy /db-vm/mysql         the value of port is set
-2 [1]  remove instance /db-vm/mysql  the value of port is set
-3 [2]  add instance /db-vm/mysql     the value of port is set
-4 [3]  start /db-vm/mysql            it was started before
-! [-]  cannot change /db-vm          the data ec2.elastic.ip is set; the settings of a deployed machine cannot change: undeploy it first`},
+1           undeploy /db-vm/mysql         the value of port is set
+2  after 1  remove instance /db-vm/mysql  the value of port is set
+3  after 2  add instance /db-vm/mysql     the value of port is set
+4  after 3  start /db-vm/mysql            it was started before
+!           cannot change /db-vm          the data ec2.elastic.ip is set; ` +
+			"the settings of a deployed machine cannot change: undeploy it first"},
 		{"recipes", func(w *plan.Want, h *plan.Have) {
 			h.Recipes = files("Tomcat/start.sh=a", "Tomcat/stop.sh=a", "MySQL/start.sh=a")
 			w.Recipes = files("Tomcat/start.sh=b", "Tomcat/stop.sh=a", "MySQL/start.sh=a", "Apache/update.sh=c")
 		}, `
-1 [-]  change recipes of Apache, Tomcat  files changed
-2 [1]  update files /tc-vm-1/tomcat      start.sh changed: used by its next recipe, without a restart
-3 [1]  update files /lb-vm/apache        update.sh changed: used by its next recipe, without a restart`},
+1           change recipes of Apache, Tomcat  files changed
+2  after 1  update files /tc-vm-1/tomcat      start.sh changed: used by its next recipe, without a restart
+3  after 1  update files /lb-vm/apache        update.sh changed: used by its next recipe, without a restart`},
 		{"probes", func(w *plan.Want, h *plan.Have) {
 			h.Recipes = files("Tomcat/Tomcat.measures=a", "Tomcat/Tomcat.measures.json=a", "Apache/start.sh=a")
 			w.Recipes = files("Tomcat/Tomcat.measures=b", "Tomcat/Tomcat.measures.json=b", "Apache/start.sh=a", "Apache/Apache.measures.json=a")
 		}, `
-1 [-]  change recipes of Tomcat      files changed
-2 [1]  update files /tc-vm-1/tomcat  Tomcat.measures changed: its probes change, without a restart`},
+1           change recipes of Tomcat      files changed
+2  after 1  update files /tc-vm-1/tomcat  Tomcat.measures changed: its probes change, without a restart`},
 		{"the descriptor", func(w *plan.Want, h *plan.Have) {
 			h.Descriptor = model.Descriptor{Name: "lamp", ExportsPrefix: "LAMP"}
 			w.App.Descriptor = model.Descriptor{Name: "shop", Description: "A shop", ExportsPrefix: "SHOP"}
 		}, `
-1 [-]  change description               changed in the descriptor
-! [-]  cannot change the name to shop   the name of an application cannot change, it is lamp; create the application again from its files
-! [-]  cannot change the external exports  other applications may hold them; create the application again from its files`},
+1  change description               changed in the descriptor
+!  cannot change the name to shop   the name of an application cannot change, it is lamp; create the application again from its files
+!  cannot change the external exports  other applications may hold them; create the application again from its files`},
 		{"another version", func(w *plan.Want, h *plan.Have) {
 			h.Template, w.Template = manager.TemplateID{Name: "lamp", Version: "1"}, manager.TemplateID{Name: "lamp", Version: "2"}
 			w.App.Instances = fsmtest.Tree(append(everything, "/tc-vm-2 VM")...)
 			w.Recipes = files("Tomcat/start.sh=b")
 		}, `
-1 [-]  change recipes of Tomcat      files changed
-2 [1]  update files /tc-vm-1/tomcat  start.sh changed: used by its next recipe, without a restart
-3 [1]  move to lamp - 2              it was made from lamp - 1
-4 [1,3]  add instance /tc-vm-2       new`},
+1                 change recipes of Tomcat      files changed
+2  after 1        update files /tc-vm-1/tomcat  start.sh changed: used by its next recipe, without a restart
+3  after 1        move to lamp - 2              it was made from lamp - 1
+4  after 1 and 3  add instance /tc-vm-2       new`},
 		{"a version that cannot be reached", func(w *plan.Want, h *plan.Have) {
 			h.Template, w.Template = manager.TemplateID{Name: "lamp", Version: "1"}, manager.TemplateID{Name: "lamp", Version: "2"}
 			w.App.Instances = fsmtest.Tree(everything...)
 			w.App.Instances[0].Data = map[string]string{"size": "large"}
 		}, `
-! [-]  cannot change /db-vm      the data size is set; the settings of a deployed machine cannot change: undeploy it first
-! [-]  cannot move to lamp - 2   some of its changes are not possible, so the version stays lamp - 1`},
+!  cannot change /db-vm      the data size is set; the settings of a deployed machine cannot change: undeploy it first
+!  cannot move to lamp - 2   some of its changes are not possible, so the version stays lamp - 1`},
 		{"a port that was fixed is not any more", func(w *plan.Want, h *plan.Have) {
 			w.App.Graph = graph(strings.ReplaceAll(mysql, "3306", "random"), tomcat, apache)
 			h.Graph, h.Files = w.App.Graph, fsmtest.Tree(everything...)
 			h.Files[0].Children[0].Overrides = []model.Override{{Name: "port", Value: "3307"}}
 			h.Instances = h.Files
 		}, `
-1 [-]  undeploy /db-vm/mysql         the value of port is no longer set
-2 [1]  remove instance /db-vm/mysql  the value of port is no longer set
-3 [2]  add instance /db-vm/mysql     the value of port is no longer set
-4 [3]  start /db-vm/mysql            it was started before`},
+1           undeploy /db-vm/mysql         the value of port is no longer set
+2  after 1  remove instance /db-vm/mysql  the value of port is no longer set
+3  after 2  add instance /db-vm/mysql     the value of port is no longer set
+4  after 3  start /db-vm/mysql            it was started before`},
 		{"added while it ran", func(_ *plan.Want, h *plan.Have) {
 			h.Files = fsmtest.Tree(everything...)
 			h.Instances = fsmtest.Tree(append(everything, "/tc-vm-2 VM", "/tc-vm-2/tomcat Tomcat", "/db-vm/tomcat Tomcat")...)
 		}, `
-= [-]  keep instance /db-vm/tomcat    added while the application ran, not in its files
-= [-]  keep instance /tc-vm-2         added while the application ran, not in its files
-= [-]  keep instance /tc-vm-2/tomcat  added while the application ran, not in its files`},
+=  keep instance /db-vm/tomcat    added while the application ran, not in its files
+=  keep instance /tc-vm-2         added while the application ran, not in its files
+=  keep instance /tc-vm-2/tomcat  added while the application ran, not in its files`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			b := fsmtest.New(lamp())
@@ -263,8 +264,8 @@ func words(text string) string {
 func TestColumns(t *testing.T) {
 	p := plan.Make(plan.Want{App: lamp(everything[:3]...)}, plan.Have{Graph: lamp().Graph, Instances: lamp().Instances})
 	want := `
-1 [-]  remove instance /tc-vm-1/tomcat  not in the files
-2 [-]  remove instance /lb-vm           not in the files`
+1  remove instance /tc-vm-1/tomcat  not in the files
+2  remove instance /lb-vm           not in the files`
 	if got := p.String(); got != strings.TrimPrefix(want, "\n") {
 		t.Errorf("the plan is\n%s", got)
 	}
@@ -279,8 +280,8 @@ func TestRename(t *testing.T) {
 	w := plan.Want{App: lamp("/db VM", "/db/mysql MySQL", "/tc-vm-1 VM", "/tc-vm-1/tc Tomcat", "/lb-vm VM", "/lb-vm/apache Apache")}
 	p := plan.Make(w, have(b, nil))
 	want := `
-1 [-]  rename instance /db-vm to db           only the name changed
-2 [-]  rename instance /tc-vm-1/tomcat to tc  only the name changed`
+1  rename instance /db-vm to db           only the name changed
+2  rename instance /tc-vm-1/tomcat to tc  only the name changed`
 	if got := p.String(); got != strings.TrimPrefix(want, "\n") {
 		t.Errorf("the plan is\n%s", got)
 	}

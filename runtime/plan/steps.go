@@ -105,7 +105,7 @@ func (m *maker) likeness(parent string, i *model.Instance) string {
 func (m *maker) like(b *strings.Builder, i *model.Instance, name string) {
 	random := m.randoms(i)
 	b.WriteString(strconv.Quote(name) + " " + strconv.Quote(i.Component) + "(")
-	for _, all := range []map[string]string{values(i), i.Data} {
+	for _, all := range []map[string]string{values(i), model.WithDockerNames(i.Data)} {
 		for _, k := range slices.Sorted(maps.Keys(all)) {
 			if !slices.Contains(random, k) {
 				b.WriteString(strconv.Quote(k) + "=" + strconv.Quote(all[k]) + " ")

@@ -54,17 +54,35 @@ func TestResume(t *testing.T) {
 	now.Instances[1].Children[0].Data = map[string]string{"replaced": "yes"}
 	now.Instances[2].Data = map[string]string{"docker.ports": "0:80"}
 	want := `
-1 [-]    undeploy /tc-vm-1/tomcat         the data replaced is set
-2 [1]    remove instance /tc-vm-1/tomcat  the data replaced is set
-3 [-]    remove instance /lb-vm           the data docker.ports is set
-4 [2]    add instance /tc-vm-1/tomcat     the data replaced is set
-5 [4]    start /tc-vm-1/tomcat            it was started before
-6 [3]    add instance /lb-vm              the data docker.ports is set
-7 [-]    start /db-vm/mysql               it is stopped
-8 [6]    start /lb-vm                     it is not deployed after a failure (create machine: port 80 of this host is in use)
-9 [6]    start /lb-vm/apache              it is not deployed`
+1           undeploy /tc-vm-1/tomcat         the data replaced is set
+2  after 1  remove instance /tc-vm-1/tomcat  the data replaced is set
+3           remove instance /lb-vm           the data docker.ports is set
+4  after 2  add instance /tc-vm-1/tomcat     the data replaced is set
+5  after 4  start /tc-vm-1/tomcat            it was started before
+6  after 3  add instance /lb-vm              the data docker.ports is set
+7           start /db-vm/mysql               it is stopped
+8  after 6  start /lb-vm                     it is not deployed after a failure (create machine: port 80 of this host is in use)
+9  after 6  start /lb-vm/apache              it is not deployed`
 	p := plan.Make(plan.Want{App: now, Resume: true}, plan.Have{Graph: old.Graph, Instances: old.Instances, Statuses: statuses})
 	if got := p.String(); words(got) != words(strings.TrimPrefix(want, "\n")) || p.Unchanged != 2 {
 		t.Errorf("%d instances stay; the plan is\n%s", p.Unchanged, got)
+	}
+}
+
+func TestRenamingAKeyOfAMachineChangesNothing(t *testing.T) {
+	old, now := lamp(), lamp()
+	have := plan.Have{Graph: old.Graph, Instances: old.Instances}
+	old.Instances[2].Data = map[string]string{"docker.ports": "0:80", "docker.volumes": "a:/a", "k": "v"}
+	now.Instances[2].Data = map[string]string{"machine.ports": "0:80", "machine.volumes": "a:/a", "k": "v"}
+	if p := plan.Make(plan.Want{App: now}, have); len(p.Steps) > 0 {
+		t.Errorf("the plan is\n%s", p)
+	}
+	versions := manager.NewVersions(old.Graph, nil)
+	if versions.Of("/lb-vm", old.Instances[2], nil) != versions.Of("/lb-vm", now.Instances[2], nil) {
+		t.Error("the instance has another version")
+	}
+	now.Instances[2].Data["machine.ports"] = "0:81"
+	if p := plan.Make(plan.Want{App: now}, have); !strings.Contains(p.String(), "the data machine.ports changed") {
+		t.Errorf("the plan is\n%s", p)
 	}
 }

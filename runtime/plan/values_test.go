@@ -116,7 +116,7 @@ func TestValuesWhereverTheyAreWritten(t *testing.T) {
 func TestInterruptedChangeOfValues(t *testing.T) {
 	b, now := started(shop(t)), shop(t, "port = 1", "port = 2")
 	b.Do(manager.SetGraph{Graph: now.Graph})
-	const want = "1 [-] restart /back/db with new values it still runs with former values"
+	const want = "1 restart /back/db with new values it still runs with former values"
 	if p := plan.Make(plan.Want{App: now}, have(b, nil)); words(p.String()) != want {
 		t.Errorf("the next plan is\n%s", p)
 	}
@@ -185,10 +185,10 @@ func TestRestartsForRecipes(t *testing.T) {
 	without := plan.Make(w, h)
 	w.Restart = true
 	p := plan.Make(w, h)
-	want := `1 [-] change recipes of Db, Schema, Web files changed
-2 [1] update files /front/web Web.measures changed: its probes change, without a restart
-3 [1] restart /back/db with new recipes start.sh changed`
-	if words(p.String()) != want || p.Destroys() != 1 || p.Unchanged != 3 || p.Digest() == without.Digest() {
+	want := `1           change recipes of Db, Schema, Web files changed
+2  after 1  update files /front/web Web.measures changed: its probes change, without a restart
+3  after 1  restart /back/db with new recipes start.sh changed`
+	if words(p.String()) != words(want) || p.Destroys() != 1 || p.Unchanged != 3 || p.Digest() == without.Digest() {
 		t.Errorf("the plan is\n%s\nit stops %d and leaves %d", p, p.Destroys(), p.Unchanged)
 	}
 }

@@ -35,14 +35,14 @@ func TestWaves(t *testing.T) {
 		want            string
 	}{
 		{2, 1, `
-1 [-]  undeploy /db-vm/tomcat1 the value of portAJP is set
-2 [1]  remove instance /db-vm/tomcat1 the value of portAJP is set
-3 [2]  add instance /db-vm/tomcat1 the value of portAJP is set
-4 [3]  start /db-vm/tomcat1 it was started before
-5 [4]  undeploy /db-vm/tomcat2 the value of portAJP is set
-6 [5]  remove instance /db-vm/tomcat2 the value of portAJP is set
-7 [6]  add instance /db-vm/tomcat2 the value of portAJP is set
-8 [7]  start /db-vm/tomcat2 it was started before`},
+1           undeploy /db-vm/tomcat1 the value of portAJP is set
+2  after 1  remove instance /db-vm/tomcat1 the value of portAJP is set
+3  after 2  add instance /db-vm/tomcat1 the value of portAJP is set
+4  after 3  start /db-vm/tomcat1 it was started before
+5  after 4  undeploy /db-vm/tomcat2 the value of portAJP is set
+6  after 5  remove instance /db-vm/tomcat2 the value of portAJP is set
+7  after 6  add instance /db-vm/tomcat2 the value of portAJP is set
+8  after 7  start /db-vm/tomcat2 it was started before`},
 		{9, 7, ""},
 	} {
 		b := fsmtest.New(many(c.tomcats, ""))
