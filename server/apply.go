@@ -5,16 +5,19 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/managerd/preferences"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/simulator/player"
+	"github.com/roboconf/workbench/simulator/profile"
 	"github.com/roboconf/workbench/simulator/rehearsal"
 	"github.com/roboconf/workbench/simulator/whatif"
 )
@@ -145,6 +148,8 @@ func (d managed) report(ctx context.Context, release int, started bool, send fun
 
 // await waits for the rollout of a release, and on request until everything is started.
 func (d managed) await(ctx context.Context, release int, started bool, send func(api.ApplyPart)) (err error) {
+	send, stop := d.sendWaiting(ctx, send)
+	defer stop()
 	progress := func(text string) { send(api.ApplyPart{Text: text}) }
 	if release != 0 {
 		if err = d.AwaitRelease(ctx, release, progress); errors.Is(err, api.ErrStuck) {
@@ -210,7 +215,33 @@ func rehearse(ctx context.Context, c deployment.Plan, digest string) (api.Rehear
 			return w
 		}
 	}
-	return rehearsal.Rehearse(scene), nil
+	r := rehearsal.Rehearse(scene)
+	r.Profiled = profiled(settings.Profile, t.App)
+	return r, nil
+}
+
+// profiled reports whether a profile says for each instance of software how long its deploy or start recipe takes.
+func profiled(p *profile.Profile, app *model.Application) bool {
+	says := func(subject string) bool {
+		_, deploy := p.Line(subject, lifecycle.Deploy.String())
+		_, start := p.Line(subject, lifecycle.Start.String())
+		return deploy || start
+	}
+	software := false
+	for path, i := range model.Walk(app.Instances) {
+		c := app.Graph.Component(i.Component)
+		if app.Graph.IsMachine(c) {
+			continue
+		}
+		subjects := []string{path, "*"}
+		for _, super := range app.Graph.Supers(c) {
+			subjects = append(subjects, super.Name)
+		}
+		if software = true; !slices.ContainsFunc(subjects, says) {
+			return false
+		}
+	}
+	return software
 }
 
 // simulatorOptions returns the durations and the limits that the application in a folder has.

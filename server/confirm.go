@@ -3,9 +3,11 @@ package server
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
@@ -68,7 +70,7 @@ func checkDrift(ctx context.Context, f deployment.Record, q api.DriftRequest) er
 func checkRemoval(ctx context.Context, f deployment.Record, volumes bool) error {
 	action := "destroy the application"
 	if volumes {
-		action += " and the volumes of its containers"
+		action += " and its volumes"
 	}
 	err := confirm(ctx, f, action)
 	if question, is := err.(*api.Error); is && question.Is(api.ErrConfirm) {
@@ -84,18 +86,23 @@ func removalSteps(ctx context.Context, f deployment.Record) string {
 		return "its instances cannot be listed: " + err.Error()
 	}
 	lines := []string{fmt.Sprintf("%s in %s: these steps will be done:", f.Name, f.Environment)}
+	_, _, err = f.OnHost().FindManager(ctx, "", f.Reference())
+	recipes := !errors.Is(err, api.ErrNoManager) || f.NeedsManagerToEnd(time.Now())
 	for _, st := range slices.Backward(app.Statuses) {
 		step := "undeploy"
 		if st.Machine {
 			step = "remove machine"
 		}
-		if st.State != lifecycle.NotDeployed {
+		if st.State != lifecycle.NotDeployed && (st.Machine || recipes) {
 			text := fmt.Sprintf("- %s %s (%s)  %s", step, st.Path, st.Component, st.Address)
 			lines = append(lines, "  "+strings.TrimSpace(text))
 		}
 	}
-	lines = append(lines, "  undeploy recipes may delete data, and the disks of removed machines are lost")
-	return strings.Join(lines, "\n")
+	warning := "undeploy recipes may delete data"
+	if !recipes {
+		warning = "no manager runs, so no stop or undeploy recipe does"
+	}
+	return strings.Join(append(lines, "  "+warning+", and the disks of removed machines are lost"), "\n")
 }
 
 func isProtected(ctx context.Context, f deployment.Record) bool {

@@ -181,9 +181,12 @@ func status(ctx context.Context, f deployment.Record, q api.None) (api.Status, e
 		return st, err
 	}
 	ports, err := deployment.Published(ctx, f)
-	for i := range st.Instances {
-		st.Instances[i].Published = ports[st.Instances[i].Path]
+	for n := range st.Instances {
+		i := &st.Instances[n]
+		i.Published = ports[i.Path]
+		i.Endpoints = append(i.Endpoints, api.PublishedEndpoints(i.Published)...)
 	}
+	st.SetEndpoint()
 	return st, err
 }
 

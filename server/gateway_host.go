@@ -7,7 +7,6 @@ import (
 	"io"
 	"os"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/internal/secret"
@@ -97,7 +96,8 @@ func (g *Gateway) preflight(ctx context.Context, q api.PreflightQuery) (out api.
 }
 
 // orphans finds the orphans of the deployment. Without one, it is known by the environment of the files.
-func (g *Gateway) orphans(ctx context.Context) ([]deployment.Orphan, error) {
+// findOrPlan returns the deployment, or the one that a push to the environment would make.
+func (g *Gateway) findOrPlan(ctx context.Context) (deployment.Record, error) {
 	f, err := g.find()
 	if dir, name := g.files(); errors.Is(err, api.ErrNoDeployment) && name != "" {
 		var l launch
@@ -106,6 +106,11 @@ func (g *Gateway) orphans(ctx context.Context) ([]deployment.Orphan, error) {
 			f, err = deployment.Planned(ctx, l.options(g.Program, nil), app)
 		}
 	}
+	return f, err
+}
+
+func (g *Gateway) orphans(ctx context.Context) ([]deployment.Orphan, error) {
+	f, err := g.findOrPlan(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -134,50 +139,6 @@ func (g *Gateway) clean(ctx context.Context, q api.CleanRequest) error {
 		}
 	}
 	return err
-}
-
-// volumes opens the volumes of the environment, otherwise those of this host. The caller must call release.
-func (g *Gateway) volumes() (store platform.VolumeStore, release func(), err error) {
-	var e environment.Environment
-	if dir, name := g.files(); name != "" {
-		if e, err = environment.Read(dir, name); err != nil {
-			return nil, nil, err
-		}
-	}
-	if store, release = g.Options.Platforms.VolumeStore(e.Target); store == nil {
-		const text = "the environment %s has no containers; for the volumes of clouds, see roboconf orphans"
-		return nil, nil, fmt.Errorf(text, e.Name)
-	}
-	return store, release, nil
-}
-
-func (g *Gateway) listVolumes(ctx context.Context, _ api.None) ([]api.Volume, error) {
-	store, release, err := g.volumes()
-	if err != nil {
-		return nil, err
-	}
-	defer release()
-	return store.Volumes(ctx, "")
-}
-
-func (g *Gateway) removeVolumes(ctx context.Context, q api.NamesRequest, send func(string) error) error {
-	store, release, err := g.volumes()
-	if err != nil {
-		return err
-	}
-	defer release()
-	var f deployment.Record // with what protects the environment: nothing needs to be deployed
-	f.Source, f.Environment = g.files()
-	if err := confirm(ctx, f, "remove the volumes "+strings.Join(q.Names, ", ")); err != nil {
-		return err
-	}
-	for _, name := range q.Names {
-		if err := store.RemoveVolume(ctx, name); err != nil {
-			return err
-		}
-		_ = send(name) // a client that has ended cancels ctx
-	}
-	return nil
 }
 
 func listSecrets(context.Context, api.None) ([]string, error) {

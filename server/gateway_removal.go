@@ -6,6 +6,7 @@ import (
 	"errors"
 	"log/slog"
 	"strings"
+	"time"
 
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
@@ -51,7 +52,7 @@ func (g *Gateway) remove(ctx context.Context, q api.RemovalRequest, send func(ap
 		return err
 	}
 	removal.Application, removal.Environment = api.Application{Name: f.Name, Source: f.Source}, f.Environment
-	removal.Volumes, err = f.LeaveVolumes(ctx, q.Volumes)
+	removal.KeptVolumes, err = f.LeaveVolumes(ctx, q.Volumes)
 	return cmp.Or(send(api.RemovalPart{Removed: &removal}), err)
 }
 
@@ -61,10 +62,10 @@ func (g *Gateway) launchFor(f deployment.Record) launch {
 	return launch{ManagerRequest: known, Root: g.Options.Root, Source: f.Source, Environment: f.Environment}
 }
 
-// manageForRecipes starts the manager of an environment whose hosts stay, because only with a manager do their stop and
-// undeploy recipes run. If that fails, deployment.Host.Down says that they are skipped.
+// manageForRecipes starts the manager of an environment that needs one. If that fails, deployment.Host.Down says that
+// recipes are skipped.
 func (g *Gateway) manageForRecipes(ctx context.Context, f deployment.Record, progress func(string)) {
-	if f.Environment == "" || !f.Platform().HostsStay {
+	if !f.NeedsManagerToEnd(time.Now()) {
 		return
 	}
 	if _, _, err := f.OnHost().FindManager(ctx, "", f.Reference()); !errors.Is(err, api.ErrNoManager) {

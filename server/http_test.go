@@ -18,11 +18,11 @@ import (
 	"github.com/getkin/kin-openapi/openapi3"
 
 	"github.com/roboconf/workbench/internal/trust"
-	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest/fixture"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/platform"
 )
 
@@ -210,7 +210,7 @@ type needs struct {
 	secret   string
 }
 
-func (d demands) Estimate(context.Context, string, *model.Application, func(string) bool) (platform.Estimate, error) {
+func (d demands) Estimate(context.Context, string, *template.Template, func(string) bool) (platform.Estimate, error) {
 	d.plans.Add(1)
 	var e platform.Estimate
 	e.Reach.Blockers = d.blockers

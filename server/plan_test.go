@@ -128,9 +128,8 @@ func TestPlanOfBackNamesTheVersion(t *testing.T) {
 	if p.Version == nil || p.Version.Plan != digests[1] || p.Version.By == "" {
 		t.Fatalf("the version is %+v; the plans were %q", p.Version, digests)
 	}
-	last := p.Lines[len(p.Lines)-1]
-	if !strings.Contains(last, p.Version.Time()) || !strings.HasSuffix(last, digests[1]) {
-		t.Errorf("the plan ends with %q", last)
+	if first := p.Lines[0]; !strings.Contains(first, p.Version.Time()) || !strings.HasSuffix(first, digests[1]) {
+		t.Errorf("the plan begins with %q", first)
 	}
 	p = d.gatewayPlan(api.PlanQuery{Back: true, Release: 1})
 	if p.Version == nil || p.Version.Release != 1 || p.Version.Plan != digests[0] {

@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -85,7 +86,7 @@ func TestPlanWithOldAgents(t *testing.T) {
 		for canUpgrade, want := range map[bool]string{true: tt.upgrades, false: tt.refuses} {
 			c := Plan{from: files, Diff: plan.Plan{Steps: tt.steps}}
 			checkAgents(&c, api.App{Statuses: []manager.Status{tt.machine}}, canUpgrade)
-			said := strings.Join(c.remarks(), "\n")
+			said := strings.Join(slices.Concat(c.Notes, c.refusals()), "\n")
 			if !strings.Contains(said, want) || want == "" && said != "" || canUpgrade && c.refuse() != nil ||
 				(len(c.oldAgents) == 1) != (canUpgrade && want != "") {
 				t.Errorf("%s, can upgrade %t: %q, upgrades %q; want %q", name, canUpgrade, said, c.oldAgents, want)

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -101,6 +102,10 @@ func (testClouds) Advance(ctx context.Context, s target.Spec, seen target.Machin
 	return cloudOf(s.Properties).Handler.Advance(ctx, fakeProperties(s), seen)
 }
 
+func (testClouds) Probe(_ context.Context, properties map[string]string) error {
+	return cloudOf(properties).allow(properties)
+}
+
 func (testClouds) Destroy(ctx context.Context, s target.Spec) error {
 	return cloudOf(s.Properties).Handler.Destroy(ctx, fakeProperties(s))
 }
@@ -127,7 +132,11 @@ func (testClouds) Leftovers(_ context.Context, properties map[string]string, _ s
 	return cloudOf(properties).left, nil
 }
 
-func (testClouds) Remove(context.Context, map[string]string, target.Leftover) error { return nil }
+func (testClouds) Remove(_ context.Context, properties map[string]string, l target.Leftover) error {
+	c := cloudOf(properties)
+	c.left = slices.DeleteFunc(slices.Clone(c.left), func(other target.Leftover) bool { return other == l })
+	return nil
+}
 
 func (testClouds) Relabel(ctx context.Context, s target.Spec) error {
 	return cloudOf(s.Properties).Handler.(target.Relabeler).Relabel(ctx, fakeProperties(s))
@@ -321,6 +330,42 @@ func TestSecretsOfCloud(t *testing.T) {
 	close(c.answer)
 	s, _ := c.begin(t, o)
 	s.hasMachine(t)
+	if err := s.Down(soon(t), time.Second, func(string) {}); err != nil {
+		t.Error(err)
+	}
+}
+
+// The firewall of a machine stays as it was created, so a plan must not move its software to another port.
+func TestChangedPortsOfAComponentRefuseThePlan(t *testing.T) {
+	t.Parallel()
+	c, o := inCloud(t)
+	close(c.answer)
+	o.Target["/vm "+target.ConnectKey] = target.ConnectSSH
+	c.setupFails.Store(true) // so nothing connects to its address
+	file := filepath.Join(o.Source, "graph", "VM", "target.properties")
+	edit(t, file, "handler = docker", "handler = docker\nmachine.ports = 8080:80")
+	s, err := Open(soon(t), o)
+	if err == nil {
+		err = s.Update(soon(t), Wanted{}, func(Plan) error { return nil }, func(string) {})
+	}
+	if err == nil {
+		err = s.manager.Wait(soon(t), s.Name, func(a managerd.App) bool { st, _ := a.Status("/vm"); return st.SetupFailed })
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	was := "8080:80"
+	for _, tt := range []struct {
+		ports   string
+		refused bool
+	}{{"8080:80", false}, {"9090:80", false}, {"9090:81", true}} {
+		edit(t, file, was, tt.ports)
+		was = tt.ports
+		p, err := s.Plan(soon(t))
+		if err != nil || strings.Contains(strings.Join(p.Blockers, "\n"), "ports of /vm cannot change") != tt.refused {
+			t.Errorf("%s: %q, %v", tt.ports, p.Blockers, err)
+		}
+	}
 	if err := s.Down(soon(t), time.Second, func(string) {}); err != nil {
 		t.Error(err)
 	}

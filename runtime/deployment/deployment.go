@@ -11,7 +11,6 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -107,13 +106,15 @@ type shared struct {
 	listener   Listener
 	faults     *faults.Injector
 	connection platform.Connection // nil if agents reach the broker directly
+	links      linkReports
 	unlock     func()
-	ends       chan struct{}  // closed when another program requests the end of the deployment
-	closing    sync.Once      // closes ends
-	leaves     chan struct{}  // closed when another program requests the end of this manager
-	leaving    sync.Once      // closes leaves
-	opened     atomic.Bool    // Open has returned
-	relabels   bool           // machines that exist expire at another time than their labels say
+	ends       chan struct{} // closed when another program requests the end of the deployment
+	closing    sync.Once     // closes ends
+	leaves     chan struct{} // closed when another program requests the end of this manager
+	leaving    sync.Once     // closes leaves
+	opened     atomic.Bool   // Open has returned
+	relabels   atomic.Bool   // see needsRelabel
+	relabeling sync.Mutex
 	watchers   sync.WaitGroup // see watchReleases
 	members    sync.Mutex     // held while an application joins or is removed
 	opening    sync.Mutex     // guards apps
@@ -276,8 +277,8 @@ func (s *Running) openManager(ctx context.Context) error {
 			return f.origin(target.For(f.Target, m.Path, m.Component))
 		},
 		Permit: func(m manager.Machine) (map[string]string, error) { return s.about(m.App).permit(m) }, NoScripts: true, Route: s.route, Log: s.log,
-		HostStays: s.hostStays,
-		Folder:    func(app string) string { return s.about(app).Source }, Mail: func(app string) (mail.Sender, error) { return s.about(app).mail() },
+		HostStays: s.hostStays, Console: s.consoleReader(),
+		Folder: func(app string) string { return s.about(app).Source }, Mail: func(app string) (mail.Sender, error) { return s.about(app).mail() },
 	}, s.faults.Connect)
 	if err != nil {
 		return s.withAdvice(err)
@@ -293,18 +294,19 @@ func (s *Running) chooseOptions(ctx context.Context) error {
 			return err
 		}
 	}
-	if s.Created.IsZero() {
+	isNew := s.Created.IsZero()
+	if isNew {
 		s.Machines, s.Recipes = s.opt.firstChoice(ctx)
 		s.Environment = s.opt.Environment
 		s.Created = time.Now().UTC().Truncate(time.Second)
 	} else if err := s.CheckOptions(s.opt.Machines, s.opt.Recipes); err != nil {
 		return err
 	}
+	s.relabels.Store(!isNew && s.needsRelabel(s.opt.Target))
 	if s.opt.Target != nil { // it may have other hosts now
 		if err := s.checkMoved(ctx); err != nil {
 			return err
 		}
-		s.relabels = !s.Created.IsZero() && !slices.EqualFunc(s.expiries(), Record{Stored: Stored{Created: s.Created, Target: s.opt.Target}}.expiries(), time.Time.Equal)
 		s.Target = s.opt.Target
 	}
 	if _, err := s.opt.Broker.For(brokers.Network{Sidecar: s.Platform().FindEngine != nil}); err != nil {
@@ -356,6 +358,11 @@ func (s *Running) Status() api.Status {
 	st.Instances, st.Faults = s.Current().instances(app.Graph, app.Statuses), s.faults.List(s.Name)
 	st.Rules, st.Alarms = app.Automation.Rules, app.Automation.Alarms
 	s.adviseBindings(app.Graph, st.Instances)
+	outlooks := s.outlooks(app)
+	for n, i := range st.Instances {
+		st.Instances[n].Outlook = outlooks[i.Path]
+	}
+	st.SetEndpoint()
 	s.Current().addReleases(&st, app)
 	return st
 }

@@ -27,6 +27,9 @@ func (s *Running) Down(ctx context.Context, timeout time.Duration, progress func
 		of.ending.Do(func() { close(of.downs) })
 	}
 	s.watchers.Wait()
+	s.relabeling.Lock() // it could create rules again
+	s.relabels.Store(false)
+	s.relabeling.Unlock()
 	wait := shortAbsence
 	if s.faults.BrokerStopped() {
 		progress("starting the broker, which was stopped on purpose")
@@ -44,6 +47,13 @@ func (s *Running) Down(ctx context.Context, timeout time.Duration, progress func
 		}
 	}
 	cancel()
+	if s.Platform().Regional { // a cloud may need minutes, which clients only learn while they are connected
+		shared := s.Current().openProvider(progress)
+		if err := shared.Remove(ctx); err != nil {
+			s.log.Warn("remove what the machines shared", "error", err) // removeAll tries again
+		}
+		shared.Close()
+	}
 	s.closeListener()
 	err := s.leaveLocked(context.WithoutCancel(ctx))
 	if err != nil {
@@ -170,6 +180,12 @@ func (h Host) Down(
 	}
 	f.awaitPendingMachines(ctx, progress)
 	return f, removeAll(ctx, f, progress, lost...)
+}
+
+// NeedsManagerToEnd reports whether a manager should be started for the removal of an environment, because only then do
+// stop and undeploy recipes run: on hosts that stay, and on machines that it connects to, unless their time is over.
+func (f Record) NeedsManagerToEnd(now time.Time) bool {
+	return f.Environment != "" && (f.Platform().HostsStay || f.connectsOut() && !f.isOver(now))
 }
 
 // exitTimeout is how long another process may take to end.

@@ -2,12 +2,15 @@ package deployment
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
@@ -19,6 +22,11 @@ import (
 func Drifts(ctx context.Context, f Record) ([]api.Drift, error) {
 	if err := f.elsewhere(); err != nil {
 		return nil, err
+	}
+	if f.live == nil && f.connectsOut() { // a running manager alone knows the ports and volumes of its machines
+		if list, err := client.Get(ctx, f.Manager(), api.GetDrifts, api.None{}); !errors.Is(err, api.ErrNoManager) {
+			return list, err
+		}
 	}
 	app, err := f.App(ctx)
 	if err != nil {
@@ -54,9 +62,12 @@ func died(st manager.Status) bool {
 
 // specOf returns a machine that exists, for calls to its handler that no manager makes.
 func (f Record) specOf(here platform.Provider, app managerd.App, st manager.Status) (target.Spec, error) {
-	own := machineOf(st)
+	own := f.describedMachine(app, st)
 	if i := model.Find(app.Instances, st.Path); i != nil {
-		own.Properties = i.Data
+		described := own.Properties
+		own.Properties = map[string]string{}
+		maps.Copy(own.Properties, model.WithDockerNames(i.Data))
+		maps.Copy(own.Properties, described)
 	}
 	properties, err := platform.ResolveSecrets(here.Properties(own, nil))
 	key := target.Key{Domain: f.Domain, App: f.Name, Scope: st.Path, Gen: st.Gen}

@@ -2,10 +2,15 @@ package deployment
 
 import (
 	"slices"
+	"time"
 
+	"github.com/roboconf/workbench/internal/config"
+	"github.com/roboconf/workbench/internal/targetkeys"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/plan"
+	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/platform/price"
+	"github.com/roboconf/workbench/runtime/target"
 )
 
 // priceOf returns the bill of the machine that a step creates; nil for other steps. A machine is created when it is
@@ -25,27 +30,49 @@ func priced(line string, b *price.Bill) string {
 	return line + "  " + b.Sum()
 }
 
-// expenseLines describes the expenses for users.
-func expenseLines(e *api.Expenses) (lines []string) {
+// expenseLines says what the machines cost, and which limits they come near.
+func (c Plan) expenseLines() (lines []string) {
+	e := c.Expenses
 	if e == nil {
 		return nil
 	}
-	if text := e.Bill.String(); text != "" {
-		lines = append(lines, text)
+	lines = []string{e.Bill.Until(c.left)}
+	if e.Bill.Unknown > 0 {
+		lines = append(lines, c.priceAdvice...)
 	}
-	if e.Elastic != "" {
-		lines = append(lines, e.Elastic)
-	}
-	lines = append(lines, e.Limits...)
-	for _, why := range e.Refused {
-		if !slices.Contains(e.Limits, why) {
-			lines = append(lines, "refused: "+why)
+	lines = slices.Concat(lines, []string{e.Warning, e.Elastic}, e.Limits, e.Unread)
+	return slices.DeleteFunc(lines, func(line string) bool {
+		return line == "" || slices.Contains(e.Ample, line) || slices.Contains(e.Refused, line)
+	})
+}
+
+// priceAdvice says how the clouds of the environment get prices.
+func (f *Record) priceAdvice(where platform.Provider) (lines []string) {
+	for _, p := range target.Each(f.Target) {
+		name := platform.HandlerOf(p)
+		if _, fetches := target.As[target.PriceFetcher](where.Handler(), p); fetches {
+			lines = appendNew(lines, []string{"to fetch prices, run roboconf env prices " + f.Environment})
+		} else if about, _ := targetkeys.Find(name); about.IsCloud() {
+			lines = appendNew(lines, []string{"write the missing prices into " + config.Path(config.Prices, name)})
 		}
 	}
-	if e.Warning != "" {
-		lines = append(lines, e.Warning)
-	}
 	return lines
+}
+
+// timeLeft returns how long the last machine is still needed; 0 if one has no end. It is rounded up to hours once the
+// deployment exists, so that a plan reads the same when it is shown and when it is applied.
+func (f *Record) timeLeft(first bool, now time.Time) (left time.Duration) {
+	for _, p := range target.Each(f.Target) {
+		life, err := target.Lifetime(p[target.Expires])
+		if err != nil {
+			return 0
+		}
+		if !first {
+			life = min(life, (f.expiry(p).Sub(now) + time.Hour - 1).Truncate(time.Hour))
+		}
+		left = max(left, life)
+	}
+	return left
 }
 
 // refuse returns an error if new machines cannot be created.

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
@@ -56,6 +57,14 @@ func (f Record) removesExpired() bool {
 	return f.Target[target.Expired] == target.ExpiredRemove && !f.Protected()
 }
 
+// removal returns when the manager removes the machines of a target; zero for never.
+func (f Record) removal(properties map[string]string) time.Time {
+	if !f.removesExpired() {
+		return time.Time{}
+	}
+	return f.expiry(properties)
+}
+
 // shortestNotice is the least time between a change of the targets and a removal that it causes.
 const shortestNotice = 10 * time.Minute
 
@@ -85,6 +94,34 @@ func (f Record) earlyRemoval(next Record, app managerd.App, now time.Time) strin
 		strings.Join(paths, ", "), f.Created.Local().Format("2006-01-02 15:04"))
 }
 
+// endedNotes says that machines may be gone, if their time ended while no manager saw it.
+func (f Record) endedNotes(app managerd.App, now time.Time) []string {
+	const text = "the machines expired at %s; those that are off are started, those that are gone get a second plan"
+	if ends := f.expiries(); len(ends) > 0 && len(app.SilentMachines()) > 0 && f.isOver(now) {
+		return []string{fmt.Sprintf(text, ends[len(ends)-1].Local().Format("2006-01-02 15:04"))}
+	}
+	return nil
+}
+
+// isOver reports whether the time has come at which the last machines are removed.
+func (f Record) isOver(now time.Time) bool {
+	for _, properties := range target.Each(f.Target) {
+		if at := f.removal(properties); at.IsZero() || now.Before(at) {
+			return false
+		}
+	}
+	return f.removesExpired()
+}
+
+// expiryHint says that a deployment which does not exist may have ended by itself; "" if its environment has no end.
+func expiryHint(source, name string) string {
+	e, _ := environment.Read(source, name) // there may be none
+	if end := e.Target[target.Expires]; end != "" && e.Target[target.Expired] == target.ExpiredRemove {
+		return " (one there ends by itself after " + end + ")"
+	}
+	return ""
+}
+
 // previewExpiry says in a plan how long new machines are needed, or that this time is over.
 func (f Record) previewExpiry(now time.Time) (notes, blockers []string) {
 	what := "then roboconf clean removes them"
@@ -96,7 +133,8 @@ func (f Record) previewExpiry(now time.Time) (notes, blockers []string) {
 	for _, at := range f.expiries() {
 		text := at.Local().Format("2006-01-02 15:04")
 		if !now.Before(at) {
-			blockers = append(blockers, fmt.Sprintf("the time of this environment ended at %s: use roboconf down first, or change expires in the environment", text))
+			blockers = append(blockers, fmt.Sprintf("the time of this environment ended at %s: "+
+				"use roboconf destroy first, or change expires in the environment", text))
 			continue
 		}
 		notes = append(notes, fmt.Sprintf("machines expire at %s; %s", text, what))
@@ -135,7 +173,7 @@ func expiryText(at, now time.Time, removes bool) string {
 	if removes {
 		return when + "; their manager removes them"
 	}
-	return when + "; they stay until roboconf down or clean, and cost money. To keep them longer, change expires in the environment"
+	return when + "; they stay until roboconf destroy or clean, and cost money. To keep them longer, change expires in the environment"
 }
 
 // expired returns the machines that have expired and are not undeployed yet, by application. all reports that there are no others.
@@ -163,12 +201,20 @@ const undeployEvery = time.Minute
 type expiryWatch struct {
 	notices expiryNotices
 	next    time.Time // of undeploying
+	removes bool      // as the timers of machines have it
 }
 
 // check warns users, and undeploys what has expired if the environment wants that. It reports whether the deployment is not needed any more.
 func (w *expiryWatch) check(ctx context.Context, s *Running, now time.Time) (over bool) {
 	f := s.Current()
 	removes := f.removesExpired()
+	if removes != w.removes { // a file has protected the environment
+		w.removes = removes
+		s.relabels.Store(true)
+	}
+	if _, deployed := s.deployed(); !deployed { // a user may be reading the first plan
+		return false
+	}
 	if news := w.notices.news(now, f.expiries(), removes); news != "" {
 		s.log.Warn(news)
 		s.progress(news)
@@ -189,29 +235,4 @@ func (w *expiryWatch) check(ctx context.Context, s *Running, now time.Time) (ove
 		}
 	}
 	return false
-}
-
-// relabel tells everybody who looks at the machines when they expire now.
-func (s *Running) relabel(ctx context.Context) {
-	relabeler, can := s.provider.Handler().(target.Relabeler)
-	if !can {
-		return
-	}
-	f := s.Current()
-	for _, a := range f.Applications() {
-		f.Application = a
-		app, _ := s.manager.App(a.Name)
-		for _, st := range app.Statuses {
-			if !st.Machine || st.MachineID == "" {
-				continue
-			}
-			spec, err := f.specOf(s.provider, app, st)
-			if err == nil {
-				err = relabeler.Relabel(ctx, spec)
-			}
-			if err != nil && ctx.Err() == nil {
-				s.log.Warn("label a machine with its new end", "instance", st.Path, "error", err)
-			}
-		}
-	}
 }

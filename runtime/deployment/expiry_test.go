@@ -62,3 +62,18 @@ func TestTheLastMinuteIsNamed(t *testing.T) {
 		t.Error(text)
 	}
 }
+
+func TestAnEndThatNoManagerSaw(t *testing.T) {
+	t.Parallel()
+	app := managerd.App{Statuses: []manager.Status{{Path: "/vm", Machine: true, Unknown: true}}}
+	for _, tt := range []struct {
+		expires, expired string
+		over             bool
+	}{{"8h", "remove", true}, {"11h", "remove", false}, {"8h", "keep", false}, {"", "remove", false}} {
+		f, now := expiring(t, tt.expires, tt.expired), morning.Add(10*time.Hour)
+		f.Target["connect"] = "ssh"
+		if notes, needed := f.endedNotes(app, now), f.NeedsManagerToEnd(now); (notes != nil) != tt.over || needed == tt.over {
+			t.Errorf("%+v: the notes are %q; its removal needs a manager: %t", tt, notes, needed)
+		}
+	}
+}

@@ -9,6 +9,7 @@ import (
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -26,7 +27,10 @@ func (s *Running) machines() (list []faults.Machine, err error) {
 		app, _ := s.manager.App(a.Name)
 		for _, st := range app.Statuses {
 			if st.Machine && st.State != lifecycle.NotDeployed && st.MachineID != "" {
-				properties := s.provider.Properties(machineOf(st), s.opt.Agent)
+				properties, err := platform.ResolveSecrets(s.provider.Properties(machineOf(st), s.opt.Agent))
+				if err != nil {
+					return nil, err
+				}
 				list = append(list, faults.Machine{Handler: s.provider.Handler(), Spec: target.Spec{
 					Key: target.Key{Domain: s.Domain, App: a.Name, Scope: st.Path, Gen: st.Gen}, ID: st.MachineID, Properties: properties,
 				}, Ending: st.State == lifecycle.Undeploying})

@@ -9,6 +9,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -51,7 +52,8 @@ func TestPlanInspectsHosts(t *testing.T) {
 		o.Unadmitted = tt.unadmitted
 		o.Target = map[string]string{"handler": "embedded", "embedded.ip": host, "scp.keyfile": tt.key, "scp.disable.host.validation": "true"}
 		c, err := Preview(soon(t), o, Wanted{})
-		if said := strings.Join(c.remarks(), "\n"); err != nil || !strings.HasPrefix(said, tt.want) || (c.refuse() != nil) != strings.HasPrefix(tt.want, "refused") {
+		said := strings.Join(slices.Concat(c.refusals(), c.Notes), "\n")
+		if err != nil || !strings.HasPrefix(said, tt.want) || (c.refuse() != nil) != strings.HasPrefix(tt.want, "refused") {
 			t.Errorf("%+v: %q, %v", tt, said, err)
 		}
 	}
@@ -93,7 +95,7 @@ func TestUserDataOfATarget(t *testing.T) {
 	}
 	o.Target["/vm userdata.extra"], o.Target["/vm agent.install"] = "own.sh", "image"
 	s, spec := c.begin(t, o)
-	if !strings.Contains(spec.UserData, "echo mine") || !strings.Contains(spec.UserData, `"image"`) {
+	if !strings.Contains(spec.UserData, "echo mine") || !strings.Contains(spec.UserData, "digests=image") {
 		t.Error(spec.UserData)
 	}
 	s.hasMachine(t)

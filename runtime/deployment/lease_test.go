@@ -94,10 +94,9 @@ func TestLongerEnvironment(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !s.relabels {
-		t.Error("the labels are not compared")
+	if err := s.relabel(soon(t)); err != nil {
+		t.Error(err)
 	}
-	s.relabel(soon(t))
 	list, err := c.Handler.List(soon(t), nil, "")
 	if want := s.Created.Add(5 * time.Hour); err != nil || len(list) != 1 || !list[0].Origin.Expires.Equal(want) {
 		t.Errorf("%+v, %v; want the end %s", list, err, want)

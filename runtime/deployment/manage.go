@@ -27,16 +27,17 @@ const (
 // Manage keeps the deployment running until another program requests its end, ctx ends, or it is not needed any more: nothing is deployed and no
 // program is connected. Machines keep running unless their end was requested. Nothing may be called afterwards.
 func (s *Running) Manage(ctx context.Context) error {
-	if s.relabels {
-		var work sync.WaitGroup
-		defer work.Wait()
-		within, stop := context.WithCancel(ctx)
-		defer stop()
-		work.Go(func() { s.relabel(within) })
+	var work sync.WaitGroup
+	within, cancel := context.WithCancel(ctx)
+	defer work.Wait()
+	defer cancel()
+	if s.Current().Environment != "" {
+		work.Go(func() { s.keepLabels(within) })
 	}
 	tick := time.NewTicker(checkEvery)
 	defer tick.Stop()
 	used, outage, expiry := time.Now(), brokerOutage{}, expiryWatch{notices: expiryNotices{}}
+	expiry.removes = s.Current().removesExpired()
 	for {
 		select {
 		case <-s.ends:

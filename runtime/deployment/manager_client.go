@@ -12,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/runtime/platform"
 )
 
 // FindManager returns the deployment of an application folder with the status from its manager. The application may
@@ -42,6 +43,9 @@ func (f Record) Manager() *client.Client {
 }
 
 func (f Record) send(ctx context.Context, r client.Request, take client.Take) error {
+	if f.Environment != "" {
+		platform.OfferSSHAgent(f.Dir)
+	}
 	at, err := f.Socket()
 	if err != nil {
 		return fmt.Errorf("find the control socket of %s: %w", f.Name, err)

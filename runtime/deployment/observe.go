@@ -2,7 +2,7 @@ package deployment
 
 import (
 	"context"
-	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/roboconf/workbench/runtime/api"
@@ -12,7 +12,19 @@ import (
 
 // MachineFacts returns what the platform knows about the machines of the application, by path.
 func (s *Running) MachineFacts(ctx context.Context, statuses []manager.Status) map[string]api.MachineFacts {
-	return factsOf(ctx, s.provider, s.Name, statuses)
+	facts := factsOf(ctx, s.provider, s.Name, statuses)
+	for path, outlook := range s.outlooks(s.present()) {
+		if facts == nil {
+			facts = map[string]api.MachineFacts{}
+		}
+		one := facts[path]
+		one.Outlook = outlook
+		for _, p := range one.Ports {
+			one.Endpoints = append(one.Endpoints, api.PublishedEndpoints(fmt.Sprintf("%s->%d", p.Outer, p.Inner))...)
+		}
+		facts[path] = one
+	}
+	return facts
 }
 
 // FollowAgentLog passes on the last lines of the agent of a machine, then new ones until ctx ends. It returns at once
@@ -46,23 +58,4 @@ func factsOf(ctx context.Context, p platform.Provider, app string, all []manager
 	}
 	machines := slices.DeleteFunc(slices.Clone(all), func(st manager.Status) bool { return !st.Machine || st.Gen == 0 })
 	return observer.Facts(ctx, app, machines)
-}
-
-// LeaveVolumes removes the volumes of an application that was removed, or counts them if they stay.
-func (f Record) LeaveVolumes(ctx context.Context, remove bool) (kept int, err error) {
-	provider := f.openProvider(nil)
-	defer provider.Close()
-	store, is := provider.(platform.VolumeStore)
-	if !is {
-		return 0, nil
-	}
-	all, err := store.Volumes(ctx, f.Domain)
-	all = slices.DeleteFunc(all, func(v api.Volume) bool { return v.App != f.Name }) // others share its deployment
-	if !remove {
-		return len(all), err
-	}
-	for _, v := range all {
-		err = errors.Join(err, store.RemoveVolume(ctx, v.Name))
-	}
-	return 0, err
 }

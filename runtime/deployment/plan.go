@@ -48,7 +48,11 @@ type Plan struct {
 	Before api.App // the application that it changes; the zero value if nothing is deployed
 
 	from              *template.Template
+	named             *template.Template    // from, with the names that its copies have in the deployment
 	bills             map[string]price.Bill // of the new machines, by path
+	hosts             map[string]string     // of the machines, by path
+	priceAdvice       []string              // how to get the prices that are missing
+	left              time.Duration         // until the end of the last machine; 0 for none
 	name, environment string
 	untrusted         []trust.Use
 	secrets, unused   []string
@@ -68,50 +72,77 @@ func (c Plan) Empty() bool { return c.Diff.Empty() }
 // Doable returns the number of steps that can be executed, without refused ones.
 func (c Plan) Doable() int {
 	if c.New {
-		steps := len(c.Images)
-		for range model.Walk(c.from.App.Instances) {
-			steps++
-		}
-		return steps
+		return len(c.Images) + len(c.firstSteps())
 	}
 	return len(c.Images) + len(c.Diff.Steps)
 }
 
-// Lines returns the steps with their reasons, for users.
-func (c Plan) Lines() []string {
-	lines := make([]string, 0, len(c.Uses)+len(c.Images))
+// Lines returns the plan for users: what they must know before they confirm it, then the steps with their reasons.
+func (c Plan) Lines() (lines []string) {
+	lines = c.refusals()
 	for _, u := range c.Uses {
 		lines = append(lines, u.String())
 	}
-	lines = append(lines, c.Warnings...)
+	lines = slices.Concat(lines, c.Warnings, c.expenseLines(), c.Notes)
 	for _, i := range c.Images {
 		lines = append(lines, "+ "+i)
 	}
 	if c.New {
-		for path, i := range model.Walk(c.from.App.Instances) {
-			what := "add instance"
-			if c.from.App.Graph.IsMachine(c.from.App.Graph.Component(i.Component)) {
-				what = "create machine"
-			}
-			line := fmt.Sprintf("+ %s %s (%s)  new", what, path, i.Component)
-			lines = append(lines, priced(line, c.priceOf(plan.Start, path)))
+		lines = append(lines, c.firstSteps()...)
+	} else {
+		steps := c.Diff.Lines()
+		for n, s := range c.Diff.Steps {
+			steps[n] = priced(steps[n], c.priceOf(s.Kind, s.Path))
 		}
-		return slices.Concat(lines, expenseLines(c.Expenses), c.remarks())
+		lines = append(lines, steps...)
 	}
-	steps := c.Diff.Lines()
-	for n, s := range c.Diff.Steps {
-		steps[n] = priced(steps[n], c.priceOf(s.Kind, s.Path))
-	}
-	return slices.Concat(lines, steps, expenseLines(c.Expenses), c.remarks())
-}
-
-// remarks returns the notes and barriers for users.
-func (c Plan) remarks() []string {
-	lines := slices.Clone(c.Notes)
-	for _, why := range c.Blockers {
-		lines = append(lines, "refused: "+why)
+	if c.Expenses != nil {
+		lines = append(lines, c.Expenses.Bill.Details()...)
 	}
 	return lines
+}
+
+// refusals returns the lines that say why no step is done.
+func (c Plan) refusals() (lines []string) {
+	var refused []string
+	if c.Expenses != nil {
+		refused = c.Expenses.Refused
+	}
+	for _, why := range slices.Concat(refused, c.Blockers) {
+		lines = append(lines, api.Refusal+why)
+	}
+	return lines
+}
+
+// firstSteps returns the steps of a new deployment: one for each instance; in an environment, one for each machine.
+func (c Plan) firstSteps() (lines []string) {
+	graph := c.from.App.Graph
+	for path, i := range model.Walk(c.from.App.Instances) {
+		what, detail := "create machine", "new"
+		switch machine := graph.IsMachine(graph.Component(i.Component)); {
+		case !machine && c.environment != "":
+			continue
+		case !machine:
+			what = "add instance"
+		case c.environment != "":
+			if names := softwareOn(graph, i); names != nil {
+				detail = "with " + api.Few(names)
+			}
+		}
+		line := fmt.Sprintf("+ %s %s (%s)  %s", what, path, i.Component, detail)
+		lines = append(lines, priced(line, c.priceOf(plan.Start, path)))
+	}
+	return lines
+}
+
+// softwareOn returns the names of the instances below one, without machines and what is on those.
+func softwareOn(g *model.Graph, parent *model.Instance) (names []string) {
+	for _, i := range parent.Children {
+		if !g.IsMachine(g.Component(i.Component)) {
+			names = append(append(names, i.Name), softwareOn(g, i)...)
+		}
+	}
+	return names
 }
 
 // Created returns the instances of a new deployment with their components, parents first.
@@ -146,6 +177,7 @@ func (f *Record) makePlan(
 	ctx context.Context, where platform.Provider, t *template.Template, app managerd.App, restart bool,
 ) (Plan, error) {
 	c := Plan{New: app.Name == "", Before: app, from: t, name: f.Name, environment: f.Environment}
+	c.named = asDeployed(t, app)
 	c.Uses = append(hostUses(where, t), f.mailUses()...)
 	if app.Damaged != "" {
 		return c, fmt.Errorf("up %s: the deployment is damaged (%s); roboconf down removes it", f.Source, app.Damaged)
@@ -169,26 +201,37 @@ func (f *Record) makePlan(
 		var e platform.Estimate
 		if estimator, is := where.(platform.Estimator); is {
 			exists := func(path string) bool { st, _ := app.Status(path); return st.MachineID != "" }
-			e, err = estimator.Estimate(ctx, f.Source, t.App, exists)
+			e, err = estimator.Estimate(ctx, f.Source, c.named, exists)
 		}
 		c.Expenses, c.bills = e.Expenses, e.Created
 		c.Notes, c.Blockers = f.previewExpiry(time.Now())
-		c.Notes, c.Blockers = append(e.Reach.Ways, c.Notes...), append(e.Reach.Blockers, c.Blockers...)
-		c.Notes = append(f.volumeNotes(ctx, where, t, app), c.Notes...)
+		c.Notes = slices.Concat(c.Notes, f.volumeNotes(ctx, where, c.named, app), e.Reach.Ways) // after the price
+		c.Blockers = append(e.Reach.Blockers, c.Blockers...)
 		f.inspect(ctx, where, &c, app)
 	}
+	f.place(ctx, where, &c, app, err == nil && has(plan.Create, plan.Add, plan.Start))
+	c.priceAdvice, c.left = f.priceAdvice(where), f.timeLeft(c.New, time.Now())
 	c.secrets, c.unused = secretsOf(where, t), f.unusedImages(t)
 	c.Notes = slices.Concat(c.Notes, deployNotes(t, c.Diff), c.Diff.Notes(), plan.CopyNotes(t.App, app.Statuses))
+	c.Notes = append(c.Notes, f.keptNotes(c.named, app)...)
 	_, upgrades := where.(platform.AgentUpgrader)
 	checkAgents(&c, app, upgrades)
 	if len(t.App.Instances) == 0 && c.Diff.Destroys() > 0 {
 		c.Blockers = append(c.Blockers, api.NoInstances)
 	}
+	c.Blockers = append(c.Blockers, f.portBlockers(c.Diff, c.named, app)...)
 	if c.New {
 		others, _ := f.OnHost().List() // some may be damaged
 		c.Notes = append(c.Notes, f.duplicateNotes(others)...)
 	}
 	return c, err
+}
+
+// asDeployed returns a template whose copies have the names that they keep when their count changes.
+func asDeployed(t *template.Template, now managerd.App) *template.Template {
+	named, app := *t, *t.App
+	named.App, app.Instances = &app, plan.AsDeployed(app.Instances, now.Statuses)
+	return &named
 }
 
 // context is what the steps of a plan depend on in addition to the application: the deployment, its machines, their targets and prices.
@@ -245,6 +288,7 @@ func (s *Running) Started(ctx context.Context) error {
 	err := s.await(ctx, allStarted)
 	if err == nil {
 		s.markStarted()
+		err = s.relabel(ctx)
 	}
 	return err
 }
@@ -270,6 +314,7 @@ func (s *Running) await(ctx context.Context, so func(managerd.App) bool) error {
 			r.since = time.Now()
 		case !errors.Is(err, context.DeadlineExceeded):
 			return err
+		case slices.ContainsFunc(app.Statuses, func(st manager.Status) bool { return s.boots(app, st, time.Now()) }):
 		case !mayProgress(app.Graph, app.Statuses, r.duration(time.Now(), s.manager.Transferred())):
 			return api.ErrStuck
 		}

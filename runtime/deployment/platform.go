@@ -31,6 +31,7 @@ func (f Record) Platform() platform.Platform { return f.platforms.Find(f.Machine
 func (f Record) ForPlatform() platform.Deployment {
 	return platform.Deployment{
 		Domain: f.Domain, Dir: f.Dir, Target: f.Target, Origin: f.origin(nil), Engine: f.Engine, Recipes: f.Recipes,
+		End: f.removal,
 	}
 }
 
@@ -75,9 +76,12 @@ func (s *Running) connect(ctx context.Context, ready <-chan struct{}) (err error
 	}
 	s.connection, err = connect(ctx, s.provider, platform.Manager{
 		Deployment: s.ForPlatform(), Agent: s.opt.Agent, Log: s.log, Ready: ready,
-		Machines: s.machineKeys, Route: s.faults.Route, Dial: s.dialFor,
-		Source:   func(app string) string { return s.about(app).Source },
-		Settings: func(ctx context.Context, key target.Key) (string, error) { return s.manager.UserData(ctx, key) },
+		Machines: s.machineKeys, Route: s.faults.Route, Dial: s.dialFor, Report: s.links.report,
+		Source: func(app string) string { return s.about(app).Source },
+		Settings: func(ctx context.Context, key target.Key) (string, error) {
+			s.links.arrive(key)
+			return s.manager.UserData(ctx, key)
+		},
 	})
 	return err
 }
@@ -92,6 +96,7 @@ func (s *Running) route(key target.Key, to bus.Settings) (bus.Settings, error) {
 
 // dialFor connects a machine to the broker that only this host reaches, through its link for faults.
 func (s *Running) dialFor(ctx context.Context, key target.Key) (net.Conn, error) {
+	s.links.arrive(key)
 	to, err := s.faults.Route(key, s.brokers.Agents())
 	if err != nil {
 		return nil, err
@@ -142,14 +147,24 @@ func machineOf(st manager.Status) manager.Machine {
 	return manager.Machine{Path: st.Path, Component: st.Component, MachineID: st.MachineID}
 }
 
+// describedMachine is machineOf with the packages, ports and volumes that the machine was requested with.
+func (f Record) describedMachine(app managerd.App, st manager.Status) manager.Machine {
+	m := machineOf(st)
+	if f.Platform().Remote {
+		m.Properties, _ = platform.Description(app.Requested[st.Path])
+	}
+	return m
+}
+
 // machineKeys returns the machines that exist, or are being created.
 func (s *Running) machineKeys() map[target.Key]manager.Machine {
 	keys := map[target.Key]manager.Machine{}
-	for _, a := range s.Current().Applications() {
+	f := s.Current()
+	for _, a := range f.Applications() {
 		app, _ := s.manager.App(a.Name)
 		for _, st := range app.Statuses {
 			if st.Machine && st.State != lifecycle.NotDeployed && st.Gen > 0 {
-				keys[target.Key{Domain: s.Domain, App: a.Name, Scope: st.Path, Gen: st.Gen}] = machineOf(st)
+				keys[target.Key{Domain: s.Domain, App: a.Name, Scope: st.Path, Gen: st.Gen}] = f.describedMachine(app, st)
 			}
 		}
 	}
@@ -218,6 +233,9 @@ func (s *Running) defineTarget(ctx context.Context, component string, t *templat
 		p = definer.SharedProperties(own) // permit adds those of the environment
 	} else {
 		p = s.provider.Properties(manager.Machine{Component: component, Properties: own}, s.opt.Agent)
+		if s.Platform().Remote {
+			platform.ShareDescription(p, own)
+		}
 	}
 	p["name"], p["handler"] = "machines of this host", s.provider.Handler().Describe().Handler
 	op := manager.SetTarget{Target: manager.Target{ID: s.targetID(component), Text: textOf(p), Properties: p}, Change: again}
@@ -274,13 +292,14 @@ func (f *Record) inspect(ctx context.Context, provider platform.Provider, c *Pla
 		return
 	}
 	seen := map[string]bool{}
-	for m := range platform.Machines(c.from.App) {
+	for m := range platform.Machines(c.named.App) {
 		element := target.ElementOf(f.Target, m.Path, m.Component)
 		if st, _ := now.Status(m.Path); st.MachineID != "" || seen[element] {
 			continue
 		}
 		seen[element], m.Properties = true, nil
 		q := platform.Inspection{Source: f.Source, Properties: provider.Properties(m, nil), Unadmitted: f.unadmitted}
+		q.Template, q.Element = c.named, element
 		notes, blockers := inspector.Inspect(ctx, q)
 		c.Notes, c.Blockers = appendNew(c.Notes, notes), appendNew(c.Blockers, blockers)
 	}

@@ -89,12 +89,15 @@ func (f Record) preview(ctx context.Context, o Options, w Wanted) (Plan, error) 
 	c, err := next.previewFor(ctx, o, app, w)
 	next.Source = cmp.Or(o.Draft, f.Source)
 	c.retargeted, c.settings = o.Retargets(f), o.Draft != "" && f.settings() != next.settings()
+	if why := f.lostAgents(next, app); why != "" {
+		c.Blockers = append(c.Blockers, why)
+	}
 	now := time.Now()
 	if why := f.earlyRemoval(next, app, now); why != "" {
 		c.Blockers = append(c.Blockers, why)
 	} else if c.Empty() && c.retargeted {
 		notes, _ := next.previewExpiry(now)
-		c.Notes = append(c.Notes, notes...)
+		c.Notes = slices.Concat(c.Notes, f.endedNotes(app, now), notes)
 	}
 	return c, err
 }

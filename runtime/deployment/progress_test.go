@@ -1,44 +1,122 @@
 package deployment
 
 import (
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
-	"github.com/roboconf/workbench/runtime/fsmtest"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/runtime/target"
 )
 
-// A machine that gets its files is not at rest, however long that takes.
-func TestTransferIsProgress(t *testing.T) {
+func TestProgressOfAMachine(t *testing.T) {
 	t.Parallel()
-	begun := time.Now()
-	r := stillness{since: begun}
-	waits := []manager.Status{{Path: "/vm", Machine: true, State: lifecycle.DeployedStarted}, {Path: "/vm/server", State: lifecycle.NotDeployed}}
-	now := begun
-	for piece := range uint64(10) {
-		now = now.Add(reconnectTimeout / 2)
-		if !mayProgress(nil, waits, r.duration(now, piece+1)) {
-			t.Fatalf("it gives up after %s, while files are transferred", now.Sub(begun))
-		}
+	now := time.Now()
+	in := func(state lifecycle.State, lasts time.Duration) manager.Status {
+		return manager.Status{State: state, Since: now.Add(-lasts), MachineID: "i-1"}
 	}
-	if now = now.Add(reconnectTimeout); mayProgress(nil, waits, r.duration(now, 10)) {
-		t.Error("it never gives up")
+	early, late := in(lifecycle.Deploying, time.Minute), in(lifecycle.Deploying, 2*time.Minute)
+	booting, ready := managerd.Sighting{Activity: "booting"}, managerd.Sighting{Activity: managerd.AwaitingAgent}
+	const here, away = "laptop:8443", "waiting for its agent; no agent has reached the manager at laptop:8443 (manager."
+	for _, c := range []struct {
+		machine watchedMachine
+		want    string
+	}{
+		{watchedMachine{status: manager.Status{State: lifecycle.Deploying}}, "being created; "},
+		{watchedMachine{status: late, seen: booting, mustReach: here}, "booting; "},
+		{watchedMachine{status: early, seen: ready, mustReach: here}, "waiting for its agent; "},
+		{watchedMachine{status: late, seen: ready, mustReach: here}, away},
+		{watchedMachine{status: in(lifecycle.Problem, 0), mustReach: here}, away},
+		{watchedMachine{status: early, seen: ready, problem: "a wrong token"}, "waiting for its agent; a wrong token"},
+		{watchedMachine{status: in(lifecycle.DeployedStarted, 0), recipesSince: now}, "running recipes; "},
+		{watchedMachine{status: in(lifecycle.DeployedStarted, 0), problem: "it was mended"}, ""},
+	} {
+		got := ""
+		if p := c.machine.progress(now); p != nil {
+			got = p.Activity + "; " + p.Problem
+		}
+		if got != c.want && (c.want != away || !strings.HasPrefix(got, away)) {
+			t.Errorf("%q, want %q", got, c.want)
+		}
 	}
 }
 
-// An import that a started instance exports is on its way. Any other one may never come.
-func TestImportsOnTheirWay(t *testing.T) {
+// A host is reached by the name that the user wrote, unless that is an alias or a forwarded port.
+func TestAddressOfAHost(t *testing.T) {
 	t.Parallel()
-	g := fsmtest.Graph("VM target", "App < VM imports Db.x", "Db < VM exports x=1")
-	list := []manager.Status{
-		{Path: "/vm", Component: "VM", Machine: true, State: lifecycle.DeployedStarted},
-		{Path: "/vm/app", Component: "App", State: lifecycle.Unresolved},
-		{Path: "/vm/db", Component: "Db", State: lifecycle.DeployedStarted},
-	}
-	for instances, want := range map[int]bool{3: true, 2: false} {
-		if got := mayProgress(g, list[:instances], reconnectTimeout/2); got != want || mayProgress(g, list[:instances], reconnectTimeout) {
-			t.Errorf("with %d instances: %v", instances, got)
+	for id, want := range map[string]string{
+		"203.0.113.7": "203.0.113.7", "db.example:2222": "db.example", "alias": "10.0.0.2", "127.0.0.1:2222": "10.0.0.2",
+	} {
+		seen := managerd.Sighting{ID: id, Address: "10.0.0.2"}
+		if got := publicAddress(seen, map[string]string{"handler": hostsHandler}); got != want {
+			t.Errorf("%s is at %q", id, got)
 		}
+	}
+}
+
+// The status has the address, the costs and the reported problem of a machine in a cloud.
+func TestStatusOfAMachineInACloud(t *testing.T) {
+	t.Parallel()
+	c, o := inCloud(t)
+	close(c.answer)
+	file := filepath.Join(o.Source, "instances", "model.instances")
+	edit(t, file, "name: vm;", "name: vm;\n\tdata.docker.ports: 8080:80, 127.0.0.1:1:3306;")
+	s, spec := c.begin(t, o)
+	s.hasMachine(t)
+	s.links.report(target.Key{}, errors.New("a token was refused"))
+	st := s.Status()
+	vm := st.Instances[0]
+	if !vm.Billed || vm.Progress == nil || vm.Progress.Problem != "a token was refused" {
+		t.Errorf("%+v with %+v", vm.Outlook, vm.Progress)
+	}
+	if s.links.arrive(spec.Key); s.Waiting().Troubles() != nil {
+		t.Errorf("the machine has arrived: %q", s.Waiting().Troubles())
+	}
+	properties := s.provider.Properties(s.Current().describedMachine(s.present(), s.present().Statuses[0]), nil)
+	if got := endpoints("203.0.113.7", properties); !slices.Equal(got, []string{"http://203.0.113.7/"}) {
+		t.Errorf("the endpoints are %q", got)
+	}
+	if err := s.Down(soon(t), time.Second, func(string) {}); err != nil {
+		t.Error(err)
+	}
+}
+
+// A first plan begins with its costs, leaves out quotas that are far away, and has a step for each machine.
+func TestFirstPlanInACloud(t *testing.T) {
+	t.Parallel()
+	_, o := inCloud(t)
+	o.Target[target.Expires], o.Target["/vm "+target.Expires] = "8h", "8h"
+	lines := func() []string {
+		c, err := Preview(soon(t), o, Wanted{})
+		if err != nil || c.Doable() != 1 || len(c.Expenses.Limits) != 1 {
+			t.Fatalf("%q, %v", c.Lines(), err)
+		}
+		return slices.DeleteFunc(c.Lines(), func(line string) bool { return slices.Contains(c.Notes, line) })
+	}
+	const prices = ".roboconf/prices/iaas-ec2.properties"
+	want := []string{
+		"costs are unknown", "write the missing prices into " + prices,
+		"+ create machine /vm (VM)  with server  price unknown", "without a price: 1 × machine t3.large",
+	}
+	if got := lines(); !slices.Equal(got, want) {
+		t.Errorf("%q", got)
+	}
+	file := filepath.Join(o.Source, prices)
+	if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700),
+		os.WriteFile(file, []byte("date = 2026-12-01\ncurrency = EUR\nmachine = 0.5\n"), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	want = []string{
+		"costs 0.50 EUR an hour, 365.00 a month, 4.00 until its end",
+		"+ create machine /vm (VM)  with server  365.00 EUR a month", "prices of 2026-12-01: 1 × machine t3.large",
+	}
+	if got := lines(); !slices.Equal(got, want) {
+		t.Errorf("%q", got)
 	}
 }

@@ -26,6 +26,9 @@ func (s *Running) Apply(ctx context.Context, c Plan) error {
 // Begin gives a plan to the manager, and returns the id of its rollout once that is stored. A first deployment, and
 // an empty plan without a release, have none.
 func (s *Running) Begin(ctx context.Context, c Plan, release int, orBack bool) (rolloutID int, err error) {
+	if err := s.keepHosts(c); err != nil {
+		return 0, err
+	}
 	if c.New {
 		err := s.Create(ctx, c)
 		for _, step := range c.Diff.Steps[1:] {

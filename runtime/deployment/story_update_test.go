@@ -53,7 +53,7 @@ func TestWavesStopAtTheFirstFailure(t *testing.T) {
 		s.wantStarted(4, 4)
 		s.Write(withPort("port: 81;"))
 		out := s.update(forward)
-		want(t, out.lines, `5 \[4\] +undeploy /vm2/server`)
+		want(t, out.lines, `5 +after 4 +undeploy /vm2/server`)
 		wantError(t, out.err, "rollout 1 is paused: /vm1/server: start: exit code 1")
 		s.wantStarted(3, 4)
 		s.succeed(back, 4)

@@ -23,8 +23,9 @@ import (
 func greedy(t *testing.T) Options {
 	o := ground(t, "hello")
 	target := filepath.Join(o.Source, "graph", "VM", "target.properties")
-	edit(t, target, "docker.packages", "docker.option.env.A = ${exec:date}\ndocker.option.env.B = ${file:/f}${env:E}${secret:s}\n"+
-		"docker.option.run.binds = /:/host\ndocker.option.run.memory = 1g\ndocker.endpoint = ${exec:never}\nother = ${exec:never}\ndocker.packages")
+	edit(t, target, "handler = docker", "docker.option.env.A = ${exec:date}\ndocker.option.env.B = ${file:/f}${env:E}${secret:s}\n"+
+		"docker.option.run.binds = /:/host\ndocker.option.run.memory = 1g\n"+
+		"docker.endpoint = ${exec:never}\nother = ${exec:never}\nhandler = docker")
 	edit(t, filepath.Join(o.Source, "instances", "model.instances"), "name: vm;", "name: vm;\n\tdata.docker.option.env.C: ${exec:id};\n\tdata.agent: never;")
 	return o
 }
@@ -55,7 +56,8 @@ func TestUsesOfThisHost(t *testing.T) { // TG-160
 func TestUnusedImages(t *testing.T) {
 	t.Parallel()
 	o := ground(t, "hello")
-	edit(t, filepath.Join(o.Source, "graph", "VM", "target.properties"), "docker.packages", "docker.image = redis:7\ndocker.packages")
+	edit(t, filepath.Join(o.Source, "graph", "VM", "target.properties"), "handler = docker",
+		"docker.image = redis:7\nhandler = docker")
 	read, err := template.Read(o.Source)
 	if err != nil {
 		t.Fatal(err)
@@ -164,7 +166,8 @@ func TestPermit(t *testing.T) {
 func TestTrustedLineWithAddress(t *testing.T) {
 	t.Parallel()
 	o := ground(t, "hello")
-	edit(t, filepath.Join(o.Source, "graph", "VM", "target.properties"), "docker.packages", "docker.option.env.A = ${exec:token {{ ip }}}\ndocker.packages")
+	edit(t, filepath.Join(o.Source, "graph", "VM", "target.properties"), "handler = docker",
+		"docker.option.env.A = ${exec:token {{ ip }}}\nhandler = docker")
 	edit(t, filepath.Join(o.Source, "instances", "model.instances"), "name: vm;", "name: vm;\n\tdata.docker.option.env.B: ${exec:id} {{ ip }};")
 	folder, uses, err := (Host{Platforms: testPlatforms()}).Uses(o.Source)
 	if err != nil || len(uses) != 2 {

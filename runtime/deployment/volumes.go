@@ -28,15 +28,15 @@ func (f *Record) volumeNotes(
 	ctx context.Context, where platform.Provider, t *template.Template, now managerd.App,
 ) (notes []string) {
 	keeper, keeps := where.Handler().(target.VolumeKeeper)
-	if !keeps {
-		return nil
-	}
 	app := t.App
 	var machines []machineVolumes
-	for own := range platform.Machines(app) {
+	for own := range platform.ModelMachines(t) {
 		path := own.Path
 		st, _ := now.Status(path)
 		if st.MachineID != "" && !st.SetupFailed {
+			continue
+		}
+		if notes = appendNew(notes, f.descriptionNotes(where, own)); !keeps {
 			continue
 		}
 		properties, err := f.volumeProperties(where, t, own)
@@ -57,6 +57,35 @@ func (f *Record) volumeNotes(
 	}
 	inModel := func(path string) bool { return model.Find(app.Instances, path) != nil }
 	return append(notes, describeVolumes(machines, inModel)...)
+}
+
+// descriptionNotes says what becomes of the volumes of the model on a new machine of a cloud or a host, and what such a
+// machine does not get.
+func (f *Record) descriptionNotes(where platform.Provider, m manager.Machine) (notes []string) {
+	if !f.Platform().Remote {
+		return nil
+	}
+	properties := where.Properties(m, nil)
+	place := f.platforms.ForTarget(properties)
+	if place.ModelTarget {
+		return nil
+	}
+	_, unused := platform.Description(m.Properties)
+	for _, text := range unused {
+		notes = append(notes, fmt.Sprintf("warning: for %s, %s", m.Path, text))
+	}
+	_, attaches := target.As[target.VolumeAttacher](where.Handler(), properties)
+	for _, v := range platform.VolumesOf(properties) {
+		text := "warning: %s of %s is on the disk of the machine, and is lost with it"
+		switch {
+		case attaches:
+			text = "%s of %s is on a volume that outlives the machine, and costs until destroy --volumes removes it"
+		case place.HostsStay:
+			text = "%s of %s is a folder of its host; it stays there, also if the next machine gets another host"
+		}
+		notes = append(notes, fmt.Sprintf(text, v.Folder, m.Path))
+	}
+	return notes
 }
 
 // volumeProperties returns the properties with which a handler finds the volumes of a machine. References in those of

@@ -18,6 +18,7 @@ import (
 	"github.com/roboconf/workbench/runtime/platform/cloud"
 	"github.com/roboconf/workbench/runtime/platform/container"
 	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/ec2"
 )
 
 func keptVolume(id, name, environment, path string, day int) target.Volume {
@@ -86,7 +87,10 @@ func TestPushAfterFailedSetup(t *testing.T) {
 	c.setupFails.Store(false)
 	changes, err := s.Plan(soon(t))
 	lines := changes.Lines()
-	if err != nil || !strings.Contains(lines[0], "its set-up failed") || !slices.Contains(lines, "volume data of /vm: new") {
+	retried := slices.ContainsFunc(lines, func(line string) bool {
+		return strings.HasPrefix(line, "1  start /vm ") && strings.Contains(line, "its set-up failed")
+	})
+	if err != nil || !retried || !slices.Contains(lines, "volume data of /vm: new") {
 		t.Fatalf("the plan is %q, %v", lines, err)
 	}
 	if err := s.Apply(soon(t), changes); err != nil {
@@ -130,5 +134,28 @@ func TestPlannedEngine(t *testing.T) {
 	f, err := Planned(soon(t), o, "hello")
 	if known := container.Engines(f.ForPlatform()).Known; err != nil || known != o.Target[platform.EndpointKey] {
 		t.Errorf("the engine is %q, %v", known, err)
+	}
+}
+
+func TestThePlanSaysWhetherAFolderOutlivesItsMachine(t *testing.T) {
+	t.Parallel()
+	m := manager.Machine{Path: "/db", Properties: map[string]string{
+		"model.packages": "", "machine.volumes": "data:/srv, logs:/${env:LOGS}",
+	}}
+	const unused = "warning: for /db, logs:/${env:LOGS} is not used: it has a reference"
+	for handler, want := range map[string]string{
+		"embedded": "/srv of /db is a folder of its host; it stays there",
+		ec2.Name:   "warning: /srv of /db is on the disk of the machine, and is lost with it", // this one attaches nothing
+		"docker":   "",
+	} {
+		f := Record{Stored: Stored{Machines: cloud.Kind, Target: map[string]string{"handler": handler}}}
+		f.platforms = testPlatforms()
+		where := f.openProvider(nil)
+		notes := f.descriptionNotes(where, m)
+		where.Close()
+		if len(notes) != min(len(want), 2) ||
+			notes != nil && (!strings.HasPrefix(notes[0], unused) || !strings.HasPrefix(notes[1], want)) {
+			t.Errorf("%s: got %q", handler, notes)
+		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"maps"
+	"reflect"
 	"slices"
 	"sync"
 	"time"
@@ -160,9 +161,10 @@ func (s *stream) followMachines(ctx context.Context) {
 		app := s.view.App
 		s.mu.Unlock()
 		followed = s.followAgents(ctx, followed, app.Statuses)
-		if since := time.Since(read); since >= factsAtRest || app.Version != version && since >= factsEvery {
+		changing := app.Version != version || inProgress(facts)
+		if since := time.Since(read); since >= factsAtRest || changing && since >= factsEvery {
 			read, version = time.Now(), app.Version
-			if now := s.Facts(ctx, app.Statuses); !maps.EqualFunc(now, facts, alike) {
+			if now := s.Facts(ctx, app.Statuses); inProgress(now) || !maps.EqualFunc(now, facts, alike) {
 				facts = now
 				_ = s.sendOther(api.MachinesUpdate, api.Update{Machines: facts})
 			}
@@ -175,9 +177,21 @@ func (s *stream) followMachines(ctx context.Context) {
 	}
 }
 
+// inProgress reports whether a machine is not ready, so that its facts change without the application, and
+// clients show a time that grows.
+func inProgress(facts map[string]api.MachineFacts) bool {
+	for _, f := range facts {
+		if f.Progress != nil {
+			return true
+		}
+	}
+	return false
+}
+
 // alike reports whether a user would not notice the difference.
 func alike(a, b api.MachineFacts) bool {
 	return a.Kind == b.Kind && a.Image == b.Image && slices.Equal(a.Ports, b.Ports) &&
+		reflect.DeepEqual(a.Outlook, b.Outlook) &&
 		max(a.Memory-b.Memory, b.Memory-a.Memory) < b.Memory/10+1<<20
 }
 

@@ -1,0 +1,78 @@
+package deployment
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/runtime/managerd/template"
+	"github.com/roboconf/workbench/runtime/plan"
+	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// portBlockers refuses the plan of an environment that cannot change the published ports of a machine. Its other steps
+// would move the application to ports that are closed.
+func (f *Record) portBlockers(p plan.Plan, t *template.Template, app managerd.App) (blockers []string) {
+	if f.Environment == "" {
+		return nil
+	}
+	var paths []string
+	for _, r := range p.Refused {
+		if r.Ports {
+			paths = append(paths, r.Path)
+		}
+	}
+	for m := range platform.ModelMachines(t) { // the target of its component may publish them
+		st, _ := app.Status(m.Path)
+		requested, known := app.Requested[m.Path] // only a manager knows that, and it makes the plan that is applied
+		walled := known && st.MachineID != "" && target.OverSSH(target.For(f.Target, m.Path, m.Component))
+		if walled && st.Component == m.Component && !slices.Equal(openPorts(requested), openPorts(m.Properties)) {
+			paths = appendNew(paths, []string{m.Path})
+		}
+	}
+	for _, path := range paths {
+		blockers = append(blockers, fmt.Sprintf("the published ports of %s cannot change while it is deployed; "+
+			"to replace the machine, with its disk and address, run this in the folder of the application, "+
+			"then push again: %s", path, f.undeployCommand(path)))
+	}
+	return blockers
+}
+
+// keptNotes names the machines of clouds and hosts whose packages or volumes differ from the files.
+func (f *Record) keptNotes(t *template.Template, app managerd.App) (notes []string) {
+	if !f.Platform().Remote {
+		return nil
+	}
+	for m := range platform.ModelMachines(t) {
+		st, _ := app.Status(m.Path)
+		requested, known := app.Requested[m.Path]
+		was, is := described(requested), described(m.Properties)
+		same := was[target.PackagesKey] == is[target.PackagesKey] && was[target.VolumesKey] == is[target.VolumesKey]
+		if known && st.MachineID != "" && st.Component == m.Component && !same {
+			notes = append(notes, fmt.Sprintf("! %s%s; to replace the machine, run %s, then push again",
+				m.Path, api.KeepsDescription, f.undeployCommand(m.Path)))
+		}
+	}
+	return notes
+}
+
+func (f *Record) undeployCommand(path string) string {
+	return shellword.Join("roboconf", "do", "--at", f.Environment, "undeploy", path)
+}
+
+// described returns what a machine with these properties of the model gets in a cloud or on a host.
+func described(machine map[string]string) map[string]string {
+	p := map[string]string{}
+	platform.AddDescription(p, machine)
+	return p
+}
+
+// openPorts returns the ports that a firewall opens for a machine with these properties of the model.
+func openPorts(machine map[string]string) []model.PublishedPort {
+	ports, _ := model.OpenPorts(described(machine)[target.PortsKey]) // a description has no wrong ones
+	return ports
+}

@@ -1,0 +1,39 @@
+package deployment
+
+import (
+	"context"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/runtime/platform"
+)
+
+// place adds to a plan the host of each new machine, or why there is none. creates is set if it has new machines.
+func (f *Record) place(ctx context.Context, provider platform.Provider, c *Plan, now managerd.App, creates bool) {
+	placer, is := provider.(platform.Placer)
+	if !is || f.Environment == "" {
+		return
+	}
+	q := platform.Placement{App: f.Name}
+	for m := range platform.Machines(c.named.App) {
+		st, _ := now.Status(m.Path)
+		if m.MachineID = st.MachineID; creates || m.MachineID != "" {
+			q.Machines = append(q.Machines, m)
+		}
+	}
+	for _, st := range now.Statuses {
+		if st.Machine && model.Find(c.named.App.Instances, st.Path) == nil {
+			q.Leaving = append(q.Leaving, st.Path)
+		}
+	}
+	places := placer.Place(ctx, q)
+	c.hosts, c.Notes, c.Blockers = places.Hosts, append(c.Notes, places.Notes...), append(c.Blockers, places.Blockers...)
+}
+
+// keepHosts lets the machines of a plan get the hosts that it names.
+func (s *Running) keepHosts(c Plan) error {
+	if len(c.hosts) == 0 {
+		return nil
+	}
+	return s.ForPlatform().KeepPlannedHosts(c.hosts)
+}

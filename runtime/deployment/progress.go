@@ -1,0 +1,197 @@
+package deployment
+
+import (
+	"cmp"
+	"context"
+	"net"
+	"net/netip"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/roboconf/workbench/internal/targetkeys"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// hostsHandler is the handler whose machines are hosts that exist already.
+const hostsHandler = "embedded"
+
+// Waiting returns what the machines of an environment wait for. It calls no target.
+func (s *Running) Waiting() (w api.Waiting) {
+	app := s.present()
+	all := s.outlooks(app)
+	for _, st := range app.Statuses {
+		w.Add(st.Path, all[st.Path].Progress, all[st.Path].Billed)
+	}
+	return w
+}
+
+// outlooks returns what the manager has seen of the machines of an environment, by path. It calls no target.
+func (s *Running) outlooks(app managerd.App) map[string]api.Outlook {
+	f := s.Current()
+	if f.Environment == "" {
+		return nil
+	}
+	all, busy, now := map[string]api.Outlook{}, runningRecipes(app.Statuses), time.Now()
+	inModel := sync.OnceValue(func() map[string]map[string]string { return s.descriptions(app) })
+	for _, st := range app.Statuses {
+		if !st.Machine || st.State == lifecycle.NotDeployed {
+			continue
+		}
+		key := target.Key{Domain: f.Domain, App: app.Name, Scope: st.Path, Gen: st.Gen}
+		properties := s.provider.Properties(f.describedMachine(app, st), nil)
+		w := watchedMachine{status: st, seen: s.manager.Sighting(key), recipesSince: busy[st.Path]}
+		w.boots = s.boots(app, st, now)
+		var arrived bool
+		w.problem, arrived = s.links.of(key)
+		if _, invited := s.connection.(platform.Inviter); invited && !arrived && !target.OverSSH(properties) {
+			w.mustReach = f.Target[target.ManagerAddress]
+		}
+		o := api.Outlook{Progress: w.progress(now), PublicAddress: publicAddress(w.seen, properties)}
+		o.Endpoints = endpoints(o.PublicAddress, properties)
+		if platform.HandlerOf(properties) == hostsHandler && inModel()[st.Path] != nil { // no firewall keeps its first ports
+			o.Endpoints = endpoints(o.PublicAddress, inModel()[st.Path])
+		}
+		if priced, is := target.As[target.Priced](s.provider.Handler(), properties); is && st.MachineID != "" {
+			o.Billed = len(priced.Parts(properties)) > 0
+		}
+		_, attaches := target.As[target.VolumeAttacher](s.provider.Handler(), properties)
+		o.KeepsVolume = attaches && st.MachineID != "" && len(platform.VolumesOf(properties)) > 0
+		all[st.Path] = o
+	}
+	return all
+}
+
+// descriptions returns what the files that were applied last say of each machine, by path.
+func (s *Running) descriptions(app managerd.App) map[string]map[string]string {
+	all := map[string]map[string]string{}
+	for _, t := range s.manager.Templates() {
+		if manager.TemplateID(t.ID) == app.Template && t.App != nil {
+			for m := range platform.ModelMachines(asDeployed(t, app)) {
+				all[m.Path] = described(m.Properties)
+			}
+		}
+	}
+	return all
+}
+
+// bootTime is how long a machine of a cloud may need from its start until its agent is heard.
+const bootTime = 3 * time.Minute
+
+// boots reports whether the manager has just started a machine with connect = ssh, whose agent is not heard yet.
+func (s *Running) boots(app managerd.App, st manager.Status, now time.Time) bool {
+	if !st.Machine || !st.Unknown && st.State != lifecycle.Problem {
+		return false
+	}
+	f := s.Current()
+	seen := s.manager.Sighting(target.Key{Domain: f.Domain, App: app.Name, Scope: st.Path, Gen: st.Gen})
+	return now.Sub(seen.PoweredOn) < bootTime && target.OverSSH(target.For(f.Target, st.Path, st.Component))
+}
+
+// runningRecipes returns since when machines run the recipes that have not ended, by path.
+func runningRecipes(statuses []manager.Status) map[string]time.Time {
+	since := map[string]time.Time{}
+	var above []string // the machines that contain the instance, because parents come first
+	for _, st := range statuses {
+		above = slices.DeleteFunc(above, func(path string) bool { return !strings.HasPrefix(st.Path, path+"/") })
+		if st.Machine {
+			above = append(above, st.Path)
+		} else if st.State.Transitive() && len(above) > 0 {
+			if on := above[len(above)-1]; since[on].IsZero() || st.Since.Before(since[on]) {
+				since[on] = st.Since
+			}
+		}
+	}
+	return since
+}
+
+// watchedMachine is what the progress of a machine is made from.
+type watchedMachine struct {
+	status       manager.Status
+	seen         managerd.Sighting
+	boots        bool      // see Running.boots
+	recipesSince time.Time // zero if it runs no recipe
+	problem      string    // see platform.Manager.Report
+	mustReach    string    // the address of the manager, if the machine has to join there and has not
+}
+
+// progress returns what a machine is doing; nil if it is ready and runs no recipe.
+func (w watchedMachine) progress(now time.Time) *api.Progress {
+	st := w.status
+	p := &api.Progress{Since: st.Since, Problem: w.problem, Console: w.seen.Console}
+	switch {
+	case st.State == lifecycle.Undeploying:
+		return &api.Progress{Activity: "being removed", Since: st.Since}
+	case w.boots:
+		return &api.Progress{Activity: managerd.BeingStarted, Since: w.seen.PoweredOn}
+	case st.State == lifecycle.Deploying && w.seen.Activity != "":
+		p.Activity, p.Since = w.seen.Activity, w.seen.Since
+	case st.State == lifecycle.Deploying && st.MachineID == "":
+		p.Activity = "being created"
+	case st.SetupFailed:
+		p.Activity = "not set up"
+	case st.State == lifecycle.Deploying, st.State == lifecycle.Problem:
+		p.Activity = managerd.AwaitingAgent
+	case st.Unknown && w.problem != "": // its stored state does not say since when
+		p.Activity, p.Since = managerd.AwaitingAgent, now
+	case !st.Unknown && !w.recipesSince.IsZero():
+		return &api.Progress{Activity: "running recipes", Since: w.recipesSince}
+	default:
+		return nil
+	}
+	late := st.State == lifecycle.Problem || now.Sub(st.Since) >= managerd.SilentAfter
+	if late && w.mustReach != "" && p.Activity == managerd.AwaitingAgent {
+		p.Problem = cmp.Or(p.Problem, "no agent has reached the manager at "+w.mustReach+" ("+target.ManagerAddress+
+			"): that address must lead to its host, and the port must be open")
+	}
+	return p
+}
+
+// publicAddress returns the address at which users reach a host or a machine of a cloud; "" for other machines.
+func publicAddress(seen managerd.Sighting, properties map[string]string) string {
+	if about, _ := targetkeys.Find(properties["handler"]); about.IsCloud() {
+		return seen.Address
+	} else if platform.HandlerOf(properties) != hostsHandler {
+		return ""
+	}
+	name := seen.ID // as the user wrote it, which also holds for a host behind NAT
+	if host, _, err := net.SplitHostPort(name); err == nil {
+		name = host
+	}
+	if ip, _ := netip.ParseAddr(name); ip.IsLoopback() || !strings.ContainsAny(name, ".:") { // a forward, or an alias
+		return cmp.Or(seen.Address, name)
+	}
+	return name
+}
+
+// endpoints returns how users reach the ports that the model publishes for a machine.
+func endpoints(address string, properties map[string]string) (list []string) {
+	if address == "" {
+		return nil
+	}
+	ports, _ := model.OpenPorts(properties[target.PortsKey]) // the plan reports wrong ports
+	for _, p := range ports {
+		list = append(list, api.EndpointAt(address, int(p.Machine), int(p.Machine), p.Protocol))
+	}
+	return list
+}
+
+// consoleReader returns what reads the console of a machine; nil if the machines of the platform have none.
+func (s *Running) consoleReader() func(context.Context, target.Spec) (string, error) {
+	if !s.Platform().Remote {
+		return nil
+	}
+	return func(ctx context.Context, spec target.Spec) (string, error) {
+		if reader, is := target.As[target.ConsoleReader](s.provider.Handler(), spec.Properties); is {
+			return reader.Console(ctx, spec)
+		}
+		return "", nil
+	}
+}

@@ -1,0 +1,49 @@
+package deployment
+
+import (
+	"cmp"
+	"sync"
+
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// linkReports holds what a platform.Connection knows about the links of agents. The zero value is ready.
+type linkReports struct {
+	mu       sync.Mutex
+	problems map[target.Key]string
+	arrived  map[target.Key]bool
+}
+
+// report implements platform.Manager.Report.
+func (r *linkReports) report(key target.Key, problem error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if problem == nil {
+		delete(r.problems, key)
+		return
+	}
+	if r.problems == nil {
+		r.problems = map[target.Key]string{}
+	}
+	r.problems[key] = problem.Error()
+}
+
+// arrive records that a machine has asked for its settings or for the broker.
+func (r *linkReports) arrive(key target.Key) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.arrived == nil {
+		r.arrived = map[target.Key]bool{}
+	}
+	r.arrived[key] = true
+}
+
+// of returns what keeps the agent of a machine away, and whether the machine has ever reached this process.
+func (r *linkReports) of(key target.Key) (problem string, arrived bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if arrived = r.arrived[key]; arrived {
+		return r.problems[key], true
+	}
+	return cmp.Or(r.problems[key], r.problems[target.Key{}]), false
+}

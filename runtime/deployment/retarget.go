@@ -1,0 +1,112 @@
+package deployment
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// needsRelabel reports whether machines may differ from some targets in what relabel changes. With connect = ssh that is
+// always so, because an earlier manager may have been killed before it was done.
+func (f Record) needsRelabel(targets map[string]string) bool {
+	next := f
+	if targets != nil {
+		next.Target = targets
+	}
+	return next.connectsOut() || !slices.EqualFunc(f.expiries(), next.expiries(), time.Time.Equal)
+}
+
+// connectsOut reports whether a target has connect = ssh.
+func (f Record) connectsOut() bool {
+	for _, properties := range target.Each(f.Target) {
+		if target.OverSSH(properties) {
+			return true
+		}
+	}
+	return false
+}
+
+// relabelPause is the time before relabel is tried again.
+const relabelPause = time.Minute
+
+// keepLabels calls relabel until ctx ends. It tells users of the first failure.
+func (s *Running) keepLabels(ctx context.Context) {
+	for failed := false; ; {
+		pause, err := checkEvery, s.relabel(ctx)
+		if err != nil && ctx.Err() == nil {
+			s.log.Warn("update machines", "error", err)
+			if pause = relabelPause; !failed {
+				s.progress(err.Error())
+			}
+		}
+		if failed = err != nil; target.Pause(ctx, pause) != nil {
+			return
+		}
+	}
+}
+
+// relabel brings the labels, the timers and the firewall of the machines in line with the environment, unless they are.
+func (s *Running) relabel(ctx context.Context) (failed error) {
+	s.relabeling.Lock()
+	defer s.relabeling.Unlock()
+	relabeler, can := s.provider.Handler().(target.Relabeler)
+	if !can || !s.relabels.Swap(false) {
+		return nil
+	}
+	f := s.Current()
+	for _, a := range f.Applications() {
+		f.Application = a
+		app, _ := s.manager.App(a.Name)
+		for _, st := range app.Statuses {
+			if !st.Machine || st.MachineID == "" || st.State == lifecycle.Undeploying {
+				continue
+			}
+			spec, err := f.specOf(s.provider, app, st)
+			if err == nil {
+				err = relabeler.Relabel(ctx, spec)
+			}
+			if err != nil && failed == nil && target.ClassOf(err) != target.NotFound {
+				failed = fmt.Errorf("%s may still have its former end and firewall: %w", st.Path, err)
+				s.relabels.Store(true)
+			}
+		}
+	}
+	return failed
+}
+
+// lostAgents returns why the targets of next are refused; "" if they are not. Agents keep the way to their manager that
+// their machine was created with.
+func (f Record) lostAgents(next Record, app managerd.App) string {
+	if !f.Platform().Regional {
+		return ""
+	}
+	var paths []string
+	changed := ""
+	for _, st := range app.Statuses {
+		if !st.Machine || st.MachineID == "" {
+			continue
+		}
+		was := target.OverSSH(target.For(f.Target, st.Path, st.Component))
+		switch is := target.OverSSH(target.For(next.Target, st.Path, st.Component)); {
+		case was != is:
+			changed = target.ConnectKey
+		case !is && f.Target[target.ManagerAddress] != next.Target[target.ManagerAddress]:
+			changed = target.ManagerAddress
+		default:
+			continue
+		}
+		paths = append(paths, st.Path)
+	}
+	if paths == nil {
+		return ""
+	}
+	return fmt.Sprintf("%s has changed, and would cut off the agents of %s: change it back, or first run "+
+		"roboconf destroy --at %s", changed, strings.Join(paths, ", "), shellword.Join(f.Environment))
+}

@@ -1,0 +1,38 @@
+package server
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// waitingEvery is how often a client hears what the machines of an environment wait for.
+const waitingEvery = time.Second
+
+// sendWaiting sends what machines wait for, until stop is called. The returned function replaces send meanwhile.
+func (d managed) sendWaiting(ctx context.Context, send func(api.ApplyPart)) (shared func(api.ApplyPart), stop func()) {
+	if d.Environment == "" {
+		return send, func() {}
+	}
+	var mu sync.Mutex
+	shared = func(part api.ApplyPart) {
+		mu.Lock()
+		defer mu.Unlock()
+		send(part)
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	var work sync.WaitGroup
+	work.Go(func() {
+		for waited := false; target.Pause(ctx, waitingEvery) == nil; {
+			w := d.Waiting()
+			if len(w.Machines) > 0 || waited {
+				shared(api.ApplyPart{Waiting: &w})
+			}
+			waited = len(w.Machines) > 0
+		}
+	})
+	return shared, func() { cancel(); work.Wait() }
+}
