@@ -10,7 +10,7 @@ if [ "$1" = inspect ]; then # APPLICATION: says what is there
 	echo "system=$(uname -s) $(uname -m)"
 	echo "root=$root"
 	cd "$root" 2>/dev/null || exit 0
-	echo "hosts=$(cut -d ' ' -f 1 "keys/$2/known_hosts" 2>/dev/null | tr -d '[]' | sort -u | paste -s -d , -)"
+	echo "hosts=$(cut -d ' ' -f 1 "keys/$2/known_hosts" 2>/dev/null | sed 's/^\[\([^:]*\)\]/\1/' | sort -u | paste -s -d , -)"
 	[ ! -L program ] || echo "program=$(readlink program)"
 	echo "programs=$(echo program-*)"
 	exit 0

@@ -20,6 +20,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/environment"
 )
 
@@ -94,14 +95,8 @@ func (c *Connection) call(ctx context.Context, in io.Reader, command string, arg
 
 // words is a call of the script for the shell of the account.
 func words(arguments ...string) string {
-	quoted := make([]string, len(arguments))
-	for i, a := range arguments {
-		quoted[i] = quote(a)
-	}
-	return "sh -c " + quote(script) + " sh " + strings.Join(quoted, " ")
+	return shellword.Remote(append([]string{"sh", "-c", script, "sh"}, arguments...)...)
 }
-
-func quote(word string) string { return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'" }
 
 // State is what a host has.
 type State struct {

@@ -1,0 +1,220 @@
+package setup
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/internal/config"
+	"github.com/roboconf/workbench/internal/targetkeys"
+	"github.com/roboconf/workbench/runtime/environment"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// Draft is an environment that is not written yet. One with only its Kind is the first argument of Propose.
+type Draft struct {
+	Kind   Kind
+	Fields []Field
+	// Summary says what it costs, when it ends and who reaches it. It is nil while Err is set.
+	Summary []string
+	// Err is why it cannot be written. It is a *Mistake if a field can be named.
+	Err error
+
+	offer *offer
+}
+
+// Field is a question with its words.
+type Field struct {
+	target.Question
+	Label, Hint string
+}
+
+// Shown returns the value for a screen, which never is a password, and what the account says of it.
+func (f Field) Shown() (value, detail string) {
+	if f.Topic == target.TopicPassword && f.Value != "" {
+		return "********", ""
+	}
+	for _, c := range f.Choices {
+		if c.Value == f.Value {
+			return f.Value, c.Detail
+		}
+	}
+	return f.Value, ""
+}
+
+// Value returns the answer to a question, or its default; "" if it is not asked.
+func (d Draft) Value(topic target.Topic) string {
+	f, _ := d.Field(topic)
+	return f.Value
+}
+
+// Field returns the question about a topic.
+func (d Draft) Field(topic target.Topic) (Field, bool) {
+	if at := slices.IndexFunc(d.Fields, func(f Field) bool { return f.Topic == topic }); at >= 0 {
+		return d.Fields[at], true
+	}
+	return Field{}, false
+}
+
+// offer is what the provider has said to some answers.
+type offer struct {
+	answers target.Answers
+	target.Proposal
+	err   error
+	quote quote
+}
+
+// Propose returns the draft for some answers. It only reads. The provider is asked again unless it has accepted the
+// same answers for the last draft.
+func (a Application) Propose(ctx context.Context, last Draft, answers target.Answers) Draft {
+	d := Draft{Kind: last.Kind, offer: last.offer}
+	own, theirs := target.Answers{}, target.Answers{}
+	for topic, value := range answers {
+		if topic != target.TopicPassword {
+			value = strings.TrimSpace(value)
+		}
+		switch {
+		case value == "":
+		case topic == TopicManager && !strings.Contains(value, "://") && !strings.EqualFold(value, config.LocalManager):
+			own[topic] = "ssh://" + value // as for ssh
+		case slices.Contains([]target.Topic{TopicName, TopicAllow, TopicExpires, TopicManager, TopicBudget}, topic):
+			own[topic] = value
+		default:
+			theirs[topic] = value
+		}
+	}
+	if d.offer == nil || d.offer.err != nil || !maps.Equal(d.offer.answers, theirs) {
+		d.offer = a.ask(ctx, d.Kind, theirs)
+	}
+	name := target.Question{Topic: TopicName, Value: freeName("staging", environment.List(a.Dir))}
+	for _, q := range slices.Concat([]target.Question{name}, d.offer.Questions, a.ownQuestions(d.Kind)) {
+		about := describe(q.Topic)
+		q.Value = cmp.Or(own[q.Topic], q.Value)
+		d.Fields = append(d.Fields, Field{q, a.say(about.Label), a.say(about.Hint)})
+	}
+	var warnings []string
+	if warnings, d.Err = a.check(d, own); d.Err == nil {
+		d.Summary = slices.Concat(a.summary(d), warnings)
+	}
+	return d
+}
+
+// ask asks the handler of a kind for a target, and for its prices once it is complete.
+func (a Application) ask(ctx context.Context, k Kind, answers target.Answers) *offer {
+	handler, release := a.open(k.Handler)
+	defer release()
+	o := &offer{answers: answers}
+	if handler == nil {
+		o.err = a.errorf("this roboconf cannot propose a target for %s", k.Name)
+		return o
+	}
+	o.Proposal, o.err = handler.Propose(ctx, maps.Clone(answers))
+	if o.err != nil || slices.ContainsFunc(o.Questions, isMissing) {
+		return o
+	}
+	if o.err = a.checkReferences(o); o.err == nil && k.isCloud() {
+		o.quote = a.quoteProposal(ctx, handler, k, o.Settings)
+	}
+	return o
+}
+
+func isMissing(q target.Question) bool { return q.Value == "" && !q.Optional }
+
+// checkReferences refuses a name from the account that would run a command or read a file as a part of a target.
+func (a Application) checkReferences(o *offer) error {
+	typed := slices.Collect(maps.Values(o.answers))
+	for _, s := range o.Settings {
+		acts := strings.Contains(s.Value, "${exec:") || strings.Contains(s.Value, "${file:")
+		if acts && !s.Secret && !slices.Contains(typed, s.Value) {
+			return a.errorf("%q cannot be the value of %s, because it would be read as a reference", s.Value, s.Key)
+		}
+	}
+	return nil
+}
+
+// ownQuestions returns the questions that follow those of the handler, with their defaults.
+func (a Application) ownQuestions(k Kind) []target.Question {
+	manager := target.Question{Topic: TopicManager, Value: config.LocalManager}
+	expires := target.Question{Topic: TopicExpires, Value: Never}
+	for _, value := range []string{"1h", "8h", "1d", "7d", Never} {
+		expires.Choices = append(expires.Choices, target.Choice{Value: value})
+	}
+	if !k.isCloud() {
+		return []target.Question{expires, manager}
+	}
+	expires.Value = "8h"
+	questions := []target.Question{expires, manager, {Topic: TopicBudget, Optional: true}}
+	if !k.hasFirewall() {
+		return questions
+	}
+	anywhere := []target.Choice{{Value: targetkeys.Anywhere, Detail: a.say("every address")}}
+	allow := target.Question{Topic: TopicAllow, Value: targetkeys.Anywhere, Choices: anywhere}
+	return slices.Insert(questions, 0, allow)
+}
+
+// check returns why a draft cannot be written, otherwise the warnings about its files.
+func (a Application) check(d Draft, own target.Answers) (warnings []string, err error) {
+	if err := cmp.Or(a.CheckName(d.Value(TopicName)), a.checkOffer(d)); err != nil {
+		return nil, err
+	}
+	for _, t := range Topics() {
+		answer := cmp.Or(own[t.Name], d.offer.answers[t.Name])
+		isUsed := func(s target.Setting) bool { return strings.Contains(s.Value, answer) }
+		if _, asked := d.Field(t.Name); answer != "" && !asked && !slices.ContainsFunc(d.offer.Settings, isUsed) {
+			return nil, a.mistake(t.Name, "an environment on %s does not need it", d.Kind.Name)
+		}
+	}
+	return a.checkFiles(d)
+}
+
+// checkOffer returns the error of the handler, or the first question without an answer.
+func (a Application) checkOffer(d Draft) error {
+	o := d.offer
+	missing := slices.IndexFunc(o.Questions, isMissing)
+	switch {
+	case o.err != nil && len(o.Questions) == 0:
+		return o.err
+	case o.err != nil:
+		last := o.Questions[len(o.Questions)-1]
+		return &Mistake{Topic: last.Topic, Err: o.err, Missing: isMissing(last), text: a.explain(last, o.err)}
+	case missing >= 0:
+		about := describe(o.Questions[missing].Topic)
+		m := a.mistake(about.Name, "a value is needed: %s", a.say(about.Hint))
+		m.Missing = true
+		return m
+	}
+	return nil
+}
+
+// summary says what a draft costs, when it ends and who reaches it.
+func (a Application) summary(d Draft) (lines []string) {
+	if d.Kind.isCloud() {
+		lines = a.describeQuote(d.offer.quote)
+	}
+	if hosts, _ := targetkeys.ParseHosts(d.Value(target.TopicHosts)); len(hosts) > 0 { // check has parsed them
+		keys := map[string]string{"handler": d.Kind.Handler}
+		if machines, _ := a.Machines(keys); len(machines) > len(hosts) { // check reports a model with problems
+			lines = append(lines, a.say("The model has %d machines, and each needs a host of its own.", len(machines)))
+		}
+	}
+	if end := d.Value(TopicExpires); isNever(end) {
+		lines = append(lines, a.say("It has no end: it runs until you destroy it."))
+	} else {
+		lines = append(lines, a.say("It is destroyed %s after the first push, with the data on its machines.", end))
+	}
+	switch networks, _ := targetkeys.ParseAllow(d.Value(TopicAllow)); { // check has parsed them
+	case !d.Kind.hasFirewall():
+	case networks[0].Bits() == 0:
+		lines = append(lines, a.say("SSH and the published ports are open to every address."))
+	default:
+		lines = append(lines, a.say("SSH and the published ports are open to %s only; the manager must be there.",
+			d.Value(TopicAllow)))
+	}
+	return lines
+}
+
+func isNever(answer string) bool {
+	return strings.EqualFold(answer, Never) || strings.EqualFold(answer, "jamais")
+}

@@ -1,0 +1,253 @@
+package setup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/internal/config"
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/targetkeys"
+	"github.com/roboconf/workbench/model/properties"
+	"github.com/roboconf/workbench/runtime/environment"
+	"github.com/roboconf/workbench/runtime/platform/price"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// fetchTimeout limits the wait for prices, because an environment works without them.
+const fetchTimeout = 30 * time.Second
+
+// quote is what the machines of one handler cost.
+type quote struct {
+	handler  string
+	machines [][]target.Part // the parts of each
+	modelErr error           // why the machines are not known
+	fetches  bool            // the provider publishes prices
+	prices   target.Prices
+	err      error // why prices are missing
+}
+
+// quoteProposal returns what the model would cost on a target.
+func (a Application) quoteProposal(
+	ctx context.Context, handler target.Proposer, k Kind, settings []target.Setting,
+) quote {
+	keys := map[string]string{"handler": k.Handler, target.ConnectKey: target.ConnectSSH}
+	secrets := map[string]string{}
+	for _, s := range settings {
+		if s.Secret {
+			secrets[s.Key] = s.Value
+		} else {
+			keys[s.Key] = s.Value
+		}
+	}
+	keys, err := a.Resolve(keys)
+	if err != nil {
+		return quote{handler: k.Handler, err: err}
+	}
+	maps.Copy(keys, secrets)
+	return a.quote(ctx, handler, k.Handler, keys)
+}
+
+// quote fetches the prices for the targets of an environment that have one handler.
+func (a Application) quote(ctx context.Context, handler target.Proposer, name string, targets map[string]string) quote {
+	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
+	defer cancel()
+	q := quote{handler: name}
+	reader := partsReader{handler, map[string][]target.Part{}}
+	var machines []map[string]string
+	machines, q.modelErr = a.Machines(targets)
+	for _, m := range machines {
+		if strings.EqualFold(m["handler"], name) {
+			q.machines = append(q.machines, reader.partsOf(ctx, m))
+		}
+	}
+	fetcher, is := handler.(target.PriceFetcher)
+	if q.fetches = is; !is {
+		return q
+	}
+	q.prices.Of = map[target.Part]float64{}
+	for _, keys := range target.Each(targets) {
+		if !strings.EqualFold(keys["handler"], name) {
+			continue
+		}
+		parts := q.unpriced(usualParts(handler, keys))
+		if parts == nil {
+			continue
+		}
+		found, err := fetcher.FetchPrices(ctx, keys, parts)
+		maps.Copy(q.prices.Of, found.Of)
+		q.prices.Currency, q.err = cmp.Or(q.prices.Currency, found.Currency), cmp.Or(q.err, err)
+	}
+	return q
+}
+
+// usualParts returns the parts of a machine of a target with a volume, so that the price of a later volume is known.
+func usualParts(handler target.Proposer, keys map[string]string) []target.Part {
+	priced, is := handler.(target.Priced)
+	if !is {
+		return nil
+	}
+	if attacher, is := handler.(target.VolumeAttacher); is {
+		keys = maps.Clone(keys)
+		attacher.AddVolume(keys, "data", 10)
+	}
+	return priced.Parts(keys)
+}
+
+// unpriced returns the usual parts of a target and those of the machines at its place, unless they have a price.
+func (q quote) unpriced(usual []target.Part) (parts []target.Part) {
+	for _, p := range slices.Concat(slices.Concat(q.machines...), usual) {
+		_, known := q.prices.Of[p]
+		here := slices.ContainsFunc(usual, func(u target.Part) bool { return u.Place == p.Place })
+		if here && !known && !slices.Contains(parts, p) {
+			parts = append(parts, p)
+		}
+	}
+	return parts
+}
+
+// partsReader asks once for the parts of equal machines.
+type partsReader struct {
+	handler target.Proposer
+	known   map[string][]target.Part // by the printed properties
+}
+
+func (r partsReader) partsOf(ctx context.Context, machine map[string]string) []target.Part {
+	id := fmt.Sprint(machine)
+	if parts, known := r.known[id]; known {
+		return parts
+	}
+	if priced, is := r.handler.(target.Priced); is {
+		r.known[id] = priced.Parts(machine)
+	}
+	if reader, is := r.handler.(target.PartsReader); is {
+		if parts, err := reader.ReadParts(ctx, machine); err == nil { // otherwise their sizes stay unknown
+			r.known[id] = parts
+		}
+	}
+	return r.known[id]
+}
+
+// describeQuote says what the machines cost with the prices that the file will have.
+func (a Application) describeQuote(q quote) []string {
+	table, err := price.Read(a.files(), q.handler)
+	if err == nil {
+		table, err = table.With(q.prices, a.Now())
+	}
+	var bill price.Bill
+	for _, parts := range q.machines {
+		bill.Add(table, parts)
+	}
+	lines := []string{a.describeBill(q, bill)}
+	switch unknown := bill.Unknown > 0 || len(bill.Lines) == 0; {
+	case err != nil:
+		lines = append(lines, a.pricesUnused(q, err).Error())
+	case q.err != nil:
+		lines = append(lines, a.say("Not all prices could be fetched: %s", q.err))
+	case unknown && q.modelErr == nil && len(q.machines) > 0:
+		lines = append(lines, a.say("You can write prices into %s.", config.Path(price.Folder, q.handler)))
+	}
+	return lines
+}
+
+func (a Application) describeBill(q quote, b price.Bill) string {
+	machines := i18n.Count(a.Language, len(q.machines), "%d machine", "%d machines")
+	hour, month := fmt.Sprintf("%.3f %s", b.During(time.Hour), b.Currency), fmt.Sprintf("%.2f %s", b.Month, b.Currency)
+	switch {
+	case q.modelErr != nil:
+		return a.say("The price is unknown, because the model has severe problems.")
+	case len(q.machines) == 0 && q.err == nil:
+		return a.say("The model has no machines yet.")
+	case len(b.Lines) == 0, b.Unknown > 0 && b.Month == 0:
+		return a.say("%s: the price is unknown.", machines)
+	case b.Unknown > 0:
+		return a.say("%s: more than %s an hour, %s a month; some prices are unknown.", machines, hour, month)
+	}
+	return a.say("%s: %s an hour, %s a month (prices of %s).", machines, hour, month, b.Date)
+}
+
+// pricesUnused says why fetched prices do not get into their file.
+func (a Application) pricesUnused(q quote, err error) error {
+	file := config.Path(price.Folder, q.handler)
+	if other, is := errors.AsType[price.OtherCurrency](err); is {
+		return a.errorf("%s is not changed: its prices are in %s, the provider's in %s.",
+			file, other.File, other.Fetched)
+	}
+	return a.errorf("%s is not changed: %s", file, properties.Message(err, a.Language))
+}
+
+// storePrices writes the fetched prices, and returns their file; "" if there are none.
+func (a Application) storePrices(q quote) (file string, err error) {
+	if len(q.prices.Of) == 0 {
+		return "", nil
+	}
+	t := &text{lang: a.Language}
+	t.comment("Prices for an hour of a machine or an address, and for a GB of a volume in a month.")
+	t.comment("roboconf env prices NAME fetches them again. It keeps the prices that you add or change.")
+	if err := price.Store(a.Dir, q.handler, q.prices, a.Now(), t.String()); err != nil {
+		return "", a.pricesUnused(q, err)
+	}
+	return config.Path(price.Folder, q.handler), nil
+}
+
+// FetchPrices fetches the prices for an environment again. The notes say what it costs. The changes also count after
+// an error, which says that prices are missing.
+func (a Application) FetchPrices(ctx context.Context, name string) (c Changes, err error) {
+	e, err := environment.Read(a.Dir, name)
+	if err != nil {
+		return c, err
+	}
+	targets, err := a.Resolve(e.Target)
+	if err != nil {
+		return c, err
+	}
+	clouds := cloudsOf(targets)
+	if clouds == nil {
+		return c, a.errorf("%s has no machines in a cloud, so it has no prices", name)
+	}
+	for _, cloud := range clouds {
+		err = errors.Join(err, a.refresh(ctx, cloud, targets, &c))
+	}
+	return c, err
+}
+
+// cloudsOf returns the handlers of the targets of an environment that are clouds.
+func cloudsOf(targets map[string]string) (names []string) {
+	for _, keys := range target.Each(targets) {
+		if h, _ := targetkeys.Find(keys["handler"]); h.IsCloud() && !slices.Contains(names, h.Name) {
+			names = append(names, h.Name)
+		}
+	}
+	return names
+}
+
+// refresh is FetchPrices for one handler.
+func (a Application) refresh(ctx context.Context, name string, targets map[string]string, c *Changes) error {
+	handler, release := a.open(name)
+	defer release()
+	q := a.quote(ctx, handler, name, targets)
+	if !q.fetches {
+		return a.errorf("%s publishes no prices: write them into %s", name, config.Path(price.Folder, name))
+	}
+	file, err := a.storePrices(q)
+	if err != nil {
+		return err
+	}
+	if file != "" {
+		c.Files = append(c.Files, file)
+	}
+	table, err := price.Read(a.files(), name)
+	if slices.ContainsFunc(slices.Collect(maps.Keys(q.prices.Of)), table.IsUsers) {
+		c.Notes = append(c.Notes, a.say("The prices that you wrote are kept."))
+	}
+	c.Notes = append(c.Notes, a.describeQuote(q)[0])
+	if q.err != nil {
+		return a.errorf("Not all prices could be fetched: %s", q.err)
+	}
+	return err
+}

@@ -1,0 +1,94 @@
+package setup
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/internal/config"
+	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/runtime/environment"
+)
+
+// Files returns the file of an environment, then those of its targets that exist.
+func (a Application) Files(name string) []string {
+	files := []string{config.Path(config.Environments, name)}
+	e, _ := config.ReadEnvironment(a.files(), name) // one that cannot be read names no targets
+	for _, t := range slices.Compact(slices.Sorted(maps.Values(e.Targets))) {
+		files = append(files, config.Path(config.Targets, t))
+	}
+	return files
+}
+
+// Remove deletes the file of an environment, and the targets that no other one uses. It refuses while the application
+// is deployed there or has leftovers there, because the files are the way to remove those.
+func (a Application) Remove(ctx context.Context, name string) (c Changes, err error) {
+	if _, err := environment.Open(a.Dir, name); !slices.Contains(environment.List(a.Dir), name) {
+		return c, err
+	}
+	if c.Notes, err = a.checkUnused(ctx, name); err != nil {
+		return c, err
+	}
+	users := map[string][]string{} // by file
+	for _, other := range environment.List(a.Dir) {
+		for _, file := range a.Files(other) {
+			if other != name {
+				users[file] = append(users[file], other)
+			}
+		}
+	}
+	for _, file := range a.Files(name) {
+		if others := users[file]; others != nil {
+			c.Notes = append(c.Notes, a.say("%s is kept for %s.", file, strings.Join(others, ", ")))
+			continue
+		}
+		text, _ := os.ReadFile(a.path(file)) // it only adds a note
+		if err := os.Remove(a.path(file)); err != nil {
+			return c, err
+		}
+		c.Files = append(c.Files, file)
+		for _, m := range secretReference.FindAllStringSubmatch(string(text), -1) {
+			c.Notes = append(c.Notes, a.say("The secret %s is kept; to delete it: %s", m[1],
+				shellword.Join("roboconf", "secret", "remove", m[1])))
+		}
+	}
+	return c, nil
+}
+
+var secretReference = regexp.MustCompile(`\$\{secret:([^}]+)\}`)
+
+// ErrDeployed and ErrLeftovers are in the errors of Remove for an environment that is in use.
+var (
+	ErrDeployed  = errors.New("it is deployed")
+	ErrLeftovers = errors.New("it has leftovers")
+)
+
+// checkUnused returns an error if an environment has a deployment or leftovers.
+func (a Application) checkUnused(ctx context.Context, name string) (notes []string, err error) {
+	switch deployed, err := a.Deployed(ctx, name); {
+	case err != nil:
+		const text = "it is not known whether %s is deployed: %s; if it is not, delete %s yourself"
+		return nil, a.errorf(text, name, err, config.Path(config.Environments, name))
+	case deployed:
+		return nil, &Mistake{Err: ErrDeployed, text: a.say("%s is deployed: destroy it first", name)}
+	}
+	if e, _ := environment.Open(a.Dir, name); cloudsOf(e.Target) == nil { // Deployed has opened it
+		return nil, nil
+	}
+	switch left, err := a.Leftovers(ctx, name); {
+	case len(left) > 0:
+		var ids []string
+		for _, l := range left {
+			ids = append(ids, l.ID)
+		}
+		text := a.say("%s still has %s in its cloud, which may cost: remove that first", name, strings.Join(ids, ", "))
+		return nil, &Mistake{Err: ErrLeftovers, text: text}
+	case err != nil: // a target whose account is gone must be removable
+		return []string{a.say("It is not known whether something is left in its cloud: %s", err)}, nil
+	}
+	return nil, nil
+}

@@ -1,0 +1,160 @@
+// Package setup maintains the files of environments for their user.
+//
+// It turns what a handler proposes into a target, an environment and prices. The command and the terminal share it.
+package setup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/targetkeys"
+	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/runtime/environment"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// Application is an application whose environments are maintained. Its texts and errors are in Language.
+type Application struct {
+	Dir      string
+	Language diag.Language
+	Now      func() time.Time
+	Secrets  Secrets
+	// Open returns a new handler by its name; nil if there is none. Its method Close is called, if it has one.
+	Open func(handler string) target.Proposer
+	// Resolve replaces the references in the properties of a target.
+	Resolve func(properties map[string]string) (map[string]string, error)
+	// Machines returns the properties that each machine of the model has with the targets of an environment.
+	Machines func(targets map[string]string) ([]map[string]string, error)
+	// Deployed reports whether the application has a deployment in an environment.
+	Deployed func(ctx context.Context, environment string) (bool, error)
+	// Leftovers returns what the application has in an environment without being deployed, such as kept volumes.
+	Leftovers func(ctx context.Context, environment string) ([]Leftover, error)
+	// Clean removes leftovers. The user has confirmed that by the name of the environment.
+	Clean func(ctx context.Context, environment string, left []Leftover) error
+}
+
+// Leftover is a volume, or something else that a deployment has left.
+type Leftover struct {
+	ID   string // at the provider
+	Path string // of the machine that it belonged to
+}
+
+// Secrets is the store of the user's secrets.
+type Secrets interface {
+	Names() ([]string, error)
+	Set(name, value string) error
+	Remove(name string) error
+}
+
+// Kind is a kind of environment.
+type Kind struct {
+	Name    string // the value of --on
+	Handler string
+	Title   i18n.Text
+}
+
+// Kinds returns the kinds of environments that can be added.
+func Kinds() []Kind {
+	return []Kind{
+		{"ec2", "iaas-ec2", "Amazon EC2"},
+		{"azure", "iaas-azure", "Microsoft Azure"},
+		{"openstack", "iaas-openstack", "OpenStack"},
+		{"vsphere", "iaas-vmware", "VMware vSphere"},
+		{"ssh", "embedded", "Hosts with SSH"},
+		{"docker", "docker", "A container engine"},
+	}
+}
+
+// FindKind returns a kind by its name or that of its handler.
+func FindKind(name string) (Kind, bool) {
+	for _, k := range Kinds() {
+		if strings.EqualFold(k.Name, name) || strings.EqualFold(k.Handler, name) {
+			return k, true
+		}
+	}
+	return Kind{}, false
+}
+
+func (k Kind) isCloud() bool {
+	h, _ := targetkeys.Find(k.Handler)
+	return h.IsCloud()
+}
+
+// hasFirewall reports whether the deployment decides who reaches the machines. vSphere leaves that to the network.
+func (k Kind) hasFirewall() bool { return k.isCloud() && k.Name != "vsphere" }
+
+// validName matches names that need no quotes in commands, and fit into the labels of all clouds.
+var validName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_-]{0,31}$`)
+
+// CheckName returns an error if a new environment cannot have a name.
+func (a Application) CheckName(name string) error {
+	if !validName.MatchString(name) {
+		return a.mistake(TopicName, "%q cannot be the name of an environment: "+
+			"use up to 32 letters, digits, - or _, a letter or a digit first", name)
+	}
+	known := environment.List(a.Dir)
+	if at := indexFold(known, name); at >= 0 {
+		return a.mistake(TopicName, "the environment %s exists already: choose another name", known[at])
+	}
+	return nil
+}
+
+// indexFold ignores letter case, as some file systems do.
+func indexFold(names []string, name string) int {
+	return slices.IndexFunc(names, func(other string) bool { return strings.EqualFold(other, name) })
+}
+
+// freeName returns the first of name, name-2, name-3 and so on that is not taken.
+func freeName(name string, taken []string) string {
+	free := name
+	for n := 2; indexFold(taken, free) >= 0; n++ {
+		free = fmt.Sprintf("%s-%d", name, n)
+	}
+	return free
+}
+
+// Mistake is an error that another answer corrects.
+type Mistake struct {
+	Topic target.Topic
+	Err   error
+	// Missing is set if the question has no answer. Err is nil then, unless the handler has failed without it.
+	Missing bool
+	text    string
+}
+
+func (m *Mistake) Error() string { return m.text }
+
+func (m *Mistake) Unwrap() error { return m.Err }
+
+func (a Application) mistake(topic target.Topic, text i18n.Text, args ...any) *Mistake {
+	return &Mistake{Topic: topic, text: a.say(text, args...)}
+}
+
+func (a Application) say(text i18n.Text, args ...any) string { return text.In(a.Language, args...) }
+
+func (a Application) errorf(text i18n.Text, args ...any) error {
+	return errors.New(a.say(text, args...))
+}
+
+// open returns a handler, which the caller must release.
+func (a Application) open(name string) (handler target.Proposer, release func()) {
+	handler = a.Open(name)
+	return handler, func() {
+		if h, is := handler.(interface{ Close() }); is {
+			h.Close()
+		}
+	}
+}
+
+func (a Application) path(file string) string { return filepath.Join(a.Dir, filepath.FromSlash(file)) }
+
+func (a Application) files() fs.FS { return os.DirFS(a.Dir) }

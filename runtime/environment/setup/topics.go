@@ -1,0 +1,59 @@
+package setup
+
+import (
+	"github.com/roboconf/workbench/internal/config"
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// The topics of the questions that no handler asks. Except for the name, they are keys of the files too.
+const (
+	TopicName    target.Topic = "name"
+	TopicAllow   target.Topic = target.AllowKey
+	TopicExpires target.Topic = target.Expires
+	TopicManager target.Topic = config.KeyManager
+	TopicBudget  target.Topic = target.Budget
+)
+
+// Never is the answer to TopicExpires for an environment without an end.
+const Never = "never"
+
+// Topic describes a topic for users.
+type Topic struct {
+	Name  target.Topic
+	Label i18n.Text
+	Hint  i18n.Text // what an answer is
+}
+
+// Topics returns all topics.
+func Topics() []Topic {
+	return []Topic{
+		{TopicName, "Name", "the name of the environment in commands"},
+		{target.TopicProfile, "Profile", "a login in the files of the provider's own tools"},
+		{target.TopicEndpoint, "Address", "the address of the API or of the container engine"},
+		{target.TopicUser, "User", "the user who logs in"},
+		{target.TopicPassword, "Password", "the password; it is stored as a secret, not in the files"},
+		{target.TopicSubscription, "Subscription", "the subscription that pays for the machines"},
+		{target.TopicRegion, "Region", "the region of the machines"},
+		{target.TopicDatacenter, "Datacenter", "the datacenter of the machines"},
+		{target.TopicCluster, "Cluster", "the cluster that runs the machines"},
+		{target.TopicSize, "Size", "the size of each machine"},
+		{target.TopicImage, "Image", "the image or template that machines start from"},
+		{target.TopicPublicNetwork, "Public network", "the network that gives machines their public addresses"},
+		{target.TopicHosts, "Hosts", "the hosts as for ssh, separated by commas; one for each machine"},
+		{TopicAllow, "Open to", "the addresses and networks that reach SSH and the published ports"},
+		{TopicExpires, "Ends after", "when the machines are removed, from the first push on: 8h, 14d or never"},
+		{TopicManager, "Manager", "where the manager runs: local, or ssh://USER@HOST for a host that stays on"},
+		{TopicBudget, "Budget", "the most that the machines may cost in a month; a plan above it is refused"},
+	}
+}
+
+// describe returns the description of a topic; its name if there is none.
+func describe(topic target.Topic) Topic {
+	for _, t := range Topics() {
+		if t.Name == topic {
+			return t
+		}
+	}
+	return Topic{Name: topic, Label: i18n.Text(topic)}
+}
