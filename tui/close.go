@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/tui/live"
@@ -57,6 +58,15 @@ func (rs *runs) labOption(id, key, title string, do func()) pane.Action {
 // destroy asks for confirmation, then removes everything that was deployed. An environment needs its name.
 func (rs *runs) destroy() {
 	c := pane.Confirm{Title: "Destroy " + rs.option.where() + "?", Lines: rs.losses(""), Name: rs.option.Environment}
+	var keep []string
+	for _, s := range rs.run.View().Statuses {
+		if rs.run.View().Machines[s.Path].KeepsVolume {
+			keep = append(keep, s.Path)
+		}
+	}
+	if keep != nil {
+		c.Lines = append(c.Lines, "The volumes of "+api.Few(keep)+" stay, and cost until v removes them.")
+	}
 	rs.confirm(c, func() { rs.removeLab(func() {}) })
 }
 
@@ -76,6 +86,9 @@ func (rs *runs) confirmLeave(then func()) {
 		keep.Title = "Close: it keeps running"
 	}
 	c.Options = []pane.Action{keep, stay}
+	if costs := rs.lab.View().Waiting().Costs(); costs != "" {
+		c.Lines = []string{costs}
+	}
 	if !rs.inEnvironment() {
 		down := rs.labOption("leave.down", "t", "Undeploy it", func() { rs.removeLab(then) })
 		c.Lines, c.Options = rs.losses(""), []pane.Action{stay, down, keep}
@@ -113,6 +126,9 @@ func (rs *runs) removeLab(then func()) {
 	rs.endLab("undeploying "+l.where(), rs.lab.End(), after, func() {
 		rs.noteDeployed(l, false)
 		rs.ran("undeployed "+l.where(), "down", deployed)
+		if l.Environment != "" {
+			rs.offerCleanup(l.Environment, false)
+		}
 		then()
 	})
 }

@@ -54,7 +54,7 @@ func TestCommandsTellTheSameStory(t *testing.T) {
 // Each action in a lab has a command. The tests of the program run the commands in testdata/commands.txt.
 func TestCommandsOfALab(t *testing.T) {
 	p := sitInLab(t, 120, 40)
-	p.Keys("f5", "l", "enter")
+	p.Keys("f5", "l")
 	p.WaitRest()
 	p.choose("/back/mysql")
 	p.Keys("t")

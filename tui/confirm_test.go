@@ -137,7 +137,7 @@ func TestEnvironmentIsClosedNotDestroyed(t *testing.T) {
 		{[]string{"shift+f5", "enter"}, "staging is deployed"},
 		{[]string{"c"}, "staging keeps running"},
 		{[]string{"f5", "s"}, " SIM "},
-		{[]string{"f5", "l"}, "Do this in the lab?"},
+		{[]string{"f5", "l"}, " LAB "},
 		{[]string{"down", "enter"}, " LAB "},
 		{[]string{"ctrl+q", "t", "enter"}, ""},
 	} {

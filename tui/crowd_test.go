@@ -41,7 +41,7 @@ func sitInCrowd(t testing.TB) *labour {
 		}
 	}
 	p := sitInLabAt(t, dir, 160, 50)
-	p.Keys("f5", "l", "enter")
+	p.Keys("f5", "l")
 	p.See(fmt.Sprintf("●%d/%[1]d", crowd))
 	for n := range printed {
 		p.lab.Log.Add(live.Line{Path: fmt.Sprintf("/vm%d/server", n%(crowd/2)), Source: "start", Text: fmt.Sprintf("request %d was answered", n)})

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/tui"
 	"github.com/roboconf/workbench/tui/live"
 )
@@ -75,7 +76,7 @@ func TestEnvironmentHasItsName(t *testing.T) {
 	p.Type("staging\n")
 	p.See("staging is undeployed; ^K 3 runs it again")
 	p.Keys("f5", "l")
-	p.See("Do this in the lab?", " LAB live reload ")
+	p.See(" LAB live reload  ●10/10")
 }
 
 // The commands that do the same name the environment: without it, roboconf why answers from a simulation.
@@ -183,5 +184,21 @@ func TestFileOfADeployedEnvironment(t *testing.T) {
 	p.See("staging runs without its file; ^K 3 says what to do")
 	if p.Keys("ctrl+k", "u"); !p.exists(p.file) {
 		t.Errorf("it is not renamed back\n%s", p.Screen())
+	}
+}
+
+// A destination whose secrets were not read has not failed. Enter shows its plan, and deploys nothing yet.
+func TestDestinationThatIsNotChecked(t *testing.T) {
+	p := sitInLab(t, 80, 24)
+	p.foresees = func(context.Context, string) (live.Preflight, error) {
+		needs := []api.Requirement{{Name: "target", Problem: api.NotChecked}}
+		d := live.Destination{Lab: "staging", Environment: "staging", Title: "staging: alpha", Needs: needs}
+		return live.Preflight{Destinations: []live.Destination{d}}, nil
+	}
+	p.Keys("ctrl+k", "3")
+	p.See("? staging: alpha", "? target: not checked", "Press Enter to check it")
+	p.Keys("enter")
+	if p.See("Do this in staging?"); len(p.lab.Done) > 0 {
+		t.Errorf("staging got %q", p.lab.Done)
 	}
 }

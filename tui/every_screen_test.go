@@ -18,6 +18,8 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/environment/setup"
+	"github.com/roboconf/workbench/runtime/environment/setup/setuptest"
 	"github.com/roboconf/workbench/samples"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/tui/live"
@@ -174,6 +176,7 @@ func (c *crawler) config(dir string) Config {
 		},
 		Environment:   func(name string) Lab { return Lab{Name: name, Title: name, Environment: name, Open: open} },
 		WaitForUpdate: func(live.Lab) tea.Cmd { return nil },
+		Setup:         func(dir string) setup.Application { return setuptest.New().Application(dir, c.lang) },
 	}
 	for _, s := range samples.All() {
 		cfg.Samples = append(cfg.Samples, Sample{Name: s.Name, Title: s.Title, Open: folder})

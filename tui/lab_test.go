@@ -14,6 +14,7 @@ import (
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/golden"
 	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/runtime/environment/setup"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/tui"
@@ -25,6 +26,7 @@ import (
 type labour struct {
 	driftEvery time.Duration // of environments
 	file       string        // of environments
+	slow       bool          // as tui.Bench
 	*driver
 	lab   *tui.Bench
 	opens error
@@ -35,6 +37,7 @@ type labour struct {
 	kept     map[string]string
 	visits   []string
 	language diag.Language
+	setup    func(dir string) setup.Application
 	// deployed is where the application is deployed when the workbench starts.
 	deployed func(p *labour) []tui.Deployment
 }
@@ -69,6 +72,7 @@ func sitInLabAt(t testing.TB, dir string, w, h int, options ...func(*labour)) *l
 		Deployments:    func(context.Context, string) []tui.Deployment { return p.deployed(p) },
 		Labs:           []tui.Lab{p.bench()},
 		Environment:    p.environment,
+		Setup:          p.setup,
 	}, &p.m)
 	return p
 }
@@ -98,7 +102,7 @@ func (p *labour) open(_ context.Context, _ string, progress func(string)) (live.
 	app := p.ws.Snapshot().Result.App
 	world := simulator.New(app, simulator.Options{Seed: 1})
 	p.worlds = append(p.worlds, world)
-	p.lab = &tui.Bench{Session: session.New(world, app, 0), Uses: p.uses, First: p.first}
+	p.lab = &tui.Bench{Session: session.New(world, app, 0), Uses: p.uses, First: p.first, Slow: p.slow}
 	return p.lab, nil
 }
 
@@ -127,10 +131,7 @@ func (p *labour) opensTheLab() {
 	p.See("Run Lamp", "Simulation", "Lab: machines of a test")
 	p.frame("lab-1-choose")
 	p.Keys("l")
-	p.See("Do this in the lab?", "+ create everything", "LAB")
-	p.frame("lab-2-plan")
-	p.Keys("enter")
-	p.See("●10/10", "applied")
+	p.See("LAB", "●10/10", "applied")
 	if p.kept["run"] != "bench" {
 		p.t.Errorf("remembered: %v", p.kept)
 	}
@@ -310,7 +311,7 @@ func (p *labour) takesItDown() {
 		p.t.Errorf("the lab was %q", p.lab.Left)
 	}
 	p.Keys("f5", "f5") // the last chosen lab is the default
-	p.See("Do this in the lab?")
+	p.See("LAB", "●10/10")
 }
 
 // A plan that uses the host of the user always needs a confirmation with the default no, even if changes are applied
@@ -342,7 +343,7 @@ func TestLabThatCannot(t *testing.T) {
 	p.Keys("f5", "l")
 	p.See("the disk is full", "[1 Design]")
 	p.opens = nil
-	p.Keys("esc", "f5", "l", "enter")
+	p.Keys("esc", "f5", "l")
 	p.lab.Refuses = errors.New("no more machines")
 	p.Keys("f5")
 	p.See("no more machines")
@@ -359,18 +360,18 @@ var labScenes = []struct {
 	play func(p *labour)
 }{
 	{"choose", func(*labour) {}},
-	{"plan", func(p *labour) { p.Keys("l") }},
+	{"plan", func(p *labour) { p.Keys("l"); p.choose("/app2"); p.Keys("a", "enter") }},
 	{"waiting", func(p *labour) {
-		p.Keys("l", "enter")
+		p.Keys("l")
 		p.choose("/back/mysql")
 		p.Keys("t")
 		p.hear()
 		p.choose("/app1/tomcat/guestbook")
 		p.WaitRest()
 	}},
-	{"logs", func(p *labour) { p.Keys("l", "enter", "ctrl+k", "g") }},
-	{"inspector", func(p *labour) { p.Keys("l", "enter"); p.choose("/front/haproxy"); p.Keys("ctrl+k", "n") }},
-	{"down", func(p *labour) { p.Keys("l", "enter", "shift+f5") }},
+	{"logs", func(p *labour) { p.Keys("l", "ctrl+k", "g") }},
+	{"inspector", func(p *labour) { p.Keys("l"); p.choose("/front/haproxy"); p.Keys("ctrl+k", "n") }},
+	{"down", func(p *labour) { p.Keys("l", "shift+f5") }},
 }
 
 func TestLabScreens(t *testing.T) {

@@ -164,7 +164,17 @@ func runSlots(a arrangement, area cell.Rect, kind size) []slot {
 	}
 }
 
+// roomForPlan is the least number of lines in which a first plan for a cloud fits above other panes.
+const roomForPlan = 28
+
 func promoteSlots(a arrangement, area cell.Rect) []slot {
+	if area.H < roomForPlan {
+		only := slot{name: "promote", area: area, panes: []string{"promote", "topology", "timeline", "logs", "problems"}}
+		if !only.has(a.focus) {
+			only.panes = append(only.panes, a.focus)
+		}
+		return []slot{only}
+	}
 	top, bottom := split(area, a.size("planned", clamp(area.H/4, 4, 14), 3, area.H-6))
 	return []slot{
 		{name: "promote", area: top, panes: []string{"promote", "topology", "instances", "files", "editor", "inspector"}},

@@ -28,8 +28,12 @@ func (m *Model) renewPanes() {
 	if !some {
 		done = commands.New()
 	}
+	places := promote.New().WithSetup(m.cfg.Setup != nil)
 	m.panes = map[string]pane.Pane{}
-	for _, p := range []pane.Pane{files.New(), ed, m.picture, m.tree, inspector.New(), found, timeline.New(), rules.New(), logs.New(), promote.New(), done} {
+	for _, p := range []pane.Pane{
+		files.New(), ed, m.picture, m.tree, inspector.New(), found, timeline.New(), rules.New(), logs.New(),
+		places, done,
+	} {
 		m.panes[p.ID()] = p
 	}
 }

@@ -113,8 +113,8 @@ func (m *Model) connect(cfg Config) {
 	m.parts = []part{m.texts, m.edits, m.language, m.runs, m.lessons}
 	m.actions = []func() []pane.Action{
 		m.workActions, m.language.languageActions, m.screenActions, m.runs.runActions, m.runs.closeActions,
-		m.runs.reloadActions, m.runs.rolloutActions, m.runs.timeActions, m.lessons.learnActions, m.lessons.tourActions,
-		m.textActions, m.prefs.editorPreferenceActions, m.personalActions,
+		m.runs.environmentActions, m.runs.reloadActions, m.runs.rolloutActions, m.runs.timeActions,
+		m.lessons.learnActions, m.lessons.tourActions, m.textActions, m.prefs.editorPreferenceActions, m.personalActions,
 	}
 }
 

@@ -204,6 +204,10 @@ func (p *Plain) appendNews() {
 // ask prints a newly opened question. Text after the command answers it directly. A page closes after it was printed.
 func (p *Plain) ask() {
 	top := p.m.top()
+	if form, is := top.(*destinationForm); is && form.Waiting() { // it is printed once it has its content
+		p.asked = nil
+		return
+	}
 	if top == p.asked {
 		return
 	}

@@ -3,10 +3,13 @@ package tui
 import (
 	"context"
 	"errors"
+	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/pane/promote"
@@ -15,6 +18,8 @@ import (
 // consent is what the user has agreed to before a plan is computed. The zero value is nothing.
 type consent struct {
 	seen []string // the steps that the user accepted in Promote
+	// chosen is set if the user has just chosen a lab to run the application in, which accepts its first start.
+	chosen bool
 	// unrequested is set if Enter was pressed on a plan that the user had not asked for. The default answer is no.
 	unrequested bool
 	outdated    bool     // the plan replaces one that was accepted, but was out of date by then
@@ -83,10 +88,10 @@ func (rs *runs) proposeAgain(old live.Plan, restarted bool) {
 }
 
 // proposed shows a plan and executes it after confirmation. It executes the plan at once if the user has accepted the
-// same steps, and in a simulation. A plan that undeploys something or has untrusted steps
+// same steps, in a simulation, and for the first start of a lab. A plan that undeploys something or has untrusted steps
 // always needs a confirmation.
 func (rs *runs) proposed(p live.Plan, c consent, err error) {
-	agreed := slices.Equal(c.seen, p.Steps) || rs.sim != nil
+	agreed := rs.sim != nil || rs.isSeen(p, c.seen) || c.chosen && rs.isFirstStart(p)
 	switch {
 	case err != nil:
 		rs.failed("looking at the difference", err)
@@ -101,10 +106,32 @@ func (rs *runs) proposed(p live.Plan, c consent, err error) {
 	}
 }
 
+// isFirstStart reports whether a plan deploys to a lab in which nothing is deployed, and refuses nothing.
+func (rs *runs) isFirstStart(p live.Plan) bool {
+	refuses := func(line string) bool { return strings.HasPrefix(line, "!") || strings.HasPrefix(line, "refused: ") }
+	return rs.isEmpty() && !slices.ContainsFunc(p.Steps, refuses)
+}
+
+// isEmpty reports whether nothing is deployed in the run.
+func (rs *runs) isEmpty() bool {
+	deployed := func(s manager.Status) bool { return s.State != lifecycle.NotDeployed }
+	return rs.run == nil || !slices.ContainsFunc(rs.run.View().Statuses, deployed)
+}
+
+var clockTime = regexp.MustCompile(`\d{4}-\d\d-\d\d \d\d:\d\d`)
+
+// isSeen reports whether a plan has the lines that the user has seen. The end of an environment counts from its first
+// push, so that time moves while the user reads the first plan.
+func (rs *runs) isSeen(p live.Plan, seen []string) bool {
+	return slices.EqualFunc(seen, p.Steps, func(a, b string) bool {
+		return a == b || rs.isEmpty() && clockTime.ReplaceAllString(a, "") == clockTime.ReplaceAllString(b, "")
+	})
+}
+
 // confirmPlan shows a plan and executes it after confirmation. The default is no in an environment, and for a plan
 // that is unrequested. The plan says whether it needs the name of the environment.
 func (rs *runs) confirmPlan(p live.Plan, given consent) {
-	lines := p.Steps
+	lines := slices.Concat(p.Rehearsal, p.Steps)
 	if len(given.written) > 0 {
 		lines = slices.Concat([]string{"Saved, even if you cancel: " + strings.Join(given.written, ", "), ""}, lines)
 	}
@@ -116,14 +143,15 @@ func (rs *runs) confirmPlan(p live.Plan, given consent) {
 	}
 	if p.Doable == 0 {
 		closes := []pane.Action{act("plan.close", "esc", "Close", "", func() {})}
-		rs.do(pane.Choose{Title: "This cannot be changed while it runs", Lines: lines, Options: closes})
+		title := "This cannot be changed while it runs"
+		if slices.ContainsFunc(p.Steps, func(line string) bool { return strings.HasPrefix(line, api.Refusal) }) {
+			title = "This plan is refused: no step is done"
+		}
+		rs.do(pane.Choose{Title: title, Lines: lines, Options: closes})
 		return
 	}
 	c := pane.Confirm{Title: rs.planTitle(p), Lines: lines, Name: p.Confirm}
 	c.Yes = !p.Undeploys && !p.Untrusted && !given.unrequested && !rs.inEnvironment()
-	if p.Rehearsal != nil {
-		c.Lines = slices.Concat(c.Lines, []string{"", "Simulated before:"}, p.Rehearsal)
-	}
 	rs.confirm(c, func() { rs.accept(p, c.Name) })
 }
 

@@ -31,6 +31,8 @@ func (rs *runs) runPreflight() {
 	}
 	if ws, look := rs.ws, rs.cfg.Preflight; look != nil {
 		rs.panes["promote"].Update(promote.Look{})
+		rs.looks++
+		last := rs.looks
 		rs.later(func() tea.Msg {
 			found, err := look(context.Background(), ws.Dir())
 			for i, d := range found.Destinations {
@@ -39,7 +41,7 @@ func (rs *runs) runPreflight() {
 				}
 			}
 			return outcome(func() {
-				if rs.ws == ws {
+				if rs.ws == ws && rs.looks == last {
 					rs.panes["promote"].Update(promote.Looked{Preflight: found, Err: err})
 				}
 			})
@@ -174,6 +176,7 @@ func (rs *runs) showOpen() {
 func (rs *runs) showOpenPlan(p live.Plan, err error) {
 	d := rs.option.destination()
 	d.Steps, d.Remarks, d.Rehearsal = p.Steps, max(len(p.Steps)-p.Doable, 0), p.Rehearsal
+	d.Faults = p.Faults
 	if err != nil {
 		d.Off = properties.Message(err, rs.cfg.Language)
 	}

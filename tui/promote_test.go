@@ -33,7 +33,11 @@ func looks() live.Preflight {
 	}
 	return live.Preflight{
 		Destinations: []live.Destination{
-			{Lab: "bench", Title: "Processes of this host, simulated recipes", Needs: []api.Requirement{{Name: "this host", Found: "nothing else is needed"}}, Steps: steps, Rehearsal: []string{"about 17s; then 4 of 4 instances are started", "safe at 1 of 1 steps if network, agents or manager fail for a minute"}},
+			{
+				Lab: "bench", Title: "Processes of this host, simulated recipes",
+				Needs: []api.Requirement{{Name: "this host", Found: "nothing else is needed"}},
+				Steps: steps, Rehearsal: api.Rehearsal{Lasts: 17e9, New: true, Profiled: true}.Lines(),
+			},
 			{Lab: "containers", Title: "Containers of this host", Needs: []api.Requirement{engine}},
 		},
 		Targets: []api.Requirement{
@@ -264,7 +268,7 @@ func TestOutdatedPlanIsProposedAgain(t *testing.T) {
 // A plan without any possible step is translated, and keeps its reason apart from the step.
 func TestRefusedPlanInFrench(t *testing.T) {
 	p := sitInLabAt(t, sit(t, "lamp", 80, 24).dir, 80, 24, func(p *labour) { p.language = diag.French })
-	p.Keys("f5", "l", "enter")
+	p.Keys("f5", "l")
 	const descriptor = "descriptor/application.properties"
 	p.write(descriptor, strings.Replace(p.read(descriptor), "= Lamp", "= Shop", 1))
 	p.Keys("f5")
@@ -314,4 +318,24 @@ func TestPlanCountsOnlySteps(t *testing.T) {
 	p.countApps("2", "3")
 	p.Keys("r")
 	p.See("Plan: 2 steps", "! run on this host")
+}
+
+// The refusal of other ports and the notes about an open rollout are French.
+func TestNotesOfAnEnvironmentInFrench(t *testing.T) {
+	const undeploy = "roboconf do --at staging undeploy /front"
+	var m *tui.Model
+	d := drive(t, 200, 24, tui.Config{
+		Workspace: sit(t, "lamp", 80, 24).ws, Getenv: getenv(), Language: diag.French,
+		Preflight: func(context.Context, string) (live.Preflight, error) {
+			return live.Preflight{Destinations: []live.Destination{{Lab: "staging", Steps: []string{
+				"this replaces rollout 1, which is running",
+				api.Refusal + "the published ports of /front cannot change while it is deployed; " +
+					"to replace the machine, with its disk and address, run this in the folder of the application, " +
+					"then push again: " + undeploy,
+			}}}}, nil
+		},
+	}, &m)
+	d.Keys("ctrl+k", "3")
+	d.See("ceci remplace le déploiement 1, qui est en cours")
+	d.See("refusé : les ports publiés de /front", "undeploy /front")
 }

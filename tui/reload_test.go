@@ -46,7 +46,7 @@ func shopWithService(t *testing.T) string {
 // sitWithService starts a lab of shopWithService.
 func sitWithService(t *testing.T) *labour {
 	p := sitInLabAt(t, shopWithService(t), 160, 40)
-	p.Keys("f5", "l", "enter")
+	p.Keys("f5", "l")
 	p.See("LAB live reload", "●2/2")
 	return p
 }
@@ -270,7 +270,7 @@ func TestSimulationWithoutBroker(t *testing.T) {
 // The title and the reasons of a rollout are in French, and fit in 80 columns.
 func TestRolloutInFrench(t *testing.T) {
 	p := sitInLabAt(t, shopWithService(t), 80, 24, func(p *labour) { p.language = diag.French })
-	p.Keys("f5", "l", "enter")
+	p.Keys("f5", "l")
 	for english, french := range map[string]string{
 		"/vm/web is starting": "démarre", "/vm/web is drained": "importateurs", "/a takes /vm/web back": "reprend",
 		"/vm/web waits for Db": "attend Db", "/vm/web: start: exit 1": "de sortie 1", "the agent of /vm does not answer": "répond",

@@ -23,9 +23,8 @@ func (p *labour) failsToStart() {
 func TestAcceptedPlanIsNotAppliedYet(t *testing.T) {
 	for _, fails := range []bool{false, true} {
 		p := sitInLab(t, 80, 24)
+		p.slow = true
 		p.Keys("f5", "l")
-		p.lab.Slow = true
-		p.Keys("enter")
 		p.See("requested 1 step; 0 of 10 started")
 		if fails {
 			if err := p.lab.Session.Break(fault.Fail{Path: "/back/mysql", Op: lifecycle.Start, Times: 100}); err != nil {
@@ -46,7 +45,7 @@ func TestAcceptedPlanIsNotAppliedYet(t *testing.T) {
 // The status line reports when an operation fails or is refused, but not a failure from before.
 func TestFailedOperationIsReported(t *testing.T) {
 	p := sitInLab(t, 80, 24)
-	p.Keys("f5", "l", "enter")
+	p.Keys("f5", "l")
 	p.failsToStart()
 	p.choose("/back/mysql")
 	p.Keys("s")
@@ -90,8 +89,9 @@ func TestSavingForALabIsTold(t *testing.T) {
 	p.Keys("f5")
 	p.See("Choosing a lab saves your unsaved text.")
 	p.Keys("l")
-	p.See("Saved, even if you cancel: " + mainGraph)
-	p.Keys("enter")
+	if !strings.Contains(p.read(mainGraph), "# one") {
+		t.Error("the lab runs without the unsaved text")
+	}
 	p.goTo(mainGraph, "# one")
 	p.Type("# two ")
 	p.Keys("f5")

@@ -42,6 +42,7 @@ type runs struct {
 	reloadDue reloadCause // of the reload that begins as soon as it can
 	released  releaseKey  // when the releases were read
 	reloading *job        // the last reload
+	looks     int         // how often the destinations were asked for; only the last answer counts
 
 	deployedIn []Lab // where the application is known to be deployed
 }
@@ -76,6 +77,14 @@ func (rs *runs) carryOut(intent pane.Intent) bool {
 		rs.atDestination(i.Place, func() { rs.proposeBack(consent{}) })
 	case promote.Destroy:
 		rs.atDestination(i.Place, rs.destroy)
+	case promote.Edit:
+		rs.editEnvironment(string(i))
+	case promote.FetchPrices:
+		rs.fetchPrices(string(i))
+	case promote.Clean:
+		rs.offerCleanup(string(i), true)
+	case promote.Remove:
+		rs.removeEnvironment(string(i))
 	case promote.Resolve:
 		rs.resolveDrift(i)
 	default:
@@ -150,7 +159,7 @@ func (rs *runs) begin() {
 	for i, l := range rs.cfg.Labs {
 		c.Options = append(c.Options, act("run."+l.Name, l.Key, l.Title, rs.labOff(l), func() {
 			rs.prefs.keep("run", l.Name)
-			c := consent{written: rs.unsaved()}
+			c := consent{written: rs.unsaved(), chosen: true}
 			rs.texts.savedAll(func() { rs.inLab(l, func() { rs.propose(c) }) })
 		}))
 		if l.Name == usual {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -11,6 +12,7 @@ import (
 
 	"github.com/roboconf/workbench/editor/assist"
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/tui/overlay"
 	"github.com/roboconf/workbench/tui/pane"
@@ -209,6 +211,8 @@ func (tx *texts) rescanned(ws *workspace.Workspace, changes []workspace.Change, 
 	tx.refresh(ws.Snapshot())
 	if len(changes) > 0 {
 		tx.notify(pane.Disk{Changes: changes})
+	}
+	if slices.ContainsFunc(changes, func(c workspace.Change) bool { return !config.IsEnvironmental(c.File) }) {
 		tx.applySaved()
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/environment/setup"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/tui/live"
@@ -75,6 +76,8 @@ type Config struct {
 	// Preflight reports where the application of a folder can be deployed, which requirements are missing, and the
 	// plan. It changes nothing. Nil disables this.
 	Preflight func(ctx context.Context, dir string) (live.Preflight, error)
+	// Setup returns what adds and removes the environments of the application in a folder. Nil disables this.
+	Setup func(dir string) setup.Application
 	// Deployments returns where the application of a folder is deployed. It changes nothing. Nil disables this.
 	Deployments func(ctx context.Context, dir string) []Deployment
 	// Health reports the requirements of the workbench on this host. It changes nothing. Nil disables this.

@@ -172,6 +172,9 @@ func (m *Model) layer(top overlay.Overlay, msg tea.Msg) {
 
 func (m *Model) drop(l overlay.Overlay) {
 	m.runs.search.pageClosed(l)
+	if form, is := l.(*destinationForm); is {
+		form.cancel()
+	}
 	for i, other := range m.layers {
 		if other == l {
 			m.layers = append(m.layers[:i], m.layers[i+1:]...)

@@ -17,7 +17,7 @@ func TestWhatIfHasTheRulesOfTheLab(t *testing.T) {
 		t.Fatal(err)
 	}
 	p := sitInLabAt(t, dir, 120, 40)
-	p.Keys("f5", "l", "enter")
+	p.Keys("f5", "l")
 	p.See("●10/10")
 	p.lab.Do(manager.SetRule{Do: manager.Accept})
 	p.hear()

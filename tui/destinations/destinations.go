@@ -85,6 +85,9 @@ func addPlan(ctx context.Context, c *client.Client, to *live.Destination, machin
 		to.Off = err.Error()
 	}
 	to.Steps, to.Remarks = p.Lines, len(p.Lines)-p.Doable
+	if p.Blocked() != nil {
+		to.Remarks = len(p.Lines)
+	}
 	return p, err
 }
 
@@ -136,9 +139,9 @@ func (a Application) inEnvironment(ctx context.Context, e Environment) live.Dest
 	if !place.Ready() || place.Deployed != "" || place.Unknown != "" { // the plan is computed when it is opened
 		return place
 	}
-	if p, err := addPlan(ctx, c, &place, ""); err == nil {
+	if p, err := addPlan(ctx, c, &place, ""); err == nil && p.Blocked() == nil {
 		if r, err := client.Get(ctx, c, api.GetRehearsal, api.RehearsalQuery{Digest: p.Digest}); err == nil {
-			place.Rehearsal = r.Lines()
+			place.Rehearsal, place.Faults = r.Lines(), r.FaultLines()
 		}
 	}
 	return place

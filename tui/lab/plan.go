@@ -52,9 +52,9 @@ func (r *Run) propose(ctx context.Context, back bool) (live.Plan, error) {
 		return live.Plan{}, err
 	}
 	plan := r.planOf(p, planQuery(back))
-	if r.status.Environment != "" && !p.Empty && !back {
+	if r.status.Environment != "" && !p.Empty && !back && p.Blocked() == nil {
 		if rehearsal, err := client.Get(ctx, r.c, api.GetRehearsal, api.RehearsalQuery{Digest: p.Digest}); err == nil {
-			plan.Rehearsal = rehearsal.Lines()
+			plan.Rehearsal, plan.Faults = rehearsal.Lines(), rehearsal.FaultLines()
 		}
 	}
 	return plan, nil
@@ -71,6 +71,10 @@ func (r *Run) planOf(p api.Plan, q api.PlanQuery) live.Plan {
 	plan := live.Plan{
 		Steps: p.Lines, Doable: p.Doable, Undeploys: p.Destroys > 0, Untrusted: len(p.Untrusted) > 0, Back: q.Back,
 		Confirm: p.Confirm, Own: proposal{p, q},
+	}
+	if p.Blocked() != nil { // the manager would do none of the steps
+		plan.Doable = 0
+		return plan
 	}
 	if first := firstStep(p); first != "" {
 		plan.Steps, plan.Doable = slices.Concat([]string{first}, p.Lines), p.Doable+1
@@ -110,7 +114,7 @@ func (r *Run) Accept(accepted live.Plan) live.Work {
 		if accepted.Untrusted {
 			q.Trust = p.HostUses
 		}
-		progress("doing " + accepted.Steps[0])
+		progress("doing " + accepted.Steps[max(0, slices.IndexFunc(accepted.Steps, api.IsStep))])
 		revision, err := r.c.Apply(ctx, q, progress)
 		if errors.Is(err, api.ErrOtherPlan) {
 			return live.ErrOtherPlan

@@ -68,3 +68,12 @@ func TestManagerGetsNothingBeforeItsPlan(t *testing.T) {
 		}
 	}
 }
+
+// A plan that the manager refuses has no step to accept, and restarts no manager.
+func TestRefusedPlanHasNoStep(t *testing.T) {
+	p := api.Plan{Lines: []string{api.Refusal + "no", "1  stop /vm/server"}, Doable: 1, Blockers: []string{"no"}}
+	p.Retargeted = true
+	if plan := new(Run).planOf(p, api.PlanQuery{}); plan.Doable != 0 || plan.Restart != nil || len(plan.Steps) != 2 {
+		t.Errorf("%+v", plan)
+	}
+}

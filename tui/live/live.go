@@ -92,6 +92,7 @@ func (u Unclean) Error() string { return strings.Join(u, "\n") }
 type Plan struct {
 	Steps     []string // in order, with the reasons
 	Rehearsal []string // what a simulation says of them; nil if there was none
+	Faults    []string // what it says of faults during them
 	// Doable is how many steps can be applied; the others explain why not.
 	Doable int
 	// Undeploys reports that the plan undeploys or restarts something that is running.
@@ -220,4 +221,12 @@ func (v *View) MachineOf(path string) string {
 		}
 	}
 	return best
+}
+
+// Waiting returns what the machines of an environment wait for, and which of them cost money.
+func (v *View) Waiting() (w api.Waiting) {
+	for _, s := range v.Statuses {
+		w.Add(s.Path, v.Machines[s.Path].Progress, v.Machines[s.Path].Billed)
+	}
+	return w
 }

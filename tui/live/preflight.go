@@ -1,6 +1,10 @@
 package live
 
-import "github.com/roboconf/workbench/runtime/api"
+import (
+	"slices"
+
+	"github.com/roboconf/workbench/runtime/api"
+)
 
 // Destination is a place where an application can be deployed, with its requirements and the plan.
 type Destination struct {
@@ -12,6 +16,7 @@ type Destination struct {
 	Steps       []string // in order, with the reasons; empty if everything is up to date
 	Remarks     int      // how many lines of Steps are no steps, such as those marked "!"
 	Rehearsal   []string // what a simulation says of the steps
+	Faults      []string // what it says of faults during them
 	Deployed    string   // description of an existing deployment; "" for none
 	Off         string   // why the steps are unknown
 	// Invalid is the error of Off if the files of an environment are wrong. Its findings have a translation.
@@ -28,6 +33,11 @@ func (p Destination) Ready() bool {
 		}
 	}
 	return p.Off == ""
+}
+
+// Unchecked reports whether it is only not ready because some requirements were not checked.
+func (p Destination) Unchecked() bool {
+	return !p.Ready() && p.Off == "" && !slices.ContainsFunc(p.Needs, api.Requirement.Failed)
 }
 
 // Preflight lists where an application can be deployed. It creates nothing.

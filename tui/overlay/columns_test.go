@@ -10,10 +10,10 @@ import (
 )
 
 var planLines = []string{
-	"1 [-]  change graph                    Db: exports",
-	"2 [1]  change recipes of Db            files changed",
-	"3 [2]  update files /vm/db             scripts/start.sh changed: used by its restart",
-	"4 [2]  restart /vm/db with new values  the value of Db.port changed",
+	"1           change graph                    Db: exports",
+	"2  after 1  change recipes of Db            files changed",
+	"3  after 2  update files /vm/db             scripts/start.sh changed: used by its restart",
+	"4  after 2  restart /vm/db with new values  the value of Db.port changed",
 }
 
 // The reasons of a plan start in one column, also if they are wrapped or translated.
@@ -22,7 +22,7 @@ func TestPlanKeepsItsColumns(t *testing.T) {
 		book    *i18n.Book
 		reasons []string
 	}{
-		{nil, []string{"Db: exports", "files changed", "scripts/start.sh", "its restart", "the value"}},
+		{nil, []string{"Db: exports", "files changed", "scripts/start.sh", "by its restart", "the value"}},
 		{i18n.French(), []string{"Db : exports", "des fichiers ont", "modification de", "la valeur"}},
 	} {
 		d := NewChoice(pane.Choose{Title: "Plan", Lines: planLines})
@@ -35,7 +35,7 @@ func TestPlanKeepsItsColumns(t *testing.T) {
 			}
 			columns[cell.Width(before[strings.LastIndexByte(before, '\n')+1:])] = true
 		}
-		if len(columns) != 1 || !strings.Contains(shown, "3 [2]  ") {
+		if len(columns) != 1 || !strings.Contains(shown, "3  "+tt.book.Say("after 2")+"  ") {
 			t.Errorf("the columns are not aligned:\n%s", shown)
 		}
 	}

@@ -90,10 +90,15 @@ func (p *Pane) machine(s manager.Status) {
 		p.fact("version", version, theme.Text)
 	}
 	m := p.view.Machines[path]
-	for _, f := range [][2]string{{"runs as", m.Kind}, {"image", m.Image}, {"memory", size(m.Memory)}} {
+	for _, f := range [][2]string{
+		{"public", m.PublicAddress}, {"runs as", m.Kind}, {"image", m.Image}, {"memory", size(m.Memory)},
+	} {
 		if f[1] != "" {
 			p.fact(f[0], f[1], theme.Text)
 		}
+	}
+	for _, endpoint := range m.Endpoints {
+		p.fact("published", endpoint, theme.Link)
 	}
 	for _, address := range p.view.Served(s.Path) {
 		p.fact("serves", address, theme.Link)

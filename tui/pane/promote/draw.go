@@ -7,6 +7,7 @@ import (
 
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/explain"
+	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/message"
 	"github.com/roboconf/workbench/tui/cell"
@@ -34,11 +35,11 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	case !p.looked:
 		widget.Empty(g, t, "The destinations are not listed yet.", "Press r to list them.")
 		return
-	case len(p.found.Destinations) == 0:
+	case len(p.found.Destinations) == 0 && !p.setup:
 		widget.Empty(g, t, "No destination is available.", "Press F5 to run a simulation.")
 		return
 	}
-	p.below, p.drawn = nil, true
+	p.drawn = true
 	if w >= 90 {
 		left := min(w*2/5, 64)
 		p.drawPlaces(g.Sub(cell.Rect{W: left, H: h}), f, false)
@@ -48,12 +49,6 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	}
 	upper := min(p.drawPlaces(g.Sub(cell.Rect{W: w, H: h}), f, true), max(h-4, h/2))
 	g.Fill(cell.Rect{Y: upper, W: w, H: h - upper}, " ", t.Style(theme.Text))
-	if at, _ := p.place(); at.Rehearsal != nil {
-		p.below = []string{t.Say("Simulated before:")}
-		for _, line := range at.Rehearsal {
-			p.below = append(p.below, cell.Wrap(t.Say(line), w-4)...)
-		}
-	}
 	p.drawSteps(g.Sub(cell.Rect{Y: upper, W: w, H: h - upper}), t)
 }
 
@@ -70,15 +65,28 @@ func (p *Pane) drawPlaces(g *cell.Grid, f pane.Frame, brief bool) int {
 	for i, at := range p.all {
 		y := firstPlace + i
 		x := sign(g, t, 1, y, at.Ready())
-		if at.Unknown != "" && at.Ready() || p.silent() && placeOf(at) == placeOf(p.open.Destination) {
+		if at.Unchecked() || at.Unknown != "" && at.Ready() ||
+			p.silent() && placeOf(at) == placeOf(p.open.Destination) {
 			g.Put(1, y, "?", t.Style(theme.Warning))
 		}
-		g.Put(x, y, cell.Cut(t.Say(at.Title), w-x-1, t.Glyphs().Ellipsis), t.Style(theme.Text))
+		end := w - 1
+		if mark := t.Say("deployed"); at.Environment != "" && p.isDeployed(at) { // it may cost money
+			end -= cell.Width(mark) + 1
+			g.Put(end+1, y, mark, t.Style(theme.Good))
+		}
+		g.Put(x, y, cell.Cut(t.Say(at.Title), end-x, t.Glyphs().Ellipsis), t.Style(theme.Text))
 		if i == p.list.At {
 			widget.Row(g, y, t, f.Focused)
 		}
 	}
 	y := firstPlace + len(p.all)
+	if p.setup {
+		g.Put(1, y, cell.Cut("+ "+t.Say(addTitle), w-2, t.Glyphs().Ellipsis), t.Style(theme.Link))
+		if p.atAdd() {
+			widget.Row(g, y, t, f.Focused)
+		}
+		y++
+	}
 	if p.found.Err != nil {
 		y = paragraph(g, t, 1, y, p.listError(), theme.Warning)
 	}
@@ -99,14 +107,15 @@ func (p *Pane) drawPlaces(g *cell.Grid, f pane.Frame, brief bool) int {
 	if p.unsaved {
 		y = paragraph(g, t, 1, y, "Unsaved text is not in the plan.", theme.Warning)
 	}
-	if at.Rehearsal != nil && !brief {
-		g.Put(1, y+1, t.Say("Simulated before:"), t.Style(theme.Strong))
-		y += 2
-		for _, line := range at.Rehearsal {
-			y = paragraph(g, t, 3, y, line, theme.Text)
-		}
-	}
 	return drawNeeds(g, t, y, "Targets of the project", p.found.Targets, brief)
+}
+
+// isDeployed reports whether a destination has a deployment. For the open one, that is whether it has a machine.
+func (p *Pane) isDeployed(at live.Destination) bool {
+	if p.open == nil || p.view == nil || placeOf(at) != placeOf(p.open.Destination) {
+		return at.Deployed != ""
+	}
+	return slices.ContainsFunc(p.view.Statuses, func(s manager.Status) bool { return s.State != lifecycle.NotDeployed })
 }
 
 // drawOpen draws what is known of the open deployment, and returns the next free line.
@@ -162,8 +171,11 @@ func drawNeeds(g *cell.Grid, t *theme.Theme, y int, title string, needs []api.Re
 	y++
 	for _, n := range needs {
 		x := sign(g, t, 1, y, n.Fine())
+		if n.Problem == api.NotChecked {
+			g.Put(1, y, "?", t.Style(theme.Warning))
+		}
 		y = paragraph(g, t, x, y, t.Say(n.Name)+t.Colon()+t.Say(pane.First(n.Problem, n.Found)), theme.Text)
-		if !n.Fine() {
+		if n.Failed() {
 			y = paragraph(g, t, x, y, n.Fix, theme.Link)
 		}
 	}
@@ -182,6 +194,11 @@ func paragraph(g *cell.Grid, t *theme.Theme, x, y int, text string, role theme.R
 
 // drawSteps draws the planned steps, or their progress.
 func (p *Pane) drawSteps(g *cell.Grid, t *theme.Theme) {
+	if p.atAdd() {
+		p.drawAdd(g, t)
+		return
+	}
+	g = p.drawOutlook(g, t)
 	w, h := g.Size()
 	steps, lines := p.steps(), p.wrapped(t, w-2)
 	p.room, p.rows = max(h-2, 0), len(lines)
@@ -195,8 +212,12 @@ func (p *Pane) drawSteps(g *cell.Grid, t *theme.Theme) {
 		switch {
 		case p.atOpen() && (!p.open.Planned || at.Off != "" || p.silent()):
 			text = "Press Enter to compare the deployment with the files."
+		case p.looking && !p.atOpen():
+			text = "Computing the plan..."
 		case mayExist(at) && at.Off == "":
 			text = "Press Enter to open the deployment and compare it with the files."
+		case at.Unchecked():
+			text = "Press Enter to check it and see its plan."
 		case !at.Ready():
 			text = "Fix the missing requirements, then press r."
 		case p.unsaved:
@@ -218,12 +239,15 @@ func (p *Pane) drawSteps(g *cell.Grid, t *theme.Theme) {
 		foot += "  r: refresh"
 	default:
 		foot += "  Enter: deploy, r: refresh"
+		if at.Faults != nil {
+			foot += "  f: faults"
+		}
 	}
 	g.Put(1, h-1, cell.Cut(t.Say(strings.TrimLeft(foot, " ")), w-2, t.Glyphs().Ellipsis), t.Style(theme.Link))
 }
 
-// wrapped returns the translated lines of the list of steps. A step is cut when it is drawn. A refusal is wrapped
-// instead, because its remedy is at its end.
+// wrapped returns the translated lines of the list of steps. A step is cut when it is drawn. Other lines are wrapped
+// instead, because a remedy is at their end.
 func (p *Pane) wrapped(t *theme.Theme, w int) (rows []string) {
 	const indent = "  "
 	if p.executing() {
@@ -231,8 +255,7 @@ func (p *Pane) wrapped(t *theme.Theme, w int) (rows []string) {
 	}
 	for _, line := range p.lines() {
 		said := t.Say(line)
-		refusal := strings.HasPrefix(line, "! [-]") || strings.HasPrefix(line, "refused: ")
-		if !refusal || cell.Width(said) <= w {
+		if api.IsStep(line) || cell.Width(said) <= w {
 			rows = append(rows, said)
 			continue
 		}
@@ -334,7 +357,7 @@ func (p *Pane) drawStep(g *cell.Grid, t *theme.Theme, y int, step string) {
 	w, _ := g.Size()
 	x := 1
 	if p.executing() {
-		if s, ok := p.view.Status(pathIn(step)); ok {
+		if s, ok := p.statusOf(step); ok {
 			look := pane.LookAt(t, s)
 			g.Put(x, y, look.Glyph, t.Style(look.Role))
 		}

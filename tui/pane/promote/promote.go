@@ -8,6 +8,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"github.com/roboconf/workbench/model/check"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/widget"
@@ -67,13 +68,14 @@ type Pane struct {
 	top     int         // the first visible step
 	room    int         // number of visible steps in the last frame
 	rows    int         // number of lines of all steps in the last frame
-	below   []string    // what was simulated before, as lines below the steps; nil when it is beside them
+	faults  bool        // the plan also says what a fault during it would do
 	view    *live.View
 	doing   []string // the steps being executed; nil before
 	invalid bool     // the project has errors, so it cannot run
 	drifted Drifted
 
 	releases Released
+	setup    bool // see WithSetup
 
 	requested bool     // see Requested
 	unsaved   bool     // some text is not saved, so it is in no plan
@@ -111,6 +113,8 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 		p.open, p.doing, p.drifted, p.requested = nil, nil, Drifted{}, false
 		p.releases = nil
 		p.merge()
+	case Added:
+		p.added(string(msg))
 	case Released:
 		p.releases = msg
 	case Drifted:
@@ -147,6 +151,7 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 // merge lists the destinations again, and keeps the selection.
 func (p *Pane) merge() {
 	chosen, some := p.place()
+	adding := p.atAdd()
 	p.all, p.top, p.drawn = slices.Clone(p.found.Destinations), 0, false
 	if p.open != nil {
 		open := p.open.Destination
@@ -157,8 +162,14 @@ func (p *Pane) merge() {
 			p.all = append(p.all, open)
 		}
 	}
-	if p.list.Resize(len(p.all)); some {
+	rows := len(p.all)
+	if p.setup {
+		rows++
+	}
+	if p.list.Resize(rows); some {
 		p.choose(placeOf(chosen))
+	} else if adding {
+		p.list.Select(len(p.all))
 	}
 }
 
@@ -207,12 +218,28 @@ func (p *Pane) steps() []string {
 	return at.Steps
 }
 
-// lines returns what the list of steps shows.
+// lines returns what the list of steps shows: first what users will notice; while a plan is executed, only its steps.
 func (p *Pane) lines() []string {
 	if p.executing() {
-		return p.doing
+		return slices.DeleteFunc(slices.Clone(p.doing), func(line string) bool { return !api.IsStep(line) })
 	}
-	return slices.Concat(p.steps(), p.below)
+	at, _ := p.place()
+	if !p.faults {
+		at.Faults = nil
+	}
+	return slices.Concat(at.Faults, at.Rehearsal, at.Steps)
+}
+
+// faultsAction shows or hides what a fault during the plan would do.
+func (p *Pane) faultsAction() pane.Action {
+	off := ""
+	if at, _ := p.place(); at.Faults == nil || p.executing() {
+		off = "no plan of an environment is shown"
+	}
+	return pane.Action{ID: "promote.faults", Key: "f", Title: "Faults", Off: off, Do: func() []pane.Intent {
+		p.faults, p.top = !p.faults, 0
+		return nil
+	}}
 }
 
 // Actions returns the actions for the selected destination.
@@ -233,7 +260,6 @@ func (p *Pane) Actions() []pane.Action {
 		seen = nil
 	}
 	closed, absent = cmp.Or(p.busy, closed), cmp.Or(p.busy, absent)
-	do := func(i pane.Intent) func() []pane.Intent { return func() []pane.Intent { return []pane.Intent{i} } }
 	deploy := do(Go{placeOf(at), seen, !p.requested})
 	refresh := func() []pane.Intent {
 		p.requested = true
@@ -242,16 +268,21 @@ func (p *Pane) Actions() []pane.Action {
 	scroll := func(pages int) func() []pane.Intent {
 		return func() []pane.Intent { return p.scroll(pages * max(p.room-1, 1)) }
 	}
-	return []pane.Action{
-		{ID: "promote.go", Key: "enter", Title: "Deploy", Off: p.deployOff(), Do: deploy},
+	enter := pane.Action{ID: "promote.go", Key: "enter", Title: "Deploy", Off: p.deployOff(), Do: deploy}
+	if p.atAdd() {
+		enter.Title, enter.Off, enter.Do = addTitle, p.busy, do(pane.Act{ID: AddID})
+	}
+	return append([]pane.Action{
+		enter,
 		{ID: "promote.look", Key: "r", Title: "Refresh", Off: p.busy, Do: refresh},
 		{ID: "promote.back", Key: "b", Title: "Roll back", Off: absent, Do: do(Back{placeOf(at)})},
 		{ID: "promote.close", Key: "c", Title: "Close", Off: closed, Do: do(pane.Act{ID: "run.close"})},
 		{ID: "promote.destroy", Key: "x", Title: "Destroy", Off: absent, Do: do(Destroy{placeOf(at)})},
 		p.driftAction(),
+		p.faultsAction(),
 		{ID: "promote.more", Key: "pgdown", Title: "Next steps", Off: more, Do: scroll(1)},
 		{ID: "promote.less", Key: "pgup", Title: "Previous steps", Off: more, Do: scroll(-1)},
-	}
+	}, p.environmentActions()...)
 }
 
 // mayExist reports whether a destination has a deployment, or may have one.
@@ -274,6 +305,8 @@ func (p *Pane) deployOff() string {
 		return "the check is still running"
 	case !some:
 		return "there is no destination"
+	case at.Unchecked(): // it is checked when it is opened, and its plan needs a confirmation
+		return ""
 	case !at.Ready() && (!mayExist(at) || at.Off != ""): // a deployment can be opened while a host does not answer
 		return "some requirements are missing"
 	case len(at.Steps) == 0 && !mayExist(at):

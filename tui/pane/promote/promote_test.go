@@ -106,7 +106,7 @@ func TestProgressEnds(t *testing.T) {
 func TestRefusedPlan(t *testing.T) {
 	p := New()
 	p.Update(Opened{Planned: true, Destination: live.Destination{Title: "lab", Remarks: 1, Steps: []string{
-		"! [-]  cannot change the name to shop  the name of an application cannot change, it is lamp; " +
+		"!  cannot change the name to shop  the name of an application cannot change, it is lamp; " +
 			"create the application again from its files",
 	}}})
 	g := cell.New(80, 10)

@@ -201,6 +201,6 @@ func (t *Terminal) End(ctx context.Context) error {
 		return err
 	case <-ctx.Done():
 		_ = t.cmd.Process.Kill()
-		return errors.Join(fmt.Errorf("it does not end: %w", ctx.Err()), <-ended)
+		return errors.Join(fmt.Errorf("it does not end: %w, the screen is:\n%s", ctx.Err(), t.Text()), <-ended)
 	}
 }

@@ -1,0 +1,246 @@
+package tui
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"strings"
+
+	tea "charm.land/bubbletea/v2"
+
+	"github.com/roboconf/workbench/model/properties"
+	"github.com/roboconf/workbench/runtime/environment/setup"
+	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/tui/overlay"
+	"github.com/roboconf/workbench/tui/pane"
+	"github.com/roboconf/workbench/tui/pane/promote"
+	"github.com/roboconf/workbench/tui/sanitize"
+)
+
+// environmentActions returns the action that adds an environment. Its title has the words that users search for.
+func (rs *runs) environmentActions() []pane.Action {
+	off := rs.jobs.busy()
+	if rs.cfg.Setup == nil {
+		off = promote.NoSetup
+	}
+	const title = "Add a destination: an environment to push to, in a cloud or on hosts"
+	return []pane.Action{act(promote.AddID, "", title, off, rs.chooseKind)}
+}
+
+func (rs *runs) chooseKind() {
+	c := pane.Choose{Title: "Add a destination", Lines: []string{"Where do its machines come from?"}}
+	for _, k := range setup.Kinds() {
+		title := k.Title.In(rs.cfg.Language)
+		c.Options = append(c.Options, act("destination."+k.Name, k.Name[:1], title, "", func() { rs.fillIn(k) }))
+	}
+	rs.do(c)
+}
+
+// destinationForm asks for a new environment.
+type destinationForm struct {
+	*overlay.Form
+	rs      *runs
+	app     setup.Application
+	draft   setup.Draft
+	answers target.Answers
+	cancel  context.CancelFunc // ends the last request to the provider
+}
+
+// fillIn opens the form for an environment of a kind.
+func (rs *runs) fillIn(k setup.Kind) {
+	f := &destinationForm{rs: rs, app: rs.cfg.Setup(rs.ws.Dir()), draft: setup.Draft{Kind: k}}
+	f.Form = overlay.NewForm(k.Title.In(rs.cfg.Language), "Add it and show the plan", "Reading the defaults...",
+		overlay.FormActions{Retry: f.propose, Accept: f.write, Change: func(id, value string) {
+			f.answers[target.Topic(id)] = value
+			f.propose()
+		}})
+	f.answers, f.cancel = target.Answers{}, func() {}
+	rs.push(f)
+	f.propose()
+}
+
+// propose computes the draft for the answers, outside of the loop. It replaces an earlier request.
+func (f *destinationForm) propose() {
+	f.cancel()
+	ctx, cancel := context.WithCancel(context.Background())
+	last, answers := f.draft, maps.Clone(f.answers)
+	f.cancel = cancel
+	f.rs.later(func() tea.Msg {
+		d := f.app.Propose(ctx, last, answers)
+		return outcome(func() {
+			if ctx.Err() == nil {
+				f.draft = d
+				f.Show(f.content())
+			}
+		})
+	})
+}
+
+// content returns the draft for the form. The texts of the provider lose their escape sequences.
+func (f *destinationForm) content() (c overlay.FormContent) {
+	for _, field := range f.draft.Fields {
+		value, detail := field.Shown()
+		row := overlay.Field{
+			ID: string(field.Topic), Label: field.Label, Hint: field.Hint,
+			Value: oneLine(value), Detail: oneLine(detail), Secret: field.Topic == target.TopicPassword,
+		}
+		for _, choice := range field.Choices {
+			value, detail := oneLine(choice.Value), oneLine(choice.Detail)
+			row.Choices = append(row.Choices, overlay.Choice{Value: value, Detail: detail})
+		}
+		c.Fields = append(c.Fields, row)
+	}
+	for _, line := range f.draft.Summary {
+		c.Lines = append(c.Lines, sanitize.Plain(line))
+	}
+	if err := f.draft.Err; err != nil {
+		c.Failed, c.Lines = true, []string{f.rs.look.SayWhole(sanitize.Plain(err.Error()))}
+	}
+	if m, is := errors.AsType[*setup.Mistake](f.draft.Err); is {
+		c.Wrong, c.Empty = string(m.Topic), m.Missing && m.Err == nil
+	}
+	return c
+}
+
+func oneLine(text string) string { return strings.ReplaceAll(sanitize.Plain(text), "\n", " ") }
+
+// write writes the files, then shows the plan for the new destination.
+func (f *destinationForm) write() {
+	rs, draft, name := f.rs, f.draft, f.draft.Value(setup.TopicName)
+	command := []string{"env", "add", name, rs.ws.Dir(), "--on", draft.Kind.Name}
+	for _, field := range draft.Fields {
+		if f.answers[field.Topic] != "" && field.Topic != setup.TopicName && field.Topic != target.TopicPassword {
+			command = append(command, "--"+string(field.Topic), field.Value)
+		}
+	}
+	write := func(context.Context) (setup.Changes, error) { return f.app.Write(draft) }
+	rs.changeFiles("adding "+name, write, func() {
+		rs.ran("added the destination "+name, command...)
+		rs.showPromote()
+		rs.panes["promote"].Update(promote.Added(name))
+		rs.message = pane.Tell{Text: "added " + name + "; e opens its files"}
+	})
+}
+
+// changeFiles changes the files of environments outside of the loop, and reads the folder again. It shows the notes of
+// the change.
+func (rs *runs) changeFiles(
+	what string, change func(context.Context) (setup.Changes, error), then func(),
+) {
+	ws := rs.ws
+	var c setup.Changes
+	rs.jobs.work(what, func(ctx context.Context, _ func(string)) (err error) {
+		c, err = change(ctx)
+		return err
+	}, func(err error) {
+		rs.later(func() tea.Msg {
+			_, changed, unread := ws.Rescan()
+			return outcome(func() {
+				if rs.texts.rescanned(ws, changed, unread); rs.ws != ws {
+					return
+				}
+				if err != nil {
+					rs.failed(what, errors.New(sanitize.Plain(properties.Message(err, rs.cfg.Language))))
+					return
+				}
+				if then(); c.Notes != nil {
+					rs.do(pane.Read{Title: "Done: " + what, Text: sanitize.Plain(strings.Join(c.Notes, "\n"))})
+				}
+			})
+		})
+	})
+}
+
+// editEnvironment lets the user open one of the files of an environment.
+func (rs *runs) editEnvironment(name string) {
+	app := rs.cfg.Setup(rs.ws.Dir())
+	rs.later(func() tea.Msg {
+		files := app.Files(name)
+		return outcome(func() {
+			c := pane.Choose{Title: "The files of " + name, Lines: []string{"After you save, ^K 3 shows the plan."}}
+			for _, file := range files {
+				c.Options = append(c.Options, act("destination.file", "", file, "", func() {
+					rs.lens(Design, "editor")
+					rs.do(pane.Open{File: file})
+				}))
+			}
+			rs.do(c)
+		})
+	})
+}
+
+// fetchPrices fetches the prices for an environment again.
+func (rs *runs) fetchPrices(name string) {
+	app := rs.cfg.Setup(rs.ws.Dir())
+	fetch := func(ctx context.Context) (setup.Changes, error) { return app.FetchPrices(ctx, name) }
+	rs.askToSave(func() {
+		rs.changeFiles("fetching the prices for "+name, fetch, func() {
+			rs.ran("fetched the prices for "+name, "env", "prices", name, app.Dir)
+			rs.lookAgain()
+		})
+	})
+}
+
+// removeEnvironment deletes the files of an environment after a confirmation.
+func (rs *runs) removeEnvironment(name string) {
+	app := rs.cfg.Setup(rs.ws.Dir())
+	remove := func(ctx context.Context) (setup.Changes, error) { return app.Remove(ctx, name) }
+	lines := []string{"Its file is deleted, and its target unless another destination uses it."}
+	rs.confirm(pane.Confirm{Title: "Remove the destination " + name + "?", Lines: lines}, func() {
+		rs.changeFiles("removing "+name, remove, func() {
+			rs.ran("removed the destination "+name, "env", "remove", name, app.Dir)
+			rs.lookAgain()
+			rs.message = pane.Tell{Text: "removed the destination " + name}
+		})
+	})
+}
+
+// offerCleanup looks for the volumes that an environment has kept, and offers to remove them. Unless the user has asked
+// for that, it says nothing if there are none.
+func (rs *runs) offerCleanup(name string, asked bool) {
+	if rs.cfg.Setup == nil {
+		return
+	}
+	ws, app := rs.ws, rs.cfg.Setup(rs.ws.Dir())
+	if asked {
+		rs.message = pane.Tell{Text: "looking for what is left in " + name}
+	}
+	rs.later(func() tea.Msg {
+		left, err := app.Leftovers(context.Background(), name)
+		return outcome(func() {
+			switch {
+			case rs.ws != ws:
+			case len(left) > 0 && asked && rs.top() == nil:
+				rs.confirmCleanup(app, name, left)
+			case len(left) > 0: // a dialog that nobody asked for would take keys
+				text := "volumes or other things are left in " + name + "; ^K 3, then v removes them"
+				rs.message = pane.Tell{Text: text}
+			case err != nil && asked:
+				rs.failed("looking for what is left in "+name, err)
+			case asked:
+				rs.message = pane.Tell{Text: "nothing is left in " + name}
+			}
+		})
+	})
+}
+
+func (rs *runs) confirmCleanup(app setup.Application, name string, left []setup.Leftover) {
+	c := pane.Confirm{Title: "Remove what is left in " + name + "?", Name: name}
+	c.Lines = []string{"This is removed, with its data:"}
+	for _, l := range left {
+		c.Lines = append(c.Lines, "  "+oneLine(l.ID+"  "+l.Path))
+	}
+	rs.message = pane.Tell{}
+	rs.confirm(c, func() {
+		what := "cleaning " + name
+		clean := func(ctx context.Context, _ func(string)) error { return app.Clean(ctx, name, left) }
+		rs.jobs.work(what, clean, func(err error) {
+			if err != nil {
+				rs.failed(what, err)
+				return
+			}
+			rs.lookAgain()
+			rs.message = pane.Tell{Text: "nothing is left in " + name}
+		})
+	})
+}

@@ -1,0 +1,196 @@
+package tui_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/roboconf/workbench/internal/golden"
+	"github.com/roboconf/workbench/model/diag"
+	envfile "github.com/roboconf/workbench/runtime/environment"
+	"github.com/roboconf/workbench/runtime/environment/setup"
+	"github.com/roboconf/workbench/runtime/environment/setup/setuptest"
+	"github.com/roboconf/workbench/tui/live"
+)
+
+const stagingTarget = ".roboconf/targets/staging.properties"
+
+// withCloud opens the lamp without any environment. Promote lists the lab, then the environments of the files.
+func withCloud(t *testing.T, w, h int, lang diag.Language) (*labour, *setuptest.Cloud) {
+	t.Helper()
+	dir, cloud := filepath.Join(t.TempDir(), "lamp"), setuptest.New()
+	copySample(t, "lamp", dir)
+	p := sitInLabAt(t, dir, w, h, func(p *labour) {
+		p.language = lang
+		p.setup = func(dir string) setup.Application { return cloud.Application(dir, lang) }
+	})
+	p.foresees = func(context.Context, string) (live.Preflight, error) {
+		steps := []string{"+ create everything  new"}
+		list := []live.Destination{{Lab: "bench", Title: "Containers of this host", Steps: steps}}
+		for _, name := range envfile.List(dir) {
+			d := live.Destination{Lab: name, Environment: name, Title: name, Steps: steps}
+			if _, d.Invalid = envfile.Read(dir, name); d.Invalid != nil {
+				d.Off, d.Steps = d.Invalid.Error(), nil
+			}
+			list = append(list, d)
+		}
+		return live.Preflight{Destinations: list}, nil
+	}
+	return p, cloud
+}
+
+func TestAddADestinationAndDeploy(t *testing.T) {
+	for name, lang := range map[string]diag.Language{"en": diag.English, "fr": diag.French} {
+		p, _ := withCloud(t, 80, 24, lang)
+		keep := func(screen string) {
+			golden.Equal(t, fmt.Sprintf("screens/destination-%s-%s.txt", screen, name), []byte(p.Screen()))
+		}
+		p.Keys("f5", "l")
+		lab, reloads := p.lab, p.lab.Reloads
+		p.Keys("ctrl+k", "3", "end")
+		keep("row")
+		p.Keys("enter", "e")
+		keep("form")
+		p.Keys("enter")
+		if lab.Reloads > reloads {
+			t.Error("the files of an environment have reloaded the lab")
+		}
+		p.Keys("enter")
+		p.See("STAGING", "●10/10")
+		if lab.Left != "left" {
+			t.Errorf("the lab was %q", lab.Left)
+		}
+	}
+}
+
+func TestAddADestinationIsFound(t *testing.T) {
+	p, _ := withCloud(t, 80, 24, diag.English)
+	for _, word := range []string{"environment", "cloud", "push", "destination"} {
+		p.command("", word)
+		p.See("Where do its machines come from?")
+		p.Keys("esc")
+	}
+	p.Keys("ctrl+k", "3")
+	p.See("a add a destination")
+	p.Keys("f1")
+	p.See("Add a destination", "Remove the destination", "Edit its files")
+}
+
+func TestMistakesAreCorrectedInTheForm(t *testing.T) {
+	p, cloud := withCloud(t, 80, 24, diag.English)
+	cloud.Refusal, cloud.Password = errors.New("no login: run aws configure"), true
+	p.Keys("ctrl+k", "3", "a", "e")
+	p.See("no login: run aws configure", "[ Try again ]")
+	cloud.Refusal = nil
+	p.Keys("enter")
+	p.Type("hunter2")
+	p.See("Password", "*******")
+	p.Miss("hunter2")
+	p.Keys("enter")
+	p.See("0.060 USD an hour")
+	p.Keys("home", "down", "down")
+	p.Type("mars\n")
+	p.See("✗ mars", "the account has no region mars")
+	p.Miss("an hour")
+	p.Keys("enter", "down", "down", "enter") // the second choice
+	p.See("us-east-1", "[ Add it and show the plan ]")
+	p.Keys("home", "down", "down", "down")
+	p.Type("8 gib")
+	p.Miss("2 GiB")
+	p.Keys("down", "enter")
+	p.See("t3.large", "0.180 USD an hour")
+	p.Keys("end", "enter")
+	p.See("stored as the secret staging-ec2")
+	text := p.read(stagingTarget)
+	if !strings.Contains(text, "= us-east-1\n") || !strings.Contains(text, "= t3.large\n") {
+		t.Errorf("the target is\n%s", text)
+	}
+	p.Keys("esc")
+	if script := p.copied("a"); !strings.Contains(script, "--on ec2 --region us-east-1 --size t3.large") ||
+		strings.Contains(script, "hunter2") {
+		t.Errorf("the commands are\n%s", script)
+	}
+}
+
+func TestCancelledFormWritesNothing(t *testing.T) {
+	p, _ := withCloud(t, 80, 24, diag.English)
+	p.Keys("ctrl+k", "3", "a", "e", "home")
+	p.Type("demo")
+	p.Keys("esc")
+	p.See("staging")
+	p.Keys("esc")
+	if _, err := os.Stat(filepath.Join(p.dir, ".roboconf")); err == nil || p.m.View().Cursor != nil {
+		t.Errorf("something is written\n%s", p.Screen())
+	}
+}
+
+func TestFilesOfADestinationAreEdited(t *testing.T) {
+	p, _ := withCloud(t, 120, 40, diag.English)
+	p.Keys("ctrl+k", "3", "a", "e", "enter", "e", "down", "enter", "ctrl+end")
+	p.See("handler = iaas-ec2")
+	p.Type("ec2.sub")
+	p.Keys("ctrl+space")
+	p.See("ec2.subnet")
+	p.Keys("esc")
+	p.Type("mit = 1\n")
+	p.Keys("ctrl+s", "ctrl+k", "p")
+	p.See("ec2.submit")
+	p.Keys("ctrl+k", "3")
+	p.See("✗ staging", stagingTarget+":")
+	p.Keys("ctrl+k", "1", "ctrl+o")
+	p.Type("envstaging\n")
+	p.See("expired = remove")
+}
+
+func TestDestroyCleanAndRemoveADestination(t *testing.T) {
+	p, cloud := withCloud(t, 80, 24, diag.English)
+	p.Keys("ctrl+k", "3", "a", "e", "enter", "enter", "D")
+	p.See("destroy its deployment first")
+	cloud.Left = []setup.Leftover{{ID: "vol-1", Path: "/back"}}
+	p.Type("xstaging\n")
+	p.See("are left in staging; ^K 3, then v")
+	p.Keys("D", "y")
+	p.See("staging still has vol-1")
+	p.Keys("esc", "v", "enter")
+	if p.See("vol-1  /back", "type staging"); len(cloud.Left) == 0 {
+		t.Fatal("the volume is removed without the name")
+	}
+	p.Type("staging\n")
+	p.See("nothing is left in staging")
+	p.Keys("D", "y")
+	p.See("removed the destination staging")
+	if p.Miss("● staging"); envfile.List(p.dir) != nil || len(cloud.Left) > 0 {
+		t.Errorf("left: %v, %v", envfile.List(p.dir), cloud.Left)
+	}
+}
+
+// Choosing a lab accepts its first start, unless the plan refuses something. Later plans ask.
+func TestFirstStartAsksNothing(t *testing.T) {
+	p := sitInLab(t, 80, 24)
+	p.Keys("f5", "l")
+	p.See("●10/10")
+	p = sitInLab(t, 80, 24)
+	p.first = "+ create everything  new\nrefused: the port 8080 is taken"
+	p.Keys("f5", "l")
+	p.See("Do this in the lab?", "the port 8080 is taken")
+}
+
+// The end in a first plan moves while the user reads it. That is no reason to ask again, unlike another price.
+func TestFirstPlanMayBeReadSlowly(t *testing.T) {
+	const plan = "costs %s USD\nmachines expire at 2026-12-01 %s\n+ create everything  new"
+	for price, want := range map[string]string{"1.00": "●10/10", "2.00": "Do this in staging?"} {
+		p := sitInLab(t, 80, 24)
+		p.first = fmt.Sprintf(plan, price, "17:05")
+		p.foresees = func(context.Context, string) (live.Preflight, error) {
+			steps := strings.Split(fmt.Sprintf(plan, "1.00", "17:00"), "\n")
+			d := live.Destination{Lab: "staging", Environment: "staging", Steps: steps}
+			return live.Preflight{Destinations: []live.Destination{d}}, nil
+		}
+		p.Keys("ctrl+k", "3", "enter")
+		p.See(want)
+	}
+}

@@ -1,0 +1,282 @@
+package overlay
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	tea "charm.land/bubbletea/v2"
+
+	"github.com/roboconf/workbench/tui/pane"
+	"github.com/roboconf/workbench/tui/widget"
+)
+
+// Field is a row of a form. Its texts are translated already.
+type Field struct {
+	ID, Label, Hint string
+	Value, Detail   string
+	Secret          bool // what is typed is not shown
+	Choices         []Choice
+}
+
+// Choice is a value that a field offers. Other values can be typed.
+type Choice struct{ Value, Detail string }
+
+// FormContent is what a form shows.
+type FormContent struct {
+	Fields []Field
+	Lines  []string // what the values mean, or why they are wrong; translated already
+	Failed bool     // it cannot be accepted
+	Wrong  string   // the ID of the field to correct; "" if that is not known
+	Empty  bool     // that field only lacks its value
+}
+
+// FormActions are what a form calls. It waits for the next Show after Change and Retry.
+type FormActions struct {
+	Change func(id, value string)
+	Retry  func()
+	Accept func()
+}
+
+// Form has fields whose values depend on each other, and a button below them. Its owner computes the content outside of
+// the loop.
+type Form struct {
+	title, button, waitText string
+	do                      FormActions
+
+	content FormContent
+	waiting bool
+	list    widget.List // the fields, then the button
+	edit    *fieldEdit  // nil unless a value is being typed
+
+	shownRows int // how many rows the last frame had room for
+}
+
+// fieldEdit is the state of a field whose value is being typed.
+type fieldEdit struct {
+	Field
+	input   widget.Input
+	choices []Choice    // those that match the input
+	list    widget.List // of choices
+	picked  bool        // the user has moved into the choices
+}
+
+// NewForm returns a form that waits for its content.
+func NewForm(title, button, waitText string, do FormActions) *Form {
+	return &Form{title: title, button: button, waitText: waitText, do: do, waiting: true}
+}
+
+// Show replaces the content. It selects a field that is wrong, and the button once there is none.
+func (f *Form) Show(c FormContent) {
+	selected, ready := f.selected().ID, len(f.content.Fields) > 0 && !f.content.Failed
+	f.content, f.waiting = c, false
+	f.list.Resize(len(c.Fields) + 1)
+	switch {
+	case f.edit != nil:
+		selected = f.edit.ID
+	case c.Failed || !ready:
+		selected = c.Wrong
+	}
+	at := slices.IndexFunc(c.Fields, func(field Field) bool { return field.ID == selected })
+	if at < 0 {
+		at, f.edit = len(c.Fields), nil
+	}
+	if f.list.Select(at); c.Empty && f.edit == nil {
+		f.begin()
+	}
+}
+
+// Waiting reports whether the content is outdated until the next Show.
+func (f *Form) Waiting() bool { return f.waiting }
+
+// selected returns the selected field; the zero value for the button.
+func (f *Form) selected() Field {
+	if f.list.At < len(f.content.Fields) {
+		return f.content.Fields[f.list.At]
+	}
+	return Field{}
+}
+
+// Update handles keys, pasted text and clicks.
+func (f *Form) Update(msg tea.Msg) ([]pane.Intent, bool) {
+	if f.edit != nil {
+		f.updateEdit(msg)
+		return nil, false
+	}
+	switch msg := msg.(type) {
+	case tea.MouseClickMsg:
+		if _, fields := f.list.Fit(f.shownRows); msg.Y-1 < fields-f.list.Top && f.list.Click(msg.Y-1) {
+			return nil, f.press()
+		}
+	case tea.PasteMsg:
+		f.beginWith(msg)
+	case tea.KeyPressMsg:
+		switch key := msg.String(); {
+		case key == "esc":
+			return nil, true
+		case key == "enter":
+			return nil, f.press()
+		case key == "tab", key == "down":
+			f.list.Select((f.list.At + 1) % max(f.list.Len, 1))
+		case key == "shift+tab", key == "up":
+			f.list.Select((f.list.At + f.list.Len - 1) % max(f.list.Len, 1))
+		case msg.Text != "", key == "backspace", key == "delete":
+			f.beginWith(msg)
+		default:
+			f.list.Key(key)
+		}
+	}
+	return nil, false
+}
+
+// press is Enter on the selected row. It reports whether the form is accepted.
+func (f *Form) press() (accepted bool) {
+	switch {
+	case f.selected().ID != "":
+		f.begin()
+	case f.waiting: // the user has not seen what would be accepted
+	case f.content.Failed:
+		f.waiting = true
+		f.do.Retry()
+	default:
+		f.do.Accept()
+		return true
+	}
+	return false
+}
+
+// begin begins to edit the selected field, if that is one.
+func (f *Form) begin() {
+	field := f.selected()
+	if field.ID == "" {
+		return
+	}
+	f.edit = &fieldEdit{Field: field, choices: field.Choices}
+	if !field.Secret {
+		f.edit.input.Propose(field.Value)
+	}
+	f.edit.list.Resize(len(field.Choices))
+	if at := slices.IndexFunc(field.Choices, func(c Choice) bool { return c.Value == field.Value }); at >= 0 {
+		f.edit.list.Select(at)
+		f.edit.picked = true
+	}
+}
+
+func (f *Form) beginWith(msg tea.Msg) {
+	if f.begin(); f.edit != nil {
+		f.updateEdit(msg)
+	}
+}
+
+func (f *Form) updateEdit(msg tea.Msg) {
+	e, key := f.edit, ""
+	if press, is := msg.(tea.KeyPressMsg); is {
+		key = press.String()
+	}
+	switch before := e.input.Text; key {
+	case "esc":
+		f.edit = nil
+	case "enter", "tab":
+		f.commit(e.input.Text)
+	case "up", "down", "pgup", "pgdown":
+		if len(e.choices) == 0 {
+			return
+		}
+		if e.picked {
+			e.list.Key(key)
+		}
+		e.picked = true
+		e.input.Propose(e.choices[e.list.At].Value)
+	default:
+		if e.input.Update(msg); e.input.Text != before {
+			e.filter()
+		}
+	}
+}
+
+func (e *fieldEdit) filter() {
+	e.choices = slices.DeleteFunc(slices.Clone(e.Choices), func(c Choice) bool {
+		return !strings.Contains(Bare(c.Value+" "+c.Detail), Bare(e.input.Text))
+	})
+	e.list, e.picked = widget.List{Len: len(e.choices)}, false
+}
+
+// commit ends the edit of a field. A value that was wrong is tried again, even if it is the same.
+func (f *Form) commit(value string) {
+	field := f.edit.Field
+	f.edit = nil
+	same := value == field.Value || field.Secret && value == ""
+	switch {
+	case !same:
+		if at := f.list.At; !field.Secret {
+			f.content.Fields = slices.Clone(f.content.Fields)
+			f.content.Fields[at].Value, f.content.Fields[at].Detail = value, ""
+		}
+		f.waiting = true
+		f.do.Change(field.ID, value)
+	case f.content.Failed && !f.content.Empty:
+		f.waiting = true
+		f.do.Retry()
+	}
+}
+
+// buttonTitle returns the title of the last row.
+func (f *Form) buttonTitle() string {
+	switch {
+	case f.waiting:
+		return f.waitText
+	case f.content.Failed:
+		return "Try again"
+	}
+	return f.button
+}
+
+// Actions returns the keys of the form.
+func (f *Form) Actions() []pane.Action {
+	title := f.buttonTitle()
+	if f.edit != nil {
+		title = "OK"
+	} else if f.selected().ID != "" {
+		title = "Change the value"
+	}
+	return []pane.Action{
+		{ID: "form.enter", Key: "enter", Title: title, Do: nothing},
+		{ID: "form.close", Key: "esc", Title: "Cancel", Do: nothing},
+	}
+}
+
+// hear lists the rows by number, or the choices of the field that is edited.
+func (f *Form) hear() Heard {
+	h := Heard{Lines: append([]string{f.title}, f.content.Lines...), Field: true}
+	if e := f.edit; e != nil {
+		h.Lines = append(h.Lines, e.Label+"  "+e.Hint)
+		if e.Secret {
+			h.Lines = append(h.Lines, "What you type here is visible.")
+		}
+		for _, c := range e.Choices {
+			h.Lines = append(h.Lines, strings.TrimSpace(c.Value+"  "+c.Detail))
+		}
+		return h
+	}
+	for _, field := range f.content.Fields {
+		h.Options = append(h.Options, pane.Action{Title: field.Label + "  " + field.Value, Off: field.Detail})
+	}
+	h.Options = append(h.Options, pane.Action{Title: f.buttonTitle()})
+	return h
+}
+
+func (f *Form) reply(line string) ([]pane.Intent, bool) {
+	n, _ := strconv.Atoi(line)
+	switch {
+	case line == "" && f.edit == nil:
+		return nil, true
+	case line == "":
+		f.edit = nil
+	case f.edit != nil:
+		f.commit(line)
+	case n >= 1 && n <= f.list.Len:
+		f.list.Select(n - 1)
+		return nil, f.press()
+	}
+	return nil, false
+}

@@ -1,0 +1,158 @@
+package overlay
+
+import (
+	"strings"
+	"unicode/utf8"
+
+	"github.com/roboconf/workbench/tui/cell"
+	"github.com/roboconf/workbench/tui/pane"
+	"github.com/roboconf/workbench/tui/theme"
+	"github.com/roboconf/workbench/tui/widget"
+)
+
+const (
+	formWidth = 96
+	// formText is the least number of lines below the rows, for the text or for choices.
+	formText = 6
+)
+
+// Place returns a rectangle in the upper middle, which does not move when the content changes.
+func (f *Form) Place(w, h int) cell.Rect {
+	const frame = 4 // the border, the rule and the line with the keys
+	text := max(formText, len(f.wrapped(min(formWidth, w-2)-4)))
+	r := centred(w, h, formWidth, len(f.content.Fields)+1+text+frame)
+	r.Y = min(1+max(h-24, 0)/4, max(h-1-r.H, 0))
+	return r
+}
+
+func (f *Form) wrapped(w int) (lines []string) {
+	for _, text := range f.content.Lines {
+		for line := range strings.Lines(text) {
+			lines = append(lines, cell.Wrap(strings.TrimSuffix(line, "\n"), max(w, 10))...)
+		}
+	}
+	return lines
+}
+
+// Draw draws the rows, then the text or the choices, then the keys.
+func (f *Form) Draw(g *cell.Grid, frame pane.Frame) {
+	t := frame.Theme
+	in := widget.Box(g, t, f.title)
+	w, h := in.Size()
+	rows := len(f.content.Fields) + 1
+	f.shownRows = max(min(rows, h-2-formText), min(rows, h/2))
+	f.drawRows(in.Sub(cell.Rect{W: w, H: f.shownRows}), frame)
+	in.Fill(cell.Rect{Y: f.shownRows, W: w, H: 1}, t.Glyphs().H, t.Style(theme.Border))
+	below := in.Sub(cell.Rect{Y: f.shownRows + 1, W: w, H: max(h-f.shownRows-2, 0)})
+	keys := "Up, Down: select  Enter: OK  Esc: cancel"
+	switch e := f.edit; {
+	case e != nil && len(e.Choices) > 0:
+		keys = "Type, or choose with Up and Down  Enter: OK  Esc: cancel"
+		f.drawEdit(below, t)
+	case e != nil:
+		keys = "Enter: OK, Esc: cancel"
+		f.drawEdit(below, t)
+	case f.selected().ID != "":
+		keys = "Up, Down: select  Enter: change  Esc: cancel"
+		fallthrough
+	default:
+		f.drawText(below, t)
+	}
+	in.Put(1, h-1, cell.Cut(t.Say(keys), w-2, t.Glyphs().Ellipsis), t.Style(theme.Muted))
+}
+
+func (f *Form) drawRows(g *cell.Grid, frame pane.Frame) {
+	t := frame.Theme
+	w, h := g.Size()
+	column := 0
+	for _, field := range f.content.Fields {
+		column = max(column, cell.Width(field.Label)+3)
+	}
+	f.list.Resize(len(f.content.Fields) + 1)
+	from, to := f.list.Fit(h)
+	for i := from; i < to; i++ {
+		y, selected := i-from, i == f.list.At
+		if i == len(f.content.Fields) {
+			g.Put(1, y, cell.Cut("[ "+t.Say(f.buttonTitle())+" ]", w-2, t.Glyphs().Ellipsis), t.Style(theme.Link))
+		} else if field := f.content.Fields[i]; selected && f.edit != nil {
+			g.Put(1, y, field.Label, t.Style(theme.Strong))
+			at := f.edit.drawInput(g.Sub(cell.Rect{X: column, Y: y, W: w - column - 1, H: 1}), t)
+			if frame.Cursor != nil {
+				*frame.Cursor = pane.Point{X: 1 + column + at, Y: 1 + y, Show: true}
+			}
+			continue
+		} else {
+			f.drawField(g.Sub(cell.Rect{Y: y, W: w - 1, H: 1}), t, field, column)
+		}
+		if selected {
+			widget.Row(g, y, t, true)
+		}
+	}
+	f.list.Bar(g, t)
+}
+
+func (f *Form) drawField(g *cell.Grid, t *theme.Theme, field Field, column int) {
+	w, _ := g.Size()
+	g.Put(1, 0, field.Label, t.Style(theme.Text))
+	x := column
+	if field.ID == f.content.Wrong && !f.waiting {
+		x = g.Put(x, 0, t.Glyphs().Problem, t.Style(theme.Severe)) + 1
+	}
+	detail := field.Detail
+	if field.Value == "" {
+		detail = field.Hint
+	} else {
+		x = g.Put(x, 0, cell.Cut(field.Value, w-x, t.Glyphs().Ellipsis), t.Style(theme.Strong)) + 2
+	}
+	g.Put(x, 0, cell.Cut(detail, max(w-x, 0), t.Glyphs().Ellipsis), t.Style(theme.Muted))
+}
+
+// drawInput draws what is typed, and returns the column of the cursor.
+func (e *fieldEdit) drawInput(g *cell.Grid, t *theme.Theme) int {
+	if !e.Secret {
+		return e.input.Draw(g, t, "")
+	}
+	var masked widget.Input
+	masked.Set(strings.Repeat("*", utf8.RuneCountInString(e.input.Text)))
+	return masked.Draw(g, t, "")
+}
+
+// drawText draws the lines of the content. They are outdated while the form waits.
+func (f *Form) drawText(g *cell.Grid, t *theme.Theme) {
+	if f.waiting {
+		return
+	}
+	w, h := g.Size()
+	role := theme.Text
+	if f.content.Failed && !f.content.Empty {
+		role = theme.Severe
+	}
+	lines := f.wrapped(w - 2)
+	if len(lines) > h && h > 1 { // the end of an error has the remedy
+		lines = append(append(lines[:h/2:h/2], t.Glyphs().Ellipsis), lines[len(lines)-(h-h/2-1):]...)
+	}
+	for y, line := range lines {
+		g.Put(1, y, line, t.Style(role))
+	}
+}
+
+// drawEdit draws what the edited field wants, and its choices.
+func (f *Form) drawEdit(g *cell.Grid, t *theme.Theme) {
+	e := f.edit
+	w, h := g.Size()
+	y := 0
+	for _, line := range cell.Wrap(e.Hint, max(w-2, 10)) {
+		g.Put(1, y, line, t.Style(theme.Muted))
+		y++
+	}
+	rows := g.Sub(cell.Rect{Y: y, W: w, H: max(h-y, 0)})
+	from, to := e.list.Fit(max(h-y, 0))
+	for i := from; i < to; i++ {
+		x := rows.Put(3, i-from, cell.Cut(e.choices[i].Value, w-5, t.Glyphs().Ellipsis), t.Style(theme.Text)) + 2
+		rows.Put(x, i-from, cell.Cut(e.choices[i].Detail, max(w-x-2, 0), t.Glyphs().Ellipsis), t.Style(theme.Muted))
+		if e.picked && i == e.list.At {
+			widget.Row(rows, i-from, t, true)
+		}
+	}
+	e.list.Bar(rows, t)
+}

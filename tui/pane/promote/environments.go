@@ -1,0 +1,87 @@
+package promote
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/roboconf/workbench/tui/cell"
+	"github.com/roboconf/workbench/tui/live"
+	"github.com/roboconf/workbench/tui/pane"
+	"github.com/roboconf/workbench/tui/theme"
+)
+
+// The messages about environments. Each is the name of one.
+type (
+	// Added reports a new environment, which is selected.
+	Added string
+	// Edit opens its files.
+	Edit string
+	// FetchPrices fetches its prices again.
+	FetchPrices string
+	// Clean removes its kept volumes.
+	Clean string
+	// Remove deletes its files.
+	Remove string
+)
+
+// AddID is the action of the root that adds a destination. NoSetup is why it is disabled in a terminal without it.
+const (
+	AddID   = "destination.add"
+	NoSetup = "destinations cannot be changed here"
+)
+
+const addTitle = "Add a destination"
+
+// WithSetup gives the pane the row and the keys that maintain environments.
+func (p *Pane) WithSetup(on bool) *Pane {
+	p.setup = on
+	return p
+}
+
+// atAdd reports whether the row that adds a destination is selected. It follows the destinations.
+func (p *Pane) atAdd() bool { return p.setup && p.list.Len > 0 && p.list.At == len(p.all) }
+
+// added lists a new environment until the next look has its plan.
+func (p *Pane) added(name string) {
+	d := live.Destination{Lab: name, Environment: name, Title: name}
+	p.found = Looked{Preflight: p.found.Preflight}
+	p.found.Destinations, p.looked = append(slices.Clip(p.found.Destinations), d), true
+	p.merge()
+	p.choose(placeOf(d))
+}
+
+// environmentActions returns the actions that maintain environments.
+func (p *Pane) environmentActions() []pane.Action {
+	at, _ := p.place()
+	off, other, deployed := p.busy, "", ""
+	if !p.setup {
+		off = NoSetup
+	}
+	if at.Environment == "" {
+		other = "it is not an environment"
+	}
+	if p.atOpen() || at.Deployed != "" {
+		deployed = "destroy its deployment first"
+	}
+	other = cmp.Or(off, other)
+	deployed = cmp.Or(other, deployed)
+	name := at.Environment
+	none := !slices.ContainsFunc(p.all, func(d live.Destination) bool { return d.Environment != "" })
+	return []pane.Action{
+		{ID: "promote.add", Key: "a", Title: addTitle, Off: off, Do: do(pane.Act{ID: AddID}), Main: none},
+		{ID: "promote.edit", Key: "e", Title: "Edit its files", Off: other, Do: do(Edit(name))},
+		{ID: "promote.remove", Key: "D", Title: "Remove the destination", Off: deployed, Do: do(Remove(name))},
+		{ID: "promote.clean", Key: "v", Title: "Remove its kept volumes", Off: deployed, Do: do(Clean(name))},
+		{ID: "promote.prices", Key: "p", Title: "Fetch its prices again", Off: other, Do: do(FetchPrices(name))},
+	}
+}
+
+func do(i pane.Intent) func() []pane.Intent { return func() []pane.Intent { return []pane.Intent{i} } }
+
+// drawAdd says what adding a destination does, in place of a plan.
+func (p *Pane) drawAdd(g *cell.Grid, t *theme.Theme) {
+	const text = "Push the application to a cloud, to hosts with SSH or to a container engine."
+	y := paragraph(g, t, 1, 1, text, theme.Text)
+	y = paragraph(g, t, 1, y, "You see the price and the plan before anything is created.", theme.Text)
+	paragraph(g, t, 1, y, "Press Enter to choose where.", theme.Link)
+}

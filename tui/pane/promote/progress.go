@@ -1,0 +1,79 @@
+package promote
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/explain"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/tui/cell"
+	"github.com/roboconf/workbench/tui/pane"
+	"github.com/roboconf/workbench/tui/sanitize"
+	"github.com/roboconf/workbench/tui/theme"
+)
+
+const addressLabel = "Address: "
+
+// outlook returns the address of the open application, then what its machines wait for and why.
+func (p *Pane) outlook() (lines []string) {
+	if !p.atOpen() || p.view == nil || p.silent() {
+		return nil
+	}
+	waiting := p.view.Waiting()
+	var endpoints []string
+	for _, s := range p.view.Statuses {
+		endpoints = append(endpoints, p.view.Machines[s.Path].Endpoints...)
+	}
+	if started, all := p.progress(); endpoints != nil && (started == all || !p.executing()) {
+		lines = []string{addressLabel + api.MainEndpoint(endpoints)}
+	}
+	troubles := slices.Concat(waiting.Troubles()...)
+	if costs := waiting.Costs(); len(troubles) > 0 && costs != "" {
+		troubles = append(troubles, costs)
+	}
+	lines = slices.Concat(lines, waiting.Activities(p.view.Time), troubles)
+	for i, line := range lines {
+		lines[i] = sanitize.Plain(line)
+	}
+	return lines
+}
+
+// drawOutlook draws the outlook, and returns the room below it. That keeps a heading, a step and the keys.
+func (p *Pane) drawOutlook(g *cell.Grid, t *theme.Theme) *cell.Grid {
+	const kept = 3
+	w, h := g.Size()
+	y := 0
+	for _, line := range p.outlook() {
+		role := theme.Text
+		if strings.HasPrefix(line, addressLabel) {
+			role = theme.Link
+		}
+		if strings.HasPrefix(line, api.ConsoleMark) { // it is not translated
+			g.Put(1, y, cell.Cut(line, w-2, t.Glyphs().Ellipsis), t.Style(theme.Muted))
+			y++
+		} else {
+			y = paragraph(g, t, 1, y, line, role)
+		}
+	}
+	y = max(0, min(y, h-kept))
+	below := cell.Rect{Y: y, W: w, H: h - y}
+	g.Fill(below, " ", t.Style(theme.Text))
+	return g.Sub(below)
+}
+
+// statusOf returns the instance whose state stands for a step. The first plan of an environment has one step for a
+// machine with its software, so that is the first of these that fails, or else does not work yet.
+func (p *Pane) statusOf(step string) (manager.Status, bool) {
+	s, there := p.view.Status(pathIn(step))
+	if !there || p.open.Environment == "" || !strings.HasPrefix(step, "+ ") {
+		return s, there
+	}
+	machine := s.Path
+	for _, on := range p.view.Statuses {
+		if strings.HasPrefix(on.Path, machine+"/") && (pane.Works(s) || explain.Failing(on) && !explain.Failing(s)) {
+			s = on
+		}
+	}
+	return s, true
+}

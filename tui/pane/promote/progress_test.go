@@ -1,0 +1,82 @@
+package promote
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/platform/price"
+	"github.com/roboconf/workbench/tui/cell"
+	"github.com/roboconf/workbench/tui/live"
+	"github.com/roboconf/workbench/tui/pane"
+	"github.com/roboconf/workbench/tui/theme"
+)
+
+// shown returns the text of the pane, without its layout.
+func shown(p *Pane, t *theme.Theme) string {
+	g := cell.New(80, 30)
+	p.Draw(g, pane.Frame{Theme: t})
+	return strings.Join(strings.Fields(g.Plain()), " ")
+}
+
+// While a plan is executed, a machine says what it waits for. Then the address follows.
+func TestWaitingAndAddress(t *testing.T) {
+	now := time.Now()
+	p := New()
+	p.Update(Opened{})
+	p.Update(Doing{"+ create machine /vm (VM)  new"})
+	show := func(state lifecycle.State, progress *api.Progress) string {
+		outlook := api.Outlook{Endpoints: []string{"http://203.0.113.7/"}, Billed: true, Progress: progress}
+		p.Update(pane.Running{View: &live.View{
+			Time: now, Statuses: []manager.Status{{Path: "/vm", Machine: true, State: state}},
+			Machines: map[string]live.Machine{"/vm": {Outlook: outlook}},
+		}})
+		return shown(p, theme.Plain().Speaking(i18n.French()))
+	}
+	const want = "en attente de cloud-init : /vm 2m5s la console de /vm se termine par : | Address: none " +
+		"1 machine est en marche et facturée : /vm"
+	silent := api.Progress{Activity: "waiting for cloud-init", Since: now.Add(-125e9), Console: []string{"Address: none"}}
+	if text := show(lifecycle.Deploying, &silent); !strings.Contains(text, want) || strings.Contains(text, "http") {
+		t.Error(text)
+	}
+	if text := show(lifecycle.DeployedStarted, nil); !strings.Contains(text, "Adresse : http://203.0.113.7/") {
+		t.Error(text)
+	}
+}
+
+// A plan begins with what users notice, also in French. Faults are shown on request.
+func TestEffectsComeFirst(t *testing.T) {
+	r := api.Rehearsal{
+		Lasts: 25e9, Back: 12e9, Outages: []api.Outage{{Path: "/a/b", Lasts: 5e9}},
+		Losses: []api.Loss{{Number: 1, Path: "/c"}},
+		Unsafe: []api.UnsafeStep{{Number: 2, Fault: api.AgentFault, Other: []string{"/a/b"}}},
+	}
+	bill := price.Bill{Month: 73, Currency: "EUR", Date: "2026-12-01", Unknown: 1, Lines: []price.Line{
+		{What: "machine t3.small", Count: 4},
+		{What: "volume gp3, 8 GB", Count: 4},
+		{What: "address public", Count: 4},
+		{What: "address", Count: 1, Unknown: true},
+	}}
+	steps := append([]string{bill.Until(time.Hour), "3  after 1 and 2  change graph  new"}, bill.Details()...)
+	p := New()
+	at := live.Destination{Steps: steps, Rehearsal: r.Lines(), Faults: r.FaultLines()}
+	p.Update(Opened{Planned: true, Destination: at})
+	const first = "stops for about 5s: /a/b ! step 1 may lose the data of /c for good takes about 25s"
+	text := shown(p, theme.Plain())
+	if at := strings.Index(text, first); at < 0 || at > strings.Index(text, "costs") || strings.Contains(text, "killed") {
+		t.Error(text)
+	}
+	pane.Press(p.Actions(), "f")
+	if text := shown(p, theme.Plain()); !strings.Contains(text, "if an agent is killed at step 2, check /a/b") {
+		t.Error(text)
+	}
+	english := regexp.MustCompile(`\b(the|of|for|and|after|costs|GB|address|faults|times|is)\b`)
+	if text := shown(p, theme.Plain().Speaking(i18n.French())); english.MatchString(text) {
+		t.Error(text)
+	}
+}
