@@ -43,6 +43,14 @@ func (c selector) command(words string) string {
 	return strings.TrimSpace("roboconf "+words+" "+c.application) + c.at()
 }
 
+// removal returns the command that removes the deployment.
+func (c selector) removal() string {
+	if c.environment == "" {
+		return c.command("down")
+	}
+	return c.command("destroy")
+}
+
 // commandWith returns a command that has arguments of its own, which are quoted already.
 func (c selector) commandWith(verb, arguments string) string {
 	if c.application != "" {

@@ -1,17 +1,21 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/environment/remote"
 )
 
@@ -21,8 +25,8 @@ func downCommand(s streams) *cobra.Command {
 		Use:   "down [DIR|NAME]",
 		Short: "Undeploy an application and remove its machines",
 		Long: "Undeploys the application, then removes its machines, and with the last application of a deployment its broker and its state.\n" +
-			"Without a manager, it starts one for the recipes on the hosts of an environment; other machines are found by their labels\n" +
-			"and ended without recipes. It works from any folder, and you can run it again.\n" +
+			"Without a manager, it starts one for the recipes on hosts and on machines with connect = ssh; other machines are found\n" +
+			"by their labels and ended without recipes. It works from any folder, and you can run it again.\n" +
 			"Without an argument: the application of this folder or, if the folder has no application, the only deployment of\n" +
 			"this host. That can be one in an environment; then the command names it first.\n" +
 			confirmHelp +
@@ -34,7 +38,7 @@ func downCommand(s streams) *cobra.Command {
 			return takeDown(cmd, s, args, volumes)
 		},
 	}
-	cmd.Flags().BoolVar(&volumes, "volumes", false, "also remove the volumes of its machines (docker.volumes)")
+	cmd.Flags().BoolVar(&volumes, "volumes", false, "also remove the volumes of its machines (machine.volumes)")
 	addConfirm(cmd)
 	addLost(cmd)
 	return cmd
@@ -58,7 +62,43 @@ func takeDown(cmd *cobra.Command, s streams, args []string, volumes bool) error 
 	nameImplied(s, what, d)
 	answerQuestions(cmd, s, d.Client)
 	err = d.remove(cmd.Context(), s, api.RemovalRequest{Lost: lostHosts(cmd), Volumes: volumes})
-	return errors.Join(err, disconnect())
+	if !errors.Is(err, api.ErrNoDeployment) {
+		return errors.Join(err, disconnect())
+	}
+	s.say("nothing to undeploy: %s", notDeployed(d.selector()))
+	return errors.Join(disconnect(), leaveVolumes(cmd, s, what, volumes))
+}
+
+// leaveVolumes names or removes the volumes that an earlier deployment in an environment has kept.
+func leaveVolumes(cmd *cobra.Command, s streams, what string, remove bool) error {
+	dir, name := deployment.SplitReference(what)
+	e, err := environment.Read(dir, name)
+	if err != nil || !remove && e.Manager != (environment.Host{}) { // that host would need the files
+		return nil
+	}
+	if p, err := platforms().ForEnvironment(e.Target); err != nil || p.HostsStay { // their volumes are folders
+		return nil
+	}
+	d, err := connectFiles(cmd, s, dir, name)
+	var all []api.Volume
+	if err == nil {
+		all, err = client.Get(cmd.Context(), d.Client, api.GetVolumes, api.None{})
+	}
+	all = slices.DeleteFunc(all, func(v api.Volume) bool { return !v.Own })
+	if !remove {
+		kept := api.KeptVolumes{Volumes: len(all)}
+		kept.CloudVolumes = slices.DeleteFunc(all, func(v api.Volume) bool { return !v.Cloud })
+		sayVolumes(s, selectorOf(dir, name), api.Removal{Environment: name, KeptVolumes: kept})
+		return nil // there was nothing to undeploy, whatever the cloud says
+	}
+	if err != nil || len(all) == 0 {
+		return err
+	}
+	var names []string
+	for _, v := range all {
+		names = append(names, v.Name)
+	}
+	return removeVolumes(cmd, s, d.Client, names)
 }
 
 // remove removes the application, and says how that went.
@@ -69,11 +109,13 @@ func (d deployed) remove(ctx context.Context, s streams, q api.RemovalRequest) e
 		s.say("%v", err)
 		return errProblems
 	case errors.Is(err, api.ErrNoDeployment):
-		s.say("nothing to undeploy: %v", err)
-		return nil
+		return err
+	case err != nil && ctx.Err() != nil && d.Environment != "":
+		s.say("machines may be left, and cost money; to remove them, run %s again", d.selector().removal())
+		return err
 	case errors.Is(err, api.ErrHostsAway):
 		flag := shellword.Join("--lost", api.Arg(err, "hosts"))
-		return fmt.Errorf("%w; if it is gone for good: %s %s", err, d.selector().command("down"), flag)
+		return fmt.Errorf("%w; if it is gone for good: %s %s", err, d.selector().removal(), flag)
 	case removal.Name == "":
 		return err
 	}
@@ -91,13 +133,35 @@ func (d deployed) remove(ctx context.Context, s streams, q api.RemovalRequest) e
 	return err
 }
 
-// sayVolumes says where the volumes are that a removal has kept.
+// notDeployed says that an application does not run at a place. It names no other place, because the user wants to
+// remove something.
+func notDeployed(of selector) string {
+	what := cmp.Or(of.application, "this folder")
+	if of.environment == "" {
+		return what + " is not deployed on this host"
+	}
+	return what + " is not deployed in " + of.environment
+}
+
+// sayVolumes says which volumes a removal has kept, and how to remove those that cost.
 func sayVolumes(s streams, of selector, r api.Removal) {
 	if r.Environment == "" {
 		of = selector{}
 	}
-	if r.Volumes > 0 {
-		s.say("its volumes are kept: see %s", strings.TrimSpace(of.commandWith("volume list", "")))
+	list := strings.TrimSpace(of.commandWith("volume list", ""))
+	if r.Volumes > len(r.CloudVolumes) {
+		s.say("its volumes are kept: see %s", list)
+	}
+	var names []string
+	for _, v := range r.CloudVolumes {
+		names = append(names, v.Name)
+		s.say("the volume %s of %s is kept for the next push, and costs until it is removed", v.Name, v.Path)
+	}
+	if names != nil {
+		s.say("to remove the data for good: %s", of.commandWith("volume remove", shellword.Join(names...)))
+	}
+	if r.VolumesUnknown != "" {
+		s.say("warning: it is not known whether volumes are kept, and cost: %s; see %s", r.VolumesUnknown, list)
 	}
 }
 
@@ -121,7 +185,7 @@ func meant(s streams, root string) (string, error) {
 	}
 	for _, f := range all {
 		s.say("%s is not deployed on this host, but %s (%s) is; to remove that one, run %s", dir, f.Name, f.Reference(),
-			selectorOf(f.Source, f.Environment).command("down"))
+			selectorOf(f.Source, f.Environment).removal())
 	}
 	return "", errProblems
 }

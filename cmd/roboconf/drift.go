@@ -80,7 +80,7 @@ func resolveDrifts(ctx context.Context, f deployed, list []api.Drift, choice, pa
 
 func writeDrifts(s streams, list []api.Drift) error {
 	if len(list) == 0 {
-		s.tell("nothing was changed")
+		s.tell("no drift: the machines are as they were made")
 	}
 	for _, d := range list {
 		if _, err := fmt.Fprintln(s.out, i18n.Say(language(s), fmt.Sprintf("%s: %s is %s, not %s", d.Path, d.What, d.Has, d.Want))); err != nil {

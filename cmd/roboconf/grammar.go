@@ -24,7 +24,7 @@ var helpGroups = []struct{ title, commands string }{
 	{"Write an application:", "new check fmt explain inspect graph learn"},
 	{"Simulate it:", "sim what-if calibrate"},
 	{"Run it on this host:", "up down bind image volume"},
-	{"Run it in an environment, on hosts or in a cloud:", "push plan diff back destroy secret trust"},
+	{"Run it in an environment, on hosts or in a cloud:", "env push plan diff back destroy secret trust"},
 	{"Look at what runs, here or with --at ENVIRONMENT:", "status why logs history rules shell drift"},
 	{"Operate and repair it:", "do run fault doctor orphans clean dead-letters manage"},
 }

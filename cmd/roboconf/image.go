@@ -48,7 +48,8 @@ func imageBuild(s streams) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "build [DIR]",
 		Short: "Build the images for the machines of an application",
-		Long: "Builds the images for the machines of an application, from docker.image and docker.packages in its targets and data.docker.packages\n" +
+		Long: "Builds the images for the machines of an application, from docker.image and machine.packages " +
+			"in its targets and data.machine.packages\n" +
 			"of its instances. With --packages, builds one image with these packages. Existing images are kept; --clean rebuilds everything, on a\n" +
 			"base image that contains nothing of this host.\n" +
 			"Prints the tags.",

@@ -66,7 +66,11 @@ func cleanCommand(s streams) *cobra.Command {
 					return err
 				}
 			}
-			return client.Post(cmd.Context(), d.Client, api.PostClean, q)
+			if err := client.Post(cmd.Context(), d.Client, api.PostClean, q); err != nil {
+				return err
+			}
+			s.say("removed: %d", len(q.Orphans))
+			return nil
 		},
 	}
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")

@@ -40,6 +40,7 @@ func planning(s streams, o upOptions, cmd *cobra.Command) *cobra.Command {
 	o.environmentFlags(cmd, &to)
 	if !o.diff {
 		cmd.Flags().BoolVar(&o.restart, "restart", false, "show the plan of push --restart")
+		cmd.Flags().BoolVar(&o.faults, "faults", false, faultsHelp)
 	}
 	return cmd
 }
@@ -61,7 +62,7 @@ func destroyCommand(s streams) *cobra.Command {
 			return takeDown(cmd, s, args, volumes)
 		},
 	}
-	cmd.Flags().BoolVar(&volumes, "volumes", false, "also remove the volumes of its machines (docker.volumes)")
+	cmd.Flags().BoolVar(&volumes, "volumes", false, "also remove the volumes of its machines (machine.volumes)")
 	addConfirm(cmd)
 	addLost(cmd)
 	return cmd

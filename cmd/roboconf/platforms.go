@@ -21,12 +21,17 @@ func platforms() platform.Registry {
 		ssh.Platform(),
 		container.Platform(),
 		process.Platform(),
-		cloud.Platform(cloud.Handlers{
-			azure.Name:     func() target.Handler { return azure.New(nil) },
-			ec2.Name:       func() target.Handler { return ec2.New(nil) },
-			openstack.Name: func() target.Handler { return openstack.New(nil) },
-			vsphere.Name:   func() target.Handler { return vsphere.New(nil) },
-		}),
+		cloud.Platform(clouds()),
+	}
+}
+
+// clouds returns the handlers of clouds.
+func clouds() cloud.Handlers {
+	return cloud.Handlers{
+		azure.Name:     func() target.Handler { return azure.New(nil) },
+		ec2.Name:       func() target.Handler { return ec2.New(nil) },
+		openstack.Name: func() target.Handler { return openstack.New(nil) },
+		vsphere.Name:   func() target.Handler { return vsphere.New(nil) },
 	}
 }
 

@@ -10,9 +10,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment"
 )
+
+const faultsHelp = "also show what to check if the network, an agent or the manager fails during the plan"
 
 func pushCommand(s streams) *cobra.Command {
 	o := upOptions{until: "started", beat: time.Second, grace: deployment.Grace, format: "text"}
@@ -22,10 +25,12 @@ func pushCommand(s streams) *cobra.Command {
 		Short: "Deploy to an environment: SSH hosts, a cloud, a container engine",
 		Long: "Runs the application on hosts that have SSH and Debian, on machines of Amazon EC2, Azure, OpenStack or vSphere, or in a\n" +
 			"container engine. Shows the plan, asks, brings an agent to each machine and starts everything there.\n" +
+			"The last line is the address of the application, if its model publishes a port.\n" +
 			"If it runs there already, only the differences are applied. The manager rolls them out by itself:\n" +
 			"Ctrl-C only ends this command, and another push of the same files follows or continues that rollout.\n" +
 			"\n" +
-			"An environment is a file of the application, .roboconf/environments/NAME.properties, that names a target:\n" +
+			"roboconf env add writes an environment. That is a file of the application,\n" +
+			".roboconf/environments/NAME.properties, which names a target:\n" +
 			"  target = paris\n" +
 			"The target is .roboconf/targets/paris.properties:\n" +
 			"  handler = embedded\n" +
@@ -35,7 +40,8 @@ func pushCommand(s streams) *cobra.Command {
 			"\n" +
 			"The manager runs on this host, in the background; without it, the hosts go on. With the line manager = ssh://USER@HOST in the\n" +
 			"environment, it runs on that host: roboconf is copied there.\n" +
-			"For other commands, add --at ENVIRONMENT: roboconf status --at staging, shell --at staging /db, down --at staging.\n" +
+			"For other commands, add --at ENVIRONMENT: roboconf status --at staging, shell --at staging /db,\n" +
+			"destroy --at staging.\n" +
 			"Exit code: 0 the rollout is done and everything is started; 1 it is not;\n" +
 			"2 the command could not run, also because of severe problems.",
 		Example: "  roboconf push samples/lamp --to staging",
@@ -52,6 +58,7 @@ func pushCommand(s streams) *cobra.Command {
 	cmd.Flags().BoolVar(&o.restart, "restart", false, restartHelp)
 	cmd.Flags().BoolVar(&o.logs, "logs", false, "also show the output of recipes; without it, only the last lines of failed recipes")
 	cmd.Flags().BoolVar(&o.attached, "attached", false, "manage the deployment in this process, not in the background")
+	cmd.Flags().BoolVar(&o.faults, "faults", false, faultsHelp)
 	o.environmentFlags(cmd, &to)
 	return cmd
 }
@@ -87,6 +94,9 @@ func (o *upOptions) push(cmd *cobra.Command, s streams, dir, to string, yes bool
 		return fmt.Errorf("%s: name an environment with --to; %s", dir, environmentsOf(dir))
 	}
 	e, err := environment.Read(dir, to)
+	if errors.Is(err, environment.ErrNone) {
+		return fmt.Errorf("%w; to add it: %s", err, addCommand(dir, shellword.Join(to)))
+	}
 	if err != nil {
 		return err
 	}
@@ -111,7 +121,7 @@ func environmentsOf(dir string) string {
 	if list := environment.List(dir); list != nil {
 		return "there are " + strings.Join(list, ", ")
 	}
-	return "its folder has none: create .roboconf/environments/NAME.properties, see roboconf push --help"
+	return "its folder has none; to add one: " + addCommand(dir, "NAME")
 }
 
 // exportsIn returns what reads the values that an environment gives to variables.

@@ -30,7 +30,7 @@ func testReleasedSession(t *testing.T, released string) {
 	term.Shows("Settings")
 	term.Press("\r")
 	term.Shows("wrap = on")
-	term.Press("\x1b")
+	term.Escape()
 	term.Hides("wrap = on")
 	term.Quit()
 }

@@ -149,7 +149,7 @@ func commands(s streams) []*cobra.Command {
 	acceptApplication(shell)
 	return slices.Concat(deployed, operating, ofFiles, []*cobra.Command{
 		newCommand(s), explainCommand(s), learnCommand(s), imageCommand(s), volumeCommand(s), secretCommand(s),
-		trustCommand(s), bindCommand(s), managersCommand(s), lspCommand(s), versionCommand(s),
+		envCommand(s), trustCommand(s), bindCommand(s), managersCommand(s), lspCommand(s), versionCommand(s),
 		agentCommand(s), manageCommand(s), serveCommand(s), brokerCommand(s),
 	})
 }

@@ -158,8 +158,13 @@ func (s styles) writeStatus(w io.Writer, st api.Status) error {
 	fmt.Fprintf(w, "%s of %s: %s; %s\nbroker %s: %s%s; recipes: %s\n", st.Name, deployment.In(st.Source, st.Environment), startedCount(st), by,
 		broker, st.Broker.State, reasonOf(st.Broker.Reason), map[string]string{deployment.Simulated: "simulated", deployment.Run: "executed"}[st.Recipes])
 	writeRelease(w, st)
-	if !st.Expires.IsZero() {
-		fmt.Fprintf(w, "machines expire at %s\n", st.Expires.Local().Format("2006-01-02 15:04"))
+	if st.Endpoint != "" && st.Environment != "" {
+		fmt.Fprintln(w, "address: "+st.Endpoint)
+	}
+	if end := st.Expires.Local().Format("2006-01-02 15:04"); st.Expires.After(time.Now()) {
+		fmt.Fprintf(w, "machines expire at %s\n", end)
+	} else if !st.Expires.IsZero() {
+		fmt.Fprintf(w, "machines have expired at %s\n", end)
 	}
 	for _, a := range st.Faults {
 		fmt.Fprintf(w, "fault for %s: %s; end it with %s\n", ago(a.Since), a.Fault, of.commandWith("fault", a.Ends))
@@ -194,7 +199,8 @@ func (s styles) writeStatus(w io.Writer, st api.Status) error {
 			return err
 		}
 	}
-	return nil
+	_, err = io.WriteString(w, troubleText(st, of, false))
+	return err
 }
 
 // startedCount says how many instances are started, as far as that is known.
@@ -235,12 +241,10 @@ func writeAlarms(w io.Writer, of selector, alarms []string) {
 
 // statusRow is the line of an instance: path, component, state, since when, and what else matters.
 func statusRow(i api.Instance) []string {
-	details := i.Address
-	for _, a := range addresses(i.Published) {
-		details += " (" + a + ")"
-	}
-	details = strings.TrimSpace(details + " " + conditionDetails(i))
-	if i.State != lifecycle.DeployedStarted && len(i.Waits) > 0 && i.Problem == "" {
+	details := strings.TrimSpace(addressDetails(i) + " " + conditionDetails(i))
+	if p := i.Progress; p != nil && i.Problem == "" && !i.Unknown {
+		details = strings.TrimSpace(details + " " + p.Activity + " for " + api.Elapsed(time.Since(p.Since)))
+	} else if i.State != lifecycle.DeployedStarted && len(i.Waits) > 0 && i.Problem == "" {
 		details = strings.TrimSpace(details + " " + strings.TrimSpace(i.Waits[0]))
 	}
 	state, since := i.Now()
@@ -253,6 +257,22 @@ func statusRow(i api.Instance) []string {
 		details = strings.TrimSpace(details + " uses an unreachable " + strings.Join(i.UsesUnreachable, ", "))
 	}
 	return []string{i.Path, i.Component, cmp.Or(i.Condition, state), ago(since), cmp.Or(details, "-")}
+}
+
+// addressDetails returns the address that a machine announces, and those at which users reach it.
+func addressDetails(i api.Instance) string {
+	outside := addresses(i.Published)
+	if outside == nil {
+		outside = i.Endpoints
+	}
+	if outside == nil && i.PublicAddress != "" && i.PublicAddress != i.Address {
+		outside = []string{"public: " + i.PublicAddress}
+	}
+	details := i.Address
+	for _, a := range outside {
+		details += " (" + a + ")"
+	}
+	return details
 }
 
 // conditionDetails says why an instance has failed, drains or is outdated.

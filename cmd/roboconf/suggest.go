@@ -38,7 +38,7 @@ var usualWords = []struct{ words, commands string }{
 	{"scale add", "do add, do replicate"},
 	{"build", "image build"},
 	{"prune gc", "clean"},
-	{"env environment environments cloud", "push --help"},
+	{"environment environments cloud destination", "env add, env list"},
 	{"open edit ui tui", "DIR"},
 }
 

@@ -35,6 +35,7 @@ type upOptions struct {
 	confirm                                string   // question before a plan is applied; "" for none
 	plan                                   bool
 	diff                                   bool // with plan: only the steps, and errProblems if there are any
+	faults                                 bool // plans say what a fault during them would do
 	orBack                                 bool // return to the last good files if not everything is started
 	back                                   bool // apply the last good files, see roboconf back
 	release                                int  // with back: those of this release instead

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/roboconf/workbench/internal/trust"
@@ -27,6 +28,9 @@ func (u *upRun) bring(ctx context.Context) error {
 	for {
 		var p api.Plan
 		var err error
+		if a := u.agreed; a != nil && a.Empty && len(a.Unknown) > 0 && u.apply == "" {
+			u.agreed = nil // the new manager knows more, such as that machines have ended by their timer
+		}
 		if u.agreed != nil {
 			p, u.agreed = *u.agreed, nil
 		} else if p, err = u.propose(ctx); u.applying && u.environment != "" && errors.Is(err, api.ErrOtherPlan) {
@@ -48,17 +52,19 @@ func (u *upRun) propose(ctx context.Context) (api.Plan, error) {
 	if err != nil {
 		return p, err
 	}
-	u.out.plan(p)
 	u.existed, u.unapplied, u.confirmed = !p.New, p.Refused, ""
-	if err := cmp.Or(p.Is(u.apply), p.Blocked()); err != nil || p.Doable == 0 && !p.Retargeted {
+	err = cmp.Or(p.Is(u.apply), p.Blocked())
+	follows := p.Rollout != nil && p.Rollout.State == manager.RolloutRunning // that changes nothing
+	if err != nil || (p.Doable == 0 || follows) && !p.Retargeted {
+		shown := p
+		if errors.Is(err, api.ErrBlocked) { // the error has the reasons
+			refusal := func(line string) bool { return strings.HasPrefix(line, api.Refusal) }
+			shown.Lines = slices.DeleteFunc(slices.Clone(p.Lines), refusal)
+		}
+		u.out.plan(shown, nil)
 		return p, err
 	}
-	if p.Rollout != nil && p.Rollout.State == manager.RolloutRunning && !p.Retargeted { // following changes nothing
-		return p, nil
-	}
-	if u.environment != "" {
-		u.out.rehearse(ctx, u.c, p)
-	}
+	u.out.plan(p, u.rehearse(ctx, u.c, p))
 	if p.New && u.recipes == deployment.Simulated {
 		u.out.say("recipes are only simulated; to run them, use --recipes run")
 	}
@@ -83,6 +89,8 @@ func (u *upRun) agree(ctx context.Context, p api.Plan) error {
 	default:
 		question = name
 	}
+	u.out.lock() // events would scroll the question away
+	defer u.out.mu.Unlock()
 	fmt.Fprint(u.out.s.err, question)
 	answer, err := readLine(ctx, in, u.ended)
 	if answer = strings.TrimSpace(answer); p.Confirm != "" && answer == p.Confirm {
@@ -119,11 +127,7 @@ func (u *upRun) send(ctx context.Context, p api.Plan) (err error) {
 		if q.Trust, err = u.askPermission(ctx, u.out.s, trust.Folder(u.dir), p, u.ended); err != nil {
 			return err
 		}
-		var of selector // the secrets of this host serve all its deployments
-		if managerHost(u.dir, u.environment) != "" {
-			of = u.out.of
-		}
-		if err := askSecrets(ctx, u.out.s, u.c, of, p.Missing); err != nil {
+		if err := u.askSecrets(ctx, p.Missing); err != nil {
 			return err
 		}
 	}
@@ -176,7 +180,7 @@ func (u *upRun) reload(ctx context.Context) (release int) {
 	case err == nil && (p.Empty || p.Same) && mended:
 		u.out.say("the files are valid again, and equal to those that run")
 	case err == nil && !p.Empty && !p.Same:
-		u.out.plan(p)
+		u.out.plan(p, nil)
 		q := api.ApplyRequest{PlanQuery: u.planQuery(), Detach: true}
 		failure = "nothing was changed: "
 		if err = p.Blocked(); err == nil {

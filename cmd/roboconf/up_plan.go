@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment"
@@ -21,6 +22,7 @@ func (o upOptions) showPlan(ctx context.Context, s streams, dir string) error {
 		return err
 	}
 	out := newUpWriter(s, o.selector(dir), o.format)
+	out.faults = o.faults
 	d, disconnect, err := connect(deployment.In(dir, o.environment), remote.Options{Progress: out.say},
 		func(g *server.Gateway) { g.Options.Progress, g.Folder = out.say, true })
 	if err != nil {
@@ -35,15 +37,12 @@ func (o upOptions) showPlan(ctx context.Context, s streams, dir string) error {
 	if err != nil {
 		return err
 	}
-	out.plan(p)
+	out.plan(p, o.rehearse(ctx, c, p))
 	if o.diff {
 		if !p.Empty || p.Retargeted || len(p.Unknown) > 0 || len(p.Behind) > 0 {
 			return errProblems
 		}
 		return nil
-	}
-	if o.environment != "" {
-		out.rehearse(ctx, c, p)
 	}
 	if p.Blocked() != nil || len(p.Refused) > 0 {
 		out.say("this plan is refused, for the reasons that it lists")
@@ -60,7 +59,7 @@ func (o upOptions) showPlan(ctx context.Context, s streams, dir string) error {
 func flagsOfPlan(cmd *cobra.Command) (flags []string) {
 	cmd.Flags().Visit(func(f *pflag.Flag) {
 		switch {
-		case slices.Contains([]string{"plan", "format", "to", "site", "as", "lang"}, f.Name):
+		case slices.Contains([]string{"plan", "faults", "format", "to", "site", "as", "lang"}, f.Name):
 		case f.Value.Type() != "bool":
 			flags = append(flags, "--"+f.Name, f.Value.String())
 		case f.Value.String() == "true":
@@ -80,23 +79,33 @@ func (o upOptions) planQuery() api.PlanQuery {
 	}
 }
 
-// rehearse prints what a plan will do. It is no reason to stop when that cannot be said.
-func (w *upWriter) rehearse(ctx context.Context, c *client.Client, p api.Plan) {
-	if p.Empty {
-		return
+// rehearse returns what a plan for an environment will do; nil if there is nothing to say. It is no reason to stop when
+// that cannot be said.
+func (o upOptions) rehearse(ctx context.Context, c *client.Client, p api.Plan) *api.Rehearsal {
+	if o.environment == "" || o.diff || p.Empty {
+		return nil
 	}
-	if r, err := client.Get(ctx, c, api.GetRehearsal, api.RehearsalQuery{Digest: p.Digest}); err == nil {
-		w.rehearsal(r)
+	r, err := client.Get(ctx, c, api.GetRehearsal, api.RehearsalQuery{Digest: p.Digest})
+	if err != nil {
+		return nil
 	}
+	return &r
 }
 
+// rehearsal prints what users will notice of a plan; on request also what a fault would do.
 func (w *upWriter) rehearsal(r api.Rehearsal) {
 	if w.json {
 		w.line(upLine{Rehearsal: &r})
 		return
 	}
-	w.print("simulated before:")
-	for _, line := range r.Lines() {
-		w.print("  %s", line)
+	w.planLines(r.Lines())
+	if w.faults {
+		w.planLines(r.FaultLines())
+	}
+}
+
+func (w *upWriter) planLines(lines []string) {
+	for _, line := range lines {
+		w.print("  %s", w.s.styles().step(i18n.Say(language(w.s), line)))
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"io"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
@@ -34,19 +35,22 @@ func (u *upRun) printRollout(ctx context.Context, q api.RolloutQuery) (returned 
 		switch {
 		case part.Text != "":
 			u.out.say(u.out.of.complete(part.Text))
+		case part.Waiting != nil:
+			u.out.waiting(*part.Waiting, time.Now())
 		case part.Stuck:
 			stuck = &part
 		case part.Back != nil:
 			u.awaitPrinted(ctx, stuck.Status.Revision)
 			u.sayStuck(*stuck.Status)
 			u.out.stuck(*stuck.Status)
-			u.out.plan(*part.Back)
+			u.out.plan(*part.Back, nil)
 		case part.Rehearsal != nil:
 			u.out.rehearsal(*part.Rehearsal)
 		}
 		returned = returned || part.Back != nil || part.Returned
 		return nil
 	})
+	u.out.showLast(nil)
 	switch interrupted := ctx.Err() != nil || errors.Is(err, api.ErrEnded) || errors.Is(err, remote.ErrConnection); {
 	case err == nil && stuck != nil:
 		return returned, api.ErrStuck

@@ -45,6 +45,8 @@ type upRun struct {
 	existed   bool     // it was deployed before this command
 	unapplied []string // the changes of the files that the plan refuses
 
+	started *api.Status // of an environment in which everything has started; its address is printed last
+
 	printed atomic.Uint64 // revision of the last event that was printed
 	more    chan struct{} // receives a value after that
 }
@@ -56,6 +58,7 @@ const (
 )
 
 func (u *upRun) run(ctx context.Context) (err error) {
+	u.out.faults = u.faults
 	u.output = logPrinter{out: u.out, begun: time.Now()}
 	if u.watch && u.restart {
 		u.out.say("live reload is on: a save upgrades the instances that it changes; --restart=false turns it off")
@@ -93,6 +96,10 @@ func (u *upRun) start(ctx context.Context) (err error) {
 		if p, err = u.propose(ctx); err != nil {
 			return err
 		}
+		if err = u.askSecrets(ctx, p.Missing); err != nil { // the next manager uses them at once
+			return err
+		}
+		p.Missing = nil
 		q := u.manager
 		u.agreed, q.Approval = &p, api.Approval{Digest: u.apply, Shown: p.Digest}
 		u.fresh, err = u.c.Manage(u.answered(ctx), q, u.out.say)
@@ -170,6 +177,9 @@ func (u *upRun) connected(ctx context.Context) error {
 		stop()
 	}
 	work.Wait()
+	if err == nil && u.started != nil {
+		u.out.address(*u.started)
+	}
 	return err
 }
 
@@ -287,6 +297,10 @@ func (u *upRun) reportStarted(ctx context.Context) error {
 	if st.Outdated() > 0 && !st.Rollout.Open() {
 		u.out.say(adviseUpgrade(u.out.of))
 	}
+	if st.Environment != "" && u.until != "" {
+		u.started = &st
+		return nil
+	}
 	for _, i := range st.Instances {
 		for _, a := range addresses(i.Published) {
 			u.out.say("  " + i.Path + " " + a)
@@ -354,13 +368,13 @@ func (u *upRun) end(ctx context.Context, why error) error {
 	}
 	if u.keep || u.until != "" || why != nil && ctx.Err() == nil {
 		if why == nil || ctx.Err() != nil {
-			u.out.say("the machines keep running; to remove them, run " + u.out.of.command("down"))
+			u.out.say("the machines keep running; to remove them, run " + u.out.of.removal())
 		}
 		return why
 	}
 	u.out.say("undeploying " + u.name + "; press Ctrl-C to exit at once")
 	if err := down(); err != nil {
-		return fmt.Errorf("undeploy %s: %w; retry with %s", u.name, err, u.out.of.command("down"))
+		return fmt.Errorf("undeploy %s: %w; retry with %s", u.name, err, u.out.of.removal())
 	}
 	u.out.say(u.name + " is undeployed and its machines are removed")
 	sayVolumes(u.out.s, u.out.of, removal)

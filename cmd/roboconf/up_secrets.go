@@ -6,20 +6,24 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/internal/shellword"
-	"github.com/roboconf/workbench/runtime/api/client"
 )
 
 // askSecrets asks for the secrets that the host of the manager lacks. Without a terminal it returns how to store them,
 // because no machine can start without them.
-func askSecrets(ctx context.Context, s streams, c *client.Client, of selector, names []string) error {
+func (u *upRun) askSecrets(ctx context.Context, names []string) error {
+	s, of := u.out.s, selector{} // the secrets of this host serve all its deployments
+	if managerHost(u.dir, u.environment) != "" {
+		of = u.out.of
+	}
 	var missing []string
 	for _, name := range names {
+		set := of.commandWith("secret set", shellword.Join(name))
 		if terminalOf(s.in) == nil {
-			missing = append(missing, of.commandWith("secret set", shellword.Join(name)))
+			missing = append(missing, set)
 			continue
 		}
-		s.say("a machine needs a secret that is not stored yet")
-		if err := storeSecret(ctx, s, c, name); err != nil {
+		s.say("a target needs ${secret:%s}, which is not stored yet; %s changes it later", name, set)
+		if err := storeSecret(ctx, s, u.c, name); err != nil {
 			return err
 		}
 	}

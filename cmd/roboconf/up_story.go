@@ -57,7 +57,7 @@ func (o *upRun) play(ctx context.Context, g *server.Gateway) error {
 		if err = here.Down(context.WithoutCancel(ctx), deployment.UndeployTimeout, out.say); err == nil {
 			out.say(here.Name + " is undeployed and its machines are removed")
 			var removal api.Removal
-			removal.Volumes, err = here.Current().LeaveVolumes(context.WithoutCancel(ctx), false)
+			removal.KeptVolumes, err = here.Current().LeaveVolumes(context.WithoutCancel(ctx), false)
 			sayVolumes(out.s, out.of, removal)
 		}
 	}
@@ -74,7 +74,7 @@ func (p *scenarioRun) tell(ctx context.Context, here *deployment.Running, out *u
 	changes, err := here.Plan(ctx)
 	if err == nil && changes.New {
 		if len(changes.Uses) > 0 {
-			out.plan(changes.Summary())
+			out.plan(changes.Summary(), nil)
 		}
 		if err = permit(changes); err == nil {
 			err = here.Create(ctx, changes)

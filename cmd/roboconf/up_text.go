@@ -1,8 +1,11 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"io"
+	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -21,12 +24,17 @@ type upWriter struct {
 	s      streams
 	of     selector
 	json   bool
+	faults bool // see upOptions
 	record *recorder
 	// output returns the last lines of a failed recipe; nil while nothing runs.
 	output func(path, op string) []string
 	told   map[string]failed    // the failure of each instance that was shown last
 	raised map[string]time.Time // when each event of a probe was raised last
-	mu     sync.Mutex
+	// reasons has the machine for which each reason of a failure was printed.
+	reasons   map[string]string
+	waits     waitingLog
+	lastShown int // how many lines showLast has written
+	mu        sync.Mutex
 }
 
 // failed is a failure that was printed, with the output of its recipe.
@@ -37,7 +45,7 @@ type failed struct {
 
 func newUpWriter(s streams, of selector, format string) *upWriter {
 	w := &upWriter{s: s, of: of, json: format == "json", told: map[string]failed{}, raised: map[string]time.Time{}}
-	if !w.json {
+	if w.reasons = map[string]string{}; !w.json {
 		w.s = s.cleaned()
 	}
 	return w
@@ -52,52 +60,63 @@ type (
 		Output    *api.LogLine   `json:"output,omitempty"`    // with --logs
 		Story     string         `json:"story,omitempty"`     // a failed expectation of the scenario
 		Rehearsal *api.Rehearsal `json:"rehearsal,omitempty"` // what the plan will do, see roboconf push
+		Waiting   *api.Waiting   `json:"waiting,omitempty"`   // what the machines of an environment wait for
+		Endpoint  string         `json:"endpoint,omitempty"`  // the address of the application, at the end
 	}
 )
 
 func (w *upWriter) line(l upLine) {
-	w.mu.Lock()
+	w.lock()
 	defer w.mu.Unlock()
 	_ = writeJSON(w.s.out, l, "") // the reader is gone
 }
 
 func (w *upWriter) print(format string, args ...any) {
-	w.mu.Lock()
+	w.lock()
 	defer w.mu.Unlock()
 	fmt.Fprintf(w.s.out, format+"\n", args...)
 }
 
 func (w *upWriter) say(text string) {
-	w.mu.Lock()
+	w.lock()
 	defer w.mu.Unlock()
 	w.s.say("%s", text)
 }
 
-// plan prints the plan before it is applied.
-func (w *upWriter) plan(p api.Plan) {
+// plan prints the plan before it is applied. It begins with the rehearsal, unless that is nil.
+func (w *upWriter) plan(p api.Plan, r *api.Rehearsal) {
 	if w.json {
 		p.Lines, p.Destroys = nil, 0 // the steps contain it
 		p.HostUses, p.Untrusted = nil, nil
 		w.line(upLine{Plan: &p})
+		if r != nil {
+			w.rehearsal(*r)
+		}
 		return
 	}
 	if p.Retargeted && p.Blocked() != nil {
 		w.print("%s: the targets of the environment changed", p.App)
 	} else if p.Retargeted {
-		w.print("%s: the targets of the environment changed; machines that exist stay, new ones use them", p.App)
+		w.print("%s: the targets of the environment changed; machines that exist stay, new ones use them; "+
+			"expires and allow apply to all", p.App)
 	}
 	if len(p.Unknown) > 0 {
 		w.print("%s: the present state of %s is not known; the files are compared with the last known one", p.App, strings.Join(p.Unknown, ", "))
 	}
 	switch {
+	case p.Empty && p.Retargeted: // only its notes follow
 	case p.Empty && len(p.Unknown) > 0:
 		w.print("%s: the files do not differ from it; roboconf status says why it is not known", p.App)
 		return
-	case p.Empty && p.Retargeted: // only its notes follow
+	case p.Blocked() != nil:
+		w.print("%s: these steps cannot be done:", p.App)
+		r = nil
 	case p.Rollout != nil:
 		w.print("%s: %s; this is left to do:", p.App, rolloutLine(*p.Rollout))
 	case p.Empty && len(p.Behind) > 0:
 		w.print("%s: nothing to do, but instances run older files:", p.App)
+	case p.Empty && strings.Contains(strings.Join(p.Lines, "\n"), api.KeepsDescription):
+		w.print("%s: nothing to do, but machines differ from the files:", p.App)
 	case p.Empty:
 		w.print("%s: nothing to do, the deployment is up to date", p.App)
 		return
@@ -107,10 +126,11 @@ func (w *upWriter) plan(p api.Plan) {
 		kept := i18n.Count(diag.English, p.Kept, "%d instance does not change", "%d instances do not change")
 		w.print("%s: the deployment differs from the files; %s, these steps will be done:", p.App, kept)
 	}
-	for _, line := range p.Lines {
-		w.print("  %s", w.s.styles().step(i18n.Say(language(w.s), line)))
+	if r != nil {
+		w.rehearsal(*r)
 	}
-	if p.Destroys > 0 {
+	w.planLines(p.Lines)
+	if p.Destroys > 0 && r == nil {
 		w.print("  steps that stop something running: %d", p.Destroys)
 	}
 }
@@ -157,6 +177,14 @@ func (w *upWriter) change(at string, e feed.Event) {
 	if e.From == e.To && !fresh && e.To != lifecycle.Problem {
 		return
 	}
+	if first := w.toldFor(e); fresh && first != "" {
+		if w.told[e.Path] = (failed{at: e.Failure.Time}); e.From == e.To {
+			return
+		}
+		if fresh, e.Cause = false, "for the same reason"; first != e.Path {
+			e.Cause += " as " + first
+		}
+	}
 	to := w.s.styles().paint(stateRole(e.To), e.To.Word())
 	if f := e.Failure; fresh && e.To == lifecycle.Unresolved && f.Most == 0 && !f.Next.IsZero() { // a service between its tries
 		to = w.s.styles().paint(theme.StateProblem, "failed")
@@ -184,6 +212,29 @@ func (w *upWriter) change(at string, e feed.Event) {
 	w.print("%s", text)
 }
 
+// toldFor returns the machine for which the reason of the failure of a machine was printed; "" if it is new. A machine
+// that gets another state without a failure makes its reasons new again.
+func (w *upWriter) toldFor(e feed.Event) string {
+	if e.Failure == nil && e.From != e.To {
+		maps.DeleteFunc(w.reasons, func(_, path string) bool { return path == e.Path })
+	}
+	if e.Failure == nil || !strings.HasSuffix(e.Failure.Operation, " machine") {
+		return ""
+	}
+	reason := withoutPath(e.Failure.Message, e.Path)
+	first := w.reasons[reason]
+	w.reasons[reason] = cmp.Or(first, e.Path)
+	return first
+}
+
+// tries matches the parts of a failure that differ between tries: their count, and the UUID of a request.
+var tries = regexp.MustCompile(`gave up after \d+ tr(y|ies): |[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`)
+
+// withoutPath returns the reason in the text of a failure, for comparisons with that of another machine or try.
+func withoutPath(failure, path string) string {
+	return tries.ReplaceAllString(strings.ReplaceAll(failure, path, ""), "")
+}
+
 func failureOf(f *lifecycle.Failure) string {
 	text := " (" + f.String()
 	code, short := fmt.Sprintf("exit code %d", f.ExitCode), fmt.Sprintf("exit %d", f.ExitCode)
@@ -195,7 +246,7 @@ func failureOf(f *lifecycle.Failure) string {
 
 // printed prints a line of a recipe's output.
 func (w *upWriter) printed(l api.LogLine) {
-	w.mu.Lock()
+	w.lock()
 	w.s.saySkipped(l)
 	w.mu.Unlock()
 	if w.json {
@@ -211,13 +262,42 @@ func (w *upWriter) stuck(st api.Status) {
 		w.line(upLine{Stuck: &st})
 		return
 	}
-	w.mu.Lock()
+	w.lock()
 	defer w.mu.Unlock()
 	list := slices.DeleteFunc(slices.Clone(st.Instances), func(i api.Instance) bool { return i.Started() && !i.UpdateFailed })
-	for _, i := range list {
-		i.Waits = briefly(i.Waits, list)
-		_, _ = io.WriteString(w.s.out, notStarted(w.of, i))
+	rest, text := list, ""
+	if st.Environment != "" {
+		text, rest = failedMachines(list)
 	}
+	for _, i := range rest {
+		i.Waits = briefly(i.Waits, list)
+		text += notStarted(w.of, i)
+	}
+	_, _ = io.WriteString(w.s.out, text+troubleText(st, w.of, true))
+}
+
+// failedMachines tells the failure that several machines share once. rest has neither them nor what is on them.
+func failedMachines(list []api.Instance) (text string, rest []api.Instance) {
+	reason := func(i api.Instance) string { return i.State.Word() + withoutPath(i.Problem, i.Path) }
+	sharing := map[string][]string{}
+	for _, i := range list {
+		if i.Machine && i.Problem != "" {
+			sharing[reason(i)] = append(sharing[reason(i)], i.Path)
+		}
+	}
+	told := "" // the last machine with a shared failure; parents come first
+	for _, i := range list {
+		switch paths := sharing[reason(i)]; {
+		case told != "" && strings.HasPrefix(i.Path, told+"/"):
+		case !i.Machine || len(paths) < 2:
+			rest = append(rest, i)
+		default:
+			if told = i.Path; told == paths[0] {
+				text += fmt.Sprintf("%s have failed: %s\n", api.Few(paths), i.Problem)
+			}
+		}
+	}
+	return text, rest
 }
 
 // briefly removes reasons that the list already gives for another instance.

@@ -1,6 +1,8 @@
 package main
 
 import (
+	"cmp"
+
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/runtime/api"
@@ -12,8 +14,10 @@ func volumeCommand(s streams) *cobra.Command {
 		Use:   "volume",
 		Short: "Manage the volumes of machines",
 		Long: "A volume keeps a folder of a machine after the machine is removed. Declare it in the target or in the data of an instance:\n" +
-			"docker.volumes = data:/var/lib/mysql. roboconf down keeps volumes, and the next machine at the same path of the same application\n" +
-			"uses them again.",
+			"machine.volumes = data:/var/lib/mysql. roboconf down keeps volumes, " +
+			"and the next machine at the same path of the same application\n" +
+			"uses them again. In a cloud, the commands see the volumes " +
+			"of this application and environment that no machine uses.",
 		Args: cobra.NoArgs,
 	}
 	var format string
@@ -33,7 +37,7 @@ func volumeCommand(s streams) *cobra.Command {
 			}
 			var rows [][]string
 			for _, v := range all {
-				rows = append(rows, []string{v.Name, v.App, v.Path, v.Folder})
+				rows = append(rows, []string{v.Name, v.App, v.Path, cmp.Or(v.Folder, "-")})
 			}
 			return s.styles().write(s.out, nil, rows, nil)
 		},
@@ -46,16 +50,21 @@ func volumeCommand(s streams) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			answerQuestions(cmd, s, c)
-			removed := func(name string) error { s.say("removed %s", name); return nil }
-			return client.Stream(cmd.Context(), c, api.PostVolumeRemoval, api.NamesRequest{Names: args}, removed)
+			return removeVolumes(cmd, s, c, args)
 		},
 	})
 	for _, sub := range cmd.Commands() {
-		addHostFlags(sub, "use the container engine of this environment, see roboconf push")
+		addHostFlags(sub, "use the engine and the clouds of this environment, see roboconf push")
 		if sub != list {
 			addConfirm(sub)
 		}
 	}
 	return cmd
+}
+
+// removeVolumes removes volumes by name. An environment may ask for its name first.
+func removeVolumes(cmd *cobra.Command, s streams, c *client.Client, names []string) error {
+	answerQuestions(cmd, s, c)
+	removed := func(name string) error { s.say("removed %s", name); return nil }
+	return client.Stream(cmd.Context(), c, api.PostVolumeRemoval, api.NamesRequest{Names: names}, removed)
 }

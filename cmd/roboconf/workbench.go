@@ -16,6 +16,7 @@ import (
 	"github.com/roboconf/workbench/internal/userconfig"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/environment/setup"
 	"github.com/roboconf/workbench/samples"
 	"github.com/roboconf/workbench/tui"
 	"github.com/roboconf/workbench/tui/cell"
@@ -59,6 +60,7 @@ func show(ctx context.Context, s streams, cfg tui.Config, domain string, plain b
 	cfg.Recent = func() []tui.Recent { return recent(ctx, own, root) }
 	cfg.PrepareLab, cfg.Environment, cfg.Deployments = open.prepare, open.environment, open.deployments
 	cfg.Labs, cfg.Preflight, cfg.Browse = open.offer(), preflight, browse
+	cfg.Setup = func(dir string) setup.Application { return setupOf(dir, cfg.Language) }
 	cfg.Settings, cfg.SavePreference = own.Settings(), own.Set
 	cfg.Health = func(ctx context.Context) []api.Requirement { return doctor.Check(ctx, doctor.Local(s.out, agentWord)) }
 	cfg.LoadSession, cfg.SaveSession, cfg.Autosave = own.LoadSession, own.SaveSession, own.Autosave()

@@ -32,7 +32,7 @@ const (
 		github.com/moby/... github.com/containerd/errdefs github.com/distribution/reference
 		github.com/docker/go-connections github.com/docker/go-units github.com/felixge/httpsnoop
 		github.com/go-logr/... github.com/opencontainers/... go.opentelemetry.io/... `
-	clouds = "runtime/target runtime/target/cloud internal/targetkeys internal/i18n model/diag model/source "
+	clouds = "runtime/target runtime/target/cloud internal/targetkeys internal/i18n model model/diag model/source "
 	system = `
 		internal/atomicfile internal/boot internal/daemon internal/filelock internal/freeport internal/secretenv
 		internal/procmark internal/shellword internal/wal `
@@ -43,14 +43,14 @@ const (
 		go.etcd.io/bbolt golang.org/x/sys `
 	fixtures = `
 		internal/javaprops internal/wait internal/mail internal/secret internal/trust internal/proxy runtime/... samples
-		github.com/emersion/... go.etcd.io/bbolt golang.org/x/sys `
+		github.com/emersion/... go.etcd.io/bbolt golang.org/x/sys go.yaml.in/yaml/v4 `
 	apiTypes = scripts + settings + `
 		model/bind internal/jsoncodec runtime/lifecycle runtime/message runtime/fsm runtime/manager runtime/target
 		runtime/platform/price runtime/api runtime/api/feed internal/phrase runtime/manager/operation runtime/plan
 		internal/trust internal/atomicfile `
 	platformTypes = language + machines + apiTypes + `
 		internal/javaprops internal/secret internal/trust runtime/bus runtime/managerd/template runtime/plan
-		runtime/platform runtime/platform/reach `
+		runtime/platform runtime/platform/reach go.yaml.in/yaml/v4 `
 )
 
 // Why an arrow must not be there.
@@ -126,13 +126,13 @@ var mayReach = []importRule{
 		github.com/rivo/uniseg`},
 	{"internal/clitest", "it runs the program in tests, and removes what they deployed", world + engine + `
 		internal/... runtime/... docker/... samples tui/tuitest/terminal editor/watch github.com/...
-		golang.org/x/... go.etcd.io/bbolt software.sslmate.com/... server simulator/...`},
+		golang.org/x/... go.etcd.io/bbolt software.sslmate.com/... server simulator/... go.yaml.in/yaml/v4`},
 	{"internal/clipboard", leaf, ""},
 	{"internal/config", "checks and commands share it, so it only reads files", settings},
 	{"internal/daemon", leaf, ""},
 	{"internal/doctor", "it looks at the engine, the broker, the disk and the terminal", world + engine + cells + `
 		docker/... editor/watch internal/... runtime/... samples tui/cell tui/theme github.com/... golang.org/x/...
-		go.etcd.io/bbolt software.sslmate.com/...`},
+		go.etcd.io/bbolt software.sslmate.com/... go.yaml.in/yaml/v4`},
 	{"internal/excerpt", "it prints findings with and without a terminal", `
 		model/source model/diag internal/i18n github.com/rivo/uniseg`},
 	{"internal/filelock", leaf, ""},
@@ -162,6 +162,7 @@ var mayReach = []importRule{
 	{"internal/trust", leaf, ""},
 	{"internal/userconfig", "cmd passes it to the terminal", world + apiTypes + cells + yaml + `
 		course editor/... internal/scaffold runtime/plan runtime/plugin/mustache samples tui/...
+		runtime/environment runtime/environment/setup internal/javaprops
 		github.com/fsnotify/fsnotify github.com/sahilm/fuzzy golang.org/x/image`},
 	{"internal/wait", leaf, ""},
 	{"internal/wal", leaf, ""},
@@ -232,7 +233,7 @@ var mayReach = []importRule{
 		language + machines + engine + `
 		github.com/emersion/... internal/javaprops runtime/... docker docker/aptconfig docker/hostimage samples
 		golang.org/x/crypto go.etcd.io/bbolt github.com/fsnotify/fsnotify
-		editor/watch golang.org/x/sys internal/mail internal/proxy internal/secret internal/trust`,
+		editor/watch golang.org/x/sys internal/mail internal/proxy internal/secret internal/trust go.yaml.in/yaml/v4`,
 	},
 	{"runtime/deployment/brokers", "it imports no adapter; cmd passes the drivers in", managing + apiTypes},
 	{
@@ -254,7 +255,10 @@ var mayReach = []importRule{
 	{"runtime/environment/remote", "it is a client; it knows no server and no platform", language + machines + apiTypes + `
 		runtime/api/client runtime/environment runtime/managerd/template runtime/managerd/preferences runtime/platform
 		runtime/platform/reach runtime/bus runtime/target/userdata samples internal/javaprops internal/mail internal/secret
-		github.com/emersion/...`},
+		github.com/emersion/... go.yaml.in/yaml/v4`},
+	{"runtime/environment/setup/...", "the terminal uses it, so cmd passes the handlers in", settings + `
+		runtime/environment/setup
+		model/decl model/load model/bind internal/javaprops runtime/target runtime/environment runtime/platform/price`},
 	{"runtime/eventloop", "it runs any state machine", values + "runtime/fsm"},
 	{"runtime/explain", pure, scripts + `
 		model model/bind runtime/lifecycle internal/jsoncodec runtime/message runtime/fsm runtime/manager`},
@@ -294,10 +298,11 @@ var mayReach = []importRule{
 	{"runtime/platform/cloud", "cmd passes the clouds in; hosts and containers may stand beside them", platformTypes +
 		engine + `
 		docker/... internal/proxy internal/mail runtime/managerd/preferences runtime/platform/... runtime/target/cloud
+		runtime/plugin/mounts
 		runtime/target/embedded runtime/target/userdata github.com/emersion/... golang.org/x/crypto golang.org/x/sys`},
 	{"runtime/platform/container", "it adapts the container engine", platformTypes + engine + "docker/..."},
 	{"runtime/platform/join", "it serves the machines of any provider", platformTypes + `
-		internal/proxy runtime/target/userdata`},
+		internal/proxy runtime/target/cloud runtime/target/userdata`},
 	{"runtime/platform/platformtest", "it runs agents in memory, for tests", platformTypes + probing + `
 		runtime/agentd/... runtime/eventloop runtime/plugin/... runtime/target/fake runtime/target/userdata`},
 	{"runtime/platform/price", "it reads a file and multiplies", settings + "runtime/target"},
@@ -328,17 +333,20 @@ var mayReach = []importRule{
 		github.com/Azure/... github.com/AzureAD/... github.com/google/uuid github.com/kylelemons/godebug
 		github.com/pkg/browser github.com/golang-jwt/... golang.org/x/crypto golang.org/x/net golang.org/x/sys
 		golang.org/x/text`},
-	{"runtime/target/cloud", "it has what the handlers of clouds share", `
-		runtime/target internal/targetkeys internal/i18n model/diag model/source`},
+	{"runtime/target/azure/azuretest", "it is a fake that shares no code with the handler or its SDK", `
+		runtime/target runtime/target/cloud/cloudtest`},
+	{"runtime/target/cloud", "it has what the handlers of clouds share", clouds},
 	{"runtime/target/ec2", sdk, clouds + "github.com/aws/..."},
 	{"runtime/target/embedded", "it reaches hosts over SSH, and describes its keys for the editor too", `
 		runtime/target internal/proxy internal/targetkeys internal/i18n model/diag model/source golang.org/x/crypto
 		golang.org/x/sys`},
-	{"runtime/target/openstack", sdk, clouds + "github.com/gophercloud/... go.yaml.in/yaml/v4"},
+	{"runtime/target/openstack", sdk, clouds + "internal/shellword github.com/gophercloud/... go.yaml.in/yaml/v4"},
 	{"runtime/target/targettest", "it holds any handler against the contract, for tests", `
 		runtime/target internal/wait`},
 	{"runtime/target/userdata", seam, values + "runtime/bus"},
 	{"runtime/target/vsphere", "it sends its few requests itself, because the vendor's SDK has 11 MB", clouds},
+	{"runtime/target/vsphere/vspheretest", "it runs the vendor's simulator, for tests", `
+		runtime/target/cloud/cloudtest github.com/vmware/govmomi github.com/google/uuid golang.org/x/text`},
 	{"samples", leaf, ""},
 	{"server/...", "it answers for deployments; cmd passes the platforms and the brokers in", world + apiTypes + `
 		editor/watch internal/javaprops internal/mail internal/proxy internal/secret runtime/api/client runtime/bus
@@ -346,7 +354,7 @@ var mayReach = []importRule{
 		runtime/deployment/updates
 		runtime/environment/... runtime/eventloop runtime/managerd/... runtime/platform runtime/platform/reach
 		runtime/plugin runtime/plugin/mock runtime/plugin/mustache runtime/target/userdata samples server/...
-		simulator/player simulator/rehearsal
+		simulator/player simulator/rehearsal go.yaml.in/yaml/v4
 		github.com/emersion/... github.com/fsnotify/fsnotify go.etcd.io/bbolt golang.org/x/sys`},
 	{"simulator", inMemory, world},
 	{"simulator/calibrate", "it measures events that the caller passes in", world},
@@ -362,7 +370,7 @@ var mayReach = []importRule{
 	{"simulator/trace", inMemory, world},
 	{"simulator/whatif", inMemory, world},
 	{"tui/...", screen, world + cells + apiTypes + `
-		runtime/api/client
+		runtime/api/client runtime/environment runtime/environment/setup internal/javaprops
 		runtime/plan editor/... tui/... samples course github.com/fsnotify/fsnotify github.com/sahilm/fuzzy
 		golang.org/x/image golang.org/x/text golang.org/x/sys`},
 	{"tui/canvas/export", "documents do not depend on panes", world + cells + `

@@ -64,6 +64,13 @@ func (term Terminal) Press(keys string) {
 	}
 }
 
+// Escape presses Esc, in the form of the Kitty keyboard protocol. The plain byte would join the next key as Alt, because
+// Hides also returns while the screen is erased for a new frame.
+func (term Terminal) Escape() {
+	term.t.Helper()
+	term.Press("\x1b[27u")
+}
+
 // Ends waits until the program has ended without an error.
 func (term Terminal) Ends() {
 	term.t.Helper()

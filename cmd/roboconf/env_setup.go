@@ -1,0 +1,192 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/internal/secret"
+	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/environment"
+	"github.com/roboconf/workbench/runtime/environment/setup"
+	"github.com/roboconf/workbench/runtime/managerd/template"
+	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/embedded"
+)
+
+// setupOf returns what maintains the environments of the application in a folder.
+func setupOf(dir string, lang diag.Language) setup.Application {
+	return setup.Application{
+		Dir: dir, Language: lang, Now: time.Now, Secrets: ownSecrets{}, Open: newHandler,
+		Resolve:  platform.ResolveSecrets,
+		Machines: func(targets map[string]string) ([]map[string]string, error) { return machinesOn(dir, targets) },
+		Deployed: func(ctx context.Context, name string) (bool, error) { return isDeployedIn(ctx, dir, name) },
+		Leftovers: func(ctx context.Context, name string) ([]setup.Leftover, error) {
+			left, _, err := leftoversIn(ctx, dir, name)
+			return left, err
+		},
+		Clean: func(ctx context.Context, name string, seen []setup.Leftover) error {
+			_, remove, err := leftoversIn(ctx, dir, name)
+			if err != nil {
+				return err
+			}
+			return remove(api.WithConfirmation(ctx, name), seen)
+		},
+	}
+}
+
+// newHandler returns a handler by its name; nil if there is none.
+func newHandler(name string) target.Proposer {
+	switch open := clouds()[name]; {
+	case open != nil:
+		proposer, _ := open().(target.Proposer)
+		return proposer
+	case name == embedded.Name:
+		return embedded.New()
+	case name == docker.Name:
+		return docker.NewHandler(docker.HostDiscovery(), nil)
+	}
+	return nil
+}
+
+// ownSecrets is the store of the user. It is only looked for when a secret is needed.
+type ownSecrets struct{}
+
+func (ownSecrets) Names() ([]string, error) {
+	store, err := secret.Own(os.Getenv)
+	if err != nil {
+		return nil, err
+	}
+	return store.Names()
+}
+
+func (ownSecrets) Set(name, value string) error {
+	store, _ := secret.Own(os.Getenv) // Names has found it
+	return store.Set(name, value)
+}
+
+func (ownSecrets) Remove(name string) error {
+	store, _ := secret.Own(os.Getenv) // Names has found it
+	return store.Remove(name)
+}
+
+// machinesOn returns the properties that the machines of an application have with the targets of an environment.
+func machinesOn(dir string, targets map[string]string) (machines []map[string]string, err error) {
+	t, err := template.Read(dir)
+	if err != nil {
+		return nil, err
+	}
+	p, err := platforms().ForEnvironment(targets)
+	if err != nil {
+		return nil, err
+	}
+	provider := p.Open(platform.Deployment{Target: targets})
+	defer provider.Close()
+	for m := range platform.ModelMachines(t) {
+		machines = append(machines, provider.Properties(m, nil))
+	}
+	return machines, nil
+}
+
+// isDeployedIn reports whether an application has a deployment in an environment, wherever its manager runs.
+func isDeployedIn(ctx context.Context, dir, name string) (bool, error) {
+	root, err := deployment.Root(os.Getenv)
+	if err != nil {
+		return false, err
+	}
+	if _, err = hostAt(root).Find(deployment.In(dir, name)); errors.Is(err, api.ErrNoDeployment) {
+		if e, err := environment.Open(dir, name); err != nil || e.Manager == (environment.Host{}) {
+			return false, err
+		}
+		ctx, cancel := context.WithTimeout(ctx, api.AnswerTimeout)
+		defer cancel()
+		_, err = statusIn(ctx, dir, name)
+	}
+	if errors.Is(err, api.ErrNoDeployment) {
+		return false, nil
+	}
+	return err == nil, err
+}
+
+// cleaner removes those leftovers that the user has seen.
+type cleaner func(ctx context.Context, seen []setup.Leftover) error
+
+// leftoversIn returns what an application that is not deployed still has in an environment.
+func leftoversIn(ctx context.Context, dir, name string) ([]setup.Leftover, cleaner, error) {
+	e, err := environment.Read(dir, name)
+	if err != nil {
+		return nil, nil, err
+	}
+	if e.Manager != (environment.Host{}) { // only that host knows which things are its own
+		command := selectorOf(dir, name).command("orphans")
+		return nil, nil, fmt.Errorf("ask %s, the host of its manager: %s", e.Manager, command)
+	}
+	list := orphansIn
+	if platform.HandlerOf(e.Target) == docker.Name {
+		list = volumesIn
+	}
+	return list(ctx, dir, e)
+}
+
+// askGateway sends requests about an environment to a gateway of this host.
+func askGateway(ctx context.Context, dir, environment string, requests func(*client.Client) error) error {
+	ctx, disconnect := context.WithCancel(ctx)
+	defer disconnect()
+	c, err := connectLocal(ctx, deployment.In(dir, environment))
+	if err != nil {
+		return err
+	}
+	return requests(c)
+}
+
+// orphansIn is leftoversIn for clouds and hosts.
+func orphansIn(ctx context.Context, dir string, e environment.Environment) (left []setup.Leftover, _ cleaner, _ error) {
+	q := api.CleanRequest{Kept: true}
+	var all []api.Orphan
+	err := askGateway(ctx, dir, e.Name, func(c *client.Client) (err error) {
+		all, err = client.List(ctx, c, api.GetOrphans, api.None{})
+		return err
+	})
+	all = slices.DeleteFunc(all, func(o api.Orphan) bool { return !q.Allows(o) })
+	for _, o := range all {
+		left = append(left, setup.Leftover{ID: o.ID, Path: o.Path})
+	}
+	return left, func(ctx context.Context, seen []setup.Leftover) error {
+		q.Orphans = slices.DeleteFunc(all, func(o api.Orphan) bool {
+			return !slices.Contains(seen, setup.Leftover{ID: o.ID, Path: o.Path})
+		})
+		return askGateway(ctx, dir, e.Name, func(c *client.Client) error {
+			return client.Post(ctx, c, api.PostClean, q)
+		})
+	}, err
+}
+
+// volumesIn is leftoversIn for a container engine.
+func volumesIn(ctx context.Context, dir string, e environment.Environment) (left []setup.Leftover, _ cleaner, _ error) {
+	err := askGateway(ctx, dir, e.Name, func(c *client.Client) error {
+		all, err := client.Get(ctx, c, api.GetVolumes, api.None{})
+		for _, v := range all {
+			if v.Own {
+				left = append(left, setup.Leftover{ID: v.Name, Path: v.Path})
+			}
+		}
+		return err
+	})
+	return left, func(ctx context.Context, seen []setup.Leftover) error {
+		var q api.NamesRequest
+		for _, l := range seen {
+			q.Names = append(q.Names, l.ID)
+		}
+		return askGateway(ctx, dir, e.Name, func(c *client.Client) error {
+			return client.Stream(ctx, c, api.PostVolumeRemoval, q, func(string) error { return nil })
+		})
+	}, err
+}
