@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -32,25 +33,32 @@ type settings struct {
 	Silent, Cut bool
 	// Page is the largest number of entries of an answer.
 	Page int
+	// Forget is how long an instance that ended is listed; an hour at Amazon. Its client token stays used.
+	Forget int
+	// NoDefaultVPC and NoOtherVPC remove one of the two networks.
+	NoDefaultVPC, NoOtherVPC bool
 }
 
 // account is one customer, with everything that belongs to him.
 type account struct {
 	settings
-	name string
-	hook hook
+	name   string
+	launch launcher
 
 	mu        sync.Mutex
 	made      int
 	instances []*instance
 	volumes   []*volume
 	addresses []*address
+	groups    []*group
+	publics   int // how many public addresses were given
 	calls     []string
 	lateSince time.Time // when Late was set
 }
 
-func newAccount(name string, h hook) *account {
-	a := &account{name: name, hook: h, settings: settings{Secret: "secret-of-" + name, VCPUs: 32, Spot: 32, Page: 1000}}
+func newAccount(name string, launch launcher) *account {
+	a := &account{name: name, launch: launch, groups: firstGroups()}
+	a.settings = settings{Secret: "secret-of-" + name, VCPUs: 32, Spot: 32, Page: 1000, Forget: 3600_000}
 	for n := range 2 {
 		a.addresses = append(a.addresses, &address{id: fmt.Sprintf("eipalloc-%017x", n+1), ip: fmt.Sprintf("198.51.100.%d", n+1)})
 	}
@@ -65,6 +73,19 @@ func (a *account) id(kind string) string {
 		sum = sum*31 + int(c)
 	}
 	return fmt.Sprintf("%s-%09x%08x", kind, sum&0xfffffffff, a.made)
+}
+
+// throttles reports whether the next request is refused because there were too many.
+func (a *account) throttles() bool {
+	refused := a.Throttled > 0
+	a.Throttled = max(0, a.Throttled-1)
+	return refused
+}
+
+// allows records that a right was needed, and reports whether the account has it.
+func (a *account) allows(action string) bool {
+	a.calls = append(a.calls, action)
+	return !slices.Contains(a.Denied, action)
 }
 
 func ms(n int) time.Duration { return time.Duration(n) * time.Millisecond }
@@ -134,11 +155,30 @@ func (q query) match(labels []tag, facts func(filter string) ([]string, bool)) (
 		if !known && f.Name != "tag-key" && !strings.HasPrefix(f.Name, "tag:") {
 			return false, refuse("InvalidParameterValue", "The filter '%s' is invalid", f.Name)
 		}
-		if !slices.ContainsFunc(has, func(v string) bool { return slices.Contains(f.Values, v) }) {
+		if !slices.ContainsFunc(has, func(v string) bool { return matchesAny(f.Values, v) }) {
 			return false, nil
 		}
 	}
 	return true, nil
+}
+
+// matchesAny reports whether a value fits one of some patterns with the wildcards * and ?.
+func matchesAny(patterns []string, value string) bool {
+	return slices.ContainsFunc(patterns, func(p string) bool {
+		if !strings.ContainsAny(p, "*?") {
+			return p == value
+		}
+		p = strings.NewReplacer(`\*`, ".*", `\?`, ".?").Replace(regexp.QuoteMeta(p))
+		return regexp.MustCompile("^" + p + "$").MatchString(value)
+	})
+}
+
+// known returns the facts for match of something that has one value for each filter.
+func known(values map[string]string) func(filter string) ([]string, bool) {
+	return func(filter string) ([]string, bool) {
+		value, has := values[filter]
+		return []string{value}, has
+	}
 }
 
 // page returns a part of a list, and the token of the next one.
@@ -158,7 +198,7 @@ func (a *account) page(q query, all []object) ([]object, string, error) {
 	return all[from : from+most], fmt.Sprintf("from-%d", from+most), nil
 }
 
-// createTags adds labels to instances and volumes. One with the same key is replaced.
+// createTags adds labels to instances, security groups and volumes. One with the same key is replaced.
 func (a *account) createTags(in struct {
 	Resources []string
 	Tags      []tag
@@ -173,6 +213,10 @@ func (a *account) createTags(in struct {
 	for _, id := range in.Resources {
 		if i, err := a.instance(id); err == nil {
 			i.tags = add(i.tags)
+			continue
+		}
+		if g, err := a.group(id); err == nil {
+			g.tags = add(g.tags)
 			continue
 		}
 		at := slices.IndexFunc(a.volumes, func(v *volume) bool { return v.id == id })

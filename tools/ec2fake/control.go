@@ -9,6 +9,7 @@ import (
 // view is what a test sees of an account, also what the lag hides from its requests.
 type view struct {
 	Instances, Volumes []object
+	Groups             []object // without those that every account has
 	Calls              []string
 }
 
@@ -27,11 +28,19 @@ func (s *server) control(w http.ResponseWriter, r *http.Request) {
 		}
 		return
 	}
+	a.noticePowerOffs()
 	a.settle()
 	v := view{Instances: []object{}, Volumes: []object{}, Calls: a.calls}
 	for _, i := range a.instances {
 		if a.state(i) != "terminated" {
-			v.Instances = append(v.Instances, a.describe(i))
+			o := a.describe(i)
+			o["ShutdownBehavior"] = i.onShutdown
+			v.Instances = append(v.Instances, o)
+		}
+	}
+	for _, g := range a.groups {
+		if !g.made.IsZero() {
+			v.Groups = append(v.Groups, g.describe())
 		}
 	}
 	for _, d := range a.volumes {
@@ -41,6 +50,7 @@ func (s *server) control(w http.ResponseWriter, r *http.Request) {
 }
 
 // happen stops or ends an instance without a request of its owner: POST /instances/ID with the state and the code of the reason.
+// The state poweroff is a shutdown from inside.
 func (s *server) happen(w http.ResponseWriter, r *http.Request) {
 	a, i := s.find(r.PathValue("id"))
 	if i == nil {
@@ -49,11 +59,13 @@ func (s *server) happen(w http.ResponseWriter, r *http.Request) {
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	code := r.FormValue("code")
-	if r.FormValue("state") == "terminated" {
+	switch code := r.FormValue("code"); r.FormValue("state") {
+	case "terminated":
 		a.end(i, code, "it happened")
-		return
+	case "poweroff":
+		a.powerOff(i)
+	default:
+		a.stop(i, code, "it happened")
 	}
-	i.stopped, i.code, i.reason = time.Now().Add(-ms(a.Shutdown)), code, "it happened"
-	i.run.stop()
+	a.enforce()
 }

@@ -11,34 +11,43 @@ import (
 	"time"
 )
 
-// hook starts the real machine behind an instance, such as a container: a command of the shell that runs as long as the
-// instance. It gets the user data on its standard input, and writes the address of the machine as its first line. Without a
-// command, instances are only data.
+// hook is a command of the shell that runs as long as an instance. It gets the user data on its standard input, and
+// writes the address of the machine as its first line.
 type hook struct {
 	command  string
 	metadata string // address of the metadata service, which is followed by the id of an instance
 }
 
-// machine is what the hook started. The zero value is an instance without one.
-type machine struct{ *process }
-
+// process is a machine that a hook started. It has no firewall.
 type process struct {
-	end   context.CancelFunc
-	gone  chan struct{} // closed at its end
-	mu    sync.Mutex
-	line  string // the address
-	ended bool
+	noMachine
+	hook
+	id       string
+	userData []byte
+	end      context.CancelFunc
+	gone     chan struct{} // closed at its end
+
+	mu      sync.Mutex
+	address string
+	ended   bool
 }
 
-func (h hook) start(i *instance, userData []byte) machine {
-	if h.command == "" {
-		return machine{}
+func (h hook) launch(_ *account, i *instance, userData []byte) machine {
+	p := &process{hook: h, id: i.id, userData: userData}
+	p.start()
+	return p
+}
+
+func (p *process) start() {
+	if p.gone != nil {
+		<-p.gone
 	}
+	p.address, p.ended = "", false
 	ctx, end := context.WithCancel(context.Background())
-	p := &process{end: end, gone: make(chan struct{})}
-	cmd := exec.CommandContext(ctx, "sh", "-c", h.command)
-	cmd.Env = append(os.Environ(), "EC2_INSTANCE="+i.id, "EC2_METADATA="+h.metadata+i.id)
-	cmd.Stdin, cmd.Stderr = bytes.NewReader(userData), os.Stderr
+	p.end, p.gone = end, make(chan struct{})
+	cmd := exec.CommandContext(ctx, "sh", "-c", p.command)
+	cmd.Env = append(os.Environ(), "EC2_INSTANCE="+p.id, "EC2_METADATA="+p.metadata+p.id)
+	cmd.Stdin, cmd.Stderr = bytes.NewReader(p.userData), os.Stderr
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
 	cmd.WaitDelay = 10 * time.Second
 	out, err := cmd.StdoutPipe()
@@ -54,38 +63,35 @@ func (h hook) start(i *instance, userData []byte) machine {
 			err = cmd.Wait()
 		}
 		if err != nil && ctx.Err() == nil {
-			_, _ = os.Stderr.WriteString("the machine of " + i.id + ": " + err.Error() + "\n")
+			_, _ = os.Stderr.WriteString("the machine of " + p.id + ": " + err.Error() + "\n")
 		}
 		p.set("", true)
 	}()
-	return machine{p}
 }
 
 // set keeps the first line.
 func (p *process) set(line string, ended bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.line == "" {
-		p.line = line
+	if p.address == "" {
+		p.address = line
 	}
 	p.ended = ended
 }
 
-func (m machine) get() (address string, ended bool) {
-	if m.process == nil {
-		return "", false
-	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.line, m.process.ended
+func (p *process) get() (address string, ended bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.address, p.ended
 }
 
-func (m machine) address() string { address, _ := m.get(); return address }
-func (m machine) ready() bool     { return m.process == nil || m.address() != "" }
-func (m machine) ended() bool     { _, ended := m.get(); return ended }
-
-func (m machine) stop() {
-	if m.process != nil {
-		m.end()
-	}
+func (p *process) addresses() (private, public string) {
+	address, _ := p.get()
+	return address, address
 }
+
+func (p *process) busy() bool       { address, ended := p.get(); return address == "" && !ended }
+func (p *process) poweredOff() bool { _, ended := p.get(); return ended }
+func (p *process) stop()            { p.end() }
+func (p *process) remove()          { p.end() }
+func (p *process) wait()            { <-p.gone }

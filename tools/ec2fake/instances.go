@@ -18,6 +18,8 @@ type instance struct {
 	code, reason                     string    // why it stopped or ended
 	tags                             []tag
 	run                              machine
+	onShutdown                       string // stop or terminate
+	card
 }
 
 type runInstances struct {
@@ -31,24 +33,36 @@ type runInstances struct {
 	MetadataOptions                                                 struct{ HTTPTokens string }
 	InstanceMarketOptions                                           struct{ MarketType string }
 	LaunchTemplate                                                  struct{ LaunchTemplateID, LaunchTemplateName, Version string }
+
+	InstanceInitiatedShutdownBehavior string
+	NetworkInterfaces                 []struct {
+		DeviceIndex              *int
+		SubnetID                 string
+		Groups                   []string
+		AssociatePublicIPAddress *bool
+	}
+	BlockDeviceMappings []struct {
+		DeviceName string
+		EBS        struct{ VolumeSize int }
+	}
 }
+
+var errDryRun = &refusal{412, "DryRunOperation", "Request would have succeeded, but DryRun flag is set."}
 
 // stateCodes are the numbers of the states (API reference, InstanceState).
 var stateCodes = map[string]int{"pending": 0, "running": 16, "shutting-down": 32, "terminated": 48, "stopping": 64, "stopped": 80}
 
 func (a *account) state(i *instance) string {
 	switch {
-	case !i.ended.IsZero() && time.Since(i.ended) >= ms(a.Shutdown):
+	case !i.ended.IsZero() && time.Since(i.ended) >= ms(a.Shutdown) && !i.run.busy():
 		return "terminated"
 	case !i.ended.IsZero():
 		return "shutting-down"
-	case !i.stopped.IsZero() && time.Since(i.stopped) >= ms(a.Shutdown):
+	case !i.stopped.IsZero() && time.Since(i.stopped) >= ms(a.Shutdown) && !i.run.busy():
 		return "stopped"
 	case !i.stopped.IsZero():
 		return "stopping"
-	case i.run.ended():
-		return "stopped"
-	case time.Since(i.started) < ms(a.Boot) || !i.run.ready():
+	case time.Since(i.started) < ms(a.Boot) || i.run.busy():
 		return "pending"
 	}
 	return "running"
@@ -64,6 +78,9 @@ func (a *account) runInstances(in runInstances) (object, error) {
 		return nil, refuse("InvalidUserData.Malformed", "Invalid BASE64 encoding of user data")
 	case len(data) > 16384:
 		return nil, refuse("InvalidParameterValue", "User data is limited to 16384 bytes")
+	case a.launch == nil && isDialed(data):
+		return nil, refuse("InvalidParameterValue", "this fake runs no machines, so a manager with connect = ssh "+
+			"would dial addresses that are not its own; start the fake with -hypervisor or -machine")
 	case in.MinCount != 1 || in.MaxCount != 1:
 		return nil, refuse("InvalidParameterValue", "this fake starts one instance at a time")
 	case len(in.ClientToken) > 64:
@@ -81,23 +98,51 @@ func (a *account) runInstances(in runInstances) (object, error) {
 		}
 		return a.reservation(i), nil
 	}
-	if err := a.admits(in); err != nil {
+	return a.newInstance(in, data)
+}
+
+func (a *account) newInstance(in runInstances, userData []byte) (object, error) {
+	root, err := a.admits(in)
+	if err != nil {
+		return nil, err
+	}
+	network, err := a.cardOf(in)
+	if err != nil {
 		return nil, err
 	}
 	if in.DryRun {
-		return nil, &refusal{412, "DryRunOperation", "Request would have succeeded, but DryRun flag is set."}
+		return nil, errDryRun
 	}
 	if err := a.room(in); err != nil {
 		return nil, err
 	}
-	i := &instance{id: a.id("i"), token: in.ClientToken, asked: in, made: time.Now(), started: time.Now(), tags: in.of("instance")}
-	i.zone = cmp.Or(in.Placement.AvailabilityZone, subnets[in.SubnetID], "eu-west-1a")
-	i.private, i.public = fmt.Sprintf("172.31.0.%d", len(a.instances)%250+4), fmt.Sprintf("203.0.113.%d", len(a.instances)%250+4)
+	i := &instance{
+		id: a.id("i"), token: in.ClientToken, asked: in, made: time.Now(), started: time.Now(), tags: in.of("instance"),
+		card: network, zone: network.subnet.zone, onShutdown: cmp.Or(in.InstanceInitiatedShutdownBehavior, "stop"),
+		private: fmt.Sprintf("172.31.0.%d", len(a.instances)%250+4), public: a.nextPublic(),
+	}
+	if i.spot() {
+		i.onShutdown = "terminate" // one of a single request cannot stop
+	}
 	a.instances = append(a.instances, i)
-	root := a.newVolume(createVolume{AvailabilityZone: i.zone, Size: 8, VolumeType: "gp3"}, in.of("volume"))
-	root.attach(i, "/dev/xvda", true)
-	i.run = a.hook.start(i, data)
+	root.AvailabilityZone = i.zone
+	a.newVolume(root, in.of("volume")).attach(i, rootDevice, true)
+	if i.run = (noMachine{}); a.launch != nil {
+		i.run = a.launch(a, i, userData)
+	}
 	return a.reservation(i), nil
+}
+
+func (i *instance) spot() bool { return i.asked.InstanceMarketOptions.MarketType == "spot" }
+
+func (a *account) nextPublic() string {
+	a.publics++
+	return fmt.Sprintf("203.0.113.%d", a.publics%250+3)
+}
+
+// forgotten reports whether an instance ended so long ago that it is not listed any more.
+func (a *account) forgotten(i *instance) bool {
+	return a.state(i) == "terminated" && time.Since(i.ended) >= ms(a.Shutdown+a.Forget)
 }
 
 // room checks the quota. It counts virtual processors, two for each instance here.
@@ -105,7 +150,7 @@ func (a *account) room(in runInstances) error {
 	spot := in.InstanceMarketOptions.MarketType == "spot"
 	used := 2
 	for _, i := range a.instances {
-		if a.alive(i) && (i.asked.InstanceMarketOptions.MarketType == "spot") == spot {
+		if a.alive(i) && i.spot() == spot {
 			used += 2
 		}
 	}
@@ -139,15 +184,14 @@ func (a *account) describe(i *instance) object {
 	if state == "terminated" {
 		return o
 	}
-	o["PrivateIpAddress"], o["VpcId"], o["SubnetId"] = cmp.Or(i.run.address(), i.private), "vpc-1", i.asked.SubnetID
-	if state == "running" {
-		o["PublicIpAddress"] = cmp.Or(a.elastic(i), i.run.address(), i.public)
+	private, public := i.run.addresses()
+	o["PrivateIpAddress"], o["VpcId"], o["SubnetId"] = cmp.Or(private, i.private), i.subnet.vpc, i.subnet.id
+	if state == "running" && (i.hasPublic || a.elastic(i) != "") {
+		o["PublicIpAddress"] = cmp.Or(a.elastic(i), public, i.public)
 	}
 	var groups, disks []object
-	for name, id := range groupIDs {
-		if slices.Contains(i.asked.SecurityGroupIDs, id) || slices.Contains(i.asked.SecurityGroups, name) {
-			groups = append(groups, object{"GroupId": id, "GroupName": name})
-		}
+	for _, g := range i.groups {
+		groups = append(groups, object{"GroupId": g.id, "GroupName": g.name})
 	}
 	for _, v := range a.volumes {
 		if v.at == i {
@@ -172,6 +216,7 @@ func (a *account) describeInstances(in describeInstances) (object, error) {
 		}
 	}
 	var all []object
+	a.noticePowerOffs()
 	listed := a.nextList()
 	for _, i := range a.instances {
 		fits, err := in.match(i.tags, func(filter string) ([]string, bool) {
@@ -181,7 +226,7 @@ func (a *account) describeInstances(in describeInstances) (object, error) {
 		if err != nil {
 			return nil, err
 		}
-		if listed(i.made, fits) && (in.InstanceIDs == nil || slices.Contains(in.InstanceIDs, i.id)) {
+		if listed(i.made, fits) && !a.forgotten(i) && (in.InstanceIDs == nil || slices.Contains(in.InstanceIDs, i.id)) {
 			all = append(all, a.reservation(i))
 		}
 	}
@@ -191,7 +236,7 @@ func (a *account) describeInstances(in describeInstances) (object, error) {
 
 func (a *account) instance(id string) (*instance, error) {
 	for _, i := range a.instances {
-		if i.id == id && a.seen(i.made) {
+		if i.id == id && a.seen(i.made) && !a.forgotten(i) {
 			return i, nil
 		}
 	}
@@ -214,8 +259,8 @@ func (a *account) startInstances(in instanceIDs) (object, error) {
 			return nil
 		case "stopped":
 			i.stopped, i.started, i.code = time.Time{}, time.Now(), ""
-			data, _ := base64.StdEncoding.DecodeString(i.asked.UserData) // it was valid at the start
-			i.run = a.hook.start(i, data)
+			i.public = a.nextPublic()
+			i.run.start()
 			return nil
 		}
 		return refuse("IncorrectInstanceState", "The instance '%s' is not in a state from which it can be started.", i.id)
@@ -247,10 +292,47 @@ func (a *account) end(i *instance, code, reason string) {
 		return
 	}
 	i.ended, i.code, i.reason = time.Now(), code, reason
-	i.run.stop()
+	i.run.remove()
 	for _, x := range a.addresses {
 		if x.at == i {
 			x.at = nil
 		}
 	}
+}
+
+func (a *account) stop(i *instance, code, reason string) {
+	i.stopped, i.code, i.reason = time.Now().Add(-ms(a.Shutdown)), code, reason
+	i.run.stop()
+}
+
+// powerOff does what follows a shutdown from inside (user guide, "Change instance initiated shutdown behavior").
+func (a *account) powerOff(i *instance) {
+	const code, reason = "Client.InstanceInitiatedShutdown", "Instance initiated shutdown"
+	if i.onShutdown == "terminate" {
+		a.end(i, code, reason)
+		return
+	}
+	a.stop(i, code, reason)
+}
+
+func (a *account) noticePowerOffs() {
+	for _, i := range a.instances {
+		if a.alive(i) && i.run.poweredOff() {
+			a.powerOff(i)
+		}
+	}
+}
+
+// getConsoleOutput returns the last 64 KB. Machines that are only data print one line.
+func (a *account) getConsoleOutput(in struct{ InstanceID string }) (object, error) {
+	i, err := a.instance(in.InstanceID)
+	if err != nil {
+		return nil, err
+	}
+	text := i.run.console()
+	if _, isData := i.run.(noMachine); isData && a.state(i) != "pending" {
+		text = i.id + " login:\r\n"
+	}
+	text = text[max(0, len(text)-64<<10):]
+	return object{"InstanceId": i.id, "Output": base64.StdEncoding.EncodeToString([]byte(text))}, nil
 }

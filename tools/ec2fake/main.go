@@ -1,8 +1,8 @@
 // Command ec2fake serves a small Amazon EC2 for tests.
 //
 // Every request is read with the model that Amazon publishes, and its signature is computed again, so what this program accepts,
-// the service accepts too. Instances, volumes and addresses are kept in memory. It prints its address and ends with its standard
-// input.
+// the service accepts too. Instances, volumes, addresses and security groups are kept in memory. It prints its address
+// and ends with its standard input.
 package main
 
 import (
@@ -25,6 +25,7 @@ func run() error {
 	at := flag.String("listen", "127.0.0.1:0", "the `address` of the service")
 	command := flag.String("machine", "", "a `command` that runs as the machine of each instance: user data on its standard input,\n"+
 		"EC2_INSTANCE and EC2_METADATA in its environment; its first line is the address of the machine")
+	guests := flag.String("hypervisor", "", "the `URL` of a hypervisor that runs the machines, see e2e/ec2test")
 	flag.Parse()
 	m, err := loadModel()
 	if err != nil {
@@ -35,7 +36,13 @@ func run() error {
 		return err
 	}
 	address := "http://" + l.Addr().String()
-	s := &server{model: m, accounts: map[string]*account{}, hook: hook{command: *command, metadata: address + "/metadata/"}}
+	s := &server{model: m, accounts: map[string]*account{}}
+	switch {
+	case *guests != "":
+		s.launch = hypervisor(*guests).launch
+	case *command != "":
+		s.launch = hook{command: *command, metadata: address + "/metadata/"}.launch
+	}
 	mux := http.NewServeMux()
 	mux.Handle("/", s)
 	mux.Handle("/metadata/", http.StripPrefix("/metadata", http.HandlerFunc(s.serveMetadata)))
@@ -54,14 +61,14 @@ func (s *server) end() {
 	defer s.mu.Unlock()
 	for _, a := range s.accounts {
 		a.mu.Lock()
-		defer a.mu.Unlock()
-		for _, i := range a.instances {
-			i.run.stop()
+		a.Cut = true
+		all := a.instances
+		for _, i := range all {
+			a.end(i, "", "")
 		}
-		for _, i := range a.instances {
-			if i.run.process != nil {
-				<-i.run.gone
-			}
+		a.mu.Unlock()
+		for _, i := range all {
+			i.run.wait()
 		}
 	}
 }

@@ -21,8 +21,8 @@ import (
 
 // server is the service with all accounts.
 type server struct {
-	model *model
-	hook  hook
+	model  *model
+	launch launcher
 
 	mu       sync.Mutex
 	accounts map[string]*account
@@ -34,7 +34,7 @@ func (s *server) account(name string) *account {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.accounts[name] == nil {
-		s.accounts[name] = newAccount(name, s.hook)
+		s.accounts[name] = newAccount(name, s.launch)
 	}
 	return s.accounts[name]
 }
@@ -69,6 +69,10 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "text/xml;charset=UTF-8")
 		w.WriteHeader(refused.status)
 		text = refused.body(id)
+	}
+	if other := (*jsonRefusal)(nil); errors.As(err, &other) {
+		w.WriteHeader(http.StatusBadRequest)
+		_ = json.NewEncoder(w).Encode(other)
 	}
 	_, _ = io.WriteString(w, text) // a client that left needs no answer
 }
@@ -120,12 +124,11 @@ func (s *server) act(a *account, r *http.Request, body []byte, id string) (strin
 	if err := verify(a, r, body); err != nil {
 		return "", err
 	}
-	if a.Throttled > 0 {
-		a.Throttled--
-		return "", &refusal{503, "RequestLimitExceeded", "Request limit exceeded."}
+	if target := r.Header.Get("X-Amz-Target"); target != "" {
+		return a.callJSON(target, r.Header.Get("Authorization"), body)
 	}
-	if quota := r.Header.Get("X-Amz-Target"); quota != "" {
-		return a.quotas(quota, body)
+	if a.throttles() {
+		return "", &refusal{503, "RequestLimitExceeded", "Request limit exceeded."}
 	}
 	parameters, err := url.ParseQuery(string(body))
 	if err != nil {
@@ -136,8 +139,8 @@ func (s *server) act(a *account, r *http.Request, body []byte, id string) (strin
 	if !known || version != s.model.Metadata.APIVersion {
 		return "", refuse("InvalidAction", "The action %s is not valid for this web service.", action)
 	}
-	a.calls = append(a.calls, action)
-	if slices.Contains(a.Denied, action) {
+	// Tags of something new need their own right (user guide, "Grant permission to tag resources during creation").
+	if !a.allows(action) || parameters.Has("TagSpecification.1.ResourceType") && !a.allows("CreateTags") {
 		return "", &refusal{403, "UnauthorizedOperation", "You are not authorized to perform this operation. Encoded authorization failure message: " + strings.Repeat("x", 300)}
 	}
 	parameters.Del("Action")
@@ -152,6 +155,7 @@ func (s *server) act(a *account, r *http.Request, body []byte, id string) (strin
 	}
 	a.settle()
 	o, err := do(a, asked)
+	a.enforce()
 	if err != nil {
 		return "", err
 	}
@@ -183,14 +187,12 @@ var actions = map[string]func(*account, any) (object, error){
 	"DescribeSubnets": on((*account).describeSubnets), "DescribeSecurityGroups": on((*account).describeSecurityGroups),
 	"DescribeImages": on((*account).describeImages), "DescribeKeyPairs": on((*account).describeKeyPairs),
 	"DescribeInstanceTypes": on((*account).describeInstanceTypes), "CreateTags": on((*account).createTags),
-}
-
-// quotas answers the one question of the service for quotas that is used here.
-func (a *account) quotas(target string, body []byte) (string, error) {
-	var in struct{ ServiceCode, QuotaCode string }
-	if err := json.Unmarshal(body, &in); err != nil || target != "ServiceQuotasV20190624.GetServiceQuota" || in.ServiceCode != "ec2" {
-		return "", refuse("IllegalArgumentException", "%s %v", target, err)
-	}
-	value := map[string]int{"L-1216C47A": a.VCPUs, "L-34B43A08": a.Spot}[in.QuotaCode]
-	return fmt.Sprintf(`{"Quota":{"QuotaCode":%q,"QuotaArn":"arn:aws:servicequotas:eu-west-1:000000000001:ec2/%s","Value":%d.0}}`, in.QuotaCode, in.QuotaCode, value), nil
+	"CreateSecurityGroup":           on((*account).createSecurityGroup),
+	"DeleteSecurityGroup":           on((*account).deleteSecurityGroup),
+	"AuthorizeSecurityGroupIngress": on((*account).authorizeIngress),
+	"RevokeSecurityGroupIngress":    on((*account).revokeIngress),
+	"DescribeRouteTables":           on((*account).describeRouteTables),
+	"DescribeRegions":               on((*account).describeRegions),
+	"DescribeSnapshots":             on((*account).describeSnapshots),
+	"GetConsoleOutput":              on((*account).getConsoleOutput),
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -20,7 +21,14 @@ type volume struct {
 type createVolume struct {
 	labelled
 	AvailabilityZone, SnapshotID, VolumeType, ClientToken string
-	Size                                                  int
+	Size, IOPS                                            int
+}
+
+// volumeSizes are the least and the most GiB of each type (API reference, CreateVolume).
+var volumeSizes = map[string][2]int{
+	"gp2": {1, 16384}, "gp3": {1, 65536}, "io1": {4, 16384}, "io2": {4, 65536},
+	"st1": {125, 16384}, "sc1": {125, 16384},
+	"standard": {1, 1024},
 }
 
 func (a *account) newVolume(in createVolume, labels []tag) *volume {
@@ -37,8 +45,18 @@ func (a *account) createVolume(in createVolume) (object, error) {
 	if in.Size <= 0 && in.SnapshotID == "" {
 		return nil, refuse("MissingParameter", "The request must contain the parameter size or snapshotId")
 	}
-	if in.SnapshotID != "" && in.SnapshotID != "snap-1" {
+	if in.SnapshotID != "" && snapshots[in.SnapshotID] == 0 {
 		return nil, refuse("InvalidSnapshot.NotFound", "The snapshot '%s' does not exist.", in.SnapshotID)
+	}
+	in.Size = cmp.Or(in.Size, snapshots[in.SnapshotID])
+	switch limits := volumeSizes[cmp.Or(in.VolumeType, "gp2")]; {
+	case in.Size < snapshots[in.SnapshotID]:
+		return nil, refuse("InvalidParameterValue", "Volume of %dGiB is smaller than its snapshot", in.Size)
+	case in.Size < limits[0] || in.Size > limits[1]:
+		return nil, refuse("InvalidParameterValue", "Volume of %dGiB is not within %v for %s",
+			in.Size, limits, in.VolumeType)
+	case (in.VolumeType == "io1" || in.VolumeType == "io2") && in.IOPS == 0:
+		return nil, refuse("InvalidParameterCombination", "The parameter iops must be specified for %s", in.VolumeType)
 	}
 	for _, v := range a.volumes {
 		if in.ClientToken != "" && v.asked.ClientToken == in.ClientToken {
@@ -172,8 +190,9 @@ func (a *account) deleteVolume(in struct{ VolumeID string }) (object, error) {
 }
 
 type modifyInstanceAttribute struct {
-	InstanceID          string
-	BlockDeviceMappings []struct {
+	InstanceID                        string
+	InstanceInitiatedShutdownBehavior struct{ Value string }
+	BlockDeviceMappings               []struct {
 		DeviceName string
 		EBS        struct{ DeleteOnTermination bool }
 	}
@@ -186,6 +205,12 @@ func (a *account) modifyInstanceAttribute(in modifyInstanceAttribute) (object, e
 	}
 	if state := a.state(i); state == "shutting-down" || state == "terminated" {
 		return nil, refuse("IncorrectInstanceState", "Instance '%s' is %s", i.id, state)
+	}
+	if behavior := in.InstanceInitiatedShutdownBehavior.Value; behavior != "" {
+		if i.spot() {
+			return nil, refuse("UnsupportedOperation", "Modifying this attribute is not supported for spot instances.")
+		}
+		i.onShutdown = behavior
 	}
 	for _, m := range in.BlockDeviceMappings {
 		n := slices.IndexFunc(a.volumes, func(v *volume) bool { return v.at == i && v.device == m.DeviceName })

@@ -1,0 +1,166 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+)
+
+// The networks of every account.
+const (
+	defaultVPC = "vpc-1"
+	otherVPC   = "vpc-2"
+)
+
+var errNoDefaultVPC = refuse("VPCIdNotSpecified", "No default VPC for this user")
+
+// subnet is a part of a network. Only those of the default network give public addresses by themselves.
+type subnet struct{ id, vpc, zone, cidr string }
+
+var subnets = []subnet{
+	{"subnet-a", defaultVPC, "eu-west-1a", "172.31.0.0/20"},
+	{"subnet-b", defaultVPC, "eu-west-1b", "172.31.16.0/20"},
+	{"subnet-closed", otherVPC, "eu-west-1a", "10.0.0.0/24"},
+	{"subnet-nat", otherVPC, "eu-west-1a", "10.0.1.0/24"},
+	{"subnet-public", otherVPC, "eu-west-1a", "10.0.2.0/24"},
+}
+
+var vpcRanges = map[string]string{defaultVPC: "172.31.0.0/16", otherVPC: "10.0.0.0/16"}
+
+// routeTables have the way out of a subnet. The one without a subnet is the main table of its network.
+var routeTables = []struct{ vpc, subnet, member, gateway string }{
+	{defaultVPC, "", "GatewayId", "igw-1"},
+	{otherVPC, "", "", ""},
+	{otherVPC, "subnet-nat", "NatGatewayId", "nat-1"},
+	{otherVPC, "subnet-public", "GatewayId", "igw-2"},
+}
+
+func (a *account) vpcs() []string {
+	return slices.DeleteFunc([]string{defaultVPC, otherVPC}, func(id string) bool {
+		return id == defaultVPC && a.NoDefaultVPC || id == otherVPC && a.NoOtherVPC
+	})
+}
+
+func (a *account) subnets() []subnet {
+	return slices.DeleteFunc(slices.Clone(subnets), func(s subnet) bool { return !slices.Contains(a.vpcs(), s.vpc) })
+}
+
+func (a *account) subnet(id string) (subnet, error) {
+	for _, s := range a.subnets() {
+		if s.id == id {
+			return s, nil
+		}
+	}
+	return subnet{}, refuse("InvalidSubnetID.NotFound", "The subnet ID '%s' does not exist", id)
+}
+
+// card is the network card of an instance.
+type card struct {
+	subnet    subnet
+	groups    []*group
+	hasPublic bool
+}
+
+// cardOf checks the network of a new instance (API reference, RunInstances).
+func (a *account) cardOf(in runInstances) (c card, err error) {
+	id, groupIDs, zone := in.SubnetID, in.SecurityGroupIDs, in.Placement.AvailabilityZone
+	var public *bool
+	for _, n := range in.NetworkInterfaces {
+		if in.SubnetID != "" || len(in.SecurityGroupIDs)+len(in.SecurityGroups) > 0 || n.DeviceIndex == nil {
+			return c, refuse("InvalidParameterCombination",
+				"Network interfaces need an index, and exclude an instance-level subnet ID and security groups")
+		}
+		id, groupIDs, public = n.SubnetID, n.Groups, n.AssociatePublicIPAddress
+	}
+	switch {
+	case id != "" && len(in.SecurityGroups) > 0:
+		return c, refuse("InvalidParameterCombination",
+			"The parameter groupName cannot be used with the parameter subnet")
+	case id == "" && a.NoDefaultVPC:
+		return c, errNoDefaultVPC
+	}
+	if c.subnet, err = a.subnet(cmp.Or(id, map[string]string{"eu-west-1b": "subnet-b"}[zone], "subnet-a")); err != nil {
+		return c, err
+	}
+	if zone != "" && zone != c.subnet.zone {
+		return c, refuse("InvalidParameterValue", "Value (%s) for parameter availabilityZone is invalid", zone)
+	}
+	c.hasPublic = public == nil && c.subnet.vpc == defaultVPC || public != nil && *public
+	c.groups, err = a.groupsOf(c.subnet, in.SecurityGroups, groupIDs)
+	return c, err
+}
+
+func (a *account) groupsOf(s subnet, names, ids []string) (all []*group, err error) {
+	if len(names)+len(ids) == 0 {
+		names = []string{"default"}
+	}
+	for _, name := range names {
+		g := a.groupNamed(s.vpc, name)
+		if g == nil {
+			return nil, refuse("InvalidGroup.NotFound",
+				"The security group '%s' does not exist in VPC '%s'", name, s.vpc)
+		}
+		all = append(all, g)
+	}
+	for _, id := range ids {
+		g, err := a.group(id)
+		if err != nil {
+			return nil, err
+		}
+		if g.vpc != s.vpc {
+			return nil, refuse("InvalidParameter",
+				"Security group %s and subnet %s belong to different networks.", id, s.id)
+		}
+		all = append(all, g)
+	}
+	return all, nil
+}
+
+type describeSubnets struct {
+	query
+	SubnetIDs []string
+}
+
+func (a *account) describeSubnets(in describeSubnets) (object, error) {
+	for _, id := range in.SubnetIDs {
+		if _, err := a.subnet(id); err != nil {
+			return nil, err
+		}
+	}
+	var all []object
+	for _, s := range a.subnets() {
+		isDefault := s.vpc == defaultVPC
+		fits, err := in.match(nil, known(map[string]string{"vpc-id": s.vpc, "default-for-az": fmt.Sprint(isDefault)}))
+		if err != nil {
+			return nil, err
+		}
+		if (fits || a.Unfiltered) && (in.SubnetIDs == nil || slices.Contains(in.SubnetIDs, s.id)) {
+			all = append(all, object{
+				"SubnetId": s.id, "VpcId": s.vpc, "AvailabilityZone": s.zone, "CidrBlock": s.cidr,
+				"DefaultForAz": isDefault, "MapPublicIpOnLaunch": isDefault,
+			})
+		}
+	}
+	return object{"Subnets": all}, nil
+}
+
+func (a *account) describeRouteTables(in query) (object, error) {
+	var all []object
+	for n, t := range routeTables {
+		fits, err := in.match(nil, known(map[string]string{"vpc-id": t.vpc}))
+		if err != nil {
+			return nil, err
+		}
+		routes := []object{{"DestinationCidrBlock": vpcRanges[t.vpc], "GatewayId": "local", "State": "active"}}
+		if t.gateway != "" {
+			routes = append(routes, object{"DestinationCidrBlock": "0.0.0.0/0", t.member: t.gateway, "State": "active"})
+		}
+		if (fits || a.Unfiltered) && slices.Contains(a.vpcs(), t.vpc) {
+			all = append(all, object{
+				"RouteTableId": fmt.Sprintf("rtb-%d", n+1), "VpcId": t.vpc, "Routes": routes,
+				"Associations": []object{{"Main": t.subnet == "", "SubnetId": t.subnet}},
+			})
+		}
+	}
+	return object{"RouteTables": all}, nil
+}

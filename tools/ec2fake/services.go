@@ -1,0 +1,131 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// jsonRefusal is an error of a service that speaks JSON.
+type jsonRefusal struct {
+	Code    string `json:"__type"`
+	Message string
+}
+
+func (r *jsonRefusal) Error() string { return r.Code + ": " + r.Message }
+
+// jsonActions are the operations of other services than EC2, by the header X-Amz-Target.
+var jsonActions = map[string]struct {
+	right, throttled string
+	do               func(*account, []byte) (string, error)
+}{
+	"ServiceQuotasV20190624.GetServiceQuota": {
+		"servicequotas:GetServiceQuota", "TooManyRequestsException", (*account).quota,
+	},
+	"AWSPriceListService.GetProducts": {"pricing:GetProducts", "ThrottlingException", (*account).products},
+}
+
+// callJSON runs one of jsonActions. The request must be signed for its service.
+func (a *account) callJSON(target, authorization string, body []byte) (string, error) {
+	action, known := jsonActions[target]
+	service, _, _ := strings.Cut(action.right, ":")
+	switch {
+	case !known:
+		return "", &jsonRefusal{"UnknownOperationException", target}
+	case !strings.Contains(authorization, "/"+service+"/aws4_request"):
+		return "", &jsonRefusal{"InvalidSignatureException", "Credential should be scoped to correct service"}
+	case a.throttles():
+		return "", &jsonRefusal{action.throttled, "Rate exceeded"}
+	case !a.allows(action.right):
+		return "", &jsonRefusal{"AccessDeniedException", "User is not authorized to perform: " + action.right}
+	}
+	return action.do(a, body)
+}
+
+func (a *account) quota(body []byte) (string, error) {
+	var in struct{ ServiceCode, QuotaCode string }
+	if err := json.Unmarshal(body, &in); err != nil || in.ServiceCode != "ec2" {
+		return "", &jsonRefusal{"IllegalArgumentException", string(body)}
+	}
+	value := map[string]int{"L-1216C47A": a.VCPUs, "L-34B43A08": a.Spot}[in.QuotaCode]
+	arn := "arn:aws:servicequotas:eu-west-1:000000000001:ec2/" + in.QuotaCode
+	return fmt.Sprintf(`{"Quota":{"QuotaCode":%q,"QuotaArn":%q,"Value":%d.0}}`, in.QuotaCode, arn, value), nil
+}
+
+// product is an entry of the price list.
+type product struct {
+	service, family, unit, price string
+	attributes                   map[string]string
+}
+
+// priceList returns the products of each region. Like the real one, it has many that differ in a single attribute.
+func priceList() []product {
+	var all []product
+	for _, name := range slices.Sorted(maps.Keys(sizes)) {
+		for _, other := range [][3]string{
+			{"operatingSystem", "Windows", "0.9"},
+			{"tenancy", "Dedicated", "0.8"},
+			{"preInstalledSw", "SQL Web", "0.7"},
+			{"capacitystatus", "AllocatedCapacityReservation", "0.0"},
+			{"instanceType", name, sizes[name].hourly},
+		} {
+			attributes := map[string]string{
+				"instanceType": name, "operatingSystem": "Linux", "tenancy": "Shared", "preInstalledSw": "NA",
+				"capacitystatus": "Used",
+			}
+			attributes[other[0]] = other[1]
+			all = append(all, product{"AmazonEC2", "Compute Instance", "Hrs", other[2], attributes})
+		}
+	}
+	for _, v := range [][3]string{{"gp3", "GB-Mo", "0.088"}, {"gp2", "GB-Mo", "0.11"}, {"standard", "GB-Mo", "0.055"}} {
+		all = append(all,
+			product{"AmazonEC2", "System Operation", "IOPS-Mo", "0.0055", map[string]string{"volumeApiName": v[0]}},
+			product{"AmazonEC2", "Storage", v[1], v[2], map[string]string{"volumeApiName": v[0]}})
+	}
+	usages := [][2]string{{"ContiguousBlock", "0.008"}, {"InUseAddress", "0.005"}, {"IdleAddress", "0.005"}}
+	for _, usage := range usages {
+		attributes := map[string]string{"group": "VPCPublicIPv4Address", "usagetype": "EU-PublicIPv4:" + usage[0]}
+		all = append(all, product{"AmazonVPC", "", "Hrs", usage[1], attributes})
+	}
+	return all
+}
+
+// products answers with one JSON text for each product (API reference of the price list, GetProducts).
+func (a *account) products(body []byte) (string, error) {
+	var in struct {
+		ServiceCode string
+		Filters     []struct{ Type, Field, Value string }
+	}
+	if err := json.Unmarshal(body, &in); err != nil || in.ServiceCode == "" {
+		return "", &jsonRefusal{"InvalidParameterException", string(body)}
+	}
+	list := []string{}
+	for _, p := range priceList() {
+		fits := p.service == in.ServiceCode
+		for _, f := range in.Filters {
+			switch {
+			case f.Type != "TERM_MATCH":
+				return "", &jsonRefusal{"ValidationException", "the type of a filter is " + f.Type}
+			case f.Field == "regionCode":
+				fits = fits && slices.Contains(regions, f.Value)
+			case f.Field == "productFamily":
+				fits = fits && p.family == f.Value
+			default:
+				fits = fits && p.attributes[f.Field] == f.Value
+			}
+		}
+		if fits {
+			dimension := object{"unit": p.unit, "beginRange": "0", "pricePerUnit": object{"USD": p.price}}
+			term := object{"priceDimensions": object{"SKU.TERM.RATE": dimension}}
+			text, _ := json.Marshal(object{ // texts never fail
+				"product": object{"productFamily": p.family, "attributes": p.attributes},
+				"terms":   object{"OnDemand": object{"SKU.TERM": term}},
+			})
+			list = append(list, string(text))
+		}
+	}
+	text, err := json.Marshal(object{"FormatVersion": "aws_v1", "PriceList": list})
+	return string(text), err
+}
