@@ -41,7 +41,7 @@ test: ## run the tests that need only Go
 	$(TESTRUN) $(or $(PACKAGES),./...) -- -short $(TESTFLAGS)
 
 e2e: e2e-setup ## run the tests with containers, hosts, brokers and editors; what this machine lacks is named and skipped
-	$(TESTRUN) -tags e2e $(if $(RACE),-race) -retry $(RETRY) $(or $(PACKAGES),./e2e/...) -- -count=1 -timeout 30m -p 2 -parallel 2 $(TESTFLAGS)
+	$(TESTRUN) -tags e2e $(if $(RACE),-race) -retry $(RETRY) $(or $(PACKAGES),./e2e/...) -- -count=1 -timeout 50m -p 2 -parallel 2 $(TESTFLAGS)
 
 e2e-setup: build ## build and check the programs and images of make e2e
 	$(if $(RACE),CGO_ENABLED=1 $(BUILD) -race -o bin/race/ ./cmd/roboconf)

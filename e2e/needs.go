@@ -45,10 +45,13 @@ var (
 
 // More needs of tests.
 var (
-	Cgroups = Need{"cgroups", cgroups} // the hierarchy of control groups in which systemd can run
-	Root    = Need{"root", root}       // the right to mount file systems
-	History = Need{"history", history} // the commit [Released]
-	Keygen  = Need{"ssh-keygen", program("openssh-client", "ssh-keygen")}
+	Cgroups  = Need{"cgroups", cgroups} // the hierarchy of control groups in which systemd can run
+	Root     = Need{"root", root}       // the right to mount file systems
+	Loop     = Need{"loop", loop}       // loop devices
+	History  = Need{"history", history} // the commit [Released]
+	IP       = Need{"ip", program("iproute2", "ip", "/usr/sbin/ip")}
+	Iptables = Need{"iptables", program("iptables", "iptables-restore", "/usr/sbin/iptables-restore")}
+	Keygen   = Need{"ssh-keygen", program("openssh-client", "ssh-keygen")}
 )
 
 // Mirror is the word in ROBOCONF_REQUIRE for a mirror of Debian. Only a download shows that it is missing.
@@ -58,7 +61,7 @@ const Mirror = "mirror"
 func Needs() []Need {
 	return []Need{
 		Docker, Podman, RabbitMQ, Puppet, Neovim, Node, Patch, Curl, Prlimit, SSH, Debian, SARIF, Cgroups, Root, Keygen,
-		History,
+		Loop, History, IP, Iptables,
 	}
 }
 
@@ -93,6 +96,15 @@ func program(debianPackage string, names ...string) func() (string, error) {
 		}
 		return "", fmt.Errorf("%s is not installed (Debian: %s)", names[0], debianPackage)
 	}
+}
+
+func loop() (string, error) {
+	const control = "/dev/loop-control"
+	f, err := os.OpenFile(control, os.O_RDWR, 0)
+	if err != nil {
+		return "", err
+	}
+	return control, f.Close()
 }
 
 func engine() (string, error) {

@@ -151,9 +151,9 @@ func TestCommandsInACloud(t *testing.T) {
 		t.Errorf("it does not show the quota:\n%s", said)
 	}
 
-	a.roboconf(t, "create machine /db (VM)  new  price unknown\n", "plan", "--to", "cloud", a.dir)
+	a.roboconf(t, "create machine /db (VM)  with data  price unknown\n", "plan", "--to", "cloud", a.dir)
 	clitest.Write(t, filepath.Join(a.dir, ".roboconf", "prices", "iaas-ec2.properties"), "date = 2026-12-01\ncurrency = EUR\nmachine.t3.small = 0.02\nvolume = 0\naddress = 0\n")
-	a.roboconf(t, "create machine /db (VM)  new  14.60 EUR a month\n", "plan", "--to", "cloud", a.dir)
+	a.roboconf(t, "create machine /db (VM)  with data  14.60 EUR a month\n", "plan", "--to", "cloud", a.dir)
 	a.roboconf(t, `"reason":"new: VM","price":{"month":14.6,`, "plan", "--format", "json", "--to", "cloud", a.dir)
 
 	a.pushKilled(t)
@@ -162,11 +162,13 @@ func TestCommandsInACloud(t *testing.T) {
 	if len(ids) != 2 || len(made) != 2 {
 		t.Fatalf("two machines are needed; %q were created, %q exist", made, ids)
 	}
-	a.roboconf(t, "nothing was changed", "drift", "--at", "cloud", a.dir)
+	a.roboconf(t, `"billed":true`, "status", "--format", "json", "--at", "cloud", a.dir)
+	a.roboconf(t, "no drift", "drift", "--at", "cloud", a.dir)
 	a.roboconf(t, "there are none", "orphans", "--at", "cloud", a.dir)
 
 	clitest.Write(t, filepath.Join(a.dir, "instances", "model.instances"), shopWith(1)+"instance of VM {\n\tname: more;\n}\n")
-	if said := a.roboconf(t, "costs 43.80 EUR a month", "plan", "--to", "cloud", a.dir); !regexp.MustCompile(`start /more .*  14.60 EUR a month\n`).MatchString(said) {
+	said := a.roboconf(t, "costs 0.060 EUR an hour, 43.80 a month", "plan", "--to", "cloud", a.dir)
+	if !regexp.MustCompile(`start /more .*  14.60 EUR a month\n`).MatchString(said) {
 		t.Errorf("the step has no price:\n%s", said)
 	}
 	clitest.Write(t, filepath.Join(a.dir, "instances", "model.instances"), shopWith(1))

@@ -45,8 +45,6 @@ func TestContainersByKeys(t *testing.T) {
 	p.Keys("f5")
 	p.See("Run Lamp", "Simulation", "Lab")
 	p.Keys("l")
-	p.See("Do this in the lab?", "create machine /front (VM)")
-	p.Keys("enter")
 	p.events.For(t, 0, "an application server", reaches("/app1/tomcat", lifecycle.DeployedStarted))
 	p.until("●10/10", "● mysql         started", "mysql ●")
 	domain := p.domain()

@@ -143,8 +143,6 @@ func TestRealLabByKeys(t *testing.T) {
 	t.Parallel()
 	p := sit(t)
 	p.Keys("f5", "l")
-	p.See("Do this in the lab? 10 steps", "create machine /front (VM)")
-	p.Keys("enter")
 	p.until("LAB pretended live reload  ●10/10")
 
 	p.choose("/back/mysql")
@@ -202,7 +200,7 @@ func TestRealLabByKeys(t *testing.T) {
 func TestLeftAndTakenDownFromElsewhere(t *testing.T) {
 	t.Parallel()
 	p := sit(t)
-	p.Keys("f5", "l", "enter")
+	p.Keys("f5", "l")
 	p.until("●10/10")
 	p.Keys("ctrl+q")
 	p.See("Leave the lab?", "4 machines will be removed")

@@ -179,7 +179,8 @@ func BenchmarkChangedFile(b *testing.B) {
 // upgrades one instance at a time.
 func pythonApp(b *testing.B, n int) string {
 	dir := deploymenttest.Sample(b, "hello")
-	clitest.Write(b, filepath.Join(dir, "graph", "Server", "recipe.properties"), "run = python3 app.py $port\n")
+	clitest.Write(b, filepath.Join(dir, "graph", "Server", "recipe.properties"),
+		"packages = python3\nrun = python3 app.py $port\n")
 	clitest.Write(b, filepath.Join(dir, "graph", "Server", "files", "app.py"), pythonServer("first"))
 	deploymenttest.Edit(b, filepath.Join(dir, "instances", "model.instances"), "name: vm;", fmt.Sprintf("name: vm;\n\tcount: %d;", n))
 	if err := os.Remove(filepath.Join(dir, "descriptor", "application.rollout")); err != nil {

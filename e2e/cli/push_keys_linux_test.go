@@ -29,11 +29,11 @@ func TestPushByKeys(t *testing.T) {
 
 	term := p.workbench(t, p.dir, "● staging")
 	term.Press("\r")
-	term.Shows("In progress", " 3/6", "● + create machine /web2", "◐ + add instance /db/data")
+	term.Shows("In progress", " 3/6", "◐ + create machine /db", "running recipes: /db ")
 	for _, address := range p.Addresses {
 		p.Run(t, address, "touch /tmp/go")
 	}
-	term.Shows("Done: everything is started", "● + add instance /web2/site")
+	term.Shows("Done: everything is started", "● + create machine /web2")
 	p.onceOnly(t, "/db/data", "/web1/site", "/web2/site")
 	term.Press("\x11") // ^Q
 	term.Shows("Keep the machines running")
@@ -43,8 +43,8 @@ func TestPushByKeys(t *testing.T) {
 
 	term = p.workbench(t, p.dir, "Already deployed: 6 of 6 instances started")
 	term.Press("\r")
-	term.Shows("●6/6")
-	term.Press("\x0f") // ^O
+	term.Shows("●6/6", "everything is as the text says") // F5 is off until the plan is there
+	term.Press("\x0f")                                   // ^O
 	term.Press("model.instances\r")
 	term.Shows("count: 2;")
 	term.Press("\x07") // ^G
@@ -81,7 +81,7 @@ func (p *staging) workbench(t *testing.T, dir, want string) (term clitest.Termin
 		term = clitest.Open(t, p.program, dir, 80, 24, p.env...)
 		term.Press("\x0b3") // ^K 3
 		term.Shows("staging: " + p.Addresses[0])
-		term.Press("\x1b[F") // End
+		term.Press("\x1b[F\x1b[A") // End, Up: the last row adds a destination
 		answered := func(screen string) bool {
 			return strings.Contains(screen, want) || strings.Contains(screen, "Requirements") ||
 				strings.Contains(screen, "It is not known")

@@ -3,20 +3,16 @@
 package deployment_test
 
 import (
-	"bufio"
 	"context"
-	"encoding/json"
 	"fmt"
 	"io"
 	"net"
-	"os"
-	"os/exec"
 	"strconv"
 	"strings"
-	"sync"
 	"testing"
 
 	"github.com/roboconf/workbench/e2e"
+	"github.com/roboconf/workbench/e2e/ec2test"
 	"github.com/roboconf/workbench/e2e/hosttest"
 	"github.com/roboconf/workbench/internal/freeport"
 	"github.com/roboconf/workbench/runtime/deployment"
@@ -27,60 +23,6 @@ import (
 	"github.com/roboconf/workbench/runtime/target/openstack"
 	"github.com/roboconf/workbench/runtime/target/openstack/openstacktest"
 )
-
-// fakeEC2 starts the service of tools/ec2fake with machines that are containers. It returns its address.
-func fakeEC2(t *testing.T, c hosttest.Cloud) string {
-	t.Helper()
-	program := e2e.Program(t, "ec2fake")
-	self, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
-	settings, err := json.Marshal(c)
-	if err != nil {
-		t.Fatal(err)
-	}
-	fake := exec.Command(program, "-machine", fmt.Sprintf("exec %s %s '%s'", self, cloudMachine, settings))
-	fake.Stderr = os.Stderr
-	out, err := fake.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	input, err := fake.StdinPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := fake.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		_ = input.Close() // it ends its machines, then itself
-		_ = fake.Wait()
-	})
-	address, err := bufio.NewReader(out).ReadString('\n')
-	if err != nil {
-		t.Fatal(err)
-	}
-	return strings.TrimSpace(address)
-}
-
-// fakeOpenStack starts a cloud whose servers are containers.
-func fakeOpenStack(t *testing.T, c hosttest.Cloud) *openstacktest.Cloud {
-	service := openstacktest.Start(t)
-	service.Hypervisor = func(userData string) (string, func()) {
-		ctx, cancel := context.WithCancel(t.Context())
-		in, out := io.Pipe()
-		var running sync.WaitGroup
-		running.Go(func() { out.CloseWithError(c.Run(ctx, strings.NewReader(userData), out)) })
-		address, err := bufio.NewReader(in).ReadString('\n')
-		if err != nil {
-			t.Errorf("start a server: %v", err)
-		}
-		t.Cleanup(running.Wait)
-		return strings.TrimSpace(address), func() { cancel(); running.Wait() }
-	}
-	return service
-}
 
 // dialHere connects to this host only.
 func dialHere(ctx context.Context, network, address string) (net.Conn, error) {
@@ -95,10 +37,16 @@ func TestCloudOfLamp(t *testing.T) {
 	t.Parallel()
 	e2e.Docker.Require(t)
 	containers, here := hosttest.NewCloud(t, packagesOf(t, "lamp")...)
+	containers.Joining = true
+	account := ec2test.Start(t, containers)
 	lampIn(t, here, map[string]string{
-		"handler": ec2.Name, "ec2.endpoint": fakeEC2(t, containers), "ec2.region": "eu-west-1",
-		"ec2.access.key": "AKIALAMP", "ec2.secret.key": "secret-of-AKIALAMP", "ec2.ami": "ami-00000000000000001", "ec2.instance.type": "t3.small",
+		"handler": ec2.Name, "ec2.endpoint": account.Address, "ec2.region": ec2test.Region, "ec2.ami": ec2test.Image,
+		"ec2.access.key": account.Name, "ec2.secret.key": account.Secret(), "ec2.instance.type": "t3.small",
+		"ec2.security.group.id": "sg-1, sg-2", // the first lets its members in, the second opens port 80
 	})
+	if left := account.Left(t); len(left) > 0 {
+		t.Errorf("left in the cloud: %q", left)
+	}
 }
 
 // The same is true for OpenStack.
@@ -106,7 +54,10 @@ func TestOpenStackOfLamp(t *testing.T) {
 	t.Parallel()
 	e2e.Docker.Require(t)
 	containers, here := hosttest.NewCloud(t, packagesOf(t, "lamp")...)
-	service := fakeOpenStack(t, containers)
+	containers.Joining = true
+	service := openstacktest.Start(t)
+	service.Hypervisor = containers
+	service.Permit("default", openstacktest.Rule{Protocol: "tcp", Prefix: here + "/32"})
 	lampIn(t, here, map[string]string{
 		"handler": openstack.Name, "openstack.keystone-url": service.URL, "openstack.tenant-name": openstacktest.Project,
 		"openstack.user": openstacktest.User, "openstack.password": openstacktest.Password, "openstack.image-name": openstacktest.Image,

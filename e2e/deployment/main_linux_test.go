@@ -10,12 +10,9 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/signal"
-	"syscall"
 	"testing"
 	"time"
 
-	"github.com/roboconf/workbench/e2e/hosttest"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/brokers/drivers"
 	"github.com/roboconf/workbench/runtime/platform"
@@ -30,14 +27,11 @@ import (
 	"github.com/roboconf/workbench/server"
 )
 
-// The first arguments that make this program a child process of a test.
-const (
-	cloudMachine = "cloud-machine"  // a machine of a cloud: a container that boots from its user data
-	switcher     = "switching-site" // an up that switches to RabbitMQ, until it is killed
-)
+// switcher is the first argument that makes this program an up that switches to RabbitMQ, until it is killed.
+const switcher = "switching-site"
 
 func TestMain(m *testing.M) {
-	children := map[string]func(settings []byte) error{cloudMachine: runCloudMachine, switcher: runSwitcher}
+	children := map[string]func(settings []byte) error{switcher: runSwitcher}
 	if len(os.Args) == 3 && children[os.Args[1]] != nil {
 		if err := children[os.Args[1]]([]byte(os.Args[2])); err != nil {
 			fmt.Fprintln(os.Stderr, err)
@@ -61,16 +55,6 @@ func platforms() platform.Registry {
 
 func hostAt(root string) deployment.Host {
 	return deployment.Host{Root: root, Platforms: platforms(), Brokers: drivers.All()}
-}
-
-func runCloudMachine(settings []byte) error {
-	var c hosttest.Cloud
-	if err := json.Unmarshal(settings, &c); err != nil {
-		return err
-	}
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
-	defer stop()
-	return c.Run(ctx, os.Stdin, os.Stdout)
 }
 
 func runSwitcher(settings []byte) error {

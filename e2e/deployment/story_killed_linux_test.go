@@ -13,6 +13,7 @@ import (
 
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
+	"github.com/roboconf/workbench/runtime/deployment/deploymenttest/fixture"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
@@ -40,6 +41,7 @@ func killedAgent(t *testing.T, broker brokers.Choice) {
 	}
 	s.open(t)
 	s.reach(t, lifecycle.DeployedStarted, "/vm", "/vm/other")
+	s.awaitRuns(t, "the recipe that hangs", func(list []fixture.Recipe) bool { return len(find(list, "deploy", "/vm/server")) > 0 })
 	s.do(t, manager.Request{Path: "/vm/other", State: lifecycle.DeployedStopped}) // it waits behind the recipe that hangs
 	s.journalled(t, regexp.MustCompile(`instance\.request.{0,300}/vm/other.{0,100}DEPLOYED_STOPPED`))
 	s.expect("/vm")

@@ -89,7 +89,7 @@ func TestProfile(t *testing.T) {
 	a := newAccount(t, nil)
 	file := filepath.Join(t.TempDir(), "credentials")
 	write := func(secret string) {
-		text := fmt.Sprintf("[work]\naws_access_key_id = %s\naws_secret_access_key = %s\n", a.name, secret)
+		text := fmt.Sprintf("[work]\naws_access_key_id = %s\naws_secret_access_key = %s\n", a.Name, secret)
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -100,7 +100,7 @@ func TestProfile(t *testing.T) {
 	h, s := newHandler(t), spec("/vm", a.with("ec2.profile", "work", "ec2.access.key", "", "ec2.secret.key", ""))
 	_, err := h.Create(t.Context(), s)
 	wants(t, err, target.Credentials, "ec2.profile")
-	write("secret-of-" + a.name)
+	write("secret-of-" + a.Name)
 	if _, err := h.Create(t.Context(), s); err != nil {
 		t.Error(err)
 	}

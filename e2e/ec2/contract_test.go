@@ -5,12 +5,16 @@ package ec2_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
+	"slices"
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/e2e/ec2test"
 	"github.com/roboconf/workbench/internal/testenv"
 	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/cloud"
 	"github.com/roboconf/workbench/runtime/target/ec2"
 	"github.com/roboconf/workbench/runtime/target/targettest"
 )
@@ -18,25 +22,61 @@ import (
 // The contract of target handlers, held against a service that reads each request with the model of the real one.
 func TestContract(t *testing.T) {
 	t.Parallel()
+	contract(t, "join")
+}
+
+func TestContractOverSSH(t *testing.T) {
+	t.Parallel()
+	contract(t, "ssh")
+}
+
+// open returns what the groups of a machine let in from networks.
+func (a *account) open(t *testing.T, m target.Machine) (all []string) {
+	v := a.View(t)
+	i := v.Instances[slices.IndexFunc(v.Instances, func(i ec2test.Instance) bool { return i.InstanceID == m.ID })]
+	for _, g := range v.Groups {
+		if !slices.Contains(i.SecurityGroups, struct{ GroupID string }{g.GroupID}) {
+			continue
+		}
+		for _, p := range g.IPPermissions {
+			for _, from := range p.IPRanges {
+				port := cloud.Port{Number: uint16(p.FromPort), Protocol: p.IPProtocol}
+				all = append(all, fmt.Sprintf("%s from %s", port, from.CidrIP))
+			}
+		}
+	}
+	return all
+}
+
+func contract(t *testing.T, connect string) {
+	service := ec2test.Start(t, nil)
 	targettest.Run(t, func(t *testing.T) targettest.Fixture {
-		a := newAccount(t, nil)
-		properties := a.with("ec2.use-block-storage", "data", "ec2.ebs-delete-on-termination.data", "true")
+		a := accountOf(t, nil, service)
+		var open func(*testing.T, target.Machine) []string
+		if connect == "ssh" {
+			open = a.open
+		}
+		properties := a.with("connect", connect,
+			"ec2.use-block-storage", "data", "ec2.ebs-delete-on-termination.data", "true")
 		during := func(s, after set) func(*testing.T) (map[string]string, func()) {
 			return func(t *testing.T) (map[string]string, func()) {
-				a.set(t, s)
-				return nil, func() { a.set(t, after) }
+				a.Set(t, s)
+				return nil, func() { a.Set(t, after) }
 			}
 		}
 		changed := func(key, value string) func(*testing.T) (map[string]string, func()) {
-			return func(*testing.T) (map[string]string, func()) { return a.with(key, value), func() {} }
+			return func(*testing.T) (map[string]string, func()) {
+				return a.with("connect", connect, key, value), func() {}
+			}
 		}
 		return targettest.Fixture{
 			New: func(t *testing.T) target.Handler { return newHandler(t) }, Properties: properties, Options: options(),
 			Sources:     testenv.Path(t, "runtime", "target", "ec2"),
 			UserData:    func(t *testing.T, m target.Machine) string { return a.userData(t, m.ID) },
-			Left:        a.left,
-			KeptVolume:  a.with("ec2.use-block-storage", "data"),
-			DropFilters: func(t *testing.T) { a.set(t, set{"Unfiltered": true}) },
+			Left:        func(t *testing.T) []string { return a.Left(t) },
+			Open:        open,
+			KeptVolume:  a.with("connect", connect, "ec2.use-block-storage", "data"),
+			DropFilters: func(t *testing.T) { a.Set(t, set{"Unfiltered": true}) },
 			Blind:       during(set{"Cut": true}, set{"Cut": false}),
 			Failures: map[target.Class]func(*testing.T) (map[string]string, func()){
 				target.Credentials: during(set{"Expired": true}, set{"Expired": false}),
@@ -61,7 +101,7 @@ func TestContract(t *testing.T) {
 					}
 					s.ID = m.ID
 				}
-				a.happen(t, s.ID, "stopped", "Client.InstanceInitiatedShutdown")
+				a.Happen(t, s.ID, "stopped", "Client.InstanceInitiatedShutdown")
 			},
 		}
 	})
@@ -111,13 +151,13 @@ func TestCutAnywhere(t *testing.T) {
 		if err != nil || m.Address != "198.51.100.1" {
 			t.Fatalf("cut %d: %+v, %v", n, m, err)
 		}
-		if v := a.view(t); len(v.Instances) != 1 || len(v.Volumes) != 2 {
+		if v := a.View(t); len(v.Instances) != 1 || len(v.Volumes) != 2 {
 			t.Fatalf("cut %d: %+v", n, v)
 		}
 		if _, err := target.Converge(t.Context(), newHandler(t), s, target.Gone, options()); err != nil {
 			t.Fatalf("cut %d: %v", n, err)
 		}
-		if left := a.left(t); left != nil {
+		if left := a.Left(t); left != nil {
 			t.Fatalf("cut %d: left %v", n, left)
 		}
 	}

@@ -3,28 +3,36 @@
 package ec2_test
 
 import (
+	"encoding/json"
+	"errors"
+	"maps"
 	"os"
-	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/e2e/ec2test"
 	"github.com/roboconf/workbench/internal/javaprops"
 	"github.com/roboconf/workbench/internal/testenv"
-	"github.com/roboconf/workbench/runtime/target/ec2"
+	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/runtime/target"
 )
 
-// The target of docs/clouds/ec2.md gives a machine.
-func TestTargetOfThePage(t *testing.T) {
+// blockOfThePage returns the example of docs/clouds/ec2.md with a beginning.
+func blockOfThePage(t *testing.T, beginning string) string {
+	t.Helper()
 	page, err := os.ReadFile(testenv.Path(t, "docs", "clouds", "ec2.md"))
-	if err != nil {
-		t.Fatal(err)
+	_, rest, found := strings.Cut(string(page), "```\n"+beginning)
+	if err != nil || !found {
+		t.Fatalf("the page has no %s: %v", beginning, err)
 	}
-	text := string(page)
-	_, target, _ := strings.Cut(text, "<<END\n")
-	target, _, _ = strings.Cut(target, "END\n")
-	_, volumes, _ := strings.Cut(text, "```\nec2.use")
-	volumes, _, _ = strings.Cut(volumes, "```")
-	entries, err := javaprops.Decode(target + "ec2.use" + volumes)
+	block, _, _ := strings.Cut(rest, "```")
+	return beginning + block
+}
+
+func propertiesOfThePage(t *testing.T, beginning string) map[string]string {
+	t.Helper()
+	entries, err := javaprops.Decode(blockOfThePage(t, beginning))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -32,22 +40,103 @@ func TestTargetOfThePage(t *testing.T) {
 	for _, e := range entries {
 		properties[e.Key] = e.Value
 	}
-	if found := ec2.New(nil).Check(properties); len(found) > 0 || len(properties) < 9 {
+	return properties
+}
+
+// clean removes all leftovers of the deployment of spec.
+func clean(t *testing.T, a *account, properties map[string]string) {
+	t.Helper()
+	h := newHandler(t)
+	wait.Until(t, "an empty account", func() error {
+		all, err := h.Leftovers(t.Context(), properties, "d")
+		for _, l := range all {
+			err = errors.Join(err, h.Remove(t.Context(), properties, l))
+		}
+		if left := a.Left(t); err == nil && left != nil {
+			err = errors.New(strings.Join(left, ", "))
+		}
+		return err
+	})
+}
+
+// live calls everything that the commands do, from the plan to the removal.
+func live(t *testing.T, a *account, properties map[string]string) {
+	t.Helper()
+	h, ctx, s := newHandler(t), t.Context(), spec("/vm", properties)
+	if found := h.Check(properties); len(found) > 0 {
 		t.Errorf("%v: %+v", properties, found)
 	}
-	a := newAccount(t, nil)
-	file := filepath.Join(t.TempDir(), "credentials")
-	keys := "[roboconf]\naws_access_key_id = " + a.name + "\naws_secret_access_key = secret-of-" + a.name + "\n"
-	if err := os.WriteFile(file, []byte(keys), 0o600); err != nil {
+	parts, errParts := h.ReadParts(ctx, properties)
+	_, errReview := h.Review(ctx, s)
+	_, errUsages := h.Usages(ctx, properties)
+	_, errVolumes := h.Volumes(ctx, s)
+	_, errPrices := h.FetchPrices(ctx, properties, parts)
+	if err := errors.Join(h.Probe(ctx, properties), errParts, errReview, errUsages, errVolumes, errPrices); err != nil {
 		t.Fatal(err)
 	}
-	t.Setenv("AWS_SHARED_CREDENTIALS_FILE", file)
-	t.Setenv("AWS_CONFIG_FILE", filepath.Join(t.TempDir(), "none"))
-	properties["ec2.endpoint"], properties["ec2.region"], properties["ec2.ami"] = a.address, "eu-west-1", "ami-00000000000000001"
-	s := spec("/vm", properties)
-	if err := newHandler(t).Probe(t.Context(), properties); err != nil {
-		t.Error(err)
-	}
+	s.ID = up(t, s).ID
+	a.Happen(t, s.ID, "stopped", "Client.UserInitiatedShutdown")
 	up(t, s)
+	s.Properties["allow"] = "192.0.2.1"
+	_, errCompare := h.Compare(ctx, s)
+	console, errConsole := h.Console(ctx, s)
+	if err := errors.Join(errCompare, errConsole, h.Relabel(ctx, s)); err != nil || console != s.ID+" login:\r\n" {
+		t.Fatalf("the console has %q, %v", console, err)
+	}
 	down(t, s)
+	clean(t, a, properties)
+}
+
+// The targets of the page give machines, with exactly the rights that it lists.
+func TestRightsOfThePage(t *testing.T) {
+	var policy struct{ Statement []struct{ Action []string } }
+	if err := json.Unmarshal([]byte(blockOfThePage(t, `{"Version"`)), &policy); err != nil {
+		t.Fatal(err)
+	}
+	a := newAccount(t, nil)
+	a.login(t)
+	var listed []string
+	needs := func(more []string) {
+		t.Helper()
+		for _, right := range more {
+			listed = append(listed, strings.TrimPrefix(right, "ec2:"))
+		}
+		slices.Sort(listed)
+		if called := slices.Compact(slices.Sorted(slices.Values(a.View(t).Calls))); !slices.Equal(called, listed) {
+			t.Errorf("called: %v\nlisted: %v", called, listed)
+		}
+	}
+	properties := propertiesOfThePage(t, "handler")
+	properties["ec2.ami"] = ec2test.Image
+	p, err := newHandler(t).Propose(t.Context(), nil)
+	proposed := propertiesOf(p)
+	proposed["handler"], proposed["connect"] = "iaas-ec2", "ssh"
+	if err != nil || !maps.Equal(proposed, properties) {
+		t.Errorf("proposed: %v, %v\nthe page: %v", proposed, err, properties)
+	}
+	live(t, a, properties)
+	needs(policy.Statement[0].Action)
+
+	maps.Copy(properties, propertiesOfThePage(t, "ec2.use"))
+	maps.Copy(properties, map[string]string{
+		"ec2.ebs-snapshot-id.data": "snap-1", "ec2.elastic.ip": "198.51.100.1", "ec2.ssh.key": "my-key",
+	})
+	live(t, a, properties)
+	needs(policy.Statement[1].Action)
+}
+
+// A target without connect = ssh needs none of the rights that came with that key.
+func TestRightsOfJoiningMachines(t *testing.T) {
+	t.Parallel()
+	a := newAccount(t, set{"Denied": []string{
+		"CreateSecurityGroup", "DeleteSecurityGroup", "AuthorizeSecurityGroupIngress", "RevokeSecurityGroupIngress",
+		"DescribeRegions", "DescribeRouteTables", "DescribeSnapshots",
+	}})
+	live(t, a, a.with("ec2.subnet", "subnet-public", "address", "private", "ec2.security.group", "default",
+		"ec2.use-block-storage", "data", "ec2.ebs-snapshot-id.data", "snap-1"))
+	r, err := newHandler(t).Review(t.Context(), spec("/vm", a.properties()))
+	if err != nil || r.Blockers != nil || len(r.Warnings) != 1 || !strings.Contains(r.Warnings[0], "are unknown") {
+		t.Errorf("%+v, %v", r, err)
+	}
+	wants(t, newHandler(t).Probe(t.Context(), a.with("connect", "ssh")), target.Credentials, "needs more rights")
 }

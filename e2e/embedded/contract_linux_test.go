@@ -43,7 +43,8 @@ type farm struct {
 	server                 *exec.Cmd
 }
 
-func newFarm(t testing.TB, hosts int) *farm {
+// newFarm starts a server. settings are lines of its configuration, in which DIR stands for its folder.
+func newFarm(t testing.TB, hosts int, settings ...string) *farm {
 	t.Helper()
 	program := e2e.SSH.Require(t)
 	f := &farm{dir: t.TempDir(), size: hosts}
@@ -68,6 +69,7 @@ func newFarm(t testing.TB, hosts int) *farm {
 	_, f.port, _ = net.SplitHostPort(l.Addr().String())
 	_ = l.Close()
 	config := fmt.Sprintf("Port %s\nHostKey %s\nAuthorizedKeysFile %s\nPidFile none\nStrictModes no\nUsePAM no\nMaxStartups 100\nMaxSessions 10\nSubsystem sftp internal-sftp\n", f.port, f.path("host_key"), f.path("authorized"))
+	config = strings.ReplaceAll(strings.Join(settings, "\n"), "DIR", f.dir) + "\n" + config // the first value counts
 	for n := 1; n <= hosts; n++ {
 		config += fmt.Sprintf("ListenAddress 127.0.1.%d\n", n)
 	}
@@ -114,7 +116,7 @@ func (f *farm) stop() {
 func (f *farm) intercept(t *testing.T, command, script string) {
 	t.Helper()
 	text := fmt.Sprintf(`case $SSH_ORIGINAL_COMMAND in
-*"' '%s' '"*) %s ;;
+*'\0047 \0047%s\0047'*) %s ;;
 *) exec sh -c "$SSH_ORIGINAL_COMMAND" ;;
 esac`, command, script)
 	key, err := os.ReadFile(f.path("authorized"))

@@ -1,41 +1,46 @@
 package hosttest
 
 import (
-	"archive/tar"
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
-	"io"
+	"net"
+	"net/netip"
 	"os"
+	"os/exec"
+	"strings"
+	"sync/atomic"
 	"testing"
 
-	"github.com/moby/moby/api/types/container"
+	"github.com/moby/moby/api/types/network"
 	"github.com/moby/moby/client"
 
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/e2e"
+	"github.com/roboconf/workbench/runtime/target/cloud/cloudtest"
 )
 
-// Cloud has what the machines of a cloud need that are containers: they boot from their user data, as cloud-init of Debian does it.
-type Cloud struct{ Engine, Image, Network string }
+// Cloud runs the machines of a cloud as containers, with the cloud-init and the SSH server of Debian. Each one has a
+// private and a public network, both on this host, and a firewall in its network namespace.
+type Cloud struct {
+	Engine, Image, Network string
+	Public                 string       // the name of the public network
+	Subnet                 netip.Prefix // its addresses
+	// Joining lets machines connect to this host. Otherwise it is like a laptop behind a router.
+	Joining bool
+	// Mounts lets machines mount the disks that are attached to them.
+	Mounts bool
+}
 
-// boot does what happens at the first boot of a machine. cloud-init finds its data in the folder of the data source NoCloud. Modules
-// that only a whole machine needs are left out.
-const boot = `cat >/etc/cloud/cloud.cfg.d/99_test.cfg <<END
-datasource_list: [NoCloud]
-network: {config: disabled}
-cloud_init_modules: [write-files]
-cloud_config_modules: [runcmd]
-cloud_final_modules: [scripts-user]
-END
-cloud-init init --local; cloud-init init; cloud-init modules --mode=config; cloud-init modules --mode=final
-exec sleep infinity`
+var _ cloudtest.Hypervisor = Cloud{}
 
-// NewCloud prepares machines that also have some Debian packages. It returns the address by which they reach this host.
+// NewCloud prepares machines that also have some Debian packages. here is the address of this host in their private
+// network. Machines that are left at the end of the test are removed.
 func NewCloud(t testing.TB, packages ...string) (c Cloud, here string) {
 	t.Helper()
-	e2e.Docker.Require(t)
+	for _, need := range []e2e.Need{e2e.Docker, e2e.Root, e2e.Iptables, e2e.IP} {
+		need.Require(t)
+	}
 	engine, err := docker.Connect(t.Context(), docker.HostDiscovery(), "")
 	if err != nil {
 		t.Fatal(err)
@@ -49,78 +54,116 @@ func NewCloud(t testing.TB, packages ...string) (c Cloud, here string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c.Network = own.Name
-	t.Cleanup(func() {
-		if api, err := c.connect(context.WithoutCancel(t.Context())); err == nil {
-			_, _ = api.NetworkRemove(context.WithoutCancel(t.Context()), c.Network, client.NetworkRemoveOptions{})
-			_ = api.Close()
-		}
-	})
+	c.Network, c.Public = own.Name, own.Name+"-public"
+	t.Cleanup(func() { _ = c.with(c.remove) }) // a network may not exist
+	if err := c.with(c.createPublic); err != nil {
+		t.Fatal(err)
+	}
 	return c, own.Gateway.String()
 }
 
-func (c Cloud) connect(ctx context.Context) (*client.Client, error) {
+// with calls do with a connection to the engine.
+func (c Cloud) with(do func(context.Context, *client.Client) error) error {
+	ctx := context.Background()
 	api, err := client.New(client.WithHost(c.Engine))
-	if err == nil {
-		_, err = api.Ping(ctx, client.PingOptions{NegotiateAPIVersion: true})
-	}
-	return api, err
-}
-
-// Run runs a machine until ctx ends. It writes its address.
-func (c Cloud) Run(ctx context.Context, userData io.Reader, address io.Writer) (err error) {
-	api, err := c.connect(ctx)
 	if err != nil {
 		return err
 	}
 	defer api.Close()
-	made, err := api.ContainerCreate(ctx, client.ContainerCreateOptions{
-		Config:     &container.Config{Image: c.Image, Cmd: []string{"sh", "-c", boot}},
-		HostConfig: &container.HostConfig{Init: new(true), NetworkMode: container.NetworkMode(c.Network)},
-	})
-	if err != nil {
+	if _, err := api.Ping(ctx, client.PingOptions{NegotiateAPIVersion: true}); err != nil {
 		return err
 	}
-	defer func() {
-		_, gone := api.ContainerRemove(context.WithoutCancel(ctx), made.ID, client.ContainerRemoveOptions{Force: true, RemoveVolumes: true})
-		err = errors.Join(err, gone)
-	}()
-	seed, err := seedOf(userData, made.ID)
-	if err != nil {
-		return err
-	}
-	if _, err := api.CopyToContainer(ctx, made.ID, client.CopyToContainerOptions{DestinationPath: "/", Content: seed}); err != nil {
-		return err
-	}
-	if _, err := api.ContainerStart(ctx, made.ID, client.ContainerStartOptions{}); err != nil {
-		return err
-	}
-	seen, err := api.ContainerInspect(ctx, made.ID, client.ContainerInspectOptions{})
-	if err != nil {
-		return err
-	}
-	if _, err := fmt.Fprintln(address, seen.Container.NetworkSettings.Networks[c.Network].IPAddress); err != nil {
-		return err
-	}
-	<-ctx.Done()
-	return nil
+	return do(ctx, api)
 }
 
-// seedOf returns the files of the data source.
-func seedOf(userData io.Reader, id string) (io.Reader, error) {
-	text, err := io.ReadAll(userData)
-	if err != nil {
-		return nil, err
-	}
-	var files bytes.Buffer
-	w := tar.NewWriter(&files)
-	for name, text := range map[string][]byte{"user-data": text, "meta-data": []byte("instance-id: " + id + "\n")} {
-		if err := w.WriteHeader(&tar.Header{Name: "var/lib/cloud/seed/nocloud/" + name, Mode: 0o600, Size: int64(len(text))}); err != nil {
-			return nil, err
+// subnets counts the attempts to create a public network.
+var subnets atomic.Uint32
+
+// createPublic takes a free part of the addresses for benchmarks (RFC 2544), which do not count as private.
+func (c *Cloud) createPublic(ctx context.Context, api *client.Client) (err error) {
+	for range 20 {
+		c.Subnet = netip.PrefixFrom(netip.AddrFrom4([4]byte{198, 18, byte(os.Getpid()) + byte(subnets.Add(1)), 0}), 24)
+		_, err = api.NetworkCreate(ctx, c.Public, client.NetworkCreateOptions{
+			Internal: true, Options: map[string]string{"com.docker.network.bridge.name": c.bridge()},
+			IPAM: &network.IPAM{Config: []network.IPAMConfig{{Subnet: c.Subnet, Gateway: c.Laptop()}}},
+		})
+		if err == nil {
+			break
 		}
-		if _, err := w.Write(text); err != nil {
-			return nil, err
+	}
+	return err
+}
+
+func (c Cloud) bridge() string { return fmt.Sprint("rbc-public-", c.Subnet.Addr().As4()[2]) }
+
+// public returns an address of the public network.
+func (c Cloud) public(n byte) netip.Addr {
+	a := c.Subnet.Addr().As4()
+	a[3] = n
+	return netip.AddrFrom4(a)
+}
+
+// The last bytes of the public addresses of this host. Machines have those between them.
+const laptop, movedLaptop = 1, 254
+
+// Laptop returns the address from which this host reaches the public addresses of machines.
+func (c Cloud) Laptop() netip.Addr { return c.public(laptop) }
+
+// Disconnect takes that address from this host. Its connections to machines hang.
+func (c Cloud) Disconnect(t testing.TB) {
+	t.Helper()
+	c.ip(t, "route", "add", "unreachable", c.Subnet.String(), "metric", "1") // so that nothing leaves this host
+	t.Cleanup(func() { c.ip(t, "route", "del", "unreachable", c.Subnet.String(), "metric", "1") })
+	c.ip(t, "address", "del", c.Laptop().String()+"/24", "dev", c.bridge())
+}
+
+// Reconnect gives this host another address after Disconnect, and returns it.
+func (c Cloud) Reconnect(t testing.TB) netip.Addr {
+	t.Helper()
+	c.ip(t, "address", "add", c.public(movedLaptop).String()+"/24", "dev", c.bridge())
+	return c.public(movedLaptop)
+}
+
+func (c Cloud) ip(t testing.TB, arguments ...string) {
+	t.Helper()
+	if said, err := exec.Command(e2e.IP.Require(t), arguments...).CombinedOutput(); err != nil {
+		t.Fatalf("ip %s: %v: %s", strings.Join(arguments, " "), err, said)
+	}
+}
+
+// hostAddresses returns all addresses that this host has or will have.
+func (c Cloud) hostAddresses() ([]netip.Addr, error) {
+	all, err := net.InterfaceAddrs()
+	list := []netip.Addr{c.public(movedLaptop)}
+	for _, a := range all {
+		if own, err := netip.ParsePrefix(a.String()); err == nil && own.Addr().Is4() && !own.Addr().IsLoopback() {
+			list = append(list, own.Addr())
 		}
 	}
-	return &files, w.Close()
+	return list, err
+}
+
+// cloudLabel has the name of the private network of a machine.
+const cloudLabel = "rbc.cloudtest"
+
+// containers returns the ids of all machines.
+func (c Cloud) containers(ctx context.Context, api *client.Client) (ids []string, err error) {
+	own := client.Filters{}.Add("label", cloudLabel+"="+c.Network)
+	list, err := api.ContainerList(ctx, client.ContainerListOptions{All: true, Filters: own})
+	for _, item := range list.Items {
+		ids = append(ids, item.ID)
+	}
+	return ids, err
+}
+
+func (c Cloud) remove(ctx context.Context, api *client.Client) error {
+	ids, err := c.containers(ctx, api)
+	for _, id := range ids {
+		err = errors.Join(err, (&guest{cloud: c, id: id}).Remove())
+	}
+	for _, name := range []string{c.Public, c.Network} {
+		_, failed := api.NetworkRemove(ctx, name, client.NetworkRemoveOptions{})
+		err = errors.Join(err, failed)
+	}
+	return err
 }

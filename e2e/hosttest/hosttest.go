@@ -36,6 +36,7 @@ type Hosts struct {
 
 	ids     []string // of the containers, by address
 	network string
+	bastion string // see Hide
 	api     *client.Client
 }
 
@@ -180,8 +181,52 @@ func (h *Hosts) SSHOptions() []string {
 // Run runs a command on a host and returns what it prints. The command may fail.
 func (h *Hosts) Run(t testing.TB, address, command string) string {
 	t.Helper()
-	said, _ := exec.CommandContext(t.Context(), "ssh", append(h.SSHOptions(), "root@"+address, command)...).CombinedOutput() // grep without a result fails
+	args := h.SSHOptions()
+	if h.bastion != "" && h.bastion != address {
+		args = append(args, "-o", "ProxyCommand=ssh "+strings.Join(args, " ")+" -W %h:%p root@"+h.bastion)
+	}
+	args = append(args, "root@"+address, command)
+	said, _ := exec.CommandContext(t.Context(), "ssh", args...).CombinedOutput() // grep without a result fails
 	return string(said)
+}
+
+// Hide lets the SSH servers of all other hosts hang up on every client but one of them (hosts_access(5)).
+func (h *Hosts) Hide(t testing.TB, bastion string) {
+	t.Helper()
+	for _, address := range h.Addresses {
+		if address != bastion {
+			h.Run(t, address, "echo 'sshd: ALL EXCEPT "+bastion+"' >/etc/hosts.deny")
+		}
+	}
+	h.bastion = bastion
+}
+
+// Certify gives each host a certificate for its address. It returns the public key of their authority.
+func (h *Hosts) Certify(t testing.TB) string {
+	t.Helper()
+	authority := WriteKey(t, filepath.Join(t.TempDir(), "authority"))
+	const file = "/etc/ssh/ssh_host_ed25519_key"
+	for _, address := range h.Addresses {
+		key, _, _, _, err := ssh.ParseAuthorizedKey([]byte(h.Run(t, address, "cat "+file+".pub")))
+		if err != nil {
+			t.Fatal(err)
+		}
+		c := &ssh.Certificate{
+			Key: key, CertType: ssh.HostCert, ValidPrincipals: []string{address}, ValidBefore: ssh.CertTimeInfinity,
+		}
+		if err := c.SignCert(rand.Reader, authority); err != nil {
+			t.Fatal(err)
+		}
+		// The process for each connection gets the configuration from the server, so that must read it again.
+		h.Run(t, address, fmt.Sprintf("printf %%s '%s' >%s-cert.pub; "+
+			"echo HostCertificate %[2]s-cert.pub >>/etc/ssh/sshd_config; "+
+			"pkill -HUP -o -x sshd", ssh.MarshalAuthorizedKey(c), file))
+		wait.True(t, "the certificate of "+address, func() bool {
+			args := append(h.SSHOptions(), "-o", "HostKeyAlgorithms="+ssh.CertAlgoED25519v01, "root@"+address, "true")
+			return exec.CommandContext(t.Context(), "ssh", args...).Run() == nil
+		})
+	}
+	return string(ssh.MarshalAuthorizedKey(authority.PublicKey()))
 }
 
 // Restart restarts the n-th host.

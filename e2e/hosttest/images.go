@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io/fs"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/roboconf/workbench/docker"
@@ -21,7 +22,7 @@ func ShopPackages() []string { return []string{"systemd", "nginx-light", "python
 
 // CloudImage returns the image that [NewCloud] uses for machines with some packages.
 func CloudImage(packages ...string) docker.Image {
-	return docker.MachineImage("", packages).With([]string{"cloud-init"})
+	return docker.MachineImage("", packages).With([]string{"cloud-init", "openssh-server", "sudo"})
 }
 
 // LocalImage returns an image of this host's packages, also where a registry answers.
@@ -29,25 +30,28 @@ func LocalImage() docker.Image {
 	return docker.Image{Tag: "roboconf/test-ground:1", Packages: hostimage.Minimal}
 }
 
-var packagesLine = regexp.MustCompile(`(?m)^docker\.packages = (.*)$`)
+var packagesLine = regexp.MustCompile(`(?m)^(?:machine\.)?packages = (.*)$`)
 
-// SamplePackages returns the Debian packages of the machines of a sample.
+// SamplePackages returns the Debian packages of the machines and the recipes of a sample, as its image has them.
 func SamplePackages(name string) ([]string, error) {
 	s, err := samples.Find(name)
 	if err != nil {
 		return nil, err
 	}
-	targets, _ := fs.Glob(s.FS, "graph/*/target.properties") // the pattern is valid
-	if len(targets) != 1 {
-		return nil, fmt.Errorf("the sample %s has %d targets, not one", name, len(targets))
+	files, _ := fs.Glob(s.FS, "graph/*/*.properties") // the pattern is valid
+	var packages []string
+	for _, file := range files {
+		text, err := fs.ReadFile(s.FS, file)
+		if err != nil {
+			return nil, err
+		}
+		if list := packagesLine.FindSubmatch(text); list != nil {
+			packages = append(packages, strings.Split(string(list[1]), ", ")...)
+		}
 	}
-	text, err := fs.ReadFile(s.FS, targets[0])
-	if err != nil {
-		return nil, err
-	}
-	list := packagesLine.FindSubmatch(text)
-	if list == nil {
+	if packages == nil {
 		return nil, fmt.Errorf("the sample %s names no packages", name)
 	}
-	return strings.Split(string(list[1]), ", "), nil
+	slices.Sort(packages)
+	return slices.Compact(packages), nil
 }

@@ -1,16 +1,17 @@
 //go:build e2e
 
-// Package join_test runs the boot script of new machines on this host.
+// Package join_test runs the boot script of new machines.
 package join_test
 
 import (
 	"context"
-	"encoding/json"
+	"errors"
 	"fmt"
 	"log/slog"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"strings"
 	"testing"
@@ -21,74 +22,101 @@ import (
 	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/platform/join"
 	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/cloud"
 )
 
-// What cloud-init would do with the user data starts the agent.
+const agentArguments = "--parameters=ROOT/var/lib/roboconf-agent/user-data --data=ROOT/var/lib/roboconf-agent/data\n"
+
+// Without systemd, the script starts the agent itself.
 func TestBoot(t *testing.T) {
 	e2e.Curl.Require(t)
-	boots(t, join.Boot{}, "started", os.Getenv("PATH"))
+	m := newMachine(t)
+	m.boot(join.Boot{})
+	m.expect("var/lib/roboconf-agent/agent.log", "started "+agentArguments)
 }
 
 // The agent of an image is not downloaded.
 func TestBootWithAgentOfImage(t *testing.T) {
-	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "roboconf-agent"), []byte("#!/bin/sh\necho own \"$@\"\n"), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	boots(t, join.Boot{InImage: true}, "own", dir+string(os.PathListSeparator)+os.Getenv("PATH"))
+	m := newMachine(t)
+	m.write("bin/roboconf-agent", "#!/bin/sh\necho own \"$@\"\n")
+	m.boot(join.Boot{InImage: true})
+	m.expect("var/lib/roboconf-agent/agent.log", "own "+agentArguments)
 }
 
-// boots runs the commands of user data. The agent begins its output with a word.
-func boots(t *testing.T, b join.Boot, word, path string) {
-	t.Helper()
-	s := start(t)
-	text, err := s.CloudConfig(s.Invite(target.Key{Domain: "d", App: "shop", Scope: "/web", Gen: 1}), b)
-	if err != nil {
-		t.Fatal(err)
+func TestBootWithSystemd(t *testing.T) {
+	e2e.Curl.Require(t)
+	m := newMachine(t)
+	for _, folder := range []string{"run/systemd/system", "etc/systemd/system", "etc/apt/apt.conf.d"} {
+		m.write(folder+"/.keep", "")
 	}
-	if len(text) > 16384 {
-		t.Errorf("%d bytes are too many for EC2", len(text))
+	m.write("bin/systemctl", "#!/bin/sh\necho \"$@\" >>\"$0.log\"\n")
+	m.boot(join.Boot{})
+	command := "ROOT/usr/local/bin/roboconf-agent " + strings.TrimSpace(agentArguments)
+	m.expect("etc/systemd/system/roboconf-agent.service", cloud.AgentUnit(command))
+	m.expect("bin/systemctl.log", "daemon-reload\nenable --now roboconf-agent.service\n")
+	m.expect("etc/apt/apt.conf.d/10roboconf", "DPkg::Lock::Timeout \"600\";\n")
+	for name, want := range map[string]os.FileMode{"roboconf-agent": 0o755, "roboconf-agent/user-data": 0o600} {
+		if info, err := os.Stat(filepath.Join(m.root, "var/lib", name)); err != nil || info.Mode().Perm() != want {
+			t.Errorf("%s: %v, %v", name, info, err)
+		}
 	}
-	var c struct {
-		Files []struct{ Path, Content string } `json:"write_files"`
-		Run   [][]string                       `json:"runcmd"`
-	}
-	if err := json.Unmarshal([]byte(strings.TrimPrefix(text, "#cloud-config\n")), &c); err != nil {
-		t.Fatal(err)
-	}
+}
+
+// machine is a folder that stands for the root of a new machine.
+type machine struct {
+	*testing.T
+	root string
+}
+
+func newMachine(t *testing.T) machine {
 	root := t.TempDir()
-	defer testenv.KeepLogs(t, root)
-	for _, f := range c.Files {
-		// The script must not install a service on a host that runs systemd.
-		content := strings.ReplaceAll(f.Content, "/run/systemd/system", filepath.Join(root, "no-systemd"))
-		if err := os.WriteFile(filepath.Join(root, filepath.Base(f.Path)), []byte(content), 0o600); err != nil {
-			t.Fatal(err)
-		}
+	t.Cleanup(func() { testenv.KeepLogs(t, root) })
+	return machine{t, root}
+}
+
+func (m machine) write(name, text string) {
+	m.Helper()
+	file := filepath.Join(m.root, name)
+	if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte(text), 0o700)); err != nil {
+		m.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), wait.Limit) // the script repeats a download for ever
-	defer cancel()
-	for _, run := range c.Run {
-		run[1] = strings.Replace(run[1], filepath.Dir(c.Files[0].Path), root, 1)
-		cmd := exec.CommandContext(ctx, run[0], run[1:]...)
-		cmd.Env = []string{"PATH=" + path}
-		if said, err := cmd.CombinedOutput(); err != nil {
-			t.Fatalf("%v\n%s", err, said)
-		}
-	}
-	want := fmt.Sprintf("%s --parameters=%s/user-data --data=%s/data\n", word, root, root)
-	wait.Until(t, "the start of the agent", func() error {
-		log, err := os.ReadFile(filepath.Join(root, "agent.log"))
-		if err == nil && string(log) != want {
-			return fmt.Errorf("the agent says %q", log)
+}
+
+// expect waits for the text of a file, in which ROOT stands for the root.
+func (m machine) expect(name, want string) {
+	m.Helper()
+	wait.Until(m, name, func() error {
+		text, err := os.ReadFile(filepath.Join(m.root, name))
+		if got := strings.ReplaceAll(string(text), m.root, "ROOT"); err == nil && got != want {
+			return fmt.Errorf("it has %q, want %q", got, want)
 		}
 		return err
 	})
 }
 
-// start starts a server whose agent prints its arguments.
-func start(t *testing.T) *join.Server {
+// boot runs the script in the user data, with all its paths below the root.
+func (m machine) boot(b join.Boot) {
+	m.Helper()
+	s := start(m.T, "127.0.0.1")
+	text := s.UserData(s.Invite(target.Key{Domain: "d", App: "shop", Scope: "/web", Gen: 1}), b)
+	if len(text) > 16384 {
+		m.Errorf("%d bytes are too many for EC2", len(text))
+	}
+	script := text[strings.Index(text, "#!/bin/sh"):strings.LastIndex(text, "\n--")]
+	m.write("boot", regexp.MustCompile(`([ =>])(/(etc|run|usr|var)/)`).ReplaceAllString(script, "${1}"+m.root+"${2}"))
+	ctx, cancel := context.WithTimeout(m.Context(), wait.Limit) // the script repeats a download for ever
+	defer cancel()
+	cmd := exec.CommandContext(ctx, "sh", filepath.Join(m.root, "boot"))
+	cmd.Env = []string{"PATH=" + filepath.Join(m.root, "bin") + string(os.PathListSeparator) + os.Getenv("PATH")}
+	if said, err := cmd.CombinedOutput(); err != nil {
+		m.Fatalf("%v\n%s", err, said)
+	}
+}
+
+// start starts a server at an address of this host. Its agent prints its arguments.
+func start(t *testing.T, host string) *join.Server {
 	t.Helper()
-	free, err := freeport.Listen("127.0.0.1")
+	free, err := freeport.Listen(host)
 	if err != nil {
 		t.Fatal(err)
 	}

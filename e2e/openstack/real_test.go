@@ -30,10 +30,7 @@ import (
 
 // TestRealServices holds the real services against the same contract as the fake. tools/openstack/run.sh starts them.
 func TestRealServices(t *testing.T) {
-	keystone := os.Getenv("ROBOCONF_OPENSTACK")
-	if keystone == "" {
-		testenv.Missing(t, "openstack", errors.New("make test-openstack starts its services"))
-	}
+	keystone := keystoneOf(t)
 	fixed := map[string]string{
 		"openstack.keystone-url": keystone, "openstack.tenant-name": "demo", "openstack.user": "demo", "openstack.password": openstacktest.Password,
 		"openstack.image-name": openstacktest.Image, "openstack.flavor-name": "small", "openstack.security-group": "default", "openstack.key-pair": "my-key", "openstack.server-group": "together",
@@ -46,14 +43,12 @@ func TestRealServices(t *testing.T) {
 			return p, func() {}
 		}
 	}
-	limits := target.DefaultLimits()
-	limits.First, limits.Longest, limits.Unknown = 200*time.Millisecond, time.Second, time.Minute
 	targettest.Run(t, func(t *testing.T) targettest.Fixture {
 		return targettest.Fixture{
 			New:        func(t *testing.T) target.Handler { return newHandler(t) },
-			Properties: fixed, Options: target.Options{Limits: limits}, Sources: testenv.Path(t, "runtime", "target", "openstack"),
+			Properties: fixed, Options: options(), Sources: testenv.Path(t, "runtime", "target", "openstack"),
 			UserData: func(t *testing.T, m target.Machine) string {
-				admin := projectOf(t, keystone, "admin") // others do not see them
+				admin := projectOf(t, "demo", "admin") // others do not see them
 				s, err := servers.Get(t.Context(), admin.compute, m.ID).Extract()
 				if err != nil || s == nil || s.Userdata == nil {
 					t.Fatalf("no user data: %+v, %v", s, err)
@@ -64,7 +59,7 @@ func TestRealServices(t *testing.T) {
 				}
 				return string(text)
 			},
-			Left:  func(t *testing.T) []string { return leftIn(t, projectOf(t, keystone, "demo")) },
+			Left:  func(t *testing.T) []string { return leftIn(t, projectOf(t, "demo", "demo")) },
 			Blind: changed("openstack.keystone-url", "http://127.0.0.1:9/v3"),
 			Failures: map[target.Class]func(t *testing.T) (map[string]string, func()){
 				target.Credentials: changed("openstack.password", "wrong"), target.NotFound: changed("openstack.image-name", "windows"), target.Invalid: changed("openstack.key-pair", "other"),
@@ -75,7 +70,7 @@ func TestRealServices(t *testing.T) {
 				return targettest.DoUntilRequest(t, h, h.Client(), changes, n, op, s)
 			},
 			Stop: func(t *testing.T, s target.Spec) {
-				compute := projectOf(t, keystone, "demo").compute
+				compute := projectOf(t, "demo", "demo").compute
 				m, err := newHandler(t).Observe(t.Context(), s)
 				if err == nil {
 					err = servers.Stop(t.Context(), compute, m.ID).ExtractErr()
@@ -98,6 +93,21 @@ func TestRealServices(t *testing.T) {
 	})
 }
 
+func keystoneOf(t *testing.T) string {
+	t.Helper()
+	keystone := os.Getenv("ROBOCONF_OPENSTACK")
+	if keystone == "" {
+		testenv.Missing(t, "openstack", errors.New("make test-openstack starts its services"))
+	}
+	return keystone
+}
+
+func options() target.Options {
+	limits := target.DefaultLimits()
+	limits.First, limits.Longest, limits.Unknown = 200*time.Millisecond, time.Second, time.Minute
+	return target.Options{Limits: limits}
+}
+
 func newHandler(t *testing.T) *openstack.Handler {
 	h := openstack.New(targettest.Loopback(t))
 	t.Cleanup(h.Client().CloseIdleConnections)
@@ -109,17 +119,19 @@ func changes(r *http.Request) bool {
 	return r.Method != http.MethodGet && !strings.HasSuffix(r.URL.Path, "/auth/tokens")
 }
 
-// project has the services with which the test looks at the project demo, without the handler.
+// project has the services with which the test looks at a project, without the handler.
 type project struct{ compute, network, storage *gophercloud.ServiceClient }
 
-func projectOf(t *testing.T, keystone, user string) (p project) {
+func projectOf(t *testing.T, name, user string) (p project) {
 	t.Helper()
-	provider, err := sdk.NewClient(keystone)
+	provider, err := sdk.NewClient(keystoneOf(t))
 	if err != nil {
 		t.Fatal(err)
 	}
 	provider.HTTPClient = *newHandler(t).Client()
-	account := gophercloud.AuthOptions{TenantName: "demo", Username: user, Password: openstacktest.Password, DomainName: "Default"}
+	account := gophercloud.AuthOptions{
+		TenantName: name, Username: user, Password: openstacktest.Password, DomainName: "Default",
+	}
 	var at gophercloud.EndpointOpts
 	if err := sdk.AuthenticateV3(t.Context(), provider, &account, at); err != nil {
 		t.Fatal(err)

@@ -1,0 +1,271 @@
+package hosttest
+
+import (
+	"archive/tar"
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/netip"
+	"os"
+	"os/exec"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	"github.com/containerd/errdefs"
+	"github.com/moby/moby/api/types/container"
+	"github.com/moby/moby/api/types/network"
+	"github.com/moby/moby/client"
+
+	"github.com/roboconf/workbench/e2e"
+	"github.com/roboconf/workbench/runtime/target/cloud/cloudtest"
+)
+
+// boot does what happens when a machine boots, as soon as it has its firewall. cloud-init finds its data in the folder
+// of the data source NoCloud. Modules that only a whole machine needs are left out. The SSH server starts between the
+// stages, as the units of Debian order it.
+const boot = `until [ -e /dev/shm/firewall ]; do sleep 0.1; done
+cat >/etc/cloud/cloud.cfg.d/99_test.cfg <<END
+datasource_list: [NoCloud]
+network: {config: disabled}
+ssh_genkeytypes: [ecdsa, ed25519]
+cloud_init_modules: [bootcmd, write-files, users-groups, ssh]
+cloud_config_modules: [runcmd]
+cloud_final_modules: [scripts-user]
+END
+mkdir -p /usr/local/sbin
+printf '#!/bin/sh\necho powering off >/proc/1/fd/1\nkill %s\n' $$ >/usr/local/sbin/poweroff
+chmod 755 /usr/local/sbin/poweroff
+cloud-init init --local; cloud-init init
+mkdir -p /run/sshd && /usr/sbin/sshd
+cloud-init modules --mode=config; cloud-init modules --mode=final
+exec sleep infinity`
+
+// guest is one machine of a Cloud.
+type guest struct {
+	cloud Cloud
+	id    string
+
+	mu              sync.Mutex
+	private, public netip.Addr
+	rules           []cloudtest.Rule
+}
+
+// publicAddresses counts those that were given out. Clouds give a machine another one than it had.
+var publicAddresses atomic.Uint32
+
+// Boot implements cloudtest.Hypervisor.
+func (c Cloud) Boot(userData []byte) (cloudtest.Guest, error) {
+	g := &guest{cloud: c}
+	host := &container.HostConfig{Init: new(true), NetworkMode: container.NetworkMode(c.Network)}
+	if c.Mounts {
+		host.CapAdd, host.SecurityOpt = []string{"SYS_ADMIN"}, []string{"apparmor=unconfined"}
+		host.DeviceCgroupRules = []string{"b 7:* rw"} // loop devices (Linux, admin-guide/devices.txt)
+	}
+	err := c.with(func(ctx context.Context, api *client.Client) error {
+		made, err := api.ContainerCreate(ctx, client.ContainerCreateOptions{
+			Config: &container.Config{
+				Image: c.Image, Cmd: []string{"sh", "-c", boot}, Tty: true, Labels: map[string]string{cloudLabel: c.Network},
+			},
+			HostConfig: host,
+		})
+		if err != nil {
+			return err
+		}
+		g.id = made.ID
+		seed, err := seedOf(userData, g.id)
+		if err == nil {
+			_, err = api.CopyToContainer(ctx, g.id, client.CopyToContainerOptions{DestinationPath: "/", Content: seed})
+		}
+		if err == nil {
+			err = g.start(ctx, api, true)
+		}
+		return err
+	})
+	if err != nil {
+		return nil, fmt.Errorf("boot a machine: %w", err)
+	}
+	return g, nil
+}
+
+// start starts the container, and lets it boot behind its firewall.
+func (g *guest) start(ctx context.Context, api *client.Client, move bool) error {
+	if move {
+		if g.public.IsValid() {
+			if _, err := api.NetworkDisconnect(ctx, g.cloud.Public, client.NetworkDisconnectOptions{Container: g.id}); err != nil {
+				return err
+			}
+		}
+		g.public = g.cloud.public(laptop + 1 + byte(publicAddresses.Add(1)%(movedLaptop-laptop-1)))
+		_, err := api.NetworkConnect(ctx, g.cloud.Public, client.NetworkConnectOptions{
+			Container: g.id, EndpointConfig: &network.EndpointSettings{IPAMConfig: &network.EndpointIPAMConfig{IPv4Address: g.public}},
+		})
+		if err != nil {
+			return err
+		}
+	}
+	if _, err := api.ContainerStart(ctx, g.id, client.ContainerStartOptions{}); err != nil {
+		return err
+	}
+	seen, err := api.ContainerInspect(ctx, g.id, client.ContainerInspectOptions{})
+	if err != nil {
+		return err
+	}
+	pid := seen.Container.State.Pid
+	g.private = seen.Container.NetworkSettings.Networks[g.cloud.Network].IPAddress
+	translation := fmt.Sprintf("*nat\n-A PREROUTING -d %s -j DNAT --to-destination %s\nCOMMIT\n", g.public, g.private)
+	if err := g.filter(pid, translation); err != nil {
+		return err
+	}
+	return os.WriteFile(fmt.Sprintf("/proc/%d/root/dev/shm/firewall", pid), nil, 0o600)
+}
+
+// filter writes the rules into the network namespace of a process, after some other tables (iptables-restore(8)).
+func (g *guest) filter(pid int, tables string) error {
+	text := tables + "*filter\n:INPUT DROP\n-F\n-A INPUT -i lo -j ACCEPT\n" +
+		"-A INPUT -m conntrack --ctstate ESTABLISHED,RELATED -j ACCEPT\n"
+	for _, r := range g.rules {
+		text += "-A INPUT -s " + r.From.String()
+		if r.Protocol != "" {
+			text += " -p " + r.Protocol
+		}
+		if r.Last != 0 && r.Protocol != "" && r.Protocol != "icmp" {
+			text += fmt.Sprintf(" --dport %d:%d", r.First, r.Last)
+		}
+		text += " -j ACCEPT\n"
+	}
+	host, err := g.cloud.hostAddresses()
+	for _, a := range host {
+		if !g.cloud.Joining {
+			text += fmt.Sprintf("-A OUTPUT -d %s -m conntrack --ctstate NEW -j REJECT\n", a)
+		}
+	}
+	program, missing := e2e.Iptables.Find()
+	if err := errors.Join(err, missing); err != nil {
+		return err
+	}
+	restore := exec.Command("nsenter", "--net", "--target", strconv.Itoa(pid), program, "--wait", "--noflush")
+	restore.Stdin = strings.NewReader(text + "COMMIT\n")
+	if said, err := restore.CombinedOutput(); err != nil {
+		return fmt.Errorf("set the firewall: %w: %s", err, said)
+	}
+	return nil
+}
+
+// pid returns the first process of the machine; 0 if it does not run.
+func (g *guest) pid() (pid int) {
+	_ = g.cloud.with(func(ctx context.Context, api *client.Client) error { // a container that is gone does not run
+		seen, err := api.ContainerInspect(ctx, g.id, client.ContainerInspectOptions{})
+		if err == nil {
+			pid = seen.Container.State.Pid
+		}
+		return err
+	})
+	return pid
+}
+
+func (g *guest) Addresses() (private, public netip.Addr) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.private, g.public
+}
+
+func (g *guest) Admit(rules []cloudtest.Rule) error {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if slices.Equal(rules, g.rules) {
+		return nil
+	}
+	g.rules = slices.Clone(rules)
+	if pid := g.pid(); pid != 0 {
+		if err := g.filter(pid, ""); err != nil && g.Running() {
+			return err
+		}
+	}
+	return nil
+}
+
+func (g *guest) Running() bool { return g.pid() != 0 }
+
+func (g *guest) Stop() error {
+	return g.cloud.with(func(ctx context.Context, api *client.Client) error {
+		_, err := api.ContainerStop(ctx, g.id, client.ContainerStopOptions{})
+		return err
+	})
+}
+
+func (g *guest) Start(move bool) error {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.cloud.with(func(ctx context.Context, api *client.Client) error { return g.start(ctx, api, move) })
+}
+
+func (g *guest) Console() string {
+	var text bytes.Buffer
+	_ = g.cloud.with(func(ctx context.Context, api *client.Client) error { // a machine that is gone has none
+		output, err := api.ContainerLogs(ctx, g.id, client.ContainerLogsOptions{ShowStdout: true})
+		if err == nil {
+			defer output.Close()
+			_, err = text.ReadFrom(output)
+		}
+		return err
+	})
+	return text.String()
+}
+
+func (g *guest) Remove() error {
+	return g.cloud.with(func(ctx context.Context, api *client.Client) error {
+		_, err := api.ContainerRemove(ctx, g.id, client.ContainerRemoveOptions{Force: true, RemoveVolumes: true})
+		if errdefs.IsNotFound(err) || errdefs.IsConflict(err) { // it is removed, or being removed
+			return nil
+		}
+		return err
+	})
+}
+
+// Running counts the machines that run.
+func (c Cloud) Running(t testing.TB) (n int) {
+	t.Helper()
+	err := c.with(func(ctx context.Context, api *client.Client) error {
+		ids, err := c.containers(ctx, api)
+		n = len(slices.DeleteFunc(ids, func(id string) bool { return !(&guest{cloud: c, id: id}).Running() }))
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return n
+}
+
+// WriteOnEach writes a program into every machine that runs.
+func (c Cloud) WriteOnEach(path, text string) error {
+	return c.with(func(ctx context.Context, api *client.Client) error {
+		ids, err := c.containers(ctx, api)
+		for _, id := range ids {
+			if pid := (&guest{cloud: c, id: id}).pid(); pid != 0 {
+				err = errors.Join(err, os.WriteFile(fmt.Sprintf("/proc/%d/root%s", pid, path), []byte(text), 0o755))
+			}
+		}
+		return err
+	})
+}
+
+// seedOf returns the files of the data source.
+func seedOf(userData []byte, id string) (io.Reader, error) {
+	var files bytes.Buffer
+	w := tar.NewWriter(&files)
+	for name, text := range map[string][]byte{"user-data": userData, "meta-data": []byte("instance-id: " + id + "\n")} {
+		if err := w.WriteHeader(&tar.Header{Name: "var/lib/cloud/seed/nocloud/" + name, Mode: 0o600, Size: int64(len(text))}); err != nil {
+			return nil, err
+		}
+		if _, err := w.Write(text); err != nil {
+			return nil, err
+		}
+	}
+	return &files, w.Close()
+}
