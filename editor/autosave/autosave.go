@@ -32,7 +32,7 @@ type Store struct {
 	now func() time.Time
 
 	mu    sync.Mutex
-	alive *os.File        // locked while the program runs
+	alive *filelock.File  // locked while the program runs
 	kept  map[string]bool // the files that this program has written
 	over  bool
 }

@@ -19,15 +19,25 @@ var (
 	ErrRemoved = errors.New("it was removed just now; try again")
 )
 
+// File is a locked file.
+type File struct{ *os.File }
+
+// Close unlocks the file and closes it. Closing alone keeps the lock while a child process between fork and exec has a
+// copy of the descriptor, see flock(2).
+func (f *File) Close() error {
+	unlock(f.File)
+	return f.File.Close()
+}
+
 // Open locks a file until the result is closed, and creates it if necessary. It writes the ID of this process into it.
-func Open(path string) (*os.File, error) {
+func Open(path string) (*File, error) {
 	f, err := open(path)
 	if err != nil {
 		return nil, err
 	}
 	_ = f.Truncate(0) // only Holder needs the ID
 	_, _ = f.WriteAt(fmt.Appendln(nil, os.Getpid()), 0)
-	return f, nil
+	return &File{f}, nil
 }
 
 // Holder returns the ID of the process that locked a file last, or "" if it is unknown.

@@ -16,5 +16,5 @@ func open(path string) (*os.File, error) {
 	return os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
 }
 
-// Close unlocks a file and closes it.
-func Close(f *os.File) error { return f.Close() }
+// unlock does nothing, because closing is enough.
+func unlock(*os.File) {}

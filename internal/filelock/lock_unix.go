@@ -27,11 +27,8 @@ func TryLock(f *os.File) error {
 	}
 }
 
-// Close unlocks a file and closes it. Closing alone keeps the lock while a child process between fork and exec has a copy
-// of the descriptor, see flock(2).
-func Close(f *os.File) error {
+func unlock(f *os.File) {
 	_ = syscall.Flock(int(f.Fd()), syscall.LOCK_UN) // closing unlocks it at the latest
-	return f.Close()
 }
 
 func open(path string) (*os.File, error) {

@@ -5,6 +5,7 @@ package filelock
 import (
 	"errors"
 	"os"
+	"syscall"
 	"testing"
 )
 
@@ -26,5 +27,24 @@ func TestRemovedFolderIsNotLocked(t *testing.T) {
 	}
 	if err := TryLock(f); !errors.Is(err, ErrRemoved) {
 		t.Errorf("a removed folder: %v", err)
+	}
+}
+
+// A child process has such a copy between fork and exec.
+func TestCopyOfTheDescriptorKeepsNoLock(t *testing.T) {
+	path := t.TempDir() + "/lock"
+	for range 2 {
+		f, err := Open(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		copied, err := syscall.Dup(int(f.Fd()))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer syscall.Close(copied)
+		if err := f.Close(); err != nil {
+			t.Fatal(err)
+		}
 	}
 }

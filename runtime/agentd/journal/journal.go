@@ -82,7 +82,7 @@ type Step struct {
 type Journal struct {
 	dir    string
 	o      Options
-	lock   *os.File
+	lock   *filelock.File
 	about  header
 	log    *os.File
 	size   int64 // of the log
@@ -370,7 +370,7 @@ func (j *Journal) Close() error {
 		errs = append(errs, j.log.Close())
 		j.log = nil
 	}
-	return errors.Join(append(errs, filelock.Close(j.lock))...)
+	return errors.Join(append(errs, j.lock.Close())...)
 }
 
 // Wipe deletes the content of the journal and closes it (LC-106).

@@ -50,7 +50,7 @@ type Place struct {
 type Log struct {
 	dir  string
 	opts Options
-	lock *os.File
+	lock *filelock.File
 
 	mu       sync.Mutex
 	pending  []chunk
