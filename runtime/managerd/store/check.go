@@ -14,6 +14,8 @@ import (
 
 	"go.etcd.io/bbolt"
 	berrors "go.etcd.io/bbolt/errors"
+
+	"github.com/roboconf/workbench/internal/filelock"
 )
 
 // ErrDamaged means that the file of the store cannot be used, because it is incomplete or was changed by another
@@ -54,13 +56,20 @@ func checkFile(file string) error {
 		return err
 	}
 	defer f.Close()
-	// bbolt locks a database that is opened for reading, but does not read all pages.
-	db, err := bbolt.Open(file, 0o600, &bbolt.Options{ReadOnly: true, Timeout: lockWait})
+	// bbolt locks a database that is opened for reading, but does not read all pages. It does not unlock such a
+	// database before it closes the file (DB.close in db.go).
+	var locked filelock.File
+	keep := func(name string, flag int, mode os.FileMode) (_ *os.File, err error) {
+		locked.File, err = os.OpenFile(name, flag, mode)
+		return locked.File, err
+	}
+	db, err := bbolt.Open(file, 0o600, &bbolt.Options{ReadOnly: true, Timeout: lockWait, OpenFile: keep})
 	if errors.Is(err, berrors.ErrTimeout) {
 		return err
 	}
 	if err == nil {
 		defer db.Close()
+		defer locked.Close()
 	}
 	return cmp.Or(check(f), err)
 }
