@@ -121,3 +121,10 @@ func traps(pid int, signal string) bool {
 	s, known := signalNamed(signal)
 	return known && m.caught&(1<<(s-1)) != 0
 }
+
+// Expects reports whether a process has a handler for a signal, or blocks it as for signalfd(2).
+func Expects(pid int, signal string) bool {
+	m, _ := lookup(pid)
+	s, known := signalNamed(signal)
+	return known && (m.caught|m.blocked)&(1<<(s-1)) != 0
+}

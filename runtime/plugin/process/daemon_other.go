@@ -37,3 +37,6 @@ func (id ID) Main(string) (pid int, workers []int) { return id.PID, nil }
 
 // Busy returns false, because it needs /proc.
 func Busy(int) bool { return false }
+
+// Expects returns true, because it needs /proc.
+func Expects(int, string) bool { return true }

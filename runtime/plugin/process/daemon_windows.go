@@ -22,6 +22,9 @@ func Signal(int, string) error { return errNoDaemons }
 // Busy returns false.
 func Busy(int) bool { return false }
 
+// Expects returns true.
+func Expects(int, string) bool { return true }
+
 // Alive returns false.
 func (ID) Alive() bool { return false }
 

@@ -21,7 +21,7 @@ type member struct {
 	state                       byte
 	threads                     int
 	started                     string // clock ticks since the boot
-	caught                      int    // a bit for each signal with a handler
+	blocked, caught             int    // a bit for each signal that is blocked, or has a handler
 	status                      int    // of a zombie, as wait(2) has it
 }
 
@@ -103,7 +103,8 @@ func lookup(pid int) (member, bool) {
 	}
 	return member{
 		pid: pid, name: text[begin+1 : end], state: fields[0][0], parent: number(4), group: number(5),
-		session: number(6), threads: number(20), started: fields[19], caught: number(34), status: number(52),
+		session: number(6), threads: number(20), started: fields[19],
+		blocked: number(32), caught: number(34), status: number(52),
 	}, true
 }
 

@@ -15,6 +15,7 @@ import (
 
 // How long an update waits.
 const (
+	setUpTime   = 5 * time.Second        // for a program that has just started to handle the signal
 	handleTime  = 30 * time.Millisecond  // for a program without workers to be idle again
 	replaceTime = 500 * time.Millisecond // for an idle program to begin to replace its workers
 	answerTime  = time.Second            // after a changed import, for a service that listens to pass its check
@@ -25,9 +26,13 @@ const (
 // reload makes the service apply its new configuration, and waits until it has done that and is ready.
 func (v *service) reload(ctx context.Context, c *plugin.Call, want command) plugin.Result {
 	how := c.View.Policy.Reload
+	isSignal := strings.HasPrefix(how, "SIG") && !strings.ContainsAny(how, " \t")
+	if isSignal {
+		v.awaitHandler(ctx, how)
+	}
 	main, workers := v.daemon.Main(how)
 	printed := v.tail.size()
-	if strings.HasPrefix(how, "SIG") && !strings.ContainsAny(how, " \t") {
+	if isSignal {
 		if err := process.Signal(main, how); err != nil {
 			return failure(fmt.Errorf("reload with %s: %w", how, err))
 		}
@@ -47,6 +52,17 @@ func (v *service) reload(ctx context.Context, c *plugin.Call, want command) plug
 		}
 	}
 	return v.readyAgain(ctx, c, how)
+}
+
+// awaitHandler waits until the service handles a signal. A program may listen, and so be ready, before it does: Apache
+// then ends on SIGUSR1.
+func (v *service) awaitHandler(ctx context.Context, signal string) {
+	ctx, cancel := context.WithTimeout(ctx, setUpTime)
+	defer cancel()
+	process.Until(ctx, func() bool {
+		main, _ := v.daemon.Main(signal)
+		return process.Expects(main, signal) || v.exited()
+	})
 }
 
 // isRefusal reports whether a line says that a configuration is invalid. A signal has no result, so nginx and HAProxy

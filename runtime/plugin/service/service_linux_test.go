@@ -294,6 +294,26 @@ while :; do wait; done
 	m.must(err)
 }
 
+// Apache listens before it handles signals, and would be ended by an early one.
+func TestReloadWaitsForTheSignalHandler(t *testing.T) {
+	const server = `#!/bin/bash
+sleep 999 & sleep 999 &
+: >up
+sleep 0.5
+trap ': >reloaded' USR1
+while :; do wait; done
+`
+	ready := model.Ready{Kind: model.ReadyExec, Arg: "test -e up"}
+	m := newMachine(t, model.Policy{Run: "./server", Reload: "SIGUSR1", Ready: ready}, map[string]string{"files/server": server})
+	m.run(lifecycle.Start)
+	m.next(agent.ServiceReady)
+	m.run(lifecycle.Update)
+	wait.Until(t, "the reload", func() error {
+		_, err := os.Stat(filepath.Join(m.call.Dir, "files/reloaded"))
+		return err
+	})
+}
+
 // A proxy fails its check while its workers are away. Its update must end, because its agent may have to start them.
 func TestChangedImportDoesNotWaitForReadiness(t *testing.T) {
 	for name, reload := range map[string]string{"reload": "true", "restart": ""} {
