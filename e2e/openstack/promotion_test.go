@@ -170,6 +170,7 @@ func (p emptyProject) cuts(t *testing.T) {
 	if left := leftIn(t, p.project); len(left) != 2 {
 		t.Errorf("one server and its address are %q", left)
 	}
+	s.ID = m.ID // as a manager has it; without it, a server that is being deleted counts as gone
 	p.converge(t, s, target.Gone)
 	repeat(targettest.OpClean, s)
 	p.wantShared(t, "")

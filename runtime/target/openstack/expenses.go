@@ -180,7 +180,7 @@ func (h *Handler) Leftovers(ctx context.Context, properties map[string]string, d
 		return nil, failure(op, "", err)
 	}
 	// What waits for a server that is being deleted is listed, so that callers do not stop too early.
-	staying := slices.DeleteFunc(slices.Clone(machines), func(s servers.Server) bool { return s.TaskState == "deleting" })
+	staying := slices.DeleteFunc(slices.Clone(machines), isEnding)
 	var left []target.Leftover
 	add := func(l target.Leftover) {
 		used := slices.ContainsFunc(machines, func(s servers.Server) bool {

@@ -40,7 +40,7 @@ func (h *Handler) observe(ctx context.Context, spec target.Spec) (target.Machine
 	ours, err := p.find(ctx, spec)
 	// A server that is being deleted and has no known id is one that was created at the same time as another. It must not prevent a
 	// new one.
-	if err != nil || len(ours) == 0 || machine(spec.Key, ours[0]).Phase == target.Deleting {
+	if err != nil || len(ours) == 0 || isEnding(ours[0]) {
 		return absent, err
 	}
 	return machine(spec.Key, ours[0]), nil
@@ -69,7 +69,7 @@ func (h *Handler) advance(ctx context.Context, spec target.Spec, seen target.Mac
 		return false, err
 	}
 	for _, other := range ours[1:] {
-		if machine(spec.Key, other).Phase != target.Deleting {
+		if !isEnding(other) {
 			return false, p.remove(ctx, other)
 		}
 	}
@@ -134,7 +134,7 @@ func (h *Handler) destroy(ctx context.Context, spec target.Spec) error {
 		return err
 	}
 	for _, server := range ours {
-		if machine(spec.Key, server).Phase != target.Deleting {
+		if !isEnding(server) {
 			err = errors.Join(err, p.remove(ctx, server))
 		}
 	}

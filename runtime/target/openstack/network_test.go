@@ -154,10 +154,12 @@ func TestSharedResourcesAreListedWhileTheLastServerIsDeleted(t *testing.T) {
 	c, h := openstacktest.Start(t), newHandler(t)
 	m, s := up(t, h, sshSpec(c, "/vm"))
 	wantEqual(t, "while it runs", fmt.Sprint(h.Leftovers(t.Context(), s.Properties, "d")), "[] <nil>")
-	c.Change(m.ID, func(s *openstacktest.Server) { s.Task = "deleting" })
-	left, err := h.Leftovers(t.Context(), s.Properties, "d")
-	if err != nil || len(left) != 4 || !target.MayRetry(h.Remove(t.Context(), s.Properties, left[0])) {
-		t.Errorf("left: %+v, %v", left, err)
+	for _, step := range []struct{ status, task string }{{"ACTIVE", "deleting"}, {"DELETED", ""}} {
+		c.Change(m.ID, func(s *openstacktest.Server) { s.Status, s.Task = step.status, step.task })
+		left, err := h.Leftovers(t.Context(), s.Properties, "d")
+		if err != nil || len(left) != 4 || !target.MayRetry(h.Remove(t.Context(), s.Properties, left[0])) {
+			t.Errorf("left with %+v: %+v, %v", step, left, err)
+		}
 	}
 }
 

@@ -27,12 +27,16 @@ var phases = map[string]target.Phase{
 	"BUILD": target.Creating, "REBUILD": target.Creating, "RESIZE": target.Creating, "REVERT_RESIZE": target.Creating,
 	"SHUTOFF": target.Stopped, "PAUSED": target.Stopped, "SUSPENDED": target.Stopped, "SHELVED": target.Stopped,
 	"SHELVED_OFFLOADED": target.Stopped, "RESCUE": target.Stopped, "SOFT_DELETED": target.Stopped,
-	"ERROR": target.Failing, "DELETED": target.Deleting,
+	"ERROR": target.Failing,
 }
+
+// isEnding reports whether a server is being deleted. Nova ends the task before it takes the server off its list
+// (nova/compute/manager.py, _delete_instance).
+func isEnding(s servers.Server) bool { return s.TaskState == "deleting" || s.Status == "DELETED" }
 
 func machine(k target.Key, s servers.Server) target.Machine {
 	m := target.Machine{Key: k, ID: s.ID, Phase: phases[s.Status], Address: address(s)}
-	if s.TaskState == "deleting" {
+	if isEnding(s) {
 		m.Phase = target.Deleting
 	}
 	switch m.Phase {
@@ -104,7 +108,7 @@ func (p *project) find(ctx context.Context, spec target.Spec) ([]servers.Server,
 	}
 	slices.SortFunc(ours, func(a, b servers.Server) int {
 		return cmp.Or(
-			order(machine(spec.Key, a).Phase == target.Deleting, machine(spec.Key, b).Phase == target.Deleting),
+			order(isEnding(a), isEnding(b)),
 			order(a.ID != spec.ID, b.ID != spec.ID), a.Created.Compare(b.Created), strings.Compare(a.ID, b.ID),
 		)
 	})
@@ -171,7 +175,7 @@ func (h *Handler) create(ctx context.Context, spec target.Spec) (target.Machine,
 	if err != nil {
 		return none, err
 	}
-	if len(ours) > 0 && machine(spec.Key, ours[0]).Phase != target.Deleting {
+	if len(ours) > 0 && !isEnding(ours[0]) {
 		return machine(spec.Key, ours[0]), nil
 	}
 	id, err := p.create(ctx, s, spec)
@@ -183,7 +187,7 @@ func (h *Handler) create(ctx context.Context, spec target.Spec) (target.Machine,
 		return none, err
 	}
 	for _, other := range ours {
-		if other.ID != id && machine(spec.Key, other).Phase != target.Deleting {
+		if other.ID != id && !isEnding(other) {
 			return none, errors.Join(errBusy, p.remove(ctx, servers.Server{ID: id}))
 		}
 	}

@@ -292,9 +292,11 @@ func (c *Cloud) activate(s *Server) {
 	}
 }
 
-// end deletes a server after a while, with what belongs to it.
+// end deletes a server after a while, with what belongs to it. In the last moment it is still listed, and has no task
+// (nova/compute/manager.py, _delete_instance).
 func (c *Cloud) end(s *Server) {
 	s.Task = "deleting"
+	c.after(2, func() { s.Status, s.Task = "DELETED", "" })
 	c.after(3, func() {
 		delete(c.servers, s.ID)
 		c.removeGuest(s)
