@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"net/http"
 	"net/url"
+	"strings"
 	"sync"
 	"testing"
 
@@ -62,6 +63,9 @@ func Start(t testing.TB, o Options) *VCenter {
 		if m.Name == "FindByUuid" {
 			v.noticePowerOff()
 		}
+		if strings.HasSuffix(m.Name, "_Task") {
+			v.awaitDeletions()
+		}
 		if o.Refuse == nil {
 			return nil, nil
 		}
@@ -116,4 +120,14 @@ func (v *VCenter) inTurn(next http.Handler) http.Handler {
 			task.(*simulator.Task).Wait()
 		}
 	})
+}
+
+// awaitDeletions waits until the files of destroyed machines are gone. The simulator deletes them in a task that outlasts
+// Destroy_Task and reads the datastore without a lock, while the next task changes it (VirtualMachine.DestroyTask).
+func (v *VCenter) awaitDeletions() {
+	for _, found := range v.Map().AllReference("Task") {
+		if task := found.(*simulator.Task); task.Info.DescriptionId == "FileManager.deleteDatastoreFile" {
+			task.Wait()
+		}
+	}
 }
