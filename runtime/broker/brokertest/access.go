@@ -172,16 +172,22 @@ func operationsOn(x, q, own, rich string) map[string]operation {
 	}
 }
 
-// publishSynchronously publishes a message and then sends a request, so that an error is known when it returns.
+// publishSynchronously publishes a message, and waits for its confirmation or for the reason why the channel is closed.
+// It sends no request after the message: the library may write one after its own close-ok, which ends the connection
+// (amqp091-go, Channel.sendOpen).
 func publishSynchronously(ch *amqp.Channel, exchange string) error {
 	closed := ch.NotifyClose(make(chan *amqp.Error, 1))
-	if err := ch.Publish(exchange, "k", false, false, amqp.Publishing{}); err != nil {
+	if err := ch.Confirm(false); err != nil {
 		return err
 	}
-	if err := ch.Qos(1, 0, false); err == nil {
-		return nil
+	confirmation, err := ch.PublishWithDeferredConfirm(exchange, "k", false, false, amqp.Publishing{})
+	if err != nil || confirmation.Wait() {
+		return err
 	}
-	return <-closed // the reason instead of "closed"
+	if !ch.IsClosed() {
+		return errors.New("the broker refuses the message")
+	}
+	return <-closed
 }
 
 // twoAgents tests the permissions of bus.AgentAccount with two agents of one application.
