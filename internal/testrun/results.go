@@ -112,12 +112,26 @@ func (rs *results) broken() (list []*result) {
 		}
 		finished := slices.Contains(strings.Split(string(p.output), "\n"), "FAIL") // the last line of testing.M.Run
 		blamed := slices.ContainsFunc(rs.tests(failed), func(r *result) bool { return r.pkg == p.pkg })
-		raced := slices.ContainsFunc(rs.list, func(r *result) bool {
-			return r.pkg == p.pkg && strings.Contains(string(r.output), "WARNING: DATA RACE")
-		})
-		if !finished || !blamed || raced {
+		if _, raced := rs.race(p.pkg); !finished || !blamed || raced {
 			list = append(list, p)
 		}
 	}
 	return list
+}
+
+// access matches one of the two accesses in a report of the race detector, with the place of its first frame (Data Race
+// Detector, "Report Format").
+var access = regexp.MustCompile(`(?mi)^\s*(?:previous )?(?:atomic )?(read|write) at .*\n.*\n\s*(\S+)`)
+
+// race returns the two accesses of the first data race in a package.
+func (rs *results) race(pkg string) (accesses []string, found bool) {
+	for _, r := range rs.list {
+		if _, report, found := strings.Cut(string(r.output), "WARNING: DATA RACE"); found && r.pkg == pkg {
+			for _, a := range access.FindAllStringSubmatch(report, 2) {
+				accesses = append(accesses, strings.ToLower(a[1])+" at "+a[2])
+			}
+			return accesses, true
+		}
+	}
+	return nil, false
 }

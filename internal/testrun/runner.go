@@ -44,6 +44,10 @@ func (r *runner) run(packages []string) bool {
 		fmt.Fprintf(r.out, "FAILED %s, see %s\n", f, r.folder(f))
 	}
 	for _, p := range broken {
+		if accesses, raced := rs.race(p.pkg); raced {
+			fmt.Fprintf(r.out, "FAILED %s by a data race, which fails all tests that run beside it: %s\n", p, strings.Join(accesses, ", "))
+			continue
+		}
 		fmt.Fprintf(r.out, "FAILED %s as a whole, so some of its tests may not have run; see %s\n", p, r.folder(p))
 	}
 	if open := rs.tests(""); !ok && len(open) > 0 {
