@@ -62,13 +62,13 @@ func play(t *testing.T, r runner, calls ...[]event) (ok bool, output string, sel
 const raceReport = `WARNING: DATA RACE
 Write at 0x00c000187298 by goroutine 9:
   p.set()
-      p/a.go:5 +0x276
+      a.go:5 +0x276
   p.TestB.func1()
-      p/a_test.go:12 +0x7e
+      a_test.go:12 +0x7e
 
 Previous read at 0x00c000187298 by goroutine 8:
   p.get()
-      p/b.go:7 +0x8d
+      b.go:7 +0x8d
 `
 
 func TestVerdict(t *testing.T) {
@@ -88,7 +88,7 @@ func TestVerdict(t *testing.T) {
 		"not found":  {runner{retry: 2}, [][]event{whole(bad), whole()}, false, "then did not pass"},
 		"too many":   {runner{retry: 2}, [][]event{whole(bad, ran("TestC", failed, ""), ran("TestD", failed, ""))}, false, "3 failed"},
 		"panic":      {runner{retry: 2}, [][]event{append(ran("TestB", failed, "panic"), crashed)}, false, "FAILED p as a whole"},
-		"data race":  {runner{retry: 2}, [][]event{whole(ran("TestB", failed, raceReport))}, false, "beside it: write at p/a.go:5, read at p/b.go:7\n"},
+		"data race":  {runner{retry: 2}, [][]event{whole(ran("TestB", failed, raceReport))}, false, "write at a.go:5, read at b.go:7"},
 		"timeout":    {runner{retry: 2}, [][]event{append(ran("TestB", "", "timed out"), crashed)}, false, "TestB did not end:\n    a_test.go:7: timed out"},
 		"no subtest": {runner{}, [][]event{whole(good, []event{{Action: printed, Output: "testing: warning: no tests to run\n"}})}, false, "no test ran"},
 		"flaky sum":  {runner{retry: 2}, [][]event{whole(good, bad), whole(ran("TestB", passed, ""))}, true, "2 passed, 0 failed"},
