@@ -37,3 +37,8 @@ var ServicePolicy = Policy{Retries: Unlimited, Delay: 250 * time.Millisecond}
 func RunsServices(installer string) bool {
 	return strings.EqualFold(installer, "script")
 }
+
+// BuiltinInstallers returns the installers of the program: the plug-ins, and the one that marks a machine (PL-4).
+func BuiltinInstallers() []string {
+	return []string{"file", "logger", "puppet", "script", MachineInstaller}
+}

@@ -54,6 +54,9 @@ func With(r *load.Result, fsys fs.FS, o Options) []diag.Problem {
 	if r.Recipe {
 		found = slices.DeleteFunc(found, droppedForRecipes)
 	}
+	if len(r.Packages) > 0 {
+		found = slices.DeleteFunc(found, s.droppedForPackages)
+	}
 	return r.Locate(settings.apply(found, o.Strict || settings.Strict))
 }
 
@@ -93,6 +96,7 @@ var descriptorRules = []question{
 var projectRules = slices.Concat(descriptorRules, []question{
 	descriptorKeys, unknownDSL, entryFiles, importedFiles, recipeFolder, texts, configuration, profileLines,
 	rulesAlone, ruleCommands, ruleNames, scheduled, commandTwins, probesAlone, probeExtensions, events, rolloutLines,
+	lockedPackages, sourceFolders,
 })
 
 // nameRules check only the names of types and files. If no name changed, only the rules with findings run again.

@@ -13,7 +13,7 @@ import (
 
 // KnownInstallers returns the installers of the platform: the plug-ins, and the one that marks a machine (PL-4).
 func KnownInstallers() []string {
-	return []string{"file", "logger", "puppet", "script", model.MachineInstaller}
+	return model.BuiltinInstallers()
 }
 
 // UsualInstaller returns the installer that does what a word such as bash stands for; "" if there is none.

@@ -20,6 +20,8 @@ type Memo struct {
 	texts   textMemo
 	// inventory is valid while the list of files is the same.
 	inventory *inventory
+	// sums are the checksums of the packages, by folder.
+	sums map[string]string
 
 	result *load.Result // nil before the first check
 	fsys   fs.FS
@@ -250,6 +252,9 @@ func (s *subject) changedRecipes(m *Memo) ([]string, bool) {
 // readersOf returns the components whose findings depend on a recipe file: the owner of its folder, the components that
 // extend it, and those that it extends.
 func (s *subject) readersOf(file string) []*model.Component {
+	if s.result.PackageOf(file) != nil || len(s.result.Installers) > 0 {
+		return s.graph.Components()
+	}
 	inside, ok := strings.CutPrefix(file, openRecipes(s).root+"/")
 	if !ok {
 		return nil

@@ -25,7 +25,8 @@ func (r *recipes) serviceKeys(c *model.Component, dir string, f *recipeFile) (fo
 	policy := r.graph.Policy(c.Name)
 	run, _ := f.keys().Find(load.KeyRun)
 	switch installer := r.graph.Installer(c); {
-	case c.Name != dir: // a component that extends another may switch the service off with its installer
+	case c.Name != dir, f.name != r.root+"/"+dir+"/"+load.RecipeFile:
+		// A component that extends another may switch the service off, with its installer or as a job.
 	case !slices.Contains(KnownInstallers(), strings.ToLower(installer)): // it is reported, or an extension
 	case run.Value != "" && policy.Job:
 		reason := diag.Say("a job has no service; write its command into scripts/start.sh, or remove job")

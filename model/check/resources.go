@@ -184,7 +184,7 @@ func (r *recipes) installed(c *model.Component, installer, dir string) []diag.Pr
 	return nil
 }
 
-func (r *recipes) path(dir, file string) string { return r.root + "/" + dir + "/" + file }
+func (r *recipes) path(dir, file string) string { return r.result.RecipePath(dir, file) }
 
 // open reads a file of a recipe folder.
 func (r *recipes) open(dir, file string) *recipeFile { return r.memo.file(r.fsys, r.path(dir, file)) }

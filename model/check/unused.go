@@ -223,6 +223,9 @@ const mostRead = 1 << 20
 
 // mentions reports whether a file of a recipe folder contains a word. A file that cannot be read may contain any word.
 func (s *subject) mentions(r *recipes, dir string, m mention) bool {
+	if o := s.result.Overlays[dir]; o != nil && o.Source != "" {
+		return true // its program is not searched
+	}
 	for n := range r.files[dir] {
 		if text, ok := s.opened(r, dir, n); !ok || len(text) > mostRead || m.in(text) {
 			return true
@@ -239,7 +242,7 @@ func (s *subject) opened(r *recipes, dir string, n int) (text string, ok bool) {
 		t.opened, t.inside = dir, t.inside[:0]
 	}
 	for len(t.inside) <= n {
-		text, err := s.recipeText(r.root + "/" + dir + "/" + r.files[dir][len(t.inside)])
+		text, err := s.recipeText(r.path(dir, r.files[dir][len(t.inside)]))
 		t.inside = append(t.inside, recipeText{text, err == nil})
 	}
 	return t.inside[n].text, t.inside[n].readable

@@ -2,6 +2,14 @@ package diag
 
 // frenchPhrases holds the phrases in French, by their English text.
 var frenchPhrases = map[string]string{
+	// Packages.
+	"write small letters, digits and -, with a letter first": "écrivez des minuscules, des chiffres et -, " +
+		"en commençant par une lettre",
+	"write three numbers, such as 1.2.0": "écrivez trois nombres, comme 1.2.0",
+	"write names with their lowest versions, such as base 1.0, search 2.1": "écrivez des noms avec leur version " +
+		"minimale, comme base 1.0, search 2.1",
+	"write a folder inside the application, such as src": "écrivez un dossier de l'application, comme src",
+
 	// Services.
 	"write tcp, tcp PORT, http PATH, exec COMMAND or none": "écrivez tcp, tcp PORT, " +
 		"http CHEMIN, exec COMMANDE ou none",

@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/packages"
 	"github.com/roboconf/workbench/model/textfile"
 )
 
@@ -21,6 +22,10 @@ const (
 	instancesDir   = "instances"
 	mavenDir       = "src/main/model" // MOD-11
 )
+
+var modelFolders = []string{
+	descriptorDir, graphDir, instancesDir, commandsDir, rulesDir, probesDir, jobsDir, packages.Dir, installersDir,
+}
 
 // Snapshot is a file system that already has its files as text. The loader uses it instead of walking the folder and
 // reading the files.
@@ -70,7 +75,7 @@ func Model(fsys fs.FS) (fs.FS, error) {
 // Folders returns the folders that can have files of the model, whether they exist or not.
 func Folders(fsys fs.FS) []string {
 	f := openFolder(fsys)
-	all := []string{descriptorDir, graphDir, instancesDir, commandsDir, rulesDir, probesDir, jobsDir}
+	all := slices.Clone(modelFolders)
 	for i, name := range all {
 		all[i] = f.path(name)
 	}
@@ -121,7 +126,8 @@ type listing struct {
 	// configured are the folders of graph/ that have a recipe.properties or a run script, sorted.
 	configured []string
 	// folded maps each name in lower case to the first file with it.
-	folded func() map[string]string
+	folded   func() map[string]string
+	packaged packaged
 }
 
 // list finds all files of the project, except hidden ones. Files that cannot be listed are left out, because the code
@@ -142,7 +148,7 @@ func (f folder) list(old *listing) *listing {
 		n.all = f.walk()
 	}
 	sortByFileName(n.all)
-	n.inside = f.resources(n.all)
+	n.inside, n.packaged = f.resources(n.all), f.listPackages(n.all)
 	for dir, files := range n.inside { // sorted below
 		if slices.Contains(files, RecipeFile) || slices.Contains(files, model.RunScript) {
 			n.configured = append(n.configured, dir)

@@ -30,7 +30,7 @@ func (l *loader) readGraph() {
 		return
 	}
 	l.GraphFile = name
-	l.buildGraph(l.readLanguage(graphLanguage, graphDir, entry))
+	l.buildGraph(l.readPackageGraphs(l.readLanguage(graphLanguage, graphDir, entry)))
 }
 
 // missingEntry places the finding on the key, which a generated descriptor of a recipe does not have.

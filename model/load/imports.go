@@ -30,6 +30,8 @@ func (r *Result) Imports() (list []Import) {
 		root := path.Join(r.Base, graphDir)
 		if strings.HasPrefix(name, path.Join(r.Base, instancesDir)+"/") {
 			root = path.Join(r.Base, instancesDir)
+		} else if p := r.PackageOf(name); p != nil {
+			root = path.Join(p.Dir, graphDir)
 		}
 		for _, i := range u.imports {
 			if i.location != "" {

@@ -126,7 +126,7 @@ func (l *loader) reportStrays() {
 	slices.Sort(l.Reached)
 	for _, lang := range []language{graphLanguage, instancesLanguage} {
 		for _, name := range l.listing.models {
-			if !hasExt(name, lang.ext) {
+			if !hasExt(name, lang.ext) || l.PackageOf(name) != nil { // a package has an example and tests
 				continue
 			}
 			code := diag.ProjUnreachableFile

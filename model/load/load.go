@@ -69,7 +69,14 @@ type Result struct {
 	Descriptor *Properties
 
 	// Resources are the folders directly below graph/, with their files relative to the folder, in the order of All.
+	// For a component of Overlays, they are the files of all its layers; see RecipePath.
 	Resources map[string][]string
+	// Packages are sorted by name.
+	Packages []Package
+	// Overlays are the recipes that are more than one folder, by component.
+	Overlays map[string]*Overlay
+	// Installers are the files of the external installers, by name in lower case.
+	Installers map[string]string
 
 	options  Options
 	units    map[string]*unit
@@ -91,7 +98,9 @@ func Dir(fsys fs.FS, o Options, prev *Result) *Result {
 		l.describe()
 		l.App.Rollout = l.Has(l.folder.path(model.RolloutFile))
 	}
+	l.readPackages()
 	l.readGraph()
+	l.readOverlays()
 	l.readPolicies()
 	l.readInstances()
 	l.reportStrays()
@@ -123,6 +132,8 @@ type loader struct {
 	prev   *Result
 	// locations are the known files for suggestions, by language and folder; built on first use.
 	locations map[string]*near.Known
+	// missingPackage is true if a package requires one that is not there.
+	missingPackage bool
 }
 
 func newLoader(f folder, o Options, prev *Result) *loader {

@@ -3,6 +3,9 @@ package load
 import (
 	"cmp"
 	"fmt"
+	"maps"
+	"path"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -30,6 +33,7 @@ const (
 	KeyPackages     = "packages"
 	KeyUser         = "user"
 	KeySync         = "sync"
+	KeySource       = "source"
 	KeyDrain        = KeyTimeout + "drain"
 )
 
@@ -46,7 +50,7 @@ const maxRetries = 1000
 
 // RecipeKeys are all keys of recipe.properties, in the order of completions.
 var RecipeKeys = []string{
-	KeyRun, KeyReady, KeyReload, KeyPackages, KeyUser, KeySync, KeyRestart, KeyRestartDelay, KeyJob, KeyOnLost,
+	KeyRun, KeyReady, KeyReload, KeyPackages, KeyUser, KeySource, KeySync, KeyRestart, KeyRestartDelay, KeyJob, KeyOnLost,
 	KeyTimeout + "start", KeyTimeout + "deploy", KeyTimeout + "update", KeyTimeout + "stop", KeyTimeout + "undeploy",
 	KeyTimeout + "initialize", KeyDrain,
 }
@@ -71,6 +75,7 @@ func newRecipeSchema() properties.Schema {
 		KeyPackages:     {Type: packagesType, Strict: true},
 		KeyUser:         {Type: userType, Strict: true},
 		KeySync:         {Type: syncType, Strict: true},
+		KeySource:       {Type: sourceType, Strict: true},
 		KeyRestart:      {Type: restartType},
 		KeyRestartDelay: {Type: duration(model.DefaultPolicy.Delay.String())},
 		KeyJob:          {Type: properties.Bool},
@@ -86,6 +91,13 @@ func newRecipeSchema() properties.Schema {
 		s.Keys = append(s.Keys, k)
 	}
 	return s
+}
+
+func sourceType(value string) (string, *properties.Invalid) {
+	if sourceOf(value) == "" {
+		return "", &properties.Invalid{Reason: diag.Say("write a folder inside the application, such as src")}
+	}
+	return value, nil
 }
 
 func restartType(value string) (string, *properties.Invalid) {
@@ -162,11 +174,11 @@ func RestartValue(retries int) string {
 	return fmt.Sprintf("%s:%d", RestartOnFailure, retries)
 }
 
-// readPolicies returns the policy of each component from its recipe: that of its first super component that has a
-// folder (MOD-55).
+// readPolicies returns the policy of each component from its recipe: its overlay, else the folder of its first super
+// component that has one (MOD-55).
 func (l *loader) readPolicies() {
 	var policies map[string]model.Policy
-	if len(l.listing.configured) > 0 {
+	if len(l.listing.configured)+len(l.Overlays) > 0 {
 		policies = l.policies()
 	}
 	l.App.Graph = l.App.Graph.WithPolicies(policies)
@@ -174,31 +186,51 @@ func (l *loader) readPolicies() {
 
 func (l *loader) policies() map[string]model.Policy {
 	g := l.App.Graph
-	policies := make(map[string]model.Policy, len(l.listing.configured))
+	policies := make(map[string]model.Policy, len(l.listing.configured)+len(l.Overlays))
+	for _, name := range slices.Sorted(maps.Keys(l.Overlays)) {
+		l.applySettings(policies, name, l.Overlays[name].Settings, []*model.Component{g.Component(name)})
+	}
 	for _, folder := range l.listing.configured {
 		owner := g.Component(folder)
-		if owner == nil {
+		if owner == nil || l.Overlays[folder] != nil {
 			continue
 		}
-		// A missing file sets nothing. The check reports one that cannot be read.
-		text, _ := l.folder.read(l.folder.path(graphDir, folder, RecipeFile))
-		v := recipeSchema.Read(RecipeFile, properties.Parse(text))
-		run := v.Valid(KeyRun)
-		if run == "" && l.runsScript(folder) {
-			run = model.RunScript
-		}
-		service, plain := policyOf(v, run), policyOf(v, "")
-		for _, c := range append(g.Subs(owner), owner) {
-			p := plain
-			if model.RunsServices(g.Installer(c)) {
-				p = service
-			}
-			if p != model.DefaultPolicy && l.recipeFolder(c) == folder && !g.IsMachine(c) {
-				policies[c.Name] = p
-			}
-		}
+		users := slices.DeleteFunc(append(g.Subs(owner), owner), func(c *model.Component) bool {
+			return l.recipeFolder(c) != folder || g.IsMachine(c)
+		})
+		l.applySettings(policies, folder, []string{path.Join(graphDir, folder, RecipeFile)}, users)
 	}
 	return policies
+}
+
+// applySettings gives the components that use a recipe its policy and its source folder.
+func (l *loader) applySettings(policies map[string]model.Policy, folder string, files []string, users []*model.Component) {
+	texts := make([]string, len(files))
+	for i, file := range files {
+		// A missing file sets nothing. The check reports one that cannot be read.
+		texts[i], _ = l.folder.read(l.folder.path(file))
+	}
+	v := recipeSchema.Read(RecipeFile, properties.Parse(MergeSettings(texts)))
+	run := v.Valid(KeyRun)
+	if run == "" && l.runsScript(folder) {
+		run = model.RunScript
+	}
+	service, plain := policyOf(v, run), policyOf(v, "")
+	for _, c := range users {
+		p := plain
+		if model.RunsServices(l.App.Graph.Installer(c)) {
+			p = service
+		}
+		if p != model.DefaultPolicy {
+			policies[c.Name] = p
+		}
+		if dir := sourceOf(v.Valid(KeySource)); dir != "" {
+			if l.Overlays[c.Name] == nil {
+				l.overlay(c.Name, []string{path.Join(graphDir, folder)}, "")
+			}
+			l.Overlays[c.Name].Source = dir
+		}
+	}
 }
 
 // recipeFolder returns the folder that holds the recipe of a component (MOD-55).

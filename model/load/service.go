@@ -186,7 +186,7 @@ func (l *loader) runsScript(folder string) bool {
 		if file == model.RunScript || file == RecipeFile || hasExt(file, ".md") {
 			continue
 		}
-		name := l.folder.path(graphDir, folder, file)
+		name := l.RecipePath(folder, file)
 		if info, err := fs.Stat(l.folder.fsys, name); err != nil || info.Size() > maxCallerSize {
 			continue
 		}

@@ -61,7 +61,7 @@ func deployScriptReading(t *template.Template, v plan.Variable) string {
 	if file == "" || file == recipe.Choose(names, lifecycle.Start.String()).File {
 		return ""
 	}
-	file = "graph/" + r.Component + "/" + file
+	file = r.Sources[slices.Index(names, file)]
 	text, _ := os.ReadFile(filepath.Join(t.Dir, filepath.FromSlash(file))) // without a text there is no note
 	_, local := model.SplitName(v.Name)
 	reads := func(u recipe.Use) bool { return u.Name == recipe.Mangle(local) || u.Name == recipe.Mangle(v.Name) }

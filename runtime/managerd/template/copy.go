@@ -14,6 +14,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/atomicfile"
 	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/model/packages"
 	"github.com/roboconf/workbench/model/recipe"
 	"github.com/roboconf/workbench/model/textfile"
 )
@@ -48,11 +49,18 @@ func Copy(ctx context.Context, from, to string) error {
 
 func everything(string) bool { return true }
 
-// CopyModel is Copy for the folders of the model and some more files and folders. Everything else stays, such as a
+// CopyModel is Copy for the folders of the model, the source folders of recipes, and some more files and folders. Everything else stays, such as a
 // file .env, and so do hidden files unless they belong to a recipe.
 func CopyModel(ctx context.Context, from, to string, more ...string) error {
-	folders := load.Folders(os.DirFS(from))
+	fsys := os.DirFS(from)
+	folders, loaded := load.Folders(fsys), load.Dir(fsys, load.Options{}, nil)
+	more = append(slices.Clone(more), path.Join(loaded.Base, packages.LockFile))
 	return copyOnly(ctx, from, to, "", func(name string) bool {
+		for _, dir := range loaded.Sources() {
+			if inSource(path.Join(loaded.Base, dir), name) {
+				return true
+			}
+		}
 		within := func(other string) bool {
 			above, below := strings.HasPrefix(other, name+"/"), strings.HasPrefix(name, other+"/")
 			return name == other || above || below && !hidden(other, name)
@@ -60,6 +68,14 @@ func CopyModel(ctx context.Context, from, to string, more ...string) error {
 		return name == recipe.IgnoreFile || name == projectFile ||
 			slices.ContainsFunc(folders, within) || slices.ContainsFunc(more, within)
 	})
+}
+
+// inSource reports whether a name is a source folder, in it or above it.
+func inSource(dir, name string) bool {
+	if top, _, _ := strings.Cut(name, "/"); dir == "." {
+		return !load.OutsideSource(top)
+	}
+	return strings.HasPrefix(name+"/", dir+"/") || strings.HasPrefix(dir, name+"/")
 }
 
 // hidden reports whether a name below a folder begins with a dot, and is no part of the folder of a recipe.

@@ -25,15 +25,15 @@ import (
 type Recipe struct {
 	Component string
 	Files     []message.File
-	Sources   []string // path of each of Files in the application; "" for the parsed probes
+	Sources   []string // path of each of Files in the application; "" for one that was made from others
 
-	checks []byte // content of the parsed probes
+	made map[string][]byte // content of those, by name
 }
 
 // Open returns the content of Files[i].
 func (r *Recipe) Open(fsys fs.FS, i int) (io.ReadCloser, error) {
 	if r.Sources[i] == "" {
-		return io.NopCloser(bytes.NewReader(r.checks)), nil
+		return io.NopCloser(bytes.NewReader(r.made[r.Files[i].Name])), nil
 	}
 	return fsys.Open(r.Sources[i])
 }
@@ -41,7 +41,14 @@ func (r *Recipe) Open(fsys fs.FS, i int) (io.ReadCloser, error) {
 // source is a file with its path in the application.
 type source struct {
 	message.File
-	at string
+	at      string
+	content []byte // if it has no path
+}
+
+func madeFile(name string, content []byte) source {
+	sum := sha256.Sum256(content)
+	file := message.File{Name: name, SHA256: hex.EncodeToString(sum[:]), Size: int64(len(content)), Mode: "0644"}
+	return source{File: file, content: content}
 }
 
 // folderOf returns the recipe folder of a component. If it has none, the folder of the component that it extends is
@@ -58,24 +65,24 @@ func folderOf(fsys fs.FS, g *model.Graph, c *model.Component) string {
 
 // Recipes returns the recipe files of all components, sorted by component. Machines only have probe files. The error
 // names a file that cannot be sent: a link, an invalid name, or too much data.
-func Recipes(fsys fs.FS, g *model.Graph) ([]Recipe, error) {
+func Recipes(fsys fs.FS, loaded *load.Result) ([]Recipe, error) {
 	rules, err := recipe.ReadIgnore(fsys)
 	if err != nil {
 		return nil, err
 	}
 	var list []Recipe
-	known := map[string][]source{} // by folder, because components that extend another one share it
+	g, folders := loaded.App.Graph, folders{fsys, rules, map[string][]source{}}
 	for _, c := range g.Components() {
 		var files []source
-		if dir := folderOf(fsys, g, c); dir != "" && !g.IsMachine(c) {
-			if _, read := known[dir]; !read {
-				if known[dir], err = digestAll(fsys, dir, rules); err != nil {
-					return nil, fmt.Errorf("read the recipe of %s: %w", c.Name, err)
-				}
-			}
-			files = slices.Clone(known[dir])
+		if o := loaded.Overlays[c.Name]; o != nil {
+			files, err = folders.overlay(o)
+		} else if dir := folderOf(fsys, g, c); dir != "" && !g.IsMachine(c) {
+			files, err = folders.files(dir)
 		}
-		probes, checks, err := probesOf(fsys, c.Name)
+		if err != nil {
+			return nil, fmt.Errorf("read the recipe of %s: %w", c.Name, err)
+		}
+		probes, err := probesOf(fsys, c.Name)
 		if err != nil {
 			return nil, fmt.Errorf("read the probes of %s: %w", c.Name, err)
 		}
@@ -84,24 +91,27 @@ func Recipes(fsys fs.FS, g *model.Graph) ([]Recipe, error) {
 			if err := withinLimits(files); err != nil {
 				return nil, fmt.Errorf("read the recipe of %s: %w", c.Name, err)
 			}
-			list = append(list, recipeOf(c.Name, files, checks))
+			list = append(list, recipeOf(c.Name, files))
 		}
 	}
 	slices.SortFunc(list, func(x, y Recipe) int { return strings.Compare(x.Component, y.Component) })
 	return list, nil
 }
 
-func recipeOf(component string, files []source, checks []byte) Recipe {
-	r := Recipe{Component: component, checks: checks}
+func recipeOf(component string, files []source) Recipe {
+	r := Recipe{Component: component, made: map[string][]byte{}}
 	for _, f := range files {
 		r.Files, r.Sources = append(r.Files, f.File), append(r.Sources, f.at)
+		if f.at == "" {
+			r.made[f.Name] = f.content
+		}
 	}
 	return r
 }
 
 // probesOf returns the probe files of a component, which have its exact name. The properties file counts only if the
 // measures file exists (PL-12). The last file contains the parsed checks, because agents have no parser.
-func probesOf(fsys fs.FS, component string) (list []source, checks []byte, err error) {
+func probesOf(fsys fs.FS, component string) (list []source, err error) {
 	var texts [2]string
 	for i, name := range []string{component + ".measures", component + ".measures.properties"} {
 		file, err := digest(fsys, "probes/"+name, name)
@@ -112,24 +122,20 @@ func probesOf(fsys fs.FS, component string) (list []source, checks []byte, err e
 			texts[i], _, err = textfile.Read(fsys, file.at)
 		}
 		if err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 		list = append(list, file)
 	}
 	if len(list) == 0 {
-		return nil, nil, nil
+		return nil, nil
 	}
 	parameters, _ := load.ParseProperties(texts[1]) // entries before an error are still valid
 	values := map[string]string{}
 	for _, e := range parameters.Entries {
 		values[e.Key] = e.Value
 	}
-	if checks, err = json.Marshal(probe.Parse(component, texts[0], values).Checks()); err != nil {
-		return nil, nil, err
-	}
-	sum := sha256.Sum256(checks)
-	parsed := message.File{Name: component + message.ParsedProbes, SHA256: hex.EncodeToString(sum[:]), Size: int64(len(checks)), Mode: "0644"}
-	return append(list, source{File: parsed}), checks, nil
+	checks, err := json.Marshal(probe.Parse(component, texts[0], values).Checks())
+	return append(list, madeFile(component+message.ParsedProbes, checks)), err
 }
 
 // digestAll returns all files below a folder, with names relative to it (PL-11).
@@ -139,7 +145,7 @@ func digestAll(fsys fs.FS, dir string, rules recipe.Ignore) ([]source, error) {
 		switch {
 		case err != nil:
 			return err
-		case name != dir && rules.Skips(name, d.IsDir()):
+		case name != dir && rules.Skips(name, d.IsDir()), dir == "." && load.OutsideSource(name):
 			if d.IsDir() {
 				return fs.SkipDir
 			}
@@ -185,7 +191,7 @@ func digest(fsys fs.FS, name, as string) (source, error) {
 	if info.Mode().Perm()&0o111 != 0 {
 		mode = "0755"
 	}
-	return source{message.File{Name: as, SHA256: hex.EncodeToString(h.Sum(nil)), Size: size, Mode: mode}, name}, nil
+	return source{File: message.File{Name: as, SHA256: hex.EncodeToString(h.Sum(nil)), Size: size, Mode: mode}, at: name}, nil
 }
 
 func withinLimits(files []source) error {

@@ -145,7 +145,7 @@ func readFrom(dir string, fsys fs.FS, result *load.Result, problems []diag.Probl
 		return nil, fmt.Errorf("load %s: %w", dir, err)
 	}
 	if fsys, err = load.Model(fsys); err == nil {
-		t.Recipes, err = Recipes(fsys, t.App.Graph)
+		t.Recipes, err = Recipes(fsys, result)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("load %s: %w", dir, err)

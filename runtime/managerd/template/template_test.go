@@ -15,6 +15,7 @@ import (
 	"testing/fstest"
 
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/samples"
 )
 
@@ -250,7 +251,7 @@ func TestRecipes(t *testing.T) { // PL-10, PL-11, PL-12
 		"probes/VM.measures.properties":   {Data: []byte("event = up")},
 		"probes/Base.measures.properties": {Data: []byte("alone")},
 	}
-	list, err := Recipes(fsys, g)
+	list, err := Recipes(fsys, &load.Result{App: &model.Application{Graph: g}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -288,7 +289,7 @@ func TestRecipes(t *testing.T) { // PL-10, PL-11, PL-12
 		for k, v := range fsys {
 			bad[k] = v
 		}
-		if _, err := Recipes(bad, g); err == nil {
+		if _, err := Recipes(bad, &load.Result{App: &model.Application{Graph: g}}); err == nil {
 			t.Errorf("%q is taken", name)
 		}
 	}

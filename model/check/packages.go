@@ -1,0 +1,130 @@
+package check
+
+import (
+	"errors"
+	"io/fs"
+	"path"
+	"slices"
+
+	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/model/packages"
+	"github.com/roboconf/workbench/model/properties"
+	"github.com/roboconf/workbench/model/source"
+	"github.com/roboconf/workbench/model/textfile"
+)
+
+// droppedForPackages reports whether a finding in a package is left out: a hint, which its user cannot follow, or what
+// only means that the application does not use all of the package.
+func (s *subject) droppedForPackages(p diag.Problem) bool {
+	if s.result.PackageOf(p.Place.File) == nil {
+		return false
+	}
+	switch p.Code {
+	case diag.XUnusedExport, diag.XUnusedFacet, diag.XNeverInstantiated, diag.XValuelessExport, diag.XSimilarNames:
+		return true
+	case diag.RMUnresolvableVariable, diag.RMUnresolvableFacetVariable:
+		return !s.waitsInVain(p.On)
+	}
+	return p.Level() == diag.Hint || droppedForRecipes(p)
+}
+
+// waitsInVain reports whether a component needs what no type declares. A facet that no component has is different:
+// the application may add a provider, and until then its instances have the finding.
+func (s *subject) waitsInVain(component string) bool {
+	c := s.graph.Component(component)
+	if c == nil {
+		return true
+	}
+	for _, i := range c.Imports {
+		if !i.External && !s.graph.Exported(i) && s.graph.Facet(i.Prefix) == nil {
+			return true
+		}
+	}
+	return false
+}
+
+// lockedPackages compares the packages with the lock file.
+func lockedPackages(s *subject) (found []diag.Problem) {
+	file := path.Join(s.result.Base, packages.LockFile)
+	if s.fsys == nil || len(s.result.Packages) == 0 && !s.result.Has(file) {
+		return nil
+	}
+	text, _, _ := textfile.Read(s.fsys, file) // without a text, no package is locked
+	lock, err := packages.ParseLock(text)
+	if wrong, ok := errors.AsType[*packages.LockError](err); ok {
+		lines := source.NewLines(text)
+		at := lines.Span(min(wrong.Line, lines.Count()))
+		return []diag.Problem{{Code: diag.XPackageLock, Place: source.Place{File: file, Span: at}, Range: lines.Range(at)}}
+	}
+	sums := s.packageSums()
+	for _, l := range lock {
+		at := source.Place{File: file}
+		if p := s.result.Package(l.Name); p != nil && sums[p.Dir] == l.Sum {
+			continue
+		} else if p != nil {
+			at = s.result.FirstLine(path.Join(p.Dir, packages.ManifestFile))
+		}
+		found = append(found, diag.Problem{Code: diag.XPackageEdited, Place: at, Details: []diag.Detail{
+			detail(diag.KindName, l.Name),
+		}})
+	}
+	return found
+}
+
+// packageSums returns the checksums of the packages by folder. It reads only those that have changed.
+func (s *subject) packageSums() map[string]string {
+	sums := map[string]string{}
+	if m := s.options.Memo; m != nil {
+		if m.result != nil {
+			if changed, known := s.changedRecipes(m); known && m.sums != nil {
+				sums = m.sums
+				for _, file := range changed {
+					if p := s.result.PackageOf(file); p != nil {
+						delete(sums, p.Dir)
+					}
+				}
+			}
+		}
+		m.sums = sums
+	}
+	for _, p := range s.result.Packages {
+		if _, known := sums[p.Dir]; !known {
+			sums[p.Dir], _ = packages.Sum(s.fsys, p.Dir) // after an error it differs from the locked one
+		}
+	}
+	return sums
+}
+
+// sourceFolders reports the source folders of recipes that do not exist.
+func sourceFolders(s *subject) (found []diag.Problem) {
+	if s.fsys == nil || len(s.result.Overlays) == 0 {
+		return nil
+	}
+	var told []string
+	for _, c := range s.graph.Components() {
+		o := s.result.Overlays[c.Name]
+		if o == nil || o.Source == "" || slices.Contains(told, o.Source) {
+			continue
+		}
+		told = append(told, o.Source)
+		if info, err := fs.Stat(s.fsys, path.Join(s.result.Base, o.Source)); err == nil && info.IsDir() {
+			continue
+		}
+		for _, name := range o.Settings {
+			f := openRecipes(s).memo.file(s.fsys, path.Join(s.result.Base, name))
+			if e, there := f.keys().Find(load.KeySource); there {
+				found = append(found, missingSource(f, e, o.Source))
+				break
+			}
+		}
+	}
+	return found
+}
+
+func missingSource(f *recipeFile, e properties.Entry, dir string) diag.Problem {
+	return diag.Problem{
+		Code: diag.XSourceFolder, Place: f.place(e.ValueSpan), Range: f.rangeOf(e.ValueSpan),
+		Details: []diag.Detail{detail(diag.KindDirectory, dir)},
+	}
+}

@@ -1,0 +1,177 @@
+package load
+
+import (
+	"io/fs"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/packages"
+	"github.com/roboconf/workbench/model/properties"
+	"github.com/roboconf/workbench/model/recipe"
+)
+
+// Overlay is a recipe whose files come from several places (MOD-56). All paths are relative to Result.Base.
+type Overlay struct {
+	// Folders are its layers. Of files with one name, that of the first folder counts.
+	Folders []string
+	// Settings are the files that recipe.properties is merged from, in the same order.
+	Settings []string
+	// Source is the folder that KeySource names; "" for none. Its files come before those of all layers.
+	Source string
+	// Installer is the file of an external installer; "" for none.
+	Installer string
+
+	layers map[string]string // the folder of each file
+}
+
+// RecipePath returns the path in the project of a file that Resources lists for a folder. For any other file, it is
+// the place where the application would have it.
+func (r *Result) RecipePath(folder, file string) string {
+	if o := r.Overlays[folder]; o != nil && o.layers[file] != "" {
+		return path.Join(r.Base, o.layers[file], file)
+	}
+	if r.Base == "" {
+		return graphDir + "/" + folder + "/" + file
+	}
+	return r.Base + "/" + graphDir + "/" + folder + "/" + file
+}
+
+// readOverlays finds the components whose recipe has a packaged folder or an external installer. Resources then has
+// the files of all layers.
+func (l *loader) readOverlays() {
+	if len(l.Packages)+len(l.Installers) == 0 {
+		return
+	}
+	for _, c := range l.App.Graph.Components() {
+		if l.App.Graph.IsMachine(c) || c.Name == "" {
+			continue
+		}
+		folders, packaged := l.layersOf(c)
+		installer := l.externalInstaller(c)
+		if !packaged && installer == "" {
+			continue
+		}
+		if !packaged {
+			folders = folders[:min(1, len(folders))] // MOD-55
+		}
+		l.overlay(c.Name, folders, installer)
+	}
+}
+
+// layersOf returns the folders of a component and of those that it extends, nearest first. packaged is true if one of
+// them is in a package.
+func (l *loader) layersOf(c *model.Component) (folders []string, packaged bool) {
+	g := l.App.Graph
+	add := func(name string) {
+		if folder, ok := l.listing.packaged.folders[name]; ok && !slices.Contains(folders, l.inModel(folder)) {
+			folders, packaged = append(folders, l.inModel(folder)), true
+		}
+	}
+	for _, super := range g.Supers(c) {
+		if _, ok := l.listing.inside[super.Name]; ok {
+			folders = append(folders, path.Join(graphDir, super.Name))
+		}
+		add(super.Name)
+		for _, ref := range super.Facets {
+			add(ref.Name)
+		}
+	}
+	for _, f := range g.FacetsOf(c) { // those that other facets extend
+		add(f.Name)
+	}
+	return folders, packaged
+}
+
+// externalInstaller returns the file of the installer of a component; "" if it is built in or unknown.
+func (l *loader) externalInstaller(c *model.Component) string {
+	name := strings.ToLower(l.App.Graph.Installer(c))
+	if slices.Contains(model.BuiltinInstallers(), name) {
+		return ""
+	}
+	return l.inModel(l.Installers[name])
+}
+
+// inModel returns a path of the project without Base.
+func (l *loader) inModel(name string) string { return strings.TrimPrefix(name, l.Base+"/") }
+
+// overlay records the layers of a component.
+func (l *loader) overlay(component string, folders []string, installer string) {
+	o := &Overlay{Folders: folders, Installer: installer, layers: map[string]string{}}
+	var files []string
+	for _, folder := range folders {
+		inside, packaged := l.listing.packaged.files[l.folder.path(folder)]
+		if !packaged {
+			inside = l.listing.inside[path.Base(folder)]
+		}
+		for _, file := range inside {
+			if file == RecipeFile {
+				o.Settings = append(o.Settings, path.Join(folder, file))
+			}
+			if o.layers[file] == "" {
+				o.layers[file], files = folder, append(files, file)
+			}
+		}
+	}
+	if installer != "" && l.Has(l.folder.path(installer+".properties")) {
+		o.Settings = append(o.Settings, installer+".properties")
+	}
+	if l.Overlays == nil {
+		l.Overlays, l.Resources = map[string]*Overlay{}, maps.Clone(l.Resources) // other results share the listing
+	}
+	sortByFileName(files)
+	l.Overlays[component], l.Resources[component] = o, files
+}
+
+// MergeSettings returns the recipe.properties of an overlay from the texts of its Settings. It begins with the first
+// text, so that its lines keep their numbers. The first text with a key decides, except that packages add up.
+func MergeSettings(texts []string) string {
+	if len(texts) == 0 {
+		return ""
+	}
+	merged := texts[0]
+	for _, text := range texts[1:] {
+		have, lower := properties.Parse(merged), properties.Parse(text)
+		for _, e := range lower.Entries {
+			last, _ := lower.Find(e.Key)
+			switch upper, set := have.Find(e.Key); {
+			case last.KeySpan != e.KeySpan:
+			case !set:
+				merged += "\n\n" + strings.TrimRight(lower.LineOf(e).Of(text), "\r\n")
+			case e.Key == KeyPackages:
+				merged += "\n\n" + KeyPackages + " = " + upper.Value + " " + e.Value
+			}
+		}
+	}
+	return merged
+}
+
+// SourceFiles is the folder of a recipe that gets the files of KeySource.
+const SourceFiles = "files"
+
+// OutsideSource reports whether a name at the top of an application belongs to its model. A source folder "." leaves
+// these out.
+func OutsideSource(name string) bool {
+	return slices.Contains(modelFolders, name) || name == packages.LockFile || name == recipe.Output || name == ".roboconf"
+}
+
+// sourceOf returns the folder that a value of KeySource names; "" if it is not inside the application.
+func sourceOf(value string) string {
+	if dir := path.Clean(strings.ReplaceAll(value, `\`, "/")); value != "" && fs.ValidPath(dir) {
+		return dir
+	}
+	return ""
+}
+
+// Sources returns the source folders of all recipes, sorted.
+func (r *Result) Sources() (list []string) {
+	for _, name := range slices.Sorted(maps.Keys(r.Overlays)) {
+		if dir := r.Overlays[name].Source; dir != "" {
+			list = append(list, dir)
+		}
+	}
+	slices.Sort(list)
+	return slices.Compact(list)
+}

@@ -1,0 +1,135 @@
+package load
+
+import (
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/packages"
+	"github.com/roboconf/workbench/model/source"
+)
+
+// installersDir is the folder of external installers, in an application or a package.
+const installersDir = "installers"
+
+// Package is a folder of packages/ that has a manifest.
+type Package struct {
+	packages.Manifest
+	Dir string // in the project: it includes Result.Base
+}
+
+// packaged is what a listing knows of packages.
+type packaged struct {
+	dirs []string // sorted
+	// folders are the folders directly below graph/ of a package, by name. Of several the first counts.
+	folders map[string]string
+	// files are those of these folders, relative to each.
+	files map[string][]string
+	// installers are the external installers by name in lower case. Those of the application win.
+	installers map[string]string
+}
+
+// listPackages finds the packages and installers among all files.
+func (f folder) listPackages(all []string) (p packaged) {
+	root, own := f.path(packages.Dir)+"/", f.path(installersDir)+"/"
+	var inside []string
+	for _, name := range all {
+		if strings.HasPrefix(name, own) {
+			p.addInstaller(name, name[len(own):])
+		} else if strings.HasPrefix(name, root) {
+			inside = append(inside, name)
+			if dir, file := path.Split(name[len(root):]); file == packages.ManifestFile && strings.Count(dir, "/") == 1 {
+				p.dirs = append(p.dirs, path.Dir(name))
+			}
+		}
+	}
+	if len(p.dirs) == 0 {
+		return p
+	}
+	slices.Sort(p.dirs)
+	p.folders, p.files = map[string]string{}, map[string][]string{}
+	for _, name := range inside {
+		parts := strings.SplitN(name[len(root):], "/", 4)
+		switch dir := root + parts[0]; {
+		case !slices.Contains(p.dirs, dir):
+		case len(parts) == 3 && parts[1] == installersDir:
+			if !strings.HasPrefix(p.installers[strings.ToLower(parts[2])], own) {
+				p.addInstaller(name, parts[2])
+			}
+		case len(parts) == 4 && parts[1] == graphDir:
+			folder := path.Join(dir, graphDir, parts[2])
+			if first, known := p.folders[parts[2]]; !known || folder < first {
+				p.folders[parts[2]] = folder
+			}
+			p.files[folder] = append(p.files[folder], parts[3])
+		}
+	}
+	return p
+}
+
+func (p *packaged) addInstaller(file, name string) {
+	if strings.ContainsAny(name, "./") { // settings or other files beside an installer
+		return
+	}
+	if p.installers == nil {
+		p.installers = map[string]string{}
+	}
+	p.installers[strings.ToLower(name)] = file
+}
+
+// PackageOf returns the package that has a file; nil for a file of the application.
+func (r *Result) PackageOf(file string) *Package {
+	for i := range r.Packages {
+		if dir := r.Packages[i].Dir; strings.HasPrefix(file, dir) && (len(file) == len(dir) || file[len(dir)] == '/') {
+			return &r.Packages[i]
+		}
+	}
+	return nil
+}
+
+// Package returns the package with a name; nil if there is none.
+func (r *Result) Package(name string) *Package {
+	return r.PackageOf(path.Join(r.Base, packages.Dir, name))
+}
+
+// readPackages reads the manifests, and reports what they require in vain.
+func (l *loader) readPackages() {
+	l.Installers = l.listing.packaged.installers
+	for _, dir := range l.listing.packaged.dirs {
+		file := path.Join(dir, packages.ManifestFile)
+		var m packages.Manifest
+		if err := l.readText(file); err != nil {
+			l.report(unreadable(file, importLine{}, err))
+		} else {
+			var problems []diag.Problem
+			m, problems = packages.ReadManifest(file, l.Files[file].Text)
+			l.Problems = append(l.Problems, problems...)
+		}
+		m.Name = path.Base(dir)
+		l.Packages = append(l.Packages, Package{m, dir})
+	}
+	for _, p := range l.Packages {
+		for _, need := range p.Requires {
+			if have := l.Package(need.Name); have == nil || !have.Version.Satisfies(need.Minimum) {
+				l.missingPackage = l.missingPackage || have == nil
+				l.report(diag.Problem{
+					Code: diag.XPackageRequired, Place: source.Place{File: path.Join(p.Dir, packages.ManifestFile), Span: need.Span},
+					Details: []diag.Detail{{Kind: diag.KindName, Text: need.Name}, {Kind: diag.KindExpected, Text: need.Minimum.String()}},
+				})
+			}
+		}
+	}
+}
+
+// readPackageGraphs adds the graphs of all packages to that of the application. A package may have none.
+func (l *loader) readPackageGraphs(r reading) reading {
+	r.holes = r.holes || l.missingPackage
+	for _, p := range l.Packages {
+		if l.Has(path.Join(p.Dir, packages.GraphFile)) {
+			more := l.readLanguage(graphLanguage, path.Join(packages.Dir, p.Name, graphDir), path.Base(packages.GraphFile))
+			r.units, r.holes = append(r.units, more.units...), r.holes || more.holes
+		}
+	}
+	return r
+}

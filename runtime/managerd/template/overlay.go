@@ -1,0 +1,71 @@
+package template
+
+import (
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/model/recipe"
+	"github.com/roboconf/workbench/model/textfile"
+)
+
+// folders reads each folder once, because the recipes of several components share it.
+type folders struct {
+	fsys  fs.FS
+	rules recipe.Ignore
+	known map[string][]source
+}
+
+// files returns the files below a folder, in a slice that the caller owns.
+func (f folders) files(dir string) (list []source, err error) {
+	if _, read := f.known[dir]; !read {
+		f.known[dir], err = digestAll(f.fsys, dir, f.rules)
+	}
+	return slices.Clone(f.known[dir]), err
+}
+
+// overlay returns the files of a recipe with several layers (MOD-56).
+func (f folders) overlay(o *load.Overlay) ([]source, error) {
+	list, err := f.aboveLayers(o)
+	if err != nil {
+		return nil, err
+	}
+	for _, dir := range o.Folders {
+		files, err := f.files(dir)
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, files...)
+	}
+	slices.SortStableFunc(list, func(x, y source) int { return strings.Compare(x.Name, y.Name) })
+	return slices.CompactFunc(list, func(x, y source) bool { return x.Name == y.Name }), nil
+}
+
+// aboveLayers returns the files of an overlay that no layer can replace: source, settings and installer.
+func (f folders) aboveLayers(o *load.Overlay) (list []source, err error) {
+	if o.Source != "" {
+		if list, err = f.files(o.Source); err != nil {
+			return nil, err
+		}
+		for i := range list {
+			list[i].Name = path.Join(load.SourceFiles, list[i].Name)
+		}
+	}
+	texts := make([]string, len(o.Settings))
+	for i, name := range o.Settings {
+		if texts[i], _, err = textfile.Read(f.fsys, name); err != nil {
+			return nil, err
+		}
+	}
+	if len(texts) > 0 {
+		list = append(list, madeFile(load.RecipeFile, []byte(load.MergeSettings(texts))))
+	}
+	if o.Installer == "" {
+		return list, nil
+	}
+	installer, err := digest(f.fsys, o.Installer, "installers/"+strings.ToLower(path.Base(o.Installer)))
+	installer.Mode = "0755"
+	return append(list, installer), err
+}
