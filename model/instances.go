@@ -84,6 +84,7 @@ func EffectiveExports(g *Graph, path string, i *Instance, address string) []Vari
 	out := make([]Variable, len(declared), len(declared)+len(i.Overrides))
 	copy(out, declared)
 	out = override(out, i.Overrides)
+	withSecretRefs(out, path)
 	for k := range out {
 		v := &out[k]
 		if address != "" && IsAddress(v.Name) {

@@ -21,13 +21,13 @@ func FreePort(used map[int]bool) (port int, ok bool) {
 	return 0, false
 }
 
-// Unset returns the local names, sorted, of the random variables without a value in the graph and in the instance.
+// Unset returns the local names, sorted, of the random ports without a value in the graph and in the instance.
 // Each needs a random port (MOD-120).
 func Unset(g *Graph, i *Instance) []string {
 	exports := g.Exports(g.Component(i.Component))
 	var names []string
 	for k, v := range exports {
-		if !v.Random || v.Value.Set || overrides(exports, i.Overrides, k) {
+		if !v.RandomPort() || v.Value.Set || overrides(exports, i.Overrides, k) {
 			continue
 		}
 		if _, local := SplitName(v.Name); !slices.Contains(names, local) {

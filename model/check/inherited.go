@@ -192,7 +192,7 @@ func randomInherited(s *subject, c *model.Component) (found []diag.Problem) {
 	var told []string
 	for _, v := range s.graph.Exports(c) {
 		prefix, local := model.SplitName(v.Name)
-		if !v.Random || v.Value.Set || prefix == c.Name || declares(c, local) || slices.Contains(told, local) {
+		if !v.RandomPort() || v.Value.Set || prefix == c.Name || declares(c, local) || slices.Contains(told, local) {
 			continue
 		}
 		told = append(told, local)

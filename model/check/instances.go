@@ -112,7 +112,7 @@ func (s *subject) changedExports() (map[*model.Component]bool, bool) {
 	}
 	changed := make(map[*model.Component]bool, len(s.since.Components))
 	for _, c := range s.since.Components {
-		if slices.ContainsFunc(s.graph.Exports(c), func(v model.Variable) bool { return v.Random }) {
+		if slices.ContainsFunc(s.graph.Exports(c), model.Variable.RandomPort) {
 			return nil, false
 		}
 		changed[c] = true
@@ -203,7 +203,7 @@ func (v *valueCheck) setTwice(o *model.Override, k int) bool {
 // port checks that the value of a random port is a port (MOD-113), and that no other instance of the machine has it
 // (MOD-122).
 func (v *valueCheck) port(o *model.Override, changed []int) []diag.Problem {
-	if !slices.ContainsFunc(changed, func(k int) bool { return v.exports[k].Random }) {
+	if !slices.ContainsFunc(changed, func(k int) bool { return v.exports[k].RandomPort() }) {
 		return nil
 	}
 	if !isPortNumber(o.Value) {

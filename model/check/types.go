@@ -134,9 +134,9 @@ func replace(title diag.Phrase, at source.Place, text string) []diag.Fix {
 	return []diag.Fix{load.Replacement(title, at, text)}
 }
 
-// randomKind reports random values other than ports (MOD-78).
+// randomKind reports random values other than ports and secrets (MOD-78).
 func randomKind(_ *subject, v *model.Variable, owner string, o *model.Origin) []diag.Problem {
-	if !v.Random || isPort(v.Kind) {
+	if !v.RandomPort() || isPort(v.Kind) {
 		return nil
 	}
 	p := onType(diag.RMInvalidRandomKind, owner, *o, detail(diag.KindUnrecognized, v.Kind))

@@ -86,7 +86,7 @@ func fixedPorts(s *subject, c *model.Component) (found []diag.Problem) {
 		return nil
 	}
 	exports := s.graph.Exports(c)
-	if !slices.ContainsFunc(exports, func(v model.Variable) bool { return v.Random }) {
+	if !slices.ContainsFunc(exports, model.Variable.RandomPort) {
 		return nil
 	}
 	for _, v := range c.Exports {
@@ -94,9 +94,9 @@ func fixedPorts(s *subject, c *model.Component) (found []diag.Problem) {
 			continue
 		}
 		m := model.Overridden(exports, v.Name)
-		random := m.Full >= 0 && exports[m.Full].Random
+		random := m.Full >= 0 && exports[m.Full].RandomPort()
 		for _, k := range m.Local {
-			random = random || exports[k].Random
+			random = random || exports[k].RandomPort()
 		}
 		if random {
 			at := valuePlace(&c.Origin, v.Span, v.ValueSpan)

@@ -39,10 +39,9 @@ func (a *app) drawPorts(list []int32, forbidden []int) error {
 }
 
 func (a *app) hasRandom(i int32) bool {
-	return slices.ContainsFunc(a.graph.Exports(a.graph.Component(a.nodes[i].decl.Component)), isRandom)
+	exports := a.graph.Exports(a.graph.Component(a.nodes[i].decl.Component))
+	return slices.ContainsFunc(exports, model.Variable.RandomPort)
 }
-
-func isRandom(v model.Variable) bool { return v.Random }
 
 // usedPorts returns the forbidden ports and those of the other instances of a machine.
 func (a *app) usedPorts(h int32, but []int32, forbidden []int) map[int]bool {
@@ -67,7 +66,7 @@ func (a *app) usedPorts(h int32, but []int32, forbidden []int) map[int]bool {
 func (a *app) randoms(i int32) []string {
 	var list []string
 	for _, v := range a.graph.Exports(a.graph.Component(a.nodes[i].decl.Component)) {
-		if v.Random {
+		if v.RandomPort() {
 			list = append(list, local(v.Name))
 		}
 	}

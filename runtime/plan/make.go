@@ -335,7 +335,7 @@ func (m *maker) randoms(i *model.Instance) (names []string) {
 		return nil
 	}
 	for _, v := range g.Exports(c) {
-		if v.Random {
+		if v.RandomPort() {
 			_, local := model.SplitName(v.Name)
 			names = append(names, v.Name, local)
 		}
