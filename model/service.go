@@ -42,3 +42,6 @@ func RunsServices(installer string) bool {
 func BuiltinInstallers() []string {
 	return []string{"file", "logger", "puppet", "script", MachineInstaller}
 }
+
+// InstallerFile returns the name that the executable of an external installer has in a recipe (PL-66).
+func InstallerFile(installer string) string { return "installers/" + strings.ToLower(installer) }

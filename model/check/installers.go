@@ -1,6 +1,10 @@
 package check
 
 import (
+	"io"
+	"io/fs"
+	"maps"
+	"path"
 	"slices"
 	"strings"
 
@@ -53,15 +57,73 @@ func (s *subject) installer(owner, name string, at source.Place) []diag.Problem 
 		p.Fixes = replace(diag.Say("Replace %s by %s", name, model.MachineInstaller), at, model.MachineInstaller)
 		return []diag.Problem{p}
 	}
-	known := slices.Concat(KnownInstallers(), s.settings.Installers)
+	known := slices.Concat(KnownInstallers(), s.settings.Installers, slices.Sorted(maps.Keys(s.result.Installers)))
 	if slices.ContainsFunc(known, func(k string) bool { return strings.EqualFold(k, name) }) {
 		return nil
 	}
 	p := onWord(diag.XUnknownInstaller, owner, at, detail(diag.KindName, name))
-	if usual := UsualInstaller(name); usual != "" {
+	if file := s.installerWithSuffix(name); file != "" {
+		move := source.Move{From: file, To: path.Join(path.Dir(file), name)}
+		p.Fixes = []diag.Fix{{Title: diag.Say("Rename it to %s", name), Moves: []source.Move{move}}}
+	} else if usual := UsualInstaller(name); usual != "" {
 		p.Fixes = replace(diag.Say("Replace %s by %s", name, usual), at, usual)
 	} else if !at.IsZero() {
 		load.Suggest(&p, name, near.Among(known, nil), at)
 	}
 	return []diag.Problem{p}
+}
+
+// installerWithSuffix returns a file of the application such as installers/NAME.sh; "" if there is none.
+func (s *subject) installerWithSuffix(name string) string {
+	s.again = true
+	prefix := path.Join(s.result.Base, model.InstallerFile(name)) + "."
+	for _, file := range s.result.All {
+		if suffix, is := strings.CutPrefix(file, prefix); is && slices.Contains([]string{"sh", "py", "rb", "pl"}, suffix) {
+			return file
+		}
+	}
+	return ""
+}
+
+// externalInstallers checks the files of external installers (PL-66). A file that no component names may be a README.
+func externalInstallers(s *subject) (found []diag.Problem) {
+	if s.fsys == nil || len(s.result.Installers) == 0 {
+		return nil
+	}
+	users := map[string]*model.Component{}
+	for c, installer := range s.graph.Installers() {
+		users[strings.ToLower(installer)] = c
+	}
+	for _, name := range slices.Sorted(maps.Keys(s.result.Installers)) {
+		f := openRecipes(s).memo.file(s.fsys, s.result.Installers[name])
+		p := diag.Problem{Place: f.place(f.firstLine()), Range: f.rangeOf(f.firstLine())}
+		p.Details = []diag.Detail{detail(diag.KindName, name)}
+		switch {
+		case slices.Contains(KnownInstallers(), name):
+			p.Code = diag.XInstallerBuiltIn
+			found = append(found, p)
+		case users[name] == nil || f.err != nil || isProgram(s.fsys, f.name):
+		case !beginsWith(s.fsys, f.name, "#!"):
+			p.Code = diag.XInstallerInterpreter
+			found = append(found, p)
+		default:
+			found = append(found, openRecipes(s).locate(lineEnds(users[name], f))...)
+		}
+	}
+	return found
+}
+
+// isProgram reports whether a file is compiled for Linux, so that it needs no interpreter (elf(5)).
+func isProgram(fsys fs.FS, name string) bool { return beginsWith(fsys, name, "\x7fELF") }
+
+// beginsWith compares the first bytes of a file, as the system does: a byte order mark counts.
+func beginsWith(fsys fs.FS, name, prefix string) bool {
+	f, err := fsys.Open(name)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	start := make([]byte, len(prefix))
+	_, err = io.ReadFull(f, start)
+	return err == nil && string(start) == prefix
 }

@@ -2,6 +2,7 @@ package check
 
 import (
 	"io/fs"
+	"maps"
 	"slices"
 	"strings"
 
@@ -57,7 +58,8 @@ func (s *subject) surroundings() surroundings {
 	}
 	return surroundings{
 		recipe: s.result.Recipe, holes: s.result.Holes, loose: s.result.Loose, beside: len(s.options.Beside) > 0, files: s.fsys != nil,
-		base: s.result.Base, graph: s.result.GraphFile, exports: exports.String(), installers: strings.Join(s.settings.Installers, "\n"),
+		base: s.result.Base, graph: s.result.GraphFile, exports: exports.String(),
+		installers: strings.Join(slices.Concat(s.settings.Installers, slices.Sorted(maps.Keys(s.result.Installers))), "\n"),
 	}
 }
 

@@ -223,8 +223,8 @@ const mostRead = 1 << 20
 
 // mentions reports whether a file of a recipe folder contains a word. A file that cannot be read may contain any word.
 func (s *subject) mentions(r *recipes, dir string, m mention) bool {
-	if o := s.result.Overlays[dir]; o != nil && o.Source != "" {
-		return true // its program is not searched
+	if o := s.result.Overlays[dir]; o != nil && (o.Source != "" || o.Installer != "") {
+		return true // its program is not searched, and an installer may rename the variables
 	}
 	for n := range r.files[dir] {
 		if text, ok := s.opened(r, dir, n); !ok || len(text) > mostRead || m.in(text) {

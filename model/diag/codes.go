@@ -263,6 +263,8 @@ const (
 	XIgnorePattern             Code = "X_IGNORE_PATTERN"
 	XImportDeadlock            Code = "X_IMPORT_DEADLOCK"
 	XImportOutside             Code = "X_IMPORT_OUTSIDE"
+	XInstallerBuiltIn          Code = "X_INSTALLER_BUILT_IN"
+	XInstallerInterpreter      Code = "X_INSTALLER_INTERPRETER"
 	XInstancesDirMissing       Code = "X_INSTANCES_DIR_MISSING"
 	XInstanceInGraphType       Code = "X_INSTANCE_IN_GRAPH_TYPE"
 	XInstanceOfSpacing         Code = "X_INSTANCE_OF_SPACING"

@@ -9,10 +9,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/plugin"
 	"github.com/roboconf/workbench/runtime/plugin/cause"
+	"github.com/roboconf/workbench/runtime/plugin/external"
 	"github.com/roboconf/workbench/runtime/plugin/files"
 	"github.com/roboconf/workbench/runtime/plugin/logfile"
 	"github.com/roboconf/workbench/runtime/plugin/script"
@@ -139,7 +141,7 @@ func (h *effectHandler) newCall(r agent.Run) *plugin.Call {
 	return &plugin.Call{
 		Op: r.Op, View: r.View, Change: r.Change, Dir: files.Dir(c.Dir, r.View.Installer, path),
 		DataDir: files.DataDir(c.Dir, path), ConfigDir: files.ConfigDir(c.Dir, path),
-		Environ: c.Environ, Secrets: c.Secrets, RunAs: c.RunAs[r.View.Installer], Group: c.group(),
+		Environ: c.Environ, Secrets: c.Secrets, RunAs: c.RunAs[strings.ToLower(r.View.Installer)], Group: c.group(),
 		Who: plugin.Who{Domain: c.Domain, App: c.App, Scope: c.Scope, Request: r.Request(), Trace: r.Trace()},
 	}
 }
@@ -189,7 +191,7 @@ func (h *effectHandler) call(ctx context.Context, p plugin.Plugin, c *plugin.Cal
 	}
 	if result.Failed() {
 		log.Warn("recipe failed", "exitCode", result.ExitCode, "error", result.Error)
-		result.Cause = explain(c, result, &file.last)
+		result.Cause = explain(p, c, result, &file.last)
 		if result.Error == "" {
 			result.Error = fmt.Sprintf("exit code %d", result.ExitCode)
 		}
@@ -217,11 +219,17 @@ func (h *effectHandler) execute(ctx context.Context, p plugin.Plugin, c *plugin.
 	return h.services.Run(ctx, p, c)
 }
 
-// explain returns the cause of a failure: the last line, and the place that the output names, else the script.
-func explain(c *plugin.Call, r plugin.Result, output *cause.Output) lifecycle.Cause {
+// explain returns the cause of a failure: the last line, and the place that the output names, else the script or
+// the external installer.
+func explain(p plugin.Plugin, c *plugin.Call, r plugin.Result, output *cause.Output) lifecycle.Cause {
 	if r.Cause.File != "" {
 		r.Cause.Output = cmp.Or(r.Cause.Output, output.Last())
 		return r.Cause
+	}
+	if _, is := p.(external.Plugin); is {
+		found := output.Cause(cause.Folders{Recipe: c.Dir, Config: c.ConfigDir, Work: c.Dir})
+		found.File = cmp.Or(found.File, model.InstallerFile(c.View.Installer))
+		return found
 	}
 	found := output.Cause(cause.Folders{Recipe: c.Dir, Config: c.ConfigDir, Work: filepath.Join(c.Dir, "scripts")})
 	if found.File == "" && strings.EqualFold(c.View.Installer, script.Name) {

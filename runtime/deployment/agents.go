@@ -18,6 +18,7 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/managerd/template"
+	"github.com/roboconf/workbench/runtime/message"
 	"github.com/roboconf/workbench/runtime/plan"
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/target"
@@ -26,7 +27,7 @@ import (
 // hasOldAgent reports whether the agent that was heard last from a machine is of an earlier release.
 func hasOldAgent(st manager.Status) bool {
 	heard := st.State == lifecycle.DeployedStarted || st.State == lifecycle.Problem && st.Address != ""
-	return st.Machine && heard && st.Protocol == 0
+	return st.Machine && heard && st.Protocol < message.Protocol
 }
 
 // checkAgents adds to a plan what the agents of an earlier release cannot do. They are upgraded if the platform can do
@@ -40,7 +41,11 @@ func checkAgents(c *Plan, app api.App, canUpgrade bool) {
 		restarted[step.Path] = restarted[step.Path] || step.Kind == plan.Restart
 	}
 	g, machineAt, decided := c.from.App.Graph, map[string]string{}, map[string]bool{}
-	needs := map[string]string{} // by component
+	type key struct {
+		component string
+		protocol  int
+	}
+	needs := map[key]string{}
 	var undrained []string
 	for path, i := range model.Walk(c.from.App.Instances) {
 		if g.IsMachine(g.Component(i.Component)) {
@@ -53,12 +58,13 @@ func checkAgents(c *Plan, app api.App, canUpgrade bool) {
 		if !hasOldAgent(machine) || decided[at] {
 			continue
 		}
-		need, known := needs[i.Component]
+		need, known := needs[key{i.Component, machine.Protocol}]
 		if !known {
-			need = newFeature(c.from, i.Component)
-			needs[i.Component] = need
+			need = newFeature(c.from, i.Component, machine.Protocol)
+			needs[key{i.Component, machine.Protocol}] = need
 		}
-		if need == "" && restarted[path] && canUpgrade && machine.State == lifecycle.DeployedStarted {
+		skipsDrain := restarted[path] && machine.Protocol == 0
+		if need == "" && skipsDrain && canUpgrade && machine.State == lifecycle.DeployedStarted {
 			need = "draining"
 		}
 		switch decided[at] = need != ""; {
@@ -68,7 +74,7 @@ func checkAgents(c *Plan, app api.App, canUpgrade bool) {
 		case need != "":
 			c.Blockers = append(c.Blockers, fmt.Sprintf("%s needs %s, which the agent of %s does not know, because it is of an earlier "+
 				"release; undeploy %[3]s first, then this plan creates it with a new agent", path, need, at))
-		case restarted[path]:
+		case skipsDrain:
 			undrained = append(undrained, path)
 		}
 	}
@@ -78,10 +84,16 @@ func checkAgents(c *Plan, app api.App, canUpgrade bool) {
 	}
 }
 
-// newFeature returns what the recipe of a component uses that agents of an earlier release lack; "" for nothing.
-func newFeature(t *template.Template, component string) string {
-	g := t.App.Graph
+// newFeature returns what the recipe of a component uses that agents with an earlier protocol lack; "" for nothing.
+func newFeature(t *template.Template, component string, protocol int) string {
+	g, r := t.App.Graph, recipeOf(t, component)
+	installer := strings.ToLower(g.Installer(g.Component(component)))
+	isInstaller := func(f message.File) bool { return f.Name == model.InstallerFile(installer) }
 	switch p := g.Policy(component); {
+	case !slices.Contains(model.BuiltinInstallers(), installer) && slices.ContainsFunc(r.Files, isInstaller):
+		return "the external installer " + installer
+	case protocol > 0:
+		return ""
 	case p.Service():
 		return "the key run"
 	case p.Packages != "":
@@ -89,7 +101,6 @@ func newFeature(t *template.Template, component string) string {
 	case p.User != "":
 		return "the key user"
 	}
-	r := recipeOf(t, component)
 	for n, f := range r.Files {
 		if !strings.HasPrefix(f.Name, "scripts/") && !strings.HasPrefix(f.Name, "roboconf-templates/") {
 			continue

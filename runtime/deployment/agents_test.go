@@ -12,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/message"
 	"github.com/roboconf/workbench/runtime/plan"
 )
 
@@ -66,12 +67,19 @@ func TestPlanWithOldAgents(t *testing.T) {
 		"unheard":  {run, script, manager.Status{State: lifecycle.Problem}, add, "", ""},
 		"absent":   {run, script, manager.Status{State: lifecycle.NotDeployed}, add, "", ""},
 		"new":      {run, script, manager.Status{State: started, Protocol: 1}, restart, "", ""},
+		"external": {"", "", manager.Status{State: started, Protocol: 1}, add, "the external installer make", "refused: "},
+		"current":  {"", "", manager.Status{State: started, Protocol: message.Protocol}, add, "", ""},
 	} {
-		dir := t.TempDir()
+		dir, installer := t.TempDir(), "script"
+		if tt.start == "" {
+			installer = "make"
+		}
 		if err := os.CopyFS(dir, fstest.MapFS{
 			"descriptor/application.properties": {Data: []byte("name = a\nversion = 1.0\ndsl-id = roboconf-1.0\n" +
 				"graph-entry-point = main.graph\ninstance-entry-point = main.instances\n")},
-			"graph/main.graph":            {Data: []byte("VM {\ninstaller: target;\nchildren: App;\n}\nApp {\ninstaller: script;\n}\n")},
+			"graph/main.graph": {Data: []byte("VM {\ninstaller: target;\nchildren: App;\n}\n" +
+				"App {\ninstaller: " + installer + ";\n}\n")},
+			"installers/make":             {Data: []byte(script)},
 			"graph/App/recipe.properties": {Data: []byte(tt.settings)},
 			"graph/App/scripts/start.sh":  {Data: []byte(tt.start)},
 			"instances/main.instances":    {Data: []byte("instance of VM {\nname: vm;\ninstance of App {\nname: app;\n}\n}\n")},

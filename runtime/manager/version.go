@@ -62,6 +62,8 @@ func (vs *Versions) ofComponent(c *model.Component) message.InstanceVersion {
 	deploys := slices.ContainsFunc(files, func(f message.File) bool { // whether something runs that may read files and values
 		return !scripts || serves(f.Name, lifecycle.Deploy) || f.Name == defaultScript
 	})
+	installer := model.InstallerFile(vs.graph.Installer(c))
+	external := !scripts && slices.ContainsFunc(files, func(f message.File) bool { return f.Name == installer })
 	deploy := []string{policy.Packages, policy.User}
 	var start, config, all, imports []string
 	for _, f := range files {
@@ -74,7 +76,7 @@ func (vs *Versions) ofComponent(c *model.Component) message.InstanceVersion {
 		case f.Name == recipeSettings, policy.Synced(f.Name): // the settings that matter are in the policy
 		case strings.HasPrefix(f.Name, templatesFolder) && (policy.Service() || !deploys):
 			config = append(config, entry)
-		case deploys && !(scripts && runsLater(f.Name)):
+		case deploys && !(scripts && runsLater(f.Name)) && !(external && namesLater(f.Name)):
 			deploy = append(deploy, entry)
 		default:
 			start = append(start, entry)
@@ -114,6 +116,17 @@ func serves(file string, op lifecycle.Operation) bool {
 func runsLater(file string) bool {
 	return file == model.RunScript || serves(file, lifecycle.Start) || serves(file, lifecycle.Update) ||
 		serves(file, lifecycle.Stop) || serves(file, lifecycle.Undeploy)
+}
+
+// namesLater is runsLater for an external installer. It holds for a file such as playbooks/start.yml (PL-68).
+func namesLater(file string) bool {
+	folder, name, _ := strings.Cut(file, "/")
+	if folder == "files" || folder == "templates" || folder == "installers" || strings.Contains(name, "/") {
+		return false
+	}
+	name, _, _ = strings.Cut(name, ".")
+	return slices.ContainsFunc([]lifecycle.Operation{lifecycle.Start, lifecycle.Update, lifecycle.Stop, lifecycle.Undeploy},
+		func(op lifecycle.Operation) bool { return name == op.String() })
 }
 
 // IsProbeFile reports whether a file of a recipe has probes, their parameters or their parsed form. No recipe reads it.

@@ -447,6 +447,25 @@ func TestLeastUpgrade(t *testing.T) {
 	}
 }
 
+// PL-68: an external installer may read any file at a deployment, except those named after another operation.
+func TestUpgradeWithAnExternalInstaller(t *testing.T) {
+	g := model.NewGraph([]*model.Component{{Name: "Web", Installer: model.Ref{Name: "Ansible"}}}, nil)
+	vm := fsmtest.Tree("/vm VM", "/vm/web Web")[0]
+	version := func(file, text string) message.InstanceVersion {
+		names := slices.Compact([]string{"Web/installers/ansible=a", "Web/" + file + "=" + text})
+		return manager.NewVersions(g, files(names...)).Of("/vm/web", vm.Children[0], vm)
+	}
+	for file, want := range map[string]message.Upgrade{
+		"playbooks/start.yml": message.Restart, "playbooks/stop.yml": message.Restart,
+		"playbooks/deploy.yml": message.Redeploy, "playbooks/roles/web/tasks/start.yml": message.Redeploy,
+		"files/start.html": message.Redeploy, "installers/ansible": message.Redeploy,
+	} {
+		if got := version(file, "a").To(version(file, "b")); got != want {
+			t.Errorf("%s needs %q, not %q", file, got, want)
+		}
+	}
+}
+
 // After a failed stop the former program may still run, so the other instances wait until a stop has succeeded.
 func TestFailedStopPausesTheRollout(t *testing.T) {
 	s := newSite(t, release("a", 80, 2))

@@ -1,7 +1,7 @@
 // Package plugin defines the interface through which an agent calls an installer.
 //
 // A plugin runs the recipes of one installer. The packages below implement the installers script, puppet, file and
-// logger, and mock, which only simulates recipes.
+// logger; external, which runs the installers that recipes bring; and mock, which only simulates recipes.
 package plugin
 
 import (

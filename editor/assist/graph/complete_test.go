@@ -183,3 +183,20 @@ func TestAccepted(t *testing.T) {
 		}
 	}
 }
+
+// PL-66: external installers are offered, and their hover names the file.
+func TestExternalInstallers(t *testing.T) {
+	const text = "Web {\n\tinstaller: make;\n}\n"
+	g := snapshotOf(map[string]string{
+		mainGraph: text, "installers/make": "#!/bin/sh\n", "installers/make.properties": "", "installers/README": "",
+		"packages/salt/package.properties": "name = salt\nversion = 1.0.0\n", "packages/salt/installers/salt": "#!/bin/sh\n",
+	})
+	at := strings.Index(text, "make")
+	got := labels(language.Complete(g, mainGraph, at))
+	if slices.Sort(got); !slices.Equal(got, []string{"file", "logger", "make", "puppet", "salt", "script", "target"}) {
+		t.Errorf("offered: %q", got)
+	}
+	if h, ok := language.Hover(g, mainGraph, at+1); !ok || !strings.Contains(h.Markdown, "`installers/make`") {
+		t.Errorf("hover: %+v", h)
+	}
+}

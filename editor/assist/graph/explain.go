@@ -76,6 +76,9 @@ func (p *page) explainInstaller(name string) string {
 	case model.MachineInstaller:
 		return p.say("The component is a machine: a target creates it, and an agent runs what is deployed on it.")
 	}
+	if file := p.Result.Installers[strings.ToLower(name)]; file != "" {
+		return p.say("An external installer: the agent calls %s with the operation as its argument.", code(file))
+	}
 	return ""
 }
 

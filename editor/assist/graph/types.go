@@ -167,6 +167,11 @@ func (w *writer) installers(owner syntax.Node, value source.Span) {
 		uses[c.Installer.Name]++
 	}
 	names := slices.Clone(installers)
+	for _, name := range sortedKeys(w.Result.Installers) {
+		if !slices.Contains(names, name) && model.IsFlexID(name) && name != "readme" && name != "license" {
+			names = append(names, name)
+		}
+	}
 	for _, name := range sortedKeys(uses) {
 		if name != "" && name != valueOrNone(owner) && !slices.Contains(names, name) && model.IsFlexID(name) && name == syntax.Trim(name) {
 			names = append(names, name)

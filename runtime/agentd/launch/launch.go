@@ -26,6 +26,7 @@ import (
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/bus/amqp"
 	"github.com/roboconf/workbench/runtime/plugin"
+	"github.com/roboconf/workbench/runtime/plugin/external"
 	"github.com/roboconf/workbench/runtime/plugin/file"
 	"github.com/roboconf/workbench/runtime/plugin/logger"
 	"github.com/roboconf/workbench/runtime/plugin/mock"
@@ -364,6 +365,7 @@ func (p *Program) agent(r *resolved) (c agentd.Config, end func(), err error) {
 		}
 	}
 	c.Plugins = plugin.NewRegistry(script.New(), puppet.New(puppet.Options{}), file.New(file.Options{}), logger.New(c.Log))
+	c.Any = external.New()
 	if on, _ := scalar.Bool(r.values["simulate-plugins"]); on { // config reports an invalid value
 		c.Probes = false // they would look at what no recipe has started
 		c.Setup = agentd.Setup{}

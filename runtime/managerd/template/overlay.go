@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/recipe"
 	"github.com/roboconf/workbench/model/textfile"
@@ -65,7 +66,7 @@ func (f folders) aboveLayers(o *load.Overlay) (list []source, err error) {
 	if o.Installer == "" {
 		return list, nil
 	}
-	installer, err := digest(f.fsys, o.Installer, "installers/"+strings.ToLower(path.Base(o.Installer)))
+	installer, err := digest(f.fsys, o.Installer, model.InstallerFile(path.Base(o.Installer)))
 	installer.Mode = "0755"
 	return append(list, installer), err
 }

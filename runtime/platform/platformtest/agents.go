@@ -12,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/plugin"
+	"github.com/roboconf/workbench/runtime/plugin/external"
 	"github.com/roboconf/workbench/runtime/plugin/logger"
 	"github.com/roboconf/workbench/runtime/plugin/mock"
 	"github.com/roboconf/workbench/runtime/plugin/script"
@@ -116,6 +117,7 @@ func (m *Machines) config(a *agent, recipes string) agentd.Config {
 	}
 	if recipes == platform.Run && m.options.Scripts {
 		c.Probes, c.Plugins = m.Probes, plugin.NewRegistry(scripts{script.New(), m}, logger.New(nil))
+		c.Any = external.New()
 	} else {
 		o := m.options.Recipes
 		o.File = a.data.Agent["simulation"]

@@ -76,7 +76,7 @@ func executable(root *os.Root, name string) error {
 }
 
 // Run runs the script of the operation (PL-30). An operation without a script succeeds with a warning.
-func (p Plugin) Run(ctx context.Context, c *plugin.Call) plugin.Result {
+func (Plugin) Run(ctx context.Context, c *plugin.Call) plugin.Result {
 	root, err := os.OpenRoot(c.Dir)
 	if err != nil {
 		if errors.Is(err, fs.ErrNotExist) {
@@ -99,13 +99,13 @@ func (p Plugin) Run(ctx context.Context, c *plugin.Call) plugin.Result {
 		return plugin.Result{}
 	}
 	if path.Dir(file) != templates {
-		return p.execute(ctx, c, root, file)
+		return Execute(ctx, c, root, file, scripts)
 	}
 	made, err := generate(c, root, file)
 	if err != nil {
 		return failure(fmt.Errorf("template %s: %w", file, err))
 	}
-	r := p.execute(ctx, c, root, made)
+	r := Execute(ctx, c, root, made, scripts)
 	if !r.Failed() {
 		_ = root.Remove(made) // a remaining file is replaced by the next call
 	}
@@ -226,8 +226,8 @@ func Partial(folder *os.Root, name string) (string, error) {
 	return "", first
 }
 
-// execute runs a file of the recipe in its folder (PL-31 to PL-35).
-func (Plugin) execute(ctx context.Context, c *plugin.Call, root *os.Root, file string) plugin.Result {
+// Execute runs a file of the recipe in one of its folders, with the environment of a script (PL-31 to PL-35).
+func Execute(ctx context.Context, c *plugin.Call, root *os.Root, file, dir string, args ...string) plugin.Result {
 	if err := executable(root, file); err != nil {
 		return failure(fmt.Errorf("make %s executable: %w", file, err))
 	}
@@ -248,6 +248,6 @@ func (Plugin) execute(ctx context.Context, c *plugin.Call, root *os.Root, file s
 	}
 	cmd := process.Of(c)
 	cmd.Path = filepath.Join(c.Dir, filepath.FromSlash(file))
-	cmd.Dir, cmd.Env = filepath.Dir(cmd.Path), env.Vars
+	cmd.Args, cmd.Dir, cmd.Env = args, filepath.Join(c.Dir, dir), env.Vars
 	return process.Run(ctx, cmd)
 }
