@@ -62,11 +62,14 @@ func known(g *model.Graph, component string) error {
 }
 
 // inside returns the edit that adds a block before the closing bracket of this one.
-func (b body) inside(component, name string) source.Edit {
+func (b body) inside(component, name string) source.Edit { return b.put(instanceText(component, name)) }
+
+// put returns the edit that adds blocks before the closing bracket of this one.
+func (b body) put(text string) source.Edit {
 	shut := b.node.Close().Start + b.base
 	start := strings.LastIndexByte(b.text[:shut], '\n') + 1
 	own := indentOf(b.text, b.base+b.node.Head().Start)
-	text := lines(syntax.LineEnd(b.text[b.span().Start:]), b.indentInside(own), step(b.text), component, name)
+	text = fitted(text, syntax.LineEnd(b.text[b.span().Start:]), b.indentInside(own), step(b.text))
 	if line, ok := lineBefore(b.text, start); ok && !isBlank(line.Of(b.text)) && line.End > b.base+b.node.Head().End {
 		text = syntax.LineEnd(b.text[b.span().Start:]) + text
 	}
@@ -90,34 +93,19 @@ func addRoot(r *load.Result, component, name string) ([]source.Edit, error) {
 		return nil, errors.New("the descriptor names no file of instances; add instance-entry-point = main.instances to it")
 	}
 	file := path.Join(r.Base, "instances", entry)
-	text := ""
 	if f := r.Files[file]; f != nil && f.Tree != nil {
-		if text = f.Text; f.Tree.Kind() == syntax.GraphFile {
+		if f.Tree.Kind() == syntax.GraphFile {
 			return nil, fmt.Errorf("%s is a file of the graph; instances have a file of their own", file)
 		}
-		if _, last := f.Tree.ChunkAt(len(text)); last != nil && last.Item().Opens() && last.Item().Close().Len() == 0 {
+		if _, last := f.Tree.ChunkAt(len(f.Text)); last != nil && last.Item().Opens() && last.Item().Close().Len() == 0 {
 			return nil, fmt.Errorf("the last block of %s has no closing bracket; add it first", file)
 		}
 	}
-	end := syntax.LineEnd(text)
-	with := lines(end, "", step(text), component, name)
-	if last, some := lineBefore(text, len(text)); some {
-		if !isBlank(last.Of(text)) {
-			with = end + with
-		}
-		if !strings.HasSuffix(text, "\n") {
-			with = end + with
-		}
-	}
-	at := source.Span{Start: len(text), End: len(text)}
-	return []source.Edit{{Place: source.Place{File: file, Span: at}, With: with}}, nil
+	return Append(r, file, instanceText(component, name)), nil
 }
 
-// lines returns the text of a new instance.
-func lines(end, indent, step, component, name string) string {
-	return indent + "instance of " + component + " {" + end +
-		indent + step + "name: " + name + ";" + end +
-		indent + "}" + end
+func instanceText(component, name string) string {
+	return "instance of " + component + " {\n\tname: " + name + ";\n}\n"
 }
 
 // step returns the indentation of one level: that of the first indented line, else a tab.

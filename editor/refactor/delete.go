@@ -47,7 +47,7 @@ func (b *block) alone(path string) error {
 // withSurroundings returns the span of the block, the comments right above it, and a blank line before or after it. If
 // the block ends the file without a line end, the line end before it is included, so that the file still ends without
 // one.
-func (b *block) withSurroundings() source.Span {
+func (b body) withSurroundings() source.Span {
 	s := b.span()
 	line, ok := lineBefore(b.text, s.Start)
 	for ; ok && isComment(line.Of(b.text)); line, ok = lineBefore(b.text, s.Start) {
