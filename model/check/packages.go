@@ -14,11 +14,13 @@ import (
 	"github.com/roboconf/workbench/model/textfile"
 )
 
-// droppedForPackages reports whether a finding in a package is left out: a hint, which its user cannot follow, or what
-// only means that the application does not use all of the package.
+// droppedForPackages reports whether a finding is left out for an application with packages. In a package, these are
+// hints, which its user cannot follow, and what only means that the application does not use all of it. Elsewhere they
+// are the hints about other tools, because those cannot read packages at all.
 func (s *subject) droppedForPackages(p diag.Problem) bool {
 	if s.result.PackageOf(p.Place.File) == nil {
-		return false
+		return p.Level() == diag.Hint && (p.Code == diag.XCmdExtension || p.Code == diag.XRuleExtension ||
+			p.Code == diag.XRandomInherited)
 	}
 	switch p.Code {
 	case diag.XUnusedExport, diag.XUnusedFacet, diag.XNeverInstantiated, diag.XValuelessExport, diag.XSimilarNames:

@@ -10,7 +10,6 @@ import (
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/packages"
 	"github.com/roboconf/workbench/model/properties"
-	"github.com/roboconf/workbench/model/recipe"
 )
 
 // Overlay is a recipe whose files come from several places (MOD-56). All paths are relative to Result.Base.
@@ -154,7 +153,7 @@ const SourceFiles = "files"
 // OutsideSource reports whether a name at the top of an application belongs to its model. A source folder "." leaves
 // these out.
 func OutsideSource(name string) bool {
-	return slices.Contains(modelFolders, name) || name == packages.LockFile || name == recipe.Output || name == ".roboconf"
+	return slices.Contains(modelFolders, name) || name == packages.LockFile || name == "output" || name == ".roboconf"
 }
 
 // sourceOf returns the folder that a value of KeySource names; "" if it is not inside the application.
