@@ -71,9 +71,11 @@ type importRule struct{ pkg, why, reach string }
 // mayReach has one rule per package, sorted by name. A path that ends with ... stands for all below it. The standard
 // library and model/scalar are in reach of all; the packages of system are in reach of all that may use files.
 var mayReach = []importRule{
+	{"catalogue/...", "commands and the terminal share it, so it knows only files", language + `
+		catalogue/... editor/langquery editor/names editor/refactor editor/text github.com/rivo/uniseg`},
 	{"cmd/roboconf", "cmd connects everything", world + engine + yaml + cells + `
 		github.com/emersion/... simulator/calibrate simulator/flapping simulator/rehearsal
-		cmd/roboconf/history runtime/... docker/... editor/... tui/... samples course internal/...
+		catalogue/... cmd/roboconf/history runtime/... docker/... editor/... tui/... samples course internal/...
 		software.sslmate.com/... golang.org/x/crypto golang.org/x/image go.etcd.io/bbolt
 		github.com/rabbitmq/amqp091-go github.com/spf13/... github.com/fsnotify/fsnotify github.com/sahilm/fuzzy
 		github.com/aws/... github.com/Azure/... github.com/gophercloud/... simulator/player server/...
@@ -179,9 +181,10 @@ var mayReach = []importRule{
 		github.com/netresearch/go-cron`},
 	{"model/load", stdOnly, `
 		model model/textfile model/near model/source model/diag model/syntax model/tint model/properties model/decl
-		model/bind`},
+		model/bind model/packages`},
 	{"model/measure", "agents use it, without the parser of probe files", ""},
 	{"model/near", stdOnly, ""},
+	{"model/packages", stdOnly, "model/near model/source model/diag model/textfile model/syntax model/tint model/properties"},
 	{"model/page", stdOnly, "model/source model/diag"},
 	{"model/probe", stdOnly, "model/measure model/near model/source model/diag model/textfile model/syntax model/tint"},
 	{"model/properties", stdOnly, "model/near model/source model/diag model/textfile model/syntax model/tint"},
@@ -251,14 +254,14 @@ var mayReach = []importRule{
 	{"runtime/deployment/outputlog", "it stores lines; the deployment passes them in", apiTypes},
 	{"runtime/deployment/updates", "it merges streams; their sources are passed in", apiTypes + "runtime/plan"},
 	{"runtime/environment", "it reads a few small files", settings + `
-		model/decl model/load model/bind internal/javaprops runtime/target`},
+		model/decl model/load model/packages model/bind internal/javaprops runtime/target`},
 	{"runtime/environment/remote", "it is a client; it knows no server and no platform", language + machines + apiTypes + `
 		runtime/api/client runtime/environment runtime/managerd/template runtime/managerd/preferences runtime/platform
 		runtime/platform/reach runtime/bus runtime/target/userdata samples internal/javaprops internal/mail internal/secret
 		github.com/emersion/... go.yaml.in/yaml/v4`},
 	{"runtime/environment/setup/...", "the terminal uses it, so cmd passes the handlers in", settings + `
 		runtime/environment/setup
-		model/decl model/load model/bind internal/javaprops runtime/target runtime/environment runtime/platform/price`},
+		model/decl model/load model/packages model/bind internal/javaprops runtime/target runtime/environment runtime/platform/price`},
 	{"runtime/eventloop", "it runs any state machine", values + "runtime/fsm"},
 	{"runtime/explain", pure, scripts + `
 		model model/bind runtime/lifecycle internal/jsoncodec runtime/message runtime/fsm runtime/manager`},

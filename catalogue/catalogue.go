@@ -1,0 +1,110 @@
+// Package catalogue fetches packages from the program, a folder or a git tag.
+package catalogue
+
+import (
+	"context"
+	"embed"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/roboconf/workbench/model/near"
+	"github.com/roboconf/workbench/model/packages"
+)
+
+//go:embed packages
+var embedded embed.FS
+
+// preferred are the built-in packages that a facet stands for, if several provide it.
+var preferred = []string{"postgresql", "redis", "haproxy"}
+
+// Builtin returns the packages inside the program, sorted by name. Callers must not change them.
+var Builtin = sync.OnceValue(func() (list []*Package) {
+	entries, _ := embedded.ReadDir("packages") // it is part of the program
+	for _, e := range entries {
+		if !e.IsDir() {
+			continue
+		}
+		fsys, _ := fs.Sub(embedded, "packages/"+e.Name()) // the name is valid
+		p, err := Read(fsys)
+		if err != nil {
+			panic(fmt.Sprintf("the built-in package %s: %v", e.Name(), err)) // a test reads them all
+		}
+		p.Source = packages.Builtin
+		list = append(list, p)
+	}
+	return list
+})
+
+// Find returns a built-in package; nil if there is none with this name.
+func Find(name string) *Package {
+	if at := slices.IndexFunc(Builtin(), func(p *Package) bool { return p.Name == name }); at >= 0 {
+		return Builtin()[at]
+	}
+	return nil
+}
+
+// Providers returns the built-in packages whose bindings have a facet, the default first.
+func Providers(facet string) (list []*Package) {
+	for _, p := range Builtin() {
+		switch {
+		case !slices.Contains(p.Provides(), facet):
+		case slices.Contains(preferred, p.Name):
+			list = slices.Insert(list, 0, p)
+		default:
+			list = append(list, p)
+		}
+	}
+	return list
+}
+
+// Fetch returns the package of a reference. A relative folder begins at dir.
+func Fetch(ctx context.Context, ref Ref, dir string) (p *Package, err error) {
+	switch ref.Kind {
+	case FromProgram:
+		return fetchBuiltin(ref)
+	case FromFolder:
+		p, err = fetchFolder(ref, dir)
+	case FromGit:
+		p, err = fetchGit(ctx, ref, dir)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("the package at %s: %w", ref, err)
+	}
+	p.Source = ref.String()
+	return p, nil
+}
+
+func fetchBuiltin(ref Ref) (*Package, error) {
+	p := Find(ref.Location)
+	if p == nil {
+		var names []string
+		for _, p := range Builtin() {
+			names = append(names, p.Name)
+		}
+		if alike := near.Names(ref.Location, names); len(alike) > 0 {
+			return nil, fmt.Errorf("the program has no package %s; did you mean %s?", ref.Location, strings.Join(alike, " or "))
+		}
+		return nil, fmt.Errorf("the program has no package %s; it has %s. For a folder, write ./%[1]s",
+			ref.Location, strings.Join(names, ", "))
+	}
+	if v, err := packages.ParseVersion(ref.Tag); ref.Tag != "" && (err != nil || !p.Version.Satisfies(v)) {
+		return nil, fmt.Errorf("the program has %s %s, not %s", p.Name, p.Version, ref.Tag)
+	}
+	return p, nil
+}
+
+func fetchFolder(ref Ref, dir string) (*Package, error) {
+	folder := filepath.FromSlash(ref.Location)
+	if !filepath.IsAbs(folder) {
+		folder = filepath.Join(dir, folder)
+	}
+	if info, err := os.Stat(folder); err != nil || !info.IsDir() {
+		return nil, fmt.Errorf("there is no folder %s", folder)
+	}
+	return Read(os.DirFS(folder))
+}

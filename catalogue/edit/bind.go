@@ -1,0 +1,179 @@
+package edit
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/catalogue"
+	"github.com/roboconf/workbench/editor/refactor"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/bind"
+	"github.com/roboconf/workbench/model/source"
+)
+
+// binder gives consumers bindings on one server.
+type binder struct {
+	*Draft
+	example catalogue.Example
+	server  string // path
+	// prefixes are those that a binding publishes, the one for new imports first.
+	prefixes []string
+}
+
+// bindAll adds the bindings of consumers. facet is the one that they import if they have no import yet; "" for the
+// widest.
+func (d *Draft) bindAll(p *catalogue.Package, example catalogue.Example, server string, consumers []string, facet string) error {
+	g := d.graph()
+	c := g.Component(example.Instance(example.Binding).Component)
+	if c == nil {
+		return fmt.Errorf("the example of %s has a binding whose component is missing", p.Name)
+	}
+	b := binder{Draft: d, example: example, server: server}
+	for _, f := range catalogue.ServiceFacets(g, c) {
+		b.prefixes = append(b.prefixes, f.Name)
+	}
+	if at := slices.Index(b.prefixes, facet); at > 0 {
+		b.prefixes[0], b.prefixes[at] = facet, b.prefixes[0]
+	}
+	b.prefixes = append(b.prefixes, c.Name)
+	if len(consumers) == 0 {
+		if consumers = b.waiting(); len(consumers) == 0 {
+			d.note("to give a component its own account there: roboconf add %s --for COMPONENT", p.Name)
+		}
+	}
+	for _, name := range consumers {
+		if err := b.bind(name); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// waiting returns the components of the application that import from such a binding, and have none.
+func (b binder) waiting() (names []string) {
+	for _, c := range b.graph().Components() {
+		if b.Model().PackageOf(c.File) == nil && b.importsAny(c.Imports) && len(b.providers(c)) == 0 {
+			names = append(names, c.Name)
+		}
+	}
+	return names
+}
+
+func (b binder) importsAny(imports []model.Import) bool {
+	return slices.ContainsFunc(imports, func(i model.Import) bool { return !i.External && slices.Contains(b.prefixes, i.Prefix) })
+}
+
+// providers returns the paths of the instances that give a component the prefixes that it imports, or would import.
+func (b binder) providers(c *model.Component) (paths []string) {
+	g, prefixes := b.graph(), b.prefixes
+	if b.importsAny(g.Imports(c)) {
+		prefixes = slices.DeleteFunc(slices.Clone(prefixes), func(p string) bool {
+			return !slices.ContainsFunc(g.Imports(c), func(i model.Import) bool { return i.Prefix == p })
+		})
+	}
+	for path, i := range model.Walk(b.Model().App.Instances) {
+		provider := g.Component(i.Component)
+		if provider == nil || !slices.ContainsFunc(prefixes, func(p string) bool { return bind.Publishes(g, provider, p) }) {
+			continue
+		}
+		consumers := b.consumersOf(path)
+		if len(consumers) == 0 || slices.ContainsFunc(consumers, func(name string) bool { return isA(g, c, name) }) {
+			paths = append(paths, path)
+		}
+	}
+	return paths
+}
+
+func (d *Draft) consumersOf(binding string) []string {
+	return items(refactor.Property(d.Model(), binding, catalogue.KeyFor))
+}
+
+// isA reports whether a component is a type, extends it, or has it as a facet.
+func isA(g *model.Graph, c *model.Component, name string) bool {
+	super, f := g.Component(name), g.Facet(name)
+	return c == super || super != nil && g.Extends(c, super) || f != nil && g.HasFacet(c, f)
+}
+
+// consumer returns the component that a user named.
+func (d *Draft) consumer(name string) (*model.Component, error) {
+	g := d.graph()
+	if c := g.Component(name); c != nil && !g.IsMachine(c) {
+		return c, nil
+	}
+	var known []string
+	for _, c := range g.Components() {
+		if !g.IsMachine(c) && d.Model().PackageOf(c.File) == nil {
+			known = append(known, c.Name)
+		}
+	}
+	return nil, fmt.Errorf("there is no software component %s%s", name, choices(name, known))
+}
+
+// bind gives a consumer a binding and the import for it, in place of a binding elsewhere.
+func (b binder) bind(name string) error {
+	c, err := b.consumer(name)
+	if err != nil {
+		return err
+	}
+	for _, path := range b.providers(c) {
+		if model.Parent(path) == b.server {
+			b.note("%s has the binding %s already", name, path)
+			return b.addImport(name)
+		}
+		if err := b.unbind(path, b.graph().Component(name)); err != nil {
+			return err
+		}
+	}
+	i := b.example.Instance(b.example.Binding)
+	instance := b.freeName(b.server, identifier(name))
+	edits, err := refactor.SetProperty(b.example.Result, b.example.Binding, catalogue.KeyFor, name)
+	if err != nil {
+		return err
+	}
+	renamed := b.example.With(append(edits, source.Edit{Place: i.Place(i.NameSpan), With: instance}))
+	text, err := refactor.Text(renamed.Result, model.Parent(b.example.Binding)+"/"+instance)
+	if err == nil {
+		err = b.instantiate(b.server, text)
+	}
+	if err != nil {
+		return err
+	}
+	b.note("%s gets %s from %s/%s", name, b.prefixes[0], b.server, instance)
+	return b.addImport(name)
+}
+
+func (b binder) addImport(name string) error {
+	c := b.graph().Component(name)
+	if b.importsAny(b.graph().Imports(c)) {
+		return nil
+	}
+	return b.apply(refactor.AddEntry(b.Model(), c, "imports", b.prefixes[0]+".*"))
+}
+
+// unbind takes a consumer from the binding at a path, and deletes that if it was the only one.
+func (b binder) unbind(path string, c *model.Component) error {
+	g, consumers := b.graph(), b.consumersOf(path)
+	provider := g.Component(model.Find(b.Model().App.Instances, path).Component)
+	used := slices.DeleteFunc(bind.Needs(g, c), func(n bind.Need) bool { return !bind.Publishes(g, provider, n.Prefix) })
+	at := slices.IndexFunc(used, func(n bind.Need) bool { return !slices.Contains(b.prefixes, n.Prefix) })
+	switch {
+	case at >= 0:
+		return fmt.Errorf("%s imports %s from %s, which %s does not provide; let it import only %s.* first",
+			c.Name, used[at].Prefix, path, b.server, b.prefixes[0])
+	case len(consumers) == 0:
+		return fmt.Errorf("%s would also get %s from %s; name its consumers there first, with for:", c.Name, b.prefixes[0], path)
+	case !slices.Contains(consumers, c.Name):
+		return fmt.Errorf("%s gets %s from %s, which is for %s; name that type instead",
+			c.Name, b.prefixes[0], path, strings.Join(consumers, ", "))
+	}
+	b.caution("%s leaves %s; its data stay there, and are not copied", c.Name, path)
+	if others := slices.DeleteFunc(consumers, func(name string) bool { return name == c.Name }); len(others) > 0 {
+		return b.apply(refactor.SetProperty(b.Model(), path, catalogue.KeyFor, strings.Join(others, ", ")))
+	}
+	owner := b.Model().PackageOf(provider.File)
+	if owner != nil && len(b.instancesOf(provider.Name)) == 1 {
+		b.note("%s has no consumer left; to remove it: roboconf packages remove %[1]s", owner.Name)
+	}
+	return b.apply(refactor.Delete(b.Model(), path))
+}

@@ -1,0 +1,105 @@
+package edit
+
+import (
+	"bytes"
+	"fmt"
+	"io/fs"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/editor/text"
+	"github.com/roboconf/workbench/model/textfile"
+)
+
+// Change is the result of a draft.
+type Change struct {
+	// Files are sorted by name.
+	Files []File
+	// Notes summarise the change for its user. Cautions say what the user should confirm.
+	Notes, Cautions []string
+
+	dir string
+	// whole are the folders that come or go as a whole: packages and copied sources.
+	whole []string
+}
+
+// File is a file that changes. Old is nil for a new file, and New for a deleted one.
+type File struct {
+	Name     string
+	Old, New []byte
+	Mode     fs.FileMode
+}
+
+// Finish checks the application, and returns what has changed.
+func (d *Draft) Finish() (*Change, error) {
+	if err := d.verify(); err != nil {
+		return nil, err
+	}
+	c := &Change{Notes: d.notes, Cautions: d.cautions, dir: d.dir, whole: slices.Clone(d.copies)}
+	for _, p := range slices.Concat(d.before.Packages, d.Model().Packages) {
+		if d.before.Package(p.Name) == nil || d.Model().Package(p.Name) == nil {
+			c.whole = append(c.whole, p.Dir)
+		}
+	}
+	names := slices.AppendSeq(slices.Collect(maps.Keys(d.files.written)), maps.Keys(d.files.deleted))
+	slices.Sort(names)
+	for _, name := range names {
+		f := File{Name: name}
+		var err error
+		if f.Old, err = content(d.files.base, name); err != nil {
+			return nil, err
+		}
+		if w := d.files.written[name]; w != nil {
+			f.New, f.Mode = append([]byte{}, w.Data...), w.Mode
+		}
+		if !same(f.Old, f.New) {
+			c.Files = append(c.Files, f)
+		}
+	}
+	return c, nil
+}
+
+// same reports whether two files are missing, or have one content.
+func same(a, b []byte) bool { return (a == nil) == (b == nil) && bytes.Equal(a, b) }
+
+// Diff returns the change as a unified diff. A folder that comes or goes as a whole has one line instead.
+func (c *Change) Diff() string {
+	var out strings.Builder
+	for rest := c.Files; len(rest) > 0; {
+		n := 1
+		if at := slices.IndexFunc(c.whole, rest[0].in); at < 0 {
+			rest[0].diff(&out)
+		} else {
+			for n < len(rest) && rest[n].in(c.whole[at]) {
+				n++
+			}
+			sign := "+++"
+			if rest[0].New == nil {
+				sign = "---"
+			}
+			fmt.Fprintf(&out, "%s %s/: %d files\n", sign, c.whole[at], n)
+		}
+		rest = rest[n:]
+	}
+	return out.String()
+}
+
+func (f File) in(dir string) bool { return strings.HasPrefix(f.Name, dir+"/") }
+
+func (f File) diff(out *strings.Builder) {
+	from, to := "a/"+f.Name, "b/"+f.Name
+	if f.Old == nil {
+		from = "/dev/null"
+	}
+	if f.New == nil {
+		to = "/dev/null"
+	}
+	before, oldForm := textfile.Decode(f.Old)
+	after, newForm := textfile.Decode(f.New)
+	if !oldForm.Readable() || !newForm.Readable() {
+		fmt.Fprintf(out, "Binary files %s and %s differ\n", from, to)
+		return
+	}
+	fmt.Fprintf(out, "--- %s\n+++ %s\n%s", from, to, strings.ReplaceAll(text.Unified(before, after), "\r\n", "\n"))
+}

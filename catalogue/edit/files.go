@@ -1,0 +1,112 @@
+package edit
+
+import (
+	"errors"
+	"io/fs"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+	"testing/fstest"
+
+	"github.com/roboconf/workbench/model/textfile"
+)
+
+// files is a folder with changes in memory.
+type files struct {
+	base fs.FS
+	// listed are the files of base that the loader looks at. They are listed once, because a source folder can be large.
+	listed  []string
+	written fstest.MapFS
+	deleted map[string]bool
+}
+
+func newFiles(base fs.FS) *files {
+	f := &files{base: base, written: fstest.MapFS{}, deleted: map[string]bool{}}
+	_ = fs.WalkDir(base, ".", func(name string, d fs.DirEntry, err error) error { // the loader reports what it cannot read
+		switch {
+		case err != nil || name == ".":
+		case textfile.IsHidden(d.Name()) && d.IsDir():
+			return fs.SkipDir
+		case !textfile.IsHidden(d.Name()) && !d.IsDir():
+			f.listed = append(f.listed, name)
+		}
+		return nil
+	})
+	return f
+}
+
+// List implements load.Lister.
+func (f *files) List(string, string) []string {
+	all := slices.DeleteFunc(slices.Clone(f.listed), func(name string) bool { return f.deleted[name] || f.written[name] != nil })
+	for _, name := range slices.Sorted(maps.Keys(f.written)) {
+		if !slices.ContainsFunc(strings.Split(name, "/"), textfile.IsHidden) {
+			all = append(all, name)
+		}
+	}
+	return all
+}
+
+func (f *files) Open(name string) (fs.File, error) {
+	if f.written[name] != nil {
+		return f.written.Open(name)
+	}
+	if f.deleted[name] {
+		return nil, &fs.PathError{Op: "open", Path: name, Err: fs.ErrNotExist}
+	}
+	file, err := f.base.Open(name)
+	if errors.Is(err, fs.ErrNotExist) {
+		return f.written.Open(name) // a new folder
+	}
+	return file, err
+}
+
+// Stat does not open the file, because that would wait at a named pipe.
+func (f *files) Stat(name string) (fs.FileInfo, error) {
+	info, err := fs.Stat(f.base, name)
+	if f.written[name] != nil || f.deleted[name] || errors.Is(err, fs.ErrNotExist) {
+		return f.written.Stat(name)
+	}
+	return info, err
+}
+
+func (f *files) ReadDir(dir string) ([]fs.DirEntry, error) {
+	old, err := fs.ReadDir(f.base, dir)
+	list, missing := f.written.ReadDir(dir)
+	if err != nil && missing != nil {
+		return nil, err
+	}
+	for _, e := range old {
+		name := path.Join(dir, e.Name())
+		if !f.deleted[name] && !slices.ContainsFunc(list, func(have fs.DirEntry) bool { return have.Name() == e.Name() }) {
+			list = append(list, e)
+		}
+	}
+	slices.SortFunc(list, func(a, b fs.DirEntry) int { return strings.Compare(a.Name(), b.Name()) })
+	return list, nil
+}
+
+func (f *files) write(name string, data []byte, mode fs.FileMode) {
+	f.written[name] = &fstest.MapFile{Data: data, Mode: mode}
+	delete(f.deleted, name)
+}
+
+func (f *files) remove(name string) {
+	delete(f.written, name)
+	f.deleted[name] = true
+}
+
+// removeAll removes the files below a folder, hidden ones too.
+func (f *files) removeAll(dir string) {
+	_ = fs.WalkDir(f, dir, func(name string, d fs.DirEntry, err error) error { // a missing folder has none
+		if err == nil && !d.IsDir() {
+			f.remove(name)
+		}
+		return nil
+	})
+}
+
+func (f *files) exists(name string) bool {
+	_, err := f.Stat(name)
+	return err == nil
+}

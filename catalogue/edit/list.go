@@ -1,0 +1,53 @@
+package edit
+
+import (
+	"github.com/roboconf/workbench/catalogue"
+	"github.com/roboconf/workbench/model/packages"
+)
+
+// Entry is a package that an application has, or can get from the program.
+type Entry struct {
+	Name        string           `json:"name"`
+	Version     packages.Version `json:"version"`
+	Description string           `json:"description,omitempty"`
+	Provides    []string         `json:"provides,omitempty"`
+	// Source is "" for a package that the application has without a line in the lock file.
+	Source string `json:"source,omitempty"`
+	Commit string `json:"commit,omitempty"`
+	Added  bool   `json:"added"`
+	Edited bool   `json:"edited,omitempty"`
+	// Newer is the version of the program, if that is higher.
+	Newer string `json:"newer,omitempty"`
+}
+
+func entryOf(p *catalogue.Package) Entry {
+	return Entry{Name: p.Name, Version: p.Version, Description: p.Description, Provides: p.Provides(), Source: p.Source}
+}
+
+// List returns the packages of an application, then the other built-in ones. d may be nil.
+func List(d *Draft) (list []Entry) {
+	if d != nil {
+		for _, have := range d.Model().Packages {
+			list = append(list, d.entry(have.Manifest))
+		}
+	}
+	for _, p := range catalogue.Builtin() {
+		if d == nil || d.Model().Package(p.Name) == nil {
+			list = append(list, entryOf(p))
+		}
+	}
+	return list
+}
+
+func (d *Draft) entry(m packages.Manifest) Entry {
+	e := Entry{Name: m.Name, Version: m.Version, Description: m.Description}
+	if p, err := d.Package(m.Name); err == nil { // check reports what is wrong with it
+		e = entryOf(p)
+	}
+	l, locked := d.lock.Find(m.Name)
+	e.Added, e.Source, e.Commit, e.Edited = true, l.Source, l.Commit, locked && d.Edited(l)
+	if p := catalogue.Find(m.Name); p != nil && l.Source == packages.Builtin && p.Version.Compare(m.Version) > 0 {
+		e.Newer = p.Version.String()
+	}
+	return e
+}

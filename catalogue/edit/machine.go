@@ -1,0 +1,161 @@
+package edit
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/roboconf/workbench/editor/refactor"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/near"
+	"github.com/roboconf/workbench/model/properties"
+)
+
+// machineType returns a type of machines for components, and declares it if it is missing. Each service has its own,
+// because an image has the packages of everything that its type can hold.
+func (d *Draft) machineType(children []string) (string, error) {
+	name := children[0] + "Machine"
+	if c := d.graph().Component(name); c != nil && d.graph().IsMachine(c) {
+		return name, d.allow(c, children)
+	}
+	super, err := d.generalMachine()
+	if err != nil {
+		return "", err
+	}
+	name = d.freeType(name)
+	return name, d.declare("%s {\n\textends: %s;\n\tchildren: %s;\n}\n", name, super, strings.Join(children, ", "))
+}
+
+func (d *Draft) freeType(wish string) string {
+	return model.FreeName(wish, func(name string) bool {
+		return d.graph().Component(name) != nil || d.graph().Facet(name) != nil
+	})
+}
+
+// generalMachine returns the machine type that new ones extend, so that they run where the others do: one that holds
+// nothing, else the only one. If none fits, it declares one for containers.
+func (d *Draft) generalMachine() (string, error) {
+	g := d.graph()
+	all := slices.DeleteFunc(g.Roots(), func(c *model.Component) bool { return !g.IsMachine(c) || c.Extends.Name != "" })
+	for _, c := range all {
+		if (len(all) == 1 || len(g.Children(c)) == 0) && len(g.Imports(c)) == 0 && !d.special(c) {
+			return c.Name, nil
+		}
+	}
+	name := d.freeType("Machine")
+	id := model.TargetID(identifier(d.Model().App.Descriptor.Name + "-" + name))
+	d.create(path.Join("graph", name, "target.properties"), "id = "+id+"\nname = Containers\nhandler = docker\n")
+	return name, d.declare("# What the machines of packages have in common.\n%s {\n\tinstaller: target;\n}\n", name)
+}
+
+// special reports whether the target of a machine type has what other machines must not share.
+func (d *Draft) special(c *model.Component) bool {
+	for _, e := range properties.Parse(d.text(path.Join("graph", c.Name, "target.properties"))).Entries {
+		if slices.Contains([]string{"docker.image", model.DockerPorts, model.DockerVolumes}, model.DockerName(e.Key)) {
+			return true
+		}
+	}
+	return false
+}
+
+// allow lets a component hold others.
+func (d *Draft) allow(parent *model.Component, children []string) error {
+	for _, child := range children {
+		g := d.graph()
+		if parent = g.Component(parent.Name); g.MayContain(parent, g.Component(child)) {
+			continue
+		}
+		if err := d.apply(refactor.AddEntry(d.Model(), parent, "children", child)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// machineAt returns the machine at a path that a user gave.
+func (d *Draft) machineAt(at string) (string, *model.Instance, error) {
+	at = path.Join("/", at)
+	var machines []string
+	for path, i := range model.Walk(d.Model().App.Instances) {
+		if c := d.graph().Component(i.Component); c != nil && d.graph().IsMachine(c) {
+			machines = append(machines, path)
+		}
+	}
+	if !slices.Contains(machines, at) {
+		return "", nil, fmt.Errorf("there is no machine %s%s", at, choices(at, machines))
+	}
+	i := model.Find(d.Model().App.Instances, at)
+	if i.Count > 1 {
+		return "", nil, fmt.Errorf("%s is one of %d copies, which would all get it; choose another machine", at, i.Count)
+	}
+	return at, i, nil
+}
+
+// choices returns the end of an error about an unknown name.
+func choices(word string, known []string) string {
+	if alike := near.Names(word, known); len(alike) > 0 {
+		return "; did you mean " + strings.Join(alike, " or ") + "?"
+	}
+	if len(known) == 0 || len(known) > 12 {
+		return ""
+	}
+	return "; choose one of " + strings.Join(known, ", ")
+}
+
+// freeName returns a name that no instance below a parent has, nor a block with a count.
+func (d *Draft) freeName(parent, wish string) string {
+	siblings := d.Model().App.Instances
+	if parent != "" {
+		siblings = model.Find(siblings, parent).Children
+	}
+	return model.FreeName(wish, func(name string) bool {
+		return slices.ContainsFunc(siblings, func(i *model.Instance) bool {
+			return strings.EqualFold(i.Name, name) || i.Count > 1 && strings.TrimRight(i.Name, "0123456789") == name
+		})
+	})
+}
+
+// freePorts returns a list of published ports in which those of the host are not used by other machines.
+func (d *Draft) freePorts(list string) string {
+	used := map[uint16]bool{}
+	for _, i := range model.Walk(d.Model().App.Instances) {
+		for _, item := range items(model.WithDockerNames(i.Data)[model.DockerPorts]) {
+			p, _ := model.ParsePublishedPort(item) // check reports a wrong one
+			used[p.Host] = true
+		}
+	}
+	ports := items(list)
+	for k, item := range ports {
+		p, _ := model.ParsePublishedPort(item)
+		host := p.Host
+		for host != 0 && used[host] {
+			host++
+		}
+		used[host] = true
+		ports[k] = strings.Replace(item, strconv.Itoa(int(p.Host))+":", strconv.Itoa(int(host))+":", 1)
+	}
+	return strings.Join(ports, ", ")
+}
+
+// items splits a list with commas.
+func items(list string) (all []string) {
+	for item := range strings.SplitSeq(list, ",") {
+		if item = strings.TrimSpace(item); item != "" {
+			all = append(all, item)
+		}
+	}
+	return all
+}
+
+// identifier returns a name in lower case, with - in place of other characters than letters and digits.
+func identifier(name string) string {
+	return strings.Join(words(strings.ToLower(name)), "-")
+}
+
+func words(name string) []string {
+	return strings.FieldsFunc(name, func(r rune) bool {
+		return (r < 'a' || r > 'z') && (r < 'A' || r > 'Z') && (r < '0' || r > '9')
+	})
+}

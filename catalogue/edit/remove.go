@@ -1,0 +1,103 @@
+package edit
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/editor/refactor"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/packages"
+)
+
+// Remove removes a package with the instances of its components, and what Add wrote for them.
+func (d *Draft) Remove(name string) error {
+	p := d.Model().Package(name)
+	if _, err := d.locked(name); err != nil {
+		return err
+	}
+	if by := d.requiredBy(name, name); by != "" {
+		return fmt.Errorf("the application needs %s%s; remove that one first", name, by)
+	}
+	if p != nil {
+		var own []string
+		for _, c := range d.graph().Components() {
+			if d.Model().PackageOf(c.File) == p {
+				own = append(own, c.Name)
+			}
+		}
+		d.removeScripts(p.Dir)
+		if err := d.removeInstances(own); err != nil {
+			return err
+		}
+		if err := d.removeChildren(own); err != nil {
+			return err
+		}
+	}
+	d.files.removeAll(path.Join(packages.Dir, name))
+	d.setLock(d.lock.Without(name))
+	return nil
+}
+
+// removeInstances deletes the instances of components, and the machines that Add made for them alone.
+func (d *Draft) removeInstances(own []string) error {
+	isOwn := func(i *model.Instance) bool { return slices.Contains(own, i.Component) }
+	for {
+		found := ""
+		for path, i := range model.Walk(d.Model().App.Instances) {
+			alone := len(i.Children) > 0 && !slices.ContainsFunc(i.Children, func(c *model.Instance) bool { return !isOwn(c) })
+			goes := isOwn(i) || alone && madeFor(d.graph().Component(i.Component), own)
+			if goes && (found == "" || !strings.HasPrefix(path, found+"/")) {
+				found = path // the last one, because only the last of several copies can be deleted
+			}
+		}
+		if found == "" {
+			return nil
+		}
+		d.note("the next up or push removes %s; volumes stay until roboconf volume remove", found)
+		if err := d.apply(refactor.Delete(d.Model(), found)); err != nil {
+			return err
+		}
+	}
+}
+
+// madeFor reports whether a component only adds some of these children to the one that it extends.
+func madeFor(c *model.Component, own []string) bool {
+	return c != nil && c.Extends.Name != "" && len(c.Children) > 0 && len(c.Exports)+len(c.Imports)+len(c.Facets) == 0 &&
+		!slices.ContainsFunc(c.Children, func(r model.Ref) bool { return !slices.Contains(own, r.Name) })
+}
+
+// removeChildren takes components from the children of those of the application.
+func (d *Draft) removeChildren(own []string) error {
+	for _, c := range d.graph().Components() {
+		var err error
+		switch c = d.graph().Component(c.Name); {
+		case d.Model().PackageOf(c.File) != nil:
+		case madeFor(c, own) && len(d.instancesOf(c.Name)) == 0 && !d.files.exists(path.Join("graph", c.Name)):
+			err = d.apply(refactor.DeleteComponent(d.Model(), c))
+		default:
+			err = d.apply(refactor.RemoveEntries(d.Model(), c, "children", own))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// removeScripts deletes the copies of the commands, jobs, rules and probes of a package, also those for a second server.
+func (d *Draft) removeScripts(dir string) {
+	all := d.Model().All
+	for _, name := range all {
+		original, inside := strings.CutPrefix(name, dir+"/")
+		if !inside || !slices.Contains(copied, path.Dir(original)) {
+			continue
+		}
+		d.files.remove(original)
+		for _, i := range d.Model().App.Instances {
+			d.files.remove(strings.TrimSuffix(original, path.Ext(original)) + "-" + identifier(i.Name) + path.Ext(original))
+		}
+	}
+	d.loaded = nil
+}

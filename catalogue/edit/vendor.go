@@ -1,0 +1,176 @@
+package edit
+
+import (
+	"context"
+	"fmt"
+	"io/fs"
+	"path"
+
+	"github.com/roboconf/workbench/catalogue"
+	"github.com/roboconf/workbench/model/packages"
+)
+
+// Lock returns the lines of the lock file.
+func (d *Draft) Lock() packages.Lock { return d.lock }
+
+func (d *Draft) setLock(lock packages.Lock) {
+	if d.lock, d.loaded = lock, nil; len(lock) == 0 {
+		d.files.remove(packages.LockFile)
+		return
+	}
+	d.setText(packages.LockFile, lock.String())
+}
+
+// Package returns a package of the application, as its files are now.
+func (d *Draft) Package(name string) (*catalogue.Package, error) {
+	have := d.Model().Package(name)
+	if have == nil {
+		return nil, fmt.Errorf("the application has no package %s; roboconf packages lists them", name)
+	}
+	fsys, _ := fs.Sub(d.files, have.Dir) // the name is valid
+	p, err := catalogue.Read(fsys)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", have.Dir, err)
+	}
+	l, _ := d.lock.Find(name)
+	p.Name, p.Source, p.Commit = name, l.Source, l.Commit
+	return p, nil
+}
+
+// Edited reports whether the files of a package differ from those that the lock file names.
+func (d *Draft) Edited(l packages.Locked) bool {
+	sum, err := packages.Sum(d.files, path.Join(packages.Dir, l.Name))
+	return err != nil || sum != l.Sum
+}
+
+// obtain returns the package of a reference, and copies it into the application if it is not there.
+func (d *Draft) obtain(ctx context.Context, ref catalogue.Ref) (*catalogue.Package, error) {
+	if ref.Kind == catalogue.FromProgram && ref.Tag == "" && d.Model().Package(ref.Location) != nil {
+		return d.Package(ref.Location)
+	}
+	p, err := catalogue.Fetch(ctx, ref, d.dir)
+	if err != nil {
+		return nil, err
+	}
+	if l, locked := d.lock.Find(p.Name); locked && l.Version != p.Version {
+		return nil, fmt.Errorf("the application has %s %s from %s, and can have only one version of it; "+
+			"for %s, run: roboconf packages upgrade %s", p.Name, l.Version, l.Source, p.Version, ref)
+	}
+	if err := d.install(ctx, p); err != nil {
+		return nil, err
+	}
+	return p, d.checkRequirements()
+}
+
+// install copies a package and what it requires into the application, in place of other versions.
+func (d *Draft) install(ctx context.Context, p *catalogue.Package) error {
+	l, locked := d.lock.Find(p.Name)
+	dir := path.Join(packages.Dir, p.Name)
+	there := d.files.exists(path.Join(dir, packages.ManifestFile))
+	switch {
+	case locked && l.Version == p.Version && l.Sum != p.Sum:
+		return fmt.Errorf("%s %s from %s has other content than the one in %s, from %s: a version must never change; "+
+			"its author has to give it a new number", p.Name, p.Version, p.Source, packages.LockFile, l.Source)
+	case locked && l.Version == p.Version && there:
+		return nil
+	case !locked && d.files.exists(dir):
+		return fmt.Errorf("the folder %s exists, and is not in %s; move it away first", dir, packages.LockFile)
+	case there && d.Edited(l):
+		return fmt.Errorf("%s was edited, and those changes would be lost; move them to graph/, then run: "+
+			"roboconf packages restore %s", dir, p.Name)
+	}
+	if p.Source != packages.Builtin {
+		d.caution("%s %s comes from %s; its recipes will run as root on your machines", p.Name, p.Version, p.Source)
+	}
+	d.copyPackage(p)
+	for _, need := range p.Requires {
+		if err := d.require(ctx, p, need); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (d *Draft) copyPackage(p *catalogue.Package) {
+	dir := path.Join(packages.Dir, p.Name)
+	d.files.removeAll(dir)
+	for name, f := range p.Files { // any order: each has its own name
+		d.files.write(path.Join(dir, name), f.Data, f.Mode)
+	}
+	d.setLock(d.lock.With(p.Locked()))
+}
+
+// require is a step of minimal version selection: a version that is there stays if it is high enough. Otherwise the
+// required one takes its place.
+func (d *Draft) require(ctx context.Context, by *catalogue.Package, need packages.Requirement) error {
+	if have := d.Model().Package(need.Name); have != nil &&
+		(have.Version.Major != need.Minimum.Major || have.Version.Satisfies(need.Minimum)) {
+		return nil // checkRequirements reports another major version
+	}
+	ref, err := d.sourceOf(need)
+	var p *catalogue.Package
+	if err == nil {
+		p, err = catalogue.Fetch(ctx, ref, d.dir)
+	}
+	if err == nil && (p.Name != need.Name || !p.Version.Satisfies(need.Minimum)) {
+		err = fmt.Errorf("%s has %s %s", p.Source, p.Name, p.Version)
+	}
+	if err != nil {
+		return fmt.Errorf("%s %s requires %s %s: %w", by.Name, by.Version, need.Name, need.Minimum, err)
+	}
+	if l, locked := d.lock.Find(p.Name); locked && l.Version != p.Version {
+		d.caution("%s goes from %s to %s, because %s requires that", p.Name, l.Version, p.Version, by.Name)
+	}
+	return d.install(ctx, p)
+}
+
+// sourceOf returns where a required package comes from. A locked one keeps its source, so that no other package can
+// replace it.
+func (d *Draft) sourceOf(need packages.Requirement) (catalogue.Ref, error) {
+	if l, locked := d.lock.Find(need.Name); locked {
+		ref, err := catalogue.RefOf(l)
+		return ref.At(need.Minimum), err
+	}
+	if need.Source == "" {
+		return catalogue.Ref{Kind: catalogue.FromProgram, Location: need.Name}, nil
+	}
+	ref, err := catalogue.ParseRef(need.Source + "@v" + need.Minimum.String())
+	if err == nil && !ref.Remote() {
+		err = fmt.Errorf("%s is not the address of a git repository, but a path that leaves the package", need.Source)
+	}
+	return ref, err
+}
+
+// checkRequirements reports a package that needs another version than the application has, with both origins.
+func (d *Draft) checkRequirements() error {
+	for _, p := range d.Model().Packages {
+		for _, need := range p.Requires {
+			if have := d.Model().Package(need.Name); have != nil && !have.Version.Satisfies(need.Minimum) {
+				return fmt.Errorf("%s requires %s %s, but the application would have %s%s; it can have only one version",
+					d.origin(p.Name), need.Name, need.Minimum, d.origin(need.Name), d.requiredBy(need.Name, p.Name))
+			}
+		}
+	}
+	return nil
+}
+
+// origin returns the name of a package with its version and its source.
+func (d *Draft) origin(name string) string {
+	text := name + " " + d.Model().Package(name).Version.String()
+	if l, locked := d.lock.Find(name); locked {
+		text += " (" + l.Source + ")"
+	}
+	return text
+}
+
+// requiredBy names a package other than but that requires one; "" if there is none.
+func (d *Draft) requiredBy(name, but string) string {
+	for _, p := range d.Model().Packages {
+		for _, need := range p.Requires {
+			if need.Name == name && p.Name != but {
+				return fmt.Sprintf(", which %s requires", d.origin(p.Name))
+			}
+		}
+	}
+	return ""
+}

@@ -1,0 +1,200 @@
+package edit
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strconv"
+
+	"github.com/roboconf/workbench/internal/atomicfile"
+	"github.com/roboconf/workbench/internal/filelock"
+)
+
+// A change first writes its new files and copies of the old ones into the folder staging, then a journal that lists them.
+// Then it renames the new files to their places, and deletes the journal. With a journal, everything is undone.
+const (
+	staging     = ".roboconf-change"
+	journalFile = "journal.json"
+)
+
+// step is an entry of the journal. Its files in the folder staging are named after its position.
+type step struct {
+	Name    string `json:"name"`
+	Existed bool   `json:"existed,omitempty"`
+	// Sum is the checksum of the new content; "" for a deleted file.
+	Sum string `json:"sum,omitempty"`
+}
+
+func sumOf(data []byte) string {
+	if data == nil {
+		return ""
+	}
+	return fmt.Sprintf("%x", sha256.Sum256(data))
+}
+
+// content returns the bytes of a file; nil if it is missing.
+func content(fsys fs.FS, name string) ([]byte, error) {
+	data, err := fs.ReadFile(fsys, name)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	return append([]byte{}, data...), err
+}
+
+// transaction is the folder of an application, locked for one change.
+type transaction struct {
+	dir  string
+	lock *filelock.File
+}
+
+func begin(dir string) (transaction, error) {
+	t := transaction{dir: dir}
+	if err := os.MkdirAll(t.staged(""), 0o777); err != nil {
+		return t, err
+	}
+	var err error
+	if t.lock, err = filelock.Open(t.staged("lock")); err != nil {
+		return t, fmt.Errorf("another program changes the packages of %s: %w", dir, err)
+	}
+	return t, nil
+}
+
+func (t transaction) path(name string) string   { return filepath.Join(t.dir, filepath.FromSlash(name)) }
+func (t transaction) staged(name string) string { return filepath.Join(t.dir, staging, name) }
+
+// end undoes what the journal lists, if there is one, and removes the folder staging.
+func (t transaction) end() error {
+	defer t.lock.Close()
+	data, err := os.ReadFile(t.staged(journalFile))
+	if err == nil {
+		var steps []step
+		err = json.Unmarshal(data, &steps)
+		for i, s := range slices.Backward(steps) {
+			err = errors.Join(err, t.undo(i, s))
+		}
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("undo an unfinished change; %s has the former files: %w", t.staged(""), err)
+	}
+	return os.RemoveAll(t.staged(""))
+}
+
+// undo restores a file if it has its new content. One that was edited since stays.
+func (t transaction) undo(i int, s step) error {
+	now, err := content(os.DirFS(t.dir), s.Name) // it refuses names that leave the folder
+	switch {
+	case err != nil:
+		return err
+	case sumOf(now) != s.Sum:
+		t.prune(s.Name)
+		return nil
+	case s.Existed:
+		return t.move("old"+strconv.Itoa(i), s.Name)
+	}
+	return t.remove(s.Name)
+}
+
+func (t transaction) move(staged, name string) error {
+	to := t.path(name)
+	if target, err := filepath.EvalSymlinks(to); err == nil {
+		to = target
+	}
+	if err := os.MkdirAll(filepath.Dir(to), 0o777); err != nil {
+		return err
+	}
+	return os.Rename(t.staged(staged), to)
+}
+
+func (t transaction) remove(name string) error {
+	err := os.Remove(t.path(name))
+	t.prune(name)
+	return err
+}
+
+// prune removes the empty folders above a file, but not those that a new application has.
+func (t transaction) prune(name string) {
+	kept := []string{".", "commands", "rules.autonomic", "probes", "instances"}
+	for dir := path.Dir(name); !slices.Contains(kept, dir); dir = path.Dir(dir) {
+		_ = os.Remove(t.path(dir)) // it stays if it is not empty
+	}
+}
+
+// recoverFolder undoes the change of a program that was killed.
+func recoverFolder(dir string) error {
+	if _, err := os.Lstat(filepath.Join(dir, staging)); err != nil {
+		return nil
+	}
+	t, err := begin(dir)
+	if err != nil {
+		return err
+	}
+	return t.end()
+}
+
+// Write writes all files. After an error, or if ctx ends, the folder is as it was.
+func (c *Change) Write(ctx context.Context) (err error) {
+	if len(c.Files) == 0 {
+		return nil
+	}
+	t, err := begin(c.dir)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, t.end()) }()
+	return c.write(ctx, t)
+}
+
+func (c *Change) write(ctx context.Context, t transaction) error {
+	steps := make([]step, len(c.Files))
+	for i, f := range c.Files {
+		if err := errors.Join(ctx.Err(), t.stage(i, f)); err != nil {
+			return err
+		}
+		steps[i] = step{Name: f.Name, Existed: f.Old != nil, Sum: sumOf(f.New)}
+	}
+	journal, _ := json.Marshal(steps) // it has only texts
+	err := atomicfile.Write(t.staged(journalFile), journal, 0o644)
+	for i, f := range c.Files {
+		switch err = errors.Join(err, ctx.Err()); {
+		case err != nil:
+			return err
+		case f.New == nil:
+			err = t.remove(f.Name)
+		default:
+			err = t.move("new"+strconv.Itoa(i), f.Name)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	return os.Remove(t.staged(journalFile))
+}
+
+// stage writes the old and the new content of a file. Only the old one is synced, because it cannot be made again.
+func (t transaction) stage(i int, f File) error {
+	now, err := content(os.DirFS(t.dir), f.Name)
+	if err != nil {
+		return err
+	}
+	if !same(now, f.Old) {
+		return fmt.Errorf("%s was changed meanwhile; nothing was written, try again", f.Name)
+	}
+	if f.Old == nil {
+		return os.WriteFile(t.staged("new"+strconv.Itoa(i)), f.New, f.Mode)
+	}
+	info, err := os.Stat(t.path(f.Name))
+	if err == nil {
+		err = atomicfile.Write(t.staged("old"+strconv.Itoa(i)), f.Old, info.Mode().Perm())
+	}
+	if err == nil && f.New != nil {
+		err = atomicfile.Write(t.staged("new"+strconv.Itoa(i)), f.New, f.Mode)
+	}
+	return err
+}

@@ -1,0 +1,164 @@
+package catalogue
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"slices"
+	"strconv"
+	"strings"
+	"testing/fstest"
+	"time"
+
+	"github.com/roboconf/workbench/model/packages"
+	"github.com/roboconf/workbench/model/recipe"
+)
+
+// git runs the system's git in the folder dir, on a bare repository. Nothing is checked out, so no hook or filter runs.
+type git struct{ dir, repository string }
+
+func (g git) run(ctx context.Context, input string, args ...string) ([]byte, error) {
+	cmd := exec.CommandContext(ctx, "git", args...)
+	// A hook of the user's repository sets variables that would lead git there. The transport ext runs commands
+	// (git-remote-ext(1)).
+	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool {
+		name, _, _ := strings.Cut(v, "=")
+		return slices.Contains([]string{"GIT_DIR", "GIT_WORK_TREE", "GIT_INDEX_FILE", "GIT_OBJECT_DIRECTORY"}, name)
+	})
+	cmd.Env = append(cmd.Env, "GIT_ALLOW_PROTOCOL=file:git:http:https:ssh")
+	if g.repository != "" {
+		cmd.Env = append(cmd.Env, "GIT_DIR="+g.repository)
+	}
+	var stderr bytes.Buffer
+	cmd.Dir, cmd.Stdin, cmd.Stderr, cmd.WaitDelay = g.dir, strings.NewReader(input), &stderr, time.Second
+	out, err := cmd.Output()
+	switch {
+	case errors.Is(err, exec.ErrNotFound):
+		return nil, errors.New("git is not installed; install it, or add the package from a folder")
+	case ctx.Err() != nil:
+		return nil, ctx.Err()
+	case err != nil && stderr.Len() > 0:
+		first, _, _ := strings.Cut(strings.TrimSpace(stderr.String()), "\n")
+		return nil, fmt.Errorf("git %s: %s", args[0], strings.TrimPrefix(first, "fatal: "))
+	}
+	return out, err
+}
+
+func fetchGit(ctx context.Context, ref Ref, dir string) (*Package, error) {
+	repository, err := os.MkdirTemp("", "roboconf-package-")
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(repository)
+	g := git{dir, repository}
+	if _, err := g.run(ctx, "", "init", "--quiet", "--bare", "--template="); err != nil {
+		return nil, err
+	}
+	if _, err := g.run(ctx, "", "fetch", "--quiet", "--depth=1", "--no-tags", "--", ref.Location, "refs/tags/"+ref.Tag); err != nil {
+		return nil, err
+	}
+	commit, err := g.run(ctx, "", "rev-parse", "FETCH_HEAD^{commit}")
+	if err != nil {
+		return nil, err
+	}
+	tree, err := g.run(ctx, "", "ls-tree", "-r", "-z", "--long", "FETCH_HEAD:"+ref.Dir)
+	if err != nil {
+		return nil, fmt.Errorf("the tag %s has no folder %s", ref.Tag, ref.Dir)
+	}
+	files, err := g.files(ctx, string(tree))
+	if err != nil {
+		return nil, err
+	}
+	p, err := Read(files)
+	if err != nil {
+		return nil, err
+	}
+	if named := tagVersion.FindString(ref.Tag); named != "" && named != p.Version.String() {
+		return nil, fmt.Errorf("the tag %s has version %s of %s", ref.Tag, p.Version, p.Name)
+	}
+	p.Commit = string(bytes.TrimSpace(commit))
+	return p, nil
+}
+
+// blob is a file of a commit.
+type blob struct {
+	name, id string
+	size     int
+	mode     fs.FileMode
+}
+
+// parseTree parses the entries "MODE TYPE ID SIZE\tPATH" of git-ls-tree(1).
+func parseTree(tree string) (list []blob, err error) {
+	total := 0
+	for entry := range strings.FieldsFuncSeq(tree, func(r rune) bool { return r == 0 }) {
+		info, name, _ := strings.Cut(entry, "\t")
+		words := strings.Fields(info)
+		switch {
+		case len(words) != 4:
+			return nil, fmt.Errorf("git lists %q, which is no file", entry)
+		case words[0] == "120000":
+			return nil, linkError(name)
+		case words[0] == "160000":
+			return nil, fmt.Errorf("%s is a submodule, whose content the tag does not have", name)
+		case !recipe.ValidName(name):
+			return nil, nameError(name)
+		}
+		b := blob{name: name, id: words[2], mode: 0o644}
+		if words[0] == "100755" {
+			b.mode = 0o755
+		}
+		b.size, err = strconv.Atoi(words[3])
+		if total += b.size; err != nil || b.size < 0 || b.size > recipe.MaxBytes || total > recipe.MaxBytes ||
+			len(list) == recipe.MaxFiles {
+			return nil, errTooLarge
+		}
+		list = append(list, b)
+	}
+	return list, nil
+}
+
+// files returns the contents of a tree. git-cat-file(1) prints a line before each, and a line end after it.
+func (g git) files(ctx context.Context, tree string) (fstest.MapFS, error) {
+	list, err := parseTree(tree)
+	if err != nil {
+		return nil, err
+	}
+	var ids strings.Builder
+	for _, b := range list {
+		ids.WriteString(b.id + "\n")
+	}
+	out, err := g.run(ctx, ids.String(), "cat-file", "--batch")
+	if err != nil {
+		return nil, err
+	}
+	files := fstest.MapFS{}
+	for _, b := range list {
+		if _, out, _ = bytes.Cut(out, []byte("\n")); len(out) <= b.size {
+			return nil, fmt.Errorf("git has no content for %s", b.name)
+		}
+		files[b.name], out = &fstest.MapFile{Data: out[:b.size], Mode: b.mode}, out[b.size+1:]
+	}
+	return files, nil
+}
+
+// Latest returns the reference to the newest version at a source that is compatible with a given one.
+func Latest(ctx context.Context, ref Ref, dir string, have packages.Version) (Ref, error) {
+	if ref.Kind != FromGit {
+		return ref, nil
+	}
+	out, err := git{dir: dir}.run(ctx, "", "ls-remote", "--tags", "--refs", "--", ref.Location)
+	if err != nil {
+		return ref, fmt.Errorf("list the versions at %s: %w", ref.Location, err)
+	}
+	for line := range strings.Lines(string(out)) {
+		_, numbers, _ := strings.Cut(strings.TrimSpace(line), "\trefs/tags/"+ref.tagPrefix())
+		if v, err := packages.ParseVersion(numbers); err == nil && numbers == v.String() && v != have && v.Satisfies(have) {
+			ref, have = ref.At(v), v
+		}
+	}
+	return ref, nil
+}

@@ -1,0 +1,140 @@
+package catalogue
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"net/url"
+	"path/filepath"
+	"regexp"
+	"strings"
+
+	"github.com/roboconf/workbench/model/packages"
+)
+
+// Kind is a kind of source.
+type Kind uint8
+
+// The kinds of sources.
+const (
+	FromProgram Kind = iota
+	FromFolder
+	FromGit
+)
+
+// Ref names a package at its source.
+type Ref struct {
+	Kind Kind
+	// Location is the name of a built-in package, a folder with slashes, or the address of a git repository.
+	Location string
+	Dir      string // the folder in the repository; "" for its top
+	Tag      string // of the repository, or the version of a built-in package
+}
+
+var (
+	builtinRef = regexp.MustCompile(`^([A-Za-z][A-Za-z0-9_-]*)(?:@([^/:]+))?$`)
+	// remote matches the addresses of git-fetch(1), GIT URLS: those with a scheme, and the short form for SSH.
+	remote = regexp.MustCompile(`^(?:[a-z+]+://|[\w.-]+@[\w.-]+:)`)
+	// tagName is stricter than git-check-ref-format(1).
+	tagName    = regexp.MustCompile(`^\w[\w./+-]*$`)
+	tagVersion = regexp.MustCompile(`\d+\.\d+\.\d+$`)
+)
+
+// ParseRef parses NAME, FOLDER or REPOSITORY[//FOLDER]@TAG. A bare name always means the program.
+func ParseRef(text string) (Ref, error) {
+	if m := builtinRef.FindStringSubmatch(text); m != nil {
+		return Ref{Kind: FromProgram, Location: strings.ToLower(m[1]), Tag: m[2]}, nil
+	}
+	head := remote.FindString(text)
+	if head == "" && !strings.Contains(text, ".git@") && !strings.Contains(text, ".git//") {
+		if text == "" {
+			return Ref{}, errors.New("name a package, such as postgresql")
+		}
+		return Ref{Kind: FromFolder, Location: filepath.ToSlash(text)}, nil
+	}
+	return parseGit(text, len(head))
+}
+
+// parseGit parses the reference to a repository, whose first bytes are its scheme or its host.
+func parseGit(text string, head int) (Ref, error) {
+	if u, err := url.Parse(text); err == nil && u.User != nil {
+		if _, has := u.User.Password(); has {
+			return Ref{}, fmt.Errorf("the address has a password, which %s would keep; "+
+				"let a credential helper of git provide it", packages.LockFile)
+		}
+	}
+	r, start := Ref{Kind: FromGit}, head
+	if strings.HasSuffix(text[:head], "://") { // an @ before the path follows the name of a user
+		start += max(strings.IndexByte(text[head:], '/'), 0)
+	}
+	at := strings.LastIndexByte(text[start:], '@')
+	if at < 0 {
+		return Ref{}, fmt.Errorf("%s names no tag; write it at the end, as in %[1]s@v1.2.0", text)
+	}
+	r.Tag = text[start+at+1:]
+	path, dir, _ := strings.Cut(text[start:start+at], "//")
+	r.Location, r.Dir = text[:start]+path, strings.TrimSuffix(dir, "/")
+	switch {
+	case !tagName.MatchString(r.Tag) || strings.Contains(r.Tag, ".."):
+		return Ref{}, fmt.Errorf("%q is not the name of a tag, such as v1.2.0", r.Tag)
+	case r.Dir != "" && (!fs.ValidPath(r.Dir) || r.Dir == "."):
+		return Ref{}, fmt.Errorf("%q is not a folder inside the repository", r.Dir)
+	case strings.HasPrefix(r.Location, "-") || r.Location == "":
+		return Ref{}, fmt.Errorf("%q is not the address of a repository", r.Location)
+	}
+	return r, nil
+}
+
+// String returns the text that ParseRef reads.
+func (r Ref) String() string {
+	text := r.Location
+	if r.Kind == FromFolder && builtinRef.MatchString(text) {
+		text = "./" + text
+	}
+	if r.Dir != "" {
+		text += "//" + r.Dir
+	}
+	if r.Tag != "" {
+		text += "@" + r.Tag
+	}
+	return text
+}
+
+// At returns the reference to another version in the same repository. Its tag has the same text before the numbers.
+func (r Ref) At(v packages.Version) Ref {
+	if r.Kind == FromGit {
+		r.Tag = r.tagPrefix() + v.String()
+	}
+	return r
+}
+
+func (r Ref) tagPrefix() string {
+	if !tagVersion.MatchString(r.Tag) {
+		return "v"
+	}
+	return tagVersion.ReplaceAllString(r.Tag, "")
+}
+
+// RefOf returns the reference of a locked package.
+func RefOf(l packages.Locked) (Ref, error) {
+	if l.Source == packages.Builtin {
+		return Ref{Kind: FromProgram, Location: l.Name}, nil
+	}
+	return ParseRef(l.Source)
+}
+
+// Remote reports whether the reference has the address of a repository, not a path.
+func (r Ref) Remote() bool { return r.Kind == FromGit && remote.MatchString(r.Location) }
+
+// From returns a reference whose relative path begins at the current folder as one that begins at dir.
+func (r Ref) From(dir string) Ref {
+	if r.Kind == FromProgram || r.Remote() || filepath.IsAbs(r.Location) {
+		return r
+	}
+	from, err1 := filepath.Abs(dir)
+	to, err2 := filepath.Abs(filepath.FromSlash(r.Location))
+	if relative, err := filepath.Rel(from, to); err == nil && err1 == nil && err2 == nil {
+		r.Location = filepath.ToSlash(relative)
+	}
+	return r
+}
