@@ -1,6 +1,8 @@
 package main
 
 import (
+	"path/filepath"
+
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/internal/scaffold"
@@ -11,29 +13,34 @@ import (
 type newOptions struct {
 	from    string
 	compose []string
+	empty   bool
 }
 
 func newCommand(s streams) *cobra.Command {
 	var o newOptions
 	cmd := &cobra.Command{
-		Use:   "new NAME [--from SAMPLE | --from-compose FILE]",
+		Use:   "new NAME [--empty | --from SAMPLE | --from-compose FILE]",
 		Short: "Create an application",
 		Long: "Creates the folder NAME with a complete application: one server on one machine, a copy of a sample, or a converted\n" +
 			"Compose file. From a Compose file, each service becomes a component on its own machine, and its imports come from depends_on and\n" +
 			"the environment. What could not be converted is listed, here and in the README of the application.\n" +
-			"The application is named after the folder.",
-		Example: "  roboconf new shop\n  roboconf new shop --from lamp\n  roboconf new shop --from-compose compose.yaml",
+			"The application is named after the folder. In a folder that has a Procfile, it adds an empty model beside your files.",
+		Example: "  roboconf new shop\n  roboconf new .\n  roboconf new shop --from lamp\n  roboconf new shop --from-compose compose.yaml",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(o.compose) > 0 {
 				return o.fromCompose(cmd.Context(), s, args[0])
+			}
+			if o.empty || !cmd.Flags().Changed("from") && hasProcfile(args[0]) {
+				return createEmpty(s, args[0])
 			}
 			return o.run(s, args[0])
 		},
 	}
 	cmd.Flags().StringVar(&o.from, "from", scaffold.DefaultSample, "the sample to copy")
 	cmd.Flags().StringArrayVar(&o.compose, "from-compose", nil, "Compose file to convert, or - for the standard input; several files are merged in order")
-	cmd.MarkFlagsMutuallyExclusive("from", "from-compose")
+	cmd.Flags().BoolVar(&o.empty, "empty", false, "create no software, for roboconf add; the folder may exist")
+	cmd.MarkFlagsMutuallyExclusive("from", "from-compose", "empty")
 	var names []string
 	for _, sample := range samples.All() {
 		names = append(names, sample.Name+"\t"+sample.Title)
@@ -47,5 +54,24 @@ func (o newOptions) run(s streams, dir string) error {
 		return translate(s, dir, err)
 	}
 	s.say("created %s; open it with: roboconf %s", dir, shellword.File(dir))
+	return nil
+}
+
+func hasProcfile(dir string) bool {
+	return isRegular(filepath.Join(dir, "Procfile")) || isRegular(filepath.Join(dir, "src", "Procfile"))
+}
+
+func createEmpty(s streams, dir string) error {
+	if err := scaffold.Empty(dir); err != nil {
+		return translate(s, dir, err)
+	}
+	next := "roboconf add postgresql"
+	if hasProcfile(dir) {
+		next = "roboconf add app --needs sql"
+	}
+	if filepath.Clean(dir) != "." {
+		next = "cd " + shellword.File(dir) + " && " + next
+	}
+	s.say("created an empty application in %s; add to it, as with: %s", dir, next)
 	return nil
 }

@@ -148,7 +148,8 @@ func commands(s streams) []*cobra.Command {
 	acceptApplication(logs)
 	acceptApplication(shell)
 	return slices.Concat(deployed, operating, ofFiles, []*cobra.Command{
-		newCommand(s), explainCommand(s), learnCommand(s), imageCommand(s), volumeCommand(s), secretCommand(s),
+		newCommand(s), addPackageCommand(s), packagesCommand(s), explainCommand(s), learnCommand(s), imageCommand(s),
+		volumeCommand(s), secretCommand(s),
 		envCommand(s), trustCommand(s), bindCommand(s), managersCommand(s), lspCommand(s), versionCommand(s),
 		agentCommand(s), manageCommand(s), serveCommand(s), brokerCommand(s),
 	})

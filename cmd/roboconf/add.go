@@ -1,0 +1,212 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/catalogue"
+	"github.com/roboconf/workbench/catalogue/edit"
+	"github.com/roboconf/workbench/tui/theme"
+)
+
+// changeOptions are those of all commands that change the packages of an application.
+type changeOptions struct {
+	site        string
+	yes, dryRun bool
+}
+
+func (o *changeOptions) flags(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&o.site, "site", "", "folder of the application (default: this folder)")
+	cmd.Flags().BoolVarP(&o.yes, "yes", "y", false, "do not ask")
+	cmd.Flags().BoolVarP(&o.dryRun, "dry-run", "n", false, "show the change, and write nothing")
+}
+
+func (o changeOptions) open() (*edit.Draft, error) {
+	if o.site == "" {
+		return edit.Open(currentFolder())
+	}
+	if err := isFolder(o.site); err != nil {
+		return nil, err
+	}
+	return edit.Open(o.site)
+}
+
+// change shows what a function does to the files, then writes that. It asks first if ask is set, or after a caution.
+func (o changeOptions) change(ctx context.Context, s streams, ask bool, do func(*edit.Draft) error) error {
+	d, err := o.open()
+	if err != nil {
+		return err
+	}
+	if err := do(d); err != nil {
+		return err
+	}
+	c, err := d.Finish()
+	if err != nil {
+		return err
+	}
+	if _, err := io.WriteString(s.out, paintDiff(s, c.Diff())); err != nil {
+		return err
+	}
+	for _, note := range c.Notes {
+		s.say("%s", note)
+	}
+	for _, caution := range c.Cautions {
+		s.say("%s", stylesOf(s.colorErr).step("! "+caution))
+	}
+	switch {
+	case len(c.Files) == 0:
+		s.say("nothing to change")
+		return nil
+	case o.dryRun:
+		s.say("dry run: nothing was written")
+		return nil
+	case !o.yes && (ask || len(c.Cautions) > 0):
+		if err := confirm(ctx, s, "Write these changes?"); err != nil {
+			return fmt.Errorf("nothing was written: %w", err)
+		}
+	}
+	if err := c.Write(ctx); err != nil {
+		return err
+	}
+	s.say("the files are written; roboconf sim simulates them, roboconf up runs them")
+	return nil
+}
+
+func paintDiff(s streams, diff string) string {
+	var out strings.Builder
+	roles := map[byte]theme.Role{'+': theme.Good, '-': theme.Severe, '@': theme.Muted}
+	for line := range strings.Lines(diff) {
+		role, marked := roles[line[0]]
+		if strings.HasPrefix(line, "+++ ") || strings.HasPrefix(line, "--- ") {
+			role = theme.Strong
+		}
+		line = strings.ReplaceAll(streams{}.clean(strings.TrimSuffix(line, "\n")), "\r", " ")
+		if marked {
+			line = s.styles().paint(role, line)
+		}
+		out.WriteString(line + "\n")
+	}
+	return out.String()
+}
+
+// parseRefs parses packages as a user names them, for the application in dir.
+func parseRefs(words []string, dir string) (refs []catalogue.Ref, err error) {
+	for _, word := range words {
+		ref, err := catalogue.ParseRef(strings.TrimSpace(word))
+		if err != nil {
+			return nil, err
+		}
+		refs = append(refs, ref.From(dir))
+	}
+	return refs, nil
+}
+
+// completePackages completes the names of built-in packages.
+func completePackages(*cobra.Command, []string, string) (names []string, _ cobra.ShellCompDirective) {
+	for _, p := range catalogue.Builtin() {
+		names = append(names, p.Name+"\t"+p.Description)
+	}
+	return names, cobra.ShellCompDirectiveDefault
+}
+
+func addPackageCommand(s streams) *cobra.Command {
+	var o changeOptions
+	var service edit.Service
+	cmd := &cobra.Command{
+		Use:   "add PACKAGE... [--for COMPONENT]",
+		Short: "Add a database, a cache, a queue, or an application with a Procfile",
+		Long: "Copies a package into packages/, and adds its server on a new machine. Each consumer gets a binding there, with its own\n" +
+			"account, in place of one on another server. It shows the change, then writes your ordinary files; it runs nothing.\n" +
+			"\n" +
+			"PACKAGE is a name that roboconf packages lists, a facet such as sql, a folder such as ./search, or a git tag such as\n" +
+			"https://example.org/ops.git//search@v1.2.0.",
+		Example: "  roboconf add postgresql --for Shop\n  roboconf add redis --for ShopWeb --on /back\n" +
+			"  roboconf add app Shop --needs sql,cache",
+		Args:              cobra.MinimumNArgs(1),
+		ValidArgsFunction: completePackages,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return o.change(cmd.Context(), s, false, func(d *edit.Draft) error {
+				refs, err := parseRefs(args, d.Dir())
+				for _, service.Ref = range refs {
+					if err == nil {
+						err = d.Add(cmd.Context(), service)
+					}
+				}
+				return err
+			})
+		},
+	}
+	cmd.Flags().StringSliceVar(&service.For, "for", nil, "components that get a binding (default: those that import its facet and have none)")
+	cmd.Flags().StringVar(&service.On, "on", "", "path of a machine for the server, instead of a new one")
+	cmd.Flags().StringVar(&service.As, "as", "", "name of the new machine, also for a second server")
+	o.flags(cmd)
+	cmd.AddCommand(addAppCommand(s))
+	return cmd
+}
+
+type addAppOptions struct {
+	changeOptions
+	app         edit.App
+	needs, cron []string
+}
+
+func addAppCommand(s streams) *cobra.Command {
+	var o addAppOptions
+	cmd := &cobra.Command{
+		Use:   "app [NAME] [--source DIR] [--needs FACET,...]",
+		Short: "Add an application with a Procfile",
+		Long: "Adds a component for each line of a Procfile: web runs behind a balancer, release before the others, a line named in\n" +
+			"--cron at its times, any other as a worker. Processes get DATABASE_URL, CACHE_URL and AMQP_URL of what they need.\n" +
+			"NAME is that of their common component, by default that of the application. Run it again after you added a line.",
+		Example: "  roboconf add app Shop --source src --needs sql,cache,amqp --count 2\n" +
+			"  roboconf add app --needs mariadb --packages python3-django --cron 'report=0 6 * * *'",
+		Args: cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			o.app.Name = strings.Join(args, "")
+			if cmd.Flags().Changed("count") && o.app.Count < 1 {
+				return errors.New("--count is the number of web processes, 1 or more")
+			}
+			return o.change(cmd.Context(), s, false, func(d *edit.Draft) error { return o.run(cmd.Context(), d) })
+		},
+	}
+	f := cmd.Flags()
+	f.StringVar(&o.app.Source, "source", "", "folder with the Procfile; one outside of the application is copied in (default: src, or the application)")
+	f.StringSliceVar(&o.needs, "needs", nil, "facets or packages that it gets a binding of: sql, cache, amqp, mqtt, ldap, mariadb, ...")
+	f.StringSliceVar(&o.app.Packages, "packages", nil, "Debian packages, besides those of an Aptfile and the language")
+	f.IntVar(&o.app.Count, "count", 0, "number of web processes (default 1)")
+	f.StringArrayVar(&o.cron, "cron", nil, "NAME=EXPRESSION: run this line at these times, instead of always")
+	f.StringVar(&o.app.Balancer, "balancer", "", "haproxy, nginx or none (default: the one of the application, else haproxy)")
+	f.StringVar(&o.app.On, "on", "", "path of a machine for all processes, instead of new ones")
+	completeWords(cmd, "needs", "sql", "cache", "amqp", "mqtt", "ldap")
+	completeWords(cmd, "balancer", "haproxy", "nginx", edit.NoBalancer)
+	o.flags(cmd)
+	return cmd
+}
+
+func (o addAppOptions) run(ctx context.Context, d *edit.Draft) (err error) {
+	a := o.app
+	if a.Needs, err = parseRefs(o.needs, d.Dir()); err != nil {
+		return err
+	}
+	a.Cron = map[string]string{}
+	for _, item := range o.cron {
+		name, times, _ := strings.Cut(item, "=")
+		if strings.TrimSpace(times) == "" {
+			return fmt.Errorf("--cron %s has no times; write NAME=EXPRESSION in quotes, such as 'report=0 6 * * *'", item)
+		}
+		a.Cron[strings.TrimSpace(name)] = strings.TrimSpace(times)
+	}
+	if _, missing := os.Stat(a.Source); missing == nil { // otherwise it may be a folder of the application
+		if a.Source, err = filepath.Abs(a.Source); err != nil {
+			return err
+		}
+	}
+	return d.AddApp(ctx, a)
+}

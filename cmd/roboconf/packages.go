@@ -1,0 +1,166 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/catalogue"
+	"github.com/roboconf/workbench/catalogue/edit"
+	"github.com/roboconf/workbench/model/packages"
+)
+
+func packagesCommand(s streams) *cobra.Command {
+	var o changeOptions
+	var format string
+	cmd := &cobra.Command{
+		Use:   "packages",
+		Short: "List, show, upgrade, remove and test packages",
+		Long: "Lists the packages of the application, then the other ones that the program has. An application has its own copy of\n" +
+			"each in packages/, so a new program changes none until you upgrade it.",
+		Args: unknownSubcommand,
+		RunE: func(*cobra.Command, []string) error {
+			d, err := o.openIfAny()
+			if err != nil {
+				return err
+			}
+			return listPackages(s, edit.List(d), format)
+		},
+	}
+	cmd.Flags().StringVar(&o.site, "site", "", "folder of the application (default: this folder)")
+	formatFlag(cmd, &format, "text or json", "text", "json")
+	cmd.AddCommand(showPackageCommand(s), upgradeCommand(s), restoreCommand(s), removePackageCommand(s))
+	return cmd
+}
+
+// openIfAny is open for commands that also work outside of an application; the draft is then nil.
+func (o changeOptions) openIfAny() (*edit.Draft, error) {
+	if info, err := os.Stat(currentFolder() + "/descriptor"); o.site == "" && (err != nil || !info.IsDir()) {
+		return nil, nil
+	}
+	return o.open()
+}
+
+func listPackages(s streams, list []edit.Entry, format string) error {
+	if format == "json" {
+		return writeJSON(s.out, list, "  ")
+	}
+	var rows [][]string
+	for _, e := range list {
+		var state []string
+		if e.Added {
+			state = append(state, "added")
+		}
+		if e.Added && e.Source != packages.Builtin {
+			state[0] = "from " + cmp.Or(e.Source, "this application")
+		}
+		if e.Edited {
+			state = append(state, "edited")
+		}
+		if e.Newer != "" {
+			state = append(state, e.Newer+" is available")
+		}
+		row := []string{e.Name, e.Version.String(), strings.Join(e.Provides, ", "), strings.Join(state, ", "), e.Description}
+		for i := range row {
+			row[i] = streams{}.clean(row[i])
+		}
+		rows = append(rows, row)
+	}
+	return s.styles().write(s.out, []string{"PACKAGE", "VERSION", "PROVIDES", "STATE", "DESCRIPTION"}, rows, nil)
+}
+
+func showPackageCommand(s streams) *cobra.Command {
+	var o changeOptions
+	cmd := &cobra.Command{
+		Use:               "show PACKAGE",
+		Short:             "Print the page of a package",
+		Long:              "Prints what a package gives, its variables and its limits. The copy of the application comes first.",
+		Example:           "  roboconf packages show postgresql",
+		Args:              cobra.ExactArgs(1),
+		ValidArgsFunction: completePackages,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			ref, err := catalogue.ParseRef(args[0])
+			if err != nil {
+				return err
+			}
+			var p *catalogue.Package
+			if d, _ := o.openIfAny(); d != nil && ref.Tag == "" && d.Model().Package(args[0]) != nil { // else the program has it
+				p, err = d.Package(args[0])
+			} else {
+				p, err = catalogue.Fetch(cmd.Context(), ref, ".")
+			}
+			if err != nil {
+				return err
+			}
+			page := cmp.Or(p.Text(packages.PageFile), p.Description+"\n")
+			_, err = io.WriteString(s.cleaned().out, strings.ReplaceAll(fmt.Sprintf("%s %s\n\n%s", p.Name, p.Version, page), "\r\n", "\n"))
+			return err
+		},
+	}
+	cmd.Flags().StringVar(&o.site, "site", "", "folder of the application (default: this folder)")
+	return cmd
+}
+
+func upgradeCommand(s streams) *cobra.Command {
+	var o changeOptions
+	cmd := &cobra.Command{
+		Use:   "upgrade [PACKAGE[@VERSION]...]",
+		Short: "Take newer versions of packages, after a diff",
+		Long: "Shows what the newest compatible version at the source of each package changes: files, variables, files that you have\n" +
+			"overridden, and instances that will restart. Then it asks. A folder or a git tag in place of a name changes the source.",
+		Example: "  roboconf packages upgrade\n  roboconf packages upgrade search@2.0.0",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return o.change(cmd.Context(), s, true, func(d *edit.Draft) error {
+				refs, err := parseRefs(args, d.Dir())
+				if err != nil {
+					return err
+				}
+				return d.Upgrade(cmd.Context(), refs)
+			})
+		},
+	}
+	o.flags(cmd)
+	return cmd
+}
+
+func restoreCommand(s streams) *cobra.Command {
+	return eachPackageCommand(s, "restore", "Undo edits in the folder of a package",
+		"Fetches the version that packages.lock names again, shows the difference, and asks.",
+		func(cmd *cobra.Command, d *edit.Draft, name string) error { return d.Restore(cmd.Context(), name) })
+}
+
+func removePackageCommand(s streams) *cobra.Command {
+	return eachPackageCommand(s, "remove", "Remove a package with its instances",
+		"Removes a package from the files, with its instances, machines and commands, after a diff and a question. The next up or\n"+
+			"push removes what runs. Data in volumes stay until roboconf volume remove.",
+		func(_ *cobra.Command, d *edit.Draft, name string) error { return d.Remove(name) })
+}
+
+// eachPackageCommand returns a command that changes the packages of the application that it names.
+func eachPackageCommand(
+	s streams, verb, short, long string, do func(*cobra.Command, *edit.Draft, string) error,
+) *cobra.Command {
+	var o changeOptions
+	cmd := &cobra.Command{
+		Use: verb + " PACKAGE...", Short: short, Long: long,
+		Example: "  roboconf packages " + verb + " redis",
+		Args:    cobra.MinimumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return o.change(cmd.Context(), s, true, func(d *edit.Draft) error {
+				for _, name := range slices.Compact(args) {
+					if err := do(cmd, d, strings.ToLower(name)); err != nil {
+						return err
+					}
+				}
+				return nil
+			})
+		},
+	}
+	o.flags(cmd)
+	return cmd
+}

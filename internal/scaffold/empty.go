@@ -1,0 +1,69 @@
+package scaffold
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+)
+
+// emptyFiles are those of an application with one type of machines and nothing on it.
+var emptyFiles = map[string]string{
+	"descriptor/application.properties": "name = Empty\nversion = 1.0\ndsl-id = roboconf-1.0\n\ngraph-entry-point = main.graph\n",
+	"descriptor/application.rollout": "# With this file, changes are rolled out: instances are drained and upgraded in turn.\n",
+	"graph/main.graph":               "# What all machines have in common.\nVM {\n\tinstaller: target;\n}\n",
+	"graph/VM/target.properties":     "id = empty-docker\nname = Containers for the empty sample\nhandler = docker\n",
+}
+
+// Empty creates an application without software that is named after its folder. The folder may exist, and have other
+// files such as a source tree.
+func Empty(dir string) error {
+	abs, err := filepath.Abs(dir)
+	if err != nil {
+		return err
+	}
+	if _, missing := os.Stat(dir); missing != nil {
+		err = createEmpty(dir, filepath.Base(abs))
+	} else {
+		err = addEmpty(abs)
+	}
+	if err != nil {
+		return fmt.Errorf("create %s: %w", dir, err)
+	}
+	return nil
+}
+
+func createEmpty(dir, name string) error {
+	return create(dir, name, func(tmp string) error {
+		for file, text := range emptyFiles { // any order: each has its own name
+			file = filepath.Join(tmp, filepath.FromSlash(file))
+			if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o755), os.WriteFile(file, []byte(text), 0o644)); err != nil {
+				return err
+			}
+		}
+		return claim(tmp, "empty", name)
+	})
+}
+
+// addEmpty adds the folders of a model to one that exists.
+func addEmpty(dir string) error {
+	for _, name := range append([]string{"scheduler"}, folders...) {
+		if _, err := os.Lstat(filepath.Join(dir, name)); !errors.Is(err, fs.ErrNotExist) {
+			return fmt.Errorf("it has %s already, a name that the model needs; create the application beside it", name)
+		}
+	}
+	tmp, err := os.MkdirTemp(dir, ".roboconf-new-*")
+	if err != nil {
+		return errors.Unwrap(err)
+	}
+	defer os.RemoveAll(tmp)
+	model := filepath.Join(tmp, "model")
+	err = createEmpty(model, filepath.Base(dir))
+	for _, name := range []string{"graph", "instances", "descriptor"} {
+		if err == nil {
+			err = os.Rename(filepath.Join(model, name), filepath.Join(dir, name))
+		}
+	}
+	return err
+}
