@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"strconv"
 	"strings"
+	"syscall"
 
 	"github.com/roboconf/workbench/runtime/plugin"
 )
@@ -40,3 +41,6 @@ func Busy(int) bool { return false }
 
 // Expects returns true, because it needs /proc.
 func Expects(int, string) bool { return true }
+
+// allowPort does nothing, because it needs the capabilities of Linux.
+func allowPort(*syscall.SysProcAttr, uint16) {}

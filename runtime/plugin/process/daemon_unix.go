@@ -55,6 +55,7 @@ func Spawn(c Command, output *os.File, machine procmark.Mark, record func(ID) er
 	if err := isolate(cmd, c.RunAs); err != nil {
 		return nil, err
 	}
+	allowPort(cmd.SysProcAttr, c.Port)
 	if err := cmd.Start(); err != nil {
 		c.Path = shell
 		return nil, errors.New(c.explain(err))

@@ -38,6 +38,8 @@ type Command struct {
 	Secrets []string
 	RunAs   string // user that runs the program (PL-73); "" for the user of this process
 	Group   string // see plugin.Call.Group
+	// Port is one that a daemon may listen on, although RunAs lacks the privilege; 0 for none.
+	Port uint16
 }
 
 // Of returns a command with the settings of a call. The caller sets Path and Args, and may change Dir and Env.
