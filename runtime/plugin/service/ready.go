@@ -178,6 +178,9 @@ func (want command) exec(ctx context.Context, line string) error {
 	m, err := want.measure(ctx, "exec", line, "exit")
 	if err == nil && m.Float() != 0 {
 		err = fmt.Errorf("exit %d", int(m.Float()))
+		if m.Info != "" {
+			err = fmt.Errorf("%w: %s", err, m.Info[strings.LastIndexByte(m.Info, '\n')+1:])
+		}
 	}
 	if err != nil {
 		return fmt.Errorf("%s: %w", line, err)

@@ -210,6 +210,18 @@ func TestReadyFollowsTheSocket(t *testing.T) {
 	}
 }
 
+func TestFailedCheckTellsItsLastLine(t *testing.T) {
+	check := model.Ready{Kind: model.ReadyExec, Arg: "./check"}
+	m := newMachine(t, model.Policy{Run: "sleep 600", Ready: check}, map[string]string{"check": "#!/bin/sh\n"})
+	m.run(lifecycle.Start)
+	m.next(agent.ServiceReady)
+	m.write("failing", "#!/bin/sh\necho first; echo status 500 for s3cret; exit 3\n")
+	m.must(os.Rename(filepath.Join(m.call.Dir, "failing"), filepath.Join(m.call.Dir, "check")))
+	if c := m.next(agent.ServiceUnready); c.Error != "./check: exit 3: status 500 for ********" {
+		t.Error(c.Error)
+	}
+}
+
 func TestForeignPortIsNotReady(t *testing.T) {
 	m := newMachine(t, model.Policy{Run: "sleep 999"}, map[string]string{"recipe.properties": "timeout.start = 1s"})
 	m.listen()
