@@ -132,7 +132,10 @@ func policyOf(v *properties.Values, run string) model.Policy {
 	job := v.Valid(KeyJob) == "true"
 	if run != "" && !job {
 		p = model.ServicePolicy
-		p.Run, p.Ready, p.Reload, p.User = run, readyOf(v.Valid(KeyReady)), v.Valid(KeyReload), v.Valid(KeyUser)
+		p.Run, p.Ready, p.Reload = run, readyOf(v.Valid(KeyReady)), v.Valid(KeyReload)
+	}
+	if run != "" { // a job that overlays a service keeps its account, for its start script to switch to
+		p.User = v.Valid(KeyUser)
 	}
 	p.Job, p.KeepLost = job, v.Valid(KeyOnLost) == Keep
 	p.Packages, p.Sync = v.Valid(KeyPackages), v.Valid(KeySync)

@@ -25,7 +25,7 @@ func packagedApplication(source string) fstest.MapFS {
 		"src/Procfile":                             "web: serve",
 		"packages/app/package.properties":          "name = app\nversion = 1.0.0\n",
 		"packages/app/graph/main.graph":            "App {\ninstaller: script;\n}\nfacet job {\n}\n",
-		"packages/app/graph/App/recipe.properties": "run = serve \\\n  now\npackages = curl\ntimeout.stop = 9s\n",
+		"packages/app/graph/App/recipe.properties": "run = serve \\\n  now\npackages = curl\ntimeout.stop = 9s\nuser = app",
 		"packages/app/graph/App/scripts/start.sh":  "packaged start",
 		"packages/app/graph/App/scripts/stop.sh":   "packaged stop",
 		"packages/app/graph/job/recipe.properties": "job = true\n",
@@ -80,7 +80,7 @@ func TestOverlays(t *testing.T) { // MOD-55, MOD-56
 	if p := g.Policy("Shop"); p.Run != "serve now" || p.Packages != "curl python3" || p.Job {
 		t.Errorf("Shop has %+v", p)
 	}
-	if p := g.Policy("Task"); p.Run != "" || !p.Job {
+	if p := g.Policy("Task"); p.Run != "" || !p.Job || p.User != "app" {
 		t.Errorf("Task has %+v", p)
 	}
 	if p := g.Policy("Play"); p.Packages != "make" {

@@ -26,7 +26,7 @@ func (s *Supervisor) prepare(ctx context.Context, c *plugin.Call) plugin.Result 
 	if err := s.makeFolders(c); err != nil {
 		return failure(fmt.Errorf("create the folders of the instance: %w", err))
 	}
-	if !c.View.Policy.Service() {
+	if p := c.View.Policy; !p.Service() && p.User == "" {
 		return plugin.Result{}
 	}
 	if err := s.share(c); err != nil {
@@ -85,8 +85,8 @@ func (s *Supervisor) makeFolders(c *plugin.Call) error {
 	return err
 }
 
-// share lets other accounts read the folder files/ of a recipe, and that of the service read its scripts. The files
-// keep their owner, because the agent runs the other scripts.
+// share lets other accounts read the folder files/ of a recipe, and that of the service or job read its scripts.
+// The files keep their owner, because the agent runs the other scripts.
 func (s *Supervisor) share(c *plugin.Call) error {
 	folder := s.folder(c.View.Path)
 	if err := os.MkdirAll(folder, 0o711); err != nil {
@@ -103,10 +103,13 @@ func (s *Supervisor) share(c *plugin.Call) error {
 	if err != nil || uid < 0 || c.Op == lifecycle.Update {
 		return err
 	}
-	if err := reachable(c.Dir, account(c), uid); err != nil || c.View.Policy.Run != model.RunScript {
+	if err := reachable(c.Dir, account(c), uid); err != nil || c.View.Policy.Run != model.RunScript && !c.View.Policy.Job {
 		return err
 	}
 	return filepath.WalkDir(filepath.Join(c.Dir, "scripts"), func(path string, d fs.DirEntry, err error) error {
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil // a job needs no script
+		}
 		if err != nil || !d.IsDir() && !d.Type().IsRegular() {
 			return err
 		}
