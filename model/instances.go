@@ -78,7 +78,7 @@ func Scoped(g *Graph, roots []*Instance, path string) string {
 
 // EffectiveExports returns the variables that an instance publishes, sorted by full name, after overrides, address and
 // meta-variables are applied (MOD-115). A name without prefix is a variable of this instance only (MOD-110). address is
-// "" if it is not known yet.
+// "" if it is not known yet. References to other variables are left to ResolvedExports.
 func EffectiveExports(g *Graph, path string, i *Instance, address string) []Variable {
 	declared := g.Exports(g.Component(i.Component))
 	out := make([]Variable, len(declared), len(declared)+len(i.Overrides))
@@ -98,11 +98,16 @@ func EffectiveExports(g *Graph, path string, i *Instance, address string) []Vari
 	return out
 }
 
-// WithAddress returns a copy of exports in which those named ip have an address, unless that is "".
+// WithAddress returns a copy of exports in which those named ip, and the references to them that ResolvedExports has
+// left, have an address, unless that is "".
 func WithAddress(exports []Variable, address string) []Variable {
 	out := slices.Clone(exports)
+	if address == "" {
+		return out
+	}
+	withAddressIn(out, address)
 	for k := range out {
-		if address != "" && IsAddress(out[k].Name) {
+		if IsAddress(out[k].Name) {
 			out[k].Value = Text(address)
 		}
 	}
@@ -121,7 +126,7 @@ func override(exports []Variable, list []Override) []Variable {
 	declared := len(exports)
 	for _, o := range list {
 		switch local := Overridden(exports[:declared], o.Name); {
-		case local.Full >= 0:
+		case local.Full >= 0, o.Name == ForProperty && len(local.Local) == 0:
 			continue
 		case len(local.Local) == 1:
 			exports[local.Local[0]].Value = Text(o.Value)

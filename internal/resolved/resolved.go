@@ -45,7 +45,8 @@ func Of(app *model.Application) Model {
 	slices.Sort(v.Facets)
 	v.Facets = slices.Compact(v.Facets)
 	for path, i := range model.Walk(app.Instances) {
-		v.Instances[path] = Instance{i.Component, values(model.EffectiveExports(app.Graph, path, i, ""))}
+		exports := model.ResolvedExports(app.Graph, path, i, "", model.FinderOf(app.Instances))
+		v.Instances[path] = Instance{i.Component, values(exports)}
 	}
 	return v
 }

@@ -18,7 +18,7 @@ func (a *Agent) computeExports(i int32) {
 		return
 	}
 	in.known = true
-	in.vars = bare(model.EffectiveExports(a.model.Graph, in.path, in.decl, a.address()))
+	in.vars = bare(model.ResolvedExports(a.model.Graph, in.path, in.decl, a.address(), a.find))
 	in.groups = a.groupsOf(in.vars)
 	if in.former != nil {
 		a.useFormerValues(in)

@@ -10,9 +10,16 @@ import (
 
 // modelValues returns the values that the current model gives to an instance that is no machine.
 func (a *Agent) modelValues(i int32) *message.Values {
-	in := &a.insts[i]
-	v := message.ValuesOf(a.model.Graph, in.path, in.decl, a.insts[in.parent].decl)
+	v := message.ValuesOf(a.model.Graph, a.insts[i].path, a.find)
 	return &message.Values{Own: bare(v.Own), Machine: bare(v.Machine)}
+}
+
+// find returns the declaration of the instance at a path; nil if it is not on this machine.
+func (a *Agent) find(path string) *model.Instance {
+	if i, ok := a.paths[path]; ok {
+		return a.insts[i].decl
+	}
+	return nil
 }
 
 // modelPolicy returns the settings in recipe.properties that the current model has for an instance.

@@ -308,7 +308,7 @@ func (a *app) ancestors(i int32) []message.Ancestor {
 	if n.machine {
 		one.Address = a.hosts[n.host].address
 	}
-	for _, v := range model.EffectiveExports(a.graph, n.path, n.decl, a.addressOf(i)) {
+	for _, v := range model.ResolvedExports(a.graph, n.path, n.decl, a.addressOf(i), a.find) {
 		one.Exports = append(one.Exports, model.Variable{Name: v.Name, Value: v.Value})
 	}
 	return append(a.ancestors(n.parent), one)

@@ -105,7 +105,7 @@ func (m *Manager) setRecipes(a *app, list []Recipe) error {
 func (a *app) addChangedFiles(set *message.ProbesSet, i int32, before []message.File, former *Versions) bool {
 	n := &a.nodes[i]
 	versioned := !n.machine && !n.version.IsZero()
-	if versioned && n.version.Files != former.Of(n.path, n.decl, a.nodes[n.parent].decl).Files {
+	if versioned && n.version.Files != former.Of(n.path, a.find).Files {
 		before = nil // it has kept even earlier files
 	}
 	fresh := changedFiles(a.files(n.decl.Component), before, set.Files)

@@ -44,8 +44,15 @@ func (a *app) holdsValues(i int32, s lifecycle.State) bool {
 
 // valuesDigest returns the digest of the values that the model gives to an instance that is no machine.
 func (a *app) valuesDigest(i int32) string {
-	n := &a.nodes[i]
-	return message.ValuesOf(a.graph, n.path, n.decl, a.nodes[n.parent].decl).Digest()
+	return message.ValuesOf(a.graph, a.nodes[i].path, a.find).Digest()
+}
+
+// find returns the declaration of the instance at a path; nil if there is none.
+func (a *app) find(path string) *model.Instance {
+	if i, ok := a.paths[path]; ok {
+		return a.nodes[i].decl
+	}
+	return nil
 }
 
 // trackValues is called before a change of the model, and the function that it returns after it. That marks the running

@@ -31,7 +31,9 @@ func NewVersions(g *model.Graph, list []Recipe) *Versions {
 }
 
 // Of returns the version of the instance at a path, which is no machine. Addresses and imported values do not count.
-func (vs *Versions) Of(path string, i, parent *model.Instance) message.InstanceVersion {
+// find gives it and the instances above it.
+func (vs *Versions) Of(path string, find model.Finder) message.InstanceVersion {
+	i := find(path)
 	v, known := vs.known[i.Component]
 	if !known {
 		if vs.graph.Component(i.Component) == nil { // in a text that is being edited
@@ -44,7 +46,7 @@ func (vs *Versions) Of(path string, i, parent *model.Instance) message.InstanceV
 		vs.known[i.Component] = v
 	}
 	if v.Values != 0 {
-		v.Values = checksum(message.ValuesOf(vs.graph, path, i, parent).Digest())
+		v.Values = checksum(message.ValuesOf(vs.graph, path, find).Digest())
 	}
 	if data := model.WithDockerNames(i.Data); len(data) > 0 {
 		for _, key := range slices.Sorted(maps.Keys(data)) {
@@ -160,7 +162,7 @@ func (a *app) wantedVersion(i int32) message.InstanceVersion {
 		if a.versions == nil {
 			a.versions = &Versions{graph: a.graph, recipes: a.recipes}
 		}
-		n.wanted = a.versions.Of(n.path, n.decl, a.nodes[n.parent].decl)
+		n.wanted = a.versions.Of(n.path, a.find)
 	}
 	return n.wanted
 }

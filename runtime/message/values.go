@@ -12,11 +12,12 @@ type Values struct {
 	Machine []model.Variable // those of its parent, if that is a machine
 }
 
-// ValuesOf returns the values of the instance at a path.
-func ValuesOf(g *model.Graph, path string, i, parent *model.Instance) Values {
-	v := Values{Own: model.EffectiveExports(g, path, i, "")}
+// ValuesOf returns the values of the instance at a path, which is no root. find gives it and the instances above it.
+func ValuesOf(g *model.Graph, path string, find model.Finder) Values {
+	v := Values{Own: model.ResolvedExports(g, path, find(path), "", find)}
+	parent := find(model.Parent(path))
 	if c := g.Component(parent.Component); c != nil && g.IsMachine(c) {
-		v.Machine = model.EffectiveExports(g, model.Parent(path), parent, "")
+		v.Machine = model.ResolvedExports(g, model.Parent(path), parent, "", find)
 	}
 	return v
 }

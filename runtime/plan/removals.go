@@ -82,7 +82,7 @@ func (m *maker) inTheWay(g gone) bool {
 // ports returns the values of the variables named port in a tree of instances.
 func ports(g *model.Graph, top *model.Instance) (list []string) {
 	for path, i := range model.Walk([]*model.Instance{top}) {
-		for _, v := range model.EffectiveExports(g, path, i, "") {
+		for _, v := range model.ResolvedExports(g, path, i, "", model.FinderOf([]*model.Instance{top})) {
 			if local(v.Name) == "port" {
 				list = append(list, v.Value.Text)
 			}

@@ -35,6 +35,7 @@ type restartFinder struct {
 	*maker
 	was, is  *manager.Versions
 	decls    map[string]*model.Instance // where overrides change
+	visited  map[string]*model.Instance // as the manager has them
 	outdated map[string]string          // see manager.Status
 	behind   map[string]bool            // instances whose last update failed
 	working  map[string]bool            // machines whose agent runs a recipe
@@ -44,7 +45,7 @@ type restartFinder struct {
 func (m *maker) findRestarts() {
 	f := restartFinder{
 		maker: m, was: manager.NewVersions(m.have.Graph, m.have.Recipes), is: manager.NewVersions(m.want.App.Graph, m.want.Recipes),
-		decls: map[string]*model.Instance{}, outdated: map[string]string{},
+		decls: map[string]*model.Instance{}, visited: map[string]*model.Instance{}, outdated: map[string]string{},
 		behind: map[string]bool{}, working: map[string]bool{},
 	}
 	for _, r := range m.revalued {
@@ -64,20 +65,20 @@ func (m *maker) findRestarts() {
 		}
 	}
 	if changes || len(f.decls)+len(f.outdated)+len(f.behind) > 0 {
-		f.visit("", "", nil, m.have.Instances, false)
+		f.visit("", "", m.have.Instances, false)
 	}
 }
 
 // visit searches the children of an instance. covered is true if the instance or a parent on its machine is restarted.
-func (f restartFinder) visit(above, machine string, parent *model.Instance, children []*model.Instance, covered bool) {
+func (f restartFinder) visit(above, machine string, children []*model.Instance, covered bool) {
 	for _, i := range children {
 		path := above + "/" + i.Name
-		switch {
+		switch f.visited[path] = i; {
 		case f.leaving[path]:
 		case f.isMachine(i):
-			f.visit(path, path, i, i.Children, false)
+			f.visit(path, path, i.Children, false)
 		default:
-			r, needed := f.check(path, machine, parent, i)
+			r, needed := f.check(path, machine, i)
 			stops := needed && (r.upgrade == message.UpToDate || r.upgrade >= message.Restart)
 			f.upgraded[path] = needed
 			switch {
@@ -92,23 +93,23 @@ func (f restartFinder) visit(above, machine string, parent *model.Instance, chil
 			case needed:
 				f.reloads = append(f.reloads, r)
 			}
-			f.visit(path, machine, i, i.Children, covered || stops)
+			f.visit(path, machine, i.Children, covered || stops)
 		}
 	}
 }
 
 // check reports whether an instance needs a restart or a reload. Unless it keeps its version, one that is not started
 // gets the new values when it starts, except if its agent is busy: then its start may come before the new model.
-func (f restartFinder) check(path, machine string, parent, i *model.Instance) (r restart, needed bool) {
+func (f restartFinder) check(path, machine string, i *model.Instance) (r restart, needed bool) {
 	r = restart{path: path, old: i, detail: withValues}
 	state, inPlace := f.state[path], f.inPlace(i.Component)
 	started, active := state == lifecycle.DeployedStarted, f.active(path)
 	if started || inPlace && active || f.working[machine] || state.Waits() && len(f.working) > 0 {
-		r.reason, r.changed = f.otherValues(path, parent, i)
+		r.reason, r.changed = f.otherValues(path, i)
 	}
 	need := message.UpToDate
 	if active {
-		need = f.need(path, parent, i, inPlace)
+		need = f.need(path, inPlace)
 	}
 	switch {
 	case inPlace && (need != message.UpToDate || r.reason != ""):
@@ -141,12 +142,12 @@ func (m *maker) active(path string) bool {
 
 // need returns what brings a deployed instance to the version of the files. One whose upgrade is under way has its own
 // version or that of the former files, whichever needs more.
-func (f restartFinder) need(path string, parent, i *model.Instance, inPlace bool) message.Upgrade {
+func (f restartFinder) need(path string, inPlace bool) message.Upgrade {
 	s := f.status[path]
-	wanted := f.is.Of(path, f.declOf(path, i), f.declOf(model.Parent(path), parent))
+	wanted := f.is.Of(path, f.wanted)
 	need := manager.UpgradeOf(s.Version, wanted, inPlace)
 	if s.Version.IsZero() || s.Restarting {
-		need = max(need, manager.UpgradeOf(f.was.Of(path, i, parent), wanted, inPlace))
+		need = max(need, manager.UpgradeOf(f.was.Of(path, f.present), wanted, inPlace))
 	}
 	return need
 }
@@ -184,16 +185,14 @@ func (f restartFinder) describe(r *restart, need message.Upgrade, serves bool) {
 }
 
 // otherValues describes how the values of an instance differ from those that it was started with; "" if they do not.
-func (f restartFinder) otherValues(path string, parent, i *model.Instance) (reason string, changed []Variable) {
+func (f restartFinder) otherValues(path string, i *model.Instance) (reason string, changed []Variable) {
 	g := f.want.App.Graph
-	decl := f.declOf(path, i)
-	was := message.ValuesOf(f.have.Graph, path, i, parent)
-	is := message.ValuesOf(g, path, decl, f.declOf(model.Parent(path), parent))
+	was, is := message.ValuesOf(f.have.Graph, path, f.present), message.ValuesOf(g, path, f.wanted)
 	started := f.outdated[path]
 	if started == "" {
 		started = was.Digest()
 	}
-	drawn := model.Unset(g, decl) // the manager draws them with the change of the graph
+	drawn := model.Unset(g, f.wanted(path)) // the manager draws them with the change of the graph
 	if f.graphChanges == "" {
 		drawn = nil
 	}
@@ -215,11 +214,12 @@ func (f restartFinder) otherValues(path string, parent, i *model.Instance) (reas
 	return "it still runs with former values", nil
 }
 
-func (f restartFinder) declOf(path string, old *model.Instance) *model.Instance {
-	if decl := f.decls[path]; decl != nil {
-		return decl
-	}
-	return old
+// present returns an instance that was visited, as the manager has it.
+func (f restartFinder) present(path string) *model.Instance { return f.visited[path] }
+
+// wanted returns an instance that was visited, with the overrides that it gets.
+func (f restartFinder) wanted(path string) *model.Instance {
+	return cmp.Or(f.decls[path], f.visited[path])
 }
 
 // differing returns the names of the variables that were changed, added or removed, sorted.

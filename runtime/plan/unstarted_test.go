@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/plan"
@@ -78,7 +79,7 @@ func TestRenamingAKeyOfAMachineChangesNothing(t *testing.T) {
 		t.Errorf("the plan is\n%s", p)
 	}
 	versions := manager.NewVersions(old.Graph, nil)
-	if versions.Of("/lb-vm", old.Instances[2], nil) != versions.Of("/lb-vm", now.Instances[2], nil) {
+	if versions.Of("/lb-vm", model.FinderOf(old.Instances)) != versions.Of("/lb-vm", model.FinderOf(now.Instances)) {
 		t.Error("the instance has another version")
 	}
 	now.Instances[2].Data["machine.ports"] = "0:81"

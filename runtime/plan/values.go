@@ -112,7 +112,8 @@ func local(name string) string {
 	return local
 }
 
-// exports returns the values that an instance ends up with, by name. Addresses do not count.
+// exports returns the values that an instance ends up with, by name. Addresses do not count. References are not
+// replaced, because a value that changes through one replaces nothing.
 func exports(g *model.Graph, path string, i *model.Instance) map[string]string {
 	return byVariable(model.EffectiveExports(g, path, i, ""))
 }

@@ -39,11 +39,19 @@ func sameValues(i *Instance, verb string, got, want []model.Variable) (Broken, b
 // exported returns what importers should hold of a started instance: the values that it was started with, under the
 // prefixes that the graph still has.
 func (s *System) exported(i *Instance) []model.Variable {
-	declared := model.EffectiveExports(s.Graph, i.Path, i.Declared, i.address())
+	declared := model.ResolvedExports(s.Graph, i.Path, i.Declared, i.address(), s.declared)
 	if i.StartedWith == nil {
 		return declared
 	}
 	return slices.DeleteFunc(slices.Clone(i.StartedWith), func(v model.Variable) bool {
 		return !slices.ContainsFunc(declared, func(d model.Variable) bool { return prefix(d.Name) == prefix(v.Name) })
 	})
+}
+
+// declared returns the declaration of the instance at a path; nil if there is none.
+func (s *System) declared(path string) *model.Instance {
+	if i := s.find(path); i != nil {
+		return i.Declared
+	}
+	return nil
 }

@@ -177,7 +177,7 @@ func publish(g *given, statuses []manager.Status) published {
 		if on.State != lifecycle.DeployedStarted {
 			continue
 		}
-		for _, v := range model.EffectiveExports(g.app.Graph, s.Path, declared, on.Address) {
+		for _, v := range model.ResolvedExports(g.app.Graph, s.Path, declared, on.Address, g.instance) {
 			prefix, _ := model.SplitName(v.Name)
 			if prefix == "" {
 				continue

@@ -21,12 +21,15 @@ func (v *View) Exports(path string) []model.Variable {
 		return nil
 	}
 	machine, _ := v.Status(v.MachineOf(path))
-	exports := slices.Clone(model.EffectiveExports(v.App.Graph, path, i, machine.Address))
+	exports := model.ResolvedExports(v.App.Graph, path, i, machine.Address, model.FinderOf(v.App.Instances))
 	if managed == nil || managed.Component != i.Component {
 		return exports
 	}
-	for _, drawn := range model.EffectiveExports(v.App.Graph, path, managed, machine.Address) {
-		if k := slices.IndexFunc(exports, func(e model.Variable) bool { return e.Name == drawn.Name && e.Value.Text == "" }); k >= 0 {
+	for _, drawn := range model.ResolvedExports(v.App.Graph, path, managed, machine.Address, model.FinderOf(v.Instances)) {
+		open := func(e model.Variable) bool { // a random port, or a reference to one
+			return e.Name == drawn.Name && (e.Value.Text == "" || strings.Contains(e.Value.Text, "$("))
+		}
+		if k := slices.IndexFunc(exports, open); k >= 0 {
 			exports[k].Value = drawn.Value
 		}
 	}

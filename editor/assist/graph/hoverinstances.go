@@ -95,7 +95,7 @@ func (l *look) componentLine(c *model.Component) string {
 func (l *look) effective(s *render.Sheet, path string, i *model.Instance) {
 	declared := l.types.Exports(l.types.Component(i.Component))
 	lines := 0
-	for _, v := range model.EffectiveExports(l.types, path, i, "") {
+	for _, v := range model.ResolvedExports(l.types, path, i, "", model.FinderOf(l.Result.App.Instances)) {
 		prefix, _ := model.SplitName(v.Name)
 		if prefix != i.Component && prefix != "" {
 			continue

@@ -145,7 +145,7 @@ func (p *page) worth(at, prefix, local string) (string, bool) {
 		return "", false
 	}
 	found := ""
-	for _, v := range model.EffectiveExports(p.graph, at, i, "") {
+	for _, v := range model.ResolvedExports(p.graph, at, i, "", model.FinderOf(p.Result.App.Instances)) {
 		owner, name := model.SplitName(v.Name)
 		if name != local || !v.Value.Set {
 			continue

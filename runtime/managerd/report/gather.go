@@ -79,9 +79,10 @@ func (g *gatherer) instance(above, address string, parent mustache.Tree, i *mode
 		address = s.Address
 	}
 	c := g.app.Graph.Component(i.Component)
+	exports := model.ResolvedExports(g.app.Graph, path, i, address, model.FinderOf(g.app.Instances))
 	t := mustache.Tree{
 		"name": i.Name, "path": path, "status": s.State.String(), "statusIsStable": !s.State.Transitive() && s.State != lifecycle.Problem, "component": i.Component,
-		"types": g.types(c), "ip": address, "installer": g.app.Graph.Installer(c), "exports": variables(model.EffectiveExports(g.app.Graph, path, i, address)),
+		"types": g.types(c), "ip": address, "installer": g.app.Graph.Installer(c), "exports": variables(exports),
 		"data": pairs(i.Data),
 	}
 	if parent != nil {

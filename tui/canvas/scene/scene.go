@@ -23,7 +23,8 @@ func instancesOf(app *model.Application, bare bool) canvas.Graph {
 			n.Machine = app.Graph.IsMachine(c)
 		}
 		if c := app.Graph.Component(i.Component); c != nil && !bare {
-			n.Lines = append(needs(app.Graph, c), gives(c.Name, model.EffectiveExports(app.Graph, path, i, ""))...)
+			exports := model.ResolvedExports(app.Graph, path, i, "", model.FinderOf(app.Instances))
+			n.Lines = append(needs(app.Graph, c), gives(c.Name, exports)...)
 		}
 		g.Nodes = append(g.Nodes, n)
 	}

@@ -182,7 +182,7 @@ func (p *Pane) written() {
 		return
 	}
 	p.needs(c)
-	p.exports(model.EffectiveExports(p.app.Graph, p.path, i, ""))
+	p.exports(model.ResolvedExports(p.app.Graph, p.path, i, "", model.FinderOf(p.app.Instances)))
 }
 
 // needs adds the imports that the component declares.

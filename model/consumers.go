@@ -1,0 +1,68 @@
+package model
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/model/source"
+)
+
+// ForProperty is the property of an instance that names the types that may import from it (MOD-117). It is kept among
+// the overrides, because it sets a variable if the component exports one of that name.
+const ForProperty = "for"
+
+// ForOverride returns the property "for" of an instance; nil if it has none, or if that sets a variable.
+func ForOverride(g *Graph, i *Instance) *Override {
+	for k := len(i.Overrides) - 1; k >= 0; k-- {
+		if o := &i.Overrides[k]; o.Name == ForProperty {
+			if len(Overridden(g.Exports(g.Component(i.Component)), ForProperty).Local) > 0 {
+				return nil
+			}
+			return o
+		}
+	}
+	return nil
+}
+
+// ForTypes returns the names in the value of a property "for", with their spans in that value.
+func ForTypes(value string) (types []Ref) {
+	at := 0
+	for piece := range strings.SplitSeq(value, ",") {
+		if name := strings.TrimSpace(piece); name != "" {
+			start := at + strings.Index(piece, name)
+			types = append(types, Ref{Name: name, Span: source.Span{Start: start, End: start + len(name)}})
+		}
+		at += len(piece) + 1
+	}
+	return types
+}
+
+// Consumers returns the types that may import from an instance, sorted; nil if all may.
+func Consumers(g *Graph, i *Instance) (types []string) {
+	if o := ForOverride(g, i); o != nil {
+		for _, t := range ForTypes(o.Value) {
+			types = append(types, t.Name)
+		}
+	}
+	slices.Sort(types)
+	return slices.Compact(types)
+}
+
+// MayImport reports whether the property "for" of an instance lets the instances of a component import from it. It does
+// not tell whether the component has such an import.
+func MayImport(g *Graph, component string, from *Instance) bool {
+	return g.Admits(Consumers(g, from), component)
+}
+
+// Admits reports whether a component is among some consumers: it is one of them, extends one, or has one as a facet. An
+// empty list admits all.
+func (g *Graph) Admits(consumers []string, component string) bool {
+	if len(consumers) == 0 {
+		return true
+	}
+	c := g.Component(component)
+	return c != nil && slices.ContainsFunc(consumers, func(name string) bool {
+		super, f := g.Component(name), g.Facet(name)
+		return super != nil && g.Extends(c, super) || f != nil && g.HasFacet(c, f)
+	})
+}

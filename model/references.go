@@ -1,0 +1,259 @@
+package model
+
+import (
+	"iter"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/model/source"
+)
+
+// AncestorPrefix begins a reference to a variable of an instance above, as in $(ANCESTOR_Tomcat_port).
+const AncestorPrefix = "ANCESTOR_"
+
+// MaxValueBytes limits a value whose references are replaced, because each level of references can double its length.
+const MaxValueBytes = 64 << 10
+
+// What stands for the address of the machine in a value until WithAddress replaces it.
+const (
+	ownAddress   = "$(ip)"
+	aboveAddress = "$(" + AncestorPrefix + "ip)" // in an instance that exports no address itself
+)
+
+// Finder returns the instance at a path; nil if there is none.
+type Finder func(path string) *Instance
+
+// FinderOf returns the Finder for the instances below roots.
+func FinderOf(roots []*Instance) Finder {
+	return func(path string) *Instance { return Find(roots, path) }
+}
+
+// References returns each ID between "$(" and ")" in a value, with its span there. An ID that names no variable is text.
+func References(value string) iter.Seq[Ref] {
+	return func(yield func(Ref) bool) {
+		for at := 0; ; {
+			open := strings.Index(value[at:], "$(")
+			if open < 0 {
+				return
+			}
+			at += open + len("$(")
+			end := at
+			for end < len(value) && class[value[end]]&idByte != 0 {
+				end++
+			}
+			name := value[at:end]
+			if strings.HasPrefix(value[end:], ")") && IsID(name) && !yield(Ref{name, source.Span{Start: at, End: end}}) {
+				return
+			}
+		}
+	}
+}
+
+// Referred returns the position of the export that a name refers to; -1 for none. If several have that local name, it is
+// the one that recipes get: that of the component, else the first with a prefix (PL-36).
+func Referred(component string, exports []Variable, name string) int {
+	found, best := -1, 0
+	for k := range exports {
+		prefix, local := SplitName(exports[k].Name)
+		rank := 2
+		switch {
+		case prefix != "" && exports[k].Name == name:
+			return k
+		case local != name && !(IsAddress(name) && strings.EqualFold(local, name)):
+			continue
+		case prefix == component:
+			rank = 3
+		case prefix == "":
+			rank = 1
+		}
+		if rank > best {
+			found, best = k, rank
+		}
+	}
+	return found
+}
+
+// ReferredAbove returns the position of the export of a component that a name such as ANCESTOR_Tomcat_port refers to; -1
+// for none. named is the component in the name: c, or one that c extends. As in recipes, "_" can stand for "-" and ".".
+func (g *Graph) ReferredAbove(c *Component, exports []Variable, name string) (at int, named *Component) {
+	rest, is := strings.CutPrefix(name, AncestorPrefix)
+	if !is {
+		return -1, nil
+	}
+	rest = clean(rest)
+	for _, super := range g.Supers(c) {
+		wanted, is := strings.CutPrefix(rest, clean(super.Name)+"_")
+		for k := 0; is && k < len(exports); k++ {
+			local := localName(exports[k].Name)
+			if clean(local) == wanted {
+				return Referred(c.Name, exports, local), super
+			}
+		}
+	}
+	return -1, nil
+}
+
+func localName(full string) string {
+	_, local := SplitName(full)
+	return local
+}
+
+// ResolvedExports is EffectiveExports with the references in the values replaced (MOD-118). find gives the instances
+// above, up to the machine. References to an address or a random port that is not known yet remain.
+func ResolvedExports(g *Graph, path string, i *Instance, address string, find Finder) []Variable {
+	exports := EffectiveExports(g, path, i, address)
+	if slices.ContainsFunc(exports, hasReference) {
+		newResolver(g, path, i, exports, address, find).resolveAll()
+	}
+	return exports
+}
+
+// Unresolved is a variable that keeps its value as it is written.
+type Unresolved struct {
+	Name  string   // full name
+	Cycle []string // the local names of the variables that refer to each other; nil if the value would be too long
+}
+
+// UnresolvedExports returns the variables of an instance that are in a cycle of references, or would be longer than
+// MaxValueBytes. It leaves out those that only refer to such a variable.
+func UnresolvedExports(g *Graph, path string, i *Instance, find Finder) []Unresolved {
+	r := newResolver(g, path, i, EffectiveExports(g, path, i, ""), "", find)
+	r.resolveAll()
+	return r.unresolved
+}
+
+func hasReference(v Variable) bool { return strings.Contains(v.Value.Text, "$(") }
+
+// resolver replaces the references in the exports of one instance.
+type resolver struct {
+	graph      *Graph
+	path       string
+	component  *Component
+	exports    []Variable
+	address    string // or what stands for it
+	find       Finder
+	parent     *resolver // nil until a reference needs it
+	states     []resolution
+	open       []int // the variables that are being resolved, the outermost first
+	unresolved []Unresolved
+}
+
+type resolution uint8
+
+const (
+	notResolved resolution = iota
+	resolving
+	resolved
+	unresolvable
+)
+
+func newResolver(g *Graph, path string, i *Instance, exports []Variable, address string, find Finder) *resolver {
+	if address == "" {
+		if address = aboveAddress; hasAddress(exports) {
+			address = ownAddress
+		}
+	}
+	return &resolver{
+		graph: g, path: path, component: g.Component(i.Component), exports: exports, address: address, find: find,
+		states: make([]resolution, len(exports)),
+	}
+}
+
+func hasAddress(exports []Variable) bool {
+	return slices.ContainsFunc(exports, func(v Variable) bool { return IsAddress(v.Name) })
+}
+
+func (r *resolver) resolveAll() {
+	for k := 0; k < len(r.exports) && r.component != nil; k++ {
+		r.resolve(k)
+	}
+}
+
+// resolve replaces the references in the export at k. It reports whether that is possible.
+func (r *resolver) resolve(k int) bool {
+	switch r.states[k] {
+	case resolving:
+		var cycle []string
+		for _, at := range r.open[slices.Index(r.open, k):] {
+			cycle = append(cycle, localName(r.exports[at].Name))
+		}
+		r.unresolved = append(r.unresolved, Unresolved{r.exports[k].Name, cycle})
+	case notResolved:
+		r.states[k], r.open = resolving, append(r.open, k)
+		text, ok := r.expand(k)
+		r.states[k], r.open = unresolvable, r.open[:len(r.open)-1]
+		if ok {
+			r.states[k], r.exports[k].Value.Text = resolved, text
+		}
+	}
+	return r.states[k] == resolved
+}
+
+// expand returns the value of the export at k with its references replaced.
+func (r *resolver) expand(k int) (text string, ok bool) {
+	text = r.exports[k].Value.Text
+	var b strings.Builder
+	done := 0
+	for ref := range References(text) {
+		owner, at := r.target(ref.Name)
+		value := r.address
+		switch {
+		case at < 0:
+			continue
+		case IsAddress(owner.exports[at].Name):
+		case !owner.exports[at].Value.Set:
+			continue
+		case !owner.resolve(at):
+			return "", false
+		default:
+			value = owner.exports[at].Value.Text
+		}
+		b.WriteString(text[done : ref.Span.Start-len("$(")])
+		b.WriteString(value)
+		if done = ref.Span.End + len(")"); b.Len() > MaxValueBytes {
+			r.unresolved = append(r.unresolved, Unresolved{Name: r.exports[k].Name})
+			return "", false
+		}
+	}
+	return b.String() + text[done:], true
+}
+
+// target returns the instance and the position of the export that a name refers to; -1 for none.
+func (r *resolver) target(name string) (owner *resolver, at int) {
+	at = Referred(r.component.Name, r.exports, name)
+	if at >= 0 || !strings.HasPrefix(name, AncestorPrefix) {
+		return r, at
+	}
+	for owner = r.above(); owner != nil; owner = owner.above() {
+		if at, _ = r.graph.ReferredAbove(owner.component, owner.exports, name); at >= 0 {
+			return owner, at
+		}
+	}
+	return nil, -1
+}
+
+// above returns the resolver of the parent; nil for a machine, because its agent does not know what is outside of it.
+func (r *resolver) above() *resolver {
+	path := Parent(r.path)
+	if r.parent != nil || path == "" || r.graph.IsMachine(r.component) {
+		return r.parent
+	}
+	if i := r.find(path); i != nil && r.graph.Component(i.Component) != nil {
+		r.parent = newResolver(r.graph, path, i, EffectiveExports(r.graph, path, i, ""), r.address, r.find)
+	}
+	return r.parent
+}
+
+// withAddressIn replaces what stands for the address in the resolved values of an instance.
+func withAddressIn(exports []Variable, address string) {
+	if !slices.ContainsFunc(exports, hasReference) {
+		return
+	}
+	pending := aboveAddress
+	if hasAddress(exports) {
+		pending = ownAddress
+	}
+	for k := range exports {
+		exports[k].Value.Text = strings.ReplaceAll(exports[k].Value.Text, pending, address)
+	}
+}
