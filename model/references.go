@@ -257,3 +257,46 @@ func withAddressIn(exports []Variable, address string) {
 		exports[k].Value.Text = strings.ReplaceAll(exports[k].Value.Text, pending, address)
 	}
 }
+
+// Above returns the components that some others may be deployed on, directly or not, up to their machines; the nearest
+// first.
+func (g *Graph) Above(list ...*Component) (above []*Component) {
+	seen := map[*Component]bool{}
+	for todo := slices.Clone(list); len(todo) > 0; todo = todo[1:] {
+		if g.IsMachine(todo[0]) {
+			continue
+		}
+		for _, c := range g.Ancestors(todo[0]) {
+			if !seen[c] {
+				seen[c], above, todo = true, append(above, c), append(todo, c)
+			}
+		}
+	}
+	return above
+}
+
+// Target is a variable that a reference may name.
+type Target struct {
+	Component *Component // of the instance that exports it
+	Local     string
+	Named     *Component // the component in the name of a reference to an instance above; nil for others
+}
+
+// Targets returns the variables that a name may refer to in a value of an instance of c, wherever that is deployed.
+func (g *Graph) Targets(c *Component, name string) (targets []Target) {
+	if c == nil {
+		return nil
+	}
+	if at := Referred(c.Name, g.Exports(c), name); at >= 0 {
+		return []Target{{Component: c, Local: localName(g.Exports(c)[at].Name)}}
+	}
+	if !strings.HasPrefix(name, AncestorPrefix) {
+		return nil
+	}
+	for _, above := range g.Above(c) {
+		if at, named := g.ReferredAbove(above, g.Exports(above), name); at >= 0 {
+			targets = append(targets, Target{above, localName(g.Exports(above)[at].Name), named})
+		}
+	}
+	return targets
+}

@@ -103,21 +103,21 @@ type Link struct {
 }
 
 // Links returns the import links between declared instances, sorted by From, To, Prefix. An instance never imports from
-// itself (MOD-145).
+// itself (MOD-145), nor from one that is for other types (MOD-117).
 func Links(app *model.Application) []Link {
 	places := occurrences(app)
-	publishers := make(map[string][]string)
-	for _, o := range places {
+	publishers := make(map[string][]*occurrence)
+	for k, o := range places {
 		for _, prefix := range o.prefixes {
-			publishers[prefix] = append(publishers[prefix], o.path)
+			publishers[prefix] = append(publishers[prefix], &places[k])
 		}
 	}
 	var out []Link
 	for _, o := range places {
 		for _, need := range o.needs {
 			for _, to := range publishers[need.Prefix] {
-				if to != o.path {
-					out = append(out, Link{From: o.path, To: to, Prefix: need.Prefix, Optional: need.Optional})
+				if to.path != o.path && app.Graph.Admits(to.consumers, o.component) {
+					out = append(out, Link{From: o.path, To: to.path, Prefix: need.Prefix, Optional: need.Optional})
 				}
 			}
 		}
@@ -131,9 +131,11 @@ func Links(app *model.Application) []Link {
 // occurrence is an instance with the prefixes that its component imports and exports.
 type occurrence struct {
 	path, parent string
+	component    string
 	known        bool // its component exists
 	needs        []Need
 	prefixes     []string
+	consumers    []string // see model.Consumers
 }
 
 // occurrences lists the instances of an application, parents first. If two have the same path, the first counts.
@@ -157,7 +159,10 @@ func occurrences(app *model.Application) []occurrence {
 			of[i.Component] = f
 		}
 		parent := path[:len(path)-len(i.Name)-1]
-		out = append(out, occurrence{path: path, parent: parent, known: c != nil, needs: f.needs, prefixes: f.prefixes})
+		out = append(out, occurrence{
+			path: path, parent: parent, component: i.Component, known: c != nil, needs: f.needs, prefixes: f.prefixes,
+			consumers: model.Consumers(app.Graph, i),
+		})
 	}
 	return out
 }

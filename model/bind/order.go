@@ -12,7 +12,7 @@ import (
 // An instance starts after its parent, and after one exporter of each prefix that it must import (MOD-147). External
 // imports count as satisfied, because their exporters are in another application.
 func Order(app *model.Application) (waves [][]string, never []string) {
-	q := newQueue(occurrences(app))
+	q := newQueue(app.Graph, occurrences(app))
 	for len(q.ready) > 0 {
 		waves = append(waves, q.start())
 	}
@@ -27,19 +27,19 @@ func Order(app *model.Application) (waves [][]string, never []string) {
 
 // queue counts the conditions that each instance still waits for.
 type queue struct {
-	all       []occurrence
-	missing   []int            // number of conditions that are not met yet
-	started   []bool           // by position in all
-	ready     []int            // instances whose conditions are met
-	waiting   map[string][]int // by prefix: the instances that import it
-	children  map[string][]int
-	published map[string]bool
+	graph    *model.Graph
+	all      []occurrence
+	missing  []int            // number of conditions that are not met yet
+	started  []bool           // by position in all
+	ready    []int            // instances whose conditions are met
+	waiting  map[string][]int // by prefix: the instances that still wait for it
+	children map[string][]int
 }
 
-func newQueue(all []occurrence) *queue {
+func newQueue(g *model.Graph, all []occurrence) *queue {
 	q := &queue{
-		all: all, missing: make([]int, len(all)), started: make([]bool, len(all)),
-		waiting: make(map[string][]int), children: make(map[string][]int), published: make(map[string]bool),
+		graph: g, all: all, missing: make([]int, len(all)), started: make([]bool, len(all)),
+		waiting: make(map[string][]int), children: make(map[string][]int),
 	}
 	for k, o := range all {
 		if o.parent != "" {
@@ -73,14 +73,25 @@ func (q *queue) start() (wave []string) {
 	for _, k := range now {
 		q.release(q.children[q.all[k].path])
 		for _, prefix := range q.all[k].prefixes {
-			if !q.published[prefix] {
-				q.published[prefix] = true
-				q.release(q.waiting[prefix])
-			}
+			q.publish(prefix, q.all[k].consumers)
 		}
 	}
 	slices.Sort(wave)
 	return wave
+}
+
+// publish releases the instances that wait for a prefix and are among some consumers.
+func (q *queue) publish(prefix string, consumers []string) {
+	var served, left []int
+	for _, k := range q.waiting[prefix] {
+		if q.graph.Admits(consumers, q.all[k].component) {
+			served = append(served, k)
+		} else {
+			left = append(left, k)
+		}
+	}
+	q.waiting[prefix] = left
+	q.release(served)
 }
 
 func (q *queue) release(list []int) {

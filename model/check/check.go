@@ -109,6 +109,7 @@ var modelRules = []question{
 	orphanFacets, unreachableComponents, unreachable, unusedFacets, neverInstantiated,
 	similarSiblings, prefixIsLocal,
 	instanceNames, instanceParents, instanceValues, sharedPorts, unsatisfied, keptData, explosion,
+	unresolvedValues, consumers,
 	commandFiles, ruleParameters, ruleLimits, opposites, closeThresholds, probeComponents, profileNames, deployable,
 }
 

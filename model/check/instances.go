@@ -145,6 +145,8 @@ func (v *valueCheck) overrides() (found []diag.Problem) {
 		m := model.Overridden(v.exports, o.Name)
 		v.matches = append(v.matches, m)
 		switch {
+		case o.Name == model.ForProperty && len(m.Local) == 0: // see consumers
+			continue
 		case m.Full >= 0:
 			found = append(found, v.value(o, m.Full)...)
 			found = append(found, v.partial(o)...)
@@ -166,7 +168,8 @@ func (v *valueCheck) overrides() (found []diag.Problem) {
 		}
 		found = append(found, v.suspiciousOverride(o, m)...)
 		if strings.Contains(o.Value, "$(") {
-			found = append(found, metaVariables(o.Value, v.path(v.at), v.Place(o.ValueSpan))...)
+			see := func() visible { return v.visibleInInstance(v.at) }
+			found = append(found, v.unknownReferences(o.Value, v.path(v.at), v.Place(o.ValueSpan), see)...)
 		}
 	}
 	return found

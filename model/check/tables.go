@@ -14,6 +14,8 @@ type tables struct {
 	texts  map[string]string // of recipe files, by name
 	types  *near.Known
 	family []*model.Component
+	// references are the variables that values refer to; see referred.
+	references map[reference]bool
 	// misspelt are the types that unknown names were probably meant for; see meant.
 	misspelt map[string]bool
 	// unknown are the undeclared names to which the graph refers; see unknown.

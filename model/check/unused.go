@@ -10,7 +10,8 @@ import (
 	"github.com/roboconf/workbench/model/textfile"
 )
 
-// unusedExports reports variables that no component imports, that are not exported externally, and that no recipe uses.
+// unusedExports reports variables that no component imports, that are not exported externally, and that no recipe or
+// value uses.
 // Reusable recipes are not checked, because they export for other applications.
 func unusedExports(s *subject, c *model.Component) (found []diag.Problem) {
 	return s.unusedVariables(c.Name, &c.Origin, c.Exports, nil)
@@ -38,7 +39,7 @@ func (s *subject) unusedVariables(owner string, o *model.Origin, list []model.Va
 				return nil // an orphan facet is reported itself
 			}
 		}
-		if s.importedFrom(family, local) || s.usedByRecipes(family, local) {
+		if s.importedFrom(family, local) || s.usedByRecipes(family, local) || s.referredTo(family, local) {
 			continue
 		}
 		found = append(found, onWord(diag.XUnusedExport, owner, o.Place(v.Span), detail(diag.KindVariable, model.FullName(owner, v.Name))))

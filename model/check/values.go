@@ -7,14 +7,12 @@ import (
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/diag"
-	"github.com/roboconf/workbench/model/load"
-	"github.com/roboconf/workbench/model/near"
 	"github.com/roboconf/workbench/model/source"
 )
 
 // variableRules check each variable that a component or a facet declares (DEV-17).
 var variableRules = []func(s *subject, v *model.Variable, owner string, o *model.Origin) []diag.Problem{
-	randomKind, randomValue, emptyDefault, defaultMetaVariables, suspiciousDefault,
+	randomKind, randomValue, emptyDefault, defaultReferences, suspiciousDefault,
 }
 
 // emptyDefault reports an empty default in quotes, because the historical platform reads it as no value (DEV-14).
@@ -23,55 +21,6 @@ func emptyDefault(_ *subject, v *model.Variable, owner string, o *model.Origin) 
 		return nil
 	}
 	return []diag.Problem{onWord(diag.XEmptyDefault, owner, o.Place(v.Span), detail(diag.KindVariable, v.Name))}
-}
-
-func defaultMetaVariables(_ *subject, v *model.Variable, owner string, o *model.Origin) []diag.Problem {
-	return metaVariables(v.Value.Text, owner, o.Place(v.ValueSpan))
-}
-
-// metaNames are the meta-variables, which are replaced in values (MOD-115).
-var metaNames = []string{
-	"$(ROBOCONF_INSTANCE_NAME)", "$(ROBOCONF_INSTANCE_PATH)", "$(ROBOCONF_COMPONENT_NAME)",
-	"$(ROBOCONF_CLEAN_INSTANCE_PATH)", "$(ROBOCONF_CLEAN_REVERSED_INSTANCE_PATH)",
-}
-
-var knownMeta = near.Among(metaNames, nil)
-
-// metaVariables reports each unknown $(...) in a value, because it is not replaced.
-func metaVariables(value, owner string, at source.Place) (found []diag.Problem) {
-	for from := 0; ; {
-		start := strings.Index(value[from:], "$(")
-		if start < 0 {
-			return found
-		}
-		start += from
-		end := strings.IndexByte(value[start:], ')')
-		if end < 0 {
-			return found
-		}
-		end += start + 1
-		from = end
-		if word := value[start:end]; !isMeta(word) {
-			spot := at
-			if at.Span.Len() == len(value) { // otherwise the span contains ignored characters
-				spot.Span = source.Span{Start: at.Span.Start + start, End: at.Span.Start + end}
-			}
-			p := onWord(diag.XUnknownMetaVariable, owner, spot, detail(diag.KindVariable, word))
-			if !spot.IsZero() {
-				load.Suggest(&p, word, knownMeta, spot)
-			}
-			found = append(found, p)
-		}
-	}
-}
-
-func isMeta(word string) bool {
-	for _, name := range metaNames {
-		if name == word {
-			return true
-		}
-	}
-	return false
 }
 
 // isPortNumber reports whether a value is an integer from 1 to 65535 (MOD-113).

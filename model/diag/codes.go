@@ -258,6 +258,8 @@ const (
 	XEnvironmentName           Code = "X_ENVIRONMENT_NAME"
 	XExtraBracket              Code = "X_EXTRA_BRACKET"
 	XFileInstruction           Code = "X_FILE_INSTRUCTION"
+	XForNotImported            Code = "X_FOR_NOT_IMPORTED"
+	XForUnknownType            Code = "X_FOR_UNKNOWN_TYPE"
 	XGraphPropertyInInstance   Code = "X_GRAPH_PROPERTY_IN_INSTANCE"
 	XHashInQuotes              Code = "X_HASH_IN_QUOTES"
 	XIgnorePattern             Code = "X_IGNORE_PATTERN"
@@ -325,6 +327,7 @@ const (
 	XRecipeFileName            Code = "X_RECIPE_FILE_NAME"
 	XRedundantImport           Code = "X_REDUNDANT_IMPORT"
 	XRedundantReference        Code = "X_REDUNDANT_REFERENCE"
+	XReferenceCycle            Code = "X_REFERENCE_CYCLE"
 	XRemoteImport              Code = "X_REMOTE_IMPORT"
 	XRolloutLine               Code = "X_ROLLOUT_LINE"
 	XRuleDuplicateName         Code = "X_RULE_DUPLICATE_NAME"
@@ -380,4 +383,5 @@ const (
 	XUnusedResourceDirectory   Code = "X_UNUSED_RESOURCE_DIRECTORY"
 	XUselessOverride           Code = "X_USELESS_OVERRIDE"
 	XValuelessExport           Code = "X_VALUELESS_EXPORT"
+	XValueTooLong              Code = "X_VALUE_TOO_LONG"
 )

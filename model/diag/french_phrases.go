@@ -290,6 +290,7 @@ var frenchPhrases = map[string]string{
 	"already has it":                                                       "l'a déjà",
 	"here":                                                                 "ici",
 	"already imported":                                                     "déjà importé",
+	"%s is only for %s":                                                    "%s est réservée à %s",
 	"imported here":                                                        "importé ici",
 	"already imported here":                                                "déjà importé ici",
 	"also imported here":                                                   "importé ici aussi",

@@ -326,6 +326,7 @@ func (in *instance) walk(c *jsoncodec.Coder, kinds []*kind) {
 		jsoncodec.Int(c, "Gen", &add.Gen, omitempty)
 		c.Count("Seq", &add.Seq, omitempty)
 		c.Flag("External", &p.external, omitempty)
+		c.Texts("For", &add.For, omitempty)
 	})
 	jsoncodec.List(c, "Ears", &in.requestBindings, omitempty, func(to *message.Target) { walkTarget(c, to) })
 	if c.Reading || in.former != nil {

@@ -64,6 +64,7 @@ func (s *step) walk(c *jsoncodec.Coder) {
 			n := jsoncodec.New(c, &s.news)
 			walkImport(c, &n.prefix, &n.app, &n.path, &n.vars)
 			c.Flag("Lost", &n.lost, omitempty)
+			c.Texts("For", &n.consumers, omitempty)
 		})
 	}
 }

@@ -13,8 +13,9 @@ import (
 // news describes an import that appears, changes or disappears. It is immutable.
 type news struct {
 	source
-	lost bool
-	vars []model.Variable
+	lost      bool
+	vars      []model.Variable
+	consumers []string // see message.ImportAdd.For
 }
 
 // tombstoneTTL is how long a withdrawal is remembered (MS-60).
@@ -37,7 +38,7 @@ func (a *Agent) importAdded(m *message.ImportAdd) {
 		a.heard = map[source]heard{}
 	}
 	a.heard[from] = heard{gen: m.Gen, seq: m.Seq, at: a.now, vars: m.Vars}
-	a.applyImport(&news{source: from, vars: m.Vars})
+	a.applyImport(&news{source: from, vars: m.Vars, consumers: m.For})
 }
 
 // importRemoved handles a withdrawal and keeps a tombstone for it (MS-60).
@@ -107,7 +108,8 @@ func (a *Agent) updateImporters(n *news, pos int32) {
 	list := a.byPref[n.prefix]
 	for k := int(pos); k < len(list); k++ {
 		i := list[k]
-		change, why, did := a.record(i, n)
+		own := a.newsFor(i, n)
+		change, why, did := a.record(i, own)
 		if !did {
 			continue
 		}
@@ -116,9 +118,17 @@ func (a *Agent) updateImporters(n *news, pos int32) {
 			continue
 		}
 		a.push(step{what: stepImport, news: n, pos: int32(k) + 1})
-		a.react(i, n, change, why)
+		a.react(i, own, change, why)
 		return
 	}
+}
+
+// newsFor returns what news means for instance i: a loss if the exporter is only for other types (MOD-117).
+func (a *Agent) newsFor(i int32, n *news) *news {
+	if a.model.Graph.Admits(n.consumers, a.insts[i].decl.Component) {
+		return n
+	}
+	return &news{source: n.source, lost: true}
 }
 
 // reacts reports whether instance i must act on a changed import (LC-58).

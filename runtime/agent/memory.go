@@ -118,9 +118,10 @@ type publication struct {
 
 // group holds the variables published under one prefix.
 type group struct {
-	prefix   string
-	external bool
-	vars     []model.Variable
+	prefix    string
+	external  bool
+	vars      []model.Variable
+	consumers []string // see message.ImportAdd.For
 }
 
 // flat returns the imports as one list, sorted by prefix, then in order of arrival.

@@ -19,14 +19,16 @@ func (a *Agent) computeExports(i int32) {
 	}
 	in.known = true
 	in.vars = bare(model.ResolvedExports(a.model.Graph, in.path, in.decl, a.address(), a.find))
-	in.groups = a.groupsOf(in.vars)
+	in.groups = a.groupsOf(in, in.vars)
 	if in.former != nil {
 		a.useFormerValues(in)
 	}
 }
 
-// groupsOf returns the publications of sorted variables: one for each prefix, and one for other applications.
-func (a *Agent) groupsOf(vars []model.Variable) (groups []group) {
+// groupsOf returns the publications of sorted variables: one for each prefix, and one for other applications
+// unless the instance is only for some types of this one (MOD-117).
+func (a *Agent) groupsOf(in *instance, vars []model.Variable) (groups []group) {
+	consumers := model.Consumers(a.model.Graph, in.decl)
 	for from := 0; from < len(vars); {
 		p := prefixOf(vars[from].Name)
 		to := from + 1
@@ -34,11 +36,11 @@ func (a *Agent) groupsOf(vars []model.Variable) (groups []group) {
 			to++
 		}
 		if p != "" {
-			groups = append(groups, group{prefix: p, vars: vars[from:to:to]})
+			groups = append(groups, group{prefix: p, vars: vars[from:to:to], consumers: consumers})
 		}
 		from = to
 	}
-	if outside := a.outside(vars); outside != nil {
+	if outside := a.outside(vars); outside != nil && consumers == nil {
 		groups = append(groups, group{prefix: a.model.ExternalPrefix, external: true, vars: outside})
 	}
 	return groups
@@ -106,14 +108,15 @@ func (a *Agent) renew(in *instance) {
 	in.sent = make([]publication, len(in.groups))
 	for k, g := range in.groups {
 		in.sent[k] = publication{external: g.external, add: &message.ImportAdd{
-			App: a.cfg.App, Prefix: g.prefix, Path: in.path, Vars: g.vars, Gen: a.gen, Seq: in.pubSeq,
+			App: a.cfg.App, Prefix: g.prefix, Path: in.path, Vars: g.vars, Gen: a.gen, Seq: in.pubSeq, For: g.consumers,
 		}}
 	}
 }
 
 func sameGroups(sent []publication, groups []group) bool {
 	return slices.EqualFunc(sent, groups, func(p publication, g group) bool {
-		return p.add.Prefix == g.prefix && p.external == g.external && slices.EqualFunc(p.add.Vars, g.vars, sameVariable)
+		return p.add.Prefix == g.prefix && p.external == g.external && slices.Equal(p.add.For, g.consumers) &&
+			slices.EqualFunc(p.add.Vars, g.vars, sameVariable)
 	})
 }
 

@@ -47,8 +47,14 @@ func (a *Agent) runsOut(in *instance, k int) bool {
 		case *message.ImportAdd:
 			from := source{m.App, m.Prefix, m.Path}
 			if m.Prefix == p.name && a.concerns(in, p, &news{source: from}) {
-				holds[from] = true
-				if last := known(from); compareVersions(m.Gen, m.Seq, last.gen, last.seq) > 0 {
+				last := known(from)
+				fresh := compareVersions(m.Gen, m.Seq, last.gen, last.seq) > 0
+				if a.model.Graph.Admits(m.For, in.decl.Component) {
+					holds[from] = true
+				} else if fresh && !last.final && !a.outdated(from, m.Gen, m.Seq) {
+					delete(holds, from)
+				}
+				if fresh {
 					later[from] = heard{gen: m.Gen, seq: m.Seq}
 				}
 			}

@@ -143,7 +143,7 @@ func (a *Agent) dropValues(i int32) {
 func (a *Agent) useFormerValues(in *instance) {
 	current := in.groups
 	in.vars = model.WithAddress(in.former.Own, a.address())
-	in.groups = slices.DeleteFunc(a.groupsOf(in.vars), func(g group) bool {
+	in.groups = slices.DeleteFunc(a.groupsOf(in, in.vars), func(g group) bool {
 		return !slices.ContainsFunc(current, func(c group) bool { return c.prefix == g.prefix && c.external == g.external })
 	})
 }

@@ -2,6 +2,7 @@ package deployment
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/bind"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -46,6 +48,7 @@ func checkAgents(c *Plan, app api.App, canUpgrade bool) {
 		protocol  int
 	}
 	needs := map[key]string{}
+	language := newLanguage(c.from.App)
 	var undrained []string
 	for path, i := range model.Walk(c.from.App.Instances) {
 		if g.IsMachine(g.Component(i.Component)) {
@@ -63,6 +66,7 @@ func checkAgents(c *Plan, app api.App, canUpgrade bool) {
 			need = newFeature(c.from, i.Component, machine.Protocol)
 			needs[key{i.Component, machine.Protocol}] = need
 		}
+		need = cmp.Or(need, language[path])
 		skipsDrain := restarted[path] && machine.Protocol == 0
 		if need == "" && skipsDrain && canUpgrade && machine.State == lifecycle.DeployedStarted {
 			need = "draining"
@@ -82,6 +86,31 @@ func checkAgents(c *Plan, app api.App, canUpgrade bool) {
 		c.Notes = append(c.Notes, "! agents of an earlier release only stop and start, "+
 			"without draining or deploying again: "+strings.Join(undrained, ", "))
 	}
+}
+
+// newLanguage returns, by path, what instances use of the language that agents of an earlier release lack.
+func newLanguage(app *model.Application) map[string]string {
+	g, needs, restricted := app.Graph, map[string]string{}, map[string]bool{}
+	sameValue := func(x, y model.Variable) bool { return x.Value == y.Value }
+	for path, i := range model.Walk(app.Instances) {
+		const address = "-"
+		resolved := model.ResolvedExports(g, path, i, address, model.FinderOf(app.Instances))
+		if !slices.EqualFunc(resolved, model.EffectiveExports(g, path, i, address), sameValue) {
+			needs[path] = "references in values"
+		}
+		if model.Consumers(g, i) != nil {
+			needs[path], restricted[path] = "the property for", true
+		}
+	}
+	if len(restricted) == 0 {
+		return needs
+	}
+	for _, l := range bind.Links(app) {
+		if restricted[l.To] && needs[l.From] == "" {
+			needs[l.From] = "the property for of " + l.To
+		}
+	}
+	return needs
 }
 
 // newFeature returns what the recipe of a component uses that agents with an earlier protocol lack; "" for nothing.

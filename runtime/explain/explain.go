@@ -30,6 +30,7 @@ const (
 	Gives           Code = "gives"            // Path can export Prefix once it is started
 	OnItsWay        Code = "on-its-way"       // Path exports Prefix already, but the importer has not received it yet
 	NobodyGives     Code = "nobody-gives"     // no instance can export Prefix
+	ForOthers       Code = "for-others"       // Path exports Prefix, but only for Types
 	External        Code = "external"         // Prefix belongs to another application
 	Deadlock        Code = "deadlock"         // Cycle: each instance waits for the next
 	Failed          Code = "failed"           // the last try failed
@@ -57,7 +58,7 @@ type Reason struct {
 	State  lifecycle.State
 	Other  string   // the parent or the machine
 	Prefix string   // the prefix of the import
-	Types  []string // components that export Prefix
+	Types  []string // components that export Prefix; see also ForOthers
 	Cycle  []string // paths; the first one is repeated at the end
 	Count  int
 	Fail   *lifecycle.Failure
@@ -79,6 +80,7 @@ const (
 	Deploy   Verb = "deploy"    // request DEPLOYED_STARTED of the machine at Path
 	Add      Verb = "add"       // add an instance of Component
 	Declare  Verb = "declare"   // declare an export of Prefix in a component
+	Admit    Verb = "admit"     // name Component in the property "for" of an instance like Path
 	Bind     Verb = "bind"      // bind Prefix to an application that exports it
 	Loosen   Verb = "loosen"    // make an import of Prefix by Component optional
 	LookInto Verb = "look-into" // find out what failed at Path

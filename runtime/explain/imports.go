@@ -67,11 +67,18 @@ func (w *why) exporters(prefix string) []string {
 // exporting explains the instances that could export a prefix. Only the first few are listed, those nearest to being
 // started first.
 func (w *why) exporting(s *manager.Status, types []string, prefix string) []Reason {
-	var found []*manager.Status
+	var found, others []*manager.Status
 	for i := range w.statuses {
-		if o := &w.statuses[i]; o.Path != s.Path && slices.Contains(types, o.Component) {
+		switch o := &w.statuses[i]; {
+		case o.Path == s.Path || !slices.Contains(types, o.Component):
+		case w.graph.Admits(o.For, s.Component):
 			found = append(found, o)
+		default:
+			others = append(others, o)
 		}
+	}
+	if len(found) == 0 && len(others) > 0 {
+		return w.forOthers(s, others, prefix)
 	}
 	if len(found) == 0 {
 		w.adviseExporter(types, prefix)
@@ -100,6 +107,18 @@ func (w *why) exporting(s *manager.Status, types []string, prefix string) []Reas
 	if more := len(found) - shown; more > 0 {
 		list = append(list, Reason{Code: More, Path: s.Path, Prefix: prefix, Count: more})
 	}
+	return list
+}
+
+// forOthers explains that the instances that export a prefix are only for other types (MOD-117).
+func (w *why) forOthers(s *manager.Status, others []*manager.Status, prefix string) (list []Reason) {
+	for _, o := range others[:min(len(others), shown)] {
+		list = append(list, Reason{Code: ForOthers, Path: o.Path, State: o.State, Prefix: prefix, Types: o.For})
+	}
+	if more := len(others) - shown; more > 0 {
+		list = append(list, Reason{Code: More, Path: s.Path, Prefix: prefix, Count: more})
+	}
+	w.advise(Advice{Verb: Admit, Path: others[0].Path, Component: s.Component, Prefix: prefix})
 	return list
 }
 

@@ -25,6 +25,7 @@ func sentences() map[Code]string {
 		Gives:           "{path} could give {prefix}, but it is {state}",
 		OnItsWay:        "{path} is started: {prefix} is on its way",
 		NobodyGives:     "no instance can give {prefix}",
+		ForOthers:       "{path} gives {prefix} only to {types}",
 		External:        "{prefix} comes from another application, but no bound application exports it",
 		Deadlock:        "each of these instances waits for the next one: {cycle}",
 		Failed:          "the last try failed: {failure}",
@@ -55,6 +56,7 @@ func advices() map[Verb]string {
 		Deploy:   "deploy {path}",
 		Add:      "add an instance of {component}",
 		Declare:  "let a component export {prefix}",
+		Admit:    "add an instance like {path} with for: {component}",
 		Bind:     "bind {prefix} to an application that exports it",
 		Loosen:   "make the import of {prefix} by {component} optional",
 		LookInto: "look into what failed at {path}",
@@ -75,6 +77,7 @@ func (r Reason) String() string {
 	s := strings.NewReplacer(
 		"{path}", r.Path, "{state}", cmp.Or(r.Word, r.State.Word()), "{other}", r.Other, "{prefix}", r.Prefix,
 		"{cycle}", strings.Join(r.Cycle, " → "), "{count}", fmt.Sprint(r.Count), "{failure}", failure,
+		"{types}", strings.Join(r.Types, ", "),
 		"{output}", output, "{recipe}", r.Recipe, "{request}", requestWords(r.Wanted), "{upgrade}", upgradeWords(r.Upgrade),
 	).Replace(sentences()[r.Code])
 	if lasted := durationWords(r.Lasted); lasted != "" {

@@ -61,13 +61,18 @@ func Graph(texts ...string) *model.Graph {
 	return model.NewGraph(components, nil)
 }
 
-// Tree parses instances from lines "/path Component", parents before children.
+// Tree parses instances from lines "/path Component name=value", parents before children.
 func Tree(lines ...string) []*model.Instance {
 	var roots []*model.Instance
 	for _, line := range lines {
-		path, component, _ := strings.Cut(line, " ")
+		words := strings.Fields(line)
+		path := words[0]
 		at := strings.LastIndex(path, "/")
-		i := &model.Instance{Name: path[at+1:], Component: component}
+		i := &model.Instance{Name: path[at+1:], Component: words[1]}
+		for _, w := range words[2:] {
+			name, value, _ := strings.Cut(w, "=")
+			i.Overrides = append(i.Overrides, model.Override{Name: name, Value: value})
+		}
 		if at == 0 {
 			roots = append(roots, i)
 			continue

@@ -62,28 +62,45 @@ type importer struct {
 // it export. It does not use the actual imports, because the journal does not contain them. Instances on unreachable
 // machines are left out.
 func (m *Manager) importers(a *app, top int32) (list []importer) {
-	var exported []string
+	var offers []offer
 	outside := false
 	for _, i := range a.below(top) {
 		n := &a.nodes[i]
 		if a.mayExport(i) && a.graph.Policy(n.decl.Component).Drain != model.NoDrain || i == top && n.machine {
-			prefixes, external := a.prefixes(i)
-			exported, outside = append(exported, prefixes...), outside || external
+			o, external := a.offerOf(i)
+			offers, outside = append(offers, o), outside || external
 		}
 	}
-	own := func(imp model.Import) bool { return !imp.External && slices.Contains(exported, imp.Prefix) }
+	own := func(component string, imp model.Import) bool { return a.offered(offers, component, imp) }
 	list = a.appendImporters(list, own, a.nodes[top].path)
 	if !outside {
 		return list
 	}
 	prefix := a.descriptor.ExportsPrefix
-	external := func(imp model.Import) bool { return imp.External && imp.Prefix == prefix }
+	external := func(_ string, imp model.Import) bool { return imp.External && imp.Prefix == prefix }
 	for _, name := range m.names() {
 		if other := m.apps[name]; other != a && slices.Contains(other.bindings[prefix], a.name) {
 			list = other.appendImporters(list, external, "")
 		}
 	}
 	return list
+}
+
+// offer is what an instance exports to its own application, and for which types (MOD-117).
+type offer struct{ prefixes, consumers []string }
+
+// offerOf returns the offer of an instance, and whether it exports to other applications too.
+func (a *app) offerOf(i int32) (o offer, outside bool) {
+	o.prefixes, outside = a.prefixes(i)
+	o.consumers = model.Consumers(a.graph, a.nodes[i].decl)
+	return o, outside && o.consumers == nil
+}
+
+// offered reports whether one of some offers satisfies an import of a component.
+func (a *app) offered(offers []offer, component string, imp model.Import) bool {
+	return !imp.External && slices.ContainsFunc(offers, func(o offer) bool {
+		return slices.Contains(o.prefixes, imp.Prefix) && a.graph.Admits(o.consumers, component)
+	})
 }
 
 // mayExport reports whether an instance has published its exports, or may have before its agent gets the next message.
@@ -96,10 +113,11 @@ func (a *app) mayExport(i int32) bool {
 }
 
 // appendImporters appends the started instances with a matching import, except those at a path or below it.
-func (a *app) appendImporters(list []importer, matches func(model.Import) bool, except string) []importer {
+func (a *app) appendImporters(list []importer, matches func(string, model.Import) bool, except string) []importer {
 	var components []string
 	for _, c := range a.graph.Components() {
-		if !a.graph.IsMachine(c) && !a.graph.Policy(c.Name).Job && slices.ContainsFunc(a.graph.Imports(c), matches) {
+		imports := func(imp model.Import) bool { return matches(c.Name, imp) }
+		if !a.graph.IsMachine(c) && !a.graph.Policy(c.Name).Job && slices.ContainsFunc(a.graph.Imports(c), imports) {
 			components = append(components, c.Name)
 		}
 	}

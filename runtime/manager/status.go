@@ -39,6 +39,8 @@ type Status struct {
 	Draining []string `json:"draining,omitempty"`
 	// CopyOf is the root instance that this one is a copy of.
 	CopyOf string `json:"copyOf,omitempty"`
+	// For lists the types that may import from it; nil for all.
+	For []string `json:"for,omitempty"`
 	// Protocol is message.Protocol of the agent of a machine.
 	Protocol int `json:"protocol,omitempty"`
 	// Unknown is set until this process has heard the agent of its machine. State is then the stored one.
@@ -99,6 +101,7 @@ func (m *Manager) status(a *app, i int32, troubled bool) Status {
 		Unknown: a.unheard(n.host), Crashes: int(n.crashes), CopyOf: n.copyOf, Draining: m.draining(a, i),
 	}
 	s.Version, s.Upgrade = a.upgradeOf(i)
+	s.For = model.Consumers(a.graph, n.decl)
 	s.Service = s.Version.Run != 0 || s.Version.IsZero() && a.graph.Policy(n.decl.Component).Service()
 	if troubled {
 		s.Unreachable, s.UsesUnreachable = a.unreachable(i), m.usesUnreachable(a, i)

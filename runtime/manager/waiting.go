@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
@@ -147,6 +148,11 @@ func (m *Manager) flush(a *app, k int32) {
 func (m *Manager) hand(a *app, k int32, w waiting) {
 	switch b := w.body.(type) {
 	case *message.InstanceRequest:
+		if reason := a.tooNewFor(k, b); reason != "" {
+			m.tellFinished(w.corr, a, b.Path, message.Rejected, reason)
+			m.endRestart(a, b.Path)
+			return
+		}
 	case *message.InstanceRemove:
 		if i, ok := a.paths[b.Path]; ok {
 			a.nodes[i].removal = m.ask(a, k, w)
@@ -157,6 +163,18 @@ func (m *Manager) hand(a *app, k int32, w waiting) {
 		return
 	}
 	m.ask(a, k, w)
+}
+
+// tooNewFor returns why the agent of a machine must not get a request; "" if it may. An agent of an earlier release would
+// publish the exports of an instance with the property "for" to all importers.
+func (a *app) tooNewFor(k int32, r *message.InstanceRequest) string {
+	i, ok := a.paths[r.Path]
+	if !ok || a.hosts[k].protocol > 1 || r.Status != lifecycle.DeployedStarted || r.DryRun ||
+		model.Consumers(a.graph, a.nodes[i].decl) == nil {
+		return ""
+	}
+	return fmt.Sprintf("%s has the property for, which the agent of %s does not know, because it is of an earlier release; "+
+		"give that machine a newer agent", r.Path, a.nodes[a.hosts[k].node].path)
 }
 
 // ask publishes a message that needs an answer, and returns its id.

@@ -176,6 +176,7 @@ type (
 		Vars              []model.Variable // sorted by full name; Name and Value only
 		Gen               int
 		Seq               uint64
+		For               []string // the types that may import it, sorted; nil for all (MOD-117)
 	}
 	// ImportRemove withdraws them. Final ends the whole generation: later messages of it are ignored.
 	ImportRemove struct {
@@ -225,6 +226,17 @@ func (*InstanceRemoved) Type() string { return "instance.removed" }
 func (*RequestResult) Type() string   { return "request.result" }
 func (*RecipeOutput) Type() string    { return "recipe.output" }
 func (*Pong) Type() string            { return "pong" }
-func (*ImportAdd) Type() string       { return "import.add" }
 func (*ImportRemove) Type() string    { return "import.remove" }
 func (*ImportRequest) Type() string   { return "import.request" }
+
+// importAddFor is the type of an ImportAdd with For. Agents that do not know that field ignore the whole message, so they
+// never import what is meant for others.
+const importAddFor = "import.add-for"
+
+// Type returns "import.add", or "import.add-for" if only some types may import the variables.
+func (b *ImportAdd) Type() string {
+	if b != nil && len(b.For) > 0 {
+		return importAddFor
+	}
+	return "import.add"
+}

@@ -65,6 +65,7 @@ func byType(list ...func() body) map[string]func() body {
 	for _, f := range list {
 		m[f().Type()] = f
 	}
+	m[importAddFor] = empty[ImportAdd]
 	return m
 }
 
@@ -131,7 +132,9 @@ func (c Codec) Decode(data []byte) (*Envelope, error) {
 		}
 		b := create()
 		r.Object("body", required, func() { b.walk(r) })
-		e.Body = b
+		if e.Body = b; r.Err() == nil && b.Type() != e.Type {
+			r.Fail("type", "the body is one of %s", b.Type())
+		}
 	}
 	if err := r.Err(); err != nil {
 		return nil, &Error{Reason: ErrSchema, Type: e.Type, Detail: err.Error()}

@@ -166,6 +166,7 @@ func (b *ImportAdd) walk(c *coder) {
 	c.vars("vars", &b.Vars)
 	number(c, "gen", &b.Gen, required)
 	c.Count("seq", &b.Seq, required)
+	c.Texts("for", &b.For, omitempty)
 }
 
 func (b *ImportRemove) walk(c *coder) {

@@ -89,7 +89,7 @@ func (s *System) exchanged(i *Instance, published exports) []Broken {
 	}
 	slices.Sort(prefixes)
 	for _, p := range prefixes {
-		want := texts(i.Path, published[p], wanted[p])
+		want := texts(published[p], wanted[p], func(path string) bool { return s.mayImport(i, s.find(path)) })
 		got := s.held(i, p)
 		if !slices.Equal(want, got) {
 			all = append(all, Broken{"LC-56", i.Path, fmt.Sprintf("holds %s of %s, published are %s", list(got), p, list(want))})
@@ -116,11 +116,16 @@ func (s *System) wanted(i *Instance) map[string][]string {
 	return names
 }
 
-// texts returns the imports with one prefix that an instance should have, as sorted texts.
-func texts(self string, from map[string][]model.Variable, names []string) []string {
+// mayImport reports whether an instance may import from another one (LC-53, MOD-117). Both are declared.
+func (s *System) mayImport(i, from *Instance) bool {
+	return i != from && model.MayImport(s.Graph, i.Declared.Component, from.Declared)
+}
+
+// texts returns the imports with one prefix that an instance should have from the allowed paths, as sorted texts.
+func texts(from map[string][]model.Variable, names []string, allowed func(path string) bool) []string {
 	var all []string
 	for path, vars := range from {
-		if path == self {
+		if !allowed(path) {
 			continue
 		}
 		var kept []model.Variable
@@ -244,7 +249,7 @@ func (s *System) canNow(i *Instance, can map[*Instance]bool, givers map[string][
 		return true
 	}
 	given := func(prefix string) bool {
-		return slices.ContainsFunc(givers[prefix], func(g *Instance) bool { return g != i && can[g] })
+		return slices.ContainsFunc(givers[prefix], func(g *Instance) bool { return can[g] && s.mayImport(i, g) })
 	}
 	return i.Declared != nil && len(Missing(s.Graph, i.Declared.Component, given)) == 0
 }

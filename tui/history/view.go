@@ -134,7 +134,14 @@ type published map[string][]manager.Import
 
 // hold sets the imports of each deployed instance from the exports of started instances.
 func hold(g *given, statuses []manager.Status) {
-	all := publish(g, statuses)
+	all, consumers := publish(g, statuses), map[string][]string{}
+	for i := range statuses {
+		if declared := g.instance(statuses[i].Path); declared != nil {
+			if statuses[i].For = model.Consumers(g.app.Graph, declared); statuses[i].For != nil {
+				consumers[statuses[i].Path] = statuses[i].For
+			}
+		}
+	}
 	for prefix := range all { // each list is sorted alone, so the order of the map does not matter
 		slices.SortFunc(all[prefix], func(a, b manager.Import) int { return strings.Compare(a.Path, b.Path) })
 	}
@@ -146,7 +153,8 @@ func hold(g *given, statuses []manager.Status) {
 		}
 		held, known := needs[s.Component]
 		if !known {
-			held = wanted(g.app.Graph, s.Component, all)
+			forOthers := func(i manager.Import) bool { return !g.app.Graph.Admits(consumers[i.Path], s.Component) }
+			held = slices.DeleteFunc(wanted(g.app.Graph, s.Component, all), forOthers)
 			needs[s.Component] = held
 		}
 		// an instance does not import from itself

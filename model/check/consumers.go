@@ -1,0 +1,109 @@
+package check
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/bind"
+	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/model/source"
+)
+
+// consumers checks the property "for" of instances, and what it leaves to importers (MOD-117).
+func consumers(s *subject) (found []diag.Problem) {
+	if s.result.Holes || s.result.Unsettled {
+		return nil
+	}
+	var guesses load.Guesses
+	seen := map[source.Place]bool{} // copies share their text
+	for k := range s.instances {
+		l := &s.instances[k]
+		if o := model.ForOverride(s.graph, l.Instance); o != nil && l.component != nil {
+			if at := l.Place(o.Span); at.IsZero() || !seen[at] {
+				seen[at] = true
+				found = append(found, s.forTypes(k, o, &guesses)...)
+			}
+		}
+	}
+	wrongType := slices.ContainsFunc(found, func(p diag.Problem) bool { return p.Code == diag.XForUnknownType })
+	if len(seen) == 0 || wrongType || s.result.Loose || s.strangers() {
+		return found
+	}
+	return append(found, s.unserved()...)
+}
+
+// forTypes checks that each type in the property "for" of an instance exists, and imports something of it.
+func (s *subject) forTypes(k int, o *model.Override, guesses *load.Guesses) (found []diag.Problem) {
+	l, types := &s.instances[k], model.ForTypes(o.Value)
+	if len(types) == 0 {
+		return []diag.Problem{onWord(diag.XForUnknownType, s.path(k), l.Place(o.Span), detail(diag.KindName, ""))}
+	}
+	for _, t := range types {
+		at := within(l.Place(o.ValueSpan), o.Value, t.Span)
+		switch {
+		case s.graph.Component(t.Name) == nil && s.graph.Facet(t.Name) == nil:
+			p := onWord(diag.XForUnknownType, s.path(k), at, detail(diag.KindName, t.Name))
+			load.Suggest(&p, t.Name, guesses.Among(s.typeNames()), at)
+			found = append(found, p)
+		case !s.unsure(l.component) && !s.importsFrom(t.Name, l.component):
+			found = append(found, onWord(diag.XForNotImported, s.path(k), at, detail(diag.KindName, t.Name)))
+		}
+	}
+	return found
+}
+
+// importsFrom reports whether a component of a type imports, or may import, what another component exports.
+func (s *subject) importsFrom(name string, exporter *model.Component) bool {
+	f := s.graph.Facet(name)
+	if s.graph.Component(name) != nil {
+		f = nil
+	}
+	given := func(n bind.Need) bool { return bind.Publishes(s.graph, exporter, n.Prefix) }
+	return slices.ContainsFunc(s.family(name, f), func(c *model.Component) bool {
+		return s.unsure(c) || slices.ContainsFunc(bind.Needs(s.graph, c), given)
+	})
+}
+
+// unserved reports instances that would wait forever, because all exporters of a mandatory import are for other types.
+func (s *subject) unserved() (found []diag.Problem) {
+	exporters := map[string][]int{} // by prefix
+	for k := range s.instances {
+		for _, prefix := range bind.Prefixes(s.graph, s.instances[k].component) {
+			exporters[prefix] = append(exporters[prefix], k)
+		}
+	}
+	for k := range s.instances {
+		l := &s.instances[k]
+		var seen []string
+		for _, i := range s.graph.Imports(l.component) {
+			if i.Optional || i.External || slices.Contains(seen, i.Prefix) {
+				continue
+			}
+			seen = append(seen, i.Prefix)
+			others := exporters[i.Prefix]
+			serves := func(e int) bool { return e != k && model.MayImport(s.graph, l.Component, s.instances[e].Instance) }
+			if len(others) > 0 && !slices.Equal(others, []int{k}) && !slices.ContainsFunc(others, serves) {
+				found = append(found, s.unservedImport(k, i, others))
+			}
+		}
+	}
+	return found
+}
+
+// mostExporters is the number of exporters that a finding points to.
+const mostExporters = 3
+
+func (s *subject) unservedImport(k int, i model.Import, exporters []int) diag.Problem {
+	l := &s.instances[k]
+	p := onInstance(diag.XUnsatisfiedImport, s.path(k), l.Instance, detail(diag.KindVariable, i.Full()))
+	for _, e := range exporters[:min(len(exporters), mostExporters)] {
+		if other := s.instances[e].Instance; e != k {
+			words := diag.Say("%s is only for %s", s.path(e), strings.Join(model.Consumers(s.graph, other), ", "))
+			p.Related = append(p.Related, related(other.Place(model.ForOverride(s.graph, other).Span), words)...)
+		}
+	}
+	p.Related = append(p.Related, related(s.declaration(l.component, i), diag.Say("imported here"))...)
+	return p
+}

@@ -1,0 +1,238 @@
+package check
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/model/near"
+	"github.com/roboconf/workbench/model/source"
+)
+
+// metaNames are the meta-variables, which are replaced in values (MOD-115).
+var metaNames = []string{
+	"$(ROBOCONF_INSTANCE_NAME)", "$(ROBOCONF_INSTANCE_PATH)", "$(ROBOCONF_COMPONENT_NAME)",
+	"$(ROBOCONF_CLEAN_INSTANCE_PATH)", "$(ROBOCONF_CLEAN_REVERSED_INSTANCE_PATH)",
+}
+
+// holder is a component, or an instance of it, with the variables that a reference can name.
+type holder struct {
+	component *model.Component
+	exports   []model.Variable
+}
+
+// visible is what a value can refer to (MOD-118).
+type visible struct{ own, above []holder }
+
+// has reports whether a name refers to a variable.
+func (v visible) has(g *model.Graph, name string) bool {
+	own := func(h holder) bool { return model.Referred(h.component.Name, h.exports, name) >= 0 }
+	above := func(h holder) bool {
+		at, _ := g.ReferredAbove(h.component, h.exports, name)
+		return at >= 0
+	}
+	return slices.ContainsFunc(v.own, own) || slices.ContainsFunc(v.above, above)
+}
+
+// words returns the meta-variables and the references that exist.
+func (v visible) words() []string {
+	var words []string
+	for k, h := range slices.Concat(v.own, v.above) {
+		for _, export := range h.exports {
+			_, name := model.SplitName(export.Name)
+			if k >= len(v.own) {
+				name = model.AncestorPrefix + h.component.Name + "_" + name
+			}
+			words = append(words, "$("+name+")")
+		}
+	}
+	slices.Sort(words)
+	return slices.Concat(metaNames, slices.Compact(words))
+}
+
+// visibleInType returns what a default of a type can refer to in some instance.
+func (s *subject) visibleInType(owner string) (v visible) {
+	g := s.graph
+	f := g.Facet(owner)
+	if g.Component(owner) != nil {
+		f = nil
+	} else if f != nil {
+		v.own = append(v.own, holder{&model.Component{Name: owner}, g.FacetExports(f)})
+	}
+	family := s.family(owner, f)
+	for _, c := range family {
+		v.own = append(v.own, holder{c, g.Exports(c)})
+	}
+	for _, c := range g.Above(family...) {
+		v.above = append(v.above, holder{c, g.Exports(c)})
+	}
+	return v
+}
+
+// visibleInInstance returns what a value of the instance at a position of the list can refer to.
+func (s *subject) visibleInInstance(k int) (v visible) {
+	for at := k; at >= 0 && s.instances[at].component != nil; at = s.instances[at].parent {
+		l := &s.instances[at]
+		h := holder{l.component, model.EffectiveExports(s.graph, s.path(at), l.Instance, "")}
+		if at == k {
+			v.own = append(v.own, h)
+		} else {
+			v.above = append(v.above, h)
+		}
+		if s.graph.IsMachine(l.component) {
+			break
+		}
+	}
+	return v
+}
+
+func defaultReferences(s *subject, v *model.Variable, owner string, o *model.Origin) []diag.Problem {
+	if !strings.Contains(v.Value.Text, "$(") {
+		return nil
+	}
+	return s.unknownReferences(v.Value.Text, owner, o.Place(v.ValueSpan), func() visible { return s.visibleInType(owner) })
+}
+
+// unknownReferences reports each $(...) in a value that names no variable, because it is not replaced.
+func (s *subject) unknownReferences(value, owner string, at source.Place, see func() visible) (found []diag.Problem) {
+	for from := 0; ; {
+		start := strings.Index(value[from:], "$(")
+		end := strings.IndexByte(value[from+max(start, 0):], ')')
+		if start < 0 || end < 0 {
+			return found
+		}
+		from, end = from+start, from+start+end+1
+		start = from + strings.LastIndex(value[from:end], "$(") // the innermost one
+		word := value[start:end]
+		if from = end; slices.Contains(metaNames, word) {
+			continue
+		}
+		s.again = true // the result depends on other types and instances
+		v := see()
+		if name := word[len("$(") : len(word)-1]; model.IsID(name) && v.has(s.graph, name) {
+			continue
+		}
+		spot := within(at, value, source.Span{Start: start, End: end})
+		p := onWord(diag.XUnknownMetaVariable, owner, spot, detail(diag.KindVariable, word))
+		if !spot.IsZero() {
+			load.Suggest(&p, word, near.Among(v.words(), nil), spot)
+		}
+		found = append(found, p)
+	}
+}
+
+// within returns the place of a part of a value; that of the whole value if the place contains ignored characters.
+func within(at source.Place, value string, part source.Span) source.Place {
+	if at.Span.Len() == len(value) {
+		at.Span = part.Shift(at.Span.Start)
+	}
+	return at
+}
+
+func refers(v model.Variable) bool { return strings.Contains(v.Value.Text, "$(") }
+
+func overrideRefers(o model.Override) bool { return strings.Contains(o.Value, "$(") }
+
+// unresolvedValues reports references that form a cycle, or make a value too long: in defaults, then in instances.
+func unresolvedValues(s *subject) (found []diag.Problem) {
+	reported := map[source.Place]bool{} // other types inherit a default, and copies share their text
+	check := func(on, path string, c *model.Component, i *model.Instance) {
+		for _, u := range model.UnresolvedExports(s.graph, path, i, model.FinderOf(s.app.Instances)) {
+			if p := s.unresolvedValue(on, c, i, u); !reported[p.Place] {
+				reported[p.Place], found = true, append(found, p)
+			}
+		}
+	}
+	referring := map[*model.Component]bool{}
+	for _, c := range s.graph.Components() {
+		if slices.ContainsFunc(s.graph.Exports(c), refers) {
+			referring[c] = true
+			check(c.Name, "", c, &model.Instance{Component: c.Name})
+		}
+	}
+	seen := map[source.Place]bool{}
+	for k := range s.instances {
+		l := &s.instances[k]
+		if l.component == nil || !referring[l.component] && !slices.ContainsFunc(l.Overrides, overrideRefers) {
+			continue
+		}
+		if at := l.Place(l.Header); at.IsZero() || !seen[at] {
+			seen[at] = true
+			check(s.path(k), s.path(k), l.component, l.Instance)
+		}
+	}
+	return found
+}
+
+// unresolvedValue returns the finding for a variable, at an override that takes part if there is one.
+func (s *subject) unresolvedValue(on string, c *model.Component, i *model.Instance, u model.Unresolved) diag.Problem {
+	_, local := model.SplitName(u.Name)
+	p := onWord(diag.XValueTooLong, on, s.localVariable(c, local),
+		detail(diag.KindVariable, local), detail(diag.KindExpected, strconv.Itoa(model.MaxValueBytes)))
+	if u.Cycle != nil {
+		p.Code, p.Details = diag.XReferenceCycle, []diag.Detail{detail(diag.KindCycle, circle(append(u.Cycle, local)))}
+	}
+	for _, o := range i.Overrides {
+		if _, name := model.SplitName(o.Name); overrideRefers(o) && (name == local || slices.Contains(u.Cycle, name)) {
+			p.Place = i.Place(o.Span)
+		}
+	}
+	return p
+}
+
+// localVariable returns the place of the nearest declaration of a local name for a component.
+func (s *subject) localVariable(c *model.Component, local string) source.Place {
+	for _, super := range s.graph.Supers(c) {
+		if at := s.variable(c, super.Name+"."+local); !at.IsZero() {
+			return at
+		}
+	}
+	for _, f := range s.graph.FacetsOf(c) {
+		if at := s.variable(c, f.Name+"."+local); !at.IsZero() {
+			return at
+		}
+	}
+	return header(c.Origin)
+}
+
+// referredTo reports whether a value refers to a variable of a family of components, by its local name.
+func (s *subject) referredTo(family []*model.Component, local string) bool {
+	s.again = true // the result depends on other types and on instances
+	return slices.ContainsFunc(family, func(c *model.Component) bool { return s.shared.referred(s)[reference{c, local}] })
+}
+
+// reference is a variable of a component, by its local name.
+type reference struct {
+	component *model.Component
+	local     string
+}
+
+// referred returns the variables that defaults and overrides refer to.
+func (t *tables) referred(s *subject) map[reference]bool {
+	if t.references != nil {
+		return t.references
+	}
+	t.references = map[reference]bool{}
+	for _, c := range s.graph.Components() {
+		for _, v := range s.graph.Exports(c) {
+			t.addReferences(s.graph, c, v.Value.Text)
+		}
+	}
+	for k := range s.instances {
+		for _, o := range s.instances[k].Overrides {
+			t.addReferences(s.graph, s.instances[k].component, o.Value)
+		}
+	}
+	return t.references
+}
+
+func (t *tables) addReferences(g *model.Graph, c *model.Component, value string) {
+	for ref := range model.References(value) {
+		for _, target := range g.Targets(c, ref.Name) {
+			t.references[reference{target.Component, target.Local}] = true
+		}
+	}
+}
