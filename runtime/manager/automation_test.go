@@ -10,6 +10,7 @@ import (
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/fsmtest"
+	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/message"
 )
@@ -208,6 +209,32 @@ func TestCommandWithParameters(t *testing.T) {
 	}
 	if got := d.lines(); got != "line 1: define m = spare-$(SMART_INDEX); line 2: replicate /tc-vm-1 as spare-1" {
 		t.Errorf("lines: %s", got)
+	}
+}
+
+// A wait ends with the last try of a start, but not with a failure from before it.
+func TestWaitEndsWithFailure(t *testing.T) {
+	const path = "/lb-vm/apache"
+	d := deployed(t, elastic("commands/hope.commands", "wait until "+path+" is deployed and started for at most 1h\n"))
+	seq := uint64(1)
+	fails := func(next time.Time) string {
+		seq++
+		body := &message.InstanceChanged{
+			Path: path, Status: lifecycle.DeployedStopped, StateSeq: seq,
+			Problem: &lifecycle.Failure{Time: d.now, Operation: "start", Message: "exit code 3", Next: next},
+		}
+		d.step(fsm.Delivered{Msg: &message.Envelope{
+			ID: fmt.Sprint("changed-", seq), Type: body.Type(), Time: d.now, Domain: "default", Body: body,
+			From: message.From{Kind: message.FromAgent, App: "app", Scope: "/lb-vm", Epoch: "e1", Seq: seq},
+		}})
+		return d.ended()
+	}
+	fails(time.Time{})
+	d.now = d.now.Add(time.Second)
+	d.do(manager.RunCommand{Command: "hope"})
+	got := []string{d.ended(), fails(d.now.Add(time.Second)), fails(time.Time{})}
+	if want := []string{"", "", "hope: line 1: " + path + ": start: exit code 3"}; !slices.Equal(got, want) {
+		t.Errorf("ended: %q, want %q", got, want)
 	}
 }
 

@@ -67,10 +67,19 @@ func (m *Manager) waitFor(a *app, r *run, o order) (done bool, err error) {
 		return true, fmt.Errorf("%s does not exist any more", o.path)
 	case a.nodes[i].state == state:
 		return true, nil
+	case state != lifecycle.NotDeployed && a.nodes[i].gaveUpSince(r.until.Add(-o.lasts)):
+		return true, fmt.Errorf("%s: %s", o.path, a.nodes[i].failure)
 	case over:
 		return true, fmt.Errorf("%s is still %s after %s", o.path, a.nodes[i].state.Word(), o.lasts)
 	}
 	return false, nil
+}
+
+// gaveUpSince reports whether the deployment or the start of software has failed since a time, and is not tried again.
+func (n *node) gaveUpSince(t time.Time) bool {
+	f := n.failure
+	return !n.machine && (failedAt(f, lifecycle.Deploy) || failedAt(f, lifecycle.Start)) && f.Next.IsZero() &&
+		!f.Time.Before(t) && (n.state == lifecycle.NotDeployed || n.state == lifecycle.DeployedStopped)
 }
 
 // touch records an instance that the command changed.
