@@ -128,7 +128,8 @@ func (p *Package) checkFile(name string) error {
 	if strings.EqualFold(path.Base(name), "target.properties") {
 		return fmt.Errorf("%s is a target, and packages must not choose where machines run", name)
 	}
-	if path.Base(name) == load.RecipeFile && !strings.HasPrefix(name, "tests/") {
+	settings := path.Base(name) == load.RecipeFile || strings.HasPrefix(name, "installers/")
+	if settings && !strings.HasPrefix(name, "tests/") {
 		if e, has := properties.Parse(text).Find(load.KeySource); has {
 			return fmt.Errorf("%s has source = %s, a path that leaves the package", name, e.Value)
 		}

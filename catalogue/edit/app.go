@@ -149,17 +149,17 @@ func (d *Draft) declareApp(a App, dir string, processes []process) (added []stri
 		if c := d.graph().Component(name); err != nil || c != nil && c.Extends.Name == a.Name {
 			continue
 		}
-		exports := "\texports: process = " + p.name + ";\n"
 		switch {
 		case p.name == web:
-			facet, exports = "app-web", "" // that is the default
+			facet = "app-web"
 		case p.name == release:
 			facet, imports = "app-job", ""
 		case a.Cron[p.name] != "":
 			facet = "app-job"
 		}
 		added = append(added, p.name)
-		err = d.declare("%s {\n\textends: %s;\n\tfacets: %s;\n%s}\n", name, a.Name, facet, imports+exports)
+		err = d.declare("%s {\n\textends: %s;\n\tfacets: %s;\n%s\texports: process = %s;\n}\n",
+			name, a.Name, facet, imports, p.name)
 	}
 	if err == nil && slices.Contains(added, release) {
 		err = d.awaitRelease(a, processes)
@@ -281,21 +281,23 @@ func instanceText(component, name string, count int) string {
 func (d *Draft) schedule(a App, process, machine string) {
 	command := identifier(a.Name + "-" + process)
 	d.create(path.Join("commands", command+".commands"), strings.NewReplacer(
-		"COMPONENT", a.Name+camel(process), "NAME", identifier(process), "MACHINE", machine).Replace(taskCommand))
+		"COMPONENT", a.Name+camel(process), "NAME", d.freeName(machine, identifier(process)),
+		"MACHINE", machine).Replace(taskCommand))
 	d.create(path.Join("scheduler", command+".properties"),
 		fmt.Sprintf("job-name = %[1]s\ncommand-file-name = %[1]s\ncron = %[2]s\n", command, a.Cron[process]))
 	d.note("%s runs at %s, and with: roboconf run %s", process, a.Cron[process], command)
 }
 
-const taskCommand = `# Runs the task once. One that has failed stays until the next run, so that status shows it.
-undeploy all instances of COMPONENT
-delete all instances of COMPONENT
-define task = NAME-$(SMART_INDEX) under MACHINE
-create COMPONENT as $(task) under MACHINE
-deploy and start all MACHINE/$(task)
-wait until MACHINE/$(task) is deployed and started for at most 1h
-undeploy all MACHINE/$(task)
-delete MACHINE/$(task)
+const taskCommand = `# Runs the task once. A run that failed has left its instance, with its output in roboconf logs.
+if exists MACHINE/NAME undeploy all MACHINE/NAME
+if exists MACHINE/NAME wait until MACHINE/NAME is not deployed for at most 1m
+if exists MACHINE/NAME delete MACHINE/NAME
+create COMPONENT as NAME under MACHINE
+deploy and start all MACHINE/NAME
+wait until MACHINE/NAME is deployed and started for at most 15m
+undeploy all MACHINE/NAME
+wait until MACHINE/NAME is not deployed for at most 1m
+delete MACHINE/NAME
 `
 
 // addBalancer adds a balancer, unless a component of the application imports the web processes already.

@@ -143,7 +143,8 @@ func addPackageCommand(s streams) *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().StringSliceVar(&service.For, "for", nil, "components that get a binding (default: those that import its facet and have none)")
+	cmd.Flags().StringSliceVar(&service.For, "for", nil,
+		"components that get a binding (default: those that import its facet and have none)")
 	cmd.Flags().StringVar(&service.On, "on", "", "path of a machine for the server, instead of a new one")
 	cmd.Flags().StringVar(&service.As, "as", "", "name of the new machine, also for a second server")
 	o.flags(cmd)
@@ -177,8 +178,10 @@ func addAppCommand(s streams) *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&o.app.Source, "source", "", "folder with the Procfile; one outside of the application is copied in (default: src, or the application)")
-	f.StringSliceVar(&o.needs, "needs", nil, "facets or packages that it gets a binding of: sql, cache, amqp, mqtt, ldap, mariadb, ...")
+	f.StringVar(&o.app.Source, "source", "",
+		"folder with the Procfile; one outside of the application is copied in (default: src, or the application)")
+	f.StringSliceVar(&o.needs, "needs", nil,
+		"facets or packages that it gets a binding of: sql, cache, amqp, mqtt, ldap, mariadb, ...")
 	f.StringSliceVar(&o.app.Packages, "packages", nil, "Debian packages, besides those of an Aptfile and the language")
 	f.IntVar(&o.app.Count, "count", 0, "number of web processes (default 1)")
 	f.StringArrayVar(&o.cron, "cron", nil, "NAME=EXPRESSION: run this line at these times, instead of always")

@@ -129,38 +129,47 @@ func upgradeCommand(s streams) *cobra.Command {
 }
 
 func restoreCommand(s streams) *cobra.Command {
-	return eachPackageCommand(s, "restore", "Undo edits in the folder of a package",
-		"Fetches the version that packages.lock names again, shows the difference, and asks.",
-		func(cmd *cobra.Command, d *edit.Draft, name string) error { return d.Restore(cmd.Context(), name) })
-}
-
-func removePackageCommand(s streams) *cobra.Command {
-	return eachPackageCommand(s, "remove", "Remove a package with its instances",
-		"Removes a package from the files, with its instances, machines and commands, after a diff and a question. The next up or\n"+
-			"push removes what runs. Data in volumes stay until roboconf volume remove.",
-		func(_ *cobra.Command, d *edit.Draft, name string) error { return d.Remove(name) })
-}
-
-// eachPackageCommand returns a command that changes the packages of the application that it names.
-func eachPackageCommand(
-	s streams, verb, short, long string, do func(*cobra.Command, *edit.Draft, string) error,
-) *cobra.Command {
 	var o changeOptions
 	cmd := &cobra.Command{
-		Use: verb + " PACKAGE...", Short: short, Long: long,
-		Example: "  roboconf packages " + verb + " redis",
+		Use:     "restore PACKAGE...",
+		Short:   "Undo edits in the folder of a package",
+		Long:    "Fetches the version that packages.lock names again, shows the difference, and asks.",
+		Example: "  roboconf packages restore redis",
 		Args:    cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return o.change(cmd.Context(), s, true, func(d *edit.Draft) error {
-				for _, name := range slices.Compact(args) {
-					if err := do(cmd, d, strings.ToLower(name)); err != nil {
-						return err
-					}
-				}
-				return nil
-			})
+			restore := func(d *edit.Draft, name string) error { return d.Restore(cmd.Context(), name) }
+			return o.change(cmd.Context(), s, true, eachPackage(args, restore))
 		},
 	}
 	o.flags(cmd)
 	return cmd
+}
+
+func removePackageCommand(s streams) *cobra.Command {
+	var o changeOptions
+	cmd := &cobra.Command{
+		Use:   "remove PACKAGE...",
+		Short: "Remove a package with its instances",
+		Long: "Removes a package from the files, with its instances, machines and commands, after a diff and a question. The next up or\n" +
+			"push removes what runs. Data in volumes stay until roboconf volume remove.",
+		Example: "  roboconf packages remove redis",
+		Args:    cobra.MinimumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return o.change(cmd.Context(), s, true, eachPackage(args, (*edit.Draft).Remove))
+		},
+	}
+	o.flags(cmd)
+	return cmd
+}
+
+// eachPackage returns a change that calls do for each name.
+func eachPackage(names []string, do func(*edit.Draft, string) error) func(*edit.Draft) error {
+	return func(d *edit.Draft) error {
+		for _, name := range slices.Compact(names) {
+			if err := do(d, strings.ToLower(name)); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
 }

@@ -24,6 +24,8 @@ import (
 var withoutRoute = map[string]string{
 	"check: check": onFiles, "explain: explain": onFiles, "fmt: fmt": onFiles, "graph: graph": onFiles,
 	"inspect: inspect": onFiles, "lsp: lsp": onFiles, "new: new": onFiles, "sim: sim": onFiles,
+	"add: add": onFiles, "add: app": onFiles, "packages: packages": onFiles, "packages: show": onFiles,
+	"packages: upgrade": onFiles, "packages: restore": onFiles, "packages: remove": onFiles,
 	"learn: check": onFiles, "learn: list": onFiles, "learn: pack": onFiles, "learn: unpack": onFiles,
 
 	"image: image": onHost, "image: build": onHost, "image: list": onHost, "image: load": onHost,

@@ -32,6 +32,7 @@ var deterministic = []string{
 	"model/measure",
 	"model/near",
 	"model/page",
+	"model/packages",
 	"model/probe",
 	"model/properties",
 	"model/recipe",

@@ -6,8 +6,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-
-	"github.com/roboconf/workbench/model/textfile"
 )
 
 // Builtin is the source of the packages inside the program.
@@ -51,7 +49,7 @@ var lockLine = regexp.MustCompile(`^(\S+)\s+(\S+)\s+(".*"|\S+)\s+(-|[0-9a-f]{40,
 func ParseLock(text string) (Lock, error) {
 	var lock Lock
 	for n, line := range strings.Split(strings.TrimPrefix(text, "\uFEFF"), "\n") {
-		line = textfile.Trim(line)
+		line = strings.TrimSpace(line)
 		if line == "" || line[0] == '#' {
 			continue
 		}

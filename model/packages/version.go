@@ -1,4 +1,4 @@
-// Package packages reads the files that describe packages: package.properties and packages.lock.
+// Package packages reads the files that describe the packages of an application.
 package packages
 
 import (

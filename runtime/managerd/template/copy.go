@@ -49,8 +49,8 @@ func Copy(ctx context.Context, from, to string) error {
 
 func everything(string) bool { return true }
 
-// CopyModel is Copy for the folders of the model, the source folders of recipes, and some more files and folders. Everything else stays, such as a
-// file .env, and so do hidden files unless they belong to a recipe.
+// CopyModel is Copy for the folders of the model, the source folders of recipes, and some more files and folders.
+// Everything else stays, such as a file .env, and so do hidden files unless they belong to a recipe.
 func CopyModel(ctx context.Context, from, to string, more ...string) error {
 	fsys := os.DirFS(from)
 	folders, loaded := load.Folders(fsys), load.Dir(fsys, load.Options{}, nil)
