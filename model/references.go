@@ -209,13 +209,23 @@ func (r *resolver) expand(k int) (text string, ok bool) {
 			value = owner.exports[at].Value.Text
 		}
 		b.WriteString(text[done : ref.Span.Start-len("$(")])
-		b.WriteString(value)
+		b.WriteString(inURL(text, value))
 		if done = ref.Span.End + len(")"); b.Len() > MaxValueBytes {
 			r.unresolved = append(r.unresolved, Unresolved{Name: r.exports[k].Name})
 			return "", false
 		}
 	}
 	return b.String() + text[done:], true
+}
+
+// inURL returns a value with its blanks encoded if it becomes part of a text that is a URL. Blanks are the only
+// characters of an instance name that a URL cannot have.
+func inURL(text, value string) string {
+	scheme, _, found := strings.Cut(text, "://")
+	if !found || !IsID(scheme) || strings.Contains(text, " ") || HasSecretRef(value) {
+		return value
+	}
+	return strings.ReplaceAll(value, " ", "%20")
 }
 
 // target returns the instance and the position of the export that a name refers to; -1 for none.

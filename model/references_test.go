@@ -58,6 +58,9 @@ func TestReferencesInValues(t *testing.T) {
 		{"no variable", "url=$(date)$(ip)$($(user))$(user", "", "$(date)$(ip)$(nobody)$(user"},
 		{"no value yet", "port url=$(user):$(port)", "", "nobody:$(port)"},
 		{"a secret", "password url=:$(password)@", "password=${secret:shop-db}", ":${secret:shop-db}@"},
+		{"a blank in a URL", "url=sql://$(user)@host", "user=my shop", "sql://my%20shop@host"},
+		{"a blank elsewhere", "url=$(user)@host", "user=my shop", "my shop@host"},
+		{"a secret in a URL", "password url=sql://$(password)", "password=${random:/a b:p}", "sql://${random:/a b:p}"},
 		{"a cycle", "url=$(user)$(a) a=$(b) b=$(a)", "", "$(user)$(a)"},
 		{"a cycle that the instance breaks", "url=$(a) a=$(url)", "a=1", "1"},
 	} {
