@@ -52,6 +52,9 @@ const (
 	Left    Fate = "left out"
 )
 
+// Offered is the fate of a note that names a package for the program of an image.
+const Offered Fate = "offered"
+
 // Read reads one Compose file; see ReadFrom.
 func Read(ctx context.Context, file, name string) (*Application, error) {
 	return ReadFrom(ctx, Source{Files: []string{file}}, name)

@@ -16,6 +16,7 @@ func (c *conversion) describe(s *service) {
 		c.note(s.Name, Kept, "service", "component %s on %s, instance /%s/%s", s.component, s.machine, s.instance, s.instance)
 	}
 	c.describeImage(s)
+	c.offerPackage(s)
 	for _, p := range s.somePorts() {
 		c.publish(s, p)
 	}
