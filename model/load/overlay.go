@@ -12,7 +12,7 @@ import (
 	"github.com/roboconf/workbench/model/properties"
 )
 
-// Overlay is a recipe whose files come from several places (MOD-56). All paths are relative to Result.Base.
+// Overlay is a recipe whose files come from several places (MOD-58). All paths are relative to Result.Base.
 type Overlay struct {
 	// Folders are its layers. Of files with one name, that of the first folder counts.
 	Folders []string

@@ -27,7 +27,7 @@ func (f folders) files(dir string) (list []source, err error) {
 	return slices.Clone(f.known[dir]), err
 }
 
-// overlay returns the files of a recipe with several layers (MOD-56).
+// overlay returns the files of a recipe with several layers (MOD-58).
 func (f folders) overlay(o *load.Overlay) ([]source, error) {
 	list, err := f.aboveLayers(o)
 	if err != nil {

@@ -59,7 +59,7 @@ func contents(t *testing.T, fsys fstest.MapFS, loaded *load.Result) map[string]s
 	return got
 }
 
-func TestOverlays(t *testing.T) { // MOD-55, MOD-56
+func TestOverlays(t *testing.T) { // MOD-55, MOD-58
 	fsys := packagedApplication("src")
 	loaded := load.Dir(fsys, load.Options{}, nil)
 	got := contents(t, fsys, loaded)
