@@ -421,7 +421,7 @@ func TestLeastUpgrade(t *testing.T) {
 	service := model.Policy{Run: "serve", Sync: "static"}
 	version := func(p model.Policy, names ...string) message.InstanceVersion {
 		g := fsmtest.Graph("VM target", "Web < VM").WithPolicies(map[string]model.Policy{"Web": p})
-		vm := fsmtest.Tree("/vm VM", "/vm/web Web")[0]
+		find := model.FinderOf(fsmtest.Tree("/vm VM", "/vm/web Web"))
 		return manager.NewVersions(g, files(names...)).Of("/vm/web", model.FinderOf([]*model.Instance{vm}))
 	}
 	for file, want := range map[string][2]message.Upgrade{ // without a deploy script, and with one
@@ -450,10 +450,10 @@ func TestLeastUpgrade(t *testing.T) {
 // PL-68: an external installer may read any file at a deployment, except those named after another operation.
 func TestUpgradeWithAnExternalInstaller(t *testing.T) {
 	g := model.NewGraph([]*model.Component{{Name: "Web", Installer: model.Ref{Name: "Ansible"}}}, nil)
-	vm := fsmtest.Tree("/vm VM", "/vm/web Web")[0]
+	find := model.FinderOf(fsmtest.Tree("/vm VM", "/vm/web Web"))
 	version := func(file, text string) message.InstanceVersion {
 		names := slices.Compact([]string{"Web/installers/ansible=a", "Web/" + file + "=" + text})
-		return manager.NewVersions(g, files(names...)).Of("/vm/web", vm.Children[0], vm)
+		return manager.NewVersions(g, files(names...)).Of("/vm/web", find)
 	}
 	for file, want := range map[string]message.Upgrade{
 		"playbooks/start.yml": message.Restart, "playbooks/stop.yml": message.Restart,
