@@ -1,0 +1,37 @@
+#!/bin/bash
+# Prepares the data before the server starts.
+source "${0%/*}/lib/postgresql.sh"
+
+# create_data makes the folder $PGDATA, with what the backups have.
+create_data() (
+	rm -rf "$PGDATA"
+	pg initdb --username=postgres --auth=trust --encoding=UTF8 --locale=C.UTF-8 --data-checksums >/dev/null
+	pg pg_ctl start --silent --options="-c listen_addresses= -k $folder -c unix_socket_permissions=0700 -c log_min_messages=fatal"
+	trap 'pg pg_ctl stop --silent --timeout=600' EXIT
+	sql <<-'END'
+		CREATE ROLE "roboconf:accounts";
+		REVOKE ALL ON DATABASE postgres, template1 FROM PUBLIC;
+	END
+	restore_all
+)
+
+require folder '(/[A-Za-z0-9._-]+)+' 'an absolute path without blanks'
+require backups '/.+' 'an absolute path'
+require port '[0-9]+' 'a number'
+require connections '[0-9]+' 'a number'
+require memory '[0-9]+[kMG]B' 'a size such as 128MB'
+if [[ -d $PGDATA ]]; then same_version PostgreSQL "$PGDATA" "$(<"$PGDATA/PG_VERSION")" "$version"; fi
+own_folder postgres "$folder"
+if [[ ! -d $PGDATA ]]; then
+	PGDATA=$folder/new create_data # so that a start that is interrupted leaves no half of the data
+	mv "$folder/new" "$PGDATA"
+fi
+
+# Each binding that still exists starts after the server, and creates its account again.
+pg postgres --single -j -c exit_on_error=on -c log_checkpoints=off postgres >/dev/null <<-'SQL'
+	DO $$ DECLARE account regrole; BEGIN
+		FOR account IN SELECT member FROM pg_auth_members WHERE roleid = '"roboconf:accounts"'::regrole LOOP
+			EXECUTE format('ALTER ROLE %s NOLOGIN PASSWORD NULL', account);
+		END LOOP;
+	END $$;
+SQL

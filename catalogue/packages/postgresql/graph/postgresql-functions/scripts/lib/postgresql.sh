@@ -1,0 +1,83 @@
+# shellcheck shell=bash
+# What the recipes of PostgreSQL have in common.
+#
+# The data of the database NAME belong to the role NAME:owner, so they outlast each account. An account is a member of
+# that role, acts as it, and is a member of roboconf:accounts, which pg_hba.conf admits from the network.
+# shellcheck source-path=SCRIPTDIR/../../../../../base/graph/shell-functions/scripts
+source "${0%/*}/lib/base.sh"
+source "${0%/*}/lib/binding.sh"
+source "${0%/*}/lib/backups.sh"
+
+version=15
+export PATH=/usr/lib/postgresql/$version/bin:$PATH LC_ALL=C.UTF-8
+export PGDATA=$folder/data PGHOST=$folder PGPORT=$port PGUSER=postgres PGDATABASE=postgres
+# These win over what an owner sets for its database. A statement that fails is not logged, because of passwords.
+export PGOPTIONS='-c search_path=pg_catalog -c role=none -c default_transaction_read_only=off'
+PGOPTIONS+=' -c client_min_messages=warning -c log_min_error_statement=panic'
+
+# pg PROGRAM... runs a program with the account of the server.
+pg() { as_user postgres env -C / "$@"; }
+
+# sql OPTION... runs the statements on the standard input. With -v name=VALUE, psql quotes :"name" and :'name'.
+sql() { pg psql --no-psqlrc --quiet --no-align --tuples-only -v ON_ERROR_STOP=1 "$@"; }
+
+# create_database NAME OWNER creates what is missing. The owner has no password; a restore logs in as it on the socket.
+create_database() {
+	sql -v name="$1" -v owner="$2" <<-'END'
+		SELECT format('CREATE ROLE %I LOGIN', :'owner') WHERE NOT EXISTS (SELECT FROM pg_roles WHERE rolname = :'owner') \gexec
+		SELECT format('CREATE DATABASE %I OWNER %I', :'name', :'owner')
+			WHERE NOT EXISTS (SELECT FROM pg_database WHERE datname = :'name') \gexec
+		REVOKE ALL ON DATABASE :"name" FROM PUBLIC;
+	END
+}
+
+# remove_account USER drops the account of a binding, as the manual says in 22.4, Dropping Roles.
+remove_account() {
+	local found name
+	pg pg_isready --quiet || return 0 # the next start of the server locks it
+	found=$(sql -v user="$1" <<-'END'
+		SELECT FROM pg_roles WHERE rolname = :'user' AND NOT rolsuper AND pg_has_role(oid, 'roboconf:accounts', 'member');
+		\if :ROW_COUNT
+			ALTER ROLE :"user" NOLOGIN;
+			SELECT count(pg_terminate_backend(pid, 5000)) AS ended FROM pg_stat_activity WHERE usename = :'user' \gset
+			SELECT datname FROM pg_database WHERE datname = 'postgres' OR oid IN
+				(SELECT dbid FROM pg_shdepend JOIN pg_roles r ON r.oid = refobjid WHERE rolname = :'user');
+		\endif
+	END
+	)
+	[[ $found ]] || return 0
+	for name in $found; do
+		PGDATABASE=$name sql -v user="$1" <<-'END'
+			SELECT pg_get_userbyid(datdba) AS owner FROM pg_database WHERE datname = current_database() \gset
+			REASSIGN OWNED BY :"user" TO :"owner";
+			DROP OWNED BY :"user";
+		END
+	done
+	sql -v user="$1" <<<'DROP ROLE :"user"'
+}
+
+list_databases() {
+	sql <<<"SELECT datname FROM pg_database WHERE pg_get_userbyid(datdba) = datname || ':owner' ORDER BY 1"
+}
+
+is_empty() {
+	[[ $(sql -v name="$1" <<<"SELECT count(*) FROM pg_database WHERE datname = :'name'") == 0 ||
+		$(PGDATABASE=$1 sql <<<'SELECT count(*) FROM pg_stat_user_tables') == 0 ]]
+}
+
+dump_database() { pg pg_dump --format=custom "$1"; }
+
+# load_database fills another database first, so a bad dump changes nothing. It does so as the owner, because a restore
+# runs functions that the consumer wrote.
+load_database() {
+	sql -v new="$1:new" <<<'DROP DATABASE IF EXISTS :"new" WITH (FORCE)'
+	create_database "$1:new" "$1:owner"
+	if ! PGOPTIONS='' pg pg_restore --username="$1:owner" --dbname="$1:new" --no-owner --no-acl --single-transaction; then
+		sql -v new="$1:new" <<<'DROP DATABASE :"new" WITH (FORCE)'
+		fail "the backup of $1 cannot be loaded; the database is unchanged"
+	fi
+	sql -v name="$1" -v new="$1:new" <<-'END'
+		DROP DATABASE IF EXISTS :"name" WITH (FORCE);
+		ALTER DATABASE :"new" RENAME TO :"name";
+	END
+}
