@@ -1,0 +1,31 @@
+#!/bin/bash
+# Prepares the data before the server starts.
+source "${0%/*}/lib/mariadb.sh"
+
+# create_data FOLDER makes the folder, with what the backups have.
+create_data() (
+	cd /
+	rm -rf "$1"
+	as_user mysql mariadb-install-db --no-defaults --datadir="$1" --skip-test-db --skip-name-resolve \
+		--auth-root-socket-user="$admin" >/dev/null
+	as_user mysql mariadbd --no-defaults --datadir="$1" --socket="$socket" --pid-file=new.pid --skip-networking \
+		--max-allowed-packet=1G --log-warnings=0 &
+	server=$!
+	trap 'client mariadb-admin shutdown && wait "$server"' EXIT
+	wait_for 120 client mariadb-admin ping
+	sql <<<"CREATE ROLE 'roboconf:accounts'"
+	mariadb-tzinfo-to-sql /usr/share/zoneinfo 2>/dev/null | sql mysql # for CONVERT_TZ, which Django uses
+	restore_all
+)
+
+require folder '(/[A-Za-z0-9._-]+)+' 'an absolute path without blanks'
+require backups '/.+' 'an absolute path'
+require port '[0-9]+' 'a number'
+require connections '[0-9]+' 'a number'
+require memory '[0-9]+[KMG]' 'a size such as 128M'
+own_folder mysql "$folder"
+if [[ ! -d $folder/data ]]; then
+	create_data "$folder/new" # so that a start that is interrupted leaves no half of the data
+	mv "$folder/new" "$folder/data"
+fi
+mark_version MariaDB "$folder/data" "$(mariadbd --version | sed -E 's/.* Ver ([0-9]+\.[0-9]+).*/\1/')"

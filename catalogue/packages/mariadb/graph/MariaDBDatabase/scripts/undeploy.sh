@@ -1,0 +1,5 @@
+#!/bin/bash
+# Removes the account. The database stays.
+source "${0%/*}/lib/mariadb.sh"
+
+release_account

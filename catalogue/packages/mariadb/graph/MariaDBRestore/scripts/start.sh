@@ -1,0 +1,4 @@
+#!/bin/bash
+source "${0%/*}/lib/mariadb.sh"
+
+restore
