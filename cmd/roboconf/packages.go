@@ -34,7 +34,7 @@ func packagesCommand(s streams) *cobra.Command {
 	}
 	cmd.Flags().StringVar(&o.site, "site", "", "folder of the application (default: this folder)")
 	formatFlag(cmd, &format, "text or json", "text", "json")
-	cmd.AddCommand(showPackageCommand(s), upgradeCommand(s), restoreCommand(s), removePackageCommand(s))
+	cmd.AddCommand(showPackageCommand(s), upgradeCommand(s), restoreCommand(s), removePackageCommand(s), testPackagesCommand(s))
 	return cmd
 }
 

@@ -1,0 +1,299 @@
+package packagetest
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing/fstest"
+
+	"github.com/roboconf/workbench/catalogue"
+	"github.com/roboconf/workbench/catalogue/edit"
+	"github.com/roboconf/workbench/editor/refactor"
+	"github.com/roboconf/workbench/internal/scaffold"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/check"
+	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/model/packages"
+	"github.com/roboconf/workbench/model/source"
+	"github.com/roboconf/workbench/simulator"
+)
+
+// Files of a package, and where they are in the application.
+const (
+	testsGraph     = "tests/graph/main.graph"
+	testsInstances = "tests/test.instances"
+	graphFile      = "graph/main.graph"
+	instancesFile  = "instances/main.instances"
+	descriptorFile = "descriptor/application.properties"
+)
+
+// The two types that extend Consumer, and their machine.
+const (
+	writer    = "Writer"
+	intruder  = "Intruder"
+	consumers = "/consumers"
+)
+
+// application is the temporary application for a package.
+type application struct {
+	p         *catalogue.Package
+	example   catalogue.Example
+	root, dir string // the temporary folder, and the application in it
+	token     string
+	versions  int // how many versions of the package were written
+	// withJobs has one instance of each consumer. The files have none, because each step adds its own.
+	withJobs *model.Application
+}
+
+func newApplication(p *catalogue.Package, root string) *application {
+	return &application{
+		p: p, example: p.Example(), root: root, dir: filepath.Join(root, "test-"+p.Name),
+		token: "t" + strings.ToLower(rand.Text()[:15]),
+	}
+}
+
+func (a *application) hasTests() bool { return a.p.Files[testsGraph] != nil }
+
+// consumerTypes returns the types that run the job.
+func (a *application) consumerTypes() []string {
+	if a.example.Binding == "" {
+		return []string{writer}
+	}
+	return []string{writer, intruder}
+}
+
+// hasVolume reports whether the machine of the example has a volume.
+func (a *application) hasVolume() bool {
+	return a.example.Machine != "" &&
+		model.WithDockerNames(a.example.Instance(a.example.Machine).Data)[model.DockerVolumes] != ""
+}
+
+// check writes the application, and returns its findings.
+func (a *application) check(ctx context.Context) (string, error) {
+	if err := scaffold.Empty(a.dir); err != nil {
+		return "", err
+	}
+	if err := a.addPackage(ctx); err != nil {
+		return "", err
+	}
+	if err := a.addTests(); err != nil {
+		return "", err
+	}
+	if a.example.Binding != "" {
+		if _, err := a.findings(); err != nil { // they say more than the refusal of a change
+			return "", err
+		}
+		ref := catalogue.Ref{Kind: catalogue.FromProgram, Location: a.p.Name} // the one that the application has
+		add := func(d *edit.Draft) error { return d.Add(ctx, edit.Service{Ref: ref, For: a.consumerTypes()}) }
+		if err := a.change(ctx, add); err != nil {
+			return "", err
+		}
+	}
+	return a.checkWithJobs()
+}
+
+func (a *application) addPackage(ctx context.Context) error {
+	ref, err := a.publish(a.p.Files)
+	if err != nil {
+		return err
+	}
+	return a.change(ctx, func(d *edit.Draft) error { return d.Add(ctx, edit.Service{Ref: ref}) })
+}
+
+// publish writes a version of the package to a folder of its own, so that its source is read only once.
+func (a *application) publish(files fstest.MapFS) (catalogue.Ref, error) {
+	a.versions++
+	dir := filepath.Join(a.root, fmt.Sprint("version-", a.versions))
+	return catalogue.Ref{Kind: catalogue.FromFolder, Location: filepath.ToSlash(dir)}, os.CopyFS(dir, files)
+}
+
+func (a *application) change(ctx context.Context, do func(*edit.Draft) error) error {
+	d, err := edit.Open(a.dir)
+	if err != nil {
+		return err
+	}
+	if err := do(d); err != nil {
+		return err
+	}
+	c, err := d.Finish()
+	if err != nil {
+		return err
+	}
+	return c.Write(ctx)
+}
+
+// addTests adds the folder tests, the consumers and their machine. The text of the tests comes first in each entry
+// file, so that findings have the right lines.
+func (a *application) addTests() error {
+	graph := a.p.Text(testsGraph)
+	if !a.hasTests() {
+		graph = catalogue.ConsumerType + " {\n\tinstaller: logger;\n}\n"
+	}
+	graph += "\n" + a.read(graphFile)
+	for _, name := range a.consumerTypes() {
+		graph += fmt.Sprintf("\n%s {\n\textends: %s;\n\texports: step = write, token = %s, other = %s;\n}\n",
+			name, catalogue.ConsumerType, a.token, strings.ToLower(writer))
+	}
+	const machine = "\n%s {\n\textends: VM;\n\tchildren: %s;\n}\n"
+	graph += fmt.Sprintf(machine, "ConsumerMachine", strings.Join(a.consumerTypes(), ", "))
+	if children := a.testComponents(); len(children) > 0 {
+		graph += fmt.Sprintf(machine, catalogue.MachineType, strings.Join(children, ", "))
+	}
+	instances := a.p.Text(testsInstances) + "\n" + a.read(instancesFile) +
+		"\ninstance of ConsumerMachine {\n\tname: " + path.Base(consumers) + ";\n}\n"
+	descriptor := a.read(descriptorFile)
+	if !strings.Contains(descriptor, load.KeyInstanceEntry) {
+		descriptor += load.KeyInstanceEntry + " = " + path.Base(instancesFile) + "\n"
+	}
+	err := errors.Join(a.write(graphFile, graph), a.write(instancesFile, instances), a.write(descriptorFile, descriptor))
+	for name, f := range a.p.Files { // any order: each has its own name
+		if err == nil && name != testsGraph && strings.HasPrefix(name, path.Dir(testsGraph)+"/") {
+			err = a.writeFile(strings.TrimPrefix(name, "tests/"), f.Data, f.Mode)
+		}
+	}
+	return err
+}
+
+// testComponents returns the components that test.instances puts on machines.
+func (a *application) testComponents() []string {
+	var names []string
+	for _, machine := range catalogue.ParseExample(a.p.Text(testsInstances)).App.Instances {
+		for _, child := range machine.Children {
+			names = append(names, child.Component)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// checkWithJobs checks the application with an instance of each consumer, then takes those out again.
+func (a *application) checkWithJobs() (string, error) {
+	without := a.read(instancesFile)
+	for _, name := range a.consumerTypes() {
+		if err := a.edit(refactor.Add(a.load(), consumers, name, strings.ToLower(name))); err != nil {
+			_, severe := a.findings()
+			return "", errors.Join(severe, err)
+		}
+	}
+	text, err := a.findings()
+	if err != nil {
+		return "", err
+	}
+	a.withJobs = a.load().App
+	if a.hasTests() && !a.withJobs.Graph.Policy(writer).Job {
+		return "", fmt.Errorf("%s is no job: write job = true in tests/graph/%[1]s/%s", catalogue.ConsumerType, load.RecipeFile)
+	}
+	return text, a.write(instancesFile, without)
+}
+
+// findings returns the warnings about the package, or an error with all severe findings.
+func (a *application) findings() (string, error) {
+	_, problems := check.Dir(os.DirFS(a.dir), load.Options{})
+	var severe, warnings []string
+	for _, p := range problems {
+		var own bool
+		switch p.Place.File, own = a.origin(p.Place.File, p.Range.Start.Line); {
+		case p.Level() == diag.Severe:
+			severe = append(severe, p.String())
+		case p.Level() == diag.Warning && own && !strings.HasPrefix(p.Place.File, "tests/"):
+			warnings = append(warnings, p.String())
+		}
+	}
+	switch {
+	case len(severe) > 0:
+		return "", &failure{"the application has mistakes", severe}
+	case len(warnings) > 0:
+		return "with warnings\n" + strings.Join(warnings, "\n"), nil
+	}
+	return "", nil
+}
+
+// origin returns the file of the package that a line of the application comes from; file if there is none.
+func (a *application) origin(file string, line int) (_ string, own bool) {
+	if name, is := strings.CutPrefix(file, path.Join(packages.Dir, a.p.Name)+"/"); is {
+		return name, true
+	}
+	name := "tests/" + file
+	if file == instancesFile {
+		name = testsInstances
+	}
+	if a.p.Files[name] != nil && line <= strings.Count(a.p.Text(name), "\n")+1 {
+		return name, true
+	}
+	return file, false
+}
+
+// simulate deploys the application in virtual time.
+func (a *application) simulate(context.Context) (string, error) {
+	r := simulator.Run(a.withJobs, simulator.Options{Seed: 1})
+	if r.OK() {
+		return "", nil
+	}
+	f := &failure{text: "not everything starts"}
+	for _, u := range r.Unmet {
+		f.lines = append(f.lines, u.Path+" "+u.Why)
+	}
+	for _, broken := range r.Broken {
+		f.lines = append(f.lines, broken.String())
+	}
+	return "", f
+}
+
+// useFreePorts publishes each port as a free one of the loopback address, so that no test depends on the host.
+func (a *application) useFreePorts() error {
+	r := a.load()
+	var edits []source.Edit
+	for at, i := range model.Walk(r.App.Instances) {
+		for _, key := range slices.Sorted(maps.Keys(i.Data)) {
+			if model.DockerName(key) != model.DockerPorts {
+				continue
+			}
+			ports := strings.Split(i.Data[key], ",")
+			for k, port := range ports {
+				ports[k] = "127.0.0.1:0:" + strings.TrimSpace(port[strings.LastIndexByte(port, ':')+1:])
+			}
+			more, err := refactor.SetProperty(r, at, "data."+key, strings.Join(ports, ", "))
+			if err != nil {
+				return err
+			}
+			if !slices.Contains(edits, more[0]) { // the copies of a count share one block
+				edits = append(edits, more...)
+			}
+		}
+	}
+	return a.edit(edits, nil)
+}
+
+func (a *application) load() *load.Result {
+	fsys := os.DirFS(a.dir)
+	return load.Dir(fsys, check.Loading(fsys, load.Options{}), nil)
+}
+
+// edit changes the file of the instances. It takes the results of the functions of package refactor.
+func (a *application) edit(edits []source.Edit, err error) error {
+	if err != nil {
+		return err
+	}
+	return a.write(instancesFile, source.Apply(a.read(instancesFile), edits))
+}
+
+func (a *application) read(name string) string {
+	data, _ := fs.ReadFile(os.DirFS(a.dir), name) // a missing file has no text
+	return string(data)
+}
+
+func (a *application) write(name, text string) error { return a.writeFile(name, []byte(text), 0o644) }
+
+func (a *application) writeFile(name string, data []byte, mode fs.FileMode) error {
+	file := filepath.Join(a.dir, filepath.FromSlash(name))
+	return errors.Join(os.MkdirAll(filepath.Dir(file), 0o755), os.WriteFile(file, data, mode))
+}

@@ -1,0 +1,131 @@
+package packagetest
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+)
+
+// patience limits each wait. It is above the time limit of a recipe, whose failure says more.
+const patience = 20 * time.Minute
+
+var errReached = errors.New("reached")
+
+// recipeFailure is the failure of a recipe or of a service.
+type recipeFailure struct {
+	failure
+	*lifecycle.Failure
+	path string
+}
+
+func (f *recipeFailure) Unwrap() error { return &f.failure }
+
+// start requests an operation, and waits until everything is started.
+func (r *run) start(ctx context.Context, op manager.Op) error {
+	if err := r.Operate(ctx, op); err != nil {
+		return err
+	}
+	return r.await(ctx, r.AwaitStarted)
+}
+
+// reach requests an operation, and waits until done holds for each instance.
+func (r *run) reach(ctx context.Context, op manager.Op, done func(manager.Status) bool) error {
+	if err := r.Operate(ctx, op); err != nil {
+		return err
+	}
+	return r.await(ctx, func(ctx context.Context) error {
+		err := r.Watch(ctx, func(v api.View) error {
+			if slices.ContainsFunc(v.App.Statuses, func(st manager.Status) bool { return !done(st) }) {
+				return nil
+			}
+			return errReached
+		})
+		if errors.Is(err, errReached) {
+			return nil
+		}
+		return cmp.Or(err, error(api.ErrManagerEnded))
+	})
+}
+
+// await calls wait, and ends it at the first failure of software. Further tries would hide a recipe that fails at times.
+func (r *run) await(ctx context.Context, wait func(context.Context) error) error {
+	within, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	watched := make(chan error)
+	go func() {
+		err := r.Watch(within, r.newFailure)
+		cancel()
+		watched <- err
+	}()
+	err := wait(within)
+	cancel()
+	failed, is := errors.AsType[*recipeFailure](<-watched)
+	if !is { // the watch may be behind
+		v, _ := r.View(ctx) // without it, the result of wait counts
+		failed, is = errors.AsType[*recipeFailure](r.newFailure(v))
+	}
+	switch {
+	case is:
+		failed.lines = r.lastOutput(ctx, failed)
+		return failed
+	case errors.Is(err, api.ErrStuck), errors.Is(err, context.DeadlineExceeded):
+		return r.stuck(ctx)
+	}
+	return err
+}
+
+// newFailure returns the first failure of software that no step has seen.
+func (r *run) newFailure(v api.View) error {
+	for _, st := range v.App.Statuses {
+		f := st.Failure
+		if f == nil || st.Machine || !f.Time.After(r.reported[st.Path]) {
+			continue
+		}
+		if r.reported[st.Path] = f.Time; st.Job && strings.HasPrefix(st.Path, consumers+"/") {
+			r.reported[st.Path] = f.Time.Add(patience) // its further tries are no news
+		}
+		text := st.Path + ": " + f.String()
+		if f.Cause.File != "" && f.Cause.Line > 0 {
+			text += fmt.Sprintf(", at %s:%d", f.Cause.File, f.Cause.Line)
+		}
+		return &recipeFailure{failure{text: text}, f, st.Path}
+	}
+	return nil
+}
+
+// lastOutput returns the last lines that the failed recipe has printed.
+func (r *run) lastOutput(ctx context.Context, f *recipeFailure) []string {
+	lines, _ := client.Get(ctx, r.Client, api.GetOutput, api.OutputQuery{Path: f.path, Op: f.Operation}) // a help only
+	if last := f.Cause.Output; last != "" && !slices.ContainsFunc(lines, func(l string) bool { return strings.Contains(l, last) }) {
+		lines = append(lines, last)
+	}
+	return lines
+}
+
+// stuck returns an error with the reasons of the instances that are not started.
+func (r *run) stuck(ctx context.Context) error {
+	st, err := r.Status(ctx)
+	if err != nil {
+		return err
+	}
+	f := &failure{text: "there is no more progress"}
+	if st.Rollout.Reason != "" {
+		f.text += ": " + st.Rollout.Reason
+	}
+	for _, i := range st.Instances {
+		if word, _ := i.Now(); !i.Started() {
+			reason := cmp.Or(i.Problem, strings.Join(i.Waits, "; "))
+			f.lines = append(f.lines, strings.TrimSuffix(i.Path+" is "+word+": "+reason, ": "))
+		}
+	}
+	return f
+}

@@ -1,0 +1,267 @@
+package packagetest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/runtime/fault"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+)
+
+// The values of the variable step of a job.
+const (
+	stepWrite   = "write"
+	stepRead    = "read"
+	stepIntrude = "intrude"
+)
+
+// notApplicable is the exit code of a job whose step does not apply, as for the test harness of Automake.
+const notApplicable = 77
+
+// run is the part of a test that needs containers.
+type run struct {
+	Deployment
+	app  *application
+	keep bool
+
+	jobs     int                  // how many have run
+	written  bool                 // the token is stored
+	reported map[string]time.Time // the last failure of each instance that a step has seen
+	plans    []api.Plan
+	events   eventLog
+}
+
+// inContainers runs the steps that need machines, then removes those.
+func (t *test) inContainers(ctx context.Context) error {
+	if err := t.app.useFreePorts(); err != nil {
+		return err
+	}
+	always, disconnect := context.WithCancel(context.WithoutCancel(ctx)) // the removal follows an interruption too
+	defer disconnect()
+	d, err := t.Connect(always, t.app.dir)
+	if err != nil {
+		return err
+	}
+	r := &run{Deployment: d, app: t.app, keep: t.Keep, reported: map[string]time.Time{}}
+	q := api.ManagerRequest{Choices: api.Choices{Recipes: api.Run, Machines: "containers"}}
+	if _, err = r.Manage(always, q, ignore); err == nil {
+		go r.events.follow(always, r.Client)
+		t.steps(ctx, r.steps()...)
+	}
+	if t.Deployed = t.keeps(); t.Deployed {
+		return err
+	}
+	_, left := r.Remove(always, api.RemovalRequest{Volumes: true}, ignore)
+	if t.Deployed = left != nil && !errors.Is(left, api.ErrNoDeployment); t.Deployed {
+		return errors.Join(err, fmt.Errorf("remove the machines: %w", left))
+	}
+	return err
+}
+
+func ignore(string) {}
+
+func (r *run) steps() []step {
+	return []step{
+		{name: "deploy", run: r.deploy},
+		{name: stepWrite, run: r.write},
+		{name: stepIntrude, run: r.intrude},
+		{name: "machines", run: r.searchMachines, harmless: true},
+		{name: "restart", run: r.thenRead(r.restart)},
+		{name: "upgrade", run: r.thenRead(r.upgrade)},
+		{name: "loss", run: r.thenRead(r.loseMachine)},
+		{name: "undeploy", run: r.undeployCleanly},
+		{name: "repeat", run: r.repeat},
+		{name: "logs", run: r.searchLogs, harmless: true, always: true},
+	}
+}
+
+func (r *run) deploy(ctx context.Context) (string, error) {
+	if err := r.apply(ctx); err != nil {
+		return "", err
+	}
+	st, err := r.Status(ctx)
+	return fmt.Sprintf("%d instances are started", len(st.Instances)), err
+}
+
+// apply brings the deployment to the state of its files, with everything started.
+func (r *run) apply(ctx context.Context) error {
+	q := api.ApplyRequest{PlanQuery: api.PlanQuery{Restart: true}, Started: true}
+	p, err := client.Get(ctx, r.Client, api.GetPlan, q.PlanQuery)
+	if err != nil {
+		return err
+	}
+	if r.plans = append(r.plans, p); len(p.Refused) > 0 {
+		return &failure{"the plan cannot be applied", p.Refused}
+	}
+	return r.await(ctx, func(ctx context.Context) error {
+		_, err := r.Apply(ctx, q, ignore)
+		return err
+	})
+}
+
+func (r *run) write(ctx context.Context) (string, error) {
+	err := r.job(ctx, writer, stepWrite)
+	r.written = err == nil
+	return "a consumer can use it", err
+}
+
+func (r *run) intrude(ctx context.Context) (string, error) {
+	switch {
+	case r.app.example.Binding == "":
+		return "", skip("the package has no bindings")
+	case !r.written:
+		return "", skip("nothing was written")
+	}
+	return "another consumer cannot read those data", r.job(ctx, intruder, stepIntrude)
+}
+
+// thenRead returns a step that looks for the token after a change.
+func (r *run) thenRead(change func(context.Context) error) func(context.Context) (string, error) {
+	return func(ctx context.Context) (string, error) {
+		if err := change(ctx); err != nil {
+			return "", err
+		}
+		return r.read(ctx)
+	}
+}
+
+// read looks for the token. Without a volume no data have to last, so the job only writes again.
+func (r *run) read(ctx context.Context) (string, error) {
+	step, seen := stepRead, "the data are still there"
+	switch {
+	case !r.written:
+		return "everything is started again", nil
+	case !r.app.hasVolume():
+		step, seen = stepWrite, "a consumer can still use it"
+	}
+	err := r.job(ctx, writer, step)
+	if reason, is := errors.AsType[skip](err); is {
+		return fmt.Sprintf("everything is started again; no %s: %s", step, reason), nil
+	}
+	return seen, err
+}
+
+func (r *run) restart(ctx context.Context) error {
+	if err := r.reach(ctx, manager.StopAll{}, func(st manager.Status) bool {
+		return st.Machine || st.State == lifecycle.DeployedStopped
+	}); err != nil {
+		return err
+	}
+	return r.start(ctx, manager.DeployAndStart{})
+}
+
+func (r *run) upgrade(ctx context.Context) error {
+	if err := r.app.upgrade(ctx, changedRecipes(r.app.p)); err != nil {
+		return err
+	}
+	return r.apply(ctx)
+}
+
+// loseMachine destroys the machine of the example without any recipe, and replaces it as @repair does.
+func (r *run) loseMachine(ctx context.Context) error {
+	machine := r.app.example.Machine
+	if machine == "" {
+		return skip("the package has no machine")
+	}
+	lose := api.FaultRequest{Fault: fault.Destroy{Machine: machine}.Fault()}
+	if err := client.Post(ctx, r.Client, api.PostFault, lose); err != nil {
+		return err
+	}
+	if err := r.reach(ctx, manager.UndeployAll{Path: machine, Now: true}, undeployed(machine)); err != nil {
+		return err
+	}
+	return r.start(ctx, manager.DeployAndStart{Path: machine})
+}
+
+// undeploy undeploys the software, children first, because the recipe of a parent would stand for theirs (LC-23).
+func (r *run) undeploy(ctx context.Context) error {
+	v, err := r.View(ctx)
+	for i := len(v.App.Statuses) - 1; i >= 0 && err == nil; i-- {
+		if st := v.App.Statuses[i]; !st.Machine {
+			err = r.reach(ctx, manager.Request{Path: st.Path, State: lifecycle.NotDeployed}, undeployed(st.Path))
+		}
+	}
+	return err
+}
+
+func undeployed(path string) func(manager.Status) bool {
+	return func(st manager.Status) bool { return st.Path != path || st.State == lifecycle.NotDeployed }
+}
+
+func (r *run) undeployCleanly(ctx context.Context) (string, error) {
+	if err := r.undeploy(ctx); err != nil {
+		return "", err
+	}
+	left, err := r.onMachines(ctx, listProcesses, "")
+	if err == nil && len(left) > 0 {
+		err = &failure{"processes are left", left}
+	}
+	return "no process is left", err
+}
+
+// repeat deploys and undeploys the software again, with each script run twice.
+func (r *run) repeat(ctx context.Context) (string, error) {
+	files, count := repeatedScripts(r.app.p)
+	if err := r.app.upgrade(ctx, files); err != nil {
+		return "", err
+	}
+	if err := r.apply(ctx); err != nil {
+		return "", err
+	}
+	seen, err := r.read(ctx)
+	if err != nil {
+		return "", err
+	}
+	if count > 0 {
+		seen = "each script can run twice; " + seen
+	}
+	return seen, r.undeploy(ctx)
+}
+
+// jobFailure is the error of a job. It leaves the deployment as it was.
+type jobFailure struct{ error }
+
+func (f jobFailure) Unwrap() error { return f.error }
+
+// job runs one step of the job as a new instance, which it then removes.
+func (r *run) job(ctx context.Context, consumer, step string) error {
+	if !r.app.hasTests() {
+		return skip("the package has no " + testsGraph)
+	}
+	r.jobs++
+	i := &model.Instance{
+		Name: fmt.Sprintf("%s-%d", step, r.jobs), Component: consumer,
+		Overrides: []model.Override{{Name: consumer + ".step", Value: step}},
+	}
+	path := consumers + "/" + i.Name
+	if err := r.Operate(ctx, manager.Add{Parent: consumers, Instance: i}); err != nil {
+		return err
+	}
+	result := r.start(ctx, manager.Request{Path: path, State: lifecycle.DeployedStarted})
+	f, is := errors.AsType[*recipeFailure](result)
+	switch {
+	case is && f.path == path && f.ExitCode == notApplicable:
+		result = skip(strings.TrimSpace(f.Cause.Output))
+	case is && f.path == path:
+		f.text = step + " failed: " + f.Message
+		if result = (jobFailure{result}); r.keep {
+			return result
+		}
+	case result != nil:
+		return result
+	}
+	if err := r.reach(ctx, manager.Request{Path: path, State: lifecycle.NotDeployed}, undeployed(path)); err != nil {
+		return err
+	}
+	if err := r.Operate(ctx, manager.Remove{Path: path}); err != nil {
+		return err
+	}
+	return result
+}

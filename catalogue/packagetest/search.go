@@ -1,0 +1,170 @@
+package packagetest
+
+import (
+	"bytes"
+	"context"
+	_ "embed"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/runtime/api/feed"
+)
+
+// Scripts for machines. Each prints a line for what it finds.
+var (
+	//go:embed processes.sh
+	listProcesses string
+	//go:embed passwords.sh
+	findPasswords string
+)
+
+// masked is what an agent writes in place of a secret (PL-72).
+const masked = "********"
+
+// onMachines runs a script on each machine, and returns the lines that it prints, after the path of the machine.
+func (r *run) onMachines(ctx context.Context, script, input string) (lines []string, err error) {
+	v, err := r.View(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, st := range v.App.Statuses {
+		if !st.Machine {
+			continue
+		}
+		var out, messages bytes.Buffer
+		q := api.ShellRequest{Path: st.Path, Command: []string{"bash", "--norc", "-c", script}}
+		exit, err := r.Shell(ctx, q, client.Streams{In: strings.NewReader(input), Out: &out, Err: &messages})
+		if err == nil && exit != 0 {
+			err = fmt.Errorf("exit code %d: %s", exit, bytes.TrimSpace(messages.Bytes()))
+		}
+		if err != nil {
+			return nil, fmt.Errorf("search %s: %w", st.Path, err)
+		}
+		for line := range strings.Lines(out.String()) {
+			lines = append(lines, st.Path+": "+strings.TrimSpace(line))
+		}
+	}
+	return lines, nil
+}
+
+// passwords returns the generated passwords, or a reason to skip the step.
+func (r *run) passwords(ctx context.Context) (map[string]string, error) {
+	all, err := r.Passwords(ctx)
+	if err == nil && len(all) == 0 {
+		err = skip("no password was generated")
+	}
+	return all, err
+}
+
+// searchMachines looks for passwords where each account of a machine can read them.
+func (r *run) searchMachines(ctx context.Context) (string, error) {
+	passwords, err := r.passwords(ctx)
+	if err != nil {
+		return "", err
+	}
+	found, err := r.onMachines(ctx, findPasswords, strings.Join(slices.Collect(maps.Values(passwords)), "\n")+"\n")
+	if err == nil && len(found) > 0 {
+		err = &failure{"each account can read a password", found}
+	}
+	return "no password is in arguments or readable files", err
+}
+
+// searchLogs looks for passwords in all that the manager tells and stores. Agents mask the passwords that they know,
+// so a mask in the output shows a recipe that prints one.
+func (r *run) searchLogs(ctx context.Context) (string, error) {
+	passwords, err := r.passwords(ctx)
+	if err != nil {
+		return "", err
+	}
+	logs, err := client.List(ctx, r.Client, api.GetLogs, api.LogQuery{})
+	if err != nil {
+		return "", err
+	}
+	var found []string
+	for _, l := range logs {
+		if printsPassword(l.Text) {
+			found = append(found, fmt.Sprintf("%s prints a password in %s: %s", l.Path, l.Op, l.Text))
+		}
+	}
+	texts, err := r.records(ctx)
+	if err != nil {
+		return "", err
+	}
+	for _, place := range slices.Sorted(maps.Keys(texts)) {
+		for _, name := range slices.Sorted(maps.Keys(passwords)) {
+			if bytes.Contains(texts[place], []byte(passwords[name])) {
+				found = append(found, name+" is in "+place)
+			}
+		}
+	}
+	if slices.Sort(found); len(found) > 0 {
+		return "", &failure{"a password was printed or stored", slices.Compact(found)}
+	}
+	return "no password is in output, events, plans or the state", nil
+}
+
+// printsPassword reports whether a line has a mask. A longer row of stars is the decoration of a program.
+func printsPassword(line string) bool {
+	return slices.Contains(strings.FieldsFunc(line, func(r rune) bool { return r != '*' }), masked)
+}
+
+// records returns the answers of the manager and the files of the deployment, by a name for users.
+func (r *run) records(ctx context.Context) (map[string][]byte, error) {
+	status, err1 := r.Status(ctx)
+	view, err2 := r.View(ctx)
+	history, err3 := client.List(ctx, r.Client, api.GetHistory, api.HistoryQuery{})
+	dir, err4 := r.Folder()
+	if err := errors.Join(err1, err2, err3, err4); err != nil {
+		return nil, err
+	}
+	texts := map[string][]byte{}
+	for name, value := range map[string]any{
+		"a plan": r.plans, "the status": status, "the state": view.Since(api.View{}), "the history": history,
+		"an event": r.events.all(),
+	} {
+		var err error
+		if texts[name], err = json.Marshal(value); err != nil {
+			return nil, err
+		}
+	}
+	fsys := os.DirFS(dir)
+	return texts, fs.WalkDir(fsys, ".", func(name string, d fs.DirEntry, err error) error {
+		if err == nil && d.Type().IsRegular() {
+			texts["the file "+name], err = fs.ReadFile(fsys, name)
+		}
+		if errors.Is(err, fs.ErrNotExist) { // the manager goes on
+			return nil
+		}
+		return err
+	})
+}
+
+// eventLog keeps the events of a deployment, of which traces are made.
+type eventLog struct {
+	mu     sync.Mutex
+	events []feed.Event
+}
+
+func (l *eventLog) follow(ctx context.Context, c *client.Client) {
+	_ = c.Events(ctx, api.EventQuery{Each: true}, func(e feed.Event) error { // they end with the manager
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		l.events = append(l.events, e)
+		return nil
+	})
+}
+
+func (l *eventLog) all() []feed.Event {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return slices.Clone(l.events)
+}
