@@ -1,0 +1,3 @@
+- hosts: databases
+  tasks:
+    - ping:
