@@ -72,13 +72,13 @@ func (r *run) steps() []step {
 		{name: "deploy", run: r.deploy},
 		{name: stepWrite, run: r.write},
 		{name: stepIntrude, run: r.intrude},
-		{name: "machines", run: r.searchMachines, harmless: true},
+		{name: "machines", run: r.searchMachines},
 		{name: "restart", run: r.thenRead(r.restart)},
 		{name: "upgrade", run: r.thenRead(r.upgrade)},
 		{name: "loss", run: r.thenRead(r.loseMachine)},
 		{name: "undeploy", run: r.undeployCleanly},
 		{name: "repeat", run: r.repeat},
-		{name: "logs", run: r.searchLogs, harmless: true, always: true},
+		{name: "logs", run: r.searchLogs, always: true},
 	}
 }
 
@@ -145,6 +145,9 @@ func (r *run) read(ctx context.Context) (string, error) {
 	if reason, is := errors.AsType[skip](err); is {
 		return fmt.Sprintf("everything is started again; no %s: %s", step, reason), nil
 	}
+	if _, lost := errors.AsType[harmless](err); lost && step == stepRead && !r.keep {
+		r.written = r.job(ctx, writer, stepWrite) == nil // so that the next step fails only for its own reason
+	}
 	return seen, err
 }
 
@@ -201,7 +204,7 @@ func (r *run) undeployCleanly(ctx context.Context) (string, error) {
 	}
 	left, err := r.onMachines(ctx, listProcesses, "")
 	if err == nil && len(left) > 0 {
-		err = &failure{"processes are left", left}
+		err = harmless{&failure{"processes are left", left}}
 	}
 	return "no process is left", err
 }
@@ -225,11 +228,6 @@ func (r *run) repeat(ctx context.Context) (string, error) {
 	return seen, r.undeploy(ctx)
 }
 
-// jobFailure is the error of a job. It leaves the deployment as it was.
-type jobFailure struct{ error }
-
-func (f jobFailure) Unwrap() error { return f.error }
-
 // job runs one step of the job as a new instance, which it then removes.
 func (r *run) job(ctx context.Context, consumer, step string) error {
 	if !r.app.hasTests() {
@@ -251,7 +249,7 @@ func (r *run) job(ctx context.Context, consumer, step string) error {
 		result = skip(strings.TrimSpace(f.Cause.Output))
 	case is && f.path == path:
 		f.text = step + " failed: " + f.Message
-		if result = (jobFailure{result}); r.keep {
+		if result = (harmless{result}); r.keep {
 			return result
 		}
 	case result != nil:

@@ -65,9 +65,14 @@ type Summary struct {
 type step struct {
 	name string
 	run  func(context.Context) (string, error)
-	// harmless is set if later steps can run after its failure. With always, it runs after any failure.
-	harmless, always bool
+	// always is set if it also runs after a failure that is not harmless.
+	always bool
 }
+
+// harmless is the error of a step after which the next ones can run.
+type harmless struct{ error }
+
+func (h harmless) Unwrap() error { return h.error }
 
 // skip is the error of a step that does not apply.
 type skip string
@@ -112,6 +117,15 @@ func Run(ctx context.Context, p *catalogue.Package, o Options) (_ Summary, err e
 	return t.Summary, err
 }
 
+// WriteApplication writes the application that tests a package into a folder of root, and returns that folder.
+func WriteApplication(ctx context.Context, p *catalogue.Package, root string) (dir string, err error) {
+	a := newApplication(p, root)
+	if _, err := a.check(ctx); err != nil {
+		return "", fmt.Errorf("write the application for %s: %w", p.Name, err)
+	}
+	return a.dir, nil
+}
+
 func (t *test) keeps() bool { return t.Keep && len(t.Failed) > 0 }
 
 // steps runs steps in order, and reports each one.
@@ -132,8 +146,8 @@ func (t *test) steps(ctx context.Context, steps ...step) {
 		r := resultOf(text, err)
 		r.Step, r.Duration = s.name, time.Since(begun)
 		if r.Outcome == Failed {
-			_, ofJob := errors.AsType[jobFailure](err)
-			t.Failed, t.blocked = append(t.Failed, s.name), t.blocked || !s.harmless && !ofJob
+			_, goesOn := errors.AsType[harmless](err)
+			t.Failed, t.blocked = append(t.Failed, s.name), t.blocked || !goesOn
 		}
 		t.Report(r)
 	}

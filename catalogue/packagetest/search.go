@@ -73,7 +73,7 @@ func (r *run) searchMachines(ctx context.Context) (string, error) {
 	}
 	found, err := r.onMachines(ctx, findPasswords, strings.Join(slices.Collect(maps.Values(passwords)), "\n")+"\n")
 	if err == nil && len(found) > 0 {
-		err = &failure{"each account can read a password", found}
+		err = harmless{&failure{"each account can read a password", found}}
 	}
 	return "no password is in arguments or readable files", err
 }
