@@ -143,11 +143,7 @@ func (a *application) addTests() error {
 		graph += fmt.Sprintf("\n%s {\n\textends: %s;\n\texports: step = write, token = %s, other = %s;\n}\n",
 			name, catalogue.ConsumerType, a.token, strings.ToLower(writer))
 	}
-	const machine = "\n%s {\n\textends: VM;\n\tchildren: %s;\n}\n"
-	graph += fmt.Sprintf(machine, "ConsumerMachine", strings.Join(a.consumerTypes(), ", "))
-	if children := a.testComponents(); len(children) > 0 {
-		graph += fmt.Sprintf(machine, catalogue.MachineType, strings.Join(children, ", "))
-	}
+	graph += machineType("ConsumerMachine", catalogue.ConsumerType)
 	instances := a.p.Text(testsInstances) + "\n" + a.read(instancesFile) +
 		"\ninstance of ConsumerMachine {\n\tname: " + path.Base(consumers) + ";\n}\n"
 	descriptor := a.read(descriptorFile)
@@ -160,12 +156,25 @@ func (a *application) addTests() error {
 			err = a.writeFile(strings.TrimPrefix(name, "tests/"), f.Data, f.Mode)
 		}
 	}
+	if children := a.testComponents(); err == nil && len(children) > 0 {
+		err = a.write(graphFile, graph+machineType(catalogue.MachineType, children...))
+	}
 	return err
 }
 
-// testComponents returns the components that test.instances puts on machines.
+func machineType(name string, children ...string) string {
+	return fmt.Sprintf("\n%s {\n\textends: VM;\n\tchildren: %s;\n}\n", name, strings.Join(children, ", "))
+}
+
+// testComponents returns the components that test.instances puts on machines, and those of the tests without a parent.
 func (a *application) testComponents() []string {
 	var names []string
+	r := a.load()
+	for _, c := range r.App.Graph.Roots() {
+		if !r.App.Graph.IsMachine(c) && r.PackageOf(c.File) == nil {
+			names = append(names, c.Name)
+		}
+	}
 	for _, machine := range catalogue.ParseExample(a.p.Text(testsInstances)).App.Instances {
 		for _, child := range machine.Children {
 			names = append(names, child.Component)
