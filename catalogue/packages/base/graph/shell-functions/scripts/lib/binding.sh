@@ -15,19 +15,20 @@ require_name() {
 		fail "$1 of $ROBOCONF_INSTANCE_PATH is \"$name\", which is reserved: set $1 in the instance"
 }
 
-# claim_account RESERVED checks user and password, and fails if another binding on the server has that user.
+# claim_account RESERVED [NAME] checks user and password, and fails if another binding on the server has that user.
+# NAME is the variable that names the account, if that is not user.
 claim_account() {
-	local LC_ALL=C file other
-	require_name user "$1"
+	local LC_ALL=C file other name=${2:-user}
+	require_name "$name" "$1"
 	require password '[A-Za-z0-9._~-]+' 'made of letters, digits and . _ ~ -, because it is part of a URL'
 	for file in "${account_file%+*}"+*/account; do # the directories of the other instances on the server (PL-20)
 		[[ -f $file && $file != "$account_file" ]] || continue
 		read -ra other <"$file"
-		[[ ${other[0]} != "$user" ]] ||
-			fail "$ROBOCONF_INSTANCE_PATH and ${other[*]:1} both have the user $user: set another user in one of them"
+		[[ ${other[0]} != "${!name}" ]] ||
+			fail "$ROBOCONF_INSTANCE_PATH and ${other[*]:1} both have the $name ${!name}: set another $name in one of them"
 	done
 	release_account
-	echo "$user $ROBOCONF_INSTANCE_PATH" >"$account_file"
+	echo "${!name} $ROBOCONF_INSTANCE_PATH" >"$account_file"
 }
 
 # release_account calls remove_account USER, a function of the recipe, for the user that the binding has claimed last.
