@@ -3,8 +3,11 @@ package main
 import (
 	"fmt"
 	"io"
+	"slices"
+	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/catalogue"
 	"github.com/roboconf/workbench/internal/clitest"
 	"github.com/roboconf/workbench/internal/gen"
 )
@@ -22,4 +25,40 @@ func BenchmarkCheck(b *testing.B) {
 			}
 		})
 	}
+}
+
+// BenchmarkCheckOfPackages is a cold check of an application that has each built-in package.
+func BenchmarkCheckOfPackages(b *testing.B) {
+	dir := withAllPackages(b)
+	for b.Loop() {
+		if code := run([]string{"check", dir}, streams{out: io.Discard, err: io.Discard}); code != exitFine {
+			b.Fatal("exit code", code)
+		}
+	}
+}
+
+func withAllPackages(t testing.TB) string {
+	dir := clitest.Folder(t, map[string]string{"shop/Procfile": "web: gunicorn app:app\nworker: python3 work.py\n"}) + "/shop"
+	all := []string{"add", "--site", dir}
+	for _, p := range catalogue.Builtin() {
+		all = append(all, p.Name)
+	}
+	mustRun(t, "new", "--empty", dir)
+	mustRun(t, "add", "app", "--site", dir, "--needs", "sql,cache,amqp,mqtt,ldap")
+	mustRun(t, slices.DeleteFunc(all, func(name string) bool { return name == "app" })...)
+	return dir
+}
+
+func mustRun(t testing.TB, args ...string) {
+	t.Helper()
+	var said strings.Builder
+	if code := run(args, streams{out: &said, err: &said}); code != exitFine {
+		t.Fatalf("%s: exit code %d\n%s", args, code, said.String())
+	}
+}
+
+func TestAllPackagesFitInOneApplication(t *testing.T) {
+	dir := withAllPackages(t)
+	mustRun(t, "check", "--strict", dir)
+	mustRun(t, "sim", dir)
 }

@@ -1,0 +1,121 @@
+package edit
+
+import (
+	"testing"
+
+	"github.com/roboconf/workbench/catalogue"
+)
+
+// withShop returns an application with two components of its own on the machine /vm.
+func withShop(t *testing.T, imports string) project {
+	p := newProject(t)
+	p.write(
+		graphFile, "VM {\n\tinstaller: target;\n\tchildren: Shop, Blog;\n}\n\n"+
+			"Shop {\n\tinstaller: script;\n"+imports+"}\n\nBlog {\n\tinstaller: script;\n}\n",
+		"graph/Shop/recipe.properties", "run = shop\n", "graph/Blog/recipe.properties", "run = blog\n",
+		instancesFile, "instance of VM {\n\tname: vm;\n\n\tinstance of Shop {\n\t\tname: shop;\n\t}\n\n"+
+			"\tinstance of Blog {\n\t\tname: blog;\n\t}\n}\n",
+		"descriptor/application.properties", withKey(p.files()["descriptor/application.properties"], "instance-entry-point", "main.instances"),
+	)
+	return p
+}
+
+func TestEachConsumerGetsABindingOnOneServer(t *testing.T) {
+	p := withShop(t, "")
+	p.contains(p.change(p.add(builtin("sql"), "Shop")), "postgresql is the default", "Shop gets sql from /postgresql/server/shop")
+	p.contains(p.change(p.add(builtin("postgres"), "Blog")), "Blog gets postgres from /postgresql/server/blog", "!runs at")
+	p.has(graphFile, "imports: sql.*;", "imports: postgres.*;")
+	p.has(instancesFile, "for: Shop;", "for: Blog;", "!Consumer", "!postgresql2")
+	p.contains(p.change(p.add(builtin("postgresql"), "Shop")), "has the binding /postgresql/server/shop already")
+}
+
+func TestAComponentThatImportsInVainGetsTheBinding(t *testing.T) {
+	p := withShop(t, "\timports: cache.url;\n")
+	p.contains(p.change(p.add(builtin("redis"))), "Shop gets cache from /redis/server/shop", "!Blog")
+	p.has(graphFile, "imports: cache.url;")
+}
+
+func TestAnotherProviderTakesTheConsumer(t *testing.T) {
+	p := withShop(t, "")
+	p.change(p.add(builtin("postgresql"), "Shop"))
+	p.change(p.add(builtin("postgres"), "Blog"))
+	p.contains(p.change(p.add(builtin("mariadb"), "Shop")), "Shop leaves /postgresql/server/shop", "from /mariadb/server/shop")
+	p.refuses(p.add(builtin("mariadb"), "Blog"), "Blog imports postgres from /postgresql/server/blog")
+}
+
+func TestASecondServerHasItsOwnCommands(t *testing.T) {
+	p := withShop(t, "")
+	p.change(p.add(builtin("postgresql"), "Shop"))
+	p.change(p.addService(Service{Ref: builtin("postgresql"), For: []string{"Blog"}, As: "archive"}))
+	p.has("commands/postgresql-backup.commands", "/postgresql/server", "!/archive")
+	p.has("commands/postgresql-backup-archive.commands", "/archive/server", "!/postgresql/")
+	p.has("scheduler/postgresql-backup-archive.properties", "postgresql-backup-archive")
+}
+
+func TestServersShareAMachine(t *testing.T) {
+	p := withShop(t, "")
+	for _, name := range []string{"postgresql", "redis"} {
+		p.change(p.addService(Service{Ref: builtin(name), For: []string{"Shop"}, On: "/vm"}))
+	}
+	p.has(instancesFile, "name: postgresql;", "name: redis;", "postgresql-data:", "redis-data:", "!Machine")
+	p.has("commands/postgresql-backup.commands", "/vm/postgresql")
+}
+
+func TestRemoveUndoesAdd(t *testing.T) {
+	p := withShop(t, "")
+	before := p.files()
+	p.change(p.add(builtin("postgresql")))
+	p.change(remove("postgresql"))
+	p.change(remove("base"))
+	for name, text := range p.files() {
+		if text != before[name] {
+			t.Errorf("%s is now:\n%s", name, text)
+		}
+	}
+}
+
+func TestEachLineOfAProcfileBecomesAComponent(t *testing.T) {
+	p := newProject(t)
+	p.write("src/Procfile", "\uFEFFweb: gunicorn app:app\r\n# later\r\nsend-mail:node mail.js\r\n", "src/Aptfile", "libpq5 # driver\n")
+	p.change(p.addApp(App{Count: 2, Needs: []catalogue.Ref{builtin("sql")}}))
+	p.has(graphFile, "ShopWeb {", "ShopSendMail {", "facets: app-worker;", "!ShopRelease")
+	p.has(instancesFile, "count: 2;", "instance of HAProxy")
+	p.has("graph/Shop/recipe.properties", "source = src", "packages = gunicorn, libpq5, nodejs")
+
+	p.write("src/Procfile", "web: gunicorn app:app\nsend-mail: node mail.js\nrelease: true\nreport: true\n")
+	p.change(p.addApp(App{Cron: map[string]string{"report": "0 6 * * *"}}))
+	p.has(graphFile, "imports: ShopRelease.process;")
+	p.has(instancesFile, "instance of ShopRelease", "!ShopReport")
+	p.has("commands/shop-report.commands", "create ShopReport as report under /shop-work")
+}
+
+func TestMistakesOfAProcfileAreNamed(t *testing.T) {
+	p := newProject(t)
+	p.refuses(p.addApp(App{}), "has no Procfile")
+	for text, want := range map[string]string{
+		"":                 "has no process",
+		"web python3 a.py": "Procfile:1 is no process",
+		"Web: x":           "write Web in small letters",
+		"a: x\n\nA: y":     "Procfile:3: the process A is there already",
+	} {
+		p.write("Procfile", text)
+		p.refuses(p.addApp(App{}), want)
+	}
+	p.write("Procfile", "web: x\nreport: y\n")
+	p.refuses(p.addApp(App{Cron: map[string]string{"reports": "0 6 * * *"}}), "did you mean report?")
+	p.refuses(p.addApp(App{Cron: map[string]string{"report": "often"}}), "the times of report")
+	p.refuses(p.addApp(App{Name: "VM"}), "has a type VM already")
+	p.refuses(p.addApp(App{Balancer: "redis"}), "redis is no balancer")
+}
+
+func FuzzParseProcfile(f *testing.F) {
+	f.Add("web: gunicorn app:app\r\n# x\nsend-mail:a\n")
+	f.Fuzz(func(t *testing.T, text string) {
+		list, err := parseProcfile(procfile, text)
+		for _, p := range list {
+			if err != nil || camel(p.name) == "" || p.command == "" {
+				t.Errorf("%+v, %v", p, err)
+			}
+		}
+	})
+}
