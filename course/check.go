@@ -59,6 +59,7 @@ func forms() []form {
 		{"NAME exports VARIABLE", "%s exports %s", exports, false},
 		{"NAME imports VARIABLE", "%s imports %s", imports, false},
 		{"NAME needs VARIABLE", "%s requires %s (the import is not optional)", needs, false},
+		{"NAME has its own OTHER", "%s has a binding of %s for itself alone", ownsBinding, false},
 		{"instance PATH", "there is an instance %s", isInstance, false},
 		{"PATH is NAME", "%s is an instance of %s", isOf, false},
 		{"NAME below OTHER", "each %s runs on a %s", below, false},

@@ -33,6 +33,8 @@ type Exercise struct {
 	Start, Solution Project
 	// Changed are the files that the solution changes or adds, sorted.
 	Changed []string
+	// Added are the built-in packages that the solution adds.
+	Added []string
 	// Story contains the steps of the solution in a run; nil if none are needed.
 	Story *scenario.Story
 }

@@ -80,6 +80,15 @@ func needs(n Now, a []string) bool {
 	return ok && !i.Optional
 }
 
+// ownsBinding requires that a component may import from exactly one instance of a type, whose "for" names only it.
+func ownsBinding(n Now, a []string) bool {
+	g := n.Model.App.Graph
+	offered := slices.DeleteFunc(n.of(a[1]), func(p string) bool {
+		return !model.MayImport(g, a[0], model.Find(n.Model.App.Instances, p))
+	})
+	return len(offered) == 1 && slices.Equal(model.Consumers(g, model.Find(n.Model.App.Instances, offered[0])), a[:1])
+}
+
 func isInstance(n Now, a []string) bool { return model.Find(n.Model.App.Instances, a[0]) != nil }
 
 func isOf(n Now, a []string) bool {

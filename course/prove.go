@@ -75,6 +75,9 @@ func (e *Exercise) try(p Project, story *scenario.Story, seed uint64) (now Now, 
 // Shown returns the solution as text: the changed files, then the steps in the run.
 func (e *Exercise) Shown() string {
 	var b strings.Builder
+	for _, name := range e.Added {
+		fmt.Fprintf(&b, "roboconf add %s\n\n", name)
+	}
 	for _, name := range e.Changed {
 		fmt.Fprintf(&b, "%s\n\n", name)
 		for line := range strings.Lines(e.Solution[name]) {

@@ -139,11 +139,17 @@ func (r *reader) define(text string) {
 		line, _, _ = strings.Cut(line, "#")
 		line = strings.TrimSpace(line)
 		name, from := strings.CutPrefix(line, "from ")
+		added, adds := strings.CutPrefix(line, "solution adds ")
 		step, isStep := strings.CutPrefix(line, "step ")
 		switch {
 		case line == "":
 		case isStep && strings.Contains(step, ":"):
 			if err := r.step(step); err != nil {
+				r.add(r.place+definition, i+1, "%v", err)
+			}
+		case adds:
+			r.Added = append(r.Added, strings.TrimSpace(added))
+			if err := vendor(Project{}, strings.TrimSpace(added)); err != nil {
 				r.add(r.place+definition, i+1, "%v", err)
 			}
 		case from:
@@ -205,6 +211,9 @@ func (r *reader) projects() {
 		}
 		maps.Copy(r.Solution, files)
 		r.Changed = slices.Sorted(maps.Keys(files))
+	}
+	for _, name := range r.Added {
+		_ = vendor(r.Solution, name) // define has reported an unknown package, and check reports a wrong lock file
 	}
 	if len(r.Start) == 0 {
 		r.add(r.place+"start", 0, "the project is missing: put an application there, or write \"from lamp\" in %s", definition)

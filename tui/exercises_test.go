@@ -24,15 +24,19 @@ func TestExercisesByTheKeysOfTheirTexts(t *testing.T) {
 					Getenv: getenv(), Seed: 1, Language: lang,
 					Course: &tui.Course{Course: course.Own(), Open: desk.Open, Reset: desk.Reset, Back: desk.Back, Solved: solved, Begin: i + 1},
 				}, &p.m)
-				for _, file := range e.Changed {
+				written, first := e.Changed, "F5"
+				if len(e.Added) > 0 { // the dialog writes the files
+					written, first = nil, "^K"
+				}
+				for _, file := range written {
 					p.command("", file)
 					p.Keys("ctrl+a")
 					p.Paste(e.Solution[file])
 				}
 				text := e.In(lang)
-				keys := namedKeys(text.Hints[course.Hints-1])
+				keys := namedKeys(text.Hints[course.Hints-1], first)
 				if len(keys) == 0 {
-					keys = namedKeys(text.Body)
+					keys = namedKeys(text.Body, first)
 				}
 				for _, key := range keys {
 					p.follows(key)
@@ -68,15 +72,15 @@ func languagesOf(i int, exercise string) []diag.Language {
 }
 
 // namedKey matches what an instruction names: a key, text to type (`#mysql`, `150 shared by Server`), or the word "wait".
-var namedKey = regexp.MustCompile("F[0-9]+|\\^[A-Z]|Enter|Entrée|`(?:.|#[^`]+|[0-9][^`]+)`|[Ww]ait|[Aa]ttendez")
+var namedKey = regexp.MustCompile("F[0-9]+|\\^[A-Z]|Enter|Entrée|`(?:.|#[^`]+|[0-9][^`]+|postgresql)`|[Ww]ait|[Aa]ttendez")
 
-// namedKeys returns the keys in a text, starting with the first F5. The text before it describes what to write.
-func namedKeys(text string) []string {
-	_, after, runs := strings.Cut(text, "F5")
+// namedKeys returns the keys in a text, starting with the key first. The text before it describes what to write.
+func namedKeys(text, first string) []string {
+	_, after, runs := strings.Cut(text, first)
 	if !runs {
 		return nil
 	}
-	return append([]string{"F5"}, namedKey.FindAllString(after, -1)...)
+	return append([]string{first}, namedKey.FindAllString(after, -1)...)
 }
 
 // follows executes one instruction.

@@ -93,7 +93,8 @@ var mayReach = []importRule{
 		simulator/calibrate internal/... runtime/... docker/... samples editor/watch github.com/... golang.org/x/...
 		go.etcd.io/bbolt software.sslmate.com/...`,
 	},
-	{"course", "exercises are values; checking and packing them needs no terminal", world + "samples"},
+	{"course", "exercises are values; checking and packing them needs no terminal", world + `
+		samples catalogue editor/langquery editor/names editor/refactor editor/text github.com/rivo/uniseg`},
 	{"docker", "it creates containers; the caller decides what runs in them", values + engine + `
 		runtime/bus runtime/target docker/hostimage docker/aptconfig model/diag internal/i18n internal/targetkeys`},
 	{"docker/aptconfig", leaf, ""},

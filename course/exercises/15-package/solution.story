@@ -1,0 +1,2 @@
+deploy all
+settle

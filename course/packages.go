@@ -1,0 +1,31 @@
+package course
+
+import (
+	"context"
+	"path"
+
+	"github.com/roboconf/workbench/catalogue"
+	"github.com/roboconf/workbench/model/packages"
+)
+
+// vendor copies a built-in package and those that it requires into a project, as roboconf add does.
+func vendor(into Project, name string) error {
+	p, err := catalogue.Fetch(context.Background(), catalogue.Ref{Kind: catalogue.FromProgram, Location: name}, "")
+	if err != nil {
+		return err
+	}
+	lock, err := packages.ParseLock(into[packages.LockFile])
+	if _, there := lock.Find(name); there || err != nil {
+		return err
+	}
+	into[packages.LockFile] = lock.With(p.Locked()).String()
+	for file, f := range p.Files { // any order: each has its own name
+		into[path.Join(packages.Dir, name, file)] = string(f.Data)
+	}
+	for _, need := range p.Requires {
+		if err := vendor(into, need.Name); err != nil {
+			return err
+		}
+	}
+	return nil
+}
