@@ -1,7 +1,9 @@
 package model
 
 import (
+	"fmt"
 	"iter"
+	"slices"
 	"strings"
 )
 
@@ -55,17 +57,92 @@ func HasSecretRef(text string) bool {
 }
 
 // ReplaceSecretRefs returns a text with each reference replaced. It does not look for references in the replacements.
+// They are percent-encoded inside a URL: after "://", up to the next blank.
 func ReplaceSecretRefs(text string, value func(SecretRef) string) string {
 	var b strings.Builder
-	for {
+	for url := false; ; {
 		before, ref, after, found := cutSecretRef(text)
 		if !found {
 			return b.String() + text
 		}
 		b.WriteString(before)
-		b.WriteString(value(ref))
+		blank := strings.LastIndexAny(before, " \t\n")
+		if url = url && blank < 0 || strings.Contains(before[blank+1:], "://"); url {
+			b.WriteString(PercentEncode(value(ref)))
+		} else {
+			b.WriteString(value(ref))
+		}
 		text = after
 	}
+}
+
+// PercentEncode encodes all bytes but the unreserved characters of RFC 3986, section 2.3.
+func PercentEncode(text string) string {
+	var b strings.Builder
+	for _, c := range []byte(text) {
+		if 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9' || strings.IndexByte("-._~", c) >= 0 {
+			b.WriteByte(c)
+		} else {
+			fmt.Fprintf(&b, "%%%02X", c)
+		}
+	}
+	return b.String()
+}
+
+// SecretUse is a reference in the value of a variable of an instance.
+type SecretUse struct {
+	Ref       SecretRef
+	Path      string
+	Variable  string   // full name
+	Whole     bool     // the value is only the reference
+	Consumers []string // of the instance, see Consumers
+}
+
+// SecretUses returns the references in the values of all instances, parents first. It leaves out a generated secret that
+// belongs neither to the instance nor to one above it, so that nothing gets a password by spelling out its reference.
+func SecretUses(g *Graph, roots []*Instance) (uses []SecretUse) {
+	if !mayHaveSecrets(g, roots) {
+		return nil
+	}
+	for path, i := range Walk(roots) {
+		for _, v := range ResolvedExports(g, path, i, "", FinderOf(roots)) {
+			for ref := range SecretRefs(v.Value.Text) {
+				if !ref.Generated() || strings.HasPrefix(path+"/", ref.Path+"/") {
+					uses = append(uses, SecretUse{ref, path, v.Name, v.Value.Text == ref.String(), Consumers(g, i)})
+				}
+			}
+		}
+	}
+	return uses
+}
+
+// mayHaveSecrets is much faster than resolving all values.
+func mayHaveSecrets(g *Graph, roots []*Instance) bool {
+	declared := func(v Variable) bool { return v.RandomSecret() || HasSecretRef(v.Value.Text) }
+	set := func(o Override) bool { return HasSecretRef(o.Value) }
+	return slices.ContainsFunc(roots, func(i *Instance) bool {
+		return slices.ContainsFunc(i.Overrides, set) || slices.ContainsFunc(g.Exports(g.Component(i.Component)), declared) ||
+			mayHaveSecrets(g, i.Children)
+	})
+}
+
+// Reaches reports whether the recipes of an instance of the same application get the variable: as their own, from an
+// instance above, or as an import.
+func (u SecretUse) Reaches(g *Graph, path, component string) bool {
+	prefix, local := SplitName(u.Variable)
+	matches := func(i Import) bool { return !i.External && i.Prefix == prefix && (i.Name == "*" || i.Name == local) }
+	return strings.HasPrefix(path+"/", u.Path+"/") ||
+		g.Admits(u.Consumers, component) && slices.ContainsFunc(g.Imports(g.Component(component)), matches)
+}
+
+// ReachesExternal reports whether the imports of a component of another application get the variable. prefix and
+// exports are those of the descriptor of its own application, to which the other one must be bound.
+func (u SecretUse) ReachesExternal(prefix string, exports []Export, imports []Import) bool {
+	return u.Consumers == nil && slices.ContainsFunc(exports, func(e Export) bool {
+		return e.Variable == u.Variable && slices.ContainsFunc(imports, func(i Import) bool {
+			return i.External && i.Prefix == prefix && (i.Name == "*" || i.Name == e.Alias)
+		})
+	})
 }
 
 // cutSecretRef cuts a text around its first reference.

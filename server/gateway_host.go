@@ -28,6 +28,7 @@ func (g *Gateway) hostRoutes(r router) {
 	reply(r, api.GetSecrets, listSecrets)
 	accept(r, api.PostSecret, setSecret)
 	accept(r, api.PostSecretRemoval, removeSecrets)
+	reply(r, api.GetGenerated, g.generated)
 	reply(r, api.PostTrust, g.trust)
 	accept(r, api.PostTrustRemoval, func(context.Context, api.None) error {
 		return deployment.TrustIn(g.Options.Root).Remove(g.trustedAs())
@@ -95,20 +96,41 @@ func (g *Gateway) preflight(ctx context.Context, q api.PreflightQuery) (out api.
 	return out, nil
 }
 
-// orphans finds the orphans of the deployment. Without one, it is known by the environment of the files.
 // findOrPlan returns the deployment, or the one that a push to the environment would make.
 func (g *Gateway) findOrPlan(ctx context.Context) (deployment.Record, error) {
 	f, err := g.find()
-	if dir, name := g.files(); errors.Is(err, api.ErrNoDeployment) && name != "" {
-		var l launch
-		if l, err = g.launchOf(api.ManagerRequest{}); err == nil {
-			app := load.Dir(os.DirFS(dir), load.Options{}, nil).App.Descriptor.Name
-			f, err = deployment.Planned(ctx, l.options(g.Program, nil), app)
-		}
+	if _, name := g.files(); errors.Is(err, api.ErrNoDeployment) && name != "" {
+		return g.planned(ctx)
 	}
 	return f, err
 }
 
+// planned returns the deployment that the files would make.
+func (g *Gateway) planned(ctx context.Context) (deployment.Record, error) {
+	l, err := g.launchOf(api.ManagerRequest{})
+	if err != nil {
+		return deployment.Record{}, err
+	}
+	dir, _ := g.files()
+	app := load.Dir(os.DirFS(dir), load.Options{}, nil).App.Descriptor.Name
+	return deployment.Planned(ctx, l.options(g.Program, nil), app)
+}
+
+// generated returns the generated secrets. They outlive the deployment, like its volumes.
+func (g *Gateway) generated(ctx context.Context, _ api.None) ([]api.GeneratedSecret, error) {
+	f, err := g.find()
+	if errors.Is(err, api.ErrNoDeployment) {
+		if planned, failed := g.planned(ctx); failed == nil && planned.Name != "" {
+			f, err = planned, nil
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	return f.Generated()
+}
+
+// orphans finds the orphans of the deployment. Without one, it is known by the environment of the files.
 func (g *Gateway) orphans(ctx context.Context) ([]deployment.Orphan, error) {
 	f, err := g.findOrPlan(ctx)
 	if err != nil {

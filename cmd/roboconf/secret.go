@@ -22,8 +22,9 @@ func secretCommand(s streams) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "secret",
 		Short: "Store passwords and keys outside of your files",
-		Long: "Stores secrets, encrypted, for your user only. Use ${secret:NAME} in the properties of targets, in the data of instances that are\n" +
-			"machines, and in ROBOCONF_BROKER_PASSWORD. There you can also use ${env:NAME}, ${file:PATH} and ${exec:COMMAND}.",
+		Long: "Stores secrets, encrypted, for your user only. Use ${secret:NAME} in the values of variables, in the properties of\n" +
+			"targets, in the data of instances that are machines, and in ROBOCONF_BROKER_PASSWORD. Except in variables, you can\n" +
+			"also use ${env:NAME}, ${file:PATH} and ${exec:COMMAND}.",
 		Args: cobra.NoArgs,
 	}
 	cmd.AddCommand(&cobra.Command{
@@ -62,6 +63,7 @@ func secretCommand(s streams) *cobra.Command {
 	for _, sub := range cmd.Commands() {
 		addHostFlags(sub, "use the secrets of the host on which the manager of this environment runs")
 	}
+	cmd.AddCommand(showSecretCommand(s))
 	return cmd
 }
 

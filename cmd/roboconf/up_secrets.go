@@ -22,7 +22,7 @@ func (u *upRun) askSecrets(ctx context.Context, names []string) error {
 			missing = append(missing, set)
 			continue
 		}
-		s.say("a target needs ${secret:%s}, which is not stored yet; %s changes it later", name, set)
+		s.say("the application needs ${secret:%s}, which is not stored yet; %s changes it later", name, set)
 		if err := storeSecret(ctx, s, u.c, name); err != nil {
 			return err
 		}

@@ -42,12 +42,19 @@ func Secrets(environ []string) (secrets []string) {
 		var name string
 		_, err := fmt.Sscanf(place, "%d:%d:%s", &start, &end, &name)
 		if err == nil && 0 <= start && start < end && end <= len(env[name]) {
-			secret := env[name][start:end]
-			secrets = append(secrets, secret, strings.ReplaceAll(secret, "'", `'\''`), ansiQuoted(secret))
+			secrets = append(secrets, Forms(env[name][start:end])...)
 		}
 	}
 	slices.Sort(secrets)
 	return slices.Compact(secrets)
+}
+
+// Forms returns the texts to mask for a secret: itself, and as set -x prints it. It returns nil for one that is too short.
+func Forms(secret string) []string {
+	if len(secret) < shortest {
+		return nil
+	}
+	return []string{secret, strings.ReplaceAll(secret, "'", `'\''`), ansiQuoted(secret)}
 }
 
 // ansiQuoted returns a text as bash writes it between $' and ' in the C locale, which it does for words with bytes that

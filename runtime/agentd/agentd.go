@@ -221,6 +221,9 @@ func open(c Config) (*effectHandler, journal.Recovered, error) {
 		disk: newTasks(), runs: make(chan agent.Run, 1), keepTempDir: tempDirKeeper(c.Environ),
 		setup: setupState{deadline: time.Now().Add(deviceTimeout)},
 	}
+	if h.secrets.kept, err = readSecrets(c.path(secretsFile)); err != nil {
+		c.Log.Warn("read the secrets of an earlier process: the manager is asked again", "error", err)
+	}
 	h.probes = &probes{tasks: newTasks(), h: h}
 	h.loop = eventloop.New(h.watched, h, eventloop.Options{Start: a.Start})
 	h.services = h.supervisor()
@@ -329,7 +332,7 @@ func (h *effectHandler) shutDown() error {
 		return h.journal.Close()
 	}
 	err = h.journal.Wipe()
-	for name := range strings.FieldsSeq("blobs instances services config data logs running journal user-data") {
+	for name := range strings.FieldsSeq("blobs instances services config data logs running journal user-data " + secretsFile) {
 		err = errors.Join(err, os.RemoveAll(h.c.path(name)))
 	}
 	return err

@@ -56,6 +56,7 @@ type effectHandler struct {
 	probes   *probes
 	services plugin.Supervisor
 	setup    setupState
+	secrets  secretClient
 }
 
 // journaledAgent is the state machine plus the data about each step that the journal needs.

@@ -25,6 +25,10 @@ func (l listener) Lost(reason error) {
 
 // Delivered posts a message. Record acknowledges it as soon as the journal contains it (MS-74).
 func (l listener) Delivered(d bus.Delivery) {
+	if l.h.secrets.take(d.Msg) {
+		d.Ack()
+		return
+	}
 	l.h.mu.Lock()
 	l.h.deliveries[d.Msg] = d
 	l.h.mu.Unlock()

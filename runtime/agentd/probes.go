@@ -160,7 +160,7 @@ func timeout(r probe.Run) error { return fmt.Errorf("timeout after %v", r.Check.
 func (p *probes) measured(r probe.Run, all []probe.Measurement, err error) {
 	result := p.monitor.Measured(time.Now(), r.ID, all, err)
 	for _, text := range []*string{&result.Note, &result.Event.Info, &result.Event.Value} {
-		*text = process.Mask(*text, p.h.c.Secrets)
+		*text = process.Mask(*text, p.h.masked())
 	}
 	if result.Note != "" {
 		level := slog.LevelDebug

@@ -17,6 +17,8 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/external"
 	"github.com/roboconf/workbench/runtime/plugin/files"
 	"github.com/roboconf/workbench/runtime/plugin/logfile"
+	"github.com/roboconf/workbench/runtime/plugin/mock"
+	"github.com/roboconf/workbench/runtime/plugin/process"
 	"github.com/roboconf/workbench/runtime/plugin/script"
 	"github.com/roboconf/workbench/runtime/plugin/service"
 	"github.com/roboconf/workbench/runtime/plugin/settings"
@@ -111,6 +113,13 @@ func (h *effectHandler) recipe(ctx context.Context, r agent.Run) plugin.Result {
 	if result := h.setUp(ctx, r, out); result.Failed() {
 		return result
 	}
+	if _, simulated := p.(*mock.Plugin); !simulated && !r.CopyOnly {
+		unused, err := h.fetchSecrets(ctx, r, out)
+		if err != nil {
+			return failure(err)
+		}
+		defer h.dropSecrets(r.View.Path, unused)
+	}
 	c := h.newCall(r)
 	c.Output = out.line
 	if err := h.writeFiles(ctx, p, c, r); err != nil || r.CopyOnly {
@@ -123,6 +132,7 @@ func (h *effectHandler) recipe(ctx context.Context, r agent.Run) plugin.Result {
 			if err := errors.Join(files.Remove(dir), service.Remove(h.c.Dir, place.Path)); err != nil {
 				return failure(err)
 			}
+			h.dropSecrets(place.Path, h.secrets.kept.usedBy(place.Path))
 		}
 	}
 	return result
@@ -135,13 +145,14 @@ func failure(err error) plugin.Result {
 	return plugin.Result{Error: err.Error()}
 }
 
-// newCall returns the call for a recipe, without functions for its output.
+// newCall returns the call for a recipe with the values of its secrets, without functions for its output.
 func (h *effectHandler) newCall(r agent.Run) *plugin.Call {
 	c, path := &h.c, r.View.Path
+	r = replaceSecrets(c.App, r, h.secrets.kept.value)
 	return &plugin.Call{
 		Op: r.Op, View: r.View, Change: r.Change, Dir: files.Dir(c.Dir, r.View.Installer, path),
 		DataDir: files.DataDir(c.Dir, path), ConfigDir: files.ConfigDir(c.Dir, path),
-		Environ: c.Environ, Secrets: c.Secrets, RunAs: c.RunAs[strings.ToLower(r.View.Installer)], Group: c.group(),
+		Environ: c.Environ, Secrets: h.masked(), RunAs: c.RunAs[strings.ToLower(r.View.Installer)], Group: c.group(),
 		Who: plugin.Who{Domain: c.Domain, App: c.App, Scope: c.Scope, Request: r.Request(), Trace: r.Trace()},
 	}
 }
@@ -184,8 +195,9 @@ func (h *effectHandler) limit(dir string, r agent.Run) (time.Duration, error) {
 func (h *effectHandler) call(ctx context.Context, p plugin.Plugin, c *plugin.Call, r agent.Run) plugin.Result {
 	log := h.c.Log.With("path", r.View.Path, "operation", r.Op.String())
 	file := &lateLog{folder: logfile.Folder{Path: h.c.path("logs")}, view: r.View, op: r.Op}
-	c.Log, c.Warn = file.line, func(text string) { log.Warn(text) }
+	c.Log, c.Warn = file.line, func(text string) { log.Warn(process.Mask(text, c.Secrets)) }
 	result := h.execute(ctx, p, c, r)
+	result.Error = process.Mask(result.Error, c.Secrets)
 	if err := file.close(result); err != nil {
 		log.Warn("save the output of a recipe", "error", err)
 	}

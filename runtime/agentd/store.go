@@ -149,6 +149,7 @@ func (h *effectHandler) gatherLogs(e agent.GatherLogs) {
 			data = data[:f.size] // it has grown since
 		}
 		limit -= int64(len(data))
+		data = []byte(process.Mask(string(data), h.masked())) // a service writes its own file
 		for at := 0; at == 0 || at < len(data); at += logsPiece {
 			h.loop.Post(agent.LogPart{For: e.For, Part: message.LogsChunk{
 				Request: e.For.ID, File: filepath.ToSlash(f.name), Offset: int64(at), Total: int64(len(data)),

@@ -47,6 +47,13 @@ type SecretRequest struct {
 	Name string `json:"name"`
 }
 
+// GeneratedSecret is the value of a variable that is declared with random[secret].
+type GeneratedSecret struct {
+	Path  string `json:"path"` // of the instance
+	Name  string `json:"name"` // of the variable, without a prefix
+	Value string `json:"value"`
+}
+
 // Permission lists what the targets of an environment may use of the host of its manager.
 type Permission struct {
 	Folder string      `json:"folder"` // the folder for which the uses are allowed

@@ -152,6 +152,8 @@ var (
 		"Stores the body as a secret of the host")
 	PostSecretRemoval = route[NamesRequest, None]("POST /v1/secrets/removal", Admin, GatewayOnly,
 		"Deletes secrets of the host")
+	GetGenerated = route[None, []GeneratedSecret]("GET /v1/secrets/generated", Admin, GatewayOnly,
+		"The secrets that were generated for the application, with their values; also after its removal")
 	PostTrust = route[None, Permission]("POST /v1/trust", Admin, GatewayOnly,
 		"Allows the targets of the environment to run commands and read files on the host")
 	PostTrustRemoval = route[None, None]("POST /v1/trust/removal", Admin, GatewayOnly,

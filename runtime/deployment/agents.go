@@ -92,7 +92,11 @@ func checkAgents(c *Plan, app api.App, canUpgrade bool) {
 func newLanguage(app *model.Application) map[string]string {
 	g, needs, restricted := app.Graph, map[string]string{}, map[string]bool{}
 	sameValue := func(x, y model.Variable) bool { return x.Value == y.Value }
+	secrets := model.SecretUses(g, app.Instances)
 	for path, i := range model.Walk(app.Instances) {
+		if slices.ContainsFunc(secrets, func(u model.SecretUse) bool { return u.Reaches(g, path, i.Component) }) {
+			needs[path] = "secrets in values"
+		}
 		const address = "-"
 		resolved := model.ResolvedExports(g, path, i, address, model.FinderOf(app.Instances))
 		if !slices.EqualFunc(resolved, model.EffectiveExports(g, path, i, address), sameValue) {

@@ -55,7 +55,7 @@ func (f Record) CloudVolumes(ctx context.Context) ([]CloudVolume, error) {
 }
 
 // LeaveVolumes removes the volumes of an application that was removed, or says which stay. Volumes that another
-// deployment made for the environment stay in any case.
+// deployment made for the environment stay in any case. Generated secrets go with the last data that may need them.
 func (f Record) LeaveVolumes(ctx context.Context, remove bool) (api.KeptVolumes, error) {
 	var kept api.KeptVolumes
 	var err error
@@ -77,6 +77,9 @@ func (f Record) LeaveVolumes(ctx context.Context, remove bool) (api.KeptVolumes,
 		}
 		kept.Volumes++
 		kept.CloudVolumes = append(kept.CloudVolumes, v.Volume)
+	}
+	if remove && err == nil && kept.Volumes == 0 && !f.Platform().HostsStay { // hosts keep the folders with their data
+		err = f.removeGenerated()
 	}
 	return kept, err
 }

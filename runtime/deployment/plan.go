@@ -178,7 +178,8 @@ func (f *Record) makePlan(
 ) (Plan, error) {
 	c := Plan{New: app.Name == "", Before: app, from: t, name: f.Name, environment: f.Environment}
 	c.named = asDeployed(t, app)
-	c.Uses = append(hostUses(where, t), f.mailUses()...)
+	stored := f.storedSecrets(t.App)
+	c.Uses = slices.Concat(hostUses(where, t), secretUses(stored), f.mailUses())
 	if app.Damaged != "" {
 		return c, fmt.Errorf("up %s: the deployment is damaged (%s); roboconf down removes it", f.Source, app.Damaged)
 	}
@@ -211,7 +212,7 @@ func (f *Record) makePlan(
 	}
 	f.place(ctx, where, &c, app, err == nil && has(plan.Create, plan.Add, plan.Start))
 	c.priceAdvice, c.left = f.priceAdvice(where), f.timeLeft(c.New, time.Now())
-	c.secrets, c.unused = secretsOf(where, t), f.unusedImages(t)
+	c.secrets, c.unused = secretsOf(where, t, stored), f.unusedImages(t)
 	c.Notes = slices.Concat(c.Notes, deployNotes(t, c.Diff), c.Diff.Notes(), plan.CopyNotes(t.App, app.Statuses))
 	c.Notes = append(c.Notes, f.keptNotes(c.named, app)...)
 	_, upgrades := where.(platform.AgentUpgrader)

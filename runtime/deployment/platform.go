@@ -330,8 +330,11 @@ func (f *Record) unusedImages(t *template.Template) (images []string) {
 }
 
 // secretsOf returns the names of the secrets that the machines of an application need, sorted.
-func secretsOf(p platform.Provider, t *template.Template) []string {
+func secretsOf(p platform.Provider, t *template.Template, inValues []model.SecretUse) []string {
 	names := map[string]bool{}
+	for _, u := range inValues {
+		names[u.Ref.Name] = true
+	}
 	for m := range platform.Machines(t.App) {
 		m.Properties = platform.ModelTarget(t.Targets, m.Component).Properties()
 		for _, value := range p.Properties(m, nil) {

@@ -70,7 +70,7 @@ func (h Host) Uses(dir string) (folder string, uses []trust.Use, err error) {
 		provider.Close()
 	}
 	folder, err = absolute(dir)
-	return folder, append(uses, preferenceUses(dir)...), err
+	return folder, slices.Concat(uses, secretUses(storedSecrets(t.App)), preferenceUses(dir)), err
 }
 
 // Trust stores that the user allows uses of this host, as far as a plan has them.

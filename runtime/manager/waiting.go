@@ -148,7 +148,7 @@ func (m *Manager) flush(a *app, k int32) {
 func (m *Manager) hand(a *app, k int32, w waiting) {
 	switch b := w.body.(type) {
 	case *message.InstanceRequest:
-		if reason := a.tooNewFor(k, b); reason != "" {
+		if reason := m.tooNewFor(a, k, b); reason != "" {
 			m.tellFinished(w.corr, a, b.Path, message.Rejected, reason)
 			m.endRestart(a, b.Path)
 			return
@@ -166,15 +166,45 @@ func (m *Manager) hand(a *app, k int32, w waiting) {
 }
 
 // tooNewFor returns why the agent of a machine must not get a request; "" if it may. An agent of an earlier release would
-// publish the exports of an instance with the property "for" to all importers.
-func (a *app) tooNewFor(k int32, r *message.InstanceRequest) string {
+// publish the exports of an instance with the property "for" to all importers, and take a reference for a password.
+func (m *Manager) tooNewFor(a *app, k int32, r *message.InstanceRequest) string {
 	i, ok := a.paths[r.Path]
-	if !ok || a.hosts[k].protocol > 1 || r.Status != lifecycle.DeployedStarted || r.DryRun ||
-		model.Consumers(a.graph, a.nodes[i].decl) == nil {
+	if !ok || a.hosts[k].protocol > 1 || r.DryRun {
 		return ""
 	}
-	return fmt.Sprintf("%s has the property for, which the agent of %s does not know, because it is of an earlier release; "+
-		"give that machine a newer agent", r.Path, a.nodes[a.hosts[k].node].path)
+	starts, unknown := r.Status == lifecycle.DeployedStarted, ""
+	deploys := r.Status == lifecycle.DeployedStopped && a.nodes[i].state == lifecycle.NotDeployed
+	switch decl := a.nodes[i].decl; {
+	case starts && model.Consumers(a.graph, decl) != nil:
+		unknown = "has the property for"
+	case (starts || deploys) && m.getsSecret(a, r.Path, decl.Component):
+		unknown = "needs a secret in a value"
+	default:
+		return ""
+	}
+	return fmt.Sprintf("%s %s, which the agent of %s does not know, because it is of an earlier release; "+
+		"give that machine a newer agent", r.Path, unknown, a.nodes[a.hosts[k].node].path)
+}
+
+// getsSecret reports whether the recipes of an instance get a secret, of its application or of a bound one.
+func (m *Manager) getsSecret(a *app, path, component string) bool {
+	for _, u := range model.SecretUses(a.graph, m.Instances(a.name)) {
+		if u.Reaches(a.graph, path, component) {
+			return true
+		}
+	}
+	imports := a.graph.Imports(a.graph.Component(component))
+	for _, i := range imports {
+		for _, name := range a.bindings[i.Prefix] {
+			if other := m.apps[name]; other != nil {
+				reaches := func(u model.SecretUse) bool { return u.ReachesExternal(i.Prefix, other.descriptor.Exports, imports) }
+				if slices.ContainsFunc(model.SecretUses(other.graph, m.Instances(name)), reaches) {
+					return true
+				}
+			}
+		}
+	}
+	return false
 }
 
 // ask publishes a message that needs an answer, and returns its id.

@@ -218,6 +218,14 @@ func (l listener) Lost(reason error) {
 
 func (l listener) Delivered(d bus.Delivery) {
 	m := l.m
+	if _, is := d.Msg.Body.(*message.SecretWant); is {
+		select {
+		case m.wants <- d.Msg:
+		default:
+		}
+		d.Ack()
+		return
+	}
 	// An agent that asks for its model has no states to confirm, and should not wait for its next heartbeat.
 	beat, is := d.Msg.Body.(*message.AgentHeartbeat)
 	if is && !beat.ModelRequired && m.backlog.has(d.Msg.Time, m.cfg.Now()) {
@@ -241,7 +249,9 @@ func (l listener) Confirmed(msg *message.Envelope) {
 func (m *Manager) Transferred() uint64 { return m.pieces.Load() }
 
 func (l listener) Returned(to message.Target, msg *message.Envelope) {
-	l.m.loop.Post(fsm.Returned{To: to, Msg: msg})
+	if _, secret := msg.Body.(*message.SecretGive); !secret { // the agent asks again
+		l.m.loop.Post(fsm.Returned{To: to, Msg: msg})
+	}
 }
 
 func (l listener) Blocked(reason string) {

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/mail"
+	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/eventloop"
@@ -46,6 +47,9 @@ type Config struct {
 	Invite func(key target.Key) (string, error)
 	// Secret returns the value of ${secret:name} in the properties of targets. When nil, there are no secrets.
 	Secret func(name string) (string, error)
+	// InstanceSecret returns the value of a reference in the variables of an application. uses are all its places, at
+	// least one. Calls are sequential. When nil, there are no such secrets.
+	InstanceSecret func(app string, uses []model.SecretUse) (string, error)
 	// Origin returns what the labels of a new machine say of its deployment; nil for nothing.
 	Origin func(m manager.Machine) target.Origin
 	// Permit returns the properties that the target of a machine may use, before references in them are resolved. If
@@ -104,6 +108,7 @@ type Manager struct {
 	feed          *feed.Feed
 	known         []manager.TemplateID // templates in the restored state
 	backlog       backlog
+	wants         chan *message.Envelope // requests for secrets
 
 	stop   context.CancelFunc // cancels the goroutines that work waits for
 	work   sync.WaitGroup

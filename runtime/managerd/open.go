@@ -84,7 +84,7 @@ func start(ctx context.Context, c Config, j *journal, restored fsm.Event) (*Mana
 		cfg: c, log: c.Log, store: j, feed: feed.New(revisions(c.Now()), feed.Ring),
 		ids: message.NewIDs("operations of "+epoch(), 0), ended: make(chan struct{}), changed: make(chan struct{}),
 		answers: map[string]chan []error{}, acks: map[*message.Envelope]func(){}, views: map[string]App{},
-		written: map[string]uint64{}, exports: make(chan copies, 1),
+		written: map[string]uint64{}, exports: make(chan copies, 1), wants: make(chan *message.Envelope, maxWants),
 		backlog: backlog{opened: c.Now().Truncate(time.Millisecond)},
 	}
 	seed, err := readSeed(c.Dir)
@@ -165,6 +165,7 @@ func (m *Manager) run() {
 		}
 	})
 	m.work.Go(func() { m.export(ctx) })
+	m.work.Go(func() { m.serveSecrets(ctx) })
 	switch r := m.cfg.Reports; {
 	case r.Templates != "" && r.Output != "":
 		m.reports = report.Folder{Templates: r.Templates, Output: r.Output}

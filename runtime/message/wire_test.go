@@ -109,6 +109,11 @@ func samples() []Body {
 				Time: at, Operation: lifecycle.Crashed, Cause: lifecycle.Cause{Output: "no", File: "files/a.py", Line: 3},
 			},
 		},
+		&SecretWant{Key: []byte{1, 2, 0xff}, Secrets: []SecretID{{App: "shop", Ref: "${random:/db vm/mysql:password}"}}},
+		&SecretGive{Secrets: []SealedSecret{
+			{SecretID: SecretID{App: "shop", Ref: "${random:/db vm/mysql:password}"}, Sealed: []byte{0, 1}},
+			{SecretID: SecretID{App: "shop", Ref: "${secret:db}"}, Refused: "there is no such secret"},
+		}},
 	}
 }
 

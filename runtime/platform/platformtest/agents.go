@@ -64,7 +64,8 @@ func identity(k target.Key) bus.Identity {
 	return bus.Identity{Domain: k.Domain, App: k.App, Scope: k.Scope}
 }
 
-func (m *Machines) folder(k target.Key) string { return filepath.Join(m.dir, k.Name(60)) }
+// Folder returns the folder of the agent of a machine.
+func (m *Machines) Folder(k target.Key) string { return filepath.Join(m.dir, k.Name(60)) }
 
 // start starts the agent of a machine, unless it runs.
 func (m *Machines) start(machine target.Machine, recipes string) error {
@@ -83,7 +84,7 @@ func (m *Machines) start(machine target.Machine, recipes string) error {
 		return nil
 	}
 	c := m.config(a, recipes)
-	c.Dir, c.Address = m.folder(machine.Key), machine.Address
+	c.Dir, c.Address = m.Folder(machine.Key), machine.Address
 	ctx, cancel := context.WithCancel(context.Background())
 	done, previous := make(chan struct{}), a.done
 	a.cancel, a.done, a.starts = cancel, done, a.starts+1

@@ -109,7 +109,7 @@ func (h handler) Destroy(ctx context.Context, s target.Spec) error {
 	h.machines.mu.Lock()
 	defer h.machines.mu.Unlock()
 	delete(h.machines.agents, s.Key)
-	return os.RemoveAll(h.machines.folder(s.Key))
+	return os.RemoveAll(h.machines.Folder(s.Key))
 }
 
 // Harm implements target.FaultInjector. A suspended machine is only disconnected.

@@ -279,6 +279,9 @@ func NewLines(secrets []string, take func(plugin.Line)) Lines {
 	return Lines{newLines(&Command{Secrets: secrets, Log: take})}
 }
 
+// SetSecrets replaces the secrets that are masked.
+func (l Lines) SetSecrets(secrets []string) { l.lines.secrets, l.lines.longest = masker(secrets) }
+
 // Add adds the next bytes.
 func (l Lines) Add(data []byte) { l.lines.add(0, data) }
 

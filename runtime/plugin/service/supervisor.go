@@ -136,11 +136,14 @@ func (s *Supervisor) start(ctx context.Context, p plugin.Plugin, c *plugin.Call)
 }
 
 func (s *Supervisor) update(ctx context.Context, p plugin.Plugin, c *plugin.Call) plugin.Result {
+	v := s.find(c.View.Path)
+	if v != nil && v.tail != nil { // before a rendered file has the secret of a new import
+		v.tail.mask(c.Secrets)
+	}
 	want, r := s.configure(c)
 	if !r.Failed() {
 		r = recipe(ctx, p, c)
 	}
-	v := s.find(c.View.Path)
 	if r.Failed() || v == nil || v.exited() { // the next start has the new values
 		return r
 	}

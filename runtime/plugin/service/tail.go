@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -112,6 +113,14 @@ func (t *tail) close(last bool) {
 	}
 	_ = t.file.Close() // it was only read and shortened
 	t.file = nil
+}
+
+// mask adds secrets. The former ones stay, because the process still has them.
+func (t *tail) mask(secrets []string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.secrets = slices.Compact(slices.Sorted(slices.Values(slices.Concat(t.secrets, secrets))))
+	t.lines.SetSecrets(t.secrets)
 }
 
 // note sends a line of the agent.
@@ -264,7 +273,10 @@ func (t *tail) since(size int64, wanted func(line string) bool) *cause.Output {
 		return &out
 	}
 	defer f.Close()
-	lines := process.NewLines(t.secrets, func(l plugin.Line) {
+	t.mu.Lock()
+	secrets := t.secrets
+	t.mu.Unlock()
+	lines := process.NewLines(secrets, func(l plugin.Line) {
 		if l.Left == 0 && wanted(l.Text) {
 			out.Add(l.Text)
 		}

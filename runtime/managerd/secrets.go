@@ -1,0 +1,129 @@
+package managerd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/message"
+)
+
+// maxWants limits the requests for secrets that wait. Others are dropped, because agents ask again.
+const maxWants = 1024
+
+// secretServer answers the requests of agents for secrets (MS-66). It works beside the state machine, which only knows
+// references. Only the goroutine of serve uses its fields.
+type secretServer struct {
+	m       *Manager
+	from    message.From
+	ids     message.IDs
+	indexes map[string]secretIndex // by application
+}
+
+// secretIndex has the variables that contain each reference in a model.
+type secretIndex struct {
+	graph     *model.Graph
+	instances []*model.Instance
+	uses      map[string][]model.SecretUse
+}
+
+// serveSecrets answers requests until the context ends.
+func (m *Manager) serveSecrets(ctx context.Context) {
+	own := epoch()
+	s := secretServer{
+		m: m, from: message.From{Kind: message.FromManager, Epoch: own}, ids: message.NewIDs(own, 0),
+		indexes: map[string]secretIndex{},
+	}
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case request := <-m.wants:
+			s.answer(request)
+		}
+	}
+}
+
+// answer sends the answer to the queue of the agent that the request names. So an agent that claims to be another one
+// gets nothing.
+func (s *secretServer) answer(request *message.Envelope) {
+	m, want, from := s.m, request.Body.(*message.SecretWant), request.From
+	app, _ := m.App(from.App)
+	if st, _ := app.Status(from.Scope); !st.Machine || request.Domain != m.cfg.Domain {
+		return
+	}
+	give := &message.SecretGive{}
+	for _, id := range want.Secrets {
+		sealed := message.SealedSecret{SecretID: id}
+		value, err := s.valueFor(app, from.Scope, id)
+		if err == nil {
+			sealed.Sealed, err = want.Seal(id, value)
+		}
+		if err != nil {
+			sealed.Refused = err.Error()
+			m.log.Warn("an agent gets no secret", "app", from.App, "instance", from.Scope, "secret", id.Ref, "error", err)
+		}
+		give.Secrets = append(give.Secrets, sealed)
+	}
+	s.from.Seq++
+	err := m.bus.Publish(message.Agent(from.App, from.Scope), &message.Envelope{
+		ID: s.ids.Next(), Type: give.Type(), Time: m.cfg.Now(), Domain: m.cfg.Domain, From: s.from,
+		Corr: request.Corr, Cause: request.ID, Body: give,
+	})
+	if err != nil {
+		m.log.Warn("send secrets to an agent", "app", from.App, "instance", from.Scope, "error", err)
+	}
+}
+
+// valueFor returns the value of a secret if the recipes of a machine need it.
+func (s *secretServer) valueFor(app App, machine string, id message.SecretID) (string, error) {
+	owner := app
+	if id.App != app.Name {
+		owner, _ = s.m.App(id.App)
+	}
+	uses := s.uses(owner)[id.Ref]
+	if !slices.ContainsFunc(uses, func(u model.SecretUse) bool { return needs(app, machine, owner, u) }) {
+		return "", fmt.Errorf("no instance on %s exports or imports it", machine)
+	}
+	if s.m.cfg.InstanceSecret == nil {
+		return "", errors.New("this manager has no store of secrets")
+	}
+	return s.m.cfg.InstanceSecret(id.App, uses)
+}
+
+// uses returns the variables of an application that contain secrets, by reference.
+func (s *secretServer) uses(app App) map[string][]model.SecretUse {
+	if app.Graph == nil {
+		return nil
+	}
+	index := s.indexes[app.Name]
+	if index.graph != app.Graph || !slices.Equal(index.instances, app.Instances) {
+		index = secretIndex{app.Graph, app.Instances, map[string][]model.SecretUse{}}
+		for _, u := range model.SecretUses(app.Graph, app.Instances) {
+			index.uses[u.Ref.String()] = append(index.uses[u.Ref.String()], u)
+		}
+		s.indexes[app.Name] = index
+	}
+	return index.uses
+}
+
+// needs reports whether recipes on a machine get a variable of an application, which may be another one.
+func needs(app App, machine string, owner App, u model.SecretUse) bool {
+	g, bound := app.Graph, slices.Contains(app.Bindings[owner.ExportsPrefix], owner.Name)
+	var below func(path string, i *model.Instance) bool
+	below = func(path string, i *model.Instance) bool {
+		c := g.Component(i.Component)
+		switch {
+		case g.IsMachine(c) && path != machine:
+			return false
+		case app.Name == owner.Name && u.Reaches(g, path, i.Component),
+			bound && u.ReachesExternal(owner.ExportsPrefix, owner.Exports, g.Imports(c)):
+			return true
+		}
+		return slices.ContainsFunc(i.Children, func(child *model.Instance) bool { return below(path+"/"+child.Name, child) })
+	}
+	root := model.Find(app.Instances, machine)
+	return root != nil && below(machine, root)
+}
