@@ -25,7 +25,7 @@ each_backend() {
 		port=$(imported http-backend $i port)
 		weight=$(imported http-backend $i weight)
 		health=$(imported http-backend $i health)
-		mapfile -t hosts < <(imported http-backend $i host | tr -s 'A-Z, \t' 'a-z\n' | awk 'NF && !seen[$0]++')
+		mapfile -t hosts < <(imported http-backend $i host | tr 'A-Z, \t' 'a-z\n' | awk 'NF && !seen[$0]++')
 		if [[ $ip =~ ^[A-Za-z0-9.:-]+$ && $port =~ ^[1-9][0-9]{0,4}$ && $port -le 65535 &&
 			$weight =~ ^(0|[1-9][0-9]?|100)$ && $health =~ ^/[A-Za-z0-9/._~?=\&%:+,@-]*$ &&
 			"${hosts[*]:-*} " =~ ^((\*|$name(\.$name){0,6})\ )+$ ]]; then
