@@ -1,7 +1,6 @@
 # shellcheck shell=bash
 # What the recipes of MariaDB have in common. The role roboconf:accounts has no rights; it marks the accounts of bindings.
 # Names and passwords are put into statements as they are, because binding.sh allows no quotes in them.
-# shellcheck source-path=SCRIPTDIR/../../../../../base/graph/shell-functions/scripts
 source "${0%/*}/lib/base.sh"
 source "${0%/*}/lib/binding.sh"
 source "${0%/*}/lib/backups.sh"

@@ -3,7 +3,6 @@
 #
 # The data of the database NAME belong to the role NAME:owner, so they outlast each account. An account is a member of
 # that role, acts as it, and is a member of roboconf:accounts, which pg_hba.conf admits from the network.
-# shellcheck source-path=SCRIPTDIR/../../../../../base/graph/shell-functions/scripts
 source "${0%/*}/lib/base.sh"
 source "${0%/*}/lib/binding.sh"
 source "${0%/*}/lib/backups.sh"

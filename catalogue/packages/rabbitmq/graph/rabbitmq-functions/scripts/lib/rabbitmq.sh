@@ -1,6 +1,5 @@
 # shellcheck shell=bash
 # What the recipes of RabbitMQ have in common. The tag binding gives no rights; it marks the accounts of bindings.
-# shellcheck source-path=SCRIPTDIR/../../../../../base/graph/shell-functions/scripts
 source "${0%/*}/lib/base.sh"
 source "${0%/*}/lib/binding.sh"
 
