@@ -169,6 +169,7 @@ var leaders = []struct{ key, id string }{
 	{"w", "run.why"},
 	{"h", "time.menu"},
 	{"v", "run.what-if"},
+	{"C", pane.AddComponent},
 	{"a", "text.actions"},
 	{"d", "text.format"},
 	{"b", "text.back"},

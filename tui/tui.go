@@ -48,6 +48,8 @@ type Config struct {
 	Samples []Sample
 	// Create creates a new application in a folder that does not exist; nil if that is not possible.
 	Create func(dir string) error
+	// CreateEmpty creates an application without software in a folder that has other files; nil if that is not possible.
+	CreateEmpty func(dir string) error
 	// Recent lists the applications for the welcome screen; it may take a moment. Remember adds an opened one. Both
 	// may be nil.
 	Recent   func() []Recent
@@ -220,6 +222,7 @@ func (m *Model) open(ws *workspace.Workspace) {
 		m.do(pane.Open{File: first})
 	}
 	m.runs.findDeployments("")
+	m.apps.adviseAdding()
 	m.rearrange()
 }
 

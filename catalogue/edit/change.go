@@ -29,6 +29,8 @@ type File struct {
 	Name     string
 	Old, New []byte
 	Mode     fs.FileMode
+
+	oldMode fs.FileMode
 }
 
 // Finish checks the application, and returns what has changed.
@@ -49,6 +51,9 @@ func (d *Draft) Finish() (*Change, error) {
 		var err error
 		if f.Old, err = content(d.files.base, name); err != nil {
 			return nil, err
+		}
+		if info, err := fs.Stat(d.files.base, name); err == nil {
+			f.oldMode = info.Mode().Perm()
 		}
 		if w := d.files.written[name]; w != nil {
 			f.New, f.Mode = append([]byte{}, w.Data...), w.Mode

@@ -37,6 +37,9 @@ func openWorkbench(ctx context.Context, s streams, args []string, traced, domain
 		}
 		cfg.Record = &record
 	}
+	if len(args) == 0 && hasProcfile(".") && !isApplication(".") {
+		args = []string{"."} // the list of applications would not have it
+	}
 	if len(args) > 0 {
 		if err := isFolder(args[0]); err != nil {
 			return err
@@ -55,7 +58,13 @@ func show(ctx context.Context, s streams, cfg tui.Config, domain string, plain b
 	cfg.Samples, cfg.Version, cfg.Language = offered(), version, language(s)
 	cfg.Seed, cfg.Getenv, cfg.Now = 1, os.Getenv, time.Now
 	cfg.Copy, cfg.ReadLimits = clipboard.Copy, readLimits
-	cfg.Create = func(dir string) error { return translate(s, dir, scaffold.WithParents(dir)) }
+	cfg.CreateEmpty = func(dir string) error { return translate(s, dir, scaffold.Empty(dir)) }
+	cfg.Create = func(dir string) error {
+		if hasProcfile(dir) {
+			return cfg.CreateEmpty(dir)
+		}
+		return translate(s, dir, scaffold.WithParents(dir))
+	}
 	cfg.Remember = own.Remember
 	cfg.Recent = func() []tui.Recent { return recent(ctx, own, root) }
 	cfg.PrepareLab, cfg.Environment, cfg.Deployments = open.prepare, open.environment, open.deployments

@@ -376,7 +376,7 @@ var mayReach = []importRule{
 	{"tui/...", screen, world + cells + apiTypes + `
 		runtime/api/client runtime/environment runtime/environment/setup internal/javaprops
 		runtime/plan editor/... tui/... samples course github.com/fsnotify/fsnotify github.com/sahilm/fuzzy
-		golang.org/x/image golang.org/x/text golang.org/x/sys`},
+		catalogue/... golang.org/x/image golang.org/x/text golang.org/x/sys`},
 	{"tui/canvas/export", "documents do not depend on panes", world + cells + `
 		tui/canvas tui/canvas/scene tui/cell golang.org/x/image golang.org/x/text`},
 	{"tui/cell", screen, cells},

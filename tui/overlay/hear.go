@@ -1,6 +1,8 @@
 package overlay
 
 import (
+	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -148,4 +150,39 @@ func (l *Leader) hear() Heard { return Heard{Lines: []string{"then press"}, Opti
 func (l *Leader) reply(line string) ([]pane.Intent, bool) {
 	intents, _ := pane.PressInMenu(l.actions, line)
 	return intents, true
+}
+
+// hear reads the selected alternative. A number selects another one.
+func (p *Preview) hear() Heard {
+	h := Heard{Lines: []string{p.look.Title, p.look.Hint}}
+	for i, s := range p.look.Sights {
+		h.Options = append(h.Options, pane.Action{Title: strings.TrimSpace(s.Title + "  " + s.Detail)})
+		if i != p.list.At {
+			continue
+		}
+		h.Lines = slices.Concat(h.Lines, []string{h.Options[i].Title}, s.Cautions, s.Notes)
+		if s.Rows == nil {
+			continue
+		}
+		for _, r := range s.Rows() {
+			if r.Sign == '+' || r.Sign == '-' {
+				h.Lines = append(h.Lines, fmt.Sprintf("%d %c %s", r.Number, r.Sign, r.Text))
+			}
+		}
+	}
+	h.Options = append(h.Options, p.Actions()...)
+	return h
+}
+
+func (p *Preview) reply(line string) ([]pane.Intent, bool) {
+	options := p.hear().Options
+	switch at := Chosen(options, line); {
+	case at < 0:
+		return nil, line == ""
+	case at < len(p.look.Sights):
+		p.list.Select(at)
+		return nil, false
+	default:
+		return p.key(options[at].Key)
+	}
 }

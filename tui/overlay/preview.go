@@ -19,6 +19,7 @@ type Preview struct {
 	list widget.List
 	rows []text.Row // changes of the alternative with the index of
 	of   int        // index of the alternative, -1 for none
+	wide int        // the width for which its sentences were wrapped
 	top  int        // the first visible row
 	room int        // number of visible rows in the last frame
 }
@@ -75,8 +76,9 @@ func (p *Preview) turn(by int) { p.top = max(0, min(p.top+by, len(p.rows)-p.room
 
 // Actions returns the actions of the preview.
 func (p *Preview) Actions() []pane.Action {
+	accept := pane.First(p.look.Accept, "Restore it")
 	return append([]pane.Action{
-		{ID: "preview.take", Key: "enter", Title: "Restore it", Do: func() []pane.Intent { intents, _ := p.take(); return intents }},
+		{ID: "preview.take", Key: "enter", Title: accept, Do: func() []pane.Intent { intents, _ := p.take(); return intents }},
 		{ID: "preview.close", Key: "esc", Title: "Cancel", Do: nothing},
 	}, p.look.Options...)
 }
@@ -104,8 +106,8 @@ func (p *Preview) Draw(g *cell.Grid, f pane.Frame) {
 	p.drawList(in.Sub(cell.Rect{Y: p.above(), W: w, H: listed}), t)
 	rule := p.above() + listed
 	in.Fill(cell.Rect{Y: rule, W: w, H: 1}, t.Glyphs().H, t.Style(theme.Border))
-	if p.of != p.list.At && p.list.At < len(p.look.Sights) {
-		p.rows, p.of, p.top = p.look.Sights[p.list.At].Rows(), p.list.At, 0
+	if (p.of != p.list.At || p.wide != w) && p.list.At < len(p.look.Sights) {
+		p.rows, p.of, p.wide, p.top = rowsOf(p.look.Sights[p.list.At], t, w), p.list.At, w, 0
 	}
 	p.room = max(0, h-rule-2)
 	p.turn(0)
@@ -115,6 +117,34 @@ func (p *Preview) Draw(g *cell.Grid, f pane.Frame) {
 	}
 	DrawRows(body, t, p.rows[min(p.top, len(p.rows)):])
 	in.Put(1, h-1, cell.Cut(p.keys(t), w-2, t.Glyphs().Ellipsis), t.Style(theme.Muted))
+}
+
+// The signs of rows that hold sentences instead of lines of a file.
+const (
+	cautionRow = '!'
+	noteRow    = '.'
+)
+
+// rowsOf returns the sentences of an alternative, wrapped for a width, then its rows.
+func rowsOf(s pane.Sight, t *theme.Theme, w int) (rows []text.Row) {
+	add := func(sign byte, first string, sentences []string) {
+		for _, sentence := range sentences {
+			for i, line := range cell.Wrap(t.SayWhole(sentence), max(w-4, 10)) {
+				if i == 0 {
+					line = first + line
+				} else {
+					line = "  " + line
+				}
+				rows = append(rows, text.Row{Sign: sign, Text: line})
+			}
+		}
+	}
+	add(cautionRow, "! ", s.Cautions)
+	add(noteRow, "- ", s.Notes)
+	if s.Rows == nil {
+		return rows
+	}
+	return append(rows, s.Rows()...)
 }
 
 // keys returns the last line, which lists the keys.
@@ -150,7 +180,14 @@ func (p *Preview) drawList(g *cell.Grid, t *theme.Theme) {
 func DrawRows(g *cell.Grid, t *theme.Theme, rows []text.Row) {
 	w, h := g.Size()
 	for y, r := range rows[:min(h, len(rows))] {
-		if r.Sign == '~' {
+		switch r.Sign {
+		case cautionRow:
+			g.Put(1, y, r.Text, t.Style(theme.Warning))
+			continue
+		case noteRow:
+			g.Put(1, y, r.Text, t.Style(theme.Text))
+			continue
+		case '~':
 			unchanged := fmt.Sprintf("%d unchanged lines", r.Number)
 			if r.Number == 1 {
 				unchanged = "1 unchanged line"

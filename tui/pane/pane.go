@@ -57,6 +57,9 @@ type Action struct {
 	Main bool
 }
 
+// AddComponent is the ID of the action of the root that adds a package or an application.
+const AddComponent = "app.add"
+
 // Intent is a request of a pane to the root, as plain data.
 type Intent any
 

@@ -2,10 +2,11 @@ package pane
 
 import "github.com/roboconf/workbench/editor/text"
 
-// Preview shows alternatives to the current text before one is chosen. Esc cancels.
+// Preview shows alternatives to the current text, or the parts of one change, before it is applied. Esc cancels.
 type Preview struct {
 	Title  string
 	Hint   string // a sentence above the list, "" for none
+	Accept string // the title of Enter; "" if it restores a text
 	Sights []Sight
 	// Options apply to all of them, and have a letter as key.
 	Options []Action
@@ -14,6 +15,8 @@ type Preview struct {
 // Sight is one alternative.
 type Sight struct {
 	Title, Detail string
+	// Cautions and Notes are sentences above the rows.
+	Cautions, Notes []string
 	// Rows returns the difference to the current text. It is called when the alternative is shown.
 	Rows func() []text.Row
 	// Take is called by Enter; nil if there is nothing to apply.

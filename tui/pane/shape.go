@@ -1,5 +1,11 @@
 package pane
 
+import (
+	"slices"
+
+	"github.com/roboconf/workbench/model"
+)
+
 // The intents that change the model in its text. The root applies each as one undo step, selects the result, and
 // updates a running simulation.
 type (
@@ -24,4 +30,9 @@ type Option struct {
 	Key    string // equivalent key; "" for none
 	Off    string // why it is disabled; "" if it is enabled
 	Do     func() []Intent
+}
+
+// HasSoftware reports whether an application has a component that is not a machine.
+func HasSoftware(app *model.Application) bool {
+	return slices.ContainsFunc(app.Graph.Components(), func(c *model.Component) bool { return !app.Graph.IsMachine(c) })
 }

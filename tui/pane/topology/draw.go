@@ -53,6 +53,8 @@ func (p *Pane) nothing() (reason, cure string) {
 		return "No application is open.", "Press ^O to open one"
 	case len(p.graph.Nodes) > 0:
 		return "", ""
+	case p.subject == instances && len(p.app.Graph.Components()) > 0 && !pane.HasSoftware(p.app):
+		return "There is no software yet.", "^K C: add a component, c: show the components"
 	case p.subject == instances && len(p.app.Graph.Components()) > 0:
 		return "There are no instances.", "a: add one, c: show the components"
 	case p.subject == types && len(p.app.Instances) > 0:

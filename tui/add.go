@@ -1,0 +1,302 @@
+package tui
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+
+	tea "charm.land/bubbletea/v2"
+
+	"github.com/roboconf/workbench/catalogue/edit"
+	"github.com/roboconf/workbench/editor/text"
+	"github.com/roboconf/workbench/model/textfile"
+	"github.com/roboconf/workbench/runtime/environment/setup"
+	"github.com/roboconf/workbench/tui/overlay"
+	"github.com/roboconf/workbench/tui/pane"
+	"github.com/roboconf/workbench/tui/sanitize"
+)
+
+// addActions returns the action that adds a package. Its title has the words that users search for.
+func (ap *applications) addActions() []pane.Action {
+	const title = "Add a component: your application from its Procfile, a database, a cache, a package"
+	return []pane.Action{act(pane.AddComponent, "", title, ap.runs.jobs.busy(), ap.addComponent)}
+}
+
+// adviseAdding tells the user of an application without software how to get some.
+func (ap *applications) adviseAdding() {
+	switch r := ap.snap.Result; {
+	case pane.HasSoftware(r.App) || ap.message.Text != "":
+	case len(sourceFolders(ap.snap)) > 0:
+		ap.message = pane.Tell{Text: "^K C adds your application, from its Procfile"}
+	case r.HasGraph && len(r.App.Graph.Components()) > 0:
+		ap.message = pane.Tell{Text: "there is no software yet; ^K C adds a component"}
+	}
+}
+
+// addComponent lets the user choose a package. The change is computed from the saved files, so it first asks to save.
+func (ap *applications) addComponent() {
+	r, create := ap.snap.Result, ap.cfg.CreateEmpty
+	switch files := ap.unsaved(); {
+	case len(files) > 0:
+		ap.do(pane.Confirm{
+			Title: "Save these files, then add a component?", Lines: indented(files), Yes: true,
+			Then: func() []pane.Intent { ap.texts.savedAll(ap.addComponent); return nil },
+		})
+	case len(r.Files) == 0 && create != nil:
+		dir := ap.ws.Dir()
+		ap.do(pane.Confirm{
+			Title: "Create an application in this folder?", Yes: true,
+			Lines: []string{"It gets the folders descriptor, graph and instances.", "Your files stay as they are."},
+			Then: func() []pane.Intent {
+				ap.writeFiles("creating the application", func(context.Context) error { return create(dir) }, func() {
+					ap.ran("created the application", "new", "--empty", dir)
+					ap.runs.edits.beside(ap.snap.Result.FirstLine(ap.firstFile()))
+					ap.listPackages()
+				})
+				return nil
+			},
+		})
+	case r.Broken || r.Unsettled: // other findings may be what the component solves, such as an import without provider
+		ap.message = pane.Tell{Text: "cannot add a component: correct the mistakes in the files first", Problem: true}
+		ap.runs.focus("problems")
+	default:
+		ap.listPackages()
+	}
+}
+
+// writeFiles changes files outside of the loop, reads the folder again, and then calls then.
+func (ap *applications) writeFiles(what string, write func(context.Context) error, then func()) {
+	ap.runs.changeFiles(what, func(ctx context.Context) (setup.Changes, error) { return setup.Changes{}, write(ctx) }, then)
+}
+
+// listPackages reads the packages of the application outside of the loop, and lists them with those of the program.
+func (ap *applications) listPackages() {
+	ws := ap.ws
+	ap.later(func() tea.Msg {
+		var forms []*addForm
+		d, err := edit.Open(ws.Dir())
+		if err == nil {
+			forms = addForms(d, ws.Snapshot())
+		}
+		return outcome(func() {
+			switch {
+			case ap.ws != ws:
+			case err != nil:
+				ap.runs.failed("adding a component", errors.New(sanitize.Plain(err.Error())))
+			default:
+				ap.offer(forms)
+			}
+		})
+	})
+}
+
+func (ap *applications) offer(forms []*addForm) {
+	var items []overlay.Item
+	for _, f := range forms {
+		items = append(items, overlay.Item{
+			Title: f.title, Detail: oneLine(f.detail), Ours: f.name == edit.AppPackage,
+			Do: func() []pane.Intent { f.open(ap); return nil },
+		})
+	}
+	ap.push(overlay.NewChoiceOf("Add a component", items))
+}
+
+// addForm asks the questions about a package, and computes the change for each answer.
+type addForm struct {
+	name, title, detail string
+	fields              []overlay.Field // in English, with their first values
+	// request returns what to do for some answers, and the arguments of the equivalent roboconf add.
+	request func(answers map[string]string) (do func(context.Context, *edit.Draft) error, args []string, err error)
+
+	ap      *applications
+	form    *overlay.Form
+	answers map[string]string
+	asked   int    // counts the computations, because only the last one is shown
+	wrong   string // the field whose change made the computation fail
+	change  *edit.Change
+	args    []string
+}
+
+// missingAnswer is an error that names a field without a value.
+type missingAnswer struct{ field, text string }
+
+func (m missingAnswer) Error() string { return m.text }
+
+func (f *addForm) open(ap *applications) {
+	f.ap, f.answers = ap, map[string]string{}
+	for _, field := range f.fields {
+		f.answers[field.ID] = field.Value
+	}
+	title := "Add " + f.name
+	if f.name == edit.AppPackage {
+		title = "Add your application"
+	}
+	f.form = overlay.NewForm(title, "Show the change", "Computing the change...", overlay.FormActions{
+		Retry: func() { f.compute(f.wrong) }, Accept: f.preview,
+		Change: func(id, value string) {
+			if f.answers[id] = value; id == sourceField && value != "" {
+				f.answers[id] = ap.expand(value)
+			}
+			f.compute(id)
+		},
+	})
+	ap.push(f.form)
+	f.compute("")
+}
+
+// compute computes the change outside of the loop, after a field has changed.
+func (f *addForm) compute(changed string) {
+	f.asked++
+	asked, dir := f.asked, f.ap.ws.Dir()
+	do, args, err := f.request(maps.Clone(f.answers))
+	f.ap.later(func() tea.Msg {
+		var c *edit.Change
+		if err == nil {
+			c, err = draft(dir, do)
+		}
+		return outcome(func() {
+			if asked != f.asked {
+				return
+			}
+			if f.change, f.args = c, args; err == nil {
+				f.wrong = ""
+			} else {
+				f.wrong = pane.First(f.wrong, changed)
+			}
+			f.form.Show(f.content(err))
+		})
+	})
+}
+
+func draft(dir string, do func(context.Context, *edit.Draft) error) (*edit.Change, error) {
+	d, err := edit.Open(dir)
+	if err == nil {
+		err = do(context.Background(), d)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return d.Finish()
+}
+
+// content returns the translated fields with the notes of the change, or with an error.
+func (f *addForm) content(err error) overlay.FormContent {
+	look := f.ap.look
+	c := overlay.FormContent{Failed: err != nil, Wrong: f.wrong}
+	for _, field := range f.fields {
+		field.Label, field.Hint, field.Value = look.Say(field.Label), look.Say(field.Hint), f.answers[field.ID]
+		field.Choices = slices.Clone(field.Choices)
+		for i, choice := range field.Choices {
+			field.Choices[i].Detail = look.Say(choice.Detail)
+		}
+		c.Fields = append(c.Fields, field)
+	}
+	if m, is := errors.AsType[missingAnswer](err); is {
+		c.Wrong, c.Empty = m.field, true
+	}
+	if err != nil {
+		c.Lines = []string{look.SayWhole(sanitize.Plain(err.Error()))}
+		return c
+	}
+	for _, caution := range f.change.Cautions {
+		c.Lines = append(c.Lines, "! "+look.SayWhole(oneLine(caution)))
+	}
+	for _, note := range f.change.Notes {
+		c.Lines = append(c.Lines, look.SayWhole(oneLine(note)))
+	}
+	return c
+}
+
+// preview shows the change. Enter writes all of it, whichever file is selected.
+func (f *addForm) preview() {
+	if len(f.change.Files) == 0 {
+		f.ap.message = pane.Tell{Text: "nothing to change: the application has that already"}
+		return
+	}
+	p := pane.Preview{
+		Title: "Write these changes?", Accept: "Write the files", Sights: sightsOf(f.change),
+		Options: []pane.Action{act("add.back", "b", "Back", "", func() { f.ap.push(f.form) })},
+	}
+	for i := range p.Sights {
+		p.Sights[i].Take = func() []pane.Intent { f.write(); return nil }
+	}
+	f.ap.do(p)
+}
+
+// sightsOf returns the summary of a change, its files, then the folders that are copied as a whole.
+func sightsOf(c *edit.Change) []pane.Sight {
+	summary := pane.Sight{Title: "Summary"}
+	for _, caution := range c.Cautions {
+		summary.Cautions = append(summary.Cautions, oneLine(caution))
+	}
+	for _, note := range c.Notes {
+		summary.Notes = append(summary.Notes, oneLine(note))
+	}
+	var files, folders []pane.Sight
+	for _, file := range c.Files {
+		if folder := c.Folder(file); folder != "" {
+			if len(folders) == 0 || folders[len(folders)-1].Title != folder+"/" {
+				folders = append(folders, pane.Sight{Title: folder + "/"})
+			}
+			s := &folders[len(folders)-1]
+			s.Notes = append(s.Notes, oneLine(file.Name))
+			s.Detail = count(len(s.Notes), "file", "files")
+			continue
+		}
+		before, _ := textfile.Decode(file.Old)
+		after, _ := textfile.Decode(file.New)
+		rows := text.Compare(before, after, 2)
+		added, removed := text.Tally(rows)
+		files = append(files, pane.Sight{
+			Title: file.Name, Detail: fmt.Sprintf("+%d -%d", added, removed), Rows: func() []text.Row { return rows },
+		})
+	}
+	return slices.Concat([]pane.Sight{summary}, files, folders)
+}
+
+// write writes the change as one step that can be undone.
+func (f *addForm) write() {
+	ap, c, title := f.ap, f.change, "added "+f.name
+	if off := ap.runs.jobs.busy(); off != "" {
+		ap.message = pane.Tell{Text: off, Problem: true}
+		ap.push(f.form)
+		return
+	}
+	ap.writeFiles("adding "+f.name, c.Write, func() {
+		ap.ran(title, slices.Concat([]string{"add"}, f.args, []string{"--site", ap.ws.Dir()})...)
+		ap.message = pane.Tell{Text: title + "; ^K u undoes it"}
+		if ap.runs.run == nil {
+			ap.message.Text = title + "; F5 runs the application, ^K u undoes it"
+		}
+		step := &undoStep{title: title}
+		step.back = func() { ap.undoAdding(step, c) }
+		ap.runs.edits.record(step)
+		ap.followFiles()
+	})
+}
+
+// undoAdding writes the former files again. That is refused if one of them was edited since, and the step is then
+// dropped, so that it does not block earlier ones.
+func (ap *applications) undoAdding(step *undoStep, c *edit.Change) {
+	base := ap.snap.Result.Base
+	for _, file := range c.Files {
+		if name := path.Join(base, file.Name); ap.snap.Dirty[name] {
+			step.off, ap.message = false, pane.Tell{Text: "not undone: " + name + " has unsaved text", Problem: true}
+			return
+		}
+	}
+	ap.writeFiles("undoing the change", c.Reversed().Write, func() {
+		ap.message = pane.Tell{Text: "undone: " + step.title}
+		ap.followFiles()
+	})
+}
+
+// followFiles lets the run follow files that were written. Live reload has begun that already.
+func (ap *applications) followFiles() {
+	if !ap.runs.liveReload() {
+		ap.followText()
+	}
+}

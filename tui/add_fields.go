@@ -1,0 +1,193 @@
+package tui
+
+import (
+	"context"
+	"errors"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/roboconf/workbench/catalogue"
+	"github.com/roboconf/workbench/catalogue/edit"
+	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/tui/overlay"
+)
+
+// The IDs of fields are the flags of roboconf add.
+const (
+	nameField     = "name"
+	sourceField   = "source"
+	countField    = "count"
+	balancerField = "balancer"
+	packagesField = "packages"
+	forField      = "for"
+	onField       = "on"
+)
+
+// noService is the value of a field for a service that the application does not need.
+const noService = "none"
+
+// serviceFields are the services that the form for an application asks for, by facet.
+var serviceFields = []overlay.Field{
+	{ID: "sql", Label: "SQL database", Hint: "none; with one, the processes get DATABASE_URL"},
+	{ID: "cache", Label: "Cache", Hint: "none; with one, the processes get CACHE_URL"},
+	{ID: "amqp", Label: "Message queue", Hint: "none; with one, the processes get AMQP_URL"},
+}
+
+// addForms returns the form for an application with a Procfile, then one for each package that adds something.
+func addForms(d *edit.Draft, snap *workspace.Snapshot) []*addForm {
+	forms := []*addForm{appForm(snap)}
+	for _, e := range edit.List(d) {
+		p := catalogue.Find(e.Name)
+		if e.Added {
+			p, _ = d.Package(e.Name) // check reports what is wrong with it
+		}
+		if p == nil || e.Name == edit.AppPackage || e.Name == "base" || e.Added && p.Example().Machine == "" {
+			continue
+		}
+		forms = append(forms, serviceForm(snap.Result, p))
+	}
+	slices.SortFunc(forms[1:], func(a, b *addForm) int { return strings.Compare(a.name, b.name) })
+	return forms
+}
+
+// sourceFolders returns the folders of the application that have a Procfile, relative to its model, the shortest first.
+func sourceFolders(snap *workspace.Snapshot) (dirs []string) {
+	for _, file := range snap.All {
+		inModel, inside := strings.CutPrefix(file, strings.TrimPrefix(snap.Result.Base+"/", "/"))
+		first, _, _ := strings.Cut(inModel, "/")
+		if inside && path.Base(file) == "Procfile" && !load.OutsideSource(first) && !strings.Contains(file, "node_modules/") {
+			dirs = append(dirs, path.Dir(inModel))
+		}
+	}
+	slices.SortStableFunc(dirs, func(a, b string) int { return len(a) - len(b) })
+	return dirs
+}
+
+// appForm returns the form for a source folder. If the application runs that folder already, it proposes the name of
+// that component, so that new lines of the Procfile are added to it.
+func appForm(snap *workspace.Snapshot) *addForm {
+	source := overlay.Field{ID: sourceField, Label: "Source folder", Hint: "the folder with the Procfile; one elsewhere is copied in"}
+	for _, dir := range sourceFolders(snap) {
+		source.Choices = append(source.Choices, overlay.Choice{Value: dir})
+		if source.Value == "" {
+			source.Value = dir
+		}
+	}
+	name := overlay.Field{ID: nameField, Label: "Component name", Hint: "by default that of the application"}
+	for _, c := range snap.Result.App.Graph.Components() {
+		if o := snap.Result.Overlays[c.Name]; c.Extends.Name == "App" && o != nil && o.Source == source.Value {
+			name.Value = c.Name
+		}
+	}
+	f := &addForm{
+		name: edit.AppPackage, title: "Your application", detail: "from the lines of its Procfile, behind a balancer",
+		fields: []overlay.Field{source, name}, request: appRequest,
+	}
+	for _, field := range serviceFields {
+		for _, p := range catalogue.Providers(field.ID) {
+			field.Choices = append(field.Choices, overlay.Choice{Value: p.Name, Detail: p.Description})
+		}
+		if field.Choices != nil {
+			field.Choices = append(field.Choices, overlay.Choice{Value: noService})
+			f.fields = append(f.fields, field)
+		}
+	}
+	f.fields = append(f.fields,
+		overlay.Field{ID: countField, Label: "Web processes", Hint: "how many; by default one"},
+		overlay.Field{
+			ID: balancerField, Label: "Balancer", Hint: "by default that of the application, or haproxy",
+			Choices: []overlay.Choice{{Value: "haproxy"}, {Value: "nginx"}, {Value: edit.NoBalancer}},
+		},
+		overlay.Field{ID: packagesField, Label: "Debian packages", Hint: "besides its language, such as python3-django"})
+	return f
+}
+
+func appRequest(answers map[string]string) (func(context.Context, *edit.Draft) error, []string, error) {
+	a := edit.App{
+		Name: strings.TrimSpace(answers[nameField]), Source: answers[sourceField],
+		Balancer: strings.TrimSpace(answers[balancerField]), Packages: listed(answers[packagesField]),
+	}
+	if a.Source == "" {
+		return nil, nil, missingAnswer{sourceField, "Type the path of the folder that has the Procfile."}
+	}
+	if typed := strings.TrimSpace(answers[countField]); typed != "" {
+		if a.Count, _ = strconv.Atoi(typed); a.Count < 1 {
+			return nil, nil, errors.New("the number of web processes is 1 or more")
+		}
+	}
+	var needs []string
+	for _, field := range serviceFields {
+		if name := strings.TrimSpace(answers[field.ID]); name != "" && name != noService {
+			needs, a.Needs = append(needs, name), append(a.Needs, catalogue.Ref{Kind: catalogue.FromProgram, Location: name})
+		}
+	}
+	args := slices.Concat([]string{edit.AppPackage}, strings.Fields(a.Name), flagWith(sourceField, a.Source),
+		flagWith("needs", needs...), flagWith(countField, strings.TrimSpace(answers[countField])),
+		flagWith(balancerField, a.Balancer), flagWith(packagesField, a.Packages...))
+	return func(ctx context.Context, d *edit.Draft) error { return d.AddApp(ctx, a) }, args, nil
+}
+
+// serviceForm returns the form for a package: who gets a binding, and where its server runs.
+func serviceForm(r *load.Result, p *catalogue.Package) *addForm {
+	f := &addForm{name: p.Name, title: p.Name, detail: p.Description}
+	example := p.Example()
+	if example.Binding != "" {
+		f.fields = append(f.fields, consumerField(r))
+	}
+	if example.Machine != "" {
+		on := overlay.Field{ID: onField, Label: "Machine", Hint: "for its server; by default the one that has it, or a new one"}
+		for at, i := range model.Walk(r.App.Instances) {
+			if c := r.App.Graph.Component(i.Component); c != nil && r.App.Graph.IsMachine(c) && i.Count <= 1 {
+				on.Choices = append(on.Choices, overlay.Choice{Value: at, Detail: i.Component})
+			}
+		}
+		f.fields = append(f.fields, on)
+	}
+	f.request = func(answers map[string]string) (func(context.Context, *edit.Draft) error, []string, error) {
+		s := edit.Service{
+			Ref: catalogue.Ref{Kind: catalogue.FromProgram, Location: p.Name},
+			For: listed(answers[forField]), On: strings.TrimSpace(answers[onField]),
+		}
+		args := slices.Concat([]string{p.Name}, flagWith(forField, s.For...), flagWith(onField, s.On))
+		return func(ctx context.Context, d *edit.Draft) error { return d.Add(ctx, s) }, args, nil
+	}
+	return f
+}
+
+// consumerField offers the software of the application. If all of it extends one component, it proposes that one.
+func consumerField(r *load.Result) overlay.Field {
+	field := overlay.Field{ID: forField, Label: "Consumers", Hint: "each gets its own account; by default those that import it"}
+	g := r.App.Graph
+	var tops []string
+	for _, c := range g.Components() {
+		if g.IsMachine(c) || r.PackageOf(c.File) != nil {
+			continue
+		}
+		choice := overlay.Choice{Value: c.Name}
+		if super := g.Component(c.Extends.Name); super == nil || r.PackageOf(super.File) != nil {
+			tops = append(tops, c.Name)
+		} else {
+			choice.Detail = "extends " + super.Name
+		}
+		field.Choices = append(field.Choices, choice)
+	}
+	if len(tops) == 1 {
+		field.Value = tops[0]
+	}
+	return field
+}
+
+// listed splits a list with commas or blanks.
+func listed(text string) []string { return strings.Fields(strings.ReplaceAll(text, ",", " ")) }
+
+// flagWith returns a flag of a command line with its values; nil if there are none.
+func flagWith(name string, values ...string) []string {
+	if value := strings.Join(values, ","); value != "" {
+		return []string{"--" + name, value}
+	}
+	return nil
+}
