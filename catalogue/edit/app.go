@@ -319,7 +319,8 @@ func (d *Draft) addBalancer(ctx context.Context, name string) error {
 		}
 	}
 	if !slices.ContainsFunc(d.graph().Components(), balances) {
-		return fmt.Errorf("%s is no balancer; choose haproxy, nginx or %s", name, NoBalancer)
+		// A type of the application with the same name hides that of the package.
+		return cmp.Or(d.verify(), fmt.Errorf("%s is no balancer; choose haproxy, nginx or %s", name, NoBalancer))
 	}
 	return nil
 }
