@@ -105,5 +105,6 @@ func (s *subject) unservedImport(k int, i model.Import, exporters []int) diag.Pr
 		}
 	}
 	p.Related = append(p.Related, related(s.declaration(l.component, i), diag.Say("imported here"))...)
+	p.Related = append(p.Related, s.adviseAdding(l.component, i)...)
 	return p
 }

@@ -5,7 +5,9 @@ import (
 	"io/fs"
 	"path"
 	"slices"
+	"strings"
 
+	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/packages"
@@ -44,6 +46,21 @@ func (s *subject) waitsInVain(component string) bool {
 		}
 	}
 	return false
+}
+
+// adviseAdding returns the command that adds a provider of an import, as a related place. It returns nil unless the
+// prefix is a facet that a built-in package provides, and the application has no type of its own with such a name.
+func (s *subject) adviseAdding(c *model.Component, i model.Import) []diag.Related {
+	if i.External || !slices.Contains(packages.ServiceFacets, i.Prefix) {
+		return nil
+	}
+	f := s.graph.Facet(i.Prefix)
+	alike := func(c *model.Component) bool { return strings.EqualFold(c.Name, i.Prefix) }
+	if f == nil && slices.ContainsFunc(s.graph.Components(), alike) ||
+		f != nil && (s.result.PackageOf(f.File) == nil || !model.Answered(s.graph.FacetExports(f), i)) {
+		return nil
+	}
+	return related(s.declaration(c, i), diag.Say("to get it, run roboconf add %s; in the workbench, ^K C", i.Prefix))
 }
 
 // lockedPackages compares the packages with the lock file.

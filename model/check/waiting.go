@@ -70,6 +70,7 @@ func unsatisfied(s *subject) (found []diag.Problem) {
 		for _, i := range of[l.component] {
 			p := onInstance(diag.XUnsatisfiedImport, s.path(k), l.Instance, detail(diag.KindVariable, i.Full()))
 			p.Related = related(s.declaration(l.component, i), diag.Say("imported here"))
+			p.Related = append(p.Related, s.adviseAdding(l.component, i)...)
 			found = append(found, p)
 		}
 	}

@@ -9,6 +9,8 @@ var frenchPhrases = map[string]string{
 	"write names with their lowest versions, such as base 1.0, search 2.1": "écrivez des noms avec leur version " +
 		"minimale, comme base 1.0, search 2.1",
 	"write a folder inside the application, such as src": "écrivez un dossier de l'application, comme src",
+	"to get it, run roboconf add %s; in the workbench, ^K C": "pour l'obtenir, lancez roboconf add %s ; " +
+		"dans l'atelier, ^K C",
 
 	// Services.
 	"write tcp, tcp PORT, http PATH, exec COMMAND or none": "écrivez tcp, tcp PORT, " +
