@@ -17,6 +17,7 @@ import (
 	"github.com/roboconf/workbench/editor/langquery"
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/packages"
 	"github.com/roboconf/workbench/model/syntax"
 	"github.com/roboconf/workbench/model/textfile"
 )
@@ -33,7 +34,8 @@ func fmtCommand(s streams) *cobra.Command {
 		Short: "Format the files of applications",
 		Long: "Formats .graph, .instances, .commands, .drl and .measures files, and the .properties files of descriptors, targets,\n" +
 			"probes and jobs. PATH is a file, a folder (with everything below it), or - for a graph on the standard input.\n" +
-			"Without a flag, prints the result in UTF-8. With --write, each file keeps its encoding; files with syntax errors are not changed.",
+			"Without a flag, prints the result in UTF-8. With --write, each file keeps its encoding; files with syntax errors are not changed.\n" +
+			"The packages of an application are left out.",
 		Example: "  roboconf fmt -w samples/lamp\n  roboconf fmt --check .",
 		Args:    cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -47,6 +49,11 @@ func fmtCommand(s streams) *cobra.Command {
 }
 
 func (o fmtOptions) run(ctx context.Context, s streams, paths []string) error {
+	for _, path := range paths {
+		if _, name, packaged := workspace.PackageAround(path); packaged && o.write && path != "-" {
+			return fmt.Errorf("format %s: only roboconf packages changes the files of the package %s", path, name)
+		}
+	}
 	files, err := modelFiles(paths)
 	if err != nil {
 		return err
@@ -155,7 +162,7 @@ func hasLayout(file string) bool {
 	return laidOut[ext] || ext == ".properties" && languageOfFile(file) != nil
 }
 
-// modelFiles replaces each folder by its files that can be formatted, sorted, without hidden ones.
+// modelFiles replaces each folder by its files that can be formatted, sorted, without hidden ones and packages.
 func modelFiles(paths []string) ([]string, error) {
 	var files []string
 	for _, path := range paths {
@@ -187,6 +194,11 @@ func filesBelow(dir string) ([]string, error) {
 			return fmt.Errorf("read %s: %w", path, cause(err))
 		case d.IsDir() && hidden:
 			return filepath.SkipDir
+		case d.IsDir() && path != dir && filepath.Base(filepath.Dir(path)) == packages.Dir:
+			if _, _, packaged := workspace.PackageAround(path); packaged {
+				return filepath.SkipDir
+			}
+			return nil
 		case d.IsDir() || hidden:
 			return nil
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/editor/langquery"
 	"github.com/roboconf/workbench/model/job"
 	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/model/packages"
 	"github.com/roboconf/workbench/model/source"
 )
 
@@ -28,6 +29,9 @@ const maven = "src/main/model/"
 // Of returns the language of a file by its path in the application; nil for other files.
 func Of(file string) langquery.Language {
 	file = strings.TrimPrefix(file, maven)
+	if words := strings.SplitN(file, "/", 3); len(words) == 3 && words[0] == packages.Dir {
+		file = words[2] // a package has the folders of an application
+	}
 	if file == ".roboconf/check" {
 		return settings.Check{}
 	}

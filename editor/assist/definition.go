@@ -108,7 +108,7 @@ func recipes(g langquery.Snapshot, component string) (list []Spot) {
 		}
 		for _, file := range slices.Sorted(slices.Values(files)) {
 			if isRecipe(file) && len(list) < mostRecipes {
-				list = append(list, Spot{Place: source.Place{File: path.Join(g.Result.Base, "graph", super.Name, file)}})
+				list = append(list, Spot{Place: source.Place{File: g.Result.RecipePath(super.Name, file)}})
 			}
 		}
 		return list

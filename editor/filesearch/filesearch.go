@@ -24,7 +24,7 @@ func (h Hit) End() int { return min(len(h.Text), h.Start+h.Span.Len()) }
 // Found is the result of a search.
 type Found struct {
 	Query text.Query
-	Hits  []Hit // by file, then by place
+	Hits  []Hit // by file, those of packages last, then by place
 	Files int   // number of files with a hit
 	More  bool  // there are more than the limit
 }
@@ -36,7 +36,8 @@ func In(ws *workspace.Workspace, q text.Query, most int) Found {
 	if q.Text == "" {
 		return f
 	}
-	for _, file := range ws.Snapshot().All {
+	snap := ws.Snapshot()
+	for _, file := range snap.OwnFirst(snap.All) {
 		doc, err := ws.Read(file)
 		if err != nil || doc.Text == "" {
 			continue // deleted since, or not a text

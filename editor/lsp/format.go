@@ -2,13 +2,14 @@ package lsp
 
 import (
 	"github.com/roboconf/workbench/editor/lsp/protocol"
+	"github.com/roboconf/workbench/editor/lsp/rpc"
 	"github.com/roboconf/workbench/editor/text"
 	"github.com/roboconf/workbench/model/source"
 )
 
 // format changes only the lines that differ, so that cursors, bookmarks and folds keep their positions.
 func format(q *query, _ protocol.DocumentParams) ([]protocol.TextEdit, error) {
-	return q.layout(q.whole()), nil
+	return q.layout(q.whole())
 }
 
 // formatRange returns the changes that are completely inside a range of lines.
@@ -18,14 +19,15 @@ func formatRange(q *query, p protocol.RangeParams) ([]protocol.TextEdit, error) 
 	if end.Character > 0 {
 		end = q.text.EndOf(end.Line)
 	}
-	return q.layout(q.text.Span(protocol.Range{Start: start, End: end})), nil
+	return q.layout(q.text.Span(protocol.Range{Start: start, End: end}))
 }
 
-func (q *query) layout(in source.Span) []protocol.TextEdit {
+// layout returns an error if a file of a package would change.
+func (q *query) layout(in source.Span) ([]protocol.TextEdit, error) {
 	list := []protocol.TextEdit{}
 	l, ok := q.language()
 	if !ok {
-		return list
+		return list, nil
 	}
 	was := q.text.String()
 	for _, e := range text.Difference(was, l.Format(was)) {
@@ -34,5 +36,8 @@ func (q *query) layout(in source.Span) []protocol.TextEdit {
 			list = append(list, edit(q.text, s, e.New))
 		}
 	}
-	return list
+	if err := q.site.snapshot.Result.Editable(q.file); err != nil && len(list) > 0 {
+		return nil, rpc.Errorf(rpc.RequestFailed, "not formatted: %v", err)
+	}
+	return list, nil
 }

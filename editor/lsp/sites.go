@@ -71,6 +71,9 @@ func (s *server) openAround(path string) {
 
 // applicationOf returns the folder of the application around a file (MOD-11), or of the reusable recipe (MOD-18).
 func applicationOf(path string) (string, bool) {
+	if app, _, packaged := workspace.PackageAround(path); packaged {
+		return workspace.ProjectOf(app), true
+	}
 	for dir := filepath.Dir(path); ; dir = filepath.Dir(dir) {
 		for _, sign := range []string{"descriptor", "src/main/model/descriptor"} {
 			if isFile(pathOf(dir, sign+"/application.properties")) {

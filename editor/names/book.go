@@ -12,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/job"
 	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/model/packages"
 	"github.com/roboconf/workbench/model/recipe"
 	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/model/syntax"
@@ -273,19 +274,17 @@ func (b *book) sort(file string) sortOf {
 		return jobFile
 	case dir == "probes" && strings.HasSuffix(rest, probeExt) && !strings.Contains(rest, "/"):
 		return probeFile
-	case dir == "graph":
-		return b.sortOfResource(rest)
+	case dir == "graph", dir == packages.Dir:
+		return b.sortOfResource(file)
 	}
 	return otherFile
 }
 
-// sortOfResource returns the purpose of a file below graph/.
+// sortOfResource returns the purpose of a file below graph/ or packages/.
 func (b *book) sortOfResource(file string) sortOf {
-	folder, rest, inside := strings.Cut(file, "/")
-	if !inside {
-		return otherFile
-	}
-	if _, known := b.Result.Resources[folder]; !known {
+	dir, rest := b.Result.SplitRecipePath(file)
+	folder := path.Base(dir)
+	if _, known := b.Result.Resources[folder]; dir == "" || !known && b.Result.PackageOf(file) == nil {
 		return otherFile
 	}
 	if rest == load.RecipeFile && !b.ofMachine(folder) || recipe.IsConfig(rest) {

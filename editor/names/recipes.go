@@ -19,8 +19,7 @@ type recipes struct {
 	told  map[*model.Component]recipe.Names
 }
 
-// folders computes on first use which components use which folder: that of their first super component with a folder
-// (MOD-55).
+// folders computes on first use which components use which folder.
 func (b *book) folders() *recipes {
 	if b.recipes != nil {
 		return b.recipes
@@ -30,11 +29,8 @@ func (b *book) folders() *recipes {
 		return b.recipes
 	}
 	for _, c := range b.types.Components() {
-		for _, super := range b.types.Supers(c) {
-			if _, ok := b.Result.Resources[super.Name]; ok {
-				b.recipes.users[super.Name] = append(b.recipes.users[super.Name], c)
-				break
-			}
+		for _, folder := range b.Result.RecipeFolders(c) {
+			b.recipes.users[folder] = append(b.recipes.users[folder], c)
 		}
 	}
 	return b.recipes
@@ -45,14 +41,12 @@ func (b *book) inRecipes() {
 	if len(b.Result.Resources) == 0 {
 		return
 	}
-	root := b.inProject("graph") + "/"
 	told := make(map[string]bool)
 	for _, file := range b.Result.All {
-		rest, below := strings.CutPrefix(file, root)
-		if !below || b.sort(file) != recipeFile || b.Result.Files[file] != nil {
+		folder, _ := b.Result.SplitRecipePath(file)
+		if folder == "" || b.sort(file) != recipeFile || b.Result.Files[file] != nil {
 			continue
 		}
-		folder, _, _ := strings.Cut(rest, "/")
 		yes, known := told[folder]
 		if !known {
 			yes = slices.ContainsFunc(b.folders().users[folder], b.tells)
@@ -122,8 +116,7 @@ func (b *book) aliases(prefix string) (list []string) {
 
 // recipe collects the mentions in one recipe file. Variables that the file itself sets are skipped.
 func (b *book) recipe(file string) {
-	rest := strings.TrimPrefix(file, b.inProject("graph")+"/")
-	folder, inside, _ := strings.Cut(rest, "/")
+	folder, inside := b.Result.SplitRecipePath(file)
 	users := b.folders().users[folder]
 	if len(users) == 0 {
 		return

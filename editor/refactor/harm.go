@@ -49,8 +49,12 @@ func (c *cure) helps(edits []source.Edit) bool {
 	return errors(source.Apply(before, local)) < errors(before)
 }
 
-// possible reports whether the new and moved files of a change have valid names that are not used yet.
+// possible reports whether the new and moved files of a change have valid names that are not used yet, and
+// whether it leaves packages as they are.
 func possible(n *notes, r *load.Result, c source.Change) bool {
+	if changesPackage(r, c) {
+		return false
+	}
 	for _, file := range c.Files {
 		if !possibleName(file.Name) || n.exists(r, file.Name) || !soundText(file) {
 			return false
@@ -62,6 +66,14 @@ func possible(n *notes, r *load.Result, c source.Change) bool {
 		}
 	}
 	return true
+}
+
+func changesPackage(r *load.Result, c source.Change) bool {
+	packaged := func(name string) bool { return r.PackageOf(name) != nil }
+	return slices.ContainsFunc(c.Edits, func(e source.Edit) bool { return packaged(e.Place.File) }) ||
+		slices.ContainsFunc(c.Files, func(f source.File) bool { return packaged(f.Name) }) ||
+		slices.ContainsFunc(c.Moves, func(m source.Move) bool { return packaged(m.From) || packaged(m.To) }) ||
+		slices.ContainsFunc(c.UTF8, packaged)
 }
 
 // soundText reports whether a new graph or instances file has no severe finding in its text. Other files are not

@@ -183,8 +183,12 @@ func sortEdits(edits []source.Edit) {
 	})
 }
 
-// known returns an error for an undeclared name, because only its mentions could be corrected.
+// known returns an error for an undeclared name, because only its mentions could be corrected, and for a name that a
+// package has.
 func (r *renamer) known() error {
+	if err := r.unpackaged(); err != nil {
+		return err
+	}
 	if len(r.uses) == 0 {
 		return fmt.Errorf("it does not occur in any file")
 	}
@@ -199,6 +203,21 @@ func (r *renamer) known() error {
 		return fmt.Errorf("the platform gives its value to a variable of this very name; with another one it would have none")
 	}
 	return nil
+}
+
+// unpackaged returns an error if the name occurs in a package. It names the declaration, if that is there.
+func (r *renamer) unpackaged() (err error) {
+	for _, u := range r.uses {
+		p := r.Result.PackageOf(u.Place.File)
+		switch {
+		case p == nil || u.Dir != "":
+		case u.Role == names.Declaration:
+			return fmt.Errorf("the package %s declares it, and packages cannot be edited", p.Name)
+		case err == nil:
+			err = fmt.Errorf("%s uses it, and packages cannot be edited", r.where(u.Place))
+		}
+	}
+	return err
 }
 
 // readable returns an error if a file cannot be read completely, because occurrences in it would be missed.

@@ -1,6 +1,7 @@
 package workspace
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -96,16 +97,16 @@ func (w *Workspace) Do(a Act) (*Snapshot, error) {
 
 var errTaken = errors.New("a file or folder with this name already exists; choose another name, or remove it first")
 
-// possible returns an error if an action would overwrite a file, or refers to a missing one.
+// possible returns an error if an action would overwrite a file, refers to a missing one, or changes a package.
 func (w *Workspace) possible(names []string, moves []source.Move) error {
 	for _, name := range names {
-		if err := w.view.room(name); err != nil {
+		if err := cmp.Or(w.view.room(name), w.snap.Result.Editable(name)); err != nil {
 			return fmt.Errorf("change %s: %w", name, err)
 		}
 	}
 	v := w.view
 	for _, m := range moves {
-		err := v.room(m.From)
+		err := cmp.Or(v.room(m.From), w.snap.Result.Editable(m.From))
 		if _, gone := v.Stat(m.From); err == nil && gone != nil && !slices.Contains(names, m.From) {
 			err = reason(gone)
 		}
@@ -118,7 +119,7 @@ func (w *Workspace) possible(names []string, moves []source.Move) error {
 		if _, free := v.Stat(m.To); free == nil {
 			err = errTaken
 		} else {
-			err = v.room(m.To)
+			err = cmp.Or(v.room(m.To), w.snap.Result.Editable(m.To))
 		}
 		if err != nil {
 			return fmt.Errorf("move %s to %s: %w", m.From, m.To, err)

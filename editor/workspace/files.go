@@ -1,6 +1,7 @@
 package workspace
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -37,7 +38,7 @@ func (s *Snapshot) Free(name string) error {
 	case v.outside(name):
 		return errors.New("it is in a linked folder, which may be outside of the application")
 	}
-	return nil
+	return s.Result.Editable(name)
 }
 
 // Below returns the listed files that a name stands for: the file itself, or those of the folder.
@@ -47,6 +48,19 @@ func (s *Snapshot) Below(name string) []string {
 
 // Files returns All, then Settings.
 func (s *Snapshot) Files() []string { return slices.Concat(s.All, s.Settings) }
+
+// OwnFirst returns some files with those of packages at the end.
+func (s *Snapshot) OwnFirst(files []string) []string {
+	var own, packaged []string
+	for _, name := range files {
+		if s.Result.PackageOf(name) == nil {
+			own = append(own, name)
+		} else {
+			packaged = append(packaged, name)
+		}
+	}
+	return append(own, packaged...)
+}
 
 // errPending refuses a change on the disk because the names of files there are not those that the user sees.
 var errPending = errors.New("save all first (^K s): a rename or a deletion is not saved yet")
@@ -106,7 +120,7 @@ func (w *Workspace) Create(f source.File) (*Snapshot, error) {
 func (w *Workspace) Rename(m source.Move) (*Snapshot, error) {
 	moves := []source.Move{m}
 	snap, err := w.onDisk(func(s *Snapshot) error {
-		err := errors.Join(s.exists(m.From), s.Free(m.To))
+		err := cmp.Or(s.changeable(m.From), s.Free(m.To))
 		if err == nil && strings.HasPrefix(m.To, m.From+"/") {
 			err = errors.New("a folder cannot move into itself")
 		}
@@ -148,12 +162,12 @@ func (w *Workspace) Settle(file string, adapt func(name, saved string) string) e
 	return errors.Join(problem, err)
 }
 
-// exists returns an error unless a name stands for listed files.
-func (s *Snapshot) exists(name string) error {
+// changeable returns an error unless a name stands for listed files that are in no package.
+func (s *Snapshot) changeable(name string) error {
 	if len(s.Below(name)) == 0 {
 		return errors.New("the application has no such file")
 	}
-	return nil
+	return s.Result.Editable(name)
 }
 
 // Delete deletes a file or a folder, with its unsaved text. restore brings both back and returns their name, which is
@@ -162,7 +176,7 @@ func (w *Workspace) Delete(name string) (restore func() (string, error), err err
 	var files []savedFile
 	unsaved := map[string]overlay{}
 	_, err = w.onDisk(func(s *Snapshot) (err error) {
-		if err = s.exists(name); err == nil {
+		if err = s.changeable(name); err == nil {
 			files, err = w.backUp(name)
 		}
 		if err != nil {

@@ -14,6 +14,7 @@ import (
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/model/packages"
 )
 
 // Group holds several open applications. The external exports of one satisfy the external imports of the others
@@ -66,6 +67,21 @@ func ProjectOf(dir string) string {
 		return dir
 	}
 	return project
+}
+
+// PackageAround returns the folder of the application and the name of the package that a path on the disk is in.
+func PackageAround(path string) (app, name string, found bool) {
+	dir, err := filepath.Abs(path)
+	for ; err == nil && dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		if filepath.Base(filepath.Dir(dir)) != packages.Dir {
+			continue
+		}
+		app = filepath.Dir(filepath.Dir(dir))
+		if _, missing := os.Stat(filepath.Join(dir, packages.ManifestFile)); missing == nil && isApplication(app) {
+			return app, filepath.Base(dir), true
+		}
+	}
+	return "", "", false
 }
 
 // isApplication reports whether a folder contains an application (MOD-11) or a reusable recipe (MOD-18).

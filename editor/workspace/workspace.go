@@ -3,6 +3,7 @@ package workspace
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -237,7 +238,8 @@ type Doc struct {
 // Read returns the text of any file of the folder, including unsaved text. Of a file that is too long, it returns the
 // beginning. A text in an unknown encoding is read-only (DSL-1), because it could not be written back unchanged.
 func (w *Workspace) Read(file string) (Doc, error) {
-	fsys := w.Snapshot().FS
+	snap := w.Snapshot()
+	fsys := snap.FS
 	info, err := fs.Stat(fsys, file)
 	if err != nil {
 		return Doc{}, fmt.Errorf("read %s: %w", file, reason(err))
@@ -249,7 +251,20 @@ func (w *Workspace) Read(file string) (Doc, error) {
 	if err != nil {
 		return Doc{}, fmt.Errorf("read %s: %w", file, reason(err))
 	}
-	return document(text, form), nil
+	doc := document(text, form)
+	doc.ReadOnly = cmp.Or(doc.ReadOnly, snap.Packaged(file))
+	return doc, nil
+}
+
+// Packaged returns a sentence that says why a file of a package is read-only; "" for any other file.
+func (s *Snapshot) Packaged(file string) string {
+	if s == nil || s.Result == nil {
+		return ""
+	}
+	if p := s.Result.PackageOf(file); p != nil {
+		return "The package " + p.Name + " is read-only. Set variables in your instances, or extend its components."
+	}
+	return ""
 }
 
 const (

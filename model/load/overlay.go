@@ -38,6 +38,35 @@ func (r *Result) RecipePath(folder, file string) string {
 	return r.Base + "/" + graphDir + "/" + folder + "/" + file
 }
 
+// SplitRecipePath splits the path of a file in a recipe folder of the application or of a package. The folder is
+// relative to Base, such as graph/Shop; "" for any other file.
+func (r *Result) SplitRecipePath(file string) (folder, inside string) {
+	root := path.Join(r.Base, graphDir) + "/"
+	if p := r.PackageOf(file); p != nil {
+		root = p.Dir + "/" + graphDir + "/"
+	}
+	rest, below := strings.CutPrefix(file, root)
+	name, inside, deeper := strings.Cut(rest, "/")
+	if !below || !deeper {
+		return "", ""
+	}
+	return strings.TrimPrefix(root, r.Base+"/") + name, inside
+}
+
+// RecipeFolders returns the folders of the recipe of a component, relative to Base: the layers of its overlay, or else
+// the folder of the nearest component that has one (MOD-55).
+func (r *Result) RecipeFolders(c *model.Component) []string {
+	if o := r.Overlays[c.Name]; o != nil {
+		return o.Folders
+	}
+	for _, super := range r.App.Graph.Supers(c) {
+		if _, ok := r.Resources[super.Name]; ok {
+			return []string{graphDir + "/" + super.Name}
+		}
+	}
+	return nil
+}
+
 // readOverlays finds the components whose recipe has a packaged folder or an external installer. Resources then has
 // the files of all layers.
 func (l *loader) readOverlays() {

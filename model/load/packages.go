@@ -1,6 +1,7 @@
 package load
 
 import (
+	"fmt"
 	"path"
 	"slices"
 	"strings"
@@ -86,6 +87,19 @@ func (r *Result) PackageOf(file string) *Package {
 		}
 	}
 	return nil
+}
+
+// Editable returns an error for a file or folder of a package, and for the folder of all packages. Editors must not
+// change them, because an upgrade replaces them.
+func (r *Result) Editable(name string) error {
+	p := r.PackageOf(name)
+	if len(r.Packages) > 0 && name == path.Dir(r.Packages[0].Dir) {
+		p = &r.Packages[0]
+	}
+	if p == nil {
+		return nil
+	}
+	return fmt.Errorf("only roboconf packages changes the files of the package %s", p.Name)
 }
 
 // Package returns the package with a name; nil if there is none.

@@ -34,10 +34,8 @@ func open(g langquery.Snapshot, file string) (*page, bool) {
 		return nil, false
 	}
 	p := &page{Snapshot: g, file: file, text: text, lang: recipe.LanguageOf(path.Base(file), text), graph: g.Result.App.Graph}
-	rest, below := strings.CutPrefix(file, path.Join(g.Result.Base, "graph")+"/")
-	folder, _, deeper := strings.Cut(rest, "/")
-	if below && deeper {
-		p.component = p.servedBy(folder)
+	if folder, _ := g.Result.SplitRecipePath(file); folder != "" {
+		p.component = p.servedBy(path.Base(folder))
 	}
 	if recipe.IsConfig(p.relative()) {
 		p.lang = recipe.Config
@@ -54,7 +52,7 @@ func open(g langquery.Snapshot, file string) (*page, bool) {
 }
 
 // servedBy returns the component that uses a recipe folder: the one with that name, else the first that inherits it
-// (MOD-55).
+// (MOD-55) or has the facet with that name (MOD-58).
 func (p *page) servedBy(folder string) *model.Component {
 	if c := p.graph.Component(folder); c != nil {
 		return c
@@ -64,6 +62,11 @@ func (p *page) servedBy(folder string) *model.Component {
 			if super.Name == folder {
 				return c
 			}
+		}
+	}
+	if f := p.graph.Facet(folder); f != nil && p.Result.PackageOf(p.file) != nil {
+		if members := p.graph.Members(f); len(members) > 0 {
+			return members[0]
 		}
 	}
 	return nil

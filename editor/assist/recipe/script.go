@@ -225,9 +225,8 @@ func (Script) Lenses(g langquery.Snapshot, file string) []langquery.Lens {
 
 // relative returns the path of the file in the folder of its recipe.
 func (p *page) relative() string {
-	rest := strings.TrimPrefix(p.file, path.Join(p.Result.Base, "graph")+"/")
-	_, rest, _ = strings.Cut(rest, "/")
-	return rest
+	_, inside := p.Result.SplitRecipePath(p.file)
+	return inside
 }
 
 // filesDir is the variable with the folder of the recipe's files.
