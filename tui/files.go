@@ -225,6 +225,10 @@ func (ed *edits) settle(d *undoStep, file string, done pane.Tell) {
 
 // confirmDelete lists what would be deleted with a file or a folder, and deletes it after confirmation.
 func (ed *edits) confirmDelete(name string) {
+	if err := ed.snap.Result.Editable(name); err != nil {
+		ed.message = pane.Tell{Text: fmt.Sprintf("delete %s: %v", name, err), Problem: true}
+		return
+	}
 	files := ed.snap.Below(name)
 	lines := []string{"^K u restores it until you quit."}
 	if slices.ContainsFunc(files, func(file string) bool { return ed.snap.Dirty[file] }) {

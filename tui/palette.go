@@ -7,6 +7,7 @@ import (
 
 	"github.com/roboconf/workbench/editor/assist"
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/packages"
 	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/tui/overlay"
 	"github.com/roboconf/workbench/tui/pane"
@@ -17,7 +18,7 @@ import (
 func (m *Model) palette(text string) {
 	m.findIn(overlay.Source{
 		Hint:  "No matching files or commands.",
-		Items: func(string) []overlay.Item { return append(m.fileItems(), m.commandItems()...) },
+		Items: func(query string) []overlay.Item { return append(m.fileItems(query), m.commandItems()...) },
 		Last: func(query string) []overlay.Item {
 			if !strings.ContainsAny(query, "./") {
 				return nil
@@ -29,8 +30,7 @@ func (m *Model) palette(text string) {
 
 // openFile opens the palette with files, and offers to create a name that does not exist.
 func (m *Model) openFile() {
-	all := func(string) []overlay.Item { return m.fileItems() }
-	m.findIn(overlay.Source{Hint: "No matching files.", Items: all, Last: m.createItem}, "")
+	m.findIn(overlay.Source{Hint: "No matching files.", Items: m.fileItems, Last: m.createItem}, "")
 }
 
 // createItem returns the item that creates a file, unless that exists.
@@ -59,9 +59,13 @@ func (m *Model) findIn(plain overlay.Source, text string) {
 	}, text))
 }
 
-func (m *Model) fileItems() []overlay.Item {
+// fileItems returns the files. Those of packages are many, so they need a query that names their folder.
+func (m *Model) fileItems(query string) []overlay.Item {
 	items := make([]overlay.Item, 0, len(m.snap.All))
 	for _, name := range m.snap.Files() {
+		if m.snap.Result.PackageOf(name) != nil && !strings.Contains(query, packages.Dir+"/") {
+			continue
+		}
 		detail := ""
 		if m.snap.Dirty[name] {
 			detail = m.look.Say("not saved")

@@ -64,7 +64,9 @@ func (v *View) Served(path string) []string {
 	for _, e := range v.Exports(path) {
 		_, name := model.SplitName(e.Name)
 		if port, err := strconv.Atoi(e.Value.Text); err == nil && strings.Contains(strings.ToLower(name), "port") && at.Address != "" {
-			out = append(out, v.reach(machine, at.Address, port))
+			if address := v.reach(machine, at.Address, port); !slices.Contains(out, address) { // facets repeat a port
+				out = append(out, address)
+			}
 		}
 	}
 	return out

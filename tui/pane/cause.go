@@ -10,6 +10,7 @@ import (
 
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -29,46 +30,61 @@ func RecipeFailed(s manager.Status) bool {
 // Recipe lists the files of the recipe of a component.
 type Recipe struct {
 	snap  *workspace.Snapshot
-	dir   string   // with a slash at its end
-	files []string // relative to dir
+	files []string          // their names in the recipe
+	paths map[string]string // their paths in the project
+	// settings are the paths of the files that recipe.properties is merged from.
+	settings []string
 }
 
-// RecipeOf returns the recipe of a component. It is in the first folder that exists among those of the component and
-// of the components that it extends (PL-10).
+// RecipeOf returns the recipe of a component. Of files with one name, that of the source folder counts, then that of
+// the first folder (PL-10, MOD-58).
 func RecipeOf(snap *workspace.Snapshot, component string) Recipe {
 	if snap == nil || snap.Result.App.Graph.Component(component) == nil {
 		return Recipe{}
 	}
-	g := snap.Result.App.Graph
-	for _, c := range g.Supers(g.Component(component)) {
-		r := Recipe{snap: snap, dir: "graph/" + c.Name + "/"}
-		first, _ := slices.BinarySearch(snap.All, r.dir)
-		for _, name := range snap.All[first:] {
-			file, inside := strings.CutPrefix(name, r.dir)
-			if !inside {
-				break
-			}
-			r.files = append(r.files, file)
+	r, loaded := Recipe{snap: snap, paths: map[string]string{}}, snap.Result
+	if o := loaded.Overlays[component]; o != nil && o.Source != "" {
+		r.addFolder(o.Source, load.SourceFiles)
+	}
+	for _, dir := range loaded.RecipeFolders(loaded.App.Graph.Component(component)) {
+		r.addFolder(dir, "")
+	}
+	return r
+}
+
+// addFolder adds the files of a folder of the model, below a folder of the recipe.
+func (r *Recipe) addFolder(dir, below string) {
+	prefix := strings.TrimPrefix(path.Join(r.snap.Result.Base, dir)+"/", "./")
+	first, _ := slices.BinarySearch(r.snap.All, prefix)
+	for _, name := range r.snap.All[first:] {
+		file, inside := strings.CutPrefix(name, prefix)
+		if !inside {
+			break
 		}
-		if r.files != nil {
-			return r
+		if top, _, _ := strings.Cut(file, "/"); dir == "." && load.OutsideSource(top) {
+			continue
+		}
+		if file = path.Join(below, file); file == load.RecipeFile {
+			r.settings = append(r.settings, name)
+		}
+		if r.paths[file] == "" {
+			r.files, r.paths[file] = append(r.files, file), name
 		}
 	}
-	return Recipe{}
 }
 
 // Cause returns the place of a failure: the one that its output names, else the script of the operation, else the line
 // of recipe.properties that defines the service.
 func (r Recipe) Cause(f *lifecycle.Failure) (at Open, found bool) {
 	if slices.Contains(r.files, f.Cause.File) {
-		return Open{File: r.dir + f.Cause.File, Line: f.Cause.Line}, true
+		return Open{File: r.paths[f.Cause.File], Line: f.Cause.Line}, true
 	}
 	if at, found = r.Named(f.Cause.Output); found {
 		return at, true
 	}
 	for _, file := range r.files {
 		if dir, name := path.Split(file); dir == "scripts/" && strings.TrimSuffix(name, path.Ext(name)) == f.Operation {
-			return Open{File: r.dir + file}, true
+			return Open{File: r.paths[file]}, true
 		}
 	}
 	keys := []string{"run"}
@@ -85,24 +101,19 @@ func (r Recipe) Cause(f *lifecycle.Failure) (at Open, found bool) {
 
 // setting returns the place of the first of some keys that recipe.properties has.
 func (r Recipe) setting(keys []string) (Open, bool) {
-	const name = "recipe.properties"
-	if !slices.Contains(r.files, name) && !slices.Contains(r.files, model.RunScript) {
-		return Open{}, false
-	}
-	text, _ := fs.ReadFile(r.snap.FS, r.dir+name) // without it, there is no line
-	lines := strings.Split(string(text), "\n")
 	for _, key := range keys {
-		for i, line := range lines {
-			words := strings.Fields(strings.NewReplacer("=", " ", ":", " ").Replace(line))
-			if len(words) > 0 && words[0] == key {
-				return Open{File: r.dir + name, Line: i + 1}, true
+		for _, file := range r.settings {
+			text, _ := fs.ReadFile(r.snap.FS, file) // without it, there is no line
+			for i, line := range strings.Split(string(text), "\n") {
+				words := strings.Fields(strings.NewReplacer("=", " ", ":", " ").Replace(line))
+				if len(words) > 0 && words[0] == key {
+					return Open{File: file, Line: i + 1}, true
+				}
 			}
 		}
 	}
-	if slices.Contains(r.files, model.RunScript) {
-		return Open{File: r.dir + model.RunScript}, true
-	}
-	return Open{File: r.dir + name}, true
+	file := First(r.paths[model.RunScript], r.paths[load.RecipeFile])
+	return Open{File: file}, file != ""
 }
 
 // fileAndLine matches the places in messages: "a.sh: line 7" (bash), "a.sh: 7" (dash), `"a.py", line 7` (Python),
@@ -128,7 +139,7 @@ func (r Recipe) Named(output string) (Open, bool) {
 		if strings.HasPrefix(best, "templates/") && !strings.HasSuffix(named, "/"+best) {
 			line = 0
 		}
-		return Open{File: r.dir + best, Line: line}, true
+		return Open{File: r.paths[best], Line: line}, true
 	}
 	return Open{}, false
 }

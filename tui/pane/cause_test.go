@@ -3,7 +3,10 @@ package pane
 import "testing"
 
 func TestNamed(t *testing.T) {
-	r := Recipe{dir: "graph/Web/", files: []string{"files/app.js", "scripts/start.sh", "templates/nginx.conf"}}
+	r := Recipe{files: []string{"files/app.js", "scripts/start.sh", "templates/nginx.conf"}, paths: map[string]string{}}
+	for _, file := range r.files {
+		r.paths[file] = "graph/Web/" + file
+	}
 	for output, want := range map[string]Open{
 		"/var/lib/a+b/scripts/start.sh: 7: port: parameter not set": {File: "graph/Web/scripts/start.sh", Line: 7},
 		"./start.sh: line 12: x: command not found":                 {File: "graph/Web/scripts/start.sh", Line: 12},

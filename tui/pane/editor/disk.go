@@ -12,7 +12,16 @@ import (
 // restores the previous text.
 func (p *Pane) disk(c workspace.Change) []pane.Intent {
 	t := p.named(c.File)
-	if t == nil || t.readOnly != "" {
+	switch {
+	case t == nil:
+		return nil
+	case t.readOnly != "" && c.Removed:
+		p.gone([]string{c.File})
+		return nil
+	case t.readOnly != "":
+		if t.readOnly == p.snap.Packaged(c.File) { // it was upgraded
+			t.buf.Become(c.Text)
+		}
 		return nil
 	}
 	mine, name := t.buf.String(), path.Base(c.File)

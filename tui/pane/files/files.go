@@ -11,6 +11,7 @@ import (
 
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/tui/cell"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/pane/problems"
@@ -54,6 +55,7 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 			p.foldRecipes(msg.Now)
 		}
 		old := p.snap
+		p.foldPackages(msg.Now)
 		p.snap, p.counts = msg.Now, counts(msg.Now.Problems)
 		if old == nil || !slices.Equal(old.All, p.snap.All) || !slices.Equal(old.Settings, p.snap.Settings) {
 			p.refresh()
@@ -111,6 +113,25 @@ func (p *Pane) foldRecipes(snap *workspace.Snapshot) {
 	}
 	for name := range snap.Result.Files {
 		p.unfoldAbove(name)
+	}
+}
+
+// foldPackages collapses new packages, and with the first one the folder of all, because they are not the user's files.
+func (p *Pane) foldPackages(snap *workspace.Snapshot) {
+	if snap.Result == nil {
+		return
+	}
+	var had []load.Package
+	if p.snap != nil && p.snap.Result != nil {
+		had = p.snap.Result.Packages
+	}
+	for _, now := range snap.Result.Packages {
+		if !slices.ContainsFunc(had, func(old load.Package) bool { return old.Dir == now.Dir }) {
+			p.folded[now.Dir] = true
+		}
+		if len(had) == 0 {
+			p.folded[path.Dir(now.Dir)] = true
+		}
 	}
 }
 
