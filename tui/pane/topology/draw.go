@@ -54,7 +54,7 @@ func (p *Pane) nothing() (reason, cure string) {
 	case len(p.graph.Nodes) > 0:
 		return "", ""
 	case p.subject == instances && len(p.app.Graph.Components()) > 0 && !pane.HasSoftware(p.app):
-		return "There is no software yet.", "^K C: add a component, c: show the components"
+		return "There is no software yet.", "c: show the components, ^K C: add one"
 	case p.subject == instances && len(p.app.Graph.Components()) > 0:
 		return "There are no instances.", "a: add one, c: show the components"
 	case p.subject == types && len(p.app.Instances) > 0:
