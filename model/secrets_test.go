@@ -2,6 +2,7 @@ package model
 
 import (
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -49,10 +50,29 @@ func TestSecretRefs(t *testing.T) {
 	}
 }
 
+func TestSecretsInAURLAreEncoded(t *testing.T) {
+	for text, want := range map[string]string{
+		"${secret:a}": "p@ s/",
+		"db://u:${random:/vm 1/db:a}@h/?b=${secret:b}": "db://u:p%40%20s%2F@h/?b=p%40%20s%2F",
+		"${secret:a} db://h/${secret:a} ${secret:a}":   "p@ s/ db://h/p%40%20s%2F p@ s/",
+	} {
+		if got := ReplaceSecretRefs(text, func(SecretRef) string { return "p@ s/" }); got != want {
+			t.Errorf("%s became %q, want %q", text, got, want)
+		}
+	}
+}
+
 func FuzzSecretRefs(f *testing.F) {
 	f.Add("db://u:${random:/a/b:password}@${secret:host}/${")
+	f.Add("${random:/a/b:password} ${secret:host}${")
 	f.Fuzz(func(t *testing.T, text string) {
-		if got := ReplaceSecretRefs(text, SecretRef.String); got != text {
+		got := ReplaceSecretRefs(text, SecretRef.String)
+		plain := got
+		for ref := range SecretRefs(text) {
+			text = strings.ReplaceAll(text, PercentEncode(ref.String()), ref.String())
+			plain = strings.ReplaceAll(plain, PercentEncode(ref.String()), ref.String())
+		}
+		if plain != text {
 			t.Errorf("%q became %q", text, got)
 		}
 	})

@@ -38,7 +38,8 @@ func downCommand(s streams) *cobra.Command {
 			return takeDown(cmd, s, args, volumes)
 		},
 	}
-	cmd.Flags().BoolVar(&volumes, "volumes", false, "also remove the volumes of its machines (machine.volumes)")
+	cmd.Flags().BoolVar(&volumes, "volumes", false,
+		"also remove the volumes of its machines (machine.volumes), and its generated passwords")
 	addConfirm(cmd)
 	addLost(cmd)
 	return cmd

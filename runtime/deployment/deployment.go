@@ -279,7 +279,7 @@ func (s *Running) openManager(ctx context.Context) error {
 		Permit: func(m manager.Machine) (map[string]string, error) { return s.about(m.App).permit(m) }, NoScripts: true, Route: s.route, Log: s.log,
 		HostStays: s.hostStays, Console: s.consoleReader(),
 		InstanceSecret: func(app string, uses []model.SecretUse) (string, error) { return s.about(app).secretValue(uses) },
-		Folder: func(app string) string { return s.about(app).Source }, Mail: func(app string) (mail.Sender, error) { return s.about(app).mail() },
+		Folder:         func(app string) string { return s.about(app).Source }, Mail: func(app string) (mail.Sender, error) { return s.about(app).mail() },
 	}, s.faults.Connect)
 	if err != nil {
 		return s.withAdvice(err)

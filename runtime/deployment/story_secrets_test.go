@@ -340,3 +340,26 @@ func TestSimulatedRecipesNeedNoSecrets(t *testing.T) {
 		s.Remove()
 	})
 }
+
+// A secret follows an external export to the application that is bound to it.
+func TestGeneratedSecretOfAnotherApplication(t *testing.T) {
+	fixture.Run(t, func(t *testing.T) {
+		const machine = "VM { installer: target; children: Server; }\n"
+		one := shop(t, fixture.Files{fixture.Graph: machine + "Server { installer: script; exports: random[secret] key; }\n"})
+		one.Edit(fixture.Descriptor, "version", "exports-prefix = One\nexports = Server.key as token\nversion")
+		one.Options.Domain = "demo"
+		exporter := secretStory{one, one.RecordRecipes()}
+		one.Up()
+		two := one.join(fixture.App(t, "two", fixture.Files{
+			fixture.Graph: machine + "Server { installer: script; exports: random[secret] key; imports: external One.token; }\n",
+		}))
+		importer := secretStory{two, two.RecordRecipes()}
+		wantIs(t, two.update(forward).err, api.ErrStuck)
+		two.Send(manager.Bind{Prefix: "One", Apps: []string{"shop"}})
+		two.Reach(lifecycle.DeployedStarted)
+		key := exporter.got("/vm/server", "key")
+		if got, own := importer.got("/vm/server", "One_0_token"), importer.got("/vm/server", "key"); got != key || own == key {
+			t.Errorf("the importer got %q and has %q; the exporter has %q", got, own, key)
+		}
+	})
+}

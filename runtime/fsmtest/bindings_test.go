@@ -152,3 +152,28 @@ func TestEarlierAgentStartsNoBinding(t *testing.T) {
 	}
 	wantURLs(t, b, shop)
 }
+
+// MS-66: an agent of an earlier release would take the reference for the password.
+func TestEarlierAgentGetsNoRequestThatNeedsASecret(t *testing.T) {
+	for path, rejected := range map[string]bool{server: true, shopDB: true, shop: true, blog: false} {
+		b := New(&model.Application{
+			Graph: Graph(
+				"VM target", "Server < VM exports ip password=${secret:db}", "Binding < Server",
+				"Shop < VM imports Server.*", "Blog < VM imports Server.ip",
+			),
+			Instances: Tree("/db VM", server+" Server", shopDB+" Binding", "/a VM", shop+" Shop", "/b VM", blog+" Blog"),
+		})
+		do(t, b, manager.DeployAndStart{})
+		do(t, b, manager.Request{Path: path, State: lifecycle.NotDeployed})
+		earlier := *b.Sent[slices.IndexFunc(b.Sent, func(e *message.Envelope) bool {
+			return e.Type == "agent.heartbeat" && strings.HasPrefix(path, e.From.Scope+"/")
+		})]
+		earlier.Body = &message.AgentHeartbeat{Address: earlier.Body.(*message.AgentHeartbeat).Address, Protocol: 1}
+		b.InjectManager(fsm.Delivered{Msg: &earlier})
+		b.Do(manager.Request{Path: path, State: lifecycle.DeployedStopped})
+		last := b.Finished[len(b.Finished)-1]
+		if rejected != (last.Outcome == message.Rejected) || rejected != strings.Contains(last.Reason, "needs a secret") {
+			t.Errorf("the request for %s ended with %+v", path, last)
+		}
+	}
+}

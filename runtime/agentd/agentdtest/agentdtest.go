@@ -105,10 +105,21 @@ func (b *Manager) Send(scope string, body message.Body) string {
 // Publish publishes a message and returns its id.
 func (b *Manager) Publish(to message.Target, body message.Body) string {
 	b.t.Helper()
+	return b.publish(to, "", body)
+}
+
+// Reply sends the answer to a message of an agent.
+func (b *Manager) Reply(to *message.Envelope, body message.Body) {
+	b.t.Helper()
+	b.publish(message.Agent("app", to.From.Scope), to.Corr, body)
+}
+
+func (b *Manager) publish(to message.Target, corr string, body message.Body) string {
+	b.t.Helper()
 	b.mu.Lock()
 	b.seq++
 	e := &message.Envelope{
-		ID: b.ids.Next(), Type: body.Type(), Time: time.Now(), Domain: "default", Body: body,
+		ID: b.ids.Next(), Type: body.Type(), Time: time.Now(), Domain: "default", Corr: corr, Body: body,
 		From: message.From{Kind: message.FromManager, Epoch: "test", Seq: b.seq},
 	}
 	b.mu.Unlock()

@@ -289,6 +289,19 @@ func TestUpdateRestartsOnlyForChanges(t *testing.T) {
 	m.run(lifecycle.Start) // without run, the folder may be for something else
 }
 
+// PL-72: a service that keeps running learns the secret of a new import.
+func TestReloadMasksNewSecrets(t *testing.T) {
+	const server = `trap 'cat $ROBOCONF_CONFIG_DIR/conf' HUP; sleep 999 & while :; do wait; done`
+	m := newMachine(t, model.Policy{Run: server, Reload: "SIGHUP", Ready: atOnce},
+		map[string]string{"templates/conf": "got{{#Worker}} {{ip}}{{/Worker}}\n"})
+	m.run(lifecycle.Start)
+	m.next(agent.ServiceReady)
+	m.imports("s3cret", "hunter2")
+	m.call.Secrets = []string{"hunter2"}
+	m.run(lifecycle.Update)
+	m.printed("got ******** ********\n")
+}
+
 func TestReloadWaitsForOldWorkers(t *testing.T) {
 	const server = `#!/bin/bash
 trap 'old=$new; sleep 999 & new=$!; (sleep 0.2; : >replaced; kill $old) &' HUP
