@@ -319,10 +319,13 @@ func (g *Graph) replicaRank(i int32, t *table, overridden []bool) func(int) int 
 }
 
 // OneVariable reports whether several exports, given by their indices, are one variable under the prefixes of the
-// components that inherit it (MOD-72). Only the local name sets such a variable for all importers.
+// types that inherit it (MOD-72). Only the local name sets such a variable for all importers.
 func (g *Graph) OneVariable(exports []Variable, indices []int) bool {
 	inherits := func(heir, owner string) bool {
 		c, super, f := g.Component(heir), g.Component(owner), g.Facet(owner)
+		if sub := g.Facet(heir); sub != nil && f != nil && g.FacetExtends(sub, f) {
+			return true
+		}
 		return heir == owner || c != nil && (super != nil && g.Extends(c, super) || f != nil && g.HasFacet(c, f))
 	}
 	return slices.ContainsFunc(indices, func(first int) bool {

@@ -69,6 +69,19 @@ func TestEmptyValueIsAValue(t *testing.T) {
 	run(t, "RM_", []example{{"DEV-14", "vm {\n\tinstaller: target;\n\texports: v = \"\";\n}\n", "instance of vm {\n\tname: a;\n}\n", nil}})
 }
 
+// MOD-110: a facet that repeats a variable of the facet that it extends has the same variable.
+func TestVariableOfAnExtendedFacet(t *testing.T) {
+	graph := func(extends string) string {
+		return lines("facet sql {", "\texports: user;", "}", "facet postgres {", extends, "\texports: user;", "}",
+			"vm {", "\tinstaller: target;", "\tfacets: sql, postgres;", "\texports: user = a;", "}")
+	}
+	instances := lines("instance of vm {", "\tname: vm;", "\tuser: b;", "}")
+	run(t, "RM_AMBIGUOUS", []example{
+		{"extended", graph("\textends: sql;"), instances, nil},
+		{"unrelated", graph(""), instances, []string{"i:1:1 RM_AMBIGUOUS_OVERRIDING (user; postgres.user; sql.user; vm.user)"}},
+	})
+}
+
 // DIA-51: the fix replaces a local name that matches several variables by full names. The new lines have the line end
 // of the others.
 func TestQualifyFix(t *testing.T) {
