@@ -88,6 +88,9 @@ func (a *application) check(ctx context.Context) (string, error) {
 	if err := a.addTests(); err != nil {
 		return "", err
 	}
+	if r := a.load(); !r.Unsettled && r.App.Graph.Component(catalogue.ConsumerType) == nil {
+		return "", fmt.Errorf("%s declares no component %s", testsGraph, catalogue.ConsumerType)
+	}
 	if a.example.Binding != "" {
 		if _, err := a.findings(); err != nil { // they say more than the refusal of a change
 			return "", err

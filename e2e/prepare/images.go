@@ -18,7 +18,7 @@ import (
 
 // images returns the images of the tests that are not skipped for a missing need. Tests whose subject is to build an
 // image make their own, and so does each deployment for its broker sidecar.
-func images(missing []string) ([]docker.Image, error) {
+func images(ctx context.Context, missing []string) ([]docker.Image, error) {
 	list := []docker.Image{docker.Base(), hosttest.HostImage()}
 	packages := map[string][]string{}
 	for _, s := range samples.All() {
@@ -27,6 +27,13 @@ func images(missing []string) ([]docker.Image, error) {
 			return nil, err
 		}
 		list = append(list, docker.MachineImage("", packages[s.Name]))
+	}
+	for _, name := range testedPackages {
+		more, err := packageImages(ctx, name)
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, more...)
 	}
 	list = append(list, hosttest.HostImage(packages["lamp"]...), hosttest.HostImage(packages["iot"]...))
 	list = append(list, hosttest.CloudImage(packages["lamp"]...))
@@ -39,7 +46,11 @@ func images(missing []string) ([]docker.Image, error) {
 	if !slices.Contains(missing, e2e.RabbitMQ.Name) {
 		list = append(list, docker.RabbitImage())
 	}
-	return list, nil
+	seen := map[string]bool{}
+	return slices.DeleteFunc(list, func(i docker.Image) (again bool) {
+		again, seen[i.Tag] = seen[i.Tag], true
+		return again
+	}), nil
 }
 
 // atOnce is how many images are built or checked at the same time.
@@ -47,7 +58,7 @@ const atOnce = 3
 
 // prepareImages builds the images that the engine lacks, and checks all.
 func prepareImages(ctx context.Context, out io.Writer, missing []string) error {
-	list, err := images(missing)
+	list, err := images(ctx, missing)
 	if err != nil {
 		return err
 	}
