@@ -88,7 +88,7 @@ func (a *application) check(ctx context.Context) (string, error) {
 	if err := a.addTests(); err != nil {
 		return "", err
 	}
-	if r := a.load(); !r.Unsettled && r.App.Graph.Component(catalogue.ConsumerType) == nil {
+	if r := a.load(); !r.Holes && r.App.Graph.Component(catalogue.ConsumerType) == nil {
 		return "", fmt.Errorf("%s declares no component %s", testsGraph, catalogue.ConsumerType)
 	}
 	if a.example.Binding != "" {
@@ -210,12 +210,14 @@ func (a *application) checkWithJobs() (string, error) {
 // findings returns the warnings about the package, or an error with all severe findings.
 func (a *application) findings() (string, error) {
 	_, problems := check.Dir(os.DirFS(a.dir), load.Options{})
-	var severe, warnings []string
+	var severe, consequences, warnings []string // consequences are in the lines that the test has written
 	for _, p := range problems {
 		var own bool
 		switch p.Place.File, own = a.origin(p.Place.File, p.Range.Start.Line); {
-		case p.Level() == diag.Severe:
+		case p.Level() == diag.Severe && own:
 			severe = append(severe, p.String())
+		case p.Level() == diag.Severe:
+			consequences = append(consequences, p.String())
 		case p.Level() == diag.Warning && own && !strings.HasPrefix(p.Place.File, "tests/"):
 			warnings = append(warnings, p.String())
 		}
@@ -223,6 +225,8 @@ func (a *application) findings() (string, error) {
 	switch {
 	case len(severe) > 0:
 		return "", &failure{"the application has mistakes", severe}
+	case len(consequences) > 0:
+		return "", &failure{"the application has mistakes", consequences}
 	case len(warnings) > 0:
 		return "with warnings\n" + strings.Join(warnings, "\n"), nil
 	}

@@ -23,9 +23,10 @@ func testPackagesCommand(s streams) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "test PACKAGE... | --all",
 		Short: "Test packages as their consumers use them",
-		Long: "Adds each package to a temporary application, then checks and simulates that. In containers, the job in the folder tests/\n" +
-			"of the package then writes data, and reads them after a restart, an upgrade and the loss of the machine. Another consumer\n" +
-			"must not read them, no password may be visible, no process may be left, and each script must be able to run twice.\n" +
+		Long: "Adds each package to a temporary application, then checks and simulates that. In containers, the job in the\n" +
+			"folder tests/ of the package then writes data, and reads them after a restart, an upgrade and the loss of the\n" +
+			"machine. Another consumer must not read them, no password may be visible, no process may be left, and each\n" +
+			"script must be able to run twice.\n" +
 			"Everything but the images is removed at the end, also after Ctrl-C.\n" +
 			"\n" +
 			"PACKAGE is the name of a package of the program, a folder such as ./search, or a git tag.\n" +

@@ -73,6 +73,9 @@ type importRule struct{ pkg, why, reach string }
 var mayReach = []importRule{
 	{"catalogue/...", "commands and the terminal share it, so it knows only files", language + `
 		catalogue/... editor/langquery editor/names editor/refactor editor/text github.com/rivo/uniseg`},
+	{"catalogue/packagetest", "it is a client of the API, like a command", world + apiTypes + yaml + `
+		catalogue/... editor/compose editor/langquery editor/names editor/refactor editor/text github.com/rivo/uniseg
+		internal/scaffold runtime/api/client runtime/plugin/mustache samples`},
 	{"cmd/roboconf", "cmd connects everything", world + engine + yaml + cells + `
 		github.com/emersion/... simulator/calibrate simulator/flapping simulator/rehearsal
 		catalogue/... cmd/roboconf/history runtime/... docker/... editor/... tui/... samples course internal/...
@@ -102,7 +105,7 @@ var mayReach = []importRule{
 	{"e2e", "it finds programs, and every end-to-end test imports it", "internal/testenv"},
 	{"e2e/...", "end-to-end tests use the product; nothing uses them", world + engine + `
 		e2e/... internal/... runtime/... docker/... samples github.com/... golang.org/x/... go.etcd.io/bbolt
-		software.sslmate.com/... editor/watch`},
+		software.sslmate.com/... go.yaml.in/yaml/v4 catalogue/... editor/...`},
 	{"editor/assist/...", noScreen, language + `
 		editor/langquery editor/names editor/assist/... github.com/sahilm/fuzzy`},
 	{"editor/autosave", noScreen, language + "editor/langquery editor/text editor/workspace github.com/rivo/uniseg"},
