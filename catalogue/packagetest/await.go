@@ -95,7 +95,7 @@ func (r *run) newFailure(v api.View) error {
 		}
 		text := st.Path + ": " + f.String()
 		if f.Cause.File != "" && f.Cause.Line > 0 {
-			text += fmt.Sprintf(", at %s:%d", f.Cause.File, f.Cause.Line)
+			text += fmt.Sprintf(", at %s:%d", strings.Replace(f.Cause.File, "/"+oncePrefix, "/", 1), f.Cause.Line)
 		}
 		return &recipeFailure{failure{text: text}, f, st.Path}
 	}

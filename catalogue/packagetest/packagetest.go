@@ -39,8 +39,6 @@ type Deployment struct {
 	*client.Client
 	// Folder returns the folder in which its manager keeps state and logs.
 	Folder func() (string, error)
-	// Passwords returns the generated passwords, by a name for users.
-	Passwords func(context.Context) (map[string]string, error)
 }
 
 // Options say how a package is tested.

@@ -56,9 +56,15 @@ func (r *run) onMachines(ctx context.Context, script, input string) (lines []str
 	return lines, nil
 }
 
-// passwords returns the generated passwords, or a reason to skip the step.
+// passwords returns the generated passwords by a name for users, or a reason to skip the step.
 func (r *run) passwords(ctx context.Context) (map[string]string, error) {
-	all, err := r.Passwords(ctx)
+	list, err := client.Get(ctx, r.Client, api.GetGenerated, api.None{})
+	all := map[string]string{}
+	for _, s := range list {
+		if s.Value != "" {
+			all[s.Name+" of "+s.Path] = s.Value
+		}
+	}
 	if err == nil && len(all) == 0 {
 		err = skip("no password was generated")
 	}

@@ -50,6 +50,9 @@ func changedRecipes(p *catalogue.Package) fstest.MapFS {
 // operationScript matches the script of an operation (PL-30).
 var operationScript = regexp.MustCompile(`^graph/[^/]+/scripts/(deploy|start|update|stop|undeploy)(\.[^/]*)?$`)
 
+// oncePrefix begins the name that a script has beside the one that repeats it.
+const oncePrefix = "once-"
+
 // twice is a script that runs another one of its folder twice.
 const twice = `#!/bin/sh
 script=${0%%/*}/%s
@@ -65,7 +68,7 @@ func repeatedScripts(p *catalogue.Package) (files fstest.MapFS, count int) {
 		if !operationScript.MatchString(name) {
 			continue
 		}
-		once := "once-" + path.Base(name)
+		once := oncePrefix + path.Base(name)
 		files[path.Join(path.Dir(name), once)] = f
 		script := fmt.Sprintf(twice, shellword.Join(once), shellword.Join(path.Base(name)))
 		files[name] = &fstest.MapFile{Data: []byte(script), Mode: 0o755}

@@ -141,6 +141,5 @@ func connectTest(ctx context.Context, dir string) (d packagetest.Deployment, err
 			f, err := g.Options.Host().Find(dir)
 			return f.Dir, err
 		},
-		Passwords: func(context.Context) (map[string]string, error) { return nil, nil },
 	}, nil
 }
