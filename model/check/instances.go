@@ -227,6 +227,10 @@ func (v *valueCheck) missing() (found []diag.Problem) {
 		if _, local := model.SplitName(v.exports[k].Name); v.sets(k) || v.result.UnreadOfInstances(local) {
 			continue
 		}
+		if v.unsure(v.component) { // its value may be in an unreadable part
+			v.again = true
+			return nil
+		}
 		p := onInstance(diag.RMMissingVariableValue, v.path(v.at), v.Instance, detail(diag.KindVariable, v.exports[k].Name))
 		p.Related = exact(v.variable(v.component, v.exports[k].Name), diag.Say("declared here without a value"))
 		found = append(found, p)
