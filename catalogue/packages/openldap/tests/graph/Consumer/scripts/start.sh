@@ -29,7 +29,8 @@ if [[ $step == intrude ]]; then
 	refused own ldapsearch -b "uid=ada,$first"
 	refused own ldapsearch -b o=directory
 	refused own ldapdelete "uid=ada,$first"
-	refused own ldappasswd -T <(printf %s "$token") "$first"
+	# ldappasswd exits with 1 for each result.
+	[[ $(own ldappasswd -T <(printf %s "$token") "$first" 2>&1) =~ \((32|50)\) ]] || fail "the password of $first is not safe"
 	refused add_person eve "$first"
 	refused ldapsearch -x -H "$ldap_0_url" -b "$first"
 fi
