@@ -3,7 +3,8 @@
 #   list_databases           prints the databases of bindings, one on each line
 #   is_empty DATABASE        succeeds if it is missing or has no table
 #   dump_database DATABASE   prints a dump
-#   load_database DATABASE   creates or replaces it, with the dump on the standard input
+#   load_database DATABASE   creates or replaces it, with the dump on the standard input. It calls save_for_undo
+#                            when it knows that the dump is good, and before it changes the database
 
 # backups_of DATABASE prints the files of its regular backups, the newest first.
 backups_of() {
@@ -21,6 +22,12 @@ save_database() {
 		return 1
 	fi
 }
+
+# save_for_undo DATABASE saves what a restore is about to replace.
+save_for_undo() {
+	is_empty "$1" || save_database "$1" before-restore ||
+		fail "nothing is restored, because the present data of $1 cannot be saved: make room, or drop that database"
+} </dev/null
 
 # back_up saves each database, and keeps its $keep newest backups.
 back_up() {
@@ -72,8 +79,6 @@ restore() {
 		fail "there is no backup $wanted; $backups has ${known:-none}"
 	fi
 	exec <"$file" # it may be the file that is replaced next
-	is_empty "$name" </dev/null || save_database "$name" before-restore </dev/null ||
-		fail "nothing is restored, because the present data of $name cannot be saved: make room, or drop that database"
 	load_database "$name"
 	echo "restored $name from $file"
 }

@@ -40,12 +40,23 @@ dump_database() {
 	client mariadb-dump --single-transaction --routines --events --hex-blob --max-allowed-packet=1G "$1" | gzip
 }
 
-# load_database checks the whole file first, because MariaDB can neither rename a database nor undo its removal.
-# Each open of /dev/stdin reads the file from its beginning.
+drop_database() { sql <<<"DROP DATABASE IF EXISTS \`$1\`"; }
+
+# replace_database NAME loads the dump into a new database. Each open of /dev/stdin reads the file from its beginning.
+replace_database() {
+	drop_database "$1" && create_database "$1" &&
+		gzip --decompress </dev/stdin | sql --binary-mode --max-allowed-packet=1G "$1"
+}
+
+# load_database tries the dump in another database first, because MariaDB can neither rename one nor undo its removal.
 load_database() {
-	gzip --test </dev/stdin || fail "the backup of $1 is damaged; the database is unchanged"
-	sql <<<"DROP DATABASE IF EXISTS \`$1\`"
-	create_database "$1"
-	gzip --decompress </dev/stdin | sql --binary-mode --max-allowed-packet=1G "$1" ||
-		fail "only a part of $1 was loaded: restore another backup, such as $1.before-restore"
+	if ! is_empty "$1"; then
+		if ! replace_database "$1:trial"; then
+			drop_database "$1:trial"
+			fail "the backup of $1 cannot be loaded; the database is unchanged"
+		fi
+		drop_database "$1:trial"
+		save_for_undo "$1"
+	fi
+	replace_database "$1" || fail "only a part of $1 was loaded: restore another backup, such as $1.before-restore"
 }

@@ -75,6 +75,7 @@ load_database() {
 		sql -v new="$1:new" <<<'DROP DATABASE :"new" WITH (FORCE)'
 		fail "the backup of $1 cannot be loaded; the database is unchanged"
 	fi
+	save_for_undo "$1"
 	sql -v name="$1" -v new="$1:new" <<-'END'
 		DROP DATABASE IF EXISTS :"name" WITH (FORCE);
 		ALTER DATABASE :"new" RENAME TO :"name";
