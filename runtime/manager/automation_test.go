@@ -221,7 +221,10 @@ func TestWaitEndsWithFailure(t *testing.T) {
 		seq++
 		body := &message.InstanceChanged{
 			Path: path, Status: lifecycle.DeployedStopped, StateSeq: seq,
-			Problem: &lifecycle.Failure{Time: d.now, Operation: "start", Message: "exit code 3", Next: next},
+			Problem: &lifecycle.Failure{
+				Time: d.now, Operation: "start", Message: "exit code 3", Next: next,
+				Cause: lifecycle.Cause{Output: "the disk is full"},
+			},
 		}
 		d.step(fsm.Delivered{Msg: &message.Envelope{
 			ID: fmt.Sprint("changed-", seq), Type: body.Type(), Time: d.now, Domain: "default", Body: body,
@@ -233,7 +236,8 @@ func TestWaitEndsWithFailure(t *testing.T) {
 	d.now = d.now.Add(time.Second)
 	d.do(manager.RunCommand{Command: "hope"})
 	got := []string{d.ended(), fails(d.now.Add(time.Second)), fails(time.Time{})}
-	if want := []string{"", "", "hope: line 1: " + path + ": start: exit code 3"}; !slices.Equal(got, want) {
+	want := []string{"", "", "hope: line 1: " + path + ": start: exit code 3; the disk is full"}
+	if !slices.Equal(got, want) {
 		t.Errorf("ended: %q, want %q", got, want)
 	}
 }

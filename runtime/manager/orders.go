@@ -68,7 +68,11 @@ func (m *Manager) waitFor(a *app, r *run, o order) (done bool, err error) {
 	case a.nodes[i].state == state:
 		return true, nil
 	case state != lifecycle.NotDeployed && a.nodes[i].gaveUpSince(r.until.Add(-o.lasts)):
-		return true, fmt.Errorf("%s: %s", o.path, a.nodes[i].failure)
+		f := a.nodes[i].failure
+		if f.Cause.Output == "" {
+			return true, fmt.Errorf("%s: %s", o.path, f)
+		}
+		return true, fmt.Errorf("%s: %s; %s", o.path, f, f.Cause.Output)
 	case over:
 		return true, fmt.Errorf("%s is still %s after %s", o.path, a.nodes[i].state.Word(), o.lasts)
 	}
