@@ -59,7 +59,9 @@ func (b *book) instance(path string, i *model.Instance) {
 	if b.about(Component, Facet, Variable) {
 		for _, o := range i.Overrides {
 			b.override(i, o)
+			b.references(i.Component, o.Value, i.Place(o.ValueSpan))
 		}
+		b.consumers(i)
 	}
 }
 

@@ -17,6 +17,7 @@ func (b *book) component(c *model.Component) {
 	}
 	b.children(c.Origin, c.Children)
 	b.exports(c.Name, c.Origin, c.Exports, func() ancestry { return b.inheritedBy(c) })
+	b.defaults(c.Name, c.Origin, c.Exports)
 	for _, i := range c.Imports {
 		b.importEntry(c.Origin, i)
 	}
@@ -30,6 +31,7 @@ func (b *book) facet(f *model.Facet) {
 	}
 	b.children(f.Origin, f.Children)
 	b.exports(f.Name, f.Origin, f.Exports, func() ancestry { return b.inheritedByFacet(f) })
+	b.defaults(f.Name, f.Origin, f.Exports)
 }
 
 func (b *book) declaredType(k Kind, name string, o model.Origin) {
