@@ -86,7 +86,11 @@ func (p *page) explainNetwork() string {
 	return p.say("The address of the machine. The platform sets it when the machine is there; a value that is written in the model does not last.")
 }
 
-func (p *page) explainRandom() string {
+// explainRandom describes random[...] by its kind, or by its whole text.
+func (p *page) explainRandom(kind string) string {
+	if strings.Contains(strings.ToLower(kind), "secret") {
+		return p.say("A password is generated once for each instance. Only its agent and those of its importers get it.")
+	}
 	return p.say("A free port is chosen for each instance when the application is created, from 10000 upwards, unique on its machine. It never changes afterwards.")
 }
 

@@ -20,7 +20,7 @@ func (w *writer) exports(owner syntax.Node, value source.Span) {
 	equals := strings.IndexByte(here.whole.Of(w.text), '=')
 	if equals >= 0 && w.at > here.whole.Start+equals {
 		w.tail = ""
-		w.metaVariables(source.Span{Start: here.whole.Start + equals + 1, End: here.whole.End})
+		w.metaVariables(owner, source.Span{Start: here.whole.Start + equals + 1, End: here.whole.End})
 		return
 	}
 	if equals >= 0 {
@@ -94,7 +94,10 @@ func (w *writer) exportNames(owner syntax.Node, taken map[string]bool, valued bo
 	add(1, "ip", w.say("set by the platform"), w.explainNetwork(), "ip")
 	add(2, "port", "", "", "port = ${1:8080}")
 	if !valued {
-		w.snippet(2, langquery.KindKeyword, "random[port]", w.say("a random port"), w.explainRandom(), "random[port] "+stop(1, drawn))
+		w.snippet(2, langquery.KindKeyword, "random[port]", w.say("a random port"), w.explainRandom("port"),
+			"random[port] "+stop(1, drawn))
+		w.snippet(3, langquery.KindKeyword, "random[secret]", w.say("a generated password"), w.explainRandom("secret"),
+			"random[secret] "+stop(1, unused(taken, "password")))
 	}
 }
 
@@ -150,8 +153,9 @@ var metaNames = []string{
 	"ROBOCONF_CLEAN_INSTANCE_PATH", "ROBOCONF_CLEAN_REVERSED_INSTANCE_PATH",
 }
 
-// metaVariables offers the meta-variables in a value: after $(, or if the value is empty.
-func (w *writer) metaVariables(value source.Span) {
+// metaVariables offers the meta-variables in a value: after $(, or if the value is empty. After $( it also offers
+// other variables.
+func (w *writer) metaVariables(owner syntax.Node, value source.Span) {
 	before := w.text[value.Start:w.at]
 	start := strings.LastIndexByte(before, '$')
 	switch {
@@ -163,6 +167,7 @@ func (w *writer) metaVariables(value source.Span) {
 			}
 		}
 		w.word(source.Span{Start: value.Start + start, End: end})
+		w.references(owner, len(metaNames))
 	case syntax.Trim(value.Of(w.text)) == "":
 		w.word(source.Span{Start: w.at, End: w.at})
 	default:

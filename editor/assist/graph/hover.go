@@ -1,6 +1,7 @@
 package graph
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/roboconf/workbench/editor/assist/render"
@@ -62,6 +63,9 @@ func (l *look) propertyName(span source.Span) (string, source.Span) {
 		return "", span
 	}
 	name := nameOf(l.node)
+	if owner.Kind() == syntax.Instance && l.namesConsumers(owner, name) {
+		return l.explainFor(), span
+	}
 	if owner.Kind() == syntax.Instance && !syntax.IsInstanceProperty(name) {
 		return l.override(owner, name), span
 	}
@@ -75,7 +79,7 @@ func (l *look) value() (string, source.Span) {
 	if !inside || !l.on(value) {
 		return "", value
 	}
-	if text, span := l.metaVariable(value); text != "" {
+	if text, span := l.metaVariable(owner, value); text != "" {
 		return text, span
 	}
 	name := nameOf(l.node)
@@ -103,8 +107,8 @@ func (l *look) value() (string, source.Span) {
 // filledValue returns the value of the property without the blanks at its ends.
 func (l *look) filledValue() source.Span { return l.spot.value(l.text).Trim(l.text) }
 
-// metaVariable describes $(NAME) in a value (MOD-115).
-func (l *look) metaVariable(value source.Span) (string, source.Span) {
+// metaVariable describes $(NAME) in a value (MOD-115, MOD-118).
+func (l *look) metaVariable(owner syntax.Node, value source.Span) (string, source.Span) {
 	start := strings.LastIndex(l.text[value.Start:min(l.at+1, value.End)], "$(")
 	if start < 0 {
 		return "", value
@@ -115,7 +119,8 @@ func (l *look) metaVariable(value source.Span) (string, source.Span) {
 		return "", value
 	}
 	span := source.Span{Start: start, End: start + end + 1}
-	return l.explainMeta(l.text[start+2 : start+end]), span
+	name := l.text[start+2 : start+end]
+	return cmp.Or(l.explainMeta(name), l.reference(owner, name)), span
 }
 
 func (l *look) instanceValue(owner syntax.Node, name string, value source.Span) (string, source.Span) {
@@ -126,6 +131,12 @@ func (l *look) instanceValue(owner syntax.Node, name string, value source.Span) 
 		return l.copies(), value
 	case name == "instance-state":
 		return l.explainState(valueOf(l.node)), value
+	case l.namesConsumers(owner, name):
+		here := pieceAt(pieces(l.text, value, false), l.at)
+		if !l.on(here.word) {
+			return l.explainFor(), value
+		}
+		return l.typ(syntax.Clean(here.word.Of(l.text)), false), here.word
 	case syntax.IsInstanceProperty(name):
 		return l.explainInInstance(name), value
 	}
@@ -139,7 +150,7 @@ func (l *look) export(owner syntax.Node, value source.Span) (string, source.Span
 		random, name, worth := e.Random.Shift(value.Start), e.Span.Shift(value.Start), e.ValueSpan.Shift(value.Start)
 		switch {
 		case l.on(random):
-			return l.explainRandom(), random
+			return l.explainRandom(random.Of(l.text)), random
 		case l.on(name), e.HasValue && l.on(worth):
 			span := name
 			if !l.on(name) {

@@ -198,7 +198,7 @@ func (l *look) override(owner syntax.Node, name string) string {
 	if model.IsNetworkName(first.Name) {
 		s.Add(l.explainNetwork())
 	} else if first.Random {
-		s.Add(l.explainRandom())
+		s.Add(l.explainRandom(first.Kind))
 	}
 	prefix, local := model.SplitName(first.Name)
 	s.Fact(l.say("Imported by"), l.names(l.importers(prefix, local)))

@@ -207,7 +207,7 @@ func (l *look) nature(s *render.Sheet, owner, full string) {
 		case model.IsNetworkName(full):
 			s.Add(l.explainNetwork())
 		case v.Random:
-			s.Add(l.explainRandom())
+			s.Add(l.explainRandom(v.Kind))
 		case !v.Value.Set:
 			s.Add(l.say("It has no value in the graph: each instance must give it one."))
 		}

@@ -203,6 +203,12 @@ func (w *writer) instanceProperties(owner syntax.Node) {
 			}
 		}
 	}
+	if !there[model.ForProperty] && w.namesConsumers(owner, model.ForProperty) {
+		if list := w.possibleConsumers(owner); len(list) > 0 {
+			text := w.filled(model.ForProperty, stop(1, list[0].Name))
+			w.snippet(10, langquery.KindProperty, model.ForProperty, "", w.explainFor(), text)
+		}
+	}
 	own(40, "instance-state", "${1:not_deployed}")
 	own(41, "instance-data", "${1:key} = ${2:value}")
 	w.overrides(owner, there)
@@ -291,7 +297,7 @@ func (w *writer) override(rank int, name string, v model.Variable, detail string
 // overrideText returns an example value.
 func overrideText(v model.Variable) string {
 	switch {
-	case v.Random && !v.Value.Set:
+	case v.RandomPort() && !v.Value.Set:
 		return fmt.Sprint(model.FirstPort)
 	case !v.Value.Set || strings.ContainsAny(v.Value.Text, "\"\r\n"):
 		return "value"
@@ -305,7 +311,7 @@ func (w *writer) overrideDoc(v model.Variable) string {
 	var s render.Sheet
 	s.Add(w.equation(v))
 	if v.Random {
-		s.Add(w.explainRandom())
+		s.Add(w.explainRandom(v.Kind))
 	} else if !v.Value.Set {
 		s.Add(w.say("It has no value in the graph: each instance must give it one."))
 	}
@@ -327,8 +333,10 @@ func (w *writer) instanceValue(owner syntax.Node, value source.Span) {
 		w.plainItem(0, langquery.KindInstance, w.freshName(nameOf(owner), w.above()), "", "")
 	case name == "channels":
 		w.channels(value)
+	case w.namesConsumers(owner, name):
+		w.consumers(owner, value)
 	case !syntax.IsInstanceProperty(name):
-		w.metaVariables(value)
+		w.metaVariables(owner, value)
 	}
 }
 

@@ -157,6 +157,8 @@ func (p *page) doc(name string) string {
 // valueText describes the value of a variable.
 func (p *page) valueText(v model.Variable) string {
 	switch {
+	case v.RandomSecret() && !v.Value.Set:
+		return p.say("a generated password")
 	case v.Random && !v.Value.Set:
 		return p.say("a random port")
 	case model.IsNetworkName(v.Name):
