@@ -167,7 +167,7 @@ var mayReach = []importRule{
 	{"internal/testenv", leaf, ""},
 	{"internal/trust", leaf, ""},
 	{"internal/userconfig", "cmd passes it to the terminal", world + apiTypes + cells + yaml + `
-		course editor/... internal/scaffold runtime/plan runtime/plugin/mustache samples tui/...
+		catalogue/... course editor/... internal/scaffold runtime/plan runtime/plugin/mustache samples tui/...
 		runtime/environment runtime/environment/setup internal/javaprops
 		github.com/fsnotify/fsnotify github.com/sahilm/fuzzy golang.org/x/image`},
 	{"internal/wait", leaf, ""},
