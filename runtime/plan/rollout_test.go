@@ -422,7 +422,7 @@ func TestLeastUpgrade(t *testing.T) {
 	version := func(p model.Policy, names ...string) message.InstanceVersion {
 		g := fsmtest.Graph("VM target", "Web < VM").WithPolicies(map[string]model.Policy{"Web": p})
 		find := model.FinderOf(fsmtest.Tree("/vm VM", "/vm/web Web"))
-		return manager.NewVersions(g, files(names...)).Of("/vm/web", model.FinderOf([]*model.Instance{vm}))
+		return manager.NewVersions(g, files(names...)).Of("/vm/web", find)
 	}
 	for file, want := range map[string][2]message.Upgrade{ // without a deploy script, and with one
 		"Web.measures":       {message.UpToDate, message.UpToDate},
