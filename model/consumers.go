@@ -66,3 +66,20 @@ func (g *Graph) Admits(consumers []string, component string) bool {
 		return super != nil && g.Extends(c, super) || f != nil && g.HasFacet(c, f)
 	})
 }
+
+// StandInMark among the consumers of an instance marks a stand-in for a service that exists elsewhere (MOD-119). It is no
+// valid name, so files cannot contain it.
+const StandInMark = "(own machine)"
+
+// IsStandIn reports whether an instance stands for a service that exists elsewhere. Its variable ip keeps its value.
+func IsStandIn(i *Instance) bool {
+	return slices.ContainsFunc(i.Overrides, func(o Override) bool {
+		return o.Name == ForProperty && strings.HasSuffix(o.Value, StandInMark)
+	})
+}
+
+// Reaches reports whether an exporter with some consumers may serve the place of an importer. A stand-in serves only
+// its own root, because each root has one.
+func Reaches(consumers []string, exporter, importer string) bool {
+	return !slices.Contains(consumers, StandInMark) || strings.HasPrefix(importer, Parent(exporter)+"/")
+}

@@ -87,7 +87,7 @@ func EffectiveExports(g *Graph, path string, i *Instance, address string) []Vari
 	withSecretRefs(out, path)
 	for k := range out {
 		v := &out[k]
-		if address != "" && IsAddress(v.Name) {
+		if address != "" && IsAddress(v.Name) && !IsStandIn(i) {
 			v.Value = Text(address)
 		}
 		if v.Value.Set && strings.Contains(v.Value.Text, "$(ROBOCONF_") {

@@ -148,6 +148,9 @@ const (
 )
 
 func newResolver(g *Graph, path string, i *Instance, exports []Variable, address string, find Finder) *resolver {
+	if at := Referred(i.Component, exports, "ip"); at >= 0 && IsStandIn(i) {
+		address = exports[at].Value.Text
+	}
 	if address == "" {
 		if address = aboveAddress; hasAddress(exports) {
 			address = ownAddress

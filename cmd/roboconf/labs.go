@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/config"
+	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment"
@@ -95,7 +96,7 @@ func (l *labs) connect(ctx context.Context, reference string, q api.ManagerReque
 		Client: d.Client, Disconnect: disconnect, Manager: q, Shell: []string{self, "shell", "--site", reference},
 	}
 	if dir, name := deployment.SplitReference(reference); name != "" {
-		in.Exports = exportsIn(dir, name)
+		in.Changes = changesIn(dir, name)
 	}
 	in.Reopen = func(ctx context.Context, q api.ManagerRequest, progress func(string)) (live.Lab, error) {
 		return l.connect(ctx, reference, q, progress)
@@ -191,4 +192,15 @@ func browse(url string) error {
 		return fmt.Errorf("open %s: %w; copy the address instead", url, err)
 	}
 	return cmd.Process.Release()
+}
+
+// changesIn returns what reads the changes that an environment makes in the model. The plan reports errors.
+func changesIn(dir, name string) func() lab.Change {
+	return func() lab.Change {
+		changes, _ := environment.ReadChanges(dir, name)
+		return func(app *model.Application) *model.Application {
+			with, _, _ := deployment.WithChanges(app, changes)
+			return cmp.Or(with, app)
+		}
+	}
 }

@@ -124,14 +124,6 @@ func environmentsOf(dir string) string {
 	return "its folder has none; to add one: " + addCommand(dir, "NAME")
 }
 
-// exportsIn returns what reads the values that an environment gives to variables.
-func exportsIn(dir, name string) func() map[string]string {
-	return func() map[string]string {
-		values, _ := environment.Exports(dir, name) // the plan reports errors
-		return values
-	}
-}
-
 // checkManagerMoved refuses an environment that names another host for a manager that runs on this one.
 func checkManagerMoved(dir string, e environment.Environment) error {
 	root, err := deployment.Root(os.Getenv)

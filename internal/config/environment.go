@@ -17,6 +17,7 @@ const (
 	KeyManager   = "manager"
 	KeyProtected = "protected"
 	ExportPrefix = "export."
+	BindPrefix   = "bind."
 
 	keyAddress = "manager.address"
 	keyExpired = "expired"

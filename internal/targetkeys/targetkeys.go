@@ -157,6 +157,11 @@ var Environment = []Key{
 	{Name: "target.@<COMPONENT>", Example: "hosts", Does: "Another target for the machines of a component."},
 	{Name: "target./<MACHINE>", Example: "hosts", Does: "Another target for one machine."},
 	{Name: "export./<INSTANCE>.<VARIABLE>", Example: "VALUE", Does: "The value that an instance exports in this environment, whatever the model says: `export./back/mysql.port = 3307`."},
+	{
+		Name: "bind./<BINDING>", Example: "URL",
+		Does: "A service that exists elsewhere replaces a binding in this environment: " +
+			"`bind./postgresql/server/shop = postgresql://shop:${secret:db}@db.example.org/shop`.",
+	},
 	{Name: "manager", Type: Manager, Default: "local", Example: "ssh://USER@HOST", Values: []string{"local", "ssh://"}, Does: "Where the manager runs: `local`, the host of the user, or a host that stays on: `ssh://USER@HOST`."},
 	{Name: "manager.address", Type: HostPort, Example: "manager.example.org:28568", Does: "The address by which machines of a cloud reach the manager: `HOST:PORT`. For a manager on another host, that host with the port 28568."},
 	{Name: "budget", Type: Amount, Example: "100", Does: "The most that the machines may cost in a month, in the currency of their prices. A plan above it is refused."},

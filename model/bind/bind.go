@@ -116,7 +116,8 @@ func Links(app *model.Application) []Link {
 	for _, o := range places {
 		for _, need := range o.needs {
 			for _, to := range publishers[need.Prefix] {
-				if to.path != o.path && app.Graph.Admits(to.consumers, o.component) {
+				if to.path != o.path && app.Graph.Admits(to.consumers, o.component) &&
+					model.Reaches(to.consumers, to.path, o.path) {
 					out = append(out, Link{From: o.path, To: to.path, Prefix: need.Prefix, Optional: need.Optional})
 				}
 			}

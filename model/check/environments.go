@@ -9,6 +9,7 @@ import (
 	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/external"
 	"github.com/roboconf/workbench/model/near"
 	"github.com/roboconf/workbench/model/properties"
 	"github.com/roboconf/workbench/model/source"
@@ -53,10 +54,12 @@ func configuration(s *subject) []diag.Problem {
 		add(config.Path(config.Targets, name), v, err)
 	}
 	exports, machines := &modelKeys{list: s.exportKeys}, &modelKeys{list: s.machineKeys}
+	bindings := &modelKeys{list: s.bindKeys}
 	for _, name := range config.Names(s.fsys, config.Environments) {
 		e, err := config.ReadEnvironment(s.fsys, name)
 		if err == nil && s.result.HasGraph && !s.result.Holes && !s.result.Broken {
 			modelNames(e, exports, machines)
+			s.externalServices(e, bindings)
 			s.ignoredExports(e)
 			s.partialExports(e)
 		}
@@ -111,6 +114,32 @@ func modelNames(e config.Environment, exports, machines *modelKeys) {
 			properties.Soften(machines.unknown(e, entry)) // a command can create that machine later
 		}
 	}
+}
+
+// externalServices reports the keys of an environment that name no binding, and URLs that do not fit theirs.
+func (s *subject) externalServices(e config.Environment, bindings *modelKeys) {
+	for _, entry := range e.File.Entries {
+		path, is := strings.CutPrefix(entry.Key, config.BindPrefix)
+		switch {
+		case !is || !strings.HasPrefix(path, "/"):
+		case bindings.has(entry.Key):
+			if reason := external.Check(s.app, path, entry.Value); reason.Text != "" {
+				e.Refuse(entry, reason)
+			}
+		case model.Find(s.app.Instances, path) != nil:
+			e.Note(bindings.unknown(e, entry), diag.Say("%s is no binding: it needs the property for, a url, and no children", path))
+		default:
+			bindings.unknown(e, entry)
+		}
+	}
+}
+
+// bindKeys returns the keys of an environment that replace a binding.
+func (s *subject) bindKeys() (keys []string) {
+	for _, path := range external.Bindings(s.app) {
+		keys = append(keys, config.BindPrefix+path)
+	}
+	return keys
 }
 
 // exportKeys returns the keys of an environment that set a variable.

@@ -12,6 +12,16 @@ var frenchPhrases = map[string]string{
 	"to get it, run roboconf add %s; in the workbench, ^K C": "pour l'obtenir, lancez roboconf add %s ; " +
 		"dans l'atelier, ^K C",
 
+	// External services.
+	"write a URL such as %s":                       "écrivez une URL comme %s",
+	"this binding needs a URL that begins with %s": "cette liaison demande une URL qui commence par %s",
+	"the host cannot be a secret":                  "l'hôte ne peut pas être un secret",
+	"write a port from 1 to 65535 after the host":  "écrivez un port entre 1 et 65535 après l'hôte",
+	"a password does not belong in a file; write ${secret:NAME} in its place": "un mot de passe n'a pas sa place " +
+		"dans un fichier ; écrivez ${secret:NOM} à la place",
+	"%s is no binding: it needs the property for, a url, and no children": "%s n'est pas une liaison : il lui faut " +
+		"la propriété for, une url, et aucun enfant",
+
 	// Services.
 	"write tcp, tcp PORT, http PATH, exec COMMAND or none": "écrivez tcp, tcp PORT, " +
 		"http CHEMIN, exec COMMANDE ou none",

@@ -125,10 +125,15 @@ func (a *Agent) updateImporters(n *news, pos int32) {
 
 // newsFor returns what news means for instance i: a loss if the exporter is only for other types (MOD-117).
 func (a *Agent) newsFor(i int32, n *news) *news {
-	if a.model.Graph.Admits(n.consumers, a.insts[i].decl.Component) {
+	if a.admits(n.consumers, n.path, &a.insts[i]) {
 		return n
 	}
 	return &news{source: n.source, lost: true}
+}
+
+// admits reports whether the consumers of an exporter include an instance.
+func (a *Agent) admits(consumers []string, exporter string, in *instance) bool {
+	return a.model.Graph.Admits(consumers, in.decl.Component) && model.Reaches(consumers, exporter, in.path)
 }
 
 // reacts reports whether instance i must act on a changed import (LC-58).

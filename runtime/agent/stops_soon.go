@@ -49,7 +49,7 @@ func (a *Agent) runsOut(in *instance, k int) bool {
 			if m.Prefix == p.name && a.concerns(in, p, &news{source: from}) {
 				last := known(from)
 				fresh := compareVersions(m.Gen, m.Seq, last.gen, last.seq) > 0
-				if a.model.Graph.Admits(m.For, in.decl.Component) {
+				if a.admits(m.For, m.Path, in) {
 					holds[from] = true
 				} else if fresh && !last.final && !a.outdated(from, m.Gen, m.Seq) {
 					delete(holds, from)

@@ -142,7 +142,9 @@ func (a *Agent) dropValues(i int32) {
 // model are left out, because the manager could not withdraw them if the machine died.
 func (a *Agent) useFormerValues(in *instance) {
 	current := in.groups
-	in.vars = model.WithAddress(in.former.Own, a.address())
+	if in.vars = in.former.Own; !model.IsStandIn(in.decl) {
+		in.vars = model.WithAddress(in.former.Own, a.address())
+	}
 	in.groups = slices.DeleteFunc(a.groupsOf(in, in.vars), func(g group) bool {
 		return !slices.ContainsFunc(current, func(c group) bool { return c.prefix == g.prefix && c.external == g.external })
 	})

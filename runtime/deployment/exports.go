@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/external"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 )
@@ -14,23 +16,34 @@ func ReadTemplate(dir, name string) (*template.Template, error) {
 	if err != nil {
 		return nil, err
 	}
-	return withExports(t, dir, name)
+	return inEnvironment(t, dir, name)
 }
 
-// withExports returns a template with the values that an environment gives to its variables. They are read from the folder of the template, not from
-// the record of a deployment, so that the way back restores them.
-func withExports(t *template.Template, dir, name string) (*template.Template, error) {
+// inEnvironment returns a template with the changes of an environment. They are read from the folder of the template, not
+// from the record of a deployment, so that the way back restores them.
+func inEnvironment(t *template.Template, dir, name string) (*template.Template, error) {
 	if name == "" {
 		return t, nil
 	}
-	values, err := environment.Exports(dir, name)
+	changes, err := environment.ReadChanges(dir, name)
 	if err != nil {
 		return nil, err
 	}
 	with := *t
-	var unknown []string
-	if with.App, unknown = t.App.WithValues(values); len(unknown) > 0 {
-		return nil, fmt.Errorf("the environment %s sets %s, which no instance exports; roboconf check suggests names", name, strings.Join(unknown, ", "))
+	if with.App, with.Notes, err = WithChanges(t.App, changes); err != nil {
+		return nil, fmt.Errorf("the environment %s %w", name, err)
 	}
 	return &with, nil
+}
+
+// WithChanges returns an application as it runs in an environment, and notes for plans.
+func WithChanges(app *model.Application, c environment.Changes) (with *model.Application, notes []string, err error) {
+	with, unknown := app.WithValues(c.Exports)
+	if len(unknown) > 0 {
+		return nil, nil, fmt.Errorf("sets %s, which no instance exports; roboconf check suggests names", strings.Join(unknown, ", "))
+	}
+	if with, notes, err = external.Bind(with, c.Bindings); err != nil {
+		return nil, nil, fmt.Errorf("cannot %w", err)
+	}
+	return with, notes, nil
 }

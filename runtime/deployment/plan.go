@@ -213,7 +213,7 @@ func (f *Record) makePlan(
 	f.place(ctx, where, &c, app, err == nil && has(plan.Create, plan.Add, plan.Start))
 	c.priceAdvice, c.left = f.priceAdvice(where), f.timeLeft(c.New, time.Now())
 	c.secrets, c.unused = secretsOf(where, t, stored), f.unusedImages(t)
-	c.Notes = slices.Concat(c.Notes, deployNotes(t, c.Diff), c.Diff.Notes(), plan.CopyNotes(t.App, app.Statuses))
+	c.Notes = slices.Concat(c.Notes, t.Notes, deployNotes(t, c.Diff), c.Diff.Notes(), plan.CopyNotes(t.App, app.Statuses))
 	c.Notes = append(c.Notes, f.keptNotes(c.named, app)...)
 	_, upgrades := where.(platform.AgentUpgrader)
 	checkAgents(&c, app, upgrades)

@@ -36,8 +36,8 @@ type Environment struct {
 	// Protected means that a command must not destroy the environment without a confirmation by its name.
 	Protected bool
 	files     map[string]string // names of the targets, by element
-	exports   map[string]string // see Exports
-	invalid   error             // the severe findings of its files, see Open
+	changes   Changes
+	invalid   error // the severe findings of its files, see Open
 }
 
 // cloudPort is where a manager on another host serves machines of clouds.
@@ -69,7 +69,7 @@ func Open(dir, name string) (Environment, error) {
 			return e, fmt.Errorf("read %s: %w", file.Name, err)
 		}
 	}
-	e.files, e.exports = file.Targets, exportsIn(file.Map)
+	e.files, e.changes = file.Targets, changesIn(file.Map)
 	e.Programs, e.Protected = file.Map["manager.programs"], isProtected(file)
 	e.invalid = errors.Join(properties.Err(file.Problems), e.readTargets(dir, file.Map[target.Expires]))
 	address := file.Map[target.ManagerAddress]
@@ -115,29 +115,34 @@ func (e Environment) readTargets(dir, expires string) (err error) {
 	return err
 }
 
-// ExportPrefix begins the keys that set a variable of an instance.
-const ExportPrefix = config.ExportPrefix
-
-// Exports returns the values that an environment gives to variables, by names such as "/back/mysql.MySQL.port". One without a file has none.
-func Exports(dir, name string) (map[string]string, error) {
-	file, err := read(dir, name)
-	if errors.Is(err, ErrNone) {
-		return map[string]string{}, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	return exportsIn(file.Map), file.ErrOf(ExportPrefix)
+// Changes are what an environment changes in the model.
+type Changes struct {
+	Exports  map[string]string // values of variables, by names such as "/back/mysql.MySQL.port"
+	Bindings map[string]string // URLs of external services, by the paths of the bindings that they replace
 }
 
-func exportsIn(keys map[string]string) map[string]string {
-	values := map[string]string{}
+// ReadChanges returns the changes of an environment. One without a file has none.
+func ReadChanges(dir, name string) (Changes, error) {
+	file, err := read(dir, name)
+	if errors.Is(err, ErrNone) {
+		return Changes{}, nil
+	}
+	if err != nil {
+		return Changes{}, err
+	}
+	return changesIn(file.Map), file.ErrOf(config.ExportPrefix, config.BindPrefix)
+}
+
+func changesIn(keys map[string]string) Changes {
+	c := Changes{Exports: map[string]string{}, Bindings: map[string]string{}}
 	for key, value := range keys {
-		if name, is := strings.CutPrefix(key, ExportPrefix); is {
-			values[name] = value
+		if name, is := strings.CutPrefix(key, config.ExportPrefix); is {
+			c.Exports[name] = value
+		} else if path, is := strings.CutPrefix(key, config.BindPrefix); is {
+			c.Bindings[path] = value
 		}
 	}
-	return values
+	return c
 }
 
 // Hand changes the files of an application for the manager on another host, where that manager is local. change changes the
@@ -162,8 +167,11 @@ func (e Environment) Hand(dir string, change func(name string, keys map[string]s
 	if e.Protected {
 		keys[config.KeyProtected] = "true"
 	}
-	for name, value := range e.exports {
-		keys[ExportPrefix+name] = value
+	for name, value := range e.changes.Exports {
+		keys[config.ExportPrefix+name] = value
+	}
+	for path, url := range e.changes.Bindings {
+		keys[config.BindPrefix+path] = url
 	}
 	return write(dir, config.Environments, e.Name, keys)
 }

@@ -112,16 +112,21 @@ func TestExpires(t *testing.T) {
 	}
 }
 
-// A manager on another host gets the values of variables.
-func TestExportsAreHanded(t *testing.T) {
-	dir := files(t, map[string]string{"environments/demo": "target = paris\nexport./back/mysql.MySQL.port = 3307\n", "targets/paris": "handler = embedded"})
+// A manager on another host gets the values of variables, and the URLs of external services.
+func TestChangesAreHanded(t *testing.T) {
+	const url = "mysql://shop:${secret:db}@db.example.org/shop"
+	dir := files(t, map[string]string{
+		"environments/demo": "target = paris\nexport./back/mysql.MySQL.port = 3307\nbind./db/server/shop = " + url,
+		"targets/paris":     "handler = embedded",
+	})
 	e, err := Read(dir, "demo")
 	if err == nil {
 		err = e.Hand(dir, func(string, map[string]string) error { return nil })
 	}
-	values, problem := Exports(dir, "demo")
-	if err != nil || problem != nil || len(values) != 1 || values["/back/mysql.MySQL.port"] != "3307" {
-		t.Errorf("%q, %v, %v", values, err, problem)
+	c, problem := ReadChanges(dir, "demo")
+	if err != nil || problem != nil || len(c.Exports) != 1 || c.Exports["/back/mysql.MySQL.port"] != "3307" ||
+		c.Bindings["/db/server/shop"] != url {
+		t.Errorf("%q, %v, %v", c, err, problem)
 	}
 }
 

@@ -70,7 +70,7 @@ func (w *why) exporting(s *manager.Status, types []string, prefix string) []Reas
 	var found, others []*manager.Status
 	for i := range w.statuses {
 		switch o := &w.statuses[i]; {
-		case o.Path == s.Path || !slices.Contains(types, o.Component):
+		case o.Path == s.Path || !slices.Contains(types, o.Component) || !model.Reaches(o.For, o.Path, s.Path):
 		case w.graph.Admits(o.For, s.Component):
 			found = append(found, o)
 		default:
@@ -113,7 +113,8 @@ func (w *why) exporting(s *manager.Status, types []string, prefix string) []Reas
 // forOthers explains that the instances that export a prefix are only for other types (MOD-117).
 func (w *why) forOthers(s *manager.Status, others []*manager.Status, prefix string) (list []Reason) {
 	for _, o := range others[:min(len(others), shown)] {
-		list = append(list, Reason{Code: ForOthers, Path: o.Path, State: o.State, Prefix: prefix, Types: o.For})
+		types := slices.DeleteFunc(slices.Clone(o.For), func(name string) bool { return name == model.StandInMark })
+		list = append(list, Reason{Code: ForOthers, Path: o.Path, State: o.State, Prefix: prefix, Types: types})
 	}
 	if more := len(others) - shown; more > 0 {
 		list = append(list, Reason{Code: More, Path: s.Path, Prefix: prefix, Count: more})

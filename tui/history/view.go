@@ -157,9 +157,12 @@ func hold(g *given, statuses []manager.Status) {
 			held = slices.DeleteFunc(wanted(g.app.Graph, s.Component, all), forOthers)
 			needs[s.Component] = held
 		}
-		// an instance does not import from itself
-		if slices.ContainsFunc(held, func(i manager.Import) bool { return i.Path == s.Path }) {
-			held = slices.DeleteFunc(slices.Clone(held), func(i manager.Import) bool { return i.Path == s.Path })
+		// an instance does not import from itself, nor from the stand-ins of other machines
+		excluded := func(i manager.Import) bool {
+			return i.Path == s.Path || !model.Reaches(consumers[i.Path], i.Path, s.Path)
+		}
+		if slices.ContainsFunc(held, excluded) {
+			held = slices.DeleteFunc(slices.Clone(held), excluded)
 		}
 		s.Imports = held
 	}

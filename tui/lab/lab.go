@@ -43,10 +43,10 @@ type Run struct {
 	lines    []live.Line
 	facts    map[string]live.Machine
 	state    api.View
-	question *live.Question    // the last one of the server
-	silent   bool              // the manager does not answer, so state may be outdated
-	exports  map[string]string // of the environment, when the last plan was made
-	fresh    bool              // something waits for the next View
+	question *live.Question // the last one of the server
+	silent   bool           // the manager does not answer, so state may be outdated
+	change   Change         // of the environment, when the last plan was made
+	fresh    bool           // something waits for the next View
 	// unapplied are the upgrades that the saved files need, as long as the manager has the files of unappliedTo.
 	unapplied   map[string]message.Upgrade
 	unappliedTo api.App
@@ -68,8 +68,8 @@ type Deployment struct {
 	Disconnect func() error
 	Manager    api.ManagerRequest
 	Shell      []string // the program of roboconf shell, with its arguments before the path
-	// Exports reads the values that the environment gives to variables; nil on this host.
-	Exports func() map[string]string
+	// Changes reads what the environment changes in the model; nil on this host.
+	Changes func() Change
 	// Reopen opens the deployment again, with another manager.
 	Reopen func(ctx context.Context, q api.ManagerRequest, progress func(string)) (live.Lab, error)
 }
@@ -174,12 +174,17 @@ func (r *Run) current() api.View {
 	return r.state
 }
 
+// Change returns an application as it runs in an environment.
+type Change func(*model.Application) *model.Application
+
 // Compare notes the newest text.
 func (r *Run) Compare(want *model.Application) {
 	r.mu.Lock()
-	exports := r.exports
+	change := r.change
 	r.mu.Unlock()
-	want, _ = want.WithValues(exports) // the checker reports unknown names
+	if change != nil {
+		want = change(want)
+	}
 	if behind := r.current().Behind(want); behind != r.behind {
 		r.behind, r.view = behind, nil
 	}

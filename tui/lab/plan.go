@@ -30,10 +30,10 @@ func firstStep(p api.Plan) string {
 // Propose compares the deployment with its files, which must be saved.
 func (r *Run) Propose(*model.Application) func(context.Context) (live.Plan, error) {
 	return func(ctx context.Context) (live.Plan, error) {
-		if r.in.Exports != nil {
-			exports := r.in.Exports()
+		if r.in.Changes != nil {
+			change := r.in.Changes()
 			r.mu.Lock()
-			r.exports = exports
+			r.change = change
 			r.mu.Unlock()
 		}
 		return r.propose(ctx, false)

@@ -8,6 +8,7 @@ import (
 	"github.com/roboconf/workbench/editor/assist/render"
 	"github.com/roboconf/workbench/editor/langquery"
 	"github.com/roboconf/workbench/internal/targetkeys"
+	"github.com/roboconf/workbench/model/external"
 )
 
 // Environment is the language of .roboconf/environments/NAME.properties, the places where the application can be pushed to.
@@ -39,6 +40,11 @@ func (s *sheet) environmentKeys() (list []key) {
 			names = nil
 			for _, name := range s.Result.App.Settable() {
 				names = append(names, name[1:])
+			}
+		case "bind./":
+			names = nil
+			for _, path := range external.Bindings(s.Result.App) {
+				names = append(names, path[1:])
 			}
 		}
 		for _, name := range names {

@@ -44,6 +44,8 @@ type Template struct {
 	Targets []Target
 	// Findings are the warnings and hints of the checks when it was loaded.
 	Findings []diag.Problem
+	// Notes say, for plans, where App differs from the files because of an environment.
+	Notes []string
 	// Damaged is why the template cannot be used (MG-53). It is nil for a valid one; otherwise App is nil.
 	Damaged error
 }

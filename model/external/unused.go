@@ -1,0 +1,89 @@
+package external
+
+import (
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/command"
+	"github.com/roboconf/workbench/model/job"
+)
+
+// unusedAbove returns the highest instance that was only there for a removed binding; "" for none. That is its server if
+// it has no binding left, or an ancestor that has nothing else.
+func unusedAbove(app *model.Application, binding string) (top string) {
+	for at := model.Parent(binding); at != ""; at = model.Parent(at) {
+		i := model.Find(app.Instances, at)
+		if i == nil { // it has left with another binding
+			return ""
+		}
+		isServer := top == "" && !app.Graph.IsMachine(app.Graph.Component(i.Component))
+		others := len(i.Children) > 1 || top == "" && len(i.Children) > 0
+		if others && !isServer || needed(app, at, i) {
+			break
+		}
+		top = at
+	}
+	return top
+}
+
+// needed reports whether a tree has an instance with the property "for", or one that an instance outside must import from.
+func needed(app *model.Application, at string, top *model.Instance) bool {
+	g := app.Graph
+	var imports []model.Import
+	for other, i := range model.Walk(app.Instances) {
+		if !within(other, at) && !model.IsStandIn(i) {
+			imports = append(imports, g.Imports(g.Component(i.Component))...)
+		}
+	}
+	for _, i := range model.Walk([]*model.Instance{top}) {
+		mandatory := func(imp model.Import) bool { return !imp.Optional && satisfies(g, i, imp) }
+		if model.Consumers(g, i) != nil || slices.ContainsFunc(imports, mandatory) {
+			return true
+		}
+	}
+	return false
+}
+
+func within(path, above string) bool { return path == above || strings.HasPrefix(path, above+"/") }
+
+// dropJobs removes the scheduled jobs whose command names an absent instance, such as a nightly backup, because they
+// would fail each time. It returns their files.
+func dropJobs(app *model.Application, absent []string) (files []string) {
+	failing := map[string]bool{}
+	names := func(p command.Part) bool {
+		return slices.ContainsFunc(absent, func(top string) bool { return within(p.Text, top) })
+	}
+	for _, s := range app.Scripts {
+		if slices.ContainsFunc(instructions(s), func(in *command.Instruction) bool {
+			return len(in.Exists) == 0 && slices.ContainsFunc(in.Parts(), names)
+		}) {
+			failing[strings.TrimSuffix(path.Base(s.Name), commandsExt)] = true
+		}
+	}
+	app.Scripts = slices.DeleteFunc(slices.Clone(app.Scripts), func(s model.Script) bool {
+		drop := slices.ContainsFunc(job.Of([]model.Script{s}), func(j job.Job) bool { return failing[j.Command] })
+		if drop {
+			files = append(files, s.Name)
+		}
+		return drop
+	})
+	return files
+}
+
+const commandsExt = ".commands"
+
+// instructions returns the instructions of a script as they are written; nil if it is no command.
+func instructions(s model.Script) (list []*command.Instruction) {
+	name, is := strings.CutSuffix(path.Base(s.Name), commandsExt)
+	if !is {
+		return nil
+	}
+	for _, l := range command.Parse(s.Name, name, s.Text).Lines() {
+		if l.Instruction != nil {
+			list = append(list, l.Instruction)
+		}
+	}
+	return list
+}
