@@ -130,6 +130,10 @@ func (w *World) observe(c *client, m *message.Envelope) {
 				w.failed(broken)
 			}
 		}
+	case *message.ImportRemove:
+		if i := w.knownTo(c, b.Path); i != nil && b.Origin == message.FromAgent {
+			i.Kept = nil
+		}
 	case *message.RequestResult:
 		if b.Outcome == message.Rejected {
 			w.refuse(b.Path, b.Reason)
@@ -152,7 +156,9 @@ func (w *World) moved(c *client, b *message.InstanceChanged) {
 	e.Problem = b.Why.Kind == message.WhyFailed || b.Why.Kind == message.WhyInterrupted ||
 		b.Why.Kind == message.WhyCrashed || b.Why.Kind == message.WhyUnready
 	w.note(e)
-	i.State = b.Status
+	if i.State = b.Status; i.State == lifecycle.DeployedStarted || i.State == lifecycle.NotDeployed {
+		i.Kept = nil
+	}
 }
 
 // changed updates the state from a decision of the manager.
@@ -190,7 +196,7 @@ func (w *World) changed(e manager.Changed) {
 
 // bury marks instances on a lost machine as not deployed, including changes that its agent could not send any more.
 func (w *World) bury(i *property.Instance, cause string) {
-	i.Imports = nil
+	i.Imports, i.Kept = nil, nil
 	for _, child := range i.Children {
 		if child.Machine || w.owned(child) {
 			continue

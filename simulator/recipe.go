@@ -6,6 +6,7 @@ import (
 
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/message"
 	"github.com/roboconf/workbench/simulator/profile"
 	"github.com/roboconf/workbench/simulator/property"
 	"github.com/roboconf/workbench/simulator/trace"
@@ -85,6 +86,11 @@ func (w *World) checkValues(i *instance, r agent.Run) {
 	case lifecycle.Update, lifecycle.Stop:
 		if b, broken := property.Recipe(&i.Instance, r.View.Exports); broken {
 			w.failed(b)
+		}
+		if r.For != nil && r.Op == lifecycle.Stop {
+			if request, is := r.For.Body.(*message.InstanceRequest); is && request.KeepExports {
+				i.Kept = i.StartedWith
+			}
 		}
 	}
 }

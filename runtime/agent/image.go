@@ -320,6 +320,7 @@ func (in *instance) walk(c *jsoncodec.Coder, kinds []*kind) {
 	in.walkImports(c)
 	c.Count("PubSeq", &in.pubSeq, omitempty)
 	c.Flag("Live", &in.live, omitempty)
+	c.Flag("KeepsExports", &in.keepsExports, omitempty)
 	jsoncodec.List(c, "Sent", &in.sent, omitempty, func(p *publication) {
 		add := jsoncodec.New(c, &p.add)
 		walkImport(c, &add.Prefix, &add.App, &add.Path, &add.Vars)

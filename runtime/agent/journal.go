@@ -40,6 +40,7 @@ func (a *Agent) restore(j *Journal) {
 	for _, i := range a.order {
 		in := &a.insts[i]
 		in.requestBindings, in.known, in.above = nil, false, nil // the address may have changed
+		in.keepsExports = in.keepsExports && !reboot
 		if in.state == lifecycle.Stopping && in.parent >= 0 && a.stopsAgain(i) {
 			in.process = processLeft
 		}
@@ -226,7 +227,7 @@ func (a *Agent) restoreOne(i int32) {
 		stamped.Time = a.now
 		in.problem = &stamped
 	}
-	if in.state == lifecycle.DeployedStarted {
+	if in.publishes() {
 		a.listen(i)
 		return
 	}

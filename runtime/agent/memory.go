@@ -99,6 +99,7 @@ type instance struct {
 	known           bool             // vars and groups are up to date
 	above           []Ancestor       // nil when it must be computed again
 	pubSeq          uint64
+	keepsExports    bool             // a job that runs again: its last publication stays (LC-174)
 	live            bool             // published, not withdrawn
 	sent            []publication    // the last publication, one entry for each group
 	owed            *Change          // an unfinished update, repeated by the next process; immutable

@@ -79,6 +79,7 @@ func (a *Agent) execute(i int32, r *message.InstanceRequest, action lifecycle.Ac
 	stops := r.Status != lifecycle.DeployedStarted
 	if stops {
 		a.forgetCrashes(i)
+		a.keepExports(i, r.KeepExports)
 	}
 	a.cancelRetries(i, stops)
 	if stops && !in.active() {
@@ -223,8 +224,13 @@ func (a *Agent) started(r running, e Ended) {
 	}
 	a.insts[i].tried, a.insts[i].fails = false, 0
 	a.move(i, lifecycle.DeployedStarted, outcome(r.op, e))
-	a.listen(i)
-	a.publish(i, "")
+	if in := &a.insts[i]; in.keepsExports {
+		in.keepsExports = false
+		a.republish(i)
+	} else {
+		a.listen(i)
+		a.publish(i, "")
+	}
 	a.push(step{what: stepChildren, inst: i})
 }
 
@@ -270,6 +276,9 @@ func (a *Agent) stop(i int32, why message.Why) {
 	var steps []step
 	for _, d := range a.deepestFirst(i) {
 		in := &a.insts[d]
+		if d != i {
+			a.keepExports(d, false)
+		}
 		if !in.active() {
 			continue
 		}
@@ -293,8 +302,10 @@ func (a *Agent) beginStop(i int32, why message.Why) {
 		in.problem = nil
 	}
 	a.move(i, lifecycle.Stopping, why)
-	a.unlisten(i)
-	a.withdraw(i)
+	if !a.insts[i].keepsExports {
+		a.unlisten(i)
+		a.withdraw(i)
+	}
 }
 
 // stopsAlone reports whether the stop recipe of an instance runs when its parent stops (LC-45). That of a service

@@ -87,10 +87,11 @@ func (a *Agent) address() string {
 func (a *Agent) publish(i int32, only string) {
 	a.computeExports(i)
 	in := &a.insts[i]
-	if len(in.groups) == 0 || !in.live && (a.hidden(i) || a.stopsSoon(i)) {
+	switch {
+	case in.keepsExports: // the values of its next run count only when that has succeeded
+	case len(in.groups) == 0 || !in.live && (a.hidden(i) || a.stopsSoon(i)):
 		return
-	}
-	if !in.live || !sameGroups(in.sent, in.groups) {
+	case !in.live || !sameGroups(in.sent, in.groups):
 		a.renew(in)
 	}
 	for _, p := range in.sent {
@@ -123,12 +124,42 @@ func sameGroups(sent []publication, groups []group) bool {
 // withdraw withdraws the published exports of an instance (MS-21).
 func (a *Agent) withdraw(i int32) {
 	in := &a.insts[i]
+	if in.keepsExports {
+		in.keepsExports = false
+		a.unlisten(i)
+	}
 	if !in.live {
 		return
 	}
 	a.withdrawAll(i, in.sent)
 	in.live = false
 }
+
+// keepExports decides before a stop whether the exports of a job stay published (LC-174). If they do not, it withdraws
+// those that were kept before.
+func (a *Agent) keepExports(i int32, keep bool) {
+	switch in := &a.insts[i]; {
+	case keep && in.live && a.policy(i).Job:
+		in.keepsExports = true
+	case in.keepsExports:
+		a.withdraw(i)
+	}
+}
+
+// renewKept publishes the exports that a job keeps in a new generation, because the manager has closed the last one.
+func (a *Agent) renewKept(i int32) {
+	in := &a.insts[i]
+	in.pubSeq, in.sent = 1, slices.Clone(in.sent)
+	for k := range in.sent {
+		add := *in.sent[k].add
+		add.Gen, add.Seq = a.gen, in.pubSeq
+		in.sent[k].add = &add
+	}
+	a.publish(i, "")
+}
+
+// publishes reports whether importers can get the exports of an instance, unless it is drained.
+func (in *instance) publishes() bool { return in.state == lifecycle.DeployedStarted || in.keepsExports }
 
 func (a *Agent) withdrawAll(i int32, published []publication) {
 	a.dirty = true
@@ -175,7 +206,7 @@ func (a *Agent) answerAll() {
 func (a *Agent) answerNow(prefix string) {
 	for _, i := range a.order {
 		in := &a.insts[i]
-		if in.state == lifecycle.DeployedStarted && a.exports(i, prefix) {
+		if in.publishes() && a.exports(i, prefix) {
 			a.publish(i, prefix)
 			if a.answered == nil {
 				a.answered = map[string]time.Time{}
@@ -193,7 +224,7 @@ func (a *Agent) exports(i int32, prefix string) bool {
 // publishStarted publishes the exports of every started instance (LC-101, LC-107).
 func (a *Agent) publishStarted() {
 	for _, i := range a.order {
-		if a.insts[i].state == lifecycle.DeployedStarted {
+		if a.insts[i].publishes() {
 			a.publish(i, "")
 		}
 	}

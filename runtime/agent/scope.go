@@ -262,8 +262,10 @@ func (a *Agent) reconcile(m *message.ModelSet) {
 	a.index()
 	a.bindImports(added)
 	for _, i := range a.order {
-		if fresh {
-			a.insts[i].pubSeq, a.insts[i].live = 0, false
+		if in := &a.insts[i]; fresh && in.keepsExports {
+			a.renewKept(i)
+		} else if fresh {
+			in.pubSeq, in.live = 0, false
 		}
 		a.republish(i)
 	}

@@ -34,7 +34,7 @@ func (AbortRollout) op()    {}
 type RolloutStep struct {
 	Op    Op    // nil for none
 	After []int // numbers of the earlier steps that must have had their effect, from 1
-	Gate  bool  // a DeployAndStart has its effect when everything is started and its importers have it
+	Gate  bool  // a DeployAndStart has its effect when everything is started and its importers have it; a stop, when done
 }
 
 // RolloutState is the state of a rollout.

@@ -324,7 +324,7 @@ func (c *coder) host(h *host) {
 // message codes a message to an agent. Plain requests, which are frequent, take only a few bytes.
 func (c *coder) message(b *message.Body) {
 	r, isRequest := (*b).(*message.InstanceRequest)
-	plain := isRequest && len(r.Files) == 0 && !r.DryRun && r.Timeout == 0
+	plain := isRequest && len(r.Files) == 0 && !r.DryRun && r.Timeout == 0 && !r.KeepExports
 	c.flags(&plain)
 	if !plain {
 		c.body(b)

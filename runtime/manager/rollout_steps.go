@@ -94,7 +94,7 @@ func (m *Manager) executeStep(a *app, o *openStep) {
 func (m *Manager) watchStep(a *app, o *openStep, step RolloutStep) {
 	switch op := step.Op.(type) {
 	case Request:
-		if op.State == lifecycle.NotDeployed {
+		if op.State == lifecycle.NotDeployed || step.Gate {
 			o.path = op.Path
 		}
 	case Remove:
@@ -219,10 +219,13 @@ func (m *Manager) progressOf(a *app, o *openStep) progress {
 	if !there {
 		return progress{}
 	}
-	switch a.rollout.steps[o.number-1].Op.(type) {
+	switch op := a.rollout.steps[o.number-1].Op.(type) {
 	case Remove:
 		return m.waitsFor(a, top, "is being removed")
 	case Request:
+		if op.State == lifecycle.DeployedStopped {
+			return m.progressOfStop(a, top)
+		}
 		return m.progressOfUndeployment(a, o, top)
 	}
 	if !o.confirming {
@@ -296,6 +299,14 @@ func (m *Manager) waitsFor(a *app, i int32, what string) progress {
 		what = "is " + n.state.Word()
 	}
 	return progress{waits: n.path + " " + what}
+}
+
+// progressOfStop waits for the answer to a stop. One whose recipe fails counts as done.
+func (m *Manager) progressOfStop(a *app, i int32) progress {
+	if _, open := a.requested(i); open {
+		return m.waitsFor(a, i, "is being stopped")
+	}
+	return progress{}
 }
 
 func (m *Manager) progressOfUndeployment(a *app, o *openStep, i int32) progress {

@@ -133,10 +133,13 @@ func (m *Manager) restart(a *app, path string) error {
 		return fmt.Errorf("restart %s: it is a machine, which is never stopped", path)
 	}
 	host, list := a.nodes[top].host, a.restarted(top)
-	drain := path
+	drain, keep := path, a.keepsExports(top)
+	if keep {
+		drain = ""
+	}
 	for _, i := range slices.Backward(list) {
 		a.nodes[i].restarting = true
-		stop := &message.InstanceRequest{Path: a.nodes[i].path, Status: lifecycle.DeployedStopped}
+		stop := &message.InstanceRequest{Path: a.nodes[i].path, Status: lifecycle.DeployedStopped, KeepExports: keep}
 		m.enqueue(&a.hosts[host], waiting{body: stop, corr: m.corr, path: drain})
 		drain = ""
 	}
@@ -145,6 +148,12 @@ func (m *Manager) restart(a *app, path string) error {
 	}
 	m.touch(a)
 	return nil
+}
+
+// keepsExports reports whether the importers of an instance keep running during its restart (LC-174). That is so for a
+// job without children, because nothing of it runs that they could use.
+func (a *app) keepsExports(i int32) bool {
+	return a.graph.Policy(a.nodes[i].decl.Component).Job && len(a.below(i)) == 1 && a.hostOf(i).protocol > 1
 }
 
 // restarted returns the instances that a restart stops and starts, parents first: those on the same machine that are

@@ -79,6 +79,9 @@ type (
 		// assumes, for an instance whose version the agent does not know.
 		Upgrade bool
 		From    InstanceVersion
+		// KeepExports marks the stop of a job that runs again. Its exports stay published until that run has succeeded,
+		// or until another stop (LC-174).
+		KeepExports bool
 	}
 	// InstanceDrain withdraws the exports of an instance and of those below it, which keep running. They are published
 	// again by Undo, or by the next start after a stop. A RequestResult follows the withdrawals.

@@ -25,6 +25,7 @@ func (b *InstanceRequest) walk(c *coder) {
 	c.version("version", &b.Version)
 	c.Flag("upgrade", &b.Upgrade, omitempty)
 	c.version("from", &b.From)
+	c.Flag("keepExports", &b.KeepExports, omitempty)
 }
 
 func (b *InstanceDrain) walk(c *coder) {

@@ -38,12 +38,15 @@ func Make(want Want, have Have) Plan {
 		m.leaving[g.path] = true
 	}
 	m.findRestarts()
+	m.findReruns()
 	last, bridge := m.lastRemovals()
 	waves, late := m.waves(), m.lateAdditions(last)
+	stops := m.stopJobs()
 	for _, g := range m.gone {
-		m.remove(g)
+		m.remove(g, stops...)
 	}
-	m.setValues()
+	m.before = slices.Clone(stops)
+	m.setValues(stops)
 	m.graph(bridge)
 	m.recipes()
 	m.scripts()
@@ -51,6 +54,7 @@ func Make(want Want, have Have) Plan {
 	for _, n := range m.new {
 		m.add(n)
 	}
+	m.startJobs()
 	m.replace(waves)
 	unchanged := m.resume()
 	m.upgradeInTurn(late)
@@ -90,6 +94,7 @@ type maker struct {
 	restarts           []restart
 	restartAt          map[string]bool // their paths
 	reloads            []restart
+	reruns             []rerun
 	upgraded           map[string]bool // the paths that one of both brings up to date
 	outdated, replaced []string        // see Plan
 	machines           map[string]bool // paths; nil until machineOf needs them

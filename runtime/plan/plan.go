@@ -65,13 +65,14 @@ const (
 	Values               // change the overrides of an instance that stays
 	Restart              // stop an instance and the software on it, then start them again; nothing is undeployed
 	Reload               // bring templates or synced files to an instance that keeps running
+	Stop                 // stop a job, which a later step starts again
 )
 
 // String returns the kind as text for users.
 func (k Kind) String() string {
 	return [...]string{
 		"create application", "change description", "undeploy", "remove instance", "rename instance", "change graph", "change recipes", "change commands and rules", "update files", "move to",
-		"add instance", "start", "change values", "restart", "reload",
+		"add instance", "start", "change values", "restart", "reload", "stop",
 	}[k]
 }
 
@@ -84,7 +85,7 @@ type Step struct {
 	Detail  string // more text for users, such as the new name or the files
 	Reason  string
 	Destroy bool       // the step ends something that runs, so it is counted separately (TG-131)
-	Gate    bool       // the step has its effect when the instance and everything below it is started
+	Gate    bool       // the step has its effect when the instance and everything below it is started; a Stop, stopped
 	Op      manager.Op // the operation for the manager; nil for none
 	// Changed are the variables that a Restart changes, as far as they are known.
 	Changed []Variable

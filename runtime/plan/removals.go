@@ -20,7 +20,7 @@ func (m *maker) lastRemovals() (last []gone, bridge *model.Graph) {
 	}
 	var imported map[string]bool
 	m.gone = slices.DeleteFunc(m.gone, func(g gone) bool {
-		if m.state[g.path] != lifecycle.DeployedStarted || m.taken(g.path) || m.inTheWay(g) {
+		if m.state[g.path] != lifecycle.DeployedStarted || m.taken(g.path) || m.inTheWay(g) || m.rebound(g) {
 			return false
 		}
 		if imported == nil {

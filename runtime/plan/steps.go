@@ -305,6 +305,7 @@ func (m *maker) add(n added) {
 	if k, was := m.removed[n.path()]; was {
 		after = append(after, k)
 	}
+	after = append(after, m.predecessors(n)...)
 	k := m.step(Step{Kind: Add, Path: n.path(), Reason: n.reason, Op: manager.Add{Parent: n.parent, Instance: n.decl}}, after...)
 	g := m.want.App.Graph
 	switch {

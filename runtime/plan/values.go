@@ -140,12 +140,12 @@ func (m *maker) revalue(path string, old, decl *model.Instance) {
 
 // setValues changes the overrides of instances that stay. That comes before the change of the graph, so that the plan
 // after an interruption does not take a value of the new graph for one that the instance changed.
-func (m *maker) setValues() {
+func (m *maker) setValues(after []int) {
 	for _, r := range m.revalued {
 		op := manager.SetValues{Path: r.path, Overrides: r.decl.Overrides}
 		if r.withData {
 			op.Data, op.WithData = r.decl.Data, true
 		}
-		m.before = append(m.before, m.step(Step{Kind: Values, Path: r.path, Reason: r.reason, Op: op}))
+		m.before = append(m.before, m.step(Step{Kind: Values, Path: r.path, Reason: r.reason, Op: op}, after...))
 	}
 }

@@ -25,6 +25,8 @@ type Instance struct {
 	// StartedWith are the exports that its start recipe got last, sorted by name; nil if that is not known.
 	StartedWith []model.Variable
 	Service     bool // it was last started as a service
+	// Kept are the exports that a job still publishes while it is not started, because it runs again (LC-174).
+	Kept []model.Variable
 }
 
 // Broken is a violated property.
@@ -86,6 +88,14 @@ func (i *Instance) address() string {
 
 // started reports whether an instance publishes its exports.
 func (i *Instance) started() bool { return i.State == lifecycle.DeployedStarted }
+
+// values returns the exports of the last start that counts for importers; nil if they are not known.
+func (i *Instance) values() []model.Variable {
+	if i.Kept != nil {
+		return i.Kept
+	}
+	return i.StartedWith
+}
 
 // prefix returns the text before the first dot; "" if there is none.
 func prefix(full string) string {

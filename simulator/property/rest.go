@@ -61,7 +61,7 @@ type exports map[string]map[string][]model.Variable
 func (s *System) published() exports {
 	all := exports{}
 	for _, i := range s.Instances {
-		if !i.started() || i.Declared == nil || !s.reached(i) {
+		if !i.started() && i.Kept == nil || i.Declared == nil || !s.reached(i) {
 			continue
 		}
 		for _, v := range s.exported(i) {
@@ -118,7 +118,8 @@ func (s *System) wanted(i *Instance) map[string][]string {
 
 // mayImport reports whether an instance may import from another one (LC-53, MOD-117). Both are declared.
 func (s *System) mayImport(i, from *Instance) bool {
-	return i != from && model.MayImport(s.Graph, i.Declared.Component, from.Declared)
+	consumers := model.Consumers(s.Graph, from.Declared)
+	return i != from && s.Graph.Admits(consumers, i.Declared.Component) && model.Reaches(consumers, from.Path, i.Path)
 }
 
 // texts returns the imports with one prefix that an instance should have from the allowed paths, as sorted texts.

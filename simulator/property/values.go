@@ -10,15 +10,16 @@ import (
 // Publication checks LC-63 for the variables that an instance publishes under a prefix: they are those that its start
 // recipe got last. It must hold at every moment.
 func Publication(i *Instance, name string, vars []model.Variable) (Broken, bool) {
-	from := slices.IndexFunc(i.StartedWith, func(v model.Variable) bool { return prefix(v.Name) == name })
+	values := i.values()
+	from := slices.IndexFunc(values, func(v model.Variable) bool { return prefix(v.Name) == name })
 	if from < 0 { // a machine, or the prefix for other applications
 		return Broken{}, false
 	}
 	to := from
-	for to < len(i.StartedWith) && prefix(i.StartedWith[to].Name) == name {
+	for to < len(values) && prefix(values[to].Name) == name {
 		to++
 	}
-	return sameValues(i, "publishes", vars, i.StartedWith[from:to])
+	return sameValues(i, "publishes", vars, values[from:to])
 }
 
 // Recipe checks LC-63 for the variables that the update or stop recipe of an instance gets.
@@ -40,10 +41,10 @@ func sameValues(i *Instance, verb string, got, want []model.Variable) (Broken, b
 // prefixes that the graph still has.
 func (s *System) exported(i *Instance) []model.Variable {
 	declared := model.ResolvedExports(s.Graph, i.Path, i.Declared, i.address(), s.declared)
-	if i.StartedWith == nil {
+	if i.values() == nil {
 		return declared
 	}
-	return slices.DeleteFunc(slices.Clone(i.StartedWith), func(v model.Variable) bool {
+	return slices.DeleteFunc(slices.Clone(i.values()), func(v model.Variable) bool {
 		return !slices.ContainsFunc(declared, func(d model.Variable) bool { return prefix(d.Name) == prefix(v.Name) })
 	})
 }

@@ -122,6 +122,7 @@ func (p *project) load(t *testing.T) *model.Application {
 func planFor(w *simulator.World, app *model.Application) plan.Plan {
 	return plan.Make(plan.Want{App: app, Start: true, Resume: true}, plan.Have{
 		Descriptor: app.Descriptor, Graph: w.Graph(), Instances: w.Instances(), Statuses: w.Statuses(),
+		Scripts: w.Automation().Scripts,
 	})
 }
 

@@ -1,0 +1,184 @@
+package plan
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/bind"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+)
+
+// When a consumer gets another binding, the former one leaves first, because the consumer could not choose between two.
+// Its jobs are stopped before that and started after it. So they run with the new one, and their importers wait for that
+// (LC-175).
+
+// rerun is a job that runs again, because another exporter replaces the one that it has used.
+type rerun struct {
+	path, reason string
+	from, to     []exporter
+}
+
+// exporter is an instance that an importer gets a prefix from.
+type exporter struct {
+	path, component string
+	binding         bool // it has the property "for"
+}
+
+// rebound reports whether a binding in a new instance replaces one in an instance that is removed.
+func (m *maker) rebound(g gone) bool {
+	return slices.ContainsFunc(m.new, func(n added) bool { return m.succeeds(n, g) })
+}
+
+// predecessors returns the numbers of the removals of the bindings that a new instance replaces.
+func (m *maker) predecessors(n added) (numbers []int) {
+	if len(m.gone) == 0 || len(bindings(m.want.App.Graph, n.decl)) == 0 {
+		return nil
+	}
+	for _, g := range m.gone {
+		if m.succeeds(n, g) {
+			numbers = append(numbers, m.removed[g.path])
+		}
+	}
+	return numbers
+}
+
+// succeeds reports whether a new and a removed tree have bindings with a common prefix, for a common component.
+func (m *maker) succeeds(n added, g gone) bool {
+	was, is := m.have.Graph, m.want.App.Graph
+	for _, old := range bindings(was, g.old) {
+		for _, now := range bindings(is, n.decl) {
+			exported := func(prefix string) bool { return bind.Publishes(is, is.Component(now.Component), prefix) }
+			consumes := func(c *model.Component) bool {
+				return model.MayImport(was, c.Name, old) && model.MayImport(is, c.Name, now)
+			}
+			if slices.ContainsFunc(bind.Prefixes(was, was.Component(old.Component)), exported) &&
+				slices.ContainsFunc(is.Components(), consumes) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// bindings returns the instances of a tree that have the property "for".
+func bindings(g *model.Graph, top *model.Instance) (list []*model.Instance) {
+	for _, i := range model.Walk([]*model.Instance{top}) {
+		if model.ForOverride(g, i) != nil {
+			list = append(list, i)
+		}
+	}
+	return list
+}
+
+// findReruns fills m.reruns. These jobs need no restart, because their start upgrades them.
+func (m *maker) findReruns() {
+	if len(m.new)+len(m.revalued) == 0 {
+		return
+	}
+	g := m.want.App.Graph
+	for path, i := range model.Walk(m.have.Instances) {
+		if !g.Policy(i.Component).Job || m.goes(path) {
+			continue
+		}
+		// A stopped one may be left by an interrupted plan.
+		if s := m.state[path]; s != lifecycle.DeployedStarted && !(s == lifecycle.DeployedStopped && m.want.Resume) {
+			continue
+		}
+		if r, found := m.rerunOf(path, i.Component); found {
+			m.reruns, m.upgraded[path] = append(m.reruns, r), true
+			same := func(other restart) bool { return other.path == path }
+			m.restarts, m.reloads = slices.DeleteFunc(m.restarts, same), slices.DeleteFunc(m.reloads, same)
+			m.outdated = slices.DeleteFunc(m.outdated, func(other string) bool { return other == path })
+			delete(m.restartAt, path)
+		}
+	}
+}
+
+// rerunOf reports whether a job loses all exporters of a prefix and gets others, with a binding among them.
+func (m *maker) rerunOf(path, component string) (r rerun, found bool) {
+	g := m.want.App.Graph
+	for _, need := range bind.Needs(g, g.Component(component)) {
+		from, to := m.exporters(path, component, need.Prefix)
+		stays := func(e exporter) bool {
+			return slices.ContainsFunc(to, func(o exporter) bool { return o.path == e.path && o.component == e.component })
+		}
+		if len(from) == 0 || len(to) == 0 || slices.ContainsFunc(from, stays) ||
+			!slices.ContainsFunc(slices.Concat(from, to), func(e exporter) bool { return e.binding }) {
+			continue
+		}
+		r.reason = cmp.Or(r.reason, fmt.Sprintf("it gets %s from %s instead of %s", need.Prefix, to[0].path, from[0].path))
+		r.path, r.from, r.to = path, append(r.from, from...), append(r.to, to...)
+	}
+	return r, r.path != ""
+}
+
+// exporters returns the instances that give a prefix to an importer, before and after the plan.
+func (m *maker) exporters(importer, component, prefix string) (before, after []exporter) {
+	add := func(list []exporter, g *model.Graph, path string, i *model.Instance) []exporter {
+		consumers := model.Consumers(g, i)
+		if path == importer || !bind.Publishes(g, g.Component(i.Component), prefix) || !g.Admits(consumers, component) ||
+			!model.Reaches(consumers, path, importer) {
+			return list
+		}
+		return append(list, exporter{path, i.Component, consumers != nil})
+	}
+	for path, i := range model.Walk(m.have.Instances) {
+		if before = add(before, m.have.Graph, path, i); m.goes(path) {
+			continue
+		}
+		if at := slices.IndexFunc(m.revalued, func(r revalued) bool { return r.path == path }); at >= 0 {
+			i = m.revalued[at].decl
+		}
+		after = add(after, m.want.App.Graph, path, i)
+	}
+	for _, n := range m.new {
+		for path, i := range model.Walk([]*model.Instance{n.decl}) {
+			after = add(after, m.want.App.Graph, n.parent+path, i)
+		}
+	}
+	return before, after
+}
+
+// stopJobs stops the jobs that run again, and returns the numbers of these steps.
+func (m *maker) stopJobs() (numbers []int) {
+	for _, r := range m.reruns {
+		op := manager.Request{Path: r.path, State: lifecycle.DeployedStopped}
+		numbers = append(numbers, m.step(Step{Kind: Stop, Path: r.path, Reason: r.reason, Gate: true, Op: op}))
+	}
+	return numbers
+}
+
+// startJobs starts the jobs that run again, when their former exporters have left and the new ones are started. For an
+// exporter that is added later, the job waits by itself.
+func (m *maker) startJobs() {
+	for _, r := range m.reruns {
+		m.confirmConsumers(slices.Concat(r.from, r.to))
+		after := slices.Clone(m.before)
+		for k := range m.steps {
+			s := &m.steps[k]
+			concerns := func(e exporter) bool { return s.Path != "" && within(e.path, s.Path) }
+			switch {
+			case s.Kind == Remove && slices.ContainsFunc(r.from, concerns):
+				after = append(after, s.Number)
+			case s.Kind == Start && slices.ContainsFunc(slices.Concat(r.from, r.to), concerns):
+				after, s.Gate = append(after, s.Number), true
+			}
+		}
+		m.start(r.path, r.reason+", so it runs again", after...)
+	}
+}
+
+// confirmConsumers requests the start of exporters that run and get other consumers. That changes nothing, but the
+// answer proves that they have published for these.
+func (m *maker) confirmConsumers(list []exporter) {
+	for _, e := range list {
+		if m.state[e.path] == lifecycle.DeployedStarted && m.state[m.machineOf(e.path)] == lifecycle.DeployedStarted &&
+			slices.ContainsFunc(m.revalued, func(r revalued) bool { return r.path == e.path }) &&
+			!slices.ContainsFunc(m.steps, func(s Step) bool { return s.Kind == Start && s.Path == e.path }) {
+			m.start(e.path, "it keeps running, and confirms its consumers", m.before...)
+		}
+	}
+}
