@@ -23,9 +23,13 @@ require backups '/.+' 'an absolute path'
 require port '[0-9]+' 'a number'
 require connections '[0-9]+' 'a number'
 require memory '[0-9]+[KMG]' 'a size such as 128M'
+if [[ -d $folder/data ]]; then
+	# mariadb-install-db and mariadb-upgrade write this file. Its name begins with mysql or mariadb.
+	found=$(grep -Eohs '^[0-9]+\.[0-9]+' "$folder"/data/*_upgrade_info | tail -n 1) || found=unknown
+	same_version MariaDB "$folder/data" "$found" "$(mariadbd --version | sed -E 's/.* Ver ([0-9]+\.[0-9]+).*/\1/')"
+fi
 own_folder mysql "$folder"
 if [[ ! -d $folder/data ]]; then
 	create_data "$folder/new" # so that a start that is interrupted leaves no half of the data
 	mv "$folder/new" "$folder/data"
 fi
-mark_version MariaDB "$folder/data" "$(mariadbd --version | sed -E 's/.* Ver ([0-9]+\.[0-9]+).*/\1/')"
