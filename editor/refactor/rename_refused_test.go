@@ -41,6 +41,7 @@ func TestRenameRefuses(t *testing.T) {
 		}},
 		{"no variable", "graph/main.graph: exports: ip, ¦port = 8080", "8080", "not a valid name of a variable", nil},
 		{"DSL-23 a property of instances", "graph/main.graph: exports: ip, ¦port = 8080", "count", "no instance could", nil},
+		{"MOD-117 the consumers of an instance", "graph/main.graph: exports: ip, ¦port = 8080", "for", "their consumers", nil},
 		{"DSL-23 private data", "graph/main.graph: exports: ip, ¦port = 8080", "data.x", "no instance could", nil},
 		{"DSL-60 a property of types", "graph/main.graph: exports: ip, ¦port = 8080", "exports", "no instance could", nil},
 		{"MOD-77 to a network variable", "graph/main.graph: exports: ip, ¦port = 8080", "IP", "address of the machine", nil},

@@ -109,6 +109,8 @@ func (r *renamer) acceptableVariable() error {
 		return fmt.Errorf("this is not a valid name of a variable: it starts with a letter or _, then has letters, digits, _, - or dots")
 	case syntax.IsInstanceProperty(r.to) || syntax.IsData(r.to) || slices.Contains(graphProperties, r.to):
 		return fmt.Errorf("this is a property of the language: no instance could give the variable a value")
+	case r.to == model.ForProperty:
+		return fmt.Errorf("this is a property of instances: with such a variable, they could not name their consumers")
 	case isNetwork(r.to):
 		return fmt.Errorf("the platform gives its value to a variable of that name: the address of the machine")
 	}

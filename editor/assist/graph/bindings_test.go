@@ -17,7 +17,7 @@ func withBinding(old, marked string) (g langquery.Snapshot, file string, at int)
 			"Database {\n\tinstaller: logger;\n" +
 			"\texports: user = shop, random[secret] password, url = $(user):$(ANCESTOR_Server_port);\n}\n" +
 			"# Sells things.\nShop {\n\tinstaller: logger;\n\timports: Database.url;\n}\nOther {\n\tinstaller: logger;\n}\n",
-		"instances/main.instances": "instance of VM {\n\tname: vm;\n\tinstance of Server {\n\t\tname: server;\n" +
+		instances: "instance of VM {\n\tname: vm;\n\tinstance of Server {\n\t\tname: server;\n" +
 			"\t\tinstance of Database {\n\t\t\tname: db;\n\t\t\tfor: Shop;\n\t\t}\n\t}\n}\n",
 	}
 	for name, text := range files {
@@ -56,6 +56,16 @@ func TestCompletionInBindings(t *testing.T) {
 		got := labels(graph.Language{}.Complete(withBinding(c.old, c.marked)))
 		if c.want != "" && !slices.Contains(got, c.want) || slices.Contains(got, c.not) {
 			t.Errorf("%s: got %v; want %q, and not %q", c.marked, got, c.want, c.not)
+		}
+	}
+}
+
+func TestHoverLeavesOutTheBindingsOfOthers(t *testing.T) {
+	const shop = "\t}\n\tinstance of Shop {\n\t\tname: sh|op;\n\t}\n}\n"
+	for consumer, listed := range map[string]bool{"Shop": true, "Other": false} {
+		h, _ := graph.Language{}.Hover(withBinding("for: Shop;\n\t\t}\n\t}\n}\n", "for: "+consumer+";\n\t\t}\n"+shop))
+		if !strings.Contains(h.Markdown, "waits for") || strings.Contains(h.Markdown, "/vm/server/db") != listed {
+			t.Errorf("with a binding for %s, the hover is\n%s", consumer, h.Markdown)
 		}
 	}
 }

@@ -136,7 +136,7 @@ func (l *look) waits(s *render.Sheet, path string, c *model.Component) {
 		s.Item(code(parent))
 	}
 	for _, n := range needs {
-		s.Item(l.need(n, path))
+		s.Item(l.need(c, n, path))
 	}
 	for _, i := range outside {
 		line := l.say("%s, from another application", code(i.Full()))
@@ -147,8 +147,8 @@ func (l *look) waits(s *render.Sheet, path string, c *model.Component) {
 	}
 }
 
-func (l *look) need(n bind.Need, path string) string {
-	paths, all := l.instancesOf(among(bind.Providers(l.types, n.Prefix)), render.Most+1)
+func (l *look) need(c *model.Component, n bind.Need, path string) string {
+	paths, all := l.instancesOf(l.serving(bind.Providers(l.types, n.Prefix), c), render.Most+1)
 	if at := slices.Index(paths, path); at >= 0 {
 		paths, all = slices.Delete(paths, at, at+1), all-1
 	}

@@ -53,7 +53,8 @@ func (l *look) component(c *model.Component) string {
 	l.exportLines(&s, c)
 	l.importLines(&s, c)
 	s.Fact(l.say("Imported by"), l.names(l.importers(c.Name, "")))
-	s.Fact(l.say("Instances"), l.pathList(l.instancesOf(func(name string) bool { return name == c.Name }, render.Most)))
+	own := func(i *model.Instance) bool { return i.Component == c.Name }
+	s.Fact(l.say("Instances"), l.pathList(l.instancesOf(own, render.Most)))
 	return s.String()
 }
 
@@ -274,7 +275,12 @@ func (l *look) importEntry(i model.Import) string {
 		s.Add(l.say("The instance starts only when another one exports %s.", code(i.Prefix)))
 	}
 	l.answers(&s, i, by)
-	paths, all := l.instancesOf(among(by), render.Most)
+	consumers := l.types.Components()
+	if owner, inside := l.owner(); inside && l.types.Component(nameOf(owner)) != nil {
+		c := l.types.Component(nameOf(owner))
+		consumers = append([]*model.Component{c}, l.types.Subs(c)...)
+	}
+	paths, all := l.instancesOf(l.serving(by, consumers...), render.Most)
 	if s.Fact(l.say("Instances that answer"), l.pathList(paths, all)); all == 0 {
 		s.Add(l.say("No instance answers yet."))
 	}

@@ -72,15 +72,15 @@ func refNames(list []model.Ref) []string {
 	return out
 }
 
-// instancesOf returns the first paths of the instances of some components, in the order of the files, and the number of
+// instancesOf returns the first paths of some instances, in the order of the files, and the number of
 // all.
-func (p *page) instancesOf(wanted func(component string) bool, limit int) (paths []string, all int) {
+func (p *page) instancesOf(wanted func(*model.Instance) bool, limit int) (paths []string, all int) {
 	var names []string
 	var walk func(list []*model.Instance)
 	walk = func(list []*model.Instance) {
 		for _, i := range list {
 			names = append(names, i.Name)
-			if wanted(i.Component) {
+			if wanted(i) {
 				if all++; len(paths) < limit {
 					paths = append(paths, "/"+strings.Join(names, "/"))
 				}
@@ -93,13 +93,17 @@ func (p *page) instancesOf(wanted func(component string) bool, limit int) (paths
 	return paths, all
 }
 
-// among returns a function that reports whether a name is that of one of the components.
-func among(list []*model.Component) func(string) bool {
+// serving returns a function that reports whether an instance is of one of some components, and exports for one of
+// the consumers (MOD-117).
+func (p *page) serving(list []*model.Component, consumers ...*model.Component) func(*model.Instance) bool {
 	set := make(map[string]bool, len(list))
 	for _, c := range list {
 		set[c.Name] = true
 	}
-	return func(name string) bool { return set[name] }
+	return func(i *model.Instance) bool {
+		return set[i.Component] &&
+			slices.ContainsFunc(consumers, func(c *model.Component) bool { return model.MayImport(p.types, c.Name, i) })
+	}
 }
 
 // pathList formats the paths of instances, and the number of further ones.
