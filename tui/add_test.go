@@ -209,7 +209,7 @@ func TestAnApplicationWithoutSoftwareSaysHowToAddSome(t *testing.T) {
 		t.Fatal(err)
 	}
 	p := sitAt(t, dir, 160, 50)
-	p.See("there is no software yet; ^K C adds a component")
+	p.See("there is no software yet; ^K C adds a component", "There is no software yet.")
 	p.Keys("ctrl+k", "t", "i")
-	p.See("There is no software yet.")
+	p.See("c: show the components, ^K C: add one")
 }

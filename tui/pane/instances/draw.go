@@ -12,6 +12,10 @@ import (
 
 // Draw draws one line for each instance: glyph and name, then the state and the reason as far as they fit.
 func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
+	if len(p.rows) == 0 && p.app != nil && !pane.HasSoftware(p.app) {
+		widget.Empty(g, f.Theme, "There is no software yet.", "^K C adds a component")
+		return
+	}
 	if len(p.rows) == 0 {
 		widget.Empty(g, f.Theme, "There are no instances.", "Declare one in a file in instances/: instance of NAME { name: one; }")
 		return
