@@ -14,6 +14,8 @@ import (
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/environment"
+	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/platform"
 )
 
@@ -52,6 +54,34 @@ func secretUses(places []model.SecretUse) (uses []trust.Use) {
 		}
 	}
 	return uses
+}
+
+// secretUsesAnywhere returns the uses of secrets in the values of the application in a folder, on this host and in all
+// its environments, each once. They share one permission.
+func secretUsesAnywhere(t *template.Template, dir string) (uses []trust.Use) {
+	for _, name := range append([]string{""}, environment.List(dir)...) {
+		there, err := inEnvironment(t, dir, name)
+		if err != nil { // its plan reports that
+			continue
+		}
+		for _, u := range secretUses(storedSecrets(there.App)) {
+			if !slices.Contains(uses, u) {
+				uses = append(uses, u)
+			}
+		}
+	}
+	return uses
+}
+
+// allowedSecrets returns those of secretUsesAnywhere that the user has allowed.
+func (s *Running) allowedSecrets() ([]trust.Use, error) {
+	t, err := template.Read(s.Source)
+	if err != nil { // the plan may be that of other files
+		return nil, nil
+	}
+	all := secretUsesAnywhere(t, s.Source)
+	missing, err := s.opt.Trust.Missing(s.Source, all)
+	return slices.DeleteFunc(all, func(u trust.Use) bool { return slices.Contains(missing, u) }), err
 }
 
 // secretValue returns the value of a reference with these places. Like permit, it is the last check of trust, because

@@ -329,6 +329,29 @@ func TestStoredSecretWithoutAPlan(t *testing.T) {
 	})
 }
 
+// Trust on this host neither gives nor takes that for the secret of an environment.
+func TestTrustInTheSecretOfAnEnvironment(t *testing.T) {
+	fixture.Run(t, func(t *testing.T) {
+		s := newSecretStory(t, storedDatabase)
+		s.Write(fixture.Files{
+			".roboconf/environments/prod.properties": "target = here\nexport./db/shop.password = ${secret:prod}\n",
+		})
+		_, uses, err := s.Host().Uses(s.Options.Source)
+		if err != nil || len(uses) != 2 || uses[1].Line != "password = ${secret:prod}" {
+			t.Fatalf("the uses are %v: %v", uses, err)
+		}
+		s.Open()
+		plan := s.plan(forward)
+		for _, wanted := range [][]trust.Use{uses[1:], {}} {
+			s.Must(s.Trust(plan, plan.Uses))
+			if missing, err := s.Options.Trust.Missing(s.Source, uses); err != nil || !slices.Equal(missing, wanted) {
+				t.Errorf("%v are not allowed, want %v: %v", missing, wanted, err)
+			}
+			s.Must(s.Options.Trust.Allow(s.Source, uses[1:], time.Now()))
+		}
+	})
+}
+
 func TestSimulatedRecipesNeedNoSecrets(t *testing.T) {
 	fixture.Run(t, func(t *testing.T) {
 		s := newSecretStory(t, storedDatabase+blogDatabase)

@@ -70,13 +70,17 @@ func (h Host) Uses(dir string) (folder string, uses []trust.Use, err error) {
 		provider.Close()
 	}
 	folder, err = absolute(dir)
-	return folder, slices.Concat(uses, secretUses(storedSecrets(t.App)), preferenceUses(dir)), err
+	return folder, slices.Concat(uses, secretUsesAnywhere(t, dir), preferenceUses(dir)), err
 }
 
 // Trust stores that the user allows uses of this host, as far as a plan has them.
 func (s *Running) Trust(c Plan, allowed []trust.Use) error {
 	uses := slices.DeleteFunc(slices.Clone(c.Uses), func(u trust.Use) bool { return !slices.Contains(allowed, u) })
-	return s.opt.Trust.Allow(s.Source, uses, time.Now())
+	elsewhere, err := s.allowedSecrets() // a deployment in another environment may need them for its next machine
+	if err != nil {
+		return err
+	}
+	return s.opt.Trust.Allow(s.Source, append(uses, elsewhere...), time.Now())
 }
 
 // Untrusted returns the uses of this host that the user has not allowed.
