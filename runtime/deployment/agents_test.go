@@ -1,6 +1,7 @@
 package deployment
 
 import (
+	"maps"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -9,7 +10,9 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/fsmtest"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/message"
@@ -100,5 +103,20 @@ func TestPlanWithOldAgents(t *testing.T) {
 				t.Errorf("%s, can upgrade %t: %q, upgrades %q; want %q", name, canUpgrade, said, c.oldAgents, want)
 			}
 		}
+	}
+}
+
+// An earlier agent would take a reference for a password, so it matters where one arrives.
+func TestInstancesWhoseAgentsMustKnowSecrets(t *testing.T) {
+	t.Parallel()
+	app := &model.Application{
+		Graph: fsmtest.Graph(
+			"VM target", "Db < VM exports ip password=${secret:db}", "Shop < VM imports Db.*", "Monitor < VM imports Db.ip",
+		),
+		Instances: fsmtest.Tree("/a VM", "/a/db Db", "/b VM", "/b/shop Shop", "/b/monitor Monitor"),
+	}
+	want := map[string]string{"/a/db": "secrets in values", "/b/shop": "secrets in values"}
+	if got := newLanguage(app); !maps.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }
