@@ -18,14 +18,18 @@ check_health() {
 # each_backend FUNCTION calls FUNCTION PATH ADDRESS WEIGHT HEALTH HOST... for each import of http-backend. A host is a
 # name in lower case, or * for any. It names and skips an import whose values could break a configuration.
 each_backend() {
-	local i path ip port weight health hosts name='[a-z0-9][a-z0-9_-]{0,62}'
+	local i key variable path ip port weight health host word words hosts name='[a-z0-9][a-z0-9_-]{0,62}'
 	for ((i = 0; i < http_backend_size; i++)); do
-		path=$(imported http-backend $i name)
-		ip=$(imported http-backend $i ip)
-		port=$(imported http-backend $i port)
-		weight=$(imported http-backend $i weight)
-		health=$(imported http-backend $i health)
-		mapfile -t hosts < <(imported http-backend $i host | tr 'A-Z, \t' 'a-z\n' | awk 'NF && !seen[$0]++')
+		# No process is started here, because each change of a backend reads all of them.
+		for key in path ip port weight health host; do
+			variable=http_backend_${i}_${key/path/name}
+			printf -v $key %s "${!variable-}"
+		done
+		read -rd '' -a words <<<"${host//,/ }" || true # at the end of the input
+		hosts=()
+		for word in "${words[@],,}"; do
+			[[ " ${hosts[*]} " == *" $word "* ]] || hosts+=("$word")
+		done
 		if [[ $ip =~ ^[A-Za-z0-9.:-]+$ && $port =~ ^[1-9][0-9]{0,4}$ && $port -le 65535 &&
 			$weight =~ ^(0|[1-9][0-9]?|100)$ && $health =~ ^/[A-Za-z0-9/._~?=\&%:+,@-]*$ &&
 			"${hosts[*]:-*} " =~ ^((\*|$name(\.$name){0,6})\ )+$ ]]; then
