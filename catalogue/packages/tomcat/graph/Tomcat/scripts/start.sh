@@ -3,8 +3,7 @@
 source "${0%/*}/lib/base.sh"
 
 require port '[1-9][0-9]{0,4}' 'a number such as 8080'
-if curl --silent --output /dev/null --unix-socket "/run/roboconf-tomcat-$port/manager.socket" http://localhost/; then
+if curl --silent --output /dev/null --unix-socket "/run/roboconf-tomcat-$port/conf/manager.socket" http://localhost/; then
 	fail "another Tomcat of this host has the port $port"
 fi
-chmod 700 "$ROBOCONF_DATA_DIR" # the descriptors of the applications have passwords
 ln -sfn "$ROBOCONF_DATA_DIR" "/run/roboconf-tomcat-$port"

@@ -48,8 +48,9 @@ data_source() {
 
 require context '/|(/[A-Za-z0-9_][A-Za-z0-9_.-]*)+' 'a path such as / or /shop'
 [[ $context != /ROOT ]] || fail "context of $ROBOCONF_INSTANCE_PATH is Tomcat's name for /: write that"
-[[ -S $base/manager.socket ]] || fail "no Tomcat has the port $port: set port in the server, not in $ROBOCONF_INSTANCE_PATH"
+[[ -S $base/conf/manager.socket ]] || fail "no Tomcat has the port $port: set port in the server, not in $ROBOCONF_INSTANCE_PATH"
 files=$(content)
+chmod o+x "${ROBOCONF_FILES_DIR%/*}" # so that Tomcat can read the files, as a service can read its own
 export_imports
 unload
 [[ ! -e $descriptor ]] || fail "another application of this Tomcat has the context $context: set another one, such as /shop"

@@ -11,7 +11,7 @@ signature="<!-- $ROBOCONF_CLEAN_INSTANCE_PATH -->"
 
 # manage COMMAND OPTION... sends a command for the context to Tomcat's manager. The answer begins with OK or FAIL.
 manage() {
-	curl --silent --show-error --noproxy '*' --unix-socket "$base/manager.socket" --header 'Accept-Language: en' \
+	curl --silent --show-error --noproxy '*' --unix-socket "$base/conf/manager.socket" --header 'Accept-Language: en' \
 		--get --data-urlencode "path=$context" "${@:2}" "http://localhost/roboconf-manager/$1"
 }
 
