@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Reads passwords, one on each line, and prints where the account nobody finds one on this machine.
+# Reads passwords, one on each line, and prints where one is in a log of this machine, or where the account nobody finds it.
 passwords=$(cat)
 as_nobody=(setpriv --reuid 65534 --regid 65534 --clear-groups)
 "${as_nobody[@]}" true || exit
@@ -8,10 +8,17 @@ list=$(mktemp -p /dev/shm) || exit
 trap 'rm -f "$list"' EXIT
 printf '%s\n' "$passwords" >"$list" && chown 65534 "$list" || exit
 
-for file in $(grep -lsFf "$list" /proc/[0-9]*/cmdline); do
+grep -lsFf "$list" /proc/[0-9]*/cmdline | while read -r file; do
 	echo "the arguments of $(cat "${file%/*}/comm" 2>/dev/null)"
 done
-# Root lists the files, because a folder that others cannot list may still let them read a file.
-find / \( -path /proc -o -path /sys -o -path /dev -o -path /usr -o -path /var/lib/apt -o -path /var/lib/dpkg \) -prune \
-	-o -type f -perm -o=r -print0 2>/dev/null | "${as_nobody[@]}" xargs -0 grep -lsFf "$list"
+# files TEST... lists the files that recipes may have written.
+files() {
+	find / \( -path /proc -o -path /sys -o -path /dev -o -path '/usr/*' ! -path '/usr/local*' -o -path /var/lib/apt \
+		-o -path /var/lib/dpkg \) -prune -o -type f \( "$@" \) -print0 2>/dev/null
+}
+{
+	# Root lists the files, because a folder that others cannot list may still let them read a file.
+	files -perm -o=r | "${as_nobody[@]}" xargs -0 grep -lsFf "$list"
+	files -name '*.log' -o -path '*/log/*' -o -path '*/logs/*' | xargs -0 grep -lsFf "$list"
+} | sort -u
 exit 0

@@ -71,7 +71,7 @@ func (r *run) passwords(ctx context.Context) (map[string]string, error) {
 	return all, err
 }
 
-// searchMachines looks for passwords where each account of a machine can read them.
+// searchMachines looks for passwords in the logs of machines, and where each account can read them.
 func (r *run) searchMachines(ctx context.Context) (string, error) {
 	passwords, err := r.passwords(ctx)
 	if err != nil {
@@ -79,9 +79,9 @@ func (r *run) searchMachines(ctx context.Context) (string, error) {
 	}
 	found, err := r.onMachines(ctx, findPasswords, strings.Join(slices.Collect(maps.Values(passwords)), "\n")+"\n")
 	if err == nil && len(found) > 0 {
-		err = harmless{&failure{"each account can read a password", found}}
+		err = harmless{&failure{"a password is in a log, or each account can read it", found}}
 	}
-	return "no password is in arguments or readable files", err
+	return "no password is in arguments, readable files or logs", err
 }
 
 // searchLogs looks for passwords in all that the manager tells and stores. Agents mask the passwords that they know,
