@@ -36,6 +36,7 @@ var (
 	Neovim   = Need{"neovim", program("neovim", "nvim")}
 	Node     = Need{"node", program("nodejs", "node")}
 	Patch    = Need{"patch", program("patch", "patch")}
+	Git      = Need{"git", program("git", "git")}
 	Curl     = Need{"curl", program("curl", "curl")}
 	Prlimit  = Need{"prlimit", program("util-linux", "prlimit")}
 	SSH      = Need{"ssh", sshd}      // the server, which needs root to log users in
@@ -61,7 +62,7 @@ const Mirror = "mirror"
 func Needs() []Need {
 	return []Need{
 		Docker, Podman, RabbitMQ, Puppet, Neovim, Node, Patch, Curl, Prlimit, SSH, Debian, SARIF, Cgroups, Root, Keygen,
-		Loop, History, IP, Iptables,
+		Loop, Git, History, IP, Iptables,
 	}
 }
 

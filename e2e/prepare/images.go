@@ -35,6 +35,9 @@ func images(ctx context.Context, missing []string) ([]docker.Image, error) {
 		}
 		list = append(list, more...)
 	}
+	for _, added := range addedImages {
+		list = append(list, docker.MachineImage("", added))
+	}
 	list = append(list, hosttest.HostImage(packages["lamp"]...), hosttest.HostImage(packages["iot"]...))
 	list = append(list, hosttest.CloudImage(packages["lamp"]...))
 	if !slices.Contains(missing, e2e.Cgroups.Name) {

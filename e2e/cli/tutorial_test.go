@@ -1,0 +1,72 @@
+//go:build e2e
+
+package cli
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/roboconf/workbench/e2e"
+	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+)
+
+// The commands of docs/tutorial.md work as typed, and print the lines that follow them there.
+func TestTutorial(t *testing.T) {
+	t.Parallel()
+	e2e.Docker.Require(t)
+	e2e.Curl.Require(t)
+	dir, u := filepath.Join(t.TempDir(), "notes"), newUser(t)
+	var typed []string
+	for _, block := range savePage(t, "tutorial.md", dir) {
+		typed = append(typed, regexp.MustCompile(`(?m)^\$ `).Split(block, -1)[1:]...)
+	}
+	u.removesAtEnd(t, dir)
+	u.removesAtEnd(t, "--at", "staging", dir)
+	address := ""
+	for _, entry := range typed {
+		lines := strings.Split(strings.TrimSpace(entry), "\n")
+		line := strings.ReplaceAll(lines[0], "localhost:8080", address)
+		run := func() error {
+			said, err := u.shell(t, dir, line).CombinedOutput()
+			for _, want := range lines[1:] {
+				if err == nil && !strings.Contains(string(said), want) {
+					err = fmt.Errorf("want %q", want)
+				}
+			}
+			if err != nil {
+				return fmt.Errorf("%s: %w:\n%s", line, err, said)
+			}
+			return nil
+		}
+		mustRun := func() {
+			if err := run(); err != nil {
+				t.Fatal(err)
+			}
+		}
+		switch {
+		case strings.HasPrefix(line, "roboconf up --watch"): // in the second terminal
+			startCommand(t, u.shell(t, dir, "exec "+line)).Containing(t, 0, "11 of 11 started")
+		case line == "curl -s "+address: // some seconds later
+			wait.Until(t, line, run)
+		case strings.HasPrefix(line, "roboconf fault"):
+			folder, status := u.managed(t, dir)
+			events := follow(t, folder, status.Revision)
+			events.Expect("/postgresql")
+			mustRun()
+			events.For(t, 0, "the binding on a new machine", reaches("/postgresql/server/notes", lifecycle.DeployedStarted))
+		default:
+			mustRun()
+		}
+		if strings.HasPrefix(line, "roboconf add") {
+			address = fmt.Sprint("localhost:", balancerOnFreePort(t, dir))
+		}
+	}
+	if left, _ := os.ReadDir(u.root); len(typed) < 10 || len(left) > 0 {
+		t.Errorf("the page has %d commands, and leaves %v", len(typed), left)
+	}
+}
