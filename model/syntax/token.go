@@ -142,7 +142,7 @@ func (p *painter) property(n Node) {
 	word := Clean(name.Of(p.text))
 	p.span(n.Before(), ClassBad)
 	class := ClassProperty
-	if inInstance && !IsInstanceProperty(word) {
+	if inInstance && !IsInstanceProperty(word) && word != "for" { // MOD-117; rarely it sets a variable
 		class = ClassVariable
 	}
 	p.span(name, class)

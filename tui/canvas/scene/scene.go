@@ -25,6 +25,9 @@ func instancesOf(app *model.Application, bare bool) canvas.Graph {
 		if c := app.Graph.Component(i.Component); c != nil && !bare {
 			exports := model.ResolvedExports(app.Graph, path, i, "", model.FinderOf(app.Instances))
 			n.Lines = append(needs(app.Graph, c), gives(c.Name, exports)...)
+			if consumers := model.Consumers(app.Graph, i); consumers != nil {
+				n.Lines = slices.Insert(n.Lines, 0, "only for "+strings.Join(consumers, ", "))
+			}
 		}
 		g.Nodes = append(g.Nodes, n)
 	}
@@ -178,7 +181,10 @@ func gives(own string, exports []model.Variable) []string {
 }
 
 // Present is an instance of a run.
-type Present struct{ Path, Component string }
+type Present struct {
+	Path, Component string
+	For             string // its property "for", which counts if the text lacks the instance
+}
 
 // Merge returns the instances of a run, parents first, followed by new instances of the text.
 func Merge(present []Present, text []*model.Instance) []*model.Instance {
@@ -198,6 +204,8 @@ func Merge(present []Present, text []*model.Instance) []*model.Instance {
 		var overrides []model.Override
 		if i := model.Find(text, p.Path); i != nil {
 			overrides = i.Overrides
+		} else if p.For != "" {
+			overrides = []model.Override{{Name: model.ForProperty, Value: p.For}}
 		}
 		put(p.Path, p.Component, overrides)
 	}

@@ -76,13 +76,33 @@ func TestTypesWithSeveralHomesAndCircles(t *testing.T) {
 
 func TestMergeKeepsTheOrderOfTheRun(t *testing.T) {
 	text := []*model.Instance{{Name: "vm", Component: "VM", Children: []*model.Instance{{Name: "new", Component: "App"}}}}
-	merged := Merge([]Present{{"/gone", "VM"}, {"/vm", "VM"}, {"/vm/old", "App"}, {"/lost/child", "App"}}, text)
+	merged := Merge([]Present{{"/gone", "VM", ""}, {"/vm", "VM", ""}, {"/vm/old", "App", ""}, {"/lost/child", "App", ""}}, text)
 	var got []string
 	for path, i := range model.Walk(merged) {
 		got = append(got, path+" "+i.Component)
 	}
 	if want := "/gone VM, /vm VM, /vm/old App, /vm/new App"; strings.Join(got, ", ") != want {
 		t.Errorf("merged: %s, want %s", strings.Join(got, ", "), want)
+	}
+}
+
+// MOD-117: a consumer is connected only to its own binding, also to one that the text lacks.
+func TestBindingsAreDrawnToTheirConsumers(t *testing.T) {
+	needs := []model.Import{{Prefix: "DB", Name: "*"}}
+	app := &model.Application{
+		Graph: model.NewGraph([]*model.Component{
+			{Name: "DB", Exports: []model.Variable{{Name: "ip"}}}, {Name: "Shop", Imports: needs}, {Name: "Blog", Imports: needs},
+		}, nil),
+		Instances: []*model.Instance{
+			{Name: "a", Component: "DB", Overrides: []model.Override{{Name: "for", Value: "Shop"}}},
+			{Name: "shop", Component: "Shop"},
+			{Name: "blog", Component: "Blog"},
+		},
+	}
+	got := string(describe(Key{App: app, Present: []Present{{"/b", "DB", "Blog"}}}.Graph()))
+	if !strings.HasSuffix(got, "edge /blog -> /b DB\nedge /shop -> /a DB\n") || strings.Count(got, "edge") != 2 ||
+		!strings.Contains(got, "only for Shop\n") {
+		t.Errorf("the graph is\n%s", got)
 	}
 }
 

@@ -3,6 +3,7 @@ package topology
 
 import (
 	"slices"
+	"strings"
 
 	tea "charm.land/bubbletea/v2"
 
@@ -146,7 +147,7 @@ func (p *Pane) refresh() {
 	key := scene.Key{App: p.app, Types: p.subject == types, Bare: p.zoom != canvas.Details}
 	if p.view != nil && p.subject == instances {
 		for _, s := range p.view.Statuses {
-			key.Present = append(key.Present, scene.Present{Path: s.Path, Component: s.Component})
+			key.Present = append(key.Present, scene.Present{Path: s.Path, Component: s.Component, For: strings.Join(s.For, ", ")})
 		}
 	}
 	if key.Equal(p.drawn) {
