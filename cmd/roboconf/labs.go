@@ -14,6 +14,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/external"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment"
@@ -199,7 +200,7 @@ func changesIn(dir, name string) func() lab.Change {
 	return func() lab.Change {
 		changes, _ := environment.ReadChanges(dir, name)
 		return func(app *model.Application) *model.Application {
-			with, _, _ := deployment.WithChanges(app, changes)
+			with, _, _ := external.Apply(app, changes.Exports, changes.Bindings)
 			return cmp.Or(with, app)
 		}
 	}

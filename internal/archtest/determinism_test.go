@@ -27,6 +27,7 @@ var deterministic = []string{
 	"model/cron",
 	"model/decl",
 	"model/diag",
+	"model/external",
 	"model/job",
 	"model/load",
 	"model/measure",

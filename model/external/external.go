@@ -42,6 +42,20 @@ func Check(app *model.Application, path, url string) diag.Phrase {
 	return reason
 }
 
+// Apply returns an application as it runs in an environment: with its values of variables, then its URLs. The text of
+// an error continues "the environment NAME".
+func Apply(app *model.Application, values, urls map[string]string) (with *model.Application, notes []string, err error) {
+	with, unknown := app.WithValues(values)
+	if len(unknown) > 0 {
+		const text = "sets %s, which no instance exports; roboconf check suggests names"
+		return nil, nil, fmt.Errorf(text, strings.Join(unknown, ", "))
+	}
+	if with, notes, err = Bind(with, urls); err != nil {
+		return nil, nil, fmt.Errorf("cannot %w", err)
+	}
+	return with, notes, nil
+}
+
 // Bind returns an application in which URLs, by path, replace bindings. Servers and machines that were only there for
 // these are left out, with the scheduled jobs that name them. The notes say so, for a plan. app does not change.
 func Bind(app *model.Application, urls map[string]string) (with *model.Application, notes []string, err error) {

@@ -35,6 +35,11 @@ func TestFormat(t *testing.T) {
 		{"DSL-92 the legacy installer", "A {\ninstaller: IaaS;\n}\n", "A {\n\tinstaller: target;\n}\n"},
 		{"DSL-103 random marks, quoted empty values", "A {\nexports:RANDOM[port]p,q=\"\";\n}\n", "A {\n\texports: random[port] p, q = \"\";\n}\n"},
 		{"DSL-63 right blanks", "instance of A {\nname:a ;\nb:c ;\ndata.d:e ;\n}\n", "instance of A {\n\tname: a ;\n\tb: c ;\n\tdata.d: e ;\n}\n"},
+		{
+			"MOD-117, MOD-118 consumers and references",
+			"instance of A {\nfor:B, C;\nurl:x://$(ip):$(ANCESTOR_D_port);\n}\n",
+			"instance of A {\n\tfor: B, C;\n\turl: x://$(ip):$(ANCESTOR_D_port);\n}\n",
+		},
 		{"lists with faults", "A {\nchildren:B,,C ;\nimports:x,A.b;\n}\n", "A {\n\tchildren: B,,C ;\n\timports: x,A.b;\n}\n"},
 		{"words before a property", "A {\nfoo  installer:b;\n}\n", "A {\n\tfoo installer: b;\n}\n"},
 		{"data in two spellings", "instance of A {\nname: a;\nDATA.k:1;\ndata.k:2;\n}\n", "instance of A {\n\tname: a;\n\tDATA.k: 1;\n\tdata.k: 2;\n}\n"},

@@ -2,9 +2,7 @@ package deployment
 
 import (
 	"fmt"
-	"strings"
 
-	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/external"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/managerd/template"
@@ -30,20 +28,8 @@ func inEnvironment(t *template.Template, dir, name string) (*template.Template, 
 		return nil, err
 	}
 	with := *t
-	if with.App, with.Notes, err = WithChanges(t.App, changes); err != nil {
+	if with.App, with.Notes, err = external.Apply(t.App, changes.Exports, changes.Bindings); err != nil {
 		return nil, fmt.Errorf("the environment %s %w", name, err)
 	}
 	return &with, nil
-}
-
-// WithChanges returns an application as it runs in an environment, and notes for plans.
-func WithChanges(app *model.Application, c environment.Changes) (with *model.Application, notes []string, err error) {
-	with, unknown := app.WithValues(c.Exports)
-	if len(unknown) > 0 {
-		return nil, nil, fmt.Errorf("sets %s, which no instance exports; roboconf check suggests names", strings.Join(unknown, ", "))
-	}
-	if with, notes, err = external.Bind(with, c.Bindings); err != nil {
-		return nil, nil, fmt.Errorf("cannot %w", err)
-	}
-	return with, notes, nil
 }

@@ -16,3 +16,17 @@ func TestExportsOfAnEnvironment(t *testing.T) {
 		t.Errorf("%q", got)
 	}
 }
+
+// MOD-119: an environment can replace each binding that has a URL.
+func TestBindingsOfAnEnvironment(t *testing.T) {
+	const text = "target = paris\nbind"
+	g := snapshotOf(map[string]string{
+		staging:                    text,
+		"graph/main.graph":         strings.Replace(shop["graph/main.graph"], "port = 8080", "port = 80, url = http://$(ip)", 1),
+		"instances/main.instances": strings.Replace(shop["instances/main.instances"], "name: s;", "name: s;\n\t\tfor: Files;", 1),
+	})
+	got := labels(settings.Environment{}.Complete(g, staging, len(text)))
+	if !slices.Contains(got, "bind./h/s") || slices.Contains(got, "bind./h/f") {
+		t.Errorf("%q", got)
+	}
+}
