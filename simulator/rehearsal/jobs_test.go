@@ -35,7 +35,9 @@ func shop(version string, servers ...string) *model.Application {
 		Descriptor: model.Descriptor{Name: "shop"},
 		Graph:      g.WithPolicies(map[string]model.Policy{"Release": {Job: true, KeepLost: true}}),
 		Instances:  fsmtest.Tree(slices.Concat(processes, servers)...), Rollout: true,
-		Scripts: []model.Script{{Name: "rules.autonomic/repair.drl", Text: "rule \"repair\"\nwhen\n@machine-dead\nthen\n@repair\nend\n"}},
+		Scripts: []model.Script{
+			{Name: "rules.autonomic/repair.drl", Text: "rule \"repair\"\nwhen\n@machine-dead\nthen\n@repair\nend\n"},
+		},
 	}
 }
 
@@ -188,5 +190,22 @@ func TestBindingFollowsItsServerToANewMachine(t *testing.T) {
 	w.Settle(w.Now() + whatif.Longest)
 	if held(w, web) == before || w.Runs(binding, lifecycle.Start) != 2 || w.Runs(job, lifecycle.Start) != 1 {
 		t.Errorf("the web process holds %s; the job has run %d times", held(w, web), w.Runs(job, lifecycle.Start))
+	}
+}
+
+// MOD-119: a plan warns of the data of a server, but not of those of a stand-in.
+func TestStandInHasNoDataToLose(t *testing.T) {
+	own := shop("1", database("/db", "Release,Web")...)
+	outside, _, err := external.Bind(own, map[string]string{binding: "postgres://a.example/shop"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for want, apps := range [][2]*model.Application{{outside, own}, {own, outside}} {
+		fresh := func() World { return startedShop(t, apps[0]) }
+		p := planFor(startedShop(t, apps[0]), apps[1])
+		r := Rehearse(Scene{Fresh: fresh, Plan: p, Old: apps[0], New: apps[1], Enough: func() bool { return true }})
+		if len(r.Losses) != want {
+			t.Errorf("the losses are %v, of\n%s", r.Losses, p)
+		}
 	}
 }

@@ -60,7 +60,7 @@ func Rehearse(s Scene) api.Rehearsal {
 		one.Begins = api.Span(begins[i] - begun)
 		r.Steps = append(r.Steps, one)
 		r.Lasts = max(r.Lasts, one.Begins+one.Lasts)
-		if step.Kind == plan.Undeploy && step.Destroy {
+		if step.Kind == plan.Undeploy && step.Destroy && !isStandIn(s.Old, step.Path) {
 			r.Losses = append(r.Losses, api.Loss{Number: step.Number, Path: step.Path})
 			r.Lost = r.Losses[0].Number
 		}
@@ -75,6 +75,15 @@ func Rehearse(s Scene) api.Rehearsal {
 		r.Back = api.Span(back(w, s, before))
 	}
 	return r
+}
+
+// isStandIn reports whether an instance only stands for a service that exists elsewhere, so that it has no data.
+func isStandIn(app *model.Application, path string) bool {
+	if app == nil {
+		return false
+	}
+	i := model.Find(app.Instances, path)
+	return i != nil && model.IsStandIn(i)
 }
 
 // simulated reports whether a step is an operation of the simulation, where the application exists without a template.
