@@ -177,7 +177,8 @@ func TestWrongAnswersAreCorrectedInTheForm(t *testing.T) {
 	p.See("✗ many", "the number of web processes is 1 or more")
 	p.Type("3\n")
 	p.Keys("enter", "enter")
-	if p.read("src/app.py") == "" || !strings.Contains(p.read("instances/"+p.ws.Snapshot().Result.App.Descriptor.InstanceEntry), "count: 3;") {
+	instances := p.read("instances/" + p.ws.Snapshot().Result.App.Descriptor.InstanceEntry)
+	if p.read("src/app.py") == "" || !strings.Contains(instances, "count: 3;") {
 		t.Error("the answers were not used")
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 // withShop returns an application with two components of its own on the machine /vm.
 func withShop(t *testing.T, imports string) project {
+	const descriptor = "descriptor/application.properties"
 	p := newProject(t)
 	p.write(
 		graphFile, "VM {\n\tinstaller: target;\n\tchildren: Shop, Blog;\n}\n\n"+
@@ -15,7 +16,7 @@ func withShop(t *testing.T, imports string) project {
 		"graph/Shop/recipe.properties", "run = shop\n", "graph/Blog/recipe.properties", "run = blog\n",
 		instancesFile, "instance of VM {\n\tname: vm;\n\n\tinstance of Shop {\n\t\tname: shop;\n\t}\n\n"+
 			"\tinstance of Blog {\n\t\tname: blog;\n\t}\n}\n",
-		"descriptor/application.properties", withKey(p.files()["descriptor/application.properties"], "instance-entry-point", "main.instances"),
+		descriptor, withKey(p.files()[descriptor], "instance-entry-point", "main.instances"),
 	)
 	return p
 }

@@ -34,7 +34,8 @@ func fmtCommand(s streams) *cobra.Command {
 		Short: "Format the files of applications",
 		Long: "Formats .graph, .instances, .commands, .drl and .measures files, and the .properties files of descriptors, targets,\n" +
 			"probes and jobs. PATH is a file, a folder (with everything below it), or - for a graph on the standard input.\n" +
-			"Without a flag, prints the result in UTF-8. With --write, each file keeps its encoding; files with syntax errors are not changed.\n" +
+			"Without a flag, prints the result in UTF-8. With --write, each file keeps its encoding; " +
+			"files with syntax errors are not changed.\n" +
 			"The packages of an application are left out.",
 		Example: "  roboconf fmt -w samples/lamp\n  roboconf fmt --check .",
 		Args:    cobra.ArbitraryArgs,

@@ -20,7 +20,8 @@ func TestServices(t *testing.T) {
 			holds:   map[string]string{"graph/WebMachine/target.properties": "docker.ports = 53:53, 53:53/udp, 51820:51820/udp, [::1]:1:2, 127.0.0.1:3:4\n"}, silent: true,
 		},
 		"an image that a package could replace": {
-			compose: `{db: {image: "mirror.example:5000/library/postgres:16", entrypoint: run}, own: {image: postgres-tools, entrypoint: run},
+			compose: `{db: {image: "mirror.example:5000/library/postgres:16", entrypoint: run},
+				own: {image: postgres-tools, entrypoint: run},
 				api: {image: x, entrypoint: run, depends_on: [db]}, mail: {image: x, entrypoint: run, depends_on: [db, own]}}`,
 			says: []Note{{"db", Offered, "image", "the package postgresql has recipes for PostgreSQL 15; to use it, " +
 				"delete Db and its imports, then: roboconf add postgresql --for Api,Mail"}},
