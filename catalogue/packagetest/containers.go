@@ -187,7 +187,8 @@ func (r *run) loseMachine(ctx context.Context) error {
 func (r *run) undeploy(ctx context.Context) error {
 	v, err := r.View(ctx)
 	for i := len(v.App.Statuses) - 1; i >= 0 && err == nil; i-- {
-		if st := v.App.Statuses[i]; !st.Machine {
+		// The view may still have the last job, which is undeployed and removed.
+		if st := v.App.Statuses[i]; !st.Machine && st.State != lifecycle.NotDeployed {
 			err = r.reach(ctx, manager.Request{Path: st.Path, State: lifecycle.NotDeployed}, undeployed(st.Path))
 		}
 	}
