@@ -74,7 +74,7 @@ staticcheck: ## staticcheck
 	$(TOOL) staticcheck -tags e2e,soak ./...
 
 shell: ## shellcheck on the scripts, where it is installed; data of earlier versions stay as they were
-	@if command -v shellcheck >/dev/null; then git ls-files '*.sh' .ci/run ':!testdata' | xargs shellcheck; \
+	@if command -v shellcheck >/dev/null; then git ls-files '*.sh' .ci/run ':!testdata' ':!samples/*/packages/*' | xargs shellcheck; \
 	else echo "shellcheck is not installed: the scripts are not checked"; fi
 
 race: ## the tests of make test under the race detector

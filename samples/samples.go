@@ -22,7 +22,7 @@ type Sample struct {
 func All() []Sample {
 	return []Sample{
 		sample("lamp", "A guest book in three tiers: HAProxy, Tomcats, MariaDB"),
-		sample("openpaas", "A portal to log in to: Apache, Node.js, Redis, LDAP"),
+		sample("openpaas", "A portal to log in to: HAProxy, Node.js, Redis, LDAP"),
 		sample("hello", "The smallest application: one server on one machine"),
 		sample("iot", "Devices that come and go, an MQTT broker, a collector"),
 		sample("stream", "Words counted by a master and its workers, in the manner of Storm"),

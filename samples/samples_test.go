@@ -11,6 +11,7 @@ import (
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/command"
 	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/model/packages"
 	"github.com/roboconf/workbench/model/probe"
 	"github.com/roboconf/workbench/model/properties"
 	"github.com/roboconf/workbench/model/rule"
@@ -78,7 +79,7 @@ func TestSamplesAreWhole(t *testing.T) {
 			t.Errorf("%s is missing", model.RolloutFile)
 		}
 		for _, c := range app.Graph.Components() {
-			if app.Graph.IsMachine(c) {
+			if owner, _ := packages.Owner(c.File); owner != "" || app.Graph.IsMachine(c) {
 				continue
 			}
 			if app.Graph.Policy(c.Name).Service() {
@@ -163,10 +164,14 @@ func TestFindNamesWhatThereIs(t *testing.T) {
 	}
 }
 
+// texts returns the files of a sample without its packages, which have their own tests.
 func texts(t *testing.T, s Sample) map[string]string {
 	t.Helper()
 	all := map[string]string{}
 	err := fs.WalkDir(s.FS, ".", func(name string, d fs.DirEntry, err error) error {
+		if name == packages.Dir {
+			return fs.SkipDir
+		}
 		if err != nil || d.IsDir() {
 			return err
 		}

@@ -38,9 +38,10 @@ func SamplePackages(name string) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	files, _ := fs.Glob(s.FS, "graph/*/*.properties") // the pattern is valid
+	own, _ := fs.Glob(s.FS, "graph/*/*.properties") // the patterns are valid
+	packaged, _ := fs.Glob(s.FS, "packages/*/graph/*/*.properties")
 	var packages []string
-	for _, file := range files {
+	for _, file := range slices.Concat(own, packaged) {
 		text, err := fs.ReadFile(s.FS, file)
 		if err != nil {
 			return nil, err

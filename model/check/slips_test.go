@@ -113,7 +113,8 @@ func slipsAreToldOnce(t *testing.T, dirs []string) {
 		tried++
 		t.Run(filepath.Base(dir), func(t *testing.T) {
 			for name, file := range files {
-				if ext := filepath.Ext(name); ext != ".graph" && ext != ".instances" {
+				// Any edit of a package has a finding of its own.
+				if ext := filepath.Ext(name); ext != ".graph" && ext != ".instances" || strings.HasPrefix(name, "packages/") {
 					continue
 				}
 				for _, s := range slips(string(file.Data)) {

@@ -20,7 +20,7 @@ function configure() {
 
 // nameOf logs in to the directory and returns the name of the user; null if the password is wrong.
 function nameOf(uid, password) {
-	const dn = new ldap.DN([new ldap.RDN({ uid }), new ldap.RDN({ o: settings.organization })]).toString();
+	const dn = `${new ldap.DN([new ldap.RDN({ uid })])},${settings.subtree}`;
 	return new Promise((resolve, reject) => {
 		const client = ldap.createClient({ url: settings.directory, connectTimeout: 2000, timeout: 3000 });
 		const done = (end, value) => { client.destroy(); end(value); };

@@ -1,0 +1,39 @@
+# shellcheck shell=bash
+# Writes backends.cfg from the imports of http-backend, and sets config to the options that name both files.
+source "${0%/*}/lib/base.sh"
+source "${0%/*}/lib/http.sh"
+
+require request_timeout '[0-9]+(ms|s|m|h)' 'a time such as 60s'
+[[ $port != "$metrics_port" ]] || fail "port sets both ports of $ROBOCONF_INSTANCE_PATH: write HAProxy.port instead"
+
+# add_backend PATH ADDRESS WEIGHT HEALTH HOST... prints the check of an instance, and adds it to the servers of its hosts.
+# It has a section for its check, because each instance has its own health.
+add_backend() {
+	local name=${1#/} address=$2 weight=$3 health=$4 host good='[23]..'
+	name=${name//[^A-Za-z0-9_.-]/_}:$((count++))
+	if [[ $health == / ]]; then good='[234]..'; fi # many applications have no page there
+	cat <<-END
+		backend check:$name
+		  option httpchk
+		  http-check send meth GET uri '$health' ver HTTP/1.1 hdr Host ${5/\*/localhost}
+		  http-check expect rstatus $good
+		  # Reads the body too. Otherwise HAProxy resets the connection, which servers log as an error.
+		  http-check expect ! string roboconf-matches-no-page
+		  server $name $address check inter 2s fall 2 rise 1
+	END
+	for host in "${@:5}"; do
+		if [[ $host == '*' ]]; then host=_any; else host=host:$host; fi
+		servers[$host]+="  server $name $address weight $weight track check:$name/$name"$'\n'
+	done
+}
+
+count=0
+declare -A servers=([_any]='')
+{
+	each_backend add_backend
+	for backend in "${!servers[@]}"; do printf 'backend %s\n%s' "$backend" "${servers[$backend]}"; done
+} >"$ROBOCONF_CONFIG_DIR/backends.new"
+mv "$ROBOCONF_CONFIG_DIR"/backends.{new,cfg}
+
+# shellcheck disable=SC2034 # for the script that reads this file
+config=(-f "$ROBOCONF_CONFIG_DIR/haproxy.cfg" -f "$ROBOCONF_CONFIG_DIR/backends.cfg")
