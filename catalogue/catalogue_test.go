@@ -17,6 +17,7 @@ func TestParseRef(t *testing.T) {
 		"ssh://git@example.org/ops@a/v1.2.0":  {FromGit, "ssh://git@example.org/ops", "", "a/v1.2.0"},
 		"git@example.org:ops.git//a@v1.2.0":   {FromGit, "git@example.org:ops.git", "a", "v1.2.0"},
 		"file:///srv/ops//a@v1.2.0":           {FromGit, "file:///srv/ops", "a", "v1.2.0"},
+		"/srv/ops//a@v1.2.0":                  {FromGit, "/srv/ops", "a", "v1.2.0"},
 		"../ops.git@v1.2.0":                   {FromGit, "../ops.git", "", "v1.2.0"},
 	} {
 		if got, err := ParseRef(text); got != want || err != nil {

@@ -78,10 +78,20 @@ func fetchGit(ctx context.Context, ref Ref, dir string) (*Package, error) {
 		return nil, err
 	}
 	if named := tagVersion.FindString(ref.Tag); named != "" && named != p.Version.String() {
-		return nil, fmt.Errorf("the tag %s has version %s of %s", ref.Tag, p.Version, p.Name)
+		return nil, otherVersion{ref.Tag, p.Manifest}
 	}
 	p.Commit = string(bytes.TrimSpace(commit))
 	return p, nil
+}
+
+// otherVersion is the error for a tag whose number is not that of the package, as in a repository with several.
+type otherVersion struct {
+	tag string
+	has packages.Manifest
+}
+
+func (e otherVersion) Error() string {
+	return fmt.Sprintf("the tag %s has version %s of %s", e.tag, e.has.Version, e.has.Name)
 }
 
 // blob is a file of a commit.
@@ -145,20 +155,30 @@ func (g git) files(ctx context.Context, tree string) (fstest.MapFS, error) {
 	return files, nil
 }
 
-// Latest returns the reference to the newest version at a source that is compatible with a given one.
-func Latest(ctx context.Context, ref Ref, dir string, have packages.Version) (Ref, error) {
+// Latest returns the reference to the newest version at a source that is compatible with a given one. skipped has the
+// reasons why newer tags do not count.
+func Latest(ctx context.Context, ref Ref, dir string, have packages.Version) (_ Ref, skipped []error, err error) {
 	if ref.Kind != FromGit {
-		return ref, nil
+		return ref, nil, nil
 	}
 	out, err := git{dir: dir}.run(ctx, "", "ls-remote", "--tags", "--refs", "--", ref.Location)
 	if err != nil {
-		return ref, fmt.Errorf("list the versions at %s: %w", ref.Location, err)
+		return ref, nil, fmt.Errorf("list the versions at %s: %w", ref.Location, err)
 	}
+	var newer []packages.Version
 	for line := range strings.Lines(string(out)) {
 		_, numbers, _ := strings.Cut(strings.TrimSpace(line), "\trefs/tags/"+ref.tagPrefix())
 		if v, err := packages.ParseVersion(numbers); err == nil && numbers == v.String() && v != have && v.Satisfies(have) {
-			ref, have = ref.At(v), v
+			newer = append(newer, v)
 		}
 	}
-	return ref, nil
+	slices.SortFunc(newer, packages.Version.Compare)
+	for _, v := range slices.Backward(newer) {
+		_, err := fetchGit(ctx, ref.At(v), dir)
+		if _, is := errors.AsType[otherVersion](err); !is {
+			return ref.At(v), skipped, nil // Fetch reports any other error
+		}
+		skipped = append(skipped, err)
+	}
+	return ref, skipped, nil
 }

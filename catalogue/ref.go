@@ -35,6 +35,8 @@ var (
 	builtinRef = regexp.MustCompile(`^([A-Za-z][A-Za-z0-9_-]*)(?:@([^/:]+))?$`)
 	// remote matches the addresses of git-fetch(1), GIT URLS: those with a scheme, and the short form for SSH.
 	remote = regexp.MustCompile(`^(?:[a-z+]+://|[\w.-]+@[\w.-]+:)`)
+	// localRepository matches the paths that are not folders of packages.
+	localRepository = regexp.MustCompile(`\.git(?:@|//)|@(?:[\w-]+/)?v\d+\.\d+\.\d+$`)
 	// tagName is stricter than git-check-ref-format(1).
 	tagName    = regexp.MustCompile(`^\w[\w./+-]*$`)
 	tagVersion = regexp.MustCompile(`\d+\.\d+\.\d+$`)
@@ -46,7 +48,7 @@ func ParseRef(text string) (Ref, error) {
 		return Ref{Kind: FromProgram, Location: strings.ToLower(m[1]), Tag: m[2]}, nil
 	}
 	head := remote.FindString(text)
-	if head == "" && !strings.Contains(text, ".git@") && !strings.Contains(text, ".git//") {
+	if head == "" && !localRepository.MatchString(text) {
 		if text == "" {
 			return Ref{}, errors.New("name a package, such as postgresql")
 		}

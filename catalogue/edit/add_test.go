@@ -90,6 +90,41 @@ func TestEachLineOfAProcfileBecomesAComponent(t *testing.T) {
 	p.has("commands/shop-report.commands", "create ShopReport as report under /shop-work")
 }
 
+func TestTheModelFollowsAChangedProcfile(t *testing.T) {
+	p := newProject(t)
+	p.write("Procfile", "web: x\nrelease: x\nmail: x\nreport: x\nclean: x\n")
+	p.change(p.addApp(App{Count: 2, Cron: map[string]string{"clean": "0 6 * * *"}}))
+	p.write("Procfile", "web: x\nreport: x\n")
+	p.contains(p.change(p.addApp(App{Cron: map[string]string{"report": "0 7 * * *"}})),
+		"no line mail any more", "ShopWeb does not import ShopRelease.process", "the worker ShopReport is replaced by a task")
+	p.has(graphFile, "facets: app-job;", "!ShopMail", "!ShopRelease", "!ShopClean", "!app-worker")
+	p.has(instancesFile, "count: 2;", "!ShopReport", "!ShopMail")
+	p.has("scheduler/shop-report.properties", "0 7 * * *")
+	if _, left := p.files()["scheduler/shop-clean.properties"]; left {
+		t.Error("the schedule of the removed task is left")
+	}
+	p.write("Procfile", "report: x\n")
+	p.change(p.addApp(App{}))
+	p.has(instancesFile, "name: shop-work;", "!shop-web")
+}
+
+func TestASecondApplicationHasItsOwnNameAndHost(t *testing.T) {
+	p := newProject(t)
+	p.write("src/Procfile", "web: x\n", "blog/Procfile", "web: y\n")
+	p.change(p.addApp(App{}))
+	p.refuses(p.addApp(App{Source: "blog"}), "Shop runs the folder src already")
+	p.contains(p.change(p.addApp(App{Name: "Blog", Source: "blog"})), "only the requests for its host, blog.localhost")
+	p.has(instancesFile, "host: blog.localhost;", "!shop.localhost")
+}
+
+func TestConsumersLoseTheImportsOfARemovedPackage(t *testing.T) {
+	p := withShop(t, "")
+	p.change(p.add(builtin("redis"), "Shop"))
+	p.contains(p.change(remove("redis")), "Shop does not import cache.* any more")
+	p.has(graphFile, "!cache")
+	p.refuses(p.add(builtin("cahce")), "did you mean cache?")
+}
+
 func TestMistakesOfAProcfileAreNamed(t *testing.T) {
 	p := newProject(t)
 	p.refuses(p.addApp(App{}), "has no Procfile")

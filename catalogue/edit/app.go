@@ -27,6 +27,9 @@ const (
 	release = "release"
 )
 
+// backendFacet is what a balancer imports.
+const backendFacet = "http-backend"
+
 // NoBalancer is the value of App.Balancer for none.
 const NoBalancer = "none"
 
@@ -51,15 +54,22 @@ type App struct {
 }
 
 // AddApp adds a component for each line of a Procfile, with instances, services and a balancer. For an application that
-// is there already, it adds what is missing.
+// is there already, it adds what is missing, and removes the processes whose lines are gone.
 func (d *Draft) AddApp(ctx context.Context, a App) error {
 	if _, err := d.obtain(ctx, catalogue.Ref{Location: AppPackage}); err != nil {
 		return err
 	}
+	named := a.Name != ""
 	if err := d.nameApp(&a); err != nil {
 		return err
 	}
 	dir, processes, err := d.readProcesses(a)
+	if err == nil {
+		err = d.checkSource(a.Name, named, dir)
+	}
+	if err == nil {
+		err = d.removeProcesses(a, processes)
+	}
 	if err != nil {
 		return err
 	}
@@ -93,6 +103,19 @@ func (d *Draft) nameApp(a *App) error {
 		return fmt.Errorf("the graph has a type %s already; choose another name: roboconf add app NAME", a.Name)
 	case a.Count < 0 || a.Count > 1000:
 		return fmt.Errorf("%d is no number of web processes; write one from 1 to 1000", a.Count)
+	}
+	return nil
+}
+
+// checkSource keeps a second application from taking the place of the first by mistake.
+func (d *Draft) checkSource(name string, named bool, dir string) error {
+	switch o := d.before.Overlays[name]; {
+	case o == nil || o.Source == "" || o.Source == dir:
+	case named:
+		d.caution("%s will run the folder %s in place of %s", name, dir, o.Source)
+	default:
+		return fmt.Errorf("%s runs the folder %s already; give another application its own name: roboconf add app NAME",
+			name, o.Source)
 	}
 	return nil
 }
@@ -207,7 +230,7 @@ func (d *Draft) instantiateApp(a App, added []string) error {
 	}
 	for _, name := range slices.Sorted(maps.Keys(a.Cron)) {
 		if !slices.Contains(added, name) {
-			return fmt.Errorf("%s is there already; its times are in scheduler/, if it is a task", a.Name+camel(name))
+			return fmt.Errorf("%s is a task already; change its times in scheduler/", a.Name+camel(name))
 		}
 	}
 	others := slices.DeleteFunc(slices.Clone(added), func(name string) bool { return name == web })
@@ -237,7 +260,21 @@ func (d *Draft) instantiateWeb(a App) error {
 	if a.On != "" {
 		count = a.Count
 	}
-	return d.instantiate(machine, instanceText(a.Name+camel(web), d.freeName(machine, web), count))
+	text := instanceText(a.Name+camel(web), d.freeName(machine, web), count)
+	if a.Balancer != NoBalancer && d.hasBackends() { // a balancer would mix the requests of both
+		host := identifier(a.Name) + ".localhost"
+		text = strings.TrimSuffix(text, "}\n") + "\thost: " + host + ";\n}\n"
+		d.note("the balancer serves another application too, so %s gets only the requests for its host, %s", a.Name, host)
+	}
+	return d.instantiate(machine, text)
+}
+
+// hasBackends reports whether the application has instances for a balancer.
+func (d *Draft) hasBackends() bool {
+	f := d.graph().Facet(backendFacet)
+	return f != nil && slices.ContainsFunc(d.graph().Members(f), func(c *model.Component) bool {
+		return len(d.instancesOf(c.Name)) > 0
+	})
 }
 
 // appMachine returns the path of the machine for a role, and adds it if it is missing. Of copies it returns the first.
@@ -306,7 +343,7 @@ func (d *Draft) addBalancer(ctx context.Context, name string) error {
 		return nil
 	}
 	balances := func(c *model.Component) bool {
-		return slices.ContainsFunc(c.Imports, func(i model.Import) bool { return i.Prefix == "http-backend" }) &&
+		return slices.ContainsFunc(c.Imports, func(i model.Import) bool { return i.Prefix == backendFacet }) &&
 			len(d.instancesOf(c.Name)) > 0
 	}
 	if name != "" || !slices.ContainsFunc(d.graph().Components(), balances) {

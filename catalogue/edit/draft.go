@@ -45,7 +45,11 @@ func Open(dir string) (*Draft, error) {
 	d := &Draft{dir: dir, files: newFiles(os.DirFS(dir))}
 	d.before, d.problems = check.Dir(d.files, load.Options{})
 	if d.before.Recipe || !d.before.HasGraph {
-		return nil, fmt.Errorf("%s is no application; create one with: roboconf new NAME", dir)
+		name := "NAME"
+		if d.files.exists(procfile) {
+			name = dir
+		}
+		return nil, fmt.Errorf("%s is no application; create one with: roboconf new %s", dir, name)
 	}
 	if d.before.Broken || d.before.Unsettled {
 		return nil, fmt.Errorf("the files have mistakes; correct them first:\n%s", describe(severe(d.problems)))

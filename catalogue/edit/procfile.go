@@ -7,44 +7,34 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing/fstest"
 
 	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/model/packages"
 	"github.com/roboconf/workbench/model/recipe"
 	"github.com/roboconf/workbench/model/textfile"
 )
 
-// Files of a source folder.
-const (
-	procfile = "Procfile"
-	aptfile  = "Aptfile" // Debian packages, one on a line
-)
+const procfile = packages.Procfile
 
 // process is a line of a Procfile.
 type process struct{ name, command string }
 
-var processLine = regexp.MustCompile(`^([A-Za-z0-9_-]+)[ \t]*:[ \t]*(\S.*)$`)
-
 // parseProcfile parses lines "NAME: COMMAND". file is its name in errors.
 func parseProcfile(file, text string) (list []process, err error) {
-	for n, line := range strings.Split(strings.TrimPrefix(text, "\uFEFF"), "\n") {
-		if line = strings.TrimSpace(line); line == "" || line[0] == '#' {
-			continue
+	for _, e := range packages.ParseProcfile(text) {
+		if camel(e.Name) == "" {
+			return nil, fmt.Errorf("%s:%d is no process; write NAME: COMMAND, such as web: python3 app.py", file, e.Line)
 		}
-		m := processLine.FindStringSubmatch(line)
-		if m == nil || camel(m[1]) == "" {
-			return nil, fmt.Errorf("%s:%d is no process; write NAME: COMMAND, such as web: python3 app.py", file, n+1)
+		if slices.ContainsFunc(list, func(p process) bool { return strings.EqualFold(camel(p.name), camel(e.Name)) }) {
+			return nil, fmt.Errorf("%s:%d: the process %s is there already", file, e.Line, e.Name)
 		}
-		if slices.ContainsFunc(list, func(p process) bool { return strings.EqualFold(camel(p.name), camel(m[1])) }) {
-			return nil, fmt.Errorf("%s:%d: the process %s is there already", file, n+1, m[1])
+		if lower := strings.ToLower(e.Name); e.Name != lower && (lower == web || lower == release) {
+			return nil, fmt.Errorf("%s:%d: write %s in small letters", file, e.Line, e.Name)
 		}
-		if lower := strings.ToLower(m[1]); m[1] != lower && (lower == web || lower == release) {
-			return nil, fmt.Errorf("%s:%d: write %s in small letters", file, n+1, m[1])
-		}
-		list = append(list, process{m[1], m[2]})
+		list = append(list, process{e.Name, e.Command})
 	}
 	if len(list) == 0 {
 		return nil, fmt.Errorf("%s has no process; write one, such as web: python3 app.py", file)
@@ -200,9 +190,8 @@ func (d *Draft) debianPackages(dir string, processes []process) (list []string) 
 			list = append(list, strings.Fields(r.packages)...)
 		}
 	}
-	for line := range strings.Lines(textfile.Plain(d.text(path.Join(dir, aptfile)))) {
-		line, _, _ = strings.Cut(line, "#")
-		list = append(list, strings.Fields(line)...)
+	for _, e := range packages.ParseAptfile(textfile.Plain(d.text(path.Join(dir, packages.Aptfile)))) {
+		list = append(list, e.Name)
 	}
 	return list
 }

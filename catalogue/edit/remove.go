@@ -8,6 +8,7 @@ import (
 
 	"github.com/roboconf/workbench/editor/refactor"
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/bind"
 	"github.com/roboconf/workbench/model/packages"
 )
 
@@ -28,6 +29,9 @@ func (d *Draft) Remove(name string) error {
 			}
 		}
 		d.removeScripts(p.Dir)
+		if err := d.removeImports(own); err != nil {
+			return err
+		}
 		if err := d.removeInstances(own); err != nil {
 			return err
 		}
@@ -40,6 +44,67 @@ func (d *Draft) Remove(name string) error {
 	return nil
 }
 
+// removeProcesses removes the components of an application whose lines are gone, and the workers that become tasks.
+func (d *Draft) removeProcesses(a App, processes []process) error {
+	g := d.graph()
+	for _, c := range g.Components() {
+		v, runs := packages.ProcessOf(c)
+		switch name := v.Value.Text; {
+		case !runs || c.Extends.Name != a.Name:
+			continue
+		case !slices.ContainsFunc(processes, func(p process) bool { return p.name == name }):
+			d.caution("the Procfile has no line %s any more, so %s is removed", name, c.Name)
+		case a.Cron[name] != "" && isA(g, c, "app-worker"):
+			d.caution("the worker %s is replaced by a task", c.Name)
+		default:
+			continue
+		}
+		command := identifier(a.Name + "-" + v.Value.Text)
+		if isA(g, c, "app-job") && strings.Contains(d.text(path.Join("commands", command+".commands")), c.Name) {
+			d.files.remove(path.Join("commands", command+".commands"))
+			d.files.remove(path.Join("scheduler", command+".properties"))
+			d.loaded = nil
+		}
+		if err := d.removeComponent(c.Name); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (d *Draft) removeComponent(name string) error {
+	for _, remove := range []func([]string) error{d.removeImports, d.removeInstances, d.removeChildren} {
+		if err := remove([]string{name}); err != nil {
+			return err
+		}
+	}
+	return d.apply(refactor.DeleteComponent(d.Model(), d.graph().Component(name)))
+}
+
+// removeImports takes from the components of the application the imports that only some leaving components answer.
+func (d *Draft) removeImports(leaving []string) error {
+	g := d.graph()
+	for _, c := range g.Components() {
+		if d.Model().PackageOf(c.File) != nil || slices.Contains(leaving, c.Name) {
+			continue
+		}
+		for _, i := range c.Imports {
+			publishers := slices.DeleteFunc(slices.Clone(g.Components()), func(p *model.Component) bool {
+				return i.External || i.Optional || !bind.Publishes(g, p, i.Prefix)
+			})
+			stays := func(p *model.Component) bool { return !slices.Contains(leaving, p.Name) }
+			if len(publishers) == 0 || slices.ContainsFunc(publishers, stays) {
+				continue
+			}
+			d.caution("%s does not import %s any more", c.Name, i.Full())
+			if err := d.apply(refactor.RemoveEntries(d.Model(), d.graph().Component(c.Name), "imports", []string{i.Full()})); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
 // removeInstances deletes the instances of components, and the machines that Add made for them alone.
 func (d *Draft) removeInstances(own []string) error {
 	isOwn := func(i *model.Instance) bool { return slices.Contains(own, i.Component) }
@@ -47,7 +112,7 @@ func (d *Draft) removeInstances(own []string) error {
 		found := ""
 		for path, i := range model.Walk(d.Model().App.Instances) {
 			alone := len(i.Children) > 0 && !slices.ContainsFunc(i.Children, func(c *model.Instance) bool { return !isOwn(c) })
-			goes := isOwn(i) || alone && madeFor(d.graph().Component(i.Component), own)
+			goes := isOwn(i) || alone && (madeFor(d.graph().Component(i.Component), own) || d.spare(path, i))
 			if goes && (found == "" || !strings.HasPrefix(path, found+"/")) {
 				found = path // the last one, because only the last of several copies can be deleted
 			}
@@ -60,6 +125,13 @@ func (d *Draft) removeInstances(own []string) error {
 			return err
 		}
 	}
+}
+
+// spare reports whether AddApp made a machine for the processes on it, and no task runs there.
+func (d *Draft) spare(path string, machine *model.Instance) bool {
+	process := d.graph().Component(machine.Children[0].Component)
+	return process != nil && madeFor(d.graph().Component(machine.Component), []string{process.Extends.Name}) &&
+		!slices.ContainsFunc(d.Model().App.Scripts, func(s model.Script) bool { return strings.Contains(s.Text, path+"/") })
 }
 
 // madeFor reports whether a component only adds some of these children to the one that it extends.

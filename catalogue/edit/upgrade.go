@@ -94,7 +94,11 @@ func (d *Draft) newest(ctx context.Context, named catalogue.Ref) (catalogue.Ref,
 	case err != nil, ref.Kind == catalogue.FromProgram:
 		return named, err
 	case named.Tag == "":
-		return catalogue.Latest(ctx, ref, d.dir, l.Version)
+		ref, skipped, err := catalogue.Latest(ctx, ref, d.dir, l.Version)
+		for _, why := range skipped {
+			d.note("%v, so it is skipped", why)
+		}
+		return ref, err
 	}
 	v, err := packages.ParseVersion(named.Tag)
 	return ref.At(v), err
@@ -123,7 +127,7 @@ func (d *Draft) Restore(ctx context.Context, name string) error {
 		return d.install(ctx, p) // it has the error for that
 	}
 	d.copyPackage(p)
-	d.note("%s has the files of version %s again", dir, l.Version)
+	d.note("%s gets the files of version %s again", dir, l.Version)
 	return nil
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/roboconf/workbench/catalogue"
 	"github.com/roboconf/workbench/catalogue/edit"
+	"github.com/roboconf/workbench/model/packages"
 	"github.com/roboconf/workbench/tui/theme"
 )
 
@@ -68,7 +69,9 @@ func (o changeOptions) change(ctx context.Context, s streams, ask bool, do func(
 		s.say("dry run: nothing was written")
 		return nil
 	case !o.yes && (ask || len(c.Cautions) > 0):
-		if err := confirm(ctx, s, "Write these changes?"); err != nil {
+		if err := confirm(ctx, s, "Write these changes?"); errors.Is(err, errRefused) {
+			return err
+		} else if err != nil {
 			return fmt.Errorf("nothing was written: %w", err)
 		}
 	}
@@ -165,7 +168,7 @@ func addAppCommand(s streams) *cobra.Command {
 		Short: "Add an application with a Procfile",
 		Long: "Adds a component for each line of a Procfile: web runs behind a balancer, release before the others, a line named in\n" +
 			"--cron at its times, any other as a worker. Processes get DATABASE_URL, CACHE_URL and AMQP_URL of what they need.\n" +
-			"NAME is that of their common component, by default that of the application. Run it again after you added a line.",
+			"NAME is that of their common component, by default that of the application. Run it again after the lines changed.",
 		Example: "  roboconf add app Shop --source src --needs sql,cache,amqp --count 2\n" +
 			"  roboconf add app --needs mariadb --packages python3-django --cron 'report=0 6 * * *'",
 		Args: cobra.MaximumNArgs(1),
@@ -212,4 +215,13 @@ func (o addAppOptions) run(ctx context.Context, d *edit.Draft) (err error) {
 		}
 	}
 	return d.AddApp(ctx, a)
+}
+
+// onlyProcfile returns an error with the next steps if a folder has a Procfile, and no model yet.
+func onlyProcfile(dir string) error {
+	_, procfile := os.Stat(filepath.Join(dir, packages.Procfile))
+	if _, graph := os.Stat(filepath.Join(dir, "graph")); procfile != nil || graph == nil {
+		return nil
+	}
+	return fmt.Errorf("%s has a Procfile, but is no application yet; run there: roboconf new . && roboconf add app", dir)
 }

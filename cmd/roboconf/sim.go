@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"bytes"
 	"context"
 	"fmt"
@@ -126,8 +127,8 @@ func runnable(s streams, dir string) (*model.Application, simulator.Options, err
 	defer files.Close()
 	result, problems := check.Dir(files, load.Options{})
 	if check.Blocked(problems) || !result.HasGraph {
-		return nil, simulator.Options{}, fmt.Errorf("run %s: it has %s; fix them first, see roboconf check %s", dir,
-			report.Count(problems, diag.English), shellword.File(dir))
+		return nil, simulator.Options{}, cmp.Or(onlyProcfile(dir), fmt.Errorf(
+			"run %s: it has %s; fix them first, see roboconf check %s", dir, report.Count(problems, diag.English), shellword.File(dir)))
 	}
 	warnOfProfile(s, project, problems)
 	p, err := readProfile(project)

@@ -224,6 +224,9 @@ func (o upOptions) checkFiles(s streams, dir string) error {
 	if !is {
 		return nil // the server reports other errors
 	}
+	if err := onlyProcfile(dir); err != nil {
+		return err
+	}
 	for _, p := range refused.Problems {
 		if check.Blocks(p) {
 			s.say("%s", p.Text(language(s)))

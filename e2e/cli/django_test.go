@@ -37,8 +37,7 @@ func TestDjango(t *testing.T) {
 	site.logIn()
 	site.addGroup("editors")
 
-	do("", "do stop all /postgresql/server")
-	do("", "do stop all /redis/server")
+	do("", "down")
 	do("", "up --until started")
 	site.shows("editors")
 

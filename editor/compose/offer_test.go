@@ -18,8 +18,8 @@ func TestOffersAgreeWithTheCatalogue(t *testing.T) {
 		if product := strings.TrimSuffix(o.product, " as a balancer"); !strings.Contains(p.Description, product) {
 			t.Errorf("%s: the package is %q, not %s", image, p.Description, product)
 		}
-		if has := p.Example().Binding != ""; has != o.bindings {
-			t.Errorf("%s: bindings = %v, want %v", image, o.bindings, has)
+		if facet := append(p.Provides(), "")[0]; facet != o.facet {
+			t.Errorf("%s: the facet is %q, not %q", image, facet, o.facet)
 		}
 	}
 }

@@ -1,0 +1,82 @@
+package check
+
+import (
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/packages"
+	"github.com/roboconf/workbench/model/source"
+)
+
+// procfiles compares the Procfile and the Aptfile of each source folder with the components that run its lines.
+func procfiles(s *subject) (found []diag.Problem) {
+	if s.fsys == nil || len(s.result.Overlays) == 0 {
+		return nil
+	}
+	for _, dir := range s.result.Sources() {
+		read := func(name string) *recipeFile {
+			return openRecipes(s).memo.file(s.fsys, path.Join(s.result.Base, dir, name))
+		}
+		runners, procfile := s.runnersOf(dir), read(packages.Procfile)
+		if len(runners) == 0 || procfile.err != nil {
+			continue
+		}
+		found = append(found, s.compareProcesses(procfile, runners)...)
+		aptfile, installed := read(packages.Aptfile), strings.Fields(s.graph.Policy(runners[0].Name).Packages)
+		for _, e := range packages.ParseAptfile(aptfile.text) {
+			if !slices.Contains(installed, e.Name) {
+				found = append(found, inSource(diag.XAptfileNew, aptfile, e.Span, e.Name, runners[0]))
+			}
+		}
+	}
+	return found
+}
+
+// runner is a component that runs a line of a Procfile.
+type runner struct {
+	*model.Component
+	process model.Variable
+}
+
+func (s *subject) runnersOf(dir string) (list []runner) {
+	for _, c := range s.graph.Components() {
+		if o := s.result.Overlays[c.Name]; o == nil || o.Source != dir || c.Extends.Name == "" {
+			continue
+		}
+		if v, ok := packages.ProcessOf(c); ok {
+			list = append(list, runner{c, v})
+		}
+	}
+	return list
+}
+
+func (s *subject) compareProcesses(f *recipeFile, runners []runner) (found []diag.Problem) {
+	lines := packages.ParseProcfile(f.text)
+	for _, e := range lines {
+		runs := func(r runner) bool { return r.process.Value.Text == e.Name }
+		if e.Name != "" && !slices.ContainsFunc(runners, runs) {
+			found = append(found, inSource(diag.XProcfileNew, f, e.Span, e.Name, runners[0]))
+		}
+	}
+	for _, r := range runners {
+		name := r.process.Value.Text
+		if !slices.ContainsFunc(lines, func(e packages.Entry) bool { return e.Name == name }) {
+			found = append(found, diag.Problem{
+				Code: diag.XProcfileGone, Place: r.Place(r.process.ValueSpan), On: r.Name, Details: sourceDetails(name, r),
+			})
+		}
+	}
+	return found
+}
+
+func inSource(code diag.Code, f *recipeFile, at source.Span, name string, r runner) diag.Problem {
+	return diag.Problem{Code: code, Place: f.place(at), Range: f.rangeOf(at), Details: sourceDetails(name, r)}
+}
+
+// sourceDetails returns a name, and the component that all processes of its application extend.
+func sourceDetails(name string, r runner) []diag.Detail {
+	return []diag.Detail{detail(diag.KindName, name), detail(diag.KindComponent, r.Extends.Name)}
+}
