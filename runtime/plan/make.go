@@ -173,6 +173,8 @@ func (m *maker) level(above string, parent *model.Component, have, want, files [
 		original := m.originalOf(path, old, wanted)
 		copied := said != nil && said.Data[manager.ByRule] == "" && m.inCopy(above)
 		switch {
+		case now == nil && m.atWork(path) && m.fits(parent, old):
+			m.kept = append(m.kept, path)
 		case now == nil && (copied || (m.have.Files == nil || said != nil) && old.Data[manager.ByRule] == ""):
 			m.gone = append(m.gone, gone{path, "not in the files", old, parent})
 		case now == nil && !m.fits(parent, old):
@@ -193,6 +195,12 @@ func (m *maker) level(above string, parent *model.Component, have, want, files [
 			m.new = append(m.new, added{parent: above, decl: now, reason: "new"})
 		}
 	}
+}
+
+// atWork reports whether an instance is a job that has not ended, such as a backup that a command has begun.
+func (m *maker) atWork(path string) bool {
+	s := m.status[path]
+	return s != nil && s.Job && s.Failure == nil && (s.State == lifecycle.Deploying || s.State == lifecycle.Starting)
 }
 
 // both handles an instance that exists and is wanted.

@@ -209,3 +209,17 @@ func TestStandInHasNoDataToLose(t *testing.T) {
 		}
 	}
 }
+
+func TestAPlanKeepsAJobOfACommandUntilItEnds(t *testing.T) {
+	const task = "/work/task"
+	app := shop("1", database("/db", "Release,Web")...)
+	w := startedShop(t, app)
+	play(t, w, "add "+task+" as Release\ndeploy all "+task+"\nrun 100ms\nexpect "+task+" deploying")
+	if p := planFor(w, app); !slices.Equal(p.Kept, []string{task}) || len(p.Steps) > 0 {
+		t.Errorf("while the job runs:\n%s", p)
+	}
+	play(t, w, "settle")
+	if p := planFor(w, app); len(p.Kept) > 0 || len(p.Steps) != 2 {
+		t.Errorf("after its end:\n%s", p)
+	}
+}
