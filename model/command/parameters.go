@@ -107,6 +107,7 @@ func (r *runner) declare(in *Instruction) {
 	r.report(diag.XCmdExtension, in.Value)
 	v := r.variables[in.Variable.Text]
 	if v == nil {
+		r.Ungiven = append(r.Ungiven, in.Variable.Text)
 		r.report(diag.CmdUnresolvedVariable, in.Variable, detail(diag.KindVariable, "$("+in.Variable.Text+")"))
 		return
 	}

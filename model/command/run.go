@@ -45,6 +45,8 @@ type Result struct {
 	// Doubtful are the files that it writes, also through other commands, for which only the host can say whether that
 	// is allowed.
 	Doubtful []Written
+	// Ungiven are the parameters that it declares and did not get.
+	Ungiven []string
 
 	needs []mention // variables of Context.Later that it uses
 }

@@ -1,6 +1,7 @@
 package manager
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -111,8 +112,9 @@ type Outcome struct {
 
 // start queues a command for a user.
 func (m *Manager) startCommand(a *app, op RunCommand) error {
-	if a.auto.files().commands[op.Command] == nil {
-		return fmt.Errorf("run %s: %s has no such command", op.Command, a.name)
+	if files := a.auto.files(); files.commands[op.Command] == nil {
+		has := cmp.Or(strings.Join(files.names, ", "), "none")
+		return fmt.Errorf("run %s: %s has no such command; it has %s", op.Command, a.name, has)
 	}
 	a.auto.runs = append(a.auto.runs, run{id: m.corr, command: op.Command, origin: FromUser, by: op.By, given: op.Given})
 	m.proceed(a)
@@ -198,6 +200,9 @@ func (p *scripts) orders(name string, c command.Context) (list, checks []order, 
 	}
 	c.Commands, c.Scripts = p.names, p.commands
 	result := command.Run(f, c)
+	if len(result.Ungiven) > 0 {
+		return nil, nil, fmt.Errorf("a parameter is missing: add %s=VALUE", result.Ungiven[0])
+	}
 	for _, p := range result.Problems {
 		if diag.Lookup(p.Code).Level == diag.Severe {
 			return nil, nil, fmt.Errorf("line %d: %s", lineOf(f, p.Place.Span.Start), p.Message(diag.English))

@@ -68,6 +68,9 @@ func (o *Output) Last() string {
 		return ""
 	}
 	last := len(o.lines) - 1
+	if last >= 2 && strings.TrimSpace(o.lines[last]) == "^" { // as libpq prints it: the message, the statement, a mark
+		last -= 2
+	}
 	if strings.HasPrefix(o.lines[last], "Node.js v") {
 		if frame := slices.IndexFunc(o.lines, isFrame); frame > 0 {
 			last = frame - 1

@@ -25,6 +25,7 @@ func TestCause(t *testing.T) {
 		"@/r/scripts/x.sh: 4: no": "{scripts/x.sh: 4: no scripts/x.sh 4}",
 		"bad in @/c/n.conf:3":     "{bad in n.conf:3 templates/n.conf 5}",
 		"refused by 10.0.0.1:80":  "{refused by 10.0.0.1:80  0}",
+		"no t\nLINE 1: t\n  ^\n":  "{no t  0}",
 		"bad in @/c/n.conf:3\nno": "{no templates/n.conf 5}",
 
 		"File \"@/r/files/a.py\", line 9\n" +
