@@ -117,6 +117,16 @@ func TestASecondApplicationHasItsOwnNameAndHost(t *testing.T) {
 	p.has(instancesFile, "host: blog.localhost;", "!shop.localhost")
 }
 
+func TestAProcessNeverGetsTwoCaches(t *testing.T) {
+	p := newProject(t)
+	p.write("Procfile", "web: x\n")
+	p.change(p.addApp(App{}))
+	p.change(p.add(builtin("redis"), "ShopWeb"))
+	p.contains(p.change(p.add(builtin("memcached"), "Shop")), "ShopWeb leaves /redis/server/shopweb")
+	p.has(instancesFile, "for: Shop;", "!for: ShopWeb;")
+	p.has("packages/.gitattributes", "* -text")
+}
+
 func TestConsumersLoseTheImportsOfARemovedPackage(t *testing.T) {
 	p := withShop(t, "")
 	p.change(p.add(builtin("redis"), "Shop"))

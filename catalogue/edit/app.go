@@ -109,6 +109,9 @@ func (d *Draft) nameApp(a *App) error {
 
 // checkSource keeps a second application from taking the place of the first by mistake.
 func (d *Draft) checkSource(name string, named bool, dir string) error {
+	if dir != "." && slices.Contains(d.before.Sources(), ".") && d.before.Overlays[name] == nil {
+		d.note("another application has the source folder \".\", so a change in %s restarts it too; move that one to its own folder", dir)
+	}
 	switch o := d.before.Overlays[name]; {
 	case o == nil || o.Source == "" || o.Source == dir:
 	case named:

@@ -116,7 +116,10 @@ func (b binder) bind(name string) error {
 	if err != nil {
 		return err
 	}
-	for _, path := range b.providers(c) {
+	if err := b.unbindSubs(c); err != nil {
+		return err
+	}
+	for _, path := range b.providers(b.graph().Component(name)) {
 		if model.Parent(path) == b.server {
 			b.note("%s has the binding %s already", name, path)
 			return b.addImport(name)
@@ -141,6 +144,22 @@ func (b binder) bind(name string) error {
 	}
 	b.note("%s gets %s from %s/%s", name, b.prefixes[0], b.server, instance)
 	return b.addImport(name)
+}
+
+// unbindSubs ends the own bindings of the components that extend a consumer, because they would have two.
+func (b binder) unbindSubs(c *model.Component) error {
+	inherited := b.providers(c)
+	for _, sub := range b.graph().Subs(c) {
+		for _, path := range b.providers(b.graph().Component(sub.Name)) {
+			if slices.Contains(inherited, path) || !slices.Contains(b.consumersOf(path), sub.Name) {
+				continue
+			}
+			if err := b.unbind(path, b.graph().Component(sub.Name)); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 func (b binder) addImport(name string) error {

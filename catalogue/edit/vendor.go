@@ -14,10 +14,13 @@ import (
 func (d *Draft) Lock() packages.Lock { return d.lock }
 
 func (d *Draft) setLock(lock packages.Lock) {
+	attributes := path.Join(packages.Dir, ".gitattributes")
 	if d.lock, d.loaded = lock, nil; len(lock) == 0 {
 		d.files.remove(packages.LockFile)
+		d.files.remove(attributes)
 		return
 	}
+	d.create(attributes, "# Git must not change line ends here, because packages.lock has checksums.\n* -text\n") // gitattributes(5)
 	d.setText(packages.LockFile, lock.String())
 }
 
