@@ -187,8 +187,7 @@ func (r *run) loseMachine(ctx context.Context) error {
 func (r *run) undeploy(ctx context.Context) error {
 	v, err := r.View(ctx)
 	for i := len(v.App.Statuses) - 1; i >= 0 && err == nil; i-- {
-		// The view may still have the last job, which is undeployed and removed.
-		if st := v.App.Statuses[i]; !st.Machine && st.State != lifecycle.NotDeployed {
+		if st := v.App.Statuses[i]; !st.Machine {
 			err = r.reach(ctx, manager.Request{Path: st.Path, State: lifecycle.NotDeployed}, undeployed(st.Path))
 		}
 	}
@@ -259,7 +258,7 @@ func (r *run) job(ctx context.Context, consumer, step string) error {
 	if err := r.reach(ctx, manager.Request{Path: path, State: lifecycle.NotDeployed}, undeployed(path)); err != nil {
 		return err
 	}
-	if err := r.Operate(ctx, manager.Remove{Path: path}); err != nil {
+	if err := r.reach(ctx, manager.Remove{Path: path}, func(st manager.Status) bool { return st.Path != path }); err != nil {
 		return err
 	}
 	return result
