@@ -61,7 +61,7 @@ func TestDjango(t *testing.T) {
 	site.shows("editors")
 
 	do("gets sql from /mariadb/server/admin", "add mariadb --for Admin --yes")
-	do("", "up --until started --yes")
+	do("", "up --until started")
 	site = newAdminSite(t, site.port)
 	site.logIn()
 	site.addGroup("authors")
