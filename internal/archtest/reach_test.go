@@ -189,7 +189,7 @@ var mayReach = []importRule{
 		model/bind model/packages`},
 	{"model/measure", "agents use it, without the parser of probe files", ""},
 	{"model/near", stdOnly, ""},
-	{"model/packages", stdOnly, "model/near model/source model/diag model/textfile model/syntax model/tint model/properties"},
+	{"model/packages", stdOnly, "model model/near model/source model/diag model/textfile model/syntax model/tint model/properties"},
 	{"model/page", stdOnly, "model/source model/diag"},
 	{"model/probe", stdOnly, "model/measure model/near model/source model/diag model/textfile model/syntax model/tint"},
 	{"model/properties", stdOnly, "model/near model/source model/diag model/textfile model/syntax model/tint"},
