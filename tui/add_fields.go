@@ -160,7 +160,7 @@ func serviceForm(r *load.Result, p *catalogue.Package) *addForm {
 
 // consumerField offers the software of the application. If all of it extends one component, it proposes that one.
 func consumerField(r *load.Result) overlay.Field {
-	field := overlay.Field{ID: forField, Label: "Consumers", Hint: "each gets its own account; by default those that import it"}
+	field := overlay.Field{ID: forField, Label: "Consumers", Hint: "each gets a binding; by default those that import it"}
 	g := r.App.Graph
 	var tops []string
 	for _, c := range g.Components() {

@@ -39,7 +39,7 @@ func (d *Draft) bindAll(p *catalogue.Package, example catalogue.Example, server 
 	b.prefixes = append(b.prefixes, c.Name)
 	if len(consumers) == 0 {
 		if consumers = b.waiting(); len(consumers) == 0 {
-			d.note("to give a component its own account there: roboconf add %s --for COMPONENT", p.Name)
+			d.note("to give a component a binding there: roboconf add %s --for COMPONENT", p.Name)
 		}
 	}
 	for _, name := range consumers {
