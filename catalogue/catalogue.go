@@ -86,10 +86,11 @@ func fetchBuiltin(ref Ref) (*Package, error) {
 		for _, p := range Builtin() {
 			names = append(names, p.Name)
 		}
-		facets := slices.DeleteFunc(slices.Clone(packages.ServiceFacets), func(f string) bool {
-			return Find(f) != nil || f == ref.Location
-		})
-		if alike := near.Names(ref.Location, slices.Concat(names, facets)); len(alike) > 0 {
+		alike := near.Names(ref.Location, names)
+		if len(alike) == 0 && !slices.Contains(packages.ServiceFacets, ref.Location) {
+			alike = near.Names(ref.Location, packages.ServiceFacets)
+		}
+		if len(alike) > 0 {
 			return nil, fmt.Errorf("the program has no package %s; did you mean %s?", ref.Location, strings.Join(alike, " or "))
 		}
 		return nil, fmt.Errorf("the program has no package %s; it has %s. For a folder, write ./%[1]s",

@@ -99,7 +99,7 @@ func appForm(snap *workspace.Snapshot) *addForm {
 	f.fields = append(f.fields,
 		overlay.Field{ID: countField, Label: "Web processes", Hint: "how many; by default one"},
 		overlay.Field{
-			ID: balancerField, Label: "Balancer", Hint: "by default that of the application, or haproxy",
+			ID: balancerField, Label: "Balancer", Hint: "by default that of the application, else the first choice",
 			Choices: []overlay.Choice{{Value: "haproxy"}, {Value: "nginx"}, {Value: edit.NoBalancer}},
 		},
 		overlay.Field{ID: packagesField, Label: "Debian packages", Hint: "besides its language, such as python3-django"})

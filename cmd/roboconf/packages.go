@@ -23,6 +23,7 @@ func packagesCommand(s streams) *cobra.Command {
 		Short: "List, show, upgrade, remove and test packages",
 		Long: "Lists the packages of the application, then the other ones that the program has. An application has its own copy of\n" +
 			"each in packages/, so a new program changes none until you upgrade it.",
+		Example: "  roboconf packages\n  roboconf packages show postgresql",
 		Args: unknownSubcommand,
 		RunE: func(*cobra.Command, []string) error {
 			d, err := o.openIfAny()
