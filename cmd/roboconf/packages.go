@@ -24,7 +24,7 @@ func packagesCommand(s streams) *cobra.Command {
 		Long: "Lists the packages of the application, then the other ones that the program has. An application has its own copy of\n" +
 			"each in packages/, so a new program changes none until you upgrade it.",
 		Example: "  roboconf packages\n  roboconf packages show postgresql",
-		Args: unknownSubcommand,
+		Args:    unknownSubcommand,
 		RunE: func(*cobra.Command, []string) error {
 			d, err := o.openIfAny()
 			if err != nil {

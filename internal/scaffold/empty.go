@@ -11,9 +11,9 @@ import (
 // emptyFiles are those of an application with one type of machines and nothing on it.
 var emptyFiles = map[string]string{
 	"descriptor/application.properties": "name = Empty\nversion = 1.0\ndsl-id = roboconf-1.0\n\ngraph-entry-point = main.graph\n",
-	"descriptor/application.rollout": "# With this file, changes are rolled out: instances are drained and upgraded in turn.\n",
-	"graph/main.graph":               "# What all machines have in common.\nVM {\n\tinstaller: target;\n}\n",
-	"graph/VM/target.properties":     "id = empty-docker\nname = Containers for the empty sample\nhandler = docker\n",
+	"descriptor/application.rollout":    "# With this file, changes are rolled out: instances are drained and upgraded in turn.\n",
+	"graph/main.graph":                  "# What all machines have in common.\nVM {\n\tinstaller: target;\n}\n",
+	"graph/VM/target.properties":        "id = empty-docker\nname = Containers for the empty sample\nhandler = docker\n",
 }
 
 // Empty creates an application without software that is named after its folder. The folder may exist, and have other
