@@ -28,6 +28,8 @@ type recipes struct {
 	memo  *recipeMemo
 	// folded maps lower-case names to the folders without a component, the first of each; nil until first use.
 	folded map[string]string
+	// layered has the files of overlays that this check has read, because many components share one.
+	layered map[string]*recipeFile
 }
 
 func openRecipes(s *subject) *recipes {
@@ -41,7 +43,7 @@ func openRecipes(s *subject) *recipes {
 	if r.memo.files == nil {
 		r.memo.files, r.memo.puppet = make(map[string]*recipeFile, len(s.result.All)), make(map[string]verdict)
 	}
-	s.shared.recipes = r
+	r.layered, s.shared.recipes = map[string]*recipeFile{}, r
 	return r
 }
 
@@ -187,4 +189,13 @@ func (r *recipes) installed(c *model.Component, installer, dir string) []diag.Pr
 func (r *recipes) path(dir, file string) string { return r.result.RecipePath(dir, file) }
 
 // open reads a file of a recipe folder.
-func (r *recipes) open(dir, file string) *recipeFile { return r.memo.file(r.fsys, r.path(dir, file)) }
+func (r *recipes) open(dir, file string) *recipeFile {
+	name := r.path(dir, file)
+	if r.result.Overlays[dir] == nil {
+		return r.memo.file(r.fsys, name)
+	}
+	if r.layered[name] == nil {
+		r.layered[name] = r.memo.file(r.fsys, name)
+	}
+	return r.layered[name]
+}
