@@ -63,6 +63,7 @@ func TestReadRefusesWhatLeavesThePackage(t *testing.T) {
 		{"graph/main.graph", "import ../../../graph/main.graph;\n", "imports ../../../graph/main.graph, a path that leaves"},
 		{"graph/main.graph", "A {\ninstaller: Target;\n}\n", "A is a machine"},
 		{"graph/main.graph", "A {\nexports: a = ${secret:bank};\n}\n", "graph/main.graph has ${secret:bank}"},
+		{"graph/main.graph", "A {\nexports: a = \"${random:/db:password}\";\n}\n", "has ${random:/db:password}"},
 		{"graph/A/target.properties", "id = a\n", "graph/A/target.properties is a target"},
 		{"graph/A/recipe.properties", "source = .\n", "source = ., a path that leaves"},
 		{"installers/a.properties", "source = .\n", "source = ., a path that leaves"},

@@ -113,7 +113,7 @@ func nameError(name string) error {
 }
 
 // hostReference matches a reference to something of the user's host. ${file:-x} and the like belong to the shell.
-var hostReference = regexp.MustCompile(`\$\{(?:exec|file|env|secret):[^-=+?][^}\n]*\}?`)
+var hostReference = regexp.MustCompile(`\$\{(?:exec|file|env|secret|random):[^-=+?][^}\n]*\}?`)
 
 // checkFile refuses what a package must not have. Scripts are free, because they only run on machines.
 func (p *Package) checkFile(name string) error {

@@ -181,7 +181,7 @@ func (b binder) unbind(path string, c *model.Component) error {
 		return fmt.Errorf("%s imports %s from %s, which %s does not provide; let it import only %s.* first",
 			c.Name, used[at].Prefix, path, b.server, b.prefixes[0])
 	case len(consumers) == 0:
-		return fmt.Errorf("%s would also get %s from %s; name its consumers there first, with for:", c.Name, b.prefixes[0], path)
+		return fmt.Errorf("%s would also get %s from %s; name its consumers in the property for there first", c.Name, b.prefixes[0], path)
 	case !slices.Contains(consumers, c.Name):
 		return fmt.Errorf("%s gets %s from %s, which is for %s; name that type instead",
 			c.Name, b.prefixes[0], path, strings.Join(consumers, ", "))
