@@ -21,6 +21,8 @@ type (
 	PauseRollout struct{}
 	// ContinueRollout continues a paused rollout, and repeats the step that failed.
 	ContinueRollout struct{}
+	// PromoteRollout passes the gate that the rollout waits at.
+	PromoteRollout struct{}
 	// AbortRollout drops the remaining steps, and asks for the former release.
 	AbortRollout struct{}
 )
@@ -28,6 +30,7 @@ type (
 func (Rollout) op()         {}
 func (PauseRollout) op()    {}
 func (ContinueRollout) op() {}
+func (PromoteRollout) op()  {}
 func (AbortRollout) op()    {}
 
 // RolloutStep is a step of a rollout. Steps begin in their order.
@@ -72,6 +75,12 @@ type RolloutStatus struct {
 	Back bool `json:"back,omitempty"`
 	// Waiting are the instances whose upgrade has not begun.
 	Waiting []string `json:"waiting,omitempty"`
+	// Stage describes the gate that it waits at, such as "Web at 5%, stage 1 of 2"; "" for none. PromoteRollout passes it.
+	Stage string `json:"stage,omitempty"`
+	// Until is when that gate opens by itself; zero if it waits for PromoteRollout.
+	Until time.Time `json:"until,omitzero"`
+	// NoReturn says why it can no longer be aborted; "" if it can.
+	NoReturn string `json:"noReturn,omitempty"`
 }
 
 // Open reports whether steps remain.

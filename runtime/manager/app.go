@@ -32,7 +32,7 @@ type app struct {
 	parts      map[string]*model.Graph // the part of the graph that an agent needs, by component of its machine; replaced, never changed
 
 	auto    automation
-	rollout rollout
+	rollout execution
 	inPlace bool // see Rollout
 
 	versions *Versions // cache; nil when out of date

@@ -50,6 +50,7 @@ func emptyOps() []Op {
 		PauseRollout{},
 		ContinueRollout{},
 		AbortRollout{},
+		PromoteRollout{},
 	}
 }
 

@@ -41,7 +41,7 @@ func (c *coder) steps(l *[]RolloutStep) {
 	c.inSteps = false
 }
 
-func (c *coder) rollout(r *rollout) {
+func (c *coder) rollout(r *execution) {
 	s := &r.status
 	if number(c, &s.ID); s.ID == 0 {
 		return

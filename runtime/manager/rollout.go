@@ -12,9 +12,9 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// rollout is the state of the last rollout of an application. What comes next follows from it and from the states of the
+// execution is the state of the last rollout of an application. What comes next follows from it and from the states of the
 // instances alone, so a manager that restarts needs no code of its own to continue.
-type rollout struct {
+type execution struct {
 	status   RolloutStatus // without what Manager.Rollout derives
 	corr     string
 	steps    []RolloutStep // never changed; nil after the end
@@ -27,14 +27,14 @@ type rollout struct {
 	until    time.Time  // when it stalls unless something happens; zero for never
 }
 
-func (r *rollout) clone() rollout {
+func (r *execution) clone() execution {
 	c := *r
 	c.open = slices.Clone(r.open)
 	return c
 }
 
 // active reports whether the rollout begins its next step as soon as it can.
-func (r *rollout) active() bool {
+func (r *execution) active() bool {
 	return r.status.State == RolloutRunning || r.status.State == RolloutStalled
 }
 
@@ -66,7 +66,7 @@ func upgraded(op Op) string {
 }
 
 // leaving returns the paths of the instances whose removal has not begun.
-func (r *rollout) leaving() (paths []string) {
+func (r *execution) leaving() (paths []string) {
 	for _, step := range r.steps[r.next:] {
 		if op, is := step.Op.(Remove); is {
 			paths = append(paths, op.Path)
@@ -101,7 +101,7 @@ func (m *Manager) beginRollout(a *app, op Rollout) error {
 			s.Upgrades++
 		}
 	}
-	a.rollout = rollout{status: s, corr: m.corr, steps: op.Steps, targets: op.Targets, orBack: op.OrBack}
+	a.rollout = execution{status: s, corr: m.corr, steps: op.Steps, targets: op.Targets, orBack: op.OrBack}
 	a.inPlace, m.noRollout = op.InPlace, false
 	m.associateTargets(a)
 	m.setRollout(a, RolloutRunning, "")
@@ -286,7 +286,7 @@ func (m *Manager) roll(a *app) {
 }
 
 // waits reports whether a step depends on an open one.
-func (r *rollout) waits(step RolloutStep) bool {
+func (r *execution) waits(step RolloutStep) bool {
 	return slices.ContainsFunc(step.After, func(n int) bool {
 		_, open := slices.BinarySearchFunc(r.open, n, func(o openStep, n int) int { return o.number - n })
 		return open

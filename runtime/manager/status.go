@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
 )
@@ -39,6 +40,12 @@ type Status struct {
 	Draining []string `json:"draining,omitempty"`
 	// CopyOf is the root instance that this one is a copy of.
 	CopyOf string `json:"copyOf,omitempty"`
+	// Surge is set for a machine that a rollout has added for its own duration.
+	Surge bool `json:"surge,omitempty"`
+	// Age is set while a rollout with an order changes its component.
+	Age rollout.Age `json:"age,omitempty"`
+	// Weight replaces its exported weight during the stages of a rollout; nil for none.
+	Weight *int `json:"weight,omitempty"`
 	// For lists the types that may import from it; nil for all.
 	For []string `json:"for,omitempty"`
 	// Protocol is message.Protocol of the agent of a machine.

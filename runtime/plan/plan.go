@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/message"
 )
@@ -38,6 +39,10 @@ type Want struct {
 	Start    bool // also start new instances if their machine is deployed or new too
 	Resume   bool // also start the other instances that are not started, see Unstarted
 	Restart  bool // upgrade all components in place, as model.Application.Rollout does
+	// AtOnce stops all that changes, then upgrades and starts it. It ignores "at least" and the strategies.
+	AtOnce bool
+	// Back means that the files are those of an earlier release. There are no stages, and jobs that ran stay new.
+	Back bool
 	// FixedHosts means that machines come from a list, so a new one may need the host of one that is removed.
 	FixedHosts bool
 	// Context identifies the application, and contains what the caller uses to execute the steps, such as targets. Plans
@@ -65,14 +70,16 @@ const (
 	Values               // change the overrides of an instance that stays
 	Restart              // stop an instance and the software on it, then start them again; nothing is undeployed
 	Reload               // bring templates or synced files to an instance that keeps running
-	Stop                 // stop a job, which a later step starts again
+	Stop                 // stop an instance, which a later step starts again or removes
+	Weigh                // set the weight of the old or the new instances of a type
+	Watch                // wait at a gate
 )
 
 // String returns the kind as text for users.
 func (k Kind) String() string {
 	return [...]string{
 		"create application", "change description", "undeploy", "remove instance", "rename instance", "change graph", "change recipes", "change commands and rules", "update files", "move to",
-		"add instance", "start", "change values", "restart", "reload", "stop",
+		"add instance", "start", "change values", "restart", "reload", "stop", "set weight", "watch",
 	}[k]
 }
 
@@ -115,12 +122,21 @@ type Plan struct {
 	// Replaced are the paths of the deployed instances that are undeployed only because their values changed.
 	Replaced []string
 
+	// Phases divide the steps if a search has ordered them: for a rollout file with lines, and for Want.AtOnce.
+	Phases []Phase
+	// Invariants are those that apply to this change, without percentages. Their ages are those of manager.Status.
+	Invariants []rollout.Line
+	// Conflict is set if no order was found. There are no steps then.
+	Conflict *Conflict
+	// Surge has the temporary machines: by the path of each, the path of the machine in the files that it copies.
+	Surge map[string]string
+
 	inPlace bool   // see manager.Rollout
 	context string // see Want
 }
 
-// Empty reports whether there are no steps and no refusals.
-func (p Plan) Empty() bool { return len(p.Steps) == 0 && len(p.Refused) == 0 }
+// Empty reports whether there are no steps, no refusals and no conflict.
+func (p Plan) Empty() bool { return len(p.Steps) == 0 && len(p.Refused) == 0 && p.Conflict == nil }
 
 // Destroys returns the number of steps that end something that runs.
 func (p Plan) Destroys() int {

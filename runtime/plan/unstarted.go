@@ -38,7 +38,7 @@ func Unstarted(s manager.Status) string {
 // resume starts the instances that are not started, if that is wanted and no other step does it. It returns the number
 // of instances that no step concerns.
 func (m *maker) resume() (unchanged int) {
-	steps := map[string][Stop + 1]int{} // by path and kind: the number of the step
+	steps := map[string][Watch + 1]int{} // by path and kind: the number of the step
 	for _, s := range m.steps {
 		numbers := steps[s.Path]
 		numbers[s.Kind] = s.Number

@@ -87,6 +87,7 @@ func formsOfRollouts() []phrase.Form {
 		{Text: "begin a rollout", Value: manager.Rollout{}, WriteOnly: true},
 		{Text: "pause rollout", Value: manager.PauseRollout{}, Does: "let the rollout begin no further step"},
 		{Text: "continue rollout", Value: manager.ContinueRollout{}, Does: "continue it; a step that failed is repeated"},
+		{Text: "promote rollout", Value: manager.PromoteRollout{}, Does: "pass the gate that it waits at"},
 		{Text: "abort rollout", Value: manager.AbortRollout{}, Does: "end it; a deployment returns to its last good release"},
 	}
 }
