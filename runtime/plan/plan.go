@@ -43,6 +43,8 @@ type Want struct {
 	AtOnce bool
 	// Back means that the files are those of an earlier release. There are no stages, and jobs that ran stay new.
 	Back bool
+	// Live means that a saved file causes the plan, which then ignores the lines of the rollout file.
+	Live bool
 	// FixedHosts means that machines come from a list, so a new one may need the host of one that is removed.
 	FixedHosts bool
 	// Context identifies the application, and contains what the caller uses to execute the steps, such as targets. Plans
