@@ -89,6 +89,19 @@ type (
 		Path string
 		Undo bool
 	}
+	// InstanceWeight makes an instance publish Weight for each of its exports with the local name "weight", until Reset.
+	// A started instance publishes again before the RequestResult (LC-180).
+	InstanceWeight struct {
+		Path   string
+		Weight int // from 0 to MaxWeight
+		Reset  bool
+	}
+	// ProbeQuery asks what the checks of an instance have measured for an event within a time. The RequestResult is Done
+	// if its condition does not hold, Failed if it holds, and Rejected if there is no value (LC-181).
+	ProbeQuery struct {
+		Path, Event string
+		Within      time.Duration
+	}
 	// OperationCancel removes a queued request or kills the recipe of the current one (LC-132).
 	OperationCancel struct{ Request string }
 	// InstancesSend requests one InstanceChanged for each instance.
@@ -106,6 +119,9 @@ type (
 	// process with that epoch obeys.
 	AgentReset struct{ Reason, Epoch string }
 )
+
+// MaxWeight is the largest weight of an instance.
+const MaxWeight = 256
 
 // Messages of an agent to the manager.
 type (
@@ -216,6 +232,8 @@ func (*InstanceAdd) Type() string     { return "instance.add" }
 func (*InstanceRemove) Type() string  { return "instance.remove" }
 func (*InstanceRequest) Type() string { return "instance.request" }
 func (*InstanceDrain) Type() string   { return "instance.drain" }
+func (*InstanceWeight) Type() string  { return "instance.weight" }
+func (*ProbeQuery) Type() string      { return "probe.query" }
 func (*OperationCancel) Type() string { return "operation.cancel" }
 func (*InstancesSend) Type() string   { return "instances.send" }
 func (*ExportsResync) Type() string   { return "exports.resync" }

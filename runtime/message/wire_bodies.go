@@ -33,6 +33,20 @@ func (b *InstanceDrain) walk(c *coder) {
 	c.Flag("undo", &b.Undo, omitempty)
 }
 
+func (b *InstanceWeight) walk(c *coder) {
+	c.path("path", &b.Path)
+	if number(c, "weight", &b.Weight, optional); c.Reading && b.Weight > MaxWeight {
+		c.Fail("weight", "%d is more than %d", b.Weight, MaxWeight)
+	}
+	c.Flag("reset", &b.Reset, omitempty)
+}
+
+func (b *ProbeQuery) walk(c *coder) {
+	c.path("path", &b.Path)
+	c.Text("event", &b.Event)
+	c.millis("within", &b.Within)
+}
+
 func (b *OperationCancel) walk(c *coder) { c.id("request", &b.Request) }
 
 func (b *InstancesSend) walk(*coder) {}

@@ -114,6 +114,9 @@ func samples() []Body {
 			{SecretID: SecretID{App: "shop", Ref: "${random:/db vm/mysql:password}"}, Sealed: []byte{0, 1}},
 			{SecretID: SecretID{App: "shop", Ref: "${secret:db}"}, Refused: "there is no such secret"},
 		}},
+		&InstanceWeight{Path: "/vm 1/mysql", Weight: MaxWeight},
+		&InstanceWeight{Path: "/vm 1/mysql", Reset: true},
+		&ProbeQuery{Path: "/vm 1/mysql", Event: "errors", Within: 2 * time.Minute},
 	}
 }
 
