@@ -18,6 +18,7 @@ type PlanQuery struct {
 	Back    bool `json:"back,omitempty"`    // return to the last files with which everything was started
 	Release int  `json:"release,omitempty"` // with back: return to the files of this release instead
 	Restart bool `json:"restart,omitempty"` // upgrade all outdated instances in place, also without a rollout file
+	AtOnce  bool `json:"atOnce,omitempty"`  // stop all that changes, then upgrade it; ignores "at least" and stages
 	Live    bool `json:"live,omitempty"`    // a saved file causes it, not a user who reads it; environments refuse that
 	// Files is the digest of an Upload, in place of the folder of the application. A gateway takes the last one of its
 	// client.
@@ -61,6 +62,10 @@ type Plan struct {
 	Behind []string `json:"behind,omitempty"`
 	// Rollout is the open rollout of these files. Applying the plan continues and follows it.
 	Rollout *manager.RolloutStatus `json:"rollout,omitempty"`
+	// Phases is the number of its numbered lines if a search has ordered the steps. Its rehearsal has a time line then.
+	Phases int `json:"phases,omitempty"`
+	// Conflict is set if no rollout keeps the invariants. Its headline is also one of the barriers.
+	Conflict *Conflict `json:"conflict,omitempty"`
 }
 
 // Refusal begins the lines of a plan that say why none of its steps is done.
@@ -85,7 +90,8 @@ func (p Plan) Is(digest string) error {
 const NoInstances = "the files have no instance at all: check instance-entry-point in the descriptor, " +
 	"and its file; to remove everything, use roboconf down"
 
-// Blocked returns ErrBlocked if no step is done, because new machines cannot be created or nothing would be left.
+// Blocked returns ErrBlocked if no step is done, because new machines cannot be created, nothing would be left, or an
+// invariant would be broken.
 func (p Plan) Blocked() error {
 	why := p.Blockers
 	if slices.Contains(why, NoInstances) {

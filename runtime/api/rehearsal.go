@@ -28,6 +28,18 @@ type Rehearsal struct {
 	New bool `json:"new,omitempty"`
 	// Profiled is set if the profile of the application has the durations of its recipes. Otherwise they are guesses.
 	Profiled bool `json:"profiled,omitempty"`
+
+	// Phases are the lines of a plan whose order was searched. Only such a plan has the fields below. All its numbers
+	// are those of phases, except in Steps.
+	Phases       []RehearsedPhase `json:"phases,omitempty"`
+	Serving      []Series         `json:"serving,omitempty"`      // the types that change, stop, or have a minimum
+	Held         []string         `json:"held,omitempty"`         // the invariants that no step breaks, for users
+	BrokenBefore []string         `json:"brokenBefore,omitempty"` // the invariants that do not hold at the start
+	Violations   []Violation      `json:"violations,omitempty"`   // the first one of each invariant
+	Unfinished   string           `json:"unfinished,omitempty"`   // why the rollout does not end, even without a fault
+	Promotions   int              `json:"promotions,omitempty"`   // how many gates wait for a user; Lasts is without that time
+	Faults       int              `json:"faults,omitempty"`       // how many faults were tried
+	Skipped      []Trial          `json:"skipped,omitempty"`      // the faults that were not tried because that took too long
 }
 
 // Loss is a step after which what an instance has stored may be lost.
@@ -80,12 +92,17 @@ func (r Rehearsal) Lines() (lines []string) {
 	if r.Started < r.Of {
 		lines = append(lines, fmt.Sprintf("! at the end only %d of %d instances are started", r.Started, r.Of))
 	}
-	lines = append(lines, r.outageLines()...)
+	if r.Phases == nil { // otherwise instances take turns, and the gaps say more
+		lines = append(lines, r.outageLines()...)
+	}
 	for _, l := range r.Losses {
 		lines = append(lines, fmt.Sprintf("! step %d may lose the data of %s for good", l.Number, l.Path))
 	}
 	if r.Losses == nil && r.Lost > 0 { // an earlier manager knows only the first one
 		lines = append(lines, fmt.Sprintf("! from step %d on, data may be lost for good", r.Lost))
+	}
+	if r.Phases != nil {
+		return append(lines, r.phaseLines()...)
 	}
 	if lines == nil && !r.New {
 		lines = []string{"nothing that runs is stopped"}
@@ -135,13 +152,14 @@ func (r Rehearsal) outageLines() (lines []string) {
 // FaultLines says what to check if the network, an agent or the manager fails during the plan.
 func (r Rehearsal) FaultLines() (lines []string) {
 	for _, u := range r.Unsafe {
-		fault := map[TrialFault]string{
-			NetworkFault: "the network is cut", AgentFault: "an agent is killed", ManagerFault: "the manager is killed",
-		}[u.Fault]
+		fault := u.Fault.words()
 		if !r.New {
 			fault += fmt.Sprintf(" at step %d", u.Number)
 		}
 		lines = append(lines, fmt.Sprintf("if %s, check %s", fault, Few(u.Other)))
+	}
+	for _, t := range r.Skipped {
+		lines = append(lines, fmt.Sprintf("not tried: %s at step %d (%s)", t.Fault.words(), t.Number, t.Kind))
 	}
 	switch {
 	case r.Untried > 0:
@@ -169,4 +187,13 @@ const (
 	NetworkFault TrialFault = "network" // it is cut when the step begins
 	AgentFault   TrialFault = "agent"   // those of the step are killed while a recipe runs
 	ManagerFault TrialFault = "manager" // it is killed while a recipe runs, with the broker, which is a part of its process
+	MachineFault TrialFault = "machine" // that of the step dies, and does not return
+	StartFault   TrialFault = "start"   // the next start of the software of the step fails
 )
+
+func (f TrialFault) words() string {
+	return map[TrialFault]string{
+		NetworkFault: "the network is cut", AgentFault: "an agent is killed", ManagerFault: "the manager is killed",
+		MachineFault: "a machine dies", StartFault: "a start fails",
+	}[f]
+}

@@ -3,6 +3,7 @@ package api
 import (
 	"time"
 
+	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 )
@@ -112,6 +113,10 @@ type Instance struct {
 	Cause lifecycle.Cause `json:"cause,omitzero"`
 	// Draining are the paths of the importers that its stop waits for.
 	Draining []string `json:"draining,omitempty"`
+	// Age is old or new while a rollout with an order changes its component.
+	Age    rollout.Age `json:"age,omitempty"`
+	Weight *int        `json:"weight,omitempty"` // replaces its exported weight during the stages of a rollout
+	Surge  bool        `json:"surge,omitempty"`  // it is a machine that a rollout has added for its own duration
 
 	Outlook // of a machine
 }

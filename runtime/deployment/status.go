@@ -59,6 +59,7 @@ func (f Record) instance(present *explain.Present, s manager.Status) api.Instanc
 func describe(i *api.Instance, s manager.Status, sum explain.Summary) {
 	i.Digest, i.Upgrade = s.Version.Short(), explain.Needs(s).String()
 	i.Service, i.Crashes, i.Draining = s.Service, s.Crashes, s.Draining
+	i.Age, i.Weight, i.Surge = s.Age, s.Weight, s.Surge
 	if word, _ := i.Now(); word != sum.Word && s.Unreachable == nil {
 		i.Condition, i.Details = sum.Word, sum.Reason(nil)
 	} else if s.Service && s.State == lifecycle.Starting {
