@@ -37,7 +37,7 @@ var deterministic = []string{
 	"model/probe",
 	"model/properties",
 	"model/recipe",
-	"model/rule",
+	"model/rollout", "model/rule",
 	"model/scalar",
 	"model/source",
 	"model/syntax",

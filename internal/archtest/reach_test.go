@@ -6,11 +6,11 @@ const (
 		model model/measure model/source model/textfile model/near model/diag model/syntax model/tint
 		model/properties model/decl model/load model/bind model/rule model/command model/probe model/recipe
 		model/external model/packages model/check model/page internal/i18n internal/targetkeys internal/config internal/sshurl
-		internal/profiletext mvdan.cc/sh/v3 model/cron model/job github.com/netresearch/go-cron `
+		internal/profiletext mvdan.cc/sh/v3 model/cron model/job model/rollout github.com/netresearch/go-cron `
 	scripts = `
 		model/near model/source model/diag model/textfile model/syntax model/tint model/rule model/command
 		model/measure model/probe runtime/manager/reaction runtime/manager/schedule model/job model/cron
-		model/properties github.com/netresearch/go-cron `
+		model/properties model/rollout github.com/netresearch/go-cron `
 	machines = scripts + `
 		runtime/lifecycle internal/jsoncodec runtime/message runtime/fsm runtime/agent runtime/manager
 		runtime/explain internal/phrase runtime/manager/operation `
@@ -186,7 +186,7 @@ var mayReach = []importRule{
 		github.com/netresearch/go-cron`},
 	{"model/load", stdOnly, `
 		model model/textfile model/near model/source model/diag model/syntax model/tint model/properties model/decl
-		model/bind model/packages`},
+		model/bind model/packages model/rollout`},
 	{"model/measure", "agents use it, without the parser of probe files", ""},
 	{"model/near", stdOnly, ""},
 	{"model/packages", stdOnly, "model model/near model/source model/diag model/textfile model/syntax model/tint model/properties"},
@@ -195,6 +195,7 @@ var mayReach = []importRule{
 	{"model/properties", stdOnly, "model/near model/source model/diag model/textfile model/syntax model/tint"},
 	{"model/recipe", "it reads scripts as text, and needs a shell parser only", `
 		model/near model/source model/diag model/textfile model/syntax model/tint model/properties mvdan.cc/sh/v3`},
+	{"model/rollout", stdOnly, "model model/near model/source model/diag model/textfile model/syntax model/tint"},
 	{"model/rule", stdOnly, "model/source model/diag model/textfile model/syntax model/tint"},
 	{"model/scalar", stdOnly, ""},
 	{"model/source", stdOnly, ""},
@@ -259,14 +260,14 @@ var mayReach = []importRule{
 	{"runtime/deployment/outputlog", "it stores lines; the deployment passes them in", apiTypes},
 	{"runtime/deployment/updates", "it merges streams; their sources are passed in", apiTypes + "runtime/plan"},
 	{"runtime/environment", "it reads a few small files", settings + `
-		model/decl model/load model/packages model/bind internal/javaprops runtime/target`},
+		model/decl model/load model/rollout model/packages model/bind internal/javaprops runtime/target`},
 	{"runtime/environment/remote", "it is a client; it knows no server and no platform", language + machines + apiTypes + `
 		runtime/api/client runtime/environment runtime/managerd/template runtime/managerd/preferences runtime/platform
 		runtime/platform/reach runtime/bus runtime/target/userdata samples internal/javaprops internal/mail internal/secret
 		github.com/emersion/... go.yaml.in/yaml/v4`},
 	{"runtime/environment/setup/...", "the terminal uses it, so cmd passes the handlers in", settings + `
 		runtime/environment/setup
-		model/decl model/load model/packages model/bind internal/javaprops runtime/target runtime/environment runtime/platform/price`},
+		model/decl model/load model/rollout model/packages model/bind internal/javaprops runtime/target runtime/environment runtime/platform/price`},
 	{"runtime/eventloop", "it runs any state machine", values + "runtime/fsm"},
 	{"runtime/explain", pure, scripts + `
 		model model/bind runtime/lifecycle internal/jsoncodec runtime/message runtime/fsm runtime/manager`},

@@ -402,4 +402,33 @@ var frenchPhrases = map[string]string{
 		"cette clé servait à l'API classique, qu'Azure a retirée ; utilisez %s",
 	"it names a file that cloud-init ignores; start that with #cloud-config or #!/bin/sh": "" +
 		"cloud-init ignore ce fichier ; commencez-le par #cloud-config ou #!/bin/sh",
+	"a file can have at most %s lines besides its comments": "" +
+		"un fichier contient au plus %s lignes en plus des commentaires",
+	"a line starts with at least, at most, never, roll, surge, canary, watch or blue-green": "" +
+		"une ligne commence par at least, at most, never, roll, surge, canary, watch ou blue-green",
+	`expected "%s" or the end of the line`: "" +
+		"il faut « %s » ou la fin de la ligne",
+	"expected the end of the line": "la ligne doit finir ici",
+	`expected "%s" or "%s"`:        "il faut « %s » ou « %s »",
+	`expected "%s"`:                "il faut « %s »",
+	`Write "%s"`:                   "Écrire « %s »",
+	"expected the name of a component or a facet": "" +
+		"il faut le nom d'un composant ou d'une facette",
+	`"old" and "new" can only follow "never", "with" or "without"`: "" +
+		"« old » et « new » ne peuvent suivre que « never », « with » ou « without »",
+	"expected a whole number or a percentage, such as 2 or 25%%": "" +
+		"il faut un nombre entier ou un pourcentage, comme 2 ou 25%%",
+	"the percentage must be from %s to %s": "" +
+		"le pourcentage doit être compris entre %s et %s",
+	"the number must be from %s to %s": "" +
+		"le nombre doit être compris entre %s et %s",
+	"a canary can have at most %s stages": "un canari compte au plus %s paliers",
+	"stages must rise, but %s comes after %s": "" +
+		"les paliers doivent être croissants, mais %s vient après %s",
+	"expected a duration with a unit, such as 30s or 2m": "" +
+		"il faut une durée avec son unité, comme 30s ou 2m",
+	"the duration must be from 1 second to 7 days": "" +
+		"la durée doit être comprise entre 1 seconde et 7 jours",
+	"expected the event of a probe":      "il faut l'événement d'une sonde",
+	"each event needs a line of its own": "il faut une ligne par événement",
 }

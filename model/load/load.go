@@ -96,7 +96,6 @@ func Dir(fsys fs.FS, o Options, prev *Result) *Result {
 		l.describeRecipe()
 	} else {
 		l.describe()
-		l.App.Rollout = l.Has(l.folder.path(model.RolloutFile))
 	}
 	l.readPackages()
 	l.readGraph()
@@ -105,6 +104,7 @@ func Dir(fsys fs.FS, o Options, prev *Result) *Result {
 	l.readInstances()
 	l.reportStrays()
 	l.readScripts()
+	l.readRollout()
 	return l.finish()
 }
 

@@ -5,6 +5,7 @@ import (
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/model/source"
 )
 
@@ -54,6 +55,22 @@ func (l *loader) readScripts() {
 			}
 		}
 	}
+}
+
+// readRollout reads the rollout file of an application, if it has one.
+func (l *loader) readRollout() {
+	name := l.folder.path(model.RolloutFile)
+	if l.Recipe || !l.Has(name) {
+		return
+	}
+	if err := l.readText(name); err != nil {
+		l.report(diag.Problem{
+			Code: diag.PIOError, Place: source.Place{File: name},
+			Details: []diag.Detail{{Kind: diag.KindException, Text: err.Error()}},
+		})
+		return
+	}
+	rollout.Use(l.App, model.RolloutFile, l.Files[name].Text)
 }
 
 // readText adds a file without a syntax tree, or reuses it from the previous result.

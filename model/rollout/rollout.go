@@ -1,4 +1,4 @@
-// Package rollout reads the invariants and strategies of a rollout file.
+// Package rollout reads the lines of a rollout file.
 package rollout
 
 import (

@@ -1,0 +1,82 @@
+package rollout
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/near"
+	"github.com/roboconf/workbench/model/source"
+)
+
+// otherStarts are words that users write at the start of a line, in lower case and without - and _.
+var otherStarts = map[string]string{
+	"atleast": "at least", "least": "at least", "min": "at least", "minimum": "at least",
+	"atmost": "at most", "most": "at most", "max": "at most", "maximum": "at most",
+	"bluegreen": "blue-green", "blue/green": "blue-green", "rolling": "roll",
+}
+
+// fixes returns the fix of an invalid line, if a usual slip explains it.
+func (p *parser) fixes() []diag.Fix {
+	at := p.Place()
+	if first := p.Words[0].Text; strings.HasPrefix(first, "//") || strings.HasPrefix(first, "--") || first[0] == ';' {
+		at.Span.End = at.Span.Start
+		return []diag.Fix{{Title: diag.Say("Make it a comment"), Edits: []source.Edit{{Place: at, With: "# "}}}}
+	}
+	if len(p.Words) > maxWords {
+		return nil
+	}
+	code, comment, commented := strings.Cut(strings.Join(texts(p.Words), " "), "//")
+	tidy := parse(split(withoutNoise(code), 0))
+	for _, words := range tidy.guesses() {
+		if q := parse(split(strings.Join(words, " "), 0)); q.Valid {
+			text := q.formatted()
+			if commented {
+				text += " #" + comment
+			}
+			return []diag.Fix{{Title: diag.Say(`Write "%s"`, text), Edits: []source.Edit{{Place: at, With: text}}}}
+		}
+	}
+	return nil
+}
+
+// withoutNoise removes the punctuation of other languages and the words that prose would add.
+func withoutNoise(line string) string {
+	words := strings.FieldsFunc(strings.Trim(line, " .,-*"), func(r rune) bool {
+		return strings.ContainsRune(" ;:=\"'`[]()", r)
+	})
+	return strings.Join(slices.DeleteFunc(words, func(w string) bool {
+		return w == "of" || w == "instance" || w == "instances"
+	}), " ")
+}
+
+// guesses returns the words of a line, then variants that differ at its mistake; the most likely first.
+func (p *parser) guesses() [][]string {
+	words := texts(p.Words)
+	list := [][]string{words}
+	if p.at == len(words) {
+		return list
+	}
+	replace := func(n int, with ...string) { list = append(list, slices.Concat(words[:p.at], with, words[p.at+n:])) }
+	word, keywords := strings.ToLower(words[p.at]), p.expected.Keywords
+	for n := 1; p.at == 0 && n <= min(2, len(words)); n++ {
+		start := strings.NewReplacer("-", "", "_", "").Replace(strings.ToLower(strings.Join(words[:n], "")))
+		if known := otherStarts[start]; known != "" {
+			replace(n, known)
+		}
+	}
+	if similar := near.Names(word, keywords); len(similar) == 1 {
+		replace(1, similar[0])
+	}
+	switch {
+	case slices.Equal(keywords, []string{","}):
+		stages := strings.NewReplacer(" %", "%", ",", "", "then", "", "and", "").Replace(strings.Join(words[p.at:], " "))
+		replace(len(words)-p.at, ",", strings.Join(strings.Fields(stages), ","))
+	case len(keywords) == 1:
+		replace(0, keywords[0])
+		replace(1, keywords[0])
+	case p.expected.Role == Number && p.Kind.Invariant(): // at least Web 2
+		list = append(list, slices.Concat(words[:p.at], words[p.at+1:], words[p.at:p.at+1]))
+	}
+	return list
+}

@@ -1,0 +1,251 @@
+package rollout
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/scalar"
+	"github.com/roboconf/workbench/model/source"
+)
+
+// Expected is what can come at a place of a line.
+type Expected struct {
+	Keywords []string
+	Role     Role // of a word that is no keyword; Unread for none
+}
+
+// Next returns what can follow the start of a line, and the line as far as it is written.
+func Next(start string) (Expected, Line) {
+	p := parse(split(start, 0))
+	if p.at < len(p.Words) {
+		return Expected{}, p.Line
+	}
+	return p.expected, p.Line
+}
+
+// parser reads one line. After a mistake its methods do nothing.
+type parser struct {
+	Statement
+	at       int      // the next word
+	expected Expected // what was tried there
+	problem  diag.Problem
+}
+
+// parse reads the words of a line, and sets their roles.
+func parse(words []Word) *parser {
+	p := &parser{Statement: Statement{Words: words, Valid: true}}
+	switch {
+	case p.accept("at"):
+		p.bound()
+	case p.accept("never"):
+		p.Subject = p.subject()
+		p.Kind = p.either("with", NeverWith, "without", NeverWithout)
+		p.Other = p.subject()
+	case p.accept("roll"):
+		p.strategy(Roll, "by")
+		p.Amount = p.amount(1, 1, 100)
+	case p.accept("surge"):
+		p.strategy(Surge, "by")
+		p.Amount = p.amount(1, 1, 100)
+	case p.accept("canary"):
+		p.strategy(Canary, "at")
+		p.stages()
+	case p.accept("watch"):
+		p.strategy(Watch, "for")
+		p.duration()
+		p.event()
+	case p.accept("blue-green"):
+		p.Kind, p.Subject.Type = BlueGreen, p.typeName()
+	default:
+		p.fail(diag.Say("a line starts with at least, at most, never, roll, surge, canary, watch or blue-green"))
+	}
+	switch {
+	case p.peek(0) == "":
+	case len(p.expected.Keywords) > 0:
+		p.fail(diag.Say(`expected "%s" or the end of the line`, p.expected.Keywords[0]))
+	default:
+		p.fail(diag.Say("expected the end of the line"))
+	}
+	return p
+}
+
+// peek returns the next word, or one after it; "" at the end and after a mistake.
+func (p *parser) peek(ahead int) string {
+	if !p.Valid || p.at+ahead >= len(p.Words) {
+		return ""
+	}
+	return p.Words[p.at+ahead].Text
+}
+
+func (p *parser) take(role Role) string {
+	word := p.peek(0)
+	if word != "" {
+		p.Words[p.at].Role, p.expected = role, Expected{}
+		p.at++
+	}
+	return word
+}
+
+// fail records a mistake at the next word, or at the last one if the line ends too early.
+func (p *parser) fail(reason diag.Phrase) {
+	if !p.Valid {
+		return
+	}
+	p.Valid, p.problem = false, diag.Problem{Code: diag.XRolloutLine, Reason: reason}
+	if len(p.Words) > 0 {
+		p.problem.Place = source.Place{Span: p.Words[min(p.at, len(p.Words)-1)].Span}
+	}
+}
+
+// want records that a word of a role comes next.
+func (p *parser) want(role Role) {
+	if p.Valid {
+		p.expected.Role = role
+	}
+}
+
+// accept reads a keyword, in any letter case, if it comes next.
+func (p *parser) accept(keyword string) bool {
+	found := strings.ToLower(p.peek(0)) == keyword
+	if found {
+		p.take(Keyword)
+	} else if p.Valid {
+		p.expected.Keywords = append(p.expected.Keywords, keyword)
+	}
+	return found
+}
+
+func (p *parser) either(a string, ifA Kind, b string, ifB Kind) Kind {
+	switch {
+	case p.accept(a):
+		return ifA
+	case p.accept(b):
+		return ifB
+	}
+	p.fail(diag.Say(`expected "%s" or "%s"`, a, b))
+	return 0
+}
+
+func (p *parser) bound() {
+	maxPercent := 100
+	if p.Kind = p.either("least", AtLeast, "most", AtMost); p.Kind == AtMost {
+		maxPercent = 200 // a surge can double the instances
+	}
+	p.Amount = p.amount(0, 0, maxPercent)
+	p.Subject.Type = p.typeName()
+}
+
+func (p *parser) strategy(kind Kind, keyword string) {
+	p.Kind, p.Subject.Type = kind, p.typeName()
+	if !p.accept(keyword) {
+		p.fail(diag.Say(`expected "%s"`, keyword))
+	}
+}
+
+// isAge tells the keywords old and new from types with these names, by the word after them.
+func (p *parser) isAge() bool {
+	age := Age(strings.ToLower(p.peek(0)))
+	if age != Old && age != New {
+		return false
+	}
+	if p.peek(1) == "" {
+		return string(age) == p.peek(0)
+	}
+	return !slices.Contains([]string{"with", "without", "by", "at", "for"}, strings.ToLower(p.peek(1)))
+}
+
+func (p *parser) subject() (s Subject) {
+	if p.isAge() {
+		s.Age = Age(strings.ToLower(p.take(Keyword)))
+	} else if p.Valid {
+		p.expected.Keywords = []string{string(Old), string(New)}
+	}
+	s.Type = p.typeName()
+	return s
+}
+
+func (p *parser) typeName() string {
+	p.want(TypeName)
+	switch {
+	case !model.IsTypeName(p.peek(0)):
+		p.fail(diag.Say("expected the name of a component or a facet"))
+	case p.isAge() && p.peek(1) != "":
+		p.fail(diag.Say(`"old" and "new" can only follow "never", "with" or "without"`))
+	}
+	return p.take(TypeName)
+}
+
+func (p *parser) amount(minNumber, minPercent, maxPercent int) Amount {
+	p.want(Number)
+	n, err := strconv.Atoi(p.peek(0))
+	a := Amount{N: n, Percent: p.peek(1) == "%"}
+	switch {
+	case err != nil && n == 0: // n is the largest integer after an overflow
+		p.fail(diag.Say("expected a whole number or a percentage, such as 2 or 25%%"))
+	case a.Percent && (n < minPercent || n > maxPercent):
+		p.fail(diag.Say("the percentage must be from %s to %s", strconv.Itoa(minPercent), strconv.Itoa(maxPercent)))
+	case !a.Percent && (n < minNumber || n > MaxNumber):
+		p.fail(diag.Say("the number must be from %s to %s", strconv.Itoa(minNumber), strconv.Itoa(MaxNumber)))
+	}
+	if p.take(Number); a.Percent {
+		p.take(Number)
+	}
+	return a
+}
+
+// stages reads stages that rise. Numbers cannot be compared with percentages, except with 100%.
+func (p *parser) stages() {
+	for more := true; more; more = p.accept(",") {
+		if len(p.Stages) == MaxStages {
+			p.fail(diag.Say("a canary can have at most %s stages", strconv.Itoa(MaxStages)))
+		}
+		first := p.at
+		a := p.amount(1, 0, 100)
+		for _, before := range slices.Backward(p.Stages) {
+			if p.Valid && (before.Percent == a.Percent && before.N >= a.N || before == Amount{100, true} || a.N == 0) {
+				p.at = first
+				p.fail(diag.Say("stages must rise, but %s comes after %s", a.String(), before.String()))
+			}
+		}
+		p.Stages = append(p.Stages, a)
+	}
+}
+
+func (p *parser) duration() {
+	p.want(Time)
+	d, n := scalar.Leading(texts(p.Words[p.at:]))
+	switch {
+	case n == 0:
+		p.fail(diag.Say("expected a duration with a unit, such as 30s or 2m"))
+	case d < MinWatch || d > MaxWatch:
+		p.fail(diag.Say("the duration must be from 1 second to 7 days"))
+	}
+	for p.For = d; n > 0; n-- {
+		p.take(Time)
+	}
+}
+
+func (p *parser) event() {
+	if !p.accept("unless") {
+		return
+	}
+	p.want(EventName)
+	if word := p.peek(0); word == "" || word[0] == '@' || strings.ContainsAny(word, `,%;"'`) {
+		p.fail(diag.Say("expected the event of a probe"))
+	}
+	p.Event = p.take(EventName)
+	if slices.Contains([]string{",", "or", "and"}, p.peek(0)) {
+		p.fail(diag.Say("each event needs a line of its own"))
+	}
+}
+
+func texts(words []Word) []string {
+	list := make([]string, len(words))
+	for k, w := range words {
+		list[k] = w.Text
+	}
+	return list
+}
