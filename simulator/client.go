@@ -92,6 +92,7 @@ func (c *client) keep(effects []fsm.Effect) {
 
 // apply executes the effects of a state machine, in order.
 func (w *World) apply(c *client, effects []fsm.Effect) {
+	var answer fsm.Event // applied last, because a step reuses the memory of effects
 	for _, e := range effects {
 		switch e := e.(type) {
 		case fsm.Publish:
@@ -109,6 +110,8 @@ func (w *World) apply(c *client, effects []fsm.Effect) {
 			w.cancel(c, e)
 		case agent.Adopt:
 			w.adopt(c, e)
+		case agent.ReadProbes:
+			answer = w.readProbes(e)
 		case agent.Exit:
 			w.exit(c)
 		case fsm.Save, manager.Probed: // a probe repeats its event while the condition holds
@@ -118,6 +121,9 @@ func (w *World) apply(c *client, effects []fsm.Effect) {
 			w.active = w.now
 			w.manage(e)
 		}
+	}
+	if answer != nil && c.mind != nil {
+		w.step(c, answer)
 	}
 }
 

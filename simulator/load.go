@@ -146,6 +146,42 @@ func (w *World) total(l *demand) float64 {
 	return l.from + (l.Value-l.from)*float64(past)/float64(l.Over)
 }
 
+// measurement returns what a check measures of a demand now.
+func (w *World) measurement(l *demand) checks.Measurement {
+	value := w.total(l)
+	if l.Shared != "" {
+		value /= float64(max(w.started(l.Shared), 1))
+	}
+	return checks.Number(l.Name, value)
+}
+
+// readProbes answers a query with the present loads. A check without a load counts as run, and raises nothing.
+func (w *World) readProbes(e agent.ReadProbes) agent.ProbesRead {
+	path, component := e.Query.Path, ""
+	if i := w.known(path); i != nil {
+		component = i.Declared.Component
+	}
+	var all []checks.Reading
+	for _, p := range w.polls {
+		if p.over || p.check.Event != e.Query.Event || p.of.Of != path && p.of.Of != "@"+component {
+			continue
+		}
+		watch, m := checks.Watch{Check: p.check}, w.measurement(p.of)
+		if polled := p.watches[path]; polled != nil {
+			watch = *polled
+		}
+		watch.Step(w.clock(), m)
+		all = append(all, watch.Reading(m.Value()))
+	}
+	for _, c := range Checks(w.Automation().Scripts, component) {
+		if c.Event == e.Query.Event {
+			all = append(all, checks.Reading{Measured: true, Reason: "no load is simulated"})
+		}
+	}
+	r := checks.Combine(e.Query.Event, all)
+	return agent.ProbesRead{ID: e.ID, Measured: r.Measured, Holds: r.Holds, Reason: r.Reason}
+}
+
 // poll runs a check on all instances of its demand.
 func (w *World) poll(n int) {
 	p := w.polls[n]
@@ -153,11 +189,7 @@ func (w *World) poll(n int) {
 		return
 	}
 	w.schedule(n)
-	value := w.total(p.of)
-	if s := p.of.Shared; s != "" {
-		value /= float64(max(w.started(s), 1))
-	}
-	m := checks.Number(p.of.Name, value)
+	m := w.measurement(p.of)
 	first := checks.Watch{Check: p.check}
 	if first.Step(w.clock(), m); first.Since.IsZero() && !p.holds {
 		return // nothing begins and nothing ends: most polls of a day

@@ -255,6 +255,7 @@ func (w *World) raze(c *client) {
 	c.box.life++
 	if i := w.truth.known[c.path]; i != nil {
 		i.slow = 0
+		resetWeights(&i.Instance)
 	}
 	c.link.out, c.link.head, c.link.connected = nil, 0, false
 	w.reopen(c)

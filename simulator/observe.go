@@ -20,6 +20,8 @@ type truth struct {
 	stale bool                 // instances were added, removed or renamed
 	told  map[string]bool      // violations that were already reported
 	past  map[runKey]int32     // number of recipe runs of removed instances
+	// weights are the requests that no agent has handled yet, by the IDs of their messages.
+	weights map[string]*message.InstanceWeight
 }
 
 // instance is the real state of an instance, with its simulated properties.
@@ -121,6 +123,7 @@ func (w *World) enter(old map[string]*instance, parent *property.Instance, above
 
 // observe updates the state from a message of an agent, at the moment when it is sent.
 func (w *World) observe(c *client, m *message.Envelope) {
+	w.observeWeight(c, m)
 	switch b := m.Body.(type) {
 	case *message.InstanceChanged:
 		w.moved(c, b)
@@ -137,6 +140,33 @@ func (w *World) observe(c *client, m *message.Envelope) {
 	case *message.RequestResult:
 		if b.Outcome == message.Rejected {
 			w.refuse(b.Path, b.Reason)
+		}
+	}
+}
+
+// observeWeight gives an instance a requested weight with the first message that its agent sends for that request.
+func (w *World) observeWeight(c *client, m *message.Envelope) {
+	t := &w.truth
+	if b, is := m.Body.(*message.InstanceWeight); is {
+		if t.weights == nil {
+			t.weights = map[string]*message.InstanceWeight{}
+		}
+		t.weights[m.ID] = b
+	} else if b := t.weights[m.Cause]; b != nil && c.box != nil {
+		delete(t.weights, m.Cause)
+		r, isResult := m.Body.(*message.RequestResult)
+		if i := w.known(b.Path); i != nil && (!isResult || r.Outcome == message.Done) {
+			i.Weight = b.Value()
+		}
+	}
+}
+
+// resetWeights gives the instances of a machine their own weights, because its agent has lost its journal.
+func resetWeights(i *property.Instance) {
+	i.Weight = model.Value{}
+	for _, child := range i.Children {
+		if !child.Machine {
+			resetWeights(child)
 		}
 	}
 }

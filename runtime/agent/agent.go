@@ -203,6 +203,8 @@ func (a *Agent) takeRare(ev fsm.Event) {
 		a.switched(ev)
 	case Probed:
 		a.probed(ev)
+	case ProbesRead:
+		a.probesRead(ev)
 	case ProbeNote:
 		a.noted(ev)
 	case ServiceChanged:

@@ -50,6 +50,8 @@ func AppendEvent(b []byte, ev fsm.Event, raw []byte) ([]byte, error) {
 		return appendForm(b, 'w', ev)
 	case Probed:
 		return appendForm(b, 'p', ev)
+	case ProbesRead:
+		return appendForm(b, 'r', ev)
 	case ServiceChanged:
 		return appendForm(b, 'v', ev)
 	case Switched:
@@ -109,6 +111,8 @@ func DecodeEvent(data []byte) (fsm.Event, error) {
 		return fromForm[Written](rest)
 	case 'p':
 		return fromForm[Probed](rest)
+	case 'r':
+		return fromForm[ProbesRead](rest)
 	case 'v':
 		return fromForm[ServiceChanged](rest)
 	case 's':

@@ -345,6 +345,7 @@ func (in *instance) walk(c *jsoncodec.Coder, kinds []*kind) {
 	walkVersion(c, "Next", &in.next)
 	c.Flag("HalfUpgraded", &in.halfUpgraded, omitempty)
 	c.Flag("Drained", &in.drained, omitempty)
+	c.Maybe("Weight", &in.weight.Set, &in.weight.Text)
 	c.Any("Policy", &in.policy)
 }
 

@@ -36,7 +36,7 @@ type memory struct {
 	current    *message.Envelope                 // the message being handled
 	result     message.RequestResult             // the result of the current message, if it is a request
 	began      time.Time
-	fetching   bool // the current message waits for its files: no work was done for it yet
+	fetching   bool // the current message waits for files or probes: no work was done for it yet
 
 	awaited   []awaited // replaced, never changed
 	followUps bool      // an instance may need followUp
@@ -91,6 +91,7 @@ type instance struct {
 	next         message.InstanceVersion // of files that were written since its last start; zero for none
 	halfUpgraded bool                    // an upgrade began while it did not run, and has not succeeded
 	drained      bool                    // its exports stay withdrawn until it is stopped
+	weight       model.Value             // if set, it is published in place of its own (LC-161)
 
 	policy          *model.Policy    // set while it keeps the policy and kind of an earlier model; immutable
 	former          *message.Values  // those that it keeps, while the model has others; immutable

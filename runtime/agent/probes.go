@@ -30,6 +30,49 @@ type ProbeNote struct {
 	Failed     bool
 }
 
+// ReadProbes is an effect: look up what the checks of an instance have measured. ProbesRead follows. The values stay
+// with the effect handler, so that a check causes no write to the journal.
+type ReadProbes struct {
+	ID    uint64
+	Query message.ProbeQuery
+}
+
+// ProbesRead is an event: the answer to ReadProbes.
+type ProbesRead struct {
+	ID       uint64
+	Measured bool   // there is a recent value
+	Holds    bool   // the event is raised
+	Reason   string // the value, or why there is none
+}
+
+// queryProbes pauses the current message until the effect handler has read the checks (LC-162).
+func (a *Agent) queryProbes(m *message.ProbeQuery) {
+	switch i, known := a.paths[m.Path]; {
+	case !known:
+		a.refuse(m.Path + " is not known here")
+	case a.insts[i].state != lifecycle.DeployedStarted:
+		a.refuse("it is not started")
+	default:
+		a.fetching = true // the next process repeats the query, because a failure would mean that the condition holds
+		a.hold(forReading)
+		a.do(ReadProbes{ID: a.pause.id, Query: *m})
+	}
+}
+
+func (a *Agent) probesRead(e ProbesRead) {
+	if e.ID != a.pause.id || a.pause.what != forReading {
+		return
+	}
+	switch a.endPause(); {
+	case !e.Measured:
+		a.refuse(e.Reason)
+	case e.Holds:
+		a.settle(message.Failed, e.Reason)
+	default:
+		a.settle(message.Done, e.Reason)
+	}
+}
+
 // noted sends the manager a line for users.
 func (a *Agent) noted(ev ProbeNote) {
 	if _, ok := a.paths[ev.Path]; !ok {

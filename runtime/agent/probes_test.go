@@ -82,3 +82,23 @@ func TestProbed(t *testing.T) {
 		t.Errorf("sent %v, want %v", got, want)
 	}
 }
+
+// LC-162: a query has the outcome of its reading, also if the agent is replaced meanwhile.
+func TestProbeQuery(t *testing.T) {
+	x := newSite(t, site(1, "serve", "80")).started(server)
+	x.wantOutcome(x.ask(&message.ProbeQuery{Path: other, Event: "e"}), message.Rejected)
+	x.wantOutcome(x.ask(&message.ProbeQuery{Path: "/vm/unknown", Event: "e"}), message.Rejected)
+	for want, read := range map[message.Outcome]ProbesRead{
+		message.Done: {Measured: true}, message.Failed: {Measured: true, Holds: true}, message.Rejected: {},
+	} {
+		id := x.ask(&message.ProbeQuery{Path: server, Event: "e"})
+		through(t, x.a.Image())
+		x.replace("b")
+		x.do(fsm.Connected{})
+		read.ID, read.Reason = effect[ReadProbes](x).ID, "why"
+		x.do(read)
+		if r := x.result(id); r.Outcome != want || r.Reason != "why" || r.Path != server {
+			t.Errorf("%+v gives %+v", read, r)
+		}
+	}
+}

@@ -28,6 +28,7 @@ func (a *Agent) computeExports(i int32) {
 // groupsOf returns the publications of sorted variables: one for each prefix, and one for other applications
 // unless the instance is only for some types of this one (MOD-117).
 func (a *Agent) groupsOf(in *instance, vars []model.Variable) (groups []group) {
+	vars = message.WithWeight(vars, in.weight)
 	consumers := model.Consumers(a.model.Graph, in.decl)
 	for from := 0; from < len(vars); {
 		p := prefixOf(vars[from].Name)

@@ -56,6 +56,8 @@ func (p *storyGenerator) serviceMove() {
 			Path: p.path(), Status: lifecycle.DeployedStarted, Files: p.files(), Upgrade: true,
 			Version: message.InstanceVersion{Deploy: part(), Start: part(), Run: 2, Config: part(), Files: part()},
 		})
+	case n == 12 && p.chance.IntN(3) == 0:
+		p.send(&message.InstanceWeight{Path: p.path(), Weight: p.chance.IntN(2), Reset: p.chance.IntN(3) == 0})
 	case n == 12:
 		p.send(&message.InstanceDrain{Path: p.path(), Undo: p.chance.IntN(3) == 0})
 	case n == 13:
@@ -89,7 +91,7 @@ func (s *serviceStory) before(a *Agent, ev fsm.Event) {
 		}
 	case fsm.Delivered:
 		switch ev.Msg.Body.(type) {
-		case *message.InstanceRequest, *message.InstanceDrain:
+		case *message.InstanceRequest, *message.InstanceDrain, *message.InstanceWeight:
 			s.open[ev.Msg.ID] = s.open[ev.Msg.ID] || !a.Knows(ev.Msg.ID)
 		}
 	}

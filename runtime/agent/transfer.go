@@ -30,6 +30,7 @@ const (
 	forFiles pauseKind = iota
 	forProbes
 	forScripts
+	forReading
 )
 
 // scriptOperation is the operation named in a failure of the scripts of a target.

@@ -219,6 +219,12 @@ func (a *Agent) dispatchRare(m *message.Envelope) {
 	case *message.InstanceDrain:
 		a.result.Path = b.Path
 		a.drainInstance(b)
+	case *message.InstanceWeight:
+		a.result.Path = b.Path
+		a.setWeight(b)
+	case *message.ProbeQuery:
+		a.result.Path = b.Path
+		a.queryProbes(b)
 	case *message.BindingChange:
 		a.changeBinding(b)
 	case *message.InstancesSend:
@@ -260,7 +266,7 @@ func (a *Agent) finish() {
 // reports reports whether the manager gets the result of the current message.
 func (a *Agent) reports(m *message.Envelope) bool {
 	switch m.Body.(type) {
-	case *message.InstanceRequest, *message.InstanceDrain:
+	case *message.InstanceRequest, *message.InstanceDrain, *message.InstanceWeight, *message.ProbeQuery:
 		return true
 	case *message.ModelSet, *message.ProbesSet:
 		return a.result.Outcome == message.Rejected || a.result.Outcome == message.Failed

@@ -211,6 +211,8 @@ func (h *effectHandler) doRare(ctx context.Context, e fsm.Effect) {
 		h.disk.add(func(context.Context) { h.gatherLogs(e) })
 	case agent.Monitor:
 		h.probes.add(func(context.Context) { h.probes.follow(e) })
+	case agent.ReadProbes:
+		h.probes.add(func(context.Context) { h.probes.read(e) })
 	case agent.SwitchBus:
 		h.all.Go(func() { h.change(ctx, e) })
 	default:

@@ -178,6 +178,16 @@ func (p *probes) measured(r probe.Run, all []probe.Measurement, err error) {
 	}
 }
 
+// read reports what the checks of an instance have measured for an event.
+func (p *probes) read(e agent.ReadProbes) {
+	r := p.monitor.Query(time.Now(), e.Query.Path, e.Query.Event, e.Query.Within)
+	if !p.h.c.Probes {
+		r.Reason = "its agent runs no checks"
+	}
+	reason := short(process.Mask(r.Reason, p.h.masked()))
+	p.h.loop.Post(agent.ProbesRead{ID: e.ID, Measured: r.Measured, Holds: r.Holds, Reason: reason})
+}
+
 // maxText limits the texts of an event, in bytes.
 const maxText = 4 << 10
 

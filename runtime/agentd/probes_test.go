@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/model/probe"
 	"github.com/roboconf/workbench/runtime/agentd"
 	"github.com/roboconf/workbench/runtime/agentd/agentdtest"
@@ -79,4 +80,28 @@ func TestHangingProbe(t *testing.T) {
 		"[EVENT exec hangs timeout 20ms]\nCheck : > "+pipe+" && sleep 3600 THAT exit = 0\n[EVENT file e on change]\n"+flag+"\n[EVENT file reached]\n"+pipe)}})
 	raised(t, b, "reached")
 	raised(t, b, "e")
+}
+
+// LC-162: a query follows what the check measures, also in the next process of the agent.
+func TestProbeQuery(t *testing.T) {
+	b, c, flag := probing(t)
+	r := started(t, b, c)
+	await := func(want message.Outcome) {
+		t.Helper()
+		wait.True(t, "the outcome "+string(want), func() bool {
+			return b.Result(b.Send("/vm", &message.ProbeQuery{Path: "/vm", Event: "e", Within: time.Hour})).Outcome == want
+		})
+	}
+	await(message.Rejected)
+	checks := probeFile(t, b, "VM", "[EVENT file e on change]\n"+flag)
+	b.Send("/vm", &message.ProbesSet{Path: "/vm", Files: []message.File{checks}})
+	await(message.Failed)
+	if err := os.Remove(flag); err != nil {
+		t.Fatal(err)
+	}
+	await(message.Done)
+	r.End()
+	c.Probes = false
+	agentdtest.Run(t, c)
+	await(message.Rejected)
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/bind"
+	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -63,10 +64,12 @@ func checkAgents(c *Plan, app api.App, canUpgrade bool) {
 		}
 		need, known := needs[key{i.Component, machine.Protocol}]
 		if !known {
-			need = newFeature(c.from, i.Component, machine.Protocol)
+			need = cmp.Or(newFeature(c.from, i.Component, machine.Protocol), stageFeature(c, i.Component))
 			needs[key{i.Component, machine.Protocol}] = need
 		}
-		need = cmp.Or(need, language[path])
+		if machine.Protocol < 2 {
+			need = cmp.Or(need, language[path])
+		}
 		skipsDrain := restarted[path] && machine.Protocol == 0
 		if need == "" && skipsDrain && canUpgrade && machine.State == lifecycle.DeployedStarted {
 			need = "draining"
@@ -86,6 +89,21 @@ func checkAgents(c *Plan, app api.App, canUpgrade bool) {
 		c.Notes = append(c.Notes, "! agents of an earlier release only stop and start, "+
 			"without draining or deploying again: "+strings.Join(undrained, ", "))
 	}
+}
+
+// stageFeature returns what the stages of a plan may ask of the agents of a component; "" for nothing.
+func stageFeature(c *Plan, component string) string {
+	app := c.from.App
+	has := func(k plan.Kind) bool {
+		return slices.ContainsFunc(c.Diff.Steps, func(s plan.Step) bool { return s.Kind == k })
+	}
+	switch {
+	case has(plan.Weigh) && rollout.Weighted(app.Graph, app.Graph.Component(component)):
+		return "the weights of a rollout"
+	case has(plan.Watch) && manager.Probes(app.Scripts, component) != nil:
+		return "the gates of a rollout"
+	}
+	return ""
 }
 
 // newLanguage returns, by path, what instances use of the language that agents of an earlier release lack.
@@ -123,6 +141,8 @@ func newFeature(t *template.Template, component string, protocol int) string {
 	installer := strings.ToLower(g.Installer(g.Component(component)))
 	isInstaller := func(f message.File) bool { return f.Name == model.InstallerFile(installer) }
 	switch p := g.Policy(component); {
+	case protocol > 1:
+		return ""
 	case !slices.Contains(model.BuiltinInstallers(), installer) && slices.ContainsFunc(r.Files, isInstaller):
 		return "the external installer " + installer
 	case protocol > 0:

@@ -52,6 +52,7 @@ func TestPlanWithOldAgents(t *testing.T) {
 	t.Parallel()
 	const started, run, script = lifecycle.DeployedStarted, "run = sleep 9\n", "#!/bin/sh\ntrue\n"
 	old := manager.Status{State: started, Address: "10.0.0.1"}
+	second := manager.Status{State: started, Protocol: 2}
 	restart, add := []plan.Step{{Kind: plan.Restart, Path: "/vm/app"}}, []plan.Step{{Kind: plan.Add, Path: "/vm/app"}}
 	for name, tt := range map[string]struct {
 		settings, start   string
@@ -71,6 +72,9 @@ func TestPlanWithOldAgents(t *testing.T) {
 		"absent":   {run, script, manager.Status{State: lifecycle.NotDeployed}, add, "", ""},
 		"new":      {run, script, manager.Status{State: started, Protocol: 1}, restart, "", ""},
 		"external": {"", "", manager.Status{State: started, Protocol: 1}, add, "the external installer make", "refused: "},
+		"packaged": {"", "", second, restart, "", ""},
+		"weights":  {"", script, second, []plan.Step{{Kind: plan.Weigh}}, "the weights of a rollout", "refused: "},
+		"gates":    {"", script, second, []plan.Step{{Kind: plan.Watch}}, "the gates of a rollout", "refused: "},
 		"current":  {"", "", manager.Status{State: started, Protocol: message.Protocol}, add, "", ""},
 	} {
 		dir, installer := t.TempDir(), "script"
@@ -81,7 +85,8 @@ func TestPlanWithOldAgents(t *testing.T) {
 			"descriptor/application.properties": {Data: []byte("name = a\nversion = 1.0\ndsl-id = roboconf-1.0\n" +
 				"graph-entry-point = main.graph\ninstance-entry-point = main.instances\n")},
 			"graph/main.graph": {Data: []byte("VM {\ninstaller: target;\nchildren: App;\n}\n" +
-				"App {\ninstaller: " + installer + ";\n}\n")},
+				"App {\ninstaller: " + installer + ";\nexports: weight = 1;\n}\n")},
+			"probes/App.measures":         {Data: []byte("[EVENT file errors]\n/tmp/errors\n")},
 			"installers/make":             {Data: []byte(script)},
 			"graph/App/recipe.properties": {Data: []byte(tt.settings)},
 			"graph/App/scripts/start.sh":  {Data: []byte(tt.start)},

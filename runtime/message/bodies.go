@@ -90,14 +90,14 @@ type (
 		Undo bool
 	}
 	// InstanceWeight makes an instance publish Weight for each of its exports with the local name "weight", until Reset.
-	// A started instance publishes again before the RequestResult (LC-180).
+	// A started instance publishes again before the RequestResult (LC-161).
 	InstanceWeight struct {
 		Path   string
 		Weight int // from 0 to MaxWeight
 		Reset  bool
 	}
 	// ProbeQuery asks what the checks of an instance have measured for an event within a time. The RequestResult is Done
-	// if its condition does not hold, Failed if it holds, and Rejected if there is no value (LC-181).
+	// if its condition does not hold, Failed if it holds, and Rejected if there is no value (LC-162).
 	ProbeQuery struct {
 		Path, Event string
 		Within      time.Duration
@@ -120,8 +120,8 @@ type (
 	AgentReset struct{ Reason, Epoch string }
 )
 
-// MaxWeight is the largest weight of an instance.
-const MaxWeight = 256
+// MaxWeight is the largest weight of an instance, because the balancers of the catalogue accept no more.
+const MaxWeight = 100
 
 // Messages of an agent to the manager.
 type (

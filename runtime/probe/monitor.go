@@ -25,6 +25,14 @@ type monitored struct {
 	said    string
 	value   string
 	written time.Time
+	last    lastValue
+}
+
+// lastValue is the last value of a check since its instance was started.
+type lastValue struct {
+	at      time.Time // zero for none
+	value   string
+	failure string // of a later run
 }
 
 // Run is a check to run now.
@@ -53,6 +61,7 @@ func (m *Monitor) Start(now time.Time, instance string, checks []Check) {
 		if w.id == 0 {
 			m.last++
 			w.id, w.next, w.busy, w.said = m.last, now, false, ""
+			w.last = lastValue{}
 		}
 		m.list = append(m.list, w)
 	}
@@ -129,8 +138,8 @@ func (m *Monitor) Measured(now time.Time, id uint64, all []Measurement, err erro
 		return r
 	}
 	if err != nil {
-		r.Failed = true
-		r.Note = w.note(now, "the check failed: "+err.Error(), "")
+		r.Failed, w.last.failure = true, "the check failed: "+err.Error()
+		r.Note = w.note(now, w.last.failure, "")
 		return r
 	}
 	first, ok := w.Check.Foremost(all)
@@ -139,13 +148,14 @@ func (m *Monitor) Measured(now time.Time, id uint64, all []Measurement, err erro
 		return r
 	}
 	r.Event, r.Raised = w.Step(now, first)
+	w.last = lastValue{at: now, value: first.Value()}
 	said := "no event"
 	if w.Raised {
 		said = "event raised"
 	} else if !w.Since.IsZero() {
 		said = "no event yet"
 	}
-	r.Note = w.note(now, said, first.Value())
+	r.Note = w.note(now, said, w.last.value)
 	return r
 }
 

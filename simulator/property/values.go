@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/message"
 )
 
 // Publication checks LC-63 for the variables that an instance publishes under a prefix: they are those that its start
@@ -19,7 +20,7 @@ func Publication(i *Instance, name string, vars []model.Variable) (Broken, bool)
 	for to < len(values) && prefix(values[to].Name) == name {
 		to++
 	}
-	return sameValues(i, "publishes", vars, values[from:to])
+	return sameValues(i, "publishes", vars, message.WithWeight(values[from:to], i.Weight))
 }
 
 // Recipe checks LC-63 for the variables that the update or stop recipe of an instance gets.
@@ -42,9 +43,9 @@ func sameValues(i *Instance, verb string, got, want []model.Variable) (Broken, b
 func (s *System) exported(i *Instance) []model.Variable {
 	declared := model.ResolvedExports(s.Graph, i.Path, i.Declared, i.address(), s.declared)
 	if i.values() == nil {
-		return declared
+		return message.WithWeight(declared, i.Weight)
 	}
-	return slices.DeleteFunc(slices.Clone(i.values()), func(v model.Variable) bool {
+	return slices.DeleteFunc(slices.Clone(message.WithWeight(i.values(), i.Weight)), func(v model.Variable) bool {
 		return !slices.ContainsFunc(declared, func(d model.Variable) bool { return prefix(d.Name) == prefix(v.Name) })
 	})
 }

@@ -39,10 +39,10 @@ func nextFrame(b []byte) (kind byte, payload, rest []byte, err error) {
 }
 
 // The headers of the two files; the last byte is the version of the format. Since version 2, steps can contain events of
-// probes; since version 3, events of services.
+// probes; since version 3, events of services; since version 4, weights and queries of probes.
 const (
 	headLen  = 8
-	version  = 3
+	version  = 4
 	logHead  = "rbwlog\x00"
 	snapHead = "rbwmem\x00"
 )

@@ -1,0 +1,20 @@
+package agent
+
+import (
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/message"
+)
+
+// setWeight replaces the weight that an instance publishes, or returns to its own (LC-161).
+func (a *Agent) setWeight(m *message.InstanceWeight) {
+	i, known := a.paths[m.Path]
+	if !known {
+		a.refuse(m.Path + " is not known here")
+		return
+	}
+	in := &a.insts[i]
+	in.weight, in.known = m.Value(), false
+	if a.computeExports(i); in.state == lifecycle.DeployedStarted && in.live {
+		a.publish(i, "")
+	}
+}

@@ -1,0 +1,62 @@
+package probe
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+)
+
+// Reading is what checks know about an event.
+type Reading struct {
+	Measured bool   // there is a recent value
+	Holds    bool   // the event is raised
+	Reason   string // the value, or why there is none
+}
+
+// Reading returns the state of a check after it has measured a value.
+func (w *Watch) Reading(value string) Reading {
+	r := Reading{Measured: true, Holds: w.Raised, Reason: w.Check.Name + " is " + short(value)}
+	if w.Check.Operator != "" {
+		r.Reason += " (" + condition(w.Check.Condition) + ")"
+	}
+	return r
+}
+
+// Combine returns the reading that decides among those of the checks for an event: one that holds, else one with a
+// value, else the first.
+func Combine(event string, all []Reading) Reading {
+	first := Reading{Reason: "it has no check for the event " + event}
+	for k, r := range all {
+		if k == 0 || r.Holds && !first.Holds || r.Measured && !first.Measured {
+			first = r
+		}
+	}
+	return first
+}
+
+// Query returns what the checks of a started instance have measured for an event within a time (LC-162).
+func (m *Monitor) Query(now time.Time, instance, event string, within time.Duration) Reading {
+	var all []Reading
+	for i := range m.list {
+		if w := &m.list[i]; w.id != 0 && w.instance == instance && w.Check.Event == event {
+			all = append(all, w.query(now, within))
+		}
+	}
+	return Combine(event, all)
+}
+
+// query returns the reading of a check. A good value does not count once a later run has failed, because the instance
+// may have broken since.
+func (w *monitored) query(now time.Time, within time.Duration) Reading {
+	switch last := w.last; {
+	case last.at.IsZero():
+		return Reading{Reason: cmp.Or(last.failure, "the check has given no value yet")}
+	case now.Sub(last.at) > within:
+		stale := fmt.Sprintf("the check has given no value for %v; it runs every %v", within, w.Check.Every)
+		return Reading{Reason: cmp.Or(last.failure, stale)}
+	case last.failure != "" && !w.Raised:
+		return Reading{Reason: last.failure}
+	default:
+		return w.Reading(last.value)
+	}
+}
