@@ -39,6 +39,8 @@ func checkQuery(q api.PlanQuery, environment string) error {
 	switch {
 	case q.Release != 0 && !q.Back:
 		return api.ErrBadRequest.Errorf("a plan can only return to a release: add back=true")
+	case q.Live && q.AtOnce:
+		return api.ErrBadRequest.Errorf("live reload has its own order: leave out atOnce")
 	case q.Live && environment != "":
 		return api.ErrRefused.Errorf("saved files are never applied to the environment %s; push them", environment)
 	}
@@ -46,7 +48,7 @@ func checkQuery(q api.PlanQuery, environment string) error {
 }
 
 func wantedBy(q api.PlanQuery) deployment.Wanted {
-	return deployment.Wanted{Back: q.Back, Release: q.Release, Restart: q.Restart}
+	return deployment.Wanted{Back: q.Back, Release: q.Release, Restart: q.Restart, AtOnce: q.AtOnce, Live: q.Live}
 }
 
 func (d managed) plan(ctx context.Context, q api.PlanQuery) (api.Plan, error) {

@@ -32,7 +32,8 @@ func checkOperation(ctx context.Context, f deployment.Record, q api.OperationReq
 		harms = op.State != lifecycle.DeployedStarted
 	case manager.Rollout:
 		return nil, api.ErrBadRequest.Errorf("a rollout begins with a plan: use POST /v1/apply")
-	case manager.StopAll, manager.UndeployAll, manager.Restart, manager.ContinueRollout, manager.AbortRollout:
+	case manager.StopAll, manager.UndeployAll, manager.Restart,
+		manager.ContinueRollout, manager.PromoteRollout, manager.AbortRollout:
 		harms = true
 	case manager.RunCommand: // it depends on a script of the user, like the next one
 		action, harms = "run the command "+op.Command, isProtected(ctx, f)

@@ -114,7 +114,8 @@ func (g *Gateway) approveRestart(ctx context.Context, l launch) error {
 	if !l.Back {
 		_, o.Draft = g.uploaded()
 	}
-	c, err := deployment.Preview(ctx, o, deployment.Wanted{Back: l.Back, Release: l.Release, Restart: l.Restart})
+	w := deployment.Wanted{Back: l.Back, Release: l.Release, Restart: l.Restart, AtOnce: l.AtOnce}
+	c, err := deployment.Preview(ctx, o, w)
 	if err == nil {
 		err = checkApproval(ctx, c.Summary(), l.Approval)
 	}

@@ -44,5 +44,6 @@ func backCommand(s streams) *cobra.Command {
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask, unless the plan stops something that runs in an environment")
 	cmd.Flags().StringVar(&o.apply, "apply", "", "apply only the plan with this digest, which --yes prints when it refuses")
 	cmd.Flags().IntVar(&o.release, "release", 0, "return to this release instead of the last good one")
+	cmd.Flags().BoolVar(&o.atOnce, "at-once", false, atOnceHelp)
 	return cmd
 }

@@ -18,8 +18,9 @@ func doCommand(s streams) *cobra.Command {
 			"\n" +
 			operation.Table().Help() +
 			"\n" +
-			"Abort rollout returns to the last good release. Without an open rollout it is refused: exit code 2.\n" +
-			"Stop, restart, undeploy, continue rollout and abort rollout may interrupt the application.\n" +
+			"Abort rollout returns to the last good release. Without an open rollout, or after its point of no\n" +
+			"return, it is refused with the reason: exit code 2.\n" +
+			"Stop, restart, undeploy, and continue, promote and abort rollout may interrupt the application.\n" +
 			confirmHelp +
 			"The command ends when the manager has accepted the operation; roboconf status shows the progress.",
 		Example: "  roboconf do stop /back/mysql\n  roboconf do --site Lamp deploy all",

@@ -40,6 +40,7 @@ func planning(s streams, o upOptions, cmd *cobra.Command) *cobra.Command {
 	o.environmentFlags(cmd, &to)
 	if !o.diff {
 		cmd.Flags().BoolVar(&o.restart, "restart", false, "show the plan of push --restart")
+		cmd.Flags().BoolVar(&o.atOnce, "at-once", false, "show the plan of push --at-once")
 		cmd.Flags().BoolVar(&o.faults, "faults", false, faultsHelp)
 	}
 	return cmd

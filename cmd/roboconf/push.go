@@ -28,6 +28,9 @@ func pushCommand(s streams) *cobra.Command {
 			"The last line is the address of the application, if its model publishes a port.\n" +
 			"If it runs there already, only the differences are applied. The manager rolls them out by itself:\n" +
 			"Ctrl-C only ends this command, and another push of the same files follows or continues that rollout.\n" +
+			"The rollout keeps the invariants of descriptor/application.rollout, or is refused with the reason.\n" +
+			"At a gate, push keeps waiting; roboconf do promote rollout passes it. If a gate aborts the rollout,\n" +
+			"push follows the way back.\n" +
 			"\n" +
 			"roboconf env add writes an environment. That is a file of the application,\n" +
 			".roboconf/environments/NAME.properties, which names a target:\n" +
@@ -56,6 +59,7 @@ func pushCommand(s streams) *cobra.Command {
 		"if the rollout fails or not everything starts, return to the last good release; without it, push asks")
 	cmd.Flags().StringVar(&o.apply, "apply", "", "apply only the plan with this digest, from --plan")
 	cmd.Flags().BoolVar(&o.restart, "restart", false, restartHelp)
+	cmd.Flags().BoolVar(&o.atOnce, "at-once", false, atOnceHelp)
 	cmd.Flags().BoolVar(&o.logs, "logs", false, "also show the output of recipes; without it, only the last lines of failed recipes")
 	cmd.Flags().BoolVar(&o.attached, "attached", false, "manage the deployment in this process, not in the background")
 	cmd.Flags().BoolVar(&o.faults, "faults", false, faultsHelp)

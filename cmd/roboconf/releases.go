@@ -52,7 +52,14 @@ func historyCommand(s streams) *cobra.Command {
 				})
 			}
 			head := []string{"RELEASE", "APPLIED", "BY", "VERSION", "RESULT", "CHANGES"}
-			return s.styles().write(s.cleaned().out, head, rows, nil)
+			out := s.cleaned().out
+			err = s.styles().write(out, head, rows, nil)
+			for _, r := range list {
+				if r.Result == api.ReleaseAborted && r.Reason != "" {
+					fmt.Fprintf(out, "release %d was aborted: %s\n", r.Number, r.Reason)
+				}
+			}
+			return err
 		},
 	}
 	formatFlag(cmd, &format, "text or json", "text", "json")

@@ -33,6 +33,7 @@ func statusCommand(s streams) *cobra.Command {
 		Short: "Show the state of each instance",
 		Long: "Shows the instances of a deployment, here or in an environment: states, addresses, and why an instance is not started.\n" +
 			"Also shows the release, the open rollout, and the instances that are outdated, with what they need.\n" +
+			"During a rollout with an order: its gate, old and new instances, their weights, and surge copies.\n" +
 			"Without an argument, in a folder that is not deployed, lists all deployments.\n" +
 			"A state is \"not known\" while no manager runs, and until the manager has heard the agent of the machine.\n" +
 			"Exit code: 0 everything is started, 1 something is not, is not known, or a rollout is open,\n" +
@@ -275,7 +276,7 @@ func addressDetails(i api.Instance) string {
 	return details
 }
 
-// conditionDetails says why an instance has failed, drains or is outdated.
+// conditionDetails says why an instance has failed, drains or is outdated, and its part in a rollout.
 func conditionDetails(i api.Instance) string {
 	var parts []string
 	switch {
@@ -286,8 +287,19 @@ func conditionDetails(i api.Instance) string {
 	default:
 		parts = append(parts, i.Problem, i.Cause.Output)
 	}
-	if i.Upgrade != "" && i.Release.Number != 0 {
+	switch {
+	case i.Age != "" && i.Release.Number != 0:
+		parts = append(parts, fmt.Sprintf("%s, runs %s", i.Age, i.Release))
+	case i.Upgrade != "" && i.Release.Number != 0:
 		parts = append(parts, "runs "+i.Release.String())
+	default:
+		parts = append(parts, string(i.Age))
+	}
+	if i.Weight != nil {
+		parts = append(parts, fmt.Sprintf("weight %d", *i.Weight))
+	}
+	if i.Surge {
+		parts = append(parts, "surge copy")
 	}
 	return strings.Join(slices.DeleteFunc(parts, func(text string) bool { return text == "" }), "; ")
 }

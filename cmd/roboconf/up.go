@@ -36,6 +36,7 @@ type upOptions struct {
 	plan                                   bool
 	diff                                   bool // with plan: only the steps, and errProblems if there are any
 	faults                                 bool // plans say what a fault during them would do
+	atOnce                                 bool // see atOnceHelp
 	orBack                                 bool // return to the last good files if not everything is started
 	back                                   bool // apply the last good files, see roboconf back
 	release                                int  // with back: those of this release instead
@@ -46,6 +47,8 @@ type upOptions struct {
 }
 
 const restartHelp = "upgrade all outdated instances in place, one after another, also without a rollout file"
+
+const atOnceHelp = `stop all that changes, then upgrade and start it; ignores "at least" and stages`
 
 func upCommand(s streams) *cobra.Command {
 	o := upOptions{}
@@ -106,6 +109,7 @@ func (o *upOptions) flags(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&o.reportsTo, "reports-to", "", "output folder of the reports")
 	cmd.Flags().BoolVar(&o.watch, "watch", false, "apply files when they are saved, with live reload")
 	cmd.Flags().BoolVar(&o.restart, "restart", false, restartHelp+" (default with --watch)")
+	cmd.Flags().BoolVar(&o.atOnce, "at-once", false, atOnceHelp)
 	cmd.Flags().StringVar(&o.scenario, "scenario", "", "play a scenario, as in roboconf sim, instead of starting everything, then undeploy")
 	cmd.Flags().StringVar(&o.trace, "trace", "", "also save a trace to this file; roboconf --trace FILE DIR shows it")
 	cmd.Flags().BoolVar(&o.keep, "keep", false, "keep the machines running when this command ends")
@@ -141,6 +145,8 @@ func (o upOptions) check() error {
 		return errors.New("--apply and --scenario cannot be used together")
 	case o.until != "" && o.watch:
 		return errors.New("--until and --watch cannot be used together")
+	case o.atOnce && (o.watch || o.scenario != ""):
+		return errors.New("--at-once cannot be used with --watch or --scenario")
 	case (o.reports == "") != (o.reportsTo == ""):
 		return errors.New("--reports and --reports-to must be used together")
 	case o.scenario != "" && (o.until != "" || o.watch):
@@ -206,7 +212,7 @@ func (o upOptions) choices() api.Choices {
 func (o upOptions) managerRequest() (q api.ManagerRequest, err error) {
 	q = api.ManagerRequest{
 		Choices: o.choices(), Known: o.back, Back: o.back, Release: o.release, Restart: o.restart, Attached: o.attached,
-		Broker: o.broker, Beat: o.beat, Grace: o.grace,
+		Broker: o.broker, Beat: o.beat, Grace: o.grace, AtOnce: o.atOnce,
 	}
 	if o.reports == "" {
 		return q, nil

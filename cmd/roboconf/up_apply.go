@@ -62,6 +62,9 @@ func (u *upRun) propose(ctx context.Context) (api.Plan, error) {
 			shown.Lines = slices.DeleteFunc(slices.Clone(p.Lines), refusal)
 		}
 		u.out.plan(shown, nil)
+		if p.Conflict != nil && errors.Is(err, api.ErrBlocked) && !u.out.json { // the reasons were just printed
+			err = api.ErrBlocked.Errorf("the plan is refused: %s", errRefused)
+		}
 		return p, err
 	}
 	u.out.plan(p, u.rehearse(ctx, u.c, p))

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -75,14 +76,14 @@ func (o upOptions) selector(dir string) selector { return selectorOf(cmp.Or(o.as
 func (o upOptions) planQuery() api.PlanQuery {
 	return api.PlanQuery{
 		Choices: o.choices(), Back: o.back, Release: o.release, Restart: o.restart, Live: o.watch,
-		Unadmitted: o.plan && o.as != "",
+		AtOnce: o.atOnce, Unadmitted: o.plan && o.as != "",
 	}
 }
 
-// rehearse returns what a plan for an environment will do; nil if there is nothing to say. It is no reason to stop when
-// that cannot be said.
+// rehearse returns what a plan for an environment or with phases will do; nil if there is nothing to say. It is no
+// reason to stop when that cannot be said.
 func (o upOptions) rehearse(ctx context.Context, c *client.Client, p api.Plan) *api.Rehearsal {
-	if o.environment == "" || o.diff || p.Empty {
+	if o.environment == "" && p.Phases == 0 || o.diff || p.Empty || p.Conflict != nil {
 		return nil
 	}
 	r, err := client.Get(ctx, c, api.GetRehearsal, api.RehearsalQuery{Digest: p.Digest})
@@ -92,12 +93,24 @@ func (o upOptions) rehearse(ctx context.Context, c *client.Client, p api.Plan) *
 	return &r
 }
 
+// timelineWidth lets an indented time line fit into 80 columns.
+const timelineWidth = 78
+
+// conflict prints why there is no plan, and what gives one.
+func (w *upWriter) conflict(c api.Conflict) {
+	for _, line := range c.Lines() {
+		text := strings.TrimLeft(line, " ")
+		w.print("%s%s", line[:len(line)-len(text)], i18n.Say(language(w.s), text))
+	}
+}
+
 // rehearsal prints what users will notice of a plan; on request also what a fault would do.
 func (w *upWriter) rehearsal(r api.Rehearsal) {
 	if w.json {
 		w.line(upLine{Rehearsal: &r})
 		return
 	}
+	w.planLines(r.Timeline(timelineWidth))
 	w.planLines(r.Lines())
 	if w.faults {
 		w.planLines(r.FaultLines())

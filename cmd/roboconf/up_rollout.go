@@ -33,6 +33,9 @@ func (u *upRun) printRollout(ctx context.Context, q api.RolloutQuery) (returned 
 	var stuck *api.ApplyPart
 	err = client.Stream(ctx, u.c, api.GetRollout, q, func(part api.ApplyPart) error {
 		switch {
+		case strings.Contains(part.Text, api.AtGate):
+			u.out.say(part.Text)
+			u.out.say(advisePromotion(u.out.of))
 		case part.Text != "":
 			u.out.say(u.out.of.complete(part.Text))
 		case part.Waiting != nil:
@@ -41,7 +44,9 @@ func (u *upRun) printRollout(ctx context.Context, q api.RolloutQuery) (returned 
 			stuck = &part
 		case part.Back != nil:
 			u.awaitPrinted(ctx, stuck.Status.Revision)
-			u.sayStuck(*stuck.Status)
+			if stuck.Status.Rollout.State != manager.RolloutAborted { // an abort was printed with its reason
+				u.sayStuck(*stuck.Status)
+			}
 			u.out.stuck(*stuck.Status)
 			u.out.plan(*part.Back, nil)
 		case part.Rehearsal != nil:
@@ -131,6 +136,9 @@ func (u *upRun) explainStuck(ctx context.Context) error {
 	if st.Rollout.State == manager.RolloutPaused && !st.Rollout.Failed { // a user wants it so
 		return errProblems
 	}
+	if st.Rollout.Open() && st.Rollout.NoReturn != "" {
+		return errProblems
+	}
 	if err := u.offerBack(ctx); err != nil {
 		u.out.say("the way back failed: " + err.Error())
 	}
@@ -150,16 +158,36 @@ func rolloutLine(r manager.RolloutStatus) string {
 	return fmt.Sprintf("rollout %d %s, "+progress+"%s", r.ID, state, done, all, reasonOf(r.Reason))
 }
 
-// adviseRollout names the commands for a rollout that does not go on by itself; "" for another one.
+// adviseRollout names the commands for a rollout that is at a gate or does not go on by itself, and says if there is no
+// way back. Otherwise it returns "".
 func adviseRollout(of selector, r manager.RolloutStatus) string {
 	abort := of.commandWith("do", "abort rollout") + " returns to the last good release"
-	switch r.State {
-	case manager.RolloutPaused:
+	if r.NoReturn != "" {
+		abort = "it cannot be aborted any more: " + r.NoReturn
+	}
+	switch {
+	case r.State == manager.RolloutPaused && r.Stage != "":
+		return of.commandWith("do", "continue rollout") + " goes on; " + advisePromotion(of) + "; " + abort
+	case r.Open() && r.Stage != "":
+		return advisePromotion(of) + "; " + abort
+	case r.State == manager.RolloutPaused:
 		return of.commandWith("do", "continue rollout") + " goes on; " + abort
-	case manager.RolloutStalled:
+	case r.State == manager.RolloutStalled, r.Open() && r.NoReturn != "":
 		return abort
 	}
 	return ""
+}
+
+func advisePromotion(of selector) string {
+	return of.commandWith("do", "promote rollout") + " passes the gate"
+}
+
+// stageLine describes the gate that a rollout is at.
+func stageLine(r manager.RolloutStatus) string {
+	if r.Until.IsZero() || r.State != manager.RolloutRunning {
+		return "at a gate: " + r.Stage
+	}
+	return fmt.Sprintf("at a gate until %s: %s", clock(r.Until), r.Stage)
 }
 
 func adviseUpgrade(of selector) string {
@@ -174,6 +202,8 @@ func writeRelease(w io.Writer, st api.Status) {
 		name = st.Release.String()
 	}
 	switch advice := adviseRollout(of, st.Rollout); {
+	case st.Rollout.Open() && st.Rollout.Stage != "":
+		fmt.Fprintf(w, "%s: %s\n  %s\n  %s\n", name, rolloutLine(st.Rollout), stageLine(st.Rollout), advice)
 	case st.Rollout.Open() && advice != "":
 		fmt.Fprintf(w, "%s: %s\n  %s\n", name, rolloutLine(st.Rollout), advice)
 	case st.Rollout.Open():

@@ -83,7 +83,7 @@ func (w *upWriter) say(text string) {
 	w.s.say("%s", text)
 }
 
-// plan prints the plan before it is applied. It begins with the rehearsal, unless that is nil.
+// plan prints the plan before it is applied. A rehearsal comes before steps, and after phases.
 func (w *upWriter) plan(p api.Plan, r *api.Rehearsal) {
 	if w.json {
 		p.Lines, p.Destroys = nil, 0 // the steps contain it
@@ -92,6 +92,10 @@ func (w *upWriter) plan(p api.Plan, r *api.Rehearsal) {
 		if r != nil {
 			w.rehearsal(*r)
 		}
+		return
+	}
+	if p.Conflict != nil && p.Phases == 0 {
+		w.conflict(*p.Conflict)
 		return
 	}
 	if p.Retargeted && p.Blocked() != nil {
@@ -126,11 +130,21 @@ func (w *upWriter) plan(p api.Plan, r *api.Rehearsal) {
 		kept := i18n.Count(diag.English, p.Kept, "%d instance does not change", "%d instances do not change")
 		w.print("%s: the deployment differs from the files; %s, these steps will be done:", p.App, kept)
 	}
-	if r != nil {
+	w.steps(p, r)
+}
+
+// steps prints the lines of a plan, with its rehearsal unless that is nil.
+func (w *upWriter) steps(p api.Plan, r *api.Rehearsal) {
+	if r != nil && p.Phases == 0 {
 		w.rehearsal(*r)
 	}
 	w.planLines(p.Lines)
-	if p.Destroys > 0 && r == nil {
+	switch {
+	case p.Conflict != nil:
+		w.conflict(*p.Conflict)
+	case p.Phases > 0 && r != nil:
+		w.rehearsal(*r)
+	case p.Phases == 0 && r == nil && p.Destroys > 0:
 		w.print("  steps that stop something running: %d", p.Destroys)
 	}
 }

@@ -19,7 +19,7 @@ type Release struct {
 	Changed int      `json:"changed,omitempty"`
 	Returns int      `json:"returns,omitempty"` // the release whose files it returns to
 	Result  Result   `json:"result"`            // pending, good, applied, failed, aborted or replaced
-	Reason  string   `json:"reason,omitempty"`  // why it failed
+	Reason  string   `json:"reason,omitempty"`  // why it failed, or why a gate aborted it
 	Current bool     `json:"current,omitempty"` // it is the last one, which the deployment should run
 	// Rollout is its rollout, while that is open.
 	Rollout *manager.RolloutStatus `json:"rollout,omitempty"`
@@ -34,7 +34,7 @@ const (
 	ReleaseGood     Result = "good"     // every instance ran it
 	ReleaseApplied  Result = "applied"  // everything was started, but some instances ran older files
 	ReleaseFailed   Result = "failed"   // its rollout failed, not everything started, or a service kept crashing
-	ReleaseAborted  Result = "aborted"  // a user aborted its rollout
+	ReleaseAborted  Result = "aborted"  // a user or a gate aborted its rollout
 	ReleaseReplaced Result = "replaced" // the next release came while it was pending
 )
 
@@ -60,3 +60,6 @@ type RolloutQuery struct {
 	Release int  `json:"release,omitempty"` // its number; 0 for the current one
 	Started bool `json:"started,omitempty"` // after the rollout, wait until everything is started
 }
+
+// AtGate is part of the text about the progress of a rollout that a user can promote.
+const AtGate = " is at a gate: "

@@ -21,8 +21,9 @@ func (f *Record) place(ctx context.Context, provider platform.Provider, c *Plan,
 			q.Machines = append(q.Machines, m)
 		}
 	}
+	late := c.removedLate()
 	for _, st := range now.Statuses {
-		if st.Machine && model.Find(c.named.App.Instances, st.Path) == nil {
+		if st.Machine && !late[st.Path] && model.Find(c.named.App.Instances, st.Path) == nil {
 			q.Leaving = append(q.Leaving, st.Path)
 		}
 	}

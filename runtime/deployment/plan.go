@@ -1,6 +1,7 @@
 package deployment
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -48,7 +49,7 @@ type Plan struct {
 	Before api.App // the application that it changes; the zero value if nothing is deployed
 
 	from              *template.Template
-	named             *template.Template    // from, with the names that its copies have in the deployment
+	named             *template.Template    // from, with the names that its copies have in the deployment, and surge machines
 	bills             map[string]price.Bill // of the new machines, by path
 	hosts             map[string]string     // of the machines, by path
 	priceAdvice       []string              // how to get the prices that are missing
@@ -69,12 +70,12 @@ func (c Plan) Template() *template.Template { return c.from }
 // Empty reports whether the deployment is up to date.
 func (c Plan) Empty() bool { return c.Diff.Empty() }
 
-// Doable returns the number of steps that can be executed, without refused ones.
+// Doable returns the number of steps or phases that can be executed, without refused ones.
 func (c Plan) Doable() int {
 	if c.New {
 		return len(c.Images) + len(c.firstSteps())
 	}
-	return len(c.Images) + len(c.Diff.Steps)
+	return len(c.Images) + cmp.Or(len(c.Diff.Phases), len(c.Diff.Steps))
 }
 
 // Lines returns the plan for users: what they must know before they confirm it, then the steps with their reasons.
@@ -90,11 +91,7 @@ func (c Plan) Lines() (lines []string) {
 	if c.New {
 		lines = append(lines, c.firstSteps()...)
 	} else {
-		steps := c.Diff.Lines()
-		for n, s := range c.Diff.Steps {
-			steps[n] = priced(steps[n], c.priceOf(s.Kind, s.Path))
-		}
-		lines = append(lines, steps...)
+		lines = append(lines, c.stepLines()...)
 	}
 	if c.Expenses != nil {
 		lines = append(lines, c.Expenses.Bill.Details()...)
@@ -174,7 +171,7 @@ func nameOf(source string) (string, error) {
 
 // makePlan compares a deployment with a template of its files. app is the zero value if nothing is deployed.
 func (f *Record) makePlan(
-	ctx context.Context, where platform.Provider, t *template.Template, app managerd.App, restart bool,
+	ctx context.Context, where platform.Provider, t *template.Template, app managerd.App, files releasePlan,
 ) (Plan, error) {
 	c := Plan{New: app.Name == "", Before: app, from: t, name: f.Name, environment: f.Environment}
 	c.named = asDeployed(t, app)
@@ -187,16 +184,24 @@ func (f *Record) makePlan(
 	if err := f.checkElements(t.App); err != nil {
 		return c, err
 	}
-	w := want(t, restart)
+	w := want(t, files.Wanted)
 	w.Context, w.FixedHosts = f.context(t.Targets)+f.limitsText(), f.Platform().HostsStay
 	c.Diff, c.Warnings = plan.Make(w, app.Have()), f.warnings()
+	if files.resumes { // the open rollout has its order and its machines
+		c.Diff.Conflict, c.Diff.Surge = nil, nil
+	}
+	if c.Diff.Conflict != nil {
+		c.Blockers = []string{c.Diff.Conflict.Headline()}
+		return c, nil
+	}
+	c.addSurge()
 	f.planLimits(&c, app)
 	var err error
 	has := func(kinds ...plan.Kind) bool {
 		return slices.ContainsFunc(c.Diff.Steps, func(s plan.Step) bool { return slices.Contains(kinds, s.Kind) })
 	}
 	if maker, is := where.(platform.ImageMaker); is && has(plan.Create, plan.Add) {
-		c.Images, err = maker.MissingImages(ctx, t)
+		c.Images, err = maker.MissingImages(ctx, c.named)
 	}
 	if err == nil && has(plan.Create, plan.Add, plan.Start) { // a machine that was undeployed is created again
 		var e platform.Estimate
@@ -214,7 +219,7 @@ func (f *Record) makePlan(
 	c.priceAdvice, c.left = f.priceAdvice(where), f.timeLeft(c.New, time.Now())
 	c.secrets, c.unused = secretsOf(where, t, stored), f.unusedImages(t)
 	c.Notes = slices.Concat(c.Notes, t.Notes, deployNotes(t, c.Diff), c.Diff.Notes(), plan.CopyNotes(t.App, app.Statuses))
-	c.Notes = append(c.Notes, f.keptNotes(c.named, app)...)
+	c.Notes = slices.Concat(c.Notes, f.keptNotes(c.named, app), f.surgeNotes(c))
 	_, upgrades := where.(platform.AgentUpgrader)
 	checkAgents(&c, app, upgrades)
 	if len(t.App.Instances) == 0 && c.Diff.Destroys() > 0 {
@@ -253,9 +258,10 @@ func (f *Record) context(targets []template.Target) string {
 }
 
 // want describes a template for the planner.
-func want(t *template.Template, restart bool) plan.Want {
+func want(t *template.Template, w Wanted) plan.Want {
 	return plan.Want{
-		App: t.App, Template: manager.TemplateID(t.ID), Recipes: managerd.RecipesOf(t), Start: true, Resume: true, Restart: restart,
+		App: t.App, Template: manager.TemplateID(t.ID), Recipes: managerd.RecipesOf(t), Start: true, Resume: true,
+		Restart: w.Restart, AtOnce: w.AtOnce, Back: w.Back, Live: w.Live,
 	}
 }
 

@@ -99,5 +99,8 @@ func (f *Record) planLimits(c *Plan, app managerd.App) {
 		c.Diff.Steps = append(c.Diff.Steps, plan.Step{
 			Number: len(c.Diff.Steps) + 1, Kind: plan.Scripts, Reason: preferences.File + " changed",
 		})
+		if n := len(c.Diff.Steps); len(c.Diff.Phases) > 0 {
+			c.Diff.Phases = append(c.Diff.Phases, plan.Phase{First: n, Last: n, Text: "apply " + preferences.File})
+		}
 	}
 }

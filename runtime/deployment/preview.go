@@ -119,7 +119,7 @@ func (f Record) previewFor(ctx context.Context, o Options, app api.App, w Wanted
 	}
 	where := inspected.openProvider(nil)
 	defer where.Close()
-	c, err := f.makePlan(ctx, where, t, app, files.Restart)
+	c, err := f.makePlan(ctx, where, t, app, files)
 	if err == nil && f.retargeted { // the manager reaches the machines that exist by the new targets too
 		f.inspect(ctx, where, &c, api.App{})
 	}

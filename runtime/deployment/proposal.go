@@ -45,7 +45,7 @@ func (s *Running) Propose(ctx context.Context, w Wanted) (Plan, error) {
 		return Plan{}, err
 	}
 	inputs := f.inputsOf(t, app, files)
-	c, err := f.makePlan(ctx, s.provider, t, app, files.Restart)
+	c, err := f.makePlan(ctx, s.provider, t, app, files)
 	if err != nil {
 		return c, err
 	}
@@ -92,7 +92,7 @@ func (s *Running) planFor(ctx context.Context, w Wanted) (Plan, error) {
 		c.from, c.release = t, files
 		return c, nil
 	}
-	c, err := f.makePlan(ctx, s.provider, t, app, files.Restart)
+	c, err := f.makePlan(ctx, s.provider, t, app, files)
 	if err == nil {
 		err = f.complete(&c, s.opt.Trust, s.Source, files)
 	}
@@ -107,6 +107,7 @@ func (p *proposal) holds(inputs [sha256.Size]byte) bool {
 
 // inputsOf returns a digest of everything on this host that a plan depends on.
 func (f *Record) inputsOf(t *template.Template, app api.App, files releasePlan) [sha256.Size]byte {
-	return sha256.Sum256(fmt.Appendf(nil, "%q %q %d %q %d %t %t %q %q", files.content, files.dir, files.Release,
-		app.Name, app.Version, files.Restart, f.unadmitted, f.context(t.Targets), f.settings()))
+	flags := []bool{files.Restart, files.AtOnce, files.Back, files.Live, f.unadmitted}
+	return sha256.Sum256(fmt.Appendf(nil, "%q %q %d %q %d %t %q %q", files.content, files.dir, files.Release,
+		app.Name, app.Version, flags, f.context(t.Targets), f.settings()))
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/runtime/api"
@@ -15,6 +16,9 @@ import (
 
 // The result of the current release, and whether the way back is due, are functions of the index and of the state of
 // the manager. So they do not depend on a client, and the next process finds the same after a crash.
+
+// onRequest is the reason of a rollout that a user has aborted.
+const onRequest = "on request"
 
 // runsIn reports whether every instance runs the release.
 func (r release) runsIn(app api.App) bool {
@@ -48,6 +52,8 @@ func (r release) resultIn(app api.App, stuck bool) (result api.Result, reason st
 		if why := relapse(app); own && why != "" {
 			return api.ReleaseFailed, why
 		}
+	case r.abortedIn(app) && rollout.Back && rollout.Reason != onRequest: // by a gate
+		return api.ReleaseAborted, rollout.Reason
 	case r.abortedIn(app):
 		return api.ReleaseAborted, r.Reason
 	case own && rollout.Open() && (rollout.Failed || rollout.Back || rollout.State == manager.RolloutStalled):
@@ -69,7 +75,7 @@ func (r release) resultIn(app api.App, stuck bool) (result api.Result, reason st
 // outcome says why a release is left.
 func (r release) outcome() string {
 	if r.Result == api.ReleaseAborted {
-		return fmt.Sprintf("release %d was aborted", r.Number)
+		return strings.TrimSuffix(fmt.Sprintf("release %d was aborted: %s", r.Number, r.Reason), ": ")
 	}
 	return fmt.Sprintf("release %d failed: %s", r.Number, r.Reason)
 }
@@ -77,7 +83,8 @@ func (r release) outcome() string {
 // wantsBack reports whether the deployment has to leave the current release.
 func (r release) wantsBack(app api.App) bool {
 	asked := app.Rollout.Back && app.Rollout.Release == r.Number && r.Result != api.ReleaseGood
-	return asked || r.OrBack && r.Result == api.ReleaseFailed
+	noReturn := app.Rollout.NoReturn != "" && app.Rollout.Release == r.Number
+	return asked || r.OrBack && r.Result == api.ReleaseFailed && !noReturn
 }
 
 // review stores the result of the current release if that has changed. The caller holds the lock of updates.
@@ -90,7 +97,7 @@ func (s *Running) review(stuck bool) (now release, err error) {
 		return now, err
 	}
 	list = list.withCurrent(func(r *release) { r.Relapsed, r.Result, r.Reason = r.Result == api.ReleaseGood, result, reason })
-	if result == api.ReleaseFailed {
+	if result == api.ReleaseFailed || result == api.ReleaseAborted && reason != now.Reason {
 		text := list.current().outcome()
 		s.actions.Add(outputlog.Piece{LogLine: api.LogLine{Time: time.Now(), Op: now.By, Stream: "err", Text: text}})
 	}
@@ -162,7 +169,7 @@ func (s *Running) conclude(ctx context.Context, stuck bool) error {
 		return err
 	}
 	way := &WayBack{From: now.Number, Rollout: app.Rollout.ID, Cause: now.outcome(), Stuck: s.Status()}
-	w := Wanted{Back: true, Restart: true, undoes: now.Number}
+	w := Wanted{Back: true, Restart: true, AtOnce: now.AtOnce, undoes: now.Number}
 	ctx = api.WithCaller(ctx, api.Caller{Name: now.By})
 	way.To, way.Err = s.WithFiles("", false).startRelease(ctx, w, func(c Plan) error {
 		if way.Plan = &c; c.release.same { // it was a way back itself

@@ -15,6 +15,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -39,7 +40,8 @@ type release struct {
 	Content string `json:"content"` // see contentOf
 	// First is the id of its first rollout; 0 for a first deployment.
 	First   int  `json:"first,omitempty"`
-	Restart bool `json:"restart,omitempty"` // see Wanted, as the next one
+	Restart bool `json:"restart,omitempty"` // see Wanted, as the next two
+	AtOnce  bool `json:"atOnce,omitempty"`
 	OrBack  bool `json:"orBack,omitempty"`
 	Undoes  int  `json:"undoes,omitempty"` // the failed or aborted release from which it returned by itself
 	// Relapsed means that it was good, then failed. Only another rollout makes it good again.
@@ -123,7 +125,7 @@ func (list releases) runBy(st manager.Status) int {
 	switch {
 	case st.Machine || st.State == lifecycle.NotDeployed:
 		return 0
-	case !outdated(st) && !now.unproven(st):
+	case !outdated(st) && !now.unproven(st) && st.Age != rollout.Old:
 		return now.Number
 	}
 	if number, was := now.Older[st.Path]; was {
@@ -236,7 +238,7 @@ func (s *Running) keepRelease(c Plan, by string) (release, error) {
 	}
 	list = list.withCurrent(func(r *release) {
 		r.reopen(w.OrBack)
-		r.Plan, r.Restart = c.Digest(), w.Restart
+		r.Plan, r.Restart, r.AtOnce = c.Digest(), w.Restart, w.AtOnce
 	})
 	return list.current(), s.saveReleases(list)
 }

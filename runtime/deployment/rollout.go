@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
 )
@@ -61,17 +62,22 @@ func (s *Running) Begin(ctx context.Context, c Plan, release int, orBack bool) (
 }
 
 // Follow waits until a rollout is done. It returns an api.ErrStuck if it is paused, stalled or aborted instead.
-// progress hears of each batch of upgrades, and of what the rollout waits for when that takes a while.
+// progress hears of each batch of upgrades, of each gate, and of what the rollout waits for when that takes a while.
 func (s *Running) Follow(ctx context.Context, rolloutID int, progress func(string)) error {
 	if rolloutID == 0 {
 		return nil
 	}
 	var r manager.RolloutStatus
-	told, waited := -1, ""
+	told, waited, gate := -1, "", ""
 	ended := func(a managerd.App) bool {
 		if r = a.Rollout; r.ID == rolloutID && r.Upgraded > told && r.Upgrades > 0 {
 			told = r.Upgraded
 			progress(fmt.Sprintf("rollout %d: upgraded %d of %d", r.ID, r.Upgraded, r.Upgrades))
+		}
+		at := fmt.Sprint(r.Stage, r.Begun) // the gates after two batches may have the same words
+		if r.ID == rolloutID && r.State == manager.RolloutRunning && r.Stage != "" && at != gate {
+			gate, waited = at, r.Reason
+			progress(fmt.Sprintf("rollout %d%s%s (%s)", r.ID, api.AtGate, r.Stage, r.Reason))
 		}
 		return r.ID != rolloutID || r.State != manager.RolloutRunning
 	}

@@ -26,7 +26,10 @@ func (c Plan) Summary() api.Plan {
 		Lines: c.Lines(), Destroys: c.Diff.Destroys(),
 		Digest: c.Digest(), Expenses: c.Expenses, Notes: c.Notes, Blockers: c.Blockers, Unknown: c.Unknown,
 	}
-	p.Same, p.Behind = c.release.same, c.Diff.Outdated
+	p.Same, p.Behind, p.Phases = c.release.same, c.Diff.Outdated, len(c.Diff.Phases)
+	if conflict := c.Diff.Conflict; conflict != nil { // the server adds the cures that it has simulated
+		p.Conflict = &api.Conflict{Headline: conflict.Headline(), Reasons: conflict.Reasons}
+	}
 	if c.release.resumes { // its steps were confirmed when it began
 		p.Rollout = &c.Before.Rollout
 	} else if p.Destroys > 0 {
@@ -124,7 +127,8 @@ func (s *Running) startRelease(ctx context.Context, w Wanted, agree func(Plan) e
 	if err != nil {
 		return 0, err
 	}
-	what := "apply " + i18n.Count(diag.English, len(c.Diff.Steps), "%d step", "%d steps") + planOfAction + c.Digest()
+	steps := cmp.Or(len(c.Diff.Phases), len(c.Diff.Steps))
+	what := "apply " + i18n.Count(diag.English, steps, "%d step", "%d steps") + planOfAction + c.Digest()
 	if w.Release != 0 {
 		what = fmt.Sprintf("return to release %d: %s", w.Release, what)
 	} else if w.Back {

@@ -13,6 +13,8 @@ type Wanted struct {
 	Back    bool // the files of the last good release before the current one
 	Release int  // with Back: the files of this release instead
 	Restart bool // upgrade all outdated instances in place, also without a rollout file
+	AtOnce  bool // stop all that changes, then upgrade it; see plan.Want
+	Live    bool // a saved file causes it; see plan.Want
 	OrBack  bool // return to the last good release if this one fails
 
 	undoes int // see release
@@ -58,8 +60,8 @@ func (p *releasePlan) compare(t *template.Template, app api.App) {
 		return
 	}
 	// A stalled rollout gets a new plan, which also starts what it waits for.
-	p.resumes = rollout.State != manager.RolloutStalled && (now.Restart || !p.Restart)
-	p.Restart = p.Restart || now.Restart
+	p.resumes = rollout.State != manager.RolloutStalled && (now.Restart || !p.Restart) && (now.AtOnce || !p.AtOnce)
+	p.Restart, p.AtOnce = p.Restart || now.Restart, p.AtOnce || now.AtOnce
 }
 
 // note returns the line of a plan that says what becomes of an open rollout; "" for nothing.

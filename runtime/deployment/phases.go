@@ -1,0 +1,80 @@
+package deployment
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/plan"
+	"github.com/roboconf/workbench/runtime/platform/price"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// stepLines returns the lines of the steps or of the phases, with the prices of the machines that they create.
+func (c Plan) stepLines() []string {
+	lines := c.Diff.Lines()
+	if len(c.Diff.Phases) == 0 {
+		for n, s := range c.Diff.Steps {
+			lines[n] = priced(lines[n], c.priceOf(s.Kind, s.Path))
+		}
+	}
+	for n, phase := range c.Diff.Phases {
+		var sum price.Bill
+		for _, s := range c.Diff.Steps[phase.First-1 : phase.Last] {
+			if b := c.priceOf(s.Kind, s.Path); b != nil {
+				sum.Month, sum.Unknown, sum.Lines = sum.Month+b.Month, sum.Unknown+b.Unknown, append(sum.Lines, b.Lines...)
+				sum.Currency, sum.Date = cmp.Or(sum.Currency, b.Currency), cmp.Or(sum.Date, b.Date)
+			}
+		}
+		if len(sum.Lines) > 0 {
+			lines[n] = priced(lines[n], &sum)
+		}
+	}
+	return lines
+}
+
+// addSurge adds the temporary machines to those that need prices, quotas, hosts and images.
+func (c *Plan) addSurge() {
+	app := c.named.App
+	app.Instances = slices.Clip(app.Instances)
+	for _, s := range c.Diff.Steps {
+		if add, is := s.Op.(manager.Add); is && c.Diff.Surge[s.Path] != "" {
+			app.Instances = append(app.Instances, add.Instance)
+		}
+	}
+}
+
+// surgeNotes returns what users would not expect of the temporary machines.
+func (f *Record) surgeNotes(c Plan) (notes []string) {
+	var billed []string
+	for _, path := range slices.Sorted(maps.Keys(c.Diff.Surge)) {
+		if c.priceOf(plan.Start, path) != nil {
+			billed = append(billed, path)
+		}
+		if original := c.Diff.Surge[path]; target.ElementOf(f.Target, original, "") == original &&
+			target.ElementOf(f.Target, path, "") != path {
+			notes = append(notes, fmt.Sprintf("! %s gets the target of its component, not that of %s", path, original))
+		}
+	}
+	if billed != nil {
+		notes = append(notes, "prices and quotas include what exists only during the rollout: "+api.Few(billed))
+	}
+	return notes
+}
+
+// removedLate returns the instances that a plan with phases undeploys after it has added a machine. That machine cannot
+// have their hosts.
+func (c Plan) removedLate() map[string]bool {
+	late, added := map[string]bool{}, false
+	for _, s := range c.Diff.Steps {
+		added = added || s.Kind == plan.Start && model.Parent(s.Path) == "" && len(c.Diff.Phases) > 0
+		if added && s.Kind == plan.Undeploy {
+			late[s.Path] = true
+		}
+	}
+	return late
+}
