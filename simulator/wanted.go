@@ -16,6 +16,8 @@ func (w *World) want(op manager.Op) {
 			w.wantBelow(op.Path, op.State) // the instances below follow (LC-42)
 		}
 		w.wanted[op.Path] = op.State
+	case manager.StartAlone:
+		w.wanted[op.Path] = lifecycle.DeployedStarted
 	case manager.DeployAndStart:
 		w.wantBelow(op.Path, lifecycle.DeployedStarted)
 	case manager.StopAll:

@@ -53,3 +53,6 @@ func (l Line) Resolved(all int) Line {
 	}
 	return l
 }
+
+// Aged reports whether a line speaks of old or new instances.
+func (l Line) Aged() bool { return l.Subject.Age != AnyAge || l.Other.Age != AnyAge }

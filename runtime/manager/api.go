@@ -53,6 +53,7 @@ type (
 	Add struct {
 		Parent   string
 		Instance *model.Instance
+		SurgeOf  string // for a temporary root: the path of the one that it copies, whose target it gets
 	}
 	// Remove deletes an instance. With Deferred the deletion waits until nothing of it is deployed.
 	Remove struct {

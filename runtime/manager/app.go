@@ -68,6 +68,10 @@ type node struct {
 	version    message.InstanceVersion // what it runs; zero for the wanted one
 	wanted     message.InstanceVersion // cache of wantedVersion; zero when out of date
 	copyOf     string                  // the path of the root that Replicate copied
+
+	surge  bool // see Status
+	pinned bool // it keeps the former version until its turn in the rollout
+	weight *int // see Status; never changed
 }
 
 // host is the state of a machine.
@@ -101,6 +105,7 @@ type host struct {
 	waiting    []waiting
 	drain      *drain // what the first waiting message, or the termination, waits for
 	protocol   int    // of its agent
+	former     bool   // its agent gets the former model of the rollout
 	pace       pace   // of its undeployment
 	spoken     int32  // the node of the last message of its agent
 }

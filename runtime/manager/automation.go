@@ -11,6 +11,7 @@ import (
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/command"
 	"github.com/roboconf/workbench/model/job"
+	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/model/rule"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/manager/reaction"
@@ -43,6 +44,8 @@ type scripts struct {
 	delays []time.Duration
 	// onChange are the events that probes raise only when their condition begins or ends.
 	onChange map[string]bool
+
+	invariants []rollout.Line // see standingInvariants
 }
 
 func (x *automation) clone() automation {
@@ -77,7 +80,7 @@ func parseScripts(list []model.Script) *scripts {
 			p.rules = append(p.rules, p.compile(f.Rule, every))
 		}
 	}
-	p.jobs = job.Of(list)
+	p.jobs, p.invariants = job.Of(list), standingInvariants(list)
 	slices.Sort(p.names)
 	slices.SortFunc(p.rules, func(a, b reaction.Rule) int { return strings.Compare(a.Name.Text, b.Name.Text) })
 	for _, r := range p.rules {
@@ -245,6 +248,7 @@ func (m *Manager) react() {
 
 // occur takes an event and starts the commands of the rules that react to it.
 func (m *Manager) occur(a *app, o reaction.Occurrence) {
+	m.gateEvent(a, o)
 	m.renewCauses(a, o)
 	rules := a.auto.files().waiting[o.Event]
 	if o.Event == rule.Problem && !o.ByHand && m.settings.guarded {

@@ -10,7 +10,7 @@ import (
 )
 
 // eventFormat is the current format version of events. Older ones can be decoded.
-const eventFormat = 6
+const eventFormat = 7
 
 // The kinds of events. These numbers are in stored journals: add new ones, never change one.
 const (

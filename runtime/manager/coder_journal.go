@@ -12,7 +12,7 @@ import (
 )
 
 // journalFormat is the current format version of journals. Older ones can be decoded.
-const journalFormat = 6
+const journalFormat = 7
 
 // ErrNewer reports that a later version of the program wrote the data (MG-52).
 var ErrNewer = errors.New("a later version wrote it")
@@ -280,11 +280,15 @@ func (c *coder) node(n *node) {
 		number(c, &n.crashes)
 		c.word(&n.copyOf)
 	}
+	if c.format >= 7 {
+		c.flags(&n.surge, &n.pinned)
+		optional(c, &n.weight, func(w *int) { number(c, w) })
+	}
 }
 
 func (c *coder) host(h *host) {
 	number(c, &h.node)
-	c.flags(&h.acquired, &h.creating, &h.ready, &h.ending, &h.looking, &h.unsure, &h.needsSetup)
+	c.flags(&h.acquired, &h.creating, &h.ready, &h.ending, &h.looking, &h.unsure, &h.needsSetup, &h.former)
 	for _, s := range []*string{&h.machineID, &h.address, &h.model, &h.epoch, &h.corr} {
 		c.text(s)
 	}
@@ -432,7 +436,8 @@ func (a *app) soundRest(queued uint64) error {
 			return errors.New("an open request has no machine")
 		}
 		switch r.body.(type) {
-		case *message.InstanceRequest, *message.InstanceRemove, *message.InstanceDrain:
+		case *message.InstanceRequest, *message.InstanceRemove, *message.InstanceDrain, *message.InstanceWeight,
+			*message.ProbeQuery:
 		default:
 			return errors.New("an open request has the wrong type")
 		}

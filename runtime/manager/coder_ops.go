@@ -51,6 +51,9 @@ func emptyOps() []Op {
 		ContinueRollout{},
 		AbortRollout{},
 		PromoteRollout{},
+		StartAlone{},
+		Weigh{},
+		Watch{},
 	}
 }
 
@@ -95,6 +98,9 @@ func (c *coder) operation(p *Op) {
 	case Add:
 		c.text(&op.Parent)
 		c.tree(&op.Instance)
+		if c.format >= 7 {
+			c.text(&op.SurgeOf)
+		}
 		*p = op
 	default:
 		c.operationOnModel(p)

@@ -3,12 +3,15 @@ package manager
 import (
 	"errors"
 	"fmt"
+	"slices"
 
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// operationOnRollouts codes the operations that format 6 added.
+// operationOnRollouts codes the operations that formats 6 and 7 added.
 func (c *coder) operationOnRollouts(p *Op) {
 	switch op := (*p).(type) {
 	case Rollout:
@@ -16,6 +19,22 @@ func (c *coder) operationOnRollouts(p *Op) {
 		c.steps(&op.Steps)
 		table(c, &op.Targets, c.text)
 		c.flags(&op.InPlace, &op.OrBack)
+		if c.format >= 7 {
+			optional(c, &op.Order, c.rolloutOrder)
+		}
+		*p = op
+	case StartAlone:
+		c.text(&op.Path)
+		c.flags(&op.Upgrade)
+		*p = op
+	case Weigh:
+		c.weigh(&op)
+		*p = op
+	case Watch:
+		c.word(&op.Type)
+		c.text(&op.Stage)
+		number(c, &op.For)
+		c.texts(&op.Events)
 		*p = op
 	case Reload:
 		c.text(&op.Path)
@@ -37,6 +56,9 @@ func (c *coder) steps(l *[]RolloutStep) {
 			c.operation(&s.Op)
 		}
 		list(c, &s.After, func(n *int) { number(c, n) })
+		if c.format >= 7 {
+			c.text(&s.NoReturn)
+		}
 	})
 	c.inSteps = false
 }
@@ -69,7 +91,52 @@ func (c *coder) rollout(r *execution) {
 		c.checks(&o.checks)
 		c.time(&o.earlier)
 		c.flags(&o.confirming, &o.failed, &o.forced)
+		if c.format >= 7 {
+			number(c, &o.passed)
+		}
 	})
+	if c.format < 7 {
+		return
+	}
+	c.text(&s.Stage)
+	c.text(&s.NoReturn)
+	c.time(&s.Until)
+	list(c, &r.weights, c.weigh)
+	if optional(c, &r.order, c.rolloutOrder); r.order != nil {
+		c.graph(&r.former.graph)
+		table(c, &r.former.recipes, c.files)
+		table(c, &r.former.decls, func(p **model.Instance) {
+			if c.reading {
+				*p = &model.Instance{}
+			}
+			c.declaration(*p)
+		})
+	}
+}
+
+func (c *coder) rolloutOrder(o *Order) {
+	list(c, &o.Invariants, func(l *rollout.Line) {
+		c.word(&l.File)
+		number(c, &l.Number)
+		small(c, &l.Kind, int(rollout.NeverWithout)+1)
+		c.subject(&l.Subject)
+		c.subject(&l.Other)
+		number(c, &l.Amount.N)
+	})
+	c.texts(&o.Changing)
+	c.texts(&o.Old)
+	c.flags(&o.Back)
+}
+
+func (c *coder) subject(s *rollout.Subject) {
+	c.word((*string)(&s.Age))
+	c.word(&s.Type)
+}
+
+func (c *coder) weigh(w *Weigh) {
+	c.subject(&w.Subject)
+	number(c, &w.Weight)
+	c.flags(&w.Reset)
 }
 
 func (c *coder) checks(l *[]check) {
@@ -104,6 +171,10 @@ func (a *app) soundRollout() error {
 	r := &a.rollout
 	if r.accepted < 0 || r.accepted > r.next || r.next > len(r.steps) {
 		return errors.New("its rollout is beyond its steps")
+	}
+	if r.former.graph == nil && (r.order != nil || slices.ContainsFunc(a.nodes, func(n node) bool { return n.pinned }) ||
+		slices.ContainsFunc(a.hosts, func(h host) bool { return h.former })) {
+		return errors.New("its rollout lacks the former graph")
 	}
 	last := 0
 	for _, o := range r.open {

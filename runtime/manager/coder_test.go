@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/fsmtest"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -78,6 +79,17 @@ func everyEvent() []fsm.Event {
 		manager.PauseRollout{},
 		manager.ContinueRollout{},
 		manager.AbortRollout{},
+		manager.PromoteRollout{},
+		manager.Rollout{
+			Steps: []manager.RolloutStep{{Op: manager.Add{Instance: tree, SurgeOf: "/x"}, NoReturn: "a job"}},
+			Order: &manager.Order{Changing: []string{"A"}, Old: []string{"/vm/a"}, Back: true, Invariants: []rollout.Line{{
+				File: "f", Number: 2, Kind: rollout.NeverWith, Amount: rollout.Amount{N: 1},
+				Subject: rollout.Subject{Age: rollout.Old, Type: "A"}, Other: rollout.Subject{Type: "B"},
+			}}},
+		},
+		manager.StartAlone{Path: "/vm/a", Upgrade: true},
+		manager.Weigh{Subject: rollout.Subject{Age: rollout.New, Type: "A"}, Weight: 5, Reset: true},
+		manager.Watch{Type: "A", Stage: "s", For: time.Minute, Events: []string{"errors"}},
 		manager.Bind{Prefix: "p", Apps: []string{"a"}},
 		manager.Cancel{ID: "do", Path: "/vm"},
 		manager.LoadTemplate{ID: template, Prefix: "p", Targets: []manager.Brought{{Target: target, Component: "VM"}}, Again: true},

@@ -115,10 +115,16 @@ func (a *app) mayExport(i int32) bool {
 // appendImporters appends the started instances with a matching import, except those at a path or below it.
 func (a *app) appendImporters(list []importer, matches func(string, model.Import) bool, except string) []importer {
 	var components []string
-	for _, c := range a.graph.Components() {
-		imports := func(imp model.Import) bool { return matches(c.Name, imp) }
-		if !a.graph.IsMachine(c) && !a.graph.Policy(c.Name).Job && slices.ContainsFunc(a.graph.Imports(c), imports) {
-			components = append(components, c.Name)
+	graphs := []*model.Graph{a.graph}
+	if former := a.rollout.former.graph; former != nil && former != a.graph { // old instances keep their imports
+		graphs = append(graphs, former)
+	}
+	for _, g := range graphs {
+		for _, c := range g.Components() {
+			imports := func(imp model.Import) bool { return matches(c.Name, imp) }
+			if !g.IsMachine(c) && !g.Policy(c.Name).Job && slices.ContainsFunc(g.Imports(c), imports) {
+				components = append(components, c.Name)
+			}
 		}
 	}
 	if components == nil {

@@ -176,10 +176,21 @@ func (m *Manager) add(a *app, op Add) []error {
 	if errs := a.misplaced(component, op.Parent, op.Instance); errs != nil {
 		return wrap(what, errs)
 	}
+	if parent >= 0 && (m.corr == a.rollout.corr || a.lastPinned()[op.Instance.Component] == "") {
+		m.endFormerModel(a, a.nodes[parent].host)
+	}
 	if err := m.insert(a, parent, op.Instance); err != nil {
 		return []error{fmt.Errorf("%s: %w", what, err)}
 	}
-	m.announce(a, a.paths[op.Parent+"/"+op.Instance.Name])
+	top := a.paths[op.Parent+"/"+op.Instance.Name]
+	if op.SurgeOf != "" {
+		a.nodes[top].surge = true
+		m.markCopy(a, top, op.SurgeOf)
+	}
+	if m.corr != a.rollout.corr {
+		m.joinRollout(a, top)
+	}
+	m.announce(a, top)
 	return nil
 }
 
@@ -349,15 +360,27 @@ func (m *Manager) replicate(a *app, op Replicate) []error {
 	}
 	decl := a.replica(i)
 	decl.Name = op.Name
-	original := cmp.Or(a.nodes[i].copyOf, op.Path)
 	errs := m.add(a, Add{Instance: decl})
 	if errs == nil {
-		a.nodes[a.paths["/"+op.Name]].copyOf = original
-	}
-	if id := m.associations[place{owner{app: a.name}, op.Path}]; errs == nil && id != "" {
-		m.associations[place{owner{app: a.name}, "/" + op.Name}] = id
+		m.markCopy(a, a.paths["/"+op.Name], op.Path)
 	}
 	return errs
+}
+
+// markCopy records the root that a new one copies, and gives it the same target and former values.
+func (m *Manager) markCopy(a *app, top int32, of string) {
+	n := &a.nodes[top]
+	if i, ok := a.paths[of]; ok {
+		n.copyOf = cmp.Or(a.nodes[i].copyOf, of)
+	}
+	if id := m.associations[place{owner{app: a.name}, of}]; id != "" {
+		m.associations[place{owner{app: a.name}, n.path}] = id
+	}
+	for _, i := range a.below(top) {
+		if d, was := &a.nodes[i], a.rollout.former.decls[of+a.nodes[i].path[len(n.path):]]; d.pinned && was != nil {
+			a.keepFormerValues(d.path, was)
+		}
+	}
 }
 
 func (a *app) replica(i int32) *model.Instance {

@@ -61,6 +61,8 @@ const (
 	timerDrain = "drain"
 	// timerStall precedes the name of an application. It fires when its rollout has waited long enough.
 	timerStall = "stall "
+	// timerGate precedes the name of an application. It fires when its rollout has watched long enough.
+	timerGate = "gate "
 )
 
 // remembered is the number of message ids that each of the two generations holds (MS-60).
@@ -265,6 +267,8 @@ func (m *Manager) timerFired(timer string) {
 	default:
 		if name, is := strings.CutPrefix(timer, timerStall); is {
 			m.stallTimer(name)
+		} else if strings.HasPrefix(timer, timerGate) {
+			m.dirty = true // Step then continues the rollouts
 		}
 	}
 }
@@ -406,6 +410,10 @@ func (m *Manager) operate(d Do) []error {
 		return one(m.beginRollout(a, op))
 	case PauseRollout, ContinueRollout, AbortRollout:
 		return one(m.steerRollout(a, op))
+	case PromoteRollout:
+		return one(m.promote(a))
+	case StartAlone, Weigh, Watch:
+		return one(fmt.Errorf("%s: it can only be a step of a rollout", words(op)))
 	}
 	return m.operateRare(a, d.Op)
 }

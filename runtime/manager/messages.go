@@ -222,6 +222,9 @@ func (m *Manager) result(a *app, b *message.RequestResult) {
 	if request.own {
 		m.touch(a)
 		m.wakeWaiter(request.waiter)
+		if query, is := request.body.(*message.ProbeQuery); is {
+			m.queryAnswered(a, query, b)
+		}
 		return
 	}
 	a.noteResult(request.corr, b)
@@ -291,6 +294,9 @@ func (m *Manager) modelSet(a *app, k int32) *message.ModelSet {
 		Revision: h.revision, Gen: h.gen, Graph: a.partFor(n.decl.Component), Root: a.tree(h.node, true),
 		Ancestors: a.ancestors(n.parent), ExternalPrefix: a.descriptor.ExportsPrefix,
 		ExternalExports: bareExports(a.descriptor.Exports), KeepValues: true, KeepVersions: a.inPlace,
+	}
+	if h.former {
+		set.Graph, set.Root = part(a.rollout.former.graph, n.decl.Component), a.formerTree(n.path, set.Root)
 	}
 	for _, prefix := range sortedKeys(a.bindings) {
 		set.Bindings = append(set.Bindings, message.Binding{Prefix: prefix, Apps: a.bindings[prefix]})

@@ -36,7 +36,7 @@ func (m *Manager) obey(a *app, r *run, o order) (done bool, err error) {
 				return true, err
 			}
 		}
-		if err := a.withinLimits(r.key, op); err != nil {
+		if err := cmp.Or(a.withinLimits(r.key, op), a.keepsInvariants(r, op)); err != nil {
 			return true, err
 		}
 		if errs := m.operate(Do{ID: r.id, App: a.name, Op: op}); len(errs) > 0 {

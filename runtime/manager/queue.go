@@ -103,12 +103,12 @@ func (m *Manager) obsolete(a *app, r *run) string {
 }
 
 func (m *Manager) obsoleteForRule(a *app, r *run) string {
-	name, _ := reaction.Split(r.key)
+	name, instance := reaction.Split(r.key)
 	of := a.auto.files().rule(name)
 	if of == nil || !slices.ContainsFunc(of.Commands, func(c rule.Word) bool { return c.Text == r.command }) {
 		return "its rule was rewritten or removed"
 	}
-	if reason := a.auto.rules.Forbids(of, m.now, world{m, a}); reason != "" {
+	if reason := a.auto.rules.Forbids(of, instance, m.now, world{m, a}); reason != "" {
 		return reason
 	}
 	for _, cause := range r.causes {

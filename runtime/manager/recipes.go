@@ -199,6 +199,10 @@ func (m *Manager) Wanted() map[string]bool {
 				recipes = append(recipes, op.Recipes...)
 			}
 		}
+		former := m.apps[name].rollout.former.recipes
+		for _, c := range sortedKeys(former) {
+			recipes = append(recipes, Recipe{c, former[c]})
+		}
 		for _, r := range recipes {
 			for _, f := range r.Files {
 				wanted[f.SHA256] = true

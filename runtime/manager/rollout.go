@@ -1,6 +1,7 @@
 package manager
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -25,11 +26,16 @@ type execution struct {
 	accepted int        // number of the steps whose crashes do not pause it again
 	refusal  string     // of a start; the other steps are still done
 	until    time.Time  // when it stalls unless something happens; zero for never
+
+	// These outlast an abort, until the way back begins.
+	order   *Order
+	former  formerModel
+	weights []Weigh // in the order of their steps
 }
 
 func (r *execution) clone() execution {
 	c := *r
-	c.open = slices.Clone(r.open)
+	c.open, c.former.decls = slices.Clone(r.open), maps.Clone(r.former.decls)
 	return c
 }
 
@@ -61,6 +67,10 @@ func upgraded(op Op) string {
 		return op.Path
 	case Reload:
 		return op.Path
+	case StartAlone:
+		if op.Upgrade {
+			return op.Path
+		}
 	}
 	return ""
 }
@@ -80,7 +90,7 @@ func checkSteps(steps []RolloutStep) error {
 	for k, step := range steps {
 		switch step.Op.(type) {
 		case nil, Describe, Request, Remove, Rename, SetValues, SetGraph, SetRecipes, SetScripts, Upgrade, Add,
-			DeployAndStart, Restart, Reload:
+			DeployAndStart, Restart, Reload, StartAlone, Weigh, Watch:
 		default:
 			return fmt.Errorf("step %d: %s cannot be part of a rollout", k+1, words(step.Op))
 		}
@@ -101,8 +111,10 @@ func (m *Manager) beginRollout(a *app, op Rollout) error {
 			s.Upgrades++
 		}
 	}
+	last := a.rollout
 	a.rollout = execution{status: s, corr: m.corr, steps: op.Steps, targets: op.Targets, orBack: op.OrBack}
 	a.inPlace, m.noRollout = op.InPlace, false
+	m.beginOrder(a, op.Order, &last)
 	m.associateTargets(a)
 	m.setRollout(a, RolloutRunning, "")
 	return nil
@@ -115,8 +127,8 @@ func (m *Manager) associateTargets(a *app) {
 	}
 }
 
-// setRollout changes the state of the rollout. Rules are held while it runs, because they would take it for load or for
-// a failure.
+// setRollout changes the state of the rollout. Without an Order, rules are held while it runs, because they would take
+// it for load or for a failure.
 func (m *Manager) setRollout(a *app, state RolloutState, reason string) {
 	r := &a.rollout
 	if r.status.State == state && r.status.Reason == reason {
@@ -128,7 +140,7 @@ func (m *Manager) setRollout(a *app, state RolloutState, reason string) {
 	if !changed {
 		return
 	}
-	if state == RolloutRunning && len(a.auto.scripts) > 0 {
+	if state == RolloutRunning && r.order == nil && len(a.auto.scripts) > 0 {
 		a.auto.rules.Push.Begin(m.now)
 	} else {
 		a.auto.rules.Push.End(m.now)
@@ -138,7 +150,10 @@ func (m *Manager) setRollout(a *app, state RolloutState, reason string) {
 		m.stallAt(a, time.Time{})
 	}
 	if !r.status.Open() {
-		r.status.Ended = m.now
+		r.status.Ended, r.status.Stage, r.status.Until = m.now, "", time.Time{}
+		if r.order != nil && (state == RolloutDone || !r.status.Back) {
+			m.endOrder(a)
+		}
 		r.steps, r.targets, r.open, r.next, r.accepted = nil, nil, nil, 0, 0
 	}
 	m.do(RolloutChanged{App: a.name, ID: r.corr, Rollout: r.status})
@@ -150,9 +165,12 @@ func (m *Manager) failRollout(a *app, reason string) {
 	if r.status.Failed {
 		return // the first failure tells most
 	}
-	r.status.Failed, r.status.Back = true, r.orBack
+	r.status.Failed, r.status.Back = true, r.returns()
 	m.setRollout(a, RolloutPaused, reason)
 }
+
+// returns reports whether a failure asks for the way back.
+func (r *execution) returns() bool { return r.orBack && r.status.NoReturn == "" }
 
 // errNoRollout refuses an operation on a rollout when none is open.
 var errNoRollout = errors.New("no rollout is in progress")
@@ -178,6 +196,10 @@ func (m *Manager) steerRollout(a *app, op Op) error {
 	case AbortRollout:
 		if !r.status.Open() {
 			return fmt.Errorf("abort the rollout of %s: %w", a.name, errNoRollout)
+		}
+		if r.status.NoReturn != "" {
+			const text = "abort the rollout of %s: it is past its point of no return: %s; let it finish, or push a corrected release"
+			return fmt.Errorf(text, a.name, r.status.NoReturn)
 		}
 		r.status.Back = true
 		m.dropRollout(a, "on request")
@@ -253,14 +275,8 @@ func (m *Manager) roll(a *app) {
 	now := m.closeSteps(a)
 	for r.active() && r.next < len(r.steps) {
 		begun := r.next
-		for r.active() && r.next < len(r.steps) && !r.waits(r.steps[r.next]) {
-			if reason := a.relapse(); reason != "" {
-				m.failRollout(a, reason)
-			} else {
-				m.beginStep(a)
-			}
-		}
-		if r.next == begun {
+		if held := m.beginSteps(a); r.next == begun {
+			now = cmp.Or(now, held)
 			break
 		}
 		now = m.closeSteps(a)
@@ -283,6 +299,22 @@ func (m *Manager) roll(a *app) {
 	default:
 		m.setRollout(a, RolloutDone, "")
 	}
+}
+
+// beginSteps begins the steps that wait for no other. It returns what the next one waits for, if that is an invariant.
+func (m *Manager) beginSteps(a *app) (held progress) {
+	r, g := &a.rollout, guard{}
+	for r.active() && r.next < len(r.steps) && !r.waits(r.steps[r.next]) {
+		if reason := a.relapse(); reason != "" {
+			m.failRollout(a, reason)
+			break
+		}
+		if held = g.holds(m, a, r.steps[r.next].Op); held.waits != "" {
+			break
+		}
+		m.beginStep(a)
+	}
+	return held
 }
 
 // waits reports whether a step depends on an open one.
@@ -325,7 +357,7 @@ func (m *Manager) stallAt(a *app, at time.Time) {
 // stallTimer marks a rollout as stalled.
 func (m *Manager) stallTimer(name string) {
 	if a := m.apps[name]; a != nil && a.rollout.status.State == RolloutRunning && !a.rollout.until.IsZero() {
-		a.rollout.status.Back = a.rollout.orBack
+		a.rollout.status.Back = a.rollout.returns()
 		m.setRollout(a, RolloutStalled, a.rollout.status.Reason)
 	}
 }
@@ -333,6 +365,9 @@ func (m *Manager) stallTimer(name string) {
 // restoreRollout gives a rollout its whole patience again after a restart of the manager, so that no client takes an
 // earlier stall for the present one.
 func (m *Manager) restoreRollout(a *app) {
+	if until := a.rollout.status.Until; until.After(m.now) {
+		m.do(fsm.Wait{Timer: timerGate + a.name, After: until.Sub(m.now)})
+	}
 	if r := &a.rollout; r.active() {
 		r.until = time.Time{}
 		m.setRollout(a, RolloutRunning, "")
@@ -346,7 +381,7 @@ func (a *app) noteResult(corr string, b *message.RequestResult) {
 		return
 	}
 	for k := range r.open {
-		if o := &r.open[k]; o.failure == "" && within(b.Path, o.path) {
+		if o := &r.open[k]; o.failure == "" && o.path != "" && within(b.Path, o.path) {
 			o.failure = b.Reason
 		}
 	}

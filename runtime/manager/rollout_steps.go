@@ -1,6 +1,7 @@
 package manager
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -23,6 +24,7 @@ type openStep struct {
 	earlier         time.Time // of the failure that the instance at path had before
 	failure         string    // of the first request that failed
 	tries           int       // how often it was repeated because an agent ended
+	passed          int       // of a Watch: number of the checks that found nothing
 	failed          bool      // the rollout was paused for it; continuing repeats it
 	forced          bool      // its drain has failed once, and does not pause the rollout again
 }
@@ -32,7 +34,8 @@ type progress struct {
 	waits    string
 	patience time.Duration // how long that may last before the rollout stalls; 0 for as long as recipes may run
 	failure  string
-	again    bool // an agent ended meanwhile
+	unknown  string // why a gate cannot decide
+	again    bool   // an agent ended meanwhile
 }
 
 // How long a rollout waits before it stalls.
@@ -51,7 +54,11 @@ func (m *Manager) beginStep(a *app) {
 	r.status.Begun = r.next
 	m.touch(a)
 	o := openStep{number: r.next}
-	if m.executeStep(a, &o); o.path != "" || o.failed {
+	step := r.steps[r.next-1]
+	r.status.NoReturn = cmp.Or(r.status.NoReturn, step.NoReturn)
+	_, weighs := step.Op.(Weigh)
+	_, watches := step.Op.(Watch)
+	if m.executeStep(a, &o); o.path != "" || o.failed || weighs || watches {
 		r.open = append(r.open, o)
 	} else {
 		r.status.Done++
@@ -70,13 +77,13 @@ func (m *Manager) executeStep(a *app, o *openStep) {
 			return
 		}
 	}
-	errs := m.operate(Do{ID: r.corr, App: a.name, Op: step.Op})
+	errs := m.operateStep(a, o, step.Op)
 	if len(errs) == 0 {
 		m.do(Requested{ID: r.corr, App: a.name, Op: step.Op})
 		if _, is := step.Op.(SetGraph); is {
 			m.associateTargets(a)
 		}
-		if r.status.State == RolloutRunning && len(a.auto.scripts) > 0 {
+		if r.status.State == RolloutRunning && r.order == nil && len(a.auto.scripts) > 0 {
 			a.auto.rules.Push.Begin(m.now)
 		}
 		return
@@ -88,6 +95,24 @@ func (m *Manager) executeStep(a *app, o *openStep) {
 	}
 	o.failed, r.status.Refused = true, !r.status.Failed || r.status.Refused
 	m.failRollout(a, text)
+}
+
+// operateStep executes the operation of a step.
+func (m *Manager) operateStep(a *app, o *openStep, op Op) []error {
+	m.unpin(a, a.turnOf(op))
+	switch op := op.(type) {
+	case StartAlone:
+		if i, ok := a.paths[op.Path]; ok {
+			return one(m.wantStarted(a, i))
+		}
+	case Weigh:
+		return one(m.weigh(a, op))
+	case Watch:
+		m.beginWatch(a, o, op)
+	default:
+		return m.operate(Do{ID: a.rollout.corr, App: a.name, Op: op})
+	}
+	return nil
 }
 
 // watchStep records the instances that a step has to bring back, before it changes them.
@@ -102,6 +127,10 @@ func (m *Manager) watchStep(a *app, o *openStep, step RolloutStep) {
 	case DeployAndStart:
 		if step.Gate {
 			o.path = op.Path
+		}
+	case StartAlone:
+		if step.Gate {
+			o.path, o.serving = op.Path, []string{op.Path}
 		}
 	default:
 		o.path = upgraded(op)
@@ -175,7 +204,7 @@ func (m *Manager) closeSteps(a *app) (first progress) {
 			continue
 		}
 		now := m.progressOf(a, &o)
-		if now.again && o.tries < mostTries {
+		if now.again && o.tries < mostTries && !a.runsJobOnce(&o) {
 			o.tries, o.failure = o.tries+1, ""
 			if _, undeploys := r.steps[o.number-1].Op.(Request); undeploys || a.outdatedWhileStarted(&o) {
 				m.executeStep(a, &o)
@@ -185,9 +214,16 @@ func (m *Manager) closeSteps(a *app) (first progress) {
 		}
 		switch {
 		case now.failure != "":
-			o.failed = true
-			m.failRollout(a, now.failure)
+			if o.failed = true; !a.condemns(&o) {
+				m.failRollout(a, now.failure)
+			} else if m.rejectVersion(a, now.failure); !r.status.Open() {
+				return progress{}
+			}
+		case now.unknown != "":
+			o.failed, r.status.Until = true, time.Time{}
+			m.setRollout(a, RolloutPaused, now.unknown)
 		case now.waits == "":
+			r.status.Stage, r.status.Until = "", time.Time{}
 			r.status.Done++
 			if upgraded(r.steps[o.number-1].Op) != "" {
 				r.status.Upgraded++
@@ -203,6 +239,14 @@ func (m *Manager) closeSteps(a *app) (first progress) {
 	return first
 }
 
+// runsJobOnce reports whether a step has an unfinished job that only a user may repeat, because it may be half done.
+func (a *app) runsJobOnce(o *openStep) bool {
+	return a.rollout.order != nil && slices.ContainsFunc(slices.Concat(o.serving, o.mended), func(path string) bool {
+		i, ok := a.paths[path]
+		return ok && a.graph.Policy(a.nodes[i].decl.Component).Job && failedAt(a.nodes[i].failure, lifecycle.Start)
+	})
+}
+
 // outdatedWhileStarted reports whether the instance of a step runs, and still needs an upgrade.
 func (a *app) outdatedWhileStarted(o *openStep) bool {
 	i, ok := a.paths[o.path]
@@ -215,6 +259,12 @@ func (a *app) outdatedWhileStarted(o *openStep) bool {
 
 // progressOf returns how far an open step has come.
 func (m *Manager) progressOf(a *app, o *openStep) progress {
+	switch op := a.rollout.steps[o.number-1].Op.(type) {
+	case Weigh:
+		return m.progressOfWeigh(a, o, op)
+	case Watch:
+		return m.progressOfWatch(a, o, op)
+	}
 	top, there := a.paths[o.path]
 	if !there {
 		return progress{}

@@ -108,6 +108,7 @@ func (m *Manager) status(a *app, i int32, troubled bool) Status {
 		Unknown: a.unheard(n.host), Crashes: int(n.crashes), CopyOf: n.copyOf, Draining: m.draining(a, i),
 	}
 	s.Version, s.Upgrade = a.upgradeOf(i)
+	s.Surge, s.Age, s.Weight = n.surge, a.age(i), n.weight
 	s.For = model.Consumers(a.graph, n.decl)
 	s.Service = s.Version.Run != 0 || s.Version.IsZero() && a.graph.Policy(n.decl.Component).Service()
 	if troubled {

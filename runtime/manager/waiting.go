@@ -36,7 +36,7 @@ type asked struct {
 	order  uint64
 	host   int32
 	corr   string
-	body   message.Body // *message.InstanceRequest without its files, *message.InstanceRemove, *message.InstanceDrain
+	body   message.Body // a *message.InstanceRequest is without its files
 	own    bool         // see askAhead
 	waiter waiter
 }
@@ -153,6 +153,10 @@ func (m *Manager) hand(a *app, k int32, w waiting) {
 			m.endRestart(a, b.Path)
 			return
 		}
+		m.prepareStart(a, k, b, w.corr)
+	case *message.InstanceWeight:
+		m.askAhead(a, k, b, "", waiter{})
+		return
 	case *message.InstanceRemove:
 		if i, ok := a.paths[b.Path]; ok {
 			a.nodes[i].removal = m.ask(a, k, w)
@@ -227,7 +231,9 @@ func (a *app) complete(b message.Body) message.Body {
 	}
 	full := *r
 	full.Files, full.Version = a.files(a.nodes[i].decl.Component), a.wantedVersion(i)
-	if r.Status == lifecycle.DeployedStarted && a.keepsVersion(i) {
+	if a.nodes[i].pinned {
+		a.completePinned(i, &full)
+	} else if r.Status == lifecycle.DeployedStarted && a.keepsVersion(i) {
 		full.Upgrade, full.From = true, a.nodes[i].version
 	}
 	return &full
@@ -261,7 +267,8 @@ func (m *Manager) returned(ev fsm.Returned) {
 	}
 	h := &a.hosts[a.nodes[i].host]
 	switch b := ev.Msg.Body.(type) {
-	case *message.InstanceRequest, *message.InstanceRemove, *message.InstanceDrain:
+	case *message.InstanceRequest, *message.InstanceRemove, *message.InstanceDrain, *message.InstanceWeight,
+		*message.ProbeQuery:
 		r, open := a.asked[ev.Msg.ID]
 		if !open {
 			return
@@ -362,6 +369,8 @@ func (w waiting) about() string {
 	case *message.InstanceRemove:
 		return b.Path
 	case *message.InstanceDrain:
+		return b.Path
+	case *message.ProbeQuery:
 		return b.Path
 	case *message.InstanceAdd:
 		return b.Parent + "/" + b.Node.Name

@@ -51,8 +51,8 @@ func (s *State) Holds(r *Rule, instance string, now time.Time, w World) Hold {
 }
 
 // Forbids returns why a run that a rule decided earlier must not begin now; "" if it may.
-func (s *State) Forbids(r *Rule, now time.Time, w World) string {
-	switch push := s.Push.hold(now, w); {
+func (s *State) Forbids(r *Rule, instance string, now time.Time, w World) string {
+	switch push := s.holdForPlan(r, instance, now, w); {
 	case s.Frozen:
 		return frozen
 	case !s.Accepted[r.Name.Text]:
@@ -67,7 +67,8 @@ func (s *State) Forbids(r *Rule, now time.Time, w World) string {
 
 func (s *State) hold(r *Rule, key string, rec Record, now time.Time, w World) Hold {
 	if r.Effect != Other && rec.Asks == "" {
-		if h := s.Push.hold(now, w); h.push {
+		_, instance := Split(key)
+		if h := s.holdForPlan(r, instance, now, w); h.push {
 			return h
 		}
 	}

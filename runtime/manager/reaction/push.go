@@ -40,3 +40,11 @@ func (p *Push) expire(now time.Time, w World) {
 		*p = Push{}
 	}
 }
+
+// holdForPlan returns what a push or a rollout holds a rule for.
+func (s *State) holdForPlan(r *Rule, instance string, now time.Time, w World) Hold {
+	if reason := w.RolloutHolds(r.Effect, instance); reason != "" {
+		return Hold{Reason: reason, push: true}
+	}
+	return s.Push.hold(now, w)
+}

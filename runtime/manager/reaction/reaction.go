@@ -97,6 +97,8 @@ type World interface {
 	Started(path string) (instance, machine time.Time)
 	// Running reports whether commands that the record with this key started still run, or wait for their turn.
 	Running(key string) bool
+	// RolloutHolds returns why a rollout keeps a rule with an effect from running for an instance; "" if it does not.
+	RolloutHolds(effect Effect, instance string) string
 	// Vain reports whether all instructions of the rule's commands would be skipped.
 	Vain(r *Rule) bool
 }
