@@ -1,0 +1,204 @@
+package search
+
+import (
+	"slices"
+	"sort"
+
+	"github.com/roboconf/workbench/model/rollout"
+)
+
+// path is a sequence of moves with the state that it leads to.
+type path struct {
+	state
+	moves  []Move
+	byLine bool // it stops a member only because of a line
+}
+
+// then returns a path that continues with another one.
+func (p path) then(next path) path {
+	return path{next.state, append(p.moves, next.moves...), p.byLine || next.byLine}
+}
+
+// batchFunc changes n units of a group. It reports whether that keeps the invariants.
+type batchFunc func(from state, g, n int) (path, bool)
+
+// down stops old units.
+func (r *run) down(from state, g, n int) (path, bool) {
+	s, group := r.copy(from), &r.Groups[g]
+	move := Move{Group: g, Span: Span{group.Size - s.old[g], group.Size - s.old[g] + n}, Down: true}
+	s.old[g] -= n
+	var own []Action
+	for _, m := range group.Before {
+		if s.up[m] {
+			own, s.up[m] = append(own, Action{m, move.Span}), s.old[g] > 0
+		}
+	}
+	var byLine bool
+	if s.old[g] == 0 || group.Change == Reload {
+		move.Stops, byLine = r.lower(from, s)
+	}
+	move.Stops = r.dependentsFirst(append(own, move.Stops...))
+	return path{s, []Move{move}, byLine}, r.allows(from, s, move)
+}
+
+// up starts units that are down.
+func (r *run) up(from state, g, n int) (path, bool) {
+	s, group := r.copy(from), &r.Groups[g]
+	move := Move{Group: g, Span: Span{s.new[g], s.new[g] + n}, Up: true}
+	s.new[g] += n
+	for _, m := range group.After {
+		if s.up[m] {
+			if !r.mayRun(s, m) { // a job that has lost an import
+				return path{}, false
+			}
+			move.Starts = append(move.Starts, Action{m, move.Span})
+		}
+	}
+	move.Starts = append(move.Starts, r.raise(s, group.After)...)
+	return path{state: s, moves: []Move{move}}, r.allows(from, s, move)
+}
+
+// replace stops old units and starts them again. That is one move if they need not wait for each other in between.
+func (r *run) replace(from state, g, n int) (path, bool) {
+	first, ok := r.down(from, g, n)
+	if !ok {
+		return first, false
+	}
+	second, ok := r.up(first.state, g, n)
+	if !ok || n > 1 && r.overlaps(from, second.state, g) {
+		return first.then(second), ok
+	}
+	first.moves[0].Up, first.moves[0].Starts, first.state = true, second.moves[0].Starts, second.state
+	return first, true
+}
+
+// reload changes units while they serve. Each has one member.
+func (r *run) reload(from state, g, n int) (path, bool) {
+	s, before, after := r.copy(from), r.Groups[g].Before[0], r.Groups[g].After[0]
+	move := Move{Group: g, Span: Span{s.new[g], s.new[g] + n}, Down: true, Up: true, Whole: true}
+	move.OwnStops, move.OwnStarts = []Action{{before, move.Span}}, []Action{{after, move.Span}}
+	s.old[g], s.new[g] = s.old[g]-n, s.new[g]+n
+	s.up[before], s.up[after] = s.old[g] > 0, true
+	stops, byLine := r.lower(from, s)
+	if !from.up[before] || r.goal.up[after] && !r.mayRun(s, after) || !r.allows(from, s, move) {
+		return path{}, false
+	}
+	s.up[after] = r.resolved(s, after)
+	move.Stops, move.Starts = r.dependentsFirst(stops), r.raise(s, nil)
+	return path{s, []Move{move}, byLine}, r.allows(from, s, move) && (n == 1 || !r.overlaps(from, s, g))
+}
+
+// overlaps reports whether a line is broken if one unit of a batch is new while another one is still old.
+func (r *run) overlaps(from, to state, g int) bool {
+	both := to.clone()
+	both.old[g] = from.old[g]
+	for _, m := range r.Groups[g].Before {
+		both.up[m] = from.up[m]
+	}
+	return slices.ContainsFunc(r.invariants, func(l invariant) bool {
+		return l.Kind == rollout.NeverWith && r.excess(both, l) > 0
+	})
+}
+
+// allows reports whether a move makes no invariant worse. It records the smallest move that each line forbids.
+func (r *run) allows(from, to state, move Move) bool {
+	l := r.worse(from, to)
+	if l == nil {
+		return true
+	}
+	if o := r.obstacles[l.index]; o.Move == nil || move.len() < o.Move.len() {
+		forbidden := move
+		r.obstacles[l.index] = Obstacle{Move: &forbidden, Count: r.count(to, l.subject)}
+	}
+	return false
+}
+
+// repeat changes up to left units, in the largest batches that the invariants and the stages allow.
+func (r *run) repeat(change batchFunc, from state, g, left, batch int) path {
+	all := path{state: from}
+	for left > 0 {
+		n := min(left, batch, r.untilStage(all.state, g))
+		next, ok := change(all.state, g, n)
+		if !ok {
+			n = sort.Search(n-1, func(k int) bool { _, ok := change(all.state, g, k+1); return !ok })
+			if n == 0 {
+				break
+			}
+			next, _ = change(all.state, g, n)
+			batch = n
+		}
+		all, left = all.then(next), left-n
+	}
+	return all
+}
+
+// untilStage returns how many more units of a group reach the next stage.
+func (x *space) untilStage(s state, g int) int {
+	n := x.Groups[g].Size
+	for k, members := range x.stages {
+		each := 0
+		for _, m := range members {
+			if x.group[m] == g {
+				each++
+			}
+		}
+		if missing := x.Stages[k].Count - x.count(s, members).Running; missing > 0 && each > 0 {
+			n = min(n, (missing+each-1)/each)
+		}
+	}
+	return n
+}
+
+// dependentsFirst sorts stops, so that no member outlasts what it needs.
+func (x *space) dependentsFirst(stops []Action) (sorted []Action) {
+	if len(stops) < 2 {
+		return stops
+	}
+	left := map[int][]Action{}
+	for _, a := range stops {
+		left[a.Member] = append(left[a.Member], a)
+	}
+	var visit func(m int)
+	visit = func(m int) {
+		actions := left[m]
+		if actions == nil {
+			return
+		}
+		delete(left, m)
+		for _, list := range slices.Concat(x.guards[m], x.Members[m].Needs, [][]int{x.Members[m].Parent}) {
+			for _, needed := range list {
+				visit(needed)
+			}
+		}
+		sorted = append(sorted, actions...)
+	}
+	for _, a := range stops {
+		visit(a.Member)
+	}
+	slices.Reverse(sorted)
+	return sorted
+}
+
+// asWhole sets Move.Whole if all members of the batch stop last and start first, and no line orders them.
+func (x *space) asWhole(move Move) Move {
+	group := &x.Groups[move.Group]
+	own := func(m int) bool { return x.group[m] == move.Group }
+	stops, starts := len(move.Stops), 0
+	if move.Down {
+		stops -= len(group.Before)
+	}
+	if move.Up {
+		starts = len(group.After)
+	}
+	if move.Whole || stops < 0 || starts > len(move.Starts) {
+		return move
+	}
+	for _, a := range slices.Concat(move.Stops[stops:], move.Starts[:starts]) {
+		if !own(a.Member) || a.Span != move.Span || slices.ContainsFunc(slices.Concat(x.guards[a.Member]...), own) {
+			return move
+		}
+	}
+	move.OwnStops, move.OwnStarts = move.Stops[stops:], move.Starts[:starts]
+	move.Stops, move.Starts, move.Whole = move.Stops[:stops], move.Starts[starts:], true
+	return move
+}
