@@ -18,6 +18,9 @@ const digestBytes = 8
 func (p Plan) Digest() string {
 	h := sha256.New()
 	fmt.Fprintf(h, "%q %t\n", p.context, p.inPlace)
+	if p.order != nil {
+		fmt.Fprintf(h, "%x\n", encoded(manager.Rollout{Order: p.order}))
+	}
 	for _, s := range p.Steps {
 		fmt.Fprintf(h, "%d %q %v %t %x\n", s.Kind, s.Path, s.After, s.Gate, encoded(s.Op))
 	}

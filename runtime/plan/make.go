@@ -14,14 +14,30 @@ import (
 
 // Make returns the steps that bring a running application to the state of its files. It is a pure function.
 func Make(want Want, have Have) Plan {
+	if have.Graph == nil {
+		m := &maker{want: want}
+		m.create()
+		return Plan{Steps: m.steps, context: want.Context}
+	}
+	lines := linesFor(want, have)
+	unfinished := func(s manager.Status) bool { return s.Surge || s.Weight != nil }
+	if len(lines) == 0 && !want.AtOnce && !slices.ContainsFunc(have.Statuses, unfinished) {
+		return compare(want, have).inTurn()
+	}
+	want.Restart = true
+	p := ordered(want, have, lines)
+	if p.Conflict != nil {
+		p.Conflict.Cures = p.Conflict.cures(want, have, lines)
+	}
+	return p
+}
+
+// compare finds the differences between an existing application and its files.
+func compare(want Want, have Have) *maker {
 	m := &maker{
 		want: want, have: have, state: map[string]lifecycle.State{}, busy: map[string]bool{}, removed: map[string]int{},
 		failed: map[string]bool{}, status: map[string]*manager.Status{}, leaving: map[string]bool{},
-		restartAt: map[string]bool{}, upgraded: map[string]bool{},
-	}
-	if have.Graph == nil {
-		m.create()
-		return Plan{Steps: m.steps, context: want.Context}
+		restartAt: map[string]bool{}, upgraded: map[string]bool{}, stale: map[string]bool{},
 	}
 	for k, s := range have.Statuses {
 		m.state[s.Path], m.status[s.Path] = s.State, &have.Statuses[k]
@@ -39,6 +55,11 @@ func Make(want Want, have Have) Plan {
 	}
 	m.findRestarts()
 	m.findReruns()
+	return m
+}
+
+// inTurn returns the plan for a change without invariants: additions, upgrades with exporters first, then removals.
+func (m *maker) inTurn() Plan {
 	last, bridge := m.lastRemovals()
 	waves, late := m.waves(), m.lateAdditions(last)
 	stops := m.stopJobs()
@@ -61,7 +82,7 @@ func Make(want Want, have Have) Plan {
 	m.removeLast(last, bridge)
 	return Plan{
 		Steps: m.steps, Refused: m.refused, Kept: m.kept, Unchanged: unchanged, Outdated: m.outdated, Replaced: m.replaced,
-		inPlace: m.allInPlace(), context: want.Context,
+		inPlace: m.allInPlace(), context: m.want.Context,
 	}
 }
 
@@ -96,6 +117,7 @@ type maker struct {
 	reloads            []restart
 	reruns             []rerun
 	upgraded           map[string]bool // the paths that one of both brings up to date
+	stale              map[string]bool // the paths of the stopped instances that their next start upgrades
 	outdated, replaced []string        // see Plan
 	machines           map[string]bool // paths; nil until machineOf needs them
 
@@ -173,6 +195,9 @@ func (m *maker) level(above string, parent *model.Component, have, want, files [
 		original := m.originalOf(path, old, wanted)
 		copied := said != nil && said.Data[manager.ByRule] == "" && m.inCopy(above)
 		switch {
+		case m.status[path] != nil && m.status[path].Surge:
+			m.gone = append(m.gone, gone{path, "the surge of an earlier rollout ends", old, parent})
+			delete(there, old.Name)
 		case now == nil && m.atWork(path) && m.fits(parent, old):
 			m.kept = append(m.kept, path)
 		case now == nil && (copied || (m.have.Files == nil || said != nil) && old.Data[manager.ByRule] == ""):

@@ -160,16 +160,20 @@ func (m *maker) batchSize(group []restart) int {
 // upgradeBatch adds the steps for instances that are upgraded together, and returns their numbers.
 func (m *maker) upgradeBatch(batch []restart) (numbers []int) {
 	for _, r := range batch {
-		s := Step{
-			Kind: Restart, Path: r.path, Detail: r.detail, Reason: r.reason, Destroy: true, Gate: true,
-			Op: manager.Restart{Path: r.path}, Changed: r.changed, Upgrade: r.upgrade,
-		}
-		if !m.restartAt[r.path] {
-			s.Kind, s.Destroy, s.Op = Reload, false, manager.Reload{Path: r.path}
-		}
-		numbers = append(numbers, m.step(s, m.before...))
+		numbers = append(numbers, m.step(m.upgradeStep(r), m.before...))
 	}
 	return numbers
+}
+
+func (m *maker) upgradeStep(r restart) Step {
+	s := Step{
+		Kind: Restart, Path: r.path, Detail: r.detail, Reason: r.reason, Destroy: true, Gate: true,
+		Op: manager.Restart{Path: r.path}, Changed: r.changed, Upgrade: r.upgrade,
+	}
+	if !m.restartAt[r.path] {
+		s.Kind, s.Destroy, s.Op = Reload, false, manager.Reload{Path: r.path}
+	}
+	return s
 }
 
 // addNeeded adds the late instances that a group needs before its restart, and returns the others. Those that import

@@ -100,6 +100,8 @@ type Step struct {
 	Changed []Variable
 	// Upgrade is what a Restart or a Reload does to an instance that keeps its version; UpToDate for others.
 	Upgrade message.Upgrade
+
+	noReturn string // see Phase
 }
 
 // Variable names a variable of the instances of a component.
@@ -133,7 +135,8 @@ type Plan struct {
 	// Surge has the temporary machines: by the path of each, the path of the machine in the files that it copies.
 	Surge map[string]string
 
-	inPlace bool   // see manager.Rollout
+	inPlace bool // see manager.Rollout
+	order   *manager.Order
 	context string // see Want
 }
 
@@ -153,14 +156,15 @@ func (p Plan) Destroys() int {
 
 // Rollout returns the operation that executes the steps. A first plan has none: its application must be created.
 func (p Plan) Rollout() manager.Rollout {
-	r := manager.Rollout{Steps: make([]manager.RolloutStep, len(p.Steps)), InPlace: p.inPlace}
+	r := manager.Rollout{Steps: make([]manager.RolloutStep, len(p.Steps)), InPlace: p.inPlace, Order: p.order}
 	for k, s := range p.Steps {
-		r.Steps[k] = manager.RolloutStep{Op: s.Op, After: s.After, Gate: s.Gate}
+		r.Steps[k] = manager.RolloutStep{Op: s.Op, After: s.After, Gate: s.Gate, NoReturn: s.noReturn}
 	}
 	return r
 }
 
-// Notes returns what a plan loses or leaves outdated because the application has no rollout file.
+// Notes returns what a plan loses or leaves outdated because the application has no rollout file, and its point of no
+// return.
 func (p Plan) Notes() (notes []string) {
 	if len(p.Replaced) > 0 {
 		notes = append(notes, "! the undeploy recipe may delete the data of "+some(p.Replaced, "instance")+
@@ -170,14 +174,21 @@ func (p Plan) Notes() (notes []string) {
 		notes = append(notes, "! outdated after this: "+some(p.Outdated, "instance")+
 			"; --restart upgrades in place, and so does an empty file "+model.RolloutFile)
 	}
+	for k, phase := range p.Phases {
+		if phase.NoReturn != "" {
+			notes = append(notes, fmt.Sprintf("! no abort from step %d on: %s", k+1, phase.NoReturn))
+		}
+	}
 	return notes
 }
 
-// Lines returns the plan as text: number, the steps that it waits for, step, reason.
+// Lines returns the plan as text: number, the steps that it waits for, step, reason. Phases replace the steps.
 func (p Plan) Lines() []string {
 	var rows [][4]string
 	for _, s := range p.Steps {
-		rows = append(rows, [4]string{strconv.Itoa(s.Number), s.after(), s.what(), s.Reason})
+		if p.Phases == nil {
+			rows = append(rows, [4]string{strconv.Itoa(s.Number), s.after(), s.what(), s.Reason})
+		}
 	}
 	for _, r := range p.Refused {
 		rows = append(rows, [4]string{"!", "", strings.TrimSpace("cannot " + r.Text + " " + r.Path), r.Reason})
@@ -201,7 +212,7 @@ func (p Plan) Lines() []string {
 		}
 		lines[n] = strings.TrimRight(lines[n]+r[3], " ")
 	}
-	return lines
+	return append(p.phaseLines(), lines...)
 }
 
 // String returns the plan as text, one line for each step.

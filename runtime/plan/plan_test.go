@@ -22,7 +22,7 @@ import (
 func have(b *fsmtest.Harness, files []*model.Instance) plan.Have {
 	return plan.Have{
 		Graph: b.Manager.Graph(fsmtest.App), Instances: b.Manager.Instances(fsmtest.App), Statuses: b.Manager.Statuses(fsmtest.App),
-		Recipes: b.Manager.Recipes(fsmtest.App), Files: files,
+		Recipes: b.Manager.Recipes(fsmtest.App), Files: files, Scripts: b.Manager.Automation(fsmtest.App).Scripts,
 	}
 }
 

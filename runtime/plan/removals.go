@@ -66,17 +66,20 @@ func (m *maker) exportsOneOf(top *model.Instance, prefixes map[string]bool) bool
 
 // inTheWay reports whether a new instance may need the host of an instance that is removed, or one of its ports.
 func (m *maker) inTheWay(g gone) bool {
+	return slices.ContainsFunc(m.new, func(n added) bool { return m.competes(n, g) })
+}
+
+// competes is inTheWay for one new instance.
+func (m *maker) competes(n added, g gone) bool {
 	now := m.want.App.Graph
-	return slices.ContainsFunc(m.new, func(n added) bool {
-		if m.isMachine(g.old) {
-			return m.want.FixedHosts && now.IsMachine(now.Component(n.decl.Component))
-		}
-		if m.machineOf(n.parent) != m.machineOf(g.path) {
-			return false
-		}
-		used, needed := ports(m.have.Graph, g.old), ports(now, n.decl)
-		return used == nil || needed == nil || slices.ContainsFunc(used, func(p string) bool { return slices.Contains(needed, p) })
-	})
+	if m.isMachine(g.old) {
+		return m.want.FixedHosts && now.IsMachine(now.Component(n.decl.Component))
+	}
+	if m.machineOf(n.parent) != m.machineOf(g.path) {
+		return false
+	}
+	used, needed := ports(m.have.Graph, g.old), ports(now, n.decl)
+	return used == nil || needed == nil || slices.ContainsFunc(used, func(p string) bool { return slices.Contains(needed, p) })
 }
 
 // ports returns the values of the variables named port in a tree of instances.

@@ -83,7 +83,7 @@ func (f restartFinder) visit(above, machine string, children []*model.Instance, 
 			f.upgraded[path] = needed
 			switch {
 			case needed && covered:
-				top := &f.restarts[slices.IndexFunc(f.restarts, func(r restart) bool { return f.covers(r.path, path) })]
+				top := f.covering(path)
 				top.changed = append(top.changed, r.changed...)
 				if r.upgrade == message.Redeploy {
 					top.reason += "; " + path + " is deployed again"
@@ -98,6 +98,15 @@ func (f restartFinder) visit(above, machine string, children []*model.Instance, 
 	}
 }
 
+// covering returns the restart that stops an instance. Only those of nested machines were found after it.
+func (f restartFinder) covering(path string) *restart {
+	k := len(f.restarts) - 1
+	for !f.covers(f.restarts[k].path, path) {
+		k--
+	}
+	return &f.restarts[k]
+}
+
 // check reports whether an instance needs a restart or a reload. Unless it keeps its version, one that is not started
 // gets the new values when it starts, except if its agent is busy: then its start may come before the new model.
 func (f restartFinder) check(path, machine string, i *model.Instance) (r restart, needed bool) {
@@ -110,6 +119,9 @@ func (f restartFinder) check(path, machine string, i *model.Instance) (r restart
 	need := message.UpToDate
 	if active {
 		need = f.need(path, inPlace)
+	} else if inPlace && (state == lifecycle.DeployedStopped || state == lifecycle.Stopping) {
+		values, _ := f.otherValues(path, i)
+		f.stale[path] = values != "" || f.need(path, true) != message.UpToDate
 	}
 	switch {
 	case inPlace && (need != message.UpToDate || r.reason != ""):

@@ -119,8 +119,11 @@ func (m *maker) like(b *strings.Builder, i *model.Instance, name string) {
 	b.WriteString(")")
 }
 
-// remove undeploys the deployed parts of an instance, inner machines first, then removes it. It begins after other steps.
-func (m *maker) remove(g gone, after ...int) {
+// remove undeploys an instance, then removes it. It begins after other steps.
+func (m *maker) remove(g gone, after ...int) { m.drop(g, m.undeploy(g, after...)...) }
+
+// undeploy undeploys the deployed parts of an instance, inner machines first. It returns what its removal waits for.
+func (m *maker) undeploy(g gone, after ...int) []int {
 	top := m.isMachine(g.old)
 	inner := m.machinesBelow(g.path, g.old)
 	if top {
@@ -141,6 +144,11 @@ func (m *maker) remove(g gone, after ...int) {
 			}, after...)}
 		}
 	}
+	return after
+}
+
+// drop removes an instance that is undeployed by then.
+func (m *maker) drop(g gone, after ...int) {
 	k := m.step(Step{Kind: Remove, Path: g.path, Reason: g.reason, Destroy: m.deployed(g.path), Op: manager.Remove{Path: g.path, Deferred: true}}, after...)
 	m.removed[g.path] = k
 	if !m.fitsBelow(g.parent, g.old) {

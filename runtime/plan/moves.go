@@ -1,0 +1,288 @@
+package plan
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/model/rollout"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/plan/search"
+)
+
+// writer turns moves into steps. Steps begin in their order, so only the first one of a batch has to wait.
+type writer struct {
+	*orderer
+	running  map[rollout.Subject]int // after the present move
+	awaited  int                     // number of the steps before the last barrier
+	drafts   []draft
+	noReturn bool // the point of no return is written
+}
+
+// write adds all steps of a result, and returns their phases.
+func (o *orderer) write(result search.Result) []Phase {
+	w := &writer{orderer: o, running: map[rollout.Subject]int{}}
+	for _, u := range o.units {
+		o.tally(w.running, u.before, 1)
+	}
+	moves := result.Moves
+	for ; len(moves) > 0 && o.groups[moves[0].Group].First && !moves[0].Up; moves = moves[1:] {
+		w.move(moves[0])
+	}
+	w.changeModel()
+	for _, op := range o.reweigh {
+		w.weigh(op)
+		w.say(w.steps[len(w.steps)-1].what())
+	}
+	for _, s := range o.strategies {
+		canary := func(u *unit) bool { return u.keeps && o.canaries(u) > 0 && o.matches(u.top(), newOf(s.gate.Type)) }
+		if slices.ContainsFunc(o.units, canary) {
+			w.writeStages(s) // the rollout that this one replaces may not have passed them
+		}
+	}
+	for _, move := range moves {
+		w.move(move)
+	}
+	w.finish(result.Unresolved)
+	return w.phases()
+}
+
+// barrier returns the steps that the next one has to wait for, so that all earlier ones have had their effect.
+func (w *writer) barrier() (after []int) {
+	for ; w.awaited < len(w.steps); w.awaited++ {
+		after = append(after, w.awaited+1)
+	}
+	return after
+}
+
+// batch lets the steps that a function adds wait for all earlier ones.
+func (w *writer) batch(add func()) {
+	first := len(w.steps)
+	if add(); len(w.steps) == first {
+		return
+	}
+	s := &w.steps[first]
+	for s.After = nil; w.awaited < first; w.awaited++ {
+		s.After = append(s.After, w.awaited+1)
+	}
+}
+
+// changeModel writes the steps that stop and start nothing.
+func (w *writer) changeModel() {
+	m := w.maker
+	if len(w.gone) > 0 {
+		var paths []string
+		w.batch(func() {
+			for _, g := range w.gone {
+				m.remove(g)
+				paths = append(paths, g.path)
+			}
+		})
+		w.say("remove " + some(paths, "instance") + ": " + w.gone[0].reason)
+	}
+	first := w.described()
+	w.batch(func() {
+		m.setValues(nil)
+		m.graph(w.bridge)
+		m.recipes()
+		m.scripts()
+		m.upgrade()
+		for _, n := range w.new {
+			m.add(n)
+		}
+		confirmations := len(w.steps)
+		for _, r := range w.reruns {
+			m.confirmConsumers(slices.Concat(r.from, r.to))
+		}
+		for k := confirmations; k < len(w.steps); k++ {
+			w.steps[k].Gate = true
+		}
+		for _, s := range w.have.Statuses {
+			if w.want.Resume && s.Machine && s.State == lifecycle.Problem && !s.SetupFailed && !w.goes(s.Path) {
+				w.step(Step{Kind: Start, Path: s.Path, Reason: Unstarted(s), Op: manager.StartAlone{Path: s.Path}})
+			}
+		}
+	})
+	if first < len(w.steps) {
+		w.say(summary(w.steps[first:]))
+	}
+}
+
+// move writes one move with its weights and gates.
+func (w *writer) move(move search.Move) {
+	g, earlier := w.groups[move.Group], maps.Clone(w.running)
+	units := g.units[move.From:move.To]
+	stops, starts := move.OwnStops, move.OwnStarts
+	w.count(slices.Concat(move.Stops, stops), -1)
+	w.count(slices.Concat(move.Starts, starts), 1)
+	grown := slices.DeleteFunc(slices.Clone(w.strategies), func(s *strategy) bool {
+		return w.running[newOf(s.gate.Type)] <= earlier[newOf(s.gate.Type)]
+	})
+	for _, s := range grown { // an instance must have its weight before it publishes
+		if s.passed < len(s.stages) && s.stages[s.passed] != (rollout.Amount{N: 100, Percent: true}) {
+			w.weighStage(s)
+		}
+	}
+	w.stopMembers(move.Stops, g)
+	if move.Whole && move.Down && move.Up && units[0].restartable() {
+		w.restartUnits(g, units)
+	} else {
+		if g.Change != search.Remove {
+			w.stopMembers(stops, g)
+		}
+		if move.Down {
+			w.removeUnits(g, units)
+		}
+		added := move.Whole && g.Change == search.Add && len(units[0].added) > 0
+		if move.Up {
+			w.addUnits(g, units, added)
+		}
+		if !added {
+			w.startMembers(starts, true)
+		}
+	}
+	w.startMembers(move.Starts, true)
+	for _, s := range grown {
+		w.writeGates(s)
+	}
+}
+
+func (w *writer) count(actions []search.Action, sign int) {
+	for _, a := range actions {
+		w.tally(w.running, []part{w.members[a.Member].example()}, sign*(a.To-a.From))
+	}
+}
+
+// stopMembers writes stops. cause is the group that changes.
+func (w *writer) stopMembers(actions []search.Action, cause *group) {
+	for _, a := range actions {
+		m := w.members[a.Member]
+		e := entry{verb: "stop", of: m, reason: cause.units[0].reason}
+		if m.group != cause {
+			e.reason = "it depends on " + cause.units[0].top().path
+		}
+		if g := w.graphOf(m.example()); g.IsMachine(g.Component(m.example().decl.Component)) {
+			continue
+		}
+		w.each(e, m.group.units[a.From:a.To], func(u *unit) {
+			op := manager.Request{Path: m.in(u).path, State: lifecycle.DeployedStopped}
+			w.step(Step{Kind: Stop, Path: op.Path, Reason: e.reason, Destroy: true, Gate: true, Op: op})
+		})
+	}
+}
+
+// startMembers writes starts. With gate, the next step waits for them.
+func (w *writer) startMembers(actions []search.Action, gate bool) {
+	for _, a := range actions {
+		m := w.members[a.Member]
+		e := entry{verb: "start", of: m}
+		upgrades := func(p part) bool { return m.after && (w.upgraded[p.path] || w.stale[p.path]) }
+		switch {
+		case !gate:
+			e.reason = "it will wait for an import"
+		case upgrades(m.example()):
+			e.verb = "upgrade and start"
+		case m.group.Change == search.Add:
+			e.reason = m.group.units[0].reason
+		}
+		if m.after {
+			e.started = []part{m.example()}
+		}
+		w.each(e, m.group.units[a.From:a.To], func(u *unit) {
+			p := m.in(u)
+			w.step(Step{
+				Kind: Start, Path: p.path, Reason: cmp.Or(e.reason, u.reason, "what it needs runs again"), Gate: gate,
+				Op: manager.StartAlone{Path: p.path, Upgrade: upgrades(p)},
+			})
+		})
+	}
+}
+
+func (w *writer) restartUnits(g *group, units []*unit) {
+	verb := map[search.Change]string{search.Replace: "upgrade", search.Reload: "reload", search.Rerun: "run"}[g.Change]
+	e := entry{verb: verb, of: member{group: g}, reason: units[0].reason, started: units[0].after}
+	w.each(e, units, func(u *unit) { w.step(w.upgradeStep(*u.restart)) })
+}
+
+func (w *writer) removeUnits(g *group, units []*unit) {
+	for k, first := range units[0].gone {
+		at := max(0, slices.IndexFunc(units[0].before, func(p part) bool { return within(p.path, first.path) }))
+		w.batch(func() {
+			for _, u := range units {
+				w.undeploy(u.gone[k])
+			}
+		})
+		e := entry{verb: "remove", of: member{g, false, at}, reason: first.reason}
+		w.each(e, units, func(u *unit) { w.drop(u.gone[k]) })
+	}
+}
+
+func (w *writer) addUnits(g *group, units []*unit, start bool) {
+	for k, first := range units[0].added {
+		at := slices.IndexFunc(units[0].after, func(p part) bool { return p.path == first.path() })
+		e := entry{verb: "add", of: member{g, true, at}, reason: first.reason}
+		if start {
+			e.started = units[0].after
+		}
+		w.each(e, units, func(u *unit) {
+			n := u.added[k]
+			op := manager.Add{Parent: n.parent, Instance: n.decl, SurgeOf: u.surgeOf}
+			if w.step(Step{Kind: Add, Path: n.path(), Reason: n.reason, Op: op}); start {
+				w.start(n.path(), "new instances are started")
+				w.steps[len(w.steps)-1].Gate = true
+			}
+		})
+	}
+}
+
+// finish requests the starts that will wait, and removes what only the rollout has needed.
+func (w *writer) finish(unresolved []int) {
+	for _, k := range unresolved {
+		if m := w.members[k]; !m.example().waiting && !m.group.Temporary && m.group.Change != search.Rerun {
+			w.startMembers([]search.Action{{Member: k, Span: search.Span{To: m.group.Size}}}, false)
+		}
+	}
+	const reason = "the surge ends"
+	for _, g := range slices.Backward(w.groups) {
+		if !g.Temporary {
+			continue
+		}
+		w.batch(func() {
+			for _, u := range g.units {
+				op := manager.Request{Path: u.top().path, State: lifecycle.NotDeployed}
+				w.step(Step{Kind: Undeploy, Path: op.Path, Reason: reason, Op: op})
+			}
+		})
+		w.each(entry{verb: "remove", of: member{g, true, 0}}, g.units, func(u *unit) {
+			op := manager.Remove{Path: u.top().path, Deferred: true}
+			w.step(Step{Kind: Remove, Path: op.Path, Reason: reason, Op: op})
+		})
+	}
+	if reason := changes(w.bridge, w.want.App.Graph); reason != "" {
+		w.step(Step{Kind: Graph, Reason: reason, Op: manager.SetGraph{Graph: w.want.App.Graph}}, w.barrier()...)
+		w.say("change graph: " + reason)
+	}
+}
+
+// summary describes the steps that change the model in one line.
+func summary(steps []Step) string {
+	var texts []string
+	for len(steps) > 0 {
+		s := steps[0]
+		var paths []string
+		for ; len(steps) > 0 && steps[0].Kind == s.Kind; steps = steps[1:] {
+			paths = append(paths, steps[0].Path)
+		}
+		switch s.Path = some(paths, "instance"); s.Kind {
+		case Scripts:
+			texts = append(texts, "change "+strings.TrimSuffix(s.Reason, " changed"))
+		case Graph:
+			texts = append(texts, s.what()+" ("+s.Reason+")")
+		default:
+			texts = append(texts, s.what())
+		}
+	}
+	return strings.Join(texts, "; ")
+}

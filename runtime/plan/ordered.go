@@ -1,0 +1,224 @@
+package plan
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/rollout"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/plan/search"
+)
+
+// orderer makes the plans that follow the lines of a rollout file. It describes the differences that its maker has
+// found as a search.Problem, and writes the moves as steps.
+type orderer struct {
+	*maker
+	lines  []rollout.Line
+	bridge *model.Graph // see lastRemovals
+	units  []*unit
+
+	types         map[string][]string     // cache of typesOf
+	changing      map[string]bool         // the components whose instances have an age
+	before, after map[rollout.Subject]int // numbers of instances, without surge copies
+	strategies    []*strategy
+	reweigh       []manager.Weigh // what becomes of the weights of an earlier rollout
+
+	groups  []*group
+	members []member
+	problem search.Problem
+}
+
+// linesFor returns the lines that a plan follows. The way back has no gates. It takes "never" and "surge" from the
+// release that it leaves, because only that one knows both versions; what was new is then old.
+func linesFor(want Want, have Have) (lines []rollout.Line) {
+	if want.Live {
+		return nil
+	}
+	lines = rollout.Of(want.App.Scripts)
+	if !want.Back {
+		return lines
+	}
+	lines = slices.DeleteFunc(lines, func(l rollout.Line) bool {
+		return l.Kind != rollout.Roll && !l.Kind.Invariant() || l.Aged()
+	})
+	for _, l := range rollout.Of(have.Scripts) {
+		if l.Aged() || isSurge(l) {
+			lines = append(lines, reversed(l))
+		}
+	}
+	return lines
+}
+
+// reversed swaps old and new in a line.
+func reversed(l rollout.Line) rollout.Line {
+	opposite := map[rollout.Age]rollout.Age{rollout.Old: rollout.New, rollout.New: rollout.Old}
+	l.Subject.Age, l.Other.Age = opposite[l.Subject.Age], opposite[l.Other.Age]
+	return l
+}
+
+// ordered returns the plan that follows some lines, or their conflict without cures.
+func ordered(want Want, have Have, lines []rollout.Line) Plan {
+	if want.AtOnce {
+		lines = slices.DeleteFunc(slices.Clone(lines), func(l rollout.Line) bool {
+			return l.Kind == rollout.AtLeast || !l.Kind.Invariant()
+		})
+	}
+	if want.Back && slices.ContainsFunc(lines, isSurge) { // machines take time and money
+		if p := ordered(want, have, slices.DeleteFunc(slices.Clone(lines), isSurge)); p.Conflict == nil {
+			return p
+		}
+	}
+	o := &orderer{maker: compare(want, have), lines: lines, bridge: want.App.Graph, types: map[string][]string{}}
+	o.findUnits()
+	if !slices.ContainsFunc(o.units, func(u *unit) bool { return !u.keeps }) {
+		return compare(want, have).inTurn()
+	}
+	o.findAges()
+	o.findInvariants()
+	o.takeOverWeights()
+	o.findStrategies()
+	o.findGroups()
+	if c := o.noWayBack(); c != nil {
+		return Plan{Conflict: c, context: want.Context}
+	}
+	o.problem.AtOnce = want.AtOnce
+	result := search.Solve(&o.problem)
+	if result.Outcome != search.Found {
+		return Plan{Conflict: o.conflict(result), context: want.Context}
+	}
+	return o.plan(o.write(result))
+}
+
+func (o *orderer) plan(phases []Phase) Plan {
+	p := Plan{
+		Steps: o.steps, Refused: o.refused, Kept: o.kept, Phases: phases, Invariants: o.problem.Lines,
+		Surge: map[string]string{}, inPlace: true, context: o.want.Context,
+	}
+	p.order = &manager.Order{Invariants: p.Invariants, Changing: slices.Sorted(maps.Keys(o.changing)), Back: o.want.Back}
+	stopped := map[string]bool{}
+	for _, s := range o.steps {
+		stopped[s.Path] = stopped[s.Path] || s.Kind == Stop
+	}
+	for _, u := range o.units {
+		if u.keeps && !stopped[u.top().path] {
+			p.Unchanged++
+		}
+		if u.surgeOf != "" {
+			p.Surge[u.top().path] = u.surgeOf
+		}
+		for _, part := range slices.Concat(u.before, u.after) {
+			if part.old || o.stale[part.path] {
+				p.order.Old = append(p.order.Old, part.path)
+			}
+		}
+	}
+	return p
+}
+
+// typesOf returns the types in the lines that a component belongs to.
+func (o *orderer) typesOf(component string) []string {
+	types, known := o.types[component]
+	if known {
+		return types
+	}
+	g := o.bridge
+	if g.Component(component) == nil {
+		g = o.have.Graph
+	}
+	for _, l := range o.lines {
+		for _, typ := range []string{l.Subject.Type, l.Other.Type} {
+			if typ != "" && !slices.Contains(types, typ) && rollout.Is(g, component, typ) {
+				types = append(types, typ)
+			}
+		}
+	}
+	o.types[component] = types
+	return types
+}
+
+// findAges fills o.changing, o.before and o.after. A component changes if an instance of it is upgraded, if it gets its
+// first instance or loses its last one, or if it changed in a rollout that was not finished.
+func (o *orderer) findAges() {
+	o.changing, o.before, o.after = map[string]bool{}, map[rollout.Subject]int{}, map[rollout.Subject]int{}
+	had, has := map[string]bool{}, map[string]bool{}
+	for _, s := range o.have.Statuses {
+		had[s.Component] = true
+		if o.upgraded[s.Path] || o.stale[s.Path] || s.Age != rollout.AnyAge || s.Weight != nil {
+			o.changing[s.Component] = true
+		}
+	}
+	var was, is []part
+	for _, u := range o.units {
+		if is = append(is, u.after...); u.keeps {
+			is = append(is, u.before...)
+		}
+		if o.rankOf(u) != rankSurplus {
+			was = append(was, u.before...)
+		}
+	}
+	for _, p := range is {
+		has[p.decl.Component] = true
+	}
+	for _, p := range slices.Concat(was, is) {
+		if c := p.decl.Component; had[c] != has[c] {
+			o.changing[c] = true
+		}
+	}
+	o.tally(o.before, was, 1)
+	o.tally(o.after, is, 1)
+}
+
+// tally adds n to the count of each subject, for each of its instances in a list.
+func (o *orderer) tally(counts map[rollout.Subject]int, parts []part, n int) {
+	for _, p := range parts {
+		for _, typ := range o.typesOf(p.decl.Component) {
+			counts[rollout.Subject{Type: typ}] += n
+			if age := o.age(p); age != rollout.AnyAge {
+				counts[rollout.Subject{Age: age, Type: typ}] += n
+			}
+		}
+	}
+}
+
+func (o *orderer) age(p part) rollout.Age {
+	switch {
+	case !o.changing[p.decl.Component]:
+		return rollout.AnyAge
+	case p.old:
+		return rollout.Old
+	}
+	return rollout.New
+}
+
+func (o *orderer) matches(p part, s rollout.Subject) bool {
+	return (s.Age == rollout.AnyAge || s.Age == o.age(p)) && slices.Contains(o.typesOf(p.decl.Component), s.Type)
+}
+
+func (o *orderer) countIn(parts []part, s rollout.Subject) (n int) {
+	for _, p := range parts {
+		if o.matches(p, s) {
+			n++
+		}
+	}
+	return n
+}
+
+func oldOf(typ string) rollout.Subject { return rollout.Subject{Age: rollout.Old, Type: typ} }
+func newOf(typ string) rollout.Subject { return rollout.Subject{Age: rollout.New, Type: typ} }
+
+// findInvariants fills the lines of the problem. Percentages allow the numbers before and after the change.
+func (o *orderer) findInvariants() {
+	skipped := func(s rollout.Subject) bool {
+		return s.Age != rollout.AnyAge && o.before[oldOf(s.Type)]+o.after[newOf(s.Type)] == 0
+	}
+	for _, l := range o.lines {
+		all := max(o.before[l.Subject], o.after[l.Subject])
+		if l.Kind == rollout.AtLeast {
+			all = min(o.before[l.Subject], o.after[l.Subject])
+		}
+		if l.Kind.Invariant() && !skipped(l.Subject) && !skipped(l.Other) {
+			o.problem.Lines = append(o.problem.Lines, l.Resolved(all))
+		}
+	}
+}

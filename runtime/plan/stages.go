@@ -1,0 +1,228 @@
+package plan
+
+import (
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/model/rollout"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/message"
+	"github.com/roboconf/workbench/runtime/plan/search"
+)
+
+// strategy has the stages and the gate of one type.
+type strategy struct {
+	gate     manager.Watch
+	stages   []rollout.Amount
+	counts   []int // how many new instances each stage needs
+	copies   int   // instances on surge machines
+	weighted bool
+
+	passed  int     // number of the stages that are written
+	weights weights // after the steps that are written
+}
+
+// weights are those of each old and each new instance. The zero value stands for their own.
+type weights struct{ old, new int }
+
+// fullWeight is the weight of the instances that get more requests than the others.
+const fullWeight = message.MaxWeight
+
+// weightsFor returns the weights that give the new instances a percentage of the requests.
+func weightsFor(percent, olds, news int) weights {
+	old, now := float64((100-percent)*news), float64(percent*olds)
+	if olds == 0 || news == 0 {
+		return weights{}
+	}
+	scale := func(w float64) int {
+		if w == 0 {
+			return 0
+		}
+		return max(1, int(math.Round(fullWeight*w/max(old, now))))
+	}
+	return weights{scale(old), scale(now)}
+}
+
+// findStrategies fills o.strategies and the stages of the problem, and adds the units of surges.
+func (o *orderer) findStrategies() {
+	byType := map[string]*strategy{}
+	for _, l := range o.lines {
+		if l.Kind.Invariant() || l.Kind == rollout.Roll {
+			continue
+		}
+		s := byType[l.Subject.Type]
+		if s == nil {
+			s = &strategy{gate: manager.Watch{Type: l.Subject.Type}, weighted: o.weighted(l.Subject)}
+			byType[l.Subject.Type], o.strategies = s, append(o.strategies, s)
+		}
+		if isSurge(l) {
+			s.copies += o.addSurge(l)
+		}
+		switch {
+		case l.Kind == rollout.Watch:
+			if s.gate.For = max(s.gate.For, l.For); l.Event != "" {
+				s.gate.Events = append(s.gate.Events, l.Event)
+			}
+		case o.want.Back || o.before[oldOf(l.Subject.Type)] == 0:
+		case l.Kind == rollout.Canary:
+			s.stages = l.Stages
+		case l.Kind == rollout.BlueGreen:
+			s.stages = []rollout.Amount{{Percent: true}, {N: 100, Percent: true}}
+		}
+	}
+	for _, s := range o.strategies {
+		subject := newOf(s.gate.Type)
+		all := o.after[subject]
+		for _, stage := range s.stages {
+			n := min(all, stage.Ceil(all))
+			if stage.Percent && stage.N < 100 {
+				n = min(n, all+s.copies-1) // an old instance gets the other requests
+			}
+			if stage.Percent && s.weighted {
+				n = max(n, s.copies)
+			}
+			s.counts = append(s.counts, max(1, n))
+			o.problem.Stages = append(o.problem.Stages, search.Stage{Subject: subject, Count: max(1, n)})
+		}
+	}
+}
+
+// weighted reports whether all old and new instances of a type export a weight.
+func (o *orderer) weighted(s rollout.Subject) bool {
+	lacks := func(p part) bool {
+		g := o.graphOf(p)
+		return o.matches(p, s) && !rollout.Weighted(g, g.Component(p.decl.Component))
+	}
+	return !slices.ContainsFunc(o.units, func(u *unit) bool {
+		return slices.ContainsFunc(u.before, lacks) || slices.ContainsFunc(u.after, lacks)
+	})
+}
+
+// takeOverWeights decides about the weights that an unfinished rollout has left. Instances that stay get the full one.
+// On the way back they then take all requests at once, if they are enough.
+func (o *orderer) takeOverWeights() {
+	weighed, staying := map[string]bool{}, map[string]int{}
+	for _, u := range o.units {
+		for _, p := range u.before {
+			if o.status[p.path].Weight != nil {
+				weighed[p.decl.Component] = true
+			}
+			if !p.old && o.serves(p.path) {
+				staying[p.decl.Component]++
+			}
+		}
+	}
+	silenced := map[string]bool{}
+	for _, c := range slices.Sorted(maps.Keys(weighed)) {
+		if staying[c] == 0 || !o.want.Back && o.hasStages(c) {
+			continue
+		}
+		o.reweigh = append(o.reweigh, manager.Weigh{Subject: newOf(c), Weight: fullWeight})
+		silenced[c] = o.want.Back && !slices.ContainsFunc(o.problem.Lines, func(l rollout.Line) bool {
+			return l.Kind == rollout.AtLeast && l.Amount.N > staying[c] && slices.Contains(o.typesOf(c), l.Subject.Type) ||
+				l.Kind == rollout.NeverWithout && l.Other.Age == rollout.Old && slices.Contains(o.typesOf(c), l.Other.Type)
+		})
+		if silenced[c] {
+			o.reweigh = append(o.reweigh, manager.Weigh{Subject: oldOf(c)})
+		}
+	}
+	for _, u := range o.units {
+		for k, p := range u.before {
+			if w := o.status[p.path].Weight; p.old && (silenced[p.decl.Component] || w != nil && *w == 0) {
+				u.before[k].idle = true
+			}
+		}
+	}
+}
+
+// hasStages reports whether the plan has stages for a component, which set its weights.
+func (o *orderer) hasStages(component string) bool {
+	return slices.ContainsFunc(o.lines, func(l rollout.Line) bool {
+		return (l.Kind == rollout.Canary || l.Kind == rollout.BlueGreen) && o.before[oldOf(l.Subject.Type)] > 0 &&
+			slices.Contains(o.typesOf(component), l.Subject.Type)
+	})
+}
+
+// weighStage writes the steps that give a type the weights of its next stage.
+func (w *writer) weighStage(s *strategy) {
+	var next weights
+	if stage := s.stages[s.passed]; s.weighted && stage.Percent {
+		next = weightsFor(stage.N, w.running[oldOf(s.gate.Type)], w.running[newOf(s.gate.Type)])
+	}
+	w.setWeights(s, next)
+}
+
+// setWeights writes the steps that change weights. Their order avoids that all have the weight 0, and that new instances
+// outweigh old ones whose own weight is small.
+func (w *writer) setWeights(s *strategy, next weights) {
+	own, was := next == weights{}, s.weights
+	both := own != (was == weights{})
+	var ops []manager.Weigh
+	if both || next.new != was.new {
+		ops = append(ops, manager.Weigh{Subject: newOf(s.gate.Type), Weight: next.new, Reset: own})
+	}
+	if (both || next.old != was.old) && !(own && was.old == 0) { // requests do not return to the old version
+		ops = append(ops, manager.Weigh{Subject: oldOf(s.gate.Type), Weight: next.old, Reset: own})
+	}
+	if next.old > was.old {
+		slices.Reverse(ops)
+	}
+	for _, op := range ops {
+		w.weigh(op)
+	}
+	s.weights = next
+}
+
+func (w *writer) weigh(op manager.Weigh) {
+	detail := fmt.Sprintf("of %s to %d", op.Subject, op.Weight)
+	if op.Reset {
+		detail = fmt.Sprintf("of %s to its own", op.Subject)
+	}
+	w.step(Step{Kind: Weigh, Detail: detail, Reason: "its share of the requests changes", Op: op}, w.barrier()...)
+}
+
+// writeStages writes the stages that the running instances have reached. It reports whether there were any.
+func (w *writer) writeStages(s *strategy) (some bool) {
+	olds, news := w.running[oldOf(s.gate.Type)], w.running[newOf(s.gate.Type)]
+	for ; s.passed < len(s.stages) && news >= s.counts[s.passed]; some = true {
+		w.weighStage(s)
+		share := fmt.Sprintf("on %d of %d instances", news, olds+news)
+		if s.weights != (weights{}) {
+			part := float64(s.weights.new * news)
+			share = fmt.Sprintf("at %.0f%%", 100*part/(part+float64(s.weights.old*olds)))
+		}
+		s.passed++
+		stage := fmt.Sprintf("new %s %s, stage %d of %d", s.gate.Type, share, s.passed, len(s.stages))
+		if w.watch(s, stage); s.passed == len(s.stages) {
+			w.setWeights(s, weights{})
+		}
+		w.say(stage + ": " + s.condition())
+	}
+	return some
+}
+
+// writeGates writes the gates after a batch that has started new instances of a type.
+func (w *writer) writeGates(s *strategy) {
+	if !w.writeStages(s) && s.gate.For > 0 {
+		typ := s.gate.Type
+		w.watch(s, fmt.Sprintf("new %s on %d of %d instances", typ, w.running[newOf(typ)], w.running[rollout.Subject{Type: typ}]))
+		w.remark(s.condition())
+	}
+}
+
+func (w *writer) watch(s *strategy, stage string) {
+	op := s.gate
+	op.Stage = stage
+	w.step(Step{Kind: Watch, Detail: stage, Reason: s.condition(), Op: op}, w.barrier()...)
+}
+
+// condition says what the gate waits for.
+func (s *strategy) condition() string {
+	if s.gate.For == 0 {
+		return "wait for promote"
+	}
+	return strings.TrimSuffix("watch "+rollout.Duration(s.gate.For)+" for "+strings.Join(s.gate.Events, ", "), " for ")
+}

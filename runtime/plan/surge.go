@@ -1,0 +1,86 @@
+package plan
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/rollout"
+	"github.com/roboconf/workbench/runtime/plan/search"
+)
+
+func isSurge(l rollout.Line) bool { return l.Kind == rollout.Surge || l.Kind == rollout.BlueGreen }
+
+// addSurge adds units that copy the machines on which a type is upgraded or restarted. It returns the number of its
+// instances on them.
+func (o *orderer) addSurge(l rollout.Line) (instances int) {
+	files := byName(AsDeployed(o.want.App.Instances, o.have.Statuses))
+	var originals []*model.Instance
+	taken, seen, machines := map[string]bool{}, map[string]bool{}, 0
+	for _, u := range o.units {
+		root, _, _ := strings.Cut(u.top().path[1:], "/")
+		taken[root] = true
+		if seen[root] || o.countIn(u.before, l.Subject) == 0 || o.countIn(u.after, l.Subject) == 0 {
+			continue
+		}
+		seen[root] = true
+		machines++
+		if i := files[root]; i != nil && o.branch(i, l.Subject.Type, false) != nil {
+			originals = append(originals, i)
+		}
+	}
+	if l.Kind == rollout.Surge {
+		machines = l.Amount.Ceil(machines)
+	}
+	for k := 0; k < machines && originals != nil; k++ {
+		original := originals[k%len(originals)]
+		decl := o.branch(original, l.Subject.Type, false)
+		decl.Name = model.FreeName(original.Name+"-surge", func(name string) bool {
+			return taken[name] || files[name] != nil || o.status["/"+name] != nil
+		})
+		taken[decl.Name] = true
+		u := o.newUnit(unit{surgeOf: "/" + original.Name, reason: l.String()})
+		u.add(added{decl: decl, reason: u.reason})
+		instances += o.countIn(u.after, l.Subject)
+	}
+	return instances
+}
+
+// branch copies the instances of a type in a tree, with those above and below them; nil if it has none. Their neighbours
+// are left out, because a second database would be empty and a job would run twice. Machines lose their data, such as
+// published ports and volumes.
+func (o *orderer) branch(i *model.Instance, typ string, inside bool) *model.Instance {
+	g := o.want.App.Graph
+	c := &model.Instance{Name: i.Name, Component: i.Component, Channels: i.Channels, Overrides: i.Overrides}
+	if !g.IsMachine(g.Component(i.Component)) {
+		c.Data = i.Data
+	}
+	inside = inside && !g.Policy(i.Component).Job || slices.Contains(o.typesOf(i.Component), typ)
+	needed := inside
+	for _, child := range i.Children {
+		if copied := o.branch(child, typ, inside); copied != nil {
+			c.Children, needed = append(c.Children, copied), true
+		} else if model.IsStandIn(child) { // it serves only its own machine
+			c.Children = append(c.Children, child)
+		}
+	}
+	if !needed {
+		return nil
+	}
+	return c
+}
+
+// surgesFor returns the groups of copies that must run before a group is upgraded.
+func (o *orderer) surgesFor(g *group) (numbers []int) {
+	if g.rank != rankUpgrade || g.Change == search.Keep {
+		return nil
+	}
+	for k, other := range o.groups {
+		if other.Temporary && slices.ContainsFunc(o.lines, func(l rollout.Line) bool {
+			return isSurge(l) && o.countIn(g.units[0].before, l.Subject) > 0 && o.countIn(other.units[0].after, l.Subject) > 0
+		}) {
+			numbers = append(numbers, k)
+		}
+	}
+	return numbers
+}
