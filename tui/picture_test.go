@@ -99,8 +99,8 @@ func TestComponentsAreJoinedInThePicture(t *testing.T) {
 	p.frame("picture-import")
 	p.Type("MySQL.*")
 	p.Keys("enter")
-	p.See("MySQL.* is among the imports of HAProxy now", "imports: GuestBook.ip, GuestBook.port, MySQL")
-	if got := p.text(mainGraph); !strings.Contains(got, "imports: GuestBook.ip, GuestBook.port, MySQL.*;") {
+	p.See("MySQL.* is among the imports of HAProxy now", "imports: GuestBook.weight, MySQL")
+	if got := p.text(mainGraph); !strings.Contains(got, "imports: GuestBook.weight, MySQL.*;") {
 		t.Errorf("the text:\n%s", got)
 	}
 	p.Resize(260, 50)

@@ -62,7 +62,7 @@ func TestGoThroughHits(t *testing.T) {
 	p.command(">", "Next hit in all files")
 	p.See("hit 2 of")
 	p.Keys("ctrl+k", "b")
-	p.See("Ln 17 Col 1")
+	p.See("Ln 18 Col 1")
 	p.Keys("ctrl+k", "/")
 	p.See("Tomcat {", " hits  ")
 }
