@@ -77,7 +77,7 @@ func RequestFor(op manager.Op) (OperationRequest, error) {
 	}
 	switch op := op.(type) {
 	case manager.Add:
-		return OperationRequest{Add: new(Addition(op))}, nil
+		return OperationRequest{Add: &Addition{op.Parent, op.Instance}}, nil
 	case manager.RunCommand:
 		return OperationRequest{Execute: new(Execution(op))}, nil
 	}
@@ -96,7 +96,7 @@ func (q OperationRequest) Op() (manager.Op, error) {
 	case hasNull(q.Add.Instance):
 		return nil, errors.New("add: an instance is missing")
 	}
-	return manager.Add(*q.Add), nil
+	return manager.Add{Parent: q.Add.Parent, Instance: q.Add.Instance}, nil
 }
 
 func hasNull(i *model.Instance) bool { return i == nil || slices.ContainsFunc(i.Children, hasNull) }
