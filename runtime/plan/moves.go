@@ -17,13 +17,14 @@ type writer struct {
 	*orderer
 	running  map[rollout.Subject]int // after the present move
 	awaited  int                     // number of the steps before the last barrier
+	started  map[string]bool         // the paths that have started with the new files
 	drafts   []draft
 	noReturn bool // the point of no return is written
 }
 
 // write adds all steps of a result, and returns their phases.
 func (o *orderer) write(result search.Result) []Phase {
-	w := &writer{orderer: o, running: map[rollout.Subject]int{}}
+	w := &writer{orderer: o, running: map[rollout.Subject]int{}, started: map[string]bool{}}
 	for _, u := range o.units {
 		o.tally(w.running, u.before, 1)
 	}
@@ -178,11 +179,11 @@ func (w *writer) startMembers(actions []search.Action, gate bool) {
 	for _, a := range actions {
 		m := w.members[a.Member]
 		e := entry{verb: "start", of: m}
-		upgrades := func(p part) bool { return m.after && (w.upgraded[p.path] || w.stale[p.path]) }
+		upgrades := func(p part) bool { return m.after && !w.started[p.path] && (w.upgraded[p.path] || w.stale[p.path]) }
 		switch {
 		case !gate:
 			e.reason = "it will wait for an import"
-		case upgrades(m.example()):
+		case upgrades(m.in(m.group.units[a.From])):
 			e.verb = "upgrade and start"
 		case m.group.Change == search.Add:
 			e.reason = m.group.units[0].reason
@@ -196,6 +197,7 @@ func (w *writer) startMembers(actions []search.Action, gate bool) {
 				Kind: Start, Path: p.path, Reason: cmp.Or(e.reason, u.reason, "what it needs runs again"), Gate: gate,
 				Op: manager.StartAlone{Path: p.path, Upgrade: upgrades(p)},
 			})
+			w.started[p.path] = m.after
 		})
 	}
 }
@@ -203,7 +205,12 @@ func (w *writer) startMembers(actions []search.Action, gate bool) {
 func (w *writer) restartUnits(g *group, units []*unit) {
 	verb := map[search.Change]string{search.Replace: "upgrade", search.Reload: "reload", search.Rerun: "run"}[g.Change]
 	e := entry{verb: verb, of: member{group: g}, reason: units[0].reason, started: units[0].after}
-	w.each(e, units, func(u *unit) { w.step(w.upgradeStep(*u.restart)) })
+	w.each(e, units, func(u *unit) {
+		w.step(w.upgradeStep(*u.restart))
+		for _, p := range u.after {
+			w.started[p.path] = true
+		}
+	})
 }
 
 func (w *writer) removeUnits(g *group, units []*unit) {

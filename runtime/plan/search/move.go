@@ -33,12 +33,12 @@ func (r *run) down(from state, g, n int) (path, bool) {
 			own, s.up[m] = append(own, Action{m, move.Span}), s.old[g] > 0
 		}
 	}
-	var byLine bool
+	var byLine, ok bool
 	if s.old[g] == 0 || group.Change == Reload {
 		move.Stops, byLine = r.lower(from, s)
 	}
-	move.Stops = r.dependentsFirst(append(own, move.Stops...))
-	return path{s, []Move{move}, byLine}, r.allows(from, s, move)
+	move.Stops, ok = r.dependentsFirst(from, append(own, move.Stops...))
+	return path{s, []Move{move}, byLine}, ok && r.allows(from, s, move)
 }
 
 // up starts units that are down.
@@ -80,11 +80,12 @@ func (r *run) reload(from state, g, n int) (path, bool) {
 	s.old[g], s.new[g] = s.old[g]-n, s.new[g]+n
 	s.up[before], s.up[after] = s.old[g] > 0, true
 	stops, byLine := r.lower(from, s)
-	if !from.up[before] || r.goal.up[after] && !r.mayRun(s, after) || !r.allows(from, s, move) {
+	stops, ok := r.dependentsFirst(from, stops)
+	if !ok || !from.up[before] || r.goal.up[after] && !r.mayRun(s, after) || !r.allows(from, s, move) {
 		return path{}, false
 	}
 	s.up[after] = r.resolved(s, after)
-	move.Stops, move.Starts = r.dependentsFirst(stops), r.raise(s, nil)
+	move.Stops, move.Starts = stops, r.raise(s, nil)
 	return path{s, []Move{move}, byLine}, r.allows(from, s, move) && (n == 1 || !r.overlaps(from, s, g))
 }
 
@@ -149,34 +150,26 @@ func (x *space) untilStage(s state, g int) int {
 	return n
 }
 
-// dependentsFirst sorts stops, so that no member outlasts what it needs.
-func (x *space) dependentsFirst(stops []Action) (sorted []Action) {
+// dependentsFirst sorts stops, so that no member outlasts what it needs: in the reverse of an order in which they could
+// start. It reports false if they need each other.
+func (x *space) dependentsFirst(from state, stops []Action) (sorted []Action, ok bool) {
 	if len(stops) < 2 {
-		return stops
+		return stops, true
 	}
-	left := map[int][]Action{}
+	s := from.clone()
 	for _, a := range stops {
-		left[a.Member] = append(left[a.Member], a)
+		s.up[a.Member] = s.up[a.Member] && a.To < x.span(from, a.Member).To
 	}
-	var visit func(m int)
-	visit = func(m int) {
-		actions := left[m]
-		if actions == nil {
-			return
+	for len(stops) > 0 {
+		at := slices.IndexFunc(stops, func(a Action) bool { return x.mayRun(s, a.Member) || !x.mayRun(from, a.Member) })
+		if at < 0 {
+			return nil, false
 		}
-		delete(left, m)
-		for _, list := range slices.Concat(x.guards[m], x.Members[m].Needs, [][]int{x.Members[m].Parent}) {
-			for _, needed := range list {
-				visit(needed)
-			}
-		}
-		sorted = append(sorted, actions...)
-	}
-	for _, a := range stops {
-		visit(a.Member)
+		s.up[stops[at].Member], sorted = true, append(sorted, stops[at])
+		stops = slices.Delete(stops, at, at+1)
 	}
 	slices.Reverse(sorted)
-	return sorted
+	return sorted, true
 }
 
 // asWhole sets Move.Whole if all members of the batch stop last and start first, and no line orders them.
