@@ -202,6 +202,9 @@ func (r *renamer) known() error {
 	if r.name.Kind == names.Variable && isNetwork(r.name.Text) {
 		return fmt.Errorf("the platform gives its value to a variable of this very name; with another one it would have none")
 	}
+	if l, found := r.stagesUsingIt(); found {
+		return fmt.Errorf("%s sets the variable of this name; remove that line first", l.Cite())
+	}
 	return nil
 }
 

@@ -7,9 +7,11 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/editor/names"
+	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/diag"
 	recipes "github.com/roboconf/workbench/model/recipe"
+	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/model/syntax"
 )
 
@@ -21,6 +23,25 @@ func severe(errs []syntax.Error) bool {
 }
 
 func isNetwork(local string) bool { return model.IsNetworkName(local) }
+
+// stagesUsingIt returns a line of a rollout file whose stages set the variable that is renamed.
+func (r *renamer) stagesUsingIt() (rollout.Line, bool) {
+	if r.name.Kind != names.Variable || r.name.Text != rollout.WeightVariable {
+		return rollout.Line{}, false
+	}
+	g, owners := r.Result.App.Graph, names.Owners(r.Snapshot, r.name)
+	exports := func(c *model.Component) bool { return g.Admits(owners, c.Name) }
+	for _, file := range config.Rollouts(r.FS, r.Result.Base) {
+		text, _ := r.Text(file) // a missing file has no lines
+		for _, l := range rollout.Parse(file, text).Statements {
+			staged := l.Valid && (l.Kind == rollout.Canary || l.Kind == rollout.BlueGreen)
+			if staged && slices.ContainsFunc(rollout.Members(g, l.Subject.Type), exports) {
+				return l.Line, true
+			}
+		}
+	}
+	return rollout.Line{}, false
+}
 
 // free returns an error if a name is already used, or mentioned without a declaration, because the renamed object would
 // be confused with it.

@@ -21,7 +21,7 @@ const (
 		internal/javaprops internal/jsoncodec model model/source model/textfile runtime/lifecycle runtime/message `
 	settings = `
 		model model/source model/diag model/near model/textfile model/syntax model/tint model/properties
-		internal/i18n internal/targetkeys internal/config internal/sshurl `
+		internal/i18n internal/targetkeys internal/config internal/sshurl model/rollout `
 	probing = "model/measure runtime/probe runtime/probe/... "
 	yaml    = `
 		github.com/compose-spec/compose-go/v2 github.com/distribution/reference github.com/docker/go-connections
@@ -260,14 +260,14 @@ var mayReach = []importRule{
 	{"runtime/deployment/outputlog", "it stores lines; the deployment passes them in", apiTypes},
 	{"runtime/deployment/updates", "it merges streams; their sources are passed in", apiTypes + "runtime/plan"},
 	{"runtime/environment", "it reads a few small files", settings + `
-		model/decl model/load model/rollout model/packages model/bind internal/javaprops runtime/target`},
+		model/decl model/load model/packages model/bind internal/javaprops runtime/target`},
 	{"runtime/environment/remote", "it is a client; it knows no server and no platform", language + machines + apiTypes + `
 		runtime/api/client runtime/environment runtime/managerd/template runtime/managerd/preferences runtime/platform
 		runtime/platform/reach runtime/bus runtime/target/userdata samples internal/javaprops internal/mail internal/secret
 		github.com/emersion/... go.yaml.in/yaml/v4`},
 	{"runtime/environment/setup/...", "the terminal uses it, so cmd passes the handlers in", settings + `
 		runtime/environment/setup
-		model/decl model/load model/rollout model/packages model/bind internal/javaprops runtime/target runtime/environment runtime/platform/price`},
+		model/decl model/load model/packages model/bind internal/javaprops runtime/target runtime/environment runtime/platform/price`},
 	{"runtime/eventloop", "it runs any state machine", values + "runtime/fsm"},
 	{"runtime/explain", pure, scripts + `
 		model model/bind runtime/lifecycle internal/jsoncodec runtime/message runtime/fsm runtime/manager`},

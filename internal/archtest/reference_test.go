@@ -95,6 +95,7 @@ var exampleFiles = map[string]string{
 	"commands":   "commands/example.commands",
 	"rules":      "rules.autonomic/example.drl",
 	"probes":     "probes/Server.measures",
+	"rollout":    "descriptor/application.rollout",
 }
 
 // incomplete are findings of any example of ten lines: it has no recipes, and nothing uses all that it declares.

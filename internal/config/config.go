@@ -15,6 +15,7 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/near"
 	"github.com/roboconf/workbench/model/properties"
+	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/model/textfile"
 )
@@ -38,10 +39,12 @@ func IsEnvironmental(file string) bool {
 func Path(folder, name string) string { return folder + "/" + name + Ext }
 
 // Names returns the names of the properties files in a folder, sorted and without their extension.
-func Names(fsys fs.FS, folder string) (names []string) {
+func Names(fsys fs.FS, folder string) []string { return namesWith(fsys, folder, Ext) }
+
+func namesWith(fsys fs.FS, folder, ext string) (names []string) {
 	entries, _ := fs.ReadDir(fsys, folder) // without the folder there are none
 	for _, e := range entries {
-		if name, is := strings.CutSuffix(e.Name(), Ext); is && !e.IsDir() && !textfile.IsHidden(e.Name()) {
+		if name, is := strings.CutSuffix(e.Name(), ext); is && !e.IsDir() && !textfile.IsHidden(e.Name()) {
 			names = append(names, name)
 		}
 	}
@@ -101,14 +104,18 @@ func isIgnored(name string) bool {
 		strings.HasPrefix(strings.ToUpper(name), "README")
 }
 
-// straysIn reports what is not a properties file in a folder.
+// straysIn reports what is not a properties file in a folder, nor the rollout file of an environment.
 func straysIn(fsys fs.FS, folder string) (found []diag.Problem) {
 	entries, _ := fs.ReadDir(fsys, folder) // an unreadable folder has no files for a push either
 	for _, e := range entries {
-		if name := nameOf(e); !strings.HasSuffix(name, Ext) && !isIgnored(name) {
+		name, ext := nameOf(e), Ext
+		if folder == Environments && path.Ext(name) != Ext && strings.Contains(strings.ToLower(name), ".rol") {
+			ext = rollout.Ext
+		}
+		if !strings.HasSuffix(name, ext) && !isIgnored(name) {
 			var meant []string
 			if !e.IsDir() {
-				meant = []string{stem(name) + Ext}
+				meant = []string{stem(name) + ext}
 			}
 			found = append(found, stray(folder, name, meant))
 		}

@@ -96,7 +96,7 @@ var descriptorRules = []question{
 var projectRules = slices.Concat(descriptorRules, []question{
 	descriptorKeys, unknownDSL, entryFiles, importedFiles, recipeFolder, texts, configuration, profileLines,
 	rulesAlone, ruleCommands, ruleNames, scheduled, commandTwins, probesAlone, probeExtensions, events, rolloutLines,
-	lockedPackages, sourceFolders, procfiles, externalInstallers,
+	lockedPackages, sourceFolders, procfiles, externalInstallers, misplacedRollouts, rolloutEnvironments,
 })
 
 // nameRules check only the names of types and files. If no name changed, only the rules with findings run again.

@@ -126,11 +126,11 @@ func timedEvent(event string) string {
 	return ""
 }
 
-// events reports events that a probe raises and no rule waits for, and the reverse.
+// events reports events that a probe raises and no rule or rollout waits for, and the reverse.
 func events(s *subject) (found []diag.Problem) {
 	probes, rules := s.readProbes(), s.readRules()
 	var raised []string
-	awaited := make(map[string]bool)
+	awaited := s.watchedEvents()
 	for _, m := range probes {
 		for _, section := range m.Sections {
 			raised = append(raised, section.Events()...)

@@ -37,6 +37,8 @@ type subject struct {
 	// rules and probes are those of the application; nil until first use.
 	rules  []*rule.File
 	probes []measured
+	// rollouts are the rollout files; nil until first use.
+	rollouts []rolloutFile
 	// scripted are the results of all commands; nil until first use.
 	scripted []*command.Result
 	// shared are tables that are built on first use.

@@ -431,4 +431,22 @@ var frenchPhrases = map[string]string{
 		"la durée doit être comprise entre 1 seconde et 7 jours",
 	"expected the event of a probe":      "il faut l'événement d'une sonde",
 	"each event needs a line of its own": "il faut une ligne par événement",
+	"it must be %s or %s":                "il doit s'appeler %s ou %s",
+	"there is no environment %s":         "il n'y a pas d'environnement %s",
+	"the other line":                     "l'autre ligne",
+	`an instance would exclude itself; write "never old %s with new %s" or "at most 1 %s"`: "" +
+		"une instance s'exclurait elle-même ; écrivez « never old %s with new %s » ou « at most 1 %s »",
+	"the first %s would have to serve before it starts": "" +
+		"le premier %s devrait être en service avant de démarrer",
+	"more instances must serve than may run": "le minimum dépasse le maximum",
+	"%s could never run":                     "%s ne pourrait jamais tourner",
+	"this strategy runs old and new %s side by side": "" +
+		"cette stratégie fait coexister l'ancienne et la nouvelle version de %s",
+	"both say how %s is upgraded":  "les deux indiquent comment mettre à jour %s",
+	"they declare %s %s":           "ils déclarent %s %s",
+	"they declare %s %s and %s %s": "ils déclarent %s %s et %s %s",
+	"a job runs once, before its importers are upgraded": "" +
+		"une tâche s'exécute une fois, avant la mise à jour de ses importateurs",
+	"a rollout upgrades the software on machines, not the machines": "" +
+		"un déploiement progressif met à jour les logiciels, pas les machines",
 }

@@ -69,3 +69,6 @@ const (
 
 // Cleared is appended to the name of an event for the one that says that its condition has ended.
 const Cleared = "-cleared"
+
+// DefaultEvery is the time between two checks that set none (AU-4).
+const DefaultEvery = 20 * time.Second

@@ -62,6 +62,11 @@ func (s Statement) With(role Role) []Word {
 	return slices.DeleteFunc(slices.Clone(s.Words), func(w Word) bool { return w.Role != role })
 }
 
+// PlaceOf returns the place of the words with a role. There must be one.
+func (s Statement) PlaceOf(role Role) source.Place {
+	return source.Place{File: s.File, Span: spanOf(s.With(role))}
+}
+
 // File is a parsed rollout file.
 type File struct {
 	Statements []Statement // at most MaxLines
@@ -70,7 +75,7 @@ type File struct {
 
 // Of returns the valid lines of the rollout file among the scripts of an application.
 func Of(scripts []model.Script) (lines []Line) {
-	if at := slices.IndexFunc(scripts, isRollout); at >= 0 {
+	if at := slices.IndexFunc(scripts, IsScript); at >= 0 {
 		for _, s := range Parse(scripts[at].Name, scripts[at].Text).Statements {
 			if s.Valid {
 				lines = append(lines, s.Line)
@@ -84,7 +89,7 @@ func Of(scripts []model.Script) (lines []Line) {
 // turns rollouts on, but does not become a script.
 func Use(app *model.Application, name, text string) {
 	app.Rollout = true
-	app.Scripts = slices.DeleteFunc(slices.Clone(app.Scripts), isRollout)
+	app.Scripts = slices.DeleteFunc(slices.Clone(app.Scripts), IsScript)
 	for r := range rows(text) {
 		if len(r.words) > 0 {
 			app.Scripts = append(app.Scripts, model.Script{Name: name, Text: text})
@@ -93,8 +98,8 @@ func Use(app *model.Application, name, text string) {
 	}
 }
 
-// isRollout excludes the folder of probes, where a file with any extension is a script.
-func isRollout(s model.Script) bool {
+// IsScript reports whether a script is the rollout file. In the folder of probes, any file is a script.
+func IsScript(s model.Script) bool {
 	return strings.HasSuffix(s.Name, Ext) && !strings.HasPrefix(s.Name, "probes/")
 }
 

@@ -23,7 +23,7 @@ func (p *parser) fixes() []diag.Fix {
 		at.Span.End = at.Span.Start
 		return []diag.Fix{{Title: diag.Say("Make it a comment"), Edits: []source.Edit{{Place: at, With: "# "}}}}
 	}
-	if len(p.Words) > maxWords {
+	if len(p.Words) > maxWords || hasDecimalComma(p.Words) {
 		return nil
 	}
 	code, comment, commented := strings.Cut(strings.Join(texts(p.Words), " "), "//")

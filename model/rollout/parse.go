@@ -180,10 +180,10 @@ func (p *parser) typeName() string {
 
 func (p *parser) amount(minNumber, minPercent, maxPercent int) Amount {
 	p.want(Number)
-	n, err := strconv.Atoi(p.peek(0))
+	n, err := strconv.Atoi(p.peek(0)) // n is the largest integer after an overflow
 	a := Amount{N: n, Percent: p.peek(1) == "%"}
 	switch {
-	case err != nil && n == 0: // n is the largest integer after an overflow
+	case err != nil && n == 0, hasDecimalComma(p.Words[p.at:min(p.at+4, len(p.Words))]):
 		p.fail(diag.Say("expected a whole number or a percentage, such as 2 or 25%%"))
 	case a.Percent && (n < minPercent || n > maxPercent):
 		p.fail(diag.Say("the percentage must be from %s to %s", strconv.Itoa(minPercent), strconv.Itoa(maxPercent)))
@@ -194,6 +194,16 @@ func (p *parser) amount(minNumber, minPercent, maxPercent int) Amount {
 		p.take(Number)
 	}
 	return a
+}
+
+// hasDecimalComma reports whether words have a text such as 2,5%, which must not be read as two stages.
+func hasDecimalComma(words []Word) bool {
+	for w := words; len(w) >= 4; w = w[1:] {
+		if w[0].Text != "%" && w[1].Text == "," && w[3].Text == "%" && w[0].Span.End+1 == w[2].Span.Start {
+			return true
+		}
+	}
+	return false
 }
 
 // stages reads stages that rise. Numbers cannot be compared with percentages, except with 100%.

@@ -43,7 +43,7 @@ func IsStray(name string) bool {
 func isSource(name string) bool {
 	switch path.Ext(name) {
 	case ".sh", ".bash", ".py", ".pl", ".rb", ".pp", ".template",
-		".graph", ".instances", ".properties", ".commands", ".drl", ".measures":
+		".graph", ".instances", ".properties", ".commands", ".drl", ".measures", ".rollout":
 		return true
 	}
 	return false

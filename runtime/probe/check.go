@@ -12,7 +12,7 @@ import (
 
 // The values of checks that do not set their own (AU-4).
 const (
-	Every   = 20 * time.Second
+	Every   = measure.DefaultEvery
 	Timeout = 10 * time.Second
 )
 

@@ -1,0 +1,274 @@
+package check
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/command"
+	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/model/measure"
+	"github.com/roboconf/workbench/model/near"
+	"github.com/roboconf/workbench/model/rollout"
+	"github.com/roboconf/workbench/model/source"
+)
+
+// rolloutChecker compares the lines of one rollout file with the model and with each other. Lines that conflict only
+// for some changes are left to the planner.
+type rolloutChecker struct {
+	*subject
+	members map[string][]*model.Component // of the types that the lines name
+	census  rollout.Census
+	types   *near.Known // nil until first use
+	found   []diag.Problem
+}
+
+func checkRollout(s *subject, all []rollout.Statement) []diag.Problem {
+	c := &rolloutChecker{subject: s, members: map[string][]*model.Component{}, census: rollout.CensusOf(s.app)}
+	lines := slices.DeleteFunc(slices.Clone(all), func(l rollout.Statement) bool { return !l.Valid || !c.resolve(l) })
+	conflicting := c.conflicts(lines)
+	for k, l := range lines {
+		switch {
+		case conflicting[k] || len(s.doubtful) > 0: // one mistake gives one finding
+		case l.Kind.Invariant():
+			c.invariant(l)
+		default:
+			c.strategy(l)
+		}
+		if l.Event != "" {
+			c.event(l, longestWatch(lines, l.Subject))
+		}
+	}
+	return c.found
+}
+
+func (c *rolloutChecker) report(code diag.Code, at source.Place, details ...diag.Detail) *diag.Problem {
+	c.found = append(c.found, onWord(code, "", at, details...))
+	return &c.found[len(c.found)-1]
+}
+
+// resolve finds the components of the types of a line; false if it has reported an unknown type.
+func (c *rolloutChecker) resolve(l rollout.Statement) bool {
+	known := true
+	for _, w := range l.With(rollout.TypeName) {
+		if c.graph.Component(w.Text) != nil || c.graph.Facet(w.Text) != nil {
+			c.members[w.Text] = rollout.Members(c.graph, w.Text)
+			continue
+		}
+		known = false
+		p := c.report(diag.XRolloutUnknownType, source.Place{File: l.File, Span: w.Span}, detail(diag.KindName, w.Text))
+		load.Suggest(p, w.Text, c.typeNames(), p.Place)
+	}
+	return known
+}
+
+func (c *rolloutChecker) typeNames() *near.Known {
+	if c.types == nil {
+		var names []string
+		for _, t := range c.graph.Components() {
+			names = append(names, t.Name)
+		}
+		for _, t := range c.graph.Facets() {
+			names = append(names, t.Name)
+		}
+		c.types = near.Among(names, nil)
+	}
+	return c.types
+}
+
+// conflicts reports each line that contradicts itself or an earlier one. It returns the positions of all these lines.
+func (c *rolloutChecker) conflicts(lines []rollout.Statement) map[int]bool {
+	involved := map[int]bool{}
+	for k, l := range lines {
+		if reason := selfContradiction(l.Line); reason.Text != "" {
+			c.report(diag.XRolloutLine, l.Place()).Reason, involved[k] = reason, true
+			continue
+		}
+		for n, earlier := range lines[:k] {
+			reason := c.contradiction(&earlier.Line, &l.Line)
+			if reason.Text == "" {
+				reason = c.contradiction(&l.Line, &earlier.Line)
+			}
+			if reason.Text != "" {
+				p := c.report(diag.XRolloutConflict, l.Place(),
+					detail(diag.KindValue, l.String()), detail(diag.KindConflicting, earlier.String()))
+				p.Reason, p.Related = reason, related(earlier.Place(), diag.Say("the other line"))
+				involved[k], involved[n] = true, true
+				break
+			}
+		}
+	}
+	return involved
+}
+
+// selfContradiction returns why a line cannot hold while its type runs; the zero value if it can.
+func selfContradiction(l rollout.Line) diag.Phrase {
+	t := l.Subject.Type
+	switch {
+	case l.Kind == rollout.NeverWith && l.Other.Type == t && !separatesAges(&l):
+		return diag.Say(`an instance would exclude itself; write "never old %s with new %s" or "at most 1 %s"`, t, t, t)
+	case l.Kind == rollout.NeverWithout && l.Subject == l.Other:
+		return diag.Say("the first %s would have to serve before it starts", t)
+	}
+	return diag.Phrase{}
+}
+
+// separatesAges reports whether a line is "never old T with new T", in any order.
+func separatesAges(l *rollout.Line) bool {
+	a, b := l.Subject, l.Other
+	return l.Kind == rollout.NeverWith && a.Type == b.Type && a.Age != b.Age &&
+		a.Age != rollout.AnyAge && b.Age != rollout.AnyAge
+}
+
+// contradiction returns why two lines exclude each other; the zero value if they do not. Callers try both orders.
+func (c *rolloutChecker) contradiction(a, b *rollout.Line) diag.Phrase {
+	t, u := a.Subject.Type, b.Subject.Type
+	orders := b.Kind != rollout.Watch && !b.Kind.Invariant()
+	switch {
+	case a.Kind == rollout.AtLeast && b.Kind == rollout.AtMost:
+		sameUnit := a.Amount.Percent == b.Amount.Percent
+		if sameUnit && a.Amount.N > b.Amount.N && (t == u || !a.Amount.Percent && c.within(t, u)) {
+			return diag.Say("more instances must serve than may run")
+		}
+	case a.Kind == rollout.NeverWith && b.Kind == rollout.NeverWithout:
+		if a.Subject == b.Subject && a.Other == b.Other || a.Subject == b.Other && a.Other == b.Subject {
+			return diag.Say("%s could never run", b.Subject.String())
+		}
+	case separatesAges(a) && orders && b.Kind != rollout.Roll:
+		if name := c.common(t, u); name != "" {
+			return diag.Say("this strategy runs old and new %s side by side", name)
+		}
+	case orders && (a.Kind == b.Kind || a.Kind == rollout.BlueGreen && b.Kind != rollout.Roll):
+		if name := c.common(t, u); name != "" {
+			return diag.Say("both say how %s is upgraded", name)
+		}
+	}
+	return diag.Phrase{}
+}
+
+// within reports whether a type has components, and all of them are of another type too.
+func (c *rolloutChecker) within(inner, outer string) bool {
+	outside := func(m *model.Component) bool { return !rollout.Is(c.graph, m.Name, outer) }
+	return len(c.members[inner]) > 0 && !slices.ContainsFunc(c.members[inner], outside)
+}
+
+// common returns a component that is of both types; "" if there is none.
+func (c *rolloutChecker) common(t, u string) string {
+	for _, m := range c.members[t] {
+		if rollout.Is(c.graph, m.Name, u) {
+			return m.Name
+		}
+	}
+	return ""
+}
+
+// invariant reports a line that does not hold when all instances of the files are started.
+func (c *rolloutChecker) invariant(l rollout.Statement) {
+	if c.result.Loose || l.Subject.Age != rollout.AnyAge || l.Other.Age != rollout.AnyAge ||
+		slices.ContainsFunc(c.instances, func(i located) bool { return i.component == nil }) {
+		return
+	}
+	a, b := c.census.Of(l.Subject.Type), c.census.Of(l.Other.Type)
+	resolved := l.Resolved(a)
+	if resolved.Excess(rollout.Count{Serving: a, Running: a}, rollout.Count{Serving: b, Running: b}) == 0 {
+		return
+	}
+	p := c.report(diag.XRolloutInstances, l.Place(), detail(diag.KindValue, l.String()))
+	p.Reason = diag.Say("they declare %s %s", strconv.Itoa(a), l.Subject.Type)
+	if l.Other.Type != "" {
+		p.Reason = diag.Say("they declare %s %s and %s %s", strconv.Itoa(a), l.Subject.Type, strconv.Itoa(b), l.Other.Type)
+	}
+	if tooFew := l.Kind == rollout.AtLeast || l.Kind == rollout.NeverWithout; tooFew && c.growsLater() {
+		p.Set = diag.SetTo(diag.Warning)
+	}
+}
+
+// growsLater reports whether the application is meant to get instances that its files do not declare.
+func (c *rolloutChecker) growsLater() bool {
+	for _, f := range c.scripts("commands", ".commands") {
+		for _, l := range command.Parse(f.Name, "", f.Text).Lines() {
+			if in := l.Instruction; in != nil && (in.Kind == command.Create || in.Kind == command.Replicate) {
+				return true
+			}
+		}
+	}
+	return len(c.app.Instances) == 0
+}
+
+// strategy reports a line whose type is not upgraded in turn, or lacks the weight that the line needs.
+func (c *rolloutChecker) strategy(l rollout.Statement) {
+	members := c.members[l.Subject.Type]
+	services := slices.DeleteFunc(slices.Clone(members), func(m *model.Component) bool {
+		return c.graph.IsMachine(m) || c.graph.Policy(m.Name).Job
+	})
+	if len(members) > 0 && len(services) == 0 {
+		p := c.report(diag.XRolloutStrategy, l.Place(), detail(diag.KindName, l.Subject.Type))
+		p.Reason = diag.Say("a job runs once, before its importers are upgraded")
+		if c.graph.IsMachine(members[0]) {
+			p.Reason = diag.Say("a rollout upgrades the software on machines, not the machines")
+		}
+	}
+	if l.Kind != rollout.Canary && l.Kind != rollout.BlueGreen {
+		return
+	}
+	needed := l.Kind == rollout.BlueGreen || l.Stages[0].N == 0
+	for _, m := range services {
+		switch weighted := rollout.Weighted(c.graph, m); {
+		case c.census.Exactly(m.Name) == 0 && c.census.Of(l.Subject.Type) > 0: // such as a base of other components
+		case !weighted && needed:
+			c.report(diag.XRolloutNoWeight, l.Place(), detail(diag.KindComponent, m.Name))
+			return
+		case weighted && !c.weightImported(m):
+			if p := c.report(diag.XRolloutUnusedWeight, l.Place(), detail(diag.KindComponent, m.Name)); !needed {
+				p.Set = diag.SetTo(diag.Warning)
+			}
+			return
+		}
+	}
+}
+
+// weightImported reports whether a component or another application can get the weight of a component.
+func (c *rolloutChecker) weightImported(m *model.Component) bool {
+	return slices.ContainsFunc(c.graph.Exports(m), func(v model.Variable) bool {
+		prefix, local := model.SplitName(v.Name)
+		external := func(e model.Export) bool { return e.Variable == v.Name }
+		return local == rollout.WeightVariable &&
+			(c.graph.Imported(prefix, local) || slices.ContainsFunc(c.app.Descriptor.Exports, external))
+	})
+}
+
+// event reports an event that no probe checks, or checks less often than the watch lasts.
+func (c *rolloutChecker) event(l rollout.Statement, longest time.Duration) {
+	intervals := map[string]time.Duration{}
+	for _, m := range c.readProbes() {
+		for _, s := range m.Sections {
+			intervals[s.Event.Text] = max(intervals[s.Event.Text], cmp.Or(s.Measure.Every, measure.DefaultEvery))
+		}
+	}
+	switch every, known := intervals[l.Event]; {
+	case !known:
+		p := c.report(diag.XRolloutUnknownEvent, l.PlaceOf(rollout.EventName), detail(diag.KindName, l.Event))
+		load.Suggest(p, l.Event, near.Among(slices.Sorted(maps.Keys(intervals)), nil), p.Place)
+	case longest < every:
+		enough := rollout.Duration(every)
+		p := c.report(diag.XRolloutShortWatch, l.PlaceOf(rollout.Time),
+			detail(diag.KindName, l.Event), detail(diag.KindValue, enough))
+		if every <= rollout.MaxWatch {
+			p.Fixes = replace(diag.Say(`Write "%s"`, enough), p.Place, enough)
+		}
+	}
+}
+
+// longestWatch returns how long the gates of a type last.
+func longestWatch(lines []rollout.Statement, of rollout.Subject) (longest time.Duration) {
+	for _, l := range lines {
+		if l.Subject == of {
+			longest = max(longest, l.For)
+		}
+	}
+	return longest
+}
