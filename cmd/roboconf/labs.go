@@ -200,7 +200,7 @@ func changesIn(dir, name string) func() lab.Change {
 	return func() lab.Change {
 		changes, _ := environment.ReadChanges(dir, name)
 		return func(app *model.Application) *model.Application {
-			with, _, _ := external.Apply(app, changes.Exports, changes.Bindings)
+			with, _, _ := external.Apply(changes.WithRollout(app), changes.Exports, changes.Bindings)
 			return cmp.Or(with, app)
 		}
 	}

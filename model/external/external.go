@@ -87,6 +87,9 @@ func Bind(app *model.Application, urls map[string]string) (with *model.Applicati
 	for _, file := range dropJobs(&changed, absent) {
 		notes = append(notes, fmt.Sprintf("= %s is left out, because its command needs an instance that is left out", file))
 	}
+	for _, l := range dropRolloutLines(&changed, app) {
+		notes = append(notes, fmt.Sprintf("= %s is skipped, because its instances are left out", l.Cite()))
+	}
 	return &changed, notes, nil
 }
 

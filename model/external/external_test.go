@@ -12,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/external"
 	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/model/rollout"
 )
 
 const graph = `
@@ -180,5 +181,18 @@ func TestMistakesAreReportedAndRefused(t *testing.T) {
 			err != nil && strings.Contains(err.Error(), "hunter2") {
 			t.Errorf("%s: check says %q, want %q; the error is %v", line, said, want, err)
 		}
+	}
+}
+
+func TestRolloutLinesAboutExternalServicesAreSkipped(t *testing.T) {
+	app := load.Dir(folder(instances), load.Options{}, nil).App
+	rollout.Use(app, model.RolloutFile, "never Shop without Server\nat most 2 sql\nat least 1 Shop\n")
+	with, notes, err := external.Bind(app, map[string]string{shopDB: shopURL, blogDB: shopURL})
+	if err != nil {
+		t.Fatal(err)
+	}
+	lines, skipped := rollout.Of(with.Scripts), strings.Count(strings.Join(notes, "\n"), "is skipped")
+	if len(lines) != 1 || lines[0].Number != 3 || skipped != 2 || len(rollout.Of(app.Scripts)) != 3 {
+		t.Errorf("the lines are %v, the notes %q", lines, notes)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/command"
 	"github.com/roboconf/workbench/model/job"
+	"github.com/roboconf/workbench/model/rollout"
 )
 
 // unusedAbove returns the highest instance that was only there for a removed binding; "" for none. That is its server if
@@ -70,6 +71,19 @@ func dropJobs(app *model.Application, absent []string) (files []string) {
 		return drop
 	})
 	return files
+}
+
+// dropRolloutLines removes the lines about types that have lost all instances, because no plan could keep a line such
+// as "at least 1 Database". It returns them.
+func dropRolloutLines(app, before *model.Application) []rollout.Line {
+	at := slices.IndexFunc(app.Scripts, rollout.IsScript)
+	if at < 0 {
+		return nil
+	}
+	file := app.Scripts[at]
+	text, lines := rollout.Disable(file.Name, file.Text, rollout.Gone(before, app))
+	rollout.Use(app, file.Name, text)
+	return lines
 }
 
 const commandsExt = ".commands"

@@ -2,8 +2,15 @@ package deployment
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
 
+	"github.com/roboconf/workbench/model/check"
+	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/external"
+	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/model/properties"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 )
@@ -24,12 +31,25 @@ func inEnvironment(t *template.Template, dir, name string) (*template.Template, 
 		return t, nil
 	}
 	changes, err := environment.ReadChanges(dir, name)
+	if err == nil && changes.Rollout.Name != "" {
+		err = severeIn(t, dir, changes.Rollout.Name)
+	}
 	if err != nil {
 		return nil, err
 	}
 	with := *t
-	if with.App, with.Notes, err = external.Apply(t.App, changes.Exports, changes.Bindings); err != nil {
+	with.App, with.Notes, err = external.Apply(changes.WithRollout(t.App), changes.Exports, changes.Bindings)
+	if err != nil {
 		return nil, fmt.Errorf("the environment %s %w", name, err)
 	}
 	return &with, nil
+}
+
+// severeIn returns the severe findings of a file in the folder that a template was read from; nil if it has none.
+func severeIn(t *template.Template, dir, file string) error {
+	findings := slices.Clone(t.Findings)
+	if _, err := os.Stat(filepath.Join(t.Dir, file)); err != nil { // the copy of a build project has only the model
+		_, findings = check.Dir(os.DirFS(dir), load.Options{})
+	}
+	return properties.Err(slices.DeleteFunc(findings, func(p diag.Problem) bool { return p.Place.File != file }))
 }

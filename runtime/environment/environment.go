@@ -23,6 +23,8 @@ import (
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/properties"
+	"github.com/roboconf/workbench/model/rollout"
+	"github.com/roboconf/workbench/model/textfile"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -119,6 +121,17 @@ func (e Environment) readTargets(dir, expires string) (err error) {
 type Changes struct {
 	Exports  map[string]string // values of variables, by names such as "/back/mysql.MySQL.port"
 	Bindings map[string]string // URLs of external services, by the paths of the bindings that they replace
+	Rollout  model.Script      // its own rollout file; without a name if it has none
+}
+
+// WithRollout returns an application with the rollout file of the environment, if there is one. app does not change.
+func (c Changes) WithRollout(app *model.Application) *model.Application {
+	if c.Rollout.Name == "" {
+		return app
+	}
+	with := *app
+	rollout.Use(&with, c.Rollout.Name, c.Rollout.Text)
+	return &with
 }
 
 // ReadChanges returns the changes of an environment. One without a file has none.
@@ -130,7 +143,13 @@ func ReadChanges(dir, name string) (Changes, error) {
 	if err != nil {
 		return Changes{}, err
 	}
-	return changesIn(file.Map), file.ErrOf(config.ExportPrefix, config.BindPrefix)
+	c, own := changesIn(file.Map), config.RolloutPath(name)
+	if text, _, err := textfile.Read(os.DirFS(cmp.Or(dir, ".")), own); err == nil {
+		c.Rollout = model.Script{Name: own, Text: text}
+	} else if !errors.Is(err, fs.ErrNotExist) {
+		return c, fmt.Errorf("read %s: %w", own, err)
+	}
+	return c, file.ErrOf(config.ExportPrefix, config.BindPrefix)
 }
 
 func changesIn(keys map[string]string) Changes {

@@ -46,6 +46,9 @@ func (r *Application) copyTo(ctx context.Context, dir string) error {
 	if err := template.CopyModel(ctx, r.Dir, dir, r.settingsFiles()...); err != nil {
 		return fmt.Errorf("copy %s: %w", r.Dir, err)
 	}
+	if err := r.copyRollout(dir); err != nil {
+		return err
+	}
 	keys, there := path.Join(r.state.Root, "keys", r.folder()), path.Join(r.source(), ".roboconf")
 	return r.env.Hand(dir, func(name string, properties map[string]string) error {
 		access := r.Platforms.ForTarget(properties).Access
@@ -58,6 +61,17 @@ func (r *Application) copyTo(ctx context.Context, dir string) error {
 			return path.Join(there, file), err
 		})
 	})
+}
+
+// copyRollout writes the rollout file of the environment to a folder. Like the environment, it goes to the manager even
+// if .rbcignore excludes it.
+func (r *Application) copyRollout(dir string) error {
+	c, err := environment.ReadChanges(r.Dir, r.env.Name)
+	if err != nil || c.Rollout.Name == "" {
+		return err
+	}
+	file := filepath.Join(dir, filepath.FromSlash(c.Rollout.Name))
+	return cmp.Or(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte(c.Rollout.Text), 0o600))
 }
 
 // settingsFiles returns what a manager reads besides the model. Other environments and their targets stay at home.

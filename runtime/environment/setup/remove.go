@@ -14,17 +14,20 @@ import (
 	"github.com/roboconf/workbench/runtime/environment"
 )
 
-// Files returns the file of an environment, then those of its targets that exist.
+// Files returns the file of an environment, then those of its targets that exist, then its rollout file if any.
 func (a Application) Files(name string) []string {
 	files := []string{config.Path(config.Environments, name)}
 	e, _ := config.ReadEnvironment(a.files(), name) // one that cannot be read names no targets
 	for _, t := range slices.Compact(slices.Sorted(maps.Values(e.Targets))) {
 		files = append(files, config.Path(config.Targets, t))
 	}
+	if _, err := os.Lstat(a.path(config.RolloutPath(name))); err == nil {
+		files = append(files, config.RolloutPath(name))
+	}
 	return files
 }
 
-// Remove deletes the file of an environment, and the targets that no other one uses. It refuses while the application
+// Remove deletes the files of an environment, and the targets that no other one uses. It refuses while the application
 // is deployed there or has leftovers there, because the files are the way to remove those.
 func (a Application) Remove(ctx context.Context, name string) (c Changes, err error) {
 	if _, err := environment.Open(a.Dir, name); !slices.Contains(environment.List(a.Dir), name) {

@@ -244,6 +244,7 @@ func TestRemove(t *testing.T) {
 		t.Fatalf("%v, %v", c, err)
 	}
 	contains(t, c.Notes[0], targetFile+" is kept for demo")
+	u.put(".roboconf/environments/demo.rollout", "")
 	if _, err := u.Remove(t.Context(), "demo"); err != nil || len(u.files()) != 1 || u.files()[priceFile] == "" {
 		t.Errorf("%v: %v", err, u.files())
 	}
