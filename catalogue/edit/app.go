@@ -15,6 +15,7 @@ import (
 	"github.com/roboconf/workbench/model/cron"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/properties"
+	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/model/textfile"
 )
 
@@ -87,7 +88,7 @@ func (d *Draft) AddApp(ctx context.Context, a App) error {
 	}
 	d.ignoreLocal()
 	d.addRepair()
-	if d.create(model.RolloutFile, "# With this file, changes are rolled out: instances are drained and upgraded in turn.\n") {
+	if d.create(model.RolloutFile, rollout.Starter) {
 		d.note("with %s, a changed recipe of any component is now rolled out in place", model.RolloutFile)
 	}
 	return err

@@ -14,7 +14,7 @@ import (
 
 // Remove removes a package with the instances of its components, and what Add wrote for them.
 func (d *Draft) Remove(name string) error {
-	p := d.Model().Package(name)
+	p, before := d.Model().Package(name), d.Model().App
 	if _, err := d.locked(name); err != nil {
 		return err
 	}
@@ -41,6 +41,7 @@ func (d *Draft) Remove(name string) error {
 	}
 	d.files.removeAll(path.Join(packages.Dir, name))
 	d.setLock(d.lock.Without(name))
+	d.disableRolloutLines(before)
 	return nil
 }
 
@@ -73,6 +74,7 @@ func (d *Draft) removeProcesses(a App, processes []process) error {
 }
 
 func (d *Draft) removeComponent(name string) error {
+	defer d.disableRolloutLines(d.Model().App)
 	for _, remove := range []func([]string) error{d.removeImports, d.removeInstances, d.removeChildren} {
 		if err := remove([]string{name}); err != nil {
 			return err

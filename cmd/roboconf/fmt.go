@@ -16,8 +16,11 @@ import (
 	"github.com/roboconf/workbench/editor/assist/graph"
 	"github.com/roboconf/workbench/editor/langquery"
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/packages"
+	"github.com/roboconf/workbench/model/rollout"
+	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/model/syntax"
 	"github.com/roboconf/workbench/model/textfile"
 )
@@ -32,8 +35,9 @@ func fmtCommand(s streams) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "fmt [-w] [--check] [PATH...]",
 		Short: "Format the files of applications",
-		Long: "Formats .graph, .instances, .commands, .drl and .measures files, and the .properties files of descriptors, targets,\n" +
-			"probes and jobs. PATH is a file, a folder (with everything below it), or - for a graph on the standard input.\n" +
+		Long: "Formats .graph, .instances, .commands, .drl, .measures and .rollout files,\n" +
+			"and the .properties files of descriptors, targets, probes and jobs.\n" +
+			"PATH is a file, a folder (with everything below it), or - for a graph on the standard input.\n" +
 			"Without a flag, prints the result in UTF-8. With --write, each file keeps its encoding; " +
 			"files with syntax errors are not changed.\n" +
 			"The packages of an application are left out.",
@@ -85,6 +89,13 @@ func (o fmtOptions) one(ctx context.Context, s streams, file string) (bool, erro
 	if isModel(file) {
 		if place, broken := firstError(before, language(s)); broken {
 			s.say("%s:%s (not formatted)", file, place)
+			return false, nil
+		}
+	}
+	if strings.EqualFold(filepath.Ext(file), rollout.Ext) {
+		if found := rollout.Parse(file, before).Problems; found != nil {
+			at := source.NewLines(before).Position(found[0].Place.Span.Start)
+			s.say("%s:%s (not formatted)", file, fmt.Sprintf("%d:%d: %s", at.Line, at.Column, found[0].Message(language(s))))
 			return false, nil
 		}
 	}
@@ -155,7 +166,9 @@ func languageOfFile(file string) langquery.Language {
 }
 
 // laidOut are the extensions of the files that can be formatted.
-var laidOut = map[string]bool{".graph": true, ".instances": true, ".commands": true, ".drl": true, ".measures": true}
+var laidOut = map[string]bool{
+	".graph": true, ".instances": true, ".commands": true, ".drl": true, ".measures": true, ".rollout": true,
+}
 
 // hasLayout reports whether a file in a folder is formatted. Of .properties files, only those of the model are.
 func hasLayout(file string) bool {
@@ -193,6 +206,11 @@ func filesBelow(dir string) ([]string, error) {
 		switch {
 		case err != nil:
 			return fmt.Errorf("read %s: %w", path, cause(err))
+		case d.IsDir() && hidden && d.Name() == config.Folder:
+			for _, name := range config.Rollouts(os.DirFS(filepath.Dir(path)), "")[1:] { // those of environments
+				files = append(files, filepath.Join(filepath.Dir(path), name))
+			}
+			return filepath.SkipDir
 		case d.IsDir() && hidden:
 			return filepath.SkipDir
 		case d.IsDir() && path != dir && filepath.Base(filepath.Dir(path)) == packages.Dir:

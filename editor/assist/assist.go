@@ -47,6 +47,8 @@ func Of(file string) langquery.Language {
 		return automation.Rules{}
 	case ".measures":
 		return automation.Probes{}
+	case ".rollout":
+		return automation.Rollout{}
 	case ".properties":
 		return properties(file)
 	}

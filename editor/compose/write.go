@@ -13,6 +13,7 @@ import (
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/runtime/plugin/mustache"
 )
 
@@ -22,7 +23,7 @@ var templates embed.FS
 // write generates the files of the application.
 func (c *conversion) write() {
 	c.file("descriptor/application.properties", c.text("application.properties", mustache.Tree{"Name": c.app.Name}))
-	c.file(model.RolloutFile, "# With this file, changes are rolled out: instances are drained and upgraded in turn.\n")
+	c.file(model.RolloutFile, rollout.Starter)
 	var services []mustache.Tree
 	for _, s := range c.services {
 		services = append(services, s.tree(c.app.Name))

@@ -201,6 +201,9 @@ func TestGrammars(t *testing.T) {
 		{"roboconf-rules", "on-sleep: defer", "on-sleep:=support.type.property-name|defer=constant.language"},
 		{"roboconf-rules", "a and b", "and=keyword.operator.word"},
 
+		{"roboconf-rollout", "at least 50% old-web", "at least=keyword.control|50%=constant.numeric|old-web=entity.name.type"},
+		{"roboconf-rollout", "2m unless slow", "2m=constant.numeric|unless=keyword.other|slow=entity.name.section.event"},
+
 		{"roboconf-probes", "[EVENT file my-event] /srv/x", "[=punctuation.section.brackets|EVENT=keyword.control.event|file=support.function.handler|my-event=entity.name.section.event|]=punctuation.section.brackets"},
 		{"roboconf-probes", "Check http://h:80/q THAT load >= 5.5", "Check=keyword.other|http://h:80/q=string.unquoted.url|THAT=keyword.operator.word|>==keyword.operator.comparison|5.5=constant.numeric"},
 		{"roboconf-probes", "{{ dir }}/x # no comment", "{{ dir }}=variable.other"},

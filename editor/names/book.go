@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/editor/langquery"
+	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/decl"
 	"github.com/roboconf/workbench/model/diag"
@@ -14,6 +15,7 @@ import (
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/packages"
 	"github.com/roboconf/workbench/model/recipe"
+	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/model/syntax"
 )
@@ -111,6 +113,8 @@ func (b *book) plain(file string) {
 		b.target(file)
 	case recipeFile:
 		b.recipe(file)
+	case rolloutFile:
+		b.rollout(file)
 	case profileFile:
 		b.profile()
 	}
@@ -136,6 +140,11 @@ func (b *book) everywhere() {
 			s == probeFile && b.about(Component, Event),
 			s == targetFile && b.about(Target):
 			b.plain(file)
+		}
+	}
+	if b.about(Component, Facet, Event) {
+		for _, file := range config.Rollouts(b.FS, b.Result.Base) {
+			b.rollout(file)
 		}
 	}
 	if b.about(Component, Instance) {
@@ -248,12 +257,16 @@ const (
 	targetFile
 	recipeFile
 	profileFile
+	rolloutFile
 )
 
 // sort returns the purpose of a file by its path.
 func (b *book) sort(file string) sortOf {
 	if file == profilePath {
 		return profileFile
+	}
+	if path.Ext(file) == rollout.Ext && slices.Contains(config.Rollouts(b.FS, b.Result.Base), file) {
+		return rolloutFile
 	}
 	rest := file
 	if base := b.Result.Base; base != "" {

@@ -16,6 +16,7 @@ import (
 	"github.com/roboconf/workbench/model/command"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/recipe"
+	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/model/source"
 )
 
@@ -217,6 +218,7 @@ end
 [EVENT rest busy]
 Check http://localhost:8080/status THAT waiting > 100
 `,
+	rollout.Ext: rollout.Starter,
 	parametersExt: `# Values for the probes of the same name, which read them as {{ limit }}.
 # limit = 100
 `,

@@ -10,6 +10,7 @@ import (
 
 	"github.com/roboconf/workbench/editor/names"
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/model/textfile"
 )
@@ -145,6 +146,9 @@ func (r *renamer) acceptableWord() error {
 		bad, words = " []()@#\"{}", []string{"and", "or", "when", "then", "end", "rule"}
 		if strings.Contains(r.to, "//") || strings.Contains(r.to, "/*") {
 			bad += "/"
+		}
+		if slices.ContainsFunc(r.uses, func(u names.Use) bool { return path.Ext(u.Place.File) == rollout.Ext }) {
+			bad += ",%;'"
 		}
 	case names.Target:
 		bad = "\\#$"

@@ -6,12 +6,14 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"github.com/roboconf/workbench/model/rollout"
 )
 
 // emptyFiles are those of an application with one type of machines and nothing on it.
 var emptyFiles = map[string]string{
 	"descriptor/application.properties": "name = Empty\nversion = 1.0\ndsl-id = roboconf-1.0\n\ngraph-entry-point = main.graph\n",
-	"descriptor/application.rollout":    "# With this file, changes are rolled out: instances are drained and upgraded in turn.\n",
+	"descriptor/application.rollout":    rollout.Starter,
 	"graph/main.graph":                  "# What all machines have in common.\nVM {\n\tinstaller: target;\n}\n",
 	"graph/VM/target.properties":        "id = empty-docker\nname = Containers for the empty sample\nhandler = docker\n",
 }

@@ -4,7 +4,7 @@
 const vscode = require("vscode");
 const { LanguageClient } = require("vscode-languageclient/node");
 
-const languages = ["roboconf-graph", "roboconf-instances", "roboconf-commands", "roboconf-rules", "roboconf-probes"];
+const languages = ["roboconf-graph", "roboconf-instances", "roboconf-commands", "roboconf-rules", "roboconf-probes", "roboconf-rollout"];
 
 /** What the server is asked about: our languages, and the properties files that mean something. */
 const documents = [

@@ -113,6 +113,8 @@ func languageOf(file string) langquery.Language {
 	switch {
 	case strings.HasSuffix(file, ".commands"):
 		return automation.Commands{}
+	case strings.HasSuffix(file, ".rollout"):
+		return automation.Rollout{}
 	case strings.HasSuffix(file, ".drl"):
 		return automation.Rules{}
 	}

@@ -172,6 +172,9 @@ func (Probes) Lenses(g langquery.Snapshot, file string) []langquery.Lens {
 		if n := len(awaited[h.Name.Text]); n > 0 {
 			l.Title = i18n.Count(g.Language, n, waitOne, waitMany)
 			l.Command, l.At, l.Arg = "roboconf.showReferences", h.Name.Span.Start, h.Name.Text
+		} else if len(p.watchers(h.Name.Text)) > 0 {
+			l.Title = watchedNow.In(g.Language)
+			l.Command, l.At, l.Arg = "roboconf.showReferences", h.Name.Span.Start, h.Name.Text
 		}
 		lenses = append(lenses, l)
 	}

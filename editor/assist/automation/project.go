@@ -1,4 +1,4 @@
-// Package automation answers editor queries about commands, rules, probes.
+// Package automation answers editor queries about commands, rules, probes, rollout files.
 package automation
 
 import (

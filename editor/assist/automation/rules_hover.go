@@ -97,6 +97,9 @@ func (p *project) eventText(event string) string {
 	} else {
 		s.Add(awaitedNever.In(p.Language))
 	}
+	if files := p.watchers(name); len(files) > 0 {
+		s.Add(watchedIn.In(p.Language, render.List(p.Language, files)))
+	}
 	return s.String()
 }
 
