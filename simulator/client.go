@@ -42,7 +42,8 @@ func periodic(timer string) bool {
 	case "heartbeat", "check", "flush", "retry-endless", "descent", "react", "drain":
 		return true
 	}
-	return strings.HasPrefix(timer, "stall ") // Manager.Undecided tells whether the last ones still count
+	// Manager.Undecided tells whether the last ones still count.
+	return strings.HasPrefix(timer, "stall ") || strings.HasPrefix(timer, "gate ")
 }
 
 func (w *World) client(path string, m fsm.StateMachine) *client {

@@ -195,6 +195,7 @@ func (w *World) boot(c *client, life uint64, fails bool) {
 		return
 	}
 	b.power = on
+	w.truth.markBelow(c.path)
 	b.starts++
 	c.agent = agent.New(agent.Config{
 		App: w.app, Scope: c.path, Address: b.address, Heartbeat: w.options.Heartbeat,
@@ -232,6 +233,7 @@ func (c *client) end() {
 
 // kill ends a process at once. Its disk stays.
 func (w *World) kill(c *client) {
+	w.truth.markBelow(c.path) // its machine may end too
 	if c.agent == nil {
 		return
 	}

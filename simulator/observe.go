@@ -22,11 +22,15 @@ type truth struct {
 	past  map[runKey]int32     // number of recipe runs of removed instances
 	// weights are the requests that no agent has handled yet, by the IDs of their messages.
 	weights map[string]*message.InstanceWeight
+
+	followed bool        // Changes was called
+	changed  []*instance // since its last call
 }
 
 // instance is the real state of an instance, with its simulated properties.
 type instance struct {
 	property.Instance
+	activity
 	recipes [lifecycle.Undeploy + 1]tally
 	acts    [profile.Query + 1]tally
 	slow    float64 // factor for the duration of its recipes; 0 for none
@@ -71,8 +75,8 @@ func (w *World) knownTo(c *client, path string) *instance {
 // refresh updates the list of instances from the model of the manager. The state of existing instances stays.
 func (w *World) refresh() {
 	t := &w.truth
-	old := t.known
-	t.stale, t.order = false, t.order[:0]
+	old, before := t.known, t.order
+	t.stale, t.order = false, make([]*property.Instance, 0, len(before))
 	t.known = make(map[string]*instance, len(old))
 	for _, c := range w.clients {
 		c.named = c.named[:0]
@@ -82,9 +86,10 @@ func (w *World) refresh() {
 		clear(w.kinds)
 	}
 	w.enter(old, nil, "", w.manager.Instances(w.app))
-	for path, i := range old { // sums, so the order does not matter
-		if t.known[path] == nil {
-			t.remember(i)
+	for _, i := range before {
+		if t.known[i.Path] == nil {
+			t.remember(old[i.Path])
+			t.mark(old[i.Path])
 		}
 	}
 }
@@ -109,6 +114,7 @@ func (w *World) enter(old map[string]*instance, parent *property.Instance, above
 		if i == nil {
 			i = &instance{}
 			i.Path = path
+			t.mark(i)
 		}
 		c := w.graph.Component(declared.Component)
 		i.Declared, i.Machine, i.Parent, i.Children = declared, c != nil && w.graph.IsMachine(c), parent, nil
@@ -129,13 +135,19 @@ func (w *World) observe(c *client, m *message.Envelope) {
 		w.moved(c, b)
 	case *message.ImportAdd:
 		if i := w.knownTo(c, b.Path); i != nil {
+			i.publish(b)
+			w.truth.mark(i)
 			if broken, is := property.Publication(&i.Instance, b.Prefix, b.Vars); is {
 				w.failed(broken)
 			}
 		}
 	case *message.ImportRemove:
-		if i := w.knownTo(c, b.Path); i != nil && b.Origin == message.FromAgent {
-			i.Kept = nil
+		if i := w.knownTo(c, b.Path); i != nil {
+			i.withdraw(b.Prefix)
+			w.truth.mark(i)
+			if b.Origin == message.FromAgent {
+				i.Kept = nil
+			}
 		}
 	case *message.RequestResult:
 		if b.Outcome == message.Rejected {
@@ -177,6 +189,8 @@ func (w *World) moved(c *client, b *message.InstanceChanged) {
 		return
 	}
 	i.Imports = b.Imports
+	i.report(i.State, b)
+	w.truth.mark(i)
 	c.box.touched = append(c.box.touched, i)
 	if i.Machine || i.State == b.Status {
 		return
@@ -216,6 +230,7 @@ func (w *World) changed(e manager.Changed) {
 		Problem: e.To == lifecycle.Problem || e.Failure != nil,
 	})
 	i.State = e.To
+	w.truth.markBelow(e.Path)
 	if c := w.agents[e.Path]; c != nil {
 		i.Address = c.box.address
 	}

@@ -281,6 +281,15 @@ func (w *World) Automation() manager.Automation { return w.manager.Automation(w.
 // Rollout returns the last rollout of the application.
 func (w *World) Rollout() manager.RolloutStatus { return w.manager.Rollout(w.app) }
 
+// RolloutBegun returns the number of the steps that it has begun.
+func (w *World) RolloutBegun() int { return w.manager.RolloutBegun(w.app) }
+
+// Status returns one of Statuses; the zero value if there is none.
+func (w *World) Status(path string) manager.Status {
+	st, _ := w.manager.Status(w.app, path)
+	return st
+}
+
 // Instances returns the root instances of the manager.
 func (w *World) Instances() []*model.Instance { return w.manager.Instances(w.app) }
 

@@ -1,8 +1,6 @@
 package simulator
 
 import (
-	"strings"
-
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/simulator/property"
@@ -36,14 +34,19 @@ func (w *World) want(op manager.Op) {
 // wantBelow records a requested state for a whole subtree. Machines are never stopped (LC-65), and undeployed instances
 // cannot be stopped.
 func (w *World) wantBelow(path string, s lifecycle.State) {
-	for _, i := range w.System().Instances {
-		if path != "" && i.Path != path && !strings.HasPrefix(i.Path, path+"/") {
-			continue
+	var below []*property.Instance
+	if path == "" {
+		below = w.System().Instances
+	} else if top := w.known(path); top != nil {
+		below = append(below, &top.Instance)
+		for k := 0; k < len(below); k++ {
+			below = append(below, below[k].Children...)
 		}
-		if s == lifecycle.DeployedStopped && (i.Machine || w.wanted[i.Path] != lifecycle.DeployedStarted) {
-			continue
+	}
+	for _, i := range below {
+		if s != lifecycle.DeployedStopped || !i.Machine && w.wanted[i.Path] == lifecycle.DeployedStarted {
+			w.wanted[i.Path] = s
 		}
-		w.wanted[i.Path] = s
 	}
 }
 

@@ -30,7 +30,7 @@ type Rehearsal struct {
 	Profiled bool `json:"profiled,omitempty"`
 
 	// Phases are the lines of a plan whose order was searched. Only such a plan has the fields below. All its numbers
-	// are those of phases, except in Steps.
+	// are those of phases, and Steps has an entry for each phase.
 	Phases       []RehearsedPhase `json:"phases,omitempty"`
 	Serving      []Series         `json:"serving,omitempty"`      // the types that change, stop, or have a minimum
 	Held         []string         `json:"held,omitempty"`         // the invariants that no step breaks, for users
@@ -187,8 +187,8 @@ const (
 	NetworkFault TrialFault = "network" // it is cut when the step begins
 	AgentFault   TrialFault = "agent"   // those of the step are killed while a recipe runs
 	ManagerFault TrialFault = "manager" // it is killed while a recipe runs, with the broker, which is a part of its process
-	MachineFault TrialFault = "machine" // that of the step dies, and does not return
-	StartFault   TrialFault = "start"   // the next start of the software of the step fails
+	MachineFault TrialFault = "machine" // one that serves dies, and does not return
+	StartFault   TrialFault = "start"   // the next start recipe fails
 )
 
 func (f TrialFault) words() string {

@@ -97,13 +97,18 @@ func (r Rehearsal) Timeline(width int) []string {
 
 // moments returns some of the times at which something changes, evenly chosen, with the first and the last one.
 func (r Rehearsal) moments(most int) []Span {
-	var all []Span
-	for _, p := range r.Phases {
-		all = append(all, p.Begins)
-	}
+	all := []Span{0}
 	for _, s := range r.Serving {
 		for _, now := range s.Samples {
 			all = append(all, now.At)
+		}
+	}
+	slices.Sort(all)
+	changes := slices.Clone(all)
+	for _, p := range r.Phases { // such as a watch, in which nothing changes
+		k, _ := slices.BinarySearch(changes, p.Begins)
+		if p.Lasts > 0 && (k == len(changes) || changes[k] >= p.Begins+p.Lasts) {
+			all = append(all, p.Begins)
 		}
 	}
 	slices.Sort(all)

@@ -104,7 +104,7 @@ func (a *app) keepsAllLost(k int32) bool {
 func (m *Manager) Undecided() bool {
 	for _, a := range m.apps { // whether there is one does not depend on the order
 		if len(a.descents) > 0 || m.drains > 0 || !a.rollout.until.IsZero() ||
-			len(a.auto.runs) > 0 || !m.nextDeath(a).IsZero() {
+			len(a.auto.runs) > 0 || !m.nextDeath(a).IsZero() || m.now.Before(a.rollout.status.Until) {
 			return true
 		}
 		for k := range a.hosts {

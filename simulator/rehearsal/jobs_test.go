@@ -63,8 +63,23 @@ func play(t *testing.T, w *simulator.World, text string) {
 	}
 }
 
+// interruption is a fault during a step. The zero value is none.
+type interruption struct {
+	step  api.RehearsedStep
+	fault api.TrialFault
+}
+
+// perform executes a plan to its end.
+func perform(w World, p plan.Plan, i interruption) {
+	x := begin(w, p)
+	if n := i.step.Number; n > 0 && n <= len(p.Steps) && x.reach(n) {
+		trial{step: p.Steps[n-1], fault: i.fault}.inject(x, time.Duration(i.step.Lasts))
+	}
+	x.finish()
+}
+
 // push applies a model, which must break no property. It returns the changes of state, such as "STARTING /web/web".
-func push(t *testing.T, w *simulator.World, app *model.Application, during trial) (changes []string) {
+func push(t *testing.T, w *simulator.World, app *model.Application, during interruption) (changes []string) {
 	t.Helper()
 	from, p := w.Trace().Len(), planFor(w, app)
 	perform(w, p, during)
@@ -96,9 +111,9 @@ func held(w *simulator.World, path string) string {
 func TestUpgradeOfAJobStopsNoImporter(t *testing.T) {
 	db := database("/db", "Release,Web")
 	for _, f := range []api.TrialFault{"", api.NetworkFault, api.AgentFault, api.ManagerFault} {
-		w, next, during := startedShop(t, shop("1", db...)), shop("2", db...), trial{}
+		w, next, during := startedShop(t, shop("1", db...)), shop("2", db...), interruption{}
 		if f != "" {
-			during = trial{api.RehearsedStep{Number: len(planFor(w, next).Steps), Lasts: api.Span(time.Minute)}, f}
+			during = interruption{api.RehearsedStep{Number: len(planFor(w, next).Steps), Lasts: api.Span(time.Minute)}, f}
 		}
 		changes := push(t, w, next, during)
 		if slices.Contains(changes, "STOPPING "+web) || slices.Contains(changes, "STOPPING "+worker) ||
@@ -113,7 +128,7 @@ func TestFailedJobKeepsItsExports(t *testing.T) {
 	db := database("/db", "Release,Web")
 	w := startedShop(t, shop("1", db...))
 	play(t, w, "fail start "+job+" 1")
-	push(t, w, shop("2", db...), trial{})
+	push(t, w, shop("2", db...), interruption{})
 	if r := w.Rollout(); r.State != manager.RolloutPaused {
 		t.Fatalf("the rollout is %+v", r)
 	}
@@ -122,7 +137,7 @@ func TestFailedJobKeepsItsExports(t *testing.T) {
 		t.Errorf("a new web process holds %s; the worker stopped %d times", held(w, web), w.Runs(worker, lifecycle.Stop))
 	}
 	play(t, w, "stop "+job+"\nsettle\nexpect "+web+" unresolved")
-	if push(t, w, shop("2", db...), trial{}); !strings.HasSuffix(held(w, web), job+" 2") {
+	if push(t, w, shop("2", db...), interruption{}); !strings.HasSuffix(held(w, web), job+" 2") {
 		t.Errorf("at last it holds %s", held(w, web))
 	}
 }
@@ -158,7 +173,7 @@ func TestJobRunsAgainWithAnotherBinding(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w := startedShop(t, c.from)
 			p := planFor(w, c.to)
-			changes := push(t, w, c.to, trial{})
+			changes := push(t, w, c.to, interruption{})
 			ran := slices.Index(changes, "DEPLOYED_STARTED "+job)
 			for _, path := range []string{job, web, worker} {
 				if w.Runs(path, lifecycle.Start) != 2 || w.Runs(path, lifecycle.Update) != 0 ||
@@ -171,9 +186,9 @@ func TestJobRunsAgainWithAnotherBinding(t *testing.T) {
 			}
 			for cut := range p.Steps { // later plans complete one that was interrupted
 				w, part := startedShop(t, c.from), plan.Plan{Steps: p.Steps[:cut+1]}
-				perform(w, part, trial{})
-				push(t, w, c.to, trial{})
-				push(t, w, c.to, trial{}) // what was renamed while it was not deployed starts only now
+				perform(w, part, interruption{})
+				push(t, w, c.to, interruption{})
+				push(t, w, c.to, interruption{}) // what was renamed while it was not deployed starts only now
 				if play(t, w, "expect "+web+" started"); w.Runs(job, lifecycle.Start) != 2 {
 					t.Errorf("after step %d the job has run %d times\n%s", cut+1, w.Runs(job, lifecycle.Start), p)
 				}

@@ -5,77 +5,217 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/fault"
+	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/plan"
+	"github.com/roboconf/workbench/simulator/property"
 )
 
 // outage is how long a fault lasts.
 const outage = time.Minute
 
-// trial is a fault during a step. The zero value is none.
+// trial is a fault during a step.
 type trial struct {
-	step  api.RehearsedStep // as it went without a fault
-	fault api.TrialFault
+	step   plan.Step
+	fault  api.TrialFault
+	victim string // the machine that dies, or the instance whose start fails; "" for a fault that ends
 }
 
-// try executes the plan again for each step and each fault. after is how it ends without one.
-func try(r *api.Rehearsal, s Scene, after []manager.Status) {
-	for i, step := range s.Plan.Steps {
-		if !simulated(step) || step.Kind == plan.Recipes {
+// try executes the plan again for each fault at each step. With phases, it tries the first step of each kind.
+func (r *result) try() {
+	seen := map[plan.Kind]bool{plan.Recipes: true}
+	for _, step := range r.scene.Plan.Steps {
+		if !simulated(step) || seen[step.Kind] {
 			continue
 		}
-		if s.Enough != nil && s.Enough() {
+		if seen[step.Kind] = r.Phases != nil; r.Phases == nil && r.scene.enough() {
 			r.Untried++
 			continue
 		}
-		r.Cuts++
-		before := len(r.Unsafe)
-		for _, f := range []api.TrialFault{api.NetworkFault, api.AgentFault, api.ManagerFault} {
-			w := s.Fresh()
-			perform(w, s.Plan, trial{r.Steps[i], f})
-			if paths := differences(after, w.Statuses()); len(paths) > 0 {
-				r.Unsafe = append(r.Unsafe, api.UnsafeStep{Number: step.Number, Fault: f, Other: paths})
-			}
+		unsafe, skipped := len(r.Unsafe), len(r.Skipped)
+		for _, t := range r.trials(step) {
+			r.run(t)
 		}
-		if len(r.Unsafe) == before {
+		if len(r.Skipped) > skipped {
+			r.Untried++
+		} else if r.Cuts++; len(r.Unsafe) == unsafe {
 			r.Safe++
 		}
 	}
 }
 
-// inject lets the fault happen during a step that has just begun, and ends it after the outage.
-func (t trial) inject(w World, s plan.Step) {
-	busy := func(st manager.Status) bool { return !st.Machine && st.State.Transitive() && within(st.Path, s.Path) }
-	if t.fault != api.NetworkFault {
-		runUntil(w, w.Now()+time.Duration(t.step.Lasts), func() bool { return slices.ContainsFunc(w.Statuses(), busy) })
+// trials returns the faults that can happen at a step.
+func (r *result) trials(s plan.Step) []trial {
+	list := []trial{{s, api.NetworkFault, ""}, {s, api.AgentFault, ""}, {s, api.ManagerFault, ""}}
+	if r.Phases == nil {
+		return list
 	}
+	c, later := newCensus(r.scene, r.plain, r.ages), r.plain.moments
+	for ; len(later) > 0 && later[0].at <= r.plain.shown[s.Number-1]; later = later[1:] {
+		for _, p := range later[0].changes {
+			c.update(p)
+		}
+	}
+	if machine := r.neededMachine(c, s); machine != "" {
+		list = append(list, trial{s, api.MachineFault, machine})
+	}
+	if path := nextStart(c, later); path != "" {
+		list = append(list, trial{s, api.StartFault, path})
+	}
+	return list
+}
+
+// neededMachine returns the machine whose death tests a step best: another one that serves for a minimum of a component
+// that changes. The death of its own machine would only halt the rollout.
+func (r *result) neededMachine(c *census, s plan.Step) (machine string) {
+	best := 0
+	for _, st := range r.history.after {
+		p, rank := c.now[st.Path], 1
+		needs := func(l rollout.Line) bool { return l.Kind == rollout.AtLeast && c.concerns(&l, p.Component) }
+		for _, good := range []bool{
+			slices.ContainsFunc(r.scene.Plan.Invariants, needs), c.changing[p.Component], !within(s.Path, p.Machine),
+		} {
+			if rank *= 2; good {
+				rank++
+			}
+		}
+		if p.Serving && rank >= best {
+			best, machine = rank, p.Machine
+		}
+	}
+	return machine
+}
+
+// nextStart returns the first software that exists already and is started later; "" for none.
+func nextStart(c *census, later []moment) string {
+	stopped := map[string]bool{}
+	for _, m := range later {
+		for _, p := range m.changes {
+			was, exists := c.now[p.Path]
+			if exists && p.Running && p.Path != p.Machine && (stopped[p.Path] || !was.Running || p.Version > p.Served) {
+				return p.Path
+			}
+			stopped[p.Path] = !p.Running
+		}
+	}
+	return ""
+}
+
+// run executes the plan with a fault, and adds the outcome.
+func (r *result) run(t trial) {
+	s, phased := r.scene, r.Phases != nil
+	name := api.Trial{Kind: t.step.Kind.String(), Number: shownNumber(s.Plan, t.step.Number), Fault: t.fault}
+	if phased && s.enough() {
+		r.Skipped = append(r.Skipped, name)
+		return
+	}
+	x := begin(s.Fresh(), s.Plan)
+	if phased {
+		x.enough = s.Enough
+	}
+	reached, earlier := x.reach(t.step.Number), 0
+	if reached {
+		earlier = t.inject(x, r.history.end(t.step, x.Now())-x.Now())
+	}
+	if x.finish(); x.abandoned {
+		r.Skipped = append(r.Skipped, name)
+		return
+	}
+	paths := differences(r.history.after, x.Statuses())
+	said := func(u api.UnsafeStep) bool { return u.Number == name.Number && u.Fault == t.fault }
+	if len(paths) > 0 && t.victim == "" && !slices.ContainsFunc(r.Unsafe, said) {
+		r.Unsafe = append(r.Unsafe, api.UnsafeStep{Number: name.Number, Fault: t.fault, Other: paths})
+	}
+	if !phased || !reached {
+		return
+	}
+	r.Faults++
+	for _, v := range violations(newCensus(s, x, r.ages), x, stepsAfter(s.Plan, earlier)) {
+		if v.Trial = name; !isViolated(&r.Rehearsal, v.Invariant) {
+			r.Violations = append(r.Violations, v)
+		}
+	}
+}
+
+// stepsAfter blames the rollout for the changes that the steps after a number cause.
+func stepsAfter(p plan.Plan, earlier int) blame {
+	first, weighs := map[string]int{}, 0 // by path: the first of these steps
+	for _, s := range slices.Backward(p.Steps[earlier:]) {
+		switch s.Kind {
+		case plan.Weigh:
+			weighs = s.Number
+		case plan.Stop, plan.Start, plan.Restart, plan.Reload, plan.Undeploy, plan.Remove:
+			first[s.Path] = s.Number
+		}
+	}
+	return func(was, is property.Presence, begun int) bool {
+		for path := is.Path; path != ""; path = model.Parent(path) {
+			if n := first[path]; n > 0 && n <= begun {
+				return true
+			}
+		}
+		return was.Weightless != is.Weightless && weighs > 0 && weighs <= begun
+	}
+}
+
+// inject lets the fault happen during a step that has just begun and lasts some time. It returns the number of the
+// steps that began before the fault.
+func (t trial) inject(x *execution, lasts time.Duration) (earlier int) {
+	path := t.step.Path
+	if t.fault == api.AgentFault || t.fault == api.ManagerFault {
+		x.awaitRecipe(path, lasts)
+	}
+	earlier = len(x.begins)
 	switch t.fault {
+	case api.StartFault:
+		_ = x.Break(fault.Fail{Path: t.victim, Op: lifecycle.Start, Times: 1}) // it exists
+		return earlier
+	case api.MachineFault: // no step can respect a death before heartbeats are missed, so the next one waits for that
+		_ = x.Break(fault.Crash{Machine: t.victim}) // it runs
+		x.Do(manager.PauseRollout{})
 	case api.NetworkFault:
-		_ = w.Break(fault.Partition{}) // it can always be cut
+		_ = x.Break(fault.Partition{}) // it can always be cut
 	case api.ManagerFault:
-		_ = w.Break(fault.StopBroker{}) // it runs
+		_ = x.Break(fault.StopBroker{}) // it runs
 	case api.AgentFault:
-		for _, st := range w.Statuses() {
-			if st.Machine && (within(st.Path, s.Path) || within(s.Path, st.Path)) {
-				_ = w.Break(fault.Kill{Machine: st.Path}) // it may have no agent yet
+		for _, st := range x.Statuses() {
+			if st.Machine && (within(st.Path, path) || within(path, st.Path)) {
+				_ = x.Break(fault.Kill{Machine: st.Path}) // it may have no agent yet
 			}
 		}
 	}
-	runUntil(w, w.Now()+outage, func() bool { return false })
+	x.record()
+	x.runFor(outage, func() bool { return false })
 	if t.fault == api.ManagerFault {
-		w.RestartManager()
+		x.RestartManager()
 	}
-	_ = w.Break(fault.Heal{})
+	if t.fault != api.MachineFault {
+		_ = x.Break(fault.Heal{})
+	} else if !x.Rollout().Failed {
+		x.Do(manager.ContinueRollout{})
+	}
+	x.record()
+	return earlier
 }
 
-// runUntil lets a world run until a time, or until something is so.
-func runUntil(w World, end time.Duration, so func() bool) {
-	for w.Now() < end && !so() && w.Step() {
-		continue
+// awaitRecipe lets the world run until the manager knows of a recipe at a path or below it, for some time at most.
+func (x *execution) awaitRecipe(path string, most time.Duration) {
+	var software []string
+	for _, st := range x.Statuses() {
+		if !st.Machine && within(st.Path, path) {
+			software = append(software, st.Path)
+		}
 	}
+	busy := func(path string) bool { return x.Status(path).State.Transitive() }
+	x.runFor(most, func() bool { return slices.ContainsFunc(software, busy) })
 }
 
 // within reports whether a path is another one, or below it.
-func within(path, above string) bool { return path == above || strings.HasPrefix(path, above+"/") }
+func within(path, above string) bool {
+	rest, is := strings.CutPrefix(path, above)
+	return is && (rest == "" || rest[0] == '/')
+}

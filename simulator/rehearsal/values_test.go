@@ -160,7 +160,7 @@ func editAndApply(t *testing.T, n uint64) {
 		if cut := p.random.IntN(2*len(first.Steps) + 1); cut < len(first.Steps) {
 			f := []api.TrialFault{api.NetworkFault, api.AgentFault, api.ManagerFault}[p.random.IntN(3)]
 			first.Steps = first.Steps[:cut+1]
-			perform(w, first, trial{api.RehearsedStep{Number: cut + 1, Lasts: api.Span(time.Second)}, f})
+			perform(w, first, interruption{api.RehearsedStep{Number: cut + 1, Lasts: api.Span(time.Second)}, f})
 			checkValues(t, w, app, first)
 		}
 		for range 3 { // the manager may draw a port that the next plan can give back
@@ -168,7 +168,7 @@ func editAndApply(t *testing.T, n uint64) {
 			if file == "graph" && slices.ContainsFunc(next.Steps, func(s plan.Step) bool { return s.Kind == plan.Undeploy }) {
 				t.Errorf("an edit of the graph undeploys:\n%s", next)
 			}
-			perform(w, next, trial{})
+			perform(w, next, interruption{})
 			checkValues(t, w, app, next)
 		}
 		if left := planFor(w, app); !left.Empty() {

@@ -1,0 +1,160 @@
+package rehearsal
+
+import (
+	"slices"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/rollout"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/simulator/property"
+)
+
+// ages tells old instances from new ones by what became of them in a run without faults. It asks neither the planner
+// nor the guard of the manager, because it checks them.
+type ages struct {
+	changing map[string]bool  // components
+	old      map[string]int32 // by path: the version that an instance has to leave
+}
+
+// agesOf returns the ages of an execution that has ended with some statuses.
+func agesOf(x *execution, after []manager.Status) ages {
+	a := ages{changing: map[string]bool{}, old: map[string]int32{}}
+	first, had, has := map[string]property.Presence{}, map[string]bool{}, map[string]bool{}
+	for _, p := range x.initial {
+		first[p.Path], had[p.Component] = p, true
+	}
+	for _, m := range x.moments {
+		for _, p := range m.changes {
+			if was := first[p.Path]; was.Version > 0 && (p.Gone || p.Version > was.Version) {
+				a.old[p.Path] = was.Version
+				a.changing[was.Component] = a.changing[was.Component] || !p.Gone
+			}
+		}
+	}
+	for _, st := range after {
+		if has[st.Component] = true; isOutdated(st) {
+			a.old[st.Path] = first[st.Path].Version
+		}
+		a.changing[st.Component] = a.changing[st.Component] || isOutdated(st) || !had[st.Component]
+	}
+	for _, p := range x.initial {
+		a.changing[p.Component] = a.changing[p.Component] || !has[p.Component]
+	}
+	for _, l := range x.plan.Invariants { // its old instances may all be replaced by others
+		for _, s := range []rollout.Subject{l.Subject, l.Other} {
+			a.changing[s.Type] = a.changing[s.Type] || s.Age != rollout.AnyAge
+		}
+	}
+	return a
+}
+
+// plannedAges returns the ages that the plan gives. They serve for a deployment that runs several releases, because all
+// instances of a world begin with one.
+func plannedAges(x *execution) ages {
+	a, order, versions := ages{map[string]bool{}, map[string]int32{}}, x.plan.Rollout().Order, map[string]int32{}
+	for _, p := range x.initial {
+		versions[p.Path] = p.Version
+	}
+	for _, path := range order.Old {
+		a.old[path] = versions[path]
+	}
+	for _, component := range order.Changing {
+		a.changing[component] = true
+	}
+	return a
+}
+
+func isOutdated(st manager.Status) bool { return st.Upgrade != 0 || st.Outdated != "" }
+
+// census counts the instances of subjects. A change costs as much as its component has types.
+type census struct {
+	ages
+	graphs  []*model.Graph
+	named   []string            // the types of the invariants
+	types   map[string][]string // by component: itself, and the named types that it is
+	now     map[string]property.Presence
+	removed map[string]bool // another instance at such a path is new
+	counts  map[rollout.Subject]rollout.Count
+}
+
+// newCensus returns the census at the start of an execution.
+func newCensus(s Scene, x *execution, a ages) *census {
+	c := &census{
+		ages: a, graphs: []*model.Graph{s.New.Graph}, types: map[string][]string{}, removed: map[string]bool{},
+		now: map[string]property.Presence{}, counts: map[rollout.Subject]rollout.Count{},
+	}
+	if s.Old != nil {
+		c.graphs = append(c.graphs, s.Old.Graph)
+	}
+	for _, l := range x.plan.Invariants {
+		c.named = append(c.named, l.Subject.Type, l.Other.Type)
+	}
+	for _, p := range x.initial {
+		c.update(p)
+	}
+	return c
+}
+
+func (c *census) typesOf(component string) []string {
+	types := c.types[component]
+	if types != nil {
+		return types
+	}
+	types = []string{component}
+	for _, typ := range c.named {
+		is := func(g *model.Graph) bool { return rollout.Is(g, component, typ) }
+		if typ != "" && !slices.Contains(types, typ) && slices.ContainsFunc(c.graphs, is) {
+			types = append(types, typ)
+		}
+	}
+	c.types[component] = types
+	return types
+}
+
+// update counts a change, and returns what the instance did before.
+func (c *census) update(p property.Presence) (was property.Presence) {
+	was, c.now[p.Path] = c.now[p.Path], p
+	c.add(was, -1)
+	if c.add(p, 1); p.Gone {
+		c.removed[p.Path] = true
+	}
+	return was
+}
+
+func (c *census) add(p property.Presence, n int) {
+	if !p.Running {
+		return
+	}
+	runs, serves := c.age(p, p.Version), c.age(p, p.Served)
+	for _, typ := range c.typesOf(p.Component) {
+		for _, age := range [...]rollout.Age{rollout.AnyAge, rollout.Old, rollout.New} {
+			subject := rollout.Subject{Age: age, Type: typ}
+			count := c.counts[subject]
+			if age == rollout.AnyAge || age == runs {
+				count.Running += n
+			}
+			if p.Serving && (age == rollout.AnyAge || age == serves) {
+				count.Serving += n
+			}
+			c.counts[subject] = count
+		}
+	}
+}
+
+func (c *census) age(p property.Presence, version int32) rollout.Age {
+	switch old, leaves := c.old[p.Path]; {
+	case !c.changing[p.Component]:
+		return rollout.AnyAge
+	case leaves && version <= old && !c.removed[p.Path]:
+		return rollout.Old
+	}
+	return rollout.New
+}
+
+func (c *census) excess(l *rollout.Line) int { return l.Excess(c.counts[l.Subject], c.counts[l.Other]) }
+
+// concerns reports whether an invariant counts the instances of a component.
+func (c *census) concerns(l *rollout.Line, component string) bool {
+	types := c.typesOf(component)
+	return slices.Contains(types, l.Subject.Type) || slices.Contains(types, l.Other.Type)
+}

@@ -1,0 +1,149 @@
+package rehearsal
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"sort"
+	"time"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/plan"
+	"github.com/roboconf/workbench/simulator/trace"
+)
+
+// history is what happened to the instances.
+type history struct {
+	before, after []manager.Status
+	states        []trace.Entry
+	healthy       []int            // how many kept instances are started before each of the states, and at the end
+	waits         []trace.Entry    // the states in which a kept instance loses an import
+	below         map[string][]int // by path: the indexes of the states of that instance and of those below it
+}
+
+// newHistory returns the history of a world since an entry of its trace.
+func newHistory(w World, before []manager.Status, from int) history {
+	h := history{before: before, after: w.Statuses(), below: map[string][]int{}}
+	started := h.kept()
+	h.healthy = []int{len(started)}
+	for e := range w.Trace().Since(from) {
+		if e.Kind != trace.State {
+			continue
+		}
+		for path := e.Path; ; path = model.Parent(path) {
+			if h.below[path] = append(h.below[path], len(h.states)); path == "" {
+				break
+			}
+		}
+		count := h.healthy[len(h.states)]
+		was, kept := started[e.Path]
+		if is := e.To == lifecycle.DeployedStarted.String(); was && !is {
+			started[e.Path], count = false, count-1
+		} else if kept && !was && is {
+			started[e.Path], count = true, count+1
+		}
+		if kept && losesImport(e) {
+			h.waits = append(h.waits, e)
+		}
+		h.states, h.healthy = append(h.states, e), append(h.healthy, count)
+	}
+	return h
+}
+
+// kept returns the instances that are started before and after the plan, each with true.
+func (h history) kept() map[string]bool {
+	kept := map[string]bool{}
+	for _, st := range h.before {
+		if st.State == lifecycle.DeployedStarted {
+			kept[st.Path] = false
+		}
+	}
+	for _, st := range h.after {
+		if _, was := kept[st.Path]; was && st.State == lifecycle.DeployedStarted {
+			kept[st.Path] = true
+		}
+	}
+	maps.DeleteFunc(kept, func(_ string, is bool) bool { return !is })
+	return kept
+}
+
+// outages returns how long the kept instances are not started, the longest first. An instance on another one that
+// stops counts for that one.
+func (h history) outages() (list []api.Outage) {
+	kept, since, sum := h.kept(), map[string]time.Duration{}, map[string]time.Duration{}
+	for _, e := range h.states {
+		began, stopped := since[e.Path]
+		switch started := e.To == lifecycle.DeployedStarted.String(); {
+		case !kept[e.Path]:
+		case started && stopped:
+			sum[e.Path] += e.At - began
+			delete(since, e.Path)
+		case !started && !stopped:
+			since[e.Path] = e.At
+		}
+	}
+	for _, st := range h.after { // parents come first
+		lasts, stops := sum[st.Path]
+		switch last := len(list) - 1; {
+		case !stops:
+		case last >= 0 && within(st.Path, list[last].Path):
+			list[last].Lasts = max(list[last].Lasts, api.Span(lasts))
+		default:
+			list = append(list, api.Outage{Path: st.Path, Lasts: api.Span(lasts)})
+		}
+	}
+	slices.SortStableFunc(list, func(a, b api.Outage) int { return cmp.Compare(b.Lasts, a.Lasts) })
+	return list
+}
+
+// losesImport reports whether an instance that ran has to wait for an import. One that is starting also passes that
+// state.
+func losesImport(e trace.Entry) bool {
+	return e.To == lifecycle.Unresolved.String() &&
+		(e.From == lifecycle.DeployedStarted.String() || e.From == lifecycle.Stopping.String())
+}
+
+// between returns the range of the entries from a time to another one.
+func between(list []trace.Entry, begins, ends time.Duration) (from, to int) {
+	return sort.Search(len(list), func(k int) bool { return list[k].At >= begins }),
+		sort.Search(len(list), func(k int) bool { return list[k].At > ends })
+}
+
+// during describes the kept instances from a time to another one.
+func (h history) during(begins, ends time.Duration) api.RehearsedStep {
+	out := api.RehearsedStep{Kept: h.healthy[0], Healthy: h.healthy[0]}
+	if from, to := between(h.states, begins, ends); from < to {
+		out.Healthy = slices.Min(h.healthy[from+1 : to+1])
+	}
+	from, to := between(h.waits, begins, ends)
+	seen := map[string]bool{}
+	for _, e := range h.waits[from:to] {
+		if !seen[e.Path] {
+			seen[e.Path], out.Waiting = true, append(out.Waiting, e.Path)
+		}
+	}
+	return out
+}
+
+// end returns when a step had its effect.
+func (h history) end(s plan.Step, begins time.Duration) time.Duration {
+	want := lifecycle.NotDeployed
+	switch s.Kind {
+	case plan.Start, plan.Restart:
+		want = lifecycle.DeployedStarted
+	case plan.Stop:
+		want = lifecycle.DeployedStopped
+	case plan.Undeploy:
+	default:
+		return begins
+	}
+	for _, k := range slices.Backward(h.below[s.Path]) {
+		if e := h.states[k]; e.To == want.String() {
+			return max(begins, e.At)
+		}
+	}
+	return begins
+}

@@ -1,0 +1,143 @@
+package rehearsal
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/rollout"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/message"
+	"github.com/roboconf/workbench/runtime/plan"
+	"github.com/roboconf/workbench/simulator"
+	"github.com/roboconf/workbench/simulator/profile"
+	"github.com/roboconf/workbench/simulator/whatif"
+)
+
+// Between returns the scene in which an application gets other files after it was deployed and started. The options
+// have its recipes.
+func Between(old *model.Application, o simulator.Options, want plan.Want) Scene {
+	deploy := func() World {
+		w := simulator.New(old, o)
+		w.Do(manager.DeployAndStart{})
+		w.Settle(whatif.Longest)
+		return w
+	}
+	unused := deploy()
+	s := Scene{Old: old, New: want.App, OldRecipes: o.Recipes, NewRecipes: want.Recipes}
+	s.profiled = profiled(o.Profile, s.New)
+	s.Plan = plan.Make(want, have(unused, old, o.Recipes))
+	s.Fresh = func() (w World) {
+		if w, unused = unused, nil; w == nil {
+			w = deploy()
+		}
+		return w
+	}
+	return s
+}
+
+// have describes a world that runs some files for the planner.
+func have(w World, app *model.Application, recipes []manager.Recipe) plan.Have {
+	return plan.Have{
+		Descriptor: app.Descriptor, Files: app.Instances, Scripts: app.Scripts, Recipes: recipes,
+		Graph: w.Graph(), Instances: w.Instances(), Statuses: w.Statuses(),
+	}
+}
+
+// From returns the scene with the state of a real deployment as its start; the zero value means that there is none.
+// Plan and New must be set.
+func (s Scene) From(now api.App, o simulator.Options) Scene {
+	s.profiled = profiled(o.Profile, s.New)
+	if now.Graph == nil {
+		s.Fresh = func() World { return simulator.New(s.New, o) }
+		return s
+	}
+	s.Old = &model.Application{
+		Descriptor: model.Descriptor{Name: now.Name, Description: now.Description},
+		Graph:      now.Graph, Instances: now.Instances, Scripts: now.Automation.Scripts,
+	}
+	s.OldRecipes, s.statuses, o.Recipes = now.Recipes, now.Statuses, now.Recipes
+	between := func(st manager.Status) bool { return isOutdated(st) || st.Age != rollout.AnyAge }
+	if s.mixed = (s.Plan.Phases != nil || s.Plan.Conflict != nil) && slices.ContainsFunc(now.Statuses, between); s.mixed {
+		o.Recipes = earlierRecipes(now)
+	}
+	s.Fresh = func() World {
+		w := simulator.New(s.Old, o)
+		if whatif.Bring(w, now.Statuses, nil); s.mixed {
+			w.Do(unfinishedRollout(now))
+			w.Settle(w.Now() + whatif.Longest)
+		}
+		return w
+	}
+	return s
+}
+
+// earlierRecipes stands for the files that outdated instances run, which the manager no longer has. Their upgrade
+// must show in their version, so each of their components gets another file of settings.
+func earlierRecipes(now api.App) []manager.Recipe {
+	earlier := message.File{Name: "recipe.properties", Mode: "0644", SHA256: strings.Repeat("0", 64)}
+	recipes, seen := slices.Clone(now.Recipes), map[string]bool{}
+	for _, st := range now.Statuses {
+		if !isOutdated(st) || seen[st.Component] {
+			continue
+		}
+		seen[st.Component] = true
+		at := slices.IndexFunc(recipes, func(r manager.Recipe) bool { return r.Component == st.Component })
+		if at < 0 {
+			at, recipes = len(recipes), append(recipes, manager.Recipe{Component: st.Component})
+		}
+		replaced := func(f message.File) bool { return f.Name == earlier.Name }
+		recipes[at].Files = append(slices.DeleteFunc(slices.Clone(recipes[at].Files), replaced), earlier)
+	}
+	return recipes
+}
+
+// unfinishedRollout returns a rollout that brings the recipes and the weights of a deployment, then stays at a gate.
+func unfinishedRollout(now api.App) manager.Rollout {
+	order, weighed := &manager.Order{}, map[rollout.Subject]bool{}
+	steps := []manager.RolloutStep{{Op: manager.SetRecipes{Recipes: now.Recipes}}}
+	for _, st := range now.Statuses {
+		if st.Age != rollout.AnyAge {
+			order.Changing = append(order.Changing, st.Component)
+		}
+		if st.Age == rollout.Old {
+			order.Old = append(order.Old, st.Path)
+		}
+		if subject := (rollout.Subject{Age: st.Age, Type: st.Component}); st.Weight != nil && !weighed[subject] {
+			weighed[subject] = true
+			steps = append(steps, manager.RolloutStep{Op: manager.Weigh{Subject: subject, Weight: *st.Weight}})
+		}
+	}
+	slices.Sort(order.Changing)
+	order.Changing = slices.Compact(order.Changing)
+	return manager.Rollout{InPlace: true, Order: order, Steps: append(steps, manager.RolloutStep{Op: manager.Watch{}})}
+}
+
+// profiled reports whether a profile says for each instance of software how long its deploy or start recipe takes.
+func profiled(p *profile.Profile, app *model.Application) bool {
+	if p == nil {
+		return false
+	}
+	says := func(subject string) bool {
+		_, deploy := p.Line(subject, lifecycle.Deploy.String())
+		_, start := p.Line(subject, lifecycle.Start.String())
+		return deploy || start
+	}
+	software := false
+	for path, i := range model.Walk(app.Instances) {
+		c := app.Graph.Component(i.Component)
+		if app.Graph.IsMachine(c) {
+			continue
+		}
+		subjects := []string{path, "*"}
+		for _, super := range app.Graph.Supers(c) {
+			subjects = append(subjects, super.Name)
+		}
+		if software = true; !slices.ContainsFunc(subjects, says) {
+			return false
+		}
+	}
+	return software
+}
