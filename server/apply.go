@@ -5,21 +5,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
-	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
-	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/managerd/preferences"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/simulator/player"
-	"github.com/roboconf/workbench/simulator/profile"
 	"github.com/roboconf/workbench/simulator/rehearsal"
-	"github.com/roboconf/workbench/simulator/whatif"
 )
 
 // planning returns the application with the files of a query, and their folder if they are an upload.
@@ -60,7 +55,7 @@ func (d managed) plan(ctx context.Context, q api.PlanQuery) (api.Plan, error) {
 	if err != nil {
 		return api.Plan{}, err
 	}
-	return c.Summary(), nil
+	return checked(c), nil
 }
 
 // apply applies a plan. Once begun, it continues without the client, and so does the way back.
@@ -77,7 +72,7 @@ func (d managed) apply(ctx context.Context, q api.ApplyRequest, sendPart func(ap
 	w := wantedBy(q.PlanQuery)
 	w.OrBack = q.OrBack && !q.Back
 	release, err := d.StartRelease(ctx, w, func(c deployment.Plan) error {
-		p := c.Summary()
+		p := checked(c)
 		err := checkApproval(ctx, p, q.Approval)
 		if errors.Is(err, api.ErrOtherPlan) { // earlier clients need these values, so the status stays 200
 			send(api.ApplyPart{Plan: &p})
@@ -195,55 +190,32 @@ func rehearse(ctx context.Context, c deployment.Plan, digest string) (api.Rehear
 	if t == nil || c.Digest() != digest {
 		return api.Rehearsal{}, fmt.Errorf("simulate the plan %s: %w", digest, api.ErrOtherPlan)
 	}
-	settings, err := simulatorOptions(c.Dir)
+	scene, err := sceneOf(c)
 	if err != nil {
 		return api.Rehearsal{}, err
 	}
 	begun := time.Now()
-	scene := rehearsal.Scene{
-		New: t.App, Plan: c.Diff, NewRecipes: managerd.RecipesOf(t), OldRecipes: c.Before.Recipes,
-		Enough: func() bool { return ctx.Err() != nil || time.Since(begun) > rehearsalTimeout },
-		Fresh:  func() rehearsal.World { return simulator.New(t.App, settings) },
-	}
-	if now := c.Before; now.Graph != nil {
-		scene.Old = &model.Application{
-			Descriptor: model.Descriptor{Name: now.Name, Description: now.Description},
-			Graph:      now.Graph, Instances: now.Instances, Scripts: now.Automation.Scripts,
-		}
-		scene.Fresh = func() rehearsal.World {
-			settings.Recipes = now.Recipes
-			w := simulator.New(scene.Old, settings)
-			whatif.Bring(w, now.Statuses, nil)
-			return w
-		}
-	}
-	r := rehearsal.Rehearse(scene)
-	r.Profiled = profiled(settings.Profile, t.App)
-	return r, nil
+	scene.Enough = func() bool { return ctx.Err() != nil || time.Since(begun) > rehearsalTimeout }
+	return rehearsal.Rehearse(scene), nil
 }
 
-// profiled reports whether a profile says for each instance of software how long its deploy or start recipe takes.
-func profiled(p *profile.Profile, app *model.Application) bool {
-	says := func(subject string) bool {
-		_, deploy := p.Line(subject, lifecycle.Deploy.String())
-		_, start := p.Line(subject, lifecycle.Start.String())
-		return deploy || start
+func sceneOf(c deployment.Plan) (rehearsal.Scene, error) {
+	settings, err := simulatorOptions(c.Dir)
+	t := c.Template()
+	return rehearsal.Scene{New: t.App, Plan: c.Diff, NewRecipes: managerd.RecipesOf(t)}.From(c.Before, settings), err
+}
+
+// checked describes a plan for clients after the simulator has checked its invariants, or the cures of its conflict.
+func checked(c deployment.Plan) api.Plan {
+	p := c.Summary()
+	if p.Rollout != nil || p.Conflict == nil && (len(c.Diff.Invariants) == 0 || p.Blocked() != nil) {
+		return p
 	}
-	software := false
-	for path, i := range model.Walk(app.Instances) {
-		c := app.Graph.Component(i.Component)
-		if app.Graph.IsMachine(c) {
-			continue
-		}
-		subjects := []string{path, "*"}
-		for _, super := range app.Graph.Supers(c) {
-			subjects = append(subjects, super.Name)
-		}
-		if software = true; !slices.ContainsFunc(subjects, says) {
-			return false
-		}
+	scene, _ := sceneOf(c) // without a valid profile, it has the default durations
+	if p.Conflict = rehearsal.Refusal(scene); p.Conflict != nil {
+		p.Blockers = []string{p.Conflict.Headline}
 	}
-	return software
+	return p
 }
 
 // simulatorOptions returns the durations and the limits that the application in a folder has.

@@ -66,7 +66,7 @@ func (g *Gateway) plan(ctx context.Context, q api.PlanQuery) (api.Plan, error) {
 		return api.Plan{}, err
 	}
 	g.keep(c)
-	p := c.Summary()
+	p := checked(c)
 	p.Outdated = outdated
 	return p, nil
 }
@@ -117,7 +117,7 @@ func (g *Gateway) approveRestart(ctx context.Context, l launch) error {
 	w := deployment.Wanted{Back: l.Back, Release: l.Release, Restart: l.Restart, AtOnce: l.AtOnce}
 	c, err := deployment.Preview(ctx, o, w)
 	if err == nil {
-		err = checkApproval(ctx, c.Summary(), l.Approval)
+		err = checkApproval(ctx, checked(c), l.Approval)
 	}
 	if err != nil || o.Draft == "" {
 		return err

@@ -4,7 +4,9 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest/fixture"
 )
@@ -43,5 +45,45 @@ func TestDetachedRolloutIsFollowedLater(t *testing.T) {
 		d.refused(http.StatusConflict, api.ErrReplaced.Code, "GET /v1/rollout?release=1")
 		d.refused(http.StatusNotFound, api.ErrNoRelease.Code, "GET /v1/rollout?release=4")
 		d.refused(http.StatusBadRequest, api.ErrBadRequest.Code, "GET /v1/plan?release=1")
+	})
+}
+
+// change gives the server another port, and the application a rollout file.
+func (d *served) change(lines string) {
+	d.Edit(fixture.Graph, "port = 80", "port = 81")
+	d.Write(fixture.Files{model.RolloutFile: lines})
+}
+
+func TestConflictBlocksThePlan(t *testing.T) {
+	fixture.Run(t, func(t *testing.T) {
+		d := started(t, onThisHost)
+		d.change("at least 1 Server\n")
+		if p := d.plan(); p.Conflict == nil || len(p.Conflict.Cures) != 2 || p.Blocked() == nil {
+			t.Fatalf("%+v: %+v", p, p.Conflict)
+		}
+		d.refused(http.StatusConflict, api.ErrBlocked.Code, applyAndWait)
+		d.refused(http.StatusBadRequest, api.ErrBadRequest.Code, "GET /v1/plan?live=true&atOnce=true")
+		d.unchanged()
+		if p := decode[api.Plan](t, d.ok("GET /v1/plan?live=true").lines[0]); p.Blocked() != nil || p.Phases > 0 {
+			t.Errorf("live reload: %+v", p)
+		}
+		d.ok(`POST /v1/apply {"atOnce": true, "started": true}`)
+		if !d.plan().Empty {
+			t.Error(d.plan())
+		}
+	})
+}
+
+func TestPromotionNeedsTheName(t *testing.T) {
+	fixture.Run(t, func(t *testing.T) {
+		d := started(t, protected)
+		d.change("watch Server for 1h\n")
+		d.ok(`POST /v1/apply {"detach": true}`, confirming(protected))
+		pass(time.Minute)
+		d.refused(http.StatusPreconditionRequired, api.ErrConfirm.Code, operating("promote rollout"))
+		d.ok(operating("promote rollout"), confirming(protected))
+		if pass(time.Second); d.Status().Rollout.Open() {
+			t.Errorf("%+v", d.Status().Rollout)
+		}
 	})
 }

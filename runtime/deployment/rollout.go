@@ -1,6 +1,7 @@
 package deployment
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -77,7 +78,7 @@ func (s *Running) Follow(ctx context.Context, rolloutID int, progress func(strin
 		at := fmt.Sprint(r.Stage, r.Begun) // the gates after two batches may have the same words
 		if r.ID == rolloutID && r.State == manager.RolloutRunning && r.Stage != "" && at != gate {
 			gate, waited = at, r.Reason
-			progress(fmt.Sprintf("rollout %d%s%s (%s)", r.ID, api.AtGate, r.Stage, r.Reason))
+			progress(fmt.Sprintf("rollout %d%s%s", r.ID, api.AtGate, cmp.Or(r.Reason, r.Stage)))
 		}
 		return r.ID != rolloutID || r.State != manager.RolloutRunning
 	}
