@@ -35,20 +35,33 @@ type simOptions struct {
 	flapping bool
 	save     string
 	prices   string
+	rolloutOptions
 }
 
 func simCommand(s streams) *cobra.Command {
 	o := simOptions{}
 	cmd := &cobra.Command{
-		Use:   "sim [--seed N] [--scenario FILE] [--until D] [--trace FILE] [--format text|json] [DIR]",
+		Use:   "sim [--seed N] [--scenario FILE] [--until D] [--trace FILE] [--from OLD] [--format text|json] [DIR]",
 		Short: "Simulate a deployment",
 		Long: "Runs the application in virtual time: the manager and the agents are real, machines and recipes are simulated.\n" +
 			"Without a scenario, everything is deployed and started. Prints the events, then each instance that did not reach its requested state,\n" +
 			"with the reason. The same application, scenario and seed give the same trace, byte for byte.\n" +
-			"Exit code: 0 everything is in its requested state, 1 something is not or a property is violated, 2 the simulation could not run.",
-		Example: "  roboconf sim samples/lamp\n  roboconf sim --flapping samples/lamp\n  roboconf sim --seed 7 --scenario late.story --trace run.jsonl samples/lamp",
-		Args:    cobra.MaximumNArgs(1),
+			"Exit code: 0 everything is in its requested state, 1 something is not or a property is violated, 2 the simulation could not run.\n" +
+			"\n" +
+			"With --from OLD, it starts the application of that folder, then rolls DIR out, also with faults. It prints\n" +
+			"the plan and its time line. The exit code is 1 if there is no plan, a step breaks an invariant, or not\n" +
+			"everything is started at the end.",
+		Example: "  roboconf sim samples/lamp\n  roboconf sim --flapping samples/lamp\n" +
+			"  roboconf sim --seed 7 --scenario late.story --trace run.jsonl samples/lamp\n" +
+			"  roboconf sim --from ../released --to prod .",
+		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := o.check(cmd); err != nil {
+				return err
+			}
+			if o.from != "" {
+				return o.runRollout(cmd.Context(), s, folderOf(args))
+			}
 			return o.run(cmd.Context(), s, folderOf(args))
 		},
 	}
@@ -60,6 +73,7 @@ func simCommand(s streams) *cobra.Command {
 	cmd.Flags().StringVar(&o.save, "save", "", "with --flapping: save what is found as this scenario")
 	cmd.Flags().StringVar(&o.prices, "prices", "", "also tell what the machines of the run would cost in this environment, see roboconf push")
 	completeEnvironments(cmd, "prices")
+	o.flags(cmd)
 	formatFlag(cmd, &o.format, "text or json", "text", "json")
 	return cmd
 }

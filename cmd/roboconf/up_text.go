@@ -95,6 +95,11 @@ func (w *upWriter) plan(p api.Plan, r *api.Rehearsal) {
 		return
 	}
 	if p.Conflict != nil && p.Phases == 0 {
+		for k, cure := range p.Conflict.Cures {
+			if cure.Text == "push --at-once" && w.of.environment == "" {
+				p.Conflict.Cures[k].Text = "up --at-once"
+			}
+		}
 		w.conflict(*p.Conflict)
 		return
 	}

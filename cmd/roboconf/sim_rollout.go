@@ -1,0 +1,137 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/heap"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/environment"
+	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/runtime/managerd/template"
+	"github.com/roboconf/workbench/runtime/plan"
+	"github.com/roboconf/workbench/simulator"
+	"github.com/roboconf/workbench/simulator/rehearsal"
+)
+
+// rolloutOptions are those of sim --from.
+type rolloutOptions struct {
+	from, to string
+	atOnce   bool
+	budget   time.Duration
+}
+
+// simulatedRollout is the result of sim --from.
+type simulatedRollout struct {
+	OK        bool           `json:"ok"`
+	Lines     []string       `json:"lines"` // of the plan
+	Conflict  *api.Conflict  `json:"conflict,omitempty"`
+	Rehearsal *api.Rehearsal `json:"rehearsal,omitempty"`
+}
+
+func (o *rolloutOptions) flags(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&o.from, "from", "", "simulate the rollout from the application in this folder to DIR")
+	cmd.Flags().StringVar(&o.to, "to", "", "with --from: use the rollout file and the values of this environment")
+	cmd.Flags().BoolVar(&o.atOnce, "at-once", false, "with --from: "+atOnceHelp)
+	durationFlag(cmd, &o.budget, "budget", 0, "with --from: try no more faults after this real time (default: try all)")
+	completeEnvironments(cmd, "to")
+}
+
+// check refuses the flags that the kind of simulation would ignore.
+func (o rolloutOptions) check(cmd *cobra.Command) error {
+	names, format := []string{"from", "to", "at-once", "budget"}, "--%s needs the former files: add --from DIR"
+	if o.from != "" {
+		names = []string{"scenario", "until", "trace", "flapping", "save", "prices"}
+		format = "--%s and --from cannot be used together"
+	}
+	if at := slices.IndexFunc(names, cmd.Flags().Changed); at >= 0 {
+		return fmt.Errorf(format, names[at])
+	}
+	return nil
+}
+
+// read returns the application of a folder as it runs in the environment. Former files may lack that.
+func (o rolloutOptions) read(s streams, dir string) (*template.Template, error) {
+	if err := isFolder(dir); err != nil {
+		return nil, err
+	}
+	if err := (upOptions{}).checkFiles(s, dir); err != nil {
+		return nil, err
+	}
+	project := workspace.ProjectOf(dir)
+	if !slices.Contains(environment.List(project), o.to) {
+		o.to = ""
+	}
+	return deployment.ReadTemplate(project, o.to)
+}
+
+// runRollout simulates the rollout to the application in a folder.
+func (o simOptions) runRollout(ctx context.Context, s streams, dir string) error {
+	old, err := o.read(s, o.from)
+	if err != nil {
+		return err
+	}
+	next, err := o.read(s, dir)
+	if err != nil {
+		return err
+	}
+	if project := workspace.ProjectOf(dir); o.to != "" && !slices.Contains(environment.List(project), o.to) {
+		return fmt.Errorf("%s has no environment %s; %s", dir, o.to, environmentsOf(project))
+	}
+	_, settings, err := runnable(s, dir)
+	if err != nil {
+		return err
+	}
+	settings.Seed, settings.Recipes = o.seed, managerd.RecipesOf(old)
+	want := plan.Want{App: next.App, Recipes: managerd.RecipesOf(next), Start: true, Resume: true, AtOnce: o.atOnce}
+	heap.Expect(simulator.Memory(next.App))
+	begun := time.Now()
+	result, err := interruptible(ctx, func() simulatedRollout {
+		scene := rehearsal.Between(old.App, settings, want)
+		scene.Enough = func() bool { return o.budget > 0 && time.Since(begun) > o.budget }
+		return simulateRollout(scene)
+	})
+	if err != nil {
+		return err
+	}
+	if o.format == "json" {
+		err = writeJSON(s.out, result, "")
+	} else {
+		result.print(newUpWriter(s, selectorOf(dir, o.to), o.format))
+	}
+	if err == nil && !result.OK {
+		return errProblems
+	}
+	return err
+}
+
+func simulateRollout(scene rehearsal.Scene) simulatedRollout {
+	p := scene.Plan
+	result := simulatedRollout{OK: p.Empty(), Lines: append([]string{}, append(p.Notes(), p.Lines()...)...)}
+	if p.Conflict != nil {
+		result.Conflict = rehearsal.Refusal(scene)
+	} else if len(p.Steps) > 0 {
+		r := rehearsal.Rehearse(scene)
+		result.Rehearsal = &r
+		result.OK = len(p.Refused)+len(r.Violations) == 0 && r.Unfinished == "" && r.Started == r.Of
+	}
+	return result
+}
+
+func (r simulatedRollout) print(w *upWriter) {
+	w.planLines(r.Lines)
+	switch w.faults = true; {
+	case r.Conflict != nil:
+		w.conflict(*r.Conflict)
+	case r.Rehearsal != nil:
+		w.rehearsal(*r.Rehearsal)
+	case r.OK:
+		w.print("nothing to do, both folders give the same deployment")
+	}
+}
