@@ -35,6 +35,8 @@ type Harness struct {
 	// Ready reports whether a service is ready as soon as it is started; nil means that all are. The test can Inject a
 	// ServiceChanged later.
 	Ready func(path string) bool
+	// Probes is what the checks of all instances have measured; nil for a value that raises no event.
+	Probes *agent.ProbesRead
 	// Hold keeps recipes running until the test calls End.
 	Hold bool
 	// Create, Setup and Terminate return why a machine cannot be created, set up or terminated; "" when it can. Nil
@@ -179,18 +181,23 @@ func (b *Harness) deliver(e event) {
 // Advance moves the clock forward and fires the timers that are due, in order.
 func (b *Harness) Advance(d time.Duration) {
 	end := b.Now.Add(d)
-	for {
+	for b.Settle(); b.Tick(end.Sub(b.Now)); {
 		b.Settle()
-		key := b.due(end)
-		if key == "" {
-			break
-		}
-		b.Now = b.timers[key]
-		delete(b.timers, key)
-		listener, timer, _ := strings.Cut(key, "\n")
-		b.deliver(event{listener, fsm.Woken{Timer: timer}})
 	}
-	b.Now = end
+}
+
+// Tick lets time pass until the first timer has fired, for d at most. It reports whether one did.
+func (b *Harness) Tick(d time.Duration) bool {
+	key := b.due(b.Now.Add(d))
+	if key == "" {
+		b.Now = b.Now.Add(d)
+		return false
+	}
+	b.Now = b.timers[key]
+	delete(b.timers, key)
+	listener, timer, _ := strings.Cut(key, "\n")
+	b.deliver(event{listener, fsm.Woken{Timer: timer}})
+	return true
 }
 
 func (b *Harness) due(end time.Time) string {
@@ -306,6 +313,13 @@ func (b *Harness) apply(from string, effects []fsm.Effect) {
 		case agent.Cancel:
 			delete(b.held, from)
 			b.later(from, from, agent.Ended{ID: e.ID, ExitCode: -1, Error: "killed"})
+		case agent.ReadProbes:
+			read := agent.ProbesRead{Measured: true}
+			if b.Probes != nil {
+				read = *b.Probes
+			}
+			read.ID = e.ID
+			b.later(from, from, read)
 		case agent.Adopt:
 			b.ready(from, e.View)
 		case agent.Exit:

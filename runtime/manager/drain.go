@@ -363,6 +363,16 @@ func (m *Manager) undoDrain(a *app, k int32) {
 	m.flush(a, k)
 }
 
+// undoesDrain reports whether a reachable agent has yet to answer undoDrain.
+func (a *app) undoesDrain() bool {
+	for _, r := range a.asked { // the result does not depend on the order
+		if d, is := r.body.(*message.InstanceDrain); is && d.Undo && a.reachable(r.host) {
+			return true
+		}
+	}
+	return false
+}
+
 // eachDrain calls f for the machines that have a drain.
 func (m *Manager) eachDrain(f func(a *app, k int32)) {
 	if m.drains == 0 {

@@ -264,7 +264,7 @@ func (g *guard) holds(m *Manager, a *app, op Op) progress {
 	case SetGraph, Remove:
 		g.census = nil
 	}
-	if order == nil || len(order.Invariants) == 0 || what == "" {
+	if order == nil || what == "" {
 		return progress{}
 	}
 	if g.census == nil {
@@ -272,6 +272,9 @@ func (g *guard) holds(m *Manager, a *app, op Op) progress {
 			if a.reachable(int32(k)) && a.unheard(int32(k)) { // its stored states may be wrong
 				return m.waitsFor(a, a.hosts[k].node, "")
 			}
+		}
+		if a.undoesDrain() {
+			return progress{waits: "what the last rollout has drained is published again", patience: model.DefaultDrain}
 		}
 		g.census = newCensus(a, order.Invariants)
 	}

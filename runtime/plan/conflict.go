@@ -193,6 +193,9 @@ func (c *Conflict) cures(want Want, have Have, lines []rollout.Line) (cures []Cu
 			surge := rollout.Line{File: l.File, Kind: rollout.Surge, Subject: l.Subject, Amount: rollout.Amount{N: 1}}
 			try(fmt.Sprintf(`add the line "%s"`, surge), append(slices.Clone(lines), surge))
 		}
+		if at := slices.IndexFunc(lines, surged); l.Kind == rollout.AtMost && at >= 0 {
+			try("remove the line "+lines[at].Cite(), without(lines[at]))
+		}
 		looser := l
 		looser.Amount.N += map[rollout.Kind]int{rollout.AtLeast: -1, rollout.AtMost: 1}[l.Kind]
 		if looser.Amount.N > 0 && !l.Amount.Percent {

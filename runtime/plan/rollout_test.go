@@ -70,6 +70,7 @@ func (s *site) run(r agent.Run) agent.Ended {
 		if r.Op == lifecycle.Stop {
 			s.lost = append(s.lost, "the balancer stopped")
 		}
+	case r.View.Component == "DB", r.View.Component == "Schema":
 	case r.Op == lifecycle.Start:
 		s.serves[path] = s.code[path]
 	case r.Op == lifecycle.Stop:

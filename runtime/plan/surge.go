@@ -72,7 +72,9 @@ func (o *orderer) branch(i *model.Instance, typ string, inside bool) *model.Inst
 
 // surgesFor returns the groups of copies that must run before a group is upgraded.
 func (o *orderer) surgesFor(g *group) (numbers []int) {
-	if g.rank != rankUpgrade || g.Change == search.Keep {
+	staged := func(p part) bool { return !o.want.Back && o.hasStages(p.decl.Component) }
+	waits := g.rank == rankUpgrade || g.rank == rankBroken && slices.ContainsFunc(g.units[0].before, staged)
+	if !waits || g.Change == search.Keep {
 		return nil
 	}
 	for k, other := range o.groups {

@@ -124,7 +124,7 @@ func (f unitFinder) existing(path string, i *model.Instance, u *unit) {
 	was := part{path: path, decl: i, old: f.upgraded[path], idle: !f.serves(path)}
 	is := part{path: path, decl: cmp.Or(f.decls[path], i)}
 	unstarted, silent := Unstarted(*s), f.unreachable(path)
-	if s.Requested != nil && *s.Requested != lifecycle.DeployedStarted {
+	if f.ends(path) {
 		unstarted = "it is being stopped"
 	}
 	rerun := slices.IndexFunc(f.reruns, func(r rerun) bool { return r.path == path })
@@ -155,7 +155,13 @@ func (m *maker) unreachable(path string) bool { return m.state[m.machineOf(path)
 // serves reports whether an instance is started and reachable, and is not about to stop.
 func (m *maker) serves(path string) bool {
 	s := m.status[path]
-	return s != nil && s.State == lifecycle.DeployedStarted && !s.Restarting && !m.unreachable(path)
+	return s != nil && s.State == lifecycle.DeployedStarted && !s.Restarting && !m.unreachable(path) && !m.ends(path)
+}
+
+// ends reports whether an instance is requested to stop, or its machine is being undeployed.
+func (m *maker) ends(path string) bool {
+	requested := m.status[path].Requested
+	return requested != nil && *requested != lifecycle.DeployedStarted || m.state[m.machineOf(path)] == lifecycle.Undeploying
 }
 
 // removal adds a removal to the restart that stops it, or else to a unit of its own.
@@ -166,7 +172,7 @@ func (f unitFinder) removal(g gone, u *unit) {
 			parts = append(parts, part{path: path, decl: i, old: true, idle: !f.serves(path)})
 		}
 	}
-	if parts == nil {
+	if parts == nil || f.state[g.path] == lifecycle.Undeploying {
 		f.gone = append(f.gone, g)
 		return
 	}

@@ -36,7 +36,7 @@ type Group struct {
 	Before, After []int // members, parents first
 	Follows       []int // groups that must have changed before this one begins
 	First         bool  // all units are stopped before anything else happens
-	Early         bool  // a removal that is made as soon as possible, not last
+	Early         bool  // a removal that is made first as far as possible
 	Temporary     bool  // an addition that the caller removes at the end
 }
 

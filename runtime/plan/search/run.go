@@ -88,8 +88,8 @@ type tactic func(s state, g int) path
 // successors returns what can follow a state, the best first.
 func (r *run) successors(s state) iter.Seq[path] {
 	tactics := []tactic{
-		r.harmless(r.advance), r.harmless(r.recreate), r.harmless(r.remove), r.advance, r.stopAll, r.remove,
-		r.rollOne, r.startOne, r.stopOne,
+		r.harmless(r.advance), r.harmless(r.recreate), r.harmless(r.remove), r.advanceFully, r.stopAll,
+		r.advance, r.remove, r.rollOne, r.startOne, r.stopOne,
 	}
 	if r.AtOnce {
 		tactics = slices.Insert(tactics, 0, r.harmless(r.add), r.stopAll)
@@ -136,12 +136,22 @@ func (r *run) stopped(s state, g int) int {
 // advance brings as many units as possible to the new version.
 func (r *run) advance(s state, g int) path {
 	switch n := r.stopped(s, g); {
-	case r.Groups[g].Early:
+	case r.Groups[g].Early && slices.Max(s.new) == 0:
 		return r.remove(s, g)
 	case n > 0:
 		return r.repeat(r.up, s, g, n, n)
 	}
 	return r.roll(s, g, s.old[g])
+}
+
+// advanceFully is advance, unless that stops units that cannot start again yet.
+func (r *run) advanceFully(s state, g int) path {
+	p := r.advance(s, g)
+	waits := func(m int) bool { return r.goal.up[m] && !p.up[m] }
+	if len(p.moves) > 0 && p.moves[0].Down && slices.ContainsFunc(r.Groups[g].After, waits) {
+		return path{}
+	}
+	return p
 }
 
 func (r *run) roll(s state, g, n int) path {
