@@ -24,9 +24,10 @@ type orderer struct {
 	strategies    []*strategy
 	reweigh       []manager.Weigh // what becomes of the weights of an earlier rollout
 
-	groups  []*group
-	members []member
-	problem search.Problem
+	groups   []*group
+	members  []member
+	problem  search.Problem
+	lateJobs []string // see Plan
 }
 
 // linesFor returns the lines that a plan follows. The way back has no gates. It takes "never" and "surge" from the
@@ -83,17 +84,40 @@ func ordered(want Want, have Have, lines []rollout.Line) Plan {
 		return Plan{Conflict: c, context: want.Context}
 	}
 	o.problem.AtOnce = want.AtOnce
-	result := search.Solve(&o.problem)
+	result := o.solve()
 	if result.Outcome != search.Found {
 		return Plan{Conflict: o.conflict(result), context: want.Context}
 	}
 	return o.plan(o.write(result))
 }
 
+// solve searches an order in which changed jobs run before their importers move. If there is none, any order will do.
+func (o *orderer) solve() search.Result {
+	strict := o.problem
+	strict.Members = slices.Clone(strict.Members)
+	oldJob := func(k int) bool { return !o.members[k].after && o.members[k].group.Change == search.Rerun }
+	var jobs []string
+	for k, m := range o.members {
+		for n, from := range o.problem.Members[k].Needs {
+			if at := slices.IndexFunc(from, oldJob); at >= 0 && m.after {
+				strict.Members[k].Needs = slices.Clone(strict.Members[k].Needs)
+				strict.Members[k].Needs[n] = slices.DeleteFunc(slices.Clone(from), oldJob)
+				jobs = append(jobs, o.members[from[at]].example().path)
+			}
+		}
+	}
+	result := search.Solve(&strict)
+	if result.Outcome == search.Found || jobs == nil {
+		return result
+	}
+	o.lateJobs = slices.Compact(slices.Sorted(slices.Values(jobs)))
+	return search.Solve(&o.problem)
+}
+
 func (o *orderer) plan(phases []Phase) Plan {
 	p := Plan{
 		Steps: o.steps, Refused: o.refused, Kept: o.kept, Phases: phases, Invariants: o.problem.Lines,
-		Surge: map[string]string{}, inPlace: true, context: o.want.Context,
+		Surge: map[string]string{}, lateJobs: o.lateJobs, inPlace: true, context: o.want.Context,
 	}
 	p.order = &manager.Order{Invariants: p.Invariants, Changing: slices.Sorted(maps.Keys(o.changing)), Back: o.want.Back}
 	stopped := map[string]bool{}

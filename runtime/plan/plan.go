@@ -135,9 +135,10 @@ type Plan struct {
 	// Surge has the temporary machines: by the path of each, the path of the machine in the files that it copies.
 	Surge map[string]string
 
-	inPlace bool // see manager.Rollout
-	order   *manager.Order
-	context string // see Want
+	lateJobs []string // changed jobs, of which at least one cannot run before its importers move
+	inPlace  bool     // see manager.Rollout
+	order    *manager.Order
+	context  string // see Want
 }
 
 // Empty reports whether there are no steps, no refusals and no conflict.
@@ -173,6 +174,10 @@ func (p Plan) Notes() (notes []string) {
 	if len(p.Outdated) > 0 {
 		notes = append(notes, "! outdated after this: "+some(p.Outdated, "instance")+
 			"; --restart upgrades in place, and so does an empty file "+model.RolloutFile)
+	}
+	if p.lateJobs != nil {
+		notes = append(notes, "! new instances start before "+some(p.lateJobs, "job")+
+			" has run again, because no other order keeps the invariants")
 	}
 	for k, phase := range p.Phases {
 		if phase.NoReturn != "" {

@@ -123,7 +123,7 @@ func TestPlansOfStrategies(t *testing.T) {
 		tiers("baa", 2, gated...), tiers("baa", 2, "blue-green Worker"), tiers("baa", 12, "at least 10 Worker"),
 		tiers("baa", 12, "canary Worker at 1, 50%", "roll Worker by 4"), tiers("baa", 3, "never old Worker with new Worker"),
 		tiers("bba", 2, "never old Worker with new Schema"), tiers("aab", 2, "at most 1 DB"), atOnce,
-		tiers("bba", 2, "never old Worker with new Schema", "never new Worker without new Schema"),
+		tiers("bba", 2, "never old Worker with new Schema", "at least 1 Worker"),
 		tiers("baa", 2, "at least 2 Worker"), tiers("aab", 2, gated...),
 		tiers("baa", 2, "at least 2 Worker", "at most 2 Worker", "surge Worker by 1"),
 		tiers("bba", 2, "at least 1 Worker", "at most 1 DB", "never old Worker with new Schema", "never new Worker without new Schema"),
@@ -323,7 +323,7 @@ func TestStagesSurviveTheirManager(t *testing.T) {
 }
 
 func TestPointOfNoReturn(t *testing.T) {
-	lines := []string{"never old Worker with new Schema", "canary Worker at 1"}
+	lines := []string{"never old Worker with new Schema", "at least 1 Worker", "canary Worker at 1"}
 	s := newTiers(t, 2)
 	s.push(tiers("bba", 2, lines...))
 	s.expect(manager.RolloutRunning, "ba")
@@ -333,7 +333,7 @@ func TestPointOfNoReturn(t *testing.T) {
 		t.Fatalf("the job ran: %q", s.Runs)
 	}
 	s.fails = func(r agent.Run) bool { return r.View.Component == "Schema" && r.Op == lifecycle.Start }
-	s.push(tiers("bba", 2, lines[0]))
+	s.push(tiers("bba", 2, lines[:2]...))
 	s.expect(manager.RolloutPaused, "bb")
 	if errs := s.Do(manager.AbortRollout{}); !strings.Contains(fmt.Sprint(errs), "nothing undoes the job /back/schema") {
 		t.Fatalf("the abort gives %v", errs)

@@ -101,7 +101,9 @@ func (r *run) successors(s state) iter.Seq[path] {
 				if r.changed(s, g) || slices.ContainsFunc(r.Groups[g].Follows, unchanged) {
 					continue
 				}
-				if next := try(s, g); r.work <= 0 || len(next.moves) > 0 && !yield(next) {
+				next := try(s, g)
+				useful := len(next.moves) > 0 && !(r.rolling[g] && r.leavesWaiting(next, g))
+				if r.work <= 0 || useful && !yield(next) {
 					return
 				}
 			}
@@ -146,12 +148,15 @@ func (r *run) advance(s state, g int) path {
 
 // advanceFully is advance, unless that stops units that cannot start again yet.
 func (r *run) advanceFully(s state, g int) path {
-	p := r.advance(s, g)
-	waits := func(m int) bool { return r.goal.up[m] && !p.up[m] }
-	if len(p.moves) > 0 && p.moves[0].Down && slices.ContainsFunc(r.Groups[g].After, waits) {
-		return path{}
+	if p := r.advance(s, g); !r.leavesWaiting(p, g) {
+		return p
 	}
-	return p
+	return path{}
+}
+
+func (r *run) leavesWaiting(p path, g int) bool {
+	waits := func(m int) bool { return r.goal.up[m] && !p.up[m] }
+	return len(p.moves) > 0 && p.moves[0].Down && slices.ContainsFunc(r.Groups[g].After, waits)
 }
 
 func (r *run) roll(s state, g, n int) path {
