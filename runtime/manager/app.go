@@ -35,7 +35,8 @@ type app struct {
 	rollout execution
 	inPlace bool // see Rollout
 
-	versions *Versions // cache; nil when out of date
+	askedByHost map[int32][]string // index of askedOf; nil until it is needed
+	versions    *Versions          // cache; nil when out of date
 
 	statuses  []Status // valid for version shown
 	shown     uint64
@@ -134,7 +135,7 @@ func (a *app) clone() *app {
 	c.paths, c.bindings = maps.Clone(a.paths), maps.Clone(a.bindings)
 	c.asked, c.descents = maps.Clone(a.asked), slices.Clone(a.descents)
 	c.auto, c.rollout, c.versions = a.auto.clone(), a.rollout.clone(), nil
-	c.hosts = slices.Clone(a.hosts)
+	c.hosts, c.askedByHost = slices.Clone(a.hosts), nil
 	for i := range c.hosts {
 		c.hosts[i].waiting = slices.Clone(a.hosts[i].waiting)
 		c.hosts[i].dead = slices.Clip(a.hosts[i].dead)

@@ -171,7 +171,7 @@ func (m *Manager) askAhead(a *app, k int32, body message.Body, corr string, by w
 	m.dirty = true
 	w := waiting{order: m.queued, body: body, corr: corr}
 	id := m.asking.next()
-	a.asked[id] = asked{order: w.order, host: k, corr: corr, body: body, own: true, waiter: by}
+	a.setAsked(id, asked{order: w.order, host: k, corr: corr, body: body, own: true, waiter: by})
 	m.publishAs(id, a.agent(k), body, corr)
 	return check{a.name, id, w.about()}
 }

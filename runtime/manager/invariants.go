@@ -1,6 +1,7 @@
 package manager
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -244,6 +245,27 @@ func (c *census) try(op Op) error {
 	return c.worse()
 }
 
+// needsSilent refuses to take an unreachable instance out of service while too few serve. That changes no count now, but
+// it may still serve, and would stop as soon as its agent is back.
+func (c *census) needsSilent(op Op) error {
+	a := c.a
+	list := a.turnOf(op)
+	if w, is := op.(Weigh); is && w.Weight == 0 && !w.Reset {
+		list = a.selected(w.Subject)
+	} else if r, is := op.(Request); is && r.State == lifecycle.DeployedStopped {
+		list = a.subtree(r.Path, true)
+	}
+	for _, i := range list {
+		for k, l := range c.lines {
+			if n := &a.nodes[i]; l.Kind == rollout.AtLeast && c.excess[k] > 0 && n.state == lifecycle.DeployedStarted &&
+				!a.reachable(n.host) && rollout.Is(a.graph, n.decl.Component, l.Subject.Type) {
+				return fmt.Errorf("%s is unreachable, and %s needs it", n.path, l.Cite())
+			}
+		}
+	}
+	return nil
+}
+
 // guard checks the steps that a rollout begins at one moment.
 type guard struct{ census *census }
 
@@ -278,7 +300,7 @@ func (g *guard) holds(m *Manager, a *app, op Op) progress {
 		}
 		g.census = newCensus(a, order.Invariants)
 	}
-	err := g.census.try(op)
+	err := cmp.Or(g.census.needsSilent(op), g.census.try(op))
 	if err == nil {
 		return progress{}
 	}

@@ -1,6 +1,8 @@
 package manager
 
 import (
+	"slices"
+
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
 )
@@ -39,4 +41,33 @@ func (a *app) markRequested(statuses []Status) {
 			statuses[i].Requested = &state
 		}
 	}
+}
+
+// setAsked records a message that needs an answer.
+func (a *app) setAsked(id string, r asked) {
+	if a.asked[id] = r; a.askedByHost != nil {
+		a.askedByHost[r.host] = append(a.askedOf(r.host), id)
+	}
+}
+
+// askedOf returns the ids of the messages that the agent of a machine has not answered.
+func (a *app) askedOf(k int32) []string {
+	if a.askedByHost == nil {
+		a.askedByHost = map[int32][]string{}
+		for _, id := range a.open() {
+			a.askedByHost[a.asked[id].host] = append(a.askedByHost[a.asked[id].host], id)
+		}
+	}
+	a.askedByHost[k] = slices.DeleteFunc(a.askedByHost[k], func(id string) bool { _, open := a.asked[id]; return !open })
+	return a.askedByHost[k]
+}
+
+// isPending is pending for one instance.
+func (a *app) isPending(i int32) bool {
+	concerns := func(w waiting) bool { return w.about() == a.nodes[i].path }
+	if above := a.machineAbove(i); a.nodes[i].machine && above >= 0 && slices.ContainsFunc(a.hosts[above].waiting, concerns) {
+		return true
+	}
+	_, open := a.requested(i)
+	return open || slices.ContainsFunc(a.hostOf(i).waiting, concerns)
 }

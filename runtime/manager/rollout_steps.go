@@ -193,28 +193,32 @@ func (m *Manager) startStopped(a *app, o *openStep) {
 	}
 }
 
+// largeBatch is the number of open steps above which the message of an agent only advances those on its machine, and the
+// first ones. The others are closed when they have become the first.
+const largeBatch = 8
+
 // closeSteps removes the open steps that have had their effect. It returns the progress of another one: of the first
 // that can wait for ever, else of the first.
 func (m *Manager) closeSteps(a *app) (first progress) {
 	r := &a.rollout
-	left := r.open[:0:0]
-	for _, o := range r.open {
-		if o.failed {
-			left = append(left, o)
+	quick := r.order != nil && len(r.open) > largeBatch && m.cause != nil
+	for k := 0; k < len(r.open); k++ {
+		o := &r.open[k]
+		if o.failed || quick && first.waits != "" && !within(o.path, m.cause.From.Scope) {
 			continue
 		}
-		now := m.progressOf(a, &o)
-		if now.again && o.tries < mostTries && !a.runsJobOnce(&o) {
+		now := m.progressOf(a, o)
+		if now.again && o.tries < mostTries && !a.runsJobOnce(o) {
 			o.tries, o.failure = o.tries+1, ""
-			if _, undeploys := r.steps[o.number-1].Op.(Request); undeploys || a.outdatedWhileStarted(&o) {
-				m.executeStep(a, &o)
+			if _, undeploys := r.steps[o.number-1].Op.(Request); undeploys || a.outdatedWhileStarted(o) {
+				m.executeStep(a, o)
 			}
-			m.startStopped(a, &o)
+			m.startStopped(a, o)
 			now = progress{waits: o.path + " is tried again"}
 		}
 		switch {
 		case now.failure != "":
-			if o.failed = true; !a.condemns(&o) {
+			if o.failed = true; !a.condemns(o) {
 				m.failRollout(a, now.failure)
 			} else if m.rejectVersion(a, now.failure); !r.status.Open() {
 				return progress{}
@@ -229,13 +233,11 @@ func (m *Manager) closeSteps(a *app) (first progress) {
 				r.status.Upgraded++
 			}
 			m.touch(a)
-			continue
+			r.open, k = slices.Delete(r.open, k, k+1), k-1
 		case first.waits == "" || first.patience > 0 && now.patience == 0:
 			first = now
 		}
-		left = append(left, o)
 	}
-	r.open = left
 	return first
 }
 
@@ -387,7 +389,7 @@ func interrupted(reason string) bool { return strings.HasPrefix(reason, "interru
 
 // progressOfStart returns how far the instances of a step are started.
 func (m *Manager) progressOfStart(a *app, o *openStep) (first progress) {
-	pending, stops := a.pending(), false
+	stops := false
 	if o.number > 0 {
 		_, stops = a.rollout.steps[o.number-1].Op.(Restart)
 	}
@@ -397,7 +399,7 @@ func (m *Manager) progressOfStart(a *app, o *openStep) (first progress) {
 			continue
 		}
 		now := m.waitsFor(a, i, "is being upgraded")
-		if !pending[path] {
+		if !a.isPending(i) {
 			serves := k < len(o.serving)
 			if now = m.progressOfInstance(a, i, serves); now == (progress{}) && serves && stops {
 				now.failure = a.failedStop(i)

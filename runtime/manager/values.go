@@ -205,7 +205,8 @@ func (a *app) requested(i int32) (state lifecycle.State, open bool) {
 			state, last = r.Status, order
 		}
 	}
-	for _, r := range a.asked { // the result does not depend on the order
+	for _, id := range a.askedOf(a.nodes[i].host) {
+		r := a.asked[id]
 		take(r.order, r.body)
 	}
 	for _, w := range a.hostOf(i).waiting {

@@ -214,7 +214,7 @@ func (m *Manager) getsSecret(a *app, path, component string) bool {
 // ask publishes a message that needs an answer, and returns its id.
 func (m *Manager) ask(a *app, k int32, w waiting) string {
 	id := m.asking.next()
-	a.asked[id] = asked{order: w.order, host: k, corr: w.corr, body: w.body}
+	a.setAsked(id, asked{order: w.order, host: k, corr: w.corr, body: w.body})
 	m.publishAs(id, a.agent(k), a.complete(w.body), w.corr)
 	return id
 }
