@@ -208,6 +208,9 @@ func (m *Manager) closeSteps(a *app) (first progress) {
 			continue
 		}
 		now := m.progressOf(a, o)
+		if now.again && r.order != nil && slices.ContainsFunc(a.subtree(o.path, true), a.isPending) {
+			now = m.waitsFor(a, a.paths[o.path], "was interrupted") // the open requests may fail because of that
+		}
 		if now.again && o.tries < mostTries && !a.runsJobOnce(o) {
 			o.tries, o.failure = o.tries+1, ""
 			if _, undeploys := r.steps[o.number-1].Op.(Request); undeploys || a.outdatedWhileStarted(o) {
