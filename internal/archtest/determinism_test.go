@@ -56,6 +56,7 @@ var deterministic = []string{
 	"runtime/manager/schedule",
 	"runtime/message",
 	"runtime/plan",
+	"runtime/plan/search",
 	"runtime/platform/reach",
 	"runtime/probe",
 	"runtime/target/userdata",

@@ -38,7 +38,7 @@ const (
 		internal/procmark internal/shellword internal/wal `
 	cells    = "charm.land/... github.com/charmbracelet/... github.com/rivo/uniseg "
 	managing = language + machines + `
-		runtime/managerd/... runtime/bus runtime/eventloop runtime/plan runtime/plugin/mustache runtime/probe
+		runtime/managerd/... runtime/bus runtime/eventloop runtime/plan/... runtime/plugin/mustache runtime/probe
 		runtime/target/userdata internal/javaprops internal/mail internal/secret github.com/emersion/...
 		go.etcd.io/bbolt golang.org/x/sys `
 	fixtures = `
@@ -46,10 +46,10 @@ const (
 		github.com/emersion/... go.etcd.io/bbolt golang.org/x/sys go.yaml.in/yaml/v4 `
 	apiTypes = scripts + settings + `
 		model/bind internal/jsoncodec runtime/lifecycle runtime/message runtime/fsm runtime/manager runtime/target
-		runtime/platform/price runtime/api runtime/api/feed internal/phrase runtime/manager/operation runtime/plan
+		runtime/platform/price runtime/api runtime/api/feed internal/phrase runtime/manager/operation runtime/plan/...
 		internal/trust internal/atomicfile `
 	platformTypes = language + machines + apiTypes + `
-		internal/javaprops internal/secret internal/trust runtime/bus runtime/managerd/template runtime/plan
+		internal/javaprops internal/secret internal/trust runtime/bus runtime/managerd/template runtime/plan/...
 		runtime/platform runtime/platform/reach go.yaml.in/yaml/v4 `
 )
 
@@ -167,7 +167,7 @@ var mayReach = []importRule{
 	{"internal/testenv", leaf, ""},
 	{"internal/trust", leaf, ""},
 	{"internal/userconfig", "cmd passes it to the terminal", world + apiTypes + cells + yaml + `
-		catalogue/... course editor/... internal/scaffold runtime/plan runtime/plugin/mustache samples tui/...
+		catalogue/... course editor/... internal/scaffold runtime/plan/... runtime/plugin/mustache samples tui/...
 		runtime/environment runtime/environment/setup internal/javaprops
 		github.com/fsnotify/fsnotify github.com/sahilm/fuzzy golang.org/x/image`},
 	{"internal/wait", leaf, ""},
@@ -258,7 +258,7 @@ var mayReach = []importRule{
 		values + machines + apiTypes + "runtime/bus internal/proxy runtime/fault",
 	},
 	{"runtime/deployment/outputlog", "it stores lines; the deployment passes them in", apiTypes},
-	{"runtime/deployment/updates", "it merges streams; their sources are passed in", apiTypes + "runtime/plan"},
+	{"runtime/deployment/updates", "it merges streams; their sources are passed in", apiTypes + "runtime/plan/..."},
 	{"runtime/environment", "it reads a few small files", settings + `
 		model/decl model/load model/packages model/bind internal/javaprops runtime/target`},
 	{"runtime/environment/remote", "it is a client; it knows no server and no platform", language + machines + apiTypes + `
@@ -286,7 +286,7 @@ var mayReach = []importRule{
 		model/near model model/source model/diag model/textfile model/syntax model/tint model/properties model/cron
 		model/job github.com/netresearch/go-cron`},
 	{"runtime/managerd", "cmd passes brokers and targets in", language + machines + apiTypes + `
-		internal/javaprops runtime/eventloop runtime/bus internal/mail runtime/target/userdata runtime/plan
+		internal/javaprops runtime/eventloop runtime/bus internal/mail runtime/target/userdata runtime/plan/...
 		internal/secret runtime/managerd/store runtime/target runtime/managerd/... runtime/plugin/mustache
 		github.com/emersion/... go.etcd.io/bbolt golang.org/x/sys runtime/api/feed`},
 	{
@@ -302,7 +302,8 @@ var mayReach = []importRule{
 		values + scripts + "model/bind runtime/fsm runtime/manager go.etcd.io/bbolt golang.org/x/sys",
 	},
 	{"runtime/message", pure, "model model/source runtime/lifecycle internal/jsoncodec"},
-	{"runtime/plan", pure, machines + "model model/bind"},
+	{"runtime/plan", pure, machines + "model model/bind runtime/plan/search"},
+	{"runtime/plan/search", pure, "model/..."},
 	{"runtime/platform", "an interface package imports no adapter", platformTypes},
 	{"runtime/platform/cloud", "cmd passes the clouds in; hosts and containers may stand beside them", platformTypes +
 		engine + `
@@ -373,20 +374,20 @@ var mayReach = []importRule{
 		internal/javaprops runtime/api/feed runtime/plugin runtime/plugin/mock`},
 	{"simulator/profile", inMemory, world},
 	{"simulator/property", inMemory, world},
-	{"simulator/rehearsal", inMemory, world + apiTypes + "runtime/plan"},
+	{"simulator/rehearsal", inMemory, world + apiTypes + "runtime/plan/..."},
 	{"simulator/scenario", inMemory, world},
 	{"simulator/simulatortest", "it compares deployments with simulations, for tests", world + fixtures + "internal/seed"},
 	{"simulator/trace", inMemory, world},
 	{"simulator/whatif", inMemory, world},
 	{"tui/...", screen, world + cells + apiTypes + `
 		runtime/api/client runtime/environment runtime/environment/setup internal/javaprops
-		runtime/plan editor/... tui/... samples course github.com/fsnotify/fsnotify github.com/sahilm/fuzzy
+		runtime/plan/... editor/... tui/... samples course github.com/fsnotify/fsnotify github.com/sahilm/fuzzy
 		catalogue/... golang.org/x/image golang.org/x/text golang.org/x/sys`},
 	{"tui/canvas/export", "documents do not depend on panes", world + cells + `
 		tui/canvas tui/canvas/scene tui/cell golang.org/x/image golang.org/x/text`},
 	{"tui/cell", screen, cells},
 	{"tui/lab", "it shows a deployment through the client only; it knows no pane", world + apiTypes + `
-		runtime/api/client runtime/plan tui/live tui/sanitize github.com/charmbracelet/x/ansi`},
+		runtime/api/client runtime/plan/... tui/live tui/sanitize github.com/charmbracelet/x/ansi`},
 	{"tui/theme", screen, cells + "tui/cell internal/i18n model/source model/diag"},
 	{"tui/tuitest", "it sends keys and reads screens, independent of the panes", cells + "tui/cell golang.org/x/image"},
 	{"tui/tuitest/terminal", "it runs whole programs", cells + `

@@ -90,12 +90,10 @@ func (w *writer) each(e entry, units []*unit, add func(*unit)) {
 
 func (w *writer) phases() (phases []Phase) {
 	for _, d := range w.drafts {
-		var texts []string
-		for _, e := range d.entries {
-			texts = append(texts, e.String())
-		}
-		if d.Text += strings.Join(texts, "; "); len(texts) > 1 {
-			d.Text = "in turn: " + d.Text
+		if len(d.entries) == 1 {
+			d.Text = d.entries[0].String()
+		} else if d.entries != nil {
+			d.Text = inRounds(d.entries)
 		}
 		if d.gates != nil {
 			d.Text += "; " + strings.Join(d.gates, ", ")
@@ -106,6 +104,16 @@ func (w *writer) phases() (phases []Phase) {
 		phases = append(phases, d.Phase)
 	}
 	return phases
+}
+
+// inRounds describes entries that take turns.
+func inRounds(entries []entry) string {
+	var texts []string
+	for _, e := range entries {
+		texts = append(texts, strings.TrimSuffix(fmt.Sprintf("%s %s (+%d)", e.verb, e.paths[0], len(e.paths)-1), " (+0)"))
+	}
+	text := fmt.Sprintf("in %d rounds: %s: %s", entries[0].batches, strings.Join(texts, ", "), entries[0].reason)
+	return strings.TrimSuffix(text, ": ")
 }
 
 func (e entry) String() string {

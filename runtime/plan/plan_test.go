@@ -296,14 +296,16 @@ func TestRename(t *testing.T) {
 func TestRandomChanges(t *testing.T) {
 	first := seed.First(t)
 	for n := range uint64(400) {
-		change(t, first+n)
+		change(t, first+n, func(*plan.Want) {})
+		change(t, first+n, func(w *plan.Want) { w.AtOnce = true })
+		change(t, first+n, func(w *plan.Want) { *w = withLines(*w, "at most 99 VM"); w.Start, w.Resume = true, true })
 		if t.Failed() {
 			t.Fatalf("replay with ROBOCONF_SEED=%d", first+n)
 		}
 	}
 }
 
-func change(t *testing.T, seed uint64) {
+func change(t *testing.T, seed uint64, adapt func(*plan.Want)) {
 	t.Helper()
 	chance := rand.New(rand.NewPCG(seed, 2))
 	old, now := random(chance), random(chance)
@@ -322,6 +324,7 @@ func change(t *testing.T, seed uint64) {
 	}
 	settle(b)
 	w := plan.Want{App: now, Recipes: recipes(chance, now)}
+	adapt(&w)
 	before := have(b, old.Instances)
 	p := plan.Make(w, before)
 	if again := plan.Make(w, before); again.String() != p.String() {

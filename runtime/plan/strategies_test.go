@@ -399,8 +399,10 @@ func TestRulesKeepInvariants(t *testing.T) {
 		line, event string
 		machines    int
 	}{
-		{"at least 2 Worker", "idle", 4}, {"at least 1 Worker", "idle", 3},
-		{"at most 2 Worker", "busy", 4}, {"at most 3 Worker", "busy", 5},
+		{"at least 2 Worker", "idle", 4},
+		{"at least 1 Worker", "idle", 3},
+		{"at most 2 Worker", "busy", 4},
+		{"at most 3 Worker", "busy", 5},
 	} {
 		s := newTiers(t, 2, c.line)
 		s.must(manager.Raise{Event: c.event, Path: "/front/lb"})

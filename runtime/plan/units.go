@@ -106,6 +106,9 @@ func (f unitFinder) visit(above string, children []*model.Instance, covering *un
 			f.removal(g, u)
 			continue
 		}
+		if f.renamed(path, i) {
+			continue
+		}
 		if u == nil && f.restartAt[path] && f.active(path) {
 			u = f.newUnit(unit{restart: f.upgrades[path], reason: f.upgrades[path].reason})
 		}
@@ -113,6 +116,17 @@ func (f unitFinder) visit(above string, children []*model.Instance, covering *un
 		f.existing(path, i, u)
 		f.visit(path, i.Children, u)
 	}
+}
+
+// renamed reports whether a step renames an instance. Nothing of it is deployed then, so it is started like a new one.
+func (f unitFinder) renamed(path string, i *model.Instance) bool {
+	at := slices.IndexFunc(f.steps, func(s Step) bool { return s.Kind == Rename && s.Path == path })
+	if at >= 0 && f.want.Resume {
+		decl := *i
+		decl.Name = f.steps[at].Op.(manager.Rename).Name
+		f.newUnit(unit{after: partsOf(model.Parent(path), &decl), reason: "it is not deployed"})
+	}
+	return at >= 0
 }
 
 // existing adds an instance that stays to the restart that stops it, or else to a unit of its own.
@@ -180,7 +194,8 @@ func (f unitFinder) removal(g gone, u *unit) {
 		return slices.ContainsFunc(r.from, func(e exporter) bool { return within(e.path, g.path) })
 	}
 	wider := f.widened(f.bridge, g)
-	first := wider == nil || slices.ContainsFunc(f.reruns, used) || bindings(f.have.Graph, g.old) != nil && f.rebound(g)
+	first := wider == nil || slices.ContainsFunc(f.reruns, used) || f.blocksReplacement(g) ||
+		bindings(f.have.Graph, g.old) != nil && f.rebound(g)
 	if !first {
 		f.bridge = wider
 	}
@@ -190,6 +205,16 @@ func (f unitFinder) removal(g gone, u *unit) {
 	if u.before, u.gone = append(u.before, parts...), append(u.gone, g); !first {
 		f.unitAt[g.path] = u
 	}
+}
+
+// blocksReplacement reports whether a removed instance has a port that the replacement of another one needs.
+func (f unitFinder) blocksReplacement(g gone) bool {
+	used, machine := ports(f.have.Graph, g.old), f.machineOf(g.path)
+	inUse := func(port string) bool { return port != "" && slices.Contains(used, port) }
+	return slices.ContainsFunc(f.new, func(n added) bool {
+		return n.takes && f.machineOf(n.parent) == machine && n.path() != g.path && f.leaving[n.path()] &&
+			slices.ContainsFunc(ports(f.want.App.Graph, n.decl), inUse)
+	})
 }
 
 // addition adds a new instance to the unit that makes room for it, or else to one of its own. It reports false for an
@@ -214,8 +239,12 @@ func (f unitFinder) addition(n added, removals []*unit) bool {
 }
 
 func (u *unit) add(n added) {
-	u.added = append(u.added, n)
-	for below, i := range model.Walk([]*model.Instance{n.decl}) {
-		u.after = append(u.after, part{path: n.parent + below, decl: i})
+	u.added, u.after = append(u.added, n), append(u.after, partsOf(n.parent, n.decl)...)
+}
+
+func partsOf(parent string, top *model.Instance) (parts []part) {
+	for below, i := range model.Walk([]*model.Instance{top}) {
+		parts = append(parts, part{path: parent + below, decl: i})
 	}
+	return parts
 }

@@ -1,4 +1,4 @@
-// Package search finds an order of stops and starts that keeps invariants.
+// Package search finds an order of changes that keeps invariants.
 //
 // It works on groups of equal units. A unit is what changes together, such as a server with the applications in it. It
 // is first old, then down, then new. A member is one place in all units of a group. Members that lose their parent, an
