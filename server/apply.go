@@ -190,6 +190,9 @@ func rehearse(ctx context.Context, c deployment.Plan, digest string) (api.Rehear
 	if t == nil || c.Digest() != digest {
 		return api.Rehearsal{}, fmt.Errorf("simulate the plan %s: %w", digest, api.ErrOtherPlan)
 	}
+	if c.Empty() && c.Summary().Rollout != nil {
+		return api.Rehearsal{}, api.ErrRefused.Errorf("simulate the plan %s: it only follows an open rollout", digest)
+	}
 	scene, err := sceneOf(c)
 	if err != nil {
 		return api.Rehearsal{}, err

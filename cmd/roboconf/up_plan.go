@@ -110,7 +110,9 @@ func (w *upWriter) rehearsal(r api.Rehearsal) {
 		w.line(upLine{Rehearsal: &r})
 		return
 	}
-	w.planLines(r.Timeline(timelineWidth))
+	for _, line := range r.Timeline(timelineWidth) { // a translation would shift its columns
+		w.print("  %s", line)
+	}
 	w.planLines(r.Lines())
 	if w.faults {
 		w.planLines(r.FaultLines())

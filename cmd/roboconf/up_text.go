@@ -120,6 +120,8 @@ func (w *upWriter) plan(p api.Plan, r *api.Rehearsal) {
 	case p.Blocked() != nil:
 		w.print("%s: these steps cannot be done:", p.App)
 		r = nil
+	case p.Rollout != nil && len(p.Steps) == 0:
+		w.print("%s: %s", p.App, rolloutLine(*p.Rollout))
 	case p.Rollout != nil:
 		w.print("%s: %s; this is left to do:", p.App, rolloutLine(*p.Rollout))
 	case p.Empty && len(p.Behind) > 0:

@@ -187,8 +187,8 @@ func (f *Record) makePlan(
 	w := want(t, files.Wanted)
 	w.Context, w.FixedHosts = f.context(t.Targets)+f.limitsText(), f.Platform().HostsStay
 	c.Diff, c.Warnings = plan.Make(w, app.Have()), f.warnings()
-	if files.resumes { // the open rollout has its order and its machines
-		c.Diff.Conflict, c.Diff.Surge = nil, nil
+	if files.resumes && (c.Diff.Conflict != nil || c.Diff.Phases != nil) {
+		c.Diff = plan.Plan{} // the open rollout keeps its own order, stages and machines
 	}
 	if c.Diff.Conflict != nil {
 		c.Blockers = []string{c.Diff.Conflict.Headline()}

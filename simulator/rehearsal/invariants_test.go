@@ -197,12 +197,15 @@ func fleet(b *testing.B, version int) *model.Application {
 	return application(b, graph.String(), instances.String(), lines.String())
 }
 
-// BenchmarkRehearseFleet deploys 1,000 machines and 10,000 instances, then plans and simulates the upgrade of 8,990. As
-// for a push, faults are only tried during the first 2 seconds.
+// BenchmarkRehearseFleet plans and simulates the upgrade of 8,990 of 10,000 instances on 1,000 machines, and its way
+// back. As for a push, faults are only tried during the first 2 seconds.
 func BenchmarkRehearseFleet(b *testing.B) {
 	old, want := fleet(b, 1), plan.Want{App: fleet(b, 2), Start: true, Resume: true}
+	w := Between(old, simulator.Options{Seed: 1}, want).Fresh()
+	now := api.App{Graph: w.Graph(), Instances: w.Instances(), Statuses: w.Statuses()}
+	now.Name, now.Automation.Scripts = old.Descriptor.Name, old.Scripts
 	for b.Loop() {
-		s := Between(old, simulator.Options{Seed: 1}, want)
+		s := Scene{New: want.App, Plan: plan.Make(want, now.Have())}.From(now, simulator.Options{Seed: 1})
 		begun := time.Now()
 		s.Enough = func() bool { return time.Since(begun) > 2*time.Second }
 		r := Rehearse(s)

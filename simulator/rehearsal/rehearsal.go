@@ -61,10 +61,10 @@ type result struct {
 // Rehearse simulates a plan, its way back, and faults during it.
 func Rehearse(s Scene) api.Rehearsal {
 	r := simulate(s)
+	r.try()
 	if s.Old != nil && !s.mixed { // otherwise Old is not the release that the way back brings
 		r.Back = api.Span(back(r.plain.World, s, r.history.before))
 	}
-	r.try()
 	r.Held, r.Profiled = holding(&r.Rehearsal, s.Plan.Invariants), s.profiled
 	return r.Rehearsal
 }
