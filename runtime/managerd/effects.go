@@ -176,6 +176,10 @@ func (m *Manager) notice(e fsm.Effect) {
 		m.log.Warn("alarm", "app", e.App, "cause", e.Text)
 	case manager.CommandEnded:
 		m.feed.Publish(feed.Event{What: feed.Executed, App: e.App, Cause: e.Error, Text: e.Words(), Op: e.ID})
+	case manager.RolloutChanged:
+		if e.Rollout.State == manager.RolloutAborted { // the way back replaces this state before clients can read it
+			m.feed.Publish(feed.Event{What: feed.Aborted, App: e.App, Cause: e.Rollout.Reason, Text: e.Words(), Op: e.ID})
+		}
 	case manager.AppChanged:
 		m.feed.Publish(feed.Event{What: feed.What(e.Kind.String()), App: e.App, Cause: e.Reason, Op: e.ID})
 	case manager.TemplateChanged:
