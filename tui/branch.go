@@ -44,7 +44,7 @@ func (rs *runs) goOn(change ...scenario.Step) {
 		world = again()
 		return ctx.Err()
 	}, func(error) {
-		rs.addBranch(session.New(world, v.App, rs.sim.Speed()), name)
+		rs.addBranch(rs.sim.Branch(world, v.App), name)
 		rs.perform(change)
 	})
 }

@@ -106,6 +106,7 @@ func (m *Model) drawPanes() {
 			m.grid.Fill(cell.Rect{X: s.area.X - 1, Y: s.area.Y, W: 1, H: s.area.H}, m.look.Glyphs().V, m.look.Style(theme.Border))
 		}
 	}
+	m.drawRolloutBar()
 	m.lessons.drawTour()
 	m.drawStatus()
 }
@@ -325,13 +326,20 @@ func (m *Model) drawStatus() {
 	for x+width(keys) > m.layout.w && len(keys) > 0 {
 		keys = without(keys)
 	}
-	x = m.layout.w - width(keys)
+	m.drawKeys(y, keys, t.On(t.Style(theme.StatusKey), theme.Status), t.Style(theme.Status))
+}
+
+// drawKeys draws clickable keys with their titles at the end of a line, and returns their first column.
+func (m *Model) drawKeys(y int, keys []pane.Action, key, title cell.Style) int {
+	left := m.layout.w - width(keys)
+	x := left
 	for _, a := range keys {
 		from := x
-		x = m.grid.Put(x, y, a.Key, t.On(t.Style(theme.StatusKey), theme.Status))
-		x = m.grid.Put(x+1, y, a.Title, t.Style(theme.Status)) + 2
+		x = m.grid.Put(x, y, a.Key, key)
+		x = m.grid.Put(x+1, y, a.Title, title) + 2
 		m.clickAreas = append(m.clickAreas, clickArea{y, from, x - 1, a.Do})
 	}
+	return left
 }
 
 // causeHint names the key that opens the cause of the problem in the status line; see opensCause.

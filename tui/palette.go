@@ -111,10 +111,22 @@ func (m *Model) symbolItems(query string) []overlay.Item {
 
 func (m *Model) instanceItems() []overlay.Item {
 	var items []overlay.Item
-	for path, in := range model.Walk(m.snap.Result.App.Instances) {
-		items = append(items, overlay.Item{Title: path, Detail: in.Component, Do: func() []pane.Intent {
+	listed := map[string]bool{}
+	add := func(path, component string) {
+		listed[path] = true
+		items = append(items, overlay.Item{Title: path, Detail: component, Do: func() []pane.Intent {
 			return []pane.Intent{pane.Select{Instance: path}, pane.Focus{Pane: "instances"}}
 		}})
+	}
+	for path, in := range model.Walk(m.snap.Result.App.Instances) {
+		add(path, in.Component)
+	}
+	if v := m.runs.current(); v != nil {
+		for _, s := range v.Statuses {
+			if !listed[s.Path] { // a copy that a rollout or a command made
+				add(s.Path, s.Component)
+			}
+		}
 	}
 	return items
 }

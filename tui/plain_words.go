@@ -293,13 +293,16 @@ func (p *Plain) status() {
 	present := v.Present()
 	for _, s := range v.Statuses {
 		line := pane.LookAt(p.look, s).Word
+		if tag, _ := pane.RolloutTag(p.look, s); tag != "" {
+			line += ", " + tag
+		}
 		if reason := pane.Reason(p.look, present, s); reason != "" {
 			line += ", " + reason
 		}
 		p.pair(s.Path, line)
 	}
 	if v.Rollout.Open() {
-		line, _ := pane.RolloutLine(p.look, v.Rollout)
+		line, _ := pane.RolloutLine(p.look, v)
 		p.say(line)
 	}
 }

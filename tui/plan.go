@@ -24,6 +24,7 @@ type consent struct {
 	unrequested bool
 	outdated    bool     // the plan replaces one that was accepted, but was out of date by then
 	restarted   bool     // the manager was restarted for that one
+	atOnce      bool     // the user asked for a full update
 	written     []string // the files that were saved for the plan without a question, so the user has to be told
 }
 
@@ -34,8 +35,7 @@ func (rs *runs) propose(c consent) {
 		return
 	}
 	if rs.sim != nil {
-		plan, err := rs.run.Propose(rs.snap.Result.App)(context.Background())
-		rs.proposed(plan, c, err)
+		rs.proposeSimulated(c)
 		return
 	}
 	lab, save := rs.lab, rs.texts.savedAll
@@ -51,13 +51,32 @@ func (rs *runs) propose(c consent) {
 	})
 }
 
+// planner returns the function that computes the plan that the user asked for.
+func (rs *runs) planner(c consent) func(context.Context) (live.Plan, error) {
+	if c.atOnce {
+		return rs.run.ProposeAtOnce(rs.snap.Result.App)
+	}
+	return rs.run.Propose(rs.snap.Result.App)
+}
+
+// proposeSimulated computes the plan that updates the simulation, and tries a rollout in a copy of it.
+func (rs *runs) proposeSimulated(c consent) {
+	sim := rs.sim
+	plan, err := rs.planner(c)(context.Background())
+	rs.jobs.work("simulating the rollout", sim.Rehearse(rs.branches.fresh, &plan), func(rehearsalErr error) {
+		if rs.sim == sim {
+			rs.proposed(plan, c, errors.Join(err, rehearsalErr))
+		}
+	})
+}
+
 // proposeSaved computes the plan that updates the open lab to the saved files.
 func (rs *runs) proposeSaved(c consent) {
 	var plan live.Plan
 	lab := rs.lab
 	rs.reloadDue = noReload // this plan has the saved files
-	find := lab.Propose(rs.snap.Result.App)
-	if rs.liveReload() && c.seen == nil {
+	find := rs.planner(c)
+	if rs.liveReload() && c.seen == nil && !c.atOnce {
 		find = lab.ProposeReload
 	}
 	rs.jobs.work("looking at the difference", func(ctx context.Context, _ func(string)) (err error) {
@@ -77,7 +96,7 @@ func (rs *runs) proposeAgain(old live.Plan, restarted bool) {
 	if !restarted {
 		rs.message = pane.Tell{Text: live.ErrOtherPlan.Error(), Problem: true}
 	}
-	switch c := (consent{unrequested: true, outdated: true, restarted: restarted}); {
+	switch c := (consent{unrequested: true, outdated: true, restarted: restarted, atOnce: old.AtOnce}); {
 	case rs.lab == nil:
 	case old.Back:
 		rs.runPreflight()
@@ -88,10 +107,10 @@ func (rs *runs) proposeAgain(old live.Plan, restarted bool) {
 }
 
 // proposed shows a plan and executes it after confirmation. It executes the plan at once if the user has accepted the
-// same steps, in a simulation, and for the first start of a lab. A plan that undeploys something or has untrusted steps
-// always needs a confirmation.
+// same steps, in a simulation if it has no phases, and for the first start of a lab. A plan that undeploys something
+// or has untrusted steps always needs a confirmation.
 func (rs *runs) proposed(p live.Plan, c consent, err error) {
-	agreed := rs.sim != nil || rs.isSeen(p, c.seen) || c.chosen && rs.isFirstStart(p)
+	agreed := rs.sim != nil && !p.Ordered || rs.isSeen(p, c.seen) || c.chosen && rs.isFirstStart(p)
 	switch {
 	case err != nil:
 		rs.failed("looking at the difference", err)
@@ -132,6 +151,9 @@ func (rs *runs) isSeen(p live.Plan, seen []string) bool {
 // that is unrequested. The plan says whether it needs the name of the environment.
 func (rs *runs) confirmPlan(p live.Plan, given consent) {
 	lines := slices.Concat(p.Rehearsal, p.Steps)
+	if p.Ordered {
+		lines = rs.rolloutLines(p)
+	}
 	if len(given.written) > 0 {
 		lines = slices.Concat([]string{"Saved, even if you cancel: " + strings.Join(given.written, ", "), ""}, lines)
 	}
@@ -140,6 +162,10 @@ func (rs *runs) confirmPlan(p live.Plan, given consent) {
 		lines = slices.Concat([]string{text, ""}, lines)
 	} else if given.outdated {
 		lines = slices.Concat([]string{"Nothing was changed: the plan was out of date. This is the new one.", ""}, lines)
+	}
+	if p.Conflict {
+		rs.showConflict(p, lines)
+		return
 	}
 	if p.Doable == 0 {
 		closes := []pane.Action{act("plan.close", "esc", "Close", "", func() {})}
@@ -207,7 +233,11 @@ func (rs *runs) apply(p live.Plan, typed string) {
 		case p.Back:
 			rs.ran("asked for the last good version", "back", rs.deployed())
 		default:
-			rs.ran("sent the files to "+rs.option.where(), rs.option.command(rs.ws.Dir())...)
+			command := rs.option.command(rs.ws.Dir())
+			if p.AtOnce {
+				command = append(command, "--at-once")
+			}
+			rs.ran("sent the files to "+rs.option.where(), command...)
 		}
 		rs.request = r
 		rs.planAccepted(p.Doable)

@@ -176,7 +176,7 @@ func (rs *runs) showOpen() {
 func (rs *runs) showOpenPlan(p live.Plan, err error) {
 	d := rs.option.destination()
 	d.Steps, d.Remarks, d.Rehearsal = p.Steps, max(len(p.Steps)-p.Doable, 0), p.Rehearsal
-	d.Faults = p.Faults
+	d.Faults, d.Timeline, d.Conflict = p.Faults, p.Timeline, p.Conflict
 	if err != nil {
 		d.Off = properties.Message(err, rs.cfg.Language)
 	}

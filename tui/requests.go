@@ -1,7 +1,9 @@
 package tui
 
 import (
+	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 	"time"
 
@@ -11,6 +13,7 @@ import (
 	"github.com/roboconf/workbench/simulator/trace"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
+	"github.com/roboconf/workbench/tui/pane/promote"
 	"github.com/roboconf/workbench/tui/sanitize"
 )
 
@@ -21,6 +24,7 @@ type request struct {
 	steps    int                  // of a plan, once the manager has accepted them all
 	empty    bool                 // it is a plan without steps
 	entries  int                  // of the trace that were read
+	searched int                  // entries that were searched for an abort
 	failures map[string]time.Time // by path: those from before the request
 	path     string               // of the instance that an operation is about; "" for any
 	expected bool                 // it is a fault, so instances that fail are no news
@@ -31,7 +35,7 @@ type request struct {
 // newRequest returns a request that is about to be made.
 func newRequest(run live.Run) *request {
 	v := run.View()
-	r := &request{run: run, entries: v.Len, failures: map[string]time.Time{}}
+	r := &request{run: run, entries: v.Len, searched: v.Len, failures: map[string]time.Time{}}
 	for _, s := range v.Statuses {
 		if at, failed := failureOf(s); failed || s.Failure != nil {
 			r.failures[s.Path] = at
@@ -103,6 +107,20 @@ func (r *request) failure(v *live.View) (tell pane.Tell, found bool) {
 	return tell, false
 }
 
+// abortEntry matches the words of manager.RolloutChanged for an abort.
+var abortEntry = regexp.MustCompile(`^rollout\s\d+\sis\saborted`)
+
+// abort returns the entry of a rollout that was aborted after the request. A view may never have that state, because
+// the way back is the next rollout.
+func (r *request) abort(v *live.View) (e trace.Entry, found bool) {
+	for ; r.searched < v.Len; r.searched++ {
+		if e := v.Trace.At(r.searched); e.Kind == trace.Operation && abortEntry.MatchString(e.Text) {
+			return e, true
+		}
+	}
+	return e, false
+}
+
 // next returns the message for a view, given the one that is shown, and whether the request is over. The first failure
 // replaces any message. Progress only replaces a message about the request.
 func (r *request) next(v *live.View, shown pane.Tell) (message pane.Tell, over bool) {
@@ -144,7 +162,12 @@ func (r *request) next(v *live.View, shown pane.Tell) (message pane.Tell, over b
 func (rs *runs) followRequest() {
 	r, over := rs.request, true
 	if r != nil && r.run == rs.run {
-		rs.message, over = r.next(rs.run.View(), rs.message)
+		if e, aborted := r.abort(rs.run.View()); aborted {
+			rs.message = pane.Tell{Text: sanitize.Plain(e.Text), Problem: true}
+			rs.panes["promote"].Update(promote.Applied{Err: errors.New(e.Text)})
+		} else {
+			rs.message, over = r.next(rs.run.View(), rs.message)
+		}
 	}
 	if over {
 		rs.request = nil

@@ -102,6 +102,9 @@ func (m *Model) rearrange() {
 	if m.lessons.tour != nil {
 		m.layout.below = tourHeight
 	}
+	if m.runs.current().InOrderedRollout() {
+		m.layout.below += rolloutBarHeight
+	}
 	m.slots = arrange(m.layout)
 	for _, s := range m.slots {
 		m.layout.shown[s.name] = s.shown

@@ -166,7 +166,7 @@ func (rs *runs) showOutcome(s experiment, v *live.View, with session.World, o wh
 	if rs.sim != nil {
 		options = append(options, act("whatif.look", "g", "Go into that simulation; this one is kept", impossible, func() {
 			name := "what if, from " + pane.Clock(v.Now) + ": " + s.title
-			rs.addBranch(session.New(with, v.App, rs.sim.Speed()), name)
+			rs.addBranch(rs.sim.Branch(with, v.App), name)
 		}))
 	}
 	rs.do(pane.Choose{Title: "What if? " + s.title, Lines: rs.outcome(v, o), Options: options})

@@ -97,6 +97,7 @@ var mayReach = []importRule{
 		go.etcd.io/bbolt software.sslmate.com/...`,
 	},
 	{"course", "exercises are values; checking and packing them needs no terminal", world + `
+		runtime/plan/...
 		samples catalogue editor/langquery editor/names editor/refactor editor/text github.com/rivo/uniseg`},
 	{"docker", "it creates containers; the caller decides what runs in them", values + engine + `
 		runtime/bus runtime/target docker/hostimage docker/aptconfig model/diag internal/i18n internal/targetkeys`},
@@ -167,6 +168,7 @@ var mayReach = []importRule{
 	{"internal/testenv", leaf, ""},
 	{"internal/trust", leaf, ""},
 	{"internal/userconfig", "cmd passes it to the terminal", world + apiTypes + cells + yaml + `
+		simulator/rehearsal
 		catalogue/... course editor/... internal/scaffold runtime/plan/... runtime/plugin/mustache samples tui/...
 		runtime/environment runtime/environment/setup internal/javaprops
 		github.com/fsnotify/fsnotify github.com/sahilm/fuzzy golang.org/x/image`},
@@ -380,7 +382,7 @@ var mayReach = []importRule{
 	{"simulator/trace", inMemory, world},
 	{"simulator/whatif", inMemory, world},
 	{"tui/...", screen, world + cells + apiTypes + `
-		runtime/api/client runtime/environment runtime/environment/setup internal/javaprops
+		simulator/rehearsal runtime/api/client runtime/environment runtime/environment/setup internal/javaprops
 		runtime/plan/... editor/... tui/... samples course github.com/fsnotify/fsnotify github.com/sahilm/fuzzy
 		catalogue/... golang.org/x/image golang.org/x/text golang.org/x/sys`},
 	{"tui/canvas/export", "documents do not depend on panes", world + cells + `

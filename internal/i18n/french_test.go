@@ -16,7 +16,7 @@ var unsaid = []string{
 	"load %s %s %s",
 	`printf '%s\n' %s | roboconf sim --seed %s --scenario - %s`,
 	"roboconf %s", "Roboconf Workbench", "# roboconf settings 1", "%s MiB", "%d s", "%d min", "%d h", "stall %s", "version",
-	"^K 3", "^L aA", "^L Aa!", "H", "%sx", "max",
+	"^K 3", "^L aA", "^L Aa!", "H", "%sx", "max", "gate %s",
 	"words, !not, state:started, re:^/app",
 	"State(%d)", "Operation(%d)", "read a state: %s is none of %s", "write a state: there is no state %d", "read an operation: %s is none of %s",
 	// These break a law of the simulator: a test reads them.

@@ -14,6 +14,9 @@ var neverOne = []string{
 	"%s, tried %d times", "%d crashes", "The model has %d machines, and each needs a host of its own.",
 	"step %d stops %d of %d instances for about %s", // "stops" is a verb
 	"allow %d machines of rules",                    // the syntax of an operation
+	"step %d breaks %s at %s", "! step %d breaks %s at %s", "! if %s at step %d, step %d breaks %s at %s",
+	"release %d was aborted: %s", "in %d rounds: %s", "%d invariants hold",
+	"%d groups of instances change, in too many possible orders; one of them may still work",
 }
 
 var (

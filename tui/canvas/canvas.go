@@ -17,6 +17,7 @@ type Node struct {
 	ID      string // unique; duplicates are ignored
 	Parent  string // ID of the box around it; "" for none
 	Name    string
+	Tag     string   // a short remark; shown at every zoom
 	Kind    string   // its types; shown at Details
 	Lines   []string // what it imports and exports; shown at Details
 	Summary string   // summary of its contents; shown at Machines
@@ -98,6 +99,7 @@ const (
 	Name TextKind = iota
 	Kind
 	Detail
+	Tag
 )
 
 // Text is a run of text in a box.

@@ -21,7 +21,8 @@ type line struct {
 	text string
 	mark bool   // followed by a blank and the glyph of the state
 	dots int    // cells for glyphs before the text, and a blank
-	tail string // after the glyph
+	tag  string // after the glyph
+	tail string // after the tag
 	kind TextKind
 }
 
@@ -32,6 +33,9 @@ func (l line) width() int {
 	}
 	if l.dots > 0 {
 		w += l.dots + 1
+	}
+	if l.tag != "" {
+		w += 1 + cell.Width(l.tag)
 	}
 	if l.tail != "" {
 		w += 1 + cell.Width(l.tail)
@@ -45,7 +49,7 @@ func labelOf(n *node, z Zoom, window int) label {
 	if n.src == nil {
 		return b
 	}
-	title := line{text: cut(n.src.Name, maxName), mark: n.src.Mark}
+	title := line{text: cut(n.src.Name, maxName), mark: n.src.Mark, tag: n.src.Tag}
 	if z == Details {
 		title.tail = cut(n.src.Kind, maxName)
 	}
@@ -107,6 +111,10 @@ func (b label) write(box *Box, title, rest Point) {
 		if l.mark {
 			box.Mark, box.HasMark = Point{at.X + 1, at.Y}, true
 			at.X += 2
+		}
+		if l.tag != "" {
+			box.Texts = append(box.Texts, Text{Point{at.X + 1, at.Y}, Tag, l.tag})
+			at.X += 1 + cell.Width(l.tag)
 		}
 		if l.tail != "" {
 			box.Texts = append(box.Texts, Text{Point{at.X + 1, at.Y}, Kind, l.tail})

@@ -78,7 +78,7 @@ func EntryOf(e feed.Event) (trace.Entry, bool) {
 		if text, broken := strings.CutPrefix(e.Text, "fault: "); broken {
 			return trace.Entry{Kind: trace.Fault, Text: text}, true
 		}
-		if e.What == feed.Ruled || e.What == feed.Executed {
+		if e.What == feed.Ruled || e.What == feed.Executed || e.What == feed.Aborted {
 			return trace.Entry{Kind: trace.Operation, Text: e.Text, Problem: e.Cause != ""}, true
 		}
 		return trace.Entry{Kind: trace.Note, Text: e.Text, Problem: e.What == feed.Alarm}, e.What == feed.Alarm || e.What == feed.Said && e.Machine == ""

@@ -29,6 +29,15 @@ func firstStep(p api.Plan) string {
 
 // Propose compares the deployment with its files, which must be saved.
 func (r *Run) Propose(*model.Application) func(context.Context) (live.Plan, error) {
+	return r.proposeSaved(api.PlanQuery{})
+}
+
+// ProposeAtOnce is Propose for a full update.
+func (r *Run) ProposeAtOnce(*model.Application) func(context.Context) (live.Plan, error) {
+	return r.proposeSaved(api.PlanQuery{AtOnce: true})
+}
+
+func (r *Run) proposeSaved(q api.PlanQuery) func(context.Context) (live.Plan, error) {
 	return func(ctx context.Context) (live.Plan, error) {
 		if r.in.Changes != nil {
 			change := r.in.Changes()
@@ -36,25 +45,25 @@ func (r *Run) Propose(*model.Application) func(context.Context) (live.Plan, erro
 			r.change = change
 			r.mu.Unlock()
 		}
-		return r.propose(ctx, false)
+		return r.propose(ctx, q)
 	}
 }
 
-// ProposeBack compares the deployment with its last good files.
-func (r *Run) ProposeBack(ctx context.Context) (live.Plan, error) { return r.propose(ctx, true) }
+// ProposeBack compares the deployment with its last good files. Like roboconf back, it restarts instances whose
+// recipes differ.
+func (r *Run) ProposeBack(ctx context.Context) (live.Plan, error) {
+	return r.propose(ctx, api.PlanQuery{Back: true, Restart: true})
+}
 
-// planQuery returns the parameters of a plan. Like roboconf back, a return restarts instances whose recipes differ.
-func planQuery(back bool) api.PlanQuery { return api.PlanQuery{Back: back, Restart: back} }
-
-func (r *Run) propose(ctx context.Context, back bool) (live.Plan, error) {
-	p, err := client.Get(ctx, r.c, api.GetPlan, planQuery(back))
+func (r *Run) propose(ctx context.Context, q api.PlanQuery) (live.Plan, error) {
+	p, err := client.Get(ctx, r.c, api.GetPlan, q)
 	if err != nil {
 		return live.Plan{}, err
 	}
-	plan := r.planOf(p, planQuery(back))
-	if r.status.Environment != "" && !p.Empty && !back && p.Blocked() == nil {
+	plan := r.planOf(p, q)
+	if (plan.Ordered || r.status.Environment != "" && !q.Back) && !p.Empty && p.Blocked() == nil {
 		if rehearsal, err := client.Get(ctx, r.c, api.GetRehearsal, api.RehearsalQuery{Digest: p.Digest}); err == nil {
-			plan.Rehearsal, plan.Faults = rehearsal.Lines(), rehearsal.FaultLines()
+			plan.SetRehearsal(rehearsal)
 		}
 	}
 	return plan, nil
@@ -70,7 +79,10 @@ type proposal struct {
 func (r *Run) planOf(p api.Plan, q api.PlanQuery) live.Plan {
 	plan := live.Plan{
 		Steps: p.Lines, Doable: p.Doable, Undeploys: p.Destroys > 0, Untrusted: len(p.Untrusted) > 0, Back: q.Back,
-		Confirm: p.Confirm, Own: proposal{p, q},
+		Confirm: p.Confirm, Ordered: p.Phases > 0, Conflict: p.Conflict != nil, AtOnce: q.AtOnce, Own: proposal{p, q},
+	}
+	if p.Conflict != nil {
+		plan.Steps = p.Conflict.Lines()
 	}
 	if p.Blocked() != nil { // the manager would do none of the steps
 		plan.Doable = 0
@@ -93,6 +105,7 @@ func (r *Run) planOf(p api.Plan, q api.PlanQuery) live.Plan {
 func (r *Run) restart(ctx context.Context, p proposal, progress func(string)) (live.Lab, error) {
 	q := r.in.Manager
 	q.Keep, q.Known, q.Back, q.Restart, q.Shown = false, p.query.Back, p.query.Back, p.query.Restart, p.Digest
+	q.AtOnce = p.query.AtOnce
 	next, err := r.in.Reopen(ctx, q, progress)
 	if errors.Is(err, api.ErrOtherPlan) {
 		err = live.ErrOtherPlan
@@ -110,7 +123,7 @@ func (r *Run) Accept(accepted live.Plan) live.Work {
 			}
 		}
 		q := api.ApplyRequest{PlanQuery: p.query, Approval: api.Approval{Shown: p.Digest}, Revision: true}
-		q.Detach = q.Live // views show the rollout, and the next save replaces it
+		q.Detach = q.Live || accepted.Ordered // views show the rollout, and the next plan replaces it
 		if accepted.Untrusted {
 			q.Trust = p.HostUses
 		}

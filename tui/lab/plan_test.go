@@ -77,3 +77,33 @@ func TestRefusedPlanHasNoStep(t *testing.T) {
 		t.Errorf("%+v", plan)
 	}
 }
+
+// A conflict has no step. The plan that applies it at once is rehearsed also in a lab, and no job waits for its end.
+func TestConflictThenAtOnce(t *testing.T) {
+	var applied api.ApplyRequest
+	r := &Run{c: &client.Client{Transport: func(_ context.Context, r client.Request, take client.Take) error {
+		var answer any = api.Rehearsal{Phases: []api.RehearsedPhase{{Number: 1}}}
+		switch q := r.Parameters.(type) {
+		case *api.ApplyRequest:
+			applied = *q
+			return nil
+		case *api.PlanQuery:
+			answer = api.Plan{Conflict: &api.Conflict{Headline: "no rollout"}, Blockers: []string{"no rollout"}}
+			if q.AtOnce {
+				answer = api.Plan{Lines: []string{"1  upgrade /vm/web"}, Doable: 1, Phases: 1}
+			}
+		}
+		text, _ := json.Marshal(answer)
+		return take(text)
+	}}}
+	if p, err := r.Propose(nil)(t.Context()); err != nil || !p.Conflict || p.Doable != 0 || p.Steps[0] != "no rollout" {
+		t.Fatalf("%+v, %v", p, err)
+	}
+	p, err := r.ProposeAtOnce(nil)(t.Context())
+	if err != nil || !p.Ordered || len(p.Timeline.Phases) != 1 {
+		t.Fatalf("%+v, %v", p, err)
+	}
+	if err := r.Accept(p)(t.Context(), func(string) {}); err != nil || !applied.AtOnce || !applied.Detach {
+		t.Errorf("%+v, %v", applied, err)
+	}
+}

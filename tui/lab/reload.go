@@ -81,7 +81,7 @@ func (r *Run) marked(app api.App) []manager.Status {
 	return statuses
 }
 
-// followClock renews the view each second while it shows a duration or the time until a next try.
+// followClock renews the view each second while it shows a duration or the time until a next try or stage.
 func (r *Run) followClock(ctx context.Context) {
 	timed := func(s manager.Status) bool {
 		return s.State.Transitive() || s.Failure != nil && !s.Failure.Next.IsZero()
@@ -93,7 +93,7 @@ func (r *Run) followClock(ctx context.Context) {
 		case <-time.After(time.Second):
 		}
 		r.mu.Lock()
-		if slices.ContainsFunc(r.state.App.Statuses, timed) {
+		if slices.ContainsFunc(r.state.App.Statuses, timed) || !r.state.App.Rollout.Until.IsZero() {
 			r.notify()
 		}
 		r.mu.Unlock()

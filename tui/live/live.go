@@ -5,10 +5,12 @@ import (
 	"context"
 	"errors"
 	"os/exec"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/fault"
@@ -25,6 +27,8 @@ type Run interface {
 	Compare(want *model.Application)
 	// Propose returns the plan that updates the run to the text, without changing anything.
 	Propose(want *model.Application) func(context.Context) (Plan, error)
+	// ProposeAtOnce is Propose for a plan that stops all that changes, then upgrades and starts it.
+	ProposeAtOnce(want *model.Application) func(context.Context) (Plan, error)
 	// Accept applies the plan that Propose returned.
 	Accept(p Plan) Work
 	// Do requests an operation. Its result, or its rejection, appears in the trace.
@@ -93,6 +97,14 @@ type Plan struct {
 	Steps     []string // in order, with the reasons
 	Rehearsal []string // what a simulation says of them; nil if there was none
 	Faults    []string // what it says of faults during them
+	// Timeline has the phases and the serving instances of that simulation.
+	Timeline api.Rehearsal
+	// Ordered reports that the steps are the phases of a rollout.
+	Ordered bool
+	// Conflict reports that no rollout keeps the invariants. Steps has the reasons and the cures.
+	Conflict bool
+	// AtOnce reports that the plan is one of ProposeAtOnce.
+	AtOnce bool
 	// Doable is how many steps can be applied; the others explain why not.
 	Doable int
 	// Undeploys reports that the plan undeploys or restarts something that is running.
@@ -112,6 +124,11 @@ type Plan struct {
 	Restart func(ctx context.Context, progress func(string)) (Lab, error)
 	// Own is the plan in the representation of the run.
 	Own any
+}
+
+// SetRehearsal adds the result of its simulation to a plan.
+func (p *Plan) SetRehearsal(r api.Rehearsal) {
+	p.Rehearsal, p.Faults, p.Timeline = r.Lines(), r.FaultLines(), r
 }
 
 // View is the state of a run at one moment. It is immutable, except for the trace and the log, which only grow:
@@ -203,6 +220,15 @@ func (v *View) Present() *explain.Present {
 		return explain.At(v.Time, nil, v.Statuses)
 	}
 	return explain.At(v.Time, v.App.Graph, v.Statuses)
+}
+
+// InOrderedRollout reports whether a rollout with phases is open. First starts and live reloads have none.
+func (v *View) InOrderedRollout() bool {
+	if v == nil || !v.Rollout.Open() {
+		return false
+	}
+	changes := func(s manager.Status) bool { return s.Age != rollout.AnyAge || s.Surge }
+	return v.Rollout.Stage != "" || v.Rollout.NoReturn != "" || slices.ContainsFunc(v.Statuses, changes)
 }
 
 // Simulated reports whether everything is simulated, so that there are no logs and no shells.

@@ -23,6 +23,9 @@ type Destination struct {
 	Invalid error
 	// Unknown is why it is not known whether a deployment exists; "" if that is known.
 	Unknown string
+	// Timeline and Conflict are those of the Plan.
+	Timeline api.Rehearsal
+	Conflict bool
 }
 
 // Ready reports whether all requirements are met.

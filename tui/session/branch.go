@@ -1,5 +1,18 @@
 package session
 
+import (
+	"maps"
+
+	"github.com/roboconf/workbench/model"
+)
+
+// Branch returns a session for a world of Again, in which app was applied last.
+func (s *Session) Branch(world World, app *model.Application) *Session {
+	branch := New(world, app, s.speed)
+	branch.former = maps.Clone(s.former)
+	return branch
+}
+
 // Again returns a function that creates worlds with the same history as this session, up to an entry of its trace, or
 // up to now if it is negative. fresh creates a world in its initial state. The returned function may be slow, and can
 // be called from any goroutine. This session does not change.

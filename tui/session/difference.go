@@ -1,6 +1,7 @@
 package session
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 
@@ -13,12 +14,19 @@ import (
 type doing struct {
 	want  *model.Application // the application after the plan
 	steps int
-	told  bool // Applied has returned the result
+	told  bool  // Applied has returned the result
+	err   error // why an abort did not return to the former files
 }
 
 // Difference returns the plan that updates the run to the text, as for a deployment.
 func (s *Session) Difference(want *model.Application) plan.Plan {
-	return plan.Make(plan.Want{App: want, Start: true}, plan.Have{
+	return s.plan(plan.Want{App: want})
+}
+
+// plan returns the plan from the present state of the run. It starts new instances.
+func (s *Session) plan(want plan.Want) plan.Plan {
+	want.Start = true
+	return plan.Make(want, plan.Have{
 		Descriptor: s.descriptor, Graph: s.world.Graph(), Instances: s.world.Instances(), Statuses: s.world.Statuses(),
 		Scripts: s.world.Automation().Scripts, Files: s.files,
 	})
@@ -34,7 +42,7 @@ type compared struct {
 
 // Compare stores the newest text, so that views can report whether the run is outdated.
 func (s *Session) Compare(want *model.Application) {
-	now := compared{want: want, idle: s.rest || s.over()}
+	now := compared{want: want, idle: s.rest && !s.waitsForUser() || s.over()}
 	if list := s.world.Statuses(); len(list) > 0 {
 		now.have, now.len = &list[0], len(list)
 	}
@@ -42,7 +50,8 @@ func (s *Session) Compare(want *model.Application) {
 		return
 	}
 	s.compared = now
-	behind := (now.idle || s.doing.want != want) && !s.Difference(want).Empty()
+	// Live skips the search for an order, which is too slow for each key.
+	behind := (now.idle || s.doing.want != want) && !s.plan(plan.Want{App: want, Live: true}).Empty()
 	if behind != s.behind {
 		s.behind, s.view = behind, nil
 	}
@@ -69,16 +78,53 @@ func merged(list, other []*model.Instance) []*model.Instance {
 
 // Apply starts a plan, and replaces an unfinished one. The run then counts as up to date with the text.
 func (s *Session) Apply(want *model.Application, p plan.Plan) {
-	s.doing = doing{want: want, steps: len(p.Steps)}
+	s.doing = doing{want: want, steps: shownSteps(p)}
+	former := s.app
+	if r := s.world.Rollout(); r.State != manager.RolloutDone && r.NoReturn == "" {
+		former = cmp.Or(s.former[r.ID], former)
+	}
 	s.world.Do(p.Rollout())
+	s.former[s.world.Rollout().ID] = former
 	s.descriptor.Description = want.Descriptor.Description
 	s.app, s.files = want, merged(want.Instances, s.files)
 	s.touch()
 	s.Compare(want)
 }
 
-// over reports whether the last plan makes no more progress by itself.
-func (s *Session) over() bool { return s.world.Rollout().State != manager.RolloutRunning }
+// returnIfAborted applies the former files after an abort, as the owner of a deployment does.
+func (s *Session) returnIfAborted() {
+	r := s.world.Rollout()
+	former := s.former[r.ID]
+	if !r.Back || r.ID == s.returned || former == nil || former == s.app {
+		return
+	}
+	s.returned = r.ID
+	p := s.plan(plan.Want{App: former, Back: true, Restart: true})
+	if p.Conflict != nil {
+		s.doing = doing{want: s.app, err: errors.New("no way back: " + p.Conflict.Headline())}
+		return
+	}
+	text := cmp.Or(s.compared.want, s.app)
+	s.Apply(former, p)
+	s.Compare(text)
+}
+
+// waitsForUser reports whether the rollout is at a gate, or is paused without a failure.
+func (s *Session) waitsForUser() bool {
+	r := s.world.Rollout()
+	return r.Open() && !r.Failed && (r.Stage != "" || r.State == manager.RolloutPaused)
+}
+
+// watches reports whether the rollout is at a gate that opens by itself.
+func (s *Session) watches() bool {
+	r := s.world.Rollout()
+	return r.State == manager.RolloutRunning && !r.Until.IsZero()
+}
+
+// over reports whether the last plan has ended, failed or stalled.
+func (s *Session) over() bool {
+	return s.world.Rollout().State != manager.RolloutRunning && !s.waitsForUser()
+}
 
 // Applied returns once how the last accepted plan ended; over is false while it is in progress.
 func (s *Session) Applied() (steps int, over bool, err error) {
@@ -89,5 +135,5 @@ func (s *Session) Applied() (steps int, over bool, err error) {
 	if r := s.world.Rollout(); r.State != manager.RolloutDone {
 		err = errors.New(manager.RolloutChanged{Rollout: r}.Words())
 	}
-	return s.doing.steps, true, err
+	return s.doing.steps, true, cmp.Or(s.doing.err, err)
 }

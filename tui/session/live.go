@@ -1,13 +1,16 @@
 package session
 
 import (
+	"cmp"
 	"context"
 	"slices"
+	"time"
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/plan"
+	"github.com/roboconf/workbench/simulator/rehearsal"
 	"github.com/roboconf/workbench/tui/live"
 )
 
@@ -21,9 +24,53 @@ type proposal struct {
 
 // Propose returns the plan. It is computed at once.
 func (s *Session) Propose(want *model.Application) func(context.Context) (live.Plan, error) {
-	d := s.Difference(want)
-	p := live.Plan{Steps: d.Lines(), Doable: len(d.Steps), Undeploys: d.Destroys() > 0, Own: proposal{want, d}}
+	return s.propose(plan.Want{App: want})
+}
+
+// ProposeAtOnce is Propose for a full update.
+func (s *Session) ProposeAtOnce(want *model.Application) func(context.Context) (live.Plan, error) {
+	return s.propose(plan.Want{App: want, AtOnce: true})
+}
+
+func (s *Session) propose(want plan.Want) func(context.Context) (live.Plan, error) {
+	d := s.plan(want)
+	p := live.Plan{
+		Steps: d.Lines(), Doable: shownSteps(d), Undeploys: d.Destroys() > 0, Own: proposal{want.App, d},
+		Ordered: len(d.Phases) > 0, Conflict: d.Conflict != nil, AtOnce: want.AtOnce,
+	}
+	if p.Ordered {
+		p.Steps = append(p.Steps, d.Notes()...)
+	}
 	return func(context.Context) (live.Plan, error) { return p, nil }
+}
+
+// shownSteps returns the number of the numbered lines of a plan.
+func shownSteps(p plan.Plan) int { return cmp.Or(len(p.Phases), len(p.Steps)) }
+
+// faultTime limits how long a rehearsal tries faults, because the user waits for it.
+const faultTime = 10 * time.Second
+
+// Rehearse returns the work that completes a plan of Propose: with its simulation if it has phases, with reasons and
+// simulated cures if it has a conflict. It is nil for other plans. For fresh, see Again.
+func (s *Session) Rehearse(fresh func() World, p *live.Plan) live.Work {
+	if !p.Ordered && !p.Conflict {
+		return nil
+	}
+	own, again := p.Own.(proposal), s.Again(fresh, -1)
+	scene := rehearsal.Scene{
+		Fresh: func() rehearsal.World { return again().(rehearsal.World) }, Plan: own.plan, Old: s.app, New: own.want,
+	}
+	return func(ctx context.Context, _ func(string)) error {
+		limited, cancel := context.WithTimeout(ctx, faultTime)
+		defer cancel()
+		scene.Enough = func() bool { return limited.Err() != nil }
+		if c := rehearsal.Refusal(scene); c != nil {
+			*p = live.Plan{Steps: c.Lines(), Conflict: true, AtOnce: p.AtOnce}
+		} else {
+			p.SetRehearsal(rehearsal.Rehearse(scene))
+		}
+		return ctx.Err()
+	}
 }
 
 // Accept starts a plan; Applied returns its result.

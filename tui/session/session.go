@@ -76,6 +76,8 @@ type Session struct {
 	doing      doing
 	behind     bool
 	compared   compared
+	former     map[int]*model.Application // by ID of a rollout: what its abort returns to
+	returned   int                        // ID of the last rollout whose abort was handled
 
 	read    int // number of entries of the trace already read
 	reasons map[string]string
@@ -112,13 +114,17 @@ func brief(p diag.Problem) string {
 
 // New returns a session for a world in which the application exists and nothing is deployed.
 func New(world World, app *model.Application, speed Speed) *Session {
-	return &Session{world: world, app: app, files: app.Instances, speed: speed, descriptor: app.Descriptor, reasons: map[string]string{}}
+	return &Session{
+		world: world, app: app, files: app.Instances, speed: speed, descriptor: app.Descriptor,
+		reasons: map[string]string{}, former: map[int]*model.Application{},
+	}
 }
 
 // Do requests an operation. Its result, or its rejection, appears in the trace.
 func (s *Session) Do(op manager.Op) {
 	s.world.Do(op)
 	s.touch()
+	s.returnIfAborted()
 }
 
 // Break injects a fault.
@@ -155,18 +161,20 @@ func (s *Session) Advance(real time.Duration) {
 		return
 	}
 	s.view = nil
+	defer s.returnIfAborted()
 	if s.speed == 0 {
-		s.rest = s.world.Settle(s.world.Now()+Leap) && s.world.Now() >= s.vigil
+		s.rest = s.world.Settle(s.world.Now()+Leap) && s.world.Now() >= s.vigil && !s.watches()
 		return
 	}
 	s.target = max(s.target, s.world.Now()) + time.Duration(float64(real)*float64(s.speed))
 	s.world.Run(s.target)
-	s.rest = s.world.Now() >= s.vigil && s.world.AtRest()
+	s.rest = s.world.Now() >= s.vigil && s.world.AtRest() && !s.watches()
 }
 
 // Step processes the next event, regardless of the speed; false if there is none.
 func (s *Session) Step() bool {
 	s.view = nil
+	defer s.returnIfAborted()
 	return s.world.Step()
 }
 

@@ -14,7 +14,8 @@ func (s *Session) Story() []scenario.Step {
 	at := time.Duration(0)
 	for _, d := range s.world.Deeds() {
 		switch d.Op.(type) {
-		case manager.Create, manager.SetGraph, manager.SetValues:
+		case manager.Create, manager.SetGraph, manager.SetValues, manager.Rollout,
+			manager.PauseRollout, manager.ContinueRollout, manager.PromoteRollout, manager.AbortRollout:
 			continue
 		}
 		if d.At > at {

@@ -184,6 +184,7 @@ func gives(own string, exports []model.Variable) []string {
 type Present struct {
 	Path, Component string
 	For             string // its property "for", which counts if the text lacks the instance
+	Tag             string // see canvas.Node
 }
 
 // Merge returns the instances of a run, parents first, followed by new instances of the text.
@@ -239,5 +240,14 @@ func (k Key) Graph() canvas.Graph {
 	}
 	app := *k.App
 	app.Instances = Merge(k.Present, k.App.Instances)
-	return instancesOf(&app, k.Bare)
+	g, tags := instancesOf(&app, k.Bare), map[string]string{}
+	for _, p := range k.Present {
+		if p.Tag != "" {
+			tags[p.Path] = p.Tag
+		}
+	}
+	for i := range g.Nodes {
+		g.Nodes[i].Tag = tags[g.Nodes[i].ID]
+	}
+	return g
 }

@@ -76,7 +76,9 @@ func TestTypesWithSeveralHomesAndCircles(t *testing.T) {
 
 func TestMergeKeepsTheOrderOfTheRun(t *testing.T) {
 	text := []*model.Instance{{Name: "vm", Component: "VM", Children: []*model.Instance{{Name: "new", Component: "App"}}}}
-	merged := Merge([]Present{{"/gone", "VM", ""}, {"/vm", "VM", ""}, {"/vm/old", "App", ""}, {"/lost/child", "App", ""}}, text)
+	merged := Merge([]Present{
+		{"/gone", "VM", "", ""}, {"/vm", "VM", "", ""}, {"/vm/old", "App", "", ""}, {"/lost/child", "App", "", ""},
+	}, text)
 	var got []string
 	for path, i := range model.Walk(merged) {
 		got = append(got, path+" "+i.Component)
@@ -99,7 +101,7 @@ func TestBindingsAreDrawnToTheirConsumers(t *testing.T) {
 			{Name: "blog", Component: "Blog"},
 		},
 	}
-	got := string(describe(Key{App: app, Present: []Present{{"/b", "DB", "Blog"}}}.Graph()))
+	got := string(describe(Key{App: app, Present: []Present{{"/b", "DB", "Blog", ""}}}.Graph()))
 	if !strings.HasSuffix(got, "edge /blog -> /b DB\nedge /shop -> /a DB\n") || strings.Count(got, "edge") != 2 ||
 		!strings.Contains(got, "only for Shop\n") {
 		t.Errorf("the graph is\n%s", got)

@@ -2,9 +2,11 @@ package inspector
 
 import (
 	"fmt"
+	"strconv"
 	"strings"
 
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/tui/pane"
@@ -42,6 +44,7 @@ func (p *Pane) running(s manager.Status) {
 	look := pane.LookAt(theme.Plain(), s)
 	p.facts = append(p.facts, row{name: "state", text: look.Word, role: look.Role, state: true})
 	p.broken(p.view.MachineOf(p.path))
+	p.rollout(s)
 	name := "why"
 	for _, line := range p.view.Present().Why(p.path).Outline() {
 		text := sanitize.Plain(strings.TrimSpace(line.Text))
@@ -57,8 +60,28 @@ func (p *Pane) running(s manager.Status) {
 		name = ""
 	}
 	p.imports(s)
-	p.exports(p.view.Exports(p.path))
+	if s.Age == rollout.Old { // it still publishes its former values, which the view lacks
+		p.exports("Exports of the new version", p.view.Exports(p.path))
+	} else {
+		p.exports("Exports", p.view.Exports(p.path))
+	}
 	p.machine(s)
+}
+
+// rollout adds the part that the instance has in a rollout.
+func (p *Pane) rollout(s manager.Status) {
+	switch _, role := pane.RolloutTag(nil, s); s.Age {
+	case rollout.Old:
+		p.fact("rollout", "old version", role)
+	case rollout.New:
+		p.fact("rollout", "new version", role)
+	}
+	if s.Weight != nil {
+		p.fact("weight", strconv.Itoa(*s.Weight), theme.Text)
+	}
+	if machine, _ := p.view.Status(p.view.MachineOf(s.Path)); machine.Surge {
+		p.fact("surge", "temporary copy", theme.Link)
+	}
 }
 
 // broken adds the faults that the user injected into a machine. They come first, because they affect everything on
@@ -151,11 +174,11 @@ func values(vars []model.Variable) string {
 	return strings.Join(parts, ", ")
 }
 
-func (p *Pane) exports(list []model.Variable) {
+func (p *Pane) exports(title string, list []model.Variable) {
 	if len(list) == 0 {
 		return
 	}
-	p.head("Exports")
+	p.head(title)
 	for _, v := range list {
 		text, role := v.Value.Text, theme.SynValue
 		if text == "" {
@@ -182,7 +205,7 @@ func (p *Pane) written() {
 		return
 	}
 	p.needs(c)
-	p.exports(model.ResolvedExports(p.app.Graph, p.path, i, "", model.FinderOf(p.app.Instances)))
+	p.exports("Exports", model.ResolvedExports(p.app.Graph, p.path, i, "", model.FinderOf(p.app.Instances)))
 }
 
 // needs adds the imports that the component declares.

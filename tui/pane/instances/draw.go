@@ -23,7 +23,7 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	g = p.drawFailure(p.drawRollout(g, f.Theme), f.Theme)
 	_, h := g.Size()
 	from, to := p.list.Fit(h)
-	column := p.column(from, to)
+	column := p.column(from, to, f.Theme)
 	for i := from; i < to; i++ {
 		p.drawRow(g, i-from, p.rows[i], column, f.Theme)
 		if i == p.list.At {
@@ -35,11 +35,11 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 
 // drawRollout draws an open rollout in the last lines, and returns the area above them.
 func (p *Pane) drawRollout(g *cell.Grid, t *theme.Theme) *cell.Grid {
-	if p.view == nil || !p.view.Rollout.Open() {
+	if p.view == nil || !p.view.Rollout.Open() || p.view.InOrderedRollout() { // that has a bar of its own
 		return g
 	}
 	_, h := g.Size()
-	text, role := pane.RolloutLine(t, p.view.Rollout)
+	text, role := pane.RolloutLine(t, p.view)
 	return drawBelow(g, text, min(2, h/2), t, role)
 }
 
@@ -77,11 +77,15 @@ func drawBelow(g *cell.Grid, text string, n int, t *theme.Theme, role theme.Role
 	return g.Sub(cell.Rect{W: w, H: h - len(lines)})
 }
 
-// column returns the column of the states, after the longest visible name.
-func (p *Pane) column(from, to int) int {
+// column returns the column of the states, after the longest visible name with its tag.
+func (p *Pane) column(from, to int, t *theme.Theme) int {
 	longest := 0
 	for _, r := range p.rows[from:to] {
-		longest = max(longest, 2*r.depth+4+cell.Width(r.name))
+		end := 2*r.depth + 4 + cell.Width(r.name)
+		if tag, _ := pane.RolloutTag(t, r.status); tag != "" {
+			end += 1 + cell.Width(tag)
+		}
+		longest = max(longest, end)
 	}
 	return longest + 2
 }
@@ -115,6 +119,9 @@ func (p *Pane) drawRow(g *cell.Grid, y int, r row, column int, t *theme.Theme) {
 		word = t.Say("new: press F5 to add it")
 	}
 	x = g.Put(x, y, cell.Cut(r.name, w-x, t.Glyphs().Ellipsis), t.Style(name))
+	if tag, role := pane.RolloutTag(t, r.status); tag != "" && x+1 < w {
+		x = g.Put(x+1, y, cell.Cut(tag, w-x-1, t.Glyphs().Ellipsis), t.Style(role))
+	}
 	at := max(column, x+1)
 	if at+cell.Width(word) > w {
 		at = max(x+1, w-cell.Width(word))

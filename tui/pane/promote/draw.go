@@ -123,8 +123,8 @@ func (p *Pane) drawOpen(g *cell.Grid, t *theme.Theme, y int, brief bool) int {
 	if p.silent() {
 		y = paragraph(g, t, 1, y, "Its manager does not answer, so the states are not known.", theme.Warning)
 	}
-	if p.view != nil && p.view.Rollout.Open() {
-		text, role := pane.RolloutLine(t, p.view.Rollout)
+	if p.view != nil && p.view.Rollout.Open() && !p.view.InOrderedRollout() { // that has a bar of its own
+		text, role := pane.RolloutLine(t, p.view)
 		y = paragraph(g, t, 1, y, text, role)
 	}
 	most := 5
@@ -201,7 +201,8 @@ func (p *Pane) drawSteps(g *cell.Grid, t *theme.Theme) {
 	g = p.drawOutlook(g, t)
 	w, h := g.Size()
 	steps, lines := p.steps(), p.wrapped(t, w-2)
-	p.room, p.rows = max(h-2, 0), len(lines)
+	table := p.timeline(t, w-2)
+	p.room, p.rows = max(h-2, 0), len(lines)+len(table)
 	x := g.Put(1, 0, t.Say(p.heading()), t.Style(theme.Strong)) + 2
 	if p.executing() && p.view != nil {
 		p.drawBar(g, t, x)
@@ -226,15 +227,15 @@ func (p *Pane) drawSteps(g *cell.Grid, t *theme.Theme) {
 		paragraph(g, t, 1, 1, text, theme.Muted)
 		return
 	}
-	for y := 0; y < p.room && p.top+y < len(lines); y++ {
-		p.drawStep(g, t, y+1, lines[p.top+y])
-	}
+	p.drawList(g, t, lines, table)
 	foot := ""
-	if more := len(lines) - p.top - p.room; more > 0 {
+	if more := p.rows - p.top - p.room; more > 0 {
 		foot = fmt.Sprintf("%d more: PgDn", more)
 	}
 	switch at, _ := p.place(); {
 	case p.executing():
+	case at.Conflict:
+		foot += "  Enter: resolve the conflict, r: refresh"
 	case refused(at):
 		foot += "  r: refresh"
 	default:
@@ -246,6 +247,32 @@ func (p *Pane) drawSteps(g *cell.Grid, t *theme.Theme) {
 	g.Put(1, h-1, cell.Cut(t.Say(strings.TrimLeft(foot, " ")), w-2, t.Glyphs().Ellipsis), t.Style(theme.Link))
 }
 
+// hasPhases reports whether the steps are phases, which are wrapped because their gates are at their end.
+func (p *Pane) hasPhases() bool {
+	at, _ := p.place()
+	return at.Timeline.Phases != nil
+}
+
+// timeline returns the table of the serving instances of a plan that is not executed yet.
+func (p *Pane) timeline(t *theme.Theme, w int) []string {
+	if p.executing() {
+		return nil
+	}
+	at, _ := p.place()
+	return pane.ServingTable(t, at.Timeline, w)
+}
+
+// drawList draws the visible part of the steps and of the table below them.
+func (p *Pane) drawList(g *cell.Grid, t *theme.Theme, steps, table []string) {
+	for y := 0; y < p.room && p.top+y < p.rows; y++ {
+		if at := p.top + y; at < len(steps) {
+			p.drawStep(g, t, y+1, steps[at])
+		} else {
+			g.Put(1, y+1, table[at-len(steps)], t.Style(theme.Text))
+		}
+	}
+}
+
 // wrapped returns the translated lines of the list of steps. A step is cut when it is drawn. Other lines are wrapped
 // instead, because a remedy is at their end.
 func (p *Pane) wrapped(t *theme.Theme, w int) (rows []string) {
@@ -255,11 +282,18 @@ func (p *Pane) wrapped(t *theme.Theme, w int) (rows []string) {
 	}
 	for _, line := range p.lines() {
 		said := t.Say(line)
-		if api.IsStep(line) || cell.Width(said) <= w {
+		if api.IsStep(line) && !p.hasPhases() || cell.Width(said) <= w {
 			rows = append(rows, said)
 			continue
 		}
 		what, why := columns(said)
+		if api.IsStep(line) && why != "" { // its text continues below itself
+			margin := strings.TrimSuffix(said, why)
+			for _, part := range cell.Wrap(why, max(w-cell.Width(margin), 10)) {
+				rows, margin = append(rows, margin+part), strings.Repeat(" ", cell.Width(margin))
+			}
+			continue
+		}
 		rows = append(rows, cell.Wrap(what, w)...)
 		if why != "" {
 			for _, part := range cell.Wrap(why, w-len(indent)) {
@@ -364,6 +398,9 @@ func (p *Pane) drawStep(g *cell.Grid, t *theme.Theme, y int, step string) {
 		x += 2
 	}
 	what, why := columns(step)
+	if p.hasPhases() { // they have no column of reasons
+		what, why = step, ""
+	}
 	x = g.Put(x, y, cell.Cut(what, w-x-1, t.Glyphs().Ellipsis), t.Style(theme.Text)) + 2
 	if w-x > 8 {
 		g.Put(x, y, cell.Cut(why, w-x-1, t.Glyphs().Ellipsis), t.Style(theme.Muted))

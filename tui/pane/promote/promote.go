@@ -301,6 +301,8 @@ func (p *Pane) deployOff() string {
 		return "fix the severe problems first"
 	case p.atOpen() && (!p.open.Planned || at.Off != "" || p.unsaved || p.silent()): // it is computed again
 		return ""
+	case at.Conflict: // its dialog offers the cures
+		return ""
 	case p.looking && !p.atOpen():
 		return "the check is still running"
 	case !some:

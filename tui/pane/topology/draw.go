@@ -120,6 +120,9 @@ func (b *brush) box(i int, box *canvas.Box) {
 			style = b.name(i, running && state.State == lifecycle.NotDeployed)
 		case canvas.Kind:
 			style = b.t.Style(theme.SynType)
+		case canvas.Tag:
+			_, role := pane.RolloutTag(b.t, state)
+			style = b.t.Style(role)
 		}
 		b.put(t.Point, t.Text, style)
 	}
@@ -283,6 +286,9 @@ func (p *Pane) Spoken() []string {
 		line := n.ID
 		if word := p.word(n.ID); word != "" {
 			line += ": " + word
+		}
+		if n.Tag != "" {
+			line += "; " + n.Tag
 		}
 		if needs := p.neighbours(n.ID, importsFrom); needs != "" {
 			line += "; needs " + needs

@@ -147,7 +147,9 @@ func (p *Pane) refresh() {
 	key := scene.Key{App: p.app, Types: p.subject == types, Bare: p.zoom != canvas.Details}
 	if p.view != nil && p.subject == instances {
 		for _, s := range p.view.Statuses {
-			key.Present = append(key.Present, scene.Present{Path: s.Path, Component: s.Component, For: strings.Join(s.For, ", ")})
+			present := scene.Present{Path: s.Path, Component: s.Component, For: strings.Join(s.For, ", ")}
+			present.Tag, _ = pane.RolloutTag(p.look, s)
+			key.Present = append(key.Present, present)
 		}
 	}
 	if key.Equal(p.drawn) {
@@ -180,7 +182,7 @@ func (p *Pane) refresh() {
 func (p *Pane) alike(g canvas.Graph) bool {
 	return slices.Equal(g.Edges, p.graph.Edges) && slices.EqualFunc(g.Nodes, p.graph.Nodes, func(a, b canvas.Node) bool {
 		return a.ID == b.ID && a.Parent == b.Parent && a.Name == b.Name && a.Kind == b.Kind && a.Machine == b.Machine &&
-			a.Mark == b.Mark && a.Summary == b.Summary && slices.Equal(a.Lines, b.Lines)
+			a.Tag == b.Tag && a.Mark == b.Mark && a.Summary == b.Summary && slices.Equal(a.Lines, b.Lines)
 	})
 }
 
