@@ -10,6 +10,7 @@ import (
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/near"
+	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/simulator/scenario"
 )
@@ -67,6 +68,9 @@ func forms() []form {
 		{"NAME on N machines", "instances of %s run on at least %s machines", onMachines, false},
 		{"command WORD adds NAME", "the command %s adds an instance of %s", adds, false},
 		{"command WORD removes NAME", "the command %s removes an instance of %s", removes, false},
+		{"rollout keeps N NAME", "the rollout file keeps %s instances of %s serving", keeps, false},
+		{"surge NAME", "the rollout file adds copies of %s", hasLine(rollout.Surge), false},
+		{"canary NAME", "the rollout file has stages for %s", hasLine(rollout.Canary), false},
 		{"no errors", "there are no errors", noErrors, false},
 		{"no findings", "there are no errors and no warnings", noFindings, false},
 	}, runForms()...)
@@ -82,6 +86,8 @@ func runForms() []form {
 		{"PATH recovered", "%s stopped and started again", recovered, true},
 		{"rule ran COMMAND", "a rule ran the command %s", ruleRan, true},
 		{"N machines lost", "%s machines did not answer at the same time", lost, true},
+		{"at a gate", "a rollout waits at a gate", atGate, true},
+		{"rollout promoted", "a rollout was promoted, and is done", promoted, true},
 	}
 }
 

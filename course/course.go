@@ -35,6 +35,8 @@ type Exercise struct {
 	Changed []string
 	// Added are the built-in packages that the solution adds.
 	Added []string
+	// Release is set if the solution is applied to the running start. Story begins with that rollout.
+	Release bool
 	// Story contains the steps of the solution in a run; nil if none are needed.
 	Story *scenario.Story
 }

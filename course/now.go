@@ -25,6 +25,7 @@ type Now struct {
 // Run is the state of a run.
 type Run struct {
 	Statuses []manager.Status
+	Rollout  manager.RolloutStatus
 	Trace    *trace.Trace
 	Len      int  // number of relevant entries of the trace
 	Behind   bool // the text has changed since the run got it, so the run does not prove anything about the text

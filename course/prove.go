@@ -9,7 +9,6 @@ import (
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/load"
-	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/simulator/scenario"
 )
 
@@ -66,9 +65,12 @@ func (e *Exercise) try(p Project, story *scenario.Story, seed uint64) (now Now, 
 	if story == nil || severe(problems) {
 		return now, nil
 	}
-	w := simulator.New(result.App, simulator.Options{Seed: seed})
+	w, failed := e.world(result.App, seed)
+	if w == nil {
+		return now, failed
+	}
 	report := w.Tell(story)
-	now.Run = &Run{Statuses: w.Statuses(), Trace: w.Trace(), Len: w.Trace().Len()}
+	now.Run = &Run{Statuses: w.Statuses(), Rollout: w.Rollout(), Trace: w.Trace(), Len: w.Trace().Len()}
 	return now, report.Failed
 }
 

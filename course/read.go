@@ -147,6 +147,8 @@ func (r *reader) define(text string) {
 			if err := r.step(step); err != nil {
 				r.add(r.place+definition, i+1, "%v", err)
 			}
+		case line == "solution is a release":
+			r.Release = true
 		case adds:
 			r.Added = append(r.Added, strings.TrimSpace(added))
 			if err := vendor(Project{}, strings.TrimSpace(added)); err != nil {

@@ -1,7 +1,9 @@
 package tui_test
 
 import (
+	"path"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -11,7 +13,8 @@ import (
 )
 
 // Each exercise can be solved by following its own text, in both languages. The test types the files of the solution,
-// then presses the keys that the last hint names, or the task if the hint names none.
+// then presses the keys that the last hint names, or the task if the hint names none. For a release, it types each
+// file when the hint names it.
 func TestExercisesByTheKeysOfTheirTexts(t *testing.T) {
 	t.Parallel()
 	for i, e := range course.Own().Exercises {
@@ -29,9 +32,9 @@ func TestExercisesByTheKeysOfTheirTexts(t *testing.T) {
 					written, first = nil, "^K"
 				}
 				for _, file := range written {
-					p.command("", file)
-					p.Keys("ctrl+a")
-					p.Paste(e.Solution[file])
+					if !e.Release {
+						p.retype(file, e.Solution[file])
+					}
 				}
 				text := e.In(lang)
 				keys := namedKeys(text.Hints[course.Hints-1], first)
@@ -39,7 +42,12 @@ func TestExercisesByTheKeysOfTheirTexts(t *testing.T) {
 					keys = namedKeys(text.Body, first)
 				}
 				for _, key := range keys {
-					p.follows(key)
+					named := func(file string) bool { return "`"+path.Base(file)+"`" == key }
+					if at := slices.IndexFunc(written, named); at >= 0 {
+						p.retype(written[at], e.Solution[written[at]])
+					} else {
+						p.follows(key)
+					}
 				}
 				p.WaitRest()
 				if !solved[e.Name] {
@@ -54,6 +62,14 @@ func TestExercisesByTheKeysOfTheirTexts(t *testing.T) {
 			})
 		}
 	}
+}
+
+// retype replaces the text of a file in the editor.
+func (p *driver) retype(file, text string) {
+	p.t.Helper()
+	p.command("", file)
+	p.Keys("ctrl+a")
+	p.Paste(text)
 }
 
 // languagesOf returns the languages in which an exercise is solved. With -short, the exercises take turns, and the one
@@ -72,7 +88,8 @@ func languagesOf(i int, exercise string) []diag.Language {
 }
 
 // namedKey matches what an instruction names: a key, text to type (`#mysql`, `150 shared by Server`), or the word "wait".
-var namedKey = regexp.MustCompile("F[0-9]+|\\^[A-Z]|Enter|Entrée|`(?:.|#[^`]+|[0-9][^`]+|postgresql)`|[Ww]ait|[Aa]ttendez")
+var namedKey = regexp.MustCompile(
+	"F[0-9]+|\\^[A-Z]|Enter|Entrée|`(?:.|#[^`]+|[0-9][^`]+|postgresql|main.graph|application.rollout)`|[Ww]ait|[Aa]ttendez")
 
 // namedKeys returns the keys in a text, starting with the key first. The text before it describes what to write.
 func namedKeys(text, first string) []string {

@@ -1,0 +1,3 @@
+settle
+promote rollout
+settle

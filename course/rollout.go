@@ -1,0 +1,80 @@
+package course
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/check"
+	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/model/rollout"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/plan"
+	"github.com/roboconf/workbench/simulator"
+	"github.com/roboconf/workbench/simulator/scenario"
+	"github.com/roboconf/workbench/simulator/trace"
+)
+
+// hasLine returns the check that the rollout file has a line of a kind for a type.
+func hasLine(kind rollout.Kind) func(Now, []string) bool {
+	return func(n Now, a []string) bool {
+		return slices.ContainsFunc(rollout.Of(n.Model.App.Scripts), func(l rollout.Line) bool {
+			return l.Kind == kind && n.is(a[0], l.Subject.Type)
+		})
+	}
+}
+
+func keeps(n Now, a []string) bool {
+	want, _ := strconv.Atoi(a[0])
+	return slices.ContainsFunc(rollout.Of(n.Model.App.Scripts), func(l rollout.Line) bool {
+		return l.Kind == rollout.AtLeast && l.Subject.Type == a[1] && l.Amount.Ceil(len(n.of(a[1]))) >= want
+	})
+}
+
+func atGate(n Now, _ []string) bool { return n.Run.Rollout.Open() && n.Run.Rollout.Stage != "" }
+
+// promoted requires that the last rollout is done, and was promoted before its end.
+func promoted(n Now, _ []string) bool {
+	if n.Run.Rollout.State != manager.RolloutDone {
+		return false
+	}
+	begin, promote := scenario.Words(manager.Rollout{}), scenario.Words(manager.PromoteRollout{})
+	done, asked := manager.RolloutChanged{Rollout: n.Run.Rollout}.Words(), false
+	for e := range n.Run.entries {
+		switch {
+		case e.Kind != trace.Operation:
+		case e.Text == done:
+			return asked
+		case strings.HasPrefix(e.Text, begin):
+			asked = false
+		case strings.HasPrefix(e.Text, promote):
+			asked = true
+		}
+	}
+	return false
+}
+
+// world returns the simulation in which the story of the solution begins, or why there is none. For a release, the
+// start is deployed and the rollout of the solution has begun.
+func (e *Exercise) world(solution *model.Application, seed uint64) (w *simulator.World, failed []string) {
+	o := simulator.Options{Seed: seed}
+	if !e.Release {
+		return simulator.New(solution, o), nil
+	}
+	start, problems := check.Dir(e.Start, load.Options{})
+	if severe(problems) {
+		return nil, []string{"the start has errors, so it cannot run before the release"}
+	}
+	w = simulator.New(start.App, o)
+	w.Tell(scenario.Default())
+	p := plan.Make(plan.Want{App: solution, Start: true}, plan.Have{
+		Descriptor: start.App.Descriptor, Graph: w.Graph(), Instances: w.Instances(), Statuses: w.Statuses(),
+		Scripts: start.App.Scripts, Files: start.App.Instances,
+	})
+	if p.Conflict != nil {
+		return nil, []string{p.Conflict.Headline()}
+	}
+	w.Do(p.Rollout())
+	return w, nil
+}
