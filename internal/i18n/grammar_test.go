@@ -16,6 +16,7 @@ var neverOne = []string{
 	"allow %d machines of rules",                    // the syntax of an operation
 	"step %d breaks %s at %s", "! step %d breaks %s at %s", "! if %s at step %d, step %d breaks %s at %s",
 	"release %d was aborted: %s", "in %d rounds: %s", "%d invariants hold",
+	"%d invariants hold, also with %d fault", "%d invariants hold, also with %d faults",
 	"%d groups of instances change, in too many possible orders; one of them may still work",
 }
 
