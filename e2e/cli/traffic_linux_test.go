@@ -68,6 +68,18 @@ func (b *balanced) status(t *testing.T, flags ...string) (string, error) {
 	return b.try(t, slices.Concat([]string{"status"}, flags, b.at, []string{b.dir})...)
 }
 
+// published returns the URL of the port that a container publishes.
+func (b *balanced) published(t *testing.T, machine string) string {
+	t.Helper()
+	f, _ := b.managed(t, b.dir)
+	ports, err := deployment.Published(clitest.Context(t), f)
+	address, _, published := strings.Cut(ports[machine], "->")
+	if err != nil || !published {
+		t.Fatalf("%s publishes nothing: %v, %v", machine, ports, err)
+	}
+	return "http://" + address
+}
+
 // finish waits for a command, which must succeed.
 func finish(t *testing.T, p *process) {
 	t.Helper()
@@ -157,16 +169,16 @@ func TestLampLosesNoRequest(t *testing.T) {
 	b.edit(t, "graph/HAProxy/scripts/update.sh", "set -eu\n", "set -eu\nwhile [ -e "+holdFile+" ]; do sleep 0.1; done\n")
 	page := filepath.Join(b.worker, b.page)
 	b.edit(t, page, `"where")) %>`, `"where")) %> v1 on <%= request.getLocalPort() %>`)
-	b.edit(t, page, "\tClass.forName", "\tif (request.getParameter(\"slow\") != null) Thread.sleep(400);\n\tClass.forName")
+	b.edit(t, page, "\tClass.forName", "\tif (request.getParameter(\"slow\") != null) Thread.sleep(200);\n\tClass.forName")
 	finish(t, b.begin())
-	f, _ := b.managed(t, b.dir)
-	ports, err := deployment.Published(clitest.Context(t), f)
-	front, _, published := strings.Cut(ports["/front"], "->")
-	if err != nil || !published {
-		t.Fatalf("/front publishes nothing: %v, %v", ports, err)
-	}
-	b.traffic = startTraffic(t, "http://"+front+"/?slow")
+	url := b.published(t, "/front") + "/?slow"
+	b.traffic = startTraffic(t, url)
 	b.survivesUpgrades(t)
+	b.survivesRoll(t)
+	b.survivesAbortedCanary(t, url)
+	b.survivesSurge(t)
+	b.survivesBlueGreen(t)
+	b.strategy(t, "at least 1 GuestBook")
 	b.survivesRemoval(t)
 	b.survivesReturn(t)
 	b.losesWithoutDraining(t)

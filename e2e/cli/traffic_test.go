@@ -29,25 +29,27 @@ type worker struct {
 	version version
 }
 
-var servedBy = regexp.MustCompile(`Served by (/\w+)\S* v(\d+) on (\d+)`)
+var servedBy = regexp.MustCompile(`Served by (/[\w-]+)\S* v(\d+) on (\d+)(?: \((.*)\))?`)
 
 // response is the result of one request.
 type response struct {
 	began  time.Time
+	url    string
+	calls  string // the servers that the worker has called, if its page names them
 	worker worker
 	err    error
 }
 
-// request gets a page over a new connection, because net/http repeats a request that fails on a reused one.
+// request posts to a page over a new connection, because net/http repeats a request that fails on a reused one.
 func request(ctx context.Context, url string) response {
-	r := response{began: time.Now()}
+	r := response{began: time.Now(), url: url}
 	ctx, cancel := context.WithTimeout(ctx, wait.Limit/2)
 	defer cancel()
-	get, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
+	post, err := http.NewRequestWithContext(ctx, http.MethodPost, url, nil)
 	if err != nil {
 		return response{began: r.began, err: err}
 	}
-	answer, err := (&http.Transport{DisableKeepAlives: true}).RoundTrip(get)
+	answer, err := (&http.Transport{DisableKeepAlives: true}).RoundTrip(post)
 	if err != nil {
 		return response{began: r.began, err: err}
 	}
@@ -61,7 +63,7 @@ func request(ctx context.Context, url string) response {
 	default:
 		recipe, _ := strconv.Atoi(string(by[2])) // they are digits
 		port, _ := strconv.Atoi(string(by[3]))
-		r.worker = worker{string(by[1]), version{recipe, port}}
+		r.worker, r.calls = worker{string(by[1]), version{recipe, port}}, string(by[4])
 	}
 	return r
 }
@@ -72,11 +74,12 @@ type traffic struct {
 	stop func() // waits for the open requests
 }
 
-func startTraffic(t *testing.T, url string) *traffic {
+// startTraffic starts the clients of each address.
+func startTraffic(t *testing.T, urls ...string) *traffic {
 	ctx, cancel := context.WithCancel(t.Context())
 	var all sync.WaitGroup
 	tr := &traffic{stop: func() { cancel(); all.Wait() }}
-	for range clients {
+	for _, url := range slices.Repeat(urls, clients) {
 		all.Go(func() {
 			for ctx.Err() == nil {
 				tr.Add(request(t.Context(), url))
@@ -122,6 +125,36 @@ func (tr *traffic) serves(t *testing.T, when string, v version, machines ...stri
 		return r.err != nil || n >= clients && len(served) == len(machines)
 	})
 	tr.noneFailed(t, when)
+}
+
+// onlyServed checks that one version has answered all requests since a time.
+func (tr *traffic) onlyServed(t *testing.T, since time.Time, v version) {
+	t.Helper()
+	for _, r := range tr.Since(0) {
+		if r.began.After(since) && r.worker.version != v {
+			t.Fatalf("a response is %+v, want only %+v", r, v)
+		}
+	}
+}
+
+// sharesATenth checks that a version gets 7% to 13% of the first 2,000 requests to an address after a time.
+func (tr *traffic) sharesATenth(t *testing.T, balancer, url string, since time.Time, v version) {
+	t.Helper()
+	const requests = 2000
+	all, met := 0, 0
+	tr.For(t, 0, "2,000 responses of "+balancer, func(r response) bool {
+		if r.url == url && r.began.After(since) {
+			if all++; r.worker.version == v {
+				met++
+			}
+		}
+		return r.err != nil || all == requests
+	})
+	tr.noneFailed(t, "a canary behind "+balancer)
+	t.Logf("%s: the canary got %d of %d requests", balancer, met, all)
+	if met < requests*7/100 || met > requests*13/100 {
+		t.Errorf("%s: the canary did not get 7%% to 13%%", balancer)
+	}
 }
 
 // survives makes a change during which no request may fail. As soon as it returns, the machines must serve a version.

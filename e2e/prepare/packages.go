@@ -16,11 +16,12 @@ import (
 // testedPackages are those of e2e/cli/testdata/script/packages_builtin.txtar.
 var testedPackages = []string{"base", "postgresql", "app", "haproxy", "rabbitmq"}
 
-// addedImages are the Debian packages of the other machines in TestTutorial and TestDjango.
+// addedImages are the Debian packages of the other machines in TestTutorial, TestDjango and TestMarketLosesNoRequest.
 var addedImages = [][]string{
 	{"gunicorn", "python3", "python3-flask", "python3-psycopg2"},
 	{"gunicorn", "python3", "python3-dj-database-url", "python3-django", "python3-django-redis", "python3-mysqldb", "python3-psycopg2"},
 	{"mariadb-client", "mariadb-server-core", "tzdata"},
+	{"nginx"},
 	{"redis-server"},
 }
 

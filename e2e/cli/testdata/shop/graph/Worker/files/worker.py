@@ -6,7 +6,7 @@ from os import environ
 
 
 class Page(BaseHTTPRequestHandler):
-    def do_GET(self):
+    def do_POST(self):
         time.sleep(0.4)
         with socket.create_connection((environ["Redis_0_ip"], environ["Redis_0_port"])) as redis:
             redis.sendall(b"INCR visits\r\n")
