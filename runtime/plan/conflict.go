@@ -38,9 +38,7 @@ func (c *Conflict) Headline() string {
 
 // written returns a line of the problem as the file has it.
 func (o *orderer) written(l rollout.Line) rollout.Line {
-	l = o.lines[slices.IndexFunc(o.lines, func(own rollout.Line) bool {
-		return own.Number == l.Number && own.Kind == l.Kind && own.Subject == l.Subject
-	})]
+	l = o.lines[slices.IndexFunc(o.lines, func(own rollout.Line) bool { return own.Number == l.Number })]
 	if o.want.Back {
 		return reversed(l)
 	}

@@ -35,7 +35,9 @@ func (o *orderer) write(result search.Result) []Phase {
 	w.changeModel()
 	for _, op := range o.reweigh {
 		w.weigh(op)
-		w.say(w.steps[len(w.steps)-1].what())
+	}
+	if o.reweigh != nil {
+		w.say("shift the requests to the instances that run these files")
 	}
 	for _, s := range o.strategies {
 		canary := func(u *unit) bool { return u.keeps && o.canaries(u) > 0 && o.matches(u.top(), newOf(s.gate.Type)) }

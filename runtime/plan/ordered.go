@@ -30,23 +30,17 @@ type orderer struct {
 	lateJobs []string // see Plan
 }
 
-// linesFor returns the lines that a plan follows. The way back has no gates. It takes "never" and "surge" from the
-// release that it leaves, because only that one knows both versions; what was new is then old.
+// linesFor returns the lines that a plan follows. The way back takes those of the release that it leaves, because they
+// have allowed this change in the other direction. What was new is then old, and there are no gates.
 func linesFor(want Want, have Have) (lines []rollout.Line) {
-	if want.Live {
+	switch {
+	case want.Live:
 		return nil
+	case !want.Back:
+		return rollout.Of(want.App.Scripts)
 	}
-	lines = rollout.Of(want.App.Scripts)
-	if !want.Back {
-		return lines
-	}
-	lines = slices.DeleteFunc(lines, func(l rollout.Line) bool {
-		return l.Kind != rollout.Roll && !l.Kind.Invariant() || l.Aged()
-	})
 	for _, l := range rollout.Of(have.Scripts) {
-		if l.Aged() || isSurge(l) {
-			lines = append(lines, reversed(l))
-		}
+		lines = append(lines, reversed(l))
 	}
 	return lines
 }
@@ -233,6 +227,7 @@ func newOf(typ string) rollout.Subject { return rollout.Subject{Age: rollout.New
 
 // findInvariants fills the lines of the problem. Percentages allow the numbers before and after the change.
 func (o *orderer) findInvariants() {
+	atEnd := func(s rollout.Subject) rollout.Count { return rollout.Count{Serving: o.after[s], Running: o.after[s]} }
 	skipped := func(s rollout.Subject) bool {
 		return s.Age != rollout.AnyAge && o.before[oldOf(s.Type)]+o.after[newOf(s.Type)] == 0
 	}
@@ -241,8 +236,15 @@ func (o *orderer) findInvariants() {
 		if l.Kind == rollout.AtLeast {
 			all = min(o.before[l.Subject], o.after[l.Subject])
 		}
-		if l.Kind.Invariant() && !skipped(l.Subject) && !skipped(l.Other) {
-			o.problem.Lines = append(o.problem.Lines, l.Resolved(all))
+		if !l.Kind.Invariant() || skipped(l.Subject) || skipped(l.Other) {
+			continue
 		}
+		l = l.Resolved(all)
+		if o.want.Back && l.Excess(atEnd(l.Subject), atEnd(l.Other)) > 0 { // the former release did not keep it
+			if l.Amount.N = o.after[l.Subject]; l.Kind > rollout.AtMost || l.Amount.N == 0 {
+				continue
+			}
+		}
+		o.problem.Lines = append(o.problem.Lines, l)
 	}
 }

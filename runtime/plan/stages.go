@@ -62,11 +62,12 @@ func (o *orderer) findStrategies() {
 			s.copies += o.addSurge(l)
 		}
 		switch {
+		case o.want.Back:
 		case l.Kind == rollout.Watch:
 			if s.gate.For = max(s.gate.For, l.For); l.Event != "" {
 				s.gate.Events = append(s.gate.Events, l.Event)
 			}
-		case o.want.Back || o.before[oldOf(l.Subject.Type)] == 0:
+		case o.before[oldOf(l.Subject.Type)] == 0:
 		case l.Kind == rollout.Canary:
 			s.stages = l.Stages
 		case l.Kind == rollout.BlueGreen:
@@ -74,19 +75,30 @@ func (o *orderer) findStrategies() {
 		}
 	}
 	for _, s := range o.strategies {
-		subject := newOf(s.gate.Type)
-		all := o.after[subject]
-		for _, stage := range s.stages {
-			n := min(all, stage.Ceil(all))
-			if stage.Percent && stage.N < 100 {
-				n = min(n, all+s.copies-1) // an old instance gets the other requests
-			}
-			if stage.Percent && s.weighted {
-				n = max(n, s.copies)
-			}
-			s.counts = append(s.counts, max(1, n))
-			o.problem.Stages = append(o.problem.Stages, search.Stage{Subject: subject, Count: max(1, n)})
+		o.countStages(s)
+	}
+}
+
+// countStages sets how many new instances each stage needs. If some already serve with their own weight, stages are
+// shares of the others, because a small weight for all new ones would overload the few old ones.
+func (o *orderer) countStages(s *strategy) {
+	subject, unchanged := newOf(s.gate.Type), 0
+	for _, u := range o.units {
+		if u.keeps && o.matches(u.top(), subject) && o.status[u.top().path].Weight == nil {
+			s.weighted, unchanged = false, unchanged+1-o.canaries(u)
 		}
+	}
+	all := o.after[subject] - unchanged
+	for _, stage := range s.stages {
+		n := min(all, stage.Ceil(all))
+		if stage.Percent && stage.N < 100 {
+			n = min(n, all+s.copies-1) // an old instance gets the other requests
+		}
+		if stage.Percent && s.weighted {
+			n = max(n, s.copies)
+		}
+		n = unchanged + max(1, n)
+		s.counts, o.problem.Stages = append(s.counts, n), append(o.problem.Stages, search.Stage{Subject: subject, Count: n})
 	}
 }
 

@@ -322,6 +322,31 @@ func TestStagesSurviveTheirManager(t *testing.T) {
 	}
 }
 
+// The way back follows the lines of the release that it leaves, as far as the former instances allow.
+func TestWayBackMirrorsTheRollout(t *testing.T) {
+	for _, next := range []plan.Want{
+		tiers("baa", 2, "at least 1 Worker", "canary Worker at 10%"),
+		tiers("baa", 5, "at least 4 Worker", "canary Worker at 60%"),
+	} {
+		s := newTiers(t, 2, "at least 2 Worker")
+		s.push(next)
+		s.Advance(time.Minute)
+		s.must(manager.AbortRollout{})
+		s.push(back(tiers("aaa", 2, "at least 2 Worker")))
+		s.expect(manager.RolloutDone, "aa")
+	}
+}
+
+func TestCanaryAmongUnchangedInstancesHasNoWeight(t *testing.T) {
+	s, next := newTiers(t, 6), tiers("aaa", 6, "canary Worker at 5%")
+	for _, machine := range next.App.Instances[1:3] {
+		machine.Children[0].Overrides = []model.Override{{Name: "weight", Value: "2"}}
+	}
+	if p := s.push(next); !strings.Contains(p.String(), "new Worker on 5 of 6 instances, stage 1 of 1") {
+		t.Errorf("the plan is\n%s", p)
+	}
+}
+
 func TestPointOfNoReturn(t *testing.T) {
 	lines := []string{"never old Worker with new Schema", "at least 1 Worker", "canary Worker at 1"}
 	s := newTiers(t, 2)
