@@ -46,7 +46,8 @@ func simCommand(s streams) *cobra.Command {
 		Long: "Runs the application in virtual time: the manager and the agents are real, machines and recipes are simulated.\n" +
 			"Without a scenario, everything is deployed and started. Prints the events, then each instance that did not reach its requested state,\n" +
 			"with the reason. The same application, scenario and seed give the same trace, byte for byte.\n" +
-			"Exit code: 0 everything is in its requested state, 1 something is not or a property is violated, 2 the simulation could not run.\n" +
+			"Exit code: 0 everything is in its requested state, 1 something is not or a property is violated,\n" +
+			"2 the simulation could not run.\n" +
 			"\n" +
 			"With --from OLD, it starts the application of that folder, then rolls DIR out, also with faults. It prints\n" +
 			"the plan and its time line. The exit code is 1 if there is no plan, a step breaks an invariant, or not\n" +

@@ -36,7 +36,7 @@ func statusCommand(s streams) *cobra.Command {
 			"During a rollout with an order: its gate, old and new instances, their weights, and surge copies.\n" +
 			"Without an argument, in a folder that is not deployed, lists all deployments.\n" +
 			"A state is \"not known\" while no manager runs, and until the manager has heard the agent of the machine.\n" +
-			"Exit code: 0 everything is started, 1 something is not, is not known, or a rollout is open,\n" +
+			"Exit code: 0 everything is started, 1 something is not, is not known, or a rollout is unfinished,\n" +
 			"2 there is no such deployment, or it cannot be read.",
 		Example: "  roboconf status samples/lamp\n  roboconf status --format json Lamp",
 		Args:    cobra.MaximumNArgs(1),
@@ -86,11 +86,12 @@ func (o statusOptions) run(ctx context.Context, s streams, args []string) error 
 
 func updateFailed(i api.Instance) bool { return i.UpdateFailed }
 
-// allStarted reports whether all instances are started and have applied their imports, and no rollout is open; false
-// if there are no instances.
+// allStarted reports whether all instances are started and have applied their imports, and no rollout is unfinished;
+// false if there are no instances.
 func allStarted(st api.Status) bool {
 	started, all := st.Started()
-	return all > 0 && started == all && !slices.ContainsFunc(st.Instances, updateFailed) && !st.Rollout.Open()
+	return all > 0 && started == all && !slices.ContainsFunc(st.Instances, updateFailed) &&
+		!st.Rollout.Open() && !notUndone(st)
 }
 
 // pollTimeout is how long a manager may take to react to one request of --wait, which keeps its time that way.

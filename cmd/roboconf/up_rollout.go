@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -194,6 +195,12 @@ func adviseUpgrade(of selector) string {
 	return "outdated instances run older files; to upgrade them, run " + of.apply("--restart")
 }
 
+// notUndone reports whether the instances are still as an aborted rollout with an order has left them.
+func notUndone(st api.Status) bool {
+	between := func(i api.Instance) bool { return i.Age != "" || i.Weight != nil || i.Surge }
+	return st.Rollout.State == manager.RolloutAborted && st.Rollout.Back && slices.ContainsFunc(st.Instances, between)
+}
+
 // writeRelease writes which release a deployment should run, and what keeps it from that.
 func writeRelease(w io.Writer, st api.Status) {
 	of := selectorOfStatus(st)
@@ -208,6 +215,8 @@ func writeRelease(w io.Writer, st api.Status) {
 		fmt.Fprintf(w, "%s: %s\n  %s\n", name, rolloutLine(st.Rollout), advice)
 	case st.Rollout.Open():
 		fmt.Fprintf(w, "%s: %s\n", name, rolloutLine(st.Rollout))
+	case notUndone(st):
+		fmt.Fprintf(w, "%s: %s\n  the way back has not begun; run %s\n", name, rolloutLine(st.Rollout), of.command("back"))
 	case st.Outdated() > 0:
 		fmt.Fprintf(w, "%s: %s\n", name, adviseUpgrade(of))
 	case st.Release.Number != 0:

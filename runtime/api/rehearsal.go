@@ -37,9 +37,9 @@ type Rehearsal struct {
 	BrokenBefore []string         `json:"brokenBefore,omitempty"` // the invariants that do not hold at the start
 	Violations   []Violation      `json:"violations,omitempty"`   // the first one of each invariant
 	Unfinished   string           `json:"unfinished,omitempty"`   // why the rollout does not end, even without a fault
-	Promotions   int              `json:"promotions,omitempty"`   // how many gates wait for a user; Lasts is without that time
+	Promotions   int              `json:"promotions,omitempty"`   // how many gates wait for a user
 	Faults       int              `json:"faults,omitempty"`       // how many faults were tried
-	Skipped      []Trial          `json:"skipped,omitempty"`      // the faults that were not tried because that took too long
+	Skipped      []Trial          `json:"skipped,omitempty"`      // the faults that were not tried, to save time
 }
 
 // Loss is a step after which what an instance has stored may be lost.

@@ -24,7 +24,7 @@ type Series struct {
 	Samples []Sample `json:"samples"` // one for the start, then one for each change
 }
 
-// Sample counts the serving instances from a time on. Those of a component that does not change are neither old nor new.
+// Sample counts the serving instances from a time on. Those of an unchanged component are neither old nor new.
 type Sample struct {
 	At      Span `json:"at"`      // the time since the rollout began
 	Serving int  `json:"serving"` // how many serve

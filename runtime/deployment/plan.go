@@ -49,7 +49,7 @@ type Plan struct {
 	Before api.App // the application that it changes; the zero value if nothing is deployed
 
 	from              *template.Template
-	named             *template.Template    // from, with the names that its copies have in the deployment, and surge machines
+	named             *template.Template    // from, with the deployed names of its copies, and with surge machines
 	bills             map[string]price.Bill // of the new machines, by path
 	hosts             map[string]string     // of the machines, by path
 	priceAdvice       []string              // how to get the prices that are missing

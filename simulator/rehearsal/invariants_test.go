@@ -63,14 +63,15 @@ func report(s Scene, r api.Rehearsal) string {
 func TestStrategiesKeepTheirInvariantsWithFaults(t *testing.T) {
 	for lines, c := range map[string]struct{ changed, says string }{
 		"at least 2 Web": {"Web", "; never fewer than 2 Web, also with "},
-		"at least 3 Web\nat most 4 Web\nsurge Web by 1":                       {"Web", "never fewer than 3 Web; never more than 4 Web"},
-		"at least 3 Web\nblue-green Web":                                      {"Web", "which adds to that time: 2"},
-		"at least 2 Web\ncanary Web at 5%, 50%":                               {"Web", "which adds to that time: 2"},
-		"at least 2 Web\nwatch Web for 10h":                                   {"Web", "simulated: about 30h"},
-		"at least 2 Web\nwatch Web for 10s":                                   {"Web", "never fewer than 2 Web"},
-		"never old Web with new Web":                                          {"Web", "no Web serves for about"},
-		"at most 1 DB":                                                        {"DB", "no Web serves for about"},
-		"never old Web with new Schema":                                       {"Web Schema", "; never old Web with new Schema, also"},
+		"at least 3 Web\nat most 4 Web\nsurge Web by 1": {"Web", "never fewer than 3 Web; never more than 4 Web"},
+		"at least 3 Web\nblue-green Web":                {"Web", "which adds to that time: 2"},
+		"at least 2 Web\ncanary Web at 5%, 50%":         {"Web", "which adds to that time: 2"},
+		"at least 2 Web\nwatch Web for 10h":             {"Web", "simulated: about 30h"},
+		"at least 2 Web\nwatch Web for 10s":             {"Web", "never fewer than 2 Web"},
+		"never old Web with new Web":                    {"Web", "no Web serves for about"},
+		"at most 1 DB":                                  {"DB", "no Web serves for about"},
+		"never old Web with new Schema":                 {"Web Schema", "; never old Web with new Schema, also"},
+
 		"at least 2 Web\nnever new Web without new Schema\nat least 1 Schema": {"Web Schema", "fewer than 1 Schema"},
 	} {
 		t.Run(lines, func(t *testing.T) {
