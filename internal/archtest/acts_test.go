@@ -53,6 +53,7 @@ var forScripts = map[string]string{}
 var wiring = []string{
 	"Host.Find", "Host.Identify", "Host.List", "Host.Uses", "In", "Options.Host", "Record.Reference", "Root",
 	"SplitReference", "TrustIn",
+	"ReadTemplate", // it only reads the files of a folder
 }
 
 // inProcess are the files of commands that may call more, with the reason.

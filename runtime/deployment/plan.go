@@ -184,12 +184,7 @@ func (f *Record) makePlan(
 	if err := f.checkElements(t.App); err != nil {
 		return c, err
 	}
-	w := want(t, files.Wanted)
-	w.Context, w.FixedHosts = f.context(t.Targets)+f.limitsText(), f.Platform().HostsStay
-	c.Diff, c.Warnings = plan.Make(w, app.Have()), f.warnings()
-	if files.resumes && (c.Diff.Conflict != nil || c.Diff.Phases != nil) {
-		c.Diff = plan.Plan{} // the open rollout keeps its own order, stages and machines
-	}
+	c.Diff, c.Warnings = f.difference(t, app, files), f.warnings()
 	if c.Diff.Conflict != nil {
 		c.Blockers = []string{c.Diff.Conflict.Headline()}
 		return c, nil
@@ -231,6 +226,17 @@ func (f *Record) makePlan(
 		c.Notes = append(c.Notes, f.duplicateNotes(others)...)
 	}
 	return c, err
+}
+
+// difference returns the steps from a deployment to its files.
+func (f *Record) difference(t *template.Template, app managerd.App, files releasePlan) plan.Plan {
+	w := want(t, files.Wanted)
+	w.Context, w.FixedHosts = f.context(t.Targets)+f.limitsText(), f.Platform().HostsStay
+	p := plan.Make(w, app.Have())
+	if files.resumes && (p.Conflict != nil || p.Phases != nil) {
+		return plan.Plan{} // the open rollout keeps its own order, stages and machines
+	}
+	return p
 }
 
 // asDeployed returns a template whose copies have the names that they keep when their count changes.
