@@ -121,7 +121,8 @@ func composedLamp(b *testing.B, lamp string) *compose {
 	text := read(b, "testdata", "peers", "lamp.yml")
 	c := newCompose(b, strings.NewReplacer("IMAGE", docker.MachineImage("", packages).Tag, "LAMP", lamp).Replace(text))
 	values := strings.NewReplacer(
-		"{{#GuestBook}}\n\tserver {{cleanPath}} {{ip}}:{{port}}\n{{/GuestBook}}", "\tserver app1 app1:8080\n\tserver app2 app2:8080",
+		"{{#GuestBook}}\n\tserver {{cleanPath}} {{ip}}:{{port}} weight {{weight}}{{^weight}}100{{/weight}}\n{{/GuestBook}}",
+		"\tserver app1 app1:8080\n\tserver app2 app2:8080",
 		"{{port}}", "80", "{{database}}", "guestbook", "{{user}}", "guestbook",
 		"{{MySQL.ip}}", "back", "{{MySQL.port}}", "3306", "{{MySQL.database}}", "guestbook", "{{MySQL.user}}", "guestbook",
 		"{{ANCESTOR_Tomcat_base}}-{{ROBOCONF_DOMAIN}}", "/tomcat", "{{ROBOCONF_INSTANCE_PATH}}", "/${HOSTNAME}/",
