@@ -138,8 +138,8 @@ const (
 	marketInstances = "instances/main.instances"
 )
 
-// The market loses no request during a canary and two changes of its architecture. A gate ends a canary with errors, and
-// a migration is the point of no return.
+// The market loses no request during a canary and two changes of its architecture. A gate ends a canary with errors,
+// and a migration is the point of no return.
 func TestMarketLosesNoRequest(t *testing.T) {
 	t.Parallel()
 	e2e.Docker.Require(t)
@@ -252,7 +252,7 @@ func (m market) survivesSplit(t *testing.T) {
 	m.survivesArchitecture(t, "a component is split", "cache(database) prices stock")
 }
 
-// abortsBadCanary applies a Web that is healthy for the balancers, but answers clients with errors. It ends the traffic.
+// abortsBadCanary applies a Web that is healthy for the balancers, but answers with errors. It ends the traffic.
 func (m market) abortsBadCanary(t *testing.T) {
 	t.Helper()
 	m.strategy(t, "at least 2 Web", "surge Web by 1", "canary Web at 5%, 50%", "watch Web for 1m unless errors")
