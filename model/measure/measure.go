@@ -72,3 +72,6 @@ const Cleared = "-cleared"
 
 // DefaultEvery is the time between two checks that set none (AU-4).
 const DefaultEvery = 20 * time.Second
+
+// OwnAddress in the source of a check stands for the address of its machine. The agent replaces it (PRB-15).
+const OwnAddress = "{{ip}}"

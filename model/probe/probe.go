@@ -210,7 +210,9 @@ func (f *File) replace(l line, parameters map[string]string) (out []line) {
 		f.Used[name] = true
 		f.Mentions = append(f.Mentions, Word{strings.ToValidUTF8(name, "?"), l.word(start, end).Span})
 		value, known := parameters[name]
-		if !known {
+		if !known && "{{"+name+"}}" == measure.OwnAddress {
+			value = measure.OwnAddress
+		} else if !known {
 			word := l.word(start, end)
 			f.report(diag.XProbeUnknownParameter, word, diag.Detail{Kind: diag.KindVariable, Text: strings.ToValidUTF8(name, "?")})
 			continue

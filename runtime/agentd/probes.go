@@ -73,6 +73,7 @@ func (p *probes) reload(path string) {
 func (p *probes) set(path string, checks []measure.Check) {
 	list := make([]probe.Check, len(checks))
 	for i, c := range checks {
+		c.Source = strings.ReplaceAll(c.Source, measure.OwnAddress, p.h.c.Address)
 		list[i] = probe.New(c, p.h.c.ProbeEvery)
 	}
 	p.monitor.Start(time.Now(), path, list)

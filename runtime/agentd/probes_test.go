@@ -105,3 +105,13 @@ func TestProbeQuery(t *testing.T) {
 	agentdtest.Run(t, c)
 	await(message.Rejected)
 }
+
+// PRB-15: a check can name the address of its machine.
+func TestProbeOfOwnAddress(t *testing.T) {
+	b, c, _ := probing(t)
+	c.Address = "127.0.0.9"
+	started(t, b, c)
+	checks := probeFile(t, b, "VM", "[EVENT exec own]\nCheck test {{ ip }} = 127.0.0.9 THAT exit = 0")
+	b.Send("/vm", &message.ProbesSet{Path: "/vm", Files: []message.File{checks}})
+	raised(t, b, "own")
+}
