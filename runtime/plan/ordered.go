@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 
@@ -27,7 +28,7 @@ type orderer struct {
 	groups   []*group
 	members  []member
 	problem  search.Problem
-	lateJobs []string // see Plan
+	warnings []string // see Plan
 }
 
 // linesFor returns the lines that a plan follows. The way back takes those of the release that it leaves, because they
@@ -104,14 +105,21 @@ func (o *orderer) solve() search.Result {
 	if result.Outcome == search.Found || jobs == nil {
 		return result
 	}
-	o.lateJobs = slices.Compact(slices.Sorted(slices.Values(jobs)))
+	o.warn("new instances start before %s has run again, because no other order keeps the invariants",
+		some(slices.Compact(slices.Sorted(slices.Values(jobs))), "job"))
 	return search.Solve(&o.problem)
+}
+
+func (o *orderer) warn(format string, args ...any) {
+	if text := "! " + fmt.Sprintf(format, args...); !slices.Contains(o.warnings, text) {
+		o.warnings = append(o.warnings, text)
+	}
 }
 
 func (o *orderer) plan(phases []Phase) Plan {
 	p := Plan{
 		Steps: o.steps, Refused: o.refused, Kept: o.kept, Phases: phases, Invariants: o.problem.Lines,
-		Surge: map[string]string{}, lateJobs: o.lateJobs, inPlace: true, context: o.want.Context,
+		Surge: map[string]string{}, warnings: o.warnings, inPlace: true, context: o.want.Context,
 	}
 	p.order = &manager.Order{Invariants: p.Invariants, Changing: slices.Sorted(maps.Keys(o.changing)), Back: o.want.Back}
 	stopped := map[string]bool{}
@@ -156,13 +164,13 @@ func (o *orderer) typesOf(component string) []string {
 }
 
 // findAges fills o.changing, o.before and o.after. A component changes if an instance of it is upgraded, if it gets its
-// first instance or loses its last one, or if it changed in a rollout that was not finished.
+// first instance or loses its last one, if new instances replace others, or if an unfinished rollout of it is undone.
 func (o *orderer) findAges() {
 	o.changing, o.before, o.after = map[string]bool{}, map[rollout.Subject]int{}, map[rollout.Subject]int{}
 	had, has := map[string]bool{}, map[string]bool{}
 	for _, s := range o.have.Statuses {
 		had[s.Component] = true
-		if o.upgraded[s.Path] || o.stale[s.Path] || s.Age != rollout.AnyAge || s.Weight != nil {
+		if o.upgraded[s.Path] || o.stale[s.Path] || o.want.Back && s.Age != rollout.AnyAge || s.Weight != nil {
 			o.changing[s.Component] = true
 		}
 	}
@@ -175,8 +183,14 @@ func (o *orderer) findAges() {
 			was = append(was, u.before...)
 		}
 	}
+	loses := map[string]bool{}
+	for _, p := range was {
+		loses[p.decl.Component] = loses[p.decl.Component] || p.old
+	}
 	for _, p := range is {
-		has[p.decl.Component] = true
+		if has[p.decl.Component] = true; loses[p.decl.Component] && (o.status[p.path] == nil || o.goes(p.path)) {
+			o.changing[p.decl.Component] = true
+		}
 	}
 	for _, p := range slices.Concat(was, is) {
 		if c := p.decl.Component; had[c] != has[c] {

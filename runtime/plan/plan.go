@@ -135,7 +135,7 @@ type Plan struct {
 	// Surge has the temporary machines: by the path of each, the path of the machine in the files that it copies.
 	Surge map[string]string
 
-	lateJobs []string // changed jobs, of which at least one cannot run before its importers move
+	warnings []string // where the order does not do what a line suggests
 	inPlace  bool     // see manager.Rollout
 	order    *manager.Order
 	context  string // see Want
@@ -175,10 +175,7 @@ func (p Plan) Notes() (notes []string) {
 		notes = append(notes, "! outdated after this: "+some(p.Outdated, "instance")+
 			"; --restart upgrades in place, and so does an empty file "+model.RolloutFile)
 	}
-	if p.lateJobs != nil {
-		notes = append(notes, "! new instances start before "+some(p.lateJobs, "job")+
-			" has run again, because no other order keeps the invariants")
-	}
+	notes = append(notes, p.warnings...)
 	for k, phase := range p.Phases {
 		if phase.NoReturn != "" {
 			notes = append(notes, fmt.Sprintf("! no abort from step %d on: %s", k+1, phase.NoReturn))

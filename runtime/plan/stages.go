@@ -200,6 +200,16 @@ func (w *writer) weigh(op manager.Weigh) {
 func (w *writer) writeStages(s *strategy) (some bool) {
 	olds, news := w.running[oldOf(s.gate.Type)], w.running[newOf(s.gate.Type)]
 	for ; s.passed < len(s.stages) && news >= s.counts[s.passed]; some = true {
+		switch stage := s.stages[s.passed]; {
+		case olds == 0 && stage != (rollout.Amount{N: 100, Percent: true}):
+			w.warn("at the stage %s, new %s gets all requests, because no old one serves then", stage, s.gate.Type)
+		case stage.Percent && !s.weighted && 100*news > 2*stage.N*(olds+news):
+			w.warn("the stage %s has %d of %d %s; a smaller share needs a type whose instances all change and export weight",
+				stage, news, olds+news, s.gate.Type)
+		}
+		for olds == 0 && s.passed+1 < len(s.stages) && news >= s.counts[s.passed+1] { // their gates would be equal
+			s.passed++
+		}
 		w.weighStage(s)
 		share := fmt.Sprintf("on %d of %d instances", news, olds+news)
 		if s.weights != (weights{}) {

@@ -35,7 +35,8 @@ func tiers(code string, workers int, lines ...string) plan.Want {
 		{Name: "probes/Worker.measures", Text: "[EVENT rest errors]\nCheck http://localhost/ THAT errors > 0\n"},
 		{Name: "commands/grow.commands", Text: "replicate /web1 as web9\ndeploy and start all /web9\n"},
 		{Name: "commands/shrink.commands", Text: "undeploy all /web2\ndelete /web2\n"},
-		rule("busy", "grow"), rule("idle", "shrink"), rule("sick", "@repair"),
+		{Name: "commands/park.commands", Text: "undeploy all /web2\n"},
+		rule("idle", "park"), rule("busy", "grow"), rule("idle", "shrink"), rule("sick", "@repair"),
 	}
 	return withLines(w, lines...)
 }
@@ -118,12 +119,15 @@ var (
 func TestPlansOfStrategies(t *testing.T) {
 	atOnce := tiers("bbb", 2, gated...)
 	atOnce.AtOnce = true
+	moved := tiers("baa", 2, canary...)
+	moved.App.Instances[1].Name, moved.App.Instances[2].Name = "app1", "app2"
 	var text strings.Builder
 	for _, w := range []plan.Want{
 		tiers("baa", 2, gated...), tiers("baa", 2, "blue-green Worker"), tiers("baa", 12, "at least 10 Worker"),
 		tiers("baa", 12, "canary Worker at 1, 50%", "roll Worker by 4"), tiers("baa", 3, "never old Worker with new Worker"),
 		tiers("bba", 2, "never old Worker with new Schema"), tiers("aab", 2, "at most 1 DB"), atOnce,
 		tiers("bba", 2, "never old Worker with new Schema", "at least 1 Worker"),
+		moved, tiers("baa", 2, "canary Worker at 5"), tiers("bba", 2, "blue-green Worker", "never old Worker with new Schema"),
 		tiers("baa", 2, "at least 2 Worker"), tiers("aab", 2, gated...),
 		tiers("baa", 2, "at least 2 Worker", "at most 2 Worker", "surge Worker by 1"),
 		tiers("bba", 2, "at least 1 Worker", "at most 1 DB", "never old Worker with new Schema", "never new Worker without new Schema"),
@@ -180,6 +184,9 @@ func TestBlueGreenSwitchesOnceAndBack(t *testing.T) {
 		}
 		s.must(manager.AbortRollout{})
 		s.push(back(tiers("aaa", 2, "at least 2 Worker")))
+		if s.Do(manager.AbortRollout{}) == nil {
+			t.Error("the way back was aborted")
+		}
 		if s.expect(manager.RolloutDone, "aa"); s.runs("stop /web1/") > 0 {
 			t.Errorf("the old version was stopped: %q", s.Runs)
 		}
@@ -369,6 +376,21 @@ func TestPointOfNoReturn(t *testing.T) {
 	if c := plan.Make(back(tiers("aaa", 2)), have(s.Harness, nil)).Conflict; c == nil || c.Lines[0].String() != lines[0] {
 		t.Errorf("the way back has the conflict %+v", c)
 	}
+}
+
+// A release that replaces one beyond its point of no return has no way back either.
+func TestCorrectedReleaseCannotReturn(t *testing.T) {
+	const line = "never old Worker with new Schema"
+	s := newTiers(t, 2)
+	s.push(tiers("cba", 2, line, "watch Worker for 10m"))
+	s.Advance(time.Minute)
+	s.lost = nil // that release has an outage
+	if p := s.push(tiers("bba", 2, append([]string{line}, gated...)...)); len(p.Invariants) != 1 {
+		t.Errorf("the job does not change, but the invariants are %v", p.Invariants)
+	}
+	s.Advance(time.Minute)
+	s.must(manager.Raise{Event: "errors", Path: "/web1-surge/worker"})
+	s.expect(manager.RolloutPaused, "bcc")
 }
 
 func TestInterruptedJobPauses(t *testing.T) {
