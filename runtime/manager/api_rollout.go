@@ -118,6 +118,8 @@ type RolloutStatus struct {
 	Stage string `json:"stage,omitempty"`
 	// Until is when that gate opens by itself; zero if it waits for PromoteRollout.
 	Until time.Time `json:"until,omitzero"`
+	// Returning is set while a rollout with an Order returns to an earlier release. That cannot be aborted.
+	Returning bool `json:"returning,omitempty"`
 	// NoReturn says why it can no longer be aborted; "" if it can.
 	NoReturn string `json:"noReturn,omitempty"`
 }

@@ -52,6 +52,7 @@ func (m *Manager) Rollout(name string) RolloutStatus {
 	}
 	r := &a.rollout
 	s := r.status
+	s.Returning = r.order != nil && r.order.Back
 	for _, step := range r.steps[r.next:] {
 		if path := upgraded(step.Op); path != "" {
 			s.Waiting = append(s.Waiting, path)
@@ -196,6 +197,9 @@ func (m *Manager) steerRollout(a *app, op Op) error {
 	case AbortRollout:
 		if !r.status.Open() {
 			return fmt.Errorf("abort the rollout of %s: %w", a.name, errNoRollout)
+		}
+		if r.order != nil && r.order.Back {
+			return fmt.Errorf("abort the rollout of %s: it is already the way back; pause it, or push other files", a.name)
 		}
 		if r.status.NoReturn != "" {
 			const text = "abort the rollout of %s: it is past its point of no return: %s; let it finish, or push a corrected release"

@@ -32,6 +32,9 @@ func (m *Manager) beginOrder(a *app, order *Order, last *execution) {
 	if last.order != nil && !last.order.Back && !order.Back && last.status.NoReturn == "" {
 		r.former = last.former // the present model has not passed its gates
 	}
+	if last.order != nil && !order.Back { // the last good release is still the one before its job
+		r.status.NoReturn = last.status.NoReturn
+	}
 	for _, path := range order.Old {
 		if i, ok := a.paths[path]; ok {
 			a.nodes[i].pinned = true

@@ -1,6 +1,7 @@
 package manager
 
 import (
+	"errors"
 	"slices"
 	"time"
 
@@ -59,12 +60,16 @@ func (a *app) keepsInvariants(r *run, op Op) error {
 	if order := a.rollout.order; order != nil {
 		lines = slices.Concat(lines, order.Invariants)
 	}
+	name, instance := reaction.Split(r.key)
+	of := a.auto.files().rule(name)
+	if _, undeploys := op.(UndeployAll); undeploys && of != nil && !of.Urgent && a.rollout.order != nil {
+		return errors.New("a rollout is in progress, and the rule would not deploy it again")
+	}
 	if r.origin != FromRule || len(lines) == 0 {
 		return nil
 	}
 	c := newCensus(a, lines)
-	name, instance := reaction.Split(r.key)
-	if of := a.auto.files().rule(name); of != nil && of.Effect == reaction.Repaired && instance != "" {
+	if of != nil && of.Effect == reaction.Repaired && instance != "" {
 		c.stop(a.subtree(instance, false))
 		_ = c.worse() // it is the base for the operation
 	}
