@@ -12,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/plan"
 	"github.com/roboconf/workbench/simulator"
@@ -178,6 +179,24 @@ func TestPlansThatReplaceARolloutAreAccepted(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+// A service that keeps crashing does not block its own fix.
+func TestFixOfBrokenInstancesIsAccepted(t *testing.T) {
+	first := release(t, "at least 3 Web", "Web")
+	w := first.Fresh()
+	now := api.App{Graph: w.Graph(), Instances: w.Instances(), Statuses: slices.Clone(w.Statuses())}
+	now.Name = first.New.Descriptor.Name
+	for k := range now.Statuses {
+		if st := &now.Statuses[k]; st.Component == "Web" {
+			st.State, st.Failure = lifecycle.Starting, &lifecycle.Failure{Operation: lifecycle.Crashed}
+		}
+	}
+	p := plan.Make(plan.Want{App: first.New, Start: true, Resume: true}, now.Have())
+	s := Scene{New: first.New, Plan: p}.From(now, simulator.Options{Seed: 1})
+	if r := simulate(s); p.Phases == nil || r.Violations != nil || r.Unfinished != "" || r.Started < r.Of {
+		t.Error(report(s, r.Rehearsal))
 	}
 }
 

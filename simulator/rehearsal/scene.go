@@ -7,6 +7,7 @@ import (
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/message"
@@ -69,9 +70,30 @@ func (s Scene) From(now api.App, o simulator.Options) Scene {
 			w.Do(unfinishedRollout(now))
 			w.Settle(w.Now() + whatif.Longest)
 		}
+		if s.Plan.Phases != nil || s.Plan.Conflict != nil {
+			failStarts(w, now.Statuses)
+		}
 		return w
 	}
 	return s
+}
+
+// failStarts lets those instances fail that do not come up in a deployment. The plan upgrades them at no cost, which an
+// invariant might forbid if they served.
+func failStarts(w World, statuses []manager.Status) {
+	broken := map[string]bool{}
+	for _, st := range statuses {
+		if !st.Machine && !st.Job && (manager.Broken(st.State, st.Failure) || st.State == lifecycle.Starting && st.Failure != nil) {
+			broken[st.Path] = true
+			_ = w.Break(fault.Fail{Path: st.Path, Op: lifecycle.Start, Times: 1}) // it exists
+			w.Do(manager.Request{Path: st.Path, State: lifecycle.DeployedStopped})
+			w.Do(manager.Request{Path: st.Path, State: lifecycle.DeployedStarted})
+		}
+	}
+	pending := func(st manager.Status) bool { return broken[st.Path] && st.Requested != nil }
+	for end := w.Now() + outage; len(broken) > 0 && w.Now() < end && slices.ContainsFunc(w.Statuses(), pending) && w.Step(); {
+		continue
+	}
 }
 
 // earlierRecipes stands for the files that outdated instances run, which the manager no longer has. Their upgrade
