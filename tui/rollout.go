@@ -39,6 +39,8 @@ func (rs *runs) rolloutActions() []pane.Action {
 	}
 	if r.NoReturn != "" {
 		noReturn = "past the point of no return: " + sanitize.Plain(r.NoReturn)
+	} else if r.Returning {
+		noReturn = "this is the way back"
 	}
 	return []pane.Action{
 		wish("rollout.pause", "", "Pause the rollout", pane.First(none, paused), pane.Operate{Op: manager.PauseRollout{}}),
@@ -134,8 +136,11 @@ func (m *Model) drawRolloutKeys(y int) int {
 		}
 	}
 	left := m.drawKeys(y, keys, t.Style(theme.Link), t.Style(theme.Text))
-	if m.runs.current().Rollout.NoReturn != "" {
+	if r := m.runs.current().Rollout; r.NoReturn != "" || r.Returning {
 		note := t.Say("no way back")
+		if r.Returning {
+			note = t.Say("this is the way back")
+		}
 		left -= cell.Width(note) + 2
 		m.grid.Put(left, y, note, t.Style(theme.Warning))
 	}

@@ -43,6 +43,14 @@ func doCommand(s streams) *cobra.Command {
 			if err := f.Operate(cmd.Context(), op); err != nil {
 				return err
 			}
+			switch op.(type) {
+			case manager.PauseRollout:
+				s.say("the rollout is paused; steps that have begun go on")
+			case manager.ContinueRollout, manager.PromoteRollout:
+				s.say("the rollout goes on; status shows what it waits for")
+			case manager.AbortRollout:
+				s.say("the rollout is aborted; status shows the way back")
+			}
 			if raise, is := op.(manager.Raise); is {
 				if v, err := f.View(cmd.Context()); err == nil { // the operation was accepted either way
 					warnOfEvent(s, v.App.Automation.Scripts, raise.Event)

@@ -152,6 +152,9 @@ func rolloutLine(r manager.RolloutStatus) string {
 	if r.Failed {
 		state = "failed"
 	}
+	if r.Returning {
+		state = "(the way back) " + state
+	}
 	if r.Upgrades == 0 {
 		progress = "%d of %d steps done"
 	}
@@ -165,6 +168,8 @@ func adviseRollout(of selector, r manager.RolloutStatus) string {
 	abort := of.commandWith("do", "abort rollout") + " returns to the last good release"
 	if r.NoReturn != "" {
 		abort = "it cannot be aborted any more: " + r.NoReturn
+	} else if r.Returning {
+		abort = "it is the way back, so only other files can replace it"
 	}
 	switch {
 	case r.State == manager.RolloutPaused && r.Stage != "":

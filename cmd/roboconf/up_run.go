@@ -229,6 +229,7 @@ func (u *upRun) work(ctx context.Context) error {
 	err := u.follow(ctx, u.begun, u.until != "")
 	switch {
 	case u.returned && errors.Is(err, api.ErrStuck): // the manager went back by itself, and that was shown
+		defer u.out.say("the new files were not released")
 		return cmp.Or(u.reportStarted(ctx), errProblems)
 	case errors.Is(err, api.ErrStuck) && u.until != "":
 		return cmp.Or(u.failedStop(ctx), u.reportStuck(ctx))

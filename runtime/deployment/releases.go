@@ -131,7 +131,11 @@ func (list releases) runBy(st manager.Status) int {
 	if number, was := now.Older[st.Path]; was {
 		return number
 	}
-	return list[:max(0, len(list)-1)].current().Number
+	last := list[:max(0, len(list)-1)].current()
+	if st.Age == rollout.Old && st.Since.After(now.Applied) && last.Result == api.ReleaseReplaced {
+		return 0 // a rule may have added it with the release before that one
+	}
+	return last.Number
 }
 
 // unproven reports whether an instance without a version has not been started since it got the files of the release.
