@@ -12,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/plan"
@@ -196,6 +197,24 @@ func TestFixOfBrokenInstancesIsAccepted(t *testing.T) {
 	p := plan.Make(plan.Want{App: first.New, Start: true, Resume: true}, now.Have())
 	s := Scene{New: first.New, Plan: p}.From(now, simulator.Options{Seed: 1})
 	if r := simulate(s); p.Phases == nil || r.Violations != nil || r.Unfinished != "" || r.Started < r.Of {
+		t.Error(report(s, r.Rehearsal))
+	}
+}
+
+func TestFixOfFailedJobIsAccepted(t *testing.T) {
+	const lines = "at least 2 Web\nnever new Web without new Schema"
+	first := release(t, lines, "Web", "Schema")
+	w := first.Fresh()
+	if err := w.Break(fault.Fail{Path: "/schema/it", Op: lifecycle.Start, Times: 100}); err != nil {
+		t.Fatal(err)
+	}
+	begin(w, first.Plan).finish()
+	now := api.App{Graph: w.Graph(), Instances: w.Instances(), Statuses: w.Statuses()}
+	now.Name = first.New.Descriptor.Name
+	fixed := site(t, lines, "Web")
+	s := Scene{New: fixed, Plan: plan.Make(plan.Want{App: fixed, Start: true, Resume: true}, now.Have())}
+	s = s.From(now, simulator.Options{Seed: 1})
+	if r := simulate(s); !w.Rollout().Failed || r.Violations != nil || r.Unfinished != "" || r.Started < r.Of {
 		t.Error(report(s, r.Rehearsal))
 	}
 }

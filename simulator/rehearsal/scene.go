@@ -66,7 +66,7 @@ func (s Scene) From(now api.App, o simulator.Options) Scene {
 	}
 	s.Fresh = func() World {
 		w := simulator.New(s.Old, o)
-		if whatif.Bring(w, now.Statuses, nil); s.mixed {
+		if whatif.Bring(w, withKeptJobs(now.Statuses), nil); s.mixed {
 			w.Do(unfinishedRollout(now))
 			w.Settle(w.Now() + whatif.Longest)
 		}
@@ -76,6 +76,20 @@ func (s Scene) From(now api.App, o simulator.Options) Scene {
 		return w
 	}
 	return s
+}
+
+// withKeptJobs takes a job for done if its importers still have it, as they do after its upgrade has failed.
+func withKeptJobs(statuses []manager.Status) []manager.Status {
+	list := slices.Clone(statuses)
+	for k, job := range statuses {
+		imports := func(st manager.Status) bool {
+			return slices.ContainsFunc(st.Imports, func(i manager.Import) bool { return i.Path == job.Path })
+		}
+		if job.Job && job.Failure != nil && slices.ContainsFunc(statuses, imports) {
+			list[k].State = lifecycle.DeployedStarted
+		}
+	}
+	return list
 }
 
 // failStarts lets those instances fail that do not come up in a deployment. The plan upgrades them at no cost, which an
