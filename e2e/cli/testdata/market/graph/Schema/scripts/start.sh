@@ -1,2 +1,2 @@
 #!/bin/sh
-echo "$tables" >>/tmp/migrations
+echo "${tables:?}" >>/tmp/migrations
