@@ -169,7 +169,7 @@ func adviseRollout(of selector, r manager.RolloutStatus) string {
 	if r.NoReturn != "" {
 		abort = "it cannot be aborted any more: " + r.NoReturn
 	} else if r.Returning {
-		abort = "it is the way back, so only other files can replace it"
+		abort = of.commandWith("back", "--at-once") + ` returns without waiting for "at least"`
 	}
 	switch {
 	case r.State == manager.RolloutPaused && r.Stage != "":
@@ -178,7 +178,7 @@ func adviseRollout(of selector, r manager.RolloutStatus) string {
 		return advisePromotion(of) + "; " + abort
 	case r.State == manager.RolloutPaused:
 		return of.commandWith("do", "continue rollout") + " goes on; " + abort
-	case r.State == manager.RolloutStalled, r.Open() && r.NoReturn != "":
+	case r.State == manager.RolloutStalled, r.Open() && (r.NoReturn != "" || r.Returning):
 		return abort
 	}
 	return ""

@@ -86,6 +86,8 @@ func (o *orderer) countStages(s *strategy) {
 	for _, u := range o.units {
 		if u.keeps && o.matches(u.top(), subject) && o.status[u.top().path].Weight == nil {
 			s.weighted, unchanged = false, unchanged+1-o.canaries(u)
+		} else if o.change(u) == search.Rerun { // a job is no canary
+			unchanged += o.countIn(u.after, subject)
 		}
 	}
 	all := o.after[subject] - unchanged
