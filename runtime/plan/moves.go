@@ -28,17 +28,17 @@ func (o *orderer) write(result search.Result) []Phase {
 	for _, u := range o.units {
 		o.tally(w.running, u.before, 1)
 	}
+	moves := result.Moves
+	for ; len(moves) > 0 && o.groups[moves[0].Group].First && !moves[0].Up; moves = moves[1:] {
+		w.move(moves[0])
+	}
+	w.changeModel() // before the weights, which may have to wait: a repair must not deploy a rejected version
 	for _, op := range o.reweigh {
 		w.weigh(op)
 	}
 	if o.reweigh != nil {
 		w.say("shift the requests to the instances that run these files")
 	}
-	moves := result.Moves
-	for ; len(moves) > 0 && o.groups[moves[0].Group].First && !moves[0].Up; moves = moves[1:] {
-		w.move(moves[0])
-	}
-	w.changeModel()
 	for _, s := range o.strategies {
 		canary := func(u *unit) bool { return u.keeps && o.canaries(u) > 0 && o.matches(u.top(), newOf(s.gate.Type)) }
 		if slices.ContainsFunc(o.units, canary) {

@@ -344,6 +344,20 @@ func TestWayBackMirrorsTheRollout(t *testing.T) {
 	}
 }
 
+// An instance that is started while the way back waits for it does not get the rejected version.
+func TestRepairDuringWayBack(t *testing.T) {
+	s := newTiers(t, 2, canary...)
+	s.push(tiers("baa", 2, canary...))
+	s.Advance(time.Minute)
+	s.must(manager.AbortRollout{})
+	p := plan.Make(back(tiers("aaa", 2, canary...)), have(s.Harness, nil))
+	s.must(manager.UndeployAll{Path: "/web2"})
+	s.must(p.Rollout())
+	s.expect(manager.RolloutStalled, "ba")
+	s.must(manager.DeployAndStart{Path: "/web2"})
+	s.expect(manager.RolloutDone, "aa")
+}
+
 func TestCanaryAmongUnchangedInstancesHasNoWeight(t *testing.T) {
 	s, next := newTiers(t, 6), tiers("aaa", 6, "canary Worker at 5%")
 	for _, machine := range next.App.Instances[1:3] {
