@@ -61,6 +61,17 @@ func (w *afterMark) Write(p []byte) (int, error) {
 	return len(p), err
 }
 
+// untilClosed drops what a program writes after the other end of its pipe was closed, because that is no failure.
+type untilClosed struct{ pipe io.Writer }
+
+func (w untilClosed) Write(p []byte) (int, error) {
+	n, err := w.pipe.Write(p)
+	if errors.Is(err, io.ErrClosedPipe) {
+		return len(p), nil
+	}
+	return n, err
+}
+
 // Dial runs an installed program on the host, and returns a connection to its input and output. Closing it ends the program.
 // wait returns what the program or ssh complained of, after their end.
 func (c *Connection) Dial(program string, arguments ...string) (conn net.Conn, wait func() error, err error) {
@@ -68,7 +79,7 @@ func (c *Connection) Dial(program string, arguments ...string) (conn net.Conn, w
 	var complaints bytes.Buffer
 	cmd := Command{ssh: c.ssh(context.Background(), "-T", "-o", "LogLevel=ERROR")} // it ends with its input
 	cmd.ssh.Args = append(cmd.ssh.Args, words(append([]string{"run", program, api.User()}, arguments...)...))
-	cmd.Stdout, cmd.Stderr = far, &complaints
+	cmd.Stdout, cmd.Stderr = untilClosed{far}, &complaints
 	in, err := cmd.ssh.StdinPipe() // Run would wait for the end of any other input
 	if err != nil {
 		return nil, nil, err
