@@ -327,7 +327,7 @@ func (l *link) matters() bool {
 // beats reports whether a message is periodic, so it is also sent at rest.
 func beats(m *message.Envelope) bool {
 	switch m.Body.(type) {
-	case *message.AgentHeartbeat, *message.ProbeEvent:
+	case *message.AgentHeartbeat, *message.ProbeEvent, *message.ProbeReport:
 		return true
 	}
 	return false

@@ -13,6 +13,7 @@ import (
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/message"
 	checks "github.com/roboconf/workbench/runtime/probe"
 	"github.com/roboconf/workbench/simulator/property"
 	"github.com/roboconf/workbench/simulator/scenario"
@@ -33,7 +34,7 @@ type poll struct {
 	check   checks.Check
 	over    bool                     // the check is not in the probe file any more
 	watches map[string]*checks.Watch // by path
-	holds   bool                     // the condition held for an instance at the last measurement
+	index   int                      // of the check among those of its component
 }
 
 // Load sets what probes measure from now on.
@@ -83,7 +84,7 @@ func (w *World) unknownComponent(name string) error {
 	return fmt.Errorf("there is no component %s", name)
 }
 
-func (l *demand) measuredBy(c checks.Check) bool { return c.Name == l.Name }
+func (l *demand) measuredBy(c checks.Check) bool { return c.Quantity() == l.Name }
 
 // unmeasured returns the error for a load that no check of its component measures.
 func unmeasured(l *demand, all []checks.Check) error {
@@ -92,7 +93,7 @@ func unmeasured(l *demand, all []checks.Check) error {
 	}
 	var quantities []string
 	for _, c := range all {
-		quantities = append(quantities, c.Name)
+		quantities = append(quantities, c.Quantity())
 	}
 	slices.Sort(quantities)
 	return fmt.Errorf("no probe of %s measures %s; they measure %s", l.component, l.Name, strings.Join(slices.Compact(quantities), ", "))
@@ -100,18 +101,19 @@ func unmeasured(l *demand, all []checks.Check) error {
 
 // watch begins the checks of a demand that do not run yet, and ends those that are not in the probe file any more.
 func (w *World) watch(l *demand) {
-	missing := slices.DeleteFunc(Checks(w.Automation().Scripts, l.component), func(c checks.Check) bool { return !l.measuredBy(c) })
+	all := Checks(w.Automation().Scripts, l.component)
+	missing := slices.DeleteFunc(slices.Clone(all), func(c checks.Check) bool { return !l.measuredBy(c) })
 	for _, p := range w.polls {
 		if p.of != l || p.over {
 			continue
 		}
 		i := slices.Index(missing, p.check)
 		if p.over = i < 0; !p.over {
-			missing = slices.Delete(missing, i, i+1)
+			missing, p.index = slices.Delete(missing, i, i+1), slices.Index(all, p.check)
 		}
 	}
 	for _, c := range missing {
-		w.polls = append(w.polls, &poll{of: l, check: c, watches: map[string]*checks.Watch{}})
+		w.polls = append(w.polls, &poll{of: l, check: c, index: slices.Index(all, c), watches: map[string]*checks.Watch{}})
 		w.schedule(len(w.polls) - 1)
 	}
 }
@@ -190,11 +192,6 @@ func (w *World) poll(n int) {
 	}
 	w.schedule(n)
 	m := w.measurement(p.of)
-	first := checks.Watch{Check: p.check}
-	if first.Step(w.clock(), m); first.Since.IsZero() && !p.holds {
-		return // nothing begins and nothing ends: most polls of a day
-	}
-	p.holds = false
 	if strings.HasPrefix(p.of.Of, "@") {
 		for _, i := range w.System().Instances {
 			if i.Declared.Component == p.of.component {
@@ -229,7 +226,6 @@ func (w *World) measure(p *poll, i *property.Instance, m checks.Measurement) {
 	}
 	if machine == nil || i.State != lifecycle.DeployedStarted {
 		watch.Pause()
-		p.holds = p.holds || watch.Raised // its end is still to be measured
 		return
 	}
 	c := w.agents[machine.Path]
@@ -238,7 +234,13 @@ func (w *World) measure(p *poll, i *property.Instance, m checks.Measurement) {
 	}
 	before := watch.Raised
 	e, raised := watch.Step(w.clock(), m)
-	p.holds = p.holds || !watch.Since.IsZero() || watch.Raised
+	report := message.ProbeReport{
+		Path: i.Path, Check: p.index, Quantity: p.check.Quantity(), Value: m.Value(), Holds: watch.Raised, Every: p.check.Every,
+	}
+	if !p.check.Gauge {
+		report.Event = p.check.Event
+	}
+	w.step(c, agent.Checked{Report: report})
 	if before != watch.Raised {
 		word := map[bool]string{true: "begins", false: "ends"}[watch.Raised]
 		w.note(trace.Entry{Kind: trace.Note, Path: i.Path, Text: fmt.Sprintf("%s %s: %s is %s", p.check.Event, word, p.check.Name, m.Value())})

@@ -9,7 +9,17 @@ import "time"
 type Check struct {
 	Handler string `json:"handler"`
 	Event   string `json:"event"`
+	// Gauge means that the check raises nothing, and only measures. Event is then the name of its value.
+	Gauge bool `json:"gauge,omitempty"`
 	Measure
+}
+
+// Quantity returns the name by which rules and loads know the measured value.
+func (c Check) Quantity() string {
+	if c.Gauge {
+		return c.Event
+	}
+	return c.Name
 }
 
 // Numeric reports whether the check always measures a number, so that no text can be equal to it.

@@ -13,10 +13,13 @@ const Repair = "@repair"
 
 // The events that the platform raises, without a probe.
 const (
-	Problem     = "@problem"
-	Recovered   = "@recovered"
-	StartFailed = "@start-failed"
-	MachineDead = "@machine-dead"
+	Problem       = "@problem"
+	Recovered     = "@recovered"
+	StartFailed   = "@start-failed"
+	MachineDead   = "@machine-dead"
+	ProbeFailed   = "@probe-failed"
+	CommandFailed = "@command-failed"
+	Alarm         = "@alarm"
 	// UnresolvedFor is the event of an instance that has waited for its imports for a time, with an example of the time.
 	UnresolvedFor = unresolvedFor + "60s)"
 	// MachineDeadFor is the event of a machine that has been silent or gone for a time, with an example of the time.
@@ -30,7 +33,9 @@ const (
 const DeadAfter = 5 * time.Minute
 
 // PlatformEvents are all of them.
-var PlatformEvents = []string{Problem, Recovered, StartFailed, MachineDead, MachineDeadFor, UnresolvedFor}
+var PlatformEvents = []string{
+	Problem, Recovered, StartFailed, MachineDead, MachineDeadFor, UnresolvedFor, ProbeFailed, CommandFailed, Alarm,
+}
 
 // IsPlatform reports whether an event has the name of one that the platform raises, and not a probe.
 func IsPlatform(event string) bool { return strings.HasPrefix(event, "@") }

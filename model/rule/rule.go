@@ -44,6 +44,10 @@ type Rule struct {
 	// PerInstance evaluates the rule for each instance separately (for each instance).
 	PerInstance bool
 	Commands    []Word
+	// Parameters are what the rule gives to each of its Commands; nil if it gives nothing to any.
+	Parameters []map[string]string
+	// Scale is not nil for a rule that scales a component. It has neither events nor commands.
+	Scale *Scale
 
 	SleepPeriod int // in seconds, 0 without one (RUL-5)
 	TimeWindow  int // in seconds, -1 without one (RUL-5)

@@ -205,6 +205,8 @@ func (a *Agent) takeRare(ev fsm.Event) {
 		a.probed(ev)
 	case ProbesRead:
 		a.probesRead(ev)
+	case Checked:
+		a.checked(ev)
 	case ProbeNote:
 		a.noted(ev)
 	case ServiceChanged:

@@ -15,7 +15,7 @@ func Volatile(ev fsm.Event, saves bool) bool {
 		return false
 	}
 	switch ev := ev.(type) {
-	case nil, Output, ServiceOutput, LogPart, ProbeNote, fsm.Returned:
+	case nil, Output, ServiceOutput, LogPart, ProbeNote, Checked, fsm.Returned:
 		return true
 	case fsm.Woken:
 		return ev.Timer == timerHeartbeat

@@ -106,3 +106,13 @@ func (a *Agent) probed(ev Probed) {
 	}
 	a.reply(nil, &message.ProbeEvent{Path: ev.Path, Event: ev.Event, Handler: ev.Handler, Info: ev.Info, Value: ev.Value})
 }
+
+// Checked is an event: a check has run.
+type Checked struct{ Report message.ProbeReport }
+
+// checked sends the manager the result of a check. Without a connection it is dropped, because it would arrive too old.
+func (a *Agent) checked(ev Checked) {
+	if i, ok := a.paths[ev.Report.Path]; ok && a.online && a.insts[i].state == lifecycle.DeployedStarted {
+		a.reply(nil, &ev.Report)
+	}
+}

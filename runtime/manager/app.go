@@ -73,6 +73,8 @@ type node struct {
 	surge  bool // see Status
 	pinned bool // it keeps the former version until its turn in the rollout
 	weight *int // see Status; never changed
+
+	samples []sample // by check; replaced, never changed
 }
 
 // host is the state of a machine.

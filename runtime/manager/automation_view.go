@@ -44,6 +44,20 @@ type RuleStatus struct {
 	Until time.Time `json:"until,omitzero"`
 	// Asks are the questions that a user must answer before it continues, by instance; "" for the whole rule.
 	Asks map[string]string `json:"asks,omitempty"`
+	// Scale is set for a rule that scales a component.
+	Scale *ScaleStatus `json:"scale,omitempty"`
+}
+
+// ScaleStatus is what a rule that scales a component sees.
+type ScaleStatus struct {
+	Component string   `json:"component"`
+	Quantity  string   `json:"quantity"`
+	Target    float64  `json:"target"`
+	Value     *float64 `json:"value,omitempty"` // the mean; missing if nothing is measured
+	Min       int      `json:"min"`             // at this time of day
+	Max       int      `json:"max"`
+	Serving   int      `json:"serving"`
+	Wanted    int      `json:"wanted"`
 }
 
 // JobStatus is a command that runs at certain times.

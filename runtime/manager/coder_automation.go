@@ -52,6 +52,18 @@ func (c *coder) record(r *reaction.Record) {
 	}
 }
 
+func (c *coder) sample(s *sample) {
+	for _, text := range []*string{&s.Path, &s.Event, &s.Quantity, &s.Value, &s.Failure} {
+		c.text(text)
+	}
+	number(c, &s.Check)
+	number(c, &s.Every)
+	c.flags(&s.Holds)
+	for _, t := range []*time.Time{&s.at, &s.said, &s.failing} {
+		c.time(t)
+	}
+}
+
 func (c *coder) occurrence(o *reaction.Occurrence) {
 	for _, s := range []*string{&o.Event, &o.Instance, &o.Machine, &o.Info, &o.Value} {
 		c.text(s)

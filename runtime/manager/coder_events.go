@@ -10,7 +10,7 @@ import (
 )
 
 // eventFormat is the current format version of events. Older ones can be decoded.
-const eventFormat = 7
+const eventFormat = 8
 
 // The kinds of events. These numbers are in stored journals: add new ones, never change one.
 const (
@@ -219,6 +219,6 @@ func (c *coder) to(t *message.Target) {
 
 func (c *coder) settings(s *settings) {
 	c.text(&s.domain)
-	c.flags(&s.adopt, &s.pretend, &s.guarded, &s.awaitSetup, &s.drains)
+	c.flags(&s.adopt, &s.pretend, &s.guarded, &s.awaitSetup, &s.drains, &s.brakes)
 	list(c, &s.forbidden, func(n *int) { number(c, n) })
 }

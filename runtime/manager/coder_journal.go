@@ -12,7 +12,7 @@ import (
 )
 
 // journalFormat is the current format version of journals. Older ones can be decoded.
-const journalFormat = 7
+const journalFormat = 8
 
 // ErrNewer reports that a later version of the program wrote the data (MG-52).
 var ErrNewer = errors.New("a later version wrote it")
@@ -283,6 +283,9 @@ func (c *coder) node(n *node) {
 	if c.format >= 7 {
 		c.flags(&n.surge, &n.pinned)
 		optional(c, &n.weight, func(w *int) { number(c, w) })
+	}
+	if c.format >= 8 {
+		list(c, &n.samples, c.sample)
 	}
 }
 

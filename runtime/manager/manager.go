@@ -48,6 +48,8 @@ type settings struct {
 	awaitSetup bool
 	// drains is false only during the replay of steps of a version that terminated machines without a wait.
 	drains bool
+	// brakes is false only during the replay of steps of format 7 or older, whose rules had fewer limits.
+	brakes bool
 }
 
 const (
@@ -150,7 +152,7 @@ func (c Config) filled() Config {
 func (c Config) settings() settings {
 	return settings{
 		domain: c.Domain, adopt: c.Adopt, pretend: c.Pretend, forbidden: slices.Clone(c.ForbiddenPorts),
-		guarded: true, awaitSetup: true, drains: true,
+		guarded: true, awaitSetup: true, drains: true, brakes: true,
 	}
 }
 

@@ -39,6 +39,8 @@ func (m *Manager) delivered(e *message.Envelope) {
 		m.removed(a, i, b.Path, e.ID)
 	case *message.AgentGoodbye:
 		m.once(e.ID, func() { m.goodbye(a, a.nodes[i].host, b.Reason) })
+	case *message.ProbeReport:
+		m.reported(a, i, b, e.Time)
 	case *message.ProbeEvent:
 		m.once(e.ID, func() { m.do(Probed{App: a.name, Machine: e.From.Scope, ProbeEvent: b, At: e.Time}) })
 	default:

@@ -206,6 +206,8 @@ func (w world) Settled(paths []string) bool {
 	return true
 }
 
+func (w world) Brakes() bool { return w.m.settings.brakes }
+
 func (w world) Calm() bool {
 	var roots []string
 	for _, i := range w.a.roots {

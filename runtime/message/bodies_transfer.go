@@ -47,6 +47,17 @@ type (
 	}
 	// ProbeEvent reports an event of a probe.
 	ProbeEvent struct{ Path, Event, Handler, Info, Value string }
+	// ProbeReport is the result of one run of a check. It precedes the ProbeEvent of that run, and may be lost.
+	ProbeReport struct {
+		Path     string
+		Check    int    // its position among the checks of the component
+		Event    string // "" for a check that only measures
+		Quantity string
+		Value    string
+		Holds    bool          // its event is raised, and has not ended
+		Failure  string        // why there is no value; "" if there is one
+		Every    time.Duration // the time until the next run
+	}
 )
 
 // ParsedProbes follows the name of a component in the name of the probe file that agents read: a JSON list of
@@ -68,4 +79,5 @@ func (*MessagingSwitch) Type() string { return "messaging.switch" }
 func (*BlobChunk) Type() string       { return "blob.chunk" }
 func (*BlobWant) Type() string        { return "blob.want" }
 func (*LogsChunk) Type() string       { return "logs.chunk" }
+func (*ProbeReport) Type() string     { return "probe.report" }
 func (*ProbeEvent) Type() string      { return "probe.event" }

@@ -49,7 +49,7 @@ var newBodies = byType(
 	empty[InstanceWeight], empty[ProbeQuery],
 
 	empty[AgentHeartbeat], empty[AgentGoodbye], empty[InstanceChanged], empty[InstanceRemoved], empty[RequestResult], empty[RecipeOutput],
-	empty[Pong], empty[BlobWant], empty[LogsChunk], empty[ProbeEvent], empty[SecretWant],
+	empty[Pong], empty[BlobWant], empty[LogsChunk], empty[ProbeEvent], empty[ProbeReport], empty[SecretWant],
 
 	empty[ImportAdd], empty[ImportRemove], empty[ImportRequest],
 )

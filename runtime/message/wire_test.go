@@ -90,6 +90,10 @@ func samples() []Body {
 		&BlobWant{Items: []string{file.SHA256, strings.Repeat("b1", 32)}},
 		&LogsChunk{Request: other, File: "agent/log.1", Offset: 0, Total: 2, Data: []byte("ok")},
 		&ProbeEvent{Path: "/vm 1/mysql", Event: "load-high", Handler: "nagios", Info: "GET services", Value: "17"},
+		&ProbeReport{
+			Path: "/vm 1/mysql", Check: 1, Event: "load-high", Quantity: "load", Value: "17", Holds: true, Failure: "refused",
+			Every: 20 * time.Second,
+		},
 		&ModelSet{Revision: 3, Gen: 2, Root: sampleTree(), Graph: sampleGraph().WithPolicies(map[string]model.Policy{
 			"MySQL": {Job: true, Retries: 3, Delay: 1500 * time.Millisecond, KeepLost: true},
 		})},

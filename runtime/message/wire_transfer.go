@@ -109,6 +109,17 @@ func (b *ProbeEvent) walk(c *coder) {
 	c.Opt("value", &b.Value)
 }
 
+func (b *ProbeReport) walk(c *coder) {
+	c.path("path", &b.Path)
+	number(c, "check", &b.Check, optional)
+	c.Opt("event", &b.Event)
+	c.Opt("quantity", &b.Quantity)
+	c.Opt("value", &b.Value)
+	c.Flag("holds", &b.Holds, omitempty)
+	c.Opt("failure", &b.Failure)
+	c.millis("every", &b.Every)
+}
+
 // chunk codes a piece of a file with its position and the total size. It has at most MaxChunk bytes.
 func (c *coder) chunk(offset, total *int64, data *[]byte) {
 	number(c, "offset", offset, required)

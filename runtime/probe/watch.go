@@ -22,7 +22,7 @@ type Event struct{ Name, Info, Value string }
 // while the condition holds (AU-4), or only when it begins and ends, if the check asks for changes. Without a
 // measurement, because a check failed, there is no step and the state stays.
 func (w *Watch) Step(now time.Time, m Measurement) (e Event, raised bool) {
-	if m.Name != "" && m.Name != w.Check.Name {
+	if w.Check.Gauge || m.Name != "" && m.Name != w.Check.Name {
 		return e, false
 	}
 	before := w.Raised

@@ -85,6 +85,8 @@ type Firing struct {
 type World interface {
 	// Settled reports whether no instance at these paths or below is between two states. A missing one is settled.
 	Settled(paths []string) bool
+	// Brakes is false only while steps are replayed that a version with fewer limits has decided.
+	Brakes() bool
 	// Calm reports whether no instance is between two states.
 	Calm() bool
 	// Silent returns how many machines do not answer, and how many there are.

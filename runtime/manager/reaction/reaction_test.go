@@ -20,6 +20,7 @@ type idleWorld struct {
 
 func (c idleWorld) Settled(paths []string) bool                  { return !c.unsettled || len(paths) == 0 }
 func (idleWorld) RolloutHolds(Effect, string) string             { return "" }
+func (c idleWorld) Brakes() bool                                 { return true }
 func (c idleWorld) Calm() bool                                   { return !c.unsettled }
 func (c idleWorld) Silent() (silent, all int)                    { return c.silent, c.all }
 func (c idleWorld) Alike(string) int                             { return c.alike }

@@ -1,0 +1,51 @@
+package rule
+
+import (
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Aggregation says how a Condition combines the results of several instances.
+type Aggregation string
+
+// The aggregations, as rules name them.
+const (
+	All  Aggregation = "all"
+	Mean Aggregation = "mean"
+	Max  Aggregation = "max"
+	Min  Aggregation = "min"
+)
+
+// Condition is an event about all serving instances: "all idle", or "mean sessions of Tomcat > 200".
+type Condition struct {
+	Aggregation Aggregation
+	Event       string // of All
+
+	Quantity, Component string
+	Operator            string // <, <=, > or >=
+	Threshold           float64
+}
+
+// ConditionOf parses the text of an event; false if it is no Condition.
+func ConditionOf(event string) (c Condition, ok bool) {
+	words := strings.Fields(event)
+	n := len(words)
+	if n < 2 {
+		return c, false
+	}
+	switch c.Aggregation = Aggregation(strings.ToLower(words[0])); c.Aggregation {
+	case All:
+		c.Event = words[1]
+		return c, n == 2 && !IsPlatform(c.Event)
+	case Mean, Max, Min:
+		if n < 6 || !strings.EqualFold(words[2], "of") {
+			return c, false
+		}
+		threshold, err := strconv.ParseFloat(words[n-1], 64)
+		c.Quantity, c.Component, c.Operator, c.Threshold = words[1], strings.Join(words[3:n-2], " "), words[n-2], threshold
+		return c, err == nil && !math.IsNaN(threshold) && slices.Contains([]string{"<", "<=", ">", ">="}, c.Operator)
+	}
+	return c, false
+}
