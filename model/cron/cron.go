@@ -17,6 +17,7 @@ import (
 type Schedule struct {
 	text string
 	spec *gocron.SpecSchedule
+	day  beforeLast
 	zone *time.Location // nil: the zone of the time that Next is asked about
 }
 
@@ -32,7 +33,7 @@ func (e *Error) Error() string { return e.Reason.String() }
 
 // Parse reads a Quartz expression (6 or 7 fields, seconds first) or a classic one (5 fields, minutes first). Its fields
 // are compared with the clock of the zone, a name such as Europe/Paris. Without a zone, it is the one of the time given
-// to Next. Errors are of type *Error.
+// to Next. Names such as @daily stand for classic expressions. Errors are of type *Error.
 func Parse(expression, zone string) (*Schedule, error) {
 	s := &Schedule{text: strings.TrimSpace(expression + " " + zone)}
 	if zone != "" {
@@ -42,11 +43,16 @@ func Parse(expression, zone string) (*Schedule, error) {
 		}
 		s.zone = location
 	}
-	var problem *Error
-	switch words := split(expression); len(words) {
+	words, problem := expand(expression)
+	if problem != nil {
+		return nil, problem
+	}
+	switch len(words) {
 	case 5:
+		s.day = cutBeforeLast(&words[2], words[4])
 		s.spec, problem = classic.parse(words)
 	case 6, 7:
+		s.day = cutBeforeLast(&words[3], words[5])
 		s.spec, problem = quartz.parse(words)
 		if problem == nil {
 			problem = oneDay(words[3], words[5])
@@ -71,11 +77,17 @@ func (s *Schedule) Next(after time.Time) (time.Time, bool) {
 	if s.zone != nil {
 		after = after.In(s.zone)
 	}
-	next := s.spec.Next(after)
-	for !next.IsZero() && !s.everyHour() && isRepeated(next) {
-		next = s.spec.Next(next)
+	for next := s.spec.Next(after); !next.IsZero(); next = s.spec.Next(next) {
+		if !s.day.includes(next) {
+			if next.Year() > lastYear {
+				break
+			}
+			next = next.Add(time.Duration(3599-60*next.Minute()-next.Second()) * time.Second) // the end of its hour
+		} else if s.everyHour() || !isRepeated(next) {
+			return next, true
+		}
 	}
-	return next, !next.IsZero()
+	return time.Time{}, false
 }
 
 func (s *Schedule) everyHour() bool {

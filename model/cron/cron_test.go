@@ -39,7 +39,7 @@ func runs(t *testing.T, expression, zone, after string, n int) []string {
 	return result
 }
 
-// SCH-10 to SCH-13: both notations.
+// SCH-10 to SCH-13, SCH-16: both notations.
 func TestNext(t *testing.T) {
 	for _, test := range []struct{ expression, want string }{
 		{"0 0 20 ? * MON-FRI", "Fri 2027-01-01 20:00:00 UTC, Mon 2027-01-04 20:00:00 UTC"},
@@ -56,6 +56,17 @@ func TestNext(t *testing.T) {
 		{"0 0 0 L * ?", "Sun 2027-01-31 00:00:00 UTC, Sun 2027-02-28 00:00:00 UTC"},
 		{"0 0 0 L-2 * ?", "Fri 2027-01-29 00:00:00 UTC, Fri 2027-02-26 00:00:00 UTC"},
 		{"0 0 0 LW * ?", "Fri 2027-01-29 00:00:00 UTC, Fri 2027-02-26 00:00:00 UTC"},
+		{"0 0 0 L-1W * ?", "Fri 2027-01-29 00:00:00 UTC, Fri 2027-02-26 00:00:00 UTC, Tue 2027-03-30 00:00:00 UTC"},
+		{"* * * l-1w 5 ?", "Mon 2027-05-31 00:00:00 UTC, Mon 2027-05-31 00:00:01 UTC"},
+		{"0 0 L-30W * *", "Mon 2027-03-01 00:00:00 UTC, Mon 2027-05-03 00:00:00 UTC"},
+		{"0 0 0 L-30W 2 ?", "never"},
+		{"0 /15 * * * ?", "Fri 2027-01-01 12:15:00 UTC, Fri 2027-01-01 12:30:00 UTC"},
+		{"0 0 0 /10 * ?", "Mon 2027-01-11 00:00:00 UTC, Thu 2027-01-21 00:00:00 UTC"},
+		{"@hourly", "Fri 2027-01-01 13:00:00 UTC, Fri 2027-01-01 14:00:00 UTC"},
+		{" @Daily ", "Sat 2027-01-02 00:00:00 UTC, Sun 2027-01-03 00:00:00 UTC"},
+		{"@weekly", "Sun 2027-01-03 00:00:00 UTC, Sun 2027-01-10 00:00:00 UTC"},
+		{"@monthly", "Mon 2027-02-01 00:00:00 UTC, Mon 2027-03-01 00:00:00 UTC"},
+		{"@yearly", "Sat 2028-01-01 00:00:00 UTC, Mon 2029-01-01 00:00:00 UTC"},
 		{"0 0 0 16W * ?", "Fri 2027-01-15 00:00:00 UTC, Tue 2027-02-16 00:00:00 UTC"},
 		{"0 0 0 1W 5 ?", "Mon 2027-05-03 00:00:00 UTC, Mon 2028-05-01 00:00:00 UTC"},
 		{"0 0 0 29 2 ?", "Tue 2028-02-29 00:00:00 UTC, Sun 2032-02-29 00:00:00 UTC"},
@@ -154,7 +165,12 @@ func TestParseErrors(t *testing.T) {
 		{"0 0 0 30 2 ?", "", "30", "no selected month has a day 30"},
 		{"0 0 31 4,6 *", "", "31", "no selected month has a day 31"},
 		{"* * * *", "", "* * * *", "this one has 4"},
-		{"@daily", "", "@daily", "this one has 1"},
+		{"@reboot", "", "@reboot", "is not one of @hourly"},
+		{"@every 5m", "", "@every", "is not one of @hourly"},
+		{"@daily 7:30", "", "7:30", "nothing may follow @daily"},
+		{"0 0 0 L-31W * ?", "", "L-31W", "not a day of the month"},
+		{"0 0 L-1W * 5", "", "L-1W", "not a day of the month"},
+		{"0 / * * * ?", "", "/", "not a minute"},
 		{"TZ=UTC 0 0 * * ?", "", "TZ=UTC", "not a second"},
 		{"", "", "", "this one has 0"},
 		{"0 0 * * *", "Europe/Pariss", "", "Europe/Pariss is not a time zone"},
@@ -181,6 +197,8 @@ func FuzzParse(f *testing.F) {
 	for _, seed := range []string{"0 0 20 ? * MON-FRI", "0 0 0 LW * ?", "30 7 * * 1-5", "0 0 0 ? * 6#5 2030", "0 0 0 30 2 ?", "1,2/3-4 * * * *", "\xff * * * *"} {
 		f.Add(seed)
 	}
+	f.Add("@daily")
+	f.Add("0 /15 * L-3W * ?")
 	after := time.Date(2027, 3, 28, 0, 59, 59, 0, time.UTC)
 	f.Fuzz(func(t *testing.T, expression string) {
 		s, err := Parse(expression, "Europe/Paris")

@@ -66,6 +66,10 @@ func (n notation) translate(field gocron.ParseOption, text string) (string, bool
 	}
 	items := strings.Split(text, ",")
 	for i, item := range items {
+		if strings.HasPrefix(item, "/") { // Quartz reads /15 as */15
+			item = "*" + item
+			items[i] = item
+		}
 		switch field {
 		case gocron.Dow:
 			items[i] = n.weekday(item)

@@ -12,6 +12,12 @@ var frenchPhrases = map[string]string{
 	"to get it, run roboconf add %s; in the workbench, ^K C": "pour l'obtenir, lancez roboconf add %s ; " +
 		"dans l'atelier, ^K C",
 
+	// Rules and schedules.
+	"%s is not one of @hourly, @daily, @weekly, @monthly and @yearly": "%s " +
+		"n'est ni @hourly, ni @daily, ni @weekly, ni @monthly, ni @yearly",
+	"nothing may follow %s; for 7:30 each day, write 30 7 * * *": "rien " +
+		"ne peut suivre %s ; pour 7 h 30 chaque jour, écrivez 30 7 * * *",
+
 	// External services.
 	"write a URL such as %s":                       "écrivez une URL comme %s",
 	"this binding needs a URL that begins with %s": "cette liaison demande une URL qui commence par %s",

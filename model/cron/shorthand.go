@@ -1,0 +1,66 @@
+package cron
+
+import (
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/model/diag"
+)
+
+// shorthands are the classic expressions that crontab(5) has names for. Its @reboot is no time.
+var shorthands = map[string]string{
+	"@hourly": "0 * * * *", "@daily": "0 0 * * *", "@midnight": "0 0 * * *", "@weekly": "0 0 * * 0",
+	"@monthly": "0 0 1 * *", "@yearly": "0 0 1 1 *", "@annually": "0 0 1 1 *",
+}
+
+// expand returns the fields of an expression, or those that a name such as @daily stands for.
+func expand(expression string) ([]word, *Error) {
+	words := split(expression)
+	if len(words) == 0 || !strings.HasPrefix(words[0].text, "@") {
+		return words, nil
+	}
+	name := words[0]
+	fields, known := shorthands[strings.ToLower(name.text)]
+	switch {
+	case !known:
+		return nil, name.invalid(diag.Say("%s is not one of @hourly, @daily, @weekly, @monthly and @yearly", name.text))
+	case len(words) > 1:
+		return nil, words[1].invalid(diag.Say("nothing may follow %s; for 7:30 each day, write 30 7 * * *", name.text))
+	}
+	return split(fields), nil
+}
+
+// beforeLast is the N of L-NW, the working day next to the Nth day before the last one of a month; 0 for other days.
+// CronExpression of Quartz 2 reads this form, and the library does not.
+type beforeLast int
+
+// cutBeforeLast replaces a day of the form L-NW by every day, unless the day of the week is restricted too.
+func cutBeforeLast(day *word, weekday word) beforeLast {
+	text, last := strings.CutPrefix(strings.ToUpper(day.text), "L-")
+	text, working := strings.CutSuffix(text, "W")
+	n, err := strconv.ParseUint(text, 10, 8)
+	if !last || !working || err != nil || n < 1 || n > 30 || weekday.text != "?" && weekday.text != "*" {
+		return 0
+	}
+	day.text = "*"
+	return beforeLast(n)
+}
+
+// includes reports whether a time is on the selected day. As with 15W, that day is never in another month.
+func (n beforeLast) includes(t time.Time) bool {
+	if n == 0 {
+		return true
+	}
+	date := time.Date(t.Year(), t.Month()+1, -int(n), 0, 0, 0, 0, time.UTC)
+	day := date.Day()
+	switch {
+	case date.Weekday() == time.Sunday:
+		day++
+	case date.Weekday() == time.Saturday && day == 1:
+		day += 2
+	case date.Weekday() == time.Saturday:
+		day--
+	}
+	return date.Month() == t.Month() && day == t.Day()
+}
