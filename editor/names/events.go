@@ -19,7 +19,7 @@ func (b *book) rule(file string) {
 	f := rule.Parse(file, text)
 	word := func(k Kind, name string, w rule.Word, role Role) {
 		s := source.Span{Start: w.Span.Start, End: w.Span.Start + len(name)}
-		if name != "" && s.Of(text) == name {
+		if name != "" && s.End <= w.Span.End && s.Of(text) == name {
 			b.note(Name{Kind: k, Text: name}, f.Place(s), role)
 		}
 	}

@@ -198,7 +198,9 @@ var mayReach = []importRule{
 	{"model/recipe", "it reads scripts as text, and needs a shell parser only", `
 		model/near model/source model/diag model/textfile model/syntax model/tint model/properties mvdan.cc/sh/v3`},
 	{"model/rollout", stdOnly, "model model/near model/source model/diag model/textfile model/syntax model/tint"},
-	{"model/rule", stdOnly, "model/source model/diag model/textfile model/syntax model/tint"},
+	{"model/rule", "rules pass parameters as commands do, and name time zones as jobs do", `
+		model model/near model/source model/diag model/textfile model/syntax model/tint model/command model/cron
+		github.com/netresearch/go-cron`},
 	{"model/scalar", stdOnly, ""},
 	{"model/source", stdOnly, ""},
 	{"model/syntax", stdOnly, "model/textfile model/source model/diag"},

@@ -10,6 +10,7 @@ import (
 	"github.com/roboconf/workbench/model/command"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/model/rule"
 )
 
 // commandFiles checks every script with the declared instances (CMD-51). It needs a graph (MOD-15).
@@ -84,7 +85,7 @@ func (s *subject) runAll(files []*load.File) (results []*command.Result) {
 		parsed[i] = command.Parse(f.Name, bareName(f.Name, commandsExt), f.Text)
 		c.Scripts[parsed[i].Command] = parsed[i]
 	}
-	later := command.KnownLater(parsed, s.runByRules())
+	later := rule.KnownLater(parsed, s.readRules())
 	for _, f := range parsed {
 		c.Later = later[f.Command]
 		results = append(results, command.Run(f, c))

@@ -92,16 +92,16 @@ func ruleCommands(s *subject) (found []diag.Problem) {
 	return found
 }
 
-// ruleParameters reports commands of rules that need other variables than those of the event.
+// ruleParameters reports commands of rules that need other variables than their parameters and those of the event.
 func ruleParameters(s *subject) (found []diag.Problem) {
 	commands := make(map[string]*command.Result)
 	for _, r := range s.runScripts() {
 		commands[r.File.Command] = r
 	}
 	for _, f := range s.readRules() {
-		for _, c := range f.Rule.Commands {
+		for i, c := range f.Rule.Commands {
 			if r := commands[c.Text]; r != nil {
-				for _, p := range r.Lacks(command.EventVariables) {
+				for _, p := range r.Lacks(f.Rule.Passes(i)) {
 					p.Place, p.On = f.Place(c.Span), f.Rule.Name.Text
 					found = append(found, p)
 				}

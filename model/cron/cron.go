@@ -37,9 +37,9 @@ func (e *Error) Error() string { return e.Reason.String() }
 func Parse(expression, zone string) (*Schedule, error) {
 	s := &Schedule{text: strings.TrimSpace(expression + " " + zone)}
 	if zone != "" {
-		location, err := time.LoadLocation(zone)
-		if err != nil || zone == "Local" {
-			return nil, &Error{Reason: diag.Say("%s is not a time zone; their names look like Europe/Paris", zone), Zone: true}
+		location, problem := Zone(zone)
+		if problem != nil {
+			return nil, problem
 		}
 		s.zone = location
 	}
@@ -64,6 +64,15 @@ func Parse(expression, zone string) (*Schedule, error) {
 		return nil, problem
 	}
 	return s, nil
+}
+
+// Zone returns the time zone with a name such as Europe/Paris.
+func Zone(name string) (*time.Location, *Error) {
+	location, err := time.LoadLocation(name)
+	if err != nil || name == "Local" {
+		return nil, &Error{Reason: diag.Say("%s is not a time zone; their names look like Europe/Paris", name), Zone: true}
+	}
+	return location, nil
 }
 
 // String returns the expression, followed by its zone if it has one.

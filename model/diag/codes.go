@@ -347,6 +347,7 @@ const (
 	XRuleExtension             Code = "X_RULE_EXTENSION"
 	XRuleNameMismatch          Code = "X_RULE_NAME_MISMATCH"
 	XRuleOppositeEffects       Code = "X_RULE_OPPOSITE_EFFECTS"
+	XRuleScaleLine             Code = "X_RULE_SCALE_LINE"
 	XRuleSeveralRules          Code = "X_RULE_SEVERAL_RULES"
 	XRuleUnknownAttribute      Code = "X_RULE_UNKNOWN_ATTRIBUTE"
 	XRuleUnknownComponent      Code = "X_RULE_UNKNOWN_COMPONENT"

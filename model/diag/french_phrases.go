@@ -13,6 +13,42 @@ var frenchPhrases = map[string]string{
 		"dans l'atelier, ^K C",
 
 	// Rules and schedules.
+	"it ends too early, after \"%s\"; its form is \"%s\"": "elle s'arrête trop tôt, après « %s » ; sa forme est « %s »",
+
+	"expected \"%s\", not \"%s\", as in \"%s\"":        "il faut « %s » et non « %s », comme dans « %s »",
+	"expected \"%s\", not \"%s\"":                      "il faut « %s » et non « %s »",
+	"write the name %s without quotes":                 "écrivez le nom %s sans guillemets",
+	"expected a whole number of instances, not \"%s\"": "il faut un nombre entier d'instances et non « %s »",
+	"write \"%s\" as a number alone, in the unit of the probe": "écrivez " +
+		"« %s » comme un nombre seul, dans l'unité de la sonde",
+	"\"%s\" has a comma; write numbers like 0.8 or 1500": "« " +
+		"%s » contient une virgule ; écrivez les nombres comme 0.8 ou 1500",
+	"expected a number without a unit, not \"%s\"":    "il faut un nombre sans unité et non « %s »",
+	"\"%s\" is not expected here; the form is \"%s\"": "« %s » n'est pas attendu ici ; la forme est « %s »",
+	"\"end\" must follow, because the file begins with \"rule\"": "« " +
+		"end » doit suivre, car le fichier commence par « rule »",
+	"a scale rule has no events or commands; write those in another file": "une " +
+		"règle scale n'a ni événements ni commandes ; écrivez-les dans un autre fichier",
+	"expected \"scale\", \"at least\" or \"shrink after\", not \"%s\"": "il " +
+		"faut « scale », « at least » ou « shrink after » et non « %s »",
+	"a file has one line \"%s\"; another component needs its own file": "un " +
+		"fichier a une seule ligne « %s » ; un autre composant demande son propre fichier",
+	"the component is missing before \"%s\"":                  "il manque le composant avant « %s »",
+	"the name of the measured value is missing before \"%s\"": "il manque le nom de la valeur mesurée avant « %s »",
+	"the target must be above 0, not %s, because the load is divided by it": "la " +
+		"cible doit être supérieure à 0, et non %s, car la charge est divisée par elle",
+	"the minimum must be 1 or more, because nothing measures the load of no instance": "le " +
+		"minimum doit être d'au moins 1, car sans instance rien ne mesure la charge",
+	"the minimum %s is above the maximum %s": "le minimum %s dépasse le maximum %s",
+	"\"%s\" needs a unit, such as s, m or h": "« %s » demande une unité, comme s, m ou h",
+	"expected a duration above 0, such as 90s or 10m, not \"%s\"": "il " +
+		"faut une durée supérieure à 0, comme 90s ou 10m, et non « %s »",
+	"%s is below %s, the minimum at all times; this line can only raise it": "%s " +
+		"est inférieur à %s, le minimum permanent ; cette ligne ne peut que le relever",
+	"expected a time of day from 00:00 to 24:00, not \"%s\"": "il faut une heure entre 00:00 et 24:00 et non « %s »",
+
+	"expected days such as Mon-Fri or Sat,Sun, not \"%s\"": "il " +
+		"faut des jours comme Mon-Fri ou Sat,Sun et non « %s »",
 	"%s is not one of @hourly, @daily, @weekly, @monthly and @yearly": "%s " +
 		"n'est ni @hourly, ni @daily, ni @weekly, ni @monthly, ni @yearly",
 	"nothing may follow %s; for 7:30 each day, write 30 7 * * *": "rien " +

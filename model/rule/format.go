@@ -22,7 +22,7 @@ func Format(text string) string {
 			return text
 		}
 	}
-	if !whole {
+	if scales := f.Rule.Scale != nil; scales && !f.Loadable() || !scales && !whole {
 		return text
 	}
 	p := printer{source: text, eol: source.LineEnd(text), tail: f.rest >= 0}
@@ -49,10 +49,8 @@ func straighten(text string) string {
 	if textfile.Clean(text) {
 		return text
 	}
-	p := parser{text: textfile.Script(text)}
-	p.uncomment(0)
 	code := []byte(text)
-	for _, comment := range p.comments {
+	for _, comment := range parse("", text).comments {
 		for i := comment.Start; i < comment.End; i++ {
 			if code[i] != '\n' {
 				code[i] = ' '
@@ -136,7 +134,7 @@ func (p *printer) open() bool {
 // breaks reports whether a part always starts a new line.
 func (p *printer) breaks(x *Part) bool {
 	switch x.Kind {
-	case KeywordRule, Attribute, Unrecognized, KeywordWhen, KeywordThen, Command, KeywordEnd:
+	case KeywordRule, Attribute, Unrecognized, KeywordWhen, KeywordThen, Command, KeywordEnd, ScaleLine:
 		return true
 	case Event, PerInstance:
 		return p.last.Kind == KeywordWhen

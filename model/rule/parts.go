@@ -24,15 +24,16 @@ const (
 	Event
 	Joint // the word and, or
 	KeywordThen
-	Command
+	Command // with its parameters
 	KeywordEnd
+	ScaleLine // any line of a scale rule, in place of attributes, events and commands
 )
 
 // Part is one part of a rule file.
 type Part struct {
 	Kind PartKind
 	Span source.Span
-	// Key is the normalised name of an attribute: "sleep period is", "on-sleep: drop" ...
+	// Key is the normalised name of an attribute or a ScaleLine: "sleep period is", "on-sleep: drop" ...
 	Key string
 	// text is the formatted part; "" if it does not change.
 	text string

@@ -67,6 +67,8 @@ type File struct {
 	Problems []diag.Problem
 	// Header is the span for problems about the whole rule: its name, or the word rule.
 	Header source.Span
+	// Bounds is the span of the minimum and the maximum of a scale rule.
+	Bounds source.Span
 	canvas *tint.Canvas
 	parts  []Part
 	rest   int // start of invalid text after the rule; -1 if there is none
@@ -96,7 +98,9 @@ type parser struct {
 }
 
 // Parse parses a rule file. It returns a file for any text.
-func Parse(name, text string) *File {
+func Parse(name, text string) *File { return parse(name, text).File }
+
+func parse(name, text string) *parser {
 	p := &parser{File: &File{Name: name, canvas: tint.New(text), rest: -1}, text: textfile.Script(text)}
 	p.Rule.TimeWindow = -1
 	p.file()
@@ -104,7 +108,7 @@ func Parse(name, text string) *File {
 	for _, c := range p.comments {
 		p.paint(c, syntax.ClassComment)
 	}
-	return p.File
+	return p
 }
 
 func (p *parser) paint(s source.Span, class syntax.Class) { p.canvas.Paint(s, class) }
@@ -126,13 +130,21 @@ func (p *parser) file() {
 	if strings.HasPrefix(p.text, "\uFEFF") {
 		start = len("\uFEFF")
 	}
-	p.bare = p.uncomment(start)
+	p.bare = p.uncomment(start, len(p.text))
+	if !strings.EqualFold(p.said(p.word(start)), "rule") && p.scales(start) {
+		p.bareScale(start)
+		return
+	}
 	rest, ok := p.header(start)
 	if !ok {
 		return
 	}
 	if p.Rule.Name.Text == "" {
 		p.report(diag.RuleEmptyName, p.keyword)
+	}
+	if p.scales(rest) {
+		p.namedScale(rest)
+		return
 	}
 	when, ok := p.find("when", rest)
 	if !ok {
@@ -151,6 +163,9 @@ func (p *parser) file() {
 	p.paint(then, syntax.ClassKeyword)
 	p.part(KeywordThen, then, "then")
 	p.events(when, then.Start)
+	if strings.Contains(p.bare[then.End:], "=") {
+		p.bare = p.uncomment(start, then.End)
+	}
 	end, ok := p.end(then.End)
 	if !ok {
 		p.unfinished()
@@ -231,12 +246,7 @@ func (p *parser) commands(then source.Span, end int) {
 			stop = start + n
 		}
 		if s := p.trim(start, stop); s.Len() > 0 {
-			p.paint(s, syntax.ClassType)
-			p.part(Command, s, "")
-			p.Rule.Commands = append(p.Rule.Commands, Word{p.plain(s), s})
-			if p.plain(s) == Repair {
-				p.report(diag.XRuleExtension, s, diag.Detail{Kind: diag.KindValue, Text: Repair})
-			}
+			p.command(s)
 		}
 		start = stop + 1
 	}

@@ -17,14 +17,16 @@ func valid(s string) string { return strings.ToValidUTF8(syntax.Clean(s), "?") }
 func (p *parser) said(s source.Span) string { return syntax.Clean(s.Of(p.bare)) }
 
 // uncomment replaces comments by blanks (RUL-2). Text in the quotes of the first name is not a comment.
-func (p *parser) uncomment(start int) string {
+// The commands begin at an offset, which is the end of the text while it is not known.
+func (p *parser) uncomment(start, commands int) string {
+	p.comments = nil
 	bare := []byte(p.text)
 	for i := range start {
 		bare[i] = ' '
 	}
 	quoted := false
 	for i := start; i < len(bare); {
-		if end := p.comment(i); end > i {
+		if end := p.comment(i); end > i && (i < commands || !inValue(bare[commands:i])) {
 			p.comments = append(p.comments, source.Span{Start: i, End: end})
 			for ; i < end; i++ {
 				bare[i] = ' '

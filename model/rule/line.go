@@ -1,0 +1,175 @@
+package rule
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/near"
+	"github.com/roboconf/workbench/model/scalar"
+	"github.com/roboconf/workbench/model/source"
+	"github.com/roboconf/workbench/model/syntax"
+)
+
+// line reads the words of a line with a fixed form. It reports only the first mistake, and reads nothing after it.
+type line struct {
+	*parser
+	code      diag.Code
+	form      string // an example, for findings
+	left      []Word
+	last      Word
+	formatted []string // the words that were read
+	failed    bool
+}
+
+// line returns a reader of the words in a span.
+func (p *parser) line(s source.Span, code diag.Code) *line {
+	l := &line{parser: p, code: code}
+	for w := p.word(s.Start); w.Len() > 0 && w.Start < s.End; w = p.word(w.End) {
+		l.left = append(l.left, Word{valid(w.Of(p.bare)), w})
+	}
+	return l
+}
+
+// fail reports a mistake. A correction that is not empty is offered as a fix.
+func (l *line) fail(w Word, reason diag.Phrase, correction string) {
+	if l.failed {
+		return
+	}
+	l.failed, l.left = true, nil
+	l.paint(w.Span, syntax.ClassBad)
+	found := l.report(l.code, w.Span)
+	found.Reason = reason
+	if correction != "" {
+		edit := source.Edit{Place: found.Place, With: correction}
+		found.Fixes = []diag.Fix{{Title: diag.Say("Replace %s by %s", w.Text, correction), Edits: []source.Edit{edit}}}
+	}
+}
+
+// peek returns a word that is not read yet, in lower case; "" beyond the end.
+func (l *line) peek(i int) string {
+	if i >= len(l.left) {
+		return ""
+	}
+	return strings.ToLower(l.left[i].Text)
+}
+
+// until returns the number of words before one of some keywords; -1 if none follows.
+func (l *line) until(keywords ...string) int {
+	return slices.IndexFunc(l.left, func(w Word) bool { return slices.Contains(keywords, strings.ToLower(w.Text)) })
+}
+
+// take reads n words as one, and at least one.
+func (l *line) take(n int, class syntax.Class) Word {
+	if len(l.left) == 0 {
+		l.fail(l.last, diag.Say(`it ends too early, after "%s"; its form is "%s"`, l.last.Text, l.form), "")
+		return Word{}
+	}
+	n = min(max(n, 1), len(l.left))
+	span := source.Span{Start: l.left[0].Span.Start, End: l.left[n-1].Span.End}
+	l.last, l.left = Word{strings.Join(texts(l.left[:n]), " "), span}, l.left[n:]
+	l.formatted = append(l.formatted, l.last.Text)
+	l.paint(span, class)
+	return l.last
+}
+
+func texts(words []Word) []string {
+	out := make([]string, len(words))
+	for i, w := range words {
+		out[i] = w.Text
+	}
+	return out
+}
+
+// formatAs sets how the last word is formatted.
+func (l *line) formatAs(text string) {
+	if !l.failed {
+		l.formatted[len(l.formatted)-1] = text
+	}
+}
+
+// expect reads a keyword. A misspelling, or one of the words that users write in its place, gets a fix.
+func (l *line) expect(keyword string, mistaken ...string) {
+	got := l.peek(0)
+	w := l.take(1, syntax.ClassKeyword)
+	if got != keyword {
+		correction := ""
+		if slices.Contains(mistaken, got) || len(keyword) > 3 && similar(got, keyword) != "" {
+			correction = keyword
+		}
+		l.fail(w, diag.Say(`expected "%s", not "%s", as in "%s"`, keyword, w.Text, l.form), correction)
+	}
+	l.formatAs(keyword)
+}
+
+// accept reads a keyword if it is the next word.
+func (l *line) accept(keyword string) bool {
+	if l.peek(0) != keyword {
+		return false
+	}
+	l.expect(keyword)
+	return true
+}
+
+// similar returns the one known word that a wrong one probably stands for; "" if there is none.
+func similar(word string, known ...string) string {
+	if names := near.Names(word, known); len(names) == 1 {
+		return names[0]
+	}
+	return ""
+}
+
+// name reads a name of n words.
+func (l *line) name(n int, class syntax.Class) Word {
+	w := l.take(n, class)
+	if strings.IndexAny(w.Text, `"'`) == 0 {
+		l.fail(w, diag.Say("write the name %s without quotes", w.Text), strings.Trim(w.Text, `"'`))
+	}
+	return w
+}
+
+// count reads a number of instances.
+func (l *line) count() int {
+	w := l.take(1, syntax.ClassValue)
+	n, err := strconv.ParseUint(w.Text, 10, 31)
+	if err != nil {
+		l.fail(w, diag.Say(`expected a whole number of instances, not "%s"`, w.Text), "")
+	}
+	return int(n)
+}
+
+// number reads a value of a quantity.
+func (l *line) number() float64 {
+	words := 1
+	if l.peek(1) == "%" {
+		words++
+	}
+	w := l.take(words, syntax.ClassValue)
+	n, err := scalar.Number(w.Text)
+	isNumber := func(text string) bool { _, err := scalar.Number(text); return err == nil }
+	whole, fraction, comma := strings.Cut(w.Text, ",")
+	switch bare := strings.TrimRight(w.Text, " %;,"); {
+	case err == nil:
+	case isNumber(bare):
+		l.fail(w, diag.Say(`write "%s" as a number alone, in the unit of the probe`, w.Text), bare)
+	case comma && isNumber(whole+"."+fraction):
+		correction := whole + "." + fraction
+		if len(fraction) == 3 && whole != "0" { // 1,500 has two meanings
+			correction = ""
+		}
+		l.fail(w, diag.Say(`"%s" has a comma; write numbers like 0.8 or 1500`, w.Text), correction)
+	default:
+		l.fail(w, diag.Say(`expected a number without a unit, not "%s"`, w.Text), "")
+	}
+	return n
+}
+
+// done reports words after the end of the form. It returns whether the line is valid.
+func (l *line) done() bool {
+	if len(l.left) > 0 {
+		w := l.take(len(l.left), syntax.ClassBad)
+		l.fail(w, diag.Say(`"%s" is not expected here; the form is "%s"`, w.Text, l.form), "")
+	}
+	return !l.failed
+}

@@ -1,0 +1,83 @@
+package rule
+
+import (
+	"bytes"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/roboconf/workbench/model/command"
+	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/source"
+	"github.com/roboconf/workbench/model/syntax"
+)
+
+// ParametersOf returns what the rule gives to the command at a position of Commands; nil if it gives nothing.
+func (r *Rule) ParametersOf(i int) map[string]string {
+	if i >= len(r.Parameters) {
+		return nil
+	}
+	return r.Parameters[i]
+}
+
+// Passes returns the names of all variables that the command at a position gets: of the event, and its parameters.
+func (r *Rule) Passes(i int) []string {
+	return slices.Concat(command.EventVariables, slices.Sorted(maps.Keys(r.ParametersOf(i))))
+}
+
+// KnownLater is [command.KnownLater] with the variables that rules give to their commands.
+func KnownLater(commands []*command.File, rules []*File) map[string][]string {
+	later := command.KnownLater(commands, nil)
+	for _, f := range rules {
+		for i, c := range f.Rule.Commands {
+			for _, name := range f.Rule.Passes(i) {
+				if !slices.Contains(later[c.Text], name) {
+					later[c.Text] = append(later[c.Text], name)
+				}
+			}
+		}
+	}
+	return later
+}
+
+// firstParameter matches the word with if a parameter follows it. Otherwise it belongs to the name of the command.
+var firstParameter = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`\S\s+((?i:with))\s+[A-Za-z_][\w.-]*\s*=`)
+})
+
+// inValue reports whether the commands of a rule, up to some offset, end inside a word of a parameter. No comment
+// begins there, so that URLs and patterns of files are values (RUL-9).
+func inValue(commands []byte) bool {
+	last := commands[bytes.LastIndexAny(commands, ";\n")+1:]
+	return len(last) > 0 && !isBlank(last[len(last)-1]) && firstParameter().Match(last)
+}
+
+// command parses one command: NAME, or NAME with NAME=VALUE, NAME=VALUE (RUL-9).
+func (p *parser) command(s source.Span) {
+	r, name := &p.Rule, s
+	var parameters map[string]string
+	if m := firstParameter().FindStringSubmatchIndex(s.Of(p.bare)); m != nil {
+		with := source.Span{Start: s.Start + m[2], End: s.Start + m[3]}
+		list := p.trim(with.End, s.End)
+		if parameters = command.ParseParameters(strings.ReplaceAll(p.plain(list), `\#`, "#")); parameters != nil {
+			name = p.trim(s.Start, with.Start)
+			p.paint(with, syntax.ClassKeyword)
+			p.paint(list, syntax.ClassValue)
+			p.report(diag.XRuleExtension, with, diag.Detail{Kind: diag.KindValue, Text: "with"})
+		}
+	}
+	if parameters != nil && r.Parameters == nil {
+		r.Parameters = make([]map[string]string, len(r.Commands))
+	}
+	if r.Parameters != nil {
+		r.Parameters = append(r.Parameters, parameters)
+	}
+	p.paint(name, syntax.ClassType)
+	p.part(Command, s, "")
+	r.Commands = append(r.Commands, Word{p.plain(name), name})
+	if p.plain(name) == Repair {
+		p.report(diag.XRuleExtension, name, diag.Detail{Kind: diag.KindValue, Text: Repair})
+	}
+}
