@@ -1,6 +1,9 @@
 package rule
 
-import "time"
+import (
+	"cmp"
+	"time"
+)
 
 // Scaling is the command without a file that a rule with a Scale runs.
 const Scaling = "@scale"
@@ -21,8 +24,8 @@ type Minimum struct {
 	Count int
 	// From and To are minutes after midnight on the clock. A To that is not after From belongs to the next day.
 	From, To int
-	Days     [7]bool // on which it begins, by time.Weekday
-	Zone     *time.Location
+	Days     [7]bool        // on which it begins, by time.Weekday
+	Zone     *time.Location // nil for the zone of the time that is asked about, as with jobs
 }
 
 // Least returns the least number of instances at a time.
@@ -55,12 +58,26 @@ func (s *Scale) NextChange(now time.Time) (next time.Time) {
 
 // period returns when the minimum begins and ends, some days after that of a time; false if not on that day.
 func (m Minimum) period(now time.Time, days int) (from, to time.Time, ok bool) {
-	local := now.In(m.Zone)
-	year, month, day := local.Date()
-	from = time.Date(year, month, day+days, 0, m.From, 0, 0, m.Zone)
+	zone := cmp.Or(m.Zone, now.Location())
+	year, month, day := now.In(zone).Date()
+	from = time.Date(year, month, day+days, 0, m.From, 0, 0, time.UTC)
 	if m.To <= m.From {
 		day++
 	}
-	to = time.Date(year, month, day+days, 0, m.To, 0, 0, m.Zone)
-	return from, to, m.Days[(int(local.Weekday())+days+7)%7]
+	to = time.Date(year, month, day+days, 0, m.To, 0, 0, time.UTC)
+	return shownIn(zone, from), shownIn(zone, to), m.Days[from.Weekday()]
+}
+
+// shownIn returns when the clocks of a zone first show what a clock in UTC shows. A time that they skip is as much
+// later as they are put forward, as for jobs (SCH-15). time.Date leaves both cases open.
+func shownIn(zone *time.Location, clock time.Time) time.Time {
+	offset := func(t time.Time) time.Duration {
+		_, seconds := t.In(zone).Zone()
+		return time.Duration(seconds) * time.Second
+	}
+	before := offset(clock.AddDate(0, 0, -1))
+	if after := offset(clock.Add(-before)); offset(clock.Add(-after)) == after {
+		return clock.Add(-after)
+	}
+	return clock.Add(-before)
 }
