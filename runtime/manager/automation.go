@@ -44,6 +44,10 @@ type scripts struct {
 	delays []time.Duration
 	// onChange are the events that probes raise only when their condition begins or ends.
 	onChange map[string]bool
+	// measuring are the components whose probes measure each quantity.
+	measuring map[string][]string
+	// scarce are the events that probes raise below a threshold.
+	scarce map[string]bool
 
 	invariants []rollout.Line // see standingInvariants
 }
@@ -72,6 +76,7 @@ func parseScripts(list []model.Script) *scripts {
 	}
 	every, onChange := probeEvents(list)
 	p.onChange = onChange
+	p.measuring, p.scarce = probeQuantities(list)
 	for _, s := range list {
 		if !strings.HasSuffix(s.Name, ".drl") {
 			continue
@@ -109,7 +114,13 @@ func deadDelay(r *reaction.Rule, event string) (time.Duration, bool) {
 
 // compile adds to a rule what its commands do, and how often its events are checked.
 func (p *scripts) compile(r rule.Rule, every map[string]time.Duration) reaction.Rule {
-	out := reaction.Rule{Rule: r}
+	if r.Scale != nil {
+		return compileScale(r)
+	}
+	out := reaction.Rule{Rule: r, Scarce: p.scarce[r.Events[0].Text]}
+	if c, ok := rule.ConditionOf(r.Events[0].Text); ok {
+		out.Scarce = p.scarce[c.Event] || strings.HasPrefix(c.Operator, "<")
+	}
 	for _, e := range r.Events {
 		out.Period = max(out.Period, every[e.Text])
 	}
@@ -161,6 +172,8 @@ func (m *Manager) setScripts(a *app, list []model.Script) {
 		name := old.Name.Text
 		if now := a.auto.files().rule(name); now != nil && a.auto.rules.Accepted[name] && !now.Same(&old) {
 			delete(a.auto.rules.Accepted, name)
+			delete(a.auto.rules.Growth, name)
+			delete(a.auto.rules.Scaling, name)
 			m.do(Alarm{App: a.name, Text: fmt.Sprintf("rule %s was rewritten and only observes (roboconf do accept rules %s)", name, name)})
 		}
 	}
@@ -231,8 +244,10 @@ func (m *Manager) react() {
 		case Changed:
 			if a := m.apps[e.App]; a != nil && len(a.auto.scripts) > 0 {
 				m.observe(a, e)
+				m.reconsider(a, "")
 			}
 		case AppChanged:
+			m.reconsider(m.apps[e.App], "")
 			m.rewake = m.rewake || e.Kind == Born // its jobs run also if nothing is deployed
 		case Probed:
 			if a := m.apps[e.App]; a != nil {
@@ -308,7 +323,7 @@ func (m *Manager) launch(a *app, fired []reaction.Firing) {
 		for _, c := range f.Rule.Commands {
 			a.auto.runs = append(a.auto.runs, run{
 				id: id, command: c.Text, origin: FromRule, by: f.Rule.Name.Text, key: key, given: given,
-				replace: f.Replace, fired: m.now, causes: causes, urgent: f.Rule.Urgent,
+				replace: f.Replace, fired: m.now, causes: causes, urgent: f.Rule.Urgent, orders: a.scaleOrders(f.Resize),
 			})
 		}
 	}

@@ -108,10 +108,10 @@ func TestElasticity(t *testing.T) {
 		}
 		d.now = d.now.Add(time.Second)
 	}
-	if got := strings.Join(at, "; "); got != "0 grow; 120 grow; 240 grow; 360 grow" {
+	if got := strings.Join(at, "; "); got != "0 grow; 120 grow; 240 grow" { // none starts, so there is no fourth
 		t.Errorf("executions at %s", got)
 	}
-	if got := d.paths(); !strings.Contains(got, "/tc-vm-5/tomcat") {
+	if got := d.paths(); !strings.Contains(got, "/tc-vm-4/tomcat") {
 		t.Errorf("instances: %s", got)
 	}
 }

@@ -135,6 +135,12 @@ func (a *app) ruleStatus(r *reaction.Rule, now time.Time, w world) RuleStatus {
 	if hold := a.auto.rules.Holds(r, instance, now, w); !s.Event.IsZero() || hold.Until.IsZero() || hold.Until.Equal(a.auto.rules.Push.Until) {
 		s.Hold, s.Until = hold.Reason, hold.Until
 	}
+	if r.Scale != nil {
+		w.scaleStatus(r, &s)
+	}
+	if stopped := a.auto.rules.Growth[s.Name].Stopped; stopped != "" {
+		s.Asks = map[string]string{"": stopped}
+	}
 	return s
 }
 

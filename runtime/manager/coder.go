@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"time"
 
@@ -167,6 +168,13 @@ func list[T any](c *coder, l *[]T, each func(*T)) {
 			*l = append(*l, zero)
 		}
 		each(&(*l)[i])
+	}
+}
+
+func (c *coder) float(f *float64) {
+	bits := math.Float64bits(*f)
+	if c.uint(&bits); c.reading {
+		*f = math.Float64frombits(bits)
 	}
 }
 

@@ -34,6 +34,10 @@ func (c *coder) automation(x *automation) {
 		c.flags(&x.rules.Push.Running)
 		c.time(&x.rules.Push.Until)
 	}
+	if c.format >= 8 {
+		table(c, &x.rules.Growth, c.growth)
+		table(c, &x.rules.Scaling, c.scaling)
+	}
 }
 
 func (c *coder) record(r *reaction.Record) {
@@ -50,6 +54,33 @@ func (c *coder) record(r *reaction.Record) {
 	if c.format >= 4 {
 		list(c, &r.Replaced, c.time)
 	}
+}
+
+func (c *coder) growth(g *reaction.Growth) {
+	list(c, &g.Pending, func(a *reaction.Addition) {
+		c.text(&a.Path)
+		c.time(&a.At)
+	})
+	c.time(&g.Started)
+	c.time(&g.Failed)
+	c.text(&g.Stopped)
+	for _, n := range []*int{&g.Failures, &g.Runs, &g.Count, &g.Grown} {
+		number(c, n)
+	}
+	for _, f := range []*float64{&g.First, &g.Before, &g.Change} {
+		c.float(f)
+	}
+}
+
+func (c *coder) scaling(s *reaction.Scaling) {
+	c.time(&s.Next)
+	list(c, &s.Needs, func(n *reaction.Need) {
+		c.time(&n.At)
+		c.float(&n.Instances)
+	})
+	c.time(&s.High)
+	number(c, &s.Observed)
+	c.text(&s.Alarm)
 }
 
 func (c *coder) sample(s *sample) {

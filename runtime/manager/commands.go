@@ -170,6 +170,9 @@ func (m *Manager) begin(a *app, r *run) error {
 		}
 		a.auto.ran[r.job] = m.now
 	}
+	if r.command == rule.Scaling && r.orders != nil {
+		return nil
+	}
 	if r.command == rule.Repair {
 		r.orders = repairOrders(r)
 		return nil

@@ -44,6 +44,7 @@ func (m *Manager) obey(a *app, r *run, o order) (done bool, err error) {
 		}
 		if created != "" && r.origin == FromRule {
 			a.mark(created)
+			m.noteAddition(a, r, created)
 		}
 		m.do(Requested{ID: r.id, App: a.name, Op: op})
 		r.touch(cmp.Or(created, o.path))
@@ -137,6 +138,14 @@ func (m *Manager) roomForMachine(r *run) error {
 	if r.below && m.limits.Lenient {
 		return nil
 	}
+	if count := m.machinesOfRules(); count >= m.limits.Machines {
+		return fmt.Errorf("rules have created %d machines, and may have %d", count, m.limits.Machines)
+	}
+	r.below = true
+	return nil
+}
+
+func (m *Manager) machinesOfRules() int {
 	count := 0
 	for _, a := range m.apps { // the order does not matter
 		for _, i := range a.roots {
@@ -145,11 +154,7 @@ func (m *Manager) roomForMachine(r *run) error {
 			}
 		}
 	}
-	if count >= m.limits.Machines {
-		return fmt.Errorf("rules have created %d machines, and may have %d", count, m.limits.Machines)
-	}
-	r.below = true
-	return nil
+	return count
 }
 
 // operationsOf returns what an instruction requests from the manager.

@@ -1,6 +1,7 @@
 package manager
 
 import (
+	"iter"
 	"path"
 	"slices"
 	"strings"
@@ -36,21 +37,44 @@ func Probes(scripts []model.Script, component string) *probe.File {
 // the events that are raised only on a change.
 func probeEvents(scripts []model.Script) (longest map[string]time.Duration, onChange map[string]bool) {
 	longest, onChange = map[string]time.Duration{}, map[string]bool{}
-	for _, s := range scripts {
-		component, is := strings.CutSuffix(path.Base(s.Name), ".measures")
-		if !is {
-			continue
+	for _, c := range allChecks(scripts) {
+		if !c.Gauge {
+			longest[c.Event] = max(longest[c.Event], c.Every)
 		}
-		if f := Probes(scripts, component); f != nil {
-			for _, c := range f.Checks() {
-				longest[c.Event] = max(longest[c.Event], c.Every)
-				if c.OnChange {
-					onChange[c.Event], onChange[c.Event+measure.Cleared] = true, true
+		if c.OnChange {
+			onChange[c.Event], onChange[c.Event+measure.Cleared] = true, true
+		}
+	}
+	return longest, onChange
+}
+
+// probeQuantities returns the components that measure each quantity, and the events that are raised below a threshold.
+func probeQuantities(scripts []model.Script) (measuring map[string][]string, scarce map[string]bool) {
+	measuring, scarce = map[string][]string{}, map[string]bool{}
+	for component, c := range allChecks(scripts) {
+		if q := c.Quantity(); !slices.Contains(measuring[q], component) {
+			measuring[q] = append(measuring[q], component)
+		}
+		scarce[c.Event] = strings.HasPrefix(c.Operator, "<")
+	}
+	return measuring, scarce
+}
+
+// allChecks yields the valid checks of all probe files, each with its component.
+func allChecks(scripts []model.Script) iter.Seq2[string, measure.Check] {
+	return func(yield func(string, measure.Check) bool) {
+		for _, s := range scripts {
+			component, is := strings.CutSuffix(path.Base(s.Name), ".measures")
+			if !is || path.Dir(s.Name) != "probes" {
+				continue
+			}
+			for _, c := range Probes(scripts, component).Checks() {
+				if !yield(component, c) {
+					return
 				}
 			}
 		}
 	}
-	return longest, onChange
 }
 
 // Events returns the events that the rules wait for, and those that the probes raise. Both are sorted.

@@ -152,6 +152,9 @@ func (a *app) started(path string) bool {
 // causesOf returns the events that must last until a run of a rule begins: the last one, and for a rule that needs
 // several, the latest of each other kind that lasts now.
 func (m *Manager) causesOf(a *app, f reaction.Firing) (causes []reaction.Occurrence) {
+	if f.Rule.Scale != nil { // its runs never wait
+		return nil
+	}
 	for _, o := range slices.Backward(f.Cause) {
 		known := slices.ContainsFunc(causes, func(c reaction.Occurrence) bool { return c.Event == o.Event })
 		if len(causes) == 0 || !f.Rule.Any && !known && m.lasts(a, f.Rule, o) {

@@ -56,10 +56,7 @@ func standingInvariants(list []model.Script) []rollout.Line {
 // keepsInvariants refuses an operation of a rule that would make an invariant worse. What is added counts as started, so
 // that nothing is left half made. What is repaired counts as broken already.
 func (a *app) keepsInvariants(r *run, op Op) error {
-	lines := a.auto.files().invariants
-	if order := a.rollout.order; order != nil {
-		lines = slices.Concat(lines, order.Invariants)
-	}
+	lines := a.ruleInvariants()
 	name, instance := reaction.Split(r.key)
 	of := a.auto.files().rule(name)
 	if _, undeploys := op.(UndeployAll); undeploys && of != nil && !of.Urgent && a.rollout.order != nil {
@@ -73,6 +70,20 @@ func (a *app) keepsInvariants(r *run, op Op) error {
 		c.stop(a.subtree(instance, false))
 		_ = c.worse() // it is the base for the operation
 	}
+	return c.tryForRule(op)
+}
+
+// ruleInvariants returns the invariants that rules must keep now.
+func (a *app) ruleInvariants() []rollout.Line {
+	if order := a.rollout.order; order != nil {
+		return slices.Concat(a.auto.files().invariants, order.Invariants)
+	}
+	return a.auto.files().invariants
+}
+
+// tryForRule is try, and counts what the operation adds as started.
+func (c *census) tryForRule(op Op) error {
+	a := c.a
 	var added []string
 	switch op := op.(type) {
 	case Add:

@@ -55,6 +55,7 @@ func (m *Manager) reported(a *app, root int32, b *message.ProbeReport, said time
 
 // sampled reacts to a new result of a check. before is the previous one; zero if there is no recent one.
 func (m *Manager) sampled(a *app, i int32, before, s sample) {
+	m.reconsider(a, s.Quantity)
 }
 
 // samplesOf returns a copy of the recent results of the checks of an instance, since its last start.
@@ -100,22 +101,25 @@ type aggregate struct {
 
 func (a *app) aggregate(component, quantity string, now time.Time) (g aggregate) {
 	for i := range a.nodes {
-		n := &a.nodes[i]
-		if !n.used || n.decl.Component != component || !a.serves(int32(i)) {
-			continue
+		if n := &a.nodes[i]; n.used && n.decl.Component == component && a.serves(int32(i)) {
+			g.add(n.value(quantity, now))
 		}
-		v, at := n.value(quantity, now)
-		if at.IsZero() {
-			g.missing++
-			continue
-		}
-		if g.count++; g.count == 1 {
-			g.min, g.max = v, v
-		}
-		if g.count == 1 || at.Before(g.oldest) {
-			g.oldest = at
-		}
-		g.mean, g.min, g.max = g.mean+(v-g.mean)/float64(g.count), min(g.min, v), max(g.max, v)
 	}
 	return g
+}
+
+// add counts an instance with its value, or with a zero time one that has none.
+func (g *aggregate) add(v float64, at time.Time) {
+	if at.IsZero() {
+		g.missing++
+		return
+	}
+	if g.count++; g.count == 1 {
+		g.min, g.max = v, v
+	}
+	if g.count == 1 || at.Before(g.oldest) {
+		g.oldest = at
+	}
+	n := float64(g.count)
+	g.mean, g.min, g.max = g.mean+(v/n-g.mean/n), min(g.min, v), max(g.max, v)
 }

@@ -30,6 +30,7 @@ func (s *State) Recount(w World) { s.Outage = s.Outage && holdOutage(w).outage }
 
 // Alarms returns the alarms whose cause lasts, sorted.
 func (s *State) Alarms(w World) (list []string) {
+	list = s.growthAlarms()
 	for key, rec := range s.Records {
 		if rec.Asks != "" {
 			name, instance := Split(key)

@@ -88,10 +88,10 @@ func (s *State) hold(r *Rule, key string, rec Record, now time.Time, w World) Ho
 		return Hold{Reason: "what its last run changed is not finished"}
 	case r.Effect == Repaired:
 		return holdRepair(rec, now, w)
+	case r.Effect == Grows:
+		return s.holdGrowth(r, rec, now, w)
 	case r.Paced():
 		return Hold{}
-	case r.Effect == Grows:
-		return holdGrowth(r, rec, now, w)
 	case r.Effect == Shrinks:
 		return s.holdShrinking(r, rec, now, w)
 	}

@@ -22,6 +22,7 @@ const (
 	Grows                  // it adds instances
 	Shrinks                // it removes instances
 	Repaired               // it uses rule.Repair
+	Scales                 // it has a rule.Scale
 )
 
 // Rule is a rule of an application.
@@ -33,6 +34,8 @@ type Rule struct {
 	Urgent bool
 	// Period is the longest time between two checks of the probes that raise its events; 0 if they have the default.
 	Period time.Duration
+	// Scarce means that its first event is raised below a threshold, as for free memory.
+	Scarce bool
 }
 
 // gap returns after how long an event that is not reported has ended: three missed checks.
@@ -51,6 +54,9 @@ func (r *Rule) Paced() bool {
 // Same reports whether two versions of a rule do the same after the same events, however often.
 func (r *Rule) Same(other *Rule) bool {
 	same := func(a, b rule.Word) bool { return a.Text == b.Text }
+	if r.Scale != nil && other.Scale != nil {
+		return same(r.Scale.Component, other.Scale.Component) && same(r.Scale.Quantity, other.Scale.Quantity)
+	}
 	return slices.EqualFunc(r.Events, other.Events, same) && slices.EqualFunc(r.Commands, other.Commands, same) &&
 		r.Any == other.Any && r.PerInstance == other.PerInstance && r.Effect == other.Effect && r.Machines == other.Machines
 }
@@ -77,6 +83,7 @@ type Firing struct {
 	Observed bool
 	// Replace means that the repair replaces the instance, because starting it again did not help.
 	Replace bool
+	Resize  Resize // of a rule that scales
 	// Alarm, if not "", means that nothing runs: users must be told why the rule does not repair.
 	Alarm string
 }
@@ -103,6 +110,14 @@ type World interface {
 	RolloutHolds(effect Effect, instance string) string
 	// Vain reports whether all instructions of the rule's commands would be skipped.
 	Vain(r *Rule) bool
+	// Progress returns how far the instance at a path and those below it have come.
+	Progress(path string) Progress
+	// Pool returns the machines and the values of a rule that scales.
+	Pool(r *Rule) Pool
+	// Room returns how many of some copies of a machine are allowed, and the limit or invariant that allows no more.
+	Room(original string, copies int) (room int, limit string)
+	// Keeps returns the invariant that forbids the removal of a machine; "" for none.
+	Keeps(path string) string
 }
 
 // State is the memory of the rules of one application. Its zero value is that of a new one.
@@ -110,9 +125,11 @@ type State struct {
 	Frozen   bool
 	Outage   bool // users were told that too many machines are silent for repairs
 	Push     Push
-	Accepted map[string]bool   // rules by name
-	Needed   time.Time         // last event for which a rule adds instances
-	Records  map[string]Record // by rule; by rule and instance for a rule with "for each instance"
+	Accepted map[string]bool    // rules by name
+	Needed   time.Time          // last event for which a rule adds instances
+	Records  map[string]Record  // by rule; by rule and instance for a rule with "for each instance"
+	Growth   map[string]Growth  // by rule
+	Scaling  map[string]Scaling // by rule
 }
 
 // Record is the memory of one rule. Its lists are replaced, never changed.
@@ -135,6 +152,7 @@ type Record struct {
 // Clone returns an independent copy.
 func (s State) Clone() State {
 	s.Accepted, s.Records = maps.Clone(s.Accepted), maps.Clone(s.Records)
+	s.Growth, s.Scaling = maps.Clone(s.Growth), maps.Clone(s.Scaling)
 	return s
 }
 
@@ -186,6 +204,9 @@ func (s *State) Occur(rules []Rule, o Occurrence, w World) (fired []Firing) {
 		}
 		key := Key(r, o.Instance)
 		rec := s.Records[key].seen(o, r.gap())
+		if text := s.judgeGrowth(r, rec, o, w); text != "" {
+			fired = append(fired, Firing{Rule: r, Cause: []Occurrence{o}, Alarm: text})
+		}
 		hold := s.hold(r, key, rec, o.At, w)
 		if hold.push { // the event begins when the push is over
 			rec.InRow = 0
@@ -319,10 +340,14 @@ func (r *Rule) met(unused []Occurrence, now time.Time) bool {
 	return !slices.ContainsFunc(r.Events, func(e rule.Word) bool { return counts[e.Text] < needed })
 }
 
-// Due returns the rules that run now because a pause has ended and an event waited for that (on-sleep: defer).
+// Due returns the rules that run now because a pause has ended and an event waited for that (on-sleep: defer),
+// and those that scale.
 func (s *State) Due(rules []Rule, now time.Time, w World) (fired []Firing) {
 	for i := range rules {
 		r := &rules[i]
+		if r.Scale != nil {
+			fired = append(fired, s.scale(r, now, w)...)
+		}
 		if r.OnSleep != rule.Defer || s.Frozen {
 			continue
 		}
@@ -340,6 +365,9 @@ func (s *State) Due(rules []Rule, now time.Time, w World) (fired []Firing) {
 func (s *State) Wake(rules []Rule, now time.Time, w World) (next time.Time) {
 	for i := range rules {
 		r := &rules[i]
+		if at := s.Scaling[r.Name.Text].Next; r.Scale != nil && !at.IsZero() && (next.IsZero() || at.Before(next)) {
+			next = at
+		}
 		if r.OnSleep != rule.Defer || s.Frozen {
 			continue
 		}
@@ -384,6 +412,9 @@ func (s *State) Touched(key string, paths []string) {
 
 // Answer lets a rule that asked continue, or all of its instances.
 func (s *State) Answer(name string) (asked bool) {
+	if asked = s.Growth[name].Stopped != ""; asked {
+		delete(s.Growth, name)
+	}
 	for key, rec := range s.Records { // the order does not matter
 		if of, _ := Split(key); of == name && rec.Asks != "" {
 			rec.Asks, rec.Repairs, rec.Recent, rec.Replaced = "", 0, nil, nil
@@ -397,5 +428,7 @@ func (s *State) Answer(name string) (asked bool) {
 // Forget drops the records of rules and instances that do not exist.
 func (s *State) Forget(exists func(name, instance string) bool) {
 	maps.DeleteFunc(s.Records, func(key string, _ Record) bool { return !exists(Split(key)) })
+	maps.DeleteFunc(s.Growth, func(name string, _ Growth) bool { return !exists(name, "") })
+	maps.DeleteFunc(s.Scaling, func(name string, _ Scaling) bool { return !exists(name, "") })
 	maps.DeleteFunc(s.Accepted, func(name string, _ bool) bool { return !exists(name, "") })
 }

@@ -21,6 +21,10 @@ type idleWorld struct {
 func (c idleWorld) Settled(paths []string) bool                  { return !c.unsettled || len(paths) == 0 }
 func (idleWorld) RolloutHolds(Effect, string) string             { return "" }
 func (c idleWorld) Brakes() bool                                 { return true }
+func (c idleWorld) Progress(string) Progress                     { return Progress{} }
+func (c idleWorld) Pool(*Rule) Pool                              { return Pool{} }
+func (c idleWorld) Room(_ string, n int) (int, string)           { return n, "" }
+func (c idleWorld) Keeps(string) string                          { return "" }
 func (c idleWorld) Calm() bool                                   { return !c.unsettled }
 func (c idleWorld) Silent() (silent, all int)                    { return c.silent, c.all }
 func (c idleWorld) Alike(string) int                             { return c.alike }

@@ -1,0 +1,328 @@
+package reaction
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/roboconf/workbench/model/rule"
+)
+
+// The constants of rules with a rule.Scale. docs/reference/scaling.md explains them.
+const (
+	tolerance   = 1.1 // a mean above this share of the target adds instances if it lasts
+	urgent      = 1.2 // one above this adds them at once
+	leastStep   = 4   // so many instances can be added at once, or as many as serve
+	shrinkAfter = 5 * time.Minute
+	shrinkSteps = 10              // removals are a tenth of that time apart
+	needsKept   = 30              // for that time
+	fullAlarm   = 5 * time.Minute // of high load at the maximum
+	gather      = time.Second     // reports and changes within this time lead to one decision
+)
+
+// Need is the number of instances with which the mean would have been at its target.
+type Need struct {
+	At        time.Time
+	Instances float64
+}
+
+// Scaling is the memory of a rule that scales. Its list is replaced, never changed.
+type Scaling struct {
+	Next     time.Time // of the next decision; zero until something changes
+	Needs    []Need    // the oldest first
+	High     time.Time // since when the mean is above the tolerance; zero if it is not
+	Observed int       // the change that was reported last while the rule only observes
+	Alarm    string    // that the maximum is not enough
+}
+
+// Resize is what a rule that scales does now.
+type Resize struct {
+	Wanted   int // instances
+	Original string
+	Copies   int
+	Remove   string
+	Reason   string // for the change
+	Hold     Hold   // why there is none, although the number is not as wanted
+	full     bool   // no more instances are allowed
+}
+
+// Reconsider lets a rule that scales decide soon, because a value or an instance has changed.
+func (s *State) Reconsider(r *Rule, now time.Time) {
+	if c := s.Scaling[r.Name.Text]; c.Next.IsZero() || c.Next.After(now.Add(gather)) {
+		c.Next = now.Add(gather)
+		s.putScaling(r.Name.Text, c)
+	}
+}
+
+func (s *State) putScaling(name string, c Scaling) {
+	if s.Scaling == nil {
+		s.Scaling = map[string]Scaling{}
+	}
+	s.Scaling[name] = c
+}
+
+// scaler makes one decision of a rule.
+type scaler struct {
+	*rule.Scale
+	Pool
+	Scaling
+	growth Growth
+	last   time.Time // run of the rule
+	now    time.Time
+}
+
+func (s *State) scaler(r *Rule, now time.Time, w World) *scaler {
+	name := r.Name.Text
+	c := &scaler{r.Scale, w.Pool(r), s.Scaling[name], s.Growth[name], s.Records[name].lastRun(), now}
+	c.growth.follow(now, w)
+	c.record()
+	return c
+}
+
+// Resize returns what a rule that scales sees, and what it would do now.
+func (s *State) Resize(r *Rule, now time.Time, w World) (Pool, Resize) {
+	c := s.scaler(r, now, w)
+	return c.Pool, s.resize(r, c, w)
+}
+
+// resize decides, and applies the holds that all rules have.
+func (s *State) resize(r *Rule, c *scaler, w World) Resize {
+	z, as := c.decide(), *r
+	switch {
+	case s.Frozen:
+		return Resize{Wanted: z.Wanted, Hold: Hold{Reason: frozen}}
+	case z.Copies > 0:
+		var limit string
+		if z.Copies, limit = w.Room(z.Original, z.Copies); z.Copies == 0 {
+			return Resize{Wanted: z.Wanted, Hold: Hold{Reason: limit}, full: true}
+		}
+		as.Effect = Grows
+	case z.Remove != "":
+		as.Effect = Shrinks
+	default:
+		return z
+	}
+	h := s.holdForPlan(&as, "", c.now, w)
+	if h.Reason == "" && c.with(Silent) > 0 && (z.Remove != "" || !c.current()) {
+		h = holdOutage(w)
+	}
+	if h.Reason == "" && z.Remove != "" {
+		h.Reason = w.Keeps(z.Remove)
+	}
+	if h.Reason != "" {
+		return Resize{Wanted: z.Wanted, Hold: h}
+	}
+	return z
+}
+
+// scale returns the run and the alarms of a rule that scales, if its decision is due.
+func (s *State) scale(r *Rule, now time.Time, w World) (fired []Firing) {
+	name := r.Name.Text
+	if next := s.Scaling[name].Next; next.IsZero() || now.Before(next) {
+		return nil
+	}
+	s.Push.expire(now, w)
+	c := s.scaler(r, now, w)
+	z := s.resize(r, c, w)
+	if stopped := c.growth.Stopped; stopped != "" && stopped != s.Growth[name].Stopped {
+		fired = append(fired, Firing{Rule: r, Alarm: stoppedText(name, stopped)})
+	}
+	if !z.full || c.High.IsZero() || !s.Accepted[name] {
+		c.Alarm = ""
+	} else if c.Alarm == "" && now.Sub(c.High) >= fullAlarm {
+		c.Alarm = fmt.Sprintf("rule %s cannot keep %s at %s: %s", name, c.Quantity.Text, number(c.Target), z.Hold.Reason)
+		fired = append(fired, Firing{Rule: r, Alarm: c.Alarm})
+	}
+	change := z.Copies
+	if z.Remove != "" {
+		change = -1
+	}
+	if change != 0 && (s.Accepted[name] || change != c.Observed) {
+		rec := s.Records[name]
+		rec.Unused = []Occurrence{{Event: z.Reason, At: now}}
+		f := s.fire(r, &rec, now)
+		f.Resize = z
+		fired = append(fired, f)
+		s.put(name, rec)
+	}
+	c.Observed, c.Next = change, c.next(z)
+	s.putGrowth(name, c.growth)
+	s.putScaling(name, c.Scaling)
+	return fired
+}
+
+// next returns when the decision can differ although nothing is reported; zero for never.
+func (c *scaler) next(z Resize) (next time.Time) {
+	times := []time.Time{z.Hold.Until, c.NextChange(c.now)}
+	for _, m := range c.Members {
+		times = append(times, m.givenUp())
+	}
+	for _, a := range c.growth.Pending {
+		times = append(times, a.At.Add(startLimit))
+	}
+	for _, at := range times {
+		if at.After(c.now) && (next.IsZero() || at.Before(next)) {
+			next = at
+		}
+	}
+	return next
+}
+
+// current reports whether there are values, and all were measured with the instances that serve now.
+func (c *scaler) current() bool {
+	return c.Measured > 0 && c.Serving() > 0 && !c.At.Before(c.joined().Add(takesLoad))
+}
+
+func (c *scaler) window() time.Duration { return cmp.Or(c.ShrinkAfter, shrinkAfter) }
+
+// instances returns the number of instances that would bring a mean to the target. It stays in the range of an int.
+func (c *scaler) instances(mean float64) float64 {
+	return min(max(mean, 0)*float64(c.Serving())/c.Target, math.MaxInt32)
+}
+
+// record notes the present value. A time without values is no time of low load.
+func (c *scaler) record() {
+	if c.Measured == 0 {
+		c.Needs, c.High = nil, time.Time{}
+	}
+	if !c.current() {
+		return
+	}
+	if c.Mean <= tolerance*c.Target {
+		c.High, c.growth.Started, c.growth.Series = time.Time{}, time.Time{}, Series{}
+		if c.growth.Failures < fewAdditions {
+			c.growth.Stopped = ""
+		}
+	} else if c.growth.measured(c.Mean, c.At, c.Quantity.Text+" is still "+number(c.Mean)); c.High.IsZero() {
+		c.High = c.At
+	}
+	// An instance without a value may be busy, so it counts as one at the target.
+	unknown := max(c.Target-c.Mean, 0) * float64(c.Missing) / float64(c.Measured+c.Missing)
+	need := Need{c.now, c.instances(c.Mean + unknown)}
+	needs := c.Needs
+	if n := len(needs); n > 0 && c.now.Sub(needs[n-1].At) < c.window()/needsKept {
+		need, needs = Need{needs[n-1].At, max(need.Instances, needs[n-1].Instances)}, needs[:n-1]
+	}
+	needs = append(slices.Clip(needs), need)
+	for len(needs) > 1 && c.now.Sub(needs[1].At) >= c.window() {
+		needs = needs[1:]
+	}
+	c.Needs = needs
+}
+
+// decide returns the next change: first what is missing is added, then what is broken or too much is removed.
+func (c *scaler) decide() Resize {
+	// If none serves, a copy helps only against the loss of machines.
+	if c.Serving() == 0 && (c.with(Silent, Lost) == 0 || c.with(Stopped, Unresolved) > 0) {
+		return Resize{Wanted: c.Least(c.now), Hold: Hold{Reason: "no " + c.Component.Text + " serves"}}
+	}
+	z := c.grow()
+	if z.Copies > 0 {
+		return z
+	}
+	for _, m := range c.removable() {
+		if m.broken(c.now) {
+			return Resize{Wanted: z.Wanted, Remove: m.Path, Reason: "a broken machine (" + m.Reason + ")"}
+		}
+	}
+	if z.Hold.Reason != "" && c.Serving() <= c.Max {
+		return z
+	}
+	return c.shrink()
+}
+
+// grow returns the additions that the load or the minimum asks for. Instances that are starting count, so that no load
+// is answered twice.
+func (c *scaler) grow() Resize {
+	coming := c.count(func(m Member) bool {
+		return m.Health == Serving || m.Health == Starting && !m.broken(c.now) ||
+			slices.ContainsFunc(c.growth.Pending, func(a Addition) bool { return a.Path == m.Path })
+	})
+	least := c.Least(c.now)
+	missing := least - c.count(func(m Member) bool { return m.Health != Leaving && !m.broken(c.now) })
+	z := Resize{Wanted: max(least, coming), Reason: fmt.Sprintf("its minimum of %d %s", least, c.Component.Text)}
+	need := c.instances(c.Mean)
+	lasts := !c.High.IsZero() && c.At.Sub(c.High) >= minEventDuration
+	if c.current() && (need > urgent*float64(coming) || lasts && need > tolerance*float64(coming)) {
+		z.Wanted = max(least, whole(need))
+		if more := min(whole(need), c.Serving()+max(leastStep, c.Serving())) - coming; more > missing {
+			missing, z.Reason = more, c.load()
+		}
+	}
+	z.Wanted = min(z.Wanted, c.Max)
+	room := (c.Max - c.count(func(Member) bool { return true })) / c.Size
+	switch brake := c.growth.hold(); {
+	case missing <= 0 && coming > c.Serving():
+		z.Hold.Reason = "an instance is not started yet"
+	case missing <= 0:
+	case brake.Reason != "":
+		z.Hold = brake
+	case room <= 0:
+		z.Hold.Reason, z.full = fmt.Sprintf("its limit is reached: at most %d %s", c.Max, c.Component.Text), true
+	case c.growth.Failures > 0 && c.now.Before(c.last.Add(firstPause)):
+		z.Hold = Hold{Until: c.last.Add(firstPause), Reason: "its last addition has failed"}
+	default:
+		z.Original, z.Copies = c.Original, min((missing+c.Size-1)/c.Size, room)
+	}
+	return z
+}
+
+// shrink returns the removal of one machine, if fewer would have been enough for the whole window.
+func (c *scaler) shrink() Resize {
+	serving, least := c.Serving(), c.Least(c.now)
+	z := Resize{Wanted: max(least, min(serving, c.Max))}
+	if c.current() {
+		z.Wanted = max(least, min(z.Wanted, whole(c.instances(c.Mean))))
+	}
+	list := slices.DeleteFunc(c.removable(), func(m Member) bool { return m.Health == Stopped || m.Health == Silent })
+	left := serving
+	if len(list) > 0 && list[0].Health == Serving {
+		left -= list[0].Size
+	}
+	switch pause := c.last.Add(c.window() / shrinkSteps); {
+	case c.Measured == 0 && serving <= c.Max:
+		z.Hold.Reason = "there is no value of " + c.Quantity.Text
+	case len(list) == 0 && serving > z.Wanted:
+		z.Hold.Reason = "it removes no machine that the files declare"
+	case len(list) == 0 || left < z.Wanted:
+	case c.with(Leaving) > 0:
+		z.Hold.Reason = "what it removed is not gone yet"
+	case serving > c.Max:
+		z.Remove, z.Reason = list[0].Path, fmt.Sprintf("its maximum of %d %s", c.Max, c.Component.Text)
+	case !c.enough(left) || c.now.Sub(c.joined()) < c.window():
+		z.Hold.Reason = fmt.Sprintf("the need must be low for %s", c.window())
+	case c.now.Before(pause):
+		z.Hold = Hold{Until: pause, Reason: "it removes one machine at a time"}
+	default:
+		z.Remove, z.Reason = list[0].Path, c.load()
+	}
+	return z
+}
+
+// enough reports whether so many instances would have kept the target on average, and the tolerance at all times.
+func (c *scaler) enough(instances int) bool {
+	sum, peak := 0.0, 0.0
+	for _, n := range c.Needs {
+		sum, peak = sum+n.Instances, max(peak, n.Instances)
+	}
+	return len(c.Needs) > 0 && c.now.Sub(c.Needs[0].At) >= c.window() &&
+		whole(sum/float64(len(c.Needs))) <= instances && peak <= tolerance*float64(instances)
+}
+
+func (c *scaler) load() string {
+	return fmt.Sprintf("%s at %s with %d %s", c.Quantity.Text, number(c.Mean), c.Serving(), c.Component.Text)
+}
+
+// whole rounds a number of instances up, but not for an error of rounding.
+func whole(n float64) int { return int(math.Ceil(n - 1e-9)) }
+
+// number formats a value with three significant digits, or as a whole number.
+func number(v float64) string {
+	if math.Abs(v) >= 100 && math.Abs(v) < 1e15 {
+		return strconv.FormatFloat(v, 'f', 0, 64)
+	}
+	return strconv.FormatFloat(v, 'g', 3, 64)
+}
