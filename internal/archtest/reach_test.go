@@ -362,6 +362,7 @@ var mayReach = []importRule{
 	{"runtime/target/vsphere/vspheretest", "it runs the vendor's simulator, for tests", `
 		runtime/target/cloud/cloudtest github.com/vmware/govmomi github.com/google/uuid golang.org/x/text`},
 	{"samples", leaf, ""},
+	{"samples/samplestest", "it makes variants of the samples, for tests", "samples"},
 	{"server/...", "it answers for deployments; cmd passes the platforms and the brokers in", world + apiTypes + `
 		editor/watch internal/javaprops internal/mail internal/proxy internal/secret runtime/api/client runtime/bus
 		runtime/deployment runtime/deployment/brokers runtime/deployment/faults runtime/deployment/outputlog
