@@ -16,7 +16,7 @@ import (
 
 // MG-52: data in earlier formats can still be read: the journal of busy, then everyEvent, as written by that version.
 func TestEarlierFormatsAreRead(t *testing.T) {
-	for format := 1; format <= 6; format++ {
+	for format := 1; format <= 7; format++ {
 		file := fmt.Sprintf("testdata/format%d.txt", format)
 		t.Run(file, func(t *testing.T) { formatIsRead(t, file) })
 	}
@@ -103,5 +103,47 @@ func TestEarlierDecisionsAreReplayed(t *testing.T) {
 	d.do(manager.SetRule{Do: manager.Thaw})
 	if d.do(manager.Raise{Event: "@machine-dead", Path: "/db-vm"}); d.ended() != "@repair" {
 		t.Errorf("the new process queues %+v", d.m.Automation("app").Runs)
+	}
+}
+
+// Steps of format 7 are replayed without today's brakes. That version repaired three sick workers at once, started a
+// stopped one, removed the last that served, and added machines without a wait. Lines with ">" are its decisions.
+func TestDecisionsWithoutBrakesAreReplayed(t *testing.T) {
+	text, err := os.ReadFile("testdata/format7-rules.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	snapshot, want, _ := strings.Cut(string(text), "\n")
+	data, _ := base64.StdEncoding.DecodeString(snapshot) // a mistake shows when it is decoded
+	j, err := manager.DecodeJournal(data)
+	if err != nil || len(j.Damaged()) > 0 {
+		t.Fatalf("%v, damaged %v", err, j.Damaged())
+	}
+	m := manager.Restore(manager.Config{Epoch: "n", Pretend: true}, j)
+	for want != "" {
+		line, rest, _ := strings.Cut(want, "\n")
+		at, encoded, _ := strings.Cut(line, " ")
+		now, err := time.Parse(time.RFC3339Nano, at)
+		if err != nil {
+			t.Fatalf("not decided again: %s", line)
+		}
+		data, _ := base64.StdEncoding.DecodeString(encoded)
+		ev, err := manager.DecodeEvent(data)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var got strings.Builder
+		for _, e := range m.Step(now, ev) {
+			switch e := e.(type) {
+			case manager.RuleRan:
+				fmt.Fprintln(&got, ">", e.ID, e.Rule, e.Event, e.Instance)
+			case manager.CommandEnded:
+				fmt.Fprintln(&got, ">", e.ID, e.Command, e.Lines, e.Error != "")
+			}
+		}
+		var same bool
+		if want, same = strings.CutPrefix(rest, got.String()); !same {
+			t.Fatalf("at %s it now decides\n%s", at, &got)
+		}
 	}
 }
