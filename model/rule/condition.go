@@ -49,3 +49,30 @@ func ConditionOf(event string) (c Condition, ok bool) {
 	}
 	return c, false
 }
+
+// Select returns the one of these values that the condition compares.
+func (c Condition) Select(mean, least, greatest float64) float64 {
+	switch c.Aggregation {
+	case Min:
+		return least
+	case Max:
+		return greatest
+	}
+	return mean
+}
+
+// Below reports whether the condition holds for low values.
+func (c Condition) Below() bool { return strings.HasPrefix(c.Operator, "<") }
+
+// Holds compares a value with the threshold.
+func (c Condition) Holds(value float64) bool {
+	if value == c.Threshold {
+		return strings.HasSuffix(c.Operator, "=")
+	}
+	return c.Below() && value < c.Threshold || !c.Below() && value > c.Threshold
+}
+
+// OneSuffices reports whether the condition holds as soon as it does for one instance.
+func (c Condition) OneSuffices() bool {
+	return c.Aggregation == Max && !c.Below() || c.Aggregation == Min && c.Below()
+}

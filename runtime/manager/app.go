@@ -75,6 +75,9 @@ type node struct {
 	weight *int // see Status; never changed
 
 	samples []sample // by check; replaced, never changed
+	// raised has the last time of each event of its probes that has not ended. It is replaced, never changed.
+	raised map[string]time.Time
+	goal   lifecycle.State // the state that was requested last, to which a repair returns
 }
 
 // host is the state of a machine.
@@ -193,6 +196,9 @@ func (a *app) plant(added *[]int32, parent int32, decl *model.Instance, now time
 	if parent >= 0 {
 		p := &a.nodes[parent]
 		n.path, n.depth, n.host = p.path+n.path, p.depth+1, p.host
+		if slices.Contains(a.auto.dead, a.nodes[a.hosts[p.host].node].path) { // only a repair can start it
+			n.goal = p.goal
+		}
 	}
 	if n.machine {
 		n.host = int32(len(a.hosts))

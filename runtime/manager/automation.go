@@ -11,6 +11,7 @@ import (
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/command"
 	"github.com/roboconf/workbench/model/job"
+	"github.com/roboconf/workbench/model/measure"
 	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/model/rule"
 	"github.com/roboconf/workbench/runtime/fsm"
@@ -27,6 +28,10 @@ type automation struct {
 	looked  time.Time // when the events of the platform were repeated last
 	jobs    schedule.State
 	ran     map[string]time.Time // the last run of each job, by ID
+
+	suspended []string             // IDs of jobs; replaced, never changed
+	holding   map[string]time.Time // when each condition that holds was raised last
+	repair    repair
 
 	parsed *scripts // derived from scripts; nil until it is needed
 }
@@ -49,12 +54,16 @@ type scripts struct {
 	// scarce are the events that probes raise below a threshold.
 	scarce map[string]bool
 
+	checks     map[string][]measure.Check // by component
+	conditions []condition                // for which rules wait
+
 	invariants []rollout.Line // see standingInvariants
 }
 
 func (x *automation) clone() automation {
 	c := *x
 	c.rules, c.runs, c.jobs, c.ran = x.rules.Clone(), cloneRuns(x.runs), x.jobs.Clone(), maps.Clone(x.ran)
+	c.holding = maps.Clone(x.holding)
 	return c
 }
 
@@ -73,6 +82,10 @@ func parseScripts(list []model.Script) *scripts {
 			p.commands[name] = command.Parse(s.Name, name, s.Text)
 			p.names = append(p.names, name)
 		}
+	}
+	p.checks = map[string][]measure.Check{}
+	for component, c := range allChecks(list) {
+		p.checks[component] = append(p.checks[component], c)
 	}
 	every, onChange := probeEvents(list)
 	p.onChange = onChange
@@ -119,10 +132,10 @@ func (p *scripts) compile(r rule.Rule, every map[string]time.Duration) reaction.
 	}
 	out := reaction.Rule{Rule: r, Scarce: p.scarce[r.Events[0].Text]}
 	if c, ok := rule.ConditionOf(r.Events[0].Text); ok {
-		out.Scarce = p.scarce[c.Event] || strings.HasPrefix(c.Operator, "<")
+		out.Scarce = p.scarce[c.Event] || c.Below()
 	}
 	for _, e := range r.Events {
-		out.Period = max(out.Period, every[e.Text])
+		out.Period = max(out.Period, every[e.Text], p.addCondition(e.Text))
 	}
 	var all command.Effect
 	for _, c := range r.Commands {
@@ -177,6 +190,7 @@ func (m *Manager) setScripts(a *app, list []model.Script) {
 			m.do(Alarm{App: a.name, Text: fmt.Sprintf("rule %s was rewritten and only observes (roboconf do accept rules %s)", name, name)})
 		}
 	}
+	a.auto.forgetRemoved()
 	a.auto.rules.Forget(func(name, instance string) bool {
 		_, there := a.paths[instance]
 		return (instance == "" || there) && a.auto.files().rule(name) != nil
@@ -251,7 +265,7 @@ func (m *Manager) react() {
 			m.rewake = m.rewake || e.Kind == Born // its jobs run also if nothing is deployed
 		case Probed:
 			if a := m.apps[e.App]; a != nil {
-				m.occur(a, reaction.Occurrence{Event: e.Event, Instance: e.Path, Machine: e.Machine, Info: e.Info, Value: e.Value, At: m.now})
+				m.probed(a, e)
 			}
 		}
 	}
@@ -316,13 +330,10 @@ func (m *Manager) launch(a *app, fired []reaction.Firing) {
 		if f.Observed {
 			continue
 		}
-		given := map[string]string{
-			"EVENT_NAME": last.Event, "EVENT_INSTANCE": last.Instance, "EVENT_SCOPE": last.Machine, "EVENT_INFO": last.Info, "EVENT_VALUE": last.Value,
-		}
 		causes := m.causesOf(a, f)
-		for _, c := range f.Rule.Commands {
+		for k, c := range f.Rule.Commands {
 			a.auto.runs = append(a.auto.runs, run{
-				id: id, command: c.Text, origin: FromRule, by: f.Rule.Name.Text, key: key, given: given,
+				id: id, command: c.Text, origin: FromRule, by: f.Rule.Name.Text, key: key, given: variables(f.Rule, k, last),
 				replace: f.Replace, fired: m.now, causes: causes, urgent: f.Rule.Urgent, orders: a.scaleOrders(f.Resize),
 			})
 		}
@@ -332,7 +343,7 @@ func (m *Manager) launch(a *app, fired []reaction.Firing) {
 
 // runJobs queues the commands of the jobs that are due (AU-60).
 func (m *Manager) runJobs(a *app) {
-	run, skipped := a.auto.jobs.Due(a.auto.files().jobs, m.now, func(id string) bool {
+	run, skipped := a.auto.jobs.Due(a.auto.scheduled(), m.now, func(id string) bool {
 		return slices.ContainsFunc(a.auto.runs, func(r run) bool { return r.job == id })
 	})
 	for _, j := range skipped {
@@ -368,7 +379,9 @@ func (m *Manager) wakeOf(a *app) (next time.Time) {
 		return next
 	}
 	files := a.auto.files()
-	times := []time.Time{a.auto.rules.Wake(files.rules, m.now, world{m, a}), a.auto.jobs.Wake(files.jobs, m.now), m.nextLook(a)}
+	times := []time.Time{
+		a.auto.rules.Wake(files.rules, m.now, world{m, a}), a.auto.jobs.Wake(a.auto.scheduled(), m.now), m.nextLook(a),
+	}
 	for i := range a.auto.runs {
 		times = append(times, a.auto.runs[i].innermost().until)
 	}

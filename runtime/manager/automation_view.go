@@ -67,6 +67,8 @@ type JobStatus struct {
 	Times   string    `json:"times"`         // the expression
 	Last    time.Time `json:"last,omitzero"` // zero for never
 	Next    time.Time `json:"next,omitzero"` // zero if it is disabled or over
+	// Suspended is true after the operation "suspend jobs".
+	Suspended bool `json:"suspended,omitempty"`
 }
 
 // CommandStatus is a command that runs or waits for its turn.
@@ -90,8 +92,9 @@ func (m *Manager) Automation(name string) Automation {
 	for i := range rules {
 		view.Rules = append(view.Rules, a.ruleStatus(&rules[i], m.now, world{m, a}))
 	}
-	for _, j := range a.auto.files().jobs {
+	for _, j := range a.auto.scheduled() {
 		s := JobStatus{Name: j.Name, Command: j.Command, Times: j.Schedule.String(), Last: a.auto.ran[j.ID]}
+		s.Suspended = slices.Contains(a.auto.suspended, j.ID)
 		s.Next, _ = schedule.Next(j, m.now)
 		view.Jobs = append(view.Jobs, s)
 	}

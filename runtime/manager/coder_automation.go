@@ -37,6 +37,12 @@ func (c *coder) automation(x *automation) {
 	if c.format >= 8 {
 		table(c, &x.rules.Growth, c.growth)
 		table(c, &x.rules.Scaling, c.scaling)
+		c.time(&x.rules.Commanded)
+		c.texts(&x.rules.Sick)
+		c.texts(&x.suspended)
+		table(c, &x.holding, c.time)
+		c.text(&x.repair.path)
+		c.time(&x.repair.begun)
 	}
 }
 
@@ -53,6 +59,9 @@ func (c *coder) record(r *reaction.Record) {
 	c.text(&r.Asks)
 	if c.format >= 4 {
 		list(c, &r.Replaced, c.time)
+	}
+	if c.format >= 8 {
+		c.occurrence(&r.Trigger)
 	}
 }
 
@@ -172,6 +181,10 @@ func (c *coder) operationOnRules(p *Op) {
 	case SetRule:
 		c.text(&op.Name)
 		small(c, &op.Do, len(controlNames))
+		*p = op
+	case SetJob:
+		c.text(&op.Name)
+		c.flags(&op.Suspend)
 		*p = op
 	case Raise:
 		c.text(&op.Event)

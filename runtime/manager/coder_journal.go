@@ -286,6 +286,10 @@ func (c *coder) node(n *node) {
 	}
 	if c.format >= 8 {
 		list(c, &n.samples, c.sample)
+		table(c, &n.raised, c.time)
+		c.state(&n.goal)
+	} else {
+		n.goal = n.assumedGoal()
 	}
 }
 

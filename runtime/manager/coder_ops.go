@@ -54,6 +54,7 @@ func emptyOps() []Op {
 		StartAlone{},
 		Weigh{},
 		Watch{},
+		SetJob{},
 	}
 }
 

@@ -174,7 +174,7 @@ func (m *Manager) begin(a *app, r *run) error {
 		return nil
 	}
 	if r.command == rule.Repair {
-		r.orders = repairOrders(r)
+		r.orders = m.beginRepair(a, r)
 		return nil
 	}
 	c := m.context(a, r.given)
@@ -254,16 +254,6 @@ func orderOf(f *command.File, in *command.Instruction) order {
 		o.exists = append(o.exists, path.Text)
 	}
 	return o
-}
-
-// repairOrders returns what Repair does: it starts the instance again, or removes what is deployed and deploys it anew.
-func repairOrders(r *run) []order {
-	path := r.given["EVENT_INSTANCE"]
-	stop := order{kind: command.Change, line: 1, text: "change status of " + path + " to deployed stopped", path: path, status: "DEPLOYED_STOPPED"}
-	if r.replace {
-		stop = order{kind: command.Bulk, line: 1, text: "undeploy all " + path, verb: "undeploy all", path: path}
-	}
-	return []order{stop, {kind: command.Bulk, line: 2, text: "deploy and start all " + path, verb: "deploy and start all", path: path}}
 }
 
 // ended reports a command that has ended.

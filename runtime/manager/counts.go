@@ -1,8 +1,11 @@
 package manager
 
 import (
+	"errors"
 	"fmt"
+	"time"
 
+	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager/reaction"
 )
 
@@ -58,4 +61,84 @@ func (a *app) withinLimits(key string, op Op) error {
 		return fmt.Errorf("the rule %s keeps at least %d %s", name, r.Least.Count, least)
 	}
 	return nil
+}
+
+// endedBy returns the path from which an operation stops, undeploys or deletes instances; "" if it does not.
+func endedBy(op Op) string {
+	switch op := op.(type) {
+	case StopAll:
+		return op.Path
+	case UndeployAll:
+		return op.Path
+	case Remove:
+		return op.Path
+	case Request:
+		if op.State != lifecycle.DeployedStarted {
+			return op.Path
+		}
+	}
+	return ""
+}
+
+// leaving reports whether the stop or the removal of an instance, or of one above it, is under way.
+func (a *app) leaving(i int32) bool {
+	for ; i >= 0; i = a.nodes[i].parent {
+		n := &a.nodes[i]
+		if state, open := a.requested(i); open && state != lifecycle.DeployedStarted ||
+			n.dying || n.state == lifecycle.Undeploying || a.descends(n.path) {
+			return true
+		}
+	}
+	return false
+}
+
+// healthy reports whether an instance serves, will go on doing so, and needs no repair.
+func (a *app) healthy(i int32, now time.Time) bool {
+	return a.serves(i) && !a.leaving(i) && !a.sick(i, now)
+}
+
+// keepsServing refuses an operation of a rule that would leave too few healthy instances (RUL-25).
+func (m *Manager) keepsServing(a *app, key string, op Op) error {
+	name, _ := reaction.Split(key)
+	r, path := a.auto.files().rule(name), endedBy(op)
+	if !m.settings.brakes || r == nil || path == "" || r.Effect == reaction.Repaired || r.Scale != nil {
+		return nil
+	}
+	if reason := m.protects(a, r, path); reason != "" {
+		return errors.New(reason)
+	}
+	return nil
+}
+
+// protects returns why a rule must not end the instances from a path down; "" if it may.
+func (m *Manager) protects(a *app, r *reaction.Rule, path string) (reason string) {
+	for _, i := range a.subtree(path, false) {
+		component := a.nodes[i].decl.Component
+		limited := component == r.Least.Component.Text
+		if !limited && r.Effect != reaction.Shrinks || !a.healthy(i, m.now) {
+			continue
+		}
+		switch healthy, broken := a.healthBeside(path, component, m.now); {
+		case limited && healthy < r.Least.Count:
+			const text = "the rule %s keeps at least %d %s: without %s, %d would serve"
+			return fmt.Sprintf(text, r.Name.Text, r.Least.Count, component, path, healthy)
+		case healthy == 0 && broken > 0 && !a.graph.Policy(component).Job:
+			reason = fmt.Sprintf("%s is the last %s that serves", a.nodes[i].path, component)
+		}
+	}
+	return reason
+}
+
+// healthBeside counts the instances of a component outside of a subtree that are healthy, and those that should be.
+func (a *app) healthBeside(path, component string, now time.Time) (healthy, broken int) {
+	for i := range int32(len(a.nodes)) {
+		switch n := &a.nodes[i]; {
+		case !n.used || n.decl.Component != component || within(n.path, path):
+		case a.healthy(i, now):
+			healthy++
+		case n.shouldRun() && !a.leaving(i):
+			broken++
+		}
+	}
+	return healthy, broken
 }

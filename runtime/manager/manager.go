@@ -440,6 +440,8 @@ func (m *Manager) operateRare(a *app, op Op) []error {
 		return one(m.startCommand(a, op))
 	case Raise:
 		return one(m.raiseByHand(a, op))
+	case SetJob:
+		return one(m.setJob(a, op))
 	case SetRule:
 		return one(m.steer(a, op))
 	case Describe:

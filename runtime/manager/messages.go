@@ -204,6 +204,9 @@ func (m *Manager) changed(a *app, root int32, b *message.InstanceChanged) {
 	if from != b.Status {
 		n.since = m.now
 	}
+	if b.Status == lifecycle.DeployedStarted && !n.shouldRun() && !a.leaving(i) { // it was adopted or restarted
+		n.goal = b.Status
+	}
 	m.do(Changed{
 		App: a.name, Path: n.path, From: from, To: b.Status, Why: b.Why, Failure: b.Problem, ID: m.corr, Said: m.cause.Time,
 	})

@@ -33,6 +33,7 @@ func (m *Manager) want(a *app, i int32, wanted lifecycle.State) {
 // sendWanted sends a request to the agent of an instance. If the agent is not ready, the request waits (LC-83).
 func (m *Manager) sendWanted(a *app, i int32, wanted lifecycle.State, how pace) {
 	m.touch(a)
+	a.setGoal(i, wanted)
 	m.sendRequest(a, a.nodes[i].host, &message.InstanceRequest{Path: a.nodes[i].path, Status: wanted}, how)
 }
 
@@ -41,6 +42,7 @@ func (m *Manager) requestMachine(a *app, i int32, wanted lifecycle.State, how pa
 	n := &a.nodes[i]
 	switch {
 	case wanted == lifecycle.DeployedStarted && n.state == lifecycle.NotDeployed:
+		a.setGoal(i, wanted)
 		return m.createMachine(a, i)
 	case wanted == lifecycle.DeployedStarted && n.state == lifecycle.Problem && a.hostOf(i).setupFailed():
 		m.retrySetup(a, n.host)
@@ -49,6 +51,7 @@ func (m *Manager) requestMachine(a *app, i int32, wanted lifecycle.State, how pa
 		m.do(Finished{ID: m.corr, App: a.name, Path: n.path, Outcome: message.Noop, Reason: n.path + " is " + n.state.String() + " already"})
 		return nil
 	case wanted == lifecycle.NotDeployed && (n.state == lifecycle.Deploying || n.state == lifecycle.DeployedStarted || n.state == lifecycle.Problem):
+		a.setGoal(i, wanted)
 		m.undeployMachine(a, i, how)
 		return nil
 	case wanted == lifecycle.NotDeployed && n.state == lifecycle.NotDeployed:
@@ -79,6 +82,7 @@ func (m *Manager) deployAndStart(a *app, path string) []error {
 func (m *Manager) wantStarted(a *app, i int32) error {
 	n := &a.nodes[i]
 	a.dropFromDescents(n.path)
+	n.goal, m.dirty = lifecycle.DeployedStarted, m.dirty || !n.shouldRun()
 	switch {
 	case !n.machine:
 		m.want(a, i, lifecycle.DeployedStarted)

@@ -13,9 +13,11 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 
-// ByRule is the key of the data of instances that a rule created. Machines among them count for the limit (AU-30), and new files
-// do not remove them.
+// ByRule is the key of the data of instances that a rule, a job or a command created. New files do not remove them.
 const ByRule = "autonomic"
+
+// byCommand is the value of ByRule unless a rule ran the command. Such machines do not count for the limit (AU-30).
+const byCommand = "command"
 
 // obey executes one instruction. It reports whether that has ended.
 func (m *Manager) obey(a *app, r *run, o order) (done bool, err error) {
@@ -36,20 +38,36 @@ func (m *Manager) obey(a *app, r *run, o order) (done bool, err error) {
 				return true, err
 			}
 		}
-		if err := cmp.Or(a.withinLimits(r.key, op), a.keepsInvariants(r, op)); err != nil {
+		if err := cmp.Or(a.withinLimits(r.key, op), m.keepsServing(a, r.key, op), a.keepsInvariants(r, op)); err != nil {
 			return true, err
 		}
-		if errs := m.operate(Do{ID: r.id, App: a.name, Op: op}); len(errs) > 0 {
+		if errs := m.operateFor(a, r, op); len(errs) > 0 {
 			return true, errors.Join(errs...)
 		}
-		if created != "" && r.origin == FromRule {
-			a.mark(created)
+		switch {
+		case created == "":
+		case r.origin == FromRule:
+			a.mark(created, "true")
 			m.noteAddition(a, r, created)
+		case m.settings.brakes && !a.graph.Policy(o.component).Job: // the next plan must not run a failed job again
+			a.mark(created, byCommand)
+			a.auto.rules.Commanded = m.now
 		}
 		m.do(Requested{ID: r.id, App: a.name, Op: op})
 		r.touch(cmp.Or(created, o.path))
 	}
 	return true, nil
+}
+
+// operateFor executes an operation of a command.
+func (m *Manager) operateFor(a *app, r *run, op Op) []error {
+	if alone, is := op.(StartAlone); is { // users cannot ask for it
+		if i, there := a.paths[alone.Path]; there {
+			return one(m.wantStarted(a, i))
+		}
+		return nil
+	}
+	return m.operate(Do{ID: r.id, App: a.name, Op: op})
 }
 
 // waitFor waits for a time, or until an instance has a state.
@@ -105,12 +123,12 @@ func newPath(op Op) string {
 	return ""
 }
 
-// mark records that a rule created an instance, with everything below it.
-func (a *app) mark(path string) {
+// mark records that a command created an instance, with everything below it.
+func (a *app) mark(path, by string) {
 	for _, i := range a.below(a.paths[path]) {
 		n := &a.nodes[i]
 		decl := *n.decl
-		decl.Data = map[string]string{ByRule: "true"}
+		decl.Data = map[string]string{ByRule: by}
 		for k, v := range n.decl.Data { // the order does not matter
 			decl.Data[k] = v
 		}
@@ -149,7 +167,7 @@ func (m *Manager) machinesOfRules() int {
 	count := 0
 	for _, a := range m.apps { // the order does not matter
 		for _, i := range a.roots {
-			if a.nodes[i].decl.Data[ByRule] != "" {
+			if by := a.nodes[i].decl.Data[ByRule]; by != "" && by != byCommand {
 				count++
 			}
 		}
@@ -187,6 +205,8 @@ func bulk(verb, path string) Op {
 	switch verb {
 	case "deploy and start all":
 		return DeployAndStart{Path: path}
+	case bringUp:
+		return StartAlone{Path: path}
 	case "stop all":
 		return StopAll{Path: path}
 	case "undeploy all":

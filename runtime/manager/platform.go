@@ -28,7 +28,11 @@ func (m *Manager) observe(a *app, e Changed) {
 			a.auto.dead = append(a.auto.dead, e.Path)
 		}
 	}
+	if e.Created && m.settings.brakes { // the time of low load begins anew
+		a.auto.rules.Needed = m.now
+	}
 	a.auto.rules.Recount(world{m, a})
+	a.auto.rules.Recover(a.auto.files().rules, world{m, a})
 	if e.To == lifecycle.DeployedStarted && e.From != e.To {
 		a.auto.rules.Well(a.auto.files().rules, e.Path, m.now)
 		if e.From == lifecycle.Problem {
@@ -257,15 +261,4 @@ func (w world) Running(key string) bool {
 		return false
 	}
 	return slices.ContainsFunc(w.a.auto.runs, func(r run) bool { return r.key == key })
-}
-
-func (w world) Vain(r *reaction.Rule) bool {
-	c := w.m.context(w.a, nil)
-	for _, name := range r.Commands {
-		orders, _, err := w.a.auto.files().orders(name.Text, c)
-		if err != nil || slices.ContainsFunc(orders, func(o order) bool { return !o.skipped && !w.a.lacks(o.exists) }) {
-			return false
-		}
-	}
-	return true
 }

@@ -90,7 +90,7 @@ func (m *Manager) obsolete(a *app, r *run) string {
 	case !m.settings.guarded:
 	case r.origin == FromSchedule:
 		wanted := func(j job.Job) bool { return j.ID == r.job && j.Enabled && j.Command == r.command }
-		if !slices.ContainsFunc(a.auto.files().jobs, wanted) {
+		if !slices.ContainsFunc(a.auto.scheduled(), wanted) {
 			return "its job was suspended, changed or removed"
 		}
 	case r.origin != FromRule:
@@ -117,6 +117,9 @@ func (m *Manager) obsoleteForRule(a *app, r *run) string {
 		if (of.OnSleep != rule.Defer || repairs) && !m.lasts(a, of, cause) {
 			return "its event " + cause.Event + " has ended"
 		}
+		if reason := a.auto.rules.Brake(of, cause, r.replace, m.now, world{m, a}); reason != "" {
+			return reason
+		}
 	}
 	return ""
 }
@@ -129,6 +132,8 @@ func (m *Manager) lasts(a *app, of *reaction.Rule, o reaction.Occurrence) bool {
 		return false
 	case o.ByHand:
 		return of.Recent(o, m.now)
+	case m.settings.brakes && a.auto.files().condition(o.Event) != nil:
+		return world{m, a}.Holding(o.Event)
 	case o.Event == rule.Recovered:
 		return a.started(o.Instance)
 	case o.Event == rule.Problem: // a machine may have come back, and be silent again for too short a time
@@ -172,6 +177,8 @@ func (m *Manager) renewCauses(a *app, o reaction.Occurrence) {
 			switch {
 			case !r.begun.IsZero() || cause.Instance != o.Instance:
 				continue
+			case m.settings.brakes && r.command == rule.Repair && cause.At.IsZero():
+				continue // a repair needs a new series
 			case cause.Event == o.Event:
 				cause.At, cause.ByHand = o.At, o.ByHand
 			case a.auto.files().onChange[cause.Event] && opposite(cause.Event, o.Event):
@@ -181,6 +188,19 @@ func (m *Manager) renewCauses(a *app, o reaction.Occurrence) {
 			}
 			r.causes = slices.Clone(r.causes)
 			r.causes[k], m.dirty = cause, true
+		}
+	}
+}
+
+// endCauses tells the commands that have not begun that the event of a probe no longer holds at an instance.
+func (x *automation) endCauses(event, instance string) {
+	for i := range x.runs {
+		r := &x.runs[i]
+		for k, cause := range r.causes {
+			if r.begun.IsZero() && !cause.ByHand && cause.Event == event && cause.Instance == instance {
+				r.causes = slices.Clone(r.causes)
+				r.causes[k] = reaction.Occurrence{Event: event, Instance: instance} // older than any start
+			}
 		}
 	}
 }

@@ -56,6 +56,7 @@ func (m *Manager) reported(a *app, root int32, b *message.ProbeReport, said time
 // sampled reacts to a new result of a check. before is the previous one; zero if there is no recent one.
 func (m *Manager) sampled(a *app, i int32, before, s sample) {
 	m.reconsider(a, s.Quantity)
+	m.followSample(a, i, s) // last, because a rule may remove the instance
 }
 
 // samplesOf returns a copy of the recent results of the checks of an instance, since its last start.

@@ -208,6 +208,8 @@ func operationWords(op manager.Op) string {
 		return "reload " + op.Path
 	case manager.RunCommand:
 		return "execute " + op.Command
+	case manager.SetJob:
+		return strings.TrimSpace(op.Verb() + " jobs " + op.Name)
 	case manager.SetRule:
 		return strings.TrimSpace(op.Do.String() + " rules " + op.Name)
 	case manager.Associate:

@@ -61,6 +61,11 @@ func Steer(w World, as manager.Automation) {
 	if as.Frozen {
 		w.Do(manager.SetRule{Do: manager.Freeze})
 	}
+	for _, j := range as.Jobs {
+		if j.Suspended {
+			w.Do(manager.SetJob{Name: j.Name, Suspend: true})
+		}
+	}
 	for _, r := range as.Rules {
 		if r.Accepted {
 			w.Do(manager.SetRule{Name: r.Name, Do: manager.Accept})

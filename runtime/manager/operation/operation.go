@@ -112,6 +112,8 @@ func formsOfRules() []phrase.Form {
 		{Text: "thaw rules", Value: manager.SetRule{Do: manager.Thaw}, Does: "rules run again"},
 		{Text: "hold rules", Value: manager.SetRule{Do: manager.Hold}, Does: "no rule adds, removes or repairs instances, as during a push; for 30 minutes at most"},
 		{Text: "release rules", Value: manager.SetRule{Do: manager.Release}, Does: "they do again as soon as all instances are stable"},
+		{Text: "suspend jobs [{Name}]", Value: manager.SetJob{Suspend: true}, Does: "keep a job, or all jobs, from running"},
+		{Text: "resume jobs [{Name}]", Value: manager.SetJob{}, Does: "let a job, or all jobs, run again from now on"},
 		{Text: "allow {Machines:int} machines of rules", Value: manager.SetLimits{Limited: true}, Does: "limit how many machines rules may create, of all applications together"},
 		{Text: "allow all machines of rules", Value: manager.SetLimits{}, Does: "end that limit"},
 	}

@@ -42,6 +42,7 @@ func (s *State) Alarms(w World) (list []string) {
 			list = append(list, outageText(h))
 		}
 	}
+	list = append(list, s.sickAlarms(w)...)
 	slices.Sort(list)
 	return list
 }

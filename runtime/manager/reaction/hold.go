@@ -2,7 +2,6 @@ package reaction
 
 import (
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/model/rule"
@@ -36,6 +35,8 @@ type Hold struct {
 	question bool   // a user must answer
 	outage   bool   // too many machines are silent
 	push     bool   // a plan is being applied
+	void     bool   // the event does not count
+	sick     string // the component of which most instances are sick
 }
 
 // Holds returns what keeps a rule from running if its event occurred now.
@@ -66,9 +67,12 @@ func (s *State) Forbids(r *Rule, instance string, now time.Time, w World) string
 }
 
 func (s *State) hold(r *Rule, key string, rec Record, now time.Time, w World) Hold {
+	_, instance := Split(key)
 	if r.Effect != Other && rec.Asks == "" {
-		_, instance := Split(key)
 		if h := s.holdForPlan(r, instance, now, w); h.push {
+			return h
+		}
+		if h := holdEvent(r, rec.cause(), now, w); h.void {
 			return h
 		}
 	}
@@ -87,7 +91,9 @@ func (s *State) hold(r *Rule, key string, rec Record, now time.Time, w World) Ho
 	case r.Settled && !w.Settled(rec.Touched):
 		return Hold{Reason: "what its last run changed is not finished"}
 	case r.Effect == Repaired:
-		return holdRepair(rec, now, w)
+		return holdRepair(instance, rec, now, w)
+	case r.Effect == Shrinks && r.Paced():
+		return s.holdRemoval(r, rec.cause(), now, w)
 	case r.Effect == Grows:
 		return s.holdGrowth(r, rec, now, w)
 	case r.Paced():
@@ -116,10 +122,7 @@ func (r *Rule) tooEarly(o Occurrence, w World) bool {
 }
 
 func (s *State) holdShrinking(r *Rule, rec Record, now time.Time, w World) Hold {
-	low, from := lowSoftware, rec.Since
-	if r.Machines {
-		low = lowMachine
-	}
+	low, from := r.low(), rec.Since
 	if s.Needed.After(from) {
 		from = s.Needed
 	}
@@ -129,49 +132,5 @@ func (s *State) holdShrinking(r *Rule, rec Record, now time.Time, w World) Hold 
 	if !w.Settled(rec.Touched) {
 		return Hold{Reason: "what it removed is not gone yet"}
 	}
-	return Hold{}
-}
-
-// holdRepair limits repairs, so that a fault of something else does not replace all machines.
-func holdRepair(rec Record, now time.Time, w World) Hold {
-	if h := holdOutage(w); h.outage {
-		return h
-	}
-	if rec.Event != "" && !strings.HasPrefix(rec.Event, "@") && rec.InRow < failures {
-		return Hold{Reason: fmt.Sprintf("the event must be reported %d times in a row", failures)}
-	}
-	if rec.Repairs > 0 {
-		pause := min(firstPause<<min(rec.Repairs-1, 10), longestPause) // a longer shift could overflow
-		if h := until(rec.Last.Add(pause), now, "it waits %s after repair %d", pause, rec.Repairs); h.Reason != "" {
-			return h
-		}
-	}
-	hour := now.Add(-time.Hour)
-	if len(since(rec.Recent, hour)) >= restarts+replacements || rec.replaces() && len(since(rec.Replaced, hour)) >= replacements {
-		return Hold{Reason: "the repairs of the last hour did not help; answer to let it continue", question: true}
-	}
-	return Hold{}
-}
-
-// Well records that an instance is started. A repair long ago no longer counts.
-func (s *State) Well(rules []Rule, instance string, now time.Time) {
-	for i := range rules {
-		r := &rules[i]
-		if r.Effect != Repaired {
-			continue
-		}
-		key := Key(r, instance)
-		if rec, ok := s.Records[key]; ok && rec.Repairs > 0 && now.Sub(rec.Latest) > r.gap() {
-			rec.Repairs = 0
-			s.put(key, rec)
-		}
-	}
-}
-
-// holdOutage holds repairs while half of the machines are silent.
-func holdOutage(w World) Hold {
-	if silent, all := w.Silent(); all > 1 && 2*silent >= all {
-		return Hold{Reason: fmt.Sprintf("%d of %d machines do not answer; that is rarely the fault of the machines", silent, all), outage: true}
-	}
-	return Hold{}
+	return s.holdRemoval(r, rec.cause(), now, w)
 }

@@ -4,6 +4,7 @@
 package reaction
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -58,6 +59,7 @@ func (r *Rule) Same(other *Rule) bool {
 		return same(r.Scale.Component, other.Scale.Component) && same(r.Scale.Quantity, other.Scale.Quantity)
 	}
 	return slices.EqualFunc(r.Events, other.Events, same) && slices.EqualFunc(r.Commands, other.Commands, same) &&
+		slices.EqualFunc(r.Parameters, other.Parameters, maps.Equal) &&
 		r.Any == other.Any && r.PerInstance == other.PerInstance && r.Effect == other.Effect && r.Machines == other.Machines
 }
 
@@ -90,6 +92,7 @@ type Firing struct {
 
 // World answers questions about the application at this moment.
 type World interface {
+	Probes
 	// Settled reports whether no instance at these paths or below is between two states. A missing one is settled.
 	Settled(paths []string) bool
 	// Brakes is false only while steps are replayed that a version with fewer limits has decided.
@@ -108,8 +111,8 @@ type World interface {
 	Running(key string) bool
 	// RolloutHolds returns why a rollout keeps a rule with an effect from running for an instance; "" if it does not.
 	RolloutHolds(effect Effect, instance string) string
-	// Vain reports whether all instructions of the rule's commands would be skipped.
-	Vain(r *Rule) bool
+	// Vain reports whether the rule's commands have changes, and would skip all of them.
+	Vain(r *Rule, o Occurrence) bool
 	// Progress returns how far the instance at a path and those below it have come.
 	Progress(path string) Progress
 	// Pool returns the machines and the values of a rule that scales.
@@ -122,14 +125,16 @@ type World interface {
 
 // State is the memory of the rules of one application. Its zero value is that of a new one.
 type State struct {
-	Frozen   bool
-	Outage   bool // users were told that too many machines are silent for repairs
-	Push     Push
-	Accepted map[string]bool    // rules by name
-	Needed   time.Time          // last event for which a rule adds instances
-	Records  map[string]Record  // by rule; by rule and instance for a rule with "for each instance"
-	Growth   map[string]Growth  // by rule
-	Scaling  map[string]Scaling // by rule
+	Frozen    bool
+	Outage    bool // users were told that too many machines are silent for repairs
+	Push      Push
+	Accepted  map[string]bool    // rules by name
+	Needed    time.Time          // last addition of instances, or event for which a rule adds some
+	Commanded time.Time          // last addition by a job or by the command of a user
+	Sick      []string           // users were told that most instances of these components are sick
+	Records   map[string]Record  // by rule; by rule and instance for a rule with "for each instance"
+	Growth    map[string]Growth  // by rule
+	Scaling   map[string]Scaling // by rule
 }
 
 // Record is the memory of one rule. Its lists are replaced, never changed.
@@ -141,6 +146,8 @@ type Record struct {
 	InRow  int          // how often it was reported since then
 	Unused []Occurrence // events that have not started a run yet
 	Recent []time.Time  // runs of the last hour
+	// Trigger is the last event; zero once it has ended.
+	Trigger Occurrence
 	// Replaced are those of them that replaced the instance.
 	Replaced []time.Time
 	// Touched are the instances that the last run changed.
@@ -208,13 +215,13 @@ func (s *State) Occur(rules []Rule, o Occurrence, w World) (fired []Firing) {
 			fired = append(fired, Firing{Rule: r, Cause: []Occurrence{o}, Alarm: text})
 		}
 		hold := s.hold(r, key, rec, o.At, w)
-		if hold.push { // the event begins when the push is over
+		if hold.push || hold.void { // the event begins when that is over
 			rec.InRow = 0
 		}
-		if text := s.alarm(r, &rec, o.Instance, hold); text != "" {
+		if text := cmp.Or(s.sickAlarm(r, hold), s.alarm(r, &rec, o.Instance, hold)); text != "" {
 			fired = append(fired, Firing{Rule: r, Cause: []Occurrence{o}, Alarm: text})
 		}
-		if hold.Reason != "" && r.OnSleep != rule.Defer || s.Frozen {
+		if hold.Reason != "" && r.OnSleep != rule.Defer || hold.void || s.Frozen {
 			rec.Unused = nil // AU-22: an event during a pause is over when the pause ends
 			s.put(key, rec)
 			continue
@@ -284,7 +291,7 @@ func (rec Record) seen(o Occurrence, gap time.Duration) Record {
 	if o.At.Sub(rec.Latest) > max(gap, time.Hour) { // the last repair has helped
 		rec.Repairs = 0
 	}
-	rec.Latest, rec.Event = o.At, o.Event
+	rec.Latest, rec.Event, rec.Trigger = o.At, o.Event, o
 	if _, dead := rule.DeadFor(o.Event); dead || o.Dead {
 		rec.Event = rule.MachineDead
 	}
@@ -319,7 +326,7 @@ func (r *Rule) keep(unused []Occurrence, o Occurrence) []Occurrence {
 // wants reports whether the rule would run if nothing held it. Low load is reported all the time: while there is nothing to remove, that must not begin a
 // sleep period.
 func (r *Rule) wants(rec Record, now time.Time, w World) bool {
-	return len(rec.Unused) > 0 && r.met(rec.Unused, now) && (r.Effect != Shrinks || !w.Vain(r))
+	return len(rec.Unused) > 0 && r.met(rec.Unused, now) && (r.Effect == Repaired || !w.Vain(r, rec.cause()))
 }
 
 // met reports whether the unused events start the rule: all of its events or any of them, as often as it says, within its time

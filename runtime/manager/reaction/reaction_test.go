@@ -31,7 +31,14 @@ func (c idleWorld) Alike(string) int                             { return c.alik
 func (c idleWorld) Count(string) int                             { return c.alike }
 func (c idleWorld) Started(string) (instance, machine time.Time) { return c.instance, c.machine }
 func (c idleWorld) Running(string) bool                          { return false }
-func (c idleWorld) Vain(*Rule) bool                              { return c.vain }
+func (c idleWorld) Vain(*Rule, Occurrence) bool                  { return c.vain }
+func (idleWorld) Component(string) string                        { return "Worker" }
+func (idleWorld) Checks(_, _ string) int                         { return 0 }
+func (idleWorld) Holding(string) bool                            { return false }
+func (idleWorld) Loaded(*Rule, Occurrence) string                { return "" }
+func (idleWorld) Protects(*Rule, Occurrence) string              { return "" }
+func (idleWorld) Sick(string) (sick, all int)                    { return 0, 0 }
+func (idleWorld) OtherRepair(string, bool) (string, time.Time)   { return "", time.Time{} }
 
 func parse(t *testing.T, text string, effect Effect) []Rule {
 	t.Helper()

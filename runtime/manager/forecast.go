@@ -1,0 +1,121 @@
+package manager
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/model/command"
+	"github.com/roboconf/workbench/runtime/manager/reaction"
+)
+
+// variables returns what a rule gives to one of its commands: the event, and the parameters, in whose values the
+// variables of the event are replaced once (CMD-30).
+func variables(r *reaction.Rule, k int, o reaction.Occurrence) map[string]string {
+	given := map[string]string{
+		"EVENT_NAME": o.Event, "EVENT_INSTANCE": o.Instance, "EVENT_SCOPE": o.Machine, "EVENT_INFO": o.Info,
+		"EVENT_VALUE": o.Value,
+	}
+	if len(r.ParametersOf(k)) == 0 {
+		return given
+	}
+	var pairs []string
+	for _, name := range sortedKeys(given) {
+		pairs = append(pairs, "$("+name+")", given[name])
+	}
+	all, replacer := map[string]string{}, strings.NewReplacer(pairs...)
+	for name, value := range r.ParametersOf(k) { // the order does not matter
+		all[name] = replacer.Replace(value)
+	}
+	maps.Copy(all, given)
+	return all
+}
+
+// forecast is what the commands of a rule would request if each began now.
+type forecast struct {
+	ops     []Op
+	skipped bool // a change would be skipped
+	unknown bool // a command cannot begin now, or a wait precedes a change that would be skipped
+	waits   bool
+	size    int
+}
+
+func (w world) forecast(r *reaction.Rule, o reaction.Occurrence) (f forecast) {
+	c := w.m.context(w.a, nil)
+	c.UUID = "uuid"
+	for k, name := range r.Commands {
+		c.Given = variables(r, k, o)
+		f.add(w.a, name.Text, c, 0)
+	}
+	return f
+}
+
+func (f *forecast) add(a *app, name string, c command.Context, depth int) {
+	orders, _, err := a.auto.files().orders(name, c)
+	if f.size += len(orders); err != nil || depth > maxDepth || f.size > command.MaxInstructions {
+		f.unknown = true
+	}
+	for _, o := range orders {
+		skipped := o.skipped || a.lacks(o.exists)
+		switch {
+		case f.unknown:
+			return
+		case o.kind == command.Execute && !skipped:
+			c.Given = o.given
+			f.add(a, o.command, c, depth+1)
+		case o.kind == command.Wait:
+			f.waits = f.waits || !skipped
+		case slices.Contains([]command.Kind{command.Define, command.Email, command.Write, command.Append}, o.kind):
+		case skipped:
+			f.skipped, f.unknown = true, f.waits && !o.skipped
+		default:
+			ops := a.operationsOf(o)
+			f.ops, f.skipped = append(f.ops, ops...), f.skipped || len(ops) == 0
+		}
+	}
+}
+
+// ended returns the paths that the commands would stop, undeploy or delete.
+func (f forecast) ended() (paths []string) {
+	for _, op := range f.ops {
+		if path := endedBy(op); path != "" {
+			paths = append(paths, path)
+		}
+	}
+	return paths
+}
+
+func (w world) Vain(r *reaction.Rule, o reaction.Occurrence) bool {
+	if w.Brakes() {
+		f := w.forecast(r, o)
+		return !f.unknown && f.skipped && len(f.ops) == 0
+	}
+	c := w.m.context(w.a, nil)
+	for _, name := range r.Commands {
+		orders, _, err := w.a.auto.files().orders(name.Text, c)
+		if err != nil || slices.ContainsFunc(orders, func(o order) bool { return !o.skipped && !w.a.lacks(o.exists) }) {
+			return false
+		}
+	}
+	return r.Effect == reaction.Shrinks
+}
+
+func (w world) Loaded(r *reaction.Rule, o reaction.Occurrence) string {
+	path := w.a.without(o.Event, w.m.now)
+	if path == "" {
+		return ""
+	}
+	nowhere := o
+	nowhere.Instance, nowhere.Machine = "", ""
+	if !slices.Equal(w.forecast(r, o).ended(), w.forecast(r, nowhere).ended()) { // the event names what goes
+		return ""
+	}
+	return path
+}
+
+func (w world) Protects(r *reaction.Rule, o reaction.Occurrence) string {
+	if paths := w.forecast(r, o).ended(); len(paths) > 0 {
+		return w.m.protects(w.a, r, paths[0])
+	}
+	return ""
+}

@@ -1,0 +1,71 @@
+package manager
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/model/job"
+)
+
+// SetJob suspends or resumes a job, or all jobs when Name is "". Runs that it misses meanwhile are not caught up.
+type SetJob struct {
+	Name    string // of the job, or of its file
+	Suspend bool
+}
+
+func (SetJob) op() {}
+
+// Verb returns the word of operations for it.
+func (op SetJob) Verb() string {
+	if op.Suspend {
+		return "suspend"
+	}
+	return "resume"
+}
+
+func (m *Manager) setJob(a *app, op SetJob) error {
+	var suspended, names []string
+	found := op.Name == ""
+	for _, j := range a.auto.files().jobs {
+		meant := op.Name == "" || op.Name == j.Name || op.Name == j.ID
+		if meant && op.Suspend || !meant && slices.Contains(a.auto.suspended, j.ID) {
+			suspended = append(suspended, j.ID)
+		}
+		found, names = found || meant, append(names, j.Name)
+	}
+	if !found {
+		has := cmp.Or(strings.Join(names, ", "), "none")
+		return fmt.Errorf("%s job %s: %s has no such job; it has %s", op.Verb(), op.Name, a.name, has)
+	}
+	a.auto.suspended, m.rewake = suspended, true
+	a.auto.jobs.Forget(a.auto.scheduled())
+	m.touch(a)
+	m.do(AppChanged{App: a.name, Kind: Edited, ID: m.corr})
+	return nil
+}
+
+// scheduled returns the jobs, of which the suspended ones are disabled.
+func (x *automation) scheduled() []job.Job {
+	if len(x.suspended) == 0 {
+		return x.files().jobs
+	}
+	jobs := slices.Clone(x.files().jobs)
+	for k, j := range jobs {
+		jobs[k].Enabled = j.Enabled && !slices.Contains(x.suspended, j.ID)
+	}
+	return jobs
+}
+
+// forgetRemoved drops what is known of jobs and conditions that the scripts do not have any more.
+func (x *automation) forgetRemoved() {
+	x.suspended = slices.DeleteFunc(slices.Clone(x.suspended), func(id string) bool {
+		return !slices.ContainsFunc(x.files().jobs, func(j job.Job) bool { return j.ID == id })
+	})
+	for _, event := range sortedKeys(x.holding) {
+		if x.files().condition(event) == nil {
+			delete(x.holding, event)
+		}
+	}
+}
