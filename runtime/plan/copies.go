@@ -174,3 +174,19 @@ func (m *maker) inCopy(path string) bool {
 	s := m.status["/"+root]
 	return s != nil && s.CopyOf != ""
 }
+
+// adopted returns an instance that a command created and that the files now declare, as if they had created it. It is
+// not replaced for that, and goes when they no longer have it.
+func adopted(old, now *model.Instance) *model.Instance {
+	if old.Data[manager.ByRule] == "" || now.Data[manager.ByRule] != "" {
+		return old
+	}
+	const application = "application.name" // the loader gives it to roots
+	same := *old
+	same.Data = maps.Clone(old.Data)
+	delete(same.Data, manager.ByRule)
+	if name, has := now.Data[application]; has {
+		same.Data[application] = name
+	}
+	return &same
+}

@@ -230,6 +230,8 @@ func (m *maker) atWork(path string) bool {
 
 // both handles an instance that exists and is wanted.
 func (m *maker) both(path string, parent *model.Component, old, now, said *model.Instance) {
+	stored := old
+	old = adopted(old, now)
 	another := m.another(path, old, now)
 	decl, settings := old, ""
 	if another == "" {
@@ -243,7 +245,7 @@ func (m *maker) both(path string, parent *model.Component, old, now, said *model
 	case another == "" && settings != "" && !machine && m.staysInPlace(path, old):
 		decl = m.withDrawnPorts(path, old, now)
 		decl.Data = now.Data
-		m.revalue(path, old, decl)
+		m.revalue(path, stored, decl)
 	case another == "" && settings != "" && machine && m.deployed(path):
 		m.refuse(Add, path, "change", settings+"; the settings of a deployed machine cannot change: undeploy it first")
 		m.refused[len(m.refused)-1].Ports = publishedPorts(old) != publishedPorts(now)
@@ -263,7 +265,7 @@ func (m *maker) both(path string, parent *model.Component, old, now, said *model
 		m.new = append(m.new, added{parent: up, decl: now, reason: reason, again: m.state[path], takes: true})
 		return
 	default:
-		m.revalue(path, old, decl)
+		m.revalue(path, stored, decl)
 	}
 	var below []*model.Instance
 	if said != nil {

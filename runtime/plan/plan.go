@@ -27,7 +27,7 @@ type Have struct {
 	Scripts    []model.Script     // of Manager.Automation
 	// Files are the instances in the files before the change. Instances that were never in the files were added while
 	// the application ran, so they stay. If Files is nil, all instances that are not in the new files are removed, except
-	// those that a rule created.
+	// those that a rule, a job or a command created.
 	Files []*model.Instance
 }
 

@@ -458,3 +458,31 @@ func TestInstancesOfRulesStay(t *testing.T) {
 		}
 	}
 }
+
+// What a command added stays. Once the files declare it, it is theirs, without being replaced.
+func TestInstancesOfCommandsStayAndAreAdopted(t *testing.T) {
+	app, m := fsmtest.Lamp(), manager.New(manager.Config{Epoch: "m", Pretend: true})
+	app.Scripts = []model.Script{{Name: "commands/c.commands", Text: "create VM as x\ncreate MySQL as db under /x\n"}}
+	do := func(op manager.Op) { m.Step(time.Unix(1, 0), manager.Do{App: "app", Op: op}) }
+	planFor := func(files *model.Application) plan.Plan {
+		return plan.Make(plan.Want{App: files}, plan.Have{
+			Descriptor: app.Descriptor, Graph: app.Graph, Instances: m.Instances("app"), Scripts: app.Scripts,
+		})
+	}
+	do(manager.Create{Template: app})
+	do(manager.RunCommand{Command: "c"})
+	if p := planFor(app); !p.Empty() || !slices.Contains(p.Kept, "/x") {
+		t.Fatalf("after the command: %s", p)
+	}
+	declared, added := *app, fsmtest.Tree("/x VM", "/x/db MySQL")
+	added[0].Data = map[string]string{"application.name": "app"}
+	declared.Instances = slices.Concat(app.Instances, added)
+	for _, s := range planFor(&declared).Steps {
+		if do(s.Op); s.Kind != plan.Values {
+			t.Errorf("the files declare it: %+v", s)
+		}
+	}
+	if again, without := planFor(&declared), planFor(app); !again.Empty() || without.Empty() {
+		t.Errorf("again: %s\nwithout it: %s", again, without)
+	}
+}
