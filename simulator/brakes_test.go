@@ -257,7 +257,7 @@ func TestHangingServerIsRepaired(t *testing.T) {
 func TestRepairsTakeTurns(t *testing.T) {
 	for factor, inTime := range map[string]bool{"x60": true, "x400": false} {
 		w := workerFarm(t, 5, "", "sick", "@repair")
-		playRuns(t, w, "run 6m; slow /w1/worker "+factor+"; w1 errors 1; run 1s; w2 errors 1; run 60s", 1)
+		playRuns(t, w, "run 6m; slow /w1/worker "+factor+"; w1 errors 1; run 1s; w2 errors 1; run 65s", 1)
 		wantHold(t, w, "the repair of /w1/worker is not finished")
 		from, waited := w.Trace().Len(), time.Duration(0)
 		for ; len(told(w, "rule r runs")) < 2 && waited < time.Hour; waited += 20 * time.Second {

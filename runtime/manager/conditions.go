@@ -121,7 +121,9 @@ func (m *Manager) probed(a *app, e Probed) {
 		n.raised, m.dirty = raised, true
 		a.auto.rules.Recover(files.rules, world{m, a})
 		if len(n.samples) == 0 {
-			m.checkConditions(a, i, strings.TrimSuffix(e.Event, measure.Cleared), "", 0)
+			var s sample
+			s.Event = strings.TrimSuffix(e.Event, measure.Cleared)
+			m.checkConditions(a, n.decl.Component, s)
 		}
 	}
 	m.occur(a, reaction.Occurrence{
@@ -137,7 +139,7 @@ func (m *Manager) followSample(a *app, i int32, s sample) {
 		delete(n.raised, s.Event)
 		m.endEvent(a, s.Event, n.path)
 	}
-	m.checkConditions(a, i, s.Event, s.Quantity, s.Every)
+	m.checkConditions(a, n.decl.Component, s)
 }
 
 // endEvent tells rules and their queued commands that an event has ended at an instance, or with "" at all.
@@ -154,17 +156,16 @@ func (m *Manager) endEvent(a *app, event, instance string) {
 
 // checkConditions raises or ends the conditions that depend on a check. They are raised about once in its period,
 // however many instances report, so that rules count them as they count the events of one probe.
-func (m *Manager) checkConditions(a *app, i int32, event, quantity string, every time.Duration) {
-	n := a.nodes[i] // a rule may remove it
+func (m *Manager) checkConditions(a *app, component string, s sample) {
 	for _, c := range a.auto.files().conditions {
-		if !c.uses(n.decl.Component, event, quantity) {
+		if !c.uses(component, s.Event, s.Quantity) {
 			continue
 		}
 		o, holds := a.evaluate(&c, m.now)
 		last, held := a.auto.holding[c.text]
-		period := cmp.Or(every, c.every, measure.DefaultEvery)
-		switch own, at := n.value(quantity, m.now); {
-		case holds && c.OneSuffices() && (at.IsZero() || !c.Holds(own)): // this check does not confirm it
+		period := cmp.Or(s.Every, c.every, measure.DefaultEvery)
+		switch own, _ := s.number(); {
+		case holds && (s.Failure != "" || c.OneSuffices() && !c.Holds(own)): // this check does not confirm it
 		case holds && m.now.Sub(last) >= period-period/10: // messages are not equally fast
 			if a.auto.holding == nil {
 				a.auto.holding = map[string]time.Time{}
