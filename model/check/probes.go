@@ -136,8 +136,22 @@ func events(s *subject) (found []diag.Problem) {
 			raised = append(raised, section.Events()...)
 		}
 	}
+	used := map[string]bool{} // quantities
 	for _, f := range rules {
+		if f.Rule.Scale != nil {
+			used[f.Rule.Scale.Quantity.Text] = true
+		}
 		for _, e := range f.Rule.Events {
+			if c, ok := rule.ConditionOf(e.Text); ok {
+				if c.Aggregation != rule.All {
+					used[c.Quantity] = true
+					continue
+				}
+				if strings.HasSuffix(e.Span.Of(f.Text()), c.Event) {
+					e.Span.Start = e.Span.End - len(c.Event)
+				}
+				e.Text = c.Event
+			}
 			awaited[e.Text] = true
 			if rule.Raised(e.Text) || slices.Contains(raised, rule.BareEvent(e.Text)) {
 				awaited[rule.BareEvent(e.Text)] = true
@@ -155,6 +169,9 @@ func events(s *subject) (found []diag.Problem) {
 	}
 	for _, m := range probes {
 		for _, section := range m.Sections {
+			if section.Gauge || used[section.Check().Quantity()] {
+				continue
+			}
 			if !slices.ContainsFunc(section.Events(), func(e string) bool { return awaited[e] }) {
 				found = append(found, diag.Problem{
 					Code: diag.XProbeEventWithoutRule, Place: m.Place(section.Event.Span),

@@ -246,6 +246,9 @@ func (c *rolloutChecker) event(l rollout.Statement, longest time.Duration) {
 	intervals := map[string]time.Duration{}
 	for _, m := range c.readProbes() {
 		for _, s := range m.Sections {
+			if s.Gauge {
+				continue
+			}
 			intervals[s.Event.Text] = max(intervals[s.Event.Text], cmp.Or(s.Measure.Every, measure.DefaultEvery))
 		}
 	}

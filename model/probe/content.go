@@ -17,6 +17,9 @@ import (
 
 // content reports whether the handler of a section accepts its content.
 func (f *File) content(s *Section) bool {
+	if s.Gauge && slices.Contains([]string{"file", "nagios", "docker"}, s.Handler.Text) {
+		return f.refuse(s.Handler)
+	}
 	switch s.Handler.Text {
 	case "file":
 		if !f.file(s) {
@@ -127,9 +130,13 @@ func (f *File) check(s *Section) bool {
 			c, every, ok := condition(rest)
 			s.Measure.Source = of
 			accept(&s.Measure, c, every)
-			return ok || f.refuse(s.Content[0])
+			return ok && (!s.Gauge || c.Operator == "") || f.refuse(s.Content[0])
 		}
 		at = len(text) - len(rest)
+	}
+	if name := obviousQuantity(s); name != "" && text != "" {
+		s.Measure.Source, s.Measure.Name = text, name
+		return true
 	}
 	return f.refuse(s.Content[0])
 }
@@ -143,11 +150,14 @@ func (f *File) rest(s *Section) bool {
 	m := &s.Measure
 	m.Source, m.Insecure = strings.CutSuffix(m.Source, " insecure")
 	m.Source = strings.TrimSpace(m.Source)
-	if m.Operator == "" || !isKey(m.Name) || !isWeb(m.Source) {
+	if m.Operator == "" && !s.Gauge || !isKey(m.Name) || !isWeb(m.Source) {
 		return f.refuse(s.Content[0])
 	}
 	if !f.threshold(s.Handler.Text, *m, s.Content[0]) {
 		return false
+	}
+	if s.Gauge {
+		return true
 	}
 	plain := Condition{Name: m.Name, Comparison: m.Comparison, For: header.For}
 	if m.Insecure || m.Condition != plain || m.Every != header.Every || m.Operator == "!=" || strings.ContainsAny(m.Name, ".[") ||

@@ -95,7 +95,7 @@ func (p *printer) header(r Row) {
 		p.write(text)
 		return
 	}
-	words := []string{"[EVENT", p.handler, r.Name.Text}
+	words := []string{"[" + strings.ToUpper(r.Event.Text), p.handler, r.Name.Text}
 	for _, a := range r.Attributes {
 		words = append(words, a.Text)
 	}
@@ -104,7 +104,7 @@ func (p *printer) header(r Row) {
 	case rest == "":
 		p.fresh = true
 		p.write(header)
-	case rest[0] == '#' || hasPrefix(rest, "[event"):
+	case rest[0] == '#' || beginsSection(rest):
 		p.write(header + " " + rest)
 	default:
 		p.write(header)

@@ -35,7 +35,7 @@ func (f *File) header(l line) *reading {
 		}
 		words = inner.fields()
 	}
-	if len(words) < 3 || !strings.EqualFold(words[0].Text, "event") || !areAttributes(joinDurations(words[3:])) {
+	if !isHeader(words) {
 		f.canvas.Paint(l.span, syntax.ClassBad)
 		f.report(diag.XProbeMalformedHeader, l.whole())
 		r.lost = true
@@ -43,6 +43,7 @@ func (f *File) header(l line) *reading {
 	}
 	r.section.Handler, r.section.Event, r.section.Attributes = words[1], words[2], joinDurations(words[3:])
 	r.section.Handler.Text = strings.ToLower(words[1].Text)
+	r.section.Gauge = strings.EqualFold(words[0].Text, "value")
 	f.canvas.Paint(l.span, syntax.ClassPunct)
 	f.canvas.Paint(words[0].Span, syntax.ClassKeyword)
 	f.canvas.Paint(words[1].Span, syntax.ClassType)
@@ -53,6 +54,18 @@ func (f *File) header(l line) *reading {
 	}
 	f.extensions(r)
 	return r
+}
+
+// beginsSection reports whether a line is meant as a header. A path such as [values]/x is content.
+func beginsSection(line string) bool {
+	_, value := after(line, "[value")
+	return value || hasPrefix(line, "[event")
+}
+
+// isHeader reports whether the words between two brackets are a header.
+func isHeader(words []Word) bool {
+	return len(words) >= 3 && areAttributes(joinDurations(words[3:])) &&
+		(strings.EqualFold(words[0].Text, "event") || strings.EqualFold(words[0].Text, "value"))
 }
 
 // areAttributes reports whether words are pairs of a name and a value.
@@ -68,13 +81,17 @@ func areAttributes(words []Word) bool {
 // extensions reports parts of a header that other tools do not support, and unknown handlers.
 func (f *File) extensions(r *reading) {
 	s := &r.section
-	if n := len(s.Attributes); n > 0 {
+	if s.Gauge {
+		f.report(diag.XProbeExtension, Word{Span: s.Header})
+	} else if n := len(s.Attributes); n > 0 {
 		f.report(diag.XProbeExtension, Word{Span: source.Span{Start: s.Attributes[0].Span.Start, End: s.Attributes[n-1].Span.End}})
 	}
 	switch {
 	case slices.Contains(handlers, s.Handler.Text):
 	case slices.Contains(ourHandlers, s.Handler.Text):
-		f.report(diag.XProbeExtension, s.Handler)
+		if !s.Gauge {
+			f.report(diag.XProbeExtension, s.Handler)
+		}
 	default:
 		r.lost = true
 		p := f.report(diag.XProbeUnknownHandler, s.Handler, diag.Detail{Kind: diag.KindName, Text: s.Handler.Text})

@@ -21,7 +21,7 @@ type (
 func (f *File) Checks() (list []measure.Check) {
 	for i := range f.Sections {
 		if s := &f.Sections[i]; s.Valid {
-			list = append(list, measure.Check{Handler: s.Handler.Text, Event: s.Event.Text, Measure: s.Measure})
+			list = append(list, s.Check())
 		}
 	}
 	return list

@@ -21,6 +21,8 @@ type Word struct {
 // Section is one check: its handler, the event that it raises, and the condition.
 type Section struct {
 	Handler, Event Word
+	// Gauge marks a section [VALUE HANDLER NAME], which only measures. Event is then the name of its value.
+	Gauge bool
 	// Attributes follow the event: every 5s, timeout 2s.
 	Attributes []Word
 	Content    []Word // one per line
@@ -33,10 +35,18 @@ type Section struct {
 
 // Events returns the events that the section can raise.
 func (s *Section) Events() []string {
+	if s.Gauge {
+		return nil
+	}
 	if s.Measure.OnChange {
 		return []string{s.Event.Text, s.Event.Text + measure.Cleared}
 	}
 	return []string{s.Event.Text}
+}
+
+// Check returns what the section asks for. It is complete if the section is valid.
+func (s *Section) Check() measure.Check {
+	return measure.Check{Handler: s.Handler.Text, Event: s.Event.Text, Gauge: s.Gauge, Measure: s.Measure}
 }
 
 // File is a parsed probe file, valid or not.
@@ -131,7 +141,7 @@ func Parse(name, text string, parameters map[string]string) *File {
 	before := false // text before the first header was reported
 	for _, l := range f.lines(textfile.Script(text), parameters) {
 		switch {
-		case hasPrefix(syntax.Clean(l.text), "[event"):
+		case beginsSection(syntax.Clean(l.text)):
 			current.finish(f)
 			current = f.header(l)
 		case current != nil:
@@ -235,6 +245,9 @@ func (f *File) replace(l line, parameters map[string]string) (out []line) {
 func (f *File) repeated() {
 	first := make(map[string]Word)
 	for _, s := range f.Sections {
+		if s.Gauge {
+			continue
+		}
 		other, known := first[s.Event.Text]
 		if !known {
 			first[s.Event.Text] = s.Event

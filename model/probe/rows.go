@@ -31,6 +31,9 @@ type Row struct {
 	Rest                 source.Span
 }
 
+// Gauge reports whether the row is the header of a section that only measures.
+func (r Row) Gauge() bool { return strings.EqualFold(r.Event.Text, "value") }
+
 // Rows returns the lines of a probe file (PRB-10). Joined with their line ends they are equal to the text, except for
 // a byte-order mark.
 func Rows(text string) (rows []Row) {
@@ -52,7 +55,7 @@ func Rows(text string) (rows []Row) {
 			r.Kind = Blank
 		case l.text[0] == '#':
 			r.Kind = Comment
-		case hasPrefix(l.text, "[event"):
+		case beginsSection(l.text):
 			in = r.header(l)
 		}
 		rows = append(rows, r)
@@ -70,7 +73,7 @@ func (r *Row) header(l line) RowKind {
 	}
 	inner := line{text: l.text[1:end], span: source.Span{Start: l.span.Start + 1, End: l.span.Start + end}}
 	words := inner.opaque()
-	if len(words) < 3 || !strings.EqualFold(words[0].Text, "event") || !areAttributes(joinDurations(words[3:])) {
+	if !isHeader(words) {
 		if strings.Contains(l.text, "{{") { // the value of the parameter is unknown
 			return Content
 		}

@@ -81,7 +81,8 @@ func (m *Manager) queryProbes(a *app, o *openStep, op Watch, watched []int32) (m
 		before := len(o.checks)
 		for _, c := range a.graph.Components() {
 			f := Probes(a.auto.scripts, c.Name)
-			if f == nil || !slices.ContainsFunc(f.Checks(), func(k measure.Check) bool { return k.Event == event }) {
+			raises := func(k measure.Check) bool { return !k.Gauge && k.Event == event }
+			if f == nil || !slices.ContainsFunc(f.Checks(), raises) {
 				continue
 			}
 			for _, path := range a.allOf(c.Name) {
