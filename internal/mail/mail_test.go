@@ -29,13 +29,33 @@ type mailbox struct {
 	to   []string
 	text []byte
 	user string
+
+	greetings []string
+	busy      map[string]int // how often a recipient, or DATA, still gets a temporary refusal
 }
 
-func (b *mailbox) NewSession(*smtp.Conn) (smtp.Session, error) { return &session{mailbox: b}, nil }
+// NewSession demands a full name or an address, as Postfix does with reject_non_fqdn_helo_hostname.
+func (b *mailbox) NewSession(c *smtp.Conn) (smtp.Session, error) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.greetings = append(b.greetings, c.Hostname()); !strings.Contains(c.Hostname(), ".") {
+		return nil, &smtp.SMTPError{Code: 504, Message: "need a full name"}
+	}
+	return &session{mailbox: b}, nil
+}
+
+func (b *mailbox) deferral(of string) error {
+	if b.busy[of] == 0 {
+		return nil
+	}
+	b.busy[of]--
+	return &smtp.SMTPError{Code: 451, Message: "later"}
+}
 
 type session struct {
 	*mailbox
-	allowed bool
+	allowed    bool
+	recipients []string
 }
 
 func (s *session) AuthMechanisms() []string { return s.mechanisms }
@@ -82,13 +102,20 @@ func (s *session) Rcpt(to string, _ *smtp.RcptOptions) error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.to = append(s.to, to)
+	if err := s.deferral(to); err != nil {
+		return err
+	}
+	s.recipients = append(s.recipients, to)
 	return nil
 }
 
 func (s *session) Data(r io.Reader) (err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if err := s.deferral("DATA"); err != nil {
+		return err
+	}
+	s.to = append(s.to, s.recipients...)
 	s.text, err = io.ReadAll(r)
 	return err
 }
@@ -279,5 +306,46 @@ func TestFolder(t *testing.T) {
 	}
 	if err := (Folder{Dir: dir, Name: "link"}).Send(t.Context(), message); err == nil {
 		t.Error("a link leads out of the folder")
+	}
+}
+
+// CMD-65: each recipient that the server accepts gets the message once, and the error names the others.
+func TestRefusals(t *testing.T) {
+	b := &mailbox{busy: map[string]int{"DATA": 1, "grey@b.org": 2, "full@b.org": 9}}
+	s, m := b.serve(t, Plain), message
+	s.pause, m.To = time.Nanosecond, []string{"nobody@b.org", "grey@b.org", "a@b.org", "full@b.org"}
+	err := s.Send(t.Context(), m)
+	const want = ": the recipient nobody@b.org: SMTP error 550: no such user nobody@b.org; " +
+		"the recipient full@b.org: SMTP error 451: later (4 attempts); the other recipients got it"
+	if !errors.Is(err, ErrPartial) || !strings.HasSuffix(err.Error(), s.Port+want) {
+		t.Error(err)
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if !slices.Equal(b.to, []string{"a@b.org", "grey@b.org"}) {
+		t.Errorf("%q got it", b.to)
+	}
+}
+
+// CMD-65: the greetings before and after STARTTLS have a full name.
+func TestGreeting(t *testing.T) {
+	for want, of := range map[string][3]string{
+		"a.example.org":  {"", "a.example.org", "192.0.2.1"},
+		"[192.0.2.1]":    {"", "laptop", "192.0.2.1"},
+		"[IPv6:fe80::1]": {"", "localhost.localdomain", "fe80::1%eth0"},
+		"[192.0.2.2]":    {"192.0.2.2", "a.example.org", "192.0.2.1"},
+	} {
+		if got := clientName(of[0], of[1], of[2]); got != want {
+			t.Errorf("%q: got %s", of, got)
+		}
+	}
+	b := &mailbox{}
+	s := b.serve(t, StartTLS)
+	s.LocalName = "manager.example.org"
+	err := s.Send(t.Context(), message)
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if err != nil || !slices.Equal(b.greetings, []string{s.LocalName, s.LocalName}) {
+		t.Errorf("%q, %v", b.greetings, err)
 	}
 }

@@ -1,14 +1,16 @@
 package mail
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
+	"io"
 	"net"
+	"slices"
+	"strings"
 	"time"
+	"unicode"
 
 	"github.com/emersion/go-sasl"
 	"github.com/emersion/go-smtp"
@@ -32,62 +34,128 @@ type SMTP struct {
 	AnyCertificate bool
 	// User and Password are the credentials; none are sent if User is empty.
 	User, Password string
-	Timeout        time.Duration // for the whole delivery; 30 s when zero
+	// LocalName is the name with which this host greets; its full name or its address when empty.
+	LocalName string
+	Timeout   time.Duration // for the whole delivery; 30 s when zero
+
+	pause time.Duration // before the second attempt, then doubled; 2 s when zero
 }
 
-// Send passes a message to the server. Without an error, the server has accepted it for all recipients.
+const maxAttempts = 4
+
+// ErrPartial is in the error of a message that some recipients got.
+var ErrPartial = errors.New("the other recipients got it")
+
+// delivery is a message on its way. The recipients of its envelope are those for which it is still tried.
+type delivery struct {
+	envelope
+	accepted int
+	refusals []string // the permanent ones
+}
+
+// Send passes a message to the server. Without an error, the server has accepted it for all recipients. A refused
+// recipient does not stop it for the others, and temporary failures are tried again.
 func (s SMTP) Send(ctx context.Context, m Message) error {
 	written, err := m.write()
 	if err != nil {
 		return err
 	}
+	address, d := net.JoinHostPort(s.Host, s.Port), &delivery{envelope: written}
+	if err := s.deliver(ctx, address, d); err != nil {
+		d.refusals = append(d.refusals, err.Error())
+	}
+	if len(d.refusals) == 0 {
+		return nil
+	}
+	reasons := strings.Join(strings.Fields(strings.ReplaceAll(strings.Join(d.refusals, "; "), "\n", "; ")), " ")
+	if d.accepted > 0 {
+		return fmt.Errorf("send a message by %s: %s; %w", address, reasons, ErrPartial)
+	}
+	return fmt.Errorf("send a message by %s: %s", address, reasons)
+}
+
+// deliver makes attempts until no other one can help, or the time is over.
+func (s SMTP) deliver(ctx context.Context, address string, d *delivery) error {
 	limit := cmp.Or(s.Timeout, 30*time.Second)
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	address := net.JoinHostPort(s.Host, s.Port)
-	if err = s.deliver(ctx, address, written); errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		err = fmt.Errorf("it does not answer within %s", limit)
+	for attempt := 1; ; attempt++ {
+		err := s.attempt(ctx, address, d)
+		switch {
+		case err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded):
+			return fmt.Errorf("it does not answer within %s", limit)
+		case !temporary(err):
+			return err
+		case attempt == maxAttempts:
+			return fmt.Errorf("%w (%d attempts)", err, attempt)
+		}
+		select {
+		case <-time.After(cmp.Or(s.pause, 2*time.Second) << (attempt - 1)):
+		case <-ctx.Done():
+			return err
+		}
 	}
-	if err != nil {
-		return fmt.Errorf("send a message by %s: %w", address, err)
-	}
-	return nil
 }
 
-func (s SMTP) deliver(ctx context.Context, address string, m envelope) error {
+// temporary reports whether the server has replied with 4xx, or has closed the connection as it does after 421.
+func temporary(err error) bool {
+	reply, is := errors.AsType[*smtp.SMTPError](err)
+	return is && reply.Temporary() || errors.Is(err, io.EOF)
+}
+
+func (s SMTP) attempt(ctx context.Context, address string, d *delivery) error {
 	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
 	if err != nil {
 		return err
 	}
+	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })() // the client has time limits of minutes
 	c, err := s.greet(conn)
 	if err != nil {
-		_ = conn.Close()
 		return err
 	}
-	defer func() { _ = c.Close() }()
+	defer func() { _ = c.Quit() }() // the result is known by then
 	if s.User != "" {
 		if err := s.authenticate(c); err != nil {
 			return err
 		}
 	}
-	if err := c.SendMail(m.from, m.to, bytes.NewReader(m.text)); err != nil {
-		return err
-	}
-	_ = c.Quit() // the server has the message
-	return nil
+	return d.transfer(c)
 }
 
-// greet starts the conversation, encrypted if it must be.
-func (s SMTP) greet(conn net.Conn) (*smtp.Client, error) {
-	config := &tls.Config{ServerName: s.Host, InsecureSkipVerify: s.AnyCertificate}
-	switch s.Encryption {
-	case StartTLS:
-		return smtp.NewClientStartTLS(conn, config)
-	case TLS:
-		conn = tls.Client(conn, config)
+// transfer sends the message to the recipients that the server accepts now.
+func (d *delivery) transfer(c *smtp.Client) error {
+	wide := strings.ContainsFunc(d.from+strings.Join(d.to, ""), func(r rune) bool { return r > unicode.MaxASCII })
+	if err := c.Mail(d.from, &smtp.MailOptions{UTF8: wide}); err != nil {
+		return fmt.Errorf("the sender %s: %w", d.from, err)
 	}
-	return smtp.NewClient(conn), nil
+	var accepted []string
+	var deferred error
+	d.to = slices.DeleteFunc(d.to, func(to string) (refused bool) {
+		err := c.Rcpt(to, nil)
+		switch reply, is := errors.AsType[*smtp.SMTPError](err); {
+		case err == nil:
+			accepted = append(accepted, to)
+		case is && !reply.Temporary():
+			d.refusals, refused = append(d.refusals, fmt.Sprintf("the recipient %s: %v", to, err)), true
+		default:
+			deferred = errors.Join(deferred, fmt.Errorf("the recipient %s: %w", to, err))
+		}
+		return refused
+	})
+	if len(accepted) == 0 {
+		return deferred
+	}
+	w, err := c.Data()
+	if err == nil {
+		_, err = w.Write(d.text)
+		err = cmp.Or(err, w.Close())
+	}
+	if err == nil {
+		d.accepted += len(accepted)
+		d.to = slices.DeleteFunc(d.to, func(to string) bool { return slices.Contains(accepted, to) })
+	}
+	return errors.Join(err, deferred)
 }
 
 // authenticate sends the credentials. LOGIN is for servers that know nothing better.
