@@ -39,10 +39,12 @@ const (
 	cells    = "charm.land/... github.com/charmbracelet/... github.com/rivo/uniseg "
 	managing = language + machines + `
 		runtime/managerd/... runtime/bus runtime/eventloop runtime/plan/... runtime/plugin/mustache runtime/probe
-		runtime/target/userdata internal/javaprops internal/mail internal/secret github.com/emersion/...
+		runtime/target/userdata internal/javaprops internal/mail internal/webhook
+		internal/secret github.com/emersion/...
 		go.etcd.io/bbolt golang.org/x/sys `
 	fixtures = `
-		internal/javaprops internal/wait internal/mail internal/secret internal/trust internal/proxy runtime/... samples
+		internal/javaprops internal/wait internal/mail internal/webhook
+		internal/secret internal/trust internal/proxy runtime/... samples
 		github.com/emersion/... go.etcd.io/bbolt golang.org/x/sys go.yaml.in/yaml/v4 `
 	apiTypes = scripts + settings + `
 		model/bind internal/jsoncodec runtime/lifecycle runtime/message runtime/fsm runtime/manager runtime/target
@@ -150,6 +152,7 @@ var mayReach = []importRule{
 	{"internal/javaprops", leaf, ""},
 	{"internal/jsoncodec", leaf, ""},
 	{"internal/mail", "it sends messages; the caller knows who asked for them", "github.com/emersion/..."},
+	{"internal/webhook", "it posts messages; the caller knows who asked for them", ""},
 	{"internal/parallel", leaf, ""},
 	{"internal/phrase", leaf, ""},
 	{"internal/procmark", leaf, ""},
@@ -246,7 +249,8 @@ var mayReach = []importRule{
 		language + machines + engine + `
 		github.com/emersion/... internal/javaprops runtime/... docker docker/aptconfig docker/hostimage samples
 		golang.org/x/crypto go.etcd.io/bbolt github.com/fsnotify/fsnotify
-		editor/watch golang.org/x/sys internal/mail internal/proxy internal/secret internal/trust go.yaml.in/yaml/v4`,
+		editor/watch golang.org/x/sys internal/mail internal/webhook
+		internal/proxy internal/secret internal/trust go.yaml.in/yaml/v4`,
 	},
 	{"runtime/deployment/brokers", "it imports no adapter; cmd passes the drivers in", managing + apiTypes},
 	{
@@ -267,7 +271,8 @@ var mayReach = []importRule{
 		model/decl model/load model/packages model/bind internal/javaprops runtime/target`},
 	{"runtime/environment/remote", "it is a client; it knows no server and no platform", language + machines + apiTypes + `
 		runtime/api/client runtime/environment runtime/managerd/template runtime/managerd/preferences runtime/platform
-		runtime/platform/reach runtime/bus runtime/target/userdata samples internal/javaprops internal/mail internal/secret
+		runtime/platform/reach runtime/bus runtime/target/userdata samples internal/javaprops internal/mail internal/webhook
+		internal/secret
 		github.com/emersion/... go.yaml.in/yaml/v4`},
 	{"runtime/environment/setup/...", "the terminal uses it, so cmd passes the handlers in", settings + `
 		runtime/environment/setup
@@ -290,7 +295,8 @@ var mayReach = []importRule{
 		model/near model model/source model/diag model/textfile model/syntax model/tint model/properties model/cron
 		model/job github.com/netresearch/go-cron`},
 	{"runtime/managerd", "cmd passes brokers and targets in", language + machines + apiTypes + `
-		internal/javaprops runtime/eventloop runtime/bus internal/mail runtime/target/userdata runtime/plan/...
+		internal/javaprops runtime/eventloop runtime/bus internal/mail internal/webhook
+		runtime/target/userdata runtime/plan/...
 		internal/secret runtime/managerd/store runtime/target runtime/managerd/... runtime/plugin/mustache
 		github.com/emersion/... go.etcd.io/bbolt golang.org/x/sys runtime/api/feed`},
 	{
@@ -298,7 +304,8 @@ var mayReach = []importRule{
 		language + "runtime/lifecycle internal/jsoncodec runtime/message samples",
 	},
 	{"runtime/managerd/preferences", "it reads a small file for the process of a manager", settings + machines + `
-		model/bind internal/mail github.com/emersion/...`},
+		model/bind internal/mail internal/webhook
+		github.com/emersion/...`},
 	{"runtime/managerd/report", "it creates documents from values", machines + `
 		model model/bind runtime/plugin/mustache`},
 	{
@@ -311,7 +318,8 @@ var mayReach = []importRule{
 	{"runtime/platform", "an interface package imports no adapter", platformTypes},
 	{"runtime/platform/cloud", "cmd passes the clouds in; hosts and containers may stand beside them", platformTypes +
 		engine + `
-		docker/... internal/proxy internal/mail runtime/managerd/preferences runtime/platform/... runtime/target/cloud
+		docker/... internal/proxy internal/mail internal/webhook
+		runtime/managerd/preferences runtime/platform/... runtime/target/cloud
 		runtime/plugin/mounts
 		runtime/target/embedded runtime/target/userdata github.com/emersion/... golang.org/x/crypto golang.org/x/sys`},
 	{"runtime/platform/container", "it adapts the container engine", platformTypes + engine + "docker/..."},
@@ -364,7 +372,8 @@ var mayReach = []importRule{
 	{"samples", leaf, ""},
 	{"samples/samplestest", "it makes variants of the samples, for tests", "samples"},
 	{"server/...", "it answers for deployments; cmd passes the platforms and the brokers in", world + apiTypes + `
-		editor/watch internal/javaprops internal/mail internal/proxy internal/secret runtime/api/client runtime/bus
+		editor/watch internal/javaprops internal/mail internal/webhook
+		internal/proxy internal/secret runtime/api/client runtime/bus
 		runtime/deployment runtime/deployment/brokers runtime/deployment/faults runtime/deployment/outputlog
 		runtime/deployment/updates
 		runtime/environment/... runtime/eventloop runtime/managerd/... runtime/platform runtime/platform/reach

@@ -5,6 +5,7 @@ import (
 	"net"
 	"net/mail"
 	"net/netip"
+	"net/url"
 	"strings"
 	"time"
 	"unicode"
@@ -60,6 +61,8 @@ func typeOf(k targetkeys.Key) properties.Type {
 		return hostPort
 	case targetkeys.Manager:
 		return manager
+	case targetkeys.URL:
+		return httpURL
 	case targetkeys.Email:
 		return email
 	case targetkeys.Emails:
@@ -125,6 +128,15 @@ func manager(value string) (string, *properties.Invalid) {
 func email(value string) (string, *properties.Invalid) {
 	if _, err := mail.ParseAddress(value); err != nil {
 		return invalid(diag.Say("%s is not an e-mail address such as ops@example.org", value))
+	}
+	return value, nil
+}
+
+// httpURL checks a URL, unless it has a reference, whose value only the manager knows.
+func httpURL(value string) (string, *properties.Invalid) {
+	u, err := url.Parse(value)
+	if !strings.Contains(value, "${") && (err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "") {
+		return invalid(diag.Say("write a URL that begins with https:// or http://"))
 	}
 	return value, nil
 }

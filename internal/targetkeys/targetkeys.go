@@ -60,6 +60,7 @@ const (
 	Manager  Type = "manager" // local, or an address of ssh
 	Email    Type = "e-mail"
 	Emails   Type = "e-mails" // a List of them
+	URL      Type = "URL"     // of HTTP
 )
 
 // Prefix returns the fixed part of the name, and whether a variable part follows.
@@ -171,10 +172,14 @@ var Environment = []Key{
 	{Name: "manager.programs", Type: Path, Example: "FOLDER", Does: "A folder with `roboconf` and `roboconf-agent` for the host of the manager, if that has another system or processor than this one."},
 }
 
-// Preferences are the keys for e-mail and for the limits of rules, which all targets share.
+// Preferences are the keys for messages and for the limits of rules, which all targets share.
 var Preferences = []Key{
 	{Name: "mail.smtp.host", Type: Host, Example: "smtp.example.org", Does: "The server for the messages of commands. Without it, they cannot send any."},
 	{Name: "mail.smtp.port", Type: Port, Default: "587", Does: "Its port. On 465, the connection is encrypted from the start."},
+	{
+		Name: "mail.smtp.localhost", Type: Host, Example: "manager.example.org",
+		Does: "The name with which the manager greets the server. Without it, its full host name or its address.",
+	},
 	{Name: "mail.smtp.starttls.enable", Default: "true", Values: yesNo, Does: "Whether the connection is encrypted (STARTTLS). With `false`, everybody on the way can read it, the password too."},
 	{Name: "mail.smtp.ssl.trust", Type: Words, Example: "smtp.example.org", Does: "Servers whose certificate is not checked; `*` for all."},
 	{Name: "mail.smtp.auth", Default: "true", Values: yesNo, Does: "Whether `mail.user` and `mail.password` are used."},
@@ -184,6 +189,30 @@ var Preferences = []Key{
 	{Name: "mail.from", Type: Email, Default: "rbc@localhost", Example: "roboconf@example.org", Does: "The sender."},
 	{Name: "email.default.recipients", Type: Emails, Example: "ops@example.org", Does: "Who gets every message."},
 	{Name: "email.on-failure", Default: "fail", Values: []string{"fail", "continue"}, Does: "`continue`: a command goes on after a message that cannot be sent."},
+	{
+		Name: "webhook.url", Type: URL, Example: "chat", Secret: true,
+		Does: "Where `webhook with TEXT` posts its message.",
+	},
+	{
+		Name: "webhook.url.<NAME>", Type: URL, Example: "chat", Secret: true,
+		Does: "Where `webhook NAME with TEXT` posts its message.",
+	},
+	{
+		Name: "webhook.escape", Default: "true", Values: yesNo,
+		Does: "Whether ampersands and angle brackets are sent as HTML entities, as Slack demands.",
+	},
+	{
+		Name: "webhook.on-failure", Default: "fail", Values: []string{"fail", "continue"},
+		Does: "`continue`: a command goes on after a message that cannot be posted.",
+	},
+	{
+		Name: "alarm.recipients", Type: Emails, Example: "ops@example.org",
+		Does: "Who gets every alarm by e-mail.",
+	},
+	{
+		Name: "alarm.webhook", Type: URL, Example: "chat", Secret: true,
+		Does: "Where every alarm is posted.",
+	},
 	{Name: "autonomic.maximum.vm.number", Type: Integer, Example: "5", Does: "How many machines rules may create, of all applications together. Negative: any number."},
 	{Name: "autonomic.strict.maximum.vm.number", Default: "true", Values: yesNo, Does: "`false`: commands that began below that limit may exceed it."},
 }

@@ -18,8 +18,8 @@ func (r *runner) check(in *Instruction) {
 		r.changeStatus(in)
 	case Bulk:
 		r.bulk(in)
-	case Email:
-		r.email(in)
+	case Email, Webhook:
+		r.message(in)
 	case Create:
 		r.create(in)
 	case Replicate:
@@ -150,13 +150,13 @@ func (r *runner) unknownComponent(name Part, d diag.Detail) {
 	r.suggest(p, name, all)
 }
 
-// email checks a message: the list of addresses may be empty, the text may not (CMD-23).
-func (r *runner) email(in *Instruction) {
+// message checks a message: the list of addresses may be empty, the text may not (CMD-23).
+func (r *runner) message(in *Instruction) {
 	if in.Message.Text == "" && !in.emptyValue {
 		r.report(diag.CmdEmailNoMessage, in.Message)
 	}
 	for _, to := range in.To {
-		if !isAddress(to.Text) {
+		if in.Kind == Email && !isAddress(to.Text) {
 			r.report(diag.XCmdInvalidAddress, to, detail(diag.KindValue, to.Text))
 		}
 	}

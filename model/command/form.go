@@ -17,6 +17,7 @@ const (
 	Change    Kind = "change"
 	Bulk      Kind = "bulk"
 	Email     Kind = "email"
+	Webhook   Kind = "webhook"
 	Define    Kind = "define"
 	Create    Kind = "create"
 	Replicate Kind = "replicate"
@@ -63,7 +64,9 @@ type Instruction struct {
 }
 
 // kinds are in the order in which they are recognised (CMD-10).
-var kinds = []Kind{Associate, Change, Bulk, Email, Define, Create, Replicate, Rename, Write, Append, Execute, Wait}
+var kinds = []Kind{
+	Associate, Change, Bulk, Email, Define, Create, Replicate, Rename, Write, Append, Execute, Wait, Webhook,
+}
 
 // verbs of bulk instructions, the longer ones first, with their meanings.
 var verbs = []struct{ words, means string }{
@@ -162,6 +165,9 @@ func (in *Instruction) read(rest text) bool {
 		return in.readChange(rest)
 	case Email:
 		return in.readEmail(rest)
+	case Webhook:
+		in.extension = in.words[0]
+		return in.readWebhook(rest)
 	case Define:
 		return in.readDefine(rest)
 	case Create:
@@ -247,6 +253,20 @@ func (in *Instruction) readEmail(rest text) bool {
 		start = end + 1
 	}
 	return true
+}
+
+// readWebhook reads an optional name and a message. A URL is no name, because instructions are shown in the history.
+func (in *Instruction) readWebhook(rest text) bool {
+	left, right, ok := in.split(rest, "with", false, false)
+	if !ok || right.s == "" {
+		return false
+	}
+	right = right.trim()
+	in.Message = Part{strings.ToValidUTF8(strings.Join(right.split(`\n`), "\n"), "?"), right.span()}
+	if name := left.part(); name.Text != "" {
+		in.To = []Part{name}
+	}
+	return !strings.ContainsAny(left.trim().s, ":/,;")
 }
 
 // subject begins a first line that is the subject of a message.

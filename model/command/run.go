@@ -219,7 +219,7 @@ func (r *runner) step() {
 // firstWords are the words with which a line can begin.
 var firstWords = []string{
 	"associate", "change", "deploy", "stop", "undeploy", "delete", "email", "define", "create", "replicate", "rename", "write",
-	"append", "execute", "wait", "if", "repeat",
+	"append", "execute", "wait", "webhook", "if", "repeat",
 }
 
 // unrecognized reports a line that does not start like an instruction (CMD-12).

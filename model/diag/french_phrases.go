@@ -144,6 +144,7 @@ var frenchPhrases = map[string]string{
 	"a port is a number from 1 to 65535":                             "un port est un nombre entre 1 et 65535",
 	"write ssh://USER@HOST or ssh://USER@HOST:PORT without a password, or local for this host": "écrivez ssh://UTILISATEUR@HÔTE ou ssh://UTILISATEUR@HÔTE:PORT sans mot de passe, ou local pour cet hôte",
 	"%s is not an e-mail address such as ops@example.org":                                      "%s n'est pas une adresse e-mail comme ops@example.org",
+	"write a URL that begins with https:// or http://":                                         "écrivez une URL en https:// ou http://",
 	"name a file of .roboconf/targets, without .properties":                                    "nommez un fichier de .roboconf/targets, sans .properties",
 	"the nearest name is %s": "le nom le plus proche est %s",
 	"there are %s":           "il existe %s",

@@ -17,6 +17,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/mail"
 	"github.com/roboconf/workbench/internal/trust"
+	"github.com/roboconf/workbench/internal/webhook"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
@@ -280,6 +281,8 @@ func (s *Running) openManager(ctx context.Context) error {
 		HostStays: s.hostStays, Console: s.consoleReader(),
 		InstanceSecret: func(app string, uses []model.SecretUse) (string, error) { return s.about(app).secretValue(uses) },
 		Folder:         func(app string) string { return s.about(app).Source }, Mail: func(app string) (mail.Sender, error) { return s.about(app).mail() },
+		Webhook:     func(app, key string) (webhook.Hook, error) { return s.about(app).webhook(key) },
+		Environment: s.Environment,
 	}, s.faults.Connect)
 	if err != nil {
 		return s.withAdvice(err)

@@ -2,15 +2,19 @@ package deployment
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
+	"net/url"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/roboconf/workbench/internal/mail"
 	"github.com/roboconf/workbench/internal/secret"
+	"github.com/roboconf/workbench/internal/targetkeys"
 	"github.com/roboconf/workbench/internal/trust"
+	"github.com/roboconf/workbench/internal/webhook"
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/managerd/preferences"
 	"github.com/roboconf/workbench/runtime/managerd/template"
@@ -27,12 +31,24 @@ func preferenceUses(dir string) (list []trust.Use) {
 		if key == "mail.smtp.host" && value != "" {
 			list = append(list, trust.Use{What: "send e-mail through " + value, Line: line, Where: preferences.File})
 		}
+		if k, _ := targetkeys.Known(targetkeys.Preferences, key); k.Type == targetkeys.URL && value != "" {
+			line = fmt.Sprintf("%s = sha256:%x", key, sha256.Sum256([]byte(value))) // plans show the line
+			list = append(list, trust.Use{What: webhookUse(value), Line: line, Where: preferences.File})
+		}
 		for _, r := range secret.References(value) {
 			list = append(list, trust.Use{What: platform.DescribeUse(r), Line: line, Where: preferences.File})
 		}
 	}
 	slices.SortFunc(list, func(x, y trust.Use) int { return strings.Compare(x.String(), y.String()) })
 	return list
+}
+
+// webhookUse describes a webhook by its host, because the rest of its URL is a credential.
+func webhookUse(value string) string {
+	if u, err := url.Parse(value); err == nil && u.Host != "" {
+		return "post messages to " + u.Host
+	}
+	return "post messages to a webhook"
 }
 
 // mailUses returns preferenceUses as far as the user must allow them. An environment is the user's own: who pushes an
@@ -44,29 +60,44 @@ func (f *Record) mailUses() []trust.Use {
 	return preferenceUses(f.Source)
 }
 
-// mail returns how the commands of the application send messages. It is the last check before a reference is resolved.
-func (s *Running) mail() (by mail.Sender, err error) {
+// trustedPreferences returns the preferences if the user has allowed their uses of this host. It is the last check
+// before a reference is resolved.
+func (s *Running) trustedPreferences() (p preferences.Preferences, err error) {
 	if s.Source == "" {
-		return by, errors.New("the application was removed")
+		return p, errors.New("the application was removed")
 	}
 	f := s.Current()
-	uses := f.mailUses()
-	missing, err := s.opt.Trust.Missing(s.Source, uses)
+	missing, err := s.opt.Trust.Missing(s.Source, f.mailUses())
 	if err == nil && len(missing) > 0 {
 		err = &trust.Needed{Folder: s.Source, Uses: missing}
 	}
 	if err != nil {
-		return by, err
+		return p, err
 	}
-	p, err := preferences.Read(s.Source)
+	return preferences.Read(s.Source)
+}
+
+func (s *Running) resolvePreference(text string) (string, error) {
+	value, _, err := secret.Resolve(text, s.opt.Secret)
+	return value, err
+}
+
+// mail returns how the application sends e-mail.
+func (s *Running) mail() (mail.Sender, error) {
+	p, err := s.trustedPreferences()
 	if err != nil {
-		return by, err
+		return mail.Sender{}, err
 	}
-	files := mail.Folder{Dir: s.Source, Name: filepath.Join(template.Output, "mail")}
-	return p.Mail(files, func(text string) (string, error) {
-		value, _, err := secret.Resolve(text, s.opt.Secret)
-		return value, err
-	})
+	return p.Mail(mail.Folder{Dir: s.Source, Name: filepath.Join(template.Output, "mail")}, s.resolvePreference)
+}
+
+// webhook returns the webhook of a key of the preferences.
+func (s *Running) webhook(key string) (webhook.Hook, error) {
+	p, err := s.trustedPreferences()
+	if err != nil {
+		return webhook.Hook{}, err
+	}
+	return p.Webhook(key, s.resolvePreference)
 }
 
 // limit sets the limits of machines that the preferences have.

@@ -226,7 +226,7 @@ type (
 	// Outside is an effect: execute an instruction that sends a message or writes a file, then report OutsideDone. Again
 	// means that an earlier process may have done it already.
 	Outside struct {
-		ID, App, Kind string // of the instruction: email, write, append; or CheckFile
+		ID, App, Kind string // of the instruction: email, webhook, write, append; or CheckFile, TestAlarm
 		To            []string
 		Text, File    string
 		Again         bool

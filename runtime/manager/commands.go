@@ -244,7 +244,7 @@ func orderOf(f *command.File, in *command.Instruction) order {
 		target: in.Target.Text, status: in.Status.Text, component: in.Component.Text, name: in.Name.Text, file: in.File.Text,
 		content: in.Content.Text, command: in.Command.Text, given: in.Parameters(), lasts: in.For,
 	}
-	if in.Kind == command.Email {
+	if in.Kind == command.Email || in.Kind == command.Webhook {
 		o.content = in.Message.Text
 	}
 	for _, to := range in.To {

@@ -22,7 +22,7 @@ const byCommand = "command"
 // obey executes one instruction. It reports whether that has ended.
 func (m *Manager) obey(a *app, r *run, o order) (done bool, err error) {
 	switch o.kind {
-	case command.Email, command.Write, command.Append, CheckFile:
+	case command.Email, command.Webhook, command.Write, command.Append, CheckFile:
 		return m.outside(a, r, o)
 	case command.Execute:
 		return m.executeInner(a, r, o)

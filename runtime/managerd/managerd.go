@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/mail"
+	"github.com/roboconf/workbench/internal/webhook"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/bus"
@@ -64,11 +65,15 @@ type Config struct {
 	// NoScripts disables the scripts that templates contain for their targets, which would run on this host.
 	NoScripts bool
 
-	// Folder returns the folder of an application, where its commands may write files below template.Output. When nil,
-	// they write in the temporary folder only.
+	// Folder returns the folder of an application, where its commands may write files below template.Output, and whose
+	// preferences say who gets its alarms. When nil, they write in the temporary folder only.
 	Folder func(app string) string
 	// Mail returns how the commands of an application send messages. When nil, they cannot.
 	Mail func(app string) (mail.Sender, error)
+	// Webhook returns the webhook of a key in the preferences of an application. When nil, there are none.
+	Webhook func(app, key string) (webhook.Hook, error)
+	// Environment follows the name of an application in its alarms; "" for none.
+	Environment string
 
 	Reports Reports
 

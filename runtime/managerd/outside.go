@@ -12,9 +12,7 @@ import (
 	"sync"
 
 	"github.com/roboconf/workbench/internal/atomicfile"
-	"github.com/roboconf/workbench/internal/mail"
 	"github.com/roboconf/workbench/model/command"
-	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 )
@@ -41,8 +39,8 @@ func (m *Manager) executeOnce(ctx context.Context, e manager.Outside) error {
 	}
 	var err error
 	switch kind := command.Kind(e.Kind); kind {
-	case command.Email:
-		err = m.email(ctx, e)
+	case command.Email, command.Webhook:
+		err = m.sendMessage(ctx, e)
 	case command.Write, command.Append:
 		err = m.writeFile(e, kind == command.Append)
 	default:
@@ -54,22 +52,6 @@ func (m *Manager) executeOnce(ctx context.Context, e manager.Outside) error {
 	if err := m.executed.add(e.ID); err != nil { // it is done, and would only be repeated after a crash
 		m.log.Warn("note that an instruction was executed", "app", e.App, "error", err)
 	}
-	return nil
-}
-
-func (m *Manager) email(ctx context.Context, e manager.Outside) error {
-	if m.cfg.Mail == nil {
-		return errors.New("this manager cannot send e-mail")
-	}
-	by, err := m.cfg.Mail(e.App)
-	if err == nil {
-		err = by.Send(ctx, mail.Message{ID: e.ID, At: m.cfg.Now(), From: by.From, To: slices.Concat(e.To, by.To), Text: e.Text})
-	}
-	if err == nil || !by.Optional || ctx.Err() != nil { // an interrupted message is sent by the next process
-		return err
-	}
-	m.log.Warn("send a message", "app", e.App, "error", err)
-	m.feed.Publish(feed.Event{What: feed.Said, App: e.App, Text: "a message was not sent, and its command goes on: " + err.Error()})
 	return nil
 }
 

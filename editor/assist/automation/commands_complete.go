@@ -70,6 +70,7 @@ func (w *scriptWriter) write() {
 		{"associate", w.associate},
 		{"change status of", w.change},
 		{"email", w.email},
+		{"webhook", w.webhook},
 		{"define", w.define},
 		{"create", w.create},
 		{"replicate", w.replicate},
@@ -144,6 +145,7 @@ func (w *scriptWriter) samples() (out []sample) {
 	add(command.Email, "email", "email ${1:ops@example.org} with ${2:Subject: Done\\\\nIt is done.}")
 	add(command.Write, "write", "write ${1:text} into ${2:%TMP%/file}")
 	add(command.Append, "append", "append ${1:text} into ${2:%TMP%/file}")
+	add(command.Webhook, "webhook", "webhook with ${1:It is done.}")
 	return append(out, w.controlSamples()...)
 }
 
@@ -319,6 +321,14 @@ func (w *scriptWriter) email(rest string, at int) {
 	}
 	if rest == "" || render.IsBlank(rest[len(rest)-1]) || !strings.Contains(rest[max(0, w.word()-at):], "@") {
 		w.joint("with", "${1:Subject: Done\\\\nIt is done.}")
+	}
+}
+
+// webhook offers the keyword before the message.
+func (w *scriptWriter) webhook(rest string, at int) {
+	if _, _, ok := divide(rest, "with", false); !ok {
+		w.over(max(at, w.word()))
+		w.joint("with", "${1:It is done.}")
 	}
 }
 

@@ -10,6 +10,7 @@ var instructions = map[command.Kind]i18n.Text{
 	command.Associate: "`associate PATH with TARGET`: the machine will be made by that target. Only possible while it is not deployed.",
 	command.Change:    "`change status of PATH to STATUS`: asks for a state: *not deployed*, *deployed and stopped* or *deployed and started*.",
 	command.Email:     "`email ADDRESS, … with TEXT`: sends a message to these people and to the default recipients. `\\n` is a line break; a first line `Subject: …` is the subject.",
+	command.Webhook:   "`webhook NAME with TEXT`: posts a message to a URL of the preferences. NAME is optional.",
 	command.Define:    "`define NAME = VALUE`: from here on, `$(NAME)` stands for the value. It is computed before anything is done.",
 	command.Create:    "`create COMPONENT as NAME under PATH`: adds an instance, not deployed. A root instance needs no `under`.",
 	command.Replicate: "`replicate PATH as NAME`: copies a root instance with everything on it; the copy is not deployed.",

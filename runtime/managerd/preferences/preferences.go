@@ -1,4 +1,4 @@
-// Package preferences reads the file in which users set up e-mail for commands, with the limits of rules.
+// Package preferences reads the file in which users set up e-mail and webhooks, with the limits of rules.
 package preferences
 
 import (
@@ -13,6 +13,7 @@ import (
 	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/internal/mail"
 	"github.com/roboconf/workbench/internal/targetkeys"
+	"github.com/roboconf/workbench/internal/webhook"
 	"github.com/roboconf/workbench/model/properties"
 	"github.com/roboconf/workbench/runtime/manager"
 )
@@ -76,7 +77,9 @@ func (p Preferences) Mail(files mail.Folder, resolve func(string) (string, error
 	case p.value("mail.smtp.host") == "":
 		return by, fmt.Errorf("no server for e-mail is known: write mail.smtp.host into %s", File)
 	}
-	server := mail.SMTP{Host: p.value("mail.smtp.host"), Port: p.value("mail.smtp.port")}
+	server := mail.SMTP{
+		Host: p.value("mail.smtp.host"), Port: p.value("mail.smtp.port"), LocalName: p.value("mail.smtp.localhost"),
+	}
 	switch {
 	case server.Port == "465":
 		server.Encryption = mail.TLS
@@ -95,6 +98,27 @@ func (p Preferences) Mail(files mail.Folder, resolve func(string) (string, error
 	by.Transport = server
 	return by, nil
 }
+
+// Webhook returns the webhook whose URL is the value of a key. resolve is as for Mail.
+func (p Preferences) Webhook(key string, resolve func(string) (string, error)) (h webhook.Hook, err error) {
+	h = webhook.Hook{Escape: p.flag("webhook.escape"), Optional: p.value("webhook.on-failure") == "continue"}
+	if err := p.values.ErrOf("webhook.escape", "webhook.on-failure"); err != nil {
+		return h, err
+	}
+	if p.value(key) == "" { // the finding about an invalid value could show it
+		return h, fmt.Errorf("%s has no valid URL for this key", File)
+	}
+	h.URL, err = resolve(p.value(key))
+	return h, err
+}
+
+// AlarmRecipients returns the addresses that get every alarm.
+func (p Preferences) AlarmRecipients() ([]string, error) {
+	return p.list("alarm.recipients"), p.values.ErrOf("alarm.recipients")
+}
+
+// Has reports whether a key has a value, even an invalid one.
+func (p Preferences) Has(key string) bool { return p.value(key) != "" || p.values.ErrOf(key) != nil }
 
 // Limits returns the limits of machines; false if the file sets none.
 func (p Preferences) Limits() (limits manager.SetLimits, set bool, err error) {

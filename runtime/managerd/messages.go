@@ -1,0 +1,61 @@
+package managerd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/internal/mail"
+	"github.com/roboconf/workbench/internal/webhook"
+	"github.com/roboconf/workbench/model/command"
+	"github.com/roboconf/workbench/runtime/api/feed"
+	"github.com/roboconf/workbench/runtime/manager"
+)
+
+// sendMessage executes an instruction email or webhook.
+func (m *Manager) sendMessage(ctx context.Context, e manager.Outside) (err error) {
+	var optional bool
+	if command.Kind(e.Kind) == command.Email {
+		optional, err = m.email(ctx, e.App, mail.Message{ID: e.ID, To: e.To, Text: e.Text})
+	} else {
+		key := strings.Join(append([]string{"webhook.url"}, e.To...), ".")
+		optional, err = m.postWebhook(ctx, key, webhook.Message{ID: e.ID, App: e.App, Text: e.Text})
+	}
+	if err == nil || !optional || ctx.Err() != nil { // an interrupted message is sent by the next process
+		return err
+	}
+	m.log.Warn("send a message", "app", e.App, "error", err)
+	text := "a message was not sent, and its command goes on: " + err.Error()
+	m.feed.Publish(feed.Event{What: feed.Said, App: e.App, Text: text})
+	return nil
+}
+
+// email sends a message to its recipients and the default ones. optional means that commands go on after an error.
+func (m *Manager) email(ctx context.Context, app string, msg mail.Message) (optional bool, err error) {
+	if m.cfg.Mail == nil {
+		return false, errors.New("this manager cannot send e-mail")
+	}
+	by, err := m.cfg.Mail(app)
+	if err == nil {
+		msg.At, msg.From, msg.To = m.cfg.Now(), by.From, slices.Concat(msg.To, by.To)
+		err = by.Send(ctx, msg)
+	}
+	return by.Optional, err
+}
+
+// postWebhook is like email, for the webhook of a key of the preferences.
+func (m *Manager) postWebhook(ctx context.Context, key string, msg webhook.Message) (optional bool, err error) {
+	if m.cfg.Webhook == nil {
+		return false, errors.New("this manager has no webhooks")
+	}
+	hook, err := m.cfg.Webhook(msg.App, key)
+	if err == nil {
+		err = hook.Send(ctx, msg)
+	}
+	if err != nil {
+		err = fmt.Errorf("post a message to %s: %w", key, err)
+	}
+	return hook.Optional, err
+}
