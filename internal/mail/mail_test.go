@@ -69,7 +69,7 @@ func (s *session) Auth(mechanism string) (sasl.Server, error) {
 
 func (s *session) check(_, user, password string) error {
 	if user != "robo" || password != "secret" {
-		return errors.New("wrong password")
+		return smtp.ErrAuthFailed
 	}
 	s.allowed, s.user = true, user
 	return nil

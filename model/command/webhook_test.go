@@ -8,7 +8,7 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 )
 
-// CMD-24: a webhook has an optional name, never a URL. Values stay text.
+// CMD-66: a webhook has an optional name, never a URL. Values stay text.
 func TestWebhook(t *testing.T) {
 	c := Context{Graph: model.NewGraph(nil, nil), Instances: Of(nil), Given: map[string]string{"info": `$(x)\n`}}
 	for line, want := range map[string]string{
