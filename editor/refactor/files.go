@@ -244,6 +244,8 @@ embedded.ip =
 	".roboconf/preferences.properties": `# How commands send e-mail, and how many machines rules may create.
 # mail.smtp.host = smtp.example.org
 # mail.from = roboconf@example.org
+# alarm.recipients = ops@example.org
+# alarm.webhook = ${secret:chat}
 # autonomic.maximum.vm.number = 5
 `,
 	".roboconf/profile": `# Durations and failures in simulations: subject, operation, duration, failures.

@@ -18,7 +18,7 @@ type App struct {
 	Recipes   []manager.Recipe
 	// Requested has the properties that each machine was requested with, by path. Only the manager knows them.
 	Requested map[string]map[string]string `json:"-"`
-	// Automation are the commands and rules.
+	// Automation are the commands, rules and probes. Measured values change without the Version.
 	Automation manager.Automation
 	Rollout    manager.RolloutStatus // the last one
 	Damaged    string                // why it could not be read (MG-53); the other fields are empty then

@@ -13,7 +13,7 @@ import (
 
 // Version is the version of the API. It is raised when clients need something that earlier managers lack. Managers
 // without one have version 1.
-const Version = 4
+const Version = 5
 
 // Role is what a client must be allowed to do for a request. The owner of a socket has all roles.
 type Role string

@@ -80,8 +80,9 @@ func (v View) Since(last View) (c StateChange) {
 		}
 	}
 	c.All = !slices.EqualFunc(a.Statuses, b.Statuses, func(x, y manager.Status) bool { return x.Path == y.Path })
+	shared := sameList(a.Statuses, b.Statuses)
 	for i, st := range a.Statuses {
-		if c.All || !reflect.DeepEqual(st, b.Statuses[i]) {
+		if c.All || !shared && !reflect.DeepEqual(st, b.Statuses[i]) {
 			c.Statuses = append(c.Statuses, st)
 		}
 	}

@@ -59,7 +59,7 @@ type Status struct {
 	Rollout manager.RolloutStatus `json:"rollout,omitzero"`
 	// Rules is what the application does by itself.
 	Rules []manager.RuleStatus `json:"rules,omitempty"`
-	// Alarms say why rules do not do their work.
+	// Alarms say why rules, jobs or probes do not do their work.
 	Alarms []string `json:"alarms,omitempty"`
 	// Faults are the active injected faults.
 	Faults []Fault `json:"faults,omitempty"`

@@ -198,8 +198,15 @@ type (
 		ID, App, Rule, Event, Instance string
 		Observed                       bool
 	}
-	// Alarm is an effect: a rule does not do its work, and a user should look at it. It comes once for each cause.
-	Alarm struct{ App, Text string }
+	// Alarm is an effect: a rule, a job or a probe does not do its work, and a user should look at it. It comes once
+	// for each cause.
+	Alarm struct {
+		App, Text string
+
+		instance  string // that it is about; "" for none
+		eventless bool   // it raises no rule.Alarm, because that could cause it again
+		unsent    bool   // no channel gets it, for the same reason
+	}
 	// CommandBegan is an effect: it is the turn of a command of a user, a rule or a job, and its first instruction
 	// follows.
 	CommandBegan struct {
@@ -231,8 +238,11 @@ type (
 		Text, File    string
 		Again         bool
 	}
-	// OutsideDone is an event: the result of an Outside.
-	OutsideDone struct{ App, ID, Error string }
+	// OutsideDone is an event: the result of an Outside or of a Notify.
+	OutsideDone struct {
+		App, ID, Error string
+		Partial        bool // some recipients got the message in spite of the error
+	}
 )
 
 func (SetLimits) op()      {}

@@ -32,6 +32,9 @@ type automation struct {
 	suspended []string             // IDs of jobs; replaced, never changed
 	holding   map[string]time.Time // when each condition that holds was raised last
 	repair    repair
+	results   map[string]results // by resultKey
+	trends    map[string]trend   // by the key of a probeCheck
+	outboxes  [len(Channels)]outbox
 
 	parsed *scripts // derived from scripts; nil until it is needed
 }
@@ -43,6 +46,7 @@ type scripts struct {
 	commands map[string]*command.File
 	names    []string // of the commands, sorted
 	jobs     []job.Job
+	probes   []probeCheck
 	// platform are the events of the platform for which rules wait.
 	platform []string
 	// delays are the times for which rules wait until a machine counts as dead.
@@ -64,6 +68,7 @@ func (x *automation) clone() automation {
 	c := *x
 	c.rules, c.runs, c.jobs, c.ran = x.rules.Clone(), cloneRuns(x.runs), x.jobs.Clone(), maps.Clone(x.ran)
 	c.holding = maps.Clone(x.holding)
+	c.results, c.trends = maps.Clone(x.results), maps.Clone(x.trends)
 	return c
 }
 
@@ -100,6 +105,7 @@ func parseScripts(list []model.Script) *scripts {
 	}
 	p.jobs, p.invariants = job.Of(list), standingInvariants(list)
 	slices.Sort(p.names)
+	p.probes = probeChecks(list)
 	slices.SortFunc(p.rules, func(a, b reaction.Rule) int { return strings.Compare(a.Name.Text, b.Name.Text) })
 	for _, r := range p.rules {
 		for i, e := range r.Events {
@@ -260,6 +266,10 @@ func (m *Manager) react() {
 				m.observe(a, e)
 				m.reconsider(a, "")
 			}
+		case Alarm:
+			m.alarmed(e)
+		case CommandEnded:
+			m.commandEnded(e)
 		case AppChanged:
 			m.reconsider(m.apps[e.App], "")
 			m.rewake = m.rewake || e.Kind == Born // its jobs run also if nothing is deployed
@@ -376,7 +386,7 @@ func (m *Manager) wake() {
 
 func (m *Manager) wakeOf(a *app) (next time.Time) {
 	if len(a.auto.scripts) == 0 && len(a.auto.runs) == 0 {
-		return next
+		return a.auto.nextNotice()
 	}
 	files := a.auto.files()
 	times := []time.Time{
@@ -385,7 +395,7 @@ func (m *Manager) wakeOf(a *app) (next time.Time) {
 	for i := range a.auto.runs {
 		times = append(times, a.auto.runs[i].innermost().until)
 	}
-	for _, at := range times {
+	for _, at := range append(times, a.auto.nextNotice()) {
 		if !at.IsZero() && (next.IsZero() || at.Before(next)) {
 			next = at
 		}
@@ -398,6 +408,7 @@ func (m *Manager) reactTimer() {
 	m.woken = time.Time{}
 	for _, name := range m.names() {
 		a := m.apps[name]
+		m.notify(a)
 		if len(a.auto.scripts) == 0 && len(a.auto.runs) == 0 {
 			continue
 		}

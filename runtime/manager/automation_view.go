@@ -21,11 +21,30 @@ type Automation struct {
 	Runs    []CommandStatus `json:"runs,omitempty"`   // those that run or wait for their turn
 	Alarms  []string        `json:"alarms,omitempty"` // those whose cause lasts
 	Limits  SetLimits       `json:"limits,omitzero"`
+	Probes  []ProbeStatus   `json:"probes,omitempty"` // by component
 }
 
 // Acts reports whether a rule is accepted. Only then must a push hold the rules.
 func (a Automation) Acts() bool {
 	return slices.ContainsFunc(a.Rules, func(r RuleStatus) bool { return r.Accepted })
+}
+
+// Stored returns the view for a reader that hears no manager: no value is current, and no job has a next run.
+func (a Automation) Stored() Automation {
+	a.Rules, a.Jobs, a.Probes = slices.Clone(a.Rules), slices.Clone(a.Jobs), slices.Clone(a.Probes)
+	for i, r := range a.Rules {
+		if r.Scale != nil {
+			a.Rules[i].Scale = new(*r.Scale)
+			a.Rules[i].Scale.Value = nil
+		}
+	}
+	for i := range a.Jobs {
+		a.Jobs[i].Next = time.Time{}
+	}
+	for i, p := range a.Probes {
+		a.Probes[i] = ProbeStatus{Component: p.Component, Event: p.Event, Quantity: p.Quantity}
+	}
+	return a
 }
 
 // RuleStatus is the state of a rule.
@@ -39,6 +58,8 @@ type RuleStatus struct {
 	// Last is when it ran, Event when its event was reported last; zero for never.
 	Last  time.Time `json:"last,omitzero"`
 	Event time.Time `json:"event,omitzero"`
+	// Result is that of its last command; missing if none has ended.
+	Result Result `json:"result,omitzero"`
 	// Hold is why it would not run now; "" if it would. Until is when that ends; zero if no time ends it.
 	Hold  string    `json:"hold,omitempty"`
 	Until time.Time `json:"until,omitzero"`
@@ -68,7 +89,8 @@ type JobStatus struct {
 	Last    time.Time `json:"last,omitzero"` // zero for never
 	Next    time.Time `json:"next,omitzero"` // zero if it is disabled or over
 	// Suspended is true after the operation "suspend jobs".
-	Suspended bool `json:"suspended,omitempty"`
+	Suspended bool   `json:"suspended,omitempty"`
+	Result    Result `json:"result,omitzero"` // of its last run
 }
 
 // CommandStatus is a command that runs or waits for its turn.
@@ -88,6 +110,8 @@ func (m *Manager) Automation(name string) Automation {
 		return Automation{}
 	}
 	view := Automation{Scripts: a.auto.scripts, Frozen: a.auto.rules.Frozen, Limits: m.limits, Alarms: a.auto.rules.Alarms(world{m, a})}
+	view.Probes = a.probeStatuses(m.now)
+	view.Alarms = append(view.Alarms, a.auto.lastingAlarms(view.Probes)...)
 	rules := a.auto.files().rules
 	for i := range rules {
 		view.Rules = append(view.Rules, a.ruleStatus(&rules[i], m.now, world{m, a}))
@@ -96,6 +120,7 @@ func (m *Manager) Automation(name string) Automation {
 		s := JobStatus{Name: j.Name, Command: j.Command, Times: j.Schedule.String(), Last: a.auto.ran[j.ID]}
 		s.Suspended = slices.Contains(a.auto.suspended, j.ID)
 		s.Next, _ = schedule.Next(j, m.now)
+		s.Result = a.auto.results[resultKey(FromSchedule, j.Name)].last
 		view.Jobs = append(view.Jobs, s)
 	}
 	for _, r := range a.auto.runs {
@@ -110,6 +135,7 @@ func (m *Manager) Automation(name string) Automation {
 
 func (a *app) ruleStatus(r *reaction.Rule, now time.Time, w world) RuleStatus {
 	s := RuleStatus{Name: r.Name.Text, Any: r.Any, Accepted: a.auto.rules.Accepted[r.Name.Text]}
+	s.Result = a.auto.results[resultKey(FromRule, s.Name)].last
 	for _, e := range r.Events {
 		s.Events = append(s.Events, e.Text)
 	}

@@ -30,6 +30,7 @@ func (c *coder) automation(x *automation) {
 		c.time(&r.Until)
 	})
 	table(c, &x.ran, c.time)
+	c.alarms(x)
 	if c.format >= 4 {
 		c.flags(&x.rules.Push.Running)
 		c.time(&x.rules.Push.Until)

@@ -187,6 +187,9 @@ func (c *coder) ownEvent(p *fsm.Event, kind uint64) {
 		c.text(&ev.App)
 		c.text(&ev.ID)
 		c.text(&ev.Error)
+		if c.format >= 8 {
+			c.flags(&ev.Partial)
+		}
 		*p = ev
 	default:
 		c.fail(fmt.Errorf("unknown kind of event: %d", kind))

@@ -112,6 +112,12 @@ type Outcome struct {
 
 // start queues a command for a user.
 func (m *Manager) startCommand(a *app, op RunCommand) error {
+	if op.Command == TestAlarm && m.settings.brakes { // with a key of its own, it waits for no other command
+		test := run{id: m.corr, command: TestAlarm, origin: FromUser, by: op.By, key: TestAlarm, urgent: true}
+		a.auto.runs = append(a.auto.runs, test)
+		m.proceed(a)
+		return nil
+	}
 	if files := a.auto.files(); files.commands[op.Command] == nil {
 		has := cmp.Or(strings.Join(files.names, ", "), "none")
 		return fmt.Errorf("run %s: %s has no such command; it has %s", op.Command, a.name, has)
@@ -197,6 +203,9 @@ func (m *Manager) context(a *app, given map[string]string) command.Context {
 // orders returns the instructions of a command with the values of their variables, and the checks of files that must
 // precede them.
 func (p *scripts) orders(name string, c command.Context) (list, checks []order, err error) {
+	if name == TestAlarm {
+		return []order{{kind: TestAlarm, line: 1, text: "send a test to the receivers of alarms"}}, nil, nil
+	}
 	f := p.commands[name]
 	if f == nil {
 		return nil, nil, fmt.Errorf("there is no command %s", name)

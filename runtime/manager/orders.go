@@ -22,7 +22,7 @@ const byCommand = "command"
 // obey executes one instruction. It reports whether that has ended.
 func (m *Manager) obey(a *app, r *run, o order) (done bool, err error) {
 	switch o.kind {
-	case command.Email, command.Webhook, command.Write, command.Append, CheckFile:
+	case command.Email, command.Webhook, command.Write, command.Append, CheckFile, TestAlarm:
 		return m.outside(a, r, o)
 	case command.Execute:
 		return m.executeInner(a, r, o)
@@ -84,18 +84,18 @@ func (m *Manager) waitFor(a *app, r *run, o order) (done bool, err error) {
 	switch {
 	case !there:
 		return true, fmt.Errorf("%s does not exist any more", o.path)
-	case a.nodes[i].state == state:
+	case a.nodes[i].state == state && (!m.settings.brakes || !a.lastKnown(i)):
 		return true, nil
 	case state != lifecycle.NotDeployed && a.nodes[i].gaveUpSince(r.until.Add(-o.lasts)):
-		f := a.nodes[i].failure
-		if f.Cause.Output == "" {
-			return true, fmt.Errorf("%s: %s", o.path, f)
-		}
-		return true, fmt.Errorf("%s: %s; %s", o.path, f, f.Cause.Output)
+		return true, a.nodes[i].failureError()
+	case over && m.settings.brakes && a.lastKnown(i):
+		return true, fmt.Errorf("the machine of %s does not answer after %s", o.path, o.lasts)
 	case over:
 		return true, fmt.Errorf("%s is still %s after %s", o.path, a.nodes[i].state.Word(), o.lasts)
+	case m.settings.brakes:
+		err = a.obstacle(i, state, r.begun)
 	}
-	return false, nil
+	return err != nil, err
 }
 
 // gaveUpSince reports whether the deployment or the start of software has failed since a time, and is not tried again.
@@ -251,6 +251,7 @@ func (m *Manager) outsideDone(ev OutsideDone) {
 	if a == nil {
 		return
 	}
+	m.notified(a, ev)
 	for i := range a.auto.runs {
 		if r := a.auto.runs[i].innermost(); r.asked == ev.ID && r.carried == nil {
 			r.carried = &ev.Error
@@ -298,6 +299,7 @@ func (m *Manager) restoreCommands() {
 			a.auto.rules.Push.End(m.now)
 			m.touch(a)
 		}
+		m.notify(a)
 		m.proceed(a)
 	}
 	m.resuming = false

@@ -128,12 +128,16 @@ func (m *Manager) obsoleteForRule(a *app, r *run) string {
 func (m *Manager) lasts(a *app, of *reaction.Rule, o reaction.Occurrence) bool {
 	i, there := a.paths[o.Instance]
 	switch {
+	case momentary(o.Event):
+		return true
 	case !there:
 		return false
 	case o.ByHand:
 		return of.Recent(o, m.now)
 	case m.settings.brakes && a.auto.files().condition(o.Event) != nil:
 		return world{m, a}.Holding(o.Event)
+	case o.Event == rule.ProbeFailed:
+		return a.probeFails(i, m.now)
 	case o.Event == rule.Recovered:
 		return a.started(o.Instance)
 	case o.Event == rule.Problem: // a machine may have come back, and be silent again for too short a time

@@ -51,6 +51,7 @@ func (m *Manager) reported(a *app, root int32, b *message.ProbeReport, said time
 	slices.SortFunc(all, func(x, y sample) int { return x.Check - y.Check })
 	a.nodes[i].samples, m.dirty = all, true
 	m.sampled(a, i, before, s)
+	m.track(a, &s)
 }
 
 // sampled reacts to a new result of a check. before is the previous one; zero if there is no recent one.

@@ -77,6 +77,8 @@ func (h effectHandler) Do(ctx context.Context, e fsm.Effect) {
 		m.supply(ctx, e)
 	case manager.DropApplication:
 		m.drop(ctx, e.App)
+	case manager.Notify:
+		m.notify(ctx, e)
 	case manager.Outside:
 		m.outside(ctx, e)
 	}

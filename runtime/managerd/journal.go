@@ -240,5 +240,9 @@ func Peek(dir string, log *slog.Logger) ([]App, error) {
 		m.store.state.Step(step.At.Local(), step.Event)
 	}
 	m.showStored()
-	return m.Apps(), s.Close()
+	apps := m.Apps()
+	for i := range apps {
+		apps[i].Automation = apps[i].Automation.Stored()
+	}
+	return apps, s.Close()
 }

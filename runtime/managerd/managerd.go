@@ -134,6 +134,7 @@ type Manager struct {
 
 	written  map[string]uint64 // versions of the readable copies, by folder; used by the event loop only
 	retarget bool              // the readable copies of targets are out of date; used by the event loop only
+	measured time.Time         // when the views got the values of probes; used by the event loop only
 	exports  chan copies
 
 	reporting sync.Mutex

@@ -41,18 +41,23 @@ func (m *Manager) executeOnce(ctx context.Context, e manager.Outside) error {
 	switch kind := command.Kind(e.Kind); kind {
 	case command.Email, command.Webhook:
 		err = m.sendMessage(ctx, e)
+	case manager.TestAlarm:
+		err = m.testAlarm(ctx, e)
 	case command.Write, command.Append:
 		err = m.writeFile(e, kind == command.Append)
 	default:
 		err = fmt.Errorf("%s: this version cannot do it", e.Kind)
 	}
-	if err != nil {
-		return err
+	if err == nil {
+		m.noteExecuted(e.App, e.ID)
 	}
-	if err := m.executed.add(e.ID); err != nil { // it is done, and would only be repeated after a crash
-		m.log.Warn("note that an instruction was executed", "app", e.App, "error", err)
+	return err
+}
+
+func (m *Manager) noteExecuted(app, id string) {
+	if err := m.executed.add(id); err != nil { // it is done, and would only be repeated after a crash
+		m.log.Warn("note that an instruction was executed", "app", app, "error", err)
 	}
-	return nil
 }
 
 // writeFile replaces the content of a file, or adds a line to it. Folders on the way are made.

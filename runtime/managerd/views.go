@@ -8,6 +8,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"time"
 
@@ -29,6 +30,9 @@ func (m *Manager) showStored() {
 	}
 }
 
+// measureEvery is how often snapshots get the values of probes, however many reports arrive.
+const measureEvery = time.Second
+
 // show updates the snapshots of changed applications. The event loop calls it after each batch of steps, because only
 // it may read the state machine. Readers do not wait meanwhile.
 func (m *Manager) show() {
@@ -36,6 +40,11 @@ func (m *Manager) show() {
 	damaged := m.store.state.DamagedApps()
 	next := map[string]App{}
 	same := len(names)+len(damaged) == len(m.views)
+	now := m.cfg.Now()
+	measure := now.Sub(m.measured).Abs() >= measureEvery
+	if measure {
+		m.measured = now
+	}
 	for _, name := range names {
 		old, known := m.views[name]
 		if version := m.store.state.Version(name); !known || old.Version != version || old.Damaged != "" {
@@ -47,6 +56,10 @@ func (m *Manager) show() {
 				Rollout: m.store.state.Rollout(name),
 			}
 			old.Requested = m.requested(name, old.Statuses)
+		} else if measure && len(old.Automation.Probes) > 0 {
+			if fresh := m.store.state.Automation(name); !reflect.DeepEqual(fresh, old.Automation) {
+				old.Automation, same = fresh, false
+			}
 		}
 		next[name] = old
 	}

@@ -27,7 +27,7 @@ const (
 	Finished What = "FINISHED" // an operation ended for one instance
 	Ruled    What = "RULE"     // a rule reacted to an event
 	Executed What = "COMMAND"  // a command has ended
-	Alarm    What = "ALARM"    // a rule does not do its work, and a user should look at it
+	Alarm    What = "ALARM"    // a rule, job or probe does not do its work, and a user should look at it
 	Aborted  What = "ABORTED"  // a rollout was aborted
 	Said     What = "SAID"     // a text without a subject
 	Progress What = "PROGRESS" // a text about something that takes time, which a later one replaces

@@ -109,7 +109,8 @@ func (s *stream) flush() error {
 		s.view, s.waiting = s.waiting[0], s.waiting[1:]
 	}
 	if s.view.Revision == last.Revision && s.view.App.Version == last.App.Version &&
-		s.view.App.Name == last.App.Name && slices.Equal(s.view.Faults, last.Faults) {
+		s.view.App.Name == last.App.Name && slices.Equal(s.view.Faults, last.Faults) &&
+		reflect.DeepEqual(s.view.App.Automation, last.App.Automation) {
 		return nil
 	}
 	return s.send(api.Update{Event: header(api.StateUpdate, s.view.Revision), State: new(s.view.Since(last))})

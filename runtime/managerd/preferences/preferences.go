@@ -105,7 +105,7 @@ func (p Preferences) Webhook(key string, resolve func(string) (string, error)) (
 	if err := p.values.ErrOf("webhook.escape", "webhook.on-failure"); err != nil {
 		return h, err
 	}
-	if p.value(key) == "" { // the finding about an invalid value could show it
+	if p.values.Valid(key) == "" { // the finding about an invalid value could show it
 		return h, fmt.Errorf("%s has no valid URL for this key", File)
 	}
 	h.URL, err = resolve(p.value(key))
@@ -116,9 +116,6 @@ func (p Preferences) Webhook(key string, resolve func(string) (string, error)) (
 func (p Preferences) AlarmRecipients() ([]string, error) {
 	return p.list("alarm.recipients"), p.values.ErrOf("alarm.recipients")
 }
-
-// Has reports whether a key has a value, even an invalid one.
-func (p Preferences) Has(key string) bool { return p.value(key) != "" || p.values.ErrOf(key) != nil }
 
 // Limits returns the limits of machines; false if the file sets none.
 func (p Preferences) Limits() (limits manager.SetLimits, set bool, err error) {

@@ -1,0 +1,190 @@
+package manager
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/model/command"
+	"github.com/roboconf/workbench/model/rule"
+	"github.com/roboconf/workbench/runtime/manager/reaction"
+)
+
+// TestAlarm is a command without a file, and the kind of its Outside. It sends a message wherever alarms go.
+const TestAlarm = "@test-alarm"
+
+// Channels are the ways in which alarms reach users.
+var Channels = [...]command.Kind{command.Email, command.Webhook}
+
+// Notify is an effect: send alarms by one of the Channels if the user has set it up, then report OutsideDone. A
+// repetition has the same ID. Simulations ignore it.
+type Notify struct {
+	ID, App string
+	Channel command.Kind
+	Alarms  []string
+}
+
+const (
+	// The pause between two messages of a channel doubles, until it was not used for twice the longest pause.
+	firstPause   = time.Minute
+	longestPause = 15 * time.Minute
+
+	maxDeliveries = 6   // attempts for one message
+	maxAlarms     = 20  // in one message
+	maxReason     = 500 // bytes of a text of a probe, a recipe or a server in an alarm
+)
+
+// outbox holds the alarms that one channel has not delivered. Its lists are replaced, never changed.
+type outbox struct {
+	waiting []string
+	dropped int // because too many waited
+
+	id       string   // of the message that is being delivered; "" for none
+	message  []string // its alarms
+	attempts int
+	sending  bool
+
+	last    time.Time     // the end of the last attempt
+	pause   time.Duration // after it
+	failure string        // its error
+}
+
+// alarmed passes an alarm on to the channels and to the rules.
+func (m *Manager) alarmed(e Alarm) {
+	a := m.apps[e.App]
+	if a == nil || !m.settings.brakes {
+		return
+	}
+	m.touch(a)
+	if !e.unsent {
+		for k := range a.auto.outboxes {
+			a.auto.outboxes[k].add(e.Text)
+		}
+		m.notify(a)
+	}
+	if !e.eventless {
+		m.raiseWith(a, e.instance, rule.Alarm, e.Text, "")
+	}
+}
+
+// raiseWith is raise for events that have a text. path is "" for those of no instance.
+func (m *Manager) raiseWith(a *app, path, event, info, value string) {
+	if slices.Contains(a.auto.files().platform, event) {
+		m.occur(a, reaction.Occurrence{
+			Event: event, Instance: path, Machine: a.machineOf(path), Info: info, Value: value, At: m.now,
+		})
+	}
+}
+
+// momentary reports whether an event tells of something that has happened, so that it never ends.
+func momentary(event string) bool { return event == rule.Alarm || event == rule.CommandFailed }
+
+func (o *outbox) add(text string) {
+	switch {
+	case slices.Contains(o.waiting, text):
+	case len(o.waiting) < maxAlarms:
+		o.waiting = append(slices.Clip(o.waiting), text)
+	default:
+		o.dropped++
+	}
+}
+
+// due returns when the next attempt may begin; false if there is nothing to send.
+func (o *outbox) due() (time.Time, bool) {
+	return o.last.Add(o.pause), !o.sending && (o.id != "" || len(o.waiting) > 0)
+}
+
+// notify sends the messages that are due. After a restart, it also repeats those whose result is not known.
+func (m *Manager) notify(a *app) {
+	for k := range a.auto.outboxes {
+		o := &a.auto.outboxes[k]
+		o.sending = o.sending && !m.resuming
+		at, some := o.due()
+		if m.rewake = m.rewake || some; !some || at.After(m.now) {
+			continue
+		}
+		if o.id == "" {
+			o.id, o.message = m.asking.next(), o.waiting
+			if o.dropped > 0 {
+				more := fmt.Sprintf("%d more alarms are in roboconf rules --history", o.dropped)
+				o.message = append(slices.Clip(o.message), more)
+			}
+			o.waiting, o.dropped, o.attempts = nil, 0, 0
+		}
+		o.sending, m.dirty = true, true
+		m.do(Notify{ID: o.id, App: a.name, Channel: Channels[k], Alarms: o.message})
+	}
+}
+
+// nextNotice returns when a message is due; zero for never.
+func (x *automation) nextNotice() (next time.Time) {
+	for k := range x.outboxes {
+		if at, some := x.outboxes[k].due(); some && (next.IsZero() || at.Before(next)) {
+			next = at
+		}
+	}
+	return next
+}
+
+// notified takes the result of a Notify. It ignores other results.
+func (m *Manager) notified(a *app, ev OutsideDone) {
+	for k := range a.auto.outboxes {
+		o := &a.auto.outboxes[k]
+		if !o.sending || o.id != ev.ID {
+			continue
+		}
+		if m.now.Sub(o.last) > 2*longestPause {
+			o.pause = 0
+		}
+		known := o.failure != ""
+		o.sending, o.failure = false, oneLine(ev.Error)
+		o.last, o.pause = m.now, min(max(2*o.pause, firstPause), longestPause)
+		if o.attempts++; ev.Error == "" || ev.Partial || o.attempts >= maxDeliveries {
+			o.id, o.message = "", nil
+		}
+		if o.failure != "" && !known {
+			m.do(Alarm{App: a.name, Text: o.alarm(), unsent: true, eventless: true})
+		}
+		m.touch(a)
+		m.rewake = true
+	}
+}
+
+// channelsWork ends the failures and pauses of the channels, because a test has passed.
+func (m *Manager) channelsWork(a *app) {
+	for k := range a.auto.outboxes {
+		a.auto.outboxes[k].failure, a.auto.outboxes[k].pause = "", 0
+	}
+	m.notify(a)
+}
+
+func (o *outbox) alarm() string { return "an alarm was not delivered: " + o.failure }
+
+// lastingAlarms returns the alarms about probes, commands and deliveries whose cause lasts.
+func (x *automation) lastingAlarms(probes []ProbeStatus) (list []string) {
+	for _, p := range probes {
+		if p.Alarm {
+			list = append(list, p.alarm())
+		}
+	}
+	for _, key := range sortedKeys(x.results) {
+		if text := x.results[key].alarm; text != "" {
+			list = append(list, text)
+		}
+	}
+	for k := range x.outboxes {
+		if o := &x.outboxes[k]; o.failure != "" && !slices.Contains(list, o.alarm()) {
+			list = append(list, o.alarm())
+		}
+	}
+	return list
+}
+
+// oneLine returns the beginning of a text, without line breaks.
+func oneLine(text string) string {
+	if len(text) > maxReason {
+		text = strings.ToValidUTF8(text[:maxReason], "") + "..."
+	}
+	return strings.Join(strings.Fields(text), " ")
+}

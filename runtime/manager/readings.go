@@ -1,0 +1,243 @@
+package manager
+
+import (
+	"cmp"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/rule"
+)
+
+// ProbeStatus is what one check measures at the started instances of a component. Old results do not count.
+type ProbeStatus struct {
+	Component string `json:"component"`
+	Event     string `json:"event,omitempty"` // missing for a check that only measures
+	Quantity  string `json:"quantity,omitempty"`
+
+	Instances int       `json:"instances"`         // how many have a recent result, good or failed
+	Holding   int       `json:"holding,omitempty"` // at how many of them the event holds
+	At        time.Time `json:"at,omitzero"`       // of the newest result
+	Numbers   *Numbers  `json:"numbers,omitempty"` // missing if no result is a number
+	Text      string    `json:"text,omitempty"`    // a result that is no number
+
+	Failing  int    `json:"failing,omitempty"`  // at how many instances the check fails
+	FailedAt string `json:"failedAt,omitempty"` // the one at which it has failed longest
+	Failure  string `json:"failure,omitempty"`  // why
+	Alarm    bool   `json:"alarm,omitempty"`    // that has lasted long enough for an alarm
+
+	// History has the mean of each half minute of the last 30 minutes, the oldest first. Those without values are
+	// missing.
+	History []Point `json:"history,omitempty"`
+}
+
+// Numbers are the current values of the instances that have one.
+type Numbers struct {
+	Count int     `json:"count"`
+	Mean  float64 `json:"mean"`
+	Min   float64 `json:"min"`
+	Max   float64 `json:"max"`
+}
+
+// Point is the mean of the results of a check in the half minute from a time on.
+type Point struct {
+	At   time.Time `json:"at"`
+	Mean float64   `json:"mean"`
+}
+
+// The length of a Point, and of the History of a check.
+const (
+	HistoryStep = 30 * time.Second
+	HistorySpan = 30 * time.Minute
+)
+
+const (
+	// shortestFailure is how long a check fails at least before its alarm.
+	shortestFailure = 30 * time.Second
+	// probeRecovery is how long a check must have no lasting failure before it can raise another alarm.
+	probeRecovery = 10 * time.Minute
+)
+
+// probeCheck is a check of a probe file.
+type probeCheck struct {
+	component, event, quantity string
+	index                      int
+	key                        string // of its trend
+}
+
+// trend is what is kept of the past results of a check, of all instances together.
+type trend struct {
+	past    []Point // replaced, never changed
+	open    Point
+	count   int       // of the results in open
+	alarmed time.Time // until when failures belong to the last alarm
+}
+
+// probeChecks returns the checks of all probe files, sorted by component.
+func probeChecks(scripts []model.Script) (list []probeCheck) {
+	for _, s := range scripts {
+		component, is := strings.CutSuffix(path.Base(s.Name), ".measures")
+		if !is || path.Dir(s.Name) != "probes" {
+			continue
+		}
+		for index, c := range Probes(scripts, component).Checks() {
+			p := probeCheck{component: component, quantity: c.Quantity(), index: index}
+			if !c.Gauge {
+				p.event = c.Event
+			}
+			p.key = fmt.Sprintf("%s/%d/%s/%s", component, index, p.event, p.quantity)
+			list = append(list, p)
+		}
+	}
+	slices.SortStableFunc(list, func(x, y probeCheck) int { return strings.Compare(x.component, y.component) })
+	return list
+}
+
+// checkOf returns the position of the check of a sample in probes; -1 if there is none. The names count before the
+// index, because an agent can have an older probe file.
+func (p *scripts) checkOf(component string, s *sample) int {
+	found := -1
+	for k := range p.probes {
+		c := &p.probes[k]
+		if c.component == component && c.event == s.Event && c.quantity == s.Quantity &&
+			(found < 0 || c.index == s.Check) {
+			found = k
+		}
+	}
+	return found
+}
+
+func (c *probeCheck) status() ProbeStatus {
+	return ProbeStatus{Component: c.component, Event: c.event, Quantity: c.quantity}
+}
+
+// keepsFailing reports whether the check has failed three times in a row, for shortestFailure at least.
+func (s *sample) keepsFailing() bool {
+	return s.Failure != "" && s.at.Sub(s.failing) >= max(shortestFailure, s.Every*3/2)
+}
+
+// probeFails reports whether a check of an instance keeps failing.
+func (a *app) probeFails(i int32, now time.Time) bool {
+	return slices.ContainsFunc(a.samplesOf(i, now), func(s sample) bool { return s.keepsFailing() })
+}
+
+// track adds a result to the history of its check, and tells of a lasting failure. It runs for each report, so it
+// neither looks at other instances nor changes the version of the application.
+func (m *Manager) track(a *app, s *sample) {
+	i, there := a.paths[s.Path]
+	if !there { // a rule has removed it in this step
+		return
+	}
+	k := a.auto.files().checkOf(a.nodes[i].decl.Component, s)
+	if k < 0 {
+		return
+	}
+	c := &a.auto.files().probes[k]
+	t := a.auto.trends[c.key]
+	if v, ok := s.number(); ok {
+		t.add(v, m.now)
+	}
+	if s.keepsFailing() {
+		p := c.status()
+		p.FailedAt, p.Failure = s.Path, oneLine(s.Failure)
+		if m.now.After(t.alarmed) {
+			m.do(Alarm{App: a.name, Text: p.alarm(), instance: s.Path})
+		}
+		t.alarmed = s.expires().Add(probeRecovery)
+		m.raiseWith(a, s.Path, rule.ProbeFailed, p.alarm(), p.Name())
+	}
+	if a.auto.trends == nil {
+		a.auto.trends = map[string]trend{}
+	}
+	a.auto.trends[c.key] = t
+}
+
+func (t *trend) add(v float64, now time.Time) {
+	if at := now.Truncate(HistoryStep); at.After(t.open.At) {
+		t.past, t.open, t.count = t.points(now), Point{At: at}, 0
+	}
+	t.count++
+	t.open.Mean = meanWith(t.open.Mean, v, t.count)
+}
+
+// meanWith returns a mean after its nth value. It divides first, because JSON has no form for an overflow.
+func meanWith(mean, v float64, n int) float64 { return mean + (v/float64(n) - mean/float64(n)) }
+
+// points returns a copy of the points within HistorySpan.
+func (t *trend) points(now time.Time) []Point {
+	past, from := t.past, now.Add(-HistorySpan)
+	if !t.open.At.After(from) {
+		return nil
+	}
+	for len(past) > 0 && !past[0].At.After(from) {
+		past = past[1:]
+	}
+	return slices.Concat(past, []Point{t.open})
+}
+
+// probeStatuses returns the current results of all checks.
+func (a *app) probeStatuses(now time.Time) (list []ProbeStatus) {
+	files := a.auto.files()
+	for _, c := range files.probes {
+		p, t := c.status(), a.auto.trends[c.key]
+		p.History = t.points(now)
+		list = append(list, p)
+	}
+	if len(a.auto.trends) == 0 {
+		return list
+	}
+	failing := make([]time.Time, len(list))
+	for i := range a.nodes {
+		n := &a.nodes[i]
+		for j := range n.samples {
+			s := &n.samples[j]
+			if !n.used || !n.current(s, now) {
+				continue
+			}
+			if k := files.checkOf(n.decl.Component, s); k >= 0 {
+				list[k].add(s, &failing[k])
+			}
+		}
+	}
+	return list
+}
+
+// add counts a sample. failing is since when the check fails at FailedAt.
+func (p *ProbeStatus) add(s *sample, failing *time.Time) {
+	if p.Instances++; s.at.After(p.At) {
+		p.At = s.at
+	}
+	if s.Failure != "" {
+		p.Alarm = p.Alarm || s.keepsFailing()
+		if p.Failing++; p.Failing == 1 || s.failing.Before(*failing) {
+			p.FailedAt, p.Failure, *failing = s.Path, oneLine(s.Failure), s.failing
+		}
+		return
+	}
+	if s.Holds {
+		p.Holding++
+	}
+	switch v, ok := s.number(); {
+	case ok && p.Numbers == nil:
+		p.Numbers = &Numbers{1, v, v, v}
+	case ok:
+		n := p.Numbers
+		*n = Numbers{n.Count + 1, meanWith(n.Mean, v, n.Count+1), min(n.Min, v), max(n.Max, v)}
+	case p.Text == "" || s.Holds && p.Holding == 1:
+		p.Text = oneLine(s.Value)
+	}
+}
+
+// Name returns the name that the check has in its file.
+func (p ProbeStatus) Name() string { return cmp.Or(p.Event, p.Quantity) }
+
+func (p ProbeStatus) alarm() string {
+	where := p.FailedAt
+	if p.Failing > 1 {
+		where = fmt.Sprintf("%d instances, such as %s", p.Failing, where)
+	}
+	return fmt.Sprintf("the probe %s of %s keeps failing at %s: %s", p.Name(), p.Component, where, p.Failure)
+}

@@ -1,0 +1,88 @@
+package managerd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/roboconf/workbench/internal/mail"
+	"github.com/roboconf/workbench/internal/webhook"
+	"github.com/roboconf/workbench/model/command"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd/preferences"
+)
+
+const (
+	alarmWebhook = "alarm.webhook"
+	maxSubject   = 100 // characters of an alarm in a subject
+)
+
+// errNoReceiver means that a channel for alarms is not set up.
+var errNoReceiver = errors.New("alarms are sent nowhere: write alarm.recipients or alarm.webhook into " +
+	preferences.File)
+
+// notify sends alarms beside the event loop, unless an earlier process did.
+func (m *Manager) notify(ctx context.Context, e manager.Notify) {
+	m.work.Go(func() {
+		done := manager.OutsideDone{App: e.App, ID: e.ID}
+		if !m.executed.has(e.ID) {
+			err := m.sendAlarms(ctx, e)
+			if done.Partial = errors.Is(err, mail.ErrPartial); err == nil || done.Partial {
+				m.noteExecuted(e.App, e.ID)
+			}
+			if !errors.Is(err, errNoReceiver) {
+				done.Error = words(err)
+			}
+		}
+		if ctx.Err() == nil { // otherwise the next process sends them
+			m.loop.Post(done)
+		}
+	})
+}
+
+// testAlarm sends a message by each channel that is set up.
+func (m *Manager) testAlarm(ctx context.Context, e manager.Outside) error {
+	var results []error
+	for _, channel := range manager.Channels {
+		test := manager.Notify{ID: e.ID, App: e.App, Channel: channel, Alarms: []string{"this is only a test"}}
+		if err := m.sendAlarms(ctx, test); !errors.Is(err, errNoReceiver) {
+			results = append(results, err)
+		}
+	}
+	if len(results) == 0 {
+		return errNoReceiver
+	}
+	return errors.Join(results...)
+}
+
+func (m *Manager) sendAlarms(ctx context.Context, e manager.Notify) error {
+	if m.cfg.Folder == nil || m.cfg.Folder(e.App) == "" {
+		return errNoReceiver
+	}
+	p, err := preferences.Read(m.cfg.Folder(e.App))
+	if err != nil {
+		return err
+	}
+	prefix := "Alarm of " + e.App + ": "
+	if m.cfg.Environment != "" {
+		prefix = fmt.Sprintf("Alarm of %s in %s: ", e.App, m.cfg.Environment)
+	}
+	text := prefix + strings.Join(e.Alarms, "\n"+prefix)
+	if e.Channel == command.Webhook {
+		if p.All()[alarmWebhook] == "" {
+			return errNoReceiver
+		}
+		_, err = m.postWebhook(ctx, alarmWebhook, webhook.Message{ID: e.ID, App: e.App, Text: text})
+		return err
+	}
+	to, err := p.AlarmRecipients()
+	if err != nil {
+		return err
+	} else if len(to) == 0 {
+		return errNoReceiver
+	}
+	text = fmt.Sprintf("Subject: %s%.*s\n%s", prefix, maxSubject, e.Alarms[0], text)
+	_, err = m.email(ctx, e.App, mail.Message{ID: e.ID, To: to, Text: text})
+	return err
+}
