@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"slices"
 	"strings"
@@ -18,7 +17,6 @@ import (
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/manager/operation"
-	"github.com/roboconf/workbench/tui/theme"
 )
 
 type rulesOptions struct {
@@ -32,9 +30,11 @@ func rulesCommand(s streams) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "rules [DIR|NAME]",
 		Short: "Show the rules of a deployment and when they run",
-		Long: "Shows for each rule when it ran last, and when it can run next or why not. Then the commands that run or wait for their turn.\n" +
-			"A new rule only observes: it reports when it would run, until you accept it.",
-		Example: "  roboconf rules samples/lamp\n  roboconf do accept rules add-app\n  roboconf do freeze rules",
+		Long: "Shows the alarms, then for each rule and job its last result, and when it can run next or why not.\n" +
+			"Then what each probe measures, with a chart, and the commands that run or wait for their turn.\n" +
+			"A new rule only observes: it reports when it would run, until you accept it.\n" +
+			"Exit code: 0 the manager runs, 1 it does not, 2 the deployment cannot be read.",
+		Example: "  roboconf rules samples/lamp\n  roboconf do accept rules tomcats\n  roboconf do freeze rules",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return o.run(cmd.Context(), s, args)
@@ -61,6 +61,14 @@ func (o rulesOptions) run(ctx context.Context, s streams, args []string) error {
 	if err != nil {
 		return err
 	}
+	st, err := f.Status(ctx)
+	if err != nil {
+		return err
+	}
+	var stopped error
+	if !st.Running {
+		stopped = errProblems
+	}
 	v, err := f.View(ctx)
 	a := v.App.Automation
 	if err != nil {
@@ -73,69 +81,25 @@ func (o rulesOptions) run(ctx context.Context, s streams, args []string) error {
 		}
 	}
 	if o.format == "json" {
-		return writeJSON(s.out, rulesJSON{Automation: a, History: past}, "")
+		return cmp.Or(writeJSON(s.out, rulesJSON{Automation: a, Running: st.Running, History: past}, ""), stopped)
 	}
 	s = s.cleaned()
-	if err := s.styles().writeRules(s.out, f.selector(), a, time.Now()); err != nil {
+	if err := s.styles().writeRules(s.out, f.selector(), a, st.Running, time.Now()); err != nil {
 		return err
 	}
 	for _, r := range past {
 		indent := map[bool]string{true: "    "}[r.Kind == "instruction"]
 		fmt.Fprintf(s.out, "%s %s%s\n", r.At.Local().Format("2006-01-02 15:04:05"), indent, r.Text)
 	}
-	return nil
+	return stopped
 }
 
 // rulesJSON is the answer of roboconf rules. Its scripts are left out: they are files.
 type rulesJSON struct {
 	manager.Automation
 	Scripts struct{}     `json:"scripts,omitzero"`
+	Running bool         `json:"running"` // whether the manager is
 	History []api.Record `json:"history,omitempty"`
-}
-
-func clock(t time.Time) string { return t.Local().Format("15:04:05") }
-
-func (s styles) writeRules(w io.Writer, of selector, a manager.Automation, now time.Time) error {
-	if len(a.Rules) == 0 {
-		fmt.Fprintln(w, "there are no rules; see docs/reference/rules.md")
-	}
-	if a.Frozen {
-		fmt.Fprintln(w, "all rules are frozen; "+of.commandWith("do", "thaw rules")+" lets them run again")
-	}
-	writeAlarms(w, of, a.Alarms)
-	var rows [][]string
-	for _, r := range a.Rules {
-		rows = append(rows, []string{r.Name, r.When(), strings.Join(r.Commands, ", "), ago(r.Event), ago(r.Last), cmp.Or(strings.Join(r.Next(now, clock), "; "), "-")})
-	}
-	if len(rows) > 0 {
-		err := s.write(w, []string{"RULE", "EVENT", "COMMANDS", "SEEN", "RAN", "NEXT"}, rows, func(int, int) theme.Role { return theme.Text })
-		if err != nil {
-			return err
-		}
-	}
-	rows = nil
-	for _, j := range a.Jobs {
-		next := "-"
-		if !j.Next.IsZero() {
-			next = j.Next.Local().Format("2006-01-02 15:04:05")
-		}
-		rows = append(rows, []string{j.Name, j.Times, j.Command, ago(j.Last), next})
-	}
-	if len(rows) > 0 {
-		err := s.write(w, []string{"JOB", "TIMES", "COMMAND", "RAN", "NEXT"}, rows, func(int, int) theme.Role { return theme.Text })
-		if err != nil {
-			return err
-		}
-	}
-	for _, r := range a.Runs {
-		text := "waits for its turn"
-		if !r.Started.IsZero() {
-			text = "runs for " + ago(r.Started) + ": " + r.Line
-		}
-		fmt.Fprintf(w, "%s, by %s %s, %s; to end it: %s\n", r.Command, r.Origin, r.By, text,
-			of.commandWith("do", shellword.Join("cancel", r.ID)))
-	}
-	return nil
 }
 
 type runOptions struct {
@@ -156,8 +120,8 @@ func runCommand(s streams) *cobra.Command {
 			"In a protected environment it needs the name of the environment, typed in or with --confirm.\n" +
 			"Exit code: 0 every instruction was accepted, 1 an instruction failed, 2 it could not run.\n" +
 			"With --wait, it is also 1 if an instance does not reach the requested state in time.",
-		Example: "  roboconf run --plan add-app\n  roboconf run --site samples/lamp add-app\n" +
-			"  roboconf run --wait 5m add-app",
+		Example: "  roboconf run --plan backup\n  roboconf run --site shop backup\n" +
+			"  roboconf run --wait 5m backup\n  roboconf run @test-alarm",
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			given := map[string]string{}

@@ -127,6 +127,7 @@ func (r *Run) View() *live.View {
 	}
 	if silent {
 		state.App = state.App.Stored()
+		state.App.Automation = state.App.Automation.Stored()
 	}
 	r.learn(entries)
 	for _, l := range lines {

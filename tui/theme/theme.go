@@ -135,6 +135,15 @@ type Glyphs struct {
 	Outdated              string // it runs an older version
 	Severe, Warning, Hint string // gutter
 	Thumb, Track          string // scroll bar
+	Block                 string // a full cell of a chart
+}
+
+// Bars returns the characters of a bar chart, from the lowest to the one that fills its cell.
+func (g *Glyphs) Bars() string {
+	if g.Block == "█" {
+		return "▁▂▃▄▅▆▇█"
+	}
+	return "_.:" + g.Block
 }
 
 // Glyphs returns the characters of the theme.
@@ -150,6 +159,7 @@ func Unicode() *Glyphs {
 		NotDeployed: "○", Moving: "◐", Stopped: "■", Unresolved: "◇", Waiting: "◌", Started: "●", Problem: "✗",
 		Unreachable: "⊘", Unsure: "◉", Outdated: "↻",
 		Severe: "E", Warning: "W", Hint: "H", Thumb: "┃", Track: "│",
+		Block: "█",
 	}
 }
 
@@ -163,5 +173,6 @@ func Basic() *Glyphs {
 		NotDeployed: ".", Moving: "~", Stopped: "-", Unresolved: "?", Waiting: "w", Started: "*", Problem: "!",
 		Unreachable: "x", Unsure: "%", Outdated: "o",
 		Severe: "E", Warning: "W", Hint: "H", Thumb: "#", Track: ":",
+		Block: "#",
 	}
 }

@@ -1,7 +1,10 @@
 package rules
 
 import (
+	"cmp"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/tui/cell"
@@ -10,13 +13,15 @@ import (
 	"github.com/roboconf/workbench/tui/widget"
 )
 
-// row is what one line shows.
+// row is what one line shows. Without a name, its note fills the line.
 type row struct {
 	sign, name, what, note string
 	role                   theme.Role
+	chart                  string               // before the note
+	probe                  *manager.ProbeStatus // whose history is shown while it is selected
 }
 
-// Draw draws a line for each rule: its events and commands, when it ran, and when it can run next.
+// Draw draws a line for each row. Below them are the whole note and the chart of the selected one.
 func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	t := f.Theme
 	switch {
@@ -27,53 +32,112 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 		widget.Empty(g, t, "The application has no rules.", "A rule runs a command after an event: see rules.autonomic/ in samples/lamp.")
 		return
 	}
-	var rows []row
-	names, whats := 0, 0
-	for _, r := range p.rules() {
-		rows = append(rows, p.ruleRow(t, r))
-	}
-	for _, j := range p.jobs() {
-		rows = append(rows, p.jobRow(t, j))
-	}
-	for _, c := range p.runs() {
-		rows = append(rows, p.runRow(t, c))
-	}
-	for _, r := range rows {
-		names, whats = max(names, cell.Width(r.name)), max(whats, cell.Width(r.what))
-	}
 	w, h := g.Size()
-	names, whats = min(names, w/4), min(whats, w/3)
-	x := names + whats + 7
-	from, to := p.list.Fit(h)
+	rows := p.rows(t, min(w/8, 15))
+	var c columns
+	for _, r := range rows {
+		c.name, c.what = max(c.name, min(cell.Width(r.name), w/4)), max(c.what, min(cell.Width(r.what), w/3))
+	}
+	selected := rows[p.list.At]
+	var whole []string
+	if cell.Width(selected.note) > w-c.note(selected)-1 {
+		whole = cell.Wrap(selected.note, w-4)
+	}
+	from, to := p.list.Fit(h - min(len(whole), h/2))
+	p.listed = to - from
 	for i := from; i < to; i++ {
-		r, y, dots := rows[i], i-from, t.Glyphs().Ellipsis
-		g.Put(1, y, r.sign, t.Style(r.role))
-		g.Put(3, y, cell.Cut(r.name, names, dots), t.Style(theme.SynName))
-		g.Put(names+5, y, cell.Cut(r.what, whats, dots), t.Style(theme.Text))
-		g.Put(x, y, cell.Cut(r.note, w-x-1, dots), t.Style(theme.Muted))
-		if i == p.list.At {
-			widget.Row(g, y, t, f.Focused)
+		if c.draw(g, t, i-from, rows[i]); i == p.list.At {
+			widget.Row(g, i-from, t, f.Focused)
 		}
 	}
-	if note := rows[p.list.At].note; cell.Width(note) > w-x-1 {
-		drawWhole(g, t, to-from, note)
+	for i, line := range whole {
+		g.Put(3, p.listed+i, line, t.Style(theme.Muted))
 	}
-	p.list.Bar(g, t)
+	if selected.probe != nil {
+		p.drawChart(g, t, p.listed+len(whole), selected.probe)
+	}
+	p.list.Bar(g.Sub(cell.Rect{W: w, H: p.listed}), t)
 }
 
-// drawWhole writes the note of the selected row below the list, as far as there is room.
-func drawWhole(g *cell.Grid, t *theme.Theme, y int, note string) {
-	w, _ := g.Size()
-	for i, line := range cell.Wrap(note, w-4) {
-		g.Put(3, y+i, line, t.Style(theme.Muted))
+func (p *Pane) rows(t *theme.Theme, chartWidth int) (rows []row) {
+	a := p.automation()
+	for _, text := range a.Alarms {
+		note := t.Say(manager.Alarm{Text: text}.Words())
+		rows = append(rows, row{sign: t.Glyphs().Problem, role: theme.Severe, note: note})
 	}
+	for _, r := range a.Rules {
+		rows = append(rows, p.ruleRow(t, r))
+	}
+	for _, j := range a.Jobs {
+		rows = append(rows, p.jobRow(t, j))
+	}
+	for _, c := range a.Runs {
+		rows = append(rows, p.runRow(t, c))
+	}
+	for i := range a.Probes {
+		rows = append(rows, p.probeRow(t, &a.Probes[i], chartWidth))
+	}
+	return rows
+}
+
+// columns are the widths of the parts that are aligned.
+type columns struct{ name, what int }
+
+// note returns where the note of a row begins.
+func (c columns) note(r row) int {
+	switch {
+	case r.name == "":
+		return 3
+	case r.chart != "":
+		return c.name + c.what + 8 + cell.Width(r.chart)
+	}
+	return c.name + c.what + 7
+}
+
+func (c columns) draw(g *cell.Grid, t *theme.Theme, y int, r row) {
+	w, _ := g.Size()
+	dots, role := t.Glyphs().Ellipsis, theme.Muted
+	if r.name == "" {
+		role = r.role
+	}
+	g.Put(1, y, r.sign, t.Style(r.role))
+	g.Put(3, y, cell.Cut(r.name, c.name, dots), t.Style(theme.SynName))
+	g.Put(c.name+5, y, cell.Cut(r.what, c.what, dots), t.Style(theme.Text))
+	g.Put(c.name+c.what+7, y, r.chart, t.Style(theme.Good))
+	g.Put(c.note(r), y, cell.Cut(r.note, w-c.note(r)-1, dots), t.Style(role))
+}
+
+// sayAll translates texts and joins them.
+func sayAll(t *theme.Theme, texts []string) string {
+	for i, text := range texts {
+		texts[i] = t.Say(text)
+	}
+	return strings.Join(texts, "; ")
+}
+
+// lastRun says when a rule or a job ran, and how that ended. The reason of a failure is in its alarm.
+func (p *Pane) lastRun(began time.Time, r manager.Result) (notes []string) {
+	ended := !r.At.IsZero() && !r.At.Before(began)
+	switch {
+	case !ended && began.IsZero():
+		return nil
+	case !ended:
+		return []string{"ran at " + p.moment(began)}
+	case r.Ending == manager.CommandFailed:
+		return []string{"run failed at " + p.moment(r.At)}
+	case r.Ending == manager.CommandSkipped:
+		return []string{"run skipped at " + p.moment(r.At), r.Reason}
+	case r.Ending == manager.CommandCancelled:
+		return []string{"run cancelled at " + p.moment(r.At)}
+	}
+	return []string{"ran at " + p.moment(cmp.Or(began, r.At)) + ", done"}
 }
 
 func (p *Pane) ruleRow(t *theme.Theme, r manager.RuleStatus) row {
 	glyphs := t.Glyphs()
 	out := row{sign: glyphs.Started, role: theme.Good, name: r.Name, what: r.When() + " " + glyphs.ArrowR + " " + strings.Join(r.Commands, ", ")}
 	switch {
-	case len(r.Asks) > 0:
+	case len(r.Asks) > 0, r.Result.Ending == manager.CommandFailed:
 		out.sign, out.role = glyphs.Problem, theme.Severe
 	case p.view.Automation.Frozen:
 		out.sign, out.role = glyphs.Stopped, theme.Muted
@@ -81,26 +145,27 @@ func (p *Pane) ruleRow(t *theme.Theme, r manager.RuleStatus) row {
 		out.sign, out.role = glyphs.NotDeployed, theme.Muted
 	}
 	var notes []string
-	if !r.Last.IsZero() {
-		notes = append(notes, t.Say("ran at "+p.moment(r.Last)))
+	if r.Scale != nil {
+		out.what, notes = t.Say(r.Scale.Reading()), []string{r.Scale.Size()}
 	}
-	for _, text := range r.Next(p.now(), p.moment) {
-		notes = append(notes, t.Say(text))
-	}
-	out.note = strings.Join(notes, "; ")
+	out.note = sayAll(t, slices.Concat(notes, p.lastRun(r.Last, r.Result), r.Next(p.now(), p.moment)))
+	out.probe = p.measuring(r)
 	return out
 }
 
 func (p *Pane) jobRow(t *theme.Theme, j manager.JobStatus) row {
 	out := row{sign: t.Glyphs().Started, role: theme.Good, name: j.Name, what: j.Times + " " + t.Glyphs().ArrowR + " " + j.Command}
+	next := "next at " + p.moment(j.Next)
 	if j.Next.IsZero() {
-		out.sign, out.role, out.note = t.Glyphs().Stopped, theme.Muted, t.Say("never runs again")
-	} else {
-		out.note = t.Say("next at " + p.moment(j.Next))
+		out.sign, out.role, next = t.Glyphs().Stopped, theme.Muted, "never runs again"
 	}
-	if !j.Last.IsZero() {
-		out.note = t.Say("ran at "+p.moment(j.Last)) + "; " + out.note
+	if p.view.Silent {
+		next = "waits for the manager"
 	}
+	if j.Result.Ending == manager.CommandFailed {
+		out.sign, out.role = t.Glyphs().Problem, theme.Severe
+	}
+	out.note = sayAll(t, append(p.lastRun(j.Last, j.Result), next))
 	return out
 }
 

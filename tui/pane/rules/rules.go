@@ -20,10 +20,11 @@ import (
 	"github.com/roboconf/workbench/tui/widget"
 )
 
-// Pane lists the rules, the jobs, then the commands that run. Create it with New.
+// Pane lists the alarms, the rules, the jobs, the commands that run, then the probes. Create it with New.
 type Pane struct {
-	view *live.View
-	list widget.List
+	view   *live.View
+	list   widget.List
+	listed int // rows that were drawn; details are below them
 }
 
 // New returns an empty list.
@@ -35,10 +36,13 @@ func (p *Pane) ID() string { return "rules" }
 // Title returns "Rules".
 func (p *Pane) Title() string { return "Rules" }
 
-// Note reports in the title that the rules are frozen.
+// Note reports in the title that the rules are frozen, or that an alarm lasts.
 func (p *Pane) Note() string {
-	if p.view != nil && p.view.Automation.Frozen {
+	switch a := p.automation(); {
+	case a.Frozen:
 		return "frozen"
+	case len(a.Alarms) > 0:
+		return "alarm"
 	}
 	return ""
 }
@@ -47,8 +51,13 @@ func (p *Pane) Note() string {
 func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 	switch msg := msg.(type) {
 	case pane.Running:
+		at := p.selected()
 		p.view = msg.View
-		p.list.Resize(len(p.rules()) + len(p.jobs()) + len(p.runs()))
+		a := p.automation()
+		if at >= 0 { // an alarm that comes or goes does not move the selection to another rule
+			p.list.At = at + len(a.Alarms)
+		}
+		p.list.Resize(len(a.Alarms) + len(a.Rules) + len(a.Jobs) + len(a.Runs) + len(a.Probes))
 	case tea.KeyPressMsg:
 		if intents, ok := pane.Press(p.Actions(), msg.String()); ok {
 			return intents
@@ -57,46 +66,37 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 	case tea.MouseWheelMsg:
 		p.list.Scroll(pane.Wheel(msg))
 	case tea.MouseClickMsg:
-		p.list.Click(msg.Y)
+		if msg.Y < p.listed {
+			p.list.Click(msg.Y)
+		}
 	}
 	return nil
 }
 
-func (p *Pane) rules() []manager.RuleStatus {
+func (p *Pane) automation() manager.Automation {
 	if p.view == nil {
-		return nil
+		return manager.Automation{}
 	}
-	return p.view.Automation.Rules
+	return p.view.Automation
 }
 
-func (p *Pane) jobs() []manager.JobStatus {
-	if p.view == nil {
-		return nil
-	}
-	return p.view.Automation.Jobs
-}
-
-func (p *Pane) runs() []manager.CommandStatus {
-	if p.view == nil {
-		return nil
-	}
-	return p.view.Automation.Runs
-}
+// selected returns the selected row, counted from the first rule.
+func (p *Pane) selected() int { return p.list.At - len(p.automation().Alarms) }
 
 // rule returns the selected rule.
-func (p *Pane) rule() (r manager.RuleStatus, ok bool) {
-	if all := p.rules(); p.list.At < len(all) {
-		return all[p.list.At], true
-	}
-	return r, false
-}
+func (p *Pane) rule() (manager.RuleStatus, bool) { return item(p.automation().Rules, p.selected()) }
 
 // running returns the selected command.
-func (p *Pane) running() (c manager.CommandStatus, ok bool) {
-	if at, all := p.list.At-len(p.rules())-len(p.jobs()), p.runs(); at >= 0 && at < len(all) {
-		return all[at], true
+func (p *Pane) running() (manager.CommandStatus, bool) {
+	a := p.automation()
+	return item(a.Runs, p.selected()-len(a.Rules)-len(a.Jobs))
+}
+
+func item[T any](list []T, at int) (found T, ok bool) {
+	if at < 0 || at >= len(list) {
+		return found, false
 	}
-	return c, false
+	return list[at], true
 }
 
 // Actions returns what users can do with rules and commands.
@@ -118,6 +118,10 @@ func (p *Pane) Actions() []pane.Action {
 	if len(rule.Asks) == 0 {
 		calm = pane.First(none, "it asks nothing")
 	}
+	eventless := none
+	if rule.Scale != nil {
+		eventless = pane.First(none, "it follows a value, not an event")
+	}
 	running, runs := p.running()
 	ended := idle
 	if !runs {
@@ -129,7 +133,7 @@ func (p *Pane) Actions() []pane.Action {
 	}
 	unmeasured := pane.First(idle, p.unmeasured())
 	freeze, frost := "Freeze all rules", manager.Freeze
-	if p.Note() != "" {
+	if p.automation().Frozen {
 		freeze, frost = "Let rules run again", manager.Thaw
 	}
 	return []pane.Action{
@@ -138,7 +142,9 @@ func (p *Pane) Actions() []pane.Action {
 		}},
 		{ID: "rules.freeze", Key: "f", Title: freeze, Off: idle, Do: func() []pane.Intent { return steer("", frost) }},
 		{ID: "rules.run", Key: "r", Title: "Run a command", Off: pane.First(idle, p.noCommand()), Do: p.choose},
-		{ID: "rules.raise", Key: "e", Title: "Report its event", Off: none, Do: func() []pane.Intent { return p.raise(rule) }},
+		{ID: "rules.raise", Key: "e", Title: "Report its event", Off: eventless, Do: func() []pane.Intent {
+			return p.raise(rule)
+		}},
 		{ID: "rules.load", Key: "l", Title: "Set the load", Off: unmeasured, Main: true, Do: p.askLoad},
 		{ID: "rules.continue", Key: "c", Title: "Answer: continue", Off: calm, Do: func() []pane.Intent { return steer(rule.Name, manager.Continue) }},
 		{ID: "rules.cancel", Key: "x", Title: "Cancel the command", Off: ended, Do: func() []pane.Intent {
@@ -231,7 +237,7 @@ func (p *Pane) measured() (path, quantity string) {
 	}
 	for _, s := range p.view.Statuses {
 		if checks := simulator.Checks(p.view.Automation.Scripts, s.Component); len(checks) > 0 {
-			return s.Path, checks[0].Name
+			return s.Path, checks[0].Quantity()
 		}
 	}
 	return "", ""
@@ -284,7 +290,8 @@ func (p *Pane) askLoad() []pane.Intent {
 
 func (p *Pane) open(rule string) []pane.Intent {
 	i := slices.IndexFunc(p.view.Automation.Scripts, func(s model.Script) bool {
-		return strings.HasSuffix(s.Name, ".drl") && strings.Contains(s.Text, `"`+rule+`"`)
+		return path.Base(s.Name) == rule+".drl" ||
+			strings.HasSuffix(s.Name, ".drl") && strings.Contains(s.Text, `"`+rule+`"`)
 	})
 	if i < 0 {
 		return nil

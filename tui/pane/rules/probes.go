@@ -1,0 +1,85 @@
+package rules
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/tui/cell"
+	"github.com/roboconf/workbench/tui/theme"
+	"github.com/roboconf/workbench/tui/widget"
+)
+
+// The heights of the chart below the list, without its title.
+const (
+	lowestChart  = 2
+	highestChart = 8
+)
+
+func (p *Pane) probeRow(t *theme.Theme, s *manager.ProbeStatus, chartWidth int) row {
+	glyphs := t.Glyphs()
+	out := row{
+		sign: glyphs.Started, role: theme.Muted, name: s.Component + " " + s.Name(), what: s.Value(), probe: s,
+	}
+	if s.Event != "" {
+		out.what = strings.TrimSpace(s.Quantity + " " + out.what)
+	}
+	switch {
+	case s.Failing > 0:
+		out.sign, out.role = glyphs.Problem, theme.Severe
+	case s.Holding > 0:
+		out.sign, out.role = glyphs.ArrowU, theme.Warning
+	case s.Instances == 0:
+		out.sign = glyphs.NotDeployed
+	}
+	notes := s.Notes()
+	if n := s.Numbers; n != nil && n.Count > 1 {
+		least, most := manager.Figure(n.Min), manager.Figure(n.Max)
+		notes = append(notes, fmt.Sprintf("mean of %d, min %s, max %s", n.Count, least, most))
+	}
+	if s.Instances > 0 {
+		notes = append(notes, "checked at "+p.moment(s.At))
+	}
+	out.note = sayAll(t, notes)
+	means, _ := s.Series(chartWidth, p.view.Time)
+	lines, _, _ := widget.Chart(glyphs, means, 1)
+	out.chart = lines[0]
+	return out
+}
+
+// measuring returns the check with the values that a rule depends on; nil if none has any.
+func (p *Pane) measuring(r manager.RuleStatus) (found *manager.ProbeStatus) {
+	all := p.view.Automation.Probes
+	for i := range all {
+		switch s := &all[i]; {
+		case len(s.History) == 0:
+		case r.Scale != nil && s.Quantity == r.Scale.Quantity && (found == nil || s.Component == r.Scale.Component):
+			found = s
+		case len(r.Events) > 0 && s.Event == r.Events[0]:
+			return s
+		}
+	}
+	return found
+}
+
+// drawChart draws the history of a check from a line on, if there is room.
+func (p *Pane) drawChart(g *cell.Grid, t *theme.Theme, y int, s *manager.ProbeStatus) {
+	const labels = 16 // columns
+	w, h := g.Size()
+	means, span := s.Series(min(w-labels, int(manager.HistorySpan/manager.HistoryStep)), p.view.Time)
+	if h-y-1 < lowestChart || means == nil {
+		return
+	}
+	if h-y-1 > 2*lowestChart {
+		y++
+	}
+	title := t.Say(fmt.Sprintf("mean of the last %d min", span/time.Minute))
+	g.Put(3, y, strings.TrimSpace(s.Component+" "+s.Quantity)+t.Colon()+title, t.Style(theme.Muted))
+	lines, low, high := widget.Chart(t.Glyphs(), means, min(h-y-1, highestChart))
+	marks := map[int]string{0: manager.Figure(high), len(lines) - 1: manager.Figure(low)}
+	for i, line := range lines {
+		g.Put(3, y+1+i, line, t.Style(theme.Good))
+		g.Put(3+len(means), y+1+i, t.Glyphs().V+marks[i], t.Style(theme.Muted))
+	}
+}
