@@ -83,7 +83,9 @@ func ruleRows(rules []manager.RuleStatus, now time.Time) (rows [][]string) {
 func jobRows(jobs []manager.JobStatus) (rows [][]string) {
 	for _, j := range jobs {
 		next := "-"
-		if !j.Next.IsZero() {
+		if j.Suspended {
+			next = "suspended"
+		} else if !j.Next.IsZero() {
 			next = j.Next.Local().Format(time.DateTime)
 		}
 		rows = append(rows, []string{j.Name, j.Times, j.Command, ago(j.Last), string(j.Result.Ending), next})

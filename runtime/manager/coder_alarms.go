@@ -1,7 +1,5 @@
 package manager
 
-import "math"
-
 // alarms codes the results of commands, the history of checks, and the alarms that are not delivered yet.
 func (c *coder) alarms(x *automation) {
 	if c.format < 8 {
@@ -36,8 +34,5 @@ func (c *coder) alarms(x *automation) {
 
 func (c *coder) point(p *Point) {
 	c.time(&p.At)
-	bits := math.Float64bits(p.Mean)
-	if c.uint(&bits); c.reading {
-		p.Mean = math.Float64frombits(bits)
-	}
+	c.float(&p.Mean)
 }

@@ -3,7 +3,6 @@ package manager
 import (
 	"cmp"
 	"fmt"
-	"path"
 	"slices"
 	"strings"
 	"time"
@@ -78,19 +77,14 @@ type trend struct {
 
 // probeChecks returns the checks of all probe files, sorted by component.
 func probeChecks(scripts []model.Script) (list []probeCheck) {
-	for _, s := range scripts {
-		component, is := strings.CutSuffix(path.Base(s.Name), ".measures")
-		if !is || path.Dir(s.Name) != "probes" {
-			continue
+	counts := map[string]int{}
+	for component, c := range allChecks(scripts) {
+		p := probeCheck{component: component, quantity: c.Quantity(), index: counts[component]}
+		if counts[component]++; !c.Gauge {
+			p.event = c.Event
 		}
-		for index, c := range Probes(scripts, component).Checks() {
-			p := probeCheck{component: component, quantity: c.Quantity(), index: index}
-			if !c.Gauge {
-				p.event = c.Event
-			}
-			p.key = fmt.Sprintf("%s/%d/%s/%s", component, index, p.event, p.quantity)
-			list = append(list, p)
-		}
+		p.key = fmt.Sprintf("%s/%d/%s/%s", component, p.index, p.event, p.quantity)
+		list = append(list, p)
 	}
 	slices.SortStableFunc(list, func(x, y probeCheck) int { return strings.Compare(x.component, y.component) })
 	return list

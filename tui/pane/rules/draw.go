@@ -159,7 +159,9 @@ func (p *Pane) jobRow(t *theme.Theme, j manager.JobStatus) row {
 	if j.Next.IsZero() {
 		out.sign, out.role, next = t.Glyphs().Stopped, theme.Muted, "never runs again"
 	}
-	if p.view.Silent {
+	if j.Suspended {
+		next = "the job is suspended"
+	} else if p.view.Silent {
 		next = "waits for the manager"
 	}
 	if j.Result.Ending == manager.CommandFailed {
