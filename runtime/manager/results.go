@@ -122,8 +122,8 @@ func (p *scripts) calls(key, name string) bool {
 	})
 }
 
-// forgetRemoved drops what is kept about rules, jobs and checks that are not in the scripts any more.
-func (x *automation) forgetRemoved() {
+// forgetResults drops what is kept about rules, jobs and checks that are not in the scripts any more.
+func (x *automation) forgetResults() {
 	p := x.files()
 	maps.DeleteFunc(x.results, func(key string, kept results) bool { return !p.calls(key, kept.failed) })
 	maps.DeleteFunc(x.trends, func(key string, _ trend) bool {
