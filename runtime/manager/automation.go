@@ -196,6 +196,7 @@ func (m *Manager) setScripts(a *app, list []model.Script) {
 			m.do(Alarm{App: a.name, Text: fmt.Sprintf("rule %s was rewritten and only observes (roboconf do accept rules %s)", name, name)})
 		}
 	}
+	a.auto.forgetRemoved()
 	a.auto.forgetResults()
 	a.auto.rules.Forget(func(name, instance string) bool {
 		_, there := a.paths[instance]
