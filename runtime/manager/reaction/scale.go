@@ -178,6 +178,9 @@ func (c *scaler) current() bool {
 
 func (c *scaler) window() time.Duration { return cmp.Or(c.ShrinkAfter, shrinkAfter) }
 
+// covers reports whether the window has passed since a time. Reports do not arrive exactly on their period.
+func (c *scaler) covers(since time.Time) bool { return c.now.Sub(since) >= c.window()-gather }
+
 // instances returns the number of instances that would bring a mean to the target. It stays in the range of an int.
 func (c *scaler) instances(mean float64) float64 {
 	return min(max(mean, 0)*float64(c.Serving())/c.Target, math.MaxInt32)
@@ -207,7 +210,7 @@ func (c *scaler) record() {
 		need, needs = Need{needs[n-1].At, max(need.Instances, needs[n-1].Instances)}, needs[:n-1]
 	}
 	needs = append(slices.Clip(needs), need)
-	for len(needs) > 1 && c.now.Sub(needs[1].At) >= c.window() {
+	for len(needs) > 1 && c.covers(needs[1].At) {
 		needs = needs[1:]
 	}
 	c.Needs = needs
@@ -246,7 +249,7 @@ func (c *scaler) grow() Resize {
 	z := Resize{Wanted: max(least, coming), Reason: fmt.Sprintf("its minimum of %d %s", least, c.Component.Text)}
 	need := c.instances(c.Mean)
 	lasts := !c.High.IsZero() && c.At.Sub(c.High) >= minEventDuration
-	if c.current() && (need > urgent*float64(coming) || lasts && need > tolerance*float64(coming)) {
+	if c.current() && (c.Mean > urgent*c.Target || lasts) && whole(need) > coming {
 		z.Wanted = max(least, whole(need))
 		if more := min(whole(need), c.Serving()+max(leastStep, c.Serving())) - coming; more > missing {
 			missing, z.Reason = more, c.load()
@@ -292,7 +295,7 @@ func (c *scaler) shrink() Resize {
 		z.Hold.Reason = "what it removed is not gone yet"
 	case serving > c.Max:
 		z.Remove, z.Reason = list[0].Path, fmt.Sprintf("its maximum of %d %s", c.Max, c.Component.Text)
-	case !c.enough(left) || c.now.Sub(c.joined()) < c.window():
+	case !c.enough(left) || !c.covers(c.joined()):
 		z.Hold.Reason = fmt.Sprintf("the need must be low for %s", c.window())
 	case c.now.Before(pause):
 		z.Hold = Hold{Until: pause, Reason: "it removes one machine at a time"}
@@ -308,7 +311,7 @@ func (c *scaler) enough(instances int) bool {
 	for _, n := range c.Needs {
 		sum, peak = sum+n.Instances, max(peak, n.Instances)
 	}
-	return len(c.Needs) > 0 && c.now.Sub(c.Needs[0].At) >= c.window() &&
+	return len(c.Needs) > 0 && c.covers(c.Needs[0].At) &&
 		whole(sum/float64(len(c.Needs))) <= instances && peak <= tolerance*float64(instances)
 }
 
