@@ -303,6 +303,7 @@ const (
 	XProbeEventWithoutRule     Code = "X_PROBE_EVENT_WITHOUT_RULE"
 	XProbeExtension            Code = "X_PROBE_EXTENSION"
 	XProbeFileName             Code = "X_PROBE_FILE_NAME"
+	XProbeFilter               Code = "X_PROBE_FILTER"
 	XProbeInvalidContent       Code = "X_PROBE_INVALID_CONTENT"
 	XProbeInvalidExt           Code = "X_PROBE_INVALID_EXT"
 	XProbeMalformedHeader      Code = "X_PROBE_MALFORMED_HEADER"

@@ -35,13 +35,25 @@ func (c Check) Numeric() bool {
 	return false
 }
 
+// ForAgents returns checks in the form that is sent. Agents before protocol 4 ignore Gauge and would raise an event for
+// each value other than 0, so gauges get a comparison that never holds.
+func ForAgents(checks []Check) (sent []Check) {
+	for _, c := range checks {
+		if c.Gauge {
+			c.Comparison = Comparison{Operator: ">", Value: "+Inf"}
+		}
+		sent = append(sent, c)
+	}
+	return sent
+}
+
 // Measure is what a check asks for. Measures can be compared with ==.
 type Measure struct {
 	// Source is what the handler looks at: a path, an address, a program, a container.
 	Source   string `json:"source,omitempty"`
 	Query    string `json:"query,omitempty"`    // of nagios: lines separated by "\n"
 	Delete   bool   `json:"delete,omitempty"`   // of file: delete what exists
-	Insecure bool   `json:"insecure,omitempty"` // of rest: accept any certificate
+	Insecure bool   `json:"insecure,omitempty"` // of rest and prometheus: accept any certificate
 	Condition
 	// Every is the time between two checks, Timeout the limit for one. 0 if the section does not say it.
 	Every   time.Duration `json:"every,omitempty"`
@@ -82,6 +94,9 @@ const Cleared = "-cleared"
 
 // DefaultEvery is the time between two checks that set none (AU-4).
 const DefaultEvery = 20 * time.Second
+
+// DefaultTimeout is the time limit of checks that set none (AU-4).
+const DefaultTimeout = 10 * time.Second
 
 // OwnAddress in the source of a check stands for the address of its machine. The agent replaces it (PRB-15).
 const OwnAddress = "{{ip}}"

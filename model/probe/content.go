@@ -18,7 +18,7 @@ import (
 // content reports whether the handler of a section accepts its content.
 func (f *File) content(s *Section) bool {
 	if s.Gauge && slices.Contains([]string{"file", "nagios", "docker"}, s.Handler.Text) {
-		return f.refuse(s.Handler)
+		return f.refuse(s.Handler, diag.Say("%s measures no number; write EVENT instead of VALUE", s.Handler.Text))
 	}
 	switch s.Handler.Text {
 	case "file":
@@ -32,8 +32,8 @@ func (f *File) content(s *Section) bool {
 	case "nagios":
 		return f.nagios(s)
 	case "docker":
-		if len(s.Content) > 1 {
-			return f.refuse(s.Content[1])
+		if len(s.Content) > 0 && !f.oneLine(s, "") {
+			return false
 		}
 		if len(s.Content) == 1 {
 			s.Measure.Source = s.Content[0].Text
@@ -42,17 +42,6 @@ func (f *File) content(s *Section) bool {
 		return true
 	}
 	return f.common(s)
-}
-
-// refuse reports content that a handler does not accept.
-func (f *File) refuse(at Word) bool {
-	f.report(diag.XProbeInvalidContent, at, diag.Detail{Kind: diag.KindValue, Text: at.Text})
-	return false
-}
-
-// none reports missing content, on the header.
-func (f *File) none(s *Section) bool {
-	return f.refuse(Word{Span: s.Header})
 }
 
 // after removes words from the start of a text, in any letter case.
@@ -70,18 +59,15 @@ func after(text, words string) (rest string, ok bool) {
 
 // file checks the content of the handler file: one line with a path, optionally after an instruction (PRB-20).
 func (f *File) file(s *Section) bool {
-	if len(s.Content) == 0 {
-		return f.none(s)
-	}
-	if len(s.Content) > 1 {
-		return f.refuse(s.Content[1])
+	if !f.oneLine(s, "/tmp/flag") {
+		return false
 	}
 	only := s.Content[0]
 	s.Measure.Source = only.Text
 	accept(&s.Measure, Condition{Name: measure.Exists}, 0)
 	if name, ok := after(only.Text, "delete if exists"); ok {
 		if name == "" {
-			return f.refuse(only)
+			return f.refuse(only, diag.Say("a path must follow %s", only.Text))
 		}
 		if outside(name) {
 			at := only
@@ -95,7 +81,7 @@ func (f *File) file(s *Section) bool {
 	}
 	if name, ok := after(only.Text, "notify if not exists"); ok {
 		s.Measure.Source, s.Measure.Comparison = name, no
-		return name != "" || f.refuse(only)
+		return name != "" || f.refuse(only, diag.Say("a path must follow %s", only.Text))
 	}
 	return true
 }
@@ -114,73 +100,65 @@ func outside(name string) bool {
 
 // check parses Check SOURCE THAT CONDITION, the only line of a section, into its measure.
 func (f *File) check(s *Section) bool {
-	if len(s.Content) == 0 {
-		return f.none(s)
+	if !f.oneLine(s, "Check SOURCE THAT CONDITION") {
+		return false
 	}
-	if len(s.Content) > 1 {
-		return f.refuse(s.Content[1])
-	}
-	text, ok := after(s.Content[0].Text, "check")
+	line := s.Content[0]
+	text, ok := after(line.Text, "check")
 	if !ok {
-		return f.refuse(s.Content[0])
+		first, _ := cut(text)
+		return f.refuse(f.part(line, first), diag.Say(`the line begins with "%s" instead of Check`, first))
 	}
 	for at := 0; at < len(text); {
 		word, rest := cut(text[at:])
 		if of := strings.TrimSpace(text[:at]); of != "" && strings.EqualFold(word, "that") {
-			c, every, ok := condition(rest)
+			c, every, complete := condition(s.Handler.Text, rest)
 			s.Measure.Source = of
 			accept(&s.Measure, c, every)
-			return ok && (!s.Gauge || c.Operator == "") || f.refuse(s.Content[0])
+			return f.onlyMeasures(s) && f.soundCondition(s, c, complete, line)
 		}
 		at = len(text) - len(rest)
 	}
-	if name := obviousQuantity(s); name != "" && text != "" {
-		s.Measure.Source, s.Measure.Name = text, name
-		return true
+	if _, bare := after(text, "that"); bare || text == "" {
+		return f.refuse(line, diag.Say("a source must follow Check"))
 	}
-	return f.refuse(s.Content[0])
+	if s.Measure.Source, s.Measure.Name = text, obviousQuantity(s); s.Measure.Name == "" {
+		return f.refuse(line, diag.Say("THAT is missing between the source and what is measured"))
+	}
+	if _, word, d := cutDuration(text); d > 0 && strings.EqualFold(word, "every") {
+		return f.refuse(f.part(line, word), diag.Say("without THAT, every belongs in the header"))
+	}
+	return f.onlyMeasures(s)
 }
 
 // rest checks the content of the handler rest: Check URL that NAME OPERATOR VALUE, in one line (PRB-21).
 func (f *File) rest(s *Section) bool {
 	header := s.Measure
-	if !f.check(s) {
+	if !f.check(s) || !f.web(s) {
 		return false
 	}
-	m := &s.Measure
-	m.Source, m.Insecure = strings.CutSuffix(m.Source, " insecure")
-	m.Source = strings.TrimSpace(m.Source)
-	if m.Operator == "" && !s.Gauge || !isKey(m.Name) || !isWeb(m.Source) {
-		return f.refuse(s.Content[0])
-	}
-	if !f.threshold(s.Handler.Text, *m, s.Content[0]) {
+	m, line := &s.Measure, s.Content[0]
+	switch {
+	case m.Operator == "" && !s.Gauge:
+		return f.uncompared(line, m.Name)
+	case !keyPath.MatchString(m.Name) && !strings.Contains(line.Text, `"`+m.Name+`"`):
+		return f.refuse(f.part(line, m.Name), diag.Say("the name %s needs double quotes around it", m.Name))
+	case !f.threshold(s.Handler.Text, *m, line):
 		return false
-	}
-	if s.Gauge {
-		return true
 	}
 	plain := Condition{Name: m.Name, Comparison: m.Comparison, For: header.For}
-	if m.Insecure || m.Condition != plain || m.Every != header.Every || m.Operator == "!=" || strings.ContainsAny(m.Name, ".[") ||
-		slices.Contains([]string{"status", "body", "latency_ms"}, m.Name) {
-		f.report(diag.XProbeExtension, s.Content[0])
+	if !s.Gauge && (m.Insecure || m.Condition != plain || m.Every != header.Every || m.Operator == "!=" ||
+		!plainKey.MatchString(m.Name) || slices.Contains([]string{"status", "body", "latency_ms"}, m.Name)) {
+		f.report(diag.XProbeExtension, line)
 	}
 	return true
 }
 
-// isKey reports whether a text is the name of a value in an answer: words of letters, digits and underscores, separated
-// by dots, with indices in brackets.
-func isKey(s string) bool {
-	for word := range strings.SplitSeq(s, ".") {
-		word, index, has := strings.Cut(word, "[")
-		if word == "" || strings.Trim(word, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_") != "" {
-			return false
-		}
-		if has && (!strings.HasSuffix(index, "]") || strings.Trim(index, "0123456789][") != "") {
-			return false
-		}
-	}
-	return true
-}
+var (
+	plainKey = regexp.MustCompile(`^\w+$`)
+	// keyPath matches the names in an answer that need no quotes: words with dots between them, and indices.
+	keyPath = regexp.MustCompile(`^(\.?[\pL\w-]+|\[\d+\])+$`)
+)
 
 // isWeb reports whether a text is an absolute web address. An unknown parameter in it may contain any text. A colon
 // without a port is a mistake, such as an empty parameter: the request would go to another server, at port 80.
@@ -201,7 +179,7 @@ func (f *File) nagios(s *Section) bool {
 		if address, ok := after(query[0].Text, "nagios configuration at"); ok {
 			address = strings.TrimPrefix(strings.TrimPrefix(address, "http://"), "tcp://") // AU-5
 			if !isAddress(address) {
-				return f.refuse(query[0])
+				return f.badAddress(query[0], address, "localhost:50000")
 			}
 			if !strings.Contains(address[strings.Index(address, "]")+1:], ":") {
 				address += ":50000"
@@ -212,8 +190,11 @@ func (f *File) nagios(s *Section) bool {
 	c, every := Condition{Name: measure.Answers}, time.Duration(0)
 	if n := len(query); n > 0 {
 		if text, ok := after(query[n-1].Text, "notify if"); ok {
-			if c, every, ok = condition(text); !ok || c.Operator == "" {
-				return f.refuse(query[n-1])
+			if c, every, ok = condition(s.Handler.Text, text); !f.soundCondition(s, c, ok, query[n-1]) {
+				return false
+			}
+			if c.Operator == "" {
+				return f.uncompared(query[n-1], c.Name)
 			}
 			if !f.threshold(s.Handler.Text, Measure{Condition: c}, query[n-1]) {
 				return false
@@ -223,7 +204,11 @@ func (f *File) nagios(s *Section) bool {
 		}
 	}
 	if len(query) == 0 {
-		return f.none(s)
+		return f.none(s, "GET hosts")
+	}
+	filter := slices.IndexFunc(query, func(line Word) bool { return hasPrefix(line.Text, "filter:") })
+	if filter >= 0 && c.Operator == "" {
+		f.report(diag.XProbeFilter, query[filter])
 	}
 	accept(&s.Measure, c, every)
 	for _, line := range query {
@@ -251,30 +236,24 @@ func (f *File) common(s *Section) bool {
 	if !f.check(s) {
 		return false
 	}
-	m, ok := &s.Measure, true
-	if names := quantities[s.Handler.Text]; names != nil {
-		ok = slices.Contains(names, m.Name) || strings.Contains(m.Name, "{{")
-	}
+	m, line, ok := &s.Measure, s.Content[0], true
 	switch s.Handler.Text {
 	case "prometheus", "jmx":
-		ok = isWeb(m.Source)
+		ok = f.web(s)
 	case "tcp":
-		ok = ok && isAddress(m.Source) && strings.Contains(m.Source[strings.Index(m.Source, "]")+1:], ":")
+		ok = isAddress(m.Source) && strings.Contains(m.Source[strings.Index(m.Source, "]")+1:], ":") ||
+			f.badAddress(line, m.Source, "localhost:5432")
 	case "system":
-		what, _ := cut(m.Source)
-		ok = ok && slices.Contains(Resources, what)
-	case "log":
-		_, err := regexp.Compile(m.Name)
-		ok = err == nil
+		what, more := cut(m.Source)
+		if ok = f.oneOf(s, what, Resources); ok && s.Gauge && what != "disk" && more != "" {
+			ok = f.oneOf(s, m.Source, Resources)
+		}
 	}
-	if !ok || m.Within > 0 && s.Handler.Text != "log" {
-		return f.refuse(s.Content[0])
-	}
-	return f.threshold(s.Handler.Text, *m, s.Content[0])
+	return ok && f.knownName(s) && f.threshold(s.Handler.Text, *m, line)
 }
 
 // Resources are the sources of the handler system. A path may follow disk.
-var Resources = []string{"load", "memory", "disk"}
+var Resources = []string{"cpu", "load", "memory", "disk"}
 
 // words marks the keywords of the content for highlighting.
 func (f *File) words(s *Section) {

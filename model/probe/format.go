@@ -127,7 +127,7 @@ func (p *printer) form(text string) string {
 			return line
 		}
 	}
-	if slices.Contains(ourHandlers, p.handler) {
+	if slices.Contains(ourHandlers, p.handler) || p.handler == "rest" && strings.Contains(text, " insecure") {
 		return check(text)
 	}
 	return text
@@ -160,7 +160,7 @@ func (f form) write(text string) (string, bool) {
 	out := []string{f.words}
 	for i := range f.then {
 		word, more := cut(rest)
-		if word == "" {
+		if word == "" || word[0] == '"' { // blanks in quotes count
 			break
 		}
 		if f.keyword != "" && i == f.at {

@@ -1,5 +1,11 @@
 package probe
 
+import (
+	"slices"
+
+	"github.com/roboconf/workbench/model/diag"
+)
+
 // obviousQuantity returns what a section measures if it has no THAT; "" if it needs one (PRB-16).
 func obviousQuantity(s *Section) string {
 	if !s.Gauge {
@@ -14,4 +20,28 @@ func obviousQuantity(s *Section) string {
 		return "value"
 	}
 	return ""
+}
+
+// onlyMeasures reports whether a section with VALUE has a name of its own, and nothing that belongs to events.
+func (f *File) onlyMeasures(s *Section) bool {
+	var at Word
+	switch m, header := &s.Measure, (Word{Span: s.Header}); {
+	case !s.Gauge:
+		return true
+	case slices.ContainsFunc(f.Sections, func(o Section) bool { return o.Gauge && o.Event.Text == s.Event.Text }):
+		return f.refuse(s.Event, diag.Say("another section already measures %s", s.Event.Text))
+	case m.Operator != "":
+		at = f.part(s.Content[0], m.Operator+" "+m.Value)
+	case m.Clear.Operator != "":
+		at = f.part(s.Content[0], "clear")
+	case m.OnChange:
+		at = f.part(header, "on change")
+	case slices.Contains(textsOf(s.Attributes), "for"):
+		at = f.part(header, "for")
+	case m.For > 0:
+		at = f.part(s.Content[0], "for")
+	default:
+		return true
+	}
+	return f.refuse(at, diag.Say(`VALUE only measures; remove "%s", or write EVENT`, at.Text))
 }

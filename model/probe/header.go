@@ -37,7 +37,7 @@ func (f *File) header(l line) *reading {
 	}
 	if !isHeader(words) {
 		f.canvas.Paint(l.span, syntax.ClassBad)
-		f.report(diag.XProbeMalformedHeader, l.whole())
+		f.report(diag.XProbeMalformedHeader, l.whole()).Reason = headerMistake(words, end >= 0)
 		r.lost = true
 		return r
 	}

@@ -1,6 +1,7 @@
 package probe
 
 import (
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -44,8 +45,8 @@ var quantities = map[string][]string{
 func Quantities(handler string) []string { return slices.Clone(quantities[handler]) }
 
 // condition parses NAME [OPERATOR VALUE], then options: for, every and within with a duration, clear with an operator
-// and a value. It returns the value of every separately.
-func condition(text string) (c Condition, every time.Duration, ok bool) {
+// and a value. It returns the value of every separately. complete is false if no value follows the operator.
+func condition(handler, text string) (c Condition, every time.Duration, complete bool) {
 	for options := map[string]*time.Duration{"for": &c.For, "every": &every, "within": &c.Within}; ; {
 		rest, word, d := cutDuration(text)
 		if into := options[strings.ToLower(word)]; into != nil && *into == 0 && d > 0 {
@@ -64,6 +65,8 @@ func condition(text string) (c Condition, every time.Duration, ok bool) {
 	at := 0
 	if strings.HasPrefix(text, `"`) { // operators in quotes are part of the name
 		at = strings.Index(text[1:], `"`) + 1
+	} else if handler == "prometheus" {
+		at = len(withLabels.FindString(text))
 	}
 	for at < len(text) {
 		word, rest := cut(text[at:])
@@ -76,8 +79,11 @@ func condition(text string) (c Condition, every time.Duration, ok bool) {
 		}
 		at = len(text) - len(rest)
 	}
-	return c, every, c.Name != "" && clears(c)
+	return c, every, true
 }
+
+// withLabels matches a metric up to the end of its labels, which have operators of their own.
+var withLabels = regexp.MustCompile(`^[^"{<>=]*\{([^"}]|"(\\.|[^"\\])*")*\}`)
 
 // cutLast splits off the last word.
 func cutLast(s string) (rest, word string) {

@@ -41,7 +41,7 @@ func TestFindings(t *testing.T) {
 		{"4.5 no handler of that name", "[EVENT fiel e1]\n/srv/flag", "", []string{"1:8-12 X_PROBE_UNKNOWN_HANDLER (fiel)"}},
 		{"4.5 two paths", "[EVENT file e1]\n/a\n/b", "file e1 no", []string{"3:1-3 X_PROBE_INVALID_CONTENT (/b)"}},
 		{"4.5 blanks around the operator", "[EVENT rest e2]\nCheck http://h/q THAT load>5", "rest e2 no", []string{
-			"2:1-29 X_PROBE_INVALID_CONTENT (Check http://h/q THAT load>5)",
+			"2:23-29 X_PROBE_INVALID_CONTENT (load>5)",
 		}},
 		{"4.5 no parameter file", "[EVENT file e1]\n {{ dir }}/x", "file e1 ok", []string{"2:2-11 X_PROBE_UNKNOWN_PARAMETER (dir)"}},
 		{"4.5 docker", "[EVENT docker down]", "docker down ok", nil},
@@ -58,14 +58,16 @@ func TestFindings(t *testing.T) {
 		}},
 		{"PRB-21 rest", "[EVENT rest e]\ncheck https://h:1/q?a=b that load_1 >= 5", "rest e ok", nil},
 		{"PRB-21 text around", "[EVENT rest e]\ncheck http://h that a = 1\nmore", "rest e no", []string{"3:1-5 X_PROBE_INVALID_CONTENT (more)"}},
-		{"PRB-21 no web", "[EVENT rest e]\ncheck ftp://h that a = 1", "rest e no", []string{"2:1-25 X_PROBE_INVALID_CONTENT (check ftp://h that a = 1)"}},
+		{"PRB-21 no web", "[EVENT rest e]\ncheck ftp://h that a = 1", "rest e no", []string{
+			"2:7-14 X_PROBE_INVALID_CONTENT (ftp://h)",
+		}},
 		{"4.4 rest", "[EVENT rest e]\ncheck http://h that a.b = 1\n[EVENT rest f]\ncheck http://h that status = 200", "rest e ok, rest f ok", []string{
 			"2:1-28 X_PROBE_EXTENSION", "4:1-33 X_PROBE_EXTENSION",
 		}},
 		{"PRB-22 nagios", "[EVENT nagios e]\nNagios configuration at h:50000\nGET hosts\n[EVENT nagios f]\nGET hosts", "nagios e ok, nagios f ok", nil},
 		{"nagios without query", "[EVENT nagios e]\nnagios configuration at h", "nagios e no", []string{"1:1-17 X_PROBE_INVALID_CONTENT ()"}},
 		{"nagios with a wrong port", "[EVENT nagios e]\nnagios configuration at h:65536\nGET hosts", "nagios e no", []string{
-			"2:1-32 X_PROBE_INVALID_CONTENT (nagios configuration at h:65536)",
+			"2:25-32 X_PROBE_INVALID_CONTENT (h:65536)",
 		}},
 		{"4.4 nagios", "[EVENT nagios e]\nGET hosts\nNotify if state > 1", "nagios e ok", []string{"3:1-20 X_PROBE_EXTENSION"}},
 		{"docker with two lines", "[EVENT docker e]\na\nb", "docker e no", []string{"3:1-2 X_PROBE_INVALID_CONTENT (b)"}},
@@ -116,6 +118,7 @@ func FuzzParse(f *testing.F) {
 	for _, s := range []string{
 		"", "[event", "[EVENT file e] /a", "\uFEFFx\n[EVENT rest e]\ncheck http://h that a = 1", "[EVENT nagios {{e}} every 5s]\nnagios configuration at h:1\nnotify if a = 1",
 		"[EVENT tcp e]\n{{ {{ a }} }}\n]\n[EVENT docker \xff]", "[EVENT file e]\ndelete if exists %TMP%/../x\r\n",
+		"[VALUE prometheus n]\nCheck http://h THAT sum(rate(a{b =~ \"5..\",c!=\"}\"}[1m]))", "[VALUE exec n for 1m] Check x",
 	} {
 		f.Add(s)
 	}

@@ -1,6 +1,7 @@
 package probe
 
 import (
+	"cmp"
 	"math"
 	"strconv"
 	"strings"
@@ -24,14 +25,8 @@ func (f *File) threshold(handler string, m Measure, line Word) bool {
 		return true
 	}
 	at := Word{c.Value, f.valueSpan(c, line)}
-	if ordered := strings.ContainsAny(c.Operator, "<>"); ordered || check.Numeric() {
-		p := f.report(diag.XProbeInvalidContent, at, diag.Detail{Kind: diag.KindValue, Text: c.Value})
-		need := diag.Say("%s needs a number such as 80 or 1.5, without unit or comment", c.Operator)
-		if !ordered {
-			need = diag.Say("%s is always a number: write one, without unit or comment", m.Name)
-		}
-		p.Related = []diag.Related{{Place: p.Place, Message: need}}
-		return false
+	if strings.ContainsAny(c.Operator, "<>") || check.Numeric() {
+		return f.refuse(at, diag.Say(`"%s" is not a number such as 80 or 1.5, without unit or comment`, c.Value))
 	}
 	digits := strings.TrimLeft(text, "+-.")
 	if digits != "" && '0' <= digits[0] && digits[0] <= '9' && !strings.Contains(line.Text, `"`+c.Value+`"`) {
@@ -67,6 +62,9 @@ func highest(c measure.Check) (float64, diag.Phrase) {
 		if resource != "load" {
 			return 100, diag.Say("%s is a percentage, from 0 to 100", resource)
 		}
+	case "rest latency_ms", "tcp latency_ms":
+		limit := cmp.Or(c.Timeout, measure.DefaultTimeout)
+		return float64(limit.Milliseconds() + 1), diag.Say("the timeout ends the check after %s", limit.String())
 	case "exec exit":
 		return 255, diag.Say("%s is from 0 to %s", c.Name, "255")
 	case "rest status":

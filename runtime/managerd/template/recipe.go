@@ -15,6 +15,7 @@ import (
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/model/measure"
 	"github.com/roboconf/workbench/model/probe"
 	"github.com/roboconf/workbench/model/recipe"
 	"github.com/roboconf/workbench/model/textfile"
@@ -134,7 +135,7 @@ func probesOf(fsys fs.FS, component string) (list []source, err error) {
 	for _, e := range parameters.Entries {
 		values[e.Key] = e.Value
 	}
-	checks, err := json.Marshal(probe.Parse(component, texts[0], values).Checks())
+	checks, err := json.Marshal(measure.ForAgents(probe.Parse(component, texts[0], values).Checks()))
 	return append(list, madeFile(component+message.ParsedProbes, checks)), err
 }
 

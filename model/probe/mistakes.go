@@ -1,0 +1,122 @@
+package probe
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/measure"
+	"github.com/roboconf/workbench/model/source"
+)
+
+// refuse reports content that a handler does not accept. It returns false.
+func (f *File) refuse(at Word, reason diag.Phrase) bool {
+	f.report(diag.XProbeInvalidContent, at, diag.Detail{Kind: diag.KindValue, Text: at.Text}).Reason = reason
+	return false
+}
+
+// part returns the last occurrence of a text in a line. A text from a parameter has the position of the line.
+func (f *File) part(line Word, text string) Word {
+	at := strings.LastIndex(line.Span.Of(f.Text()), text)
+	if at < 0 || text == "" {
+		return Word{text, line.Span}
+	}
+	return Word{text, source.Span{Start: line.Span.Start + at, End: line.Span.Start + at + len(text)}}
+}
+
+// none reports missing content, on the header.
+func (f *File) none(s *Section, example string) bool {
+	return f.refuse(Word{Span: s.Header}, diag.Say("%s needs a line such as %s", s.Handler.Text, example))
+}
+
+// oneLine reports whether a section has exactly one line of content.
+func (f *File) oneLine(s *Section, example string) bool {
+	if len(s.Content) == 0 {
+		return f.none(s, example)
+	}
+	return len(s.Content) == 1 ||
+		f.refuse(s.Content[1], diag.Say(`%s takes one line, and "%s" is a second one`, s.Handler.Text, s.Content[1].Text))
+}
+
+// soundCondition reports whether a condition has its parts, and options that fit.
+func (f *File) soundCondition(s *Section, c Condition, complete bool, line Word) bool {
+	switch {
+	case c.Name == "":
+		return f.refuse(line, diag.Say("the name of what is measured is missing"))
+	case !complete:
+		return f.refuse(f.part(line, c.Operator), diag.Say("a value must follow %s", c.Operator))
+	case !clears(c):
+		if _, ok := number(c.Value); !ok && !f.threshold(s.Handler.Text, Measure{Condition: c}, line) {
+			return false
+		}
+		at := f.part(line, c.Clear.Operator+" "+c.Clear.Value)
+		return f.refuse(at, diag.Say(`"clear %s" needs a number on the other side of the threshold`, at.Text))
+	case c.Within > 0 && s.Handler.Text != "log" && slices.Contains(ourHandlers, s.Handler.Text):
+		return f.refuse(f.part(line, "within"), diag.Say("only log takes within; the others take for"))
+	}
+	return true
+}
+
+// uncompared reports a condition without a valid operator.
+func (f *File) uncompared(line Word, name string) bool {
+	return f.refuse(f.part(line, name),
+		diag.Say(`"%s" needs one of %s with blanks around it, then a value`, name, strings.Join(operators, " ")))
+}
+
+// oneOf reports whether a word of a line is among those that a handler knows.
+func (f *File) oneOf(s *Section, word string, known []string) bool {
+	return slices.Contains(known, word) || f.refuse(f.part(s.Content[0], word),
+		diag.Say(`%s does not know "%s"; write one of %s`, s.Handler.Text, word, strings.Join(known, ", ")))
+}
+
+// web reports whether the source of a section is a web address, and takes the word insecure from its end.
+func (f *File) web(s *Section) bool {
+	m := &s.Measure
+	if address, last := cutLast(m.Source); address != "" && strings.EqualFold(last, "insecure") {
+		m.Source, m.Insecure = address, true
+	}
+	return isWeb(m.Source) || f.badAddress(s.Content[0], m.Source, "http://localhost:8080/status")
+}
+
+func (f *File) badAddress(line Word, address, example string) bool {
+	return f.refuse(f.part(line, address), diag.Say(`"%s" is not an address such as %s`, address, example))
+}
+
+// knownName reports whether a handler that only this tool has can measure the quantity of a section.
+func (f *File) knownName(s *Section) bool {
+	handler, name, line := s.Handler.Text, s.Measure.Name, s.Content[0]
+	glued := s.Measure.Operator == "" && strings.ContainsAny(name[strings.LastIndex(name, "}")+1:], "<>=")
+	switch {
+	case handler == "log":
+		_, err := regexp.Compile(name)
+		return err == nil || f.refuse(f.part(line, name), diag.Say(`"%s" is not a regular expression`, name))
+	case strings.Contains(name, "{{"): // an unknown parameter
+	case glued && (handler == "prometheus" || quantities[handler] != nil):
+		return f.uncompared(line, name)
+	case handler == "prometheus":
+		_, wrong, ok := measure.ParseMetric(name)
+		return ok || f.refuse(f.part(line, wrong),
+			diag.Say("%s does not fit into a metric such as %s", wrong, `sum(rate(requests{code=~"5.."}[1m]))`))
+	case quantities[handler] != nil:
+		return f.oneOf(s, name, quantities[handler])
+	}
+	return true
+}
+
+// headerMistake says why the words between two brackets are no header.
+func headerMistake(words []Word, closed bool) diag.Phrase {
+	switch {
+	case !closed:
+		return diag.Say("the closing bracket is missing")
+	case len(words) < 3:
+		return diag.Say("the handler or the name is missing")
+	}
+	for rest := joinDurations(words[3:]); len(rest) > 0; rest = rest[2:] {
+		if pair := rest[:min(2, len(rest))]; !areAttributes(pair) {
+			return diag.Say(`"%s" is not an attribute such as %s`, strings.Join(textsOf(pair), " "),
+				"every 5s, timeout 2s, for 1m, on change")
+		}
+	}
+	return diag.Say(`"%s" must be %s`, words[0].Text, "EVENT")
+}
