@@ -60,6 +60,9 @@ func (b *book) probe(file string) {
 		return
 	}
 	for _, row := range probe.Rows(text) {
+		if row.Gauge() {
+			continue
+		}
 		if e := row.Name; row.Kind == probe.Header && e.Text != "" && e.Span.Of(text) == e.Text && !strings.Contains(e.Text, "{{") {
 			b.note(Name{Kind: Event, Text: e.Text}, source.Place{File: file, Span: e.Span}, Declaration)
 		}

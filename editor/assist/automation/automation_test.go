@@ -237,6 +237,8 @@ func TestComplete(t *testing.T) {
 		{"the condition is there", probes, "[EVENT rest busy]\nCheck http://h THAT a |", "", "THAT", ""},
 		{"a header above its content", probes, "[EV|\n/a\n", "[EVENT file …]", "", "[EVENT file app-event]"},
 		{"PRB-23 names", probes, "[EVENT docker busy]\nROBO|", "ROBOCONF_INSTANCE_NAME", "", ""},
+		{"PRB-16 handlers", probes, "[VALUE r| n]\nCheck http://h", "rest", "rabbitmq", "[VALUE rest n]"},
+		{"PRB-16 content", probes, "[VALUE system n]\nCh|", "Check", "THAT", "Check cpu"},
 		{"PRB-15 parameters", "probes/Server.measures", "[EVENT file busy]\n/tmp/{{ m|", "{{ max }},{{ min }}", "{{ port }}", "/tmp/{{ max }}"},
 		{"no section inside another one", probes, "[EVENT file busy]\n|\n/a\n", "", "[EVENT docker …]", ""},
 	} {
@@ -363,6 +365,7 @@ func TestHover(t *testing.T) {
 		{"one of ours", probes, "[EVENT tc|p busy]\nCheck h THAT refuses\n", "tcp", "Other tools do not know it", "D'autres outils"},
 		{"which rules wait", probes, "[EVENT file bu|sy]\n/a\n", "busy", "Rules wait for it: `grow`", "Des règles l'attendent"},
 		{"a section", probes, "[EV|ENT file busy]\n/a\n", "EVENT", "each started instance of `App`", "chaque instance démarrée"},
+		{"PRB-16", probes, "[VALUE system us|ed]\nCheck cpu\n", "used", "no rule uses it", "valeur mesurée"},
 		{"PRB-15", "probes/Server.measures", "[EVENT file busy]\n/a{{ m|ax }}\n", "{{ max }}", "`max` = `80`", "paramètre"},
 		{"no value", probes, "[EVENT file busy]\n/a{{ m|ax }}\n", "{{ max }}", "no value", "pas de valeur"},
 		{"PRB-23", probes, "[EVENT docker busy]\nROBOCONF_INST|ANCE_NAME\n", "ROBOCONF_INSTANCE_NAME", "name of the instance", "nom de l'instance"},

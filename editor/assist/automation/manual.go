@@ -126,7 +126,7 @@ var handlers = map[string]handler{
 	"exec":       {"Check ${1:/usr/local/bin/probe} THAT ${2:exit != 0}", true, "Runs a command, compares its exit status or what it prints."},
 	"tcp":        {"Check ${1:localhost:8080} THAT ${2:refuses}", true, "Tries to connect."},
 	"process":    {"Check ${1:java} THAT ${2:cpu > 80} for ${3:1m}", true, "Looks at a process: alive, processor, memory."},
-	"system":     {"Check ${1:load} THAT ${2:value > 4} for ${3:1m}", true, "Looks at the machine: load, disk, memory."},
+	"system":     {"Check ${1:load} THAT ${2:value > 4} for ${3:1m}", true, "Looks at the machine: cpu, load, disk, memory."},
 	"jmx":        {"Check ${1:http://localhost:8778/jolokia} THAT ${2:HeapMemoryUsage > 80}", true, "Asks a Java program through its bridge."},
 	"prometheus": {"Check ${1:http://localhost:9090/metrics} THAT ${2:load > 4}", true, "Reads a page of metrics."},
 	"rabbitmq":   {"Check ${1:queue} THAT ${2:depth > 1000}", true, "Looks at the depth of a queue."},

@@ -63,7 +63,7 @@ func (Probes) Colors(g langquery.Snapshot, file string) []langquery.Token {
 	}
 	events := map[int]bool{}
 	for _, r := range p.rows {
-		if r.Kind == probe.Header {
+		if r.Kind == probe.Header && !r.Gauge() {
 			events[r.Name.Span.Start] = true
 		}
 	}
@@ -96,8 +96,12 @@ func (Probes) Outline(g langquery.Snapshot, file string) (out []langquery.Symbol
 	}
 	headers, wholes := p.sections()
 	for i, h := range headers {
+		kind := langquery.KindEvent
+		if h.Gauge() {
+			kind = langquery.KindVariable
+		}
 		out = append(out, langquery.Symbol{
-			Name: h.Name.Text, Detail: strings.ToLower(h.Handler.Text), Kind: langquery.KindEvent, Whole: wholes[i], Place: h.Name.Span,
+			Name: h.Name.Text, Detail: strings.ToLower(h.Handler.Text), Kind: kind, Whole: wholes[i], Place: h.Name.Span,
 		})
 	}
 	return out
@@ -169,7 +173,9 @@ func (Probes) Lenses(g langquery.Snapshot, file string) []langquery.Lens {
 	awaited := p.awaited()
 	for _, h := range headers {
 		l := langquery.Lens{Span: h.Text, Title: noneWaits.In(g.Language)}
-		if n := len(awaited[h.Name.Text]); n > 0 {
+		if h.Gauge() {
+			l.Title = p.valueUsers(h.Name.Text)
+		} else if n := len(awaited[h.Name.Text]); n > 0 {
 			l.Title = i18n.Count(g.Language, n, waitOne, waitMany)
 			l.Command, l.At, l.Arg = "roboconf.showReferences", h.Name.Span.Start, h.Name.Text
 		} else if len(p.watchers(h.Name.Text)) > 0 {

@@ -86,9 +86,14 @@ func (w *probeWriter) condition(typed string) {
 		return
 	}
 	word := render.Word(w.text, w.at, func(c byte) bool { return !render.IsBlank(c) })
-	if _, form, ok := strings.Cut(handlers[strings.ToLower(w.rows[header].Handler.Text)].content, " THAT "); ok && word.Start > w.line.Start+len("check") {
+	name := strings.ToLower(w.rows[header].Handler.Text)
+	line, means := handlers[name].content, thatText
+	if w.rows[header].Gauge() {
+		line, means = gaugeContents[name], gaugeText
+	}
+	if _, form, ok := strings.Cut(line, " THAT "); ok && word.Start > w.line.Start+len("check") {
 		w.Over(w.text, word, w.at)
-		w.Snippet(0, langquery.KindKeyword, "THAT", thatText.In(w.Language), "THAT "+form)
+		w.Snippet(0, langquery.KindKeyword, "THAT", means.In(w.Language), "THAT "+form)
 	}
 }
 
@@ -115,13 +120,21 @@ func (w *probeWriter) mention(open int) {
 func (w *probeWriter) header(typed string) {
 	word := render.Word(w.text, w.at, func(c byte) bool { return !render.IsBlank(c) && c != ']' && c != '[' })
 	w.Over(w.text, word, w.at)
+	gauge := strings.HasPrefix(strings.ToLower(typed), "[value")
 	switch words := strings.Fields(w.text[w.line.Start:word.Start]); len(words) {
 	case 1:
 		for _, name := range slices.Concat(probe.Handlers(false), probe.Handlers(true)) {
+			if gauge && gaugeContents[name] == "" {
+				continue
+			}
 			w.Word(rankOf(name), langquery.KindValue, name, "", handlers[name].does.In(w.Language))
 		}
 	case 2:
-		w.events()
+		if gauge {
+			w.valueNames()
+		} else {
+			w.events()
+		}
 	default:
 		if len(words)%2 == 1 {
 			w.Snippet(0, langquery.KindProperty, "every", everyText.In(w.Language), "every ${1:5s}")
@@ -194,6 +207,7 @@ func (w *probeWriter) newSections(bare bool) {
 		}
 		w.Snippet(rankOf(name)+2, langquery.KindSection, "[EVENT "+name+" …]", h.does.In(w.Language), text)
 	}
+	w.newGauges(bare)
 }
 
 // shifted returns a snippet whose tab stops are numbered after another one.
@@ -208,7 +222,11 @@ func (w *probeWriter) below() {
 		return
 	}
 	name := strings.ToLower(w.rows[header].Handler.Text)
-	for _, f := range contents(name) {
+	forms := contents(name)
+	if line := gaugeContents[name]; line != "" && w.rows[header].Gauge() {
+		forms = []content{{"Check", line}}
+	}
+	for _, f := range forms {
 		w.Snippet(0, langquery.KindKeyword, f.label, handlers[name].does.In(w.Language), f.text)
 	}
 	if name == "docker" {

@@ -17,7 +17,14 @@ var (
 	noParameter    i18n.Text = "%s has no value in %s: it stays as it is."
 	isHandler      i18n.Text = "**handler** %s"
 	thatText       i18n.Text = "The condition for the event follows."
+	holdsForText   i18n.Text = "How long the condition must hold before the event is raised."
+	onChangeText   i18n.Text = "The event is raised once, and `EVENT-cleared` when its condition ends."
 )
+
+// probeAttributes describes the attributes of a header, by their first word.
+var probeAttributes = map[string]i18n.Text{
+	"every": everyText, "timeout": timeoutText, "for": holdsForText, "on": onChangeText,
+}
 
 // Hover describes a place of a probe file: a handler, an event, a parameter, a keyword.
 func (Probes) Hover(g langquery.Snapshot, file string, at int) (langquery.Hover, bool) {
@@ -74,6 +81,10 @@ func (p *probePage) parameterText(s source.Span) string {
 func (p *probePage) headerHover(r probe.Row, at int) (langquery.Hover, bool) {
 	var s render.Sheet
 	switch {
+	case r.Gauge() && r.Name.Span.Contains(at):
+		s.Add(isGauge.In(p.Language, render.Code(r.Name.Text), p.valueUsers(r.Name.Text)))
+		s.Add(gaugeText.In(p.Language))
+		return s.Hover(r.Name.Span)
 	case r.Name.Span.Contains(at):
 		s.Add(p.eventText(r.Name.Text))
 		return s.Hover(r.Name.Span)
@@ -83,15 +94,15 @@ func (p *probePage) headerHover(r probe.Row, at int) (langquery.Hover, bool) {
 	}
 	for i, a := range r.Attributes {
 		if a.Span.Contains(at) {
-			if r.Attributes[i-i%2].Text == "every" {
-				s.Add(everyText.In(p.Language))
-			} else {
-				s.Add(timeoutText.In(p.Language))
-			}
+			s.Add(probeAttributes[r.Attributes[i-i%2].Text].In(p.Language))
 			return s.Hover(a.Span)
 		}
 	}
-	s.Add(sectionText.In(p.Language, render.Code(p.component)))
+	if r.Gauge() {
+		s.Add(gaugeText.In(p.Language))
+	} else {
+		s.Add(sectionText.In(p.Language, render.Code(p.component)))
+	}
 	if r.Event.Span.Contains(at) {
 		return s.Hover(r.Event.Span)
 	}
@@ -124,7 +135,9 @@ func (p *probePage) contentHover(row, at int) (langquery.Hover, bool) {
 			return s.Hover(word)
 		}
 	}
-	if strings.EqualFold(word.Of(p.text), "that") {
+	if p.rows[header].Gauge() {
+		s.Add(gaugeText.In(p.Language))
+	} else if strings.EqualFold(word.Of(p.text), "that") {
 		s.Add(render.Named(p.Language, "THAT", thatText))
 		return s.Hover(word)
 	}

@@ -185,6 +185,9 @@ func (p *project) raised() map[string][]measures {
 	out := map[string][]measures{}
 	for _, m := range p.probes() {
 		for _, s := range m.Sections {
+			if s.Gauge {
+				continue
+			}
 			if list := out[s.Event.Text]; len(list) == 0 || list[len(list)-1].Name != m.Name {
 				out[s.Event.Text] = append(list, m)
 			}

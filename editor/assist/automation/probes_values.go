@@ -1,0 +1,78 @@
+package automation
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/roboconf/workbench/editor/langquery"
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model/probe"
+	"github.com/roboconf/workbench/model/rule"
+)
+
+var (
+	isGauge     i18n.Text = "**measured value** %s: %s"
+	gaugeText   i18n.Text = "Measures a number for `scale`, `mean`, `max` and `min` in rules. It raises no event."
+	gaugeUnused i18n.Text = "no rule uses it"
+	gaugeUsed   i18n.Text = "%d rule uses it"
+	gaugeUsedN  i18n.Text = "%d rules use it"
+)
+
+// gaugeContents are the snippets for the content of sections with VALUE, by handler.
+var gaugeContents = map[string]string{
+	"exec":       "Check ${1:./measure.sh} THAT ${2:output}",
+	"log":        "Check ${1:/var/log/app.log} THAT ${2:GET} within ${3:1m}",
+	"process":    "Check ${1:java} THAT ${2:cpu}",
+	"prometheus": "Check ${1:http://localhost:9090/metrics} THAT ${2:sum(rate(requests_total[1m]))}",
+	"rest":       "Check ${1:http://localhost:8080/status} THAT ${2:load}",
+	"system":     "Check ${1:cpu}",
+	"tcp":        "Check ${1:localhost:8080} THAT ${2:latency_ms}",
+}
+
+// rulesByQuantity returns the quantities that rules use, with the names of the rules.
+func (p *probePage) rulesByQuantity() map[string][]string {
+	users := map[string][]string{}
+	for _, r := range p.rules() {
+		add := func(quantity string) { users[quantity] = slices.Compact(append(users[quantity], ruleName(r))) }
+		if r.Rule.Scale != nil {
+			add(r.Rule.Scale.Quantity.Text)
+		}
+		for _, e := range r.Rule.Events {
+			if c, ok := rule.ConditionOf(e.Text); ok {
+				add(c.Quantity)
+			}
+		}
+	}
+	delete(users, "")
+	return users
+}
+
+// valueUsers says how many rules use a quantity.
+func (p *probePage) valueUsers(quantity string) string {
+	if n := len(p.rulesByQuantity()[quantity]); n > 0 {
+		return i18n.Count(p.Language, n, gaugeUsed, gaugeUsedN)
+	}
+	return gaugeUnused.In(p.Language)
+}
+
+// valueNames offers the quantities that rules use.
+func (w *probeWriter) valueNames() {
+	for name, rules := range w.rulesByQuantity() {
+		w.Word(0, langquery.KindVariable, name, rules[0], gaugeText.In(w.Language))
+	}
+}
+
+// newGauges offers whole sections with VALUE, or only headers. They are named after a quantity that is missing.
+func (w *probeWriter) newGauges(bare bool) {
+	missing := slices.DeleteFunc(slices.Sorted(maps.Keys(w.rulesByQuantity())), func(name string) bool {
+		return slices.ContainsFunc(w.Sections, func(s probe.Section) bool { return s.Check().Quantity() == name })
+	})
+	name := esc(append(missing, "name")[0])
+	for _, handler := range slices.Sorted(maps.Keys(gaugeContents)) {
+		text := "[VALUE " + handler + " ${1:" + name + "}]"
+		if !bare {
+			text += "\n" + shifted(gaugeContents[handler])
+		}
+		w.Snippet(4, langquery.KindSection, "[VALUE "+handler+" …]", gaugeText.In(w.Language), text)
+	}
+}
