@@ -102,3 +102,19 @@ func TestProbeQuery(t *testing.T) {
 		}
 	}
 }
+
+// Reports are about started instances. They are neither stored nor kept for a later connection.
+func TestChecked(t *testing.T) {
+	x := newCarrier(t, Config{Probes: true})
+	x.taken()
+	ev := Checked{Report: message.ProbeReport{Path: "/vm", Value: "7"}}
+	x.do(Checked{Report: message.ProbeReport{Path: "/vm/s0"}})
+	x.do(fsm.Lost{})
+	x.do(ev)
+	x.do(fsm.Connected{})
+	x.do(ev)
+	got := sent[*message.ProbeReport](x)
+	if len(got) != 1 || *got[0] != ev.Report || Lasting(got[0]) || !Volatile(ev, x.a.dirty) {
+		t.Errorf("sent %+v", got)
+	}
+}

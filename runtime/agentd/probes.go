@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io/fs"
 	"log/slog"
 	"maps"
@@ -44,6 +43,7 @@ func (p *probes) follow(e agent.Monitor) {
 	}
 	if p.places == nil {
 		p.places = map[string]agent.Monitor{}
+		p.monitor.Mask = func(text string) string { return process.Mask(text, p.h.masked()) }
 	}
 	switch p.places[path] = e; e.State {
 	case lifecycle.DeployedStarted:
@@ -124,10 +124,16 @@ func (p *probes) instance(path string) handler.Instance {
 // checkStopTimeout is how long the end of the agent waits for a check.
 const checkStopTimeout = 3 * time.Second
 
-// measure makes a check within its time limit. A check that does not end then blocks only itself.
+// measure makes a check within its time limit. A check that does not end then blocks only itself, and its timeout is
+// reported again in place of the runs that it prevents.
 func (p *probes) measure(ctx context.Context, r probe.Run, f handler.Func) {
 	limited, cancel := context.WithTimeout(ctx, r.Check.Timeout)
 	defer cancel()
+	report := func(all []probe.Measurement, err error) {
+		if ctx.Err() == nil { // the end of the agent says nothing about the instance
+			p.add(func(context.Context) { p.measured(r, all, err) })
+		}
+	}
 	var all []probe.Measurement
 	var err error
 	returned := make(chan struct{})
@@ -137,32 +143,32 @@ func (p *probes) measure(ctx context.Context, r probe.Run, f handler.Func) {
 	}()
 	select {
 	case <-returned:
-		if err != nil && limited.Err() != nil {
-			err = timeout(r)
+		if deadline, _ := limited.Deadline(); err != nil && !time.Now().Before(deadline) {
+			err = probe.ErrTimeout
 		}
-		p.add(func(context.Context) { p.measured(r, all, err) })
+		report(all, err)
 	case <-limited.Done():
-		p.add(func(context.Context) { p.measured(r, nil, timeout(r)) })
+		report(nil, probe.ErrTimeout)
+	}
+	for ctx.Err() == nil {
+		select {
+		case <-returned:
+			p.add(func(context.Context) { p.monitor.Returned(r.ID) })
+			return
+		case <-time.After(max(r.Check.Every, r.Check.Timeout)):
+			report(nil, probe.ErrTimeout)
+		case <-ctx.Done():
+		}
 	}
 	select {
 	case <-returned:
-		p.add(func(context.Context) { p.monitor.Returned(r.ID) })
-	case <-ctx.Done():
-		select {
-		case <-returned:
-		case <-time.After(checkStopTimeout):
-		}
+	case <-time.After(checkStopTimeout):
 	}
 }
-
-func timeout(r probe.Run) error { return fmt.Errorf("timeout after %v", r.Check.Timeout) }
 
 // measured reports the result of a check.
 func (p *probes) measured(r probe.Run, all []probe.Measurement, err error) {
 	result := p.monitor.Measured(time.Now(), r.ID, all, err)
-	for _, text := range []*string{&result.Note, &result.Event.Info, &result.Event.Value} {
-		*text = process.Mask(*text, p.h.masked())
-	}
 	if result.Note != "" {
 		level := slog.LevelDebug
 		if result.Failed {
@@ -170,6 +176,16 @@ func (p *probes) measured(r probe.Run, all []probe.Measurement, err error) {
 		}
 		p.h.c.Log.Log(context.Background(), level, "probe", "path", r.Instance, "result", result.Note)
 		p.h.loop.Post(agent.ProbeNote{Path: r.Instance, Text: short(result.Note), Failed: result.Failed})
+	}
+	if of := result.Report; of != nil {
+		report := message.ProbeReport{
+			Path: r.Instance, Check: of.Check, Quantity: short(r.Check.Quantity()), Value: short(of.Value),
+			Holds: of.Holds, Failure: short(of.Failure), Every: of.Every,
+		}
+		if !r.Check.Gauge {
+			report.Event = r.Check.Event
+		}
+		p.h.loop.Post(agent.Checked{Report: report})
 	}
 	if result.Raised {
 		p.h.loop.Post(agent.Probed{

@@ -115,3 +115,36 @@ func TestProbeOfOwnAddress(t *testing.T) {
 	b.Send("/vm", &message.ProbesSet{Path: "/vm", Files: []message.File{checks}})
 	raised(t, b, "own")
 }
+
+// PRB-16, PRB-30, PRB-31: values, failures and timeouts are reported, before the event of the same run.
+func TestProbeReports(t *testing.T) {
+	b, c, _ := probing(t)
+	c.ProbeEvery = time.Hour
+	started(t, b, c)
+	checks := probeFile(t, b, "VM", "[VALUE exec jobs] Check echo 7\n[VALUE exec odd] Check echo 0,95\n"+
+		"[EVENT exec sick timeout 20ms] Check sleep 3600 THAT exit != 0")
+	b.Send("/vm", &message.ProbesSet{Path: "/vm", Files: []message.File{checks}})
+	for i, want := range []message.ProbeReport{
+		{Quantity: "jobs", Value: "7"},
+		{Quantity: "odd", Failure: "output is not a number: 0,95"},
+		{Event: "sick", Quantity: "exit", Value: "124", Holds: true},
+	} {
+		want.Path, want.Check, want.Every = "/vm", i, time.Hour
+		got := agentdtest.Message(b, "a report", func(_ *message.Envelope, r *message.ProbeReport) bool { return r.Check == i })
+		if *got != want {
+			t.Errorf("got %+v, want %+v", got, want)
+		}
+	}
+	raised(t, b, "sick")
+	reported := false
+	for _, m := range b.Received() {
+		switch body := m.Body.(type) {
+		case *message.ProbeReport:
+			reported = reported || body.Holds
+		case *message.ProbeEvent:
+			if !reported || body.Info != "timeout after 20ms" {
+				t.Errorf("%+v; after its report: %v", body, reported)
+			}
+		}
+	}
+}

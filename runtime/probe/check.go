@@ -13,7 +13,7 @@ import (
 // The values of checks that do not set their own (AU-4).
 const (
 	Every   = measure.DefaultEvery
-	Timeout = 10 * time.Second
+	Timeout = measure.DefaultTimeout
 )
 
 // Check is a check with everything that is needed to run it. Checks can be compared with ==.
@@ -25,6 +25,9 @@ type Check struct {
 // New completes a check. every is the period of checks without their own, Every when 0.
 func New(of measure.Check, every time.Duration) Check {
 	c := Check{Check: of}
+	if c.Gauge {
+		c.Comparison = measure.Comparison{} // see measure.ForAgents
+	}
 	if every <= 0 {
 		every = Every
 	}
@@ -48,6 +51,7 @@ type value struct {
 	text    string
 	number  float64
 	numeric bool
+	absent  bool // see NoRows
 }
 
 func parse(text string) value {
@@ -101,7 +105,10 @@ func (m Measurement) Float() float64 { return m.value.number }
 
 // Number returns a measured number.
 func Number(name string, n float64) Measurement {
-	return Measurement{Name: name, value: value{number: n, numeric: !math.IsNaN(n)}}
+	if math.IsNaN(n) {
+		return Text(name, "NaN")
+	}
+	return Measurement{Name: name, value: value{number: n, numeric: true}}
 }
 
 // Text returns a measured text, which may be a number.

@@ -1,10 +1,12 @@
 package probe
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
 
 	"github.com/roboconf/workbench/model/measure"
 )
@@ -12,6 +14,9 @@ import (
 // Monitor decides when the checks of the instances of a machine run, and what is reported about their results. The caller
 // has the clock and runs the checks. The zero value is ready to use.
 type Monitor struct {
+	// Mask hides secrets in a text; nil if there are none. It gets whole texts, because it misses parts of secrets.
+	Mask func(string) string
+
 	list []monitored // by instance, then in the order of their file
 	last uint64
 }
@@ -26,12 +31,18 @@ type monitored struct {
 	value   string
 	written time.Time
 	last    lastValue
+
+	position int       // among the checks of its instance
+	begun    time.Time // of the last run
+	report   Report    // the last one that was sent
+	reported time.Time
 }
 
 // lastValue is the last value of a check since its instance was started.
 type lastValue struct {
 	at      time.Time // zero for none
 	value   string
+	holds   bool
 	failure string // of a later run
 }
 
@@ -52,7 +63,7 @@ func (m *Monitor) Start(now time.Time, instance string, checks []Check) {
 		}
 		return w.instance == instance
 	})
-	for _, c := range checks {
+	for position, c := range checks {
 		w := monitored{instance: instance, Watch: Watch{Check: c}}
 		if i := slices.IndexFunc(old, func(w monitored) bool { return w.Check == c }); i >= 0 {
 			w = old[i]
@@ -61,13 +72,14 @@ func (m *Monitor) Start(now time.Time, instance string, checks []Check) {
 		if w.id == 0 {
 			m.last++
 			w.id, w.next, w.busy, w.said = m.last, now, false, ""
-			w.last = lastValue{}
+			w.last, w.reported = lastValue{}, time.Time{}
 		}
+		w.position = position
 		m.list = append(m.list, w)
 	}
 }
 
-// Stop ends the checks of an instance. They keep what was raised until Start sets others.
+// Stop ends the checks of an instance. They keep what was raised on change until Start sets others.
 func (m *Monitor) Stop(instance string) {
 	for i := range m.list {
 		if w := &m.list[i]; w.instance == instance {
@@ -101,7 +113,7 @@ func (m *Monitor) Due(now time.Time) (runs []Run, next time.Time) {
 				w.next = now.Add(w.Check.Every)
 			}
 			if !w.busy {
-				w.busy = true
+				w.busy, w.begun = true, now
 				runs = append(runs, Run{w.id, w.instance, w.Check})
 			}
 		}
@@ -126,7 +138,27 @@ type Result struct {
 	// Note tells users about the check; "" if there is nothing new.
 	Note   string
 	Failed bool // the check itself failed
+	// Report is for the manager; nil if there is no result yet, or if a similar one was just sent.
+	Report *Report
 }
+
+// Report is the result of a run, as the manager keeps it.
+type Report struct {
+	Check   int // its position among the checks of the instance
+	Value   string
+	Holds   bool
+	Failure string
+	Every   time.Duration // the expected time until the next report
+}
+
+// reportInterval is the least time between two similar reports. It lets those of a check with "every 1s" pass.
+const reportInterval = 900 * time.Millisecond
+
+// The limits of texts, in bytes.
+const (
+	maxValue   = 80
+	maxFailure = 300
+)
 
 // noteInterval is how often a changed value is noted if nothing else changes.
 const noteInterval = 10 * time.Minute
@@ -137,38 +169,68 @@ func (m *Monitor) Measured(now time.Time, id uint64, all []Measurement, err erro
 	if w == nil {
 		return r
 	}
+	first, ok, err := w.Check.Select(all, err)
 	if err != nil {
-		r.Failed, w.last.failure = true, "the check failed: "+err.Error()
-		r.Note = w.note(now, w.last.failure, "")
+		w.Pause()
+		failure := short(m.masked(err.Error()), maxFailure)
+		r.Failed, w.last.failure = true, "the check failed: "+failure
+		r.Note, r.Report = w.note(now, w.last.failure, ""), w.newReport(now, "", failure)
 		return r
 	}
-	first, ok := w.Check.Foremost(all)
 	if !ok {
-		r.Note = w.note(now, "no value", "")
+		r.Note = w.note(now, "no value yet", "")
 		return r
 	}
-	r.Event, r.Raised = w.Step(now, first)
-	w.last = lastValue{at: now, value: first.Value()}
+	value := m.masked(first.Value())
+	if r.Event, r.Raised = w.Step(now, first); r.Raised {
+		r.Event.Value, r.Event.Info = value, cmp.Or(m.masked(r.Event.Info), w.Check.describe(value))
+	}
+	w.last = lastValue{at: now, value: value, holds: w.Raised}
 	said := "no event"
-	if w.Raised {
+	switch {
+	case w.Check.Gauge:
+		said = "measured"
+	case w.Raised:
 		said = "event raised"
-	} else if !w.Since.IsZero() {
+	case !w.Since.IsZero():
 		said = "no event yet"
 	}
-	r.Note = w.note(now, said, w.last.value)
+	r.Note, r.Report = w.note(now, said, value), w.newReport(now, short(value, maxValue), "")
 	return r
+}
+
+func (m *Monitor) masked(text string) string {
+	if m.Mask == nil {
+		return text
+	}
+	return m.Mask(text)
+}
+
+// newReport returns the report of a run; nil if it is too early for another one with this result.
+func (w *monitored) newReport(now time.Time, value, failure string) *Report {
+	r := Report{Check: w.position, Value: value, Holds: w.Raised, Failure: failure, Every: max(w.Check.Every, time.Second)}
+	if !w.begun.IsZero() { // a slow check skips runs
+		r.Every = max(r.Every, min(now.Sub(w.begun), w.Check.Timeout))
+	}
+	if now.Sub(w.reported) < reportInterval && r.Holds == w.report.Holds && (failure == "") == (w.report.Failure == "") {
+		return nil
+	}
+	w.report, w.reported = r, now
+	return &r
 }
 
 // note returns a line about a check if its state changed, or its value after some time.
 func (w *monitored) note(now time.Time, said, value string) string {
-	if said == w.said && (value == w.value || now.Sub(w.written) < noteInterval) {
+	// Failures that differ only in numbers, such as a time, are the same state.
+	state := strings.Join(strings.FieldsFunc(said, unicode.IsDigit), "")
+	if state == w.said && (value == w.value || now.Sub(w.written) < noteInterval) {
 		return ""
 	}
-	w.said, w.value, w.written = said, value, now
+	w.said, w.value, w.written = state, value, now
 	c := &w.Check
 	text := c.Handler + " " + c.Event + ": "
 	if value != "" {
-		text += c.Name + " is " + short(value) + ", " + said
+		text += c.describe(value) + ", " + said
 		if c.Operator != "" && !w.Raised {
 			text += " (" + condition(c.Condition) + ")"
 		}
@@ -189,11 +251,16 @@ func condition(c measure.Condition) string {
 	return text
 }
 
-// short returns the first line of a value, at most 80 bytes.
-func short(value string) string {
+// describe says what a check has measured.
+func (c *Check) describe(value string) string {
+	return c.Name + " is " + cmp.Or(short(value, maxValue), "empty")
+}
+
+// short returns the beginning of the first line of a text.
+func short(value string, limit int) string {
 	line, _, more := strings.Cut(value, "\n")
-	if len(line) > 80 {
-		line, more = strings.ToValidUTF8(line[:80], ""), true
+	if len(line) > limit {
+		line, more = strings.ToValidUTF8(line[:limit], ""), true
 	}
 	if more {
 		line += "…"

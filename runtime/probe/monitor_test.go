@@ -113,7 +113,7 @@ func TestNotes(t *testing.T) {
 		{8, ""},
 		{9, "rest busy: load is 9, event raised"},
 		{9, ""},
-		{nil, "rest busy: no value"},
+		{nil, "rest busy: no value yet"},
 		{1, "rest busy: load is 1, no event (raised if > 5 for 20s)"},
 	} {
 		c.now = c.now.Add(10 * second)
@@ -126,7 +126,7 @@ func TestNotes(t *testing.T) {
 			t.Errorf("%v: %+v, want %q", step.value, r, step.want)
 		}
 	}
-	if r := c.Measured(c.now.Add(noteInterval), 1, []Measurement{Text("", "2\nmore")}, nil); !strings.Contains(r.Note, "load is 2…,") {
+	if r := c.Measured(c.now.Add(noteInterval), 1, []Measurement{Text("", "2\nmore")}, nil); !strings.Contains(r.Note, "load is not a number: 2…") {
 		t.Errorf("later: %+v", r)
 	}
 }

@@ -15,7 +15,7 @@ type Reading struct {
 
 // Reading returns the state of a check after it has measured a value.
 func (w *Watch) Reading(value string) Reading {
-	r := Reading{Measured: true, Holds: w.Raised, Reason: w.Check.Name + " is " + short(value)}
+	r := Reading{Measured: true, Holds: w.Raised, Reason: w.Check.describe(value)}
 	if w.Check.Operator != "" {
 		r.Reason += " (" + condition(w.Check.Condition) + ")"
 	}
@@ -38,7 +38,7 @@ func Combine(event string, all []Reading) Reading {
 func (m *Monitor) Query(now time.Time, instance, event string, within time.Duration) Reading {
 	var all []Reading
 	for i := range m.list {
-		if w := &m.list[i]; w.id != 0 && w.instance == instance && w.Check.Event == event {
+		if w := &m.list[i]; w.id != 0 && w.instance == instance && w.Check.Event == event && !w.Check.Gauge {
 			all = append(all, w.query(now, within))
 		}
 	}
@@ -54,9 +54,11 @@ func (w *monitored) query(now time.Time, within time.Duration) Reading {
 	case now.Sub(last.at) > within:
 		stale := fmt.Sprintf("the check has given no value for %v; it runs every %v", within, w.Check.Every)
 		return Reading{Reason: cmp.Or(last.failure, stale)}
-	case last.failure != "" && !w.Raised:
+	case last.failure != "" && !last.holds:
 		return Reading{Reason: last.failure}
 	default:
-		return w.Reading(last.value)
+		r := w.Reading(last.value)
+		r.Holds = last.holds
+		return r
 	}
 }

@@ -19,10 +19,14 @@ type Watch struct {
 type Event struct{ Name, Info, Value string }
 
 // Step applies a measurement. It returns the event that the measurement raises, if there is one: at each measurement
-// while the condition holds (AU-4), or only when it begins and ends, if the check asks for changes. Without a
-// measurement, because a check failed, there is no step and the state stays.
+// while the condition holds (AU-4), or only when it begins and ends, if the check asks for changes. A value that
+// cannot be compared counts as a failed check.
 func (w *Watch) Step(now time.Time, m Measurement) (e Event, raised bool) {
 	if w.Check.Gauge || m.Name != "" && m.Name != w.Check.Name {
+		return e, false
+	}
+	if !w.Check.usable(m.value) {
+		w.Pause()
 		return e, false
 	}
 	before := w.Raised
@@ -49,6 +53,9 @@ func (w *Watch) Step(now time.Time, m Measurement) (e Event, raised bool) {
 // holds reports whether the condition holds for a value. A raised event holds until the value passes the threshold that
 // clears it.
 func (w *Watch) holds(v value) bool {
+	if v.absent {
+		return false
+	}
 	if c := &w.Check; c.Operator != "" && !c.raise.numeric && c.Numeric() {
 		return false // every number differs from a text, such as a parameter without a value (PRB-24)
 	}
@@ -58,9 +65,9 @@ func (w *Watch) holds(v value) bool {
 	return !compare(v, w.Check.Clear.Operator, w.Check.clear)
 }
 
-// Pause is called when the checks of an instance end, because it stops. The time for which a condition must hold then
-// begins anew.
-func (w *Watch) Pause() { w.Since = time.Time{} }
+// Pause is called when a check fails, or its instance stops. The condition must then be fulfilled anew, for its whole
+// time. An event that is raised on change lasts, because only a value can clear it.
+func (w *Watch) Pause() { w.Since, w.Raised = time.Time{}, w.Raised && w.Check.OnChange }
 
 // Use replaces the check after its file has changed. A different check starts without a state.
 func (w *Watch) Use(c Check) {

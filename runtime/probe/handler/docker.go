@@ -39,8 +39,8 @@ func docker(c *probe.Check, on *Instance) Func {
 		var got struct {
 			Message string // of an error
 			State   struct {
-				Running bool
-				Status  string
+				Status string // the field Running is also true while it is paused or restarting
+				Health struct{ Status string }
 			}
 		}
 		err = json.Unmarshal([]byte(a.body), &got)
@@ -52,7 +52,14 @@ func docker(c *probe.Check, on *Instance) Func {
 		case err != nil:
 			return nil, fmt.Errorf("read the answer of the container engine: %w", err)
 		}
-		return one(yes(got.State.Running), "the container "+name+" is "+got.State.Status)
+		status := got.State.Status
+		if status == "" {
+			return nil, errors.New("the answer of the container engine has no status")
+		}
+		if status == "running" && got.State.Health.Status == "unhealthy" {
+			status = "unhealthy"
+		}
+		return one(yes(status == "running"), "the container "+name+" is "+status)
 	}
 }
 

@@ -29,12 +29,14 @@ func execute(c *probe.Check, on *Instance) Func {
 		if err != nil {
 			return nil, err
 		}
-		var out strings.Builder
+		var out, complaint strings.Builder
 		r := process.Run(ctx, process.Command{
 			Path: shell, Args: []string{"-c", c.Source}, Dir: on.Dir, Env: environ, RunAs: on.RunAs, Grace: killAfter, Drain: killAfter,
 			Output: func(l plugin.Line) {
 				if l.Stream == "out" {
 					out.WriteString(l.Text + "\n")
+				} else {
+					complaint.WriteString(l.Text + "\n")
 				}
 			},
 		})
@@ -43,6 +45,9 @@ func execute(c *probe.Check, on *Instance) Func {
 		}
 		text := strings.TrimSpace(out.String())
 		if c.Name == "output" {
+			if r.ExitCode != 0 && (text == "" || !c.ComparesText()) {
+				return nil, errors.New(strings.TrimSuffix(r.Error+": "+strings.TrimSpace(complaint.String()), ": "))
+			}
 			return one(probe.Text("", text), text)
 		}
 		return one(probe.Number("", float64(r.ExitCode)), text)

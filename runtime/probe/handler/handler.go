@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"path/filepath"
+	"strconv"
 
 	"github.com/roboconf/workbench/runtime/probe"
 )
@@ -62,6 +63,12 @@ func yes(b bool) probe.Measurement {
 		return probe.Number("", 1)
 	}
 	return probe.Number("", 0)
+}
+
+// rounded returns a computed number with six significant digits.
+func rounded(n float64) probe.Measurement {
+	n, _ = strconv.ParseFloat(strconv.FormatFloat(n, 'g', 6, 64), 64)
+	return probe.Number("", n)
 }
 
 // steady removes the local port from a network error. It differs each time, so the same failure would look new.

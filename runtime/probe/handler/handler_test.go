@@ -41,11 +41,10 @@ func (s *section) run() string {
 	s.t.Helper()
 	ctx, cancel := context.WithTimeout(s.t.Context(), time.Minute)
 	defer cancel()
-	all, err := s.Func(ctx)
+	m, ok, err := s.Check.Select(s.Func(ctx))
 	if err != nil {
 		return "error: " + err.Error()
 	}
-	m, ok := s.Check.Foremost(all)
 	if !ok {
 		return "nothing"
 	}
@@ -138,10 +137,14 @@ func TestRest(t *testing.T) { // PRB-21, AU-6
 		case "/json":
 			fmt.Fprint(w, `{"load": 7, "queues": [{"depth": 12}], "state": "up", "a.b": 5, "nothing": null, "on": true}`)
 		case "/text":
-			fmt.Fprint(w, "sessions: 42\nrate=3.5\n")
+			fmt.Fprint(w, "sessions: 42\nrate=3.5\nActive connections: 4 \nstatus=UP\n", "a:b = 95%")
+		case "/list":
+			fmt.Fprint(w, `[{"queue-depth": 2, "jvm": 1, "jvm.threads": {"value": 3}}]`)
+		case "/moved":
+			http.Redirect(w, r, "/json", http.StatusFound)
 		case "/down":
 			w.WriteHeader(http.StatusServiceUnavailable)
-			fmt.Fprint(w, `{"state": "down"}`)
+			fmt.Fprint(w, `{"state": "down", "jobs": 0}`)
 		case "/silent":
 			silent(w, r)
 		}
@@ -154,7 +157,18 @@ func TestRest(t *testing.T) { // PRB-21, AU-6
 		{"json", "a.b = 5", "e 5"},
 		{"json", `state = "up"`, "e up"},
 		{"json", "on = true", "e true"},
-		{"json", "nothing = 0", "no event"},
+		{"json", "nothing = 0", "error: empty or null"},
+		{"down", "jobs < 20", "error: answers 503"},
+		{"down", "jobs = 0", "error: answers 503"},
+		{"down", "latency_ms < 5000", "error: answers 503"},
+		{"list", "[0].queue-depth > 1", "e 2"},
+		{"list", "[0].jvm.threads.value > 1", "e 3"},
+		{"text", `"Active connections" > 1`, "e 4"},
+		{"text", `"a:b" > 1`, "error: not a number: 95%"},
+		{"text", ".status = UP", "e UP"},
+		{"moved", "status == 302", "e 302"},
+		{"moved", "status != 200", "no event"},
+		{"moved", "load > 5", "e 7"},
 		{"text", "sessions > 41", "e 42"},
 		{"text", "rate < 3", "no event"},
 		{"text", "none = 1", "error: the answer has no none"},
@@ -179,12 +193,14 @@ func TestRestVerifiesCertificates(t *testing.T) { // AU-6
 	defer s.Close()
 	check(t, Instance{}, "[EVENT rest e]\nCheck %s THAT load > 5", s.URL).wants("error: certificate")
 	check(t, Instance{}, "[EVENT rest e]\nCheck %s insecure THAT load > 5", s.URL).wants("e 7")
+	check(t, Instance{}, "[EVENT prometheus e]\nCheck %s insecure THAT load: > 5", s.URL).wants("e 7")
 }
 
 // A huge answer does not fill the memory of the machine.
 func TestHugeAnswer(t *testing.T) {
 	url := serve(t, func(w http.ResponseWriter, _ *http.Request) { _, _ = io.CopyN(w, zeros{}, 2*maxAnswer) })
 	check(t, Instance{}, "[EVENT rest e]\nCheck %s THAT load > 5", url).wants("error: more than 4 MiB")
+	check(t, Instance{}, "[EVENT rest e]\nCheck %s THAT status != 200", url).wants("no event")
 }
 
 type zeros struct{}

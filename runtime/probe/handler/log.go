@@ -20,9 +20,14 @@ func logfile(c *probe.Check, on *Instance) Func {
 		return failing(err)
 	}
 	f := &follower{name: on.path(c.Source), pattern: pattern, within: c.Within}
+	var begun time.Time
 	return func(ctx context.Context) ([]probe.Measurement, error) {
-		count, err := f.read(ctx, time.Now())
-		if err != nil {
+		now, first := time.Now(), begun.IsZero()
+		if first {
+			begun = now
+		}
+		count, err := f.read(ctx, now)
+		if partial := first || !covers(now.Sub(begun), c.Within); err != nil || partial && !c.AcceptsTooLow() {
 			return nil, err
 		}
 		return one(probe.Number("", float64(count)), f.last)
@@ -76,7 +81,7 @@ func (f *follower) read(ctx context.Context, now time.Time) (count int, err erro
 		return count, err
 	}
 	f.hits = append(f.hits, hits{now, count})
-	for now.Sub(f.hits[0].at) > f.within {
+	for covers(now.Sub(f.hits[0].at), f.within) { // its lines were written before the window
 		f.hits = f.hits[1:]
 	}
 	count = 0

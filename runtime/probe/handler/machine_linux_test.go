@@ -34,6 +34,9 @@ func TestExec(t *testing.T) {
 	for content, want := range map[string]string{
 		"exit 3 THAT exit != 0": "e 3", "true THAT exit != 0": "no event", "echo 7 | cat; echo x >&2 THAT output > 5": "e 7",
 		"echo $ROBOCONF_INSTANCE_NAME THAT output = server": "e server", "no-such-program THAT exit = 127": "e 127", "kill -9 $$ THAT exit > 128": "e 137",
+		"echo 0; echo broken >&2; exit 3 THAT output < 20": "error: exit code 3: broken",
+		"echo failed; exit 3 THAT output != active":        "e failed",
+		"no-such-program THAT output != active":            "error: not found",
 	} {
 		check(t, on, "[EVENT exec e]\nCheck %s", content).wants(want)
 	}
@@ -66,6 +69,9 @@ func TestLog(t *testing.T) {
 	missing.wants("error: no such file")
 	add("ERROR old\n")
 	missing.wants("e 1") // the file is new, so all of it is
+	quiet := check(t, on, "[EVENT log e]\nCheck app.log THAT GET < 5")
+	quiet.wants("nothing")
+	quiet.wants("e 0")
 	some, many := check(t, on, "[EVENT log e]\nCheck app.log THAT ERROR"), check(t, on, "[EVENT log e]\nCheck app.log THAT \"E.*R\" >= 3 within 1h")
 	some.wants("no event")
 	many.wants("no event")
@@ -96,6 +102,8 @@ func TestProcess(t *testing.T) {
 	dead, alive := check(t, on, "[EVENT process e]\nCheck busyprogram THAT dead"), check(t, on, "[EVENT process e]\nCheck %s THAT alive", name)
 	dead.wants("e 1")
 	alive.wants("no event")
+	check(t, on, "[EVENT process e]\nCheck busyprogram THAT cpu < 20").wants("error: no process of busyprogram")
+	check(t, on, "[EVENT process e]\nCheck busyprogram THAT memory < 20").wants("error: no process of busyprogram")
 	cmd := exec.Command(name, "-c", "while :; do :; done", "one", "two")
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
@@ -112,13 +120,16 @@ func TestProcess(t *testing.T) {
 
 func TestSystem(t *testing.T) {
 	for content, want := range map[string]string{
-		"load THAT value > 100000": "no event", "memory THAT value > 100": "no event", "disk THAT value > 100": "no event",
+		"disk /proc THAT value < 1": "error: no size",
+		"memory THAT value > 100":   "no event", "disk THAT value > 100": "no event",
 		"disk /no/such/place THAT value > 1": "error: no such file",
 	} {
 		check(t, Instance{}, "[EVENT system e]\nCheck %s", content).wants(want)
 	}
-	for _, content := range []string{"load THAT value >= 0", "memory THAT value > 0", "disk / THAT value > 0"} {
-		if got := check(t, Instance{}, "[EVENT system e]\nCheck %s", content).run(); got[:2] != "e " {
+	for _, content := range []string{"load THAT value >= 0", "cpu THAT value >= 0", "memory THAT value > 0", "disk / THAT value > 0"} {
+		s, got := check(t, Instance{}, "[EVENT system e]\nCheck %s", content), ""
+		wait.True(t, "a value", func() bool { got = s.run(); return got != "nothing" })
+		if got[:2] != "e " {
 			t.Errorf("%s: %s", content, got)
 		}
 	}

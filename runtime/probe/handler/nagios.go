@@ -2,8 +2,10 @@ package handler
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"net"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,59 +15,110 @@ import (
 )
 
 // nagios sends a Livestatus query and measures whether there is an answer, or a column of each row (AU-5).
-//
-// Livestatus ends an answer by closing the connection. Rows are lines, columns are separated by semicolons. The first
-// row has the names of the columns, unless the query has a line "Columns:" or "Stats:" (Checkmk, "Livestatus").
 func nagios(c *probe.Check, _ *Instance) Func {
-	columns, header := columnsOf(c.Query)
+	request, columns, header := livestatusRequest(c.Query)
 	return func(ctx context.Context) ([]probe.Measurement, error) {
-		text, err := query(ctx, c.Source, c.Query)
+		text, err := query(ctx, c.Source, request)
 		if err != nil {
 			return nil, err
 		}
-		rows := slices.DeleteFunc(strings.Split(text, "\n"), func(row string) bool { return row == "" })
+		rows, err := livestatusRows(text)
+		if err != nil {
+			return nil, err
+		}
 		names := columns
 		if header && len(rows) > 0 {
-			names, rows = strings.Split(rows[0], ";"), rows[1:]
-		} else if len(columns) > 0 {
-			text = strings.Join(columns, ";") + "\n" + text
+			names, rows = rows[0], rows[1:]
 		}
-		if c.Name == measure.Answers {
-			return one(yes(true), text)
+		if c.Name != measure.Answers {
+			return column(c.Name, names, rows)
 		}
-		at := slices.Index(names, c.Name)
-		if n, err := strconv.Atoi(c.Name); err == nil && at < 0 { // columns of Stats have no name
-			at = n - 1
-		}
-		var all []probe.Measurement
-		for _, row := range rows {
-			values := strings.Split(row, ";")
-			if at < 0 || at >= len(values) {
-				return nil, fmt.Errorf("the answer has no column %s: %.200s", c.Name, text)
+		var table strings.Builder
+		for _, row := range slices.Insert(rows, 0, names) {
+			if len(row) > 0 {
+				table.WriteString(strings.Join(row, ";") + "\n")
 			}
-			m := probe.Text("", values[at])
-			m.Info = row
-			all = append(all, m)
 		}
-		return all, nil
+		return one(yes(true), table.String())
 	}
 }
 
-// columnsOf returns the columns that a query names, and whether the first row of its answer has names.
-func columnsOf(query string) (columns []string, header bool) {
+// column returns the values of a column.
+func column(name string, names []string, rows [][]string) (all []probe.Measurement, err error) {
+	at := slices.Index(names, name)
+	if n, err := strconv.Atoi(name); err == nil { // columns of Stats have no name
+		at = n - 1
+	} else if n, err := strconv.Atoi(strings.TrimPrefix(name, "stats_")); err == nil { // as servers call them
+		at = len(names) + n - 1
+	}
+	if at < 0 && len(names)+len(rows) > 0 || slices.ContainsFunc(rows, func(row []string) bool { return at >= len(row) }) {
+		return nil, fmt.Errorf("the answer has no column %s", name)
+	}
+	if len(rows) == 0 {
+		return []probe.Measurement{probe.NoRows()}, nil
+	}
+	for _, row := range rows {
+		m := probe.Text("", row[at])
+		m.Info = strings.Join(row, ";")
+		all = append(all, m)
+	}
+	return all, nil
+}
+
+// livestatusRequest returns a query that asks for a status line and JSON, its columns, and whether the first row of the
+// answer has names. It has them unless the query has "Columns:" or "Stats:" (Checkmk, "Livestatus").
+func livestatusRequest(query string) (request string, columns []string, header bool) {
 	header = true
 	for line := range strings.Lines(query) {
-		name, rest, _ := strings.Cut(line, ":")
-		switch name {
-		case "Columns":
-			columns, header = strings.Fields(rest), false
-		case "Stats":
-			header = false
-		case "ColumnHeaders":
-			return columns, strings.TrimSpace(rest) == "on"
+		switch name, rest, _ := strings.Cut(line, ":"); name {
+		case "OutputFormat", "ResponseHeader", "ColumnHeaders", "KeepAlive", "Separators":
+		case "Columns", "StatsGroupBy":
+			columns, header = append(columns, strings.Fields(rest)...), false
+		default:
+			request, header = request+line, header && name != "Stats"
 		}
 	}
-	return columns, header
+	if len(columns) > 0 {
+		request += "Columns: " + strings.Join(columns, " ") + "\n"
+	}
+	return request + "OutputFormat: json\nResponseHeader: fixed16\n", columns, header
+}
+
+// statusLine matches the first 16 bytes of an answer: its status, and the length of the rest.
+var statusLine = regexp.MustCompile(`^\d{3} [ \d]{11}\n`)
+
+// livestatusRows returns the rows of an answer.
+func livestatusRows(text string) (rows [][]string, err error) {
+	if !statusLine.MatchString(text) {
+		return nil, fmt.Errorf("the answer has no status line of Livestatus: %s", text)
+	}
+	status, body := text[:3], strings.TrimSpace(text[16:])
+	if status != "200" {
+		return nil, fmt.Errorf("the server answers %s: %s", status, body)
+	}
+	var table [][]any
+	d := json.NewDecoder(strings.NewReader(body))
+	d.UseNumber()
+	if err := d.Decode(&table); err != nil {
+		return nil, fmt.Errorf("read the rows of the answer: %w", err)
+	}
+	for _, row := range table {
+		rows = append(rows, cells(row, ","))
+	}
+	return rows, nil
+}
+
+// cells returns values as texts. Lists are written as in the default format of Livestatus.
+func cells(values []any, separator string) []string {
+	texts := make([]string, len(values))
+	for i, v := range values {
+		if list, ok := v.([]any); ok {
+			texts[i] = strings.Join(cells(list, "|"), separator)
+		} else if v != nil {
+			texts[i] = fmt.Sprint(v)
+		}
+	}
+	return texts
 }
 
 // query sends a text, closes the sending side, and returns the answer.

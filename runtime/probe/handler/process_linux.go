@@ -40,13 +40,16 @@ func processes(c *probe.Check, _ *Instance) Func {
 			return one(yes(len(all) == 0), info)
 		case "count":
 			return one(probe.Number("", float64(len(all))), info)
-		case "memory":
-			return one(probe.Number("", memory), info)
 		}
-		if first {
+		switch {
+		case len(all) == 0:
+			return nil, fmt.Errorf("no process of %s runs", c.Source)
+		case c.Name == "memory":
+			return one(rounded(memory), info)
+		case first:
 			return nil, nil
 		}
-		return one(probe.Number("", 100*used/since.Seconds()), info)
+		return one(rounded(100*used/since.Seconds()), info)
 	}
 }
 

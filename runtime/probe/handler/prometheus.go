@@ -4,25 +4,31 @@ import (
 	"bufio"
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"math"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
+	"time"
 
+	"github.com/roboconf/workbench/model/measure"
 	"github.com/roboconf/workbench/runtime/probe"
 )
 
-// prometheus requests a page of metrics and measures the values of one of them: NAME, or NAME{LABEL="VALUE"} for those
-// that have these labels.
+// prometheus requests a page of metrics in the text format, and measures one of them (PRB-26).
 func prometheus(c *probe.Check, _ *Instance) Func {
 	web := client(c.Insecure)
-	wanted, err := parseSample(c.Name + " 0")
-	if err != nil {
+	wanted, _, ok := measure.ParseMetric(c.Name)
+	if !ok {
 		return failing(fmt.Errorf("%s is not the name of a metric", c.Name))
 	}
+	m := &metric{Metric: wanted, check: c, counters: counters{window: wanted.Window}}
 	return func(ctx context.Context) ([]probe.Measurement, error) {
-		page, err := request(ctx, web, c.Source)
+		page, err := request(ctx, web, c.Source, "text/plain;version=0.0.4, text/plain;q=0.9, */*;q=0.1")
 		if err != nil {
 			return nil, err
 		}
@@ -30,34 +36,125 @@ func prometheus(c *probe.Check, _ *Instance) Func {
 		if page.StatusCode != http.StatusOK {
 			return nil, fmt.Errorf("the server answers %d", page.StatusCode)
 		}
-		all, err := wanted.in(page.Body)
-		if err == nil && len(all) == 0 {
-			err = fmt.Errorf("the page has no metric %s", c.Name)
-		}
-		return all, err
+		return m.measure(time.Now(), page.Body)
 	}
 }
 
-// in returns the values that a page has for the name and the labels of a sample. Pages can be large, so they are not
-// kept in memory.
-func (s *sample) in(page io.Reader) (all []probe.Measurement, err error) {
-	lines := bufio.NewScanner(page)
-	for lines.Scan() {
-		line := bytes.TrimSpace(lines.Bytes())
-		if !bytes.HasPrefix(line, []byte(s.name)) {
-			continue // another metric, or a comment, which begins with #
+// metric measures a metric in successive pages.
+type metric struct {
+	measure.Metric
+	check    *probe.Check
+	counters counters
+}
+
+func (m *metric) measure(now time.Time, page io.Reader) (all []probe.Measurement, err error) {
+	series, declared, err := readSamples(page, m.Name)
+	if err != nil {
+		return nil, err
+	}
+	known := declared && len(series) == 0 || slices.ContainsFunc(series, m.hasLabels)
+	series = slices.DeleteFunc(series, func(s sample) bool { return !m.Matches(s.labels) })
+	if len(series) == 0 && (m.Function == "" || !known) {
+		return nil, fmt.Errorf("the page has no metric %s", m.check.Name)
+	}
+	selected := len(series)
+	series = slices.DeleteFunc(series, func(s sample) bool { return math.IsNaN(s.value) })
+	switch {
+	case selected > 0 && len(series) == 0:
+		return one(probe.Number("", math.NaN()), "")
+	case selected > 1 && m.check.Gauge && m.Aggregate == "":
+		return nil, fmt.Errorf("%s has %d series: select one by its labels, or write sum(%s)", m.Name, selected, m.check.Name)
+	case m.Function != "":
+		series = m.growth(now, series)
+	}
+	if m.Aggregate != "" && len(series) > 0 {
+		series = []sample{{value: aggregate(m.Aggregate, series)}}
+	}
+	for _, s := range series {
+		n := probe.Number("", s.value)
+		if m.Function != "" {
+			n = rounded(s.value)
 		}
-		found, err := parseSample(string(line))
-		if err != nil {
-			return nil, err
+		n.Info = s.line
+		all = append(all, n)
+	}
+	return all, nil
+}
+
+// hasLabels reports whether a series has all labels that the metric names, with any values.
+func (m *metric) hasLabels(s sample) bool {
+	return !slices.ContainsFunc(m.Matchers, func(l measure.Matcher) bool { return s.labels[l.Label] == "" })
+}
+
+// growth returns the rate or the increase of each series; nothing while they are not known.
+func (m *metric) growth(now time.Time, series []sample) (grown []sample) {
+	values := map[string]float64{}
+	for _, s := range series {
+		values[fmt.Sprintf("%q", s.labels)] = s.value
+	}
+	growth, took := m.counters.add(now, values)
+	factor := 1.0
+	switch {
+	case took == 0:
+		return nil
+	case m.Function == "rate":
+		factor = 1 / took.Seconds()
+	case !covers(took, m.Window) && !m.check.AcceptsTooLow():
+		return nil
+	case m.Window > 0 && !covers(m.Window, took):
+		factor = m.Window.Seconds() / took.Seconds()
+	}
+	if len(growth) == 0 {
+		return []sample{{}} // nothing was counted yet
+	}
+	for _, labels := range slices.Sorted(maps.Keys(growth)) {
+		grown = append(grown, sample{value: growth[labels] * factor})
+	}
+	return grown
+}
+
+func aggregate(name string, series []sample) float64 {
+	sum, least, most := 0.0, math.Inf(1), math.Inf(-1)
+	for _, s := range series {
+		sum, least, most = sum+s.value, min(least, s.value), max(most, s.value)
+	}
+	return map[string]float64{"sum": sum, "avg": sum / float64(len(series)), "min": least, "max": most}[name]
+}
+
+// maxLine limits a line of the wanted metric, in bytes.
+const maxLine = 64 << 10
+
+// readSamples returns the series of a metric, and whether the page declares its type. Pages can be large, so other
+// lines are neither kept nor parsed.
+func readSamples(page io.Reader, name string) (all []sample, declared bool, err error) {
+	r, declaration := bufio.NewReaderSize(page, maxLine), []byte("# TYPE "+name+" ")
+	for err == nil {
+		continued := false
+		var line []byte
+		for line, err = r.ReadSlice('\n'); errors.Is(err, bufio.ErrBufferFull); line, err = r.ReadSlice('\n') {
+			if !continued && isSampleOf(line, name) {
+				return nil, false, fmt.Errorf("a line of %s has more than %d KiB", name, maxLine>>10)
+			}
+			continued = true
 		}
-		if found.name == s.name && found.has(s.labels) {
-			m := probe.Number("", found.value)
-			m.Info = string(line)
-			all = append(all, m)
+		if err != nil && !errors.Is(err, io.EOF) {
+			return nil, false, steady(err)
+		}
+		declared = declared || bytes.HasPrefix(line, declaration)
+		if !continued && isSampleOf(line, name) {
+			s, err := parseSample(string(bytes.TrimSpace(line)))
+			if err != nil {
+				return nil, false, err
+			}
+			all = append(all, s)
 		}
 	}
-	return all, steady(lines.Err())
+	return all, declared, nil
+}
+
+func isSampleOf(line []byte, name string) bool {
+	rest, ok := bytes.CutPrefix(bytes.TrimSpace(line), []byte(name))
+	return ok && bytes.IndexAny(rest, " \t{") == 0
 }
 
 // sample is a line of the text format of Prometheus: NAME{LABEL="VALUE",...} VALUE [TIMESTAMP]. Blanks may be between all
@@ -67,24 +164,16 @@ type sample struct {
 	name   string
 	labels map[string]string
 	value  float64
-}
-
-func (s *sample) has(labels map[string]string) bool {
-	for name, value := range labels {
-		if s.labels[name] != value {
-			return false
-		}
-	}
-	return true
+	line   string
 }
 
 func parseSample(line string) (s sample, err error) {
-	problem := fmt.Errorf("not a line of metrics: %.200s", line)
+	problem := fmt.Errorf("not a line of metrics: %s", line)
 	end := strings.IndexAny(line, " \t{")
 	if end <= 0 {
 		return s, problem
 	}
-	s.name = line[:end]
+	s.name, s.line = line[:end], line
 	rest := strings.TrimLeft(line[end:], " \t")
 	if inner, ok := strings.CutPrefix(rest, "{"); ok {
 		if s.labels, rest, ok = parseLabels(inner); !ok {

@@ -41,16 +41,26 @@ func TestNagios(t *testing.T) { // PRB-22, AU-5
 	server := listen(t, "tcp", "127.0.0.1:0", func(c net.Conn) {
 		defer c.Close()
 		text, _ := io.ReadAll(c) // the client closes its side
+		has := func(line string) bool { return strings.Contains(string(text), line) }
+		status, body := 200, `[["name","state"],["db",1],["web",2]]`
 		switch {
-		case strings.Contains(string(text), "GET bad"):
-			fmt.Fprint(c, "Unknown table\n")
-		case strings.Contains(string(text), "Stats:"):
-			fmt.Fprint(c, "3\n")
-		case strings.Contains(string(text), "Columns:"):
-			fmt.Fprint(c, "db;1\nweb;2\n")
-		default:
-			fmt.Fprint(c, "name;state\ndb;1\nweb;2\n")
+		case has("GET bad"):
+			status, body = 404, "no such table"
+		case !has("OutputFormat: json\n") || has("OutputFormat: csv"):
+			body = "db;1"
+		case has("Filter: state > 2"):
+			body = "[]"
+		case has("Stats:"):
+			body = "[[3]]"
+		case has("Columns: perf_data groups state\n"):
+			body = `[["a=1;4;5",["x","y"],0]]`
+		case has("Columns:"):
+			body = `[["db",1],["web",2]]`
 		}
+		if has("ResponseHeader: fixed16\n") && !has("GET other") {
+			fmt.Fprintf(c, "%d %11d\n", status, len(body)+1)
+		}
+		fmt.Fprintln(c, body)
 	})
 	ask := func(lines string) *section {
 		return check(t, Instance{}, "[EVENT nagios e]\nNagios configuration at %s\n%s", server, lines)
@@ -60,7 +70,14 @@ func TestNagios(t *testing.T) { // PRB-22, AU-5
 	ask("GET hosts\nColumns: name state\nNotify if state > 2").wants("no event")
 	ask("GET hosts\nColumns: name state\nNotify if name = db").wants("e db")
 	ask("GET hosts\nStats: state = 2\nNotify if 1 >= 3").wants("e 3")
-	ask("GET bad\nNotify if state > 1").wants("nothing")
+	ask("GET bad\nNotify if state > 1").wants("error: 404: no such table")
+	ask("GET bad").wants("error: 404")
+	ask("GET other").wants("error: no status line")
+	ask("GET hosts\nOutputFormat: csv\nNotify if state > 1").wants("e 2")
+	ask("GET hosts\nColumns: perf_data groups\nColumns: state\nNotify if state != 0").wants("no event")
+	ask("GET hosts\nColumns: perf_data groups state\nNotify if groups = x,y").wants("e x,y")
+	ask("GET hosts\nColumns: state\nFilter: state > 2\nNotify if state != 0").wants("no event")
+	ask("GET hosts\nColumns: name\nFilter: state > 2\nNotify if state != 0").wants("error: no column state")
 	ask("GET hosts\nNotify if none > 1").wants("error: no column none")
 	all, err := ask("GET hosts\nColumns: name state").Func(t.Context())
 	if err != nil || all[0].Info != "name;state\ndb;1\nweb;2\n" {
@@ -84,6 +101,10 @@ func TestDocker(t *testing.T) { // PRB-23, AU-8
 			status, body = http.StatusOK, `{"State": {"Running": true, "Status": "running"}}`
 		case "/containers/old/json":
 			status, body = http.StatusOK, `{"State": {"Running": false, "Status": "exited"}}`
+		case "/containers/paused/json", "/containers/restarting/json":
+			status, body = http.StatusOK, `{"State": {"Running": true, "Status": "`+strings.Split(r.URL.Path, "/")[2]+`"}}`
+		case "/containers/sick/json":
+			status, body = http.StatusOK, `{"State": {"Running": true, "Status": "running", "Health": {"Status": "unhealthy"}}}`
 		case "/containers/broken/json":
 			status, body = http.StatusInternalServerError, `{"message": "disk full"}`
 		case "/containers/slow/json":
@@ -94,7 +115,9 @@ func TestDocker(t *testing.T) { // PRB-23, AU-8
 	on := Instance{Path: "/vm/server", Component: "Server", Environ: []string{"DOCKER_HOST=unix://" + socket}}
 	check(t, on, "[EVENT docker e]").wants("no event")
 	check(t, on, "[EVENT docker e]\napp-ROBOCONF_INSTANCE_NAME").wants("no event")
-	check(t, on, "[EVENT docker e]\nold").wants("e 0")
+	for _, name := range []string{"old", "paused", "restarting", "sick"} {
+		check(t, on, "[EVENT docker e]\n%s", name).wants("e 0")
+	}
 	check(t, on, "[EVENT docker e]\nnone").wants("e 0")
 	check(t, on, "[EVENT docker e]\nbroken").wants("error: 500: disk full")
 	check(t, on, "[EVENT docker e]\nslow").late()
@@ -122,13 +145,21 @@ func TestPrometheus(t *testing.T) {
 		case "/none":
 			w.WriteHeader(http.StatusNotFound)
 		}
+		if !strings.HasPrefix(r.Header.Get("Accept"), "text/plain") {
+			fmt.Fprint(w, "{}")
+			return
+		}
+		fmt.Fprintf(w, "load_info{text=%q} 1\nload_broken{\n", strings.Repeat("load 99 ", maxLine))
 		fmt.Fprint(w, "# HELP load Of the server.\n# TYPE load gauge\nload 7.5\nload_total 900\n"+
 			"requests{code=\"200\", path=\"/a\\\"}b\"} 10 1395066363000\n requests { code = \"500\" , } 3\nodd NaN\nhuge +Inf\n")
 	})
 	for condition, want := range map[string]string{
 		"load > 7": "e 7.5", "load > 8": "no event", "requests > 5": "e 10", `requests{code="500"} > 5`: "no event",
-		`requests{code="200",path="/a\"}b"} > 5`: "e 10", "huge > 5": "e +Inf", "odd > 5": "no event", "none > 5": "error: no metric none",
-		`requests{code=500} > 5`: "error: not the name of a metric",
+		`requests{code="200",path="/a\"}b"} > 5`: "e 10", "huge > 5": "e +Inf",
+		"odd > 5": "error: NaN", "none > 5": "error: no metric none",
+		`requests{code=~"5.."} > 1`: "e 3", `requests{code != "200"} > 1`: "e 3", `requests{code!~"[25].*"} > 1`: "error: no",
+		`requests{code=~"0"} > 1`: "error: no metric", "sum(requests) > 1": "e 13", "avg(requests) > 1": "e 6.5",
+		"rate(requests[1m]) < 1": "nothing", "load_info > 0": "error: more than 64 KiB",
 	} {
 		check(t, Instance{}, "[EVENT prometheus e]\nCheck %s/metrics THAT %s", url, condition).wants(want)
 	}

@@ -1,30 +1,28 @@
 package handler
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
+	"io/fs"
+	"math"
 	"os"
+	"runtime"
 	"strconv"
 	"strings"
 	"syscall"
+	"time"
 
 	"github.com/roboconf/workbench/runtime/probe"
 )
 
-// system measures the machine: its load, the used part of its memory or of a disk in percent.
+// system measures the machine, or the container of the agent: its load, or the used part of its processors, its memory
+// or a disk in percent (PRB-27).
 func system(c *probe.Check, _ *Instance) Func {
-	what, path, _ := strings.Cut(c.Source, " ")
-	if path = strings.TrimSpace(path); path == "" {
-		path = "/"
-	}
-	measure := map[string]func() (float64, error){"load": load, "memory": memory, "disk": func() (float64, error) { return disk(path) }}[what]
-	if measure == nil {
-		return failing(fmt.Errorf("%s is not load, memory or disk", what))
-	}
+	m := &machine{root: os.DirFS("/"), processors: float64(runtime.NumCPU())}
 	return func(context.Context) ([]probe.Measurement, error) {
-		n, err := measure()
-		if err != nil {
+		n, err := m.measure(time.Now(), c.Source)
+		if err != nil || math.IsNaN(n) {
 			return nil, err
 		}
 		text := strconv.FormatFloat(n, 'f', 2, 64)
@@ -32,35 +30,87 @@ func system(c *probe.Check, _ *Instance) Func {
 	}
 }
 
-// load returns the average number of processes that run or wait for a disk, over one minute: the first field of
-// /proc/loadavg (proc(5)).
-func load() (float64, error) {
-	text, err := os.ReadFile("/proc/loadavg")
-	if err != nil {
-		return 0, err
-	}
-	first, _, _ := strings.Cut(string(text), " ")
-	return strconv.ParseFloat(first, 64)
+// machine measures one resource.
+type machine struct {
+	root       fs.FS
+	processors float64
+	times      counters
+	average    float64 // the load of a container
+	averaged   bool
 }
 
-// memory returns the part that new programs cannot use: all but MemAvailable of /proc/meminfo (proc(5)).
-func memory() (float64, error) {
-	text, err := os.ReadFile("/proc/meminfo")
-	if err != nil {
-		return 0, err
+// measure returns the value of a resource; NaN if that takes a second measurement.
+func (m *machine) measure(now time.Time, source string) (n float64, err error) {
+	k := &kernel{root: m.root}
+	switch what := source[:strings.IndexAny(source+" ", " \t")]; what {
+	case "cpu":
+		n = m.cpu(k, now)
+	case "load":
+		n = m.load(k, now)
+	case "memory":
+		n = memory(k)
+	case "disk":
+		return disk(cmp.Or(strings.TrimSpace(source[len(what):]), "/"))
+	default:
+		return 0, fmt.Errorf("%s is not cpu, load, memory or disk", what)
 	}
-	sizes := map[string]float64{}
-	for line := range strings.Lines(string(text)) {
-		if words := strings.Fields(line); len(words) > 1 {
-			sizes[words[0]], _ = strconv.ParseFloat(words[1], 64) // the kernel writes valid numbers
-		}
+	if k.err != nil {
+		m.times, m.averaged = counters{}, false
 	}
-	total, free := sizes["MemTotal:"], sizes["MemAvailable:"]
-	if total == 0 {
-		return 0, errors.New("/proc/meminfo has no MemTotal")
-	}
-	return 100 * (total - free) / total, nil
+	return n, k.err
 }
+
+// cpu returns the used part of the processors since the last measurement. The first line of /proc/stat has the times
+// user, nice, system, idle, iowait, irq, softirq and steal (proc(5)).
+func (m *machine) cpu(k *kernel, now time.Time) float64 {
+	if dir := k.cgroup("cpuacct"); dir != "" {
+		growth, took := m.times.add(now, map[string]float64{"used": k.groupTime(dir)})
+		return percent(growth["used"], took.Seconds()*k.groupProcessors(m.processors))
+	}
+	words, used := k.words("proc/stat"), k.number("proc/stat", "cpu")
+	for _, at := range []int{2, 3, 6, 7, 8} {
+		used += numberAt(words, at)
+	}
+	growth, _ := m.times.add(now, map[string]float64{"used": used, "all": used + numberAt(words, 4) + numberAt(words, 5)})
+	return percent(growth["used"], growth["all"])
+}
+
+// load returns the average number of threads that run or wait, over one minute: the first field of /proc/loadavg
+// (proc(5)). The kernel has none for a container, so there it is computed from the times of running and of waiting for
+// a processor, with the same decay.
+func (m *machine) load(k *kernel, now time.Time) float64 {
+	dir := k.cgroup("cpuacct")
+	if dir == "" {
+		return k.number("proc/loadavg", "")
+	}
+	times := k.groupWaits(dir)
+	times["used"] = k.groupTime(dir)
+	growth, took := m.times.add(now, times)
+	if took == 0 {
+		return math.NaN()
+	}
+	load := 0.0
+	for _, seconds := range growth {
+		load += seconds / took.Seconds()
+	}
+	if m.averaged {
+		load += (m.average - load) * math.Exp(-took.Minutes())
+	}
+	m.average, m.averaged = load, true
+	return load
+}
+
+// memory returns the part that new programs cannot use: all but MemAvailable of /proc/meminfo, in KiB (proc(5)).
+func memory(k *kernel) float64 {
+	total := k.number("proc/meminfo", "MemTotal:")
+	if dir := k.cgroup("memory"); dir != "" {
+		return k.groupMemory(dir, total*1024)
+	}
+	return percent(total-k.number("proc/meminfo", "MemAvailable:"), total)
+}
+
+// percent returns a share from 0 to 100; NaN for 0 of 0.
+func percent(part, whole float64) float64 { return min(max(100*part/whole, 0), 100) }
 
 // disk returns the used part of the disk with a path, like df: without the blocks that are reserved for root.
 func disk(path string) (float64, error) {
@@ -70,7 +120,7 @@ func disk(path string) (float64, error) {
 	}
 	used, usable := float64(s.Blocks-s.Bfree), float64(s.Bavail)
 	if used+usable == 0 {
-		return 0, nil // a file system without a size, such as /proc
+		return 0, fmt.Errorf("the file system of %s has no size", path)
 	}
 	return 100 * used / (used + usable), nil
 }

@@ -12,6 +12,9 @@ import (
 func tcp(c *probe.Check, _ *Instance) Func {
 	// A server that does not answer refuses connections too, so this limit comes before that of the check.
 	dialer := net.Dialer{Timeout: c.Timeout / 2}
+	if c.Name == "latency_ms" {
+		dialer.Timeout = 0
+	}
 	return func(ctx context.Context) ([]probe.Measurement, error) {
 		begun := time.Now()
 		conn, err := dialer.DialContext(ctx, "tcp", c.Source)

@@ -20,44 +20,43 @@ func find(text, name string) (string, error) {
 		}
 	}
 	for line := range strings.Lines(text) {
-		at := strings.IndexAny(line, ":=")
-		if at >= 0 && strings.Trim(line[:at], " \t\"") == name {
-			return strings.TrimSpace(line[at+1:]), nil
+		rest, named := strings.CutPrefix(strings.TrimLeft(line, " \t\""), strings.TrimPrefix(name, "."))
+		if rest = strings.TrimLeft(rest, " \t\""); named && strings.IndexAny(rest, ":=") == 0 {
+			return strings.TrimSpace(rest[1:]), nil
 		}
 	}
 	return "", fmt.Errorf("the answer has no %s", name)
 }
 
-// inJSON follows a path into a JSON value. A field whose name is the whole rest of the path wins.
+// follow follows a path into a JSON value. Names of fields may contain dots and brackets; the longest one wins.
+func follow(v any, path string) (any, bool) {
+	if path == "" {
+		return v, true
+	}
+	switch v := v.(type) {
+	case []any:
+		number, rest, _ := strings.Cut(strings.TrimPrefix(path, "."), "]")
+		if i, err := strconv.Atoi(strings.TrimPrefix(number, "[")); err == nil && i >= 0 && i < len(v) {
+			return follow(v[i], rest)
+		}
+	case map[string]any:
+		path = strings.TrimPrefix(path, ".")
+		for end := len(path); end > 0; end = strings.LastIndexAny(path[:end], ".[") {
+			if field, ok := v[path[:end]]; ok {
+				if found, ok := follow(field, path[end:]); ok {
+					return found, true
+				}
+			}
+		}
+	}
+	return nil, false
+}
+
+// inJSON returns the text of the value at a path.
 func inJSON(v any, path string) (string, error) {
-	for rest := path; rest != ""; {
-		missing := fmt.Errorf("the answer has no %s", path)
-		if object, ok := v.(map[string]any); ok {
-			if whole, ok := object[rest]; ok {
-				v = whole
-				break
-			}
-		}
-		if inner, ok := strings.CutPrefix(rest, "["); ok {
-			number, after, _ := strings.Cut(inner, "]")
-			list, _ := v.([]any)
-			i, err := strconv.Atoi(number)
-			if err != nil || i < 0 || i >= len(list) {
-				return "", missing
-			}
-			v, rest = list[i], strings.TrimPrefix(after, ".")
-			continue
-		}
-		end := len(rest)
-		if i := strings.IndexAny(rest, ".["); i >= 0 {
-			end = i
-		}
-		object, _ := v.(map[string]any)
-		next, ok := object[rest[:end]]
-		if !ok {
-			return "", missing
-		}
-		v, rest = next, strings.TrimPrefix(rest[end:], ".")
+	v, ok := follow(v, path)
+	if !ok {
+		return "", fmt.Errorf("the answer has no %s", path)
 	}
 	switch v := v.(type) {
 	case string:

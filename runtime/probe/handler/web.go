@@ -3,6 +3,7 @@ package handler
 import (
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -14,6 +15,8 @@ import (
 // maxAnswer limits the answer of a server, in bytes.
 const maxAnswer = 4 << 20
 
+var errTooLong = fmt.Errorf("the answer has more than %d MiB", maxAnswer>>20)
+
 // answer is the answer of a web server.
 type answer struct {
 	status int
@@ -24,7 +27,7 @@ type answer struct {
 // get requests an address and reads the whole answer.
 func get(ctx context.Context, c *http.Client, url string) (a answer, err error) {
 	begun := time.Now()
-	got, err := request(ctx, c, url)
+	got, err := request(ctx, c, url, "application/json, text/plain;q=0.9, */*;q=0.1")
 	if err != nil {
 		return a, err
 	}
@@ -33,13 +36,13 @@ func get(ctx context.Context, c *http.Client, url string) (a answer, err error) 
 	return answer{got.StatusCode, body, time.Since(begun)}, err
 }
 
-// request requests an address. It follows redirections. The caller closes the body.
-func request(ctx context.Context, c *http.Client, url string) (*http.Response, error) {
+// request requests an address. The caller closes the body.
+func request(ctx context.Context, c *http.Client, url, accept string) (*http.Response, error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
 		return nil, err
 	}
-	r.Header.Set("Accept", "application/json, text/plain;q=0.9, */*;q=0.1")
+	r.Header.Set("Accept", accept)
 	got, err := c.Do(r)
 	return got, steady(err)
 }
@@ -48,7 +51,7 @@ func request(ctx context.Context, c *http.Client, url string) (*http.Response, e
 func limited(r io.Reader) (string, error) {
 	text, err := io.ReadAll(io.LimitReader(r, maxAnswer+1))
 	if err == nil && len(text) > maxAnswer {
-		err = fmt.Errorf("the answer has more than %d MiB", maxAnswer>>20)
+		err = errTooLong
 	}
 	return string(text), steady(err)
 }
@@ -65,10 +68,16 @@ func rest(c *probe.Check, on *Instance) Func {
 	web := client(c.Insecure)
 	if on.Direct {
 		web.Transport = &http.Transport{DisableKeepAlives: true}
+	}
+	if on.Direct || expectsRedirection(c) {
 		web.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
 	}
 	return func(ctx context.Context) ([]probe.Measurement, error) {
 		a, err := get(ctx, web, c.Source)
+		if errors.Is(err, errTooLong) && c.Numeric() {
+			err = nil // the server has answered, and its text is not needed
+		}
+		failed := a.status >= http.StatusBadRequest
 		switch {
 		case err != nil && c.Name == "status" && ctx.Err() == nil:
 			return one(probe.Number("", 0), err.Error())
@@ -76,13 +85,15 @@ func rest(c *probe.Check, on *Instance) Func {
 			return nil, err
 		case c.Name == "status":
 			return one(probe.Number("", float64(a.status)), a.body)
-		case c.Name == "latency_ms":
+		case c.Name == "latency_ms" && (!failed || c.AcceptsTooLow()): // errors are often fast
 			return one(probe.Number("", float64(a.took.Milliseconds())), a.body)
+		case failed && !c.ComparesText():
+			return nil, fmt.Errorf("the server answers %d", a.status)
 		case c.Name == "body":
 			return one(probe.Text("", a.body), a.body)
 		}
 		value, err := find(a.body, c.Name)
-		if err != nil && a.status >= http.StatusBadRequest {
+		if err != nil && failed {
 			err = fmt.Errorf("%w; its status is %d", err, a.status)
 		}
 		if err != nil {
@@ -90,4 +101,10 @@ func rest(c *probe.Check, on *Instance) Func {
 		}
 		return one(probe.Text("", value), a.body)
 	}
+}
+
+// expectsRedirection reports whether a check compares the status with that of a redirection (PRB-21).
+func expectsRedirection(c *probe.Check) bool {
+	status, _ := c.Threshold()
+	return c.Name == "status" && status >= http.StatusMultipleChoices && status <= http.StatusPermanentRedirect
 }

@@ -1,0 +1,148 @@
+package handler
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"math"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// kernel reads /proc and /sys for one measurement, and keeps the first error. The files of control groups are those of
+// Linux, admin-guide/cgroup-v2 and admin-guide/cgroup-v1.
+type kernel struct {
+	root fs.FS
+	err  error
+}
+
+const cgroupMount = "sys/fs/cgroup"
+
+func (k *kernel) fail(err error) {
+	if k.err == nil {
+		k.err = err
+	}
+}
+
+func (k *kernel) has(name string) bool {
+	_, err := fs.Stat(k.root, name)
+	return err == nil
+}
+
+// words returns the words of a file; none if it cannot be read.
+func (k *kernel) words(name string) []string {
+	text, _ := fs.ReadFile(k.root, name)
+	return strings.Fields(string(text))
+}
+
+// number returns the number after a key in a file; without a key, the first one.
+func (k *kernel) number(name, key string) float64 {
+	text, err := fs.ReadFile(k.root, name)
+	k.fail(err)
+	words := strings.Fields(string(text))
+	at := slices.Index(words, key) + 1
+	n := numberAt(words, at)
+	if math.IsNaN(n) || key != "" && at == 0 {
+		k.fail(fmt.Errorf("/%s has no number %s", name, key))
+	}
+	return n
+}
+
+// numberAt returns a word as a number; NaN if it is missing or a text, such as max for no limit.
+func numberAt(words []string, at int) float64 {
+	if at < len(words) {
+		if n, err := strconv.ParseFloat(words[at], 64); err == nil {
+			return n
+		}
+	}
+	return math.NaN()
+}
+
+func (k *kernel) unified() bool { return k.has(cgroupMount + "/cgroup.controllers") }
+
+// cgroup returns the directory of the control group of the container for a controller; "" outside of containers.
+//
+// Engines mount the group of a container in place of the root group. Only the real root has release_agent in version 1,
+// and only it lacks cgroup.type in version 2. A container that sees all groups has that of its first process.
+func (k *kernel) cgroup(controller string) string {
+	mount := cgroupMount + "/" + controller
+	if k.unified() {
+		mount, controller = cgroupMount, ""
+	}
+	switch {
+	case k.has(mount+"/cgroup.type") || k.has(mount+"/tasks") && !k.has(mount+"/release_agent"):
+		return mount
+	case !k.has(".dockerenv") && !k.has("run/.containerenv"):
+		return ""
+	}
+	for _, line := range k.words("proc/1/cgroup") { // ID:CONTROLLERS:PATH (cgroups(7))
+		parts := strings.SplitN(line, ":", 3)
+		if len(parts) < 3 || !slices.Contains(strings.Split(parts[1], ","), controller) {
+			continue
+		}
+		if dir := path.Join(mount, strings.TrimSuffix(parts[2], "/init.scope")); k.has(dir + "/cgroup.procs") {
+			if dir == mount {
+				return "" // a virtual machine that was made from the image of a container
+			}
+			return dir
+		}
+	}
+	k.fail(errors.New("this is a container, but its control group is not in /" + mount))
+	return ""
+}
+
+// groupMemory returns the used part of the memory of a group, like docker stats: without the inactive cache of files.
+func (k *kernel) groupMemory(dir string, total float64) float64 {
+	var used, limit float64
+	if stat := dir + "/memory.stat"; k.unified() {
+		used = k.number(dir+"/memory.current", "") - k.number(stat, "inactive_file")
+		limit = numberAt(k.words(dir+"/memory.max"), 0)
+	} else {
+		used = k.number(dir+"/memory.usage_in_bytes", "") - k.number(stat, "total_inactive_file")
+		limit = k.number(stat, "hierarchical_memory_limit")
+	}
+	if limit > 0 {
+		total = min(total, limit)
+	}
+	return percent(used, total)
+}
+
+// groupTime returns the processor time that a group has used, in seconds.
+func (k *kernel) groupTime(dir string) float64 {
+	if k.unified() {
+		return k.number(dir+"/cpu.stat", "usage_usec") / 1e6
+	}
+	return k.number(dir+"/cpuacct.usage", "") / 1e9
+}
+
+// groupProcessors returns how many of the processors the quota of the container allows.
+func (k *kernel) groupProcessors(all float64) float64 {
+	dir := k.cgroup("cpu")
+	quota := k.words(dir + "/cpu.max")
+	if !k.unified() {
+		quota = append(k.words(dir+"/cpu.cfs_quota_us"), k.words(dir+"/cpu.cfs_period_us")...)
+	}
+	if share := numberAt(quota, 0) / numberAt(quota, 1); share > 0 {
+		return min(all, share)
+	}
+	return all
+}
+
+// groupWaits returns how long each thread of a group has waited for a processor, in seconds: the second field of
+// /proc/ID/schedstat (Linux, scheduler/sched-stats). Threads and groups that end meanwhile are left out.
+func (k *kernel) groupWaits(dir string) map[string]float64 {
+	waits := map[string]float64{}
+	k.fail(fs.WalkDir(k.root, dir, func(name string, _ fs.DirEntry, _ error) error {
+		if base := path.Base(name); base == "tasks" || base == "cgroup.threads" {
+			for _, id := range k.words(name) {
+				if n := numberAt(k.words("proc/"+id+"/schedstat"), 1); n >= 0 {
+					waits[id] = n / 1e9
+				}
+			}
+		}
+		return nil
+	}))
+	return waits
+}

@@ -1,0 +1,79 @@
+package probe
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+)
+
+// ErrTimeout is the error of a run that has reached its time limit.
+var ErrTimeout = errors.New("timeout")
+
+// timeoutExit is the exit code of a program that was ended at its time limit, as with timeout(1).
+const timeoutExit = 124
+
+// NoRows returns the measurement of a query that found nothing. No condition holds for it.
+func NoRows() Measurement { return Measurement{Info: "no rows", value: value{absent: true}} }
+
+// ComparesText reports whether the check compares with a text. Such a check also reads what a failed server or program
+// says, because health checks give their state together with an error.
+func (c *Check) ComparesText() bool { return c.Operator != "" && !c.raise.numeric }
+
+// AcceptsTooLow reports whether a value that is too low cannot raise the event by mistake, such as a count over a part
+// of its period.
+func (c *Check) AcceptsTooLow() bool {
+	return !c.Gauge && (c.Operator == "" || c.Operator[0] == '>' || c.Operator == "!=" && c.raise.number == 0)
+}
+
+// usable reports whether the check can compare a value (PRB-30).
+func (c *Check) usable(v value) bool {
+	switch {
+	case v.numeric || v.absent:
+		return !c.Gauge || !math.IsInf(v.number, 0)
+	case c.Gauge || c.Numeric() || strings.ContainsAny(c.Operator, "<>"):
+		return false
+	case v.text == "":
+		return !c.raise.numeric
+	}
+	return c.ComparesText() || !strings.EqualFold(v.text, "NaN")
+}
+
+// Select returns the measurement of a run that decides, or why the check has failed. Without both, the check needs
+// another run for its first value.
+func (c *Check) Select(all []Measurement, err error) (m Measurement, ok bool, failure error) {
+	if errors.Is(err, ErrTimeout) {
+		return c.timedOut()
+	}
+	if err != nil || len(all) == 0 {
+		return m, false, err
+	}
+	usable := slices.DeleteFunc(slices.Clone(all), func(m Measurement) bool { return !c.usable(m.value) })
+	if m, ok = c.Foremost(usable); ok {
+		return m, true, nil
+	}
+	if all[0].Value() == "" {
+		return m, false, fmt.Errorf("%s is empty or null", c.Name)
+	}
+	return m, false, fmt.Errorf("%s is not a number: %s", c.Name, all[0].Value())
+}
+
+// timedOut returns what a timeout says about the quantity of a check (PRB-31).
+func (c *Check) timedOut() (m Measurement, ok bool, failure error) {
+	failure = fmt.Errorf("%w after %v", ErrTimeout, c.Timeout)
+	switch c.Handler + " " + c.Name {
+	case "rest status":
+		m, ok = Number("", 0), true
+	case "exec exit":
+		m, ok = Number("", timeoutExit), true
+	case "rest latency_ms", "tcp latency_ms":
+		m = Number("", float64(c.Timeout.Milliseconds()+1))
+		ok = m.Float() > c.raise.number // otherwise it is not known on which side of the threshold the latency is
+	}
+	if !ok {
+		return Measurement{}, false, failure
+	}
+	m.Info = failure.Error()
+	return m, true, nil
+}
