@@ -16,6 +16,7 @@ func TestRolloutsInFrench(t *testing.T) {
 		"stop /a/web: it depends on /db/sql",
 		"new Web on 1 of 4 instances, stage 1 of 2: watch 2m for errors",
 		"rollout 2 is aborted: new Web at 5%, stage 1 of 2: /a/web raised errors with the value 9",
+		"rollout 2 is aborted: new Web at 5%, stage 1 of 2: /a/web raised errors with the exit code 0",
 		"the gate has no data: /a/web: the check has given no value yet",
 	} {
 		if french := French().Whole(text); english.MatchString(french) {

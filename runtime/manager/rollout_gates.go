@@ -127,8 +127,12 @@ func (m *Manager) gateEvent(a *app, e reaction.Occurrence) {
 	}
 	o.failed, m.dirty = true, true
 	text := fmt.Sprintf("%s: %s raised %s", op.Stage, e.Instance, e.Event)
-	if e.Value != "" {
-		text += " with the value " + e.Value
+	value := " with the value "
+	if m.settings.brakes {
+		value = valueWords(a.auto.scripts, a.nodes[i].decl.Component, e.Event)
+	}
+	if e.Value != "" && value != "" {
+		text += value + e.Value
 	} else if info, _, _ := strings.Cut(e.Info, "\n"); info != "" {
 		text += ": " + info
 	}

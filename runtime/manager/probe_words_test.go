@@ -1,0 +1,20 @@
+package manager
+
+import (
+	"testing"
+
+	"github.com/roboconf/workbench/model"
+)
+
+// The reason of an aborted rollout says what the value of its event is.
+func TestValueWords(t *testing.T) {
+	for section, want := range map[string]string{
+		"[EVENT exec e] Check x THAT exit = 0":   " with the exit code ",
+		"[EVENT exec e] Check x THAT output > 5": " with the value ",
+		"[EVENT docker e]":                       "",
+	} {
+		if got := valueWords([]model.Script{{Name: "probes/Web.measures", Text: section}}, "Web", "e"); got != want {
+			t.Errorf("%s: %q", section, got)
+		}
+	}
+}
