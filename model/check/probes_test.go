@@ -33,6 +33,13 @@ func TestProbeFiles(t *testing.T) {
 		{"PRB-1 another extension", map[string]string{
 			"probes/notes.txt": "x", "probes/Host.measures": flag, "rules.autonomic/r.drl": waiting, "probes/sub/Nobody.measures": "x",
 		}, []string{"probes/notes.txt:1:1 X_PROBE_INVALID_EXT"}},
+		{"PRB-16 a value needs no rule, and raises no event", map[string]string{
+			"probes/Host.measures": "[VALUE system down]\nCheck cpu\n", "rules.autonomic/r.drl": waiting,
+		}, []string{"rules.autonomic/r.drl:3:6 X_RULE_EVENT_WITHOUT_PROBE (down)"}},
+		{"a rule uses the quantity of an event", map[string]string{
+			"probes/Host.measures":  "[EVENT rest busy]\nCheck http://h THAT n > 9\n",
+			"rules.autonomic/r.drl": "scale Host between 1 and 3 to keep n at 5\n",
+		}, nil},
 		{"no rule listens", map[string]string{"probes/Host.measures": flag}, []string{"probes/Host.measures:1:13 X_PROBE_EVENT_WITHOUT_RULE (down)"}},
 		{"no probe raises", map[string]string{"rules.autonomic/r.drl": waiting}, []string{"rules.autonomic/r.drl:3:6 X_RULE_EVENT_WITHOUT_PROBE (down)"}},
 		{"RUL-22 no probe can raise a name with blanks", map[string]string{

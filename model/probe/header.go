@@ -81,9 +81,7 @@ func areAttributes(words []Word) bool {
 // extensions reports parts of a header that other tools do not support, and unknown handlers.
 func (f *File) extensions(r *reading) {
 	s := &r.section
-	if s.Gauge {
-		f.report(diag.XProbeExtension, Word{Span: s.Header})
-	} else if n := len(s.Attributes); n > 0 {
+	if n := len(s.Attributes); n > 0 && !s.Gauge {
 		f.report(diag.XProbeExtension, Word{Span: source.Span{Start: s.Attributes[0].Span.Start, End: s.Attributes[n-1].Span.End}})
 	}
 	switch {
