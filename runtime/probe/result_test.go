@@ -25,7 +25,7 @@ func play(t *testing.T, section, values string, every time.Duration) (results []
 	return results
 }
 
-// PRB-30, PRB-31: runs every 10 s, and their events. ! is a failed check.
+// PRB-30, PRB-31, PRB-32, PRB-33: runs every 10 s, and their events. ! is a failed check.
 func TestNoValueIsNotAValue(t *testing.T) {
 	const rest = "[EVENT rest e] Check http://h THAT "
 	for _, c := range []struct{ section, values, want string }{
