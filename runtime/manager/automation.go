@@ -105,7 +105,7 @@ func parseScripts(list []model.Script) *scripts {
 	}
 	p.jobs, p.invariants = job.Of(list), standingInvariants(list)
 	slices.Sort(p.names)
-	p.probes = probeChecks(list)
+	p.probes = probeChecks(p.checks)
 	slices.SortFunc(p.rules, func(a, b reaction.Rule) int { return strings.Compare(a.Name.Text, b.Name.Text) })
 	for _, r := range p.rules {
 		for i, e := range r.Events {

@@ -65,7 +65,8 @@ func (f *forecast) add(a *app, name string, c command.Context, depth int) {
 			f.add(a, o.command, c, depth+1)
 		case o.kind == command.Wait:
 			f.waits = f.waits || !skipped
-		case slices.Contains([]command.Kind{command.Define, command.Email, command.Write, command.Append}, o.kind):
+		case o.kind == command.Email, o.kind == command.Webhook:
+		case slices.Contains([]command.Kind{command.Define, command.Write, command.Append}, o.kind):
 		case skipped:
 			f.skipped, f.unknown = true, f.waits && !o.skipped
 		default:

@@ -4,10 +4,9 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
-	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/measure"
 	"github.com/roboconf/workbench/model/rule"
 )
 
@@ -76,17 +75,17 @@ type trend struct {
 }
 
 // probeChecks returns the checks of all probe files, sorted by component.
-func probeChecks(scripts []model.Script) (list []probeCheck) {
-	counts := map[string]int{}
-	for component, c := range allChecks(scripts) {
-		p := probeCheck{component: component, quantity: c.Quantity(), index: counts[component]}
-		if counts[component]++; !c.Gauge {
-			p.event = c.Event
+func probeChecks(checks map[string][]measure.Check) (list []probeCheck) {
+	for _, component := range sortedKeys(checks) {
+		for index, c := range checks[component] {
+			p := probeCheck{component: component, quantity: c.Quantity(), index: index}
+			if !c.Gauge {
+				p.event = c.Event
+			}
+			p.key = fmt.Sprintf("%s/%d/%s/%s", component, index, p.event, p.quantity)
+			list = append(list, p)
 		}
-		p.key = fmt.Sprintf("%s/%d/%s/%s", component, p.index, p.event, p.quantity)
-		list = append(list, p)
 	}
-	slices.SortStableFunc(list, func(x, y probeCheck) int { return strings.Compare(x.component, y.component) })
 	return list
 }
 
