@@ -110,7 +110,8 @@ var modelRules = []question{
 	similarSiblings, prefixIsLocal,
 	instanceNames, instanceParents, instanceValues, sharedPorts, unsatisfied, keptData, explosion,
 	unresolvedValues, consumers,
-	commandFiles, ruleParameters, ruleLimits, opposites, closeThresholds, probeComponents, profileNames, deployable,
+	commandFiles, ruleParameters, ruleComponents, ruleQuantities, scaleRules, unbounded, allOnChange,
+	opposites, closeThresholds, probeComponents, profileNames, deployable,
 }
 
 // componentRules check one component: its properties, its inheritance, its relations, its recipes. A rule that uses

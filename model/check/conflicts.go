@@ -14,7 +14,7 @@ import (
 // scaling is a rule that changes the number of instances in one direction.
 type scaling struct {
 	*rule.File
-	adds bool
+	adds, machines bool
 }
 
 // scalings returns the rules that only add instances, or only remove some.
@@ -24,13 +24,13 @@ func (s *subject) scalings() (list []scaling) {
 		commands[r.File.Command] = r.File
 	}
 	for _, f := range s.readRules() {
-		var adds, removes bool
+		var adds, removes, machines bool
 		for _, c := range f.Rule.Commands {
 			e := command.EffectOf(commands[c.Text], commands)
-			adds, removes = adds || e.Adds, removes || e.Removes
+			adds, removes, machines = adds || e.Adds, removes || e.Removes, machines || e.Machines
 		}
 		if adds != removes {
-			list = append(list, scaling{f, adds})
+			list = append(list, scaling{f, adds, machines})
 		}
 	}
 	return list
@@ -85,7 +85,7 @@ func closeThresholds(s *subject) (found []diag.Problem) {
 	for _, r := range s.scalings() {
 		for _, m := range s.readProbes() {
 			for i := range m.Sections {
-				for _, e := range r.Rule.Events {
+				for _, e := range r.Awaited {
 					if t, ok := thresholdOf(&m.Sections[i], e.Text); ok {
 						t.scaling, t.probes = r, m
 						list = append(list, t)

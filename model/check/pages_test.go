@@ -67,7 +67,7 @@ const (
 var small = []diag.Code{
 	diag.ProjNoResourceDirectory, diag.XMissingTarget, diag.XMissingScript, diag.XMissingUpdateRecipe, diag.XMissingManifest,
 	diag.XUnusedExport, diag.XUnusedFacet, diag.XNeverInstantiated, diag.XValuelessExport, diag.XUnsatisfiedImport,
-	diag.XProbeEventWithoutRule, diag.XRuleEventWithoutProbe,
+	diag.XProbeEventWithoutRule, diag.XRuleEventWithoutProbe, diag.XRuleUnbounded,
 }
 
 // Each code has a page. Its wrong example causes the problem at the marked place, and no other ones than the page

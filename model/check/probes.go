@@ -138,20 +138,10 @@ func events(s *subject) (found []diag.Problem) {
 	}
 	used := map[string]bool{} // quantities
 	for _, f := range rules {
-		if f.Rule.Scale != nil {
-			used[f.Rule.Scale.Quantity.Text] = true
+		for _, r := range f.Readings {
+			used[r.Quantity.Text] = true
 		}
-		for _, e := range f.Rule.Events {
-			if c, ok := rule.ConditionOf(e.Text); ok {
-				if c.Aggregation != rule.All {
-					used[c.Quantity] = true
-					continue
-				}
-				if strings.HasSuffix(e.Span.Of(f.Text()), c.Event) {
-					e.Span.Start = e.Span.End - len(c.Event)
-				}
-				e.Text = c.Event
-			}
+		for _, e := range f.Awaited {
 			awaited[e.Text] = true
 			if rule.Raised(e.Text) || slices.Contains(raised, rule.BareEvent(e.Text)) {
 				awaited[rule.BareEvent(e.Text)] = true

@@ -14,6 +14,7 @@ import (
 	"github.com/roboconf/workbench/model/measure"
 	"github.com/roboconf/workbench/model/near"
 	"github.com/roboconf/workbench/model/rollout"
+	"github.com/roboconf/workbench/model/rule"
 	"github.com/roboconf/workbench/model/source"
 )
 
@@ -196,7 +197,8 @@ func (c *rolloutChecker) growsLater() bool {
 			}
 		}
 	}
-	return len(c.app.Instances) == 0
+	scales := func(f *rule.File) bool { return f.Rule.Scale != nil }
+	return len(c.app.Instances) == 0 || slices.ContainsFunc(c.readRules(), scales)
 }
 
 // strategy reports a line whose type is not upgraded in turn, or lacks the weight that the line needs.

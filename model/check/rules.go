@@ -50,8 +50,9 @@ func (s *subject) commandNames() (names []string) {
 func (s *subject) readRules() []*rule.File {
 	if s.rules == nil {
 		s.rules = []*rule.File{}
+		commands := s.commandNames()
 		for _, f := range s.scripts("rules.autonomic", rulesExt) {
-			s.rules = append(s.rules, rule.Parse(f.Name, f.Text))
+			s.rules = append(s.rules, rule.ParseAmong(f.Name, f.Text, commands))
 		}
 	}
 	return s.rules
@@ -80,6 +81,8 @@ func ruleCommands(s *subject) (found []diag.Problem) {
 			p := onRule(diag.RuleUnknownCommand, f, c.Span, detail(diag.KindName, c.Text))
 			if fix := asKnownCommands(c, f.Place(c.Span), commands); fix != nil {
 				p.Fixes = fix
+			} else if wrong, is := wrongParameters(f, c, commands); is {
+				p = wrong
 			} else {
 				if known == nil {
 					known = near.Among(append(s.commandNames(), rule.Repair), nil)
@@ -90,6 +93,24 @@ func ruleCommands(s *subject) (found []diag.Problem) {
 		}
 	}
 	return found
+}
+
+// wrongParameters returns the finding for a known command that is followed by parameters in another form (RUL-9).
+func wrongParameters(f *rule.File, c rule.Word, known map[string]bool) (diag.Problem, bool) {
+	for at := len(c.Text) - 1; at > 0; at-- {
+		name, rest := c.Text[:at], strings.TrimSpace(c.Text[at:])
+		first, _, _ := strings.Cut(rest, " ")
+		if c.Text[at] != ' ' && c.Text[at] != '(' || !known[name] || first != "with" && !strings.Contains(rest, "=") {
+			continue
+		}
+		p := onRule(diag.XRuleParameters, f, c.Span)
+		p.Reason = diag.Say(`expected "%s", not "%s"`, "with NAME=VALUE, NAME=VALUE", rest)
+		if with := name + " with " + rest; command.ParseParameters(rest) != nil {
+			p.Fixes = []diag.Fix{load.Replacement(diag.Say("Replace %s by %s", c.Text, with), p.Place, with)}
+		}
+		return p, true
+	}
+	return diag.Problem{}, false
 }
 
 // ruleParameters reports commands of rules that need other variables than their parameters and those of the event.
@@ -111,12 +132,16 @@ func ruleParameters(s *subject) (found []diag.Problem) {
 	return found
 }
 
-// ruleLimits reports limits of components that do not exist (RUL-23).
-func ruleLimits(s *subject) (found []diag.Problem) {
+// ruleComponents reports components of limits (RUL-23), conditions and scale rules that do not exist.
+func ruleComponents(s *subject) (found []diag.Problem) {
 	graph := s.result.App.Graph
 	for _, f := range s.readRules() {
-		for _, l := range []rule.Limit{f.Rule.Most, f.Rule.Least} {
-			if name := l.Component; l.Set() && graph.Component(name.Text) == nil {
+		names := []rule.Word{f.Rule.Most.Component, f.Rule.Least.Component}
+		for _, r := range readings(f) {
+			names = append(names, r.Component)
+		}
+		for _, name := range names {
+			if name.Text != "" && graph.Component(name.Text) == nil {
 				var known []string
 				for _, c := range graph.Components() {
 					known = append(known, c.Name)

@@ -13,6 +13,34 @@ var frenchPhrases = map[string]string{
 		"dans l'atelier, ^K C",
 
 	// Rules and schedules.
+	"the probes of %s measure it, not those of %s": "ce sont les sondes de %s qui la mesurent, pas celles de %s",
+
+	"\"all\" needs an event that repeats, and the probe of %s has \"on change\"": "« " +
+		"all » demande un événement qui se répète, et la sonde de %s a « on change »",
+	"expected \"mean\", \"max\" or \"min\", not \"%s\", as in \"%s\"": "il " +
+		"faut « mean », « max » ou « min » et non « %s », comme dans « %s »",
+	"\"all\" takes the event of a probe, not %s": "« all » prend l'événement d'une sonde, et non %s",
+	"write blanks around %s":                     "mettez des espaces autour de %s",
+	"expected >, >=, < or <=, not \"%s\"":        "il faut >, >=, < ou <= et non « %s »",
+	"%s takes none":                              "%s n'en prend aucun",
+	"%s is given twice":                          "%s est donné deux fois",
+	"%s has no value here; a rule knows %s":      "%s n'a pas de valeur ici ; une règle connaît %s",
+	"the probes of %s all measure it, and those of %s do not; give the values different names": "les " +
+		"sondes de %s la mesurent toutes, et pas celles de %s ; donnez des noms différents aux valeurs",
+	"no probe measures it; in %s, write \"[VALUE rest %s]\", and below it \"Check URL THAT %s\"": "aucune " +
+		"sonde ne la mesure ; dans %s, écrivez « [VALUE rest %s] », et en dessous « Check URL THAT %s »",
+	"the files declare no instance of %s; declare one on a machine of its own": "les " +
+		"fichiers ne déclarent aucune instance de %s ; déclarez-en une sur sa propre machine",
+	"each copy of %s would also get its own %s; move that to another machine": "chaque " +
+		"copie de %s aurait aussi son propre %s ; déplacez-le sur une autre machine",
+	"%s publishes port %s of its host, which only one container can have; write %s alone": "%s " +
+		"publie le port %s de son hôte, qu'un seul conteneur peut avoir ; écrivez seulement %s",
+	"the files declare %s %s, more than the maximum, and the rule removes only what was added": "les " +
+		"fichiers déclarent %s %s, plus que le maximum, et la règle ne supprime que ce qui a été ajouté",
+	"the files declare %s %s, more than the minimum, and the rule removes only what was added": "les " +
+		"fichiers déclarent %s %s, plus que le minimum, et la règle ne supprime que ce qui a été ajouté",
+	"%s allows only %s %s": "%s n'autorise que %s %s",
+	"%s needs %s %s":       "%s demande %s %s",
 	"it ends too early, after \"%s\"; its form is \"%s\"": "elle s'arrête trop tôt, après « %s » ; sa forme est « %s »",
 
 	"expected \"%s\", not \"%s\", as in \"%s\"":        "il faut « %s » et non « %s », comme dans « %s »",

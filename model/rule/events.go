@@ -36,7 +36,8 @@ func (p *parser) events(when source.Span, to int) {
 	}
 	p.Rule.Any = strings.EqualFold(joints, or)
 	for i, e := range p.Rule.Events {
-		if i > 0 || len(p.Rule.Events) == 1 && isOurs(e.Text) {
+		_, condition := ConditionOf(e.Text)
+		if i > 0 || len(p.Rule.Events) == 1 && (condition || isOurs(e.Text)) {
 			p.report(diag.XRuleExtension, e.Span, diag.Detail{Kind: diag.KindValue, Text: e.Text})
 		}
 	}
@@ -48,9 +49,7 @@ func (p *parser) joined(at, to int) (by string, ok bool) {
 	var joint source.Span
 	flush := func() {
 		if name.Len() > 0 {
-			p.paint(name, syntax.ClassVariable)
-			p.part(Event, name, "")
-			p.Rule.Events = append(p.Rule.Events, Word{p.plain(name), name})
+			p.event(Word{p.plain(name), name})
 		}
 		name = source.Span{}
 	}
@@ -98,7 +97,9 @@ func isOurs(event string) bool {
 // timing compares the periods of a rule (RUL-20).
 func (p *parser) timing() {
 	r := &p.Rule
-	ours := func(found diag.Problem) bool { return found.Code == diag.XRuleExtension }
+	ours := func(found diag.Problem) bool {
+		return found.Code == diag.XRuleExtension || found.Code == diag.XRuleCondition
+	}
 	if r.SleepPeriod == 0 && !slices.ContainsFunc(p.Problems, ours) { // the hint is for other tools
 		p.report(diag.XRuleWithoutSleep, p.Header)
 	}

@@ -50,7 +50,7 @@ func straighten(text string) string {
 		return text
 	}
 	code := []byte(text)
-	for _, comment := range parse("", text).comments {
+	for _, comment := range parse("", text, nil).comments {
 		for i := comment.Start; i < comment.End; i++ {
 			if code[i] != '\n' {
 				code[i] = ' '

@@ -30,6 +30,11 @@ func TestFormat(t *testing.T) {
 		{"a command called end", "rule \"r\" when a then End;rule b; end", "rule \"r\"\nwhen\n\ta\nthen\n\tEnd;\n\trule b\nend\n"},
 		{"a broken rule keeps its bytes", "rule  r\n when", "rule  r\n when"},
 		{"CRLF", "rule \"r\"\r\nwhen\r\na // b \r\nthen\r\nc\r\nend", "rule \"r\"\r\nwhen\r\n\ta // b\r\nthen\r\n\tc\r\nend\r\n"},
+		{
+			"scale", " SCALE  Web Between 2 and 6 to keep n at 1.0 # a\n\n\n\tat least 3 from 8:00 TO 9:30",
+			"scale Web between 2 and 6 to keep n at 1.0 # a\n\nat least 3 from 08:00 to 09:30\n",
+		},
+		{"a wrong scale rule keeps its bytes", "scale  Web", "scale  Web"},
 		{"an open comment", "rule \"r\" when a then b end /* x ", "rule \"r\"\nwhen\n\ta\nthen\n\tb\nend /* x "},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -57,6 +62,7 @@ func meaning(text string) (out []string) {
 	f := Parse("r.drl", text)
 	r := f.Rule
 	out = append(out, fmt.Sprint(r.Name.Text, r.Any, r.PerInstance, r.SleepPeriod, r.TimeWindow, r.Occurrences, r.OnSleep, r.Settled, f.Loadable()))
+	out = append(out, describe(r.Scale), fmt.Sprint(r.Parameters))
 	for _, w := range slices.Concat(r.Events, r.Commands) {
 		out = append(out, w.Text)
 	}
@@ -97,6 +103,7 @@ func FuzzFormat(f *testing.F) {
 	} {
 		f.Add(s)
 	}
+	addScaleSeeds(f)
 	f.Fuzz(func(t *testing.T, text string) {
 		if len(text) < 4096 {
 			law(t, text)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/roboconf/workbench/model/command"
 	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/near"
 	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/model/syntax"
 )
@@ -58,14 +59,15 @@ func inValue(commands []byte) bool {
 func (p *parser) command(s source.Span) {
 	r, name := &p.Rule, s
 	var parameters map[string]string
-	if m := firstParameter().FindStringSubmatchIndex(s.Of(p.bare)); m != nil {
+	if m := firstParameter().FindStringSubmatchIndex(s.Of(p.bare)); m != nil && !slices.Contains(p.known, p.plain(s)) {
 		with := source.Span{Start: s.Start + m[2], End: s.Start + m[3]}
 		list := p.trim(with.End, s.End)
 		if parameters = command.ParseParameters(strings.ReplaceAll(p.plain(list), `\#`, "#")); parameters != nil {
 			name = p.trim(s.Start, with.Start)
 			p.paint(with, syntax.ClassKeyword)
 			p.paint(list, syntax.ClassValue)
-			p.report(diag.XRuleExtension, with, diag.Detail{Kind: diag.KindValue, Text: "with"})
+			p.report(diag.XRuleExtension, with, diag.Detail{Kind: diag.KindValue, Text: "with " + p.plain(list)})
+			p.checkParameters(p.plain(name), list)
 		}
 	}
 	if parameters != nil && r.Parameters == nil {
@@ -79,5 +81,44 @@ func (p *parser) command(s source.Span) {
 	r.Commands = append(r.Commands, Word{p.plain(name), name})
 	if p.plain(name) == Repair {
 		p.report(diag.XRuleExtension, name, diag.Detail{Kind: diag.KindValue, Text: Repair})
+	}
+}
+
+// nameOrVariable matches the name of a parameter, or a variable in a value.
+var nameOrVariable = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(?:^|,)\s*([A-Za-z_][\w.-]*)\s*=|\$\(\w+\)`)
+})
+
+// checkParameters reports the first parameter that would not reach a command as it is meant.
+func (p *parser) checkParameters(name string, list source.Span) {
+	l := p.line(list, diag.XRuleParameters)
+	word := func(start, end int) Word {
+		s := source.Span{Start: list.Start + start, End: list.Start + end}
+		return Word{p.plain(s), s}
+	}
+	if name == Repair {
+		l.fail(word(0, list.Len()), diag.Say("%s takes none", name), "")
+	}
+	var variables []string
+	for _, v := range command.EventVariables {
+		variables = append(variables, "$("+v+")")
+	}
+	given := map[string]bool{}
+	for _, m := range nameOrVariable().FindAllStringSubmatchIndex(list.Of(p.bare), -1) {
+		if m[2] >= 0 {
+			w := word(m[2], m[3])
+			if given[w.Text] {
+				l.fail(w, diag.Say("%s is given twice", w.Text), "")
+			}
+			given[w.Text] = true
+		} else if w := word(m[0], m[1]); !slices.Contains(variables, w.Text) {
+			correction := ""
+			if k := slices.IndexFunc(variables, func(v string) bool {
+				return near.Distance(strings.ToUpper(w.Text), v, 1) <= 1 // they are all similar, by their prefix
+			}); k >= 0 {
+				correction = variables[k]
+			}
+			l.fail(w, diag.Say("%s has no value here; a rule knows %s", w.Text, strings.Join(variables, ", ")), correction)
+		}
 	}
 }

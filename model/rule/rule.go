@@ -69,9 +69,13 @@ type File struct {
 	Header source.Span
 	// Bounds is the span of the minimum and the maximum of a scale rule.
 	Bounds source.Span
-	canvas *tint.Canvas
-	parts  []Part
-	rest   int // start of invalid text after the rule; -1 if there is none
+	// Awaited are the events of probes and of the platform that the rule names, alone or after the word all.
+	Awaited []Word
+	// Readings are the quantities that the rule names.
+	Readings []Reading
+	canvas   *tint.Canvas
+	parts    []Part
+	rest     int // start of invalid text after the rule; -1 if there is none
 }
 
 // Loadable reports whether the rule can be used: it has no severe finding of its own (RUL-11).
@@ -94,15 +98,20 @@ type parser struct {
 	// replaced too.
 	bare     string
 	comments []source.Span
+	known    []string    // names of commands
 	keyword  source.Span // the word rule
 }
 
 // Parse parses a rule file. It returns a file for any text.
-func Parse(name, text string) *File { return parse(name, text).File }
+func Parse(name, text string) *File { return ParseAmong(name, text, nil) }
 
-func parse(name, text string) *parser {
+// ParseAmong is Parse with the names of the commands that exist. A name such as "a with b=c" is then not read as a
+// command with parameters.
+func ParseAmong(name, text string, commands []string) *File { return parse(name, text, commands).File }
+
+func parse(name, text string, commands []string) *parser {
 	p := &parser{File: &File{Name: name, canvas: tint.New(text), rest: -1}, text: textfile.Script(text)}
-	p.Rule.TimeWindow = -1
+	p.known, p.Rule.TimeWindow = commands, -1
 	p.file()
 	p.finish()
 	for _, c := range p.comments {

@@ -142,6 +142,7 @@ func FuzzParse(f *testing.F) {
 	} {
 		f.Add(s)
 	}
+	addScaleSeeds(f)
 	f.Fuzz(func(t *testing.T, text string) {
 		file := Parse("r.drl", text)
 		if file.Text() != text {

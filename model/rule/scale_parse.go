@@ -143,6 +143,7 @@ func (l *line) scaleLine() {
 		l.fail(l.left[0], diag.Say(`the name of the measured value is missing before "%s"`, l.left[0].Text), "")
 	}
 	s.Quantity = l.name(1, syntax.ClassVariable)
+	l.Readings = append(l.Readings, Reading{s.Quantity, s.Component})
 	l.expect("at", "to", "near", "around", "below", "under", "<", "<=", "=", "==")
 	if s.Target = l.number(); s.Target <= 0 {
 		l.fail(l.last, diag.Say("the target must be above 0, not %s, because the load is divided by it", l.last.Text), "")

@@ -2,10 +2,12 @@ package rule
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/source"
 )
 
@@ -57,7 +59,7 @@ func (c slip) test(t *testing.T, valid string) {
 	t.Helper()
 	text := strings.Replace(valid, c.right, c.wrong, 1)
 	law(t, text)
-	found := Parse("r.drl", text).Problems
+	found := withoutHints(text)
 	if len(found) != 1 {
 		t.Errorf("%q: got %v", c.wrong, found)
 		return
@@ -65,7 +67,7 @@ func (c slip) test(t *testing.T, valid string) {
 	p, fix := found[0], ""
 	for _, f := range p.Fixes {
 		fix = f.Edits[0].With
-		if left := Parse("r.drl", source.Apply(text, f.Edits)).Problems; len(left) > 0 && left[0].Code == p.Code {
+		if left := withoutHints(source.Apply(text, f.Edits)); len(left) > 0 {
 			t.Errorf("%q: the fix leaves %v", c.wrong, left)
 		}
 	}
@@ -194,4 +196,43 @@ func TestParameters(t *testing.T) {
 		}
 		law(t, text)
 	}
+}
+
+func TestConditionAndParameterSlips(t *testing.T) {
+	const event = "mean sessions of Web > 200"
+	for _, c := range []slip{
+		{"mean", "average", "average", `expected "mean"`, "mean"},
+		{"mean ", "", "sessions", `"mean", "max" or "min"`, ""},
+		{"of Web ", "", ">", `expected "of"`, ""},
+		{"Web ", "", ">", "component is missing", ""},
+		{" > ", ">=", "Web>=200", "blanks around >=", "Web >= 200"},
+		{">", "=>", "=>", "expected >", ">="},
+		{">", "==", "==", "expected >", ""},
+		{" > 200", "", "Web", "ends too early", ""},
+		{"200", "80%", "80%", "unit of the probe", "80"},
+		{"200", "200 for 5m", "for 5m", "not expected", ""},
+		{event, "all @problem", "@problem", "event of a probe", ""},
+		{event, "all Web idle", "idle", `"all idle"`, ""},
+		{event, "every idle", "every", `expected "all"`, "all"},
+		{"grow", "@repair with n=1", "n=1", "takes none", ""},
+		{"grow", "grow with n=1, n=2", "n", "twice", ""},
+		{"grow", "grow with n=$(EVENT_INSTANC)", "$(EVENT_INSTANC)", "no value here", "$(EVENT_INSTANCE)"},
+	} {
+		c.test(t, "rule \"r\"\nsleep period is 1\nwhen\n"+event+"\nthen\ngrow\nend\n")
+	}
+}
+
+// withoutHints returns the warnings and severe findings of a text.
+func withoutHints(text string) []diag.Problem {
+	return slices.DeleteFunc(Parse("r.drl", text).Problems, func(p diag.Problem) bool { return p.Level() == diag.Hint })
+}
+
+// addScaleSeeds adds scale rules, conditions and parameters to the seeds of a fuzz target.
+func addScaleSeeds(f *testing.F) {
+	for _, c := range scaleSlips {
+		f.Add(strings.Replace(complete, c.right, c.wrong, 1))
+	}
+	f.Add(complete + "/* a")
+	f.Add("rule \"r\" " + complete + "end # a")
+	f.Add("rule \"r\" when all idle or max n of A >= 1 then c with a=http://b/*, d=$(EVENT_NAME) /* e */; f end")
 }

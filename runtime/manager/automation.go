@@ -99,7 +99,7 @@ func parseScripts(list []model.Script) *scripts {
 		if !strings.HasSuffix(s.Name, ".drl") {
 			continue
 		}
-		if f := rule.Parse(s.Name, s.Text); f.Loadable() { // RUL-11
+		if f := rule.ParseAmong(s.Name, s.Text, p.names); f.Loadable() { // RUL-11
 			p.rules = append(p.rules, p.compile(f.Rule, every))
 		}
 	}

@@ -1,0 +1,293 @@
+package check
+
+import (
+	"cmp"
+	"maps"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/roboconf/workbench/internal/config"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/model/near"
+	"github.com/roboconf/workbench/model/rollout"
+	"github.com/roboconf/workbench/model/rule"
+	"github.com/roboconf/workbench/model/source"
+)
+
+// readings returns the quantities that a rule uses; none if one of its lines has a mistake.
+func readings(f *rule.File) []rule.Reading {
+	wrong := func(p diag.Problem) bool { return p.Code == diag.XRuleScaleLine || p.Code == diag.XRuleCondition }
+	if slices.ContainsFunc(f.Problems, wrong) {
+		return nil
+	}
+	return f.Readings
+}
+
+// quantities returns the components whose probes measure each quantity; false if a mistake in a probe may hide one.
+func (s *subject) quantities() (by map[string][]string, complete bool) {
+	by, complete = map[string][]string{}, true
+	for _, m := range s.readProbes() {
+		component := bareName(m.Name, measuresExt)
+		complete = complete && !diag.Has(m.Problems, diag.Severe)
+		for _, section := range m.Sections {
+			if name := section.Check().Quantity(); name != "" && !slices.Contains(by[name], component) {
+				by[name] = append(by[name], component)
+			}
+		}
+	}
+	return by, complete
+}
+
+// ruleQuantities reports quantities of rules that no probe measures, or not those of the right component.
+func ruleQuantities(s *subject) (found []diag.Problem) {
+	by, complete := s.quantities()
+	for _, f := range s.readRules() {
+		for _, r := range readings(f) {
+			name, component := r.Quantity.Text, r.Component.Text
+			measured := slices.Contains(by[name], component) || f.Rule.Scale != nil && len(by[name]) == 1
+			if measured || !complete || s.graph.Component(component) == nil {
+				continue
+			}
+			p := onRule(diag.XRuleQuantity, f, r.Quantity.Span, detail(diag.KindName, name))
+			switch {
+			case f.Rule.Scale == nil && len(by[name]) > 0:
+				p.Reason = diag.Say("the probes of %s measure it, not those of %s", strings.Join(by[name], ", "), component)
+			case len(by[name]) > 1:
+				p.Reason = diag.Say("the probes of %s all measure it, and those of %s do not; give the values different names",
+					strings.Join(by[name], ", "), component)
+			default:
+				p.Reason = diag.Say(`no probe measures it; in %s, write "[VALUE rest %s]", and below it "Check URL THAT %s"`,
+					path.Join("probes", component+measuresExt), name, name)
+				if len(by) > 0 {
+					load.Suggest(&p, name, near.Among(slices.Sorted(maps.Keys(by)), nil), p.Place)
+				}
+			}
+			found = append(found, p)
+		}
+	}
+	return found
+}
+
+// allOnChange reports conditions "all EVENT" whose event is raised only on change, because that never lasts.
+func allOnChange(s *subject) (found []diag.Problem) {
+	repeats := map[string]bool{}
+	for _, m := range s.readProbes() {
+		for _, section := range m.Sections {
+			for _, event := range section.Events() {
+				repeats[event] = repeats[event] || !section.Measure.OnChange
+			}
+		}
+	}
+	for _, f := range s.readRules() {
+		for _, e := range f.Rule.Events {
+			c, ok := rule.ConditionOf(e.Text)
+			if repeated, raised := repeats[c.Event]; ok && raised && !repeated {
+				p := onRule(diag.XRuleCondition, f, e.Span)
+				p.Reason = diag.Say(`"all" needs an event that repeats, and the probe of %s has "on change"`, c.Event)
+				found = append(found, p)
+			}
+		}
+	}
+	return found
+}
+
+// scaler is a valid scale rule with what the files declare for it.
+type scaler struct {
+	*rule.File
+	*rule.Scale
+	machines []*model.Instance // the root instances that carry the component, or are of it
+	declared int               // instances of the component
+}
+
+func (r scaler) problem(code diag.Code, at source.Span, reason diag.Phrase) diag.Problem {
+	p := onRule(code, r.File, at)
+	p.Reason = reason
+	return p
+}
+
+// carried returns the number of instances of a component in the tree of an instance.
+func carried(i *model.Instance, component string) (n int) {
+	if i.Component == component {
+		n++
+	}
+	for _, child := range i.Children {
+		n += carried(child, component)
+	}
+	return n
+}
+
+// scaleRules compares the scale rules with the instances, with the rollout files and with each other.
+func scaleRules(s *subject) (found []diag.Problem) {
+	var earlier []scaler
+	for _, f := range s.readRules() {
+		r := scaler{File: f, Scale: f.Rule.Scale}
+		if r.Scale == nil || !f.Loadable() || s.graph.Component(r.Component.Text) == nil || !s.knowsInstances() {
+			continue
+		}
+		for _, root := range s.app.Instances {
+			if n := carried(root, r.Component.Text); n > 0 {
+				r.machines, r.declared = append(r.machines, root), r.declared+n
+			}
+		}
+		if r.declared == 0 {
+			found = append(found, r.problem(diag.XRuleScaleCopy, r.Component.Span,
+				diag.Say("the files declare no instance of %s; declare one on a machine of its own", r.Component.Text)))
+			continue
+		}
+		found = slices.Concat(found, s.copiedMachine(r), r.declaredBounds(), s.invariantBounds(r), r.rivals(earlier))
+		earlier = append(earlier, r)
+	}
+	return found
+}
+
+// knowsInstances reports whether all instances were read, and their components are known.
+func (s *subject) knowsInstances() bool {
+	return !s.result.Loose && !s.result.Holes && !s.result.Broken &&
+		!slices.ContainsFunc(s.instances, func(i located) bool { return i.component == nil })
+}
+
+// copiedMachine reports what should not be copied with the machine of a scale rule.
+func (s *subject) copiedMachine(r scaler) (found []diag.Problem) {
+	machine := r.machines[0]
+	report := func(i *model.Instance, reason diag.Phrase) {
+		p := r.problem(diag.XRuleScaleCopy, r.Component.Span, reason)
+		p.Related = related(header(i.Origin), diag.Say("declared here"))
+		found = append(found, p)
+	}
+	if other := bystander(machine, r.Component.Text); other != nil {
+		report(other, diag.Say("each copy of %s would also get its own %s; move that to another machine",
+			"/"+machine.Name, other.Component))
+	}
+	for item := range strings.SplitSeq(s.publishedPorts(machine), ",") {
+		if port, err := model.ParsePublishedPort(strings.TrimSpace(item)); err == nil && port.Host != 0 {
+			report(machine, diag.Say("%s publishes port %s of its host, which only one container can have; write %s alone",
+				"/"+machine.Name, strconv.Itoa(int(port.Host)), strconv.Itoa(int(port.Machine))))
+			break
+		}
+	}
+	return found
+}
+
+// bystander returns an instance in a tree that is neither above nor below one of a component; nil if there is none.
+func bystander(i *model.Instance, component string) *model.Instance {
+	if i.Component == component {
+		return nil
+	}
+	for _, child := range i.Children {
+		if carried(child, component) == 0 {
+			return child
+		}
+		if other := bystander(child, component); other != nil {
+			return other
+		}
+	}
+	return nil
+}
+
+// publishedPorts returns the list of ports of a machine: from its data, or else from its target for containers.
+func (s *subject) publishedPorts(machine *model.Instance) string {
+	if list, own := model.WithDockerNames(machine.Data)[model.DockerPorts]; own || s.fsys == nil {
+		return list
+	}
+	const target = "target.properties"
+	r := openRecipes(s)
+	if dir, ok := r.folderOf(s.graph.Component(machine.Component)); ok && slices.Contains(r.files[dir], target) {
+		if f := r.open(dir, target); f.err == nil && f.keys().Value("handler") == "docker" {
+			return cmp.Or(f.keys().Value("machine.ports"), f.keys().Value(model.DockerPorts))
+		}
+	}
+	return ""
+}
+
+// declaredBounds reports bounds below the number of declared instances, because a rule never removes those.
+func (r scaler) declaredBounds() []diag.Problem {
+	if r.declared <= r.Min {
+		return nil
+	}
+	declared := strconv.Itoa(r.declared)
+	reason := diag.Say("the files declare %s %s, more than the maximum, and the rule removes only what was added",
+		declared, r.Component.Text)
+	if r.declared <= r.Max {
+		reason = diag.Say("the files declare %s %s, more than the minimum, and the rule removes only what was added",
+			declared, r.Component.Text)
+	}
+	return []diag.Problem{r.bounds(reason, r.declared, r.Max)}
+}
+
+// bounds returns a finding about the bounds, with a fix that writes other ones if the rule is valid with them.
+func (r scaler) bounds(reason diag.Phrase, least, most int) diag.Problem {
+	p := r.problem(diag.XRuleScaleBounds, r.Bounds, reason)
+	outside := func(m rule.Minimum) bool { return m.Count < least || m.Count > most }
+	if least <= most && !slices.ContainsFunc(r.Minimums, outside) {
+		with := strconv.Itoa(least) + " and " + strconv.Itoa(most)
+		p.Fixes = []diag.Fix{load.Replacement(diag.Say("Replace %s by %s", r.Bounds.Of(r.Text()), with), p.Place, with)}
+	}
+	return p
+}
+
+// invariantBounds reports bounds that a line of a rollout file does not let the rule reach. The line may be about
+// anything on the copied machine.
+func (s *subject) invariantBounds(r scaler) (found []diag.Problem) {
+	census, step := rollout.CensusOf(s.app), carried(r.machines[0], r.Component.Text)
+	for _, f := range s.readRollouts() {
+		for _, l := range f.Statements {
+			if !l.Valid || l.Amount.Percent || l.Kind != rollout.AtLeast && l.Kind != rollout.AtMost {
+				continue
+			}
+			each := 0 // what one copy adds to the subject of the line
+			for _, c := range rollout.Members(s.graph, l.Subject.Type) {
+				each += carried(r.machines[0], c.Name)
+			}
+			room := l.Amount.N - census.Of(l.Subject.Type)
+			if each == 0 || room < 0 {
+				continue
+			}
+			least, most := r.declared+(room+each-1)/each*step, r.declared+room/each*step
+			switch {
+			case l.Kind == rollout.AtMost && most+step <= r.Max:
+				reason := diag.Say("%s allows only %s %s", l.Cite(), strconv.Itoa(most), r.Component.Text)
+				found = append(found, r.bounds(reason, r.Min, most))
+			case l.Kind == rollout.AtLeast && room > 0 && least > r.Min:
+				reason := diag.Say("%s needs %s %s", l.Cite(), strconv.Itoa(least), r.Component.Text)
+				found = append(found, r.bounds(reason, least, r.Max))
+			}
+		}
+	}
+	return found
+}
+
+// rivals reports an earlier rule that scales one of the same machines.
+func (r scaler) rivals(earlier []scaler) []diag.Problem {
+	for _, other := range earlier {
+		if slices.Contains(other.machines, r.machines[0]) || slices.Contains(r.machines, other.machines[0]) {
+			p := onRule(diag.XRuleScaleTwice, r.File, r.Component.Span, detail(diag.KindName, other.Rule.Name.Text))
+			p.Related = related(other.Place(other.Header), diag.Say("the other rule"))
+			return []diag.Problem{p}
+		}
+	}
+	return nil
+}
+
+// unbounded reports rules that add machines, if neither they nor the preferences set a limit.
+func unbounded(s *subject) (found []diag.Problem) {
+	for _, r := range s.scalings() {
+		if r.adds && r.machines && r.Loadable() && !r.Rule.Most.Set() && !s.limitsMachines() {
+			found = append(found, onRule(diag.XRuleUnbounded, r.File, r.Header))
+		}
+	}
+	return found
+}
+
+// limitsMachines reports whether the preferences limit the machines of rules, or may be meant to.
+func (s *subject) limitsMachines() bool {
+	if s.fsys == nil {
+		return false
+	}
+	const key = "autonomic.maximum.vm.number"
+	values, err := config.Preferences(s.fsys)
+	return err != nil || values.ErrOf(key) != nil || values.Map[key] != "" && !strings.HasPrefix(values.Map[key], "-")
+}
