@@ -20,6 +20,10 @@ func warnOfEvent(s streams, scripts []model.Script, event string) {
 	if slices.Contains(awaited, event) {
 		return
 	}
+	if name, found := ruleReading(scripts, event); found {
+		s.tell("warning: the rule %s reads %s from the results of probes, so raising it changes nothing", name, event)
+		return
+	}
 	candidates, hint := awaited, ""
 	known := slices.Contains(measured, event) || rule.Raised(event)
 	if !known {
@@ -35,6 +39,21 @@ func warnOfEvent(s streams, scripts []model.Script, event string) {
 	} else {
 		s.tell("warning: no rule or probe knows the event %s, so nothing happens%s", event, hint)
 	}
+}
+
+// ruleReading returns a rule that has a name as a quantity, or as an event, also after the word all.
+func ruleReading(scripts []model.Script, name string) (string, bool) {
+	for _, script := range scripts {
+		if !strings.HasSuffix(script.Name, ".drl") {
+			continue
+		}
+		f := rule.Parse(script.Name, script.Text)
+		if f.Loadable() && (slices.ContainsFunc(f.Awaited, func(w rule.Word) bool { return w.Text == name }) ||
+			slices.ContainsFunc(f.Readings, func(r rule.Reading) bool { return r.Quantity.Text == name })) {
+			return f.Rule.Name.Text, true
+		}
+	}
+	return "", false
 }
 
 const awaitedText i18n.Text = "the rules wait for %s"
