@@ -34,7 +34,7 @@ func Definition(g langquery.Snapshot, file string, at int) []Spot {
 		}
 	}
 	switch {
-	case use.Role == names.Declaration && use.Name.Kind == names.Event:
+	case use.Role == names.Declaration && (use.Name.Kind == names.Event || use.Name.Kind == names.Quantity):
 		return others
 	case use.Role == names.Declaration && use.Name.Kind == names.Component:
 		return append(declared, recipes(g, use.Name.Text)...)

@@ -107,4 +107,5 @@ var kinds = map[names.Kind]langquery.Kind{
 	names.Component: langquery.KindComponent, names.Facet: langquery.KindFacet, names.Variable: langquery.KindVariable, names.Instance: langquery.KindInstance,
 	names.Command: langquery.KindCommand, names.Rule: langquery.KindRule, names.Event: langquery.KindEvent, names.Target: langquery.KindTarget,
 	names.Script: langquery.KindVariable, names.Alias: langquery.KindVariable, names.File: langquery.KindFile, names.Prefix: langquery.KindApplication,
+	names.Quantity: langquery.KindVariable,
 }

@@ -197,6 +197,9 @@ func TestGrammars(t *testing.T) {
 
 		{"roboconf-rules", `rule "scale up" // why`, `rule=keyword.control.rule|"scale up"=entity.name.function.rule|// why=comment.line.double-slash`},
 		{"roboconf-rules", "sleep period is 30 s", "sleep period is=support.type.property-name|30=constant.numeric|s=keyword.other.unit"},
+		{"roboconf-rules", "to keep n at 0.5", "to keep=keyword.other|n=variable.other|at=keyword.other|0.5=constant.numeric"},
+		{"roboconf-rules", "shrink after 2m", "shrink after=support.type.property-name|2m=constant.numeric"},
+		{"roboconf-rules", "c with u=http://h", "with=keyword.other|u=variable.other|http://h=string.unquoted"},
 		{"roboconf-rules", "WHEN", "WHEN=keyword.control"},
 		{"roboconf-rules", "on-sleep: defer", "on-sleep:=support.type.property-name|defer=constant.language"},
 		{"roboconf-rules", "a and b", "and=keyword.operator.word"},

@@ -135,9 +135,9 @@ func (b *book) everywhere() {
 	for _, file := range b.Result.All {
 		switch s := b.sort(file); {
 		case s == commandFile && b.about(Component, Instance, Command, Target, Script),
-			s == ruleFile && b.about(Command, Component, Rule, Event),
+			s == ruleFile && b.about(Command, Component, Rule, Event, Quantity),
 			s == jobFile && b.about(Command),
-			s == probeFile && b.about(Component, Event),
+			s == probeFile && b.about(Component, Event, Quantity),
 			s == targetFile && b.about(Target):
 			b.plain(file)
 		}

@@ -1,7 +1,9 @@
 package names
 
 import (
+	"regexp"
 	"strings"
+	"sync"
 
 	"github.com/roboconf/workbench/model/job"
 	"github.com/roboconf/workbench/model/load"
@@ -10,13 +12,13 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// rule collects the occurrences in a rule file: its name, the components of its limits, its events, its commands.
+// rule collects the occurrences in a rule file: its name, its components, quantities, events and commands.
 func (b *book) rule(file string) {
 	text, ok := b.Text(file)
 	if !ok || b.only && !strings.Contains(text, b.name.Text) {
 		return
 	}
-	f := rule.Parse(file, text)
+	f := rule.ParseAmong(file, text, []string{b.name.Text})
 	word := func(k Kind, name string, w rule.Word, role Role) {
 		s := source.Span{Start: w.Span.Start, End: w.Span.Start + len(name)}
 		if name != "" && s.End <= w.Span.End && s.Of(text) == name {
@@ -27,7 +29,11 @@ func (b *book) rule(file string) {
 	for _, l := range []rule.Limit{f.Rule.Most, f.Rule.Least} {
 		word(Component, l.Component.Text, l.Component, Reference)
 	}
-	for _, e := range f.Rule.Events {
+	for _, r := range f.Readings {
+		word(Component, r.Component.Text, r.Component, Reference)
+		word(Quantity, r.Quantity.Text, r.Quantity, Reference)
+	}
+	for _, e := range f.Awaited {
 		if !rule.IsPlatform(e.Text) {
 			word(Event, rule.BareEvent(e.Text), e, Reference)
 		}
@@ -56,6 +62,9 @@ func (b *book) probe(file string) {
 		b.note(Name{Kind: Component, Text: c}, source.Place{File: file}, Reference)
 	}
 	text, ok := b.Text(file)
+	if ok && b.about(Quantity) {
+		b.quantities(file, text)
+	}
 	if !ok || !b.about(Event) {
 		return
 	}
@@ -68,6 +77,36 @@ func (b *book) probe(file string) {
 		}
 	}
 }
+
+// quantities collects the declarations of quantities in a probe file: the headers of VALUE sections, and for other
+// names the word after THAT.
+func (b *book) quantities(file, text string) {
+	declare := func(s source.Span) {
+		if name := s.Of(text); name != "" && !strings.Contains(name, "{{") {
+			b.note(Name{Kind: Quantity, Text: name}, source.Place{File: file, Span: s}, Declaration)
+		}
+	}
+	gauges, inGauge := map[string]bool{}, false
+	var compared []source.Span
+	for _, row := range probe.Rows(text) {
+		if row.Kind == probe.Header {
+			if inGauge = row.Gauge(); inGauge {
+				gauges[row.Name.Text] = true
+				declare(row.Name.Span)
+			}
+		}
+		if m := afterThat().FindStringSubmatchIndex(row.Whole.Of(text)); m != nil && !inGauge && row.Kind != probe.Comment {
+			compared = append(compared, source.Span{Start: m[2], End: m[3]}.Shift(row.Whole.Start))
+		}
+	}
+	for _, s := range compared {
+		if !gauges[s.Of(text)] {
+			declare(s)
+		}
+	}
+}
+
+var afterThat = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?i)\bthat\s+"?([^\s<>=!"]+)`) })
 
 // target collects the id of a target definition (MOD-56).
 func (b *book) target(file string) {

@@ -20,12 +20,13 @@ const (
 	Instance // Text is the path; for several copies, that of the first. Owner is the command file that creates the instance
 	Command
 	Rule
-	Event  // of probes or rules
-	Target // the id of a target definition
-	Script // a variable of a command file: Owner is the file
-	Alias  // of an external export: Owner is the prefix
-	File   // a graph or instances file that is imported: Text is its path
-	Prefix // an external prefix: of this application's exports, or of another one's
+	Event    // of probes or rules
+	Target   // the id of a target definition
+	Script   // a variable of a command file: Owner is the file
+	Alias    // of an external export: Owner is the prefix
+	File     // a graph or instances file that is imported: Text is its path
+	Prefix   // an external prefix: of this application's exports, or of another one's
+	Quantity // a value that probes measure
 )
 
 // Name identifies a named object of an application.

@@ -175,12 +175,16 @@ func firstMachine(r *load.Result) string {
 const repairRule = `# Replaces a dead machine. A new rule only observes, until you accept it.
 # After "when" can be an event of a probe, after "then" a file of commands/, without its extension.
 rule "{name}"
-	sleep period is 120s
 when
 	@machine-dead
 then
 	@repair
 end
+` + scaleExample
+
+const scaleExample = `
+# To add and remove machines by a value that a probe measures, replace the rule by one line:
+# scale Web between 2 and 6 to keep sessions at 150
 `
 
 // starters are the first texts of files: by path, by the folder of a properties file, or by extension.
@@ -207,13 +211,12 @@ deploy and start all /$(machine)
 `,
 	ruleExt: `# A probe raises the event. A new rule only observes, until you accept it.
 rule "{name}"
-	sleep period is 120s
 when
 	busy
 then
 	{command}
 end
-`,
+` + scaleExample,
 	measuresExt: `# Checked on the machines of {name}. Each check raises an event for rules.
 [EVENT rest busy]
 Check http://localhost:8080/status THAT waiting > 100

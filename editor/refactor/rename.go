@@ -9,6 +9,7 @@ import (
 
 	"github.com/roboconf/workbench/editor/langquery"
 	"github.com/roboconf/workbench/editor/names"
+	"github.com/roboconf/workbench/model/probe"
 	recipes "github.com/roboconf/workbench/model/recipe"
 	"github.com/roboconf/workbench/model/source"
 )
@@ -205,7 +206,24 @@ func (r *renamer) known() error {
 	if l, found := r.stagesUsingIt(); found {
 		return fmt.Errorf("%s sets the variable of this name; remove that line first", l.Cite())
 	}
+	if at, found := r.readByCheck(); found {
+		return fmt.Errorf("%s reads the value by this name; a section [VALUE HANDLER NAME] can give it another", r.where(at))
+	}
 	return nil
+}
+
+// readByCheck returns where a quantity is named by the condition of a check. The measured program chooses that name.
+func (r *renamer) readByCheck() (source.Place, bool) {
+	for _, u := range r.uses {
+		if r.name.Kind != names.Quantity || u.Role != names.Declaration {
+			continue
+		}
+		text, _ := r.Text(u.Place.File)
+		if !slices.ContainsFunc(probe.Rows(text), func(row probe.Row) bool { return row.Name.Span == u.Place.Span }) {
+			return u.Place, true
+		}
+	}
+	return source.Place{}, false
 }
 
 // unpackaged returns an error if the name occurs in a package. It names the declaration, if that is there.

@@ -142,7 +142,7 @@ func (r *renamer) acceptableWord() error {
 		if r.bears(r.name.Text) {
 			bad = "\"/\\<>:|?*"
 		}
-	case names.Event:
+	case names.Event, names.Quantity:
 		bad, words = " []()@#\"{}", []string{"and", "or", "when", "then", "end", "rule"}
 		if strings.Contains(r.to, "//") || strings.Contains(r.to, "/*") {
 			bad += "/"

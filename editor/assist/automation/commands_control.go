@@ -8,6 +8,7 @@ import (
 	"github.com/roboconf/workbench/editor/langquery"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/command"
+	"github.com/roboconf/workbench/model/rule"
 )
 
 var (
@@ -48,13 +49,7 @@ func (p *project) later() map[string][]string {
 		for _, s := range p.commands() {
 			files = append(files, s.File)
 		}
-		var byRules []string
-		for _, r := range p.rules() {
-			for _, c := range r.Rule.Commands {
-				byRules = append(byRules, c.Text)
-			}
-		}
-		p.knownLater = command.KnownLater(files, byRules)
+		p.knownLater = rule.KnownLater(files, p.rules())
 	}
 	return p.knownLater
 }

@@ -93,9 +93,10 @@ func (p *project) rules() []*rule.File {
 	if !p.readRules {
 		p.readRules = true
 		files, _ := p.named(rulesDir, rulesExt)
+		_, commands := p.named(commandsDir, commandsExt)
 		for _, f := range files {
 			if text, ok := p.Text(f); ok {
-				p.ruleFiles = append(p.ruleFiles, rule.Parse(f, text))
+				p.ruleFiles = append(p.ruleFiles, rule.ParseAmong(f, text, commands))
 			}
 		}
 	}
@@ -200,7 +201,7 @@ func (p *project) raised() map[string][]measures {
 func (p *project) awaited() map[string][]*rule.File {
 	out := map[string][]*rule.File{}
 	for _, r := range p.rules() {
-		for _, e := range r.Rule.Events {
+		for _, e := range r.Awaited {
 			name := rule.BareEvent(e.Text)
 			if list := out[name]; len(list) == 0 || list[len(list)-1] != r {
 				out[name] = append(list, r)

@@ -29,7 +29,9 @@ func openRule(g langquery.Snapshot, file string) (*rulePage, bool) {
 	if !ok {
 		return nil, false
 	}
-	return &rulePage{&project{Snapshot: g}, text, rule.Parse(file, text)}, true
+	p := &project{Snapshot: g}
+	_, commands := p.named(commandsDir, commandsExt)
+	return &rulePage{p, text, rule.ParseAmong(file, text, commands)}, true
 }
 
 // part returns the part that contains an offset, or ends there; false between parts.
@@ -67,6 +69,9 @@ func (Rules) Outline(g langquery.Snapshot, file string) []langquery.Symbol {
 	}
 	start, ok := p.Find(rule.KeywordRule)
 	if !ok {
+		start, ok = p.Find(rule.ScaleLine)
+	}
+	if !ok {
 		return nil
 	}
 	s := langquery.Symbol{Name: ruleName(p.File), Kind: langquery.KindRule, Whole: p.whole(start), Place: p.Header}
@@ -76,7 +81,7 @@ func (Rules) Outline(g langquery.Snapshot, file string) []langquery.Symbol {
 			s.Children = append(s.Children, langquery.Symbol{Name: x.Span.Of(p.text), Kind: langquery.KindEvent, Whole: x.Span, Place: x.Span})
 		case rule.Command:
 			s.Children = append(s.Children, langquery.Symbol{Name: x.Span.Of(p.text), Kind: langquery.KindCommand, Whole: x.Span, Place: x.Span})
-		case rule.Attribute:
+		case rule.Attribute, rule.ScaleLine:
 			s.Children = append(s.Children, langquery.Symbol{Name: x.Span.Of(p.text), Kind: langquery.KindProperty, Whole: x.Span, Place: x.Span})
 		}
 	}
@@ -181,11 +186,11 @@ func (Rules) Lenses(g langquery.Snapshot, file string) []langquery.Lens {
 		return nil
 	}
 	lenses := []langquery.Lens{{Span: start.Span, Title: i18n.Count(g.Language, len(p.Rule.Commands), runsOne, runsMany)}}
-	if len(p.Rule.Events) == 0 {
+	if len(p.Awaited) == 0 {
 		return lenses
 	}
 	raised, probes, ours := p.raised(), 0, 0
-	for _, e := range p.Rule.Events {
+	for _, e := range p.Awaited {
 		probes += len(raised[rule.BareEvent(e.Text)])
 		if rule.IsPlatform(e.Text) {
 			ours++
@@ -195,8 +200,8 @@ func (Rules) Lenses(g langquery.Snapshot, file string) []langquery.Lens {
 	switch {
 	case probes > 0:
 		l.Title = i18n.Count(g.Language, probes, raisedBy, raisedByN)
-		l.Command, l.At, l.Arg = "roboconf.showReferences", p.Rule.Events[0].Span.Start, p.Rule.Events[0].Text
-	case ours == len(p.Rule.Events):
+		l.Command, l.At, l.Arg = "roboconf.showReferences", p.Awaited[0].Span.Start, p.Awaited[0].Text
+	case ours == len(p.Awaited):
 		l.Title = byPlatform.In(g.Language)
 	}
 	return append(lenses, l)

@@ -39,10 +39,14 @@ func (Rules) Complete(g langquery.Snapshot, file string, at int) langquery.Compl
 	case inside && x.Kind == rule.Name:
 		w.name(x)
 	case section == rule.KeywordEnd:
+	case w.Rule.Scale != nil:
+		w.scales()
 	case section == rule.KeywordThen:
 		w.runs()
 	case section == rule.KeywordWhen:
-		w.waits()
+		if !w.inCondition() {
+			w.waits()
+		}
 	case section == rule.Name:
 		w.manners()
 	default:
@@ -50,6 +54,7 @@ func (Rules) Complete(g langquery.Snapshot, file string, at int) langquery.Compl
 			w.unnamed(start.Span.End)
 		} else {
 			w.start()
+			w.scaleRule()
 		}
 	}
 	w.Keep(w.sound())
@@ -96,7 +101,8 @@ func (w *ruleWriter) start() {
 	if strings.Contains(name, "\"") {
 		return
 	}
-	text := "rule \"" + esc(name) + "\"\nsleep period is ${1:300}s\nwhen\n\t${2:" + esc(w.likelyEvent()) + "}\nthen\n\t${3:" + esc(w.likelyCommand()) + "}\nend\n"
+	text := "rule \"" + esc(name) + "\"\nwhen\n\t${1:" + esc(w.likelyEvent()) +
+		"}\nthen\n\t${2:" + esc(w.likelyCommand()) + "}\nend\n"
 	w.Snippet(0, langquery.KindRule, "rule", wholeRule.In(w.Language), text)
 	w.Add(1, langquery.Item{Label: "rule \"" + name + "\"", Kind: langquery.KindKeyword, Doc: keywords["rule"].In(w.Language)})
 }
@@ -165,9 +171,7 @@ func (w *ruleWriter) manners() {
 	graph := w.Result.App.Graph
 	if limit := beforeComponent().FindStringIndex(w.text[w.line:w.at]); limit != nil {
 		w.Over(w.text, source.Span{Start: w.line + limit[1], End: w.Replace.End}, w.at)
-		for _, c := range graph.Components() {
-			w.Word(0, langquery.KindComponent, c.Name, graph.Installer(c), render.Prose(c.Doc))
-		}
+		w.components()
 		return
 	}
 	given := map[string]bool{}
@@ -245,6 +249,7 @@ func (w *ruleWriter) waits() {
 		for _, e := range events {
 			w.Add(1, e)
 		}
+		w.conditions()
 	}
 	if n == 0 && !w.Rule.PerInstance && len(events) > 0 {
 		w.Snippet(2, langquery.KindKeyword, "for each instance", keywords["for each instance"].In(w.Language), "for each instance ${1:"+esc(events[0].Label)+"}")
@@ -304,6 +309,7 @@ func (w *ruleWriter) runs() {
 	for start < w.at && render.IsBlank(w.text[start]) {
 		start++
 	}
+	w.parameters(strings.TrimSpace(w.text[min(start, w.word):w.word]))
 	w.Over(w.text, source.Span{Start: min(start, w.word), End: w.Replace.End}, w.at)
 	for _, s := range w.commands() {
 		rank := 1

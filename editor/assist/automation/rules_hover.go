@@ -61,17 +61,32 @@ func (Rules) Hover(g langquery.Snapshot, file string, at int) (langquery.Hover, 
 	case rule.Event:
 		s.Add(p.eventText(text))
 	case rule.Command:
-		if text == rule.Repair {
-			s.Add(repair.In(g.Language))
-		} else {
-			s.Add(p.commandText(text))
-		}
+		s.Add(p.runText(at))
+	case rule.ScaleLine:
+		s.Add(p.scaleText(x.Key))
 	}
 	return s.Hover(x.Span)
 }
 
+// runText describes the command at an offset, or its parameters.
+func (p *rulePage) runText(at int) string {
+	for _, c := range p.Rule.Commands {
+		switch {
+		case !c.Span.Contains(at):
+		case c.Text == rule.Repair:
+			return repair.In(p.Language)
+		default:
+			return p.commandText(c.Text)
+		}
+	}
+	return withText.In(p.Language)
+}
+
 // eventText describes an event: the probes that raise it and the rules that wait for it.
 func (p *project) eventText(event string) string {
+	if c, ok := rule.ConditionOf(event); ok {
+		return p.conditionText(c)
+	}
 	name := rule.BareEvent(event)
 	var s render.Sheet
 	s.Add(isEvent.In(p.Language, render.Code(event)))

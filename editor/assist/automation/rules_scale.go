@@ -1,0 +1,222 @@
+package automation
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/roboconf/workbench/editor/assist/render"
+	"github.com/roboconf/workbench/editor/langquery"
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model/command"
+	"github.com/roboconf/workbench/model/rule"
+)
+
+// scaleLines describes the lines of a scale rule.
+var scaleLines = map[string]i18n.Text{
+	rule.KeyScale:   "Adds and removes machines, so that the mean over the serving instances stays near the target.",
+	rule.KeyMinimum: "A higher minimum at a time of day. The days after `on` and the zone after `in` are optional.",
+	rule.KeyShrink:  "How long fewer instances must be enough before a machine is removed.",
+}
+
+// aggregations describes the first words of conditions.
+var aggregations = map[rule.Aggregation]i18n.Text{
+	rule.All:  "The event holds at every serving instance that checks it.",
+	rule.Mean: "Compares the mean over the serving instances.",
+	rule.Max:  "Compares the greatest value among the serving instances.",
+	rule.Min:  "Compares the least value among the serving instances.",
+}
+
+var (
+	measuredIn    i18n.Text = "The probes of %s measure %s."
+	neverMeasured i18n.Text = "No probe measures %s."
+	withText      i18n.Text = "Passes variables to the command: `with NAME=VALUE, NAME=VALUE`."
+)
+
+// measured returns the quantities of all probes, with the components that measure them.
+func (p *project) measured() map[string][]string {
+	by := map[string][]string{}
+	for _, m := range p.probes() {
+		for _, s := range m.Sections {
+			name := s.Check().Quantity()
+			if len(strings.Fields(name)) == 1 && !slices.Contains(by[name], m.component) {
+				by[name] = append(by[name], m.component)
+			}
+		}
+	}
+	return by
+}
+
+// quantityText says which probes measure a quantity.
+func (p *project) quantityText(name string) string {
+	if components := p.measured()[name]; len(components) > 0 {
+		return measuredIn.In(p.Language, render.List(p.Language, components), render.Code(name))
+	}
+	return neverMeasured.In(p.Language, render.Code(name))
+}
+
+// scaleText describes a line of a scale rule.
+func (p *rulePage) scaleText(key string) string {
+	var s render.Sheet
+	if does, known := scaleLines[key]; known {
+		s.Add(render.Named(p.Language, key, does))
+	}
+	if name := p.Rule.Scale.Quantity.Text; key == rule.KeyScale && name != "" {
+		s.Add(p.quantityText(name))
+	}
+	return s.String()
+}
+
+// conditionText describes a condition.
+func (p *project) conditionText(c rule.Condition) string {
+	var s render.Sheet
+	s.Add(render.Named(p.Language, string(c.Aggregation), aggregations[c.Aggregation]))
+	if c.Aggregation == rule.All {
+		s.Add(p.eventText(c.Event))
+	} else {
+		s.Add(p.quantityText(c.Quantity))
+	}
+	return s.String()
+}
+
+// likelyReading returns a quantity with a component that measures it; false if no probe measures any.
+func (w *ruleWriter) likelyReading() (quantity, component string, ok bool) {
+	by := w.measured()
+	if len(by) == 0 {
+		return "", "", false
+	}
+	quantity = slices.Min(slices.Collect(maps.Keys(by)))
+	return quantity, by[quantity][0], true
+}
+
+// wordsBefore returns the words of the line before the one at the cursor, in lower case.
+func (w *ruleWriter) wordsBefore() []string {
+	return strings.Fields(strings.ToLower(w.text[w.line:w.word]))
+}
+
+// scaleRule offers a whole line scale, if a probe measures something and no other rule follows.
+func (w *ruleWriter) scaleRule() {
+	if quantity, component, ok := w.likelyReading(); ok && strings.TrimSpace(w.text[w.Replace.End:]) == "" {
+		least := max(1, w.countOf(component))
+		w.Snippet(2, langquery.KindRule, rule.KeyScale, scaleLines[rule.KeyScale].In(w.Language),
+			"scale ${1:"+esc(component)+"} between ${2:"+strconv.Itoa(least)+"} and ${3:"+strconv.Itoa(3*least)+
+				"} to keep ${4:"+esc(quantity)+"} at ${5:100}")
+	}
+}
+
+// nextWords are the words that may follow in a line of a scale rule, by its first word and the number of its words.
+var nextWords = map[string]map[int][]string{
+	"scale":  {2: {"between"}, 4: {"and"}, 6: {"to keep"}, 7: {"keep"}, 9: {"at"}},
+	"at":     {1: {"least"}, 3: {"from"}, 4: {"08:00"}, 5: {"to"}, 6: {"18:00"}, 7: {"on Mon-Fri", "in UTC"}},
+	"shrink": {1: {"after"}, 2: {"10m"}},
+}
+
+// scales offers the lines of a scale rule, or the next word of one.
+func (w *ruleWriter) scales() {
+	before, s := w.wordsBefore(), w.Rule.Scale
+	if len(before) == 0 {
+		if s.Component.Text == "" {
+			w.scaleRule()
+			return
+		}
+		w.Snippet(0, langquery.KindProperty, rule.KeyMinimum, scaleLines[rule.KeyMinimum].In(w.Language),
+			"at least ${1:"+strconv.Itoa(min(s.Min+1, s.Max))+"} from ${2:08:00} to ${3:18:00} on ${4:Mon-Fri}")
+		if s.ShrinkAfter == 0 {
+			w.Snippet(1, langquery.KindProperty, rule.KeyShrink, scaleLines[rule.KeyShrink].In(w.Language),
+				"shrink after ${1:10m}")
+		}
+		return
+	}
+	words := nextWords[before[0]][len(before)]
+	switch last := before[len(before)-1]; {
+	case last == "scale":
+		w.components()
+	case last == "keep":
+		w.quantities()
+	case last == "on":
+		words = []string{"Mon-Fri", "Sat-Sun"}
+	case slices.Contains(before, "on") && !slices.Contains(before, "in"):
+		words = []string{"in UTC"}
+	}
+	for rank, word := range words {
+		w.Word(rank, langquery.KindKeyword, word, "", "")
+	}
+}
+
+func (w *ruleWriter) components() {
+	graph := w.Result.App.Graph
+	for _, c := range graph.Components() {
+		w.Word(0, langquery.KindComponent, c.Name, graph.Installer(c), render.Prose(c.Doc))
+	}
+}
+
+func (w *ruleWriter) quantities() {
+	for name, components := range w.measured() {
+		w.Word(0, langquery.KindVariable, name, strings.Join(components, ", "), "")
+	}
+}
+
+// conditions offers the conditions that the probes allow.
+func (w *ruleWriter) conditions() {
+	quantity, component, measures := w.likelyReading()
+	event := w.likelyEvent()
+	for a, does := range aggregations {
+		text := string(a) + " ${1:" + esc(quantity) + "} of ${2:" + esc(component) + "} > ${3:100}"
+		possible := measures
+		if a == rule.All {
+			text, possible = "all ${1:"+esc(event)+"}", !rule.IsPlatform(event)
+		}
+		if possible {
+			w.Snippet(3, langquery.KindKeyword, string(a), does.In(w.Language), text)
+		}
+	}
+}
+
+// inCondition offers the next word of an incomplete condition; false if the cursor is in none.
+func (w *ruleWriter) inCondition() bool {
+	words := strings.Fields(w.text[w.line:w.word])
+	for i, word := range slices.Backward(w.wordsBefore()) {
+		if word == "when" || word == "and" || word == "or" {
+			words = words[i+1:]
+			break
+		}
+	}
+	if len(words) == 0 {
+		return false
+	}
+	switch a := rule.Aggregation(strings.ToLower(words[0])); {
+	case aggregations[a] == "" || a == rule.All && len(words) > 1 || len(words) > 5:
+		return false
+	case a == rule.All:
+		for name, by := range w.raised() {
+			w.Word(0, langquery.KindEvent, name, by[0].component, w.eventText(name))
+		}
+	case len(words) == 1:
+		w.quantities()
+	case len(words) == 2:
+		w.Word(0, langquery.KindKeyword, "of", "", "")
+	case len(words) == 3:
+		for _, component := range w.measured()[words[1]] {
+			w.Word(0, langquery.KindComponent, component, "", "")
+		}
+	case len(words) == 4:
+		for rank, operator := range rule.Operators {
+			w.Word(rank, langquery.KindKeyword, operator, "", "")
+		}
+	}
+	return true
+}
+
+// parameters offers the parameters that a command takes, after its name.
+func (w *ruleWriter) parameters(name string) {
+	var list []string
+	for _, v := range w.later()[name] {
+		if !slices.Contains(command.EventVariables, v) {
+			list = append(list, esc(v)+"=${"+strconv.Itoa(len(list)+1)+":value}")
+		}
+	}
+	if len(list) > 0 {
+		w.Snippet(0, langquery.KindKeyword, "with", withText.In(w.Language), "with "+strings.Join(list, ", "))
+	}
+}
