@@ -39,7 +39,7 @@ func TestRenameInScaleRulesAndConditions(t *testing.T) {
 			t.Errorf("the name in the answer of the server must stay: %s", after[probes])
 		}
 	}
-	for _, c := range [][3]string{{"jobs", "other", "[VALUE"}, {"users", "jobs", "already"}, {"users", "a b", "cannot"}} {
+	for _, c := range [][3]string{{"jobs", "other", "[VALUE"}, {"users", "jobs", "taken"}, {"users", "a b", "cannot"}} {
 		if _, err := rename(c[0], c[1]); err == nil || !strings.Contains(err.Error(), c[2]) {
 			t.Errorf("%s to %s: got %v", c[0], c[1], err)
 		}

@@ -34,7 +34,7 @@ func (s *subject) quantities() (by map[string][]string, complete bool) {
 		component := bareName(m.Name, measuresExt)
 		complete = complete && !diag.Has(m.Problems, diag.Severe)
 		for _, section := range m.Sections {
-			if name := section.Check().Quantity(); name != "" && !slices.Contains(by[name], component) {
+			if name := section.Quantity(); name != "" && !slices.Contains(by[name], component) {
 				by[name] = append(by[name], component)
 			}
 		}

@@ -42,6 +42,7 @@ func TestScalingAcrossFiles(t *testing.T) {
 		{"values of two others", "", files{web: "", "probes/VM.measures": sessions, "probes/Shop.measures": sessions},
 			"probes of Shop, VM all measure it", ""},
 		{"no probe", "", files{web: ""}, `in probes/Web.measures, write "[VALUE rest sessions]"`, ""},
+		{"no number", "", files{web: strings.Replace(idleProbe, "< 10", "== few", 1)}, "X_RULE_QUANTITY", ""},
 		{"misspelt value", "", files{r: scale("sessions", "session")}, "X_RULE_QUANTITY", "sessions"},
 		{"misspelt component", "", files{r: scale("Web", "web")}, "X_RULE_UNKNOWN_COMPONENT", "Web"},
 		{"no instance", "", files{r: scale("Web", "Db")}, "no instance of Db", ""},

@@ -39,7 +39,7 @@ func (p *project) measured() map[string][]string {
 	by := map[string][]string{}
 	for _, m := range p.probes() {
 		for _, s := range m.Sections {
-			name := s.Check().Quantity()
+			name := s.Quantity()
 			if len(strings.Fields(name)) == 1 && !slices.Contains(by[name], m.component) {
 				by[name] = append(by[name], m.component)
 			}

@@ -48,7 +48,7 @@ func TestScaleHover(t *testing.T) {
 		scaleServers + "\nshr|ink after 1m":                "before a machine is removed",
 		beforeEvent + "all id|le then tell end":            "Raised by the probes of `Server`",
 		beforeEvent + "max |n of Server > 1 then tell end": "No probe measures `n`.",
-		beforeEvent + "busy then gr|ow with a=b end":       "One more machine",
+		beforeEvent + "busy then gr|ow with a=b end":       "**command** `grow`",
 		beforeEvent + "busy then grow with a|=b end":       "Passes variables",
 	} {
 		g, at := marked(t, scaleFile, text)
