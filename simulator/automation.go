@@ -17,12 +17,17 @@ const errandTime = 100 * time.Millisecond
 func (w *World) react(e fsm.Effect) {
 	switch e := e.(type) {
 	case manager.RuleRan:
+		w.ruleRan(e)
 		w.note(trace.Entry{Kind: trace.Operation, Text: e.Words()})
 	case manager.Alarm:
 		w.note(trace.Entry{Kind: trace.Note, Text: e.Words(), Problem: true})
+	case manager.CommandBegan:
+		w.commandBegan(e)
 	case manager.CommandEnded:
+		w.commandEnded(e)
 		w.note(trace.Entry{Kind: trace.Operation, Text: e.Words(), Problem: e.Error != ""})
 	case manager.Requested:
+		w.record(e)
 		w.requested(e.Op)
 	case manager.RolloutChanged:
 		w.note(trace.Entry{Kind: trace.Operation, Text: e.Words(), Problem: e.Rollout.Failed})
@@ -32,7 +37,7 @@ func (w *World) react(e fsm.Effect) {
 		if e.Kind == manager.CheckFile {
 			at = w.now
 		}
-		w.queue.push(event{at: at, kind: onErrand, arg: uint64(len(w.errands) - 1)})
+		w.queue.push(event{at: at, kind: onErrand, arg: uint64(len(w.errands) - 1), idle: true})
 	}
 }
 

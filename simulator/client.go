@@ -118,6 +118,8 @@ func (w *World) apply(c *client, effects []fsm.Effect) {
 		case fsm.Save, manager.Probed: // a probe repeats its event while the condition holds
 		case manager.RuleRan, manager.CommandBegan, manager.CommandEnded: // a rule can run forever without an effect
 			w.react(e)
+		case manager.Outside, manager.Requested, manager.Finished, manager.Alarm, manager.Notify: // and so can a job
+			w.react(e)
 		default:
 			w.active = w.now
 			w.manage(e)
@@ -130,7 +132,9 @@ func (w *World) apply(c *client, effects []fsm.Effect) {
 
 func (w *World) publish(c *client, p fsm.Publish) {
 	if !beats(p.Msg) {
-		w.active = w.now
+		if !w.routine(p.Msg) {
+			w.active = w.now
+		}
 		w.observe(c, p.Msg)
 	}
 	if w.options.Messages {

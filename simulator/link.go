@@ -220,7 +220,7 @@ func (w *World) deliver(c *client) {
 	if !d.Again && c.link.luck.hits(c.link.dup) {
 		w.broker.Repeat(c.queue, d.Msg)
 	}
-	if !beats(d.Msg) {
+	if !beats(d.Msg) && !w.routine(d.Msg) {
 		w.active = w.now
 	}
 	if w.options.Messages {

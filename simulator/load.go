@@ -20,12 +20,16 @@ import (
 	"github.com/roboconf/workbench/simulator/trace"
 )
 
+// checkFailure is the reason of a check that a scenario lets fail.
+const checkFailure = "the scenario lets it fail"
+
 // demand is a value that probes measure, as a scenario set it. It changes evenly until its time is over.
 type demand struct {
 	scenario.Load
 	component string  // of the instances whose probes measure it
 	from      float64 // its value when it was set
 	since     time.Duration
+	cured     bool // its instance has started since, see scenario.Load.Curable
 }
 
 // poll is a check that runs regularly on the instances of a demand.
@@ -45,9 +49,12 @@ func (w *World) Load(s scenario.Load) error {
 	if s.Shared != "" && w.Graph().Component(s.Shared) == nil {
 		return w.unknownComponent(s.Shared)
 	}
+	if s.Curable && strings.HasPrefix(s.Of, "@") {
+		return errors.New("a restart cures one instance: write its path")
+	}
 	for _, l := range w.demands {
 		if l.Of == s.Of && l.Name == s.Name {
-			l.from, l.since, l.Load = w.total(l), w.now, s
+			l.from, l.since, l.Load, l.cured = w.total(l), w.now, s, false
 			return nil
 		}
 	}
@@ -139,6 +146,24 @@ func (w *World) schedule(n int) {
 	w.queue.push(event{at: w.now + w.polls[n].check.Every, kind: onPoll, arg: uint64(n), idle: true})
 }
 
+// applies reports whether an instance measures a demand. That of its path wins over that of its component.
+func (w *World) applies(l *demand, path, component string) bool {
+	own := func(o *demand) bool { return o.Of == path && o.Name == l.Name && !o.cured }
+	return own(l) || l.Of[0] == '@' && l.component == component && !slices.ContainsFunc(w.demands, own)
+}
+
+// sick reports whether an instance has a load that only its restart ends.
+func (w *World) sick(path string) bool {
+	return slices.ContainsFunc(w.demands, func(l *demand) bool { return l.Curable && !l.cured && l.Of == path })
+}
+
+// restarted ends such loads.
+func (w *World) restarted(path string) {
+	for _, l := range w.demands {
+		l.cured = l.cured || l.Curable && l.Of == path
+	}
+}
+
 // total returns the current value of a demand, before it is shared.
 func (w *World) total(l *demand) float64 {
 	past := w.now - l.since
@@ -150,6 +175,9 @@ func (w *World) total(l *demand) float64 {
 
 // measurement returns what a check measures of a demand now.
 func (w *World) measurement(l *demand) checks.Measurement {
+	if l.Text != "" {
+		return checks.Text(l.Name, l.Text)
+	}
 	value := w.total(l)
 	if l.Shared != "" {
 		value /= float64(max(w.started(l.Shared), 1))
@@ -165,8 +193,11 @@ func (w *World) readProbes(e agent.ReadProbes) agent.ProbesRead {
 	}
 	var all []checks.Reading
 	for _, p := range w.polls {
-		if p.over || p.check.Event != e.Query.Event || p.of.Of != path && p.of.Of != "@"+component {
+		if p.over || p.check.Event != e.Query.Event || !w.applies(p.of, path, component) {
 			continue
+		}
+		if p.of.Fails {
+			return agent.ProbesRead{ID: e.ID, Reason: checkFailure}
 		}
 		watch, m := checks.Watch{Check: p.check}, w.measurement(p.of)
 		if polled := p.watches[path]; polled != nil {
@@ -194,11 +225,11 @@ func (w *World) poll(n int) {
 	m := w.measurement(p.of)
 	if strings.HasPrefix(p.of.Of, "@") {
 		for _, i := range w.System().Instances {
-			if i.Declared.Component == p.of.component {
+			if w.applies(p.of, i.Path, i.Declared.Component) {
 				w.measure(p, i, m)
 			}
 		}
-	} else if i := w.known(p.of.Of); i != nil {
+	} else if i := w.known(p.of.Of); i != nil && !p.of.cured {
 		w.measure(p, &i.Instance, m)
 	}
 }
@@ -233,15 +264,23 @@ func (w *World) measure(p *poll, i *property.Instance, m checks.Measurement) {
 		return
 	}
 	before := watch.Raised
-	e, raised := watch.Step(w.clock(), m)
+	e, raised := checks.Event{}, false
+	if p.of.Fails {
+		watch.Pause()
+	} else {
+		e, raised = watch.Step(w.clock(), m)
+	}
 	report := message.ProbeReport{
 		Path: i.Path, Check: p.index, Quantity: p.check.Quantity(), Value: m.Value(), Holds: watch.Raised, Every: p.check.Every,
+	}
+	if p.of.Fails {
+		report.Value, report.Failure = "", checkFailure
 	}
 	if !p.check.Gauge {
 		report.Event = p.check.Event
 	}
 	w.step(c, agent.Checked{Report: report})
-	if before != watch.Raised {
+	if before != watch.Raised && !p.of.Fails {
 		word := map[bool]string{true: "begins", false: "ends"}[watch.Raised]
 		w.note(trace.Entry{Kind: trace.Note, Path: i.Path, Text: fmt.Sprintf("%s %s: %s is %s", p.check.Event, word, p.check.Name, m.Value())})
 	}

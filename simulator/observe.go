@@ -20,6 +20,7 @@ type truth struct {
 	stale bool                 // instances were added, removed or renamed
 	told  map[string]bool      // violations that were already reported
 	past  map[runKey]int32     // number of recipe runs of removed instances
+	ran   map[string]bool      // components of which an instance was started
 	// weights are the requests that no agent has handled yet, by the IDs of their messages.
 	weights map[string]*message.InstanceWeight
 
@@ -33,6 +34,7 @@ type instance struct {
 	activity
 	recipes [lifecycle.Undeploy + 1]tally
 	acts    [profile.Query + 1]tally
+	ranOn   *box    // the machine of its last start
 	slow    float64 // factor for the duration of its recipes; 0 for none
 }
 
@@ -196,6 +198,10 @@ func (w *World) moved(c *client, b *message.InstanceChanged) {
 		return
 	}
 	w.checkAdoption(c, i, b)
+	if b.Status == lifecycle.DeployedStarted {
+		i.ranOn, w.truth.ran[i.Declared.Component] = c.box, true
+		w.restarted(b.Path)
+	}
 	e := trace.Entry{Kind: trace.State, Path: b.Path, From: i.State.String(), To: b.Status.String(), Text: b.Why.String()}
 	e.Problem = b.Why.Kind == message.WhyFailed || b.Why.Kind == message.WhyInterrupted ||
 		b.Why.Kind == message.WhyCrashed || b.Why.Kind == message.WhyUnready
@@ -259,6 +265,7 @@ func (w *World) bury(i *property.Instance, cause string) {
 func (w *World) appeared(e manager.Changed) {
 	entry := trace.Entry{Kind: trace.State, Path: e.Path, To: e.To.String(), Text: e.Reason()}
 	if e.Removed {
+		w.audit.growth.remove(e.Path)
 		entry.From, entry.To = e.From.String(), ""
 	}
 	w.note(entry)

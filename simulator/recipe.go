@@ -24,7 +24,9 @@ func (w *World) draw(t *tally, path, what string, r profile.Rule) (took time.Dur
 	t.count++
 	c := luck(w.options.Seed+uint64(t.count)<<32, what, path)
 	took = c.between(r.Min, r.Max)
-	fails = c.hits(r.Rate) || int(t.count) <= r.First || t.fail > 0
+	fails = c.hits(r.Rate) || int(t.count) <= r.First
+	w.audit.unlucky = w.audit.unlucky || fails
+	fails = fails || t.fail > 0
 	t.fail = max(t.fail-1, 0)
 	return took, fails
 }

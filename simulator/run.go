@@ -2,6 +2,7 @@ package simulator
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -50,6 +51,21 @@ func (r *Report) OK() bool {
 	return r.Settled && len(r.Unmet) == 0 && len(r.Broken) == 0 && len(r.Failed) == 0
 }
 
+// Problems says why a run is not OK.
+func (r *Report) Problems() (list []string) {
+	if !r.Settled {
+		list = append(list, fmt.Sprintf("still running after %s", r.Virtual))
+	}
+	for _, u := range r.Unmet {
+		is, want := trace.Word(u.State.String()), trace.Word(u.Want.String())
+		list = append(list, fmt.Sprintf("%s is %s instead of %s: it %s", u.Path, is, want, u.Why))
+	}
+	for _, b := range r.Broken {
+		list = append(list, "violated: "+b.String())
+	}
+	return append(list, r.Failed...)
+}
+
 // Summary returns the last line of a run.
 func (r *Report) Summary() string {
 	return fmt.Sprintf("seed=%d events=%d virtual=%s trace=%s", r.Seed, r.Events, r.Virtual, r.Hash)
@@ -81,6 +97,9 @@ func (w *World) Tell(story *scenario.Story) *Report {
 type scenarioRun struct {
 	*World
 	settled bool
+	// judged means that the scenario ends with an expectation about automation. Faults may last then, and rules may be
+	// at work, so the states at the end do not count.
+	judged  bool
 	failed  []string
 	counted []runKey // recipes whose number of runs the scenario checks
 	mark    mark     // at the last Do or Break
@@ -104,6 +123,7 @@ func (w *World) scenarioRun(story *scenario.Story) *scenarioRun {
 		if s, ok := a.Step.(scenario.ExpectRuns); ok {
 			t.counted = append(t.counted, runKey{s.Path, s.Op})
 		}
+		w.Prepare(a.Step)
 	}
 	t.mark = t.marked()
 	return t
@@ -127,19 +147,26 @@ func (t *scenarioRun) limit(last time.Duration) time.Duration {
 	return t.now + last
 }
 
+// Apply executes an operation, a fault, a load or a push. It ignores other steps. A refused operation is no error.
+func (w *World) Apply(s scenario.Step) error {
+	switch s := s.(type) {
+	case scenario.Do:
+		w.Do(s.Op)
+	case scenario.Break:
+		return w.Break(s.Fault)
+	case scenario.Load:
+		return w.Load(s)
+	case scenario.Push:
+		return w.push(s)
+	}
+	return nil
+}
+
 func (t *scenarioRun) act(a scenario.Act) {
 	switch s := a.Step.(type) {
-	case scenario.Do:
-		t.mark = t.marked()
-		t.Do(s.Op)
-	case scenario.Break:
-		t.mark = t.marked()
-		if err := t.Break(s.Fault); err != nil {
-			t.fails(a, err.Error())
-		}
-	case scenario.Load:
-		t.mark = t.marked()
-		if err := t.Load(s); err != nil {
+	case scenario.Do, scenario.Break, scenario.Load, scenario.Push:
+		t.mark, t.judged = t.marked(), false
+		if err := t.Apply(s); err != nil {
 			t.fails(a, err.Error())
 		}
 	case scenario.Run:
@@ -186,12 +213,40 @@ func (t *scenarioRun) expect(s scenario.Step) string {
 		return t.expectImports(s)
 	case scenario.ExpectQuiet:
 		return t.expectQuiet()
-	case scenario.ExpectSteady:
-		return t.expectSteady(s.For)
 	case scenario.ExpectRefused:
 		if t.refused == t.mark.refused {
 			return "nothing was refused"
 		}
+	case scenario.ExpectAtLeast:
+		if t.graph.Component(s.Component) == nil {
+			return t.unknownComponent(s.Component).Error()
+		}
+		if n := t.Working(s.Component); n < s.Count {
+			return fmt.Sprintf("%d are started", n)
+		}
+	default:
+		return t.expectOfAutomation(s)
+	}
+	return ""
+}
+
+func (t *scenarioRun) expectOfAutomation(s scenario.Step) string {
+	t.judged = true
+	switch s := s.(type) {
+	case scenario.ExpectSteady:
+		t.judged = slices.ContainsFunc(t.deeds, func(d Deed) bool { return d.Fault != nil })
+		return t.expectSteady(s.For)
+	case scenario.ExpectBounded:
+		return t.expectBounded(s.For)
+	case scenario.ExpectRecovered:
+		return t.Recovery(t.limit(s.For)-t.now, t.Runaway)
+	case scenario.ExpectInvariants:
+		return t.BrokenInvariant()
+	case scenario.ExpectData:
+		if t.graph.Component(s.Component) == nil {
+			return t.unknownComponent(s.Component).Error()
+		}
+		return t.LostData(s.Component)
 	}
 	return ""
 }
@@ -235,12 +290,15 @@ func (t *scenarioRun) expectQuiet() string {
 
 // report checks the world and builds the report.
 func (t *scenarioRun) report() *Report {
-	if t.settled && t.idle() {
+	if t.settled && !t.judged && t.idle() {
 		t.check()
 	}
 	r := &Report{
 		Seed: t.options.Seed, Events: t.steps, Virtual: t.now, Trace: &t.trace, Hash: t.trace.Hash(),
 		Settled: t.settled, Broken: t.broken, Failed: t.failed, Machines: t.Usages(),
+	}
+	if t.judged {
+		return r
 	}
 	for _, i := range t.unmet() {
 		u := Unmet{Path: i.Path, Want: t.wanted[i.Path], State: i.State, Why: t.why(i)}

@@ -36,6 +36,8 @@ type Options struct {
 	Limits manager.SetLimits
 	// Recipes are the files of the application. They only decide what an upgrade does; nothing of them runs.
 	Recipes []manager.Recipe
+	// Targets are the properties of the default targets, by component. They only say which machines have volumes.
+	Targets map[string]map[string]string
 
 	// Scenario is the scenario that Run executes; nil for scenario.Default. New ignores it.
 	Scenario *scenario.Story
@@ -50,6 +52,7 @@ var Epoch = time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC)
 type World struct {
 	options Options
 	app     string
+	files   *model.Application
 	now     time.Duration
 	queue   queue
 	steps   int // number of events handled by state machines
@@ -72,6 +75,7 @@ type World struct {
 	waits   time.Duration // until this time, the manager waits for agents to reconnect
 
 	truth   truth
+	audit   audit
 	trace   trace.Trace
 	broken  []property.Broken
 	answers map[string][]error
@@ -89,11 +93,13 @@ func New(app *model.Application, o Options) *World {
 		o.Heartbeat = 5 * time.Second
 	}
 	w := &World{
-		options: o, app: app.Descriptor.Name, graph: app.Graph,
+		options: o, app: app.Descriptor.Name, files: app, graph: app.Graph,
 		agents: map[string]*client{}, wanted: map[string]lifecycle.State{}, kinds: map[string][]string{},
 		answers: map[string][]error{},
 	}
-	w.truth.known = map[string]*instance{}
+	w.truth.known, w.truth.ran = map[string]*instance{}, map[string]bool{}
+	w.audit.runs, w.audit.last = map[string]*action{}, map[string]change{}
+	w.audit.read(app.Scripts)
 	w.manager = manager.New(o.manager(fmt.Sprintf("manager/%d", o.Seed)))
 	c := w.client("", w.manager)
 	w.apply(c, w.manager.Start(w.clock()))
@@ -151,6 +157,7 @@ func (w *World) Do(op manager.Op) string {
 func (w *World) requested(op manager.Op) {
 	w.want(op)
 	if _, changed := op.(manager.SetScripts); changed {
+		w.audit.read(w.Automation().Scripts)
 		for _, l := range w.demands {
 			w.watch(l)
 		}
@@ -181,6 +188,9 @@ func (w *World) Step() bool {
 		w.active = w.now
 	}
 	w.handle(e)
+	if w.audit.guard != nil {
+		w.checkInvariants()
+	}
 	return true
 }
 
@@ -209,7 +219,9 @@ func (w *World) Settle(limit time.Duration) bool {
 			if !w.travelling() && !w.manager.Undecided() {
 				return true
 			}
-			w.active = w.now
+			if !w.audit.jobs { // a job may be at work at the end of each quiet period
+				w.active = w.now
+			}
 		}
 		at, ok := w.queue.next()
 		if !ok {
@@ -329,6 +341,10 @@ func (w *World) handle(e event) {
 	default:
 		w.machine(c, e)
 	}
+}
+
+func (w *World) noteProblem(path, text string) {
+	w.note(trace.Entry{Kind: trace.Note, Path: path, Text: text, Problem: true})
 }
 
 func (w *World) note(e trace.Entry) {

@@ -2,47 +2,147 @@ package simulator
 
 import (
 	"fmt"
-	"strings"
+	"slices"
 	"time"
 
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/simulator/trace"
 )
 
-// Steady lets time pass. It returns how many instances were added and removed meanwhile. An instance counts together with
-// those below it.
-func (w *World) Steady(during time.Duration) (added, removed int) {
-	from := w.trace.Len()
-	w.Run(w.now + during)
-	type change struct {
-		at      time.Duration
-		path    string
-		removed bool
-	}
-	all := map[change]bool{}
-	for e := range w.trace.Since(from) {
-		if e.Kind == trace.State && (e.From == "" || e.To == "") {
-			all[change{e.At, e.Path, e.To == ""}] = true
-		}
-	}
-	for c := range all { // sums, so the order does not matter
-		above := c
-		above.path = c.path[:strings.LastIndexByte(c.path, '/')]
-		switch {
-		case all[above]:
-		case c.removed:
-			removed++
-		default:
-			added++
-		}
-	}
-	return added, removed
+// Lasting is the number of turns from which rules count as flapping. Fewer may be the correction of one step too many.
+const Lasting = 3
+
+// aftermath is how long a change counts as the consequence of a job, or of a minimum by time of day.
+const aftermath = 2 * time.Hour
+
+// Unrest is what automation did and undid in some time.
+type Unrest struct {
+	During time.Duration
+	By     []string // the rules and jobs that took part, sorted
+	// Added instances were created, deployed or started; Removed ones were stopped, undeployed or deleted. An instance
+	// counts together with those below it.
+	Added, Removed int
+	// Turns is how often the number of instances of one component changed its direction.
+	Turns int
+	// Repairs are the runs of rules that started something again. They caused the starts of Restarted.
+	Repairs, Restarted int
+	// Braked means that it has ended only because the manager stopped one of the rules.
+	Braked bool
 }
+
+// Steady lets time pass. It returns how many instances rules and jobs added and removed meanwhile, see Unrest.
+func (w *World) Steady(during time.Duration) (added, removed int) {
+	from := w.now
+	w.Run(from + during)
+	u := w.unrest(from)
+	return u.Added, u.Removed
+}
+
+// Unrest returns what automation did since a time. If a brake has ended flapping before that, it returns that flapping.
+func (w *World) Unrest(from time.Duration) Unrest {
+	u := w.unrest(from)
+	if u.Turns >= Lasting || len(w.deeds) == 0 {
+		return u
+	}
+	last := w.deeds[len(w.deeds)-1]
+	earlier := w.unrest(last.At + last.Load.Over)
+	took := func(name string) bool { return slices.Contains(earlier.By, name) }
+	if earlier.Braked = earlier.Turns >= Lasting && slices.ContainsFunc(w.braked(), took); earlier.Braked {
+		earlier.During = w.audit.actions[len(w.audit.actions)-1].at - last.At
+		return earlier
+	}
+	return u
+}
+
+func (w *World) unrest(from time.Duration) Unrest {
+	u := Unrest{During: w.now - from}
+	previous, turns, repaired := map[string]*action{}, map[string]int{}, map[string]bool{}
+	for _, a := range w.audit.actions {
+		if a.at < from || a.running { // it may still start what it has stopped
+			continue
+		}
+		again := slices.Clone(a.retried)
+		for _, c := range a.changes {
+			u.count(c)
+			before, balance := previous[c.component], a.balance(c.component)
+			if balance == 0 {
+				again = append(again, c.path)
+				continue
+			}
+			if before != nil && before.balance(c.component)*balance < 0 && undoes(a, before) {
+				turns[c.component]++
+				u.Turns, u.By = max(u.Turns, turns[c.component]), append(u.By, a.name, before.name)
+			}
+			previous[c.component] = a
+		}
+		if a.repair && !a.builtIn && len(again) > 0 { // rule.Repair gives up by itself
+			u.Repairs, u.By = u.Repairs+1, append(u.By, a.name)
+			for _, path := range again {
+				repaired[path] = true
+			}
+		}
+	}
+	u.Restarted = w.starts(repaired, from)
+	slices.Sort(u.By)
+	u.By = slices.Compact(u.By)
+	return u
+}
+
+// count counts a change, unless that of its parent includes it.
+func (u *Unrest) count(c change) {
+	switch {
+	case slices.ContainsFunc(c.by.changes, func(o change) bool { return o.up == c.up && o.path == model.Parent(c.path) }):
+	case c.up:
+		u.Added++
+	default:
+		u.Removed++
+	}
+}
+
+// undoes reports whether an action that goes in the other direction than an earlier one works against it. Changes at
+// fixed times are meant, and so is what rules do long after them.
+func undoes(a, before *action) bool {
+	if a.timed() && before.timed() {
+		return a.rule != before.rule && a.at-before.at < aftermath
+	}
+	return !a.timed() && !before.timed() || a.at-before.at < aftermath
+}
+
+// timed reports whether the time of day has caused an action.
+func (a *action) timed() bool {
+	if a.rule == nil || a.rule.Scale == nil {
+		return a.rule == nil
+	}
+	at := Epoch.Add(a.at)
+	next := a.rule.Scale.NextChange(at.Add(-aftermath - a.rule.Scale.ShrinkAfter))
+	return !next.IsZero() && !next.After(at)
+}
+
+// starts returns how often some instances began to start since a time.
+func (w *World) starts(paths map[string]bool, from time.Duration) (count int) {
+	for k := w.trace.Len() - 1; len(paths) > 0 && k >= 0 && w.trace.At(k).At >= from; k-- {
+		if e := w.trace.At(k); e.Kind == trace.State && e.To == lifecycle.Starting.String() && paths[e.Path] {
+			count++
+		}
+	}
+	return count
+}
+
+// Loops reports whether repairs start instances again and again.
+func (u Unrest) Loops() bool { return u.Repairs >= Lasting && u.Restarted >= Lasting }
 
 // expectSteady lets time pass. It returns what is wrong if rules undo each other's work.
 func (t *scenarioRun) expectSteady(during time.Duration) string {
-	until := t.limit(during)
-	if added, removed := t.Steady(until - t.now); added > 0 && removed > 0 {
-		return fmt.Sprintf("%d instances were added and %d removed", added, removed)
+	from := t.now
+	t.Run(t.limit(during))
+	switch u := t.Unrest(from); {
+	case u.Braked:
+		return fmt.Sprintf("%d instances were added and %d removed, until an alarm stopped it", u.Added, u.Removed)
+	case u.Turns > 0:
+		return fmt.Sprintf("%d instances were added and %d removed", u.Added, u.Removed)
+	case u.Loops():
+		return fmt.Sprintf("repairs started instances %d times", u.Restarted)
 	}
 	return ""
 }

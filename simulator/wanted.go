@@ -34,20 +34,25 @@ func (w *World) want(op manager.Op) {
 // wantBelow records a requested state for a whole subtree. Machines are never stopped (LC-65), and undeployed instances
 // cannot be stopped.
 func (w *World) wantBelow(path string, s lifecycle.State) {
-	var below []*property.Instance
-	if path == "" {
-		below = w.System().Instances
-	} else if top := w.known(path); top != nil {
-		below = append(below, &top.Instance)
-		for k := 0; k < len(below); k++ {
-			below = append(below, below[k].Children...)
-		}
-	}
-	for _, i := range below {
+	for _, i := range w.subtree(path) {
 		if s != lifecycle.DeployedStopped || !i.Machine && w.wanted[i.Path] == lifecycle.DeployedStarted {
 			w.wanted[i.Path] = s
 		}
 	}
+}
+
+// subtree returns an instance and those below it, parents first; all instances for "".
+func (w *World) subtree(path string) (list []*property.Instance) {
+	if path == "" {
+		return w.System().Instances
+	}
+	if top := w.known(path); top != nil {
+		list = append(list, &top.Instance)
+	}
+	for k := 0; k < len(list); k++ {
+		list = append(list, list[k].Children...)
+	}
+	return list
 }
 
 // unmet returns the instances that are not in their requested state, parents first.

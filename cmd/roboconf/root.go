@@ -140,7 +140,7 @@ func commands(s streams) []*cobra.Command {
 	inEnvironments(s, slices.Concat(deployed, operating)...)
 	ofFiles := []*cobra.Command{
 		checkCommand(s), fmtCommand(s), inspectCommand(s), graphCommand(s), simCommand(s), upCommand(s), pushCommand(s),
-		planCommand(s), diffCommand(s), calibrateCommand(s), doctorCommand(s),
+		planCommand(s), diffCommand(s), calibrateCommand(s), doctorCommand(s), testCommand(s),
 	}
 	acceptSite(slices.Concat(deployed, ofFiles)...)
 	prependApplication(why, func(args []string) bool { return len(args) > 1 })

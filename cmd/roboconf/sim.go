@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"io/fs"
 	"strings"
 	"time"
 
@@ -21,6 +22,7 @@ import (
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/preferences"
+	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/simulator/scenario"
 	"github.com/roboconf/workbench/simulator/trace"
@@ -154,7 +156,19 @@ func runnable(s streams, dir string) (*model.Application, simulator.Options, err
 		return nil, simulator.Options{}, err
 	}
 	limits, err := readLimits(project)
-	return result.App, simulator.Options{Profile: p, Limits: limits}, err
+	return result.App, simulator.Options{Profile: p, Limits: limits, Targets: defaultTargets(files, result.App)}, err
+}
+
+// defaultTargets returns the properties of the default target of each component.
+func defaultTargets(files fs.FS, app *model.Application) map[string]map[string]string {
+	all := map[string]map[string]string{}
+	targets, _ := template.Targets(files, app.Graph) // a simulation needs none, and check reports invalid ones
+	for _, t := range targets {
+		if t.Default {
+			all[t.Component] = t.Properties()
+		}
+	}
+	return all
 }
 
 // readLimits returns the limits of rules that the preferences of an application set.
@@ -186,17 +200,8 @@ func reportRun(s streams, r *simulator.Report) error {
 		return err
 	}
 	b := &bytes.Buffer{}
-	if !r.Settled {
-		fmt.Fprintf(b, "still running after %s\n", r.Virtual)
-	}
-	for _, u := range r.Unmet {
-		fmt.Fprintf(b, "%s is %s instead of %s: it %s\n", u.Path, trace.Word(u.State.String()), trace.Word(u.Want.String()), u.Why)
-	}
-	for _, p := range r.Broken {
-		fmt.Fprintln(b, "violated:", p)
-	}
-	for _, f := range r.Failed {
-		fmt.Fprintln(b, f)
+	for _, text := range r.Problems() {
+		fmt.Fprintln(b, text)
 	}
 	fmt.Fprintln(b, r.Summary())
 	_, err := b.WriteTo(s.out)

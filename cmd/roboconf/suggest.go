@@ -18,7 +18,6 @@ var usualWords = []struct{ words, commands string }{
 	{"init create generate scaffold", "new"},
 	{"convert import", "new --from-compose"},
 	{"validate lint verify vet", "check"},
-	{"test", "check, sim"},
 	{"format", "fmt"},
 	{"simulate dry-run preview", "sim, plan"},
 	{"deploy apply install launch", "up, push"},

@@ -16,7 +16,7 @@ const (
 		runtime/explain internal/phrase runtime/manager/operation `
 	world = language + machines + `
 		internal/parallel runtime/bus/memory runtime/fault simulator/profile simulator/scenario simulator/trace
-		simulator/property simulator/whatif simulator runtime/probe `
+		simulator/property simulator/whatif simulator runtime/probe runtime/plan/... `
 	values = `
 		internal/javaprops internal/jsoncodec model model/source model/textfile runtime/lifecycle runtime/message `
 	settings = `
@@ -382,8 +382,8 @@ var mayReach = []importRule{
 		github.com/emersion/... github.com/fsnotify/fsnotify go.etcd.io/bbolt golang.org/x/sys`},
 	{"simulator", inMemory, world},
 	{"simulator/calibrate", "it measures events that the caller passes in", world},
+	{"simulator/explore", inMemory, world},
 	{"simulator/fault", "it has only aliases, for the released import path", values + machines + "runtime/fault"},
-	{"simulator/flapping", inMemory, world},
 	{"simulator/player", "it runs scenarios against an interface that a deployment implements", world + `
 		internal/javaprops runtime/api/feed runtime/plugin runtime/plugin/mock`},
 	{"simulator/profile", inMemory, world},

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/roboconf/workbench/model/command"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 
@@ -104,7 +105,8 @@ func (a *app) keepsAllLost(k int32) bool {
 func (m *Manager) Undecided() bool {
 	for _, a := range m.apps { // whether there is one does not depend on the order
 		if len(a.descents) > 0 || m.drains > 0 || !a.rollout.until.IsZero() ||
-			len(a.auto.runs) > 0 || !m.nextDeath(a).IsZero() || m.now.Before(a.rollout.status.Until) {
+			slices.ContainsFunc(a.auto.runs, a.awaited) ||
+			!m.nextDeath(a).IsZero() || m.now.Before(a.rollout.status.Until) {
 			return true
 		}
 		for k := range a.hosts {
@@ -114,6 +116,12 @@ func (m *Manager) Undecided() bool {
 		}
 	}
 	return false
+}
+
+// awaited reports whether a command is that of a user, or can change instances. Others may recur for ever.
+func (a *app) awaited(r run) bool {
+	all := a.auto.files().commands
+	return r.origin == FromUser || all[r.command] == nil || command.Changes(all[r.command], all)
 }
 
 // unreachable describes the unreachable machine of an instance; nil when the machine is reachable or the instance is

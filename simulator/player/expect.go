@@ -37,6 +37,10 @@ func (p *play) expectation(s scenario.Step) (check func() error, err error) {
 		}, nil
 	case scenario.ExpectSteady:
 		return nil, errors.New("it needs a load that stays the same: only a simulation can set one")
+	case scenario.ExpectBounded, scenario.ExpectRecovered, scenario.ExpectInvariants, scenario.ExpectData:
+		return nil, errors.New("only a simulation follows what rules and jobs cause")
+	case scenario.ExpectAtLeast:
+		return func() error { return p.hasAtLeast(s) }, nil
 	case scenario.ExpectRefused:
 		return func() error {
 			if p.count(func() int { return p.refused }) == 0 {
@@ -69,6 +73,19 @@ func (p *play) inState(s scenario.Expect) error {
 		return errors.New("there is no such instance")
 	case st.State != s.State:
 		return fmt.Errorf("it is %s", st.State.Word())
+	}
+	return nil
+}
+
+func (p *play) hasAtLeast(s scenario.ExpectAtLeast) error {
+	n := 0
+	for _, st := range p.app.Statuses() {
+		if st.Component == s.Component && st.State == lifecycle.DeployedStarted && st.Unreachable == nil {
+			n++
+		}
+	}
+	if n < s.Count {
+		return fmt.Errorf("%d are started", n)
 	}
 	return nil
 }

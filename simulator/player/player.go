@@ -151,6 +151,8 @@ func (p *play) act(ctx context.Context, s scenario.Step) error {
 		return p.app.Break(ctx, s.Fault)
 	case scenario.Load:
 		return errors.New("probes measure the real load: only a simulation can set it")
+	case scenario.Push:
+		return errors.New("only a simulation can make up a release: use roboconf up or push")
 	case scenario.Run:
 		wait := time.NewTimer(s.For)
 		defer wait.Stop()

@@ -41,7 +41,12 @@ type (
 		Value    float64
 		Over     time.Duration // until the value is reached; 0 for at once
 		Shared   string        // the component whose started instances share the value
+		Text     string        // in place of a Value
+		Fails    bool          // the checks fail, so there is no value
+		Curable  bool          // it ends with the next start of its instance
 	}
+	// Push rolls out a release with another recipe of a component.
+	Push struct{ Component string }
 	// Run lets virtual time pass.
 	Run struct{ For time.Duration }
 	// Settle lets time pass until only heartbeats are left. It fails after Limit, or after one day if Limit is zero.
@@ -66,8 +71,21 @@ type (
 	}
 	// ExpectQuiet checks that no recipe ran and no state changed since the last Do or Break.
 	ExpectQuiet struct{}
-	// ExpectSteady lets time pass and checks that rules do not both add and remove instances.
+	// ExpectSteady lets time pass and checks that rules do not undo each other's work.
 	ExpectSteady struct{ For time.Duration }
+	// ExpectBounded lets time pass and checks that automation does not add instances without a limit.
+	ExpectBounded struct{ For time.Duration }
+	// ExpectRecovered lets time pass and checks that each instance that should work does so, or is replaced.
+	ExpectRecovered struct{ For time.Duration }
+	// ExpectInvariants checks that no rule or job has broken an invariant of the rollout file.
+	ExpectInvariants struct{}
+	// ExpectData checks that no rule or job has destroyed the data of a component.
+	ExpectData struct{ Component string }
+	// ExpectAtLeast checks the number of started instances of a component.
+	ExpectAtLeast struct {
+		Count     int
+		Component string
+	}
 	// ExpectRefused checks that the last Do was refused, by the manager or by an agent.
 	ExpectRefused struct{}
 )
@@ -90,18 +108,24 @@ func (s *Story) String() string {
 	return b.String()
 }
 
-func (s Do) String() string            { return Words(s.Op) }
-func (s Break) String() string         { return s.Fault.Fault() }
-func (s Load) String() string          { return words(s) }
-func (s Run) String() string           { return words(s) }
-func (s Settle) String() string        { return words(s) }
-func (s Expect) String() string        { return words(s) }
-func (s ExpectGone) String() string    { return words(s) }
-func (s ExpectRuns) String() string    { return words(s) }
-func (s ExpectImports) String() string { return words(s) }
-func (s ExpectQuiet) String() string   { return words(s) }
-func (s ExpectSteady) String() string  { return words(s) }
-func (s ExpectRefused) String() string { return words(s) }
+func (s Do) String() string               { return Words(s.Op) }
+func (s Break) String() string            { return s.Fault.Fault() }
+func (s Load) String() string             { return words(s) }
+func (s Run) String() string              { return words(s) }
+func (s Settle) String() string           { return words(s) }
+func (s Expect) String() string           { return words(s) }
+func (s ExpectGone) String() string       { return words(s) }
+func (s ExpectRuns) String() string       { return words(s) }
+func (s ExpectImports) String() string    { return words(s) }
+func (s ExpectQuiet) String() string      { return words(s) }
+func (s ExpectSteady) String() string     { return words(s) }
+func (s ExpectRefused) String() string    { return words(s) }
+func (s Push) String() string             { return words(s) }
+func (s ExpectBounded) String() string    { return words(s) }
+func (s ExpectRecovered) String() string  { return words(s) }
+func (s ExpectInvariants) String() string { return words(s) }
+func (s ExpectData) String() string       { return words(s) }
+func (s ExpectAtLeast) String() string    { return words(s) }
 
 // Words returns the line of a scenario for an operation.
 func Words(op manager.Op) string { return operation.Words(op) }

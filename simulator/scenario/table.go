@@ -20,6 +20,26 @@ var others = sync.OnceValue(func() *phrase.Table {
 	return phrase.New(operation.Kinds.With(phrase.Kinds{"measured": measured, "float64": value}),
 		phrase.Form{Text: "load {Of:measured} {Name:word} {Value} [over {Over}]", Value: Load{}, Does: "set what probes measure, such as sessions; all at once, or evenly over a time"},
 		phrase.Form{Text: "load {Of:measured} {Name:word} {Value} shared by {Shared:word} [over {Over}]", Value: Load{}, Does: "the same, divided by the number of started instances of a component"},
+		phrase.Form{
+			Text: "load {Of:measured} {Name:word} reads {Text:word}", Value: Load{},
+			Does: "let probes measure a text",
+		},
+		phrase.Form{
+			Text: "load {Of:measured} {Name:word} fails", Value: Load{Fails: true},
+			Does: "let the checks fail, so that there is no value",
+		},
+		phrase.Form{
+			Text: "load {Of:measured} {Name:word} {Value} until restarted", Value: Load{Curable: true},
+			Does: "a value of one instance that ends with its next start, as that of a server that hangs",
+		},
+		phrase.Form{
+			Text: "load {Of:measured} {Name:word} reads {Text:word} until restarted", Value: Load{Curable: true},
+			Does: "the same for a text",
+		},
+		phrase.Form{
+			Text: "push {Component:text}", Value: Push{},
+			Does: "begin to roll out another recipe of a component",
+		},
 		phrase.Form{Text: "run {For}", Value: Run{}, Does: "let time pass"},
 		phrase.Form{Text: "settle [{Limit}]", Value: Settle{}, Does: "let time pass until only heartbeats are left; an error when that takes longer"},
 		phrase.Form{Text: "expect {Path} {State}", Value: Expect{}, Does: "check the real state of an instance"},
@@ -27,7 +47,30 @@ var others = sync.OnceValue(func() *phrase.Table {
 		phrase.Form{Text: "expect {Op} {Path} {Times}", Value: ExpectRuns{}, Does: "check how often a recipe ran since the last step that changed something"},
 		phrase.Form{Text: "expect imports {Path} {Prefix:word} {Count}", Value: ExpectImports{}, Does: "check the number of imports of a prefix"},
 		phrase.Form{Text: "expect quiet", Value: ExpectQuiet{}, Does: "check that no recipe ran and no state changed since then"},
-		phrase.Form{Text: "expect steady {For}", Value: ExpectSteady{}, Does: "let time pass, and check that rules do not both add and remove instances"},
+		phrase.Form{
+			Text: "expect at least {Count} {Component:text}", Value: ExpectAtLeast{},
+			Does: "check the number of started instances of a component",
+		},
+		phrase.Form{
+			Text: "expect steady {For}", Value: ExpectSteady{},
+			Does: "let time pass, and check that rules do not undo each other's work, nor repair without end",
+		},
+		phrase.Form{
+			Text: "expect bounded {For}", Value: ExpectBounded{},
+			Does: "let time pass, and check that rules and jobs do not add instances without a limit",
+		},
+		phrase.Form{
+			Text: "expect recovered {For}", Value: ExpectRecovered{},
+			Does: "let time pass, and check that each instance that should work does, or is replaced",
+		},
+		phrase.Form{
+			Text: "expect invariants", Value: ExpectInvariants{},
+			Does: "check that no rule or job has broken an invariant of the rollout file so far",
+		},
+		phrase.Form{
+			Text: "expect data of {Component:text}", Value: ExpectData{},
+			Does: "check that no rule or job has destroyed the data of a component so far",
+		},
 		phrase.Form{Text: "expect refused", Value: ExpectRefused{}, Does: "check that something was refused since then"},
 	)
 })

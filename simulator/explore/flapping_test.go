@@ -1,4 +1,4 @@
-package flapping
+package explore
 
 import (
 	"fmt"
@@ -10,7 +10,7 @@ import (
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/fault"
-	"github.com/roboconf/workbench/samples"
+	"github.com/roboconf/workbench/samples/samplestest"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/simulator/scenario"
 )
@@ -18,11 +18,7 @@ import (
 // lamp returns the sample with other scripts: pairs of an old and a new text.
 func lamp(t *testing.T, changes ...string) *model.Application {
 	t.Helper()
-	s, err := samples.Find("lamp")
-	if err != nil {
-		t.Fatal(err)
-	}
-	app := load.Dir(s.FS, load.Options{}, nil).App
+	app := load.Dir(samplestest.TwoRuleLamp(t), load.Options{}, nil).App
 	replace, found := strings.NewReplacer(changes...), 0
 	for i, s := range app.Scripts {
 		if app.Scripts[i].Text = replace.Replace(s.Text); app.Scripts[i].Text != s.Text {
@@ -37,15 +33,15 @@ func lamp(t *testing.T, changes ...string) *model.Application {
 
 // The sample comes to rest under every load.
 func TestLampIsSteady(t *testing.T) {
-	r := Search(lamp(t), simulator.Options{}, nil)
-	if r.Found != nil || len(r.Never)+len(r.Failed) > 0 || r.Runs < 20 {
-		t.Errorf("%d runs: %v, never %v", r.Runs, r.Found, r.Never)
+	r := flapping(lamp(t))
+	if r.Finding(Flapping) != nil || len(r.Never)+len(r.Failed) > 0 || r.Directed < 20 {
+		t.Errorf("%d runs: %v, never %v", r.Directed, r.Finding(Flapping), r.Never)
 	}
 }
 
 // A command that cannot do its work is reported.
 func TestFailures(t *testing.T) {
-	r := Search(lamp(t, "replicate /app1", "wait until /app1/tomcat is deployed and stopped for at most 1m\nreplicate /app1"), simulator.Options{}, nil)
+	r := flapping(lamp(t, "replicate /app1", "wait until /app1/tomcat is deployed and stopped for at most 1m\nreplicate /app1"))
 	if len(r.Failed) != 1 || !strings.Contains(r.Failed[0], "/app1/tomcat is still started after 1m0s") {
 		t.Errorf("%q", r.Failed)
 	}
@@ -55,21 +51,21 @@ func TestFailures(t *testing.T) {
 // test of that.
 func TestCloseThresholds(t *testing.T) {
 	app := lamp(t, "few = 20", "few = 170")
-	r := Search(app, simulator.Options{}, nil)
-	if r.Found == nil {
-		t.Fatalf("nothing found in %d runs", r.Runs)
+	r := flapping(app)
+	if r.Finding(Flapping) == nil {
+		t.Fatalf("nothing found in %d runs", r.Directed)
 	}
-	if got := strings.Join(r.Found.Rules, " "); got != "add-app remove-app" || len(r.Found.Steps) != 1 {
-		t.Errorf("%s", r.Found)
+	if got := strings.Join(r.Finding(Flapping).Unrest.By, " "); got != "add-app remove-app" || len(r.Finding(Flapping).Steps) != 1 {
+		t.Errorf("%v", r.Finding(Flapping))
 	}
 	var remedies []string
-	for _, m := range r.Found.Remedies {
+	for _, m := range r.Finding(Flapping).Remedies {
 		remedies = append(remedies, m.File+": "+m.Text)
 	}
 	if got := strings.Join(remedies, "; "); got != "probes/HAProxy.measures: sessions < 120 for idle" {
 		t.Errorf("remedies: %s", got)
 	}
-	story := r.Found.Story()
+	story := r.Finding(Flapping).Story
 	if again := simulator.Run(app, simulator.Options{Scenario: story}); again.OK() {
 		t.Error("the scenario does not show it")
 	}
@@ -90,24 +86,29 @@ func withRule(t *testing.T, when, then string) *model.Application {
 
 // A rule adds machines as long as one is dead, and another one removes them under low load. Neither the crash nor the load does that alone.
 func TestCrashUnderLoad(t *testing.T) {
-	r := Search(withRule(t, "@machine-dead", "add-app"), simulator.Options{}, nil)
-	const want = "[own remove-app] [load /front/haproxy sessions 19 shared by GuestBook crash /app1]"
-	if r.Found == nil || fmt.Sprint(r.Found.Rules, r.Found.Steps) != want {
-		t.Errorf("found %v", r.Found)
+	r := flapping(withRule(t, "@machine-dead", "add-app"))
+	const want = "[own remove-app] [load /front/haproxy sessions 5 crash /app1]"
+	if r.Finding(Flapping) == nil || fmt.Sprint(r.Finding(Flapping).Unrest.By, r.Finding(Flapping).Steps) != want {
+		t.Errorf("found %v", r.Finding(Flapping))
 	}
 }
 
 // The search has a push under load, as a scenario that can be saved.
 func TestPushUnderLoad(t *testing.T) {
 	app := lamp(t)
-	all := (&search{app: app}).cases()
-	i := slices.IndexFunc(all, func(steps []scenario.Step) bool {
-		return strings.Contains(fmt.Sprint(steps), "840 shared by GuestBook run 1m0s hold rules stop all /app1")
+	s := survey(app, Options{})
+	all := s.directed()
+	i := slices.IndexFunc(all, func(st story) bool {
+		return strings.Contains(fmt.Sprint(st.steps()), "shared by GuestBook run 1m0s push GuestBook")
 	})
 	if i < 0 {
 		t.Fatalf("no push in %v", all)
 	}
-	story, err := scenario.Parse("", (&Case{Steps: all[i]}).Story().String()+"expect /app5/tomcat started\nexpect /app6 gone\n")
+	text := ""
+	for _, step := range slices.Concat(s.opening, all[i].steps()) {
+		text += step.String() + "\n"
+	}
+	story, err := scenario.Parse("", text+"settle\nexpect start /app3/tomcat/guestbook 1\nexpect /app4 gone\n")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -119,11 +120,11 @@ func TestPushUnderLoad(t *testing.T) {
 // A rule that starts a broken instance again never ends. @repair does, and the found case is a test of that.
 func TestLoopOfRepairs(t *testing.T) {
 	app := withRule(t, "@start-failed", "again")
-	c := Search(app, simulator.Options{}, nil).Found
-	if c == nil || c.Restarted == 0 || fmt.Sprint(c.Rules, c.Remedies) != "[own] [{rules.autonomic/own.drl @repair as its only command}]" {
+	c := flapping(app).Finding(Flapping)
+	if c == nil || c.Unrest.Restarted == 0 || fmt.Sprint(c.Unrest.By, c.Remedies) != "[own] [{rules.autonomic/own.drl @repair as its only command}]" {
 		t.Fatalf("found %#v", c)
 	}
-	o := simulator.Options{Scenario: c.Story(), Heartbeat: time.Minute}
+	o := simulator.Options{Scenario: c.Story, Heartbeat: time.Minute}
 	if again := simulator.Run(app, o); len(again.Failed) == 0 {
 		t.Error("the scenario does not show it")
 	}
@@ -135,15 +136,25 @@ func TestLoopOfRepairs(t *testing.T) {
 // Rules that run again before their commands have had an effect do too much, in turn. A longer sleep period ends it.
 func TestShortSleepPeriods(t *testing.T) {
 	app := lamp(t, "few = 20", "few = 130", "is 120s", "is 10s", "is 180s", "is 10s")
-	s := &search{app: app, options: simulator.Options{Heartbeat: time.Minute}, ran: map[string]bool{}}
-	c := s.try(app, []scenario.Step{
+	s := survey(app, Options{})
+	st := storyOf(episodeOf(
 		scenario.Break{Fault: fault.Delay{Machine: "/front", By: 30 * time.Second}}, // its events are late
 		scenario.Load{Of: "/front/haproxy", Name: "sessions", Value: 500, Shared: "Tomcat"},
-	})
-	if c == nil {
+	))
+	f := s.confirm(Flapping, st)
+	if f == nil {
 		t.Fatal("the rules come to rest")
 	}
-	if s.remedies(c); !slices.Contains(c.Remedies, Remedy{"rules.autonomic/add-app.drl", "sleep period is 60s"}) {
-		t.Errorf("remedies: %v", c.Remedies)
+	if got := s.remedies(st, f.Unrest); !slices.Contains(got, Remedy{"rules.autonomic/add-app.drl", "sleep period is 60s"}) {
+		t.Errorf("remedies: %v", got)
 	}
 }
+
+// R7: no remedy switches a rule off, or only makes the flapping slower.
+func TestNoFalseRemedy(t *testing.T) {
+	if f := flapping(appOf(site, elastic, files{proxyProbes: thresholds(0, 1)})).Finding(Flapping); f == nil || f.Remedies != nil {
+		t.Errorf("%+v", f)
+	}
+}
+
+func flapping(app *model.Application) Report { return Search(app, Options{Kinds: []Kind{Flapping}}) }

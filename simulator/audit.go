@@ -1,0 +1,241 @@
+package simulator
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/rollout"
+	"github.com/roboconf/workbench/model/rule"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/message"
+	"github.com/roboconf/workbench/simulator/property"
+)
+
+// audit records what rules and jobs do to instances. The expectations about automation read it.
+type audit struct {
+	rules      []rule.Rule
+	invariants []rollout.Line // those that hold between rollouts
+
+	runs    map[string]*action // by ID
+	actions []*action          // those that changed something, in order
+	last    map[string]change  // by path
+	growth  growth
+	losses  []loss
+	guard   *guard // nil unless invariants are followed
+	jobs    bool   // one has run
+	unlucky bool   // the profile made a recipe or a machine fail
+}
+
+// action is one run of a rule or of a job.
+type action struct {
+	name            string
+	rule            *rule.Rule // nil for a job
+	event           string
+	at              time.Duration
+	repair          bool // it reacts to something broken, not to a load
+	builtIn         bool // it runs rule.Repair
+	running, failed bool
+	changes         []change
+	retried         []string // instances that it asked again to start
+	recorded        bool     // it is in audit.actions
+}
+
+// change is the request of an action to add or start an instance, or to stop or remove it.
+type change struct {
+	by              *action
+	at              time.Duration
+	path, component string
+	up              bool
+	host            bool // a machine with software, which counts in its place
+}
+
+func (a *action) String() string {
+	if a.rule == nil {
+		return "job " + a.name
+	}
+	return "rule " + a.name
+}
+
+// Rules returns the valid rules among the scripts of an application.
+func Rules(scripts []model.Script) (list []rule.Rule) {
+	for _, s := range scripts {
+		if !strings.HasSuffix(s.Name, ".drl") {
+			continue
+		}
+		if f := rule.Parse(s.Name, s.Text); f.Loadable() {
+			list = append(list, f.Rule)
+		}
+	}
+	return list
+}
+
+// Standing reports whether a line of a rollout file is an invariant that also holds between rollouts.
+func Standing(l rollout.Line) bool { return l.Kind.Invariant() && !l.Aged() && !l.Amount.Percent }
+
+func (a *audit) read(scripts []model.Script) {
+	a.rules = Rules(scripts)
+	a.invariants = slices.DeleteFunc(rollout.Of(scripts), func(l rollout.Line) bool { return !Standing(l) })
+}
+
+// ruleRan begins the action of a rule.
+func (w *World) ruleRan(e manager.RuleRan) {
+	k := slices.IndexFunc(w.audit.rules, func(r rule.Rule) bool { return r.Name.Text == e.Rule })
+	if k < 0 || e.Observed {
+		return
+	}
+	r := &w.audit.rules[k]
+	w.audit.runs[e.ID] = &action{
+		name: e.Rule, rule: r, event: e.Event, at: w.now,
+		repair: r.Scale == nil && (rule.IsPlatform(e.Event) || w.sick(e.Instance)),
+	}
+}
+
+// commandBegan begins the action of a job, or continues that of a rule.
+func (w *World) commandBegan(e manager.CommandBegan) {
+	if e.Origin == manager.FromSchedule {
+		w.audit.runs[e.ID], w.audit.jobs = &action{name: e.By, at: w.now}, true
+	}
+	if a := w.audit.runs[e.ID]; a != nil {
+		a.running, a.builtIn = true, a.builtIn || e.Command == rule.Repair
+		a.repair = a.repair || a.builtIn
+	}
+}
+
+func (w *World) commandEnded(e manager.CommandEnded) {
+	if a := w.audit.runs[e.ID]; a != nil && e.Origin != manager.FromCommand {
+		a.running, a.failed = false, e.Error != "" && !e.Skipped
+	}
+}
+
+// routine reports whether a message belongs to a job that has asked only for states that its instances have.
+func (w *World) routine(m *message.Envelope) bool {
+	a := w.audit.runs[m.Corr]
+	return a != nil && a.rule == nil && !a.recorded
+}
+
+// record notes an operation of a command. It must be called before the requested states change.
+func (w *World) record(e manager.Requested) {
+	a := w.audit.runs[e.ID]
+	if a == nil {
+		return
+	}
+	switch op := e.Op.(type) {
+	case manager.Add:
+		w.recordAddition(a, op.Parent+"/"+op.Instance.Name)
+	case manager.Replicate:
+		w.recordAddition(a, "/"+op.Name)
+	case manager.DeployAndStart:
+		w.recordRequest(a, w.subtree(op.Path), lifecycle.DeployedStarted)
+	case manager.StopAll:
+		w.recordRequest(a, w.subtree(op.Path), lifecycle.DeployedStopped)
+	case manager.UndeployAll:
+		w.recordRequest(a, w.subtree(op.Path), lifecycle.NotDeployed)
+	case manager.Request:
+		list := w.subtree(op.Path)
+		if op.State == lifecycle.DeployedStarted {
+			list = list[:min(1, len(list))]
+		}
+		w.recordRequest(a, list, op.State)
+	case manager.Remove:
+		w.recordRemoval(a, op.Path)
+	}
+	if !a.recorded && len(a.changes)+len(a.retried) > 0 {
+		a.recorded, w.audit.actions = true, append(w.audit.actions, a)
+	}
+}
+
+func (w *World) recordAddition(a *action, path string) {
+	list := w.subtree(path)
+	for _, i := range list {
+		w.recordChange(a, i, true)
+	}
+	if !w.limited(a, list) {
+		w.audit.growth.add(a, path, w.now)
+	}
+}
+
+func (w *World) recordRemoval(a *action, path string) {
+	list := w.subtree(path)
+	w.recordRequest(a, list, lifecycle.NotDeployed)
+	w.recordAbandonedVolumes(a, path)
+	if c := w.audit.last[path]; list == nil && c.up { // it was not deployed, so it is gone already
+		for _, c := range c.by.changes {
+			if c.up && within(c.path, path) {
+				c.by, c.at, c.up = a, w.now, false
+				a.changes, w.audit.last[c.path] = append(a.changes, c), c
+			}
+		}
+	}
+}
+
+func (w *World) recordRequest(a *action, list []*property.Instance, state lifecycle.State) {
+	up := state == lifecycle.DeployedStarted
+	if state == lifecycle.NotDeployed {
+		w.recordLosses(a, list)
+	}
+	for _, i := range list {
+		switch was := w.wanted[i.Path] == lifecycle.DeployedStarted; {
+		case i.Machine && state == lifecycle.DeployedStopped:
+		case was != up:
+			w.recordChange(a, i, up)
+		case up && i.State != lifecycle.DeployedStarted:
+			a.retried = append(a.retried, i.Path)
+		}
+	}
+}
+
+func (w *World) recordChange(a *action, i *property.Instance, up bool) {
+	if last := w.audit.last[i.Path]; last.by == a && last.up == up {
+		return
+	}
+	c := change{a, w.now, i.Path, i.Declared.Component, up, i.Machine && len(i.Children) > 0}
+	a.changes, w.audit.last[i.Path] = append(a.changes, c), c
+}
+
+// balance returns how many more instances of a component an action has started than stopped.
+func (a *action) balance(component string) (n int) {
+	for _, c := range a.changes {
+		switch {
+		case c.component != component || c.host:
+		case c.up:
+			n++
+		default:
+			n--
+		}
+	}
+	return n
+}
+
+// Scaled returns the components whose number of instances rules have changed, in the order of their first change.
+func (w *World) Scaled() (components []string) {
+	for _, a := range w.audit.actions {
+		for _, c := range a.changes {
+			if a.rule != nil && !slices.Contains(components, c.component) && a.balance(c.component) != 0 {
+				components = append(components, c.component)
+			}
+		}
+	}
+	return components
+}
+
+// Unlucky reports whether the profile has made a recipe or a machine fail.
+func (w *World) Unlucky() bool { return w.audit.unlucky }
+
+// braked returns the rules that have stopped with a question.
+func (w *World) braked() (names []string) {
+	for _, r := range w.Automation().Rules {
+		if len(r.Asks) > 0 {
+			names = append(names, r.Name)
+		}
+	}
+	return names
+}
+
+// within reports whether a path is another one, or below it.
+func within(path, above string) bool {
+	rest, is := strings.CutPrefix(path, above)
+	return is && (rest == "" || rest[0] == '/')
+}

@@ -1,0 +1,216 @@
+package explore
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/fault"
+	"github.com/roboconf/workbench/simulator"
+	"github.com/roboconf/workbench/simulator/scenario"
+)
+
+// directed returns the stories that follow from the files. The families take turns, so that a short search has some of
+// each. Each family begins with its simplest story.
+func (s *subject) directed() (list []story) {
+	families := [][]story{
+		s.bandStories(), s.levelStories(), s.unevenStories(), s.waveStories(), s.jobStories(), s.deathStories(),
+		s.outageStories(), s.repairStories(), s.pushStories(),
+	}
+	for k := 0; slices.ContainsFunc(families, func(f []story) bool { return k < len(f) }); k++ {
+		for _, f := range families {
+			if k < len(f) {
+				list = append(list, f[k])
+			}
+		}
+	}
+	seen := map[string]bool{}
+	return slices.DeleteFunc(slices.Concat(list, s.disturbedStories(), s.sweepStories()), func(st story) (twice bool) {
+		key := fmt.Sprint(st.steps(), st.long, st.regrown)
+		twice, seen[key] = seen[key], true
+		return twice
+	})
+}
+
+func loadStory(loads ...scenario.Load) (st story) {
+	for _, l := range loads {
+		st.episodes = append(st.episodes, episodeOf(l))
+	}
+	return st
+}
+
+// scaling returns the quantities by which rules change the number of instances.
+func (s *subject) scaling() []*quantity {
+	return slices.DeleteFunc(s.loads(), func(q *quantity) bool { return q.sharer == "" })
+}
+
+// bandStories have the loads at which an addition makes the instances idle.
+func (s *subject) bandStories() (list []story) {
+	for _, q := range s.scaling() {
+		for _, total := range s.bands(q) {
+			list = append(list, loadStory(s.shared(q, total)))
+		}
+	}
+	return list
+}
+
+// sweepStories have all other shared loads that make a difference.
+func (s *subject) sweepStories() (list []story) {
+	for _, q := range s.scaling() {
+		for _, total := range q.levels(s.counts(q)...) {
+			list = append(list, loadStory(s.shared(q, total)))
+		}
+	}
+	return list
+}
+
+// levelStories have values that no addition changes: of each quantity alone, then of two.
+func (s *subject) levelStories() (list []story) {
+	var all []scenario.Load
+	for _, q := range s.loads() {
+		for _, value := range q.levels(1) {
+			all = append(all, s.even(q, value))
+		}
+	}
+	for _, q := range s.quantities {
+		for _, c := range q.switches {
+			if l := q.raising(c); writable(l) {
+				all = append(all, l)
+			}
+		}
+	}
+	for _, l := range all {
+		list = append(list, loadStory(l))
+	}
+	for _, q := range s.scaling() {
+		all = append(all, s.busy(q))
+	}
+	for k, a := range all {
+		for _, b := range all[k+1:] {
+			if a.Of != b.Of || a.Name != b.Name {
+				list = append(list, loadStory(a, b))
+			}
+		}
+	}
+	return list
+}
+
+// busy returns a shared load that is too much for the instances of the files.
+func (s *subject) busy(q *quantity) scenario.Load {
+	declared, _ := s.sizes(q)
+	return s.shared(q, round(q.high()*float64(declared), 6))
+}
+
+// unevenStories have one instance whose load differs from that of the others.
+func (s *subject) unevenStories() (list []story) {
+	for _, q := range s.loads() {
+		for _, path := range s.victims(q.component) {
+			if s.even(q, 0).Of == path {
+				continue
+			}
+			heavy := round(q.high()*float64(len(s.paths[q.component])), 6) // it lifts the mean too
+			list = append(list,
+				loadStory(q.load(q.low()), q.loadAt(path, q.high())), loadStory(q.load(q.high()), q.loadAt(path, q.low())),
+				loadStory(q.load(0), q.loadAt(path, q.high())), loadStory(q.load(0), q.loadAt(path, heavy)))
+		}
+	}
+	return list
+}
+
+// waveStories have a load that ends, because some rules only remove what others have added, and one that returns.
+func (s *subject) waveStories() (list []story) {
+	rest := pause(s.adaptation())
+	for _, q := range s.scaling() {
+		low, high := episodeOf(s.even(q, q.low())), episodeOf(s.busy(q))
+		again := storyOf(s.all(s.scaling(), (*quantity).low), rest, s.all(s.scaling(), (*quantity).high))
+		if q.grows && !slices.ContainsFunc(s.jobs, func(j timedJob) bool { return j.stops && !j.starts }) {
+			again.regrown = q.sharer
+		}
+		list = append(list, again, storyOf(high, rest, low), storyOf(high, rest, s.blindness(q, time.Hour)))
+	}
+	return list
+}
+
+// jobStories last until all jobs have recurred: alone and under loads. Others let a start fail in a job.
+func (s *subject) jobStories() []story {
+	list := []story{{long: s.cycle > 0}}
+	for _, q := range s.scaling() {
+		for _, l := range []scenario.Load{s.even(q, q.low()), s.busy(q), s.even(q, q.high())} {
+			list = append(list, story{episodes: []episode{episodeOf(l)}, long: s.cycle > 0})
+		}
+	}
+	for _, j := range s.jobs {
+		for _, component := range s.software {
+			path := s.paths[component][0]
+			touches := func(named string) bool { return strings.HasPrefix(path+"/", named+"/") }
+			if j.starts && slices.ContainsFunc(j.named, touches) {
+				e := episodeOf(failing(path, s.tries(path)))
+				e.hopeless = !s.app.Graph.Policy(component).Job && s.failedStart(path, 1).hopeless
+				list = append(list, storyOf(e, s.until(j, 0, 0)))
+			}
+		}
+	}
+	return list
+}
+
+// until returns the pause that ends shortly before the next run of a job, in a story that has lasted some time.
+func (s *subject) until(j timedJob, past, before time.Duration) episode {
+	from := simulator.Epoch.Add(s.start + past + before)
+	return pause(max(j.next(from).Sub(from).Truncate(time.Second), time.Second))
+}
+
+func (s *subject) deathStories() (list []story) {
+	for _, machine := range s.machines() {
+		list = append(list, storyOf(s.death(machine)), storyOf(s.destruction(machine)))
+	}
+	return list
+}
+
+// outageStories have faults that end before a machine counts as dead, and after.
+func (s *subject) outageStories() (list []story) {
+	long := 10*time.Minute + s.pace
+	for _, machine := range s.machines() {
+		list = append(list, storyOf(outage(fault.Crash{Machine: machine}, 2*time.Minute)),
+			storyOf(outage(fault.Partition{Machine: machine}, long)))
+	}
+	return append(list, storyOf(outage(fault.StopBroker{}, long)))
+}
+
+func (s *subject) repairStories() (list []story) {
+	for _, e := range s.illnesses() {
+		list = append(list, storyOf(e))
+	}
+	for _, component := range s.software {
+		path := s.paths[component][0]
+		list = append(list, storyOf(s.failedStart(path, always)), storyOf(s.failedStart(path, s.tries(path))))
+	}
+	return list
+}
+
+func push(component string) episode { return episodeOf(scenario.Push{Component: component}) }
+
+func (s *subject) pushStories() (list []story) {
+	for _, component := range s.software {
+		list = append(list, storyOf(push(component)))
+	}
+	return list
+}
+
+// disturbedStories have a death or a push while rules adapt to a load, and a push during a job.
+func (s *subject) disturbedStories() (list []story) {
+	for _, q := range s.scaling() {
+		for _, l := range []scenario.Load{s.even(q, q.low()), s.busy(q)} {
+			for _, machine := range s.machines() {
+				list = append(list, storyOf(episodeOf(l), pause(time.Minute), s.death(machine)))
+			}
+			list = append(list, storyOf(episodeOf(l), pause(time.Minute), push(q.sharer)))
+		}
+	}
+	for _, j := range s.jobs {
+		for _, component := range s.software {
+			list = append(list, storyOf(s.until(j, 0, time.Second), push(component)))
+		}
+	}
+	return list
+}

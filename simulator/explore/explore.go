@@ -1,0 +1,183 @@
+// Package explore searches for stories in which the rules and jobs of an application do harm.
+//
+// A story is a scenario of loads, faults, jobs and pushes. The expectations of the simulator judge it, so that a finding
+// can be played again from a file.
+package explore
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/roboconf/workbench/internal/parallel"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/simulator"
+	"github.com/roboconf/workbench/simulator/scenario"
+	"github.com/roboconf/workbench/simulator/trace"
+)
+
+// Kind is a kind of harm.
+type Kind string
+
+// The kinds.
+const (
+	Flapping  Kind = "flapping"  // automation undoes its own work, again and again
+	Growth    Kind = "growth"    // it adds instances without a limit
+	Invariant Kind = "invariant" // it breaks an invariant of the rollout file
+	Data      Kind = "data"      // it destroys data that no volume keeps
+	Recovery  Kind = "recovery"  // an instance does not work again, although its fault has ended or has a repair
+)
+
+// Kinds are all of them.
+var Kinds = []Kind{Flapping, Growth, Invariant, Data, Recovery}
+
+// Options configure a search. Without Stories and Enough, it plays only the directed stories.
+type Options struct {
+	Simulation simulator.Options // its seed is also that of the random stories
+	Stories    int               // how many are played at most; 0 for no limit
+	// Enough ends the search, but not the shrinking of what it has found. Several goroutines call it.
+	Enough func() bool
+	Kinds  []Kind // nil for all
+	// Stateful are the components that keep data; nil to derive them from the files.
+	Stateful []string
+}
+
+// Report is the result of a search. The same options give the same one on any number of cores, unless Enough ends it.
+type Report struct {
+	Seed             uint64
+	Directed, Random int        // stories that were played to their end
+	Findings         []*Finding // at most one of each kind
+	Stateful         []string
+	// Unchecked says for some kinds why no story could show them.
+	Unchecked map[Kind]string
+	NotTried  []string
+	Never     []string // the rules that ran in no story
+	Failed    []string // why commands failed, such as a limit that was reached
+}
+
+// Finding is a story that does harm, without the steps that it does not need.
+type Finding struct {
+	Kind Kind
+	Text string
+	// Story fails in the simulator as long as the mistake exists. Steps are those between its start and its verdict.
+	Story *scenario.Story
+	Steps []scenario.Step
+	Trace *trace.Trace
+
+	// Of Flapping:
+	Unrest   simulator.Unrest
+	Remedies []Remedy // changes that end it, each alone
+}
+
+// batch is the number of random stories that are drawn at a time.
+const batch = 64
+
+// search is the state of Search. Only its goroutine uses it; those that play stories read the subject.
+type search struct {
+	*subject
+	options Options
+	report  Report
+	begun   int      // stories
+	ran     []string // rules
+}
+
+// Search plays the directed stories on all cores. If they show nothing, it goes on with random ones.
+func Search(app *model.Application, o Options) Report {
+	if o.Kinds == nil {
+		o.Kinds = Kinds
+	}
+	s := &search{subject: survey(app, o), options: o}
+	s.report = Report{Seed: o.Simulation.Seed, Stateful: s.stateful, Unchecked: s.unchecked()}
+	directed := s.directed()
+	s.playAll(directed, &s.report.Directed)
+	if left := len(directed) - s.begun; left > 0 {
+		s.notTried(fmt.Sprintf("%d of the %d directed stories: the search ended before", left, len(directed)))
+	}
+	automated, limited := len(s.rules)+len(s.jobs) > 0, o.Stories > 0 || o.Enough != nil
+	for automated && limited && s.report.Findings == nil && !s.over() {
+		stories := make([]story, batch)
+		for k := range stories {
+			stories[k] = s.random(s.begun + k)
+		}
+		s.playAll(stories, &s.report.Random)
+	}
+	if s.report.Random == 0 {
+		s.notTried("random stories")
+	}
+	s.report.NotTried = append(s.report.NotTried, s.omissions()...)
+	for _, r := range s.rules {
+		if !slices.Contains(s.ran, r.Name.Text) {
+			s.report.Never = append(s.report.Never, r.Name.Text)
+		}
+	}
+	return s.report
+}
+
+func (s *search) over() bool {
+	o := s.options
+	return o.Stories > 0 && s.begun >= o.Stories || o.Enough != nil && o.Enough() ||
+		len(s.report.Findings) == len(o.Kinds)
+}
+
+// playAll plays stories until the search is over, and counts those that were possible.
+func (s *search) playAll(stories []story, count *int) {
+	for st, out := range parallel.Map(stories, func(st story) outcome { return s.play(st, s.options.Enough) }) {
+		if out.abandoned {
+			return
+		}
+		s.begun++
+		if out.impossible == nil {
+			*count++
+		} else if len(st.episodes) == 1 {
+			s.notTried(out.impossible.Error())
+		}
+		if out.unlucky {
+			s.notTried("recovery in the stories in which the profile let something fail")
+		}
+		s.ran = union(s.ran, out.ran...)
+		if !st.faulty() && count == &s.report.Directed {
+			s.report.Failed = union(s.report.Failed, out.failures...)
+		}
+		for _, kind := range s.options.Kinds {
+			if _, harms := out.verdicts[kind]; harms && s.report.Finding(kind) == nil {
+				s.add(kind, st)
+			}
+		}
+		if s.over() {
+			return
+		}
+	}
+}
+
+func (s *search) add(kind Kind, st story) {
+	small := s.shrink(kind, st)
+	f := s.confirm(kind, small)
+	if f == nil {
+		return
+	}
+	if kind == Flapping {
+		f.Remedies = s.remedies(small, f.Unrest)
+	}
+	s.report.Findings = append(s.report.Findings, f)
+}
+
+func (s *search) notTried(text string) { s.report.NotTried = union(s.report.NotTried, text) }
+
+// Finding returns the finding of a kind; nil if there is none.
+func (r Report) Finding(kind Kind) *Finding {
+	for _, f := range r.Findings {
+		if f.Kind == kind {
+			return f
+		}
+	}
+	return nil
+}
+
+// union appends the items that a list does not have yet.
+func union[T comparable](list []T, more ...T) []T {
+	for _, item := range more {
+		if !slices.Contains(list, item) {
+			list = append(list, item)
+		}
+	}
+	return list
+}

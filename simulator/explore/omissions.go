@@ -1,0 +1,59 @@
+package explore
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/model/rollout"
+	"github.com/roboconf/workbench/simulator"
+)
+
+// unchecked returns the kinds of harm that no story can show, with the reasons.
+func (s *subject) unchecked() map[Kind]string {
+	reasons := map[Kind]string{}
+	if !slices.ContainsFunc(rollout.Of(s.app.Scripts), simulator.Standing) {
+		reasons[Invariant] = "no line of the rollout file holds between rollouts"
+	}
+	if len(s.stateful) == 0 {
+		reasons[Data] = "no component is known to keep data; name them with --stateful"
+	}
+	if len(s.rules)+len(s.jobs) == 0 {
+		for _, kind := range []Kind{Flapping, Growth, Invariant, Data} {
+			reasons[kind] = "no rule or job changes instances"
+		}
+	}
+	return reasons
+}
+
+// omissions says what no story has, however long the search is.
+func (s *search) omissions() (list []string) {
+	add := func(kind Kind, format string, names []string) {
+		if len(names) > 0 && slices.Contains(s.options.Kinds, kind) {
+			list = append(list, fmt.Sprintf(format, strings.Join(names, ", ")))
+		}
+	}
+	add(Recovery, "recovery from the loss of %s: no rule replaces a dead machine there",
+		slices.DeleteFunc(s.machines(), func(m string) bool { return !s.destruction(m).hopeless }))
+	add(Recovery, "recovery from a failed start of %s: no rule repairs that",
+		slices.DeleteFunc(slices.Clone(s.software), func(c string) bool { return !s.failedStart(s.paths[c][0], 1).hopeless }))
+	if s.report.Unchecked[Data] == "" {
+		add(Data, "data of other components than %s (see --stateful), and what volumes contain", s.stateful)
+	}
+	for _, l := range rollout.Of(s.app.Scripts) {
+		if l.Kind.Invariant() && !simulator.Standing(l) {
+			add(Invariant, "%s: it holds only during a rollout, see roboconf sim --from", []string{l.Cite()})
+		}
+	}
+	for _, name := range s.rareJobs {
+		list = append(list, fmt.Sprintf("the job %s: it does not run each month", name))
+	}
+	for _, q := range s.quantities {
+		if _, most := s.sizes(q); !writable(q.load(0)) {
+			list = append(list, fmt.Sprintf("values of %q of %s: a scenario cannot name it", q.name, q.component))
+		} else if q.sharer != "" {
+			list = append(list, fmt.Sprintf("loads of %s for more than %d %s", q.name, most, q.sharer))
+		}
+	}
+	return append(list, "loads that never stop changing, a crash of the manager, what recipes really do")
+}

@@ -1,0 +1,220 @@
+package explore
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/simulator"
+	"github.com/roboconf/workbench/simulator/scenario"
+	"github.com/roboconf/workbench/simulator/trace"
+)
+
+// episode are steps that belong together, such as a fault and its end.
+type episode struct {
+	steps    []scenario.Step
+	hopeless bool // it breaks something for which the application has no repair
+}
+
+func episodeOf(steps ...scenario.Step) episode { return episode{steps: steps} }
+
+func pause(d time.Duration) episode { return episodeOf(scenario.Run{For: d}) }
+
+func join(list ...episode) (all episode) {
+	for _, e := range list {
+		all.steps, all.hopeless = append(all.steps, e.steps...), all.hopeless || e.hopeless
+	}
+	return all
+}
+
+// story is what happens to an application after its start. Then automation has time to adapt, and is observed.
+type story struct {
+	episodes []episode
+	long     bool   // it is observed until all jobs have recurred
+	regrown  string // the component that must grow again after the last episode, if it has shrunk
+}
+
+func storyOf(episodes ...episode) story { return story{episodes: episodes} }
+
+// steps returns those of all episodes. Pauses in a row become one.
+func (st story) steps() (list []scenario.Step) {
+	for _, step := range join(st.episodes...).steps {
+		if next, is := step.(scenario.Run); is && len(list) > 0 {
+			if last, is := list[len(list)-1].(scenario.Run); is {
+				list[len(list)-1] = scenario.Run{For: last.For + next.For}
+				continue
+			}
+		}
+		list = append(list, step)
+	}
+	return list
+}
+
+func (st story) duration() (d time.Duration) {
+	for _, step := range st.steps() {
+		if run, is := step.(scenario.Run); is {
+			d += run.For
+		}
+	}
+	return d
+}
+
+func (st story) faulty() bool {
+	return slices.ContainsFunc(st.steps(), func(s scenario.Step) bool { _, is := s.(scenario.Break); return is })
+}
+
+// outcome is what a story has shown.
+type outcome struct {
+	abandoned  bool  // the search has ended meanwhile
+	impossible error // of a step, such as the crash of a machine that a rule has removed
+	unlucky    bool
+	verdicts   map[Kind]verdict
+	unrest     simulator.Unrest
+
+	ran, scaled, failures []string // rules; components; why commands failed
+}
+
+// verdict is a harm, with the steps that check for it at the end of its story.
+type verdict struct {
+	text  string
+	check []scenario.Step
+}
+
+// adaptation returns how long rules get to react.
+func (s *subject) adaptation() time.Duration { return max(time.Hour, 3*s.pace) }
+
+// periods returns how long automation may adapt after a story, and how long it is observed then.
+func (s *subject) periods(st story) (adapt, observe time.Duration) {
+	adapt, observe = s.adaptation(), max(2*time.Hour, 5*s.pace)
+	if st.long {
+		return max(adapt, s.cycle), max(observe, s.cycle, simulator.Lasting*day)
+	}
+	return adapt, observe
+}
+
+// run is a story that is being played.
+type run struct {
+	*subject
+	outcome
+	story  story
+	world  *simulator.World
+	enough func() bool
+	ended  time.Duration // when the last episode did
+	shrunk int           // instances of story.regrown before the last episode
+}
+
+// play simulates a story and judges it. enough abandons it; it may be nil.
+func (s *subject) play(st story, enough func() bool) outcome {
+	o := s.simulation
+	if !st.faulty() {
+		o.Heartbeat = 10 * time.Minute // heartbeats are most of the events, and only matter for faults
+	}
+	r := &run{subject: s, story: st, world: simulator.New(s.app, o), enough: enough}
+	r.verdicts = map[Kind]verdict{}
+	for _, step := range append(st.steps(), scenario.ExpectInvariants{}) {
+		r.world.Prepare(step)
+	}
+	r.apply(s.opening[:len(s.opening)-1])
+	r.pass(s.start)
+	for _, e := range st.episodes {
+		r.shrunk = r.world.Working(st.regrown)
+		r.apply(e.steps)
+	}
+	if r.impossible == nil {
+		r.judge()
+	}
+	r.summarize()
+	return r.outcome
+}
+
+func (r *run) apply(steps []scenario.Step) {
+	for _, step := range steps {
+		if wait, is := step.(scenario.Run); is {
+			r.pass(wait.For)
+		} else if err := r.world.Apply(step); err != nil && r.impossible == nil {
+			r.impossible = fmt.Errorf("%s: %w", step, err)
+		}
+	}
+}
+
+// pass lets time pass.
+func (r *run) pass(d time.Duration) {
+	for end := r.world.Now() + d; r.world.Now() < end && !r.over(); {
+		r.world.Run(min(end, r.world.Now()+5*time.Minute))
+	}
+}
+
+// over looks for the harms that a moment shows. It reports whether the rest of the story can be left out.
+func (r *run) over() bool {
+	if r.ended > 0 {
+		wait := scenario.Run{For: r.world.Now() - r.ended + 5*time.Minute}
+		r.blame(Invariant, r.world.BrokenInvariant(), wait, scenario.ExpectInvariants{})
+		for _, component := range r.stateful {
+			r.blame(Data, r.world.LostData(component), wait, scenario.ExpectData{Component: component})
+		}
+	}
+	r.abandoned = r.abandoned || r.enough != nil && r.enough()
+	return r.abandoned || r.impossible != nil || r.world.Runaway() || r.still()
+}
+
+// still reports whether nothing has happened for longer than any rule waits. Repairs pause for up to 30 minutes.
+func (r *run) still() bool {
+	t := r.world.Trace()
+	return r.ended > 0 && !r.story.long &&
+		r.world.Now()-max(r.ended, t.At(t.Len()-1).At) > 30*time.Minute+2*r.pace
+}
+
+func (r *run) blame(kind Kind, text string, check ...scenario.Step) {
+	if _, has := r.verdicts[kind]; text != "" && !has {
+		r.verdicts[kind] = verdict{text, slices.Clone(check)}
+	}
+}
+
+func (r *run) judge() {
+	w := r.world
+	adapt, observe := r.periods(r.story)
+	r.ended = w.Now()
+	r.pass(adapt)
+	wait, from, regrown := scenario.Run{For: adapt}, w.Now(), w.Working(r.story.regrown)
+	broken := w.Recovery(observe, r.over)
+	r.over()
+	if r.story.long || !slices.ContainsFunc(r.jobs, func(j timedJob) bool { return j.adds }) { // a later job may clean up
+		r.blame(Growth, w.Growth(r.ended+(adapt+observe)/2), scenario.ExpectBounded{For: adapt + observe})
+	}
+	if w.Runaway() {
+		return
+	}
+	r.unrest = w.Unrest(from)
+	r.blame(Flapping, describe(r.unrest), wait, scenario.ExpectSteady{For: observe})
+	rollout := w.Rollout() // one that has failed waits for a user
+	if r.unlucky = w.Unlucky(); r.unlucky || join(r.story.episodes...).hopeless ||
+		rollout.ID > 0 && rollout.State != manager.RolloutDone {
+		return
+	}
+	r.blame(Recovery, broken, wait, scenario.ExpectRecovered{For: observe})
+	c := r.story.regrown
+	if r.shrunk < len(r.paths[c]) && regrown <= r.shrunk && r.unrest.Turns == 0 && slices.Contains(w.Scaled(), c) {
+		text := fmt.Sprintf("%s does not grow again when the load returns: %d are started", c, regrown)
+		r.blame(Recovery, text, wait, scenario.ExpectAtLeast{Count: r.shrunk + 1, Component: c})
+	}
+}
+
+// summarize notes which rules ran, and why commands failed.
+func (r *run) summarize() {
+	r.scaled = r.world.Scaled()
+	for e := range r.world.Trace().Since(0) {
+		if e.Kind != trace.Operation || !e.Problem {
+			continue
+		}
+		if _, reason, failed := strings.Cut(e.Text, ", failed: "); failed {
+			r.failures = union(r.failures, reason)
+		}
+	}
+	for _, rule := range r.world.Automation().Rules {
+		if !rule.Last.IsZero() {
+			r.ran = append(r.ran, rule.Name)
+		}
+	}
+}

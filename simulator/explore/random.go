@@ -1,0 +1,106 @@
+package explore
+
+import (
+	"math/rand/v2"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/fault"
+	"github.com/roboconf/workbench/simulator/scenario"
+)
+
+// durations are those of pauses and outages, around the times after which the manager acts.
+var durations = []time.Duration{
+	2 * time.Second, 10 * time.Second, 40 * time.Second, 2 * time.Minute, 6 * time.Minute, 12 * time.Minute, time.Hour,
+}
+
+// dice draws the episodes of one story.
+type dice struct {
+	*subject
+	*rand.Rand
+	story  story
+	harmed bool // the story has a fault that needs a repair
+}
+
+// random returns the story with a number. It depends only on that and on the seed.
+func (s *subject) random(number int) story {
+	d := &dice{subject: s, Rand: rand.New(rand.NewPCG(s.simulation.Seed, uint64(number)))}
+	draws := []func() episode{d.load, d.load, d.load, d.outage, d.outage, d.damage, d.push, d.job}
+	for range 3 + d.IntN(4) {
+		if e := pick(d, draws)(); e.steps != nil {
+			d.story.episodes = append(d.story.episodes, e, pause(pick(d, durations)))
+		}
+	}
+	return d.story
+}
+
+// pick returns one of a list; the zero value if it is empty.
+func pick[T any](d *dice, list []T) (one T) {
+	if len(list) == 0 {
+		return one
+	}
+	return list[d.IntN(len(list))]
+}
+
+func (d *dice) load() episode {
+	q := pick(d, d.loads())
+	if q == nil {
+		return episode{}
+	}
+	value := round(pick(d, q.thresholds())*d.Float64()*2, 3)
+	l := d.shared(q, round(value*pick(d, d.counts(q)), 3))
+	switch path, n := pick(d, d.paths[q.component]), d.IntN(8); {
+	case n == 0:
+		return d.blindness(q, pick(d, durations))
+	case n == 1:
+		l = d.even(q, value)
+	case n == 2 && path != "":
+		l = q.loadAt(path, value)
+	case n == 3:
+		l.Over = pick(d, durations)
+		return episodeOf(l, scenario.Run{For: l.Over})
+	}
+	return episodeOf(l)
+}
+
+// anyInstance returns any instance of software; "" if there is none.
+func (d *dice) anyInstance() string { return pick(d, d.paths[pick(d, d.software)]) }
+
+func (d *dice) outage() episode {
+	path := d.anyInstance()
+	if path == "" {
+		return episode{}
+	}
+	m := d.machineOf(path)
+	return outage(pick(d, []fault.Fault{
+		fault.Crash{Machine: m}, fault.Pause{Machine: m}, fault.Partition{Machine: m}, fault.Kill{Machine: m},
+		fault.Delay{Machine: m, By: 5 * time.Second}, fault.Slow{Path: m, Factor: 10}, fault.StopBroker{},
+	}), pick(d, durations))
+}
+
+// damage returns a fault that needs a repair. After a second one, the manager may rightly refuse to repair.
+func (d *dice) damage() episode {
+	path := d.anyInstance()
+	if path == "" {
+		return episode{}
+	}
+	m := d.machineOf(path)
+	e := pick(d, []episode{d.death(m), d.destruction(m), d.failedStart(path, d.tries(path)), pick(d, d.illnesses())})
+	e.hopeless, d.harmed = e.hopeless || d.harmed, true
+	return e
+}
+
+func (d *dice) push() episode {
+	if len(d.software) == 0 {
+		return episode{}
+	}
+	return push(pick(d, d.software))
+}
+
+// job returns a pause until a job is about to run. What follows meets the job, or comes after it.
+func (d *dice) job() episode {
+	past := d.story.duration()
+	if len(d.jobs) == 0 || past > day {
+		return episode{}
+	}
+	return d.until(pick(d, d.jobs), past, pick(d, durations[:4]))
+}

@@ -1,0 +1,152 @@
+package explore
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/rule"
+	"github.com/roboconf/workbench/runtime/probe"
+	"github.com/roboconf/workbench/simulator"
+)
+
+// Remedy is a change of a file after which the rules come to rest.
+type Remedy struct {
+	File string `json:"file"` // below the folder of the application
+	Text string `json:"text"` // what to write in it, in words
+}
+
+// sleepPeriods are those that are tried, in seconds.
+var sleepPeriods = []int{60, 120, 300, 600, 1200, 1800}
+
+// parts are the values that are tried for the lower of two thresholds, relative to the upper one.
+var parts = []float64{0.6, 0.5, 0.4, 0.25, 0.1}
+
+// edit is a remedy with the new text of its file.
+type edit struct {
+	Remedy
+	content string
+}
+
+// remedies looks for the smallest change of a sleep period, and of a threshold, that ends the flapping of a story. For a
+// loop of repairs it also tries rule.Repair, which gives up.
+func (s *subject) remedies(st story, u simulator.Unrest) (list []Remedy) {
+	first := func(edits []edit) {
+		if k := slices.IndexFunc(edits, func(e edit) bool { return s.cures(e, st) }); k >= 0 {
+			list = append(list, edits[k].Remedy)
+		}
+	}
+	for _, script := range s.app.Scripts {
+		if !strings.HasSuffix(script.Name, ".drl") {
+			continue
+		}
+		f := rule.Parse(script.Name, script.Text)
+		if f.Rule.Scale != nil || !slices.Contains(u.By, f.Rule.Name.Text) {
+			continue
+		}
+		if u.Loops() {
+			first(withRepair(f))
+		} else if !st.long {
+			first(withLongerSleep(f))
+			first(s.withLowerCondition(f))
+		}
+	}
+	for _, q := range s.loads() {
+		for _, c := range q.checks {
+			first(s.withLowerThreshold(q, c))
+		}
+	}
+	return list
+}
+
+// cures reports whether an edit ends the flapping of a story, and does not only move it to another load.
+func (s *subject) cures(e edit, st story) bool {
+	app := *s.app
+	app.Scripts = slices.Clone(app.Scripts)
+	app.Scripts[slices.IndexFunc(app.Scripts, func(f model.Script) bool { return f.Name == e.File })].Text = e.content
+	other := survey(&app, Options{Simulation: s.simulation})
+	return !slices.ContainsFunc(append([]story{st}, other.bandStories()...), func(st story) bool {
+		out := other.play(st, nil)
+		return out.unrest.Turns > 0 || out.unrest.Loops() || out.unrest.During == 0 // growth has ended it
+	})
+}
+
+func replaced(f *rule.File, from, to int, with, words string) edit {
+	return edit{Remedy{f.Name, words}, f.Text()[:from] + with + f.Text()[to:]}
+}
+
+// withRepair puts rule.Repair in place of the commands of a rule.
+func withRepair(f *rule.File) []edit {
+	then, _ := f.Find(rule.KeywordThen)
+	return []edit{replaced(f, then.Span.End, len(f.Text()), "\n"+rule.Repair+"\nend\n", rule.Repair+" as its only command")}
+}
+
+func withLongerSleep(f *rule.File) (list []edit) {
+	when, _ := f.Find(rule.KeywordWhen)
+	from, to := when.Span.Start, when.Span.Start
+	for _, p := range f.Parts() {
+		if p.Key == "sleep period is" {
+			from, to = p.Span.Start, p.Span.End
+		}
+	}
+	for _, seconds := range sleepPeriods {
+		if line := fmt.Sprintf("sleep period is %ds", seconds); seconds > f.Rule.SleepPeriod {
+			list = append(list, replaced(f, from, to, line+"\n", line))
+		}
+	}
+	return list
+}
+
+// lower returns the thresholds to try in place of one for low values. All are above 0, because a condition that never
+// holds would switch its rule off.
+func (q *quantity) lower(operator string, threshold float64) (list []string) {
+	if len(q.highs) == 0 || !strings.HasPrefix(operator, "<") {
+		return nil
+	}
+	for _, part := range parts {
+		if value := round(slices.Min(q.highs)*part, 3); value > 0 && value < threshold {
+			list = append(list, operator+" "+strconv.FormatFloat(value, 'f', -1, 64))
+		}
+	}
+	return list
+}
+
+// withLowerCondition lowers the threshold of an event such as "mean jobs of Worker < 70".
+func (s *subject) withLowerCondition(f *rule.File) (list []edit) {
+	for _, e := range f.Rule.Events {
+		c, _ := rule.ConditionOf(e.Text)
+		for _, q := range s.loads() {
+			if q.name != c.Quantity {
+				continue
+			}
+			for _, comparison := range q.lower(c.Operator, c.Threshold) {
+				text := fmt.Sprintf("%s %s of %s %s", c.Aggregation, c.Quantity, c.Component, comparison)
+				list = append(list, replaced(f, e.Span.Start, e.Span.End, text, text))
+			}
+		}
+	}
+	return list
+}
+
+// withLowerThreshold lowers the threshold of a check.
+func (s *subject) withLowerThreshold(q *quantity, c probe.Check) (list []edit) {
+	threshold, _ := c.Threshold()
+	old := regexp.MustCompile(regexp.QuoteMeta(c.Operator) + `\s+` + regexp.QuoteMeta(c.Comparison.Value) + `\b`)
+	f := simulator.Probes(s.app.Scripts, q.component)
+	for _, comparison := range q.lower(c.Operator, threshold) {
+		text := f.Text()
+		for _, section := range slices.Backward(f.Sections) {
+			for _, line := range slices.Backward(section.Content) { // its parameters have their values
+				if section.Event.Text == c.Event {
+					text = text[:line.Span.Start] + old.ReplaceAllLiteralString(line.Text, comparison) + text[line.Span.End:]
+				}
+			}
+		}
+		words := fmt.Sprintf("%s %s for %s", c.Name, comparison, c.Event)
+		list = append(list, edit{Remedy{"probes/" + q.component + ".measures", words}, text})
+	}
+	return list
+}

@@ -1,0 +1,72 @@
+package explore
+
+import (
+	"iter"
+	"slices"
+
+	"github.com/roboconf/workbench/simulator"
+	"github.com/roboconf/workbench/simulator/scenario"
+)
+
+// shrink returns a story with the same kind of harm, from which nothing more can be left out.
+func (s *subject) shrink(kind Kind, st story) story {
+	for less := range st.simpler(kind) {
+		if _, harms := s.play(less, nil).verdicts[kind]; harms {
+			return s.shrink(kind, less)
+		}
+	}
+	return st
+}
+
+// simpler yields the stories that lack one part. For Recovery, episodes stay whole, because no application is blamed
+// for a fault that has lost its end.
+func (st story) simpler(kind Kind) iter.Seq[story] {
+	return func(yield func(story) bool) {
+		if short := st; st.long && kind != Growth {
+			if short.long = false; !yield(short) {
+				return
+			}
+		}
+		replace := func(k int, with ...episode) bool {
+			less := st
+			if less.episodes = slices.Concat(st.episodes[:k], with, st.episodes[k+1:]); k == len(st.episodes)-1 {
+				less.regrown = "" // the load does not return any more
+			}
+			return yield(less)
+		}
+		for k, e := range st.episodes {
+			lasts := storyOf(e).duration() // what follows may depend on its time
+			if !replace(k) || len(e.steps) > 1 && lasts > 0 && !replace(k, pause(lasts)) {
+				return
+			}
+		}
+		for k, e := range st.episodes {
+			for n := 0; kind != Recovery && len(e.steps) > 1 && n < len(e.steps); n++ {
+				if !replace(k, episodeOf(slices.Concat(e.steps[:n], e.steps[n+1:])...)) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// confirm writes a story as a scenario, and plays that as roboconf sim does, without the short cuts of play.
+// It returns nil if it does not fail.
+func (s *subject) confirm(kind Kind, st story) *Finding {
+	out := s.play(st, nil)
+	v, harms := out.verdicts[kind]
+	if !harms {
+		return nil
+	}
+	f := &Finding{Kind: kind, Text: v.text, Steps: st.steps(), Story: &scenario.Story{}, Unrest: out.unrest}
+	for _, step := range storyOf(episodeOf(slices.Concat(s.opening, f.Steps, v.check)...)).steps() {
+		f.Story.Acts = append(f.Story.Acts, scenario.Act{Step: step})
+	}
+	o := s.simulation
+	o.Scenario = f.Story
+	again := simulator.Run(s.app, o)
+	if f.Trace = again.Trace; len(again.Failed) == 0 {
+		return nil
+	}
+	return f
+}

@@ -1,0 +1,224 @@
+package explore
+
+import (
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/command"
+	"github.com/roboconf/workbench/model/job"
+	"github.com/roboconf/workbench/model/rule"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/simulator"
+	"github.com/roboconf/workbench/simulator/scenario"
+)
+
+const (
+	day   = 24 * time.Hour
+	week  = 7 * day
+	month = 31 * day
+)
+
+// subject is an application, with what its files say about the stories that are worth playing. It is immutable.
+type subject struct {
+	app        *model.Application
+	simulation simulator.Options
+	commands   map[string]*command.File
+	paths      map[string][]string // of the instances, by component
+	software   []string            // the components that have instances and are no machines
+	stateful   []string
+
+	rules      []reaction
+	jobs       []timedJob // those that change instances within a month
+	rareJobs   []string
+	quantities []*quantity
+
+	pace  time.Duration // the longest time for which a rule may wait
+	cycle time.Duration // after which jobs and minimums recur; 0 if there are none
+
+	opening []scenario.Step // they start everything
+	start   time.Duration   // when they have ended
+}
+
+// effects is what some commands can do.
+type effects struct {
+	adds, starts, stops bool
+	follows             bool     // they act on the instance of their event
+	named               []string // the paths that they name
+	waits               time.Duration
+}
+
+// reaction is a rule with the effects of its commands.
+type reaction struct {
+	rule.Rule
+	effects
+}
+
+// timedJob is a job with the effects of its command.
+type timedJob struct {
+	job.Job
+	effects
+}
+
+// survey reads an application, and plays the few stories on which the others depend.
+func survey(app *model.Application, o Options) *subject {
+	s := &subject{
+		app: app, simulation: o.Simulation, commands: map[string]*command.File{}, paths: map[string][]string{},
+		stateful: o.Stateful,
+	}
+	s.simulation.Scenario, s.simulation.Until = nil, 0
+	for _, f := range app.Scripts {
+		if name, is := strings.CutSuffix(path.Base(f.Name), ".commands"); is {
+			s.commands[name] = command.Parse(f.Name, name, f.Text)
+		}
+	}
+	for path, i := range model.Walk(app.Instances) {
+		if s.paths[i.Component] = append(s.paths[i.Component], path); !s.isMachine(i) && !model.IsStandIn(i) {
+			s.software = union(s.software, i.Component)
+		}
+	}
+	if s.stateful == nil {
+		s.stateful = slices.DeleteFunc(slices.Clone(s.software), func(c string) bool { return !s.keepsData(c) })
+	}
+	s.readRules()
+	s.readJobs()
+	s.readQuantities()
+	s.findOpening()
+	for _, q := range s.loads() {
+		q.sharer = s.sharerOf(q, o.Enough)
+	}
+	return s
+}
+
+func (s *subject) isMachine(i *model.Instance) bool {
+	return s.app.Graph.IsMachine(s.app.Graph.Component(i.Component))
+}
+
+func (s *subject) instance(path string) *model.Instance { return model.Find(s.app.Instances, path) }
+
+// machineOf returns the path of the machine of an instance.
+func (s *subject) machineOf(path string) string {
+	for model.Parent(path) != "" && !s.isMachine(s.instance(path)) {
+		path = model.Parent(path)
+	}
+	return path
+}
+
+// store matches the names of components that usually keep data.
+var store = regexp.MustCompile(`(?i)(database|db|store|storage|sql|postgres|mongo|redis|cassandra|elasticsearch|etcd|` +
+	`zookeeper|kafka|rabbitmq|ldap|minio)[-_ ]?(server|primary|master)?\d*$`)
+
+// keepsData guesses whether a component has state: by its name, by a job such as a backup on it, or by volumes.
+func (s *subject) keepsData(component string) bool {
+	g := s.app.Graph
+	named := func(c *model.Component) bool { return store.MatchString(c.Name) }
+	isJob := func(i *model.Instance) bool { return g.Policy(i.Component).Job }
+	bare := func(path string) bool {
+		return s.simulation.StorageOf(s.instance(s.machineOf(path))) == simulator.NoVolume
+	}
+	paths := s.paths[component]
+	return !g.Policy(component).Job && (slices.ContainsFunc(g.Supers(g.Component(component)), named) ||
+		slices.ContainsFunc(s.instance(paths[0]).Children, isJob) || !slices.ContainsFunc(paths, bare))
+}
+
+// addEffects adds those of a command.
+func (s *subject) addEffects(e *effects, name string) {
+	if name == rule.Repair {
+		e.starts, e.stops, e.follows = true, true, true
+		return
+	}
+	f := s.commands[name]
+	e.adds = e.adds || command.EffectOf(f, s.commands).Adds
+	e.starts = e.starts || command.Starts(f, s.commands)
+	for _, in := range command.AsWritten(f, s.commands) {
+		if e.waits += in.For; in.Kind != command.Bulk && in.Kind != command.Change && in.Kind != command.Replicate {
+			continue
+		}
+		starts := strings.Contains(strings.ToLower(in.Verb+in.Status.Text), "start")
+		e.stops = e.stops || !starts && in.Kind != command.Replicate
+		e.follows = e.follows || strings.Contains(in.Path.Text, "$(EVENT_")
+		if e.named = union(e.named, s.paths[in.Component.Text]...); s.instance(in.Path.Text) != nil {
+			e.named = union(e.named, in.Path.Text)
+		}
+	}
+}
+
+func (s *subject) readRules() {
+	for _, parsed := range simulator.Rules(s.app.Scripts) {
+		r := reaction{Rule: parsed}
+		for _, c := range r.Commands {
+			s.addEffects(&r.effects, c.Text)
+		}
+		s.pace = max(s.pace, time.Duration(max(r.SleepPeriod, r.TimeWindow))*time.Second, r.waits)
+		for _, e := range r.Events {
+			dead, _ := rule.DeadFor(e.Text)
+			waited, _ := rule.Waited(e.Text)
+			s.pace = max(s.pace, dead, waited)
+		}
+		if r.Scale != nil {
+			s.pace = max(s.pace, r.Scale.ShrinkAfter)
+			if len(r.Scale.Minimums) > 0 {
+				s.cycle = max(s.cycle, cycleOf(r.Scale.NextChange))
+			}
+		}
+		s.rules = append(s.rules, r)
+	}
+}
+
+func (s *subject) readJobs() {
+	for _, parsed := range job.Of(s.app.Scripts) {
+		j := timedJob{Job: parsed}
+		if !j.Enabled || !command.Changes(s.commands[j.Command], s.commands) {
+			continue
+		}
+		s.addEffects(&j.effects, j.Command)
+		if cycle := cycleOf(j.next); cycle > 0 {
+			s.jobs, s.cycle = append(s.jobs, j), max(s.cycle, cycle)
+		} else {
+			s.rareJobs = append(s.rareJobs, j.Name)
+		}
+	}
+}
+
+// next returns the next time of a job; zero for none.
+func (j timedJob) next(after time.Time) time.Time {
+	if at, some := j.Schedule.Next(after); some {
+		return at
+	}
+	return time.Time{}
+}
+
+// cycleOf returns whether something recurs each day, week or month; 0 if it is rarer.
+func cycleOf(next func(time.Time) time.Time) time.Duration {
+	longest := time.Duration(0)
+	for past := time.Duration(0); past < month; past += day {
+		from := simulator.Epoch.Add(past)
+		at := next(from)
+		if at.IsZero() {
+			return 0
+		}
+		longest = max(longest, at.Sub(from))
+	}
+	for _, cycle := range []time.Duration{day, week, month} {
+		if longest <= cycle {
+			return cycle
+		}
+	}
+	return 0
+}
+
+// findOpening finds the steps with which each story begins. Frequent jobs may keep an application from settling.
+func (s *subject) findOpening() {
+	accept, deploy := manager.SetRule{Do: manager.Accept}, manager.DeployAndStart{}
+	w := simulator.New(s.app, s.simulation)
+	w.Do(accept)
+	w.Do(deploy)
+	var wait scenario.Step = scenario.Settle{}
+	if !w.Settle(time.Hour) {
+		wait = scenario.Run{For: time.Hour}
+	}
+	s.opening, s.start = []scenario.Step{scenario.Do{Op: accept}, scenario.Do{Op: deploy}, wait}, w.Now()
+}

@@ -1,0 +1,80 @@
+package simulator
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/roboconf/workbench/model/rollout"
+	"github.com/roboconf/workbench/simulator/property"
+)
+
+// runaway is the number of additions without a limit at which their observation ends early.
+const runaway = 32
+
+// growth follows the instances that automation has added without a limit.
+type growth struct {
+	present []string // their paths
+	peak    int
+	peakAt  time.Duration // when it was first reached
+	by      *action       // that reached it
+}
+
+func (g *growth) add(a *action, path string, now time.Duration) {
+	if slices.ContainsFunc(g.present, func(above string) bool { return within(path, above) }) {
+		return
+	}
+	if g.present = append(g.present, path); len(g.present) > g.peak {
+		g.peak, g.peakAt, g.by = len(g.present), now, a
+	}
+}
+
+func (g *growth) remove(path string) {
+	g.present = slices.DeleteFunc(g.present, func(p string) bool { return p == path })
+}
+
+// limited reports whether the manager would refuse an addition of these instances from some number on.
+func (w *World) limited(a *action, added []*property.Instance) bool {
+	switch {
+	case len(added) == 0:
+		return true
+	case added[0].Parent != nil && w.audit.last[added[0].Parent.Path].by == a:
+		return true // it counts with its new parent
+	case a.rule == nil:
+		return false
+	case a.rule.Scale != nil, added[0].Parent == nil && w.Automation().Limits.Limited:
+		return true
+	}
+	return slices.ContainsFunc(added, func(i *property.Instance) bool {
+		component := i.Declared.Component
+		limits := func(l rollout.Line) bool {
+			return l.Kind == rollout.AtMost && rollout.Is(w.graph, component, l.Subject.Type)
+		}
+		return a.rule.Most.Component.Text == component || slices.ContainsFunc(w.audit.invariants, limits)
+	})
+}
+
+// Runaway reports whether automation has added so many instances without a limit that more would only cost time.
+func (w *World) Runaway() bool { return w.audit.growth.peak >= runaway }
+
+// Growth describes additions without a limit that have reached a new height since a time, or that only a brake has
+// ended; "" if there are none.
+func (w *World) Growth(from time.Duration) string {
+	switch g := &w.audit.growth; {
+	case g.peak < 2:
+	case g.by.rule != nil && slices.Contains(w.braked(), g.by.name):
+		return fmt.Sprintf("%s has no limit: it added %d instances, and only an alarm stopped it", g.by, g.peak)
+	case g.peakAt >= from || w.Runaway():
+		return fmt.Sprintf("%s has no limit: it added %d instances, and goes on", g.by, g.peak)
+	}
+	return ""
+}
+
+// expectBounded lets time pass. It returns what is wrong if additions without a limit go on in its second half.
+func (t *scenarioRun) expectBounded(during time.Duration) string {
+	half := t.now + during/2
+	for end := t.limit(during); t.now < end && !t.Runaway(); {
+		t.Run(min(end, t.now+time.Minute))
+	}
+	return t.Growth(half)
+}

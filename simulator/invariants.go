@@ -1,0 +1,141 @@
+package simulator
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/roboconf/workbench/model/rollout"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/simulator/property"
+)
+
+// reach is for how long a request counts as the cause of what instances do.
+const reach = 15 * time.Minute
+
+// guard follows the standing invariants of the rollout file. It counts by the messages of agents, not by the manager,
+// because it checks the manager too.
+type guard struct {
+	lines   []guarded
+	now     map[string]property.Presence
+	changes []property.Presence
+	broken  string
+}
+
+// guarded is an invariant with the numbers of its instances.
+type guarded struct {
+	rollout.Line
+	subject, other rollout.Count
+}
+
+// followInvariants checks the invariants of the rollout file after each event from now on. It uses Changes.
+func (w *World) followInvariants() {
+	if len(w.audit.invariants) == 0 || w.audit.guard != nil {
+		return
+	}
+	w.audit.guard = &guard{now: map[string]property.Presence{}}
+	for _, l := range w.audit.invariants {
+		w.audit.guard.lines = append(w.audit.guard.lines, guarded{Line: l})
+	}
+	w.checkInvariants()
+}
+
+// BrokenInvariant describes the first invariant that a rule or a job has broken; "" for none.
+func (w *World) BrokenInvariant() string {
+	if w.audit.guard == nil {
+		return ""
+	}
+	return w.audit.guard.broken
+}
+
+func (w *World) checkInvariants() {
+	g := w.audit.guard
+	if g.changes = w.Changes(g.changes[:0]); len(g.changes) == 0 {
+		return
+	}
+	for k := range g.lines {
+		l := &g.lines[k]
+		before, cause := l.Excess(l.subject, l.other), ""
+		for _, p := range g.changes {
+			excess := l.Excess(l.subject, l.other)
+			w.count(l, g.now[p.Path], -1)
+			if w.count(l, p, 1); l.Excess(l.subject, l.other) > excess {
+				cause = p.Path
+			}
+		}
+		if g.broken != "" || l.Excess(l.subject, l.other) <= before {
+			continue
+		}
+		if a := w.culprit(l.Kind, cause); a != nil {
+			g.broken = fmt.Sprintf("%s breaks %s at %s", a, l.Cite(), cause)
+			w.noteProblem(cause, g.broken)
+		}
+	}
+	for _, p := range g.changes {
+		g.now[p.Path] = p
+	}
+}
+
+func (w *World) count(l *guarded, p property.Presence, n int) {
+	add := func(c *rollout.Count, typ string) {
+		if p.Running && typ != "" && rollout.Is(w.graph, p.Component, typ) {
+			if c.Running += n; p.Serving {
+				c.Serving += n
+			}
+		}
+	}
+	add(&l.subject, l.Subject.Type)
+	add(&l.other, l.Other.Type)
+}
+
+// culprit returns the action by which an instance has just made an invariant worse; nil if a user or a fault did.
+func (w *World) culprit(kind rollout.Kind, path string) *action {
+	since := w.now - reach
+	for _, d := range w.deeds {
+		if d.Op != nil || d.Fault != nil {
+			since = max(since, d.At)
+		}
+	}
+	c := w.audit.last[path]
+	direct := c.by != nil && c.at >= since
+	if kind == rollout.AtMost || kind == rollout.NeverWith {
+		if direct {
+			return c.by
+		}
+		return nil
+	}
+	if !direct { // it may have lost an import
+		if c = w.lastStop(); c.by == nil || c.at < since || w.Rollout().Open() {
+			return nil
+		}
+	}
+	if c.by.repair || w.damaged() { // what is repaired counts as broken already
+		return nil
+	}
+	return c.by
+}
+
+// lastStop returns the last request of automation to stop an instance; the zero value for none.
+func (w *World) lastStop() change {
+	for _, a := range slices.Backward(w.audit.actions) {
+		for _, c := range slices.Backward(a.changes) {
+			if !c.up {
+				return c
+			}
+		}
+	}
+	return change{}
+}
+
+// damaged reports whether a fault lasts, or its consequences may.
+func (w *World) damaged() bool {
+	recentFault := func(d Deed) bool { return d.Fault != nil && w.now-d.At < reach }
+	recentRepair := func(a *action) bool { return a.repair && w.now-a.at < reach }
+	failed := func(i *property.Instance) bool {
+		c := w.agentOf(i)
+		return w.wanted[i.Path] == lifecycle.DeployedStarted && c != nil && c.box.destroyed ||
+			w.Status(i.Path).Failure != nil
+	}
+	return len(w.Faults()) > 0 || slices.ContainsFunc(w.deeds, recentFault) ||
+		slices.ContainsFunc(w.audit.actions, recentRepair) || slices.ContainsFunc(w.truth.order, failed)
+}

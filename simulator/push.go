@@ -1,0 +1,68 @@
+package simulator
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/message"
+	"github.com/roboconf/workbench/runtime/plan"
+	"github.com/roboconf/workbench/simulator/scenario"
+	"github.com/roboconf/workbench/simulator/trace"
+)
+
+// promoteAfter is how long a pushed release stays at a gate that waits for a user.
+const promoteAfter = time.Minute
+
+// Prepare must precede the deployment for each later step. A push needs instances that know their version, so their
+// component gets a recipe if it has none.
+func (w *World) Prepare(step scenario.Step) {
+	switch s := step.(type) {
+	case scenario.ExpectInvariants:
+		w.followInvariants()
+	case scenario.Push:
+		recipes := w.manager.Recipes(w.app)
+		has := slices.ContainsFunc(recipes, func(r manager.Recipe) bool { return r.Component == s.Component })
+		if !has && w.graph.Component(s.Component) != nil {
+			w.ask(manager.SetRecipes{Recipes: append(slices.Clip(recipes), madeUpRecipe(s.Component, 0))})
+		}
+	}
+}
+
+func madeUpRecipe(component string, version int) manager.Recipe {
+	file := message.File{Name: "scripts/start.sh", Mode: "0755", SHA256: fmt.Sprintf("%064x", version)}
+	return manager.Recipe{Component: component, Files: []message.File{file}}
+}
+
+// push begins the rollout of a release in which the recipe of a component differs, as the rollout file says.
+func (w *World) push(s scenario.Push) error {
+	w.note(trace.Entry{Kind: trace.Operation, Text: s.String()})
+	switch c := w.Graph().Component(s.Component); {
+	case c == nil:
+		return w.unknownComponent(s.Component)
+	case w.Graph().IsMachine(c):
+		return fmt.Errorf("%s is a machine, which has no recipe", s.Component)
+	}
+	have := plan.Have{
+		Descriptor: w.files.Descriptor, Files: w.files.Instances, Scripts: w.files.Scripts,
+		Recipes: w.manager.Recipes(w.app), Graph: w.Graph(), Instances: w.Instances(), Statuses: w.Statuses(),
+	}
+	recipes := slices.DeleteFunc(slices.Clone(have.Recipes), func(r manager.Recipe) bool {
+		return r.Component == s.Component
+	})
+	recipes = append(recipes, madeUpRecipe(s.Component, w.asked))
+	p := plan.Make(plan.Want{App: w.files, Recipes: recipes, Start: true, Restart: true}, have)
+	if p.Conflict != nil {
+		return errors.New(p.Conflict.Headline())
+	}
+	r := p.Rollout()
+	for k, step := range r.Steps {
+		if gate, is := step.Op.(manager.Watch); is && gate.For == 0 {
+			gate.For, gate.Events = promoteAfter, nil
+			r.Steps[k].Op = gate
+		}
+	}
+	return errors.Join(w.Refused(w.Do(r))...)
+}

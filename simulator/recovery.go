@@ -1,0 +1,136 @@
+package simulator
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/simulator/property"
+)
+
+const (
+	lookEvery = 5 * time.Minute // how often Recovery looks at the instances
+	day       = 24 * time.Hour
+)
+
+// Recovery lets time pass, until its end or until stop returns true. It describes an instance that should have worked
+// meanwhile but never did, and that no other one has replaced; "" if there is none.
+func (w *World) Recovery(during time.Duration, stop func() bool) string {
+	declared := map[string]int{}
+	for _, i := range model.Walk(w.files.Instances) {
+		declared[i.Component]++
+	}
+	worked, missed, reasons := map[string]bool{}, map[string]int{}, map[string]string{}
+	looks := 0
+	for end := w.now + during; looks == 0 || w.now < end && !stop(); looks++ {
+		w.Run(min(end, w.now+lookEvery))
+		working := map[string]int{}
+		for _, i := range w.System().Instances {
+			if w.works(i) {
+				worked[i.Path] = true
+				working[i.Declared.Component]++
+			}
+		}
+		for _, i := range w.truth.order {
+			if c := i.Declared.Component; !worked[i.Path] && working[c] < declared[c] && w.owed(i, during >= day) {
+				missed[i.Path]++
+				reasons[i.Path] = w.trouble(i)
+			}
+		}
+	}
+	var first *property.Instance
+	for _, i := range w.System().Instances {
+		if !worked[i.Path] && missed[i.Path] >= max(1, min(looks, 3)) && (first == nil || waits(first) && !waits(i)) {
+			first = i
+		}
+	}
+	if first == nil {
+		return w.deletedByRepair(declared)
+	}
+	return first.Path + " does not recover: " + reasons[first.Path]
+}
+
+// works reports whether an instance is started on a machine that runs, and needs no restart.
+func (w *World) works(i *property.Instance) bool {
+	c := w.agentOf(i)
+	return i.State == lifecycle.DeployedStarted && c != nil && c.box.power == on && !w.sick(i.Path)
+}
+
+// Working returns the number of instances of a component that are started on a machine that runs.
+func (w *World) Working(component string) (count int) {
+	for _, i := range w.System().Instances {
+		if i.Declared.Component == component && w.works(i) {
+			count++
+		}
+	}
+	return count
+}
+
+func waits(i *property.Instance) bool {
+	return i.State == lifecycle.Unresolved || i.State == lifecycle.WaitingForAncestor
+}
+
+// owed reports whether an instance should work now. What automation has stopped on purpose need not, nor what waits for
+// that, unless a job has stopped it and the observation is long enough for the next job.
+func (w *World) owed(i *property.Instance, long bool) bool {
+	component := i.Declared.Component
+	switch last := w.audit.last[i.Path]; {
+	case i.Machine && len(i.Children) > 0, w.graph.Policy(component).Job, !i.Machine && !w.truth.ran[component]:
+		return false
+	case w.queue.busy > 0 && last.up && !last.by.repair: // it may be on its way
+		return false
+	case w.wanted[i.Path] != lifecycle.DeployedStarted:
+		return last.by != nil && !last.up && (!last.by.meant() || long && w.forgotten(last))
+	}
+	return !waits(i) || !slices.ContainsFunc(w.truth.order, func(o *property.Instance) bool {
+		c := w.audit.last[o.Path]
+		return c.by != nil && !c.up && c.by.meant() && (c.by.rule != nil || !long)
+	})
+}
+
+// forgotten reports whether a job has stopped the last instance of a component, and another job starts only the rest of
+// what it has stopped.
+func (w *World) forgotten(c change) bool {
+	return c.by.rule == nil && w.Working(c.component) == 0 && slices.ContainsFunc(c.by.changes, func(o change) bool {
+		now := w.audit.last[o.path]
+		return !o.up && now.up && now.by.rule == nil
+	})
+}
+
+// meant reports whether what an action has left stopped is to stay so. A repair may start a standby instead.
+func (a *action) meant() bool {
+	standby := func(c change) bool {
+		return c.up && !c.host && a.balance(c.component) > 0
+	}
+	return !a.failed && (!a.repair || slices.ContainsFunc(a.changes, standby))
+}
+
+// trouble says why an instance does not work.
+func (w *World) trouble(i *property.Instance) string {
+	switch c, last := w.agentOf(i), w.audit.last[i.Path]; {
+	case w.wanted[i.Path] != lifecycle.DeployedStarted && last.by.failed:
+		return fmt.Sprintf("%s stopped it, then failed", last.by)
+	case w.wanted[i.Path] != lifecycle.DeployedStarted:
+		return fmt.Sprintf("%s stopped it, and nothing starts it", last.by)
+	case c != nil && (c.box.power == off || c.box.power == gone):
+		return "its machine is dead"
+	case w.sick(i.Path):
+		return "it needs a restart, and no rule makes one"
+	}
+	return "it " + w.why(i)
+}
+
+// deletedByRepair describes a component that has no instance left after a repair; "" for none.
+func (w *World) deletedByRepair(declared map[string]int) string {
+	for _, a := range w.audit.actions {
+		for _, c := range a.changes {
+			same := func(i *property.Instance) bool { return i.Declared.Component == c.component }
+			if !c.up && declared[c.component] > 0 && !a.meant() && !slices.ContainsFunc(w.truth.order, same) {
+				return fmt.Sprintf("%s does not recover: %s deleted it, and no %s is left", c.path, a, c.component)
+			}
+		}
+	}
+	return ""
+}
