@@ -46,7 +46,11 @@ func Write(w io.Writer, o Outcome, started int) error {
 	case len(o.Effects) == 0:
 		b.WriteString("It makes no difference.\n")
 	default:
-		fmt.Fprintf(&b, "Before, %d of %d are started; afterwards, %d. It takes %s.\n", started, o.Of, o.Started, virtual(o.Lasts))
+		fmt.Fprintf(&b, "Before, %d of %d are started; afterwards, %d", started, o.OfBefore, o.Started)
+		if o.Of != o.OfBefore {
+			fmt.Fprintf(&b, " of %d", o.Of)
+		}
+		fmt.Fprintf(&b, ". It takes %s.\n", virtual(o.Lasts))
 	}
 	for _, e := range o.Effects {
 		fmt.Fprintf(&b, "  %s %s\n", e.Path, e.Text(virtual))

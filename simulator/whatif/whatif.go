@@ -90,12 +90,13 @@ func (e Effect) Text(span func(time.Duration) string) string {
 
 // Outcome is the result of a change.
 type Outcome struct {
-	Effects []Effect // the most serious first, then in the order of the instances
-	Lasts   time.Duration
-	Settled bool
-	Refused string // why the change was refused; there are no effects then
-	Started int    // instances that are started at the end
-	Of      int    // instances at the end
+	OfBefore int      // number of instances before the change
+	Effects  []Effect // the most serious first, then in the order of the instances
+	Lasts    time.Duration
+	Settled  bool
+	Refused  string // why the change was refused; there are no effects then
+	Started  int    // instances that are started at the end
+	Of       int    // instances at the end
 }
 
 // Do executes steps in a world: operations, faults and loads. The error names the step that failed.
@@ -112,6 +113,8 @@ func Do(w World, steps []scenario.Step) error {
 			if err := w.Load(s); err != nil {
 				return err
 			}
+		case scenario.Push:
+			return fmt.Errorf("%s: this step is for scenarios; roboconf plan simulates a push", s)
 		}
 	}
 	return nil
@@ -121,8 +124,9 @@ func Do(w World, steps []scenario.Step) error {
 // happen in any case are not reported as effects. Both worlds are changed afterwards.
 func Try(without, with World, change []scenario.Step) Outcome {
 	at, from := with.Now(), with.Trace().Len()
+	before := len(with.Statuses())
 	err := Do(with, change)
-	o := Outcome{Settled: with.Settle(at + Longest)}
+	o := Outcome{OfBefore: before, Settled: with.Settle(at + Longest)}
 	without.Settle(at + Longest)
 	if o.Refused = refusal(with.Trace(), from); err != nil {
 		o.Refused = err.Error()
