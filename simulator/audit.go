@@ -17,6 +17,7 @@ import (
 // audit records what rules and jobs do to instances. The expectations about automation read it.
 type audit struct {
 	rules      []rule.Rule
+	quantities []string       // whose values they read
 	invariants []rollout.Line // those that hold between rollouts
 
 	runs    map[string]*action // by ID
@@ -24,9 +25,10 @@ type audit struct {
 	last    map[string]change  // by path
 	growth  growth
 	losses  []loss
-	guard   *guard // nil unless invariants are followed
-	jobs    bool   // one has run
-	unlucky bool   // the profile made a recipe or a machine fail
+	surge   map[string]string // of the last push, see plan.Plan
+	guard   *guard            // nil unless invariants are followed
+	jobs    bool              // one has run
+	unlucky bool              // the profile made a recipe or a machine fail
 }
 
 // action is one run of a rule or of a job.
@@ -76,7 +78,17 @@ func Rules(scripts []model.Script) (list []rule.Rule) {
 func Standing(l rollout.Line) bool { return l.Kind.Invariant() && !l.Aged() && !l.Amount.Percent }
 
 func (a *audit) read(scripts []model.Script) {
-	a.rules = Rules(scripts)
+	a.rules, a.quantities = Rules(scripts), nil
+	for _, r := range a.rules {
+		if r.Scale != nil {
+			a.quantities = append(a.quantities, r.Scale.Quantity.Text)
+		}
+		for _, e := range r.Events {
+			if c, is := rule.ConditionOf(e.Text); is {
+				a.quantities = append(a.quantities, c.Quantity)
+			}
+		}
+	}
 	a.invariants = slices.DeleteFunc(rollout.Of(scripts), func(l rollout.Line) bool { return !Standing(l) })
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/targetkeys"
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/simulator/property"
 )
@@ -51,26 +52,43 @@ type loss struct {
 	volumeOf        string // the machine whose return would undo it; "" if nothing does
 }
 
-// recordLosses notes the instances whose disk an action gives up. Another instance of the component counts as a replica.
+// recordLosses notes the instances whose machine an action gives up. The data folder outlives any other undeployment.
 func (w *World) recordLosses(a *action, undeployed []*property.Instance) {
 	for _, i := range undeployed {
-		if !w.hasData(i) {
+		if !undeployed[0].Machine || !w.hasData(i) || w.replicated(i, undeployed[0].Path) {
 			continue
-		}
-		machine, component := w.known(w.agentOf(i).path), i.Declared.Component
-		replica := func(o *property.Instance) bool {
-			return o.Declared.Component == component && !within(o.Path, undeployed[0].Path) && w.hasData(o)
 		}
 		reason := "its machine has no volume"
-		switch s := w.options.StorageOf(machine.Declared); {
-		case s == KeptVolume, s == DeletedVolume && !undeployed[0].Machine, slices.ContainsFunc(w.truth.order, replica):
+		switch w.options.StorageOf(w.known(w.agentOf(i).path).Declared) {
+		case KeptVolume:
 			continue
-		case s == DeletedVolume:
+		case DeletedVolume:
 			reason = "its volume is deleted with its machine"
 		}
-		text := fmt.Sprintf("%s undeploys %s, the last %s with data, and %s", a, i.Path, component, reason)
-		w.audit.losses = append(w.audit.losses, loss{component: component, text: text})
+		text := fmt.Sprintf("%s undeploys %s, which keeps data, and %s", a, i.Path, reason)
+		w.audit.losses = append(w.audit.losses, loss{component: i.Declared.Component, text: text})
 	}
+}
+
+// recordSurge notes the start of an instance on a temporary machine of a rollout.
+func (w *World) recordSurge(c *client, i *instance) {
+	if w.audit.surge[c.path] != "" && !w.replicated(&i.Instance, c.path) {
+		text := fmt.Sprintf("a push starts %s, which keeps data, on a machine that it removes at its end", i.Path)
+		w.audit.losses = append(w.audit.losses, loss{component: i.Declared.Component, text: text})
+	}
+}
+
+// replicated reports whether an instance outside of a machine may have the same data. Replicas must know each other, so
+// their component imports from its own kind.
+func (w *World) replicated(i *property.Instance, machine string) bool {
+	component := i.Declared.Component
+	own := func(imp model.Import) bool { return rollout.Is(w.graph, component, imp.Prefix) }
+	imports := func(c *model.Component) bool { return slices.ContainsFunc(c.Imports, own) }
+	peer := func(o *property.Instance) bool {
+		return o.Declared.Component == component && !within(o.Path, machine) && w.hasData(o)
+	}
+	c := w.graph.Component(component)
+	return c != nil && slices.ContainsFunc(w.graph.Supers(c), imports) && slices.ContainsFunc(w.truth.order, peer)
 }
 
 // hasData reports whether software has run on a disk that still exists, and is to stay there.

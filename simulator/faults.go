@@ -31,10 +31,7 @@ func (w *World) Break(f fault.Fault) error {
 		}
 		return w.onMachine(f, f.Machine, func(c *client) { w.withInner(c, w.crash) })
 	case fault.Destroy:
-		return w.onMachine(f, f.Machine, func(c *client) {
-			c.box.destroyed = true
-			w.withInner(c, w.raze)
-		})
+		return w.onMachine(f, f.Machine, func(c *client) { w.withInner(c, w.raze) })
 	case fault.Pause:
 		return w.onMachine(f, f.Machine, func(c *client) { w.withInner(c, w.pause) })
 	case fault.Heal:

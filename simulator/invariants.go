@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/model/rollout"
-	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/simulator/property"
 )
 
@@ -109,7 +108,7 @@ func (w *World) culprit(kind rollout.Kind, path string) *action {
 			return nil
 		}
 	}
-	if c.by.repair || w.damaged() { // what is repaired counts as broken already
+	if c.by.repair || w.shaken() || !direct && w.damaged() { // what is repaired counts as broken already
 		return nil
 	}
 	return c.by
@@ -127,15 +126,14 @@ func (w *World) lastStop() change {
 	return change{}
 }
 
-// damaged reports whether a fault lasts, or its consequences may.
+// shaken reports whether a fault or a repair is so recent that automation may not know its consequences.
+func (w *World) shaken() bool {
+	return slices.ContainsFunc(w.deeds, func(d Deed) bool { return d.Fault != nil && w.now-d.At < reach }) ||
+		slices.ContainsFunc(w.audit.actions, func(a *action) bool { return a.repair && w.now-a.at < reach })
+}
+
+// damaged reports whether a fault or a failure lasts.
 func (w *World) damaged() bool {
-	recentFault := func(d Deed) bool { return d.Fault != nil && w.now-d.At < reach }
-	recentRepair := func(a *action) bool { return a.repair && w.now-a.at < reach }
-	failed := func(i *property.Instance) bool {
-		c := w.agentOf(i)
-		return w.wanted[i.Path] == lifecycle.DeployedStarted && c != nil && c.box.destroyed ||
-			w.Status(i.Path).Failure != nil
-	}
-	return len(w.Faults()) > 0 || slices.ContainsFunc(w.deeds, recentFault) ||
-		slices.ContainsFunc(w.audit.actions, recentRepair) || slices.ContainsFunc(w.truth.order, failed)
+	failed := func(i *property.Instance) bool { return w.Status(i.Path).Failure != nil }
+	return len(w.Faults()) > 0 || slices.ContainsFunc(w.truth.order, failed)
 }

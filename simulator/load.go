@@ -38,6 +38,7 @@ type poll struct {
 	check   checks.Check
 	over    bool                     // the check is not in the probe file any more
 	watches map[string]*checks.Watch // by path
+	calm    bool                     // the last measurement was reported, and raised nothing
 	index   int                      // of the check among those of its component
 }
 
@@ -215,6 +216,17 @@ func (w *World) readProbes(e agent.ReadProbes) agent.ProbesRead {
 	return agent.ProbesRead{ID: e.ID, Measured: r.Measured, Holds: r.Holds, Reason: r.Reason}
 }
 
+// fleet is the number of instances above which agents report only the measurements that matter to a rule. The others
+// only feed the values that users see, and would be most of the events of a day.
+const fleet = 1000
+
+// matters reports whether a measurement fails, fulfils the condition of its check, or has a value that a rule reads.
+func (w *World) matters(p *poll, m checks.Measurement) bool {
+	first := checks.Watch{Check: p.check}
+	first.Step(w.clock(), m)
+	return p.of.Fails || !first.Since.IsZero() || slices.Contains(w.audit.quantities, p.of.Name)
+}
+
 // poll runs a check on all instances of its demand.
 func (w *World) poll(n int) {
 	p := w.polls[n]
@@ -223,6 +235,10 @@ func (w *World) poll(n int) {
 	}
 	w.schedule(n)
 	m := w.measurement(p.of)
+	if p.calm && len(w.truth.order) > fleet && !w.matters(p, m) {
+		return
+	}
+	p.calm = !p.of.Fails
 	if strings.HasPrefix(p.of.Of, "@") {
 		for _, i := range w.System().Instances {
 			if w.applies(p.of, i.Path, i.Declared.Component) {
@@ -257,6 +273,7 @@ func (w *World) measure(p *poll, i *property.Instance, m checks.Measurement) {
 	}
 	if machine == nil || i.State != lifecycle.DeployedStarted {
 		watch.Pause()
+		p.calm = p.calm && !watch.Raised // its end is still to be measured
 		return
 	}
 	c := w.agents[machine.Path]
@@ -270,6 +287,7 @@ func (w *World) measure(p *poll, i *property.Instance, m checks.Measurement) {
 	} else {
 		e, raised = watch.Step(w.clock(), m)
 	}
+	p.calm = p.calm && watch.Since.IsZero() && !watch.Raised
 	report := message.ProbeReport{
 		Path: i.Path, Check: p.index, Quantity: p.check.Quantity(), Value: m.Value(), Holds: watch.Raised, Every: p.check.Every,
 	}

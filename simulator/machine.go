@@ -29,7 +29,6 @@ type box struct {
 	gen           int
 	id, address   string
 	power         power
-	destroyed     bool // by a fault
 	component     string
 	since         time.Duration  // when it was created
 	life          uint64         // incremented at each start or stop, so that a scheduled boot is ignored

@@ -201,6 +201,7 @@ func (w *World) moved(c *client, b *message.InstanceChanged) {
 	if b.Status == lifecycle.DeployedStarted {
 		i.ranOn, w.truth.ran[i.Declared.Component] = c.box, true
 		w.restarted(b.Path)
+		w.recordSurge(c, i)
 	}
 	e := trace.Entry{Kind: trace.State, Path: b.Path, From: i.State.String(), To: b.Status.String(), Text: b.Why.String()}
 	e.Problem = b.Why.Kind == message.WhyFailed || b.Why.Kind == message.WhyInterrupted ||

@@ -57,6 +57,7 @@ func (w *World) push(s scenario.Push) error {
 	if p.Conflict != nil {
 		return errors.New(p.Conflict.Headline())
 	}
+	w.audit.surge = p.Surge
 	r := p.Rollout()
 	for k, step := range r.Steps {
 		if gate, is := step.Op.(manager.Watch); is && gate.For == 0 {

@@ -197,7 +197,7 @@ func (s *subject) pushStories() (list []story) {
 	return list
 }
 
-// disturbedStories have a death or a push while rules adapt to a load, and a push during a job.
+// disturbedStories have a death or a push while rules adapt to a load, and when a job runs.
 func (s *subject) disturbedStories() (list []story) {
 	for _, q := range s.scaling() {
 		for _, l := range []scenario.Load{s.even(q, q.low()), s.busy(q)} {
@@ -208,6 +208,9 @@ func (s *subject) disturbedStories() (list []story) {
 		}
 	}
 	for _, j := range s.jobs {
+		for _, machine := range s.machines() {
+			list = append(list, storyOf(s.death(machine), s.until(j, 0, 0)))
+		}
 		for _, component := range s.software {
 			list = append(list, storyOf(s.until(j, 0, time.Second), push(component)))
 		}

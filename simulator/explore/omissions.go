@@ -19,7 +19,7 @@ func (s *subject) unchecked() map[Kind]string {
 		reasons[Data] = "no component is known to keep data; name them with --stateful"
 	}
 	if len(s.rules)+len(s.jobs) == 0 {
-		for _, kind := range []Kind{Flapping, Growth, Invariant, Data} {
+		for _, kind := range []Kind{Flapping, Growth, Invariant} {
 			reasons[kind] = "no rule or job changes instances"
 		}
 	}

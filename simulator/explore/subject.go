@@ -111,17 +111,18 @@ func (s *subject) machineOf(path string) string {
 var store = regexp.MustCompile(`(?i)(database|db|store|storage|sql|postgres|mongo|redis|cassandra|elasticsearch|etcd|` +
 	`zookeeper|kafka|rabbitmq|ldap|minio)[-_ ]?(server|primary|master)?\d*$`)
 
-// keepsData guesses whether a component has state: by its name, by a job such as a backup on it, or by volumes.
+// keepsData guesses whether a component has state: by its name, its command line, a backup on it, or volumes.
 func (s *subject) keepsData(component string) bool {
 	g := s.app.Graph
 	named := func(c *model.Component) bool { return store.MatchString(c.Name) }
-	isJob := func(i *model.Instance) bool { return g.Policy(i.Component).Job }
+	isBackup := func(i *model.Instance) bool { return strings.Contains(strings.ToLower(i.Component), "backup") }
 	bare := func(path string) bool {
 		return s.simulation.StorageOf(s.instance(s.machineOf(path))) == simulator.NoVolume
 	}
 	paths := s.paths[component]
 	return !g.Policy(component).Job && (slices.ContainsFunc(g.Supers(g.Component(component)), named) ||
-		slices.ContainsFunc(s.instance(paths[0]).Children, isJob) || !slices.ContainsFunc(paths, bare))
+		strings.Contains(g.Policy(component).Run, "ROBOCONF_DATA_DIR") ||
+		slices.ContainsFunc(s.instance(paths[0]).Children, isBackup) || !slices.ContainsFunc(paths, bare))
 }
 
 // addEffects adds those of a command.
