@@ -296,3 +296,16 @@ func TestWaitTrustsNoSilentMachine(t *testing.T) {
 	d.beat("/vm", "e1", 0, message.AgentHeartbeat{Address: "192.0.2.1"})
 	d.want("waiting after it has answered", len(d.view().Runs), 0)
 }
+
+// A wrong probe fails everywhere, and must not restart everything.
+func TestFailingProbeHasTheBrakesOfRepairs(t *testing.T) {
+	for others, repairs := range map[string]bool{"": false, "1": true} {
+		d := newAlarmTester(t, 3, ruleFor("heal", "@probe-failed", "@repair")...)
+		for check := range 20 {
+			if d.checks("", others, others); check == 10 {
+				d.want("repaired on a new machine", !d.view().Rules[0].Last.IsZero(), false)
+			}
+		}
+		d.want("repaired", !d.view().Rules[0].Last.IsZero(), repairs)
+	}
+}

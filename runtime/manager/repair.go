@@ -119,6 +119,8 @@ func (a *app) sick(i int32, now time.Time) bool {
 	holds := func(e rule.Word) bool {
 		c := a.auto.files().condition(e.Text)
 		switch {
+		case e.Text == rule.ProbeFailed: // also a short failure, because one instance is the first with a long one
+			return slices.ContainsFunc(a.samplesOf(i, now), func(s sample) bool { return s.Failure != "" })
 		case c == nil:
 			return a.holding(i, e.Text, now) > 0
 		case c.Aggregation == rule.All:

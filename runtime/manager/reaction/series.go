@@ -72,7 +72,9 @@ func (rec Record) cause() Occurrence {
 }
 
 // measured reports whether the event comes from probes.
-func (o Occurrence) measured() bool { return o.Event != "" && !o.ByHand && !rule.IsPlatform(o.Event) }
+func (o Occurrence) measured() bool {
+	return o.Event != "" && !o.ByHand && (!rule.IsPlatform(o.Event) || o.Event == rule.ProbeFailed)
+}
 
 // holdEvent returns why an event of a probe does not count for a rule, with or without a sleep period.
 func holdEvent(r *Rule, o Occurrence, now time.Time, w World) (h Hold) {
