@@ -114,6 +114,8 @@ func cells(values []any, separator string) []string {
 	for i, v := range values {
 		if list, ok := v.([]any); ok {
 			texts[i] = strings.Join(cells(list, "|"), separator)
+		} else if b, ok := v.(bool); ok { // Icinga 2 has true and false where the protocol has 1 and 0
+			texts[i] = yes(b).Value()
 		} else if v != nil {
 			texts[i] = fmt.Sprint(v)
 		}

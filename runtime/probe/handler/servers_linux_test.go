@@ -53,7 +53,7 @@ func TestNagios(t *testing.T) { // PRB-22, AU-5
 		case has("Stats:"):
 			body = "[[3]]"
 		case has("Columns: perf_data groups state\n"):
-			body = `[["a=1;4;5",["x","y"],0]]`
+			body = `[["a=1;4;5",["x","y"],false]]`
 		case has("Columns:"):
 			body = `[["db",1],["web",2]]`
 		}
