@@ -193,13 +193,16 @@ var frenchPhrases = map[string]string{
 	"separate the items with commas":      "séparez les éléments par des virgules",
 	"remove the quotes":                   "supprimez les guillemets",
 	"a comment needs a line of its own":   "un commentaire doit être seul sur sa ligne",
-	"write decimals with a point, and thousands without a separator":                           "écrivez les décimales avec un point, et les milliers sans séparateur",
-	"each number needs a unit: ms, s, m, h, d or w":                                            "chaque nombre doit avoir une unité : ms, s, m, h, d ou w",
-	"write the number alone, without a unit":                                                   "écrivez le nombre seul, sans unité",
-	"write a duration such as 90m, 8h or 14d":                                                  "écrivez une durée comme 90m, 8h ou 14d",
-	"write a number such as 20 or 0.5":                                                         "écrivez un nombre comme 20 ou 0.5",
-	"M can mean minutes or months: write min, or a number of days":                             "M peut désigner des minutes ou des mois : écrivez min, ou un nombre de jours",
-	"write only the name or the address of the host":                                           "écrivez seulement le nom ou l'adresse de l'hôte",
+	"write decimals with a point, and thousands without a separator": "écrivez les décimales avec un point, " +
+		"et les milliers sans séparateur",
+	"each number needs a unit: ms, s, m, h, d or w": "chaque nombre doit avoir une unité : ms, s, m, h, d ou w",
+	"write the number alone, without a unit":        "écrivez le nombre seul, sans unité",
+	"write a duration such as 90m, 8h or 14d":       "écrivez une durée comme 90m, 8h ou 14d",
+	"write a number such as 20 or 0.5":              "écrivez un nombre comme 20 ou 0.5",
+	"M can mean minutes or months: write min, or a number of days": "M peut désigner des minutes " +
+		"ou des mois : écrivez min, ou un nombre de jours",
+	"write only the name or the address of the host": "écrivez seulement le nom " +
+		"ou l'adresse de l'hôte",
 	"write HOST:PORT, without a protocol":                                                      "écrivez HÔTE:PORT, sans protocole",
 	"a port is a number from 1 to 65535":                                                       "un port est un nombre entre 1 et 65535",
 	"write ssh://USER@HOST or ssh://USER@HOST:PORT without a password, or local for this host": "écrivez ssh://UTILISATEUR@HÔTE ou ssh://UTILISATEUR@HÔTE:PORT sans mot de passe, ou local pour cet hôte",

@@ -130,7 +130,9 @@ func TestProbeReports(t *testing.T) {
 		{Event: "sick", Quantity: "exit", Value: "124", Holds: true},
 	} {
 		want.Path, want.Check, want.Every = "/vm", i, time.Hour
-		got := agentdtest.Message(b, "a report", func(_ *message.Envelope, r *message.ProbeReport) bool { return r.Check == i })
+		got := agentdtest.Message(b, "a report", func(_ *message.Envelope, r *message.ProbeReport) bool {
+			return r.Check == i
+		})
 		if *got != want {
 			t.Errorf("got %+v, want %+v", got, want)
 		}

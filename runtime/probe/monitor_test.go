@@ -126,7 +126,12 @@ func TestNotes(t *testing.T) {
 			t.Errorf("%v: %+v, want %q", step.value, r, step.want)
 		}
 	}
-	if r := c.Measured(c.now.Add(noteInterval), 1, []Measurement{Text("", "2\nmore")}, nil); !strings.Contains(r.Note, "load is not a number: 2…") {
+	later := c.now.Add(noteInterval)
+	if r := c.Measured(later, 1, []Measurement{Text("", "2")}, nil); !strings.Contains(r.Note, "load is 2,") {
+		t.Errorf("another value: %+v", r)
+	}
+	r := c.Measured(later, 1, []Measurement{Text("", "2\nmore")}, nil)
+	if !strings.Contains(r.Note, "load is not a number: 2…") {
 		t.Errorf("later: %+v", r)
 	}
 }

@@ -126,7 +126,9 @@ func TestSystem(t *testing.T) {
 	} {
 		check(t, Instance{}, "[EVENT system e]\nCheck %s", content).wants(want)
 	}
-	for _, content := range []string{"load THAT value >= 0", "cpu THAT value >= 0", "memory THAT value > 0", "disk / THAT value > 0"} {
+	for _, content := range []string{
+		"load THAT value >= 0", "cpu THAT value >= 0", "memory THAT value > 0", "disk / THAT value > 0",
+	} {
 		s, got := check(t, Instance{}, "[EVENT system e]\nCheck %s", content), ""
 		wait.True(t, "a value", func() bool { got = s.run(); return got != "nothing" })
 		if got[:2] != "e " {
