@@ -1,6 +1,7 @@
 package course
 
 import (
+	"io/fs"
 	"strings"
 	"testing"
 	"time"
@@ -10,13 +11,14 @@ import (
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/samples"
+	"github.com/roboconf/workbench/samples/samplestest"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/simulator/scenario"
 )
 
 func lamp(t *testing.T, story string) Now {
 	t.Helper()
-	return after(t, "lamp", story)
+	return played(t, samplestest.TwoRuleLamp(t), story)
 }
 
 // after returns the state of a sample after a scenario; "" for no run.
@@ -26,7 +28,13 @@ func after(t *testing.T, sample, story string) Now {
 	if err != nil {
 		t.Fatal(err)
 	}
-	result, problems := check.Dir(s.FS, load.Options{})
+	return played(t, s.FS, story)
+}
+
+// played is after for any files.
+func played(t *testing.T, files fs.FS, story string) Now {
+	t.Helper()
+	result, problems := check.Dir(files, load.Options{})
 	n := Now{Model: result, Problems: problems}
 	if story == "" {
 		return n

@@ -18,6 +18,7 @@ import (
 	"github.com/roboconf/workbench/model/syntax"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/simulator"
+	"github.com/roboconf/workbench/simulator/scenario"
 )
 
 // each runs a test on every sample.
@@ -65,6 +66,21 @@ func TestSamplesStart(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestScenarioOfLamp(t *testing.T) {
+	const name = "scenarios/crowd.story"
+	lamp := All()[0]
+	story, err := scenario.Parse(name, texts(t, lamp)[name])
+	if err != nil || len(story.Acts) == 0 {
+		t.Fatalf("%s has no steps: %v", name, err)
+	}
+	app := load.Dir(lamp.FS, load.Options{}, nil).App
+	for seed := range uint64(10) {
+		if r := simulator.Run(app, simulator.Options{Seed: seed, Scenario: story}); !r.OK() {
+			t.Errorf("%s: %v %v %v", r.Summary(), r.Failed, r.Unmet, r.Broken)
+		}
+	}
 }
 
 // A user can follow: a README, the rollout file, and a service or a script for every action that is needed.

@@ -16,7 +16,7 @@ import (
 
 // A day of the sample: Tomcats are added while the load is high, and removed afterwards. The first two stay.
 func TestElasticDay(t *testing.T) {
-	r := Run(sampleApp(t, "lamp"), Options{Seed: 1, Scenario: story(t, `
+	r := Run(twoRuleLamp(t), Options{Seed: 1, Scenario: story(t, `
 		accept rules
 		deploy all
 		settle
@@ -39,7 +39,7 @@ func TestElasticDay(t *testing.T) {
 
 // A load needs a probe that measures it.
 func TestLoadWithoutProbe(t *testing.T) {
-	app := sampleApp(t, "lamp")
+	app := twoRuleLamp(t)
 	for _, tt := range []struct{ line, want string }{
 		{"load /nowhere sessions 5", "there is no such instance"},
 		{"load /front/haproxy sessions 5 shared by tomcat", "there is no component tomcat; did you mean Tomcat?"},
@@ -89,7 +89,7 @@ func (r *ruled) Step(now time.Time, ev fsm.Event) []fsm.Effect {
 // AU-22, AU-30: with any load and faults, and a manager that is killed repeatedly, no rule runs before the end of its sleep
 // period, rules create no more machines than they may, and no run happens twice or is forgotten.
 func TestRulesKeepTheirLimits(t *testing.T) {
-	app := sampleApp(t, "lamp")
+	app := twoRuleLamp(t)
 	periods := map[string]time.Duration{}
 	for _, s := range app.Scripts {
 		if f := rule.Parse(s.Name, s.Text); f.Rule.SleepPeriod > 0 {
@@ -189,7 +189,7 @@ func BenchmarkDay(b *testing.B) {
 
 // A changed threshold counts at once, under a load that was set before.
 func TestChangedProbeUnderALoad(t *testing.T) {
-	app := sampleApp(t, "lamp")
+	app := twoRuleLamp(t)
 	w := New(app, Options{Seed: 1})
 	w.Tell(story(t, `
 		accept rules
@@ -214,7 +214,7 @@ func TestChangedProbeUnderALoad(t *testing.T) {
 
 // An event that lasts does not keep a simulation from settling, because its rule changes nothing any more.
 func TestSettlesWhileAnEventLasts(t *testing.T) {
-	r := Run(sampleApp(t, "lamp"), Options{Seed: 1, Scenario: story(t, `
+	r := Run(twoRuleLamp(t), Options{Seed: 1, Scenario: story(t, `
 		accept rules
 		deploy all
 		settle
@@ -362,7 +362,7 @@ func TestDeferredUntilARunEnds(t *testing.T) {
 
 // The manager is killed at each of its steps in turn. Each time, the rules add and remove the same machines, once.
 func TestKilledAtEveryStepOfRules(t *testing.T) {
-	app := sampleApp(t, "lamp")
+	app := twoRuleLamp(t)
 	runs := func(killedAt int) (ran string, killed bool) {
 		w := New(app, Options{Seed: 1, Heartbeat: time.Minute})
 		u := &undying{}

@@ -170,7 +170,7 @@ func TestDelayOfAReplacement(t *testing.T) {
 			"@machine-dead-for(7s)": 7 * time.Second, "@machine-dead-for(12 min)": 12 * time.Minute,
 		} {
 			t.Run(fmt.Sprint(event, heartbeat), func(t *testing.T) {
-				app := sampleApp(t, "lamp")
+				app := twoRuleLamp(t)
 				app.Scripts = []model.Script{{Name: healFile, Text: drl("heal", event, "@repair")}}
 				w := New(app, Options{Seed: 1, Heartbeat: heartbeat})
 				play(t, w, "deploy all\nsettle\naccept rules")
@@ -228,7 +228,7 @@ func TestRunEndsAtItsLimit(t *testing.T) {
 
 // AU-30: the limit of the options holds from the start.
 func TestLimitOfTheOptions(t *testing.T) {
-	w := New(sampleApp(t, "lamp"), Options{Seed: 1, Limits: manager.SetLimits{Limited: true, Machines: 1}})
+	w := New(twoRuleLamp(t), Options{Seed: 1, Limits: manager.SetLimits{Limited: true, Machines: 1}})
 	play(t, w, "accept rules\ndeploy all\nsettle\nload /front/haproxy sessions 9000")
 	play(t, w, "run 30m\nexpect /app3 started\nexpect /app4 gone")
 }

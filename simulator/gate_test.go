@@ -20,7 +20,7 @@ func TestLoadDecidesAGate(t *testing.T) {
 		{"load /front/haproxy sessions 500", "500", manager.RolloutAborted},
 	} {
 		for _, d := range []time.Duration{2 * time.Second, time.Minute} {
-			w := New(sampleApp(t, "lamp"), Options{Seed: 1, Strict: true, Wire: true})
+			w := New(twoRuleLamp(t), Options{Seed: 1, Strict: true, Wire: true})
 			w.Tell(story(t, "deploy all\nsettle\n"+tt.load))
 			gate := manager.Watch{Type: "GuestBook", Stage: "a stage", For: d, Events: []string{"busy"}}
 			order := &manager.Order{Changing: []string{gate.Type}}

@@ -7,14 +7,22 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/samples/samplestest"
 	"github.com/roboconf/workbench/simulator/trace"
 )
+
+// twoRuleLamp returns the lamp with the rules add-app and remove-app.
+func twoRuleLamp(t testing.TB) *model.Application {
+	t.Helper()
+	return load.Dir(samplestest.TwoRuleLamp(t), load.Options{}, nil).App
+}
 
 // lampWith returns a world of the started sample whose scripts are these pairs of a name and a text. Its rules are accepted.
 func lampWith(t *testing.T, scripts ...string) *World {
 	t.Helper()
-	app := sampleApp(t, "lamp")
+	app := twoRuleLamp(t)
 	for pair := range slices.Chunk(scripts, 2) {
 		app.Scripts = slices.DeleteFunc(app.Scripts, func(s model.Script) bool { return s.Name == pair[0] })
 		app.Scripts = append(app.Scripts, model.Script{Name: pair[0], Text: pair[1]})

@@ -7,7 +7,7 @@ import (
 
 // Completion works in each language of the application.
 func TestCompletion(t *testing.T) {
-	p := sit(t, "lamp", 120, 40)
+	p := sitAt(t, twoRuleLamp(t), 120, 40)
 	p.goTo(mainGraph, "imports: GuestBook.ip, GuestBook.port;")
 	p.Keys("end", "left")
 	p.Type(", My")
@@ -113,7 +113,7 @@ func TestHints(t *testing.T) {
 
 // The palette finds declarations of all kinds by a part of their name.
 func TestSymbols(t *testing.T) {
-	p := sit(t, "lamp", 120, 40)
+	p := sitAt(t, twoRuleLamp(t), 120, 40)
 	p.command("@", "guestbo")
 	p.See("GuestBook")
 	p.command("@", "add-app")

@@ -197,7 +197,7 @@ func TestNotUTF8IsReadOnly(t *testing.T) {
 
 // If not all tabs fit, the current one is visible.
 func TestTabInSight(t *testing.T) {
-	p := sit(t, "lamp", 80, 24)
+	p := sitAt(t, twoRuleLamp(t), 80, 24)
 	for _, name := range p.ws.Snapshot().All {
 		if strings.HasSuffix(name, ".sh") {
 			p.command("", name)

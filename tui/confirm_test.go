@@ -90,7 +90,7 @@ func TestOperationsInAnEnvironmentAsk(t *testing.T) {
 		{"bind Lamp", name, func(p *labour) { p.command("", "bind to other"); p.Keys("enter") }},
 	} {
 		t.Run(tt.shown, func(t *testing.T) {
-			p := push(t, 80, 24)
+			p := sitInLabAt(t, twoRuleLamp(t), 80, 24).pushes()
 			p.choose("/app1/tomcat")
 			p.untouched(func() {
 				tt.do(p)

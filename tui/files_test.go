@@ -161,7 +161,7 @@ func TestRenameKeepsUnsavedText(t *testing.T) {
 }
 
 func TestRenameCorrectsThePlacesThatNameTheFile(t *testing.T) {
-	p := sit(t, "lamp", 120, 40)
+	p := sitAt(t, twoRuleLamp(t), 120, 40)
 	for _, tt := range [][4]string{
 		{"graph/tiers/database.graph", "data.graph", "graph/main.graph", "import tiers/data.graph;"},
 		{"graph/tiers/data.graph", "graph/", "graph/main.graph", "import data.graph;"},
@@ -219,7 +219,7 @@ func TestMenusTakeBothCases(t *testing.T) {
 	p.Keys("ctrl+k", "H")
 	p.See("The past of the run")
 	p.Keys("esc", "ctrl+k", "R") // r is another action
-	p.See("add-app")
+	p.See("tomcats")
 }
 
 func TestSavedFileBesideUnsavedOnes(t *testing.T) {
@@ -253,7 +253,7 @@ func TestRestoreBesideANewerFile(t *testing.T) {
 func TestUndoSkipsARenameWhoseOldNameIsTaken(t *testing.T) {
 	const script = "graph/MySQL/scripts/deploy.sh"
 	for from, to := range map[string]string{"README.md": "NOTES.md", "commands/add-app.commands": "commands/a.commands"} {
-		p := sit(t, "lamp", 80, 24)
+		p := sitAt(t, twoRuleLamp(t), 80, 24)
 		p.inFiles(script)
 		p.Keys("d", "y")
 		p.inFiles(from)
@@ -297,7 +297,7 @@ func TestRenameIsOnTheDiskBesideUnsavedText(t *testing.T) {
 // Undo is on the disk, also after a saved edit beside the renamed name, and also with ^Z.
 func TestUndoOfARenameIsOnTheDisk(t *testing.T) {
 	const rule = "rules.autonomic/add-app.drl"
-	p := sit(t, "lamp", 80, 24)
+	p := sitAt(t, twoRuleLamp(t), 80, 24)
 	saved := p.read(rule)
 	undone := func() {
 		t.Helper()

@@ -1,21 +1,33 @@
 package tui_test
 
 import (
+	"os"
 	"path/filepath"
 	"testing"
 
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/samples/samplestest"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/tui"
 	"github.com/roboconf/workbench/tui/session"
 )
 
+// twoRuleLamp returns a folder with the lamp that has the rules and commands add-app and remove-app.
+func twoRuleLamp(t testing.TB) string {
+	t.Helper()
+	dir := filepath.Join(t.TempDir(), "lamp")
+	if err := os.CopyFS(dir, samplestest.TwoRuleLamp(t)); err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
 // A user accepts a rule, sets a load, and sees another machine come; then all rules are frozen.
 func TestRulesByKeys(t *testing.T) {
 	t.Parallel()
-	p := sit(t, "lamp", 120, 36)
+	p := sitAt(t, twoRuleLamp(t), 120, 36)
 	p.Keys("f5")
 	p.WaitRest()
 	p.Keys("ctrl+k", "R")

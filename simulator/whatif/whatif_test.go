@@ -11,6 +11,7 @@ import (
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/samples/samplestest"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/simulator/scenario"
 )
@@ -183,7 +184,7 @@ func TestBring(t *testing.T) {
 // A change is tried with the instances that the rules of a deployment added, and with its rules as they are steered there.
 func TestRulesOfAnotherRun(t *testing.T) {
 	const grown = "deploy all\naccept rules\nload /front/haproxy sessions 550 shared by Tomcat\n" // /app3 is added
-	app := lamp(t)
+	app := load.Dir(samplestest.TwoRuleLamp(t), load.Options{}, nil).App
 	for steered, want := range map[string]int{"": 19, "allow 2 machines of rules": 16, "freeze rules": 13, "observe rules add-app": 13} {
 		there := after(t, app, grown+steered)
 		world := func() World {
