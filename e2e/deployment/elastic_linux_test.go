@@ -9,7 +9,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -22,9 +21,10 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/simulator/simulatortest"
+	"github.com/roboconf/workbench/simulator/trace"
 )
 
-// crowd runs the load of a sample until the returned function is called.
+// crowd runs the load of a sample until the returned function is called. It returns when all visitors are there.
 func (s *story) crowd(t *testing.T, args ...string) (leave func()) {
 	t.Helper()
 	out, err := os.Create(filepath.Join(s.dir, "load.out"))
@@ -43,78 +43,105 @@ func (s *story) crowd(t *testing.T, args ...string) (leave func()) {
 	if err := load.Start(); err != nil {
 		t.Fatal(err)
 	}
-	return func() {
-		t.Helper()
-		var said []byte
-		s.events.Await(t, "a report of load.sh", func(managerd.App) bool {
-			said, _ = os.ReadFile(out.Name()) // an error leaves it empty
-			return bytes.Contains(said, []byte(" failed: "))
-		})
-		stop()
-		if !bytes.Contains(said, []byte(" failed: 0\n")) {
-			t.Errorf("load.sh counts no pages without failures:\n%s", said)
-		}
+	var said []byte
+	s.events.Await(t, "a report of load.sh", func(managerd.App) bool {
+		said, _ = os.ReadFile(out.Name()) // an error leaves it empty
+		return bytes.Contains(said, []byte(" failed: "))
+	})
+	if !bytes.Contains(said, []byte(" failed: 0\n")) {
+		t.Errorf("load.sh counts no pages without failures:\n%s", said)
 	}
+	return stop
 }
 
-// Under load, the rules of the lamp add a Tomcat, which serves. After the load it is removed. No request fails. Then the machine of the
-// database is lost, and a rule replaces it.
-func TestLabOfElasticLamp(t *testing.T) {
-	t.Parallel()
-	e2e.Docker.Require(t)
-	s := startLab(t, "lamp", func(o *deployment.Options) {
+// elasticStory is what TestLabOfElasticLamp does in containers.
+const elasticStory = `
+deploy all
+settle
+load /front/haproxy sessions 515 shared by Tomcat
+run 10s
+accept rules tomcats
+run 3m
+expect imports /front/haproxy GuestBook 4
+destroy /app3
+run 4m
+expect /app3/tomcat/guestbook started
+load /front/haproxy sessions 2 shared by Tomcat
+run 5m
+expect /app4 gone
+expect /app3 gone
+`
+
+// startElasticLamp starts the lamp with shorter delays, slow pages, and a balancer that repeats no request.
+func startElasticLamp(t *testing.T) *story {
+	t.Helper()
+	return startLab(t, "lamp", func(o *deployment.Options) {
 		in := func(name string) string { return filepath.Join(o.Source, name) }
-		edit(t, in("probes/HAProxy.measures"), "rest busy", "rest busy every 1s")
-		edit(t, in("probes/HAProxy.measures"), "rest idle", "rest idle every 1s")
-		edit(t, in("probes/HAProxy.measures.properties"), "many = 200", "many = 30")
-		edit(t, in("probes/HAProxy.measures.properties"), "few = 20", "few = 5")
-		edit(t, in("rules.autonomic/remove-app.drl"), "period is 180s", "period is 1s")
+		edit(t, in("probes/HAProxy.measures"), "rest sessions", "rest sessions every 2s")
+		edit(t, in("rules.autonomic/tomcats.drl"), "at 150\n", "at 150\nshrink after 10s\n")
+		edit(t, in("graph/HAProxy/templates/haproxy.cfg"),
+			"retries 5\n\toption redispatch 1\n\tretry-on ", "retries 0\n\t# retry-on ")
+		edit(t, in("graph/GuestBook/files/guestbook/index.jsp"), "\tClass.forName", "\tThread.sleep(50);\n\tClass.forName")
 		heal := "rule \"heal\"\nwhen\n\t@machine-dead-for(3s)\nthen\n\t@repair\nend\n"
 		if err := os.WriteFile(in("rules.autonomic/heal.drl"), []byte(heal), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	})
-	s.do(t, manager.SetRule{Do: manager.Accept})
-	url := s.url(t, "/front")
+}
+
+// Under load, the rule of the lamp adds two Tomcats at once. It replaces one whose machine is lost, and removes both
+// after the load. Only the loss may fail requests, and all states change in the order of the simulation. Then the
+// machine of the database is lost, and another rule replaces it.
+func TestLabOfElasticLamp(t *testing.T) {
+	t.Parallel()
+	e2e.Docker.Require(t)
+	s := startElasticLamp(t)
 	s.checked(t, "/front")
 
 	v := s.visit(t, patient)
-	v.meets(t, "/app1")
+	leave := s.crowd(t, s.url(t, "/front"), "515")
 	began := time.Now()
-	leave := s.crowd(t, url, "80")
+	s.do(t, manager.SetRule{Do: manager.Accept, Name: "tomcats"})
 	v.meets(t, "/app3")
-	t.Logf("the third Tomcat serves after %s", time.Since(began).Round(time.Millisecond))
-	// The Tomcat stays for longer than the sleep period of the rule that removes it, because each wait takes 10 ms.
-	for range 100 {
-		v.meets(t, "/app3")
-	}
-	s.events.Await(t, "three Tomcats to be less busy than two", func(managerd.App) bool { return !s.busy() })
+	v.meets(t, "/app4")
+	s.started(t)
+	t.Logf("four Tomcats serve after %s", time.Since(began).Round(time.Second))
+	v.leave(t)
+
+	began = time.Now()
+	s.expect("/app3")
+	s.broken(t, "destroy /app3")
+	simulatortest.Chapter{Gone: "/app3"}.Await(t, s.events)
+	s.events.Await(t, "another /app3", func(a managerd.App) bool { _, there := a.Status("/app3"); return there })
+	v = s.visit(t, patient)
+	v.meets(t, "/app3")
+	t.Logf("four serve again after %s", time.Since(began).Round(time.Second))
 
 	began = time.Now()
 	leave()
+	simulatortest.Chapter{Gone: "/app4"}.Await(t, s.events)
 	simulatortest.Chapter{Gone: "/app3"}.Await(t, s.events)
-	t.Logf("it is removed after %s", time.Since(began).Round(time.Millisecond))
-	v.misses(t, "/app3")
+	t.Logf("two are left after %s", time.Since(began).Round(time.Second))
+	v.misses(t, "/app4")
 	v.leave(t)
 	for _, st := range s.Statuses() {
 		if st.Failure != nil {
 			t.Errorf("%s failed: %v", st.Path, st.Failure)
 		}
 	}
+	moves := simulatortest.Moves(t, s.events)
+	at := func(path string, to lifecycle.State) int {
+		return slices.Index(moves, trace.Move{Path: path, To: to.String()})
+	}
+	if at("/app4", lifecycle.Deploying) > at("/app3", lifecycle.DeployedStarted) {
+		t.Errorf("the machines were not added at once: %v", moves)
+	}
 
+	s.do(t, manager.SetRule{Do: manager.Accept, Name: "heal"})
 	s.replaced(t, "/back")
 	s.checked(t, "/front")
 	s.gone(t)
-}
-
-// busy reports whether the newest result of the probe of the balancer raises its event.
-func (s *story) busy() bool {
-	for _, line := range slices.Backward(s.LastOutput("/front/haproxy", "probe")) {
-		if strings.HasPrefix(line, "rest busy:") {
-			return !strings.Contains(line, "no event")
-		}
-	}
-	return false
+	simulatortest.SimulateScenario(t, os.DirFS(s.options.Source), elasticStory).Check(t, moves)
 }
 
 // replaced removes the container of a machine without the manager, and waits for another one.

@@ -3,6 +3,7 @@ package simulatortest
 
 import (
 	"fmt"
+	"io/fs"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -20,6 +21,7 @@ import (
 	"github.com/roboconf/workbench/samples"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/simulator/profile"
+	"github.com/roboconf/workbench/simulator/scenario"
 	"github.com/roboconf/workbench/simulator/trace"
 )
 
@@ -45,8 +47,7 @@ type Forecast struct {
 	// Recipes reports that the moves are recipes, not states. The manager misses states while the broker is away (MS-72).
 	Recipes bool
 
-	sample string
-	story  []Chapter
+	simulate func(t testing.TB, seed uint64) []trace.Move
 
 	mu     sync.Mutex
 	runs   [][]trace.Move
@@ -61,8 +62,48 @@ func Simulate(t testing.TB, sample string, story ...Chapter) *Forecast {
 	t.Helper()
 	restarts := slices.ContainsFunc(story, func(c Chapter) bool { return c.Restart })
 	key := fmt.Sprintf("%s %#v", sample, story)
-	shared, _ := forecasts.LoadOrStore(key, &Forecast{Recipes: restarts, sample: sample, story: story})
-	f := shared.(*Forecast)
+	files, err := samples.Find(sample)
+	if err != nil {
+		t.Fatal(err)
+	}
+	app, f := loadApp(t, files.FS), &Forecast{Recipes: restarts}
+	f.simulate = func(t testing.TB, seed uint64) []trace.Move { return f.run(t, app, story, seed) }
+	shared, _ := forecasts.LoadOrStore(key, f)
+	return shared.(*Forecast).begin(t)
+}
+
+// SimulateScenario returns the forecast of a scenario, whose expectations must hold in each run. No action takes more
+// than 10 s, because rules decide otherwise when machines are slow.
+func SimulateScenario(t testing.TB, files fs.FS, text string) *Forecast {
+	t.Helper()
+	story, err := scenario.Parse("scenario", text)
+	if err != nil {
+		t.Fatal(err)
+	}
+	app := loadApp(t, files)
+	f := &Forecast{simulate: func(t testing.TB, seed uint64) []trace.Move {
+		durations := randomProfile(t, rand.New(rand.NewPCG(seed, 0)), app, 10*time.Second, "/app3", "/app4")
+		r := simulator.Run(app, simulator.Options{Seed: seed, Profile: durations, Scenario: story})
+		if !r.OK() {
+			t.Fatalf("seed %d: %v %v %v", seed, r.Failed, r.Unmet, r.Broken)
+		}
+		return withoutDeploying(r.Trace.Moves())
+	}}
+	return f.begin(t)
+}
+
+func loadApp(t testing.TB, files fs.FS) *model.Application {
+	t.Helper()
+	loaded := load.Dir(files, load.Options{}, nil)
+	if !loaded.HasGraph {
+		t.Fatal(loaded.Problems)
+	}
+	return loaded.App
+}
+
+// begin simulates the first round.
+func (f *Forecast) begin(t testing.TB) *Forecast {
+	t.Helper()
 	if order, _ := f.round(t, 0); order.Pairs() == 0 {
 		t.Fatal("the simulation orders nothing")
 	}
@@ -100,16 +141,8 @@ func (f *Forecast) round(t testing.TB, n int) (*trace.Order, [][]trace.Move) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for len(f.orders) <= n {
-		sample, err := samples.Find(f.sample)
-		if err != nil {
-			t.Fatal(err)
-		}
-		loaded := load.Dir(sample.FS, load.Options{}, nil)
-		if !loaded.HasGraph {
-			t.Fatal(loaded.Problems)
-		}
 		for len(f.runs) < (len(f.orders)+1)*runsPerRound {
-			f.runs = append(f.runs, f.run(t, loaded.App, first+uint64(len(f.runs))))
+			f.runs = append(f.runs, f.simulate(t, first+uint64(len(f.runs))))
 		}
 		f.orders = append(f.orders, trace.Agree(f.runs...))
 	}
@@ -117,11 +150,12 @@ func (f *Forecast) round(t testing.TB, n int) (*trace.Order, [][]trace.Move) {
 }
 
 // run simulates the story once.
-func (f *Forecast) run(t testing.TB, app *model.Application, seed uint64) []trace.Move {
+func (f *Forecast) run(t testing.TB, app *model.Application, story []Chapter, seed uint64) []trace.Move {
 	t.Helper()
 	random := rand.New(rand.NewPCG(seed, 0))
-	w := simulator.New(app, simulator.Options{Seed: seed, Profile: randomProfile(t, random, app)})
-	for _, c := range f.story {
+	durations := randomProfile(t, random, app, 200*time.Second, "/app3")
+	w := simulator.New(app, simulator.Options{Seed: seed, Profile: durations})
+	for _, c := range story {
 		for _, op := range c.Ops {
 			if id := w.Do(op); len(w.Refused(id)) > 0 {
 				t.Fatalf("seed %d: %T: %v", seed, op, w.Refused(id))
@@ -160,9 +194,11 @@ func endedRecipes(all *trace.Trace) (moves []trace.Move) {
 	return moves
 }
 
-// randomProfile returns a profile with durations of any order of magnitude, from a millisecond to minutes. Then an
-// order that only depends on timing occurs both ways.
-func randomProfile(t testing.TB, random *rand.Rand, app *model.Application) *profile.Profile {
+// randomProfile returns a profile with durations of any order of magnitude, from a millisecond to a limit. Then an
+// order that only depends on timing occurs both ways. The copies are those that a story makes of /app1.
+func randomProfile(
+	t testing.TB, random *rand.Rand, app *model.Application, limit time.Duration, copies ...string,
+) *profile.Profile {
 	t.Helper()
 	var text strings.Builder
 	lines := func(path string) {
@@ -171,14 +207,16 @@ func randomProfile(t testing.TB, random *rand.Rand, app *model.Application) *pro
 			actions = []string{"create", "configure", "boot", "terminate"}
 		}
 		for _, action := range actions {
-			took := time.Duration(math.Pow(10, 5.3*random.Float64()) * float64(time.Millisecond)).Round(time.Millisecond)
+			took := time.Duration(math.Pow(float64(limit.Milliseconds()), random.Float64())) * time.Millisecond
 			fmt.Fprintf(&text, "%q %s %s\n", path, action, took)
 		}
 	}
 	for path := range model.Walk(app.Instances) {
 		lines(path)
 		if below, found := strings.CutPrefix(path, "/app1"); found {
-			lines("/app3" + below) // the copy that the story of the lamp makes
+			for _, machine := range copies {
+				lines(machine + below)
+			}
 		}
 	}
 	text.WriteString("network latency 1ms..3s\n") // messages arrive in any order; heartbeats still come in time

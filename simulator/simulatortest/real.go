@@ -2,9 +2,9 @@ package simulatortest
 
 import (
 	"maps"
+	"regexp"
 	"slices"
 	"strconv"
-	"strings"
 	"testing"
 	"time"
 
@@ -33,12 +33,15 @@ type move struct {
 	at time.Time
 }
 
+// copied matches the paths of the instances that stories add to the lamp.
+var copied = regexp.MustCompile(`^/app[34]`)
+
 // recorded returns the recorded moves in the order of the manager. That the application itself appears is no move.
 func recorded(o *deploymenttest.Observer) (list []move) {
 	for _, e := range o.Since(0) {
 		switch {
 		case e.Path == "" || e.What == feed.Finished:
-		case e.What == feed.Created && !strings.HasPrefix(e.Path, "/app3"), e.What == feed.Changed && e.From == e.To:
+		case e.What == feed.Created && !copied.MatchString(e.Path), e.What == feed.Changed && e.From == e.To:
 		default:
 			m := move{trace.Move{Path: e.Path, To: e.To.String()}, e.Reported}
 			if e.What == feed.Deleted {
