@@ -19,6 +19,7 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/plan"
+	"github.com/roboconf/workbench/samples/samplestest"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/simulator/scenario"
 	"github.com/roboconf/workbench/simulator/trace"
@@ -571,6 +572,8 @@ func TestAddedByCommandsStays(t *testing.T) {
 // Rules are held while a plan is applied, and run again afterwards.
 func TestApplyHoldsRules(t *testing.T) {
 	with, without := application(t, ""), application(t, instances, "count: 2;", "")
+	with.Scripts = load.Dir(samplestest.TwoRuleLamp(t), load.Options{}, nil).App.Scripts
+	without.Scripts = with.Scripts
 	s := New(simulator.New(with, simulator.Options{Seed: 1}), with, 0)
 	s.Do(manager.DeployAndStart{})
 	s.Do(manager.SetRule{Do: manager.Accept})
