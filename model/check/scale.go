@@ -247,14 +247,19 @@ func (s *subject) invariantBounds(r scaler) (found []diag.Problem) {
 				continue
 			}
 			least, most := r.declared+(room+each-1)/each*step, r.declared+room/each*step
+			var p diag.Problem
 			switch {
 			case l.Kind == rollout.AtMost && most+step <= r.Max:
-				reason := diag.Say("%s allows only %s %s", l.Cite(), strconv.Itoa(most), r.Component.Text)
-				found = append(found, r.bounds(reason, r.Min, most))
+				p = r.bounds(diag.Say("%s allows only %s %s", l.Cite(), strconv.Itoa(most), r.Component.Text), r.Min, most)
 			case l.Kind == rollout.AtLeast && room > 0 && least > r.Min:
-				reason := diag.Say("%s needs %s %s", l.Cite(), strconv.Itoa(least), r.Component.Text)
-				found = append(found, r.bounds(reason, least, r.Max))
+				p = r.bounds(diag.Say("%s needs %s %s", l.Cite(), strconv.Itoa(least), r.Component.Text), least, r.Max)
+			default:
+				continue
 			}
+			if config.IsEnvironmental(l.File) {
+				p.Fixes = nil // other bounds would change the other environments too
+			}
+			found = append(found, p)
 		}
 	}
 	return found

@@ -40,6 +40,9 @@ func (l *line) clock() int {
 			right = fmt.Sprintf("%02d:%02d", hour, minute)
 		}
 	}
+	if len(w.Text) <= 2 && !strings.HasSuffix(w.Text, "h") && minutes <= minutesPerDay/2 {
+		right = "" // "from 9 to 5" does not end at 05:00
+	}
 	if right == "" || w.Text != right && "0"+w.Text != right {
 		l.fail(w, diag.Say(`expected a time of day from 00:00 to 24:00, not "%s"`, w.Text), right)
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"path"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -22,10 +23,17 @@ const (
 )
 
 // lines returns the lines between two offsets that are not empty, without blanks and comments at their ends.
+// A line that begins with an inner keyword continues the one before it.
 func (p *parser) lines(from, to int) (lines []source.Span) {
 	for at := p.skip(from); at < to; {
 		s := p.trim(at, min(to, p.restOfLine(at).End))
-		lines, at = append(lines, s), p.skip(s.End)
+		first := strings.ToLower(p.said(p.word(at)))
+		if len(lines) > 0 && slices.Contains([]string{"between", "to", "from", "on", "in"}, first) {
+			lines[len(lines)-1].End = s.End
+		} else {
+			lines = append(lines, s)
+		}
+		at = p.skip(s.End)
 	}
 	return lines
 }
@@ -142,6 +150,11 @@ func (l *line) scaleLine() {
 	if l.peek(0) == "at" && l.peek(1) != "at" {
 		l.fail(l.left[0], diag.Say(`the name of the measured value is missing before "%s"`, l.left[0].Text), "")
 	}
+	if l.peek(2) == "at" && slices.Contains([]string{"mean", "average", "the"}, l.peek(0)) {
+		name := l.left[1].Text
+		w := l.take(2, syntax.ClassBad)
+		l.fail(w, diag.Say(`expected "%s", not "%s"`, name, w.Text), name)
+	}
 	s.Quantity = l.name(1, syntax.ClassVariable)
 	l.Readings = append(l.Readings, Reading{s.Quantity, s.Component})
 	l.expect("at", "to", "near", "around", "below", "under", "<", "<=", "=", "==")
@@ -217,6 +230,9 @@ func (l *line) minimumLine() {
 		l.fail(w, diag.Say(`expected "%s", not "%s"`, "from", w.Text), "from")
 	}
 	l.expect("from", "between")
+	if from, to, _ := strings.Cut(l.peek(0), "-"); anyClock().MatchString(from) && anyClock().MatchString(to) {
+		l.fail(l.left[0], diag.Say(`expected "%s", not "%s"`, from+" to "+to, l.left[0].Text), from+" to "+to)
+	}
 	if m.From = l.clock(); m.From == minutesPerDay {
 		l.fail(l.last, diag.Say(`expected "%s", not "%s"`, "00:00", l.last.Text), "")
 	}

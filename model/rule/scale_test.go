@@ -38,6 +38,7 @@ func TestScaleForms(t *testing.T) {
 		"\uFEFF# why\r\n" + strings.ReplaceAll(complete, "\n", " // note\r\n\r\n"),
 		strings.ReplaceAll(complete, " ", "\u00a0"),
 		strings.ReplaceAll(complete, "\n", "\r"),
+		strings.NewReplacer(" to keep", " # why\n\tto keep", " on", "\non").Replace(complete),
 		"Shrink After 2 min\nAT LEAST 4 FROM 8:00 TO 18:00 ON monday - WED, thu,Fri IN Europe/Paris\n" +
 			"\tSCALE  Web /* a */ BETWEEN 2 AND 6 TO KEEP sessions AT 1.5e2",
 	} {
@@ -107,6 +108,10 @@ var scaleSlips = []slip{
 	{"08:00", "8am", "8am", "time of day", "08:00"},
 	{"08:00", "12am", "12am", "time of day", "00:00"},
 	{"18:00", "6:00 PM", "6:00 PM", "time of day", "18:00"},
+	{"18:00", "6", "6", "time of day", ""},
+	{"18:00", "18", "18", "time of day", "18:00"},
+	{"00 to ", "00-", "08:00-18:00", "expected", "08:00 to 18:00"},
+	{"sessions", "mean sessions", "mean sessions", "expected", "sessions"},
 	{"18:00", "24:01", "24:01", "time of day", ""},
 	{"18:00", "18:60", "18:60", "time of day", ""},
 	{"Mon-Fri", "Lun-Ven", "Lun-Ven", `not "Lun"`, ""},
