@@ -25,7 +25,10 @@ func troubled() *live.View {
 		}
 	}
 	return &live.View{Epoch: simulator.Epoch, Time: now, Now: 20 * time.Minute, Automation: manager.Automation{
-		Alarms: []string{"the probe sick of Tomcat keeps failing at 2 instances, such as /app1/tomcat: \x1b[2Jtimeout"},
+		Alarms: []string{
+			"command backup, run by schedule night, failed: line 2: the disk is full",
+			"the probe sick of Tomcat keeps failing at 2 instances, such as /app1/tomcat: \x1b[2Jtimeout",
+		},
 		Rules: []manager.RuleStatus{{Name: "web", Accepted: true, Scale: &manager.ScaleStatus{
 			Component: "Tomcat", Quantity: "sessions", Target: 150, Value: new(168.4), Min: 2, Max: 6, Serving: 3, Wanted: 4,
 		}}},

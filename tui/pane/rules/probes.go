@@ -2,6 +2,7 @@ package rules
 
 import (
 	"fmt"
+	"math"
 	"strings"
 	"time"
 
@@ -81,5 +82,10 @@ func (p *Pane) drawChart(g *cell.Grid, t *theme.Theme, y int, s *manager.ProbeSt
 	for i, line := range lines {
 		g.Put(3, y+1+i, line, t.Style(theme.Good))
 		g.Put(3+len(means), y+1+i, t.Glyphs().V+marks[i], t.Style(theme.Muted))
+	}
+	for x, mean := range means {
+		if math.IsNaN(mean) { // a short history would seem to float otherwise
+			g.Put(3+x, y+len(lines), ".", t.Style(theme.Muted))
+		}
 	}
 }
