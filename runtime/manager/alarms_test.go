@@ -21,7 +21,7 @@ import (
 // alarmTester is a manager with started workers on one machine. It answers messages, and fires the timer of rules.
 type alarmTester struct {
 	*tester
-	t       *testing.T
+	t       testing.TB
 	wake    time.Time
 	refusal manager.OutsideDone // the result of each e-mail
 	hangs   bool                // e-mails get no result
@@ -30,7 +30,7 @@ type alarmTester struct {
 	sent         map[command.Kind][]manager.Notify
 }
 
-func newAlarmTester(t *testing.T, workers int, scripts ...string) *alarmTester {
+func newAlarmTester(t testing.TB, workers int, scripts ...string) *alarmTester {
 	tree := []string{"/vm VM", "/spare VM", "/spare/w Worker", "/vm/outer Worker", "/vm/outer/inner Inner"}
 	for i := range workers {
 		tree = append(tree, fmt.Sprintf("/vm/w%d Worker", i))
@@ -308,4 +308,20 @@ func TestFailingProbeHasTheBrakesOfRepairs(t *testing.T) {
 		}
 		d.want("repaired", !d.view().Rules[0].Last.IsZero(), repairs)
 	}
+}
+
+// One report of each of 10,000 instances, and the view of their values.
+func BenchmarkProbeValues(b *testing.B) {
+	d, values := newAlarmTester(b, 10_000), slices.Repeat([]string{"42.5"}, 10_000)
+	d.checks(values...)
+	b.Run("reports", func(b *testing.B) {
+		for b.Loop() {
+			d.checks(values...)
+		}
+	})
+	b.Run("view", func(b *testing.B) {
+		for b.Loop() {
+			d.view()
+		}
+	})
 }

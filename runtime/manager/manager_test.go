@@ -24,7 +24,7 @@ type tester struct {
 	asked int
 }
 
-func newTester(t *testing.T, app *model.Application) *tester {
+func newTester(t testing.TB, app *model.Application) *tester {
 	t.Helper()
 	d := &tester{m: manager.New(manager.Config{Epoch: "m", Pretend: true}), now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)}
 	if errs := d.do(manager.Create{Template: app}); errs != nil {
