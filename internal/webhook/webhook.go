@@ -1,4 +1,4 @@
-// Package webhook posts messages to chat services and other HTTP servers.
+// Package webhook posts messages to HTTP servers, such as those of chat services.
 package webhook
 
 import (

@@ -1,4 +1,4 @@
-// Package preferences reads the file in which users set up e-mail and webhooks, with the limits of rules.
+// Package preferences reads the file in which users set up messages, with the limits of rules.
 package preferences
 
 import (
