@@ -250,6 +250,10 @@ func TestHangingServerIsRepaired(t *testing.T) {
 		if got := states(w, from, "/w1/worker"); got != "STOPPING DEPLOYED_STOPPED STARTING DEPLOYED_STARTED" {
 			t.Errorf("states: %s", got)
 		}
+		playRuns(t, w, "w1 status 200; run 5m", 1)
+		if hold := w.Automation().Rules[0].Hold; hold != "" {
+			t.Errorf("it is well again, but: %s", hold)
+		}
 	}
 }
 

@@ -45,7 +45,11 @@ func (s *State) Holds(r *Rule, instance string, now time.Time, w World) Hold {
 		return Hold{Reason: frozen}
 	}
 	key := Key(r, instance)
-	if h := s.hold(r, key, s.Records[key], now, w); !h.question { // it is not asked before the event occurs
+	rec := s.Records[key]
+	if rec.InRow == 0 && rec.Trigger.Event == "" { // an instance that is well again waits for no reports
+		rec.Event = ""
+	}
+	if h := s.hold(r, key, rec, now, w); !h.question { // it is not asked before the event occurs
 		return h
 	}
 	return Hold{}
