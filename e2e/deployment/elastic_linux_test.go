@@ -102,6 +102,7 @@ func TestLabOfElasticLamp(t *testing.T) {
 	leave := s.crowd(t, s.url(t, "/front"), "515")
 	began := time.Now()
 	s.do(t, manager.SetRule{Do: manager.Accept, Name: "tomcats"})
+	s.added(t, "/app4")
 	v.meets(t, "/app3")
 	v.meets(t, "/app4")
 	s.started(t)
@@ -112,7 +113,7 @@ func TestLabOfElasticLamp(t *testing.T) {
 	s.expect("/app3")
 	s.broken(t, "destroy /app3")
 	simulatortest.Chapter{Gone: "/app3"}.Await(t, s.events)
-	s.events.Await(t, "another /app3", func(a managerd.App) bool { _, there := a.Status("/app3"); return there })
+	s.added(t, "/app3")
 	v = s.visit(t, patient)
 	v.meets(t, "/app3")
 	t.Logf("four serve again after %s", time.Since(began).Round(time.Second))
@@ -142,6 +143,15 @@ func TestLabOfElasticLamp(t *testing.T) {
 	s.checked(t, "/front")
 	s.gone(t)
 	simulatortest.SimulateScenario(t, os.DirFS(s.options.Source), elasticStory).Check(t, moves)
+}
+
+// added waits until a machine that a rule adds is started. Its software is not yet.
+func (s *story) added(t *testing.T, machine string) {
+	t.Helper()
+	s.events.Await(t, "the new machine "+machine, func(a managerd.App) bool {
+		st, there := a.Status(machine)
+		return there && st.State == lifecycle.DeployedStarted
+	})
 }
 
 // replaced removes the container of a machine without the manager, and waits for another one.

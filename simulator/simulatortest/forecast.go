@@ -128,6 +128,7 @@ func (f *Forecast) Check(t testing.TB, moves []trace.Move) {
 	for n := range rounds {
 		order, _ := f.round(t, n)
 		if differences = order.Differs(moves); len(differences) == 0 {
+			t.Logf("%d moves keep the order of %d simulated pairs", len(moves), order.Pairs())
 			return
 		}
 	}
