@@ -3,6 +3,7 @@ package simulator
 import (
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -44,6 +45,35 @@ func (o Options) StorageOf(machine *model.Instance) (s Storage) {
 		}
 	}
 	return s
+}
+
+// store matches the names of components that usually keep data.
+var store = regexp.MustCompile(`(?i)(database|db|store|storage|sql|postgres|mongo|redis|cassandra|elasticsearch|etcd|` +
+	`zookeeper|kafka|rabbitmq|ldap|minio)[-_ ]?(server|primary|master)?\d*$`)
+
+// Stateful guesses which components keep data: by their name, their command line, a backup on them, or volumes.
+func (o Options) Stateful(app *model.Application) (components []string) {
+	g, hinted, bare := app.Graph, map[string]bool{}, map[string]bool{}
+	named := func(c *model.Component) bool { return store.MatchString(c.Name) }
+	backup := func(i *model.Instance) bool { return strings.Contains(strings.ToLower(i.Component), "backup") }
+	storage := map[string]Storage{} // by path
+	for path, i := range model.Walk(app.Instances) {
+		c, policy := g.Component(i.Component), g.Policy(i.Component)
+		if g.IsMachine(c) {
+			storage[path] = o.StorageOf(i)
+			continue
+		}
+		if storage[path] = storage[model.Parent(path)]; policy.Job || model.IsStandIn(i) {
+			continue
+		}
+		if !slices.Contains(components, c.Name) {
+			components = append(components, c.Name)
+			hinted[c.Name] = slices.ContainsFunc(g.Supers(c), named) || strings.Contains(policy.Run, "ROBOCONF_DATA_DIR")
+		}
+		hinted[c.Name] = hinted[c.Name] || slices.ContainsFunc(i.Children, backup)
+		bare[c.Name] = bare[c.Name] || storage[path] == NoVolume
+	}
+	return slices.DeleteFunc(components, func(c string) bool { return bare[c] && !hinted[c] })
 }
 
 // loss is the end of what an instance had on its disk.
@@ -111,11 +141,11 @@ func (w *World) recordAbandonedVolumes(a *action, path string) {
 	}
 }
 
-// LostData describes the first time that automation destroyed data of a component; "" if it never did.
-func (w *World) LostData(component string) string {
+// LostData describes the first time that automation destroyed data of some components; "" if it never did.
+func (w *World) LostData(components ...string) string {
 	for _, l := range w.audit.losses {
 		back := w.known(l.volumeOf)
-		if l.component == component && (back == nil || w.options.StorageOf(back.Declared) != KeptVolume) {
+		if slices.Contains(components, l.component) && (back == nil || w.options.StorageOf(back.Declared) != KeptVolume) {
 			return l.text
 		}
 	}

@@ -243,6 +243,9 @@ func (t *scenarioRun) expectOfAutomation(s scenario.Step) string {
 	case scenario.ExpectInvariants:
 		return t.BrokenInvariant()
 	case scenario.ExpectData:
+		if s.Component == "" {
+			return t.LostData(t.options.Stateful(t.files)...)
+		}
 		if t.graph.Component(s.Component) == nil {
 			return t.unknownComponent(s.Component).Error()
 		}

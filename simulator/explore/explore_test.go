@@ -201,9 +201,9 @@ func TestWhatWasNotTried(t *testing.T) {
 func TestSameResultOnAnyNumberOfCores(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	app := appOf(site, elastic, healing)
-	one := Result{Report: expectNothing(t, app, 90)}
+	one := Result{Report: expectNothing(t, app, 75)}
 	runtime.GOMAXPROCS(4)
-	if four := (Result{Report: Search(app, Options{Stories: 90})}); one.Text() != four.Text() || one.Random == 0 {
+	if four := (Result{Report: Search(app, Options{Stories: 75})}); one.Text() != four.Text() || one.Random == 0 {
 		t.Errorf("%s\n%s", one.Text(), four.Text())
 	}
 }

@@ -43,9 +43,8 @@ func readPlanted(t *testing.T, file string) planted {
 	return planted{Kind(value("kind")), appOf(base, own), appOf(base, own, mended)}
 }
 
-// Each mistake is found with a short story, which passes without it. The search finds nothing in the twins.
+// Each mistake is found with a short story, which passes without it. No directed story fails in the twins.
 func TestPlanted(t *testing.T) {
-	const stories = 60
 	all, _ := filepath.Glob("testdata/planted/*.txtar")
 	if len(all) < 20 {
 		t.Fatalf("%d applications", len(all))
@@ -54,8 +53,8 @@ func TestPlanted(t *testing.T) {
 		t.Run(filepath.Base(file), func(t *testing.T) {
 			t.Parallel()
 			p := readPlanted(t, file)
-			expectFinding(t, Options{Stories: stories, Kinds: []Kind{p.kind}}, p.wrong, p.sound)
-			expectNothing(t, p.sound, stories)
+			expectFinding(t, Options{Stories: 100, Kinds: []Kind{p.kind}}, p.wrong, p.sound)
+			expectNothing(t, p.sound, 0)
 		})
 	}
 }

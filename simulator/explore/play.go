@@ -65,6 +65,21 @@ func (st story) faulty() bool {
 	return slices.ContainsFunc(st.steps(), func(s scenario.Step) bool { _, is := s.(scenario.Break); return is })
 }
 
+// heartbeat returns the longest period with which the manager notices the faults of a story in time; 0 for the usual
+// one. Heartbeats would be most of its events.
+func (st story) heartbeat() time.Duration {
+	brief := func(e episode) bool { return storyOf(e).faulty() && storyOf(e).duration() > 0 }
+	switch {
+	case !st.faulty():
+		return 10 * time.Minute
+	case st.duration() > day/4:
+		return 2 * time.Minute
+	case slices.ContainsFunc(st.episodes, brief):
+		return 0
+	}
+	return 30 * time.Second
+}
+
 // outcome is what a story has shown.
 type outcome struct {
 	abandoned  bool  // the search has ended meanwhile
@@ -108,9 +123,7 @@ type run struct {
 // play simulates a story and judges it. enough abandons it; it may be nil.
 func (s *subject) play(st story, enough func() bool) outcome {
 	o := s.simulation
-	if !st.faulty() {
-		o.Heartbeat = 10 * time.Minute // heartbeats are most of the events, and only matter for faults
-	}
+	o.Heartbeat = st.heartbeat()
 	r := &run{subject: s, story: st, world: simulator.New(s.app, o), enough: enough}
 	r.verdicts = map[Kind]verdict{}
 	for _, step := range append(st.steps(), scenario.ExpectInvariants{}) {
@@ -152,7 +165,11 @@ func (r *run) over() bool {
 		wait := scenario.Run{For: r.world.Now() - r.ended + 5*time.Minute}
 		r.blame(Invariant, r.world.BrokenInvariant(), wait, scenario.ExpectInvariants{})
 		for _, component := range r.stateful {
-			r.blame(Data, r.world.LostData(component), wait, scenario.ExpectData{Component: component})
+			check := scenario.ExpectData{Component: component}
+			if r.guessed { // so that the story passes once the component keeps nothing
+				check.Component = ""
+			}
+			r.blame(Data, r.world.LostData(component), wait, check)
 		}
 	}
 	r.abandoned = r.abandoned || r.enough != nil && r.enough()

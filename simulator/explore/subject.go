@@ -2,8 +2,6 @@ package explore
 
 import (
 	"path"
-	"regexp"
-	"slices"
 	"strings"
 	"time"
 
@@ -30,6 +28,7 @@ type subject struct {
 	paths      map[string][]string // of the instances, by component
 	software   []string            // the components that have instances and are no machines
 	stateful   []string
+	guessed    bool // the user has not named them
 
 	rules      []reaction
 	jobs       []timedJob // those that change instances within a month
@@ -81,7 +80,7 @@ func survey(app *model.Application, o Options) *subject {
 		}
 	}
 	if s.stateful == nil {
-		s.stateful = slices.DeleteFunc(slices.Clone(s.software), func(c string) bool { return !s.keepsData(c) })
+		s.stateful, s.guessed = s.simulation.Stateful(app), true
 	}
 	s.readRules()
 	s.readJobs()
@@ -105,24 +104,6 @@ func (s *subject) machineOf(path string) string {
 		path = model.Parent(path)
 	}
 	return path
-}
-
-// store matches the names of components that usually keep data.
-var store = regexp.MustCompile(`(?i)(database|db|store|storage|sql|postgres|mongo|redis|cassandra|elasticsearch|etcd|` +
-	`zookeeper|kafka|rabbitmq|ldap|minio)[-_ ]?(server|primary|master)?\d*$`)
-
-// keepsData guesses whether a component has state: by its name, its command line, a backup on it, or volumes.
-func (s *subject) keepsData(component string) bool {
-	g := s.app.Graph
-	named := func(c *model.Component) bool { return store.MatchString(c.Name) }
-	isBackup := func(i *model.Instance) bool { return strings.Contains(strings.ToLower(i.Component), "backup") }
-	bare := func(path string) bool {
-		return s.simulation.StorageOf(s.instance(s.machineOf(path))) == simulator.NoVolume
-	}
-	paths := s.paths[component]
-	return !g.Policy(component).Job && (slices.ContainsFunc(g.Supers(g.Component(component)), named) ||
-		strings.Contains(g.Policy(component).Run, "ROBOCONF_DATA_DIR") ||
-		slices.ContainsFunc(s.instance(paths[0]).Children, isBackup) || !slices.ContainsFunc(paths, bare))
 }
 
 // addEffects adds those of a command.

@@ -79,7 +79,7 @@ type (
 	ExpectRecovered struct{ For time.Duration }
 	// ExpectInvariants checks that no rule or job has broken an invariant of the rollout file.
 	ExpectInvariants struct{}
-	// ExpectData checks that no rule or job has destroyed the data of a component.
+	// ExpectData checks that automation has not destroyed the data of a component; "" for all that seem to keep some.
 	ExpectData struct{ Component string }
 	// ExpectAtLeast checks the number of started instances of a component.
 	ExpectAtLeast struct {

@@ -79,6 +79,7 @@ var steps = []struct {
 	{"expect bounded 1h0m0s", ExpectBounded{time.Hour}},
 	{"expect recovered 1h0m0s", ExpectRecovered{time.Hour}},
 	{"expect invariants", ExpectInvariants{}},
+	{"expect data", ExpectData{}},
 	{"expect data of MySQL", ExpectData{"MySQL"}},
 	{"expect steady 2h0m0s", ExpectSteady{2 * time.Hour}},
 	{"expect refused", ExpectRefused{}},

@@ -68,8 +68,8 @@ var others = sync.OnceValue(func() *phrase.Table {
 			Does: "check that no rule or job has broken an invariant of the rollout file so far",
 		},
 		phrase.Form{
-			Text: "expect data of {Component:text}", Value: ExpectData{},
-			Does: "check that no rule or job has destroyed the data of a component so far",
+			Text: "expect data [of {Component:text}]", Value: ExpectData{},
+			Does: "check that automation has destroyed no data so far: of one component, or of all that seem to keep some",
 		},
 		phrase.Form{Text: "expect refused", Value: ExpectRefused{}, Does: "check that something was refused since then"},
 	)
