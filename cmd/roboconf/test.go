@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"time"
@@ -30,6 +31,9 @@ const (
 	scenarioDir = "scenarios"
 	scenarioExt = ".story"
 )
+
+// smallWorld is the memory of a simulation of which each core can afford five times as much.
+const smallWorld = 8 << 20
 
 type testOptions struct {
 	time                time.Duration
@@ -124,6 +128,9 @@ func (o testOptions) search(
 ) (explore.Report, error) {
 	if o.time > 0 && isTerminal(s.err) {
 		s.say("searching for up to %s", o.time)
+	}
+	if os.Getenv("GOGC") == "" && simulator.Memory(app) < smallWorld {
+		defer debug.SetGCPercent(debug.SetGCPercent(400)) // stories leave much garbage; this saves a third of the time
 	}
 	begun := time.Now()
 	report, err := interruptible(ctx, func() explore.Report {
