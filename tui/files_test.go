@@ -171,7 +171,8 @@ func TestRenameCorrectsThePlacesThatNameTheFile(t *testing.T) {
 	} {
 		p.inFiles(tt[0])
 		p.Type("r" + tt[1] + "\n")
-		if snap := p.ws.Snapshot(); p.exists(tt[0]) || !strings.Contains(p.read(tt[2]), tt[3]) || len(snap.Problems) > 0 {
+		snap := p.ws.Snapshot() // the only finding is that the rule has no limit
+		if p.exists(tt[0]) || !strings.Contains(p.read(tt[2]), tt[3]) || len(snap.Problems) != 1 {
 			t.Fatalf("%v: %v\n%s", tt, snap.Problems, p.Screen())
 		}
 	}
