@@ -79,7 +79,7 @@ var mayReach = []importRule{
 		catalogue/... editor/compose editor/langquery editor/names editor/refactor editor/text github.com/rivo/uniseg
 		internal/scaffold runtime/api/client runtime/plugin/mustache samples`},
 	{"cmd/roboconf", "cmd connects everything", world + engine + yaml + cells + `
-		github.com/emersion/... simulator/calibrate simulator/flapping simulator/rehearsal
+		github.com/emersion/... simulator/calibrate simulator/explore simulator/rehearsal
 		catalogue/... cmd/roboconf/history runtime/... docker/... editor/... tui/... samples course internal/...
 		software.sslmate.com/... golang.org/x/crypto golang.org/x/image go.etcd.io/bbolt
 		github.com/rabbitmq/amqp091-go github.com/spf13/... github.com/fsnotify/fsnotify github.com/sahilm/fuzzy

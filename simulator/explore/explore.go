@@ -1,4 +1,4 @@
-// Package explore searches for stories in which the rules and jobs of an application do harm.
+// Package explore searches for stories in which the automation of an application does harm.
 //
 // A story is a scenario of loads, faults, jobs and pushes. The expectations of the simulator judge it, so that a finding
 // can be played again from a file.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/samples"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/simulator/scenario"
@@ -220,6 +221,17 @@ func TestRandomStoryShrinks(t *testing.T) {
 		}
 	}
 	t.Error("no random story loses data")
+}
+
+func TestNextRunOfJobEndsOutage(t *testing.T) {
+	s := survey(appOf(site, files{
+		ownJob:     jobText("own", "0 1 * * *"),
+		ownCommand: "stop all /s1\nwait until /s1/server is deployed and stopped for at most 2m\ndeploy and start all /s1",
+	}), Options{})
+	out := s.play(storyOf(s.until(s.jobs[0], 0, time.Second), outage(fault.StopBroker{}, 6*time.Minute)), nil)
+	if len(out.verdicts) > 0 || len(out.failures) == 0 {
+		t.Error(out.verdicts, out.failures)
+	}
 }
 
 // A search without time claims nothing.

@@ -121,7 +121,8 @@ func TestPushUnderLoad(t *testing.T) {
 func TestLoopOfRepairs(t *testing.T) {
 	app := withRule(t, "@start-failed", "again")
 	c := flapping(app).Finding(Flapping)
-	if c == nil || c.Unrest.Restarted == 0 || fmt.Sprint(c.Unrest.By, c.Remedies) != "[own] [{rules.autonomic/own.drl @repair as its only command}]" {
+	if c == nil || c.Unrest.Restarted == 0 ||
+		fmt.Sprint(c.Unrest.By, c.Remedies) != "[own] [{rules.autonomic/own.drl @repair as its only command}]" {
 		t.Fatalf("found %#v", c)
 	}
 	o := simulator.Options{Scenario: c.Story, Heartbeat: time.Minute}

@@ -65,16 +65,20 @@ func (st story) faulty() bool {
 	return slices.ContainsFunc(st.steps(), func(s scenario.Step) bool { _, is := s.(scenario.Break); return is })
 }
 
+// hasOutage reports whether a story has a fault that ends.
+func (st story) hasOutage() bool {
+	return slices.ContainsFunc(st.episodes, func(e episode) bool { return storyOf(e).faulty() && storyOf(e).duration() > 0 })
+}
+
 // heartbeat returns the longest period with which the manager notices the faults of a story in time; 0 for the usual
 // one. Heartbeats would be most of its events.
 func (st story) heartbeat() time.Duration {
-	brief := func(e episode) bool { return storyOf(e).faulty() && storyOf(e).duration() > 0 }
 	switch {
 	case !st.faulty():
 		return 10 * time.Minute
 	case st.duration() > day/4:
 		return 2 * time.Minute
-	case slices.ContainsFunc(st.episodes, brief):
+	case st.hasOutage():
 		return 0
 	}
 	return 30 * time.Second
@@ -139,6 +143,12 @@ func (s *subject) play(st story, enough func() bool) outcome {
 		r.judge()
 	}
 	r.summarize()
+	if _, harms := r.verdicts[Recovery]; harms && len(s.jobs) > 0 && !st.long && st.hasOutage() {
+		st.long = true // no job can be safe from an outage in its middle, so its next run gets a chance
+		if _, stays := s.play(st, enough).verdicts[Recovery]; !stays {
+			delete(r.verdicts, Recovery)
+		}
+	}
 	return r.outcome
 }
 
