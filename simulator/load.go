@@ -216,9 +216,9 @@ func (w *World) readProbes(e agent.ReadProbes) agent.ProbesRead {
 	return agent.ProbesRead{ID: e.ID, Measured: r.Measured, Holds: r.Holds, Reason: r.Reason}
 }
 
-// manyInstances is the number of instances above which agents report only the measurements that matter to a rule. The others
+// manyInstances is the number of instances from which agents report only the measurements that matter to a rule. The others
 // only feed the values that users see, and would be most of the events of a day.
-const manyInstances = 1000
+const manyInstances = 100
 
 // matters reports whether a measurement fails, fulfils the condition of its check, or has a value that a rule reads.
 func (w *World) matters(p *poll, m checks.Measurement) bool {
@@ -235,13 +235,13 @@ func (w *World) poll(n int) {
 	}
 	w.schedule(n)
 	m := w.measurement(p.of)
-	if p.calm && len(w.truth.order) > manyInstances && !w.matters(p, m) {
+	if p.calm && len(w.truth.order) >= manyInstances && !w.matters(p, m) {
 		return
 	}
 	p.calm = !p.of.Fails
 	if strings.HasPrefix(p.of.Of, "@") {
 		for _, i := range w.System().Instances {
-			if w.applies(p.of, i.Path, i.Declared.Component) {
+			if c := i.Declared.Component; c == p.of.component && w.applies(p.of, i.Path, c) {
 				w.measure(p, i, m)
 			}
 		}
