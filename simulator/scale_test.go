@@ -97,7 +97,14 @@ func (c scalingCase) run(t *testing.T) {
 
 func TestScale(t *testing.T) {
 	own := []string{gateFile, "", "probes/Web.measures", gauge}
+	heal := []string{
+		"probes/Web.measures", "[EVENT rest sick]\nCheck http://localhost/ THAT errors > 0\n",
+		healFile, drl("heal", "sick", "@repair"),
+	}
+	const grown = "observe rules heal; total 600; run 10m; "
 	for _, c := range []scalingCase{
+		{name: "a sick copy", files: heal, story: grown + "load /w3/web errors 1; total 400; run 1h; = w1 w2 w4", runs: 2},
+		{name: "a sick original", files: heal, story: grown + "load /w1/web errors 1; total 9; run 1h", runs: 1, hold: "sick"},
 		{name: "within the tolerance", story: "total 325; run 1h; = w1 w2"},
 		{name: "a short excess", story: "total 350; run 25s; total 300; run 10m; = w1 w2"},
 		{name: "a lasting excess", story: "total 350; run 2m; = w1 w2 w3; run 1h", runs: 1},

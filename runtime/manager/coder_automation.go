@@ -73,6 +73,7 @@ func (c *coder) growth(g *reaction.Growth) {
 	})
 	c.time(&g.Started)
 	c.time(&g.Failed)
+	c.time(&g.Latest)
 	c.text(&g.Stopped)
 	for _, n := range []*int{&g.Failures, &g.Runs, &g.Count, &g.Grown} {
 		number(c, n)

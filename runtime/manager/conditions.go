@@ -137,16 +137,19 @@ func (m *Manager) followSample(a *app, i int32, s sample) {
 	if _, raised := n.raised[s.Event]; raised && a.holding(i, s.Event, m.now) == 0 {
 		n.raised = maps.Clone(n.raised)
 		delete(n.raised, s.Event)
-		m.endEvent(a, s.Event, n.path)
+		m.endEvent(a, s.Event, n.path, s)
 	}
 	m.checkConditions(a, n.decl.Component, s)
 }
 
 // endEvent tells rules and their queued commands that an event has ended at an instance, or with "" at all.
-func (m *Manager) endEvent(a *app, event, instance string) {
+func (m *Manager) endEvent(a *app, event, instance string, by sample) {
 	files := a.auto.files()
 	if len(files.waiting[event]) == 0 {
 		return
+	}
+	if by.Failure == "" && !(world{m, a}).Holding(event) {
+		a.auto.rules.Relieved(files.waiting[event])
 	}
 	a.auto.rules.Ended(files.waiting[event], instance, world{m, a})
 	a.auto.rules.Recover(files.rules, world{m, a})
@@ -174,7 +177,7 @@ func (m *Manager) checkConditions(a *app, component string, s sample) {
 			m.occur(a, o)
 		case held && !holds:
 			delete(a.auto.holding, c.text)
-			m.endEvent(a, c.text, "")
+			m.endEvent(a, c.text, "", s)
 		}
 	}
 }

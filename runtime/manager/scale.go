@@ -152,6 +152,9 @@ func (w world) Pool(r *reaction.Rule) (p reaction.Pool) {
 			if d.decl.Component == component {
 				m.Size++
 			}
+			if a.serves(i) && a.sick(i, w.m.now) {
+				m.Sick++
+			}
 			if own = own || d.decl.Component == source; d.decl.Component == source && m.Health == reaction.Serving {
 				v, at := d.value(quantity, w.m.now)
 				values.add(v, at)

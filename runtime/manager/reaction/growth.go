@@ -14,6 +14,7 @@ const (
 	fewAdditions  = 3                // runs that may fail, or not help, in a row
 	manyAdditions = 10               // runs after which an effect must show, however many instances there are
 	relief        = 0.9              // additions help if they lower the value to this share
+	clearDrop     = 0.95             // a value that falls to this share shows that a new instance takes load
 	startLimit    = 15 * time.Minute // for an added instance
 	takesLoad     = 10 * time.Second // after a start, until importers send requests there
 )
@@ -52,6 +53,7 @@ type Growth struct {
 	Pending  []Addition
 	Started  time.Time // when the last addition began to serve; zero once the value after that is known
 	Failed   time.Time // the last run that failed
+	Latest   time.Time // the last event of the rule
 	Failures int       // of runs, in a row
 	Stopped  string    // why the rule adds no more; "" if it does
 	Series
@@ -119,7 +121,7 @@ func (g *Growth) follow(now time.Time, w World) {
 // measured takes a value that asks for more instances, and stops the rule if its additions do not lower it.
 func (g *Growth) measured(value float64, at time.Time, words string) {
 	if !g.Started.IsZero() {
-		if at.Before(g.Started.Add(takesLoad)) {
+		if at.Before(g.Started.Add(takesLoad)) && value >= clearDrop*g.Before {
 			return
 		}
 		if g.Started = (time.Time{}); g.Before > 0 {
@@ -158,7 +160,7 @@ func stoppedText(name, reason string) string {
 }
 
 // judgeGrowth takes an event of a rule that adds instances. It returns the text of an alarm if the rule stops now.
-func (s *State) judgeGrowth(r *Rule, rec Record, o Occurrence, w World) string {
+func (s *State) judgeGrowth(r *Rule, o Occurrence, w World) string {
 	if r.Effect != Grows || !w.Brakes() {
 		return ""
 	}
@@ -167,10 +169,10 @@ func (s *State) judgeGrowth(r *Rule, rec Record, o Occurrence, w World) string {
 	if !w.Running(Key(r, o.Instance)) {
 		g.follow(o.At, w)
 	}
-	// A new instance begins a record of its own, although the event of the others lasts.
-	if rec.InRow == 1 && (!r.PerInstance || !rec.Last.IsZero()) || o.ByHand || rule.IsPlatform(o.Event) {
+	if o.At.Sub(g.Latest) > r.gap() || o.ByHand || rule.IsPlatform(o.Event) {
 		g.Series = Series{}
 	}
+	g.Latest = o.At
 	words := o.Event + " is still raised"
 	value, err := strconv.ParseFloat(o.Value, 64)
 	if err == nil {
@@ -186,6 +188,16 @@ func (s *State) judgeGrowth(r *Rule, rec Record, o Occurrence, w World) string {
 		return ""
 	}
 	return stoppedText(r.Name.Text, g.Stopped)
+}
+
+// Relieved records that a value has ended the event of some rules, so their additions have helped.
+func (s *State) Relieved(rules []Rule) {
+	for i := range rules {
+		if g, ok := s.Growth[rules[i].Name.Text]; ok {
+			g.Series = Series{}
+			s.putGrowth(rules[i].Name.Text, g)
+		}
+	}
 }
 
 // holdGrowth returns what keeps a rule with commands from adding instances.
@@ -222,12 +234,12 @@ func (s *State) holdGrowth(r *Rule, rec Record, now time.Time, w World) Hold {
 
 // growthAlarms returns the lasting alarms of rules that add instances, in any order.
 func (s *State) growthAlarms() (list []string) {
-	for name, g := range s.Growth {
+	for name, g := range s.Growth { // the caller sorts, so the order does not matter
 		if g.Stopped != "" {
 			list = append(list, stoppedText(name, g.Stopped))
 		}
 	}
-	for _, c := range s.Scaling {
+	for _, c := range s.Scaling { // the order does not matter
 		if c.Alarm != "" {
 			list = append(list, c.Alarm)
 		}

@@ -27,6 +27,7 @@ type Member struct {
 	Size  int
 	Added bool    // the files do not declare it
 	Value float64 // 0 if it measures none
+	Sick  int     // its instances that a rule would repair
 }
 
 // count returns the number of instances on the members that match.
@@ -56,13 +57,13 @@ func (p *Pool) joined() (last time.Time) {
 	return last
 }
 
-// removable returns the added members in the order in which they go: those that do not serve, then the least busy,
-// then the newest.
+// removable returns the added members in the order in which they go: those that do not serve, the sick, the least
+// busy, then the newest.
 func (p *Pool) removable() []Member {
 	list := slices.DeleteFunc(slices.Clone(p.Members), func(m Member) bool { return !m.Added || m.Health == Leaving })
 	slices.Reverse(list)
 	slices.SortStableFunc(list, func(a, b Member) int {
-		return cmp.Or(cmp.Compare(b.Health, a.Health), cmp.Compare(a.Value, b.Value))
+		return cmp.Or(cmp.Compare(b.Health, a.Health), cmp.Compare(b.Sick, a.Sick), cmp.Compare(a.Value, b.Value))
 	})
 	return list
 }

@@ -211,7 +211,7 @@ func (s *State) Occur(rules []Rule, o Occurrence, w World) (fired []Firing) {
 		}
 		key := Key(r, o.Instance)
 		rec := s.Records[key].seen(o, r.gap())
-		if text := s.judgeGrowth(r, rec, o, w); text != "" {
+		if text := s.judgeGrowth(r, o, w); text != "" {
 			fired = append(fired, Firing{Rule: r, Cause: []Occurrence{o}, Alarm: text})
 		}
 		hold := s.hold(r, key, rec, o.At, w)

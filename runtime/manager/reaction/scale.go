@@ -295,6 +295,8 @@ func (c *scaler) shrink() Resize {
 		z.Hold.Reason = "what it removed is not gone yet"
 	case serving > c.Max:
 		z.Remove, z.Reason = list[0].Path, fmt.Sprintf("its maximum of %d %s", c.Max, c.Component.Text)
+	case list[0].Health == Serving && list[0].Sick == 0 && c.count(func(m Member) bool { return m.Sick > 0 }) > 0:
+		z.Hold.Reason = "an instance that would stay is sick"
 	case !c.enough(left) || !c.covers(c.joined()):
 		z.Hold.Reason = fmt.Sprintf("the need must be low for %s", c.window())
 	case c.now.Before(pause):
