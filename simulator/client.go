@@ -188,8 +188,9 @@ func (w *World) wait(c *client, e fsm.Wait) {
 	if e.After < 0 {
 		return
 	}
+	// A timer never fires early, because it would be set again for the rest, which is no time at all.
 	w.queue.push(event{
-		at: w.now + e.After.Round(grain), who: c.index, kind: onTimer,
+		at: w.now + (e.After + grain - 1).Truncate(grain), who: c.index, kind: onTimer,
 		arg: uint64(slot)<<32 | uint64(c.timers[slot].gen), idle: periodic(e.Timer),
 	})
 }

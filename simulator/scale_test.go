@@ -210,3 +210,16 @@ func TestScaleSurvivesItsManager(t *testing.T) {
 		t.Errorf("only %d managers", u.lives)
 	}
 }
+
+// The workbench acts at any fraction of a millisecond. Time still passes the moment for which a timer is set then.
+func TestTimerOffTheGrain(t *testing.T) {
+	w := webFarm(t, "", scaleFile, scaleLine+"at least 3 from 00:11 to 02:00 in UTC\n")
+	w.Run(w.Now() + 900*time.Microsecond)
+	w.Do(manager.SetRule{Do: manager.Thaw})
+	for steps := 0; w.Now() < 12*time.Minute; steps++ {
+		if w.Step(); steps > 10_000 {
+			t.Fatalf("the time stays at %s", w.Now())
+		}
+	}
+	play(t, w, "expect /w3/web started")
+}
