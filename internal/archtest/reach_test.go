@@ -290,7 +290,8 @@ var mayReach = []importRule{
 		model model/bind runtime/lifecycle internal/jsoncodec internal/phrase runtime/message runtime/fsm
 		runtime/manager`},
 	{"runtime/manager/reaction", "it decides about events; the manager knows the instances", `
-		model/source model/diag model/textfile model/syntax model/tint model/rule`},
+		model model/near model/source model/diag model/textfile model/syntax model/tint model/rule model/command
+		model/cron github.com/netresearch/go-cron`},
 	{"runtime/manager/schedule", "it decides when jobs run; the caller has the clock, and runs the commands", `
 		model/near model model/source model/diag model/textfile model/syntax model/tint model/properties model/cron
 		model/job github.com/netresearch/go-cron`},
