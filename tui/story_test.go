@@ -188,7 +188,7 @@ func (p *driver) typesWhileAnotherEditorWrites() {
 	p.write(mainGraph, strings.Replace(p.read(mainGraph), "imports: MySQL.ip", "imports: MySQL.up", 1))
 	p.goTo(mainGraph, "MySQL.up")
 	p.See("MySQL.up", "E1", "Problems 2") // the third Tomcat is above the minimum of the scale rule
-	p.Keys("ctrl+z") // undo also reverts the merged change
+	p.Keys("ctrl+z")                      // undo also reverts the merged change
 	p.Miss("E1")
 	p.See("Problems 1")
 	if got := p.text(mainGraph); !strings.Contains(got, "imports: MySQL.ip") || !strings.Contains(got, "# typed here") {

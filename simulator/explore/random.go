@@ -72,8 +72,13 @@ func (d *dice) outage() episode {
 	}
 	m := d.machineOf(path)
 	return outage(pick(d, []fault.Fault{
-		fault.Crash{Machine: m}, fault.Pause{Machine: m}, fault.Partition{Machine: m}, fault.Kill{Machine: m},
-		fault.Delay{Machine: m, By: 5 * time.Second}, fault.Slow{Path: m, Factor: 10}, fault.StopBroker{},
+		fault.Crash{Machine: m},
+		fault.Pause{Machine: m},
+		fault.Partition{Machine: m},
+		fault.Kill{Machine: m},
+		fault.Delay{Machine: m, By: 5 * time.Second},
+		fault.Slow{Path: m, Factor: 10},
+		fault.StopBroker{},
 	}), pick(d, durations))
 }
 

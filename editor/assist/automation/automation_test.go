@@ -353,8 +353,10 @@ func TestHover(t *testing.T) {
 		{"AU-25 an event", "commands/tell.commands", "stop all $(EVENT|_SCOPE)", "$(EVENT_SCOPE)", "path of the machine", "chemin de la machine"},
 		{"a file", script, "write x into %TM|P%/y", "%TMP%/y", "temporary files", "temporaires"},
 
-		{"RUL-5", drl, "rule \"new\"\nsleep |period is 8s\nwhen\n\tbusy\nthen\n\tgrow\nend\n", "sleep period is 8s",
-			"replaces the default waits", "remplace les attentes"},
+		{
+			"RUL-5", drl, "rule \"new\"\nsleep |period is 8s\nwhen\n\tbusy\nthen\n\tgrow\nend\n", "sleep period is 8s",
+			"replaces the default waits", "remplace les attentes",
+		},
 		{"an event", drl, "rule \"new\"\nwhen\n\tbu|sy\nthen\n\tgrow\nend\n", "busy", "probes of `Server`|`grow`, `new`", "Déclenché par les sondes"},
 		{"an event of the platform", drl, "rule \"new\"\nwhen\n\t@unresolved-for(6|0s)\nthen\n\tgrow\nend\n", "@unresolved-for(60s)", "The platform raises it|waited this long for its imports", "La plateforme le déclenche"},
 		{"the command that a rule runs", drl, "rule \"new\"\nwhen\n\tbusy\nthen\n\tgr|ow\nend\n", "grow", "replicate /h 1 as", "Exécutée par les règles"},

@@ -103,8 +103,10 @@ var attributes = map[string]struct {
 	snippet string // a component follows if it ends with a blank
 	does    i18n.Text
 }{
-	"sleep period is": {"sleep period is ${1:300}s",
-		"After the rule has run it sleeps this long. That replaces the default waits, such as for an event that lasts."},
+	"sleep period is": {
+		"sleep period is ${1:300}s",
+		"After the rule has run it sleeps this long. That replaces the default waits, such as for an event that lasts.",
+	},
 	"time window is":  {"time window is ${1:60}s", "Events older than that do not count. Several events, or several occurrences, must fall within it."},
 	"occurrences is":  {"occurrences is ${1:3}", "The event must be met so many times within the time window. Other tools do not know this."},
 	"on-sleep: drop":  {"on-sleep: drop", "What happens while the rule sleeps is forgotten. Other tools do not know this."},

@@ -53,7 +53,9 @@ func TestDrawValuesAndAlarms(t *testing.T) {
 		w, h  int
 		theme *theme.Theme
 	}{
-		{120, 14, theme.Plain()}, {120, 10, theme.Plain().Speaking(i18n.French())}, {78, 5, theme.ASCII()},
+		{120, 14, theme.Plain()},
+		{120, 10, theme.Plain().Speaking(i18n.French())},
+		{78, 5, theme.ASCII()},
 		{6, 1, theme.Plain()},
 	} {
 		p, g := New(), cell.New(c.w, c.h)
