@@ -31,7 +31,7 @@ func webFarm(t testing.TB, durations string, files ...string) *World {
 		"descriptor/application.properties", "application-name = farm\napplication-version = 1\n" +
 			"graph-entry-point = main.graph\ninstance-entry-point = main.instances\n",
 		"graph/main.graph", "VM {\ninstaller: target;\nchildren: Gate, Web;\n}\n" +
-			"Gate {\ninstaller: logger;\nimports: Web.ip (optional);\n}\nWeb {\ninstaller: logger;\nexports: ip;\n}\n",
+			"Gate {\ninstaller: logger;\nimports: Web.ip (optional);\n}\nWeb {\ninstaller: script;\nexports: ip;\n}\n",
 		"instances/main.instances", "instance of VM {\nname: front;\ninstance of Gate {\nname: gate;\n}\n}\n" +
 			"instance of VM {\nname: w;\ncount: 2;\ninstance of Web {\nname: web;\n}\n}\n",
 		"commands/grow.commands", "define m = w$(SMART_INDEX)\nreplicate /w1 as $(m)\ndeploy and start all /$(m)\n",
@@ -101,6 +101,7 @@ func TestScale(t *testing.T) {
 		"probes/Web.measures", "[EVENT rest sick]\nCheck http://localhost/ THAT errors > 0\n",
 		healFile, drl("heal", "sick", "@repair"),
 	}
+	service := []string{"graph/Web/recipe.properties", "run = serve\n"}
 	const grown = "observe rules heal; total 600; run 10m; "
 	for _, c := range []scalingCase{
 		{name: "a sick copy", files: heal, story: grown + "load /w3/web errors 1; total 400; run 1h; = w1 w2 w4", runs: 2},
@@ -159,6 +160,10 @@ func TestScale(t *testing.T) {
 		{
 			name: "copies do not start", profile: copiesFail, story: "total 450; run 2h; = w1 w2", runs: 6,
 			alarm: "3 additions in a row did not start",
+		},
+		{
+			name: "a service never starts", files: service, profile: copiesFail, story: "total 450; run 10m; = w1 w2",
+			runs: 6, alarm: "did not start; /w3/web: start",
 		},
 		{
 			name: "copies do not help", files: []string{scaleFile, "scale Web between 2 and 90 to keep sessions at 150"},
@@ -222,4 +227,17 @@ func TestTimerOffTheGrain(t *testing.T) {
 		}
 	}
 	play(t, w, "expect /w3/web started")
+}
+
+// A copy that crashes soon after each start is no success.
+func TestScaleStopsForCrashingCopies(t *testing.T) {
+	w := webFarm(t, "", "graph/Web/recipe.properties", "run = serve\n")
+	play(t, w, "load /front/gate sessions 450 shared by Web")
+	for range 300 {
+		if w.Run(w.Now() + 5*time.Second); w.started("Web") > 2 {
+			w.Tell(story(t, "crash /"+w.Instances()[3].Name+"/web\nrun 10ms"))
+		}
+	}
+	wantTold(t, w, "alarm: rule web adds no more: 3 additions in a row did not start; /w3/web: crashed", 1)
+	play(t, w, "expect /w3 gone")
 }

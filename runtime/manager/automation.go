@@ -1,6 +1,7 @@
 package manager
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"path"
@@ -216,16 +217,18 @@ func (p *scripts) rule(name string) *reaction.Rule {
 
 // steer executes the operations with which users control rules.
 func (m *Manager) steer(a *app, op SetRule) error {
+	var all []string
+	for _, r := range a.auto.files().rules {
+		all = append(all, r.Name.Text)
+	}
 	names := []string{op.Name}
 	if op.Name == "" {
-		names = nil
-		for _, r := range a.auto.files().rules {
-			names = append(names, r.Name.Text)
-		}
+		names = all
 	}
 	for _, name := range names {
 		if a.auto.files().rule(name) == nil {
-			return fmt.Errorf("%s rule %s: %s has no such rule", op.Do, name, a.name)
+			has := cmp.Or(strings.Join(all, ", "), "none")
+			return fmt.Errorf("%s rule %s: %s has no such rule; it has %s", op.Do, name, a.name, has)
 		}
 	}
 	switch rules := &a.auto.rules; op.Do {

@@ -234,7 +234,7 @@ func (r RuleStatus) When() string {
 // Next says when the rule can run next, and why not now. clock formats a time.
 func (r RuleStatus) Next(now time.Time, clock func(time.Time) string) (texts []string) {
 	for _, instance := range slices.Sorted(maps.Keys(r.Asks)) {
-		return []string{strings.TrimSpace("asks " + instance + ": " + r.Asks[instance])}
+		return []string{strings.TrimSpace("asks "+instance) + ": " + r.Asks[instance]}
 	}
 	if !r.Accepted {
 		texts = append(texts, "only observes")

@@ -67,10 +67,12 @@ func (c *coder) record(r *reaction.Record) {
 }
 
 func (c *coder) growth(g *reaction.Growth) {
-	list(c, &g.Pending, func(a *reaction.Addition) {
-		c.text(&a.Path)
-		c.time(&a.At)
-	})
+	for _, additions := range []*[]reaction.Addition{&g.Pending, &g.Young} {
+		list(c, additions, func(a *reaction.Addition) {
+			c.text(&a.Path)
+			c.time(&a.At)
+		})
+	}
 	c.time(&g.Started)
 	c.time(&g.Failed)
 	c.time(&g.Latest)

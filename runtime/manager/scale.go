@@ -12,6 +12,10 @@ import (
 	"github.com/roboconf/workbench/runtime/manager/reaction"
 )
 
+// crashLoop is the number of failures in a row after which an instance is broken, although it is tried without end. A
+// service with the default pauses reaches it after half a minute.
+const crashLoop = 8
+
 // compileScale returns a rule that scales as one whose only command is rule.Scaling.
 func compileScale(r rule.Rule) reaction.Rule {
 	r.Commands = []rule.Word{{Text: rule.Scaling}}
@@ -94,6 +98,9 @@ func (w world) health(i int32) reaction.Progress {
 	p := reaction.Progress{Health: reaction.Stopped, Since: n.since, Reason: n.path + " is " + n.state.Word()}
 	if n.failure != nil {
 		p.Reason = fmt.Sprintf("%s: %s", n.path, n.failure)
+		if output := n.failure.Cause.Output; output != "" {
+			p.Reason = oneLine(p.Reason + "; " + output)
+		}
 	}
 	switch {
 	case n.dying:
@@ -105,6 +112,8 @@ func (w world) health(i int32) reaction.Progress {
 		}
 	case slices.Contains(a.auto.dead, n.path):
 		p.Health, p.Reason = reaction.Lost, n.path+" has ended"
+	case n.failure != nil && n.failure.Tries >= crashLoop && !n.failure.Next.IsZero():
+		p.Health = reaction.Crashing
 	case n.failure != nil && !n.failure.Next.IsZero():
 		p.Health = reaction.Retrying
 	case n.state == lifecycle.Unresolved:

@@ -30,6 +30,7 @@ const (
 	Starting          // or otherwise between two states
 	Retrying          // a recipe has failed, and is tried again
 	Failed            // it is not tried again
+	Crashing          // it is tried again and again
 	Silent            // its machine does not answer
 	Lost              // its machine has ended
 	Leaving           // it is being removed, or gone
@@ -42,20 +43,21 @@ type Progress struct {
 	Reason string // why they do not serve
 }
 
-// Addition is an instance that a rule has added, and that has not served yet.
+// Addition is an instance that a rule has added.
 type Addition struct {
 	Path string
 	At   time.Time // of the run
 }
 
-// Growth is what came of the additions of a rule. Its list is replaced, never changed.
+// Growth is what came of the additions of a rule. Its lists are replaced, never changed.
 type Growth struct {
 	Pending  []Addition
-	Started  time.Time // when the last addition began to serve; zero once the value after that is known
-	Failed   time.Time // the last run that failed
-	Latest   time.Time // the last event of the rule
-	Failures int       // of runs, in a row
-	Stopped  string    // why the rule adds no more; "" if it does
+	Young    []Addition // they have served, but not for a minute yet
+	Started  time.Time  // when the last addition began to serve; zero once the value after that is known
+	Failed   time.Time  // the last run that failed
+	Latest   time.Time  // the last event of the rule
+	Failures int        // of runs, in a row
+	Stopped  string     // why the rule adds no more; "" if it does
 	Series
 }
 
@@ -99,23 +101,42 @@ func (s *State) Added(r *Rule, path string, count int, run time.Time) {
 // follow looks at the pending additions, and stops the rule if too many have failed.
 func (g *Growth) follow(now time.Time, w World) {
 	var pending []Addition
+	young := slices.Clone(g.Young)
 	for _, a := range g.Pending {
 		switch p := w.Progress(a.Path); {
 		case p.Health == Leaving:
 		case p.Health <= Stopped:
-			if g.Failures = 0; p.Since.After(g.Started) {
+			if young = append(young, a); p.Since.After(g.Started) {
 				g.Started = p.Since
 			}
-		case p.Health != Failed && p.Health != Lost && now.Sub(a.At) < startLimit:
+		case (p.Health < Failed || p.Health == Silent) && now.Sub(a.At) < startLimit:
 			pending = append(pending, a)
-		case !a.At.Equal(g.Failed):
-			g.Failed, g.Series = a.At, Series{}
-			if g.Failures++; g.Failures >= fewAdditions && g.Stopped == "" {
-				g.Stopped = fmt.Sprintf("%d additions in a row did not start; %s", g.Failures, p.Reason)
-			}
+		default:
+			g.fail(a, p)
 		}
 	}
-	g.Pending = pending
+	g.Pending, g.Young = pending, nil
+	for _, a := range young { // a service may crash soon after each start
+		switch p := w.Progress(a.Path); {
+		case p.Health == Failed || p.Health == Crashing:
+			g.fail(a, p)
+		case p.Health <= Stopped && now.Sub(p.Since) >= newSoftware:
+			g.Failures = 0
+		case p.Health < Lost:
+			g.Young = append(g.Young, a)
+		}
+	}
+}
+
+// fail counts the run of an addition as failed, once.
+func (g *Growth) fail(a Addition, p Progress) {
+	if a.At.Equal(g.Failed) {
+		return
+	}
+	g.Failed, g.Series = a.At, Series{}
+	if g.Failures++; g.Failures >= fewAdditions && g.Stopped == "" {
+		g.Stopped = fmt.Sprintf("%d additions in a row did not start; %s", g.Failures, p.Reason)
+	}
 }
 
 // measured takes a value that asks for more instances, and stops the rule if its additions do not lower it.

@@ -77,7 +77,7 @@ func (m Member) givenUp() time.Time {
 		return m.Since.Add(firstPause) // a rule that repairs comes first
 	case Silent:
 		return m.Since.Add(rule.DeadAfter)
-	case Lost:
+	case Crashing, Lost:
 		return m.Since
 	}
 	return time.Time{}

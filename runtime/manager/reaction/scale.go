@@ -132,7 +132,7 @@ func (s *State) scale(r *Rule, now time.Time, w World) (fired []Firing) {
 	}
 	if !z.full || c.High.IsZero() || !s.Accepted[name] {
 		c.Alarm = ""
-	} else if c.Alarm == "" && now.Sub(c.High) >= fullAlarm {
+	} else if c.Alarm == "" && min(now.Sub(c.High), now.Sub(c.joined())) >= fullAlarm {
 		c.Alarm = fmt.Sprintf("rule %s cannot keep %s at %s: %s", name, c.Quantity.Text, number(c.Target), z.Hold.Reason)
 		fired = append(fired, Firing{Rule: r, Alarm: c.Alarm})
 	}
@@ -257,7 +257,12 @@ func (c *scaler) grow() Resize {
 	}
 	z.Wanted = min(z.Wanted, c.Max)
 	room := (c.Max - c.count(func(Member) bool { return true })) / c.Size
+	failing := slices.IndexFunc(c.Members, func(m Member) bool {
+		return m.Added && (m.Health == Retrying || m.Health == Crashing)
+	})
 	switch brake := c.growth.hold(); {
+	case failing >= 0: // more copies would fail in the same way
+		z.Hold.Reason = "a copy fails: " + c.Members[failing].Reason
 	case missing <= 0 && coming > c.Serving():
 		z.Hold.Reason = "an instance is not started yet"
 	case missing <= 0:
