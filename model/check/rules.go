@@ -134,6 +134,9 @@ func ruleParameters(s *subject) (found []diag.Problem) {
 
 // ruleComponents reports components of limits (RUL-23), conditions and scale rules that do not exist.
 func ruleComponents(s *subject) (found []diag.Problem) {
+	if s.result.Holes {
+		return nil
+	}
 	graph := s.result.App.Graph
 	for _, f := range s.readRules() {
 		names := []rule.Word{f.Rule.Most.Component, f.Rule.Least.Component}
@@ -141,7 +144,7 @@ func ruleComponents(s *subject) (found []diag.Problem) {
 			names = append(names, r.Component)
 		}
 		for _, name := range names {
-			if name.Text != "" && graph.Component(name.Text) == nil {
+			if name.Text != "" && graph.Component(name.Text) == nil && !s.unknown()[name.Text] {
 				var known []string
 				for _, c := range graph.Components() {
 					known = append(known, c.Name)

@@ -16,6 +16,8 @@ import (
 // problem, about the characters.
 func TestScriptsWithOddCharacters(t *testing.T) {
 	sample := sampleFiles(t, "../../samples/lamp")
+	sample["commands/grow.commands"] = "define m = app$(SMART_INDEX)\nreplicate /app1 as $(m)\n"
+	sample["rules.autonomic/grow.drl"] = "rule \"grow\"\nsleep period is 120s\nwhen\n\tbusy\nthen\n\tgrow\nend\n"
 	plain, found := check.Dir(folderOf(sample), load.Options{})
 	want := codes(found)
 	if len(plain.Scripts) < 4 {
