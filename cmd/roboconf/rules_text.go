@@ -35,6 +35,11 @@ func (s styles) writeRules(w io.Writer, of selector, a manager.Automation, runni
 		s.writeColumns(w, "JOB TIMES COMMAND RAN RESULT NEXT", jobRows(a.Jobs)),
 		s.writeColumns(w, "PROBE COMPONENT MEASURES VALUE MIN MAX INSTANCES AGE HISTORY STATE", probeRows(a.Probes, now)),
 	)
+	for _, r := range a.Rules {
+		if !r.Accepted && !r.Last.IsZero() {
+			fmt.Fprintln(w, of.complete(observerHint(r)))
+		}
+	}
 	for _, r := range a.Runs {
 		text := "waits for its turn"
 		if !r.Started.IsZero() {

@@ -226,6 +226,8 @@ func writeHolds(w io.Writer, st api.Status, now time.Time) {
 	writeAlarms(w, selectorOfStatus(st), st.Alarms)
 	for _, r := range st.Rules {
 		switch {
+		case !r.Accepted && !r.Last.IsZero():
+			fmt.Fprintln(w, selectorOfStatus(st).complete(observerHint(r)))
 		case !r.Accepted || r.Hold == "" || len(r.Asks) > 0:
 		case r.Until.IsZero():
 			fmt.Fprintf(w, "rule %s: no action possible now, because %s\n", r.Name, r.Hold)
@@ -233,6 +235,11 @@ func writeHolds(w io.Writer, st api.Status, now time.Time) {
 			fmt.Fprintf(w, "rule %s: next action possible at %s, because %s\n", r.Name, clock(r.Until), r.Hold)
 		}
 	}
+}
+
+// observerHint reminds of a rule that would have run.
+func observerHint(r manager.RuleStatus) string {
+	return fmt.Sprintf("rule %s only observes (roboconf do accept rules %s)", r.Name, r.Name)
 }
 
 func writeAlarms(w io.Writer, of selector, alarms []string) {

@@ -44,13 +44,15 @@ func TestStatusOfHeldRules(t *testing.T) {
 		{Name: "heal", Accepted: true, Hold: "all rules are frozen"},
 		{Name: "late", Accepted: true, Hold: "its sleep period is 1s", Until: soon.Add(-2 * time.Hour)},
 		{Name: "new", Hold: "all rules are frozen"},
+		{Name: "web", Last: soon},
 	}}
 	var out strings.Builder
 	if err := (styles{}).writeStatus(&out, st); err != nil {
 		t.Fatal(err)
 	}
 	want := "\nalarm: nothing is repaired\nrule grow: next action possible at " + clock(soon) + ", because its sleep period is 2h0m0s\n" +
-		"rule heal: no action possible now, because all rules are frozen\n"
+		"rule heal: no action possible now, because all rules are frozen\n" +
+		"rule web only observes (roboconf do accept rules web)\n"
 	if !strings.HasSuffix(out.String(), want) {
 		t.Errorf("got\n%s\nwant%s", out.String(), want)
 	}

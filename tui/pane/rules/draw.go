@@ -143,12 +143,16 @@ func (p *Pane) ruleRow(t *theme.Theme, r manager.RuleStatus) row {
 		out.sign, out.role = glyphs.Stopped, theme.Muted
 	case !r.Accepted:
 		out.sign, out.role = glyphs.NotDeployed, theme.Muted
+	case r.Scale != nil && r.Scale.Serving < r.Scale.Wanted:
+		out.sign, out.role = glyphs.Moving, theme.Warning
 	}
 	var notes []string
+	first, second := p.lastRun(r.Last, r.Result), r.Next(p.now(), p.moment)
 	if r.Scale != nil {
+		first, second = second, first // what it waits for matters more, and the line may be cut
 		out.what, notes = t.Say(r.Scale.Reading()), []string{r.Scale.Size()}
 	}
-	out.note = sayAll(t, slices.Concat(notes, p.lastRun(r.Last, r.Result), r.Next(p.now(), p.moment)))
+	out.note = sayAll(t, slices.Concat(notes, first, second))
 	out.probe = p.measuring(r)
 	return out
 }
