@@ -28,6 +28,9 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	case p.view == nil:
 		widget.Empty(g, t, "No run is open.", "Press F5 to run the application.")
 		return
+	case p.list.Len == 0 && p.view.Record != "":
+		widget.Empty(g, t, "A recorded run does not keep the state of rules.", "The timeline shows what they did.")
+		return
 	case p.list.Len == 0:
 		widget.Empty(g, t, "The application has no rules.", "A rule runs a command after an event: see rules.autonomic/ in samples/lamp.")
 		return

@@ -77,3 +77,15 @@ func TestSelectionFollowsTheRule(t *testing.T) {
 		}
 	}
 }
+
+func TestDrawRecordedRun(t *testing.T) {
+	for want, th := range map[string]*theme.Theme{
+		"state of rules": theme.Plain(), "état des règles": theme.Plain().Speaking(i18n.French()),
+	} {
+		p, g := New(), cell.New(80, 8)
+		p.Update(pane.Running{View: &live.View{Record: "recovery"}})
+		if p.Draw(g, pane.Frame{Theme: th}); !strings.Contains(g.Plain(), want) {
+			t.Error(g.Plain())
+		}
+	}
+}
