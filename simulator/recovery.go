@@ -3,6 +3,7 @@ package simulator
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/model"
@@ -117,7 +118,12 @@ func (w *World) trouble(i *property.Instance) string {
 	case c != nil && (c.box.power == off || c.box.power == gone):
 		return "its machine is dead"
 	case w.sick(i.Path):
-		return "it needs a restart, and no rule makes one"
+		for _, alarm := range w.Automation().Alarms {
+			if strings.HasPrefix(alarm, "no "+i.Declared.Component+" is repaired") {
+				return "it needs a restart, but " + alarm
+			}
+		}
+		return "it needs a restart, and does not get one"
 	}
 	return "it " + w.why(i)
 }

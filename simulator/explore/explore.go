@@ -45,6 +45,7 @@ type Options struct {
 type Report struct {
 	Seed             uint64
 	Directed, Random int        // stories that were played to their end
+	Unplayed         int        // directed stories before which the search ended
 	Findings         []*Finding // at most one of each kind
 	Stateful         []string
 	// Unchecked says for some kinds why no story could show them.
@@ -90,6 +91,7 @@ func Search(app *model.Application, o Options) Report {
 	directed := s.directed()
 	s.playAll(directed, &s.report.Directed)
 	if left := len(directed) - s.begun; left > 0 {
+		s.report.Unplayed = left
 		s.notTried(fmt.Sprintf("%d of the %d directed stories: the search ended before", left, len(directed)))
 	}
 	automated, limited := len(s.rules)+len(s.jobs) > 0, o.Stories > 0 || o.Enough != nil

@@ -191,7 +191,7 @@ func TestWhatWasNotTried(t *testing.T) {
 	text := Result{Report: expectNothing(t, appOf(site, elastic, yearly), 10)}.Text()
 	for _, want := range []string{
 		"directed stories: the search ended", "random stories", "loss of /edge, /back, /s1, /s2", "the job less",
-		"more than 8 Server", "skip  invariant",
+		"more than 8 Server", "skip  invariant: no line", "skip  recovery: incomplete", "which values are healthy",
 	} {
 		if !strings.Contains(text, want) {
 			t.Errorf("no %q in\n%s", want, text)
@@ -239,6 +239,29 @@ func TestNoTime(t *testing.T) {
 	r := Result{Report: Search(appOf(site, elastic), Options{Enough: func() bool { return true }})}
 	if len(r.JSON().Skipped) != len(Kinds) {
 		t.Error(r.Text())
+	}
+}
+
+func TestIncompleteSearchPassesNothing(t *testing.T) {
+	r := Result{Report: expectNothing(t, appOf(site, elastic), 2)}
+	if strings.Contains(r.Text(), "ok  ") || strings.Count(r.JUnit(), "<skipped>") != len(Kinds) {
+		t.Error(r.Text(), r.JUnit())
+	}
+}
+
+func TestScenarioWithHeldRepair(t *testing.T) {
+	app := appOf(site, files{serverProbes: fmt.Sprintf(hanging, ""), healRule: ruleText("heal", "", "hangs", "@repair")})
+	story, err := scenario.Parse("", "accept rules\ndeploy all\nsettle\nload /s1/server status 500 until restarted\n"+
+		"load /s2/server status 500 until restarted\nexpect recovered 30m\n")
+	if err != nil {
+		t.Fatal(err)
+	}
+	played := ScenarioOf("own.story", simulator.Run(app, simulator.Options{Scenario: story}))
+	text := Result{Report: Report{Directed: 1}, Scenarios: []Scenario{played}}.Text()
+	for _, want := range []string{"most instances of Server are sick", "skip  recovery: own.story fails", "ok    growth"} {
+		if !strings.Contains(text, want) {
+			t.Errorf("no %q in\n%s", want, text)
+		}
 	}
 }
 

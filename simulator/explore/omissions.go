@@ -55,5 +55,8 @@ func (s *search) omissions() (list []string) {
 			list = append(list, fmt.Sprintf("loads of %s for more than %d %s", q.name, most, q.sharer))
 		}
 	}
+	if len(s.quantities) > 0 {
+		list = append(list, "whether the conditions of probes are right: the search cannot know which values are healthy")
+	}
 	return append(list, "loads that never stop changing, a crash of the manager, what recipes really do")
 }

@@ -2,6 +2,8 @@ package explore
 
 import (
 	"fmt"
+	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/roboconf/workbench/simulator"
@@ -37,10 +39,27 @@ func (r Result) failedScenarios() (n int) {
 	return n
 }
 
-// skipped returns why nothing is known about a kind; "" if it was looked for.
+// expectations match the failures of scenarios that show a kind of harm.
+var expectations = map[Kind]*regexp.Regexp{
+	Flapping:  regexp.MustCompile(`: expect steady\b`),
+	Growth:    regexp.MustCompile(`: expect bounded\b`),
+	Invariant: regexp.MustCompile(`: expect invariants\b`),
+	Data:      regexp.MustCompile(`: expect data\b`),
+	Recovery:  regexp.MustCompile(`: expect (recovered|at least)\b`),
+}
+
+// skipped returns why a kind without a finding has not passed; "" if it has.
 func (r Result) skipped(kind Kind) string {
+	for _, s := range r.Scenarios {
+		if slices.ContainsFunc(s.Failures, expectations[kind].MatchString) {
+			return s.File + " fails; the search found no other story"
+		}
+	}
 	if r.Directed == 0 {
 		return "no story was played to its end"
+	}
+	if r.Unplayed > 0 && r.Unchecked[kind] == "" {
+		return fmt.Sprintf("incomplete, %d of the directed stories not played; raise --time or --stories", r.Unplayed)
 	}
 	return r.Unchecked[kind]
 }
