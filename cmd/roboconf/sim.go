@@ -136,6 +136,13 @@ func parseStory(ctx context.Context, s streams, file string) (*scenario.Story, e
 
 // runnable loads an application without severe problems (DIA-1), its profile and the limits of its rules.
 func runnable(s streams, dir string) (*model.Application, simulator.Options, error) {
+	return runnableWarning(s, dir, func(p diag.Problem) bool { return p.Code == diag.XProfileName })
+}
+
+// runnableWarning is runnable with a choice of the problems that it prints.
+func runnableWarning(
+	s streams, dir string, shown func(diag.Problem) bool,
+) (*model.Application, simulator.Options, error) {
 	if err := isFolder(dir); err != nil {
 		return nil, simulator.Options{}, err
 	}
@@ -147,7 +154,7 @@ func runnable(s streams, dir string) (*model.Application, simulator.Options, err
 		return nil, simulator.Options{}, cmp.Or(onlyProcfile(dir), fmt.Errorf(
 			"run %s: it has %s; fix them first, see roboconf check %s", dir, report.Count(problems, diag.English), shellword.File(dir)))
 	}
-	warnOfProfile(s, project, problems)
+	warnOf(s, project, problems, shown)
 	p, err := readProfile(project)
 	if p == nil && err == nil {
 		p, err = readProfile(dir) // a model may have its own

@@ -20,6 +20,7 @@ import (
 	"github.com/roboconf/workbench/internal/parallel"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/simulator/explore"
 	"github.com/roboconf/workbench/simulator/scenario"
@@ -84,7 +85,7 @@ func testCommand(s streams) *cobra.Command {
 }
 
 func (o testOptions) run(ctx context.Context, s streams, dir string, mayAsk bool) error {
-	app, settings, err := runnable(s, dir)
+	app, settings, err := runnableWarning(s, dir, func(p diag.Problem) bool { return p.Level() != diag.Hint })
 	if err != nil {
 		return err
 	}
@@ -92,6 +93,9 @@ func (o testOptions) run(ctx context.Context, s streams, dir string, mayAsk bool
 		if app.Graph.Component(name) == nil {
 			return fmt.Errorf("--stateful: %s has no component %q", dir, name)
 		}
+	}
+	if err := prepareReport(o.junit); err != nil {
+		return fmt.Errorf("--junit: %w", err)
 	}
 	folder, begun := filepath.Join(workspace.ProjectOf(dir), scenarioDir), time.Now()
 	settings.Seed, o.save = o.seed, cmp.Or(o.save, folder)
@@ -121,6 +125,20 @@ func (o testOptions) run(ctx context.Context, s streams, dir string, mayAsk bool
 		return cmp.Or(err, errProblems)
 	}
 	return errProblems
+}
+
+// prepareReport creates the folder of a report, so that a wrong path does not cost a search.
+func prepareReport(file string) error {
+	if file == "" {
+		return nil
+	}
+	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
+		return err
+	}
+	if info, err := os.Stat(file); err == nil && info.IsDir() {
+		return fmt.Errorf("%s is a folder; name a file", file)
+	}
+	return nil
 }
 
 func (o testOptions) search(

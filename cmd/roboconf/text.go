@@ -58,11 +58,10 @@ func readProfile(dir string) (*profile.Profile, error) {
 	return profile.Parse(file, text)
 }
 
-// warnOfProfile prints the invalid lines of the profile, because they do not prevent a simulation but change its
-// result.
-func warnOfProfile(s streams, dir string, problems []diag.Problem) {
+// warnOf prints some of the problems that do not prevent a simulation, but can change its result.
+func warnOf(s streams, dir string, problems []diag.Problem, shown func(diag.Problem) bool) {
 	for _, p := range problems {
-		if p.Code != diag.XProfileName {
+		if !shown(p) {
 			continue
 		}
 		p.Place.File = filepath.ToSlash(filepath.Join(dir, p.Place.File))
