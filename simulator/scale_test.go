@@ -125,7 +125,7 @@ func TestScale(t *testing.T) {
 		},
 		{
 			name: "the limit of machines", story: "allow 1 machines of rules; total 900; run 1h; = w1 w2 w3",
-			runs: 1, alarm: "rules may have 1",
+			runs: 1, alarm: "machines of rules is 1",
 		},
 		{
 			name: "invariants", files: []string{"descriptor/application.rollout", "at least 3 Web\nat most 4 Web\n"},

@@ -10,6 +10,10 @@ import (
 // neverOne are the sentences whose number is at least 2.
 var neverOne = []string{
 	"the probe %s of %s keeps failing at %d instances, such as %s: %s",
+	"%d additions in a row did not start; %s",
+	"%d additions in a row did not help; %s is still raised with the value %s",
+	"%d additions in a row did not help; %s is still raised",
+	"%d additions in a row did not help; %s is still %s",
 	"and %d lines more", "%s, in %d files", "fix %d problems first: %s", "tried %d times", "%d cursors", "in %d steps",
 	"its agent missed %d heartbeats", "building %s from %d packages of this host", "%s to %s, %d copies",
 	"%s, tried %d times", "%d crashes", "The model has %d machines, and each needs a host of its own.",

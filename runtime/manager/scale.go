@@ -184,7 +184,7 @@ func (w world) Pool(r *reaction.Rule) (p reaction.Pool) {
 func (w world) Room(original string, copies int) (room int, limit string) {
 	if limits := w.m.limits; limits.Limited && limits.Machines-w.m.machinesOfRules() < copies {
 		copies = max(limits.Machines-w.m.machinesOfRules(), 0)
-		limit = fmt.Sprintf("rules may have %d machines", limits.Machines)
+		limit = fmt.Sprintf("the limit for machines of rules is %d", limits.Machines)
 	}
 	c := newCensus(w.a, w.a.ruleInvariants())
 	for ; room < copies; room++ {
