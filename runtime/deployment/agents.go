@@ -49,28 +49,30 @@ func checkAgents(c *Plan, app api.App, canUpgrade bool) {
 		protocol  int
 	}
 	needs := map[key]string{}
-	language := newLanguage(c.from.App)
+	language, readers := newLanguage(c.from.App), manager.ValueReaders(c.from.App.Scripts)
 	var undrained []string
 	for path, i := range model.Walk(c.from.App.Instances) {
-		if g.IsMachine(g.Component(i.Component)) {
-			machineAt[path] = path
-			continue
-		}
 		at := machineAt[model.Parent(path)]
+		if g.IsMachine(g.Component(i.Component)) {
+			at = path
+		}
 		machineAt[path] = at
 		machine, _ := app.Status(at)
 		if !hasOldAgent(machine) || decided[at] {
 			continue
 		}
 		need, known := needs[key{i.Component, machine.Protocol}]
-		if !known {
+		if !known && at != path {
 			need = cmp.Or(newFeature(c.from, i.Component, machine.Protocol), stageFeature(c, i.Component))
 			needs[key{i.Component, machine.Protocol}] = need
 		}
-		if machine.Protocol < 2 {
+		if machine.Protocol < 2 && at != path {
 			need = cmp.Or(need, language[path])
 		}
-		skipsDrain := restarted[path] && machine.Protocol == 0
+		if name := readers[i.Component]; name != "" && machine.Protocol < 4 {
+			need = cmp.Or(need, "the reporting of values for rule "+name)
+		}
+		skipsDrain := restarted[path] && machine.Protocol == 0 && at != path
 		if need == "" && skipsDrain && canUpgrade && machine.State == lifecycle.DeployedStarted {
 			need = "draining"
 		}

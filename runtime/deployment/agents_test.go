@@ -15,6 +15,7 @@ import (
 	"github.com/roboconf/workbench/runtime/fsmtest"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/message"
 	"github.com/roboconf/workbench/runtime/plan"
 )
@@ -123,5 +124,43 @@ func TestInstancesWhoseAgentsMustKnowSecrets(t *testing.T) {
 	want := map[string]string{"/a/db": "secrets in values", "/b/shop": "secrets in values"}
 	if got := newLanguage(app); !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+// An earlier agent reports no values, so a rule that needs them would wait without end.
+func TestRulesThatNeedValuesOfOldAgents(t *testing.T) {
+	t.Parallel()
+	const scale = "scale Web between 1 and 4 to keep sessions at 9"
+	when := func(event string) string { return "rule \"web\"\nwhen\n" + event + "\nthen\ngrow\nend\n" }
+	for _, tt := range []struct{ rule, probed, machines string }{
+		{scale, "Web", "/b"},
+		{scale, "Gate", "/a"},
+		{scale, "VM", "/a /b"},
+		{when("mean sessions of Web > 9"), "Web", "/b"},
+		{when("all busy"), "Web", ""},
+		{when("busy"), "Web", ""},
+	} {
+		files := &template.Template{App: &model.Application{
+			Graph:     fsmtest.Graph("VM target", "Gate < VM", "Web < VM"),
+			Instances: fsmtest.Tree("/a VM", "/a/gate Gate", "/b VM", "/b/web Web", "/new VM", "/new/web Web"),
+			Scripts: []model.Script{
+				{Name: "rules.autonomic/web.drl", Text: tt.rule},
+				{Name: "probes/" + tt.probed + ".measures", Text: "[EVENT rest busy]\nCheck http://localhost/ THAT sessions > 9"},
+			},
+		}}
+		app := api.App{Statuses: []manager.Status{
+			{Path: "/a", Machine: true, State: lifecycle.DeployedStarted},
+			{Path: "/b", Machine: true, State: lifecycle.DeployedStarted, Protocol: 3},
+			{Path: "/new", Machine: true, State: lifecycle.DeployedStarted, Protocol: message.Protocol},
+		}}
+		hosts := Plan{from: files, Diff: plan.Plan{Steps: []plan.Step{{Kind: plan.Scripts}}}}
+		containers := hosts
+		checkAgents(&hosts, app, true)
+		checkAgents(&containers, app, false)
+		want := strings.Fields(tt.machines)
+		refused := strings.Count(strings.Join(containers.Blockers, "\n"), "values for rule web")
+		if !slices.Equal(hosts.oldAgents, want) || refused != len(want) {
+			t.Errorf("%+v: upgrades %q, refuses %q", tt, hosts.oldAgents, containers.Blockers)
+		}
 	}
 }

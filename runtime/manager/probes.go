@@ -11,6 +11,7 @@ import (
 	"github.com/roboconf/workbench/model/measure"
 	"github.com/roboconf/workbench/model/probe"
 	"github.com/roboconf/workbench/model/properties"
+	"github.com/roboconf/workbench/model/rule"
 )
 
 // Probes returns the probe file of a component (PRB-1); nil if it has none.
@@ -83,4 +84,29 @@ func Events(scripts []model.Script) (awaited, measured []string) {
 	measured = slices.Concat(sortedKeys(every), sortedKeys(onChange))
 	slices.Sort(measured)
 	return sortedKeys(parseScripts(scripts).waiting), slices.Compact(measured)
+}
+
+// valueSource returns the component whose probes give a rule its quantity: the only one that measures it, otherwise the
+// one that the rule names.
+func valueSource(measuring map[string][]string, component, quantity string) string {
+	if all := measuring[quantity]; len(all) == 1 {
+		return all[0]
+	}
+	return component
+}
+
+// ValueReaders returns, for each component whose measured values rules need, the name of one such rule.
+func ValueReaders(scripts []model.Script) map[string]string {
+	measuring, _ := probeQuantities(scripts)
+	readers := map[string]string{}
+	for _, s := range scripts {
+		if path.Ext(s.Name) != ".drl" {
+			continue
+		}
+		f := rule.Parse(s.Name, s.Text)
+		for _, r := range f.Readings {
+			readers[valueSource(measuring, r.Component.Text, r.Quantity.Text)] = f.Rule.Name.Text
+		}
+	}
+	return readers
 }

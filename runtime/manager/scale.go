@@ -144,10 +144,7 @@ func (a *app) stack(i int32, component string) (nodes []int32) {
 
 func (w world) Pool(r *reaction.Rule) (p reaction.Pool) {
 	a, component, quantity := w.a, r.Scale.Component.Text, r.Scale.Quantity.Text
-	source := component
-	if all := a.auto.files().measuring[quantity]; len(all) == 1 {
-		source = all[0]
-	}
+	source := valueSource(a.auto.files().measuring, component, quantity)
 	var values aggregate
 	own := false // the members measure the quantity themselves
 	for _, root := range a.roots {
