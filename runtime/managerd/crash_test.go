@@ -7,6 +7,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -38,6 +39,7 @@ func dieAt(t *testing.T, n int, after bool) (died bool) {
 	t.Helper()
 	ok := t.Run(fmt.Sprintf("%d,%v", n, after), func(t *testing.T) {
 		w := newWorld(t, nil)
+		w.machines.heartbeat = 2 * time.Second // the next manager may need one, and the default is a minute
 		w.close(t)
 		w.story(t)
 		w.dying(t, n, after)
