@@ -136,3 +136,27 @@ func BenchmarkScalingDay(b *testing.B) {
 		})
 	}
 }
+
+// Ten minutes of a fleet in which each instance reports a value, for each kind of rule that looks at all of them.
+func BenchmarkManyValues(b *testing.B) {
+	for _, machines := range []int{100, 1000} {
+		for _, c := range []struct{ name, rule string }{
+			{"none", ""},
+			{"scale", fmt.Sprintf("scale Web between %d and 9999 to keep sessions at 250", machines)},
+			{"mean", drl("web", "mean sessions of Web > 300", "note")},
+			{"all", drl("web", "all busy", "note")},
+		} {
+			b.Run(fmt.Sprint(c.name, "/", machines), func(b *testing.B) {
+				w := webFarm(b, "", gateFile, "", "probes/Web.measures", busyProbe, scaleFile, c.rule,
+					"commands/note.commands", "append busy into notes.txt\n", "instances/main.instances",
+					fmt.Sprintf("instance of VM {\nname: w;\ncount: %d;\ninstance of Web {\nname: web;\n}\n}\n", machines))
+				if err := w.Load(scenario.Load{Of: "@Web", Name: "sessions", Value: 250}); err != nil {
+					b.Fatal(err)
+				}
+				for b.Loop() {
+					w.Run(w.Now() + 10*time.Minute)
+				}
+			})
+		}
+	}
+}
