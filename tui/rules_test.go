@@ -3,6 +3,7 @@ package tui_test
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/roboconf/workbench/editor/workspace"
@@ -41,6 +42,18 @@ func TestRulesByKeys(t *testing.T) {
 	p.See("ran at")
 	p.Keys("f")
 	p.See("frozen", "all rules are frozen")
+}
+
+// The pane does not say that a rule ran while it only observes.
+func TestObservedRunInThePane(t *testing.T) {
+	t.Parallel()
+	p := sitAt(t, twoRuleLamp(t), 120, 36)
+	p.Keys("f5")
+	p.WaitRest()
+	p.Keys("ctrl+k", "R", "l")
+	p.Type("450 shared by Tomcat")
+	p.Keys("enter")
+	p.Wait("the observed run", func(screen string) bool { return strings.Contains(screen, "dry run at") })
 }
 
 // A simulation has the limit of machines of the preferences.

@@ -80,7 +80,11 @@ func ruleRows(rules []manager.RuleStatus, now time.Time) (rows [][]string) {
 			when, then = r.Scale.Reading(), r.Scale.Size()
 		}
 		next := cmp.Or(strings.Join(r.Next(now, clock), "; "), "-")
-		rows = append(rows, []string{r.Name, when, then, ago(r.Event), ago(r.Last), string(r.Result.Ending), next})
+		result := string(r.Result.Ending)
+		if r.Observed {
+			result = "dry run"
+		}
+		rows = append(rows, []string{r.Name, when, then, ago(r.Event), ago(r.Last), result, next})
 	}
 	return rows
 }

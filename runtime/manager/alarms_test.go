@@ -196,6 +196,15 @@ func TestValuesOfProbes(t *testing.T) {
 	d.want("very old", d.view().Probes[0].History, "[]")
 }
 
+func TestCodesHaveNoMean(t *testing.T) {
+	for quantity, want := range map[string]string{"status": "200..500", "exit": "200..500", "sessions": "350"} {
+		p := manager.ProbeStatus{Quantity: quantity, Numbers: &manager.Numbers{Count: 2, Mean: 350, Min: 200, Max: 500}}
+		if got := p.Value(); got != want {
+			t.Errorf("%s: got %s, want %s", quantity, got, want)
+		}
+	}
+}
+
 func TestFailedJob(t *testing.T) {
 	d := newAlarmTester(t, 1, slices.Concat(ruleFor("a", "@command-failed", "tell"), ruleFor("b", "@alarm", "tell"),
 		[]string{"scheduler/j.properties", "job-name = often\ncommand-file-name = mail\ncron = 0 0/10 * * * ?\n"})...)

@@ -67,6 +67,8 @@ type RuleStatus struct {
 	Asks map[string]string `json:"asks,omitempty"`
 	// Scale is set for a rule that scales a component.
 	Scale *ScaleStatus `json:"scale,omitempty"`
+	// Observed says that the rule only observed at its last run, so that no command ran.
+	Observed bool `json:"observed,omitempty"`
 }
 
 // ScaleStatus is what a rule that scales a component sees.
@@ -155,7 +157,7 @@ func (a *app) ruleStatus(r *reaction.Rule, now time.Time, w world) RuleStatus {
 			s.Asks[of] = rec.Asks
 		}
 		if rec.Last.After(s.Last) {
-			s.Last = rec.Last
+			s.Last, s.Observed = rec.Last, !s.Accepted && !slices.ContainsFunc(rec.Recent, rec.Last.Equal)
 		}
 		if rec.Latest.After(s.Event) || rec.Latest.Equal(s.Event) && of < instance {
 			s.Event, instance = rec.Latest, of

@@ -15,8 +15,14 @@ func Figure(v float64) string {
 	return strconv.FormatFloat(v, 'g', 3, 64)
 }
 
-// Value returns the mean, otherwise a measured text; "" if there is neither.
+// Code reports whether the check measures a status or an exit code, whose mean says nothing.
+func (p ProbeStatus) Code() bool { return p.Quantity == "status" || p.Quantity == "exit" }
+
+// Value returns the mean, the range of different codes, or a measured text; "" if there is none of them.
 func (p ProbeStatus) Value() string {
+	if n := p.Numbers; n != nil && p.Code() && n.Min != n.Max {
+		return Figure(n.Min) + ".." + Figure(n.Max)
+	}
 	if p.Numbers != nil {
 		return Figure(p.Numbers.Mean)
 	}

@@ -151,6 +151,9 @@ func (p *Pane) ruleRow(t *theme.Theme, r manager.RuleStatus) row {
 	}
 	var notes []string
 	first, second := p.lastRun(r.Last, r.Result), r.Next(p.now(), p.moment)
+	if r.Observed {
+		first = []string{"dry run at " + p.moment(r.Last)}
+	}
 	if r.Scale != nil {
 		first, second = second, first // what it waits for matters more, and the line may be cut
 		out.what, notes = t.Say(r.Scale.Reading()), []string{r.Scale.Size()}

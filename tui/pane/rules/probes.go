@@ -35,7 +35,7 @@ func (p *Pane) probeRow(t *theme.Theme, s *manager.ProbeStatus, chartWidth int) 
 		out.sign = glyphs.NotDeployed
 	}
 	notes := s.Notes()
-	if n := s.Numbers; n != nil && n.Count > 1 {
+	if n := s.Numbers; n != nil && n.Count > 1 && !s.Code() {
 		least, most := manager.Figure(n.Min), manager.Figure(n.Max)
 		notes = append(notes, fmt.Sprintf("mean of %d, min %s, max %s", n.Count, least, most))
 	}
