@@ -3,6 +3,7 @@ package simulator
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
@@ -59,4 +60,14 @@ func TestStepsAboutAutomation(t *testing.T) {
 			t.Errorf("%s\ngives %q, want %q", text, got, want)
 		}
 	}
+}
+
+func TestRestartsOfAJobAreNoAdditions(t *testing.T) {
+	w := webFarm(t, "", "commands/again.commands", "stop all /front\nwait 1m\ndeploy and start all /front\n",
+		"scheduler/again.properties", "job-name = again\ncommand-file-name = again\ncron = 30 * * * *")
+	play(t, w, "load /front/gate sessions 450 shared by Web")
+	if added, removed := w.Steady(3 * time.Hour); added != 1 || removed != 0 {
+		t.Errorf("%d added and %d removed, want only the copy of the rule", added, removed)
+	}
+	wantTold(t, w, "command again", 3)
 }
