@@ -148,6 +148,10 @@ func TestScale(t *testing.T) {
 		{name: "a lost original", story: "total 10; destroy /w1\nrun 1h; = w1 w2 w3; expect /w3/web started", runs: 1},
 		{name: "a short silence", story: "total 10; partition /w1; run 2m; heal; run 1h; = w1 w2"},
 		{name: "an outage", story: "total 450; run 10m; partition; run 1h; heal; run 10m; = w1 w2 w3", runs: 1},
+		{
+			name: "stopped copies fill the limit", story: "total 900; run 10m; stop /w5/web; stop /w6/web; run 1h", runs: 1,
+			alarm: "its limit of 6 includes 2 out of service: /w5/web is stopped",
+		},
 		{name: "stopped by a user", story: "total 10; stop /w1/web; run 1h; = w1 w2"},
 		{name: "undeployed", story: "total 300; run 1m; undeploy all; run 1h; = w1 w2", hold: "no Web serves"},
 		{name: "observing", story: "observe rules; total 450; run 1h; = w1 w2; accept rules; run 2s; = w1 w2 w3", runs: 2},

@@ -269,13 +269,22 @@ func (c *scaler) grow() Resize {
 	case brake.Reason != "":
 		z.Hold = brake
 	case room <= 0:
-		z.Hold.Reason, z.full = fmt.Sprintf("its limit is reached: at most %d %s", c.Max, c.Component.Text), true
+		z.Hold.Reason, z.full = c.noRoom(), true
 	case c.growth.Failures > 0 && c.now.Before(c.last.Add(firstPause)):
 		z.Hold = Hold{Until: c.last.Add(firstPause), Reason: "its last addition has failed"}
 	default:
 		z.Original, z.Copies = c.Original, min((missing+c.Size-1)/c.Size, room)
 	}
 	return z
+}
+
+// noRoom says why the maximum is reached. Starting an instance may help more than raising it.
+func (c *scaler) noRoom() string {
+	idle := func(m Member) bool { return m.Health != Serving && m.Health != Starting && m.Health != Leaving }
+	if k := slices.IndexFunc(c.Members, idle); k >= 0 {
+		return fmt.Sprintf("its limit of %d includes %d out of service: %s", c.Max, c.count(idle), c.Members[k].Reason)
+	}
+	return fmt.Sprintf("its limit is reached: at most %d %s", c.Max, c.Component.Text)
 }
 
 // shrink returns the removal of one machine, if fewer would have been enough for the whole window.
