@@ -56,6 +56,7 @@ func (o faultOptions) run(cmd *cobra.Command, s streams, words []string) error {
 	if err != nil {
 		return err
 	}
+	done := "" // some faults leave nothing to list
 	if line := strings.Join(words, " "); line != "" && line != "list" {
 		what, err := fault.Read(line)
 		if err == nil {
@@ -64,6 +65,7 @@ func (o faultOptions) run(cmd *cobra.Command, s streams, words []string) error {
 		if err != nil {
 			return err
 		}
+		done = line + ": done; "
 	}
 	st, err := f.Status(ctx)
 	if err != nil {
@@ -73,7 +75,7 @@ func (o faultOptions) run(cmd *cobra.Command, s streams, words []string) error {
 		return writeJSON(s.out, append([]api.Fault{}, st.Faults...), "")
 	}
 	if len(st.Faults) == 0 {
-		s.say("%s has no active faults", f.Name)
+		s.say("%s%s has no active faults", done, f.Name)
 		return nil
 	}
 	var rows [][]string
