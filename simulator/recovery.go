@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/rule"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/simulator/property"
 )
@@ -35,7 +36,8 @@ func (w *World) Recovery(during time.Duration, stop func() bool) string {
 			}
 		}
 		for _, i := range w.truth.order {
-			if c := i.Declared.Component; !worked[i.Path] && working[c] < declared[c] && w.owed(i, during >= day) {
+			c, long := i.Declared.Component, during >= day
+			if !worked[i.Path] && (working[c] < declared[c] && w.owed(i, long) || long && w.stranded(i)) {
 				missed[i.Path]++
 				reasons[i.Path] = w.trouble(i)
 			}
@@ -83,7 +85,8 @@ func (w *World) owed(i *property.Instance, long bool) bool {
 	case w.queue.busy > 0 && last.up && !last.by.repair: // it may be on its way
 		return false
 	case w.wanted[i.Path] != lifecycle.DeployedStarted:
-		return last.by != nil && !last.up && (!last.by.meant() || long && w.forgotten(last))
+		return last.by != nil && !last.up &&
+			(!last.by.meant() || long && w.Working(component) == 0 && w.forgotten(last))
 	}
 	return !waits(i) || !slices.ContainsFunc(w.truth.order, func(o *property.Instance) bool {
 		c := w.audit.last[o.Path]
@@ -91,10 +94,18 @@ func (w *World) owed(i *property.Instance, long bool) bool {
 	})
 }
 
-// forgotten reports whether a job has stopped the last instance of a component, and another job starts only the rest of
-// what it has stopped.
+// stranded reports whether jobs have forgotten an instance of a component that a rule scales. That rule neither starts
+// nor removes it, so it takes one of its places for good.
+func (w *World) stranded(i *property.Instance) bool {
+	last := w.audit.last[i.Path]
+	scales := func(r rule.Rule) bool { return r.Scale != nil && r.Scale.Component.Text == i.Declared.Component }
+	return last.by != nil && !last.up && w.wanted[i.Path] != lifecycle.DeployedStarted &&
+		slices.ContainsFunc(w.audit.rules, scales) && w.forgotten(last)
+}
+
+// forgotten reports whether a job has stopped an instance, and another job starts only the rest of what it has stopped.
 func (w *World) forgotten(c change) bool {
-	return c.by.rule == nil && w.Working(c.component) == 0 && slices.ContainsFunc(c.by.changes, func(o change) bool {
+	return c.by.rule == nil && slices.ContainsFunc(c.by.changes, func(o change) bool {
 		now := w.audit.last[o.path]
 		return !o.up && now.up && now.by.rule == nil
 	})

@@ -37,7 +37,7 @@ const (
 const smallWorld = 8 << 20
 
 type testOptions struct {
-	time                time.Duration
+	time, overtime      time.Duration
 	stories             int
 	seed                uint64
 	stateful            []string
@@ -67,12 +67,15 @@ func testCommand(s streams) *cobra.Command {
 				return errors.New("--open and --format json cannot be used together")
 			case given("stories") && !given("time"):
 				o.time = 0
+			case !given("time"):
+				o.overtime = 10 * time.Minute
 			}
 			return o.run(cmd.Context(), s, folderOf(args), !cmd.Flags().Changed("open"))
 		},
 	}
 	f := cmd.Flags()
-	durationFlag(cmd, &o.time, "time", 20*time.Second, "how long to search, in real time")
+	durationFlag(cmd, &o.time, "time", 20*time.Second,
+		"how long to search; without this flag, an incomplete search goes on for up to 10m")
 	f.IntVar(&o.stories, "stories", 0, "search this many stories instead, with the same result on every host")
 	f.Uint64Var(&o.seed, "seed", 1, "seed of the random numbers")
 	f.StringSliceVar(&o.stateful, "stateful", nil, "the components that keep data (default: guessed from the files)")
@@ -144,7 +147,11 @@ func prepareReport(file string) error {
 func (o testOptions) search(
 	ctx context.Context, s streams, app *model.Application, settings simulator.Options,
 ) (explore.Report, error) {
-	if o.time > 0 && isTerminal(s.err) {
+	switch {
+	case !isTerminal(s.err):
+	case o.overtime > 0:
+		s.say("searching for %s, or up to %s if the directed stories need it", o.time, o.overtime)
+	case o.time > 0:
 		s.say("searching for up to %s", o.time)
 	}
 	if os.Getenv("GOGC") == "" && simulator.Memory(app) < smallWorld {
@@ -154,7 +161,8 @@ func (o testOptions) search(
 	report, err := interruptible(ctx, func() explore.Report {
 		return explore.Search(app, explore.Options{
 			Simulation: settings, Stories: o.stories, Stateful: o.stateful,
-			Enough: func() bool { return ctx.Err() != nil || o.time > 0 && time.Since(begun) > o.time },
+			Enough:   func() bool { return ctx.Err() != nil || o.time > 0 && time.Since(begun) > o.time },
+			Overtime: func() bool { return ctx.Err() == nil && time.Since(begun) < o.overtime },
 		})
 	})
 	return report, cmp.Or(err, ctx.Err())

@@ -1,6 +1,7 @@
 package explore
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,7 +13,7 @@ import (
 )
 
 // directed returns the stories that follow from the files. The families take turns, so that a short search has some of
-// each. Each family begins with its simplest story.
+// each. Each family begins with its simplest story. Slow ones come last.
 func (s *subject) directed() (list []story) {
 	families := [][]story{
 		s.bandStories(), s.levelStories(), s.unevenStories(), s.waveStories(), s.jobStories(), s.deathStories(),
@@ -25,12 +26,23 @@ func (s *subject) directed() (list []story) {
 			}
 		}
 	}
+	list = slices.Concat(list, s.disturbedStories(), s.sweepStories())
+	slices.SortStableFunc(list, func(a, b story) int { return cmp.Compare(s.busyWeeks(a), s.busyWeeks(b)) })
 	seen := map[string]bool{}
-	return slices.DeleteFunc(slices.Concat(list, s.disturbedStories(), s.sweepStories()), func(st story) (twice bool) {
+	return slices.DeleteFunc(list, func(st story) (twice bool) {
 		key := fmt.Sprint(st.steps(), st.long, st.regrown)
 		twice, seen[key] = seen[key], true
 		return twice
 	})
+}
+
+// busyWeeks returns for how many whole weeks a story lasts; 0 without episodes, because idle time costs little.
+func (s *subject) busyWeeks(st story) int {
+	if len(st.episodes) == 0 {
+		return 0
+	}
+	adapt, observe := s.periods(st)
+	return int((st.duration() + adapt + observe) / week)
 }
 
 func loadStory(loads ...scenario.Load) (st story) {

@@ -7,6 +7,7 @@ package explore
 import (
 	"fmt"
 	"slices"
+	"sync/atomic"
 
 	"github.com/roboconf/workbench/internal/parallel"
 	"github.com/roboconf/workbench/model"
@@ -36,7 +37,9 @@ type Options struct {
 	Stories    int               // how many are played at most; 0 for no limit
 	// Enough ends the search, but not the shrinking of what it has found. Several goroutines call it.
 	Enough func() bool
-	Kinds  []Kind // nil for all
+	// Overtime lets the directed stories go on after Enough, while it returns true and nothing is found. It may be nil.
+	Overtime func() bool
+	Kinds    []Kind // nil for all
 	// Stateful are the components that keep data; nil to derive them from the files.
 	Stateful []string
 }
@@ -72,13 +75,14 @@ type Finding struct {
 // batch is the number of random stories that are drawn at a time.
 const batch = 64
 
-// search is the state of Search. Only its goroutine uses it; those that play stories read the subject.
+// search is the state of Search. Only its goroutine uses it; those that play stories read the subject and call enough.
 type search struct {
 	*subject
 	options Options
 	report  Report
-	begun   int      // stories
-	ran     []string // rules
+	begun   int         // stories
+	ran     []string    // rules
+	decided atomic.Bool // something is found, or the directed stories are over
 }
 
 // Search plays the directed stories on all cores. If they show nothing, it goes on with random ones.
@@ -90,6 +94,7 @@ func Search(app *model.Application, o Options) Report {
 	s.report = Report{Seed: o.Simulation.Seed, Stateful: s.stateful, Unchecked: s.unchecked()}
 	directed := s.directed()
 	s.playAll(directed, &s.report.Directed)
+	s.decided.Store(true)
 	if left := len(directed) - s.begun; left > 0 {
 		s.report.Unplayed = left
 		s.notTried(fmt.Sprintf("%d of the %d directed stories: the search ended before", left, len(directed)))
@@ -114,15 +119,19 @@ func Search(app *model.Application, o Options) Report {
 	return s.report
 }
 
+func (s *search) enough() bool {
+	o := &s.options
+	return o.Enough != nil && o.Enough() && (s.decided.Load() || o.Overtime == nil || !o.Overtime())
+}
+
 func (s *search) over() bool {
 	o := s.options
-	return o.Stories > 0 && s.begun >= o.Stories || o.Enough != nil && o.Enough() ||
-		len(s.report.Findings) == len(o.Kinds)
+	return o.Stories > 0 && s.begun >= o.Stories || s.enough() || len(s.report.Findings) == len(o.Kinds)
 }
 
 // playAll plays stories until the search is over, and counts those that were possible.
 func (s *search) playAll(stories []story, count *int) {
-	for st, out := range parallel.Map(stories, func(st story) outcome { return s.play(st, s.options.Enough) }) {
+	for st, out := range parallel.Map(stories, func(st story) outcome { return s.play(st, s.enough) }) {
 		if out.abandoned {
 			return
 		}
@@ -160,6 +169,7 @@ func (s *search) add(kind Kind, st story) {
 		f.Remedies = s.remedies(small, f.Unrest)
 	}
 	s.report.Findings = append(s.report.Findings, f)
+	s.decided.Store(true)
 }
 
 func (s *search) notTried(text string) { s.report.NotTried = union(s.report.NotTried, text) }

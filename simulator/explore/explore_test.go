@@ -117,6 +117,11 @@ var mistakes = []struct {
 		"descriptor/application.rollout": "at least 1 Server\n", ownJob: jobText("own", "0 3 * * *"),
 		ownCommand: "stop all /edge\nwait 1m\ndeploy and start all /edge\n",
 	}, files{ownCommand: "stop all /back\nwait 1m\ndeploy and start all /back\n"}},
+	{"job forgets the copies", Recovery, "job night stopped it", files{
+		proxyProbes: thresholds(50, 10), moreRule: "scale Server between 2 and 4 to keep users at 50",
+		"scheduler/night.properties": jobText("night", "0 22 * * *"), ownJob: jobText("own", "0 6 * * *"),
+		"commands/night.commands": "stop all instances of Server", ownCommand: "deploy and start all instances of Server",
+	}, files{ownCommand: "deploy and start all /s1\ndeploy and start all /s2\n"}},
 	{"no volume", Data, "rule heal undeploys /back/database", healing, files{instancesFile: instances(2, "")}},
 	{"deleted volume", Data, "deleted with its machine", healing, files{instancesFile: instances(2,
 		"data.ec2.use-block-storage: d;\ndata.ec2.ebs-delete-on-termination.d: true;")}},
@@ -274,6 +279,33 @@ func TestJUnitKeepsText(t *testing.T) {
 	}
 	if s := read.Suite; s.Tests != len(s.Cases) || s.Failures != 1 || s.Cases[0].Failure.Text != name+"\uFFFD" {
 		t.Error(r.JUnit())
+	}
+}
+
+// Stories of months do not use up the time of the short ones.
+func TestSlowStoriesComeLast(t *testing.T) {
+	monthly := files{ownJob: jobText("own", "0 3 15 * *"), ownCommand: "stop all /edge\ndeploy and start all /edge\n"}
+	slow := 0
+	for _, st := range survey(appOf(site, elastic, healing, monthly), Options{}).directed() {
+		if st.long && len(st.episodes) > 0 || st.duration() > week {
+			slow++
+		} else if slow > 0 {
+			t.Fatalf("%v comes after %d slow stories", st.steps(), slow)
+		}
+	}
+	if slow == 0 {
+		t.Error("no story waits for the job")
+	}
+}
+
+func TestOvertimeCompletesTheDirectedStories(t *testing.T) {
+	yes := func() bool { return true }
+	o := Options{Enough: yes, Overtime: yes}
+	if r := Search(appOf(site, healing), o); r.Directed == 0 || r.Unplayed > 0 || r.Random > 0 {
+		t.Errorf("without a mistake: %+v", r)
+	}
+	if r := Search(appOf(site, healing, files{instancesFile: instances(2, "")}), o); len(r.Findings) != 1 || r.Unplayed == 0 {
+		t.Errorf("it must end at the first finding: %+v", r)
 	}
 }
 

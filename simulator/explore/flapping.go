@@ -41,7 +41,7 @@ func hourly(u simulator.Unrest, count int) int {
 
 func (f *Finding) remedyText() (text string) {
 	if f.Kind == Flapping && len(f.Remedies) == 0 {
-		return "No other sleep period or threshold ends it.\n"
+		return "No other sleep period or threshold ends it. Let only one rule or job decide about these instances.\n"
 	}
 	this := "This"
 	for _, m := range f.Remedies {

@@ -46,7 +46,7 @@ func (s *search) omissions() (list []string) {
 		}
 	}
 	for _, name := range s.rareJobs {
-		list = append(list, fmt.Sprintf("the job %s: it does not run each month", name))
+		list = append(list, fmt.Sprintf("all runs of the job %s: it does not run each month", name))
 	}
 	for _, q := range s.quantities {
 		if _, most := s.sizes(q); !writable(q.load(0)) {
