@@ -35,6 +35,7 @@ type router map[string]http.HandlerFunc
 func stream[Q, V any](r router, route api.Route[Q, V], answer func(ctx context.Context, q Q, send func(V) error) error) {
 	r[route.String()] = func(w http.ResponseWriter, req *http.Request) {
 		out := newResponse(w, req)
+		out.media = route.Media
 		defer out.end()
 		var q Q
 		if err := readParameters(w, req, &q); err != nil {
@@ -118,6 +119,7 @@ type response struct {
 	// limited is set for requests that change something, because a client that does not read must not block the change.
 	// Other clients may pause for any time.
 	limited bool
+	media   string // of api.Bytes
 
 	mu           sync.Mutex
 	begun, ended bool
@@ -131,10 +133,17 @@ func (s *response) send(value any) error { return s.write(http.StatusOK, value) 
 
 // write writes a value. The status counts only with the first one.
 func (s *response) write(status int, value any) error {
+	if part, raw := value.(api.Bytes); raw {
+		return s.writeBytes(status, s.media, part)
+	}
 	text, err := json.Marshal(value)
 	if err != nil {
 		return fmt.Errorf("write the response: %w", err)
 	}
+	return s.writeBytes(status, "application/x-ndjson", append(text, '\n'))
+}
+
+func (s *response) writeBytes(status int, media string, text []byte) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.ended {
@@ -142,7 +151,7 @@ func (s *response) write(status int, value any) error {
 	}
 	if !s.begun {
 		s.begun = true
-		s.w.Header().Set("Content-Type", "application/x-ndjson")
+		s.w.Header().Set("Content-Type", media)
 		s.w.WriteHeader(status)
 	}
 	if s.limited {
@@ -150,7 +159,7 @@ func (s *response) write(status int, value any) error {
 		// The deadline would also apply to the end of the response, which net/http writes after the handler.
 		defer func() { _ = s.control.SetWriteDeadline(time.Time{}) }()
 	}
-	if _, err := s.w.Write(append(text, '\n')); err != nil {
+	if _, err := s.w.Write(text); err != nil {
 		return err
 	}
 	return s.control.Flush()
@@ -158,6 +167,12 @@ func (s *response) write(status int, value any) error {
 
 // fail writes an error as the last value.
 func (s *response) fail(err error) {
+	s.mu.Lock()
+	partial := s.begun && s.media != ""
+	s.mu.Unlock()
+	if partial {
+		panic(http.ErrAbortHandler) // net/http breaks the response off, so that it cannot be taken for the document
+	}
 	e := errorOf(err)
 	_ = s.write(statusFor(s.req, e), e) // the client may be gone
 }

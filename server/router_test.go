@@ -285,3 +285,35 @@ func TestValuesFromOtherGoroutines(t *testing.T) {
 		t.Errorf("the body is %q, and a late value returns %v", w.Body, err)
 	}
 }
+
+func TestDocumentsArriveAsTheyAreOrFail(t *testing.T) {
+	const text = "{\"error\":\x00\xff"
+	route, routes := testRoute[query, api.Bytes]("GET /v1/document"), router{}
+	route.Media = "text/plain"
+	stream(routes, route, func(_ context.Context, q query, send func(api.Bytes) error) (err error) {
+		for range q.N {
+			err = send(api.Bytes(text))
+		}
+		if q.Yes {
+			return api.ErrBlocked
+		}
+		return err
+	})
+	near, far := net.Pipe()
+	defer near.Close()
+	go serveOne(far, routes)
+	c := &client.Client{Transport: client.Over(near)}
+	for want, q := range map[error]query{nil: {N: 2}, api.ErrBlocked: {Yes: true}, api.ErrEnded: {N: 1, Yes: true}} {
+		var got strings.Builder
+		if err := client.Copy(t.Context(), c, route, q, &got); !errors.Is(err, want) {
+			t.Errorf("%+v: got %v, want %v", q, err, want)
+		} else if err == nil && got.String() != text+text {
+			t.Errorf("got %q", got.String())
+		}
+	}
+	w := httptest.NewRecorder()
+	routes.ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/v1/document?n=1", nil))
+	if got := w.Header().Get("Content-Type"); got != route.Media {
+		t.Errorf("the media type is %q", got)
+	}
+}

@@ -197,6 +197,10 @@ func success(s *schemas, e Endpoint) *openapi3.Response {
 	if e.Response == none {
 		return openapi3.NewResponse().WithDescription("Done. The body is empty.")
 	}
+	if e.Media != "" {
+		return openapi3.NewResponse().WithDescription("The document.").
+			WithContent(openapi3.Content{e.Media: openapi3.NewMediaType()})
+	}
 	text, line := "One value.", s.value(e.Response)
 	if e.Traits&Stream != 0 {
 		text = "One value per line. If the request fails after the first one, the last line is an error."
@@ -244,7 +248,9 @@ func quoted(names ...string) string {
 func routeRows(s *schemas) (rows [][]string) {
 	for _, e := range Routes() {
 		response := ""
-		if e.Response != none {
+		if e.Media != "" {
+			response = quoted(e.Media)
+		} else if e.Response != none {
 			response = typeOf(s.value(e.Response))
 		}
 		if e.Traits&Stream != 0 {
@@ -283,7 +289,9 @@ func errorRows() (rows [][]string) {
 // valueRows lists the objects of this package that responses have.
 func valueRows(s *schemas) (rows [][]string) {
 	for _, e := range Routes() {
-		s.value(e.Response)
+		if e.Media == "" {
+			s.value(e.Response)
+		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.named)) {
 		if fields := fieldsOf(s.named[name]); inAPI(s.types[name]) && len(fields) > 0 {

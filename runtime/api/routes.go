@@ -42,6 +42,7 @@ type Endpoint struct {
 	Traits            Traits
 	Summary           string
 	Request, Response reflect.Type
+	Media             string // the media type of a response of Bytes; "" for JSON values
 }
 
 // String returns method and path, such as "GET /v1/status".
@@ -52,6 +53,10 @@ type Route[Q, V any] struct{ Endpoint }
 
 // None stands for no parameters, or for a response without values.
 type None struct{}
+
+// Bytes is a part of a response that is a document, not JSON values. An error before the first part is sent as usual.
+// A later one breaks the response off.
+type Bytes []byte
 
 // Body is embedded by the parameters of a request that has a stream of bytes as its body. The other parameters are then
 // in the query.
@@ -168,9 +173,16 @@ func Routes() []Endpoint { return slices.Clone(table) }
 // route adds a route to the table.
 func route[Q, V any](request string, role Role, traits Traits, summary string) Route[Q, V] {
 	method, path, _ := strings.Cut(request, " ")
-	e := Endpoint{method, path, role, traits, summary, reflect.TypeFor[Q](), reflect.TypeFor[V]()}
+	e := Endpoint{method, path, role, traits, summary, reflect.TypeFor[Q](), reflect.TypeFor[V](), ""}
 	table = append(table, e)
 	return Route[Q, V]{e}
+}
+
+// withMedia sets the media type of a route whose response is a document.
+func withMedia[Q any](media string, r Route[Q, Bytes]) Route[Q, Bytes] {
+	at := slices.Index(table, r.Endpoint)
+	r.Media, table[at].Media = media, media
+	return r
 }
 
 // Paths begin with Prefix. For another application than the first one, ApplicationPrefix and its name replace that.

@@ -9,6 +9,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -35,7 +36,9 @@ func Stream[Q, V any](ctx context.Context, c *Client, route api.Route[Q, V], q Q
 	request := Request{route.Endpoint, c.Application, &q}
 	decode := func(text json.RawMessage) error {
 		var value V
-		if err := json.Unmarshal(text, &value); err != nil {
+		if part, raw := any(&value).(*api.Bytes); raw {
+			*part = api.Bytes(text)
+		} else if err := json.Unmarshal(text, &value); err != nil {
 			return fmt.Errorf("read the response to %s: %w", route, err)
 		}
 		return take(value)
@@ -62,6 +65,14 @@ func Get[Q, V any](ctx context.Context, c *Client, route api.Route[Q, V], q Q) (
 func List[Q, V any](ctx context.Context, c *Client, route api.Route[Q, V], q Q) (list []V, err error) {
 	err = Stream(ctx, c, route, q, func(v V) error { list = append(list, v); return nil })
 	return list, err
+}
+
+// Copy writes a response that is a document.
+func Copy[Q any](ctx context.Context, c *Client, route api.Route[Q, api.Bytes], q Q, w io.Writer) error {
+	return Stream(ctx, c, route, q, func(part api.Bytes) error {
+		_, err := w.Write(part)
+		return err
+	})
 }
 
 // Post sends a request whose response has no values.

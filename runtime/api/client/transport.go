@@ -102,6 +102,10 @@ func send(ctx context.Context, transport http.RoundTripper, r Request, take Take
 		return fmt.Errorf("call %s: %w before it answered: %w", r.Path, api.ErrEnded, err)
 	}
 	defer res.Body.Close()
+	if r.Media != "" && res.StatusCode == http.StatusOK {
+		err = parts(res.Body, take)
+		return cmp.Or(ctx.Err(), err)
+	}
 	err = values(res.Body, take)
 	e, coded := errors.AsType[*api.Error](err)
 	missing := res.StatusCode == http.StatusNotFound || res.StatusCode == http.StatusMethodNotAllowed
@@ -161,4 +165,21 @@ func values(body io.Reader, take Take) error {
 		return fmt.Errorf("read the response: %w before it was complete: %w", api.ErrEnded, err)
 	}
 	return nil
+}
+
+// parts passes a document to take, as it arrives.
+func parts(body io.Reader, take Take) error {
+	for buffer := make([]byte, 64<<10); ; {
+		n, err := body.Read(buffer)
+		if n > 0 {
+			if err := take(bytes.Clone(buffer[:n])); err != nil {
+				return err
+			}
+		}
+		if errors.Is(err, io.EOF) {
+			return nil
+		} else if err != nil {
+			return fmt.Errorf("read the response: %w before it was complete: %w", api.ErrEnded, err)
+		}
+	}
 }
