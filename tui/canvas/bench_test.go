@@ -33,15 +33,63 @@ func estate(nodes int) Graph {
 	return g
 }
 
+// servers returns a generator of machines with one server each. uses returns the servers from which server i of n
+// imports; they have one prefix.
+func servers(uses func(i, n int) []int) func(nodes int) Graph {
+	return func(nodes int) (g Graph) {
+		id := func(i int) string { return fmt.Sprintf("/vm%d/server", i) }
+		for i := range nodes / 2 {
+			vm := fmt.Sprintf("/vm%d", i)
+			g.Nodes = append(g.Nodes, Node{ID: vm, Name: vm[1:], Mark: true, Machine: true},
+				Node{ID: id(i), Parent: vm, Name: "server", Mark: true})
+			used := uses(i, nodes/2)
+			for _, k := range used {
+				g.Edges = append(g.Edges, Edge{From: id(i), To: id(k), Label: fmt.Sprint("P", used[0])})
+			}
+		}
+		return g
+	}
+}
+
+// threeTiers connects one balancer with many servers, and these with two databases.
+func threeTiers(i, n int) (used []int) {
+	for k := 3; i == 0 && k < n; k++ {
+		used = append(used, k)
+	}
+	if i >= 3 {
+		return []int{1, 2}
+	}
+	return used
+}
+
+var shapes = []struct {
+	name  string
+	graph func(nodes int) Graph
+}{
+	{"unconnected", servers(func(int, int) []int { return nil })},
+	{"tiers", servers(threeTiers)},
+	{"chain", servers(func(i, _ int) []int { return []int{i + 1} })},
+	{"tree", servers(func(i, _ int) []int { return []int{i / 4} })},
+	{"tenants", servers(func(i, _ int) []int { return []int{i - i%5} })}, // four servers for each database
+	{"random", estate},
+}
+
+// BenchmarkLayout also reports the number of segments, because no layout is faster than its result grows.
 func BenchmarkLayout(b *testing.B) {
-	for _, n := range []int{50, 200, 500, 5000} {
-		g := estate(n)
-		for _, z := range []Zoom{Names, Machines} {
-			b.Run(fmt.Sprintf("%d-nodes-zoom-%d", n, z), func(b *testing.B) {
-				for b.Loop() {
-					Layout(g, Options{Width: 160, Height: 45, Zoom: z}, nil)
-				}
-			})
+	for _, shape := range shapes {
+		for _, n := range []int{50, 500, 5000, 20000} {
+			for z, zoom := range []string{Machines: "machines", Names: "names"} {
+				b.Run(fmt.Sprintf("%s/%d/%s", shape.name, n, zoom), func(b *testing.B) {
+					g, segments := shape.graph(n), 0
+					for b.Loop() {
+						segments = 0
+						for _, w := range Layout(g, Options{Width: 160, Height: 45, Zoom: Zoom(z)}, nil).Wires {
+							segments += len(w.Lines)
+						}
+					}
+					b.ReportMetric(float64(segments), "segments")
+				})
+			}
 		}
 	}
 }
