@@ -21,6 +21,7 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
 	"github.com/roboconf/workbench/runtime/manager/operation"
 	"github.com/roboconf/workbench/runtime/managerd/store"
+	"github.com/roboconf/workbench/server/picture"
 )
 
 // Program describes this program to the servers.
@@ -62,11 +63,12 @@ type managerServer struct {
 	first      *deployment.Running
 	program    Program
 	background bool // the process does nothing else
+	pictures   *picture.Cache
 }
 
 // Handler returns the handler of a manager, whose program has a version.
 func Handler(d *deployment.Running, version string) http.Handler {
-	return managerServer{first: d, program: Program{Version: version}}
+	return managerServer{first: d, program: Program{Version: version}, pictures: &picture.Cache{}}
 }
 
 // ServeHTTP answers for the application that the path names, otherwise for the first one.
@@ -112,6 +114,9 @@ func (m managerServer) routes(d managed) router {
 		return append([]string{}, d.LastOutput(q.Path, q.Op)...), nil
 	})
 	reply(r, api.GetWhy, func(_ context.Context, q api.PathQuery) (api.Explanation, error) { return d.Explain(q.Path) })
+	reply(r, api.GetPicture, func(context.Context, api.None) (api.Picture, error) {
+		return m.pictures.Of(d.Name, d.Manager().App), nil
+	})
 	reply(r, api.GetExternals, func(context.Context, api.None) ([]api.External, error) { return d.Externals(), nil })
 	reply(r, api.GetStarted, d.started)
 	reply(r, api.GetResult, d.result)

@@ -11,6 +11,7 @@ import (
 	"github.com/roboconf/workbench/internal/daemon"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/server/picture"
 )
 
 // Open starts the broker and the manager of the application in this process, for a caller that drives them itself.
@@ -45,7 +46,7 @@ func (p Program) listener(log *slog.Logger, background bool) func(*deployment.Ru
 		if err != nil {
 			return nil, err
 		}
-		l, err := listen(at, managerServer{d, p, background})
+		l, err := listen(at, managerServer{first: d, program: p, background: background, pictures: &picture.Cache{}})
 		return &socket{listener: l, d: d, log: cmp.Or(log, slog.New(slog.DiscardHandler))}, err
 	}
 }

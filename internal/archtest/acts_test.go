@@ -47,7 +47,9 @@ const (
 )
 
 // forScripts are the routes that neither an act nor a gateway sends, with the reason.
-var forScripts = map[string]string{}
+var forScripts = map[string]string{
+	"GetPicture": "the console draws it",
+}
 
 // wiring is what commands may call in package deployment: it names and finds deployments, and acts on none.
 var wiring = []string{

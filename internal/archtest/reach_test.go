@@ -134,6 +134,7 @@ var mayReach = []importRule{
 		editor/... internal/checker internal/excerpt internal/readahead github.com/fsnotify/fsnotify
 		github.com/rivo/uniseg`},
 	{"internal/clitest", "it runs the program in tests, and removes what they deployed", world + engine + `
+		server/picture tui/canvas tui/canvas/scene tui/cell
 		internal/... runtime/... docker/... samples tui/tuitest/terminal editor/watch github.com/...
 		golang.org/x/... go.etcd.io/bbolt software.sslmate.com/... server simulator/... go.yaml.in/yaml/v4`},
 	{"internal/clipboard", leaf, ""},
@@ -380,6 +381,7 @@ var mayReach = []importRule{
 		runtime/environment/... runtime/eventloop runtime/managerd/... runtime/platform runtime/platform/reach
 		runtime/plugin runtime/plugin/mock runtime/plugin/mustache runtime/target/userdata samples server/...
 		simulator/player simulator/rehearsal go.yaml.in/yaml/v4
+		tui/canvas tui/canvas/scene tui/cell github.com/charmbracelet/... github.com/rivo/uniseg
 		github.com/emersion/... github.com/fsnotify/fsnotify go.etcd.io/bbolt golang.org/x/sys`},
 	{"simulator", inMemory, world},
 	{"simulator/calibrate", "it measures events that the caller passes in", world},

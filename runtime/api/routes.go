@@ -88,6 +88,8 @@ var (
 		"The last lines of the latest run of a recipe")
 	GetWhy = route[PathQuery, Explanation]("GET /v1/why", Reader, 0,
 		"Why an instance is in its state")
+	GetPicture = route[None, Picture]("GET /v1/picture", Reader, ManagerOnly,
+		"The instances as boxes and their imports as arrows, laid out as in the terminal")
 	GetExternals = route[None, []External]("GET /v1/externals", Reader, 0,
 		"What the application imports from others")
 	GetDrifts = route[None, []Drift]("GET /v1/drifts", Reader, 0,

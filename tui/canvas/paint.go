@@ -151,12 +151,12 @@ func (x *dot) cross(wire int32, a Arms, dashed bool) {
 
 func (c *painter) head(wire int, e End) {
 	if x := c.at(e.X, e.Y); x != nil {
-		x.head, x.both, x.wire, x.side = true, e.Imports, int32(wire+1), e.pointing()
+		x.head, x.both, x.wire, x.side = true, e.Imports, int32(wire+1), e.Pointing()
 	}
 }
 
-// pointing returns the direction of an arrow head: into the box, or from the inside to its border.
-func (e End) pointing() Side {
+// Pointing returns the direction of an arrow head: into the box, or from the inside to its border.
+func (e End) Pointing() Side {
 	if e.Inside {
 		return e.Side
 	}

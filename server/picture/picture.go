@@ -1,0 +1,96 @@
+// Package picture lays out deployed applications for the console, with the layout of the terminal.
+package picture
+
+import (
+	"maps"
+	"sync"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/tui/canvas"
+	"github.com/roboconf/workbench/tui/canvas/scene"
+)
+
+// Cache has the picture of each application, for all readers. The zero value is ready to use, from any goroutine.
+type Cache struct {
+	mu     sync.Mutex
+	byName map[string]entry
+}
+
+type entry struct {
+	model   *model.Application
+	drawn   map[canvas.Options]*canvas.Picture // for the next model, so that boxes keep their order
+	picture api.Picture
+}
+
+// Of returns the picture of an application, which callers must not change. find returns the present state of any
+// application. Readers that wait during a computation thus share the next one, however often the model changes.
+func (c *Cache) Of(name string, find func(name string) (api.App, bool)) api.Picture {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	maps.DeleteFunc(c.byName, func(other string, _ entry) bool {
+		_, exists := find(other)
+		return !exists
+	})
+	app, _ := find(name)
+	if app.Graph == nil || len(app.Instances) == 0 {
+		return api.Picture{Layouts: []api.Layout{}}
+	}
+	now, last := &model.Application{Graph: app.Graph, Instances: app.Instances}, c.byName[name]
+	if now.Alike(last.model) {
+		return last.picture
+	}
+	next := entry{model: now, drawn: map[canvas.Options]*canvas.Picture{}}
+	graph := scene.Key{App: now, Bare: true}.Graph()
+	for _, o := range windows(len(graph.Nodes)) {
+		for _, o.Zoom = range []canvas.Zoom{canvas.Names, canvas.Machines} {
+			next.drawn[o] = canvas.Layout(graph, o, last.drawn[o])
+			next.picture.Layouts = append(next.picture.Layouts, layoutOf(next.drawn[o]))
+		}
+	}
+	if c.byName == nil {
+		c.byName = map[string]entry{}
+	}
+	c.byName[name] = next
+	return next.picture
+}
+
+// windows returns the sizes for which a number of boxes is laid out: those of a projector, half a screen and a phone.
+// A large picture is scrolled anyway, so it is computed and sent only for the first.
+func windows(boxes int) []canvas.Options {
+	const large = 200
+	all := []canvas.Options{{Width: 150, Height: 40}, {Width: 90, Height: 36}, {Width: 44, Height: 36}}
+	if boxes > large {
+		return all[:1]
+	}
+	return all
+}
+
+func layoutOf(p *canvas.Picture) api.Layout {
+	l := api.Layout{Folded: p.Zoom == canvas.Machines, Width: p.W, Height: p.H, Boxes: make([]api.Box, len(p.Boxes))}
+	for i, b := range p.Boxes {
+		l.Boxes[i] = api.Box{
+			Path: b.ID, Name: b.Texts[0].Text, Cell: api.Cell{X: b.X, Y: b.Y}, Width: b.W, Height: b.H,
+			NameAt: api.Cell(b.Texts[0].Point), StateAt: api.Cell(b.Mark), Hidden: b.Hidden,
+		}
+	}
+	for _, w := range p.Wires {
+		l.Wires = append(l.Wires, wireOf(w))
+	}
+	return l
+}
+
+func wireOf(w canvas.Wire) api.Wire {
+	out := api.Wire{Prefixes: w.Labels}
+	for _, l := range w.Lines {
+		out.Segments = append(out.Segments, api.Segment{
+			From: api.Cell{X: l.X1, Y: l.Y1}, To: api.Cell{X: l.X2, Y: l.Y2}, Optional: l.Dashed,
+		})
+	}
+	for _, e := range w.Ends {
+		out.Ends = append(out.Ends, api.WireEnd{
+			Cell: api.Cell(e.Point), Box: e.Box, Angle: 90 * int(e.Pointing()), Imports: e.Imports, Exports: e.Exports,
+		})
+	}
+	return out
+}
