@@ -26,6 +26,9 @@ func checkOperation(ctx context.Context, f deployment.Record, q api.OperationReq
 	if err != nil {
 		return nil, api.ErrBadRequest.Errorf("%w", err)
 	}
+	if op, err = authorize(ctx, q, op); err != nil {
+		return nil, err
+	}
 	action, harms := operation.Words(op), false
 	switch op := op.(type) {
 	case manager.Request:

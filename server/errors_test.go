@@ -196,6 +196,9 @@ func TestEveryCodeIsTested(t *testing.T) {
 	for _, c := range situations {
 		tested[c.code] = true
 	}
+	for _, c := range refusedAtThePort {
+		tested[c.code] = true
+	}
 	for code, err := range lateErrors {
 		tested[code] = errorOf(err).Code == code
 	}

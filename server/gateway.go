@@ -96,6 +96,7 @@ func (g *Gateway) routes() router {
 	r := router{}
 	recordRoutes(r, g.find)
 	g.hostRoutes(r)
+	g.siteRoutes(r)
 	reply(r, api.GetStatus, with(g.find, status))
 	forward(r, g, api.GetHistory, func(f deployment.Record, q api.HistoryQuery, send func(api.Record) error) error {
 		return sendHistory(q, f.StoredHistory, send)

@@ -134,9 +134,13 @@ func (g *Gateway) manage(ctx context.Context, q api.ManagerRequest, send func(ap
 	if err != nil {
 		return err
 	}
-	started, err := g.start(ctx, l, func(text string) { _ = send(api.ManagerPart{Text: text}) })
+	progress := func(text string) { _ = send(api.ManagerPart{Text: text}) }
+	started, err := g.start(ctx, l, progress)
 	if f, absent := g.find(); err == nil && absent == nil && !q.Keep {
 		err = f.KeepProtection() // also if the plan is empty
+		if err == nil && !l.Known {
+			err = g.applyListen(ctx, f, progress)
+		}
 	}
 	if err != nil || !started {
 		return err

@@ -126,8 +126,6 @@ func abandoned(req *http.Request) bool {
 // serveOne answers the requests of a connection with HTTP/2, until the connection is closed and its handlers have ended.
 func serveOne(conn net.Conn, handler http.Handler) {
 	var handlers sync.RWMutex // held for reading by each of them
-	l := &oneListener{conn: make(chan net.Conn, 1), address: conn.LocalAddr()}
-	l.conn <- conn
 	s := &http.Server{Protocols: new(http.Protocols), ErrorLog: log.New(io.Discard, "", 0)}
 	s.Protocols.SetUnencryptedHTTP2(true)
 	s.Handler = http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
@@ -136,14 +134,21 @@ func serveOne(conn net.Conn, handler http.Handler) {
 			handler.ServeHTTP(w, req)
 		}
 	})
+	serveConn(s, conn)
+	handlers.Lock()
+}
+
+// serveConn lets a server answer one connection, until that is closed or taken over by a handler.
+func serveConn(s *http.Server, conn net.Conn) {
+	l := &oneListener{conn: make(chan net.Conn, 1), address: conn.LocalAddr()}
+	l.conn <- conn
 	ended := sync.OnceFunc(func() { close(l.conn) })
 	s.ConnState = func(_ net.Conn, state http.ConnState) {
-		if state == http.StateClosed {
+		if state == http.StateClosed || state == http.StateHijacked {
 			ended()
 		}
 	}
 	_ = s.Serve(l) // until the connection is closed
-	handlers.Lock()
 }
 
 // oneListener accepts what a channel has.

@@ -5,14 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"math"
 	"net/http"
-	"net/url"
 	"os"
 	"path/filepath"
 	"runtime/debug"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -64,23 +63,24 @@ type managerServer struct {
 	program    Program
 	background bool // the process does nothing else
 	pictures   *picture.Cache
+	site       *lazySite
 }
 
 // Handler returns the handler of a manager, whose program has a version.
 func Handler(d *deployment.Running, version string) http.Handler {
-	return managerServer{first: d, program: Program{Version: version}, pictures: &picture.Cache{}}
+	m := managerServer{first: d, program: Program{Version: version}, pictures: &picture.Cache{}}
+	return m.withSite(slog.New(slog.DiscardHandler))
 }
 
 // ServeHTTP answers for the application that the path names, otherwise for the first one.
 func (m managerServer) ServeHTTP(w http.ResponseWriter, req *http.Request) {
-	name := m.first.Current().Stored.Name
-	if rest, named := strings.CutPrefix(req.URL.EscapedPath(), api.ApplicationPrefix); named {
-		escaped, path, _ := strings.Cut(rest, "/")
-		name, _ = url.PathUnescape(escaped) // net/http has checked it
-		req = req.Clone(req.Context())
-		req.URL.Path, req.URL.RawPath = api.Prefix+path, ""
+	name, path := api.SplitPath(req.URL)
+	req = req.Clone(req.Context())
+	req.URL.Path, req.URL.RawPath = path, ""
+	d, err := m.first.Of(cmp.Or(name, m.first.Current().Stored.Name))
+	if g, _ := api.GrantOf(req.Context()); g.Application != "" && errors.Is(err, api.ErrNoApplication) {
+		err = api.ErrNoApplication.With("name", name) // without the names of the others
 	}
-	d, err := m.first.Of(name)
 	if err != nil {
 		newResponse(w, req).fail(err)
 		return
@@ -98,6 +98,7 @@ type managed struct {
 func (m managerServer) routes(d managed) router {
 	r := router{}
 	recordRoutes(r, func() (deployment.Record, error) { return d.Current(), nil })
+	m.siteRoutes(r, d)
 	reply(r, api.GetStatus, func(context.Context, api.None) (api.Status, error) {
 		st := d.Status()
 		st.API, st.Version, st.Background = api.Version, m.program.Version, m.background
@@ -152,11 +153,13 @@ func (m managerServer) routes(d managed) router {
 
 // recordRoutes adds the routes that managers and gateways answer in the same way, from the record of a deployment.
 func recordRoutes(r router, find func() (deployment.Record, error)) {
-	reply(r, api.GetApplications, with(find, func(_ context.Context, f deployment.Record, _ api.None) (
+	reply(r, api.GetApplications, with(find, func(ctx context.Context, f deployment.Record, _ api.None) (
 		list []api.Application, _ error,
 	) {
 		for _, a := range f.Applications() {
-			list = append(list, api.Application{Name: a.Name, Source: a.Source})
+			if g, _ := api.GrantOf(ctx); g.Application == "" || g.Application == a.Name {
+				list = append(list, api.Application{Name: a.Name, Source: a.Source})
+			}
 		}
 		return list, nil
 	}))

@@ -46,8 +46,13 @@ func (p Program) listener(log *slog.Logger, background bool) func(*deployment.Ru
 		if err != nil {
 			return nil, err
 		}
-		l, err := listen(at, managerServer{first: d, program: p, background: background, pictures: &picture.Cache{}})
-		return &socket{listener: l, d: d, log: cmp.Or(log, slog.New(slog.DiscardHandler))}, err
+		log := cmp.Or(log, slog.New(slog.DiscardHandler))
+		m := managerServer{first: d, program: p, background: background, pictures: &picture.Cache{}}.withSite(log)
+		l, err := listen(at, m)
+		if err == nil {
+			m.site.resume()
+		}
+		return &socket{listener: l, site: m.site, d: d, log: log}, err
 	}
 }
 
@@ -71,12 +76,26 @@ func (p Program) Serve(ctx context.Context, o deployment.Options) (f deployment.
 // socket is the deployment.Listener of a manager.
 type socket struct {
 	*listener
+	site   *lazySite
 	d      *deployment.Running
 	log    *slog.Logger
 	closed sync.Once
 }
 
+// Connected also counts the clients of the port. A port that was set keeps the manager of an application running,
+// because clients with tokens cannot start one.
+func (s *socket) Connected() bool {
+	site, err := s.site.get()
+	if err == nil && site.Listening().Listen != "" {
+		if _, there := s.d.Manager().App(s.d.Current().Stored.Name); there {
+			return true
+		}
+	}
+	return s.listener.Connected() || err == nil && site.Connected()
+}
+
 func (s *socket) Restore() {
+	s.site.resume()
 	f := s.d.Current()
 	at, _ := f.Socket() // an unreadable path is replaced too
 	if _, err := os.Stat(f.Dir); err != nil || s.ListensAt(at) {
@@ -94,6 +113,7 @@ func (s *socket) Restore() {
 func (s *socket) Close() {
 	s.closed.Do(func() {
 		s.listener.Close()
+		s.site.close()
 		if err := s.d.Current().RemoveSocket(); err != nil {
 			s.log.Warn("remove the control socket", "error", err)
 		}

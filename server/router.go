@@ -87,6 +87,10 @@ func (r router) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	newResponse(w, req).fail(refusal.Errorf("there is no request %s %s", req.Method, req.URL.Path))
 }
 
+func failWith(err error) http.HandlerFunc {
+	return func(w http.ResponseWriter, req *http.Request) { newResponse(w, req).fail(err) }
+}
+
 // errorOf returns an error with its code. One without a code is a refusal.
 func errorOf(err error) *api.Error {
 	kind, coded := errors.AsType[*api.Error](err)
@@ -174,6 +178,7 @@ func (s *response) fail(err error) {
 		panic(http.ErrAbortHandler) // net/http breaks the response off, so that it cannot be taken for the document
 	}
 	e := errorOf(err)
+	e.SetHeaders(s.w.Header())
 	_ = s.write(statusFor(s.req, e), e) // the client may be gone
 }
 

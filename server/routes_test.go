@@ -23,7 +23,7 @@ func TestServersAnswerTheRoutesOfTheTable(t *testing.T) {
 			routes router
 			not    api.Traits
 		}{
-			{"manager", managerServer{first: d.Running}.routes(managed{Running: d.Running}), api.GatewayOnly},
+			{"manager", managerServer{first: d.Running}.withSite(nil).routes(managed{Running: d.Running}), api.GatewayOnly},
 			{"gateway", d.gateway().routes(), api.ManagerOnly},
 		} {
 			var want []string

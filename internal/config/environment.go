@@ -19,6 +19,12 @@ const (
 	ExportPrefix = "export."
 	BindPrefix   = "bind."
 
+	KeyListen      = "manager.listen"
+	KeyURL         = "manager.url"
+	KeyCertificate = "manager.tls.certificate"
+	KeyTLSKey      = "manager.tls.key"
+	KeyHistorical  = "manager.historical"
+
 	keyAddress = "manager.address"
 	keyExpired = "expired"
 )
@@ -47,6 +53,16 @@ func ReadEnvironment(fsys fs.FS, name string) (Environment, error) {
 	}
 	if entry, _ := f.Find(keyExpired); e.Valid(keyExpired) == "remove" && e.Valid(KeyProtected) == "true" {
 		properties.Soften(e.Refuse(entry, diag.Say("it has no effect, because the environment is protected")))
+	}
+	for _, needs := range [][2]string{
+		{KeyURL, KeyListen}, {KeyHistorical, KeyListen}, {KeyCertificate, KeyListen},
+		{KeyCertificate, KeyTLSKey}, {KeyTLSKey, KeyCertificate},
+	} {
+		value, needed := e.Valid(needs[0]), needs[1]
+		if value != "" && value != "false" && e.Map[needed] == "" && !e.Wrong(needed) && !e.Misspelt(needed) {
+			e.Missing(needed)
+			break
+		}
 	}
 	entries := e.findTargets(Names(fsys, Targets))
 	handlers, joining := map[string]string{}, map[string]bool{} // by target

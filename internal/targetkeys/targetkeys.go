@@ -170,6 +170,23 @@ var Environment = []Key{
 	{Name: "expired", Default: "keep", Values: []string{"keep", "remove"}, Does: "What the manager does when the machines have expired: with `remove` it undeploys them, otherwise it only warns."},
 	{Name: "protected", Default: "false", Example: "true", Values: yesNo, Does: "`true`: `destroy` and `down` refuse to remove the environment unless its name is given as a confirmation."},
 	{Name: "manager.programs", Type: Path, Example: "FOLDER", Does: "A folder with `roboconf` and `roboconf-agent` for the host of the manager, if that has another system or processor than this one."},
+	{
+		Name: "manager.listen", Type: HostPort, Example: "0.0.0.0:8181",
+		Does: "Where the manager serves its console and its API: `HOST:PORT`. Any address but loopback has TLS.",
+	},
+	{
+		Name: "manager.url", Example: "https://manager.example.org:8181",
+		Does: "The address that users type, if the manager has another name for them or is behind a proxy.",
+	},
+	{
+		Name: "manager.tls.certificate", Type: Path, Example: "FILE",
+		Does: "A PEM certificate on the host of the manager. Without it, the manager makes its own.",
+	},
+	{Name: "manager.tls.key", Type: Path, Example: "FILE", Does: "The PEM file with the key of that certificate."},
+	{
+		Name: "manager.historical", Default: "false", Example: "true", Values: yesNo,
+		Does: "`true`: the manager also serves the REST interface of the historical Roboconf.",
+	},
 }
 
 // Preferences are the keys for messages and for the limits of rules, which all targets share.

@@ -16,8 +16,8 @@ const ByVariable = "ROBOCONF_BY"
 
 // Caller is what any request says of its client, in headers.
 type Caller struct {
-	// Name is the user, for the log of actions; escaped as in a URL. It is not verified, because all clients have the
-	// rights of one user.
+	// Name is the user, for the log of actions; escaped as in a URL. It is not verified. Over TCP, the name of the
+	// token replaces it.
 	Name string
 	// Confirmed is the name of the environment as the user gave it; escaped as in a URL.
 	Confirmed string

@@ -25,6 +25,12 @@ var (
 	ErrBadRequest = define("bad_request", http.StatusBadRequest, "the parameters are wrong")
 	ErrUntrusted  = define("untrusted", http.StatusForbidden, "the application may not use this host", "folder", "environment")
 
+	ErrUnauthorized = define("unauthorized", http.StatusUnauthorized, "the token is missing or not known")
+	ErrExpired      = define("expired", http.StatusUnauthorized, "the token has expired")
+	ErrForbidden    = define("forbidden", http.StatusForbidden, "the token does not allow this", "role")
+	ErrForeign      = define("foreign_origin", http.StatusForbidden, "pages of other addresses may not use this manager")
+	ErrTooMany      = define("too_many_requests", http.StatusTooManyRequests, "too many logins or requests")
+
 	ErrNoRoute       = define("no_route", http.StatusNotFound, "there is no such request")
 	ErrNoDeployment  = define("no_deployment", http.StatusNotFound, "no such deployment")
 	ErrNoApplication = define("no_application", http.StatusNotFound, "no such application", "name")
@@ -98,6 +104,16 @@ func (e *Error) Status() int {
 		return errorKinds[at].Status
 	}
 	return http.StatusConflict
+}
+
+// SetHeaders sets the headers that go with the status, see RFC 9110, section 15.5.2, and RFC 6585, section 4.
+func (e *Error) SetHeaders(h http.Header) {
+	switch e.Status() {
+	case http.StatusUnauthorized:
+		h.Set("WWW-Authenticate", `Bearer realm="roboconf"`)
+	case http.StatusTooManyRequests:
+		h.Set("Retry-After", "60")
+	}
 }
 
 // Errorf returns an error with this code and another message.

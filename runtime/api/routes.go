@@ -6,6 +6,7 @@ package api
 
 import (
 	"io"
+	"net/url"
 	"reflect"
 	"slices"
 	"strings"
@@ -13,17 +14,7 @@ import (
 
 // Version is the version of the API. It is raised when clients need something that earlier managers lack. Managers
 // without one have version 1.
-const Version = 5
-
-// Role is what a client must be allowed to do for a request. The owner of a socket has all roles.
-type Role string
-
-// The roles. Each includes those before it.
-const (
-	Reader   Role = "reader"   // looks
-	Operator Role = "operator" // changes instances and machines
-	Admin    Role = "admin"    // changes the deployment itself, or uses the host of its manager
-)
+const Version = 6
 
 // Traits say who answers a request, and how.
 type Traits uint8
@@ -101,15 +92,15 @@ var (
 	GetAttend = route[None, bool]("GET /v1/attend", Reader, Stream,
 		"Whether no other client is attached; the response ends with the manager")
 
-	PostFiles = route[FileList, Upload]("POST /v1/files", Operator, 0,
+	PostFiles = route[FileList, Upload]("POST /v1/files", Author, 0,
 		"Names files for a plan by their digests, and learns which contents the host lacks")
-	PostContents = route[Contents, None]("POST /v1/contents", Operator, 0,
+	PostContents = route[Contents, None]("POST /v1/contents", Author, 0,
 		"Sends the contents of files")
 	GetPlan = route[PlanQuery, Plan]("GET /v1/plan", Reader, 0,
 		"The steps that bring the deployment to the state of its files")
 	GetRehearsal = route[RehearsalQuery, Rehearsal]("GET /v1/rehearsal", Reader, 0,
 		"A simulation of the plan that was made last")
-	PostApply = route[ApplyRequest, ApplyPart]("POST /v1/apply", Operator, Stream,
+	PostApply = route[ApplyRequest, ApplyPart]("POST /v1/apply", Author, Stream,
 		"Applies a plan; it continues when its client ends")
 	GetRollout = route[RolloutQuery, ApplyPart]("GET /v1/rollout", Reader, Stream,
 		"Follows the rollout of a release to its end, then the way back if there is one")
@@ -131,6 +122,29 @@ var (
 		"Removes the application, with the last one the deployment; it continues when its client ends")
 	PostLeave = route[None, None]("POST /v1/leave", Admin, ManagerOnly,
 		"Ends the manager; machines keep running")
+
+	PostSession = route[LoginRequest, Credential]("POST /v1/session", Anyone, ManagerOnly,
+		"Begins a session with a token or a link")
+	GetSession = route[None, Grant]("GET /v1/session", Reader, ManagerOnly,
+		"What the token of the request allows")
+	PostSessionRemoval = route[None, None]("POST /v1/session/removal", Reader, ManagerOnly,
+		"Ends the session of the request")
+	PostLink = route[LinkRequest, Credential]("POST /v1/links", Reader, 0,
+		"Makes a link that logs a browser in, once")
+	GetTokens = route[None, []Token]("GET /v1/tokens", Admin, 0,
+		"The tokens, without their secrets")
+	PostToken = route[TokenRequest, Credential]("POST /v1/tokens", Admin, 0,
+		"Makes a token")
+	PostTokenRemoval = route[NamesRequest, None]("POST /v1/tokens/removal", Admin, 0,
+		"Removes tokens, and ends their sessions and requests")
+	GetListen = route[None, Listening]("GET /v1/listen", Admin, 0,
+		"Where the manager listens on TCP")
+	PostListen = route[ListenSettings, Listening]("POST /v1/listen", Admin, 0,
+		"Changes where the manager listens on TCP")
+	GetAudit = route[None, AuditRecord]("GET /v1/audit", Admin, Stream,
+		"The requests that came over TCP, the oldest first")
+	PostTunnel = route[TunnelRequest, TunnelPart]("POST /v1/tunnel", Admin, Stream,
+		"Carries one connection of a browser, in place of a port")
 
 	PostManager = route[ManagerRequest, ManagerPart]("POST /v1/manager", Admin, GatewayOnly|Stream,
 		"Starts a manager unless one runs, or replaces it")
@@ -192,3 +206,22 @@ const (
 	Prefix            = "/v1/"
 	ApplicationPrefix = "/v1/applications/"
 )
+
+// SplitPath returns the application that a URL names, "" for none, and the path of its route.
+func SplitPath(u *url.URL) (application, path string) {
+	rest, named := strings.CutPrefix(u.EscapedPath(), ApplicationPrefix)
+	escaped, path, _ := strings.Cut(rest, "/")
+	if !named || escaped == "" {
+		return "", u.Path
+	}
+	application, _ = url.PathUnescape(escaped) // EscapedPath is valid
+	return application, Prefix + path
+}
+
+// JoinPath returns the escaped path of a route for an application, which may be "".
+func JoinPath(application, path string) string {
+	if application == "" {
+		return path
+	}
+	return ApplicationPrefix + url.PathEscape(application) + "/" + strings.TrimPrefix(path, Prefix)
+}

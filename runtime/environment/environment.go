@@ -37,6 +37,7 @@ type Environment struct {
 	Programs string
 	// Protected means that a command must not destroy the environment without a confirmation by its name.
 	Protected bool
+	Web       Web
 	files     map[string]string // names of the targets, by element
 	changes   Changes
 	invalid   error // the severe findings of its files, see Open
@@ -73,6 +74,7 @@ func Open(dir, name string) (Environment, error) {
 	}
 	e.files, e.changes = file.Targets, changesIn(file.Map)
 	e.Programs, e.Protected = file.Map["manager.programs"], isProtected(file)
+	e.Web = webOf(file.Map, e.Manager)
 	e.invalid = errors.Join(properties.Err(file.Problems), e.readTargets(dir, file.Map[target.Expires]))
 	address := file.Map[target.ManagerAddress]
 	if address == "" && e.Manager != (Host{}) {
@@ -186,6 +188,7 @@ func (e Environment) Hand(dir string, change func(name string, keys map[string]s
 	if e.Protected {
 		keys[config.KeyProtected] = "true"
 	}
+	e.Web.addTo(keys)
 	for name, value := range e.changes.Exports {
 		keys[config.ExportPrefix+name] = value
 	}

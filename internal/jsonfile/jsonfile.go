@@ -1,0 +1,43 @@
+// Package jsonfile keeps a private JSON file that has the version of its format.
+package jsonfile
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/roboconf/workbench/internal/atomicfile"
+)
+
+// Read returns the value in a file; the zero value if there is no file. It refuses a "version" above newest.
+func Read[T any](file string, newest int) (value T, err error) {
+	text, err := os.ReadFile(file)
+	if errors.Is(err, fs.ErrNotExist) {
+		return value, nil
+	} else if err != nil {
+		return value, err
+	}
+	var head struct{ Version int }
+	if json.Unmarshal(text, &head) == nil && head.Version > newest {
+		return value, fmt.Errorf("%s has the format %d, of a newer version of roboconf; use that one", file, head.Version)
+	}
+	if err := json.Unmarshal(text, &value); err != nil {
+		return value, fmt.Errorf("%s is damaged; restore it or delete it: %w", file, err)
+	}
+	return value, nil
+}
+
+// Write replaces a file atomically, and makes its folder.
+func Write[T any](file string, value T) error {
+	text, err := json.MarshalIndent(value, "", "  ")
+	if err != nil {
+		return err
+	}
+	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
+		return err
+	}
+	return atomicfile.Write(file, append(text, '\n'), 0o600)
+}

@@ -1,0 +1,73 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"sync"
+
+	"github.com/roboconf/workbench/runtime/api"
+)
+
+// Tunnel is a port on loopback whose connections go to the console of a manager, through the transport of a client.
+// It grants nothing: the manager asks them for tokens.
+type Tunnel struct {
+	Address string // its URL
+	work    sync.WaitGroup
+	ended   error
+}
+
+// OpenTunnel opens a tunnel, which lasts until ctx or the transport ends. It outlasts managers.
+func (c *Client) OpenTunnel(ctx context.Context) (*Tunnel, error) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		return nil, fmt.Errorf("open a port for the browser: %w", err)
+	}
+	t := &Tunnel{Address: "http://" + l.Addr().String()}
+	ctx, end := context.WithCancelCause(ctx)
+	context.AfterFunc(ctx, func() { _ = l.Close() })
+	t.work.Go(func() {
+		for ctx.Err() == nil {
+			conn, err := l.Accept()
+			if err != nil {
+				end(err)
+				break
+			}
+			t.work.Go(func() {
+				err := c.carry(ctx, conn)
+				if err != nil && (!errors.As(err, new(*api.Error)) || errors.Is(err, api.ErrNoDeployment)) {
+					end(err)
+				}
+			})
+		}
+		t.ended = context.Cause(ctx)
+	})
+	return t, nil
+}
+
+// Wait returns why the tunnel has ended, when it has.
+func (t *Tunnel) Wait() error {
+	t.work.Wait()
+	return t.ended
+}
+
+// carry passes one connection on. However the browser ends it, that is no error.
+func (c *Client) carry(ctx context.Context, conn net.Conn) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	body, sent := io.Pipe()
+	context.AfterFunc(ctx, func() { _, _ = conn.Close(), sent.Close() })
+	go func() { _, _ = io.Copy(sent, conn); cancel() }()
+	err := Follow(ctx, c, api.PostTunnel, api.TunnelRequest{Body: api.Body{Content: body}}, func(p api.TunnelPart) error {
+		if _, err := conn.Write(p.Data); err != nil {
+			cancel()
+		}
+		return ctx.Err()
+	})
+	if ctx.Err() != nil {
+		return nil
+	}
+	return err
+}

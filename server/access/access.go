@@ -1,0 +1,241 @@
+// Package access keeps the secrets by which clients use a manager over TCP.
+//
+// A token has a name and lasts for weeks. A link is valid once, for minutes. Either one begins the session of a
+// browser, which has its name and never outlasts it. Only hashes are stored.
+package access
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"crypto/sha256"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/api"
+)
+
+// The limits.
+const (
+	LinkLife    = 10 * time.Minute
+	SessionLife = 12 * time.Hour
+
+	maxTokens   = 1000
+	maxSessions = 200 // of one name, and as many links; the oldest one ends
+)
+
+// kind is the kind of a secret, and a part of its text.
+type kind string
+
+const (
+	token   kind = "token"
+	link    kind = "link"
+	session kind = "session"
+)
+
+func (k kind) prefix() string { return "rbc_" + string(k) + "_" }
+
+// Store has the secrets of one deployment. Its methods may be called from several goroutines.
+type Store struct {
+	file string
+
+	mu      sync.Mutex
+	entries []entry       // the oldest first
+	changed chan struct{} // closed and replaced at each change
+}
+
+// hash needs no salt and no slow function, because a secret has 130 random bits.
+func hash(secret string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(secret))) }
+
+// IsTokenName reports whether a token can have a name. Users are named like ada@laptop, so no token is taken for one.
+func IsTokenName(name string) bool { return tokenName().MatchString(name) }
+
+var tokenName = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^[\pL\pN][\pL\pM\pN._-]{0,63}$`)
+})
+
+// AddToken makes a token. It replaces an expired one with its name.
+func (s *Store) AddToken(g api.Grant) (api.Credential, error) {
+	if !IsTokenName(g.Name) {
+		return api.Credential{}, api.ErrBadRequest.Errorf(
+			"%q cannot name a token: use up to 64 letters, digits and ._-", g.Name)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	kept := s.without(func(e entry) bool { return e.Name == g.Name && e.expired() })
+	switch {
+	case slices.ContainsFunc(kept, func(e entry) bool { return e.Name == g.Name }):
+		return api.Credential{}, fmt.Errorf("there is a token %s already: remove it, or choose another name", g.Name)
+	case count(kept, func(e entry) bool { return e.Kind == token }) >= maxTokens:
+		return api.Credential{}, fmt.Errorf("there are %d tokens already: remove one", maxTokens)
+	}
+	return s.add(kept, token, g)
+}
+
+// AddLink makes a link. A grant with a hash must still be valid; its end is also that of the session.
+func (s *Store) AddLink(g api.Grant) (api.Credential, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if _, found := s.find(g.Hash); g.Hash != "" && !found {
+		return api.Credential{}, api.ErrUnauthorized
+	}
+	return s.add(s.entries, link, g)
+}
+
+// Login begins a session with a token, or with a link, which is then used up.
+func (s *Store) Login(secret string) (api.Credential, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	from, err := s.check(secret)
+	if err != nil {
+		return api.Credential{}, err
+	}
+	return s.add(s.without(func(e entry) bool { return e.Kind == link && e.Hash == from.Hash }), session, from.grant())
+}
+
+// add stores some entries and a new one.
+func (s *Store) add(kept []entry, k kind, g api.Grant) (api.Credential, error) {
+	if !slices.Contains(api.Roles(), g.Role) {
+		return api.Credential{}, api.ErrBadRequest.Errorf(
+			"there is no role %q: use reader, operator, author or admin", g.Role)
+	}
+	now, secret := time.Now().UTC().Truncate(time.Second), k.prefix()+rand.Text()
+	if end := now.Add(SessionLife); k != token && (g.Expires.IsZero() || g.Expires.After(end)) {
+		g.Expires = end
+	}
+	kept = slices.DeleteFunc(slices.Clone(kept), func(e entry) bool { return e.Kind != token && e.expired() })
+	if same := func(e entry) bool { return e.Kind == k && e.Name == g.Name }; count(kept, same) >= maxSessions {
+		oldest := slices.IndexFunc(kept, same)
+		kept = slices.Delete(kept, oldest, oldest+1)
+	}
+	e := entry{k, hash(secret), g.Name, g.Role, g.Application, now, g.Expires.UTC().Truncate(time.Second)}
+	if err := s.save(append(kept, e)); err != nil {
+		return api.Credential{}, err
+	}
+	return api.Credential{Grant: e.grant(), Secret: secret}, nil
+}
+
+// Check returns the grant of a token or a session.
+func (s *Store) Check(secret string) (api.Grant, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	e, err := s.check(secret)
+	if err == nil && e.Kind == link {
+		return api.Grant{}, api.ErrUnauthorized.Errorf("this is the code of a link, not a token")
+	}
+	return e.grant(), err
+}
+
+func (s *Store) check(secret string) (entry, error) {
+	secret = strings.TrimSpace(secret)
+	e, found := s.find(hash(secret))
+	refusal := api.ErrUnauthorized
+	if found {
+		refusal = api.ErrExpired
+	}
+	switch {
+	case found && !e.expired():
+		return e, nil
+	case secret == "":
+		return entry{}, refusal.Errorf("a token is needed: send it in the header Authorization, after Bearer")
+	case strings.HasPrefix(secret, link.prefix()):
+		return entry{}, refusal.Errorf("this link was used already or has expired; roboconf open makes a new one")
+	case strings.HasPrefix(secret, session.prefix()):
+		return entry{}, refusal.Errorf("the session has ended; log in again")
+	case found:
+		return entry{}, refusal.Errorf("the token %s expired on %s", e.Name, e.Expires.Format("2006-01-02 at 15:04 MST"))
+	}
+	return entry{}, refusal.Errorf("this manager does not know the token: it is incomplete, was removed, or is for another one")
+}
+
+// While returns a context that ends when the secret of a grant expires or is removed. Its cause is then an api.Error.
+func (s *Store) While(ctx context.Context, g api.Grant) context.Context {
+	ctx, cancel := context.WithCancelCause(ctx)
+	go func() {
+		for expired := time.After(time.Until(g.Expires)); ctx.Err() == nil; {
+			s.mu.Lock()
+			_, found := s.find(g.Hash)
+			changed := s.changed
+			s.mu.Unlock()
+			if !found {
+				cancel(api.ErrUnauthorized.Errorf("the access of %s was removed", g.Name))
+			}
+			select {
+			case <-expired:
+				cancel(api.ErrExpired.Errorf("the access of %s has expired", g.Name))
+			case <-changed:
+			case <-ctx.Done():
+			}
+		}
+	}()
+	return ctx
+}
+
+// Logout ends the session of a grant. A token stays valid.
+func (s *Store) Logout(g api.Grant) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if e, _ := s.find(g.Hash); e.Kind != session {
+		return nil
+	}
+	return s.save(s.without(func(e entry) bool { return e.Hash == g.Hash }))
+}
+
+// Remove removes the tokens, links and sessions with some names: all of them, or none if a name is not known.
+func (s *Store) Remove(names ...string) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, name := range names {
+		if !slices.ContainsFunc(s.entries, func(e entry) bool { return e.Name == name }) {
+			return fmt.Errorf("there is no token %q; nothing was removed", name)
+		}
+	}
+	return s.save(s.without(func(e entry) bool { return slices.Contains(names, e.Name) }))
+}
+
+// List returns the tokens, also expired ones, and the users with a valid link or session; sorted by name.
+func (s *Store) List() []api.Token {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	list := []api.Token{}
+	for _, e := range s.without(func(e entry) bool { return e.Kind != token && e.expired() }) {
+		at := slices.IndexFunc(list, func(t api.Token) bool {
+			return t.Name == e.Name && (!t.Link || t.Role == e.Role && t.Application == e.Application)
+		})
+		if at < 0 {
+			at, list = len(list), append(list, api.Token{Grant: e.grant(), Created: e.Created, Link: e.Kind != token})
+		}
+		if e.Expires.After(list[at].Expires) {
+			list[at].Expires = e.Expires
+		}
+		if e.Kind == session {
+			list[at].Sessions++
+		}
+	}
+	slices.SortStableFunc(list, func(a, b api.Token) int { return cmp.Compare(a.Name, b.Name) })
+	return list
+}
+
+func (s *Store) find(hash string) (entry, bool) {
+	if at := slices.IndexFunc(s.entries, func(e entry) bool { return e.Hash == hash }); at >= 0 {
+		return s.entries[at], true
+	}
+	return entry{}, false
+}
+
+func (s *Store) without(drop func(entry) bool) []entry {
+	return slices.DeleteFunc(slices.Clone(s.entries), drop)
+}
+
+func count(entries []entry, is func(entry) bool) (n int) {
+	for _, e := range entries {
+		if is(e) {
+			n++
+		}
+	}
+	return n
+}

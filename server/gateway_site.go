@@ -1,0 +1,51 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/environment"
+)
+
+// siteRoutes adds the routes for tokens, links and the port, which only a manager answers.
+func (g *Gateway) siteRoutes(r router) {
+	forward(r, g, api.PostLink, nil)
+	forward(r, g, api.GetTokens, nil)
+	forward(r, g, api.PostToken, nil)
+	forward(r, g, api.PostTokenRemoval, nil)
+	forward(r, g, api.GetListen, nil)
+	forward(r, g, api.PostListen, nil)
+	forward(r, g, api.GetAudit, nil)
+	forward(r, g, api.PostTunnel, nil)
+}
+
+// applyListen makes the manager listen as the environment of its first application says. Only a gateway does that, so
+// files that come with a token open no port.
+func (g *Gateway) applyListen(ctx context.Context, f deployment.Record, progress func(string)) error {
+	if f.Environment == "" || f.Name != f.Stored.Name {
+		return nil
+	}
+	e, err := environment.Read(g.files())
+	if err != nil {
+		return err
+	}
+	wanted := api.ListenSettings(e.Web)
+	l, err := ask(ctx, f, api.GetListen, api.None{}, nil)
+	if l.ListenSettings == wanted && l.Problem == "" { // also a site that cannot be read, and is not wanted
+		return nil
+	}
+	if err == nil {
+		l, err = ask(ctx, f, api.PostListen, wanted, nil)
+	}
+	if err != nil {
+		return fmt.Errorf("use manager.listen of %s: %w", f.Environment, err)
+	}
+	progress("the manager listens on " + cmp.Or(l.Address, "no port any more"))
+	if l.Fingerprint != "" {
+		progress("its certificate has the fingerprint " + l.Fingerprint)
+	}
+	return nil
+}

@@ -1,0 +1,143 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"net"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/model/scalar"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/server/access"
+	"github.com/roboconf/workbench/server/web"
+)
+
+// siteRequest is a request about the site of a manager.
+type siteRequest struct {
+	*web.Site
+	app managed
+}
+
+// siteRoutes adds the routes for tokens, links, sessions and the port.
+func (m managerServer) siteRoutes(r router, d managed) {
+	site, err := m.site.get()
+	s, own := siteRequest{site, d}, router{}
+	reply(own, api.PostSession, func(ctx context.Context, q api.LoginRequest) (api.Credential, error) {
+		return s.LoginContext(ctx, q.Secret)
+	})
+	reply(own, api.GetSession, func(ctx context.Context, _ api.None) (api.Grant, error) { return grantOf(ctx), nil })
+	accept(own, api.PostSessionRemoval, func(ctx context.Context, _ api.None) error {
+		return s.Tokens.Logout(grantOf(ctx))
+	})
+	reply(own, api.PostLink, s.addLink)
+	reply(own, api.GetTokens, func(context.Context, api.None) ([]api.Token, error) { return s.Tokens.List(), nil })
+	reply(own, api.PostToken, s.addToken)
+	accept(own, api.PostTokenRemoval, func(ctx context.Context, q api.NamesRequest) error {
+		action := "remove the token " + strings.Join(q.Names, ", ")
+		return d.Audit(ctx, action, func() error { return s.Tokens.Remove(q.Names...) })
+	})
+	reply(own, api.GetListen, func(context.Context, api.None) (api.Listening, error) { return s.Listening(), nil })
+	reply(own, api.PostListen, s.listen)
+	stream(own, api.GetAudit, s.audit)
+	stream(own, api.PostTunnel, s.tunnel)
+	for route, handler := range own {
+		if r[route] = handler; err != nil {
+			r[route] = failWith(err)
+		}
+	}
+}
+
+// grantOf returns the grant of a request, also for the owner of the socket.
+func grantOf(ctx context.Context) api.Grant {
+	if g, has := api.GrantOf(ctx); has {
+		return g
+	}
+	name := cmp.Or(api.CallerOf(ctx).Name, api.User())
+	if access.IsTokenName(name) {
+		name += "@localhost"
+	}
+	return api.Grant{Name: name, Role: api.Admin}
+}
+
+func (s siteRequest) addLink(ctx context.Context, q api.LinkRequest) (api.Credential, error) {
+	if err := api.Require(ctx, q.Role); err != nil && slices.Contains(api.Roles(), q.Role) {
+		return api.Credential{}, err
+	}
+	g := grantOf(ctx)
+	if g.Role == api.Admin { // a browser needs no shell and no tokens
+		g.Role = api.Author
+	}
+	if g.Role = cmp.Or(q.Role, g.Role); q.Role == api.Reader {
+		g.Application = s.app.Name
+	}
+	c, err := s.Tokens.AddLink(g)
+	if err != nil || q.Tunnel {
+		return c, err
+	}
+	return s.withAddress(c)
+}
+
+func (s siteRequest) addToken(ctx context.Context, q api.TokenRequest) (c api.Credential, err error) {
+	life, err := scalar.Duration(cmp.Or(q.Expires, "30d"))
+	g := api.Grant{Name: q.Name, Role: q.Role, Expires: time.Now().Add(life)}
+	switch {
+	case err != nil || life < time.Second:
+		return c, api.ErrBadRequest.Errorf("%q does not say when the token expires: write a duration such as 30d", q.Expires)
+	case q.Only && q.Role != api.Reader:
+		return c, api.ErrBadRequest.Errorf("only a reader can be kept to one application, because they share a broker")
+	case q.Only:
+		g.Application = s.app.Name
+	}
+	err = s.app.Audit(ctx, fmt.Sprintf("add the token %s as %s", q.Name, q.Role), func() (err error) {
+		if c, err = s.Tokens.AddToken(g); err != nil {
+			return err
+		}
+		if c, err = s.withAddress(c); err != nil {
+			_ = s.Tokens.Remove(q.Name) // nobody has its secret
+		}
+		return err
+	})
+	return c, err
+}
+
+func (s siteRequest) withAddress(c api.Credential) (api.Credential, error) {
+	l, err := s.EnsureListening()
+	c.Address, c.Fingerprint = l.Address, l.Fingerprint
+	return c, err
+}
+
+func (s siteRequest) listen(ctx context.Context, q api.ListenSettings) (l api.Listening, err error) {
+	err = s.app.Audit(ctx, "listen on "+cmp.Or(q.Listen, "no port"), func() (err error) {
+		l, err = s.Listen(q)
+		return err
+	})
+	return l, err
+}
+
+func (s siteRequest) audit(_ context.Context, _ api.None, send func(api.AuditRecord) error) error {
+	list, err := s.Audit()
+	for i := 0; i < len(list) && err == nil; i++ {
+		err = send(list[i])
+	}
+	return err
+}
+
+// tunnel serves one connection of a browser. Its requests pass the same checks as those of a port.
+func (s siteRequest) tunnel(ctx context.Context, q api.TunnelRequest, send func(api.TunnelPart) error) error {
+	if err := send(api.TunnelPart{}); err != nil {
+		return err
+	}
+	near, far := net.Pipe()
+	defer context.AfterFunc(ctx, func() { _ = near.Close() })()
+	go func() { _, _ = io.Copy(near, q.Content); _ = near.Close() }() // until the request ends
+	served := make(chan struct{})
+	go func() { serveConn(s.NewServer(ctx), far); close(served) }()
+	_, _ = io.Copy(writerFunc(func(p []byte) error { return send(api.TunnelPart{Data: p}) }), near) // until one side ends
+	_ = near.Close()
+	<-served
+	return nil
+}

@@ -1,0 +1,96 @@
+package web
+
+import (
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/pem"
+	"fmt"
+	"net"
+	"sync"
+	"time"
+
+	"github.com/roboconf/workbench/internal/atomicfile"
+)
+
+// certificate is a certificate in files. They are read again each minute, so that a renewal needs no restart.
+type certificate struct {
+	file, keyFile string
+
+	mu   sync.Mutex
+	pair *tls.Certificate
+	read time.Time
+}
+
+func loadCertificate(file, keyFile string) (*certificate, error) {
+	pair, err := tls.LoadX509KeyPair(file, keyFile)
+	if err != nil {
+		return nil, fmt.Errorf("read the certificate %s and its key %s: %w", file, keyFile, err)
+	}
+	return &certificate{file: file, keyFile: keyFile, pair: &pair, read: time.Now()}, nil
+}
+
+func (c *certificate) current() *tls.Certificate {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if time.Since(c.read) >= time.Minute {
+		if pair, err := tls.LoadX509KeyPair(c.file, c.keyFile); err == nil { // otherwise a renewal is half done
+			c.pair = &pair
+		}
+		c.read = time.Now()
+	}
+	return c.pair
+}
+
+// covers reports whether the certificate, which may be nil, is for a host.
+func (c *certificate) covers(host string) bool {
+	return c != nil && c.current().Leaf.VerifyHostname(host) == nil
+}
+
+// ownCertificate returns the self-signed certificate in a file. Clients pin it, so it is only made again for another
+// host. It is no authority, so trusting it vouches for no other name.
+func ownCertificate(file, host string) (*certificate, error) {
+	if c, _ := loadCertificate(file, file); c.covers(host) && time.Now().Before(c.pair.Leaf.NotAfter) {
+		return c, nil
+	}
+	about := &x509.Certificate{
+		Subject:   pkix.Name{CommonName: "Roboconf manager"},
+		NotBefore: time.Now().AddDate(0, 0, -1), NotAfter: time.Now().AddDate(10, 0, 0),
+		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
+		BasicConstraintsValid: true, DNSNames: []string{"localhost"}, IPAddresses: []net.IP{{127, 0, 0, 1}},
+	}
+	if ip := net.ParseIP(host); ip != nil {
+		about.IPAddresses = append(about.IPAddresses, ip)
+	} else {
+		about.DNSNames = append(about.DNSNames, host)
+	}
+	text, err := selfSign(about)
+	if err == nil {
+		err = atomicfile.Write(file, text, 0o600)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("make a certificate for %s: %w", host, err)
+	}
+	return loadCertificate(file, file)
+}
+
+// selfSign returns a certificate and its new key, as PEM.
+func selfSign(about *x509.Certificate) ([]byte, error) {
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err != nil {
+		return nil, err
+	}
+	der, err := x509.CreateCertificate(rand.Reader, about, about, key.Public(), key)
+	if err != nil {
+		return nil, err
+	}
+	private, err := x509.MarshalPKCS8PrivateKey(key)
+	return append(certificatePEM(der), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private})...), err
+}
+
+func certificatePEM(der []byte) []byte {
+	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})
+}
