@@ -25,8 +25,8 @@ var helpGroups = []struct{ title, commands string }{
 	{"Simulate it:", "sim test what-if calibrate"},
 	{"Run it on this host:", "up down bind image volume"},
 	{"Run it in an environment, on hosts or in a cloud:", "env push plan diff back destroy secret trust"},
-	{"Look at what runs, here or with --at ENVIRONMENT:", "status why logs history rules shell drift"},
-	{"Operate and repair it:", "do run fault doctor orphans clean dead-letters manage"},
+	{"Look at what runs, here or with --at ENVIRONMENT:", "status open why logs history rules shell drift"},
+	{"Operate and repair it:", "do run fault doctor orphans clean dead-letters manage token"},
 }
 
 // keepOrder makes the help list commands as they were added. Cobra has one setting for all commands.

@@ -130,12 +130,13 @@ func rootCommand(s streams) *cobra.Command {
 // commands returns all commands below the root.
 func commands(s streams) []*cobra.Command {
 	why, whatIf, logs, shell := whyCommand(s), whatIfCommand(s), logsCommand(s), shellCommand(s)
+	open := openCommand(s)
 	deployed := []*cobra.Command{
 		downCommand(s), destroyCommand(s), backCommand(s), statusCommand(s), rulesCommand(s), driftCommand(s),
 		historyCommand(s), orphansCommand(s), cleanCommand(s),
 	}
 	operating := []*cobra.Command{
-		why, whatIf, logs, shell, lettersCommand(s), faultCommand(s), doCommand(s), runCommand(s),
+		why, whatIf, logs, shell, lettersCommand(s), faultCommand(s), doCommand(s), runCommand(s), open, tokenCommand(s),
 	}
 	inEnvironments(s, slices.Concat(deployed, operating)...)
 	ofFiles := []*cobra.Command{
@@ -147,10 +148,12 @@ func commands(s streams) []*cobra.Command {
 	prependApplication(whatIf, beginsWithApplication)
 	acceptApplication(logs)
 	acceptApplication(shell)
+	acceptApplication(open)
 	return slices.Concat(deployed, operating, ofFiles, []*cobra.Command{
 		newCommand(s), addPackageCommand(s), packagesCommand(s), explainCommand(s), learnCommand(s), imageCommand(s),
 		volumeCommand(s), secretCommand(s),
-		envCommand(s), trustCommand(s), bindCommand(s), managersCommand(s), lspCommand(s), versionCommand(s),
+		envCommand(s), trustCommand(s), bindCommand(s), withPortCommands(s, managersCommand(s)),
+		lspCommand(s), versionCommand(s),
 		agentCommand(s), manageCommand(s), serveCommand(s), brokerCommand(s),
 	})
 }

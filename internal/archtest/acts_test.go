@@ -48,6 +48,7 @@ const (
 
 // forScripts are the routes that neither an act nor a gateway sends, with the reason.
 var forScripts = map[string]string{
+	"PostSession": "for browsers", "GetSession": "for browsers", "PostSessionRemoval": "for browsers",
 	"GetPicture": "the console draws it",
 }
 

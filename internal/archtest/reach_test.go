@@ -84,7 +84,7 @@ var mayReach = []importRule{
 		software.sslmate.com/... golang.org/x/crypto golang.org/x/image go.etcd.io/bbolt
 		github.com/rabbitmq/amqp091-go github.com/spf13/... github.com/fsnotify/fsnotify github.com/sahilm/fuzzy
 		github.com/aws/... github.com/Azure/... github.com/gophercloud/... simulator/player server/...
-		github.com/creack/pty`},
+		github.com/creack/pty golang.org/x/net`},
 	{
 		"cmd/roboconf-agent", "the agent's program has no parser, no terminal and one external module",
 		values + probing + `
@@ -129,6 +129,7 @@ var mayReach = []importRule{
 		internal/... github.com/... charm.land/... golang.org/x/...`},
 	{"internal/archtest", leaf, ""},
 	{"internal/atomicfile", leaf, ""},
+	{"internal/jsonfile", leaf, "internal/atomicfile"},
 	{"internal/boot", leaf, ""},
 	{"internal/checker/...", "it checks folders for commands, which pass in their streams and styles", language + `
 		editor/... internal/checker internal/excerpt internal/readahead github.com/fsnotify/fsnotify
@@ -136,7 +137,7 @@ var mayReach = []importRule{
 	{"internal/clitest", "it runs the program in tests, and removes what they deployed", world + engine + `
 		server/picture tui/canvas tui/canvas/scene tui/cell
 		internal/... runtime/... docker/... samples tui/tuitest/terminal editor/watch github.com/...
-		golang.org/x/... go.etcd.io/bbolt software.sslmate.com/... server simulator/... go.yaml.in/yaml/v4`},
+		golang.org/x/... go.etcd.io/bbolt software.sslmate.com/... server/... simulator/... go.yaml.in/yaml/v4`},
 	{"internal/clipboard", leaf, ""},
 	{"internal/config", "checks and commands share it, so it only reads files", settings},
 	{"internal/daemon", leaf, ""},
@@ -375,7 +376,7 @@ var mayReach = []importRule{
 	{"samples/samplestest", "it makes variants of the samples, for tests", "samples"},
 	{"server/...", "it answers for deployments; cmd passes the platforms and the brokers in", world + apiTypes + `
 		editor/watch internal/javaprops internal/mail internal/webhook
-		internal/proxy internal/secret runtime/api/client runtime/bus
+		internal/proxy internal/secret runtime/api/client runtime/bus golang.org/x/net internal/jsonfile
 		runtime/deployment runtime/deployment/brokers runtime/deployment/faults runtime/deployment/outputlog
 		runtime/deployment/updates
 		runtime/environment/... runtime/eventloop runtime/managerd/... runtime/platform runtime/platform/reach
