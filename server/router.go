@@ -50,7 +50,12 @@ func stream[Q, V any](r router, route api.Route[Q, V], answer func(ctx context.C
 			return
 		}
 		ctx := api.WithCaller(req.Context(), api.ReadCaller(req.Header))
-		if err := answer(ctx, q, func(v V) error { return out.send(v) }); err != nil {
+		err := answer(ctx, q, func(v V) error { return out.send(v) })
+		cutShort := errors.Is(err, context.Canceled) || route.Method == http.MethodGet
+		if revoked, is := errors.AsType[*api.Error](context.Cause(ctx)); is && cutShort { // see web.Guard
+			err = revoked
+		}
+		if err != nil {
 			out.fail(err)
 		}
 	}
