@@ -62,6 +62,15 @@ func threeTiers(i, n int) (used []int) {
 	return used
 }
 
+// hub returns one server that imports another prefix from each of the others.
+func hub(nodes int) Graph {
+	g := servers(func(int, int) []int { return nil })(nodes)
+	for i := 3; i < len(g.Nodes); i += 2 {
+		g.Edges = append(g.Edges, Edge{From: g.Nodes[1].ID, To: g.Nodes[i].ID, Label: fmt.Sprint("P", i)})
+	}
+	return g
+}
+
 var shapes = []struct {
 	name  string
 	graph func(nodes int) Graph
@@ -72,6 +81,7 @@ var shapes = []struct {
 	{"tree", servers(func(i, _ int) []int { return []int{i / 4} })},
 	{"tenants", servers(func(i, _ int) []int { return []int{i - i%5} })}, // four servers for each database
 	{"random", estate},
+	{"hub", hub},
 }
 
 // BenchmarkLayout also reports the number of segments, because no layout is faster than its result grows.

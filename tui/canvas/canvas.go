@@ -152,14 +152,27 @@ func Layout(g Graph, o Options, prev *Picture) *Picture {
 	if follows(prev, o) {
 		better = turned
 	}
-	var best *Picture
+	levels, labels := t.levels(), make([]label, len(t.nodes))
+	t.arrange(levels, t.remember(prev, o.Zoom))
+	for i := range t.nodes {
+		labels[i] = labelOf(&t.nodes[i], o.Zoom, o.Width)
+	}
+	var best *drawer
 	for _, f := range candidates(o, prev) {
-		p := draw(t, f, o, prev)
-		if best == nil || score(p, o) < score(best, o)*better {
-			best = p
+		if best != nil {
+			if best.score()*better <= 1 {
+				break // no score is below 1
+			}
+			levels = copyLevels(levels)
+		}
+		d := &drawer{t: t, levels: levels, labels: labels, flow: f, gap: spacings[f], o: o}
+		d.size = make([]extent, len(t.nodes))
+		d.measure(0)
+		if best == nil || d.score() < best.score()*better {
+			best = d
 		}
 	}
-	return best
+	return best.place()
 }
 
 // fresh and turned are the factors by which the score of the second flow must be better than that of the first, for a
@@ -204,9 +217,10 @@ func candidates(o Options, prev *Picture) []Flow {
 
 // score rates how badly a picture fits the window: 1 if it is completely visible. Horizontal scrolling counts more
 // than vertical.
-func score(p *Picture, o Options) float64 {
-	s := max(1, float64(p.H)/float64(o.Height))
-	if over := float64(p.W) / float64(o.Width); over > 1 {
+func (d *drawer) score() float64 {
+	size := d.point(d.size[0].along, d.size[0].across)
+	s := max(1, float64(size.Y)/float64(d.o.Height))
+	if over := float64(size.X) / float64(d.o.Width); over > 1 {
 		s *= over * over
 	}
 	return s

@@ -24,7 +24,7 @@ type lnet struct {
 	own     role     // role of the box itself in the net
 	side    Side     // start or end: where it leaves the box; only valid if outer or own is set
 	pull    float64  // whether the other members outside are towards the start (-1) or the end (1) of the rows
-	home    int      // layer after which the net runs
+	sum     float64  // of the positions of the members
 }
 
 func (n *lnet) leaves() bool { return n.outer || n.own != 0 }
@@ -162,11 +162,7 @@ func (l *level) handDown(kid int, inner *level) {
 			in.side = ownSide(in.own)
 			continue
 		}
-		for _, m := range l.nets[at].members {
-			if m.kid == kid {
-				in.side = m.side
-			}
-		}
+		in.side = sideOf(&l.nets[at], kid)
 		in.pull = l.pullOf(at, kid)
 	}
 }
@@ -185,13 +181,7 @@ func (l *level) pullOf(at, kid int) float64 {
 	if len(n.members) < 2 {
 		return n.pull
 	}
-	sum := 0.0
-	for _, m := range n.members {
-		if m.kid != kid {
-			sum += l.at[m.kid]
-		}
-	}
-	switch mean := sum / float64(len(n.members)-1); {
+	switch mean := l.sumWithout(n, kid) / float64(len(n.members)-1); {
 	case mean < l.at[kid]-0.01:
 		return -1
 	case mean > l.at[kid]+0.01:
@@ -200,44 +190,60 @@ func (l *level) pullOf(at, kid int) float64 {
 	return 0
 }
 
-// choose sets the layer after which each net runs, and the side on which it reaches each member.
+// choose sets the side on which each net reaches each member.
 func (l *level) choose() {
+	var byLayer []member
 	for i := range l.nets {
 		n := &l.nets[i]
-		best := -1
-		for h := -1; h < len(l.layers); h++ {
-			if c := l.cost(n, h); best < 0 || c < best {
-				best, n.home = c, h
-			}
+		if len(n.members) == 0 {
+			continue
 		}
+		byLayer = append(byLayer[:0], n.members...)
+		slices.SortFunc(byLayer, func(a, b member) int { return l.layer[a.kid] - l.layer[b.kid] })
+		home := l.home(n, byLayer)
 		for k := range n.members {
 			n.members[k].side = start
-			if l.layer[n.members[k].kid] <= n.home {
+			if l.layer[n.members[k].kid] <= home {
 				n.members[k].side = end
 			}
 		}
 	}
 }
 
-// cost returns the cost of a net that runs after layer h: its length, and the ends on the wrong side of their boxes.
-func (l *level) cost(n *lnet, h int) int {
-	mistakes, first, last := 0, len(l.layers)+1, -1
-	reach := func(c int) { first, last = min(first, c), max(last, c) }
-	for _, m := range n.members {
-		at := l.layer[m.kid]
-		if at <= h {
-			at++
+// home returns the layer after which a net costs least: its length, and the ends on the wrong side of their boxes.
+// The cost only changes at the layers of members.
+func (l *level) home(n *lnet, byLayer []member) int {
+	length := func(h int) int {
+		first, last := l.layer[byLayer[0].kid], l.layer[byLayer[len(byLayer)-1].kid]
+		if first <= h {
+			first++
 		}
-		reach(at)
-		if above := l.layer[m.kid] <= h; !m.role.peer() && above != (m.role&imports != 0) {
+		if last <= h {
+			last++
+		}
+		if n.leaves() && n.side == start {
+			first = 0
+		}
+		if n.leaves() && n.side == end {
+			last = len(l.layers)
+		}
+		return last - first
+	}
+	home, least, mistakes := -1, 2*length(-1), 0 // mistakes are compared with those before the first layer
+	for i, m := range byLayer {
+		if m.role&imports != 0 {
+			mistakes--
+		}
+		if m.role&exports != 0 {
 			mistakes++
 		}
+		h := l.layer[m.kid]
+		if i+1 < len(byLayer) && l.layer[byLayer[i+1].kid] == h {
+			continue
+		}
+		if cost := mistakes + 2*length(h); cost < least {
+			home, least = h, cost
+		}
 	}
-	if n.leaves() && n.side == start {
-		reach(0)
-	}
-	if n.leaves() && n.side == end {
-		reach(len(l.layers))
-	}
-	return mistakes + 2*(last-first)
+	return home
 }

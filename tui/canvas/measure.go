@@ -67,32 +67,34 @@ type drawer struct {
 	flow   Flow
 	gap    spacing
 	o      Options
-	zoom   Zoom
 	size   []extent
 	labels []label
 	pic    *Picture
 	index  []int // index of the box of each node
-	wires  []int // index of the wire of each net
+
+	// Buffers for one row or border at a time.
+	fitter fitter
+	beside [2][]touching
 }
 
-// draw computes the layout of a tree for one flow.
-func draw(t *tree, f Flow, o Options, prev *Picture) *Picture {
-	d := &drawer{t: t, levels: t.levels(), flow: f, gap: spacings[f], o: o, zoom: o.Zoom, size: make([]extent, len(t.nodes))}
-	d.labels = make([]label, len(t.nodes))
-	for i := range t.nodes {
-		d.labels[i] = labelOf(&t.nodes[i], o.Zoom, o.Width)
+// copyLevels returns the same arrangement without sizes, for another flow.
+func copyLevels(levels []*level) []*level {
+	out := make([]*level, len(levels))
+	for i, l := range levels {
+		if l != nil {
+			out[i] = new(*l)
+			out[i].grid = grid{}
+		}
 	}
-	t.arrange(d.levels, d.remember(prev))
-	d.measure(0)
-	return d.place()
+	return out
 }
 
 // remember returns a function that returns the position of a node in the order of the previous picture.
-func (d *drawer) remember(prev *Picture) func(int) (float64, bool) {
+func (t *tree) remember(prev *Picture, z Zoom) func(int) (float64, bool) {
 	return func(node int) (float64, bool) {
-		src := d.t.nodes[node].src
+		src := t.nodes[node].src
 		i, ok := prev.Find(src.ID)
-		if !ok || prev.Zoom != d.zoom {
+		if !ok || prev.Zoom != z {
 			return 0, false
 		}
 		b := prev.Boxes[i]
@@ -216,13 +218,15 @@ func (d *drawer) limits(v int, l *level) (wired, loose int) {
 // fill distributes the layers over rows and adds passages of nets through rows.
 func (d *drawer) fill(v int, l *level) {
 	limit, loose := d.limits(v, l)
-	l.rows, l.items = nil, nil
+	l.items = make([]item, 0, len(l.kids))
 	first := l.leans()
 	if first {
 		d.split(l, l.loose, len(l.layers), loose)
 	}
 	for i, layer := range l.layers {
-		l.partBySide(layer, d.total(l, layer) > limit)
+		if d.total(l, layer) > limit {
+			layer = l.partBySide(layer)
+		}
 		d.split(l, layer, i, limit)
 	}
 	if !first {
@@ -249,12 +253,9 @@ func (l *level) leans() bool {
 	return n > 0
 }
 
-// partBySide sorts a layer that will be split: kids reached from the start come first, kids reached from the end come
-// last.
-func (l *level) partBySide(layer []int, split bool) {
-	if !split {
-		return
-	}
+// partBySide returns the order of a layer that will be split: kids reached from the start come first, kids reached
+// from the end come last.
+func (l *level) partBySide(layer []int) []int {
 	party := func(k int) int {
 		p := 0
 		for _, i := range l.of[k] {
@@ -266,7 +267,12 @@ func (l *level) partBySide(layer []int, split bool) {
 		}
 		return min(max(p, -1), 1)
 	}
-	slices.SortStableFunc(layer, func(a, b int) int { return party(a) - party(b) })
+	var parts [3][]int
+	for _, k := range layer {
+		p := party(k) + 1
+		parts[p] = append(parts[p], k)
+	}
+	return slices.Concat(parts[:]...)
 }
 
 // total returns the length of a row that contains these kids.
@@ -374,21 +380,35 @@ func (d *drawer) move(l *level, r row, by int) {
 
 // pass adds items for the passages of nets through rows.
 func (d *drawer) pass(l *level) {
-	middle := l.middles()
-	items := make([]item, 0, len(l.items)+len(l.nets))
+	count := l.passages()
+	if count == 0 {
+		return
+	}
+	middle, through := l.middles(), make([][]port, len(l.rows))
+	for i, s := range l.spans {
+		for r := s.first; r < s.last; r++ {
+			through[r] = append(through[r], port{net: i})
+		}
+	}
+	items := make([]item, 0, len(l.items)+count)
 	for r := range l.rows {
 		first := len(items)
 		items = append(items, l.items[l.rows[r].first:l.rows[r].last]...)
-		for i, s := range l.spans {
-			if s.first <= r && r < s.last {
-				p := []port{{net: i}}
-				items = append(items, item{kid: -1, size: 1, at: middle[i], ports: [2][]port{p, {p[0]}}})
-			}
+		for p := range slices.Chunk(through[r], 1) {
+			items = append(items, item{kid: -1, size: 1, at: middle[p[0].net], ports: [2][]port{p, p}})
 		}
 		l.rows[r].first, l.rows[r].last = first, len(items)
 		slices.SortStableFunc(items[first:], func(a, b item) int { return a.at + a.size/2 - b.at - b.size/2 })
 	}
 	l.items = items
+}
+
+// passages returns how often nets pass through rows.
+func (l *level) passages() (count int) {
+	for _, s := range l.spans {
+		count += max(s.last-s.first, 0)
+	}
+	return count
 }
 
 // middles returns the mean position of each net's ports, across the flow.

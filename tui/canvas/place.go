@@ -80,12 +80,14 @@ func (d *drawer) title(v int, l *level, across, shift int) (at, wide int) {
 
 // place converts the layout to a picture.
 func (d *drawer) place() *Picture {
-	d.pic = &Picture{Flow: d.flow, Zoom: d.zoom, byID: make(map[string]int, len(d.t.nodes)-1), Boxes: make([]Box, 0, len(d.t.nodes)-1)}
-	d.index, d.wires = make([]int, len(d.t.nodes)), make([]int, len(d.t.nets))
+	boxes := len(d.t.nodes) - 1
+	d.pic = &Picture{Flow: d.flow, Zoom: d.o.Zoom, byID: make(map[string]int, boxes), Boxes: make([]Box, 0, boxes)}
+	d.index = make([]int, len(d.t.nodes))
 	d.index[0] = -1
 	d.pic.Wires = make([]Wire, len(d.t.nets))
 	for i := range d.t.nets {
-		d.pic.Wires[i].Labels = d.t.nets[i].labels
+		ends := len(d.t.nets[i].terms)
+		d.pic.Wires[i] = Wire{Labels: d.t.nets[i].labels, Lines: make([]Line, 0, 3*ends), Ends: make([]End, 0, ends)}
 	}
 	all := d.size[0]
 	d.inside(0, Point{}, all)
@@ -181,13 +183,13 @@ func (w *wirer) wire() {
 // channel k.
 func (w *wirer) track(k, net, place int, low bool) int {
 	c := &w.l.channels[k]
-	for i := range c.runs {
-		r := &c.runs[i]
-		if r.net == net && (low && slices.Contains(r.lows, place) || !low && slices.Contains(r.ups, place)) {
+	for i := len(c.byNet); low && i < len(c.runs); i++ { // the detours
+		if r := &c.runs[i]; r.net == net && r.lows[0] == place {
 			return w.trackOf(k, r)
 		}
 	}
-	return w.alongs[k]
+	i, _ := slices.BinarySearchFunc(c.byNet, net, func(i, net int) int { return c.runs[i].net - net })
+	return w.trackOf(k, &c.runs[c.byNet[i]])
 }
 
 func (w *wirer) trackOf(k int, r *run) int {

@@ -1,12 +1,17 @@
 package canvas
 
-import "slices"
+import (
+	"math"
+	"slices"
+	"sort"
+)
 
 // channel is the space between two rows, in which wires turn.
 type channel struct {
 	size   int // along
 	tracks int
-	runs   []run
+	runs   []run // one for each net, then the detours
+	byNet  []int // indexes of the runs without the detours, sorted by net
 }
 
 // run is the part of a net in one channel: a line across the flow, with connections to the rows before and after.
@@ -26,57 +31,61 @@ func (d *drawer) leave(v int, l *level) {
 	}
 	for _, side := range []Side{start, end} {
 		var out []int
-		at := map[int]float64{}
 		for i := range l.nets {
 			if n := &l.nets[i]; n.leaves() && n.side == side {
 				out = append(out, i)
-				at[i] = d.rim(v, l, i)
 			}
 		}
+		if len(out) == 0 {
+			continue
+		}
+		at := d.rim(v, l, side)
 		slices.SortStableFunc(out, func(a, b int) int { return compare(at[a], at[b]) })
-		want, weight, dist := make([]float64, len(out)), make([]float64, len(out)), make([]int, len(out))
-		for k, i := range out {
-			want[k], weight[k], dist[k] = at[i], 1, 1
+		for _, i := range out {
 			if len(l.nets[i].members) == 0 {
-				weight[k], dist[k] = 0.01, d.gap.portGap
+				d.fitter.add(at[i], 0.01, d.gap.portGap)
+			} else {
+				d.fitter.add(at[i], 1, 1)
 			}
 		}
-		for k, x := range isotonic(want, weight, dist) {
+		for k, x := range d.fitter.positions() {
 			l.exits[out[k]] = max(x, k)
 		}
 	}
 }
 
-// rim returns the mean position at which a net meets the first or the last row. A net that only the box itself
+// rim returns the mean position at which each net meets the first or the last row. A net that only the box itself
 // belongs to gets a position after the title.
-func (d *drawer) rim(v int, l *level, net int) float64 {
-	n := &l.nets[net]
-	if len(n.members) == 0 {
-		wide := 0
-		for _, it := range l.items {
-			wide = max(wide, it.at+it.size)
-		}
-		middle := float64(wide-1) / 2
-		if d.flow == Down && n.side == start {
-			title := d.labels[v].lines[0].width() + 3
-			middle = max(middle, float64(title-l.shift))
-		}
-		return middle
-	}
-	r := l.rows[0]
-	if n.side == end {
+func (d *drawer) rim(v int, l *level, side Side) []float64 {
+	middle, r := float64(l.width()-1)/2, l.rows[0]
+	if side == end {
 		r = l.rows[len(l.rows)-1]
+	} else if d.flow == Down {
+		title := d.labels[v].lines[0].width() + 3
+		middle = max(middle, float64(title-l.shift))
 	}
-	sum, count := 0, 0
+	at, count := make([]float64, len(l.nets)), make([]int, len(l.nets))
 	for _, it := range l.items[r.first:r.last] {
-		for _, p := range it.ports[n.side/2] {
-			if p.net == net {
-				sum += it.at + p.off
-				count++
-			}
+		for _, p := range it.ports[side/2] {
+			at[p.net] += float64(it.at + p.off)
+			count[p.net]++
 		}
 	}
-	return float64(sum) / float64(max(count, 1))
+	for i := range at {
+		at[i] /= float64(max(count[i], 1))
+		if len(l.nets[i].members) == 0 {
+			at[i] = middle
+		}
+	}
+	return at
+}
+
+// width returns the position after the last item, across the flow.
+func (l *level) width() (wide int) {
+	for i := range l.items {
+		wide = max(wide, l.items[i].at+l.items[i].size)
+	}
+	return wide
 }
 
 // route assigns each net a track in each channel.
@@ -85,7 +94,6 @@ func (d *drawer) route(l *level) {
 	at := make([]int, len(l.nets)) // index+1 of the run of each net in the channel
 	for k := range l.channels {
 		c := &l.channels[k]
-		clear(at)
 		touch := func(net, x int, low bool) {
 			if at[net] == 0 {
 				c.runs = append(c.runs, run{net: net, lo: x, hi: x})
@@ -100,6 +108,11 @@ func (d *drawer) route(l *level) {
 			}
 		}
 		l.touches(k, touch)
+		c.byNet = make([]int, len(c.runs))
+		for i := range c.runs {
+			c.byNet[i], at[c.runs[i].net] = i, 0
+		}
+		slices.SortFunc(c.byNet, func(a, b int) int { return c.runs[a].net - c.runs[b].net })
 		c.assign()
 		c.size = d.room(c, k == 0 || k == len(l.rows))
 	}
@@ -117,6 +130,9 @@ func (l *level) touches(k int, touch func(net, x int, low bool)) {
 				touch(p.net, it.at+p.off, t == 1)
 			}
 		}
+	}
+	if k > 0 && k < len(l.rows) {
+		return
 	}
 	for i := range l.nets {
 		n := &l.nets[i]
@@ -148,6 +164,9 @@ func (c *channel) assign() {
 			bent = append(bent, i)
 		}
 	}
+	if len(bent) == 0 {
+		return
+	}
 	c.order(bent)
 	c.pack(bent)
 	if more := c.detours(bent); len(more) > 0 {
@@ -157,14 +176,17 @@ func (c *channel) assign() {
 
 // pack puts each run in the first track after those of the earlier runs that overlap it.
 func (c *channel) pack(bent []int) {
-	for k, i := range bent {
+	type step struct{ from, tracks int } // how many tracks are used from a position to the next step
+	skyline := []step{{from: math.MinInt}}
+	after := func(x int) int { return sort.Search(len(skyline), func(i int) bool { return skyline[i].from > x }) }
+	for _, i := range bent {
 		r := &c.runs[i]
 		r.track = 0
-		for _, j := range bent[:k] {
-			if o := &c.runs[j]; r.lo <= o.hi+1 && o.lo <= r.hi+1 {
-				r.track = max(r.track, o.track+1)
-			}
+		first, last := after(r.lo-1), after(r.hi+1)
+		for _, s := range skyline[first-1 : last] {
+			r.track = max(r.track, s.tracks)
 		}
+		skyline = slices.Replace(skyline, first, last, step{r.lo, r.track + 1}, step{r.hi + 1, skyline[last-1].tracks})
 		c.tracks = max(c.tracks, r.track+1)
 	}
 }
@@ -218,8 +240,11 @@ const many = 96
 // order sorts the runs greedily: it repeatedly takes the run with the lowest cost of being before the remaining ones.
 func (c *channel) order(bent []int) {
 	if len(bent) > many {
-		lean := func(i int) float64 { return mean(c.runs[i].ups) - mean(c.runs[i].lows) }
-		slices.SortStableFunc(bent, func(a, b int) int { return compare(lean(b), lean(a)) })
+		keys := make([]keyed, len(bent))
+		for k, i := range bent {
+			keys[k] = keyed{mean(c.runs[i].lows) - mean(c.runs[i].ups), k, i}
+		}
+		sortInto(bent, keys)
 		return
 	}
 	n := len(bent)

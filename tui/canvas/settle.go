@@ -7,7 +7,10 @@ import (
 
 // settle moves items across the flow to straighten wires, and keeps their order.
 func (d *drawer) settle(l *level) {
-	s := settler{d: d, l: l, beside: [2][]touching{make([]touching, len(l.nets)), make([]touching, len(l.nets))}}
+	if len(d.beside[0]) < len(l.nets) {
+		d.beside = [2][]touching{make([]touching, len(l.nets)), make([]touching, len(l.nets))}
+	}
+	s := settler{d: d, l: l, beside: d.beside}
 	d.repack(l)
 	for range 3 {
 		for r := 1; r < len(l.rows); r++ {
@@ -91,10 +94,14 @@ func (t touching) straight() bool { return t.n == 1 && t.own == 1 }
 
 func (t touching) mean() float64 { return float64(t.sum) / float64(t.n) }
 
-// look computes beside for a row.
+// look computes beside for the nets of a row.
 func (s *settler) look(r int) {
 	for t := range 2 {
-		clear(s.beside[t])
+		for i := s.l.rows[r].first; i < s.l.rows[r].last; i++ {
+			for _, p := range s.l.items[i].ports[t] {
+				s.beside[t][p.net] = touching{}
+			}
+		}
 		other := r - 1 + 2*t
 		if other >= 0 && other < len(s.l.rows) {
 			for i := s.l.rows[other].first; i < s.l.rows[other].last; i++ {
@@ -118,16 +125,15 @@ func (s *settler) look(r int) {
 func (s *settler) follow(r, side int) {
 	s.look(r)
 	row := s.l.rows[r]
-	n := row.last - row.first
-	want, weight, dist := make([]float64, n), make([]float64, n), make([]int, n)
-	for i := range n {
-		it := &s.l.items[row.first+i]
-		want[i], weight[i] = s.wish(it, side)
-		if i+1 < n {
-			dist[i] = s.d.distance(s.l, row.first+i)
+	for i := row.first; i < row.last; i++ {
+		want, weight := s.wish(&s.l.items[i], side)
+		distance := 0
+		if i+1 < row.last {
+			distance = s.d.distance(s.l, i)
 		}
+		s.d.fitter.add(want, weight, distance)
 	}
-	for i, at := range isotonic(want, weight, dist) {
+	for i, at := range s.d.fitter.positions() {
 		s.l.items[row.first+i].at = at
 	}
 }
@@ -160,33 +166,42 @@ func (s *settler) wish(it *item, side int) (want, weight float64) {
 	return want / weight, weight
 }
 
-// isotonic returns the positions closest to the wanted ones (weighted least squares) that keep the order and the
-// minimum distances.
-func isotonic(want, weight []float64, dist []int) []int {
-	type block struct {
-		w, wy float64
-		n     int
+// fitter finds the positions closest to the wanted ones (weighted least squares) that keep their order and minimum
+// distances: an isotonic regression.
+type fitter struct {
+	blocks  []block
+	offsets []int
+	length  int // the sum of the distances
+}
+
+// block is a number of positions at their minimum distances, with the sums of their weights and weighted wishes.
+type block struct {
+	w, wy float64
+	n     int
+}
+
+// add adds a position, with its minimum distance to the next one.
+func (f *fitter) add(want, weight float64, distance int) {
+	b := block{weight, weight * (want - float64(f.length)), 1}
+	for k := len(f.blocks) - 1; k >= 0 && f.blocks[k].wy*b.w > b.wy*f.blocks[k].w; k-- {
+		b = block{f.blocks[k].w + b.w, f.blocks[k].wy + b.wy, f.blocks[k].n + b.n}
+		f.blocks = f.blocks[:k]
 	}
-	var blocks []block
-	before := 0
-	offset := make([]int, len(want))
-	for i := range want {
-		offset[i] = before
-		before += dist[i]
-		blocks = append(blocks, block{weight[i], weight[i] * (want[i] - float64(offset[i])), 1})
-		for k := len(blocks) - 1; k > 0 && blocks[k-1].wy*blocks[k].w > blocks[k].wy*blocks[k-1].w; k-- {
-			b := blocks[k]
-			blocks = blocks[:k]
-			blocks[k-1] = block{blocks[k-1].w + b.w, blocks[k-1].wy + b.wy, blocks[k-1].n + b.n}
-		}
-	}
-	out := make([]int, 0, len(want))
-	for _, b := range blocks {
+	f.blocks, f.offsets = append(f.blocks, b), append(f.offsets, f.length)
+	f.length += distance
+}
+
+// positions returns the result and empties the fitter. The next add overwrites the result.
+func (f *fitter) positions() []int {
+	out, i := f.offsets, 0
+	for _, b := range f.blocks {
 		at := int(math.Floor(b.wy/b.w + 0.5))
 		for range b.n {
-			out = append(out, at+offset[len(out)])
+			out[i] += at
+			i++
 		}
 	}
+	f.blocks, f.offsets, f.length = f.blocks[:0], f.offsets[:0], 0
 	return out
 }
 
@@ -205,7 +220,6 @@ func (s *settler) bend(r, side int) {
 func (s *settler) bendItem(it *item, ps []port, side int) {
 	wanted := func(p port) float64 { return s.towards(it, p, side) }
 	slices.SortStableFunc(ps, func(a, b port) int { return compare(wanted(a), wanted(b)) })
-	want, weight, dist := make([]float64, len(ps)), make([]float64, len(ps)), make([]int, len(ps))
 	gap := s.d.gap.portGap
 	if room := it.size - 2; (len(ps)-1)*gap+1 > room {
 		gap = 1
@@ -215,11 +229,9 @@ func (s *settler) bendItem(it *item, ps []port, side int) {
 		low, high = 2, it.size-3 // leave the cells next to the corners free
 	}
 	for i := range ps {
-		want[i] = min(max(wanted(ps[i]), float64(low)), float64(high))
-		weight[i] = 1
-		dist[i] = gap
+		s.d.fitter.add(min(max(wanted(ps[i]), float64(low)), float64(high)), 1, gap)
 	}
-	at := isotonic(want, weight, dist)
+	at := s.d.fitter.positions()
 	for i := range at {
 		at[i] = max(at[i], low+i*gap)
 	}

@@ -31,10 +31,11 @@ func (l *level) sort(known func(node int) (float64, bool)) {
 			}
 		}
 	}
+	means := make([][]float64, len(l.kids))
 	for range sweeps {
 		changed := false
 		for _, layer := range l.layers {
-			changed = l.exchange(layer) || changed
+			changed = len(layer) > 1 && l.exchange(layer, means) || changed
 		}
 		if !changed {
 			return
@@ -44,18 +45,37 @@ func (l *level) sort(known func(node int) (float64, bool)) {
 
 // recall sorts known kids in their previous order. New ones stay behind the kid that preceded them.
 func (l *level) recall(layer []int, known func(int) (float64, bool)) bool {
-	key := make(map[int]float64, len(layer))
+	keys := make([]keyed, 0, len(layer))
 	last, any := -1.0, false
 	for _, k := range layer {
 		if at, ok := known(l.kids[k]); ok {
 			last, any = at, true
 		}
-		key[k] = last
+		keys = append(keys, keyed{last, len(keys), k})
 	}
 	if any {
-		slices.SortStableFunc(layer, func(a, b int) int { return compare(key[a], key[b]) })
+		sortInto(layer, keys)
 	}
 	return any
+}
+
+// keyed is a value of a list with its key and its index.
+type keyed struct {
+	key          float64
+	index, value int
+}
+
+// sortInto writes values to a list in the order of their keys. Those with equal keys keep their order.
+func sortInto(list []int, keys []keyed) {
+	slices.SortFunc(keys, func(a, b keyed) int {
+		if a.key == b.key {
+			return a.index - b.index
+		}
+		return compare(a.key, b.key)
+	})
+	for i, k := range keys {
+		list[i] = k.value
+	}
 }
 
 func compare(a, b float64) int {
@@ -71,13 +91,17 @@ func compare(a, b float64) int {
 // number sets positions between 0 and 1, so that layers of different lengths can be compared.
 func (l *level) number(layer []int) {
 	for i, k := range layer {
-		l.at[k] = (float64(i) + 0.5) / float64(len(layer))
+		at := (float64(i) + 0.5) / float64(len(layer))
+		for _, net := range l.of[k] {
+			l.nets[net].sum += at - l.at[k]
+		}
+		l.at[k] = at
 	}
 }
 
 // gather sorts a layer by the mean position of the kids that each kid is connected with.
 func (l *level) gather(layer []int) {
-	want := make(map[int]float64, len(layer))
+	keys := make([]keyed, 0, len(layer))
 	for _, k := range layer {
 		sum, n := 0.0, 0
 		for _, i := range l.of[k] {
@@ -86,25 +110,35 @@ func (l *level) gather(layer []int) {
 				n++
 			}
 		}
-		want[k] = l.at[k]
+		want := l.at[k]
 		if n > 0 {
-			want[k] = sum / float64(n)
+			want = sum / float64(n)
+		}
+		keys = append(keys, keyed{want, len(keys), k})
+	}
+	sortInto(layer, keys)
+	l.number(layer)
+}
+
+// sumWithout returns the sum of the positions of the members of a net, except for one. A small net is added up anew,
+// because its means are often equal to others, and the rounding errors of a running sum would decide their order.
+func (l *level) sumWithout(n *lnet, kid int) (sum float64) {
+	const small = 32
+	if len(n.members) > small {
+		return n.sum - l.at[kid]
+	}
+	for _, m := range n.members {
+		if m.kid != kid {
+			sum += l.at[m.kid]
 		}
 	}
-	slices.SortStableFunc(layer, func(a, b int) int { return compare(want[a], want[b]) })
-	l.number(layer)
+	return sum
 }
 
 // mean returns the mean position of the members of a net, except for one.
 func (l *level) mean(net, without int) (float64, bool) {
 	n := &l.nets[net]
-	sum, count := 0.0, 0
-	for _, m := range n.members {
-		if m.kid != without {
-			sum += l.at[m.kid]
-			count++
-		}
-	}
+	sum, count := l.sumWithout(n, without), len(n.members)-1
 	if n.leaves() && (count == 0 || n.pull != 0) {
 		sum += 0.5 + n.pull
 		count++
@@ -116,9 +150,10 @@ func (l *level) mean(net, without int) (float64, bool) {
 }
 
 // exchange swaps neighbours as long as this reduces the number of crossings. It reports whether it changed anything.
-func (l *level) exchange(layer []int) bool {
-	means := make(map[int][]float64, len(layer)) // by kid: mean position of each of its nets
+// means is a buffer, by kid, for the mean position of each of its nets.
+func (l *level) exchange(layer []int, means [][]float64) bool {
 	for _, k := range layer {
+		means[k] = means[k][:0]
 		for _, i := range l.of[k] {
 			mean, ok := l.mean(i, k)
 			if !ok {
@@ -143,7 +178,7 @@ func (l *level) exchange(layer []int) bool {
 }
 
 // crossings returns the number of pairs of wires that cross if u is before v.
-func (l *level) crossings(u, v int, means map[int][]float64) int {
+func (l *level) crossings(u, v int, means [][]float64) int {
 	c := 0
 	if len(means[u])*len(means[v]) > tangled {
 		return 0
