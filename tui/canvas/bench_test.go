@@ -90,14 +90,11 @@ func BenchmarkLayout(b *testing.B) {
 		for _, n := range []int{50, 500, 5000, 20000} {
 			for z, zoom := range []string{Machines: "machines", Names: "names"} {
 				b.Run(fmt.Sprintf("%s/%d/%s", shape.name, n, zoom), func(b *testing.B) {
-					g, segments := shape.graph(n), 0
+					g, count := shape.graph(n), 0
 					for b.Loop() {
-						segments = 0
-						for _, w := range Layout(g, Options{Width: 160, Height: 45, Zoom: Zoom(z)}, nil).Wires {
-							segments += len(w.Lines)
-						}
+						count = segments(Layout(g, Options{Width: 160, Height: 45, Zoom: Zoom(z)}, nil))
 					}
-					b.ReportMetric(float64(segments), "segments")
+					b.ReportMetric(float64(count), "segments")
 				})
 			}
 		}

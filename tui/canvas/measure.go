@@ -23,13 +23,16 @@ var spacings = [...]spacing{
 // grid is a level with sizes: rows of items, and channels for wires before, between and after the rows. Positions are
 // relative to the box; "along" is the direction of the flow, "across" is perpendicular to it.
 type grid struct {
-	rows     []row
-	items    []item
-	channels []channel
-	exits    []int // across: position at which each net leaves the box
-	spans    []span
-	head     int // along: cells before the first channel
-	shift    int // across: cells before the items
+	rows      []row
+	items     []item
+	channels  []channel
+	exits     []int  // across: position at which each net leaves the box
+	spans     []span // by net; empty for a net with a lane
+	lanes     []lane // by net; nil unless the level is crowded
+	laneCount int
+	width     int // across: the position after the last item
+	head      int // along: cells before the first channel
+	shift     int // across: cells before the items
 }
 
 // row is a layer, or a part of a layer that is too long for one row.
@@ -233,6 +236,7 @@ func (d *drawer) fill(v int, l *level) {
 		d.split(l, l.loose, len(l.layers), loose)
 	}
 	l.reach()
+	l.divert()
 	d.center(l)
 	d.pass(l)
 }

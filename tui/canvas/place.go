@@ -8,13 +8,12 @@ import (
 
 // enclose sets the size of a box from its contents.
 func (d *drawer) enclose(v int, l *level) {
-	e := extent{along: l.head}
+	e := extent{along: l.head, across: l.width}
 	for r := range l.rows {
 		for _, it := range l.items[l.rows[r].first:l.rows[r].last] {
 			if it.kid >= 0 {
 				l.rows[r].size = max(l.rows[r].size, d.size[l.kids[it.kid]].along)
 			}
-			e.across = max(e.across, it.at+it.size)
 		}
 		e.along += l.rows[r].size + l.channels[r].size
 	}
@@ -172,6 +171,7 @@ func (w *wirer) wire() {
 			w.row(k)
 		}
 	}
+	w.lanes()
 	for i := range w.l.nets {
 		if w.l.nets[i].leaves() {
 			w.exit(i)

@@ -57,7 +57,7 @@ func (d *drawer) leave(v int, l *level) {
 // rim returns the mean position at which each net meets the first or the last row. A net that only the box itself
 // belongs to gets a position after the title.
 func (d *drawer) rim(v int, l *level, side Side) []float64 {
-	middle, r := float64(l.width()-1)/2, l.rows[0]
+	middle, r := float64(l.width-1)/2, l.rows[0]
 	if side == end {
 		r = l.rows[len(l.rows)-1]
 	} else if d.flow == Down {
@@ -73,19 +73,13 @@ func (d *drawer) rim(v int, l *level, side Side) []float64 {
 	}
 	for i := range at {
 		at[i] /= float64(max(count[i], 1))
-		if len(l.nets[i].members) == 0 {
+		if x, ok := l.laneOf(i); ok {
+			at[i] = float64(x)
+		} else if len(l.nets[i].members) == 0 {
 			at[i] = middle
 		}
 	}
 	return at
-}
-
-// width returns the position after the last item, across the flow.
-func (l *level) width() (wide int) {
-	for i := range l.items {
-		wide = max(wide, l.items[i].at+l.items[i].size)
-	}
-	return wide
 }
 
 // route assigns each net a track in each channel.
@@ -108,12 +102,13 @@ func (d *drawer) route(l *level) {
 			}
 		}
 		l.touches(k, touch)
+		l.touchLanes(k, touch)
 		c.byNet = make([]int, len(c.runs))
 		for i := range c.runs {
 			c.byNet[i], at[c.runs[i].net] = i, 0
 		}
 		slices.SortFunc(c.byNet, func(a, b int) int { return c.runs[a].net - c.runs[b].net })
-		c.assign()
+		c.assign(l.onLane)
 		c.size = d.room(c, k == 0 || k == len(l.rows))
 	}
 }
@@ -156,7 +151,8 @@ func (d *drawer) room(c *channel, rim bool) int {
 }
 
 // assign orders the runs so that few lines cross and none overlap, and assigns them to tracks.
-func (c *channel) assign() {
+// Detours avoid the reserved positions.
+func (c *channel) assign(reserved func(int) bool) {
 	var bent []int
 	for i := range c.runs {
 		c.runs[i].track = -1
@@ -169,7 +165,7 @@ func (c *channel) assign() {
 	}
 	c.order(bent)
 	c.pack(bent)
-	if more := c.detours(bent); len(more) > 0 {
+	if more := c.detours(bent, reserved); len(more) > 0 {
 		c.pack(append(bent, more...))
 	}
 }
@@ -193,7 +189,7 @@ func (c *channel) pack(bent []int) {
 
 // detours resolves overlaps that no order of tracks avoids. A run that would continue on top of another one at the
 // same position continues beside it, and returns in a later track.
-func (c *channel) detours(bent []int) (more []int) {
+func (c *channel) detours(bent []int, reserved func(int) bool) (more []int) {
 	from := map[int][]int{} // indexes of the runs that come from the row before, by position
 	taken := map[int]bool{}
 	for i := range c.runs {
@@ -210,7 +206,7 @@ func (c *channel) detours(bent []int) (more []int) {
 			if !slices.ContainsFunc(from[x], func(j int) bool { return j != i && c.runs[j].track >= c.runs[i].track }) {
 				continue
 			}
-			beside := free(taken, x)
+			beside := free(func(x int) bool { return reserved(x) || taken[x] }, x)
 			taken[beside] = true
 			r := &c.runs[i]
 			r.lows[k] = beside
@@ -223,12 +219,12 @@ func (c *channel) detours(bent []int) (more []int) {
 }
 
 // free returns the nearest free position.
-func free(taken map[int]bool, x int) int {
+func free(taken func(int) bool, x int) int {
 	for n := 1; ; n++ {
-		if !taken[x+n] {
+		if !taken(x + n) {
 			return x + n
 		}
-		if x-n >= 0 && !taken[x-n] {
+		if x-n >= 0 && !taken(x-n) {
 			return x - n
 		}
 	}

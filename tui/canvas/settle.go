@@ -50,7 +50,7 @@ func (d *drawer) distance(l *level, i int) int {
 	return l.items[i].size + gap
 }
 
-// origin moves all items so that the first one is at 0. Rows without wires start at 0.
+// origin moves all items so that the first one is at 0, and sets the width. Rows without wires start at 0.
 func (l *level) origin() {
 	least := math.MaxInt
 	for _, r := range l.rows {
@@ -65,6 +65,7 @@ func (l *level) origin() {
 		}
 		for i := r.first; i < r.last; i++ {
 			l.items[i].at -= by
+			l.width = max(l.width, l.items[i].at+l.items[i].size)
 		}
 	}
 }
