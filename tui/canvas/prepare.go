@@ -47,7 +47,7 @@ type term struct {
 }
 
 func prepare(g Graph, z Zoom) *tree {
-	t := &tree{nodes: []node{{parent: -1, depth: -1}}}
+	t := &tree{nodes: append(make([]node, 0, 1+len(g.Nodes)), node{parent: -1, depth: -1})}
 	byID, parent := index(g.Nodes)
 	at := make([]int, len(g.Nodes)) // by index in g.Nodes: the node in the tree, 0 if it is not visible
 	for i := range g.Nodes {

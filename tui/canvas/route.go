@@ -190,15 +190,18 @@ func (c *channel) pack(bent []int) {
 // detours resolves overlaps that no order of tracks avoids. A run that would continue on top of another one at the
 // same position continues beside it, and returns in a later track.
 func (c *channel) detours(bent []int, reserved func(int) bool) (more []int) {
+	if len(bent) < 2 {
+		return nil
+	}
 	from := map[int][]int{} // indexes of the runs that come from the row before, by position
-	taken := map[int]bool{}
+	var taken positions
 	for i := range c.runs {
 		for _, x := range c.runs[i].ups {
 			from[x] = append(from[x], i)
-			taken[x] = true
+			taken.add(x)
 		}
 		for _, x := range c.runs[i].lows {
-			taken[x] = true
+			taken.add(x)
 		}
 	}
 	for _, i := range bent {
@@ -206,8 +209,8 @@ func (c *channel) detours(bent []int, reserved func(int) bool) (more []int) {
 			if !slices.ContainsFunc(from[x], func(j int) bool { return j != i && c.runs[j].track >= c.runs[i].track }) {
 				continue
 			}
-			beside := free(func(x int) bool { return reserved(x) || taken[x] }, x)
-			taken[beside] = true
+			beside := free(func(x int) bool { return taken.has(x) || reserved(x) }, x)
+			taken.add(beside)
 			r := &c.runs[i]
 			r.lows[k] = beside
 			r.lo, r.hi = min(r.lo, beside), max(r.hi, beside)
@@ -216,6 +219,16 @@ func (c *channel) detours(bent []int, reserved func(int) bool) (more []int) {
 		}
 	}
 	return more
+}
+
+// positions is a set of positions across the flow, with one bit for each.
+type positions []uint64
+
+func (p positions) has(x int) bool { return x/64 < len(p) && p[x/64]&(1<<(x%64)) != 0 }
+
+func (p *positions) add(x int) {
+	*p = append(*p, make(positions, max(x/64+1-len(*p), 0))...)
+	(*p)[x/64] |= 1 << (x % 64)
 }
 
 // free returns the nearest free position.

@@ -2,6 +2,7 @@
 package scene
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -201,9 +202,13 @@ func Merge(present []Present, text []*model.Instance) []*model.Instance {
 		up := at[path[:cut]]
 		up.Children = append(up.Children, i)
 	}
+	written := map[string]*model.Instance{}
+	for path, i := range model.Walk(text) {
+		written[path] = cmp.Or(written[path], i)
+	}
 	for _, p := range present {
 		var overrides []model.Override
-		if i := model.Find(text, p.Path); i != nil {
+		if i := written[p.Path]; i != nil {
 			overrides = i.Overrides
 		} else if p.For != "" {
 			overrides = []model.Override{{Name: model.ForProperty, Value: p.For}}
