@@ -167,6 +167,7 @@ var leaders = []struct{ key, id string }{
 	{"+", "run.faster"},
 	{"-", "run.slower"},
 	{"w", "run.why"},
+	{"W", "run.console"},
 	{"h", "time.menu"},
 	{"v", "run.what-if"},
 	{"P", "rollout.pause"},

@@ -168,6 +168,11 @@ func (b *Bench) Accept(p live.Plan) live.Work {
 // News returns nil, because tests send the notices themselves.
 func (b *Bench) News() <-chan struct{} { return nil }
 
+// Console returns a link with the code CODE.
+func (b *Bench) Console(_ context.Context, page api.ConsolePage) (string, error) {
+	return page.URL(api.Credential{Secret: "CODE"}), nil
+}
+
 // Shell returns a command that contains the name of the machine.
 func (b *Bench) Shell(machine string) (*exec.Cmd, error) {
 	return exec.Command("sh", "-c", machine), nil

@@ -288,6 +288,9 @@ func (p *labour) looksInside() {
 	if len(p.visits) != 1 || !strings.HasPrefix(p.visits[0], "http://") || !strings.HasSuffix(p.visits[0], ":80") {
 		p.t.Errorf("opened %v", p.visits)
 	}
+	if p.Keys("ctrl+k", "W"); p.visits[len(p.visits)-1] != "/#link=CODE&app=&path=/front/haproxy&view=instances" {
+		p.t.Errorf("opened %v", p.visits)
+	}
 	p.Keys("x")
 	if len(p.Executed) != 1 || p.Executed[0] != "sh -c /front" {
 		p.t.Errorf("gave the screen to %v", p.Executed)

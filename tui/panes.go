@@ -37,3 +37,5 @@ func (m *Model) renewPanes() {
 		m.panes[p.ID()] = p
 	}
 }
+
+func (m *Model) focusedID() string { return m.layout.focus }

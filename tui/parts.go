@@ -37,6 +37,7 @@ type display interface {
 	push(l overlay.Overlay)
 	top() overlay.Overlay
 	focus(id string)
+	focusedID() string
 	lens(l Lens, focus string)
 }
 

@@ -357,6 +357,7 @@ func (rs *runs) runActions() []pane.Action {
 		wish("run.operation", "", "Ask the manager for any operation", none, rs.askOperation()),
 		act("run.bind", "", "Bind to other applications", rs.unbindable(), rs.bind),
 		wish("run.why", "", "Explain its state", why, pane.Explain{Path: rs.sel.Instance}),
+		rs.consoleAction(),
 	}
 }
 

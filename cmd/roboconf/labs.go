@@ -95,6 +95,7 @@ func (l *labs) connect(ctx context.Context, reference string, q api.ManagerReque
 	}
 	in := lab.Deployment{
 		Client: d.Client, Disconnect: disconnect, Manager: q, Shell: []string{self, "shell", "--site", reference},
+		OverSSH: d.remote != nil,
 	}
 	if dir, name := deployment.SplitReference(reference); name != "" {
 		in.Changes = changesIn(dir, name)
@@ -187,6 +188,9 @@ func browse(url string) error {
 	program := map[string]string{"darwin": "open", "windows": "explorer"}[runtime.GOOS]
 	if program == "" {
 		program = "xdg-open"
+		if os.Getenv("DISPLAY")+os.Getenv("WAYLAND_DISPLAY")+os.Getenv("BROWSER")+os.Getenv("WSL_INTEROP") == "" {
+			return fmt.Errorf("open %s: there is no display; copy the address instead", url)
+		}
 	}
 	cmd := exec.Command(program, url) // no context, because the browser may outlive the terminal
 	if err := cmd.Start(); err != nil {

@@ -33,7 +33,8 @@ type Run struct {
 	requests chan func(context.Context) error // of the event loop, executed in order
 	copied   chan struct{}                    // has a value after state was replaced
 	ending   sync.Once
-	failedAt map[string]time.Time // by path: the last failure in the timeline; it belongs to follow
+	tunnel   func() (*client.Tunnel, error) // opens it for the first link; it ends with the run
+	failedAt map[string]time.Time           // by path: the last failure in the timeline; it belongs to follow
 
 	mu       sync.Mutex
 	news     chan struct{}
@@ -68,6 +69,7 @@ type Deployment struct {
 	Disconnect func() error
 	Manager    api.ManagerRequest
 	Shell      []string // the program of roboconf shell, with its arguments before the path
+	OverSSH    bool     // a browser needs a tunnel to the manager
 	// Changes reads what the environment changes in the model; nil on this host.
 	Changes func() Change
 	// Reopen opens the deployment again, with another manager.
@@ -94,6 +96,7 @@ func Open(ctx context.Context, in Deployment, progress func(string)) (*Run, erro
 	}
 	following, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	r.cancel = cancel
+	r.tunnel = sync.OnceValues(func() (*client.Tunnel, error) { return r.c.OpenTunnel(following) })
 	opened := make(chan error, 1)
 	r.work.Go(func() { r.follow(following, opened) })
 	select {

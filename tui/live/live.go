@@ -46,6 +46,8 @@ type Lab interface {
 	News() <-chan struct{}
 	// Shell returns the program that opens a shell on a machine.
 	Shell(machine string) (*exec.Cmd, error)
+	// Console returns a link that logs a browser in and shows a page of this application. It may take long.
+	Console(ctx context.Context, page api.ConsolePage) (string, error)
 	// Externals returns what the application imports from others, sorted.
 	Externals(ctx context.Context) ([]External, error)
 	// ProposeBack returns the plan that returns to the last version with which everything was started. It changes

@@ -1,0 +1,51 @@
+package tui
+
+import (
+	"context"
+	"errors"
+
+	tea "charm.land/bubbletea/v2"
+
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/tui/pane"
+)
+
+// consoleViews are the views of the console that show what a pane does.
+var consoleViews = map[string]api.ConsoleView{
+	"instances": api.InstancesView, "timeline": api.TimelineView, "logs": api.LogsView, "rules": api.RulesView,
+	"promote": api.RolloutView,
+}
+
+// consoleAction opens the console of the deployment at the selected instance, with the view of the focused pane.
+func (rs *runs) consoleAction() pane.Action {
+	off := ""
+	if rs.lab == nil {
+		off = "only a deployment has a console"
+	}
+	return act("run.console", "", "Open the web console", off, func() {
+		lab, browse := rs.lab, rs.cfg.Browse
+		page := api.ConsolePage{Path: rs.sel.Instance, View: consoleViews[rs.focusedID()]}
+		rs.later(func() tea.Msg {
+			url, err := lab.Console(context.Background(), page) // it ends with the lab
+			if err == nil {
+				if err = errors.ErrUnsupported; browse != nil {
+					err = browse(url)
+				}
+			}
+			return outcome(func() { rs.reportConsole(url, err) })
+		})
+	})
+}
+
+// reportConsole does not show the link, because the terminal may be on a projector.
+func (rs *runs) reportConsole(url string, err error) {
+	switch {
+	case url == "":
+		rs.message = pane.Tell{Text: err.Error(), Problem: true}
+	case err != nil:
+		rs.do(pane.Copy{Text: url})
+		rs.message = pane.Tell{Text: "no browser: paste the copied link, or run roboconf open --print"}
+	default:
+		rs.message = pane.Tell{Text: "opening the console in the browser"}
+	}
+}
