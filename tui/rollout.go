@@ -8,6 +8,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/tui/cell"
 	"github.com/roboconf/workbench/tui/live"
@@ -25,31 +26,14 @@ func (rs *runs) rolloutActions() []pane.Action {
 	if v := rs.current(); v != nil {
 		r = v.Rollout
 	}
-	var none, paused, running, noGate, noReturn string
-	if !r.Open() {
-		none = "no rollout is open"
-	}
-	if r.State == manager.RolloutPaused {
-		paused = "the rollout is paused"
-	} else {
-		running = "the rollout is not paused"
-	}
-	if r.Stage == "" {
-		noGate = "the rollout is not at a gate"
-	}
-	if r.NoReturn != "" {
-		noReturn = "past the point of no return: " + sanitize.Plain(r.NoReturn)
-	} else if r.Returning {
-		noReturn = "this is the way back"
+	control := func(id, title string, op manager.Op) pane.Action {
+		return wish(id, "", title, sanitize.Plain(explain.NotForRollout(r, op)), pane.Operate{Op: op})
 	}
 	return []pane.Action{
-		wish("rollout.pause", "", "Pause the rollout", pane.First(none, paused), pane.Operate{Op: manager.PauseRollout{}}),
-		wish("rollout.continue", "", "Continue the rollout", pane.First(none, running),
-			pane.Operate{Op: manager.ContinueRollout{}}),
-		wish("rollout.promote", "", "Next stage: promote the rollout", pane.First(none, noGate),
-			pane.Operate{Op: manager.PromoteRollout{}}),
-		wish("rollout.abort", "", "Abort the rollout", pane.First(none, noReturn),
-			pane.Operate{Op: manager.AbortRollout{}}),
+		control("rollout.pause", "Pause the rollout", manager.PauseRollout{}),
+		control("rollout.continue", "Continue the rollout", manager.ContinueRollout{}),
+		control("rollout.promote", "Next stage: promote the rollout", manager.PromoteRollout{}),
+		control("rollout.abort", "Abort the rollout", manager.AbortRollout{}),
 		rs.atOnceAction(""),
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -67,7 +68,7 @@ func (rs *runs) experiments(path string) []experiment {
 	}
 	stopped := ""
 	if !s.Machine {
-		stopped = pane.NotStoppable(s.State, false)
+		stopped = explain.NotStoppable(s.State, false)
 	}
 	remove := []scenario.Step{scenario.Do{Op: manager.Remove{Path: path}}}
 	if s.State != lifecycle.NotDeployed {

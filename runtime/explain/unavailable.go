@@ -1,0 +1,52 @@
+package explain
+
+import (
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+)
+
+// NotStartable explains why an instance cannot be started; "" if it can.
+func NotStartable(s lifecycle.State) string {
+	if s == lifecycle.DeployedStarted {
+		return "it is started"
+	}
+	return ""
+}
+
+// NotStoppable explains why an instance cannot be stopped; "" if it can.
+func NotStoppable(s lifecycle.State, machine bool) string {
+	switch {
+	case machine:
+		return "a machine cannot be stopped, only undeployed"
+	case s == lifecycle.NotDeployed || s == lifecycle.DeployedStopped:
+		return "it is not started"
+	}
+	return ""
+}
+
+// NotDeployed explains why an instance cannot be undeployed; "" if it can.
+func NotDeployed(s lifecycle.State) string {
+	if s == lifecycle.NotDeployed {
+		return "it is not deployed"
+	}
+	return ""
+}
+
+// NotForRollout explains why a rollout cannot be paused, continued, promoted or aborted; "" if it can.
+func NotForRollout(r manager.RolloutStatus, op manager.Op) string {
+	switch paused := r.State == manager.RolloutPaused; {
+	case !r.Open():
+		return "no rollout is open"
+	case op == manager.PauseRollout{} && paused:
+		return "the rollout is paused"
+	case op == manager.ContinueRollout{} && !paused:
+		return "the rollout is not paused"
+	case op == manager.PromoteRollout{} && r.Stage == "":
+		return "the rollout is not at a gate"
+	case op == manager.AbortRollout{} && r.NoReturn != "":
+		return "past the point of no return: " + r.NoReturn
+	case op == manager.AbortRollout{} && r.Returning:
+		return "this is the way back"
+	}
+	return ""
+}
