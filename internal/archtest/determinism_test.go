@@ -68,7 +68,7 @@ var deterministic = []string{
 	"simulator/property",
 	"simulator/rehearsal",
 	"simulator/scenario",
-	"simulator/trace",
+	"simulator/trace", "simulator/trace/recorded",
 	"simulator/whatif",
 }
 

@@ -84,7 +84,8 @@ var mayReach = []importRule{
 		software.sslmate.com/... golang.org/x/crypto golang.org/x/image go.etcd.io/bbolt
 		github.com/rabbitmq/amqp091-go github.com/spf13/... github.com/fsnotify/fsnotify github.com/sahilm/fuzzy
 		github.com/aws/... github.com/Azure/... github.com/gophercloud/... simulator/player server/...
-		github.com/creack/pty golang.org/x/net`},
+		github.com/creack/pty golang.org/x/net
+		simulator/trace/recorded`},
 	{
 		"cmd/roboconf-agent", "the agent's program has no parser, no terminal and one external module",
 		values + probing + `
@@ -137,7 +138,8 @@ var mayReach = []importRule{
 	{"internal/clitest", "it runs the program in tests, and removes what they deployed", world + engine + `
 		server/picture tui/canvas tui/canvas/scene tui/cell
 		internal/... runtime/... docker/... samples tui/tuitest/terminal editor/watch github.com/...
-		golang.org/x/... go.etcd.io/bbolt software.sslmate.com/... server/... simulator/... go.yaml.in/yaml/v4`},
+		golang.org/x/... go.etcd.io/bbolt software.sslmate.com/... server/... simulator/... go.yaml.in/yaml/v4
+		simulator/trace/recorded tui/sanitize`},
 	{"internal/clipboard", leaf, ""},
 	{"internal/config", "checks and commands share it, so it only reads files", settings},
 	{"internal/daemon", leaf, ""},
@@ -381,6 +383,7 @@ var mayReach = []importRule{
 		runtime/deployment/updates
 		runtime/environment/... runtime/eventloop runtime/managerd/... runtime/platform runtime/platform/reach
 		runtime/plugin runtime/plugin/mock runtime/plugin/mustache runtime/target/userdata samples server/...
+		internal/i18n internal/shellword simulator/trace/recorded tui/sanitize
 		simulator/player simulator/rehearsal go.yaml.in/yaml/v4
 		tui/canvas tui/canvas/scene tui/cell github.com/charmbracelet/... github.com/rivo/uniseg
 		github.com/emersion/... github.com/fsnotify/fsnotify go.etcd.io/bbolt golang.org/x/sys`},
@@ -396,6 +399,7 @@ var mayReach = []importRule{
 	{"simulator/scenario", inMemory, world},
 	{"simulator/simulatortest", "it compares deployments with simulations, for tests", world + fixtures + "internal/seed"},
 	{"simulator/trace", inMemory, world},
+	{"simulator/trace/recorded", "it converts records that the caller passes in", apiTypes + "simulator/trace"},
 	{"simulator/whatif", inMemory, world},
 	{"tui/...", screen, world + cells + apiTypes + `
 		simulator/rehearsal runtime/api/client runtime/environment runtime/environment/setup internal/javaprops
@@ -405,7 +409,8 @@ var mayReach = []importRule{
 		tui/canvas tui/canvas/scene tui/cell golang.org/x/image golang.org/x/text`},
 	{"tui/cell", screen, cells},
 	{"tui/lab", "it shows a deployment through the client only; it knows no pane", world + apiTypes + `
-		runtime/api/client runtime/plan/... tui/live tui/sanitize github.com/charmbracelet/x/ansi`},
+		runtime/api/client runtime/plan/... tui/live tui/sanitize github.com/charmbracelet/x/ansi
+		simulator/trace/recorded`},
 	{"tui/theme", screen, cells + "tui/cell internal/i18n model/source model/diag"},
 	{"tui/tuitest", "it sends keys and reads screens, independent of the panes", cells + "tui/cell golang.org/x/image"},
 	{"tui/tuitest/terminal", "it runs whole programs", cells + `

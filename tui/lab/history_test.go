@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/simulator/trace"
 )
@@ -34,25 +33,5 @@ func TestEarlierEntries(t *testing.T) {
 	}
 	if !first.Equal(began) || !slices.Equal(got, want) {
 		t.Errorf("from %v:\n%v, want\n%v", first, got, want)
-	}
-}
-
-// An earlier operation reads as it did when it was requested, in both languages.
-func TestEarlierOperationsHaveTheWordsOfLiveOnes(t *testing.T) {
-	for recorded, want := range map[string]string{
-		"request DEPLOYED_STARTED of /vm/db": "start /vm/db",
-		"request DEPLOYED_STOPPED of /vm/db": "stop /vm/db",
-		"request NOT_DEPLOYED of /vm":        "undeploy /vm",
-		"deploy and start ":                  "deploy all",
-		"stop ":                              "stop all",
-		"stop /vm":                           "stop all /vm",
-		"undeploy ":                          "undeploy all",
-		"rename /vm to box":                  "rename /vm as box",
-		"execute grow":                       "execute grow",
-	} {
-		e, shown := entryOfRecord(api.Record{Kind: "operation", Text: recorded})
-		if !shown || e.Text != want || i18n.French().Whole(e.Text) == e.Text {
-			t.Errorf("%q is %q, in French %q; want %q", recorded, e.Text, i18n.French().Whole(e.Text), want)
-		}
 	}
 }
