@@ -30,6 +30,7 @@ type Query struct {
 	Operation, Kind string    // "" for all
 	From, To        time.Time // From <= At < To; zero for no limit
 	Before          uint64    // only records with a lower Seq; 0 for no limit
+	After           uint64    // only records with a higher Seq
 	Limit           int       // maximum number of records; 100 when zero
 }
 
@@ -117,6 +118,9 @@ func (s *Store) History(q Query) ([]Record, error) {
 			}
 		}
 		for ; key != nil && len(list) < q.Limit; key, value = cursor.Prev() {
+			if binary.BigEndian.Uint64(key) <= q.After {
+				break
+			}
 			var r Record
 			if json.Unmarshal(value, &r) != nil {
 				continue
