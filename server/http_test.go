@@ -24,6 +24,7 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/platform/price"
 )
 
 // The tests in this file and those that use it send requests as a script does, without package client. Each response is
@@ -215,6 +216,12 @@ func (d demands) Estimate(context.Context, string, *template.Template, func(stri
 	var e platform.Estimate
 	e.Reach.Blockers = d.blockers
 	return e, nil
+}
+
+func (d demands) Bill(_ context.Context, _ string, machines []map[string]string) (price.Bill, error) {
+	month := 73 * float64(len(machines))
+	lines := []price.Line{{What: "small", Count: len(machines), Month: month}}
+	return price.Bill{Month: month, Currency: "EUR", Date: "2026-12-01", Lines: lines}, nil
 }
 
 func (d demands) Uses(map[string]string, func(string) string) []trust.Use { return d.uses }

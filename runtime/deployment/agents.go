@@ -187,7 +187,7 @@ func (s *Running) upgradeAgents(ctx context.Context, c Plan) error {
 }
 
 func (s *Running) upgradeAgent(ctx context.Context, path string) error {
-	st, _ := s.present().Status(path)
+	st, _ := s.Present().Status(path)
 	upgrader, can := s.provider.(platform.AgentUpgrader)
 	if !can || !hasOldAgent(st) {
 		return nil

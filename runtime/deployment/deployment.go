@@ -353,7 +353,7 @@ func (s *Running) printed(o manager.Output) {
 // Status returns the current status.
 func (s *Running) Status() api.Status {
 	revision := s.Feed().Revision()
-	app := s.present()
+	app := s.Present()
 	s.output.Sync() // failures are reported with their output
 	st := s.Current().RecordedStatus()
 	st.Running, st.Pid, st.Revision = true, os.Getpid(), revision

@@ -1,6 +1,7 @@
 package deployment
 
 import (
+	"context"
 	"slices"
 	"time"
 
@@ -44,6 +45,27 @@ func (c Plan) expenseLines() (lines []string) {
 	return slices.DeleteFunc(lines, func(line string) bool {
 		return line == "" || slices.Contains(e.Ample, line) || slices.Contains(e.Refused, line)
 	})
+}
+
+// Costs returns what the machines that exist now cost, and how to get the prices that are missing.
+func (s *Running) Costs(ctx context.Context) (b price.Bill, advice []string, err error) {
+	estimator, billed := s.provider.(platform.Estimator)
+	if !billed {
+		return b, nil, nil
+	}
+	app, f := s.Present(), s.Current()
+	var machines []map[string]string
+	for _, st := range app.Statuses {
+		if st.MachineID != "" {
+			m := machineOf(st)
+			m.Properties = app.Requested[st.Path] // the model may have chosen its size
+			machines = append(machines, s.provider.Properties(m, nil))
+		}
+	}
+	if b, err = estimator.Bill(ctx, f.Source, machines); b.Unknown > 0 {
+		advice = f.priceAdvice(s.provider)
+	}
+	return b, advice, err
 }
 
 // priceAdvice says how the clouds of the environment get prices.

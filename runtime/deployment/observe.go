@@ -13,7 +13,7 @@ import (
 // MachineFacts returns what the platform knows about the machines of the application, by path.
 func (s *Running) MachineFacts(ctx context.Context, statuses []manager.Status) map[string]api.MachineFacts {
 	facts := factsOf(ctx, s.provider, s.Name, statuses)
-	for path, outlook := range s.outlooks(s.present()) {
+	for path, outlook := range s.outlooks(s.Present()) {
 		if facts == nil {
 			facts = map[string]api.MachineFacts{}
 		}

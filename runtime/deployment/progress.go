@@ -25,7 +25,7 @@ const hostsHandler = "embedded"
 
 // Waiting returns what the machines of an environment wait for. It calls no target.
 func (s *Running) Waiting() (w api.Waiting) {
-	app := s.present()
+	app := s.Present()
 	all := s.outlooks(app)
 	for _, st := range app.Statuses {
 		w.Add(st.Path, all[st.Path].Progress, all[st.Path].Billed)

@@ -78,7 +78,7 @@ func TestStatusOfAMachineInACloud(t *testing.T) {
 	if s.links.arrive(spec.Key); s.Waiting().Troubles() != nil {
 		t.Errorf("the machine has arrived: %q", s.Waiting().Troubles())
 	}
-	properties := s.provider.Properties(s.Current().describedMachine(s.present(), s.present().Statuses[0]), nil)
+	properties := s.provider.Properties(s.Current().describedMachine(s.Present(), s.Present().Statuses[0]), nil)
 	if got := endpoints("203.0.113.7", properties); !slices.Equal(got, []string{"http://203.0.113.7/"}) {
 		t.Errorf("the endpoints are %q", got)
 	}

@@ -39,7 +39,7 @@ func (s *Running) planning() Record {
 // Propose returns the plan that Update applies with these parameters. It keeps the plan, and changes nothing.
 func (s *Running) Propose(ctx context.Context, w Wanted) (Plan, error) {
 	f := s.planning()
-	app := s.present()
+	app := s.Present()
 	files, t, err := f.readWanted(w, app)
 	if err != nil {
 		return Plan{}, err
@@ -71,7 +71,7 @@ func (s *Running) Plan(ctx context.Context) (Plan, error) { return s.planFor(ctx
 // planFor is Plan with the parameters of Update. It returns the proposed plan if nothing has changed since.
 func (s *Running) planFor(ctx context.Context, w Wanted) (Plan, error) {
 	f := s.planning()
-	files, err := f.locate(w, s.present())
+	files, err := f.locate(w, s.Present())
 	if err != nil {
 		return Plan{}, err
 	}

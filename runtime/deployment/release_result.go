@@ -89,7 +89,7 @@ func (r release) wantsBack(app api.App) bool {
 
 // review stores the result of the current release if that has changed. The caller holds the lock of updates.
 func (s *Running) review(stuck bool) (now release, err error) {
-	app := s.present()
+	app := s.Present()
 	list, err := s.keptReleases(app)
 	now = list.current()
 	result, reason := now.resultIn(app, stuck)
@@ -139,12 +139,12 @@ func (s *Running) WayBack(ctx context.Context, from int, stuck bool) (*WayBack, 
 		return nil, err
 	}
 	defer s.unlockUpdates()
-	list, err := s.keptReleases(s.present())
+	list, err := s.keptReleases(s.Present())
 	if err == nil && list.current().Number == from {
 		err = s.conclude(ctx, stuck)
 	}
 	way := s.wayBack.Load()
-	if way != nil && way.From == from && (way.To != 0 || way.Rollout == s.present().Rollout.ID) {
+	if way != nil && way.From == from && (way.To != 0 || way.Rollout == s.Present().Rollout.ID) {
 		return way, err
 	}
 	if now := list.current(); now.Undoes == from && from != 0 {
@@ -164,7 +164,7 @@ func (s *Running) isDue(now release, app api.App) bool {
 // of updates.
 func (s *Running) conclude(ctx context.Context, stuck bool) error {
 	now, err := s.review(stuck)
-	app := s.present()
+	app := s.Present()
 	if err != nil || !s.isDue(now, app) {
 		return err
 	}
@@ -208,7 +208,7 @@ func (s *Running) watchReleases() {
 				if err != nil || s.lockUpdates(ctx) != nil {
 					return
 				}
-				err = s.conclude(ctx, stuck(s.present()))
+				err = s.conclude(ctx, stuck(s.Present()))
 				s.unlockUpdates()
 				if err != nil && ctx.Err() == nil {
 					s.log.Warn("record the result of a release", "error", err)

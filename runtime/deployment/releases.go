@@ -257,7 +257,7 @@ func (r *release) reopen(orBack bool) {
 
 // reopenRelease makes the current release pending again, and returns its number.
 func (s *Running) reopenRelease(orBack bool) (int, error) {
-	list, err := s.keptReleases(s.present())
+	list, err := s.keptReleases(s.Present())
 	if err != nil || len(list) == 0 {
 		return 0, err
 	}
@@ -320,6 +320,11 @@ func (f Record) Releases(ctx context.Context) ([]api.Release, error) {
 	if err != nil {
 		return nil, err
 	}
+	return f.ReleasesOf(app)
+}
+
+// ReleasesOf is Releases for a caller that has the state of the application.
+func (f Record) ReleasesOf(app api.App) ([]api.Release, error) {
 	kept, err := f.keptReleases(app)
 	list := []api.Release{}
 	for _, r := range kept {

@@ -13,8 +13,8 @@ func (s *Running) known(app managerd.App) managerd.App {
 	return app
 }
 
-// present returns the application for reports to users, see known.
-func (s *Running) present() managerd.App {
+// Present returns the application for reports to users, see known.
+func (s *Running) Present() managerd.App {
 	app, _ := s.manager.App(s.Name)
 	return s.known(app)
 }

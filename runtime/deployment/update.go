@@ -174,7 +174,7 @@ func (s *Running) AwaitRelease(ctx context.Context, number int, progress func(st
 	ctx, cancel := s.untilEnd(ctx)
 	defer cancel()
 	for {
-		app := s.present()
+		app := s.Present()
 		kept, err := s.keptReleases(app)
 		if err != nil {
 			return err

@@ -11,7 +11,7 @@ import (
 
 // Explain says why an instance is in its state.
 func (s *Running) Explain(path string) (api.Explanation, error) {
-	app := s.present()
+	app := s.Present()
 	e, err := s.Current().explain(app, path)
 	if e.State.Waits() {
 		e.Advice = append(e.Advice, s.bindings(app.Graph, e.Component)...)

@@ -49,6 +49,8 @@ type AgentUpgrader interface {
 type Estimator interface {
 	// Estimate only reads. exists reports whether the machine of an instance exists.
 	Estimate(ctx context.Context, source string, t *template.Template, exists func(path string) bool) (Estimate, error)
+	// Bill returns what machines cost together, by their properties.
+	Bill(ctx context.Context, source string, machines []map[string]string) (price.Bill, error)
 }
 
 // Estimate says what the machines of an application cost, and how they reach each other.

@@ -32,14 +32,9 @@ func (c *provider) Estimate(
 	more := map[string]int{} // new machines, by the element that has their target
 	for m := range platform.ModelMachines(t) {
 		p := c.Properties(m, nil)
-		prices, err := price.Read(os.DirFS(source), p["handler"])
+		prices, err := pricesFor(e.Bill, source, p["handler"])
 		if err != nil {
 			return platform.Estimate{}, err
-		}
-		if e.Bill.Currency != "" && prices.Currency != "" && e.Bill.Currency != prices.Currency {
-			return platform.Estimate{}, fmt.Errorf(
-				"the prices of %s are in %s, others in %s; write all in the same currency",
-				p["handler"], prices.Currency, e.Bill.Currency)
 		}
 		var one price.Bill
 		one.Add(prices, partsOf(p))
@@ -60,6 +55,29 @@ func (c *provider) Estimate(
 		return platform.Estimate{}, err
 	}
 	return out, budget(e, c.Target[target.Budget], len(out.Created))
+}
+
+// Bill implements platform.Estimator.
+func (c *provider) Bill(ctx context.Context, source string, machines []map[string]string) (b price.Bill, _ error) {
+	partsOf := c.partsReader(ctx)
+	for _, p := range machines {
+		prices, err := pricesFor(b, source, p["handler"])
+		if err != nil {
+			return b, err
+		}
+		b.Add(prices, partsOf(p))
+	}
+	return b, nil
+}
+
+// pricesFor reads the prices of a handler, which must be in the currency of a bill.
+func pricesFor(b price.Bill, source, handler string) (price.Table, error) {
+	prices, err := price.Read(os.DirFS(source), handler)
+	if err == nil && b.Currency != "" && prices.Currency != "" && b.Currency != prices.Currency {
+		err = fmt.Errorf("the prices of %s are in %s, others in %s; write all in the same currency",
+			handler, prices.Currency, b.Currency)
+	}
+	return prices, err
 }
 
 // partsReader returns a function for the parts of a machine, which asks its cloud once for each kind. Sizes that cannot
