@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/server/console"
 	"github.com/roboconf/workbench/server/web"
 )
 
@@ -15,7 +16,7 @@ func (m managerServer) handlers(guard *web.Guard) web.Handlers {
 	return web.Handlers{
 		API: m,
 
-		Console: http.NotFoundHandler(),
+		Console: console.Handler(),
 
 		Historical: http.NotFoundHandler(),
 	}

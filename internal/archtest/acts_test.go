@@ -49,7 +49,7 @@ const (
 // forScripts are the routes that neither an act nor a gateway sends, with the reason.
 var forScripts = map[string]string{
 	"PostSession": "for browsers", "GetSession": "for browsers", "PostSessionRemoval": "for browsers",
-	"GetPicture": "the console draws it",
+	"GetPicture": "the console draws it", "GetConsoleUpdates": "for browsers", "GetConsolePage": "for browsers",
 }
 
 // wiring is what commands may call in package deployment: it names and finds deployments, and acts on none.

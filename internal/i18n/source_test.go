@@ -35,11 +35,13 @@ var spoken = []string{
 	"runtime/platform/reach/reach.go",
 	"runtime/target/agents.go",
 	"runtime/explain/summary_words.go",
+	"runtime/explain/unavailable.go",
 	"runtime/explain/words.go",
 	"runtime/manager/machines.go",
 	"runtime/manager/messages.go",
 	"runtime/lifecycle/lifecycle.go",
 	"runtime/message/why.go",
+	"server/console",
 	"simulator/machine.go",
 	"simulator/client.go",
 	"simulator/link.go",
@@ -118,6 +120,7 @@ var (
 	arguments = map[string][]int{
 		"act": {2, 3}, "wish": {2, 3}, "edit": {2}, "one": {1}, "when": {1}, "Empty": {2, 3}, "Say": {0}, "head": {0}, "fact": {0, 1},
 		"work": {0}, "left": {0}, "failed": {0}, "endLab": {0, 2}, "goTo": {0, 2}, "First": {0, 1}, "NewPage": {0}, "NewChoiceOf": {0}, "sound": {0},
+		"badge": {1}, "timeFact": {0}, "operationAct": {0},
 	}
 )
 

@@ -92,6 +92,11 @@ var (
 	GetAttend = route[None, bool]("GET /v1/attend", Reader, Stream,
 		"Whether no other client is attached; the response ends with the manager")
 
+	GetConsoleUpdates = route[ConsoleQuery, ConsoleUpdate]("GET /v1/console/updates", Reader, ManagerOnly|Stream,
+		"For the console: states, and the timeline or a log, as they change; a value at least every 2 s")
+	GetConsolePage = route[PageQuery, Page]("GET /v1/console/page", Reader, ManagerOnly,
+		"For the console: the texts of a view, and the requests that it offers")
+
 	PostFiles = route[FileList, Upload]("POST /v1/files", Author, 0,
 		"Names files for a plan by their digests, and learns which contents the host lacks")
 	PostContents = route[Contents, None]("POST /v1/contents", Author, 0,

@@ -116,6 +116,9 @@ type RolloutStatus struct {
 	Waiting []string `json:"waiting,omitempty"`
 	// Stage describes the gate that it waits at, such as "Web at 5%, stage 1 of 2"; "" for none. PromoteRollout passes it.
 	Stage string `json:"stage,omitempty"`
+	// Stages describes all gates of an open rollout in their order, and Passed counts those that are behind it.
+	Stages []string `json:"stages,omitempty"`
+	Passed int      `json:"passed,omitempty"`
 	// Until is when that gate opens by itself; zero if it waits for PromoteRollout.
 	Until time.Time `json:"until,omitzero"`
 	// Returning is set while a rollout with an Order returns to an earlier release. That cannot be aborted.

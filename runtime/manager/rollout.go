@@ -58,6 +58,14 @@ func (m *Manager) Rollout(name string) RolloutStatus {
 			s.Waiting = append(s.Waiting, path)
 		}
 	}
+	for k, step := range r.steps {
+		if gate, is := step.Op.(Watch); is {
+			s.Stages = append(s.Stages, gate.Stage)
+			if k < r.next && !slices.ContainsFunc(r.open, func(o openStep) bool { return o.number == k+1 }) {
+				s.Passed++
+			}
+		}
+	}
 	return s
 }
 

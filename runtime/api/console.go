@@ -1,0 +1,165 @@
+package api
+
+import (
+	"time"
+
+	"github.com/roboconf/workbench/runtime/manager"
+)
+
+// Locale says how texts are written for a user.
+type Locale struct {
+	Lang   string `json:"lang,omitempty"`   // en or fr; en by default
+	Offset int    `json:"offset,omitempty"` // of the time zone, in minutes east of UTC
+}
+
+// Journal names a list that only grows.
+type Journal string
+
+// The journals.
+const (
+	TimelineJournal Journal = "timeline"
+	OutputJournal   Journal = "logs"
+	ActionsJournal  Journal = "actions"
+)
+
+// ConsoleQuery selects what the console follows besides the states.
+type ConsoleQuery struct {
+	Locale
+	Journal Journal `json:"journal,omitempty"` // timeline, logs or actions; missing for none
+	Path    string  `json:"path,omitempty"`    // only the entries of this instance and of those below it
+	After   uint64  `json:"after,omitempty"`   // only the entries with a higher seq
+	Limit   int     `json:"limit,omitempty"`   // of the entries of one value, the newest; 500 by default, 8000 at most
+}
+
+// ConsoleUpdate is what has changed since the value before it. An empty one shows that the connection works.
+type ConsoleUpdate struct {
+	Summary *Card          `json:"summary,omitempty"` // the application and its health
+	Model   bool           `json:"model,omitempty"`   // the model has changed, and with it the picture
+	All     bool           `json:"all,omitempty"`     // rows has all instances, not only those that changed
+	Rows    []InstanceRow  `json:"rows,omitempty"`
+	Entries []JournalEntry `json:"entries,omitempty"` // the oldest first
+}
+
+// Tone is the class of a state, which selects its colour.
+type Tone string
+
+// The tones.
+const (
+	ToneOK      Tone = "ok"
+	ToneBusy    Tone = "busy"
+	ToneWaiting Tone = "waiting"
+	ToneFailed  Tone = "failed"
+	ToneOff     Tone = "off"
+	ToneUnknown Tone = "unknown"
+)
+
+// Badge is a state for users.
+type Badge struct {
+	Tone  Tone   `json:"tone"` // ok, busy, waiting, failed, off or unknown
+	Label string `json:"label"`
+}
+
+// InstanceRow is an instance in a list.
+type InstanceRow struct {
+	Path      string    `json:"path"`
+	Component string    `json:"component"`
+	State     Badge     `json:"state"`
+	Since     time.Time `json:"since,omitzero"`
+	Tag       string    `json:"tag,omitempty"` // its part in a rollout
+	Details   string    `json:"details,omitempty"`
+}
+
+// JournalEntry is a line of the timeline or of a log.
+type JournalEntry struct {
+	Seq    uint64    `json:"seq"` // newer entries have higher numbers, also after a restart of the manager
+	Time   time.Time `json:"time"`
+	Path   string    `json:"path,omitempty"`
+	State  Badge     `json:"state,omitzero"`
+	Source string    `json:"source,omitempty"` // the recipe, or the user
+	Text   string    `json:"text,omitempty"`
+}
+
+// PageName names a view of the console that consists of cards.
+type PageName string
+
+// The pages.
+const (
+	ApplicationsPage PageName = "applications"
+	InstancePage     PageName = "instance"
+	PlanPage         PageName = "plan"
+	RolloutPage      PageName = "rollout"
+	RulesPage        PageName = "rules"
+	CostsPage        PageName = "costs"
+	DriftPage        PageName = "drift"
+)
+
+// PageQuery selects a page.
+type PageQuery struct {
+	Locale
+	View    PageName `json:"view"`              // applications, instance, plan, rollout, rules, costs or drift
+	Path    string   `json:"path,omitempty"`    // for instance: its path
+	Release int      `json:"release,omitempty"` // for plan: return to this release
+	Restart bool     `json:"restart,omitempty"` // for plan: upgrade all outdated instances in place
+}
+
+// Page is a view of the console. Its texts are for users, and may change with any version.
+type Page struct {
+	Sections []Section `json:"sections"`
+}
+
+// Section is a group of cards.
+type Section struct {
+	Title string `json:"title,omitempty"`
+	Note  string `json:"note,omitempty"`
+	Acts  []Act  `json:"acts,omitempty"`
+	Cards []Card `json:"cards,omitempty"`
+}
+
+// Card describes one object, such as an instance, a release or a rule.
+type Card struct {
+	Title  string     `json:"title"`
+	Badges []Badge    `json:"badges,omitempty"`
+	Shares []Share    `json:"shares,omitempty"` // the parts of a bar
+	Stages []Badge    `json:"stages,omitempty"`
+	Lines  []string   `json:"lines,omitempty"`
+	Output []string   `json:"output,omitempty"` // lines whose columns are aligned
+	Facts  []Fact     `json:"facts,omitempty"`
+	Chart  *Chart     `json:"chart,omitempty"`
+	Acts   []Act      `json:"acts,omitempty"`
+	Links  []PageLink `json:"links,omitempty"`
+}
+
+// Share is a part of a bar.
+type Share struct {
+	Tone  Tone `json:"tone"`
+	Count int  `json:"count"`
+}
+
+// Fact is a text or a time with its name.
+type Fact struct {
+	Name string    `json:"name"`
+	Text string    `json:"text,omitempty"`
+	Time time.Time `json:"time,omitzero"`
+}
+
+// Chart has the values of a probe.
+type Chart struct {
+	Points []manager.Point `json:"points"`
+	Step   int             `json:"step"` // seconds from one point to the next, unless values are missing
+}
+
+// Act is a request that the console offers.
+type Act struct {
+	Title   string `json:"title"`
+	Route   string `json:"route"`             // the path of a POST, after /v1/
+	Body    string `json:"body"`              // its parameters, as JSON
+	Command string `json:"command"`           // the command that does the same, quoted for a shell
+	Warning string `json:"warning,omitempty"` // what it may harm
+	Off     string `json:"off,omitempty"`     // why the caller cannot do it now
+}
+
+// PageLink leads to another view.
+type PageLink struct {
+	Title    string `json:"title"`
+	Fragment string `json:"fragment"` // of the address of the console, without #
+}

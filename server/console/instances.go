@@ -1,0 +1,180 @@
+package console
+
+import (
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/explain"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/message"
+	"github.com/roboconf/workbench/tui/sanitize"
+)
+
+func toneOfState(s lifecycle.State) api.Tone {
+	switch {
+	case s == lifecycle.DeployedStarted:
+		return api.ToneOK
+	case s == lifecycle.Problem:
+		return api.ToneFailed
+	case s.Transitive():
+		return api.ToneBusy
+	case s.Waits():
+		return api.ToneWaiting
+	}
+	return api.ToneOff
+}
+
+// toneOf returns the tone of an instance. A state that is only the last known one does not count.
+func toneOf(s manager.Status) api.Tone {
+	switch started := s.State == lifecycle.DeployedStarted; {
+	case s.Unknown:
+		return api.ToneUnknown
+	case s.Unreachable != nil, explain.Failing(s) && !s.State.Transitive():
+		return api.ToneFailed
+	case len(s.Draining) > 0:
+		return api.ToneBusy
+	case started && (explain.Needs(s) != message.UpToDate || len(s.UsesUnreachable) > 0):
+		return api.ToneWaiting
+	}
+	return toneOfState(s.State)
+}
+
+func (p presenter) rows(app api.App) []api.InstanceRow {
+	rows, present := make([]api.InstanceRow, len(app.Statuses)), explain.At(time.Now(), app.Graph, app.Statuses)
+	for i, s := range app.Statuses {
+		rows[i] = p.row(present, s)
+	}
+	return rows
+}
+
+func (p presenter) row(present *explain.Present, s manager.Status) api.InstanceRow {
+	sum := present.Summary(s)
+	row := api.InstanceRow{Path: s.Path, Component: s.Component, State: p.badge(toneOf(s), sum.Word), Since: s.Since}
+	if s.Unknown {
+		row.Since = time.Time{}
+	} else if s.Unreachable != nil {
+		row.Since = s.Unreachable.Since
+	}
+	tags := p.sayAll(string(s.Age))
+	if s.Weight != nil {
+		tags = append(tags, p.Say(fmt.Sprintf("weight %d", *s.Weight)))
+	}
+	if s.Surge {
+		tags = append(tags, p.Say("surge"))
+	}
+	row.Tag = strings.Join(tags, ", ")
+	details := slices.DeleteFunc([]string{s.Address, row.Tag, sum.Reason(p.Say)}, func(d string) bool { return d == "" })
+	row.Details = sanitize.Plain(strings.Join(details, " · "))
+	return row
+}
+
+// health returns the card of an application.
+func (p presenter) health(app api.App) api.Card {
+	card := api.Card{Title: p.Name, Facts: known(p.fact("Environment", p.Environment)), Lines: p.sayAll(app.Damaged)}
+	count, started, worst := map[api.Tone]int{}, 0, api.ToneOff
+	for _, s := range app.Statuses {
+		count[toneOf(s)]++
+		if s.State == lifecycle.DeployedStarted && !s.Unknown && s.Unreachable == nil {
+			started++
+		}
+	}
+	for _, t := range []api.Tone{api.ToneOK, api.ToneOff, api.ToneWaiting, api.ToneBusy, api.ToneUnknown, api.ToneFailed} {
+		if count[t] > 0 {
+			card.Shares, worst = append(card.Shares, api.Share{Tone: t, Count: count[t]}), t
+		}
+	}
+	card.Badges = []api.Badge{p.badge(worst, fmt.Sprintf("%d of %d started", started, len(app.Statuses)))}
+	if app.Rollout.Open() {
+		card.Badges = append(card.Badges, p.rolloutBadge(app.Rollout))
+	}
+	if n := len(app.Automation.Alarms); n > 0 {
+		card.Badges = append(card.Badges, p.badge(api.ToneFailed, fmt.Sprintf("alarms: %d", n)))
+	}
+	for _, f := range p.Faults() {
+		card.Badges = append(card.Badges, p.badge(api.ToneWaiting, "injected fault: "+f.Fault))
+	}
+	return card
+}
+
+// summary is health with the acts on all instances.
+func (p presenter) summary(app api.App) api.Card {
+	card := p.health(app)
+	card.Acts = []api.Act{
+		p.operationAct("Start all", manager.DeployAndStart{}, "", ""),
+		p.operationAct("Stop all", manager.StopAll{}, interrupts, ""),
+	}
+	return card
+}
+
+// applications lists those that the user may see.
+func (p presenter) applications() []api.Section {
+	var all api.Section
+	for _, a := range p.Current().Applications() {
+		d, err := p.Of(a.Name)
+		if err != nil || p.grant.Application != "" && p.grant.Application != a.Name { // an error: it was just removed
+			continue
+		}
+		other, app := p, d.Present()
+		other.Running = d
+		card := other.health(app)
+		if app.Description != "" {
+			card.Lines = append(card.Lines, sanitize.Plain(app.Description))
+		}
+		_, worst := app.Info()
+		card.Output = p.sayAll(worst)
+		card.Links = []api.PageLink{other.linkTo("Open the application "+a.Name, url.Values{})}
+		all.Cards = append(all.Cards, card)
+	}
+	return []api.Section{all}
+}
+
+// instance says why an instance is in its state, and what can be done with it.
+func (p presenter) instance(path string) ([]api.Section, error) {
+	app := p.Present()
+	s, there := app.Status(path)
+	e, err := p.Explain(path)
+	if !there { // rules and rollouts remove instances while users look at them
+		return []api.Section{{Title: path, Note: p.Say("The application has no such instance.")}}, nil
+	} else if err != nil {
+		return nil, err
+	}
+	row := p.row(explain.At(time.Now(), app.Graph, app.Statuses), s)
+	card := api.Card{Title: path, Badges: []api.Badge{row.State}, Acts: p.instanceActs(s)}
+	card.Facts = known(p.fact("Component", s.Component), p.timeFact("Since", row.Since),
+		p.fact("Details", row.Details), p.fact("Machine", s.MachineID), p.fact("Runs", p.releaseName(e.Release)))
+	card.Links = []api.PageLink{
+		p.linkTo("Its logs", url.Values{"view": {"logs"}, "path": {path}}),
+		p.linkTo("Its timeline", url.Values{"view": {"timeline"}, "path": {path}}),
+	}
+	why := api.Card{Title: p.Say("Why"), Lines: p.sayAll(e.Reasons...)}
+	for _, advice := range e.Advice {
+		why.Lines = append(why.Lines, p.Say("→ "+advice))
+	}
+	for _, line := range e.Output {
+		why.Output = append(why.Output, sanitize.Plain(line))
+	}
+	if why.Lines == nil && why.Output == nil {
+		return []api.Section{{Cards: []api.Card{card}}}, nil
+	}
+	return []api.Section{{Cards: []api.Card{card, why}}}, nil
+}
+
+func (p presenter) instanceActs(s manager.Status) []api.Act {
+	request := func(state lifecycle.State) manager.Op { return manager.Request{Path: s.Path, State: state} }
+	undeploy, unstoppable := request(lifecycle.NotDeployed), explain.NotStoppable(s.State, s.Machine)
+	if s.Machine {
+		undeploy = manager.UndeployAll{Path: s.Path}
+	}
+	return []api.Act{
+		p.operationAct("Start", request(lifecycle.DeployedStarted), "", explain.NotStartable(s.State)),
+		p.operationAct("Stop", request(lifecycle.DeployedStopped), interrupts, unstoppable),
+		p.operationAct("Restart", manager.Restart{Path: s.Path}, interrupts, unstoppable),
+		p.operationAct("Undeploy", undeploy, deletes, explain.NotDeployed(s.State)),
+		p.operationAct("Deploy and start all below", manager.DeployAndStart{Path: s.Path}, "", ""),
+	}
+}

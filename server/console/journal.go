@@ -1,0 +1,133 @@
+package console
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/managerd/store"
+	"github.com/roboconf/workbench/simulator/trace"
+	"github.com/roboconf/workbench/simulator/trace/recorded"
+	"github.com/roboconf/workbench/tui/sanitize"
+)
+
+// journal reads the timeline or a log.
+type journal struct {
+	// next returns the entries since its last call. If there are more than the limit, it returns exactly that many,
+	// the newest. So a page that keeps no more than the limit never shows a gap.
+	next  func() ([]api.JournalEntry, error)
+	close func()
+}
+
+func (p presenter) openJournal(ctx context.Context, q api.ConsoleQuery) (journal, error) {
+	switch q.Journal {
+	case "":
+		return journal{func() ([]api.JournalEntry, error) { return nil, nil }, func() {}}, nil
+	case api.TimelineJournal:
+		return journal{func() ([]api.JournalEntry, error) { return p.readTimeline(&q) }, func() {}}, nil
+	case api.OutputJournal, api.ActionsJournal:
+		return p.openLog(ctx, q)
+	}
+	return journal{}, api.ErrBadRequest.Errorf("there is no journal %q", q.Journal)
+}
+
+// readTimeline returns the entries of a query, and moves it behind them.
+func (p presenter) readTimeline(q *api.ConsoleQuery) (entries []api.JournalEntry, _ error) {
+	newest, err := p.Manager().History(store.Query{After: q.After, Limit: 1})
+	if len(newest) == 0 {
+		return nil, err
+	}
+	page := store.Query{App: p.Name, Instance: q.Path, After: q.After, Before: newest[0].Seq + 1, Limit: q.Limit}
+	for more := true; more && len(entries) < q.Limit; {
+		records, err := p.Manager().History(page)
+		if err != nil {
+			return nil, err
+		}
+		for _, r := range records {
+			if e, listed := p.timelineEntry(api.Record(r)); listed && len(entries) < q.Limit {
+				entries = append(entries, e)
+			}
+			page.Before = r.Seq
+		}
+		more = len(records) == page.Limit
+	}
+	q.After = newest[0].Seq
+	slices.Reverse(entries)
+	return entries, nil
+}
+
+func (p presenter) timelineEntry(r api.Record) (api.JournalEntry, bool) {
+	e, listed := recorded.Entry(r)
+	if !listed {
+		return api.JournalEntry{}, false
+	}
+	out := api.JournalEntry{Seq: r.Seq, Time: r.At, Path: e.Path, Text: p.Say(e.Text)}
+	if state, err := lifecycle.ParseState(e.To); e.Kind == trace.State && err == nil {
+		if out.State = p.badge(toneOfState(state), state.Word()); e.Problem {
+			out.State.Tone = api.ToneFailed
+		}
+	}
+	return out, true
+}
+
+// openLog reads the stored lines, then collects new ones in the background.
+func (p presenter) openLog(ctx context.Context, q api.ConsoleQuery) (journal, error) {
+	lines := &tail{limit: q.Limit}
+	query := api.LogQuery{Path: q.Path, After: q.After, Actions: q.Journal == api.ActionsJournal}
+	err := p.ReadLog(ctx, query, func(l api.LogLine) error {
+		query.After = l.Seq
+		return lines.add(l)
+	})
+	if err != nil {
+		return journal{}, err
+	}
+	query.Follow = true
+	ctx, cancel := context.WithCancelCause(ctx)
+	var reader sync.WaitGroup
+	reader.Go(func() { cancel(p.ReadLog(ctx, query, lines.add)) })
+	next := func() (entries []api.JournalEntry, _ error) {
+		for _, l := range lines.take() {
+			entries = append(entries, p.logEntry(l))
+		}
+		return entries, context.Cause(ctx)
+	}
+	return journal{next, func() { cancel(nil); reader.Wait() }}, nil
+}
+
+func (p presenter) logEntry(l api.LogLine) api.JournalEntry {
+	e := api.JournalEntry{Seq: l.Seq, Time: l.Time, Path: l.Path}
+	e.Source, e.Text = sanitize.Plain(l.Op), sanitize.Plain(l.Text)
+	switch {
+	case l.Skipped > 0:
+		e.State = p.badge(api.ToneWaiting, fmt.Sprintf("lines missing before this one: %d", l.Skipped))
+	case l.Cut:
+		e.State = p.badge(api.ToneWaiting, "output is missing after this line")
+	case l.Stream == "err":
+		e.Source += ":stderr"
+	}
+	return e
+}
+
+// tail keeps the last lines of a log. It is safe for concurrent use.
+type tail struct {
+	limit int
+	mu    sync.Mutex
+	lines []api.LogLine
+}
+
+func (t *tail) add(l api.LogLine) error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.lines = append(t.lines[max(0, len(t.lines)+1-t.limit):], l)
+	return nil
+}
+
+func (t *tail) take() (lines []api.LogLine) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	lines, t.lines = t.lines, nil
+	return lines
+}

@@ -1,0 +1,56 @@
+package console
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// costs shows what the machines that exist cost.
+func (p presenter) costs(ctx context.Context) ([]api.Section, error) {
+	bill, advice, err := p.Costs(ctx)
+	if len(bill.Lines) == 0 {
+		return []api.Section{{Note: p.Say("No machine of this application is in a cloud that charges for it.")}}, err
+	}
+	record := p.Current()
+	total := api.Card{Title: p.Say("All machines"), Lines: p.sayAll(append([]string{bill.String()}, advice...)...)}
+	total.Facts = known(p.fact("Monthly budget", record.Target[target.Budget]), p.fact("Date of the prices", bill.Date),
+		p.timeFact("Machines expire", record.RecordedStatus().Expires))
+	parts := api.Card{Title: p.Say("Monthly costs of the parts")}
+	for _, l := range bill.Lines {
+		amount := fmt.Sprintf("%.2f %s", l.Month, bill.Currency)
+		if l.Unknown {
+			amount = p.Say("costs are unknown")
+		}
+		parts.Facts = append(parts.Facts, p.fact(fmt.Sprintf("%d × %s", l.Count, l.What), amount))
+	}
+	note := p.Say("An estimate for the machines that exist now, from the prices in the files of the application.")
+	return []api.Section{{Note: note, Cards: []api.Card{total, parts}}}, err
+}
+
+// drifts shows what others changed at the machines.
+func (p presenter) drifts(ctx context.Context) ([]api.Section, error) {
+	list, err := deployment.Drifts(ctx, p.Current())
+	section := sectionOf("", list, p.drift)
+	if len(list) == 0 {
+		section.Note = p.Say("No drift: the machines are as they were made.")
+	}
+	return []api.Section{section}, err
+}
+
+func (p presenter) drift(d api.Drift) api.Card {
+	card := api.Card{Title: p.Say(fmt.Sprintf("%s: %s is %s, not %s", d.Path, d.What, d.Has, d.Want))}
+	for _, choice := range d.Choices() {
+		a := map[string]api.Act{
+			api.DriftRepair:  {Title: "Repair"},
+			api.DriftReplace: {Title: "Replace", Warning: deletes},
+			api.DriftAccept:  {Title: "Accept"},
+		}[choice]
+		a.Command = p.command("drift", "--"+choice, d.Path)
+		card.Acts = append(card.Acts, offer(p, api.PostDrift, api.DriftRequest{Drift: d, Choice: choice}, a))
+	}
+	return card
+}

@@ -1,0 +1,85 @@
+package console
+
+import (
+	"context"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/runtime/api"
+)
+
+// timelineWidth is the number of columns of the table of a simulated rollout.
+const timelineWidth = 100
+
+// plan shows the steps to the files on the host of the manager, or back to a release.
+func (p presenter) plan(ctx context.Context, q api.PlanQuery) ([]api.Section, error) {
+	plan, err := p.Plan(ctx, q)
+	if err != nil {
+		return nil, err
+	}
+	card := api.Card{Title: p.Say("Steps"), Output: p.sayAll(plan.Lines...)}
+	section := api.Section{Note: p.Say("The plan compares the deployment with the files on the host of the manager.")}
+	if q.Back {
+		section.Note = p.Say("This plan returns to an earlier release.")
+	}
+	if len(plan.Behind) > 0 && !q.Restart && !q.Back {
+		card.Links = []api.PageLink{
+			p.linkTo("Also upgrade outdated instances", url.Values{"view": {"plan"}, "restart": {"true"}}),
+		}
+	}
+	switch {
+	case plan.Conflict != nil:
+		card.Badges, card.Output = []api.Badge{p.badge(api.ToneFailed, planRefused)}, p.sayAll(plan.Conflict.Lines()...)
+	case plan.Empty && plan.Rollout != nil:
+		card.Badges = []api.Badge{p.rolloutBadge(*plan.Rollout)}
+	case plan.Empty && !plan.Settings && len(plan.Refused) == 0:
+		card.Badges = []api.Badge{p.badge(api.ToneOK, "nothing to apply")}
+	default:
+		card.Facts, card.Acts = known(p.fact("Digest", plan.Digest)), []api.Act{p.applyAct(q, plan)}
+	}
+	section.Cards = []api.Card{card}
+	if !plan.Empty && plan.Conflict == nil && (p.Environment != "" || plan.Phases > 0) {
+		if r, err := p.Rehearse(ctx, plan.Digest); err == nil { // the plan does not depend on it
+			section.Cards = append(section.Cards, api.Card{
+				Title: p.Say("Simulation"), Lines: p.sayAll(r.Lines()...), Output: r.Timeline(timelineWidth),
+			})
+		}
+	}
+	return []api.Section{section}, nil
+}
+
+const planRefused = "this plan is refused, for the reasons that it lists"
+
+// applyAct applies only the plan that is shown. It confirms nothing, so an environment asks for its name.
+func (p presenter) applyAct(q api.PlanQuery, plan api.Plan) api.Act {
+	a := api.Act{Title: "Apply this plan", Command: p.applyCommand(q, plan.Digest)}
+	if plan.Destroys > 0 {
+		a.Warning = interrupts
+	}
+	switch {
+	case plan.Blocked() != nil || len(plan.Refused) > 0:
+		a.Off = planRefused
+	case len(plan.Untrusted) > 0:
+		a.Off = "the files use the host of the manager, which only the command can allow"
+	case len(plan.Missing) > 0:
+		a.Off = "the manager lacks these secrets: " + strings.Join(plan.Missing, ", ")
+	}
+	request := api.ApplyRequest{PlanQuery: q, Approval: api.Approval{Shown: plan.Digest}, Detach: true}
+	return offer(p, api.PostApply, request, a)
+}
+
+func (p presenter) applyCommand(q api.PlanQuery, digest string) string {
+	words := []string{"roboconf", "up", p.Source}
+	switch {
+	case q.Back:
+		return p.command("back", "--release", strconv.Itoa(q.Release), "--apply", digest)
+	case p.Environment != "":
+		words = []string{"roboconf", "push", "--to", p.Environment}
+	}
+	if q.Restart {
+		words = append(words, "--restart")
+	}
+	return shellword.Join(append(words, "--apply", digest)...)
+}

@@ -1,0 +1,124 @@
+package console
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/tui/sanitize"
+)
+
+// automation shows alarms, rules, probes, jobs and the commands that run.
+func (p presenter) automation(a manager.Automation) []api.Section {
+	rules := sectionOf("", a.Rules, func(r manager.RuleStatus) api.Card { return p.rule(r, a.Frozen) })
+	switch {
+	case len(a.Rules) == 0:
+		rules.Note = p.Say("The application has no rules.")
+	case a.Frozen:
+		rules.Acts = []api.Act{p.operationAct("Let rules run again", manager.SetRule{Do: manager.Thaw}, "", "")}
+	default:
+		rules.Acts = []api.Act{p.operationAct("Freeze all rules", manager.SetRule{Do: manager.Freeze}, "", "")}
+	}
+	return slices.DeleteFunc([]api.Section{
+		sectionOf(p.Say("Alarms"), a.Alarms, p.alarm), rules, sectionOf(p.Say("Probes"), a.Probes, p.probe),
+		sectionOf(p.Say("Jobs"), a.Jobs, p.job), sectionOf(p.Say("Commands"), a.Runs, p.run),
+	}, func(s api.Section) bool { return s.Cards == nil && s.Note == "" })
+}
+
+// sectionOf returns a section with a card for each object.
+func sectionOf[T any](title string, objects []T, card func(T) api.Card) api.Section {
+	s := api.Section{Title: title}
+	for _, o := range objects {
+		s.Cards = append(s.Cards, card(o))
+	}
+	return s
+}
+
+func (p presenter) alarm(text string) api.Card {
+	return api.Card{Title: p.Say(text), Badges: []api.Badge{p.badge(api.ToneFailed, "alarm")}}
+}
+
+func (p presenter) rule(r manager.RuleStatus, frozen bool) api.Card {
+	control := func(title string, do manager.RuleControl) api.Act {
+		return p.operationAct(title, manager.SetRule{Name: r.Name, Do: do}, "", "")
+	}
+	card := api.Card{Title: sanitize.Plain(r.Name), Acts: []api.Act{control("Let the rule only observe", manager.Observe)}}
+	state := p.badge(api.ToneOK, "accepted")
+	if !r.Accepted {
+		state, card.Acts[0] = p.badge(api.ToneOff, "only observes"), control("Accept the rule", manager.Accept)
+	}
+	if len(r.Asks) > 0 {
+		state = p.badge(api.ToneFailed, "waits for an answer")
+		card.Acts = append(card.Acts, control("Answer: continue", manager.Continue))
+	} else if frozen {
+		state = p.badge(api.ToneOff, "frozen")
+	}
+	card.Badges = append([]api.Badge{state}, p.failure(r.Result)...)
+	card.Lines = []string{sanitize.Plain(r.When() + " → " + strings.Join(r.Commands, ", "))}
+	if r.Scale != nil {
+		card.Lines = p.sayAll(r.Scale.Reading(), r.Scale.Size())
+	}
+	card.Lines = append(card.Lines, p.sayAll(r.Next(time.Now(), p.clock)...)...)
+	last := p.timeFact("Last run", r.Last)
+	if r.Observed {
+		last = p.timeFact("Last dry run", r.Last)
+	}
+	card.Facts = known(p.timeFact("Last event", r.Event), last)
+	return card
+}
+
+// failure returns a badge if the last command of a rule or a job did not do its work.
+func (p presenter) failure(r manager.Result) []api.Badge {
+	switch r.Ending {
+	case manager.CommandFailed:
+		return []api.Badge{p.badge(api.ToneFailed, "run failed at "+p.clock(r.At))}
+	case manager.CommandSkipped:
+		return []api.Badge{p.badge(api.ToneWaiting, "run skipped at "+p.clock(r.At))}
+	case manager.CommandCancelled:
+		return []api.Badge{p.badge(api.ToneOff, "run cancelled at "+p.clock(r.At))}
+	}
+	return nil
+}
+
+func (p presenter) probe(s manager.ProbeStatus) api.Card {
+	card := api.Card{Title: sanitize.Plain(s.Component + " " + s.Name()), Lines: p.sayAll(s.Notes()...)}
+	card.Facts = known(p.fact("Value", s.Value()), p.timeFact("Last check", s.At))
+	if s.Failing > 0 {
+		card.Badges = []api.Badge{p.badge(api.ToneFailed, "the check fails")}
+	} else if s.Holding > 0 {
+		card.Badges = []api.Badge{p.badge(api.ToneWaiting, "the event holds")}
+	}
+	if n := s.Numbers; n != nil && n.Count > 1 && !s.Code() {
+		text := fmt.Sprintf("mean of %d, min %s, max %s", n.Count, manager.Figure(n.Min), manager.Figure(n.Max))
+		card.Lines = append(card.Lines, p.Say(text))
+	}
+	if len(s.History) > 0 {
+		card.Chart = &api.Chart{Points: s.History, Step: int(manager.HistoryStep.Seconds())}
+	}
+	return card
+}
+
+func (p presenter) job(j manager.JobStatus) api.Card {
+	card := api.Card{Title: sanitize.Plain(j.Name), Badges: p.failure(j.Result)}
+	card.Lines = []string{sanitize.Plain(j.Times + " → " + j.Command)}
+	if j.Suspended {
+		card.Badges, j.Next = append(card.Badges, p.badge(api.ToneOff, "the job is suspended")), time.Time{}
+	}
+	card.Facts = known(p.timeFact("Last run", j.Last), p.timeFact("Next run", j.Next))
+	return card
+}
+
+func (p presenter) run(c manager.CommandStatus) api.Card {
+	state := api.Badge{Tone: api.ToneBusy, Label: sanitize.Plain(c.Line)}
+	if c.Started.IsZero() {
+		state = p.badge(api.ToneWaiting, "waits for its turn")
+	}
+	return api.Card{
+		Title: sanitize.Plain(c.Command), Badges: []api.Badge{state}, Facts: known(p.timeFact("Since", c.Started)),
+		Lines: p.sayAll("run by " + strings.TrimSpace(c.Origin+" "+c.By)),
+		Acts:  []api.Act{p.operationAct("Cancel the command", manager.Cancel{ID: c.ID}, "", "")},
+	}
+}

@@ -1,0 +1,98 @@
+package console
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"reflect"
+	"slices"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/api"
+)
+
+const (
+	// mergeInterval is the shortest time between two updates.
+	mergeInterval = 50 * time.Millisecond
+	// journalInterval is how long an entry may wait that comes without a change of the application.
+	journalInterval = 200 * time.Millisecond
+	// heartbeat is the longest time between two updates. assets/connection.js detects a silent loss by it.
+	heartbeat = 2 * time.Second
+)
+
+// The limits of the entries of one update.
+const (
+	defaultEntries = 500
+	maxEntries     = 8000
+)
+
+// Follow answers api.GetConsoleUpdates. A slow reader gets fewer updates, and misses no change.
+func (v Views) Follow(ctx context.Context, q api.ConsoleQuery, send func(api.ConsoleUpdate) error) error {
+	p, err := v.presenterFor(ctx, q.Locale)
+	if err != nil {
+		return err
+	}
+	if q.Limit = cmp.Or(q.Limit, defaultEntries); q.Limit < 0 || q.Limit > maxEntries {
+		return api.ErrBadRequest.Errorf("the limit of entries is between 1 and %d", maxEntries)
+	}
+	entries, err := p.openJournal(ctx, q)
+	if err != nil {
+		return err
+	}
+	defer entries.close()
+	var last shown
+	var compared time.Time
+	for {
+		var u api.ConsoleUpdate
+		app := v.Present()
+		due := app.Version != last.app.Version || time.Since(compared) >= heartbeat-journalInterval
+		if due {
+			now := shown{app, p.summary(app), p.rows(app)}
+			u, last, compared = now.since(last), now, time.Now()
+		}
+		if u.Entries, err = entries.next(); err == nil && (due || len(u.Entries) > 0) {
+			err = send(u)
+		}
+		if err != nil || !v.awaitChange(ctx, app.Version) {
+			return err
+		}
+	}
+}
+
+// awaitChange waits for another version, at most journalInterval. It returns false when the client, the application or
+// the manager has ended.
+func (v Views) awaitChange(ctx context.Context, version uint64) bool {
+	within, cancel := context.WithTimeout(ctx, journalInterval)
+	defer cancel()
+	select {
+	case <-time.After(mergeInterval):
+	case <-v.Removed():
+		return false
+	case <-ctx.Done():
+		return false
+	}
+	err := v.Manager().Wait(within, v.Name, func(a api.App) bool { return a.Version != version })
+	return err == nil || errors.Is(err, context.DeadlineExceeded)
+}
+
+// shown is what a page has received.
+type shown struct {
+	app     api.App
+	summary api.Card
+	rows    []api.InstanceRow // nil before the first update
+}
+
+func (s shown) since(last shown) (u api.ConsoleUpdate) {
+	if !reflect.DeepEqual(s.summary, last.summary) {
+		u.Summary = &s.summary
+	}
+	samePath := func(a, b api.InstanceRow) bool { return a.Path == b.Path }
+	u.All = last.rows == nil || !slices.EqualFunc(s.rows, last.rows, samePath)
+	u.Model = u.All || s.app.Graph != last.app.Graph || !reflect.DeepEqual(s.app.Instances, last.app.Instances)
+	for i, row := range s.rows {
+		if u.All || row != last.rows[i] {
+			u.Rows = append(u.Rows, row)
+		}
+	}
+	return u
+}
