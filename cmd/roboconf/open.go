@@ -64,7 +64,7 @@ func (o openOptions) run(ctx context.Context, s streams, path string) error {
 	}
 	d, err := theSite(ctx, o.site)
 	if err == nil && path != "" {
-		_, err = client.Get(ctx, d.Client, api.GetWhy, api.PathQuery{Path: path}) // it suggests similar paths
+		_, err = client.Get(ctx, d.Client, api.GetWhy, api.PathQuery{Path: path}) // it refuses an unknown path
 	}
 	if err != nil {
 		return err

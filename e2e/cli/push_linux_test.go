@@ -217,6 +217,7 @@ func TestPushToAManager(t *testing.T) {
 		t.Error(err)
 	}
 	p.looksWithoutChange(t)
+	p.servesATeam(t)
 	p.upgrades(t)
 	p.roboconf(t, "nothing to do", "diff", "--to", "staging", p.dir)
 	if list, err := clitest.Host(p.root).List(); len(list) > 0 || err != nil {
