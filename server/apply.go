@@ -18,12 +18,12 @@ import (
 )
 
 // planning returns the application with the files of a query, and their folder if they are an upload.
-func (d managed) planning(q api.PlanQuery) (with managed, draft string, err error) {
+func (d managed) planning(ctx context.Context, q api.PlanQuery) (with managed, draft string, err error) {
 	if err := checkQuery(q, d.Environment); err != nil {
 		return d, "", err
 	}
 	if !q.Back {
-		draft, err = d.uploads.folder(q.Files)
+		draft, err = d.uploaded(ctx, q.Files, false)
 	}
 	d.Running = d.WithFiles(draft, q.Unadmitted)
 	return d, draft, cmp.Or(err, d.Current().CheckOptions(q.Machines, q.Recipes))
@@ -46,12 +46,20 @@ func wantedBy(q api.PlanQuery) deployment.Wanted {
 	return deployment.Wanted{Back: q.Back, Release: q.Release, Restart: q.Restart, AtOnce: q.AtOnce, Live: q.Live}
 }
 
+// wanted is wantedBy for a manager, whose folder of the application may lack what was uploaded.
+func (d managed) wanted(ctx context.Context, q api.PlanQuery) deployment.Wanted {
+	w := wantedBy(q)
+	_, hasToken := api.GrantOf(ctx)
+	w.Foreign, w.Deployed = q.Files != "" && !d.uploads.copy, q.Files == "" && hasToken
+	return w
+}
+
 func (d managed) plan(ctx context.Context, q api.PlanQuery) (api.Plan, error) {
-	d, _, err := d.planning(q)
+	d, _, err := d.planning(ctx, q)
 	if err != nil {
 		return api.Plan{}, err
 	}
-	c, err := d.Propose(ctx, wantedBy(q))
+	c, err := d.Propose(ctx, d.wanted(ctx, q))
 	if err != nil {
 		return api.Plan{}, err
 	}
@@ -60,16 +68,19 @@ func (d managed) plan(ctx context.Context, q api.PlanQuery) (api.Plan, error) {
 
 // apply applies a plan. Once begun, it continues without the client, and so does the way back.
 func (d managed) apply(ctx context.Context, q api.ApplyRequest, sendPart func(api.ApplyPart) error) error {
-	d, draft, err := d.planning(q.PlanQuery)
+	d, draft, err := d.planning(ctx, q.PlanQuery)
 	if err != nil {
 		return err
+	}
+	if err := api.Require(ctx, api.Admin); err != nil && len(q.Trust) > 0 {
+		return fmt.Errorf("allow the application to use the host of the manager: %w", err)
 	}
 	ctx = context.WithoutCancel(ctx)
 	send := func(part api.ApplyPart) { _ = sendPart(part) } // the client may have ended
 	if q.Revision {
 		defer func() { send(api.ApplyPart{Revision: d.Feed().Revision()}) }()
 	}
-	w := wantedBy(q.PlanQuery)
+	w := d.wanted(ctx, q.PlanQuery)
 	w.OrBack = q.OrBack && !q.Back
 	release, err := d.StartRelease(ctx, w, func(c deployment.Plan) error {
 		p := checked(c)

@@ -42,7 +42,7 @@ func (p Program) uploadsOf(source string, find func() (deployment.Record, error)
 		return uploads{source + "%draft", source, true}, nil // no escaped name ends like that
 	}
 	f, err := find()
-	return uploads{dir: filepath.Join(f.Dir, "uploads"), source: f.Source}, err
+	return uploads{dir: filepath.Join(f.Dir, "uploads"), source: f.Source, copy: f.Uploaded()}, err
 }
 
 var isDigest = regexp.MustCompile(`^[0-9a-f]{64}$`).MatchString
@@ -64,10 +64,9 @@ func (u uploads) add(list api.FileList) (api.Upload, error) {
 	if len(list.Files) > template.MaxEntries {
 		return api.Upload{}, api.ErrBadRequest.Errorf("take the files: there are more than %d", template.MaxEntries)
 	}
-	text, err := json.Marshal(list)
-	upload := api.Upload{Digest: fmt.Sprintf("%x", sha256.Sum256(text))}
-	if _, absent := u.folder(upload.Digest); err != nil || absent == nil {
-		return upload, err
+	upload := api.Upload{Digest: digestOf(list)}
+	if _, absent := u.folder(upload.Digest); absent == nil {
+		return upload, nil
 	}
 	known := u.contents()
 	for _, f := range list.Files {
@@ -90,6 +89,30 @@ func (u uploads) add(list api.FileList) (api.Upload, error) {
 		}
 	}
 	return upload, nil
+}
+
+// derive returns a folder with the files that fill writes. Equal files get the same one, because a plan depends on it.
+func (u uploads) derive(fill func(dir string) error) (string, error) {
+	temporary, err := os.MkdirTemp(u.dir, "new-")
+	if err != nil {
+		return "", err
+	}
+	defer os.RemoveAll(temporary)
+	if err := fill(temporary); err != nil {
+		return "", err
+	}
+	list, err := api.ListFiles(os.DirFS(temporary))
+	if err != nil {
+		return "", err
+	}
+	digest := digestOf(list)
+	_ = os.Rename(temporary, filepath.Join(u.dir, "files-"+digest)) // it may be there already
+	return u.folder(digest)
+}
+
+func digestOf(list api.FileList) string {
+	text, _ := json.Marshal(list) // it has only texts and booleans
+	return fmt.Sprintf("%x", sha256.Sum256(text))
 }
 
 // contents returns a file for each content that the host has, by digest.
@@ -123,6 +146,7 @@ func (u uploads) write(dir string, fill func(dir string) error) error {
 }
 
 func copyFiles(dir string, list api.FileList, contents map[string]string) error {
+	left := int64(template.MaxUnpacked) // a list can name one content many times
 	for _, f := range list.Files {
 		name, mode := filepath.Join(dir, f.Path), fs.FileMode(0o600)
 		if f.SHA256 == "" {
@@ -135,6 +159,9 @@ func copyFiles(dir string, list api.FileList, contents map[string]string) error 
 			mode = 0o700
 		}
 		content, err := os.ReadFile(contents[f.SHA256])
+		if left -= int64(len(content)); left < 0 {
+			return api.ErrBadRequest.Errorf("they have more than %d MiB", template.MaxUnpacked>>20)
+		}
 		if err == nil && fmt.Sprintf("%x", sha256.Sum256(content)) != f.SHA256 {
 			err = fmt.Errorf("%s changed meanwhile; try again", f.Path)
 		}
@@ -188,7 +215,7 @@ func (u uploads) promote(files string) error {
 	if !u.copy || files == "" {
 		return nil
 	}
-	old := filepath.Join(u.dir, "old")
+	old := filepath.Join(u.dir, "old-"+filepath.Base(u.source)) // several applications may share the folder
 	err := u.write(u.source, func(dir string) error {
 		err := cmp.Or(os.CopyFS(dir, os.DirFS(files)), os.RemoveAll(old))
 		if _, absent := os.Stat(u.source); err == nil && absent == nil {

@@ -182,13 +182,17 @@ func status(ctx context.Context, f deployment.Record, q api.None) (api.Status, e
 		return st, err
 	}
 	ports, err := deployment.Published(ctx, f)
+	return withPorts(st, ports), err
+}
+
+func withPorts(st api.Status, ports map[string]string) api.Status {
 	for n := range st.Instances {
 		i := &st.Instances[n]
 		i.Published = ports[i.Path]
 		i.Endpoints = append(i.Endpoints, api.PublishedEndpoints(i.Published)...)
 	}
 	st.SetEndpoint()
-	return st, err
+	return st
 }
 
 func why(ctx context.Context, f deployment.Record, q api.PathQuery) (api.Explanation, error) {

@@ -67,7 +67,8 @@ func (g *Gateway) trustedAs() string {
 
 func (g *Gateway) trust(context.Context, api.None) (api.Permission, error) {
 	e, err := environment.Read(g.files())
-	p := api.Permission{Folder: g.trustedAs(), Uses: deployment.TargetUses(e.Target)}
+	uploads := deployment.UploadUses(g.Options.Platforms.ForTarget(e.Target))
+	p := api.Permission{Folder: g.trustedAs(), Uses: append(deployment.TargetUses(e.Target), uploads...)}
 	if err != nil || len(p.Uses) == 0 {
 		return p, err
 	}

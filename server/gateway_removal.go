@@ -18,12 +18,7 @@ const mostRestarts = 3
 // remove removes the application, by its manager if one runs or is needed.
 func (g *Gateway) remove(ctx context.Context, q api.RemovalRequest, send func(api.RemovalPart) error) error {
 	var removal api.Removal
-	progress := func(text string) {
-		if line, is := strings.CutPrefix(text, deployment.Unclean); is { // managers send texts only
-			removal.Unclean = append(removal.Unclean, line)
-		}
-		_ = send(api.RemovalPart{Text: text}) // a client that has ended cancels ctx
-	}
+	progress := removalProgress(&removal, send)
 	host, silent := g.Options.Host(), slog.New(slog.DiscardHandler)
 	if f, err := host.Identify(g.Reference); err == nil {
 		if err := checkRemoval(ctx, f, q.Volumes); err != nil {
@@ -54,6 +49,16 @@ func (g *Gateway) remove(ctx context.Context, q api.RemovalRequest, send func(ap
 	removal.Application, removal.Environment = api.Application{Name: f.Name, Source: f.Source}, f.Environment
 	removal.KeptVolumes, err = f.LeaveVolumes(ctx, q.Volumes)
 	return cmp.Or(send(api.RemovalPart{Removed: &removal}), err)
+}
+
+// removalProgress returns a function that sends the progress of a removal, and notes the recipes that failed.
+func removalProgress(removal *api.Removal, send func(api.RemovalPart) error) func(string) {
+	return func(text string) {
+		if line, is := strings.CutPrefix(text, deployment.Unclean); is { // managers send texts only
+			removal.Unclean = append(removal.Unclean, line)
+		}
+		_ = send(api.RemovalPart{Text: text}) // a client that has ended cancels the context
+	}
 }
 
 // launchFor describes the manager of a deployment as it is.

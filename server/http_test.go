@@ -173,8 +173,14 @@ func validate(req *http.Request, contentType string, a answer) error {
 	}
 	for _, line := range a.lines {
 		content := response.Value.Content[contentType]
+		if content == nil && req.Host == "roboconf" && contentType == "application/x-ndjson" { // as on the socket
+			content = response.Value.Content["application/json"]
+		}
 		if content == nil {
 			return fmt.Errorf("it has no content of the type %q", contentType)
+		}
+		if content.Schema == nil { // a document
+			break
 		}
 		var value any
 		if err := json.Unmarshal([]byte(line), &value); err != nil {

@@ -15,6 +15,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/roboconf/workbench/docs/reference"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
@@ -62,6 +63,7 @@ type managerServer struct {
 	first      *deployment.Running
 	program    Program
 	background bool // the process does nothing else
+	onTCP      bool // see network
 	pictures   *picture.Cache
 	site       *lazySite
 }
@@ -99,13 +101,8 @@ func (m managerServer) routes(d managed) router {
 	r := router{}
 	recordRoutes(r, func() (deployment.Record, error) { return d.Current(), nil })
 	m.siteRoutes(r, d)
-	reply(r, api.GetStatus, func(context.Context, api.None) (api.Status, error) {
-		st := d.Status()
-		st.API, st.Version, st.Background = api.Version, m.program.Version, m.background
-		st.Committed, st.Built = Committed(), built()
-		st.Socket, _ = d.Current().Socket() // the manager makes an unreadable one again
-		return st, nil
-	})
+	reply(r, api.GetStatus, func(context.Context, api.None) (api.Status, error) { return m.status(d), nil })
+	reply(r, api.GetOpenAPI, func(context.Context, api.None) (api.Bytes, error) { return []byte(reference.OpenAPI), nil })
 	stream(r, api.GetEvents, d.events)
 	stream(r, api.GetHistory, func(_ context.Context, q api.HistoryQuery, send func(api.Record) error) error {
 		return sendHistory(q, d.Manager().History, send)
@@ -149,7 +146,18 @@ func (m managerServer) routes(d managed) router {
 		<-ctx.Done()
 		return nil
 	})
+	if m.onTCP {
+		m.networkRoutes(r, d)
+	}
 	return r
+}
+
+func (m managerServer) status(d managed) api.Status {
+	st := d.Status()
+	st.API, st.Version, st.Background = api.Version, m.program.Version, m.background
+	st.Committed, st.Built = Committed(), built()
+	st.Socket, _ = d.Current().Socket() // the manager makes an unreadable one again
+	return st
 }
 
 // recordRoutes adds the routes that managers and gateways answer in the same way, from the record of a deployment.
@@ -266,7 +274,20 @@ func (d managed) inject(ctx context.Context, q api.FaultRequest) error {
 	return d.Audit(ctx, "fault "+q.Fault, func() error { return d.Break(ctx, f) })
 }
 
-func (d managed) join(_ context.Context, q api.JoinRequest) error {
+func (d managed) join(ctx context.Context, q api.JoinRequest) error {
+	if (q.Files == "") == (q.Source == "") {
+		return api.ErrBadRequest.Errorf("add an application: give either source or files")
+	}
+	if q.Files != "" {
+		dir, err := d.uploaded(ctx, q.Files, true)
+		if err != nil {
+			return err
+		}
+		return d.JoinUploaded(ctx, dir)
+	}
+	if err := api.Require(ctx, api.Admin); err != nil {
+		return fmt.Errorf("add a folder of the host of the manager: %w", err)
+	}
 	if !filepath.IsAbs(q.Source) { // the manager does not know the working directory of its client
 		return api.ErrBadRequest.Errorf("add the application of %q: give the absolute path of its folder", q.Source)
 	}

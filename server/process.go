@@ -113,6 +113,7 @@ func (p Program) StartProcess() (process *Process, err error) {
 	daemon.HideInheritedFiles()
 	process = &Process{cmd: exec.Command(p.Manage[0], p.Manage[1:]...)} // no context: it outlives this command
 	process.cmd.SysProcAttr = background
+	process.cmd.Env = append(os.Environ(), api.TokenVariable+"=") // it is that of another manager
 	if process.in, err = process.cmd.StdinPipe(); err != nil {
 		return nil, err
 	}

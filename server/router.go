@@ -35,7 +35,7 @@ type router map[string]http.HandlerFunc
 func stream[Q, V any](r router, route api.Route[Q, V], answer func(ctx context.Context, q Q, send func(V) error) error) {
 	r[route.String()] = func(w http.ResponseWriter, req *http.Request) {
 		out := newResponse(w, req)
-		out.media = route.Media
+		out.media, out.lines = route.Media, route.Traits&api.Stream != 0
 		defer out.end()
 		var q Q
 		if err := readParameters(w, req, &q); err != nil {
@@ -129,6 +129,7 @@ type response struct {
 	// Other clients may pause for any time.
 	limited bool
 	media   string // of api.Bytes
+	lines   bool   // it may have several values
 
 	mu           sync.Mutex
 	begun, ended bool
@@ -149,7 +150,11 @@ func (s *response) write(status int, value any) error {
 	if err != nil {
 		return fmt.Errorf("write the response: %w", err)
 	}
-	return s.writeBytes(status, "application/x-ndjson", append(text, '\n'))
+	media := "application/x-ndjson" // scripts on the socket know no other one
+	if _, onTCP := api.GrantOf(s.req.Context()); onTCP && (!s.lines || status != http.StatusOK) {
+		media = "application/json" // generated clients only decode this one
+	}
+	return s.writeBytes(status, media, append(text, '\n'))
 }
 
 func (s *response) writeBytes(status int, media string, text []byte) error {

@@ -14,7 +14,7 @@ import (
 // handlers returns what the manager serves on TCP.
 func (m managerServer) handlers(guard *web.Guard) web.Handlers {
 	return web.Handlers{
-		API: m,
+		API: m.network(),
 
 		Console: console.Handler(),
 

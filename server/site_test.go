@@ -107,6 +107,10 @@ var refusedAtThePort = []struct {
 		failure{`POST /v1/links {"role": "operator"}`, 403, "forbidden", nil},
 		func(d team) string { return d.token(api.Reader) },
 	},
+	{
+		failure{`POST /v1/removal {"volumes": true}`, 501, "needs_host", nil},
+		func(d team) string { return d.token(api.Admin) },
+	},
 	{failure{loggingIn("x"), 403, "foreign_origin", nil}, func(team) string { return "Origin: http://localhost:8080" }},
 	{failure{loggingIn("x"), 429, "too_many_requests", nil}, func(d team) string {
 		for range 30 {

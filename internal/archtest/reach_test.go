@@ -79,6 +79,7 @@ var mayReach = []importRule{
 		catalogue/... editor/compose editor/langquery editor/names editor/refactor editor/text github.com/rivo/uniseg
 		internal/scaffold runtime/api/client runtime/plugin/mustache samples`},
 	{"cmd/roboconf", "cmd connects everything", world + engine + yaml + cells + `
+		docs/reference
 		github.com/emersion/... simulator/calibrate simulator/explore simulator/rehearsal
 		catalogue/... cmd/roboconf/history runtime/... docker/... editor/... tui/... samples course internal/...
 		software.sslmate.com/... golang.org/x/crypto golang.org/x/image go.etcd.io/bbolt
@@ -106,6 +107,7 @@ var mayReach = []importRule{
 		runtime/bus runtime/target docker/hostimage docker/aptconfig model/diag internal/i18n internal/targetkeys`},
 	{"docker/aptconfig", leaf, ""},
 	{"docker/hostimage", leaf, ""},
+	{"docs/reference", leaf, ""},
 	{"e2e", "it finds programs, and every end-to-end test imports it", "internal/testenv"},
 	{"e2e/...", "end-to-end tests use the product; nothing uses them", world + engine + `
 		e2e/... internal/... runtime/... docker/... samples github.com/... golang.org/x/... go.etcd.io/bbolt
@@ -136,6 +138,7 @@ var mayReach = []importRule{
 		editor/... internal/checker internal/excerpt internal/readahead github.com/fsnotify/fsnotify
 		github.com/rivo/uniseg`},
 	{"internal/clitest", "it runs the program in tests, and removes what they deployed", world + engine + `
+		docs/reference
 		server/picture tui/canvas tui/canvas/scene tui/cell
 		internal/... runtime/... docker/... samples tui/tuitest/terminal editor/watch github.com/...
 		golang.org/x/... go.etcd.io/bbolt software.sslmate.com/... server/... simulator/... go.yaml.in/yaml/v4
@@ -377,6 +380,7 @@ var mayReach = []importRule{
 	{"samples", leaf, ""},
 	{"samples/samplestest", "it makes variants of the samples, for tests", "samples"},
 	{"server/...", "it answers for deployments; cmd passes the platforms and the brokers in", world + apiTypes + `
+		docs/reference
 		editor/watch internal/javaprops internal/mail internal/webhook
 		internal/proxy internal/secret runtime/api/client runtime/bus golang.org/x/net internal/jsonfile
 		runtime/deployment runtime/deployment/brokers runtime/deployment/faults runtime/deployment/outputlog

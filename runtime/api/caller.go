@@ -14,6 +14,16 @@ import (
 // ByVariable is the variable with the name of the user for whom this program runs, if that user is on another host.
 const ByVariable = "ROBOCONF_BY"
 
+// The variables that give commands a manager by its address, see client.Login.
+const (
+	ManagerVariable     = "ROBOCONF_MANAGER"
+	TokenVariable       = "ROBOCONF_TOKEN"
+	FingerprintVariable = "ROBOCONF_FINGERPRINT"
+)
+
+// HeaderRequest is in each response over TCP, see AuditRecord.
+const HeaderRequest = "Roboconf-Request"
+
 // Caller is what any request says of its client, in headers.
 type Caller struct {
 	// Name is the user, for the log of actions; escaped as in a URL. It is not verified. Over TCP, the name of the

@@ -62,6 +62,8 @@ var (
 	ErrWrongName = define("wrong_confirmation", http.StatusPreconditionFailed,
 		"that is not the name of the environment", "environment")
 
+	ErrNeedsHost = define("needs_host", http.StatusNotImplemented,
+		"a token cannot do this; an administrator can, over SSH or on the host of the manager")
 	ErrOldManager   = define("old_manager", http.StatusNotImplemented, "end it, then run roboconf up again")
 	ErrEnded        = define("ended", http.StatusBadGateway, "the program ended")
 	ErrManagerEnded = define("manager_ended", http.StatusBadGateway,

@@ -30,9 +30,10 @@ type Application struct {
 	Source string `json:"source"` // its folder on the host of the manager
 }
 
-// JoinRequest names an application that joins a deployment.
+// JoinRequest names an application that joins a deployment: one of its fields.
 type JoinRequest struct {
-	Source string `json:"source"` // the absolute path of its folder
+	Source string `json:"source,omitempty"` // the absolute path of its folder on the host; it needs the role admin
+	Files  string `json:"files,omitempty"`  // the digest of its files, see /v1/files
 }
 
 // BrokerRequest names a broker.

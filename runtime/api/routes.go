@@ -24,6 +24,7 @@ const (
 	ManagerOnly Traits = 1 << iota
 	GatewayOnly        // it needs no manager, or begins or ends one
 	Stream             // its response has any number of values
+	AlsoTCP            // with GatewayOnly: a manager answers it on TCP, where clients have no gateway
 )
 
 // Endpoint describes a request.
@@ -89,6 +90,8 @@ var (
 		"Waits: true when everything is started, false when that does not happen")
 	GetResult = route[ResultQuery, []string]("GET /v1/result", Reader, 0,
 		"Waits for a run of a command: the paths of the instances that do not reach the states that it requested")
+	GetOpenAPI = withMedia("application/json", route[None, Bytes]("GET /v1/openapi.json", Anyone, ManagerOnly,
+		"The OpenAPI document of these requests"))
 	GetAttend = route[None, bool]("GET /v1/attend", Reader, Stream,
 		"Whether no other client is attached; the response ends with the manager")
 
@@ -119,7 +122,7 @@ var (
 	PostLetters = route[LetterRequest, Letters]("POST /v1/dead-letters", Operator, 0,
 		"Lists, shows, replays or deletes messages that could not be processed")
 
-	PostApplication = route[JoinRequest, None]("POST /v1/applications", Admin, ManagerOnly,
+	PostApplication = route[JoinRequest, None]("POST /v1/applications", Author, ManagerOnly,
 		"Adds an application to the deployment")
 	PostBroker = route[BrokerRequest, string]("POST /v1/broker", Admin, ManagerOnly|Stream,
 		"Switches to another broker, with texts about the progress")
@@ -153,12 +156,12 @@ var (
 
 	PostManager = route[ManagerRequest, ManagerPart]("POST /v1/manager", Admin, GatewayOnly|Stream,
 		"Starts a manager unless one runs, or replaces it")
-	GetPing = route[None, None]("GET /v1/ping", Reader, GatewayOnly,
+	GetPing = route[None, None]("GET /v1/ping", Reader, GatewayOnly|AlsoTCP,
 		"Waits until the manager reacts")
 	GetExit = route[None, bool]("GET /v1/exit", Reader, GatewayOnly,
 		"Waits until the manager has ended: true if the application was removed")
-	PostRemoval = route[RemovalRequest, RemovalPart]("POST /v1/removal", Admin, GatewayOnly|Stream,
-		"Removes the application, also without a manager")
+	PostRemoval = route[RemovalRequest, RemovalPart]("POST /v1/removal", Author, GatewayOnly|AlsoTCP|Stream,
+		"Removes the application, also without a manager; an author only removes one that was added by its files")
 
 	PostShell = route[ShellRequest, ShellOutput]("POST /v1/shell", Admin, Stream,
 		"Runs a program on a machine, with the body as its input")
@@ -172,13 +175,13 @@ var (
 		"The volumes in the container engine of the environment or of the host, and the free ones in its clouds")
 	PostVolumeRemoval = route[NamesRequest, string]("POST /v1/volumes/removal", Admin, GatewayOnly|Stream,
 		"Removes volumes with their content, and names each one that is gone")
-	GetSecrets = route[None, []string]("GET /v1/secrets", Admin, GatewayOnly,
+	GetSecrets = route[None, []string]("GET /v1/secrets", Admin, GatewayOnly|AlsoTCP,
 		"The names of the secrets of the host")
-	PostSecret = route[SecretRequest, None]("POST /v1/secrets", Admin, GatewayOnly,
+	PostSecret = route[SecretRequest, None]("POST /v1/secrets", Admin, GatewayOnly|AlsoTCP,
 		"Stores the body as a secret of the host")
-	PostSecretRemoval = route[NamesRequest, None]("POST /v1/secrets/removal", Admin, GatewayOnly,
+	PostSecretRemoval = route[NamesRequest, None]("POST /v1/secrets/removal", Admin, GatewayOnly|AlsoTCP,
 		"Deletes secrets of the host")
-	GetGenerated = route[None, []GeneratedSecret]("GET /v1/secrets/generated", Admin, GatewayOnly,
+	GetGenerated = route[None, []GeneratedSecret]("GET /v1/secrets/generated", Admin, GatewayOnly|AlsoTCP,
 		"The secrets that were generated for the application, with their values; also after its removal")
 	PostTrust = route[None, Permission]("POST /v1/trust", Admin, GatewayOnly,
 		"Allows the targets of the environment to run commands and read files on the host")

@@ -32,7 +32,7 @@ func newSchemas(t *testing.T) *schemas {
 	s := &schemas{t: t, parsed: map[string]bool{}, types: map[string]reflect.Type{}, named: jsonschema.Definitions{}}
 	s.reflector = jsonschema.Reflector{
 		Anonymous: true, AllowAdditionalProperties: true, // later versions add fields
-		Namer: s.name, Mapper: textSchema, LookupComment: s.comment,
+		Namer: s.name, Mapper: scalarSchema, LookupComment: s.comment,
 	}
 	return s
 }
@@ -57,6 +57,14 @@ func capital(text string) string {
 		return ""
 	}
 	return strings.ToUpper(text[:1]) + text[1:]
+}
+
+// scalarSchema is textSchema, and marks large integers such as revisions, for which generators may take 32 bits.
+func scalarSchema(t reflect.Type) *jsonschema.Schema {
+	if text := textSchema(t); text != nil || t.Kind() != reflect.Int64 && t.Kind() != reflect.Uint64 {
+		return text
+	}
+	return &jsonschema.Schema{Type: "integer", Format: "int64"}
 }
 
 // textSchema returns the schema of a type of ours that is written as text; nil for other types.

@@ -215,7 +215,11 @@ func (s *Running) remove(ctx context.Context, progress func(string)) error {
 	if err := os.RemoveAll(s.releasesDir()); err != nil {
 		s.log.Warn("remove the kept files", "error", err)
 	}
-	return s.keepMembers(s.Current().without())
+	if err := s.keepMembers(s.Current().without()); err != nil || !s.Current().Uploaded() {
+		return err
+	}
+	_ = s.opt.Trust.Remove(s.Source) // there may be none
+	return os.RemoveAll(s.Source)
 }
 
 // forget ends what this process has for the application. If that still exists, its next request opens it again.

@@ -178,7 +178,7 @@ func (f *Record) checkElements(app *model.Application) error {
 		if i := model.Find(app.Instances, element); !is && i != nil {
 			component = i.Component
 		}
-		if !app.Graph.IsMachine(app.Graph.Component(component)) {
+		if !app.Graph.IsMachine(app.Graph.Component(component)) && f.Number == 0 { // the first one brought the targets
 			return fmt.Errorf("the environment %s has target.%s, which is no machine of the application",
 				f.Environment, element)
 		}

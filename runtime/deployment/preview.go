@@ -153,6 +153,9 @@ func (f *Record) complete(c *Plan, trusted trust.Store, source string, files rel
 	if note := files.note(c.Before.Rollout, c.Empty()); note != "" {
 		c.Notes = append(slices.Clip(c.Notes), note)
 	}
+	if note := files.foreignNote(); note != "" && !c.Empty() {
+		c.Notes = append(slices.Clip(c.Notes), note)
+	}
 	c.untrusted, err = trusted.Missing(source, c.Uses)
 	return err
 }

@@ -50,7 +50,7 @@ func (s *Running) Propose(ctx context.Context, w Wanted) (Plan, error) {
 		return c, err
 	}
 	own := s.Current()
-	c.settings = s.draft != "" && own.settings() != f.settings()
+	c.settings = s.draft != "" && !w.Foreign && own.settings() != f.settings()
 	err = f.complete(&c, s.opt.Trust, s.Source, files)
 	s.proposed.Store(&proposal{c, inputs, time.Now()})
 	return c, err

@@ -10,9 +10,10 @@ import (
 // protectedFile exists in the folder of a deployment whose environment was protected at the last push.
 const protectedFile = "protected"
 
-// Protected reports whether the environment has protected = true. If its file is gone, the last push counts.
+// Protected reports whether the environment has protected = true. If its file is gone, or came with a further
+// application, the last push counts.
 func (f Record) Protected() bool {
-	if slices.Contains(environment.List(f.Source), f.Environment) {
+	if !f.Uploaded() && slices.Contains(environment.List(f.Source), f.Environment) {
 		return environment.IsProtected(f.Source, f.Environment)
 	}
 	_, err := os.Stat(f.path(protectedFile))

@@ -40,7 +40,8 @@ type release struct {
 	Content string `json:"content"` // see contentOf
 	// First is the id of its first rollout; 0 for a first deployment.
 	First   int  `json:"first,omitempty"`
-	Restart bool `json:"restart,omitempty"` // see Wanted, as the next two
+	Restart bool `json:"restart,omitempty"` // see Wanted, as the next three
+	Foreign bool `json:"foreign,omitempty"`
 	AtOnce  bool `json:"atOnce,omitempty"`
 	OrBack  bool `json:"orBack,omitempty"`
 	Undoes  int  `json:"undoes,omitempty"` // the failed or aborted release from which it returned by itself
@@ -269,7 +270,7 @@ func (s *Running) nextRelease(c Plan, by string) (release, error) {
 	w, last := c.release, c.release.kept.current()
 	r := release{Content: w.content, Folder: strconv.Itoa(last.Number + 1), Undoes: w.undoes, Older: map[string]int{}}
 	r.Number, r.Applied, r.By, r.Version = last.Number+1, time.Now(), by, c.from.Version
-	if !c.New {
+	if r.Foreign = w.Foreign; !c.New {
 		r.First = c.Before.Rollout.ID + 1
 	}
 	restarted := map[string]bool{}

@@ -16,6 +16,10 @@ type Wanted struct {
 	AtOnce  bool // stop all that changes, then upgrade it; see plan.Want
 	Live    bool // a saved file causes it; see plan.Want
 	OrBack  bool // return to the last good release if this one fails
+	// Foreign means that the files are an upload, and do not replace the folder of the application.
+	Foreign bool
+	// Deployed takes the files of the current release if those were foreign, for a client that cannot see the folder.
+	Deployed bool
 
 	undoes int // see release
 }
@@ -35,11 +39,14 @@ type releasePlan struct {
 func (f *Record) locate(w Wanted, app api.App) (releasePlan, error) {
 	kept, err := f.keptReleases(app)
 	p := releasePlan{Wanted: w, kept: kept, dir: f.Source}
+	now := kept.current()
+	if p.Deployed = w.Deployed && now.Foreign && !w.Back; p.Deployed {
+		p.dir, p.Foreign = f.releasesDir(now.Folder), true
+	}
 	if err != nil || !w.Back {
 		return p, err
 	}
 	target, there := kept.formerGood()
-	now := kept.current()
 	if w.Release != 0 {
 		if target, there = kept.find(w.Release); !there {
 			return p, kept.noRelease(w.Release)
@@ -47,7 +54,7 @@ func (f *Record) locate(w Wanted, app api.App) (releasePlan, error) {
 	} else if !there || target.sameFiles(now) && (now.Result == api.ReleaseGood || now.runsIn(app)) {
 		return p, api.ErrNoVersion
 	}
-	p.target, p.dir = &target, f.releasesDir(target.Folder)
+	p.target, p.dir, p.Foreign = &target, f.releasesDir(target.Folder), target.Foreign || now.Foreign
 	return p, nil
 }
 
@@ -75,6 +82,18 @@ func (p releasePlan) note(r manager.RolloutStatus, empty bool) string {
 		return fmt.Sprintf("! this replaces rollout %d past its point of no return, and cannot be aborted either", r.ID)
 	case r.Open() && (!p.same || !empty):
 		return fmt.Sprintf("this replaces rollout %d, which is %s", r.ID, r.State)
+	}
+	return ""
+}
+
+// foreignNote returns the line of a plan that says that the folder of the application may be out of date; "" if not.
+func (p releasePlan) foreignNote() string {
+	switch now := p.kept.current(); {
+	case p.Deployed:
+		return fmt.Sprintf("this plan has the files of release %d, which %s has sent", now.Number, now.By)
+	case now.Foreign && !p.Foreign && !p.same:
+		return fmt.Sprintf("! %s has sent release %d from another folder; "+
+			"this undoes its changes unless your files have them", now.By, now.Number)
 	}
 	return ""
 }

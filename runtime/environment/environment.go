@@ -189,12 +189,7 @@ func (e Environment) Hand(dir string, change func(name string, keys map[string]s
 		keys[config.KeyProtected] = "true"
 	}
 	e.Web.addTo(keys)
-	for name, value := range e.changes.Exports {
-		keys[config.ExportPrefix+name] = value
-	}
-	for path, url := range e.changes.Bindings {
-		keys[config.BindPrefix+path] = url
-	}
+	e.changes.addTo(keys)
 	return write(dir, config.Environments, e.Name, keys)
 }
 

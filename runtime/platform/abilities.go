@@ -127,4 +127,6 @@ type Access interface {
 	// Relocate changes the properties that name files of this host. keys is the folder with the files key and
 	// known_hosts there. bring sends a file for a property, and returns its path there.
 	Relocate(properties map[string]string, keys string, bring func(property string, content []byte) (string, error)) error
+	// Relocates reports whether Relocate may change or add a property.
+	Relocates(property string) bool
 }

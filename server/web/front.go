@@ -34,7 +34,7 @@ func (s *Site) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	defer s.finish(x)
 	for name, value := range map[string]string{
 		"Content-Security-Policy": contentPolicy, "X-Content-Type-Options": "nosniff", "Referrer-Policy": "no-referrer",
-		"Cross-Origin-Resource-Policy": "same-origin", "Cache-Control": "no-store", "Roboconf-Request": x.record.ID,
+		"Cross-Origin-Resource-Policy": "same-origin", "Cache-Control": "no-store", api.HeaderRequest: x.record.ID,
 	} {
 		w.Header().Set(name, value)
 	}
@@ -142,7 +142,7 @@ func writeError(w http.ResponseWriter, err error) {
 		e = api.ErrRefused.Errorf("%w", err)
 	}
 	e.SetHeaders(w.Header())
-	w.Header().Set("Content-Type", "application/x-ndjson")
+	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("Connection", "close") // net/http would first wait for the rest of the body
 	w.WriteHeader(e.Status())
 	_ = json.NewEncoder(w).Encode(e) // the client may be gone

@@ -41,7 +41,7 @@ func (access) Relocate(properties map[string]string, keys string, bring func(str
 	maps.Copy(properties, embedded.Routes(context.Background(), properties))
 	properties["scp.keyfile"], properties["scp.known.hosts.file"] = path.Join(keys, "key"), path.Join(keys, "known_hosts")
 	for key, file := range properties {
-		if !strings.HasPrefix(key, "embedded.agent") || key == "embedded.agent.args" || file == "" {
+		if !namesAgent(key) || file == "" {
 			continue
 		}
 		content, err := embedded.ReadAgent(file)
@@ -53,4 +53,13 @@ func (access) Relocate(properties map[string]string, keys string, bring func(str
 		}
 	}
 	return nil
+}
+
+func (access) Relocates(key string) bool {
+	return key == "scp.keyfile" || key == "scp.known.hosts.file" || strings.HasPrefix(key, "embedded.route.") ||
+		namesAgent(key)
+}
+
+func namesAgent(key string) bool {
+	return strings.HasPrefix(key, "embedded.agent") && key != "embedded.agent.args"
 }

@@ -1,0 +1,220 @@
+package deployment
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/internal/config"
+	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/internal/trust"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/environment"
+	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// uploadedFolder is in the folder of a deployment. It has the applications that have no folder of a user.
+const uploadedFolder = "applications"
+
+// Uploaded reports whether the application was added by JoinUploaded.
+func (f Record) Uploaded() bool {
+	dir, err := absolute(f.path(uploadedFolder))
+	return err == nil && filepath.Dir(f.Source) == dir
+}
+
+// JoinUploaded adds a copy of the application in a folder to the deployment. The copy is removed with the application.
+func (s *Running) JoinUploaded(ctx context.Context, files string) error {
+	name, err := nameOf(files)
+	if err != nil {
+		return err
+	}
+	if _, absent := s.Of(name); absent == nil {
+		return fmt.Errorf("add %s: the deployment has an application of that name; apply the files to it", name)
+	}
+	return s.Audit(ctx, "add the application "+name, func() error {
+		dir := s.path(uploadedFolder, strings.ToLower(rand.Text())) // so it inherits no trust from an earlier one
+		err := linkAll(files, dir)
+		if err == nil {
+			err = s.Join(dir)
+		}
+		if err != nil {
+			err = errors.Join(err, os.RemoveAll(dir))
+		}
+		return err
+	})
+}
+
+// Upload describes files that came with a token.
+type Upload struct {
+	Dir   string
+	Admin bool // the token is that of an administrator
+	Joins bool // they are those of a further application
+	Copy  bool // the folder of the application is a copy, which they replace
+}
+
+// Confine writes uploaded files to a folder, with the settings of the deployment in place of theirs. Those say what the
+// manager runs and reads on its host. Files with other settings are refused, so that no change is dropped silently.
+func (f Record) Confine(u Upload, to string) error {
+	if name, err := nameOf(u.Dir); err != nil {
+		return err
+	} else if name != f.Name && !u.Joins {
+		return api.ErrBadRequest.Errorf("the files are those of the application %s, not of %s", name, f.Name)
+	}
+	kept := f.targetFiles()
+	if err := cmp.Or(f.checkEnvironment(u), f.checkSame(u, kept...)); err != nil {
+		return err
+	}
+	if !u.Admin || !u.Copy && !u.Joins {
+		if err := f.checkSame(u, config.PreferencesFile); err != nil {
+			return err
+		}
+		if !u.Joins {
+			kept = append(kept, config.PreferencesFile)
+		}
+	}
+	if f.Environment != "" {
+		own, _ := environment.Open(f.Source, f.Environment) // the record has the targets if their files are gone
+		kept = append(kept, own.Files()...)
+	}
+	err := linkAll(u.Dir, to)
+	for _, name := range kept {
+		err = cmp.Or(err, replaceWithCopy(filepath.Join(to, name), filepath.Join(f.Source, name)))
+	}
+	if err != nil || f.Environment == "" {
+		return err
+	}
+	changes, err := environment.ReadChanges(u.Dir, f.Environment)
+	if err != nil {
+		return err
+	}
+	return environment.TakeChanges(to, f.Environment, changes)
+}
+
+// targetFiles returns the files and folders of the application that its targets depend on.
+func (f Record) targetFiles() (names []string) {
+	if f.Environment == "" {
+		return nil
+	}
+	for _, properties := range target.Each(f.Target) {
+		for key, value := range properties {
+			name, below := strings.CutPrefix(value, f.Source+"/")
+			if (below || key == target.UserDataExtra) && filepath.IsLocal(name) {
+				names = append(names, name)
+			}
+		}
+	}
+	return append(names, config.Prices)
+}
+
+// checkEnvironment refuses an upload whose environment differs from the deployed one. It need not have the file.
+func (f Record) checkEnvironment(u Upload) error {
+	if !slices.Contains(environment.List(u.Dir), f.Environment) {
+		return nil
+	}
+	e, err := environment.Read(u.Dir, f.Environment)
+	if err != nil {
+		return api.ErrFiles.Errorf("%w", err)
+	}
+	changed := f.changedKeys(e.Target, e.Manager != environment.Host{})
+	if e.Protected != f.Protected() {
+		changed = append(changed, config.KeyProtected)
+	}
+	// Only the first application says where the manager listens.
+	if own, err := environment.Open(f.Source, f.Environment); err == nil && !u.Joins && !f.Uploaded() && own.Web != e.Web {
+		changed = append(changed, "where the manager listens")
+	}
+	if len(changed) > 0 {
+		return f.refuseChange(strings.Join(changed, ", ") + " in the environment " + f.Environment)
+	}
+	return nil
+}
+
+// changedKeys returns the keys in which targets differ from the deployed ones. relocated leaves out those that a push
+// rewrites for a manager on another host.
+func (f Record) changedKeys(targets map[string]string, relocated bool) []string {
+	all := map[string]string{}
+	maps.Copy(all, targets)
+	maps.Copy(all, f.Target)
+	for element, properties := range target.Each(all) {
+		access := f.platforms.ForTarget(properties).Access
+		for key := range properties {
+			if relocated && access != nil && access.Relocates(key) {
+				delete(all, target.Join(element, key))
+			}
+		}
+	}
+	maps.DeleteFunc(all, func(key, _ string) bool { return targets[key] == f.Target[key] })
+	return slices.Sorted(maps.Keys(all))
+}
+
+// checkSame refuses an upload that has another content in one of some files or folders. It need not have them.
+func (f Record) checkSame(u Upload, names ...string) error {
+	content := func(name string) string {
+		text, _ := os.ReadFile(name)   // it may be a folder, or missing
+		digest, _ := filesDigest(name) // it may be a file
+		return string(text) + digest
+	}
+	for _, name := range names {
+		if sent := content(filepath.Join(u.Dir, name)); sent != "" && sent != content(filepath.Join(f.Source, name)) {
+			return f.refuseChange(name)
+		}
+	}
+	return nil
+}
+
+func (f Record) refuseChange(what string) error {
+	return api.ErrForbidden.Errorf("these files change %s, which this token cannot do: undo that, "+
+		"or ask an administrator to apply it over SSH or on the host of the manager", what)
+}
+
+// replaceWithCopy replaces a file or a folder with a copy of another one; with nothing if that is missing.
+func replaceWithCopy(name, original string) error {
+	info, err := os.Stat(original)
+	if err := os.RemoveAll(name); err != nil {
+		return err
+	}
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return nil
+	case err != nil:
+		return err
+	case info.IsDir():
+		return os.CopyFS(name, os.DirFS(original))
+	}
+	text, err := os.ReadFile(original)
+	return cmp.Or(err, os.MkdirAll(filepath.Dir(name), 0o700), os.WriteFile(name, text, 0o600))
+}
+
+// UploadUses returns what must be allowed for an environment before authors run recipes on its platform.
+func UploadUses(p platform.Platform) []trust.Use {
+	if !p.SharesHost {
+		return nil
+	}
+	return []trust.Use{{What: "run the recipes that authors push on this host", Line: "handler = local", Where: "target"}}
+}
+
+// CheckAuthor refuses the files of an author if their recipes would run on this host without permission.
+func (s *Running) CheckAuthor() error {
+	f := s.Current()
+	if f.Recipes != Run {
+		return nil
+	}
+	missing, err := s.opt.Trust.Missing(In(f.Stored.Source, f.Environment), UploadUses(f.Platform()))
+	if err != nil || len(missing) == 0 {
+		return err
+	}
+	advice := "that needs the role admin"
+	if f.Environment != "" {
+		advice += ", unless an administrator allows it there: roboconf trust add --at " + shellword.Join(f.Environment)
+	}
+	return api.ErrUntrusted.Errorf("the recipes of these files would run on the host of the manager; %s", advice)
+}

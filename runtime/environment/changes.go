@@ -1,0 +1,47 @@
+package environment
+
+import (
+	"errors"
+	"maps"
+	"strings"
+
+	"github.com/roboconf/workbench/internal/config"
+)
+
+// TakeChanges gives an environment in a folder the exports and bindings of c, in place of its own. The file stays as it
+// is if it has them already.
+func TakeChanges(dir, name string, c Changes) error {
+	keys := map[string]string{}
+	if file, err := read(dir, name); err == nil {
+		keys = maps.Clone(file.Map)
+	} else if !errors.Is(err, ErrNone) {
+		return err
+	}
+	if own := changesIn(keys); maps.Equal(own.Exports, c.Exports) && maps.Equal(own.Bindings, c.Bindings) {
+		return nil
+	}
+	maps.DeleteFunc(keys, func(key, _ string) bool {
+		return strings.HasPrefix(key, config.ExportPrefix) || strings.HasPrefix(key, config.BindPrefix)
+	})
+	c.addTo(keys)
+	return write(dir, config.Environments, name, keys)
+}
+
+// addTo is the inverse of changesIn.
+func (c Changes) addTo(keys map[string]string) {
+	for name, value := range c.Exports {
+		keys[config.ExportPrefix+name] = value
+	}
+	for path, url := range c.Bindings {
+		keys[config.BindPrefix+path] = url
+	}
+}
+
+// Files returns the paths of the file of the environment and of those of its targets.
+func (e Environment) Files() []string {
+	list := []string{config.Path(config.Environments, e.Name)}
+	for _, name := range e.files {
+		list = append(list, config.Path(config.Targets, name))
+	}
+	return list
+}

@@ -1,0 +1,97 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+)
+
+// network returns the handler for clients with tokens. They have no gateway, so it also answers those routes of a
+// gateway that a manager can answer about itself.
+func (m managerServer) network() http.Handler {
+	m.onTCP = true
+	return m
+}
+
+// networkRoutes adds the routes of a gateway.
+func (m managerServer) networkRoutes(r router, d managed) {
+	for _, e := range api.Routes() {
+		if e.Traits&api.GatewayOnly != 0 {
+			r[e.String()] = failWith(api.ErrNeedsHost)
+		}
+	}
+	reply(r, api.GetStatus, func(ctx context.Context, _ api.None) (api.Status, error) {
+		ctx, cancel := context.WithTimeout(ctx, api.AnswerTimeout)
+		defer cancel()
+		ports, _ := deployment.Published(ctx, d.Current()) // states matter most when the engine does not answer
+		return withPorts(m.status(d), ports), nil
+	})
+	accept(r, api.GetPing, func(context.Context, api.None) error { return nil })
+	stream(r, api.PostRemoval, d.remove)
+	reply(r, api.GetSecrets, listSecrets)
+	accept(r, api.PostSecret, setSecret)
+	accept(r, api.PostSecretRemoval, removeSecrets)
+	reply(r, api.GetGenerated, func(context.Context, api.None) ([]api.GeneratedSecret, error) {
+		return d.Current().Generated()
+	})
+}
+
+// remove is Gateway.remove inside the manager. That ends with its last application, and cannot see to volumes then.
+func (d managed) remove(ctx context.Context, q api.RemovalRequest, send func(api.RemovalPart) error) error {
+	f := d.Current()
+	last := len(f.More) == 0
+	if err := api.Require(ctx, api.Admin); err != nil && (last || q.Volumes || !f.Uploaded()) {
+		return err
+	}
+	if len(q.Lost) > 0 || q.Volumes && last {
+		return fmt.Errorf("give up hosts, or remove the volumes of the last application: %w", api.ErrNeedsHost)
+	}
+	if last && slices.ContainsFunc(d.Statuses(), isSilent) { // the manager sweeps those after its last response
+		return fmt.Errorf("remove the last application while agents do not answer: %w", api.ErrNeedsHost)
+	}
+	if err := checkRemoval(ctx, f, q.Volumes); err != nil {
+		return err
+	}
+	removal := api.Removal{Application: api.Application{Name: f.Name, Source: f.Source}, Environment: f.Environment}
+	err := d.RequestDown(ctx, removalProgress(&removal, send))
+	switch _, there := d.Manager().App(d.Name); {
+	case err != nil:
+		return err
+	case !last:
+		removal.KeptVolumes, err = f.LeaveVolumes(ctx, q.Volumes)
+	case there:
+		return errors.New("machines may be left: ask an administrator to finish the removal on the host of the manager")
+	case f.Platform().Regional:
+		removal.VolumesUnknown = "the manager has ended"
+	}
+	return cmp.Or(send(api.RemovalPart{Removed: &removal}), err)
+}
+
+func isSilent(st manager.Status) bool {
+	return st.Machine && (st.Unknown || st.State == lifecycle.Problem)
+}
+
+// uploaded returns the folder of the files with a digest; "" for "". For a client with a token, it has the settings of
+// the deployment, see deployment.Record.Confine.
+func (d managed) uploaded(ctx context.Context, digest string, joins bool) (string, error) {
+	dir, err := d.uploads.folder(digest)
+	grant, hasToken := api.GrantOf(ctx)
+	if dir == "" || !hasToken {
+		return dir, err
+	}
+	u := deployment.Upload{Dir: dir, Admin: grant.Role == api.Admin, Joins: joins, Copy: d.uploads.copy}
+	if !u.Admin {
+		if err := d.CheckAuthor(); err != nil {
+			return "", err
+		}
+	}
+	return d.uploads.derive(func(to string) error { return d.Current().Confine(u, to) })
+}
