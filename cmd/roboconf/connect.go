@@ -18,11 +18,12 @@ import (
 	"github.com/roboconf/workbench/server"
 )
 
-// deployed is an application that a command asks about, on this host or at the other end of a tunnel.
+// deployed is an application that a command asks about, on this host, through a tunnel or with a login.
 type deployed struct {
 	*client.Client
 	Name, Source, Environment string
-	remote                    *remote.Application // nil on this host
+	remote                    *remote.Application // nil without a tunnel
+	manager                   *remote.Manager     // nil without a login
 }
 
 func (d deployed) selector() selector { return selectorOf(d.Source, d.Environment) }
@@ -83,6 +84,9 @@ func remoteOf(reference string, o remote.Options) (*remote.Application, error) {
 func connect(
 	reference string, far remote.Options, adjust func(*server.Gateway),
 ) (d deployed, disconnect func() error, err error) {
+	if usesLogin(reference) {
+		return connectLogin(reference)
+	}
 	r, err := remoteOf(reference, far)
 	if err != nil {
 		return d, nil, err
@@ -166,6 +170,9 @@ func connectFiles(cmd *cobra.Command, s streams, dir, environment string) (deplo
 // chosen returns the deployments selected by the argument or the current folder; otherwise all, with an error for
 // those that are damaged.
 func chosen(ctx context.Context, args []string) (list []deployed, err error) {
+	if usesLogin(folderOf(args)) {
+		return chosenByLogin(ctx, folderOf(args))
+	}
 	root, err := deployment.Root(os.Getenv)
 	if err != nil {
 		return nil, err

@@ -51,7 +51,7 @@ func takeDown(cmd *cobra.Command, s streams, args []string, volumes bool) error 
 		return err
 	}
 	what := deployedAs(root, folderOf(args))
-	if len(args) == 0 {
+	if len(args) == 0 && !usesLogin(what) {
 		if what, err = meant(s, root); err != nil {
 			return err
 		}
@@ -74,7 +74,7 @@ func takeDown(cmd *cobra.Command, s streams, args []string, volumes bool) error 
 func leaveVolumes(cmd *cobra.Command, s streams, what string, remove bool) error {
 	dir, name := deployment.SplitReference(what)
 	e, err := environment.Read(dir, name)
-	if err != nil || !remove && e.Manager != (environment.Host{}) { // that host would need the files
+	if err != nil || !remove && managerHost(dir, name) != "" { // that host would need the files
 		return nil
 	}
 	if p, err := platforms().ForEnvironment(e.Target); err != nil || p.HostsStay { // their volumes are folders

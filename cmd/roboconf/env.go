@@ -94,7 +94,7 @@ func describeEnvironment(ctx context.Context, a setup.Application, name string) 
 	k, _ := setup.FindKind(e.Target["handler"])
 	l := listedEnvironment{
 		Name: name, On: cmp.Or(k.Name, e.Target["handler"]), Files: a.Files(name), Expires: e.Target[target.Expires],
-		Manager: cmp.Or(e.Manager.String(), config.LocalManager),
+		Manager: cmp.Or(managerHost(a.Dir, name), config.LocalManager),
 	}
 	deployed, err := a.Deployed(ctx, name)
 	if err == nil {

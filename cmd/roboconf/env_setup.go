@@ -103,7 +103,7 @@ func isDeployedIn(ctx context.Context, dir, name string) (bool, error) {
 		return false, err
 	}
 	if _, err = hostAt(root).Find(deployment.In(dir, name)); errors.Is(err, api.ErrNoDeployment) {
-		if e, err := environment.Open(dir, name); err != nil || e.Manager == (environment.Host{}) {
+		if _, err := environment.Open(dir, name); err != nil || managerHost(dir, name) == "" {
 			return false, err
 		}
 		ctx, cancel := context.WithTimeout(ctx, api.AnswerTimeout)
@@ -125,9 +125,9 @@ func leftoversIn(ctx context.Context, dir, name string) ([]setup.Leftover, clean
 	if err != nil {
 		return nil, nil, err
 	}
-	if e.Manager != (environment.Host{}) { // only that host knows which things are its own
+	if host := managerHost(dir, name); host != "" { // only that host knows which things are its own
 		command := selectorOf(dir, name).command("orphans")
-		return nil, nil, fmt.Errorf("ask %s, the host of its manager: %s", e.Manager, command)
+		return nil, nil, fmt.Errorf("ask %s, the host of its manager: %s", host, command)
 	}
 	list := orphansIn
 	if platform.HandlerOf(e.Target) == docker.Name {

@@ -24,7 +24,7 @@ var helpGroups = []struct{ title, commands string }{
 	{"Write an application:", "new add packages check fmt explain inspect graph learn"},
 	{"Simulate it:", "sim test what-if calibrate"},
 	{"Run it on this host:", "up down bind image volume"},
-	{"Run it in an environment, on hosts or in a cloud:", "env push plan diff back destroy secret trust"},
+	{"Run it in an environment, on hosts or in a cloud:", "env push plan diff back destroy secret trust login logout"},
 	{"Look at what runs, here or with --at ENVIRONMENT:", "status open why logs history rules shell drift"},
 	{"Operate and repair it:", "do run fault doctor orphans clean dead-letters manage token"},
 }
@@ -141,7 +141,8 @@ func isEnvironment(cmd *cobra.Command, arg string) bool {
 func acceptApplication(cmd *cobra.Command) {
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if len(args) == 0 || siteFlag(cmd).Changed || !namesApplication(args[0]) || cmd.ValidateArgs(args[1:]) != nil {
+		if len(args) == 0 || siteFlag(cmd).Changed || cmd.ValidateArgs(args[1:]) != nil ||
+			!namesApplication(args[0]) && !namesByLogin(cmd, args[0]) {
 			return run(cmd, args)
 		}
 		return errors.Join(cmd.Flags().Set("site", args[0]), run(cmd, args[1:]))

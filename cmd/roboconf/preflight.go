@@ -37,6 +37,7 @@ func preflight(ctx context.Context, dir string) (live.Preflight, error) {
 	}
 	for _, name := range environment.List(dir) {
 		e := destinations.Environment{Name: name, Manager: managerHost(dir, name)}
+		e.Login = usesLogin(deployment.In(dir, name))
 		_, e.Invalid = environment.Read(dir, name)
 		a.Environments = append(a.Environments, e)
 	}

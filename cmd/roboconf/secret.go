@@ -15,6 +15,7 @@ import (
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment"
 )
 
@@ -81,7 +82,7 @@ func connectHost(cmd *cobra.Command, s streams) (*client.Client, error) {
 		return connectLocal(cmd.Context(), "")
 	}
 	dir := cmp.Or(siteFlag(cmd).Value.String(), currentFolder())
-	if _, err := environment.Open(dir, at); err != nil {
+	if _, err := environment.Open(dir, at); err != nil && !usesLogin(deployment.In(dir, at)) {
 		return nil, err
 	}
 	d, err := connectFiles(cmd, s, dir, at)

@@ -124,7 +124,7 @@ func (o statusOptions) read(ctx context.Context, args []string, progress func(st
 		for _, f := range folders {
 			st, unread := f.Status(api.WithTimeout(ctx, timeout))
 			if err = errors.Join(err, unread); unread == nil {
-				if f.remote != nil && o.format == "text" { // commands need the folder of the user, not its copy
+				if (f.remote != nil || f.manager != nil) && o.format == "text" { // commands need the folder of the user
 					st.Source = f.Source
 				}
 				all = append(all, st)

@@ -120,10 +120,11 @@ func writeUses(s streams, folder string, uses []trust.Use) {
 
 // trustAt changes what the targets of an environment may use of the host of its manager, which stores the permission.
 func trustAt(cmd *cobra.Command, s streams, dir, name string, change func(*client.Client) error) error {
-	if _, err := environment.Read(dir, name); err != nil {
+	e, err := environment.Read(dir, name)
+	if err != nil {
 		return err
 	}
-	if managerHost(dir, name) == "" {
+	if managerHost(dir, name) == "" && !platforms().ForTarget(e.Target).SharesHost { // there, authors need one
 		s.say("the manager of %s runs on this host: its targets need no permission", name)
 		return nil
 	}
@@ -134,8 +135,11 @@ func trustAt(cmd *cobra.Command, s streams, dir, name string, change func(*clien
 	return change(d.Client)
 }
 
-// managerHost returns the other host on which the files of an environment put its manager; "" for none.
+// managerHost returns the other host on which a login or the files of an environment put its manager; "" for none.
 func managerHost(dir, name string) string {
+	if l, _ := logins.Find(namedBy(deployment.In(dir, name))); l.Address != "" { // connect reports errors
+		return l.Address
+	}
 	if e, err := environment.Open(dir, name); err == nil && e.Manager != (environment.Host{}) {
 		return e.Manager.String()
 	}

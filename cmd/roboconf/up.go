@@ -190,6 +190,9 @@ func (o upOptions) run(ctx context.Context, s streams, dir string) (err error) {
 	if o.watch && d.Environment != "" {
 		return fmt.Errorf("--watch never applies files to the environment %s; use roboconf push", d.Environment)
 	}
+	if o.scenario != "" && local == nil {
+		return errors.New("--scenario needs the folder of an application whose manager runs on this host")
+	}
 	dir, o.attached = d.Source, o.attached || o.verbose
 	u := &upRun{upOptions: o, dir: dir, c: d.Client, out: newUpWriter(s, o.selector(dir), o.format)}
 	if u.manager, err = o.managerRequest(); err != nil {

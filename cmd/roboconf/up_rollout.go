@@ -12,7 +12,6 @@ import (
 
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
-	"github.com/roboconf/workbench/runtime/environment/remote"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 )
@@ -57,7 +56,7 @@ func (u *upRun) printRollout(ctx context.Context, q api.RolloutQuery) (returned 
 		return nil
 	})
 	u.out.showLast(nil)
-	switch interrupted := ctx.Err() != nil || errors.Is(err, api.ErrEnded) || errors.Is(err, remote.ErrConnection); {
+	switch interrupted := ctx.Err() != nil || errors.Is(err, api.ErrEnded) || errors.Is(err, client.ErrConnection); {
 	case err == nil && stuck != nil:
 		return returned, api.ErrStuck
 	case err != nil && !interrupted && (stuck != nil || errors.Is(err, api.ErrReplaced)):
@@ -69,7 +68,7 @@ func (u *upRun) printRollout(ctx context.Context, q api.RolloutQuery) (returned 
 
 // sayDetached says after the end of a response whether the manager goes on without this command.
 func (u *upRun) sayDetached(ctx context.Context, err error) {
-	left := ctx.Err() != nil || errors.Is(err, remote.ErrConnection)
+	left := ctx.Err() != nil || errors.Is(err, client.ErrConnection)
 	u.applying = u.applying && (left || errors.Is(err, api.ErrEnded))
 	if u.applying && left && u.until != "" {
 		text := "the manager continues with the plan; see " + u.out.of.command("status")

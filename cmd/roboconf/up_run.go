@@ -17,7 +17,6 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/api/feed"
-	"github.com/roboconf/workbench/runtime/environment/remote"
 )
 
 // upRun is a roboconf up that is connected to the manager of its deployment.
@@ -185,14 +184,14 @@ func (u *upRun) connected(ctx context.Context) error {
 
 // lost returns api.ErrManagerEnded if an error was caused by the end of the manager.
 func (u *upRun) lost(ctx context.Context, err error) error {
-	if err == nil || ctx.Err() != nil || errors.Is(err, api.ErrManagerEnded) || errors.Is(err, remote.ErrConnection) {
+	if err == nil || ctx.Err() != nil || errors.Is(err, api.ErrManagerEnded) || errors.Is(err, client.ErrConnection) {
 		return err
 	}
 	moment := time.NewTimer(gathered)
 	defer moment.Stop()
 	select {
 	case <-u.ended:
-		if removed, err := client.Get(ctx, u.c, api.GetExit, api.None{}); errors.Is(err, remote.ErrConnection) {
+		if removed, err := client.Get(ctx, u.c, api.GetExit, api.None{}); errors.Is(err, client.ErrConnection) {
 			return err
 		} else if !removed {
 			return api.ErrManagerEnded

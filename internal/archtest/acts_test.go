@@ -28,6 +28,8 @@ var withoutRoute = map[string]string{
 	"packages: upgrade": onFiles, "packages: restore": onFiles, "packages: remove": onFiles,
 	"learn: check": onFiles, "learn: list": onFiles, "learn: pack": onFiles, "learn: unpack": onFiles,
 
+	"login: logout": onHost,
+
 	"image: image": onHost, "image: build": onHost, "image: list": onHost, "image: load": onHost,
 	"image: remove": onHost, "image: save": onHost, "trust: list": onHost, "version: version": onHost,
 
@@ -48,8 +50,9 @@ const (
 
 // forScripts are the routes that neither an act nor a gateway sends, with the reason.
 var forScripts = map[string]string{
-	"PostSession": "for browsers", "GetSession": "for browsers", "PostSessionRemoval": "for browsers",
 	"GetPicture": "the console draws it", "GetConsoleUpdates": "for browsers", "GetConsolePage": "for browsers",
+	"PostSession": "for browsers", "PostSessionRemoval": "for browsers",
+	"GetOpenAPI": "for generators of clients",
 }
 
 // wiring is what commands may call in package deployment: it names and finds deployments, and acts on none.

@@ -46,22 +46,29 @@ func Socket(path string) Transport {
 		DialContext:       func(ctx context.Context, _, _ string) (net.Conn, error) { return dial(ctx, path) },
 	}
 	return func(ctx context.Context, r Request, take Take) error {
-		ctx, cancel := context.WithCancelCause(ctx)
-		var watching sync.WaitGroup
-		defer watching.Wait()
-		defer cancel(nil)
-		if limit := api.Timeout(ctx); limit != api.Never {
-			watching.Go(func() { cancel(watch(ctx, limit, func(ctx context.Context) { ping(ctx, path) })) })
-		}
-		err := send(ctx, transport, r, take)
-		switch {
-		case errors.Is(err, context.Canceled) && errors.Is(context.Cause(ctx), api.ErrUnresponsive):
-			return api.ErrUnresponsive
-		case errors.Is(err, api.ErrEnded) && strings.Contains(err.Error(), "malformed HTTP"): // net/http has no type for it
+		err := watched(ctx, func(ctx context.Context) { ping(ctx, path) },
+			func(ctx context.Context) error { return send(ctx, transport, r, take) })
+		if errors.Is(err, api.ErrEnded) && strings.Contains(err.Error(), "malformed HTTP") { // net/http has no type for it
 			return callReleased(ctx, path, r, take)
 		}
 		return err
 	}
+}
+
+// watched calls request, and ends it with api.ErrUnresponsive if ping does not return within the timeout.
+func watched(ctx context.Context, ping func(context.Context), request func(context.Context) error) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	defer cancel(nil)
+	if limit := api.Timeout(ctx); limit != api.Never {
+		watching.Go(func() { cancel(watch(ctx, limit, ping)) })
+	}
+	err := request(ctx)
+	if errors.Is(err, context.Canceled) && errors.Is(context.Cause(ctx), api.ErrUnresponsive) {
+		return api.ErrUnresponsive
+	}
+	return err
 }
 
 func dial(ctx context.Context, socket string) (net.Conn, error) {
@@ -96,7 +103,7 @@ func send(ctx context.Context, transport http.RoundTripper, r Request, take Take
 	switch {
 	case ctx.Err() != nil:
 		return ctx.Err()
-	case errors.Is(err, api.ErrNoManager):
+	case errors.Is(err, api.ErrNoManager), errors.Is(err, ErrConnection):
 		return err
 	case err != nil:
 		return fmt.Errorf("call %s: %w before it answered: %w", r.Path, api.ErrEnded, err)

@@ -29,24 +29,34 @@ func (r *Application) sendFiles(ctx context.Context, c *client.Client) error {
 	}
 	r.admitted = r.admitted && maps.Equal(e.Target, r.env.Target)
 	r.env = e
+	_, err = sendCopy(ctx, c, r.copyTo)
+	return err
+}
+
+// sendCopy sends the files that copyTo writes to a folder, and returns their digest.
+func sendCopy(ctx context.Context, c *client.Client, copyTo func(context.Context, string) error) (string, error) {
 	copied, err := os.MkdirTemp("", "roboconf-push-")
 	if err != nil {
-		return err
+		return "", err
 	}
 	defer os.RemoveAll(copied)
-	if err := r.copyTo(ctx, copied); err != nil {
-		return err
+	if err := copyTo(ctx, copied); err != nil {
+		return "", err
 	}
-	_, err = c.SendFiles(ctx, os.DirFS(copied))
-	return err
+	return c.SendFiles(ctx, os.DirFS(copied))
+}
+
+// copyModel writes the files that a manager needs to a folder, except for the environment and its targets.
+func copyModel(ctx context.Context, dir string, e environment.Environment, to string) error {
+	if err := template.CopyModel(ctx, dir, to, settingsFiles(e)...); err != nil {
+		return fmt.Errorf("copy %s: %w", dir, err)
+	}
+	return copyRollout(dir, e.Name, to)
 }
 
 // copyTo writes the files that the manager needs to a folder, with the paths of its host.
 func (r *Application) copyTo(ctx context.Context, dir string) error {
-	if err := template.CopyModel(ctx, r.Dir, dir, r.settingsFiles()...); err != nil {
-		return fmt.Errorf("copy %s: %w", r.Dir, err)
-	}
-	if err := r.copyRollout(dir); err != nil {
+	if err := copyModel(ctx, r.Dir, r.env, dir); err != nil {
 		return err
 	}
 	keys, there := path.Join(r.state.Root, "keys", r.folder()), path.Join(r.source(), ".roboconf")
@@ -56,28 +66,31 @@ func (r *Application) copyTo(ctx context.Context, dir string) error {
 			return nil
 		}
 		return access.Relocate(properties, keys, func(property string, content []byte) (string, error) {
-			here, file := filepath.Join(dir, ".roboconf"), name+"."+property
-			err := cmp.Or(os.MkdirAll(here, 0o700), os.WriteFile(filepath.Join(here, file), content, 0o600))
-			return path.Join(there, file), err
+			file := name + "." + property
+			return path.Join(there, file), writeFile(dir, ".roboconf/"+file, content)
 		})
 	})
 }
 
 // copyRollout writes the rollout file of the environment to a folder. Like the environment, it goes to the manager even
 // if .rbcignore excludes it.
-func (r *Application) copyRollout(dir string) error {
-	c, err := environment.ReadChanges(r.Dir, r.env.Name)
+func copyRollout(dir, name, to string) error {
+	c, err := environment.ReadChanges(dir, name)
 	if err != nil || c.Rollout.Name == "" {
 		return err
 	}
-	file := filepath.Join(dir, filepath.FromSlash(c.Rollout.Name))
-	return cmp.Or(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte(c.Rollout.Text), 0o600))
+	return writeFile(to, c.Rollout.Name, []byte(c.Rollout.Text))
+}
+
+func writeFile(dir, name string, content []byte) error {
+	file := filepath.Join(dir, filepath.FromSlash(name))
+	return cmp.Or(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, content, 0o600))
 }
 
 // settingsFiles returns what a manager reads besides the model. Other environments and their targets stay at home.
-func (r *Application) settingsFiles() []string {
+func settingsFiles(e environment.Environment) []string {
 	names := []string{check.SettingsFile, check.ProfileFile, preferences.File, price.Folder}
-	for _, properties := range target.Each(r.env.Target) {
+	for _, properties := range target.Each(e.Target) {
 		if extra := properties[target.UserDataExtra]; extra != "" {
 			names = append(names, path.Clean(filepath.ToSlash(extra)))
 		}

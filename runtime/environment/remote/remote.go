@@ -1,7 +1,8 @@
 // Package remote reaches an application whose manager runs on another host.
 //
 // It starts a gateway there, and tunnels the requests of a client to it. It uses the program ssh of this system, so the
-// keys, jump hosts and known hosts of the user apply. One connection serves all calls.
+// keys, jump hosts and known hosts of the user apply. One connection serves all calls. With a login, Manager sends the
+// requests to the port of the manager instead.
 package remote
 
 import (

@@ -13,9 +13,6 @@ import (
 	"github.com/roboconf/workbench/runtime/api/client"
 )
 
-// ErrConnection reports that the tunnel has ended.
-var ErrConnection = errors.New("the connection failed")
-
 // tunnel is the connection to a gateway on the host.
 type tunnel struct {
 	*client.Client
@@ -54,7 +51,7 @@ func (r *Application) send(ctx context.Context, request client.Request, take cli
 	}
 	if e, is := errors.AsType[*api.Error](err); is && e == api.ErrEnded && t != nil { // not a line of the gateway
 		r.broken = true
-		return fmt.Errorf("ask %s: %w: %v", r.env.Manager, ErrConnection, cmp.Or(t.close(), io.EOF))
+		return fmt.Errorf("ask %s: %w: %v", r.env.Manager, client.ErrConnection, cmp.Or(t.close(), io.EOF))
 	}
 	switch q := request.Parameters.(type) {
 	case *api.RemovalRequest:

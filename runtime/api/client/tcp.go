@@ -1,0 +1,150 @@
+package client
+
+import (
+	"context"
+	"crypto/sha256"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"github.com/roboconf/workbench/runtime/api"
+)
+
+// ErrConnection reports that a manager on another host cannot be reached, or not any more.
+var ErrConnection = errors.New("the connection failed")
+
+// Login is what a client needs for a manager on TCP.
+type Login struct {
+	Address     string `json:"address"` // such as https://ops.example.org:8443
+	Token       string `json:"token"`
+	Fingerprint string `json:"fingerprint,omitempty"` // sha256:HEX of its certificate; "" for the system's authorities
+}
+
+// ParseAddress reads the address of a manager. It refuses one to which a token would travel unencrypted.
+func ParseAddress(address string) (*url.URL, error) {
+	u, err := url.Parse(strings.TrimSuffix(address, "/"))
+	if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Hostname() == "" ||
+		*u != (url.URL{Scheme: u.Scheme, Host: u.Host}) {
+		// The text is not repeated, because it may be a token or a link.
+		return nil, errors.New("the address of a manager is written https://HOST:PORT, with nothing before or after it")
+	}
+	if host := u.Hostname(); u.Scheme == "http" && host != "localhost" && !net.ParseIP(host).IsLoopback() {
+		return nil, fmt.Errorf("%s would get the token unencrypted: use https, because http is only for this host", u)
+	}
+	return u, nil
+}
+
+// TCP returns the transport to a manager by its address. It treats silence as Socket does, and follows no redirection.
+// disconnect closes the connections that are not in use.
+func TCP(l Login) (_ Transport, disconnect func(), err error) {
+	t := &tcpTransport{token: strings.TrimSpace(l.Token)}
+	if t.address, err = ParseAddress(l.Address); err != nil {
+		return nil, nil, err
+	}
+	if t.token == "" || strings.ContainsFunc(t.token, func(r rune) bool { return r <= ' ' || r > '~' }) {
+		return nil, nil, errors.New("that is no token: give only the word that roboconf token add has printed")
+	}
+	t.http.Proxy, t.http.ForceAttemptHTTP2, t.http.TLSHandshakeTimeout = http.ProxyFromEnvironment, true, dialTimeout
+	t.http.DialContext = (&net.Dialer{Timeout: dialTimeout}).DialContext
+	if l.Fingerprint != "" && t.address.Scheme != "https" {
+		return nil, nil, fmt.Errorf("%s has no certificate: use https, or leave the fingerprint out", t.address)
+	} else if l.Fingerprint != "" {
+		if t.http.TLSClientConfig, err = pinned(l.Fingerprint); err != nil {
+			return nil, nil, err
+		}
+	}
+	return t.send, t.http.CloseIdleConnections, nil
+}
+
+// pinned returns the settings that accept one certificate, whoever signed it. The handshake still proves that the
+// server has its key, see the example of tls.Config.VerifyConnection.
+func pinned(fingerprint string) (*tls.Config, error) {
+	digits := strings.ReplaceAll(strings.TrimPrefix(strings.ToLower(strings.TrimSpace(fingerprint)), "sha256:"), ":", "")
+	want, err := hex.DecodeString(digits)
+	if err != nil || len(want) != sha256.Size {
+		return nil, errors.New("a fingerprint is written sha256: and 64 hexadecimal digits")
+	}
+	return &tls.Config{InsecureSkipVerify: true, VerifyConnection: func(c tls.ConnectionState) error {
+		if has := sha256.Sum256(c.PeerCertificates[0].Raw); has != [sha256.Size]byte(want) {
+			return fmt.Errorf("its certificate has the fingerprint sha256:%x, not sha256:%x, so the token was not sent; "+
+				"ask its administrator whether it has a new one", has, want)
+		}
+		return nil
+	}}, nil
+}
+
+// tcpTransport sends requests to one address, with a token.
+type tcpTransport struct {
+	address *url.URL
+	token   string
+	http    http.Transport
+}
+
+func (t *tcpTransport) send(ctx context.Context, r Request, take Take) error {
+	err := watched(ctx, t.ping, func(ctx context.Context) error { return send(ctx, t, r, take) })
+	switch {
+	case errors.Is(err, api.ErrUnresponsive):
+		return fmt.Errorf("the manager at %s %w within %s", t.address, err, api.Timeout(ctx))
+	case errors.Is(err, api.ErrEnded):
+		return t.failed("it ended before the response was complete")
+	case errors.Is(err, api.ErrOldManager):
+		return api.ErrOldManager.Errorf("%s does not know %q: its manager is an older version", t.address, r.String())
+	}
+	return err
+}
+
+// ping is that of a socket. It has no token, and is not audited.
+func (t *tcpTransport) ping(ctx context.Context) {
+	req := http.Request{Method: http.MethodOptions, URL: new(*t.address), Header: http.Header{}}
+	req.URL.Path = "*"
+	if res, err := t.http.RoundTrip(req.WithContext(ctx)); err == nil {
+		_ = res.Body.Close() // it is empty
+	} else if timeout, is := errors.AsType[net.Error](err); is && timeout.Timeout() { // that is no reaction
+		<-ctx.Done()
+	}
+}
+
+// RoundTrip implements http.RoundTripper.
+func (t *tcpTransport) RoundTrip(req *http.Request) (*http.Response, error) {
+	req = req.Clone(req.Context())
+	req.URL.Scheme, req.URL.Host, req.Host = t.address.Scheme, t.address.Host, ""
+	req.Header.Set("Authorization", "Bearer "+t.token)
+	res, err := t.http.RoundTrip(req)
+	if err != nil {
+		return nil, t.failed(explain(err))
+	}
+	if res.Header.Get(api.HeaderRequest) != "" {
+		return res, nil
+	}
+	_ = res.Body.Close() // it is not read
+	advice := "check the address"
+	if res.TLS == nil && res.StatusCode == http.StatusBadRequest { // as net/http answers on a port with TLS
+		advice = "try https"
+	}
+	return nil, t.failed(fmt.Sprintf("the answer, status %d, is not that of a manager; %s", res.StatusCode, advice))
+}
+
+func (t *tcpTransport) failed(reason string) error {
+	return fmt.Errorf("ask %s: %w: %s", t.address, ErrConnection, reason)
+}
+
+// explain says why a request was not answered, and what to do.
+func explain(err error) string {
+	dial, _ := errors.AsType[*net.OpError](err)
+	switch {
+	case errors.As(err, new(x509.UnknownAuthorityError)), errors.As(err, new(x509.HostnameError)):
+		return fmt.Sprintf("its certificate is not trusted (%v); get its fingerprint from its administrator, "+
+			"and give that with roboconf login --fingerprint or in %s", errors.Unwrap(err), api.FingerprintVariable)
+	case errors.As(err, new(tls.RecordHeaderError)):
+		return "it does not use TLS; check the port, or use http for a manager on this host"
+	case dial != nil && dial.Op == "dial":
+		return dial.Err.Error() + "; check the address, or ask its administrator whether the manager runs"
+	}
+	return err.Error()
+}

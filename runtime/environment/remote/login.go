@@ -1,0 +1,227 @@
+package remote
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+
+	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/runtime/environment"
+)
+
+// Named is the application that a command names.
+type Named struct {
+	Dir         string // its folder on this host; "" for none
+	Name        string // without a folder; "" for the only application of the manager
+	Environment string // "" if the command names none; then it changes nothing of an environment
+}
+
+// Manager is an application whose manager is reached by address and token. It does for a client what a gateway would.
+type Manager struct {
+	named      Named
+	address    string
+	transport  client.Transport
+	disconnect func()
+
+	mu    sync.Mutex
+	found *Named // nil until the manager has said what it manages
+	files string // the digest of the files of the last plan
+}
+
+// OpenManager returns an application of the manager of a login. It connects with the first request.
+func OpenManager(l client.Login, n Named) (m *Manager, err error) {
+	if n.Dir != "" {
+		if n.Name = nameOf(n.Dir); n.Name == "" {
+			return nil, fmt.Errorf("%s has no descriptor with the name of the application", n.Dir)
+		}
+	}
+	m = &Manager{named: n, address: l.Address}
+	m.transport, m.disconnect, err = client.TCP(l)
+	return m, err
+}
+
+// Close closes the connections.
+func (m *Manager) Close() error {
+	m.disconnect()
+	return nil
+}
+
+// Client returns a client for the application.
+func (m *Manager) Client() *client.Client {
+	protected := m.named.Dir != "" && environment.IsProtected(m.named.Dir, m.named.Environment)
+	return &client.Client{Transport: m.send, Caller: api.Caller{Protected: protected}}
+}
+
+// direct returns a client for an application of the manager; "" for its first one.
+func (m *Manager) direct(application string) *client.Client {
+	return &client.Client{Transport: m.transport, Application: application}
+}
+
+// Verify returns what the token allows, and the environment of the manager. That must be the named one.
+func (m *Manager) Verify(ctx context.Context) (g api.Grant, environment string, err error) {
+	st, err := m.direct("").Status(ctx)
+	if named := m.named.Environment; err == nil && named != "" && named != st.Environment {
+		err = fmt.Errorf("%s is the manager of %s, not of %s", m.address, cmp.Or(st.Environment, "a lab"), named)
+	}
+	if err == nil {
+		g, err = client.Get(ctx, m.direct(""), api.GetSession, api.None{})
+	}
+	return g, st.Environment, m.explain(err)
+}
+
+// Find returns the application with its name and its environment. The manager need not have it.
+func (m *Manager) Find(ctx context.Context) (n Named, err error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.found != nil {
+		return *m.found, nil
+	}
+	ctx, n = api.WithTimeout(ctx, max(0, api.CallerOf(ctx).Timeout)), m.named // also a stream must begin in time
+	if _, n.Environment, err = m.Verify(ctx); err == nil && n.Name == "" {
+		n.Name, err = m.onlyApplication(ctx)
+	}
+	if err == nil {
+		m.found = &n
+	}
+	return n, err
+}
+
+func (m *Manager) onlyApplication(ctx context.Context) (string, error) {
+	list, err := client.Get(ctx, m.direct(""), api.GetApplications, api.None{})
+	var names []string
+	for _, a := range list {
+		names = append(names, a.Name)
+	}
+	if len(names) != 1 {
+		return "", cmp.Or(err, fmt.Errorf("%s manages %s: choose one with --site", m.address, strings.Join(names, ", ")))
+	}
+	return names[0], nil
+}
+
+func (m *Manager) send(ctx context.Context, request client.Request, take client.Take) error {
+	n, err := m.Find(ctx)
+	if err != nil {
+		return err
+	}
+	if n.Environment != m.named.Environment && !api.Reader.Includes(request.Role) {
+		return fmt.Errorf("%s is the manager of %s: to act there, add --at %s",
+			m.address, n.Environment, shellword.Join(n.Environment))
+	}
+	request.Application = n.Name
+	return m.explain(m.answer(ctx, request, take))
+}
+
+// answer sends a request, with the files that it needs. It answers those about the process of a manager itself.
+func (m *Manager) answer(ctx context.Context, request client.Request, take client.Take) (err error) {
+	c := m.direct(request.Application)
+	switch q := request.Parameters.(type) {
+	case *api.ManagerRequest:
+		return m.join(ctx, c, *q, take)
+	case *api.PlanQuery:
+		if !q.Back {
+			q.Files, err = m.sendFiles(ctx, c)
+		}
+	case *api.ApplyRequest:
+		m.mu.Lock()
+		q.Files = m.files
+		m.mu.Unlock()
+	}
+	if err != nil {
+		return err
+	}
+	if request.Path == api.GetExit.Path {
+		return m.exit(ctx, c, take)
+	}
+	err = m.transport(ctx, request, take)
+	logs, _ := request.Parameters.(*api.LogQuery)
+	cut := errors.Is(err, api.ErrRefused) && strings.HasSuffix(err.Error(), context.Canceled.Error())
+	if cut || err == nil && logs != nil && logs.Follow { // the next request says why it has ended
+		err = cmp.Or(ping(ctx, c), err)
+	}
+	return err
+}
+
+func ping(ctx context.Context, c *client.Client) error {
+	return client.Post(api.WithTimeout(ctx, 0), c, api.GetPing, api.None{})
+}
+
+// exit answers api.GetExit. A manager that has ended cannot say why.
+func (m *Manager) exit(ctx context.Context, c *client.Client, take client.Take) error {
+	err := ping(ctx, c)
+	if errors.Is(err, api.ErrNoApplication) {
+		return take([]byte("true"))
+	} else if errors.Is(err, client.ErrConnection) {
+		return err
+	}
+	return fmt.Errorf("ask %s: %w: %w", m.address, client.ErrConnection, cmp.Or(err, errors.New("it was interrupted")))
+}
+
+// join answers api.PostManager. The manager runs, but a push may have to add the application to it.
+func (m *Manager) join(ctx context.Context, c *client.Client, q api.ManagerRequest, take client.Take) error {
+	if q.Attached {
+		return fmt.Errorf("the manager runs at %s, so it cannot be attached to this process", m.address)
+	}
+	if err := ping(ctx, c); !errors.Is(err, api.ErrNoApplication) || q.Known || q.Keep {
+		return err
+	}
+	files, err := m.sendFiles(ctx, m.direct(""))
+	if err == nil {
+		err = client.Post(ctx, m.direct(""), api.PostApplication, api.JoinRequest{Files: files})
+	}
+	if err != nil {
+		return err
+	}
+	return take([]byte(`{"started":true}`)) // so a push that is refused removes it again
+}
+
+// sendFiles gives the manager the files as they are now. It compares their environment with its own.
+func (m *Manager) sendFiles(ctx context.Context, c *client.Client) (string, error) {
+	if m.named.Dir == "" {
+		return "", errors.New("a plan needs the files of the application: name its folder")
+	}
+	digest, err := sendCopy(ctx, c, m.copyTo)
+	if errors.Is(err, api.ErrForbidden) {
+		err = fmt.Errorf("send your files for a plan: %w", err)
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.files = cmp.Or(digest, m.files)
+	return digest, err
+}
+
+// copyTo writes the files that the manager needs to a folder, with the environment even if .rbcignore excludes it.
+func (m *Manager) copyTo(ctx context.Context, to string) error {
+	e, err := environment.Read(m.named.Dir, m.named.Environment)
+	if err == nil {
+		err = copyModel(ctx, m.named.Dir, e, to)
+	}
+	if err != nil {
+		return err
+	}
+	for _, name := range e.Files() {
+		text, err := os.ReadFile(filepath.Join(m.named.Dir, name))
+		if err = cmp.Or(err, writeFile(to, name, text)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// explain adds what to do to an error of the manager.
+func (m *Manager) explain(err error) error {
+	switch {
+	case errors.Is(err, api.ErrUnauthorized), errors.Is(err, api.ErrExpired):
+		return fmt.Errorf("ask %s: %w; its administrator makes a new one with roboconf token add", m.address, err)
+	case errors.Is(err, api.ErrNoApplication) && m.named.Dir != "":
+		return api.ErrNoDeployment.Errorf("ask %s: %v; roboconf push --to %s %s adds it",
+			m.address, err, shellword.Join(m.named.Environment), shellword.File(m.named.Dir))
+	}
+	return err
+}
