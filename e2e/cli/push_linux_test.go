@@ -219,6 +219,7 @@ func TestPushToAManager(t *testing.T) {
 	p.looksWithoutChange(t)
 	p.servesATeam(t)
 	p.upgrades(t)
+	p.servesAColleague(t)
 	p.roboconf(t, "nothing to do", "diff", "--to", "staging", p.dir)
 	if list, err := clitest.Host(p.root).List(); len(list) > 0 || err != nil {
 		t.Errorf("this host has a deployment: %v, %v", list, err)

@@ -1,0 +1,116 @@
+// Command openapi takes an application from its upload to its removal, with a client from oapi-codegen.
+//
+//	openapi ADDRESS NAME DIR
+//
+// The token is in ROBOCONF_TOKEN. TestGeneratedClient in e2e/cli generates the package client, which is not committed.
+package main
+
+import (
+	"archive/tar"
+	"bufio"
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"io/fs"
+	"log"
+	"net/http"
+	"os"
+
+	_ "github.com/oapi-codegen/runtime" // keeps what the generated package needs in go.mod
+
+	"github.com/roboconf/workbench/tools/openapi/client"
+)
+
+func main() {
+	if len(os.Args) != 4 {
+		log.Fatal("usage: openapi ADDRESS NAME DIR")
+	}
+	ctx, name := context.Background(), os.Args[2]
+	authorize := client.WithRequestEditorFn(func(_ context.Context, req *http.Request) error {
+		req.Header.Set("Authorization", "Bearer "+os.Getenv("ROBOCONF_TOKEN"))
+		return nil
+	})
+	c := must(client.NewClientWithResponses(os.Args[1], authorize))
+	joining := client.JoinRequest{Files: upload(ctx, c, os.DirFS(os.Args[3]))}
+	check(must(c.PostApplicationsWithResponse(ctx, nil, joining)).JSONDefault)
+	deploy(ctx, c, name)
+	read(must(c.PostRemovalOfApplication(ctx, name, nil, client.RemovalRequest{})), func(p client.RemovalPart) bool {
+		if p.Removed != nil {
+			fmt.Println("removed", p.Removed.Name)
+		}
+		return p.Removed != nil
+	})
+	fmt.Println("status:", *must(c.GetStatusOfApplicationWithResponse(ctx, name, nil)).JSONDefault.Code)
+}
+
+// upload sends files, and returns their digest.
+func upload(ctx context.Context, c *client.ClientWithResponses, fsys fs.FS) *string {
+	var list []client.File
+	var contents bytes.Buffer
+	archive := tar.NewWriter(&contents)
+	err := fs.WalkDir(fsys, ".", func(path string, d fs.DirEntry, err error) error {
+		if err == nil && !d.IsDir() {
+			digest := fmt.Sprintf("%x", sha256.Sum256(must(fs.ReadFile(fsys, path))))
+			list = append(list, client.File{Path: path, Sha256: &digest})
+		}
+		return err
+	})
+	if err := cmp.Or(err, archive.AddFS(fsys), archive.Close()); err != nil {
+		log.Fatal(err)
+	}
+	check(must(c.PostContentsWithBodyWithResponse(ctx, nil, "application/octet-stream", &contents)).JSONDefault)
+	res := must(c.PostFilesWithResponse(ctx, nil, client.FileList{Files: &list}))
+	check(res.JSONDefault)
+	return res.JSON200.Digest
+}
+
+// deploy applies the plan of an application, and prints its events until each instance is started.
+func deploy(ctx context.Context, c *client.ClientWithResponses, name string) {
+	plan := must(c.GetPlanOfApplicationWithResponse(ctx, name, nil))
+	status := must(c.GetStatusOfApplicationWithResponse(ctx, name, nil))
+	check(cmp.Or(plan.JSONDefault, status.JSONDefault))
+	applying := client.ApplyRequest{Digest: plan.JSON200.Digest, Detach: new(true)}
+	begun := func(p client.ApplyPart) bool { return p.Release != nil }
+	read(must(c.PostApplyOfApplication(ctx, name, nil, applying)), begun)
+	started := map[string]bool{}
+	since := client.GetEventsOfApplicationParams{Since: status.JSON200.Revision, Each: new(true)}
+	read(must(c.GetEventsOfApplication(ctx, name, &since)), func(u client.Update) bool {
+		if u.Path != nil && u.To == "DEPLOYED_STARTED" && !started[*u.Path] {
+			started[*u.Path] = true
+			fmt.Println("started", *u.Path)
+		}
+		return len(started) == len(*plan.JSON200.Steps)
+	})
+}
+
+// read decodes the lines of a response until one is enough. Generators leave streams to their users.
+func read[V any](res *http.Response, enough func(V) bool) {
+	defer res.Body.Close()
+	for lines := bufio.NewReader(res.Body); ; {
+		var value V
+		var failure client.Error
+		line := must(lines.ReadBytes('\n'))
+		if err := cmp.Or(json.Unmarshal(line, &failure), json.Unmarshal(line, &value)); err != nil || failure.Code != nil {
+			log.Fatalf("%s: %v", line, err)
+		}
+		if enough(value) {
+			return
+		}
+	}
+}
+
+func must[V any](value V, err error) V {
+	if err != nil {
+		log.Fatal(err)
+	}
+	return value
+}
+
+func check(failure *client.Error) {
+	if failure != nil {
+		log.Fatal(failure.Error)
+	}
+}
