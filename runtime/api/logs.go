@@ -3,6 +3,8 @@ package api
 import (
 	"strings"
 	"time"
+
+	"github.com/roboconf/workbench/runtime/manager"
 )
 
 // LogLine is a line that a recipe printed.
@@ -63,4 +65,6 @@ type Record struct {
 	Text      string    `json:"text,omitempty"`
 	Failed    bool      `json:"failed,omitempty"` // the instance has a failure after this change
 	Seq       uint64    `json:"seq,omitempty"`    // newer records have higher numbers
+
+	Run manager.CommandRun `json:"-"` // as in the store; clients have it in Text
 }

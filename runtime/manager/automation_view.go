@@ -250,3 +250,21 @@ func (r RuleStatus) Next(now time.Time, clock func(time.Time) string) (texts []s
 	}
 	return texts
 }
+
+// CommandRun is what the history keeps of a command that has ended (AU-65).
+type CommandRun struct {
+	Command string        `json:"command"`
+	Origin  Origin        `json:"origin"`
+	By      string        `json:"by,omitempty"`
+	Took    time.Duration `json:"took,omitempty"`
+	Failed  bool          `json:"failed,omitempty"`
+	Skipped bool          `json:"skipped,omitempty"` // some of its instructions, or all
+}
+
+// Run returns its entry for the history.
+func (e CommandEnded) Run() CommandRun {
+	return CommandRun{
+		Command: e.Command, Origin: e.Origin, By: e.By, Took: e.Took, Failed: e.Error != "" && !e.Skipped,
+		Skipped: e.Skipped || slices.ContainsFunc(e.Lines, func(l Outcome) bool { return l.Skipped }),
+	}
+}

@@ -164,7 +164,7 @@ func history(s eventloop.Step) []store.Record {
 			for _, l := range e.Lines {
 				add("instruction", e.App, "", e.ID, l.String())
 			}
-			add("command", e.App, "", e.ID, e.Words())
+			add("command", e.App, "", e.ID, e.Words()).Run = e.Run()
 		case manager.AppChanged:
 			add("application", e.App, "", e.ID, e.Kind.String()+" "+e.Reason)
 		case manager.TemplateChanged:

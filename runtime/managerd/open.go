@@ -100,7 +100,7 @@ func start(ctx context.Context, c Config, j *journal, restored fsm.Event) (*Mana
 	if _, err := j.Sweep(m.needed()); err != nil {
 		c.Log.Warn("sweep", "error", err)
 	}
-	m.loop = eventloop.New(j.state, effectHandler{m}, eventloop.Options{Start: j.state.Start, Now: c.Now})
+	m.loop = eventloop.New(queryable{j.state}, effectHandler{m}, eventloop.Options{Start: j.state.Start, Now: c.Now})
 	if restored != nil {
 		m.loop.Post(restored) // before any event of the bus
 	}

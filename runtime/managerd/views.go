@@ -295,8 +295,9 @@ func (m *Manager) exportLast() {
 	m.write(m.readable())
 }
 
-// Templates returns all templates, including damaged ones (MG-53).
-func (m *Manager) Templates() []*template.Template { return m.templates.All() }
+// Templates returns all templates, including damaged ones (MG-53). It waits for one that is being loaded, because the
+// feed reports that before its files are in place.
+func (m *Manager) Templates() []*template.Template { return m.templates.AllLoaded() }
 
 // Bus returns the connection to the broker, for example to show its state.
 func (m *Manager) Bus() bus.Bus { return m.bus }

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"go.etcd.io/bbolt"
+
+	"github.com/roboconf/workbench/runtime/manager"
 )
 
 // Record is an entry of the history, such as an operation or a change.
@@ -22,6 +24,8 @@ type Record struct {
 	Text      string    `json:"text,omitempty"`   // description without secrets
 	Failed    bool      `json:"failed,omitempty"` // the instance has a failure after this change
 	Seq       uint64    `json:"-"`                // set by the store; newer records have higher numbers
+
+	Run manager.CommandRun `json:"run,omitzero"` // for the kind "command"; earlier versions wrote none
 }
 
 // Query selects records. The zero value selects the newest ones.

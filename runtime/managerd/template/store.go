@@ -172,6 +172,13 @@ func (s *Store) All() []*Template {
 	return list
 }
 
+// AllLoaded is All after the end of a Load that has begun.
+func (s *Store) AllLoaded() []*Template {
+	s.installing.Lock()
+	defer s.installing.Unlock()
+	return s.All()
+}
+
 // Find returns a template; false when it does not exist or is damaged.
 func (s *Store) Find(id ID) (*Template, bool) {
 	s.mu.Lock()
