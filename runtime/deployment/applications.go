@@ -16,6 +16,7 @@ import (
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/deployment/outputlog"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd/template"
 )
 
 // Application is one application of a deployment.
@@ -24,6 +25,8 @@ type Application struct {
 	Source string `json:"source"` // its folder, absolute
 	// Number tells the applications of a deployment apart in names that would be equal otherwise. It is 0 for the first one, and never used again.
 	Number int `json:"number,omitempty"`
+	// DisplayName is set for an application of Instantiate, whose descriptor has the name of its template instead.
+	DisplayName string `json:"displayName,omitempty"`
 }
 
 // own returns a name that no other application of the deployment has: the application with the number 0 uses it as it is.
@@ -64,10 +67,12 @@ func (f Record) with(name, source string) (Record, error) {
 	for i, a := range all {
 		switch {
 		case a.Source == source:
-			all[i].Name = name
+			if !a.Instantiated() {
+				all[i].Name = name
+			}
 			f.Stored.Application, f.More, f.Application = all[0], all[1:], all[i]
 			return f, nil
-		case a.Name == name:
+		case a.Name == name && !f.hasInstantiated(source):
 			return f, fmt.Errorf("up %s: the deployment %s has another application %s already, of %s; change the name in one of their descriptors", source, f.Domain, name, a.Source)
 		}
 	}
@@ -208,7 +213,9 @@ func (s *Running) remove(ctx context.Context, progress func(string)) error {
 			}
 		}
 		s.forgetTargets(ctx, app.Graph)
-		if _, err := s.manager.Do(ctx, "", manager.DeleteTemplate{ID: app.Template, Targets: true}); err != nil {
+	}
+	if there && !s.Instantiated() {
+		if err := s.manager.DeleteTemplate(ctx, template.ID(app.Template), true); err != nil {
 			s.log.Debug("delete the template", "error", err)
 		}
 	}

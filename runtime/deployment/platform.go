@@ -214,7 +214,7 @@ func (s *Running) defineTargets(ctx context.Context, t *template.Template, again
 
 // targetID returns the id of the target for the machines of a component. Two applications may have a component of the
 // same name.
-func (s *Running) targetID(component string) string { return s.own("here-"+component, "") }
+func (s *Running) targetID(component string) string { return s.own(ownTargetPrefix+component, "") }
 
 // textOf returns properties as text, sorted by key.
 func textOf(properties map[string]string) string {

@@ -52,9 +52,9 @@ func webhookUse(value string) string {
 }
 
 // mailUses returns preferenceUses as far as the user must allow them. An environment is the user's own: who pushes an
-// application there means it.
+// application there means it. A template may come from anybody with a token.
 func (f *Record) mailUses() []trust.Use {
-	if f.Environment != "" {
+	if f.Environment != "" && !f.Instantiated() {
 		return nil
 	}
 	return preferenceUses(f.Source)

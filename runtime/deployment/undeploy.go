@@ -152,12 +152,18 @@ func (s *Running) undeployTimeout() time.Duration {
 
 // request sends an operation to the manager that cancelAll can cancel.
 func (s *Running) request(ctx context.Context, op manager.Op) error {
-	id, err := s.manager.Do(ctx, s.Name, op)
+	_, err := s.Submit(ctx, op)
+	return err
+}
+
+// Submit is Do with the id of the operation.
+func (s *Running) Submit(ctx context.Context, op manager.Op) (id string, err error) {
+	id, err = s.manager.Do(ctx, s.Name, op)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	const most = 1000 // earlier ones have ended long ago
 	s.requests = append(s.requests[max(0, len(s.requests)-most):], id)
-	return err
+	return id, err
 }
 
 // cancelAll cancels all operations that have not ended. Running recipes are killed, so that a hanging start does not delay the end.

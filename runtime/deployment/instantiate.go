@@ -1,0 +1,183 @@
+package deployment
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/runtime/managerd/template"
+	"github.com/roboconf/workbench/runtime/platform"
+)
+
+// maxAppName limits the name of Instantiate, in bytes, because it is a part of the names of queues and folders.
+const maxAppName = 100
+
+// Instantiated reports whether the application was made by Instantiate.
+func (a Application) Instantiated() bool { return a.DisplayName != "" }
+
+func (r Stored) hasInstantiated(source string) bool {
+	is := func(a Application) bool { return a.Source == source && a.Instantiated() }
+	return slices.ContainsFunc(r.Applications(), is)
+}
+
+// Instantiate adds an application with a copy of a template of the manager, under any name (MG-20). It deploys nothing,
+// and so needs no trust yet; see CheckStart.
+func (s *Running) Instantiate(
+	ctx context.Context, t *template.Template, displayName, description string,
+) (*Running, error) {
+	name := strings.TrimSpace(load.PlainName(displayName))
+	if !model.IsAppName(name) || len(displayName) > maxAppName {
+		return nil, fmt.Errorf("create %q: a name begins with a letter or _, followed by letters, digits, "+
+			"_ - . ( ) or blanks, and has at most %d bytes", displayName, maxAppName)
+	}
+	ctx = context.WithoutCancel(ctx)
+	s.members.Lock()
+	defer s.members.Unlock()
+	if old, err := s.Of(name); err == nil {
+		if _, exists := s.manager.App(name); exists || !old.Instantiated() || len(s.Current().More) == 0 {
+			return nil, fmt.Errorf("create %s: there is an application of that name already", name)
+		}
+		if err := old.discard(ctx, nil); err != nil { // a crash has interrupted its creation
+			return nil, err
+		}
+	}
+	added, err := s.joinCopy(ctx, t, name, displayName)
+	if err != nil {
+		return nil, fmt.Errorf("create %s: %w", name, err)
+	}
+	action := "create the application from the template " + t.String()
+	if err := added.Audit(ctx, action, func() error { return added.createFrom(ctx, t, description) }); err != nil {
+		return nil, errors.Join(err, added.discard(ctx, t.App.Graph))
+	}
+	added.watchReleases()
+	return added, nil
+}
+
+// joinCopy adds a copy of a template to the record, under the rules for uploads. Its folder depends on its name alone,
+// like its volumes, because their generated passwords are found by it.
+func (s *Running) joinCopy(ctx context.Context, t *template.Template, name, displayName string) (*Running, error) {
+	f, dir := s.Current(), s.path(uploadedFolder, folderOf(name))
+	f.Application = f.Stored.Application // it has the settings
+	// Confine makes hard links, through which an editor would change the template.
+	u := Upload{Dir: dir + ".new", Admin: api.Require(ctx, api.Admin) == nil, Joins: true}
+	defer os.RemoveAll(u.Dir)
+	err := cmp.Or(os.RemoveAll(dir), os.RemoveAll(u.Dir), os.MkdirAll(u.Dir, 0o700), template.Copy(ctx, t.Dir, u.Dir))
+	if err == nil {
+		err = f.Confine(u, dir)
+	}
+	if err == nil {
+		dir, err = absolute(dir)
+	}
+	if err != nil {
+		return nil, err
+	}
+	_ = s.opt.Trust.Remove(dir) // an earlier deployment may have left some
+	f.Joined++
+	a := Application{Name: name, Source: dir, Number: f.Joined, DisplayName: displayName}
+	f.More = append(slices.Clone(f.More), a)
+	if err := s.keepMembers(f); err != nil {
+		return nil, err
+	}
+	return s.choose(a)
+}
+
+// createFrom creates the application in the manager, with the template as its first release.
+func (s *Running) createFrom(ctx context.Context, t *template.Template, description string) error {
+	s.updating <- struct{}{}
+	defer s.unlockUpdates()
+	t, err := inEnvironment(t, s.Source, s.Environment)
+	if err != nil {
+		return err
+	}
+	first := Plan{New: true, from: t, release: releasePlan{content: contentOf(t)}}
+	_, err = s.keepRelease(first, api.CallerOf(ctx).Name)
+	if err == nil {
+		err = s.writeDurations(t.App)
+	}
+	if err == nil {
+		_, err = s.defineTargets(ctx, t, false)
+	}
+	if err == nil {
+		err = s.Do(ctx, manager.Create{Template: t.App, Description: description, Recipes: managerd.RecipesOf(t)})
+	}
+	if err != nil {
+		return err
+	}
+	return s.restoreTargets(ctx, func(chosen manager.Target) bool { return chosen.Creator.Name == t.Name })
+}
+
+// Delete removes one of several applications if nothing of it is deployed (MG-24).
+func (s *Running) Delete(ctx context.Context) error {
+	ctx = context.WithoutCancel(ctx)
+	s.members.Lock()
+	defer s.members.Unlock()
+	if f := s.Current(); !slices.Contains(f.Applications(), s.Application) {
+		return api.ErrNoApplication.With("name", s.Name)
+	} else if len(f.More) == 0 {
+		return fmt.Errorf("delete %s: the manager ends with its last application; roboconf down does that", s.Name)
+	}
+	app, _ := s.manager.App(s.Name)
+	if err := s.manager.Delete(ctx, s.Name); err != nil {
+		return err
+	}
+	return s.discard(ctx, app.Graph)
+}
+
+// discard removes an application without machines. The caller holds the lock of members.
+func (s *Running) discard(ctx context.Context, g *model.Graph) error {
+	s.ending.Do(func() { close(s.downs) })
+	s.forgetTargets(ctx, g)
+	return s.remove(ctx, func(string) {})
+}
+
+// CheckStart returns why a plan would not create the missing machines at and below a path: budget, quotas, the end of
+// the environment, secrets or trust. It is for requests that come without a plan.
+func (s *Running) CheckStart(ctx context.Context, path string) error {
+	f, app := s.Current(), s.present()
+	root, _, _ := strings.Cut(strings.TrimPrefix(path, "/"), "/")
+	exists, creates := map[string]bool{}, false
+	for _, st := range app.Statuses {
+		exists[st.Path] = st.State != lifecycle.NotDeployed && st.State != lifecycle.Undeploying
+		creates = creates || st.Machine && !exists[st.Path] && strings.HasPrefix(st.Path+"/", path+"/")
+	}
+	if !creates {
+		return nil
+	}
+	t := s.asTemplate(app)
+	t.App.Instances = slices.DeleteFunc(slices.Clone(app.Instances), func(i *model.Instance) bool {
+		return path != "" && i.Name != root && !exists["/"+i.Name]
+	})
+	stored := f.storedSecrets(t.App)
+	c := Plan{Uses: slices.Concat(hostUses(s.provider, t), secretUses(stored))}
+	_, c.Blockers = f.previewExpiry(time.Now())
+	if estimator, is := s.provider.(platform.Estimator); is {
+		e, err := estimator.Estimate(ctx, s.Source, t, func(path string) bool { return exists[path] })
+		if err != nil {
+			return err
+		}
+		c.Expenses, c.Blockers = e.Expenses, append(c.Blockers, e.Reach.Blockers...)
+	}
+	return cmp.Or(c.refuse(), s.checkTrust(c), s.checkSecrets(secretsOf(s.provider, t, stored)))
+}
+
+// asTemplate returns the graph and the targets of an application as they are now, without its instances.
+func (s *Running) asTemplate(app managerd.App) *template.Template {
+	t := &template.Template{App: &model.Application{Descriptor: model.Descriptor{Name: app.Name}, Graph: app.Graph}}
+	for _, stored := range s.manager.Templates() {
+		if stored.ID == template.ID(app.Template) {
+			t.Targets = stored.Targets
+		}
+	}
+	return t
+}
