@@ -170,7 +170,7 @@ func (m *maker) create() {
 func (m *maker) descriptor() {
 	old, now := m.have.Descriptor, m.want.App.Descriptor
 	const again = "create the application again from its files"
-	if old.Name != now.Name && old.Name != "" {
+	if old.Name != now.Name && old.Name != "" && m.have.Template.Name != now.Name { // it may have its own name
 		m.refuse(Rename, "", "change the name to "+now.Name, "the name of an application cannot change, it is "+old.Name+"; "+again)
 	}
 	same := old.ExportsPrefix == now.ExportsPrefix && slices.EqualFunc(old.Exports, now.Exports, func(a, b model.Export) bool {
