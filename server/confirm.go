@@ -29,24 +29,31 @@ func checkOperation(ctx context.Context, f deployment.Record, q api.OperationReq
 	if op, err = authorize(ctx, q, op); err != nil {
 		return nil, err
 	}
+	return op, confirmOperation(ctx, f, op)
+}
+
+// confirmOperation is confirm for the operations that stop or destroy something.
+func confirmOperation(ctx context.Context, f deployment.Record, op manager.Op) error {
 	action, harms := operation.Words(op), false
 	switch op := op.(type) {
 	case manager.Request:
 		harms = op.State != lifecycle.DeployedStarted
 	case manager.Rollout:
-		return nil, api.ErrBadRequest.Errorf("a rollout begins with a plan: use POST /v1/apply")
+		return api.ErrBadRequest.Errorf("a rollout begins with a plan: use POST /v1/apply")
 	case manager.StopAll, manager.UndeployAll, manager.Restart,
 		manager.ContinueRollout, manager.PromoteRollout, manager.AbortRollout:
 		harms = true
+	case manager.Delete:
+		action, harms = "delete the application", true
 	case manager.RunCommand: // it depends on a script of the user, like the next one
 		action, harms = "run the command "+op.Command, isProtected(ctx, f)
 	case manager.Raise:
 		harms = isProtected(ctx, f)
 	}
 	if !harms {
-		return op, nil
+		return nil
 	}
-	return op, confirm(ctx, f, action)
+	return confirm(ctx, f, action)
 }
 
 // checkFault is checkOperation for a fault.

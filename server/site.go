@@ -18,7 +18,7 @@ func (m managerServer) handlers(guard *web.Guard) web.Handlers {
 
 		Console: console.Handler(),
 
-		Historical: http.NotFoundHandler(),
+		Historical: Historical(m.first, guard),
 	}
 }
 

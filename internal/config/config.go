@@ -68,7 +68,12 @@ func Preferences(fsys fs.FS) (*properties.Values, error) {
 	if err != nil {
 		return nil, err
 	}
-	return properties.Schema{Keys: keysOf(targetkeys.Preferences)}.Read(PreferencesFile, f), nil
+	return ParsePreferences(f.Text()), nil
+}
+
+// ParsePreferences is Preferences for the text of the file.
+func ParsePreferences(text string) *properties.Values {
+	return properties.Schema{Keys: keysOf(targetkeys.Preferences)}.Read(PreferencesFile, properties.Parse(text))
 }
 
 // Strays returns the findings about files and folders that nothing reads.

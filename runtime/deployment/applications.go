@@ -261,7 +261,7 @@ func (s *Running) Externals() []api.External {
 		return []api.External{}
 	}
 	list := []api.External{}
-	for _, prefix := range externalPrefixes(app.Graph, app.Graph.Components()...) {
+	for _, prefix := range ExternalPrefixes(app.Graph, app.Graph.Components()...) {
 		e := api.External{Prefix: prefix, Bound: append([]string{}, app.Bindings[prefix]...), Others: []string{}}
 		for _, other := range s.each() {
 			found, _ := s.manager.App(other.Name)
@@ -276,7 +276,7 @@ func (s *Running) Externals() []api.External {
 
 // bindings returns the commands that bind what a component still lacks.
 func (s *Running) bindings(g *model.Graph, component string) (commands []string) {
-	needs := externalPrefixes(g, g.Component(component))
+	needs := ExternalPrefixes(g, g.Component(component))
 	if len(needs) == 0 {
 		return nil
 	}
@@ -316,8 +316,8 @@ func (s *Running) warnImporters(progress func(string)) {
 	}
 }
 
-// externalPrefixes returns the prefixes of the external imports of components, sorted.
-func externalPrefixes(g *model.Graph, components ...*model.Component) []string {
+// ExternalPrefixes returns the prefixes of the external imports of components, sorted.
+func ExternalPrefixes(g *model.Graph, components ...*model.Component) []string {
 	var list []string
 	for _, c := range components {
 		for _, i := range g.Imports(c) {

@@ -84,7 +84,7 @@ func (s *Site) serveAPI(x *exchange, req *http.Request, application, path string
 	}
 	if role == api.Anyone { // the error for an unknown application would name the others
 		application, req = "", req.Clone(api.WithGrant(req.Context(), api.Grant{Role: api.Anyone}))
-	} else if req, err = s.Admit(req, bearer(req), role); err != nil {
+	} else if req, err = s.Admit(req, Bearer(req), role); err != nil {
 		return err
 	}
 	if g, _ := api.GrantOf(req.Context()); g.Application != "" {
@@ -104,8 +104,8 @@ func (s *Site) serveAPI(x *exchange, req *http.Request, application, path string
 	return nil
 }
 
-// bearer returns the token of a request, see RFC 6750, section 2.1.
-func bearer(req *http.Request) string {
+// Bearer returns the token of a request, see RFC 6750, section 2.1.
+func Bearer(req *http.Request) string {
 	if scheme, token, _ := strings.Cut(req.Header.Get("Authorization"), " "); strings.EqualFold(scheme, "Bearer") {
 		return token
 	}

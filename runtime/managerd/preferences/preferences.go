@@ -42,6 +42,9 @@ func Read(dir string) (Preferences, error) {
 	return Preferences{v}, nil
 }
 
+// Parse returns the preferences in a text.
+func Parse(text string) Preferences { return Preferences{config.ParsePreferences(text)} }
+
 // All returns the values by key, also those of unknown keys.
 func (p Preferences) All() map[string]string { return p.values.Map }
 

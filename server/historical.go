@@ -1,0 +1,23 @@
+package server
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/server/historical"
+	"github.com/roboconf/workbench/server/web"
+)
+
+// Historical returns the handler of the historical interface, with the rules of safety. Applications from templates
+// have no file of the environment, so they are protected if the oldest application is.
+func Historical(d *deployment.Running, guard *web.Guard) http.Handler {
+	return historical.New(d, guard, func(ctx context.Context, f deployment.Record, op manager.Op) error {
+		caller, oldest := api.CallerOf(ctx), f
+		oldest.Application = f.Stored.Application
+		caller.Protected = isProtected(ctx, oldest)
+		return confirmOperation(api.WithCaller(ctx, caller), f, op)
+	})
+}

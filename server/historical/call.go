@@ -1,0 +1,194 @@
+package historical
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/bus"
+	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/manager/operation"
+	"github.com/roboconf/workbench/runtime/managerd"
+)
+
+// The limits of bodies, in bytes.
+const (
+	maxText     = 1 << 20 // JSON, properties, an icon, an archive of targets
+	maxTemplate = 256 << 20
+)
+
+// call is a request with its response.
+type call struct {
+	*handler
+	w     http.ResponseWriter
+	req   *http.Request
+	query url.Values
+}
+
+func (c *call) ctx() context.Context { return c.req.Context() }
+
+// flag returns a parameter as Java reads a boolean.
+func (c *call) flag(name string) bool { return strings.EqualFold(c.query.Get(name), "true") }
+
+// body returns the body, whatever type the client announces (RA-5).
+func (c *call) body() (string, error) {
+	var text strings.Builder
+	err := copyAtMost(&text, c.req.Body, maxText)
+	return text.String(), err
+}
+
+func readJSON[V any](c *call) (value V, _ error) {
+	text, err := c.body()
+	if err == nil {
+		err = json.Unmarshal([]byte(text), &value)
+	}
+	if err != nil {
+		return value, badRequest.errorf("read the JSON of the request: %w", err)
+	}
+	return value, nil
+}
+
+// file copies the part "file" of a form, and returns the name that the client gave it.
+func (c *call) file(to io.Writer, limit int64) (name string, _ error) {
+	c.req.Body = http.MaxBytesReader(c.w, c.req.Body, limit+maxText) // for the other parts
+	form, err := c.req.MultipartReader()
+	for err == nil {
+		part, failed := form.NextPart()
+		if err = failed; err == nil && part.FormName() == "file" {
+			return part.FileName(), copyAtMost(to, part, limit)
+		}
+	}
+	return "", fmt.Errorf(`find the part "file" of a multipart form: %w`, err)
+}
+
+func copyAtMost(to io.Writer, from io.Reader, limit int64) error {
+	n, err := io.Copy(to, io.LimitReader(from, limit+1))
+	if n > limit {
+		return fmt.Errorf("the content has more than %d MiB", limit>>20)
+	}
+	return err
+}
+
+func writeJSON[V any](w http.ResponseWriter, status int, value V) {
+	text, _ := json.Marshal(value) // forms have only texts, integers and booleans
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(status)
+	_, _ = w.Write(text) // the client may be gone
+}
+
+func reply[V any](c *call, value V) error {
+	writeJSON(c.w, http.StatusOK, value)
+	return nil
+}
+
+// replyList answers with an array, never with null (RA-6).
+func replyList[V any](c *call, list []V) error { return reply(c, append([]V{}, list...)) }
+
+func replyText(c *call, text string) error {
+	c.w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+	_, _ = io.WriteString(c.w, text) // the client may be gone
+	return nil
+}
+
+// application is a snapshot of an application, with what acts on it.
+type application struct {
+	api.App
+	running *deployment.Running
+}
+
+func (h *handler) manager() *managerd.Manager { return h.deployment.Manager() }
+
+func (h *handler) application(name string) (application, error) {
+	app, _ := h.manager().App(name)
+	if app.Graph == nil {
+		return application{}, notFound.errorf("there is no application %q", name)
+	}
+	d, err := h.deployment.Of(name)
+	return application{app, d}, err
+}
+
+// applications returns those that are not damaged, sorted by name.
+func (h *handler) applications() (list []application) {
+	for _, app := range h.manager().Apps() {
+		if a, err := h.application(app.Name); err == nil {
+			list = append(list, a)
+		}
+	}
+	return list
+}
+
+// onApp returns a handler for the application in the path.
+func onApp(answer func(*call, application) error) func(*call) error {
+	return func(c *call) error {
+		a, err := c.application(c.req.PathValue("name"))
+		if err != nil {
+			return err
+		}
+		return answer(c, a)
+	}
+}
+
+// appList is onApp for a list, which is empty for an unknown application (RA-6).
+func appList[V any](list func(*call, application) []V) func(*call) error {
+	return func(c *call) error {
+		a, err := c.application(c.req.PathValue("name"))
+		if err != nil {
+			return reply(c, []V{})
+		}
+		return replyList(c, list(c, a))
+	}
+}
+
+// operate requests an operation as POST /v1/operations does.
+func (c *call) operate(a application, op manager.Op) error {
+	return c.operateAs(operation.Words(op), a, op)
+}
+
+// operateAs is operate with other words for the log of actions.
+func (c *call) operateAs(action string, a application, op manager.Op) error {
+	if err := c.confirm(c.ctx(), a.running.Current(), op); err != nil {
+		return err
+	}
+	return a.running.Audit(c.ctx(), action, func() error { return a.running.Do(c.ctx(), op) })
+}
+
+// audit does something that belongs to no application, and logs it among the actions of the oldest one.
+func (c *call) audit(action string, do func() error) error {
+	oldest, err := c.deployment.Of(c.deployment.Current().Stored.Name)
+	if err != nil {
+		return err
+	}
+	return oldest.Audit(c.ctx(), action, do)
+}
+
+// manage requests an operation that belongs to no application. It waits for the result also without its client.
+func (c *call) manage(action string, op manager.Op) error {
+	return c.audit(action, func() error {
+		_, err := c.manager().Do(context.WithoutCancel(c.ctx()), "", op)
+		return err
+	})
+}
+
+func (h *handler) checkBroker() error {
+	if h.manager().Bus().State().Status != bus.Ready {
+		return errors.New("the manager is not connected to its broker")
+	}
+	return nil
+}
+
+func newID() string { return idOf(rand.Text()) }
+
+// idOf returns a digest of names in the form of a UUID.
+func idOf(names ...string) string {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q", names))
+	return fmt.Sprintf("%x-%x-%x-%x-%x", sum[:4], sum[4:6], sum[6:8], sum[8:10], sum[10:16])
+}

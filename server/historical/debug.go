@@ -1,0 +1,103 @@
+package historical
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/api/feed"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+)
+
+const (
+	echoOperation = "echo" // marks the events that become text notifications
+	maxMessage    = 1000   // bytes
+)
+
+// message returns the text of an echo, which every timeline shows.
+func (c *call) message() (string, error) {
+	text := c.query.Get("message")
+	if len(text) > maxMessage || strings.ContainsFunc(text, unicode.IsControl) {
+		return "", fmt.Errorf("a message is one line of at most %d bytes, without control characters", maxMessage)
+	}
+	return text, nil
+}
+
+func checkManager(c *call) error {
+	text, err := c.message()
+	if err = cmp.Or(err, c.checkBroker()); err != nil {
+		return err
+	}
+	c.manager().Feed().Publish(feed.Event{What: feed.Said, Op: echoOperation, Text: text})
+	return replyText(c, "the manager is connected to its broker; the echo comes as a notification")
+}
+
+// instanceInQuery returns the instance whose path is in a parameter.
+func (c *call) instanceInQuery(parameter string) (a application, st manager.Status, err error) {
+	if a, err = c.application(c.query.Get("application-name")); err == nil {
+		st, err = a.status(c.query.Get(parameter))
+	}
+	return a, st, err
+}
+
+func checkAgent(c *call) error {
+	a, st, err := c.instanceInQuery("scoped-instance-path")
+	text, invalid := c.message()
+	if err = cmp.Or(err, invalid); err != nil {
+		return err
+	}
+	if st.Machine && st.State != lifecycle.DeployedStarted {
+		return noAgent.errorf("the machine %s is %s", st.Path, st.State)
+	}
+	ping := manager.Ping{Path: st.Path, Text: text, Nonce: echoOperation}
+	if err := c.operateAs("ping "+st.Path, a, ping); err != nil {
+		return err
+	}
+	return replyText(c, "the message was sent; the echo comes as a notification")
+}
+
+type diagnosticForm struct {
+	Path         string           `json:"path"`
+	Dependencies []dependencyForm `json:"dependencies"`
+}
+
+type dependencyForm struct {
+	Name     string `json:"name"`
+	Optional bool   `json:"optional,string"`
+	Resolved bool   `json:"resolved,string"`
+}
+
+// diagnose lists the prefixes that an instance imports. One is optional if all its variables are.
+func diagnose(g *model.Graph, st manager.Status) diagnosticForm {
+	list := []dependencyForm{}
+	for _, i := range g.Imports(g.Component(st.Component)) {
+		if at := slices.IndexFunc(list, func(d dependencyForm) bool { return d.Name == i.Prefix }); at >= 0 {
+			list[at].Optional = list[at].Optional && i.Optional
+			continue
+		}
+		resolved := slices.ContainsFunc(st.Imports, func(held manager.Import) bool { return held.Prefix == i.Prefix })
+		list = append(list, dependencyForm{i.Prefix, i.Optional, resolved})
+	}
+	return diagnosticForm{st.Path, list}
+}
+
+func diagnoseInstance(c *call) error {
+	a, st, err := c.instanceInQuery("instance-path")
+	if err != nil {
+		return err
+	}
+	return reply(c, diagnose(a.Graph, st))
+}
+
+func diagnoseApplication(c *call) error {
+	a, _ := c.manager().App(c.query.Get("application-name")) // RA-6
+	var list []diagnosticForm
+	for _, st := range a.Statuses {
+		list = append(list, diagnose(a.Graph, st))
+	}
+	return replyList(c, list)
+}

@@ -1,0 +1,231 @@
+package historical
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+)
+
+// parentTimeout is how long a new instance waits for a parent that was posted at the same time (RA-32).
+const parentTimeout = 2 * time.Second
+
+// The data of an instance that the manager sets.
+const (
+	applicationKey = "application.name"
+	addressKey     = "ip.address"
+	machineKey     = "machine.id"
+	problemKey     = "last.problem"
+)
+
+type componentForm struct {
+	Name      string `json:"name"`
+	Installer string `json:"installer,omitempty"`
+}
+
+func componentForms(g *model.Graph, components ...*model.Component) (list []componentForm) {
+	for _, c := range components {
+		f := componentForm{c.Name, g.Installer(c)}
+		if g.IsMachine(c) { // in any letter case
+			f.Installer = model.MachineInstaller
+		}
+		list = append(list, f)
+	}
+	return list
+}
+
+func listComponents(_ *call, a application) []componentForm {
+	return componentForms(a.Graph, a.Graph.Components()...)
+}
+
+func listChildren(c *call, a application) []componentForm {
+	if c.query.Get("component-name") == "" {
+		return componentForms(a.Graph, a.Graph.Roots()...)
+	}
+	return c.related(a.Graph, a.Graph.Children)
+}
+
+func listAncestors(c *call, a application) []componentForm {
+	return c.related(a.Graph, a.Graph.Ancestors)
+}
+
+func (c *call) related(g *model.Graph, relation func(*model.Component) []*model.Component) []componentForm {
+	if component := g.Component(c.query.Get("component-name")); component != nil {
+		return componentForms(g, relation(component)...)
+	}
+	return nil
+}
+
+type instanceForm struct {
+	Name      string            `json:"name"`
+	Path      string            `json:"path"`
+	Status    string            `json:"status"`
+	Component componentForm     `json:"component,omitzero"`
+	Channels  []string          `json:"channels,omitempty"`
+	Exports   map[string]string `json:"exports,omitempty"`
+	Data      map[string]string `json:"data,omitempty"`
+}
+
+// instanceIndex finds the instances of a snapshot by path.
+type instanceIndex struct {
+	app       string
+	graph     *model.Graph
+	instances map[string]*model.Instance
+	statuses  map[string]*manager.Status
+}
+
+func indexOf(a api.App) instanceIndex {
+	x := instanceIndex{a.Name, a.Graph, maps.Collect(model.Walk(a.Instances)), map[string]*manager.Status{}}
+	for i := range a.Statuses {
+		x.statuses[a.Statuses[i].Path] = &a.Statuses[i]
+	}
+	return x
+}
+
+// form describes an instance; an unknown one only by name and path. Secrets in exports stay references.
+func (x instanceIndex) form(path string) instanceForm {
+	f := instanceForm{Name: path[strings.LastIndexByte(path, '/')+1:], Path: path, Exports: map[string]string{}}
+	i, st := x.instances[path], x.statuses[path]
+	if i == nil || st == nil {
+		return f
+	}
+	f.Status, f.Channels, f.Data = st.State.String(), i.Channels, masked(i.Data, nil)
+	f.Data[addressKey], f.Data[machineKey] = st.Address, st.MachineID
+	if model.Parent(path) == "" { // the loader has given it the name of the template
+		f.Data[applicationKey] = x.app
+	}
+	if st.Failure != nil {
+		f.Data[problemKey] = st.Failure.String()
+	}
+	maps.DeleteFunc(f.Data, func(_, value string) bool { return value == "" })
+	if c := x.graph.Component(i.Component); c != nil {
+		f.Component = componentForms(x.graph, c)[0]
+	}
+	for !st.Machine { // every root is one
+		st = x.statuses[model.Parent(st.Path)]
+	}
+	find := func(path string) *model.Instance { return x.instances[path] }
+	for _, v := range model.ResolvedExports(x.graph, path, i, st.Address, find) {
+		f.Exports[v.Name] = v.Value.Text
+	}
+	return f
+}
+
+func (c *call) instancePath() string { return c.query.Get("instance-path") }
+
+func (a application) status(path string) (manager.Status, error) {
+	st, exists := a.Status(path)
+	if !exists {
+		return st, notFound.errorf("%s has no instance %q", a.Name, path)
+	}
+	return st, nil
+}
+
+func listInstances(c *call, a application) (list []instanceForm) {
+	x, parent, all := indexOf(a.App), c.instancePath(), c.flag("all-children")
+	for _, path := range slices.Sorted(maps.Keys(x.instances)) {
+		if model.Parent(path) == parent || all && strings.HasPrefix(path, parent+"/") {
+			list = append(list, x.form(path))
+		}
+	}
+	return list
+}
+
+func changeState(c *call, a application) error {
+	state, err := lifecycle.ParseState(c.query.Get("new-state"))
+	if err != nil {
+		return err
+	}
+	st, err := a.status(c.instancePath())
+	if err != nil {
+		return err
+	}
+	parent, _ := a.Status(model.Parent(st.Path))
+	switch {
+	case st.Machine && state == lifecycle.DeployedStarted:
+		err = a.running.CheckStart(c.ctx(), st.Path)
+	case st.Machine, parent.Machine, state == lifecycle.NotDeployed:
+	case parent.State == lifecycle.NotDeployed && parent.Requested == nil: // the agent would refuse it later (RA-30)
+		err = fmt.Errorf("request %s of %s: its parent is not deployed", state, st.Path)
+	}
+	if err != nil {
+		return err
+	}
+	return c.operate(a, manager.Request{Path: st.Path, State: state})
+}
+
+func deployAll(c *call, a application) error {
+	if err := a.running.CheckStart(c.ctx(), c.instancePath()); err != nil {
+		return err
+	}
+	return c.operate(a, manager.DeployAndStart{Path: c.instancePath()})
+}
+
+func stopAll(c *call, a application) error {
+	return c.operate(a, manager.StopAll{Path: c.instancePath()})
+}
+
+func undeployAll(c *call, a application) error {
+	return c.operate(a, manager.UndeployAll{Path: c.instancePath()})
+}
+
+func removeInstance(c *call, a application) error {
+	return c.operate(a, manager.Remove{Path: c.instancePath()})
+}
+
+func addInstance(c *call, a application) error {
+	f, err := readJSON[instanceForm](c)
+	if err != nil {
+		return err
+	}
+	i, err := f.instance(a.Graph)
+	if err != nil {
+		return err
+	}
+	if err := api.Require(c.ctx(), api.Author); err != nil && len(i.Overrides)+len(i.Data) > 0 {
+		return denied.errorf("add an instance with its own exports or data: %w", err)
+	}
+	parent := c.instancePath()
+	within, cancel := context.WithTimeout(c.ctx(), parentTimeout)
+	defer cancel()
+	_ = c.manager().Wait(within, a.Name, func(now api.App) bool { // the manager refuses a parent that did not come
+		_, exists := now.Status(parent)
+		return exists || parent == ""
+	})
+	action := fmt.Sprintf("add %s/%s (%s)", parent, i.Name, i.Component)
+	return c.operateAs(action, a, manager.Add{Parent: parent, Instance: i})
+}
+
+// instance returns what a client has posted. Exports with the value of the component are no overrides (RA-32).
+func (f instanceForm) instance(g *model.Graph) (*model.Instance, error) {
+	c := g.Component(f.Component.Name)
+	if c == nil {
+		return nil, notFound.errorf("there is no component %q", f.Component.Name)
+	}
+	if !model.IsFlexID(f.Name) {
+		return nil, fmt.Errorf("add %q: a name begins with a letter or _, followed by letters, digits, _ - . or blanks",
+			f.Name)
+	}
+	i := &model.Instance{Name: f.Name, Component: c.Name, Channels: f.Channels, Data: f.Data}
+	for _, key := range []string{applicationKey, addressKey, machineKey, problemKey} {
+		delete(i.Data, key)
+	}
+	exports := g.Exports(c)
+	for _, name := range slices.Sorted(maps.Keys(f.Exports)) {
+		if !model.IsID(name) {
+			return nil, fmt.Errorf("add %s: %q cannot be the name of a variable", f.Name, name)
+		}
+		at := model.Referred(c.Name, exports, name)
+		if at < 0 || exports[at].Value.Text != f.Exports[name] && !model.IsAddress(exports[at].Name) {
+			i.Overrides = append(i.Overrides, model.Override{Name: name, Value: f.Exports[name]})
+		}
+	}
+	return i, nil
+}

@@ -1,0 +1,146 @@
+package historical
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/cron"
+	"github.com/roboconf/workbench/model/job"
+	"github.com/roboconf/workbench/model/properties"
+	"github.com/roboconf/workbench/runtime/manager"
+)
+
+// postedJob begins the name of the script of a job that a client has posted; its id follows. Other jobs get an id from
+// their application and their file, because the applications of a template have equal files.
+const postedJob = "@"
+
+type jobForm struct {
+	ID          string `json:"id"`
+	Name        string `json:"job-name"`
+	Application string `json:"app-name"`
+	Command     string `json:"cmd-name"`
+	Cron        string `json:"cron"`
+
+	script model.Script
+}
+
+type textForm struct {
+	Text string `json:"s"`
+}
+
+func (h *handler) jobs() (list []jobForm) {
+	for _, a := range h.applications() {
+		for _, s := range a.Automation.Scripts {
+			for _, j := range job.Of([]model.Script{s}) {
+				id, posted := strings.CutPrefix(j.ID, postedJob)
+				if !posted {
+					id = idOf(a.Name, j.ID)
+				}
+				list = append(list, jobForm{id, j.Name, a.Name, j.Command, properties.Parse(s.Text).Value(job.KeyCron), s})
+			}
+		}
+	}
+	slices.SortStableFunc(list, func(x, y jobForm) int { return cmp.Compare(x.Name, y.Name) })
+	return list
+}
+
+func (h *handler) job(id string) (jobForm, error) {
+	for _, j := range h.jobs() {
+		if j.ID == id {
+			return j, nil
+		}
+	}
+	return jobForm{}, notFound.errorf("there is no job %q", id)
+}
+
+func listJobs(c *call) error {
+	onlyCommand := c.query.Get("app-name") == "" && c.query.Get("cmd-name") != ""
+	return replyList(c, slices.DeleteFunc(c.jobs(), func(j jobForm) bool {
+		return onlyCommand || !c.matches("app-name", j.Application) || !c.matches("cmd-name", j.Command)
+	}))
+}
+
+func readJob(c *call) error {
+	j, err := c.job(c.req.PathValue("id"))
+	if err != nil {
+		return err
+	}
+	return reply(c, j)
+}
+
+func saveJob(c *call) error {
+	for _, name := range []string{"job-name", "app-name", "cmd-name", "cron"} {
+		if strings.TrimSpace(c.query.Get(name)) == "" { // RA-56
+			return badRequest.errorf("save a job: %s is missing", name)
+		}
+	}
+	c.changing.Lock()
+	defer c.changing.Unlock()
+	a, err := c.application(c.query.Get("app-name"))
+	if err != nil {
+		return err
+	}
+	id, command := cmp.Or(c.query.Get("job-id"), newID()), strings.TrimSuffix(c.query.Get("cmd-name"), commandExt)
+	old, _ := c.job(id) // an unknown id makes a new job
+	s := old.script
+	if old.Application != a.Name {
+		s.Name = job.Dir + "/" + postedJob + id + job.Ext
+	}
+	s.Text = withValues(s.Text, map[string]string{
+		job.KeyName: c.query.Get("job-name"), job.KeyCommand: command, job.KeyCron: c.query.Get("cron"),
+	})
+	_, unknown := a.command(command)
+	unconfirmed := c.confirm(c.ctx(), a.running.Current(), manager.RunCommand{Command: command})
+	if err := cmp.Or(unknown, checkJob(id, c.query.Get("cron"), s), unconfirmed); err != nil {
+		return err
+	}
+	op := manager.SetScripts{Scripts: append(a.scriptsWithout(s.Name), s)}
+	if err := c.operateAs(fmt.Sprintf("save the job %q", c.query.Get("job-name")), a, op); err != nil {
+		return err
+	}
+	if old.ID != "" && old.Application != a.Name {
+		if err := c.removeJob(old); err != nil {
+			return err
+		}
+	}
+	return reply(c, textForm{id})
+}
+
+func checkJob(id, times string, s model.Script) error {
+	if !model.IsTargetID(id) {
+		return badJob.errorf("save the job %q: an id has up to 64 letters, digits, dots, dashes or underscores", id)
+	}
+	if _, err := cron.Parse(times, ""); err != nil {
+		return badJob.errorf("read the times %q: %w", times, err)
+	}
+	if len(job.Of([]model.Script{s})) == 0 {
+		return badJob.errorf("save the job: %v", properties.Err(job.Parse(id, s.Text).Problems))
+	}
+	return nil
+}
+
+func (a application) scriptsWithout(name string) []model.Script {
+	return slices.DeleteFunc(slices.Clone(a.Automation.Scripts), func(s model.Script) bool { return s.Name == name })
+}
+
+// deleteJob also succeeds for a job that does not exist.
+func deleteJob(c *call) error {
+	c.changing.Lock()
+	defer c.changing.Unlock()
+	if j, err := c.job(c.req.PathValue("id")); err == nil {
+		return c.removeJob(j)
+	}
+	return nil
+}
+
+func (c *call) removeJob(j jobForm) error {
+	a, err := c.application(j.Application)
+	if err != nil {
+		return err
+	}
+	op := manager.SetScripts{Scripts: a.scriptsWithout(j.script.Name)}
+	return c.operateAs(fmt.Sprintf("delete the job %q", j.Name), a, op)
+}

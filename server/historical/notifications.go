@@ -1,0 +1,150 @@
+package historical
+
+import (
+	"context"
+	"encoding/json"
+	"io"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/coder/websocket"
+
+	"github.com/roboconf/workbench/runtime/api/feed"
+)
+
+// writeTimeout is how long a client may not read. Its queue is the ring of the feed, so it delays nobody (RA-72).
+const writeTimeout = 10 * time.Second
+
+type notification struct {
+	Event       feed.What       `json:"event,omitempty"`
+	Application applicationForm `json:"app,omitzero"`
+	Template    templateForm    `json:"tpl,omitzero"`
+	Instance    instanceForm    `json:"inst,omitzero"`
+	Message     *string         `json:"msg,omitempty"`
+}
+
+// notify sends notifications until the client, its token or the manager ends.
+func notify(c *call) error {
+	events := c.manager().Feed().Subscribe(0, 0) // before the client knows that it is connected
+	defer events.Close()
+	n := c.newNotifier()
+	// The front has checked Origin, and also knows the address of a proxy.
+	conn, err := websocket.Accept(c.w, c.req, &websocket.AcceptOptions{InsecureSkipVerify: true})
+	if err != nil {
+		return nil // Accept has answered
+	}
+	var reader sync.WaitGroup
+	defer reader.Wait()
+	defer conn.CloseNow()
+	ctx, cancel := context.WithCancel(c.ctx())
+	defer cancel()
+	reader.Go(func() { discardFrames(ctx, conn); cancel() })
+	_ = events.Follow(ctx, func(e feed.Event) error { // the client only learns that the connection has ended
+		next, is := n.translate(e)
+		if !is {
+			return nil
+		}
+		text, _ := json.Marshal(next) // it has only texts
+		within, cancel := context.WithTimeout(ctx, writeTimeout)
+		defer cancel()
+		return conn.Write(within, websocket.MessageText, text)
+	})
+	return nil
+}
+
+// discardFrames reads until the connection ends (RA-70). Conn.CloseRead would end it at the first message.
+func discardFrames(ctx context.Context, conn *websocket.Conn) {
+	conn.SetReadLimit(maxText)
+	for {
+		_, message, err := conn.Reader(ctx)
+		if err == nil {
+			_, err = io.Copy(io.Discard, message)
+		}
+		if err != nil {
+			return
+		}
+	}
+}
+
+// notifier turns events into notifications. It remembers the last forms, because a deleted subject has none any more.
+type notifier struct {
+	*handler
+	knownApps      map[string]knownApp
+	knownTemplates map[string]templateForm // by template.ID.String
+}
+
+type knownApp struct {
+	version     uint64
+	form        applicationForm
+	now, before instanceIndex
+}
+
+func (h *handler) newNotifier() notifier {
+	n := notifier{h, map[string]knownApp{}, map[string]templateForm{}}
+	for _, a := range h.applications() {
+		n.readApp(a.Name, true)
+	}
+	n.readTemplates()
+	return n
+}
+
+// readApp returns the latest known state of an application. It reads an unchanged one only on request.
+func (n notifier) readApp(name string, always bool) knownApp {
+	known := n.knownApps[name]
+	if a, err := n.application(name); err == nil && (always || a.Version != known.version) {
+		known = knownApp{a.Version, n.applicationForm(a), indexOf(a.App), known.now}
+		n.knownApps[name] = known
+	}
+	known.form.Name = name
+	return known
+}
+
+func (n notifier) readTemplates() {
+	s, _ := n.settings() // the list of templates reports a damaged file
+	for _, t := range n.templates() {
+		n.knownTemplates[t.String()] = n.templateForm(t, s)
+	}
+}
+
+// translate returns the notification for an event; false if it has none.
+func (n notifier) translate(e feed.Event) (notification, bool) {
+	next := notification{Event: e.What}
+	switch {
+	case e.What == feed.Said && e.Op == echoOperation:
+		if e.Machine != "" { // RA-65
+			e.Text = "PONG:" + e.Text
+		}
+		return notification{Message: &e.Text}, true
+	case e.What != feed.Created && e.What != feed.Changed && e.What != feed.Deleted, e.Target != "":
+		return next, false
+	case e.Template != "":
+		next.Template = n.changedTemplate(e)
+	case e.Path != "":
+		known := n.readApp(e.App, false)
+		if known.now.instances[e.Path] == nil {
+			known.now = known.before
+		}
+		next.Application, next.Instance = known.form, known.now.form(e.Path)
+		next.Instance.Status = e.To.String() // the snapshot may be ahead
+	default:
+		if next.Application = n.readApp(e.App, true).form; e.What == feed.Deleted {
+			delete(n.knownApps, e.App)
+		}
+	}
+	return next, true
+}
+
+func (n notifier) changedTemplate(e feed.Event) templateForm {
+	n.readTemplates()
+	f, known := n.knownTemplates[e.Template]
+	if !known { // it was deleted before this client heard of it
+		f.Name, f.Version, _ = strings.Cut(e.Template, " - ")
+		f.Tags = []string{}
+	}
+	if !known || e.What == feed.Deleted {
+		f.Applications = []string{}
+		delete(n.knownTemplates, e.Template)
+	}
+	return f
+}

@@ -1,0 +1,192 @@
+package historical
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/roboconf/workbench/internal/config"
+	"github.com/roboconf/workbench/internal/jsonfile"
+	"github.com/roboconf/workbench/internal/targetkeys"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/textfile"
+	"github.com/roboconf/workbench/runtime/managerd/preferences"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+const (
+	settingsFile   = "settings.json"
+	settingsFormat = 1
+)
+
+// settings are what clients have set and the manager has no place for.
+type settings struct {
+	Version     int                 `json:"version"`
+	Preferences map[string]string   `json:"preferences,omitempty"`
+	Tags        map[string][]string `json:"tags,omitempty"` // by template; they replace those of its descriptor
+}
+
+func (h *handler) settings() (settings, error) {
+	stored, err := jsonfile.Read[settings](filepath.Join(h.dir, settingsFile), settingsFormat)
+	s := settings{settingsFormat, map[string]string{}, map[string][]string{}}
+	maps.Copy(s.Preferences, stored.Preferences)
+	maps.Copy(s.Tags, stored.Tags)
+	return s, err
+}
+
+// changeSettings needs the lock of changes.
+func (h *handler) changeSettings(change func(settings)) error {
+	s, err := h.settings()
+	if err != nil {
+		return err
+	}
+	change(s)
+	return jsonfile.Write(filepath.Join(h.dir, settingsFile), s)
+}
+
+func (s settings) language() diag.Language {
+	if strings.EqualFold(s.Preferences[languageKey], "FR") {
+		return diag.French
+	}
+	return diag.English
+}
+
+const (
+	languageKey = "user.language"
+	portsKey    = "forbidden.random.ports"
+	maximumKey  = "autonomic.maximum.vm.number"
+	strictKey   = "autonomic.strict.maximum.vm.number"
+)
+
+type preferenceForm struct {
+	Name     string `json:"name"`
+	Value    string `json:"value"`
+	Category string `json:"category"`
+}
+
+func categoryOf(key string) string {
+	switch prefix, _, _ := strings.Cut(key, "."); prefix {
+	case "mail", "email":
+		return "email"
+	case "user", "web":
+		return "web"
+	case "autonomic":
+		return prefix
+	}
+	return "miscellaneous"
+}
+
+// preferences returns the values that count: defaults, those of clients, and the limit that the manager has.
+func (h *handler) preferences() (map[string]string, error) {
+	ports := strings.ReplaceAll(strings.Trim(fmt.Sprint(model.ForbiddenPorts), "[]"), " ", ",")
+	all := map[string]string{languageKey: "EN", portsKey: ports}
+	for _, key := range []string{
+		"mail.from", "mail.user", "mail.password", "mail.smtp.auth", "mail.smtp.host", "mail.smtp.port",
+		"mail.smtp.starttls.enable", "mail.smtp.ssl.trust", "email.default.recipients", "web.extensions",
+		maximumKey, strictKey,
+	} {
+		all[key] = targetkeys.Default(targetkeys.Preferences, key)
+	}
+	s, err := h.settings()
+	maps.Copy(all, s.Preferences)
+	for _, a := range h.applications() { // all have the same limits
+		if limits := a.Automation.Limits; limits.Limited {
+			all[maximumKey], all[strictKey] = strconv.Itoa(limits.Machines), strconv.FormatBool(!limits.Lenient)
+		} else if all[maximumKey] != "" {
+			all[maximumKey] = "-1"
+		}
+	}
+	return all, err
+}
+
+func listPreferences(c *call) error {
+	all, err := c.preferences()
+	if err != nil {
+		return err
+	}
+	all = masked(all, targetkeys.Preferences)
+	var list []preferenceForm
+	for _, key := range slices.Sorted(maps.Keys(all)) {
+		if c.matches("key", key) {
+			list = append(list, preferenceForm{key, all[key], categoryOf(key)})
+		}
+	}
+	return replyList(c, list)
+}
+
+func savePreference(c *call) error {
+	c.changing.Lock()
+	defer c.changing.Unlock()
+	key, value := c.query.Get("key"), c.query.Get("value")
+	all, err := c.preferences()
+	if err != nil || value == target.Masked { // it stands for the stored secret
+		return err
+	}
+	if key == portsKey && value != all[key] {
+		return fmt.Errorf("%s is always %s", key, all[key])
+	}
+	if err := checkPreference(key, value); err != nil {
+		return err
+	}
+	all[key] = value
+	return c.audit(fmt.Sprintf("set the preference %q", key), func() error {
+		if err := c.changeSettings(func(s settings) { s.Preferences[key] = value }); err != nil {
+			return err
+		}
+		return c.applyPreference(key, all)
+	})
+}
+
+func checkPreference(key, value string) error {
+	switch _, known := targetkeys.Known(targetkeys.Preferences, key); {
+	case key == "":
+		return errors.New("save a preference: key is missing")
+	case key == languageKey && !slices.Contains([]string{"EN", "FR"}, strings.ToUpper(value)):
+		return fmt.Errorf("%s is EN or FR, not %q", key, value)
+	case known:
+		return config.ParsePreferences(withValues("", map[string]string{key: value})).ErrOf(key)
+	}
+	return nil
+}
+
+// applyPreference passes a limit to the manager, and other keys to the applications that were created here.
+func (c *call) applyPreference(key string, all map[string]string) (err error) {
+	if key == maximumKey || key == strictKey {
+		limits, _, invalid := preferences.Parse(withValues("", all)).Limits()
+		if invalid == nil {
+			_, err = c.manager().Do(c.ctx(), "", limits)
+		}
+		return cmp.Or(invalid, err)
+	}
+	for _, a := range c.applications() {
+		if a.running.Instantiated() {
+			err = errors.Join(err, writePreferences(a.running.Source, map[string]string{key: all[key]}))
+		}
+	}
+	return err
+}
+
+// writePreferences writes the values that concern the messages of an application into its folder.
+func writePreferences(dir string, values map[string]string) error {
+	values = maps.Clone(values)
+	maps.DeleteFunc(values, func(key, _ string) bool {
+		_, known := targetkeys.Known(targetkeys.Preferences, key)
+		return !known || key == maximumKey || key == strictKey
+	})
+	if len(values) == 0 {
+		return nil
+	}
+	file := filepath.Join(dir, preferences.File)
+	text, _, err := textfile.ReadFile(file)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return writeFile(file, []byte(withValues(text, values)))
+}

@@ -1,0 +1,55 @@
+package historical
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/internal/javaprops"
+	"github.com/roboconf/workbench/internal/targetkeys"
+	"github.com/roboconf/workbench/model/properties"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// masked returns values without secrets (TG-161): those that keys describe as such, and others by their names.
+func masked(values map[string]string, keys []targetkeys.Key) map[string]string {
+	var about target.Description
+	for name := range values {
+		if k, known := targetkeys.Known(keys, name); known && (k.Secret || k.Name == name) {
+			about.Properties = append(about.Properties, target.Property{Key: name, Secret: k.Secret})
+		}
+	}
+	return about.Public(values)
+}
+
+// mapValues returns a text of properties with other values. Lines whose value stays are kept as they are.
+func mapValues(text string, change func(key, value string) string) string {
+	var b strings.Builder
+	for _, line := range properties.Parse(text).Lines {
+		written := text[line.Span.Start:line.Span.End]
+		if line.Kind == properties.Property {
+			if value := change(line.Entry.Key, line.Entry.Value); value != line.Entry.Value {
+				written = javaprops.Encode(line.Entry.Key, value, "")
+			}
+		}
+		b.WriteString(written)
+	}
+	return b.String()
+}
+
+// withValues returns a text of properties in which keys have values. New keys come first, because the last line may
+// lack its end.
+func withValues(text string, values map[string]string) string {
+	missing := maps.Clone(values)
+	text = mapValues(strings.TrimPrefix(text, "\uFEFF"), func(key, old string) string {
+		delete(missing, key)
+		if value, has := values[key]; has {
+			return value
+		}
+		return old
+	})
+	for _, key := range slices.Backward(slices.Sorted(maps.Keys(missing))) {
+		text = javaprops.Encode(key, missing[key], "") + text
+	}
+	return text
+}

@@ -1,0 +1,188 @@
+package historical
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/check"
+	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/runtime/api/feed"
+	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/managerd/template"
+)
+
+// commonForm has the fields that templates and applications share.
+type commonForm struct {
+	Name        string            `json:"name"`
+	DisplayName string            `json:"displayName,omitempty"`
+	Description string            `json:"desc,omitempty"`
+	Exports     map[string]string `json:"extVars,omitempty"`
+	Imports     []string          `json:"extDep,omitempty"`
+	Icon        string            `json:"icon,omitempty"`
+}
+
+// setExternals sets what other applications get, by the variables of the graph (MOD-130), and what they must give.
+func (f *commonForm) setExternals(g *model.Graph, prefix string, exports []model.Export) {
+	f.Imports, f.Exports = deployment.ExternalPrefixes(g, g.Components()...), map[string]string{}
+	for _, e := range exports {
+		f.Exports[e.Variable] = prefix + "." + e.Alias
+	}
+}
+
+type templateForm struct {
+	commonForm
+	Version      string   `json:"version,omitempty"`
+	Prefix       string   `json:"eep,omitempty"`
+	Applications []string `json:"apps"`
+	Tags         []string `json:"tags"`
+}
+
+func (h *handler) templateForm(t *template.Template, s settings) templateForm {
+	d := t.App.Descriptor
+	tags, replaced := s.Tags[t.String()]
+	if !replaced {
+		tags = d.Tags
+	}
+	f := templateForm{Version: d.Version, Prefix: d.ExportsPrefix, Applications: []string{}}
+	f.Name, f.DisplayName, f.Description, f.Tags = d.Name, d.DisplayName, d.Description, append([]string{}, tags...)
+	f.Icon = iconPath(h.templateIcon(t), t.Name+"/"+t.Version)
+	f.setExternals(t.App.Graph, d.ExportsPrefix, d.Exports)
+	for _, a := range h.manager().Apps() {
+		if template.ID(a.Template) == t.ID {
+			f.Applications = append(f.Applications, a.Name)
+		}
+	}
+	return f
+}
+
+func (h *handler) templates() []*template.Template {
+	return slices.DeleteFunc(h.manager().Templates(), func(t *template.Template) bool { return t.Damaged != nil })
+}
+
+func (h *handler) template(name, version string) (*template.Template, error) {
+	for _, t := range h.templates() {
+		if t.Name == name && t.Version == version {
+			return t, nil
+		}
+	}
+	return nil, notFound.errorf("there is no template %q with the version %q", name, version)
+}
+
+// matches reports whether a parameter is missing, or one of some values (RA-20).
+func (c *call) matches(parameter string, values ...string) bool {
+	return c.query.Get(parameter) == "" || slices.Contains(values, c.query.Get(parameter))
+}
+
+func listTemplates(c *call) error {
+	s, err := c.settings()
+	if err != nil {
+		return err
+	}
+	var list []templateForm
+	for _, t := range c.templates() {
+		f := c.templateForm(t, s)
+		if c.matches("name", f.Name) && c.matches("qualifier", f.Version) && c.matches("tag", f.Tags...) {
+			list = append(list, f)
+		}
+	}
+	return replyList(c, list)
+}
+
+func refuseFetch(*call) error {
+	return errors.New("the manager loads no template from an address or a folder that a client names; " +
+		"send a zip archive to POST /applications/templates")
+}
+
+func uploadTemplate(c *call) error {
+	s, err := c.settings()
+	if err != nil {
+		return err
+	}
+	archive, err := os.CreateTemp("", "roboconf-upload-*.zip")
+	if err != nil {
+		return err
+	}
+	defer os.Remove(archive.Name())
+	name, err := c.file(archive, maxTemplate)
+	if err = cmp.Or(err, archive.Close()); err != nil {
+		return loadError(err, s.language())
+	}
+	return c.audit(fmt.Sprintf("upload the template %q", name), func() error {
+		t, err := c.manager().Load(context.WithoutCancel(c.ctx()), archive.Name(), false)
+		if err != nil {
+			return loadError(err, s.language())
+		}
+		return reply(c, c.templateForm(t, s))
+	})
+}
+
+// loadError gives an error of an upload its status.
+func loadError(err error, language diag.Language) error {
+	invalid, isInvalid := errors.AsType[*template.Refused](err)
+	switch {
+	case isInvalid:
+		lines := []string{"the archive has no valid application"}
+		for _, p := range invalid.Problems {
+			if !check.Blocks(p) {
+				continue
+			}
+			line := p.Text(language)
+			if p.Place.File != "" {
+				line = fmt.Sprintf("%s:%d: %s", p.Place.File, max(1, p.Range.Start.Line), line)
+			}
+			lines = append(lines, line)
+		}
+		return &statusError{errors.New(strings.Join(lines, "\n")), badTemplate, lines[1:]}
+	case errors.Is(err, template.ErrKnown):
+		return nameTaken.wrap(template.ErrKnown)
+	case strings.Contains(err.Error(), "(REC_TARGET_CONFLICTING_ID)"):
+		return targetConflict.wrap(err)
+	case errors.As(err, new(*fs.PathError)):
+		return notStored.wrap(err)
+	}
+	return badArchive.wrap(err)
+}
+
+func deleteTemplate(c *call) error {
+	c.changing.Lock()
+	defer c.changing.Unlock()
+	id := template.ID{Name: c.req.PathValue("name"), Version: c.req.PathValue("qualifier")}
+	damaged := slices.ContainsFunc(c.manager().Templates(), func(t *template.Template) bool {
+		return t.ID == id && t.Damaged != nil
+	})
+	if _, err := c.template(id.Name, id.Version); err != nil && !damaged {
+		return err
+	}
+	return c.audit("delete the template "+id.String(), func() error {
+		if err := c.manager().DeleteTemplate(context.WithoutCancel(c.ctx()), id, false); err != nil { // TG-14
+			return err
+		}
+		err := c.changeSettings(func(s settings) { delete(s.Tags, id.String()) })
+		return errors.Join(err, os.RemoveAll(c.templateIconDir(id)))
+	})
+}
+
+func setTags(c *call) error {
+	c.changing.Lock()
+	defer c.changing.Unlock()
+	t, err := c.template(c.req.PathValue("name"), c.query.Get("version"))
+	if err != nil {
+		return err
+	}
+	tags := slices.Compact(slices.Sorted(slices.Values(c.query["tags"])))
+	tags = slices.DeleteFunc(tags, func(tag string) bool { return strings.TrimSpace(tag) == "" })
+	err = c.audit("set the tags of the template "+t.String(), func() error {
+		return c.changeSettings(func(s settings) { s.Tags[t.String()] = tags })
+	})
+	if err == nil {
+		c.manager().Feed().Publish(feed.Event{What: feed.Changed, Template: t.String()})
+	}
+	return err
+}
