@@ -85,7 +85,7 @@ var mayReach = []importRule{
 		software.sslmate.com/... golang.org/x/crypto golang.org/x/image go.etcd.io/bbolt
 		github.com/rabbitmq/amqp091-go github.com/spf13/... github.com/fsnotify/fsnotify github.com/sahilm/fuzzy
 		github.com/aws/... github.com/Azure/... github.com/gophercloud/... simulator/player server/...
-		github.com/creack/pty golang.org/x/net
+		github.com/creack/pty golang.org/x/net github.com/coder/websocket
 		simulator/trace/recorded`},
 	{
 		"cmd/roboconf-agent", "the agent's program has no parser, no terminal and one external module",
@@ -384,7 +384,7 @@ var mayReach = []importRule{
 		editor/watch internal/javaprops internal/mail internal/webhook
 		internal/proxy internal/secret runtime/api/client runtime/bus golang.org/x/net internal/jsonfile
 		runtime/deployment runtime/deployment/brokers runtime/deployment/faults runtime/deployment/outputlog
-		runtime/deployment/updates
+		runtime/deployment/updates github.com/coder/websocket
 		runtime/environment/... runtime/eventloop runtime/managerd/... runtime/platform runtime/platform/reach
 		runtime/plugin runtime/plugin/mock runtime/plugin/mustache runtime/target/userdata samples server/...
 		internal/i18n internal/shellword simulator/trace/recorded tui/sanitize

@@ -144,7 +144,7 @@ func (s *Running) discard(ctx context.Context, g *model.Graph) error {
 // CheckStart returns why a plan would not create the missing machines at and below a path: budget, quotas, the end of
 // the environment, secrets or trust. It is for requests that come without a plan.
 func (s *Running) CheckStart(ctx context.Context, path string) error {
-	f, app := s.Current(), s.present()
+	f, app := s.Current(), s.Present()
 	root, _, _ := strings.Cut(strings.TrimPrefix(path, "/"), "/")
 	exists, creates := map[string]bool{}, false
 	for _, st := range app.Statuses {

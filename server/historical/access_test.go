@@ -22,7 +22,8 @@ import (
 func TestManualHasEachRouteWithItsRole(t *testing.T) {
 	text, err := os.ReadFile("../../docs/reference/historical-api.md")
 	listed := map[string]api.Role{}
-	for _, row := range regexp.MustCompile("(?m)^\\| `(.+?)` \\| ([a-z]+) \\|").FindAllStringSubmatch(string(text), -1) {
+	rows := regexp.MustCompile("(?m)^\\| `(.+?)` \\| ([a-z]+) \\|")
+	for _, row := range rows.FindAllStringSubmatch(string(text), -1) {
 		listed[row[1]] = api.Role(row[2])
 	}
 	if err != nil || !maps.Equal(listed, historical.Roles()) {
@@ -69,7 +70,8 @@ func TestSessions(t *testing.T) { // RA-11, RA-12
 				c[1].SameSite != http.SameSiteStrictMode || c[1].Secure != (scheme == "https") {
 				s.t.Fatalf("cookies: %v", c)
 			}
-			return http.Header{"Cookie": {c[0].Name + "=" + c[0].Value}}, http.Header{"Cookie": {c[1].Name + "=" + c[1].Value}}
+			return http.Header{"Cookie": {c[0].Name + "=" + c[0].Value}},
+				http.Header{"Cookie": {c[1].Name + "=" + c[1].Value}}
 		}
 		marker, one := login("http")
 		_, two := login("https")
@@ -85,7 +87,7 @@ func TestSessions(t *testing.T) { // RA-11, RA-12
 		s.fails(403, "GET /applications", "")
 		s.header = two
 		s.ok("GET /applications", "[{…}]")
-		time.Sleep(time.Minute)
+		advance(time.Minute)
 		s.fails(403, "GET /applications", "has ended")
 	})
 }

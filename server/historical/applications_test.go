@@ -91,7 +91,8 @@ func TestLifeOfAnApplication(t *testing.T) { // RA-7, RA-22
 
 func TestUnknownApplication(t *testing.T) { // RA-6
 	run(t, func(s *site) {
-		for list := range strings.FieldsSeq("instances components components/children components/ancestors targets commands") {
+		for list := range strings.FieldsSeq(`instances components components/children components/ancestors
+			targets commands`) {
 			s.ok("GET /app/none/"+list, "[]")
 		}
 		for action := range strings.FieldsSeq(`change-state deploy-all stop-all undeploy-all description instances

@@ -22,7 +22,8 @@ func TestCommandsAndHistory(t *testing.T) { // RA-34, RA-60
 		s.ok("GET /history/size/commands", "0")
 		s.ok("POST /app/shop/commands/execute?command-name=slow", "")
 		s.ok("GET /history/commands", `[{"app":"shop","cmd":"copy","details":"slow",…"result":1,"origin":4},
-			{"app":"shop","cmd":"slow","details":"token:admin","start":9466848…,"duration":2000,"result":1,"origin":2}]`)
+			{"app":"shop","cmd":"slow","details":"token:admin","start":9466848…,
+			"duration":2000,"result":1,"origin":2}]`)
 		s.fails(409, "POST /app/shop/commands/execute?command-name=copy", "failed")
 		s.fails(404, "POST /app/shop/commands/execute?command-name=none", "no command")
 		s.restart()
@@ -53,7 +54,7 @@ func TestScheduler(t *testing.T) { // RA-55, RA-56
 		s.ok("GET /scheduler/"+id, form)
 		s.ok("GET /scheduler", "["+form+`,{…"job-name":"night","app-name":"twin",…}]`)
 		s.ok("GET /scheduler?cmd-name=stop", "[]")
-		time.Sleep(3 * time.Second)
+		advance(3 * time.Second)
 		s.ok("GET /history/commands", `[{"app":"shop","cmd":"stop","details":"a job",…"origin":1}]`)
 		s.ok(post+"twin&cron=0 0 1 ? * 6%233 2099&job-id="+id, `{"s":"`+id+`"}`)
 		s.ok("GET /scheduler/"+id, `{…"app-name":"twin",…"cron":"0 0 1 ? * 6#3 2099"}`)
@@ -76,7 +77,8 @@ func TestPreferences(t *testing.T) { // RA-50
 		s.ok("POST /preferences?key=mail.password&value=••••", "")
 		s.ok("GET /preferences?key=mail.password", `[{"name":"mail.password","value":"••••","category":"email"}]`)
 		p, err := preferences.Read(s.app("shop").Source)
-		if err != nil || p.All()["mail.password"] != "gold" || p.All()["mail.smtp.port"] != "25" || preferences.In(s.Source) {
+		if err != nil || p.All()["mail.password"] != "gold" || p.All()["mail.smtp.port"] != "25" ||
+			preferences.In(s.Source) {
 			s.t.Errorf("only shop should have both preferences: %v, %v", p.All(), err)
 		}
 		s.ok("POST /preferences?key=autonomic.strict.maximum.vm.number&value=false", "")

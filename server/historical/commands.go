@@ -110,8 +110,8 @@ type runForm struct {
 func (c *call) runs() (list []runForm, _ error) {
 	records, err := c.manager().History(store.Query{App: c.query.Get("name"), Kind: runRecord, Limit: math.MaxInt})
 	for _, r := range slices.Backward(records) {
-		run := r.Run
-		f := runForm{r.App, run.Command, run.By, r.At.Add(-run.Took).UnixMilli(), run.Took.Milliseconds(), runDone, run.Origin}
+		run, start := r.Run, r.At.Add(-r.Run.Took)
+		f := runForm{r.App, run.Command, run.By, start.UnixMilli(), run.Took.Milliseconds(), runDone, run.Origin}
 		switch {
 		case run.Command == "":
 			continue

@@ -129,7 +129,8 @@ func uploadIcon(c *call) error {
 		dir = c.applicationIconDir(o.app)
 	}
 	file := filepath.Join(dir, iconName+strings.ToLower(filepath.Ext(name)))
-	if err := c.audit("set the icon of "+o.String(), func() error { return saveIcon(file, image.Bytes()) }); err != nil {
+	err = c.audit("set the icon of "+o.String(), func() error { return saveIcon(file, image.Bytes()) })
+	if err != nil {
 		return err
 	}
 	c.manager().Feed().Publish(feed.Event{What: feed.Changed, App: o.app.Name, Template: o.templateID().String()})

@@ -39,7 +39,8 @@ func (h *handler) jobs() (list []jobForm) {
 				if !posted {
 					id = idOf(a.Name, j.ID)
 				}
-				list = append(list, jobForm{id, j.Name, a.Name, j.Command, properties.Parse(s.Text).Value(job.KeyCron), s})
+				times := properties.Parse(s.Text).Value(job.KeyCron)
+				list = append(list, jobForm{id, j.Name, a.Name, j.Command, times, s})
 			}
 		}
 	}

@@ -116,7 +116,7 @@ func TestSlowClient(t *testing.T) { // RA-72
 				}
 			}
 		}
-		time.Sleep(11 * time.Second)
+		advance(11 * time.Second)
 		s.expectEnd(slow)
 		s.ok("GET /debug/check-dm?message=idle", "…")
 		s.receive(others[0], `{"msg":"idle"}`)

@@ -12,6 +12,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/roboconf/workbench/runtime/api"
@@ -173,4 +174,10 @@ func (s *site) await(app, path string, state lifecycle.State) {
 func descriptor(name, more string) string {
 	return "name = " + name + "\nversion = 1.0\ndsl-id = roboconf-1.0\n" +
 		"graph-entry-point = main.graph\ninstance-entry-point = main.instances\n" + more
+}
+
+// advance lets virtual time pass.
+func advance(d time.Duration) {
+	time.Sleep(d)
+	synctest.Wait()
 }

@@ -19,7 +19,8 @@ func TestTargets(t *testing.T) { // RA-41, RA-43, RA-44
 		s.fails(403, "POST /targets?target-id=none\nhandler = fake", "no target")
 		s.fails(403, "POST /targets?target-id=here-VM\nhandler = fake", "reserved")
 		s.ok("GET /targets/cloud", `{"s":"# mine\nhandler: iaas-ec2\nec2.secret.key = ••••\n"}`)
-		s.ok("POST /targets?target-id=cloud\nhandler: iaas-ec2\nname: A\ndescription: B\nec2.secret.key = ••••", "cloud")
+		s.ok("POST /targets?target-id=cloud\nhandler: iaas-ec2\nname: A\ndescription: B\nec2.secret.key = ••••",
+			"cloud")
 		all, err := managerd.Query(s.t.Context(), s.Manager(), (*manager.Manager).Targets)
 		if err != nil || all[0].Properties["ec2.secret.key"] != "gold" {
 			s.t.Errorf("after the mask was saved: %v, %v", all, err)
@@ -60,7 +61,8 @@ func TestAssociations(t *testing.T) { // RA-33, RA-40, RA-42
 		s.ok(associate+"web&qualifier=1.0&elt=@VM", "")
 		s.ok(create("twin", "web"), "{…}")
 		s.ok("GET /targets/a/usage", `[{"name":"shop","using":"true","referencing":"true"},
-			{"name":"twin","referencing":"true"},{"name":"web","version":"1.0","qualifier":"1.0","referencing":"true"}]`)
+			{"name":"twin","referencing":"true"},
+			{"name":"web","version":"1.0","qualifier":"1.0","referencing":"true"}]`)
 		s.fails(403, "DELETE /targets/a", "uses it")
 		s.fails(403, associate+"shop&elt=/vm", "undeploy it first")
 		s.fails(400, associate+"none", "no application")
