@@ -93,12 +93,11 @@ func TestSessions(t *testing.T) { // RA-11, RA-12
 }
 
 func TestProtectedEnvironment(t *testing.T) {
-	const file = ".roboconf/environments/production.properties"
+	const file, target = ".roboconf/environments/production.properties", ".roboconf/targets/here.properties"
 	run(t, func(s *site) {
-		s.shop(fixture.Files{file: "target = none\nprotected = false\n", "commands/stop.commands": "stop all /vm\n"})
-		if !s.app("shop").Current().Protected() {
-			s.t.Error("the template has lifted the protection")
-		}
+		s.ok(s.upload("lifts", fixture.Files{file: "target = here", target: "handler = local"}), "{…}")
+		s.fails(403, create("lifts", "lifts"), "these files change …protected")
+		s.shop(fixture.Files{"commands/stop.commands": "stop all /vm\n"})
 		s.ok("POST /app/shop/deploy-all", "")
 		for _, request := range []string{
 			"POST /app/shop/stop-all", "POST /app/shop/undeploy-all", "POST /applications/shop/shutdown",
@@ -118,11 +117,11 @@ func TestProtectedEnvironment(t *testing.T) {
 		s.await("shop", "/vm/server", lifecycle.DeployedStopped)
 	}, func(d *fixture.Deployment) {
 		d.Options.Environment = "production"
-		d.Write(fixture.Files{file: "target = none\nprotected = true\n"})
+		d.Write(fixture.Files{file: "target = here\nprotected = true\n", target: "handler = local"})
 	})
 }
 
-func TestSecretsNeedTrust(t *testing.T) {
+func TestTheHostNeedsTrust(t *testing.T) {
 	run(t, func(s *site) {
 		s.shop(fixture.Files{fixture.Graph: "VM { installer: target; children: Server; }\n" +
 			"Server { installer: logger; exports: key = \"${secret:bank}\"; }\n"})
@@ -133,6 +132,9 @@ func TestSecretsNeedTrust(t *testing.T) {
 		s.ok("POST /app/shop/deploy-all", "")
 		s.await("shop", "/vm/server", lifecycle.DeployedStarted)
 		s.ok("GET /app/shop/instances?instance-path=/vm", `[{…"exports":{"Server.key":"${secret:bank}"}}]`)
+		s.use(api.Grant{Name: "ci", Role: api.Author})
+		s.fails(403, s.upload("other", nil), "would run on the host of the manager")
+		s.fails(403, create("other", "web"), "would run on the host of the manager")
 	}, func(d *fixture.Deployment) {
 		d.Options.Recipes, d.Options.Secret = platform.Run, func(string) (string, error) { return "gold", nil }
 	})

@@ -54,7 +54,7 @@ func listApplications(c *call) error {
 
 func createApplication(c *call) error {
 	f, err := readJSON[applicationForm](c)
-	if err != nil {
+	if err = cmp.Or(err, c.checkAuthor()); err != nil {
 		return err
 	}
 	c.changing.Lock()
@@ -82,7 +82,7 @@ func createApplication(c *call) error {
 }
 
 func deleteApplication(c *call, a application) error {
-	if err := api.Require(c.ctx(), api.PostDown.Role); err != nil && !a.running.Instantiated() {
+	if err := api.Require(c.ctx(), api.Admin); err != nil && !a.running.Current().Uploaded() {
 		return denied.wrap(err)
 	}
 	if err := c.confirm(c.ctx(), a.running.Current(), manager.Delete{}); err != nil {

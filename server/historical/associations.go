@@ -112,7 +112,7 @@ func associate(c *call) error {
 	c.changing.Lock()
 	defer c.changing.Unlock()
 	o, err := c.ownerInQuery()
-	if err != nil {
+	if err = cmp.Or(err, c.checkAuthor()); err != nil {
 		return err
 	}
 	op := manager.Associate{Element: c.query.Get("elt"), Template: o.templateID()}

@@ -1,6 +1,7 @@
 package historical
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -189,8 +190,10 @@ func addInstance(c *call, a application) error {
 	if err != nil {
 		return err
 	}
-	if err := api.Require(c.ctx(), api.Author); err != nil && len(i.Overrides)+len(i.Data) > 0 {
-		return denied.errorf("add an instance with its own exports or data: %w", err)
+	if len(i.Overrides)+len(i.Data) > 0 { // recipes and targets get them
+		if err := cmp.Or(api.Require(c.ctx(), api.Author), c.checkAuthor()); err != nil {
+			return denied.errorf("add an instance with its own exports or data: %w", err)
+		}
 	}
 	parent := c.instancePath()
 	within, cancel := context.WithTimeout(c.ctx(), parentTimeout)

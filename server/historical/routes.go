@@ -32,7 +32,7 @@ func applicationRoutes() []route {
 		{"POST /applications/templates/local", api.Author, refuseFetch, badAddress},
 		{"GET /applications/templates", api.Reader, listTemplates, internal},
 		{"DELETE /applications/templates/{name}/{qualifier}", api.Author, deleteTemplate, notDeleted},
-		{"POST /applications", api.Author, createApplication, nameTaken},
+		{"POST /applications", api.Author, createApplication, refused},
 		{"GET /applications", api.Reader, listApplications, internal},
 		{"DELETE /applications/{name}", api.Author, onApp(deleteApplication), notDeleted},
 		{"POST /applications/{name}/shutdown", api.Operator, onApp(shutdown), notShutDown},

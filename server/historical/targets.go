@@ -161,7 +161,7 @@ func (c *call) changedTarget(id, text string) (manager.Target, error) {
 	}
 	used, err := managerd.Query(c.ctx(), c.manager(), func(m *manager.Manager) bool { return usageOf(m, id) != nil })
 	if used {
-		err = c.deployment.CheckTarget(t)
+		err = cmp.Or(c.checkAuthor(), c.deployment.CheckTarget(t))
 	}
 	return t, err
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/managerd/template"
@@ -100,9 +101,17 @@ func refuseFetch(*call) error {
 		"send a zip archive to POST /applications/templates")
 }
 
+// checkAuthor refuses an author whose recipes would run on the host of the manager.
+func (c *call) checkAuthor() error {
+	if api.Require(c.ctx(), api.Admin) == nil {
+		return nil
+	}
+	return refused.wrap(c.deployment.CheckAuthor())
+}
+
 func uploadTemplate(c *call) error {
 	s, err := c.settings()
-	if err != nil {
+	if err = cmp.Or(c.checkAuthor(), err); err != nil {
 		return err
 	}
 	archive, err := os.CreateTemp("", "roboconf-upload-*.zip")
