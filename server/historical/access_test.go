@@ -141,7 +141,10 @@ func TestTheHostNeedsTrust(t *testing.T) {
 }
 
 // oneMachine is a cloud with the budget for one machine of each application.
-type oneMachine struct{ platform.Provider }
+type oneMachine struct {
+	platform.Provider
+	platform.Estimator // only Estimate is called
+}
 
 func (oneMachine) Estimate(
 	_ context.Context, _ string, t *template.Template, _ func(string) bool,
@@ -161,6 +164,6 @@ func TestBudget(t *testing.T) {
 		s.fails(403, "POST /app/shop/change-state?instance-path=/more&new-state=DEPLOYED_STARTED", "over the budget")
 	}, func(d *fixture.Deployment) {
 		open := d.Options.Platforms[0].Open
-		d.Options.Platforms[0].Open = func(d platform.Deployment) platform.Provider { return oneMachine{open(d)} }
+		d.Options.Platforms[0].Open = func(d platform.Deployment) platform.Provider { return oneMachine{open(d), nil} }
 	})
 }
