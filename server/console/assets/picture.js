@@ -1,8 +1,8 @@
 // Draws the value of GET /v1/picture as SVG. The manager computes the layout; this file scales it and adds states.
 // Roles and keys follow the listbox pattern of WAI-ARIA: the picture has the focus and names its active box.
 
-const CELL_W = 9, CELL_H = 18, MARGIN = 14; // pixels at scale 1
-const SMALLEST = 0.1, READABLE = 0.75, LARGEST_FIT = 2, LARGEST = 4, ZOOM_STEP = 1.25;
+const CELL_W = 9, CELL_H = 22, MARGIN = 14; // pixels at scale 1
+const SMALLEST = 0.1, READABLE = 0.7, LARGEST_FIT = 2.5, LARGEST = 4, ZOOM_STEP = 1.25;
 const FOLD_ABOVE = 200; // instances
 const MOST_DOTS = 6; // states in a folded machine; the layout has room for as many
 const MOST_NAMED = 3; // neighbours in a description
@@ -46,11 +46,11 @@ function drawBox(box, state, inner, text) {
   const left = box.nameAt.x * CELL_W, line = middleY(box.nameAt.y), mark = middleX(box.stateAt.x) - 1;
   const shapes = [svg('rect', {class: 'picture-frame', x, y, width, height, rx: 7})];
   if (box.nameAt.y === box.y) { // the name is on the border
-    const plate = {x: left - 6, y: line - 9, width: mark - left + 16, height: 18, rx: 9};
+    const plate = {x: left - 6, y: line - 9, width: mark - left + 16, height: 19, rx: 6};
     shapes.push(svg('rect', {class: 'picture-plate', ...plate}));
   }
   shapes.push(svg('text', {class: 'picture-name', x: left, y: line}, box.name),
-    svg('text', {class: 'picture-symbol', 'data-tone': state.tone, x: mark, y: line}, state.symbol));
+    svg('text', {class: 'picture-symbol', 'data-tone': state.tone, x: mark, y: line - 1}, state.symbol));
   const dots = inner.slice(0, MOST_DOTS), below = line + CELL_H;
   dots.forEach((dot, i) => shapes.push(
     svg('text', {class: 'picture-dot', 'data-tone': dot.tone, x: left + middleX(i), y: below}, dot.symbol)));
