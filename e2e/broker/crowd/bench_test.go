@@ -41,6 +41,8 @@ func TestMain(m *testing.M) {
 		os.Exit(rabbittest.Main(m))
 	case "broker":
 		serveBroker()
+	case "manager":
+		exit(serveManager(os.Args[1]))
 	case "agents":
 		hostAgents()
 	}

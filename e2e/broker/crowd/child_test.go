@@ -45,9 +45,9 @@ type child struct {
 }
 
 // spawn runs this program as another process, until the measurement ends.
-func spawn(b *testing.B, what string) *child {
+func spawn(b *testing.B, what string, arguments ...string) *child {
 	b.Helper()
-	c := &child{cmd: exec.Command(os.Args[0]), news: make(chan struct{}, 1)}
+	c := &child{cmd: exec.Command(os.Args[0], arguments...), news: make(chan struct{}, 1)}
 	c.cmd.Env = append(os.Environ(), childEnv+"="+what, dirEnv+"="+b.TempDir())
 	c.cmd.Stderr = os.Stderr
 	in, err := c.cmd.StdinPipe()
@@ -179,6 +179,7 @@ func hostAgents() {
 			Domain: d.Domain, App: d.App, Scope: d.Scope, Address: "127.0.0.1", Dir: filepath.Join(os.Getenv(dirEnv), strconv.Itoa(n)),
 			Bus: amqp.Opener(amqp.Config{Settings: d.Broker}), Any: any, NoSync: true, Environ: []string{},
 		}
+		c.Heartbeat, _ = time.ParseDuration(d.Agent["heartbeat"]) // without one, the default
 		work.Go(func() {
 			if err := agentd.Run(ctx, c); err != nil {
 				exit(fmt.Errorf("agent %s: %w", c.Scope, err))
