@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"net/http"
 	"slices"
 	"time"
 
@@ -12,6 +13,36 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/updates"
 )
+
+// serveEvents answers api.GetEvents. It does not flush an event if the next one exists already, because a system call
+// for each event and each reader takes the time of the manager.
+func (d managed) serveEvents(w http.ResponseWriter, req *http.Request) {
+	out, r := &batchWriter{ResponseWriter: w}, router{}
+	stream(r, api.GetEvents, func(ctx context.Context, q api.EventQuery, send func(api.Update) error) error {
+		var last uint64 // a state may be older than the events before it
+		return d.events(ctx, q, func(u api.Update) error {
+			last = max(last, u.Rev)
+			out.more = q.Each && last < d.Feed().Revision() // a merged event would come later
+			return send(u)
+		})
+	})
+	r.ServeHTTP(out, req)
+}
+
+// batchWriter ignores flushes while more is set. See http.NewResponseController for its methods.
+type batchWriter struct {
+	http.ResponseWriter
+	more bool
+}
+
+func (w *batchWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
+
+func (w *batchWriter) FlushError() error {
+	if w.more {
+		return nil
+	}
+	return http.NewResponseController(w.ResponseWriter).Flush()
+}
 
 func (d managed) events(ctx context.Context, q api.EventQuery, send func(api.Update) error) error {
 	if err := q.Check(); err != nil {
@@ -22,7 +53,7 @@ func (d managed) events(ctx context.Context, q api.EventQuery, send func(api.Upd
 	}
 	app, revision, records, err := d.Manager().SnapshotWithHistory(d.Name, q.History)
 	source := updates.Source{
-		First: api.View{App: app, Faults: d.Faults(), Revision: revision}, HistoryErr: err,
+		First: api.View{App: app, Faults: d.Faults(), Revision: revision}, HistoryErr: err, Tracker: d.tracker,
 		Views: d.views, Events: d.followOrSkip, Output: d.ReadLog, Facts: d.MachineFacts, AgentLog: d.FollowAgentLog,
 	}
 	for _, r := range slices.Backward(records) {

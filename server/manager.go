@@ -19,6 +19,7 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
+	"github.com/roboconf/workbench/runtime/deployment/updates"
 	"github.com/roboconf/workbench/runtime/manager/operation"
 	"github.com/roboconf/workbench/runtime/managerd/store"
 	"github.com/roboconf/workbench/server/picture"
@@ -64,13 +65,19 @@ type managerServer struct {
 	program    Program
 	background bool // the process does nothing else
 	onTCP      bool // see network
-	pictures   *picture.Cache
+	shared     *shared
 	site       *lazySite
+}
+
+// shared has what a manager computes once for all its readers.
+type shared struct {
+	pictures picture.Cache
+	tracker  updates.Tracker
 }
 
 // Handler returns the handler of a manager, whose program has a version.
 func Handler(d *deployment.Running, version string) http.Handler {
-	m := managerServer{first: d, program: Program{Version: version}, pictures: &picture.Cache{}}
+	m := managerServer{first: d, program: Program{Version: version}}
 	return m.withSite(slog.New(slog.DiscardHandler))
 }
 
@@ -88,13 +95,14 @@ func (m managerServer) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 		return
 	}
 	u, _ := m.program.uploadsOf(d.Source, func() (deployment.Record, error) { return d.Current(), nil })
-	m.routes(managed{d, u}).ServeHTTP(w, req)
+	m.routes(managed{d, u, &m.shared.tracker}).ServeHTTP(w, req)
 }
 
 // managed is an application that this process manages.
 type managed struct {
 	*deployment.Running
 	uploads uploads
+	tracker *updates.Tracker
 }
 
 func (m managerServer) routes(d managed) router {
@@ -103,7 +111,7 @@ func (m managerServer) routes(d managed) router {
 	m.siteRoutes(r, d)
 	reply(r, api.GetStatus, func(context.Context, api.None) (api.Status, error) { return m.status(d), nil })
 	reply(r, api.GetOpenAPI, func(context.Context, api.None) (api.Bytes, error) { return []byte(reference.OpenAPI), nil })
-	stream(r, api.GetEvents, d.events)
+	r[api.GetEvents.String()] = d.serveEvents
 	stream(r, api.GetHistory, func(_ context.Context, q api.HistoryQuery, send func(api.Record) error) error {
 		return sendHistory(q, d.Manager().History, send)
 	})
@@ -113,7 +121,7 @@ func (m managerServer) routes(d managed) router {
 	})
 	reply(r, api.GetWhy, func(_ context.Context, q api.PathQuery) (api.Explanation, error) { return d.Explain(q.Path) })
 	reply(r, api.GetPicture, func(context.Context, api.None) (api.Picture, error) {
-		return m.pictures.Of(d.Name, d.Manager().App), nil
+		return m.shared.pictures.Of(d.Name, d.Manager().App), nil
 	})
 	reply(r, api.GetExternals, func(context.Context, api.None) ([]api.External, error) { return d.Externals(), nil })
 	reply(r, api.GetStarted, d.started)

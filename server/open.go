@@ -11,7 +11,6 @@ import (
 	"github.com/roboconf/workbench/internal/daemon"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
-	"github.com/roboconf/workbench/server/picture"
 )
 
 // Open starts the broker and the manager of the application in this process, for a caller that drives them itself.
@@ -47,7 +46,7 @@ func (p Program) listener(log *slog.Logger, background bool) func(*deployment.Ru
 			return nil, err
 		}
 		log := cmp.Or(log, slog.New(slog.DiscardHandler))
-		m := managerServer{first: d, program: p, background: background, pictures: &picture.Cache{}}.withSite(log)
+		m := managerServer{first: d, program: p, background: background}.withSite(log)
 		l, err := listen(at, m)
 		if err == nil {
 			m.site.resume()

@@ -67,7 +67,13 @@ type Graph struct {
 }
 
 // Since returns the difference to an earlier view.
-func (v View) Since(last View) (c StateChange) {
+func (v View) Since(last View) StateChange {
+	shared := sameList(v.App.Statuses, last.App.Statuses)
+	return v.SinceExcept(last, func(int) bool { return shared })
+}
+
+// SinceExcept is Since for a caller that knows of statuses, by their index, that they have not changed.
+func (v View) SinceExcept(last View, unchanged func(int) bool) (c StateChange) {
 	a, b := v.App, last.App
 	if a.Graph != b.Graph || !sameList(a.Instances, b.Instances) || !sameList(a.Recipes, b.Recipes) ||
 		a.Damaged != b.Damaged || !reflect.DeepEqual(a.Summary, b.Summary) {
@@ -79,12 +85,19 @@ func (v View) Since(last View) (c StateChange) {
 			c.Model.Graph = &Graph{g.Components(), g.Facets(), g.Policies()}
 		}
 	}
-	c.All = !slices.EqualFunc(a.Statuses, b.Statuses, func(x, y manager.Status) bool { return x.Path == y.Path })
-	shared := sameList(a.Statuses, b.Statuses)
-	for i, st := range a.Statuses {
-		if c.All || !shared && !reflect.DeepEqual(st, b.Statuses[i]) {
-			c.Statuses = append(c.Statuses, st)
+	c.All = len(a.Statuses) != len(b.Statuses)
+	var changed []int
+	for i := 0; i < len(a.Statuses) && !c.All; i++ {
+		if x, y := &a.Statuses[i], &b.Statuses[i]; !unchanged(i) && !reflect.DeepEqual(x, y) {
+			c.All, changed = x.Path != y.Path, append(changed, i)
 		}
+	}
+	if c.All {
+		c.Statuses, changed = a.Statuses, nil
+	}
+	c.Statuses = slices.Grow(c.Statuses, len(changed))
+	for _, i := range changed {
+		c.Statuses = append(c.Statuses, a.Statuses[i])
 	}
 	if !reflect.DeepEqual(a.Automation, b.Automation) {
 		c.Automation = &a.Automation

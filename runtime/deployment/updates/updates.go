@@ -21,6 +21,7 @@ type Source struct {
 	First      api.View
 	History    []api.Record // up to the revision of First, the oldest first
 	HistoryErr error
+	Tracker    *Tracker // shared with other streams; nil for none
 
 	// Views passes on the views after First. The stream ends with it. A view without a revision gets the last one.
 	Views    func(ctx context.Context, take func(api.View) error) error
@@ -50,7 +51,9 @@ func (s Source) Send(ctx context.Context, q api.EventQuery, send func(api.Update
 		return err
 	}
 	ctx, cancel := context.WithCancel(ctx)
-	out := &stream{Source: s, view: s.First, revision: s.First.Revision}
+	s.Tracker = cmp.Or(s.Tracker, &Tracker{})
+	defer s.Tracker.use()()
+	out := &stream{Source: s, view: s.Tracker.stamp(s.First), revision: s.First.Revision}
 	var failed error // of send, which ends the stream
 	out.send = func(u api.Update) error {
 		if failed == nil {
@@ -86,34 +89,45 @@ type stream struct {
 
 	mu       sync.Mutex
 	send     func(api.Update) error
-	revision uint64     // of the last event that was sent
-	view     api.View   // that the client has
-	waiting  []api.View // for their events
+	revision uint64    // of the last event that was sent
+	view     stamped   // that the client has
+	waiting  []stamped // for their events
 }
 
+// maxWaiting limits the snapshots that a reader keeps in memory while it is behind with the events. The oldest stays,
+// so that such a reader still gets states.
+const maxWaiting = 2
+
 // sendView sends the changes up to a view as soon as its events are sent.
-func (s *stream) sendView(v api.View) error {
+func (s *stream) sendView(view api.View) error {
+	v := s.Tracker.stamp(view)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if v.Revision == 0 {
 		v.Revision = s.revision
 	}
-	s.waiting = append(s.waiting, v)
+	s.waiting = append(s.waiting[:min(len(s.waiting), maxWaiting-1)], v)
 	return s.flush()
 }
 
 // flush sends the newest view whose events are sent. The caller holds the lock.
 func (s *stream) flush() error {
-	last := s.view
-	for len(s.waiting) > 0 && s.waiting[0].Revision <= s.revision {
-		s.view, s.waiting = s.waiting[0], s.waiting[1:]
+	due := 0
+	for due < len(s.waiting) && s.waiting[due].Revision <= s.revision {
+		due++
 	}
+	if due == 0 {
+		return nil
+	}
+	last := s.view
+	s.view = s.waiting[due-1]
+	s.waiting = slices.Delete(s.waiting, 0, due)
 	if s.view.Revision == last.Revision && s.view.App.Version == last.App.Version &&
 		s.view.App.Name == last.App.Name && slices.Equal(s.view.Faults, last.Faults) &&
 		reflect.DeepEqual(s.view.App.Automation, last.App.Automation) {
 		return nil
 	}
-	return s.send(api.Update{Event: header(api.StateUpdate, s.view.Revision), State: new(s.view.Since(last))})
+	return s.send(api.Update{Event: header(api.StateUpdate, s.view.Revision), State: new(s.view.since(last))})
 }
 
 func (s *stream) sendEvent(e feed.Event) error {

@@ -1,0 +1,67 @@
+package updates
+
+import (
+	"reflect"
+	"sync"
+
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/manager"
+)
+
+// Tracker compares the statuses of each snapshot once for all streams. The zero value is ready to use.
+type Tracker struct {
+	mu      sync.Mutex
+	streams int
+	clock   uint64
+	last    map[string]stamped // by application
+}
+
+// stamped is a view with a stamp for each status. Statuses with the same index and the same stamp are equal.
+type stamped struct {
+	api.View
+	stamps []uint64
+}
+
+// use counts a stream until release is called. Without streams, no snapshot is kept.
+func (t *Tracker) use() (release func()) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.streams++; t.streams == 1 {
+		t.last = map[string]stamped{}
+	}
+	return func() {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		if t.streams--; t.streams == 0 {
+			t.last = nil
+		}
+	}
+}
+
+// stamp returns a view with its stamps. Views may come in any order.
+func (t *Tracker) stamp(v api.View) stamped {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	last := t.last[v.App.Name]
+	now, before := v.App.Statuses, last.App.Statuses
+	if shared(now, before) {
+		return stamped{v, last.stamps}
+	}
+	t.clock++
+	next := stamped{v, make([]uint64, len(now))}
+	for i := range now {
+		next.stamps[i] = t.clock
+		if i < len(before) && reflect.DeepEqual(&now[i], &before[i]) {
+			next.stamps[i] = last.stamps[i]
+		}
+	}
+	t.last[v.App.Name] = next
+	return next
+}
+
+func shared(a, b []manager.Status) bool { return len(a) == len(b) && len(a) > 0 && &a[0] == &b[0] }
+
+// since returns the same as View.Since.
+func (s stamped) since(last stamped) api.StateChange {
+	return s.SinceExcept(last.View, func(i int) bool { return s.stamps[i] == last.stamps[i] })
+}
