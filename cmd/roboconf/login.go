@@ -82,10 +82,11 @@ func logIn(cmd *cobra.Command, s streams, n remote.Named, l client.Login) error 
 
 func logoutCommand(s streams) *cobra.Command {
 	cmd := &cobra.Command{
-		Use:   "logout --at ENVIRONMENT",
-		Short: "Delete the token that roboconf login has stored",
-		Long:  "Deletes the login from this host. The token stays valid until it expires or is removed.",
-		Args:  cobra.NoArgs,
+		Use:     "logout --at ENVIRONMENT",
+		Short:   "Delete the token that roboconf login has stored",
+		Long:    "Deletes the login from this host. The token stays valid until it expires or is removed.",
+		Example: "  roboconf logout --at staging",
+		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			n, err := namedByFlags(cmd)
 			if err == nil {
