@@ -61,7 +61,7 @@ func TestConsoleGetsChangesAndHeartbeats(t *testing.T) {
 			entries, last = append(entries, u.Entries...), time.Now()
 			return time.Since(began) > 10*time.Second
 		})
-		if health != "1 sur 2 démarrée" || state != "1/vm/server{off arrêtée}" {
+		if health != "1 démarrée sur 2" || state != "1/vm/server{off arrêtée}" {
 			t.Error(health, state)
 		}
 		if diff := cmp.Diff(d.journal("timeline&lang=fr"), entries); diff != "" {
@@ -102,7 +102,7 @@ func TestConsoleRollsOutAndReturns(t *testing.T) {
 			t.Errorf("%s, want %s", apply.Command, want)
 		}
 		d.refused(http.StatusPreconditionRequired, api.ErrConfirm.Code, requestOf(apply))
-		d.ok(requestOf(apply), confirming(protected))
+		d.ok(requestOf(apply), confirming(apply.Confirm))
 		pass(time.Minute)
 		rollout := d.cards("rollout")[0]
 		if got := fmt.Sprint(rollout.Stages); got != "[{waiting at this gate: new Server on 1 of 1 instances}]" {

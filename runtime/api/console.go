@@ -155,6 +155,7 @@ type Act struct {
 	Body    string `json:"body"`              // its parameters, as JSON
 	Command string `json:"command"`           // the command that does the same, quoted for a shell
 	Warning string `json:"warning,omitempty"` // what it may harm
+	Confirm string `json:"confirm,omitempty"` // the name of the environment, if the user has to type it
 	Off     string `json:"off,omitempty"`     // why the caller cannot do it now
 }
 

@@ -78,6 +78,17 @@ func TestStatusOfAMachineInACloud(t *testing.T) {
 	if s.links.arrive(spec.Key); s.Waiting().Troubles() != nil {
 		t.Errorf("the machine has arrived: %q", s.Waiting().Troubles())
 	}
+	if b, advice, err := s.Costs(soon(t)); err != nil || b.Unknown != 1 || len(advice) != 1 {
+		t.Errorf("without prices: %+v, %q, %v", b, advice, err)
+	}
+	prices := filepath.Join(o.Source, ".roboconf/prices/iaas-ec2.properties")
+	if err := errors.Join(os.MkdirAll(filepath.Dir(prices), 0o700),
+		os.WriteFile(prices, []byte("date = 2026-12-01\ncurrency = EUR\nmachine = 0.5\n"), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	if b, advice, err := s.Costs(soon(t)); err != nil || b.Month != 365 || advice != nil {
+		t.Errorf("with prices: %+v, %q, %v", b, advice, err)
+	}
 	properties := s.provider.Properties(s.Current().describedMachine(s.Present(), s.Present().Statuses[0]), nil)
 	if got := endpoints("203.0.113.7", properties); !slices.Equal(got, []string{"http://203.0.113.7/"}) {
 		t.Errorf("the endpoints are %q", got)

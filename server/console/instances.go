@@ -76,11 +76,14 @@ func (p presenter) row(present *explain.Present, s manager.Status) api.InstanceR
 // health returns the card of an application.
 func (p presenter) health(app api.App) api.Card {
 	card := api.Card{Title: p.Name, Facts: known(p.fact("Environment", p.Environment)), Lines: p.sayAll(app.Damaged)}
-	count, started, worst := map[api.Tone]int{}, 0, api.ToneOff
+	count, started, outdated, worst := map[api.Tone]int{}, 0, 0, api.ToneOff
 	for _, s := range app.Statuses {
 		count[toneOf(s)]++
 		if s.State == lifecycle.DeployedStarted && !s.Unknown && s.Unreachable == nil {
 			started++
+		}
+		if explain.Needs(s) != message.UpToDate {
+			outdated++
 		}
 	}
 	for _, t := range []api.Tone{api.ToneOK, api.ToneOff, api.ToneWaiting, api.ToneBusy, api.ToneUnknown, api.ToneFailed} {
@@ -89,6 +92,9 @@ func (p presenter) health(app api.App) api.Card {
 		}
 	}
 	card.Badges = []api.Badge{p.badge(worst, fmt.Sprintf("%d of %d started", started, len(app.Statuses)))}
+	if outdated > 0 {
+		card.Badges = append(card.Badges, p.badge(api.ToneWaiting, fmt.Sprintf("outdated instances: %d", outdated)))
+	}
 	if app.Rollout.Open() {
 		card.Badges = append(card.Badges, p.rolloutBadge(app.Rollout))
 	}
@@ -146,7 +152,7 @@ func (p presenter) instance(path string) ([]api.Section, error) {
 	row := p.row(explain.At(time.Now(), app.Graph, app.Statuses), s)
 	card := api.Card{Title: path, Badges: []api.Badge{row.State}, Acts: p.instanceActs(s)}
 	card.Facts = known(p.fact("Component", s.Component), p.timeFact("Since", row.Since),
-		p.fact("Details", row.Details), p.fact("Machine", s.MachineID), p.fact("Runs", p.releaseName(e.Release)))
+		p.fact("Details", row.Details), p.fact("Machine", s.MachineID), p.fact("Installed", p.releaseName(e.Release)))
 	card.Links = []api.PageLink{
 		p.linkTo("Its logs", url.Values{"view": {"logs"}, "path": {path}}),
 		p.linkTo("Its timeline", url.Values{"view": {"timeline"}, "path": {path}}),

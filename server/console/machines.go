@@ -42,7 +42,8 @@ func (p presenter) drifts(ctx context.Context) ([]api.Section, error) {
 }
 
 func (p presenter) drift(d api.Drift) api.Card {
-	card := api.Card{Title: p.Say(fmt.Sprintf("%s: %s is %s, not %s", d.Path, d.What, d.Has, d.Want))}
+	card := api.Card{Title: d.Path, Badges: []api.Badge{p.badge(api.ToneWaiting, d.What)}}
+	card.Facts = []api.Fact{p.fact("Expected", p.Say(d.Want)), p.fact("Actual", p.Say(d.Has))}
 	for _, choice := range d.Choices() {
 		a := map[string]api.Act{
 			api.DriftRepair:  {Title: "Repair"},

@@ -54,7 +54,7 @@ const planRefused = "this plan is refused, for the reasons that it lists"
 
 // applyAct applies only the plan that is shown. It confirms nothing, so an environment asks for its name.
 func (p presenter) applyAct(q api.PlanQuery, plan api.Plan) api.Act {
-	a := api.Act{Title: "Apply this plan", Command: p.applyCommand(q, plan.Digest)}
+	a := api.Act{Title: "Apply this plan", Command: p.applyCommand(q, plan.Digest), Confirm: plan.Confirm}
 	if plan.Destroys > 0 {
 		a.Warning = interrupts
 	}
@@ -71,7 +71,7 @@ func (p presenter) applyAct(q api.PlanQuery, plan api.Plan) api.Act {
 }
 
 func (p presenter) applyCommand(q api.PlanQuery, digest string) string {
-	words := []string{"roboconf", "up", p.Source}
+	words := []string{"roboconf", "up", p.Source, "--until", "started"}
 	switch {
 	case q.Back:
 		return p.command("back", "--release", strconv.Itoa(q.Release), "--apply", digest)

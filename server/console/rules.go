@@ -62,6 +62,7 @@ func (p presenter) rule(r manager.RuleStatus, frozen bool) api.Card {
 		card.Lines = p.sayAll(r.Scale.Reading(), r.Scale.Size())
 	}
 	card.Lines = append(card.Lines, p.sayAll(r.Next(time.Now(), p.clock)...)...)
+	card.Lines = slices.DeleteFunc(card.Lines, func(line string) bool { return line == state.Label })
 	last := p.timeFact("Last run", r.Last)
 	if r.Observed {
 		last = p.timeFact("Last dry run", r.Last)

@@ -57,10 +57,11 @@ func (v Views) Page(ctx context.Context, q api.PageQuery) (page api.Page, err er
 // presenter writes views for one user.
 type presenter struct {
 	Views
-	book  *i18n.Book // nil for English
-	zone  *time.Location
-	grant api.Grant
-	site  []string // the flag of commands that selects the deployment
+	book    *i18n.Book // nil for English
+	zone    *time.Location
+	grant   api.Grant
+	site    []string // the flag of commands that selects the deployment
+	confirm string   // what the user types before an act with a warning
 }
 
 func (v Views) presenterFor(ctx context.Context, l api.Locale) (presenter, error) {
@@ -70,7 +71,7 @@ func (v Views) presenterFor(ctx context.Context, l api.Locale) (presenter, error
 	}
 	p.site = []string{"--site", v.Name}
 	if v.Environment != "" { // for the folder of the application, because the manager does not know where users have it
-		p.site = []string{"--at", v.Environment}
+		p.site, p.confirm = []string{"--at", v.Environment}, v.Environment
 	}
 	switch l.Lang {
 	case "", "en":
@@ -124,6 +125,9 @@ func (p presenter) linkTo(title string, to url.Values) api.PageLink {
 func offer[Q, V any](p presenter, route api.Route[Q, V], q Q, a api.Act) api.Act {
 	if !p.grant.Role.Includes(route.Role) {
 		a.Off = fmt.Sprintf("this needs the role %s, and yours is %s", route.Role, p.grant.Role)
+	}
+	if a.Warning != "" {
+		a.Confirm = p.confirm
 	}
 	body, _ := json.Marshal(q) // parameters are plain values
 	a.Route, a.Body = strings.TrimPrefix(route.Path, api.Prefix), string(body)

@@ -7,26 +7,26 @@ import {encode, notify, state} from './state.js';
 import {explain, text} from './text.js';
 
 const dialog = document.querySelector('dialog');
-let shown = null; // the question in the dialog: {act, app, environment, error, sending, failed}
+let shown = null; // the question in the dialog: {act, subject, app, environment, error, sending, failed}
 
 const whyOff = act => act.off ?? (state.connection === 'live' ? undefined : text('the manager is not connected'));
 
 // An act that is off can still be focused and pressed, because it then shows its reason and its command.
-export function actButtons(acts) {
+export function actButtons(acts, subject = state.route.app) {
   if (!acts) return null;
   const common = acts.every(act => act.off === acts[0].off) && acts[0].off;
   return h('div', {class: 'acts', key: 'acts'},
     acts.map(act => h('button', {
       type: 'button', 'aria-haspopup': 'dialog', 'aria-disabled': Boolean(whyOff(act)), title: whyOff(act),
-      onclick: () => ask(act),
+      onclick: () => ask(act, subject),
     }, act.title)),
     common && h('span', {class: 'muted'}, common));
 }
 
 export const closeDialog = () => dialog.close();
 
-function ask(act) {
-  shown = {act: {...act, off: whyOff(act)}, app: state.route.app};
+function ask(act, subject) {
+  shown = {act: {...act, off: whyOff(act)}, subject, app: state.route.app, environment: act.confirm};
   dialog.replaceChildren(form(shown));
   dialog.showModal();
 }
@@ -38,11 +38,11 @@ function form(question) {
     if (possible && !sending) send(question, event.target.elements.environment?.value);
   };
   return h('form', {onsubmit},
-    h('h2', {id: 'act-title'}, act.title),
+    h('h2', {id: 'act-title'}, `${act.title} · ${question.subject}`),
     h('p', {}, act.off ? text('Not available: {}', act.off) : act.warning),
     h('p', {class: 'muted'}, text('Equivalent command:')),
     h('pre', {class: 'command'}, act.command),
-    environment && h('label', {}, text('To confirm, type the name of the environment: {}', environment),
+    possible && environment && h('label', {}, text('To confirm, type the name of the environment: {}', environment),
       h('input', {name: 'environment', required: '', autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false'})),
     h('p', {class: 'error', role: 'alert'}, error),
     h('div', {class: 'acts'},

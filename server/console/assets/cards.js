@@ -40,18 +40,22 @@ function chart({points, step}) {
   return h('figure', {},
     svg('svg', {class: 'chart', viewBox: '0 0 100 100', preserveAspectRatio: 'none', 'aria-hidden': true},
       svg('path', {class: 'axis', d: `M0 ${y(0)}H100`}), svg('path', {d: d.join('')})),
-    h('figcaption', {class: 'muted'}, text('Since {}: min {}, max {}', clock(points[0].at), number(least), number(most))));
+    h('figcaption', {class: 'muted'},
+      text('Means of {} s since {}: {} to {}', step, clock(points[0].at), number(least), number(most))));
 }
+
+// indented keeps the indentation of a line where it wraps.
+const indented = line => h('p', {}, h('span', {}, line.match(/^ */)[0]), line.trimStart());
 
 const card = (c, heading) => h('article', {class: 'card', key: c.title},
   h('header', {}, h(heading, {}, c.title), badges(c.badges)),
   c.shares && bar(c.shares),
   c.stages && h('ol', {class: 'stages', 'aria-label': text('Stages')}, badges(c.stages).map(b => h('li', {}, b))),
-  c.lines && h('div', {class: 'lines'}, c.lines.map(line => h('p', {}, line))),
-  c.output && h('pre', {tabindex: 0, role: 'group', 'aria-label': c.title}, c.output.join('\n')),
+  c.lines && h('div', {class: 'lines'}, c.lines.map(indented)),
+  c.output && h('pre', {tabindex: 0, role: 'group', 'aria-label': c.title}, c.output.map(l => h('span', {}, l))),
   c.chart && chart(c.chart),
   c.facts && h('dl', {}, c.facts.map(f => [h('dt', {}, f.name), h('dd', {}, f.text ?? time(f.time))])),
-  actButtons(c.acts),
+  actButtons(c.acts, c.title),
   c.links && h('p', {class: 'links'}, c.links.map(link => h('a', {href: '#' + link.fragment}, link.title))));
 
 const section = s => h('section', {key: s.title},

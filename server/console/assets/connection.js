@@ -83,6 +83,7 @@ async function follow(app, query, signal) {
     if (state.connection === 'live') pause = FIRST_RETRY;
     state.refusal = error?.status >= 400 && error.status < 500 ? error : null;
     state.connection = state.refusal ? 'refused' : 'lost';
+    if (state.refusal) state.entries = []; // another application may get the name
     page.cancel(); // their connections may be dead too
     layout.cancel();
     redraw();
@@ -107,7 +108,7 @@ async function read(app, query, signal) {
 
 function apply(update, limit) {
   const regained = state.connection !== 'live' && state.connection !== 'connecting';
-  if (regained || isLivePage()) reloadPage();
+  if (regained || isLivePage() || state.page?.error?.code === 'network') reloadPage();
   if (update.model || state.layout?.error?.code === 'network') layout.load();
   Object.assign(state, {connection: 'live', heard: new Date(), summary: update.summary ?? state.summary});
   if (update.all) state.rows.clear();

@@ -6,7 +6,7 @@ import {href, redraw, state} from './state.js';
 import {language, text, time} from './text.js';
 
 const FEWEST = 500, MOST = 8000; // entries, as in api.ConsoleQuery
-let following = true;
+let following = true, scrolled = 0;
 
 // journalQuery returns the journal that the address selects.
 export function journalQuery() {
@@ -33,7 +33,9 @@ function toolbar({journal, path, limit}) {
 export function journalView() {
   const query = journalQuery();
   const onscroll = ({target}) => {
-    following = target.scrollHeight - target.scrollTop - target.clientHeight < 8;
+    const atEnd = target.scrollHeight - target.scrollTop - target.clientHeight < 8;
+    following = atEnd || following && target.scrollTop >= scrolled; // a smaller window also scrolls
+    scrolled = target.scrollTop;
     redraw();
   };
   const empty = state.connection === 'live' ? h('p', {class: 'empty'}, text('No entries yet.')) : placeholder();

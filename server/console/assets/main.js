@@ -49,8 +49,8 @@ function topBar() {
   return h('header', {class: 'top'},
     h('a', {class: 'brand', href: '#'}, h('img', {src: 'icon.svg', alt: ''}), 'Roboconf'),
     session && badge(connection[state.connection] ?? {tone: 'failed', label: text('Not connected')}),
+    h('span', {class: 'user muted'}, session && `${session.name} (${session.role})`),
     h('div', {class: 'toolbar'},
-      session && h('span', {class: 'muted'}, `${session.name} (${session.role})`),
       preference('language', text('Language'), language(), {en: 'English', fr: 'Français'}),
       preference('theme', text('Theme'), stored.theme, {auto: text('Auto'), light: text('Light'), dark: text('Dark')}),
       session && h('button', {type: 'button', onclick: logOut}, text('Log out'))));
