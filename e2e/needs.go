@@ -53,6 +53,7 @@ var (
 	IP       = Need{"ip", program("iproute2", "ip", "/usr/sbin/ip")}
 	Iptables = Need{"iptables", program("iptables", "iptables-restore", "/usr/sbin/iptables-restore")}
 	Keygen   = Need{"ssh-keygen", program("openssh-client", "ssh-keygen")}
+	Chromium = Need{"chromium", program("chromium", "chromium")}
 )
 
 // Mirror is the word in ROBOCONF_REQUIRE for a mirror of Debian. Only a download shows that it is missing.
@@ -62,7 +63,7 @@ const Mirror = "mirror"
 func Needs() []Need {
 	return []Need{
 		Docker, Podman, RabbitMQ, Puppet, Neovim, Node, Patch, Curl, Prlimit, SSH, Debian, SARIF, Cgroups, Root, Keygen,
-		Loop, Git, History, IP, Iptables,
+		Loop, Git, History, IP, Iptables, Chromium,
 	}
 }
 

@@ -24,7 +24,8 @@ func Demanded(list, need string) bool {
 
 // words are the valid words of Env. docs/testing.md explains them.
 var words = []string{
-	"all", "cgroups", "corpus", "curl", "debian", "docker", "git", "history", "ip", "iptables", "loop", "mirror", "neovim",
+	"all", "cgroups", "chromium", "corpus", "curl", "debian", "docker", "git", "history", "ip", "iptables", "loop",
+	"mirror", "neovim",
 	"node", "openstack", "patch", "podman", "prlimit", "puppet", "rabbitmq", "root", "sarif", "ssh", "ssh-keygen",
 }
 
