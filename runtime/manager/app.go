@@ -112,6 +112,8 @@ type host struct {
 	drain      *drain // what the first waiting message, or the termination, waits for
 	protocol   int    // of its agent
 	former     bool   // its agent gets the former model of the rollout
+	reporting  bool   // its agent has not reported all instances since a takeover
+	ahead      bool   // its agent had instances that the model lacked then
 	pace       pace   // of its undeployment
 	spoken     int32  // the node of the last message of its agent
 }

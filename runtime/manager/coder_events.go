@@ -222,6 +222,10 @@ func (c *coder) to(t *message.Target) {
 
 func (c *coder) settings(s *settings) {
 	c.text(&s.domain)
-	c.flags(&s.adopt, &s.pretend, &s.guarded, &s.awaitSetup, &s.drains, &s.brakes)
+	restored := s.takeover.Count > 0 // earlier versions refuse the record of such a deployment
+	c.flags(&s.adopt, &s.pretend, &s.guarded, &s.awaitSetup, &s.drains, &s.brakes, &restored)
+	if restored {
+		c.takeover(&s.takeover)
+	}
 	list(c, &s.forbidden, func(n *int) { number(c, n) })
 }

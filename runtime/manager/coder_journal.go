@@ -295,7 +295,8 @@ func (c *coder) node(n *node) {
 
 func (c *coder) host(h *host) {
 	number(c, &h.node)
-	c.flags(&h.acquired, &h.creating, &h.ready, &h.ending, &h.looking, &h.unsure, &h.needsSetup, &h.former)
+	c.flags(&h.acquired, &h.creating, &h.ready, &h.ending, &h.looking, &h.unsure, &h.needsSetup, &h.former,
+		&h.reporting, &h.ahead)
 	for _, s := range []*string{&h.machineID, &h.address, &h.model, &h.epoch, &h.corr} {
 		c.text(s)
 	}

@@ -215,6 +215,9 @@ func (m *Manager) announce(a *app, top int32) {
 	h.revision++
 	parent := a.nodes[n.parent].path
 	m.send(a, n.host, &message.InstanceAdd{Parent: parent, Node: a.tree(top, true), Revision: h.revision}, m.corr)
+	if h.ahead || h.reporting { // it may run already
+		m.send(a, n.host, &message.InstancesSend{}, "")
+	}
 }
 
 // touch records a change: it increments the version that clients see and marks the state to be saved.

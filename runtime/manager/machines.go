@@ -32,7 +32,11 @@ func (m *Manager) createMachine(a *app, i int32) error {
 	h.acquired, h.creating, h.ready, h.corr = true, true, false, m.corr
 	h.needsSetup = m.settings.awaitSetup
 	h.gen = max(h.gen, a.gens) + 1
-	h.made = h.gen
+	if f, there := m.unclaimed(a, n.host); there {
+		h.made = f.Gen // its target finds it by that
+	} else {
+		h.made = h.gen
+	}
 	h.missed, h.model, h.epoch = 0, "", ""
 	m.moveMachine(a, i, lifecycle.Deploying, "on request", nil)
 	m.do(CreateMachine{a.machine(n.host)})
@@ -232,7 +236,7 @@ func (m *Manager) release(a *app, k int32, why string) {
 	h.machineID, h.address, h.epoch, h.model = "", "", "", ""
 	h.acquired, h.creating, h.ending, h.looking, h.unsure, h.ready = false, false, false, false, false, false
 	h.choice, h.missed, h.running, h.withdrawn, h.losses = nil, 0, time.Time{}, false, 0
-	h.needsSetup, h.protocol = false, 0
+	h.needsSetup, h.protocol, h.reporting, h.ahead = false, 0, false, false
 	m.setDrain(a, k, nil)
 	m.clear(a, a.scope(k), why)
 	m.dropWaiting(a, k, "the machine "+a.nodes[h.node].path+" is gone")

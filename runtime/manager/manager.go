@@ -34,6 +34,7 @@ type Config struct {
 	Pretend bool
 	// FlushEvery is the delay before messages that the broker returned are sent again (MG-61); 6 s when zero.
 	FlushEvery time.Duration
+	Takeover   Takeover // the last one of the deployment; zero for none
 }
 
 // settings are the parts of Config on which a replay depends. They are stored in the journal.
@@ -49,7 +50,8 @@ type settings struct {
 	// drains is false only during the replay of steps of a version that terminated machines without a wait.
 	drains bool
 	// brakes is false only during the replay of steps of format 7 or older, whose rules had fewer limits.
-	brakes bool
+	brakes   bool
+	takeover Takeover
 }
 
 const (
@@ -152,7 +154,7 @@ func (c Config) filled() Config {
 func (c Config) settings() settings {
 	return settings{
 		domain: c.Domain, adopt: c.Adopt, pretend: c.Pretend, forbidden: slices.Clone(c.ForbiddenPorts),
-		guarded: true, awaitSetup: true, drains: true, brakes: true,
+		guarded: true, awaitSetup: true, drains: true, brakes: true, takeover: c.Takeover,
 	}
 }
 

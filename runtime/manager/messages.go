@@ -93,7 +93,10 @@ func (m *Manager) heartbeat(a *app, k int32, epoch string, b *message.AgentHeart
 		}
 		return
 	case slices.Contains(h.dead, epoch), n.state == lifecycle.NotDeployed && h.machineID == "" && !m.settings.adopt:
-		m.publish(a.agent(k), &message.AgentReset{Reason: "the manager does not know this machine any more", Epoch: epoch}, "")
+		if _, kept := m.unclaimed(a, k); !kept {
+			const reason = "the manager does not know this machine any more"
+			m.publish(a.agent(k), &message.AgentReset{Reason: reason, Epoch: epoch}, "")
+		}
 		return
 	}
 	if h.protocol != b.Protocol {
@@ -108,6 +111,7 @@ func (m *Manager) heartbeat(a *app, k int32, epoch string, b *message.AgentHeart
 		return
 	}
 	h.missed = 0
+	m.catchUp(a, k)
 	back := h.withdrawn
 	if back || n.state == lifecycle.NotDeployed { // unreachable for long, or adopted (D-22): its exports belong to a new generation
 		h.gen = max(h.gen, a.gens) + 1
@@ -187,11 +191,15 @@ func (m *Manager) address(a *app, k int32, address string) {
 // changed stores the state of an instance that its agent reported.
 func (m *Manager) changed(a *app, root int32, b *message.InstanceChanged) {
 	i, ok := a.of(a.nodes[root].host, b.Path)
+	if !ok {
+		m.reportedUnknown(a, a.nodes[root].host, b)
+	}
 	if !ok || a.nodes[i].host != a.nodes[root].host || b.StateSeq <= a.nodes[i].stateSeq {
 		return
 	}
 	n := &a.nodes[i]
 	n.stateSeq = b.StateSeq
+	a.endReporting(n.host)
 	m.touch(a)
 	if n.machine { // the manager owns its state, the agent its imports
 		n.imports = b.Imports

@@ -45,8 +45,12 @@ func (m *Manager) Restored() Restored { return Restored{settings: m.cfg.settings
 // restored repeats everything that the end of the previous process may have interrupted (LC-112, LC-113).
 func (m *Manager) restored(ev Restored) {
 	m.dirty = true
+	stale := ev.settings.takeover.Count > m.settings.takeover.Count
 	m.settings = ev.settings
 	m.setOnline(false)
+	if stale {
+		m.takeOver()
+	}
 	for _, f := range m.withdrawals {
 		m.publishWithdrawal(f)
 	}

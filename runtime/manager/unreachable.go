@@ -142,7 +142,7 @@ func (a *app) unreachable(i int32) *Unreachable {
 // unheard reports whether a machine counts as started only because that was stored.
 func (a *app) unheard(k int32) bool {
 	h := &a.hosts[k]
-	return h.unsure && a.nodes[h.node].state == lifecycle.DeployedStarted
+	return (h.unsure || h.reporting) && a.nodes[h.node].state == lifecycle.DeployedStarted
 }
 
 // troubled reports whether any machine is in PROBLEM.

@@ -1,0 +1,187 @@
+package manager
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/message"
+)
+
+// Takeover tells a manager that its journal comes from a backup, so that machines and agents may be ahead of it.
+type Takeover struct {
+	Count    int // of the restores of the deployment; the manager takes over once for each number
+	Machines []FoundMachine
+	Lost     bool // no machine of the journal is taken over
+}
+
+// FoundMachine is a machine that existed at a takeover.
+type FoundMachine struct {
+	App  string `json:"app"`
+	Path string `json:"path"`
+	Gen  int    `json:"gen"`
+	ID   string `json:"id"`
+}
+
+// TakeoverNote is an effect: a takeover did or found something that users must know.
+type TakeoverNote struct{ App, Text string }
+
+// floor returns a number above all revisions and generations of earlier managers, because agents ignore lower ones.
+func (t Takeover) floor() int { return t.Count * 1_000_000 }
+
+func (c *coder) takeover(t *Takeover) {
+	number(c, &t.Count)
+	c.flags(&t.Lost)
+	list(c, &t.Machines, func(f *FoundMachine) {
+		c.about(&f.App, &f.Path, &f.Gen)
+		c.text(&f.ID)
+	})
+}
+
+// found returns the newest machine that the takeover found for an instance.
+func (m *Manager) found(a *app, k int32) (newest FoundMachine, there bool) {
+	for _, f := range m.settings.takeover.Machines {
+		if f.App == a.name && f.Path == a.nodes[a.hosts[k].node].path && f.Gen > newest.Gen &&
+			m.strayOf(f.App, f.Path, f.Gen) < 0 {
+			newest, there = f, true
+		}
+	}
+	return newest, there
+}
+
+// unclaimed is found for an instance that was added after the takeover, and has had no machine yet.
+func (m *Manager) unclaimed(a *app, k int32) (FoundMachine, bool) {
+	f, there := m.found(a, k)
+	return f, there && a.hosts[k].made == 0
+}
+
+// takeOver drops all unfinished work, because the former manager has completed or revoked it since the backup.
+func (m *Manager) takeOver() {
+	t := m.settings.takeover
+	m.asking = newAskIDs(fmt.Sprint(m.asking.origin, " ", t.Count), 0) // agents know the ids that followed the backup
+	m.withdrawals = nil
+	for _, name := range m.names() {
+		a := m.apps[name]
+		a.gens = max(a.gens, t.floor())
+		m.holdAutomation(a)
+		m.dropWork(a)
+		for k := range a.hosts {
+			if a.hosts[k].node >= 0 {
+				m.takeMachineOver(a, int32(k))
+			}
+		}
+		for _, f := range t.Machines {
+			if _, known := a.paths[f.Path]; f.App == name && !known {
+				m.noteUnknown(a, "the machine "+f.Path+" ("+f.ID+")")
+			}
+		}
+	}
+}
+
+func (m *Manager) noteUnknown(a *app, what string) {
+	const text = " is not in the backup and stays as it is; a plan or an operation that adds it takes it over"
+	m.do(TakeoverNote{a.name, what + text})
+}
+
+// holdAutomation keeps rules and jobs from acting on a model that may be out of date.
+func (m *Manager) holdAutomation(a *app) {
+	if len(a.auto.files().rules) > 0 && !a.auto.rules.Frozen {
+		a.auto.rules.Frozen = true
+		m.do(TakeoverNote{a.name, "the rules are frozen until roboconf do thaw rules"})
+	}
+	if len(a.auto.files().jobs) > len(a.auto.suspended) {
+		_ = m.setJob(a, SetJob{Suspend: true}) // only a name can be wrong
+		m.do(TakeoverNote{a.name, "the jobs are suspended until roboconf do resume jobs"})
+	}
+	runs := a.auto.runs
+	a.auto.runs = nil
+	for _, r := range runs {
+		m.ended(a, &r, errors.New("cancelled"))
+		m.do(TakeoverNote{a.name, "the command " + r.command + " ran at the time of the backup, and is not continued"})
+	}
+}
+
+func (m *Manager) dropWork(a *app) {
+	a.asked, a.askedByHost, a.descents = map[string]asked{}, nil, nil
+	for i := range a.nodes {
+		n := &a.nodes[i]
+		n.dying, n.removing, n.restarting = false, false, false
+	}
+	for k := range a.hosts {
+		h := &a.hosts[k]
+		h.waiting, h.renewed, h.corr = nil, 0, ""
+		if h.drain != nil {
+			m.enqueue(h, waiting{body: &message.InstanceDrain{Path: h.drain.path, Undo: true}})
+			m.setDrain(a, int32(k), nil)
+		}
+	}
+	a.rollout.status.Back = false
+	if a.rollout.status.Open() {
+		m.setRollout(a, RolloutAborted, "the manager was restored from a backup")
+		m.do(TakeoverNote{a.name, "a rollout was open at the time of the backup, and is not continued"})
+	}
+}
+
+// takeMachineOver gives an instance the machine that exists now. It neither creates nor terminates one.
+func (m *Manager) takeMachineOver(a *app, k int32) {
+	const why = "the manager was restored from a backup"
+	h := &a.hosts[k]
+	state := a.nodes[h.node].state
+	f, there := m.found(a, k)
+	switch there = there && f.Gen >= h.made; {
+	case there && f.Gen == h.made && (state == lifecycle.Deploying || h.needsSetup): // its set-up is completed
+	case there:
+		if h.choice == nil {
+			h.choice, _ = m.choose(a, h.node) // without a target, each request to it says so
+		}
+		h.made, h.machineID, h.gen = f.Gen, f.ID, max(h.gen, a.gens)
+		h.acquired, h.ready, h.creating, h.ending, h.needsSetup = true, true, false, false, false
+		if h.model == "" {
+			h.model = "unknown"
+		}
+		if state != lifecycle.DeployedStarted {
+			m.moveMachine(a, h.node, lifecycle.DeployedStarted, why, nil)
+		}
+	case state == lifecycle.NotDeployed:
+	case m.settings.takeover.Lost || h.model == "":
+		h.creating = false
+		m.release(a, k, why+", without this machine")
+	case state == lifecycle.Undeploying: // its target says whether it is gone
+		h.ending = false
+		m.moveMachine(a, h.node, lifecycle.DeployedStarted, why, nil)
+	}
+}
+
+// catchUp handles the first heartbeat of an agent after a takeover. The agent gets the model, which stops nothing and
+// leaves it the instances that the model lacks (LC-101). Then it reports all states.
+func (m *Manager) catchUp(a *app, k int32) {
+	h, floor := &a.hosts[k], m.settings.takeover.floor()
+	if h.revision >= floor {
+		return
+	}
+	h.revision, h.gen, h.reporting = floor, max(h.gen, floor), true
+	for _, i := range a.scope(k) {
+		a.nodes[i].stateSeq = 0 // it may have been removed and added again
+	}
+	h.waiting = slices.Insert(slices.Clip(h.waiting), 0, waiting{body: &message.InstancesSend{}})
+	m.touch(a)
+}
+
+// endReporting ends the wait of catchUp when every instance of a machine has been reported.
+func (a *app) endReporting(k int32) {
+	h := &a.hosts[k]
+	h.reporting = h.reporting && slices.ContainsFunc(a.scope(k), func(i int32) bool {
+		return a.nodes[i].stateSeq == 0 && !a.nodes[i].removing
+	})
+}
+
+// reportedUnknown handles the state of an instance that the model lacks.
+func (m *Manager) reportedUnknown(a *app, k int32, b *message.InstanceChanged) {
+	if h := &a.hosts[k]; h.reporting && b.Why.Kind == message.WhyReport {
+		m.once(fmt.Sprint(m.asking.origin, a.name, b.Path), func() {
+			h.ahead = true
+			m.noteUnknown(a, b.Path+" ("+b.Status.Word()+")")
+		})
+	}
+}
