@@ -130,3 +130,12 @@ type Access interface {
 	// Relocates reports whether Relocate may change or add a property.
 	Relocates(property string) bool
 }
+
+// Claimer is a Provider whose machines a manager on another host can take over. Its Connection reports
+// target.ErrSuperseded to the former manager.
+type Claimer interface {
+	// Immovable returns why that is not possible with the targets of this deployment; nil if it is.
+	Immovable() error
+	// Claim makes a machine refuse lower terms than Deployment.Term. It returns the highest one that it has seen.
+	Claim(ctx context.Context, s target.Spec) (target.Term, error)
+}

@@ -76,6 +76,7 @@ type Deployment struct {
 	Origin  target.Origin     // with the name of its environment; zero on this host
 	Engine  string            // the result of Platform.FindEngine
 	Recipes string            // Run or Simulated
+	Term    target.Term       // of its manager
 
 	Progress func(string) // may be nil
 	// End returns when the manager removes the machines of a target; zero for never. It may be nil.

@@ -51,6 +51,7 @@ type provider struct {
 
 var _ interface {
 	platform.ImageMaker
+	platform.Claimer
 	platform.HostUser
 	platform.Inspector
 	platform.Estimator

@@ -120,3 +120,21 @@ func (c *provider) Tunnel(ctx context.Context, s target.Spec, dial func(context.
 		}
 	}
 }
+
+// Immovable implements platform.Claimer.
+func (c *provider) Immovable() error {
+	if slices.ContainsFunc(c.Targets(), c.joins) {
+		return errors.New("it has machines that connect to the " + target.ManagerAddress + " of the manager that made them")
+	}
+	return nil
+}
+
+// Claim implements platform.Claimer.
+func (c *provider) Claim(ctx context.Context, s target.Spec) (_ target.Term, err error) {
+	if c.Boots(s.Properties) {
+		if s, err = c.machines.locate(ctx, s); err != nil {
+			return 0, err
+		}
+	}
+	return c.hosts.Claim(ctx, s)
+}

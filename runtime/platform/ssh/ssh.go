@@ -42,6 +42,7 @@ type Provider struct {
 
 var _ interface {
 	platform.AgentUpgrader
+	platform.Claimer
 	platform.Inspector
 	platform.Observer
 	platform.Placer
@@ -50,7 +51,8 @@ var _ interface {
 
 // Open returns the provider for a deployment.
 func Open(d platform.Deployment) *Provider {
-	return &Provider{d, embedded.NewWith(embedded.Options{SSHAgent: d.SSHAgent, Planned: d.PlannedHosts})}
+	o := embedded.Options{SSHAgent: d.SSHAgent, Planned: d.PlannedHosts, Term: d.Term, Domain: d.Domain}
+	return &Provider{d, embedded.NewWith(o)}
 }
 
 // Prepare implements platform.Provider.
@@ -120,6 +122,14 @@ func (p *Provider) Shell(ctx context.Context, m platform.Machine, t platform.Ter
 // UpgradeAgent implements platform.AgentUpgrader.
 func (p *Provider) UpgradeAgent(ctx context.Context, s target.Spec) error {
 	return p.machines.UpgradeAgent(ctx, s)
+}
+
+// Immovable implements platform.Claimer.
+func (p *Provider) Immovable() error { return nil }
+
+// Claim implements platform.Claimer.
+func (p *Provider) Claim(ctx context.Context, s target.Spec) (target.Term, error) {
+	return p.machines.Claim(ctx, s)
 }
 
 // Tunnel implements Tunneler.

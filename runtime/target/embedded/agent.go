@@ -41,6 +41,17 @@ func (h *Handler) KillService(ctx context.Context, spec target.Spec, path string
 	return err
 }
 
+// Claim makes a machine refuse managers with a lower term than that of the handler. It returns the highest term that the
+// machine has seen.
+func (h *Handler) Claim(ctx context.Context, spec target.Spec) (target.Term, error) {
+	var st state
+	err := h.onHost(ctx, "claim the machine", spec, func(s settings, on host) (err error) {
+		st, err = h.ask(ctx, s, on, nil, "claim", spec.Key.Token())
+		return err
+	})
+	return st.term, err
+}
+
 // onHost calls do with the host of a machine that must exist.
 func (h *Handler) onHost(ctx context.Context, op string, spec target.Spec, do func(settings, host) error) error {
 	s, r := h.read(spec.Properties)

@@ -27,6 +27,9 @@ func (h *Handler) Tunnel(ctx context.Context, spec target.Spec, dial func(contex
 	if err != nil {
 		return failure(op, spec, err)
 	}
+	if st.Domain == spec.Key.Domain && st.term > h.Term { // the host may have a later machine by now
+		return target.ErrSuperseded
+	}
 	if !st.leased || st.Key != spec.Key {
 		return ErrNoMachine
 	}

@@ -64,6 +64,9 @@ type Options struct {
 	SSHAgent func() string
 	// Planned returns the hosts that the last plan has chosen, by the scopes of machines, see Place.
 	Planned func() map[string]string
+	// Term is that of the manager of the deployment Domain.
+	Term   target.Term
+	Domain string
 }
 
 func (o Options) userAgent() string {
@@ -129,6 +132,7 @@ type settings struct {
 	host      string            // that an instance names
 	hostsOf   map[string]string // that the target names, by machine
 	password  string            // of sudo
+	foreign   bool              // the machine is an orphan of another deployment, so terms do not apply
 }
 
 // announced returns the address that the target gives to the agent of a host; "" if it gives none.

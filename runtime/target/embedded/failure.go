@@ -33,6 +33,8 @@ func failure(op string, s target.Spec, err error) error {
 		e.Class, e.Retry, e.Advice = target.Quota, true, "add a host to "+keyHosts+", or undeploy what uses one"
 	case errors.Is(err, errBusy):
 		e.Class, e.Retry = target.Conflict, true
+	case errors.Is(err, target.ErrSuperseded):
+		e.Class = target.Conflict
 	case errors.Is(err, errNested):
 		e.Class, e.Advice = target.Invalid, "use another target for it"
 	case errors.Is(err, errNoProgram):

@@ -206,6 +206,7 @@ func (h *Handler) Destroy(ctx context.Context, spec target.Spec) error {
 	}
 	on, st, err := h.locate(ctx, s, spec)
 	if err == nil && st.leased && st.Key == spec.Key {
+		s.foreign = spec.Key.Domain != h.Domain
 		_, err = h.ask(ctx, s, on, nil, "end", spec.Key.Token(), strconv.Itoa(int(s.grace/(100*time.Millisecond))))
 	}
 	return failure("destroy the machine", spec, err)

@@ -79,6 +79,7 @@ status() {
 		return 0
 	fi
 	echo "lease=$key"
+	[ ! -f "$machine/term" ] || { read -r highest <"$machine/term" && echo "term=$highest"; }
 	echo "given=$(given)"
 	if runs "$token"; then
 		echo "agent=running"
@@ -95,10 +96,17 @@ status() {
 	fi
 }
 
-# only ends the script unless the machine is that of a token.
+# only ends the script unless the machine is that of a token, and has seen no manager with a higher term than $term. That
+# is set before the script; it is empty for a caller that manages another deployment.
 only() {
 	lease
 	[ "$token" = "$1" ] || { echo "other=$token"; exit 0; }
+	[ -n "${term:-}" ] || return 0
+	highest=0
+	[ ! -f "$machine/term" ] || read -r highest <"$machine/term"
+	[ "$term" -ge "$highest" ] || { printf 'superseded=yes\nterm=%s\n' "$highest"; exit 0; }
+	[ "$term" != "$highest" ] || return 0
+	echo "$term" >"$machine/term.new" && sync "$machine/term.new" && mv "$machine/term.new" "$machine/term" || exit 1
 }
 
 # expired reports whether the agent of the lease was not started in time. Its manager uses another host then, if this one did not answer.
@@ -229,6 +237,7 @@ start) # TOKEN DIGEST SIMULATE ARGUMENTS ADDRESS: the arguments are quoted, as o
 	runs "$1" || start "$@"
 	;;
 agents) agents ;;
+claim) only "$1" ;; # TOKEN
 upgrade) # as for start
 	only "$1"
 	if ! runs "$1" || ! grep -qs " digest=$2 " "$machine/launch" || [ "$(given)" != "$5" ]; then

@@ -27,20 +27,22 @@ var script string
 
 // state is what a host says about itself.
 type state struct {
-	processor string // uname -m
-	address   string // at which its SSH server was reached
-	given     string // the address that the target gave to its agent
-	identity  string // the same for all addresses of a host
-	expired   bool   // another machine may replace the lease
-	lacks     string // a program that it needs
-	leased    bool
-	lease              // of its machine
-	agent     string   // "", "running" or "stopped"
-	reason    string   // the last line that a stopped agent printed
-	has       []string // digests of agents that are stored there
-	other     bool     // the command was for another machine
-	failed    bool     // the program of the command run
-	facts              // only of the command probe
+	processor  string // uname -m
+	address    string // at which its SSH server was reached
+	given      string // the address that the target gave to its agent
+	identity   string // the same for all addresses of a host
+	expired    bool   // another machine may replace the lease
+	lacks      string // a program that it needs
+	leased     bool
+	lease                  // of its machine
+	agent      string      // "", "running" or "stopped"
+	reason     string      // the last line that a stopped agent printed
+	has        []string    // digests of agents that are stored there
+	other      bool        // the command was for another machine
+	failed     bool        // the program of the command run
+	term       target.Term // the highest one that its machine has seen
+	superseded bool        // the command had a lower one
+	facts                  // only of the command probe
 }
 
 // lease is what a host keeps of its machine.
@@ -67,13 +69,20 @@ func (h *Handler) ask(ctx context.Context, s settings, to host, in io.Reader, co
 			c.endReporter(ctx) // the account may have got sudo since
 		}
 	}
-	text, err := c.runScript(ctx, s, in, script, command, arguments...)
+	term := fmt.Sprintf("term=%d\n", h.Term)
+	if s.foreign {
+		term = "term=\n"
+	}
+	text, err := c.runScript(ctx, s, in, term+script, command, arguments...)
 	if command == "take" || command == "end" { // the lease decides which account runs the script
 		c.endReporter(ctx)
 	}
 	var st state
 	if err == nil {
 		st, err = parseState(text)
+	}
+	if st.superseded && command != "claim" {
+		err = target.ErrSuperseded
 	}
 	if err != nil {
 		return state{}, fmt.Errorf("%s on %s: %w", command, to.ID(), err)
@@ -119,6 +128,12 @@ func parseState(text string) (st state, err error) {
 			st.reason = value
 		case "has":
 			st.has = append(st.has, value)
+		case "term":
+			if _, err := fmt.Sscan(value, &st.term); err != nil {
+				return st, fmt.Errorf("read the term: %w", err)
+			}
+		case "superseded":
+			st.superseded = true
 		case "other":
 			st.other = true
 		case "failed":
