@@ -26,6 +26,9 @@ func (h effectHandler) Record(steps []eventloop.Step) error {
 		return err
 	}
 	for _, s := range steps {
+		if passed, is := s.Event.(barrier); is {
+			close(passed)
+		}
 		if d, ok := s.Event.(fsm.Delivered); ok {
 			m.mu.Lock()
 			ack := m.acks[d.Msg]
@@ -192,6 +195,8 @@ func (m *Manager) notice(e fsm.Effect) {
 		if m.cfg.Output != nil {
 			m.cfg.Output(e)
 		}
+	case manager.TakeoverNote:
+		m.feed.Publish(feed.Event{What: feed.Said, App: e.App, Text: e.Text})
 	case manager.Ponged:
 		m.feed.Publish(feed.Event{What: feed.Said, App: e.App, Machine: e.Machine, Text: e.Text, Op: e.Nonce})
 	case manager.Probed:

@@ -158,6 +158,8 @@ func history(s eventloop.Step) []store.Record {
 			add("rollout", e.App, "", e.ID, e.Words())
 		case manager.RuleRan:
 			add("rule", e.App, e.Instance, e.ID, e.Words())
+		case manager.TakeoverNote:
+			add(TakeoverRecord, e.App, "", "", e.Text)
 		case manager.Alarm:
 			add("rule", e.App, "", "", e.Words())
 		case manager.CommandEnded:

@@ -77,11 +77,12 @@ type Config struct {
 
 	Reports Reports
 
-	CheckEvery time.Duration // interval of the heartbeat checks; 60 s when zero
-	Tolerated  int           // missed heartbeats that are tolerated; 2 when zero
-	Boot       time.Duration // see manager.Config
-	Adopt      bool          // see manager.Config
-	Workers    int           // limit for parallel creations, and for parallel terminations; 8 each when zero
+	CheckEvery time.Duration    // interval of the heartbeat checks; 60 s when zero
+	Tolerated  int              // missed heartbeats that are tolerated; 2 when zero
+	Boot       time.Duration    // see manager.Config
+	Adopt      bool             // see manager.Config
+	Takeover   manager.Takeover // see manager.Config
+	Workers    int              // limit for parallel creations, and for parallel terminations; 8 each when zero
 
 	// Output receives what recipes print. It is called from the event loop and must return immediately. It may be nil.
 	Output func(manager.Output)

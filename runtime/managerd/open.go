@@ -44,7 +44,10 @@ func (c Config) filled() Config {
 
 // stateMachineConfig returns the configuration of the state machine.
 func (c Config) stateMachineConfig() manager.Config {
-	return manager.Config{Domain: c.Domain, Epoch: epoch(), CheckEvery: c.CheckEvery, Tolerated: c.Tolerated, Boot: c.Boot, Adopt: c.Adopt}
+	return manager.Config{
+		Domain: c.Domain, Epoch: epoch(), CheckEvery: c.CheckEvery, Tolerated: c.Tolerated, Boot: c.Boot, Adopt: c.Adopt,
+		Takeover: c.Takeover,
+	}
 }
 
 // epoch returns a random id for this process, which every message contains.

@@ -172,6 +172,27 @@ func (s *Store) Close() error {
 	return nil
 }
 
+// Copy writes the database to another folder. It reads in one transaction, so steps may be appended meanwhile (README of
+// bbolt, "Database backups").
+func (s *Store) Copy(dir string) error {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	return s.db.View(func(tx *bbolt.Tx) error { return tx.CopyFile(filepath.Join(dir, fileName), 0o600) })
+}
+
+// Size returns the size of the database in bytes. It fails if that is closed, or its file is gone or cut.
+func (s *Store) Size() (size int64, err error) {
+	err = s.db.View(func(tx *bbolt.Tx) error {
+		info, err := os.Stat(filepath.Join(s.dir, fileName))
+		if size = tx.Size(); err == nil && info.Size() < size {
+			err = damaged("its file is cut")
+		}
+		return err
+	})
+	return size, err
+}
+
 // Append makes steps durable, all of them or none, in a single transaction with one fsync.
 func (s *Store) Append(steps []Step) error {
 	if len(steps) == 0 {

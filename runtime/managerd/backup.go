@@ -1,0 +1,28 @@
+package managerd
+
+import (
+	"context"
+	"errors"
+
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// CopyStore writes the database as it is after some step to a folder. The manager goes on meanwhile.
+func (m *Manager) CopyStore(dir string) error { return m.store.Copy(dir) }
+
+// AdmitAgents creates the accounts of all machines, for a broker that does not have them.
+func (m *Manager) AdmitAgents(ctx context.Context) (err error) {
+	for _, app := range m.Apps() {
+		for _, st := range app.Statuses {
+			if st.Machine && st.State != lifecycle.NotDeployed {
+				key := target.Key{Domain: m.cfg.Domain, App: app.Name, Scope: st.Path, Gen: st.Gen}
+				err = errors.Join(err, m.machines.admit(ctx, m.machines.brokerAccess(), key))
+			}
+		}
+	}
+	return err
+}
+
+// TakeoverRecord is the kind of the records of a manager.TakeoverNote in the history.
+const TakeoverRecord = "restore"
