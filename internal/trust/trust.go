@@ -105,13 +105,29 @@ func (s Store) Missing(folder string, uses []Use) ([]Use, error) {
 
 // Allow allows exactly these uses for a folder. It replaces earlier permissions.
 func (s Store) Allow(folder string, uses []Use, now time.Time) error {
+	var lines []string
+	for _, u := range uses {
+		lines = append(lines, sum(u.Line))
+	}
+	return s.AllowLines(folder, lines, now)
+}
+
+// Lines returns Record.Lines of a folder; nil if it is not trusted.
+func (s Store) Lines(folder string) ([]string, error) {
+	r, err := read(s.file(folder))
+	if s.Dir == "" || errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	return r.Lines, err
+}
+
+// AllowLines is Allow for a result of Lines.
+func (s Store) AllowLines(folder string, lines []string, now time.Time) error {
 	if s.Dir == "" {
 		return errors.New("save that the folder is trusted: no place for it is known; set HOME or XDG_STATE_HOME")
 	}
 	r := Record{Format: format, Folder: folder, Time: now.UTC().Truncate(time.Second), Lines: []string{}}
-	for _, u := range uses {
-		r.Lines = append(r.Lines, sum(u.Line))
-	}
+	r.Lines = append(r.Lines, lines...)
 	slices.Sort(r.Lines)
 	r.Lines = slices.Compact(r.Lines)
 	text, err := json.MarshalIndent(r, "", "  ")

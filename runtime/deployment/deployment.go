@@ -116,6 +116,7 @@ type shared struct {
 	opened     atomic.Bool   // Open has returned
 	relabels   atomic.Bool   // see needsRelabel
 	relabeling sync.Mutex
+	backingUp  sync.Mutex
 	watchers   sync.WaitGroup // see watchReleases
 	members    sync.Mutex     // held while an application joins or is removed
 	opening    sync.Mutex     // guards apps
@@ -194,7 +195,7 @@ func lockFolder(ctx context.Context, o Options, name, source string) (f Record, 
 	if running != nil {
 		return f, nil, running
 	}
-	if err != nil || f.Created.IsZero() || f.Address != "" {
+	if err != nil || f.Created.IsZero() || f.Address != "" || f.Takeover.Term != 0 {
 		return f, unlock, err
 	}
 	err = f.clear(ctx)
@@ -245,6 +246,9 @@ func (s *Running) start(ctx context.Context) (err error) {
 	if err := s.openManager(ctx); err != nil {
 		return err
 	}
+	if err := s.admitAgents(ctx); err != nil {
+		return err
+	}
 	if err := s.faults.Recover(ctx); err != nil {
 		return err
 	}
@@ -282,7 +286,7 @@ func (s *Running) openManager(ctx context.Context) error {
 		InstanceSecret: func(app string, uses []model.SecretUse) (string, error) { return s.about(app).secretValue(uses) },
 		Folder:         func(app string) string { return s.about(app).Source }, Mail: func(app string) (mail.Sender, error) { return s.about(app).mail() },
 		Webhook:     func(app, key string) (webhook.Hook, error) { return s.about(app).webhook(key) },
-		Environment: s.Environment,
+		Environment: s.Environment, Takeover: s.Takeover.forManager(),
 	}, s.faults.Connect)
 	if err != nil {
 		return s.withAdvice(err)
@@ -413,7 +417,7 @@ func (s *Running) changeRecord(change func(*Stored)) error {
 		return err
 	}
 	s.State, s.Stored.Application = next.State, next.Stored.Application // the other fields are read without a lock
-	s.More, s.Joined, s.Accepted = next.More, next.Joined, next.Accepted
+	s.More, s.Joined, s.Accepted, s.Superseded = next.More, next.Joined, next.Accepted, next.Superseded
 	return nil
 }
 

@@ -109,6 +109,9 @@ func removeMachines(ctx context.Context, f Record, application string, progress 
 
 // removeAll ends every machine with the label of a deployment, then removes its folder. The caller holds its lock. It may be repeated.
 func removeAll(ctx context.Context, f Record, progress func(string), lost ...string) error {
+	if err := f.superseded(); err != nil {
+		return err
+	}
 	if err := removeMachines(ctx, f, "", progress, lost...); err != nil {
 		return err
 	}

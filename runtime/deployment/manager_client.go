@@ -111,6 +111,9 @@ func (f Record) AskOrRead(ctx context.Context, ask func(*client.Client) error, r
 
 // NotRunning returns api.ErrNoManager in words for users.
 func (f Record) NotRunning() error {
+	if err := f.superseded(); err != nil {
+		return api.ErrNoManager.Errorf("%w", err)
+	}
 	return api.ErrNoManager.Errorf("the manager of %s is not running; start it with %s", f.Name, f.startCommand())
 }
 

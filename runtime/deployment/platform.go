@@ -31,7 +31,7 @@ func (f Record) Platform() platform.Platform { return f.platforms.Find(f.Machine
 func (f Record) ForPlatform() platform.Deployment {
 	return platform.Deployment{
 		Domain: f.Domain, Dir: f.Dir, Target: f.Target, Origin: f.origin(nil), Engine: f.Engine, Recipes: f.Recipes,
-		End: f.removal,
+		End: f.removal, Term: f.Takeover.Term,
 	}
 }
 
@@ -76,7 +76,7 @@ func (s *Running) connect(ctx context.Context, ready <-chan struct{}) (err error
 	}
 	s.connection, err = connect(ctx, s.provider, platform.Manager{
 		Deployment: s.ForPlatform(), Agent: s.opt.Agent, Log: s.log, Ready: ready,
-		Machines: s.machineKeys, Route: s.faults.Route, Dial: s.dialFor, Report: s.links.report,
+		Machines: s.machineKeys, Route: s.faults.Route, Dial: s.dialFor, Report: s.reportLink,
 		Source: func(app string) string { return s.about(app).Source },
 		Settings: func(ctx context.Context, key target.Key) (string, error) {
 			s.links.arrive(key)

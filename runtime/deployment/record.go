@@ -42,21 +42,24 @@ type Stored struct {
 	Created  time.Time   `json:"created"`
 	Accepted []api.Drift `json:"accepted,omitempty"` // changes of others that are not reported any more
 	Host     string      `json:"host,omitempty"`     // name of the host of the deployment, because several hosts may share a home folder
+
+	Takeover   Takeover `json:"takeover,omitzero"`
+	Superseded bool     `json:"superseded,omitempty"` // a manager that was restored elsewhere has its machines
 }
 
 // elsewhere returns an error if another host has the deployment.
-func (r Stored) elsewhere() error {
+func (f Record) elsewhere() error {
 	here, err := os.Hostname()
-	if err != nil || r.Host == "" || r.Host == here {
-		return nil
+	if err != nil || f.Host == "" || f.Host == here {
+		return f.superseded()
 	}
-	return fmt.Errorf("the deployment of %s runs on the host %s; use roboconf there", r.Source, r.Host)
+	return fmt.Errorf("the deployment of %s runs on the host %s; use roboconf there", f.Stored.Source, f.Host)
 }
 
 const (
-	// format is the latest one, which has machines of clouds. Several applications and environments need format 2, others are
-	// stored as format 1, so that an earlier version can read them.
-	format     = 3
+	// format is the latest one, which was restored or superseded. Machines of clouds need format 3, several applications
+	// and environments format 2. Others are stored as format 1, so that an earlier version can read them.
+	format     = 4
 	recordFile = "site.json"
 	// recordCopy is a second record, with which a deployment can be named and removed when the first one is damaged.
 	recordCopy = "site.copy.json"
@@ -453,6 +456,9 @@ func (f Record) save() error {
 	f.Format = max(f.Format, f.Platform().Format, 1) // a version without this field can read format 1
 	if f.Joined > 0 || f.Environment != "" {
 		f.Format = max(f.Format, 2)
+	}
+	if f.Takeover.Term != 0 || f.Superseded {
+		f.Format = max(f.Format, 4)
 	}
 	text, err := json.MarshalIndent(f.Stored, "", "  ")
 	if err != nil {

@@ -153,6 +153,15 @@ func (list releases) withCurrent(change func(*release)) releases {
 	return list
 }
 
+// write stores the index.
+func (list releases) write(file string) error {
+	text, err := json.MarshalIndent(releaseIndex{releasesFormat, list}, "", "  ")
+	if err != nil {
+		return err
+	}
+	return writePrivate(file, append(text, '\n'))
+}
+
 // pruned returns the releases that are kept.
 func (list releases) pruned() releases {
 	good, _ := list.formerGood()
@@ -213,11 +222,7 @@ func (s *Running) keptReleases(app api.App) (releases, error) {
 
 // saveReleases replaces the index. The caller holds the lock of updates.
 func (s *Running) saveReleases(list releases) error {
-	text, err := json.MarshalIndent(releaseIndex{releasesFormat, list}, "", "  ")
-	if err == nil {
-		err = writePrivate(s.releasesDir(releasesFile), append(text, '\n'))
-	}
-	if err != nil {
+	if err := list.write(s.releasesDir(releasesFile)); err != nil {
 		return fmt.Errorf("record the releases of %s: %w", s.Name, err)
 	}
 	s.releases.mu.Lock()

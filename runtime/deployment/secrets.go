@@ -143,19 +143,29 @@ func (f Record) generate(ref model.SecretRef) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	at, found := slices.BinarySearchFunc(all, ref, func(s api.GeneratedSecret, ref model.SecretRef) int {
-		return cmp.Or(strings.Compare(s.Path, ref.Path), strings.Compare(s.Name, ref.Name))
-	})
+	at, found := findGenerated(all, ref.Path, ref.Name)
 	if found {
 		return all[at].Value, nil
 	}
 	all = slices.Insert(all, at, api.GeneratedSecret{Path: ref.Path, Name: ref.Name, Value: rand.Text()})
-	text, _ := json.Marshal(generatedForm{generatedFormat, all}) // it has only texts and numbers
-	store, name := f.generatedStore()
-	if err := store.Set(name, string(text)); err != nil {
+	if err := f.keepGenerated(all); err != nil {
 		return "", err
 	}
 	return all[at].Value, nil
+}
+
+// findGenerated returns where a secret is in a sorted list, or where it belongs.
+func findGenerated(all []api.GeneratedSecret, path, name string) (at int, found bool) {
+	return slices.BinarySearchFunc(all, path, func(s api.GeneratedSecret, path string) int {
+		return cmp.Or(strings.Compare(s.Path, path), strings.Compare(s.Name, name))
+	})
+}
+
+// keepGenerated replaces the generated secrets of the application.
+func (f Record) keepGenerated(all []api.GeneratedSecret) error {
+	text, _ := json.Marshal(generatedForm{generatedFormat, all}) // it has only texts and numbers
+	store, name := f.generatedStore()
+	return store.Set(name, string(text))
 }
 
 // removeGenerated deletes the generated secrets of the application.

@@ -19,6 +19,9 @@ import (
 // StoredStatus returns the status that the last manager stored. The caller holds the lock.
 func (f Record) StoredStatus() (api.Status, error) {
 	st := f.RecordedStatus()
+	if err := f.superseded(); err != nil {
+		return st, err
+	}
 	app, err := f.StoredApp(f.Name)
 	if app.Graph != nil {
 		st.Instances = f.instances(app.Graph, app.Statuses)

@@ -10,7 +10,6 @@ import (
 
 	"github.com/roboconf/workbench/runtime/eventloop"
 	"github.com/roboconf/workbench/runtime/fsm"
-	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/store"
 )
@@ -136,11 +135,7 @@ func history(s eventloop.Step) []store.Record {
 	for _, e := range s.Effects {
 		switch e := e.(type) {
 		case manager.Changed:
-			text := e.Reason()
-			if e.Failure != nil {
-				text += "; " + failureWords(e.Failure)
-			}
-			r := add("change", e.App, e.Path, e.ID, text)
+			r := add("change", e.App, e.Path, e.ID, changeWords(e))
 			r.From, r.To, r.Failed = e.From.String(), e.To.String(), e.Failure != nil
 		case manager.Finished:
 			add("result", e.App, e.Path, e.ID, string(e.Outcome)+": "+e.Reason)
@@ -178,7 +173,12 @@ func history(s eventloop.Step) []store.Record {
 	return list
 }
 
-func failureWords(f *lifecycle.Failure) string { return f.Operation + ": " + f.Message }
+func changeWords(e manager.Changed) string {
+	if e.Failure == nil {
+		return e.Reason()
+	}
+	return e.Reason() + "; " + e.Failure.Operation + ": " + e.Failure.Message
+}
 
 // operationWords describes an operation without its content, because files, graphs and properties may contain
 // secrets.

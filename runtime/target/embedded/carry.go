@@ -24,13 +24,12 @@ func (h *Handler) Tunnel(ctx context.Context, spec target.Spec, dial func(contex
 		return err
 	}
 	on, st, err := h.locate(ctx, s, spec)
-	if err != nil {
+	switch {
+	case err != nil:
 		return failure(op, spec, err)
-	}
-	if st.Domain == spec.Key.Domain && st.term > h.Term { // the host may have a later machine by now
+	case st.Domain == spec.Key.Domain && st.term > h.Term: // the host may have a later machine by now
 		return target.ErrSuperseded
-	}
-	if !st.leased || st.Key != spec.Key {
+	case !st.leased || st.Key != spec.Key:
 		return ErrNoMachine
 	}
 	if st.agent == "running" && st.given != s.announced(on) { // a manager does not look at a machine that it hears

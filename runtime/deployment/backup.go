@@ -1,0 +1,174 @@
+package deployment
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/internal/secret"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/deployment/backup"
+	"github.com/roboconf/workbench/runtime/managerd/template"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// snapshotDir has the files of a backup while that is written.
+const snapshotDir = "snapshot"
+
+// notInBackups are the names in the folder of a deployment that only mean something on this host, or that a manager
+// makes again. Messages in the broker would be out of date.
+var notInBackups = []string{
+	snapshotDir, lockFile, socketFile, "ssh-agent", "links.json", "manager.log", "uploads", "machines", "broker", "rabbitmq",
+	"manager/state.db", "manager/state.holder", "manager/applications",
+}
+
+// Backup writes all that a manager needs to continue on another host. Plans wait while the files are linked, but not
+// for the reader. Operations and agents do not wait.
+func (s *Running) Backup(ctx context.Context, w io.Writer) error {
+	if there, _ := s.deployed(); !there {
+		return fmt.Errorf("back up %s: no plan was applied yet", s.Name)
+	}
+	if !s.backingUp.TryLock() {
+		return fmt.Errorf("back up %s: another backup is being written; try again later", s.Name)
+	}
+	defer s.backingUp.Unlock()
+	dir := s.path(snapshotDir)
+	defer os.RemoveAll(dir)
+	m, err := s.snapshot(ctx, dir)
+	if err == nil {
+		err = backup.Write(w, m, os.DirFS(dir))
+	}
+	if err != nil {
+		return fmt.Errorf("back up %s: %w", s.Name, err)
+	}
+	return nil
+}
+
+// snapshot fills a folder with the files of a backup. The database comes first, because recipes, keys and secrets are
+// stored before it refers to them, and only plans remove what it needs.
+func (s *Running) snapshot(ctx context.Context, dir string) (m backup.Manifest, err error) {
+	if !s.members.TryLock() {
+		return m, errors.New("an application is being added or removed; try again later")
+	}
+	defer s.members.Unlock()
+	apps := s.each()
+	for _, of := range apps {
+		if err := of.lockUpdates(ctx); err != nil {
+			return m, err
+		}
+		defer of.unlockUpdates()
+		of.output.Sync()
+		of.actions.Sync()
+	}
+	m = backup.Manifest{
+		Time: time.Now().UTC().Truncate(time.Second), Host: s.Host, Application: s.Name, Environment: s.Environment,
+		Secrets: map[string][]byte{}, Applications: map[string]backup.Application{},
+	}
+	if err := s.Current().immovable(); err != nil {
+		m.Immovable = err.Error()
+	}
+	state := filepath.Join(dir, backup.Deployment)
+	err = cmp.Or(os.RemoveAll(dir), s.manager.CopyStore(filepath.Join(state, "manager")), linkState(s.Dir, state))
+	for _, of := range apps {
+		err = cmp.Or(err, of.copySource(ctx, filepath.Join(dir, backup.Files, of.Name)), of.addCredentials(&m))
+	}
+	return m, err
+}
+
+// linkState is linkAll for the folder of a deployment, whose files are replaced, appended to or removed meanwhile.
+func linkState(from, to string) error {
+	return fs.WalkDir(os.DirFS(from), ".", func(name string, d fs.DirEntry, err error) error {
+		switch skipped := slices.Contains(notInBackups, name) || strings.HasPrefix(name, "manager/state.db."); {
+		case err != nil:
+		case skipped && d.IsDir():
+			return fs.SkipDir
+		case d.IsDir():
+			err = os.MkdirAll(filepath.Join(to, name), 0o700)
+		case d.Type().IsRegular() && !skipped:
+			err = linkAll(filepath.Join(from, name), filepath.Join(to, name))
+		}
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil
+		}
+		return err
+	})
+}
+
+// copySource copies the files of the application; those of its release if its folder is gone.
+func (s *Running) copySource(ctx context.Context, to string) error {
+	from, more := s.Source, []string{".roboconf"}
+	if isMissing(from) {
+		app, _ := s.manager.App(s.Name)
+		list, err := s.keptReleases(app)
+		if err != nil {
+			return err
+		}
+		from = s.releasesDir(list.current().Folder)
+	}
+	for _, properties := range target.Each(s.Target) {
+		if extra := properties[target.UserDataExtra]; extra != "" {
+			more = append(more, filepath.ToSlash(filepath.Clean(extra)))
+		}
+	}
+	if err := cmp.Or(os.MkdirAll(to, 0o700), template.CopyModel(ctx, from, to, more...)); err != nil {
+		return fmt.Errorf("copy %s: %w", from, err)
+	}
+	return nil
+}
+
+// addCredentials adds the secrets and the permissions of the application to a manifest.
+func (s *Running) addCredentials(m *backup.Manifest) error {
+	var a backup.Application
+	generated, err := s.Current().Generated()
+	for _, g := range generated {
+		a.Generated = append(a.Generated, backup.Secret(g))
+	}
+	if err == nil {
+		a.Trust, err = s.opt.Trust.Lines(s.Source)
+	}
+	if err == nil && s.Environment != "" {
+		a.TargetTrust, err = s.opt.Trust.Lines(In(s.Source, s.Environment))
+	}
+	if m.Applications[s.Name] = a; err != nil || s.opt.Secret == nil {
+		return err
+	}
+	for _, name := range s.secretNames() {
+		if value, err := s.opt.Secret(name); err == nil {
+			m.Secrets[name] = []byte(value)
+		} else if !errors.Is(err, secret.ErrNone) {
+			return err
+		}
+	}
+	return nil
+}
+
+// secretNames returns the secrets of the user that the application may use.
+func (s *Running) secretNames() (names []string) {
+	texts := slices.Collect(maps.Values(s.Target))
+	if p, err := s.trustedPreferences(); err == nil {
+		texts = slices.AppendSeq(texts, maps.Values(p.All()))
+	}
+	if app, _ := s.manager.App(s.Name); app.Graph != nil {
+		for _, u := range storedSecrets(&model.Application{Graph: app.Graph, Instances: app.Instances}) {
+			if missing, err := s.opt.Trust.Missing(s.Source, secretUses([]model.SecretUse{u})); err == nil && len(missing) == 0 {
+				names = append(names, u.Ref.Name)
+			}
+		}
+	}
+	for _, r := range secret.References(strings.Join(texts, "\n")) {
+		if r.Kind == secret.Kept {
+			names = append(names, r.Name)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}

@@ -1,0 +1,245 @@
+// Package backup defines the file format of the backup of a manager.
+//
+// It is a tar archive, compressed with gzip. Its first entry is the manifest, its last one has the checksums of the
+// others as sha256sum prints them.
+package backup
+
+import (
+	"archive/tar"
+	"bytes"
+	"cmp"
+	"compress/gzip"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"time"
+)
+
+const (
+	format       = 1
+	manifestName = "roboconf-backup.json"
+	sumsName     = "SHA256SUMS"
+
+	// The limits of a backup, when it is written and when it is read.
+	maxBytes    = 16 << 30
+	maxEntries  = 1_000_000
+	maxManifest = 16 << 20
+)
+
+// The folders of an archive.
+const (
+	Deployment = "deployment" // the folder of the deployment
+	Files      = "files"      // has the folder of each application, by its name
+)
+
+// Manifest describes a backup, and has what a manager keeps outside of its folder.
+type Manifest struct {
+	Format      int       `json:"format"`
+	Time        time.Time `json:"time"`
+	Host        string    `json:"host"`
+	Application string    `json:"application"` // that the backup was requested for
+	Environment string    `json:"environment,omitempty"`
+	// Immovable says why the machines cannot be taken over; "" if they can.
+	Immovable string `json:"immovable,omitempty"`
+	// Secrets has the values of ${secret:NAME} that the deployment names.
+	Secrets      map[string][]byte      `json:"secrets,omitempty"`
+	Applications map[string]Application `json:"applications,omitempty"` // by name
+}
+
+// Application is what the host of a manager keeps for one application.
+type Application struct {
+	Generated []Secret `json:"generated,omitempty"`
+	// Trust and TargetTrust have the digests of the lines that may use the host, of the model and of the targets.
+	Trust       []string `json:"trust,omitempty"`
+	TargetTrust []string `json:"targetTrust,omitempty"`
+}
+
+// Secret is a generated secret.
+type Secret struct {
+	Path  string `json:"path"`
+	Name  string `json:"name"`
+	Value string `json:"value"`
+}
+
+// tally has the checksums and the size of the entries so far.
+type tally struct {
+	sums    bytes.Buffer
+	bytes   int64
+	entries int
+}
+
+// add passes the content of an entry on.
+func (t *tally) add(h *tar.Header, from io.Reader, to io.Writer) error {
+	if t.entries++; t.entries > maxEntries || h.Size > maxBytes-t.bytes {
+		return fmt.Errorf("a backup has at most %d files and %d GiB", maxEntries, maxBytes>>30)
+	}
+	if t.bytes += h.Size; h.Typeflag == tar.TypeDir {
+		return nil
+	}
+	sum := sha256.New()
+	_, err := io.CopyN(io.MultiWriter(sum, to), from, h.Size)
+	fmt.Fprintf(&t.sums, "%x  %s\n", sum.Sum(nil), h.Name)
+	return err
+}
+
+// Write writes an archive of all that is in a folder. Files may grow meanwhile.
+func Write(w io.Writer, m Manifest, dir fs.FS) error {
+	zipped, _ := gzip.NewWriterLevel(w, gzip.BestSpeed) // the level is valid
+	out, all := tar.NewWriter(zipped), &tally{}
+	add := func(h *tar.Header, content io.Reader) error {
+		h.ModTime = m.Time
+		if err := out.WriteHeader(h); err != nil {
+			return err
+		}
+		return all.add(h, content, out)
+	}
+	addText := func(name string, text []byte) error {
+		return add(&tar.Header{Name: name, Size: int64(len(text)), Mode: 0o600}, bytes.NewReader(text))
+	}
+	m.Format = format
+	text, err := json.MarshalIndent(m, "", "  ")
+	if len(text) > maxManifest {
+		return fmt.Errorf("a backup has at most %d MiB of secrets", maxManifest>>20)
+	}
+	if err = cmp.Or(err, addText(manifestName, text)); err != nil {
+		return err
+	}
+	err = fs.WalkDir(dir, ".", func(name string, d fs.DirEntry, err error) error {
+		if err != nil || name == "." {
+			return err
+		}
+		if d.IsDir() {
+			return add(&tar.Header{Name: name, Typeflag: tar.TypeDir, Mode: 0o700}, nil)
+		}
+		f, err := dir.Open(name)
+		if err != nil {
+			return err
+		}
+		defer f.Close()
+		info, err := f.Stat()
+		if err != nil {
+			return err
+		}
+		return add(&tar.Header{Name: name, Size: info.Size(), Mode: int64(info.Mode().Perm())}, f)
+	})
+	if err != nil {
+		return err
+	}
+	return cmp.Or(addText(sumsName, all.sums.Bytes()), out.Close(), zipped.Close())
+}
+
+// ErrForeign reports a file of another kind.
+var ErrForeign = errors.New("it is no backup of a manager")
+
+// Verify reads a whole archive, and returns its manifest if nothing is wrong with it.
+func Verify(r io.Reader) (Manifest, error) {
+	return read(r, func(_ *tar.Header, content func(io.Writer) error) error { return content(io.Discard) })
+}
+
+// Unpack is Verify that also writes the entries to an empty folder. After an error, the caller removes that.
+func Unpack(r io.Reader, dir string) (Manifest, error) {
+	root, err := os.OpenRoot(dir)
+	if err != nil {
+		return Manifest{}, err
+	}
+	defer root.Close()
+	return read(r, func(h *tar.Header, content func(io.Writer) error) error {
+		if h.Typeflag == tar.TypeDir {
+			return cmp.Or(content(io.Discard), root.MkdirAll(h.Name, 0o700))
+		}
+		f, err := root.OpenFile(h.Name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, fs.FileMode(h.Mode)&0o755|0o600)
+		if err != nil {
+			return err
+		}
+		return cmp.Or(content(f), f.Sync(), f.Close())
+	})
+}
+
+// read passes the entries between the manifest and the checksums to take.
+func read(r io.Reader, take func(h *tar.Header, content func(io.Writer) error) error) (m Manifest, err error) {
+	zipped, err := gzip.NewReader(r)
+	if errors.Is(err, gzip.ErrHeader) || err == io.EOF || err == io.ErrUnexpectedEOF {
+		return m, ErrForeign
+	} else if err != nil {
+		return m, damaged(err)
+	}
+	in, all := tar.NewReader(zipped), &tally{}
+	if m, err = readManifest(in, all); err != nil {
+		return m, err
+	}
+	for {
+		h, err := in.Next()
+		switch {
+		case err != nil:
+			return m, damaged(err)
+		case h.Name == sumsName:
+			return m, damaged(readEnd(in, zipped, all.sums.Bytes()))
+		case !filepath.IsLocal(h.Name) || path.Clean(h.Name) != h.Name:
+			return m, fmt.Errorf("its entry %q is no path inside the backup", h.Name)
+		case h.Typeflag != tar.TypeReg && h.Typeflag != tar.TypeDir:
+			return m, fmt.Errorf("its entry %q is neither a file nor a folder", h.Name)
+		}
+		if err := take(h, func(to io.Writer) error { return all.add(h, in, to) }); err != nil {
+			return m, damaged(err)
+		}
+	}
+}
+
+func readManifest(in *tar.Reader, all *tally) (m Manifest, err error) {
+	h, err := in.Next()
+	if errors.Is(err, tar.ErrHeader) || err == nil && (h.Name != manifestName || h.Size > maxManifest) {
+		return m, ErrForeign
+	}
+	var text bytes.Buffer
+	if err == nil {
+		err = all.add(h, in, &text)
+	}
+	if err == nil {
+		err = json.Unmarshal(text.Bytes(), &m)
+	}
+	switch {
+	case m.Format > format:
+		return m, fmt.Errorf("it has the format %d, and this roboconf reads %d; use a newer one", m.Format, format)
+	case err == nil && (m.Format < 1 || !IsName(m.Application)):
+		return m, ErrForeign
+	}
+	return m, damaged(err)
+}
+
+// IsName reports whether the name of an application can be that of a folder in Files.
+func IsName(name string) bool {
+	return filepath.IsLocal(name) && filepath.Base(name) == name && name != "."
+}
+
+// readEnd compares the checksums. That of gzip, which also covers the modes, is only compared at the end of its stream.
+func readEnd(in *tar.Reader, zipped io.Reader, sums []byte) error {
+	stored, err := io.ReadAll(io.LimitReader(in, int64(len(sums))+1))
+	if err != nil || !bytes.Equal(stored, sums) {
+		return cmp.Or(err, errors.New("its checksums are wrong"))
+	}
+	more := errors.New("something follows its checksums")
+	if _, err := in.Next(); err != io.EOF {
+		return cmp.Or(err, more)
+	}
+	if _, err := io.CopyN(io.Discard, zipped, 1); err != io.EOF {
+		return cmp.Or(err, more)
+	}
+	return nil
+}
+
+// damaged describes an error of reading. Errors of the disk stay as they are, and so does nil.
+func damaged(err error) error {
+	switch {
+	case err == nil || errors.As(err, new(*fs.PathError)):
+		return err
+	case errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF):
+		return errors.New("it is truncated")
+	}
+	return fmt.Errorf("it is damaged: %w", err)
+}

@@ -1,0 +1,260 @@
+package deployment
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/roboconf/workbench/internal/atomicfile"
+	"github.com/roboconf/workbench/internal/secret"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/deployment/backup"
+	"github.com/roboconf/workbench/runtime/deployment/brokers"
+	"github.com/roboconf/workbench/runtime/platform"
+)
+
+// RestoreOptions say where a backup is restored.
+type RestoreOptions struct {
+	Source, Environment string // as in Options
+	// Target returns what the environment names now. It is called when the permissions of the backup hold.
+	Target          func() (platform.Kind, map[string]string, error)
+	WithoutMachines bool // see api.RestoreRequest
+	Secrets         secret.Store
+	Confirm         func(Record) error // its error refuses the restore
+}
+
+// restoration is a restore in progress. Its record is in a temporary folder.
+type restoration struct {
+	Record
+	o        RestoreOptions
+	host     Host
+	manifest backup.Manifest
+	dir      string         // the folder that the deployment gets
+	undo     []func() error // what was changed outside of the temporary folder
+	notes    []string
+}
+
+// Restore makes a deployment from a backup, and locks earlier managers out of its machines. Its next manager takes
+// them over. After an error, nothing has changed.
+func (h Host) Restore(ctx context.Context, archive io.Reader, o RestoreOptions) (_ Record, notes []string, err error) {
+	if o.Source, err = absolute(o.Source); err != nil {
+		return Record{}, nil, err
+	}
+	if err := os.MkdirAll(h.Root, 0o700); err != nil {
+		return Record{}, nil, err
+	}
+	unpacked, err := os.MkdirTemp(h.Root, "restore-*"+removed) // after a crash, the next down removes it
+	if err != nil {
+		return Record{}, nil, err
+	}
+	defer os.RemoveAll(unpacked)
+	r := &restoration{o: o, host: h, dir: filepath.Join(h.Root, folderOf(In(o.Source, o.Environment)))}
+	if r.manifest, err = backup.Unpack(archive, unpacked); err == nil {
+		r.Record, err = readRecord(filepath.Join(unpacked, backup.Deployment), recordFile)
+	}
+	if err != nil {
+		return Record{}, nil, api.ErrBadRequest.Errorf("read the backup: %w", err)
+	}
+	r.platforms, r.drivers = h.Platforms, h.Brokers
+	if err := r.install(ctx); err != nil {
+		for _, undo := range slices.Backward(r.undo) {
+			err = errors.Join(err, undo())
+		}
+		return Record{}, nil, fmt.Errorf("restore %s: %w", r.manifest.Application, err)
+	}
+	if r.Dir = r.dir; !o.WithoutMachines {
+		_, _, _ = r.claimMachines(ctx) // the manager claims those that do not answer now
+	}
+	return r.Record, r.notes, nil
+}
+
+func (r *restoration) install(ctx context.Context) error {
+	for _, step := range []func() error{
+		r.check, r.relocate, func() error { return r.o.Confirm(r.Record) }, r.addSecrets, r.addApplications, r.retarget,
+		func() error { return r.findMachines(ctx) }, func() error { return r.save() }, ctx.Err,
+	} {
+		if err := step(); err != nil {
+			return err
+		}
+	}
+	if err := os.Rename(r.Dir, r.dir); err != nil { // it refuses a folder that exists
+		return err
+	}
+	_ = atomicfile.SyncFolder(r.host.Root) // the deployment exists, so nothing may be undone
+	return nil
+}
+
+func (r *restoration) note(format string, args ...any) {
+	r.notes = append(r.notes, fmt.Sprintf(format, args...))
+}
+
+// check refuses a backup of something else, and one that would replace a deployment.
+func (r *restoration) check() error {
+	name, err := nameOf(r.o.Source)
+	if err != nil {
+		return err
+	}
+	if is, wanted := In(r.manifest.Application, r.Environment), In(name, r.o.Environment); is != wanted {
+		return fmt.Errorf("the backup is of %s, not of %s", is, wanted)
+	}
+	others, _ := r.host.List() // a damaged one has its folder
+	for _, f := range others {
+		if f.Domain == r.Domain || f.Reference() == In(r.o.Source, r.Environment) {
+			return cmp.Or(f.elsewhere(), fmt.Errorf("this host has the deployment of %s, and a restore replaces none; "+
+				"if its state is damaged, end its manager and move %s out of that folder first", f.Reference(), f.Dir))
+		}
+	}
+	if !isMissing(r.dir) {
+		return fmt.Errorf("%s exists, and a restore replaces nothing; move it out of that folder first", r.dir)
+	}
+	return nil
+}
+
+// relocate gives the record the name and the folders of this host.
+func (r *restoration) relocate() error {
+	all := r.Applications()
+	others, _ := r.host.List() // as in check
+	for n, a := range all {
+		taken := slices.ContainsFunc(others, func(f Record) bool { return f.Source == a.Source })
+		switch name, _ := nameOf(a.Source); {
+		case !backup.IsName(a.Name):
+			return fmt.Errorf("the backup has an application with the name %q", a.Name)
+		case a.Name == r.manifest.Application:
+			all[n].Source = r.o.Source
+		case name != a.Name || taken:
+			to := filepath.Join(filepath.Dir(r.o.Source), a.Name)
+			if name, _ := nameOf(to); name != a.Name {
+				if err := os.Mkdir(to, 0o700); err != nil {
+					return fmt.Errorf("write the files of %s: %w", a.Name, err)
+				}
+				r.undo = append(r.undo, func() error { return os.RemoveAll(to) })
+				if err := os.CopyFS(to, os.DirFS(r.path("..", backup.Files, a.Name))); err != nil {
+					return err
+				}
+			}
+			all[n].Source = to
+			r.note("the files of %s are in %s", a.Name, to)
+		}
+	}
+	r.Stored.Application, r.More = all[0], all[1:]
+	r.Record = r.chosen(r.o.Source)
+	r.Host, _ = os.Hostname() // as in openFolder
+	if r.o.WithoutMachines {
+		r.Domain, r.Engine = domainOf(r.host.Root, r.Reference()), ""
+		r.State = brokers.State{Broker: brokers.Embedded}
+	}
+	r.Address = ""
+	return nil
+}
+
+// addSecrets stores the secrets that this host lacks. Other applications may use those that it has.
+func (r *restoration) addSecrets() error {
+	for _, name := range slices.Sorted(maps.Keys(r.manifest.Secrets)) {
+		value := string(r.manifest.Secrets[name])
+		own, err := r.o.Secrets.Value(name)
+		if errors.Is(err, secret.ErrNone) {
+			if err = r.o.Secrets.Set(name, value); err == nil {
+				r.undo = append(r.undo, func() error { return r.o.Secrets.Remove(name) })
+			}
+		} else if own != value {
+			r.note("the secret %s keeps the value of this host, which differs from that of the backup", name)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// addApplications checks that the state of each application can be read, and stores its permissions and passwords.
+func (r *restoration) addApplications() error {
+	known := false
+	for _, f := range r.each() {
+		app, err := f.StoredApp(f.Name)
+		if err == nil && app.Damaged != "" {
+			err = errors.New(app.Damaged)
+		}
+		if err != nil {
+			return err
+		}
+		known = known || app.Name != ""
+		a := r.manifest.Applications[f.Name]
+		err = cmp.Or(f.dropWayBack(), r.addTrust(f.Source, a.Trust), r.addTrust(f.Reference(), a.TargetTrust))
+		if f.Dir = r.dir; err == nil {
+			err = r.addGenerated(f, a.Generated)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if !known { // such a manager would remove the deployment with its machines
+		return errors.New("the store in the backup has no application")
+	}
+	return nil
+}
+
+// dropWayBack keeps the release from returning to an earlier one by itself, because later ones may run by now.
+func (f Record) dropWayBack() error {
+	list, err := f.readIndex()
+	if err != nil || !list.current().OrBack {
+		return err
+	}
+	return list.withCurrent(func(r *release) { r.OrBack = false }).write(f.releasesDir(releasesFile))
+}
+
+func (r *restoration) addTrust(folder string, lines []string) error {
+	store := TrustIn(r.host.Root)
+	own, err := store.Lines(folder)
+	if err != nil || len(lines) == 0 {
+		return err
+	}
+	r.undo = append(r.undo, func() error {
+		if own == nil {
+			return store.Remove(folder)
+		}
+		return store.AllowLines(folder, own, time.Now())
+	})
+	return store.AllowLines(folder, slices.Concat(own, lines), time.Now())
+}
+
+// addGenerated stores the generated secrets that this host lacks. Those that it has belong to its volumes.
+func (r *restoration) addGenerated(f Record, secrets []backup.Secret) error {
+	own, err := f.Generated()
+	if err != nil || len(secrets) == 0 {
+		return err
+	}
+	all := slices.Clone(own)
+	for _, s := range secrets {
+		if at, found := findGenerated(all, s.Path, s.Name); !found {
+			all = slices.Insert(all, at, api.GeneratedSecret(s))
+		} else if all[at].Value != s.Value {
+			r.note("the secret %s of %s keeps the value of this host, which differs from that of the backup", s.Name, s.Path)
+		}
+	}
+	r.undo = append(r.undo, func() error {
+		if len(own) == 0 {
+			return f.removeGenerated()
+		}
+		return f.keepGenerated(own)
+	})
+	return f.keepGenerated(all)
+}
+
+// retarget gives the record the targets of the files, which have the keys and the paths of this host.
+func (r *restoration) retarget() error {
+	if r.Environment == "" {
+		return nil
+	}
+	kind, target, err := r.o.Target()
+	if r.Target = target; err == nil && kind != r.Machines {
+		err = fmt.Errorf("the machines of the backup are %s, those of %s are %s now", r.Machines, r.Environment, kind)
+	}
+	return err
+}

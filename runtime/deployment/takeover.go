@@ -1,0 +1,130 @@
+package deployment
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/roboconf/workbench/runtime/deployment/brokers"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// Takeover is what the last restore of a deployment found. It is zero if there was none.
+type Takeover struct {
+	Term     target.Term            `json:"term"`
+	Machines []manager.FoundMachine `json:"machines,omitempty"`
+	Lost     bool                   `json:"lost,omitempty"` // it was restored without its machines
+}
+
+func (t Takeover) forManager() manager.Takeover {
+	return manager.Takeover{Count: t.Term.Count(), Machines: t.Machines, Lost: t.Lost}
+}
+
+// immovable returns why no restored manager can take the machines over; nil if one can.
+func (f Record) immovable() error {
+	provider := f.openProvider(nil)
+	defer provider.Close()
+	switch claimer, is := provider.(platform.Claimer); {
+	case !is:
+		return fmt.Errorf("its machines are %s, whose agents only reach the manager that made them", f.Machines)
+	case f.Broker != brokers.Embedded || f.Next != nil:
+		return errors.New("its agents use another broker than the embedded one")
+	default:
+		return claimer.Immovable()
+	}
+}
+
+// findMachines gives the record the machines that exist, and a term above that of all earlier managers.
+func (r *restoration) findMachines(ctx context.Context) error {
+	const advice = "--without-machines restores all the rest, with nothing deployed"
+	term := r.Takeover.Term
+	if r.o.WithoutMachines {
+		r.Takeover = Takeover{Term: term.Next(), Lost: true}
+		return nil
+	}
+	if err := r.immovable(); err != nil {
+		return fmt.Errorf("%w, so they cannot be taken over; %s", err, advice)
+	}
+	found, highest, problems := r.claimMachines(ctx)
+	for _, f := range r.each() {
+		app, err := f.StoredApp(f.Name)
+		if err != nil {
+			return err
+		}
+		if found == nil && slices.ContainsFunc(app.Statuses, func(st manager.Status) bool { return st.MachineID != "" }) {
+			none := errors.New("none of its machines answers at its targets; if they are gone, " + advice)
+			return errors.Join(append([]error{none}, problems...)...)
+		}
+	}
+	for _, problem := range problems {
+		r.note("not taken over yet: %v", problem)
+	}
+	r.Takeover = Takeover{Term: max(term, highest).Next(), Machines: found}
+	return nil
+}
+
+// claimMachines gives the term of the record to all machines. It returns those that answer, with their highest term.
+func (f Record) claimMachines(ctx context.Context) (found []manager.FoundMachine, highest target.Term, problems []error) {
+	provider := f.openProvider(nil)
+	defer provider.Close()
+	all, err := f.labelled(ctx, provider, f.Domain)
+	if err != nil {
+		problems = append(problems, err)
+	}
+	terms, errs := make([]target.Term, len(all)), make([]error, len(all))
+	var work sync.WaitGroup
+	slots := make(chan struct{}, workers)
+	for n, m := range all {
+		slots <- struct{}{}
+		work.Go(func() {
+			terms[n], errs[n] = provider.(platform.Claimer).Claim(ctx, m.Spec())
+			<-slots
+		})
+	}
+	work.Wait()
+	for n, m := range all {
+		if errs[n] != nil {
+			problems = append(problems, fmt.Errorf("%s: %w", m.Key.Scope, errs[n]))
+			continue
+		}
+		found = append(found, manager.FoundMachine{App: m.Key.App, Path: m.Key.Scope, Gen: m.Key.Gen, ID: m.ID})
+		highest = max(highest, terms[n])
+	}
+	return found, highest, problems
+}
+
+// admitAgents lets the agents of a restored deployment use its broker, which is a new one.
+func (s *Running) admitAgents(ctx context.Context) error {
+	if s.Takeover.Term == 0 {
+		return nil
+	}
+	if err := s.manager.Sync(ctx); err != nil {
+		return err
+	}
+	return s.manager.AdmitAgents(ctx)
+}
+
+// reportLink is platform.Manager.Report. A manager that a machine refuses ends for good.
+func (s *Running) reportLink(key target.Key, problem error) {
+	if !errors.Is(problem, target.ErrSuperseded) {
+		s.links.report(key, problem)
+		return
+	}
+	err := s.changeRecord(func(r *Stored) { r.Superseded = true })
+	s.log.Warn("the manager ends", "instance", key.Scope, "reason", errors.Join(problem, err))
+	s.announce("this manager ends: " + target.ErrSuperseded.Error())
+	s.RequestLeave()
+}
+
+// superseded returns an error if a restored manager has the machines.
+func (f Record) superseded() error {
+	if !f.Superseded {
+		return nil
+	}
+	return fmt.Errorf("%s is not managed here any more: %w; its old state can be deleted: %s",
+		In(f.Name, f.Environment), target.ErrSuperseded, f.Dir)
+}
