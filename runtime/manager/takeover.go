@@ -157,7 +157,7 @@ func (m *Manager) takeMachineOver(a *app, k int32) {
 // leaves it the instances that the model lacks (LC-101). Then it reports all states.
 func (m *Manager) catchUp(a *app, k int32) {
 	h, floor := &a.hosts[k], m.settings.takeover.floor()
-	if h.revision >= floor {
+	if h.revision >= floor || h.made >= floor {
 		return
 	}
 	h.revision, h.gen, h.reporting = floor, max(h.gen, floor), true
