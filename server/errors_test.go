@@ -190,7 +190,7 @@ var lateErrors = map[api.Code]error{
 
 func TestEveryCodeIsTested(t *testing.T) {
 	tested := map[api.Code]bool{}
-	for _, f := range slices.Concat(wrongRequests, wrongForManagers) {
+	for _, f := range slices.Concat(wrongRequests, wrongForManagers, []failure{unhealthy("store")}) {
 		tested[f.code] = true
 	}
 	for _, c := range situations {

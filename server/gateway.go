@@ -110,6 +110,7 @@ func (g *Gateway) routes() router {
 	forward(r, g, api.GetExternals, nil)
 	forward(r, g, api.GetStarted, nil)
 	forward(r, g, api.GetAttend, nil)
+	forward(r, g, api.GetBackup, nil)
 	reply(r, api.GetResult, with(g.find, result))
 
 	uploadRoutes(r, g.uploads, g.added)

@@ -20,6 +20,7 @@ import (
 
 // hostRoutes adds the routes that also work when nothing is deployed.
 func (g *Gateway) hostRoutes(r router) {
+	stream(r, api.PostRestore, g.restore)
 	reply(r, api.GetPreflight, g.preflight)
 	stream(r, api.GetOrphans, g.listOrphans)
 	accept(r, api.PostClean, g.clean)

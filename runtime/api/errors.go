@@ -70,6 +70,7 @@ var (
 		"the manager of the deployment ended unexpectedly; its log is manager.log in the folder of the deployment")
 	ErrIncomplete   = define("incomplete", http.StatusBadGateway, "the list may be incomplete")
 	ErrNoManager    = define("no_manager", http.StatusServiceUnavailable, "no manager listens")
+	ErrUnhealthy    = define("unhealthy", http.StatusServiceUnavailable, "a part of the manager does not work", "part")
 	ErrUnresponsive = define("unresponsive", http.StatusGatewayTimeout, "does not answer")
 )
 

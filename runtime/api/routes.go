@@ -154,6 +154,15 @@ var (
 	PostTunnel = route[TunnelRequest, TunnelPart]("POST /v1/tunnel", Admin, Stream,
 		"Carries one connection of a browser, in place of a port")
 
+	GetHealth = route[None, Health]("GET /v1/health", Anyone, ManagerOnly,
+		"Whether the event loop, the store and the broker of the manager work")
+	GetMetrics = withMedia("text/plain; version=0.0.4; charset=utf-8", route[None, Bytes]("GET /v1/metrics", Reader,
+		ManagerOnly, "Metrics of the manager and its applications, for Prometheus"))
+	GetBackup = withMedia("application/gzip", route[None, Bytes]("GET /v1/backup", Admin, 0,
+		"A backup of the manager with its credentials, not encrypted"))
+	PostRestore = route[RestoreRequest, string]("POST /v1/restore", Admin, GatewayOnly|Stream,
+		"Starts a manager from the backup in the body, with texts about what it finds")
+
 	PostManager = route[ManagerRequest, ManagerPart]("POST /v1/manager", Admin, GatewayOnly|Stream,
 		"Starts a manager unless one runs, or replaces it")
 	GetPing = route[None, None]("GET /v1/ping", Reader, GatewayOnly|AlsoTCP,

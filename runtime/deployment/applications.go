@@ -46,6 +46,7 @@ type perApp struct {
 	actions   *outputlog.Log // what users asked for
 	proposed  atomic.Pointer[proposal]
 	releases  releaseStore
+	bill      atomic.Pointer[datedBill]
 	wayBack   atomic.Pointer[WayBack] // the last one that this process began, or could not begin
 	updating  chan struct{}           // has a value while files are compared and a rollout is begun, see lockUpdates
 	watched   sync.Once               // starts watchReleases

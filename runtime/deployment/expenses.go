@@ -68,6 +68,28 @@ func (s *Running) Costs(ctx context.Context) (b price.Bill, advice []string, err
 	return b, advice, err
 }
 
+// datedBill is a result of RecentCosts.
+type datedBill struct {
+	price.Bill
+	at time.Time
+}
+
+// RecentCosts is Costs for callers that ask often, because that may ask a cloud. The bill is up to five minutes old, and
+// empty after an error.
+func (s *Running) RecentCosts(ctx context.Context) price.Bill {
+	if last := s.bill.Load(); last != nil && time.Since(last.at) < 5*time.Minute {
+		return last.Bill
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 3*time.Second)
+	defer cancel()
+	b, _, err := s.Costs(ctx)
+	if err != nil {
+		b = price.Bill{}
+	}
+	s.bill.Store(&datedBill{b, time.Now()})
+	return b
+}
+
 // priceAdvice says how the clouds of the environment get prices.
 func (f *Record) priceAdvice(where platform.Provider) (lines []string) {
 	for _, p := range target.Each(f.Target) {

@@ -108,11 +108,12 @@ func (r *restoration) check() error {
 	for _, f := range others {
 		if f.Domain == r.Domain || f.Reference() == In(r.o.Source, r.Environment) {
 			return cmp.Or(f.elsewhere(), fmt.Errorf("this host has the deployment of %s, and a restore replaces none; "+
-				"if its state is damaged, end its manager and move %s out of that folder first", f.Reference(), f.Dir))
+				"if its state is damaged, end its manager and move %s out of %s first",
+				f.Reference(), filepath.Base(f.Dir), r.host.Root))
 		}
 	}
 	if !isMissing(r.dir) {
-		return fmt.Errorf("%s exists, and a restore replaces nothing; move it out of that folder first", r.dir)
+		return fmt.Errorf("%s exists, and a restore replaces nothing; move it out of %s first", r.dir, r.host.Root)
 	}
 	return nil
 }

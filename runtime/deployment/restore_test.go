@@ -301,3 +301,21 @@ func TestRefusedRestoreLeavesNothing(t *testing.T) {
 		}
 	})
 }
+
+// The file is of a lab that was restored before, so its record and its store have a takeover.
+func TestRestoreReadsFormat1(t *testing.T) {
+	archive, err := os.ReadFile("testdata/format1.backup")
+	if err != nil {
+		t.Fatal(err)
+	}
+	fixture.Run(t, func(t *testing.T) {
+		d := &moving{t: t, Deployment: fixture.New(t, fixture.App(t, "shop", nil))}
+		d.Options.Platforms[0].Kind = "processes"
+		d.Must(d.restore(archive, true))
+		d.Open()
+		d.Reach(lifecycle.NotDeployed, "/vm/server")
+		if releases, err := d.Current().Releases(t.Context()); err != nil || len(releases) != 1 || d.Takeover.Term.Count() != 2 {
+			t.Errorf("the releases are %v, %v, after %+v", releases, err, d.Takeover)
+		}
+	})
+}

@@ -121,7 +121,10 @@ func TestStoredFormats(t *testing.T) {
 		"sha256": "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad",
 		"created": "2026-12-29T17:00:00Z", "expires": "2027-01-28T17:00:00Z"}]}`
 	withStore(t, func(t *testing.T, s *Store) {
-		open := func(text string) (*Store, error) { must(0, os.WriteFile(s.file, []byte(text), 0o600)); return Open(s.file) }
+		open := func(text string) (*Store, error) {
+			must(0, os.WriteFile(s.file, []byte(text), 0o600))
+			return Open(s.file)
+		}
 		if g := must(must(open(format1)).Check("abc")); g.Name != "ci" || g.Role != api.Reader || g.Application != "shop" {
 			t.Errorf("format 1 has %+v", g)
 		}

@@ -58,6 +58,10 @@ func (r *Application) send(ctx context.Context, request client.Request, take cli
 		if err == nil || absent {
 			return cmp.Or(r.uninstall(ctx), err)
 		}
+	case *api.RestoreRequest:
+		if err == nil {
+			return r.conn.Link(ctx, r.program)
+		}
 	case *api.ManagerRequest:
 		if err == nil && q.Approval != (api.Approval{}) {
 			return r.conn.Link(ctx, r.program)

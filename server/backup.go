@@ -1,0 +1,99 @@
+package server
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/internal/secret"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/runtime/platform"
+)
+
+// documentWriter sends what is written as parts of a response.
+type documentWriter func(api.Bytes) error
+
+func (send documentWriter) Write(p []byte) (int, error) { return len(p), send(p) }
+
+func (d managed) backup(ctx context.Context, _ api.None, send func(api.Bytes) error) error {
+	if grant, _ := api.GrantOf(ctx); grant.Application != "" {
+		return api.ErrForbidden.Errorf("a backup has all applications and tokens, and this token is for one application")
+	}
+	return d.Audit(ctx, "back up the manager", func() error {
+		out := bufio.NewWriterSize(documentWriter(send), 64<<10)
+		if err := d.Backup(ctx, out); err != nil {
+			return err
+		}
+		return out.Flush()
+	})
+}
+
+// restore makes the deployment of a backup, starts its manager, and waits for the agents.
+func (g *Gateway) restore(ctx context.Context, q api.RestoreRequest, send func(string) error) error {
+	o := deployment.RestoreOptions{
+		WithoutMachines: q.WithoutMachines,
+		Target: func() (platform.Kind, map[string]string, error) {
+			e, p, err := g.environment()
+			return p.Kind, e.Target, err
+		},
+		Confirm: func(f deployment.Record) error {
+			if q.WithoutMachines {
+				return nil
+			}
+			return confirm(ctx, f, "end any other manager of the application")
+		},
+	}
+	o.Source, o.Environment = deployment.SplitReference(g.Reference)
+	var err error
+	if o.Secrets, err = secret.Own(os.Getenv); err != nil {
+		return err
+	}
+	f, notes, err := g.Options.Host().Restore(ctx, q.Content, o)
+	if err != nil {
+		return err
+	}
+	progress := func(text string) { _ = send(text) } // the manager is started also without the client
+	for _, note := range notes {
+		progress(note)
+	}
+	began := time.Now().Truncate(time.Second)
+	if _, err := g.start(context.WithoutCancel(ctx), g.launchFor(f), progress); err != nil {
+		return fmt.Errorf("the backup is restored, but %v: %w", f.NotRunning(), err)
+	}
+	if err := g.applyListen(ctx, f, progress); err != nil {
+		progress(err.Error())
+	}
+	return reportTakeover(ctx, f.Manager(), began, progress)
+}
+
+// reportTakeover waits for the agents of a restored manager, and tells what its users have to look at.
+func reportTakeover(ctx context.Context, c *client.Client, began time.Time, progress func(string)) error {
+	if err := c.AwaitAgents(ctx, progress); err != nil {
+		return err
+	}
+	tokens, err := client.Get(ctx, c, api.GetTokens, api.None{})
+	if err != nil {
+		progress(err.Error())
+	}
+	var names []string
+	for _, t := range tokens {
+		if t.Expires.After(began) {
+			names = append(names, t.Name)
+		}
+	}
+	if names != nil {
+		progress("these tokens work, also if they were removed after the backup: " + strings.Join(names, ", "))
+	}
+	return client.Stream(ctx, c, api.GetHistory, api.HistoryQuery{}, func(r api.Record) error {
+		if r.Kind == managerd.TakeoverRecord && !r.At.Before(began) {
+			progress(r.Text)
+		}
+		return nil
+	})
+}

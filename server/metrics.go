@@ -1,0 +1,171 @@
+package server
+
+import (
+	"context"
+	"fmt"
+	"runtime/metrics"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/bus"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/platform/price"
+)
+
+// operatingRoutes adds the routes for those who run the manager.
+func (m managerServer) operatingRoutes(r router, d managed) {
+	reply(r, api.GetHealth, d.health)
+	reply(r, api.GetMetrics, m.metrics)
+	stream(r, api.GetBackup, d.backup)
+}
+
+// healthTimeout is how long the event loop may take to handle an event.
+const healthTimeout = 3 * time.Second
+
+// health names the part that does not work, but no reason, because anyone may ask.
+func (d managed) health(ctx context.Context, _ api.None) (api.Health, error) {
+	ctx, cancel := context.WithTimeout(ctx, healthTimeout)
+	defer cancel()
+	part := ""
+	if err := d.Manager().Sync(ctx); err != nil {
+		part = "event loop"
+	} else if _, err := d.Manager().StoreSize(); err != nil {
+		part = "store"
+	} else if !brokerWorks(d.Manager().Bus().State()) {
+		part = "broker"
+	} else {
+		return api.Health{Healthy: true}, nil
+	}
+	return api.Health{}, api.ErrUnhealthy.With("part", part).Errorf("the %s of the manager does not work", part)
+}
+
+func brokerWorks(s bus.State) bool { return s.Status == bus.Ready && s.Blocked == "" }
+
+// exposition has metrics in the text format 0.0.4 of Prometheus, which wants the lines of one name together. The tests
+// read it with the parser of Prometheus, expfmt.
+type exposition struct {
+	names []string
+	texts [][]byte
+}
+
+var escapeLabel = strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`)
+
+// add adds a sample. A name that ends with _total is a counter. labels are names and values in turn.
+func (e *exposition) add(name, help string, value float64, labels ...string) {
+	at := slices.Index(e.names, name)
+	if at < 0 {
+		kind := "gauge"
+		if strings.HasSuffix(name, "_total") {
+			kind = "counter"
+		}
+		at, e.names = len(e.names), append(e.names, name)
+		e.texts = append(e.texts, fmt.Appendf(nil, "# HELP roboconf_%s %s\n# TYPE roboconf_%[1]s %[3]s\n", name, help, kind))
+	}
+	var pairs []string
+	for l := range slices.Chunk(labels, 2) {
+		pairs = append(pairs, l[0]+`="`+escapeLabel.Replace(strings.ToValidUTF8(l[1], "?"))+`"`)
+	}
+	if pairs != nil {
+		name += "{" + strings.Join(pairs, ",") + "}"
+	}
+	e.texts[at] = fmt.Appendf(e.texts[at], "roboconf_%s %s\n", name, strconv.FormatFloat(value, 'f', -1, 64))
+}
+
+func oneIf(holds bool) float64 {
+	if holds {
+		return 1
+	}
+	return 0
+}
+
+// metrics returns those of the manager with all its applications, or only those of the application of a token.
+func (m managerServer) metrics(ctx context.Context, _ api.None) (api.Bytes, error) {
+	var e exposition
+	grant, _ := api.GrantOf(ctx)
+	for _, app := range m.first.Manager().Apps() {
+		if d, err := m.first.Of(app.Name); err == nil && (grant.Application == "" || grant.Application == app.Name) {
+			e.addInstances(app)
+			e.addActivity(app)
+			e.addCosts(app.Name, d.RecentCosts(ctx))
+		}
+	}
+	if grant.Application == "" {
+		e.addManager(m)
+	}
+	return slices.Concat(e.texts...), nil
+}
+
+func (e *exposition) addInstances(app api.App) {
+	var connected, unreachable, unknown, failed float64
+	for _, st := range app.Statuses {
+		failed += oneIf(st.Failure != nil)
+		switch {
+		case !st.Machine:
+		case st.State == lifecycle.Problem:
+			unreachable++
+		case st.Unknown:
+			unknown++
+		case st.State == lifecycle.DeployedStarted:
+			connected++
+		}
+	}
+	counts, _ := app.Info()
+	for _, state := range lifecycle.States() {
+		e.add("instances", "Instances by their last known state, machines included.", float64(counts[state]),
+			"application", app.Name, "state", strings.ToLower(state.String()))
+	}
+	e.add("failed_instances", "Instances that have a failure.", failed, "application", app.Name)
+	const help = "Agents by the state of their connection."
+	e.add("agents", help, connected, "application", app.Name, "state", "connected")
+	e.add("agents", help, unreachable, "application", app.Name, "state", "unreachable")
+	e.add("agents", help, unknown, "application", app.Name, "state", "unknown")
+}
+
+func (e *exposition) addActivity(app api.App) {
+	r, of := app.Rollout, []string{"application", app.Name}
+	for _, state := range []manager.RolloutState{
+		manager.RolloutRunning, manager.RolloutStalled, manager.RolloutPaused, manager.RolloutDone, manager.RolloutAborted,
+	} {
+		e.add("rollout_state", "1 for the state of the last rollout.", oneIf(r.State == state),
+			"application", app.Name, "state", string(state))
+	}
+	e.add("rollout_steps", "Steps of the last rollout.", float64(r.Steps), of...)
+	e.add("rollout_steps_done", "Steps of the last rollout that are done.", float64(r.Done), of...)
+	e.add("rollouts_total", "Rollouts that began.", float64(r.ID), of...)
+	e.add("alarms", "Alarms whose cause lasts.", float64(len(app.Automation.Alarms)), of...)
+	e.add("rules_frozen", "1 while the rules are frozen.", oneIf(app.Automation.Frozen), of...)
+}
+
+func (e *exposition) addCosts(app string, b price.Bill) {
+	if b.Currency != "" {
+		e.add("monthly_cost", "What the existing machines cost, as far as prices are known.", b.Month,
+			"application", app, "currency", b.Currency)
+	}
+	if len(b.Lines) > 0 {
+		e.add("unpriced_parts", "Parts of machines that have no price.", float64(b.Unknown), "application", app)
+	}
+}
+
+func (e *exposition) addManager(m managerServer) {
+	running, events := m.first.Manager(), m.first.Feed()
+	broker := running.Bus().State()
+	e.add("build_info", "Always 1, with the version of the manager.", 1, "version", m.program.Version)
+	e.add("broker_up", "1 while the broker accepts the messages of the manager.", oneIf(brokerWorks(broker)))
+	e.add("broker_unconfirmed_messages", "Messages that the broker has not confirmed.", float64(broker.Outbox))
+	e.add("events_total", "Events for clients since the start of the manager.", float64(events.Revision()-events.First()))
+	e.add("event_loop_queue_length", "Messages and requests that wait for the event loop.", float64(running.Queued()))
+	if size, err := running.StoreSize(); err == nil { // otherwise the manager is not healthy
+		e.add("store_bytes", "Size of the database.", float64(size))
+	}
+	read := []metrics.Sample{ // the difference of the first two is what runtime/debug.SetMemoryLimit limits
+		{Name: "/memory/classes/total:bytes"}, {Name: "/memory/classes/heap/released:bytes"},
+		{Name: "/sched/goroutines:goroutines"},
+	}
+	metrics.Read(read)
+	e.add("memory_bytes", "Memory that the Go runtime holds.", float64(read[0].Value.Uint64()-read[1].Value.Uint64()))
+	e.add("goroutines", "Goroutines of the manager.", float64(read[2].Value.Uint64()))
+}
