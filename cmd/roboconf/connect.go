@@ -66,13 +66,18 @@ func remoteOf(reference string, o remote.Options) (*remote.Application, error) {
 	if _, err := hostAt(root).Find(reference); err == nil {
 		return nil, nil
 	}
+	return openRemote(dir, name, o)
+}
+
+// openRemote is remoteOf by the files alone.
+func openRemote(dir, name string, o remote.Options) (*remote.Application, error) {
 	e, err := environment.Open(dir, name)
 	if err != nil || e.Manager == (environment.Host{}) {
 		return nil, err
 	}
 	if platforms().ForTarget(e.Target).SharesHost { // recipes of the model would run there
 		return nil, fmt.Errorf("%s: its machines would be processes of %s, the host of its manager; "+
-			"use hosts or a container engine", reference, e.Manager)
+			"use hosts or a container engine", deployment.In(dir, name), e.Manager)
 	}
 	o.Platforms = platforms()
 	o.Dir, o.Serve, o.Committed, o.CommandLine = dir, serveWord, server.Committed(), selectorOf(dir, name).command

@@ -12,7 +12,7 @@ import (
 )
 
 func managersCommand(s streams) *cobra.Command {
-	return &cobra.Command{
+	manage := &cobra.Command{
 		Use:   "manage",
 		Short: "Start the managers of environments again after a restart of this host",
 		Long: "Starts the manager of every application that was pushed from this host and has none: after a restart of the host, or after a crash.\n" +
@@ -25,7 +25,7 @@ func managersCommand(s streams) *cobra.Command {
 			}
 			list, wrong := hostAt(root).List() // others may be damaged
 			for _, f := range list {
-				if f.Environment == "" {
+				if f.Environment == "" || f.Superseded {
 					continue
 				}
 				d, err := connectTo(cmd.Context(), f)
@@ -42,4 +42,6 @@ func managersCommand(s streams) *cobra.Command {
 			return wrong
 		},
 	}
+	manage.AddCommand(backupCommand(s), restoreManagerCommand(s))
+	return manage
 }

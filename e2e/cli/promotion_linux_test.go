@@ -125,6 +125,7 @@ func TestPromotionFromALaptop(t *testing.T) {
 
 	l.change(t, "environments", "expires = 8h", "expires = 2d")
 	l.pass(t, 24*time.Hour)
+	l.losesItsState(t)
 	l.moves(t)
 	l.restartsFront(t)
 
@@ -140,6 +141,18 @@ func TestPromotionFromALaptop(t *testing.T) {
 	if left := l.account.Left(t); left != nil {
 		t.Errorf("left in the cloud: %q", left)
 	}
+}
+
+// losesItsState continues with a manager that is restored from a backup.
+func (l *laptop) losesItsState(t *testing.T) {
+	on, file := deployment.In(l.dir, "staging"), filepath.Join(t.TempDir(), "backup")
+	l.roboconf(t, "has the backup", "manage", "backup", file, "--site", on)
+	f, _ := l.managed(t, on)
+	l.killManagerOf(t, on)
+	if err := os.RemoveAll(f.Dir); err != nil {
+		t.Fatal(err)
+	}
+	l.roboconf(t, "10 of 10 started", "manage", "restore", file, "--site", on)
 }
 
 // moves takes the laptop to another network, which the firewall does not know at first.

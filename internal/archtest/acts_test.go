@@ -53,6 +53,7 @@ var forScripts = map[string]string{
 	"GetPicture": "the console draws it", "GetConsoleUpdates": "for browsers", "GetConsolePage": "for browsers",
 	"PostSession": "for browsers", "PostSessionRemoval": "for browsers",
 	"GetOpenAPI": "for generators of clients",
+	"GetMetrics": "for Prometheus", "GetHealth": "for monitors",
 }
 
 // wiring is what commands may call in package deployment: it names and finds deployments, and acts on none.

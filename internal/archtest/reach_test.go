@@ -82,7 +82,7 @@ var mayReach = []importRule{
 		docs/reference
 		github.com/emersion/... simulator/calibrate simulator/explore simulator/rehearsal
 		catalogue/... cmd/roboconf/history runtime/... docker/... editor/... tui/... samples course internal/...
-		software.sslmate.com/... golang.org/x/crypto golang.org/x/image go.etcd.io/bbolt
+		software.sslmate.com/... golang.org/x/crypto golang.org/x/image go.etcd.io/bbolt filippo.io/age
 		github.com/rabbitmq/amqp091-go github.com/spf13/... github.com/fsnotify/fsnotify github.com/sahilm/fuzzy
 		github.com/aws/... github.com/Azure/... github.com/gophercloud/... simulator/player server/...
 		github.com/creack/pty golang.org/x/net github.com/coder/websocket
@@ -272,6 +272,8 @@ var mayReach = []importRule{
 		"it injects faults into machines of any target and links to any broker, which the deployment passes in",
 		values + machines + apiTypes + "runtime/bus internal/proxy runtime/fault",
 	},
+	{"runtime/deployment/backup", "it is a file format", ""},
+	{"internal/agefile", "it encrypts any file", "filippo.io/age"},
 	{"runtime/deployment/outputlog", "it stores lines; the deployment passes them in", apiTypes},
 	{"runtime/deployment/updates", "it merges streams; their sources are passed in", apiTypes + "runtime/plan/..."},
 	{"runtime/environment", "it reads a few small files", settings + `
@@ -385,6 +387,7 @@ var mayReach = []importRule{
 		internal/proxy internal/secret runtime/api/client runtime/bus golang.org/x/net internal/jsonfile
 		runtime/deployment runtime/deployment/brokers runtime/deployment/faults runtime/deployment/outputlog
 		runtime/deployment/updates github.com/coder/websocket
+		runtime/deployment/backup
 		runtime/environment/... runtime/eventloop runtime/managerd/... runtime/platform runtime/platform/reach
 		runtime/plugin runtime/plugin/mock runtime/plugin/mustache runtime/target/userdata samples server/...
 		internal/i18n internal/shellword simulator/trace/recorded tui/sanitize
