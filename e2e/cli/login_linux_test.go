@@ -26,7 +26,7 @@ func (p *staging) servesAColleague(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, dir := range []string{clone, p.dir} {
-		clitest.Write(t, filepath.Join(dir, "commands", "rest.commands"), "stop all /web1\n")
+		clitest.Write(t, filepath.Join(dir, "commands", "rest.commands"), "stop all /db\n")
 	}
 	colleague.roboconfIn(t, clone, "6 of 6 started", "push", "--yes", "--to", "staging")
 	p.roboconf(t, "token:author", "history", "--at", "staging", p.dir)
