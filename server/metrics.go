@@ -162,7 +162,8 @@ func (e *exposition) addManager(m managerServer) {
 		e.add("store_bytes", "Size of the database.", float64(size))
 	}
 	read := []metrics.Sample{ // the difference of the first two is what runtime/debug.SetMemoryLimit limits
-		{Name: "/memory/classes/total:bytes"}, {Name: "/memory/classes/heap/released:bytes"},
+		{Name: "/memory/classes/total:bytes"},
+		{Name: "/memory/classes/heap/released:bytes"},
 		{Name: "/sched/goroutines:goroutines"},
 	}
 	metrics.Read(read)

@@ -14,8 +14,12 @@ func TestOnlyTheWholeFileWithItsPassphraseIsRead(t *testing.T) {
 		written, given, want string
 		cut                  int
 	}{
-		{"", "", "content", 0}, {"a", "a", "content", 0}, {"a", "a", "truncated or damaged", 1},
-		{"a", "b", "is wrong", 0}, {"a", "", "is encrypted", 0}, {"", "a", "is not encrypted", 0},
+		{"", "", "content", 0},
+		{"a", "a", "content", 0},
+		{"a", "a", "truncated or damaged", 1},
+		{"a", "b", "is wrong", 0},
+		{"a", "", "is encrypted", 0},
+		{"", "a", "is not encrypted", 0},
 	} {
 		var file bytes.Buffer
 		err := Encrypt(&file, c.written, func(w io.Writer) error { _, err := io.WriteString(w, "content"); return err })

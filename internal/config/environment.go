@@ -55,8 +55,11 @@ func ReadEnvironment(fsys fs.FS, name string) (Environment, error) {
 		properties.Soften(e.Refuse(entry, diag.Say("it has no effect, because the environment is protected")))
 	}
 	for _, needs := range [][2]string{
-		{KeyURL, KeyListen}, {KeyHistorical, KeyListen}, {KeyCertificate, KeyListen},
-		{KeyCertificate, KeyTLSKey}, {KeyTLSKey, KeyCertificate},
+		{KeyURL, KeyListen},
+		{KeyHistorical, KeyListen},
+		{KeyCertificate, KeyListen},
+		{KeyCertificate, KeyTLSKey},
+		{KeyTLSKey, KeyCertificate},
 	} {
 		value, needed := e.Valid(needs[0]), needs[1]
 		if value != "" && value != "false" && e.Map[needed] == "" && !e.Wrong(needed) && !e.Misspelt(needed) {
