@@ -166,6 +166,10 @@ func (o *backupOptions) restore(cmd *cobra.Command, s streams, file string) erro
 		return fmt.Errorf("%s is a backup of %s; restore it %s", file, deployment.In(b.Application, b.Environment),
 			b.place())
 	}
+	if usesLogin(deployment.In(dir, environment)) {
+		return errors.New("a restore needs the host of the new manager, but this application is reached with a token; " +
+			"log out or unset ROBOCONF_MANAGER, and name the host with manager = ssh://USER@HOST or run this there")
+	}
 	if _, err := os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
 		if err := b.writeFiles(dir); err != nil {
 			return fmt.Errorf("write the files of %s: %w", b.Application, err)
