@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"time"
 
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
@@ -24,6 +25,7 @@ func serveManager(source string) error {
 	root, h := os.Getenv(dirEnv), &host{child: &child{in: os.Stdout}, up: map[target.Key]bool{}}
 	o := deployment.Options{
 		Root: root, Source: source, Brokers: drivers.All(), Trust: deployment.TrustIn(root),
+		Beat: 10 * time.Second, // with 1 s, a thousand agents that share two busy cores miss their heartbeats
 		Platforms: platform.Registry{{
 			Kind: "crowd", Handlers: []string{"crowd"}, Local: true, Recipes: platform.Simulated,
 			Open: func(platform.Deployment) platform.Provider { return provider{h} },
