@@ -16,6 +16,10 @@ const holds = (outer, inner) => inner === outer || inner.startsWith(outer + '/')
 const byUrgency = (a, b) => URGENCY.indexOf(a.tone) - URGENCY.indexOf(b.tone);
 const sizeOf = layout => [layout.width * CELL_W + 2 * MARGIN, layout.height * CELL_H + 2 * MARGIN];
 
+// Reports whether a box is in a view, or at most a share of its size away.
+const isNear = (box, {x, y, width, height}, share) => box.x < x + (1 + share) * width &&
+  box.x + box.width > x - share * width && box.y < y + (1 + share) * height && box.y + box.height > y - share * height;
+
 function fill(element, attributes, ...children) {
   for (const name in attributes) element.setAttribute(name, attributes[name]);
   element.append(...children);
@@ -239,6 +243,8 @@ class Picture {
     if (best && !this.zoomed) this.scale = whole(best) >= READABLE ? whole(best) : clamp(wide(best), READABLE, 1);
     this.resize();
     if (!known) this.reveal();
+    const view = this.visible(); // the corners of a large picture may be empty
+    if (best && !best.boxes.some(box => isNear(box, view, 0))) this.reveal(this.activeBox());
     this.paint();
     this.describe();
   }
@@ -284,24 +290,22 @@ class Picture {
     };
   }
 
-  // Scrolls to the active box; to its name if it is larger than the window.
-  reveal() {
-    const box = this.boxOf.get(this.active);
+  // Scrolls a box to the middle unless it is visible; to its name if it is larger than the window.
+  reveal(box = this.boxOf.get(this.active)) {
     if (!box) return;
-    const view = this.visible(), way = (offset, excess) => Math.min(offset - 1, Math.max(0, offset + excess + 1));
+    const view = this.visible();
+    const way = (offset, excess) => offset >= 0 && offset + excess <= 0 ? 0 : offset + Math.min(excess / 2, -1);
     this.window.scrollBy(way(box.x - view.x, box.width - view.width) * CELL_W * this.scale,
       way(box.y - view.y, box.height - view.height) * CELL_H * this.scale);
   }
 
-  // Draws the boxes that are at most one window away, and removes the others. A small picture is drawn whole.
+  // Draws the boxes in and near the window, and removes the others. A small picture is drawn whole.
   paint() {
     const boxes = this.layout?.boxes ?? [], active = this.boxOf.get(this.active);
     const view = boxes.length > FOLD_ABOVE && this.visible();
-    const near = box => box.x < view.x + 2 * view.width && box.x + box.width > view.x - view.width &&
-      box.y < view.y + 2 * view.height && box.y + box.height > view.y - view.height;
     let before = null;
     boxes.forEach((box, i) => {
-      if (view && box !== active && !near(box)) {
+      if (view && box !== active && !isNear(box, view, 0.2)) {
         this.drawn.get(box)?.element.remove();
         this.drawn.delete(box);
         return;
