@@ -20,6 +20,7 @@ import (
 type reader struct {
 	address, secret string
 	client          http.Client
+	news            chan struct{} // signals that a value has arrived
 
 	mu       sync.Mutex
 	since    map[string]time.Time // of the state of each instance, as the reader shows it
@@ -50,7 +51,9 @@ func request[V any](ctx context.Context, r *reader, method, path, body string, t
 		var v V
 		if err = values.Decode(&v); err == nil {
 			r.mu.Lock()
-			err = take(v)
+			if err = take(v); len(r.news) == 0 {
+				r.news <- struct{}{}
+			}
 			r.mu.Unlock()
 		}
 	}
@@ -59,6 +62,7 @@ func request[V any](ctx context.Context, r *reader, method, path, body string, t
 
 func logIn(ctx context.Context, token api.Credential) (*reader, error) {
 	r := &reader{address: token.Address, secret: token.Secret, since: map[string]time.Time{}}
+	r.news = make(chan struct{}, 1)
 	r.client.Transport = &http.Transport{MaxIdleConnsPerHost: 6}
 	body := fmt.Sprintf(`{"secret": %q}`, token.Secret)
 	return r, request(ctx, r, http.MethodPost, "/v1/session", body, func(session api.Credential) error {
@@ -146,8 +150,10 @@ func (r *reader) followConsole(ctx context.Context, number int) error {
 	return context.Cause(ctx)
 }
 
-// reload gets a value whenever it is outdated, with the pause of the console.
+// reload gets a value whenever it is outdated, at the highest rate of the console.
 func (r *reader) reload(ctx context.Context, outdated <-chan struct{}, path string, into *json.RawMessage) (err error) {
+	rate := time.NewTicker(250 * time.Millisecond)
+	defer rate.Stop()
 	for err == nil {
 		select {
 		case <-ctx.Done():
@@ -155,7 +161,7 @@ func (r *reader) reload(ctx context.Context, outdated <-chan struct{}, path stri
 		case <-outdated:
 		}
 		err = request(ctx, r, http.MethodGet, path, "", func(v json.RawMessage) error { *into = v; return nil })
-		<-time.After(250 * time.Millisecond)
+		<-rate.C
 	}
 	return err
 }

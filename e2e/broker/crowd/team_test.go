@@ -134,7 +134,7 @@ func verify(ctx context.Context, b *testing.B, owner *client.Client, readers []*
 			select {
 			case <-ctx.Done():
 				b.Fatalf("reader %d: %v", i, err)
-			case <-time.After(50 * time.Millisecond):
+			case <-r.news:
 			}
 		}
 		if limit := tabs[i%len(tabs)].limit; n > beyond[limit] {
