@@ -27,7 +27,7 @@ func (m managerServer) siteRoutes(r router, d managed) {
 	site, err := m.site.get()
 	s, own := siteRequest{site, d}, router{}
 	reply(own, api.PostSession, func(ctx context.Context, q api.LoginRequest) (api.Credential, error) {
-		return s.LoginContext(ctx, q.Secret)
+		return s.Login(ctx, q.Secret)
 	})
 	reply(own, api.GetSession, func(ctx context.Context, _ api.None) (api.Grant, error) { return grantOf(ctx), nil })
 	accept(own, api.PostSessionRemoval, func(ctx context.Context, _ api.None) error {

@@ -116,7 +116,7 @@ func (c *call) session() string {
 
 // login ignores the user, because the token has a name.
 func login(c *call) error {
-	session, err := c.guard.Login(c.req, c.req.Header.Get("p"))
+	session, err := c.guard.Login(c.req.Context(), c.req.Header.Get("p"))
 	switch {
 	case errors.As(err, new(*api.Error)):
 		return denied.wrap(err)

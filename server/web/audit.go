@@ -14,6 +14,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -36,11 +37,16 @@ const (
 
 // audit appends records to the files in a folder.
 type audit struct {
-	dir string
-	mu  sync.Mutex
+	dir   string
+	mu    sync.Mutex
+	reads rate
 }
 
 func (a *audit) add(to auditFile, r api.AuditRecord) error {
+	isRead := to == otherRequests && r.Status == http.StatusOK && strings.HasPrefix(r.Request, http.MethodGet)
+	if isRead && a.reads.add(r.Client+" "+r.Name+" "+r.Request, 1) > 1 { // a console repeats its requests
+		return nil
+	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	name := filepath.Join(a.dir, string(to))

@@ -55,13 +55,8 @@ func (g *Guard) Admit(req *http.Request, secret string, role api.Role) (*http.Re
 	return req, nil
 }
 
-// Login begins a session with a token or a link.
-func (g *Guard) Login(req *http.Request, secret string) (api.Credential, error) {
-	return g.LoginContext(req.Context(), secret)
-}
-
-// LoginContext is Login for the context of a request.
-func (g *Guard) LoginContext(ctx context.Context, secret string) (api.Credential, error) {
+// Login begins a session with a token or a link. ctx is that of the request.
+func (g *Guard) Login(ctx context.Context, secret string) (api.Credential, error) {
 	x := exchangeOf(ctx)
 	if g.logins.add(x.record.Client, 0) >= maxLogins {
 		return api.Credential{}, g.refuse(x, api.ErrTooMany.Errorf("too many logins; try again in a minute"))

@@ -215,18 +215,18 @@ func TestLimitsOfLoginsAndRequests(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		token, req := s.token(api.Reader, ""), get("/").WithContext(ctx)
 		for range maxLogins {
-			must(s.Login(req, token))
+			must(s.Login(ctx, token))
 		}
 		for range maxRequests {
 			must(s.Admit(req, token, api.Reader))
 		}
-		_, login := s.Login(req, token)
+		_, login := s.Login(ctx, token)
 		if _, err := s.Admit(req, token, api.Reader); !errors.Is(err, api.ErrTooMany) || !errors.Is(login, api.ErrTooMany) {
 			t.Errorf("past the limits: %v, %v", login, err)
 		}
 		cancel()
 		time.Sleep(time.Minute)
-		must(s.Admit(req, must(s.Login(req, token)).Secret, api.Reader))
+		must(s.Admit(req, must(s.Login(ctx, token)).Secret, api.Reader))
 	})
 }
 
@@ -242,6 +242,21 @@ func TestStrangersCannotFloodTheAudit(t *testing.T) {
 		list := must(s.Audit())
 		if len(list) != 2+maxRefusals || list[0].Request != "POST /v1/down" || list[1].Request != "GET /v1/status" ||
 			list[len(list)-1].Status != 429 || must(os.Stat(full)).Size() >= maxAuditSize {
+			t.Errorf("the audit has %+v", list)
+		}
+	})
+}
+
+func TestARepeatedReadIsAuditedOnceAMinute(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := openSite(t, t.TempDir())
+		token := "Bearer " + s.token(api.Admin, "")
+		for range 4 {
+			s.send(get("http://localhost/v1/status"), "Authorization", token)
+			s.send(get("http://localhost/v1/backup"), "Authorization", token) // it needs more than a reader
+			time.Sleep(30 * time.Second)
+		}
+		if list := must(s.Audit()); len(list) != 2+4 {
 			t.Errorf("the audit has %+v", list)
 		}
 	})
