@@ -103,26 +103,39 @@ func linkState(from, to string) error {
 	})
 }
 
-// copySource copies the files of the application; those of its release if its folder is gone.
+// copySource copies the model of the current release, because the folder of the application may have a draft. Its
+// settings come from that folder, unless it is gone.
 func (s *Running) copySource(ctx context.Context, to string) error {
-	from, more := s.Source, []string{".roboconf"}
-	if isMissing(from) {
-		app, _ := s.manager.App(s.Name)
-		list, err := s.keptReleases(app)
-		if err != nil {
-			return err
-		}
-		from = s.releasesDir(list.current().Folder)
+	app, _ := s.manager.App(s.Name)
+	list, err := s.keptReleases(app)
+	if err != nil {
+		return err
 	}
+	settings := []string{".roboconf"}
 	for _, properties := range target.Each(s.Target) {
-		if extra := properties[target.UserDataExtra]; extra != "" {
-			more = append(more, filepath.ToSlash(filepath.Clean(extra)))
+		if extra := properties[target.UserDataExtra]; filepath.IsLocal(extra) {
+			settings = append(settings, filepath.ToSlash(filepath.Clean(extra)))
 		}
 	}
-	if err := cmp.Or(os.MkdirAll(to, 0o700), template.CopyModel(ctx, from, to, more...)); err != nil {
-		return fmt.Errorf("copy %s: %w", from, err)
+	copyModel := func(from, to string) error {
+		if err := cmp.Or(os.MkdirAll(to, 0o700), template.CopyModel(ctx, from, to, settings...)); err != nil {
+			return fmt.Errorf("copy %s: %w", from, err)
+		}
+		return nil
 	}
-	return nil
+	released := s.releasesDir(list.current().Folder)
+	if list.current().Folder == "" || isMissing(released) {
+		return copyModel(s.Source, to)
+	}
+	if err := copyModel(released, to); err != nil || isMissing(s.Source) {
+		return err
+	}
+	draft := to + "%draft" // no application has such a name
+	err = copyModel(s.Source, draft)
+	for _, name := range settings {
+		err = cmp.Or(err, replaceWithCopy(filepath.Join(to, name), filepath.Join(draft, name)))
+	}
+	return cmp.Or(err, os.RemoveAll(draft))
 }
 
 // addCredentials adds the secrets and the permissions of the application to a manifest.

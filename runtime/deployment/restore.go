@@ -129,6 +129,12 @@ func (r *restoration) relocate() error {
 			return fmt.Errorf("the backup has an application with the name %q", a.Name)
 		case a.Name == r.manifest.Application:
 			all[n].Source = r.o.Source
+		case !isMissing(r.path(uploadedFolder, filepath.Base(a.Source))): // its files are a part of the deployment
+			root, err := absolute(r.host.Root)
+			if err != nil {
+				return err
+			}
+			all[n].Source = filepath.Join(root, filepath.Base(r.dir), uploadedFolder, filepath.Base(a.Source))
 		case name != a.Name || taken:
 			to := filepath.Join(filepath.Dir(r.o.Source), a.Name)
 			if name, _ := nameOf(to); name != a.Name {

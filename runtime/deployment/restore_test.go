@@ -18,6 +18,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/deployment/backup"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest/fixture"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -316,6 +317,34 @@ func TestRestoreReadsFormat1(t *testing.T) {
 		d.Reach(lifecycle.NotDeployed, "/vm/server")
 		if releases, err := d.Current().Releases(t.Context()); err != nil || len(releases) != 1 || d.Takeover.Term.Count() != 2 {
 			t.Errorf("the releases are %v, %v, after %+v", releases, err, d.Takeover)
+		}
+	})
+}
+
+func TestABackupHasTheReleaseAndNoDraft(t *testing.T) {
+	fixture.Run(t, func(t *testing.T) {
+		d, dir := newMoving(t, false), t.TempDir()
+		const target = ".roboconf/targets/new.properties"
+		d.Write(fixture.Files{fixture.Graph: "Draft {", target: "handler = local\n"})
+		_, err := backup.Unpack(bytes.NewReader(d.backUp()), dir)
+		d.Must(err)
+		for name, want := range map[string]string{fixture.Graph: "Db.*", target: "local"} {
+			if text, err := os.ReadFile(filepath.Join(dir, backup.Files, "shop", name)); !bytes.Contains(text, []byte(want)) {
+				t.Errorf("%s has %q, %v", name, text, err)
+			}
+		}
+	})
+}
+
+func TestAnUploadedApplicationStaysInTheRestoredDeployment(t *testing.T) {
+	fixture.Run(t, func(t *testing.T) {
+		d := newMoving(t, false)
+		d.Must(d.JoinUploaded(t.Context(), fixture.App(t, "blog", nil)))
+		d.takeOver(d.backUp())
+		blog, err := d.Of("blog")
+		d.Must(err)
+		if _, err := os.Stat(filepath.Join(blog.Source, fixture.Graph)); err != nil || !blog.Current().Uploaded() {
+			t.Errorf("it is in %s: %v", blog.Source, err)
 		}
 	})
 }
