@@ -43,8 +43,13 @@ func (rs *runs) reportConsole(url string, err error) {
 	case url == "":
 		rs.message = pane.Tell{Text: err.Error(), Problem: true}
 	case err != nil:
-		rs.do(pane.Copy{Text: url})
-		rs.message = pane.Tell{Text: "no browser: paste the copied link, or run roboconf open --print"}
+		rs.do(pane.Confirm{
+			Title: "Copy the link to the console?", Yes: true,
+			Lines: []string{
+				"No browser could be started.", "The link logs in once, within 10 minutes.", "roboconf open --print prints one.",
+			},
+			Then: func() []pane.Intent { return []pane.Intent{pane.Copy{Text: url}} },
+		})
 	default:
 		rs.message = pane.Tell{Text: "opening the console in the browser"}
 	}

@@ -83,7 +83,12 @@ func (rs *runs) proposeSaved(c consent) {
 		plan, err = find(ctx)
 		return err
 	}, func(err error) {
-		if rs.lab == lab {
+		switch {
+		case rs.lab != lab:
+		case api.Arg(err, "role") == string(api.Author):
+			rs.lens(Run, "instances")
+			rs.message = pane.Tell{Text: "your token may look at this deployment, but not apply files"}
+		default:
 			rs.showOpenPlan(plan, err)
 			rs.proposed(plan, c, err)
 		}
