@@ -43,7 +43,8 @@ var usualWords = []struct{ words, commands string }{
 	{"catalog catalogue package pkg", "packages"},
 	{"prune gc", "clean"},
 	{"environment environments cloud destination", "env add, env list"},
-	{"open edit ui tui", "DIR"},
+	{"edit ui tui", "DIR"},
+	{"web dashboard browse", "open"},
 }
 
 // usualSubcommands are words of similar tools, with our subcommand that does the same.

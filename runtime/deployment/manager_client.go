@@ -114,7 +114,11 @@ func (f Record) NotRunning() error {
 	if err := f.superseded(); err != nil {
 		return api.ErrNoManager.Errorf("%w", err)
 	}
-	return api.ErrNoManager.Errorf("the manager of %s is not running; start it with %s", f.Name, f.startCommand())
+	start := f.startCommand()
+	if f.Environment != "" { // a push may undo the release of a colleague
+		start = "roboconf manage on its host, or apply your files too with " + start
+	}
+	return api.ErrNoManager.Errorf("the manager of %s is not running; start it with %s", f.Name, start)
 }
 
 // App returns the application from its manager, otherwise as the last one stored it.

@@ -375,7 +375,7 @@ func notFound(what, environment string, all []Record) error {
 		advice = "; it runs " + strings.Join(places, " and ")
 	case environment != "":
 		advice = fmt.Sprintf("; roboconf push --to %s %s deploys it", shellword.Join(environment), shellword.File(what))
-		advice = expiryHint(source, environment) + advice
+		advice = expiryHint(source, environment) + loginHint(source, environment) + advice
 	case len(all) == 0:
 		advice = ": nothing is deployed on this host; roboconf up DIR does that"
 	}

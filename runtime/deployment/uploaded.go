@@ -218,3 +218,13 @@ func (s *Running) CheckAuthor() error {
 	}
 	return api.ErrUntrusted.Errorf("the recipes of these files would run on the host of the manager; %s", advice)
 }
+
+// loginHint is for a colleague who has the files of an environment whose manager listens on another host.
+func loginHint(source, name string) string {
+	e, err := environment.Open(source, name)
+	if err != nil || e.Web.Listen == "" {
+		return ""
+	}
+	login := shellword.Join("roboconf", "login", "ADDRESS", "--at", name)
+	return " on this host; if a colleague has pushed it, get a token and run " + login
+}

@@ -55,7 +55,8 @@ func Open(o Options) (*Injector, error) {
 		l, err := net.Listen("tcp", k.Address)
 		if err != nil {
 			s.Close()
-			return nil, fmt.Errorf("%s: %w; the agent of %s knows this address: end what has it, or roboconf down first", opening, err, k.Key.Scope)
+			const advice = "try again when it is free, or end what has it"
+			return nil, fmt.Errorf("%s: %w; the agent of %s knows this address: %s", opening, err, k.Key.Scope, advice)
 		}
 		s.serve(k, l)
 	}
