@@ -76,3 +76,16 @@ func TestActsAreQuotedCommands(t *testing.T) {
 		}
 	}
 }
+
+func TestUnknownStatesAreCountedApart(t *testing.T) {
+	for want, got := range map[string]string{
+		"2 of 6 started":              startedWords(2, 0, 6),
+		"2 of 6 started, 4 not known": startedWords(2, 4, 6),
+		"the state is not known":      startedWords(0, 6, 6),
+		"0 of 0 started":              startedWords(0, 0, 0),
+	} {
+		if got != want {
+			t.Errorf("%q, want %q", got, want)
+		}
+	}
+}

@@ -91,7 +91,7 @@ func (p presenter) health(app api.App) api.Card {
 			card.Shares, worst = append(card.Shares, api.Share{Tone: t, Count: count[t]}), t
 		}
 	}
-	card.Badges = []api.Badge{p.badge(worst, fmt.Sprintf("%d of %d started", started, len(app.Statuses)))}
+	card.Badges = []api.Badge{p.badge(worst, startedWords(started, count[api.ToneUnknown], len(app.Statuses)))}
 	if outdated > 0 {
 		card.Badges = append(card.Badges, p.badge(api.ToneWaiting, fmt.Sprintf("outdated instances: %d", outdated)))
 	}
@@ -105,6 +105,17 @@ func (p presenter) health(app api.App) api.Card {
 		card.Badges = append(card.Badges, p.badge(api.ToneWaiting, "injected fault: "+f.Fault))
 	}
 	return card
+}
+
+// startedWords counts instances as roboconf status does.
+func startedWords(started, unknown, all int) string {
+	switch unknown {
+	case 0:
+		return fmt.Sprintf("%d of %d started", started, all)
+	case all:
+		return "the state is not known"
+	}
+	return fmt.Sprintf("%d of %d started, %d not known", started, all, unknown)
 }
 
 // summary is health with the acts on all instances.
