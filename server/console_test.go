@@ -110,6 +110,11 @@ func TestConsoleRollsOutAndReturns(t *testing.T) {
 		}
 		d.ok(requestOf(rollout.Acts[0]), confirming(protected))
 		pass(time.Minute)
+		for _, want := range []string{"wait at a gate: new Server on 1 of 1", "promote rollout", "rollout 1 is done"} {
+			if got := fmt.Sprint(d.journal("timeline")); strings.Count(got, want) != 1 {
+				t.Errorf("want %q once in %s", want, got)
+			}
+		}
 		if got := d.cards("rollout")[1].Links[0].Fragment; got != "app=shop&release=1&view=plan" {
 			t.Error(got)
 		}
@@ -166,6 +171,24 @@ func TestConsoleRefusesWrongParameters(t *testing.T) {
 			"page?view=x", "page?view=plan&lang=de", "updates?journal=x", "updates?limit=-1", "updates?limit=8001",
 		} {
 			d.refused(http.StatusBadRequest, api.ErrBadRequest.Code, "GET /v1/console/"+wrong)
+		}
+	})
+}
+
+func TestTimelineMarksRefusals(t *testing.T) {
+	fixture.Run(t, func(t *testing.T) {
+		d := started(t, onThisHost)
+		before := len(d.journal("timeline"))
+		d.refused(http.StatusNotFound, api.ErrNoInstance.Code, operating("stop /vm/wbe"))
+		d.refused(http.StatusNotFound, api.ErrNoInstance.Code, operating("stop all /wm"))
+		for lang, want := range map[string]string{
+			"en": "{failed refused}stop /vm/wbe: shop has no such instance",
+			"fr": "{failed refusé}arrêter /vm/wbe : shop n'a pas cette instance",
+		} {
+			got := d.journal("timeline&lang=" + lang)[before:]
+			if len(got) != 2 || fmt.Sprint(got[0].State, got[0].Text) != want || got[1].State != got[0].State {
+				t.Errorf("%v, want %s", got, want)
+			}
 		}
 	})
 }

@@ -63,7 +63,7 @@ type Record struct {
 	From      string    `json:"from,omitempty"`      // the state before a change
 	To        string    `json:"to,omitempty"`        // the state after a change
 	Text      string    `json:"text,omitempty"`
-	Failed    bool      `json:"failed,omitempty"` // the instance has a failure after this change
+	Failed    bool      `json:"failed,omitempty"` // the change leaves a failure, or the operation is refused
 	Seq       uint64    `json:"seq,omitempty"`    // newer records have higher numbers
 
 	Run manager.CommandRun `json:"-"` // as in the store; clients have it in Text

@@ -120,9 +120,10 @@ func history(s eventloop.Step) []store.Record {
 		list = append(list, store.Record{At: s.At, Kind: kind, App: app, Instance: instance, Operation: op, Text: text})
 		return &list[len(list)-1]
 	}
+	do, _ := s.Event.(manager.Do)
 	switch e := s.Event.(type) {
 	case manager.Do:
-		add("operation", e.App, "", e.ID, operationWords(e.Op))
+		add("operation", e.App, "", e.ID, operationWords(e.Op)).Failed = whollyRefused(e, s)
 	case manager.MachineCreated:
 		if e.Error == "" {
 			add("created", e.App, e.Path, "", fmt.Sprintf("machine of generation %d", e.Gen))
@@ -141,7 +142,7 @@ func history(s eventloop.Step) []store.Record {
 			add("result", e.App, e.Path, e.ID, string(e.Outcome)+": "+e.Reason)
 		case manager.Answer:
 			for _, err := range e.Errors {
-				add("refusal", "", "", e.ID, err.Error())
+				add("refusal", do.App, "", e.ID, err.Error())
 			}
 		case manager.CreateMachine:
 			add("machine", e.App, e.Path, "", fmt.Sprintf("create, generation %d, of target %s", e.Gen, e.Target))
@@ -173,8 +174,22 @@ func history(s eventloop.Step) []store.Record {
 	return list
 }
 
+// whollyRefused reports whether a step executes nothing of an operation. A bulk operation goes on after an error.
+func whollyRefused(do manager.Do, s eventloop.Step) bool {
+	for _, e := range s.Effects {
+		if a, is := e.(manager.Answer); is && a.ID == do.ID && len(a.Errors) > 0 {
+			switch do.Op.(type) {
+			case manager.DeployAndStart, manager.StopAll, manager.UndeployAll:
+				return errors.As(a.Errors[0], new(*manager.NoInstanceError))
+			}
+			return true
+		}
+	}
+	return false
+}
+
 func changeWords(e manager.Changed) string {
-	if e.Failure == nil {
+	if e.Failure == nil || e.Failure.Message == e.Reason() {
 		return e.Reason()
 	}
 	return e.Reason() + "; " + e.Failure.Operation + ": " + e.Failure.Message
@@ -208,6 +223,16 @@ func operationWords(op manager.Op) string {
 		return "restart " + op.Path
 	case manager.Reload:
 		return "reload " + op.Path
+	case manager.Watch:
+		return "wait at a gate: " + op.Stage
+	case manager.PromoteRollout:
+		return "promote rollout"
+	case manager.PauseRollout:
+		return "pause rollout"
+	case manager.ContinueRollout:
+		return "continue rollout"
+	case manager.AbortRollout:
+		return "abort rollout"
 	case manager.RunCommand:
 		return "execute " + op.Command
 	case manager.SetJob:

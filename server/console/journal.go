@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/roboconf/workbench/runtime/api"
@@ -61,7 +62,7 @@ func (p presenter) readTimeline(q *api.ConsoleQuery) (entries []api.JournalEntry
 
 func (p presenter) timelineEntry(r api.Record) (api.JournalEntry, bool) {
 	e, listed := recorded.Entry(r)
-	if !listed {
+	if !listed && r.Kind != "rollout" {
 		return api.JournalEntry{}, false
 	}
 	out := api.JournalEntry{Seq: r.Seq, Time: r.At, Path: e.Path, Text: p.Say(e.Text)}
@@ -69,6 +70,8 @@ func (p presenter) timelineEntry(r api.Record) (api.JournalEntry, bool) {
 		if out.State = p.badge(toneOfState(state), state.Word()); e.Problem {
 			out.State.Tone = api.ToneFailed
 		}
+	} else if why, refused := strings.CutPrefix(e.Text, api.Refusal); refused {
+		out.State, out.Text = p.badge(api.ToneFailed, "refused"), p.Say(why)
 	}
 	return out, true
 }

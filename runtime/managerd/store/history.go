@@ -22,7 +22,7 @@ type Record struct {
 	From      string    `json:"from,omitempty"`
 	To        string    `json:"to,omitempty"`     // of a change of state
 	Text      string    `json:"text,omitempty"`   // description without secrets
-	Failed    bool      `json:"failed,omitempty"` // the instance has a failure after this change
+	Failed    bool      `json:"failed,omitempty"` // the change leaves a failure, or the operation is refused
 	Seq       uint64    `json:"-"`                // set by the store; newer records have higher numbers
 
 	Run manager.CommandRun `json:"run,omitzero"` // for the kind "command"; earlier versions wrote none

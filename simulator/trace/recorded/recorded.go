@@ -18,7 +18,12 @@ func Entry(r api.Record) (trace.Entry, bool) {
 	case "operation":
 		// The history names an operation that has no words by its type, such as SetRecipes.
 		worded := strings.Contains(r.Text, " ") || r.Text == strings.ToLower(r.Text)
-		return trace.Entry{Kind: trace.Operation, Text: liveWords(r.Text)}, worded
+		return trace.Entry{Kind: trace.Operation, Text: liveWords(r.Text)}, worded && !r.Failed // its refusal follows
+	case "refusal":
+		if request, why, found := strings.Cut(r.Text, ": "); found && strings.HasPrefix(request, "request ") {
+			r.Text = liveWords(request) + ": " + why
+		}
+		return trace.Entry{Kind: trace.Operation, Text: api.Refusal + r.Text, Problem: true}, true
 	case "change":
 	default:
 		return trace.Entry{Kind: trace.Operation, Text: r.Text}, r.Kind == "rule" || r.Kind == "command"

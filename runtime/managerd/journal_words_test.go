@@ -1,0 +1,20 @@
+package managerd
+
+import (
+	"errors"
+	"testing"
+
+	"github.com/roboconf/workbench/runtime/eventloop"
+	"github.com/roboconf/workbench/runtime/fsm"
+	"github.com/roboconf/workbench/runtime/manager"
+)
+
+func TestBulkOperationsAreRefusedOnlyInPart(t *testing.T) {
+	answer := []fsm.Effect{manager.Answer{ID: "1", Errors: []error{errors.New("it has no target")}}}
+	for op, whole := range map[manager.Op]bool{manager.DeployAndStart{}: false, manager.Restart{Path: "/vm"}: true} {
+		got := history(eventloop.Step{Event: manager.Do{ID: "1", App: "shop", Op: op}, Effects: answer})
+		if len(got) != 2 || got[0].Failed != whole || got[1].App != "shop" {
+			t.Errorf("%T: %+v", op, got)
+		}
+	}
+}
