@@ -276,7 +276,7 @@ func (f *Record) warnings() []string {
 	if f.Environment == "" || !f.Platform().SharesHost {
 		return nil
 	}
-	return []string{"! run the recipes on this host, with your rights  handler = local"}
+	return []string{"! run the recipes on the host of the manager, with its rights  handler = local"}
 }
 
 // Create creates a new deployment without deploying any of its instances.
