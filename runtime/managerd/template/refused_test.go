@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"slices"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -106,5 +107,15 @@ func TestWhatIsRefusedIsAFindingFirst(t *testing.T) {
 				t.Errorf("findings %v, error %v", codes, err)
 			}
 		})
+	}
+}
+
+func TestRefusalCountsAndQuotes(t *testing.T) {
+	p := diag.Problem{Code: diag.RMMissingApplicationExportPrefix}
+	for n, want := range map[int]string{1: ": 1 severe problem: ", 2: ": 2 severe problems, the first: "} {
+		got := (&Refused{Dir: "/a/mon café", Problems: slices.Repeat([]diag.Problem{p}, n)}).Error()
+		if !strings.Contains(got, want) || strings.Contains(got, ".;") || !strings.HasSuffix(got, "check '/a/mon café'") {
+			t.Error(got)
+		}
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/diag"
@@ -61,11 +62,18 @@ func (r *Refused) Error() string {
 	for _, p := range r.Problems {
 		if check.Blocks(p) {
 			if n++; n == 1 {
-				first = p.Text(diag.English)
+				first = strings.TrimSuffix(p.Text(diag.English), ".")
 			}
 		}
 	}
-	return fmt.Sprintf("load %s: %d severe problems, the first: %s; roboconf check %[1]s shows all of them; correct them first", r.Dir, n, first)
+	command := shellword.Join("roboconf", "check", r.Dir)
+	switch n {
+	case 0: // a reusable recipe, for example
+		return fmt.Sprintf("load %s: it is not a complete application", r.Dir)
+	case 1:
+		return fmt.Sprintf("load %s: 1 severe problem: %s; see %s", r.Dir, first, command)
+	}
+	return fmt.Sprintf("load %s: %d severe problems, the first: %s; see %s", r.Dir, n, first, command)
 }
 
 // ErrKnown is the error for a template whose name and version exist already (MG-10).
