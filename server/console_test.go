@@ -192,3 +192,14 @@ func TestTimelineMarksRefusals(t *testing.T) {
 		}
 	})
 }
+
+func TestConsoleShowsTheDisplayName(t *testing.T) {
+	fixture.Run(t, func(t *testing.T) {
+		d := prepare(t, onThisHost)
+		d.Edit(fixture.Descriptor, "name = shop", "name = shöp")
+		d.serve().ok(applyAndWait)
+		if got := d.cards("applications")[0]; got.Title != "shöp" || got.Links[0].Fragment != "app=shop" {
+			t.Error(got)
+		}
+	})
+}

@@ -37,6 +37,18 @@ func (a Application) own(name, extension string) string {
 	return name + extension
 }
 
+// Title returns the name of the application as its author wrote it, with accents.
+func (s *Running) Title() string {
+	if s.Instantiated() {
+		return s.DisplayName
+	}
+	app, _ := s.manager.App(s.Name)
+	if t, there := s.manager.Template(template.ID(app.Template)); there && t.Name == s.Name {
+		return t.App.Descriptor.DisplayName
+	}
+	return s.Name
+}
+
 // logName returns the name of the file with the output of its recipes.
 func (a Application) logName() string { return a.own("recipes", ".log") }
 

@@ -299,6 +299,9 @@ func (m *Manager) exportLast() {
 // feed reports that before its files are in place.
 func (m *Manager) Templates() []*template.Template { return m.templates.AllLoaded() }
 
+// Template returns one that is loaded and not damaged, without waiting.
+func (m *Manager) Template(id template.ID) (*template.Template, bool) { return m.templates.Find(id) }
+
 // Bus returns the connection to the broker, for example to show its state.
 func (m *Manager) Bus() bus.Bus { return m.bus }
 

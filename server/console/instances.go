@@ -75,7 +75,8 @@ func (p presenter) row(present *explain.Present, s manager.Status) api.InstanceR
 
 // health returns the card of an application.
 func (p presenter) health(app api.App) api.Card {
-	card := api.Card{Title: p.Name, Facts: known(p.fact("Environment", p.Environment)), Lines: p.sayAll(app.Damaged)}
+	card := api.Card{Title: sanitize.Plain(p.Title()), Lines: p.sayAll(app.Damaged)}
+	card.Facts = known(p.fact("Environment", p.Environment))
 	count, started, outdated, worst := map[api.Tone]int{}, 0, 0, api.ToneOff
 	for _, s := range app.Statuses {
 		count[toneOf(s)]++
@@ -144,7 +145,7 @@ func (p presenter) applications() []api.Section {
 		}
 		_, worst := app.Info()
 		card.Output = p.sayAll(worst)
-		card.Links = []api.PageLink{other.linkTo("Open the application "+a.Name, url.Values{})}
+		card.Links = []api.PageLink{other.linkTo("Open the application "+card.Title, url.Values{})}
 		all.Cards = append(all.Cards, card)
 	}
 	return []api.Section{all}

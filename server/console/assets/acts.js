@@ -3,7 +3,7 @@
 import {request, routeOf} from './api.js';
 import {reloadPage} from './connection.js';
 import {h, patch} from './dom.js';
-import {encode, notify, state} from './state.js';
+import {appTitle, encode, notify, state} from './state.js';
 import {explain, text} from './text.js';
 
 const dialog = document.querySelector('dialog');
@@ -12,7 +12,7 @@ let shown = null; // the question in the dialog: {act, subject, app, environment
 const whyOff = act => act.off ?? (state.connection === 'live' ? undefined : text('the manager is not connected'));
 
 // An act that is off can still be focused and pressed, because it then shows its reason and its command.
-export function actButtons(acts, subject = state.route.app) {
+export function actButtons(acts, subject = appTitle()) {
   if (!acts) return null;
   const common = acts.every(act => act.off === acts[0].off) && acts[0].off;
   return h('div', {class: 'acts', key: 'acts'},

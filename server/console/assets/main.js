@@ -7,7 +7,7 @@ import {h, patch} from './dom.js';
 import {instancesView, paintPicture, pictureView} from './instances.js';
 import {journalQuery, journalView, paintJournal} from './journal.js';
 import {loginView, logOut, resume} from './session.js';
-import {encode, notify, onRedraw, redraw, state, stored} from './state.js';
+import {appTitle, encode, notify, onRedraw, redraw, state, stored} from './state.js';
 import {clock, explain, language, text} from './text.js';
 
 // views returns the tabs of an application. needs is for connect; paint runs after the result of draw is in the page.
@@ -69,7 +69,7 @@ function heading(view) {
   return [
     h('div', {class: 'title'},
       h('a', {href: '#'}, text('Applications')), h('span', {class: 'muted', 'aria-hidden': true}, '/'),
-      h('h1', {}, app), summary?.facts?.map(fact => h('code', {title: fact.name}, fact.text)),
+      h('h1', {}, appTitle()), summary?.facts?.map(fact => h('code', {title: fact.name}, fact.text)),
       h('div', {class: 'toolbar', role: 'status'}, badges(summary?.badges), summary?.lines)),
     h('nav', {'aria-label': text('Views')}, views().map(({name, title}) =>
       h('a', {href: '#' + encode({app, view: name, path}), 'aria-current': name === view.name && 'page'}, title))),
@@ -91,10 +91,10 @@ function moveFocus(focused) {
 }
 
 function draw() {
-  const {session, notice, route} = state, view = currentView(), focused = document.activeElement;
+  const {session, notice} = state, view = currentView(), focused = document.activeElement;
   const refused = session && state.connection === 'refused';
   Object.assign(document.documentElement, {lang: language(), className: stored.theme ?? ''});
-  document.title = [view.title, session && route.app, 'Roboconf'].filter(Boolean).join(' · ');
+  document.title = [view.title, session && appTitle(), 'Roboconf'].filter(Boolean).join(' · ');
   patch(document.getElementById('console'),
     h('button', {class: 'skip', onclick: () => document.querySelector('main').focus()}, text('Skip to the content')),
     topBar(),

@@ -47,3 +47,6 @@ export const stored = (() => {
     return {};
   }
 })();
+
+// appTitle returns the display name of the application, once the manager has sent it.
+export const appTitle = () => state.route.app && (state.summary?.title ?? state.route.app);
