@@ -52,7 +52,14 @@ func (f Record) drifts(ctx context.Context, here platform.Provider, app managerd
 		}
 		list = append(list, own...)
 	}
-	return slices.DeleteFunc(list, func(d api.Drift) bool { return slices.Contains(f.Accepted, d) }), nil
+	return slices.DeleteFunc(list, f.hasAccepted), nil
+}
+
+// hasAccepted reports whether a user has accepted a drift. Earlier versions stored a reason without parentheses.
+func (f Record) hasAccepted(d api.Drift) bool {
+	earlier := d
+	earlier.Has = strings.TrimSuffix(strings.Replace(d.Has, " (", " ", 1), ")")
+	return slices.Contains(f.Accepted, d) || slices.Contains(f.Accepted, earlier)
 }
 
 // died reports whether the manager has given up a machine, because its agent was silent and its target did not have it any more (LC-96).
@@ -88,7 +95,10 @@ func (f Record) driftsOf(
 	case m.Phase == target.Absent:
 		return []api.Drift{{Path: st.Path, What: "machine", Want: target.Running.String(), Has: api.Gone}}, nil
 	case m.Phase != target.Running:
-		has := strings.TrimSpace(m.Phase.String() + " " + m.Reason)
+		has := m.Phase.String()
+		if reason := strings.TrimSpace(m.Reason); reason != "" {
+			has += " (" + reason + ")"
+		}
 		list = append(list, api.Drift{Path: st.Path, What: "machine", Want: target.Running.String(), Has: has})
 	}
 	now := platform.PublicAddress(m)

@@ -51,7 +51,7 @@ func TestResolveDrift(t *testing.T) {
 		Kill(k target.Key, into target.Phase, reason string) bool
 	})
 	infra.Kill(first.Key, target.Stopped, "by hand")
-	if list := look(); len(list) != 1 || list[0].Has != "stopped by hand" {
+	if list := look(); len(list) != 1 || list[0].Has != "stopped (by hand)" {
 		t.Fatalf("a stopped machine: %+v", list)
 	}
 	resolve(look()[0], api.DriftRepair)
@@ -85,5 +85,14 @@ func TestDriftOfADeadMachine(t *testing.T) {
 	}})
 	if err != nil || !slices.Equal(list, []api.Drift{{Path: "/dead", What: "machine", Want: "running", Has: api.Gone}}) {
 		t.Errorf("%+v, %v", list, err)
+	}
+}
+
+func TestDriftStaysAcceptedInItsEarlierWords(t *testing.T) {
+	t.Parallel()
+	var f Record
+	f.Accepted = []api.Drift{{Has: "stopped by hand"}}
+	if !f.hasAccepted(api.Drift{Has: "stopped (by hand)"}) || f.hasAccepted(api.Drift{Has: "failed (by hand)"}) {
+		t.Error("only the same drift is accepted")
 	}
 }
