@@ -108,6 +108,9 @@ func TestConsoleRollsOutAndReturns(t *testing.T) {
 		if got := fmt.Sprint(rollout.Stages); got != "[{waiting at this gate: new Server on 1 of 1 instances}]" {
 			t.Error(got)
 		}
+		if plan := d.cards("plan"); len(plan) != 1 || plan[0].Acts != nil || rollout.Title != "Rollout 1, to release 2" {
+			t.Errorf("the plan during %q: %+v", rollout.Title, plan)
+		}
 		d.ok(requestOf(rollout.Acts[0]), confirming(protected))
 		pass(time.Minute)
 		for _, want := range []string{"wait at a gate: new Server on 1 of 1", "promote rollout", "rollout 1 is done"} {

@@ -143,6 +143,7 @@ func (s story) promoteACanary() {
 	eval[bool](s.browser, `import('./state.js').then(({state}) =>
 		state.page.value.sections[0].cards[0].acts.every(act => delete act.confirm))`)
 	s.press("Apply this plan")
+	s.see("dialog h2", "Apply this plan · Lamp")
 	s.confirm("Confirm")
 	s.checkConsole("status of 428")
 	s.see(".stages .waiting", "stage 1 of 2")
@@ -158,7 +159,7 @@ func (s story) promoteACanary() {
 
 func (s story) visitTheOtherViews() {
 	s.press("Rules")
-	s.see("figure", " to 1")
+	s.see("figure", "highest 1")
 	s.audit("rules")
 	s.press("Costs")
 	s.see("main", "No machine of this application is in a cloud")
@@ -205,6 +206,7 @@ func (s story) namesStayText() {
 func (s story) returnAsAReader() {
 	s.press("Log out")
 	s.see(".banner", "You are logged out.")
+	s.until("document.activeElement.name === 'token'")
 	s.open(s.link)
 	s.see(".banner", "This link was used already")
 	s.checkConsole("status of 401")

@@ -124,7 +124,7 @@ func (p presenter) summary(app api.App) api.Card {
 	card := p.health(app)
 	card.Acts = []api.Act{
 		p.operationAct("Start all", manager.DeployAndStart{}, "", ""),
-		p.operationAct("Stop all", manager.StopAll{}, interrupts, ""),
+		p.operationAct("Stop all", manager.StopAll{}, stopsAll, ""),
 	}
 	return card
 }
@@ -190,8 +190,8 @@ func (p presenter) instanceActs(s manager.Status) []api.Act {
 	}
 	return []api.Act{
 		p.operationAct("Start", request(lifecycle.DeployedStarted), "", explain.NotStartable(s.State)),
-		p.operationAct("Stop", request(lifecycle.DeployedStopped), interrupts, unstoppable),
-		p.operationAct("Restart", manager.Restart{Path: s.Path}, interrupts, unstoppable),
+		p.operationAct("Stop", request(lifecycle.DeployedStopped), stops, unstoppable),
+		p.operationAct("Restart", manager.Restart{Path: s.Path}, restarts, unstoppable),
 		p.operationAct("Undeploy", undeploy, deletes, explain.NotDeployed(s.State)),
 		p.operationAct("Deploy and start all below", manager.DeployAndStart{Path: s.Path}, "", ""),
 	}

@@ -32,15 +32,16 @@ func (p presenter) plan(ctx context.Context, q api.PlanQuery) ([]api.Section, er
 	switch {
 	case plan.Conflict != nil:
 		card.Badges, card.Output = []api.Badge{p.badge(api.ToneFailed, planRefused)}, p.sayAll(plan.Conflict.Lines()...)
-	case plan.Empty && plan.Rollout != nil:
+	case plan.Rollout != nil && !plan.Settings: // these files are applied already
 		card.Badges = []api.Badge{p.rolloutBadge(*plan.Rollout)}
+		card.Links = []api.PageLink{p.linkTo("Show the rollout", url.Values{"view": {"rollout"}})}
 	case plan.Empty && !plan.Settings && len(plan.Refused) == 0:
 		card.Badges = []api.Badge{p.badge(api.ToneOK, "nothing to apply")}
 	default:
 		card.Facts, card.Acts = known(p.fact("Digest", plan.Digest)), []api.Act{p.applyAct(q, plan)}
 	}
 	section.Cards = []api.Card{card}
-	if !plan.Empty && plan.Conflict == nil && (p.Environment != "" || plan.Phases > 0) {
+	if !plan.Empty && plan.Rollout == nil && plan.Conflict == nil && (p.Environment != "" || plan.Phases > 0) {
 		if r, err := p.Rehearse(ctx, plan.Digest); err == nil { // the plan does not depend on it
 			section.Cards = append(section.Cards, api.Card{
 				Title: p.Say("Simulation"), Lines: p.sayAll(r.Lines()...), Output: r.Timeline(timelineWidth),
@@ -56,7 +57,7 @@ const planRefused = "this plan is refused, for the reasons that it lists"
 func (p presenter) applyAct(q api.PlanQuery, plan api.Plan) api.Act {
 	a := api.Act{Title: "Apply this plan", Command: p.applyCommand(q, plan.Digest), Confirm: plan.Confirm}
 	if plan.Destroys > 0 {
-		a.Warning = interrupts
+		a.Warning = applies
 	}
 	switch {
 	case plan.Blocked() != nil || len(plan.Refused) > 0:

@@ -49,6 +49,9 @@ func (p presenter) rollout(r manager.RolloutStatus) api.Card {
 		Lines:  p.sayAll(strings.TrimPrefix(r.Reason, r.Stage+": "), explain.NotForRollout(r, manager.AbortRollout{})),
 		Facts:  known(p.fact("Progress", fmt.Sprintf("%d/%d", done, all)), p.timeFact("Since", r.Began)),
 	}
+	if r.Release > 0 {
+		card.Title = p.Say(fmt.Sprintf("Rollout %d, to release %d", r.ID, r.Release))
+	}
 	if r.State == manager.RolloutRunning {
 		card.Facts = known(append(card.Facts, p.timeFact("The gate opens", r.Until))...)
 	}
@@ -65,9 +68,9 @@ func (p presenter) rollout(r manager.RolloutStatus) api.Card {
 		return p.operationAct(title, op, warning, explain.NotForRollout(r, op))
 	}
 	card.Acts = []api.Act{
-		control("Promote", manager.PromoteRollout{}, interrupts),
+		control("Promote", manager.PromoteRollout{}, promotes),
 		control("Pause", manager.PauseRollout{}, ""),
-		control("Continue", manager.ContinueRollout{}, interrupts),
+		control("Continue", manager.ContinueRollout{}, resumes),
 		control("Abort", manager.AbortRollout{}, "The deployment returns to its last good release."),
 	}
 	return card

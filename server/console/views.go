@@ -137,8 +137,13 @@ func offer[Q, V any](p presenter, route api.Route[Q, V], q Q, a api.Act) api.Act
 
 // The warnings of acts.
 const (
-	interrupts = "This may interrupt the application."
-	deletes    = "Undeploy recipes may delete data, and the disks of removed machines are lost."
+	stops    = "This stops the instance and what runs on it. Instances that need it may stop too."
+	stopsAll = "This stops all software of the application. Its machines keep running."
+	restarts = "This stops the instance and what runs on it, then starts them. Instances that need it may stop too."
+	applies  = "This executes the steps of the plan. Some of them stop instances that are running."
+	promotes = "The rollout passes this gate and goes on to the next one, or to its end. Its steps may stop instances."
+	resumes  = "The rollout goes on, and repeats a step that failed. Its steps may stop instances."
+	deletes  = "Undeploy recipes may delete data, and the disks of removed machines are lost."
 )
 
 // operationAct returns the act that sends an operation.

@@ -18,7 +18,7 @@ export function actButtons(acts, subject = appTitle()) {
   return h('div', {class: 'acts', key: 'acts'},
     acts.map(act => h('button', {
       type: 'button', 'aria-haspopup': 'dialog', 'aria-disabled': Boolean(whyOff(act)), title: whyOff(act),
-      onclick: () => ask(act, subject),
+      onclick: () => ask(act, act.route === 'apply' ? appTitle() : subject),
     }, act.title)),
     common && h('span', {class: 'muted'}, common));
 }

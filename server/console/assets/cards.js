@@ -41,7 +41,8 @@ function chart({points, step}) {
     svg('svg', {class: 'chart', viewBox: '0 0 100 100', preserveAspectRatio: 'none', 'aria-hidden': true},
       svg('path', {class: 'axis', d: `M0 ${y(0)}H100`}), svg('path', {d: d.join('')})),
     h('figcaption', {class: 'muted'},
-      text('Means of {} s since {}: {} to {}', step, clock(points[0].at), number(least), number(most))));
+      text('Since {}: lowest {}, highest {} (averages over {} s)',
+        clock(points[0].at), number(least), number(most), step)));
 }
 
 // indented keeps the indentation of a line where it wraps.

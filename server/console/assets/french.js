@@ -3,8 +3,8 @@
 export const french = {
   "Accepted: {}": "Accepté : {}",
   "Applications": "Applications",
-  "Arrows lead to what an instance needs. Dashed ones are optional.":
-    "Les flèches mènent aux dépendances d'une instance. En pointillé, elles sont facultatives.",
+  "Arrows lead to what an instance needs. Dashed arrows are optional.":
+    "Les flèches mènent aux dépendances d'une instance. Les flèches en pointillé sont facultatives.",
   "As of {}": "Relevé : {}",
   "Auto": "Auto",
   "Cancel": "Annuler",
@@ -24,6 +24,7 @@ export const french = {
   "Filter by path, component or state": "Filtrer par chemin, composant ou état",
   "Fit": "Ajuster",
   "Follow": "Suivre",
+  "For an environment, add its name:": "Pour un environnement, ajoutez son nom :",
   "Hide healthy instances": "Masquer les instances saines",
   "Instance": "Instance",
   "Instances": "Instances",
@@ -35,7 +36,6 @@ export const french = {
   "Log out": "Se déconnecter",
   "Logs": "Journaux",
   "Machines only": "Machines seules",
-  "Means of {} s since {}: {} to {}": "Moyennes sur {} s depuis {} : de {} à {}",
   "Next": "Suivantes",
   "Next problem": "Problème suivant",
   "No entries yet.": "Aucune entrée pour l'instant.",
@@ -48,7 +48,7 @@ export const french = {
   "Plan": "Plan",
   "Previous": "Précédentes",
   "Refresh": "Actualiser",
-  "Rollout": "Déploiement",
+  "Rollout": "Déploiement progressif",
   "Rules": "Règles",
   "Sending…": "Envoi…",
   "Show all instances": "Voir toutes les instances",
@@ -56,6 +56,7 @@ export const french = {
   "Show the actions of users": "Voir les actions des utilisateurs",
   "Show the output of recipes": "Voir la sortie des recettes",
   "Since": "Depuis",
+  "Since {}: lowest {}, highest {} (averages over {} s)": "Depuis {} : minimum {}, maximum {} (moyennes sur {} s)",
   "Skip to the content": "Aller au contenu",
   "Stages": "Paliers",
   "State": "État",
@@ -89,7 +90,7 @@ export const french = {
   "needed by": "requise par",
   "needs": "dépend de",
   "the manager is not connected": "le gestionnaire n'est pas connecté",
-  "unknown": "inconnu",
+  "unknown": "état inconnu",
   "was: {}": "était : {}",
   "{} to {} of {}": "{} à {} sur {}",
 };

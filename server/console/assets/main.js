@@ -6,7 +6,7 @@ import {connect} from './connection.js';
 import {h, patch} from './dom.js';
 import {instancesView, paintPicture, pictureView} from './instances.js';
 import {journalQuery, journalView, paintJournal} from './journal.js';
-import {loginView, logOut, resume} from './session.js';
+import {loginView, logOut, paintLogin, resume} from './session.js';
 import {appTitle, encode, notify, onRedraw, redraw, state, stored} from './state.js';
 import {clock, explain, language, text} from './text.js';
 
@@ -29,7 +29,7 @@ function views() {
 }
 
 function currentView() {
-  if (!state.session) return {name: 'login', title: text('Log in'), draw: loginView};
+  if (!state.session) return {name: 'login', title: text('Log in'), draw: loginView, paint: paintLogin};
   if (state.route.app) return views().find(view => view.name === state.route.view) ?? views()[0];
   return {name: 'applications', title: text('Applications'), needs: {page: {view: 'applications'}}, draw: pageView};
 }
@@ -83,7 +83,7 @@ function moveFocus(focused) {
   const {path} = state.route, main = document.querySelector('main');
   if (path !== selected && focused.closest('table')) main.querySelector('aside')?.focus();
   else if (path !== selected) main.querySelector('aside')?.scrollIntoView({block: 'nearest'});
-  if (!focused.isConnected) {
+  if (!focused.isConnected && document.activeElement === document.body) {
     const row = [...main.querySelectorAll('tbody a')].find(link => link.textContent === selected);
     (row ?? main).focus({preventScroll: !row});
   }

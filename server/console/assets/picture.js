@@ -369,7 +369,7 @@ class Picture {
       (paths.size > MOST_NAMED ? ` (+${paths.size - MOST_NAMED})` : '');
     let parts = [];
     if (box) parts = [this.nameOf(box.path, box.hidden), list(text('needs'), needs), list(text('needed by'), users)];
-    else if (this.layout) parts = [text('Arrows lead to what an instance needs. Dashed ones are optional.')];
+    else if (this.layout) parts = [text('Arrows lead to what an instance needs. Dashed arrows are optional.')];
     else if (this.layouts?.length === 0) parts = [text('There are no instances.')];
     const caption = parts.filter(Boolean).join(' · ');
     if (caption !== this.caption.textContent) this.caption.textContent = caption;

@@ -73,7 +73,18 @@ export function loginView() {
     h('h1', {}, text('Log in')),
     h('p', {}, text('This command opens the console and logs you in:')),
     h('pre', {}, 'roboconf open'),
+    h('p', {}, text('For an environment, add its name:')),
+    h('pre', {}, 'roboconf open --at NAME'),
     h('label', {}, text('Or paste a token'),
       h('input', {name: 'token', type: 'password', required: '', autocomplete: 'off'})),
     h('button', {class: 'primary'}, text('Log in')));
+}
+
+let field; // that of the token, as it was drawn last
+
+// paintLogin gives the focus to the field of the token when it appears.
+export function paintLogin() {
+  const now = document.querySelector('input[name=token]');
+  if (now !== field) now?.focus();
+  field = now;
 }
