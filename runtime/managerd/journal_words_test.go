@@ -6,6 +6,7 @@ import (
 
 	"github.com/roboconf/workbench/runtime/eventloop"
 	"github.com/roboconf/workbench/runtime/fsm"
+	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
@@ -15,6 +16,15 @@ func TestBulkOperationsAreRefusedOnlyInPart(t *testing.T) {
 		got := history(eventloop.Step{Event: manager.Do{ID: "1", App: "shop", Op: op}, Effects: answer})
 		if len(got) != 2 || got[0].Failed != whole || got[1].App != "shop" {
 			t.Errorf("%T: %+v", op, got)
+		}
+	}
+}
+
+func TestFailureIsSaidOnce(t *testing.T) {
+	for cause, want := range map[string]string{"it is silent": "it is silent", "lost": "lost; heartbeat: it is silent"} {
+		e := manager.Changed{Cause: cause, Failure: &lifecycle.Failure{Operation: "heartbeat", Message: "it is silent"}}
+		if got := changeWords(e); got != want {
+			t.Errorf("%q, want %q", got, want)
 		}
 	}
 }
