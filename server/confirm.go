@@ -43,8 +43,8 @@ func confirmOperation(ctx context.Context, f deployment.Record, op manager.Op) e
 	case manager.StopAll, manager.UndeployAll, manager.Restart,
 		manager.ContinueRollout, manager.PromoteRollout, manager.AbortRollout:
 		harms = true
-	case manager.Delete:
-		action, harms = "delete the application", true
+	case manager.Delete: // nothing of it is deployed, and scripts on the socket never had to confirm that
+		_, harms = api.GrantOf(ctx)
 	case manager.RunCommand: // it depends on a script of the user, like the next one
 		action, harms = "run the command "+op.Command, isProtected(ctx, f)
 	case manager.Raise:
