@@ -62,7 +62,7 @@ func TestAddressesOutliveTheProcess(t *testing.T) {
 	if got := route(s, "/a", "broker.example:5672"); got != "broker.example:5672" {
 		t.Errorf("the way to somebody's broker is %s", got)
 	}
-	if _, err := Open(o); err == nil || !strings.Contains(err.Error(), "roboconf down first") {
+	if _, err := Open(o); err == nil || !strings.Contains(err.Error(), "try again when it is free") {
 		t.Errorf("an address that is taken: %v", err)
 	}
 	s.Close()
