@@ -58,3 +58,35 @@ const stopAndWait = `import('./api.js').then(async ({request}) => {
 	await request('operations', {body: '{"operation": "stop /vm01/server01"}'});
 	return await shown - began;
 })`
+
+// BenchmarkWidePicture measures the first paint of 2,000 instances on 1,000 machines that all use one database. Only two
+// machines are deployed, because the page does not depend on that.
+func BenchmarkWidePicture(b *testing.B) {
+	a := newApplication(b, fixture.App(b, "wide", fixture.Files{
+		fixture.Graph: "VM { installer: target; children: Db, Web; }\nWeb { installer: script; imports: Db.ip; }\n" +
+			"Db { installer: script; exports: ip; }\n",
+		fixture.Instances: "instance of VM { name: db; instance of Db { name: data; } }\n" +
+			"instance of VM { name: web; instance of Web { name: site; } }\n",
+	}))
+	b.Cleanup(func() { a.roboconf("down") })
+	a.roboconf("up", "--machines", "processes", "--until", "started")
+	tab := newBrowser(b, "http://"+a.link().Host)
+	tab.inject("window.firstPaint = audit.painted(() => document.querySelector('.picture-box[data-tone=off]'))")
+	tab.open(a.link("--view", "costs").String())
+	tab.see(".title", "4 of 4 started")
+	eval[bool](tab, replicate)
+	var paint float64
+	for b.Loop() {
+		call(tab, network.ClearBrowserCache, cdp.Empty{})
+		tab.open(a.link().String())
+		paint += eval[float64](tab, "firstPaint.then(at => at - performance.timeOrigin)")
+		tab.see(".title", "4 of 2000 started")
+	}
+	b.ReportMetric(0, "ns/op")
+	b.ReportMetric(paint/float64(b.N), "ms/paint")
+}
+
+const replicate = `import('./api.js').then(async ({request}) => {
+	for (let n = 0; n < 998; n++) await request('operations', {body: '{"operation": "replicate /web as web' + n + '"}'});
+	return true;
+})`
