@@ -114,6 +114,14 @@ func TestComposedSentences(t *testing.T) {
 			"this returns to the version of 2026-03-02 08:30:00, applied by ops@host with the plan 1a2b",
 			"retour à la version du 2026-03-02 08:30:00, appliquée par ops@host avec le plan 1a2b",
 		},
+		{
+			`refused: bind Db of shop: store does not export that prefix, its own is "Files"`,
+			`refusé : lier Db de shop : store n'exporte pas ce préfixe, le sien est "Files"`,
+		},
+		{
+			"stop /vm: it is a machine, which is never stopped; stop what is on it, or undeploy it",
+			"arrêter /vm : une machine ne s'arrête pas ; arrêtez ses instances, ou retirez-la",
+		},
 		{"handler = local", "handler = local"}, // a line of a file
 		{"exit code 127", "code de sortie 127"},
 		{"start: exit code 127, tried 5 times", "start : code de sortie 127, 5 tentatives"},
