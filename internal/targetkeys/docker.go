@@ -141,3 +141,28 @@ func ParseVolumeSize(text string) (int, error) {
 	}
 	return gb, nil
 }
+
+// defaultVolumeSize is the size of a volume for which neither the model nor the target has one, in GB.
+const defaultVolumeSize = 10
+
+// Volume is a folder of a machine whose content should outlive it.
+type Volume struct {
+	Name, Folder string
+	GB           int
+}
+
+// VolumesOf returns the volumes in machine.volumes, with their sizes.
+func VolumesOf(p map[string]string) (list []Volume) {
+	for _, item := range Items(p["machine.volumes"]) {
+		name, folder, err := ParseVolume(item)
+		if err != nil {
+			continue
+		}
+		gb, err := ParseVolumeSize(p["machine.volume-size."+name])
+		if err != nil {
+			gb = defaultVolumeSize
+		}
+		list = append(list, Volume{name, folder, gb})
+	}
+	return list
+}

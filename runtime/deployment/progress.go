@@ -63,7 +63,7 @@ func (s *Running) outlooks(app managerd.App) map[string]api.Outlook {
 			o.Billed = len(priced.Parts(properties)) > 0
 		}
 		_, attaches := target.As[target.VolumeAttacher](s.provider.Handler(), properties)
-		o.KeepsVolume = attaches && st.MachineID != "" && len(platform.VolumesOf(properties)) > 0
+		o.KeepsVolume = attaches && st.MachineID != "" && len(targetkeys.VolumesOf(properties)) > 0
 		all[st.Path] = o
 	}
 	return all

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/roboconf/workbench/internal/targetkeys"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
@@ -75,7 +76,7 @@ func (f *Record) descriptionNotes(where platform.Provider, m manager.Machine) (n
 		notes = append(notes, fmt.Sprintf("warning: for %s, %s", m.Path, text))
 	}
 	_, attaches := target.As[target.VolumeAttacher](where.Handler(), properties)
-	for _, v := range platform.VolumesOf(properties) {
+	for _, v := range targetkeys.VolumesOf(properties) {
 		text := "warning: %s of %s is on the disk of the machine, and is lost with it"
 		switch {
 		case attaches:

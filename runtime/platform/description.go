@@ -116,28 +116,3 @@ func AddDescription(p, machine map[string]string) {
 		}
 	}
 }
-
-// defaultVolumeSize is the size of a volume for which neither the model nor the target has one, in GB.
-const defaultVolumeSize = 10
-
-// Volume is a folder of a machine whose content should outlive it.
-type Volume struct {
-	Name, Folder string
-	GB           int
-}
-
-// VolumesOf returns the volumes in the result of AddDescription.
-func VolumesOf(p map[string]string) (list []Volume) {
-	for _, item := range targetkeys.Items(p[target.VolumesKey]) {
-		name, folder, err := targetkeys.ParseVolume(item)
-		if err != nil {
-			continue
-		}
-		gb, err := targetkeys.ParseVolumeSize(p[target.VolumeSizePrefix+name])
-		if err != nil {
-			gb = defaultVolumeSize
-		}
-		list = append(list, Volume{name, folder, gb})
-	}
-	return list
-}

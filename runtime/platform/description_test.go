@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/internal/targetkeys"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/platform"
@@ -67,12 +68,12 @@ func TestAModelOnlyDescribesItsMachines(t *testing.T) {
 		if !maps.Equal(p, want) {
 			t.Errorf("got %v, want %v", p, want)
 		}
-		volumes := []platform.Volume{
+		volumes := []targetkeys.Volume{
 			{Name: "data", Folder: "/srv", GB: 20},
 			{Name: "logs", Folder: "/var/log/app", GB: 100},
 			{Name: "more", Folder: "/more", GB: 10},
 		}
-		if got := platform.VolumesOf(p); !slices.Equal(got, volumes) {
+		if got := targetkeys.VolumesOf(p); !slices.Equal(got, volumes) {
 			t.Errorf("got the volumes %v, want %v", got, volumes)
 		}
 		if _, unused := platform.Description(m.Properties); len(unused) != 5 {

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/roboconf/workbench/internal/javaprops"
+	"github.com/roboconf/workbench/internal/targetkeys"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/platform/join"
@@ -33,7 +34,7 @@ func (c *provider) addModel(p map[string]string, m manager.Machine) {
 		return
 	}
 	added := map[string]bool{} // a volume may have several folders
-	for _, v := range platform.VolumesOf(p) {
+	for _, v := range targetkeys.VolumesOf(p) {
 		if !added[v.Name] {
 			attacher.AddVolume(p, v.Name, v.GB)
 		}
@@ -43,7 +44,7 @@ func (c *provider) addModel(p map[string]string, m manager.Machine) {
 
 // AgentSettings implements join.Configurer.
 func (c *provider) AgentSettings(ctx context.Context, s target.Spec) (string, error) {
-	if len(platform.VolumesOf(s.Properties)) == 0 || !c.Boots(s.Properties) {
+	if len(targetkeys.VolumesOf(s.Properties)) == 0 || !c.Boots(s.Properties) {
 		return "", nil
 	}
 	var err error
@@ -57,7 +58,7 @@ func (c *provider) AgentSettings(ctx context.Context, s target.Spec) (string, er
 // properties. The machine runs. An error that may be retried says that they are not known yet.
 func (c *provider) agentSettings(ctx context.Context, s target.Spec) (string, error) {
 	attacher, attaches := target.As[target.VolumeAttacher](c.machines, s.Properties)
-	wanted := platform.VolumesOf(s.Properties)
+	wanted := targetkeys.VolumesOf(s.Properties)
 	if !attaches || len(wanted) == 0 {
 		return "", nil
 	}

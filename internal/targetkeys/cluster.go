@@ -1,0 +1,53 @@
+package targetkeys
+
+import (
+	"strconv"
+	"strings"
+
+	"github.com/roboconf/workbench/model/diag"
+)
+
+// Cluster are the keys that Kubernetes and Swarm share.
+var Cluster = []Key{
+	{
+		Name: "engine.image", Example: "debian:bookworm",
+		Does: "The image of the machines, with bash and coreutils. Without it, that of the model, or a small Debian.",
+	},
+	{
+		Name: "engine.cpus", Type: Amount, Example: "0.5", Model: true,
+		Does: "The processors that are reserved for a machine, and that it may use at most.",
+	},
+	{
+		Name: "engine.memory", Example: "512m", Model: true,
+		Does: "The memory that is reserved for a machine, and that it may use at most: `512m` or `2Gi`.",
+	},
+	{Name: "engine.label.<NAME>", Example: "shop", Does: "A label of everything that is created for a machine."},
+	VolumeSize,
+}
+
+// clusterRules checks the keys of Cluster.
+func clusterRules(t *target) {
+	if key := "engine.memory"; t.has(key) {
+		_, err := ParseMemory(t.text(key))
+		t.parsed(key, err)
+	}
+	for _, key := range t.family("engine.label.rbc.") {
+		t.refuse(key, diag.Say("labels that begin with rbc. are reserved"))
+	}
+}
+
+// leastMemory is what an agent needs to start. It also catches a number without its unit.
+const leastMemory = 32 << 20
+
+// ParseMemory parses a size in bytes as Docker or Kubernetes write it. All units are powers of 1024.
+func ParseMemory(text string) (int64, error) {
+	number, unit := strings.TrimSuffix(strings.TrimSuffix(strings.ToLower(strings.TrimSpace(text)), "b"), "i"), 1.0
+	if at := strings.IndexAny(number, "kmgt"); at > 0 && at == len(number)-1 {
+		number, unit = strings.TrimSpace(number[:at]), float64(int64(1024)<<(10*strings.IndexByte("kmgt", number[at])))
+	}
+	n, err := strconv.ParseFloat(number, 64)
+	if n *= unit; err == nil && n >= leastMemory && n < 1<<60 {
+		return int64(n), nil
+	}
+	return 0, refusal(diag.Say("it must be a size from 32m, such as 512m or 2Gi, not %s", strconv.Quote(text)))
+}

@@ -1,0 +1,67 @@
+// Package cluster has what the handlers of Kubernetes and Swarm share.
+package cluster
+
+import (
+	"context"
+	"io"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// Engine is the handler of a cluster, which places and restarts machines itself. While a machine exists but has no
+// running container, its phase is Creating, and its activity has the reason. Volumes without a machine are leftovers
+// that are kept. What machines share is created with the first one, and is a leftover without a scope after the last.
+type Engine interface {
+	target.Handler
+	target.Cleaner
+	target.Comparer
+	target.Relabeler
+	target.Proposer
+	target.VolumeKeeper
+
+	// Place names the cluster of a target for users. It needs no network.
+	Place(properties map[string]string) string
+	// Review says what the engine would do with all new machines of a plan. They have no user data. It only reads.
+	Review(ctx context.Context, machines []target.Spec) (Review, error)
+	// Facts describes a machine that exists.
+	Facts(ctx context.Context, s target.Spec) (Facts, error)
+	// Shell runs a program on a machine, and returns its exit code. Without a command it runs a shell.
+	Shell(ctx context.Context, s target.Spec, t Terminal, command []string) (exit int, err error)
+	// FollowLog passes on the output of a machine after a time, or its last lines for the zero time, until ctx or the
+	// container ends.
+	FollowLog(ctx context.Context, s target.Spec, after time.Time, take func(at time.Time, line string)) error
+	// Close closes the connections.
+	Close()
+}
+
+// Review has the lines of a plan. They must not change while the cluster stays the same.
+type Review struct {
+	Notes    []string // what is created; those that begin with "warning: " are risks
+	Blockers []string // what the engine would refuse, and what to do
+}
+
+// Facts describe a machine for users.
+type Facts struct {
+	Kind      string // such as "pod lamp-front-0 on node1"
+	Image     string
+	Memory    int64 // its limit in bytes; 0 for none
+	Endpoints []Endpoint
+}
+
+// Endpoint says where a published port of a machine is reached.
+type Endpoint struct {
+	Host          string
+	Port, Machine int
+	Protocol      string // in lower case
+}
+
+// Terminal is the terminal or the streams of a user.
+type Terminal struct {
+	In       io.Reader
+	Out, Err io.Writer
+	// Size returns the size of the terminal in cells; nil when In, Out and Err are plain streams.
+	Size func() (width, height int)
+	// Resized receives a value when Size changes; nil for never.
+	Resized <-chan struct{}
+}

@@ -1,0 +1,126 @@
+package cluster
+
+import (
+	"cmp"
+	_ "embed"
+	"encoding/base64"
+	"fmt"
+	"maps"
+	"math"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/internal/secretenv"
+	"github.com/roboconf/workbench/internal/targetkeys"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// The properties of both engines, see targetkeys.Cluster.
+const (
+	ImageKey    = "engine.image"
+	CPUsKey     = "engine.cpus"
+	MemoryKey   = "engine.memory"
+	LabelPrefix = "engine.label."
+)
+
+// The properties that the platform adds, besides target.ManagerAddress, target.PortsKey and target.VolumesKey.
+const (
+	// AgentsKey lists the agents that the manager serves as PROCESSOR=DIGEST, with the names of uname -m.
+	AgentsKey = "engine.agents"
+	// VariablePrefix begins the keys of environment variables, which recipes inherit.
+	VariablePrefix = "engine.env."
+)
+
+const (
+	// StockImage is the image of machines for which none is named.
+	StockImage = "debian:bookworm-slim"
+	// SettingsFile is where a machine must have Workload.Settings, readable by root only.
+	SettingsFile = "/etc/roboconf-agent/user-data"
+	// Grace is the time from SIGTERM to SIGKILL. It is above the setting drain of agents.
+	Grace = 70 * time.Second
+)
+
+// boot is process 1 of a machine. It has no double dollar sign, which Kubernetes would reduce to one.
+//
+//go:embed boot.sh
+var boot string
+
+// Workload is the container of one machine. It runs as root.
+type Workload struct {
+	Image string
+	// Command replaces the entry point. It names the agent of the present manager, so a difference is no drift. It keeps
+	// running while there is no manager.
+	Command  []string
+	Settings string // for a secret of the engine, at SettingsFile
+	Ports    []model.PublishedPort
+	Volumes  []targetkeys.Volume
+	MilliCPU int64             // reserved, and the limit; 0 for none
+	Memory   int64             // the same in bytes
+	Labels   map[string]string // of the user
+}
+
+// WorkloadOf returns the container of a machine.
+func WorkloadOf(s target.Spec) (w Workload, err error) {
+	p := s.Properties
+	host, port, _ := net.SplitHostPort(p[target.ManagerAddress]) // a plan may not know it yet
+	w = Workload{
+		Image:    cmp.Or(p[ImageKey], StockImage),
+		Command:  []string{"bash", "--norc", "-c", boot, "roboconf", host, port, p[AgentsKey], SettingsFile},
+		Settings: settings(s), Volumes: targetkeys.VolumesOf(p), Labels: family(p, LabelPrefix),
+	}
+	for _, item := range targetkeys.Items(p[target.PortsKey]) {
+		published, err := model.ParsePublishedPort(item)
+		if err != nil {
+			return w, invalid(s, target.PortsKey, fmt.Errorf("%s %w", item, err))
+		}
+		w.Ports = append(w.Ports, published)
+	}
+	if text := p[MemoryKey]; text != "" {
+		if w.Memory, err = targetkeys.ParseMemory(text); err != nil {
+			return w, invalid(s, MemoryKey, err)
+		}
+	}
+	cpus, err := strconv.ParseFloat(cmp.Or(p[CPUsKey], "0"), 64)
+	if err != nil || math.IsNaN(cpus) || cpus < 0 || cpus > 1e6 {
+		return w, invalid(s, CPUsKey, fmt.Errorf("it must be a number such as 0.5, not %q", p[CPUsKey]))
+	}
+	w.MilliCPU = int64(math.Round(cpus * 1000))
+	return w, nil
+}
+
+func invalid(s target.Spec, key string, err error) error {
+	return &target.Error{
+		Op: "describe the machine", Target: s.Properties["handler"], Scope: s.Key.Scope, Class: target.Invalid,
+		Err: fmt.Errorf("%s: %w", key, err),
+	}
+}
+
+// settings returns the user data. The variables are comments in them, which boot.sh reads, because they may be secrets.
+func settings(s target.Spec) string {
+	variables := family(s.Properties, VariablePrefix)
+	words := strings.NewReplacer("<application-name>", s.Key.App, "<scoped-instance-path>", s.Key.Scope)
+	for name, value := range variables {
+		variables[name] = words.Replace(value)
+	}
+	secretenv.Mark(variables, s.Secrets)
+	lines := []string{strings.TrimSuffix(s.UserData, "\n"), "agent.ends-with-machine = true"}
+	for _, name := range slices.Sorted(maps.Keys(variables)) {
+		lines = append(lines, "#env "+base64.StdEncoding.EncodeToString([]byte(name+"="+variables[name])))
+	}
+	return strings.Join(lines, "\n") + "\n"
+}
+
+// family returns the properties with a prefix, without it.
+func family(properties map[string]string, prefix string) map[string]string {
+	found := map[string]string{}
+	for key, value := range properties {
+		if name, is := strings.CutPrefix(key, prefix); is && name != "" {
+			found[name] = value
+		}
+	}
+	return found
+}
