@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/platform"
 )
@@ -29,6 +30,15 @@ func (f *Record) place(ctx context.Context, provider platform.Provider, c *Plan,
 	}
 	places := placer.Place(ctx, q)
 	c.hosts, c.Notes, c.Blockers = places.Hosts, append(c.Notes, places.Notes...), append(c.Blockers, places.Blockers...)
+}
+
+// review adds to a plan what a cluster would do with its new machines.
+func (f *Record) review(ctx context.Context, provider platform.Provider, c *Plan, now managerd.App) {
+	if reviewer, is := provider.(platform.Reviewer); is {
+		status := func(path string) manager.Status { st, _ := now.Status(path); return st }
+		notes, blockers := reviewer.Review(ctx, platform.Review{App: f.Name, Template: c.named, Status: status})
+		c.Notes, c.Blockers = appendNew(c.Notes, notes), appendNew(c.Blockers, blockers)
+	}
 }
 
 // keepHosts lets the machines of a plan get the hosts that it names.

@@ -23,7 +23,7 @@ import (
 // hostsHandler is the handler whose machines are hosts that exist already.
 const hostsHandler = "embedded"
 
-// Waiting returns what the machines of an environment wait for. It calls no target.
+// Waiting returns what the machines of an environment wait for.
 func (s *Running) Waiting() (w api.Waiting) {
 	app := s.Present()
 	all := s.outlooks(app)
@@ -58,6 +58,9 @@ func (s *Running) outlooks(app managerd.App) map[string]api.Outlook {
 		o.Endpoints = endpoints(o.PublicAddress, properties)
 		if platform.HandlerOf(properties) == hostsHandler && inModel()[st.Path] != nil { // no firewall keeps its first ports
 			o.Endpoints = endpoints(o.PublicAddress, inModel()[st.Path])
+		}
+		if publisher, is := s.provider.(platform.Publisher); is && properties[target.PortsKey] != "" {
+			o.Endpoints = publisher.Endpoints(app.Name, st)
 		}
 		if priced, is := target.As[target.Priced](s.provider.Handler(), properties); is && st.MachineID != "" {
 			o.Billed = len(priced.Parts(properties)) > 0

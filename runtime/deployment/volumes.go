@@ -79,6 +79,8 @@ func (f *Record) descriptionNotes(where platform.Provider, m manager.Machine) (n
 	for _, v := range targetkeys.VolumesOf(properties) {
 		text := "warning: %s of %s is on the disk of the machine, and is lost with it"
 		switch {
+		case place.Restarts:
+			text = "%s of %s is on a volume that outlives the machine, until destroy --volumes removes it"
 		case attaches:
 			text = "%s of %s is on a volume that outlives the machine, and costs until destroy --volumes removes it"
 		case place.HostsStay:

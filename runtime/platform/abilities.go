@@ -39,6 +39,19 @@ type Inspection struct {
 	Unadmitted bool // hosts may not know the key of this manager yet
 }
 
+// Reviewer is a Provider that finds out for a plan whether it can provide all new machines together.
+type Reviewer interface {
+	// Review only reads. Blockers are reasons why machines would be refused.
+	Review(ctx context.Context, q Review) (notes, blockers []string)
+}
+
+// Review has the machines that an application should have.
+type Review struct {
+	App      string
+	Template *template.Template
+	Status   func(path string) manager.Status // the zero value for a new instance
+}
+
 // AgentUpgrader is a Provider that can replace the agent of a machine while its software keeps running.
 type AgentUpgrader interface {
 	// UpgradeAgent ends the agent, and starts the program that the properties name. It may be repeated.
@@ -82,6 +95,12 @@ type Sweeper interface {
 type Observer interface {
 	// Facts describes machines of an application, by path. What cannot be seen is left out.
 	Facts(ctx context.Context, app string, machines []manager.Status) map[string]api.MachineFacts
+}
+
+// Publisher is a Provider that publishes the ports of machines at other addresses than their own.
+type Publisher interface {
+	// Endpoints returns how users reach these ports. It may be called often.
+	Endpoints(app string, machine manager.Status) []string
 }
 
 // LogReader is a Provider that can read the logs of agents.

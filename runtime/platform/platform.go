@@ -52,6 +52,8 @@ type Platform struct {
 	Regional bool
 	// EmbeddedBroker is set if agents can only be connected to the embedded broker.
 	EmbeddedBroker bool
+	// Restarts is set if an engine places and restarts the machines.
+	Restarts bool
 
 	Recipes string // the default, Run or Simulated; Simulated when ""
 	Format  int    // the lowest format of a record with such machines, so that earlier versions refuse it

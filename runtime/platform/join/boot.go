@@ -21,6 +21,9 @@ var boot string
 // Processors returns the processors that machines can have, as Go calls them.
 func Processors() []string { return slices.Sorted(maps.Keys(processors)) }
 
+// Uname returns what uname -m prints for one of the Processors.
+func Uname(processor string) string { return processors[processor] }
+
 // processors are the names of uname -m, by the names of Go.
 var processors = map[string]string{"amd64": "x86_64", "arm64": "aarch64"}
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"net"
 	"os"
 	"path/filepath"
@@ -44,26 +45,39 @@ type connection struct {
 
 // Connect opens the port by which the machines of any provider reach their manager.
 func Connect(_ context.Context, p platform.Provider, m platform.Manager) (platform.Connection, error) {
+	return ConnectContainers(p, m, nil)
+}
+
+// ConnectContainers is Connect for machines that fetch their agent without TLS, see Config.Plain.
+func ConnectContainers(p platform.Provider, m platform.Manager, plain fs.FS) (platform.Connection, error) {
 	address := m.Target[target.ManagerAddress]
 	_, port, err := net.SplitHostPort(address)
 	if err != nil {
 		return nil, fmt.Errorf("the environment %s needs %s = HOST:PORT, by which its machines reach this manager",
 			m.Origin.Environment, target.ManagerAddress)
 	}
-	agent, err := os.ReadFile(filepath.Join(filepath.Dir(m.Agent[0]), platform.AgentProgram))
-	if err != nil {
-		return nil, fmt.Errorf("new machines download their agent from here: %w; it is a part of every release", err)
+	with := Config{Plain: plain, Agents: func() map[string][]byte { return nil }}
+	if plain == nil {
+		if with.Agents, err = Agents(m); err != nil {
+			return nil, err
+		}
 	}
 	c := &connection{manager: m, provider: p}
-	c.server, err = Start(Config{
-		Dir: filepath.Join(m.Dir, "join"), Listen: ":" + port, Address: address, Log: m.Log,
-		Agents: func() map[string][]byte { return agents(m.Deployment, agent) }, Settings: c.settings, Dial: c.dial,
-		Awaits: c.awaits, Report: c.report,
-	})
-	if err != nil {
+	with.Dir, with.Listen, with.Address, with.Log = filepath.Join(m.Dir, "join"), ":"+port, address, m.Log
+	with.Settings, with.Dial, with.Awaits, with.Report = c.settings, c.dial, c.awaits, c.report
+	if c.server, err = Start(with); err != nil {
 		return nil, err
 	}
 	return c, nil
+}
+
+// Agents returns Config.Agents for a manager.
+func Agents(m platform.Manager) (func() map[string][]byte, error) {
+	own, err := os.ReadFile(filepath.Join(filepath.Dir(m.Agent[0]), platform.AgentProgram))
+	if err != nil {
+		return nil, fmt.Errorf("new machines download their agent from here: %w; it is a part of every release", err)
+	}
+	return func() map[string][]byte { return agents(m.Deployment, own) }, nil
 }
 
 // agents returns the programs for new machines, by processor.

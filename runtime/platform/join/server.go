@@ -14,6 +14,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"log/slog"
 	"net"
 	"net/http"
@@ -36,6 +37,8 @@ type Config struct {
 	Address string // HOST:PORT by which machines reach it
 	// Agents returns the programs of agents, by the name of Go for the processor. There may be more later.
 	Agents func() map[string][]byte
+	// Plain has agents by digest that are served without TLS, to machines that know the digest; nil for none.
+	Plain fs.FS
 	// Settings returns the user data of a machine by its token, see target.Key.Token.
 	Settings func(ctx context.Context, machine string) (string, error)
 	// Awaits reports whether the manager has a machine. Its token holds for that long.
@@ -56,6 +59,7 @@ type Server struct {
 	Config
 	authority *authority
 	listener  net.Listener
+	secure    *tls.Config
 	web       *http.Server
 	requests  queue
 	programs  sync.Map      // of agents, by digest
@@ -88,7 +92,8 @@ func Start(c Config) (*Server, error) {
 		return nil, fmt.Errorf("serve machines of clouds: %w", err)
 	}
 	s.offer()
-	if s.listener, err = tls.Listen("tcp", c.Listen, &tls.Config{MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{own}}); err != nil {
+	s.secure = &tls.Config{MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{own}}
+	if s.listener, err = net.Listen("tcp", c.Listen); err != nil {
 		return nil, fmt.Errorf("serve machines of clouds: %w; another program may use the port, or choose another one in the environment", err)
 	}
 	s.ctx, s.stop = context.WithCancel(context.Background())
@@ -124,7 +129,7 @@ func (s *Server) Close() {
 	s.work.Wait()
 }
 
-// accept tells the two protocols of the port apart by their first bytes.
+// accept tells the protocols of the port apart by their first bytes.
 func (s *Server) accept() {
 	for {
 		select {
@@ -144,15 +149,21 @@ func (s *Server) accept() {
 			}
 			continue
 		}
-		s.work.Go(func() { s.serve(c.(*tls.Conn)) })
+		s.work.Go(func() { s.serve(c) })
 	}
 }
 
-func (s *Server) serve(c *tls.Conn) {
-	defer context.AfterFunc(s.ctx, func() { _ = c.Close() })()
-	_ = c.SetDeadline(time.Now().Add(s.Patience)) // a broken connection is noticed next
+func (s *Server) serve(conn net.Conn) {
+	defer context.AfterFunc(s.ctx, func() { _ = conn.Close() })()
+	_ = conn.SetDeadline(time.Now().Add(s.Patience)) // a broken connection is noticed next
+	raw := peeked{conn, bufio.NewReader(conn), sync.OnceFunc(func() { <-s.unknown })}
+	if word, _ := raw.first.Peek(4); s.Plain != nil && string(word) == "GET " {
+		s.servePlain(raw)
+		return
+	}
+	c := tls.Server(raw, s.secure)
 	first := bufio.NewReader(c)
-	whole := peeked{c, first, sync.OnceFunc(func() { <-s.unknown })}
+	whole := peeked{c, first, raw.known}
 	word, err := first.Peek(4)
 	if err != nil {
 		_ = whole.Close() // a scanner, or somebody who does not trust the authority
@@ -176,6 +187,31 @@ func (s *Server) serve(c *tls.Conn) {
 	defer broker.Close()
 	whole.known()
 	proxy.Join(s.ctx, whole, broker)
+}
+
+// downloadTimeout is how long a machine may take to fetch its agent without TLS.
+const downloadTimeout = time.Minute
+
+// servePlain answers one request for an agent. It is apart from the other routes, which must never lack TLS.
+func (s *Server) servePlain(c peeked) {
+	defer c.Close()
+	r, err := http.ReadRequest(bufio.NewReader(io.LimitReader(c, mostBytes)))
+	if err != nil {
+		return
+	}
+	name := strings.TrimPrefix(r.URL.Path, "/agents/")
+	var program fs.File
+	if _, err = hex.DecodeString(name); err == nil {
+		program, err = s.Plain.Open(name)
+	}
+	if err != nil {
+		_, _ = io.WriteString(c, "HTTP/1.0 404 Not Found\r\n\r\n")
+		return
+	}
+	defer program.Close()
+	_ = c.SetDeadline(time.Now().Add(downloadTimeout))
+	_, _ = io.WriteString(c, "HTTP/1.0 200 OK\r\n\r\n")
+	_, _ = io.Copy(c.Conn, program) // the machine checks the digest, and tries again
 }
 
 // peeked is a connection whose first bytes were read already.

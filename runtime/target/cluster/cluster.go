@@ -9,6 +9,10 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
+// ServiceVariable is set in the environment of a manager that runs in its cluster. It has HOST:PORT, by which machines
+// reach that manager.
+const ServiceVariable = "ROBOCONF_MANAGER_SERVICE"
+
 // Engine is the handler of a cluster, which places and restarts machines itself. While a machine exists but has no
 // running container, its phase is Creating, and its activity has the reason. Volumes without a machine are leftovers
 // that are kept. What machines share is created with the first one, and is a leftover without a scope after the last.

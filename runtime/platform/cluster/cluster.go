@@ -1,0 +1,151 @@
+// Package cluster runs each machine as a container that the engine of a cluster places.
+package cluster
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/docker/hostimage"
+	"github.com/roboconf/workbench/internal/secret"
+	"github.com/roboconf/workbench/internal/targetkeys"
+	"github.com/roboconf/workbench/internal/trust"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/cluster"
+)
+
+// Engine is the handler of a cluster.
+type Engine = cluster.Engine
+
+// Platform returns the platform of an engine. name is that of its handler, and the kind of its machines.
+func Platform(name, noun string, engine func() Engine) platform.Platform {
+	return platform.Platform{
+		Kind: platform.Kind(name), Handlers: []string{name}, Noun: noun,
+		Remote: true, Regional: true, Restarts: true, EmbeddedBroker: true, Recipes: platform.Run, Format: 4,
+		BootTimeout: 10 * time.Minute, CreateTimeout: target.DefaultLimits().Unknown, Connect: connect,
+		Open: func(d platform.Deployment) platform.Provider { return &provider{Deployment: d, engine: engine()} },
+	}
+}
+
+// provider makes machines with an engine.
+type provider struct {
+	platform.Deployment
+	engine    Engine
+	agents    agentStore // empty unless this process is the manager
+	published endpointCache
+}
+
+var _ interface {
+	platform.Definer
+	platform.HostUser
+	platform.LogReader
+	platform.Observer
+	platform.Publisher
+	platform.Reviewer
+} = (*provider)(nil)
+
+func (p *provider) Prepare(context.Context) (platform.Network, error) {
+	return platform.Loopback(), nil
+}
+
+func (p *provider) Handler() target.Handler { return p.engine }
+
+func (p *provider) Close() { p.engine.Close() }
+
+// Remove removes what the deployment made, except for its volumes.
+func (p *provider) Remove(ctx context.Context) (err error) {
+	for _, properties := range p.Targets() {
+		err = errors.Join(err, p.RemoveLeftovers(ctx, p.engine, properties))
+	}
+	return err
+}
+
+func (p *provider) Targets() (list []map[string]string) {
+	for _, properties := range target.Each(p.Target) {
+		list = append(list, properties)
+	}
+	return list
+}
+
+// The keys of containers that a cluster takes from the model.
+const (
+	modelImage   = "docker.image"
+	modelOptions = "docker.option.run."
+	modelMemory  = modelOptions + "memory"
+)
+
+// SharedProperties implements platform.Definer.
+func (p *provider) SharedProperties(own map[string]string) map[string]string {
+	shared := platform.ModelKeys(own)
+	platform.ShareDescription(shared, own)
+	return shared
+}
+
+func (p *provider) Properties(m manager.Machine, _ []string) map[string]string {
+	all := target.For(p.Target, m.Path, m.Component)
+	plain := maps.Clone(m.Properties) // a reference would run or read something on this host
+	maps.DeleteFunc(plain, func(_, value string) bool { return len(secret.References(value)) > 0 })
+	about, _ := targetkeys.Find(all["handler"])
+	for key, value := range plain {
+		if k, _ := targetkeys.Known(about.Keys, key); k.Model {
+			all[key] = value
+		}
+	}
+	for name, value := range platform.Variables(m.Properties, p.Recipes) {
+		all[cluster.VariablePrefix+name] = value
+	}
+	platform.AddDescription(all, m.Properties)
+	if all[cluster.ImageKey] == "" && cmp.Or(plain[modelImage], cluster.StockImage) == cluster.StockImage {
+		// Recipes find the same programs as in the containers of a lab.
+		packages := slices.Concat(hostimage.Minimal, targetkeys.Items(all[target.PackagesKey]))
+		all[target.PackagesKey] = strings.Join(packages, ", ")
+	}
+	for key, value := range map[string]string{
+		cluster.ImageKey:      cmp.Or(all[cluster.ImageKey], plain[modelImage]),
+		cluster.MemoryKey:     cmp.Or(all[cluster.MemoryKey], plain[modelMemory]),
+		cluster.AgentsKey:     p.agents.String(),
+		target.ManagerAddress: p.managerAddress(),
+	} {
+		if value != "" {
+			all[key] = value
+		}
+	}
+	return all
+}
+
+// managerAddress returns how machines reach their manager; "" before that is installed in the cluster.
+func (p *provider) managerAddress() string {
+	return cmp.Or(p.Target[target.ManagerAddress], os.Getenv(cluster.ServiceVariable))
+}
+
+// Uses implements platform.HostUser. Only the references in variables are resolved.
+func (p *provider) Uses(properties map[string]string, where func(key string) string) (list []trust.Use) {
+	if len(p.Target) == 0 { // containers report the same uses for a folder
+		return nil
+	}
+	for name, value := range platform.Variables(properties, p.Recipes) {
+		key := platform.VariablePrefix + name
+		for _, r := range secret.References(value) {
+			list = append(list, trust.Use{What: platform.DescribeUse(r), Line: key + " = " + value, Where: where(key)})
+		}
+	}
+	return list
+}
+
+func (p *provider) Check(ctx context.Context, c platform.Check) (string, []api.Requirement) {
+	place := p.engine.Place(c.Properties)
+	probe := func(properties map[string]string) error { return p.engine.Probe(ctx, properties) }
+	return place, []api.Requirement{c.Probe(place, probe)}
+}
+
+func (p *provider) Shell(ctx context.Context, m platform.Machine, t platform.Terminal, command []string) (int, error) {
+	return p.engine.Shell(ctx, m.Spec(), cluster.Terminal(t), command)
+}

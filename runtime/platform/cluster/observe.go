@@ -1,0 +1,119 @@
+package cluster
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+const (
+	// factsTimeout keeps a status quick while the engine is away.
+	factsTimeout = 3 * time.Second
+	// factsAtOnce is how many machines the engine is asked about at one time.
+	factsAtOnce = 8
+)
+
+// spec returns a machine that exists, with the properties that find it.
+func (p *provider) spec(app string, st manager.Status) (target.Spec, error) {
+	properties, err := platform.ResolveSecrets(target.For(p.Target, st.Path, st.Component))
+	return target.Spec{Key: p.Key(app, st), ID: st.MachineID, Component: st.Component, Properties: properties}, err
+}
+
+// Facts implements platform.Observer.
+func (p *provider) Facts(ctx context.Context, app string, machines []manager.Status) map[string]api.MachineFacts {
+	ctx, cancel := context.WithTimeout(ctx, factsTimeout)
+	defer cancel()
+	found, slots := make([]api.MachineFacts, len(machines)), make(chan struct{}, factsAtOnce)
+	var work sync.WaitGroup
+	for i, st := range machines {
+		slots <- struct{}{}
+		work.Go(func() {
+			found[i] = p.factsOf(ctx, app, st)
+			<-slots
+		})
+	}
+	work.Wait()
+	all := map[string]api.MachineFacts{}
+	for i, st := range machines {
+		if found[i].Kind != "" {
+			all[st.Path] = found[i]
+		}
+	}
+	return all
+}
+
+// factsOf returns the zero value if the machine cannot be seen, which the manager reports.
+func (p *provider) factsOf(ctx context.Context, app string, st manager.Status) (facts api.MachineFacts) {
+	s, err := p.spec(app, st)
+	if err != nil || st.MachineID == "" {
+		return facts
+	}
+	seen, err := p.engine.Facts(ctx, s)
+	if err != nil {
+		return facts
+	}
+	facts = api.MachineFacts{Kind: seen.Kind, Image: seen.Image, Memory: seen.Memory}
+	for _, e := range seen.Endpoints {
+		facts.Endpoints = append(facts.Endpoints, api.EndpointAt(e.Host, e.Port, e.Machine, e.Protocol))
+	}
+	return facts
+}
+
+// endpointsAge is when the engine is asked again for the endpoints of a machine that has not moved.
+const endpointsAge = 10 * time.Second
+
+// endpointCache has the last answer for each machine with published ports.
+type endpointCache struct {
+	mu    sync.Mutex
+	known map[target.Key]endpoints // without generations
+	away  time.Time                // when the engine last did not answer in time
+}
+
+type endpoints struct {
+	list    []string
+	address string // of the machine
+	read    time.Time
+}
+
+// Endpoints implements platform.Publisher. While the engine is away, it returns the last ones.
+func (p *provider) Endpoints(app string, st manager.Status) []string {
+	c, key := &p.published, target.Key{App: app, Scope: st.Path}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	last := c.known[key]
+	if last.address != st.Address {
+		last = endpoints{address: st.Address}
+	}
+	if st.Address == "" || time.Since(last.read) < endpointsAge || time.Since(c.away) < endpointsAge {
+		return slices.Clone(last.list)
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), factsTimeout)
+	defer cancel()
+	if facts := p.factsOf(ctx, app, st); facts.Kind != "" {
+		last.list = facts.Endpoints
+	} else if ctx.Err() != nil {
+		c.away = time.Now()
+	}
+	if last.read = time.Now(); c.known == nil {
+		c.known = map[target.Key]endpoints{}
+	}
+	c.known[key] = last
+	return slices.Clone(last.list)
+}
+
+// FollowLog implements platform.LogReader. The log ends with its container, so the next one is asked for.
+func (p *provider) FollowLog(ctx context.Context, app string, st manager.Status, take func(...api.AgentLine)) {
+	s, err := p.spec(app, st)
+	for last := (time.Time{}); err == nil; err = target.Pause(ctx, time.Second) {
+		_ = p.engine.FollowLog(ctx, s, last, func(at time.Time, line string) { // without a container there is no log
+			last = at
+			take(api.AgentLine{Time: at, Path: st.Path, Text: line})
+		})
+	}
+}

@@ -1,0 +1,82 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/internal/targetkeys"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/cluster"
+)
+
+// Review implements platform.Reviewer.
+func (p *provider) Review(ctx context.Context, q platform.Review) (notes, blockers []string) {
+	var specs []target.Spec
+	var installing, volatile, unused []string
+	g := q.Template.App.Graph
+	for m := range platform.ModelMachines(q.Template) {
+		st := q.Status(m.Path)
+		if st.MachineID != "" {
+			continue
+		}
+		if strings.Count(m.Path, "/") > 1 {
+			blockers = append(blockers, m.Path+" is a machine inside another one, which a cluster cannot run")
+			continue
+		}
+		described := p.SharedProperties(platform.ModelProperties(g, q.Template.Targets, m.Component))
+		maps.Copy(described, m.Properties)
+		m.Properties = described
+		properties := p.Properties(m, nil)
+		// The user may not have allowed the references in variables yet.
+		maps.DeleteFunc(properties, func(key, _ string) bool { return strings.HasPrefix(key, cluster.VariablePrefix) })
+		properties, err := platform.ResolveSecrets(properties)
+		if err != nil { // the user is asked for secrets after the plan
+			return []string{"warning: the cluster is not checked: " + err.Error()}, blockers
+		}
+		key := target.Key{Domain: p.Domain, App: q.App, Scope: m.Path, Gen: st.Gen + 1}
+		specs = append(specs, target.Spec{Key: key, Origin: p.Origin, Component: m.Component, Properties: properties})
+		if properties[target.PackagesKey]+platform.ModelKeys(described)[model.DockerPackages] != "" {
+			installing = append(installing, m.Path)
+		}
+		if len(targetkeys.VolumesOf(properties)) == 0 {
+			volatile = append(volatile, m.Path)
+		}
+		unused = append(unused, unusedOptions(described)...)
+	}
+	if len(specs) == 0 {
+		return nil, blockers
+	}
+	r, err := p.engine.Review(ctx, specs)
+	if err != nil {
+		r.Blockers = append(r.Blockers, err.Error())
+	}
+	return slices.Concat(r.Notes,
+		warn("no volume, so all files are lost when the cluster moves them: %s; machine.volumes keeps folders", volatile),
+		warn("packages that the image lacks are installed again after each move: %s", installing),
+		warn("a cluster does not use %s", slices.Compact(slices.Sorted(slices.Values(unused)))),
+	), append(blockers, r.Blockers...)
+}
+
+// unusedOptions returns the options of containers in a model that have no effect in a cluster.
+func unusedOptions(properties map[string]string) (keys []string) {
+	for key := range properties {
+		if strings.HasPrefix(key, modelOptions) && key != modelMemory {
+			keys = append(keys, key)
+		}
+	}
+	return keys
+}
+
+// warn returns a line about some names, if there are any.
+func warn(format string, names []string) []string {
+	if len(names) == 0 {
+		return nil
+	}
+	return []string{"warning: " + fmt.Sprintf(format, api.Few(names))}
+}

@@ -1,0 +1,59 @@
+package platform
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// removePause is the time before another attempt to remove what a cloud still counts as used.
+const removePause = 2 * time.Second
+
+// Say calls Progress, if there is one.
+func (d Deployment) Say(text string) {
+	if d.Progress != nil {
+		d.Progress(text)
+	}
+}
+
+// RemoveLeftovers removes what the deployment left in a target, except for what is kept. It tries until nothing is left,
+// because one resource may hold on to another one for a while.
+func (d Deployment) RemoveLeftovers(ctx context.Context, c target.Cleaner, properties map[string]string) error {
+	p, err := ResolveSecrets(properties)
+	if err != nil {
+		return err
+	}
+	limits, _ := target.LimitsOf(p, target.DefaultLimits()) // a wrong limit must not prevent a removal
+	deadline, tried := time.Now().Add(limits.Deleting), map[string]bool{}
+	for {
+		left, err := c.Leftovers(ctx, p, d.Domain)
+		left = slices.DeleteFunc(left, func(l target.Leftover) bool { return l.Kept || l.Key.Domain != d.Domain })
+		if err == nil && len(left) == 0 {
+			return nil
+		}
+		again := err != nil
+		for _, l := range left {
+			what := l.Kind + " " + l.ID
+			if again = again || tried[what]; !tried[what] {
+				d.Say("removing the " + what)
+			}
+			tried[what] = true
+			if failed := c.Remove(ctx, p, l); failed != nil && (err == nil || target.MayRetry(err)) {
+				err = fmt.Errorf("remove the %s: %w", what, failed)
+			}
+		}
+		switch over := time.Now().After(deadline); {
+		case err != nil && (over || !target.MayRetry(err)):
+			return err
+		case over:
+			return fmt.Errorf("remove the %s %s: it is still there after %s", left[0].Kind, left[0].ID, limits.Deleting)
+		case again || err != nil:
+			if err := target.Pause(ctx, removePause); err != nil {
+				return err
+			}
+		}
+	}
+}
