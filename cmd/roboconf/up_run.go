@@ -92,8 +92,12 @@ func (u *upRun) start(ctx context.Context) (err error) {
 			u.out.say(newPlan)
 		}
 		var p api.Plan
+		installs := api.Arg(err, api.ArgInstalls) != ""
 		if p, err = u.propose(ctx); err != nil {
 			return err
+		}
+		if installs {
+			return u.install(ctx, p)
 		}
 		if err = u.askSecrets(ctx, p.Missing); err != nil { // the next manager uses them at once
 			return err
@@ -104,6 +108,20 @@ func (u *upRun) start(ctx context.Context) (err error) {
 		u.fresh, err = u.c.Manage(u.answered(ctx), q, u.out.say)
 	}
 	return u.adviseDigest(err)
+}
+
+// install creates the manager for a plan that was made without it.
+func (u *upRun) install(ctx context.Context, shown api.Plan) (err error) {
+	q := u.manager
+	q.Shown = shown.Digest
+	if u.fresh, err = u.c.Manage(ctx, q, u.out.say); err != nil {
+		return err
+	}
+	// Otherwise the plan is proposed again, with its error.
+	if p, err := client.Get(ctx, u.c, api.GetPlan, u.planQuery()); err == nil && p.Digest == shown.Digest {
+		u.agreed = &p
+	}
+	return nil
 }
 
 // replaced waits for a moment for the manager of another command: a newer version ends the older one, then starts its own.

@@ -140,3 +140,7 @@ func Arg(err error, name string) string {
 	}
 	return ""
 }
+
+// ArgInstalls is an argument of ErrRestart: the host of the manager is created once the plan is approved. That plan does
+// not know which secrets and permissions it has.
+const ArgInstalls = "installs"

@@ -30,7 +30,7 @@ func Planned(ctx context.Context, o Options, name string) (Record, error) {
 	f, err := o.Host().read(dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		f = Record{Dir: dir, platforms: o.Platforms}
-		f.Domain = domainOf(o.Root, cmp.Or(o.Domain, In(source, o.Environment)))
+		f.Domain = o.newDomain(name, source)
 		f.Machines, f.Recipes = o.firstChoice(ctx)
 		f.Environment, f.Target = o.Environment, o.Target
 	} else if err != nil {

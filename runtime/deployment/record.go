@@ -22,6 +22,7 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/target"
 )
 
 // Stored is stored before anything of a deployment exists. With it, everything can be removed from any folder, after any crash.
@@ -159,6 +160,20 @@ func checkDomain(name string) error {
 func domainOf(root, source string) string {
 	host, _ := os.ReadFile("/etc/machine-id") // the name of the host could change, and the data of machines would be lost
 	return readableName(source, string(host), root, source)
+}
+
+// newDomain returns the domain for the first deployment of an application.
+func (o Options) newDomain(name, source string) string {
+	if o.Platforms.Find(o.Machines).Restarts && o.Target[target.ManagerAddress] == "" {
+		return ClusterDomain(name, o.Environment)
+	}
+	return domainOf(o.Root, cmp.Or(o.Domain, In(source, o.Environment)))
+}
+
+// ClusterDomain returns the domain of a deployment whose manager runs in its cluster. Every host computes the same, so
+// the plan that is made before that manager exists has the same names and the same digest.
+func ClusterDomain(name, environment string) string {
+	return readableName(In(name, environment), name, environment)
 }
 
 // folderOf returns the name of the folder of a deployment below the root.
@@ -430,7 +445,7 @@ func openFolder(o Options, name, source string) (f Record, unlock func(), err er
 	}
 	host, _ := os.Hostname() // without a name, hosts are not told apart
 	f.Application = Application{Name: name, Source: source}
-	f.Stored = Stored{Application: f.Application, Domain: domainOf(o.Root, cmp.Or(o.Domain, In(source, o.Environment))), Host: host}
+	f.Stored = Stored{Application: f.Application, Domain: o.newDomain(name, source), Host: host}
 	return f, unlock, nil
 }
 

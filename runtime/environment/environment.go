@@ -46,6 +46,9 @@ type Environment struct {
 // cloudPort is where a manager on another host serves machines of clouds.
 const cloudPort = "28568"
 
+// podHandler is the handler whose manager runs beside its machines, unless the environment names a place or an address.
+const podHandler = "kubernetes"
+
 // ErrNone reports that there is no such file.
 var ErrNone = errors.New("no such file")
 
@@ -79,6 +82,9 @@ func Open(dir, name string) (Environment, error) {
 	address := file.Map[target.ManagerAddress]
 	if address == "" && e.Manager != (Host{}) {
 		address = net.JoinHostPort(e.Manager.Name(), cloudPort)
+	}
+	if address == "" && file.Map[config.KeyManager] == "" && strings.EqualFold(e.Target["handler"], podHandler) {
+		e.Manager = Host{name: "a pod of the cluster", pod: true}
 	}
 	own := map[string]string{
 		target.ManagerAddress: address, target.Budget: file.Map[target.Budget], target.Expired: file.Map[target.Expired],

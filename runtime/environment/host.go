@@ -3,12 +3,18 @@ package environment
 import "github.com/roboconf/workbench/internal/sshurl"
 
 // Host is where a manager runs.
-type Host struct{ user, name, port string }
+type Host struct {
+	user, name, port string
+	pod              bool
+}
+
+// IsPod reports whether the manager runs in the cluster of its machines. It has no SSH server then.
+func (h Host) IsPod() bool { return h.pod }
 
 // ParseHost reads an address such as ssh://ops@10.0.0.5:2222.
 func ParseHost(address string) (Host, error) {
 	user, name, port, err := sshurl.Parse(address)
-	return Host{user, name, port}, err
+	return Host{user: user, name: name, port: port}, err
 }
 
 // Name returns the name or address of the host.

@@ -16,6 +16,7 @@ import (
 
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/target"
@@ -33,6 +34,7 @@ type Application struct {
 	program  string                  // the name of the programs that are used there; "" before the first request
 	tunnel   *tunnel
 	broken   bool // a request has reported the end of the tunnel
+	lent     bool // the next request needs the pod, with the files
 	admitted bool // the manager has access to the hosts of env
 }
 
@@ -47,6 +49,9 @@ type Options struct {
 	Progress  func(string)
 	// CommandLine returns a command about the application, as its user would type it.
 	CommandLine func(words string) string
+	// Pod is the host of a manager in a cluster; nil for SSH. StandIn is a gateway of this host, see withoutPod.
+	Pod     Pod
+	StandIn *client.Client
 }
 
 // Open returns an application in an environment with a manager on another host. It connects with the first request.
@@ -54,6 +59,13 @@ func Open(e environment.Environment, o Options) (r *Application, err error) {
 	r = &Application{Options: o, env: e, name: nameOf(o.Dir)}
 	if r.name == "" {
 		return nil, fmt.Errorf("%s has no descriptor with the name of the application", o.Dir)
+	}
+	if r.Progress == nil {
+		r.Progress = func(string) {}
+	}
+	if o.Pod != nil {
+		r.conn = &Connection{o.Pod}
+		return r, nil
 	}
 	r.conn, err = Connect(e.Manager, o.Quiet)
 	return r, err
@@ -91,7 +103,7 @@ func (r *Application) install(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	r.Progress("copying roboconf to " + r.env.Manager.String())
+	r.Progress("copying roboconf to " + r.conn.String())
 	return r.conn.Install(ctx, own, programs...)
 }
 
@@ -120,7 +132,10 @@ func (r *Application) admit(ctx context.Context) error {
 
 // uninstall removes everything of an application that is not deployed: also its key from hosts that left the
 // environment. A host that does not answer keeps the public key, which opens nothing once the private one is removed.
-func (r *Application) uninstall(ctx context.Context) error {
+func (r *Application) uninstall(ctx context.Context, volumes bool) error {
+	if r.Pod != nil {
+		return r.removePod(ctx, volumes)
+	}
 	st, err := r.conn.Inspect(ctx, r.folder())
 	if err != nil || st.Program == "" {
 		return err

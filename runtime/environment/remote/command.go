@@ -7,7 +7,6 @@ import (
 	"errors"
 	"io"
 	"net"
-	"os/exec"
 	"strings"
 	"sync"
 
@@ -18,26 +17,12 @@ import (
 // account: bash reads ~/.bashrc when sshd runs it (bash(1), INVOCATION).
 const outputMark = "\x1eroboconf\x1e"
 
-// Command is a call on the host. Its streams are those of [exec.Cmd].
-type Command struct {
-	Stdin          io.Reader
-	Stdout, Stderr io.Writer
-	ssh            *exec.Cmd
-}
-
-// Run runs the call to its end. Its errors are those of [exec.Cmd.Run].
-func (c *Command) Run() error {
-	out := &afterMark{to: c.Stdout}
-	if c.Stdout == nil {
-		out.to = io.Discard
-	}
-	if c.Stdin != nil {
-		c.ssh.Stdin = c.Stdin
-	}
-	c.ssh.Stdout, c.ssh.Stderr = out, c.Stderr
-	err := c.ssh.Run()
-	if !out.begun && c.Stderr != nil { // the script did not run, and its output may have the reason
-		_, _ = c.Stderr.Write(out.before)
+// script runs a command of host.sh.
+func (c *Connection) script(ctx context.Context, arguments []string, in io.Reader, out, complaints io.Writer) error {
+	marked := &afterMark{to: out}
+	err := c.Run(ctx, append([]string{"sh", "-c", script, "sh"}, arguments...), in, marked, complaints)
+	if !marked.begun { // the script did not run, and its output may have the reason
+		_, _ = complaints.Write(marked.before)
 	}
 	return err
 }
@@ -77,20 +62,11 @@ func (w untilClosed) Write(p []byte) (int, error) {
 func (c *Connection) Dial(program string, arguments ...string) (conn net.Conn, wait func() error, err error) {
 	near, far := net.Pipe()
 	var complaints bytes.Buffer
-	cmd := Command{ssh: c.ssh(context.Background(), "-T", "-o", "LogLevel=ERROR")} // it ends with its input
-	cmd.ssh.Args = append(cmd.ssh.Args, words(append([]string{"run", program, api.User()}, arguments...)...))
-	cmd.Stdout, cmd.Stderr = untilClosed{far}, &complaints
-	in, err := cmd.ssh.StdinPipe() // Run would wait for the end of any other input
-	if err != nil {
-		return nil, nil, err
-	}
-	go func() {
-		_, _ = io.Copy(in, far)
-		_ = in.Close()
-	}()
+	arguments = append([]string{"run", program, api.User()}, arguments...)
 	wait = sync.OnceValue(func() error {
 		defer far.Close()
-		if err := cmd.Run(); err != nil && !errors.Is(err, exec.ErrWaitDelay) {
+		// It ends with its input.
+		if err := c.script(context.Background(), arguments, far, untilClosed{far}, &complaints); err != nil {
 			return errors.New(cmp.Or(strings.TrimSpace(complaints.String()), err.Error()))
 		}
 		return nil

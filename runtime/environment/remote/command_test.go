@@ -16,7 +16,7 @@ func TestOutputAfterCloseIsNoError(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Setenv("PATH", dir)
-	conn, wait, err := new(Connection).Dial("program")
+	conn, wait, err := (&Connection{new(sshRunner)}).Dial("program")
 	if err != nil {
 		t.Fatal(err)
 	}

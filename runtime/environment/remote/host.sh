@@ -106,6 +106,13 @@ forget) # APPLICATION: with the last one, everything goes
 	fi
 	exit 0
 	;;
+holds) # says what the account has besides programs and copies
+	state=${XDG_STATE_HOME:-$HOME/.local/state}/roboconf
+	any() { find "$@" -type f ! -name '*lock' 2>/dev/null | head -n 1; }
+	echo "deployments=$(any "$state/sites" -name site.json)"
+	echo "generated=$(any "$state/generated")"
+	echo "secrets=$(any "${XDG_CONFIG_HOME:-$HOME/.config}/roboconf/secrets" "$state/trusted")"
+	;;
 run) # NAME USER ARGUMENTS...: runs installed programs for a user
 	roboconf=$root/$1/roboconf
 	export ROBOCONF_BY="$2"

@@ -1,8 +1,7 @@
 // Package remote reaches an application whose manager runs on another host.
 //
-// It starts a gateway there, and tunnels the requests of a client to it. It uses the program ssh of this system, so the
-// keys, jump hosts and known hosts of the user apply. One connection serves all calls. With a login, Manager sends the
-// requests to the port of the manager instead.
+// It starts a gateway there, and tunnels the requests of a client to it. The way there is SSH, or exec for a
+// pod. With a login, Manager sends the requests to the port of the manager instead.
 package remote
 
 import (
@@ -15,76 +14,33 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
-	"path/filepath"
-	"runtime"
 	"strings"
-	"time"
-
-	"github.com/roboconf/workbench/internal/shellword"
-	"github.com/roboconf/workbench/runtime/environment"
 )
 
 //go:embed host.sh
 var script string
 
-// Connection runs commands on a host. It may be used by several goroutines.
-type Connection struct {
-	quiet bool // ssh asks nothing, because the terminal shows something else
-	host  environment.Host
-	dir   string // has the socket that all processes of ssh share; "" if they do not
+// Runner runs commands on the host of a manager. It may be used by several goroutines.
+type Runner interface {
+	// String names the host for users.
+	String() string
+	// Run runs a program to its end, whether its input has ended or not. in may be nil.
+	Run(ctx context.Context, command []string, in io.Reader, out, complaints io.Writer) error
+	// Close ends the connection. Programs on the host go on.
+	Close()
 }
 
-// Connect returns a connection, which is made by the first command. Close must be called.
-func Connect(h environment.Host, quiet bool) (*Connection, error) {
-	c := &Connection{host: h, quiet: quiet}
-	if runtime.GOOS == "windows" { // its ssh cannot share connections
-		return c, nil
-	}
-	var err error
-	if c.dir, err = os.MkdirTemp("", "rbc-"); err != nil { // the path of a socket is short, see unix(7)
-		return nil, fmt.Errorf("connect to %s: %w", h, err)
-	}
-	return c, nil
-}
-
-// Close ends the connection. Programs on the host go on.
-func (c *Connection) Close() {
-	if c.dir == "" {
-		return
-	}
-	_ = c.ssh(context.Background(), "-O", "exit").Run() // there may be none
-	_ = os.RemoveAll(c.dir)
-}
-
-// ssh returns a call of ssh with more options. What follows the host comes from the caller.
-func (c *Connection) ssh(ctx context.Context, options ...string) *exec.Cmd {
-	// ConnectTimeout includes the first exchange with the server, see ssh_config(5).
-	args := []string{"-o", "ServerAliveInterval=10", "-o", "ConnectTimeout=20", "-o", "Compression=yes"}
-	if c.quiet {
-		args = append(args, "-o", "BatchMode=yes")
-	}
-	if c.dir != "" { // a killed client leaves a connection that ends by itself
-		args = append(args, "-o", "ControlMaster=auto", "-o", "ControlPersist=30", "-o", "ControlPath="+filepath.Join(c.dir, "s"))
-	}
-	if c.host.Port() != "" {
-		args = append(args, "-p", c.host.Port())
-	}
-	cmd := exec.CommandContext(ctx, "ssh", append(append(args, options...), "--", c.host.String())...)
-	cmd.WaitDelay = time.Second // before version 8.5, the process that keeps the connection keeps the output open too
-	return cmd
-}
+// Connection runs the commands of host.sh on a host.
+type Connection struct{ Runner }
 
 // call runs a command of the script and returns what it says.
 func (c *Connection) call(ctx context.Context, in io.Reader, command string, arguments ...string) (map[string]string, error) {
 	var out, complaints bytes.Buffer
-	cmd := Command{Stdin: in, Stdout: &out, Stderr: &complaints, ssh: c.ssh(ctx, "-T")}
-	cmd.ssh.Args = append(cmd.ssh.Args, words(append([]string{command}, arguments...)...))
-	if err := cmd.Run(); err != nil && !errors.Is(err, exec.ErrWaitDelay) {
+	if err := c.script(ctx, append([]string{command}, arguments...), in, &out, &complaints); err != nil {
 		if text := strings.TrimSpace(complaints.String()); text != "" {
 			err = errors.New(text[strings.LastIndexByte(text, '\n')+1:])
 		}
-		return nil, fmt.Errorf("%s on %s: %w", command, c.host, cmp.Or(ctx.Err(), err))
+		return nil, fmt.Errorf("%s on %s: %w", command, c, cmp.Or(ctx.Err(), err))
 	}
 	said := map[string]string{}
 	for line := range strings.Lines(out.String()) {
@@ -92,11 +48,6 @@ func (c *Connection) call(ctx context.Context, in io.Reader, command string, arg
 		said[name] = value
 	}
 	return said, nil
-}
-
-// words is a call of the script for the shell of the account.
-func words(arguments ...string) string {
-	return shellword.Remote(append([]string{"sh", "-c", script, "sh"}, arguments...)...)
 }
 
 // State is what a host has.

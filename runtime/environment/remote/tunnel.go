@@ -36,6 +36,9 @@ func (r *Application) Client() *client.Client {
 }
 
 func (r *Application) send(ctx context.Context, request client.Request, take client.Take) error {
+	if done, err := r.withoutPod(ctx, request, take); done {
+		return err
+	}
 	t, err := r.prepare(ctx, request)
 	if err == nil {
 		err = t.Transport(ctx, request, take)
@@ -51,12 +54,12 @@ func (r *Application) send(ctx context.Context, request client.Request, take cli
 	}
 	if e, is := errors.AsType[*api.Error](err); is && e == api.ErrEnded && t != nil { // not a line of the gateway
 		r.broken = true
-		return fmt.Errorf("ask %s: %w: %v", r.env.Manager, client.ErrConnection, cmp.Or(t.close(), io.EOF))
+		return fmt.Errorf("ask %s: %w: %v", r.conn, client.ErrConnection, cmp.Or(t.close(), io.EOF))
 	}
 	switch q := request.Parameters.(type) {
 	case *api.RemovalRequest:
 		if err == nil || absent {
-			return cmp.Or(r.uninstall(ctx), err)
+			return cmp.Or(r.uninstall(ctx, q.Volumes), err)
 		}
 	case *api.RestoreRequest:
 		if err == nil {
@@ -82,9 +85,17 @@ func (r *Application) prepare(ctx context.Context, request client.Request) (*tun
 	defer r.mu.Unlock()
 	plan, plans := request.Parameters.(*api.PlanQuery)
 	manager, manages := request.Parameters.(*api.ManagerRequest)
-	err := r.open(ctx, plans || manages && !manager.Known)
+	lent := r.lent && r.tunnel == nil
+	if r.tunnel == nil {
+		if err := r.openPod(ctx, lent || manages && !manager.Known, manages && !manager.Keep); err != nil {
+			return nil, err
+		}
+	}
+	err := r.open(ctx, lent || plans || manages && !manager.Known)
 	switch _, applies := request.Parameters.(*api.ApplyRequest); {
 	case err != nil:
+	case lent:
+		err = r.sendFiles(ctx, r.tunnel.Client)
 	case plans && !plan.Back:
 		err = r.sendFiles(ctx, r.tunnel.Client)
 		plan.Unadmitted = !r.admitted
@@ -128,18 +139,20 @@ func (r *Application) absent(ctx context.Context) bool {
 func (r *Application) Lend(ctx context.Context, admit bool) (takeBack func(context.Context) error, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if err := r.open(ctx, true); err != nil {
-		return nil, err
-	}
-	if err = r.sendFiles(ctx, r.tunnel.Client); err == nil && admit {
-		err = r.admit(ctx)
+	if r.lent = r.Pod != nil && r.tunnel == nil; !r.lent { // a request may do without the pod
+		if err := r.open(ctx, true); err != nil {
+			return nil, err
+		}
+		if err = r.sendFiles(ctx, r.tunnel.Client); err == nil && admit {
+			err = r.admit(ctx)
+		}
 	}
 	return func(ctx context.Context) error {
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		if !r.absent(ctx) {
+		if r.tunnel == nil || !r.absent(ctx) {
 			return nil
 		}
-		return r.uninstall(ctx)
+		return r.uninstall(ctx, false)
 	}, err
 }

@@ -1,0 +1,83 @@
+package remote
+
+import (
+	"context"
+
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
+)
+
+// Pod is a host in a cluster that only exists for a manager.
+type Pod interface {
+	Runner
+	// Exists reports whether it is installed.
+	Exists(ctx context.Context) (bool, error)
+	// Install creates it, or brings it in line with the environment. It may be repeated.
+	Install(ctx context.Context, progress func(string)) error
+	// Await waits until it runs.
+	Await(ctx context.Context, progress func(string)) error
+	// Remove removes it. The next one finds the files again if they are kept.
+	Remove(ctx context.Context, keepFiles bool, progress func(string)) error
+}
+
+// withoutPod answers a request unless that needs the pod. While there is none, Options.StandIn answers those that only
+// look at the cluster, so that a plan creates nothing.
+func (r *Application) withoutPod(ctx context.Context, request client.Request, take client.Take) (done bool, err error) {
+	r.mu.Lock()
+	exists, lent := r.Pod == nil || r.tunnel != nil, r.lent
+	r.mu.Unlock()
+	if !exists {
+		if exists, err = r.Pod.Exists(ctx); err != nil {
+			return true, err
+		}
+	}
+	if exists {
+		return false, nil
+	}
+	switch request.Endpoint {
+	case api.GetPlan.Endpoint, api.GetRehearsal.Endpoint, api.GetPreflight.Endpoint, api.GetOrphans.Endpoint,
+		api.PostClean.Endpoint, api.GetVolumes.Endpoint, api.PostVolumeRemoval.Endpoint:
+		return true, r.StandIn.Transport(ctx, request, take)
+	}
+	switch q, manages := request.Parameters.(*api.ManagerRequest); {
+	case lent:
+		return false, nil
+	case !manages || q.Known:
+		return true, r.notDeployed()
+	case !q.Keep && q.Approval == (api.Approval{}):
+		return true, api.ErrRestart.With(api.ArgInstalls, "true")
+	}
+	return false, nil
+}
+
+// openPod makes sure that the pod runs, if there should be one. Only a push updates one that exists.
+func (r *Application) openPod(ctx context.Context, installs, updates bool) error {
+	if r.Pod == nil {
+		return nil
+	}
+	if installs && !updates {
+		exists, err := r.Pod.Exists(ctx)
+		installs = !exists && err == nil // Await reports an error
+	}
+	if installs {
+		if err := r.Pod.Install(ctx, r.Progress); err != nil {
+			return err
+		}
+	}
+	return r.Pod.Await(ctx, r.Progress)
+}
+
+// removePod removes the pod unless it manages other applications. Its files stay while they have passwords for data that
+// is kept, and unless all is set, also for the secrets and permissions of the user.
+func (r *Application) removePod(ctx context.Context, all bool) error {
+	has, err := r.conn.call(ctx, nil, "holds")
+	if err != nil || has["deployments"] != "" {
+		return err
+	}
+	if err := r.conn.Uninstall(ctx, r.folder()); err != nil {
+		return err
+	}
+	_ = r.tunnel.close() // it has answered
+	r.tunnel = nil
+	return r.Pod.Remove(ctx, has["generated"] != "" || has["secrets"] != "" && !all, r.Progress)
+}
