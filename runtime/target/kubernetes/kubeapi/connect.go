@@ -1,0 +1,148 @@
+// Package kubeapi is a small client of the Kubernetes API for one namespace.
+//
+// client-go reads the kubeconfig and provides the HTTP client with its credentials. Its typed clients would add 16 MB
+// to the program, so the objects are structs of this package. There is no rate limit on the side of the client.
+package kubeapi
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+
+	utilnet "k8s.io/apimachinery/pkg/util/net"
+	"k8s.io/client-go/rest"
+	"k8s.io/client-go/tools/clientcmd"
+	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
+	"k8s.io/klog/v2"
+
+	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/cluster"
+)
+
+// The properties of a target that select the cluster.
+const (
+	KubeconfigKey = "kubernetes.kubeconfig"
+	ContextKey    = "kubernetes.context"
+	NamespaceKey  = "kubernetes.namespace"
+	ServerKey     = "kubernetes.server"
+)
+
+// namespaceFile is where a pod with a token finds its namespace.
+const namespaceFile = "/var/run/secrets/kubernetes.io/serviceaccount/namespace"
+
+// Client sends requests about one namespace. It may be used concurrently. Its errors are *target.Error.
+type Client struct {
+	Server    string // its URL
+	Namespace string
+	Context   string // "" in a pod
+	HTTP      *http.Client
+}
+
+// silence keeps client-go from writing to the terminal.
+var silence = sync.OnceFunc(func() { klog.SetLogger(klog.Logger{}) })
+
+// InCluster reports whether this process is a manager in a pod, which uses its service account.
+func InCluster() bool { return os.Getenv(cluster.ServiceVariable) != "" }
+
+// Connect returns the client for the properties of a target. It sends no request.
+func Connect(properties map[string]string) (*Client, error) {
+	silence()
+	c := &Client{Namespace: properties[NamespaceKey]}
+	config, err := c.configure(properties)
+	if err != nil {
+		return nil, unusable(err)
+	}
+	config.UserAgent = fieldManager
+	server, _, err := rest.DefaultServerUrlFor(config)
+	if err != nil {
+		return nil, unusable(err)
+	}
+	c.Server = strings.TrimSuffix(server.String(), "/")
+	if want := strings.TrimSuffix(properties[ServerKey], "/"); !InCluster() && want != "" && want != c.Server {
+		return nil, unusable(fmt.Errorf("the context %s leads to %s, but the target is for %s; correct %s, "+
+			"or %s if the cluster has moved", c.Context, c.Server, want, ContextKey, ServerKey))
+	}
+	transport, err := rest.TransportFor(config)
+	if err != nil {
+		return nil, unusable(err)
+	}
+	// The transport adds the token to each request, so it would send it to the host of a redirect too.
+	stay := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+	c.HTTP = &http.Client{Transport: transport, CheckRedirect: stay}
+	return c, nil
+}
+
+// Close closes the connections that are not in use.
+func (c *Client) Close() { utilnet.CloseIdleConnectionsFor(c.HTTP.Transport) }
+
+// configure sets context and namespace, and returns the server with its credentials.
+func (c *Client) configure(properties map[string]string) (*rest.Config, error) {
+	if InCluster() {
+		if c.Namespace == "" {
+			own, err := os.ReadFile(namespaceFile)
+			if err != nil {
+				return nil, err
+			}
+			c.Namespace = strings.TrimSpace(string(own))
+		}
+		return rest.InClusterConfig() // it sets BearerTokenFile, which the transport reads again each minute
+	}
+	file, err := load(properties[KubeconfigKey])
+	if err != nil {
+		return nil, err
+	}
+	c.Context = cmp.Or(properties[ContextKey], file.CurrentContext)
+	names := strings.Join(slices.Sorted(maps.Keys(file.Contexts)), ", ")
+	chosen := file.Contexts[c.Context]
+	switch {
+	case c.Context == "":
+		return nil, fmt.Errorf("the kubeconfig has no current context; choose one of %s", names)
+	case chosen == nil:
+		return nil, fmt.Errorf("the kubeconfig has no context %s; it has %s", c.Context, names)
+	case file.Clusters[chosen.Cluster] == nil:
+		return nil, fmt.Errorf("the kubeconfig lacks the cluster %q of the context %s", chosen.Cluster, c.Context)
+	}
+	c.Namespace = cmp.Or(c.Namespace, chosen.Namespace, "default")
+	return clientcmd.NewNonInteractiveClientConfig(*file, c.Context, &clientcmd.ConfigOverrides{}, nil).ClientConfig()
+}
+
+// load reads a kubeconfig, or those of kubectl for "".
+func load(path string) (*clientcmdapi.Config, error) {
+	home, _ := os.UserHomeDir() // without one, the file is reported as missing
+	if below, is := strings.CutPrefix(path, "~/"); is {
+		path = filepath.Join(home, below)
+	}
+	usual := cmp.Or(os.Getenv(clientcmd.RecommendedConfigPathEnvVar), filepath.Join(home, ".kube", "config"))
+	file, err := (&clientcmd.ClientConfigLoadingRules{ExplicitPath: path, Precedence: filepath.SplitList(usual)}).Load()
+	if err == nil && len(file.Contexts) == 0 {
+		err = errors.New("there is no context in " + cmp.Or(path, usual) +
+			"; log in to the cluster as for kubectl, or set KUBECONFIG")
+	}
+	return file, err
+}
+
+// Contexts returns the contexts of the user with their servers, and the name of the current one.
+func Contexts() (all []target.Choice, current string, err error) {
+	silence()
+	file, err := load("")
+	if err != nil {
+		return nil, "", unusable(err)
+	}
+	for _, name := range slices.Sorted(maps.Keys(file.Contexts)) {
+		if c := file.Clusters[file.Contexts[name].Cluster]; c != nil {
+			all = append(all, target.Choice{Value: name, Detail: c.Server})
+		}
+	}
+	return all, file.CurrentContext, nil
+}
+
+func unusable(err error) error {
+	return &target.Error{Op: "connect to Kubernetes", Target: handler, Class: target.Invalid, Err: err}
+}

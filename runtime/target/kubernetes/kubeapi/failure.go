@@ -1,0 +1,149 @@
+package kubeapi
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// Reason is why the API server refused a request. It is the Code of the error.
+type Reason string
+
+// The reasons that callers tell apart. The first five are those of the API.
+const (
+	NotFound      Reason = "NotFound"
+	AlreadyExists Reason = "AlreadyExists"
+	Conflict      Reason = "Conflict"
+	Expired       Reason = "Expired"
+	Unauthorized  Reason = "Unauthorized"
+	NoRight       Reason = "NoRight"
+	NoNamespace   Reason = "NoNamespace"
+	OverQuota     Reason = "OverQuota"
+)
+
+// RoleAdvice says what to do about missing rights.
+const RoleAdvice = "roboconf env role ENV prints the Role for an administrator"
+
+// ReasonOf returns the reason in an error of a Client; "" if the API server gave none.
+func ReasonOf(err error) Reason {
+	if e, is := errors.AsType[*target.Error](err); is {
+		return Reason(e.Code)
+	}
+	return ""
+}
+
+// status is the answer to a request that failed, and the end of an exec.
+type status struct {
+	Kind, Status, Message string
+	Reason                Reason
+	Details               struct {
+		Kind   string
+		Causes []struct{ Reason, Message string }
+	}
+}
+
+func (r request) failure() *target.Error {
+	what := strings.TrimSuffix(r.resource.Plural+"/"+r.part, "/")
+	return &target.Error{Op: strings.TrimSpace(r.verb + " " + what + " " + r.name), Target: handler}
+}
+
+// unanswered describes a request without a usable answer. The server may have executed it.
+func (c *Client) unanswered(r request, err error) error {
+	if wrapped, is := errors.AsType[*url.Error](err); is {
+		err = wrapped.Err
+	}
+	e := r.failure()
+	_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
+	switch {
+	case errors.Is(err, context.Canceled):
+		e.Err = err
+	case untrusted:
+		e.Class, e.Advice = target.Credentials, "get a new kubeconfig for the cluster"
+		e.Err = fmt.Errorf("the certificate of the API server %s is not trusted: %w", c.Server, err)
+	case strings.HasPrefix(err.Error(), "getting credentials: "): // client-go, plugin/pkg/client/auth/exec
+		e.Class, e.Advice = target.Credentials, "log in to the cluster again"
+		e.Err = fmt.Errorf("the login program of the context %s failed: %w", c.Context, err)
+	default:
+		e.Class, e.Retry = target.Unavailable, true
+		e.Err = fmt.Errorf("the API server %s does not answer: %w", c.Server, err)
+	}
+	return e
+}
+
+// refused describes an answer that is no success.
+func (c *Client) refused(r request, answer *http.Response) error {
+	var s status
+	if json.NewDecoder(io.LimitReader(answer.Body, 1<<20)).Decode(&s) != nil || s.Kind != "Status" {
+		s = status{} // the 404 of a proxy does not mean that an object is gone
+	}
+	e := r.failure()
+	e.Code, e.Request = string(s.Reason), answer.Header.Get("Audit-Id")
+	e.Err = errors.New(cmp.Or(s.Message, c.Server+" answers "+answer.Status))
+	if seconds, err := strconv.Atoi(answer.Header.Get("Retry-After")); err == nil {
+		e.Wait = time.Duration(seconds) * time.Second
+	}
+	switch code := answer.StatusCode; {
+	case code == http.StatusUnauthorized && c.Context == "": // the kubelet renews the token, so a retry may succeed
+		e.Code, e.Retry = string(Unauthorized), true
+		e.Err = errors.New("the token of the manager's service account has expired or is not valid")
+		e.Advice = "if that lasts, push again and delete the pod of the manager"
+	case code == http.StatusUnauthorized:
+		e.Class, e.Code, e.Advice = target.Credentials, string(Unauthorized), "log in to the cluster again"
+		e.Err = fmt.Errorf("the token or certificate of the context %s has expired or is not valid", c.Context)
+	case code == http.StatusForbidden:
+		c.forbidden(e)
+	case code == http.StatusTooManyRequests:
+		e.Class, e.Retry = target.Throttled, true
+	case code >= http.StatusInternalServerError || s.Kind == "":
+		e.Class, e.Retry = target.Unavailable, true
+		e.Err = fmt.Errorf("the API server is not available: %w", e.Err)
+	case s.Reason == NotFound && s.Details.Kind == "namespaces":
+		e.Class, e.Code = target.NotFound, string(NoNamespace)
+		e.Err = fmt.Errorf("the namespace %s does not exist", c.Namespace)
+		e.Advice = "have it created, or name another one in " + NamespaceKey
+	case s.Reason == NotFound:
+		e.Class = target.NotFound
+	case code == http.StatusConflict || code == http.StatusGone:
+		e.Class, e.Retry = target.Conflict, true
+	default:
+		e.Class = target.Invalid
+	}
+	return e
+}
+
+// forbidden tells authorization, quota and Pod Security apart. Only their messages differ.
+func (c *Client) forbidden(e *target.Error) {
+	message := e.Err.Error()
+	if _, cause, found := strings.Cut(message, " is forbidden: "); found {
+		message = cause
+	}
+	e.Class, e.Err = target.Invalid, errors.New(message)
+	var user, verb, resource string
+	_, other := fmt.Sscanf(message, "User %q cannot %s resource %q", &user, &verb, &resource)
+	switch {
+	case other == nil:
+		e.Class, e.Code, e.Advice = target.Credentials, string(NoRight), RoleAdvice
+		e.Err = fmt.Errorf("%s may not %s %s in the namespace %s", user, verb, resource, c.Namespace)
+	case strings.Contains(message, "attempting to grant RBAC permissions"):
+		e.Class, e.Code, e.Advice = target.Credentials, string(NoRight), RoleAdvice
+	case strings.HasPrefix(message, "exceeded quota"):
+		e.Class, e.Code, e.Advice = target.Quota, string(OverQuota), "ask for less, or have the quota raised"
+	case strings.HasPrefix(message, "status unknown for quota"): // until the controller has seen a new quota
+		e.Class, e.Retry = target.Quota, true
+	case strings.HasPrefix(message, "failed quota"):
+		e.Class, e.Advice = target.Quota, "set engine.cpus and engine.memory in the target"
+	case strings.HasPrefix(message, "violates PodSecurity"):
+		e.Advice = "recipes run as root, so the namespace needs pod-security.kubernetes.io/enforce=baseline"
+	}
+}

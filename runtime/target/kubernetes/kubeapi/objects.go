@@ -1,0 +1,317 @@
+package kubeapi
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// RBACGroup is the API group of roles and their bindings.
+const RBACGroup = "rbac.authorization.k8s.io"
+
+// Object is a pointer to an object of the API. The types have the fields of k8s.io/api that Roboconf uses.
+type Object interface {
+	Resource() Resource
+	Metadata() *Meta
+}
+
+// Resource is a kind of objects, in version 1 of its group.
+type Resource struct {
+	Group, Kind, Plural string
+	Global              bool // its objects are in no namespace
+}
+
+func (r Resource) version() string { return strings.TrimPrefix(r.Group+"/v1", "/") }
+
+// Meta is the metadata of an object.
+type Meta struct {
+	Name              string            `json:"name,omitempty"`
+	Namespace         string            `json:"namespace,omitempty"`
+	UID               string            `json:"uid,omitempty"`
+	Labels            map[string]string `json:"labels,omitempty"`
+	Annotations       map[string]string `json:"annotations,omitempty"`
+	OwnerReferences   []Owner           `json:"ownerReferences,omitempty"`
+	CreationTimestamp time.Time         `json:"creationTimestamp,omitzero"`
+	DeletionTimestamp time.Time         `json:"deletionTimestamp,omitzero"`
+}
+
+// Metadata implements Object.
+func (m *Meta) Metadata() *Meta { return m }
+
+// Deleted reports whether the object is being removed.
+func (m *Meta) Deleted() bool { return !m.DeletionTimestamp.IsZero() }
+
+// OwnedBy reports whether the object is removed with another one.
+func (m *Meta) OwnedBy(o Object) bool { return slices.Contains(m.OwnerReferences, AsOwner(o)) }
+
+// AsOwner returns the reference to a stored object.
+func AsOwner(o Object) Owner {
+	return Owner{o.Resource().version(), o.Resource().Kind, o.Metadata().Name, o.Metadata().UID}
+}
+
+// Owner refers to an object with which another one is removed.
+type Owner struct {
+	APIVersion string `json:"apiVersion"`
+	Kind       string `json:"kind"`
+	Name       string `json:"name"`
+	UID        string `json:"uid"`
+}
+
+// StatefulSet keeps pods running, and never two of one name.
+type StatefulSet struct {
+	Meta   `json:"metadata"`
+	Spec   StatefulSetSpec   `json:"spec"`
+	Status StatefulSetStatus `json:"status,omitzero"`
+}
+
+// Resource implements Object.
+func (StatefulSet) Resource() Resource { return Resource{"apps", "StatefulSet", "statefulsets", false} }
+
+// StatefulSetSpec describes the pods of a StatefulSet.
+type StatefulSetSpec struct {
+	Replicas            int           `json:"replicas"`
+	ServiceName         string        `json:"serviceName,omitempty"`
+	Selector            LabelSelector `json:"selector"`
+	Template            PodTemplate   `json:"template"`
+	UpdateStrategy      Typed         `json:"updateStrategy,omitzero"`
+	PodManagementPolicy string        `json:"podManagementPolicy,omitempty"`
+}
+
+// StatefulSetStatus has the revision that new pods get as their label controller-revision-hash.
+type StatefulSetStatus struct {
+	UpdateRevision string `json:"updateRevision,omitempty"`
+}
+
+// Typed is a choice that has only a type, such as a strategy.
+type Typed struct {
+	Type string `json:"type"`
+}
+
+// Named refers to an object of the same namespace.
+type Named struct {
+	Name string `json:"name"`
+}
+
+// LabelSelector selects the objects that have some labels.
+type LabelSelector struct {
+	MatchLabels map[string]string `json:"matchLabels,omitempty"`
+}
+
+// Service is a stable address for the ports of pods.
+type Service struct {
+	Meta   `json:"metadata"`
+	Spec   ServiceSpec   `json:"spec"`
+	Status ServiceStatus `json:"status,omitzero"`
+}
+
+// Resource implements Object.
+func (Service) Resource() Resource { return Resource{"", "Service", "services", false} }
+
+// ServiceSpec describes a Service.
+type ServiceSpec struct {
+	Type                     string            `json:"type,omitempty"`
+	ClusterIP                string            `json:"clusterIP,omitempty"`
+	Selector                 map[string]string `json:"selector,omitempty"`
+	Ports                    []ServicePort     `json:"ports,omitempty"`
+	PublishNotReadyAddresses bool              `json:"publishNotReadyAddresses,omitempty"`
+}
+
+// ServicePort is one port of a Service.
+type ServicePort struct {
+	Name       string     `json:"name,omitempty"`
+	Protocol   string     `json:"protocol,omitempty"`
+	Port       int        `json:"port"`
+	TargetPort PortNumber `json:"targetPort,omitzero"`
+	NodePort   int        `json:"nodePort,omitempty"`
+}
+
+// ServiceStatus has the addresses of a load balancer.
+type ServiceStatus struct {
+	LoadBalancer struct{ Ingress []Ingress } `json:"loadBalancer,omitzero"`
+}
+
+// Ingress is an address of a load balancer.
+type Ingress struct {
+	IP       string `json:"ip,omitempty"`
+	Hostname string `json:"hostname,omitempty"`
+}
+
+// Secret holds confidential files.
+type Secret struct {
+	Meta      `json:"metadata"`
+	Immutable bool              `json:"immutable,omitempty"`
+	Data      map[string][]byte `json:"data,omitempty"`
+}
+
+// Resource implements Object.
+func (Secret) Resource() Resource { return Resource{"", "Secret", "secrets", false} }
+
+// PersistentVolumeClaim requests storage that outlives pods.
+type PersistentVolumeClaim struct {
+	Meta   `json:"metadata"`
+	Spec   ClaimSpec              `json:"spec"`
+	Status struct{ Phase string } `json:"status,omitzero"`
+}
+
+// Resource implements Object.
+func (PersistentVolumeClaim) Resource() Resource {
+	return Resource{"", "PersistentVolumeClaim", "persistentvolumeclaims", false}
+}
+
+// ClaimSpec describes the storage of a claim.
+type ClaimSpec struct {
+	AccessModes      []string  `json:"accessModes,omitempty"`
+	StorageClassName string    `json:"storageClassName,omitempty"`
+	Resources        Resources `json:"resources,omitzero"`
+	VolumeName       string    `json:"volumeName,omitempty"`
+}
+
+// PersistentVolume is the storage behind a claim.
+type PersistentVolume struct {
+	Meta `json:"metadata"`
+	Spec VolumeSpec `json:"spec"`
+}
+
+// Resource implements Object.
+func (PersistentVolume) Resource() Resource {
+	return Resource{"", "PersistentVolume", "persistentvolumes", true}
+}
+
+// VolumeSpec says which nodes reach a volume.
+type VolumeSpec struct {
+	NodeAffinity struct{ Required NodeSelector } `json:"nodeAffinity,omitzero"`
+}
+
+// NodeSelector selects the nodes that match one of its terms.
+type NodeSelector struct {
+	NodeSelectorTerms []struct{ MatchExpressions []Requirement } `json:"nodeSelectorTerms,omitempty"`
+}
+
+// Requirement compares a label with values.
+type Requirement struct {
+	Key      string   `json:"key,omitempty"`
+	Operator string   `json:"operator,omitempty"`
+	Values   []string `json:"values,omitempty"`
+}
+
+// StorageClass is a kind of volumes.
+type StorageClass struct {
+	Meta        `json:"metadata"`
+	Provisioner string `json:"provisioner,omitempty"`
+}
+
+// Resource implements Object.
+func (StorageClass) Resource() Resource {
+	return Resource{"storage.k8s.io", "StorageClass", "storageclasses", true}
+}
+
+// Node is a host of the cluster.
+type Node struct {
+	Meta   `json:"metadata"`
+	Spec   struct{ Unschedulable bool } `json:"spec,omitzero"`
+	Status NodeStatus                   `json:"status,omitzero"`
+}
+
+// Resource implements Object.
+func (Node) Resource() Resource { return Resource{"", "Node", "nodes", true} }
+
+// NodeStatus has the room and the largest images of a node.
+type NodeStatus struct {
+	Allocatable Quantities                 `json:"allocatable,omitempty"`
+	Images      []struct{ Names []string } `json:"images,omitempty"`
+}
+
+// Event reports what happened to an object.
+type Event struct {
+	Meta          `json:"metadata"`
+	Reason        string    `json:"reason,omitempty"`
+	Message       string    `json:"message,omitempty"`
+	LastTimestamp time.Time `json:"lastTimestamp,omitzero"`
+}
+
+// Resource implements Object.
+func (Event) Resource() Resource { return Resource{"", "Event", "events", false} }
+
+// ResourceQuota limits the sum of what a namespace uses.
+type ResourceQuota struct {
+	Meta   `json:"metadata"`
+	Spec   QuotaSpec                 `json:"spec"`
+	Status struct{ Used Quantities } `json:"status,omitzero"`
+}
+
+// Resource implements Object.
+func (ResourceQuota) Resource() Resource {
+	return Resource{"", "ResourceQuota", "resourcequotas", false}
+}
+
+// QuotaSpec has the limits of a quota, and the pods that count.
+type QuotaSpec struct {
+	Hard          Quantities                         `json:"hard,omitempty"`
+	Scopes        []string                           `json:"scopes,omitempty"`
+	ScopeSelector struct{ MatchExpressions []Scope } `json:"scopeSelector,omitzero"`
+}
+
+// Scope selects the pods of a quota.
+type Scope struct {
+	ScopeName string   `json:"scopeName,omitempty"`
+	Operator  string   `json:"operator,omitempty"`
+	Values    []string `json:"values,omitempty"`
+}
+
+// ServiceAccount is the identity of pods.
+type ServiceAccount struct {
+	Meta `json:"metadata"`
+}
+
+// Resource implements Object.
+func (ServiceAccount) Resource() Resource {
+	return Resource{"", "ServiceAccount", "serviceaccounts", false}
+}
+
+// Role is a set of rights in a namespace.
+type Role struct {
+	Meta  `json:"metadata"`
+	Rules []Rule `json:"rules"`
+}
+
+// Resource implements Object.
+func (Role) Resource() Resource { return Resource{RBACGroup, "Role", "roles", false} }
+
+// Rule allows verbs on kinds of objects.
+type Rule struct {
+	APIGroups     []string `json:"apiGroups"`
+	Resources     []string `json:"resources"`
+	ResourceNames []string `json:"resourceNames,omitempty"`
+	Verbs         []string `json:"verbs"`
+}
+
+// RoleBinding gives a Role to users or accounts.
+type RoleBinding struct {
+	Meta     `json:"metadata"`
+	RoleRef  Subject   `json:"roleRef"`
+	Subjects []Subject `json:"subjects"`
+}
+
+// Resource implements Object.
+func (RoleBinding) Resource() Resource {
+	return Resource{RBACGroup, "RoleBinding", "rolebindings", false}
+}
+
+// Subject names an account, a user or a Role.
+type Subject struct {
+	APIGroup  string `json:"apiGroup,omitempty"`
+	Kind      string `json:"kind"`
+	Name      string `json:"name"`
+	Namespace string `json:"namespace,omitempty"`
+}
+
+// PortNumber is a port of a container. It is 0 where an object gives the name of a port.
+type PortNumber int
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (p *PortNumber) UnmarshalJSON(data []byte) error {
+	n, _ := strconv.Atoi(string(data))
+	*p = PortNumber(n)
+	return nil
+}

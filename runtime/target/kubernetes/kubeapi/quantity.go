@@ -1,0 +1,34 @@
+package kubeapi
+
+import (
+	"strconv"
+
+	"k8s.io/apimachinery/pkg/api/resource"
+)
+
+// Quantity is an amount as Kubernetes writes it: 250m, 2, 512Mi.
+type Quantity string
+
+// Quantities are amounts by the names of resources, such as cpu, memory and storage.
+type Quantities map[string]Quantity
+
+// Bytes returns the quantity for a number of bytes.
+func Bytes(n int64) Quantity { return Quantity(resource.NewQuantity(n, resource.BinarySI).String()) }
+
+// Milli returns the quantity for thousandths, as of a CPU.
+func Milli(n int64) Quantity {
+	if n%1000 == 0 {
+		return Quantity(strconv.FormatInt(n/1000, 10))
+	}
+	return Quantity(strconv.FormatInt(n, 10) + "m")
+}
+
+// Milli returns the amount in thousandths, at most those of 1Pi so that sums do not overflow; 0 if it is no quantity.
+func (q Quantity) Milli() int64 {
+	const most = 1 << 50
+	parsed, _ := resource.ParseQuantity(string(q))
+	if parsed.CmpInt64(most) > 0 {
+		return most * 1000
+	}
+	return parsed.MilliValue()
+}

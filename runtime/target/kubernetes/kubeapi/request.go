@@ -1,0 +1,225 @@
+package kubeapi
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"reflect"
+	"strings"
+	"time"
+)
+
+const (
+	handler      = "kubernetes"
+	fieldManager = "roboconf"
+	// requestTimeout limits each request that is no stream.
+	requestTimeout = 30 * time.Second
+	pageSize       = "250"
+)
+
+// request is one call of the API.
+type request struct {
+	method, verb string // verb is that of a Role
+	resource     Resource
+	name, part   string // part is a subresource
+	query        url.Values
+	contentType  string
+	body         []byte
+}
+
+func (c *Client) url(r request) string {
+	path := "/api/v1"
+	if r.resource.Group != "" {
+		path = "/apis/" + r.resource.version()
+	}
+	if !r.resource.Global {
+		path += "/namespaces/" + url.PathEscape(c.Namespace)
+	}
+	path += "/" + r.resource.Plural
+	if r.method != http.MethodPost {
+		path = strings.TrimRight(path+"/"+url.PathEscape(r.name)+"/"+r.part, "/")
+	}
+	return strings.TrimSuffix(c.Server+path+"?"+r.query.Encode(), "?")
+}
+
+// open sends a request, and returns the body of a successful answer.
+func (c *Client) open(ctx context.Context, r request) (io.ReadCloser, error) {
+	q, err := http.NewRequestWithContext(ctx, r.method, c.url(r), bytes.NewReader(r.body))
+	if err != nil {
+		return nil, unusable(err)
+	}
+	q.Header.Set("Accept", "application/json, */*")
+	if r.body != nil {
+		q.Header.Set("Content-Type", "application/"+r.contentType)
+	}
+	answer, err := c.HTTP.Do(q)
+	if err != nil {
+		return nil, c.unanswered(r, err)
+	}
+	if answer.StatusCode/100 != 2 {
+		defer answer.Body.Close()
+		return nil, c.refused(r, answer)
+	}
+	return answer.Body, nil
+}
+
+// do sends a request, and replaces the value of a pointer by the answer.
+func (c *Client) do(ctx context.Context, r request, into any) error {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	body, err := c.open(ctx, r)
+	if err != nil {
+		return err
+	}
+	defer body.Close()
+	data, err := io.ReadAll(body)
+	if err == nil {
+		reflect.ValueOf(into).Elem().SetZero() // or the answer would be merged into maps that the caller shares
+		err = json.Unmarshal(data, into)
+	}
+	if err != nil {
+		return c.unanswered(r, err)
+	}
+	return nil
+}
+
+// Get reads the object with a name. It is no error that there is none.
+func (c *Client) Get(ctx context.Context, name string, into Object) (found bool, err error) {
+	err = c.do(ctx, request{method: http.MethodGet, verb: "get", resource: into.Resource(), name: name}, into)
+	if ReasonOf(err) == NotFound {
+		return false, nil
+	}
+	return err == nil, err
+}
+
+// Selector selects objects by their labels and fields, in the syntax of kubectl. The zero value selects all.
+type Selector struct{ Labels, Fields string }
+
+// List returns the selected objects of a kind, from all pages.
+func List[T interface{ Resource() Resource }](ctx context.Context, c *Client, s Selector) ([]T, error) {
+	var kind T
+	r := request{method: http.MethodGet, verb: "list", resource: kind.Resource(), query: url.Values{"limit": {pageSize}}}
+	if s.Labels != "" {
+		r.query.Set("labelSelector", s.Labels)
+	}
+	if s.Fields != "" {
+		r.query.Set("fieldSelector", s.Fields)
+	}
+	items, err := c.pages(ctx, r)
+	if ReasonOf(err) == Expired { // like the pager of client-go, start again without pages
+		r.query.Del("limit")
+		r.query.Del("continue")
+		items, err = c.pages(ctx, r)
+	}
+	all := make([]T, len(items))
+	for i, item := range items {
+		if err := json.Unmarshal(item, &all[i]); err != nil {
+			return nil, c.unanswered(r, err)
+		}
+	}
+	return all, err
+}
+
+func (c *Client) pages(ctx context.Context, r request) (items []json.RawMessage, err error) {
+	for {
+		var page struct {
+			Metadata struct{ Continue string }
+			Items    []json.RawMessage
+		}
+		if err := c.do(ctx, r, &page); err != nil {
+			return nil, err
+		}
+		if items = append(items, page.Items...); page.Metadata.Continue == "" {
+			return items, nil
+		}
+		r.query.Set("continue", page.Metadata.Continue)
+	}
+}
+
+// Manifest returns an object as JSON, with its kind and version.
+func Manifest(o Object) []byte {
+	fields, _ := json.Marshal(o) // objects have only plain fields
+	return fmt.Appendf(nil, `{"apiVersion":%q,"kind":%q,%s`, o.Resource().version(), o.Resource().Kind, fields[1:])
+}
+
+func creation(o Object) request {
+	return request{
+		method: http.MethodPost, verb: "create", resource: o.Resource(), name: o.Metadata().Name, contentType: "json",
+		query: url.Values{"fieldManager": {fieldManager}, "fieldValidation": {"Strict"}}, body: Manifest(o),
+	}
+}
+
+func application(o Object) request {
+	r := creation(o)
+	r.method, r.verb, r.contentType = http.MethodPatch, "patch", "apply-patch+yaml"
+	r.query.Set("force", "true")
+	return r
+}
+
+// Create creates an object and replaces it by the stored one. If its name is taken, the reason is AlreadyExists.
+func (c *Client) Create(ctx context.Context, o Object) error { return c.do(ctx, creation(o), o) }
+
+// Apply creates or changes an object by server-side apply, and replaces it by the stored one. It takes over any object
+// of that name, so callers check the owner first.
+func (c *Client) Apply(ctx context.Context, o Object) error { return c.do(ctx, application(o), o) }
+
+// DryRun is Apply without storing anything. For a pod it is Create, because the Role does not allow patching pods.
+func (c *Client) DryRun(ctx context.Context, o Object) error {
+	r := application(o)
+	if _, is := o.(*Pod); is {
+		r = creation(o)
+	}
+	r.query.Set("dryRun", "All")
+	return c.do(ctx, r, o)
+}
+
+// Change is a merge patch (RFC 7386). A nil value removes a label or an annotation.
+type Change struct {
+	Labels, Annotations map[string]*string
+	Replicas            *int
+}
+
+// Patch changes an object that was read, but no later one of the same name.
+func (c *Client) Patch(ctx context.Context, o Object, change Change) error {
+	var patch struct {
+		Metadata struct {
+			UID         string             `json:"uid,omitempty"`
+			Labels      map[string]*string `json:"labels,omitempty"`
+			Annotations map[string]*string `json:"annotations,omitempty"`
+		} `json:"metadata"`
+		Spec struct {
+			Replicas *int `json:"replicas"`
+		} `json:"spec,omitzero"`
+	}
+	patch.Metadata.UID, patch.Spec.Replicas = o.Metadata().UID, change.Replicas
+	patch.Metadata.Labels, patch.Metadata.Annotations = change.Labels, change.Annotations
+	body, _ := json.Marshal(patch) // it has only plain fields
+	return c.do(ctx, request{
+		method: http.MethodPatch, verb: "patch", resource: o.Resource(), name: o.Metadata().Name,
+		query: url.Values{"fieldManager": {fieldManager}}, contentType: "merge-patch+json", body: body,
+	}, o)
+}
+
+// Delete requests the removal of an object and of those that it owns. It succeeds if there is none. If the object has
+// a UID, a later one of the same name is left alone.
+func (c *Client) Delete(ctx context.Context, o Object) error {
+	options := `{"propagationPolicy":"Background"`
+	if uid := o.Metadata().UID; uid != "" {
+		options += fmt.Sprintf(`,"preconditions":{"uid":%q}`, uid)
+	}
+	if o.Metadata().Name == "" { // the request would delete all objects of the kind
+		return nil
+	}
+	err := c.do(ctx, request{
+		method: http.MethodDelete, verb: "delete", resource: o.Resource(), name: o.Metadata().Name,
+		contentType: "json", body: []byte(options + "}"),
+	}, &struct{}{})
+	if reason := ReasonOf(err); reason == NotFound || reason == Conflict {
+		return nil
+	}
+	return err
+}

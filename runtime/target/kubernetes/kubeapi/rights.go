@@ -1,0 +1,80 @@
+package kubeapi
+
+import (
+	"cmp"
+	"context"
+	"strings"
+	"sync"
+)
+
+// Rules returns the rights that the handler needs in its namespace.
+func Rules() []Rule {
+	rule := func(group, resources, verbs string) Rule {
+		return Rule{APIGroups: []string{group}, Resources: strings.Fields(resources), Verbs: strings.Fields(verbs)}
+	}
+	return []Rule{
+		rule("apps", "statefulsets", "get list create patch delete"),
+		rule("", "secrets services persistentvolumeclaims", "get list create patch delete"),
+		rule("", "pods", "get list create delete"), // a dry run needs create
+		rule("", "pods/exec", "get create"),
+		rule("", "pods/log", "get"),
+		rule("", "events resourcequotas", "list"),
+	}
+}
+
+// access is a verb on a kind of objects.
+type access struct {
+	Namespace   string `json:"namespace"`
+	Verb        string `json:"verb"`
+	Group       string `json:"group,omitempty"`
+	Resource    string `json:"resource"`
+	Subresource string `json:"subresource,omitempty"`
+}
+
+type accessReview struct {
+	Meta `json:"metadata"`
+	Spec struct {
+		Access access `json:"resourceAttributes"`
+	} `json:"spec"`
+	Status struct{ Allowed bool } `json:"status,omitzero"`
+}
+
+func (accessReview) Resource() Resource {
+	return Resource{"authorization.k8s.io", "SelfSubjectAccessReview", "selfsubjectaccessreviews", true}
+}
+
+// Denied returns what the user may not do of some rules, such as "create pods/exec". Every user may ask that.
+func (c *Client) Denied(ctx context.Context, rules []Rule) (denied []string, err error) {
+	var wanted []access
+	for _, rule := range rules {
+		for _, group := range rule.APIGroups {
+			for _, name := range rule.Resources {
+				resource, part, _ := strings.Cut(name, "/")
+				for _, verb := range rule.Verbs {
+					wanted = append(wanted, access{c.Namespace, verb, group, resource, part})
+				}
+			}
+		}
+	}
+	reviews, failures := make([]accessReview, len(wanted)), make([]error, len(wanted))
+	var work sync.WaitGroup
+	for i, a := range wanted {
+		reviews[i].Spec.Access = a
+		work.Go(func() { failures[i] = c.Create(ctx, &reviews[i]) })
+		if i == 0 { // the others share its connection and its login
+			if work.Wait(); failures[0] != nil {
+				break
+			}
+		}
+	}
+	work.Wait()
+	if err := cmp.Or(failures...); err != nil {
+		return nil, err
+	}
+	for i, a := range wanted {
+		if !reviews[i].Status.Allowed {
+			denied = append(denied, strings.TrimSuffix(a.Verb+" "+a.Resource+"/"+a.Subresource, "/"))
+		}
+	}
+	return denied, nil
+}

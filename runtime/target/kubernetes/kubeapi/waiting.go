@@ -1,0 +1,104 @@
+package kubeapi
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// PodName returns the name of the first pod of a StatefulSet.
+func PodName(set string) string { return set + "-0" }
+
+// Runs reports whether the containers of a pod run, as far as the API server knows.
+func (p *Pod) Runs() bool {
+	waits := func(c ContainerStatus) bool { return c.State.Running == nil }
+	return p.Status.Phase == "Running" && !p.Deleted() && !p.nodeLost() && p.Status.PodIP != "" &&
+		!slices.ContainsFunc(p.Status.ContainerStatuses, waits)
+}
+
+// Ended reports whether the containers of a pod will never run again.
+func (p *Pod) Ended() bool { return p.Status.Phase == "Succeeded" || p.Status.Phase == "Failed" }
+
+// Condition returns the condition of a type, such as Ready; the zero value if the pod lacks it.
+func (p *Pod) Condition(kind string) Condition {
+	for _, c := range p.Status.Conditions {
+		if c.Type == kind {
+			return c
+		}
+	}
+	return Condition{}
+}
+
+// nodeLost recognizes MarkPodsNotReady of the node controller, which changes only the condition Ready.
+func (p *Pod) nodeLost() bool {
+	ready := p.Condition("Ready")
+	return ready.Status == "False" && ready.Reason != "ReadinessGatesNotReady" &&
+		p.Condition("ContainersReady").Status == "True"
+}
+
+// PodOf returns the pod of a StatefulSet that was read, or nil. Unless it runs, waiting says why, as in "waiting for a
+// node: …".
+func (c *Client) PodOf(ctx context.Context, set *StatefulSet) (pod *Pod, waiting string, err error) {
+	pod = &Pod{}
+	switch found, err := c.Get(ctx, PodName(set.Name), pod); {
+	case err != nil:
+		return nil, "", err
+	case !found && set.Spec.Replicas == 0:
+		return nil, "scaled to 0 replicas", nil
+	case !found:
+		return nil, because("waiting for its pod", c.warning(ctx, set.UID)), nil
+	case pod.Runs() && !pod.OwnedBy(set):
+		return pod, "waiting for an earlier pod " + pod.Name + " to end", nil
+	case pod.Runs():
+		return pod, "", nil
+	}
+	if waiting = pod.Obstacle(); waiting == "" {
+		waiting = because("starting its pod", c.warning(ctx, pod.UID))
+	}
+	return pod, waiting, nil
+}
+
+// Obstacle says what the status of a pod tells about why it does not run; "" if nothing.
+func (p *Pod) Obstacle() string {
+	switch node := p.Spec.NodeName; {
+	case p.nodeLost():
+		return fmt.Sprintf("waiting for the node %s, which does not answer; if it is off for good, an administrator "+
+			"frees its pods with: kubectl taint node %[1]s node.kubernetes.io/out-of-service=:NoExecute", node)
+	case p.Deleted():
+		return "waiting for the pod " + p.Name + " to end"
+	case p.Ended():
+		return because("waiting for a new pod", p.Status.Message)
+	case node == "":
+		message, _, _ := strings.Cut(p.Condition("PodScheduled").Message, " preemption:")
+		return because("waiting for a node", message)
+	}
+	for _, c := range p.Status.ContainerStatuses {
+		waits, ended := c.State.Waiting, cmp.Or(c.State.Terminated, c.LastState.Terminated)
+		switch {
+		case c.State.Running != nil:
+		case waits != nil && strings.Contains(waits.Reason, "Image"):
+			return because("waiting for the image "+c.Image+" on "+p.Spec.NodeName, cmp.Or(waits.Message, waits.Reason))
+		case ended != nil:
+			return because(fmt.Sprintf("restarting after exit code %d", ended.ExitCode), cmp.Or(ended.Message, ended.Reason))
+		case waits != nil && waits.Message != "":
+			return because("starting its pod", waits.Message)
+		}
+	}
+	return ""
+}
+
+// warning returns the last warning about an object. Only events tell that a pod was refused or a mount failed.
+func (c *Client) warning(ctx context.Context, uid string) string {
+	fields := "type=Warning,reason!=FailedScheduling,involvedObject.uid=" + uid
+	events, _ := List[Event](ctx, c, Selector{Fields: fields}) // the state is known without them
+	if len(events) == 0 {
+		return ""
+	}
+	return slices.MaxFunc(events, func(a, b Event) int { return a.LastTimestamp.Compare(b.LastTimestamp) }).Message
+}
+
+func because(what, reason string) string {
+	return strings.TrimSuffix(what+": "+strings.Join(strings.Fields(reason), " "), ": ")
+}
