@@ -197,6 +197,9 @@ func dial(ctx context.Context, host string) (*Engine, error) {
 // Host returns the address of the engine.
 func (e *Engine) Host() string { return e.host }
 
+// Client returns the client of the API.
+func (e *Engine) Client() *client.Client { return e.api }
+
 // Version returns the negotiated version of the API.
 func (e *Engine) Version() string { return e.api.ClientVersion() }
 

@@ -76,6 +76,11 @@ func failure(op string, s target.Spec, err error) error {
 	if done := (*target.Error)(nil); errors.As(err, &done) {
 		return err
 	}
+	return Classify(op, s, err)
+}
+
+// Classify returns an error of the engine with its class.
+func Classify(op string, s target.Spec, err error) *target.Error {
 	e := &target.Error{Op: op, Target: Name, Scope: s.Key.Scope, Err: shorten(err)}
 	for _, w := range said {
 		if strings.Contains(strings.ToLower(err.Error()), w.words) {

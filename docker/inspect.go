@@ -94,6 +94,11 @@ func (h *Handler) FollowLog(ctx context.Context, s target.Spec, since time.Time,
 		return failure("read the log of the machine", s, err)
 	}
 	defer logs.Close()
+	return failure("read the log of the machine", s, ReadLog(logs, take))
+}
+
+// ReadLog passes on the lines of a log that was requested with timestamps.
+func ReadLog(logs io.Reader, take func(LogLine)) (err error) {
 	text, all := io.Pipe()
 	go func() {
 		_, err := stdcopy.StdCopy(all, all, logs)
@@ -111,5 +116,5 @@ func (h *Handler) FollowLog(ctx context.Context, s target.Spec, since time.Time,
 		said.Text = words
 		take(said)
 	}
-	return failure("read the log of the machine", s, lines.Err())
+	return lines.Err()
 }

@@ -36,12 +36,13 @@ func (h *Handler) Shell(ctx context.Context, s target.Spec, t Terminal, command 
 	with, _ := h.read(s.Properties) // only the endpoint is needed
 	e, err := h.engine(ctx, with.endpoint)
 	if err == nil {
-		exit, err = e.shell(ctx, s.ID, t, command)
+		exit, err = e.Shell(ctx, s.ID, t, command)
 	}
 	return exit, failure("open a shell on", s, err)
 }
 
-func (e *Engine) shell(ctx context.Context, id string, t Terminal, command []string) (int, error) {
+// Shell is Handler.Shell for any container.
+func (e *Engine) Shell(ctx context.Context, id string, t Terminal, command []string) (int, error) {
 	note := fmt.Sprintf("/tmp/.roboconf-shell-%d", time.Now().UnixNano())
 	tty := t.Size != nil
 	o := client.ExecCreateOptions{
