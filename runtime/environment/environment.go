@@ -44,7 +44,7 @@ type Environment struct {
 }
 
 // cloudPort is where a manager on another host serves machines of clouds.
-const cloudPort = "28568"
+const cloudPort = target.ManagerPort
 
 // podHandler is the handler whose manager runs beside its machines, unless the environment names a place or an address.
 const podHandler = "kubernetes"

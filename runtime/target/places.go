@@ -21,6 +21,9 @@ const (
 	Expired        = "expired"         // what its manager does with machines that have expired: ExpiredRemove, or nothing
 )
 
+// ManagerPort is the usual port in ManagerAddress.
+const ManagerPort = "28568"
+
 // ExpiredRemove is the value of Expired with which a manager removes machines that have expired.
 const ExpiredRemove = "remove"
 

@@ -27,6 +27,8 @@ const (
 	TopicImage         Topic = "image"
 	TopicPublicNetwork Topic = "public-network" // from which machines get their public addresses
 	TopicHosts         Topic = "hosts"
+	TopicPublish       Topic = "publish" // how a cluster opens the ports of machines
+	TopicManager       Topic = "manager" // only for handlers that set Proposal.Manager; they do not ask it
 )
 
 // Answers are what the user has chosen.
@@ -37,6 +39,8 @@ type Proposal struct {
 	Questions []Question
 	// Settings are the keys of the handler, in the order for a file. They are complete if no question lacks its value.
 	Settings []Setting
+	// Manager is the default for where the manager runs, ManagerAddress how machines reach it; "" for the usual ones.
+	Manager, ManagerAddress string
 }
 
 // Question is one choice of a user.

@@ -85,12 +85,18 @@ func (a Application) Propose(ctx context.Context, last Draft, answers target.Ans
 			theirs[topic] = value
 		}
 	}
+	if d.Kind.placesManager() {
+		theirs[target.TopicManager] = own[TopicManager]
+	}
 	if d.offer == nil || d.offer.err != nil || !maps.Equal(d.offer.answers, theirs) {
 		d.offer = a.ask(ctx, d.Kind, theirs)
 	}
 	name := target.Question{Topic: TopicName, Value: freeName("staging", environment.List(a.Dir))}
 	for _, q := range slices.Concat([]target.Question{name}, d.offer.Questions, a.ownQuestions(d.Kind)) {
 		about := describe(q.Topic)
+		if q.Topic == TopicManager {
+			q.Value = cmp.Or(d.offer.Manager, q.Value)
+		}
 		q.Value = cmp.Or(own[q.Topic], q.Value)
 		d.Fields = append(d.Fields, Field{q, a.say(about.Label), a.say(about.Hint)})
 	}

@@ -71,6 +71,7 @@ func Kinds() []Kind {
 		{"vsphere", "iaas-vmware", "VMware vSphere"},
 		{"ssh", "embedded", "Hosts with SSH"},
 		{"docker", "docker", "A container engine"},
+		{"swarm", "swarm", "Docker Swarm"},
 	}
 }
 
@@ -91,6 +92,9 @@ func (k Kind) isCloud() bool {
 
 // hasFirewall reports whether the deployment decides who reaches the machines. vSphere leaves that to the network.
 func (k Kind) hasFirewall() bool { return k.isCloud() && k.Name != "vsphere" }
+
+// placesManager reports whether the target depends on where the manager runs.
+func (k Kind) placesManager() bool { return k.Name == "swarm" }
 
 // validName matches names that need no quotes in commands, and fit into the labels of all clouds.
 var validName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_-]{0,31}$`)

@@ -41,6 +41,7 @@ func Topics() []Topic {
 		{target.TopicImage, "Image", "the image or template that machines start from"},
 		{target.TopicPublicNetwork, "Public network", "the network that gives machines their public addresses"},
 		{target.TopicHosts, "Hosts", "the hosts as for ssh, separated by commas; one for each machine"},
+		{target.TopicPublish, "Publish", "how a cluster opens the ports of the model to the outside"},
 		{TopicAllow, "Open to", "the addresses and networks that reach SSH and the published ports"},
 		{TopicExpires, "Ends after", "when the machines are removed, from the first push on: 8h, 14d or never"},
 		{TopicManager, "Manager", "where the manager runs: local, or ssh://USER@HOST for a host that stays on"},

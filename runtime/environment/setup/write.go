@@ -172,6 +172,10 @@ func (a Application) environmentText(d Draft, targetName string) string {
 		t.section("The host of the manager. Rules act while yours is off.")
 		t.set(config.KeyManager, manager)
 	}
+	if address := d.offer.ManagerAddress; address != "" {
+		t.section("The machines reach the manager here. Each deployment on its host needs a port of its own.")
+		t.set(target.ManagerAddress, address)
+	}
 	if budget := d.Value(TopicBudget); budget != "" {
 		t.section("The most that the machines may cost in a month. A plan above it is refused.")
 		t.set(target.Budget, budget)
